@@ -35,7 +35,7 @@ type lenientTimeout struct{ service.Replication }
 
 func (r lenientTimeout) Wait(number uint64) replication.Decision {
 	d := r.Replication.Wait(number)
-	if d.Status == replication.Unknown && d.Copies > 1 {
+	if d.Status != replication.Retry && d.Copies > 1 {
 		d.Status = replication.Acknowledged
 	}
 	return d

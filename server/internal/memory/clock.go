@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"math/rand/v2"
 	"sync/atomic"
 	"time"
 )
@@ -11,18 +12,38 @@ const MaxClockSkew = time.Minute
 // Clock is a hybrid logical clock (Kulkarni et al., Logical Physical Clocks, 2014). The physical and the logical part
 // share one count of nanoseconds. It is safe for concurrent use.
 type Clock struct {
-	wall func() time.Time
-	last atomic.Int64 // Unix nanoseconds
+	wall   func() time.Time
+	last   atomic.Int64 // Unix nanoseconds
+	suffix int64
 }
 
 // NewClock returns a clock that follows a wall clock, usually time.Now.
-func NewClock(wall func() time.Time) *Clock { return &Clock{wall: wall} }
+func NewClock(wall func() time.Time) *Clock {
+	return &Clock{wall: wall, suffix: 2 * rand.Int64N(suffixes/2)} //nolint:gosec // no secret
+}
+
+// suffixes is a power of two. All times of a clock have the same remainder, so that those of different nodes differ: changes of a memory
+// are told apart by their times.
+const suffixes = 1 << 10
+
+// NextTime returns the first time after another one that has the remainder of a given time, or that time if it is later.
+func NextTime(after, at int64) int64 {
+	if at > after {
+		return at
+	}
+	next := after&^(suffixes-1) | at&(suffixes-1)
+	if next <= after {
+		next += suffixes
+	}
+	return next
+}
 
 // Now returns a UTC time later than every time returned or observed before, even if the wall clock is set back.
 func (c *Clock) Now() time.Time {
 	for {
 		last := c.last.Load()
-		next := max(c.wall().UnixNano(), last+1)
+		wall := c.wall().UnixNano()
+		next := NextTime(max(last, wall-1), wall&^(suffixes-1)|c.suffix)
 		if c.last.CompareAndSwap(last, next) {
 			return time.Unix(0, next).UTC()
 		}

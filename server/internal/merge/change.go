@@ -14,9 +14,9 @@ import (
 // whatever else memory.Upsert keeps.
 func Create(old Item, m memory.Memory, at int64) Item {
 	if old.Memory == nil {
-		return newLife(old, &m, Details{Replaces: old.Version()}, max(at, old.Version()+earlyLives))
+		return newLife(old, &m, Details{Replaces: old.past()}, memory.NextTime(old.next(0)+earlyLives, at))
 	}
-	at = max(at, old.Version()+1)
+	at = old.next(at)
 	merged := memory.Upsert(*old.Memory, m)
 	return newLife(old, &merged, Details{Replaces: old.Life}.withIDsOf(old), at)
 }
@@ -24,19 +24,20 @@ func Create(old Item, m memory.Memory, at int64) Item {
 // CreateWeakly is Create for a memory that must not replace another one: it loses against every other memory with its
 // title that this node does not know of. The title must be free.
 func CreateWeakly(old Item, m memory.Memory, at int64) Item {
-	return createWeakly(old, m, old.Version(), at)
+	return createWeakly(old, m, old.past(), at)
 }
 
 // Restore is CreateWeakly for a memory from the archive. The result is later than the archived state and its deletion, so
 // that the memory can return to the archive.
 func Restore(old, archived Item, m memory.Memory, at int64) Item {
-	return createWeakly(old, m, max(old.Version(), archived.Life+1), at)
+	return createWeakly(old, m, max(old.past(), archived.Life+1), at)
 }
 
 // CreateRefused is Create for a memory whose request was refused. It loses against every other memory with its title. The
-// title must be free.
+// title must be free. If the deletion of a memory with that title is not acknowledged yet, that may return.
 func CreateRefused(old Item, m memory.Memory, at int64) Item {
-	return createEarly(old, m, old.Version()+at%refusedLives)
+	past := old.past()
+	return createEarly(old, m, past, past+at%refusedLives)
 }
 
 // After the end of a life, the next one begins early if it must lose against others: first that of a refused memory, then that of a
@@ -53,11 +54,15 @@ func createWeakly(old Item, m memory.Memory, past, at int64) Item {
 	if delay > weakLives {
 		delay = at % weakLives
 	}
-	return createEarly(old, m, past+refusedLives+delay)
+	return createEarly(old, m, old.past(), past+refusedLives+delay)
 }
 
-func createEarly(old Item, m memory.Memory, after int64) Item {
-	return newLife(old, &m, Details{Replaces: old.Version()}, after+1)
+func createEarly(old Item, m memory.Memory, replaces, after int64) Item {
+	at := (after + 2) &^ 1
+	for Withdrawal(old.details().Withdrawn).has(at) {
+		at += 2
+	}
+	return newLife(old, &m, Details{Replaces: replaces}, at)
 }
 
 // withIDsOf returns details of a new life that keeps the id. Without the time of a rename, nodes that were away would take the former
@@ -68,13 +73,13 @@ func (d Details) withIDsOf(old Item) Details {
 }
 
 func newLife(old Item, m *memory.Memory, d Details, at int64) Item {
-	d.Ended = old.details().Ended
+	d.Ended, d.Withdrawn = old.details().Ended, old.details().Withdrawn
 	return Item{Key: old.Key, Life: at, ID: m.ID, Memory: m}.withDetails(d)
 }
 
 // Update returns the item after an update that keeps title and namespace.
 func Update(old Item, p memory.Patch, at int64) Item {
-	at = max(at, old.Version()+1)
+	at = old.next(at)
 	merged, details := memory.Update(*old.Memory, p, time.Unix(0, at)), old.details()
 	for f, isSet := range [Identity]bool{
 		Content: p.Content != nil, Tags: p.Tags != nil, Metadata: p.Metadata != nil, Priority: p.Priority != nil,
@@ -103,7 +108,7 @@ func Touch(old Item, at int64, lifetimes memory.Lifetimes) Item {
 // Move returns the items after a memory got another title or namespace. The copy is the memory that CreateWeakly stored
 // there, and that enough nodes have acknowledged. It gets the given id, and what clients changed last in either of both.
 func Move(source, copied Item, id string, at int64) (Item, Item) {
-	at = max(at, copied.Version()+1, source.Version()+1)
+	at = copied.next(source.next(at))
 	m, details := *copied.Memory, copied.details()
 	for f := range Identity {
 		if source.Changed(f) > copied.Changed(f) {
@@ -127,7 +132,7 @@ func Confirm(i Item, at int64) Item {
 // SetID returns the item after the memory got an id on purpose, or got it again.
 func SetID(old Item, id string, at int64) Item {
 	m, details := *old.Memory, old.details()
-	m.ID, details.Changed[Identity] = id, max(at, old.Version()+1)
+	m.ID, details.Changed[Identity] = id, old.next(at)
 	return newState(old, &m, details)
 }
 
@@ -137,7 +142,7 @@ func Delete(old Item, at int64) Item {
 	if old.Record != nil {
 		return SetRecord(old, memory.Record{Kind: old.Kind, Key: old.Name, Timestamp: at, Deleted: true})
 	}
-	return old.withContent().deletedAt(max(at, old.Version()+1))
+	return old.withContent().deletedAt(old.next(at))
 }
 
 // End returns the trace of a memory after its deletion was acknowledged.
@@ -149,7 +154,9 @@ func End(deleted Item) Item {
 // Expire returns the item after an expired memory was removed. That concerns this node only: others remove it by
 // themselves, unless they have a version that expires later.
 func Expire(old Item) Item {
-	return Item{Key: old.Key, Life: old.Life, ID: old.ID, Details: &Details{Expired: true, Ended: old.details().Ended}}
+	return Item{Key: old.Key, Life: old.Life, ID: old.ID}.withDetails(Details{
+		Expired: true, Ended: old.details().Ended, Withdrawn: old.details().Withdrawn,
+	})
 }
 
 // Archive returns the record of a memory in the archive. Its time is that of the memory's last change, so a node that does
@@ -172,6 +179,6 @@ func SetRecord(old Item, r memory.Record) Item {
 		i.Origin = Origin{}
 		return i
 	}
-	r.Timestamp = max(r.Timestamp, old.Life+1)
-	return Item{Key: old.Key, Life: r.Timestamp, Record: &r}
+	r.Timestamp = old.next(r.Timestamp)
+	return Item{Key: old.Key, Life: r.Timestamp, Record: &r}.withWithdrawn(old.details().Withdrawn)
 }

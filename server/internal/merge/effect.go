@@ -19,15 +19,6 @@ func KeepsSome(before, after, state Item) bool {
 	return some
 }
 
-// StemsFrom reports whether a state was made from what a client's change made of an item. Unlike in KeepsSome, a later deletion is not
-// this one.
-func StemsFrom(before, after, state Item) bool {
-	if after.Kind == "" && !after.Exists() && !state.Exists() {
-		return after.details().Deleted == state.details().Deleted
-	}
-	return KeepsSome(before, after, state)
-}
-
 func effect(before, after, state Item) (all, some bool) {
 	switch {
 	case after.Exists() != state.Exists():
@@ -54,23 +45,6 @@ func effect(before, after, state Item) (all, some bool) {
 	return all, some
 }
 
-// Without returns a state as it would be without an update.
-func Without(state, before, after Item) Item {
-	if state.Memory == nil || before.Memory == nil || after.Memory == nil || before.Life != after.Life {
-		return state
-	}
-	m, details := *state.Memory, state.details()
-	for f := range numFields {
-		if changed := after.Changed(f); changed != before.Changed(f) && changed == state.Changed(f) {
-			details.Changed[f] = before.Changed(f)
-			if f != Identity {
-				setField(f, &m, before.Memory)
-			}
-		}
-	}
-	return newState(state, &m, details)
-}
-
 // HasEnded reports whether a state shows the end of a memory that another state continues or deletes. The client that made the other
 // state did not know that.
 func HasEnded(state, other Item) bool {
@@ -83,21 +57,10 @@ func HasEnded(state, other Item) bool {
 	return other.Life <= state.details().Replaces && !HasIDs(state, Item{ID: other.ID})
 }
 
-// Reinstate returns a state as a new change that wins over another one.
-func Reinstate(i, over Item) Item {
-	at := max(i.Version(), over.Version()) + 1
-	if i.Memory == nil { // the deletion must know the other state
-		details := i.details()
-		details.Replaces = max(details.Replaces, over.Version())
-		return Delete(i.withDetails(details), at)
-	}
-	return newLife(i, i.Memory, Details{Replaces: at - 1}.withIDsOf(i), at)
-}
-
 // Lacks reports whether an item lacks changes that another state has. The other one is a Summary.
 func Lacks(i, other Item, isSameContent bool) bool {
 	switch {
-	case other.details().Ended > i.details().Ended:
+	case other.details().Ended > i.details().Ended || i.lacksWithdrawal(other):
 		return true
 	case i.Kind != "" || i.Life == 0:
 		return other.Life > i.Life || other.Life == i.Life && !isSameContent

@@ -70,10 +70,15 @@ type Details struct {
 	Ended    int64            `json:"ended,omitempty"`    // time of the last acknowledged deletion; lives from before it are over
 	Expired  bool             `json:"expired,omitempty"`  // this node removed the memory because it expired
 	Aliases  []string         `json:"aliases,omitempty"`  // sorted ids of memories that were created with this title at the same time
+	// Withdrawn has the times of refused changes, sorted. No state must show them.
+	Withdrawn []int64 `json:"withdrawn,omitempty"`
 }
 
 // Exists reports whether the key has a memory or a record that is not deleted.
 func (i Item) Exists() bool { return i.Memory != nil || i.Record != nil && !i.Record.Deleted }
+
+// IsDeleting reports whether the memory was deleted, but that is not acknowledged yet.
+func (i Item) IsDeleting() bool { return i.details().Removed != nil }
 
 // Size returns about how many bytes the item needs.
 func (i Item) Size() int {
@@ -131,8 +136,11 @@ func (i Item) withDetails(d Details) Item {
 			d.Changed[f] = 0
 		}
 	}
+	if d.Withdrawn != nil {
+		d.Withdrawn = i.stillWithdrawn(d)
+	}
 	i.Details = nil
-	if d.Changed != [numFields]int64{} || d.Removed != nil || d.Replaces != 0 || d.Deleted != 0 || d.Ended != 0 || d.Expired || d.Aliases != nil {
+	if d.Changed != [numFields]int64{} || d.Removed != nil || d.Replaces != 0 || d.Deleted != 0 || d.Ended != 0 || d.Expired || d.Aliases != nil || d.Withdrawn != nil {
 		i.Details = &d
 	}
 	return i
@@ -159,7 +167,7 @@ func (i Item) deletedAt(at int64) Item {
 
 // ended returns the trace of a deletion that was acknowledged.
 func (i Item) ended(deleted, ended int64) Item {
-	return Item{Key: i.Key, Life: i.Life, ID: i.ID, Details: &Details{Deleted: deleted, Ended: ended}}
+	return Item{Key: i.Key, Life: i.Life, ID: i.ID}.withDetails(Details{Deleted: deleted, Ended: ended, Withdrawn: i.details().Withdrawn})
 }
 
 // State is a view of a store within a transaction.

@@ -15,17 +15,14 @@ func Join(a, b Item) Item {
 	if a.Life < b.Life {
 		a, b = b, a
 	}
-	ended := max(a.details().Ended, b.details().Ended)
-	var out Item
-	switch {
-	case b.Life == 0 || a.Origin == b.Origin && a.Origin != Origin{}:
+	if b.Life == 0 || a.Origin == b.Origin && a.Origin != (Origin{}) {
 		return a
-	case a.Kind != "":
-		out = joinRecords(a, b)
-	case a.Memory == nil || b.Memory == nil || b.Life <= a.details().Ended && a.Life > ended:
-		out = joinRemoved(a, b)
-	default:
-		out = joinMemories(a, b)
+	}
+	out := Item{}
+	if withdrawn := WithdrawalOf(a, b); len(withdrawn) == 0 {
+		out = joinStates(a, b)
+	} else {
+		out = withdrawn.vanish(joinStates(withdrawn.removeFrom(a, b), withdrawn.removeFrom(b, a))).withWithdrawn(withdrawn)
 	}
 	switch {
 	case Equal(out, a):
@@ -36,6 +33,22 @@ func Join(a, b Item) Item {
 		out.Origin = Origin{}
 	}
 	return out
+}
+
+func joinStates(a, b Item) Item {
+	if a.Life < b.Life {
+		a, b = b, a
+	}
+	ended := max(a.details().Ended, b.details().Ended)
+	switch {
+	case a.Kind != "":
+		return joinRecords(a, b)
+	case a.Life <= b.details().Ended && b.Life <= a.details().Ended && (a.Memory != nil || b.Memory != nil): // both are over
+		return a.ended(ended, ended)
+	case a.Memory == nil || b.Memory == nil || b.Life <= a.details().Ended && a.Life > ended:
+		return joinRemoved(a, b)
+	}
+	return joinMemories(a, b)
 }
 
 func joinRecords(a, b Item) Item {
@@ -152,8 +165,13 @@ func joinMemories(a, b Item) Item {
 	return later.withDetails(details)
 }
 
-// replaces reports whether a create or upsert knew of another state and is later than all of it.
+// replaces reports whether a create or upsert knew of another state and is later than all of it. But if one of its fields was withdrawn,
+// the other state may have what was there before.
 func replaces(a, b Item) bool {
+	isOlder := func(changed int64) bool { return changed != 0 && changed < a.Life }
+	if changed := a.details().Changed; slices.ContainsFunc(changed[:Identity], isOlder) {
+		return false
+	}
 	return b.Life <= a.details().Replaces && b.Version() < a.Life && b.details().Ended <= a.details().Ended
 }
 

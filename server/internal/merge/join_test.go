@@ -15,14 +15,18 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // replica is one node's state of a key, changed by random requests.
 type replica struct {
-	state Item
-	skew  int64
+	state         Item
+	skew          int64
+	mayRefuse     bool // requests; then no other replica uses the same times
+	index         int64
+	before, after Item // of the last request that may be refused
 }
 
 func newReplicas(r *rand.Rand) []*replica {
 	replicas := make([]*replica, 3)
+	mayRefuse := r.IntN(2) == 0
 	for i := range replicas {
-		replicas[i] = &replica{state: Item{Key: Key{Namespace: "n", Name: "t"}}, skew: r.Int64N(20)}
+		replicas[i] = &replica{state: Item{Key: Key{Namespace: "n", Name: "t"}}, skew: r.Int64N(20), mayRefuse: mayRefuse, index: int64(i)}
 	}
 	return replicas
 }
@@ -30,6 +34,20 @@ func newReplicas(r *rand.Rand) []*replica {
 // change makes a random request at a time that other replicas may use, too.
 func (p *replica) change(r *rand.Rand, step int64) {
 	at := start.UnixNano() + step + p.skew
+	if p.mayRefuse {
+		at += 1_000_000*step + 10_000*p.index
+	}
+	if p.mayRefuse && p.after.Life != 0 && r.IntN(4) == 0 {
+		p.state = Join(p.state, Withdraw(p.before, p.after, Times(p.before, p.after)))
+		p.after = Item{}
+		return
+	}
+	before := p.state
+	defer func() {
+		if p.after.Life == 0 && p.state.Exists() || p.state.details().Ended == before.details().Ended {
+			p.before, p.after = before, p.state
+		}
+	}()
 	if p.state.Life != 0 && !p.state.Exists() && !p.state.Expired() && r.IntN(3) == 0 {
 		p.state = End(p.state)
 		return
@@ -118,7 +136,8 @@ func TestJoinLaws(t *testing.T) {
 		sameState(t, seed, "idempotent", a, Join(a, a))
 		sameState(t, seed, "commutative", Join(a, b), Join(b, a))
 		sameState(t, seed, "absorbing", Join(a, b), Join(Join(a, b), b))
-		if a.Life == b.Life && b.Life == c.Life && a.Memory != nil && b.Memory != nil && c.Memory != nil {
+		hasRefused := a.details().Withdrawn != nil || b.details().Withdrawn != nil || c.details().Withdrawn != nil
+		if !hasRefused && a.Life == b.Life && b.Life == c.Life && a.Memory != nil && b.Memory != nil && c.Memory != nil {
 			sameState(t, seed, "associative within a life", Join(Join(a, b), c), Join(a, Join(b, c)))
 		}
 		for round := 0; !Equal(a, b) || !Equal(b, c); round++ {

@@ -19,25 +19,19 @@ type comparison struct {
 	took     time.Duration // how long that took
 }
 
-// pause returns how long to wait after a page. Clients go first, but after an undone write the nodes differ until the end.
-func (s *sender) pause() time.Duration {
-	if s.node.peers[s.peer].repairs {
-		return 4 * s.took
-	}
-	return 50 * s.took
-}
+// pauseFactor is how many times longer than a page took the pause after it is. Clients go first.
+const pauseFactor = 50
 
-func (s *sender) compareAgain(now Time) {
-	p := &s.node.peers[s.peer]
-	p.differs, p.doubted = true, now.Elapsed
+func (s *sender) compareAgain() {
+	s.node.peers[s.peer].differs = true
 	s.again, s.from, s.next = true, s.node.last, merge.Key{}
 }
 
 // compareAll is for changes that only some of the nodes have, which no cursor shows.
-func (n *Node) compareAll(now Time) {
+func (n *Node) compareAll() {
 	for _, s := range n.outgoing {
 		if s.isReady() {
-			s.compareAgain(now)
+			s.compareAgain()
 		}
 	}
 }
@@ -59,7 +53,7 @@ func (s *sender) compareIfDue(now Time) {
 	n, confirmed := s.node, s.merged()
 	isDue := s.again || s.next != merge.Key{} || now.Elapsed-s.finished >= n.options.Tuning.CompareEach
 	isNew := now.Elapsed-s.opened < pingsBeforeComparison*n.options.Tuning.Ping
-	if !s.isReady() || isNew || s.running || !isDue || now.Elapsed-s.asked < max(n.options.Tuning.Ping, s.pause()) || confirmed < s.from || !n.hasGreeted(now, s.remote.epoch()) {
+	if !s.isReady() || isNew || s.running || !isDue || now.Elapsed-s.asked < max(n.options.Tuning.Ping, pauseFactor*s.took) || confirmed < s.from || !n.hasGreeted(now, s.remote.epoch()) {
 		return
 	}
 	after, limit := s.next, n.options.Tuning.PageSize
@@ -115,9 +109,6 @@ func (r *receiver) compare(m *Compare) {
 		err := store.Update(func(tx Tx) error {
 			missing.Keys = nil
 			for _, s := range m.Items {
-				if n.isRefused(s.Origin) { // the sender will return to the former state
-					continue
-				}
 				item, err := tx.Get(s.Key)
 				if err != nil {
 					return err
@@ -144,12 +135,10 @@ func (r *receiver) compare(m *Compare) {
 // missing gives items new numbers in the log, so that all peers get them.
 func (s *sender) missing(m *Missing) {
 	n := s.node
-	if !m.Unasked {
-		if p := &n.peers[s.peer]; !s.again && s.next == (merge.Key{}) {
-			p.differs, p.repairs = false, false
-		}
-		s.running = false
+	if !s.again && s.next == (merge.Key{}) {
+		n.peers[s.peer].differs = false
 	}
+	s.running = false
 	if len(m.Keys) == 0 {
 		return
 	}

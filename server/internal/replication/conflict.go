@@ -72,7 +72,7 @@ func (n *Node) learnSuperseded(peer int, items []merge.Item, writes []*write) {
 			switch {
 			case w.stage != waiting || w.try != tries[i] || err != nil:
 			case slices.ContainsFunc(items, w.lost):
-				n.retry(now, w)
+				w.isLost = true
 			default:
 				w.stored(peer, n)
 			}
@@ -88,109 +88,4 @@ func (n *Node) share(items []merge.Item) {
 			e.write.answered = true
 		}
 	}
-}
-
-// requestStates asks all peers for the items of undone writes. A slow peer may have merged a write from a connection that this node
-// had closed. If it has not merged it yet, the next comparison finds it.
-func (n *Node) requestStates(edits []edit) {
-	if len(edits) == 0 {
-		return
-	}
-	m := &Missing{Unasked: true}
-	for _, e := range edits {
-		m.Keys = append(m.Keys, e.after.Key)
-	}
-	for _, r := range n.incoming {
-		if r.epoch() != 0 {
-			n.send(r.conn, m)
-		}
-	}
-}
-
-// undoRefused returns the items of refused writes to their former states. No other node has acknowledged these writes.
-func (n *Node) undoRefused() {
-	for _, w := range slices.Clone(n.writes) {
-		if w.stage == refused && w.answered { // by a merge that the undoing waited for
-			n.end(w, Unknown)
-		}
-	}
-	var edits []edit
-	writes := slices.DeleteFunc(slices.Clone(n.writes), func(w *write) bool { return w.stage != refused })
-	slices.SortFunc(writes, func(a, b *write) int { return int(b.last - a.last) }) // later writes were based on earlier ones
-	for _, w := range writes {
-		for _, e := range slices.Backward(w.edits) {
-			edits = append(edits, *e)
-		}
-	}
-	for _, e := range edits {
-		delete(n.latest, e.after.Key) // no peer must get these states any more
-	}
-	refusals := n.refusalsOf(writes)
-	for _, w := range slices.Backward(writes) {
-		for _, e := range w.edits {
-			n.detach(e)
-		}
-	}
-	revocations := n.revocations
-	n.revocations = nil
-	reversals := n.reversals(revocations)
-	n.run(func(store Store) func(Time) {
-		quarantined, err := store.Quarantine()
-		if err == nil {
-			err = store.Update(func(tx Tx) error {
-				if err := n.undo(tx, edits); err != nil {
-					return err
-				}
-				return revert(tx, reversals, quarantined)
-			})
-		}
-		return func(now Time) {
-			n.undone++
-			if err == nil {
-				n.refuse(now, refusals)
-			}
-			n.requestStates(slices.DeleteFunc(edits, func(e edit) bool { return n.isRefused(e.after.Origin) }))
-			for _, r := range revocations {
-				r.done(now, err)
-			}
-			for _, w := range writes {
-				if err != nil {
-					n.end(w, Unknown)
-				} else {
-					n.end(w, Refused)
-				}
-			}
-			n.merges.undoing = false
-			n.proceed()
-			for _, s := range n.outgoing {
-				s.advance()
-			}
-		}
-	})
-}
-
-// detach removes the effect of an edit from the former states of later ones.
-func (n *Node) detach(e *edit) {
-	edits := n.edits[e.after.Key]
-	for _, later := range edits[slices.Index(edits, e)+1:] {
-		if merge.StemsFrom(e.before, e.after, later.former) {
-			later.former = e.former
-		}
-	}
-}
-
-func (n *Node) undo(tx Tx, edits []edit) error {
-	for _, e := range edits {
-		state := n.beforeRefused(e.former) // also its origin: it is not new to other nodes
-		if e.gone {                        // the log needs the current state again, because the tail does not have it any more
-			var err error
-			if state, err = tx.Get(e.after.Key); err != nil {
-				return err
-			}
-		}
-		if err := tx.Put(state); err != nil {
-			return err
-		}
-	}
-	return nil
 }

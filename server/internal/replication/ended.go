@@ -42,7 +42,7 @@ func (n *Node) acknowledge(w *write) {
 		return
 	}
 	w.holds++
-	w.isFinal = true
+	w.isFinal, w.isLasting = true, true
 	n.merge(func(tx Tx) error {
 		for _, i := range ended {
 			if _, err := merge.Apply(tx, i); err != nil {
@@ -140,23 +140,26 @@ func joinItems(ends []end) (items []merge.Item) {
 
 // restoreEnd merges an item. It returns true if it restored the end of a memory that edits had continued, or cannot.
 func (n *Node) restoreEnd(tx Tx, item merge.Item, edits []edit) (bool, error) {
-	former, state, err := n.mergeItem(tx, item)
+	_, state, err := n.mergeItem(tx, item)
 	if err != nil || state.Life == 0 || len(edits) == 0 {
 		return len(edits) > 0, err
-	}
-	if former.Memory == nil {
-		former = edits[0].former
-	}
-	for _, e := range slices.Backward(edits) {
-		former = merge.Without(former, e.before, e.after)
 	}
 	isLater := func(e edit) bool { return e.after.Version() < state.Version() }
 	if item.Version() < state.Version() && !slices.ContainsFunc(edits, func(e edit) bool { return !isLater(e) }) {
 		return false, nil // a write that came after these will learn of later ends itself
 	}
-	known := merge.Join(former, item)
-	if !merge.HasEnded(known, state) || !slices.ContainsFunc(edits, func(e edit) bool { return merge.HasEnded(known, e.after) }) {
+	known := merge.Join(edits[0].former, item)
+	if !merge.HasEnded(known, state) {
 		return false, nil
 	}
-	return true, tx.Put(merge.Reinstate(known, state))
+	isRestored := false
+	for _, e := range edits {
+		if merge.HasEnded(known, e.after) {
+			isRestored = true
+			if err := applyWithdrawal(tx, merge.Withdraw(known, e.after, e.times)); err != nil {
+				return false, err
+			}
+		}
+	}
+	return isRestored, nil
 }

@@ -59,7 +59,7 @@ func (s *sender) isComing(o merge.Origin) bool {
 // advance sends the part of the log that the peer may not have.
 func (s *sender) advance() {
 	n := s.node
-	for s.isReady() && !s.closed && !s.reading && !n.purging && !n.merges.haveRefused() && s.pending <= n.options.Tuning.Window {
+	for s.isReady() && !s.closed && !s.reading && !n.purging && s.pending <= n.options.Tuning.Window {
 		p, found := s.nextPass()
 		switch {
 		case !found:
@@ -79,7 +79,7 @@ func (s *sender) advance() {
 
 // read sends a page of the log from the store.
 func (s *sender) read(p logPass) {
-	n, limit, undone, purges, upto := s.node, s.node.options.Tuning.PageSize, s.node.undone, s.node.purges, min(p.upto, s.node.committed)
+	n, limit, purges, upto := s.node, s.node.options.Tuning.PageSize, s.node.purges, min(p.upto, s.node.committed)
 	s.reading = true
 	n.run(func(store Store) func(Time) {
 		changes, err := store.Changes(p.after, limit, p.skip)
@@ -91,7 +91,7 @@ func (s *sender) read(p logPass) {
 			case err != nil:
 				n.closeConn(now, s.conn)
 				return
-			case n.merges.haveRefused() || n.undone != undone || n.purges != purges: // the page may have refused writes, or lack deletions
+			case n.purges != purges: // the page may lack deletions
 				s.advance()
 				return
 			case len(changes) == limit:

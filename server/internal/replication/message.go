@@ -3,7 +3,7 @@ package replication
 import "chaosctl/server/internal/merge"
 
 // Protocol is the version of the messages. A node also accepts all later ones: they must stay compatible.
-const Protocol = 2
+const Protocol = 3
 
 // Message is one of the types below. A node opens one connection to each peer. It sends its changes there; the peer
 // acknowledges them on the same connection.
@@ -16,8 +16,6 @@ type Hello struct {
 	Epochs   []Epoch  `json:"epochs"`
 	Cursors  []Cursor `json:"cursors"` // of the sender, for the epochs of all nodes
 	Purged   int64    `json:"purged"`  // see Start.Purged
-	// Refused lists states that the receiver must not keep. It answers when it has none of them any more.
-	Refused []Refusal `json:"refused,omitempty"`
 }
 
 // Welcome answers Hello.
@@ -53,6 +51,8 @@ type Ack struct {
 // Ping measures the round trip and the clock difference, and detects broken connections.
 type Ping struct {
 	Sent int64 `json:"sent"` // monotonic time of the sender in nanoseconds
+	// Barrier is set if all writes that began before the last such Ping have ended, and the receiver has merged their withdrawals.
+	Barrier bool `json:"barrier,omitempty"`
 }
 
 // Pong answers Ping.
@@ -61,9 +61,6 @@ type Pong struct {
 	Wall    int64    `json:"wall"`    // wall clock of the receiver in Unix nanoseconds
 	Cursors []Cursor `json:"cursors"` // as in Welcome
 	Sources []uint64 `json:"sources"` // epochs of the nodes from which the receiver is getting their changes
-	// Undone counts the refused writes that the receiver has undone. If it rises, the sender must compare all items,
-	// because it may have merged such a write.
-	Undone int64 `json:"undone"`
 }
 
 // Compare lists states that the receiver should have. It finds differences that no cursor shows.
@@ -84,8 +81,6 @@ type Summary struct {
 // Missing answers Compare with the keys whose states the receiver does not have.
 type Missing struct {
 	Keys []merge.Key `json:"keys"`
-	// Unasked is set if this is no answer: the receiver has undone changes of these items.
-	Unasked bool `json:"unasked,omitempty"`
 }
 
 func (*Hello) message()   {}

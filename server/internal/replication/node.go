@@ -5,7 +5,6 @@ package replication
 
 import (
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"chaosctl/server/internal/merge"
@@ -72,12 +71,9 @@ type Node struct {
 	nextWrite uint64
 	writes    []*write // that wait, oldest first
 	edits     map[merge.Key][]*edit
-	merges    merges
 
-	arrivals    map[uint64][]arrival                        // by the epoch of the origin, the latest last
-	refusals    []Refusal                                   // of this node
-	revocations []revocation                                // that wait for the end of running merges
-	refused     atomic.Pointer[map[merge.Origin]merge.Item] // former states by refused ones
+	trimmer     undoTrimmer
+	withdrawing bool // refused writes are being withdrawn
 
 	purged   int64         // see Start.Purged
 	purgedAt time.Duration // when that was last done
@@ -96,17 +92,9 @@ type peer struct {
 	refused time.Duration // when the latest attempt to connect began that was refused; 0 if there is a later one
 	ignored bool          // the address leads to this node, or to the same one as another address
 	clock   clockSample
-	epochs  []Epoch       // when it was connected last
-	undone  int64         // its Pong.Undone, or unknownUndone
-	differs bool          // it may lack items that no cursor shows: a comparison must end, on this connection or a later one
-	doubted time.Duration // when differs last became true
-	repairs bool          // differs because of an undone write
-
-	refusals []Refusal // that it does not know of
+	epochs  []Epoch // when it was connected last
+	differs bool    // it may lack items that no cursor shows: a comparison must end, on this connection or a later one
 }
-
-// unknownUndone differs from every Pong.Undone.
-const unknownUndone = -1
 
 // New returns a node that continues from the state of its store.
 func New(o Options, s Start) *Node {
@@ -117,7 +105,7 @@ func New(o Options, s Start) *Node {
 		o.Tuning = DefaultTuning()
 	}
 	o.Writes = max(1, min(o.Writes, o.Peers+1))
-	n := &Node{options: o, peers: make([]peer, o.Peers+o.Guests), cursors: s.Cursors, edits: map[merge.Key][]*edit{}, arrivals: map[uint64][]arrival{}}
+	n := &Node{options: o, peers: make([]peer, o.Peers+o.Guests), cursors: s.Cursors, edits: map[merge.Key][]*edit{}}
 	n.begin(s)
 	n.run(n.retryQuarantine)
 	return n
@@ -145,6 +133,17 @@ func (n *Node) send(c Conn, m Message) {
 
 func (n *Node) run(t Task) { n.output.Tasks = append(n.output.Tasks, t) }
 
+// merge runs a transaction that merges received items.
+func (n *Node) merge(do func(Tx) error, done func(Time, error)) {
+	n.run(func(store Store) func(Time) {
+		err := store.Update(do)
+		return func(now Time) {
+			n.trimmer.isEmpty = false
+			done(now, err)
+		}
+	})
+}
+
 func (n *Node) closeConn(now Time, c Conn) {
 	n.output.Close = append(n.output.Close, c)
 	n.Closed(now, c)
@@ -157,10 +156,9 @@ func (n *Node) members() []peer { return n.peers[:n.options.Peers] }
 // peer and opens it again, with a pause, after it was closed. Guests have the numbers after the configured peers.
 func (n *Node) Opened(now Time, c Conn, peer int) {
 	n.peers[peer].refused = 0
-	refusals := slices.Clone(n.peers[peer].refusals)
-	n.outgoing = append(n.outgoing, &sender{node: n, conn: c, peer: peer, refusals: len(refusals), probe: probe{heard: now.Elapsed, pinged: now.Elapsed}})
+	n.outgoing = append(n.outgoing, &sender{node: n, conn: c, peer: peer, probe: probe{heard: now.Elapsed, pinged: now.Elapsed}})
 	n.send(c, &Hello{
-		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Purged: n.purged, Refused: refusals,
+		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Purged: n.purged,
 	})
 }
 
@@ -176,7 +174,6 @@ func (n *Node) Closed(now Time, c Conn) {
 	if r := n.receiver(c); r != nil {
 		r.closed = true
 		n.incoming = slices.DeleteFunc(n.incoming, func(other *receiver) bool { return other == r })
-		n.compareIfLate(r)
 	}
 	s := n.sender(c)
 	if s == nil {
@@ -251,5 +248,6 @@ func (n *Node) Tick(now Time) {
 		n.run(n.retryQuarantine)
 	}
 	n.purgeIfDue(now)
+	n.trimUndoIfDue(now)
 	n.decideAll(now)
 }

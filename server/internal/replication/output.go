@@ -37,9 +37,9 @@ const (
 	// Retry: another write came first. The driver runs the request again on the current state, with the same number, or
 	// calls Cancel if the request now fails.
 	Retry
-	// Refused: no other node has it. It was undone, but a new memory stays until another node stores one with its title.
+	// Refused: too few nodes have it. It is withdrawn, but a new memory stays until another node stores one with its title.
 	Refused
-	// Unknown: some but too few nodes have it. It may take effect.
+	// Unknown: too few nodes have it, but it cannot be withdrawn. It may take effect.
 	Unknown
 )
 

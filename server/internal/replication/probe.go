@@ -43,7 +43,7 @@ func (s *sender) tick(now Time) {
 	}
 	if s.isReady() && !s.awaiting && now.Elapsed-s.pinged >= interval {
 		s.pinged, s.awaiting = now.Elapsed, true
-		s.node.send(s.conn, &Ping{Sent: int64(now.Elapsed)})
+		s.node.send(s.conn, &Ping{Sent: int64(now.Elapsed), Barrier: s.passBarrier()})
 	}
 	s.compareIfDue(now)
 }
@@ -82,7 +82,6 @@ func (n *Node) Alive(now Time, c Conn) {
 }
 
 func (s *sender) pong(now Time, m *Pong) {
-	p := &s.node.peers[s.peer]
 	s.awaiting = false
 	s.measure(now, time.Duration(m.Sent), m.Wall)
 	s.remote.cursors, s.remote.sources = m.Cursors, m.Sources
@@ -90,10 +89,6 @@ func (s *sender) pong(now Time, m *Pong) {
 		s.settled, s.awaited = max(s.settled, s.mark), merge.Origin{}
 	}
 	s.mark = s.node.committed
-	if m.Undone != p.undone {
-		p.undone, p.repairs = m.Undone, true
-		s.compareAgain(now)
-	}
 	s.advance()
 	if s.all > s.told.All && now.Elapsed-s.toldAt >= s.node.options.Tuning.KeepDeleted/purgesPerTerm {
 		s.changes(nil) // lest the peer seems to have missed deletions

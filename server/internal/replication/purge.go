@@ -102,26 +102,6 @@ func (r *receiver) hello(now Time, m *Hello) {
 		n.closeConn(now, r.conn)
 		return
 	}
-	refusals := slices.DeleteFunc(slices.Clone(m.Refused), func(f Refusal) bool {
-		return !hasEpoch(m.Epochs, f.Origin.Epoch) || f.Former.Life != 0 && n.options.Validate(f.Former) != nil
-	})
-	if len(refusals) == 0 {
-		r.greet(now, m)
-		return
-	}
-	n.revoke(refusals, func(now Time, err error) {
-		switch {
-		case r.closed:
-		case err != nil:
-			n.closeConn(now, r.conn)
-		default:
-			r.greet(now, m)
-		}
-	})
-}
-
-func (r *receiver) greet(now Time, m *Hello) {
-	n := r.node
 	if !n.missedDeletion(m) {
 		r.welcome(now, m, false)
 		return
@@ -151,7 +131,7 @@ func (n *Node) missedDeletion(m *Hello) bool {
 
 func (r *receiver) welcome(now Time, m *Hello, isEmpty bool) {
 	n := r.node
-	r.epochs, r.opened = m.Epochs, now.Elapsed
+	r.epochs = m.Epochs
 	n.send(r.conn, &Welcome{
 		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Wall: now.Wall, IsEmpty: isEmpty,
 	})

@@ -9,19 +9,18 @@ import (
 
 // receiver merges the changes of one peer.
 type receiver struct {
-	node    *Node
-	conn    Conn
-	closed  bool
-	epochs  []Epoch       // of the other node, after Hello
-	opened  time.Duration // when Hello came
-	heard   time.Duration // when the last message came
-	merged  time.Duration // when the last merge ended
-	waiting []*Changes
-	merging bool
-	arrived time.Duration // when the last Changes came
-	series  int           // Changes that came with short pauses
-	due     time.Duration // when to merge the waiting ones
-	latest  time.Duration // upper limit of due
+	node     *Node
+	conn     Conn
+	closed   bool
+	epochs   []Epoch       // of the other node, after Hello
+	heard    time.Duration // when the last message came
+	waiting  []*Changes
+	merging  bool
+	barriers int           // see undoTrimmer.mark
+	arrived  time.Duration // when the last Changes came
+	series   int           // Changes that came with short pauses
+	due      time.Duration // when to merge the waiting ones
+	latest   time.Duration // upper limit of due
 }
 
 func (r *receiver) received(now Time, m Message) {
@@ -33,7 +32,10 @@ func (r *receiver) received(now Time, m Message) {
 	case *Hello:
 		r.hello(now, m)
 	case *Ping:
-		n.send(r.conn, &Pong{Sent: m.Sent, Wall: now.Wall, Cursors: n.cursorList(), Sources: n.sources(now), Undone: n.undone})
+		if m.Barrier {
+			r.barriers++
+		}
+		n.send(r.conn, &Pong{Sent: m.Sent, Wall: now.Wall, Cursors: n.cursorList(), Sources: n.sources(now)})
 	case *Changes:
 		r.collect(now, m)
 		r.merge(now)
@@ -85,25 +87,18 @@ func (r *receiver) merge(now Time) {
 	batch := r.waiting
 	r.waiting, r.merging = nil, true
 	var ack *Ack
-	var arrivals []arrival
-	ended := n.endedBefore(batch)
-	n.merge(func(tx Tx) (err error) {
+	n.merge(func(tx Tx) error {
 		ack = &Ack{Number: batch[len(batch)-1].Number}
-		arrivals, err = n.mergeBatch(tx, batch, ended, ack)
-		return err
+		return n.mergeBatch(tx, batch, ack)
 	}, func(now Time, err error) {
 		r.merging = false
 		if err == nil {
-			n.arrived(arrivals)
-			r.merged = now.Elapsed
 			for _, m := range batch {
 				n.learned(m.Items)
 			}
 			n.setCursor(batch[len(batch)-1].Cursor)
 		}
 		switch {
-		case r.closed && err == nil:
-			n.compareIfLate(r)
 		case r.closed:
 		case err != nil:
 			n.closeConn(now, r.conn)
@@ -115,59 +110,27 @@ func (r *receiver) merge(now Time) {
 	})
 }
 
-// compareIfLate has a peer compared again after its next Pong, if this node has merged changes from a closed connection after the
-// last comparison began. The peer may have undone them before, and the comparison may have missed them.
-func (n *Node) compareIfLate(r *receiver) {
-	for i := range n.peers {
-		if p := &n.peers[i]; hasEpoch(p.epochs, r.epoch()) && r.opened <= p.doubted && p.doubted <= r.merged {
-			p.undone = unknownUndone
-		}
-	}
-}
-
-// endedBefore returns memories that had ended when this node merged a change that it gets again, by the origin of the change. The
-// acknowledgement that said so may have been lost.
-func (n *Node) endedBefore(batch []*Changes) map[merge.Origin]merge.Item {
-	ended := map[merge.Origin]merge.Item{}
-	for _, m := range batch {
-		if !m.Reply {
-			continue
-		}
-		for _, item := range m.Items {
-			known := n.arrivals[item.Origin.Epoch]
-			if len(known) == 0 || item.Origin.Seq > known[len(known)-1].origin.Seq { // it is new
-				continue
-			}
-			if a, found := n.arrival(item.Origin, item.Key); found && merge.HasEnded(a.former, item) {
-				ended[item.Origin] = a.former
-			}
-		}
-	}
-	return ended
-}
-
 // mergeBatch merges changes and fills the acknowledgement.
-func (n *Node) mergeBatch(tx Tx, batch []*Changes, ended map[merge.Origin]merge.Item, ack *Ack) (arrivals []arrival, err error) {
+func (n *Node) mergeBatch(tx Tx, batch []*Changes, ack *Ack) error {
 	for _, m := range batch {
 		if p, ok := tx.(Prefetcher); ok {
 			if err := p.Prefetch(m.Items...); err != nil {
-				return nil, err
+				return err
 			}
 		}
 		for _, item := range m.Items {
 			former, state, err := n.mergeItem(tx, item)
 			if err != nil {
-				return nil, err
-			}
-			if state.Origin == item.Origin && former.Origin != item.Origin {
-				arrivals = append(arrivals, arrival{item.Origin, former})
+				return err
 			}
 			if state.Life == 0 {
 				ack.Quarantined = append(ack.Quarantined, item.Key)
 				continue
 			}
-			if e, found := ended[item.Origin]; found && former.Origin == item.Origin {
-				former = e
+			if m.Reply && former.Origin == item.Origin { // the first acknowledgement may have been lost
+				if former, err = replacedBy(tx, item); err != nil {
+					return err
+				}
 			}
 			earlier := slices.IndexFunc(ack.Superseded, func(i merge.Item) bool { return i.Key == item.Key })
 			if earlier >= 0 { // only the last state of an item counts
@@ -184,7 +147,7 @@ func (n *Node) mergeBatch(tx Tx, batch []*Changes, ended map[merge.Origin]merge.
 			}
 		}
 	}
-	return arrivals, tx.SetCursor(batch[len(batch)-1].Cursor)
+	return tx.SetCursor(batch[len(batch)-1].Cursor)
 }
 
 // mergeItem merges a received item. It returns the former state and the stored one. An item that this node cannot store goes
@@ -193,8 +156,8 @@ func (n *Node) mergeItem(tx Tx, item merge.Item) (former, stored merge.Item, err
 	if former, err = tx.Get(item.Key); err != nil {
 		return former, stored, err
 	}
-	if n.isRefused(item.Origin) {
-		return former, former, nil
+	if item, err = withUndone(tx, former, item); err != nil {
+		return former, stored, err
 	}
 	if reason := n.options.Validate(item); reason != nil {
 		if former.Life != 0 && merge.Equal(merge.Join(former, item), former) {
@@ -202,7 +165,7 @@ func (n *Node) mergeItem(tx Tx, item merge.Item) (former, stored merge.Item, err
 		}
 		return former, stored, tx.Quarantine(Quarantined{Item: item, Reason: reason.Error()})
 	}
-	if stored, err = merge.ApplyTo(tx, former, item); err != nil {
+	if stored, err = applyUndoably(tx, former, item); err != nil {
 		return former, stored, err
 	}
 	return former, stored, tx.Release(stored)
@@ -226,11 +189,7 @@ func (n *Node) mergeQuarantined(tx Tx, quarantined []Quarantined) error {
 		if n.options.Validate(q.Item) != nil {
 			continue
 		}
-		stored, err := merge.Apply(tx, q.Item)
-		if err != nil {
-			return err
-		}
-		if err := tx.Release(stored); err != nil {
+		if _, _, err := n.mergeItem(tx, q.Item); err != nil {
 			return err
 		}
 	}

@@ -19,7 +19,6 @@ type sender struct {
 	remote remote
 	probe
 	needsAll bool // see Welcome.IsEmpty
-	refusals int  // in Hello
 
 	number  uint64  // of the last Changes
 	frames  []frame // that are not acknowledged, oldest first
@@ -37,6 +36,7 @@ type sender struct {
 	reading bool          // a page of the log
 
 	confirmed int64 // as all, but merged
+	barrier   barrier
 	comparison
 }
 
@@ -72,19 +72,12 @@ func (s *sender) welcome(now Time, m *Welcome) {
 		return
 	}
 	if hasLostDisk := len(p.epochs) > 0 && !hasEpoch(m.Epochs, p.epochs[len(p.epochs)-1].ID); hasLostDisk {
-		n.acceptRefused(p.epochs)
-		n.compareAll(now)
+		n.compareAll()
 	}
-	if !slices.Equal(p.epochs, m.Epochs) { // it may have lost changes, and has forgotten what was refused
-		p.epochs, p.undone, p.differs = m.Epochs, 0, true
-		if s.refusals < len(n.refusals) {
-			p.refusals = slices.Clone(n.refusals)
-			n.closeConn(now, s.conn)
-			return
-		}
+	if !slices.Equal(p.epochs, m.Epochs) { // it may have lost changes
+		p.epochs, p.differs = m.Epochs, true
 	}
 	p.sender, s.opened = s, now.Elapsed
-	p.refusals = p.refusals[min(s.refusals, len(p.refusals)):]
 	s.measure(now, s.pinged, m.Wall)
 	start := s.remote.position(n.epochs)
 	if s.needsAll = m.IsEmpty; s.needsAll {
@@ -96,7 +89,7 @@ func (s *sender) welcome(now Time, m *Welcome) {
 	}
 	s.told, s.confirmed, s.settled, s.mark = start, s.all, s.all, n.last
 	if p.differs {
-		s.compareAgain(now)
+		s.compareAgain()
 	}
 	s.goLive()
 }
@@ -119,7 +112,7 @@ func (s *sender) isDuplicate() bool {
 func (s *sender) prepared(before int64, items []merge.Item) {
 	switch isSlow := s.pending > s.node.options.Tuning.Window; {
 	case !s.isReady() || !s.isLive:
-	case isSlow || s.node.merges.haveRefused(): // the peer gets the rest from the log
+	case isSlow: // the peer gets the rest from the log
 		if s.own >= s.live {
 			s.own = before
 		}
@@ -157,7 +150,7 @@ func (s *sender) withAwaited(items []merge.Item, upto int64) []merge.Item {
 		if w.sent[s.peer] != 0 {
 			return
 		}
-		w.sent[s.peer], w.hasLeft = s.number+1, true
+		w.sent[s.peer] = s.number + 1
 		for _, e := range w.edits {
 			isSame := func(i merge.Item) bool { return i.Key == e.after.Key }
 			if !e.current.IsLocal() && !slices.ContainsFunc(items, isSame) {

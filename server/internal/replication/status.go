@@ -20,14 +20,13 @@ type PeerStatus struct {
 	RoundTrip  time.Duration // the longest of late
 	ClockAhead time.Duration
 	Compared   time.Duration // monotonic time when the last comparison of all items ended; 0 if there was none
-	Refusals   int           // refused states that it may have, and does not know of
 }
 
 // Status returns a snapshot.
 func (n *Node) Status(now Time) NodeStatus {
 	status := NodeStatus{Last: n.last, Waiting: len(n.writes), Undone: n.undone, Repaired: n.repaired}
 	for _, p := range n.peers {
-		peer := PeerStatus{Ignored: p.ignored, Refusals: len(p.refusals)}
+		peer := PeerStatus{Ignored: p.ignored}
 		if p.clock.known {
 			peer.ClockAhead = time.Duration(p.clock.start-now.Wall) + now.Elapsed
 		}

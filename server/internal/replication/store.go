@@ -32,6 +32,7 @@ type Store interface {
 // Tx is a transaction of a Store.
 type Tx interface {
 	merge.State
+	UndoLog
 	// SetCursor replaces Own and All of the cursor with the same epoch.
 	SetCursor(Cursor) error
 	// SetPurged notes that the trace of a deletion is removed: it raises Purged of the cursor with the epoch of the change's

@@ -25,8 +25,12 @@ type write struct {
 	ends     []end    // see there
 	isFinal  bool     // see Node.acknowledge
 	holds    int      // how many calls of Node.restoreEnds it waits for
-	hasLeft  bool     // it was sent to another node
-	answered bool     // another node may have merged some of it, even if that does not count: it cannot be undone
+	answered bool     // another node may have merged some of it, even if that does not count
+	// isLasting is set if the write cannot be withdrawn: it has made a deletion final, or the store has failed since an earlier try, so that
+	// nobody knows which changes other nodes have.
+	isLasting  bool
+	isCanceled bool
+	isLost     bool // another change has removed some of its effect
 }
 
 type stage int
@@ -35,7 +39,8 @@ const (
 	running   stage = iota // the client's transaction
 	waiting                // for copies
 	restoring              // see Node.restoreEnds
-	refused                // waits to be undone
+	refused                // waits to be withdrawn
+	withdrawn              // waits until that is stored
 )
 
 // edit is what a write made of one item.
@@ -45,6 +50,7 @@ type edit struct {
 	before, after merge.Item
 	current       merge.Item // the latest state of the item
 	former        merge.Item // as before, with what other nodes changed since: the item returns to it if the write is refused
+	times         []int64    // of the changes that it made, also in earlier tries
 	overwriter    *edit      // a later write of this node that changed the same fields
 	gone          bool       // another node's change or the undoing of a write has removed the effect
 }
@@ -79,11 +85,14 @@ func (n *Node) dialIfNeeded() {
 
 // Cancel ends a write that changed nothing, or whose transaction failed. No Decision follows.
 func (n *Node) Cancel(id uint64) {
-	if w := n.write(id); w != nil {
-		for _, e := range w.edits { // from an earlier try
-			n.detach(e)
-		}
+	w := n.write(id)
+	switch {
+	case w == nil:
+	case len(w.edits) == 0:
 		n.drop(w)
+	default: // an earlier try may have left something
+		w.isCanceled = true
+		n.refuse(w)
 	}
 }
 
@@ -126,7 +135,7 @@ func (n *Node) removeEdits(w *write) {
 // retry has the client's transaction run again: another write came first.
 func (n *Node) retry(now Time, w *write) {
 	if now.Elapsed >= w.deadline {
-		n.end(w, Unknown)
+		n.refuse(w)
 		return
 	}
 	w.stage = running
@@ -166,27 +175,26 @@ func (n *Node) Prepared(now Time, changes []Change) {
 		}
 	}
 	for _, w := range lost {
-		n.retry(now, w)
+		w.isLost = true
+		n.decide(now, w)
 	}
 }
 
 // begin starts the wait for a try of the write.
 func (w *write) begin() {
 	w.stage, w.copies, w.denied, w.judged, w.isLocal = waiting, 0, 0, 0, true
-	w.ends, w.isFinal = nil, false
+	w.ends, w.isFinal, w.isLost = nil, false, false
 	w.try++
 	clear(w.sent)
 }
 
 func (n *Node) edit(w *write, c Change) {
 	w.last, w.isLocal = c.Seq, w.isLocal && c.IsLocal()
-	made := &edit{write: w, try: w.try, before: c.Before, after: c.Item, former: c.Before}
+	made := &edit{write: w, try: w.try, before: c.Before, after: c.Item, former: c.Before, times: merge.Times(c.Before, c.Item)}
 	isOld := func(e *edit) bool { return e.write == w && e.after.Key == c.Key }
 	if i := slices.IndexFunc(w.edits, isOld); i >= 0 { // from an earlier try
-		if !w.edits[i].gone {
-			made.former = w.edits[i].former
-		}
-		n.detach(w.edits[i])
+		made.times = append(made.times, w.edits[i].times...)
+		made.former = merge.Join(made.former, n.withdraw(w.edits[i]))
 	}
 	w.edits = append(slices.DeleteFunc(w.edits, isOld), made)
 	edits := slices.DeleteFunc(n.edits[c.Key], isOld)
@@ -246,7 +254,7 @@ func (n *Node) learned(items []merge.Item) {
 
 // Committed implements Observer.
 func (n *Node) Committed(now Time, last int64) {
-	n.committed = max(n.committed, last)
+	n.committed, n.trimmer.isEmpty = max(n.committed, last), false
 	n.decideAll(now)
 }
 
@@ -258,7 +266,13 @@ func (n *Node) decideAll(now Time) {
 
 // decide ends the wait of a write if there is nothing more to expect.
 func (n *Node) decide(now Time, w *write) {
-	if w.stage != waiting || w.holds > 0 || w.last > n.committed {
+	switch {
+	case w.stage != waiting || w.holds > 0:
+		return
+	case w.isLost:
+		n.retry(now, w)
+		return
+	case w.last > n.committed:
 		return
 	}
 	if 1+bits.OnesCount64(w.copies) >= n.options.Writes || w.isLocal {
@@ -270,22 +284,8 @@ func (n *Node) decide(now Time, w *write) {
 	case n.knowsEnd(w) || len(w.ends) > 0 && !isOpen:
 		n.restoreEnds(w)
 	case isOpen:
-	case w.answered:
-		n.end(w, Unknown)
 	default:
-		n.abandon(now, w)
-		w.stage = refused
-		n.merges.wantUndo = true
-		n.proceed()
-	}
-}
-
-// abandon closes the connections on which a write may still be on its way.
-func (n *Node) abandon(now Time, w *write) {
-	for i := range n.peers {
-		if s := n.peers[i].sender; s != nil && w.sent[i] != 0 {
-			n.closeConn(now, s.conn)
-		}
+		n.refuse(w)
 	}
 }
 

@@ -101,7 +101,7 @@ func (t transaction) Create(m memory.Memory) (memory.Memory, error) {
 func (t transaction) CreateRefused(m memory.Memory) error {
 	m = m.Normalize()
 	old, err := t.Rows.Get(keyOf(m))
-	if err != nil || old.Memory != nil {
+	if err != nil || old.Memory != nil || old.IsDeleting() {
 		return err
 	}
 	if err := t.checkIDUnused(m.ID); err != nil {

@@ -54,10 +54,10 @@ func (c *cluster) isExplained(register, value string) bool {
 			if w.register != register || w.value != value || value == "" && c.overlooked(r, register) {
 				continue
 			}
-			switch {
-			case r.outcome == acknowledged || r.outcome == unknown || r.outcome == refused && c.leaked(r) && !c.mustVanish(r):
+			if r.mayTakeEffect() {
 				possible = possible || !c.isReplaced(register, r)
-			case r.outcome == refused && value != "" && (r.isNew || c.leaked(r)): // it stays unless it hides another memory
+			}
+			if r.outcome == refused && value != "" && (r.isNew || c.isContinued(r)) { // it stays unless it hides another memory
 				possible = possible || c.isExplained(register, "")
 			}
 		}
@@ -65,19 +65,42 @@ func (c *cluster) isExplained(register, value string) bool {
 	return possible
 }
 
+func (r *request) mayTakeEffect() bool {
+	return r.outcome == acknowledged || r.outcome == unknown || r.isRefusalLost
+}
+
+// isContinued reports whether a client updated a part of what a refused request had stored, before its node knew of the refusal. The memory
+// must stay for that update.
+func (c *cluster) isContinued(refused *request) bool {
+	wasShown := func(made change) bool {
+		return slices.ContainsFunc(refused.made, func(r change) bool { return r.Key == made.Key && r.Life == made.Life })
+	}
+	return slices.ContainsFunc(c.requests, func(r *request) bool {
+		overlaps := r.start < refused.end && refused.start < r.end && refused.changes(keyOf(r.Argument))
+		return (r.Verb == Content || r.Verb == Tags) && r.mayTakeEffect() && (overlaps || slices.ContainsFunc(r.made, wasShown))
+	})
+}
+
 // overlooked reports whether a deletion that was not acknowledged did not know of an acknowledged change. It must not destroy that.
 func (c *cluster) overlooked(deletion *request, register string) bool {
-	if deletion.outcome == acknowledged || len(deletion.removed) == 0 || strings.HasPrefix(register, "archive ") {
+	if deletion.outcome == acknowledged || c.isFinal(deletion) || len(deletion.removed) == 0 || strings.HasPrefix(register, "archive ") {
 		return false
 	}
 	return slices.ContainsFunc(c.requests, func(r *request) bool {
-		return r.outcome == acknowledged && slices.ContainsFunc(r.writes, func(w write) bool {
+		return r.outcome == acknowledged && !c.hasLost(r, deletion) && slices.ContainsFunc(r.writes, func(w write) bool {
 			return w.register == register && w.value != "" && !c.isReplaced(register, r) && !slices.ContainsFunc(deletion.removed, func(known write) bool {
 				return known.register == register && (known.value == w.value || slices.ContainsFunc(c.writers(register, known.value), func(writer *request) bool {
 					return !c.precedes(writer, r)
 				}))
 			})
 		})
+	})
+}
+
+// isFinal reports whether a deletion was acknowledged by enough nodes, but its client got no answer in time.
+func (c *cluster) isFinal(deletion *request) bool {
+	return slices.ContainsFunc(c.nodes[0].disk.image.items, func(i change) bool {
+		return i.Details != nil && slices.Contains(deletion.times, i.Details.Ended)
 	})
 }
 
@@ -116,40 +139,15 @@ func (c *cluster) precedes(a, b *request) bool {
 	if end >= b.start || 2*c.Writes <= c.Nodes {
 		return false
 	}
-	return !slices.ContainsFunc(c.losses, func(loss int64) bool { return a.attempted < loss && loss < b.end })
+	return !c.hasLost(a, b)
+}
+
+// hasLost reports whether a disk lost data between the last write of one request and the end of another one.
+func (c *cluster) hasLost(a, b *request) bool {
+	return slices.ContainsFunc(c.losses, func(loss int64) bool { return a.attempted < loss && loss < b.end })
 }
 
 const clockError = 20 * time.Millisecond
-
-// leaked reports whether another node got the state that a refused request left, maybe with later changes. The node of the
-// request could not know that.
-func (c *cluster) leaked(r *request) bool {
-	for _, n := range c.nodes {
-		if n.index != r.Node%c.Nodes && slices.ContainsFunc(n.received, r.made) {
-			return true
-		}
-	}
-	return false
-}
-
-// mustVanish reports whether a refused request must leave no effect at all: all nodes had the same state of the memory, no other request
-// changed it since, and no node restarted. Otherwise another state may have its effect, or a node does not know any more what it replaced.
-func (c *cluster) mustVanish(refused *request) bool {
-	isLater := func(at int64) bool { return at > refused.start }
-	return !c.failed && !refused.isBehind && !slices.ContainsFunc(c.restarts, isLater) && !slices.ContainsFunc(c.requests, func(r *request) bool {
-		return r != refused && r.outcome != failed && isLater(r.end) && slices.ContainsFunc(slices.Concat(r.tried, r.writes), func(w write) bool {
-			return refused.changes(merge.Key{Name: strings.TrimSuffix(w.register, " tags")})
-		})
-	})
-}
-
-// made reports whether an item may have the effect of a refused request.
-func (r *request) made(i merge.Item) bool {
-	if i.Memory != nil && (i.Memory.Content == r.value || i.Memory.Tags[0] == r.value) {
-		return true
-	}
-	return i.Origin.Epoch == r.first.Epoch && i.Origin.Seq >= r.first.Seq && i.Origin.Seq <= r.last && r.changes(i.Key)
-}
 
 // changes reports whether a request wrote to an item.
 func (r *request) changes(key merge.Key) bool {
@@ -178,6 +176,9 @@ func (c *cluster) dump() string {
 					if changed != 0 {
 						fmt.Fprintf(&out, ",%d:%.3f", f, ms(changed-epochStart))
 					}
+				}
+				for _, at := range d.Withdrawn {
+					fmt.Fprintf(&out, ",not %.3f", ms(at-epochStart))
 				}
 				fmt.Fprintf(&out, ",replaces:%.3f,deleted:%.3f,ended:%.3f%v", ms(d.Replaces-epochStart), ms(d.Deleted-epochStart), ms(d.Ended-epochStart), d.Aliases)
 			}

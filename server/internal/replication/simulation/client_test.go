@@ -17,23 +17,24 @@ type request struct {
 	number     uint64 // of replication.Node.Begin
 	start, end int64
 	outcome    outcome
-	failed     error        // of the last try
-	id         string       // of the memory that the client means
-	copied     string       // id of the copy that a rename made
-	source     merge.Key    // of the memory that a rename deleted
-	firstPart  *request     // of a rename or restore whose second part this is
-	archived   int64        // life of the archived state that was restored
-	restored   int64        // time of that
-	isNew      bool         // it creates a memory
-	writes     []write      // of the last try
-	tried      []write      // of the tries before
-	tries      int          // again
-	attempted  int64        // when the last try ran
-	isBehind   bool         // another node had a different state of the memory before the request
-	clockError int64        // by how much the times of its changes may be ahead
-	removed    []write      // what its node showed of the memories that it deleted, in any try
-	first      merge.Origin // of the first try
-	last       int64        // change of the node when the request was refused
+	failed     error     // of the last try
+	id         string    // of the memory that the client means
+	copied     string    // id of the copy that a rename made
+	source     merge.Key // of the memory that a rename deleted
+	firstPart  *request  // of a rename or restore whose second part this is
+	archived   int64     // life of the archived state that was restored
+	restored   int64     // time of that
+	isNew      bool      // it creates a memory
+	writes     []write   // of the last try
+	tried      []write   // of the tries before
+	tries      int       // again
+	attempted  int64     // when the last try ran
+	times      []int64   // of its changes
+	clockError int64     // by how much the times of its changes may be ahead
+	removed    []write   // what its node showed of the memories that it deleted, in any try
+	made       []change  // by the last try
+
+	isRefusalLost bool // see noteDiskLoss
 }
 
 const never = int64(1) << 62
@@ -82,7 +83,6 @@ func (n *node) try(r *request) error {
 		if err != nil || !found {
 			return errNotFound
 		}
-		r.isBehind = r.isBehind || !n.cluster.haveEqual(key) // the memory may have another title now
 		item, err := tx.Get(key)
 		if err != nil {
 			return err
@@ -148,7 +148,7 @@ func (r *request) create(tx replication.Tx, at int64) error {
 func (n *node) createRefused(r *request) {
 	_ = n.disk.Update(func(tx replication.Tx) error {
 		item, err := tx.Get(keyOf(r.Argument))
-		if err != nil || item.Exists() {
+		if err != nil || item.Exists() || item.IsDeleting() {
 			return err
 		}
 		at := n.timestamp(r)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/server/internal/merge"
+	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/replication"
 )
 
@@ -44,7 +44,6 @@ type cluster struct {
 	ids      [len(titles)]string // of the memories with these titles, as the latest answers have them
 	stuck    []*request          // that no node answered
 	failed   bool                // a disk failed to commit
-	restarts []int64             // when nodes started again
 	losses   []int64             // times when disks lost synced changes
 	views    []view
 	trace    tracer
@@ -107,9 +106,8 @@ type node struct {
 	isolated    bool
 	deaf        []int // nodes from which no message arrives
 	rejected    []string
-	received    []merge.Item // for the check
-	synced      int64        // when the last sync under way ends
-	savedAt     int64        // when the copy of the disk was made
+	synced      int64 // when the last sync under way ends
+	lostAt      int64 // when its disk last lost synced changes
 }
 
 func (n *node) time() replication.Time {
@@ -124,14 +122,13 @@ func (n *node) timestamp(r *request) int64 {
 	if !reliable {
 		r.clockError = max(r.clockError, n.ahead)
 	}
-	n.latest = max(n.latest+1, now)
+	n.latest = memory.NextTime(max(n.latest, now-1), now&^1023|int64(2*n.index)) // as memory.Clock
+	r.times = append(r.times, n.latest)
 	return n.latest
 }
 
 func (n *node) start() {
-	if n.run++; n.run > 1 {
-		n.cluster.restarts = append(n.cluster.restarts, n.cluster.now)
-	}
+	n.run++
 	s, _ := n.disk.Start(n.cluster.random.Uint64())
 	n.latest = max(n.latest, s.Clock)
 	n.note(n.disk.image.items)

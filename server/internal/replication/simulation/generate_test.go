@@ -31,6 +31,9 @@ func Generate(seed uint64) (Config, []Step) {
 	case 1, 2:
 		g.lateWrites()
 		return g.config, g.steps
+	case 3:
+		g.lostAnswers()
+		return g.config, g.steps
 	}
 	for range 5 + g.IntN(20) {
 		if g.IntN(10) < g.faults {
@@ -107,6 +110,32 @@ func (g *generator) lateWrites() {
 		requests(4, func() int { return (late + 1 + g.IntN(g.config.Nodes-1)) % g.config.Nodes })
 		g.add(late, Connect, 0)
 		requests(3, anyNode)
+	}
+}
+
+// lostAnswers makes a history in which a node hears nobody. It misses writes, and refuses its own although the others store them. Nodes
+// fail before they learn of that.
+func (g *generator) lostAnswers() {
+	deaf := g.IntN(g.config.Nodes)
+	for title := range g.titles {
+		g.add(g.IntN(g.config.Nodes), Create, title)
+	}
+	g.at += 5 * time.Millisecond
+	for i := 1; i < g.config.Nodes; i++ {
+		g.steps = append(g.steps, Step{At: g.at, Node: deaf, Verb: Deafen, Argument: (deaf + i) % g.config.Nodes})
+	}
+	for range 2 + g.IntN(6) {
+		g.add([...]int{deaf, g.IntN(g.config.Nodes)}[g.IntN(2)], g.request(), g.IntN(g.titles))
+	}
+	g.at += time.Duration(g.IntN(300)) * time.Millisecond
+	for node := range g.config.Nodes {
+		if g.IntN(3) > 0 {
+			g.add(node, Crash, g.IntN(30))
+		}
+	}
+	for range g.faults {
+		g.fault()
+		g.add(g.IntN(g.config.Nodes), g.request(), g.IntN(g.titles))
 	}
 }
 

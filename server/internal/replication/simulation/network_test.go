@@ -111,14 +111,6 @@ func (l *link) deliver(to int, m replication.Message) {
 		if e.closed {
 			return
 		}
-		switch m := m.(type) {
-		case *replication.Changes:
-			e.node.received = append(e.node.received, m.Items...)
-		case *replication.Hello:
-			for _, r := range m.Refused {
-				e.node.received = append(e.node.received, r.Former)
-			}
-		}
 		if l.cluster.trace.messages {
 			l.cluster.log("%d to %d: %T %+v", l.ends[1-to].node.index, e.node.index, m, m)
 		}

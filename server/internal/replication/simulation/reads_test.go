@@ -3,10 +3,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
-
-	"chaosctl/server/internal/merge"
 )
 
 // view is what clients read from a register of a node for a while.
@@ -55,7 +52,7 @@ func (c *cluster) checkReads() error {
 	}
 	for i, v := range c.views {
 		writers := c.writers(v.register, v.value)
-		if v.value == "" || len(writers) == 0 || c.isReturning(v.register) {
+		if v.value == "" || len(writers) == 0 {
 			continue
 		}
 		for _, r := range c.requests {
@@ -66,13 +63,6 @@ func (c *cluster) checkReads() error {
 		}
 	}
 	return nil
-}
-
-// isReturning reports whether nodes may have returned to an older value of a register for a moment, after a refused write.
-func (c *cluster) isReturning(register string) bool {
-	return slices.ContainsFunc(c.requests, func(r *request) bool {
-		return r.outcome == refused && r.changes(merge.Key{Name: strings.TrimSuffix(register, " tags")}) && c.leaked(r) && !c.mustVanish(r)
-	})
 }
 
 // writers returns the requests that may have given a register a value.

@@ -116,21 +116,19 @@ func (c *cluster) step(index int, s Step) {
 	case Crash:
 		n.restart(pause)
 	case Wipe:
-		c.losses = append(c.losses, c.now)
 		n.stop()
 		n.disk = disk{node: n, twin: n.disk.twin}
 		n.disk.twin.wipe()
+		n.noteDiskLoss()
 		n.restart(pause)
 	case Save:
 		n.disk.save()
-		n.savedAt = c.now
 	case Revert:
 		if n.disk.saved != nil {
-			c.losses = append(c.losses, c.now)
-			n.forgetRefusals()
 			n.stop()
 			n.disk.image = n.disk.saved.clone()
 			n.disk.twin.revert()
+			n.noteDiskLoss()
 			n.restart(pause)
 		}
 	case Pause:
@@ -166,15 +164,6 @@ func (c *cluster) step(index int, s Step) {
 		n.collect()
 	case Sleep:
 		c.runUntil(c.now + int64(pause))
-	}
-}
-
-// forgetRefusals is called when a disk returns to the saved copy. That has the writes that were refused later.
-func (n *node) forgetRefusals() {
-	for _, r := range n.cluster.requests {
-		if r.Node%n.cluster.Nodes == n.index && r.outcome == refused && r.start <= n.savedAt && n.savedAt <= r.end {
-			r.outcome = unknown
-		}
 	}
 }
 
@@ -243,7 +232,6 @@ func (n *node) validate(i merge.Item) error {
 func (c *cluster) start(n *node, r *request) {
 	c.requests = append(c.requests, r)
 	r.start, r.end = c.now, never
-	r.isBehind = !c.haveEqual(keyOf(r.Argument % len(titles)))
 	if n.core == nil {
 		r.outcome = failed
 		c.log("%v: connection refused", r.Step)
@@ -267,9 +255,6 @@ func (n *node) giveUp(r *request) {
 
 // attempt runs the transaction of a request.
 func (n *node) attempt(r *request) {
-	if r.first.Seq == 0 {
-		r.first = merge.Origin{Epoch: n.disk.epoch(), Seq: n.disk.image.last + 1}
-	}
 	r.attempted = n.cluster.now
 	err := n.try(r)
 	if err != nil {
@@ -282,6 +267,7 @@ func (n *node) attempt(r *request) {
 		}
 		return
 	}
+	r.made = slices.Clone(n.disk.transaction.changes)
 	n.sync(func() {})
 }
 
@@ -299,7 +285,6 @@ func (n *node) decided(d replication.Decision) {
 		case replication.Acknowledged:
 			n.cluster.finish(r, acknowledged)
 		case replication.Refused:
-			r.last = n.disk.image.last
 			n.cluster.finish(r, refused)
 			if r.isNew {
 				n.createRefused(r)
@@ -362,25 +347,11 @@ func (c *cluster) recover() error {
 	return nil
 }
 
-// haveEqual reports whether all nodes have the same state of an item.
-func (c *cluster) haveEqual(key merge.Key) bool {
-	get := func(n *node) merge.Item {
-		if at := n.disk.image.find(key); at >= 0 {
-			return n.disk.image.items[at].Item
-		}
-		return merge.Item{Key: key}
-	}
-	return !slices.ContainsFunc(c.nodes, func(n *node) bool { return !merge.Equal(get(n), get(c.nodes[0])) })
-}
-
 // agree reports whether all nodes are up, connected, and have the same items.
 func (c *cluster) agree() bool {
 	first := &c.nodes[0].disk.image
 	for _, n := range c.nodes {
-		if n.core == nil || c.now < n.pausedUntil || len(n.disk.image.quarantine) > 0 || !sameItems(first, &n.disk.image) {
-			return false
-		}
-		if slices.ContainsFunc(n.core.Status(n.time()).Peers, func(p replication.PeerStatus) bool { return p.Refusals > 0 }) {
+		if n.core == nil || c.now < n.pausedUntil || n.core.Status(n.time()).Waiting > 0 || len(n.disk.image.quarantine) > 0 || !sameItems(first, &n.disk.image) {
 			return false
 		}
 	}

@@ -28,6 +28,7 @@ type image struct {
 	epochs       []replication.Epoch
 	cursors      []replication.Cursor
 	quarantine   []replication.Quarantined
+	undo         undoLog
 	last, purged int64
 }
 
@@ -36,6 +37,7 @@ type former struct {
 	commit       int // number of the transaction
 	last, purged int64
 	quarantine   []replication.Quarantined
+	undo         undoLog
 	item         *change            // nil if another thing changed
 	cursor       replication.Cursor // zero if another thing changed
 }
@@ -77,7 +79,7 @@ func (i *image) set(c change) {
 // crash loses the changes that are not durable.
 func (d *disk) crash() {
 	for _, f := range slices.Backward(d.unsynced) {
-		d.image.last, d.image.purged, d.image.quarantine = f.last, f.purged, f.quarantine
+		d.image.last, d.image.purged, d.image.quarantine, d.image.undo = f.last, f.purged, f.quarantine, f.undo
 		if f.cursor.Epoch != 0 {
 			*d.image.cursor(f.cursor.Epoch) = f.cursor
 		}
@@ -267,7 +269,7 @@ func (t *transaction) keyOf(id string) (key merge.Key, found bool) {
 
 // note keeps the state before a change.
 func (t *transaction) note(f former) {
-	f.commit, f.last, f.purged, f.quarantine = t.commits, t.image.last, t.image.purged, t.image.quarantine
+	f.commit, f.last, f.purged, f.quarantine, f.undo = t.commits, t.image.last, t.image.purged, t.image.quarantine, t.image.undo
 	t.unsynced = append(t.unsynced, f)
 }
 
@@ -291,6 +293,7 @@ func (t *transaction) Put(item merge.Item) error {
 	made := change{Seq: i.last, Item: item, Write: t.write}
 	if i.set(made); item.Life == 0 {
 		i.items = slices.DeleteFunc(i.items, func(c change) bool { return c.Key == item.Key })
+		t.removeUndo(func(e undoEntry) bool { return e.Item.Key == item.Key })
 	}
 	if t.write != 0 {
 		made.Before = before.Item
@@ -303,7 +306,10 @@ func (t *transaction) Put(item merge.Item) error {
 		}
 	}
 	t.changes = append(t.changes, made)
-	return nil
+	if t.write == 0 {
+		return nil
+	}
+	return replication.LogReplaced(t, before.Item, item)
 }
 
 func (t *transaction) SetCursor(c replication.Cursor) error {

@@ -30,18 +30,14 @@ func testItems() []merge.Item {
 		{Key: key, Life: 5, ID: "id", Details: &merge.Details{Deleted: 6, Removed: &m}},
 		{Key: link, Life: 8, Record: &memory.Record{Kind: memory.KindLink, Key: "a/b", Timestamp: 8, Value: []byte("{}")}},
 		{Key: link, Life: 9, Record: &memory.Record{Kind: memory.KindLink, Key: "a/b", Timestamp: 9, Deleted: true}},
+		{Key: link, Life: 9, Record: &memory.Record{Kind: memory.KindLink, Key: "a/b", Timestamp: 9, Deleted: true}, Details: &merge.Details{Withdrawn: []int64{7, 9}}},
 	}
 }
 
 func TestMessagesSurviveEncoding(t *testing.T) {
 	t.Parallel()
 	items := testItems()
-	var refusals []replication.Refusal
-	for _, i := range append(items, merge.Item{Key: items[0].Key}) {
-		refusals = append(refusals, replication.Refusal{Origin: merge.Origin{Epoch: 1<<64 - 1, Seq: 6}, Former: i})
-	}
 	messages := []replication.Message{
-		&replication.Hello{Protocol: 1, Refused: refusals},
 		&replication.Hello{Protocol: 1, Cluster: "c", Epochs: []replication.Epoch{{ID: 1<<64 - 1, Start: 4}}},
 		&replication.Welcome{Protocol: 2, Cursors: []replication.Cursor{{Epoch: 1<<64 - 1, Own: 1, All: 2}}},
 		&replication.Changes{Number: 3, Cursor: replication.Cursor{Epoch: 1 << 63, Own: -1, All: 1 << 50}, Items: items, Reply: true},
@@ -49,7 +45,7 @@ func TestMessagesSurviveEncoding(t *testing.T) {
 		&replication.Changes{Number: 5, Items: items[1:]},
 		&replication.Changes{Number: 6, Items: []merge.Item{}},
 		&replication.Ack{Number: 7, Superseded: items[:1], Quarantined: []merge.Key{items[0].Key, items[3].Key}},
-		&replication.Ping{Sent: 8}, &replication.Pong{Sent: 9, Wall: 10, Undone: 11},
+		&replication.Ping{Sent: 8}, &replication.Pong{Sent: 9, Wall: 10},
 		&replication.Compare{Items: []replication.Summary{{Key: items[0].Key, Life: 5, Hash: 1<<64 - 1}}},
 		&replication.Missing{Keys: []merge.Key{items[3].Key}},
 	}

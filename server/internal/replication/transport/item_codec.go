@@ -88,6 +88,10 @@ func appendItem(b []byte, i *merge.Item) []byte {
 		b = binary.AppendVarint(b, d.Deleted)
 		b = binary.AppendVarint(b, d.Ended)
 		b = appendTexts(b, d.Aliases)
+		b = binary.AppendUvarint(b, uint64(len(d.Withdrawn)))
+		for _, at := range d.Withdrawn {
+			b = binary.AppendVarint(b, at)
+		}
 	}
 	b[start] = flags
 	return b
@@ -217,6 +221,9 @@ func (d *decoder) item(i *merge.Item) {
 		i.Details.Replaces, i.Details.Deleted, i.Details.Ended = d.varint(), d.varint(), d.varint()
 		if aliases := d.texts(); len(aliases) > 0 {
 			i.Details.Aliases = aliases
+		}
+		for range d.count() {
+			i.Details.Withdrawn = append(i.Details.Withdrawn, d.varint())
 		}
 		if has(isRemoved) {
 			i.Details.Removed, i.Memory = i.Memory, nil

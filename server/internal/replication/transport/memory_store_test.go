@@ -159,3 +159,7 @@ func (t *memoryTx) SetCursor(c replication.Cursor) error {
 func (*memoryTx) Quarantine(replication.Quarantined) error { return nil }
 func (*memoryTx) Release(merge.Item) error                 { return nil }
 func (*memoryTx) SetPurged(replication.Change) error       { return nil }
+func (*memoryTx) AddUndo(replication.UndoEntry) error      { return nil }
+func (*memoryTx) TrimUndo(int64, int) (int64, error)       { return 0, nil }
+
+func (*memoryTx) UndoEntries(merge.Key, int) ([]replication.UndoEntry, error) { return nil, nil }

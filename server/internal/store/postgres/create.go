@@ -78,14 +78,15 @@ func create(ctx context.Context, databaseURL string, items iter.Seq2[[]replicati
 	if err != nil {
 		return err
 	}
-	if _, err := conn.Exec(ctx, unfinished.use()+createVersion+steps[0]); err != nil {
+	tables, indexes := splitMigrations(steps)
+	if _, err := conn.Exec(ctx, unfinished.use()+createVersion+tables); err != nil {
 		return err
 	}
 	last, clock, err := unfinished.load(ctx, config.ConnConfig, items)
 	if err != nil {
 		return err
 	}
-	if err := unfinished.createIndexes(ctx, config.ConnConfig, conn, steps[1:]); err != nil {
+	if err := unfinished.createIndexes(ctx, config.ConnConfig, conn, indexes); err != nil {
 		return err
 	}
 	return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {

@@ -15,6 +15,7 @@ func (t *tx) replace(old, r *row) error {
 	t.putAliases(old.Item, r.Item)
 	delete(t.unusedIDs, r.ID)
 	if r.Life == 0 { // as if it had never been used
+		t.removeUndo(r.Key)
 		return nil
 	}
 	switch {

@@ -143,17 +143,17 @@ func scanQuarantined(rows pgx.Rows) (q replication.Quarantined, err error) {
 
 const (
 	selectQuarantined = "SELECT item, reason FROM quarantine"
-	byQuarantinedKey  = " WHERE kind = $1 AND namespace = $2 AND name = $3"
+	byItemKey         = " WHERE kind = $1 AND namespace = $2 AND name = $3"
 )
 
-func quarantineArgs(key merge.Key) []any { return []any{string(key.Kind), key.Namespace, key.Name} }
+func itemKeyArgs(key merge.Key) []any { return []any{string(key.Kind), key.Namespace, key.Name} }
 
 // Quarantine keeps a received item that this node cannot store, joined with a former state of it.
 func (t *tx) Quarantine(q replication.Quarantined) error {
 	t.writes++
 	t.writer.hasQuarantine = true
-	key := quarantineArgs(q.Item.Key)
-	former, err := queryAll(t.query, scanQuarantined, selectQuarantined+byQuarantinedKey, key...)
+	key := itemKeyArgs(q.Item.Key)
+	former, err := queryAll(t.query, scanQuarantined, selectQuarantined+byItemKey, key...)
 	for _, f := range former {
 		q.Item = merge.Join(f.Item, q.Item)
 	}
@@ -161,7 +161,7 @@ func (t *tx) Quarantine(q replication.Quarantined) error {
 	if err = errors.Join(err, jsonErr); err != nil {
 		return fmt.Errorf("quarantining %s %q: %w", q.Item.Kind, q.Item.Name, err)
 	}
-	t.exec("DELETE FROM quarantine"+byQuarantinedKey, encodeArgs(key)...)
+	t.exec("DELETE FROM quarantine"+byItemKey, encodeArgs(key)...)
 	t.exec("INSERT INTO quarantine (kind, namespace, name, item, reason) VALUES ($1, $2, $3, $4, $5)",
 		encodeArgs(append(key, string(text), q.Reason))...)
 	return t.err
@@ -171,7 +171,7 @@ func (t *tx) isQuarantined(key merge.Key) (bool, error) {
 	if !t.writer.hasQuarantine {
 		return false, nil
 	}
-	return queryValue[bool](t.query, "SELECT EXISTS (SELECT 1 FROM quarantine"+byQuarantinedKey+")", quarantineArgs(key)...)
+	return queryValue[bool](t.query, "SELECT EXISTS (SELECT 1 FROM quarantine"+byItemKey+")", itemKeyArgs(key)...)
 }
 
 // Release removes an item from the quarantine if the stored state has all of its changes.
@@ -179,13 +179,13 @@ func (t *tx) Release(stored merge.Item) error {
 	if !t.writer.hasQuarantine {
 		return nil
 	}
-	key := quarantineArgs(stored.Key)
-	quarantined, err := queryAll(t.query, scanQuarantined, selectQuarantined+byQuarantinedKey, key...)
+	key := itemKeyArgs(stored.Key)
+	quarantined, err := queryAll(t.query, scanQuarantined, selectQuarantined+byItemKey, key...)
 	if err != nil || len(quarantined) == 0 || !merge.Equal(merge.Join(quarantined[0].Item, stored), stored) {
 		return err
 	}
 	t.writes++
-	t.exec("DELETE FROM quarantine"+byQuarantinedKey, encodeArgs(key)...)
+	t.exec("DELETE FROM quarantine"+byItemKey, encodeArgs(key)...)
 	return t.err
 }
 

@@ -43,7 +43,12 @@ func memoryValues(r row) ([]any, error) {
 
 // itemValues returns title, namespace, id, life, details, origin_epoch and origin_seq.
 func itemValues(r row) ([]any, error) {
-	var details any
+	details, err := detailsValue(r)
+	return append(make([]any, 0, 32), encodeText(r.Name), encodeText(r.Namespace), encodeText(r.ID), r.Life, details,
+		int64(r.Origin.Epoch), r.Origin.Seq), err //nolint:gosec // any bits
+}
+
+func detailsValue(r row) (details any, err error) {
 	if r.Details != nil {
 		text, err := json.Marshal(r.Details)
 		if err != nil {
@@ -51,8 +56,7 @@ func itemValues(r row) ([]any, error) {
 		}
 		details = encodeText(string(text))
 	}
-	return append(make([]any, 0, 32), encodeText(r.Name), encodeText(r.Namespace), encodeText(r.ID), r.Life, details,
-		int64(r.Origin.Epoch), r.Origin.Seq), nil //nolint:gosec // any bits
+	return details, nil
 }
 
 // deletionColumns returns the columns of the table deletions in the order of deletionValues.
@@ -67,14 +71,18 @@ func deletionValues(r row) ([]any, error) {
 
 // recordColumns returns the columns of the table records in the order of recordValues.
 func recordColumns() []string {
-	return []string{"kind", "key", "life", "origin_epoch", "origin_seq", "seq", "deleted", "value", "ref", "ref2"}
+	return []string{"kind", "key", "life", "origin_epoch", "origin_seq", "seq", "deleted", "value", "ref", "ref2", "details"}
 }
 
 func recordValues(r row) ([]any, error) {
+	details, err := detailsValue(r)
+	if err != nil {
+		return nil, err
+	}
 	record, refs, err := r.Record.Validate() // it is valid; this returns its lookup keys
 	return []any{
 		string(r.Kind), encodeText(r.Name), r.Life, int64(r.Origin.Epoch), r.Origin.Seq, r.seq, record.Deleted, //nolint:gosec // any bits
-		encodeText(string(record.Value)), encodeText(refs[0]), encodeText(refs[1]),
+		encodeText(string(record.Value)), encodeText(refs[0]), encodeText(refs[1]), details,
 	}, err
 }
 

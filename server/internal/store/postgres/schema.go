@@ -5,6 +5,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -33,6 +34,19 @@ func migrations() ([]string, error) {
 		steps[i] = string(text)
 	}
 	return steps, nil
+}
+
+// splitMigrations separates the migrations that define tables from those that only create indexes.
+func splitMigrations(steps []string) (tables string, indexes []string) {
+	var definitions []string
+	for _, step := range steps {
+		if strings.Contains(step, "CREATE TABLE") || strings.Contains(step, "ALTER TABLE") {
+			definitions = append(definitions, step)
+		} else {
+			indexes = append(indexes, step)
+		}
+	}
+	return strings.Join(definitions, ""), indexes
 }
 
 // migrate upgrades the schema in one transaction. It changes nothing if a newer program made the schema, or another one made

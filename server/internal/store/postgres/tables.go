@@ -57,7 +57,7 @@ func records() table {
 	}
 }
 
-const selectRecord = "SELECT life, origin_epoch, origin_seq, seq, kind, key, deleted, value FROM records"
+const selectRecord = "SELECT life, details, origin_epoch, origin_seq, seq, kind, key, deleted, value FROM records"
 
 // tables returns all tables of items.
 func tables() []table { return []table{memories(), deletions(), records()} }
@@ -90,7 +90,7 @@ func (t table) insert() string {
 	return "INSERT INTO " + t.name + " (" + strings.Join(t.columns, ", ") + ") VALUES (" + strings.Join(parameters, ", ") + ")"
 }
 
-// itemScan receives the columns that memories and deletions share.
+// itemScan receives the columns that all items share.
 type itemScan struct {
 	row
 	details *string
@@ -143,16 +143,18 @@ func scanMemory(rows pgx.Rows) (row, error) {
 	return s.row, nil
 }
 
-func scanRecord(rows pgx.Rows) (r row, err error) {
+func scanRecord(rows pgx.Rows) (row, error) {
+	var s itemScan
 	record := &memory.Record{}
 	var kind, value string
-	epoch := int64(0)
-	err = rows.Scan(&r.Life, &epoch, &r.Origin.Seq, &r.seq, &kind, &record.Key, &record.Deleted, &value)
-	record.Kind, record.Key, record.Timestamp = memory.RecordKind(kind), decodeText(record.Key), r.Life
+	err := rows.Scan(&s.Life, &s.details, &s.epoch, &s.Origin.Seq, &s.seq, &kind, &s.Name, &record.Deleted, &value)
+	if err == nil {
+		err = s.finish()
+	}
+	record.Kind, record.Key, record.Timestamp = memory.RecordKind(kind), s.Name, s.Life
 	if !record.Deleted {
 		record.Value = json.RawMessage(decodeText(value))
 	}
-	r.Origin.Epoch = uint64(epoch) //nolint:gosec // stored so
-	r.Key, r.Record = merge.Key{Kind: record.Kind, Name: record.Key}, record
-	return r, err
+	s.Kind, s.Record = record.Kind, record
+	return s.row, err
 }

@@ -303,7 +303,10 @@ func (t *tx) Put(i merge.Item) error {
 	}
 	t.addChange(old, r)
 	t.remember(r)
-	return nil
+	if t.number == 0 {
+		return nil
+	}
+	return replication.LogReplaced(t, old.Item, i)
 }
 
 // addChange reports a change to the observer. If the job has changed the item before, the new state replaces the one in

@@ -30,7 +30,7 @@ const (
 	selectMemories  = "SELECT " + memoryColumns + " FROM memories"
 	selectNew       = "SELECT " + memoryColumns + " FROM new_memories"
 	selectDeletions = "SELECT " + itemColumns + ", title, namespace, id FROM deletions"
-	selectRecords   = "SELECT life, NULL, origin_epoch, origin_seq, seq, kind, key, deleted, value FROM records"
+	selectRecords   = "SELECT " + itemColumns + ", kind, key, deleted, value FROM records"
 )
 
 func scanItem(stmt *sqlite.Stmt) (r row, err error) {

@@ -149,10 +149,10 @@ func (t *tx) removeDeletion(key merge.Key) error {
 }
 
 func (t *tx) putRecord(r *row) error {
-	const upsert = `INSERT INTO records (kind, key, deleted, value, ref, ref2, life, origin_epoch, origin_seq, seq)
-		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET deleted = excluded.deleted, value = excluded.value,
-		ref = excluded.ref, ref2 = excluded.ref2, life = excluded.life, origin_epoch = excluded.origin_epoch,
-		origin_seq = excluded.origin_seq, seq = excluded.seq`
+	const upsert = `INSERT INTO records (` + itemColumns + `, kind, key, deleted, value, ref, ref2)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET deleted = excluded.deleted, value = excluded.value,
+		ref = excluded.ref, ref2 = excluded.ref2, life = excluded.life, details = excluded.details,
+		origin_epoch = excluded.origin_epoch, origin_seq = excluded.origin_seq, seq = excluded.seq`
 	if r.Life == 0 {
 		return t.removeRecord(r.Key)
 	}
@@ -162,8 +162,11 @@ func (t *tx) putRecord(r *row) error {
 	}
 	r.Record = &record
 	t.writer.recordKinds.add(record.Kind)
-	return run(t.conn, upsert, nil, string(r.Kind), r.Name, record.Deleted, string(record.Value), refs[0], refs[1],
-		r.Life, int64(r.Origin.Epoch), r.Origin.Seq, r.seq) //nolint:gosec // any bits
+	args, err := itemValues(r)
+	if err != nil {
+		return err
+	}
+	return run(t.conn, upsert, nil, append(args, string(r.Kind), r.Name, record.Deleted, string(record.Value), refs[0], refs[1])...)
 }
 
 func (t *tx) removeRecord(key merge.Key) error {

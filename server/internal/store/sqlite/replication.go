@@ -150,7 +150,7 @@ func (t *tx) Quarantine(q replication.Quarantined) error {
 	const replace = "INSERT OR REPLACE INTO quarantine (kind, namespace, name, item, reason) VALUES (?, ?, ?, ?, ?)"
 	t.writes++
 	t.hasQuarantine = true
-	key := []any{string(q.Item.Kind), q.Item.Namespace, q.Item.Name}
+	key := keyArgs(q.Item.Key)
 	former, err := queryAll(t.conn, scanQuarantined, selectQuarantined, key...)
 	for _, f := range former {
 		q.Item = merge.Join(f.Item, q.Item)
@@ -170,7 +170,7 @@ func (t *tx) isQuarantined(key merge.Key) (bool, error) {
 		return false, nil
 	}
 	const query = "SELECT EXISTS (SELECT 1 FROM quarantine WHERE kind = ? AND namespace = ? AND name = ?)"
-	n, err := queryInt(t.conn, query, string(key.Kind), key.Namespace, key.Name)
+	n, err := queryInt(t.conn, query, keyArgs(key)...)
 	return n > 0, err
 }
 
@@ -179,7 +179,7 @@ func (t *tx) Release(stored merge.Item) error {
 	if !t.hasQuarantine {
 		return nil
 	}
-	key := []any{string(stored.Kind), stored.Namespace, stored.Name}
+	key := keyArgs(stored.Key)
 	quarantined, err := queryAll(t.conn, scanQuarantined, selectQuarantined, key...)
 	if err != nil || len(quarantined) == 0 || !merge.Equal(merge.Join(quarantined[0].Item, stored), stored) {
 		return err

@@ -191,12 +191,18 @@ func (t *tx) Put(i merge.Item) error {
 			err = t.putMemory(old, r)
 		}
 	}
+	if err == nil && i.Life == 0 {
+		err = t.removeUndo(i.Key)
+	}
 	if err != nil {
 		return fmt.Errorf("writing %s %q: %w", i.Kind, i.Name, err)
 	}
 	t.addChange(old, r)
 	t.remember(r)
-	return nil
+	if t.number == 0 {
+		return nil
+	}
+	return replication.LogReplaced(t, old.Item, i)
 }
 
 // addChange reports a change to the observer. If the job has changed the item before, the new state replaces the one in

@@ -1,0 +1,226 @@
+package merge
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/server/internal/memory"
+)
+
+// A refused write may have reached other nodes. Its withdrawal says which changes no node must keep. It is part of the item's state, so it
+// reaches all nodes that the write can reach, in any order.
+
+// Times returns when a client's change gave an item the parts that it had not before.
+func Times(before, after Item) []int64 {
+	known := before.times()
+	return slices.DeleteFunc(after.times(), func(at int64) bool { return slices.Contains(known, at) })
+}
+
+func (i Item) times() []int64 {
+	d := i.details()
+	return uniteTimes(nil, slices.DeleteFunc(append(d.Changed[:], i.Life, d.Deleted), func(at int64) bool { return at == 0 }))
+}
+
+func uniteTimes(a, b []int64) []int64 {
+	if len(b) == 0 {
+		return a
+	}
+	times := slices.Concat(a, b)
+	slices.Sort(times)
+	return slices.Compact(times)
+}
+
+// Withdraw returns the state from before a refused change. Wherever it is joined with a state that has changes of the given times, their
+// effect vanishes.
+func Withdraw(former, refused Item, times []int64) Item {
+	if former.IsLocal() { // others need a trace
+		former = refused.vanished(former.details().Ended)
+	}
+	former.Origin = Origin{}
+	return former.withWithdrawn(times)
+}
+
+// vanished returns the trace of an item that consists of refused changes. It loses against everything else.
+func (i Item) vanished(ended int64) Item {
+	if i.Kind != "" {
+		return Item{Key: i.Key, Life: i.Life, Record: &memory.Record{Kind: i.Kind, Key: i.Name, Timestamp: i.Life, Deleted: true}}
+	}
+	return Item{Key: i.Key, Life: i.Life, ID: i.ID}.withDetails(Details{Deleted: i.Version() + 1, Ended: ended})
+}
+
+func (i Item) withWithdrawn(times []int64) Item {
+	details := i.details()
+	details.Withdrawn = uniteTimes(details.Withdrawn, times)
+	return i.withDetails(details)
+}
+
+// A state has no withdrawals from keepWithdrawn before its last change. Of more than maxWithdrawn, it has the first and the last ones: in
+// a long series of refused writes, only these were sent while a connection existed.
+const (
+	maxWithdrawn  = 1024
+	keepWithdrawn = int64(30 * 24 * time.Hour)
+)
+
+// stillWithdrawn returns the withdrawals that still matter. Lives from before an acknowledged deletion are over anyway.
+func (i Item) stillWithdrawn(d Details) []int64 {
+	i.Details = &d
+	old := i.Version() - keepWithdrawn
+	times := slices.DeleteFunc(slices.Clone(d.Withdrawn), func(at int64) bool {
+		return at <= d.Ended || at < old && at > earlyLives // weak lives may begin at any time
+	})
+	if len(times) == 0 {
+		return nil
+	}
+	if len(times) > maxWithdrawn {
+		return slices.Delete(times, maxWithdrawn/2, len(times)-maxWithdrawn/2)
+	}
+	return times
+}
+
+// isWithdrawn reports whether the item is the trace of a create that was refused.
+func (i Item) isWithdrawn() bool {
+	return i.Life != 0 && slices.Contains(i.details().Withdrawn, i.Life)
+}
+
+// past returns the time of the last change before a new life.
+func (i Item) past() int64 {
+	if i.isWithdrawn() {
+		return i.details().Ended
+	}
+	return i.Version()
+}
+
+// next returns the time for a change: the given one, unless the item is newer.
+func (i Item) next(at int64) int64 {
+	last := i.Version()
+	if withdrawn := i.details().Withdrawn; len(withdrawn) > 0 {
+		last = max(last, withdrawn[len(withdrawn)-1])
+	}
+	return memory.NextTime(last, at)
+}
+
+// Withdrawal is a set of changes that were refused, by their times.
+type Withdrawal []int64
+
+// WithdrawalOf returns what two states withdraw. Lives from before an acknowledged deletion are over anyway.
+func WithdrawalOf(a, b Item) Withdrawal {
+	times := uniteTimes(a.details().Withdrawn, b.details().Withdrawn)
+	if len(times) == 0 {
+		return nil
+	}
+	ended := max(a.details().Ended, b.details().Ended)
+	return slices.DeleteFunc(slices.Clone(times), func(at int64) bool { return at <= ended })
+}
+
+func (w Withdrawal) has(at int64) bool { return slices.Contains(w, at) }
+
+// Affects reports whether an item shows one of the withdrawn changes.
+func (w Withdrawal) Affects(i Item) bool { return slices.ContainsFunc(i.times(), w.has) }
+
+// hasAll reports whether an item, apart from its id and deletion, consists of withdrawn changes.
+func (w Withdrawal) hasAll(i Item) bool {
+	if i.Details != nil {
+		details := *i.Details
+		details.Deleted, details.Changed[Identity] = 0, 0
+		i.Details = &details
+	}
+	return w.has(i.Life) && !slices.ContainsFunc(i.times(), func(at int64) bool { return !w.has(at) })
+}
+
+// removeFrom replaces the withdrawn changes of a state by what another one has.
+func (w Withdrawal) removeFrom(i, other Item) Item {
+	if i.Kind != "" {
+		if w.has(i.Life) && !i.Record.Deleted && (!w.has(other.Life) || other.Record.Deleted) || w.has(i.Life) && !w.has(other.Life) {
+			return other
+		}
+		return i
+	}
+	i, other = w.restore(i), w.restore(other)
+	content, source := i.withContent(), other.withContent()
+	if ended := max(i.details().Ended, other.details().Ended); source.Life <= ended { // that life is over
+		source = source.ended(ended, ended)
+		other = source
+	}
+	switch {
+	case !w.Affects(content):
+		return i
+	case content.Memory != nil && source.Memory != nil:
+		out := w.replaceFields(content, source)
+		if i.Memory == nil {
+			return out.deletedAt(i.details().Deleted)
+		}
+		return out
+	case w.hasAll(content) && (!w.hasAll(source) || content.Memory != nil):
+		return other
+	}
+	return i
+}
+
+// vanish returns the trace of an item of which no state without refused changes is known.
+func (w Withdrawal) vanish(i Item) Item {
+	if i.Exists() && w.hasAll(i) {
+		return i.vanished(i.details().Ended)
+	}
+	return i
+}
+
+// restore returns a memory whose deletion was refused.
+func (w Withdrawal) restore(i Item) Item {
+	if w.has(i.details().Deleted) {
+		return i.withContent()
+	}
+	return i
+}
+
+func (w Withdrawal) replaceFields(i, source Item) Item {
+	m, details, other := *i.Memory, i.details(), source.details()
+	out := i
+	out.Memory, out.Origin = &m, Origin{}
+	if !w.Affects(source) {
+		m.Tier, m.AccessCount, m.LastAccessedAt = source.Memory.Tier, source.Memory.AccessCount, source.Memory.LastAccessedAt
+		if w.has(i.Version()) {
+			m.UpdatedAt = source.Memory.UpdatedAt
+		}
+	}
+	isContinued := !w.hasAll(source)                                                                                 // another client has changed a memory before it was refused: then it stays
+	isReplaced := func(at, before int64) bool { return w.has(at) && before < at && (isContinued || !w.has(before)) } // later ones win anyway
+	for f := range Identity {
+		at := i.Changed(f)
+		if before := source.Changed(f); isReplaced(at, before) {
+			setField(f, &m, source.Memory)
+			at = before
+		}
+		details.Changed[f] = at
+	}
+	isNewLife := isReplaced(i.Life, source.Life)
+	if isNewLife {
+		out.Life, details.Replaces = source.Life, other.Replaces
+	}
+	if isNewLife && details.Changed[Identity] == 0 || w.has(details.Changed[Identity]) {
+		identify(&out, source)
+		details.Changed[Identity], details.Aliases = other.Changed[Identity], other.Aliases
+	}
+	return out.withDetails(details)
+}
+
+// lacksWithdrawal reports whether another state has a withdrawal that an item lacks, or what a refused change has replaced in it.
+func (i Item) lacksWithdrawal(other Item) bool {
+	known := Withdrawal(i.details().Withdrawn)
+	return !slices.Equal(i.withWithdrawn(other.details().Withdrawn).details().Withdrawn, known) || known.Affects(i) && !known.Affects(other)
+}
+
+// AddTo returns an item that knows of the withdrawal.
+func (w Withdrawal) AddTo(i Item) Item {
+	if known := i.withWithdrawn(w); !Equal(known, i) {
+		i, i.Origin = known, Origin{}
+	}
+	return i
+}
+
+// Hides reports whether the withdrawal of changes in a joined state could bring back one of the states that it was joined from.
+func Hides(joined, part Item) bool {
+	if joined.Origin == part.Origin || part.Exists() && part.Life <= joined.details().Ended {
+		return false
+	}
+	return len(Times(part, joined)) > 0 || joined.Exists() != part.Exists()
+}

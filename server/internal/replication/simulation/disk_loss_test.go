@@ -1,0 +1,28 @@
+package simulation
+
+import "slices"
+
+// noteDiskLoss is called after the disk of a node has lost synced changes. If no disk knows of a refusal any more, no protocol can tell
+// the write from an acknowledged one.
+func (n *node) noteDiskLoss() {
+	c := n.cluster
+	c.losses, n.lostAt = append(c.losses, c.now), c.now
+	for _, r := range c.requests {
+		knowsRefusal := func(other *node) bool { return other.disk.hasWithdrawn(r) }
+		if r.outcome == refused && c.nodes[r.Node%c.Nodes].lostAt > r.start && !slices.ContainsFunc(c.nodes, knowsRefusal) {
+			r.isRefusalLost = true
+		}
+	}
+}
+
+// hasWithdrawn reports whether the withdrawals of all changes of a request are durable.
+func (d *disk) hasWithdrawn(r *request) bool {
+	return !slices.ContainsFunc(r.made, func(made change) bool {
+		at := d.image.find(made.Key)
+		if at < 0 {
+			return true
+		}
+		details := d.committed(d.image.items[at]).Details
+		return details == nil || !slices.Contains(details.Withdrawn, made.Version())
+	})
+}
