@@ -45,7 +45,6 @@ func ServeWithInterceptors(ctx context.Context, c Config, interceptors Intercept
 	}
 	database := interceptors.wrapStore(opened)
 	defer func() { err = errors.Join(err, closeStore(database, c.DB)) }()
-	c.Logger.Info("database: " + postgres.Redact(c.DB))
 
 	if driver, err = c.newDriver(database, interceptors, credentials); err != nil {
 		return err
@@ -59,11 +58,14 @@ func ServeWithInterceptors(ctx context.Context, c Config, interceptors Intercept
 	driver.observe(database, memories, clock)
 	api := httpapi.New(memories, &credentials.Keys, c.Logger)
 
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", c.address())
+	var listening net.ListenConfig
+	listening.SetMultipathTCP(false) // it slows down every new connection, also of clients without it
+	listener, err := listening.Listen(ctx, "tcp", c.address())
 	if err != nil {
 		return err
 	}
 	webhooks := c.newWebhooks(memories)
+	c.Logger.Info("database: " + postgres.Redact(c.DB))
 	c.logAddress(listener.Addr(), credentials)
 	if ready != nil {
 		ready(listener.Addr())

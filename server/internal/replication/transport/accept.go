@@ -47,9 +47,12 @@ func (d *Driver) accept(w http.ResponseWriter, r *http.Request) {
 	likely, others := d.peersAt(r.RemoteAddr)
 	for _, p := range likely {
 		p.opened.Store(&nonce)
+		wake(p) // it may have just started
 	}
-	for _, p := range d.peers { // one of them may have just started
-		wake(p)
+	if len(likely) == 0 {
+		for _, p := range others {
+			wake(p)
+		}
 	}
 	secrets := d.secrets()
 	if len(secrets) == 0 && !d.invitations.has(r.Header.Get(knownHeader)) {

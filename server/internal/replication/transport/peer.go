@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"chaosctl/server/internal/replication"
@@ -17,7 +18,7 @@ import (
 // Pauses between attempts to connect last an eighth of the time without a connection, within these limits. So a peer catches up
 // soon after it becomes reachable, and an unreachable one costs little.
 const (
-	minPause         = 2 * time.Millisecond
+	minPause         = time.Millisecond
 	maxPause         = 50 * time.Millisecond
 	maxRejectedPause = time.Second // if one of the nodes does not want the connection
 )
@@ -56,12 +57,20 @@ func (d *Driver) connect(ctx context.Context, p *peer, serve func(context.Contex
 		if time.Since(began) > time.Second {
 			lost = time.Now()
 		}
-		longest := maxPause
-		if errors.Is(err, errIgnored) || errors.Is(err, errRejected) {
-			longest = maxRejectedPause
-		}
-		sleep(ctx, min(max(minPause, time.Since(lost)/8), longest), p.wake)
+		sleep(ctx, pauseAfter(err, time.Since(lost)), p.wake)
 		sleep(ctx, minPause-time.Since(began), nil)
+	}
+}
+
+// pauseAfter returns the time until the next attempt to connect.
+func pauseAfter(err error, unconnected time.Duration) time.Duration {
+	switch pause := max(minPause, unconnected/8); {
+	case errors.Is(err, syscall.ECONNREFUSED): // the peer is down; its first connection to this node ends the pause
+		return maxPause
+	case errors.Is(err, errIgnored), errors.Is(err, errRejected):
+		return min(pause, maxRejectedPause)
+	default:
+		return min(pause, maxPause)
 	}
 }
 

@@ -32,6 +32,7 @@ func (t *tx) prepared() {
 func (t *tx) committed() {
 	w := t.writer
 	w.state = t.state
+	w.hasIndexed.Store(t.indexed > 0)
 	w.newMemories.committed(t)
 	w.filters.add(t.texts)
 	w.filters.remove(t.indexed)

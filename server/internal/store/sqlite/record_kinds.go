@@ -19,15 +19,14 @@ func newRecordKinds() *recordKinds { return &recordKinds{kinds: map[memory.Recor
 // load adds the kinds in the database. It skips from kind to kind in the index, because SELECT DISTINCT
 // would read all records, and writes wait for it.
 func (r *recordKinds) load(conn *connection) error {
-	const query = `WITH RECURSIVE kinds (kind) AS (
-			SELECT min(kind) FROM records
-			UNION ALL SELECT (SELECT min(kind) FROM records WHERE kind > kinds.kind) FROM kinds WHERE kind IS NOT NULL
-		) SELECT kind FROM kinds WHERE kind IS NOT NULL`
-	kinds, err := queryAll(conn, scanText, query)
-	for _, kind := range kinds {
-		r.add(memory.RecordKind(kind))
+	for last := ""; ; {
+		next, err := queryAll(conn, scanText, "SELECT kind FROM records WHERE kind > ? ORDER BY kind LIMIT 1", last)
+		if err != nil || len(next) == 0 {
+			return err
+		}
+		last = next[0]
+		r.add(memory.RecordKind(last))
 	}
-	return err
 }
 
 func (r *recordKinds) add(kind memory.RecordKind) {

@@ -19,6 +19,9 @@ func (s *Store) Similar(ctx context.Context, namespace, title string) (ids []str
 					return nil, err
 				}
 			}
+			if !s.writer.hasIndexed.Load() {
+				return nil, nil
+			}
 			err = s.readers.read(ctx, func(conn *connection) error {
 				found, err = newestMatches(conn, words, limit)
 				return err

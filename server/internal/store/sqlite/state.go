@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 
@@ -59,6 +58,7 @@ func (w *writer) load() error {
 	}
 	w.titles.Reset()
 	w.loaded.Store(true)
+	w.hasIndexed.Store(s.indexed > 0)
 	w.filters.reset(s.lastRowid + 1)
 	return w.recordKinds.load(w.conn)
 }
@@ -76,15 +76,21 @@ func (s *Store) Start(epoch uint64) (start replication.Start, err error) {
 
 func (t *tx) startEpoch(epoch uint64) (replication.Start, error) {
 	err := run(t.conn, "INSERT INTO epochs (id, start) VALUES (?, ?)", nil, int64(epoch), t.last) //nolint:gosec // any bits
-	for table, limit := range map[string]int{"epochs": maxEpochs, "cursors": maxCursors} {
-		const surplus = " WHERE number <= (SELECT number FROM %s ORDER BY number DESC LIMIT 1 OFFSET ? + 0)"
-		err = errors.Join(err, run(t.conn, "DELETE FROM "+table+fmt.Sprintf(surplus, table), nil, limit))
-	}
 	if err != nil {
 		return replication.Start{}, fmt.Errorf("starting an epoch: %w", err)
 	}
 	t.epoch = epoch
 	t.writes++
+	start, err := readStart(t.conn, t.state)
+	if err != nil || len(start.Epochs) <= maxEpochs && len(start.Cursors) <= maxCursors {
+		return start, err
+	}
+	for table, limit := range map[string]int{"epochs": maxEpochs, "cursors": maxCursors} {
+		const surplus = " WHERE number <= (SELECT number FROM %s ORDER BY number DESC LIMIT 1 OFFSET ? + 0)"
+		if err := run(t.conn, "DELETE FROM "+table+fmt.Sprintf(surplus, table), nil, limit); err != nil {
+			return start, fmt.Errorf("removing old %s: %w", table, err)
+		}
+	}
 	return readStart(t.conn, t.state)
 }
 

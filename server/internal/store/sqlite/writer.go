@@ -36,6 +36,7 @@ type writer struct {
 	recordKinds *recordKinds
 	titles      *similar.Titles
 	loaded      atomic.Bool // the full-text index may lack memories, and titles has none
+	hasIndexed  atomic.Bool // the full-text index may have memories
 	filters     *wordFilters
 	noIndexing  bool // see Options
 }

@@ -1,15 +1,17 @@
 package walbuffer
 
 import (
+	"slices"
 	"unsafe"
 
+	sys "golang.org/x/sys/unix"
 	"modernc.org/libc"
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
 const (
 	capacity     = 127 << 10 // the VFS "unix" writes at most 128 KiB - 1
-	maxGrowth    = 4         // capacities that are added to the file at once
+	growth       = 512 << 10 // bytes that are added to the file at once
 	frameHeader  = 24        // length of the header that precedes each page
 	sizeInHeader = 4         // position of the size of the database, which is 0 unless the frame ends a transaction
 )
@@ -26,6 +28,7 @@ type logFile struct {
 	length           int32
 	offset           int64 // in the file
 	endsWithNextPage bool
+	end              int64 // of the last write
 	size             int64 // the file is known to be at least as long
 }
 
@@ -77,35 +80,33 @@ func write(tls *libc.TLS, file, data uintptr, amount int32, offset int64) int32 
 	}
 	if f.endsWithNextPage {
 		f.endsWithNextPage = false
-		end := f.offset + int64(f.length)
-		if code := f.flush(tls, file); code != sqlite3.SQLITE_OK {
-			return code
-		}
-		f.grow(tls, file, end)
+		return f.flush(tls, file)
 	}
 	return sqlite3.SQLITE_OK
 }
 
 // grow adds zeros to the file if a transaction has made it longer. A file system syncs the next transactions faster if they do not
-// change the length. A short file grows by little, because the next sync writes the zeros. SQLite ignores what follows the last valid page.
-func (f *logFile) grow(tls *libc.TLS, file uintptr, end int64) {
-	if f.size >= end {
+// change the length. SQLite ignores what follows the last valid page.
+func (f *logFile) grow(tls *libc.TLS, file uintptr) {
+	if f.size >= f.end {
 		return
 	}
 	unix := at[sqlite3.Tsqlite3_io_methods](f.unix)
 	if method[sizeFunc](&unix.FxFileSize)(tls, file, f.buffer) != sqlite3.SQLITE_OK {
 		return
 	}
-	if f.size = *at[int64](f.buffer); f.size > end {
+	if f.size = *at[int64](f.buffer); f.size > f.end {
 		return
 	}
-	clear(unsafe.Slice(at[byte](f.buffer), capacity))
-	for range min(maxGrowth, 1+f.size/capacity) {
-		if method[writeFunc](&unix.FxWrite)(tls, file, f.buffer, capacity, f.size) != sqlite3.SQLITE_OK {
-			return // the disk may be full, which is no problem yet
-		}
-		f.size += capacity
-	}
+	f.size += writeZeros(file, f.size)
+}
+
+// writeZeros returns how many it has written. An error is no problem yet: the disk may be nearly full.
+func writeZeros(file uintptr, offset int64) int64 {
+	const part = 16 << 10
+	parts := slices.Repeat([][]byte{make([]byte, part)}, growth/part)
+	written, _ := sys.Pwritev(int(at[sqlite3.TunixFile](file).Fh), parts, offset)
+	return int64(max(0, written))
 }
 
 // flush empties the buffer, also if that fails.
@@ -114,7 +115,7 @@ func (f *logFile) flush(tls *libc.TLS, file uintptr) int32 {
 		return sqlite3.SQLITE_OK
 	}
 	length := f.length
-	f.length = 0
+	f.length, f.end = 0, f.offset+int64(length)
 	unix := at[sqlite3.Tsqlite3_io_methods](f.unix)
 	return method[writeFunc](&unix.FxWrite)(tls, file, f.buffer, length, f.offset)
 }
@@ -124,6 +125,7 @@ func syncLog(tls *libc.TLS, file uintptr, flags int32) int32 {
 	if code := f.flush(tls, file); code != sqlite3.SQLITE_OK {
 		return code
 	}
+	f.grow(tls, file)
 	return method[syncFunc](&unix.FxSync)(tls, file, flags)
 }
 
