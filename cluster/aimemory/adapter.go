@@ -4,6 +4,7 @@ package aimemory
 
 import (
 	"context"
+	"crypto/rand"
 	"net"
 	"net/url"
 	"os"
@@ -32,6 +33,7 @@ type Options struct {
 // Adapter implements cluster.FieldStore and cluster.Inspector. It is safe for concurrent use.
 type Adapter struct {
 	binary  string
+	secret  string // of the cluster; without one, nodes need more connections to confirm each other
 	timeout time.Duration
 	client  *httpclient.Client
 	pages   pageCache
@@ -43,6 +45,7 @@ var _ cluster.FieldStore = (*Adapter)(nil)
 func New(o Options) *Adapter {
 	a := &Adapter{
 		binary:  o.Binary,
+		secret:  rand.Text(),
 		timeout: o.Timeout,
 		client:  httpclient.New(),
 	}
@@ -80,6 +83,7 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 		"TMPDIR=" + n.Dir,
 		"AI_MEMORY_DB=" + databasePath(n),
 		"AI_MEMORY_NO_CONFIG=1",
+		"AI_MEMORY_CLUSTER_SECRET=" + a.secret,
 		"NO_COLOR=1",
 	}
 	return cmd

@@ -2,6 +2,7 @@ package aimemory_test
 
 import (
 	"os"
+	"regexp"
 	"testing"
 	"time"
 
@@ -25,9 +26,14 @@ func TestCommand(t *testing.T) {
 	if diff := cmp.Diff(want, cmd.Args); diff != "" {
 		t.Errorf("arguments (-want +got):\n%s", diff)
 	}
+	node.Index = 1
+	secret := a.Command(node).Env[5] // the same for all nodes
+	if !regexp.MustCompile(`^AI_MEMORY_CLUSTER_SECRET=\w{16}`).MatchString(secret) {
+		t.Errorf("%s is no cluster secret", secret)
+	}
 	env := []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=/data/node0", "TMPDIR=/data/node0",
-		"AI_MEMORY_DB=/data/node0/ai-memory.db", "AI_MEMORY_NO_CONFIG=1", "NO_COLOR=1",
+		"AI_MEMORY_DB=/data/node0/ai-memory.db", "AI_MEMORY_NO_CONFIG=1", secret, "NO_COLOR=1",
 	}
 	if diff := cmp.Diff(env, cmd.Env); diff != "" {
 		t.Errorf("environment (-want +got):\n%s", diff)

@@ -6,43 +6,33 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"syscall"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
 )
 
-// Intervals between checks. Nodes that answer are checked more and more slowly, because the check may take their write lock.
 const (
-	connectInterval      = 5 * time.Millisecond
-	firstHealthInterval  = 3 * time.Millisecond
-	maxUnhealthyInterval = 50 * time.Millisecond
-
-	healthTimeout = 5 * time.Second
+	healthInterval = 25 * time.Millisecond // a check may take the node's write lock
+	healthTimeout  = 5 * time.Second
 )
 
 // Ready implements cluster.System. It sends one health check at a time.
 func (a *Adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
-	a.CloseIdle() // connections to an earlier process of the node
-	address := net.JoinHostPort(endpoint(n, n.Index))
-	if err := cluster.AwaitOutput(ctx, n, connectInterval, func(ctx context.Context) error { return cluster.CheckListening(ctx, address) }); err != nil {
+	a.client.CloseIdleTo(net.JoinHostPort(endpoint(n, n.Index))) // connections to an earlier process of the node
+	var health error
+	err := cluster.AwaitOutput(ctx, n, healthInterval, func(ctx context.Context) error {
+		if health = a.checkHealth(ctx, n); errors.Is(health, syscall.ECONNREFUSED) {
+			return health
+		}
+		return ctx.Err()
+	})
+	if err != nil || health == nil {
 		return err
 	}
-	last := errors.New("no answer to the health check")
-	for interval := firstHealthInterval; ; interval = min(interval*3/2, maxUnhealthyInterval) {
-		err := a.checkHealth(ctx, n)
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() == nil { // otherwise the check was only interrupted
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			return last
-		case <-time.After(interval):
-		}
-	}
+	// Output is no reason for another check any more, because the node may log each one that fails.
+	return cluster.Await(ctx, healthInterval, func(ctx context.Context) error { return a.checkHealth(ctx, n) })
 }
 
 func (a *Adapter) checkHealth(ctx context.Context, n cluster.NodeConfig) error {

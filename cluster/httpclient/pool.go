@@ -63,7 +63,7 @@ func (p *pool) get(ctx context.Context, u *url.URL) (*conn, error) {
 		}
 		c.Close()
 	}
-	dialer := net.Dialer{Timeout: connectTimeout}
+	dialer := net.Dialer{Timeout: connectTimeout, KeepAlive: -1} // requests have their own time limits
 	opened, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "80")))
 	if err != nil {
 		return nil, err
@@ -109,4 +109,11 @@ func (p *pool) closeAll() {
 		}
 	}
 	p.conns = nil
+}
+
+// CloseIdleTo closes the connections to a host and port that are not in use.
+func (c *Client) CloseIdleTo(address string) {
+	for idle := c.idle.take(address); idle != nil; idle = c.idle.take(address) {
+		idle.Close()
+	}
 }

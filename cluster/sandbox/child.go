@@ -37,7 +37,9 @@ func Start(cmd *exec.Cmd) (*Child, error) {
 		runtime.LockOSThread()
 		defer close(c.done)
 		defer runtime.UnlockOSThread()
+		restore := useBatchScheduling()
 		err := cmd.Start()
+		restore()
 		started <- err
 		if err == nil {
 			<-c.release

@@ -39,6 +39,8 @@ func Enter() error {
 	if err := unix.Mount("proc", "/proc", "proc", flags, ""); err != nil {
 		return explainStep(mountProc, err, readSysctl)
 	}
+	// Faults filter packets at the nodes, so the bridge need not. The file is per network namespace, and missing without br_netfilter.
+	_ = os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-iptables", []byte("0"), 0)
 	if err := setLoopbackUp(); err != nil {
 		return explainStep(setUpNetwork, err, readSysctl)
 	}

@@ -189,15 +189,20 @@ func (c *cycle) recordExits() {
 
 // recordUsage records the resources that the nodes use.
 func (c *cycle) recordUsage(ctx context.Context) {
+	all := make([]history.ResourceUsage, len(c.nodes.Nodes()))
+	var samples sync.WaitGroup
 	for i, n := range c.nodes.Nodes() {
-		usage := history.ResourceUsage{
-			Node: history.NodeName(i), At: c.elapsed(), PID: n.Process().HostPID(), DiskBytes: diskUsage(n.Config().Dir),
-		}
-		if s, err := n.Sample(ctx); err == nil { // a dead node uses nothing
-			usage.RSSBytes, usage.CPUSeconds, usage.OpenFiles = s.RSSBytes, s.CPUSeconds, s.OpenFiles
-		}
-		c.history.Usage = append(c.history.Usage, usage)
+		samples.Go(func() {
+			all[i] = history.ResourceUsage{
+				Node: history.NodeName(i), At: c.elapsed(), PID: n.Process().HostPID(), DiskBytes: diskUsage(n.Config().Dir),
+			}
+			if s, err := n.Sample(ctx); err == nil { // a dead node uses nothing
+				all[i].RSSBytes, all[i].CPUSeconds, all[i].OpenFiles = s.RSSBytes, s.CPUSeconds, s.OpenFiles
+			}
+		})
 	}
+	samples.Wait()
+	c.history.Usage = append(c.history.Usage, all...)
 }
 
 // diskUsage sums up the space of all files in a folder. Files that vanish meanwhile do not count.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"time"
 
@@ -65,6 +66,7 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 
 // attempt runs a cycle once. Whatever happens, everything is cleaned up and there is a record.
 func (r *Runner) attempt(ctx context.Context, number, attempt int) (result Result, repeat bool) {
+	runtime.GC() // now, so that the cycle reuses memory and no collection delays its clients
 	c := r.newCycle(number, attempt)
 	c.runStages(ctx)
 	if ctx.Err() != nil {

@@ -1,0 +1,16 @@
+package sandbox
+
+import "golang.org/x/sys/unix"
+
+// useBatchScheduling gives the calling thread, and so the processes that it starts, the policy SCHED_BATCH. A process that gets a
+// message then does not interrupt its sender, as on separate machines. Their share of the processors stays the same. The function keeps
+// another policy that the user chose, and ignores errors, because the policy only saves time.
+func useBatchScheduling() (restore func()) {
+	former, err := unix.SchedGetAttr(0, 0)
+	if err != nil || former.Policy != unix.SCHED_NORMAL {
+		return func() {}
+	}
+	set := func(policy uint32) { _ = unix.SchedSetAttr(0, &unix.SchedAttr{Policy: policy, Nice: former.Nice}, 0) }
+	set(unix.SCHED_BATCH)
+	return func() { set(unix.SCHED_NORMAL) }
+}
