@@ -175,8 +175,11 @@ func TestLegacyPeerIgnoresDeletions(t *testing.T) {
 	n.remove(t, id).want(t, "delete", 503, want)
 	n.create(t, "two").want(t, "create after the deletion", 201, nil)
 	pushes := peer.received()
-	if last := pushes[len(pushes)-2]; !slices.Equal(last.Deletions, []string{id}) || len(last.Memories) != 0 {
-		t.Errorf("the peer received %+v, want the deleted id", last)
+	if deletion := pushes[2]; !slices.Equal(deletion.Deletions, []string{id}) || len(deletion.Memories) != 0 {
+		t.Errorf("the peer received %+v, want the deleted id", deletion)
+	}
+	if content := n.contentOf(t, id); content != "d" {
+		t.Errorf("after the refused deletion, the content is %v", content)
 	}
 }
 

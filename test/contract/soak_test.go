@@ -202,6 +202,7 @@ func (w *soakWriter) write() {
 		key.possible = []string{content}
 		key.id = cmp.Or(answer.ID, key.id)
 	case status == http.StatusNotFound: // this node does not know the memory
+	case status == http.StatusServiceUnavailable && method == http.MethodPut: // it must have no effect
 	case err != nil && strings.Contains(err.Error(), "refused"):
 	default: // it may take effect, but not after an acknowledged request that started later
 		key.possible = append(key.possible, content)

@@ -36,8 +36,7 @@ func Restore(old, archived Item, m memory.Memory, at int64) Item {
 // CreateRefused is Create for a memory whose request was refused. It loses against every other memory with its title. The
 // title must be free. If the deletion of a memory with that title is not acknowledged yet, that may return.
 func CreateRefused(old Item, m memory.Memory, at int64) Item {
-	past := old.past()
-	return createEarly(old, m, past, past+at%refusedLives)
+	return createEarly(old, m, old.past()+at%refusedLives)
 }
 
 // After the end of a life, the next one begins early if it must lose against others: first that of a refused memory, then that of a
@@ -54,15 +53,15 @@ func createWeakly(old Item, m memory.Memory, past, at int64) Item {
 	if delay > weakLives {
 		delay = at % weakLives
 	}
-	return createEarly(old, m, old.past(), past+refusedLives+delay)
+	return createEarly(old, m, past+refusedLives+delay)
 }
 
-func createEarly(old Item, m memory.Memory, replaces, after int64) Item {
-	at := (after + 2) &^ 1
+func createEarly(old Item, m memory.Memory, after int64) Item {
+	at := (after + 2) &^ 1 // even, like the times of a memory.Clock
 	for Withdrawal(old.details().Withdrawn).has(at) {
 		at += 2
 	}
-	return newLife(old, &m, Details{Replaces: replaces}, at)
+	return newLife(old, &m, Details{Replaces: old.past()}, at)
 }
 
 // withIDsOf returns details of a new life that keeps the id. Without the time of a rename, nodes that were away would take the former
@@ -81,10 +80,10 @@ func newLife(old Item, m *memory.Memory, d Details, at int64) Item {
 func Update(old Item, p memory.Patch, at int64) Item {
 	at = old.next(at)
 	merged, details := memory.Update(*old.Memory, p, time.Unix(0, at)), old.details()
-	for f, isSet := range [Identity]bool{
+	for f, isSet := range [numFields]bool{
 		Content: p.Content != nil, Tags: p.Tags != nil, Metadata: p.Metadata != nil, Priority: p.Priority != nil,
-		Confidence: p.Confidence != nil,
-		Expiry:     p.ExpiresAt != nil || p.ClearExpiry || p.Tier != nil && *p.Tier == memory.TierLong,
+		Confidence: p.Confidence != nil, Tier: p.Tier != nil,
+		Expiry: p.ExpiresAt != nil || p.ClearExpiry || p.Tier != nil && *p.Tier == memory.TierLong,
 	} {
 		if isSet {
 			details.Changed[f] = at
@@ -179,6 +178,6 @@ func SetRecord(old Item, r memory.Record) Item {
 		i.Origin = Origin{}
 		return i
 	}
-	r.Timestamp = old.next(r.Timestamp)
+	r.Timestamp = max(r.Timestamp, old.Life+1)
 	return Item{Key: old.Key, Life: r.Timestamp, Record: &r}.withWithdrawn(old.details().Withdrawn)
 }

@@ -63,7 +63,7 @@ func Lacks(i, other Item, isSameContent bool) bool {
 	case other.details().Ended > i.details().Ended || i.lacksWithdrawal(other):
 		return true
 	case i.Kind != "" || i.Life == 0:
-		return other.Life > i.Life || other.Life == i.Life && !isSameContent
+		return other.Life > i.Life || other.Life == i.Life && (!isSameContent || other.details().Stamp > i.details().Stamp)
 	case i.Memory == nil || other.details().Deleted != 0:
 		if other.details().Deleted == 0 {
 			other.Memory = &memory.Memory{}

@@ -48,7 +48,7 @@ type Origin struct {
 // Field is a group of fields that change together.
 type Field int
 
-// Field groups of a memory. Tier, access_count and last_accessed_at are missing because they only rise.
+// Field groups of a memory. The access count and the last access are missing because they only rise.
 const (
 	Content Field = iota
 	Tags
@@ -58,10 +58,11 @@ const (
 	Confidence
 	Expiry
 	Identity // id, created_at and metadata.agent_id; has a time only if another id was set on purpose
+	Tier     // only rises, whatever its time; a withdrawal needs that
 	numFields
 )
 
-// Details is the replication state of a memory that its other fields do not imply.
+// Details is the replication state of an item that its other fields do not imply.
 type Details struct {
 	Changed  [numFields]int64 `json:"changed,omitzero"`   // by Field: time of the last change; 0 if that is Life
 	Replaces int64            `json:"replaces,omitempty"` // the create or upsert knew of the lives up to this time; a deletion, of all changes
@@ -72,6 +73,8 @@ type Details struct {
 	Aliases  []string         `json:"aliases,omitempty"`  // sorted ids of memories that were created with this title at the same time
 	// Withdrawn has the times of refused changes, sorted. No state must show them.
 	Withdrawn []int64 `json:"withdrawn,omitempty"`
+	// Stamp stands for the last change of a record in Withdrawn, because different requests may give a record the same time.
+	Stamp int64 `json:"stamp,omitempty"`
 }
 
 // Exists reports whether the key has a memory or a record that is not deleted.
@@ -140,7 +143,8 @@ func (i Item) withDetails(d Details) Item {
 		d.Withdrawn = i.stillWithdrawn(d)
 	}
 	i.Details = nil
-	if d.Changed != [numFields]int64{} || d.Removed != nil || d.Replaces != 0 || d.Deleted != 0 || d.Ended != 0 || d.Expired || d.Aliases != nil || d.Withdrawn != nil {
+	if d.Changed != [numFields]int64{} || d.Removed != nil || d.Replaces != 0 || d.Deleted != 0 || d.Ended != 0 || d.Expired ||
+		d.Aliases != nil || d.Withdrawn != nil || d.Stamp != 0 {
 		i.Details = &d
 	}
 	return i

@@ -18,7 +18,7 @@ func Join(a, b Item) Item {
 	if b.Life == 0 || a.Origin == b.Origin && a.Origin != (Origin{}) {
 		return a
 	}
-	out := Item{}
+	var out Item
 	if withdrawn := WithdrawalOf(a, b); len(withdrawn) == 0 {
 		out = joinStates(a, b)
 	} else {
@@ -53,8 +53,15 @@ func joinStates(a, b Item) Item {
 
 func joinRecords(a, b Item) Item {
 	merged := memory.MergeRecords(*a.Record, *b.Record)
+	stamp := max(a.details().Stamp, b.details().Stamp)
+	switch isA, isB := equalRecords(&merged, a.Record), equalRecords(&merged, b.Record); {
+	case isA && !isB:
+		stamp = a.details().Stamp
+	case isB && !isA:
+		stamp = b.details().Stamp
+	}
 	a.Record, a.Life = &merged, merged.Timestamp
-	return a
+	return a.withDetails(Details{Stamp: stamp})
 }
 
 // joinRemoved joins states of which at least one was deleted. If an acknowledged deletion ended one of the lives, the later state decides.
@@ -153,6 +160,7 @@ func joinMemories(a, b Item) Item {
 		merged.Confidence = max(a.Memory.Confidence, b.Memory.Confidence)
 	}
 	raise(&merged, earlier.Memory)
+	details.Changed[Tier] = max(a.Changed(Tier), b.Changed(Tier))
 	other := earlier.details()
 	details.Replaces, details.Ended = max(details.Replaces, other.Replaces), max(details.Ended, other.Ended)
 	switch c := cmp.Compare(other.Changed[Identity], details.Changed[Identity]); {

@@ -18,7 +18,18 @@ func Times(before, after Item) []int64 {
 
 func (i Item) times() []int64 {
 	d := i.details()
-	return uniteTimes(nil, slices.DeleteFunc(append(d.Changed[:], i.Life, d.Deleted), func(at int64) bool { return at == 0 }))
+	times := []int64{d.Stamp}
+	if i.Kind == "" {
+		times = append(d.Changed[:], i.Life, d.Deleted)
+	}
+	return uniteTimes(nil, slices.DeleteFunc(times, func(at int64) bool { return at == 0 }))
+}
+
+// Stamp returns a changed record that can be withdrawn. The nonce must differ between requests.
+func Stamp(old, changed Item, nonce uint32) Item {
+	details := changed.details()
+	details.Stamp = max(old.details().Stamp, changed.next(0)) + 1 + int64(nonce)
+	return changed.withDetails(details)
 }
 
 func uniteTimes(a, b []int64) []int64 {
@@ -43,7 +54,8 @@ func Withdraw(former, refused Item, times []int64) Item {
 // vanished returns the trace of an item that consists of refused changes. It loses against everything else.
 func (i Item) vanished(ended int64) Item {
 	if i.Kind != "" {
-		return Item{Key: i.Key, Life: i.Life, Record: &memory.Record{Kind: i.Kind, Key: i.Name, Timestamp: i.Life, Deleted: true}}
+		trace := memory.Record{Kind: i.Kind, Key: i.Name, Timestamp: i.Life, Deleted: true}
+		return Item{Key: i.Key, Life: i.Life, Record: &trace}.withDetails(Details{Stamp: i.details().Stamp})
 	}
 	return Item{Key: i.Key, Life: i.Life, ID: i.ID}.withDetails(Details{Deleted: i.Version() + 1, Ended: ended})
 }
@@ -119,6 +131,9 @@ func (w Withdrawal) Affects(i Item) bool { return slices.ContainsFunc(i.times(),
 
 // hasAll reports whether an item, apart from its id and deletion, consists of withdrawn changes.
 func (w Withdrawal) hasAll(i Item) bool {
+	if i.Kind != "" {
+		return w.Affects(i)
+	}
 	if i.Details != nil {
 		details := *i.Details
 		details.Deleted, details.Changed[Identity] = 0, 0
@@ -130,7 +145,7 @@ func (w Withdrawal) hasAll(i Item) bool {
 // removeFrom replaces the withdrawn changes of a state by what another one has.
 func (w Withdrawal) removeFrom(i, other Item) Item {
 	if i.Kind != "" {
-		if w.has(i.Life) && !i.Record.Deleted && (!w.has(other.Life) || other.Record.Deleted) || w.has(i.Life) && !w.has(other.Life) {
+		if w.Affects(i) && (!w.Affects(other) || !i.Record.Deleted && other.Record.Deleted) {
 			return other
 		}
 		return i
@@ -176,14 +191,12 @@ func (w Withdrawal) replaceFields(i, source Item) Item {
 	m, details, other := *i.Memory, i.details(), source.details()
 	out := i
 	out.Memory, out.Origin = &m, Origin{}
-	if !w.Affects(source) {
-		m.Tier, m.AccessCount, m.LastAccessedAt = source.Memory.Tier, source.Memory.AccessCount, source.Memory.LastAccessedAt
-		if w.has(i.Version()) {
-			m.UpdatedAt = source.Memory.UpdatedAt
-		}
+	if !w.Affects(source) && w.has(i.Version()) {
+		m.UpdatedAt = source.Memory.UpdatedAt
 	}
-	isContinued := !w.hasAll(source)                                                                                 // another client has changed a memory before it was refused: then it stays
-	isReplaced := func(at, before int64) bool { return w.has(at) && before < at && (isContinued || !w.has(before)) } // later ones win anyway
+	// If another client has changed a memory before it was refused, it stays. Later changes of the source win in the join anyway.
+	isContinued := !w.hasAll(source)
+	isReplaced := func(at, before int64) bool { return w.has(at) && before < at && (isContinued || !w.has(before)) }
 	for f := range Identity {
 		at := i.Changed(f)
 		if before := source.Changed(f); isReplaced(at, before) {
@@ -192,9 +205,13 @@ func (w Withdrawal) replaceFields(i, source Item) Item {
 		}
 		details.Changed[f] = at
 	}
+	if details.Changed[Tier] = i.Changed(Tier); isReplaced(i.Changed(Tier), source.Changed(Tier)) {
+		m.Tier, details.Changed[Tier] = source.Memory.Tier, source.Changed(Tier)
+	}
 	isNewLife := isReplaced(i.Life, source.Life)
 	if isNewLife {
 		out.Life, details.Replaces = source.Life, other.Replaces
+		m.AccessCount, m.LastAccessedAt = source.Memory.AccessCount, source.Memory.LastAccessedAt
 	}
 	if isNewLife && details.Changed[Identity] == 0 || w.has(details.Changed[Identity]) {
 		identify(&out, source)

@@ -47,7 +47,7 @@ func (n *Node) withdrawRefused() {
 			}
 		}
 		return nil
-	}, func(now Time, err error) {
+	}, func(_ Time, err error) {
 		for _, w := range writes {
 			switch {
 			case w.isCanceled:

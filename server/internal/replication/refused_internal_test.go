@@ -29,7 +29,7 @@ func TestOldRefusalIsNotFinal(t *testing.T) {
 		t.Error("an attempt without an answer has ended the write")
 	}
 	n.Unreachable(at(9), 0, at(8).Elapsed, true)
-	if stage() != refused {
+	if stage() != withdrawn {
 		t.Error("the write still waits for a peer that refuses all connections")
 	}
 }

@@ -10,7 +10,7 @@ import (
 // UndoLog keeps the states that other states have replaced. If a change is withdrawn later, the item returns to them. The node that refused
 // the change may never have known them.
 type UndoLog interface {
-	// AddUndo appends an entry. Its number is higher than that of all entries in the log.
+	// AddUndo appends an entry. Its number is higher than that of all earlier entries, also removed ones.
 	AddUndo(UndoEntry) error
 	// UndoEntries returns the latest entries of a key, newest first. If Put removes a key, it also removes its entries.
 	UndoEntries(key merge.Key, limit int) ([]UndoEntry, error)

@@ -38,7 +38,6 @@ type stage int
 const (
 	running   stage = iota // the client's transaction
 	waiting                // for copies
-	restoring              // see Node.restoreEnds
 	refused                // waits to be withdrawn
 	withdrawn              // waits until that is stored
 )

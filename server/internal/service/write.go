@@ -24,7 +24,7 @@ type Outcome struct {
 	Needed int
 	Reason Reason
 
-	undone bool // no other node has the write, and this one has undone it
+	undone bool // the write is withdrawn
 }
 
 // WriteStatus says how far a write has been replicated. The results of all writes embed it.

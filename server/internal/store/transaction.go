@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"time"
 
@@ -26,6 +27,14 @@ func (t transaction) putDeleted(i merge.Item) error {
 		i = merge.End(i)
 	}
 	return t.Put(i)
+}
+
+// putRecord stores a changed record. If the transaction needs copies, it may have to be withdrawn.
+func (t transaction) putRecord(old, changed merge.Item) error {
+	if t.needsCopies {
+		changed = merge.Stamp(old, changed, rand.Uint32()) //nolint:gosec // no secret
+	}
+	return t.Put(changed)
 }
 
 func keyOf(m memory.Memory) merge.Key { return merge.Key{Namespace: m.Namespace, Name: m.Title} }
@@ -209,7 +218,7 @@ func (t transaction) Archive(id, reason string, at time.Time) error {
 	}
 	current, isExpired := merge.Archive(former, old, record), reason == memory.ArchiveReasonExpired
 	if !isExpired || !merge.Equal(current, former) { // all nodes archive an expired memory, but only one a forgotten one
-		if err := t.Put(current); err != nil {
+		if err := t.putRecord(former, current); err != nil {
 			return err
 		}
 	}
@@ -307,5 +316,5 @@ func (t transaction) PutRecord(r memory.Record) error {
 	if r.Kind == memory.KindArchived && r.Deleted {
 		r.Timestamp = 0 // the time of a later state must be higher, and that is the time of the memory's last change
 	}
-	return t.Put(merge.SetRecord(old, r))
+	return t.putRecord(old, merge.SetRecord(old, r))
 }

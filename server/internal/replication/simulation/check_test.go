@@ -123,7 +123,7 @@ func (c *cluster) isReplaced(register string, by *request) bool {
 		return later.outcome == acknowledged && (by == nil || later != by && c.precedes(by, later)) &&
 			slices.ContainsFunc(later.writes, func(w write) bool {
 				// The archive keeps the latest content of an id, not the one that was archived last.
-				return w.register == register && (w.value == "" || !strings.HasPrefix(register, "archive "))
+				return w.register == register && (by == nil || w.value == "" || !strings.HasPrefix(register, "archive "))
 			})
 	})
 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"errors"
+	"math/rand/v2"
 	"strconv"
 	"time"
 
@@ -64,6 +65,9 @@ func keyOf(title int) merge.Key { return merge.Key{Namespace: "n", Name: titles[
 
 func archiveKey(id string) merge.Key { return merge.Key{Kind: memory.KindArchived, Name: id} }
 
+// nonce stands in for a random number.
+func nonce(at int64) uint32 { return uint32(rand.NewPCG(uint64(at), 0).Uint64()) }
+
 // try runs the transaction of a request.
 func (n *node) try(r *request) error {
 	r.tried = append(r.tried, r.writes...)
@@ -77,7 +81,7 @@ func (n *node) try(r *request) error {
 		case Restore:
 			return r.restore(tx, at)
 		case finishRestore:
-			return r.unarchive(tx)
+			return r.unarchive(tx, at)
 		}
 		key, found, err := tx.KeyOf(r.id)
 		if err != nil || !found {
@@ -99,7 +103,7 @@ func (n *node) try(r *request) error {
 		case finishRename:
 			return r.finishRename(tx, item, at)
 		case Forget:
-			if err := r.archive(tx, item); err != nil {
+			if err := r.archive(tx, item, at); err != nil {
 				return err
 			}
 		}
@@ -205,15 +209,15 @@ func (r *request) finishRename(tx replication.Tx, item merge.Item, at int64) err
 	return tx.Put(moved)
 }
 
-func (r *request) archive(tx replication.Tx, item merge.Item) error {
+func (r *request) archive(tx replication.Tx, item merge.Item, at int64) error {
 	record, err := tx.Get(archiveKey(item.ID))
 	if err != nil {
 		return err
 	}
 	r.writes = append(r.writes, write{register: "archive " + item.ID, value: item.Memory.Content})
-	return tx.Put(merge.Archive(record, item, memory.Record{
+	return tx.Put(merge.Stamp(record, merge.Archive(record, item, memory.Record{
 		Kind: memory.KindArchived, Key: item.ID, Value: strconv.AppendQuote(nil, item.Memory.Content),
-	}))
+	}), nonce(at)))
 }
 
 // restore creates the memory again. When that is acknowledged, finishRestore removes it from the archive.
@@ -239,7 +243,7 @@ func (r *request) restore(tx replication.Tx, at int64) error {
 	return tx.Put(merge.Restore(item, record, restored, at))
 }
 
-func (r *request) unarchive(tx replication.Tx) error {
+func (r *request) unarchive(tx replication.Tx, at int64) error {
 	record, err := tx.Get(archiveKey(r.id))
 	if err != nil {
 		return err
@@ -248,7 +252,7 @@ func (r *request) unarchive(tx replication.Tx) error {
 		return errNotFound
 	}
 	r.writes = append(r.writes, write{register: "archive " + r.id})
-	if err := tx.Put(merge.Delete(record, 0)); err != nil { // a later archived state must win
+	if err := tx.Put(merge.Stamp(record, merge.Delete(record, 0), nonce(at))); err != nil { // a later archived state must win
 		return err
 	}
 	key, found, err := tx.KeyOf(r.id)

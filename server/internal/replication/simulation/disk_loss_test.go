@@ -1,6 +1,10 @@
 package simulation
 
-import "slices"
+import (
+	"slices"
+
+	"chaosctl/server/internal/merge"
+)
 
 // noteDiskLoss is called after the disk of a node has lost synced changes. If no disk knows of a refusal any more, no protocol can tell
 // the write from an acknowledged one.
@@ -23,6 +27,6 @@ func (d *disk) hasWithdrawn(r *request) bool {
 			return true
 		}
 		details := d.committed(d.image.items[at]).Details
-		return details == nil || !slices.Contains(details.Withdrawn, made.Version())
+		return details == nil || slices.ContainsFunc(merge.Times(made.Before, made.Item), func(at int64) bool { return !slices.Contains(details.Withdrawn, at) })
 	})
 }

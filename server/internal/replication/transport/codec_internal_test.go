@@ -24,13 +24,13 @@ func testItems() []merge.Item {
 	return []merge.Item{
 		{Key: key, Life: 1 << 60, ID: "id", Memory: &m, Origin: merge.Origin{Epoch: 1 << 63, Seq: 9}},
 		{Key: key, Life: 5, ID: "id", Memory: &expiring, Details: &merge.Details{
-			Changed: [8]int64{merge.Tags: 7, merge.Identity: 1 << 60}, Replaces: 3, Aliases: []string{"b", "c"},
+			Changed: [9]int64{merge.Tags: 7, merge.Identity: 1 << 60}, Replaces: 3, Aliases: []string{"b", "c"},
 		}},
 		{Key: key, Life: 5, ID: "id", Details: &merge.Details{Deleted: 6, Expired: true}},
 		{Key: key, Life: 5, ID: "id", Details: &merge.Details{Deleted: 6, Removed: &m}},
 		{Key: link, Life: 8, Record: &memory.Record{Kind: memory.KindLink, Key: "a/b", Timestamp: 8, Value: []byte("{}")}},
 		{Key: link, Life: 9, Record: &memory.Record{Kind: memory.KindLink, Key: "a/b", Timestamp: 9, Deleted: true}},
-		{Key: link, Life: 9, Record: &memory.Record{Kind: memory.KindLink, Key: "a/b", Timestamp: 9, Deleted: true}, Details: &merge.Details{Withdrawn: []int64{7, 9}}},
+		{Key: link, Life: 9, Record: &memory.Record{Kind: memory.KindLink, Key: "a/b", Timestamp: 9, Deleted: true}, Details: &merge.Details{Withdrawn: []int64{7, 9}, Stamp: 9}},
 	}
 }
 

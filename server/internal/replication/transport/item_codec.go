@@ -87,6 +87,7 @@ func appendItem(b []byte, i *merge.Item) []byte {
 		b = binary.AppendVarint(b, d.Replaces)
 		b = binary.AppendVarint(b, d.Deleted)
 		b = binary.AppendVarint(b, d.Ended)
+		b = binary.AppendVarint(b, d.Stamp)
 		b = appendTexts(b, d.Aliases)
 		b = binary.AppendUvarint(b, uint64(len(d.Withdrawn)))
 		for _, at := range d.Withdrawn {
@@ -218,7 +219,7 @@ func (d *decoder) item(i *merge.Item) {
 		for f := range i.Details.Changed {
 			i.Details.Changed[f] = d.varint()
 		}
-		i.Details.Replaces, i.Details.Deleted, i.Details.Ended = d.varint(), d.varint(), d.varint()
+		i.Details.Replaces, i.Details.Deleted, i.Details.Ended, i.Details.Stamp = d.varint(), d.varint(), d.varint(), d.varint()
 		if aliases := d.texts(); len(aliases) > 0 {
 			i.Details.Aliases = aliases
 		}

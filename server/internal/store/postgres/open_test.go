@@ -105,6 +105,8 @@ func testUpgrade(t *testing.T, databaseURL string) {
 		CREATE UNIQUE INDEX memories_title ON memories (title, hashtextextended(namespace, 0));
 		CREATE UNIQUE INDEX deletions_title ON deletions (title, hashtextextended(namespace, 0));
 		CREATE INDEX aliases_title ON aliases (title);
+		DROP TABLE undo_log;
+		ALTER TABLE records DROP COLUMN details;
 		UPDATE memories SET words = 'content';
 		UPDATE schema_version SET version = 4`)
 	s = open(t, databaseURL)

@@ -6,6 +6,5 @@ CREATE TABLE undo_log (
 	name      text COLLATE "C" NOT NULL,
 	entry     text NOT NULL
 );
-CREATE INDEX undo_log_key ON undo_log (hashtext(name), number);
 
 ALTER TABLE records ADD COLUMN details text;
