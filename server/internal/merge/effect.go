@@ -51,6 +51,8 @@ func HasEnded(state, other Item) bool {
 	switch {
 	case state.Kind != "" || state.Life == 0 || state.Expired():
 		return false
+	case state.Memory == nil && state.isWithdrawn() && !state.IsDeleting(): // only refused lives are over
+		return other.Memory != nil && (other.Life < state.past() || Withdrawal(state.details().Withdrawn).has(other.Life))
 	case state.Memory == nil:
 		return other.Memory != nil && other.Life < state.Version()
 	}

@@ -241,3 +241,19 @@ func Hides(joined, part Item) bool {
 	}
 	return len(Times(part, joined)) > 0 || joined.Exists() != part.Exists()
 }
+
+// ForUndo returns a replaced state without the withdrawals that do not affect it. The state that replaces it has all of them.
+func ForUndo(i Item) Item {
+	details, times := i.details(), i.times()
+	if details.Withdrawn == nil {
+		return i
+	}
+	details.Withdrawn = slices.DeleteFunc(slices.Clone(details.Withdrawn), func(at int64) bool { return !slices.Contains(times, at) })
+	return again(i.withDetails(details))
+}
+
+// Withdraws reports whether a state withdraws a change that an earlier one took for valid.
+func Withdraws(state, earlier Item) bool {
+	now, before := Withdrawal(state.details().Withdrawn), Withdrawal(earlier.details().Withdrawn)
+	return len(now) > 0 && slices.ContainsFunc(earlier.times(), func(at int64) bool { return now.has(at) && !before.has(at) })
+}

@@ -24,6 +24,13 @@ func (n *Node) refuse(w *write) {
 	}
 }
 
+// dependsOnRefused reports whether an edit began with a state that has refused changes. It may have copied their values.
+func (n *Node) dependsOnRefused(e *edit) bool {
+	return merge.Withdraws(e.current, e.before) || slices.ContainsFunc(n.edits[e.after.Key], func(other *edit) bool {
+		return other.write.stage >= refused && merge.Withdrawal(other.times).Affects(e.before)
+	})
+}
+
 // withdrawRefused withdraws all refused writes, one transaction after the other: later writes may have been based on earlier ones.
 func (n *Node) withdrawRefused() {
 	var items []merge.Item
@@ -47,11 +54,15 @@ func (n *Node) withdrawRefused() {
 			}
 		}
 		return nil
-	}, func(_ Time, err error) {
+	}, func(now Time, err error) {
 		for _, w := range writes {
 			switch {
 			case w.isCanceled:
 				n.drop(w)
+			case err == nil && w.isDependent && n.write(w.id) != nil:
+				w.isDependent, w.copies = false, 0
+				n.removeEdits(w)
+				n.retry(now, w)
 			case err == nil:
 				n.undone++
 				n.end(w, Refused)

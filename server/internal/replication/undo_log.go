@@ -25,12 +25,13 @@ type UndoEntry struct {
 	ReplacedBy merge.Origin `json:"replaced_by"`
 }
 
-// LogReplaced logs the state that a client's change replaces. Stores call it from Put in transactions of clients.
+// LogReplaced logs the state that a client's change replaces. Stores call it from Put when a client's transaction first changes
+// a key. States within the transaction are never withdrawn, so they must not be logged.
 func LogReplaced(log UndoLog, former, item merge.Item) error {
 	if former.Life == 0 || !merge.Hides(item, former) {
 		return nil
 	}
-	return log.AddUndo(UndoEntry{former, item.Origin})
+	return log.AddUndo(UndoEntry{merge.ForUndo(former), item.Origin})
 }
 
 // applyUndoably merges an item into the current state, and logs the states that lose.
@@ -41,6 +42,7 @@ func applyUndoably(tx Tx, current, item merge.Item) (merge.Item, error) {
 	}
 	for _, e := range [...]UndoEntry{{current, item.Origin}, {Item: item}} {
 		if merge.Hides(stored, e.Item) {
+			e.Item = merge.ForUndo(e.Item)
 			if err := tx.AddUndo(e); err != nil {
 				return stored, err
 			}
@@ -75,11 +77,14 @@ func replacedBy(log UndoLog, item merge.Item) (merge.Item, error) {
 	return item, err
 }
 
-// findUndo returns the latest entries of a key, newest first, at least up to a wanted one. A key that changes often has thousands.
+// findUndo returns the latest entries of a key, newest first, up to a wanted one. A key that changes often has thousands.
 func findUndo(log UndoLog, key merge.Key, isWanted func(UndoEntry) bool) ([]UndoEntry, error) {
-	for limit := 32; ; limit *= 4 {
+	for limit := 2; ; limit *= 4 {
 		entries, err := log.UndoEntries(key, limit)
-		if err != nil || len(entries) < limit || slices.ContainsFunc(entries, isWanted) {
+		if i := slices.IndexFunc(entries, isWanted); i >= 0 {
+			return entries[:i+1], nil
+		}
+		if err != nil || len(entries) < limit {
 			return entries, err
 		}
 	}

@@ -28,9 +28,10 @@ type write struct {
 	answered bool     // another node may have merged some of it, even if that does not count
 	// isLasting is set if the write cannot be withdrawn: it has made a deletion final, or the store has failed since an earlier try, so that
 	// nobody knows which changes other nodes have.
-	isLasting  bool
-	isCanceled bool
-	isLost     bool // another change has removed some of its effect
+	isLasting   bool
+	isCanceled  bool
+	isDependent bool // on a refused write: it is withdrawn, too, and then runs again
+	isLost      bool // another change has removed some of its effect
 }
 
 type stage int
@@ -275,7 +276,11 @@ func (n *Node) decide(now Time, w *write) {
 		return
 	}
 	if 1+bits.OnesCount64(w.copies) >= n.options.Writes || w.isLocal {
-		n.acknowledge(w)
+		if w.isDependent = !w.isLasting && slices.ContainsFunc(w.edits, n.dependsOnRefused); w.isDependent {
+			n.refuse(w)
+		} else {
+			n.acknowledge(w)
+		}
 		return
 	}
 	isOpen := now.Elapsed < w.deadline && n.mayBeAcknowledged(w)

@@ -99,6 +99,11 @@ func (s *Service) consolidate(tx store.Tx, ids []string, c memory.Consolidation,
 		return memory.Memory{}, invalidIfValidation(err)
 	}
 	if s.needsCopies() {
+		for _, source := range sources { // if one shows a write that is refused meanwhile, this one runs again
+			if err := tx.Resend(source.ID); err != nil {
+				return memory.Memory{}, err
+			}
+		}
 		return m, tx.Restore(m, now) // it must not replace a memory of another node
 	}
 	if m, err = tx.Create(m); err != nil {

@@ -306,7 +306,7 @@ func (t *transaction) Put(item merge.Item) error {
 		}
 	}
 	t.changes = append(t.changes, made)
-	if t.write == 0 {
+	if t.write == 0 || made.Before.Origin != before.Origin {
 		return nil
 	}
 	return replication.LogReplaced(t, before.Item, item)

@@ -97,3 +97,29 @@ func TestRefusedArchivingKeepsAcknowledgedCopy(t *testing.T) {
 		t.Error("the checker accepts an archive without the memory")
 	}
 }
+
+// TestRequestAfterRefusal checks that the last request of each history is acknowledged.
+func TestRequestAfterRefusal(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		steps   string
+		retries int
+	}{
+		"repeated rename":        {"0 create a\n0 isolate\n0 rename a\n0 connect\n0 sleep 200\n0 rename a", 0},
+		"built on refused write": {"0 create a\n@20ms 0 isolate\n@20ms 0 content a\n@160ms 0 tags a\n@190ms 0 connect", 1},
+	} {
+		steps, err := ParseHistory(test.steps)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range uint64(20) {
+			c := newCluster(Config{Seed: 2*i + 1, Nodes: 3, Writes: 2, KeepDeleted: time.Hour}, nil)
+			if err := c.run(steps, tracer{}); err != nil {
+				t.Fatalf("%s, seed %d: %v", name, c.Seed, err)
+			}
+			if last := c.requests[2]; last.outcome != acknowledged || last.tries != test.retries {
+				t.Fatalf("%s, seed %d: %v after %d retries, want %d:\n%s", name, c.Seed, last.outcome, last.tries, test.retries, c.dump())
+			}
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
+	"chaosctl/server/internal/store"
 )
 
 // row is an item as it is stored.
@@ -50,7 +51,7 @@ func itemValues(r row) ([]any, error) {
 
 func detailsValue(r row) (details any, err error) {
 	if r.Details != nil {
-		text, err := json.Marshal(r.Details)
+		text, err := store.EncodeJSON(r.Details)
 		if err != nil {
 			return nil, fmt.Errorf("encoding the details of %q: %w", r.Name, err)
 		}

@@ -303,7 +303,7 @@ func (t *tx) Put(i merge.Item) error {
 	}
 	t.addChange(old, r)
 	t.remember(r)
-	if t.number == 0 {
+	if t.number == 0 || old.change > t.first {
 		return nil
 	}
 	return replication.LogReplaced(t, old.Item, i)

@@ -46,6 +46,9 @@ func openReader(ctx context.Context, path string) (*Reader, error) {
 	}
 	conn, isNewest, err := connectReader(path)
 	if err == nil && !isNewest {
+		if checkAccess(path) != nil {
+			return openCopy(ctx, path, conn)
+		}
 		if err := errors.Join(conn.Close(), upgrade(ctx, path)); err != nil {
 			return nil, err
 		}
@@ -60,6 +63,24 @@ func openReader(ctx context.Context, path string) (*Reader, error) {
 		}
 	}
 	return &Reader{path, conn}, nil
+}
+
+// openCopy upgrades and opens a temporary copy of a read-only database. It closes the connection.
+func openCopy(ctx context.Context, path string, source *connection) (*Reader, error) {
+	dir, err := os.MkdirTemp("", "ai-memory-")
+	copied := filepath.Join(dir, "copy.db")
+	if err == nil {
+		defer os.RemoveAll(dir) // the reader keeps the files open
+		err = errors.Join(execute(source.Conn, "ROLLBACK"), copyPages(ctx, source, copied))
+	}
+	if err = errors.Join(err, source.Close()); err != nil {
+		return nil, fmt.Errorf("copying it to %s to upgrade its schema: %w", os.TempDir(), err)
+	}
+	r, err := openReader(ctx, copied)
+	if err == nil {
+		r.path = path
+	}
+	return r, err
 }
 
 func upgrade(ctx context.Context, path string) error {

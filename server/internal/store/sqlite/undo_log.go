@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
+	"chaosctl/server/internal/store"
 )
 
 const undoOfKey = " FROM undo_log WHERE kind = ? AND namespace = ? AND name = ?"
@@ -18,7 +19,7 @@ func keyArgs(key merge.Key) []any { return []any{string(key.Kind), key.Namespace
 func (t *tx) AddUndo(e replication.UndoEntry) error {
 	const insert = "INSERT INTO undo_log (kind, namespace, name, entry) VALUES (?, ?, ?, ?)"
 	t.writes++
-	text, err := json.Marshal(e)
+	text, err := store.EncodeJSON(e)
 	if err == nil {
 		err = run(t.conn, insert, nil, append(keyArgs(e.Item.Key), string(text))...)
 	}

@@ -58,14 +58,15 @@ func testUndoLog(t *testing.T, open OpenFunc) {
 
 func testUndoOfClients(t *testing.T, open OpenFunc) {
 	s := newStore(t, open)
-	create(t, s, newMemory("a", 1))
+	create(t, s, newMemory("a", 1, func(m *memory.Memory) { m.Metadata = []byte(`{"x":"<a>&"}`) }))
 	before := changes(t, s, 0)[0].Item
 	_, err := s.Write(t.Context(), 1, func(tx store.Tx) error {
 		_, err := tx.Update(before.ID, memory.Patch{Content: new("changed")}, timeAt(2))
-		return err
+		_, again := tx.Update(before.ID, memory.Patch{Content: new("twice")}, timeAt(3))
+		return errors.Join(err, again)
 	})
 	must(t, 0, err)
-	want := []replication.UndoEntry{{Item: before, ReplacedBy: changes(t, s, 0)[0].Origin}}
+	want := []replication.UndoEntry{{Item: before, ReplacedBy: merge.Origin{Epoch: before.Origin.Epoch, Seq: 2}}}
 	diff(t, "undo log", want, undoEntries(t, s, before.Key, 9))
 }
 
