@@ -1,12 +1,16 @@
 package cli_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+
+	"zombiezen.com/go/sqlite"
+	"zombiezen.com/go/sqlite/sqlitex"
 
 	"chaosctl/server"
 )
@@ -21,10 +25,25 @@ func withoutPrivileges(cmd *exec.Cmd) {
 // TestMigrateReadOnlyFile copies from a file that cannot be changed, in a folder that cannot, and not into it.
 func TestMigrateReadOnlyFile(t *testing.T) {
 	t.Parallel()
+	t.Run("newest schema", func(t *testing.T) { testMigrateReadOnlyFile(t, "") })
+	t.Run("schema 18", func(t *testing.T) {
+		testMigrateReadOnlyFile(t, `DROP TABLE undo_log; ALTER TABLE records DROP COLUMN details;
+			DELETE FROM schema_version; INSERT INTO schema_version (version) VALUES (18);`)
+	})
+}
+
+func testMigrateReadOnlyFile(t *testing.T, script string) {
 	d, source := newTestDir(t), newTestDir(t)
 	source.store(t, "one")
 	from, to := filepath.Join(source.path, server.DefaultDB), filepath.Join(d.path, "to.db")
 	d.env = []string{"AI_MEMORY_DB=" + to}
+	conn, err := sqlite.OpenConn(from)
+	if err == nil {
+		err = errors.Join(sqlitex.ExecuteScript(conn, script, nil), conn.Close())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	chmod(t, from, 0o400)
 	chmod(t, source.path, 0o500)
 	t.Cleanup(func() { chmod(t, source.path, 0o700) }) //nolint:gosec // a directory

@@ -64,6 +64,8 @@ func Lacks(i, other Item, isSameContent bool) bool {
 	switch {
 	case other.details().Ended > i.details().Ended || i.lacksWithdrawal(other):
 		return true
+	case Withdraws(i, other): // the other node is about to get that, and then sends what remains
+		return false
 	case i.Kind != "" || i.Life == 0:
 		return other.Life > i.Life || other.Life == i.Life && (!isSameContent || other.details().Stamp > i.details().Stamp)
 	case i.Memory == nil || other.details().Deleted != 0:

@@ -257,3 +257,18 @@ func Withdraws(state, earlier Item) bool {
 	now, before := Withdrawal(state.details().Withdrawn), Withdrawal(earlier.details().Withdrawn)
 	return len(now) > 0 && slices.ContainsFunc(earlier.times(), func(at int64) bool { return now.has(at) && !before.has(at) })
 }
+
+// MayDiffer reports whether a change could have had another result if it had begun with the former state. Clients set content and tags,
+// but the server derives other fields and votes from stored ones. A change without an effect stands for a read.
+func MayDiffer(before, after, former Item) bool {
+	a, b := before.Memory, former.Memory
+	switch {
+	case before.Kind != "":
+		return before.Kind.IsMerged()
+	case Equal(before, after):
+		return true
+	case a == nil || b == nil || after.Memory == nil:
+		return false
+	}
+	return a.Tier != b.Tier || a.Priority != b.Priority || a.Confidence != b.Confidence || compareField(Metadata, a, b) != 0
+}

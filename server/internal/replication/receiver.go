@@ -192,6 +192,9 @@ func (n *Node) mergeQuarantined(tx Tx, quarantined []Quarantined) error {
 		if _, _, err := n.mergeItem(tx, q.Item); err != nil {
 			return err
 		}
+		if err := tx.Release(q.Item); err != nil { // the stored state may lack what was withdrawn
+			return err
+		}
 	}
 	return nil
 }

@@ -24,10 +24,13 @@ func (n *Node) refuse(w *write) {
 	}
 }
 
-// dependsOnRefused reports whether an edit began with a state that has refused changes. It may have copied their values.
+// dependsOnRefused reports whether an edit may have copied values of a refused write.
 func (n *Node) dependsOnRefused(e *edit) bool {
-	return merge.Withdraws(e.current, e.before) || slices.ContainsFunc(n.edits[e.after.Key], func(other *edit) bool {
-		return other.write.stage >= refused && merge.Withdrawal(other.times).Affects(e.before)
+	if merge.Withdraws(e.current, e.before) && merge.MayDiffer(e.before, e.after, e.former) {
+		return true
+	}
+	return slices.ContainsFunc(n.edits[e.after.Key], func(other *edit) bool { // whose withdrawal is not stored yet
+		return other.write.stage >= refused && merge.Withdrawal(other.times).Affects(e.before) && merge.MayDiffer(e.before, e.after, other.former)
 	})
 }
 

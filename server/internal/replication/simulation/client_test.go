@@ -33,9 +33,10 @@ type request struct {
 	times      []int64   // of its changes
 	clockError int64     // by how much the times of its changes may be ahead
 	removed    []write   // what its node showed of the memories that it deleted, in any try
-	made       []change  // by the last try
+	made       []change  // in all tries
 
-	isRefusalLost bool // see noteDiskLoss
+	extraPriority int32 // of a new memory
+	isRefusalLost bool  // see noteDiskLoss
 }
 
 const never = int64(1) << 62
@@ -133,7 +134,8 @@ func (r *request) memory(title int, at int64) memory.Memory {
 	now, expiry := memory.FormatTime(time.Unix(0, at)), memory.FormatTime(time.Unix(0, at).Add(time.Hour))
 	return memory.Memory{
 		ID: "id-" + r.value, Title: titles[title], Namespace: "n", Content: r.value, Tags: []string{r.value},
-		Tier: memory.TierMid, ExpiresAt: &expiry, Source: "api", Priority: 5, Confidence: 1, Metadata: []byte("{}"), CreatedAt: now, UpdatedAt: now,
+		Tier: memory.TierMid, ExpiresAt: &expiry, Source: "api", Priority: 5 + r.extraPriority, Confidence: 1,
+		Metadata: []byte("{}"), CreatedAt: now, UpdatedAt: now,
 	}
 }
 

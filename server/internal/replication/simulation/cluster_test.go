@@ -34,24 +34,25 @@ const (
 // cluster runs nodes in simulated time. All events happen in one goroutine, in an order that the seed determines.
 type cluster struct {
 	Config
-	random   *rand.Rand
-	now      int64 // nanoseconds since the start
-	events   eventQueue
-	nodes    []*node
-	links    []*link
-	requests []*request
-	open     int                 // requests without an outcome
-	ids      [len(titles)]string // of the memories with these titles, as the latest answers have them
-	stuck    []*request          // that no node answered
-	failed   bool                // a disk failed to commit
-	losses   []int64             // times when disks lost synced changes
-	views    []view
-	trace    tracer
+	random    *rand.Rand
+	now       int64 // nanoseconds since the start
+	events    eventQueue
+	nodes     []*node
+	links     []*link
+	requests  []*request
+	open      int                 // requests without an outcome
+	ids       [len(titles)]string // of the memories with these titles, as the latest answers have them
+	stuck     []*request          // that no node answered
+	failed    bool                // a disk failed to commit
+	losses    []int64             // times when disks lost synced changes
+	views     []view
+	withdrawn map[int64]bool // times of changes
+	trace     tracer
 }
 
 // newCluster starts a cluster. The twins of its disks are usually nil.
 func newCluster(c Config, twins []*twin) *cluster {
-	s := &cluster{Config: c, random: rand.New(rand.NewPCG(c.Seed, 1))}
+	s := &cluster{Config: c, withdrawn: map[int64]bool{}, random: rand.New(rand.NewPCG(c.Seed, 1))}
 	for i := range c.Nodes {
 		n := &node{cluster: s, index: i}
 		n.disk.node = n

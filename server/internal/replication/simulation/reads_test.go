@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"chaosctl/server/internal/merge"
 )
 
 // view is what clients read from a register of a node for a while.
@@ -12,6 +14,7 @@ type view struct {
 	register  string
 	value     string // empty if the memory does not exist
 	from, to  int64
+	changed   int64 // time of the latest change that gave it the value
 }
 
 // note adds the views of the items that a transaction or a start of the node makes.
@@ -20,21 +23,27 @@ func (n *node) note(changes []change) {
 		if i.Kind != "" {
 			continue
 		}
+		if i.Details != nil {
+			for _, at := range i.Details.Withdrawn {
+				n.cluster.withdrawn[at] = true
+			}
+		}
 		content, tags := "", ""
 		if i.Memory != nil {
 			content, tags = i.Memory.Content, i.Memory.Tags[0]
 		}
-		n.noteView(i.Name, content)
-		n.noteView(i.Name+" tags", tags)
+		n.noteView(i.Name, content, i.Item, merge.Content)
+		n.noteView(i.Name+" tags", tags, i.Item, merge.Tags)
 	}
 }
 
-func (n *node) noteView(register, value string) {
+func (n *node) noteView(register, value string, i merge.Item, f merge.Field) {
 	c := n.cluster
-	v := view{node: n.index, run: n.run, register: register, value: value, from: c.now, to: never}
+	v := view{node: n.index, run: n.run, register: register, value: value, from: c.now, to: never, changed: i.Changed(f)}
 	for i := range slices.Backward(c.views) {
 		if before := &c.views[i]; before.node == v.node && before.register == register {
 			if before.run == v.run && before.value == value {
+				before.changed = v.changed
 				return
 			}
 			before.to = c.now
@@ -87,10 +96,15 @@ func (c *cluster) replacesAll(writers []*request, r *request, v view) bool {
 		})
 }
 
-// hasShown reports whether a node has shown what an acknowledged request wrote.
+// hasShown reports whether a node has shown what an acknowledged request wrote. An earlier try that was withdrawn is not
+// the acknowledged one.
 func (c *cluster) hasShown(earlier []view, r *request, v view) bool {
 	return slices.ContainsFunc(earlier, func(e view) bool {
-		return e.node == v.node && e.run == v.run && e.register == v.register && e.value != "" && e.to > r.end &&
+		return e.node == v.node && e.run == v.run && e.register == v.register && e.value != "" && e.to > r.end && !c.isWithdrawnTry(r, e) &&
 			slices.Contains(r.writes, write{v.register, e.value}) && len(c.writers(v.register, e.value)) == 1
 	})
+}
+
+func (c *cluster) isWithdrawnTry(r *request, v view) bool {
+	return c.withdrawn[v.changed] && v.changed != r.made[len(r.made)-1].Version()
 }

@@ -257,6 +257,9 @@ func (n *node) giveUp(r *request) {
 func (n *node) attempt(r *request) {
 	r.attempted = n.cluster.now
 	err := n.try(r)
+	if err == nil || errors.Is(err, errDisk) { // peers get the changes before the commit
+		r.made = append(r.made, n.disk.transaction.changes...)
+	}
 	if err != nil {
 		n.core.Cancel(r.number)
 		r.failed = err
@@ -267,7 +270,6 @@ func (n *node) attempt(r *request) {
 		}
 		return
 	}
-	r.made = slices.Clone(n.disk.transaction.changes)
 	n.sync(func() {})
 }
 

@@ -98,28 +98,43 @@ func TestRefusedArchivingKeepsAcknowledgedCopy(t *testing.T) {
 	}
 }
 
-// TestRequestAfterRefusal checks that the last request of each history is acknowledged.
-func TestRequestAfterRefusal(t *testing.T) {
+func TestRefusedRenameCanBeRepeated(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct {
-		steps   string
-		retries int
-	}{
-		"repeated rename":        {"0 create a\n0 isolate\n0 rename a\n0 connect\n0 sleep 200\n0 rename a", 0},
-		"built on refused write": {"0 create a\n@20ms 0 isolate\n@20ms 0 content a\n@160ms 0 tags a\n@190ms 0 connect", 1},
-	} {
-		steps, err := ParseHistory(test.steps)
-		if err != nil {
-			t.Fatal(err)
+	steps, err := ParseHistory("0 create a\n0 isolate\n0 rename a\n0 connect\n0 sleep 200\n0 rename a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(20) {
+		c := newCluster(Config{Seed: seed, Nodes: 3, Writes: 2, KeepDeleted: time.Hour}, nil)
+		if err := c.run(steps, tracer{}); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
 		}
-		for i := range uint64(20) {
-			c := newCluster(Config{Seed: 2*i + 1, Nodes: 3, Writes: 2, KeepDeleted: time.Hour}, nil)
-			if err := c.run(steps, tracer{}); err != nil {
-				t.Fatalf("%s, seed %d: %v", name, c.Seed, err)
-			}
-			if last := c.requests[2]; last.outcome != acknowledged || last.tries != test.retries {
-				t.Fatalf("%s, seed %d: %v after %d retries, want %d:\n%s", name, c.Seed, last.outcome, last.tries, test.retries, c.dump())
-			}
+		if repeated := c.requests[2]; repeated.outcome != acknowledged || repeated.tries > 0 {
+			t.Fatalf("seed %d: %v after %d retries:\n%s", seed, repeated.outcome, repeated.tries, c.dump())
 		}
+	}
+}
+
+// TestWriteOnRefusedOneRunsAgain has an upsert take over the higher priority of one that is refused while it waits.
+func TestWriteOnRefusedOneRunsAgain(t *testing.T) {
+	t.Parallel()
+	c := newCluster(Config{Seed: 1, Nodes: 3, Writes: 2, KeepDeleted: time.Hour}, nil)
+	create := func(at time.Duration, value string, extraPriority int32) *request {
+		c.runUntil(int64(at))
+		r := &request{Step: Step{Verb: Create}, value: value, extraPriority: extraPriority}
+		c.start(c.nodes[0], r)
+		return r
+	}
+	create(5*time.Millisecond, "first", 0)
+	c.settle()
+	c.nodes[0].isolated = true
+	high, later := create(20*time.Millisecond, "high", 4), create(160*time.Millisecond, "later", 1)
+	c.runUntil(int64(190 * time.Millisecond))
+	if err := c.recover(); err != nil {
+		t.Fatal(err)
+	}
+	m := c.nodes[1].disk.image.items[0].Memory
+	if high.outcome != refused || later.outcome != acknowledged || m.Content != "later" || m.Priority != 6 {
+		t.Errorf("the priority is %d, want 6:\n%s", m.Priority, c.dump())
 	}
 }
