@@ -165,6 +165,15 @@ func Archive(old, archived Item, r memory.Record) Item {
 	return again(Join(old, Item{Key: old.Key, Life: r.Timestamp, Record: &r}))
 }
 
+// Forget is Archive for a client's request. It also replaces a later record, because that may stem from a request that is withdrawn.
+func Forget(old, archived Item, r memory.Record) Item {
+	if old.Life > archived.Version() && !Withdrawal(old.details().Withdrawn).Affects(old) {
+		r.Timestamp = 0
+		return SetRecord(old, r)
+	}
+	return Archive(old, archived, r)
+}
+
 // again makes a state a new change, also if it is an old one: other nodes must confirm that they have it.
 func again(i Item) Item {
 	i.Origin = Origin{}

@@ -19,6 +19,15 @@ func KeepsSome(before, after, state Item) bool {
 	return some
 }
 
+// Voids reports whether a state withdraws a client's change, or ends the life that it updated. The change then does not return if later
+// ones that hide it are withdrawn.
+func Voids(before, after, state Item) bool {
+	d := state.details()
+	isUpdate := after.Memory != nil && before.Life == after.Life
+	return isUpdate && after.Life <= d.Ended && after.details().Ended < d.Ended ||
+		d.Withdrawn != nil && slices.ContainsFunc(Times(before, after), Withdrawal(d.Withdrawn).has)
+}
+
 func effect(before, after, state Item) (all, some bool) {
 	switch {
 	case after.Exists() != state.Exists():

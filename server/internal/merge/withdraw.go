@@ -223,7 +223,8 @@ func (w Withdrawal) replaceFields(i, source Item) Item {
 // lacksWithdrawal reports whether another state has a withdrawal that an item lacks, or what a refused change has replaced in it.
 func (i Item) lacksWithdrawal(other Item) bool {
 	known := Withdrawal(i.details().Withdrawn)
-	return !slices.Equal(i.withWithdrawn(other.details().Withdrawn).details().Withdrawn, known) || known.Affects(i) && !known.Affects(other)
+	return !slices.Equal(i.withWithdrawn(other.details().Withdrawn).details().Withdrawn, known) ||
+		known.Affects(i) && !known.Affects(other) && other.Life > i.details().Ended
 }
 
 // AddTo returns an item that knows of the withdrawal.

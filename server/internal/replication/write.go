@@ -213,7 +213,7 @@ func (e *edit) isLost(state merge.Item) bool {
 	for last.overwriter != nil {
 		last = last.overwriter
 	}
-	return last.gone || !merge.Keeps(e.before, last.after, state)
+	return last.gone || !merge.Keeps(e.before, last.after, state) || last != e && merge.Voids(e.before, e.after, state)
 }
 
 // changed looks at the waiting writes of an item that another node or the undoing of a write has changed. It adds those

@@ -216,16 +216,18 @@ func (t transaction) Archive(id, reason string, at time.Time) error {
 	if err != nil {
 		return err
 	}
-	current, isExpired := merge.Archive(former, old, record), reason == memory.ArchiveReasonExpired
-	if !isExpired || !merge.Equal(current, former) { // all nodes archive an expired memory, but only one a forgotten one
+	if reason != memory.ArchiveReasonExpired {
+		if err := t.putRecord(former, merge.Forget(former, old, record)); err != nil {
+			return err
+		}
+		return t.putDeleted(merge.Delete(old, at.UnixNano()))
+	}
+	if current := merge.Archive(former, old, record); !merge.Equal(current, former) { // all nodes archive an expired memory
 		if err := t.putRecord(former, current); err != nil {
 			return err
 		}
 	}
-	if isExpired {
-		return t.Put(merge.Expire(old))
-	}
-	return t.putDeleted(merge.Delete(old, at.UnixNano()))
+	return t.Put(merge.Expire(old))
 }
 
 func (t transaction) Expire(id string, _ time.Time) error {

@@ -217,7 +217,7 @@ func (r *request) archive(tx replication.Tx, item merge.Item, at int64) error {
 		return err
 	}
 	r.writes = append(r.writes, write{register: "archive " + item.ID, value: item.Memory.Content})
-	return tx.Put(merge.Stamp(record, merge.Archive(record, item, memory.Record{
+	return tx.Put(merge.Stamp(record, merge.Forget(record, item, memory.Record{
 		Kind: memory.KindArchived, Key: item.ID, Value: strconv.AppendQuote(nil, item.Memory.Content),
 	}), nonce(at)))
 }

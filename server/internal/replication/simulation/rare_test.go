@@ -1,0 +1,65 @@
+package simulation
+
+import "testing"
+
+// TestRareHistories runs shortened histories that failed with one seed in a million. The seed gives the cluster and the delays.
+func TestRareHistories(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		seed  uint64
+		steps string
+	}{
+		"update of a deleted memory behind a refused create": {3448676, `
+			@5ms 1 rename b
+			@5.54ms 3 delete c
+			@10.03ms 2 tags b
+			@16.71ms 2 delete d
+			@16.71ms 3 tags a
+			@43.61ms 2 delete d
+			@43.61ms 2 create c
+			@46.63ms 4 tags a
+			@46.63ms 0 busy 215
+			@47.78ms 4 forget d
+			@49.56ms 2 create a
+			@54.41ms 0 restore c
+			@56.3ms 0 create d
+			@57.6ms 3 content c
+			@137.6ms 1 delete d
+			@137.6ms 4 forget c
+			@155.82ms 0 tags c
+			@156.95ms 0 create c`},
+		"withdrawn creates behind a refused deletion": {3822974, `
+			@5ms 1 collect
+			@5ms 1 create a
+			@5.37ms 2 crash 33
+			@5.37ms 0 rename b
+			@6.77ms 1 rename a
+			@6.99ms 0 busy 129
+			@6.99ms 1 create b
+			@8.11ms 0 create a
+			@8.11ms 0 create a
+			@8.11ms 0 rename a
+			@9.12ms 0 restore a
+			@10.63ms 0 content a
+			@32.07ms 2 isolate
+			@33.71ms 0 delete b`},
+		"archive copy behind a refused one": {3759414, `
+			@5ms 0 create a
+			@11.4ms 0 deafen 1
+			@11.4ms 0 deafen 2
+			@13.94ms 2 rename a
+			@16.79ms 0 create a
+			@18.78ms 0 forget a
+			@271.4ms 1 forget a`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			steps, err := ParseHistory(test.steps)
+			if err != nil {
+				t.Fatal(err)
+			}
+			c, _ := Generate(test.seed)
+			runDefect(t, c, steps)
+		})
+	}
+}
