@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"chaosctl/metrics"
@@ -23,6 +24,7 @@ func shellHarnessMS() map[string]float64 {
 
 type options struct {
 	chaosctl, baseline string
+	faults             string
 	rounds, cycles     int
 	parallelCycles     int
 }
@@ -31,6 +33,7 @@ func main() {
 	var o options
 	flag.StringVar(&o.chaosctl, "chaosctl", "bin/chaosctl", "`PATH` of chaosctl, with ai-memory in the same folder")
 	flag.StringVar(&o.baseline, "baseline", "", "`PATH` of another build of chaosctl to compare with")
+	flag.StringVar(&o.faults, "faults", "kill_primary_mid_write,pause,partition", "which of these `FAULTS` to measure")
 	flag.IntVar(&o.rounds, "rounds", 3, "number of rounds; each runs every fault")
 	flag.IntVar(&o.cycles, "cycles", 10, "cycles per fault and round")
 	flag.IntVar(&o.parallelCycles, "parallel-cycles", 40, "cycles for comparing --parallel 1 with --parallel 4; 0 skips the comparison")
@@ -58,7 +61,7 @@ func measure(o options) error {
 	if o.baseline != "" {
 		builds = append(builds, baseline)
 	}
-	faults := []string{"kill_primary_mid_write", "pause", "partition"}
+	faults := strings.Split(o.faults, ",")
 	for round := range o.rounds {
 		for _, fault := range faults {
 			for i, b := range builds {
