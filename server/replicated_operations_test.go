@@ -222,3 +222,24 @@ func size(t *testing.T, path string) int64 {
 	}
 	return info.Size()
 }
+
+// TestExpiredMemoryArrivesAfterItsArchiving has a node send a memory that the others have archived meanwhile. It must not hide their copy.
+func TestExpiredMemoryArrivesAfterItsArchiving(t *testing.T) {
+	t.Parallel()
+	nodes := newCluster(t, 3, 2, 2*time.Second)
+	startAll(t, nodes)
+	nodes[0].importMemories(t, operationSeeds()...)
+	waitForSameState(t, nodes...)
+	nodes[0].shutDown(t)
+	nodes[1].shutDown(t)
+	nodes[2].put(t, "m-expired", map[string]any{"content": "refused"}).want(t, "write without peers", 503, nil)
+	nodes[2].shutDown(t)
+	startAll(t, nodes[:2])
+	nodes[0].create(t, "connected").want(t, "create", 201, nil)
+	nodes[0].post(t, "/api/v1/gc", nil).want(t, "gc", 200, nil)
+	waitForSameState(t, nodes[:2]...)
+	nodes[2].start(t)
+	if state := waitForSameState(t, nodes...); state["archived m-expired"] == "" {
+		t.Errorf("the archive lacks the memory: %v", slices.Sorted(maps.Keys(state)))
+	}
+}

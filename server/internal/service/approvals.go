@@ -145,19 +145,25 @@ func (s *Service) Reject(ctx context.Context, id, caller string) (ApprovalResult
 // changeObserver collects the records of other nodes and processes to which this node must react.
 type changeObserver struct {
 	store.Observer
+	clock     *memory.Clock
 	prepared  []merge.Key // not committed
 	committed chan<- merge.Key
 }
 
 // Observe returns an observer of the store that passes everything on, and tells ReactToChanges what to do.
 func (s *Service) Observe(o store.Observer) store.Observer {
-	return &changeObserver{Observer: o, committed: s.changes}
+	return &changeObserver{Observer: o, clock: s.clock, committed: s.changes}
 }
 
 func (o *changeObserver) Prepared(changes []replication.Change) {
+	now := o.clock.Wall()
 	for _, c := range changes {
-		if c.Write == 0 && (c.Kind == memory.KindPending || c.Kind == memory.KindArchived && c.Exists()) {
+		switch m := c.Memory; {
+		case c.Write != 0:
+		case c.Kind == memory.KindPending || c.Kind == memory.KindArchived && c.Exists():
 			o.prepared = append(o.prepared, c.Key)
+		case m != nil && m.ExpiresAt != nil && memory.Instant(*m.ExpiresAt).Before(now): // its record may have arrived before it
+			o.prepared = append(o.prepared, merge.Key{Kind: memory.KindArchived, Name: m.ID})
 		}
 	}
 	o.Observer.Prepared(changes)
@@ -224,6 +230,13 @@ func (s *Service) checkExpired(ctx context.Context, id string) error {
 	if err != nil || len(found) == 0 {
 		return err
 	}
+	r, err := s.store.Record(ctx, memory.KindArchived, id)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
 	return s.writeAsync(ctx, func(tx store.Tx) error {
 		m, err := getByID(id, tx.Get)
 		switch {
@@ -235,13 +248,6 @@ func (s *Service) checkExpired(ctx context.Context, id string) error {
 			return tx.Expire(id, s.clock.Now())
 		case m.ExpiresAt != nil && memory.Instant(*m.ExpiresAt).Before(s.clock.Wall().Add(memory.MaxClockSkew)):
 			return nil // the clocks may differ that much
-		}
-		r, err := tx.Record(memory.KindArchived, id)
-		if errors.Is(err, store.ErrNotFound) {
-			return nil
-		}
-		if err != nil {
-			return err
 		}
 		if archived, err := memory.DecodeArchivedMemory(r); err != nil || archived.ArchiveReason != memory.ArchiveReasonExpired {
 			return err
