@@ -130,16 +130,23 @@ func TestOperationsReachEveryNode(t *testing.T) {
 	})
 }
 
-// TestMissedOperations runs the operations while a node is down. That node has changed the same memories on its own
-// before. All nodes must end in the same state.
-func TestMissedOperations(t *testing.T) {
-	t.Parallel()
-	nodes := newCluster(t, 3, 2, 500*time.Millisecond)
+// seedAndStopMajority returns three nodes that have operationSeeds. Only the last one runs.
+func seedAndStopMajority(t *testing.T, quorumTimeout time.Duration) []*node {
+	t.Helper()
+	nodes := newCluster(t, 3, 2, quorumTimeout)
 	startAll(t, nodes)
 	nodes[0].importMemories(t, operationSeeds()...)
 	waitForSameState(t, nodes...)
 	nodes[0].shutDown(t)
 	nodes[1].shutDown(t)
+	return nodes
+}
+
+// TestMissedOperations runs the operations while a node is down. That node has changed the same memories on its own
+// before. All nodes must end in the same state.
+func TestMissedOperations(t *testing.T) {
+	t.Parallel()
+	nodes := seedAndStopMajority(t, 500*time.Millisecond)
 	for _, id := range []string{"m-forgotten", "m-one", "m-imported"} { // changes that no other node receives
 		nodes[2].put(t, id, map[string]any{"content": "written apart"}).want(t, "write without peers", 503, nil)
 	}
@@ -226,12 +233,7 @@ func size(t *testing.T, path string) int64 {
 // TestExpiredMemoryArrivesAfterItsArchiving has a node send a memory that the others have archived meanwhile. It must not hide their copy.
 func TestExpiredMemoryArrivesAfterItsArchiving(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
-	startAll(t, nodes)
-	nodes[0].importMemories(t, operationSeeds()...)
-	waitForSameState(t, nodes...)
-	nodes[0].shutDown(t)
-	nodes[1].shutDown(t)
+	nodes := seedAndStopMajority(t, 2*time.Second)
 	nodes[2].put(t, "m-expired", map[string]any{"content": "refused"}).want(t, "write without peers", 503, nil)
 	nodes[2].shutDown(t)
 	startAll(t, nodes[:2])

@@ -19,11 +19,11 @@ type Clock struct {
 
 // NewClock returns a clock that follows a wall clock, usually time.Now.
 func NewClock(wall func() time.Time) *Clock {
-	return &Clock{wall: wall, suffix: 2 * rand.Int64N(suffixes/2)} //nolint:gosec // no secret
+	return &Clock{wall: wall, suffix: 2 * rand.Int64N(suffixes/2)}
 }
 
-// suffixes is a power of two. All times of a clock have the same remainder, so that those of different nodes differ: changes of a memory
-// are told apart by their times.
+// suffixes is a power of two. All times of a clock have the same random remainder, so different nodes rarely use the same time.
+// Withdrawals identify changes by their times.
 const suffixes = 1 << 10
 
 // NextTime returns the first time after another one that has the remainder of a given time, or that time if it is later.

@@ -14,7 +14,7 @@ import (
 // whatever else memory.Upsert keeps.
 func Create(old Item, m memory.Memory, at int64) Item {
 	if old.Memory == nil {
-		return newLife(old, &m, Details{Replaces: old.past()}, memory.NextTime(old.next(0)+earlyLives, at))
+		return newLife(old, &m, Details{Replaces: old.lastValidTime()}, memory.NextTime(old.next(0)+earlyLives, at))
 	}
 	at = old.next(at)
 	merged := memory.Upsert(*old.Memory, m)
@@ -24,19 +24,19 @@ func Create(old Item, m memory.Memory, at int64) Item {
 // CreateWeakly is Create for a memory that must not replace another one: it loses against every other memory with its
 // title that this node does not know of. The title must be free.
 func CreateWeakly(old Item, m memory.Memory, at int64) Item {
-	return createWeakly(old, m, old.past(), at)
+	return createWeakly(old, m, old.lastValidTime(), at)
 }
 
 // Restore is CreateWeakly for a memory from the archive. The result is later than the archived state and its deletion, so
 // that the memory can return to the archive.
 func Restore(old, archived Item, m memory.Memory, at int64) Item {
-	return createWeakly(old, m, max(old.past(), archived.Life+1), at)
+	return createWeakly(old, m, max(old.lastValidTime(), archived.Life+1), at)
 }
 
 // CreateRefused is Create for a memory whose request was refused. It loses against every other memory with its title. The
 // title must be free. If the deletion of a memory with that title is not acknowledged yet, that may return.
 func CreateRefused(old Item, m memory.Memory, at int64) Item {
-	return createEarly(old, m, old.past()+at%refusedLives)
+	return createEarly(old, m, old.lastValidTime()+at%refusedLives)
 }
 
 // After the end of a life, the next one begins early if it must lose against others: first that of a refused memory, then that of a
@@ -61,7 +61,7 @@ func createEarly(old Item, m memory.Memory, after int64) Item {
 	for Withdrawal(old.details().Withdrawn).has(at) {
 		at += 2
 	}
-	return newLife(old, &m, Details{Replaces: old.past()}, at)
+	return newLife(old, &m, Details{Replaces: old.lastValidTime()}, at)
 }
 
 // withIDsOf returns details of a new life that keeps the id. Without the time of a rename, nodes that were away would take the former

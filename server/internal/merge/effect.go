@@ -61,7 +61,7 @@ func HasEnded(state, other Item) bool {
 	case state.Kind != "" || state.Life == 0 || state.Expired():
 		return false
 	case state.Memory == nil && state.isWithdrawn() && !state.IsDeleting(): // only refused lives are over
-		return other.Memory != nil && (other.Life < state.past() || Withdrawal(state.details().Withdrawn).has(other.Life))
+		return other.Memory != nil && (other.Life < state.lastValidTime() || Withdrawal(state.details().Withdrawn).has(other.Life))
 	case state.Memory == nil:
 		return other.Memory != nil && other.Life < state.Version()
 	}

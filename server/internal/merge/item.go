@@ -58,7 +58,7 @@ const (
 	Confidence
 	Expiry
 	Identity // id, created_at and metadata.agent_id; has a time only if another id was set on purpose
-	Tier     // only rises, whatever its time; a withdrawal needs that
+	Tier     // the higher one wins; only withdrawals use its time
 	numFields
 )
 

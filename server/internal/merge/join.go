@@ -22,7 +22,7 @@ func Join(a, b Item) Item {
 	if withdrawn := WithdrawalOf(a, b); len(withdrawn) == 0 {
 		out = joinStates(a, b)
 	} else {
-		out = withdrawn.vanish(joinStates(withdrawn.removeFrom(a, b), withdrawn.removeFrom(b, a))).withWithdrawn(withdrawn)
+		out = withdrawn.deleteIfWithdrawn(joinStates(withdrawn.removeFrom(a, b), withdrawn.removeFrom(b, a))).withWithdrawn(withdrawn)
 	}
 	switch {
 	case Equal(out, a):
@@ -174,7 +174,7 @@ func joinMemories(a, b Item) Item {
 }
 
 // replaces reports whether a create or upsert knew of another state and is later than all of it. But if one of its fields was withdrawn,
-// the other state may have what was there before.
+// the other state may have the former value.
 func replaces(a, b Item) bool {
 	isOlder := func(changed int64) bool { return changed != 0 && changed < a.Life }
 	if changed := a.details().Changed; slices.ContainsFunc(changed[:Identity], isOlder) {

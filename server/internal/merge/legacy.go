@@ -20,7 +20,7 @@ func Import(old Item, m memory.Memory, at int64) Item {
 func Legacy(old Item, m memory.Memory) (merged Item, changed bool) {
 	if old.Memory == nil {
 		created := Nanos(m.CreatedAt)
-		if !old.Expired() && (created <= old.past() || m.ID == old.ID) {
+		if !old.Expired() && (created <= old.lastValidTime() || m.ID == old.ID) {
 			return old, false
 		}
 		return Create(old, m, created), true

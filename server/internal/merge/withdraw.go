@@ -7,10 +7,10 @@ import (
 	"chaosctl/server/internal/memory"
 )
 
-// A refused write may have reached other nodes. Its withdrawal says which changes no node must keep. It is part of the item's state, so it
+// A refused write may have reached other nodes. Its withdrawal lists the changes that all nodes must drop. It is part of the item's state, so it
 // reaches all nodes that the write can reach, in any order.
 
-// Times returns when a client's change gave an item the parts that it had not before.
+// Times returns the change times that a client's write added to an item.
 func Times(before, after Item) []int64 {
 	known := before.times()
 	return slices.DeleteFunc(after.times(), func(at int64) bool { return slices.Contains(known, at) })
@@ -45,14 +45,14 @@ func uniteTimes(a, b []int64) []int64 {
 // effect vanishes.
 func Withdraw(former, refused Item, times []int64) Item {
 	if former.IsLocal() { // others need a trace
-		former = refused.vanished(former.details().Ended)
+		former = refused.tombstone(former.details().Ended)
 	}
 	former.Origin = Origin{}
 	return former.withWithdrawn(times)
 }
 
-// vanished returns the trace of an item that consists of refused changes. It loses against everything else.
-func (i Item) vanished(ended int64) Item {
+// tombstone returns the trace of an item that consists of refused changes. It loses against everything else.
+func (i Item) tombstone(ended int64) Item {
 	if i.Kind != "" {
 		trace := memory.Record{Kind: i.Kind, Key: i.Name, Timestamp: i.Life, Deleted: true}
 		return Item{Key: i.Key, Life: i.Life, Record: &trace}.withDetails(Details{Stamp: i.details().Stamp})
@@ -94,8 +94,8 @@ func (i Item) isWithdrawn() bool {
 	return i.Life != 0 && slices.Contains(i.details().Withdrawn, i.Life)
 }
 
-// past returns the time of the last change before a new life.
-func (i Item) past() int64 {
+// lastValidTime returns the time of the last change before a new life.
+func (i Item) lastValidTime() int64 {
 	if i.isWithdrawn() {
 		return i.details().Ended
 	}
@@ -114,7 +114,7 @@ func (i Item) next(at int64) int64 {
 // Withdrawal is a set of changes that were refused, by their times.
 type Withdrawal []int64
 
-// WithdrawalOf returns what two states withdraw. Lives from before an acknowledged deletion are over anyway.
+// WithdrawalOf returns the withdrawn changes of two states. Lives from before an acknowledged deletion are over anyway.
 func WithdrawalOf(a, b Item) Withdrawal {
 	times := uniteTimes(a.details().Withdrawn, b.details().Withdrawn)
 	if len(times) == 0 {
@@ -142,7 +142,7 @@ func (w Withdrawal) hasAll(i Item) bool {
 	return w.has(i.Life) && !slices.ContainsFunc(i.times(), func(at int64) bool { return !w.has(at) })
 }
 
-// removeFrom replaces the withdrawn changes of a state by what another one has.
+// removeFrom replaces the withdrawn changes of a state by the values of another one.
 func (w Withdrawal) removeFrom(i, other Item) Item {
 	if i.Kind != "" {
 		if w.Affects(i) && (!w.Affects(other) || !i.Record.Deleted && other.Record.Deleted) {
@@ -171,10 +171,10 @@ func (w Withdrawal) removeFrom(i, other Item) Item {
 	return i
 }
 
-// vanish returns the trace of an item of which no state without refused changes is known.
-func (w Withdrawal) vanish(i Item) Item {
+// deleteIfWithdrawn returns a tombstone if all changes of an item are withdrawn, and otherwise the item.
+func (w Withdrawal) deleteIfWithdrawn(i Item) Item {
 	if i.Exists() && w.hasAll(i) {
-		return i.vanished(i.details().Ended)
+		return i.tombstone(i.details().Ended)
 	}
 	return i
 }

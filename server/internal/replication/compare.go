@@ -19,7 +19,7 @@ type comparison struct {
 	took     time.Duration // how long that took
 }
 
-// pauseFactor is how many times longer than a page took the pause after it is. Clients go first.
+// pauseFactor times the duration of a page is the pause after it, which leaves time for clients.
 const pauseFactor = 50
 
 func (s *sender) compareAgain() {

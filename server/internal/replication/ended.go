@@ -42,7 +42,7 @@ func (n *Node) acknowledge(w *write) {
 		return
 	}
 	w.holds++
-	w.isFinal, w.isLasting = true, true
+	w.isFinal, w.isIrrevocable = true, true
 	n.merge(func(tx Tx) error {
 		for _, i := range ended {
 			if _, err := merge.Apply(tx, i); err != nil {

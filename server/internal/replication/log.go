@@ -125,7 +125,7 @@ func (n *Node) Failed(now Time, s Start) {
 	n.begin(s)
 	for _, w := range slices.Clone(n.writes) {
 		if w.stage == running {
-			w.isLasting = w.isLasting || len(w.edits) > 0
+			w.isIrrevocable = w.isIrrevocable || len(w.edits) > 0
 			n.removeEdits(w)
 		} else {
 			n.end(w, Unknown)

@@ -32,7 +32,7 @@ func (s *sender) nextPass() (p logPass, found bool) {
 	peer, needsAll, epoch := s.remote, s.needsAll, n.epoch()
 	others := s.others()
 	return logPass{after: s.all, upto: s.settled, skip: func(seq int64, o merge.Origin) bool {
-		if this.made(o) { // the other pass sends it, unless the undoing of a write has brought it back since
+		if this.made(o) { // the other pass sends it, unless the withdrawal of a write has brought it back since
 			return seq <= live || o == merge.Origin{Epoch: epoch, Seq: seq}
 		}
 		return !needsAll && (peer.has(o) || slices.ContainsFunc(others, func(r remote) bool { return r.made(o) && peer.gotFrom(&r, o) }))

@@ -156,7 +156,7 @@ func (n *Node) mergeItem(tx Tx, item merge.Item) (former, stored merge.Item, err
 	if former, err = tx.Get(item.Key); err != nil {
 		return former, stored, err
 	}
-	if item, err = withUndone(tx, former, item); err != nil {
+	if item, err = withReplacedStates(tx, former, item); err != nil {
 		return former, stored, err
 	}
 	if reason := n.options.Validate(item); reason != nil {
@@ -165,7 +165,7 @@ func (n *Node) mergeItem(tx Tx, item merge.Item) (former, stored merge.Item, err
 		}
 		return former, stored, tx.Quarantine(Quarantined{Item: item, Reason: reason.Error()})
 	}
-	if stored, err = applyUndoably(tx, former, item); err != nil {
+	if stored, err = applyAndLog(tx, former, item); err != nil {
 		return former, stored, err
 	}
 	return former, stored, tx.Release(stored)

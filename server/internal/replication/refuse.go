@@ -12,9 +12,9 @@ import (
 // refuse withdraws a write, together with others that are refused until then.
 func (n *Node) refuse(w *write) {
 	switch {
-	case w.isLasting && w.isCanceled:
+	case w.isIrrevocable && w.isCanceled:
 		n.drop(w)
-	case w.isLasting:
+	case w.isIrrevocable:
 		n.end(w, Unknown)
 	default:
 		w.stage = refused
@@ -92,10 +92,10 @@ func (n *Node) withdraw(e *edit) merge.Item {
 func applyWithdrawal(tx Tx, item merge.Item) error {
 	current, err := tx.Get(item.Key)
 	if err == nil {
-		item, err = withUndone(tx, current, item)
+		item, err = withReplacedStates(tx, current, item)
 	}
 	if err == nil {
-		_, err = applyUndoably(tx, current, item)
+		_, err = applyAndLog(tx, current, item)
 	}
 	return err
 }

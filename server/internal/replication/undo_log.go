@@ -34,8 +34,8 @@ func LogReplaced(log UndoLog, former, item merge.Item) error {
 	return log.AddUndo(UndoEntry{merge.ForUndo(former), item.Origin})
 }
 
-// applyUndoably merges an item into the current state, and logs the states that lose.
-func applyUndoably(tx Tx, current, item merge.Item) (merge.Item, error) {
+// applyAndLog merges an item into the current state, and logs the states that lose.
+func applyAndLog(tx Tx, current, item merge.Item) (merge.Item, error) {
 	stored, err := merge.ApplyTo(tx, current, item)
 	if err != nil || current.Life == 0 {
 		return stored, err
@@ -51,8 +51,8 @@ func applyUndoably(tx Tx, current, item merge.Item) (merge.Item, error) {
 	return stored, nil
 }
 
-// withUndone adds the states from the undo log to an item, if its merge into the current state withdraws changes.
-func withUndone(log UndoLog, current, item merge.Item) (merge.Item, error) {
+// withReplacedStates adds the states from the undo log to an item, if its merge into the current state withdraws changes.
+func withReplacedStates(log UndoLog, current, item merge.Item) (merge.Item, error) {
 	withdrawal := merge.WithdrawalOf(current, item)
 	if !withdrawal.Affects(current) && !withdrawal.Affects(item) {
 		return item, nil

@@ -26,12 +26,11 @@ type write struct {
 	isFinal  bool     // see Node.acknowledge
 	holds    int      // how many calls of Node.restoreEnds it waits for
 	answered bool     // another node may have merged some of it, even if that does not count
-	// isLasting is set if the write cannot be withdrawn: it has made a deletion final, or the store has failed since an earlier try, so that
-	// nobody knows which changes other nodes have.
-	isLasting   bool
-	isCanceled  bool
-	isDependent bool // on a refused write: it is withdrawn, too, and then runs again
-	isLost      bool // another change has removed some of its effect
+	// isIrrevocable is set if the write cannot be withdrawn. It has made a deletion final, or a failed commit has discarded its edits.
+	isIrrevocable bool
+	isCanceled    bool
+	isDependent   bool // on a refused write: it is withdrawn, too, and then runs again
+	isLost        bool // another change has removed some of its effect
 }
 
 type stage int
@@ -52,7 +51,7 @@ type edit struct {
 	former        merge.Item // as before, with what other nodes changed since: the item returns to it if the write is refused
 	times         []int64    // of the changes that it made, also in earlier tries
 	overwriter    *edit      // a later write of this node that changed the same fields
-	gone          bool       // another node's change or the undoing of a write has removed the effect
+	gone          bool       // another node's change or the withdrawal of a write has removed the effect
 }
 
 // Begin returns the number of a client's write. The transaction of the write must pass it to Prepared.
@@ -216,13 +215,13 @@ func (e *edit) isLost(state merge.Item) bool {
 	return last.gone || !merge.Keeps(e.before, last.after, state) || last != e && merge.Voids(e.before, e.after, state)
 }
 
-// changed looks at the waiting writes of an item that another node or the undoing of a write has changed. It adds those
+// changed looks at the waiting writes of an item that another node or the withdrawal of a write has changed. It adds those
 // whose effect is gone to lost.
 func (n *Node) changed(c Change, lost []*write) []*write {
 	edits := n.edits[c.Key]
 	for _, e := range slices.Backward(edits) {
 		if e.gone && merge.Keeps(e.before, e.after, c.Item) {
-			e.gone = false // the undoing of a later write has brought it back
+			e.gone = false // the withdrawal of a later write has brought it back
 		}
 		if !e.isLost(c.Item) {
 			continue
@@ -276,7 +275,7 @@ func (n *Node) decide(now Time, w *write) {
 		return
 	}
 	if 1+bits.OnesCount64(w.copies) >= n.options.Writes || w.isLocal {
-		if w.isDependent = !w.isLasting && slices.ContainsFunc(w.edits, n.dependsOnRefused); w.isDependent {
+		if w.isDependent = !w.isIrrevocable && slices.ContainsFunc(w.edits, n.dependsOnRefused); w.isDependent {
 			n.refuse(w)
 		} else {
 			n.acknowledge(w)

@@ -32,7 +32,7 @@ func (t transaction) putDeleted(i merge.Item) error {
 // putRecord stores a changed record. If the transaction needs copies, it may have to be withdrawn.
 func (t transaction) putRecord(old, changed merge.Item) error {
 	if t.needsCopies {
-		changed = merge.Stamp(old, changed, rand.Uint32()) //nolint:gosec // no secret
+		changed = merge.Stamp(old, changed, rand.Uint32())
 	}
 	return t.Put(changed)
 }

@@ -113,7 +113,7 @@ func (g *generator) lateWrites() {
 	}
 }
 
-// lostAnswers makes a history in which a node hears nobody. It misses writes, and refuses its own although the others store them. Nodes
+// lostAnswers makes a history in which a node receives no messages. It misses writes, and refuses its own although the others store them. Nodes
 // fail before they learn of that.
 func (g *generator) lostAnswers() {
 	deaf := g.IntN(g.config.Nodes)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
-	"chaosctl/server/internal/store"
 )
 
 // originPage is the number of origins that are read at once to find the changes that are not skipped.
@@ -158,7 +158,7 @@ func (t *tx) Quarantine(q replication.Quarantined) error {
 	for _, f := range former {
 		q.Item = merge.Join(f.Item, q.Item)
 	}
-	text, jsonErr := store.EncodeJSON(q.Item)
+	text, jsonErr := memory.EncodeJSON(q.Item)
 	if err = errors.Join(err, jsonErr); err != nil {
 		return fmt.Errorf("quarantining %s %q: %w", q.Item.Kind, q.Item.Name, err)
 	}

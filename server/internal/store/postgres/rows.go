@@ -7,7 +7,6 @@ import (
 
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
-	"chaosctl/server/internal/store"
 )
 
 // row is an item as it is stored.
@@ -51,7 +50,7 @@ func itemValues(r row) ([]any, error) {
 
 func detailsValue(r row) (details any, err error) {
 	if r.Details != nil {
-		text, err := store.EncodeJSON(r.Details)
+		text, err := memory.EncodeJSON(r.Details)
 		if err != nil {
 			return nil, fmt.Errorf("encoding the details of %q: %w", r.Name, err)
 		}

@@ -6,9 +6,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
-	"chaosctl/server/internal/store"
 )
 
 const undoOfKey = " FROM undo_log" + byItemKey + " AND hashtext(name) = hashtext($3)"
@@ -16,7 +16,7 @@ const undoOfKey = " FROM undo_log" + byItemKey + " AND hashtext(name) = hashtext
 // AddUndo appends an entry to the undo log.
 func (t *tx) AddUndo(e replication.UndoEntry) error {
 	t.writes++
-	text, err := store.EncodeJSON(e)
+	text, err := memory.EncodeJSON(e)
 	if err != nil {
 		return fmt.Errorf("writing the undo log: %w", err)
 	}

@@ -9,7 +9,6 @@ import (
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
-	"chaosctl/server/internal/store"
 )
 
 // row is an item as it is stored.
@@ -122,7 +121,7 @@ func toChange(r row) replication.Change { return replication.Change{Seq: r.seq, 
 func itemValues(r *row) ([]any, error) {
 	var details any
 	if r.Details != nil {
-		text, err := store.EncodeJSON(r.Details)
+		text, err := memory.EncodeJSON(r.Details)
 		if err != nil {
 			return nil, fmt.Errorf("encoding details: %w", err)
 		}

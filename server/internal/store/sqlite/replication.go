@@ -10,9 +10,9 @@ import (
 
 	"zombiezen.com/go/sqlite"
 
+	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
-	"chaosctl/server/internal/store"
 )
 
 // Changes returns items by their number in the change log.
@@ -156,7 +156,7 @@ func (t *tx) Quarantine(q replication.Quarantined) error {
 	for _, f := range former {
 		q.Item = merge.Join(f.Item, q.Item)
 	}
-	text, jsonErr := store.EncodeJSON(q.Item)
+	text, jsonErr := memory.EncodeJSON(q.Item)
 	if err = errors.Join(err, jsonErr); err == nil {
 		err = run(t.conn, replace, nil, append(key, string(text), q.Reason)...)
 	}

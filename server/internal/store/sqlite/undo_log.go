@@ -6,9 +6,9 @@ import (
 
 	"zombiezen.com/go/sqlite"
 
+	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
-	"chaosctl/server/internal/store"
 )
 
 const undoOfKey = " FROM undo_log WHERE kind = ? AND namespace = ? AND name = ?"
@@ -19,7 +19,7 @@ func keyArgs(key merge.Key) []any { return []any{string(key.Kind), key.Namespace
 func (t *tx) AddUndo(e replication.UndoEntry) error {
 	const insert = "INSERT INTO undo_log (kind, namespace, name, entry) VALUES (?, ?, ?, ?)"
 	t.writes++
-	text, err := store.EncodeJSON(e)
+	text, err := memory.EncodeJSON(e)
 	if err == nil {
 		err = run(t.conn, insert, nil, append(keyArgs(e.Item.Key), string(text))...)
 	}
