@@ -72,6 +72,7 @@ func withNewID(i Item) Item {
 	m := *i.Memory
 	m.ID = uuid.NewSHA1(uuid.UUID(hash[:16]), hash[16:]).String()
 	details := i.details()
+	details.changeID(i.ID, m.ID)
 	details.Changed[Identity] = (i.Changed(Identity) + 1) | 1 // those of a memory.Clock are even
 	i.ID, i.Memory, i.Origin = m.ID, &m, Origin{}
 	return i.withDetails(details)

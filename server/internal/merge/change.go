@@ -18,7 +18,7 @@ func Create(old Item, m memory.Memory, at int64) Item {
 	}
 	at = old.next(at)
 	merged := memory.Upsert(*old.Memory, m)
-	return newLife(old, &merged, Details{Replaces: old.Life}.withIDsOf(old), at)
+	return newLife(old, &merged, Details{Replaces: old.details().Replaces, Upserted: old.Version()}.withIDsOf(old), at)
 }
 
 // CreateWeakly is Create for a memory that must not replace another one: it loses against every other memory with its
@@ -62,13 +62,6 @@ func createEarly(old Item, m memory.Memory, after int64) Item {
 		at += 2
 	}
 	return newLife(old, &m, Details{Replaces: old.lastValidTime()}, at)
-}
-
-// withIDsOf returns details of a new life that keeps the id. Without the time of a rename, nodes that were away would take the former
-// memory for another one.
-func (d Details) withIDsOf(old Item) Details {
-	d.Aliases, d.Changed[Identity] = old.details().Aliases, old.details().Changed[Identity]
-	return d
 }
 
 func newLife(old Item, m *memory.Memory, d Details, at int64) Item {
@@ -115,6 +108,7 @@ func Move(source, copied Item, id string, at int64) (Item, Item) {
 		}
 	}
 	raise(&m, source.Memory)
+	details.changeID(m.ID, id)
 	m.ID, m.CreatedAt = id, source.Memory.CreatedAt
 	return Delete(source, at), Confirm(newState(copied, &m, details), at)
 }
@@ -131,6 +125,7 @@ func Confirm(i Item, at int64) Item {
 // SetID returns the item after the memory got an id on purpose, or got it again.
 func SetID(old Item, id string, at int64) Item {
 	m, details := *old.Memory, old.details()
+	details.changeID(m.ID, id)
 	m.ID, details.Changed[Identity] = id, old.next(at)
 	return newState(old, &m, details)
 }

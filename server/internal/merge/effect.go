@@ -40,7 +40,8 @@ func effect(before, after, state Item) (all, some bool) {
 		return all, all
 	}
 	isCreated := before.Life != after.Life
-	all, some = true, isCreated && after.Life == state.Life
+	all = !isCreated || HasIDs(state, Item{ID: after.ID}) // the client gets this id
+	some = isCreated && after.Life == state.Life
 	for f := range Identity {
 		if isCreated && f >= Priority || !isCreated && after.Changed(f) == before.Changed(f) { // others may have raised it
 			continue
@@ -107,12 +108,4 @@ func Summary(i Item) Item {
 		i.Details = &details
 	}
 	return Item{Key: i.Key, Life: i.Life, ID: i.ID, Details: i.Details}
-}
-
-// HasIDs reports whether the id and all aliases of another state lead to an item, too.
-func HasIDs(item, other Item) bool {
-	aliases := item.details().Aliases
-	return !slices.ContainsFunc(append([]string{other.ID}, other.details().Aliases...), func(id string) bool {
-		return id != item.ID && !slices.Contains(aliases, id)
-	})
 }

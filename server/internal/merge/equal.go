@@ -24,7 +24,7 @@ func equalRecords(a, b *memory.Record) bool {
 func equalDetails(a, b *Details) bool {
 	return a == b || a != nil && b != nil && a.Changed == b.Changed && a.Replaces == b.Replaces && a.Deleted == b.Deleted &&
 		equalMemories(a.Removed, b.Removed) && a.Ended == b.Ended && a.Expired == b.Expired && slices.Equal(a.Aliases, b.Aliases) &&
-		slices.Equal(a.Withdrawn, b.Withdrawn) && a.Stamp == b.Stamp
+		slices.Equal(a.Withdrawn, b.Withdrawn) && a.Stamp == b.Stamp && a.Upserted == b.Upserted && slices.Equal(a.FormerIDs, b.FormerIDs)
 }
 
 // Hash returns a hash of the fields that clients set. It leaves out those that nodes change by themselves, such as the

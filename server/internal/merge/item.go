@@ -65,12 +65,15 @@ const (
 // Details is the replication state of an item that its other fields do not imply.
 type Details struct {
 	Changed  [numFields]int64 `json:"changed,omitzero"`   // by Field: time of the last change; 0 if that is Life
-	Replaces int64            `json:"replaces,omitempty"` // the create or upsert knew of the lives up to this time; a deletion, of all changes
+	Replaces int64            `json:"replaces,omitempty"` // the title was free at this time, before the memory was created
+	Upserted int64            `json:"upserted,omitempty"` // Version of the state that the last upsert started from
 	Deleted  int64            `json:"deleted,omitempty"`  // when the memory was deleted; 0 if it was not
 	Removed  *memory.Memory   `json:"removed,omitempty"`  // what the deletion removed, until it is acknowledged
 	Ended    int64            `json:"ended,omitempty"`    // time of the last acknowledged deletion; lives from before it are over
 	Expired  bool             `json:"expired,omitempty"`  // this node removed the memory because it expired
 	Aliases  []string         `json:"aliases,omitempty"`  // sorted ids of memories that were created with this title at the same time
+	// FormerIDs has the ids that the memory has given up, sorted. They never become aliases.
+	FormerIDs []string `json:"former_ids,omitempty"`
 	// Withdrawn has the times of refused changes, sorted. No state must show them.
 	Withdrawn []int64 `json:"withdrawn,omitempty"`
 	// Stamp stands for the last change of a record in Withdrawn, because different requests may give a record the same time.
@@ -144,7 +147,7 @@ func (i Item) withDetails(d Details) Item {
 	}
 	i.Details = nil
 	if d.Changed != [numFields]int64{} || d.Removed != nil || d.Replaces != 0 || d.Deleted != 0 || d.Ended != 0 || d.Expired ||
-		d.Aliases != nil || d.Withdrawn != nil || d.Stamp != 0 {
+		d.Aliases != nil || d.FormerIDs != nil || d.Withdrawn != nil || d.Stamp != 0 || d.Upserted != 0 {
 		i.Details = &d
 	}
 	return i

@@ -153,28 +153,30 @@ func joinMemories(a, b Item) Item {
 		setField(f, &merged, from.Memory)
 		details.Changed[f] = from.Changed(f)
 	}
-	if details.Changed[Priority] == a.Life { // an upsert keeps the higher one
+	details.Upserted = a.details().Upserted
+	if a.Life == b.Life {
+		details.Upserted = max(details.Upserted, b.details().Upserted)
+	}
+	// An upsert keeps the higher value, unless that was lowered before.
+	keepsHigher := func(f Field) bool {
+		return details.Changed[f] == a.Life && min(a.Changed(f), b.Changed(f)) > details.Upserted
+	}
+	if keepsHigher(Priority) {
 		merged.Priority = max(a.Memory.Priority, b.Memory.Priority)
 	}
-	if details.Changed[Confidence] == a.Life {
+	if keepsHigher(Confidence) {
 		merged.Confidence = max(a.Memory.Confidence, b.Memory.Confidence)
 	}
 	raise(&merged, earlier.Memory)
 	details.Changed[Tier] = max(a.Changed(Tier), b.Changed(Tier))
 	other := earlier.details()
 	details.Replaces, details.Ended = max(details.Replaces, other.Replaces), max(details.Ended, other.Ended)
-	switch c := cmp.Compare(other.Changed[Identity], details.Changed[Identity]); {
-	case c == 0:
-		unite(&later, earlier, &details)
-	case c > 0:
-		identify(&later, earlier)
-		details.Changed[Identity], details.Aliases = other.Changed[Identity], other.Aliases
-	}
+	unite(&later, earlier, &details)
 	return later.withDetails(details)
 }
 
-// replaces reports whether a create or upsert knew of another state and is later than all of it. But if one of its fields was withdrawn,
-// the other state may have the former value.
+// replaces reports whether a memory was created after another one was removed, and is later than all of it. But if one of its fields was
+// withdrawn, the other state may have the former value.
 func replaces(a, b Item) bool {
 	isOlder := func(changed int64) bool { return changed != 0 && changed < a.Life }
 	if changed := a.details().Changed; slices.ContainsFunc(changed[:Identity], isOlder) {
@@ -202,31 +204,6 @@ func raise(to, from *memory.Memory) {
 	if from.Tier.Rank() > to.Tier.Rank() {
 		to.Tier = from.Tier
 	}
-}
-
-// compareIdentity orders memories by age.
-func compareIdentity(a, b *memory.Memory) int {
-	return cmp.Or(memory.CompareTimes(a.CreatedAt, b.CreatedAt), cmp.Compare(a.ID, b.ID))
-}
-
-// unite gives a state all ids of another one. The memory of the state must be a copy.
-func unite(to *Item, from Item, details *Details) {
-	other, former := from.details(), to.ID
-	if compareIdentity(from.Memory, to.Memory) < 0 {
-		identify(to, from)
-	}
-	if len(details.Aliases)+len(other.Aliases) == 0 && former == from.ID {
-		return
-	}
-	aliases := slices.Concat(details.Aliases, other.Aliases, []string{former, from.ID})
-	slices.Sort(aliases)
-	details.Aliases = slices.DeleteFunc(slices.Compact(aliases), func(id string) bool { return id == to.ID })
-}
-
-// identify gives a state the id of another one, and what belongs to it.
-func identify(to *Item, from Item) {
-	m := to.Memory
-	to.ID, m.ID, m.CreatedAt, m.Metadata = from.ID, from.ID, from.Memory.CreatedAt, memory.WithAuthorOf(m.Metadata, from.Memory.Metadata)
 }
 
 func compareField(f Field, a, b *memory.Memory) int {

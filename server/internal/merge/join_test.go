@@ -193,3 +193,20 @@ func TestUpdateAfterDeletion(t *testing.T) {
 		t.Errorf("an update wins over an acknowledged deletion: %+v", got)
 	}
 }
+
+// TestUpsertOfOlderState has a node store a title again before it learns of an update.
+func TestUpsertOfOlderState(t *testing.T) {
+	t.Parallel()
+	at := start.UnixNano()
+	m := randomMemory(rand.New(rand.NewPCG(1, 1)), at)
+	m.Tier, m.Priority = memory.TierMid, 5
+	m.ExpiresAt = memory.DefaultLifetimes().Expiry(m.Tier, start)
+	older := Create(Item{Key: Key{Namespace: "n", Name: "t"}}, m, at)
+	promoted := Update(older, memory.Patch{Tier: new(memory.TierLong), Priority: new(int32(9))}, at+1e6)
+	if got := Join(promoted, Create(older, m, at+2e6)).Memory; got.Tier != memory.TierLong || got.ExpiresAt != nil || got.Priority != 9 {
+		t.Errorf("the upsert undoes a promotion: %+v", got)
+	}
+	lowered := Update(promoted, memory.Patch{Priority: new(int32(1))}, at+2e6)
+	upserted := Create(lowered, m, at+3e6)
+	sameState(t, 0, "the upsert if that knew the other state", upserted, Join(promoted, upserted))
+}

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -22,7 +23,7 @@ func (i Item) times() []int64 {
 	if i.Kind == "" {
 		times = append(d.Changed[:], i.Life, d.Deleted)
 	}
-	return uniteTimes(nil, slices.DeleteFunc(times, func(at int64) bool { return at == 0 }))
+	return union(nil, slices.DeleteFunc(times, func(at int64) bool { return at == 0 }))
 }
 
 // Stamp returns a changed record that can be withdrawn. The nonce must differ between requests.
@@ -32,13 +33,14 @@ func Stamp(old, changed Item, nonce uint32) Item {
 	return changed.withDetails(details)
 }
 
-func uniteTimes(a, b []int64) []int64 {
-	if len(b) == 0 {
-		return a
+// union adds values to a sorted set.
+func union[T cmp.Ordered](set, values []T) []T {
+	if len(values) == 0 {
+		return set
 	}
-	times := slices.Concat(a, b)
-	slices.Sort(times)
-	return slices.Compact(times)
+	all := slices.Concat(set, values)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // Withdraw returns the state from before a refused change. Wherever it is joined with a state that has changes of the given times, their
@@ -62,7 +64,7 @@ func (i Item) tombstone(ended int64) Item {
 
 func (i Item) withWithdrawn(times []int64) Item {
 	details := i.details()
-	details.Withdrawn = uniteTimes(details.Withdrawn, times)
+	details.Withdrawn = union(details.Withdrawn, times)
 	return i.withDetails(details)
 }
 
@@ -116,7 +118,7 @@ type Withdrawal []int64
 
 // WithdrawalOf returns the withdrawn changes of two states. Lives from before an acknowledged deletion are over anyway.
 func WithdrawalOf(a, b Item) Withdrawal {
-	times := uniteTimes(a.details().Withdrawn, b.details().Withdrawn)
+	times := union(a.details().Withdrawn, b.details().Withdrawn)
 	if len(times) == 0 {
 		return nil
 	}
@@ -126,8 +128,10 @@ func WithdrawalOf(a, b Item) Withdrawal {
 
 func (w Withdrawal) has(at int64) bool { return slices.Contains(w, at) }
 
-// Affects reports whether an item shows one of the withdrawn changes.
-func (w Withdrawal) Affects(i Item) bool { return slices.ContainsFunc(i.times(), w.has) }
+// Affects reports whether an item shows one of the withdrawn changes, or was created after a withdrawn deletion.
+func (w Withdrawal) Affects(i Item) bool {
+	return len(w) > 0 && (slices.ContainsFunc(i.times(), w.has) || w.has(i.details().Replaces))
+}
 
 // hasAll reports whether an item, apart from its id and deletion, consists of withdrawn changes.
 func (w Withdrawal) hasAll(i Item) bool {
@@ -179,8 +183,12 @@ func (w Withdrawal) deleteIfWithdrawn(i Item) Item {
 	return i
 }
 
-// restore returns a memory whose deletion was refused.
+// restore returns a memory whose deletion was refused. A create that followed the deletion becomes an upsert.
 func (w Withdrawal) restore(i Item) Item {
+	if details := i.details(); w.has(details.Replaces) {
+		details.Replaces = details.Ended
+		i = again(i.withDetails(details))
+	}
 	if w.has(i.details().Deleted) {
 		return i.withContent()
 	}
@@ -210,12 +218,12 @@ func (w Withdrawal) replaceFields(i, source Item) Item {
 	}
 	isNewLife := isReplaced(i.Life, source.Life)
 	if isNewLife {
-		out.Life, details.Replaces = source.Life, other.Replaces
+		out.Life, details.Replaces, details.Upserted = source.Life, other.Replaces, other.Upserted
 		m.AccessCount, m.LastAccessedAt = source.Memory.AccessCount, source.Memory.LastAccessedAt
 	}
 	if isNewLife && details.Changed[Identity] == 0 || w.has(details.Changed[Identity]) {
 		identify(&out, source)
-		details.Changed[Identity], details.Aliases = other.Changed[Identity], other.Aliases
+		details = details.withIDsOf(source)
 	}
 	return out.withDetails(details)
 }

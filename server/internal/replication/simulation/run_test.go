@@ -45,6 +45,9 @@ func (c *cluster) run(steps []Step, t tracer) error {
 	if err := c.check(); err != nil {
 		return err
 	}
+	if err := c.checkIDs(); err != nil {
+		return err
+	}
 	if err := c.checkReads(); err != nil {
 		return err
 	}

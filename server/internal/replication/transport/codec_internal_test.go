@@ -24,7 +24,7 @@ func testItems() []merge.Item {
 	return []merge.Item{
 		{Key: key, Life: 1 << 60, ID: "id", Memory: &m, Origin: merge.Origin{Epoch: 1 << 63, Seq: 9}},
 		{Key: key, Life: 5, ID: "id", Memory: &expiring, Details: &merge.Details{
-			Changed: [9]int64{merge.Tags: 7, merge.Identity: 1 << 60}, Replaces: 3, Aliases: []string{"b", "c"},
+			Changed: [9]int64{merge.Tags: 7, merge.Identity: 1 << 60}, Replaces: 3, Upserted: 4, FormerIDs: []string{"d"}, Aliases: []string{"b", "c"},
 		}},
 		{Key: key, Life: 5, ID: "id", Details: &merge.Details{Deleted: 6, Expired: true}},
 		{Key: key, Life: 5, ID: "id", Details: &merge.Details{Deleted: 6, Removed: &m}},

@@ -84,11 +84,13 @@ func appendItem(b []byte, i *merge.Item) []byte {
 		for _, changed := range d.Changed {
 			b = binary.AppendVarint(b, changed)
 		}
+		b = binary.AppendVarint(b, d.Upserted)
 		b = binary.AppendVarint(b, d.Replaces)
 		b = binary.AppendVarint(b, d.Deleted)
 		b = binary.AppendVarint(b, d.Ended)
 		b = binary.AppendVarint(b, d.Stamp)
 		b = appendTexts(b, d.Aliases)
+		b = appendTexts(b, d.FormerIDs)
 		b = binary.AppendUvarint(b, uint64(len(d.Withdrawn)))
 		for _, at := range d.Withdrawn {
 			b = binary.AppendVarint(b, at)
@@ -219,9 +221,13 @@ func (d *decoder) item(i *merge.Item) {
 		for f := range i.Details.Changed {
 			i.Details.Changed[f] = d.varint()
 		}
+		i.Details.Upserted = d.varint()
 		i.Details.Replaces, i.Details.Deleted, i.Details.Ended, i.Details.Stamp = d.varint(), d.varint(), d.varint(), d.varint()
 		if aliases := d.texts(); len(aliases) > 0 {
 			i.Details.Aliases = aliases
+		}
+		if ids := d.texts(); len(ids) > 0 {
+			i.Details.FormerIDs = ids
 		}
 		for range d.count() {
 			i.Details.Withdrawn = append(i.Details.Withdrawn, d.varint())

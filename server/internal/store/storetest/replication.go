@@ -84,7 +84,7 @@ func testChangeLog(t *testing.T, open OpenFunc) {
 	}
 	created := newMemory("a", 1)
 	want := merge.Item{Key: merge.Key{Namespace: "n", Name: "a"}, ID: "id-a", Life: timeAt(2).UnixNano(), Origin: all[1].Origin}
-	want.Details = &merge.Details{Replaces: timeAt(1).UnixNano()}
+	want.Details = &merge.Details{Upserted: timeAt(1).UnixNano()}
 	created.UpdatedAt = timestamp(2)
 	want.Memory = &created
 	diff(t, "item", want, all[1].Item)
