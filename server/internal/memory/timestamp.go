@@ -97,7 +97,7 @@ func (s *timeScanner) number(n, least, most int) int {
 }
 
 func (s *timeScanner) oneOf(allowed string) byte {
-	if s.failed || s.rest == "" || strings.IndexByte(allowed, s.rest[0]) < 0 {
+	if s.failed || s.rest == "" || s.rest[0] != allowed[0] && strings.IndexByte(allowed, s.rest[0]) < 0 {
 		s.failed = true
 		return 0
 	}

@@ -33,21 +33,11 @@ func ValidateStored(m Memory) error {
 	if err := validateFields(m); err != nil {
 		return err
 	}
-	for _, timestamp := range []struct {
-		field string
-		value *string
-	}{
-		{"created_at", &m.CreatedAt},
-		{"updated_at", &m.UpdatedAt},
-		{"last_accessed_at", m.LastAccessedAt},
-		{"expires_at", m.ExpiresAt},
-	} {
-		if timestamp.value == nil {
-			continue
-		}
-		if err := validateTimestamp(timestamp.field, *timestamp.value); err != nil {
-			return err
-		}
+	if err := firstError(
+		validateTimestamp("created_at", m.CreatedAt), validateTimestamp("updated_at", m.UpdatedAt),
+		validateOptionalTimestamp("last_accessed_at", m.LastAccessedAt), validateOptionalTimestamp("expires_at", m.ExpiresAt),
+	); err != nil {
+		return err
 	}
 	if m.AccessCount < 0 {
 		return invalid("access_count cannot be negative")
@@ -107,4 +97,11 @@ func ValidateConsolidation(ids []string, title, summary, namespace string) error
 		seen[id] = true
 	}
 	return firstError(ValidateTitle(title), ValidateContent(summary), ValidateNamespace(namespace))
+}
+
+func validateOptionalTimestamp(field string, value *string) error {
+	if value == nil {
+		return nil
+	}
+	return validateTimestamp(field, *value)
 }

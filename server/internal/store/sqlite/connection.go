@@ -12,6 +12,7 @@ import (
 type connection struct {
 	*sqlite.Conn
 	prepared map[string]*sqlite.Stmt // by query
+	values   [24]any                 // buffer of tx.itemValues
 }
 
 // run executes a cached statement and calls row for each result row. The query must contain

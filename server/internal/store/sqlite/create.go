@@ -129,7 +129,7 @@ func (t *tx) insertAll(items []replication.Change) error {
 		t.last++
 		t.clock = max(t.clock, c.Version())
 		r := &row{Item: c.Item, seq: t.last}
-		put := func(r *row) error { return t.insertMemory("memories", r) }
+		put := func(r *row) error { return t.insertMemory(intoMemories, r) }
 		switch {
 		case r.Kind != "":
 			put = t.putRecord

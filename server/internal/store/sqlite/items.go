@@ -55,15 +55,22 @@ func scanDeletion(stmt *sqlite.Stmt) (row, error) {
 }
 
 func scanMemory(stmt *sqlite.Stmt) (row, error) {
-	r, err := scanDeletion(stmt)
+	r, err := scanItem(stmt)
 	if err != nil {
 		return r, err
 	}
+	m, err := scanFields(stmt)
+	r.Name, r.Namespace, r.ID, r.Memory = m.Title, m.Namespace, m.ID, m
 	r.tags, r.rowid = stmt.ColumnText(10), stmt.ColumnInt64(20)
+	return r, err
+}
+
+// scanFields reads the fields of a memory that clients see.
+func scanFields(stmt *sqlite.Stmt) (*memory.Memory, error) {
 	m := &memory.Memory{
-		Title:          r.Name,
-		Namespace:      r.Namespace,
-		ID:             r.ID,
+		Title:          stmt.ColumnText(5),
+		Namespace:      stmt.ColumnText(6),
+		ID:             stmt.ColumnText(7),
 		Tier:           memory.Tier(stmt.ColumnText(8)),
 		Content:        stmt.ColumnText(9),
 		Tags:           []string{},
@@ -75,16 +82,15 @@ func scanMemory(stmt *sqlite.Stmt) (row, error) {
 		UpdatedAt:      stmt.ColumnText(16),
 		LastAccessedAt: columnTextPtr(stmt, 17),
 		ExpiresAt:      columnTextPtr(stmt, 18),
-		Metadata:       json.RawMessage(stmt.ColumnText(19)),
+		Metadata:       make(json.RawMessage, stmt.ColumnLen(19)),
 	}
-	r.Memory = m
-	if r.tags == "[]" {
-		return r, nil
+	stmt.ColumnBytes(19, m.Metadata)
+	if tags := stmt.ColumnText(10); tags != "[]" {
+		if err := json.Unmarshal([]byte(tags), &m.Tags); err != nil {
+			return m, fmt.Errorf("invalid tags of memory %s: %w", m.ID, err)
+		}
 	}
-	if err := json.Unmarshal([]byte(r.tags), &m.Tags); err != nil {
-		return r, fmt.Errorf("invalid tags of memory %s: %w", m.ID, err)
-	}
-	return r, nil
+	return m, nil
 }
 
 func scanRecord(stmt *sqlite.Stmt) (row, error) {
@@ -107,18 +113,20 @@ func columnTextPtr(stmt *sqlite.Stmt, column int) *string {
 	return &text
 }
 
-func toMemories(found []row) []memory.Memory {
-	out := make([]memory.Memory, len(found))
-	for i, r := range found {
-		out[i] = *r.Memory
+// queryMemories returns the memories that a query of memoryColumns selects.
+func queryMemories(conn *connection, query string, args ...any) ([]memory.Memory, error) {
+	found, err := queryAll(conn, scanFields, query, args...)
+	memories := make([]memory.Memory, len(found))
+	for i, m := range found {
+		memories[i] = *m
 	}
-	return out
+	return memories, err
 }
 
 func toChange(r row) replication.Change { return replication.Change{Seq: r.seq, Item: r.Item} }
 
-// itemValues returns the values of itemColumns, with room for those of the other columns.
-func itemValues(r *row) ([]any, error) {
+// itemValues returns the values of itemColumns, with room for those of the other columns. They are valid until the next call.
+func (t *tx) itemValues(r *row) ([]any, error) {
 	var details any
 	if r.Details != nil {
 		text, err := memory.EncodeJSON(r.Details)
@@ -127,7 +135,7 @@ func itemValues(r *row) ([]any, error) {
 		}
 		details = string(text)
 	}
-	return append(make([]any, 0, 24), r.Life, details, int64(r.Origin.Epoch), r.Origin.Seq, r.seq), nil //nolint:gosec // any bits
+	return append(t.conn.values[:0], r.Life, details, int64(r.Origin.Epoch), r.Origin.Seq, r.seq), nil //nolint:gosec // any bits
 }
 
 func nullable(text *string) any {

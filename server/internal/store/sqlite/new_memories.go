@@ -94,6 +94,19 @@ func (t *tx) findNew(key merge.Key) (m newRow, found bool) {
 	return m, found && !hasMoved && m.rowid > t.movedUpto
 }
 
+// addNew adds a memory with an unused key. A large transaction inserts it at once, while the processor still caches the index pages
+// from the look-up of its key.
+func (t *tx) addNew(r *row) error {
+	if len(t.changes) < maxDelay || t.number != 0 {
+		t.unstored.add(r)
+		return nil
+	}
+	if err := t.storeNew(intoMemories); err != nil {
+		return err
+	}
+	return t.insertMemory(intoMemories, r)
+}
+
 // prepareChange makes sure that the table of memories has the stored state of an item.
 func (t *tx) prepareChange(r *row) error {
 	switch {
@@ -112,26 +125,26 @@ func (t *tx) storeAll() error {
 	if err := t.moveUpto(math.MaxInt64); err != nil {
 		return err
 	}
-	return t.storeNew("memories")
+	return t.storeNew(intoMemories)
 }
 
 // storeLast inserts the new memories of the transaction before the commit.
 func (t *tx) storeLast() error {
 	if t.writer.noIndexing || len(t.unstored.rows) > maxDelay || t.writer.reading.isExpected(time.Now(), len(t.unstored.rows)) {
-		return t.storeNew("memories")
+		return t.storeNew(intoMemories)
 	}
-	return t.storeNew("new_memories")
+	return t.storeNew(intoNewMemories)
 }
 
-func (t *tx) storeNew(table string) error {
+func (t *tx) storeNew(into string) error {
 	rows, err := t.unstored.rows, t.unstored.err
 	t.unstored = unstoredMemories{err: err}
 	for _, r := range rows {
-		if err := t.insertMemory(table, r); err != nil {
+		if err := t.insertMemory(into, r); err != nil {
 			t.unstored.err = fmt.Errorf("inserting %q: %w", r.Name, err)
 			break
 		}
-		if table == "new_memories" {
+		if into == intoNewMemories {
 			t.delayed = append(t.delayed, newRow{r.rowid, r.Key, r.ID})
 		}
 	}
@@ -144,7 +157,10 @@ func (t *tx) moveUpto(rowid int64) error {
 		return nil
 	}
 	t.movedUpto = rowid
-	return t.move("rowid <= ?", rowid)
+	if rowid == math.MaxInt64 { // SQLite empties a table faster without a condition
+		return t.move("")
+	}
+	return t.move(" WHERE rowid <= ?", rowid)
 }
 
 // moveOne moves a memory of an earlier transaction, if it has not moved yet.
@@ -157,7 +173,7 @@ func (t *tx) moveOne(key merge.Key) error {
 		t.moved = map[merge.Key]newRow{}
 	}
 	t.moved[key] = m
-	return t.move("rowid = ?", m.rowid)
+	return t.move(" WHERE rowid = ?", m.rowid)
 }
 
 const (
@@ -167,10 +183,10 @@ const (
 	removeNew = "DELETE FROM new_memories"
 )
 
-func (t *tx) move(which string, rowid int64) error {
-	err := run(t.conn, copyNew+" WHERE "+which, nil, rowid)
+func (t *tx) move(where string, args ...any) error {
+	err := run(t.conn, copyNew+where, nil, args...)
 	if err == nil {
-		err = run(t.conn, removeNew+" WHERE "+which, nil, rowid)
+		err = run(t.conn, removeNew+where, nil, args...)
 	}
 	if err != nil {
 		t.unstored.err = fmt.Errorf("moving new memories: %w", err)

@@ -76,7 +76,7 @@ func (w *writer) checkExternalWrites() error {
 		return nil
 	}
 	for after := before.last; after < w.last; {
-		changes, err := queryChanges(w.conn, after, externalPage, nil, selectMemories, selectNew)
+		changes, err := queryChanges(w.conn, after, externalPage, nil)
 		if err != nil || len(changes) == 0 {
 			return err
 		}

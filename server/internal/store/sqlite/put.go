@@ -22,7 +22,7 @@ func (t *tx) putMemory(old, r *row) error {
 				return err
 			}
 		}
-		return t.insertMemory("memories", r)
+		return t.insertMemory(intoMemories, r)
 	case old.Memory != nil:
 		if err := t.removeMemory(old); err != nil {
 			return err
@@ -34,21 +34,26 @@ func (t *tx) putMemory(old, r *row) error {
 	return t.putDeletion(r)
 }
 
-// insertMemory adds a memory to one of the tables with the columns of memories.
-func (t *tx) insertMemory(table string, r *row) error {
-	const values = ` (life, details, origin_epoch, origin_seq, seq, id, tier, content, tags, priority,
+const (
+	insertedColumns = ` (life, details, origin_epoch, origin_seq, seq, id, tier, content, tags, priority,
 		confidence, source, access_count, created_at, updated_at, last_accessed_at, expires_at, metadata, updated_ns, expires_ns,
 		rowid, title, namespace) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
-	args, err := memoryValues(r)
+	intoMemories    = "INSERT INTO memories" + insertedColumns
+	intoNewMemories = "INSERT INTO new_memories" + insertedColumns
+)
+
+// insertMemory adds a memory with the statement intoMemories or intoNewMemories.
+func (t *tx) insertMemory(into string, r *row) error {
+	args, err := t.memoryValues(r)
 	if err != nil {
 		return err
 	}
 	t.assignRowid(r)
-	return run(t.conn, "INSERT INTO "+table+values, nil, append(args, r.rowid, r.Name, r.Namespace)...)
+	return run(t.conn, into, nil, append(args, r.rowid, r.Name, r.Namespace)...)
 }
 
 // memoryValues returns the values that insertMemory and updateMemory write first, in their order. It sets r.tags.
-func memoryValues(r *row) ([]any, error) {
+func (t *tx) memoryValues(r *row) ([]any, error) {
 	m := r.Memory
 	r.tags = "[]"
 	if len(m.Tags) > 0 {
@@ -58,7 +63,7 @@ func memoryValues(r *row) ([]any, error) {
 		}
 		r.tags = string(text)
 	}
-	args, err := itemValues(r)
+	args, err := t.itemValues(r)
 	return append(args, m.ID, string(m.Tier), m.Content, r.tags, int64(m.Priority), m.Confidence, m.Source, m.AccessCount,
 		m.CreatedAt, m.UpdatedAt, nullable(m.LastAccessedAt), nullable(m.ExpiresAt), string(m.Metadata),
 		memory.UnixNanos(m.UpdatedAt), nullableNanos(m.ExpiresAt)), err
@@ -74,7 +79,7 @@ func (t *tx) updateMemory(old, r *row) error {
 	if onlyTouched(*old.Memory, *r.Memory) {
 		return t.touchMemory(old, r)
 	}
-	args, err := memoryValues(r)
+	args, err := t.memoryValues(r)
 	if err != nil {
 		return err
 	}
@@ -113,7 +118,7 @@ func (t *tx) touchMemory(old, r *row) error {
 	)
 	r.rowid, r.tags = old.rowid, old.tags
 	m := r.Memory
-	args, err := itemValues(r)
+	args, err := t.itemValues(r)
 	if err != nil {
 		return err
 	}
@@ -137,7 +142,7 @@ func (t *tx) putDeletion(r *row) error {
 	const upsert = `INSERT OR REPLACE INTO deletions (life, details, origin_epoch, origin_seq, seq, title, namespace, id, version)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
 	t.hasDeletions = true
-	args, err := itemValues(r)
+	args, err := t.itemValues(r)
 	if err != nil {
 		return err
 	}
@@ -162,7 +167,7 @@ func (t *tx) putRecord(r *row) error {
 	}
 	r.Record = &record
 	t.writer.recordKinds.add(record.Kind)
-	args, err := itemValues(r)
+	args, err := t.itemValues(r)
 	if err != nil {
 		return err
 	}

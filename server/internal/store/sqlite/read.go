@@ -172,14 +172,13 @@ func (s *Store) UpdatedSince(ctx context.Context, since string, limit int) ([]me
 	return s.readMemories(ctx, query+" WHERE updated_ns > ?"+order, memory.UnixNanos(since), max(limit, 0))
 }
 
-func (s *Store) readMemories(ctx context.Context, query string, args ...any) ([]memory.Memory, error) {
-	var found []row
-	err := s.read(ctx, func(conn *connection) (err error) {
-		found, err = queryAll(conn, scanMemory, query, args...)
+func (s *Store) readMemories(ctx context.Context, query string, args ...any) (found []memory.Memory, err error) {
+	err = s.read(ctx, func(conn *connection) (err error) {
+		found, err = queryMemories(conn, query, args...)
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("reading memories: %w", err)
 	}
-	return toMemories(found), nil
+	return found, nil
 }

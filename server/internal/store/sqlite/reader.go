@@ -141,8 +141,7 @@ func (r *Reader) Items(after merge.Key, limit int) ([]replication.Change, error)
 
 // GetMany returns the memories with the given ids, in that order.
 func (r *Reader) GetMany(_ context.Context, ids []string) ([]memory.Memory, error) {
-	found, err := queryAll(r.conn, scanMemory, selectMany, jsonList(ids))
-	return toMemories(found), err
+	return queryMemories(r.conn, selectMany, jsonList(ids))
 }
 
 // CountMemories returns the number of memories, including expired ones.

@@ -1,7 +1,6 @@
 package sqlite
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,82 +13,6 @@ import (
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
 )
-
-// Changes returns items by their number in the change log.
-func (s *Store) Changes(after int64, limit int, skip func(int64, merge.Origin) bool) (changes []replication.Change, err error) {
-	err = s.read(context.Background(), func(conn *connection) error {
-		changes, err = queryChanges(conn, after, limit, skip, selectMemories)
-		return err
-	})
-	return changes, err
-}
-
-// queryChanges returns changes in their order, those of memories from the given queries.
-func queryChanges(
-	conn *connection, after int64, limit int, skip func(int64, merge.Origin) bool, memories ...string,
-) ([]replication.Change, error) {
-	const next = " WHERE seq > ? ORDER BY seq"
-	var found []replication.Change
-	errFull := errors.New("enough rows")
-	tables := map[string]func(*sqlite.Stmt) (row, error){selectDeletions: scanDeletion, selectRecords: scanRecord}
-	for _, query := range memories {
-		tables[query] = scanMemory
-	}
-	for query, scan := range tables {
-		missing := limit
-		err := run(conn, query+next, func(stmt *sqlite.Stmt) error {
-			if missing == 0 {
-				return errFull
-			}
-			if seq, origin := scanOrigin(stmt); skip != nil && skip(seq, origin) {
-				return nil
-			}
-			missing--
-			r, err := scan(stmt)
-			found = append(found, toChange(r))
-			return err
-		}, after)
-		if err != nil && !errors.Is(err, errFull) {
-			return nil, fmt.Errorf("reading the change log: %w", err)
-		}
-	}
-	slices.SortFunc(found, func(a, b replication.Change) int { return cmp.Compare(a.Seq, b.Seq) })
-	return found[:min(len(found), limit)], nil
-}
-
-// Items returns items in the order of their keys.
-func (s *Store) Items(after merge.Key, limit int) (items []replication.Change, err error) {
-	err = s.read(context.Background(), func(conn *connection) error {
-		items, err = queryItems(conn, after, limit)
-		return err
-	})
-	return items, err
-}
-
-func queryItems(conn *connection, after merge.Key, limit int) ([]replication.Change, error) {
-	const (
-		nextTitle  = " WHERE (title, namespace) > (?, ?) ORDER BY title, namespace LIMIT ? + 0"
-		nextRecord = " WHERE (kind, key) > (?, ?) ORDER BY kind, key LIMIT ? + 0"
-	)
-	rows, err := queryAll(conn, scanRecord, selectRecords+nextRecord, string(after.Kind), after.Name, limit)
-	if err == nil && after.Kind == "" {
-		var memories, deletions []row
-		memories, err = queryAll(conn, scanMemory, selectMemories+nextTitle, after.Name, after.Namespace, limit)
-		if err == nil {
-			deletions, err = queryAll(conn, scanDeletion, selectDeletions+nextTitle, after.Name, after.Namespace, limit)
-		}
-		rows = slices.Concat(memories, deletions, rows)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("reading items: %w", err)
-	}
-	slices.SortFunc(rows, func(a, b row) int { return merge.Compare(a.Key, b.Key) })
-	items := make([]replication.Change, min(len(rows), limit))
-	for i := range items {
-		items[i] = toChange(rows[i])
-	}
-	return items, nil
-}
 
 // nextCursor is the number of a new row in the table of cursors.
 const nextCursor = "(SELECT coalesce(max(number), 0) + 1 FROM cursors)"

@@ -123,11 +123,11 @@ func (s *searchIndex) Read(rows []int64, each func(search.Row)) error {
 func (s *searchIndex) Memories(rows []int64) ([]memory.Memory, error) {
 	found := make([]memory.Memory, 0, len(rows))
 	for _, rowid := range rows {
-		stored, err := queryAll(s.conn, scanMemory, selectMemories+" WHERE rowid = ?", rowid)
+		stored, err := queryMemories(s.conn, selectMemories+" WHERE rowid = ?", rowid)
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, toMemories(stored)...) // exactly one
+		found = append(found, stored...) // exactly one
 	}
 	return found, nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
@@ -143,8 +144,7 @@ func (t *tx) Select(f store.Filter) ([]memory.Memory, error) {
 		}
 	}
 	query, args := selectQuery(selectMemories, "rowid", f)
-	found, err := queryAll(t.conn, scanMemory, query, args...)
-	return toMemories(found), err
+	return queryMemories(t.conn, query, args...)
 }
 
 // HasRecords reports whether records of a kind may exist.
@@ -185,7 +185,7 @@ func (t *tx) Put(i merge.Item) error {
 	case i.Kind != "":
 		err = t.putRecord(r)
 	case old.Life == 0 && i.Memory != nil && len(aliasesOf(i)) == 0:
-		t.unstored.add(r)
+		err = t.addNew(r)
 	default:
 		if err = t.prepareChange(old); err == nil {
 			err = t.putMemory(old, r)
@@ -215,6 +215,9 @@ func (t *tx) addChange(old, r *row) {
 	if old.change > t.first { // otherwise this transaction has not changed it
 		former := &t.changes[old.change-1]
 		c.Before, former.Seq = former.Before, 0
+	}
+	if len(t.changes) == cap(t.changes) { // append grows a long slice by only a quarter
+		t.changes = slices.Grow(t.changes, len(t.changes))
 	}
 	t.changes = append(t.changes, c)
 	r.change = len(t.changes)

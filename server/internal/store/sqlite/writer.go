@@ -18,6 +18,8 @@ const (
 
 	// With SQLite's default of 2 MB, large transactions write index pages to the log and read them again several times.
 	setWriterCache = "PRAGMA cache_size = -32768" // KiB; only used pages take memory
+	// A statement that changes several rows copies each page first, by default to a temporary file.
+	setTempStore = "PRAGMA temp_store = MEMORY"
 )
 
 // A writer owns the only connection that writes. Jobs that wait at the same time share a transaction.
@@ -47,7 +49,7 @@ func newWriter(conn *connection, s *Store, noIndexing bool) (*writer, error) {
 		maintenance: make(chan func(*connection)), stop: make(chan struct{}), ended: make(chan struct{}),
 	}
 	w.queue = groupcommit.New(w.transact, w.stop)
-	if err := execute(conn.Conn, setWriterCache); err != nil {
+	if err := executeAll(conn.Conn, setWriterCache, setTempStore); err != nil {
 		return nil, err
 	}
 	// The version is read first, so that the writer notices external writes during the load.
