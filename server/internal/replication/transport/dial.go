@@ -91,7 +91,7 @@ func dialFirst(ctx context.Context, address string, retry <-chan struct{}) (net.
 	}
 	results := make(chan result)
 	attempt := func(timeout time.Duration) { // 0 for none
-		dialer := net.Dialer{Timeout: timeout}
+		dialer := net.Dialer{Timeout: timeout, KeepAlive: -1} // pings find dead connections
 		c, err := dialer.DialContext(ctx, "tcp", address)
 		if timeout > 0 && !isRefused(err) {
 			return // others go on

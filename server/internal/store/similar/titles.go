@@ -16,7 +16,7 @@ import (
 const (
 	maxRecentTitles = 1024
 	maxPerWord      = 8    // newest titles that are found by one word
-	wordBuckets     = 8192 // words with equal hashes modulo this number share a chain
+	wordBuckets     = 2048 // words with equal hashes modulo this number share a chain
 	queryShare      = 50   // look-ups in the database take at most 1/50 of the time,
 	queryBurst      = time.Second
 )
