@@ -44,6 +44,10 @@ func (s *sender) merged() int64 {
 	return s.confirmed
 }
 
+func (s *sender) isCatchingUp() bool {
+	return s.isReady() && s.node.committed-s.merged() > int64(s.node.options.Tuning.Tail)
+}
+
 // pingsBeforeComparison is how long a connection exists before the first comparison. Until then, other nodes may be about to send the
 // peer what it lacks.
 const pingsBeforeComparison = 3
@@ -54,6 +58,9 @@ func (s *sender) compareIfDue(now Time) {
 	isDue := s.again || s.next != merge.Key{} || now.Elapsed-s.finished >= n.options.Tuning.CompareEach
 	isNew := now.Elapsed-s.opened < pingsBeforeComparison*n.options.Tuning.Ping
 	if !s.isReady() || isNew || s.running || !isDue || now.Elapsed-s.asked < max(n.options.Tuning.Ping, pauseFactor*s.took) || confirmed < s.from || !n.hasGreeted(now, s.remote.epoch()) {
+		return
+	}
+	if slices.ContainsFunc(n.outgoing, (*sender).isCatchingUp) { // that is more urgent
 		return
 	}
 	after, limit := s.next, n.options.Tuning.PageSize
