@@ -20,6 +20,7 @@ type catchup struct {
 	Wiped          transfer `json:"wiped"`
 	Away           transfer `json:"away"`
 	Clients        int      `json:"clients"` // that write without a pause before, during and after the catch-up
+	Pinned         bool     `json:"pinned"`  // the node had processors of its own
 	WritesBefore   float64  `json:"writes_per_second_before"`
 	WritesMeantime float64  `json:"writes_per_second_during_catchup"`
 	WritesAfter    float64  `json:"writes_per_second_after"`
@@ -43,20 +44,26 @@ func (t transfer) String() string {
 // measureCatchup stops one of three nodes while clients write, and measures how long it needs to catch up: first
 // without its data and without other load, then, in another cluster, with its data and a steady load.
 func measureCatchup(ctx context.Context, dir string, o options) (report, error) {
-	r := catchup{Clients: o.clients}
-	err := withLaggingNode(ctx, dir, o, func(c *memoryCluster) (err error) {
+	r := catchup{Clients: o.clients, Pinned: o.pin}
+	var err error
+	if o.pin {
+		if o.reserved, err = reserveProcessors(ctx); err != nil {
+			return nil, err
+		}
+	}
+	err = withLaggingNode(ctx, dir, o, func(c *memoryCluster, lacking backlog) (err error) {
 		away := c.nodes[2]
 		if err := errors.Join(os.RemoveAll(away.dir), os.Mkdir(away.dir, 0o700)); err != nil {
 			return err
 		}
-		r.Wiped, err = c.rejoin(ctx, c.nodes[0], away)
+		r.Wiped, err = c.rejoin(ctx, away, lacking)
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("node without data: %w", err)
 	}
 	fmt.Fprintf(os.Stderr, "a node without data received %v\n", r.Wiped)
-	err = withLaggingNode(ctx, dir, o, func(c *memoryCluster) error { return r.measureLoaded(ctx, c, o) })
+	err = withLaggingNode(ctx, dir, o, func(c *memoryCluster, lacking backlog) error { return r.measureLoaded(ctx, c, lacking, o) })
 	if err != nil {
 		return nil, fmt.Errorf("node that was away: %w", err)
 	}
@@ -64,7 +71,7 @@ func measureCatchup(ctx context.Context, dir string, o options) (report, error) 
 }
 
 // measureLoaded has a node return while the same clients write without a pause before, during and after its catch-up.
-func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, o options) error {
+func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, lacking backlog, o options) error {
 	load, err := startLoad(ctx, c.nodes[0].dial, &documents{namespace: "meantime"}, o.clients)
 	if err != nil {
 		return err
@@ -74,7 +81,7 @@ func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, o options
 		return err
 	}
 	rate := load.startRate()
-	if r.Away, err = c.rejoin(ctx, c.nodes[0], c.nodes[2]); err != nil {
+	if r.Away, err = c.rejoin(ctx, c.nodes[2], lacking); err != nil {
 		return fmt.Errorf("with %.0f writes/s meanwhile and %.0f before: %w", rate(), r.WritesBefore, err)
 	}
 	r.WritesMeantime = rate()
@@ -82,8 +89,14 @@ func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, o options
 	return err
 }
 
+// backlog describes the memories that a node lacks.
+type backlog struct {
+	rows   int
+	newest string // title
+}
+
 // withLaggingNode calls a function with a cluster whose last node is stopped and lacks memories.
-func withLaggingNode(ctx context.Context, dir string, o options, do func(c *memoryCluster) error) (err error) {
+func withLaggingNode(ctx context.Context, dir string, o options, do func(*memoryCluster, backlog) error) (err error) {
 	space, err := newWorkspace(dir, memoryServer)
 	if err != nil {
 		return err
@@ -93,6 +106,7 @@ func withLaggingNode(ctx context.Context, dir string, o options, do func(c *memo
 	if err != nil {
 		return err
 	}
+	c.nodes[2].processors = o.reserved
 	if err := c.start(ctx, c.nodes...); err != nil {
 		return err
 	}
@@ -100,7 +114,14 @@ func withLaggingNode(ctx context.Context, dir string, o options, do func(c *memo
 	if err := writeWhileAway(ctx, c.nodes[0], o); err != nil {
 		return err
 	}
-	return do(c)
+	var lacking backlog
+	if lacking.rows, err = c.nodes[0].count(ctx, lackingNamespace); err != nil {
+		return err
+	}
+	if lacking.newest, err = c.nodes[0].newest(ctx, lackingNamespace); err != nil {
+		return err
+	}
+	return do(c, lacking)
 }
 
 // writeWhileAway writes the memories that a stopped node will lack.
@@ -116,28 +137,20 @@ func writeWhileAway(ctx context.Context, primary *memoryNode, o options) error {
 
 // rejoin starts a node and waits until it has the memories that it lacked. It counts them only after
 // the newest one has arrived, because that costs the node time.
-func (c *memoryCluster) rejoin(ctx context.Context, from, node *memoryNode) (transfer, error) {
-	rows, err := from.count(ctx, lackingNamespace)
-	if err != nil {
-		return transfer{}, err
-	}
-	newest, err := from.newest(ctx, lackingNamespace)
-	if err != nil {
-		return transfer{}, err
-	}
+func (c *memoryCluster) rejoin(ctx context.Context, node *memoryNode, lacking backlog) (_ transfer, err error) {
 	start, before := time.Now(), c.cpuSeconds()
 	if err := c.start(ctx, node); err != nil {
 		return transfer{}, err
 	}
-	for found := ""; err == nil && found != newest && time.Since(start) < time.Minute; err = sleep(ctx, pollInterval) {
+	for found := ""; err == nil && found != lacking.newest && time.Since(start) < time.Minute; err = sleep(ctx, pollInterval) {
 		found, _ = node.newest(ctx, lackingNamespace) // the node may be busy
 	}
 	if err != nil {
 		return transfer{}, err
 	}
-	err = waitForCount(ctx, rows, pollInterval, func() (int, error) { return node.count(ctx, lackingNamespace) })
+	err = waitForCount(ctx, lacking.rows, pollInterval, func() (int, error) { return node.count(ctx, lackingNamespace) })
 	seconds, own := time.Since(start).Seconds(), node.process.cpuSeconds()
-	return transfer{rows, seconds, own, c.cpuSeconds() - own - before}, err
+	return transfer{lacking.rows, seconds, own, c.cpuSeconds() - own - before}, err
 }
 
 func (r catchup) print(w io.Writer) error {

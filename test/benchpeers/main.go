@@ -25,6 +25,8 @@ type options struct {
 	only     string
 	rows     int
 	clients  int
+	pin      bool
+	reserved string // with pin: the processors of the node that catches up
 	rtt      time.Duration
 }
 
@@ -44,6 +46,7 @@ func main() {
 	seconds := flag.Float64("seconds", 5, "`SECONDS` of each measurement")
 	flag.StringVar(&o.only, "only", "", "writes: comma-separated `NAMES` of the peers to compare with; ai-memory alone measures no peer")
 	flag.IntVar(&o.rows, "rows", 100_000, "catchup: `NUMBER` of memories that a node lacks; migrate: of those that are copied")
+	flag.BoolVar(&o.pin, "pin", false, "catchup: give the node that catches up a third of the processors, and all others the rest")
 	flag.IntVar(&o.clients, "clients", 8, "catchup: `NUMBER` of clients that write while a node catches up")
 	flag.DurationVar(&o.rtt, "rtt", 150*time.Millisecond, "latency: round-trip `TIME` between nodes")
 	flag.Parse()

@@ -20,10 +20,11 @@ type memoryCluster struct {
 }
 
 type memoryNode struct {
-	port    int
-	dir     string
-	peers   []string
-	process *process
+	port       int
+	dir        string
+	peers      []string
+	process    *process
+	processors string // list for taskset; empty for those of this process
 }
 
 const clusterSize = 3
@@ -71,6 +72,9 @@ func (c *memoryCluster) start(ctx context.Context, nodes ...*memoryNode) error {
 	for _, n := range nodes {
 		cmd := exec.CommandContext(ctx, c.binary, "serve", "--port", strconv.Itoa(n.port), "--quorum-writes", "2",
 			"--quorum-peers", strings.Join(n.peers, ","))
+		if n.processors != "" {
+			cmd = exec.CommandContext(ctx, "taskset", append([]string{"--cpu-list", n.processors}, cmd.Args...)...)
+		}
 		cmd.Env = append(os.Environ(), "AI_MEMORY_NO_CONFIG=1", "AI_MEMORY_DB="+filepath.Join(n.dir, "memory.db"))
 		var err error
 		if n.process, err = c.space.start(cmd); err != nil {
