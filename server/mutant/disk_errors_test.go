@@ -15,16 +15,25 @@ import (
 	"chaosctl/server/internal/store"
 )
 
+// ranInChild runs a test in a process of its own, because disableSync cannot be undone. In that process, it returns false.
+func ranInChild(t *testing.T) bool {
+	t.Helper()
+	const inChild = "MUTANT_TEST_IN_CHILD"
+	if os.Getenv(inChild) != "" {
+		return false
+	}
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), inChild+"=1")
+	if output, err := child.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
+	}
+	return true
+}
+
 // TestDisableSync syncs a pipe in a process of its own. That is an error unless the system call has no effect.
 func TestDisableSync(t *testing.T) {
 	t.Parallel()
-	const inChild = "MUTANT_TEST_DISABLE_SYNC"
-	if os.Getenv(inChild) == "" {
-		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestDisableSync$")
-		child.Env = append(os.Environ(), inChild+"=1")
-		if output, err := child.CombinedOutput(); err != nil {
-			t.Errorf("%v\n%s", err, output)
-		}
+	if ranInChild(t) {
 		return
 	}
 	sync := func() error {

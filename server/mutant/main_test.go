@@ -122,6 +122,9 @@ func TestParseFlags(t *testing.T) {
 // TestServeMutants starts and stops every mutant.
 func TestServeMutants(t *testing.T) {
 	t.Parallel()
+	if ranInChild(t) {
+		return
+	}
 	for _, m := range mutants() {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()

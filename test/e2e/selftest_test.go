@@ -41,6 +41,9 @@ func TestSelftest(t *testing.T) {
 		args = append(args, "--mutant", m)
 	}
 	r, s := selftest(t, currentUser(), args...)
+	if len(s.Healthy.Issues) > 0 { // in the whole output, they come last
+		t.Logf("issues of the healthy server: %v", s.Healthy.Issues)
+	}
 	r.wantStatus(t, 0)
 	if !s.Passed || s.Caught != len(mutants) || s.Healthy.FalsePositives != 0 {
 		t.Errorf("got %+v\n%s", s, r.stderr)
