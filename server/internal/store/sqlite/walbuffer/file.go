@@ -11,7 +11,7 @@ import (
 
 const (
 	capacity     = 127 << 10 // the VFS "unix" writes at most 128 KiB - 1
-	growth       = 256 << 10 // bytes that are added to the file at once
+	growth       = 512 << 10 // bytes that are added to the file at once
 	frameHeader  = 24        // length of the header that precedes each page
 	sizeInHeader = 4         // position of the size of the database, which is 0 unless the frame ends a transaction
 )
