@@ -133,7 +133,8 @@ func (w Withdrawal) Affects(i Item) bool {
 	return len(w) > 0 && (slices.ContainsFunc(i.times(), w.has) || w.has(i.details().Replaces))
 }
 
-// hasAll reports whether an item, apart from its id and deletion, consists of withdrawn changes.
+// hasAll reports whether an item, apart from its id and deletion, consists of withdrawn changes. Values from a life that is over do not
+// count: the withdrawal of a late update may have put them there.
 func (w Withdrawal) hasAll(i Item) bool {
 	if i.Kind != "" {
 		return w.Affects(i)
@@ -143,7 +144,8 @@ func (w Withdrawal) hasAll(i Item) bool {
 		details.Deleted, details.Changed[Identity] = 0, 0
 		i.Details = &details
 	}
-	return w.has(i.Life) && !slices.ContainsFunc(i.times(), func(at int64) bool { return !w.has(at) })
+	isValid := func(at int64) bool { return !w.has(at) && at > i.details().Ended }
+	return w.has(i.Life) && !slices.ContainsFunc(i.times(), isValid)
 }
 
 // removeFrom replaces the withdrawn changes of a state by the values of another one.

@@ -51,6 +51,24 @@ func TestRareHistories(t *testing.T) {
 			@16.79ms 0 create a
 			@18.78ms 0 forget a
 			@271.4ms 1 forget a`},
+		"update of a deleted memory and a refused rename to its title": {1798224392432114080, `
+			@5ms 1 delete b
+			@6.09ms 0 delete a
+			@6.11ms 2 content a
+			@6.11ms 2 forget b
+			@6.56ms 0 busy 89
+			@12.17ms 0 restore a
+			@12.18ms 2 create b
+			@32.18ms 2 create a
+			@32.57ms 1 rename b
+			@33.19ms 1 delete b
+			@33.19ms 2 slow 9
+			@33.56ms 1 rename a
+			@33.56ms 1 slow 13
+			@34.05ms 0 rename a
+			@54.05ms 2 create a
+			@54.97ms 0 content b
+			@54.97ms 1 delete b`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
