@@ -100,7 +100,7 @@ test: deps build lint vuln $(GOTESTSUM) ## run linters and all tests, including 
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \
 	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -timeout 10m $$(go list ./... | grep -vE '/test/(e2e|deploy)$$') || status=$$?; \
-	$(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 -p 1 -timeout 15m ./test/e2e ./test/deploy || status=$$?; \
+	$(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 -p 1 -parallel 3 -timeout 15m ./test/e2e ./test/deploy || status=$$?; \
 	$(MAKE) --no-print-directory test-sdk || status=$$?; \
 	$(MAKE) --no-print-directory test-site || status=$$?; \
 	$(MAKE) --no-print-directory fuzz || status=$$?; \

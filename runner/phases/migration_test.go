@@ -3,7 +3,6 @@ package phases_test
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	programs "chaosctl/cluster/postgres"
 	"chaosctl/metrics"
 	"chaosctl/runner/phases"
+	"chaosctl/test/gobuild"
 	"chaosctl/test/postgres"
 )
 
@@ -42,8 +42,8 @@ func migrate(t *testing.T, binary, campaign string, d phases.Database) phases.Re
 func TestCampaignsShareADatabase(t *testing.T) {
 	t.Parallel()
 	server := filepath.Join(t.TempDir(), "ai-memory")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", server, "chaosctl/cmd/ai-memory").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := gobuild.Programs(t.Context(), filepath.Dir(server), "chaosctl/cmd/ai-memory"); err != nil {
+		t.Fatal(err)
 	}
 	d := parseDatabase(t, postgres.Start(t).URL("postgres"))
 	for _, campaign := range []string{"first", "second", "first"} {

@@ -131,7 +131,7 @@ func TestCuratorModel(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := command(t, d.path, "curator", "--once", "--dry-run", "--json")
-	cmd.Env = []string{runAsProgram + "=1", "HOME=" + d.path}
+	cmd.Env = programEnv(d.path)
 	if out, err := cmd.Output(); err != nil || !strings.Contains(string(out), `"auto_tagged": 2`) {
 		t.Errorf("model of the configuration file: %v\n%s", err, out)
 	}

@@ -31,7 +31,7 @@ func commandWithConfig(t *testing.T, text string, args ...string) *exec.Cmd {
 		t.Fatal(err)
 	}
 	cmd := command(t, home, args...)
-	cmd.Env = []string{runAsProgram + "=1", "HOME=" + home}
+	cmd.Env = programEnv(home)
 	return cmd
 }
 

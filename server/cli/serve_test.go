@@ -60,7 +60,7 @@ func command(t *testing.T, home string, args ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, self, args...)
-	cmd.Env = []string{runAsProgram + "=1", "HOME=" + home, "AI_MEMORY_NO_CONFIG=1"}
+	cmd.Env = append(programEnv(home), "AI_MEMORY_NO_CONFIG=1")
 	cmd.Dir = home
 	return cmd
 }

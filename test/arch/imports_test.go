@@ -77,6 +77,7 @@ func importRules() []importRule {
 		{"test/deploy", nil, "it runs the installed programs"},
 		{"test/e2e", []string{"metrics/...", "cluster/postgres"}, "it runs the built programs and reads their records"},
 		{"test/freeport", nil, "it works with any server"},
+		{"test/gobuild", nil, "it runs the compiler"},
 		{"test/openapitest", nil, "it works with any OpenAPI document"},
 		{"test/postgres", []string{"test/freeport", "cluster/postgres"}, "it runs installed programs"},
 		{"test/systemtable", []string{"metrics/..."}, "it runs the built programs"},
@@ -120,7 +121,8 @@ func TestImports(t *testing.T) {
 	t.Parallel()
 	for _, p := range listPackages(t) {
 		imports := slices.DeleteFunc(slices.Concat(p.TestImports, p.XTestImports), func(path string) bool {
-			return path == module+"test/freeport" || path == module+"test/systemtest" || path == module+"test/postgres" // any test may start servers
+			helper, _ := strings.CutPrefix(path, module+"test/")
+			return slices.Contains([]string{"freeport", "gobuild", "postgres", "systemtest"}, helper) // any test may start servers
 		})
 		for _, message := range forbiddenImports(p.path(), append(imports, p.Imports...)) {
 			t.Error(message)

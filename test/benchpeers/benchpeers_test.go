@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"chaosctl/test/gobuild"
 )
 
 // runMain is the environment variable that makes the test binary behave as benchpeers.
@@ -148,8 +150,8 @@ func TestDelayProxy(t *testing.T) {
 
 func TestMemoryServer(t *testing.T) {
 	server := filepath.Join(t.TempDir(), "ai-memory")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", server, "chaosctl/cmd/ai-memory").CombinedOutput(); err != nil {
-		t.Fatalf("build the server: %v\n%s", err, out)
+	if err := gobuild.Programs(t.Context(), filepath.Dir(server), "chaosctl/cmd/ai-memory"); err != nil {
+		t.Fatal(err)
 	}
 	t.Run("scenarios", func(t *testing.T) { testScenarios(t, server) })
 	t.Run("killed", func(t *testing.T) { testKilled(t, server) })

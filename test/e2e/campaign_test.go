@@ -128,6 +128,7 @@ func TestAnotherServerPasses(t *testing.T) {
 
 // TestSlowServerPasses runs faults against a slow server in another language. Slowness is not a violation.
 func TestSlowServerPasses(t *testing.T) {
+	t.Parallel()
 	slow, err := os.ReadFile(filepath.Join("..", "slowserver", "slowserver.py"))
 	if err != nil {
 		t.Fatal(err)
@@ -138,6 +139,7 @@ func TestSlowServerPasses(t *testing.T) {
 	}
 	for _, fault := range []string{"kill_primary_mid_write", "partition", "pause"} {
 		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
 			r := chaosctl(t, currentUser(), "run", "--bin", path, "--fault", fault, "--cycles", "2")
 			r.wantStatus(t, 0)
 			for _, record := range r.records(t) {

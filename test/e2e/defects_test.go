@@ -11,6 +11,7 @@ import (
 
 // TestBrokenServersDoNotPass runs servers with deliberate defects.
 func TestBrokenServersDoNotPass(t *testing.T) {
+	t.Parallel()
 	const (
 		fails        = 1
 		inconclusive = 3
@@ -33,6 +34,7 @@ func TestBrokenServersDoNotPass(t *testing.T) {
 		{"never-ack", "partition", []int{inconclusive}},
 	} {
 		t.Run(test.defect+"/"+test.fault, func(t *testing.T) {
+			t.Parallel()
 			r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-"+test.defect), "--fault", test.fault,
 				"--cycles", "1", "--settle-timeout", "2s")
 			if !slices.Contains(test.statuses, r.status) {
@@ -102,6 +104,7 @@ func TestServerDiesAtStart(t *testing.T) {
 // TestLostWritesEndTheWait runs a server that shows some acknowledged writes on no node. Waiting does not bring them
 // back, so the cycle must end long before the settle timeout.
 func TestLostWritesEndTheWait(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-list-20"), "--fault", "pause", "--cycles", "1",
 		"--settle-timeout", "30s")
 	if r.status == 0 {

@@ -79,6 +79,7 @@ func TestCampaignPasses(t *testing.T) {
 
 // TestCampaignFailsWithoutReplication tests a server that acknowledges some writes without replicating them.
 func TestCampaignFailsWithoutReplication(t *testing.T) {
+	t.Parallel()
 	const mutant = "ai-memory-mutant-ack-before-replicating"
 	dir := t.TempDir()
 	if err := os.Symlink(program("mutant"), filepath.Join(dir, mutant)); err != nil {

@@ -4,10 +4,11 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"testing"
+
+	"chaosctl/test/gobuild"
 )
 
 // bin is the folder with the programs that TestMain builds.
@@ -43,12 +44,9 @@ func build(ctx context.Context) error {
 	if err := os.Chmod(bin, 0o755); err != nil { // tests also run the programs as an ordinary user
 		return err
 	}
-	command := exec.CommandContext(ctx, "go", "build", "-o", bin+string(filepath.Separator),
-		"./cmd/chaosctl", "./cmd/ai-memory", "./test/tinyserver", "./server/mutant")
-	command.Dir = filepath.Join("..", "..")
-	command.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build: %w: %s", err, out)
+	err := gobuild.Programs(ctx, bin, "chaosctl/cmd/chaosctl", "chaosctl/cmd/ai-memory", "chaosctl/test/tinyserver", "chaosctl/server/mutant")
+	if err != nil {
+		return err
 	}
 	for _, defect := range tinyserverDefects() {
 		if err := os.Link(program("tinyserver"), program("tinyserver-"+defect)); err != nil {

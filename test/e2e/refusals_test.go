@@ -119,6 +119,7 @@ func TestWithoutNamespaces(t *testing.T) {
 
 // TestDoctor expects that this host supports every fault, as the other tests do. Only root can cut the power.
 func TestDoctor(t *testing.T) {
+	t.Parallel()
 	for _, u := range users() {
 		r := chaosctl(t, u, "doctor")
 		status := 0

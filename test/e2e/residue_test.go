@@ -14,7 +14,7 @@ import (
 // residueLimit is how long the kernel may take to end the sandboxes of an ended chaosctl.
 const residueLimit = 2 * time.Second
 
-// wantNoResidue checks that no process and no mount is left, and that the temporary folder is empty.
+// wantNoResidue checks that an ended command has left no process and no mount, and that the temporary folder is empty.
 func wantNoResidue(t *testing.T, w workspace) {
 	t.Helper()
 	left := awaitNoResidue(func() []string { return append(residue(t, w.dir), entries(t, w.tmp)...) })
@@ -37,7 +37,9 @@ func residue(t *testing.T, dir string) []string {
 	t.Helper()
 	var left []string
 	for _, pid := range ownProcesses() {
-		left = append(left, fmt.Sprintf("process %d %s", pid, cmdline(pid)))
+		if isOrphan(pid) { // others belong to a command of a parallel test, which still runs
+			left = append(left, fmt.Sprintf("process %d %s", pid, cmdline(pid)))
+		}
 	}
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {
@@ -78,6 +80,18 @@ func ownProcesses() []int {
 		}
 	}
 	return pids
+}
+
+// isOrphan reports whether a process does not descend from this one, because the command that started it has ended.
+func isOrphan(pid int) bool {
+	for pid > 1 && pid != os.Getpid() {
+		fields := statFields(fmt.Sprintf("/proc/%d", pid))
+		if len(fields) < 2 {
+			return true // an ancestor has just ended
+		}
+		pid, _ = strconv.Atoi(fields[1])
+	}
+	return pid != os.Getpid()
 }
 
 func cmdline(pid int) string {
@@ -128,10 +142,12 @@ func namespacesInUse(wanted []string) []string {
 
 // hasEnded reports whether a process is a zombie or does not exist.
 func hasEnded(proc string) bool {
-	stat, err := os.ReadFile(filepath.Join(proc, "stat"))
-	if err != nil {
-		return true
-	}
-	_, fields, _ := strings.Cut(string(stat[strings.LastIndexByte(string(stat), ')')+1:]), " ")
-	return strings.HasPrefix(fields, "Z") || strings.HasPrefix(fields, "X")
+	fields := statFields(proc)
+	return len(fields) == 0 || fields[0] == "Z" || fields[0] == "X"
+}
+
+// statFields returns the fields of proc_pid_stat(5) after the name, or none if the process does not exist.
+func statFields(proc string) []string {
+	stat, _ := os.ReadFile(filepath.Join(proc, "stat"))
+	return strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 }

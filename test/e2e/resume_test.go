@@ -78,6 +78,7 @@ func TestReplay(t *testing.T) {
 
 // TestSeededLoss seeds a loss that the checkers must report, and tries it with a server that does not support it.
 func TestSeededLoss(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--fault", "pause(for=50ms)", "--cycles", "1", "--seed-loss")
 	r.wantStatus(t, 0)
 	if loss := r.summary(t).SeededLoss; loss == nil || !loss.Reported || !slices.Contains(loss.Checkers, "crash_durability") {

@@ -52,6 +52,7 @@ func TestSelftest(t *testing.T) {
 
 // TestSelftestFails runs the healthy server instead of a mutant, and a broken server instead of the healthy one.
 func TestSelftestFails(t *testing.T) {
+	t.Parallel()
 	r, s := selftest(t, currentUser(), "--mutants", program("ai-memory"), "--mutant", "duplicate", "--seeds", "1", "--for", "3s", "--healthy-cycles", "1")
 	r.wantStatus(t, 1)
 	if s.Passed || s.Caught != 0 || len(s.Mutants) != 1 || s.Mutants[0].Caught != 0 {

@@ -35,8 +35,10 @@ func TestBuiltinSystems(t *testing.T) {
 
 // TestWeakSystemsLoseWrites cuts off the primary of systems that acknowledge writes before a replica has them.
 func TestWeakSystemsLoseWrites(t *testing.T) {
+	t.Parallel()
 	for _, system := range []string{"redis", "postgres"} {
 		t.Run(system, func(t *testing.T) {
+			t.Parallel()
 			r := chaosctl(t, currentUser(), "run", "--system", system, "--fault", "partition(for=3s)", "--cycles", "1")
 			r.wantStatus(t, 1)
 			for _, want := range []string{"broken guarantees: durable", "A known weakness of the system", "acknowledged writes are on no node"} {
@@ -69,6 +71,7 @@ func block(t *testing.T, page, heading, language string) string {
 
 // TestOwnService follows docs/systems.md as a new user would.
 func TestOwnService(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../../docs/systems.md")
 	if err != nil {
 		t.Fatal(err)
@@ -100,8 +103,10 @@ func TestOwnService(t *testing.T) {
 
 // TestFixedPrimary tests a correct store without automatic failover. It may wait for its primary.
 func TestFixedPrimary(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]string{"killed": "kill_primary_mid_write", "never returns": "lose_nodes", "cut off": "partition"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			w := newWorkspace(t, currentUser())
 			for _, file := range []string{"primary.py", "primary.yaml"} {
 				text, err := os.ReadFile(filepath.Join("testdata", file))

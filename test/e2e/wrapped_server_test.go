@@ -80,6 +80,7 @@ func TestPauseStopsAServerBehindAWrapper(t *testing.T) {
 
 // A server that does not come back after its crash has failed; the harness has not.
 func TestServerThatDoesNotRestartFails(t *testing.T) {
+	t.Parallel()
 	wrapper := script(t,
 		`if [ -e started ]; then echo "cannot recover the log"; exit 1; fi`,
 		`touch started`,
@@ -100,6 +101,7 @@ func TestServerThatDoesNotRestartFails(t *testing.T) {
 
 // One slow write before the load must not end a campaign.
 func TestSlowWarmUpDoesNotEndACampaign(t *testing.T) {
+	t.Parallel()
 	slow, err := filepath.Abs(filepath.Join("..", "slowserver", "slowserver.py"))
 	if err != nil {
 		t.Fatal(err)
