@@ -124,6 +124,9 @@ func (s *sender) page(p logPass, changes []Change, upto int64) {
 			upto = c.Seq - 1
 			break
 		}
+		if items == nil {
+			items = make([]merge.Item, 0, len(changes))
+		}
 		items = append(items, c.Item)
 	}
 	hasNews := false // that the peer's cursor should show

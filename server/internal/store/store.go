@@ -86,7 +86,7 @@ type Store interface {
 // Observer is told of all transactions that change items, in the order of their numbers: those of clients, those of
 // replication, and those of other processes that write to the same database. Its methods must not block or call the store.
 type Observer interface {
-	// Prepared is called before the commit, so that peers commit at the same time.
+	// Prepared is called before the commit, so that peers commit at the same time. The store may use the slice again afterwards.
 	Prepared(changes []replication.Change)
 	// Committed is called when all changes up to a number are durable.
 	Committed(last int64)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"unsafe"
 
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
@@ -116,17 +117,17 @@ func readMessage(r *bufio.Reader) (replication.Message, error) {
 	return decode(content[0], content[1:])
 }
 
+// decode decodes a message. Its texts are parts of the content, which must not change afterwards.
 func decode(messageType byte, content []byte) (replication.Message, error) {
+	d := decoder{rest: unsafe.String(unsafe.SliceData(content), len(content))}
 	switch messageType {
 	case typeChanges:
-		d := decoder{rest: string(content)}
 		m := &replication.Changes{Number: d.uvarint()}
 		m.Cursor = replication.Cursor{Epoch: d.uint64(), Own: d.varint(), All: d.varint()}
 		m.Reply, m.Defer = d.take(1) == "\x01", d.take(1) == "\x01"
 		m.Items = d.items()
 		return m, d.err
 	case typeAck:
-		d := decoder{rest: string(content)}
 		m := &replication.Ack{Number: d.uvarint(), Superseded: d.items()}
 		for range d.count() {
 			key := merge.Key{}

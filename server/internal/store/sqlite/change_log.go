@@ -33,6 +33,9 @@ func itemTables() []itemTable {
 	}
 }
 
+// usualPage is the number of changes that replication reads at once.
+const usualPage = 512
+
 // errEnoughRows ends a query early.
 var errEnoughRows = errors.New("enough rows")
 
@@ -96,6 +99,7 @@ func (t itemTable) changes(conn *connection, r logRange) (found []replication.Ch
 	if first == 0 {
 		return nil, err
 	}
+	found = make([]replication.Change, 0, min(r.limit, usualPage))
 	err = run(conn, t.selectAll+from, func(stmt *sqlite.Stmt) error {
 		if ok, err := isWanted(stmt); !ok {
 			return err

@@ -2,6 +2,7 @@ package sqlite
 
 import (
 	"fmt"
+	"reflect"
 
 	"zombiezen.com/go/sqlite"
 	"zombiezen.com/go/sqlite/sqlitex"
@@ -12,7 +13,6 @@ import (
 type connection struct {
 	*sqlite.Conn
 	prepared map[string]*sqlite.Stmt // by query
-	values   [24]any                 // buffer of tx.itemValues
 }
 
 // run executes a cached statement and calls row for each result row. The query must contain
@@ -77,7 +77,7 @@ func bind(stmt *sqlite.Stmt, param int, value any) error {
 	case float64:
 		stmt.BindFloat(param, v)
 	default:
-		return fmt.Errorf("parameter %d has the unsupported type %T", param, value)
+		return fmt.Errorf("parameter %d has the unsupported type %v", param, reflect.TypeOf(value)) // %T would move all values to the heap
 	}
 	return nil
 }

@@ -128,9 +128,12 @@ func (f *filter) addTags(tags string) {
 	f.add("("+hasTag+" OR "+hasAll+")", tags, jsonList(list)) // a single tag may contain a comma
 }
 
-// jsonList encodes texts as one parameter for json_each.
+// jsonList encodes texts as a JSON array, for instance as one parameter for json_each.
 func jsonList(texts []string) string {
-	text, _ := json.Marshal(append([]string{}, texts...)) // strings never fail
+	if len(texts) == 0 {
+		return "[]"
+	}
+	text, _ := json.Marshal(texts) // strings never fail
 	return string(text)
 }
 

@@ -125,17 +125,25 @@ func queryMemories(conn *connection, query string, args ...any) ([]memory.Memory
 
 func toChange(r row) replication.Change { return replication.Change{Seq: r.seq, Item: r.Item} }
 
-// itemValues returns the values of itemColumns, with room for those of the other columns. They are valid until the next call.
-func (t *tx) itemValues(r *row) ([]any, error) {
+// maxParameters is the most that a statement for an item has.
+const maxParameters = 24
+
+// writeItem runs a statement whose parameters are itemColumns and then further values.
+func (t *tx) writeItem(statement string, r *row, values ...any) error {
+	const columns = 5
 	var details any
 	if r.Details != nil {
 		text, err := memory.EncodeJSON(r.Details)
 		if err != nil {
-			return nil, fmt.Errorf("encoding details: %w", err)
+			return fmt.Errorf("encoding details: %w", err)
 		}
 		details = string(text)
 	}
-	return append(t.conn.values[:0], r.Life, details, int64(r.Origin.Epoch), r.Origin.Seq, r.seq), nil //nolint:gosec // any bits
+	args := [maxParameters]any{r.Life, details, int64(r.Origin.Epoch), r.Origin.Seq, r.seq} //nolint:gosec // any bits
+	for i, v := range values { // copy would move them to the heap
+		args[columns+i] = v
+	}
+	return run(t.conn, statement, nil, args[:columns+len(values)]...)
 }
 
 func nullable(text *string) any {

@@ -1,7 +1,6 @@
 package sqlite
 
 import (
-	"encoding/json"
 	"slices"
 
 	"chaosctl/server/internal/memory"
@@ -44,29 +43,24 @@ const (
 
 // insertMemory adds a memory with the statement intoMemories or intoNewMemories.
 func (t *tx) insertMemory(into string, r *row) error {
-	args, err := t.memoryValues(r)
-	if err != nil {
-		return err
-	}
+	r.tags = jsonList(r.Memory.Tags)
 	t.assignRowid(r)
-	return run(t.conn, into, nil, append(args, r.rowid, r.Name, r.Namespace)...)
+	return t.writeMemory(into, r, r.rowid, r.Name, r.Namespace)
 }
 
-// memoryValues returns the values that insertMemory and updateMemory write first, in their order. It sets r.tags.
-func (t *tx) memoryValues(r *row) ([]any, error) {
+// writeMemory runs a statement whose parameters are the columns that insertMemory and updateMemory write first, and then further values.
+func (t *tx) writeMemory(statement string, r *row, values ...any) error {
+	const columns = 15
 	m := r.Memory
-	r.tags = "[]"
-	if len(m.Tags) > 0 {
-		text, err := json.Marshal(m.Tags)
-		if err != nil {
-			return nil, err
-		}
-		r.tags = string(text)
-	}
-	args, err := t.itemValues(r)
-	return append(args, m.ID, string(m.Tier), m.Content, r.tags, int64(m.Priority), m.Confidence, m.Source, m.AccessCount,
+	args := [maxParameters]any{
+		m.ID, string(m.Tier), m.Content, r.tags, int64(m.Priority), m.Confidence, m.Source, m.AccessCount,
 		m.CreatedAt, m.UpdatedAt, nullable(m.LastAccessedAt), nullable(m.ExpiresAt), string(m.Metadata),
-		memory.UnixNanos(m.UpdatedAt), nullableNanos(m.ExpiresAt)), err
+		memory.UnixNanos(m.UpdatedAt), nullableNanos(m.ExpiresAt),
+	}
+	for i, v := range values { // see writeItem
+		args[columns+i] = v
+	}
+	return t.writeItem(statement, r, args[:columns+len(values)]...)
 }
 
 func (t *tx) updateMemory(old, r *row) error {
@@ -79,13 +73,9 @@ func (t *tx) updateMemory(old, r *row) error {
 	if onlyTouched(*old.Memory, *r.Memory) {
 		return t.touchMemory(old, r)
 	}
-	args, err := t.memoryValues(r)
-	if err != nil {
-		return err
-	}
-	r.rowid = old.rowid
+	r.rowid, r.tags = old.rowid, jsonList(r.Memory.Tags)
 	if old.Memory.Content == r.Memory.Content && old.tags == r.tags {
-		return run(t.conn, update+where, nil, append(args, r.rowid)...)
+		return t.writeMemory(update+where, r, r.rowid)
 	}
 	if old.rowid <= t.indexed {
 		if err := t.removeFromIndex(old); err != nil {
@@ -93,7 +83,7 @@ func (t *tx) updateMemory(old, r *row) error {
 		}
 	}
 	t.assignRowid(r)
-	return run(t.conn, update+", rowid = ?"+where, nil, append(args, r.rowid, old.rowid)...)
+	return t.writeMemory(update+", rowid = ?"+where, r, r.rowid, old.rowid)
 }
 
 // assignRowid gives a memory with a new text the next rowid.
@@ -118,15 +108,10 @@ func (t *tx) touchMemory(old, r *row) error {
 	)
 	r.rowid, r.tags = old.rowid, old.tags
 	m := r.Memory
-	args, err := t.itemValues(r)
-	if err != nil {
-		return err
-	}
-	args = append(args, m.AccessCount, nullable(m.LastAccessedAt))
 	if nullable(m.ExpiresAt) == nullable(old.Memory.ExpiresAt) {
-		return run(t.conn, set+where, nil, append(args, r.rowid)...)
+		return t.writeItem(set+where, r, m.AccessCount, nullable(m.LastAccessedAt), r.rowid)
 	}
-	return run(t.conn, set+setExpiry+where, nil, append(args, nullable(m.ExpiresAt), nullableNanos(m.ExpiresAt), r.rowid)...)
+	return t.writeItem(set+setExpiry+where, r, m.AccessCount, nullable(m.LastAccessedAt), nullable(m.ExpiresAt), nullableNanos(m.ExpiresAt), r.rowid)
 }
 
 func (t *tx) removeMemory(r *row) error {
@@ -142,11 +127,7 @@ func (t *tx) putDeletion(r *row) error {
 	const upsert = `INSERT OR REPLACE INTO deletions (life, details, origin_epoch, origin_seq, seq, title, namespace, id, version)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
 	t.hasDeletions = true
-	args, err := t.itemValues(r)
-	if err != nil {
-		return err
-	}
-	return run(t.conn, upsert, nil, append(args, r.Name, r.Namespace, r.ID, r.Version())...)
+	return t.writeItem(upsert, r, r.Name, r.Namespace, r.ID, r.Version())
 }
 
 func (t *tx) removeDeletion(key merge.Key) error {
@@ -167,11 +148,7 @@ func (t *tx) putRecord(r *row) error {
 	}
 	r.Record = &record
 	t.writer.recordKinds.add(record.Kind)
-	args, err := t.itemValues(r)
-	if err != nil {
-		return err
-	}
-	return run(t.conn, upsert, nil, append(args, string(r.Kind), r.Name, record.Deleted, string(record.Value), refs[0], refs[1])...)
+	return t.writeItem(upsert, r, string(r.Kind), r.Name, record.Deleted, string(record.Value), refs[0], refs[1])
 }
 
 func (t *tx) removeRecord(key merge.Key) error {

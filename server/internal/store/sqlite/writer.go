@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"chaosctl/server/internal/replication"
 	"chaosctl/server/internal/store"
 	"chaosctl/server/internal/store/groupcommit"
 	"chaosctl/server/internal/store/similar"
@@ -41,6 +42,8 @@ type writer struct {
 	hasIndexed  atomic.Bool // the full-text index may have memories
 	filters     *wordFilters
 	noIndexing  bool // see Options
+
+	spareChanges []replication.Change // buffer of tx.changes
 }
 
 func newWriter(conn *connection, s *Store, noIndexing bool) (*writer, error) {
@@ -147,7 +150,11 @@ func (w *writer) transact(do func(*tx) error) (err error) {
 	if err := w.checkExternalWrites(); err != nil {
 		return err
 	}
-	t := &tx{writer: w, conn: w.conn, state: w.state}
+	t := &tx{writer: w, conn: w.conn, state: w.state, changes: w.spareChanges}
+	defer func() {
+		clear(t.changes)
+		w.spareChanges = t.changes[:0]
+	}()
 	if err := do(t); err != nil {
 		return err
 	}
