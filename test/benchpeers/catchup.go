@@ -12,6 +12,9 @@ import (
 // pollInterval is the time between two queries whether a node has caught up.
 const pollInterval = 20 * time.Millisecond
 
+// warmUpWrites precede the first rate. The server postpones a part of its work for fewer writes, so these are faster than later ones.
+const warmUpWrites = 10_000
+
 // lackingNamespace has the memories that were written while a node was away.
 const lackingNamespace = "lacking"
 
@@ -72,11 +75,18 @@ func measureCatchup(ctx context.Context, dir string, o options) (report, error) 
 
 // measureLoaded has a node return while the same clients write without a pause before, during and after its catch-up.
 func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, lacking backlog, o options) error {
+	// Otherwise, only the later rates would include the indexing of the backlog.
+	if err := settle(ctx, time.Minute, &candidate{space: c.space}); err != nil {
+		return err
+	}
 	load, err := startLoad(ctx, c.nodes[0].dial, &documents{namespace: "meantime"}, o.clients)
 	if err != nil {
 		return err
 	}
 	defer load.stop()
+	if err := load.waitFor(ctx, min(warmUpWrites, o.rows)); err != nil {
+		return err
+	}
 	if r.WritesBefore, err = load.measureRate(ctx, o.duration); err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func measureRound(ctx context.Context, dir string, selected []system, duration t
 		all = append(all, c)
 		c.dial, c.err = s.start(ctx, space)
 	}
-	if err := settle(ctx, all); err != nil {
+	if err := settle(ctx, maxSettleTime, all...); err != nil {
 		return nil, err
 	}
 	for _, clients := range []int{1, 8, 64} {
@@ -92,7 +92,7 @@ func measureInTurns(ctx context.Context, all []*candidate, clients int, duration
 			}
 			before := c.space.cpuTime()
 			part, err := measureWrites(ctx, c.dial, c.docs, clients, duration/turnsPerMeasurement)
-			c.err = cmp.Or(err, settle(ctx, all))
+			c.err = cmp.Or(err, settle(ctx, maxSettleTime, all...))
 			parts[i], cpu[i] = append(parts[i], part), cpu[i]+c.settledCPU-before
 		}
 	}
@@ -112,8 +112,8 @@ func measureInTurns(ctx context.Context, all []*candidate, clients int, duration
 }
 
 // settle waits until all servers are idle, so that none works on earlier writes while another one is measured.
-func settle(ctx context.Context, all []*candidate) error {
-	for start := time.Now(); time.Since(start) < maxSettleTime; { // a server may never be idle
+func settle(ctx context.Context, limit time.Duration, all ...*candidate) error {
+	for start := time.Now(); time.Since(start) < limit; { // a server may never be idle
 		for _, c := range all {
 			c.settledCPU = c.space.cpuTime()
 		}
