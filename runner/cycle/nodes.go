@@ -81,6 +81,7 @@ func (c *cycle) clusterFailed(err error) error {
 // restartKilled restarts the killed nodes on their own data, cut off from the others, reads the
 // contents of their disks, and reconnects them.
 func (c *cycle) restartKilled(ctx context.Context) error {
+	c.sampling.Wait()
 	killed := c.killedNodes()
 	c.hasRestarted = len(killed) > 0
 	if c.Settings.NeedsPeers {
@@ -187,22 +188,20 @@ func (c *cycle) recordExits() {
 	}
 }
 
-// recordUsage records the resources that the nodes use.
+// recordUsage records the resources that the nodes use, while the cycle goes on. Wait for c.sampling before a node starts or ends.
 func (c *cycle) recordUsage(ctx context.Context) {
-	all := make([]history.ResourceUsage, len(c.nodes.Nodes()))
-	var samples sync.WaitGroup
-	for i, n := range c.nodes.Nodes() {
-		samples.Go(func() {
-			all[i] = history.ResourceUsage{
+	c.sampling.Wait()
+	c.sampling.Go(func() {
+		for i, n := range c.nodes.Nodes() {
+			usage := history.ResourceUsage{
 				Node: history.NodeName(i), At: c.elapsed(), PID: n.Process().HostPID(), DiskBytes: diskUsage(n.Config().Dir),
 			}
 			if s, err := n.Sample(ctx); err == nil { // a dead node uses nothing
-				all[i].RSSBytes, all[i].CPUSeconds, all[i].OpenFiles = s.RSSBytes, s.CPUSeconds, s.OpenFiles
+				usage.RSSBytes, usage.CPUSeconds, usage.OpenFiles = s.RSSBytes, s.CPUSeconds, s.OpenFiles
 			}
-		})
-	}
-	samples.Wait()
-	c.history.Usage = append(c.history.Usage, all...)
+			c.usage = append(c.usage, usage)
+		}
+	})
 }
 
 // diskUsage sums up the space of all files in a folder. Files that vanish meanwhile do not count.

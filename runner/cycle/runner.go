@@ -112,6 +112,9 @@ type cycle struct {
 	hasAgreed    bool // the nodes were equal when they last settled
 	stopReason   *event.StopReason
 
+	sampling sync.WaitGroup // appends to usage
+	usage    []history.ResourceUsage
+
 	mu        sync.Mutex // guards the fields below and history.FaultWindows while faults are active
 	decisions []string   // every random choice, in order
 	cleanup   cleanupStack
@@ -186,6 +189,8 @@ func (c *cycle) stageFailed(ctx context.Context, stage string, err error) {
 
 // tearDown cleans up and collects the evidence that stopped nodes leave. It runs on every way out.
 func (c *cycle) tearDown(ctx context.Context) {
+	c.sampling.Wait()
+	c.history.Usage = c.usage
 	if c.allReady { // a node that was never ready broke no guarantee
 		c.recordExits()
 	}

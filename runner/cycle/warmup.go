@@ -43,10 +43,9 @@ func (c *cycle) warmUp(ctx context.Context) error {
 	case last.Outcome != cluster.Acknowledged:
 		return c.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", warmupTimeout, describe(last)))
 	}
-	var visible sync.WaitGroup
-	visible.Go(func() { c.awaitVisible(ctx, space) })
 	c.recordUsage(ctx)
-	visible.Wait()
+	c.awaitVisible(ctx, space)
+	c.sampling.Wait()
 	c.warmedUp = true
 	return nil
 }

@@ -105,7 +105,8 @@ func (t *Titles) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.ring != nil { // otherwise, writing zeros would only take memory
-		t.ring, t.next, t.newest = nil, 0, [wordBuckets]link{}
+		t.ring, t.next = nil, 0
+		clear(t.newest[:])
 	}
 }
 
