@@ -22,18 +22,23 @@ func NewClock(wall func() time.Time) *Clock {
 	return &Clock{wall: wall, suffix: 2 * rand.Int64N(suffixes/2)}
 }
 
-// suffixes is a power of two. All times of a clock have the same random remainder, so different nodes rarely use the same time.
-// Withdrawals identify changes by their times.
-const suffixes = 1 << 10
+// Withdrawals identify changes by their times, so different changes must rarely get the same one. Both numbers are powers of two.
+const (
+	suffixes   = 1 << 10 // all times of a clock have the same random remainder of this number
+	remainders = 1 << 16 // a raised time keeps its remainder of this number, which also differs between the times of one clock
+)
 
-// NextTime returns the first time after another one that has the remainder of a given time, or that time if it is later.
-func NextTime(after, at int64) int64 {
+// NextTime returns a time if it is later than another one, and otherwise raises it to less than 66 µs after that.
+func NextTime(after, at int64) int64 { return raise(after, at, remainders) }
+
+// raise returns at, or the first time after another one that has the same remainder.
+func raise(after, at, divisor int64) int64 {
 	if at > after {
 		return at
 	}
-	next := after&^(suffixes-1) | at&(suffixes-1)
+	next := after&^(divisor-1) | at&(divisor-1)
 	if next <= after {
-		next += suffixes
+		next += divisor
 	}
 	return next
 }
@@ -43,7 +48,7 @@ func (c *Clock) Now() time.Time {
 	for {
 		last := c.last.Load()
 		wall := c.wall().UnixNano()
-		next := NextTime(max(last, wall-1), wall&^(suffixes-1)|c.suffix)
+		next := raise(max(last, wall-1), wall&^(suffixes-1)|c.suffix, suffixes)
 		if c.last.CompareAndSwap(last, next) {
 			return time.Unix(0, next).UTC()
 		}

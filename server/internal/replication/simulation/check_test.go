@@ -166,27 +166,33 @@ func (c *cluster) dump() string {
 		items := slices.Clone(n.disk.image.items)
 		slices.SortFunc(items, func(a, b change) int { return merge.Compare(a.Key, b.Key) })
 		for _, i := range items {
-			fmt.Fprintf(&out, " %s=", i.Name)
-			if i.Memory != nil {
-				fmt.Fprintf(&out, "%s/%s/%s", i.Memory.Content, i.Memory.Tags[0], i.ID)
-			}
-			fmt.Fprintf(&out, "@%.3f", ms(i.Life-epochStart))
-			if d := i.Details; d != nil {
-				for f, changed := range d.Changed {
-					if changed != 0 {
-						fmt.Fprintf(&out, ",%d:%.3f", f, ms(changed-epochStart))
-					}
-				}
-				for _, at := range d.Withdrawn {
-					fmt.Fprintf(&out, ",not %.3f", ms(at-epochStart))
-				}
-				fmt.Fprintf(&out, ",replaces:%.3f,deleted:%.3f,ended:%.3f%v", ms(d.Replaces-epochStart), ms(d.Deleted-epochStart), ms(d.Ended-epochStart), d.Aliases)
-			}
+			fmt.Fprint(&out, " ", describe(i.Item))
 		}
 		fmt.Fprintf(&out, " quarantined %d\n", len(n.disk.image.quarantine))
 		if n.core != nil {
 			fmt.Fprintf(&out, "  %+v\n", n.core.Status(n.time()))
 		}
+	}
+	return out.String()
+}
+
+func describe(i merge.Item) string {
+	var out strings.Builder
+	fmt.Fprintf(&out, "%s=", i.Name)
+	if i.Memory != nil {
+		fmt.Fprintf(&out, "%s/%s/%s", i.Memory.Content, i.Memory.Tags[0], i.ID)
+	}
+	fmt.Fprintf(&out, "@%.3f", ms(i.Life-epochStart))
+	if d := i.Details; d != nil {
+		for f, changed := range d.Changed {
+			if changed != 0 {
+				fmt.Fprintf(&out, ",%d:%.3f", f, ms(changed-epochStart))
+			}
+		}
+		for _, at := range d.Withdrawn {
+			fmt.Fprintf(&out, ",not %.3f", ms(at-epochStart))
+		}
+		fmt.Fprintf(&out, ",replaces:%.3f,deleted:%.3f,ended:%.3f%v", ms(d.Replaces-epochStart), ms(d.Deleted-epochStart), ms(d.Ended-epochStart), d.Aliases)
 	}
 	return out.String()
 }

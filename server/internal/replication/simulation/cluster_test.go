@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/replication"
 )
 
@@ -123,7 +122,10 @@ func (n *node) timestamp(r *request) int64 {
 	if !reliable {
 		r.clockError = max(r.clockError, n.ahead)
 	}
-	n.latest = memory.NextTime(max(n.latest, now-1), now&^1023|int64(2*n.index)) // as memory.Clock
+	after := max(n.latest, now-1)
+	if n.latest = after&^1023 | int64(2*n.index); n.latest <= after { // as memory.Clock
+		n.latest += 1024
+	}
 	r.times = append(r.times, n.latest)
 	return n.latest
 }
@@ -207,6 +209,11 @@ func (n *node) carryOut() {
 
 // prepared is called by the disk within a transaction.
 func (n *node) prepared(changes []replication.Change) {
+	if n.cluster.trace.messages {
+		for _, c := range changes {
+			n.cluster.log("%d stores %s for write %d", n.index, describe(c.Item), c.Write)
+		}
+	}
 	n.core.Prepared(n.time(), changes)
 }
 

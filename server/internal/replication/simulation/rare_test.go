@@ -69,6 +69,13 @@ func TestRareHistories(t *testing.T) {
 			@54.05ms 2 create a
 			@54.97ms 0 content b
 			@54.97ms 1 delete b`},
+		"upsert with the time of a withdrawn deletion": {700000624213, `
+			@5ms 0 create a
+			@7.54ms 2 rename a
+			@7.92ms 1 create a
+			@9.5ms 2 create a
+			@9.5ms 3 delete a
+			@10.18ms 2 content a`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

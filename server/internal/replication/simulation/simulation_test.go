@@ -14,7 +14,7 @@ import (
 var (
 	seedFlag    = flag.Uint64("seed", 0, "run the history of this seed only, and log its events")
 	historyFlag = flag.String("history", "", "with -seed: run these steps instead of the generated ones")
-	messageFlag = flag.Bool("messages", false, "with -seed: log all messages")
+	messageFlag = flag.Bool("messages", false, "with -seed: log all messages and stored states")
 	seedsFlag   = flag.Uint64("seeds", 2000, "number of histories")
 	firstFlag   = flag.Uint64("first", 0, "seed of the first of them; by default 1, or a new one with -for")
 	timeFlag    = flag.Duration("for", 0, "run histories for this time, instead of -seeds")
