@@ -22,16 +22,21 @@ const (
 // with the system's own message.
 func (c *cycle) warmUp(ctx context.Context) error {
 	space := fmt.Sprintf("chaos-warmup-c%d", c.number)
-	limited, cancel := context.WithTimeout(ctx, warmupTimeout)
+	deadline := time.Now().Add(warmupTimeout)
+	limited, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	var last cluster.WriteResult
 	poll(limited, func(try int) bool {
 		writeCtx, cancel := context.WithTimeout(limited, warmupWriteTimeout)
 		defer cancel()
 		node := c.nodes.Nodes()[c.leader(writeCtx, 0)].Config()
-		last = c.System.Write(writeCtx, node, cluster.Write{
+		result := c.System.Write(writeCtx, node, cluster.Write{
 			Namespace: space, Key: fmt.Sprintf("warmup-%d", try), Value: "warm-up",
 		})
+		if try > 1 && result.Outcome != cluster.Acknowledged && !time.Now().Before(deadline) {
+			return true // the limit has interrupted it, so the attempt before says more about the system
+		}
+		last = result
 		return last.Outcome != cluster.Unknown && !last.NotLeader
 	})
 	switch {
