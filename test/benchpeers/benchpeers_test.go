@@ -161,7 +161,7 @@ func TestMemoryServer(t *testing.T) {
 func testScenarios(t *testing.T, server string) {
 	o := options{
 		server: server, only: memoryServer,
-		rounds: 1, duration: time.Second, rows: 50, rtt: 10 * time.Millisecond,
+		rounds: 1, duration: time.Second, rows: 50, clients: 2, rtt: 10 * time.Millisecond,
 	}
 	for name, measure := range scenarios() {
 		dir, remove, err := newDataDir("") // PostgreSQL runs as another user, who cannot enter t.TempDir

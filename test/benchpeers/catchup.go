@@ -84,7 +84,7 @@ func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, lacking b
 		return err
 	}
 	defer load.stop()
-	if err := load.waitFor(ctx, min(warmUpWrites, o.rows)); err != nil {
+	if err := load.waitFor(ctx, min(warmUpWrites, o.rows*o.clients)); err != nil {
 		return err
 	}
 	if r.WritesBefore, err = load.measureRate(ctx, o.duration); err != nil {
