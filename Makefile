@@ -49,10 +49,13 @@ deps: ## install missing Debian packages as root, otherwise list them
 		echo "deps: missing$$missing: install them with: sudo apt-get install$$packages"; \
 	fi
 
-# The tag removes the document generator of urfave/cli, which would slow down each start by 0.4 ms.
+# The tag removes the document generator of urfave/cli, which would slow down each start by 0.4 ms. Tests use the same flags where
+# they can, also in test/gobuild, so that Go compiles each package once.
+BUILD_FLAGS := -trimpath -tags urfave_cli_no_docs
+
 .PHONY: build
 build: ## build static binaries of chaosctl and ai-memory in bin/
-	@CGO_ENABLED=0 go build -trimpath -tags urfave_cli_no_docs -o bin/ ./cmd/...
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./cmd/...
 
 .PHONY: run
 run: deps build ## build everything and run 50 cycles of kill_primary_mid_write
@@ -80,7 +83,7 @@ uninstall: ## remove what install installed
 
 .PHONY: mutants
 mutants: ## build ai-memory-mutant, a server with deliberate bugs, in bin/
-	@CGO_ENABLED=0 go build -trimpath -o bin/ai-memory-mutant ./server/mutant
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ai-memory-mutant ./server/mutant
 
 # Flags of the self-test, such as SELFTEST='--seeds 1 --for 2m'.
 SELFTEST :=
@@ -94,13 +97,20 @@ selftest: deps build mutants ## test chaosctl with servers that have deliberate 
 RACE := -race -gcflags=modernc.org/...=-race=false
 export GORACE := atexit_sleep_ms=0
 
+# These packages compute a lot and start no goroutines, so the race detector would only slow down their tests.
+SEQUENTIAL := metrics metrics/check metrics/history reports/site \
+	server/internal/fulltext server/internal/merge server/internal/replication/simulation
+END_TO_END := test/e2e test/deploy
+
 .PHONY: test
 test: NEEDS += gcc python3 nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
 test: deps build lint vuln $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \
-	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -timeout 10m $$(go list ./... | grep -vE '/test/(e2e|deploy)$$') || status=$$?; \
-	$(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 -p 1 -parallel 3 -timeout 15m ./test/e2e ./test/deploy || status=$$?; \
+	others="$$(go list ./... | grep -vxF $(addprefix -e chaosctl/,$(SEQUENTIAL) $(END_TO_END)))"; \
+	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -timeout 10m $$others || status=$$?; \
+	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(BUILD_FLAGS) $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
+	$(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 -p 1 -parallel 3 -timeout 15m $(addprefix ./,$(END_TO_END)) || status=$$?; \
 	$(MAKE) --no-print-directory test-sdk || status=$$?; \
 	$(MAKE) --no-print-directory test-site || status=$$?; \
 	$(MAKE) --no-print-directory fuzz || status=$$?; \
@@ -124,7 +134,7 @@ SIMULATE := -for 60s
 
 .PHONY: simulate
 simulate: ## replicate between simulated nodes with random faults
-	@go test ./server/internal/replication/simulation -run TestHistories -count 1 -v -timeout 24h $(SIMULATE)
+	@CGO_ENABLED=0 go test $(BUILD_FLAGS) ./server/internal/replication/simulation -run TestHistories -count 1 -v -timeout 24h $(SIMULATE)
 
 # Fuzz longer with: make fuzz FUZZTIME=10m. Minimizing is limited, because it can take a minute per input.
 # Go's fuzzer sometimes reports the end of its time as a failure (context deadline exceeded), so that case is retried.
@@ -145,10 +155,9 @@ fuzz: ## run each fuzz test for FUZZTIME (3s)
 	done
 
 .PHONY: lint
-lint: $(GOLANGCI_LINT) ## check formatting and run the linters
+lint: $(GOLANGCI_LINT) ## check formatting and run the linters, which include go vet
 	@unformatted="$$(git ls-files --cached --others --exclude-standard '*.go' | xargs gofmt -l)"; \
 	if [ -n "$$unformatted" ]; then echo "not formatted with gofmt: $$unformatted"; exit 1; fi
-	@go vet ./...
 	@$(GOLANGCI_LINT) run ./...
 
 # govulncheck exits with 3 if it finds a vulnerability, and with other codes if it cannot read its database.
