@@ -140,7 +140,8 @@ func (t *tx) writeItem(statement string, r *row, values ...any) error {
 		details = string(text)
 	}
 	args := [maxParameters]any{r.Life, details, int64(r.Origin.Epoch), r.Origin.Seq, r.seq} //nolint:gosec // any bits
-	for i, v := range values {                                                              // copy would move them to the heap
+	// With copy, the values would move to the heap.
+	for i, v := range values {
 		args[columns+i] = v
 	}
 	return run(t.conn, statement, nil, args[:columns+len(values)]...)
