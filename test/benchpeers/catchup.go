@@ -12,7 +12,7 @@ import (
 // pollInterval is the time between two queries whether a node has caught up.
 const pollInterval = 20 * time.Millisecond
 
-// warmUpWrites precede the first rate. The server postpones a part of its work for fewer writes, so these are faster than later ones.
+// warmUpWrites precede the first rate. The server postpones indexing for its first few thousand writes, so these are faster.
 const warmUpWrites = 10_000
 
 // lackingNamespace has the memories that were written while a node was away.
