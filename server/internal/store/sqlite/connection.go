@@ -17,18 +17,44 @@ type connection struct {
 
 // run executes a cached statement and calls row for each result row. The query must contain
 // "LIMIT ? + 0" instead of "LIMIT ?": SQLite plans a bare limit again each time it is bound.
-func run(c *connection, query string, row func(*sqlite.Stmt) error, args ...any) (err error) {
+func run(c *connection, query string, row func(*sqlite.Stmt) error, args ...any) error {
+	call := c.call(query)
+	call.bind(args...)
+	return call.run(row)
+}
+
+// A call is one execution of a cached statement. It gets its parameters in several steps. Errors are returned by run.
+type call struct {
+	query string
+	stmt  *sqlite.Stmt
+	bound int
+	err   error
+}
+
+func (c *connection) call(query string) call {
 	stmt, err := c.statement(query)
-	if err != nil {
-		return err
-	}
-	if stmt.BindParamCount() != len(args) {
-		return fmt.Errorf("%d parameters for %q", len(args), query)
-	}
-	for i, arg := range args {
-		if err := bind(stmt, i+1, arg); err != nil {
-			return fmt.Errorf("%w of %q", err, query)
+	return call{query: query, stmt: stmt, err: err}
+}
+
+// bind sets the next parameters.
+func (c *call) bind(args ...any) {
+	for _, arg := range args {
+		if c.bound++; c.err != nil || c.bound > c.stmt.BindParamCount() {
+			continue
 		}
+		if err := bind(c.stmt, c.bound, arg); err != nil {
+			c.err = fmt.Errorf("%w of %q", err, c.query)
+		}
+	}
+}
+
+func (c *call) run(row func(*sqlite.Stmt) error) (err error) {
+	stmt := c.stmt
+	if c.err != nil {
+		return c.err
+	}
+	if stmt.BindParamCount() != c.bound {
+		return fmt.Errorf("%d parameters for %q", c.bound, c.query)
 	}
 	defer func() {
 		// After a failure, Reset returns the same error again.

@@ -13,13 +13,25 @@ import (
 
 // keyOf returns the key of the memory with an id or an alias.
 func keyOf(conn *connection, id string, hasAliases bool) (merge.Key, bool, error) {
-	scan := func(stmt *sqlite.Stmt) (merge.Key, error) {
+	key, found, err := firstKey(conn, "SELECT title, namespace FROM memories WHERE id = ?", id)
+	if found || err != nil {
+		return key, found, err
+	}
+	return keyOfAlias(conn, id, hasAliases)
+}
+
+func keyOfAlias(conn *connection, alias string, hasAliases bool) (merge.Key, bool, error) {
+	if !hasAliases {
+		return merge.Key{}, false, nil
+	}
+	return firstKey(conn, "SELECT title, namespace FROM aliases WHERE alias = ?", alias)
+}
+
+// firstKey returns the lowest key that a query selects.
+func firstKey(conn *connection, query, id string) (merge.Key, bool, error) {
+	found, err := queryAll(conn, func(stmt *sqlite.Stmt) (merge.Key, error) {
 		return merge.Key{Name: stmt.ColumnText(0), Namespace: stmt.ColumnText(1)}, nil
-	}
-	found, err := queryAll(conn, scan, "SELECT title, namespace FROM memories WHERE id = ?", id)
-	if err == nil && len(found) == 0 && hasAliases {
-		found, err = queryAll(conn, scan, "SELECT title, namespace FROM aliases WHERE alias = ?", id)
-	}
+	}, query, id)
 	if err != nil || len(found) == 0 {
 		return merge.Key{}, false, err
 	}

@@ -125,26 +125,25 @@ func queryMemories(conn *connection, query string, args ...any) ([]memory.Memory
 
 func toChange(r row) replication.Change { return replication.Change{Seq: r.seq, Item: r.Item} }
 
-// maxParameters is the most that a statement for an item has.
-const maxParameters = 24
-
 // writeItem runs a statement whose parameters are itemColumns and then further values.
 func (t *tx) writeItem(statement string, r *row, values ...any) error {
-	const columns = 5
+	call := t.conn.call(statement)
+	call.bindItem(r)
+	call.bind(values...)
+	return call.run(nil)
+}
+
+// bindItem sets the parameters for itemColumns.
+func (c *call) bindItem(r *row) {
 	var details any
 	if r.Details != nil {
 		text, err := memory.EncodeJSON(r.Details)
 		if err != nil {
-			return fmt.Errorf("encoding details: %w", err)
+			c.err = fmt.Errorf("encoding details: %w", err)
 		}
 		details = string(text)
 	}
-	args := [maxParameters]any{r.Life, details, int64(r.Origin.Epoch), r.Origin.Seq, r.seq} //nolint:gosec // any bits
-	// With copy, the values would move to the heap.
-	for i, v := range values {
-		args[columns+i] = v
-	}
-	return run(t.conn, statement, nil, args[:columns+len(values)]...)
+	c.bind(r.Life, details, int64(r.Origin.Epoch), r.Origin.Seq, r.seq) //nolint:gosec // any bits
 }
 
 func nullable(text *string) any {

@@ -94,17 +94,14 @@ func (t *tx) findNew(key merge.Key) (m newRow, found bool) {
 	return m, found && !hasMoved && m.rowid > t.movedUpto
 }
 
-// addNew adds a memory with an unused key. A large transaction inserts it at once, while the processor still caches the index pages
+// addNew adds a memory with an unused key. A large transaction inserts it soon, while the processor still caches the index pages
 // from the look-up of its key.
 func (t *tx) addNew(r *row) error {
-	if len(t.changes) < maxDelay || t.number != 0 {
-		t.unstored.add(r)
-		return nil
+	t.unstored.add(r)
+	if t.isLargeMerge() && len(t.unstored.rows) >= groupSize {
+		return t.storeNew(intoMemories)
 	}
-	if err := t.storeNew(intoMemories); err != nil {
-		return err
-	}
-	return t.insertMemory(intoMemories, r)
+	return nil
 }
 
 // prepareChange makes sure that the table of memories has the stored state of an item.
@@ -130,25 +127,38 @@ func (t *tx) storeAll() error {
 
 // storeLast inserts the new memories of the transaction before the commit.
 func (t *tx) storeLast() error {
-	if t.writer.noIndexing || len(t.unstored.rows) > maxDelay || t.writer.reading.isExpected(time.Now(), len(t.unstored.rows)) {
+	if t.writer.noIndexing || len(t.changes) > maxDelay || t.writer.reading.isExpected(time.Now(), len(t.unstored.rows)) {
 		return t.storeNew(intoMemories)
 	}
 	return t.storeNew(intoNewMemories)
 }
 
 func (t *tx) storeNew(into string) error {
-	rows, err := t.unstored.rows, t.unstored.err
-	t.unstored = unstoredMemories{err: err}
+	u := &t.unstored
+	if err := t.insertRows(into, u.rows); err != nil {
+		t.writes++ // so that no further job uses the transaction
+		u.err = fmt.Errorf("inserting new memories: %w", err)
+	}
+	u.rows = u.rows[:0]
+	clear(u.ids)
+	return u.err
+}
+
+func (t *tx) insertRows(into string, rows []*row) error {
+	for ; into == intoMemories && len(rows) >= groupSize; rows = rows[groupSize:] {
+		if err := t.insertGroup(rows[:groupSize]); err != nil {
+			return err
+		}
+	}
 	for _, r := range rows {
 		if err := t.insertMemory(into, r); err != nil {
-			t.unstored.err = fmt.Errorf("inserting %q: %w", r.Name, err)
-			break
+			return err
 		}
 		if into == intoNewMemories {
 			t.delayed = append(t.delayed, newRow{r.rowid, r.Key, r.ID})
 		}
 	}
-	return t.unstored.err
+	return nil
 }
 
 // moveUpto moves the memories of earlier transactions up to a rowid.

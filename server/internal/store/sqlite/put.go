@@ -34,33 +34,37 @@ func (t *tx) putMemory(old, r *row) error {
 }
 
 const (
-	insertedColumns = ` (life, details, origin_epoch, origin_seq, seq, id, tier, content, tags, priority,
-		confidence, source, access_count, created_at, updated_at, last_accessed_at, expires_at, metadata, updated_ns, expires_ns,
-		rowid, title, namespace) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
-	intoMemories    = "INSERT INTO memories" + insertedColumns
-	intoNewMemories = "INSERT INTO new_memories" + insertedColumns
+	insertedColumns = `life, details, origin_epoch, origin_seq, seq, id, tier, content, tags, priority, confidence, source, access_count,
+		created_at, updated_at, last_accessed_at, expires_at, metadata, updated_ns, expires_ns, title, namespace`
+	insertedValues = "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?"
+
+	withRowid       = " (" + insertedColumns + ", rowid) VALUES (" + insertedValues + ", ?)"
+	intoMemories    = "INSERT INTO memories" + withRowid
+	intoNewMemories = "INSERT INTO new_memories" + withRowid
 )
 
 // insertMemory adds a memory with the statement intoMemories or intoNewMemories.
 func (t *tx) insertMemory(into string, r *row) error {
 	r.tags = jsonList(r.Memory.Tags)
 	t.assignRowid(r)
-	return t.writeMemory(into, r, r.rowid, r.Name, r.Namespace)
+	return t.writeMemory(into, r, r.Name, r.Namespace, r.rowid)
 }
 
-// writeMemory runs a statement whose parameters are the columns that insertMemory and updateMemory write first, and then further values.
-func (t *tx) writeMemory(statement string, r *row, values ...any) error {
-	const columns = 15
+// bindMemory sets the parameters for the columns that insertMemory and updateMemory write first.
+func (c *call) bindMemory(r *row) {
 	m := r.Memory
-	args := [maxParameters]any{
-		m.ID, string(m.Tier), m.Content, r.tags, int64(m.Priority), m.Confidence, m.Source, m.AccessCount,
+	c.bindItem(r)
+	c.bind(m.ID, string(m.Tier), m.Content, r.tags, int64(m.Priority), m.Confidence, m.Source, m.AccessCount,
 		m.CreatedAt, m.UpdatedAt, nullable(m.LastAccessedAt), nullable(m.ExpiresAt), string(m.Metadata),
-		memory.UnixNanos(m.UpdatedAt), nullableNanos(m.ExpiresAt),
-	}
-	for i, v := range values { // see writeItem
-		args[columns+i] = v
-	}
-	return t.writeItem(statement, r, args[:columns+len(values)]...)
+		memory.UnixNanos(m.UpdatedAt), nullableNanos(m.ExpiresAt))
+}
+
+// writeMemory runs a statement whose parameters are those of bindMemory, and then further values.
+func (t *tx) writeMemory(statement string, r *row, values ...any) error {
+	call := t.conn.call(statement)
+	call.bindMemory(r)
+	call.bind(values...)
+	return call.run(nil)
 }
 
 func (t *tx) updateMemory(old, r *row) error {

@@ -155,11 +155,14 @@ func (s *Store) GetMany(ctx context.Context, ids []string) ([]memory.Memory, err
 
 // List returns unexpired memories by priority, then by updated_at, both descending.
 func (s *Store) List(ctx context.Context, q store.Query) ([]memory.Memory, error) {
-	f := newFilter(q, s.now().UnixNano())
-	query := selectMemories + " WHERE " + f.String() +
-		" ORDER BY priority DESC, updated_ns DESC, rowid LIMIT ? + 0 OFFSET ? + 0"
-	args := append(f.args, max(q.Limit, 0), max(q.Offset, 0))
+	query, args := listQuery(q, s.now())
 	return s.readMemories(ctx, query, args...)
+}
+
+func listQuery(q store.Query, now time.Time) (query string, args []any) {
+	const order = " ORDER BY priority DESC, updated_ns DESC, rowid LIMIT ? + 0 OFFSET ? + 0"
+	f := newFilter(q, now.UnixNano())
+	return selectMemories + " WHERE " + f.String() + order, append(f.args, max(q.Limit, 0), max(q.Offset, 0))
 }
 
 // UpdatedSince returns memories updated after a time, oldest first.

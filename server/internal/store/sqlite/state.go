@@ -52,7 +52,7 @@ func (w *writer) load() error {
 	if err := w.newMemories.load(w.conn); err != nil {
 		return fmt.Errorf("reading new memories: %w", err)
 	}
-	w.state = s
+	w.state, w.usedKeys = s, usedKeys{}
 	if !hasChanged {
 		return nil
 	}

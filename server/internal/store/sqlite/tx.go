@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
@@ -19,6 +20,7 @@ type tx struct {
 	conn   *connection
 	state
 
+	began     time.Time
 	number    uint64 // of the client's request whose job runs
 	first     int    // index of the job's first change
 	changes   []replication.Change
@@ -81,23 +83,24 @@ func (t *tx) get(key merge.Key) (*row, error) {
 
 func (t *tx) remember(r *row) {
 	if t.items == nil {
-		t.items = map[merge.Key]*row{}
+		t.items = make(map[merge.Key]*row, t.writer.lastItems)
 	}
 	t.items[r.Key] = r
 }
 
+const withKey = " WHERE title = ? AND namespace = ?"
+
 // read reads an item from the database. The result has only the key if there is none.
 func (t *tx) read(key merge.Key) (*row, error) {
-	query, args := selectMemories+" WHERE title = ? AND namespace = ?", []any{key.Name, key.Namespace}
-	scan := scanMemory
-	if m, isNew := t.findNew(key); isNew {
-		query, args = selectNew+" WHERE rowid = ?", []any{m.rowid}
-	} else if key.Kind != "" {
-		query, args, scan = selectRecords+" WHERE kind = ? AND key = ?", []any{string(key.Kind), key.Name}, scanRecord
+	var found []row
+	var err error
+	if key.Kind != "" {
+		found, err = queryAll(t.conn, scanRecord, selectRecords+" WHERE kind = ? AND key = ?", string(key.Kind), key.Name)
+	} else if !t.writer.usedKeys.lacksKey(key) {
+		found, err = t.readMemory(key)
 	}
-	found, err := queryAll(t.conn, scan, query, args...)
 	if err == nil && len(found) == 0 && key.Kind == "" && t.hasDeletions {
-		found, err = queryAll(t.conn, scanDeletion, selectDeletions+" WHERE title = ? AND namespace = ?", args...)
+		found, err = queryAll(t.conn, scanDeletion, selectDeletions+withKey, key.Name, key.Namespace)
 	}
 	if err != nil || len(found) == 0 {
 		return &row{Item: merge.Item{Key: key}}, err
@@ -105,8 +108,22 @@ func (t *tx) read(key merge.Key) (*row, error) {
 	return &found[0], nil
 }
 
+func (t *tx) readMemory(key merge.Key) ([]row, error) {
+	if m, isNew := t.findNew(key); isNew {
+		return queryAll(t.conn, scanMemory, selectNew+" WHERE rowid = ?", m.rowid)
+	}
+	found, err := queryAll(t.conn, scanMemory, selectMemories+withKey, key.Name, key.Namespace)
+	if len(found) == 0 {
+		t.writer.usedKeys.misses++
+	}
+	return found, err
+}
+
 // KeyOf returns the key of the memory with an id or an alias.
 func (t *tx) KeyOf(id string) (merge.Key, bool, error) {
+	if t.writer.usedKeys.lacksID(id) {
+		return keyOfAlias(t.conn, id, t.hasAliases)
+	}
 	var err error
 	if t.unstored.ids[id] {
 		err = t.storeAll()
@@ -181,6 +198,10 @@ func (t *tx) Put(i merge.Item) error {
 	}
 	t.clock = max(t.clock, i.Version())
 	r := &row{Item: i, seq: t.last}
+	if i.Memory != nil {
+		t.writer.usedKeys.add(i.Key, i.Memory.ID)
+	}
+	t.giveWay()
 	switch {
 	case i.Kind != "":
 		err = t.putRecord(r)

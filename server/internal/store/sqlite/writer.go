@@ -33,6 +33,7 @@ type writer struct {
 
 	state       // after the last commit
 	newMemories newMemories
+	usedKeys    usedKeys
 	reading     reading
 	dataVersion int64 // changes when another connection commits
 	observer    atomic.Pointer[store.Observer]
@@ -44,6 +45,7 @@ type writer struct {
 	noIndexing  bool // see Options
 
 	spareChanges []replication.Change // buffer of tx.changes
+	lastItems    int                  // length of tx.items in the last transaction
 }
 
 func newWriter(conn *connection, s *Store, noIndexing bool) (*writer, error) {
@@ -117,6 +119,7 @@ func (w *writer) loop() {
 			w.queue.Commit(j)
 			w.limitNew()
 			w.limitUnindexed()
+			w.usedKeys.fill(w.conn, w.lastRowid)
 		case <-external.C:
 			w.noticeExternalWrites()
 		case <-index.C:
@@ -150,10 +153,10 @@ func (w *writer) transact(do func(*tx) error) (err error) {
 	if err := w.checkExternalWrites(); err != nil {
 		return err
 	}
-	t := &tx{writer: w, conn: w.conn, state: w.state, changes: w.spareChanges}
+	t := &tx{writer: w, conn: w.conn, state: w.state, began: time.Now(), changes: w.spareChanges}
 	defer func() {
 		clear(t.changes)
-		w.spareChanges = t.changes[:0]
+		w.spareChanges, w.lastItems = t.changes[:0], len(t.items)
 	}()
 	if err := do(t); err != nil {
 		return err
