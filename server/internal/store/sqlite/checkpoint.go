@@ -6,6 +6,31 @@ import (
 	"time"
 )
 
+// SQLite checkpoints after a commit if the log has so many pages. Each large merge changes most pages of the indexes of ids and titles.
+// With a long log, they are copied once for several merges, and other users of the disk wait for fewer syncs.
+const (
+	useShortLog = "PRAGMA wal_autocheckpoint = 4000"
+	useLongLog  = "PRAGMA wal_autocheckpoint = 20000"
+	longLogTime = time.Second // after a large merge
+)
+
+// lengthenLog postpones checkpoints before the commit of a large merge.
+func (w *writer) lengthenLog(now time.Time) error {
+	isLong := !w.longLogUntil.IsZero()
+	if w.longLogUntil = now.Add(longLogTime); isLong {
+		return nil
+	}
+	return execute(w.conn.Conn, useLongLog)
+}
+
+// shortenLog does the postponed checkpoint if large merges have ended.
+func (w *writer) shortenLog(now time.Time) {
+	if !w.longLogUntil.IsZero() && now.After(w.longLogUntil) && execute(w.conn.Conn, useShortLog) == nil {
+		w.longLogUntil = time.Time{}
+		_ = execute(w.conn.Conn, "PRAGMA wal_checkpoint(PASSIVE)") // after an error, the next commit tries again
+	}
+}
+
 // checkpointTimeout is how long a checkpoint waits for readers. Writes wait too.
 const checkpointTimeout = 20 * time.Millisecond
 

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// isLargeMerge reports whether the transaction stores many changes of other nodes, as those of a node that catches up do.
+// isLargeMerge reports whether the transaction stores many changes that need no quorum, as those of a node that catches up do.
 func (t *tx) isLargeMerge() bool { return t.number == 0 && len(t.changes) >= maxDelay }
 
 // slowestPace is the time for each change above which a large merge no longer gives way.

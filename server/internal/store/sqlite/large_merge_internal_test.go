@@ -3,7 +3,9 @@ package sqlite
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,6 +83,35 @@ func TestLargeMergeChangesItsOwnMemories(t *testing.T) {
 	}
 }
 
+// TestLargeMergePostponesCheckpoint checks that the memories reach the database file when large merges have ended, and not before.
+func TestLargeMergePostponesCheckpoint(t *testing.T) {
+	t.Parallel()
+	const count, size = 300, 60_000 // more than fit into the short log
+	s := newStore(t)
+	var during, after os.FileInfo
+	err := s.writer.betweenTransactions(t.Context(), func(*connection) error { // so that the writer cannot end the pause by itself
+		err := s.writer.transact(func(tx *tx) (err error) {
+			for n := 1; n <= count && err == nil; n++ {
+				item := numberedItem(n)
+				item.Memory.Content = strings.Repeat("x", size)
+				err = tx.Put(item)
+			}
+			return err
+		})
+		var duringErr, afterErr error
+		during, duringErr = os.Stat(s.path)
+		s.writer.shortenLog(time.Now().Add(2 * longLogTime))
+		after, afterErr = os.Stat(s.path)
+		return errors.Join(err, duringErr, afterErr)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if during.Size() > count*size || after.Size() < count*size {
+		t.Errorf("the file has %d bytes after the merge and %d later, for %d in memories", during.Size(), after.Size(), count*size)
+	}
+}
+
 // expectKnown checks that a transaction finds memories by their keys and ids.
 func expectKnown(t *testing.T, s *Store, first, last int) {
 	t.Helper()
@@ -116,10 +147,14 @@ func TestUsedKeys(t *testing.T) {
 	t.Parallel()
 	const old = (readsForMisses + 2) * minMisses
 	path := filepath.Join(t.TempDir(), "memory.db")
-	other := openStore(t, path)
+	other, err := Open(t.Context(), path, Options{NoIndexing: true}) // each of its transactions would empty the filter
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
 	mergeNumbered(t, other, 1, old-1)
-	mergeNumbered(t, other, old, old) // into the table new_memories
 	s := openStore(t, path)
+	mergeNumbered(t, s, old, old) // into the table new_memories
 
 	mergeNumbered(t, s, old+1, old+minMisses)
 	if hasAllKeys(t, s) {

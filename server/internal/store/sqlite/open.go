@@ -80,7 +80,7 @@ func connect(path string) (*connection, error) {
 	}
 	conn := &connection{Conn: opened, prepared: map[string]*sqlite.Stmt{}}
 	conn.SetBusyTimeout(busyTimeout)
-	if err := executeAll(opened, "PRAGMA synchronous = FULL", "PRAGMA wal_autocheckpoint = 4000"); err != nil {
+	if err := executeAll(opened, "PRAGMA synchronous = FULL", useShortLog); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	return conn, nil

@@ -44,6 +44,8 @@ type writer struct {
 	filters     *wordFilters
 	noIndexing  bool // see Options
 
+	longLogUntil time.Time // zero while the log is short
+
 	spareChanges []replication.Change // buffer of tx.changes
 	lastItems    int                  // length of tx.items in the last transaction
 }
@@ -120,8 +122,9 @@ func (w *writer) loop() {
 			w.limitNew()
 			w.limitUnindexed()
 			w.usedKeys.fill(w.conn, w.lastRowid)
-		case <-external.C:
+		case now := <-external.C:
 			w.noticeExternalWrites()
+			w.shortenLog(now)
 		case <-index.C:
 			index.Reset(w.indexIfIdle(w.lastRowid - written))
 			written = w.lastRowid
@@ -178,6 +181,11 @@ func (t *tx) commit() error {
 	}
 	if err := t.flush(); err != nil {
 		return err
+	}
+	if t.isLargeMerge() {
+		if err := t.writer.lengthenLog(time.Now()); err != nil {
+			return err
+		}
 	}
 	return run(t.conn, "COMMIT", nil)
 }
