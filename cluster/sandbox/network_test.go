@@ -32,6 +32,20 @@ func TestNetworkConnectsAllNodes(t *testing.T) {
 	})
 }
 
+func TestNodesHaveTimerSlack(t *testing.T) {
+	inside(t, func(t *testing.T) {
+		var slack strings.Builder
+		cmd := exec.Command("cat", "/proc/self/timerslack_ns")
+		cmd.Stdout = &slack
+		if err := build(t, 1).Start(t.Context(), 0, cmd); err != nil {
+			t.Fatal(err)
+		}
+		if err := cmd.Wait(); err != nil || slack.String() != "500000\n" {
+			t.Errorf("the slack is %q, %v, want 500000", slack.String(), err)
+		}
+	})
+}
+
 func TestHostPID(t *testing.T) {
 	inside(t, func(t *testing.T) {
 		n := build(t, 1)

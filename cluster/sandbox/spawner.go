@@ -39,6 +39,7 @@ func newSpawner() (*spawner, error) {
 func (s *spawner) serve(started chan<- error) {
 	defer close(s.done)
 	runtime.LockOSThread() // and never unlock it, so that the thread ends with its goroutine
+	relaxTimers()
 	home, err := netns.Get()
 	started <- err
 	if err != nil {
