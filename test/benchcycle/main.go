@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"chaosctl/metrics"
@@ -50,15 +51,40 @@ type build struct {
 	records  map[string][]metrics.Record
 }
 
+// copyBuild copies both programs of a build to a new folder. How a program came into the page cache changes the duration of a cycle by
+// several percent, so it must be the same for all builds.
+func copyBuild(chaosctl, dir string) (build, error) {
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return build{}, err
+	}
+	for name, path := range map[string]string{"chaosctl": chaosctl, "ai-memory": filepath.Join(filepath.Dir(chaosctl), "ai-memory")} {
+		program, err := os.ReadFile(path)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name), program, 0o755)
+		}
+		if err != nil {
+			return build{}, fmt.Errorf("copy the build: %w", err)
+		}
+	}
+	syscall.Sync() // otherwise, writing the copies would delay the syncs of some cycles
+	return build{filepath.Join(dir, "chaosctl"), map[string][]metrics.Record{}}, nil
+}
+
 func measure(o options) error {
 	out, err := os.MkdirTemp("", "benchcycle-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(out)
-	current, baseline := build{o.chaosctl, map[string][]metrics.Record{}}, build{o.baseline, map[string][]metrics.Record{}}
-	builds := []build{current}
+	current, err := copyBuild(o.chaosctl, filepath.Join(out, "current"))
+	if err != nil {
+		return err
+	}
+	builds, baseline := []build{current}, build{}
 	if o.baseline != "" {
+		if baseline, err = copyBuild(o.baseline, filepath.Join(out, "baseline")); err != nil {
+			return err
+		}
 		builds = append(builds, baseline)
 	}
 	faults := strings.Split(o.faults, ",")
