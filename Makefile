@@ -191,7 +191,7 @@ bench-peers: build ## compare the memory server with etcd, Redis and PostgreSQL,
 .PHONY: bench-catchup
 bench-catchup: build ## measure how fast nodes catch up, and writes between nodes that are 150 ms apart
 	@go build -o bin/benchpeers ./test/benchpeers
-	@bin/benchpeers --scenario catchup $(BENCH)
+	@bin/benchpeers --scenario catchup --rounds 3 $(BENCH)
 	@bin/benchpeers --scenario latency $(BENCH)
 
 .PHONY: bench-migrate

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
+	"strings"
+	"text/tabwriter"
 	"time"
 )
 
@@ -15,18 +18,25 @@ const pollInterval = 20 * time.Millisecond
 // warmUpWrites precede the first rate. The server postpones indexing for its first few thousand writes, so these are faster.
 const warmUpWrites = 10_000
 
+const micro = 1e6 // microseconds in a second
+
 // lackingNamespace has the memories that were written while a node was away.
 const lackingNamespace = "lacking"
 
 // catchup is the report of a node that lost its data and then of one that was away.
 type catchup struct {
-	Wiped          transfer `json:"wiped"`
-	Away           transfer `json:"away"`
-	Clients        int      `json:"clients"` // that write without a pause before, during and after the catch-up
-	Pinned         bool     `json:"pinned"`  // the node had processors of its own
-	WritesBefore   float64  `json:"writes_per_second_before"`
-	WritesMeantime float64  `json:"writes_per_second_during_catchup"`
-	WritesAfter    float64  `json:"writes_per_second_after"`
+	Wiped   transfer  `json:"wiped"`
+	Away    []absence `json:"away"`    // one for each round
+	Clients int       `json:"clients"` // that write without a pause before, during and after the catch-up
+	Pinned  bool      `json:"pinned"`  // the node had processors of its own
+}
+
+// absence is the catch-up of a node while clients write.
+type absence struct {
+	transfer
+	WritesBefore   float64 `json:"writes_per_second_before"`
+	WritesMeantime float64 `json:"writes_per_second_during_catchup"`
+	WritesAfter    float64 `json:"writes_per_second_after"`
 }
 
 // transfer is the number of memories that a node lacked, and the time from its start until it had them.
@@ -38,7 +48,6 @@ type transfer struct {
 }
 
 func (t transfer) String() string {
-	const micro = 1e6
 	rows := float64(t.Rows)
 	return fmt.Sprintf("%d memories in %.1f s (%.0f/s; processor time for each: %.0f µs on the node, %.0f µs on the others)",
 		t.Rows, t.Seconds, rows/t.Seconds, micro*t.CPUSeconds/rows, micro*t.PeersSeconds/rows)
@@ -66,20 +75,46 @@ func measureCatchup(ctx context.Context, dir string, o options) (report, error) 
 		return nil, fmt.Errorf("node without data: %w", err)
 	}
 	fmt.Fprintf(os.Stderr, "a node without data received %v\n", r.Wiped)
-	err = withLaggingNode(ctx, dir, o, func(c *memoryCluster, lacking backlog) error { return r.measureLoaded(ctx, c, lacking, o) })
-	if err != nil {
-		return nil, fmt.Errorf("node that was away: %w", err)
+	r.Away = make([]absence, o.rounds)
+	for i := range r.Away {
+		err = withLaggingNode(ctx, dir, o, func(c *memoryCluster, lacking backlog) error { return r.Away[i].measure(ctx, c, lacking, o) })
+		if err != nil {
+			return nil, fmt.Errorf("node that was away: %w", err)
+		}
+		fmt.Fprintf(os.Stderr, "round %d: a node that was away received %v\n", i+1, r.Away[i].transfer)
 	}
 	return r, nil
 }
 
-// measureLoaded has a node return while the same clients write without a pause before, during and after its catch-up.
-func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, lacking backlog, o options) error {
-	// Otherwise, only the later rates would include the indexing of the backlog.
+// measure has a node return while clients write without a pause. They write before and afterwards, too.
+func (a *absence) measure(ctx context.Context, c *memoryCluster, lacking backlog, o options) error {
+	docs := &documents{namespace: "meantime"}
+	err := c.withSteadyLoad(ctx, docs, o, func(load *backgroundLoad) (err error) {
+		if a.WritesBefore, err = load.measureRate(ctx, o.duration); err != nil {
+			return err
+		}
+		rate := load.startRate()
+		if a.transfer, err = c.rejoin(ctx, c.nodes[2], lacking); err != nil {
+			return fmt.Errorf("with %.0f writes/s meanwhile and %.0f before: %w", rate(), a.WritesBefore, err)
+		}
+		a.WritesMeantime = rate()
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return c.withSteadyLoad(ctx, docs, o, func(load *backgroundLoad) (err error) {
+		a.WritesAfter, err = load.measureRate(ctx, o.duration)
+		return err
+	})
+}
+
+// withSteadyLoad calls a function while clients write. Before, the nodes finish indexing, because that would lower only some of the rates.
+func (c *memoryCluster) withSteadyLoad(ctx context.Context, docs *documents, o options, do func(*backgroundLoad) error) error {
 	if err := settle(ctx, time.Minute, &candidate{space: c.space}); err != nil {
 		return err
 	}
-	load, err := startLoad(ctx, c.nodes[0].dial, &documents{namespace: "meantime"}, o.clients)
+	load, err := startLoad(ctx, c.nodes[0].dial, docs, o.clients)
 	if err != nil {
 		return err
 	}
@@ -87,16 +122,7 @@ func (r *catchup) measureLoaded(ctx context.Context, c *memoryCluster, lacking b
 	if err := load.waitFor(ctx, min(warmUpWrites, o.rows*o.clients)); err != nil {
 		return err
 	}
-	if r.WritesBefore, err = load.measureRate(ctx, o.duration); err != nil {
-		return err
-	}
-	rate := load.startRate()
-	if r.Away, err = c.rejoin(ctx, c.nodes[2], lacking); err != nil {
-		return fmt.Errorf("with %.0f writes/s meanwhile and %.0f before: %w", rate(), r.WritesBefore, err)
-	}
-	r.WritesMeantime = rate()
-	r.WritesAfter, err = load.measureRate(ctx, o.duration)
-	return err
+	return do(load)
 }
 
 // backlog describes the memories that a node lacks.
@@ -164,9 +190,30 @@ func (c *memoryCluster) rejoin(ctx context.Context, node *memoryNode, lacking ba
 }
 
 func (r catchup) print(w io.Writer) error {
-	_, err := fmt.Fprintf(w, `A node without data received %v.
-A node that was away received %v while %d clients went on writing.
-Writes/s: %.0f before it returned, %.0f while it caught up (ratio %.2f), %.0f afterwards with all nodes (ratio %.2f).
-`, r.Wiped, r.Away, r.Clients, r.WritesBefore, r.WritesMeantime, r.WritesMeantime/r.WritesBefore, r.WritesAfter, r.WritesMeantime/r.WritesAfter)
+	var text strings.Builder
+	fmt.Fprintf(&text, "A node without data received %v.\n\nA node that was away, while %d clients write:\n", r.Wiped, r.Clients)
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(table, "round\tmemories/s\tCPU µs\twrites/s before\tduring\tafter\tduring/before\tduring/after\t")
+	var columns [7][]float64
+	row := func(name string, value func(column []float64) float64) {
+		cells := []any{name}
+		for _, column := range columns {
+			cells = append(cells, value(column))
+		}
+		fmt.Fprintf(table, "%s\t%.0f\t%.0f\t%.0f\t%.0f\t%.0f\t%.2f\t%.2f\t\n", cells...)
+	}
+	for round, a := range r.Away {
+		rows := float64(a.Rows)
+		for i, value := range [...]float64{
+			rows / a.Seconds, micro * a.CPUSeconds / rows, a.WritesBefore, a.WritesMeantime, a.WritesAfter,
+			a.WritesMeantime / a.WritesBefore, a.WritesMeantime / a.WritesAfter,
+		} {
+			columns[i] = append(columns[i], value)
+		}
+		row(strconv.Itoa(round+1), func(column []float64) float64 { return column[round] })
+	}
+	row("median", median)
+	_ = table.Flush() // it writes to memory
+	_, err := io.WriteString(w, text.String())
 	return err
 }

@@ -42,7 +42,7 @@ func main() {
 	dataDir := flag.String("data-dir", os.TempDir(), "`DIRECTORY` below which the servers store their data")
 	flag.StringVar(&o.server, "server", "bin/ai-memory", "`PATH` of the memory server")
 	flag.StringVar(&o.baseline, "baseline", "", "`PATH` of another build of the memory server to compare with")
-	flag.IntVar(&o.rounds, "rounds", 5, "writes and migrate: `NUMBER` of rounds; each measures every system")
+	flag.IntVar(&o.rounds, "rounds", 5, "writes, catchup and migrate: `NUMBER` of rounds; each measures every system")
 	seconds := flag.Float64("seconds", 5, "`SECONDS` of each measurement")
 	flag.StringVar(&o.only, "only", "", "writes: comma-separated `NAMES` of the peers to compare with; ai-memory alone measures no peer")
 	flag.IntVar(&o.rows, "rows", 100_000, "catchup: `NUMBER` of memories that a node lacks; migrate: of those that are copied")
