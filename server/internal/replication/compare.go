@@ -48,6 +48,14 @@ func (s *sender) isCatchingUp() bool {
 	return s.isReady() && s.node.committed-s.merged() > int64(s.node.options.Tuning.Tail)
 }
 
+func (r *receiver) isCatchingUp() bool {
+	items := 0
+	for _, m := range r.merging {
+		items += len(m.Items)
+	}
+	return items > r.node.options.Tuning.PageSize
+}
+
 // pingsBeforeComparison is how long a connection exists before the first comparison. Until then, other nodes may be about to send the
 // peer what it lacks.
 const pingsBeforeComparison = 3
@@ -60,7 +68,7 @@ func (s *sender) compareIfDue(now Time) {
 	if !s.isReady() || isNew || s.running || !isDue || now.Elapsed-s.asked < max(n.options.Tuning.Ping, pauseFactor*s.took) || confirmed < s.from || !n.hasGreeted(now, s.remote.epoch()) {
 		return
 	}
-	if slices.ContainsFunc(n.outgoing, (*sender).isCatchingUp) { // that is more urgent
+	if slices.ContainsFunc(n.outgoing, (*sender).isCatchingUp) || slices.ContainsFunc(n.incoming, (*receiver).isCatchingUp) { // that is more urgent
 		return
 	}
 	after, limit := s.next, n.options.Tuning.PageSize

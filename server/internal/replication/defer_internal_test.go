@@ -81,7 +81,7 @@ func TestDeferredMerge(t *testing.T) {
 			n.Tick(now)
 			for range n.Output().Tasks {
 				merged = append(merged, ms)
-				n.incoming[0].merging = false // as if the transaction had ended
+				n.incoming[0].merging = nil // as if the transaction had ended
 			}
 		}
 		if diff := cmp.Diff(test.want, merged); diff != "" {

@@ -15,7 +15,7 @@ type receiver struct {
 	epochs   []Epoch       // of the other node, after Hello
 	heard    time.Duration // when the last message came
 	waiting  []*Changes
-	merging  bool
+	merging  []*Changes
 	barriers int           // see undoTrimmer.mark
 	arrived  time.Duration // when the last Changes came
 	series   int           // Changes that came with short pauses
@@ -77,7 +77,7 @@ func (n *Node) sources(now Time) (epochs []uint64) {
 // merge merges all received changes if they are due, unless that is under way.
 func (r *receiver) merge(now Time) {
 	n := r.node
-	if r.merging || r.closed || len(r.waiting) == 0 {
+	if r.merging != nil || r.closed || len(r.waiting) == 0 {
 		return
 	}
 	if now.Elapsed < r.due {
@@ -85,13 +85,13 @@ func (r *receiver) merge(now Time) {
 		return
 	}
 	batch := r.waiting
-	r.waiting, r.merging = nil, true
+	r.waiting, r.merging = nil, batch
 	var ack *Ack
 	n.merge(func(tx Tx) error {
 		ack = &Ack{Number: batch[len(batch)-1].Number}
 		return n.mergeBatch(tx, batch, ack)
 	}, func(now Time, err error) {
-		r.merging = false
+		r.merging = nil
 		if err == nil {
 			for _, m := range batch {
 				n.learned(m.Items)

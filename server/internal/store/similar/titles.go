@@ -110,18 +110,18 @@ func (t *Titles) Reset() {
 	}
 }
 
-// AddChanged adds the memories that a transaction has written and removes the deleted ones.
+// AddChanged adds the last memories that a transaction has written and removes the deleted ones.
 func (t *Titles) AddChanged(changes []replication.Change) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, c := range changes {
+	for i, c := range changes {
 		if c.Kind != "" {
 			continue
 		}
 		key := hashKey(c.Key)
 		if known := t.find(key); known != nil {
 			known.id = idOf(c.Memory)
-		} else if c.Memory != nil {
+		} else if c.Memory != nil && len(changes)-i <= maxRecentTitles {
 			t.add(recentTitle{titled: titled{c.ID, hashWords(c.Namespace, c.Name)}, key: key})
 		}
 	}

@@ -152,9 +152,8 @@ func TestUsedKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	mergeNumbered(t, other, 1, old-1)
+	mergeNumbered(t, other, 1, old)
 	s := openStore(t, path)
-	mergeNumbered(t, s, old, old) // into the table new_memories
 
 	mergeNumbered(t, s, old+1, old+minMisses)
 	if hasAllKeys(t, s) {
@@ -179,4 +178,21 @@ func TestUsedKeys(t *testing.T) {
 
 	mergeNumbered(t, other, last+2, last+2)
 	expectKnown(t, s, last, last+2)
+}
+
+// TestUsedKeysOfNewMemories fills the filter while a memory is in the table new_memories.
+func TestUsedKeysOfNewMemories(t *testing.T) {
+	t.Parallel()
+	s := newStore(t)
+	mergeNumbered(t, s, 1, 1)
+	err := s.Update(func(tx replication.Tx) (err error) {
+		for n := 0; n < minMisses && err == nil; n++ {
+			_, err = tx.Get(numberedItem(2 + n).Key)
+		}
+		return err
+	})
+	if err != nil || !hasAllKeys(t, s) {
+		t.Fatalf("the filter is not complete, %v", err)
+	}
+	expectKnown(t, s, 1, 1)
 }
