@@ -10,8 +10,8 @@ import (
 // isLargeMerge reports whether the transaction stores many changes that need no quorum, as those of a node that catches up do.
 func (t *tx) isLargeMerge() bool { return t.number == 0 && len(t.changes) >= maxDelay }
 
-// slowestPace is the time for each change above which a large merge no longer gives way. With the commit, that is about 24,000 per second.
-const slowestPace = 33 * time.Microsecond
+// slowestPace is the time for each change above which a large merge no longer gives way, so that a node on a busy machine catches up, too.
+const slowestPace = 80 * time.Microsecond
 
 // giveWay lets other processes of the machine run first, because they may serve clients. With a lower priority, a busy machine could
 // stop the writer for seconds, and only root can raise a priority again.
