@@ -51,8 +51,8 @@ type build struct {
 	records  map[string][]metrics.Record
 }
 
-// copyBuild copies both programs of a build to a new folder. How a program came into the page cache changes the duration of a cycle by
-// several percent, so it must be the same for all builds.
+// copyBuild copies both programs of a build to a new folder. How a program came into the page cache may change how fast it
+// starts, so it must be the same for all builds.
 func copyBuild(chaosctl, dir string) (build, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return build{}, err

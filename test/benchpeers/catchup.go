@@ -15,7 +15,7 @@ import (
 // pollInterval is the time between two queries whether a node has caught up.
 const pollInterval = 20 * time.Millisecond
 
-// warmUpWrites precede the first rate. The server postpones indexing for its first few thousand writes, so these are faster.
+// warmUpWrites precede the first and the last rate. The server postpones indexing for its first few thousand writes, so these are faster.
 const warmUpWrites = 10_000
 
 const micro = 1e6 // microseconds in a second

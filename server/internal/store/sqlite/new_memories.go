@@ -94,8 +94,7 @@ func (t *tx) findNew(key merge.Key) (m newRow, found bool) {
 	return m, found && !hasMoved && m.rowid > t.movedUpto
 }
 
-// addNew adds a memory with an unused key. A large transaction inserts it soon, while the processor still caches the index pages
-// from the look-up of its key.
+// addNew adds a memory with an unused key. A large merge inserts its memories as soon as they make a group.
 func (t *tx) addNew(r *row) error {
 	t.unstored.add(r)
 	if t.isLargeMerge() && len(t.unstored.rows) >= groupSize {
