@@ -3,7 +3,6 @@ package cli
 import (
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -94,13 +93,9 @@ func allowHostFlag() cli.Flag {
 	}
 }
 
-// gcPercent is higher than Go's default, because the heap is small: most data is in SQLite's cache outside of it. The
-// collector then takes less time from requests. GOGC overrides it.
-const gcPercent = 400
-
 func serve(c *cli.Context) error {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
+		limitGarbage()
 	}
 	config, err := serveConfig(c, loadConfig(c.App.ErrWriter))
 	if err != nil {
