@@ -49,21 +49,18 @@ func UnixNanos(text string) int64 {
 }
 
 func parseTime(text string) (time.Time, bool) {
-	s := timeScanner{rest: text}
-	year := s.number(4, 0, 9999)
-	s.oneOf("-")
-	month := s.number(2, 1, 12)
-	s.oneOf("-")
-	day := s.number(2, 1, 31)
-	s.oneOf("Tt ")
-	hour := s.number(2, 0, 23)
-	s.oneOf(":")
-	minute := s.number(2, 0, 59)
-	s.oneOf(":")
-	second := s.number(2, 0, 60)
-	nanosecond := s.fraction()
-	offset := s.offset()
-	if s.failed || s.rest != "" {
+	const fixed = len("2006-01-02T15:04:05")
+	if len(text) <= fixed || text[4] != '-' || text[7] != '-' || text[13] != ':' || text[16] != ':' ||
+		text[10] != 'T' && text[10] != 't' && text[10] != ' ' {
+		return time.Time{}, false
+	}
+	var s timeScanner
+	year := 100*s.twoDigits(text, 0, 99) + s.twoDigits(text[2:], 0, 99)
+	month, day := s.twoDigits(text[5:], 1, 12), s.twoDigits(text[8:], 1, 31)
+	hour, minute, second := s.twoDigits(text[11:], 0, 23), s.twoDigits(text[14:], 0, 59), s.twoDigits(text[17:], 0, 60)
+	nanosecond, zone := s.fraction(text[fixed:])
+	offset := s.offset(zone)
+	if s.failed {
 		return time.Time{}, false
 	}
 	if day > 28 && time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC).Day() != day {
@@ -72,67 +69,51 @@ func parseTime(text string) (time.Time, bool) {
 	return time.Date(year, time.Month(month), day, hour, minute-offset, second, nanosecond, time.UTC), true
 }
 
-// timeScanner reads the parts of a timestamp. After the first error it only returns zeros.
-type timeScanner struct {
-	rest   string
-	failed bool
+// timeScanner reads the parts of a timestamp, and notes if one is invalid.
+type timeScanner struct{ failed bool }
+
+// twoDigits reads the number at the beginning of a text that has at least two bytes.
+func (s *timeScanner) twoDigits(text string, least, most int) int {
+	tens, ones := text[0]-'0', text[1]-'0'
+	value := 10*int(tens) + int(ones)
+	if tens > 9 || ones > 9 || value < least || value > most {
+		s.failed = true
+	}
+	return value
 }
 
-func (s *timeScanner) number(n, least, most int) int {
-	if s.failed || len(s.rest) < n {
-		s.failed = true
-		return 0
+// fraction returns nanoseconds, and the text after them.
+func (s *timeScanner) fraction(text string) (value int, rest string) {
+	text, hasFraction := strings.CutPrefix(text, ".")
+	if !hasFraction {
+		return 0, text
 	}
-	value := 0
-	for _, c := range []byte(s.rest[:n]) {
-		if c < '0' || c > '9' {
-			s.failed = true
-			return 0
+	const precision = 9
+	digits := 0
+	for ; digits < len(text) && text[digits]-'0' <= 9; digits++ {
+		if digits < precision {
+			value = 10*value + int(text[digits]-'0')
 		}
-		value = value*10 + int(c-'0')
 	}
-	s.rest = s.rest[n:]
-	s.failed = value < least || value > most
-	return value
-}
-
-func (s *timeScanner) oneOf(allowed string) byte {
-	if s.failed || s.rest == "" || s.rest[0] != allowed[0] && strings.IndexByte(allowed, s.rest[0]) < 0 {
-		s.failed = true
-		return 0
+	for range precision - digits {
+		value *= 10
 	}
-	c := s.rest[0]
-	s.rest = s.rest[1:]
-	return c
-}
-
-// fraction returns nanoseconds.
-func (s *timeScanner) fraction() int {
-	if s.failed || !strings.HasPrefix(s.rest, ".") {
-		return 0
-	}
-	s.rest = s.rest[1:]
-	value, unit, digits := 0, int(1e8), 0
-	for ; digits < len(s.rest) && s.rest[digits] >= '0' && s.rest[digits] <= '9'; digits++ {
-		value += int(s.rest[digits]-'0') * unit
-		unit /= 10
-	}
-	s.rest = s.rest[digits:]
-	s.failed = digits == 0
-	return value
+	s.failed = s.failed || digits == 0
+	return value, text[digits:]
 }
 
 // offset returns minutes east of UTC.
-func (s *timeScanner) offset() int {
-	sign := s.oneOf("Zz+-")
-	if s.failed || sign == 'Z' || sign == 'z' {
+func (s *timeScanner) offset(zone string) int {
+	if zone == "Z" || zone == "z" {
 		return 0
 	}
-	hours := s.number(2, 0, 23)
-	s.oneOf(":")
-	minutes := s.number(2, 0, 59)
-	if sign == '-' {
-		return -(hours*60 + minutes)
+	if len(zone) != len("+00:00") || zone[0] != '+' && zone[0] != '-' || zone[3] != ':' {
+		s.failed = true
+		return 0
 	}
-	return hours*60 + minutes
+	minutes := 60*s.twoDigits(zone[1:], 0, 23) + s.twoDigits(zone[4:], 0, 59)
+	if zone[0] == '-' {
+		return -minutes
+	}
+	return minutes
 }

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -52,7 +53,6 @@ func ValidateNamespace(namespace string) error {
 		return invalid("namespace "+format, values...)
 	}
 	name := strings.TrimSpace(namespace)
-	segments := strings.Split(name, "/")
 	switch {
 	case name == "":
 		return namespaceError("cannot be empty")
@@ -64,12 +64,12 @@ func ValidateNamespace(namespace string) error {
 		return namespaceError("cannot contain spaces (use hyphens or underscores)")
 	case !isClean(name):
 		return namespaceError("contains invalid control characters")
-	case segments[0] == "":
+	case name[0] == '/':
 		return namespaceError("cannot start with '/' (normalize input first)")
-	case segments[len(segments)-1] == "":
+	case name[len(name)-1] == '/':
 		return namespaceError("cannot end with '/' (normalize input first)")
 	}
-	for _, segment := range segments {
+	for segment := range strings.SplitSeq(name, "/") {
 		switch segment {
 		case "":
 			return namespaceError("cannot contain empty segments (e.g. '//')")
@@ -77,8 +77,8 @@ func ValidateNamespace(namespace string) error {
 			return namespaceError("segments '.' and '..' are not allowed")
 		}
 	}
-	if len(segments) > MaxSegments {
-		return namespaceError("depth %d exceeds max of %d", len(segments), MaxSegments)
+	if depth := strings.Count(name, "/") + 1; depth > MaxSegments {
+		return namespaceError("depth %d exceeds max of %d", depth, MaxSegments)
 	}
 	return nil
 }
@@ -297,6 +297,12 @@ func oneOf[T ~string](field string, value T, maxLength int, allowed []T) error {
 }
 
 func isClean(text string) bool {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for ; len(text) >= 8; text = text[8:] { // eight bytes at once, while they are between ' ' and '~'
+		if chars := binary.LittleEndian.Uint64([]byte(text[:8])); ((chars-' '*ones)|(chars+ones)|chars)&highBits != 0 {
+			break
+		}
+	}
 	for i := range len(text) { // most texts have only these characters, and strings.ContainsFunc is several times slower
 		if c := text[i]; (c < ' ' || c > '~') && c != '\n' && c != '\t' {
 			return !strings.ContainsFunc(text[i:], isForbidden)
