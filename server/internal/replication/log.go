@@ -48,9 +48,6 @@ const originsFactor = 8
 
 // remember keeps the latest changes in memory, and all that are not committed.
 func (n *Node) remember(changes []Change) {
-	for _, c := range changes {
-		n.latest[c.Key] = c.Seq
-	}
 	n.tail = append(n.tail, changes...)
 	keep := n.options.Tuning.Tail
 	if len(n.tail) < 2*keep+len(changes) {
@@ -60,11 +57,11 @@ func (n *Node) remember(changes []Change) {
 	for ; len(n.tail)-first > keep && n.tail[first].Seq <= n.committed; first++ {
 		c := &n.tail[first]
 		n.origins = append(n.origins, changeOrigin{c.Seq, c.Origin})
-		if n.forgotten = c.Seq; n.latest[c.Key] == c.Seq {
+		if n.forgotten = c.Seq; first < n.indexed && n.latest[c.Key] == c.Seq {
 			delete(n.latest, c.Key)
 		}
 	}
-	n.tail = slices.Delete(n.tail, 0, first)
+	n.tail, n.indexed = slices.Delete(n.tail, 0, first), max(0, n.indexed-first)
 	if surplus := len(n.origins) - originsFactor*keep; surplus > 0 {
 		n.unknown = n.origins[surplus-1].seq
 		n.origins = slices.Delete(n.origins, 0, surplus)
@@ -102,6 +99,9 @@ func (n *Node) recent(after, upto int64) ([]Change, int64) {
 // isOutdated reports whether the item has changed since. Peers must not get such a state: if the traces of a deletion are
 // purged, it would bring the item back.
 func (n *Node) isOutdated(c Change) bool {
+	for ; n.indexed < len(n.tail); n.indexed++ { // as late as possible: most changes are sent at once or never
+		n.latest[n.tail[n.indexed].Key] = n.tail[n.indexed].Seq
+	}
 	latest, isRecent := n.latest[c.Key]
 	return isRecent && latest != c.Seq || !isRecent && c.Seq > n.forgotten
 }

@@ -59,7 +59,8 @@ type Node struct {
 	last      int64    // number of the last prepared change
 	committed int64
 	tail      []Change            // the latest changes, in order
-	latest    map[merge.Key]int64 // numbers of the last changes of the items in tail
+	latest    map[merge.Key]int64 // numbers of the last changes of the items in tail[:indexed]
+	indexed   int                 // see isOutdated
 	forgotten int64               // number of the last change before tail
 	origins   []changeOrigin      // of the changes before tail, in order
 	unknown   int64               // number of the last change before origins
@@ -114,7 +115,7 @@ func New(o Options, s Start) *Node {
 // begin continues with the new epoch of a store.
 func (n *Node) begin(s Start) {
 	n.epochs, n.last, n.committed, n.forgotten, n.tail = s.Epochs, s.Last, s.Last, s.Last, nil
-	n.latest, n.purged = map[merge.Key]int64{}, s.Purged
+	n.latest, n.indexed, n.purged = map[merge.Key]int64{}, 0, s.Purged
 	n.origins, n.unknown = nil, s.Last
 }
 
