@@ -178,9 +178,20 @@ func TestWordsLikeIndex(t *testing.T) {
 	}
 }
 
-func hashWords(text string) (hashes []uint64) {
-	fulltext.HashWords([]byte(text), func(hash uint64) { hashes = append(hashes, hash) })
-	return hashes
+func hashWords(text string) []uint64 { return fulltext.AppendHashes(nil, text) }
+
+// TestHashesIgnoreNeighbours checks that a word has the same hash before and after the first character beyond ASCII.
+func TestHashesIgnoreNeighbours(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"", "  ", "One, two3", "one — TWO ", "café One naïve", "one\xffTwo", "\u0301one e\u0301"} {
+		var want []uint64
+		for word := range fulltext.Words(text) {
+			want = append(want, hashWords(word)...)
+		}
+		if got := hashWords(text); !slices.Equal(got, want) {
+			t.Errorf("%q has the hashes %x, but its words have %x", text, got, want)
+		}
+	}
 }
 
 func TestFinds(t *testing.T) {

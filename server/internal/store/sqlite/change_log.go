@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"zombiezen.com/go/sqlite"
 
@@ -45,6 +46,9 @@ func (s *Store) Changes(after int64, limit int, skip func(int64, merge.Origin) b
 		changes, err = queryChanges(conn, after, limit, skip)
 		return err
 	})
+	if len(changes) >= usualPage {
+		s.writer.newLimit.readFullPage(time.Now())
+	}
 	return changes, err
 }
 

@@ -10,7 +10,7 @@ import (
 // With a long log, they are copied once for several merges, and other users of the disk wait for fewer syncs.
 const (
 	useShortLog = "PRAGMA wal_autocheckpoint = 4000"
-	useLongLog  = "PRAGMA wal_autocheckpoint = 20000"
+	useLongLog  = "PRAGMA wal_autocheckpoint = 8000"
 	longLogTime = time.Second // after a large merge
 )
 

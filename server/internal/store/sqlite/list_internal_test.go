@@ -23,14 +23,32 @@ func TestListIndexes(t *testing.T) {
 		"SEARCH memories USING INDEX memories_priority (priority>?)" + sortEqual:      {MinPriority: new(int32(5))},
 	} {
 		query, args := listQuery(q, time.Now())
-		var plan []string
-		err := s.readers.read(t.Context(), func(conn *connection) (err error) {
-			detail := func(stmt *sqlite.Stmt) (string, error) { return stmt.GetText("detail"), nil }
-			plan, err = queryAll(conn, detail, "EXPLAIN QUERY PLAN "+query, args...)
-			return err
-		})
-		if got := strings.Join(plan, "; "); got != want || err != nil {
-			t.Errorf("%s\nhas the plan %q, %v, want %q", query, got, err, want)
+		if got := queryPlan(t, s, query, args...); got != want {
+			t.Errorf("%s\nhas the plan %q, want %q", query, got, want)
 		}
 	}
+}
+
+// TestOldestUseIndex checks that GET /sync/since reads each priority from the wanted time on, in the order of the index.
+func TestOldestUseIndex(t *testing.T) {
+	t.Parallel()
+	plan := queryPlan(t, newStore(t), oldestQuery(">"), 0, 10)
+	ranges := strings.Count(plan, "COVERING INDEX memories_priority (priority=? AND updated_ns>?); USE TEMP B-TREE FOR LAST TERM OF ORDER BY")
+	if ranges != memory.MaxPriority-memory.MinPriority+1 || strings.Contains(plan, "SCAN memories") {
+		t.Errorf("the plan has %d ordered ranges, want one for each priority and no scan: %s", ranges, plan)
+	}
+}
+
+func queryPlan(t *testing.T, s *Store, query string, args ...any) string {
+	t.Helper()
+	var plan []string
+	err := s.readers.read(t.Context(), func(conn *connection) (err error) {
+		detail := func(stmt *sqlite.Stmt) (string, error) { return stmt.GetText("detail"), nil }
+		plan, err = queryAll(conn, detail, "EXPLAIN QUERY PLAN "+query, args...)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(plan, "; ")
 }

@@ -21,9 +21,8 @@ import (
 // many memories at once, because another one may follow, and each of them costs less than with a transaction of its own.
 
 const (
-	maxNew   = 8192 // memories in the table new_memories; the first read after them waits until they have moved
-	moveStep = 512  // memories that move in one transaction, unless a read waits
-	maxDelay = 256  // memories of one transaction; more go to their final table at once
+	moveStep = 512 // memories that move in one transaction, unless a read waits
+	maxDelay = 256 // memories of one transaction; more go to their final table at once
 )
 
 // unstoredMemories are memories that a transaction is about to insert.
@@ -212,11 +211,4 @@ func (w *writer) moveNew(rowid int64) error {
 func (w *writer) moveSome(count int) error {
 	waiting := w.newMemories.oldest
 	return w.moveNew(waiting[min(count, len(waiting))-1].rowid)
-}
-
-// limitNew moves some new memories if there are too many.
-func (w *writer) limitNew() {
-	if surplus := len(w.newMemories.oldest) - maxNew; surplus > 0 {
-		_ = w.moveSome(max(moveStep, surplus)) // after an error, the next write tries again
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"chaosctl/server/internal/memory"
@@ -167,12 +168,22 @@ func listQuery(q store.Query, now time.Time) (query string, args []any) {
 
 // UpdatedSince returns memories updated after a time, oldest first.
 func (s *Store) UpdatedSince(ctx context.Context, since string, limit int) ([]memory.Memory, error) {
-	const query = selectMemories
-	const order = " ORDER BY updated_ns, rowid LIMIT ? + 0"
 	if since == "" {
-		return s.readMemories(ctx, query+order, max(limit, 0))
+		return s.readMemories(ctx, oldestQuery(">="), int64(math.MinInt64), max(limit, 0))
 	}
-	return s.readMemories(ctx, query+" WHERE updated_ns > ?"+order, memory.UnixNanos(since), max(limit, 0))
+	return s.readMemories(ctx, oldestQuery(">"), memory.UnixNanos(since), max(limit, 0))
+}
+
+// oldestQuery selects the oldest memories whose time compares with the first parameter. The index memories_priority has those of each
+// priority in this order, and SQLite merges the ranges.
+func oldestQuery(comparison string) string {
+	const order = " ORDER BY updated_ns, rowid"
+	part := "SELECT updated_ns, rowid FROM memories WHERE updated_ns " + comparison + " ?1 AND priority "
+	parts := []string{fmt.Sprint(part, "< ", memory.MinPriority), fmt.Sprint(part, "> ", memory.MaxPriority)} // written by other programs
+	for priority := memory.MinPriority; priority <= memory.MaxPriority; priority++ {
+		parts = append(parts, fmt.Sprint(part, "= ", priority))
+	}
+	return selectMemories + " WHERE rowid IN (SELECT rowid FROM (" + strings.Join(parts, " UNION ALL ") + order + " LIMIT ?2 + 0))" + order
 }
 
 func (s *Store) readMemories(ctx context.Context, query string, args ...any) (found []memory.Memory, err error) {

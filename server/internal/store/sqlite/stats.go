@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"zombiezen.com/go/sqlite"
@@ -21,16 +22,16 @@ func scanCount(stmt *sqlite.Stmt) (store.Count, error) {
 // Stats returns statistics of the database.
 func (s *Store) Stats(ctx context.Context) (store.Stats, error) {
 	now := s.now().UnixNano()
-	stats := store.Stats{ByTier: []store.Count{}, ByNamespace: []store.Count{}}
+	stats := store.Stats{ByNamespace: []store.Count{}}
 	err := s.read(ctx, func(conn *connection) error {
-		for column, counts := range map[string]*[]store.Count{"tier": &stats.ByTier, "namespace": &stats.ByNamespace} {
-			found, err := queryAll(conn, scanCount, "SELECT "+column+", count(*) FROM memories"+groupByCount)
-			if err != nil {
-				return err
-			}
-			*counts = append(*counts, found...)
+		namespaces, err := queryAll(conn, scanCount, "SELECT namespace, count(*) FROM memories"+groupByCount)
+		if err != nil {
+			return err
 		}
-		var err error
+		stats.ByNamespace = append(stats.ByNamespace, namespaces...)
+		if stats.ByTier, err = countTiers(conn); err != nil {
+			return err
+		}
 		const soon = "SELECT count(*) FROM memories WHERE expires_ns >= ? AND expires_ns <= ?"
 		if stats.ExpiringSoon, err = queryInt(conn, soon, now, now+int64(time.Hour)); err != nil {
 			return err
@@ -48,6 +49,16 @@ func (s *Store) Stats(ctx context.Context) (store.Stats, error) {
 		stats.DBSizeBytes = info.Size()
 	}
 	return stats, nil
+}
+
+// countTiers returns the tiers that have memories, largest first. GROUP BY would sort all memories, because no index begins with the tier.
+func countTiers(conn *connection) ([]store.Count, error) {
+	const query = `WITH sizes AS MATERIALIZED (SELECT count(*) AS total,
+			count(*) FILTER (WHERE tier = 'short') AS short, count(*) FILTER (WHERE tier = 'long') AS long FROM memories)
+		SELECT 'short', short FROM sizes UNION ALL SELECT 'long', long FROM sizes UNION ALL SELECT 'mid', total - short - long FROM sizes
+		ORDER BY 2 DESC, 1`
+	counts, err := queryAll(conn, scanCount, query)
+	return slices.DeleteFunc(counts, func(c store.Count) bool { return c.Count == 0 }), err
 }
 
 // Namespaces returns the number of unexpired memories in each namespace, largest first.

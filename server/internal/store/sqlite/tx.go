@@ -24,7 +24,8 @@ type tx struct {
 	number    uint64 // of the client's request whose job runs
 	first     int    // index of the job's first change
 	changes   []replication.Change
-	items     map[merge.Key]*row // that the transaction has read or written
+	items     map[merge.Key]*row // that the transaction has found or written
+	lastItem  *row               // that it has read or written, which may be only a key
 	texts     []indexedText      // of the memories that got a new rowid, in their order
 	writes    int                // rises with each change of the database
 	unstored  unstoredMemories
@@ -70,6 +71,9 @@ func (t *tx) Get(key merge.Key) (merge.Item, error) {
 }
 
 func (t *tx) get(key merge.Key) (*row, error) {
+	if t.lastItem != nil && t.lastItem.Key == key {
+		return t.lastItem, nil
+	}
 	if r, ok := t.items[key]; ok {
 		return r, nil
 	}
@@ -77,7 +81,9 @@ func (t *tx) get(key merge.Key) (*row, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s %q: %w", key.Kind, key.Name, err)
 	}
-	t.remember(r)
+	if t.lastItem = r; r.Life != 0 {
+		t.remember(r)
+	}
 	return r, nil
 }
 
@@ -85,7 +91,7 @@ func (t *tx) remember(r *row) {
 	if t.items == nil {
 		t.items = make(map[merge.Key]*row, t.writer.lastItems)
 	}
-	t.items[r.Key] = r
+	t.items[r.Key], t.lastItem = r, r
 }
 
 const withKey = " WHERE title = ? AND namespace = ?"

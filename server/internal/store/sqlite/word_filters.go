@@ -20,7 +20,7 @@ type wordFilters struct {
 	first  int64                  // rowid of the first memory with a filter
 	next   int64                  // the one after the last
 	blocks map[int64]*filterBlock // by rowid / blockRows
-	text   []byte                 // buffer
+	hashes []uint64               // buffer
 }
 
 // filterBlock has the filters of consecutive memories.
@@ -57,18 +57,25 @@ func (f *wordFilters) add(texts []indexedText) {
 			f.blocks[number] = block
 		}
 		f.next++
-		words := 0
-		for _, part := range []string{text.title, text.content, text.tags} {
-			f.text = append(f.text[:0], part...)
-			words += fulltext.HashWords(f.text, func(hash uint64) {
-				for range hashesPerWord {
-					block.bits[hash%filterBits] |= 1 << row
-					hash /= filterBits
-				}
-			})
+		f.hashes = f.hashes[:0]
+		for _, part := range [...]string{text.title, text.content, text.tags} {
+			f.hashes = fulltext.AppendHashes(f.hashes, part)
 		}
-		if block.words[row] = words; words > maxFilterWords {
-			block.all |= 1 << row
+		block.add(row, f.hashes)
+	}
+}
+
+// add sets the filter of a memory.
+func (b *filterBlock) add(row int64, words []uint64) {
+	set := rowSet(1) << row
+	if b.words[row] = len(words); len(words) > maxFilterWords {
+		b.all |= set
+		return
+	}
+	for _, hash := range words {
+		for range hashesPerWord {
+			b.bits[hash%filterBits] |= set
+			hash /= filterBits
 		}
 	}
 }
@@ -98,9 +105,7 @@ type termFilter [][]uint64
 
 func newTermFilter(t fulltext.Term) (filter termFilter) {
 	for _, form := range t.Forms {
-		var words []uint64
-		fulltext.HashWords([]byte(form), func(hash uint64) { words = append(words, hash) })
-		if len(words) > 0 {
+		if words := fulltext.AppendHashes(nil, form); len(words) > 0 {
 			filter = append(filter, words)
 		}
 	}

@@ -33,6 +33,7 @@ type writer struct {
 
 	state       // after the last commit
 	newMemories newMemories
+	newLimit    newLimit
 	usedKeys    usedKeys
 	reading     reading
 	dataVersion int64 // changes when another connection commits
@@ -46,13 +47,14 @@ type writer struct {
 
 	longLogUntil time.Time // zero while the log is short
 
-	spareChanges []replication.Change // buffer of tx.changes
-	lastItems    int                  // length of tx.items in the last transaction
+	groupStatement string
+	spareChanges   []replication.Change // buffer of tx.changes
+	lastItems      int                  // length of tx.items in the last transaction
 }
 
 func newWriter(conn *connection, s *Store, noIndexing bool) (*writer, error) {
 	w := &writer{
-		conn: conn, noIndexing: noIndexing, recordKinds: s.recordKinds, titles: s.titles, filters: s.filters,
+		conn: conn, noIndexing: noIndexing, recordKinds: s.recordKinds, titles: s.titles, filters: s.filters, groupStatement: groupStatement(),
 		maintenance: make(chan func(*connection)), stop: make(chan struct{}), ended: make(chan struct{}),
 	}
 	w.queue = groupcommit.New(w.transact, w.stop)

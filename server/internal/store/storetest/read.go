@@ -162,8 +162,10 @@ func testListPages(t *testing.T, open OpenFunc) {
 
 func testUpdatedSince(t *testing.T, open OpenFunc) {
 	s := newStore(t, open)
-	create(t, s, newMemory("c", 3))
-	create(t, s, newMemory("a", 1, func(m *memory.Memory) { m.Tier, m.ExpiresAt = memory.TierMid, new(timestamp(2)) }))
+	create(t, s, newMemory("c", 3, func(m *memory.Memory) { m.Priority = memory.MinPriority }))
+	create(t, s, newMemory("a", 1, func(m *memory.Memory) {
+		m.Tier, m.ExpiresAt, m.Priority = memory.TierMid, new(timestamp(2)), memory.MaxPriority
+	}))
 	create(t, s, newMemory("b", 2, func(m *memory.Memory) { m.UpdatedAt = "2025-12-31T16:00:02-08:00" })) // equals timestamp(2)
 	for _, test := range []struct {
 		since string
