@@ -15,12 +15,14 @@ const (
 
 // gcPercent returns the setting of the garbage collector for a number of live bytes.
 func gcPercent(live uint64) int {
-	return int(min(max(100*wantedGarbage/max(live, 1), minGCPercent), maxGCPercent)) //nolint:gosec // at most maxGCPercent
+	percent := 100 * wantedGarbage / float64(max(live, 1))
+	return int(min(max(percent, minGCPercent), maxGCPercent))
 }
 
 // limitGarbage adapts the garbage collector to the size of the heap, now and after each collection.
 func limitGarbage() { adaptCollector(0) }
 
+// adaptCollector runs again after the next collection, which frees the unused object.
 func adaptCollector(live uint64) {
 	debug.SetGCPercent(gcPercent(live))
 	runtime.AddCleanup(new(*int), func(sample []metrics.Sample) {

@@ -298,6 +298,7 @@ func oneOf[T ~string](field string, value T, maxLength int, allowed []T) error {
 
 func isClean(text string) bool {
 	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	// A byte below ' ' gets its high bit from the subtraction, and one above '~' has it or gets it from the addition.
 	for ; len(text) >= 8; text = text[8:] { // eight bytes at once, while they are between ' ' and '~'
 		if chars := binary.LittleEndian.Uint64([]byte(text[:8])); ((chars-' '*ones)|(chars+ones)|chars)&highBits != 0 {
 			break

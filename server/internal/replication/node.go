@@ -60,7 +60,7 @@ type Node struct {
 	committed int64
 	tail      []Change            // the latest changes, in order
 	latest    map[merge.Key]int64 // numbers of the last changes of the items in tail[:indexed]
-	indexed   int                 // see isOutdated
+	indexed   int                 // changes at the beginning of tail that isOutdated has added to latest
 	forgotten int64               // number of the last change before tail
 	origins   []changeOrigin      // of the changes before tail, in order
 	unknown   int64               // number of the last change before origins

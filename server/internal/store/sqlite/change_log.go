@@ -34,7 +34,7 @@ func itemTables() []itemTable {
 	}
 }
 
-// usualPage is the number of changes that replication reads at once.
+// usualPage is the number of changes that replication reads at once. A peer that gets so many is catching up.
 const usualPage = 512
 
 // errEnoughRows ends a query early.

@@ -25,7 +25,7 @@ type tx struct {
 	first     int    // index of the job's first change
 	changes   []replication.Change
 	items     map[merge.Key]*row // that the transaction has found or written
-	lastItem  *row               // that it has read or written, which may be only a key
+	lastItem  *row               // that it has read or written; unlike in items, its key may be unused
 	texts     []indexedText      // of the memories that got a new rowid, in their order
 	writes    int                // rises with each change of the database
 	unstored  unstoredMemories
@@ -89,7 +89,7 @@ func (t *tx) get(key merge.Key) (*row, error) {
 
 func (t *tx) remember(r *row) {
 	if t.items == nil {
-		t.items = make(map[merge.Key]*row, t.writer.lastItems)
+		t.items = make(map[merge.Key]*row, t.writer.expectedItems)
 	}
 	t.items[r.Key], t.lastItem = r, r
 }

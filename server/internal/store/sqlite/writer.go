@@ -49,7 +49,7 @@ type writer struct {
 
 	groupStatement string
 	spareChanges   []replication.Change // buffer of tx.changes
-	lastItems      int                  // length of tx.items in the last transaction
+	expectedItems  int                  // length of tx.items in the last transaction
 }
 
 func newWriter(conn *connection, s *Store, noIndexing bool) (*writer, error) {
@@ -161,7 +161,7 @@ func (w *writer) transact(do func(*tx) error) (err error) {
 	t := &tx{writer: w, conn: w.conn, state: w.state, began: time.Now(), changes: w.spareChanges}
 	defer func() {
 		clear(t.changes)
-		w.spareChanges, w.lastItems = t.changes[:0], len(t.items)
+		w.spareChanges, w.expectedItems = t.changes[:0], len(t.items)
 	}()
 	if err := do(t); err != nil {
 		return err
