@@ -46,8 +46,9 @@ type dashboard struct {
 // TestDashboardHasData scrapes the metrics of a campaign with a real Prometheus and runs each query of the dashboard.
 func TestDashboardHasData(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "chaosctl.prom")
-	runQuietly(t, filepath.Join(prefix, "bin", "chaosctl"), "run", "--fault", "partition", "--cycles", "2", "--gate", "failover_p95<1h",
-		"--out", t.TempDir(), "--metrics-textfile", file)
+	// A failover time needs writes after the partition. With the default number, none may be left.
+	runQuietly(t, filepath.Join(prefix, "bin", "chaosctl"), "run", "--fault", "partition", "--cycles", "2", "--writes", "1000",
+		"--gate", "failover_p95<1h", "--out", t.TempDir(), "--metrics-textfile", file)
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 		http.ServeFile(w, r, file)

@@ -26,7 +26,10 @@ type conn struct {
 	tcp    *net.TCPConn    // below TLS
 	raw    syscall.RawConn // nil with TLS
 
-	confirmed uint64 // bytes; used by hasProgressed
+	// For Driver.checkProgress:
+	checked      progress
+	waitingSince time.Duration
+	stalled      chan uint64 // gets progress.confirmed
 
 	mu      sync.Mutex
 	out     []byte // messages that are not written
@@ -36,7 +39,7 @@ type conn struct {
 }
 
 func newConn(c net.Conn, reader *bufio.Reader) *conn {
-	n := &conn{Conn: c, reader: reader}
+	n := &conn{Conn: c, reader: reader, stalled: make(chan uint64)}
 	switch c := c.(type) {
 	case *net.TCPConn:
 		n.tcp = c
@@ -50,32 +53,13 @@ func newConn(c net.Conn, reader *bufio.Reader) *conn {
 	return n
 }
 
-// setLinearRetries makes the kernel retry every 200 ms or so instead of at doubling intervals. After a partition, nodes
-// then agree at once.
+// setLinearRetries makes the kernel retry every 200 ms or so instead of at doubling intervals, if few packets are on their way.
 func setLinearRetries(c *net.TCPConn) {
 	if raw, err := c.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
 			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_THIN_LINEAR_TIMEOUTS, 1)
 		})
 	}
-}
-
-// hasProgressed reports whether the peer's machine has confirmed data since the last call.
-func (c *conn) hasProgressed() bool {
-	if c.tcp == nil {
-		return false
-	}
-	raw, err := c.tcp.SyscallConn()
-	if err != nil {
-		return false
-	}
-	before := c.confirmed
-	_ = raw.Control(func(fd uintptr) {
-		if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
-			c.confirmed = info.Bytes_acked
-		}
-	})
-	return c.confirmed > before
 }
 
 func (c *conn) send(e *encoder, m replication.Message) {

@@ -40,9 +40,8 @@ const maxGuests = 8
 
 // Intervals of replication.Node.Tick, while writes wait and otherwise.
 const (
-	busyInterval     = 20 * time.Millisecond
-	idleInterval     = 100 * time.Millisecond
-	progressInterval = 200 * time.Millisecond
+	busyInterval = 20 * time.Millisecond
+	idleInterval = 100 * time.Millisecond
 )
 
 // Driver carries out what a replication.Node decides. It implements store.Observer for the node's store.
@@ -62,7 +61,6 @@ type Driver struct {
 	encoder  encoder
 	dirty    []link // have messages that are not flushed
 	stopped  bool
-	checked  time.Duration   // when checkProgress last did its work
 	guests   [maxGuests]bool // whether the place of a guest is taken
 
 	tasks       sync.WaitGroup
@@ -141,19 +139,6 @@ func (d *Driver) Run(ctx context.Context) {
 	dialers.Wait()
 	d.tasks.Wait()
 	d.client.CloseIdleConnections()
-}
-
-// checkProgress must be called with the lock.
-func (d *Driver) checkProgress(now replication.Time) {
-	if now.Elapsed-d.checked < progressInterval {
-		return
-	}
-	d.checked = now.Elapsed
-	for id, l := range d.links {
-		if c, ok := l.link.(*conn); ok && c.hasProgressed() {
-			d.node.Alive(now, id)
-		}
-	}
 }
 
 func (d *Driver) stop() {

@@ -130,12 +130,25 @@ func (d *Driver) converse(ctx context.Context, p *peer) error {
 		d.update(func(now replication.Time) { d.node.Unreachable(now, p.index, began, isRefused(err)) })
 		return err
 	}
-	return d.serve(endpoint{c, p.index}, c.reader, func(now replication.Time, id replication.Conn) { d.node.Opened(now, id, p.index) }, func(m replication.Message) error {
+	for c != nil {
+		c, err = d.sendChanges(ctx, p, c)
+	}
+	return err
+}
+
+// sendChanges serves a connection to a peer until it ends. It returns the one that replaces it, if any.
+func (d *Driver) sendChanges(ctx context.Context, p *peer, c *conn) (*conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	replacement := make(chan *conn)
+	go func() { replacement <- d.replaceIfStalled(ctx, p, c) }()
+	err := d.serve(endpoint{c, p.index}, c.reader, func(now replication.Time, id replication.Conn) { d.node.Opened(now, id, p.index) }, func(m replication.Message) error {
 		if w, ok := m.(*replication.Welcome); ok {
 			return d.welcomed(p, w)
 		}
 		return nil
 	})
+	cancel()
+	return <-replacement, err
 }
 
 // welcomed checks whether the node accepts a peer.
