@@ -43,17 +43,15 @@ func CreateRefused(old Item, m memory.Memory, at int64) Item {
 // weak one. All others begin later, also on a node whose clock is behind.
 const (
 	refusedLives = 1000
-	weakLives    = int64(time.Millisecond)
+	weakLives    = 1 << 20 // about a millisecond
 	earlyLives   = refusedLives + weakLives + 2
 )
 
-// createWeakly starts a life between those of refused memories and others. Lives that start at different times differ.
+// createWeakly starts a life between those of refused memories and others. It keeps the lower bits of the given time, which tell the
+// changes of different nodes apart: the withdrawal of a life also removes an equal one.
 func createWeakly(old Item, m memory.Memory, past, at int64) Item {
-	delay := max(0, at-past) / 1000
-	if delay > weakLives {
-		delay = at % weakLives
-	}
-	return createEarly(old, m, past+refusedLives+delay)
+	first := past + refusedLives
+	return createEarly(old, m, first+(at-1-first)&(weakLives-1))
 }
 
 func createEarly(old Item, m memory.Memory, after int64) Item {

@@ -57,3 +57,19 @@ func TestWithdrawalKeepsEqualChangeOfRecord(t *testing.T) {
 		}
 	}
 }
+
+// TestWithdrawalKeepsConcurrentRestoration has two nodes restore one memory in the same microsecond. One of the requests is refused.
+func TestWithdrawalKeepsConcurrentRestoration(t *testing.T) {
+	t.Parallel()
+	original := shortMemory()
+	deleted := End(Delete(original, second(10)))
+	archived := Archive(Item{}, original, memory.Record{Kind: memory.KindArchived, Key: original.ID, Value: []byte("{}")})
+	for name, at := range map[string]int64{
+		"clocks are behind": second(5), "right after the deletion": second(10) + 5e6, "much later": second(100),
+	} {
+		refused, acknowledged := Restore(deleted, archived, *original.Memory, at), Restore(deleted, archived, *original.Memory, at+2)
+		if got := Join(acknowledged, Withdraw(deleted, refused, Times(deleted, refused))); !got.Exists() {
+			t.Errorf("%s: the acknowledged restoration is gone: %+v", name, got.Details)
+		}
+	}
+}

@@ -76,6 +76,16 @@ func TestRareHistories(t *testing.T) {
 			@9.5ms 2 create a
 			@9.5ms 3 delete a
 			@10.18ms 2 content a`},
+		"two restorations in one microsecond": {1798262091510838370, `
+			@5ms 0 create a
+			@11.97ms 2 deafen
+			@11.97ms 2 deafen 1
+			@11.97ms 2 rename a
+			@12.6ms 2 forget a
+			@12.6ms 2 forget a
+			@17.97ms 2 content a
+			@17.97ms 1 restore a
+			@17.97ms 0 restore a`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
