@@ -86,6 +86,15 @@ func TestRareHistories(t *testing.T) {
 			@17.97ms 2 content a
 			@17.97ms 1 restore a
 			@17.97ms 0 restore a`},
+		"create under the former title of a memory that is renamed again": {1798264775054595394, `
+			@29.11ms 2 create b
+			@40.2ms 2 crash 35
+			@54.33ms 0 rename b
+			@67.23ms 2 isolate
+			@122.12ms 0 rename c
+			@122.35ms 0 create b
+			@122.35ms 2 connect
+			@122.37ms 2 create b`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
