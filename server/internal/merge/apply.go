@@ -58,8 +58,8 @@ func resolveID(s State, item Item) (Item, error) {
 	return item, s.Put(withoutID(other, item))
 }
 
-// withoutID returns a memory after another one got its id. If it has not changed since, it was renamed to the other one. But
-// aliases stand for creates that the renaming node may not have known. If it did, its own deletion removes the memory.
+// withoutID returns a memory after another one got its id. If it has not changed since, it was renamed to the other one. A memory
+// with aliases stays, because the renaming node may not have known their creates. Otherwise, that node's deletion removes it later.
 func withoutID(i, other Item) Item {
 	if renamed := other.details().Changed[Identity]; i.Version() < renamed && i.details().Aliases == nil {
 		return Delete(i, renamed)

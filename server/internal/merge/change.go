@@ -47,8 +47,8 @@ const (
 	earlyLives   = refusedLives + weakLives + 2
 )
 
-// createWeakly starts a life between those of refused memories and others. It keeps the lower bits of the given time, which tell the
-// changes of different nodes apart: the withdrawal of a life also removes an equal one.
+// createWeakly starts a life between those of refused memories and others. It keeps the lower bits of the given time, which differ
+// between nodes. If two nodes chose the same life, the withdrawal of one would remove both.
 func createWeakly(old Item, m memory.Memory, past, at int64) Item {
 	first := past + refusedLives
 	return createEarly(old, m, first+(at-1-first)&(weakLives-1))

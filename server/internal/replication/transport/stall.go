@@ -9,17 +9,17 @@ import (
 	"chaosctl/server/internal/replication"
 )
 
-// stallTime is how long data may wait for its confirmation, apart from two round trips. Kernels delay confirmations by 40 ms.
+// A connection is stalled if TCP confirms no data for stallTime plus two round trips. Linux usually delays a confirmation by 40 ms.
 const stallTime = 100 * time.Millisecond
 
-// progress is what the kernel knows of the data that was written to a connection.
+// progress describes how far TCP has delivered the data of a connection.
 type progress struct {
-	confirmed uint64 // bytes that the peer's machine has
-	isWaiting bool   // for the network, and not for the peer to read
+	confirmed uint64 // number of bytes that the peer's machine has received
+	isWaiting bool   // data waits for the network; false if the peer only reads slowly
 	roundTrip time.Duration
 }
 
-// progress returns the zero value for a closed connection.
+// progress reads the TCP statistics of the connection. It returns the zero value if that is closed.
 func (c *conn) progress() (p progress) {
 	if c.tcp == nil {
 		return p

@@ -51,7 +51,7 @@ func recordStreams(server *http.Server) func() []*net.TCPConn {
 	}
 }
 
-// dropPackets makes the kernel discard all that arrives on a connection.
+// dropPackets makes the kernel discard every packet that arrives on a connection.
 func dropPackets(t *testing.T, c *net.TCPConn) {
 	t.Helper()
 	raw, err := c.SyscallConn()
