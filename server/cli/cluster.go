@@ -62,6 +62,7 @@ type clusterState struct {
 		Writes          int     `json:"quorum_writes"`
 		ClockOffset     float64 `json:"clock_offset_seconds"`
 		IsClockReliable bool    `json:"clock_is_reliable"`
+		IsJoining       bool    `json:"is_joining"`
 		Rejected        int64   `json:"rejected_connections"`
 		QuarantinedRows int     `json:"quarantined_rows"`
 		Quarantined     []struct{ Kind, Namespace, Name, Reason string }
@@ -157,6 +158,9 @@ func (s clusterState) print(out io.Writer, now time.Time) error {
 	r := s.Replication
 	if !r.IsClockReliable {
 		text.WriteString("\nThe clocks of most nodes differ or are not known: expired memories are not removed.\n")
+	}
+	if r.IsJoining {
+		text.WriteString("\nThis node has a new database and has not caught up with all peers: its copies may not count for updates.\n")
 	}
 	if r.Rejected > 0 {
 		fmt.Fprintf(&text, "\n%d connections of nodes that are no peers were rejected: see the log.\n", r.Rejected)

@@ -27,7 +27,7 @@ func TestMigrateReadOnlyFile(t *testing.T) {
 	t.Parallel()
 	t.Run("newest schema", func(t *testing.T) { testMigrateReadOnlyFile(t, "") })
 	t.Run("schema 18", func(t *testing.T) {
-		testMigrateReadOnlyFile(t, `DROP TABLE undo_log; ALTER TABLE records DROP COLUMN details;
+		testMigrateReadOnlyFile(t, `DROP TABLE undo_log; ALTER TABLE records DROP COLUMN details; ALTER TABLE node DROP COLUMN joined;
 			CREATE INDEX memories_updated ON memories (updated_ns);
 			DELETE FROM schema_version; INSERT INTO schema_version (version) VALUES (18);`)
 	})

@@ -51,6 +51,7 @@ func descriptions() map[string]string {
 		"ai_memory_undone_writes_total":             "Refused writes that were undone.",
 		"ai_memory_repaired_rows_total":             "Rows that a comparison found missing on a peer.",
 		"ai_memory_clock_offset_seconds":            "Time that this node adds to its clock to follow the cluster.",
+		"ai_memory_joining":                         "1 until a new or restored database has caught up with all peers, otherwise 0.",
 		"ai_memory_peer_up":                         "1 if there is a connection to the peer, otherwise 0.",
 		"ai_memory_peer_lag_rows":                   "Changes that the peer may not have.",
 		"ai_memory_peer_lag_seconds":                "How long the peer has lacked changes.",
@@ -159,6 +160,7 @@ func (m *metrics) readState(ctx context.Context) (*prometheus.Set, error) {
 	}
 	gauge(float64(len(quarantined)), "ai_memory_quarantined_rows")
 	gauge(replication.ClockOffset.Seconds(), "ai_memory_clock_offset_seconds")
+	gauge(oneIf(replication.IsJoining), "ai_memory_joining")
 	counter(replication.Rejected, "ai_memory_rejected_connections_total")
 	counter(replication.Undone, "ai_memory_undone_writes_total")
 	counter(replication.Repaired, "ai_memory_repaired_rows_total")
@@ -168,15 +170,11 @@ func (m *metrics) readState(ctx context.Context) (*prometheus.Set, error) {
 	counter(replication.Unreachable, labeled("ai_memory_quorum_total", "result", "unreachable"))
 	for _, p := range replication.Peers {
 		peer := func(value float64, name string) { gauge(value, labeled(name, "peer", p.URL)) }
-		up := 0.0
-		if p.Connected {
-			up = 1
-		}
 		compared := 0.0
 		if !p.Compared.IsZero() {
 			compared = float64(p.Compared.UnixMilli()) / 1000
 		}
-		peer(up, "ai_memory_peer_up")
+		peer(oneIf(p.Connected), "ai_memory_peer_up")
 		peer(float64(p.Behind), "ai_memory_peer_lag_rows")
 		peer(p.BehindSince.Seconds(), "ai_memory_peer_lag_seconds")
 		peer(p.RoundTrip.Seconds(), "ai_memory_peer_round_trip_seconds")
@@ -184,4 +182,11 @@ func (m *metrics) readState(ctx context.Context) (*prometheus.Set, error) {
 		peer(compared, "ai_memory_peer_compared_timestamp_seconds")
 	}
 	return set, nil
+}
+
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
 }

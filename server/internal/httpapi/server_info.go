@@ -102,9 +102,9 @@ func replicationResponse(s service.ReplicationStatus, quarantined []service.Quar
 		})
 	}
 	return map[string]any{
-		"clock_is_reliable": s.IsClockReliable, "clock_offset_seconds": s.ClockOffset.Seconds(), "quarantined": items,
-		"quarantined_rows": len(quarantined), "quorum_writes": s.Needed, "rejected_connections": s.Rejected,
-		"repaired_rows": s.Repaired, "undone_writes": s.Undone, "waiting_writes": s.Waiting,
+		"clock_is_reliable": s.IsClockReliable, "clock_offset_seconds": s.ClockOffset.Seconds(), "is_joining": s.IsJoining,
+		"quarantined": items, "quarantined_rows": len(quarantined), "quorum_writes": s.Needed,
+		"rejected_connections": s.Rejected, "repaired_rows": s.Repaired, "undone_writes": s.Undone, "waiting_writes": s.Waiting,
 	}
 }
 

@@ -60,6 +60,7 @@ func cluster() resource {
 				required("rejected_connections", count("Connections of nodes that are no peers.")),
 				required("clock_offset_seconds", number("Time that this node adds to its clock to follow the cluster.")),
 				required("clock_is_reliable", boolean("The clocks of most nodes agree. If not, expired memories are not removed.")),
+				required("is_joining", boolean("The database is new or restored, and has not caught up with all peers yet.")),
 				required("quarantined_rows", count("")),
 				required("quarantined", list(ref("QuarantinedRow"), "The first quarantined rows."))),
 		},

@@ -17,6 +17,9 @@ func (n *Node) acknowledged(now Time, s *sender, m *Ack) {
 		}
 		w.judged |= bit
 		w.answered = true
+		if m.IsJoining {
+			w.joining |= bit
+		}
 		switch {
 		case slices.ContainsFunc(w.edits, func(e *edit) bool { return slices.Contains(m.Quarantined, e.after.Key) }):
 			w.denied |= bit

@@ -7,7 +7,7 @@ import (
 )
 
 // chooseSpares chooses the peers that may merge new writes later, because the others suffice for a quorum. These are the
-// ones that have acknowledged most of what they got, and so answer soon.
+// ones that have acknowledged most of what they got, and so answer soon. The copies of joining nodes may not count.
 func (n *Node) chooseSpares() {
 	var live []*sender
 	for _, p := range n.members() {
@@ -16,10 +16,19 @@ func (n *Node) chooseSpares() {
 		}
 	}
 	slices.SortStableFunc(live, func(a, b *sender) int {
+		if a.isJoining && !b.isJoining {
+			return 1
+		} else if b.isJoining && !a.isJoining {
+			return -1
+		}
 		return cmp.Or(cmp.Compare(a.pending, b.pending), cmp.Compare(a.longest, b.longest))
 	})
+	needed := n.options.Writes - 1
+	if n.isJoining && needed > 0 {
+		needed++
+	}
 	for i, s := range live {
-		s.isSpare = i >= n.options.Writes-1
+		s.isSpare = i >= needed
 	}
 }
 

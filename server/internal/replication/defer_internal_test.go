@@ -16,16 +16,19 @@ func TestSpares(t *testing.T) {
 		writes  int
 		pending [3]int
 		longest [3]time.Duration
+		joining [4]bool // the peers, then this node
 		want    [3]bool
 	}{
-		"one copy":      {2, [3]int{5, 0, 9}, [3]time.Duration{1, 9, 1}, [3]bool{true, false, true}},
-		"two copies":    {3, [3]int{5, 0, 9}, [3]time.Duration{1, 9, 1}, [3]bool{false, false, true}},
-		"all copies":    {4, [3]int{5, 0, 9}, [3]time.Duration{1, 9, 1}, [3]bool{}},
-		"same progress": {2, [3]int{}, [3]time.Duration{3, 2, 1}, [3]bool{true, true, false}},
+		"one copy":      {2, [3]int{5, 0, 9}, [3]time.Duration{1, 9, 1}, [4]bool{}, [3]bool{true, false, true}},
+		"two copies":    {3, [3]int{5, 0, 9}, [3]time.Duration{1, 9, 1}, [4]bool{}, [3]bool{false, false, true}},
+		"all copies":    {4, [3]int{5, 0, 9}, [3]time.Duration{1, 9, 1}, [4]bool{}, [3]bool{}},
+		"same progress": {2, [3]int{}, [3]time.Duration{3, 2, 1}, [4]bool{}, [3]bool{true, true, false}},
+		"joining peer":  {2, [3]int{5, 0, 9}, [3]time.Duration{}, [4]bool{1: true}, [3]bool{false, true, true}},
+		"joining node":  {2, [3]int{5, 0, 9}, [3]time.Duration{}, [4]bool{3: true}, [3]bool{false, false, true}},
 	} {
-		n := New(Options{Peers: 3, Writes: test.writes}, Start{Epochs: []Epoch{{ID: 1}}})
+		n := New(Options{Peers: 3, Writes: test.writes}, Start{Epochs: []Epoch{{ID: 1}}, HasJoined: !test.joining[3]})
 		for i := range n.peers {
-			n.peers[i].sender = &sender{node: n, pending: test.pending[i], probe: probe{longest: test.longest[i]}}
+			n.peers[i].sender = &sender{node: n, pending: test.pending[i], isJoining: test.joining[i], probe: probe{longest: test.longest[i]}}
 		}
 		n.chooseSpares()
 		var got [3]bool

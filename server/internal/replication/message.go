@@ -16,6 +16,8 @@ type Hello struct {
 	Epochs   []Epoch  `json:"epochs"`
 	Cursors  []Cursor `json:"cursors"` // of the sender, for the epochs of all nodes
 	Purged   int64    `json:"purged"`  // see Start.Purged
+
+	IsJoining bool `json:"is_joining,omitempty"` // see Start.HasJoined
 }
 
 // Welcome answers Hello.
@@ -25,6 +27,7 @@ type Welcome struct {
 	Epochs   []Epoch  `json:"epochs"`
 	Cursors  []Cursor `json:"cursors"`            // of the receiver, for the epochs of all nodes
 	Wall     int64    `json:"wall"`               // as in Pong
+	Last     int64    `json:"last"`               // number of the receiver's last change
 	IsEmpty  bool     `json:"is_empty,omitempty"` // the receiver has removed its items, and needs all of the sender's
 }
 
@@ -46,6 +49,7 @@ type Ack struct {
 	// that had ended here, it has the former state: see merge.HasEnded.
 	Superseded  []merge.Item `json:"superseded,omitempty"`
 	Quarantined []merge.Key  `json:"quarantined,omitempty"`
+	IsJoining   bool         `json:"is_joining,omitempty"` // as in Hello, before the merge
 }
 
 // Ping measures the round trip and the clock difference, and detects broken connections.

@@ -73,6 +73,7 @@ type Node struct {
 	writes    []*write // that wait, oldest first
 	edits     map[merge.Key][]*edit
 
+	joining
 	trimmer     undoTrimmer
 	withdrawing bool // refused writes are being withdrawn
 
@@ -94,6 +95,7 @@ type peer struct {
 	ignored bool          // the address leads to this node, or to the same one as another address
 	clock   clockSample
 	epochs  []Epoch // when it was connected last
+	last    int64   // number of its last change at that time
 	differs bool    // it may lack items that no cursor shows: a comparison must end, on this connection or a later one
 }
 
@@ -107,6 +109,7 @@ func New(o Options, s Start) *Node {
 	}
 	o.Writes = max(1, min(o.Writes, o.Peers+1))
 	n := &Node{options: o, peers: make([]peer, o.Peers+o.Guests), cursors: s.Cursors, edits: map[merge.Key][]*edit{}}
+	n.isJoining, n.isStored = !s.HasJoined && o.Peers > 0, s.HasJoined
 	n.begin(s)
 	n.run(n.retryQuarantine)
 	return n
@@ -116,7 +119,7 @@ func New(o Options, s Start) *Node {
 func (n *Node) begin(s Start) {
 	n.epochs, n.last, n.committed, n.forgotten, n.tail = s.Epochs, s.Last, s.Last, s.Last, nil
 	n.latest, n.indexed, n.purged = map[merge.Key]int64{}, 0, s.Purged
-	n.origins, n.unknown = nil, s.Last
+	n.origins, n.unknown, n.owed = nil, s.Last, 0
 }
 
 func (n *Node) epoch() uint64 { return n.epochs[len(n.epochs)-1].ID }
@@ -159,7 +162,7 @@ func (n *Node) Opened(now Time, c Conn, peer int) {
 	n.peers[peer].refused = 0
 	n.outgoing = append(n.outgoing, &sender{node: n, conn: c, peer: peer, probe: probe{heard: now.Elapsed, pinged: now.Elapsed}})
 	n.send(c, &Hello{
-		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Purged: n.purged,
+		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Purged: n.purged, IsJoining: n.isJoining,
 	})
 }
 

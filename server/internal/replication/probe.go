@@ -37,7 +37,7 @@ func (s *sender) tick(now Time) {
 		return
 	}
 	interval := t.Ping
-	if s.mayBeOnlySource(now) {
+	if s.mayBeOnlySource(now) || s.owesCursor() {
 		interval /= pingsInHaste
 		s.node.tickAt(now, now.Elapsed+interval)
 	}
@@ -48,7 +48,7 @@ func (s *sender) tick(now Time) {
 	s.compareIfDue(now)
 }
 
-// pingsInHaste is how many times as often a node sends pings while mayBeOnlySource is true.
+// pingsInHaste is how many times as often a node sends pings while mayBeOnlySource or owesCursor is true.
 const pingsInHaste = 20
 
 // mayBeOnlySource reports whether the peer may lack the last changes of a node that has just gone. The answer to a ping shows which
@@ -92,6 +92,9 @@ func (s *sender) pong(now Time, m *Pong) {
 	s.advance()
 	if s.all > s.told.All && now.Elapsed-s.toldAt >= s.node.options.Tuning.KeepDeleted/purgesPerTerm {
 		s.changes(nil) // lest the peer seems to have missed deletions
+	}
+	if s.owesCursor() && s.all >= s.node.owed && len(s.frames) == 0 { // on a busy connection, the next changes bring it
+		s.changes(nil)
 	}
 	if s.all == s.told.All {
 		s.toldAt = now.Elapsed

@@ -132,8 +132,12 @@ func (n *Node) missedDeletion(m *Hello) bool {
 func (r *receiver) welcome(now Time, m *Hello, isEmpty bool) {
 	n := r.node
 	r.epochs = m.Epochs
+	if m.IsJoining {
+		n.owed = n.last
+	}
 	n.send(r.conn, &Welcome{
-		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Wall: now.Wall, IsEmpty: isEmpty,
+		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Wall: now.Wall,
+		Last: n.last, IsEmpty: isEmpty,
 	})
 }
 

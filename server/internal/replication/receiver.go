@@ -87,8 +87,9 @@ func (r *receiver) merge(now Time) {
 	batch := r.waiting
 	r.waiting, r.merging = nil, batch
 	var ack *Ack
+	isJoining := n.isJoining
 	n.merge(func(tx Tx) error {
-		ack = &Ack{Number: batch[len(batch)-1].Number}
+		ack = &Ack{Number: batch[len(batch)-1].Number, IsJoining: isJoining}
 		return n.mergeBatch(tx, batch, ack)
 	}, func(now Time, err error) {
 		r.merging = nil
@@ -97,6 +98,7 @@ func (r *receiver) merge(now Time) {
 				n.learned(m.Items)
 			}
 			n.setCursor(batch[len(batch)-1].Cursor)
+			n.joinIfComplete()
 		}
 		switch {
 		case r.closed:

@@ -18,7 +18,8 @@ type sender struct {
 	opened time.Duration // when the peer answered Hello
 	remote remote
 	probe
-	needsAll bool // see Welcome.IsEmpty
+	needsAll  bool // see Welcome.IsEmpty
+	isJoining bool // in the last Ack
 
 	number  uint64  // of the last Changes
 	frames  []frame // that are not acknowledged, oldest first
@@ -69,6 +70,7 @@ func (s *sender) welcome(now Time, m *Welcome) {
 	p := &n.peers[s.peer]
 	if p.ignored = m.Protocol < Protocol || len(m.Epochs) == 0 || m.Cluster != n.options.Cluster || s.isDuplicate(); p.ignored {
 		n.closeConn(now, s.conn)
+		n.joinIfComplete()
 		return
 	}
 	if hasLostDisk := len(p.epochs) > 0 && !hasEpoch(m.Epochs, p.epochs[len(p.epochs)-1].ID); hasLostDisk {
@@ -77,7 +79,8 @@ func (s *sender) welcome(now Time, m *Welcome) {
 	if !slices.Equal(p.epochs, m.Epochs) { // it may have lost changes
 		p.epochs, p.differs = m.Epochs, true
 	}
-	p.sender, s.opened = s, now.Elapsed
+	p.sender, p.last, s.opened = s, m.Last, now.Elapsed
+	n.joinIfComplete()
 	s.measure(now, s.pinged, m.Wall)
 	start := s.remote.position(n.epochs)
 	if s.needsAll = m.IsEmpty; s.needsAll {
@@ -178,6 +181,7 @@ func (s *sender) acknowledged(now Time, m *Ack) {
 		s.confirmed = s.frames[0].all
 		s.frames = s.frames[1:]
 	}
+	s.isJoining = m.IsJoining
 	n.acknowledged(now, s, m)
 	if !s.isLive && s.pending == 0 && s.own >= n.committed {
 		s.goLive()

@@ -9,6 +9,9 @@ type NodeStatus struct {
 	Waiting  int          // client writes that wait for their copies
 	Undone   int64        // refused writes that were undone
 	Repaired int64        // items that a comparison found missing on a peer
+
+	IsJoining bool  // see Start.HasJoined
+	Uncounted int64 // writes that were refused because the copies of joining nodes do not count
 }
 
 // PeerStatus is what a node knows of a peer.
@@ -24,7 +27,9 @@ type PeerStatus struct {
 
 // Status returns a snapshot.
 func (n *Node) Status(now Time) NodeStatus {
-	status := NodeStatus{Last: n.last, Waiting: len(n.writes), Undone: n.undone, Repaired: n.repaired}
+	status := NodeStatus{
+		Last: n.last, Waiting: len(n.writes), Undone: n.undone, Repaired: n.repaired, IsJoining: n.isJoining, Uncounted: n.uncounted,
+	}
 	for _, p := range n.peers {
 		peer := PeerStatus{Ignored: p.ignored}
 		if p.clock.known {

@@ -38,6 +38,8 @@ type Tx interface {
 	// SetPurged notes that the trace of a deletion is removed: it raises Purged of the cursor with the epoch of the change's
 	// origin to the origin's number, and Start.Purged to the change's number.
 	SetPurged(Change) error
+	// SetJoined sets Start.HasJoined.
+	SetJoined() error
 	// Quarantine keeps a received item that this node cannot store. If there is one with the same key, it keeps the
 	// merge.Join of both.
 	Quarantine(Quarantined) error
@@ -58,6 +60,9 @@ type Start struct {
 	Last    int64    // number of the last change
 	Purged  int64    // highest number of a change that was given to Tx.SetPurged
 	Clock   int64    // latest time of any item in Unix nanoseconds; the clock must not go back behind it
+	// HasJoined is false from the creation of the store until the node has merged the logs of all peers. In that time, the node is
+	// joining: it may lack acknowledged changes that its former disk had.
+	HasJoined bool
 }
 
 // Epoch is one run of a node. A node that restarts from an older disk image, or without its newest changes, uses

@@ -22,6 +22,7 @@ type write struct {
 	copies   uint64   // set of the peers that have it
 	denied   uint64   // set of the peers that cannot store it
 	judged   uint64   // set of the peers whose Ack for it was seen
+	joining  uint64   // set of the peers that were joining then
 	ends     []end    // see there
 	isFinal  bool     // see Node.acknowledge
 	holds    int      // how many calls of Node.restoreEnds it waits for
@@ -107,11 +108,11 @@ func (n *Node) end(w *write, s Status) {
 	if n.write(w.id) == nil {
 		return // the commit failed meanwhile
 	}
-	n.drop(w)
 	n.output.Decisions = append(n.output.Decisions, Decision{
-		Write: w.id, Status: s, Copies: 1 + bits.OnesCount64(w.copies),
+		Write: w.id, Status: s, Copies: n.countCopies(w),
 		Reachable: w.answered || w.copies|w.denied != 0,
 	})
+	n.drop(w)
 }
 
 func (n *Node) drop(w *write) {
@@ -181,7 +182,7 @@ func (n *Node) Prepared(now Time, changes []Change) {
 
 // begin starts the wait for a try of the write.
 func (w *write) begin() {
-	w.stage, w.copies, w.denied, w.judged, w.isLocal = waiting, 0, 0, 0, true
+	w.stage, w.copies, w.denied, w.judged, w.joining, w.isLocal = waiting, 0, 0, 0, 0, true
 	w.ends, w.isFinal, w.isLost = nil, false, false
 	w.try++
 	clear(w.sent)
@@ -274,7 +275,7 @@ func (n *Node) decide(now Time, w *write) {
 	case w.last > n.committed:
 		return
 	}
-	if 1+bits.OnesCount64(w.copies) >= n.options.Writes || w.isLocal {
+	if n.countCopies(w) >= n.options.Writes || w.isLocal {
 		if w.isDependent = !w.isIrrevocable && slices.ContainsFunc(w.edits, n.dependsOnRefused); w.isDependent {
 			n.refuse(w)
 		} else {
@@ -288,6 +289,9 @@ func (n *Node) decide(now Time, w *write) {
 		n.restoreEnds(w)
 	case isOpen:
 	default:
+		if 1+bits.OnesCount64(w.copies) >= n.options.Writes {
+			n.uncounted++
+		}
 		n.refuse(w)
 	}
 }

@@ -762,6 +762,8 @@ export interface ReplicationStatus {
   clock_is_reliable: boolean;
   /** Time that this node adds to its clock to follow the cluster. */
   clock_offset_seconds: number;
+  /** The database is new or restored, and has not caught up with all peers yet. */
+  is_joining: boolean;
   /** The first quarantined rows. */
   quarantined: QuarantinedRow[];
   quarantined_rows: number;

@@ -142,9 +142,14 @@ func (c *cluster) precedes(a, b *request) bool {
 	return !c.hasLost(a, b)
 }
 
-// hasLost reports whether a disk lost data between the last write of one request and the end of another one.
+// hasLost reports whether a disk lost data between the last write of one request and the end of another one. An update
+// must know all acknowledged changes even then, if the nodes can notice the loss.
 func (c *cluster) hasLost(a, b *request) bool {
-	return slices.ContainsFunc(c.losses, func(loss int64) bool { return a.attempted < loss && loss < b.end })
+	losses := c.losses
+	if b.Verb == Content || b.Verb == Tags {
+		losses = c.unnoticed
+	}
+	return slices.ContainsFunc(losses, func(loss int64) bool { return a.attempted < loss && loss < b.end })
 }
 
 const clockError = 20 * time.Millisecond

@@ -44,6 +44,7 @@ type cluster struct {
 	stuck     []*request          // that no node answered
 	failed    bool                // a disk failed to commit
 	losses    []int64             // times when disks lost synced changes
+	unnoticed []int64             // those of them after which no node can know that copies are missing
 	views     []view
 	withdrawn map[int64]bool // times of changes
 	trace     tracer

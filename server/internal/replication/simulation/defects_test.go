@@ -18,6 +18,22 @@ func TestDefects(t *testing.T) {
 			0 create a
 			1 create a
 			1 delete a`},
+		"update of a memory whose deletion a new disk lacks": {2, `
+			0 create a
+			@20ms 2 isolate
+			@21ms 0 delete a
+			@30ms 1 crash 300
+			@31ms 0 wipe 0
+			@100ms 2 connect
+			@130ms 2 tags a`},
+		"update on a new disk that lacks the deletion": {2, `
+			0 create a
+			@20ms 2 isolate
+			@21ms 0 delete a
+			@30ms 1 crash 400
+			@31ms 0 wipe 0
+			@100ms 2 connect
+			@220ms 0 tags a`},
 		"deletion on a node that missed an update, and then crashes": {2, `
 			0 create a
 			1 isolate

@@ -11,12 +11,24 @@ import (
 func (n *node) noteDiskLoss() {
 	c := n.cluster
 	c.losses, n.lostAt = append(c.losses, c.now), c.now
+	// Nodes notice a new disk, unless they may take the cluster for a new one.
+	if n.disk.image.hasJoined || slices.ContainsFunc(c.nodes, func(other *node) bool { return other.lostAt == 0 && !other.disk.hasJoined() }) {
+		c.unnoticed = append(c.unnoticed, c.now)
+	}
 	for _, r := range c.requests {
 		knowsRefusal := func(other *node) bool { return other.disk.hasWithdrawn(r) }
 		if r.outcome == refused && c.nodes[r.Node%c.Nodes].lostAt > r.start && !slices.ContainsFunc(c.nodes, knowsRefusal) {
 			r.isRefusalLost = true
 		}
 	}
+}
+
+// hasJoined reports whether it is durable that the node has joined.
+func (d *disk) hasJoined() bool {
+	if len(d.unsynced) > 0 {
+		return d.unsynced[0].hasJoined
+	}
+	return d.image.hasJoined
 }
 
 // hasWithdrawn reports whether the withdrawals of all changes of a request are durable.

@@ -34,6 +34,11 @@ func Generate(seed uint64) (Config, []Step) {
 	case 3:
 		g.lostAnswers()
 		return g.config, g.steps
+	case 4:
+		if c.Writes > 1 && g.IntN(2) == 0 {
+			g.lostDisks()
+			return g.config, g.steps
+		}
 	}
 	for range 5 + g.IntN(20) {
 		if g.IntN(10) < g.faults {
@@ -136,6 +141,36 @@ func (g *generator) lostAnswers() {
 	for range g.faults {
 		g.fault()
 		g.add(g.IntN(g.config.Nodes), g.request(), g.IntN(g.titles))
+	}
+}
+
+// lostDisks makes a history in which some nodes miss writes. Of the nodes that have them, some lose their disks, and the
+// others are down when the first ones return.
+func (g *generator) lostDisks() {
+	nodes, writes := g.config.Nodes, g.config.Writes
+	requests := func(among int) {
+		for range 1 + g.IntN(4) {
+			g.add(g.IntN(among), g.request(), g.IntN(g.titles))
+		}
+		g.at += time.Duration(g.IntN(30)) * time.Millisecond
+	}
+	for title := range g.titles {
+		g.add(g.IntN(nodes), Create, title)
+	}
+	for node := writes; node < nodes; node++ {
+		g.add(node, [...]Verb{Isolate, Crash, Pause}[g.IntN(3)], 60)
+	}
+	requests(writes)
+	for node := range writes - 1 {
+		g.add(node, Wipe, g.IntN(10))
+		requests(writes)
+	}
+	g.add(writes-1, Crash, g.IntN(300))
+	for node := writes; node < nodes; node++ {
+		g.add(node, Connect, 0)
+	}
+	for range 3 {
+		requests(nodes)
 	}
 }
 

@@ -30,12 +30,14 @@ type image struct {
 	quarantine   []replication.Quarantined
 	undo         undoLog
 	last, purged int64
+	hasJoined    bool
 }
 
 // former is a state before an unsynced change.
 type former struct {
 	commit       int // number of the transaction
 	last, purged int64
+	hasJoined    bool
 	quarantine   []replication.Quarantined
 	undo         undoLog
 	item         *change            // nil if another thing changed
@@ -80,6 +82,7 @@ func (i *image) set(c change) {
 func (d *disk) crash() {
 	for _, f := range slices.Backward(d.unsynced) {
 		d.image.last, d.image.purged, d.image.quarantine, d.image.undo = f.last, f.purged, f.quarantine, f.undo
+		d.image.hasJoined = f.hasJoined
 		if f.cursor.Epoch != 0 {
 			*d.image.cursor(f.cursor.Epoch) = f.cursor
 		}
@@ -94,7 +97,7 @@ func (d *disk) crash() {
 func (d *disk) Start(epoch uint64) (replication.Start, error) {
 	i := &d.image
 	i.epochs = append(i.epochs, replication.Epoch{ID: epoch, Start: i.last})
-	s := replication.Start{Epochs: slices.Clone(i.epochs), Cursors: slices.Clone(i.cursors), Last: i.last, Purged: i.purged}
+	s := replication.Start{Epochs: slices.Clone(i.epochs), Cursors: slices.Clone(i.cursors), Last: i.last, Purged: i.purged, HasJoined: i.hasJoined}
 	for _, c := range i.items {
 		s.Clock = max(s.Clock, c.Version())
 	}
@@ -270,6 +273,7 @@ func (t *transaction) keyOf(id string) (key merge.Key, found bool) {
 // note keeps the state before a change.
 func (t *transaction) note(f former) {
 	f.commit, f.last, f.purged, f.quarantine, f.undo = t.commits, t.image.last, t.image.purged, t.image.quarantine, t.image.undo
+	f.hasJoined = t.image.hasJoined
 	t.unsynced = append(t.unsynced, f)
 }
 
@@ -327,6 +331,15 @@ func (t *transaction) SetPurged(c change) error {
 	t.image.purged = max(t.image.purged, c.Seq)
 	if t.twin != nil {
 		t.twin.check(t.twin.tx.SetPurged(c))
+	}
+	return nil
+}
+
+func (t *transaction) SetJoined() error {
+	t.note(former{})
+	t.image.hasJoined = true
+	if t.twin != nil {
+		t.twin.check(t.twin.tx.SetJoined())
 	}
 	return nil
 }

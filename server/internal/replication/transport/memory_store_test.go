@@ -158,6 +158,7 @@ func (t *memoryTx) SetCursor(c replication.Cursor) error {
 
 func (*memoryTx) Quarantine(replication.Quarantined) error { return nil }
 func (*memoryTx) Release(merge.Item) error                 { return nil }
+func (*memoryTx) SetJoined() error                         { return nil }
 func (*memoryTx) SetPurged(replication.Change) error       { return nil }
 func (*memoryTx) AddUndo(replication.UndoEntry) error      { return nil }
 func (*memoryTx) TrimUndo(int64, int) (int64, error)       { return 0, nil }

@@ -67,6 +67,7 @@ type Status struct {
 	Rejected                  int64         // connections of strangers
 	ClockOffset               time.Duration // of the cluster's clock
 	IsClockReliable           bool          // see Driver.Now
+	IsJoining                 bool          // see replication.Start.HasJoined
 	Needed                    int           // copies of an acknowledged write
 }
 
@@ -80,6 +81,7 @@ func (d *Driver) Status() Status {
 		Waiting: node.Waiting, Undone: node.Undone, Repaired: node.Repaired, Rejected: d.rejected.Load(),
 		Met: d.counts.met.Load(), Timeout: d.counts.timeout.Load(), Unreachable: d.counts.unreachable.Load(),
 		ClockOffset: time.Duration(clock.start-now.Wall) + now.Elapsed, IsClockReliable: clock.isReliable, Needed: d.Needed(),
+		IsJoining: node.IsJoining,
 	}
 	for i, p := range d.peers {
 		p.lag.update(now.Elapsed, node.Last, node.Peers[i])

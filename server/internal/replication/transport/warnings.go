@@ -15,6 +15,8 @@ type warnings struct {
 	clockDiffers  bool
 	clockUnknown  bool
 	repaired      int64
+	uncounted     int64
+	uncountedAt   time.Duration // when that was last logged
 	quarantinedAt time.Duration // when a quarantine was last logged
 }
 
@@ -36,6 +38,11 @@ func (d *Driver) checkHealth(now replication.Time, status replication.NodeStatus
 	if status.Repaired > w.repaired {
 		log.Warn(fmt.Sprintf("replication: sent %d rows again that a comparison found missing on peers", status.Repaired-w.repaired))
 		w.repaired = status.Repaired
+	}
+	if status.Uncounted > w.uncounted && (w.uncountedAt == 0 || now.Elapsed-w.uncountedAt >= rejectionInterval) {
+		log.Warn(fmt.Sprintf("replication: refused %d updates, because a node with a new disk has not caught up with all peers; "+
+			"start or replace the missing nodes", status.Uncounted-w.uncounted))
+		w.uncounted, w.uncountedAt = status.Uncounted, now.Elapsed
 	}
 }
 

@@ -107,6 +107,7 @@ func testUpgrade(t *testing.T, databaseURL string) {
 		CREATE INDEX aliases_title ON aliases (title);
 		DROP TABLE undo_log;
 		ALTER TABLE records DROP COLUMN details;
+		ALTER TABLE node DROP COLUMN joined;
 		UPDATE memories SET words = 'content';
 		UPDATE schema_version SET version = 4`)
 	s = open(t, databaseURL)

@@ -133,6 +133,13 @@ func (t *tx) SetPurged(c replication.Change) error {
 	return t.err
 }
 
+// SetJoined sets replication.Start.HasJoined.
+func (t *tx) SetJoined() error {
+	t.writes++
+	t.exec("UPDATE node SET joined = true")
+	return t.err
+}
+
 func scanQuarantined(rows pgx.Rows) (q replication.Quarantined, err error) {
 	item := ""
 	if err = rows.Scan(&item, &q.Reason); err == nil {

@@ -100,6 +100,9 @@ func (t *tx) readStart() (start replication.Start, err error) {
 	if err == nil {
 		start.Purged, err = queryValue[int64](t.query, "SELECT purged FROM node")
 	}
+	if err == nil {
+		start.HasJoined, err = queryValue[bool](t.query, "SELECT joined FROM node")
+	}
 	if err != nil {
 		return start, fmt.Errorf("starting an epoch: %w", err)
 	}

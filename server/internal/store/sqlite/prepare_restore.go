@@ -12,8 +12,9 @@ import (
 )
 
 // PrepareRestore turns an unused copy of a database into the database of a new node. It checks the copy,
-// upgrades its schema, and gives the node a new id, because the original may still run. It returns
-// *schema.UnsupportedError for a schema that it cannot upgrade. The result is durable.
+// upgrades its schema, and gives the node a new id, because the original may still run. The node must join
+// its cluster again, because it lacks the changes since the copy. It returns *schema.UnsupportedError for a
+// schema that it cannot upgrade. The result is durable.
 func PrepareRestore(ctx context.Context, path string) error {
 	return editOffline(ctx, path, func(conn *sqlite.Conn) error {
 		for _, step := range []func(*sqlite.Conn) error{checkIntegrity, checkNotEmpty, schema.Migrate, renameNode} {
@@ -39,7 +40,7 @@ func checkNotEmpty(conn *sqlite.Conn) error {
 }
 
 func renameNode(conn *sqlite.Conn) error {
-	err := sqlitex.ExecuteTransient(conn, "UPDATE node SET id = ?", &sqlitex.ExecOptions{Args: []any{rand.Text()}})
+	err := sqlitex.ExecuteTransient(conn, "UPDATE node SET id = ?, joined = 0", &sqlitex.ExecOptions{Args: []any{rand.Text()}})
 	if err != nil {
 		return fmt.Errorf("naming the node: %w", err)
 	}

@@ -43,6 +43,15 @@ func (t *tx) SetPurged(c replication.Change) error {
 	return nil
 }
 
+// SetJoined sets replication.Start.HasJoined.
+func (t *tx) SetJoined() error {
+	t.writes++
+	if err := run(t.conn, "UPDATE node SET joined = 1", nil); err != nil {
+		return fmt.Errorf("noting that the node has joined: %w", err)
+	}
+	return nil
+}
+
 // Deleted returns items that were deleted before a time.
 func (s *Store) Deleted(before int64, limit int) (found []replication.Change, err error) {
 	err = s.readers.read(context.Background(), func(conn *connection) error {

@@ -109,7 +109,10 @@ func readStart(conn *connection, s state) (start replication.Start, err error) {
 		})
 	}
 	if err == nil {
-		start.Purged, err = queryInt(conn, "SELECT purged FROM node")
+		err = run(conn, "SELECT purged, joined FROM node", func(stmt *sqlite.Stmt) error {
+			start.Purged, start.HasJoined = stmt.ColumnInt64(0), stmt.ColumnBool(1)
+			return nil
+		})
 	}
 	if err != nil {
 		return start, fmt.Errorf("reading the epochs: %w", err)

@@ -233,6 +233,15 @@ func testQuarantine(t *testing.T, open OpenFunc) {
 	must(t, 0, create())
 }
 
+func testJoined(t *testing.T, open OpenFunc) {
+	s := newStore(t, open)
+	started, err := s.Start(9)
+	diff(t, "a new store has joined", false, must(t, started, err).HasJoined)
+	must(t, 0, s.Update(replication.Tx.SetJoined))
+	started, err = s.Start(10)
+	diff(t, "has joined", true, must(t, started, err).HasJoined)
+}
+
 // testPurge removes the traces of deletions like package replication.
 func testPurge(t *testing.T, open OpenFunc) {
 	s := newStore(t, open)

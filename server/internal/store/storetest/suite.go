@@ -52,6 +52,7 @@ func Run(t *testing.T, open OpenFunc) {
 		{"undo log of clients", testUndoOfClients},
 		{"withdrawn record", testWithdrawnRecord},
 		{"purge", testPurge},
+		{"joined", testJoined},
 		{"observer", testObserver},
 		{"aliases", testAliases},
 		{"convergence", testConvergence},
