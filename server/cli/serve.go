@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/server"
 	"chaosctl/server/internal/access"
+	"chaosctl/server/internal/store/sqlite/pagepool"
 )
 
 const apiKeyVariable = "AI_MEMORY_API_KEY"
@@ -94,6 +95,7 @@ func allowHostFlag() cli.Flag {
 }
 
 func serve(c *cli.Context) error {
+	_ = pagepool.Install() // without it, caches only take more memory
 	if os.Getenv("GOGC") == "" {
 		limitGarbage()
 	}

@@ -12,7 +12,36 @@ import (
 // after each use, and then SQLite plans many statements again: 30 µs instead of 3 µs for a look-up.
 type connection struct {
 	*sqlite.Conn
-	prepared map[string]*sqlite.Stmt // by query
+	prepared map[string]*statement // by query
+}
+
+// statement is a prepared statement. Its parameters keep their values between calls.
+type statement struct {
+	*sqlite.Stmt
+	texts []shortText // by parameter, from 1
+}
+
+// shortText is the value of a parameter, or zero if that is another one. Tiers, tags and namespaces mostly repeat, and SQLite would
+// allocate memory for each of them again.
+type shortText struct {
+	bytes  [30]byte
+	length uint8
+	isSet  bool
+}
+
+// isBound reports whether a parameter has a value already. Otherwise, the caller must bind it.
+func (s *statement) isBound(param int, value any) bool {
+	known := &s.texts[param]
+	text, isText := value.(string)
+	switch {
+	case !isText || len(text) > len(known.bytes):
+		known.isSet = false
+	case known.isSet && string(known.bytes[:known.length]) == text:
+		return true
+	default:
+		known.length, known.isSet = uint8(copy(known.bytes[:], text)), true //nolint:gosec // it is short
+	}
+	return false
 }
 
 // run executes a cached statement and calls row for each result row. The query must contain
@@ -26,7 +55,7 @@ func run(c *connection, query string, row func(*sqlite.Stmt) error, args ...any)
 // A call is one execution of a cached statement. It gets its parameters in several steps. Errors are returned by run.
 type call struct {
 	query string
-	stmt  *sqlite.Stmt
+	stmt  *statement
 	bound int
 	err   error
 }
@@ -39,10 +68,10 @@ func (c *connection) call(query string) call {
 // bind sets the next parameters.
 func (c *call) bind(args ...any) {
 	for _, arg := range args {
-		if c.bound++; c.err != nil || c.bound > c.stmt.BindParamCount() {
+		if c.bound++; c.err != nil || c.bound >= len(c.stmt.texts) || c.stmt.isBound(c.bound, arg) {
 			continue
 		}
-		if err := bind(c.stmt, c.bound, arg); err != nil {
+		if err := bind(c.stmt.Stmt, c.bound, arg); err != nil {
 			c.err = fmt.Errorf("%w of %q", err, c.query)
 		}
 	}
@@ -70,13 +99,13 @@ func (c *call) run(row func(*sqlite.Stmt) error) (err error) {
 		if row == nil {
 			continue
 		}
-		if err := row(stmt); err != nil {
+		if err := row(stmt.Stmt); err != nil {
 			return err
 		}
 	}
 }
 
-func (c *connection) statement(query string) (*sqlite.Stmt, error) {
+func (c *connection) statement(query string) (*statement, error) {
 	if stmt, ok := c.prepared[query]; ok {
 		return stmt, nil
 	}
@@ -84,8 +113,8 @@ func (c *connection) statement(query string) (*sqlite.Stmt, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.prepared[query] = stmt
-	return stmt, nil
+	c.prepared[query] = &statement{stmt, make([]shortText, stmt.BindParamCount()+1)}
+	return c.prepared[query], nil
 }
 
 func bind(stmt *sqlite.Stmt, param int, value any) error {

@@ -80,7 +80,7 @@ func fill(ctx context.Context, path string, items iter.Seq2[[]replication.Change
 	if err != nil {
 		return err
 	}
-	conn := &connection{Conn: opened, prepared: map[string]*sqlite.Stmt{}}
+	conn := &connection{Conn: opened, prepared: map[string]*statement{}}
 	defer func() { err = errors.Join(err, conn.Close()) }()
 	if err := executeAll(conn.Conn, "PRAGMA journal_mode = OFF", "PRAGMA synchronous = OFF", "PRAGMA locking_mode = EXCLUSIVE",
 		"PRAGMA cache_size = -32768", "BEGIN"); err != nil {

@@ -78,7 +78,7 @@ func connect(path string) (*connection, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connecting: %w", err)
 	}
-	conn := &connection{Conn: opened, prepared: map[string]*sqlite.Stmt{}}
+	conn := &connection{Conn: opened, prepared: map[string]*statement{}}
 	conn.SetBusyTimeout(busyTimeout)
 	if err := executeAll(opened, "PRAGMA synchronous = FULL", useShortLog); err != nil {
 		return nil, errors.Join(err, conn.Close())

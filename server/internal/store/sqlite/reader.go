@@ -119,7 +119,7 @@ func beginReading(path string, flags sqlite.OpenFlags) (conn *connection, isNewe
 	if err != nil {
 		return nil, false, errors.Join(err, opened.Close())
 	}
-	return &connection{Conn: opened, prepared: map[string]*sqlite.Stmt{}}, isNewest, nil
+	return &connection{Conn: opened, prepared: map[string]*statement{}}, isNewest, nil
 }
 
 // Dump returns all items, as Store.Dump does.

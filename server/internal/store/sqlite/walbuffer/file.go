@@ -7,6 +7,8 @@ import (
 	sys "golang.org/x/sys/unix"
 	"modernc.org/libc"
 	sqlite3 "modernc.org/sqlite/lib"
+
+	"chaosctl/server/internal/store/sqlite/cmemory"
 )
 
 const (
@@ -40,17 +42,17 @@ type (
 )
 
 func newLogFile(unix uintptr) logFile {
-	f := logFile{Tsqlite3_io_methods: *at[sqlite3.Tsqlite3_io_methods](unix), unix: unix}
-	setMethod[writeFunc](&f.FxWrite, write)
-	setMethod[syncFunc](&f.FxSync, syncLog)
-	setMethod[closeFunc](&f.FxClose, closeLog)
+	f := logFile{Tsqlite3_io_methods: *cmemory.At[sqlite3.Tsqlite3_io_methods](unix), unix: unix}
+	cmemory.SetMethod[writeFunc](&f.FxWrite, write)
+	cmemory.SetMethod[syncFunc](&f.FxSync, syncLog)
+	cmemory.SetMethod[closeFunc](&f.FxClose, closeLog)
 	return f
 }
 
 // find returns the buffer of a file and the methods of the VFS "unix".
 func find(file uintptr) (*logFile, *sqlite3.Tsqlite3_io_methods) {
-	f := at[logFile](at[sqlite3.Tsqlite3_file](file).FpMethods)
-	return f, at[sqlite3.Tsqlite3_io_methods](f.unix)
+	f := cmemory.At[logFile](cmemory.At[sqlite3.Tsqlite3_file](file).FpMethods)
+	return f, cmemory.At[sqlite3.Tsqlite3_io_methods](f.unix)
 }
 
 func write(tls *libc.TLS, file, data uintptr, amount int32, offset int64) int32 {
@@ -64,7 +66,7 @@ func write(tls *libc.TLS, file, data uintptr, amount int32, offset int64) int32 
 		f.buffer = libc.Xmalloc(tls, capacity)
 	}
 	if f.buffer == 0 || amount > capacity {
-		return method[writeFunc](&unix.FxWrite)(tls, file, data, amount, offset)
+		return cmemory.Method[writeFunc](&unix.FxWrite)(tls, file, data, amount, offset)
 	}
 	if f.length == 0 {
 		f.offset = offset
@@ -72,10 +74,10 @@ func write(tls *libc.TLS, file, data uintptr, amount int32, offset int64) int32 
 	if offset == 0 {
 		f.size = 0 // another process may have emptied the file
 	}
-	copy(unsafe.Slice(at[byte](f.buffer+uintptr(f.length)), amount), unsafe.Slice(at[byte](data), amount))
+	copy(unsafe.Slice(cmemory.At[byte](f.buffer+uintptr(f.length)), amount), unsafe.Slice(cmemory.At[byte](data), amount))
 	f.length += amount
 	if amount == frameHeader {
-		f.endsWithNextPage = *at[uint32](data + sizeInHeader) != 0
+		f.endsWithNextPage = *cmemory.At[uint32](data + sizeInHeader) != 0
 		return sqlite3.SQLITE_OK
 	}
 	if f.endsWithNextPage {
@@ -91,11 +93,11 @@ func (f *logFile) grow(tls *libc.TLS, file uintptr) {
 	if f.size >= f.end {
 		return
 	}
-	unix := at[sqlite3.Tsqlite3_io_methods](f.unix)
-	if method[sizeFunc](&unix.FxFileSize)(tls, file, f.buffer) != sqlite3.SQLITE_OK {
+	unix := cmemory.At[sqlite3.Tsqlite3_io_methods](f.unix)
+	if cmemory.Method[sizeFunc](&unix.FxFileSize)(tls, file, f.buffer) != sqlite3.SQLITE_OK {
 		return
 	}
-	if f.size = *at[int64](f.buffer); f.size > f.end {
+	if f.size = *cmemory.At[int64](f.buffer); f.size > f.end {
 		return
 	}
 	f.size += writeZeros(file, f.size)
@@ -105,7 +107,7 @@ func (f *logFile) grow(tls *libc.TLS, file uintptr) {
 func writeZeros(file uintptr, offset int64) int64 {
 	const part = 16 << 10
 	parts := slices.Repeat([][]byte{make([]byte, part)}, growth/part)
-	written, _ := sys.Pwritev(int(at[sqlite3.TunixFile](file).Fh), parts, offset)
+	written, _ := sys.Pwritev(int(cmemory.At[sqlite3.TunixFile](file).Fh), parts, offset)
 	return int64(max(0, written))
 }
 
@@ -116,8 +118,8 @@ func (f *logFile) flush(tls *libc.TLS, file uintptr) int32 {
 	}
 	length := f.length
 	f.length, f.end = 0, f.offset+int64(length)
-	unix := at[sqlite3.Tsqlite3_io_methods](f.unix)
-	return method[writeFunc](&unix.FxWrite)(tls, file, f.buffer, length, f.offset)
+	unix := cmemory.At[sqlite3.Tsqlite3_io_methods](f.unix)
+	return cmemory.Method[writeFunc](&unix.FxWrite)(tls, file, f.buffer, length, f.offset)
 }
 
 func syncLog(tls *libc.TLS, file uintptr, flags int32) int32 {
@@ -126,12 +128,12 @@ func syncLog(tls *libc.TLS, file uintptr, flags int32) int32 {
 		return code
 	}
 	f.grow(tls, file)
-	return method[syncFunc](&unix.FxSync)(tls, file, flags)
+	return cmemory.Method[syncFunc](&unix.FxSync)(tls, file, flags)
 }
 
 func closeLog(tls *libc.TLS, file uintptr) int32 {
 	f, unix := find(file)
 	libc.Xfree(tls, f.buffer)
 	f.buffer = 0
-	return method[closeFunc](&unix.FxClose)(tls, file)
+	return cmemory.Method[closeFunc](&unix.FxClose)(tls, file)
 }

@@ -14,6 +14,8 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 	"zombiezen.com/go/sqlite"
 	"zombiezen.com/go/sqlite/sqlitex"
+
+	"chaosctl/server/internal/store/sqlite/cmemory"
 )
 
 const vfsName = "walbuffer"
@@ -52,25 +54,16 @@ func register() error {
 	if memory == 0 || err != nil {
 		return errors.New("registering a VFS: out of memory")
 	}
-	v := at[vfs](memory)
-	v.Tsqlite3_vfs, v.unix = *at[sqlite3.Tsqlite3_vfs](unix), unix
+	v := cmemory.At[vfs](memory)
+	v.Tsqlite3_vfs, v.unix = *cmemory.At[sqlite3.Tsqlite3_vfs](unix), unix
 	v.FpNext, v.FzName = 0, name
 	v.FszOsFile += int32(unsafe.Sizeof(logFile{}))
-	setMethod[openFunc](&v.FxOpen, open)
+	cmemory.SetMethod[openFunc](&v.FxOpen, open)
 	if code := sqlite3.Xsqlite3_vfs_register(tls, memory, 0); code != sqlite3.SQLITE_OK {
 		return fmt.Errorf("registering a VFS: SQLite error %d", code)
 	}
 	return nil
 }
-
-// at returns a structure in the memory of SQLite, which Go does not manage.
-func at[T any](address uintptr) *T { return *(**T)(unsafe.Pointer(&address)) }
-
-// method returns a function that a structure of SQLite refers to.
-func method[F any](address *uintptr) F { return *(*F)(unsafe.Pointer(address)) }
-
-// setMethod makes a structure of SQLite refer to a function, which must not be a closure.
-func setMethod[F any](address *uintptr, f F) { *(*F)(unsafe.Pointer(address)) = f }
 
 type vfs struct {
 	sqlite3.Tsqlite3_vfs
@@ -81,14 +74,14 @@ type openFunc = func(tls *libc.TLS, vfs, path, file uintptr, flags int32, outFla
 
 // open opens any file. Only the write-ahead log gets a buffer.
 func open(tls *libc.TLS, v, path, file uintptr, flags int32, outFlags uintptr) int32 {
-	unix := at[sqlite3.Tsqlite3_vfs](at[vfs](v).unix)
-	code := method[openFunc](&unix.FxOpen)(tls, v, path, file, flags, outFlags)
+	unix := cmemory.At[sqlite3.Tsqlite3_vfs](cmemory.At[vfs](v).unix)
+	code := cmemory.Method[openFunc](&unix.FxOpen)(tls, v, path, file, flags, outFlags)
 	if code != sqlite3.SQLITE_OK || flags&sqlite3.SQLITE_OPEN_WAL == 0 {
 		return code
 	}
-	methods := &at[sqlite3.Tsqlite3_file](file).FpMethods
+	methods := &cmemory.At[sqlite3.Tsqlite3_file](file).FpMethods
 	buffered := file + uintptr(unix.FszOsFile)
-	*at[logFile](buffered) = newLogFile(*methods)
+	*cmemory.At[logFile](buffered) = newLogFile(*methods)
 	*methods = buffered
 	return code
 }
