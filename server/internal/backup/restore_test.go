@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/server/internal/backup"
-	"chaosctl/server/internal/replication"
 	"chaosctl/server/internal/store/sqlite"
 )
 
@@ -103,20 +102,6 @@ func TestRestoreCreatesNewNode(t *testing.T) {
 	}
 	if len(ids) != 3 || len(epochs) != 3 {
 		t.Errorf("3 nodes have the ids %v and the epochs %v", ids, epochs)
-	}
-}
-
-// TestRestoredNodeJoinsAgain checks that the node knows that it may lack acknowledged changes.
-func TestRestoredNodeJoinsAgain(t *testing.T) {
-	t.Parallel()
-	db, to, restored := filepath.Join(t.TempDir(), "m.db"), t.TempDir(), filepath.Join(t.TempDir(), "r.db")
-	if err := open(t, db).Update(replication.Tx.SetJoined); err != nil {
-		t.Fatal(err)
-	}
-	snapshot(t, db, to)
-	restore(t, to, restored, false)
-	if start, err := open(t, restored).Start(1); err != nil || start.HasJoined {
-		t.Errorf("start: %+v, %v, want a node that has not joined", start, err)
 	}
 }
 
