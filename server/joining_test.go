@@ -64,6 +64,15 @@ func TestJoinedNodeCounts(t *testing.T) {
 	nodes[0].put(t, id, map[string]any{"content": "second"}).want(t, "update after the restart", 200, nil)
 }
 
+// TestNewNodeWithLegacyPeer has a peer of version 0.6.0 and one that never started.
+func TestNewNodeWithLegacyPeer(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.setPeers(2, convergenceTimeout, newStubPeer(t, acknowledge).URL, newNode(t).base)
+	n.start(t)
+	n.put(t, n.create(t, "one").id(t), map[string]any{"content": "new"}).want(t, "update", 200, nil)
+}
+
 // TestNewClusterWithoutOneNode has a node that never started, so no node can join.
 func TestNewClusterWithoutOneNode(t *testing.T) {
 	t.Parallel()

@@ -33,7 +33,7 @@ func (n *Node) joinIfComplete() {
 }
 
 // owesCursor reports whether the peer may be joining, and has yet to learn that it has the changes that it waits for.
-func (s *sender) owesCursor() bool { return s.told.All < s.node.owed && s.own >= s.live }
+func (s *sender) owesCursor() bool { return s.isReady() && s.told.All < s.node.owed && s.own >= s.live }
 
 // countCopies returns the number of copies that count for a write. Those of joining nodes count if no node is missing, or if
 // all of them are joining, as in a new cluster of which a node has never started.

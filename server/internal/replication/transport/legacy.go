@@ -198,6 +198,7 @@ func (l *legacyPeer) push(ctx context.Context, id replication.Conn, batch []*rep
 	} else {
 		l.peer.legacy.stored(last.Cursor)
 	}
-	l.driver.received(id, &replication.Ack{Number: last.Number, Quarantined: missing})
+	// The peer knows no deletions. So its copy counts as that of this node does, and makes no difference to which others count.
+	l.driver.received(id, &replication.Ack{Number: last.Number, Quarantined: missing, IsJoining: l.driver.Status().IsJoining})
 	return err
 }
