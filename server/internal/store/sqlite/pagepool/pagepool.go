@@ -1,5 +1,5 @@
 // Package pagepool gives SQLite the memory for its cached pages. A page with its header is a little larger than 4 KiB, which the
-// standard allocator rounds up to 8 KiB. The pool halves that, so a cache also fills faster and fits better into the processor's.
+// standard allocator rounds up to 8 KiB. A slot of the pool has about half that size.
 package pagepool
 
 import (
