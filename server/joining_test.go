@@ -82,3 +82,27 @@ func TestNewClusterWithoutOneNode(t *testing.T) {
 		n.put(t, id, map[string]any{"content": n.base}).want(t, "update", 200, nil)
 	}
 }
+
+// TestNewClusterLosesNode stops a node that only one of the others has reached. So that one has joined, and the other one has not.
+func TestNewClusterLosesNode(t *testing.T) {
+	t.Parallel()
+	nodes := newCluster(t, 3, 2, convergenceTimeout)
+	joined, joining, lost := nodes[0], nodes[1], nodes[2]
+	joining.setPeers(2, convergenceTimeout, joined.base, newNode(t).base)
+	startAll(t, nodes)
+	id := joined.create(t, "one").id(t)
+	waitForMemories(t, convergenceTimeout, 1, nodes...)
+	joined.waitUntilJoined(t)
+	lost.shutDown(t)
+	update := func(when string) {
+		t.Helper()
+		joined.put(t, id, map[string]any{"content": "first " + when}).want(t, "update on the joined node "+when, 200, nil)
+		joining.put(t, id, map[string]any{"content": "second " + when}).want(t, "update on the joining node "+when, 200, nil)
+	}
+	update("at once")
+	for name, n := range map[string]*node{"joined": joined, "joining": joining} {
+		n.shutDown(t)
+		n.start(t)
+		update("after a restart of the " + name + " node")
+	}
+}

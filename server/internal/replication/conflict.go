@@ -17,8 +17,8 @@ func (n *Node) acknowledged(now Time, s *sender, m *Ack) {
 		}
 		w.judged |= bit
 		w.answered = true
-		if m.IsJoining {
-			w.joining |= bit
+		if s.isIncomplete {
+			w.doubtful |= bit
 		}
 		switch {
 		case slices.ContainsFunc(w.edits, func(e *edit) bool { return slices.Contains(m.Quarantined, e.after.Key) }):

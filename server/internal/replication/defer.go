@@ -16,15 +16,15 @@ func (n *Node) chooseSpares() {
 		}
 	}
 	slices.SortStableFunc(live, func(a, b *sender) int {
-		if a.isJoining && !b.isJoining {
+		if a.isIncomplete && !b.isIncomplete {
 			return 1
-		} else if b.isJoining && !a.isJoining {
+		} else if b.isIncomplete && !a.isIncomplete {
 			return -1
 		}
 		return cmp.Or(cmp.Compare(a.pending, b.pending), cmp.Compare(a.longest, b.longest))
 	})
 	needed := n.options.Writes - 1
-	if n.isJoining && needed > 0 {
+	if n.isIncomplete() && needed > 0 {
 		needed++
 	}
 	for i, s := range live {

@@ -28,7 +28,7 @@ func TestSpares(t *testing.T) {
 	} {
 		n := New(Options{Peers: 3, Writes: test.writes}, Start{Epochs: []Epoch{{ID: 1}}, HasJoined: !test.joining[3]})
 		for i := range n.peers {
-			n.peers[i].sender = &sender{node: n, pending: test.pending[i], isJoining: test.joining[i], probe: probe{longest: test.longest[i]}}
+			n.peers[i].sender = &sender{node: n, pending: test.pending[i], isIncomplete: test.joining[i], probe: probe{longest: test.longest[i]}}
 		}
 		n.chooseSpares()
 		var got [3]bool

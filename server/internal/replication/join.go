@@ -8,24 +8,53 @@ import (
 // joining is the state of a node with a new disk, until it has merged the logs of all peers. Its former disk may have had an
 // acknowledged deletion that only absent nodes still know. An update of that memory would lose later, so the copy of a
 // joining node does not count for updates.
+//
+// If as many nodes are joining together as a write needs, the cluster is new. These nodes are its founders. They had no former
+// disks, so their copies count, also if another node goes before all of them have its log.
 type joining struct {
 	isJoining bool
-	isStored  bool  // that this node has joined, or a transaction is doing that
-	owed      int64 // number of the last change that a joining peer waits for
-	uncounted int64 // writes that were refused because the copies of joining nodes do not count
+	isFounder bool
+	isStored  bool     // that the copies of this node count, or a transaction is doing that
+	newcomers []uint64 // epochs of the nodes that were joining at the same time as this one
+	owed      int64    // number of the last change that a joining peer waits for
+	uncounted int64    // writes that were refused because the copies of joining nodes do not count
 }
 
-// joinIfComplete ends joining if this node has all changes that its peers had when they answered Hello.
+// isIncomplete reports whether this node may lack acknowledged changes that its former disk had.
+func (j *joining) isIncomplete() bool { return j.isJoining && !j.isFounder }
+
+// metJoining is called with the epoch of another node that says it is joining.
+func (j *joining) metJoining(epoch uint64) {
+	if j.isJoining && !slices.Contains(j.newcomers, epoch) {
+		j.newcomers = append(j.newcomers, epoch)
+	}
+}
+
+func (j *joining) isNewcomer(p peer) bool {
+	return !p.ignored && len(p.epochs) > 0 && slices.Contains(j.newcomers, p.epochs[len(p.epochs)-1].ID)
+}
+
+// isOtherFounder reports whether this node has founded the cluster with a peer. The peer may not know that yet.
+func (j *joining) isOtherFounder(p peer) bool { return j.isFounder && j.isNewcomer(p) }
+
+// joinIfComplete ends joining if this node has all changes that its peers had when they answered Hello. It stores that the
+// copies of this node count, as soon as they do.
 func (n *Node) joinIfComplete() {
-	if n.isStored || n.options.Peers == 0 {
+	if n.isJoining {
+		this := remote{cursors: n.cursors}
+		newcomers, lacksChanges := 1, false
+		for _, p := range n.members() {
+			if n.isNewcomer(p) {
+				newcomers++
+			}
+			lacksChanges = lacksChanges || !p.ignored && (p.epochs == nil || this.position(p.epochs).All < p.last)
+		}
+		n.isJoining, n.isFounder = lacksChanges, n.isFounder || newcomers >= n.options.Writes
+	}
+	if n.isStored || n.isIncomplete() || n.options.Peers == 0 {
 		return
 	}
-	this := remote{cursors: n.cursors}
-	lacksChanges := func(p peer) bool { return !p.ignored && (p.epochs == nil || this.position(p.epochs).All < p.last) }
-	if n.isJoining && slices.ContainsFunc(n.members(), lacksChanges) {
-		return
-	}
-	n.isJoining, n.isStored = false, true
+	n.isStored = true
 	n.run(func(store Store) func(Time) {
 		err := store.Update(Tx.SetJoined)
 		return func(Time) { n.isStored = err == nil }
@@ -35,17 +64,16 @@ func (n *Node) joinIfComplete() {
 // owesCursor reports whether the peer may be joining, and has yet to learn that it has the changes that it waits for.
 func (s *sender) owesCursor() bool { return s.isReady() && s.told.All < s.node.owed && s.own >= s.live }
 
-// countCopies returns the number of copies that count for a write. Those of joining nodes count if no node is missing, or if
-// all of them are joining, as in a new cluster of which a node has never started.
+// countCopies returns the number of copies that count for a write. Those of incomplete nodes count if no node is missing.
 func (n *Node) countCopies(w *write) int {
-	all, joined := 1+bits.OnesCount64(w.copies), bits.OnesCount64(w.copies&^w.joining)
-	if !n.isJoining {
-		joined++
+	all, complete := 1+bits.OnesCount64(w.copies), bits.OnesCount64(w.copies&^w.doubtful)
+	if !n.isIncomplete() {
+		complete++
 	}
-	if joined == all || joined == 0 || all > n.options.Peers || !slices.ContainsFunc(w.edits, (*edit).isUpdate) {
+	if complete == all || all > n.options.Peers || !slices.ContainsFunc(w.edits, (*edit).isUpdate) {
 		return all
 	}
-	return joined
+	return max(1, complete) // one suffices only if writes need no peers
 }
 
 func (e *edit) isUpdate() bool { return e.after.Memory != nil && e.after.Life == e.before.Life }

@@ -29,6 +29,8 @@ type Welcome struct {
 	Wall     int64    `json:"wall"`               // as in Pong
 	Last     int64    `json:"last"`               // number of the receiver's last change
 	IsEmpty  bool     `json:"is_empty,omitempty"` // the receiver has removed its items, and needs all of the sender's
+
+	IsJoining bool `json:"is_joining,omitempty"` // as in Hello
 }
 
 // Changes are items from the sender's log.
@@ -49,7 +51,8 @@ type Ack struct {
 	// that had ended here, it has the former state: see merge.HasEnded.
 	Superseded  []merge.Item `json:"superseded,omitempty"`
 	Quarantined []merge.Key  `json:"quarantined,omitempty"`
-	IsJoining   bool         `json:"is_joining,omitempty"` // as in Hello, before the merge
+	// IsIncomplete is set if the receiver was joining before the merge, and not as a founder of the cluster.
+	IsIncomplete bool `json:"is_incomplete,omitempty"`
 }
 
 // Ping measures the round trip and the clock difference, and detects broken connections.

@@ -134,10 +134,11 @@ func (r *receiver) welcome(now Time, m *Hello, isEmpty bool) {
 	r.epochs = m.Epochs
 	if m.IsJoining {
 		n.owed = n.last
+		n.metJoining(r.epoch())
 	}
 	n.send(r.conn, &Welcome{
 		Protocol: Protocol, Cluster: n.options.Cluster, Epochs: n.epochs, Cursors: n.cursorList(), Wall: now.Wall,
-		Last: n.last, IsEmpty: isEmpty,
+		Last: n.last, IsEmpty: isEmpty, IsJoining: n.isJoining,
 	})
 }
 

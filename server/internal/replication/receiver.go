@@ -87,9 +87,9 @@ func (r *receiver) merge(now Time) {
 	batch := r.waiting
 	r.waiting, r.merging = nil, batch
 	var ack *Ack
-	isJoining := n.isJoining
+	isIncomplete := n.isIncomplete()
 	n.merge(func(tx Tx) error {
-		ack = &Ack{Number: batch[len(batch)-1].Number, IsJoining: isJoining}
+		ack = &Ack{Number: batch[len(batch)-1].Number, IsIncomplete: isIncomplete}
 		return n.mergeBatch(tx, batch, ack)
 	}, func(now Time, err error) {
 		r.merging = nil

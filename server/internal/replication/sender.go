@@ -18,8 +18,8 @@ type sender struct {
 	opened time.Duration // when the peer answered Hello
 	remote remote
 	probe
-	needsAll  bool // see Welcome.IsEmpty
-	isJoining bool // in the last Ack
+	needsAll     bool // see Welcome.IsEmpty
+	isIncomplete bool // at the last Ack
 
 	number  uint64  // of the last Changes
 	frames  []frame // that are not acknowledged, oldest first
@@ -80,6 +80,9 @@ func (s *sender) welcome(now Time, m *Welcome) {
 		p.epochs, p.differs = m.Epochs, true
 	}
 	p.sender, p.last, s.opened = s, m.Last, now.Elapsed
+	if m.IsJoining {
+		n.metJoining(s.remote.epoch())
+	}
 	n.joinIfComplete()
 	s.measure(now, s.pinged, m.Wall)
 	start := s.remote.position(n.epochs)
@@ -181,7 +184,7 @@ func (s *sender) acknowledged(now Time, m *Ack) {
 		s.confirmed = s.frames[0].all
 		s.frames = s.frames[1:]
 	}
-	s.isJoining = m.IsJoining
+	s.isIncomplete = m.IsIncomplete && !n.isOtherFounder(n.peers[s.peer])
 	n.acknowledged(now, s, m)
 	if !s.isLive && s.pending == 0 && s.own >= n.committed {
 		s.goLive()

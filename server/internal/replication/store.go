@@ -60,8 +60,8 @@ type Start struct {
 	Last    int64    // number of the last change
 	Purged  int64    // highest number of a change that was given to Tx.SetPurged
 	Clock   int64    // latest time of any item in Unix nanoseconds; the clock must not go back behind it
-	// HasJoined is false from the creation of the store until the node has merged the logs of all peers. In that time, the node is
-	// joining: it may lack acknowledged changes that its former disk had.
+	// HasJoined is false from the creation of the store until the node has merged the logs of all peers, or has found
+	// that the cluster is new. A node that starts without it is joining: it may lack acknowledged changes that its former disk had.
 	HasJoined bool
 }
 

@@ -22,7 +22,7 @@ type write struct {
 	copies   uint64   // set of the peers that have it
 	denied   uint64   // set of the peers that cannot store it
 	judged   uint64   // set of the peers whose Ack for it was seen
-	joining  uint64   // set of the peers that were joining then
+	doubtful uint64   // set of the peers that were incomplete then: see Ack.IsIncomplete
 	ends     []end    // see there
 	isFinal  bool     // see Node.acknowledge
 	holds    int      // how many calls of Node.restoreEnds it waits for
@@ -182,7 +182,7 @@ func (n *Node) Prepared(now Time, changes []Change) {
 
 // begin starts the wait for a try of the write.
 func (w *write) begin() {
-	w.stage, w.copies, w.denied, w.judged, w.joining, w.isLocal = waiting, 0, 0, 0, 0, true
+	w.stage, w.copies, w.denied, w.judged, w.doubtful, w.isLocal = waiting, 0, 0, 0, 0, true
 	w.ends, w.isFinal, w.isLost = nil, false, false
 	w.try++
 	clear(w.sent)

@@ -42,6 +42,7 @@ type cluster struct {
 	open      int                 // requests without an outcome
 	ids       [len(titles)]string // of the memories with these titles, as the latest answers have them
 	stuck     []*request          // that no node answered
+	needless  []*request          // that were refused without a reason
 	failed    bool                // a disk failed to commit
 	losses    []int64             // times when disks lost synced changes
 	unnoticed []int64             // those of them after which no node can know that copies are missing

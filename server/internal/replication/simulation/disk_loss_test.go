@@ -12,7 +12,7 @@ func (n *node) noteDiskLoss() {
 	c := n.cluster
 	c.losses, n.lostAt = append(c.losses, c.now), c.now
 	// Nodes notice a new disk, unless they may take the cluster for a new one.
-	if n.disk.image.hasJoined || slices.ContainsFunc(c.nodes, func(other *node) bool { return other.lostAt == 0 && !other.disk.hasJoined() }) {
+	if n.disk.image.hasJoined || slices.ContainsFunc(c.nodes, (*node).mayFoundCluster) {
 		c.unnoticed = append(c.unnoticed, c.now)
 	}
 	for _, r := range c.requests {
@@ -20,6 +20,21 @@ func (n *node) noteDiskLoss() {
 		if r.outcome == refused && c.nodes[r.Node%c.Nodes].lostAt > r.start && !slices.ContainsFunc(c.nodes, knowsRefusal) {
 			r.isRefusalLost = true
 		}
+	}
+}
+
+// mayFoundCluster reports whether the node has its first disk and has not caught up with all peers yet.
+func (n *node) mayFoundCluster() bool {
+	return n.lostAt == 0 && (!n.disk.hasJoined() || n.core != nil && n.core.Status(n.time()).IsJoining)
+}
+
+// noteRefusal checks that all copies count in a new cluster, whichever nodes are missing. Only a node that starts again while
+// others join can be taken for one with a replaced disk.
+func (n *node) noteRefusal(r *request) {
+	c := n.cluster
+	hasRestarted := slices.ContainsFunc(c.nodes, func(other *node) bool { return other.run > 1 })
+	if n.core.Status(n.time()).Uncounted > 0 && !hasRestarted && !c.failed {
+		c.needless = append(c.needless, r)
 	}
 }
 

@@ -23,7 +23,7 @@ func Generate(seed uint64) (Config, []Step) {
 	g.titles = 1 + g.IntN(len(titles))
 	g.gap = time.Duration(1+g.IntN(8)) * time.Millisecond / 2
 	g.faults = g.IntN(5)
-	g.at = 5 * time.Millisecond
+	g.at = connectTime
 	switch g.IntN(10) {
 	case 0:
 		g.absence()
@@ -39,6 +39,8 @@ func Generate(seed uint64) (Config, []Step) {
 			g.lostDisks()
 			return g.config, g.steps
 		}
+	case 5:
+		g.earlyFaults()
 	}
 	for range 5 + g.IntN(20) {
 		if g.IntN(10) < g.faults {
@@ -68,6 +70,25 @@ func (g *generator) add(node int, v Verb, argument int) {
 	case 1, 2, 3: // at the same time
 	default:
 		g.at += time.Duration(g.ExpFloat64() * float64(g.gap)).Round(10 * time.Microsecond)
+	}
+}
+
+// earlyFaults begins a history before all nodes have met.
+func (g *generator) earlyFaults() {
+	g.at = 0
+	for range 1 + g.IntN(3) {
+		g.at += time.Duration(g.IntN(60)) * 10 * time.Microsecond
+		node := g.IntN(g.config.Nodes)
+		switch g.IntN(4) {
+		case 0:
+			g.add(node, Isolate, 0)
+		case 1:
+			g.add(node, Deafen, (node+1+g.IntN(g.config.Nodes-1))%g.config.Nodes)
+		case 2:
+			g.add(node, [...]Verb{Crash, Pause}[g.IntN(2)], g.IntN(200))
+		default:
+			g.add(node, Create, g.IntN(g.titles))
+		}
 	}
 }
 

@@ -11,7 +11,10 @@ import (
 	"chaosctl/server/internal/replication"
 )
 
-const restartTime = 10 * time.Millisecond
+const (
+	connectTime = 5 * time.Millisecond // of a new cluster
+	restartTime = 10 * time.Millisecond
+)
 
 // Run executes a history, lets the cluster recover, and returns what went wrong.
 func Run(c Config, steps []Step) error { return run(c, steps, tracer{}) }
@@ -26,7 +29,9 @@ func run(c Config, steps []Step, t tracer) error { return newCluster(c, nil).run
 
 func (c *cluster) run(steps []Step, t tracer) error {
 	c.trace = t
-	c.runUntil(int64(5 * time.Millisecond))
+	if len(steps) == 0 || steps[0].At < 0 {
+		c.runUntil(int64(connectTime))
+	}
 	for i, step := range steps {
 		if step.At < 0 {
 			c.settle()
@@ -38,6 +43,9 @@ func (c *cluster) run(steps []Step, t tracer) error {
 	c.settle()
 	if len(c.stuck) > 0 {
 		return fmt.Errorf("%v was not answered:\n%s", c.stuck[0].Step, c.dump())
+	}
+	if len(c.needless) > 0 {
+		return fmt.Errorf("%v was refused although enough nodes had it, and no disk was lost:\n%s", c.needless[0].Step, c.dump())
 	}
 	if err := c.recover(); err != nil {
 		return err
@@ -291,6 +299,7 @@ func (n *node) decided(d replication.Decision) {
 			n.cluster.finish(r, acknowledged)
 		case replication.Refused:
 			n.cluster.finish(r, refused)
+			n.noteRefusal(r)
 			if r.isNew {
 				n.createRefused(r)
 			}

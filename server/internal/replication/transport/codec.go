@@ -71,7 +71,7 @@ func (e *encoder) append(b []byte, m replication.Message) []byte {
 			b = appendText(b, key.Namespace)
 			b = appendText(b, key.Name)
 		}
-		b = append(b, boolByte(m.IsJoining))
+		b = append(b, boolByte(m.IsIncomplete))
 	case *replication.Hello:
 		b = appendJSON(b, typeHello, m)
 	case *replication.Welcome:
@@ -135,7 +135,7 @@ func decode(messageType byte, content []byte) (replication.Message, error) {
 			key.Kind, key.Namespace, key.Name = memory.RecordKind(d.text()), d.text(), d.text()
 			m.Quarantined = append(m.Quarantined, key)
 		}
-		m.IsJoining = d.rest != "" && d.take(1) == "\x01" // older versions do not send it
+		m.IsIncomplete = d.rest != "" && d.take(1) == "\x01" // older versions do not send it
 		return m, d.err
 	case typeHello:
 		return decodeJSON(content, &replication.Hello{})

@@ -45,7 +45,7 @@ func TestMessagesSurviveEncoding(t *testing.T) {
 		&replication.Changes{Number: 5, Items: items[1:]},
 		&replication.Changes{Number: 6, Items: []merge.Item{}},
 		&replication.Ack{Number: 7, Superseded: items[:1], Quarantined: []merge.Key{items[0].Key, items[3].Key}},
-		&replication.Ack{Number: 8, Superseded: []merge.Item{}, IsJoining: true},
+		&replication.Ack{Number: 8, Superseded: []merge.Item{}, IsIncomplete: true},
 		&replication.Ping{Sent: 8}, &replication.Pong{Sent: 9, Wall: 10},
 		&replication.Compare{Items: []replication.Summary{{Key: items[0].Key, Life: 5, Hash: 1<<64 - 1}}},
 		&replication.Missing{Keys: []merge.Key{items[3].Key}},

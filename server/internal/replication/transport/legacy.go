@@ -160,6 +160,7 @@ func (l *legacyPeer) answer(m replication.Message) replication.Message {
 		return &replication.Welcome{
 			Protocol: replication.Protocol, Cluster: m.Cluster, Epochs: []replication.Epoch{{ID: id.Sum64()}},
 			Cursors: []replication.Cursor{l.peer.legacy.cursor()}, Wall: time.Now().UnixNano(),
+			IsJoining: true, // it knows no deletions, so a new node need not wait for its log
 		}
 	case *replication.Ping:
 		return &replication.Pong{Sent: m.Sent, Wall: time.Now().UnixNano(), Cursors: []replication.Cursor{l.peer.legacy.cursor()}}
@@ -198,7 +199,6 @@ func (l *legacyPeer) push(ctx context.Context, id replication.Conn, batch []*rep
 	} else {
 		l.peer.legacy.stored(last.Cursor)
 	}
-	// The peer knows no deletions. So its copy counts as that of this node does, and makes no difference to which others count.
-	l.driver.received(id, &replication.Ack{Number: last.Number, Quarantined: missing, IsJoining: l.driver.Status().IsJoining})
+	l.driver.received(id, &replication.Ack{Number: last.Number, Quarantined: missing})
 	return err
 }
