@@ -7,10 +7,12 @@ import (
 	"errors"
 	"net"
 	"os"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/shirou/gopsutil/v3/cpu"
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/sandbox"
@@ -123,21 +125,49 @@ func arrival(t *testing.T, control []byte) time.Time {
 	return time.Unix(int64(binary.NativeEndian.Uint64(data)), int64(binary.NativeEndian.Uint64(data[8:])))
 }
 
-// wantDelay checks the median delay of the way there, and the fastest round trip.
-func wantDelay(t *testing.T, what string, pongs []pong, oneWay, roundTrip time.Duration) {
+// wantDelay checks the median delay of the way there, and the fastest round trip. While the host of a virtual machine takes its
+// processors away, not even a real-time thread runs. So a measurement that is too long in such a time is repeated.
+func wantDelay(t *testing.T, what string, ping func() []pong, oneWay, roundTrip time.Duration) {
 	t.Helper()
-	if len(pongs) == 0 {
-		t.Errorf("%s: no answer", what)
+	tolerance := func(want time.Duration) time.Duration { return max(want/10, 2*time.Millisecond) }
+	for deadline := time.Now().Add(30 * time.Second); ; {
+		stolenShare := watchSteal(t)
+		pongs := ping()
+		stolen := stolenShare()
+		if len(pongs) == 0 {
+			t.Errorf("%s: no answer", what)
+			return
+		}
+		slices.SortFunc(pongs, func(a, b pong) int { return cmp.Compare(a.oneWay, b.oneWay) })
+		median := pongs[len(pongs)/2].oneWay
+		fastest := slices.MinFunc(pongs, func(a, b pong) int { return cmp.Compare(a.roundTrip, b.roundTrip) }).roundTrip
+		t.Logf("%s: %d answers; one way %v; fastest round trip %v; steal time %.0f %%", what, len(pongs), median, fastest, 100*stolen)
+		isLate := median > oneWay+tolerance(oneWay) || fastest > roundTrip+tolerance(roundTrip)
+		if isLate && stolen > 0.1 && time.Now().Before(deadline) {
+			continue
+		}
+		for _, d := range []struct{ got, want time.Duration }{{median, oneWay}, {fastest, roundTrip}} {
+			if (d.got - d.want).Abs() > tolerance(d.want) {
+				t.Errorf("%s: delay %v, want %v ± %v", what, d.got, d.want, tolerance(d.want))
+			}
+		}
 		return
 	}
-	slices.SortFunc(pongs, func(a, b pong) int { return cmp.Compare(a.oneWay, b.oneWay) })
-	median := pongs[len(pongs)/2].oneWay
-	fastest := slices.MinFunc(pongs, func(a, b pong) int { return cmp.Compare(a.roundTrip, b.roundTrip) }).roundTrip
-	t.Logf("%s: %d answers; one way %v; fastest round trip %v", what, len(pongs), median, fastest)
-	for _, d := range []struct{ got, want time.Duration }{{median, oneWay}, {fastest, roundTrip}} {
-		if tolerance := max(d.want/10, 2*time.Millisecond); (d.got - d.want).Abs() > tolerance {
-			t.Errorf("%s: delay %v, want %v ± %v", what, d.got, d.want, tolerance)
+}
+
+// watchSteal returns a function that tells which share of the processors' time the host has taken since.
+func watchSteal(t *testing.T) func() float64 {
+	t.Helper()
+	stolenSeconds := func() float64 {
+		times, err := cpu.Times(false)
+		if err != nil || len(times) == 0 {
+			t.Fatalf("read the steal time: %v", err)
 		}
+		return times[0].Steal
+	}
+	start, before := time.Now(), stolenSeconds()
+	return func() float64 {
+		return (stolenSeconds() - before) / time.Since(start).Seconds() / float64(runtime.NumCPU())
 	}
 }
 
@@ -155,14 +185,17 @@ func TestDelay(t *testing.T) {
 	inside(t, func(t *testing.T) {
 		const ms = time.Millisecond
 		n := build(t, 3)
+		ping := func(from, to int) func() []pong {
+			return func() []pong { return n.ping(t, from, to, 50, 2*ms, 100*ms) }
+		}
 		for range 2 { // the second time, the queues exist
 			started := time.Now()
 			d := impaired(t)(n.Delay(t.Context(), node0Links, 20*ms, 0))
 			t.Logf("delayed in %v", time.Since(started))
-			wantDelay(t, "20 ms each way", n.ping(t, 0, 1, 50, 2*ms, 100*ms), 20*ms, 40*ms)
-			wantDelay(t, "the other way", n.ping(t, 1, 0, 50, 2*ms, 100*ms), 20*ms, 40*ms)
-			wantDelay(t, "between other nodes", n.ping(t, 1, 2, 50, 2*ms, 100*ms), 0, 0)
-			wantDelay(t, "from a client", n.ping(t, -1, 0, 50, 2*ms, 100*ms), 0, 0)
+			wantDelay(t, "20 ms each way", ping(0, 1), 20*ms, 40*ms)
+			wantDelay(t, "the other way", ping(1, 0), 20*ms, 40*ms)
+			wantDelay(t, "between other nodes", ping(1, 2), 0, 0)
+			wantDelay(t, "from a client", ping(-1, 0), 0, 0)
 			if packets := dropped(t, d); packets < 100 {
 				t.Errorf("delayed %d packets, want at least 100", packets)
 			}
@@ -170,7 +203,7 @@ func TestDelay(t *testing.T) {
 				t.Errorf("delay the same links twice: error = %v", err)
 			}
 			heal(t, d)
-			wantDelay(t, "healed", n.ping(t, 0, 1, 50, 2*ms, 100*ms), 0, 0)
+			wantDelay(t, "healed", ping(0, 1), 0, 0)
 		}
 		d := impaired(t)(n.Delay(t.Context(), []link{{0, 1}}, 20*ms, 15*ms))
 		pongs := n.ping(t, 0, 1, 200, 2*ms, 100*ms)
@@ -236,12 +269,17 @@ func TestImpairmentsOverlap(t *testing.T) {
 		check := func(what string, lost [2]int, oneWay, roundTrip time.Duration) {
 			t.Helper()
 			const packets = 1000
-			pongs := n.ping(t, 0, 1, packets, 200*time.Microsecond, 200*ms)
-			if got := packets - len(pongs); got < lost[0] || got > lost[1] {
-				t.Errorf("%s: lost %d of %d pings, want %v", what, got, packets, lost)
+			ping := func() []pong {
+				pongs := n.ping(t, 0, 1, packets, 200*time.Microsecond, 200*ms)
+				if got := packets - len(pongs); got < lost[0] || got > lost[1] {
+					t.Errorf("%s: lost %d of %d pings, want %v", what, got, packets, lost)
+				}
+				return pongs
 			}
 			if lost[0] < packets {
-				wantDelay(t, what, pongs, oneWay, roundTrip)
+				wantDelay(t, what, ping, oneWay, roundTrip)
+			} else {
+				ping()
 			}
 		}
 		links := []link{{0, 1}, {1, 0}}
