@@ -90,7 +90,7 @@ func joinDeleted(a, b Item) Item {
 	joined := joinMemories(a.withContent(), b.withContent())
 	deleted := int64(0)
 	for _, i := range [...]Item{a, b} {
-		if i.Memory == nil && (hasAllOf(i.withContent(), joined) || a.Life != b.Life && a.Memory == nil && b.Memory == nil) {
+		if i.Memory == nil && hasAllOf(i.withContent(), joined) {
 			deleted = max(deleted, i.details().Deleted)
 		}
 	}

@@ -18,6 +18,15 @@ func TestDefects(t *testing.T) {
 			0 create a
 			1 create a
 			1 delete a`},
+		"refused deletion and an unanswered one of an older life": {2, `
+			0 create a
+			@20ms 1 deafen 0
+			@20ms 1 deafen 2
+			@21ms 0 create a
+			@25ms 0 isolate
+			@26ms 2 delete a
+			@27ms 1 delete a
+			@40ms 1 crash 300`},
 		"update of a memory whose deletion a new disk lacks": {2, `
 			0 create a
 			@20ms 2 isolate

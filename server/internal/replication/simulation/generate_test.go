@@ -41,6 +41,11 @@ func Generate(seed uint64) (Config, []Step) {
 		}
 	case 5:
 		g.earlyFaults()
+	case 6:
+		if g.IntN(2) == 0 {
+			g.staleWriter()
+			return g.config, g.steps
+		}
 	}
 	for range 5 + g.IntN(20) {
 		if g.IntN(10) < g.faults {
@@ -163,6 +168,29 @@ func (g *generator) lostAnswers() {
 		g.fault()
 		g.add(g.IntN(g.config.Nodes), g.request(), g.IntN(g.titles))
 	}
+}
+
+// staleWriter makes a history in which a node hears nothing, but others get its writes while their own are refused. It crashes before it
+// withdraws them.
+func (g *generator) staleWriter() {
+	others := g.config.Nodes - 1 // also the number of the stale node
+	requests := func(node func() int) {
+		for range 1 + g.IntN(3) {
+			g.add(node(), [...]Verb{Create, Delete, g.request()}[g.IntN(3)], g.IntN(min(2, g.titles)))
+		}
+	}
+	anyOther := func() int { return g.IntN(others) }
+	requests(anyOther)
+	for node := range others {
+		g.add(others, Deafen, node)
+	}
+	requests(anyOther)
+	for node := 1; node < others; node++ {
+		g.add(node, Isolate, 0)
+	}
+	requests(func() int { return 0 })
+	requests(func() int { return others })
+	g.add(others, Crash, g.IntN(300))
 }
 
 // lostDisks makes a history in which some nodes miss writes. Of the nodes that have them, some lose their disks, and the
