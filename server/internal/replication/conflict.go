@@ -17,7 +17,7 @@ func (n *Node) acknowledged(now Time, s *sender, m *Ack) {
 		}
 		w.judged |= bit
 		w.answered = true
-		if s.isIncomplete {
+		if m.IsIncomplete {
 			w.doubtful |= bit
 		}
 		switch {

@@ -34,9 +34,6 @@ func (j *joining) isNewcomer(p peer) bool {
 	return !p.ignored && len(p.epochs) > 0 && slices.Contains(j.newcomers, p.epochs[len(p.epochs)-1].ID)
 }
 
-// isOtherFounder reports whether this node has founded the cluster with a peer. The peer may not know that yet.
-func (j *joining) isOtherFounder(p peer) bool { return j.isFounder && j.isNewcomer(p) }
-
 // joinIfComplete ends joining if this node has all changes that its peers had when they answered Hello. It stores that the
 // copies of this node count, as soon as they do.
 func (n *Node) joinIfComplete() {
@@ -66,7 +63,15 @@ func (s *sender) owesCursor() bool { return s.isReady() && s.told.All < s.node.o
 
 // countCopies returns the number of copies that count for a write. Those of incomplete nodes count if no node is missing.
 func (n *Node) countCopies(w *write) int {
-	all, complete := 1+bits.OnesCount64(w.copies), bits.OnesCount64(w.copies&^w.doubtful)
+	doubtful := w.doubtful
+	if doubtful != 0 && n.isFounder {
+		for i, p := range n.members() {
+			if n.isNewcomer(p) { // it did not know yet that it is a founder
+				doubtful &^= 1 << i
+			}
+		}
+	}
+	all, complete := 1+bits.OnesCount64(w.copies), bits.OnesCount64(w.copies&^doubtful)
 	if !n.isIncomplete() {
 		complete++
 	}

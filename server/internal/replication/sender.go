@@ -19,7 +19,7 @@ type sender struct {
 	remote remote
 	probe
 	needsAll     bool // see Welcome.IsEmpty
-	isIncomplete bool // at the last Ack
+	isIncomplete bool // in the last Ack
 
 	number  uint64  // of the last Changes
 	frames  []frame // that are not acknowledged, oldest first
@@ -184,7 +184,7 @@ func (s *sender) acknowledged(now Time, m *Ack) {
 		s.confirmed = s.frames[0].all
 		s.frames = s.frames[1:]
 	}
-	s.isIncomplete = m.IsIncomplete && !n.isOtherFounder(n.peers[s.peer])
+	s.isIncomplete = m.IsIncomplete
 	n.acknowledged(now, s, m)
 	if !s.isLive && s.pending == 0 && s.own >= n.committed {
 		s.goLive()

@@ -9,6 +9,12 @@ func TestRareHistories(t *testing.T) {
 		seed  uint64
 		steps string
 	}{
+		"update whose coordinator becomes a founder while it waits": {1798287361646518349, `
+			@100µs 2 pause 25
+			@470µs 3 pause 102
+			@25.6ms 2 create b
+			@39.49ms 2 slow 132
+			@40.34ms 0 tags b`},
 		"update of a deleted memory behind a refused create": {3448676, `
 			@5ms 1 rename b
 			@5.54ms 3 delete c
