@@ -71,10 +71,12 @@ func HasEnded(state, other Item) bool {
 
 // Lacks reports whether an item lacks changes that another state has. The other one is a Summary.
 func Lacks(i, other Item, isSameContent bool) bool {
-	switch {
+	switch withdrawn := Withdrawal(i.details().Withdrawn); {
 	case other.details().Ended > i.details().Ended || i.lacksWithdrawal(other):
 		return true
 	case Withdraws(i, other): // the other node is about to get that, and then sends what remains
+		return false
+	case i.Kind != "" && withdrawn.Affects(other) && !withdrawn.Affects(i): // it is about to get what the refused change replaced
 		return false
 	case i.Kind != "" || i.Life == 0:
 		return other.Life > i.Life || other.Life == i.Life && (!isSameContent || other.details().Stamp > i.details().Stamp)

@@ -15,6 +15,28 @@ func TestRareHistories(t *testing.T) {
 			@25.6ms 2 create b
 			@39.49ms 2 slow 132
 			@40.34ms 0 tags b`},
+		"comparison with the trace of a withdrawn archive copy": {1798287803028465613, `
+			@5ms 0 create b
+			@6.99ms 1 forget b
+			@6.99ms 1 forget b
+			@8.12ms 2 create b
+			@9.68ms 0 tags b
+			@20.59ms 2 deafen 1
+			@24.56ms 2 tags a
+			@27.07ms 2 create a
+			@32.66ms 2 restore a
+			@39.77ms 2 crash 3
+			@92.18ms 0 delete a
+			@92.37ms 1 tags b
+			@94.88ms 0 tags a
+			@96.33ms 2 connect
+			@100.43ms 2 create a
+			@103.81ms 0 delete b
+			@112.35ms 1 forget a
+			@127.17ms 2 deafen
+			@127.17ms 2 create a
+			@127.17ms 2 forget a
+			@201.31ms 0 restore b`},
 		"update of a deleted memory behind a refused create": {3448676, `
 			@5ms 1 rename b
 			@5.54ms 3 delete c
