@@ -86,6 +86,9 @@ func (i Item) Exists() bool { return i.Memory != nil || i.Record != nil && !i.Re
 // IsDeleting reports whether the memory was deleted, but that is not acknowledged yet.
 func (i Item) IsDeleting() bool { return i.details().Removed != nil }
 
+// EndedAt returns the time of the last acknowledged deletion, or 0.
+func (i Item) EndedAt() int64 { return i.details().Ended }
+
 // Size returns about how many bytes the item needs.
 func (i Item) Size() int {
 	size := 256 + len(i.Namespace) + len(i.Name)

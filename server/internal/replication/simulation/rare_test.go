@@ -37,6 +37,24 @@ func TestRareHistories(t *testing.T) {
 			@127.17ms 2 create a
 			@127.17ms 2 forget a
 			@201.31ms 0 restore b`},
+		"deletion behind a create on a node that loses its disk": {1798288573402329454, `
+			@5ms 0 restore a
+			@5ms 1 isolate
+			@35ms 2 create b
+			@36.74ms 1 content b
+			@37.16ms 2 create a
+			@39.21ms 0 create b
+			@39.21ms 0 create b
+			@39.83ms 2 create b
+			@47.44ms 1 delete b
+			@47.44ms 1 forget b
+			@49.25ms 0 delete a
+			@49.25ms 2 busy 227
+			@49.32ms 0 create a
+			@50.34ms 1 content a
+			@80.34ms 0 tags a
+			@121.85ms 0 wipe 29
+			@121.85ms 1 create a`},
 		"update of a deleted memory behind a refused create": {3448676, `
 			@5ms 1 rename b
 			@5.54ms 3 delete c
