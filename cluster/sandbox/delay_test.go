@@ -125,8 +125,8 @@ func arrival(t *testing.T, control []byte) time.Time {
 	return time.Unix(int64(binary.NativeEndian.Uint64(data)), int64(binary.NativeEndian.Uint64(data[8:])))
 }
 
-// wantDelay checks the median delay of the way there, and the fastest round trip. While the host of a virtual machine takes its
-// processors away, not even a real-time thread runs. So a measurement that is too long in such a time is repeated.
+// wantDelay checks the median delay of the way there, and the fastest round trip. Steal time on a virtual machine delays
+// even real-time threads. So it measures again if the result is too long and the steal time was high.
 func wantDelay(t *testing.T, what string, ping func() []pong, oneWay, roundTrip time.Duration) {
 	t.Helper()
 	tolerance := func(want time.Duration) time.Duration { return max(want/10, 2*time.Millisecond) }
@@ -155,7 +155,7 @@ func wantDelay(t *testing.T, what string, ping func() []pong, oneWay, roundTrip 
 	}
 }
 
-// watchSteal returns a function that tells which share of the processors' time the host has taken since.
+// watchSteal starts to measure steal time. The returned function reports it as a share of all CPU time, from 0 to 1.
 func watchSteal(t *testing.T) func() float64 {
 	t.Helper()
 	stolenSeconds := func() float64 {

@@ -76,7 +76,7 @@ func Lacks(i, other Item, isSameContent bool) bool {
 		return true
 	case Withdraws(i, other): // the other node is about to get that, and then sends what remains
 		return false
-	case i.Kind != "" && withdrawn.Affects(other) && !withdrawn.Affects(i): // it is about to get what the refused change replaced
+	case i.Kind != "" && withdrawn.Affects(other) && !withdrawn.Affects(i): // the other node only has a withdrawn record
 		return false
 	case i.Kind != "" || i.Life == 0:
 		return other.Life > i.Life || other.Life == i.Life && (!isSameContent || other.details().Stamp > i.details().Stamp)

@@ -18,7 +18,7 @@ func (n *Node) acknowledged(now Time, s *sender, m *Ack) {
 		w.judged |= bit
 		w.answered = true
 		if m.IsIncomplete {
-			w.doubtful |= bit
+			w.incomplete |= bit
 		}
 		switch {
 		case slices.ContainsFunc(w.edits, func(e *edit) bool { return slices.Contains(m.Quarantined, e.after.Key) }):

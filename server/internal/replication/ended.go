@@ -61,8 +61,8 @@ func (n *Node) acknowledge(w *write) {
 	})
 }
 
-// finalized has a write wait for the copies of an item that says that its deletion is final. It may be a memory that another client has
-// created since: that is not acknowledged yet, and may never reach the peers.
+// finalized has a write wait for the copies of an item that says that its deletion is final. It also waits if another client has
+// created the title again, because that create may never reach the peers.
 func (n *Node) finalized(c Change, made []*write) []*write {
 	for _, e := range n.edits[c.Key] {
 		if w := e.write; w.isFinal && w.stage == waiting && (!c.Exists() || c.EndedAt() > e.current.EndedAt()) {

@@ -9,12 +9,12 @@ import (
 // acknowledged deletion that only absent nodes still know. An update of that memory would lose later, so the copy of a
 // joining node does not count for updates.
 //
-// If as many nodes are joining together as a write needs, the cluster is new. These nodes are its founders. They had no former
-// disks, so their copies count, also if another node goes before all of them have its log.
+// If Options.Writes nodes are joining at the same time, the cluster is new, and they are its founders. Founders had no former
+// disks, so their copies always count.
 type joining struct {
 	isJoining bool
 	isFounder bool
-	isStored  bool     // that the copies of this node count, or a transaction is doing that
+	isStored  bool     // Start.HasJoined is stored, or a transaction is storing it
 	newcomers []uint64 // epochs of the nodes that were joining at the same time as this one
 	owed      int64    // number of the last change that a joining peer waits for
 	uncounted int64    // writes that were refused because the copies of joining nodes do not count
@@ -34,8 +34,8 @@ func (j *joining) isNewcomer(p peer) bool {
 	return !p.ignored && len(p.epochs) > 0 && slices.Contains(j.newcomers, p.epochs[len(p.epochs)-1].ID)
 }
 
-// joinIfComplete ends joining if this node has all changes that its peers had when they answered Hello. It stores that the
-// copies of this node count, as soon as they do.
+// joinIfComplete ends joining if this node has all changes that its peers had when they answered Hello. It also notices
+// that this node is a founder. In both cases, it stores Start.HasJoined.
 func (n *Node) joinIfComplete() {
 	if n.isJoining {
 		this := remote{cursors: n.cursors}
@@ -63,22 +63,22 @@ func (s *sender) owesCursor() bool { return s.isReady() && s.told.All < s.node.o
 
 // countCopies returns the number of copies that count for a write. Those of incomplete nodes count if no node is missing.
 func (n *Node) countCopies(w *write) int {
-	doubtful := w.doubtful
-	if doubtful != 0 && n.isFounder {
+	incomplete := w.incomplete
+	if incomplete != 0 && n.isFounder {
 		for i, p := range n.members() {
 			if n.isNewcomer(p) { // it did not know yet that it is a founder
-				doubtful &^= 1 << i
+				incomplete &^= 1 << i
 			}
 		}
 	}
-	all, complete := 1+bits.OnesCount64(w.copies), bits.OnesCount64(w.copies&^doubtful)
+	all, complete := 1+bits.OnesCount64(w.copies), bits.OnesCount64(w.copies&^incomplete)
 	if !n.isIncomplete() {
 		complete++
 	}
 	if complete == all || all > n.options.Peers || !slices.ContainsFunc(w.edits, (*edit).isUpdate) {
 		return all
 	}
-	return max(1, complete) // one suffices only if writes need no peers
+	return max(1, complete) // the own copy is enough if Options.Writes is 1
 }
 
 func (e *edit) isUpdate() bool { return e.after.Memory != nil && e.after.Life == e.before.Life }

@@ -10,23 +10,23 @@ import (
 
 // write is a client's request that waits for its copies.
 type write struct {
-	id       uint64
-	began    time.Duration
-	deadline time.Duration
-	stage    stage
-	try      int // counts how often the transaction ran
-	edits    []*edit
-	last     int64    // number of its last change
-	isLocal  bool     // its changes mean nothing to other nodes: see merge.Item.IsLocal
-	sent     []uint64 // by peer: number of the Changes that has the last of its changes; 0 if there is none
-	copies   uint64   // set of the peers that have it
-	denied   uint64   // set of the peers that cannot store it
-	judged   uint64   // set of the peers whose Ack for it was seen
-	doubtful uint64   // set of the peers that were incomplete then: see Ack.IsIncomplete
-	ends     []end    // see there
-	isFinal  bool     // see Node.acknowledge
-	holds    int      // how many calls of Node.restoreEnds it waits for
-	answered bool     // another node may have merged some of it, even if that does not count
+	id         uint64
+	began      time.Duration
+	deadline   time.Duration
+	stage      stage
+	try        int // counts how often the transaction ran
+	edits      []*edit
+	last       int64    // number of its last change
+	isLocal    bool     // its changes mean nothing to other nodes: see merge.Item.IsLocal
+	sent       []uint64 // by peer: number of the Changes that has the last of its changes; 0 if there is none
+	copies     uint64   // set of the peers that have it
+	denied     uint64   // set of the peers that cannot store it
+	judged     uint64   // set of the peers whose Ack for it was seen
+	incomplete uint64   // set of the peers whose Ack had IsIncomplete
+	ends       []end    // see there
+	isFinal    bool     // see Node.acknowledge
+	holds      int      // how many calls of Node.restoreEnds it waits for
+	answered   bool     // another node may have merged some of it, even if that does not count
 	// isIrrevocable is set if the write cannot be withdrawn. It has made a deletion final, or a failed commit has discarded its edits.
 	isIrrevocable bool
 	isCanceled    bool
@@ -182,7 +182,7 @@ func (n *Node) Prepared(now Time, changes []Change) {
 
 // begin starts the wait for a try of the write.
 func (w *write) begin() {
-	w.stage, w.copies, w.denied, w.judged, w.doubtful, w.isLocal = waiting, 0, 0, 0, 0, true
+	w.stage, w.copies, w.denied, w.judged, w.incomplete, w.isLocal = waiting, 0, 0, 0, 0, true
 	w.ends, w.isFinal, w.isLost = nil, false, false
 	w.try++
 	clear(w.sent)

@@ -13,13 +13,13 @@ func TestNewClusterCountsAllCopies(t *testing.T) {
 		nodes, writes int
 		steps         string
 	}{
-		"a node goes that not all have reached": {3, 2, `
+		"a node stops that only one peer has reached": {3, 2, `
 			@0ms 1 deafen 2
 			@10ms 0 create a
 			@200ms 2 crash 900
 			0 tags a
 			1 content a`},
-		"a node goes before all have its log": {3, 2, `
+		"a node stops before its peers have its log": {3, 2, `
 			@0ms 0 create a
 			@3ms 2 crash 900
 			@20ms 0 tags a
@@ -56,7 +56,7 @@ func TestCheckerRejectsNeedlessRefusal(t *testing.T) {
 	}
 	c := newCluster(Config{Seed: 1, Nodes: 3, Writes: 2, KeepDeleted: time.Hour}, nil)
 	c.events, c.nodes[0].disk.image.hasJoined = nil, true
-	for _, n := range c.nodes {
+	for _, n := range c.nodes { // a first start again, now with that disk
 		n.run = 0
 		n.start()
 	}

@@ -170,8 +170,8 @@ func (g *generator) lostAnswers() {
 	}
 }
 
-// staleWriter makes a history in which a node hears nothing, but others get its writes while their own are refused. It crashes before it
-// withdraws them.
+// staleWriter makes a history in which the last node receives no messages. Its writes reach node 0, whose own writes are refused. It
+// crashes before it withdraws them.
 func (g *generator) staleWriter() {
 	others := g.config.Nodes - 1 // also the number of the stale node
 	requests := func(node func() int) {

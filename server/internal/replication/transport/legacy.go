@@ -160,7 +160,7 @@ func (l *legacyPeer) answer(m replication.Message) replication.Message {
 		return &replication.Welcome{
 			Protocol: replication.Protocol, Cluster: m.Cluster, Epochs: []replication.Epoch{{ID: id.Sum64()}},
 			Cursors: []replication.Cursor{l.peer.legacy.cursor()}, Wall: time.Now().UnixNano(),
-			IsJoining: true, // it knows no deletions, so a new node need not wait for its log
+			IsJoining: true, // like a new disk, it knows no deletions; so it can be a founder
 		}
 	case *replication.Ping:
 		return &replication.Pong{Sent: m.Sent, Wall: time.Now().UnixNano(), Cursors: []replication.Cursor{l.peer.legacy.cursor()}}
