@@ -47,6 +47,8 @@ type Campaign struct {
 	Gates    []string // limits for times, such as "failover_p95<2s"
 	SeedLoss bool     // first check that the checkers find a lost write
 
+	Confirmed bool // allows the first campaign on a service that runs already, as --yes does
+
 	Out string // holds the folders of campaigns; by default "runs"
 	ID  string // names the campaign and its folder; by default its time and seed
 

@@ -13,6 +13,12 @@ const exampleDir = "/node-folder"
 
 func (d *Definition) exampleNode() cluster.NodeConfig {
 	n := cluster.NodeConfig{Dir: exampleDir}
+	if d.attached(0) != nil {
+		for _, attached := range d.Attach.Nodes {
+			n.Addresses = append(n.Addresses, attached.Address)
+		}
+		return n
+	}
 	for i := range cmp.Or(d.roles.Size(), min(max(3, d.Defaults.Nodes), maxExampleNodes)) {
 		n.Addresses = append(n.Addresses, fmt.Sprintf("10.0.0.%d", i+1))
 	}
@@ -36,6 +42,9 @@ func (d *Definition) checkTemplates(m *mistakes) {
 	if d.Client != nil && d.Client.Command != "" {
 		_, err := words(d.Client.Command, v)
 		m.addTemplate("client.command", err)
+	}
+	if d.Attach != nil {
+		d.attachedService(m)
 	}
 	for n.Index = range max(2, d.roles.Size()) { // conditions on .Node and .FirstStart take both branches
 		if n.Index < len(n.Addresses) {

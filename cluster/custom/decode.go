@@ -113,6 +113,8 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 		*value = number
 	case *[]step:
 		*value = d.steps(path, node)
+	case *[]attachedNode:
+		*value = d.attachedNodes(path, node)
 	case shortForm:
 		if isScalar {
 			value.setText(text)
@@ -154,6 +156,23 @@ func (d *decoder) steps(path string, node ast.Node) []step {
 		}
 		if d.count(name, element) {
 			d.decode(name, element, reflect.ValueOf(&all[i]).Elem())
+		}
+	}
+	return all
+}
+
+// attachedNodes returns a list of nodes. Their paths have their numbers.
+func (d *decoder) attachedNodes(path string, node ast.Node) []attachedNode {
+	sequence, isSequence := node.(*ast.SequenceNode)
+	if !isSequence {
+		d.add(path, "it must be a list, such as [{address: 10.0.0.1:2379}], not %s", describe(node))
+		return nil
+	}
+	all := make([]attachedNode, len(sequence.Values))
+	for i, element := range sequence.Values {
+		at := element.GetToken().Position
+		if d.positions[attachedPath(i)] = (position{at.Line, at.Column}); d.count(attachedPath(i), element) {
+			d.decode(attachedPath(i), element, reflect.ValueOf(&all[i]).Elem())
 		}
 	}
 	return all

@@ -32,6 +32,7 @@ type Definition struct {
 	Log      logPatterns               `yaml:"log"`
 	Faults   map[string]describedFault `yaml:"faults"`
 	Defaults campaignDefaults          `yaml:"defaults"`
+	Attach   *attachment               `yaml:"attach"` // the nodes run already
 
 	roles      history.Roles      // Roles in the order of their nodes
 	folder     string             // of the file; commands run there
@@ -111,6 +112,9 @@ func (d *Definition) operations() map[string]*Operation {
 	for path, n := range d.nodes() {
 		all[path+".ready"], all[path+".form_cluster"] = n.Ready, n.FormCluster
 	}
+	if d.Attach != nil {
+		all["attach.health"], all["attach.cleanup"] = d.Attach.Health.operation(), d.Attach.Cleanup.operation()
+	}
 	return all
 }
 
@@ -139,8 +143,9 @@ func (d *Definition) complete(m *mistakes) {
 	for path, n := range d.nodes() {
 		d.completeNode(m, path, n)
 	}
-	check(d.Write != nil || d.Client != nil, "write", "it is missing: it says how a client writes a key")
-	check(d.readsKeys() || d.ReadAll != nil, "read", "read and read_all are missing: one of them is needed to find lost writes")
+	d.completeAttach(m)
+	check(d.Write != nil || d.Client != nil || d.hasOnlyNodes(), "write", "it is missing: it says how a client writes a key")
+	check(d.readsKeys() || d.ReadAll != nil || d.hasOnlyNodes(), "read", "read and read_all are missing: one of them is needed to find lost writes")
 	d.Name = cmp.Or(d.Name, "custom")
 	if _, err := words(d.Version, variables{}); d.Version != "" && err != nil {
 		m.add("version", "%w", err)
@@ -176,7 +181,7 @@ func (d *Definition) completeNode(m *mistakes, path string, n *Node) {
 			m.add(path+"."+key, format, args...)
 		}
 	}
-	check(n.Command != "", "command", "it is missing: it is the command that starts a node")
+	check(n.Command != "" || d.Attach != nil, "command", "it is missing: it is the command that starts a node")
 	if _, isGiven := m.positions[path+".port"]; !isGiven {
 		n.Port = defaultPort
 	}

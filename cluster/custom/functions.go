@@ -1,6 +1,8 @@
 package custom
 
 import (
+	"cmp"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net"
@@ -9,17 +11,18 @@ import (
 	"text/template"
 )
 
-const functionNames = "add, sub, mul, div, mod, join, withPort, and those of Go's templates"
+const functionNames = "add, sub, mul, div, mod, join, withPort, base64, and those of Go's templates"
 
 // functions returns the functions of templates.
 func functions() template.FuncMap {
 	return template.FuncMap{
-		"add":  arithmetic(func(a, b int) int { return a + b }, false),
-		"sub":  arithmetic(func(a, b int) int { return a - b }, false),
-		"mul":  arithmetic(func(a, b int) int { return a * b }, false),
-		"div":  arithmetic(func(a, b int) int { return a / b }, true),
-		"mod":  arithmetic(func(a, b int) int { return a % b }, true),
-		"join": func(separator string, all list) string { return strings.Join(all, separator) },
+		"add":    arithmetic(func(a, b int) int { return a + b }, false),
+		"sub":    arithmetic(func(a, b int) int { return a - b }, false),
+		"mul":    arithmetic(func(a, b int) int { return a * b }, false),
+		"div":    arithmetic(func(a, b int) int { return a / b }, true),
+		"mod":    arithmetic(func(a, b int) int { return a % b }, true),
+		"join":   func(separator string, all list) string { return strings.Join(all, separator) },
+		"base64": variables{}.encodeBase64,
 		"withPort": func(port any, hosts list) list {
 			var addresses list
 			for _, host := range hosts {
@@ -28,6 +31,19 @@ func functions() template.FuncMap {
 			return addresses
 		},
 	}
+}
+
+// encodeBase64 joins texts and encodes them. It undoes the escaping of variables, which is meant for the result.
+func (v variables) encodeBase64(texts ...string) string {
+	var joined []byte
+	for _, text := range texts {
+		joined = append(joined, cmp.Or(v.unescaped[text], text)...)
+	}
+	encoded := base64.StdEncoding.EncodeToString(joined)
+	if v.escape != nil {
+		return v.escape(encoded)
+	}
+	return encoded
 }
 
 // arithmetic returns a function of whole numbers. They may be texts, because vars and parameters are.

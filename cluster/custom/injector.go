@@ -44,8 +44,12 @@ func (i *injector) Preflight(_ context.Context, host lab.Host) error {
 		if steps[key].Command == "" {
 			continue
 		}
-		words, err := i.service.words(steps[key].Command, i.variables(i.service.exampleNode()))
-		if err == nil && !strings.HasPrefix(words[0], exampleDir) { // the folders of nodes do not exist yet
+		words, err := i.service.wordsOn(steps[key].Command, i.variables(i.service.exampleNode()))
+		switch {
+		case err != nil || strings.HasPrefix(words[0], exampleDir): // the folders of nodes do not exist yet
+		case i.service.isRemote(0):
+			_, err = host.Program(words[0])
+		default:
 			err = checkProgram(host, words[0])
 		}
 		if err != nil {
@@ -53,6 +57,19 @@ func (i *injector) Preflight(_ context.Context, host lab.Host) error {
 		}
 	}
 	return nil
+}
+
+// Steps implements attach.Stepper.
+func (i *injector) Steps(n cluster.NodeConfig) (texts []string) {
+	if !i.node.CanBe(n.Index) {
+		return nil
+	}
+	for _, key := range []string{"inject", "evidence", "heal"} {
+		s := i.steps()[key]
+		text, _ := expand(s.Request+s.Command, i.variables(n)) // Parse has checked it
+		texts = append(texts, key+": "+text)
+	}
+	return texts
 }
 
 func checkProgram(host lab.Host, program string) error {

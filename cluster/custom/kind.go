@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/attach"
 	"chaosctl/metrics/history"
 )
 
@@ -34,8 +35,15 @@ func (d *Definition) Kind() system.Kind {
 		Open: func(o system.Options) cluster.Server {
 			a := d.with(o.Settings).newAdapter(o.Timeout)
 			a.progress = o.Progress
+			if d.hasOnlyNodes() {
+				return struct{ attach.Server }{a}
+			}
 			return a.system()
 		},
+	}
+	if d.Attach != nil {
+		k.Campaign.Nodes, k.Campaign.Parallel, k.Capabilities = len(d.Attach.Nodes), 1, nil
+		k.Defaults.NeedsPeers = true // a node of its owner is not cut off to be read
 	}
 	k.VersionCommand, _ = d.words(d.Version, variables{}) // none if it is empty; Parse has checked it
 	if d.Write != nil && d.Write.Timeout > 0 {

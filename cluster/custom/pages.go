@@ -17,11 +17,12 @@ import (
 const maxPages = 10_000
 
 // readPages reads the whole list of a node, page by page if the service returns pages. It returns how many of them had rows, but at
-// least 1.
-func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig) (rows []cluster.Row, pages int, err error) {
+// least 1. Only the keys with the prefix matter.
+func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix string) (rows []cluster.Row, pages int, err error) {
 	o, v := a.service.ReadAll, a.service.variables(n)
 	earlier := map[string]bool{} // keys on earlier pages
 	size := 0
+	v.Prefix = prefix
 	for v.Page = 1; v.Page <= maxPages; v.Page++ {
 		answer, err := a.send(ctx, o, v, nil)
 		if err != nil {
@@ -38,7 +39,7 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig) (rows []c
 			return nil, v.Page, err
 		}
 		for _, r := range page {
-			if earlier[r.ID] {
+			if earlier[r.ID] && (a.service.Attach == nil || strings.HasPrefix(r.ID, prefix)) { // the owner's clients move other keys
 				return nil, v.Page, fmt.Errorf("key %s is on page %d and on an earlier one: the list changed meanwhile, or the request does not select a page", r.ID, v.Page)
 			}
 		}

@@ -31,13 +31,25 @@ func (d *Definition) command(text string, v variables) *exec.Cmd {
 // nodeCommand returns a command with the folder and the environment of a node.
 func (d *Definition) nodeCommand(text string, v variables) *exec.Cmd {
 	cmd := d.command(text, v)
-	cmd.Dir, cmd.Env = v.Dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + v.Dir, "TMPDIR=" + v.Dir, "PYTHONUNBUFFERED=1"}
+	if all, err := words(text, v); err == nil && d.isRemote(v.Node) { // its host looks for the program
+		cmd = &exec.Cmd{Path: all[0], Args: all}
+	}
+	env, err := d.environment(v)
+	if d.Attach == nil {
+		env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + v.Dir, "TMPDIR=" + v.Dir, "PYTHONUNBUFFERED=1"}, env...)
+	}
+	cmd.Dir, cmd.Env, cmd.Err = v.Dir, env, errors.Join(cmd.Err, err)
+	return cmd
+}
+
+// environment returns the variables under env.
+func (d *Definition) environment(v variables) (env []string, err error) {
 	node, _ := d.node(v.Node)
 	for name, text := range node.Env {
-		value, err := expand(text, v)
-		cmd.Env, cmd.Err = append(cmd.Env, name+"="+value), errors.Join(cmd.Err, err)
+		value, expandErr := expand(text, v)
+		env, err = append(env, name+"="+value), errors.Join(err, expandErr)
 	}
-	return cmd
+	return env, err
 }
 
 // checkInterpreter explains why a script cannot be started. The kernel would only say that the script itself does not exist.

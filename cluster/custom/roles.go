@@ -55,6 +55,7 @@ func (d *Definition) ports(index int) map[string]int {
 	}
 	own, _ := d.node(index)
 	maps.Copy(all, own.Ports)
+	maps.Copy(all, cmp.Or(d.attached(index), &attachedNode{}).Ports)
 	return all
 }
 

@@ -109,7 +109,7 @@ func (a *adapter) readRows(ctx context.Context, n cluster.NodeConfig, prefix str
 		rows, err = a.readWritten(ctx, n, prefix)
 		return rows, 1, err
 	}
-	all, pages, err := a.readPages(ctx, n)
+	all, pages, err := a.readPages(ctx, n, prefix)
 	rows = []cluster.Row{}
 	for _, row := range all {
 		if key, isHere := strings.CutPrefix(row.ID, prefix); isHere {

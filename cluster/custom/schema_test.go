@@ -17,6 +17,9 @@ import (
 func schemaKeys(t *testing.T, root, schema map[string]any, prefix string, keys map[string]bool) {
 	t.Helper()
 	all, _ := schema["allOf"].([]any)
+	if then, ok := schema["then"].(map[string]any); ok && then["$ref"] != nil { // a section for which a text may stand
+		all = append(all, then)
+	}
 	for _, part := range all {
 		schemaKeys(t, root, part.(map[string]any), prefix, keys)
 	}
@@ -25,7 +28,7 @@ func schemaKeys(t *testing.T, root, schema map[string]any, prefix string, keys m
 		for part := range strings.SplitSeq(strings.TrimPrefix(ref, "#/"), "/") {
 			node = node.(map[string]any)[part]
 		}
-		schema = node.(map[string]any)
+		schemaKeys(t, root, node.(map[string]any), prefix, keys)
 	}
 	properties, _ := schema["properties"].(map[string]any)
 	for name, property := range properties {
@@ -41,10 +44,10 @@ func typeKeys(t reflect.Type, prefix string, keys map[string]bool) {
 	if t.Kind() != reflect.Struct {
 		return
 	}
-	for i := range t.NumField() {
-		if key := t.Field(i).Tag.Get("yaml"); key != "" {
+	for _, field := range reflect.VisibleFields(t) {
+		if key := field.Tag.Get("yaml"); key != "" {
 			keys[prefix+key] = true
-			typeKeys(t.Field(i).Type, prefix+key+".", keys)
+			typeKeys(field.Type, prefix+key+".", keys)
 		}
 	}
 }

@@ -32,13 +32,22 @@ type stepFailure struct{ text string }
 func (f *stepFailure) Error() string { return f.text }
 
 // step runs a step once. It returns a *stepFailure if the answer is not ok, or if result finds nothing or false in it.
-func (a *adapter) step(ctx context.Context, s *step, v variables, run cluster.RunFunc) (err error) {
-	o, got, status := s.operation(), answer{}, "status"
+func (a *adapter) step(ctx context.Context, s *step, v variables, run cluster.RunFunc) error {
 	if s.Command == "" {
-		got, err = a.send(ctx, o, v, nil)
-	} else {
+		return a.clientStep(ctx, s, v)
+	}
+	return s.judge(capture(ctx, a.service.nodeCommand(s.Command, v), maxAnswer, run))
+}
+
+// clientStep is step, but a command runs where the clients run.
+func (a *adapter) clientStep(ctx context.Context, s *step, v variables) error {
+	return s.judge(a.send(ctx, s.operation(), v, nil))
+}
+
+func (s *step) judge(got answer, err error) error {
+	o, status := s.operation(), "status"
+	if s.Command != "" {
 		status = "exit status"
-		got, err = capture(ctx, a.service.nodeCommand(s.Command, v), maxAnswer, run)
 	}
 	switch {
 	case err != nil && got.words() != "":

@@ -27,7 +27,11 @@ func (s *tlsSettings) texts() map[string]string {
 // tlsConfig reads the files for each new connection, because init may write them.
 func (d *Definition) tlsConfig(v variables) (*tls.Config, error) {
 	s := cmp.Or(d.TLS, &tlsSettings{})
-	name, err := expand(cmp.Or(s.ServerName, v.Name), v)
+	name := v.Name
+	if d.Attach != nil {
+		name = v.Host
+	}
+	name, err := expand(cmp.Or(s.ServerName, name), v)
 	if err != nil {
 		return nil, err
 	}

@@ -32,6 +32,7 @@ type variables struct {
 	Value   string
 
 	Expected string // in swap: the value that the key must have
+	Prefix   string // in read_all and attach.cleanup: the beginning of the keys that matter
 
 	Hosts      list // of all nodes, without ports
 	PeerHosts  list // of the other nodes
@@ -55,6 +56,9 @@ type variables struct {
 	Next   string // what next found in the page before
 	Offset int    // number of rows on earlier pages
 	Page   int    // from 1
+
+	unescaped map[string]string // by the escaped texts; see encodeBase64
+	escape    func(string) string
 }
 
 // list prints as a list with commas. A template can also range over it.
@@ -68,18 +72,24 @@ func (d *Definition) variables(n cluster.NodeConfig) variables {
 	}
 	for i := range n.Addresses {
 		v.Nodes, v.Hosts = append(v.Nodes, d.address(n, i)), append(v.Hosts, hostOf(n.Addresses[i]))
-		v.Names = append(v.Names, fmt.Sprintf("node%d", i))
+		v.Names = append(v.Names, cmp.Or(d.attached(i), &attachedNode{Name: fmt.Sprintf("node%d", i)}).Name)
 	}
 	others := func(all list) list { return slices.Delete(slices.Clone(all), n.Index, n.Index+1) }
 	v.Peers, v.PeerHosts, v.PeerNames = others(v.Nodes), others(v.Hosts), others(v.Names)
 	v.Address, v.Host, v.Name = v.Nodes[n.Index], v.Hosts[n.Index], v.Names[n.Index]
 	d.addRoles(&v)
+	d.addAttached(&v)
 	return v
 }
 
 func (d *Definition) portOf(node int) int {
 	if d.portOfNode != nil {
 		return d.portOfNode(node)
+	}
+	if n := d.attached(node); n != nil {
+		_, port, _ := net.SplitHostPort(n.Address)
+		number, _ := strconv.Atoi(port) // completeAttach has checked it
+		return number
 	}
 	n, _ := d.node(node)
 	return n.Port
@@ -155,7 +165,9 @@ func (v variables) suggestVariable(unknown string) string {
 // fieldsOf returns the variables of a type, each with its dot.
 func fieldsOf[T any]() (names []string) {
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[T]()) {
-		names = append(names, "."+field.Name)
+		if field.IsExported() {
+			names = append(names, "."+field.Name)
+		}
 	}
 	return names
 }
@@ -191,7 +203,7 @@ func parseTemplate(text string) (*template.Template, error) {
 
 func execute(t *template.Template, v variables) (string, error) {
 	out := &output{limit: maxExpanded, end: func(error) {}}
-	if err := t.Execute(out, v); out.size > out.limit {
+	if err := t.Funcs(template.FuncMap{"base64": v.encodeBase64}).Execute(out, v); out.size > out.limit {
 		return "", &cluster.LimitError{What: "the expanded template", Limit: out.limit}
 	} else if err != nil {
 		return "", newTemplateError(err, v)
@@ -215,11 +227,14 @@ func (v variables) inJSON() variables {
 }
 
 func (v variables) escaped(escape, escapeSetting func(string) string) variables {
-	v.Key, v.Value, v.Expected, v.Next = escape(v.Key), escape(v.Value), escape(v.Expected), escape(v.Next)
+	v.unescaped, v.escape = map[string]string{}, escape
+	for _, text := range []*string{&v.Key, &v.Value, &v.Expected, &v.Next, &v.Prefix} {
+		v.unescaped[escape(*text)], *text = *text, escape(*text)
+	}
 	v.Vars, v.Params = maps.Clone(v.Vars), maps.Clone(v.Params)
 	for _, values := range []map[string]string{v.Vars, v.Params} {
 		for name, value := range values {
-			values[name] = escapeSetting(value)
+			v.unescaped[escapeSetting(value)], values[name] = value, escapeSetting(value)
 		}
 	}
 	return v

@@ -19,6 +19,9 @@ type Kind struct {
 
 	// Sandboxed is set if Open must run in the first process of a sandbox.
 	Sandboxed bool
+	// Attached is the number of nodes if they run already and belong to someone else, or else 0. Cluster.Start then only finds their
+	// processes, and Cluster.Close starts those that do not run.
+	Attached int
 	// Check returns an error if the lab cannot be used. It leaves nothing behind, and may be nil.
 	Check func(ctx context.Context) error
 	// Open returns a lab for clusters of one size. It runs in the process that runs the cycles.

@@ -61,6 +61,8 @@ type Request struct {
 	Gates    []string
 	SeedLoss bool
 
+	Confirmed bool
+
 	Out string
 	ID  string
 
@@ -101,7 +103,7 @@ func New(ctx context.Context, base engine.Registry, q Request) (*Plan, error) {
 	}
 	service, _ := r.System(c.System) // Resolve has found it
 	given, q := q, q.withDefaults(service.Campaign)
-	p := &Plan{}
+	p := &Plan{Confirmed: q.Confirmed}
 	if p.Warnings, err = q.addPlugins(ctx, &r, &c); err != nil {
 		return nil, err
 	}

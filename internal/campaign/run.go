@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"chaosctl/internal/attach"
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine"
 	"chaosctl/metrics"
@@ -22,6 +23,9 @@ type Plan struct {
 	LeftOut  error   // why some schedules of the general mix do not run; nil if all do
 	Warnings []error // about plug-ins that are ignored or have changed
 	Phases   int     // of a release test, whose last phase is the campaign
+
+	Survey    attach.Survey // of a service that runs already, after Preflight
+	Confirmed bool          // the user allows faults on such a service
 
 	startedAt time.Time // zero before the campaign has begun
 	isStored  bool      // its folder exists, so that Run resumes it
@@ -49,6 +53,9 @@ func (p *Plan) Preflight(ctx context.Context) error {
 		return nil
 	}
 	err := p.Plan.Preflight(ctx)
+	if err == nil {
+		err = p.inspect(ctx)
+	}
 	if p.isChecked = err == nil; p.isChecked && !p.isStored {
 		if executable, err := os.Executable(); err == nil {
 			p.AskVersion(ctx, executable)
@@ -88,6 +95,9 @@ func (p *Plan) Run(ctx context.Context, o Options) (result engine.Result, err er
 
 // Begin locks the output folder. It stores the settings of a new campaign, and removes what a stored one left unfinished.
 func (p *Plan) Begin() (lock *Lock, err error) {
+	if err := p.checkConfirmed(); err != nil {
+		return nil, err
+	}
 	if p.isStored {
 		if lock, err = lockOutputFolder(filepath.Dir(p.Dir)); err != nil {
 			return nil, err

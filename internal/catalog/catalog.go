@@ -18,6 +18,7 @@ import (
 	"chaosctl/internal/engine"
 	"chaosctl/internal/engine/doctor"
 	"chaosctl/internal/engine/faultfree"
+	"chaosctl/internal/engine/hold"
 	"chaosctl/internal/examplestore"
 	"chaosctl/internal/plugin"
 	"chaosctl/internal/queueload"
@@ -55,7 +56,7 @@ func Builtin() engine.Registry {
 func Programs(r engine.Registry) []cluster.Program {
 	extend := func(c engine.Campaign) (engine.Registry, error) { return Extend(r, c) }
 	shards := engine.ServeShards(func(c engine.Campaign) (*engine.Plan, error) { return Plan(r, c) })
-	programs := slices.Concat([]cluster.Program{shards, engine.ServeVersion(), plugin.Supervisor(), faultfree.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
+	programs := slices.Concat([]cluster.Program{shards, engine.ServeVersion(), plugin.Supervisor(), faultfree.Serve(extend), hold.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

@@ -14,6 +14,9 @@ import (
 
 // CheckSuitable returns an error if the system or the lab lacks a capability that a fault of the schedule needs.
 func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) error {
+	if err := checkAttached(s, service.Name, place); err != nil {
+		return err
+	}
 	for _, f := range s.Faults() {
 		for _, need := range f.Spec.Needs.System {
 			if !slices.Contains(service.Capabilities, need) {

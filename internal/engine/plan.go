@@ -51,6 +51,7 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 		v.errs = append(v.errs, err)
 	}
 	v.faults(p, serviceErr == nil && placeErr == nil)
+	v.attached(p)
 	v.stopWhen(c)
 	if _, err := c.gates(); err != nil {
 		v.check(false, "gate", "%v", err)

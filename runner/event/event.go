@@ -24,6 +24,7 @@ const (
 	PhaseFinished     Type = "phase_finished"      // see chaosctl campaign
 	StepStarted       Type = "step_started"        // what chaosctl check-system or bench waits for
 	StepFinished      Type = "step_finished"       // see chaosctl check-system and bench
+	KeysRemoved       Type = "keys_removed"        // from a service that runs already; Error says why some may be left
 	ShardStopped      Type = "shard_stopped"       // before its last cycle, for StopReason
 	ShardDied         Type = "shard_died"          // without a StopReason; Error says how
 )
@@ -65,6 +66,7 @@ const (
 	NotReady       StopCode = "not_ready"       // the first cluster did not start or accept a write
 	WriteRefused   StopCode = "write_refused"   // the system refused the warm-up write
 	HealUnproven   StopCode = "heal_unproven"   // a fault may still be active
+	Unhealthy      StopCode = "unhealthy"       // a service that runs already fails its health probe
 	HarnessFailed  StopCode = "harness_failed"  // chaosctl itself cannot go on
 	FailedFast     StopCode = "failed_fast"     // --fail-fast, and a cycle failed
 	Interrupted    StopCode = "interrupted"     // by a signal

@@ -44,6 +44,7 @@ func Execute(r engine.Registry) int {
 		Getenv:     os.Getenv,
 		Executable: executable,
 		Signals:    signals,
+		StdinTTY:   term.IsTerminal(int(os.Stdin.Fd())),
 		StderrTTY:  term.IsTerminal(int(os.Stderr.Fd())),
 		StdoutTTY:  term.IsTerminal(int(os.Stdout.Fd())),
 		Now:        time.Now,

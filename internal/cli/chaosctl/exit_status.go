@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/sandbox"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/attach"
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/plugin"
@@ -40,6 +41,8 @@ const (
 	codeLocked       = "E_LOCKED"
 	codeNotReady     = "E_NOT_READY"
 	codeWriteRefused = "E_WRITE_REFUSED"
+	codeUnhealthy    = "E_UNHEALTHY"
+	codeUnconfirmed  = "E_UNCONFIRMED"
 	codeHarness      = "E_HARNESS"
 	codeNoRun        = "E_NO_RUN"
 	codeUnhealed     = "E_UNHEALED"
@@ -105,6 +108,7 @@ func classify(err error) *failure {
 		unavailable  *sandbox.UnavailableError
 		binary       *engine.BinaryError
 		program      *plugin.Error
+		unhealthy    *attach.UnhealthyError
 	)
 	switch {
 	case errors.As(err, &classified):
@@ -127,6 +131,10 @@ func classify(err error) *failure {
 		return &failure{ExitRefused, codeNoSandbox, err}
 	case errors.As(err, &binary):
 		return &failure{ExitRefused, codeNoBinary, err}
+	case errors.As(err, &unhealthy):
+		return &failure{ExitRefused, codeUnhealthy, err}
+	case errors.Is(err, attach.ErrUnconfirmed):
+		return &failure{ExitRefused, codeUnconfirmed, err}
 	case errors.As(err, &program):
 		return &failure{ExitRefused, codePlugin, err}
 	}
@@ -194,6 +202,8 @@ func stopFailure(s *event.StopReason, signal os.Signal) error {
 		return &failure{signalStatus(signal), codeInterrupted, err}
 	case event.WriteRefused:
 		return &failure{ExitInconclusive, codeWriteRefused, err}
+	case event.Unhealthy:
+		return &failure{ExitInconclusive, codeUnhealthy, err}
 	case event.NotReady:
 		return &failure{ExitInconclusive, codeNotReady, err}
 	}

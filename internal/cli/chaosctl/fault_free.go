@@ -42,6 +42,7 @@ EXIT STATUS
    0 everything works   1 something does not   2 usage error   4 refused, nothing was started`,
 		Flags: []cli.Flag{
 			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), outputFlag(formatText, formatJSON),
+			&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "on a service that runs already, also restart a node and try the described faults"},
 			&cli.StringFlag{Name: flagLogs, Value: filepath.Join(campaign.DefaultOut, "check-system"), Usage: "keep the logs of the nodes in `FOLDER`"},
 		},
 		Before: argumentCount(1, 1, "one system"),
@@ -107,9 +108,14 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 	if err := engine.CheckProgram(service, settings.Binary); err != nil {
 		return faultfree.Task{}, err
 	}
-	return faultfree.Task{
+	task := faultfree.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
-	}, sandbox.Available(c.Context)
+		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes),
+	}
+	if task.Attached {
+		return task, r.Labs[0].Check(c.Context)
+	}
+	return task, sandbox.Available(c.Context)
 }
 
 func (env Env) checkSystem(c *cli.Context) error {
@@ -168,6 +174,9 @@ func (env Env) bench(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if task.Attached {
+		return usageError("%s runs already, and bench would overload it: use chaosctl run --fault none --rate OPS", c.Args().First())
+	}
 	if dir := c.String(flagCampaign); dir != "" {
 		if _, err := os.Stat(dir); err != nil {
 			return usageError("--%s: %w", flagCampaign, err)
@@ -215,6 +224,9 @@ func (env Env) bench(c *cli.Context) error {
 // runFaultFree runs a task until its end or a signal.
 func runFaultFree[Result any](env Env, c *cli.Context, t faultfree.Task, handle func(Result)) error {
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
+		if t.Attached { // its nodes do not end with the task, which has to clean up
+			return faultfree.Run(context.WithoutCancel(ctx), env.Executable, t, ctx.Done(), handle)
+		}
 		return faultfree.Run(ctx, env.Executable, t, nil, handle)
 	})
 	if signal != nil {

@@ -29,6 +29,7 @@ type Env struct {
 	Getenv     func(string) string
 	Executable string           // this program, which also runs the shards
 	Signals    <-chan os.Signal // the first ends a campaign in good order, the second at once
+	StdinTTY   bool             // stdin is a terminal
 	StderrTTY  bool             // stderr is a terminal
 	StdoutTTY  bool             // stdout is a terminal
 	Now        func() time.Time
@@ -43,7 +44,7 @@ func Main(ctx context.Context, env Env) int {
 	}
 	app := newApp(env)
 	args, _ := argorder.FlagsFirst(app, env.Args)
-	if len(args) > 2 && slices.ContainsFunc(args, isHelpFlag) {
+	if len(args) > 2 && slices.ContainsFunc(ownArguments(args), isHelpFlag) {
 		if c := app.Command(args[1]); c != nil && !c.Hidden {
 			args = []string{args[0], args[1], "--help"} // the library would look for a topic with the name of another argument
 		}
@@ -57,6 +58,14 @@ func Main(ctx context.Context, env Env) int {
 	all := failures(err)
 	env.printErrors(all)
 	return exitStatus(all)
+}
+
+// ownArguments leaves out what follows --, which may be another program's command line.
+func ownArguments(args []string) []string {
+	if end := slices.Index(args, "--"); end >= 0 {
+		return args[:end]
+	}
+	return args
 }
 
 func isHelpFlag(arg string) bool { return arg == "--help" || arg == "-h" }
@@ -90,7 +99,7 @@ func (env Env) printErrors(all []*failure) {
 
 // wantsJSON looks for --output in the arguments, because flags are unknown if parsing them failed.
 func (env Env) wantsJSON() bool {
-	for i, arg := range env.Args {
+	for i, arg := range ownArguments(env.Args) {
 		name, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		if !strings.HasPrefix(arg, "-") || name != flagOutput {
 			continue

@@ -57,7 +57,7 @@ func runCommand(env Env) *cli.Command {
 // resume runs the cycles of a stored campaign that have no record yet or were interrupted.
 func (env Env) resume(c *cli.Context) error {
 	for _, name := range c.LocalFlagNames() {
-		if !slices.Contains([]string{flagResume, flagOutput, flagQuiet, "q", flagVerbose, flagKeep, flagMetricsTextfile, flagUI, flagPlugins}, name) {
+		if !slices.Contains([]string{flagResume, flagOutput, flagQuiet, "q", flagVerbose, flagKeep, flagMetricsTextfile, flagUI, flagYes, flagDryRun, flagPlugins}, name) {
 			return usageError("--%s cannot be used with --%s: a campaign continues with its own settings", name, flagResume)
 		}
 	}
@@ -79,7 +79,7 @@ func (env Env) openPlan(c *cli.Context, dir string) (*campaign.Plan, error) {
 
 // runPlan runs a plan, and shows its progress and its result.
 func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
-	if err := plan.Preflight(c.Context); err != nil {
+	if ok, err := env.admitPlan(c, plan); !ok {
 		return err
 	}
 	env.Registry.Checkers = plan.Registry.Checkers // with its plug-ins
@@ -92,11 +92,15 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 	ctx, interruption := env.handleSignals(c.Context, progress)
 	records := json.NewEncoder(env.Stdout)
 	var published error
+	keysLeft := "" // after the last cycle, which also removes those of earlier ones
 	result, err := plan.Run(ctx, campaign.Options{
 		Stop: interruption.stop, Heal: page.healSignal(), Begin: progress.start, Resumed: progress.countResumed,
 		Handle: func(e event.Event) error {
 			progress.handle(e)
 			page.handle(e)
+			if e.Type == event.KeysRemoved {
+				keysLeft = e.Error
+			}
 			if e.Type == event.CycleFinished && c.String(flagOutput) == formatJSONL {
 				return records.Encode(e.Record)
 			}
@@ -109,6 +113,9 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 	})
 	signal := interruption.close()
 	progress.close()
+	if keysLeft != "" {
+		env.warn([]error{errors.New(keysLeft)})
+	}
 	if errors.Is(err, errSecondSignal) {
 		return stoppedAtOnce(signal, "continue with: "+env.resumeCommand(plan.Dir))
 	}

@@ -51,7 +51,14 @@ func (c *cycle) injectAt(ctx context.Context, part *clients.Part, f scheduledFau
 		return nil, err
 	}
 	sleep(ctx, at.delay)
-	return c.inject(ctx, part, f)
+	if err := c.attached.beforeFault(ctx); err != nil {
+		return nil, err
+	}
+	injected, err := c.inject(ctx, part, f)
+	if err == nil {
+		c.attached.injected(injected.Window().Nodes)
+	}
+	return injected, err
 }
 
 // keepActive keeps a fault active for its duration and heals it.

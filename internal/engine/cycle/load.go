@@ -18,6 +18,9 @@ const injectTimeout = 30 * time.Second
 
 // runLoad runs a part of the workload and injects the faults of a round, one after the other, while requests are in flight.
 func (c *cycle) runLoad(ctx context.Context, round int) error {
+	if err := c.attached.beforeRound(ctx); err != nil {
+		return err
+	}
 	if c.clients == nil {
 		c.clients = c.newClients(ctx)
 	}

@@ -39,6 +39,9 @@ func (c *cycle) startNodes(ctx context.Context) error {
 	if err := c.prepareFaults(ctx); err != nil {
 		return err
 	}
+	if c.attached != nil {
+		return c.attachNodes(ctx)
+	}
 	ready, cancel := c.Settings.ReadyContext(ctx)
 	defer cancel()
 	if err := nodes.Start(ready); err != nil {
@@ -83,6 +86,7 @@ func (c *cycle) clusterFailed(err error) error {
 // restartKilled restarts the killed nodes on their own data, cut off from the others, reads the
 // contents of their disks, and reconnects them. Nodes that cannot be read on their own stay connected.
 func (c *cycle) restartKilled(ctx context.Context) error {
+	defer c.attached.healed()
 	c.sampling.Wait()
 	killed := c.killedNodes()
 	c.hasRestarted = len(killed) > 0

@@ -45,6 +45,9 @@ func (c *cycle) takeOver(previous *cycle) {
 
 // ownName returns a name of a namespace that no earlier attempt of the cycle has used on this cluster.
 func (c *cycle) ownName(name string) string {
+	if c.attached != nil {
+		return c.attached.namespace(name)
+	}
 	if slices.ContainsFunc(c.history.PrecededBy, func(a history.Attempt) bool { return a.Cycle == c.number }) {
 		return fmt.Sprintf("%s-a%d", name, c.attempt)
 	}

@@ -106,7 +106,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat boo
 	c.stopCluster(ctx)
 	result = c.result()
 	c.removeFiles(result.Record.Verdict)
-	if result.StopReason = c.stopReason; c.stopReason != nil && result.Record.HarnessError == nil {
+	if result.StopReason = c.stopReason; c.stopReason != nil && c.stopReason.Code != event.Unhealthy && result.Record.HarnessError == nil {
 		result.Record.HarnessError = &c.stopReason.Message
 	}
 	return result, isRepeated(result.Record)
@@ -147,6 +147,7 @@ type cycle struct {
 	deployment   *deployment
 	nodes        lab.Cluster
 	harness      *injection.Harness
+	attached     *attachment // nil unless the service runs already
 	lastPoll     map[pollKey]history.Observation
 	allReady     bool // every node was ready once
 	hasRestarted bool // killed nodes were restarted in this round
@@ -167,8 +168,9 @@ func (r *Runner) newCycle(number, attempt int) *cycle {
 	c := &cycle{
 		Runner: r, number: number, attempt: attempt, started: time.Now(),
 		history:  r.newHistory(number),
-		lastPoll: map[pollKey]history.Observation{}, deployment: newDeployment(),
+		lastPoll: map[pollKey]history.Observation{}, deployment: newDeployment(), attached: r.newAttachment(),
 	}
+	c.history.Namespace = c.ownName(c.history.Namespace)
 	if r.previous != nil {
 		c.takeOver(r.previous)
 		r.previous = nil

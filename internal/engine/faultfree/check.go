@@ -74,9 +74,12 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 			return details, err
 		}},
 		{"queue", c.checkQueue},
-		{"restart", func(ctx context.Context) (string, error) { return c.checkRestart(ctx, values) }},
+		{"restart", c.disturbing(func(ctx context.Context) (string, error) { return c.checkRestart(ctx, values) })},
 		{"delete", func(ctx context.Context) (string, error) { return c.checkDelete(ctx, id, values) }},
 		{"log", func(context.Context) (string, error) { return "", c.checkLogs() }},
+	}
+	if c.attached != nil {
+		steps = append(c.attachSteps(), steps[1:]...)
 	}
 	for _, s := range slices.Concat(steps, c.faultSteps(values)) {
 		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && c.hasOnlyQueues() {
@@ -100,7 +103,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		if err := emit(result); err != nil {
 			return err
 		}
-		if err != nil && slices.Contains([]string{"start", "leader", "write", "read_all", "queue"}, s.name) {
+		if err != nil && slices.Contains([]string{"start", "attach", "health", "leader", "write", "read_all", "queue"}, s.name) {
 			return nil // the others need them
 		}
 	}
@@ -137,7 +140,7 @@ func (c *testCluster) write(ctx context.Context, values map[string]string) (id s
 			return "", err
 		}
 		key := checkedKey(i)
-		r := c.system.Write(ctx, node, cluster.Write{Namespace: checkedSpace, Key: key, Value: values[key]})
+		r := c.system.Write(ctx, node, cluster.Write{Namespace: c.space, Key: key, Value: values[key]})
 		if err := explain(r); err != nil {
 			return "", err
 		}
@@ -212,7 +215,7 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 }
 
 func (c *testCluster) compareRows(ctx context.Context, n cluster.NodeConfig, values map[string]string) error {
-	contents, err := c.system.ReadAll(ctx, n, checkedSpace)
+	contents, err := c.system.ReadAll(ctx, n, c.space)
 	if err != nil {
 		return err
 	}

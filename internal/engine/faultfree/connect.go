@@ -11,7 +11,7 @@ import (
 func (c *testCluster) connect(ctx context.Context) (err error) {
 	if connector, ok := c.system.(cluster.Connector); ok {
 		c.Progress("starting the client")
-		c.disconnect, err = connector.Connect(ctx, c.configs(), cmp.Or(c.LogDir, workDir))
+		c.disconnect, err = connector.Connect(ctx, c.configs(), cmp.Or(c.LogDir, c.DataDir, workDir))
 	}
 	return err
 }

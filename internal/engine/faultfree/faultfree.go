@@ -7,12 +7,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/attach"
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/engine/cycle"
@@ -34,7 +36,9 @@ type Task struct {
 	Binary     string             `json:"binary"`        // the program of the system, an absolute path
 	Set        map[string]string  `json:"set,omitempty"` // settings of the system
 	FaultFiles []engine.FaultFile `json:"fault_files,omitempty"`
-	LogDir     string             `json:"log_dir,omitempty"` // for the output of the nodes, an absolute path
+	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
+	Attached   bool               `json:"attached,omitempty"`    // the service runs already
+	MayDisturb bool               `json:"may_disturb,omitempty"` // a node of such a service may be restarted, and get faults
 	// Progress gets a line about what the task waits for. It may be nil.
 	Progress      func(line string) `json:"-"`
 	WantsProgress bool              `json:"progress,omitempty"` // set by Run
@@ -54,7 +58,7 @@ const (
 // the end of ctx at once.
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
 	t.WantsProgress = t.Progress != nil
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: true, Stop: stop}, t)
+	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: !t.Attached, Stop: stop}, t)
 	if err != nil {
 		return err
 	}
@@ -112,12 +116,18 @@ func (t Task) run(ctx context.Context, r engine.Registry, emit func(any) error) 
 	}
 	c := &testCluster{Task: t, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.Faults, host: r.Labs[0].Host, log: service.Log}
 	c.listTimeout = service.ReadTimeout
-	c.roles = service.Roles
+	c.roles, c.space = service.Roles, checkedSpace
+	if t.Attached { // no sandbox provides workDir
+		if c.DataDir, err = os.MkdirTemp("", "chaosctl-check"); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(c.DataDir)) }()
+	}
 	if c.lab, err = r.Labs[0].Open(ctx, t.Nodes); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.lab.Close()) }()
-	if c.nodes, err = c.lab.NewCluster(rows, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(t.DataDir, workDir)), t.LogDir); err != nil {
+	if c.nodes, err = c.lab.NewCluster(rows, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir)), t.LogDir); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.nodes.Close(context.WithoutCancel(ctx))) }()
@@ -126,20 +136,26 @@ func (t Task) run(ctx context.Context, r engine.Registry, emit func(any) error) 
 	if len(t.Clients) > 0 {
 		return c.measure(ctx, emit)
 	}
+	if server := attach.Of(rows); server != nil {
+		return c.checkAttached(ctx, server, emit)
+	}
 	return c.check(ctx, emit)
 }
 
 // testCluster is a cluster without faults.
 type testCluster struct {
 	Task
-	system  cluster.System
-	nodes   lab.Cluster
-	lab     lab.Lab
-	host    lab.Host
-	harness *injection.Harness
-	faults  []fault.Kind
-	log     system.LogPatterns
-	roles   history.Roles
+	system    cluster.System
+	nodes     lab.Cluster
+	lab       lab.Lab
+	host      lab.Host
+	harness   *injection.Harness
+	faults    []fault.Kind
+	log       system.LogPatterns
+	roles     history.Roles
+	space     string        // the namespace of a check
+	attached  attach.Server // nil unless the service runs already
+	isHealthy bool          // such a service was so at first
 	// readsSingleKeys is as in system.Kind.
 	readsSingleKeys bool
 	listTimeout     time.Duration // system.Kind.ReadTimeout

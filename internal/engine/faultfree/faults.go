@@ -16,7 +16,7 @@ import (
 func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
 	for _, kind := range c.faults {
 		if kind.Spec.Needs.Service {
-			steps = append(steps, step{"fault " + kind.Spec.Name, func(ctx context.Context) (string, error) {
+			steps = append(steps, step{"fault " + kind.Spec.Name, c.disturbing(func(ctx context.Context) (string, error) {
 				details, err := c.checkFault(ctx, kind)
 				if err != nil {
 					return "", err
@@ -25,7 +25,7 @@ func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
 					return "", fmt.Errorf("it was healed, but %w", err)
 				}
 				return details, nil
-			}})
+			})})
 		}
 	}
 	return steps

@@ -72,7 +72,7 @@ func (c *testCluster) writeMany(ctx context.Context, values map[string]string) (
 				return err
 			}
 			key, value := checkedKey(i), fmt.Sprintf("value %d", i)
-			r := c.system.Write(groupCtx, node, cluster.Write{Namespace: checkedSpace, Key: key, Value: value})
+			r := c.system.Write(groupCtx, node, cluster.Write{Namespace: c.space, Key: key, Value: value})
 			mu.Lock()
 			defer mu.Unlock()
 			switch r.Outcome {

@@ -11,8 +11,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// checkedQueue differs from the namespace of the keys, because a system may store both in one place.
-const checkedQueue = "chaos-check-queue"
+// queue returns the name of the queue of a check. It differs from the namespace of the keys, because a system may store both in one place.
+func (c *testCluster) queue() string { return c.space + "-queue" }
 
 // hasOnlyQueues reports whether the started system has no keys to check.
 func (c *testCluster) hasOnlyQueues() bool {
@@ -30,12 +30,12 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := explain(q.Declare(ctx, node, checkedQueue)); err != nil {
+	if err := explain(q.Declare(ctx, node, c.queue())); err != nil {
 		return "", fmt.Errorf("declare: %w", err)
 	}
 	missing := map[string]bool{}
 	for _, message := range valuesOf("message " + hardToEncode) {
-		if err := explain(q.Enqueue(ctx, node, checkedQueue, message, nil)); err != nil {
+		if err := explain(q.Enqueue(ctx, node, c.queue(), message, nil)); err != nil {
 			return "", fmt.Errorf("enqueue: %w", err)
 		}
 		missing[message] = true
@@ -44,7 +44,7 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 	ticker := time.NewTicker(readInterval)
 	defer ticker.Stop()
 	for len(missing) > 0 {
-		switch d := q.Dequeue(ctx, node, checkedQueue); {
+		switch d := q.Dequeue(ctx, node, c.queue()); {
 		case d.Outcome != cluster.Acknowledged:
 			return "", fmt.Errorf("dequeue: %w", explain(d.WriteResult))
 		case d.Found && !sent[d.Message]:
@@ -88,7 +88,7 @@ func (c *testCluster) awaitContents(ctx context.Context, values map[string]strin
 		if err != nil {
 			return err
 		}
-		if err := explain(q.Enqueue(ctx, node, checkedQueue, "again", nil)); err != nil {
+		if err := explain(q.Enqueue(ctx, node, c.queue(), "again", nil)); err != nil {
 			return fmt.Errorf("enqueue at %s: %w", history.NodeName(node.Index), err)
 		}
 		return nil

@@ -69,7 +69,7 @@ func (c *testCluster) awaitAnswer(ctx context.Context, n cluster.NodeConfig) err
 	ctx, cancel := context.WithTimeout(ctx, c.SettleTimeout)
 	defer cancel()
 	return cluster.Await(ctx, readInterval, func(ctx context.Context) error {
-		_, err := c.system.ReadAll(ctx, n, checkedSpace)
+		_, err := c.system.ReadAll(ctx, n, c.space)
 		return err
 	})
 }

@@ -1,0 +1,235 @@
+package custom
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/attach"
+)
+
+const (
+	probeTimeout = 2 * time.Second
+	// removalPatience is how long the removal of keys goes on without progress. The service may still have to elect a leader.
+	removalPatience = 10 * time.Second
+	removalInterval = 100 * time.Millisecond
+)
+
+var (
+	_ attach.Server = (*adapter)(nil)
+	_ attach.Server = (*clientAdapter)(nil)
+
+	errNoRemoval = errors.New("the description has neither delete nor attach.cleanup")
+)
+
+// Attached implements attach.Server.
+func (a *adapter) Attached() *attach.Service { return a.service.Attached() }
+
+// probeKey is read to probe a node. It is never written.
+func (a *adapter) probeKey() string { return a.service.Attach.Prefix + "-health" }
+
+// Health implements attach.Server.
+func (a *adapter) Health(ctx context.Context, n cluster.NodeConfig) error {
+	return a.probe(ctx, n, func(ctx context.Context) error {
+		if a.service.Read != nil {
+			_, _, err := a.read(ctx, n, a.probeKey())
+			return err
+		}
+		v := a.service.variables(n)
+		v.Prefix, v.Page = a.probeKey(), 1
+		got, err := a.send(ctx, a.service.ReadAll, v, nil)
+		if err == nil {
+			_, err = a.service.ReadAll.rows(got)
+		}
+		return err
+	})
+}
+
+// Health implements attach.Server.
+func (a *clientAdapter) Health(ctx context.Context, n cluster.NodeConfig) error {
+	return a.probe(ctx, n, func(ctx context.Context) (err error) {
+		switch {
+		case a.program.Offers("ready"):
+			return a.program.Ready(ctx, n.Index)
+		case a.program.Offers("get"):
+			_, _, err = a.program.Get(ctx, n.Index, a.probeKey())
+			return err
+		}
+		return cluster.CheckListening(ctx, n.Address())
+	})
+}
+
+// probe sends attach.health, or else node.ready, or else a read. An open port alone says little: that of a frozen process is open too.
+func (a *adapter) probe(ctx context.Context, n cluster.NodeConfig, read func(context.Context) error) error {
+	node, _ := a.service.node(n.Index)
+	serves, s := a.service.roles.Of(n.Index).Serves, (*step)(node.Ready)
+	if serves {
+		s = cmp.Or(a.service.Attach.Health, s)
+	}
+	ctx, cancel := withLimit(ctx, cmp.Or(cmp.Or(s, &step{}).Timeout, probeTimeout))
+	defer cancel()
+	switch {
+	case s != nil:
+		return a.clientStep(ctx, s, a.service.variables(n))
+	case serves && !a.service.hasOnlyNodes():
+		return read(ctx)
+	}
+	return cluster.CheckListening(ctx, n.Address())
+}
+
+// keyStore lists and deletes the keys of a service. A function is nil if the service cannot do it.
+type keyStore struct {
+	leader func(context.Context, []cluster.NodeConfig) (int, error)
+	list   func(ctx context.Context, n cluster.NodeConfig, prefix string) (ids []string, err error)
+	delete func(context.Context, cluster.NodeConfig, cluster.Deletion) cluster.WriteResult
+}
+
+// RemoveKeys implements attach.Server.
+func (a *adapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string) error {
+	store := keyStore{leader: a.Leader, list: a.listKeys}
+	if a.service.Delete != nil {
+		store.delete = a.Delete
+	}
+	err := a.removeKeys(ctx, store, nodes, prefix)
+	if err == nil {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		maps.DeleteFunc(a.written, func(namespace string, _ []string) bool { return strings.HasPrefix(namespace, prefix) })
+	}
+	return err
+}
+
+// RemoveKeys implements attach.Server.
+func (a *clientAdapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string) error {
+	store := keyStore{leader: a.Leader}
+	if a.program.Offers("list") {
+		store.list = func(ctx context.Context, n cluster.NodeConfig, prefix string) ([]string, error) {
+			values, err := a.program.List(ctx, n.Index, prefix)
+			return slices.Collect(maps.Keys(values)), err
+		}
+	}
+	if a.program.Offers("delete") {
+		store.delete = a.Delete
+	}
+	return a.removeKeys(ctx, store, nodes, prefix)
+}
+
+// listKeys returns the keys of a node that begin with a prefix.
+func (a *adapter) listKeys(ctx context.Context, n cluster.NodeConfig, prefix string) (ids []string, err error) {
+	prefixes := []string{prefix}
+	if a.service.ReadAll == nil {
+		a.mu.Lock()
+		prefixes = nil
+		for namespace := range a.written {
+			if strings.HasPrefix(namespace, prefix) {
+				prefixes = append(prefixes, namespace+separator)
+			}
+		}
+		a.mu.Unlock()
+	}
+	for _, prefix := range prefixes {
+		rows, _, err := a.readRows(ctx, n, prefix)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			ids = append(ids, row.ID)
+		}
+	}
+	return ids, nil
+}
+
+// removeKeys deletes keys until no node lists any, or until that makes no progress.
+func (a *adapter) removeKeys(ctx context.Context, store keyStore, nodes []cluster.NodeConfig, prefix string) error {
+	if a.service.Attach.Cleanup == nil && (store.list == nil || store.delete == nil) {
+		return errNoRemoval
+	}
+	fewest, deadline := -1, time.Now().Add(removalPatience)
+	ticker := time.NewTicker(removalInterval)
+	defer ticker.Stop()
+	for {
+		found, err := a.sweep(ctx, store, nodes, prefix)
+		if found == 0 && err == nil {
+			return nil
+		}
+		if found > 0 && (fewest < 0 || found < fewest) {
+			fewest, deadline = found, time.Now().Add(removalPatience)
+		}
+		if time.Now().After(deadline) {
+			return cmp.Or(err, fmt.Errorf("the nodes still list %d of them", found))
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// sweep tries once to remove the keys from every node, and returns how many it has found. It goes on after an error, because other
+// nodes may work.
+func (a *adapter) sweep(ctx context.Context, store keyStore, nodes []cluster.NodeConfig, prefix string) (found int, err error) {
+	leader, _ := store.leader(ctx, nodes) // without one, any node may pass the request on
+	isCleaned := false
+	for _, i := range a.service.roles.Serving(len(nodes)) {
+		writer := nodes[i]
+		if leader >= 0 && a.service.roles.Of(leader).Serves {
+			writer = nodes[leader]
+		}
+		var problem error
+		if cleanup := a.service.Attach.Cleanup; cleanup != nil && !isCleaned {
+			v := a.service.variables(writer)
+			v.Prefix = prefix
+			limited, cancel := withLimit(ctx, cmp.Or(cleanup.Timeout, removalPatience))
+			if problem = a.clientStep(limited, cleanup, v); problem != nil {
+				problem = fmt.Errorf("attach.cleanup: %w", problem)
+			}
+			cancel()
+			isCleaned = problem == nil
+		}
+		count, deleteErr := a.deleteListed(ctx, store, nodes[i], writer, prefix)
+		if found, problem = found+count, cmp.Or(problem, deleteErr); problem != nil && err == nil {
+			err = fmt.Errorf("node %d: %w", i, problem)
+		}
+	}
+	return found, err
+}
+
+// deleteListed deletes the keys that one node lists at another one, and returns their number.
+func (a *adapter) deleteListed(ctx context.Context, store keyStore, lister, writer cluster.NodeConfig, prefix string) (int, error) {
+	if store.list == nil {
+		return 0, nil
+	}
+	limited, cancel := withLimit(ctx, max(cmp.Or(a.service.ReadAll, &Operation{}).Timeout, removalPatience))
+	defer cancel()
+	ids, err := store.list(limited, lister, prefix)
+	if store.delete == nil {
+		return len(ids), err
+	}
+	var hasFailed atomic.Bool // a node that does not answer would cost a timeout for every key
+	var group errgroup.Group
+	group.SetLimit(concurrentReads)
+	for _, id := range ids {
+		group.Go(func() error {
+			if hasFailed.Load() {
+				return nil
+			}
+			r := store.delete(ctx, writer, cluster.Deletion{ID: id})
+			if r.Outcome == cluster.Acknowledged || r.NotFound {
+				return nil
+			}
+			hasFailed.Store(true)
+			return fmt.Errorf("delete %s: %w", id, cmp.Or(r.Err, fmt.Errorf("answer %d: %s", r.Code, r.Body)))
+		})
+	}
+	return len(ids), cmp.Or(err, group.Wait())
+}

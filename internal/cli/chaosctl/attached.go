@@ -1,0 +1,143 @@
+package chaosctl
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/internal/attach"
+	"chaosctl/internal/campaign"
+	"chaosctl/reports"
+)
+
+const (
+	flagDryRun = "dry-run"
+	flagYes    = "yes"
+)
+
+func attachFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.BoolFlag{Name: flagDryRun, DisableDefaultText: true, Usage: "print the hosts, processes and rules that would be touched on a service that runs already, and change nothing"},
+		&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "do not ask before the first run on a service that runs already"},
+	}
+}
+
+// admitPlan checks the host and the service. It returns false if the plan must not run.
+func (env Env) admitPlan(c *cli.Context, plan *campaign.Plan) (bool, error) {
+	server := plan.Attached()
+	if server == nil && c.Bool(flagDryRun) {
+		return false, usageError("--%s: it is for a description with attach; chaosctl starts and removes the nodes of %s itself", flagDryRun, plan.Service.Name)
+	}
+	if server == nil {
+		err := plan.Preflight(c.Context)
+		return err == nil, err
+	}
+	var err error
+	plan.Confirmed, err = env.admit(c, server.Attached(), func(ctx context.Context) (attach.Survey, error) {
+		err := plan.Preflight(ctx)
+		return plan.Survey, err
+	})
+	return plan.Confirmed, err
+}
+
+// admit surveys a service that runs already, and reports whether faults may follow.
+func (env Env) admit(c *cli.Context, service *attach.Service, inspect func(context.Context) (attach.Survey, error)) (bool, error) {
+	var survey attach.Survey
+	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
+		survey, err = inspect(ctx)
+		return err
+	})
+	switch {
+	case signal != nil:
+		return false, interrupted(signal)
+	case c.Bool(flagDryRun) && survey.Nodes != nil && slices.Contains([]string{formatJSON, formatJSONL}, c.String(flagOutput)):
+		return false, errors.Join(err, outputError(printJSON(env.Stdout, survey)))
+	case c.Bool(flagDryRun) && survey.Nodes != nil:
+		return false, errors.Join(err, outputError(printSurvey(env.Stdout, survey)))
+	case err != nil:
+		return false, err
+	case !c.Bool(flagYes) && !service.IsConfirmed():
+		if err := env.readOnly(func(*cli.Context) error { return env.ask(survey) })(c); err != nil {
+			return false, err
+		}
+	}
+	service.Confirm()
+	return true, nil
+}
+
+// ask returns nil if the user confirms a run.
+func (env Env) ask(survey attach.Survey) error {
+	if !env.StdinTTY {
+		return fmt.Errorf("%w: see what it touches with --%s, then add --%s", attach.ErrUnconfirmed, flagDryRun, flagYes)
+	}
+	if err := printSurvey(env.Stderr, survey); err != nil {
+		return outputError(err)
+	}
+	fmt.Fprintf(env.Stderr, "\nInject faults into %s? [y/N] ", oneLine(survey.Service))
+	answer, _ := bufio.NewReader(env.Stdin).ReadString('\n') // the end of the input is no
+	if !slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer))) {
+		return fmt.Errorf("%w: nothing was changed", attach.ErrUnconfirmed)
+	}
+	return nil
+}
+
+func printSurvey(out io.Writer, s attach.Survey) error {
+	var b strings.Builder
+	line := func(label, format string, args ...any) {
+		fmt.Fprintf(&b, "%-11s%s\n", label, oneLine(fmt.Sprintf(format, args...)))
+	}
+	line("service", "%s", s.Service)
+	for _, f := range s.Faults {
+		line("fault", "%s", f)
+	}
+	if s.Prefix != "" {
+		line("keys", "only those that begin with %s", s.Prefix)
+	}
+	for i, n := range s.Nodes {
+		b.WriteString("\n")
+		line(fmt.Sprint("node ", i), "%s at %s", n.Name, n.Address)
+		line("  host", "%s", cmp.Or(n.Host, "this one"))
+		line("  health", "%s", cmp.Or(n.Problem, "passes"))
+		line("  found by", "%s", foundBy(n.Node))
+		for _, p := range n.Processes {
+			line("  process", "%d %s", p.PID, p.Program)
+		}
+		if n.Signaled {
+			line("  stop", "%s", cmp.Or(shellWords(n.Stop), "SIGTERM")+"; faults may also send SIGKILL, SIGSTOP and SIGCONT")
+		}
+		line("  start", "%s", shellWords(n.Start))
+		for _, rule := range n.Rules {
+			line("  rule", "%s", rule)
+		}
+		for _, step := range n.Steps {
+			line("  step", "%s", step)
+		}
+	}
+	_, err := io.WriteString(out, b.String())
+	return err
+}
+
+func foundBy(n attach.Node) string {
+	switch {
+	case n.PIDFile != "":
+		return "the pid file " + n.PIDFile
+	case n.Unit != "":
+		return "the unit " + n.Unit
+	}
+	return "the command " + shellWords(n.PIDs)
+}
+
+func shellWords(words []string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = reports.ShellQuote(word)
+	}
+	return strings.Join(quoted, " ")
+}

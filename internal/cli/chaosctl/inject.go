@@ -1,0 +1,280 @@
+package chaosctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/internal/campaign"
+	"chaosctl/internal/engine/hold"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+)
+
+const injectHelp = `Usage: chaosctl inject --system FILE [FLAGS] FAULT [-- COMMAND...]
+
+The service runs already: FILE has the key attach. The fault lasts while COMMAND runs. Without a command, it lasts
+as long as --for or its parameter for says, or else until Ctrl-C. Killed nodes stay down for that time.
+No key is written. If the service stays unhealthy, the fault is healed early and COMMAND gets SIGTERM.
+
+EXAMPLES
+   chaosctl inject --system staging.yaml 'pause(node=primary)' --dry-run
+   chaosctl inject --system staging.yaml 'kill(node=1)' --for 5m
+   chaosctl inject --system staging.yaml 'partition(nodes=minority)' -- k6 run load.js
+
+EXIT STATUS
+   that of COMMAND, else 0 healed   2 usage error   3 no effect, or the service stayed unhealthy
+   4 refused, nothing was injected   5 a fault may still be active   130, 143 interrupted`
+
+// Statuses of a command that cannot be started, as in a shell.
+const (
+	exitNotExecutable = 126
+	exitNotFound      = 127
+)
+
+func injectCommand(env Env) *cli.Command {
+	return &cli.Command{
+		Name:        "inject",
+		Usage:       "hold one fault on a service that runs already, without a workload",
+		ArgsUsage:   "FAULT [-- COMMAND...]",
+		Description: injectHelp,
+		Flags: slices.Concat([]cli.Flag{
+			&cli.StringFlag{Name: flagSystem, DefaultText: "required", Usage: "inject into the service that the file `SYSTEM` describes"},
+			&cli.DurationFlag{Name: flagFor, DefaultText: "no limit", Usage: "heal the fault after `DURATION`, even if the command still runs"},
+			&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
+			faultFileFlag(), setFlag(), outputFlag(formatText, formatJSON),
+		}, attachFlags()),
+		Before: func(*cli.Context) error { return nil }, // the action checks the arguments
+		Action: env.inject,
+	}
+}
+
+func (env Env) inject(c *cli.Context) error {
+	args := c.Args().Slice()
+	switch {
+	case len(args) == 0 || args[0] == "--":
+		return usageError("give a fault, such as 'pause(node=1)': chaosctl faults lists them")
+	case len(args) > 1 && (args[1] != "--" || len(args) == 2):
+		return usageError("give one fault, and a command only after --, as in: chaosctl inject pause -- sleep 10")
+	case !c.IsSet(flagSystem):
+		return usageError("--%s is missing: it is the file that describes the service", flagSystem)
+	case c.IsSet(flagFor) && c.Duration(flagFor) <= 0:
+		return usageError("--%s: %v must be above 0", flagFor, c.Duration(flagFor))
+	}
+	settings, r, err := campaign.Request{
+		System: c.String(flagSystem), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile), Seed: c.String(flagSeed),
+	}.Resolve(env.Registry)
+	if err != nil {
+		return err
+	}
+	settings.Faults = args[:1]
+	plan, err := hold.New(r, settings)
+	if err != nil {
+		return err
+	}
+	h := &heldFault{env: env, limit: c.Duration(flagFor), stop: make(chan struct{})}
+	if len(args) > 2 {
+		h.command = exec.Command(args[2], args[3:]...)
+		h.command.Stdin, h.command.Stdout, h.command.Stderr = env.Stdin, env.Stdout, env.Stderr
+		if _, err := exec.LookPath(h.command.Path); err != nil {
+			return notStarted(err)
+		}
+	} else if h.limit == 0 {
+		h.limit = plan.Duration()
+	}
+	if ok, err := env.admit(c, plan.Server.Attached(), plan.Survey); !ok {
+		return err
+	}
+	return h.run(c, plan)
+}
+
+func notStarted(err error) error {
+	status := exitNotExecutable
+	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
+		status = exitNotFound
+	}
+	return &failure{status, codeUsage, fmt.Errorf("run the command: %w", err)}
+}
+
+// heldFault is a run of inject.
+type heldFault struct {
+	env     Env
+	command *exec.Cmd     // nil without one
+	limit   time.Duration // 0 for none
+
+	stop     chan struct{} // closed to heal the fault
+	stopOnce sync.Once
+	ended    chan struct{} // closed at the end of the command; nil before its start
+	err      error         // of the command
+	signal   os.Signal     // the first one
+}
+
+func (h *heldFault) heal() { h.stopOnce.Do(func() { close(h.stop) }) }
+
+func (h *heldFault) run(c *cli.Context, plan *hold.Plan) error {
+	ctx, cancel := context.WithCancelCause(c.Context)
+	defer cancel(nil)
+	injected, healing, done := make(chan []history.FaultWindow, 1), make(chan struct{}), make(chan struct{})
+	var result hold.Result
+	var err error
+	go func() {
+		defer close(done)
+		result, err = plan.Run(ctx, hold.Options{
+			Executable: h.env.Executable, Stop: h.stop,
+			Injected: func(windows []history.FaultWindow) { injected <- windows }, Healing: func() { close(healing) },
+		})
+	}()
+	h.supervise(injected, healing, done, cancel)
+	if context.Cause(ctx) != nil {
+		return &failure{signalStatus(h.signal), codeInterrupted, errors.New("stopped at once; the agent on each host heals the fault")}
+	}
+	if err != nil {
+		return err
+	}
+	return h.report(c, result)
+}
+
+// supervise returns once the fault is healed and the command has ended.
+func (h *heldFault) supervise(injected <-chan []history.FaultWindow, healing, done <-chan struct{}, kill context.CancelCauseFunc) {
+	var timeout <-chan time.Time
+	var ended <-chan struct{}
+	var signaled time.Time
+	endsEarly := func() { // the fault ends, but not because it was asked to
+		select {
+		case <-h.stop:
+		default:
+			h.heal()
+			h.send(syscall.SIGTERM)
+		}
+	}
+	for done != nil || ended != nil {
+		select {
+		case windows := <-injected:
+			h.begin(windows)
+			if ended = h.ended; h.limit > 0 {
+				timeout = time.After(h.limit)
+			}
+		case <-timeout:
+			h.heal()
+		case <-ended:
+			ended = nil
+			h.heal()
+		case <-healing:
+			healing = nil
+			fmt.Fprintln(h.env.Stderr, "Healing, and waiting until the service is healthy")
+			endsEarly()
+		case <-done:
+			done, injected = nil, nil
+			endsEarly()
+		case signal := <-h.env.Signals:
+			if h.signal == nil {
+				h.signal, signaled = signal, time.Now()
+				h.heal()
+				h.send(signal)
+			} else if time.Since(signaled) >= repeatWindow {
+				kill(errSecondSignal)
+				h.send(syscall.SIGKILL)
+			}
+		}
+	}
+}
+
+// begin announces the active fault and starts the command.
+func (h *heldFault) begin(windows []history.FaultWindow) {
+	until := "until Ctrl-C"
+	if h.command != nil {
+		until = "while the command runs"
+	} else if h.limit > 0 {
+		until = "for " + h.limit.String()
+	}
+	for _, w := range windows {
+		fmt.Fprintf(h.env.Stderr, "Holding %s on nodes %v %s\n", oneLine(faultName(w)), w.Nodes, until)
+	}
+	select {
+	case <-h.stop:
+		return
+	default:
+	}
+	if h.command == nil {
+		return
+	}
+	if err := h.command.Start(); err != nil {
+		h.err = notStarted(err)
+		h.heal()
+		return
+	}
+	h.ended = make(chan struct{})
+	go func() {
+		defer close(h.ended)
+		h.err = h.command.Wait()
+	}()
+}
+
+func faultName(w history.FaultWindow) string {
+	name, _, _ := strings.Cut(w.Fault, "(") // its parameter for may not apply
+	return name
+}
+
+func (h *heldFault) send(signal os.Signal) {
+	if h.ended != nil {
+		_ = h.command.Process.Signal(signal) // it may have ended
+	}
+}
+
+// report prints the result. Problems of the fault or the service come before the status of the command.
+func (h *heldFault) report(c *cli.Context, r hold.Result) error {
+	type held struct {
+		Fault      string           `json:"fault"`
+		Nodes      []int            `json:"nodes"`
+		Effective  bool             `json:"effective"`
+		Reason     string           `json:"reason,omitempty"`
+		DurationMS float64          `json:"duration_ms"`
+		Facts      map[string]int64 `json:"facts"`
+	}
+	all, out := []held{}, h.env.Stdout
+	if h.command != nil && c.String(flagOutput) == formatText { // stdout belongs to the command
+		out = h.env.Stderr
+	}
+	var noEffect error
+	for _, w := range r.Windows {
+		lasted := w.HealStarted - w.ActiveFrom
+		all = append(all, held{faultName(w), w.Nodes, w.Effective, w.Reason, metrics.Milliseconds(lasted), w.Facts})
+		effect := ""
+		if !w.Effective {
+			effect, noEffect = ", without effect: "+w.Reason, &failure{status: ExitInconclusive}
+		}
+		if c.String(flagOutput) == formatText {
+			fmt.Fprintln(out, oneLine(fmt.Sprintf("%s was held on nodes %v for %v%s", faultName(w), w.Nodes, lasted.Round(time.Millisecond), effect)))
+		}
+	}
+	if c.String(flagOutput) == formatJSON {
+		if err := printJSON(out, all); err != nil {
+			return outputError(err)
+		}
+	}
+	exit, hasExited := errors.AsType[*exec.ExitError](h.err)
+	switch {
+	case r.StopReason != nil && (len(r.Windows) > 0 || h.signal == nil || r.StopReason.Code == event.HealUnproven):
+		return stopFailure(r.StopReason, h.signal)
+	case h.signal != nil:
+		return interrupted(h.signal)
+	case hasExited && exit.ExitCode() < 0:
+		return &failure{status: signalStatus(exit.Sys().(syscall.WaitStatus).Signal())}
+	case hasExited:
+		return &failure{status: exit.ExitCode()}
+	case h.command != nil:
+		return h.err
+	}
+	return noEffect
+}

@@ -1,0 +1,141 @@
+package hold
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/attach"
+	"chaosctl/internal/child"
+	"chaosctl/internal/engine"
+	"chaosctl/internal/injection"
+	"chaosctl/runner/event"
+)
+
+const program = "hold-fault"
+
+// Serve returns the child process of Plan.Run. The function returns the registry of a campaign.
+func Serve(extend func(engine.Campaign) (engine.Registry, error)) cluster.Program {
+	return child.Task(program, func(ctx context.Context, c engine.Campaign, parent *child.Parent) error {
+		r, err := extend(c)
+		if err != nil {
+			return err
+		}
+		p, err := New(r, c)
+		if err != nil {
+			return err
+		}
+		session, err := attach.Open(ctx, p.place, p.Server, c.Quorum)
+		if err != nil {
+			return err
+		}
+		h := &holder{Plan: p, Session: session, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
+		if err := errors.Join(h.run(ctx), session.Close(ctx)); err != nil {
+			h.emit(event.Event{Type: event.ShardStopped, StopReason: stopReason(err)})
+		}
+		return nil
+	})
+}
+
+func stopReason(err error) *event.StopReason {
+	if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
+		return &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}
+	}
+	if unhealthy, ok := errors.AsType[*attach.UnhealthyError](err); ok {
+		return &event.StopReason{Code: event.Unhealthy, Message: unhealthy.Error()}
+	}
+	return &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
+}
+
+// holder is a run in its child process.
+type holder struct {
+	*Plan
+	*attach.Session
+	emit func(event.Event)
+
+	monitor  *attach.Monitor
+	active   []fault.Injection
+	cleanups []func(context.Context) error
+}
+
+// run holds the faults until ctx ends, or until the service has been unhealthy for too long.
+func (h *holder) run(ctx context.Context) error {
+	patience := h.Server.Attached().Patience(h.campaign.MaxRecovery, h.campaign.ReadyTimeout)
+	finding, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	if err := h.Cluster.Start(finding); err != nil {
+		return &attach.UnhealthyError{Err: err}
+	}
+	lasting := context.WithoutCancel(ctx)
+	holding, abort := context.WithCancel(ctx)
+	defer abort()
+	h.monitor = attach.Watch(lasting, h.Server, h.Cluster.Nodes(), patience, func(*attach.UnhealthyError) { abort() })
+	defer h.monitor.Stop()
+	err := h.inject(holding)
+	if err == nil {
+		<-holding.Done()
+	}
+	h.emit(event.Event{Type: event.StageStarted, Stage: "heal"})
+	if err = errors.Join(err, h.heal(lasting)); err != nil && holding.Err() == ctx.Err() {
+		return err
+	}
+	h.monitor.Healed()
+	return errors.Join(err, h.monitor.Await(lasting))
+}
+
+func (h *holder) inject(ctx context.Context) error {
+	harness := injection.New(h.Lab, h.Cluster, h.Server, func(step func(context.Context) error) { h.cleanups = append(h.cleanups, step) })
+	began := time.Now()
+	moment := injection.Moment{
+		Rand: rand.New(rand.NewPCG(uint64(h.campaign.Seed), 0)), Elapsed: func() time.Duration { return time.Since(began) },
+	}
+	for _, f := range h.schedule.Faults() {
+		if err := h.monitor.Await(ctx); err != nil {
+			return err
+		}
+		if len(h.active) == 0 {
+			leader, err := h.Server.Leader(ctx, h.Configs)
+			if err != nil {
+				return &attach.UnhealthyError{Err: err}
+			}
+			if moment.Primary = leader; leader == cluster.AnyNode {
+				moment.Primary = h.service.Roles.Serving(len(h.Configs))[0]
+			}
+		}
+		prepared, err := harness.Prepare(ctx, f)
+		if err != nil {
+			return err
+		}
+		active, err := harness.Inject(ctx, prepared, moment)
+		if err != nil {
+			return err
+		}
+		window := active.Window()
+		h.active = append(h.active, active)
+		h.monitor.Injected(window.Nodes)
+		h.emit(event.Event{Type: event.FaultInjected, FaultWindow: &window})
+	}
+	return nil
+}
+
+// heal ends the faults, and starts the nodes that they have killed.
+func (h *holder) heal(ctx context.Context) (err error) {
+	for _, active := range slices.Backward(h.active) {
+		if active.Heal(ctx) != nil {
+			err = errors.Join(err, active.Heal(ctx))
+		}
+	}
+	for _, step := range slices.Backward(h.cleanups) {
+		err = errors.Join(err, step(ctx))
+	}
+	err = errors.Join(err, h.Cluster.Close(ctx))
+	for _, active := range h.active {
+		window := active.Window()
+		h.emit(event.Event{Type: event.FaultHealed, FaultWindow: &window})
+	}
+	return err
+}
