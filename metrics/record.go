@@ -84,6 +84,7 @@ type Record struct {
 	WritesByNode map[string]WriteCount `json:"writes_by_node"`       // planned ones and probes
 	Guarantees   map[string]Exercise   `json:"guarantees"`           // the promised ones
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle
+	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
 }
 
 // WriteCount counts writes and deletes.

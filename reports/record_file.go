@@ -1,9 +1,13 @@
 package reports
 
 import (
+	"bufio"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -82,6 +86,49 @@ func (f *RecordFile) Append(r metrics.Record) error {
 		return fmt.Errorf("append the record of cycle %d: %w", r.Cycle, err)
 	}
 	return nil
+}
+
+// Replace puts a record in the place of the one for the same cycle. It rewrites the file atomically.
+func (f *RecordFile) Replace(r metrics.Record) error {
+	path := f.file.Name()
+	replacement, err := encodeJSON(r, "")
+	if err == nil {
+		err = createAtomically(path, func(w io.Writer) error {
+			return copyReplacing(w, io.NewSectionReader(f.file, 0, math.MaxInt64), r, replacement)
+		})
+	}
+	var reopened *RecordFile
+	if err == nil {
+		reopened, err = OpenRecordFile(path)
+	}
+	if err != nil {
+		f.failed = true // the open file may no longer be the one at the path
+		return fmt.Errorf("replace the record of cycle %d: %w", r.Cycle, err)
+	}
+	former := f.file
+	f.file = reopened.file
+	return former.Close()
+}
+
+func copyReplacing(out io.Writer, records io.Reader, r metrics.Record, replacement []byte) error {
+	buffered := bufio.NewWriter(out)
+	for lines := bufio.NewReader(records); ; {
+		line, err := lines.ReadBytes('\n')
+		if errors.Is(err, io.EOF) {
+			return buffered.Flush()
+		}
+		if err != nil {
+			return err
+		}
+		var id struct {
+			Cycle int    `json:"cycle"`
+			Fault string `json:"fault_spec"`
+		}
+		if json.Unmarshal(line, &id) == nil && id.Cycle == r.Cycle && id.Fault == r.FaultSpec {
+			line = replacement
+		}
+		_, _ = buffered.Write(line) // Flush returns the error
+	}
 }
 
 // Close closes the file.

@@ -148,3 +148,27 @@ func TestRecordsStartWithTheFormerKeys(t *testing.T) {
 		t.Errorf("the line starts with %.160s", text)
 	}
 }
+
+func TestReplaceChangesOneRecord(t *testing.T) {
+	path := filepath.Join(t.TempDir(), reports.RecordsFile)
+	other, failed := record("pause", 2), record("partition", 2)
+	other.FaultSpec, failed.Verdict = "another", metrics.Fail
+	appendRecords(t, path, record("partition", 1), record("partition", 2), other)
+	file, err := reports.OpenRecordFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(file.Replace(failed), file.Append(record("partition", 3)), file.Close()); err != nil {
+		t.Fatal(err)
+	}
+	var hasFailed []bool
+	for r, err := range reports.Records(path) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		hasFailed = append(hasFailed, r.Verdict == metrics.Fail)
+	}
+	if !slices.Equal(hasFailed, []bool{false, true, false, false}) {
+		t.Errorf("failed records: %v, want only the second of four", hasFailed)
+	}
+}

@@ -100,9 +100,12 @@ func (c *Child) control(ctx context.Context, stdin io.WriteCloser, task any, o O
 
 // Events passes on the child's events until it ends. It returns an error with the last lines of
 // stderr unless the child ended normally.
-func (c *Child) Events(handle func(event.Event)) error {
+func (c *Child) Events(handle func(event.Event)) error { return Read(c, handle) }
+
+// Read is Events for a caller that decodes them in its own way.
+func Read[Event any](c *Child, handle func(Event)) error {
 	defer close(c.ended)
-	err := c.relay(handle)
+	err := relay(c.stdout, handle)
 	if err != nil {
 		err = errors.Join(err, c.process.Kill())
 	}
@@ -113,9 +116,9 @@ func (c *Child) Events(handle func(event.Event)) error {
 	return err
 }
 
-func (c *Child) relay(handle func(event.Event)) error {
-	for decoder := json.NewDecoder(c.stdout); ; {
-		var e event.Event
+func relay[Event any](stdout io.Reader, handle func(Event)) error {
+	for decoder := json.NewDecoder(stdout); ; {
+		var e Event
 		if err := decoder.Decode(&e); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {

@@ -51,6 +51,7 @@ const gcPercent = 800
 func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 	return child.Task(ShardProgram, func(ctx context.Context, s Shard, parent *child.Parent) (err error) {
 		debug.SetGCPercent(gcPercent)
+		s.Campaign = s.Campaign.withPaths(s.Paths)
 		s.Campaign.Dir, s.Campaign.Faults = s.Dir, []string{s.Fault}
 		// A shard that a program has built needs no numbers for the whole campaign.
 		s.Campaign.First, s.Campaign.Cycles, s.Campaign.Parallel = max(s.Campaign.First, 1), max(s.Campaign.Cycles, 1), max(s.Campaign.Parallel, 1)

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 
 // Options connect a run to its caller.
 type Options struct {
-	Launcher Launcher
+	Launcher Launcher // a Pool, if the shards run on workers
 	// Handle consumes every event, one at a time. An error ends the campaign.
 	Handle func(event.Event) error
 	// Stop ends the campaign in good order when it is closed: active faults are healed, and running
@@ -26,6 +27,8 @@ type Options struct {
 	Finished iter.Seq2[metrics.Record, error]
 	// StartedAt is when a resumed campaign began first; zero for a new one.
 	StartedAt time.Time
+	// Stored returns all records that Handle has stored so far. A Pool needs it, because a cycle can get a second result.
+	Stored iter.Seq2[metrics.Record, error]
 }
 
 // Result is the outcome of a campaign.
@@ -49,7 +52,11 @@ func Run(ctx context.Context, p *Plan, o Options) (_ Result, err error) {
 			return Result{}, err
 		}
 	}
-	r.startWorkers(ctx)
+	if r.pool != nil {
+		go r.dispatch(ctx)
+	} else {
+		r.startWorkers(ctx)
+	}
 	err = r.collect(cancel)
 	if err == nil {
 		err = context.Cause(ctx)
@@ -63,12 +70,14 @@ type run struct {
 	options Options
 	started time.Time
 	source  source
+	pool    Pool // nil without workers
 
 	stop     chan struct{} // closed when no further cycle may begin
 	events   chan delivery
 	warmedUp atomic.Bool // a cycle of any shard has reached its load
 
-	finished   int // cycles with a record
+	finished   int              // cycles with a record
+	hasFailed  map[cycleID]bool // has an entry for each of them
 	records    metrics.SummaryBuilder
 	seededLoss *metrics.SeededLoss
 	test       *metrics.SequentialTestRun // nil without --stop-when
@@ -78,11 +87,13 @@ type run struct {
 func newRun(p *Plan, o Options) (*run, error) {
 	r := &run{
 		plan: p, options: o, started: o.StartedAt, stop: make(chan struct{}), events: make(chan delivery), test: p.sequentialTest(),
+		hasFailed: map[cycleID]bool{},
 	}
+	r.pool, _ = o.Launcher.(Pool)
 	if r.started.IsZero() {
 		r.started = time.Now()
 	}
-	finished, spent := map[cycleID]bool{}, time.Duration(0)
+	finished, spent := map[cycleID]bool{}, timeSpent{}
 	fixed, adaptive := &fixedSource{}, newAdaptiveSource(p, time.Now().Add(p.For))
 	if r.source = fixed; p.For > 0 {
 		r.source = adaptive
@@ -92,17 +103,20 @@ func newRun(p *Plan, o Options) (*run, error) {
 			if err != nil {
 				return nil, err
 			}
-			finished[cycleID{record.FaultSpec, record.Cycle}] = true
+			finished[idOf(record)] = true
 			if o.StartedAt.IsZero() && !record.StartedAt.IsZero() && record.StartedAt.Before(r.started) { // older settings lack the start
 				r.started = record.StartedAt
 			}
-			spent += time.Duration(record.DurationMS * float64(time.Millisecond))
+			spent.add(record)
 			r.add(record)
 		}
 	}
-	if p.For > 0 {
-		adaptive.deadline = adaptive.deadline.Add(-spent / time.Duration(p.Parallel))
-	} else {
+	switch {
+	case p.For > 0:
+		adaptive.deadline = adaptive.deadline.Add(-spent.total(p.Parallel))
+	case r.pool != nil:
+		r.source = newPoolSource(p, r.pool, finished)
+	default:
 		fixed.shards = p.shards(finished)
 	}
 	return r, nil
@@ -126,6 +140,8 @@ func (r *run) checkSeededLoss(ctx context.Context) error {
 			r.seededLoss = e.SeededLoss
 		case event.ShardDied:
 			r.seededLoss.Reason = e.Error
+		case event.ShardStopped:
+			r.seededLoss.Reason = e.StopReason.Message
 		}
 		if handleErr == nil {
 			handleErr = r.options.Handle(e)
@@ -186,7 +202,7 @@ func (r *run) launch(ctx context.Context, s Shard) (next int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	started, next, death := time.Now(), s.First, ""
+	started, next, death := time.Now(), s.First, event.Event{}
 	for e := range events {
 		switch e.Type {
 		case event.StageStarted:
@@ -194,18 +210,18 @@ func (r *run) launch(ctx context.Context, s Shard) (next int, err error) {
 				r.warmedUp.Store(true)
 			}
 		case event.CycleFinished:
-			next = e.Cycle + 1
+			next = max(next, e.Cycle+1)
 		case event.ShardStopped:
 			if e.StopReason.Code == event.NotReady && r.warmedUp.Load() {
 				continue // other clusters work: this was one bad cycle
 			}
 			next = s.Last + 1
 		case event.ShardDied:
-			death = e.Error
+			death = e
 		}
 		r.events <- delivery{Event: e}
 	}
-	if next <= s.Last && (death != "" || !r.stopping() && next == s.First) {
+	if next <= s.Last && (death.Error != "" || !r.stopping() && next == s.First) {
 		r.reportCrashedCycle(ctx, s, next, started, death)
 		next++
 	}
@@ -214,14 +230,12 @@ func (r *run) launch(ctx context.Context, s Shard) (next int, err error) {
 
 // reportCrashedCycle writes a record for the cycle in which a shard died. If ctx has ended, the
 // cycle counts as interrupted and runs again when the campaign is resumed.
-func (r *run) reportCrashedCycle(ctx context.Context, s Shard, number int, started time.Time, death string) {
-	if death == "" {
-		death = "the shard ended without a result"
-	}
-	record := s.crashRecord(number, started, ctx.Err() != nil, death)
+func (r *run) reportCrashedCycle(ctx context.Context, s Shard, number int, started time.Time, death event.Event) {
+	record := s.crashRecord(number, started, ctx.Err() != nil, cmp.Or(death.Error, "the shard ended without a result"))
 	r.events <- delivery{
 		Event: event.Event{
 			Type: event.CycleFinished, Time: time.Now(), Shard: s.Index, Fault: s.Schedule().Name, Label: s.Label, Cycle: number, Record: &record,
+			Logs: death.Logs,
 		},
 		err: s.keepLogs(number),
 	}
@@ -269,23 +283,35 @@ func (r *run) handle(d delivery) error {
 	if d.Record != nil {
 		d.Record.WrittenBy = buildinfo.Writer()
 	}
+	if d.Type == event.CycleFinished && r.hasRecord(*d.Record) {
+		return r.revise(d.Event)
+	}
 	if err := r.options.Handle(d.Event); err != nil {
 		return err
 	}
 	if d.Type == event.CycleFinished {
 		r.add(*d.Record)
-		if r.plan.FailFast && d.Record.Verdict == metrics.Fail {
-			r.end(&event.StopReason{Code: event.FailedFast, Message: fmt.Sprintf("cycle %d failed", d.Cycle)})
-		}
+		r.failFast(*d.Record)
 	}
 	return nil
+}
+
+func (r *run) failFast(record metrics.Record) {
+	if r.plan.FailFast && record.Verdict == metrics.Fail {
+		r.end(&event.StopReason{Code: event.FailedFast, Message: fmt.Sprintf("cycle %d failed", record.Cycle)})
+	}
 }
 
 // add takes a finished cycle into account.
 func (r *run) add(record metrics.Record) {
 	r.finished++
-	r.records.Add(record)
 	r.source.add(record)
+	r.summarize(record)
+}
+
+func (r *run) summarize(record metrics.Record) {
+	r.hasFailed[idOf(record)] = record.Verdict == metrics.Fail
+	r.records.Add(record)
 	if r.test == nil {
 		return
 	}
@@ -312,47 +338,4 @@ func (r *run) end(reason *event.StopReason) {
 	} else if reason.Code == event.HealUnproven {
 		r.stopReason = reason
 	}
-}
-
-func (r *run) summary() metrics.Summary {
-	facts := metrics.CampaignInfo{
-		ID:         r.plan.ID,
-		Service:    metrics.Service{Name: r.plan.Service.Name, Version: r.plan.Version},
-		StartedAt:  r.started,
-		EndedAt:    time.Now(),
-		Planned:    r.plan.planned(),
-		Faults:     r.plan.faultNames(),
-		FaultSpecs: r.plan.faultSpecs(),
-		Config:     r.plan.Campaign,
-		Weakness:   r.plan.Service.Weakness,
-		SeededLoss: r.seededLoss,
-	}
-	facts.Gates, _ = r.plan.gates() // NewPlan accepted them
-	switch {
-	case r.endedBy(event.EnoughEvidence):
-		facts.Planned = r.finished
-	case r.stopReason != nil:
-		facts.Stopped = r.stopReason.Message
-	default:
-		facts.Stopped = r.source.incompleteness()
-	}
-	if r.test != nil {
-		facts.Decision = r.test.Result().Summary
-	}
-	if r.plan.For > 0 { // no number of cycles was planned
-		facts.Planned, facts.Faults, facts.FaultSpecs = r.finished, nil, nil
-	}
-	summary := r.records.Summary(facts)
-	summary.WrittenBy = buildinfo.Writer()
-	return summary
-}
-
-// sequentialTest returns the test that can end the campaign early, or nil.
-func (c Campaign) sequentialTest() *metrics.SequentialTestRun {
-	test, err := metrics.ParseSequentialTest(c.StopWhen)
-	if err != nil {
-		return nil // there is none, since NewPlan accepted the campaign
-	}
-	test.First = c.First
-	return test.Start()
 }

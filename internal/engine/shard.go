@@ -25,6 +25,8 @@ type Shard struct {
 	SeedLoss bool     `json:"seed_loss,omitempty"` // run no cycle; only check that a seeded loss is found
 	// Until is the time after which no cycle but the first begins; zero for no limit.
 	Until time.Time `json:"until,omitzero"`
+	// Paths replaces the paths of the campaign by those of a worker's copies.
+	Paths map[string]string `json:"paths,omitempty"`
 
 	plan *Plan
 }
@@ -83,13 +85,17 @@ type cycleID struct {
 	cycle int
 }
 
+func idOf(r metrics.Record) cycleID { return cycleID{r.FaultSpec, r.Cycle} }
+
 func (s Shard) workDir() string {
 	return filepath.Join(workRoot(s.Dir), fmt.Sprintf("shard-%d", s.Index))
 }
 
 // logDir keeps the nodes' logs of a cycle that did not pass.
-func (s Shard) logDir(cycle int) string {
-	return filepath.Join(s.Dir, "logs", fmt.Sprintf("%s-c%d", s.Label, cycle))
+func (s Shard) logDir(cycle int) string { return logDir(s.Dir, s.Label, cycle) }
+
+func logDir(campaignDir, label string, cycle int) string {
+	return filepath.Join(campaignDir, "logs", fmt.Sprintf("%s-c%d", label, cycle))
 }
 
 // removeWork removes the files of an ended shard.

@@ -27,6 +27,8 @@ const (
 	KeysRemoved       Type = "keys_removed"        // from a service that runs already; Error says why some may be left
 	ShardStopped      Type = "shard_stopped"       // before its last cycle, for StopReason
 	ShardDied         Type = "shard_died"          // without a StopReason; Error says how
+	CycleRevised      Type = "cycle_revised"       // a cycle ran on two workers, and the failed Record replaces the earlier one
+	WorkersChanged    Type = "workers_changed"     // Message says how
 )
 
 // Event is one event of a campaign. Fields that do not belong to its type are empty.
@@ -48,6 +50,8 @@ type Event struct {
 	Step        json.RawMessage      `json:"step,omitempty"`
 	StopReason  *StopReason          `json:"stop_reason,omitempty"`
 	Error       string               `json:"error,omitempty"`
+	Message     string               `json:"message,omitempty"`
+	Logs        map[string][]byte    `json:"logs,omitempty"` // of the nodes by file name, if a worker ran the cycle and it did not pass
 }
 
 // StopReason says why a shard or a campaign ended before its last cycle.
