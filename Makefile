@@ -42,7 +42,7 @@ deps: ## install missing Debian packages as root, otherwise list them
 		if [ $$program = python3-venv ]; then python3 -c 'import ensurepip' 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \
 	done; \
-	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
+	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
 	if [ -z "$$missing" ]; then exit 0; fi; \
 	if [ "$$(id -u)" = 0 ] && type -P apt-get >/dev/null; then \
 		echo "deps: installing$$packages"; \
@@ -108,7 +108,7 @@ END_TO_END := test/e2e test/deploy
 
 # End-to-end tests wait a lot, so work that depends on no clock runs beside them at the lowest priority.
 .PHONY: test
-test: NEEDS += gcc python3 python3-venv shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
+test: NEEDS += sshd sudo ip pgrep gcc python3 python3-venv shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
 test: deps build lint vuln $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \

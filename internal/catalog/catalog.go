@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster/redis"
 	"chaosctl/cluster/system"
 	"chaosctl/faults"
+	"chaosctl/internal/agent"
 	"chaosctl/internal/appendload"
 	"chaosctl/internal/conformance"
 	"chaosctl/internal/engine"
@@ -57,6 +58,7 @@ func Programs(r engine.Registry) []cluster.Program {
 	extend := func(c engine.Campaign) (engine.Registry, error) { return Extend(r, c) }
 	shards := engine.ServeShards(func(c engine.Campaign) (*engine.Plan, error) { return Plan(r, c) })
 	programs := slices.Concat([]cluster.Program{shards, engine.ServeVersion(), plugin.Supervisor(), faultfree.Serve(extend), hold.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
+	programs = append(programs, agent.Programs()...)
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

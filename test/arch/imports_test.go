@@ -36,7 +36,7 @@ func importRules() []importRule {
 		{"internal/cli/chaosctl", []string{"internal/attach", "internal/gate", "internal/mutation", "internal/termtext", "internal/conformance", "internal/plugin", "internal/userpath", "internal/campaign", "internal/catalog", "internal/child", "internal/engine/...", "internal/schedule", "internal/examplestore", "runner/event", "runner/phases", "runner/selftest", "faults/fault", "cluster/...", "metrics/...", "reports/...", "internal/buildinfo", "internal/cli/..."}, "the server under test is reached by flags and HTTP only"},
 		{"internal/campaign", []string{"internal/attach", "faults/fault", "internal/plugin", "internal/catalog", "internal/child", "internal/engine/...", "internal/schedule", "internal/oldformat", "cluster/postgres", "cluster/system", "metrics/...", "reports", "runner/event"}, "it plans and stores campaigns, and prints nothing"},
 		{"internal/conformance", []string{"internal/catalog", "internal/child", "internal/engine/...", "internal/injection", "internal/schedule", "cluster", "cluster/lab", "cluster/system", "faults/fault", "metrics/history", "runner/event", "runner/load"}, "it checks any fault; its tests use the built-in ones"},
-		{"internal/catalog", []string{"internal/textfile", "internal/userpath", "internal/appendload", "internal/queueload", "internal/plugin", "internal/conformance", "internal/engine/...", "internal/examplestore", "internal/sandboxlab", "faults/...", "cluster/...", "metrics/check", "runner/workload"}, "it lists what is built in"},
+		{"internal/catalog", []string{"internal/agent", "internal/textfile", "internal/userpath", "internal/appendload", "internal/queueload", "internal/plugin", "internal/conformance", "internal/engine/...", "internal/examplestore", "internal/sandboxlab", "faults/...", "cluster/...", "metrics/check", "runner/workload"}, "it lists what is built in"},
 		{"internal/queueload", []string{"cluster", "metrics/...", "runner/load"}, "it uses the public API only"},
 		{"internal/appendload", []string{"cluster", "metrics/...", "runner/load"}, "it uses the public API only"},
 		{"internal/gate", []string{"internal/campaign", "internal/engine", "cluster", "metrics", "reports/...", "runner/event", "runner/phases"}, "it runs and stores a release gate, and prints nothing"},
@@ -44,6 +44,8 @@ func importRules() []importRule {
 		{"internal/child", []string{"cluster", "cluster/sandbox", "runner/event"}, "it runs any task"},
 		{"internal/engine", []string{"internal/attach", "internal/buildinfo", "internal/child", "internal/injection", "internal/schedule", "cluster", "cluster/lab", "cluster/sandbox", "cluster/system", "faults/fault", "metrics/...", "runner/event", "runner/load"}, "it knows faults, systems, workloads and labs through a registry"},
 		{"internal/attach", []string{"cluster", "cluster/lab", "faults/fault"}, "it knows no lab and no description"},
+		{"internal/sshconn", []string{"internal/textfile"}, "it logs in to any host"},
+		{"internal/agent", []string{"internal/child", "internal/sshconn", "cluster", "cluster/sandbox"}, "it acts on one host, and knows no lab"},
 		{"internal/lasting", []string{"cluster", "runner/load"}, "it talks to any client program"},
 		{"internal/sandboxlab", []string{"internal/child", "cluster", "cluster/lab", "cluster/sandbox"}, "it implements the interfaces of cluster/lab"},
 		{"runner", []string{"internal/catalog", "internal/child", "internal/engine/...", "internal/examplestore", "internal/legacy", "internal/sandboxlab", "internal/schedule", "faults", "cluster/...", "metrics/..."}, "it is a facade over the engine, which leaves presentation to reports"},
@@ -116,6 +118,7 @@ func importRules() []importRule {
 		{"test/gobuild", nil, "it runs the compiler"},
 		{"test/openapitest", nil, "it works with any OpenAPI document"},
 		{"test/postgres", []string{"test/freeport", "cluster/postgres"}, "it runs installed programs"},
+		{"test/sshhosts", nil, "it runs installed programs"},
 		{"test/systemtable", []string{"metrics/..."}, "it runs the built programs"},
 		{"test/systemtest", []string{"cluster"}, "it runs the servers of any adapter"},
 		{"test/tinyserver", nil, "it is an independent implementation"},
@@ -158,7 +161,7 @@ func TestImports(t *testing.T) {
 	for _, p := range listPackages(t) {
 		imports := slices.DeleteFunc(slices.Concat(p.TestImports, p.XTestImports), func(path string) bool {
 			helper, _ := strings.CutPrefix(path, module+"test/")
-			return slices.Contains([]string{"freeport", "gobuild", "postgres", "systemtest"}, helper) // any test may start servers
+			return slices.Contains([]string{"freeport", "gobuild", "postgres", "sshhosts", "systemtest"}, helper) // any test may start servers
 		})
 		for _, message := range forbiddenImports(p.path(), append(imports, p.Imports...)) {
 			t.Error(message)

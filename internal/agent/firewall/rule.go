@@ -1,0 +1,134 @@
+// Package firewall drops and delays packets on a host that has other work too. Each rule has chains of its own, and names addresses
+// and ports.
+package firewall
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Flow selects TCP and UDP packets. It needs both addresses, and the ports of at least one side.
+type Flow struct {
+	From, To           netip.Addr
+	FromPorts, ToPorts []uint16 // none for any
+	// Outgoing selects packets where they are sent. That is a little less like a real network than at their receiver: a program
+	// that sends a datagram gets an error.
+	Outgoing bool
+	// Group, unless it is 0, selects only the sockets of processes in this group. For incoming packets, a rule with Tag must have
+	// been active when the connection was opened.
+	Group uint32
+}
+
+// Rule says what happens to the packets of some flows. By default, all are dropped.
+type Rule struct {
+	Flows         []Flow
+	Loss          float64       // above 0: the probability with which a packet is dropped
+	Delay, Jitter time.Duration // above 0: packets are delayed instead
+	Tag           bool          // packets pass, and their connections are tagged with the group; it needs no ports
+}
+
+// Control is the SSH connection of the agent, which no rule may touch. It is zero if there is none.
+type Control struct{ Client, Server netip.AddrPort }
+
+// maxPorts is the limit of the iptables match multiport.
+const maxPorts = 15
+
+// tagMask covers the bits of a connection's mark that hold the low bits of a group. Kubernetes and Tailscale use others.
+const (
+	tagShift = 24
+	tagMask  = 0x7f << tagShift
+)
+
+func tag(group uint32) string { return fmt.Sprintf("%#x/%#x", group<<tagShift&tagMask, tagMask) }
+
+// Check returns an error if the rule could touch more than the ports of nodes.
+func (r Rule) Check(control Control) error {
+	if len(r.Flows) == 0 {
+		return errors.New("a rule needs a flow")
+	}
+	for _, f := range r.Flows {
+		switch port := control.Server.Port(); {
+		case !f.From.IsValid() || !f.To.IsValid() || f.From.IsUnspecified() || f.To.IsUnspecified():
+			return errors.New("a rule needs the addresses of both ends")
+		case f.From.Is4() != r.Flows[0].From.Is4() || f.To.Is4() != f.From.Is4():
+			return fmt.Errorf("a rule cannot mix IPv4 and IPv6, as from %v to %v", f.From, f.To)
+		case len(f.FromPorts)+len(f.ToPorts) == 0 && !r.Tag:
+			return fmt.Errorf("a rule from %v to %v needs a port", f.From, f.To)
+		case port != 0 && f.Outgoing && slices.Contains(f.FromPorts, port), port != 0 && !f.Outgoing && slices.Contains(f.ToPorts, port):
+			return fmt.Errorf("port %d carries the control connection, which a fault must not cut", port)
+		}
+	}
+	return nil
+}
+
+// Lines returns the rules of iptables for a chain. The queue is the one that delays packets.
+func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
+	var lines []string
+	for _, f := range r.Flows {
+		if f.Outgoing != outgoing {
+			continue
+		}
+		for _, match := range f.matches() {
+			lines = append(lines, match+" "+r.target(f, queue))
+		}
+	}
+	if len(lines) == 0 || !control.Client.IsValid() || control.Client.Addr().Is4() != r.Flows[0].From.Is4() {
+		return lines
+	}
+	from, to := control.Client, control.Server // its client's port may happen to be that of a node
+	if outgoing {
+		from, to = to, from
+	}
+	return slices.Insert(lines, 0, fmt.Sprintf("-s %v -d %v -p tcp --sport %d --dport %d -j RETURN",
+		from.Addr().WithZone(""), to.Addr().WithZone(""), from.Port(), to.Port()))
+}
+
+func (r Rule) target(f Flow, queue uint16) string {
+	switch {
+	case r.Tag:
+		return "-m conntrack --ctdir ORIGINAL -j CONNMARK --set-xmark " + tag(f.Group)
+	case r.Delay > 0:
+		return fmt.Sprint("-j NFQUEUE --queue-bypass --queue-num ", queue) // without the agent, packets pass
+	case r.Loss > 0:
+		return fmt.Sprintf("-m statistic --mode random --probability %.6f -j DROP", r.Loss)
+	}
+	return "-j DROP"
+}
+
+func (f Flow) matches() []string {
+	owner := ""
+	if f.Group != 0 && f.Outgoing {
+		owner = fmt.Sprintf(" -m owner --gid-owner %d --suppl-groups", f.Group)
+	} else if f.Group != 0 {
+		owner = " -m connmark --mark " + tag(f.Group)
+	}
+	var matches []string
+	for _, protocol := range []string{"tcp", "udp"} {
+		for _, from := range portMatches("--sports", f.FromPorts) {
+			for _, to := range portMatches("--dports", f.ToPorts) {
+				matches = append(matches, fmt.Sprintf("-s %v -d %v -p %s%s%s%s", f.From.WithZone(""), f.To.WithZone(""), protocol, from, to, owner))
+			}
+		}
+	}
+	return matches
+}
+
+func portMatches(option string, ports []uint16) []string {
+	if len(ports) == 0 {
+		return []string{""}
+	}
+	var matches []string
+	for some := range slices.Chunk(ports, maxPorts) {
+		var texts []string
+		for _, port := range some {
+			texts = append(texts, strconv.Itoa(int(port)))
+		}
+		matches = append(matches, " -m multiport "+option+" "+strings.Join(texts, ","))
+	}
+	return matches
+}

@@ -1,0 +1,90 @@
+package sshconn
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/knownhosts"
+)
+
+// hostKeyError reports a key that is not trusted.
+type hostKeyError struct{ error }
+
+// knownKeys checks the key of one host. StrictHostKeyChecking does not turn that off, because the host gets programs and passwords.
+type knownKeys struct {
+	name       string // with the port
+	files      []string
+	verify     ssh.HostKeyCallback
+	isVerified atomic.Bool
+}
+
+func (c *config) knownKeys() (*knownKeys, error) {
+	k := &knownKeys{name: net.JoinHostPort(strings.ToLower(c.hostName()), c.port())}
+	if alias := c.get("hostkeyalias"); alias != "" {
+		k.name = net.JoinHostPort(alias, "22")
+	}
+	k.files = c.files("userknownhostsfile", "~/.ssh/known_hosts", "~/.ssh/known_hosts2")
+	existing := slices.DeleteFunc(slices.Concat(k.files, c.files("globalknownhostsfile", "/etc/ssh/ssh_known_hosts")), func(file string) bool {
+		_, err := os.Stat(file)
+		return errors.Is(err, os.ErrNotExist)
+	})
+	var err error
+	if k.verify, err = knownhosts.New(existing...); err != nil {
+		return nil, fmt.Errorf("read the known host keys: %w", err)
+	}
+	return k, nil
+}
+
+func (k *knownKeys) lookUp(key ssh.PublicKey) error {
+	return k.verify(k.name, &net.TCPAddr{IP: net.IPv4zero}, key) // the name counts, not the address
+}
+
+// algorithms puts the types of known keys first. Otherwise a host with several keys may show one that is not listed.
+func (k *knownKeys) algorithms() []string {
+	var known []string
+	nobody, _ := ssh.NewPublicKey(make(ed25519.PublicKey, ed25519.PublicKeySize)) // the size is right
+	if mismatch, ok := errors.AsType[*knownhosts.KeyError](k.lookUp(nobody)); ok {
+		for _, want := range mismatch.Want {
+			switch {
+			case isAuthority(want):
+				return nil // the default prefers certificates
+			case want.Key.Type() == ssh.KeyAlgoRSA:
+				known = append(known, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256)
+			default:
+				known = append(known, want.Key.Type())
+			}
+		}
+	}
+	return append(known, ssh.SupportedAlgorithms().HostKeys...)
+}
+
+func isAuthority(key knownhosts.KnownKey) bool {
+	text, _ := os.ReadFile(key.Filename) // it has just been read
+	lines := strings.Split(string(text), "\n")
+	return key.Line <= len(lines) && strings.HasPrefix(strings.TrimSpace(lines[key.Line-1]), "@cert-authority")
+}
+
+func (k *knownKeys) check(_ string, _ net.Addr, key ssh.PublicKey) error {
+	err := k.lookUp(key)
+	if err == nil {
+		k.isVerified.Store(true)
+		return nil
+	}
+	shown := fmt.Sprintf("the host key of %s (%s)", knownhosts.Normalize(k.name), ssh.FingerprintSHA256(key))
+	switch mismatch, ok := errors.AsType[*knownhosts.KeyError](err); {
+	case !ok:
+		err = fmt.Errorf("%s is not accepted: %w", shown, err)
+	case len(mismatch.Want) > 0:
+		err = fmt.Errorf("%s differs from the one in %s:%d: find out why before you replace it", shown, mismatch.Want[0].Filename, mismatch.Want[0].Line)
+	default:
+		err = fmt.Errorf("%s is unknown: verify it, and add it to %s, for example by logging in with ssh once", shown, append(k.files, "known_hosts")[0])
+	}
+	return hostKeyError{err}
+}
