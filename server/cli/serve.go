@@ -11,7 +11,6 @@ import (
 	"chaosctl/internal/buildinfo"
 	"chaosctl/server"
 	"chaosctl/server/internal/access"
-	"chaosctl/server/internal/store/sqlite/pagepool"
 )
 
 const apiKeyVariable = "AI_MEMORY_API_KEY"
@@ -96,7 +95,6 @@ func allowHostFlag() cli.Flag {
 }
 
 func serve(c *cli.Context) error {
-	_ = pagepool.Install() // without it, caches only take more memory
 	if os.Getenv("GOGC") == "" {
 		limitGarbage()
 	}

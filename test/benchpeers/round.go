@@ -13,7 +13,7 @@ const (
 	// turnsPerMeasurement is how often the systems take turns in each measurement.
 	turnsPerMeasurement = 3
 
-	// Servers are idle if all together used less than idleCPU within idleTime. It is longer than the memory server
+	// A system is idle if its nodes used less than idleCPU within idleTime. That is longer than the memory server
 	// waits before it updates its full-text index.
 	idleTime = 1100 * time.Millisecond
 	idleCPU  = 100 * time.Millisecond
@@ -122,7 +122,7 @@ func settle(ctx context.Context, limit time.Duration, all ...*candidate) error {
 		}
 		used := time.Duration(0)
 		for _, c := range all {
-			used += c.space.cpuTime() - c.settledCPU
+			used = max(used, c.space.cpuTime()-c.settledCPU)
 		}
 		if used < idleCPU {
 			break
