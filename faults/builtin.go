@@ -18,13 +18,16 @@ type Kind = fault.Kind
 // Builtin returns the built-in kinds of faults, sorted by name.
 func Builtin() []Kind {
 	return []Kind{
+		network.Bandwidth(),
 		clock.Skew(),
 		message.DelayRequests(),
 		disk.Error(),
 		disk.Full(),
+		network.DNSError(),
 		message.DropAcks(),
 		message.DuplicateRequests(),
 		network.Flapping(),
+		message.HTTPError(),
 		process.Kill(),
 		process.KillPrimary(),
 		network.Latency(),
@@ -33,9 +36,12 @@ func Builtin() []Kind {
 		network.OneWayPartition(),
 		network.PacketLoss(),
 		network.Partition(),
+		network.Bridge(),
+		network.Ring(),
 		process.Pause(),
 		disk.PowerCut(),
 		message.Reorder(),
+		message.ResetConnections(),
 		disk.Revert(),
 		disk.Slow(),
 	}

@@ -10,6 +10,7 @@ import (
 func TestBuiltinsAreValidAndStateTheirNeeds(t *testing.T) {
 	needs := map[string][]system.Capability{
 		"lose_disk": {system.RejoinsAfterDataLoss}, "revert_disk": {system.RejoinsAfterDataLoss},
+		"dns_error": {system.ResolvesNames}, "http_error": {system.HTTPBetweenNodes},
 		"delay_requests":     {system.DelayableMessages},
 		"duplicate_requests": {system.SeparateRequests}, "reorder": {system.SeparateRequests},
 	}

@@ -66,9 +66,10 @@ func (s suite) checkString(t *testing.T) {
 		t.Errorf("%q does not start with the name in the spec", text)
 	}
 	for _, p := range s.fault.Spec().Params {
-		if s.fault.Spec().Name == "partition" && p.Name == "peers" { // stored campaigns and their seeds have the text without it
-			if strings.Contains(text, "peers=all") {
-				t.Errorf("%q has the default of peers", text)
+		// Stored campaigns and their seeds have the text without these.
+		if s.fault.Spec().Name == "partition" && p.Name == "peers" || p.Name == "port" || p.Name == "until" {
+			if strings.Contains(text, p.Name+"="+p.Default) {
+				t.Errorf("%q has the default of %s", text, p.Name)
 			}
 			continue
 		}

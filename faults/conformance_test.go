@@ -11,7 +11,7 @@ import (
 )
 
 func TestConformanceInMemory(t *testing.T) {
-	texts := append(slices.DeleteFunc(faults.Names(), needsProcesses),
+	texts := append(slices.DeleteFunc(faults.Names(), func(name string) bool { return needsProcesses(name) || needsSandbox(name) }),
 		"flapping(nodes=minority,interval=1ms)",
 		"kill(node=1)",
 		"delay_requests(node=any,direction=out)",
@@ -26,6 +26,7 @@ func TestConformanceInMemory(t *testing.T) {
 		"partition(nodes=minority)",
 		"partition(nodes=1,direction=in,for=1ms)",
 		"partition(nodes=2,direction=out)",
+		"partition_bridge(bridge=primary)",
 		"pause(node=primary,for=10m)",
 		"pause(node=2)",
 		"pause(node=any)",
@@ -47,6 +48,9 @@ func TestConformanceInMemory(t *testing.T) {
 func needsProcesses(name string) bool {
 	return strings.HasPrefix(name, "clock_skew") || strings.Contains(name, "disk_") || name == "slow_disk" || name == "power_cut"
 }
+
+// needsSandbox reports whether a fault needs more of a network than the fake has. Package conformance checks it.
+func needsSandbox(name string) bool { return name == "bandwidth" || name == "dns_error" }
 
 func TestConformanceOnProcesses(t *testing.T) {
 	for _, text := range []string{

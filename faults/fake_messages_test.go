@@ -125,7 +125,10 @@ func (m *fakeMessages) send(ctx context.Context, from, to int, message string) e
 	if err != nil {
 		return err
 	}
-	return response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		err = errors.New(response.Status)
+	}
+	return errors.Join(err, response.Body.Close())
 }
 
 // connect returns a connection whose other end is with the handler of the node.

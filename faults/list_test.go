@@ -26,8 +26,8 @@ func TestBuiltinIsSortedAndNamesAreUnique(t *testing.T) {
 func TestBuiltinReturnsACopy(t *testing.T) {
 	faults.Builtin()[0].Spec.Name = "changed"
 	faults.Builtin()[0].Spec.Params[0].Default = "9"
-	diff(t, "clock_skew", faults.Builtin()[0].Spec.Name)
-	diff(t, "clock_skew(node=any,offset=10s,drift=0s,for=500ms)", parse(t, "clock_skew").String())
+	diff(t, "bandwidth", faults.Builtin()[0].Spec.Name)
+	diff(t, "bandwidth(nodes=any,peers=all,rate=1mbit,for=1s)", parse(t, "bandwidth").String())
 }
 
 func TestCheckNodes(t *testing.T) {
@@ -58,6 +58,8 @@ func TestCheckNodes(t *testing.T) {
 		"partition(nodes=62)":                     {63, 64},
 		"partition(nodes=any)":                    {2, 64},
 		"partition(nodes=minority)":               {3, 64},
+		"partition_bridge":                        {3, 64},
+		"partition_ring(nodes=0+1+3)":             {4, 64},
 		"pause":                                   {2, 64},
 		"pause(node=2)":                           {3, 64},
 		"pause(node=primary)":                     {1, 64},

@@ -147,7 +147,9 @@ func lastDisturbance(h *history.History) time.Duration {
 		if !w.IsHealed() {
 			return history.Never
 		}
-		last = max(last, w.Healed)
+		if !w.UntilSettled { // the nodes converge during such a fault
+			last = max(last, w.Healed)
+		}
 	}
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.Kind != history.Read && !h.IsRecoveryProbe(op) {

@@ -14,7 +14,7 @@ func Kind() system.Kind {
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true, MergesFields: true},
 		},
-		Capabilities: []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests},
+		Capabilities: []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests, system.HTTPBetweenNodes},
 		Log: system.LogPatterns{
 			Crash:    append(system.GoCrashes(), "panicked at ", "segmentation fault"), // ai-memory 0.6.0 is a Rust program
 			Damage:   []string{"database disk image is malformed", "file is not a database"},

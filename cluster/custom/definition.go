@@ -33,6 +33,7 @@ type Definition struct {
 	Faults   map[string]describedFault `yaml:"faults"`
 	Defaults campaignDefaults          `yaml:"defaults"`
 	Attach   *attachment               `yaml:"attach"` // the nodes run already
+	Traffic  traffic                   `yaml:"traffic"`
 
 	roles      history.Roles      // Roles in the order of their nodes
 	folder     string             // of the file; commands run there

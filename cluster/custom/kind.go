@@ -41,6 +41,7 @@ func (d *Definition) Kind() system.Kind {
 			return a.system()
 		},
 	}
+	d.describeTraffic(&k)
 	if d.Attach != nil {
 		k.Campaign.Nodes, k.Campaign.Parallel, k.Capabilities = len(d.Attach.Nodes), 1, nil
 		k.Defaults.NeedsPeers = true // a node of its owner is not cut off to be read

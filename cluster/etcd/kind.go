@@ -12,7 +12,8 @@ import (
 func Kind() system.Kind {
 	return system.Kind{
 		Name: "etcd", Summary: "key-value store with Raft", Program: "etcd", Package: "etcd-server",
-		Port: func(int) int { return 2379 },
+		Port:       func(int) int { return 2379 },
+		NamedPorts: map[string][]int{"client": {2379}, "peer": {2380}},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true, Linearizable: true, ReadYourWrites: true},
 			Workload:   "mixed", NeedsPeers: true, MaxRecovery: 10 * time.Second, RequestTimeout: system.FailoverTimeout,

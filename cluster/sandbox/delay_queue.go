@@ -26,8 +26,9 @@ const (
 	queueVerdict = queuePacket + 1
 	queueConfig  = queuePacket + 2
 
-	packetHeader  = 1 // attribute of queuePacket; it starts with the packet's id
-	verdictHeader = 2 // attribute of queueVerdict
+	packetHeader  = 1  // attribute of queuePacket; it starts with the packet's id
+	packetContent = 10 // attribute of queuePacket
+	verdictHeader = 2  // attribute of queueVerdict
 
 	configCommand   = 1 // attributes of queueConfig
 	configCopy      = 2
@@ -38,13 +39,17 @@ const (
 	commandBind   = 1
 	commandUnbind = 2
 	copyMetadata  = 1   // without the packet's content
+	copyContent   = 2   // with its first bytes
 	failOpen      = 1   // packets pass if the queue is full
 	wholeSegment  = 4   // large TCP segments stay whole
+	verdictDrop   = 0   // NF_DROP
 	verdictPass   = 1   // NF_ACCEPT
 	maxHeld       = 1e5 // packets in the kernel's queue
+
+	shaperBuffer = 4 << 20 // bytes of the socket, for the bursts of a sender that does not know the rate yet
 )
 
-// delayQueue delays the packets that delayRule sends to it, in one network namespace.
+// delayQueue delays the packets that delayRule sends to it, in one network namespace: by a time, or as a shaper demands.
 type delayQueue struct {
 	number uint16 // in the order of the network
 	socket int
@@ -54,7 +59,8 @@ type delayQueue struct {
 	delay   time.Duration
 	jitter  time.Duration
 	held    []heldPacket // by due time
-	delayed uint64       // packets that were held
+	shaper  *shaper      // nil unless the queue throttles
+	delayed uint64       // packets that were held; with a shaper, those that waited noticeably or were dropped
 	closing bool
 	err     error // the first one since the last stop
 }
@@ -64,8 +70,8 @@ type heldPacket struct {
 	due time.Time
 }
 
-// openDelayQueue opens a queue in the namespace of the calling thread.
-func openDelayQueue(number uint16) (*delayQueue, error) {
+// openDelayQueue opens a queue in the namespace of the calling thread. The rate is 0 unless it throttles.
+func openDelayQueue(number uint16, rate int64) (*delayQueue, error) {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_NETFILTER)
 	if err != nil {
 		return nil, fmt.Errorf("open a netfilter queue: %w", err)
@@ -73,7 +79,7 @@ func openDelayQueue(number uint16) (*delayQueue, error) {
 	q := &delayQueue{
 		number: binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, number)), socket: fd, served: make(chan struct{}),
 	}
-	if err := q.configure(); err != nil {
+	if err := q.configure(rate); err != nil {
 		return nil, errors.Join(fmt.Errorf("open a netfilter queue (it needs a kernel with CONFIG_NETFILTER_NETLINK_QUEUE): %w", err),
 			unix.Close(fd))
 	}
@@ -83,13 +89,22 @@ func openDelayQueue(number uint16) (*delayQueue, error) {
 
 func bigEndian(n uint32) []byte { return binary.BigEndian.AppendUint32(nil, n) }
 
-func (q *delayQueue) configure() error {
+func (q *delayQueue) configure(rate int64) error {
+	copied, flags := append(bigEndian(0), copyMetadata), uint32(failOpen|wholeSegment)
+	if rate > 0 { // packets that the socket has no room for are dropped, or they would exceed the rate
+		if copied, flags = append(bigEndian(ipHeaderSize), copyContent), 0; rate >= wholeSegmentRate {
+			flags = wholeSegment
+		}
+		if unix.SetsockoptInt(q.socket, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, shaperBuffer) != nil {
+			_ = unix.SetsockoptInt(q.socket, unix.SOL_SOCKET, unix.SO_RCVBUF, shaperBuffer) // as much as a user may have
+		}
+	}
 	err := q.send(queueConfig, unix.NLM_F_ACK,
 		nl.NewRtAttr(configCommand, []byte{commandBind, 0, 0, 0}),
-		nl.NewRtAttr(configCopy, append(bigEndian(0), copyMetadata)),
+		nl.NewRtAttr(configCopy, copied),
 		nl.NewRtAttr(configMaxLength, bigEndian(maxHeld)),
 		nl.NewRtAttr(configMask, bigEndian(failOpen|wholeSegment)),
-		nl.NewRtAttr(configFlags, bigEndian(failOpen|wholeSegment)))
+		nl.NewRtAttr(configFlags, bigEndian(flags)))
 	if err != nil {
 		return err
 	}
@@ -137,7 +152,7 @@ func (q *delayQueue) serve() {
 		if errors.Is(err, unix.EAGAIN) {
 			_, err = unix.Ppoll(ready, q.releaseDue(), nil)
 		}
-		if err != nil && !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.ENOBUFS) { // ENOBUFS: the kernel let packets pass
+		if err != nil && !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.ENOBUFS) { // ENOBUFS: the kernel passed or dropped packets itself
 			q.abort(err)
 			return
 		}
@@ -169,20 +184,45 @@ func (q *delayQueue) hold(announcement []byte) {
 		}
 		attributes, err := nl.ParseRouteAttr(m.Data[nl.SizeofNfgenmsg:])
 		q.fail(err)
+		var id, content []byte
 		for _, a := range attributes {
-			if a.Attr.Type != packetHeader {
-				continue
+			switch a.Attr.Type {
+			case packetHeader:
+				id = a.Value
+			case packetContent:
+				content = a.Value
 			}
-			p := heldPacket{id: binary.BigEndian.Uint32(a.Value), due: time.Now().Add(q.drawDelay())}
-			at, _ := slices.BinarySearchFunc(q.held, p, func(other, p heldPacket) int {
-				if other.due.After(p.due) {
-					return 1
-				}
-				return -1
-			})
-			q.held = slices.Insert(q.held, at, p)
+		}
+		if id != nil {
+			q.schedule(binary.BigEndian.Uint32(id), content)
 		}
 	}
+}
+
+// schedule holds a packet until it is due, unless the shaper drops it; mu is held.
+func (q *delayQueue) schedule(id uint32, content []byte) {
+	now := time.Now()
+	p, isAdmitted := heldPacket{id: id, due: now.Add(q.drawDelay())}, true
+	if q.shaper != nil && q.shaper.ended.IsZero() {
+		if p.due, isAdmitted = q.shaper.admit(content, now); !isAdmitted || p.due.Sub(now) >= noticeableWait {
+			q.delayed++
+		}
+	}
+	if !isAdmitted {
+		q.decide(id, verdictDrop)
+		return
+	}
+	at, _ := slices.BinarySearchFunc(q.held, p, func(other, p heldPacket) int {
+		if other.due.After(p.due) {
+			return 1
+		}
+		return -1
+	})
+	q.held = slices.Insert(q.held, at, p)
+}
+
+func (q *delayQueue) decide(id, verdict uint32) {
+	q.fail(q.send(queueVerdict, 0, nl.NewRtAttr(verdictHeader, append(bigEndian(verdict), bigEndian(id)...))))
 }
 
 func (q *delayQueue) drawDelay() time.Duration {
@@ -212,10 +252,12 @@ func (q *delayQueue) releaseDue() *unix.Timespec {
 // release lets the first packets pass; mu is held.
 func (q *delayQueue) release(packets int) {
 	for _, p := range q.held[:packets] {
-		q.fail(q.send(queueVerdict, 0, nl.NewRtAttr(verdictHeader, append(bigEndian(verdictPass), bigEndian(p.id)...))))
+		q.decide(p.id, verdictPass)
 	}
 	q.held = slices.Delete(q.held, 0, packets)
-	q.delayed += uint64(packets)
+	if q.shaper == nil {
+		q.delayed += uint64(packets)
+	}
 }
 
 func (q *delayQueue) fail(err error) {
@@ -224,10 +266,12 @@ func (q *delayQueue) fail(err error) {
 	}
 }
 
-func (q *delayQueue) start(delay, jitter time.Duration) {
+func (q *delayQueue) start(e effect) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.delay, q.jitter = delay, jitter
+	if q.delay, q.jitter = e.delay, e.jitter; e.rate > 0 {
+		q.shaper = newShaper(e.rate, time.Now())
+	}
 }
 
 // stop lets all packets pass at once, also those that the kernel still announces. It returns the first error since
@@ -235,7 +279,9 @@ func (q *delayQueue) start(delay, jitter time.Duration) {
 func (q *delayQueue) stop() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.delay, q.jitter = 0, 0
+	if q.delay, q.jitter = 0, 0; q.shaper != nil && q.shaper.ended.IsZero() {
+		q.shaper.ended = time.Now()
+	}
 	q.release(len(q.held))
 	if err := q.err; err != nil {
 		q.err = nil

@@ -30,10 +30,7 @@ func mountHostsFile() error {
 	if err := errors.Join(err, nameErr); err != nil {
 		return err
 	}
-	if err := os.WriteFile(sandboxHostsFile, []byte(hostsTable(string(original), ownName)), 0o600); err != nil {
-		return err
-	}
-	if err := os.Chmod(sandboxHostsFile, 0o644); err != nil { // whatever the umask is: servers may drop root
+	if err := writePublic(sandboxHostsFile, hostsTable(string(original), ownName)); err != nil {
 		return err
 	}
 	return unix.Mount(sandboxHostsFile, hostsFile, "", unix.MS_BIND, "")

@@ -7,11 +7,11 @@ type HostQueue struct{ queue *delayQueue }
 
 // OpenHostQueue opens a queue in the network of this process. It fails if another program has the number.
 func OpenHostQueue(number uint16, delay, jitter time.Duration) (*HostQueue, error) {
-	queue, err := openDelayQueue(number)
+	queue, err := openDelayQueue(number, 0)
 	if err != nil {
 		return nil, err
 	}
-	queue.start(delay, jitter)
+	queue.start(effect{delay: delay, jitter: jitter})
 	return &HostQueue{queue}, nil
 }
 

@@ -17,7 +17,7 @@ type Link struct{ From, To int }
 var ErrAlreadyImpaired = errors.New("these links are impaired already")
 
 // Impairment is a set of links whose packets are dropped or delayed. Clients still reach every node. Impairments of
-// different kinds can overlap: packets are delayed first, and then dropped.
+// different kinds can overlap: packets are throttled first, then delayed, and then dropped.
 type Impairment struct {
 	network *Network
 	set     *linkSet
@@ -29,29 +29,30 @@ type Impairment struct {
 // Cut starts dropping every packet on the links. All links to one node are cut at the same instant. It
 // needs the program iptables, as Lose and Delay do. If it fails, nothing is cut.
 func (n *Network) Cut(ctx context.Context, links []Link) (*Impairment, error) {
-	return n.impair(ctx, links, effect{table: filterTable, rule: "-j DROP"})
+	return n.Traffic().Cut(ctx, links)
 }
 
 // Lose starts dropping random packets on the links, with a probability from 0 to 1.
 func (n *Network) Lose(ctx context.Context, links []Link, probability float64) (*Impairment, error) {
-	rule := fmt.Sprintf("-m statistic --mode random --probability %.6f -j DROP", probability)
-	return n.impair(ctx, links, effect{table: filterTable, rule: rule})
+	return n.Traffic().Lose(ctx, links, probability)
 }
 
 // Delay starts delaying every packet on the links. The delay of each packet is random, and differs from the given one
 // by at most the jitter, so packets can overtake each other. Where delays overlap, the oldest set of links counts.
 func (n *Network) Delay(ctx context.Context, links []Link, delay, jitter time.Duration) (*Impairment, error) {
-	return n.impair(ctx, links, effect{
-		table: mangleTable, rule: delayRule, delay: delay, jitter: jitter,
-	})
+	return n.Traffic().Delay(ctx, links, delay, jitter)
 }
 
 // effect is what happens to the packets of a link.
 type effect struct {
-	table, rule string // of iptables
+	table, rule string   // of iptables
+	matches     []string // the rule applies to the packets that fulfil one of them
 	delay       time.Duration
 	jitter      time.Duration
+	rate        int64 // in bits per second
 }
+
+func (e effect) holdsPackets() bool { return e.delay > 0 || e.rate > 0 }
 
 func (n *Network) impair(ctx context.Context, links []Link, e effect) (*Impairment, error) {
 	n.mu.Lock()
@@ -75,15 +76,15 @@ func (n *Network) impair(ctx context.Context, links []Link, e effect) (*Impairme
 
 // turnOn runs in the node's network namespace.
 func (n *Network) turnOn(s *linkSwitch, e effect) error {
-	if e.delay > 0 {
+	if e.holdsPackets() {
 		if s.queue == nil {
-			queue, err := openDelayQueue(s.number)
+			queue, err := openDelayQueue(s.number, e.rate)
 			if err != nil {
 				return err
 			}
 			s.queue = queue
 		}
-		s.queue.start(e.delay, e.jitter)
+		s.queue.start(e)
 	}
 	return n.iptables.setTarget(s, rulesChain(s.chain))
 }
@@ -162,13 +163,14 @@ type linkSet struct {
 
 // linkSwitch impairs some links of a set, in the namespace of one node.
 type linkSwitch struct {
-	node   int
-	number uint16 // of the set; names the chain and the queue
-	table  string
-	chain  string
-	in     []int       // senders whose packets are impaired
-	rules  int         // in the chain
-	queue  *delayQueue // nil unless it has delayed packets
+	node    int
+	number  uint16 // of the set; names the chain and the queue
+	table   string
+	chain   string
+	in      []int       // senders whose packets are impaired
+	matches int         // rules for each sender
+	rules   int         // in the chain
+	queue   *delayQueue // nil unless it has delayed packets
 }
 
 // switchesAtReceivers makes each node impair the packets that it receives. The kernel tells a sender about packets that

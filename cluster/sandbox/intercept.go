@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -8,7 +9,6 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -27,6 +27,14 @@ import (
 func (n *Network) Intercept(
 	ctx context.Context, node int, handle func(conn *net.TCPConn, to int, dial func(context.Context) (*net.TCPConn, error)),
 ) (stop func(context.Context) error, err error) {
+	return n.Traffic().Intercept(ctx, node, handle)
+}
+
+// Intercept is Network.Intercept for the connections to the ports of this traffic.
+func (t Traffic) Intercept(
+	ctx context.Context, node int, handle func(conn *net.TCPConn, to int, dial func(context.Context) (*net.TCPConn, error)),
+) (stop func(context.Context) error, err error) {
+	n := t.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err := n.check(node); err != nil {
@@ -35,7 +43,7 @@ func (n *Network) Intercept(
 	if err := n.openFirewall(); err != nil {
 		return nil, err
 	}
-	i := &interception{network: n, node: node, layer: n.nodes[node].interceptions, handle: handle}
+	i := &interception{network: n, node: node, layer: n.nodes[node].interceptions, ports: t.ports, handle: handle}
 	if err := n.spawner.run(ctx, n.nodes[node].ns, i.start); err != nil {
 		return nil, fmt.Errorf("intercept the connections of node %d: %w", node, err)
 	}
@@ -47,7 +55,8 @@ func (n *Network) Intercept(
 type interception struct {
 	network   *Network
 	node      int
-	layer     int // number of earlier interceptions; the mark of the connections that this one redirects
+	layer     int    // number of earlier interceptions; the highest mark of the connections that this one redirects
+	ports     string // as in Traffic
 	handle    func(*net.TCPConn, int, func(context.Context) (*net.TCPConn, error))
 	listener  *net.TCPListener
 	accepting sync.WaitGroup
@@ -60,25 +69,31 @@ func (i *interception) start() error {
 		return err
 	}
 	i.listener = listener
-	if err := i.network.iptables.program.Append("nat", "OUTPUT", i.rule()...); err != nil {
+	if err := i.network.iptables.load(i.rules("-A")); err != nil {
 		return errors.Join(err, listener.Close())
 	}
 	return nil
 }
 
-// rule redirects connections to other nodes. Those that dial opens have another mark.
-func (i *interception) rule() []string {
+// rules appends or deletes the rules that redirect connections to other nodes. Those that dial opens have a higher mark. Lower marks
+// belong to connections that earlier interceptions skip because of their ports.
+func (i *interception) rules(command string) *bytes.Buffer {
 	var others []string
 	for node := range i.network.nodes {
 		if node != i.node {
 			others = append(others, i.network.Address(node))
 		}
 	}
-	port := i.listener.Addr().(*net.TCPAddr).Port
-	return []string{
-		"-p", "tcp", "-d", strings.Join(others, ","), "-m", "mark", "--mark", strconv.Itoa(i.layer),
-		"-j", "REDIRECT", "--to-ports", strconv.Itoa(port),
+	match := "-p tcp -d " + strings.Join(others, ",")
+	if i.ports != "" {
+		match += " -m multiport --dports " + i.ports
 	}
+	rules := bytes.NewBufferString("*nat\n")
+	for mark := range i.layer + 1 {
+		fmt.Fprintf(rules, "%s OUTPUT %s -m mark --mark %d -j REDIRECT --to-ports %d\n", command, match, mark, i.listener.Addr().(*net.TCPAddr).Port)
+	}
+	rules.WriteString("COMMIT\n")
+	return rules
 }
 
 func (i *interception) accept() {
@@ -177,7 +192,7 @@ func (i *interception) stop(ctx context.Context) error {
 	}
 	node := i.network.nodes[i.node]
 	node.interceptions--
-	err := i.network.spawner.run(ctx, node.ns, func() error { return i.network.iptables.program.Delete("nat", "OUTPUT", i.rule()...) })
+	err := i.network.spawner.run(ctx, node.ns, func() error { return i.network.iptables.load(i.rules("-D")) })
 	if err != nil {
 		return fmt.Errorf("end the interception of node %d: %w", i.node, err)
 	}

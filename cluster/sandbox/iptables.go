@@ -14,12 +14,13 @@ import (
 	"github.com/coreos/go-iptables/iptables"
 )
 
-// In the namespace of a node, INPUT always jumps to baseChain, and baseChain jumps to one
+// In the namespace of a node, the hook of a table always jumps to baseChain, and baseChain jumps to one
 // chain for each switch. The first rule of that chain decides: a jump to the other rules of the
 // switch, or RETURN. So one insertion turns a switch on or off, for all its links at the same
 // instant, and switches are independent. Deleting rules is slow, so a chain is only cleared when it
-// is long and off. Packets pass the mangle table first. A delayed packet skips the rest of its table only.
+// is long and off. Packets pass the tables in the order below. A delayed packet skips the rest of its table only.
 const (
+	rawTable    = "raw"    // throttles packets
 	mangleTable = "mangle" // delays packets
 	filterTable = "filter" // drops packets
 
@@ -29,6 +30,14 @@ const (
 	lockTimeout = 5  // seconds to wait for the lock of old iptables versions
 	maxRules    = 64 // of a switch, before its chain is cleared
 )
+
+// hook returns the chain of a table that the received packets pass.
+func hook(table string) string {
+	if table == rawTable {
+		return "PREROUTING"
+	}
+	return "INPUT"
+}
 
 func rulesChain(chain string) string { return chain + "-RULES" }
 
@@ -83,17 +92,17 @@ func (n *Network) linkSet(ctx context.Context, links []Link, e effect) (*linkSet
 	if err := n.openFirewall(); err != nil {
 		return nil, err
 	}
-	rule, key := e.rule, fmt.Sprint(links, e.rule)
+	rule, key := e.rule, fmt.Sprint(links, e.matches, e.rule, e.rate)
 	set := n.iptables.sets[key]
 	if set == nil {
 		set = &linkSet{switches: switchesAtReceivers(links, len(n.nodes))}
 		number := len(n.iptables.sets)
-		if e.delay > 0 {
+		if e.holdsPackets() {
 			rule += fmt.Sprint(" --queue-num ", number)
 		}
 		for _, s := range set.switches {
 			s.number, s.table, s.chain = uint16(number), e.table, fmt.Sprintf("%s-%d", baseChain, number)
-			if err := n.runAt(ctx, s, func() error { return n.iptables.install(s, rule) }); err != nil {
+			if err := n.runAt(ctx, s, func() error { return n.iptables.install(s, e.matches, rule) }); err != nil {
 				return nil, err
 			}
 		}
@@ -112,26 +121,28 @@ func (n *Network) linkSet(ctx context.Context, links []Link, e effect) (*linkSet
 }
 
 // install creates the chains of a switch, turned off, in the namespace of the calling thread.
-func (f *firewall) install(s *linkSwitch, rule string) error {
+func (f *firewall) install(s *linkSwitch, matches []string, rule string) error {
 	var rules bytes.Buffer
 	line := func(format string, args ...any) { fmt.Fprintf(&rules, format+"\n", args...) }
 	line("*%s", s.table)
 	base := tableOfNode{s.node, s.table}
 	if !f.hasBase[base] {
 		line(":%s - [0:0]", baseChain)
-		line("-I INPUT -j %s", baseChain)
+		line("-I %s -j %s", hook(s.table), baseChain)
 	}
 	line(":%s - [0:0]", s.chain)
 	line(":%s - [0:0]", rulesChain(s.chain))
 	for _, from := range s.in {
-		line("-A %s -s %s %s", rulesChain(s.chain), address(from+1), rule)
+		for _, match := range matches {
+			line("-A %s -s %s %s %s", rulesChain(s.chain), address(from+1), match, rule)
+		}
 	}
 	line("-A %s -j %s", baseChain, s.chain)
 	line("COMMIT")
 	if err := f.load(&rules); err != nil {
 		return err
 	}
-	f.hasBase[base] = true
+	f.hasBase[base], s.matches = true, len(matches)
 	return nil
 }
 
@@ -186,7 +197,7 @@ func (f *firewall) countDropped(s *linkSwitch) (uint64, error) {
 		sum += packets
 		found++
 	}
-	if want := len(s.in); found != want {
+	if want := len(s.in) * s.matches; found != want {
 		return 0, fmt.Errorf("found %d drop rules instead of %d: %q", found, want, rules)
 	}
 	return sum, nil

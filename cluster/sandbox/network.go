@@ -42,8 +42,9 @@ type Network struct {
 	hub     *netlink.Handle // to the sandbox's namespace
 	spawner *spawner
 
-	mu       sync.Mutex // guards the fields below
-	iptables *firewall  // nil before the first impairment
+	mu       sync.Mutex  // guards the fields below
+	iptables *firewall   // nil before the first impairment
+	names    *nameServer // nil unless ServeNames is active
 	closed   bool
 }
 
@@ -302,7 +303,7 @@ func (n *Network) Close() error {
 	}
 	n.closed = true
 	n.spawner.close()
-	errs := []error{n.iptables.closeQueues()}
+	errs := []error{n.iptables.closeQueues(), n.stopNameServer()}
 	for _, node := range n.nodes {
 		if node.handle != nil {
 			node.handle.Close()

@@ -211,5 +211,5 @@ func TestAsOrdinaryUser(t *testing.T) {
 	runAsNobody(t, nil, "TestAvailable", "TestNetworkConnectsAllNodes", "TestHostPID", "TestOwns", "TestIntercept",
 		"TestIsolatedNodeReachesOnlyClients", "TestCutOneNode", "TestCutOneDirection", "TestCutsAreIndependent",
 		"TestHostNames", "TestLoopbackAddresses", "TestDatagramsAreDroppedAtTheReceiver",
-		"TestManyCuts", "TestHealDeliversDelayedPackets", "TestLose", "TestEverythingEndsWithTheTool")
+		"TestFailLookups", "TestTrafficOfPorts", "TestManyCuts", "TestHealDeliversDelayedPackets", "TestLose", "TestEverythingEndsWithTheTool")
 }

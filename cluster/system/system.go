@@ -23,8 +23,10 @@ type Kind struct {
 	Defaults     Defaults
 	Campaign     Campaign
 	Capabilities []Capability
-	Log          LogPatterns
-	Settings     []Setting // that users can change with --set
+	// Unconfirmed lists the Capabilities that the system may or may not have. A fault that needs one runs only if the user names it.
+	Unconfirmed []Capability
+	Log         LogPatterns
+	Settings    []Setting // that users can change with --set
 	// Roles divides the nodes into groups, and fixes their number. Without roles, all nodes are alike.
 	Roles history.Roles
 
@@ -36,6 +38,9 @@ type Kind struct {
 
 	// Port returns the port on which a node answers HTTP requests, such as those of a fault file. It may be nil.
 	Port func(node int) int
+
+	// NamedPorts has ports by the names that faults accept for them. It may be nil.
+	NamedPorts map[string][]int
 
 	// Programs are those that the adapter starts with cluster.Self.
 	Programs []cluster.Program
@@ -94,6 +99,8 @@ const (
 	RejoinsAfterDataLoss Capability = "rejoins-after-data-loss" // a node that has lost data returns without an operator
 	DelayableMessages    Capability = "delayable-messages"      // a proxy can hold back the messages between nodes
 	SeparateRequests     Capability = "separate-requests"       // nodes send single requests, which can be repeated and reordered
+	HTTPBetweenNodes     Capability = "http-between-nodes"      // nodes send each other HTTP/1 requests without TLS
+	ResolvesNames        Capability = "resolves-names"          // nodes keep resolving the host names of other nodes
 )
 
 // Lack says why a fault does not suit a system without the capability.
@@ -103,6 +110,10 @@ func (c Capability) Lack() string {
 		return "an operator has to replace a member that has lost data"
 	case DelayableMessages, SeparateRequests:
 		return "its nodes exchange streams, not single requests"
+	case HTTPBetweenNodes:
+		return "its nodes send each other no plain HTTP/1 requests"
+	case ResolvesNames:
+		return "its nodes know each other by address, and resolve no names"
 	}
 	return "it lacks the capability " + string(c)
 }

@@ -18,6 +18,8 @@ type Fault struct {
 	Text     string        // with every parameter, in the syntax that Parse reads
 	Duration time.Duration // between injection and healing; 0 for a fault that has no end
 	Injector Injector
+	// UntilSettled is set if a cycle heals the fault only after the nodes have settled; see Outlaster.
+	UntilSettled bool
 
 	values map[string]string // of the parameters, as in Text
 	nodes  []nodeParam

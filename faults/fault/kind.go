@@ -28,7 +28,8 @@ type Kind struct {
 	// Programs are those that the fault starts with cluster.Self. Several kinds may list the same one.
 	Programs []cluster.Program
 
-	roles history.Roles // of the system; see WithRoles
+	roles history.Roles    // of the system; see WithRoles
+	ports map[string][]int // of the system; see WithPorts
 }
 
 // Spec describes a kind of fault.
@@ -96,6 +97,12 @@ type DiskLoser interface {
 type Coverer interface {
 	// Coverage replaces that of the Spec.
 	Coverage() Coverage
+}
+
+// Outlaster may stay in place while the nodes recover from the other faults of its round, like a slow link.
+type Outlaster interface {
+	// LastsUntilSettled reports whether the fault is healed only after the nodes have settled. Its duration is then the least one.
+	LastsUntilSettled() bool
 }
 
 var validName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,63}$`)

@@ -3,6 +3,7 @@ package fault
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -35,7 +36,11 @@ func (t Target) Cut(ctx context.Context, nodes []int, links []lab.Link) (Injecti
 	if t.Network == nil {
 		return nil, sharedNetwork(noSingleLinks)
 	}
-	return t.impair(ctx, nodes, links, linkEffect{action: "dropped", groups: groups(links, len(t.Nodes))}, t.Network.Cut)
+	e := linkEffect{action: "dropped"}
+	if t.ports.IsAll() {
+		e.groups = groups(links, len(t.Nodes))
+	}
+	return t.impair(ctx, nodes, links, e, t.Network.Cut)
 }
 
 // Impair is Cut for any other change of links, which separates no nodes. The action, such as "delayed", says what happens to
@@ -83,7 +88,7 @@ func (t Target) impair(
 		if err := e.heal(ctx); err != nil {
 			return err
 		}
-		e.evaluate(ctx, w)
+		e.evaluate(ctx, w, t.ports)
 		return nil
 	}), nil
 }
@@ -97,7 +102,7 @@ func (e linkEffect) heal(ctx context.Context) error {
 
 // evaluate decides by the packet counter whether the fault had an effect. Nodes count as
 // separated only then, because an acknowledgement that needed another node counts against the system.
-func (e linkEffect) evaluate(ctx context.Context, w *history.FaultWindow) {
+func (e linkEffect) evaluate(ctx context.Context, w *history.FaultWindow, ports PortSet) {
 	after, err := e.impairment.Packets(ctx)
 	if err != nil {
 		w.Reason = fmt.Sprintf("cannot count %s packets: %v", e.action, err)
@@ -110,8 +115,14 @@ func (e linkEffect) evaluate(ctx context.Context, w *history.FaultWindow) {
 	}
 	affected := after - e.before
 	w.Facts["packets_"+e.action] = toInt64(affected)
+	if meter, ok := e.impairment.(lab.Meter); ok {
+		maps.Copy(w.Facts, meter.Facts())
+	}
 	if affected == 0 {
 		w.Reason = fmt.Sprintf("no packet was %s: the nodes sent too little over these links", e.action)
+		if !ports.IsAll() {
+			w.Reason += fmt.Sprintf(", or do not use port %v", ports)
+		}
 		return
 	}
 	w.Effective, w.Reason, w.Groups = true, "", e.groups

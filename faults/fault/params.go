@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/metrics/history"
 )
 
@@ -50,10 +51,12 @@ type Params struct {
 	spec  Spec
 	given map[string]string
 	roles history.Roles
+	ports map[string][]int
 
 	canonical map[string]string // of the values that can be written in several ways
 	durations map[string]time.Duration
 	nodes     []nodeParam
+	needs     []lab.Capability // because of the values
 	optional  []string
 	rejected  []string
 	errs      []error

@@ -34,7 +34,7 @@ func (k Kind) build(c call) (Fault, error) {
 		return Fault{}, fmt.Errorf("fault %s has no function New", c.name)
 	}
 	p := newParams(c, k.Spec, k.AliasParams[c.name])
-	p.roles = k.roles
+	p.roles, p.ports = k.roles, k.ports
 	f := Fault{Name: c.name, Spec: k.Spec, Injector: k.New(p)}
 	_, lasts := k.Spec.param(durationName)
 	if _, isRead := p.durations[durationName]; lasts && !isRead {
@@ -51,6 +51,10 @@ func (k Kind) build(c call) (Fault, error) {
 	if coverer, ok := f.Injector.(Coverer); ok {
 		f.Spec.Coverage = coverer.Coverage()
 	}
+	if outlaster, ok := f.Injector.(Outlaster); ok {
+		f.UntilSettled = outlaster.LastsUntilSettled()
+	}
+	f.Spec.Needs.Lab = append(slices.Clip(f.Spec.Needs.Lab), p.needs...)
 	f.Spec.Coverage = cmp.Or(f.Spec.Coverage, Coverage{Overlap: true})
 	f.Spec.ConflictKey = cmp.Or(f.Spec.ConflictKey, f.Spec.Name)
 	return f, nil

@@ -30,6 +30,7 @@ type Target struct {
 
 	fault   Fault         // that is being injected
 	started time.Duration // when that began
+	ports   PortSet       // that Network affects
 }
 
 // Requests shows a fault which client requests are in flight.

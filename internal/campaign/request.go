@@ -264,7 +264,7 @@ func (q Request) schedules(ctx context.Context, r engine.Registry, c engine.Camp
 			continue
 		}
 		for _, k := range r.Faults {
-			if s, err := schedule.Parse(r.Faults, k.Spec.Name); err != nil || engine.CheckSuitable(s, service, place) == nil {
+			if s, err := schedule.Parse(r.Faults, k.Spec.Name); err != nil || engine.CheckKnownToSuit(s, service, place) == nil {
 				texts = append(texts, k.Spec.Name)
 			}
 		}

@@ -115,7 +115,7 @@ func check(t *testing.T, text string) []conformance.Result {
 
 func TestCorrectFaultsPass(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"broken", "pause", "kill", "partition", "lose_disk", "drop_acks", "disk_error"} {
+	for _, text := range []string{"broken", "pause", "kill", "partition", "lose_disk", "drop_acks", "disk_error", "bandwidth", "dns_error"} {
 		t.Run(text, func(t *testing.T) {
 			t.Parallel()
 			results := check(t, text)

@@ -44,7 +44,7 @@ func newBench(r engine.Registry, c engine.Campaign, f fault.Fault) (b *bench, er
 	s := c.Settings
 	s.Nodes = cmp.Or(s.Nodes, engine.DefaultNodes)
 	s.QuorumTimeout, s.Writes, s.Concurrency = cmp.Or(s.QuorumTimeout, engine.DefaultQuorumTimeout), 1, 1
-	b = &bench{fault: f, server: doctor.IdleSystem{}}
+	b = &bench{fault: f, server: doctor.IdleFor(f)}
 	if c.System != "" || c.Definition != "" {
 		service, err := r.System(c.System)
 		if err != nil {

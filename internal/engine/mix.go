@@ -32,13 +32,28 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 	return checkOptions(s, service)
 }
 
+// CheckKnownToSuit is CheckSuitable for a schedule that the user has not named. It also refuses one that may not reach the system.
+func CheckKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) error {
+	for _, f := range s.Faults() {
+		for _, need := range f.Spec.Needs.System {
+			if slices.Contains(service.Unconfirmed, need) {
+				return fmt.Errorf("%s may not reach %s, which does not declare the capability %s", f.Spec.Name, service.Name, need)
+			}
+		}
+	}
+	return CheckSuitable(s, service, place)
+}
+
 // Supported returns the schedules that the settings, the system, the lab and its host support, and why the others are left out.
 func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.Settings, service system.Kind, place lab.Kind) (supported []string, leftOut error) {
 	var reasons []error
 	for _, text := range texts {
 		s, err := schedule.Parse(r.Faults, text)
 		if err == nil {
-			err = CheckSuitable(s, service, place)
+			err = CheckKnownToSuit(s, service, place)
+		}
+		if err == nil {
+			err = s.CheckNodes(settings.With(s.Options).Nodes)
 		}
 		if err == nil {
 			err = s.CheckQuorum(settings.With(s.Options).Quorum)

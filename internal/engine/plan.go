@@ -30,7 +30,7 @@ type Plan struct {
 // of the campaign.
 func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	service, serviceErr := r.System(c.System)
-	r.Faults = fault.WithRoles(r.Faults, service.Roles)
+	r.Faults = fault.WithPorts(fault.WithRoles(r.Faults, service.Roles), service.NamedPorts)
 	p := &Plan{Campaign: c, Registry: r}
 	v := validation{}
 	for _, text := range c.Faults {

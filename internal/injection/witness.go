@@ -80,7 +80,7 @@ func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 	m := w.moment
 	t := fault.Target{Primary: m.Primary, Requests: m.Requests, Rand: m.Rand, Elapsed: m.Elapsed, Server: w.harness.server, Run: w.run}
 	if inner := w.harness.lab.Network(); inner != nil {
-		t.Network = network{inner, w}
+		t.Network = network{Network: inner, witness: w}
 	}
 	for _, n := range w.nodes {
 		config := n.member.Config()
@@ -194,7 +194,8 @@ func isClosed(c <-chan struct{}) bool {
 // network is the lab.Network that a fault gets.
 type network struct {
 	lab.Network
-	witness *witness
+	witness   *witness
+	isPartial bool // it affects only some ports
 }
 
 // impairment is a change of links that a fault has made.
@@ -207,7 +208,7 @@ type impairment struct {
 
 // Cut implements lab.Network.
 func (n network) Cut(ctx context.Context, links []lab.Link) (lab.Impairment, error) {
-	return n.impair(links, true, func(links []lab.Link) (lab.Impairment, error) { return n.Network.Cut(ctx, links) })
+	return n.impair(links, !n.isPartial, func(links []lab.Link) (lab.Impairment, error) { return n.Network.Cut(ctx, links) })
 }
 
 // Lose implements lab.Network.

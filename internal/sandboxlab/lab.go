@@ -16,7 +16,7 @@ import (
 func Kind() lab.Kind {
 	return lab.Kind{
 		Name:         "sandbox",
-		Capabilities: []lab.Capability{lab.Signals, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses},
+		Capabilities: []lab.Capability{lab.Signals, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses, lab.Ports, lab.Bandwidth, lab.Names},
 		Host:         Host{},
 		Sandboxed:    true,
 		Check:        sandbox.Available,
@@ -50,7 +50,7 @@ func New(built *sandbox.Network) lab.Lab { return sandboxLab{built} }
 type sandboxLab struct{ network *sandbox.Network }
 
 func (l sandboxLab) Address(node int) string { return l.network.Address(node) }
-func (l sandboxLab) Network() lab.Network    { return network{l.network} }
+func (l sandboxLab) Network() lab.Network    { return network{l.network, l.network.Traffic()} }
 func (l sandboxLab) Isolate(node int) error  { return l.network.Isolate(node) }
 func (l sandboxLab) Rejoin(node int) error   { return l.network.Rejoin(node) }
 func (l sandboxLab) Close() error            { return l.network.Close() }

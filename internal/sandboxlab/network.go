@@ -13,18 +13,27 @@ import (
 )
 
 // network is a lab.Network.
-type network struct{ *sandbox.Network }
+type network struct {
+	*sandbox.Network
+	traffic sandbox.Traffic // that it affects
+}
 
 func (n network) Cut(ctx context.Context, links []lab.Link) (lab.Impairment, error) {
-	return impairment(n.Network.Cut(ctx, sandboxLinks(links)))
+	return impairment(n.traffic.Cut(ctx, sandboxLinks(links)))
 }
 
 func (n network) Lose(ctx context.Context, links []lab.Link, probability float64) (lab.Impairment, error) {
-	return impairment(n.Network.Lose(ctx, sandboxLinks(links), probability))
+	return impairment(n.traffic.Lose(ctx, sandboxLinks(links), probability))
 }
 
 func (n network) Delay(ctx context.Context, links []lab.Link, delay, jitter time.Duration) (lab.Impairment, error) {
-	return impairment(n.Network.Delay(ctx, sandboxLinks(links), delay, jitter))
+	return impairment(n.traffic.Delay(ctx, sandboxLinks(links), delay, jitter))
+}
+
+func (n network) Intercept(ctx context.Context, node int, handle func(*net.TCPConn, int, func(context.Context) (*net.TCPConn, error))) (
+	stop func(context.Context) error, err error,
+) {
+	return n.traffic.Intercept(ctx, node, handle)
 }
 
 // Datagrams implements lab.DatagramCounter.

@@ -123,12 +123,15 @@ func (s Schedule) problem(text string) error {
 func (s Schedule) IsControl() bool { return len(s.Rounds) == 1 && len(s.Rounds[0].Faults) == 0 }
 
 func (s Schedule) checkConflicts() error {
+	var active []fault.Fault
 	for _, r := range s.Rounds {
-		for i, f := range r.Faults {
-			conflict := slices.IndexFunc(r.Faults[:i], func(other fault.Fault) bool { return other.Spec.ConflictKey == f.Spec.ConflictKey })
+		active = slices.DeleteFunc(active, func(f fault.Fault) bool { return !r.AtOnce || !f.UntilSettled })
+		for _, f := range r.Faults {
+			conflict := slices.IndexFunc(active, func(other fault.Fault) bool { return other.Spec.ConflictKey == f.Spec.ConflictKey })
 			if conflict >= 0 {
-				return s.problem(fmt.Sprintf("%v and %v cannot be active at the same time: join them with \"then\"", r.Faults[conflict], f))
+				return s.problem(fmt.Sprintf("%v and %v cannot be active at the same time: join them with \"then\"", active[conflict], f))
 			}
+			active = append(active, f)
 		}
 	}
 	return nil

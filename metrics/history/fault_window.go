@@ -9,24 +9,25 @@ import (
 // FaultWindow is the evidence of one fault: which nodes it hit, how, and when. Times of events
 // that did not happen are Never.
 type FaultWindow struct {
-	ID            string           `json:"id"`                    // unique within the cycle
-	Fault         string           `json:"fault"`                 // the fault with all its parameters
-	Nodes         []int            `json:"nodes"`                 // the nodes it hit
-	Killed        bool             `json:"killed"`                // those nodes are dead afterwards
-	Disk          DiskState        `json:"disk,omitempty"`        // the contents of a killed node's disk afterwards
-	DiskFailed    bool             `json:"disk_failed,omitempty"` // the disks of those nodes returned errors: they may exit until they are restarted
-	Stopped       []int            `json:"stopped"`               // nodes whose processes were stopped from ActiveFrom until HealStarted
-	Isolated      []int            `json:"isolated"`              // nodes cut off from every peer, both ways, during the same time
-	Groups        [][]int          `json:"groups,omitempty"`      // nodes that reached only each other, during the same time; nil if a fault separated none
-	Planned       time.Duration    `json:"-"`                     // how long it should last; 0 for a kill
-	InjectStarted time.Duration    `json:"-"`                     // the injection began
-	ActiveFrom    time.Duration    `json:"-"`                     // the effect was confirmed
-	HealStarted   time.Duration    `json:"-"`                     // healing began
-	Healed        time.Duration    `json:"-"`                     // healing was confirmed
-	Effective     bool             `json:"effective"`             // the effect was observed, not merely requested
-	Facts         map[string]int64 `json:"facts"`                 // measurements: pids, dropped packets, stopped threads
-	Reason        string           `json:"reason,omitempty"`      // why the fault was not effective or not healed
-	Limit         string           `json:"limit,omitempty"`       // how the fault differs from the real event; the same text in every cycle
+	ID            string           `json:"id"`                      // unique within the cycle
+	Fault         string           `json:"fault"`                   // the fault with all its parameters
+	Nodes         []int            `json:"nodes"`                   // the nodes it hit
+	Killed        bool             `json:"killed"`                  // those nodes are dead afterwards
+	Disk          DiskState        `json:"disk,omitempty"`          // the contents of a killed node's disk afterwards
+	DiskFailed    bool             `json:"disk_failed,omitempty"`   // the disks of those nodes returned errors: they may exit until they are restarted
+	Stopped       []int            `json:"stopped"`                 // nodes whose processes were stopped from ActiveFrom until HealStarted
+	Isolated      []int            `json:"isolated"`                // nodes cut off from every peer, both ways, during the same time
+	Groups        [][]int          `json:"groups,omitempty"`        // nodes that reached only each other, during the same time; nil if a fault separated none
+	Planned       time.Duration    `json:"-"`                       // how long it should last; 0 for a kill
+	UntilSettled  bool             `json:"until_settled,omitempty"` // it was to last longer than Planned: until the nodes had settled
+	InjectStarted time.Duration    `json:"-"`                       // the injection began
+	ActiveFrom    time.Duration    `json:"-"`                       // the effect was confirmed
+	HealStarted   time.Duration    `json:"-"`                       // healing began
+	Healed        time.Duration    `json:"-"`                       // healing was confirmed
+	Effective     bool             `json:"effective"`               // the effect was observed, not merely requested
+	Facts         map[string]int64 `json:"facts"`                   // measurements: pids, dropped packets, stopped threads
+	Reason        string           `json:"reason,omitempty"`        // why the fault was not effective or not healed
+	Limit         string           `json:"limit,omitempty"`         // how the fault differs from the real event; the same text in every cycle
 }
 
 // DisksCut is the fact of a FaultWindow that counts the nodes that lost everything they had not synced.

@@ -63,7 +63,7 @@ func importRules() []importRule {
 		{"faults/internal/clock", []string{"faults/fault", "faults/internal/vdso", "cluster/lab", "metrics/history"}, "built-in faults use the public API"},
 		{"faults/internal/disk", []string{"faults/fault", "faults/internal/loopdisk", "cluster", "cluster/lab", "cluster/system", "metrics/history"}, "built-in faults use the public API"},
 		{"faults/internal/message", []string{"faults/fault", "faults/internal/proxy", "cluster/lab", "cluster/system", "metrics/history"}, "built-in faults use the public API"},
-		{"faults/internal/network", []string{"faults/fault", "cluster/lab", "metrics/history"}, "built-in faults use the public API"},
+		{"faults/internal/network", []string{"faults/fault", "cluster/lab", "cluster/system", "metrics/history"}, "built-in faults use the public API"},
 		{"faults/internal/process", []string{"faults/fault", "cluster/lab", "metrics/history"}, "built-in faults use the public API"},
 		{"internal/legacy", []string{"faults", "faults/fault", "internal/schedule"}, "it converts released types"},
 		{"internal/schedule", []string{"faults/fault", "cluster/lab"}, "it combines any faults"},

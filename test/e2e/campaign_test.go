@@ -21,6 +21,9 @@ func faultNames(t *testing.T, u user) []string {
 	}
 	var names []string
 	for _, fault := range known {
+		if fault.Name == "dns_error" { // the nodes of the memory server get addresses
+			continue
+		}
 		if u == 0 || fault.Name != "power_cut" { // it needs loop devices
 			names = append(names, fault.Name)
 		}

@@ -18,7 +18,7 @@ var bin string
 func tinyserverDefects() []string {
 	return []string{
 		"ack-before-peers", "empty-after-kill", "ack-in-partition", "truncate", "list-20", "never-ack",
-		"refuse-chaos", "die-at-start",
+		"refuse-chaos", "die-at-start", "quits-on-reset", "quits-on-503", "quits-on-lookup", "quits-on-timeout",
 	}
 }
 

@@ -34,11 +34,18 @@ const (
 	neverAck       defect = "never-ack"        // answers 503 to every write
 	refuseChaos    defect = "refuse-chaos"     // rejects rows with source "chaos"
 	dieAtStart     defect = "die-at-start"     // exits with an error at start
+
+	// These stop replicating for good after one temporary error.
+	quitsOnReset   defect = "quits-on-reset"
+	quitsOn503     defect = "quits-on-503"
+	quitsOnLookup  defect = "quits-on-lookup"
+	quitsOnTimeout defect = "quits-on-timeout"
 )
 
 func defects() []defect {
 	return []defect{
 		ackBeforePeers, emptyAfterKill, ackInPartition, truncate, list20, neverAck, refuseChaos, dieAtStart,
+		quitsOnReset, quitsOn503, quitsOnLookup, quitsOnTimeout,
 	}
 }
 

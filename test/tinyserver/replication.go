@@ -19,9 +19,10 @@ const (
 
 type node struct {
 	config
-	defect defect
-	rows   *store
-	client *http.Client
+	defect  defect
+	rows    *store
+	client  *http.Client
+	quitter quitter
 }
 
 type pushBody struct {
@@ -85,12 +86,19 @@ func (n *node) pushTo(ctx context.Context, peer string, body []byte) error {
 	return nil
 }
 
-func (n *node) do(request *http.Request, result any) error {
+func (n *node) do(request *http.Request, result any) (err error) {
+	if !n.quitter.allows(request.Host, request.Method == http.MethodGet) {
+		return errQuit
+	}
+	defer func() { n.quitter.record(n.defect, request.Host, err) }()
 	response, err := n.client.Do(request)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
+	if response.StatusCode == http.StatusServiceUnavailable {
+		return errUnavailable
+	}
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s answered %s", request.URL, response.Status)
 	}

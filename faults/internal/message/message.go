@@ -3,13 +3,13 @@
 package message
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"net"
-	"time"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
@@ -29,8 +29,15 @@ func DropAcks() fault.Kind {
 // DelayRequests holds requests back.
 func DelayRequests() fault.Kind {
 	k := proxied("delay_requests", "deliver requests between nodes late", proxy.DelayRequests, system.DelayableMessages)
-	k.Spec.Params = append(k.Spec.Params, fault.DurationParam("delay", "200ms", "how long each message waits"))
-	return k
+	return withParams(k, func(p *fault.Params, s *proxy.Settings) { s.Delay = p.Duration("delay") },
+		fault.DurationParam("delay", "200ms", "how long each message waits"))
+}
+
+// ResetConnections breaks connections again and again.
+func ResetConnections() fault.Kind {
+	k := proxied("reset_connections", "reset the TCP connections between a node and the others, again and again", proxy.ResetConnections)
+	return withParams(inBothDirections(k), func(p *fault.Params, s *proxy.Settings) { s.Interval = p.Duration("interval") },
+		fault.DurationParam("interval", "100ms", "the time between two resets of the connections between two nodes"))
 }
 
 // DuplicateRequests repeats requests.
@@ -41,6 +48,27 @@ func DuplicateRequests() fault.Kind {
 // Reorder lets requests overtake each other.
 func Reorder() fault.Kind {
 	return proxied("reorder", "deliver requests between nodes in another order", proxy.Reorder, system.SeparateRequests)
+}
+
+// withParams adds parameters to a proxied kind. The function reads them.
+func withParams(k fault.Kind, read func(*fault.Params, *proxy.Settings), params ...fault.Param) fault.Kind {
+	k.Spec.Params = append(k.Spec.Params, params...)
+	readCommon := k.New
+	k.New = func(p *fault.Params) fault.Injector {
+		d := readCommon(p).(disturbance)
+		read(p, &d.settings)
+		return d
+	}
+	return k
+}
+
+// inBothDirections changes the defaults of a proxied kind, so that it affects all connections of a random node, whichever node has
+// opened them.
+func inBothDirections(k fault.Kind) fault.Kind {
+	for i, p := range k.Spec.Params {
+		k.Spec.Params[i].Default = cmp.Or(map[string]string{"node": "any", "direction": "both"}[p.Name], p.Default)
+	}
+	return k
 }
 
 func proxied(name, summary string, kind proxy.Kind, needs ...system.Capability) fault.Kind {
@@ -54,6 +82,7 @@ func proxied(name, summary string, kind proxy.Kind, needs ...system.Capability) 
 					Help: "in: connections that the other nodes open to the node; out: those that it opens to them",
 				},
 				fault.DurationParam("for", "500ms", "how long the fault lasts"),
+				fault.PortSetParam("port", "affect only connections to these ports"),
 			},
 			Requirements: []string{"the program iptables", "a network namespace for each node"},
 			ConflictKey:  "messages",
@@ -61,24 +90,22 @@ func proxied(name, summary string, kind proxy.Kind, needs ...system.Capability) 
 			Needs:        fault.Needs{Lab: []lab.Capability{lab.Connections}, System: needs, Programs: []string{"iptables"}},
 		},
 		New: func(p *fault.Params) fault.Injector {
-			d := disturbance{kind: kind, node: p.Node("node"), direction: p.Choice("direction", "in", "out", "both")}
-			if kind == proxy.DelayRequests {
-				d.delay = p.Duration("delay")
+			return disturbance{
+				settings: proxy.Settings{Kind: kind}, node: p.Node("node"), direction: p.Choice("direction", "in", "out", "both"), ports: p.PortSet("port"),
 			}
-			return d
 		},
 	}
 }
 
 type disturbance struct {
-	kind      proxy.Kind
+	settings  proxy.Settings // without links and random choices
 	node      fault.NodeChoice
 	direction string
-	delay     time.Duration
+	ports     fault.PortSet
 
 	// Once prepared:
 	proxy   *proxy.Proxy
-	network lab.Network
+	network lab.Network // whose datagrams count; nil if the user has chosen the traffic by its ports
 	atStart datagramCounts
 }
 
@@ -92,10 +119,14 @@ func (disturbance) CheckNodes(nodes int) error {
 
 // Prepare opens a proxy for each node.
 func (d disturbance) Prepare(ctx context.Context, s fault.Setup) (fault.Injector, error) {
+	network, err := d.ports.Filter(s.Network)
+	if err != nil {
+		return nil, err
+	}
 	d.proxy = &proxy.Proxy{}
 	s.Cleanup(func(context.Context) error { d.proxy.Close(); return nil })
 	for node := range s.Nodes {
-		stop, err := s.Network.Intercept(ctx, node, func(conn *net.TCPConn, to int, dial func(context.Context) (*net.TCPConn, error)) {
+		stop, err := network.Intercept(ctx, node, func(conn *net.TCPConn, to int, dial func(context.Context) (*net.TCPConn, error)) {
 			d.proxy.Relay(conn, proxy.Link{From: node, To: to}, dial)
 		})
 		if err != nil {
@@ -103,11 +134,12 @@ func (d disturbance) Prepare(ctx context.Context, s fault.Setup) (fault.Injector
 		}
 		s.Cleanup(stop)
 	}
-	atStart, err := countDatagrams(ctx, s.Network)
-	if err != nil {
+	if d.ports.IsAll() {
+		d.network = s.Network
+	}
+	if d.atStart, err = countDatagrams(ctx, d.network); err != nil {
 		return nil, err
 	}
-	d.network, d.atStart = s.Network, atStart
 	return d, nil
 }
 
@@ -128,9 +160,8 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	if err != nil {
 		return nil, err
 	}
-	active, err := d.proxy.Inject(proxy.Settings{
-		Kind: d.kind, Links: links, Delay: d.delay, Rand: rand.New(rand.NewPCG(t.Rand.Uint64(), t.Rand.Uint64())),
-	})
+	d.settings.Links, d.settings.Rand = links, rand.New(rand.NewPCG(t.Rand.Uint64(), t.Rand.Uint64()))
+	active, err := d.proxy.Inject(d.settings)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +174,7 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 			return fmt.Errorf("deliver the held messages: %w", err)
 		}
 		maps.Copy(w.Facts, active.Facts())
-		w.Effective, w.Reason = active.HadEffect(), "no message was affected: the nodes sent too little during the fault"
+		w.Effective, w.Reason = active.HadEffect(), d.whyNoEffect(links)
 		after, err := countDatagrams(ctx, d.network)
 		if err != nil {
 			w.Effective, w.Reason = false, err.Error()
@@ -152,4 +183,14 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 		traffic{after.since(before, links), after.since(d.atStart, links), d.proxy.Messages(links)}.judge(w)
 		return nil
 	}), nil
+}
+
+func (d disturbance) whyNoEffect(links map[proxy.Link]bool) string {
+	switch messages := d.proxy.Messages(links); {
+	case messages == 0 && !d.ports.IsAll():
+		return fmt.Sprintf("no message was affected: the nodes have sent nothing to port %v on these links", d.ports)
+	case messages > 0 && d.settings.Kind == proxy.HTTPError:
+		return "no request was affected: during the fault, the nodes sent no matching HTTP/1 request without TLS on these links"
+	}
+	return "no message was affected: the nodes sent too little during the fault"
 }

@@ -25,7 +25,7 @@ func Flapping() fault.Kind {
 			ConflictKey: "network",
 		}),
 		New: func(p *fault.Params) fault.Injector {
-			return flapping{side{p.NodeSet("nodes")}, p.Duration("interval")}
+			return flapping{readSide(p), p.Duration("interval")}
 		},
 	}
 }
@@ -39,6 +39,9 @@ type flapping struct {
 func (f flapping) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
 	nodes, err := f.nodes.Select(t)
 	if err != nil {
+		return nil, err
+	}
+	if t, err = t.OnPorts(f.ports); err != nil {
 		return nil, err
 	}
 	cut := &repeatedCut{network: t.Network, interval: f.interval}

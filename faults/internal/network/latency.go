@@ -20,15 +20,15 @@ func Latency() fault.Kind {
 				fault.DurationParam("delay", "20ms", "the mean delay in each direction"),
 				{Name: "jitter", Default: "0s", Range: "a duration up to the delay", Help: "how much each packet's delay may differ from it"},
 				fault.DurationParam("for", "500ms", "how long packets are delayed"),
+				untilParam(),
 			},
 			ConflictKey: "latency",
 		}),
 		New: func(p *fault.Params) fault.Injector {
-			slow, delay, jitter := readPairs(p, "nodes", "peers"), p.Duration("delay"), p.DurationWithin("jitter", 0, 10*time.Minute)
+			slow, delay, jitter := readBadLinks(p, "delayed"), p.Duration("delay"), p.DurationWithin("jitter", 0, 10*time.Minute)
 			if jitter > delay {
 				p.Reject("jitter", "is longer than the delay")
 			}
-			slow.bothWays, slow.action = true, "delayed"
 			slow.start = func(ctx context.Context, n lab.Network, links []lab.Link) (lab.Impairment, error) {
 				return n.Delay(ctx, links, delay, jitter)
 			}

@@ -18,12 +18,12 @@ func PacketLoss() fault.Kind {
 				fault.NodeSetParam("peers", "all", "the nodes at the other end; any is a random other node"),
 				{Name: "percent", Default: "10", Range: "a number above 0 and up to 100", Help: "how many packets are dropped"},
 				fault.DurationParam("for", "500ms", "how long packets are dropped"),
+				untilParam(),
 			},
 			ConflictKey: "packet_loss",
 		}),
 		New: func(p *fault.Params) fault.Injector {
-			loss, percent := readPairs(p, "nodes", "peers"), p.Percent("percent")
-			loss.bothWays, loss.action = true, "dropped"
+			loss, percent := readBadLinks(p, "dropped"), p.Percent("percent")
 			loss.start = func(ctx context.Context, n lab.Network, links []lab.Link) (lab.Impairment, error) {
 				return n.Lose(ctx, links, percent/100)
 			}

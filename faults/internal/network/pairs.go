@@ -11,16 +11,37 @@ import (
 
 // pairs changes the links from each of some nodes to each of others.
 type pairs struct {
-	names    [2]string // of the parameters
-	from, to fault.NodeSet
-	bothWays bool
-	action   string // what happens to the packets
-	start    func(context.Context, lab.Network, []lab.Link) (lab.Impairment, error)
+	names        [2]string // of the parameters
+	from, to     fault.NodeSet
+	ports        fault.PortSet
+	bothWays     bool
+	untilSettled bool
+	action       string // what happens to the packets
+	start        func(context.Context, lab.Network, []lab.Link) (lab.Impairment, error)
 }
 
 func readPairs(p *fault.Params, from, to string) pairs {
-	return pairs{names: [2]string{from, to}, from: p.NodeSet(from), to: p.NodeSet(to)}
+	return pairs{names: [2]string{from, to}, from: p.NodeSet(from), to: p.NodeSet(to), ports: p.PortSet("port")}
 }
+
+// untilParam belongs to the faults under which a service can still work.
+func untilParam() fault.Param {
+	return fault.Param{
+		Name: "until", Default: "for", Range: "for or settled",
+		Help: "settled: the links stay bad until the nodes agree, so that killed and lagging nodes must catch up over them",
+	}
+}
+
+// readBadLinks reads the parameters of a fault that makes links worse in both directions.
+func readBadLinks(p *fault.Params, action string) pairs {
+	bad := readPairs(p, "nodes", "peers")
+	p.OmitDefault("until")
+	bad.bothWays, bad.action, bad.untilSettled = true, action, p.Choice("until", "for", "settled") == "settled"
+	return bad
+}
+
+// LastsUntilSettled implements fault.Outlaster.
+func (p pairs) LastsUntilSettled() bool { return p.untilSettled }
 
 // CheckNodes implements fault.NodeChecker.
 func (p pairs) CheckNodes(nodes int) error {
@@ -36,9 +57,21 @@ func (p pairs) CheckNodes(nodes int) error {
 
 // Inject returns a *NoTargetError if both sets are the primary. Whether a packet was affected is known after Heal.
 func (p pairs) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
-	from, err := p.from.Select(t)
+	from, links, err := p.selectLinks(t)
 	if err != nil {
 		return nil, err
+	}
+	if t, err = t.OnPorts(p.ports); err != nil {
+		return nil, err
+	}
+	return t.Impair(ctx, from, links, p.action, func(ctx context.Context, links []lab.Link) (lab.Impairment, error) {
+		return p.start(ctx, t.Network, links)
+	})
+}
+
+func (p pairs) selectLinks(t fault.Target) (from []int, links []lab.Link, err error) {
+	if from, err = p.from.Select(t); err != nil {
+		return nil, nil, err
 	}
 	var excluded []int
 	if len(from) < len(t.Nodes) {
@@ -46,15 +79,12 @@ func (p pairs) Inject(ctx context.Context, t fault.Target) (fault.Injection, err
 	}
 	to, err := p.to.Select(t, excluded...)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	links := p.links(from, to)
-	if len(links) == 0 {
-		return nil, &fault.NoTargetError{Reason: fmt.Sprintf("node %d is the primary", t.Primary)}
+	if links = p.links(from, to); len(links) == 0 {
+		return nil, nil, &fault.NoTargetError{Reason: fmt.Sprintf("node %d is the primary", t.Primary)}
 	}
-	return t.Impair(ctx, from, links, p.action, func(ctx context.Context, links []lab.Link) (lab.Impairment, error) {
-		return p.start(ctx, t.Network, links)
-	})
+	return from, links, nil
 }
 
 func (p pairs) links(from, to []int) []lab.Link {

@@ -1,4 +1,4 @@
-// Package network has the faults that drop or delay the packets between nodes.
+// Package network has the faults that drop, delay or throttle the packets between nodes.
 package network
 
 import (
@@ -12,9 +12,10 @@ import (
 
 // linkSpec completes the description of a fault that changes links.
 func linkSpec(s fault.Spec) fault.Spec {
+	s.Params = append(s.Params, fault.PortSetParam("port", "affect only packets from or to these ports"))
 	s.Requirements = []string{"the program iptables", "a network namespace for each node"}
 	s.Coverage = fault.Coverage{Contained: true, Overlap: true}
-	s.Needs = fault.Needs{Lab: []lab.Capability{lab.Links}, Programs: []string{"iptables"}}
+	s.Needs = fault.Needs{Lab: append([]lab.Capability{lab.Links}, s.Needs.Lab...), Programs: []string{"iptables"}}
 	return s
 }
 
@@ -38,13 +39,18 @@ func Partition() fault.Kind {
 		}),
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("peers")
-			return partition{side{p.NodeSet("nodes")}, p.NodeSet("peers"), p.Choice("direction", "both", "in", "out")}
+			return partition{readSide(p), p.NodeSet("peers"), p.Choice("direction", "both", "in", "out")}
 		},
 	}
 }
 
 // side is the nodes on one side of a partition.
-type side struct{ nodes fault.NodeSet }
+type side struct {
+	nodes fault.NodeSet
+	ports fault.PortSet
+}
+
+func readSide(p *fault.Params) side { return side{p.NodeSet("nodes"), p.PortSet("port")} }
 
 func sideParam(value string) fault.Param {
 	return fault.Param{
@@ -90,7 +96,16 @@ func (p partition) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	if len(peers) == 0 {
 		return nil, &fault.NoTargetError{Reason: "the peers are among the nodes that are cut off"}
 	}
-	return t.Cut(ctx, nodes, slices.DeleteFunc(t.Links(nodes, p.direction), func(l lab.Link) bool {
+	return cut(ctx, t, p.ports, nodes, slices.DeleteFunc(t.Links(nodes, p.direction), func(l lab.Link) bool {
 		return !slices.Contains(peers, l.From) && !slices.Contains(peers, l.To)
 	}))
+}
+
+// cut drops the packets of some ports on the links.
+func cut(ctx context.Context, t fault.Target, ports fault.PortSet, nodes []int, links []lab.Link) (fault.Injection, error) {
+	t, err := t.OnPorts(ports)
+	if err != nil {
+		return nil, err
+	}
+	return t.Cut(ctx, nodes, links)
 }

@@ -30,7 +30,9 @@ type conn struct {
 
 	// Changed by deliverRequests only:
 	inspected bool
-	isStream  bool // the messages are not HTTP requests; changed with Proxy.mu
+	isStream  bool        // the messages are not HTTP requests; changed with Proxy.mu
+	upgrade   requestLine // of the request that has made it a stream; changed with Proxy.mu
+	discards  bool        // a fault has answered a request, so the server gets nothing more
 
 	// Guarded by Proxy.mu:
 	server       *net.TCPConn // nil until it is connected
@@ -39,6 +41,8 @@ type conn struct {
 	answered     bool          // the server has sent something
 	hasEnded     bool          // the server sends nothing more
 	overtaken    chan struct{} // closed with the next answer; nil for none
+	pendingError []byte        // replaces the next answer; nil for none
+	hasFailed    bool          // the client gets an error instead of anything that the server still sends
 }
 
 // chunk is data that arrived at once.
@@ -137,12 +141,15 @@ func (c *conn) deliverRequests(server *net.TCPConn) {
 }
 
 func (c *conn) deliver(server *net.TCPConn, next chunk) error {
+	if c.discards {
+		return nil
+	}
 	data := next.data
 	if f := c.proxy.beginDelivery(c.link); f != nil {
 		var err error
 		data, err = f.affect(c, server, next)
 		f.deliveries.Done() // the server may read the data much later, without any fault
-		if err != nil {
+		if err != nil || c.discards {
 			return err
 		}
 	}
@@ -154,7 +161,7 @@ func (c *conn) relayAnswers(server *net.TCPConn) {
 	buffer := make([]byte, bufferSize)
 	for {
 		n, err := server.Read(buffer)
-		if n > 0 && !c.dropsAnswer(n) {
+		if n > 0 && !c.replacesAnswer(buffer[:n]) && !c.dropsAnswer(n) {
 			if _, err := c.client.Write(buffer[:n]); err != nil {
 				c.lockedReset()
 				return
@@ -190,6 +197,7 @@ func (c *conn) answersEnded(err error) {
 	c.hasEnded = true
 	switch {
 	case c.dropsAnswers: // the client learns nothing until the connection is reset
+	case c.hasFailed: // the client closes the connection when it has read the error
 	case errors.Is(err, io.EOF):
 		_ = c.client.CloseWrite()
 	default:

@@ -25,6 +25,10 @@ const (
 	// Reorder delivers a request after the answer to a later one. It resets a stream, and delivers the data that it has
 	// received there after the client has connected again.
 	Reorder
+	// ResetConnections resets all connections at its start and after each interval, if possible while a message is on its way.
+	ResetConnections
+	// HTTPError answers a share of the HTTP/1 requests with an error.
+	HTTPError
 )
 
 const (
@@ -40,14 +44,18 @@ const (
 	MessagesDelayed    = "messages_delayed"
 	RequestsDuplicated = "requests_duplicated"
 	MessagesReordered  = "messages_reordered"
+	RequestsFailed     = "requests_failed"
+	RequestsSpared     = "requests_spared"
 )
 
 // Settings describe a fault.
 type Settings struct {
-	Kind  Kind
-	Links map[Link]bool // the affected ones
-	Delay time.Duration // of DelayRequests
-	Rand  *rand.Rand    // used by nothing else
+	Kind     Kind
+	Links    map[Link]bool // the affected ones
+	Delay    time.Duration // of DelayRequests
+	Interval time.Duration // of ResetConnections
+	Failure  Failure       // of HTTPError
+	Rand     *rand.Rand    // used by nothing else
 }
 
 // Fault is an active fault.
@@ -61,6 +69,8 @@ type Fault struct {
 	facts       map[string]int64
 	held        map[Link]chan struct{} // closed when a later request has overtaken the held one
 	reconnected map[Link]chan struct{} // closed when a new stream works
+	resetDue    map[Link]bool          // the next message resets the connections of the link
+	hasChosen   bool                   // a request was chosen to fail
 }
 
 // ErrActive reports that the proxy has a fault already.
@@ -75,7 +85,13 @@ func (p *Proxy) Inject(s Settings) (*Fault, error) {
 	}
 	p.fault = &Fault{
 		Settings: s, proxy: p, healed: make(chan struct{}), facts: map[string]int64{},
-		held: map[Link]chan struct{}{}, reconnected: map[Link]chan struct{}{},
+		held: map[Link]chan struct{}{}, reconnected: map[Link]chan struct{}{}, resetDue: map[Link]bool{},
+	}
+	switch s.Kind {
+	case ResetConnections:
+		p.fault.startResets()
+	case HTTPError:
+		p.fault.resetUpgraded()
 	}
 	return p.fault, nil
 }
@@ -102,6 +118,7 @@ func (f *Fault) Heal(ctx context.Context) error {
 	f.proxy.mu.Lock()
 	defer f.proxy.mu.Unlock()
 	for c := range f.proxy.conns {
+		c.pendingError = nil // the real answer follows
 		if c.dropsAnswers && !c.isReset {
 			c.reset()
 			f.facts[ConnectionsReset]++
@@ -127,6 +144,10 @@ func (f *Fault) HadEffect() bool {
 		return facts[MessagesDelayed] > 0
 	case DuplicateRequests:
 		return facts[RequestsDuplicated]+facts[AnswersDropped] > 0
+	case ResetConnections:
+		return facts[ConnectionsReset] > 0
+	case HTTPError:
+		return facts[RequestsFailed] > 0
 	}
 	return facts[MessagesReordered] > 0
 }
@@ -186,13 +207,17 @@ func (f *Fault) affect(c *conn, server *net.TCPConn, next chunk) ([]byte, error)
 			return f.reorderStream(c, server, next.data)
 		}
 		return f.reorderRequest(c, next.data), nil
+	case ResetConnections:
+		return f.resetIfDue(c, server, next.data)
+	case HTTPError:
+		return f.failRequest(c, server, next.data), nil
 	}
 	return next.data, nil
 }
 
 // answered must be called with the lock of the proxy.
 func (f *Fault) answered(c *conn, size int) {
-	if c.dropsAnswers {
+	if c.dropsAnswers && f.Kind != ResetConnections {
 		f.facts[AnswersDropped] += int64(size)
 	}
 	if reconnected := f.reconnected[c.link]; reconnected != nil && c.isStream && !c.answered {

@@ -32,6 +32,9 @@ func (c *conn) inspect(data []byte) {
 	if isRequest || !c.inspected {
 		c.proxy.mu.Lock()
 		c.isStream = !isRequest || isUpgrade(data)
+		if c.upgrade = (requestLine{}); isRequest && c.isStream {
+			c.upgrade = parseRequestLine(data)
+		}
 		c.proxy.mu.Unlock()
 	}
 	c.inspected = true

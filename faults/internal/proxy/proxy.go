@@ -1,4 +1,5 @@
-// Package proxy relays TCP connections between nodes. A Fault can lose, delay, repeat or reorder the messages on them.
+// Package proxy relays TCP connections between nodes. A Fault can reset them, or lose, delay, repeat, reorder or fail
+// the messages on them.
 package proxy
 
 import (

@@ -61,7 +61,7 @@ func (c *cycle) injectAt(ctx context.Context, part *clients.Part, f scheduledFau
 	return injected, err
 }
 
-// keepActive keeps a fault active for its duration and heals it.
+// keepActive keeps a fault active for its duration and heals it, unless it lasts until the nodes have settled.
 func (c *cycle) keepActive(ctx context.Context, active fault.Injection, f scheduledFault) error {
 	window := c.window(active, f)
 	c.decide(string(f.purpose("nodes")), "%v", window.Nodes)
@@ -70,12 +70,32 @@ func (c *cycle) keepActive(ctx context.Context, active fault.Injection, f schedu
 	c.pushCleanup(active.Heal)
 	select {
 	case <-time.After(faultDuration(f.Duration, c.RequestTimeout, c.attempt)):
+		if f.UntilSettled {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.lasting = append(c.lasting, func(ctx context.Context) error { return c.heal(ctx, active, f) })
+			return nil
+		}
 	case <-healNow:
 		c.decide(string(f.purpose("healed")), "on request")
 	case <-ctx.Done():
 	}
+	return c.heal(ctx, active, f)
+}
+
+// healLasting heals the faults that have stayed while the nodes settled.
+func (c *cycle) healLasting(ctx context.Context) error {
+	var errs []error
+	for _, heal := range c.lasting {
+		errs = append(errs, heal(ctx))
+	}
+	c.lasting = nil
+	return errors.Join(errs...)
+}
+
+func (c *cycle) heal(ctx context.Context, active fault.Injection, f scheduledFault) error {
 	err := active.Heal(ctx)
-	window = c.window(active, f)
+	window := c.window(active, f)
 	c.addWindow(window)
 	if err != nil {
 		return fmt.Errorf("heal %v: %w", f, err) // the cleanup tries again

@@ -88,6 +88,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat boo
 	defer interrupt(nil)
 	c.interrupt = interrupt
 	c.runStages(stages)
+	_ = c.healLasting(ctx) // for their evidence, if a stage has failed; undoFaults tries again
 	if stages.Err() != nil {
 		c.history.Interrupted = true
 	}
@@ -162,6 +163,7 @@ type cycle struct {
 	mu        sync.Mutex // guards the fields below and the history while clients run
 	decisions []string   // every random choice, in order
 	cleanup   cleanupStack
+	lasting   []func(context.Context) error // they heal the faults that last until the nodes have settled
 }
 
 func (r *Runner) newCycle(number, attempt int) *cycle {

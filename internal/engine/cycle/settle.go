@@ -25,7 +25,7 @@ func (c *cycle) settleSurvivors(ctx context.Context) error {
 	return nil
 }
 
-// settleAll waits until all nodes agree after a restart.
+// settleAll waits until all nodes agree after a restart, and then heals the faults that have lasted until now.
 func (c *cycle) settleAll(ctx context.Context) error {
 	if c.hasRestarted {
 		if c.workload.AwaitCatchUp != nil {
@@ -33,7 +33,7 @@ func (c *cycle) settleAll(ctx context.Context) error {
 		}
 		c.settle(ctx, history.AtSettleB, c.allNodes())
 	}
-	return nil
+	return c.healLasting(ctx)
 }
 
 // finalRead finishes the workload and reads all nodes once more, for the verdict. If the schedule asks for it, it reads them again later, to find damage

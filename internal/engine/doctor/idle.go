@@ -4,13 +4,18 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/metrics/history"
 )
 
 // IdleProgram is the name of the child process that calls ServeIdle.
@@ -23,7 +28,14 @@ const (
 )
 
 // IdleSystem is a cluster.Server whose nodes only send requests to each other.
-type IdleSystem struct{}
+type IdleSystem struct {
+	usesNames bool // the nodes resolve each other's host names for every request
+}
+
+// IdleFor returns nodes that give a fault something to affect.
+func IdleFor(f fault.Fault) IdleSystem {
+	return IdleSystem{usesNames: slices.Contains(f.Spec.Needs.Lab, lab.Names)}
+}
 
 // Leader implements cluster.Server.
 func (IdleSystem) Leader(context.Context, []cluster.NodeConfig) (int, error) {
@@ -31,9 +43,12 @@ func (IdleSystem) Leader(context.Context, []cluster.NodeConfig) (int, error) {
 }
 
 // Command implements cluster.Server.
-func (IdleSystem) Command(n cluster.NodeConfig) *exec.Cmd {
+func (s IdleSystem) Command(n cluster.NodeConfig) *exec.Cmd {
 	args := []string{net.JoinHostPort(n.Address(), idlePort)}
 	for i, address := range n.Addresses {
+		if s.usesNames {
+			address = history.NodeName(i)
+		}
 		if i != n.Index {
 			args = append(args, net.JoinHostPort(address, idlePort))
 		}
@@ -65,6 +80,7 @@ func ServeIdle(ctx context.Context, listen string, peers []string) error {
 	server := http.Server{ReadHeaderTimeout: time.Minute}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}
+	transport.DisableKeepAlives = slices.ContainsFunc(peers, hasHostName)
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: transport, Timeout: requestTimeout}
 	var clients sync.WaitGroup
@@ -78,6 +94,11 @@ func ServeIdle(ctx context.Context, listen string, peers []string) error {
 		return err
 	}
 	return nil
+}
+
+func hasHostName(address string) bool {
+	_, err := netip.ParseAddrPort(address)
+	return err != nil
 }
 
 func sendRequests(ctx context.Context, client *http.Client, url string) {

@@ -34,7 +34,7 @@ func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab) (w history.Fa
 			err = errors.Join(err, step(context.WithoutCancel(ctx)))
 		}
 	}()
-	nodes, err := l.NewCluster(IdleSystem{}, cycle.NodeConfigs(l, cycle.Settings{Nodes: probeNodes, Quorum: cycle.Majority(probeNodes)}, probeDir), "")
+	nodes, err := l.NewCluster(IdleFor(f), cycle.NodeConfigs(l, cycle.Settings{Nodes: probeNodes, Quorum: cycle.Majority(probeNodes)}, probeDir), "")
 	if err != nil {
 		return w, err
 	}

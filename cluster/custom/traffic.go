@@ -1,0 +1,29 @@
+package custom
+
+import "chaosctl/cluster/system"
+
+// traffic says how the nodes talk to each other. A nil value means that this is not known.
+type traffic struct {
+	HTTP  *bool `yaml:"http"`  // by HTTP/1 requests without TLS
+	Names *bool `yaml:"names"` // they keep resolving each other's host names
+}
+
+// describeTraffic adds what faults of the network need to know.
+func (d *Definition) describeTraffic(k *system.Kind) {
+	add := func(c system.Capability, has *bool) {
+		if isTrue(has) {
+			k.Capabilities = append(k.Capabilities, c)
+		}
+		if has == nil {
+			k.Unconfirmed = append(k.Unconfirmed, c)
+		}
+	}
+	add(system.HTTPBetweenNodes, d.Traffic.HTTP)
+	add(system.ResolvesNames, d.Traffic.Names)
+	k.NamedPorts = map[string][]int{}
+	for _, n := range d.nodes() {
+		for name, port := range n.Ports {
+			k.NamedPorts[name] = append(k.NamedPorts[name], port)
+		}
+	}
+}

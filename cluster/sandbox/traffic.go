@@ -1,0 +1,63 @@
+package sandbox
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// PortRange is the TCP and UDP ports from First to Last.
+type PortRange struct{ First, Last int }
+
+// Traffic is a part of the packets between nodes. Its methods do what those of Network do to all of them.
+type Traffic struct {
+	network *Network
+	ports   string // as iptables reads them; empty for all traffic
+}
+
+// Traffic selects the TCP and UDP packets from or to some ports. Without ports, it selects all packets.
+func (n *Network) Traffic(ports ...PortRange) Traffic {
+	var list []string
+	for _, r := range ports {
+		if r.First == r.Last {
+			list = append(list, fmt.Sprint(r.First))
+		} else {
+			list = append(list, fmt.Sprintf("%d:%d", r.First, r.Last))
+		}
+	}
+	return Traffic{n, strings.Join(list, ",")}
+}
+
+// matches returns the conditions of iptables for the packets. No packet fulfils two of them.
+func (t Traffic) matches() []string {
+	if t.ports == "" {
+		return []string{""}
+	}
+	return []string{"-p tcp -m multiport --ports " + t.ports, "-p udp -m multiport --ports " + t.ports}
+}
+
+// Cut is Network.Cut for these packets.
+func (t Traffic) Cut(ctx context.Context, links []Link) (*Impairment, error) {
+	return t.network.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: "-j DROP"})
+}
+
+// Lose is Network.Lose for these packets.
+func (t Traffic) Lose(ctx context.Context, links []Link, probability float64) (*Impairment, error) {
+	rule := fmt.Sprintf("-m statistic --mode random --probability %.6f -j DROP", probability)
+	return t.network.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: rule})
+}
+
+// Delay is Network.Delay for these packets.
+func (t Traffic) Delay(ctx context.Context, links []Link, delay, jitter time.Duration) (*Impairment, error) {
+	return t.network.impair(ctx, links, effect{table: mangleTable, matches: t.matches(), rule: delayRule, delay: delay, jitter: jitter})
+}
+
+// Throttle lets each link carry at most this many bits of these packets per second, including the headers of IP. Packets wait in a
+// short queue, and are dropped if it is full.
+func (t Traffic) Throttle(ctx context.Context, links []Link, bitsPerSecond int64) (*Impairment, error) {
+	if bitsPerSecond <= 0 {
+		return nil, fmt.Errorf("throttle links: the rate %d must be above 0", bitsPerSecond)
+	}
+	return t.network.impair(ctx, links, effect{table: rawTable, matches: t.matches(), rule: delayRule, rate: bitsPerSecond})
+}
