@@ -13,16 +13,17 @@ import (
 // Campaign holds the settings of a campaign, as the flags of chaosctl run do. Zero values select the defaults of the system, or else
 // those of the flags.
 type Campaign struct {
-	System     string            // a name of the registry, or the path of a file that describes a service
-	Program    string            // of the system; by default the one next to this executable, or in the PATH
-	Set        map[string]string // settings of the system by name, such as the vars of a description
-	Faults     []string          // faults or schedules, such as "pause(for=1s) then kill", "all" or "none"; by default the general mix
-	FaultFiles []string          // paths of files that describe more faults
-	Workload   string
-	Lab        string
-	Guarantees []string // words such as "durable", or "none"; by default those of the system
-	Plugins    []string // folders with plug-in programs, which come before those in the PATH
-	Isolation  string   // that the workload append checks, such as "snapshot-isolation"; by default "serializable"
+	System      string            // a name of the registry, or the path of a file that describes a service
+	Program     string            // of the system; by default the one next to this executable, or in the PATH
+	NextProgram string            // to which the fault upgrade changes
+	Set         map[string]string // settings of the system by name, such as the vars of a description
+	Faults      []string          // faults or schedules, such as "pause(for=1s) then kill", "all" or "none"; by default the general mix
+	FaultFiles  []string          // paths of files that describe more faults
+	Workload    string
+	Lab         string
+	Guarantees  []string // words such as "durable", or "none"; by default those of the system
+	Plugins     []string // folders with plug-in programs, which come before those in the PATH
+	Isolation   string   // that the workload append checks, such as "snapshot-isolation"; by default "serializable"
 
 	Cycles   int           // per fault, or of all faults with a time limit
 	For      time.Duration // time limit
@@ -83,7 +84,7 @@ func (p *Plan) Dir() string { return p.plan.Dir }
 // Seed returns the seed of the campaign, for Campaign.Seed.
 func (p *Plan) Seed() string { return p.plan.Seed.String() }
 
-// LeftOut returns why some schedules of the general mix do not run, or nil.
+// LeftOut returns why some schedules of the general mix or of "all" do not run, or nil.
 func (p *Plan) LeftOut() error { return p.plan.LeftOut }
 
 // Warnings names the plug-ins that are ignored, or that differ from those of a stored campaign.

@@ -10,6 +10,7 @@ import (
 	"chaosctl/faults/internal/message"
 	"chaosctl/faults/internal/network"
 	"chaosctl/faults/internal/process"
+	"chaosctl/faults/internal/resource"
 )
 
 // Kind is one kind of fault.
@@ -20,12 +21,15 @@ func Builtin() []Kind {
 	return []Kind{
 		network.Bandwidth(),
 		clock.Skew(),
+		resource.CPUPressure(),
+		process.CrashLoop(),
 		message.DelayRequests(),
 		disk.Error(),
 		disk.Full(),
 		network.DNSError(),
 		message.DropAcks(),
 		message.DuplicateRequests(),
+		resource.FileLimit(),
 		network.Flapping(),
 		message.HTTPError(),
 		process.Kill(),
@@ -33,6 +37,7 @@ func Builtin() []Kind {
 		network.Latency(),
 		disk.Lose(),
 		process.LoseNodes(),
+		resource.MemoryLimit(),
 		network.OneWayPartition(),
 		network.PacketLoss(),
 		network.Partition(),
@@ -43,7 +48,10 @@ func Builtin() []Kind {
 		message.Reorder(),
 		message.ResetConnections(),
 		disk.Revert(),
+		process.RollingRestart(),
 		disk.Slow(),
+		process.Stop(),
+		process.Upgrade(),
 	}
 }
 

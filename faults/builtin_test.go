@@ -11,6 +11,7 @@ func TestBuiltinsAreValidAndStateTheirNeeds(t *testing.T) {
 	needs := map[string][]system.Capability{
 		"lose_disk": {system.RejoinsAfterDataLoss}, "revert_disk": {system.RejoinsAfterDataLoss},
 		"dns_error": {system.ResolvesNames}, "http_error": {system.HTTPBetweenNodes},
+		"upgrade":            {system.NextProgram},
 		"delay_requests":     {system.DelayableMessages},
 		"duplicate_requests": {system.SeparateRequests}, "reorder": {system.SeparateRequests},
 	}

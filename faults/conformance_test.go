@@ -49,8 +49,12 @@ func needsProcesses(name string) bool {
 	return strings.HasPrefix(name, "clock_skew") || strings.Contains(name, "disk_") || name == "slow_disk" || name == "power_cut"
 }
 
-// needsSandbox reports whether a fault needs more of a network than the fake has. Package conformance checks it.
-func needsSandbox(name string) bool { return name == "bandwidth" || name == "dns_error" }
+// needsSandbox reports whether a fault needs more of a lab than the fake has. Package conformance checks it.
+func needsSandbox(name string) bool {
+	return slices.Contains([]string{
+		"bandwidth", "cpu_pressure", "crash_loop", "dns_error", "file_limit", "memory_limit", "rolling_restart", "stop", "upgrade",
+	}, name)
+}
 
 func TestConformanceOnProcesses(t *testing.T) {
 	for _, text := range []string{

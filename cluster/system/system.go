@@ -101,6 +101,7 @@ const (
 	SeparateRequests     Capability = "separate-requests"       // nodes send single requests, which can be repeated and reordered
 	HTTPBetweenNodes     Capability = "http-between-nodes"      // nodes send each other HTTP/1 requests without TLS
 	ResolvesNames        Capability = "resolves-names"          // nodes keep resolving the host names of other nodes
+	NextProgram          Capability = "next-program"            // there is a program to upgrade to; a campaign with --bin-next adds this to every system
 )
 
 // Lack says why a fault does not suit a system without the capability.
@@ -108,6 +109,8 @@ func (c Capability) Lack() string {
 	switch c {
 	case RejoinsAfterDataLoss:
 		return "an operator has to replace a member that has lost data"
+	case NextProgram:
+		return "it needs the program to upgrade to: give --bin-next"
 	case DelayableMessages, SeparateRequests:
 		return "its nodes exchange streams, not single requests"
 	case HTTPBetweenNodes:

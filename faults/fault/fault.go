@@ -129,7 +129,9 @@ func (f Fault) Inject(ctx context.Context, t Target) (Injection, error) {
 	case ctx.Err() != nil:
 		return nil, f.named(context.Cause(ctx))
 	}
-	t.fault, t.started = f, t.Elapsed()
+	if t.fault, t.started = f, t.Elapsed(); t.Pacer == nil {
+		t.Pacer = noClients{}
+	}
 	injection, err := f.Injector.Inject(ctx, t)
 	if err != nil {
 		return nil, f.named(err)

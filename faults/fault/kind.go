@@ -42,6 +42,8 @@ type Spec struct {
 	ConflictKey  string   // faults with equal keys must not overlap; the name if empty
 	Coverage     Coverage // Overlap if zero
 	Needs        Needs
+	// Steps is set if Inject takes several steps under load, and returns after the last one. It then gets a Pacer.
+	Steps bool
 }
 
 // Needs says where a fault can be injected.
@@ -51,6 +53,9 @@ type Needs struct {
 	Programs []string // installed on the host of the nodes
 	Service  bool     // it acts through the service, so that it cannot be tried on idle processes
 	Kernel   string   // the oldest version of Linux there, such as "5.8"; empty for any
+	// Janitor names one of the Programs of the Kind. It runs on the host after a sandbox has ended, also after SIGKILL of chaosctl,
+	// and removes what the kernel does not remove with the sandbox.
+	Janitor string
 }
 
 // Coverage says which requests a fault must affect to count as tested. Without them it hit an

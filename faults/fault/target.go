@@ -27,6 +27,9 @@ type Target struct {
 	Server  cluster.Server       // the adapter of the system
 	// Run runs a command on the host of a node and in its network, and waits for its end. It needs lab.Commands.
 	Run func(ctx context.Context, node int, cmd *exec.Cmd) error
+	// Start is called by Node.Start. It needs lab.Signals.
+	Start func(ctx context.Context, node int) error
+	Pacer Pacer // only for a fault with Spec.Steps
 
 	fault   Fault         // that is being injected
 	started time.Duration // when that began
@@ -64,6 +67,8 @@ type Setup struct {
 	Nodes   []NodeSetup // by node number
 	Network lab.Network // nil if the nodes share one network namespace
 	Shared  *Shared     // the same for all faults of the cycle
+	// Program is the path of the system's program, if it has one. NextProgram replaces it in an upgrade: see system.NextProgram.
+	Program, NextProgram string
 	// Cleanup adds a step that runs once all nodes have ended. The last step runs first.
 	Cleanup func(step func(context.Context) error)
 }

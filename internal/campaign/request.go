@@ -21,22 +21,22 @@ import (
 	"chaosctl/internal/catalog"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/engine/cycle"
-	"chaosctl/internal/schedule"
 	"chaosctl/metrics/history"
 )
 
 // Request is chaos.Campaign.
 type Request struct {
-	System     string
-	Program    string
-	Set        map[string]string
-	Faults     []string
-	FaultFiles []string
-	Workload   string
-	Lab        string
-	Guarantees []string
-	Plugins    []string
-	Isolation  string
+	System      string
+	Program     string
+	NextProgram string
+	Set         map[string]string
+	Faults      []string
+	FaultFiles  []string
+	Workload    string
+	Lab         string
+	Guarantees  []string
+	Plugins     []string
+	Isolation   string
 
 	Cycles   int
 	For      time.Duration
@@ -69,7 +69,7 @@ type Request struct {
 	Explicit []string
 }
 
-// AllFaults stands for every fault that suits the system and the lab.
+// AllFaults stands for every fault that suits the system, the lab and its host.
 const AllFaults = "all"
 
 // DefaultOut is the output folder of a request that names none.
@@ -110,6 +110,7 @@ func New(ctx context.Context, base engine.Registry, q Request) (*Plan, error) {
 	if c.Faults, p.LeftOut = q.schedules(ctx, r, c); len(c.Faults) == 0 && p.LeftOut != nil {
 		return nil, p.LeftOut
 	}
+	c.Faults = q.withUpgradeLoad(r, c, service)
 	if p.Plan, err = engine.NewPlan(r, c); err != nil {
 		return nil, given.locate(c.Selection, err)
 	}
@@ -131,6 +132,9 @@ func (q Request) Resolve(base engine.Registry) (c engine.Campaign, r engine.Regi
 	}
 	if c.FaultFiles, err = catalog.ReadFaultFiles(q.FaultFiles); err != nil {
 		return c, r, err
+	}
+	if q.NextProgram != "" {
+		c.NextBinary = FindProgram(q.NextProgram, "")
 	}
 	if r, err = catalog.Extend(base, c); err != nil {
 		return c, r, err
@@ -248,7 +252,7 @@ func (q Request) WithPrefix(prefix string) (Request, error) {
 	return q, err
 }
 
-// schedules returns the texts of the faults, and why some of the general mix are left out.
+// schedules returns the texts of the faults, and why some of the general mix or of AllFaults are left out.
 func (q Request) schedules(ctx context.Context, r engine.Registry, c engine.Campaign) (texts []string, leftOut error) {
 	service, _ := r.System(c.System) // Resolve has found it
 	place, err := r.Lab(c.Lab)
@@ -263,13 +267,14 @@ func (q Request) schedules(ctx context.Context, r engine.Registry, c engine.Camp
 			texts = append(texts, text)
 			continue
 		}
+		var all []string
 		for _, k := range r.Faults {
-			if s, err := schedule.Parse(r.Faults, k.Spec.Name); err != nil || engine.CheckKnownToSuit(s, service, place) == nil {
-				texts = append(texts, k.Spec.Name)
-			}
+			all = append(all, k.Spec.Name)
 		}
+		all, leftOut = r.Supported(ctx, all, c.Settings, service, place)
+		texts = append(texts, all...)
 	}
-	return texts, nil
+	return texts, leftOut
 }
 
 // FindProgram returns the absolute path of a program, or of the default one if it is empty. Preflight reports programs that do

@@ -15,6 +15,7 @@ import (
 	"chaosctl/faults"
 	"chaosctl/internal/agent"
 	"chaosctl/internal/appendload"
+	"chaosctl/internal/child"
 	"chaosctl/internal/conformance"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/engine/doctor"
@@ -65,5 +66,5 @@ func Programs(r engine.Registry) []cluster.Program {
 	for _, k := range r.Systems {
 		programs = append(programs, k.Programs...)
 	}
-	return programs
+	return append(programs, child.Janitor(programs))
 }

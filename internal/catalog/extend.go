@@ -3,9 +3,11 @@ package catalog
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"chaosctl/cluster/custom"
+	"chaosctl/cluster/system"
 	"chaosctl/internal/engine"
 )
 
@@ -23,6 +25,12 @@ func Extend(r engine.Registry, c engine.Campaign) (engine.Registry, error) {
 	r, err := withDescribed(r, c)
 	if err != nil {
 		return r, err
+	}
+	if c.NextBinary != "" {
+		r.Systems = slices.Clone(r.Systems)
+		for i, s := range r.Systems {
+			r.Systems[i].Capabilities = append(slices.Clone(s.Capabilities), system.NextProgram)
+		}
 	}
 	return WithPlugins(r, c.Plugins)
 }

@@ -25,6 +25,7 @@ type Options struct {
 	Sandboxed  bool            // it is the first process of a sandbox
 	Stop       <-chan struct{} // closed to end it in good order
 	Heal       *HealSignal     // may be nil
+	Janitors   []string        // names of programs that run after the end of the sandbox, even if this process is killed
 }
 
 // Child is a running task.
@@ -33,6 +34,7 @@ type Child struct {
 	stdout  io.Reader
 	stderr  *cluster.Tail
 	ended   chan struct{}
+	cleanUp func() error // waits for the janitors; may be nil
 }
 
 type process interface {
@@ -64,6 +66,11 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if box, ok := c.process.(*sandbox.Child); ok && len(o.Janitors) > 0 { // before the task, so that there is nothing to remove yet
+		if c.cleanUp, err = startJanitor(o.Executable, box.PID(), o.Janitors); err != nil {
+			return nil, errors.Join(err, box.Kill(), box.Wait())
+		}
 	}
 	go c.control(ctx, stdin, task, o)
 	return c, nil
@@ -109,7 +116,9 @@ func Read[Event any](c *Child, handle func(Event)) error {
 	if err != nil {
 		err = errors.Join(err, c.process.Kill())
 	}
-	err = errors.Join(err, c.process.Wait())
+	if err = errors.Join(err, c.process.Wait()); c.cleanUp != nil {
+		err = errors.Join(err, c.cleanUp())
+	}
 	if lines := c.stderr.Lines(); err != nil && len(lines) > 0 {
 		return fmt.Errorf("%w: %s", err, strings.Join(lines, " | "))
 	}

@@ -53,7 +53,11 @@ func Fault(ctx context.Context, executable string, base engine.Registry, c engin
 	if err != nil {
 		return []Result{{setUp, err}}
 	}
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed}, task{text, c})
+	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed}
+	if s, err := schedule.Parse(base.Faults, text); err == nil { // the child reports a mistake
+		o.Janitors = s.Janitors()
+	}
+	running, err := child.Start(ctx, o, task{text, c})
 	if err != nil {
 		return []Result{{setUp, err}}
 	}

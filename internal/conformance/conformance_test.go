@@ -115,7 +115,10 @@ func check(t *testing.T, text string) []conformance.Result {
 
 func TestCorrectFaultsPass(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"broken", "pause", "kill", "partition", "lose_disk", "drop_acks", "disk_error", "bandwidth", "dns_error"} {
+	for _, text := range []string{
+		"broken", "pause", "kill", "partition", "lose_disk", "drop_acks", "disk_error", "bandwidth", "dns_error",
+		"stop", "crash_loop(count=3,interval=1ms)", "upgrade(nodes=any,down=1ms,interval=1ms)", "cpu_pressure(for=1ms)", "memory_limit", "file_limit",
+	} {
 		t.Run(text, func(t *testing.T) {
 			t.Parallel()
 			results := check(t, text)

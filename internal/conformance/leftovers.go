@@ -25,7 +25,7 @@ func (t *trial) checkHealthy(ctx context.Context) error {
 		if !w.IsHealed() {
 			return nil // the check has reported that
 		}
-		if w.Killed || w.DiskFailed {
+		if w.MayLeaveDown() {
 			excused = slices.Concat(excused, w.Nodes)
 		}
 	}

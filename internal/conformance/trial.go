@@ -29,13 +29,14 @@ const (
 
 // bench starts a new cluster for each trial of a fault.
 type bench struct {
-	fault    fault.Fault
-	settings cycle.Settings
-	place    lab.Kind
-	lab      lab.Lab
-	server   cluster.Server
-	service  *system.Kind // nil for idle nodes
-	workload *load.Kind   // nil for idle nodes
+	fault         fault.Fault
+	settings      cycle.Settings
+	place         lab.Kind
+	lab           lab.Lab
+	server        cluster.Server
+	service       *system.Kind // nil for idle nodes
+	program, next string       // as in fault.Setup
+	workload      *load.Kind   // nil for idle nodes
 
 	injectTime time.Duration // of the last injection that succeeded
 }
@@ -44,7 +45,7 @@ func newBench(r engine.Registry, c engine.Campaign, f fault.Fault) (b *bench, er
 	s := c.Settings
 	s.Nodes = cmp.Or(s.Nodes, engine.DefaultNodes)
 	s.QuorumTimeout, s.Writes, s.Concurrency = cmp.Or(s.QuorumTimeout, engine.DefaultQuorumTimeout), 1, 1
-	b = &bench{fault: f, server: doctor.IdleFor(f)}
+	b = &bench{fault: f, server: doctor.IdleFor(f), next: doctor.NextIdleProgram()}
 	if c.System != "" || c.Definition != "" {
 		service, err := r.System(c.System)
 		if err != nil {
@@ -53,6 +54,7 @@ func newBench(r engine.Registry, c engine.Campaign, f fault.Fault) (b *bench, er
 		if err := engine.CheckProgram(service, c.Binary); err != nil {
 			return nil, err
 		}
+		b.program, b.next = c.Binary, cmp.Or(c.NextBinary, c.Binary)
 		d := service.Defaults
 		s.Quorum, s.ReadyTimeout = cmp.Or(s.Quorum, d.Copies), cmp.Or(s.ReadyTimeout, d.ReadyTimeout)
 		b.service, b.server = &service, service.Open(system.Options{Program: c.Binary, Timeout: time.Second})
@@ -113,6 +115,7 @@ func (t *trial) start(ctx context.Context) error {
 		return err
 	}
 	t.harness = injection.New(t.lab, t.nodes, t.server, t.push)
+	t.harness.Program, t.harness.NextProgram = t.program, t.next
 	prepared, err := t.harness.Prepare(ctx, t.fault)
 	if t.push(t.nodes.Close); err != nil {
 		return err
@@ -177,7 +180,7 @@ func (t *trial) inject(ctx context.Context) (err error) {
 	f.Injector = t.spy
 	start := time.Now()
 	moment := injection.Moment{
-		Primary: t.primary, Requests: doctor.OneRequest{}, Elapsed: func() time.Duration { return time.Since(start) },
+		Primary: t.primary, Requests: doctor.OneRequest{}, ReadyTimeout: t.settings.ReadyTimeout, Elapsed: func() time.Duration { return time.Since(start) },
 	}
 	for ticks := time.Tick(pollInterval); ; <-ticks {
 		began := time.Now()

@@ -23,8 +23,9 @@ type Campaign struct {
 	// Replayed are the attempts that ran on one cluster, up to the cycle that a replay is about.
 	Replayed []history.Attempt `json:"replayed,omitempty"`
 	Selection
-	Binary     string            `json:"binary"`        // the program of the system, an absolute path
-	Set        map[string]string `json:"set,omitempty"` // settings of the system that the user has changed
+	Binary     string            `json:"binary"`                // the program of the system, an absolute path
+	NextBinary string            `json:"binary_next,omitempty"` // the program to upgrade to, an absolute path
+	Set        map[string]string `json:"set,omitempty"`         // settings of the system that the user has changed
 	FaultFiles []FaultFile       `json:"fault_files,omitempty"`
 	Version    string            `json:"system_version,omitempty"` // as the program prints it
 	cycle.Settings

@@ -30,7 +30,8 @@ type ChildLauncher struct {
 
 // Launch implements Launcher.
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
-	running, err := child.Start(ctx, child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal}, s)
+	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
+	running, err := child.Start(ctx, o, s)
 	if err != nil {
 		return nil, fmt.Errorf("start shard %d: %w", s.Index, err)
 	}

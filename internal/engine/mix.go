@@ -56,6 +56,9 @@ func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.
 			err = s.CheckNodes(settings.With(s.Options).Nodes)
 		}
 		if err == nil {
+			err = s.CheckNodes(settings.With(s.Options).Nodes)
+		}
+		if err == nil {
 			err = s.CheckQuorum(settings.With(s.Options).Quorum)
 		}
 		if workload, exists := r.workload(s.Workload); err == nil && s.Workload != "" && exists {

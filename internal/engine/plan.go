@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"chaosctl/cluster"
@@ -86,7 +87,10 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 	r := &cycle.Runner{
 		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
 		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
-		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed,
+		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, NextProgram: p.NextBinary,
+	}
+	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program
+		r.Program = p.Binary
 	}
 	r.Workload, _ = p.Registry.workload(r.Settings.Workload)
 	for _, c := range p.Registry.Checkers {

@@ -23,7 +23,7 @@ func (e *BinaryError) Error() string {
 // Preflight returns every reason why this host cannot run the plan, joined: a *BinaryError, and the errors of the faults and of the
 // lab. It leaves nothing behind.
 func (p *Plan) Preflight(ctx context.Context) error {
-	errs := []error{CheckProgram(p.Service, p.Binary)}
+	errs := []error{CheckProgram(p.Service, p.Binary), p.checkNextProgram()}
 	for _, s := range p.Schedules {
 		errs = append(errs, s.Preflight(ctx, p.Place.Host))
 	}
@@ -32,6 +32,20 @@ func (p *Plan) Preflight(ctx context.Context) error {
 	}
 	return errors.Join(errs...)
 }
+
+// checkNextProgram accepts any file for a described service, whose command may pass it to an interpreter.
+func (p *Plan) checkNextProgram() error {
+	if p.NextBinary == "" {
+		return nil
+	}
+	problem, ok := errors.AsType[*BinaryError](CheckProgram(system.Kind{Program: p.NextBinary}, p.NextBinary))
+	if !ok || p.Service.Program == "" && problem.Reason == notExecutable {
+		return nil
+	}
+	return &FieldError{Field: "bin-next", Problem: fmt.Sprintf("cannot run %s: %s", problem.Path, problem.Reason)}
+}
+
+const notExecutable = "it is not executable"
 
 // CheckProgram returns a *BinaryError if the system needs a program, and the one at the path cannot be run.
 func CheckProgram(service system.Kind, path string) error {
@@ -45,7 +59,7 @@ func CheckProgram(service system.Kind, path string) error {
 	case info.IsDir():
 		return &BinaryError{path, "it is a directory", ""}
 	case info.Mode()&0o111 == 0:
-		return &BinaryError{path, "it is not executable", ""}
+		return &BinaryError{path, notExecutable, ""}
 	}
 	return nil
 }

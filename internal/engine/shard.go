@@ -26,7 +26,8 @@ type Shard struct {
 	// Until is the time after which no cycle but the first begins; zero for no limit.
 	Until time.Time `json:"until,omitzero"`
 	// Paths replaces the paths of the campaign by those of a worker's copies.
-	Paths map[string]string `json:"paths,omitempty"`
+	Paths    map[string]string `json:"paths,omitempty"`
+	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
 
 	plan *Plan
 }
@@ -39,7 +40,7 @@ func (p *Plan) shard(index, scheduleIndex, number int) Shard {
 	}
 	return Shard{
 		Campaign: campaign, Dir: p.Dir, Index: index, Fault: p.Faults[scheduleIndex], Label: p.label(scheduleIndex),
-		First: number, Last: number, plan: p,
+		First: number, Last: number, Janitors: p.Schedules[scheduleIndex].Janitors(), plan: p,
 	}
 }
 

@@ -34,6 +34,8 @@ func (v *verdict) refute(claim, format string, args ...any) {
 func (e *evidence) verify(claim history.FaultWindow) history.FaultWindow {
 	v := &verdict{FaultWindow: claim}
 	e.verifyNumbers(v)
+	e.verifyRestarted(v)
+	e.verifyStarved(v)
 	e.verifyKilled(v)
 	e.verifyDisk(v)
 	e.verifyDiskServices(v)
@@ -127,7 +129,7 @@ func (e *evidence) verifyKilled(v *verdict) {
 	var killed []int
 	for i, n := range e.nodes {
 		isClaimed := v.Killed && slices.Contains(v.Nodes, i)
-		if !isClaimed && !n.received().sent {
+		if !isClaimed && (!n.received().sent || (v.Restarted || v.Starved) && slices.Contains(v.Nodes, i)) {
 			continue
 		}
 		switch exit, problem := e.kill(n); {

@@ -16,10 +16,13 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/metrics/history"
 )
 
 // Harness injects the faults of one cycle. Inject and Caused are safe for concurrent use.
 type Harness struct {
+	Program, NextProgram string // as in fault.Setup; set them before Prepare
+
 	lab     lab.Lab
 	cluster lab.Cluster
 	server  cluster.Server
@@ -28,9 +31,11 @@ type Harness struct {
 	closed  chan struct{}
 	close   func()
 
-	mu    sync.Mutex // guards the fields below
-	open  []*witness // of the faults that may still have something in place
-	kills map[int][]cluster.Exit
+	mu       sync.Mutex // guards the fields below
+	open     []*witness // of the faults that may still have something in place
+	kills    map[int][]cluster.Exit
+	limited  []limitedRun
+	restarts []history.Restart // by faults, until the cycle takes them
 }
 
 // Moment is the state of a cycle when a fault is injected.
@@ -39,6 +44,9 @@ type Moment struct {
 	Requests fault.Requests
 	Rand     *rand.Rand
 	Elapsed  func() time.Duration
+
+	Pacer        fault.Pacer   // may be nil
+	ReadyTimeout time.Duration // for a node that the fault starts; 0 selects the default
 }
 
 // New returns a harness for a cluster. The function cleanup adds a step that runs once all nodes have ended.
@@ -51,7 +59,7 @@ func New(l lab.Lab, c lab.Cluster, server cluster.Server, cleanup func(step func
 
 // Prepare sets up the cluster for a fault before its nodes start, and returns the fault for this cluster.
 func (h *Harness) Prepare(ctx context.Context, f fault.Fault) (fault.Fault, error) {
-	setup := fault.Setup{Network: h.lab.Network(), Cleanup: h.cleanup, Shared: &h.shared}
+	setup := fault.Setup{Network: h.lab.Network(), Cleanup: h.cleanup, Shared: &h.shared, Program: h.Program, NextProgram: h.NextProgram}
 	for _, n := range h.cluster.Nodes() {
 		setup.Nodes = append(setup.Nodes, fault.NodeSetup{Dir: n.Config().Dir, WrapCommand: n.WrapCommand})
 	}

@@ -36,7 +36,7 @@ func (i *injection) activate(ctx context.Context) error {
 	i.evidence.returnedAt = time.Now()
 	i.evidence.first = w.observe(ctx, i.claim)
 	i.evidence.last = i.evidence.first
-	activeFrom := w.moment.Elapsed()
+	activeFrom := w.activeFrom()
 	window := i.evidence.verify(i.claim)
 	i.publish(window, history.FaultWindow{
 		InjectStarted: w.injectStarted(window), ActiveFrom: activeFrom, HealStarted: history.Never, Healed: history.Never,

@@ -98,6 +98,9 @@ func (w *witness) awaitNothingLeft(ctx context.Context) *fault.UnhealedError {
 		}
 		return &fault.UnhealedError{Nodes: ends, Err: errors.New("it has not healed the links that it changed")}
 	}
+	if limited := w.leftLimited(); limited != nil {
+		return &fault.UnhealedError{Nodes: limited, Err: errors.New("their processes still have less CPU time, memory or file descriptors than before")}
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), signalTimeout)
 	defer cancel()
 	for {
@@ -116,14 +119,19 @@ func (w *witness) awaitNothingLeft(ctx context.Context) *fault.UnhealedError {
 	}
 }
 
+// unfinished returns the faults that may have something in place.
+func (h *Harness) unfinished() []*witness {
+	return slices.DeleteFunc(h.witnesses(), func(w *witness) bool {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return w.finished
+	})
+}
+
 // leftStopped returns the stopped nodes for which this fault answers. While other faults are active, those are the nodes that
 // only this one has stopped through its target. The last fault that ends answers for all.
 func (w *witness) leftStopped() []int {
-	others := slices.DeleteFunc(w.harness.witnesses(), func(other *witness) bool {
-		other.mu.Lock()
-		defer other.mu.Unlock()
-		return other.finished
-	})
+	others := w.harness.unfinished()
 	var stopped []int
 	for i, n := range w.nodes {
 		holds := func(by *witness) bool { return by.nodes[i].received().stoppedAt != history.Never }

@@ -16,12 +16,13 @@ type observation struct {
 	stopped    map[int]bool // all threads are
 	continued  map[int]int  // how often the fault has sent SIGCONT
 	diskFailed map[int]bool // a write of the harness has failed
+	lacksFiles map[int]bool // a process may open fewer files than before the fault
 	cuts       []*impairment
 	reaches    map[lab.Link]bool // of the links that were probed
 }
 
 func (w *witness) observe(ctx context.Context, claim history.FaultWindow) observation {
-	o := observation{stopped: map[int]bool{}, continued: map[int]int{}, diskFailed: map[int]bool{}}
+	o := observation{stopped: map[int]bool{}, continued: map[int]int{}, diskFailed: map[int]bool{}, lacksFiles: map[int]bool{}}
 	_, o.cuts = w.active()
 	for i, n := range w.nodes {
 		isHit, signals := slices.Contains(claim.Nodes, i), n.received()
@@ -30,6 +31,7 @@ func (w *witness) observe(ctx context.Context, claim history.FaultWindow) observ
 			states, err := n.ThreadStates()
 			o.stopped[i] = err == nil && len(states) > 0 && bytes.Count(states, []byte{stateStopped}) == len(states)
 		}
+		o.lacksFiles[i] = isHit && claim.Starved && n.limits.hasFewerFiles()
 		if isHit && claim.DiskFailed && !w.hadFailingRule(i) {
 			o.diskFailed[i] = refusesWrites(ctx, n.dir)
 		}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
@@ -37,7 +38,7 @@ type witness struct {
 
 // node is the lab.Process that a fault gets.
 type node struct {
-	lab.Process
+	Process newestRun
 	member  lab.Node
 	witness *witness
 	dir     string
@@ -46,13 +47,18 @@ type node struct {
 	ran                     bool
 	powerCuts, failingRules int
 
-	signals signals
-	disk    *diskWatch // nil unless the fault may lose disks
+	limits limits // nil maps unless the fault may change processes
+
+	signals     signals
+	lackedFiles bool          // guarded by witness.mu
+	firstExit   *cluster.Exit // nil unless the fault has started the node again; guarded by witness.mu
+	disk        *diskWatch    // nil unless the fault may lose disks
 }
 
 // signals are those that a fault has sent to a node.
 type signals struct {
 	sent      bool          // one that may end the node
+	sentAt    time.Duration // just before the first of those
 	stoppedAt time.Duration // just before the SIGSTOP that still holds, or Never
 	killedAt  time.Duration // just before the first SIGKILL, or before the SIGSTOP that held then, or Never
 	continued int
@@ -64,10 +70,11 @@ func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 	for i, member := range h.cluster.Nodes() {
 		process := member.Process()
 		w.nodes = append(w.nodes, &node{
-			Process: process, member: member, witness: w, dir: member.Config().Dir,
+			member: member, witness: w, dir: member.Config().Dir,
 			ran: !isClosed(process.Exited()), powerCuts: h.shared.PowerCuts(i), failingRules: h.shared.FailingRules(i),
 			signals: signals{stoppedAt: history.Never, killedAt: history.Never},
 		})
+		w.nodes[i].Process.set(process)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -79,6 +86,7 @@ func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 	m := w.moment
 	t := fault.Target{Primary: m.Primary, Requests: m.Requests, Rand: m.Rand, Elapsed: m.Elapsed, Server: w.harness.server, Run: w.run}
+	t.Start, t.Pacer = w.start, m.Pacer
 	if inner := w.harness.lab.Network(); inner != nil {
 		t.Network = network{Network: inner, witness: w}
 	}
@@ -91,6 +99,7 @@ func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 			n.disk = watchDisk(n.dir, n.Process.Exited(), w.harness.closed)
 		}
 	}
+	w.readLimits()
 	foreign, err := w.fault.Inject(ctx, t)
 	switch {
 	case err != nil:
@@ -148,6 +157,9 @@ func (n *node) Signal(sig syscall.Signal) error {
 	n.witness.mu.Lock()
 	defer n.witness.mu.Unlock()
 	s := &n.signals
+	if !s.sent {
+		s.sentAt = before
+	}
 	switch {
 	case sig == syscall.SIGCONT:
 		s.stoppedAt, s.continued = history.Never, s.continued+1
@@ -166,9 +178,12 @@ func (n *node) Signal(sig syscall.Signal) error {
 	return nil
 }
 
+func (n *node) PID() int                      { return n.Process.PID() }
+func (n *node) ThreadStates() ([]byte, error) { return n.Process.ThreadStates() }
+
 // Exited implements lab.Process.
 func (n *node) Exited() <-chan struct{} {
-	if n.disk != nil && n.ran {
+	if n.disk != nil && n.ran && n.restartedAfter() == nil {
 		return n.disk.exited
 	}
 	return n.Process.Exited()

@@ -207,6 +207,17 @@ func (s Schedule) Preflight(ctx context.Context, host lab.Host) error {
 	return errors.Join(errs...)
 }
 
+// Janitors returns the names of the programs that clean up after the faults, each once.
+func (s Schedule) Janitors() []string {
+	var names []string
+	for _, f := range s.Faults() {
+		if name := f.Spec.Needs.Janitor; name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // LongestFault returns how long the longest fault lasts.
 func (s Schedule) LongestFault() time.Duration {
 	longest := time.Duration(0)

@@ -245,22 +245,22 @@ type intactRestart struct {
 	intactSince time.Duration
 }
 
-// intactRestarts returns one restart for each kill that left the disk intact, and for each node that exited because its disk
-// failed. A restart that was never begun has the time of the kill.
+// intactRestarts returns one restart for each kill that left the disk intact, and for each node that another fault left
+// down. A restart that was never begun has the time of the kill.
 func intactRestarts(h *history.History) []intactRestart {
 	var restarts []intactRestart
 	for _, w := range h.FaultWindows {
-		if !w.Effective || !w.Killed && !w.DiskFailed || w.Disk != history.DiskIntact {
+		if !w.Effective || !w.MayLeaveDown() || w.Disk != history.DiskIntact {
 			continue
 		}
 		for _, node := range w.Nodes {
 			r := intactRestart{Restart: history.Restart{Node: node, Started: w.InjectStarted, Ready: history.Never}}
 			for _, candidate := range slices.Backward(h.Restarts) {
-				if candidate.Node == node && candidate.Started > w.InjectStarted {
+				if candidate.Node == node && candidate.Started > w.InjectStarted && candidate.Signaled == 0 {
 					r.Restart = candidate
 				}
 			}
-			if r.Joined || !w.Killed && r.Started == w.InjectStarted {
+			if r.Joined || !w.Killed && (r.Started == w.InjectStarted || isKilledBetween(h, node, w.InjectStarted, r.Started)) {
 				continue // others may have sent it what it lacked, or it did not exit
 			}
 			for _, earlier := range h.FaultWindows {
@@ -272,6 +272,12 @@ func intactRestarts(h *history.History) []intactRestart {
 		}
 	}
 	return restarts
+}
+
+func isKilledBetween(h *history.History, node int, from, to time.Duration) bool {
+	return slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
+		return w.Killed && slices.Contains(w.Nodes, node) && from < w.InjectStarted && w.InjectStarted < to
+	})
 }
 
 // firstReadAfter returns the read of a restarted node before it could reach the others.

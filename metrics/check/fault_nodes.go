@@ -11,7 +11,7 @@ import (
 func killedNodes(h *history.History) []int {
 	nodes := nodesHit(h, func(w history.FaultWindow) bool { return w.Killed })
 	for _, r := range h.Restarts {
-		if h.DiskFailed(r.Node) {
+		if len(h.RestartsWithoutKill(r.Node)) > 0 {
 			nodes = append(nodes, r.Node)
 		}
 	}

@@ -93,7 +93,7 @@ func (v *visibility) addRegressions(reads []history.Observation, ages map[histor
 	}
 }
 
-// splitByKills splits the reads of a node at the times when it was killed, or restarted after an error of its disk.
+// splitByKills splits the reads of a node at the times when it was killed, or restarted for another reason.
 func splitByKills(h *history.History, node int, reads []history.Observation) [][]history.Observation {
 	var kills []time.Duration
 	for _, w := range h.FaultWindows {
@@ -101,10 +101,8 @@ func splitByKills(h *history.History, node int, reads []history.Observation) [][
 			kills = append(kills, w.InjectStarted)
 		}
 	}
-	for _, r := range h.Restarts {
-		if r.Node == node && h.DiskFailed(node) {
-			kills = append(kills, r.Started)
-		}
+	for _, r := range h.RestartsWithoutKill(node) {
+		kills = append(kills, r.Started)
 	}
 	slices.Sort(kills)
 	var parts [][]history.Observation

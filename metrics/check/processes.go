@@ -62,8 +62,8 @@ func crashLog(x *Cycle) metrics.Finding {
 	return withNumber(metrics.Finding{Verdict: metrics.Fail, Gating: true, Reason: strings.Join(quotes, "; ")}, "lines", lines)
 }
 
-// isAllowedPanic reports whether a node may have written a line because its disk returned errors. Damaged data has no excuse.
+// isAllowedPanic reports whether a node may have written a line because it was starved or its disk returned errors. Damaged data has no excuse.
 func isAllowedPanic(h *history.History, c history.CrashLine) bool {
 	isDamage := c.Damage || len(h.Checkers) == 0 && oldformat.ReportsDamage(c.Line)
-	return h.DiskFailed(c.Node) && !isDamage
+	return h.MayCrash(c.Node) && !isDamage
 }

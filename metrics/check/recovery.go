@@ -56,7 +56,7 @@ func recoveryTime(x *Cycle) metrics.Finding {
 	beforeReturn := x.Operations // the time of a failover does not include the restart
 	if x.Expectations.HasProbes() {
 		beforeReturn = slices.DeleteFunc(slices.Clone(x.Operations), func(op history.Operation) bool { return x.IsRecoveryProbe(&op) })
-		for _, r := range refusals(x.History) {
+		for _, r := range append(refusals(x.History), respiteRefusals(x.History)...) {
 			measure(r.what, r.took)
 		}
 	}
@@ -81,7 +81,10 @@ func recoveryTime(x *Cycle) metrics.Finding {
 		outage = max(outage, took)
 	}
 	f := pass(gating)
+	refused, refusedReason := refusedKind(x.History)
 	switch silent := unreadableAtEnd(x.History); {
+	case len(refused) > 0:
+		f = withOperations(fail(gating, nil, "%s", refusedReason), x.History, refused)
 	case silent != nil && longest.Duration <= limit:
 		f = fail(gating, nil, "%s was running, but could still not be read %v after the faults: %s",
 			history.NodeName(silent.Node), (silent.Ended - x.UndisturbedFrom(silent.Ended)).Round(time.Millisecond), silent.Error)

@@ -106,6 +106,13 @@ func (k *nodeKnowledge) key(op *history.Operation, at time.Duration) nodeKey {
 		if w.Killed && w.InjectStarted <= at && slices.Contains(w.Nodes, source) {
 			key.kills++
 		}
+		if (w.Restarted || w.Starved) && slices.Contains(w.Nodes, source) {
+			for _, e := range k.history.Exits {
+				if e.Node == source && e.At <= at {
+					key.kills++
+				}
+			}
+		}
 	}
 	return key
 }

@@ -15,6 +15,8 @@ type FaultWindow struct {
 	Killed        bool             `json:"killed"`                  // those nodes are dead afterwards
 	Disk          DiskState        `json:"disk,omitempty"`          // the contents of a killed node's disk afterwards
 	DiskFailed    bool             `json:"disk_failed,omitempty"`   // the disks of those nodes returned errors: they may exit until they are restarted
+	Starved       bool             `json:"starved,omitempty"`       // those nodes ran out of memory or file descriptors: they may exit until they are restarted
+	Restarted     bool             `json:"restarted,omitempty"`     // the fault ended those nodes and started them again; it may leave some down
 	Stopped       []int            `json:"stopped"`                 // nodes whose processes were stopped from ActiveFrom until HealStarted
 	Isolated      []int            `json:"isolated"`                // nodes cut off from every peer, both ways, during the same time
 	Groups        [][]int          `json:"groups,omitempty"`        // nodes that reached only each other, during the same time; nil if a fault separated none
@@ -60,11 +62,11 @@ func (h *History) DiskFailed(node int) bool {
 	return slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool { return w.DiskFailed && slices.Contains(w.Nodes, node) })
 }
 
-// MayExit reports whether a node may end by itself at a time, because its disk returned errors. Many databases do that
+// MayExit reports whether a node may end by itself at a time, because it was starved or its disk returned errors. Many databases do that
 // deliberately, because the result of a failed write is unknown. A restart ends this permission.
 func (h *History) MayExit(node int, at time.Duration) bool {
 	return slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool {
-		return w.DiskFailed && slices.Contains(w.Nodes, node) && w.InjectStarted != Never && w.InjectStarted <= at &&
+		return w.allowsExit() && slices.Contains(w.Nodes, node) && w.InjectStarted != Never && w.InjectStarted <= at &&
 			!slices.ContainsFunc(h.Restarts, func(r Restart) bool { return r.Node == node && r.Started > w.InjectStarted && r.Started < at })
 	})
 }

@@ -82,6 +82,7 @@ type Exit struct {
 // until it has been read once, unless it needs them to start.
 type Restart struct {
 	Node     int           `json:"node"`
+	Signaled time.Duration `json:"signaled,omitempty"` // a fault that restarts the node itself told it to end; else 0
 	Started  time.Duration `json:"started"`
 	Ready    time.Duration `json:"ready"`            // it accepted requests, or Never
 	Rejoined time.Duration `json:"rejoined"`         // it could reach the other nodes again, or Never

@@ -21,10 +21,10 @@ func faultNames(t *testing.T, u user) []string {
 	}
 	var names []string
 	for _, fault := range known {
-		if fault.Name == "dns_error" { // the nodes of the memory server get addresses
+		if fault.Name == "dns_error" || fault.Name == "upgrade" { // the nodes of the memory server get addresses, and there is one program
 			continue
 		}
-		if u == 0 || fault.Name != "power_cut" { // it needs loop devices
+		if u == 0 || !slices.Contains([]string{"power_cut", "cpu_pressure", "memory_limit"}, fault.Name) { // they need loop devices or cgroups
 			names = append(names, fault.Name)
 		}
 	}

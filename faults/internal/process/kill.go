@@ -1,4 +1,4 @@
-// Package process has the faults that stop or kill nodes.
+// Package process has the faults that stop, kill or restart nodes.
 package process
 
 import (

@@ -59,7 +59,8 @@ func outputFlag(formats ...string) cli.Flag {
 // the system.
 func request(c *cli.Context) campaign.Request {
 	q := campaign.Request{
-		System: given(c, flagSystem, c.String), Program: c.String(flagBin), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile), Lab: c.String(flagLab),
+		System: given(c, flagSystem, c.String), Program: c.String(flagBin), NextProgram: c.String(flagBinNext),
+		Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile), Lab: c.String(flagLab),
 		Faults: append(c.StringSlice(flagFault), c.StringSlice(flagSchedule)...), Workload: given(c, flagWorkload, c.String),
 		Cycles: given(c, flagCycles, c.Int), For: c.Duration(flagFor), Parallel: given(c, flagParallel, c.Int), Seed: c.String(flagSeed),
 		Reuse: given(c, flagReuse, c.Int),
@@ -92,7 +93,11 @@ func (env Env) newPlan(c *cli.Context, q campaign.Request) (*campaign.Plan, erro
 		env.warn(p.Warnings)
 	}
 	if err == nil && p.LeftOut != nil && !c.Bool(flagQuiet) {
-		fmt.Fprintf(env.Stderr, "Some schedules of the general mix are left out:\n%v\n", p.LeftOut)
+		what := "schedules of the general mix"
+		if slices.Contains(q.Faults, campaign.AllFaults) {
+			what = "faults"
+		}
+		fmt.Fprintf(env.Stderr, "Some %s are left out:\n%v\n", what, p.LeftOut)
 	}
 	return p, err
 }

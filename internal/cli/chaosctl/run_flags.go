@@ -26,6 +26,7 @@ const (
 	flagConcurrency   = "concurrency"
 	flagParallel      = "parallel"
 	flagBin           = "bin"
+	flagBinNext       = "bin-next"
 	flagOut           = "out"
 	flagID            = "id"
 	flagThreshold     = "threshold"
@@ -59,6 +60,7 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: flagSchedule, Usage: "inject several faults per cycle, such as 'partition(for=2s) then kill'; see docs/faults.md for `SCHEDULE`"},
 		&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 		faultFileFlag(), setFlag(),
+		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade replace the server by `PROGRAM`, node by node"},
 		&cli.StringFlag{Name: flagLab, DefaultText: env.Registry.Labs[0].Name, Hidden: len(env.Registry.Labs) == 1, Usage: "run the nodes in `LAB`"},
 		&cli.IntFlag{Name: flagNodes, Value: engine.DefaultNodes, Usage: "start `N` nodes"},
 		&cli.IntFlag{Name: flagQuorum, DefaultText: "majority", Usage: "acknowledge a write when `W` nodes hold it"},

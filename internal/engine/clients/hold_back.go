@@ -31,19 +31,28 @@ func (p *Part) HoldBack() (release func()) {
 
 // awaitRelease waits until an operation may begin. It returns false if ctx ends before.
 func (p *Part) awaitRelease(ctx context.Context, index int) bool {
-	p.mu.Lock()
-	held := p.held
-	p.mu.Unlock()
-	if held.released == nil || index < held.from {
-		return true
-	}
-	select {
-	case <-held.released:
-		return true
-	case <-ctx.Done():
-		return false
+	for {
+		p.mu.Lock()
+		held, isPaced := p.held, p.paced.holds(index)
+		if isPaced {
+			held = p.paced
+		}
+		p.mu.Unlock()
+		if !held.holds(index) {
+			return true
+		}
+		select {
+		case <-held.released:
+			if !isPaced { // a Pacer may have released only earlier ones
+				return true
+			}
+		case <-ctx.Done():
+			return false
+		}
 	}
 }
+
+func (h heldOperations) holds(index int) bool { return h.released != nil && index >= h.from }
 
 // HeldPart is a part that holds operations back until Release, or until a fault waits for requests. It implements fault.Requests.
 type HeldPart struct {

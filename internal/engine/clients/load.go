@@ -65,6 +65,7 @@ type Part struct {
 	sentBefore int            // sent in earlier parts
 	finished   chan struct{}  // closed when every operation has ended
 	held       heldOperations // guarded by mu
+	paced      heldOperations // the same for a Pacer
 }
 
 // New prepares a load.

@@ -38,6 +38,8 @@ func (c *cycle) drawTrigger(f scheduledFault, changes int, earlier trigger) trig
 	switch {
 	case earlier.sent > 0:
 		at.sent = earlier.sent + r.IntN(max(1, (changes-earlier.sent)/2))
+	case f.Spec.Steps: // they share the rest of the load
+		at.sent = first
 	case f.atOnce:
 		at.sent = 1 + r.IntN(max(1, changes/10))
 	}
@@ -106,7 +108,7 @@ func (c *cycle) heal(ctx context.Context, active fault.Injection, f scheduledFau
 
 // inject injects the fault. If the fault finds no target, it is tried again with the next write.
 func (c *cycle) inject(ctx context.Context, part *clients.Part, f scheduledFault) (fault.Injection, error) {
-	moment := injection.Moment{Rand: c.stream(f.purpose(forFault)), Elapsed: c.elapsed}
+	moment := injection.Moment{Rand: c.stream(f.purpose(forFault)), Elapsed: c.elapsed, Pacer: f.pacer, ReadyTimeout: c.Settings.ReadyTimeout}
 	for {
 		if len(c.history.Writers) > 0 {
 			moment.Primary = c.firstWriter()
@@ -124,7 +126,7 @@ func (c *cycle) inject(ctx context.Context, part *clients.Part, f scheduledFault
 // injectIntoLoad injects a fault. If it lasts, some operations wait until it is active.
 func (c *cycle) injectIntoLoad(ctx context.Context, part *clients.Part, f scheduledFault, m injection.Moment) (fault.Injection, error) {
 	m.Requests = part
-	if f.Spec.Coverage.Contained || f.Duration > 0 {
+	if !f.Spec.Steps && (f.Spec.Coverage.Contained || f.Duration > 0) {
 		held := part.Held()
 		defer held.Release()
 		m.Requests = held

@@ -38,6 +38,11 @@ func (c *cycle) runLoad(ctx context.Context, round int) error {
 		var at trigger
 		for i, f := range faults {
 			at = c.drawTrigger(f, part.Changes(), at)
+			if f.Spec.Steps && part.AwaitSent(injecting, at.sent) == nil { // later faults of the round begin during its steps
+				p := pacer{part.Pace(), c, probes}
+				active.Go(func() { errs[i] = c.runSteps(ctx, part, f, p) })
+				continue
+			}
 			injected, err := c.injectAt(injecting, part, f, at)
 			if err != nil {
 				errs[i] = c.faultMissed(ctx, f, err)
@@ -60,6 +65,7 @@ func (c *cycle) runLoad(ctx context.Context, round int) error {
 	limit := time.AfterFunc(injectTimeout, func() { giveUp(fmt.Errorf("it was not injected %v after the load ended", injectTimeout)) })
 	defer limit.Stop()
 	active.Wait()
+	c.history.Restarts = append(c.history.Restarts, c.harness.TakeRestarts()...)
 	err := errors.Join(errs...)
 	if isRushed := round+1 < len(c.rounds) && c.Schedule.Rounds[round+1].AtOnce; err == nil && !isRushed {
 		c.awaitService(ctx, probes)

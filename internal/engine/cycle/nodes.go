@@ -163,7 +163,7 @@ func (c *cycle) killedNodes() []int {
 	var nodes []int
 	for _, w := range c.history.FaultWindows {
 		for _, node := range w.Nodes {
-			if (w.Killed || w.DiskFailed) && w.Disk != history.DiskGone && !c.nodes.Nodes()[node].Running() && !slices.Contains(nodes, node) {
+			if w.MayLeaveDown() && w.Disk != history.DiskGone && !c.nodes.Nodes()[node].Running() && !slices.Contains(nodes, node) {
 				nodes = append(nodes, node)
 			}
 		}
@@ -202,7 +202,8 @@ func (c *cycle) recordExits() {
 		for _, e := range n.Exits()[c.deployment.exits[i]:] {
 			c.deployment.exits[i]++
 			c.history.Exits = append(c.history.Exits, history.Exit{
-				Node: i, At: max(0, e.At.Sub(c.started)), Expected: e.Killed || c.harness.Caused(i, e), OutOfMemory: e.OutOfMemory, Status: e.Status,
+				Node: i, At: max(0, e.At.Sub(c.started)), Expected: e.Killed || c.harness.Caused(i, e), Status: e.Status,
+				OutOfMemory: e.OutOfMemory && !c.harness.CausedOutOfMemory(i, e),
 			})
 		}
 	}

@@ -71,6 +71,9 @@ func (c *cycle) isReusable() bool {
 	if c.Reuse < 2 || !c.allReady || c.stopReason != nil || c.history.Interrupted || len(c.history.Errors)+len(c.history.HostErrors) > 0 {
 		return false
 	}
+	if slices.ContainsFunc(c.Schedule.Faults(), isUpgrade) { // the next cycle needs the first program again
+		return false
+	}
 	for i, n := range c.nodes.Nodes() {
 		if !n.Running() || c.history.MayExit(i, c.elapsed()) || c.scanLog(i, n) != nil || c.deployment.logs[i] > maxReusedLog {
 			return false // the teardown reports a log that cannot be read

@@ -27,16 +27,17 @@ import (
 
 // Runner runs the cycles of one schedule, one after the other, in one lab.
 type Runner struct {
-	Settings Settings
-	Campaign string // its id
-	Schedule schedule.Schedule
-	Server   cluster.Server
-	Log      system.LogPatterns // of the server
-	Roles    history.Roles
-	Workload load.Kind
-	Checkers []check.Checker
-	Lab      lab.Lab
-	WorkDir  string // holds the nodes' data during a cycle
+	Settings             Settings
+	Campaign             string // its id
+	Schedule             schedule.Schedule
+	Server               cluster.Server
+	Program, NextProgram string             // as in fault.Setup
+	Log                  system.LogPatterns // of the server
+	Roles                history.Roles
+	Workload             load.Kind
+	Checkers             []check.Checker
+	Lab                  lab.Lab
+	WorkDir              string // holds the nodes' data during a cycle
 	// LogDir returns the folder that keeps the nodes' logs of a cycle that did not pass.
 	LogDir func(cycle int) string
 	Emit   func(event.Event)

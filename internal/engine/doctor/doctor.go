@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
@@ -61,7 +62,8 @@ func Run(ctx context.Context, executable string, r engine.Registry, c engine.Cam
 		if err = cmp.Or(err, unavailable); err == nil && kind.Spec.Needs.Service {
 			support.Detail = "its programs are installed; it needs the service, so chaosctl check-system tries it"
 		} else if err == nil {
-			support.Detail, err = probe(ctx, child.Options{Executable: executable, Program: ProbeProgram, Sandboxed: place.Sandboxed}, Task{kind.Spec.Name, c})
+			o := child.Options{Executable: executable, Program: ProbeProgram, Sandboxed: place.Sandboxed, Janitors: strings.Fields(kind.Spec.Needs.Janitor)}
+			support.Detail, err = probe(ctx, o, Task{kind.Spec.Name, c})
 		}
 		if support.Supported = err == nil; err != nil {
 			support.Detail, support.Remedy = explain(err)

@@ -39,6 +39,7 @@ func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab) (w history.Fa
 		return w, err
 	}
 	harness := injection.New(l, nodes, IdleSystem{}, func(step func(context.Context) error) { cleanup = append(cleanup, step) })
+	harness.NextProgram = NextIdleProgram()
 	f, err = harness.Prepare(ctx, f)
 	if cleanup = append(cleanup, nodes.Close); err != nil {
 		return w, err
@@ -65,6 +66,9 @@ func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab) (w history.Fa
 	err = active.Heal(ctx)
 	return active.Window(), err
 }
+
+// NextIdleProgram returns a program to which idle nodes can be upgraded: this executable under another name.
+func NextIdleProgram() string { return fmt.Sprintf("/proc/%d/exe", os.Getpid()) }
 
 // evidence returns the facts of a probe, or an error if the fault had no effect or was not healed.
 func evidence(w history.FaultWindow) (string, error) {

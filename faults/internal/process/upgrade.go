@@ -1,0 +1,166 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+)
+
+// Upgrade is a rolling restart after which nodes run the next program, on the data of the first one.
+func Upgrade() fault.Kind {
+	spec := rolloutSpec("upgrade", "restart nodes one after the other with the program of --bin-next")
+	spec.Needs = fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalProcesses}, System: []system.Capability{system.NextProgram}}
+	return fault.Kind{Spec: spec, New: func(p *fault.Params) fault.Injector { return upgrade{rollout: readRollout(p)} }}
+}
+
+type upgrade struct {
+	rollout
+	commands *commands // nil before Prepare
+}
+
+// commands knows how the nodes of a cluster were started, and changes their later starts.
+type commands struct {
+	program, next string
+
+	mu       sync.Mutex // guards the fields below
+	words    [][]string // by node: the path and the arguments of its first start
+	replaced []replacement
+	started  []bool // with the replacement
+}
+
+// Prepare implements fault.Preparer.
+func (u upgrade) Prepare(_ context.Context, s fault.Setup) (fault.Injector, error) {
+	if s.NextProgram == "" {
+		return nil, errors.New(system.NextProgram.Lack())
+	}
+	nodes := len(s.Nodes)
+	u.commands = &commands{
+		program: s.Program, next: s.NextProgram, words: make([][]string, nodes), replaced: make([]replacement, nodes), started: make([]bool, nodes),
+	}
+	for i, n := range s.Nodes {
+		n.WrapCommand(func(cmd *exec.Cmd) error { u.commands.change(i, cmd); return nil })
+	}
+	return u, nil
+}
+
+func (c *commands) change(node int, cmd *exec.Cmd) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.words[node] == nil && len(cmd.Args) > 0 {
+		c.words[node] = append([]string{cmd.Path}, cmd.Args[1:]...)
+	}
+	if r := c.replaced[node]; r.old != "" && len(cmd.Args) > 0 {
+		before := slices.Concat([]string{cmd.Path}, cmd.Args[1:])
+		after := r.apply(before)
+		if c.started[node] = r.matches(before); after[0] != before[0] {
+			cmd.Path, cmd.Args[0] = after[0], after[0]
+		}
+		copy(cmd.Args[1:], after[1:])
+	}
+}
+
+// Inject returns once the last node runs the next program.
+func (u upgrade) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
+	c := u.commands
+	if c == nil {
+		return nil, errors.New("it was not prepared")
+	}
+	nodes, err := u.selectRunning(t)
+	if err != nil {
+		return nil, err
+	}
+	r, nodes, err := c.choose(nodes)
+	if err != nil {
+		return nil, err
+	}
+	w, err := u.run(ctx, t, nodes, func(node int) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.replaced[node] = r
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, node := range w.Nodes {
+		if c.started[node] {
+			w.Facts["upgraded"]++
+		}
+	}
+	if w.Facts["upgraded"] == 0 {
+		w.Effective, w.Reason = false, "no node was started with "+c.next
+	}
+	return t.Active(w, nil), nil
+}
+
+// choose finds the program that the next one replaces, and returns those of the nodes that run it.
+func (c *commands) choose(nodes []int) (replacement, []int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var words, programs []string
+	for _, node := range nodes {
+		if len(c.words[node]) > 0 {
+			words, programs = append(words, c.words[node]...), append(programs, c.words[node][0])
+		}
+	}
+	for _, r := range candidates(c.program, c.next, words, programs) {
+		if users := slices.DeleteFunc(slices.Clone(nodes), func(node int) bool { return !r.matches(c.words[node]) }); len(users) > 0 {
+			return r, users, nil
+		}
+	}
+	if c.program != "" {
+		return replacement{}, nil, fmt.Errorf("the commands of the nodes do not name %s, which --bin-next replaces: give --bin as they spell it", c.program)
+	}
+	return replacement{}, nil, fmt.Errorf("it is unclear which part of the nodes' commands %s replaces: name it with --bin", c.next)
+}
+
+// candidates lists what the next program may replace, the most certain first. A described service need not name its program.
+func candidates(program, next string, words, programs []string) []replacement {
+	if program != "" {
+		// PostgreSQL is a folder of programs.
+		return []replacement{{old: program, next: next}, {old: filepath.Dir(resolve(program)), next: filepath.Dir(resolve(next)), isWhole: true}}
+	}
+	files := slices.DeleteFunc(pathsIn(words), func(path string) bool {
+		info, err := os.Stat(path)
+		return err != nil || !info.Mode().IsRegular()
+	})
+	sameName := func(path string) bool { return filepath.Base(path) == filepath.Base(next) }
+	isScript := !strings.ContainsAny(filepath.Ext(next), "0123456789") && filepath.Ext(next) != "" // unlike server-1.2
+	sameType := func(path string) bool { return isScript && filepath.Ext(path) == filepath.Ext(next) }
+	for _, isLike := range []func(string) bool{sameName, sameType} {
+		if found := slices.DeleteFunc(slices.Clone(files), func(path string) bool { return !isLike(path) }); len(found) > 0 {
+			return only(found, next)
+		}
+	}
+	return only(slices.DeleteFunc(programs, isShell), next)
+}
+
+// only returns a replacement if all paths are the same.
+func only(paths []string, next string) []replacement {
+	if paths = slices.Compact(paths); len(paths) == 1 {
+		return []replacement{{old: paths[0], next: next}}
+	}
+	return nil
+}
+
+func isShell(path string) bool {
+	return slices.Contains([]string{"sh", "bash", "dash", "env"}, filepath.Base(path))
+}
+
+func resolve(path string) string {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target
+	}
+	return path
+}

@@ -1,0 +1,153 @@
+// Package resource has the faults that deny nodes CPU time, memory or file descriptors.
+package resource
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/cgroup"
+)
+
+// The programs of the faults with cgroups.
+const (
+	enterProgram = "enter-cgroup"
+	sweepProgram = "remove-cgroups"
+)
+
+func cgroupPrograms() []cluster.Program {
+	return []cluster.Program{{Name: enterProgram, Main: enter}, {Name: sweepProgram, Main: sweep}}
+}
+
+func cgroupNeeds(more ...lab.Capability) fault.Needs {
+	return fault.Needs{Lab: append(more, lab.LocalProcesses), Janitor: sweepProgram}
+}
+
+func checkCgroups(host lab.Host, c cgroup.Controller) error {
+	parent, err := cgroup.Parent(cgroup.Self, c)
+	if err == nil {
+		err = host.OpenDevice(parent.Dir + "/cgroup.procs")
+	}
+	if err != nil {
+		return &fault.UnsupportedError{
+			Reason: err.Error(),
+			Remedy: "run as root, or with cgroup v2 in a session of systemd, as with: systemd-run --user --scope chaosctl ...",
+		}
+	}
+	return nil
+}
+
+// prepareGroups has the nodes that a fault may choose start in cgroups of their own. Memory stays charged to the group in which it
+// was allocated, so a process cannot be moved later.
+func prepareGroups(s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) ([]*cgroup.Owned, error) {
+	parent, err := cgroup.Parent(cgroup.Self, c)
+	if err != nil {
+		return nil, err
+	}
+	groups := make([]*cgroup.Owned, len(s.Nodes))
+	for i, n := range s.Nodes {
+		if !choice.CanBe(i) {
+			continue
+		}
+		if groups[i], err = parent.Create(groupName(n.Dir)); err != nil {
+			return nil, err
+		}
+		s.Cleanup(groups[i].Remove)
+		entry, err := groups[i].OpenEntry()
+		if err != nil {
+			return nil, err
+		}
+		s.Cleanup(func(context.Context) error { return entry.Close() })
+		n.WrapCommand(func(cmd *exec.Cmd) error {
+			const firstExtraFile = 3
+			file := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles))
+			wrapper := cluster.Self(enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
+			cmd.Path, cmd.Args, cmd.ExtraFiles = wrapper.Path, wrapper.Args, append(cmd.ExtraFiles, entry)
+			return cmd.Err
+		})
+	}
+	return groups, nil
+}
+
+// groupName is the same for all faults of a node, because in version 2 a process is in only one group. Process ids and folders repeat
+// in other sandboxes.
+func groupName(dir string) string {
+	namespace, _ := os.Readlink("/proc/self/ns/pid") // without it, there are no others
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, namespace, os.Getpid(), dir)))
+}
+
+// enter joins a cgroup and becomes the node. It inherits the open file, because the user of the node may not be able to open it.
+func enter(_ context.Context, args []string, _ io.Reader, _ io.Writer) error {
+	if len(args) < 3 {
+		return errors.New("a file descriptor and a command are needed")
+	}
+	file, err := strconv.Atoi(args[0])
+	if err == nil {
+		_, err = syscall.Write(file, []byte("0"))
+	}
+	if err != nil {
+		return fmt.Errorf("enter the cgroup of the node: %w", err)
+	}
+	syscall.CloseOnExec(file)
+	return fmt.Errorf("start %s: %w", args[1], syscall.Exec(args[1], args[2:], os.Environ()))
+}
+
+// sweep removes the cgroups of sandboxes that have ended without doing that.
+func sweep(ctx context.Context, _ []string, _ io.Reader, _ io.Writer) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fault.HealTimeout)
+	defer cancel()
+	var errs []error
+	for _, c := range []cgroup.Controller{cgroup.CPU, cgroup.Memory} {
+		if parent, err := cgroup.Parent(cgroup.Self, c); err == nil { // else no fault has created any
+			errs = append(errs, parent.Sweep(ctx))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// selectGroup chooses a node that runs.
+func selectGroup(t fault.Target, choice fault.NodeChoice, groups []*cgroup.Owned) (fault.Node, *cgroup.Owned, error) {
+	n, err := choice.Select(t)
+	if err == nil {
+		err = n.CheckAlive()
+	}
+	if err != nil {
+		return n, nil, err
+	}
+	if n.Number >= len(groups) || groups[n.Number] == nil {
+		return n, nil, errors.New("it was not prepared")
+	}
+	return n, groups[n.Number], nil
+}
+
+// repeat calls a function at intervals. The function stop returns after the last call.
+func repeat(interval time.Duration, do func()) (stop func()) {
+	quit := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ticks := time.Tick(interval); ; {
+			select {
+			case <-ticks:
+				do()
+			case <-quit:
+				return
+			}
+		}
+	})
+	return sync.OnceFunc(func() { close(quit); running.Wait() })
+}
+
+func mayExitParam(value, help string) fault.Param {
+	return fault.Param{Name: "may_exit", Default: value, Range: "true or false", Help: help}
+}

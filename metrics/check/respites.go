@@ -1,0 +1,126 @@
+package check
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"chaosctl/metrics/history"
+)
+
+// A busy host causes timeouts, but of all kinds of changes alike. So a kind counts as refused from this many answers on, if they are
+// this unlikely at the failure rate of the other kind.
+const (
+	minRefusals = 3
+	maxChance   = 1e-4
+)
+
+// One kind may need several round trips where the other needs one. On a slow node, it then runs into a timeout alone.
+const (
+	minTimeout  = 100 * time.Millisecond
+	maxSlowdown = 4
+)
+
+// servingIn calls a function for each node that must accept changes between two steps of a rolling restart. With a leader, all
+// nodes count as one.
+func servingIn(h *history.History, do func(r history.Respite, node int)) {
+	writers := fixedWriters(h)
+	if len(writers) == 0 {
+		writers = []int{anyNode}
+	}
+	for _, r := range h.Respites() {
+		if !h.MustServe(h.DownAt(r.From)) || meetsOtherFault(h, r) {
+			continue
+		}
+		for _, node := range writers {
+			do(r, node)
+		}
+	}
+}
+
+func meetsOtherFault(h *history.History, r history.Respite) bool {
+	for _, w := range h.FaultWindows {
+		if !w.Restarted && w.InjectStarted != history.Never && w.InjectStarted <= r.To && (!w.IsHealed() || w.Healed >= r.From) {
+			return true
+		}
+	}
+	return false
+}
+
+// respiteRefusals returns for how long changes failed after each step of a rolling restart.
+func respiteRefusals(h *history.History) []refusal {
+	var found []refusal
+	servingIn(h, func(r history.Respite, node int) {
+		what := fmt.Sprintf("the next acknowledgement of %s after the restart of %s", nameOf(node), history.NodeName(r.After.Node))
+		found = append(found, refusal{what, refusedFor(h, node, r.From, r.To)})
+	})
+	return found
+}
+
+func nameOf(node int) string {
+	if node == anyNode {
+		return "the service"
+	}
+	return history.NodeName(node)
+}
+
+// refusedKind looks for writes or deletes that a node refused throughout a respite, while it served the other kind. That happens
+// if two versions of a program do not understand each other. It returns the refused operations, and a reason.
+func refusedKind(h *history.History) (refused []*history.Operation, reason string) {
+	servingIn(h, func(r history.Respite, node int) {
+		acks, failed := answersIn(h, r, node)
+		for kind, other := range map[history.OpKind]history.OpKind{history.Write: history.Delete, history.Delete: history.Write} {
+			if len(acks[kind]) > 0 || len(failed[kind]) < minRefusals || mayBeSlowness(failed[kind], acks[other], len(failed[other])) {
+				continue
+			}
+			if refused = append(refused, failed[kind]...); reason == "" {
+				reason = fmt.Sprintf("%s refused all %d %ss after the restart of %s, although every node ran, and it acknowledged %d %ss",
+					nameOf(node), len(failed[kind]), kind, history.NodeName(r.After.Node), len(acks[other]), other)
+			}
+		}
+	})
+	return refused, reason
+}
+
+// mayBeSlowness reports whether a busy host explains failures, given the acknowledgements and the number of failures of other changes.
+func mayBeSlowness(failed, otherAcks []*history.Operation, otherFailures int) bool {
+	if len(otherAcks) == 0 {
+		return true
+	}
+	rate := float64(otherFailures+1) / float64(otherFailures+len(otherAcks)+2) // Laplace's rule of succession
+	took := medianLatency(failed)
+	return math.Pow(rate, float64(len(failed))) > maxChance || took >= minTimeout && took < maxSlowdown*medianLatency(otherAcks)
+}
+
+func medianLatency(operations []*history.Operation) time.Duration {
+	var times []time.Duration
+	for _, op := range operations {
+		times = append(times, op.Returned-op.Invoked)
+	}
+	slices.Sort(times)
+	return times[len(times)/2]
+}
+
+// answersIn returns the changes that a node answered in a respite, from its first acknowledgement on.
+func answersIn(h *history.History, r history.Respite, node int) (acks, failed map[history.OpKind][]*history.Operation) {
+	var changes []*history.Operation
+	firstAck := history.Unbounded
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.Kind != history.Read && (node == anyNode || op.Node == node) && op.ContainedIn(r.From, r.To) {
+			if changes = append(changes, op); op.Outcome == history.OK {
+				firstAck = min(firstAck, op.Returned)
+			}
+		}
+	}
+	acks, failed = map[history.OpKind][]*history.Operation{}, map[history.OpKind][]*history.Operation{}
+	for _, op := range changes {
+		switch isAnswered := op.Code != 0 || op.Outcome == history.Refused && op.Sent != history.Never; {
+		case op.Outcome == history.OK:
+			acks[op.Kind] = append(acks[op.Kind], op)
+		case isAnswered && op.Invoked >= firstAck && !op.NotFound && !op.Mismatch:
+			failed[op.Kind] = append(failed[op.Kind], op)
+		}
+	}
+	return acks, failed
+}

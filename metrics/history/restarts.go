@@ -1,0 +1,51 @@
+package history
+
+import (
+	"slices"
+	"time"
+)
+
+// OOMKills is the fact of a FaultWindow that counts the processes that the kernel killed at a memory limit of the fault.
+const OOMKills = "oom_kills"
+
+// MayLeaveDown reports whether the nodes of a fault may not run after it. Those that do not are restarted, unless they are gone.
+func (w FaultWindow) MayLeaveDown() bool { return w.Killed || w.Restarted || w.allowsExit() }
+
+func (w FaultWindow) allowsExit() bool { return w.DiskFailed || w.Starved }
+
+// MayCrash reports whether a fault has denied a node something without which it may end, also with a panic.
+func (h *History) MayCrash(node int) bool {
+	return slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool { return w.allowsExit() && slices.Contains(w.Nodes, node) })
+}
+
+// RestartsWithoutKill returns the restarts of a node that a fault may have ended at any time of its window, unlike a kill.
+func (h *History) RestartsWithoutKill(node int) []Restart {
+	if !slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool { return !w.Killed && w.MayLeaveDown() && slices.Contains(w.Nodes, node) }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(h.Restarts), func(r Restart) bool { return r.Node != node })
+}
+
+// Respite is a time within a fault at which all nodes that it has restarted were running.
+type Respite struct {
+	After    Restart
+	From, To time.Duration
+}
+
+// Respites returns the times between the restart of one node by a fault, and its signal to another one.
+func (h *History) Respites() []Respite {
+	var respites []Respite
+	for _, w := range h.FaultWindows {
+		var last *Restart
+		for i, r := range h.Restarts {
+			if !w.Restarted || r.Signaled == 0 || r.Started < w.InjectStarted || r.Started > w.HealStarted {
+				continue
+			}
+			if last != nil && last.Node != r.Node && last.Ready != Never {
+				respites = append(respites, Respite{After: *last, From: last.Ready, To: r.Signaled})
+			}
+			last = &h.Restarts[i]
+		}
+	}
+	return respites
+}
