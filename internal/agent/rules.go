@@ -20,8 +20,9 @@ const (
 
 // Impairment is an active rule on one host. It implements lab.Impairment.
 type Impairment struct {
-	agent  *Agent
-	number int
+	agent       *Agent
+	number      int
+	count, heal wire.Op[int, uint64]
 
 	mu       sync.Mutex // guards the fields below
 	isHealed bool
@@ -35,7 +36,7 @@ func (a *Agent) Impair(ctx context.Context, r Rule) (*Impairment, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Impairment{agent: a, number: number}, nil
+	return &Impairment{agent: a, number: number, count: opPackets, heal: opRepair}, nil
 }
 
 // Packets returns the number of packets that were dropped or delayed so far. It also works after Heal.
@@ -45,7 +46,7 @@ func (i *Impairment) Packets(ctx context.Context) (uint64, error) {
 	if i.isHealed {
 		return i.packets, nil
 	}
-	return call(ctx, i.agent, opPackets, i.number)
+	return call(ctx, i.agent, i.count, i.number)
 }
 
 // Heal removes the rule. It can be called again.
@@ -53,7 +54,7 @@ func (i *Impairment) Heal(ctx context.Context) (err error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if !i.isHealed {
-		i.packets, err = call(ctx, i.agent, opRepair, i.number)
+		i.packets, err = call(ctx, i.agent, i.heal, i.number)
 		i.isHealed = err == nil
 	}
 	return err

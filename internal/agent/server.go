@@ -82,6 +82,7 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	s.handleProcesses(h)
 	s.handleRules(h)
 	s.handleJournal(h)
+	s.handleServices(h)
 	fmt.Fprintln(out, marker+"ready", self.Hash)
 	renew := func() { s.guardian.Load().renew() }
 	wire.Serve(ctx, in, out, h, renew)

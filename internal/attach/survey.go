@@ -39,9 +39,11 @@ type Process struct {
 // Inspector is the lab of a Service. Its methods are for a cluster whose Start has returned.
 type Inspector interface {
 	// Processes returns those of a node, or why it has none.
-	Processes(node int) ([]Process, error)
-	// Rules returns those that faults of the network add on the host of a node. It returns a *fault.UnsupportedError if they cannot.
-	Rules(ctx context.Context, node int) ([]string, error)
+	Processes(ctx context.Context, node int) ([]Process, error)
+	// CheckSignals returns a *fault.UnsupportedError if a node cannot be signaled, stopped or started.
+	CheckSignals(ctx context.Context, node int) error
+	// Rules returns those that faults of the network add on each host, at the index of its first node, or a *fault.UnsupportedError.
+	Rules(ctx context.Context) ([][]string, error)
 }
 
 // Stepper is a fault.Injector that runs commands or sends requests.
@@ -72,7 +74,7 @@ func Inspect(ctx context.Context, place lab.Kind, server Server, faults []fault.
 	var first error
 	for i, described := range server.Attached().Nodes {
 		n := NodeSurvey{Node: described, Rules: []string{}, Steps: []string{}}
-		if n.Processes, err = s.Lab.(Inspector).Processes(i); err != nil {
+		if n.Processes, err = s.Lab.(Inspector).Processes(ctx, i); err != nil {
 			problems[i] = nodeError(s.Configs[i], err)
 		}
 		if problems[i] != nil {
@@ -80,25 +82,42 @@ func Inspect(ctx context.Context, place lab.Kind, server Server, faults []fault.
 				first = &UnhealthyError{Err: problems[i]}
 			}
 		}
-		if err := n.addFaults(ctx, s, i, faults); err != nil {
+		nodes = append(nodes, n)
+	}
+	for _, f := range faults {
+		if err := s.addFault(ctx, nodes, f); err != nil {
+			if unsupported, ok := errors.AsType[*fault.UnsupportedError](err); ok {
+				unsupported.Fault = f.Spec.Name
+			}
 			return nil, err
 		}
-		nodes = append(nodes, n)
 	}
 	return nodes, first
 }
 
-func (n *NodeSurvey) addFaults(ctx context.Context, s *Session, node int, faults []fault.Fault) (err error) {
-	needs := func(c lab.Capability) bool {
-		return slices.ContainsFunc(faults, func(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.Lab, c) })
-	}
-	for _, f := range faults {
+// addFault adds what a fault may touch, unless the survey has it.
+func (s *Session) addFault(ctx context.Context, nodes []NodeSurvey, f fault.Fault) error {
+	inspector := s.Lab.(Inspector)
+	for i := range nodes {
+		n := &nodes[i]
 		if stepper, ok := f.Injector.(Stepper); ok {
-			n.Steps = append(n.Steps, stepper.Steps(s.Configs[node])...)
+			n.Steps = append(n.Steps, slices.DeleteFunc(stepper.Steps(s.Configs[i]), func(step string) bool { return slices.Contains(n.Steps, step) })...)
+		}
+		if !n.Signaled && slices.Contains(f.Spec.Needs.Lab, lab.Signals) {
+			if n.Signaled = true; len(n.Processes) == 0 {
+				continue
+			}
+			if err := inspector.CheckSignals(ctx, i); err != nil {
+				return err
+			}
 		}
 	}
-	if n.Signaled = needs(lab.Signals); needs(lab.Links) {
-		n.Rules, err = s.Lab.(Inspector).Rules(ctx, node)
+	if len(nodes[0].Rules) > 0 || !slices.Contains(f.Spec.Needs.Lab, lab.Links) {
+		return nil
+	}
+	rules, err := inspector.Rules(ctx)
+	for i := range rules {
+		nodes[i].Rules = rules[i]
 	}
 	return err
 }

@@ -8,7 +8,10 @@ import (
 	"slices"
 
 	"chaosctl/cluster/custom"
+	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/agent"
+	"chaosctl/internal/attachlab"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/textfile"
 	"chaosctl/internal/userpath"
@@ -59,6 +62,9 @@ func withDescribed(r engine.Registry, c engine.Campaign) (engine.Registry, error
 		described.Name = cmp.Or(c.System, described.Name)
 		r.Systems = []system.Kind{described} // it may have the name of a built-in one
 		r.Faults = slices.Concat(r.Faults, kinds)
+		if service := d.Attached(); service != nil {
+			r.Labs = []lab.Kind{attachlab.Kind(service, agent.Options{})} // no other lab may start its nodes
+		}
 	}
 	for _, file := range c.FaultFiles {
 		service, err := r.System(c.System)

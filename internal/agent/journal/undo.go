@@ -26,6 +26,8 @@ type Undo struct {
 	Chain     *firewall.Chain `json:"chain,omitempty"`
 	Command   *procs.Command  `json:"command,omitempty"` // must exit with 0; it always runs detached
 	Timeout   time.Duration   `json:"timeout,omitempty"` // of the command; by default one minute
+	// Service is what the command starts, once the processes have ended. The command is left out if the service runs by then.
+	Service *procs.Service `json:"service,omitempty"`
 	// Once is for a command that fails if there is nothing to take back. Its entry is dropped after the first attempt.
 	Once bool `json:"once,omitempty"`
 }
@@ -60,6 +62,9 @@ func (u Undo) run(start func(*exec.Cmd) error) error {
 	timeout := cmp.Or(u.Timeout, defaultTimeout)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+	if u.Service != nil {
+		return u.Service.Revive(ctx, u.Processes, *u.Command, start)
+	}
 	command, output := *u.Command, cluster.NewTail(quotedLines)
 	command.Detach = true
 	switch status, err := command.Run(ctx, start, output, output); {

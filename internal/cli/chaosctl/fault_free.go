@@ -113,7 +113,7 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes),
 	}
 	if task.Attached {
-		return task, r.Labs[0].Check(c.Context)
+		return task, nil
 	}
 	return task, sandbox.Available(c.Context)
 }

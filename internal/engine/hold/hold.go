@@ -72,7 +72,7 @@ func (p *Plan) Duration() time.Duration {
 
 // Survey returns what the faults may touch, or why they cannot be injected. With an *attach.UnhealthyError, it returns both.
 func (p *Plan) Survey(ctx context.Context) (s attach.Survey, err error) {
-	if err := errors.Join(p.place.Check(ctx), p.schedule.Preflight(ctx, p.place.Host)); err != nil {
+	if err := p.schedule.Preflight(ctx, p.place.Host); err != nil {
 		return s, err
 	}
 	s = attach.Survey{Service: p.service.Name, Faults: []string{p.schedule.Text}}
