@@ -21,8 +21,15 @@ func (d *Definition) describeTraffic(k *system.Kind) {
 	add(system.HTTPBetweenNodes, d.Traffic.HTTP)
 	add(system.ResolvesNames, d.Traffic.Names)
 	k.NamedPorts = map[string][]int{}
+	var all []map[string]int
 	for _, n := range d.nodes() {
-		for name, port := range n.Ports {
+		all = append(all, n.Ports)
+	}
+	for i := 0; d.attached(i) != nil; i++ {
+		all = append(all, d.attached(i).Ports)
+	}
+	for _, ports := range all {
+		for name, port := range ports {
 			k.NamedPorts[name] = append(k.NamedPorts[name], port)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 )
 
 // UnhealthyError reports that a service fails its health probe.
@@ -142,8 +143,22 @@ func (m *Monitor) Await(ctx context.Context) error {
 	return m.await(ctx, called)
 }
 
-// AwaitUnlessHealthy is Await, but it returns at once if the last probe has passed.
-func (m *Monitor) AwaitUnlessHealthy(ctx context.Context) error { return m.await(ctx, time.Time{}) }
+// Inject calls inject once the last probe has passed. The nodes that the fault hits may then fail until Healed.
+func (m *Monitor) Inject(ctx context.Context, f fault.Fault, inject func() (fault.Injection, error)) (fault.Injection, error) {
+	if err := m.await(ctx, time.Time{}); err != nil {
+		return nil, err
+	}
+	if f.Spec.Steps { // it names its nodes only at its end
+		for node := range m.nodes {
+			m.excuse(node)
+		}
+	}
+	injected, err := inject()
+	if err == nil {
+		m.excuse(injected.Window().Nodes...)
+	}
+	return injected, err
+}
 
 func (m *Monitor) await(ctx context.Context, after time.Time) error {
 	for hasEnded := false; ; {
@@ -168,8 +183,7 @@ func (m *Monitor) await(ctx context.Context, after time.Time) error {
 	}
 }
 
-// Injected reports that a fault has hit some nodes.
-func (m *Monitor) Injected(nodes []int) {
+func (m *Monitor) excuse(nodes ...int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.hit, m.hadFault = append(m.hit, nodes...), true

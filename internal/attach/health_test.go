@@ -11,7 +11,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/attach"
+	"chaosctl/metrics/history"
 )
 
 const patience = 10 * time.Second
@@ -52,12 +54,27 @@ func watch(t *testing.T, failing ...int) (*service, *attach.Monitor) {
 	return s, m
 }
 
+type injection struct {
+	fault.Injection
+	nodes []int
+}
+
+func (i injection) Window() history.FaultWindow { return history.FaultWindow{Nodes: i.nodes} }
+
+func hit(t *testing.T, m *attach.Monitor, nodes ...int) {
+	t.Helper()
+	if _, err := m.Inject(t.Context(), fault.Fault{}, func() (fault.Injection, error) { return injection{nodes: nodes}, nil }); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestUnhealthyBeforeAFault(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		_, m := watch(t, 1)
 		const want = "the service is unhealthy, so no fault is injected: node 1 (b:1): no answer"
-		if err := m.AwaitUnlessHealthy(t.Context()); err == nil || err.Error() != want {
+		inject := func() (fault.Injection, error) { return nil, errors.New("it was injected") }
+		if _, err := m.Inject(t.Context(), fault.Fault{}, inject); err == nil || err.Error() != want {
 			t.Errorf("error %v, want %s", err, want)
 		}
 	})
@@ -76,7 +93,7 @@ func TestUnhealthyDuringAFault(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, m := watch(t)
-			m.Injected(test.hit)
+			hit(t, m, test.hit...)
 			s.fail(test.failing...)
 			time.Sleep(2 * patience)
 			if err := s.gaveUp.Load(); (err != nil) != test.givesUp || err != nil && !err.AfterFault {
@@ -91,7 +108,7 @@ func TestServiceGetsTimeToRecover(t *testing.T) {
 	for recovery, givesUp := range map[time.Duration]bool{patience - 2*time.Second: false, patience + 2*time.Second: true} {
 		synctest.Test(t, func(t *testing.T) {
 			s, m := watch(t)
-			m.Injected([]int{0})
+			hit(t, m, 0)
 			s.fail(0, 1)
 			time.Sleep(patience / 2)
 			m.Healed()

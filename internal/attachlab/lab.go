@@ -20,7 +20,7 @@ import (
 func Kind(service *attach.Service, options agent.Options) lab.Kind {
 	k := lab.Kind{
 		Name: "attach", Attached: len(service.Nodes),
-		Capabilities: []lab.Capability{lab.Signals, lab.Commands, lab.Links},
+		Capabilities: []lab.Capability{lab.Signals, lab.Commands, lab.Links, lab.Ports},
 		Host:         &hosts{service: service, options: options, programs: map[string]error{}},
 		Open: func(ctx context.Context, _ int) (lab.Lab, error) {
 			agents, err := connect(ctx, service, options)

@@ -17,7 +17,15 @@ import (
 )
 
 // network implements lab.Network. Each connection is impaired on the host of the node that has opened it, in both directions.
-type network struct{ lab *attachedLab }
+type network struct {
+	lab   *attachedLab
+	ports []lab.PortRange // nil for all
+}
+
+// OnPorts implements lab.PortFilter.
+func (n network) OnPorts(ports []lab.PortRange) (lab.Network, error) {
+	return network{n.lab, ports}, nil
+}
 
 func (n network) Cut(ctx context.Context, links []lab.Link) (lab.Impairment, error) {
 	return n.impair(ctx, agent.Effect{Links: links})
@@ -37,6 +45,7 @@ func (network) Intercept(context.Context, int, func(*net.TCPConn, int, func(cont
 
 func (n network) impair(ctx context.Context, e agent.Effect) (lab.Impairment, error) {
 	l := n.lab
+	e.Ports = n.ports
 	l.nodes[0].cluster.isDisturbed.Store(true)
 	addresses, err := l.locate(ctx)
 	if err != nil {

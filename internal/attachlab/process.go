@@ -102,10 +102,11 @@ func (p *process) Signal(sig syscall.Signal) error {
 		}
 	}()
 	switch sig {
-	case syscall.SIGKILL, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGABRT:
-		return n.end(ctx, p, sig, ids)
+	case 0:
 	case syscall.SIGSTOP, syscall.SIGCONT:
 		p.isFrozen.Store(sig == syscall.SIGSTOP)
+	default:
+		return n.end(ctx, p, sig, ids)
 	}
 	return n.agent.Signal(ctx, sig, ids...)
 }

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/signal"
 	"sync"
+	"syscall"
 	"time"
 
 	"chaosctl/cluster"
@@ -70,6 +73,10 @@ func Serve[Task any](ctx context.Context, in io.Reader, out io.Writer, run func(
 // Task returns the program that serves one type of task.
 func Task[T any](name string, run func(context.Context, T, *Parent) error) cluster.Program {
 	return cluster.Program{Name: name, Main: func(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
+		// If the parent is killed, the next event would end this process before it has cleaned up.
+		brokenPipe := make(chan os.Signal, 1)
+		signal.Notify(brokenPipe, syscall.SIGPIPE)
+		defer signal.Stop(brokenPipe)
 		return Serve(ctx, in, out, run)
 	}}
 }

@@ -3,6 +3,7 @@ package injection
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -49,6 +50,13 @@ func (w *witness) start(ctx context.Context, number int) error {
 	defer cancel()
 	err := n.member.Start(ready)
 	n.Process.set(n.member.Process())
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && n.member.Running() { // not every lab kills a node that is not ready
+		_ = n.Process.Signal(syscall.SIGKILL) // it may have ended
+		select {
+		case <-n.Process.Exited():
+		case <-time.After(signalTimeout):
+		}
+	}
 	after := signals{stoppedAt: history.Never, killedAt: history.Never}
 	switch later := n.member.Exits()[len(exits):]; {
 	case err == nil:

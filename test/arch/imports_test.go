@@ -43,7 +43,7 @@ func importRules() []importRule {
 		{"internal/mutation", []string{"internal/buildinfo", "internal/campaign", "internal/engine/...", "metrics", "runner/event", "runner/selftest"}, "it runs campaigns, and prints nothing"},
 		{"internal/child", []string{"cluster", "cluster/sandbox", "runner/event"}, "it runs any task"},
 		{"internal/engine", []string{"internal/attach", "internal/buildinfo", "internal/child", "internal/injection", "internal/schedule", "cluster", "cluster/lab", "cluster/sandbox", "cluster/system", "faults/fault", "metrics/...", "runner/event", "runner/load"}, "it knows faults, systems, workloads and labs through a registry"},
-		{"internal/attach", []string{"cluster", "cluster/lab", "faults/fault"}, "it knows no lab and no description"},
+		{"internal/attach", []string{"metrics/history", "cluster", "cluster/lab", "faults/fault"}, "it knows no lab and no description"},
 		{"internal/sshconn", []string{"internal/textfile"}, "it logs in to any host"},
 		{"internal/agent", []string{"cluster/lab", "internal/child", "internal/sshconn", "cluster", "cluster/sandbox"}, "it acts on one host, and knows no lab"},
 		{"internal/attachlab", []string{"internal/agent/...", "internal/attach", "internal/sandboxlab", "cluster", "cluster/lab", "faults/fault", "metrics/history"}, "it implements the interfaces of cluster/lab"},

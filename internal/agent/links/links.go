@@ -24,9 +24,13 @@ type Endpoint struct {
 // Effect says what happens to the packets of some links. By default, all are dropped.
 type Effect struct {
 	Links         []lab.Link
-	Ports         []uint16      // of endpoints; nil for all
-	Loss          float64       // above 0: the probability with which a packet is dropped
-	Delay, Jitter time.Duration // above 0: packets are delayed instead
+	Ports         []lab.PortRange // of endpoints; nil for all
+	Loss          float64         // above 0: the probability with which a packet is dropped
+	Delay, Jitter time.Duration   // above 0: packets are delayed instead
+}
+
+func (e Effect) hasPort(port int) bool {
+	return len(e.Ports) == 0 || slices.ContainsFunc(e.Ports, func(r lab.PortRange) bool { return r.First <= port && port <= r.Last })
 }
 
 // nobody owns the sockets of processes that belong to no node.
@@ -153,7 +157,7 @@ func (f *Filter) decide(p packet, owner int) {
 	held := heldPacket{id: p.id, due: time.Now()}
 	for _, e := range f.effects {
 		switch {
-		case !isNode || !slices.Contains(e.Links, link) || e.Ports != nil && !slices.Contains(e.Ports, endpoint.Address.Port()):
+		case !isNode || !slices.Contains(e.Links, link) || !e.hasPort(int(endpoint.Address.Port())):
 		case e.Delay > 0:
 			e.packets++
 			held.due, held.effect = held.due.Add(e.Delay-e.Jitter+rand.N(2*e.Jitter+1)), e

@@ -131,7 +131,7 @@ func (h *heldFault) run(c *cli.Context, plan *hold.Plan) error {
 	go func() {
 		defer close(done)
 		result, err = plan.Run(ctx, hold.Options{
-			Executable: h.env.Executable, Stop: h.stop,
+			Executable: h.env.Executable, Stop: h.stop, EndsAfterSteps: h.command == nil,
 			Injected: func(windows []history.FaultWindow) { injected <- windows }, Healing: func() { close(healing) },
 		})
 	}()
@@ -199,6 +199,10 @@ func (h *heldFault) begin(windows []history.FaultWindow) {
 		until = "for " + h.limit.String()
 	}
 	for _, w := range windows {
+		if len(w.Nodes) == 0 {
+			fmt.Fprintf(h.env.Stderr, "Running the steps of %s\n", oneLine(faultName(w)))
+			continue
+		}
 		fmt.Fprintf(h.env.Stderr, "Holding %s on nodes %v %s\n", oneLine(faultName(w)), w.Nodes, until)
 	}
 	select {

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/attach"
+	"chaosctl/internal/engine/clients"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -36,18 +38,13 @@ func (a *attachment) namespace(name string) string {
 	return a.prefix + strings.TrimPrefix(name, "chaos-") + "-" + a.suffix
 }
 
-// beforeFault waits until a fault may be injected.
-func (a *attachment) beforeFault(ctx context.Context) error {
-	if a == nil {
-		return nil
+// injectIfHealthy is inject, but a service that runs already must be healthy first.
+func (c *cycle) injectIfHealthy(ctx context.Context, part *clients.Part, f scheduledFault) (fault.Injection, error) {
+	if c.attached == nil {
+		return c.inject(ctx, part, f)
 	}
-	return unhealthy(a.monitor.AwaitUnlessHealthy(ctx))
-}
-
-func (a *attachment) injected(nodes []int) {
-	if a != nil {
-		a.monitor.Injected(nodes)
-	}
+	injected, err := c.attached.monitor.Inject(ctx, f.Fault, func() (fault.Injection, error) { return c.inject(ctx, part, f) })
+	return injected, unhealthy(err)
 }
 
 func (a *attachment) healed() {

@@ -53,14 +53,7 @@ func (c *cycle) injectAt(ctx context.Context, part *clients.Part, f scheduledFau
 		return nil, err
 	}
 	sleep(ctx, at.delay)
-	if err := c.attached.beforeFault(ctx); err != nil {
-		return nil, err
-	}
-	injected, err := c.inject(ctx, part, f)
-	if err == nil {
-		c.attached.injected(injected.Window().Nodes)
-	}
-	return injected, err
+	return c.injectIfHealthy(ctx, part, f)
 }
 
 // keepActive keeps a fault active for its duration and heals it, unless it lasts until the nodes have settled.

@@ -32,7 +32,7 @@ func (c *cycle) runSteps(ctx context.Context, part *clients.Part, f scheduledFau
 	limited, cancel := context.WithTimeoutCause(ctx, stepsTimeout, fmt.Errorf("its steps took more than %v", stepsTimeout))
 	defer cancel()
 	f.pacer = p
-	injected, err := c.inject(limited, part, f)
+	injected, err := c.injectIfHealthy(limited, part, f)
 	p.Release(1)
 	if err != nil {
 		return c.faultMissed(ctx, f, err)

@@ -13,14 +13,21 @@ import (
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/injection"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
 
 const program = "hold-fault"
 
+type task struct {
+	Campaign       engine.Campaign `json:"campaign"`
+	EndsAfterSteps bool            `json:"ends_after_steps"`
+}
+
 // Serve returns the child process of Plan.Run. The function returns the registry of a campaign.
 func Serve(extend func(engine.Campaign) (engine.Registry, error)) cluster.Program {
-	return child.Task(program, func(ctx context.Context, c engine.Campaign, parent *child.Parent) error {
+	return child.Task(program, func(ctx context.Context, t task, parent *child.Parent) error {
+		c := t.Campaign
 		r, err := extend(c)
 		if err != nil {
 			return err
@@ -34,7 +41,7 @@ func Serve(extend func(engine.Campaign) (engine.Registry, error)) cluster.Progra
 			return err
 		}
 		h := &holder{Plan: p, Session: session, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
-		if err := errors.Join(h.run(ctx), session.Close(ctx)); err != nil {
+		if err := errors.Join(h.run(ctx, t.EndsAfterSteps && p.HasSteps()), session.Close(ctx)); err != nil {
 			h.emit(event.Event{Type: event.ShardStopped, StopReason: stopReason(err)})
 		}
 		return nil
@@ -63,7 +70,7 @@ type holder struct {
 }
 
 // run holds the faults until ctx ends, or until the service has been unhealthy for too long.
-func (h *holder) run(ctx context.Context) error {
+func (h *holder) run(ctx context.Context, endsAlone bool) error {
 	patience := h.Server.Attached().Patience(h.campaign.MaxRecovery, h.campaign.ReadyTimeout)
 	finding, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -76,7 +83,7 @@ func (h *holder) run(ctx context.Context) error {
 	h.monitor = attach.Watch(lasting, h.Server, h.Cluster.Nodes(), patience, func(*attach.UnhealthyError) { abort() })
 	defer h.monitor.Stop()
 	err := h.inject(holding)
-	if err == nil {
+	if err == nil && !endsAlone {
 		<-holding.Done()
 	}
 	h.emit(event.Event{Type: event.StageStarted, Stage: "heal"})
@@ -92,6 +99,7 @@ func (h *holder) inject(ctx context.Context) error {
 	began := time.Now()
 	moment := injection.Moment{
 		Rand: rand.New(rand.NewPCG(uint64(h.campaign.Seed), 0)), Elapsed: func() time.Duration { return time.Since(began) },
+		ReadyTimeout: h.campaign.ReadyTimeout,
 	}
 	for _, f := range h.schedule.Faults() {
 		if err := h.monitor.Await(ctx); err != nil {
@@ -110,14 +118,18 @@ func (h *holder) inject(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		active, err := harness.Inject(ctx, prepared, moment)
+		active, err := h.monitor.Inject(ctx, f, func() (fault.Injection, error) {
+			if f.Spec.Steps {
+				h.emit(event.Event{Type: event.FaultInjected, FaultWindow: &history.FaultWindow{Fault: f.String()}})
+			}
+			return harness.Inject(ctx, prepared, moment)
+		})
 		if err != nil {
 			return err
 		}
-		window := active.Window()
-		h.active = append(h.active, active)
-		h.monitor.Injected(window.Nodes)
-		h.emit(event.Event{Type: event.FaultInjected, FaultWindow: &window})
+		if h.active = append(h.active, active); !f.Spec.Steps {
+			h.emit(event.Event{Type: event.FaultInjected, FaultWindow: new(active.Window())})
+		}
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -41,7 +42,7 @@ func New(r engine.Registry, c engine.Campaign) (p *Plan, err error) {
 	if p.place.Attached == 0 {
 		return nil, &engine.FieldError{Field: "system", Problem: p.service.Name + " does not run already: give a description with attach, or use chaosctl run"}
 	}
-	if p.schedule, err = schedule.Parse(fault.WithRoles(r.Faults, p.service.Roles), c.Faults[0]); err != nil {
+	if p.schedule, err = schedule.Parse(fault.WithPorts(fault.WithRoles(r.Faults, p.service.Roles), p.service.NamedPorts), c.Faults[0]); err != nil {
 		return nil, err
 	}
 	if err := p.check(); err != nil {
@@ -56,10 +57,17 @@ func (p *Plan) check() error {
 	switch s := p.schedule; {
 	case s.IsControl() || len(s.Rounds) > 1 || s.Options != schedule.Options{}:
 		return errors.New(`only one fault can be held, or several joined by "and"`)
+	case p.HasSteps() && len(s.Faults()) > 1:
+		return errors.New("a fault that works in steps can only be held alone")
 	case s.Coverage().MidWrite:
 		return errors.New("it waits for a write of the workload, and there is none: use kill(node=primary)")
 	}
 	return engine.CheckSuitable(p.schedule, p.service, p.place)
+}
+
+// HasSteps reports whether the fault is a sequence, such as a rolling restart.
+func (p *Plan) HasSteps() bool {
+	return slices.ContainsFunc(p.schedule.Faults(), func(f fault.Fault) bool { return f.Spec.Steps })
 }
 
 // Duration returns the time that the user has given with the parameter for, or 0. Defaults suit cycles, and are too short to watch.
@@ -82,10 +90,11 @@ func (p *Plan) Survey(ctx context.Context) (s attach.Survey, err error) {
 
 // Options connect a run to its caller. The functions must not block.
 type Options struct {
-	Executable string
-	Stop       <-chan struct{}             // closed to heal the faults
-	Injected   func([]history.FaultWindow) // is called once all faults are active
-	Healing    func()                      // is called when they end, for whatever reason
+	Executable     string
+	Stop           <-chan struct{}             // closed to heal the faults
+	Injected       func([]history.FaultWindow) // is called once all faults are active, or before the first step
+	EndsAfterSteps bool                        // a fault with steps does not wait for Stop
+	Healing        func()                      // is called when they end, for whatever reason
 }
 
 // Result is the outcome of a run.
@@ -96,7 +105,7 @@ type Result struct {
 
 // Run injects the faults and holds them. A child process does it, which heals them also if this one is killed.
 func (p *Plan) Run(ctx context.Context, o Options) (r Result, err error) {
-	running, err := child.Start(ctx, child.Options{Executable: o.Executable, Program: program, Stop: o.Stop}, p.campaign)
+	running, err := child.Start(ctx, child.Options{Executable: o.Executable, Program: program, Stop: o.Stop}, task{p.campaign, o.EndsAfterSteps})
 	if err != nil {
 		return r, err
 	}
