@@ -112,7 +112,7 @@ func (q *queue) receive(buffer []byte) ([]syscall.NetlinkMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return syscall.ParseNetlinkMessage(buffer[:size])
+	return syscall.ParseNetlinkMessage(buffer[:(size+3)&^3]) // it expects the padding that the content of a packet lacks
 }
 
 // decide lets a packet pass or drops it. If the queue is closed, the kernel has dropped it.

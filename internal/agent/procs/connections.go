@@ -29,7 +29,7 @@ func SocketOwners(groups map[int][]ID) map[Socket]int {
 	}
 	owners := map[Socket]int{}
 	for _, table := range []string{"tcp", "tcp6", "udp", "udp6"} {
-		file, err := os.Open("/proc/net/" + table)
+		file, err := os.Open("/proc/thread-self/net/" + table)
 		if err != nil {
 			continue // a kernel without IPv6
 		}
