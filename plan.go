@@ -50,6 +50,13 @@ type Campaign struct {
 
 	Confirmed bool // allows the first campaign on a service that runs already, as --yes does
 
+	Hosts      []string      // that run the nodes, as ssh names them; by default a sandbox runs them
+	SSHConfig  string        // a file that replaces ~/.ssh/config
+	SSHKeys    []string      // files with private keys
+	KnownHosts string        // a file that replaces ~/.ssh/known_hosts
+	Lease      time.Duration // within which a host heals after the last contact
+	HostDir    string        // on each host, for programs, journals and the data of nodes
+
 	Out string // holds the folders of campaigns; by default "runs"
 	ID  string // names the campaign and its folder; by default its time and seed
 

@@ -9,6 +9,8 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
+
+	"chaosctl/internal/nodelog"
 )
 
 // Options are the optional settings of a cluster.
@@ -61,7 +63,7 @@ func newNode(system Server, runtime Runtime, position int, config NodeConfig, op
 	if options.LogDir != "" {
 		path = filepath.Join(options.LogDir, fmt.Sprintf("node%d.log", position))
 	}
-	log, err := openLog(path)
+	log, err := nodelog.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +73,7 @@ func newNode(system Server, runtime Runtime, position int, config NodeConfig, op
 func (c *Cluster) closeLogs() error {
 	var errs []error
 	for _, n := range c.nodes {
-		errs = append(errs, n.log.close())
+		errs = append(errs, n.log.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"sync"
+
+	"chaosctl/internal/nodelog"
 )
 
 // Node is one member of a cluster. It is safe for concurrent use.
@@ -14,7 +16,7 @@ type Node struct {
 	config  NodeConfig
 	system  Server
 	runtime Runtime
-	log     *nodeLog
+	log     *nodelog.Log
 
 	mu     sync.Mutex // guards the fields below
 	runs   []*Process // newest last
@@ -25,7 +27,7 @@ type Node struct {
 func (n *Node) Config() NodeConfig { return n.config }
 
 // LogFile returns the path of the file with the node's output, or "" if there is none.
-func (n *Node) LogFile() string { return n.log.path }
+func (n *Node) LogFile() string { return n.log.Path() }
 
 // Process returns the newest run of the node, which may have ended, or nil before the first start.
 func (n *Node) Process() *Process {
@@ -158,5 +160,5 @@ func (n *Node) close(ctx context.Context) error {
 	if err := n.Kill(ctx); err != nil {
 		return err
 	}
-	return n.log.close()
+	return n.log.Close()
 }

@@ -37,13 +37,16 @@ const AnyNode = -1
 
 // NodeConfig is the configuration of one node.
 type NodeConfig struct {
-	Index         int             // position in the cluster, from 0
-	Addresses     []string        // of all nodes by index; the adapter adds the port unless there is one
-	Dir           string          // the node's own data directory
-	HasRun        bool            // it has been started before, so it may have data; only for Command and Ready
-	Wrote         <-chan struct{} // gets a value after the node has written output; only for Ready
-	Quorum        int             // copies per acknowledged write, including the node's own
-	QuorumTimeout time.Duration   // how long a write waits for its quorum
+	Index     int             // position in the cluster, from 0
+	Addresses []string        // of all nodes by index; the adapter adds the port unless there is one
+	Dir       string          // the node's own data directory
+	HasRun    bool            // it has been started before, so it may have data; only for Command and Ready
+	Wrote     <-chan struct{} // gets a value after the node has written output; only for Ready
+	// Remote means that the node runs on another host. Its lab then copies Dir, and finds the program and the user (USER, if the command
+	// has a Credential) there.
+	Remote        bool
+	Quorum        int           // copies per acknowledged write, including the node's own
+	QuorumTimeout time.Duration // how long a write waits for its quorum
 }
 
 // Address returns the node's own address.

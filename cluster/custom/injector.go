@@ -104,11 +104,16 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 		on.variables.PID = slices.Min(pids)
 	}
 	w := history.FaultWindow{Nodes: []int{node.Number}}
+	if t.Guard != nil && on.Heal.Command != "" {
+		if on.forget, err = t.Guard(ctx, node.Number, i.service.nodeCommand(on.Heal.Command, on.variables)); err != nil {
+			return nil, err
+		}
+	}
 	if err := on.do(ctx, "inject", on.Inject); err != nil {
 		if on.hasExited() {
 			err = fmt.Errorf("%w: %w", err, fault.ErrNodeExited)
 		}
-		return nil, t.Abort(ctx, w.Nodes, err, on.undo)
+		return nil, t.Abort(ctx, w.Nodes, err, func(ctx context.Context) error { return on.release(ctx, on.undo(ctx)) })
 	}
 	began := time.Now()
 	heal := on.heal
@@ -117,7 +122,15 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	} else {
 		w.Effective, w.Facts = true, map[string]int64{"evidence_after_ms": time.Since(began).Milliseconds()}
 	}
-	return t.Active(w, heal), nil
+	return t.Active(w, func(ctx context.Context, w *history.FaultWindow) error { return on.release(ctx, heal(ctx, w)) }), nil
+}
+
+// release takes the heal command from the node's host, unless healing has failed.
+func (n *nodeSteps) release(ctx context.Context, healErr error) error {
+	if n.forget == nil || healErr != nil && !errors.Is(healErr, fault.ErrNodeExited) {
+		return healErr
+	}
+	return cmp.Or(n.forget(ctx), healErr)
 }
 
 // nodeSteps runs the steps of a fault on one node.
@@ -127,6 +140,7 @@ type nodeSteps struct {
 	node      fault.Node
 	variables variables
 	run       cluster.RunFunc
+	forget    func(context.Context) error // nil unless the host holds the heal command
 }
 
 func (n *nodeSteps) hasExited() bool {

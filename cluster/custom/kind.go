@@ -27,6 +27,7 @@ func (d *Definition) Kind() system.Kind {
 			Nodes: c.Nodes, Writes: c.Writes, Concurrency: c.Concurrency, Rate: c.Rate, Faults: c.Faults, Cycles: c.Cycles, Parallel: c.Parallel,
 			Reuse: c.Reuse,
 		},
+		Port:            d.portOf,
 		Roles:           d.roles,
 		Settings:        d.settings(),
 		Capabilities:    []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests},

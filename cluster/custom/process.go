@@ -31,6 +31,9 @@ func (d *Definition) command(text string, v variables) *exec.Cmd {
 // nodeCommand returns a command with the folder and the environment of a node.
 func (d *Definition) nodeCommand(text string, v variables) *exec.Cmd {
 	cmd := d.command(text, v)
+	if v.isRemote && len(cmd.Args) > 0 {
+		cmd.Err = nil // the program and its interpreter must be on the other host
+	}
 	if all, err := words(text, v); err == nil && d.isRemote(v.Node) { // its host looks for the program
 		cmd = &exec.Cmd{Path: all[0], Args: all}
 	}

@@ -23,6 +23,10 @@ func (d *Definition) setUser(cmd *exec.Cmd, v variables) error {
 	if node.User == "" {
 		return nil
 	}
+	if v.isRemote {
+		cmd.Env, cmd.SysProcAttr = append([]string{"USER=" + node.User}, cmd.Env...), &syscall.SysProcAttr{Credential: &syscall.Credential{}}
+		return nil
+	}
 	account, ids, err := findUser(node.User)
 	if err != nil {
 		return fmt.Errorf("%s.user: %w", path, err)

@@ -57,6 +57,8 @@ type variables struct {
 	Offset int    // number of rows on earlier pages
 	Page   int    // from 1
 
+	isRemote bool // the node runs on another host
+
 	unescaped map[string]string // by the escaped texts; see encodeBase64
 	escape    func(string) string
 }
@@ -69,6 +71,7 @@ func (l list) String() string { return strings.Join(l, ",") }
 func (d *Definition) variables(n cluster.NodeConfig) variables {
 	v := variables{
 		Node: n.Index, Port: d.portOf(n.Index), Dir: n.Dir, Ports: d.ports(n.Index), Vars: valuesOf(d.Vars), Folder: d.folder, FirstStart: !n.HasRun,
+		isRemote: n.Remote,
 	}
 	for i := range n.Addresses {
 		v.Nodes, v.Hosts = append(v.Nodes, d.address(n, i)), append(v.Hosts, hostOf(n.Addresses[i]))
@@ -166,7 +169,9 @@ func (v variables) suggestVariable(unknown string) string {
 func fieldsOf[T any]() (names []string) {
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[T]()) {
 		if field.IsExported() {
-			names = append(names, "."+field.Name)
+			if field.IsExported() {
+				names = append(names, "."+field.Name)
+			}
 		}
 	}
 	return names

@@ -22,6 +22,10 @@ type Kind struct {
 	// Attached is the number of nodes if they run already and belong to someone else, or else 0. Cluster.Start then only finds their
 	// processes, and Cluster.Close starts those that do not run.
 	Attached int
+	// Machines is the number of hosts if the nodes use their ports, or else 0. Such a lab runs one cluster at a time.
+	Machines int
+	// CheckNodes returns an error if the lab has no room for a cluster of this size. It may be nil.
+	CheckNodes func(nodes int) error
 	// Check returns an error if the lab cannot be used. It leaves nothing behind, and may be nil.
 	Check func(ctx context.Context) error
 	// Open returns a lab for clusters of one size. It runs in the process that runs the cycles.
@@ -37,6 +41,7 @@ const (
 	Links          Capability = "drop and delay packets between nodes"
 	Connections    Capability = "intercept connections between nodes"
 	Commands       Capability = "run commands beside nodes"
+	Programs       Capability = "replace the programs of nodes" // WrapCommand may change the path and the arguments
 	LocalFiles     Capability = "change the files of nodes"     // their directories are on this host, and disposable
 	LocalProcesses Capability = "change the processes of nodes" // they are on this host, and the lab starts them
 )
@@ -49,7 +54,8 @@ type Lab interface {
 	// Network returns nil if the lab has neither Links nor Connections.
 	Network() Network
 
-	// Isolate cuts a stopped node off from the others, so that it can be started and read on its own. Clients still reach it.
+	// Isolate cuts a stopped node off from the others, so that it can be started and read on its own. Clients still reach it. After
+	// errors.ErrUnsupported, the node starts connected.
 	Isolate(node int) error
 
 	// Rejoin ends an isolation. It does nothing if there is none.
@@ -81,7 +87,7 @@ type Cluster interface {
 type Node interface {
 	Config() cluster.NodeConfig
 
-	// WrapCommand adds a function that changes the command of every start. It needs LocalProcesses.
+	// WrapCommand adds a function that changes the command of every start. It needs LocalProcesses or Programs.
 	WrapCommand(change func(*exec.Cmd) error)
 
 	// Start starts the node on the data that it has, and returns once it is ready.

@@ -5,13 +5,14 @@ import "time"
 // HostQueue delays the packets that an NFQUEUE rule sends to it, outside a sandbox.
 type HostQueue struct{ queue *delayQueue }
 
-// OpenHostQueue opens a queue in the network of this process. It fails if another program has the number.
-func OpenHostQueue(number uint16, delay, jitter time.Duration) (*HostQueue, error) {
-	queue, err := openDelayQueue(number, 0)
+// OpenHostQueue opens a queue in the network of this process. It fails if another program has the number. With a rate
+// in bits per second, it throttles the IPv4 packets of each sender instead.
+func OpenHostQueue(number uint16, delay, jitter time.Duration, rate int64) (*HostQueue, error) {
+	queue, err := openDelayQueue(number, rate)
 	if err != nil {
 		return nil, err
 	}
-	queue.start(effect{delay: delay, jitter: jitter})
+	queue.start(effect{delay: delay, jitter: jitter, rate: rate})
 	return &HostQueue{queue}, nil
 }
 

@@ -27,6 +27,9 @@ type Target struct {
 	Server  cluster.Server       // the adapter of the system
 	// Run runs a command on the host of a node and in its network, and waits for its end. It needs lab.Commands.
 	Run func(ctx context.Context, node int, cmd *exec.Cmd) error
+	// Guard has the host of a node run a command if chaosctl ends before forget is called. Call it before a command changes the
+	// host. It is nil in labs that end with chaosctl.
+	Guard func(ctx context.Context, node int, undo *exec.Cmd) (forget func(context.Context) error, err error)
 	// Start is called by Node.Start. It needs lab.Signals.
 	Start func(ctx context.Context, node int) error
 	Pacer Pacer // only for a fault with Spec.Steps

@@ -64,6 +64,9 @@ type Info struct {
 	WorkDir      string       // for files that end with the session
 }
 
+// IsThisHost reports whether the agent shares the network of the caller.
+func (i Info) IsThisHost() bool { return i.Identity == journal.ThisHost() }
+
 // Agent is a session on one host. It is safe for concurrent use. The errors of its methods name the host.
 type Agent struct {
 	Info

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/agent/filetree"
 	"chaosctl/internal/agent/firewall"
 	"chaosctl/internal/sshconn"
 )
@@ -43,7 +44,7 @@ const stallTimeout = 30 * time.Second
 var errDamagedCopy = errors.New("its copy of chaosctl differs")
 
 // connect returns errors of one line that name the host.
-func connect(ctx context.Context, host string, o Options, self file) (*Agent, error) {
+func connect(ctx context.Context, host string, o Options, self File) (*Agent, error) {
 	if _, err := sshconn.ParseDestination(host); err != nil {
 		return nil, err
 	}
@@ -73,7 +74,7 @@ func connect(ctx context.Context, host string, o Options, self file) (*Agent, er
 // bootstrap starts an agent in an SSH session.
 type bootstrap struct {
 	client   *ssh.Client
-	self     file
+	self     File
 	settings settings
 	progress func()
 
@@ -178,7 +179,7 @@ func (b *bootstrap) send(in io.Writer) error {
 	}
 	defer self.Close()
 	for err == nil { // until the end of the file, or of a script that then says why
-		_, err = io.CopyN(in, self, chunkSize)
+		_, err = io.CopyN(in, self, filetree.BatchSize)
 		b.progress()
 	}
 	return nil

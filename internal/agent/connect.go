@@ -78,7 +78,7 @@ func RemoteAll(ctx context.Context, hosts []string, o Options) ([]*Agent, error)
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
-	self, err := describeFile("/proc/self/exe")
+	self, err := DescribeFile("/proc/self/exe")
 	if err != nil {
 		return nil, err
 	}

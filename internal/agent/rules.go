@@ -111,9 +111,9 @@ func (s *server) impair(_ context.Context, r Rule) (number int, err error) {
 		return 0, err
 	}
 	var queue uint16
-	for attempt := 0; r.Delay > 0 && i.queue == nil && attempt < queueAttempts; attempt++ {
+	for attempt := 0; r.IsQueued() && i.queue == nil && attempt < queueAttempts; attempt++ {
 		queue = firstQueue + rand.N[uint16](firstQueue)
-		i.queue, err = sandbox.OpenHostQueue(queue, r.Delay, r.Jitter)
+		i.queue, err = sandbox.OpenHostQueue(queue, r.Delay, r.Jitter, r.Rate)
 	}
 	if err == nil {
 		err = s.firewall().Install(i.chain, r, s.Control, queue)

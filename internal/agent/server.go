@@ -22,6 +22,7 @@ import (
 	"chaosctl/internal/agent/firewall"
 	"chaosctl/internal/agent/journal"
 	"chaosctl/internal/agent/procs"
+	"chaosctl/internal/agent/supervisor"
 	"chaosctl/internal/agent/wire"
 	"chaosctl/internal/child"
 )
@@ -52,6 +53,7 @@ const (
 // server is the side of a session on the host.
 type server struct {
 	settings
+	hash     string // of this executable
 	journal  *journal.Journal
 	guardian atomic.Pointer[guardian] // nil before the session has begun
 	starter  procs.Starter
@@ -61,11 +63,13 @@ type server struct {
 	mu          sync.Mutex           // guards the fields below
 	stopped     map[ProcessID]string // the entry that continues each
 	impairments map[int]*impairment
+	nodes       map[int]*supervisor.Node
+	reservation net.Listener // nil unless the host is reserved
 }
 
 // serve is the agent. The caller starts it, and talks to it on stdin and stdout.
 func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
-	self, err := describeFile("/proc/self/exe")
+	self, err := DescribeFile("/proc/self/exe")
 	if err != nil {
 		return err
 	}
@@ -73,7 +77,7 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	if err := errors.Join(os.Chdir("/"), os.Setenv("PATH", child.SearchPath(os.Getenv("PATH")))); err != nil {
 		return err
 	}
-	s := &server{stopped: map[ProcessID]string{}, impairments: map[int]*impairment{}}
+	s := &server{stopped: map[ProcessID]string{}, impairments: map[int]*impairment{}, nodes: map[int]*supervisor.Node{}, hash: self.Hash}
 	s.heal = sync.OnceValue(s.healSession)
 	h := wire.Handlers{}
 	opBegin.Handle(h, s.begin)
@@ -83,6 +87,9 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	s.handleRules(h)
 	s.handleJournal(h)
 	s.handleServices(h)
+	s.handleFiles(h)
+	s.handlePrograms(h)
+	s.handleNodes(h)
 	fmt.Fprintln(out, marker+"ready", self.Hash)
 	renew := func() { s.guardian.Load().renew() }
 	wire.Serve(ctx, in, out, h, renew)
@@ -114,11 +121,13 @@ func (s *server) begin(_ context.Context, given settings) (info Info, err error)
 		return info, err
 	}
 	s.guardian.Store(g)
+	s.markUsed(s.hash)
+	s.removeOldPrograms()
 	var name unix.Utsname
 	_ = unix.Uname(&name) // it fails only for an invalid pointer
 	info = Info{
 		Identity: s.journal.Host, Architecture: runtime.GOARCH, Kernel: unix.ByteSliceToString(name.Release[:]), IsRoot: os.Geteuid() == 0,
-		WorkDir: filepath.Join(s.journal.Dir, "work"),
+		WorkDir: s.workDir(),
 	}
 	addresses, _ := net.InterfaceAddrs() // the caller can name one
 	for _, address := range addresses {
@@ -141,5 +150,10 @@ func (s *server) healSession() error {
 	s.releaseQueues()
 	_, err := s.journal.Heal(s.startDetached)
 	s.guardian.Load().dismiss(err == nil)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.reservation != nil {
+		_ = s.reservation.Close() // before the caller starts another session
+	}
 	return err
 }

@@ -63,6 +63,13 @@ type Request struct {
 
 	Confirmed bool
 
+	Hosts      []string
+	SSHConfig  string
+	SSHKeys    []string
+	KnownHosts string
+	Lease      time.Duration
+	HostDir    string
+
 	Out string
 	ID  string
 
@@ -136,6 +143,13 @@ func (q Request) Resolve(base engine.Registry) (c engine.Campaign, r engine.Regi
 	if q.NextProgram != "" {
 		c.NextBinary = FindProgram(q.NextProgram, "")
 	}
+	if c.Agents, err = q.AgentOptions(); err != nil {
+		return c, r, err
+	}
+	if c.Hosts = q.Hosts; len(c.Hosts) > 0 && c.Definition == "" { // the lab copies it
+		service, _ := base.System(c.System) // an unknown one is reported below
+		c.Binary = q.findProgram(service)
+	}
 	if r, err = catalog.Extend(base, c); err != nil {
 		return c, r, err
 	}
@@ -146,8 +160,8 @@ func (q Request) Resolve(base engine.Registry) (c engine.Campaign, r engine.Regi
 	if _, err := engine.SystemSettings(service, c.Set); err != nil {
 		return c, r, err
 	}
-	c.Binary = FindProgram(q.Program, service.Program)
-	q = q.withDefaults(service.Campaign)
+	c.Binary = q.findProgram(service)
+	q = q.withDefaults(service.Campaign).onHosts(service.Roles.Size() > 0, q)
 	if c.Reuse = q.Reuse; q.Reuse == 0 && slices.Contains(q.Explicit, "reuse") {
 		return c, r, inputError("--reuse: 0 must be from 1 to %d", engine.MaxReuse)
 	}

@@ -32,6 +32,9 @@ func Extend(r engine.Registry, c engine.Campaign) (engine.Registry, error) {
 			r.Systems[i].Capabilities = append(slices.Clone(s.Capabilities), system.NextProgram)
 		}
 	}
+	if r, err = WithHosts(r, c); err != nil {
+		return r, err
+	}
 	return WithPlugins(r, c.Plugins)
 }
 

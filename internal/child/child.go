@@ -3,6 +3,7 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -61,7 +62,7 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	if o.Sandboxed {
 		c.process, err = sandbox.Start(cmd)
 	} else { // it ends with its stdin, and so gets the time to heal its faults
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+		cmd.Env, cmd.SysProcAttr = append(cmd.Env, loginEnv()...), &syscall.SysProcAttr{Setsid: true}
 		c.process, err = plainProcess{cmd}, cmd.Start()
 	}
 	if err != nil {
@@ -146,6 +147,17 @@ func childEnv() []string {
 		"LC_ALL=C",
 		"GOTRACEBACK=all",
 	}
+}
+
+// loginEnv returns what a child needs to log in to other hosts as the user.
+func loginEnv() []string {
+	env := []string{"CHAOSCTL_USER_HOME=" + cmp.Or(os.Getenv("CHAOSCTL_USER_HOME"), os.Getenv("HOME"))}
+	for _, name := range []string{"USER", "SSH_AUTH_SOCK", "CHAOSCTL_SSH_PASSWORD", "CHAOSCTL_SSH_PASSPHRASE", "CHAOSCTL_SUDO_PASSWORD"} {
+		if value, isSet := os.LookupEnv(name); isSet {
+			env = append(env, name+"="+value)
+		}
+	}
+	return env
 }
 
 // SearchPath adds the sbin folders to a PATH.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"chaosctl/internal/agent"
 	"chaosctl/internal/engine/cycle"
 	"chaosctl/metrics/history"
 )
@@ -29,15 +30,17 @@ type Campaign struct {
 	FaultFiles []FaultFile       `json:"fault_files,omitempty"`
 	Version    string            `json:"system_version,omitempty"` // as the program prints it
 	cycle.Settings
-	FailFast bool     `json:"fail_fast"`
-	StopWhen string   `json:"stop_when,omitempty"` // see metrics.ParseSequentialTest; empty runs every cycle
-	Gates    []string `json:"gates,omitempty"`     // see metrics.ParseGate
-	SeedLoss bool     `json:"seed_loss"`           // first check that the checkers find a loss
-	Attempt  int      `json:"attempt,omitempty"`   // first attempt of each cycle, for a replay; 0 is 1
-	Lab      string   `json:"lab,omitempty"`       // empty for the first one of the registry
-	Checkers []string `json:"checkers,omitempty"`  // by name; empty for the built-in ones
-	Plugins  []Plugin `json:"plugins,omitempty"`
-	Dir      string   `json:"-"` // the campaign's own folder, an absolute path
+	FailFast bool          `json:"fail_fast"`
+	StopWhen string        `json:"stop_when,omitempty"` // see metrics.ParseSequentialTest; empty runs every cycle
+	Gates    []string      `json:"gates,omitempty"`     // see metrics.ParseGate
+	SeedLoss bool          `json:"seed_loss"`           // first check that the checkers find a loss
+	Attempt  int           `json:"attempt,omitempty"`   // first attempt of each cycle, for a replay; 0 is 1
+	Lab      string        `json:"lab,omitempty"`       // empty for the first one of the registry
+	Checkers []string      `json:"checkers,omitempty"`  // by name; empty for the built-in ones
+	Plugins  []Plugin      `json:"plugins,omitempty"`
+	Hosts    []string      `json:"hosts,omitempty"` // of the nodes; none for a lab of the registry
+	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts
+	Dir      string        `json:"-"`               // the campaign's own folder, an absolute path
 }
 
 // Selection names the system of a campaign. The zero value selects the first one of the registry.

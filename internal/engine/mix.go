@@ -44,6 +44,13 @@ func CheckKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) 
 	return CheckSuitable(s, service, place)
 }
 
+func checkRoom(place lab.Kind, nodes int) error {
+	if place.CheckNodes == nil || nodes > MaxNodes {
+		return nil
+	}
+	return place.CheckNodes(nodes)
+}
+
 // Supported returns the schedules that the settings, the system, the lab and its host support, and why the others are left out.
 func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.Settings, service system.Kind, place lab.Kind) (supported []string, leftOut error) {
 	var reasons []error
@@ -60,6 +67,9 @@ func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.
 		}
 		if err == nil {
 			err = s.CheckQuorum(settings.With(s.Options).Quorum)
+		}
+		if err == nil {
+			err = checkRoom(place, settings.With(s.Options).Nodes)
 		}
 		if workload, exists := r.workload(s.Workload); err == nil && s.Workload != "" && exists {
 			err = CheckWorkload(workload, service, service.Program, nil)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"chaosctl/cluster/system"
 )
@@ -23,7 +24,10 @@ func (e *BinaryError) Error() string {
 // Preflight returns every reason why this host cannot run the plan, joined: a *BinaryError, and the errors of the faults and of the
 // lab. It leaves nothing behind.
 func (p *Plan) Preflight(ctx context.Context) error {
-	errs := []error{CheckProgram(p.Service, p.Binary), p.checkNextProgram()}
+	errs := []error{nil, p.checkNextProgram()}
+	if len(p.Hosts) == 0 || filepath.IsAbs(p.Binary) { // otherwise the lab looks for it on the hosts
+		errs[0] = CheckProgram(p.Service, p.Binary)
+	}
 	for _, s := range p.Schedules {
 		errs = append(errs, s.Preflight(ctx, p.Place.Host))
 	}

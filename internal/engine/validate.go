@@ -49,6 +49,7 @@ func (v *validation) settings(p *Plan) {
 	v.inRange("writes", c.Writes, maxWrites)
 	v.inRange("concurrency", c.Concurrency, MaxConcurrency)
 	v.inRange("parallel", c.Parallel, maxParallel)
+	v.check(c.Parallel <= 1 || len(c.Hosts) == 0, "parallel", "hosts run one cluster at a time, because its nodes use their ports")
 	v.inRange("reuse", cmp.Or(c.Reuse, 1), MaxReuse)
 	v.inRange("nodes", c.Nodes, MaxNodes)
 	v.inRange("quorum", c.Quorum, max(c.Nodes, 1))
@@ -99,6 +100,9 @@ func (v *validation) faults(p *Plan, isResolved bool) {
 		settings := p.With(s.Options)
 		if err := CheckSuitable(s, p.Service, p.Place); err != nil && isResolved {
 			v.check(false, "fault", "%v", err)
+		}
+		if err := checkRoom(p.Place, settings.Nodes); err != nil && (i == 0 || s.Nodes > 0) {
+			v.check(false, "hosts", "%v", err)
 		}
 		v.errs = append(v.errs, s.CheckNodes(settings.Nodes), s.CheckQuorum(settings.Quorum))
 		if s.Options != (schedule.Options{}) {

@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/engine"
+	"chaosctl/internal/hostlab"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/site"
@@ -26,6 +27,11 @@ import (
 // Faults returns those of a gate that names none.
 func Faults() []string {
 	return []string{"kill_primary_mid_write", "partition_minority", "drop_random_acks", "clock_skew_peer"}
+}
+
+// FaultsOnHosts returns those of a gate on other hosts that names none. Its lab can neither intercept connections nor skew clocks.
+func FaultsOnHosts() []string {
+	return []string{"kill_primary_mid_write", "partition_minority", "packet_loss", "pause"}
 }
 
 // Program returns the child process that runs a phase.
@@ -134,7 +140,9 @@ func (g Gate) runPhase(ctx context.Context, task phases.Task, stop <-chan struct
 	if task.Phase == phases.MigrationPhase && g.Database != nil {
 		return phases.Migrate(ctx, g.Plan.Binary, filepath.Join(g.Plan.Dir, ".work", "migration"), g.Plan.ID, *g.Database, stop)
 	}
-	task.Binary = g.Plan.Binary
+	if task.Binary = g.Plan.Binary; len(g.Plan.Hosts) > 0 {
+		task.Hosts = &hostlab.Options{Hosts: g.Plan.Hosts, Agents: g.Plan.Agents, Programs: []string{g.Plan.Binary}}
+	}
 	task.LogDir = filepath.Join(g.Plan.Dir, "logs", fmt.Sprintf("phase%d%s", task.Phase, task.Node))
 	result, err := phases.Run(ctx, g.Executable, task, stop)
 	if err == nil && verdictOf(result) == metrics.Pass {

@@ -86,6 +86,9 @@ func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 	m := w.moment
 	t := fault.Target{Primary: m.Primary, Requests: m.Requests, Rand: m.Rand, Elapsed: m.Elapsed, Server: w.harness.server, Run: w.run}
+	if _, ok := w.nodes[0].member.(lab.Guarded); ok {
+		t.Guard = w.guard
+	}
 	t.Start, t.Pacer = w.start, m.Pacer
 	if inner := w.harness.lab.Network(); inner != nil {
 		t.Network = network{Network: inner, witness: w}
@@ -143,6 +146,13 @@ func (w *witness) run(ctx context.Context, node int, cmd *exec.Cmd) error {
 	w.acted = true // commands stay allowed, because an abandoned fault may still heal with them
 	w.mu.Unlock()
 	return w.nodes[node].member.Run(ctx, cmd)
+}
+
+func (w *witness) guard(ctx context.Context, node int, undo *exec.Cmd) (func(context.Context) error, error) {
+	if node < 0 || node >= len(w.nodes) {
+		return nil, fmt.Errorf("node %d is not in a cluster of %d", node, len(w.nodes))
+	}
+	return w.nodes[node].member.(lab.Guarded).Guard(ctx, fmt.Sprintf("heal %s on node %d", w.fault.Spec.Name, node), undo)
 }
 
 // Signal implements lab.Process.

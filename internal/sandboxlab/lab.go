@@ -16,7 +16,7 @@ import (
 func Kind() lab.Kind {
 	return lab.Kind{
 		Name:         "sandbox",
-		Capabilities: []lab.Capability{lab.Signals, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses, lab.Ports, lab.Bandwidth, lab.Names},
+		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses, lab.Ports, lab.Bandwidth, lab.Names},
 		Host:         Host{},
 		Sandboxed:    true,
 		Check:        sandbox.Available,

@@ -34,7 +34,7 @@ type Options struct {
 	Config     string   `json:"config,omitempty"`      // replaces ~/.ssh/config and /etc/ssh/ssh_config
 	Keys       []string `json:"keys,omitempty"`        // files that are tried before those of the configuration
 	KnownHosts string   `json:"known_hosts,omitempty"` // replaces UserKnownHostsFile
-	Home       string   `json:"home,omitempty"`        // the meaning of ~; by default $HOME
+	Home       string   `json:"home,omitempty"`        // the meaning of ~; by default $HOME, which child processes get as $CHAOSCTL_USER_HOME
 
 	// Dial opens the connection to the first host; nil for this machine's network.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error) `json:"-"`
@@ -129,7 +129,7 @@ func (o Options) configure(destination string) (*config, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &config{alias: d.Host, home: cmp.Or(o.Home, os.Getenv("HOME")), localUser: os.Getenv("USER"), values: map[string][]string{}}
+	c := &config{alias: d.Host, home: cmp.Or(o.Home, os.Getenv("CHAOSCTL_USER_HOME"), os.Getenv("HOME")), localUser: os.Getenv("USER"), values: map[string][]string{}}
 	if account, err := user.Current(); err == nil {
 		c.localUser, c.home = account.Username, cmp.Or(c.home, account.HomeDir)
 	}

@@ -2,7 +2,6 @@ package phases
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,8 +10,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/aimemory"
-	"chaosctl/cluster/sandbox"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/engine/cycle"
 	"chaosctl/metrics"
@@ -42,28 +40,21 @@ type federation struct {
 }
 
 func (t Task) runFederation(ctx context.Context) (any, error) {
-	network, err := sandbox.Build(engine.DefaultNodes)
-	if err != nil {
-		return nil, err
-	}
-	system := aimemory.New(aimemory.Options{Binary: t.Binary})
-	defer system.CloseIdle()
-	configs := cycle.NodeConfigs(network, cycle.Settings{
-		Nodes: engine.DefaultNodes, Quorum: engine.DefaultQuorum, QuorumTimeout: quorumTimeout,
-	}, workDir)
-	nodes, err := cluster.New(system, network, configs, cluster.Options{LogDir: t.LogDir})
-	if err != nil {
-		return nil, err
-	}
 	f := &federation{Result: newResult(FederationPhase), Counts: map[string]int{}, MissingAcked: map[string]int{}, missing: map[string][]string{}}
-	if err := start(ctx, nodes); err != nil {
-		f.failOn(err)
-	} else {
-		f.converge(ctx, system, configs, f.write(ctx, system, configs))
-		f.probe(ctx, system, nodes)
-	}
-	f.finish(ctx)
-	return f, errors.Join(nodes.Close(context.WithoutCancel(ctx)), network.Close())
+	settings := cycle.Settings{Nodes: engine.DefaultNodes, Quorum: engine.DefaultQuorum, QuorumTimeout: quorumTimeout}
+	return f, t.withCluster(ctx, settings, func(system cluster.System, nodes lab.Cluster) {
+		var configs []cluster.NodeConfig
+		for _, n := range nodes.Nodes() {
+			configs = append(configs, n.Config())
+		}
+		if err := start(ctx, nodes); err != nil {
+			f.failOn(err)
+		} else {
+			f.converge(ctx, system, configs, f.write(ctx, system, configs))
+			f.probe(ctx, system, nodes)
+		}
+		f.finish(ctx)
+	})
 }
 
 // nodeLabel returns the name of a node in phase files.
@@ -164,7 +155,7 @@ func findMissing(acked map[string]string, rows []cluster.Row) []string {
 }
 
 // probe writes with one peer down, and with both.
-func (f *federation) probe(ctx context.Context, system cluster.System, nodes *cluster.Cluster) {
+func (f *federation) probe(ctx context.Context, system cluster.System, nodes lab.Cluster) {
 	all := nodes.Nodes()
 	for _, p := range []struct {
 		down int

@@ -14,8 +14,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/aimemory"
-	"chaosctl/cluster/sandbox"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/engine/cycle"
 )
 
@@ -42,32 +41,17 @@ type functional struct {
 }
 
 func (t Task) runFunctional(ctx context.Context) (any, error) {
-	network, err := sandbox.Build(1)
-	if err != nil {
-		return nil, err
-	}
-	system := aimemory.New(aimemory.Options{Binary: t.Binary})
-	defer system.CloseIdle()
-	configs := cycle.NodeConfigs(network, cycle.Settings{Nodes: 1, Quorum: 1}, workDir)
-	nodes, err := cluster.New(system, network, configs, cluster.Options{LogDir: t.LogDir})
-	if err != nil {
-		return nil, err
-	}
 	f := &functional{Result: newResult(FunctionalPhase), Node: t.Node}
-	if err := start(ctx, nodes); err != nil {
-		f.failOn(err)
-	} else {
-		command := system.Command(configs[0])
-		f.check(ctx, system, configs[0], program{path: command.Path, env: command.Env, dir: configs[0].Dir})
-	}
-	f.finish(ctx)
-	return f, errors.Join(nodes.Close(context.WithoutCancel(ctx)), network.Close())
-}
-
-func start(ctx context.Context, nodes *cluster.Cluster) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready within %v", readyTimeout))
-	defer cancel()
-	return nodes.Start(ctx)
+	return f, t.withCluster(ctx, cycle.Settings{Nodes: 1, Quorum: 1}, func(system cluster.System, nodes lab.Cluster) {
+		if err := start(ctx, nodes); err != nil {
+			f.failOn(err)
+		} else {
+			node := nodes.Nodes()[0]
+			command := system.Command(node.Config())
+			f.check(ctx, system, node.Config(), program{path: command.Path, env: command.Env, dir: node.Config().Dir, beside: node})
+		}
+		f.finish(ctx)
+	})
 }
 
 // check stores one memory over HTTP and one by the command line, and reads both in every way.
@@ -128,6 +112,9 @@ func (f *functional) checkBackup(ctx context.Context, ai program) {
 	dir := filepath.Join(ai.dir, "backups")
 	_, err := ai.run(ctx, nil, "backup", "--to", dir)
 	f.failOn(err)
+	if mirror, ok := ai.beside.(lab.Mirror); ok {
+		f.failOn(mirror.FetchFiles(ctx))
+	}
 	manifests, _ := filepath.Glob(filepath.Join(dir, "*.manifest.json")) // the pattern is valid
 	snapshots, _ := filepath.Glob(filepath.Join(dir, "*.db"))
 	f.ManifestCount, f.SnapshotCount = len(manifests), len(snapshots)

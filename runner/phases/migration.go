@@ -54,7 +54,7 @@ func (t Task) runMigration(ctx context.Context) (any, error) {
 		m.add(metrics.Error, err.Error())
 	} else {
 		defer server.Stop()
-		m.run(ctx, migrator{program{t.Binary, commandEnv(workDir), workDir}, server.URL("postgres"), namespace})
+		m.run(ctx, migrator{program{path: t.Binary, env: commandEnv(workDir), dir: workDir}, server.URL("postgres"), namespace})
 	}
 	m.finish(ctx)
 	return m, nil
@@ -87,7 +87,7 @@ func Migrate(ctx context.Context, binary, dir, campaign string, db Database, sto
 	m := &migration{Result: newResult(MigrationPhase)}
 	databaseErr := db.Check(ctx)
 	if databaseErr == nil {
-		m.run(ctx, migrator{program{binary, append(commandEnv(dir), db.env...), dir}, db.url, newNamespace(campaign)})
+		m.run(ctx, migrator{program{path: binary, env: append(commandEnv(dir), db.env...), dir: dir}, db.url, newNamespace(campaign)})
 	}
 	if !m.Pass {
 		databaseErr = db.Check(ctx) // the server under test is not to blame if the database has gone

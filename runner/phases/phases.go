@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/child"
+	"chaosctl/internal/hostlab"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -35,6 +36,8 @@ type Task struct {
 	Node   string `json:"node"`    // only for FunctionalPhase
 	Binary string `json:"binary"`  // the server under test, an absolute path
 	LogDir string `json:"log_dir"` // for the output of the nodes, an absolute path
+	// Hosts run the nodes in place of a sandbox; may be nil.
+	Hosts *hostlab.Options `json:"hosts,omitempty"`
 }
 
 // Result is the part of a phase's result that all phases have.
@@ -74,7 +77,7 @@ func (r *Result) finish(ctx context.Context) {
 // Run runs a phase in a new sandbox and returns its result as JSON. The executable is chaosctl. Closing stop ends the phase in good
 // order, the end of ctx at once.
 func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}) (json.RawMessage, error) {
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Command, Sandboxed: true, Stop: stop}, t)
+	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Command, Sandboxed: !t.isOnHosts(), Stop: stop}, t)
 	if err != nil {
 		return nil, fmt.Errorf("start phase %d: %w", t.Phase, err)
 	}
@@ -97,8 +100,10 @@ func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}) (
 // at the end of in or ctx.
 func Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	return child.Serve(ctx, in, out, func(ctx context.Context, t Task, parent *child.Parent) error {
-		if err := sandbox.Enter(); err != nil {
-			return err
+		if !t.isOnHosts() {
+			if err := sandbox.Enter(); err != nil {
+				return err
+			}
 		}
 		result, err := t.run(ctx)
 		if err != nil {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"chaosctl/cluster/lab"
 )
 
 // commandTimeout bounds one command of the server's program, which normally takes milliseconds.
@@ -18,9 +20,10 @@ const commandTimeout = time.Minute
 
 // program runs commands of the server under test.
 type program struct {
-	path string
-	env  []string // selects the database
-	dir  string   // the working directory
+	path   string
+	env    []string // selects the database
+	dir    string   // the working directory
+	beside lab.Node // on whose host it runs; nil for this one
 }
 
 // run runs a command and returns what it prints on stdout.
@@ -32,7 +35,11 @@ func (p program) run(ctx context.Context, stdin io.Reader, args ...string) ([]by
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	if err := cmd.Run(); err != nil {
+	run := cmd.Run
+	if p.beside != nil {
+		run = func() error { return p.beside.Run(ctx, cmd) }
+	}
+	if err := run(); err != nil {
 		err = errors.Join(context.Cause(ctx), err)
 		return stdout.Bytes(), fmt.Errorf("ai-memory %s: %w: %s", commandName(args), err, strings.TrimSpace(stderr.String()))
 	}

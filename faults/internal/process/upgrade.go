@@ -19,7 +19,7 @@ import (
 // Upgrade is a rolling restart after which nodes run the next program, on the data of the first one.
 func Upgrade() fault.Kind {
 	spec := rolloutSpec("upgrade", "restart nodes one after the other with the program of --bin-next")
-	spec.Needs = fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalProcesses}, System: []system.Capability{system.NextProgram}}
+	spec.Needs = fault.Needs{Lab: []lab.Capability{lab.Signals, lab.Programs}, System: []system.Capability{system.NextProgram}}
 	return fault.Kind{Spec: spec, New: func(p *fault.Params) fault.Injector { return upgrade{rollout: readRollout(p)} }}
 }
 

@@ -22,7 +22,7 @@ var chainSyntax = regexp.MustCompile(`(?m)^-N (CHAOSCTL-[0-9a-f]{8}-\d+)-(?:IN|O
 // NewChain returns the chain for a rule. The session has eight hexadecimal digits.
 func NewChain(session string, number int, r Rule) Chain {
 	c := Chain{Name: fmt.Sprintf("CHAOSCTL-%s-%d", session, number), Table: "filter", IPv6: !r.Flows[0].From.Is4()}
-	if r.Delay > 0 || r.Tag {
+	if r.IsQueued() || r.Tag {
 		c.Table = "mangle" // a delayed packet skips the rest of its table, which must not be the host's filter
 	}
 	return c

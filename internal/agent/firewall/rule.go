@@ -29,6 +29,7 @@ type Rule struct {
 	Flows         []Flow
 	Loss          float64       // above 0: the probability with which a packet is dropped
 	Delay, Jitter time.Duration // above 0: packets are delayed instead
+	Rate          int64         // above 0: the IPv4 packets of each sender are delayed to this many bits per second instead
 	Tag           bool          // packets pass, and their connections are tagged with the group; it needs no ports
 }
 
@@ -46,6 +47,9 @@ const (
 
 func tag(group uint32) string { return fmt.Sprintf("%#x/%#x", group<<tagShift&tagMask, tagMask) }
 
+// IsQueued reports whether the packets go through a queue of the agent.
+func (r Rule) IsQueued() bool { return r.Delay > 0 || r.Rate > 0 }
+
 // Check returns an error if the rule could touch more than the ports of nodes.
 func (r Rule) Check(control Control) error {
 	if len(r.Flows) == 0 {
@@ -57,6 +61,8 @@ func (r Rule) Check(control Control) error {
 			return errors.New("a rule needs the addresses of both ends")
 		case f.From.Is4() != r.Flows[0].From.Is4() || f.To.Is4() != f.From.Is4():
 			return fmt.Errorf("a rule cannot mix IPv4 and IPv6, as from %v to %v", f.From, f.To)
+		case r.Rate > 0 && !f.From.Is4():
+			return errors.New("the bandwidth can only be limited for IPv4")
 		case len(f.FromPorts)+len(f.ToPorts) == 0 && !r.Tag:
 			return fmt.Errorf("a rule from %v to %v needs a port", f.From, f.To)
 		case port != 0 && f.Outgoing && slices.Contains(f.FromPorts, port), port != 0 && !f.Outgoing && slices.Contains(f.ToPorts, port):
@@ -75,6 +81,9 @@ func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
 		}
 		for _, match := range f.matches() {
 			lines = append(lines, match+" "+r.target(f, queue))
+			if r.Loss > 0 { // a packet that two flows select gets one chance
+				lines = append(lines, match+" -j RETURN")
+			}
 		}
 	}
 	if len(lines) == 0 || !control.Client.IsValid() || control.Client.Addr().Is4() != r.Flows[0].From.Is4() {
@@ -92,7 +101,7 @@ func (r Rule) target(f Flow, queue uint16) string {
 	switch {
 	case r.Tag:
 		return "-m conntrack --ctdir ORIGINAL -j CONNMARK --set-xmark " + tag(f.Group)
-	case r.Delay > 0:
+	case r.IsQueued():
 		return fmt.Sprint("-j NFQUEUE --queue-bypass --queue-num ", queue) // without the agent, packets pass
 	case r.Loss > 0:
 		return fmt.Sprintf("-m statistic --mode random --probability %.6f -j DROP", r.Loss)

@@ -19,7 +19,7 @@ import (
 // Command is a program to run on a host.
 type Command struct {
 	Args  []string `json:"args"`           // the first is the program: a path, or a name in the PATH
-	Env   []string `json:"env,omitempty"`  // is added to PATH, HOME and LC_ALL=C; a PATH comes before that of the host
+	Env   []string `json:"env,omitempty"`  // is added to PATH and HOME; a PATH comes before that of the host
 	Dir   string   `json:"dir,omitempty"`  // by default /
 	User  string   `json:"user,omitempty"` // a name or a number; by default that of the agent
 	Stdin []byte   `json:"stdin,omitempty"`
@@ -37,7 +37,7 @@ func (c Command) Cmd() *exec.Cmd {
 	}
 	path := os.Getenv("PATH")
 	cmd := &exec.Cmd{Args: c.Args, Dir: cmp.Or(c.Dir, "/"), SysProcAttr: &syscall.SysProcAttr{}, WaitDelay: outputGrace}
-	cmd.Env = []string{"HOME=" + os.Getenv("HOME"), "LC_ALL=C"}
+	cmd.Env = []string{"HOME=" + os.Getenv("HOME")}
 	if c.Stdin != nil {
 		cmd.Stdin = strings.NewReader(string(c.Stdin))
 	}

@@ -56,7 +56,7 @@ func newApp(env Env) *cli.App {
 			env.withPlugins(usesNamedFaults, withDescribedFaults(planCommand)),
 			env.withPlugins(usesFaults, withDescribedFaults(doctorCommand)),
 			env.withPlugins(usesFaults, withDescribedFaults(faultsCommand)),
-			systemsCommand(env), initCommand(env), pluginCommand(env), checkSystemCommand(env), benchCommand(env),
+			healCommand(env), systemsCommand(env), initCommand(env), pluginCommand(env), checkSystemCommand(env), benchCommand(env),
 			selftestCommand(env), manCommand(env), completionsCommand(env), versionCommand(env),
 		},
 	}

@@ -32,6 +32,7 @@ The campaign passes only if every phase ran and passed.
 EXAMPLES
    chaosctl campaign --id release-1.4 --ref v1.4.0
    chaosctl campaign --cycles 5 --fault kill_primary_mid_write --fault pause
+   chaosctl campaign --hosts a,b,c
    chaosctl campaign --postgres postgres://ann@localhost/empty
 
 EXIT STATUS
@@ -52,7 +53,7 @@ func campaignCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagPostgres, DefaultText: "start a server if PostgreSQL is installed", Usage: "migrate to the PostgreSQL database `URL`, which keeps the memories"},
 			&cli.StringSliceFlag{Name: flagFault, DefaultText: "those of ai-memory's own release test", Usage: "inject `FAULT` in phase 4; repeat the flag for more faults; all means every fault"},
 			&cli.IntFlag{Name: flagCycles, Value: engine.DefaultCycles, Usage: "run `N` cycles per fault"},
-		}, campaignFlags(onePerProcessor, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
+		}, hostFlags(hostsOfNodes), campaignFlags(onePerProcessor, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
 		Action: env.campaign,
 	}
 }
@@ -89,7 +90,12 @@ func (env Env) newGate(c *cli.Context) (gate.Gate, error) {
 		return gate.Gate{}, err
 	}
 	if q.System, q.Parallel = catalog.DefaultSystem, c.Int(flagParallel); len(q.Faults) == 0 {
-		q.Faults = gate.Faults()
+		if q.Faults = gate.Faults(); len(q.Hosts) > 0 {
+			q.Faults = gate.FaultsOnHosts()
+		}
+	}
+	if len(q.Hosts) > 0 {
+		q.Nodes, q.Parallel = engine.DefaultNodes, given(c, flagParallel, c.Int)
 	}
 	g := gate.Gate{Executable: env.Executable, Ref: c.String(flagRef)}
 	if g.Plan, err = env.newPlan(c, q); err != nil {

@@ -5,6 +5,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/campaign"
+	"chaosctl/internal/catalog"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/engine/doctor"
 	"chaosctl/reports"
@@ -14,27 +16,45 @@ func doctorCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
 		Usage: "find out which faults this host can inject",
-		Description: `Each fault is injected into idle processes in a sandbox.
+		Description: `Each fault is injected into idle processes in a sandbox, or on the given hosts.
 
 EXAMPLES
    chaosctl doctor
+   chaosctl doctor --hosts a,b,c
    chaosctl doctor --output json
 
 EXIT STATUS
    0 all faults are supported   3 some are not   4 none is   130, 143 interrupted`,
-		Flags:  []cli.Flag{outputFlag(formatText, formatJSON)},
+		Flags:  append(hostFlags("try the faults on `HOSTS` over SSH, such as a,b,admin@c:2222"), outputFlag(formatText, formatJSON)),
 		Action: env.doctor,
 	}
 }
 
 func (env Env) doctor(c *cli.Context) error {
+	q := withHosts(c, campaign.Request{})
+	agents, err := q.AgentOptions()
+	if err != nil {
+		return err
+	}
+	settings := engine.Campaign{Plugins: env.plugins.Usable, Hosts: q.Hosts, Agents: agents}
+	if env.Registry, err = catalog.WithHosts(env.Registry, settings); err != nil {
+		return err
+	}
 	var results []doctor.FaultSupport
-	signal, _ := env.withSignals(c.Context, func(ctx context.Context) error {
-		results = doctor.Run(ctx, env.Executable, env.Registry, engine.Campaign{Plugins: env.plugins.Usable})
+	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
+		if len(q.Hosts) > 0 { // one line says more than a table that repeats it
+			if err := env.Registry.Labs[0].Check(ctx); err != nil {
+				return err
+			}
+		}
+		results = doctor.Run(ctx, env.Executable, env.Registry, settings)
 		return nil
 	})
 	if signal != nil {
 		return interrupted(signal)
+	}
+	if err != nil {
+		return err
 	}
 	for _, broken := range env.brokenFaults() {
 		results = append(results, doctor.FaultSupport{Fault: broken.Plugin.Name, Detail: broken.Error(), Remedy: "run chaosctl plugin test on it"})

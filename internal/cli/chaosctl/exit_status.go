@@ -6,6 +6,7 @@ import (
 	"os"
 	"syscall"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/attach"
@@ -34,6 +35,7 @@ const (
 	codeBadParameter = "E_BAD_PARAMETER"
 	codeFaultRefused = "E_FAULT_UNSUPPORTED"
 	codeNoSandbox    = "E_NO_SANDBOX"
+	codeNoLab        = "E_NO_LAB"
 	codeNoBinary     = "E_NO_BINARY"
 	codePlugin       = "E_PLUGIN"
 	codeNoDatabase   = "E_NO_DATABASE"
@@ -106,6 +108,7 @@ func classify(err error) *failure {
 		combination  *fault.ScheduleError
 		unsupported  *fault.UnsupportedError
 		unavailable  *sandbox.UnavailableError
+		noLab        *lab.UnavailableError
 		binary       *engine.BinaryError
 		program      *plugin.Error
 		unhealthy    *attach.UnhealthyError
@@ -129,6 +132,8 @@ func classify(err error) *failure {
 		return &failure{ExitRefused, codeFaultRefused, err}
 	case errors.As(err, &unavailable):
 		return &failure{ExitRefused, codeNoSandbox, err}
+	case errors.As(err, &noLab):
+		return &failure{ExitRefused, codeNoLab, err}
 	case errors.As(err, &binary):
 		return &failure{ExitRefused, codeNoBinary, err}
 	case errors.As(err, &unhealthy):

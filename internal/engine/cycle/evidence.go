@@ -43,6 +43,9 @@ func (c *cycle) checkIntegrity(ctx context.Context, inspector cluster.Inspector)
 	for i, n := range nodes {
 		checks.Go(func() {
 			if errs[i] = n.Kill(ctx); errs[i] == nil {
+				errs[i] = fetchFiles(context.WithoutCancel(ctx), n)
+			}
+			if errs[i] == nil {
 				problems[i], errs[i] = inspector.Integrity(context.WithoutCancel(ctx), n.Config()) // a large database takes long
 			}
 		})

@@ -112,7 +112,9 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 // restart restarts one node. If the node does not become ready, that is a failure of the system and
 // not an error of the harness.
 func (c *cycle) restart(ctx context.Context, node int) error {
-	if err := c.Lab.Isolate(node); err != nil {
+	if err := c.Lab.Isolate(node); errors.Is(err, errors.ErrUnsupported) {
+		return c.restartTogether(ctx, []int{node})
+	} else if err != nil {
 		return fmt.Errorf("cut off node %d before its restart: %w", node, err)
 	}
 	c.pushCleanup(func(context.Context) error { return c.Lab.Rejoin(node) })

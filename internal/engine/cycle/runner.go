@@ -88,6 +88,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat boo
 	stages, interrupt := context.WithCancelCause(ctx)
 	defer interrupt(nil)
 	c.interrupt = interrupt
+	c.watchLab(stages)
 	c.runStages(stages)
 	_ = c.healLasting(ctx) // for their evidence, if a stage has failed; undoFaults tries again
 	if stages.Err() != nil {
@@ -98,7 +99,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat boo
 	}
 	isRepeated := func(r metrics.Record) bool { return mayRepeat && ctx.Err() == nil && c.needsAttempt(r) }
 	c.undoFaults(ctx)
-	if c.isReusable() {
+	if c.checkLab(); c.isReusable() {
 		result = c.result()
 		if repeat = isRepeated(result.Record); c.stopReason == nil && c.handOver(result.Record, repeat) {
 			_ = os.RemoveAll(c.LogDir(c.number)) // of an earlier attempt; if they stay, they do no harm
@@ -106,6 +107,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat boo
 		}
 	}
 	c.stopCluster(ctx)
+	c.checkLab()
 	result = c.result()
 	c.removeFiles(result.Record.Verdict)
 	if result.StopReason = c.stopReason; c.stopReason != nil && c.stopReason.Code != event.Unhealthy && result.Record.HarnessError == nil {

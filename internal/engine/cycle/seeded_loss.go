@@ -87,6 +87,9 @@ func (c *cycle) removeRow(ctx context.Context, inspector cluster.Inspector, key 
 		return err
 	}
 	killed := c.elapsed()
+	if err := fetchFiles(ctx, node); err != nil {
+		return err
+	}
 	if err := inspector.Remove(ctx, node.Config(), c.history.Namespace, key); err != nil {
 		return fmt.Errorf("seed a loss: %w", err)
 	}

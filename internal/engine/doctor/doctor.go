@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -144,12 +145,19 @@ func Probe(ctx context.Context, r engine.Registry, t Task, parent *child.Parent)
 	if err != nil {
 		return err
 	}
-	opened, err := place.Open(ctx, probeNodes)
+	size, dir := max(probeNodes, place.Machines), probeDir
+	if !place.Sandboxed {
+		if dir, err = os.MkdirTemp("", "chaosctl-probe"); err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+	}
+	opened, err := place.Open(ctx, size)
 	if err != nil {
 		return err
 	}
 	result := event.Event{Type: event.FaultProbed, Fault: f.Name}
-	if window, err := injectIntoIdle(ctx, f, opened); err != nil {
+	if window, err := injectIntoIdle(ctx, f, opened, size, dir); err != nil {
 		result.Error = err.Error()
 	} else {
 		result.FaultWindow = &window

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -22,7 +23,7 @@ import (
 const IdleProgram = "idle-node"
 
 const (
-	idlePort     = "19077"
+	idlePort     = 19077
 	dialInterval = 10 * time.Millisecond
 	dialTimeout  = 20 * time.Millisecond
 )
@@ -44,16 +45,25 @@ func (IdleSystem) Leader(context.Context, []cluster.NodeConfig) (int, error) {
 
 // Command implements cluster.Server.
 func (s IdleSystem) Command(n cluster.NodeConfig) *exec.Cmd {
-	args := []string{net.JoinHostPort(n.Address(), idlePort)}
+	args := []string{idleAddress(n, n.Index, n.Address())}
 	for i, address := range n.Addresses {
 		if s.usesNames {
 			address = history.NodeName(i)
 		}
 		if i != n.Index {
-			args = append(args, net.JoinHostPort(address, idlePort))
+			args = append(args, idleAddress(n, i, address))
 		}
 	}
 	return cluster.Self(IdleProgram, args...)
+}
+
+// idleAddress adds the port of a node. On other hosts, nodes may share an address.
+func idleAddress(n cluster.NodeConfig, node int, host string) string {
+	port := idlePort
+	if n.Remote {
+		port += node
+	}
+	return net.JoinHostPort(host, strconv.Itoa(port))
 }
 
 // Ready implements cluster.Server.
@@ -61,7 +71,7 @@ func (IdleSystem) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	return cluster.Await(ctx, dialInterval, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
-		return cluster.CheckListening(ctx, net.JoinHostPort(n.Address(), idlePort))
+		return cluster.CheckListening(ctx, idleAddress(n, n.Index, n.Address()))
 	})
 }
 

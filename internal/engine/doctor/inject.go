@@ -27,14 +27,14 @@ const (
 const probeDir = "/run/chaosctl-probe"
 
 // injectIntoIdle injects a fault into idle processes, heals it and returns the evidence.
-func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab) (w history.FaultWindow, err error) {
+func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab, size int, dir string) (w history.FaultWindow, err error) {
 	var cleanup []func(context.Context) error
 	defer func() {
 		for _, step := range slices.Backward(cleanup) {
 			err = errors.Join(err, step(context.WithoutCancel(ctx)))
 		}
 	}()
-	nodes, err := l.NewCluster(IdleFor(f), cycle.NodeConfigs(l, cycle.Settings{Nodes: probeNodes, Quorum: cycle.Majority(probeNodes)}, probeDir), "")
+	nodes, err := l.NewCluster(IdleFor(f), cycle.NodeConfigs(l, cycle.Settings{Nodes: size, Quorum: cycle.Majority(size)}, dir), "")
 	if err != nil {
 		return w, err
 	}

@@ -1,4 +1,5 @@
-package cluster
+// Package nodelog keeps the output of a node in a file of bounded size.
+package nodelog
 
 import (
 	"errors"
@@ -10,8 +11,8 @@ import (
 // maxLogSize limits the file with the output of a node. Of more, only the first half of it and the last lines are kept.
 const maxLogSize = 32 << 20
 
-// nodeLog writes the output of all runs of a node to a file.
-type nodeLog struct {
+// Log writes the output of all runs of a node to a file.
+type Log struct {
 	path string // "" if there is no file
 
 	mu   sync.Mutex // guards the fields below
@@ -20,19 +21,23 @@ type nodeLog struct {
 	err  error      // the first failure to write
 }
 
-func openLog(path string) (*nodeLog, error) {
+// Open creates the file. With an empty path, the log keeps nothing.
+func Open(path string) (*Log, error) {
 	if path == "" {
-		return &nodeLog{}, nil
+		return &Log{}, nil
 	}
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, fmt.Errorf("open the log: %w", err)
 	}
-	return &nodeLog{path: path, file: file}, nil
+	return &Log{path: path, file: file}, nil
 }
 
+// Path returns the path of the file, or "" if there is none.
+func (l *Log) Path() string { return l.path }
+
 // Write never fails, because a full disk must not break the node's output pipe.
-func (l *nodeLog) Write(p []byte) (int, error) {
+func (l *Log) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file == nil || l.err != nil {
@@ -55,8 +60,8 @@ func (l *nodeLog) Write(p []byte) (int, error) {
 // omission replaces the lines that a log has lost.
 const omission = "\n[lines omitted: the log became too long]\n"
 
-// close closes the file and returns the first failure to write it.
-func (l *nodeLog) close() error {
+// Close closes the file and returns the first failure to write it.
+func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file == nil {
