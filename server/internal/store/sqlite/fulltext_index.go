@@ -54,8 +54,7 @@ func (w *writer) index(limit int64) error {
 	if w.unindexed() == 0 {
 		return nil
 	}
-	// Without the sync, the memories may be indexed again after a crash.
-	return w.transactUnsynced(func(t *tx) error { return t.index(min(t.indexed+limit, t.lastRowid)) })
+	return w.transact(func(t *tx) error { return t.index(min(t.indexed+limit, t.lastRowid)) })
 }
 
 // index adds the memories up to a rowid to the full-text index.

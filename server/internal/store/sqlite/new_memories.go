@@ -202,9 +202,9 @@ func (t *tx) move(where string, args ...any) error {
 	return t.unstored.err
 }
 
-// moveNew moves the new memories up to a rowid. The disk need not sync: after a crash, they are still in their first table.
+// moveNew moves the new memories up to a rowid.
 func (w *writer) moveNew(rowid int64) error {
-	return w.transactUnsynced(func(t *tx) error { return t.moveUpto(rowid) })
+	return w.transact(func(t *tx) error { return t.moveUpto(rowid) })
 }
 
 // moveSome moves a number of new memories, or fewer if there are not so many.

@@ -63,10 +63,10 @@ func (w *writer) load() error {
 	return w.recordKinds.load(w.conn)
 }
 
-// Start appends an epoch and returns the state to continue from. The epoch becomes durable with the first change in it.
+// Start appends an epoch and returns the state to continue from.
 func (s *Store) Start(epoch uint64) (start replication.Start, err error) {
 	err = s.writer.betweenTransactions(context.Background(), func(*connection) error {
-		return s.writer.transactUnsynced(func(t *tx) error {
+		return s.writer.transact(func(t *tx) error {
 			start, err = t.startEpoch(epoch)
 			return err
 		})

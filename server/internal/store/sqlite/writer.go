@@ -61,6 +61,8 @@ func newWriter(conn *connection, s *Store, noIndexing bool) (*writer, error) {
 	if err := executeAll(conn.Conn, setWriterCache, setTempStore); err != nil {
 		return nil, err
 	}
+	// The log may end with a transaction whose sync failed, and which only the kernel's cache has. Later ones must not rest on it.
+	_ = execute(conn.Conn, "PRAGMA wal_checkpoint(PASSIVE)") // if the disk still fails, reads must work
 	// The version is read first, so that the writer notices external writes during the load.
 	var err error
 	if w.dataVersion, err = dataVersion(conn); err != nil {
@@ -134,15 +136,8 @@ func (w *writer) loop() {
 	}
 }
 
-// transactUnsynced runs a transaction that a crash of the machine may undo. The next other transaction makes it durable.
-func (w *writer) transactUnsynced(do func(*tx) error) error {
-	if err := execute(w.conn.Conn, "PRAGMA synchronous = NORMAL"); err != nil {
-		return err
-	}
-	err := w.transact(do)
-	return errors.Join(err, execute(w.conn.Conn, "PRAGMA synchronous = FULL"))
-}
-
+// transact syncs every transaction, also one that could be repeated after a crash. A later sync that fails would make the kernel
+// forget unsynced frames, and recovery reads the log only up to such a gap.
 func (w *writer) transact(do func(*tx) error) (err error) {
 	if err := run(w.conn, "BEGIN IMMEDIATE", nil); err != nil {
 		return fmt.Errorf("starting a transaction: %w", err)
