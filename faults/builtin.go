@@ -21,6 +21,7 @@ func Builtin() []Kind {
 	return []Kind{
 		network.Bandwidth(),
 		clock.Skew(),
+		disk.Corrupt(),
 		resource.CPUPressure(),
 		process.CrashLoop(),
 		message.DelayRequests(),

@@ -46,7 +46,7 @@ func TestConformanceInMemory(t *testing.T) {
 // needsProcesses reports whether a fault affects the memory, system calls or disks of nodes, so that only real processes can show
 // its effect.
 func needsProcesses(name string) bool {
-	return strings.HasPrefix(name, "clock_skew") || strings.Contains(name, "disk_") || name == "slow_disk" || name == "power_cut"
+	return strings.HasPrefix(name, "clock_skew") || strings.Contains(name, "disk_") || name == "slow_disk" || name == "power_cut" || name == "corrupt_file"
 }
 
 // needsSandbox reports whether a fault needs more of a lab than the fake has. Package conformance checks it.
@@ -60,6 +60,7 @@ func TestConformanceOnProcesses(t *testing.T) {
 	for _, text := range []string{
 		"clock_skew",
 		"clock_skew(node=1,offset=-1h,drift=100ms)",
+		"corrupt_file",
 		"disk_error",
 		"disk_error(operation=write,node=1)",
 		"disk_full",

@@ -52,7 +52,7 @@ func exercises(h *history.History, findings []Finding) map[string]Exercise {
 		case f.Guarantee == "", isKnown && !isPromised, all[f.Guarantee] == Exercised:
 		case f.Gating && (f.Verdict == Pass || f.Verdict == Fail):
 			all[f.Guarantee] = Exercised
-		case f.Guarantee == catchesUp, remedy(f.Guarantee) == "", f.Guarantee == durable && h.Expectations.Family == history.Queues:
+		case promised.DetectsCorruption && h.HasLostAllCopies(), f.Guarantee == catchesUp, remedy(f.Guarantee) == "", f.Guarantee == durable && h.Expectations.Family == history.Queues:
 			all[f.Guarantee] = Untested
 		case !f.Gating && (f.Guarantee == "converges" || f.Verdict == Fail): // the faults went beyond the promise
 			all[f.Guarantee] = Untested

@@ -34,7 +34,11 @@ func MeasureFaultCoverage(h *history.History) FaultCoverage {
 				midWrite = midWrite || op.Outcome == history.Unknown && op.Code == 0 && slices.Contains(w.Nodes, op.Node)
 			}
 			contained = contained || op.ContainedIn(w.ActiveFrom, w.HealStarted)
-			overlapping = overlapping || op.Overlaps(w.ActiveFrom, w.HealStarted)
+			from := w.ActiveFrom
+			if w.Disk == history.DiskCorrupt { // the clients may finish while the files of the killed node are searched
+				from = w.InjectStarted
+			}
+			overlapping = overlapping || op.Overlaps(from, w.HealStarted)
 		}
 		c.InFlight += countIf(inFlight)
 		c.MidWrite += countIf(midWrite)

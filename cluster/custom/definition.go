@@ -92,6 +92,8 @@ type Guarantees struct {
 	ReadYourWrites bool   `yaml:"read_your_writes"` // a client finds its own writes on every node
 	StaleReads     bool   `yaml:"stale_reads"`      // a node may answer a read before its copy has a write that it acknowledged
 
+	DetectsCorruption bool `yaml:"detects_corruption"` // a node with damaged files never shows wrong data
+
 	Delivery   string        `yaml:"delivery"`   // of a service with queues: at-least-once, exactly-once or best-effort
 	Ordered    bool          `yaml:"ordered"`    // the messages of each producer are first delivered in their order
 	Redelivery time.Duration `yaml:"redelivery"` // the time within which a message without an acknowledgement is available again

@@ -21,6 +21,7 @@ func (d *Definition) Kind() system.Kind {
 				Durable: true, Convergent: true, CatchesUp: isTrue(g.CatchesUp), Bounded: true, ReadYourWrites: g.ReadYourWrites,
 				Linearizable: g.Consistency == Linearizable, Unsynced: !isTrue(g.Synced), ManualFailover: !g.Failover,
 				AtLeastOnce: g.Delivery == atLeastOnce, ExactlyOnce: g.Delivery == exactlyOnce, Ordered: g.Ordered, StaleReads: g.StaleReads,
+				DetectsCorruption: g.DetectsCorruption,
 			},
 		},
 		Campaign: system.Campaign{

@@ -7,20 +7,22 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
-	"chaosctl/faults/internal/diskcalls"
-	"chaosctl/faults/internal/loopdisk"
+	"chaosctl/internal/simdisk"
+	"chaosctl/internal/simdisk/drive"
+	"chaosctl/metrics/history"
 )
 
 // Shared holds the disks and filters that several faults of one cycle use, and knows what was done with them. The zero value is
 // ready for use.
 type Shared struct {
+	rack    *simdisk.Rack
 	disks   map[int]*Disk       // by node
 	filters map[int]*DiskFilter // by node
 }
@@ -43,24 +45,35 @@ func (s *Shared) FailingRules(node int) int {
 
 // Disk is a file system on the directory of a node, whose power can be cut.
 type Disk struct {
-	disk *loopdisk.Disk
+	disk *simdisk.Disk
 	dir  string
 	cuts atomic.Int64
 }
 
-// Disks gives each wanted node a disk of its own, and returns the disks by node. That needs root, loop devices, mkfs.ext4 and
-// lab.LocalFiles.
+// DiskProgram returns the program that simulates the drives of Disks.
+func DiskProgram() cluster.Program { return simdisk.Program() }
+
+// CheckSimulatedDisks returns why Disks cannot have simulated drives on this host, or nil.
+func CheckSimulatedDisks(ctx context.Context) error { return simdisk.CheckSimulation(ctx) }
+
+// Disks gives each wanted node a disk of its own, and returns the disks by node. That needs root, loop devices, mkfs.ext4,
+// lab.LocalFiles, and DiskProgram among the Programs of the Kind. Without simulated drives, the disks have no write cache.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
-	if s.Shared.disks == nil {
-		s.Shared.disks = map[int]*Disk{}
+	if s.Shared.rack == nil {
+		rack, err := simdisk.NewRack(ctx)
+		if err != nil {
+			return nil, err
+		}
+		s.Shared.rack, s.Shared.disks = rack, map[int]*Disk{}
+		s.Cleanup(func(context.Context) error { rack.Close(); return nil })
 	}
-	created := make([]*loopdisk.Disk, len(s.Nodes))
+	created := make([]*simdisk.Disk, len(s.Nodes))
 	group, limited := errgroup.WithContext(ctx)
 	for i, node := range s.Nodes {
 		if s.Shared.disks[i] == nil && wanted(i) {
 			group.Go(func() (err error) {
 				if err = os.MkdirAll(node.Dir, 0o755); err == nil {
-					created[i], err = loopdisk.Create(limited, node.Dir)
+					created[i], err = s.Shared.rack.Create(limited, node.Dir)
 				}
 				return err
 			})
@@ -71,26 +84,109 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 	for i, disk := range created {
 		if disk != nil {
 			s.Shared.disks[i] = &Disk{disk: disk, dir: s.Nodes[i].Dir}
-			s.Cleanup(disk.Close)
+			s.Cleanup(func(context.Context) error { return disk.Close() })
 		}
 		disks[i] = s.Shared.disks[i]
 	}
 	return disks, err
 }
 
-// CutPower cuts the power of a disk whose node has ended, and turns it on again. It reports whether a file that was not synced
-// is lost. The end of ctx does not interrupt it.
-func (d *Disk) CutPower(ctx context.Context) (lost bool, err error) {
-	ctx, cancel := healContext(ctx)
-	defer cancel()
+// Fill takes all free space of the disk, until the filler is closed. It returns how much that is.
+func (d *Disk) Fill() (filler io.Closer, bytes int64, err error) { return d.disk.Fill() }
+
+// HasAborted reports whether the file system has given up after an error. Only a power cut brings it back.
+func (d *Disk) HasAborted() bool { return d.disk.HasAborted() }
+
+// flushWait is how long a torn power cut waits for a flush. Between flushes, the cache of a drive is usually empty.
+const flushWait = 50 * time.Millisecond
+
+// CutPower cuts the power of nodes at the same time, and returns the evidence once their disks, which are given by node, are back.
+// They have lost everything that was not flushed. If they are torn, a random part of those sectors survives.
+func (t Target) CutPower(ctx context.Context, disks []*Disk, torn bool, nodes ...int) (history.FaultWindow, error) {
+	var loss drive.Loss
+	thaw := func() {
+		for _, node := range nodes {
+			_ = disks[node].disk.Thaw() // if the server of the drives has ended, no request waits
+		}
+	}
+	err := t.freeze(disks, torn, nodes, &loss)
+	if err != nil {
+		thaw()
+		return history.FaultWindow{}, err
+	}
+	w, err := t.kill(ctx, nodes, thaw)
+	if err != nil {
+		return w, err
+	}
+	var group errgroup.Group
+	lost := make([]bool, len(w.Nodes))
+	for i, node := range w.Nodes {
+		group.Go(func() (err error) {
+			lost[i], err = disks[node].restore()
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return w, &UnhealedError{Nodes: w.Nodes, Err: err}
+	}
+	if slices.Contains(lost, false) {
+		w.Effective, w.Reason = false, "a file that was never synced survived the power cut"
+	}
+	w.Facts[history.DisksCut] = int64(len(w.Nodes))
+	if disks[nodes[0]].disk.IsSimulated() {
+		w.Facts["cached_sectors_lost"], w.Facts["cached_sectors_kept"] = int64(loss.Lost), int64(loss.Kept)
+	} else {
+		w.Limit = "the disks had no write cache, which needs " + simdisk.FUSEDevice + ": writes with O_DIRECT survive without a flush"
+	}
+	return w, nil
+}
+
+func (t Target) freeze(disks []*Disk, torn bool, nodes []int, total *drive.Loss) error {
+	for _, node := range nodes {
+		if torn {
+			disks[node].disk.StartWriteBack()
+			if err := disks[node].disk.Arm(); err != nil {
+				return err
+			}
+		}
+	}
+	deadline := time.Now().Add(flushWait)
+	for _, node := range nodes {
+		tear := drive.Tear{IsTorn: torn}
+		if torn {
+			tear.Seed = t.Rand.Uint64()
+		}
+		loss, err := disks[node].disk.Freeze(time.Until(deadline), tear)
+		if err != nil {
+			return err
+		}
+		total.Kept, total.Lost = total.Kept+loss.Kept, total.Lost+loss.Lost
+	}
+	return nil
+}
+
+// Remount brings back a disk that has aborted. It kills the node, unless that has ended, and loses what was not flushed.
+func (d *Disk) Remount(ctx context.Context, n Node) error {
+	if _, err := n.Kill(ctx); err != nil && !errors.Is(err, ErrNodeExited) {
+		return err
+	}
+	if _, err := d.disk.Freeze(0, drive.Tear{}); err != nil {
+		return err
+	}
+	if err := errors.Join(d.disk.Thaw(), d.disk.Restore()); err != nil {
+		return err
+	}
+	d.cuts.Add(1)
+	return nil
+}
+
+// restore mounts the disk of a node that has ended as the power cut has left it. It reports whether a file that was not synced is lost.
+func (d *Disk) restore() (lost bool, err error) {
 	unsynced := filepath.Join(d.dir, ".unsynced")
-	if err := os.WriteFile(unsynced, []byte("lost without power"), 0o600); err != nil {
+	if err := os.WriteFile(unsynced, nil, 0o600); err != nil && !d.disk.IsSimulated() { // another fault may have broken the disk
 		return false, err
 	}
-	if err := d.disk.CutPower(); err != nil {
-		return false, err
-	}
-	if err := d.disk.Restore(ctx); err != nil {
+	if err := d.disk.Restore(); err != nil {
 		return false, err
 	}
 	if _, err := os.Stat(unsynced); !errors.Is(err, fs.ErrNotExist) {
@@ -98,64 +194,4 @@ func (d *Disk) CutPower(ctx context.Context) (lost bool, err error) {
 	}
 	d.cuts.Add(1)
 	return true, nil
-}
-
-// DiskOperation is a group of system calls on the files of a node.
-type DiskOperation string
-
-// The operations on a disk. Writes through mmap and io_uring are none of them.
-const (
-	Fsync DiskOperation = diskcalls.Fsync
-	Write DiskOperation = diskcalls.Write
-)
-
-// DiskFilter makes operations on the disk of one node fail or wait.
-type DiskFilter struct {
-	calls        *diskcalls.Filter
-	failingRules atomic.Int64
-}
-
-// DiskRule says which operations a DiskFilter affects, and how.
-type DiskRule struct {
-	Operation DiskOperation
-	First     int           // the first operation that is affected, from 1
-	Count     int           // how many are affected; 0 for all
-	Errno     syscall.Errno // with which they fail; 0 if they succeed
-	Delay     time.Duration // how long they wait, at most until the rule is removed
-}
-
-// DiskFilter returns the filter of a node, which from now on also sees an operation. That needs lab.LocalProcesses, and
-// FilterProgram among the Programs of the Kind.
-func (s Setup) DiskFilter(node int, operation DiskOperation) *DiskFilter {
-	if s.Shared.filters == nil {
-		s.Shared.filters = map[int]*DiskFilter{}
-	}
-	f := s.Shared.filters[node]
-	if f == nil {
-		f = &DiskFilter{calls: diskcalls.New(s.Nodes[node].Dir)}
-		s.Shared.filters[node] = f
-		s.Nodes[node].WrapCommand(f.calls.Wrap)
-		s.Cleanup(func(context.Context) error { f.calls.Close(); return nil })
-	}
-	f.calls.Include(string(operation))
-	return f
-}
-
-// Apply replaces the rule of the filter. The function remove ends it, and returns how many operations there were, and how many
-// of them it affected.
-func (f *DiskFilter) Apply(r DiskRule) (remove func() (seen, affected int)) {
-	if r.Errno != 0 {
-		f.failingRules.Add(1)
-	}
-	return f.calls.Apply(diskcalls.Rule{Operation: string(r.Operation), First: r.First, Count: r.Count, Errno: r.Errno, Delay: r.Delay})
-}
-
-// FilterProgram returns the program that starts a node with a DiskFilter.
-func FilterProgram() cluster.Program {
-	return cluster.Program{Name: diskcalls.Command, Main: func(_ context.Context, args []string, _ io.Reader, _ io.Writer) error {
-		if len(args) > 0 && args[0] == "--" {
-			args = args[1:]
-		}
-		return diskcalls.Exec(args)
-	}}
 }

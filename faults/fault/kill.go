@@ -14,6 +14,11 @@ import (
 // Kill kills nodes at the same time and returns the evidence once they have ended. It leaves out nodes that it could not
 // kill, for example because they crashed on their own just before, unless it killed none.
 func (t Target) Kill(ctx context.Context, nodes ...int) (history.FaultWindow, error) {
+	return t.kill(ctx, nodes, func() {})
+}
+
+// kill calls a function between the last signal and the ends of the nodes.
+func (t Target) kill(ctx context.Context, nodes []int, signalled func()) (history.FaultWindow, error) {
 	if len(nodes) == 0 {
 		return history.FaultWindow{}, ErrNodeExited
 	}
@@ -35,6 +40,7 @@ func (t Target) Kill(ctx context.Context, nodes ...int) (history.FaultWindow, er
 			ends.Go(func() { errs[i] = n.awaitExit(ctx) })
 		}
 	}
+	signalled()
 	ends.Wait()
 	err := errors.Join(errs...)
 	killed := slices.Index(errs, nil)

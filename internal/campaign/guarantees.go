@@ -25,6 +25,7 @@ func guarantees() []guarantee {
 		{"at-least-once", func(g *history.Guarantees) { g.AtLeastOnce = true }},
 		{"exactly-once", func(g *history.Guarantees) { g.ExactlyOnce = true }},
 		{"ordered", func(g *history.Guarantees) { g.Ordered = true }},
+		{"detects-corruption", func(g *history.Guarantees) { g.DetectsCorruption = true }},
 		{"unsynced", func(g *history.Guarantees) { g.Unsynced = true }},
 		{"manual-failover", func(g *history.Guarantees) { g.ManualFailover = true }},
 		{"stale-reads", func(g *history.Guarantees) { g.StaleReads = true }},

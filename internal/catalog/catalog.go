@@ -18,6 +18,7 @@ import (
 	"chaosctl/internal/child"
 	"chaosctl/internal/conformance"
 	"chaosctl/internal/engine"
+	"chaosctl/internal/engine/crashpoints"
 	"chaosctl/internal/engine/doctor"
 	"chaosctl/internal/engine/faultfree"
 	"chaosctl/internal/engine/hold"
@@ -57,9 +58,11 @@ func Builtin() engine.Registry {
 // Programs returns every child process of an executable with this registry.
 func Programs(r engine.Registry) []cluster.Program {
 	extend := func(c engine.Campaign) (engine.Registry, error) { return Extend(r, c) }
-	shards := engine.ServeShards(func(c engine.Campaign) (*engine.Plan, error) { return Plan(r, c) })
+	plan := func(c engine.Campaign) (*engine.Plan, error) { return Plan(r, c) }
+	shards := engine.ServeShards(plan)
 	programs := slices.Concat([]cluster.Program{shards, engine.ServeVersion(), plugin.Supervisor(), faultfree.Serve(extend), hold.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	programs = append(programs, agent.Programs()...)
+	programs = append(programs, crashpoints.Serve(plan))
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/programs"
 )
 
 // Exit statuses of a child.
@@ -27,14 +28,19 @@ type statusError interface {
 
 // Dispatch runs the program that the first argument after the executable names, and returns its exit status. It returns false if
 // the arguments name none.
-func Dispatch(programs []cluster.Program, args []string, stdin io.Reader, stdout, stderr io.Writer) (status int, isChild bool) {
-	i := slices.IndexFunc(programs, func(p cluster.Program) bool { return len(args) > 1 && p.Name == args[1] })
+func Dispatch(all []cluster.Program, args []string, stdin io.Reader, stdout, stderr io.Writer) (status int, isChild bool) {
+	i := slices.IndexFunc(all, func(p cluster.Program) bool { return len(args) > 1 && p.Name == args[1] })
 	if i < 0 {
 		return 0, false
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	if err := programs[i].Main(ctx, args[2:], stdin, stdout); err != nil {
+	names := make([]string, len(all))
+	for k, p := range all {
+		names[k] = p.Name
+	}
+	ctx = programs.With(ctx, names...)
+	if err := all[i].Main(ctx, args[2:], stdin, stdout); err != nil {
 		if own, ok := errors.AsType[statusError](err); ok {
 			return own.ChildStatus(), true
 		}

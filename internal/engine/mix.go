@@ -63,7 +63,7 @@ func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.
 			err = s.CheckNodes(settings.With(s.Options).Nodes)
 		}
 		if err == nil {
-			err = s.CheckNodes(settings.With(s.Options).Nodes)
+			err = checkPromises(s, settings, service)
 		}
 		if err == nil {
 			err = s.CheckQuorum(settings.With(s.Options).Quorum)
@@ -85,4 +85,13 @@ func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.
 		}
 	}
 	return supported, errors.Join(reasons...)
+}
+
+func checkPromises(s schedule.Schedule, settings cycle.Settings, service system.Kind) error {
+	for _, f := range s.Faults() {
+		if isPromised, _ := settings.Guarantees.Has(f.Spec.Needs.Promise); !isPromised && f.Spec.Needs.Promise != "" {
+			return fmt.Errorf("%s tests the guarantee %s, which %s does not give", f.Spec.Name, f.Spec.Needs.Promise, service.Name)
+		}
+	}
+	return nil
 }

@@ -108,6 +108,13 @@ func (p *Plan) open(s schedule.Schedule) cluster.Server {
 	return p.Service.Open(system.Options{Program: p.Binary, Timeout: timeout, Settings: p.systemSettings})
 }
 
+// FirstRunner returns the runner of the first schedule with an adapter, but without a lab and files.
+func (p *Plan) FirstRunner() *cycle.Runner {
+	r := p.runner(p.Schedules[0])
+	r.Server = p.open(r.Schedule)
+	return r
+}
+
 // faultNames returns the names of the faults, as the user wrote them.
 func (p *Plan) faultNames() []string {
 	names := make([]string, len(p.Schedules))

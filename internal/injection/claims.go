@@ -136,6 +136,8 @@ func (e *evidence) verifyKilled(v *verdict) {
 		case problem == "" && isClaimed:
 			killed = append(killed, i)
 			e.harness.addKill(i, exit)
+		case problem == "" && v.DiskFailed && e.harness.shared.PowerCuts(i) > n.powerCuts: // to remount its disk
+			e.harness.addKill(i, exit)
 		case problem == "":
 			v.refuted = append(v.refuted, fmt.Sprintf(`the claim "killed" is missing: the fault has ended node %d`, i))
 		case isClaimed:
@@ -162,11 +164,11 @@ func (e *evidence) verifyDisk(v *verdict) {
 
 func (e *evidence) diskProblem(w history.FaultWindow) string {
 	switch {
-	case !slices.Contains([]history.DiskState{history.DiskEmpty, history.DiskReverted, history.DiskGone}, w.Disk):
-		return "a disk is empty, reverted or gone"
+	case !slices.Contains([]history.DiskState{history.DiskEmpty, history.DiskReverted, history.DiskCorrupt, history.DiskGone}, w.Disk):
+		return "a disk is empty, reverted, corrupt or gone"
 	case !w.Killed:
 		return "no node was killed"
-	case len(w.Nodes) > e.disksLost:
+	case !e.losesDisks, len(w.Nodes) > e.disksLost && w.Disk != history.DiskCorrupt: // a node may refuse damaged files
 		return fmt.Sprintf("the fault has declared %d lost disks, not %d", e.disksLost, len(w.Nodes))
 	}
 	for _, node := range w.Nodes {
@@ -175,7 +177,7 @@ func (e *evidence) diskProblem(w history.FaultWindow) string {
 		switch {
 		case w.Disk == history.DiskEmpty && !n.disk.isEmpty():
 			return fmt.Sprintf("the directory of node %d is not empty", node)
-		case w.Disk == history.DiskReverted && !n.disk.changedAfter(exit.At, e.harness.closed):
+		case (w.Disk == history.DiskReverted || w.Disk == history.DiskCorrupt) && !n.disk.changedAfter(exit.At, e.harness.closed):
 			return fmt.Sprintf("the directory of node %d has not changed since the node ended", node)
 		}
 	}

@@ -21,13 +21,14 @@ var errRevoked = errors.New("the fault has ended, and may no longer change the c
 
 // witness gives one fault its target, and records what the fault does with it.
 type witness struct {
-	harness   *Harness
-	fault     fault.Fault
-	moment    Moment
-	nodes     []*node
-	started   time.Duration
-	startedAt time.Time
-	disksLost int // that the fault has declared
+	harness    *Harness
+	fault      fault.Fault
+	moment     Moment
+	nodes      []*node
+	started    time.Duration
+	startedAt  time.Time
+	disksLost  int  // that the fault has declared
+	losesDisks bool // it is a fault.DiskLoser
 
 	mu          sync.Mutex // guards the fields below, and the signals of the nodes
 	acted       bool       // the fault has used its target to change something
@@ -97,7 +98,8 @@ func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 		config := n.member.Config()
 		t.Nodes, t.Dirs, t.Configs, t.Quorum = append(t.Nodes, n), append(t.Dirs, n.dir), append(t.Configs, config), config.Quorum
 	}
-	if w.disksLost = w.fault.DisksLost(t.Quorum); w.disksLost > 0 {
+	_, w.losesDisks = w.fault.Injector.(fault.DiskLoser)
+	if w.disksLost = w.fault.DisksLost(t.Quorum); w.losesDisks {
 		for _, n := range w.nodes {
 			n.disk = watchDisk(n.dir, n.Process.Exited(), w.harness.closed)
 		}

@@ -28,6 +28,7 @@ func All() []Checker {
 		namespaceLeakChecker(),
 		duplicateChecker(),
 		corruptedChecker(),
+		corruptionServedChecker(),
 		unexpectedExitChecker(),
 		crashLogChecker(),
 		recoveryTimeChecker(),

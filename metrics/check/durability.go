@@ -136,7 +136,7 @@ func onlyOnKilled(n *index.Namespace, copiesAtEnd []int) []string {
 func crashRecoveryChecker() Checker {
 	return Checker{
 		Name:       "crash_recovery",
-		Definition: "Every killed node becomes ready after its restart.",
+		Definition: "Every killed node becomes ready after its restart, unless its files were damaged.",
 		Guarantee:  "durable",
 		Check:      crashRecovery,
 		Decisive:   Decisive{Rank: 80, Event: AtFirstFailure, Note: "did not become ready"},
@@ -151,7 +151,7 @@ func crashRecovery(x *Cycle) metrics.Finding {
 	}
 	for _, r := range x.Restarts {
 		switch {
-		case r.Ready != history.Never:
+		case r.Ready != history.Never, r.Started > x.CorruptedAt(r.Node):
 		case x.Interrupted:
 			return inconclusive(gating, "the cycle was interrupted before %s was ready", history.NodeName(r.Node))
 		default:
@@ -260,8 +260,8 @@ func intactRestarts(h *history.History) []intactRestart {
 					r.Restart = candidate
 				}
 			}
-			if r.Joined || !w.Killed && (r.Started == w.InjectStarted || isKilledBetween(h, node, w.InjectStarted, r.Started)) {
-				continue // others may have sent it what it lacked, or it did not exit
+			if r.Joined || r.Started > h.CorruptedAt(node) || !w.Killed && (r.Started == w.InjectStarted || isKilledBetween(h, node, w.InjectStarted, r.Started)) {
+				continue // others may have sent it what it lacked, its files are damaged, or it did not exit
 			}
 			for _, earlier := range h.FaultWindows {
 				if earlier.Disk != history.DiskIntact && slices.Contains(earlier.Nodes, node) && earlier.InjectStarted < w.InjectStarted {

@@ -52,14 +52,15 @@ func position(checkers []Checker, name string) int {
 type evaluator struct {
 	builtins     []Checker
 	cycle        *Cycle // of the built-in checkers
+	whole        *Cycle // also has what damaged files excuse
 	foreignMemo  *memo
 	hasHostError bool
 }
 
 func newEvaluator(h *history.History) *evaluator {
-	cycle := &Cycle{History: h}
+	cycle := &Cycle{History: h.WithoutDamage()}
 	return &evaluator{
-		builtins: All(), cycle: cycle, foreignMemo: newMemo(func() *history.History { return deepCopy(h) }),
+		builtins: All(), cycle: cycle, whole: &Cycle{History: h}, foreignMemo: newMemo(func() *history.History { return deepCopy(cycle.History) }),
 		hasHostError: host(cycle).Verdict == metrics.Error,
 	}
 }
@@ -73,8 +74,14 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 	switch family := e.cycle.Expectations.WorkloadFamily(); {
 	case !c.judges(family):
 		f = Inconclusive("the checker judges workloads of the family %q, not %q", c.Family, family)
+	case c.Name == corruptionServedCheck:
+		f = c.Check(e.whole)
 	case builtin >= 0:
 		f = c.Check(e.cycle)
+		needsCopies := c.Guarantee != "" && f.Verdict != metrics.Pass || c.Family != "" && f.Verdict == metrics.Inconclusive
+		if needsCopies && e.cycle.HasLostAllCopies() {
+			f = lostAllCopies(e.cycle.History)
+		}
 	default:
 		f = runForeign(c, e.cycle.History, e.foreignMemo)
 	}

@@ -13,7 +13,7 @@ import (
 func unexpectedExitChecker() Checker {
 	return Checker{
 		Name:       "unexpected_exit",
-		Definition: "No node's process ends by itself, except after an error of its disk.",
+		Definition: "No node's process ends by itself, except after an error of its disk or on damaged files.",
 		Check:      unexpectedExit,
 		Decisive:   Decisive{Rank: 70, Event: AtFirstFailure},
 	}

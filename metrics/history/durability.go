@@ -34,7 +34,9 @@ func (h *History) lastPowerCut() time.Duration {
 	last := Never
 	for _, w := range h.FaultWindows {
 		if w.Facts[DisksCut] > 0 {
-			last = max(last, w.ActiveFrom)
+			if last = max(last, w.ActiveFrom); !w.Killed { // its heal has remounted the disk
+				last = max(last, w.Healed)
+			}
 		}
 	}
 	return last

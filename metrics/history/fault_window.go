@@ -43,15 +43,21 @@ const (
 	DiskIntact   DiskState = ""         // everything that was synced
 	DiskReverted DiskState = "reverted" // an older copy
 	DiskEmpty    DiskState = "empty"
-	DiskGone     DiskState = "gone" // the node never returns
+	DiskCorrupt  DiskState = "corrupt" // some of its files are damaged
+	DiskGone     DiskState = "gone"    // the node never returns
 )
 
-// GoneNodes returns the nodes that faults removed for good.
+// GoneNodes returns the nodes that faults removed for good, and those that are lost to damaged files.
 func (h *History) GoneNodes() []int {
 	var gone []int
 	for _, w := range h.FaultWindows {
 		if w.Killed && w.Disk == DiskGone {
 			gone = append(gone, w.Nodes...)
+		}
+	}
+	for _, node := range h.CorruptedNodes() {
+		if !slices.Contains(gone, node) && h.isLostToCorruption(node) {
+			gone = append(gone, node)
 		}
 	}
 	return gone
@@ -63,9 +69,9 @@ func (h *History) DiskFailed(node int) bool {
 }
 
 // MayExit reports whether a node may end by itself at a time, because it was starved or its disk returned errors. Many databases do that
-// deliberately, because the result of a failed write is unknown. A restart ends this permission.
+// deliberately, because the result of a failed write is unknown. A restart ends this permission, unless the node's files are damaged.
 func (h *History) MayExit(node int, at time.Duration) bool {
-	return slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool {
+	return h.CorruptedAt(node) <= at || slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool {
 		return w.allowsExit() && slices.Contains(w.Nodes, node) && w.InjectStarted != Never && w.InjectStarted <= at &&
 			!slices.ContainsFunc(h.Restarts, func(r Restart) bool { return r.Node == node && r.Started > w.InjectStarted && r.Started < at })
 	})

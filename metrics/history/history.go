@@ -28,6 +28,8 @@ type Guarantees struct {
 	ManualFailover bool `json:"manual_failover,omitempty"`
 	// StaleReads: a node may pass a write on, acknowledge it, and answer a read before its own copy has it.
 	StaleReads bool `json:"stale_reads,omitempty"`
+	// DetectsCorruption: a node whose files are damaged repairs them or stops serving, and never shows wrong data.
+	DetectsCorruption bool `json:"detects_corruption,omitempty"`
 
 	AtLeastOnce bool `json:"at_least_once,omitempty"` // a queue delivers each acknowledged message until a consumer acknowledges it
 	ExactlyOnce bool `json:"exactly_once,omitempty"`  // the same, and never after that
@@ -40,6 +42,7 @@ func (g Guarantees) Has(word string) (isPromised, isKnown bool) {
 		"durable": g.Durable, "converges": g.Convergent, "catches-up": g.CatchesUp, "merges-fields": g.MergesFields,
 		"bounded": g.Bounded, "linearizable": g.Linearizable, "read-your-writes": g.ReadYourWrites,
 		"at-least-once": g.AtLeastOnce || g.ExactlyOnce, "exactly-once": g.ExactlyOnce, "ordered": g.Ordered,
+		"detects-corruption": g.DetectsCorruption,
 	}[word]
 	return isPromised, isKnown
 }

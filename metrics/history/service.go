@@ -27,6 +27,9 @@ func (h *History) Planned() int {
 
 // ReturnedAfter returns when a node could reach the others again after its process had ended, or Unbounded.
 func (h *History) ReturnedAfter(e Exit) time.Duration {
+	if h.CorruptedAt(e.Node) <= e.At && h.isLostToCorruption(e.Node) {
+		return Unbounded
+	}
 	for _, r := range h.Restarts {
 		if r.Node == e.Node && r.Started >= e.At && r.Rejoined != Never {
 			return r.Rejoined

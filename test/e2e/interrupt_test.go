@@ -18,8 +18,8 @@ import (
 )
 
 // TestKillAtAnyMoment kills chaosctl with SIGKILL at random moments. Within two seconds nothing may be left, and
-// the next campaign must run. CHAOSCTL_E2E_KILLS is the number of kills per user,
-// at least one per fault.
+// the next campaign must run. CHAOSCTL_E2E_KILLS is the number of kills per user, at least one per fault. Beyond those, the kills
+// come during disk faults under load.
 func TestKillAtAnyMoment(t *testing.T) {
 	kills := countFromEnv(t, "CHAOSCTL_E2E_KILLS", 0)
 	const seed = 20261123
@@ -30,14 +30,17 @@ func TestKillAtAnyMoment(t *testing.T) {
 			for trial := range max(kills, len(faults)) {
 				w := newWorkspace(t, u)
 				fault := faults[trial%len(faults)]
-				r := w.start(t, u, "run", "--fault", fault, "--cycles", "1000", "--parallel", "2")
+				if trial >= max(len(faults), kills/2) {
+					fault = busyDiskFault(u, trial)
+				}
+				r := w.start(t, u, "run", "--schedule", fault, "--cycles", "1000", "--parallel", "2")
 				moment := time.Duration(moments.Int64N(int64(1500 * time.Millisecond)))
 				time.Sleep(moment)
-				inside := namespaces(ownProcesses())
+				inside, disks := namespaces(ownProcesses()), disksInUse(ownProcesses())
 				r.signal(t, syscall.SIGKILL)
 				r.wait(t)
 				left := awaitNoResidue(func() []string {
-					return append(append(residue(t, w.dir), entries(t, w.tmp)...), namespacesInUse(inside)...)
+					return slices.Concat(residue(t, w.dir), entries(t, w.tmp), namespacesInUse(inside), disks.left())
 				})
 				if len(left) > 0 {
 					t.Errorf("trial %d, %s, killed after %v: left %q", trial, fault, moment, left)
@@ -50,6 +53,14 @@ func TestKillAtAnyMoment(t *testing.T) {
 			w.run(t, u, "run", "--fault", "partition", "--cycles", "1").wantStatus(t, 0)
 		})
 	}
+}
+
+func busyDiskFault(u user, trial int) string {
+	faults := []string{"disk_error(node=all,for=5s)", "slow_disk(node=all,delay=1m,for=5s)", "disk_full(node=all,for=5s)"}
+	if u == 0 {
+		faults = append(faults, "power_cut(node=all,torn=true)", "slow_disk(node=all,delay=1ms,for=5s) and power_cut")
+	}
+	return faults[trial%len(faults)] + " with(writes=400,clients=32)"
 }
 
 // hostRules returns the host's packet filter rules and network interfaces. It returns nothing for an ordinary

@@ -151,3 +151,32 @@ func statFields(proc string) []string {
 	stat, _ := os.ReadFile(filepath.Join(proc, "stat"))
 	return strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 }
+
+// loopDevices has the number of the attachment (diskseq) of each loop device, since other tests use a device again at once.
+type loopDevices map[string]string
+
+// disksInUse returns the loop devices that processes have mounted. A device holds the FUSE connection of its drive.
+func disksInUse(pids []int) loopDevices {
+	devices := loopDevices{}
+	for _, pid := range pids {
+		mounts, _ := os.ReadFile(fmt.Sprintf("/proc/%d/mounts", pid))
+		for line := range strings.Lines(string(mounts)) {
+			if name, isDevice := strings.CutPrefix(strings.Fields(line)[0], "/dev/"); isDevice && strings.Contains(line, bin) {
+				if number, err := os.ReadFile("/sys/block/" + name + "/diskseq"); err == nil && strings.HasPrefix(name, "loop") {
+					devices[name] = string(number)
+				}
+			}
+		}
+	}
+	return devices
+}
+
+func (d loopDevices) left() (attached []string) {
+	for name, before := range d {
+		_, err := os.Stat("/sys/block/" + name + "/loop")
+		if now, _ := os.ReadFile("/sys/block/" + name + "/diskseq"); err == nil && string(now) == before {
+			attached = append(attached, "loop device "+name)
+		}
+	}
+	return attached
+}

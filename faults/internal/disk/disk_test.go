@@ -7,6 +7,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/faults/fault"
+	"chaosctl/metrics/history"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -24,6 +25,18 @@ func TestUnpreparedFaultsFail(t *testing.T) {
 	for _, injector := range []fault.Injector{powerCut{}, filtered{}} {
 		if _, err := injector.Inject(t.Context(), fault.Target{}); !errors.Is(err, errNotPrepared) {
 			t.Errorf("%T: got %v, want %v", injector, err, errNotPrepared)
+		}
+	}
+}
+
+func TestHitsInTextLogsAreNoEffect(t *testing.T) {
+	for onData, want := range []bool{false, true} {
+		w := history.FaultWindow{Facts: map[string]int64{}}
+		countHits(&w, []func() (fault.DiskHits, error){
+			func() (fault.DiskHits, error) { return fault.DiskHits{Seen: 5, Affected: 5, OnData: onData}, nil },
+		})
+		if w.Effective != want || w.Facts["operations_affected"] != 5 || w.Facts["data_operations_affected"] != int64(onData) {
+			t.Errorf("%d hits on data: got %+v", onData, w)
 		}
 	}
 }

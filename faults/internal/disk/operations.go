@@ -1,9 +1,13 @@
 package disk
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"slices"
+	"sync"
 	"syscall"
 
 	"chaosctl/cluster"
@@ -39,11 +43,11 @@ func Slow() fault.Kind {
 }
 
 func operationParam() fault.Param {
-	return fault.Param{Name: "operation", Default: string(fault.Fsync), Range: "fsync or write", Help: "the operation that is affected"}
+	return fault.Param{Name: "operation", Default: string(fault.Fsync), Range: "fsync, write or read", Help: "the operation that is affected"}
 }
 
 func readOperation(p *fault.Params) fault.DiskOperation {
-	return fault.DiskOperation(p.Choice("operation", string(fault.Fsync), string(fault.Write)))
+	return fault.DiskOperation(p.Choice("operation", string(fault.Fsync), string(fault.Write), string(fault.Read)))
 }
 
 // maxOperations bounds the number of operations in parameters.
@@ -55,7 +59,7 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name: name, Summary: summary,
-			Params: slices.Concat([]fault.Param{fault.NodeParam("node", "any", "the node whose disk is affected")}, params, []fault.Param{
+			Params: slices.Concat([]fault.Param{victimsParam("any", "the node whose disk is affected")}, params, []fault.Param{
 				{Name: "nth", Default: "1", Range: numbers, Help: "the first operation that is affected, counted from the start of the fault"},
 				{Name: "count", Default: "all", Range: "all, or " + numbers, Help: "how many operations are affected"},
 				fault.DurationParam("for", "500ms", "how long the fault lasts"),
@@ -64,9 +68,9 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.LocalProcesses}, Kernel: "5.5"}, // SECCOMP_USER_NOTIF_FLAG_CONTINUE
 		},
-		Programs: []cluster.Program{fault.FilterProgram()},
+		Programs: []cluster.Program{fault.FilterProgram(), fault.DiskProgram()},
 		New: func(p *fault.Params) fault.Injector {
-			f := filtered{node: p.Node("node"), rule: read(p)}
+			f := filtered{victims: readVictims(p), rule: read(p)}
 			f.rule.First = p.Number("nth", 1, maxOperations)
 			if p.Text("count") != "all" {
 				f.rule.Count = p.Number("count", 1, maxOperations)
@@ -77,16 +81,28 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 }
 
 type filtered struct {
-	node    fault.NodeChoice
-	rule    fault.DiskRule
-	filters []*fault.DiskFilter // by node, once prepared
+	victims
+	rule fault.DiskRule
+
+	// Once prepared:
+	filters []*fault.DiskFilter // by node
+	disks   []*fault.Disk       // by node; nil if there is only the filter
 }
 
+// filterLimit says what the filter cannot do without a simulated drive.
+const filterLimit = "without root and FUSE, disk faults only filter system calls: they miss mmap, O_DSYNC, AIO and io_uring, " +
+	"a failed sync loses no data, and a full disk reports free space"
+
 // Prepare makes the disk operations of each node that may be affected wait for a decision.
-func (f filtered) Prepare(_ context.Context, s fault.Setup) (fault.Injector, error) {
+func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
+	if fault.CheckSimulatedDisks(ctx) == nil {
+		if f.disks, err = s.Disks(ctx, f.canBe); err != nil {
+			return nil, err
+		}
+	}
 	f.filters = make([]*fault.DiskFilter, len(s.Nodes))
 	for node := range s.Nodes {
-		if f.node.CanBe(node) {
+		if f.canBe(node) {
 			f.filters[node] = s.DiskFilter(node, f.rule.Operation)
 		}
 	}
@@ -94,26 +110,99 @@ func (f filtered) Prepare(_ context.Context, s fault.Setup) (fault.Injector, err
 }
 
 // Inject starts the fault. Whether it had an effect is known after Heal, which counts the affected operations.
-func (f filtered) Inject(_ context.Context, t fault.Target) (fault.Injection, error) {
+func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
 	if f.filters == nil {
 		return nil, errNotPrepared
 	}
-	n, err := f.node.Select(t)
-	if err == nil {
-		err = n.CheckAlive()
+	nodes, err := f.choose(t)
+	for _, node := range nodes {
+		if err == nil {
+			err = t.Node(node).CheckAlive()
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	remove := f.filters[n.Number].Apply(f.rule)
-	return t.Active(history.FaultWindow{
-		Nodes: []int{n.Number}, DiskFailed: f.rule.Errno != 0,
-		Facts:  map[string]int64{"pid": int64(n.Process.PID())},
+	w := history.FaultWindow{
+		Nodes: nodes, DiskFailed: f.rule.Errno != 0,
+		Facts:  map[string]int64{"pid": int64(t.Nodes[nodes[0]].PID())},
 		Reason: "affected operations are counted after the heal",
-	}, func(_ context.Context, w *history.FaultWindow) error {
-		seen, affected := remove()
-		w.Facts["operations"], w.Facts["operations_affected"] = int64(seen), int64(affected)
-		w.Effective, w.Reason = affected > 0, fmt.Sprintf("the node did %d such operations on its disk, and none was affected", seen)
-		return nil
+	}
+	if f.disks == nil {
+		w.Limit = filterLimit
+	}
+	fillers, err := f.fill(nodes, w.Facts)
+	if err != nil {
+		return nil, t.Abort(ctx, nodes, err, func(context.Context) error { return closeAll(fillers) })
+	}
+	var removals []func() (fault.DiskHits, error)
+	for _, node := range nodes {
+		removals = append(removals, f.filters[node].Apply(f.rule))
+	}
+	free := sync.OnceValue(func() error { return closeAll(fillers) })
+	return t.Active(w, func(ctx context.Context, w *history.FaultWindow) error {
+		_ = free() // on a file system that has stopped, the space returns with the next mount
+		countHits(w, removals)
+		return f.remountAborted(ctx, t, w)
 	}), nil
+}
+
+// fill takes the free space of the disks, unless the fault affects only some writes.
+func (f filtered) fill(nodes []int, facts map[string]int64) (fillers []io.Closer, err error) {
+	if f.disks == nil || f.rule.Errno != syscall.ENOSPC || f.rule.First > 1 || f.rule.Count > 0 {
+		return nil, nil
+	}
+	for _, node := range nodes {
+		filler, bytes, err := f.disks[node].Fill()
+		if err != nil {
+			return fillers, err
+		}
+		fillers = append(fillers, filler)
+		facts["bytes_filled"] += bytes
+	}
+	return fillers, nil
+}
+
+func closeAll(files []io.Closer) (err error) {
+	for _, file := range files {
+		err = errors.Join(err, file.Close())
+	}
+	return err
+}
+
+// countHits ends the rules. A fault that has hit only a text log has not tested the service.
+func countHits(w *history.FaultWindow, removals []func() (fault.DiskHits, error)) {
+	var all fault.DiskHits
+	var failed error
+	for _, remove := range removals {
+		h, err := remove()
+		all = fault.DiskHits{Seen: all.Seen + h.Seen, Affected: all.Affected + h.Affected, OnData: all.OnData + h.OnData, OnDrive: all.OnDrive + h.OnDrive}
+		failed = cmp.Or(failed, err)
+	}
+	w.Facts["operations"], w.Facts["operations_affected"] = int64(all.Seen), int64(all.Affected)
+	w.Facts["data_operations_affected"], w.Facts["drive_requests_affected"] = int64(all.OnData), int64(all.OnDrive)
+	switch w.Effective = all.OnData > 0 && failed == nil; {
+	case failed != nil:
+		w.Reason = failed.Error()
+	case all.Affected > 0:
+		w.Reason = fmt.Sprintf("the %d affected operations concerned only a text log of the node, and none its data", all.Affected)
+	default:
+		w.Reason = fmt.Sprintf("the node did %d such operations on its disk, and none was affected", all.Seen)
+	}
+}
+
+// remountAborted heals the disks on which ext4 has given up. The campaign then restarts their nodes.
+func (f filtered) remountAborted(ctx context.Context, t fault.Target, w *history.FaultWindow) error {
+	for _, node := range w.Nodes {
+		if f.disks == nil || f.rule.Errno == 0 || !f.disks[node].HasAborted() {
+			continue
+		}
+		if err := f.disks[node].Remount(ctx, t.Node(node)); err != nil {
+			return fmt.Errorf("remount the disk of node %d: %w", node, err)
+		}
+		w.Facts[history.DisksCut]++
+		w.Facts["disks_remounted"]++
+		w.Limit = "ext4 aborted after an injected error, so healing meant a restart of the node on the remounted disk"
+	}
+	return nil
 }

@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
-	"golang.org/x/sync/errgroup"
-
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/loopdisk"
-	"chaosctl/metrics/history"
+	"chaosctl/internal/simdisk"
 )
 
 var errNotPrepared = errors.New("it was not prepared before the nodes started")
@@ -19,33 +16,34 @@ var errNotPrepared = errors.New("it was not prepared before the nodes started")
 // PowerCut kills nodes and removes all data that they had not synced. SIGKILL alone removes nothing, because the kernel still
 // writes the data.
 func PowerCut() fault.Kind {
-	node := fault.NodeParam("node", "primary", "the node that loses power; all lose it at the same time")
-	node.Range = "all, " + node.Range
+	node := victimsParam("primary", "the node that loses power; all lose it at the same time")
 	return fault.Kind{
 		Spec: fault.Spec{
-			Name:         "power_cut",
-			Summary:      "kill nodes (SIGKILL); they return without everything that they had not synced (fsync)",
-			Params:       []fault.Param{node},
-			Requirements: []string{"root", "loop devices", "the program " + loopdisk.MkfsProgram},
+			Name:    "power_cut",
+			Summary: "kill nodes (SIGKILL); they return without everything that they had not synced (fsync)",
+			Params: []fault.Param{node, {
+				Name: "torn", Default: "false", Range: "true or false",
+				Help: "cut the power during a flush, and keep a random part of the sectors that were not flushed",
+			}},
+			Requirements: []string{"root", "loop devices", "the program " + simdisk.MkfsProgram},
 			ConflictKey:  "process",
 			Coverage:     fault.Coverage{Overlap: true},
 			Needs: fault.Needs{
-				Lab: []lab.Capability{lab.Signals, lab.LocalFiles}, Programs: []string{loopdisk.MkfsProgram},
+				Lab: []lab.Capability{lab.Signals, lab.LocalFiles}, Programs: []string{simdisk.MkfsProgram},
 				Kernel: "5.8", // LOOP_CONFIGURE
 			},
 		},
+		Programs: []cluster.Program{fault.DiskProgram()},
 		New: func(p *fault.Params) fault.Injector {
-			if p.Text("node") == "all" {
-				return powerCut{all: true}
-			}
-			return powerCut{node: p.Node("node")}
+			p.OmitDefault("torn")
+			return powerCut{readVictims(p), p.Bool("torn"), nil}
 		},
 	}
 }
 
 type powerCut struct {
-	all   bool
-	node  fault.NodeChoice
+	victims
+	torn  bool
 	disks []*fault.Disk // by node, once prepared
 }
 
@@ -56,10 +54,14 @@ func (p powerCut) Coverage() fault.Coverage {
 }
 
 // Preflight implements fault.Preflighter.
-func (powerCut) Preflight(_ context.Context, host lab.Host) error {
-	if err := host.OpenDevice(loopdisk.ControlDevice); err != nil {
+func (p powerCut) Preflight(_ context.Context, host lab.Host) error {
+	needs, err := "root and loop devices", host.OpenDevice(simdisk.ControlDevice)
+	if err == nil && p.torn {
+		needs, err = "FUSE for torn writes", host.OpenDevice(simdisk.FUSEDevice)
+	}
+	if err != nil {
 		return &fault.UnsupportedError{
-			Reason: fmt.Sprintf("it needs root and loop devices: %v", err),
+			Reason: fmt.Sprintf("it needs %s: %v", needs, err),
 			Remedy: "run as root; start a container with --privileged",
 		}
 	}
@@ -68,7 +70,7 @@ func (powerCut) Preflight(_ context.Context, host lab.Host) error {
 
 // Prepare gives each node that may lose power a disk of its own.
 func (p powerCut) Prepare(ctx context.Context, s fault.Setup) (fault.Injector, error) {
-	disks, err := s.Disks(ctx, func(node int) bool { return p.all || p.node.CanBe(node) })
+	disks, err := s.Disks(ctx, p.canBe)
 	p.disks = disks
 	return p, err
 }
@@ -78,32 +80,13 @@ func (p powerCut) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 	if p.disks == nil {
 		return nil, errNotPrepared
 	}
-	nodes := t.Running()
-	if !p.all {
-		n, err := p.node.Select(t)
-		if err != nil {
-			return nil, err
-		}
-		nodes = []int{n.Number}
-	}
-	w, err := t.Kill(ctx, nodes...)
+	nodes, err := p.choose(t)
 	if err != nil {
 		return nil, err
 	}
-	var group errgroup.Group
-	lost := make([]bool, len(w.Nodes))
-	for i, node := range w.Nodes {
-		group.Go(func() (err error) {
-			lost[i], err = p.disks[node].CutPower(ctx)
-			return err
-		})
+	w, err := t.CutPower(ctx, p.disks, p.torn, nodes...)
+	if err != nil {
+		return nil, err
 	}
-	if err := group.Wait(); err != nil {
-		return nil, &fault.UnhealedError{Nodes: w.Nodes, Err: err}
-	}
-	if slices.Contains(lost, false) {
-		w.Effective, w.Reason = false, "a file that was never synced survived the power cut"
-	}
-	w.Facts[history.DisksCut] = int64(len(w.Nodes))
 	return t.Active(w, nil), nil
 }

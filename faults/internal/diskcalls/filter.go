@@ -1,4 +1,4 @@
-// Package diskcalls makes the system calls fail or wait by which a node writes to its disk.
+// Package diskcalls makes the system calls fail or wait by which a node uses its disk.
 package diskcalls
 
 import (
@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -25,12 +24,16 @@ import (
 const (
 	Fsync = "fsync"
 	Write = "write"
+	Read  = "read"
 )
 
-// systemCalls returns the system calls of an operation. Writes through mmap and io_uring need none of them.
+// systemCalls returns the system calls of an operation. Access through mmap, AIO and io_uring needs none of them.
 func systemCalls(operation string) []int {
-	if operation == Fsync {
+	switch operation {
+	case Fsync:
 		return []int{unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNC_FILE_RANGE}
+	case Read:
+		return []int{unix.SYS_READ, unix.SYS_PREAD64, unix.SYS_READV, unix.SYS_PREADV, unix.SYS_PREADV2}
 	}
 	return []int{unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2, unix.SYS_FALLOCATE}
 }
@@ -41,35 +44,22 @@ type Filter struct {
 	dir     string
 	serving sync.WaitGroup
 
-	mu      sync.Mutex  // guards the fields below
-	numbers []int       // of the filtered system calls
-	rule    *activeRule // of the active fault; nil if there is none
+	mu      sync.Mutex // guards the fields below
+	logs    TextLogs
+	lastUse map[string]time.Time // by operation: when a call on the node's data last ran
+	numbers []int                // of the filtered system calls
+	rule    *activeRule          // of the active fault; nil if there is none
 	open    []io.Closer
 }
 
-// Rule says which operations a fault affects, and how.
-type Rule struct {
-	Operation    string
-	First, Count int // a count of 0 has no limit
-	Errno        syscall.Errno
-	Delay        time.Duration
-}
-
-// activeRule counts the operations of a rule.
-type activeRule struct {
-	Rule
-	released       chan struct{} // closed when the fault ends
-	seen, affected int           // guarded by Filter.mu
-}
-
 // New returns a filter for the files in a directory.
-func New(dir string) *Filter { return &Filter{dir: dir} }
+func New(dir string) *Filter { return &Filter{dir: dir, lastUse: map[string]time.Time{}} }
 
 // Include makes the filter see an operation from the next start of the node on.
 func (d *Filter) Include(operation string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, number := range systemCalls(operation) {
+	for _, number := range slices.Concat(systemCalls(operation), systemCalls(Fsync)) { // syncs tell data from text logs
 		if !slices.Contains(d.numbers, number) {
 			d.numbers = append(d.numbers, number)
 		}
@@ -144,45 +134,6 @@ func (d *Filter) serve(socket *os.File) {
 	d.open = append(d.open, listener)
 	d.mu.Unlock()
 	_ = seccomp.Serve(listener, d.decide) // the node fails if this does
-}
-
-func (d *Filter) decide(call seccomp.Call) seccomp.Decision {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	r := d.rule
-	if r == nil || !slices.Contains(systemCalls(r.Operation), call.Number) || !d.isOnDisk(call) {
-		return seccomp.Decision{}
-	}
-	r.seen++
-	if r.seen < r.First || r.Count > 0 && r.seen >= r.First+r.Count {
-		return seccomp.Decision{}
-	}
-	r.affected++
-	return seccomp.Decision{Errno: r.Errno, Delay: r.Delay, Release: r.released}
-}
-
-// isOnDisk reports whether a call writes to a file of the node, and not to a connection or its log.
-func (d *Filter) isOnDisk(call seccomp.Call) bool {
-	path, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", call.PID, int32(call.Args[0])))
-	return err == nil && (path == d.dir || strings.HasPrefix(path, d.dir+"/"))
-}
-
-// Apply replaces the rule. The function remove ends it and returns how many operations there were, and how many of them it
-// affected.
-func (d *Filter) Apply(rule Rule) (remove func() (seen, affected int)) {
-	r := &activeRule{Rule: rule, released: make(chan struct{})}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.rule = r
-	return sync.OnceValues(func() (seen, affected int) {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if d.rule == r {
-			d.rule = nil
-		}
-		close(r.released)
-		return r.seen, r.affected
-	})
 }
 
 // Close ends the service. The node must have ended.

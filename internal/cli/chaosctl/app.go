@@ -45,7 +45,7 @@ func newApp(env Env) *cli.App {
 			return cli.ShowAppHelp(c)
 		},
 		Commands: []*cli.Command{
-			runCommand(env), campaignCommand(env), injectCommand(env),
+			runCommand(env), campaignCommand(env), crashPointsCommand(env), injectCommand(env),
 			env.withPlugins(usesNamed, showCommand), replayCommand(env),
 			env.withPlugins(usesNamed, checkCommand),
 			env.withPlugins(usesNamed, verifyCommand),

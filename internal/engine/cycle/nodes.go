@@ -35,7 +35,11 @@ func (c *cycle) startNodes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.nodes = nodes
+	if c.nodes = nodes; c.beforeStart != nil {
+		for _, n := range nodes.Nodes() {
+			n.WrapCommand(c.beforeStart)
+		}
+	}
 	if err := c.prepareFaults(ctx); err != nil {
 		return err
 	}
@@ -176,6 +180,11 @@ func (c *cycle) killedNodes() []int {
 // allNodes returns the nodes that the cluster still has, and that clients can read.
 func (c *cycle) allNodes() []int {
 	gone := c.history.GoneNodes()
+	for _, node := range c.history.CorruptedNodes() {
+		if !c.isRunning(node) { // it has refused its files, or is not restarted yet
+			gone = append(gone, node)
+		}
+	}
 	return slices.DeleteFunc(c.Roles.Serving(c.Settings.Nodes), func(node int) bool { return slices.Contains(gone, node) })
 }
 
@@ -189,8 +198,9 @@ func (c *cycle) configs() []cluster.NodeConfig {
 
 func (c *cycle) downNodes() []int {
 	var down []int
+	gone := c.history.GoneNodes()
 	for i, n := range c.nodes.Nodes() {
-		if !n.Running() {
+		if !n.Running() || slices.Contains(gone, i) {
 			down = append(down, i)
 		}
 	}

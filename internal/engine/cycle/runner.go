@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"sync"
 	"time"
@@ -150,6 +151,7 @@ type cycle struct {
 	clients      *clients.Load // nil before the first round
 	deployment   *deployment
 	nodes        lab.Cluster
+	beforeStart  func(*exec.Cmd) error // sees every start of a node; may be nil
 	harness      *injection.Harness
 	attached     *attachment // nil unless the service runs already
 	lastPoll     map[pollKey]history.Observation

@@ -1,10 +1,11 @@
-package loopdisk
+package simdisk
 
 import (
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -13,7 +14,7 @@ import (
 const ControlDevice = "/dev/loop-control"
 
 // attach connects a file to a free loop device. The kernel detaches it after its last use.
-func attach(file *os.File, deviceDir string) (*os.File, error) {
+func attach(file int, deviceDir string) (*os.File, error) {
 	control, err := os.OpenFile(ControlDevice, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
@@ -24,7 +25,7 @@ func attach(file *os.File, deviceDir string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		config := unix.LoopConfig{Fd: uint32(file.Fd()), Info: unix.LoopInfo64{Flags: unix.LO_FLAGS_AUTOCLEAR}}
+		config := unix.LoopConfig{Fd: uint32(file), Info: unix.LoopInfo64{Flags: unix.LO_FLAGS_AUTOCLEAR}}
 		err = unix.IoctlLoopConfigure(int(device.Fd()), &config)
 		if err == nil {
 			return device, nil
@@ -65,7 +66,7 @@ func openPrivately(name string) (*os.File, error) {
 	if _, err := fmt.Sscanf(string(numbers), "%d:%d", &major, &minor); err != nil {
 		return nil, fmt.Errorf("read the device number %q: %w", numbers, err)
 	}
-	dir, err := detachedTmpfs()
+	dir, err := detachedMount("tmpfs")
 	if err != nil {
 		return nil, fmt.Errorf("create a tmpfs: %w", err)
 	}
@@ -80,13 +81,18 @@ func openPrivately(name string) (*os.File, error) {
 	return os.NewFile(uintptr(fd), fmt.Sprint("/proc/self/fd/", fd)), nil
 }
 
-// detachedTmpfs returns a descriptor of the root of a new tmpfs.
-func detachedTmpfs() (int, error) {
-	config, err := unix.Fsopen("tmpfs", unix.FSOPEN_CLOEXEC)
+// detachedMount returns a descriptor of the root of a new file system. The options are pairs of a name and a value.
+func detachedMount(kind string, options ...string) (int, error) {
+	config, err := unix.Fsopen(kind, unix.FSOPEN_CLOEXEC)
 	if err != nil {
 		return 0, err
 	}
 	defer unix.Close(config) //nolint:errcheck // nothing was written
+	for pair := range slices.Chunk(options, 2) {
+		if err := unix.FsconfigSetString(config, pair[0], pair[1]); err != nil {
+			return 0, fmt.Errorf("option %s: %w", pair[0], err)
+		}
+	}
 	if err := unix.FsconfigCreate(config); err != nil {
 		return 0, err
 	}

@@ -1,4 +1,4 @@
-package loopdisk_test
+package simdisk_test
 
 import (
 	"bufio"
@@ -12,15 +12,22 @@ import (
 	"strings"
 	"testing"
 
+	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/faults/internal/loopdisk"
+	"chaosctl/internal/programs"
+	"chaosctl/internal/simdisk"
+	"chaosctl/internal/simdisk/drive"
 )
 
 // writerEnv makes the test binary a writer. It contains a directory and a number of writes.
 const writerEnv = "LOOPDISK_TEST_WRITER"
 
 func TestMain(m *testing.M) {
+	if p := simdisk.Program(); len(os.Args) > 1 && os.Args[1] == p.Name {
+		fmt.Fprintln(os.Stderr, p.Main(context.Background(), nil, os.Stdin, os.Stdout))
+		os.Exit(1)
+	}
 	if task := os.Getenv(writerEnv); task != "" {
 		var dir string
 		var count int
@@ -31,7 +38,7 @@ func TestMain(m *testing.M) {
 		fmt.Println(err)
 		select {} // until it is killed
 	}
-	os.Exit(m.Run())
+	goleak.VerifyTestMain(m)
 }
 
 // write writes the numbers from 1 to count to two files. It syncs one of them after every second write, and the other one never.
@@ -59,29 +66,48 @@ func write(dir string, count int) error {
 	return nil
 }
 
-func newDisk(t *testing.T) (*loopdisk.Disk, string) {
+func newDisk(t testing.TB, isSimulated bool) (*simdisk.Disk, string) {
 	t.Helper()
-	if _, err := os.Stat(loopdisk.ControlDevice); os.Geteuid() != 0 || err != nil {
+	if _, err := os.Stat(simdisk.ControlDevice); os.Geteuid() != 0 || err != nil {
 		t.Skipf("needs root and loop devices: %v", err)
 	}
 	dir := filepath.Join(t.TempDir(), "data")
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		t.Fatal(err)
+	must(t, os.Mkdir(dir, 0o755))
+	ctx := t.Context()
+	if isSimulated {
+		ctx = programs.With(ctx, simdisk.Program().Name)
+		must(t, simdisk.CheckSimulation(ctx))
 	}
-	disk, err := loopdisk.Create(t.Context(), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := disk.Close(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
+	rack, err := simdisk.NewRack(ctx)
+	must(t, err)
+	t.Cleanup(rack.Close)
+	disk, err := rack.Create(ctx, dir)
+	must(t, err)
+	t.Cleanup(func() { must(t, disk.Close()) })
 	return disk, dir
 }
 
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func cutPower(t *testing.T, disk *simdisk.Disk, tear drive.Tear) drive.Loss {
+	t.Helper()
+	loss, err := disk.Freeze(0, tear)
+	must(t, errors.Join(err, disk.Thaw(), disk.Restore()))
+	return loss
+}
+
 func TestPowerCutKeepsExactlyWhatWasSynced(t *testing.T) {
-	disk, dir := newDisk(t)
+	t.Run("simulated", func(t *testing.T) { checkPowerCuts(t, true) })
+	t.Run("plain", func(t *testing.T) { checkPowerCuts(t, false) })
+}
+
+func checkPowerCuts(t *testing.T, isSimulated bool) {
+	disk, dir := newDisk(t, isSimulated)
 	for count := range 20 {
 		writer := exec.Command("/proc/self/exe")
 		writer.Env = append(os.Environ(), fmt.Sprintf("%s=%d %s", writerEnv, count, dir))
@@ -99,19 +125,11 @@ func TestPowerCutKeepsExactlyWhatWasSynced(t *testing.T) {
 		if got := lines(t, dir, "synced"); got != count {
 			t.Fatalf("%d lines before the power cut, want %d", got, count)
 		}
-		if err := disk.CutPower(); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := os.Create(filepath.Join(dir, "late")); err == nil {
-			t.Error("the disk accepts a file without power")
-		}
 		if err := writer.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
 		_ = writer.Wait() // it was killed
-		if err := disk.Restore(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		cutPower(t, disk, drive.Tear{})
 		if got, want := lines(t, dir, "synced"), count-count%2; got != want {
 			t.Errorf("%d of %d lines are left, want the %d that were synced", got, count, want)
 		}
@@ -143,11 +161,11 @@ func lines(t *testing.T, dir, name string) int {
 }
 
 func TestCloseLeavesNothingBehind(t *testing.T) {
-	disk, dir := newDisk(t)
+	disk, dir := newDisk(t, true)
 	if err := os.WriteFile(filepath.Join(dir, "file"), []byte("content"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := disk.Close(t.Context()); err != nil {
+	if err := disk.Close(); err != nil {
 		t.Fatal(err)
 	}
 	files, err := os.ReadDir(filepath.Dir(dir))

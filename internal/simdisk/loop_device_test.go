@@ -1,4 +1,4 @@
-package loopdisk
+package simdisk
 
 import (
 	"os"
@@ -12,13 +12,14 @@ func TestDiskWithoutDeviceFile(t *testing.T) {
 	if os.Geteuid() != 0 {
 		return // only root can use loop devices
 	}
-	d := &Disk{dir: t.TempDir()}
-	defer d.Close(t.Context())
-	if err := d.format(t.Context()); err != nil {
+	memory, err := format(t.Context())
+	if err != nil {
 		t.Fatal(err)
 	}
+	d := &Disk{dir: t.TempDir(), rack: &Rack{}, memory: memory}
+	defer d.Close()
 	devices := t.TempDir()
-	device, err := attach(d.memory, devices)
+	device, err := attach(int(memory.Fd()), devices)
 	if err != nil {
 		t.Fatal(err)
 	}

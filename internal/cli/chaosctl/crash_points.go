@@ -1,0 +1,195 @@
+package chaosctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/campaign"
+	"chaosctl/internal/catalog"
+	"chaosctl/internal/engine"
+	"chaosctl/internal/engine/crashpoints"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/reports"
+	"chaosctl/runner/event"
+)
+
+const (
+	flagPoint        = "point"
+	flagIncludeStart = "include-start"
+	crashPointsName  = "crash-points"
+)
+
+func crashPointsCommand(env Env) *cli.Command {
+	return &cli.Command{
+		Name:      crashPointsName,
+		Usage:     "cut the power of one node at every flush of a workload, and check what it had acknowledged",
+		ArgsUsage: "[FOLDER]",
+		Description: `The command records a short workload on one node. For each flush of its disk, it restarts the node on what a power cut
+would have left, whole and torn. It needs root. With the FOLDER of an earlier run, it uses that recording again.
+
+EXAMPLES
+   chaosctl crash-points
+   chaosctl crash-points --system my-service.yaml --writes 20 --include-start
+   chaosctl crash-points runs/crash-points/ID --point 17
+
+EXIT STATUS
+   0 pass   1 fail   2 usage error   3 inconclusive   4 refused, nothing was started   130, 143 interrupted`,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
+			binFlag(), setFlag(),
+			&cli.IntFlag{Name: flagWrites, Value: engine.DefaultWrites, Usage: "record `N` writes"},
+			&cli.IntFlag{Name: flagConcurrency, Value: 1, Usage: "use `N` concurrent clients"},
+			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, Usage: "record `WORKLOAD`, which must be one on rows"},
+			&cli.StringFlag{Name: flagGuarantees, DefaultText: "those of the system", Usage: "check these `GUARANTEES`"},
+			&cli.BoolFlag{Name: flagIncludeStart, DisableDefaultText: true, Usage: "also cut the power while the program starts on its empty directory"},
+			&cli.IntFlag{Name: flagPoint, DefaultText: "all", Usage: "check only the crash point `N`"},
+			&cli.BoolFlag{Name: flagFailFast, DisableDefaultText: true, Usage: "stop at the first failed point"},
+			&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
+			&cli.StringFlag{Name: flagOut, Value: campaign.DefaultOut, Usage: "store the run in `FOLDER`/crash-points"},
+			&cli.StringFlag{Name: flagID, DefaultText: "time and seed", Usage: "use `NAME` for the folder of the run"},
+			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
+			outputFlag(formatText, formatJSON),
+		},
+		Before: argumentCount(0, 1, "at most one folder"),
+		Action: env.crashPoints,
+	}
+}
+
+// crashPointsTask returns the task of the flags, or that of a stored run.
+func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *engine.Plan, err error) {
+	if c.Args().Present() {
+		for _, name := range c.LocalFlagNames() {
+			if !slices.Contains([]string{flagPoint, flagFailFast, flagOutput, flagQuiet, "q"}, name) {
+				return t, nil, usageError("--%s cannot be used with a folder: a recording is repeated with its own settings", name)
+			}
+		}
+		if t, err = crashpoints.Open(c.Args().First()); err != nil {
+			return t, nil, &failure{ExitUsage, codeNoRun, err}
+		}
+		t.Campaign.FailFast = c.Bool(flagFailFast)
+		plan, err = catalog.Plan(env.Registry, t.Campaign)
+		return t, plan, err
+	}
+	q := request(c)
+	q.Faults, q.Nodes, q.Quorum, q.Reuse, q.Concurrency = []string{"none"}, 1, 1, 1, c.Int(flagConcurrency)
+	q.Out = filepath.Join(q.Out, crashPointsName)
+	p, err := env.newPlan(c, q)
+	if err != nil {
+		return t, nil, err
+	}
+	return crashpoints.Task{Campaign: p.Campaign, Dir: p.Dir, IncludeStart: c.Bool(flagIncludeStart)}, p.Plan, nil
+}
+
+func (env Env) crashPoints(c *cli.Context) error {
+	task, plan, err := env.crashPointsTask(c)
+	if err != nil {
+		return err
+	}
+	if task.Point = c.Int(flagPoint); c.IsSet(flagPoint) && task.Point < 1 {
+		return usageError("--%s: %d must be at least 1", flagPoint, task.Point)
+	}
+	if err := checkCrashPoints(c.Context, plan); err != nil {
+		return err
+	}
+	if !task.IsRepeat {
+		lock, err := campaign.CreateFolder(task.Dir)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(task.Store(), lock.Release()); err != nil {
+			return outputError(err)
+		}
+	}
+	var report crashpoints.Report
+	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
+		executable, err := os.Executable()
+		if err == nil {
+			report, err = crashpoints.Run(context.WithoutCancel(ctx), executable, task, ctx.Done(), env.crashPointsProgress(c.Bool(flagQuiet)))
+		}
+		return err
+	})
+	if reason, ok := errors.AsType[*event.StopReason](err); ok {
+		err = stopFailure(reason, signal)
+	} else if signal != nil {
+		err = interrupted(signal)
+	}
+	switch {
+	case report.Total == 0:
+		return err
+	case task.Point > report.Total:
+		return usageError("--%s: %d must be from 1 to %d, the number of crash points", flagPoint, task.Point, report.Total)
+	case !task.IsRepeat:
+		err = errors.Join(err, outputError(report.Store()))
+	}
+	report.System = plan.Service.Name
+	if c.String(flagOutput) == formatJSON {
+		return errors.Join(err, outputError(printJSON(env.Stdout, report)), verdictFailure(report.Verdict))
+	}
+	return errors.Join(err, outputError(env.printCrashPoints(report, task)), verdictFailure(report.Verdict))
+}
+
+// checkCrashPoints returns why the plan or the host does not suit.
+func checkCrashPoints(ctx context.Context, plan *engine.Plan) error {
+	if !plan.Place.Sandboxed {
+		return usageError("%s needs a node of its own on this host, and %s runs elsewhere", crashPointsName, plan.Service.Name)
+	}
+	if family := plan.FirstRunner().Workload.Family; family != history.Rows {
+		return usageError("--%s: %s is a workload on %s; %s needs one on rows", flagWorkload, plan.Workload, family, crashPointsName)
+	}
+	cut, err := fault.Parse(plan.Registry.Faults, "power_cut(torn=true)")
+	if err == nil {
+		err = cut.Preflight(ctx, plan.Place.Host)
+	}
+	return cmp.Or(err, plan.Preflight(ctx))
+}
+
+// crashPointsProgress prints each failed point, and a line per second otherwise.
+func (env Env) crashPointsProgress(isQuiet bool) func(crashpoints.Point, int) {
+	var last time.Time
+	if !isQuiet {
+		fmt.Fprintln(env.Stderr, "Recording the workload")
+	}
+	return func(p crashpoints.Point, total int) {
+		if !isQuiet && (p.Verdict != metrics.Pass || time.Since(last) >= time.Second) {
+			last = time.Now()
+			fmt.Fprintf(env.Stderr, "point=%d/%d flush=%d torn=%v acknowledged=%d result=%v\n", p.Number, total, p.Flush, p.IsTorn, p.Acknowledged, p.Verdict)
+		}
+	}
+}
+
+func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) error {
+	var text strings.Builder
+	style := env.terminalStyle()
+	fmt.Fprintf(&text, "%s  %s\n  %s: %d acknowledged writes, %d flushes; %.1f points per second\n",
+		style.Paint(r.Verdict, strings.ToUpper(r.Verdict.String())), r.Summary, oneLine(r.System), r.Writes, r.Flushes, r.PointsPerSecond)
+	if r.Note != "" {
+		fmt.Fprintf(&text, "  %s\n", r.Note)
+	}
+	next := fmt.Sprintf("Result     %s\n", filepath.Join(r.Dir, crashpoints.ReportFile))
+	var shown []string // the first point of each checker
+	for _, p := range r.Points {
+		if len(p.Findings) == 0 || slices.Contains(shown, p.Findings[0].Checker) && p.Number != r.FirstLostWrite {
+			continue
+		}
+		if shown = append(shown, p.Findings[0].Checker); len(shown) == 1 {
+			next += fmt.Sprintf("Log        %s\nRepeat     chaosctl %s %s --%s %d\n", p.Log, crashPointsName, reports.ShellQuote(task.Dir), flagPoint, p.Number)
+		}
+		fmt.Fprintf(&text, "\n%s first at %v\n", style.Sign(p.Verdict), p)
+		for _, f := range p.Findings {
+			fmt.Fprintf(&text, "    %s: %s\n", oneLine(f.Checker), oneLine(f.Reason))
+		}
+	}
+	_, err := fmt.Fprintf(env.Stdout, "%s\n%s", text.String(), next)
+	return err
+}

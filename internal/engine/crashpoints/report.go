@@ -1,0 +1,112 @@
+package crashpoints
+
+import (
+	"fmt"
+	"slices"
+
+	"chaosctl/metrics"
+)
+
+// Point is one power cut, and its result.
+type Point struct {
+	Number  int  `json:"point"` // from 1, in the order of time
+	Flush   int  `json:"flush"` // that the power cut interrupts, from 1
+	IsTorn  bool `json:"torn"`
+	IsStart bool `json:"during_start,omitempty"`
+	IsEnd   bool `json:"at_end,omitempty"` // it comes after the last write, and interrupts no flush
+
+	Verdict      metrics.Verdict   `json:"verdict"`
+	Acknowledged int               `json:"acknowledged"` // writes that had to survive
+	SectorsKept  int               `json:"cached_sectors_kept"`
+	SectorsLost  int               `json:"cached_sectors_lost"`
+	DurationMS   float64           `json:"duration_ms"`
+	Findings     []metrics.Finding `json:"findings,omitempty"`
+	Log          string            `json:"log,omitempty"`
+}
+
+// String says when the power is cut.
+func (p Point) String() string {
+	moment, how := fmt.Sprint("in flush ", p.Flush), "whole"
+	switch {
+	case p.IsEnd:
+		moment = "after the last write"
+	case p.IsStart:
+		moment += ", during the start"
+	}
+	if p.IsTorn {
+		how = "torn"
+	}
+	return fmt.Sprintf("point %d (%s, %s)", p.Number, moment, how)
+}
+
+// hasLostWrite reports whether the node came back without an acknowledged write.
+func (p Point) hasLostWrite() bool {
+	return slices.ContainsFunc(p.Findings, func(f metrics.Finding) bool {
+		return f.Verdict == metrics.Fail && (f.Checker == metrics.AckedLostCheck || f.Checker == "lost_update")
+	})
+}
+
+// Coverage is the size of a recording.
+type Coverage struct {
+	Total   int `json:"crash_points"`
+	Flushes int `json:"flushes"`
+	Writes  int `json:"acknowledged_writes"`
+}
+
+// Report is the result of a run.
+type Report struct {
+	Verdict metrics.Verdict `json:"verdict"`
+	Summary string          `json:"summary"`
+	Note    string          `json:"note,omitempty"` // what the run cannot show
+	System  string          `json:"system"`
+	Seed    string          `json:"seed"`
+	Dir     string          `json:"folder"`
+	Coverage
+	Checked         int     `json:"checked"`
+	Failed          int     `json:"failed"`
+	FirstFailure    int     `json:"first_failure,omitempty"`    // the number of a point
+	FirstLostWrite  int     `json:"first_lost_write,omitempty"` // the same
+	PointsPerSecond float64 `json:"points_per_second"`
+	Points          []Point `json:"points"`
+}
+
+func (r *Report) conclude(t Task) {
+	lost, errs, acknowledged, took := 0, 0, 0, 0.0
+	for _, p := range slices.Backward(r.Points) {
+		acknowledged, took = max(acknowledged, p.Acknowledged), took+p.DurationMS
+		if p.hasLostWrite() {
+			lost, r.FirstLostWrite = lost+1, p.Number
+		}
+		if p.Verdict == metrics.Fail {
+			r.Failed, r.FirstFailure = r.Failed+1, p.Number
+		} else if p.Verdict != metrics.Pass {
+			errs++
+		}
+	}
+	if r.Checked = len(r.Points); took > 0 {
+		r.PointsPerSecond = 1000 * float64(r.Checked) / took
+	}
+	r.Summary = fmt.Sprintf("%d of %d crash points, none lost a write", r.Checked, r.Total)
+	if lost > 0 {
+		r.Summary = fmt.Sprintf("%d of %d crash points, %d lost a write", r.Checked, r.Total, lost)
+	}
+	if r.Failed > lost {
+		r.Summary += fmt.Sprintf(", %d failed another check", r.Failed-lost)
+	}
+	promised := t.Campaign.Guarantees
+	switch r.Verdict = metrics.Inconclusive; {
+	case r.Failed > 0:
+		r.Verdict = metrics.Fail
+	case errs > 0:
+		r.Note = fmt.Sprintf("%d points could not be judged", errs)
+	case r.Checked == 0 || t.Point == 0 && r.Checked < r.Total:
+		r.Note = "the run ended before its last point"
+	case !promised.Durable || promised.Unsynced:
+		r.Verdict, r.Note = metrics.Pass, "the system does not promise synced writes, so only its restarts and the values that it shows were checked"
+		r.Summary = fmt.Sprintf("%d of %d crash points, each restarted", r.Checked, r.Total)
+	case t.Point == 0 && acknowledged == 0:
+		r.Note = "no write was acknowledged"
+	default:
+		r.Verdict = metrics.Pass
+	}
+}

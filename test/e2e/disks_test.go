@@ -1,0 +1,118 @@
+package e2e_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"chaosctl/internal/engine/crashpoints"
+	"chaosctl/metrics"
+)
+
+func needRoot(t *testing.T) {
+	t.Helper()
+	if os.Getuid() != 0 {
+		t.Skip("simulated disks need root")
+	}
+}
+
+// TestDiskFaults shows each disk fault a store that is broken in the matching way, and a correct one.
+func TestDiskFaults(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	for _, test := range []struct {
+		habit, schedule string
+		status          int
+		want            string // in the result
+	}{
+		{"direct", "power_cut", 1, "acked_lost"},
+		{"careless", "disk_error(nth=2,count=1,for=200ms) then power_cut", 1, "1 of"},
+		{"mapped-careless", "disk_error(for=300ms) then power_cut", 1, "acked_lost"},
+		{"careless", "disk_full(for=200ms) then kill", 1, "acked_lost"},
+		{"trusting", "corrupt_file(count=20)", 1, "corruption_served"},
+		{"careful", "disk_error(for=200ms) then disk_full(for=200ms) then power_cut(torn=true)", 0, "PASS"},
+		{"mapped", "slow_disk(for=300ms) then disk_error(for=300ms) then power_cut", 0, "PASS"},
+		{"careful", "corrupt_file", 0, "detects-corruption 1"},
+		{"aborting", "disk_error(for=200ms)", 0, "remounted disk"},
+	} {
+		t.Run(test.habit+" "+test.schedule, func(t *testing.T) {
+			t.Parallel()
+			r := chaosctl(t, 0, "run", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit="+test.habit, "--schedule", test.schedule,
+				"--max-recovery", "0", "--settle-timeout", "1s", "--seed", "1")
+			r.wantStatus(t, test.status)
+			r.wantOutput(t, test.want)
+		})
+	}
+}
+
+// TestServerSurvivesFailedSyncs cuts the power after errors, at which the kernel forgets what the log had not synced.
+func TestServerSurvivesFailedSyncs(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	chaosctl(t, 0, "run", "--cycles", "2", "--max-recovery", "30s",
+		"--schedule", "disk_error(for=200ms) then power_cut(node=all,torn=true)",
+		"--schedule", "disk_error(node=0,for=200ms) and kill(node=0) then power_cut(node=all)").wantStatus(t, 0)
+}
+
+func TestFilterNamesItsLimit(t *testing.T) {
+	t.Parallel()
+	all := users()
+	r := chaosctl(t, all[len(all)-1], "run", "--fault", "disk_error(for=200ms)", "--cycles", "1", "--max-recovery", "30s")
+	r.wantStatus(t, 0)
+	r.wantOutput(t, "they miss mmap")
+}
+
+func crashReport(t *testing.T, r result, status int) (report crashpoints.Report) {
+	t.Helper()
+	r.wantStatus(t, status)
+	if err := json.Unmarshal([]byte(r.stdout), &report); err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+func TestCrashPointsOfTheServer(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	report := crashReport(t, chaosctl(t, 0, "crash-points", "--writes", "4", "--include-start", "--output", "json"), 0)
+	last := report.Points[len(report.Points)-1]
+	if report.Flushes < 4 || report.Summary != fmt.Sprintf("%d of %[1]d crash points, none lost a write", report.Total) ||
+		!report.Points[0].IsStart || last.Acknowledged != 4 {
+		t.Errorf("got %+v", report)
+	}
+}
+
+func TestCrashPointsNameTheFirstLoss(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	w := newWorkspace(t, 0)
+	mutant := filepath.Join(w.dir, "ai-memory-mutant-no-fsync")
+	if err := os.Symlink(program("mutant"), mutant); err != nil {
+		t.Fatal(err)
+	}
+	report := crashReport(t, w.run(t, 0, "crash-points", "--bin", mutant, "--writes", "5", "--output", "json"), 1)
+	if report.FirstLostWrite == 0 {
+		t.Fatalf("got %+v", report)
+	}
+	r := w.run(t, 0, "crash-points", report.Dir, "--point", fmt.Sprint(report.FirstLostWrite))
+	r.wantStatus(t, 1)
+	r.wantOutput(t, fmt.Sprintf("1 of %d crash points, 1 lost a write", report.Total), fmt.Sprint("first at point ", report.FirstLostWrite))
+	w.run(t, 0, "crash-points", report.Dir, "--point", "1000").wantOneError(t, "--point", fmt.Sprint(report.Total))
+}
+
+// TestCrashPointsTearWrites finds a store that takes a torn last write for damage.
+func TestCrashPointsTearWrites(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	for habit, status := range map[string]int{"strict": 1, "careful": 0} {
+		r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit="+habit, "--writes", "2", "--seed", "1", "--output", "json")
+		for _, p := range crashReport(t, r, status).Points {
+			if p.Verdict != metrics.Pass && (!p.IsTorn || !strings.Contains(p.Findings[0].Reason, "a slot is damaged")) {
+				t.Errorf("%s: %+v", habit, p)
+			}
+		}
+	}
+}
