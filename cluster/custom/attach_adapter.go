@@ -48,7 +48,7 @@ func (a *adapter) Health(ctx context.Context, n cluster.NodeConfig) error {
 		v.Prefix, v.Page = a.probeKey(), 1
 		got, err := a.send(ctx, a.service.ReadAll, v, nil)
 		if err == nil {
-			_, err = a.service.ReadAll.rows(got)
+			_, err = a.service.ReadAll.rows(got, v.Prefix)
 		}
 		return err
 	})

@@ -106,7 +106,7 @@ func TestAttachMistakes(t *testing.T) {
 func attachedStore(t *testing.T, inAttach, rest string) (attach.Server, []cluster.NodeConfig, func() map[string]string) {
 	t.Helper()
 	var mu sync.Mutex
-	keys := map[string]string{"own": "1", "chaos-other-c1.k": "2"}
+	keys := map[string]string{"own": "1", "key": "k", "value": "v", "chaos-other-c1.k": "2"}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()

@@ -34,7 +34,7 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		if v.Page > 1 && o.Next == "" && answer.code == http.StatusNotFound { // some services have no page after the last one
 			return rows, pages, nil
 		}
-		page, err := o.rows(answer)
+		page, err := o.rows(answer, prefix)
 		if err != nil {
 			return nil, v.Page, err
 		}

@@ -4,32 +4,36 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
+	"slices"
+	"strings"
 
 	"chaosctl/cluster"
 )
 
-// rows returns the rows in an answer to read_all.
-func (o *Operation) rows(a answer) ([]cluster.Row, error) {
+// rows returns the rows in an answer to read_all. Those whose keys lack the prefix are someone else's, and may have any form.
+func (o *Operation) rows(a answer, prefix string) ([]cluster.Row, error) {
 	switch o.meaning(a) {
 	case notFound:
 		return nil, nil
 	case done:
-		return o.parseRows(a)
+		return o.parseRows(a, prefix)
 	default:
 		return nil, a.problem()
 	}
 }
 
 // parseRows reads an object with the values by their keys, or a list of objects with the fields key and value.
-func (o *Operation) parseRows(a answer) ([]cluster.Row, error) {
+func (o *Operation) parseRows(a answer, prefix string) ([]cluster.Row, error) {
 	results, err := find(cmp.Or(o.Result, "."), a)
 	if err != nil {
 		return nil, err
 	}
+	isOwn := func(key string) bool { return strings.HasPrefix(key, prefix) }
 	var rows []cluster.Row
 	for _, result := range results {
 		elements, isList := result.([]any)
-		if object, isObject := result.(map[string]any); isObject && !isRow(object) {
+		if object, isObject := result.(map[string]any); isObject && (!isRow(object) || slices.ContainsFunc(slices.Collect(maps.Keys(object)), isOwn)) {
 			for key, value := range object {
 				rows = append(rows, cluster.Row{ID: key, Value: toText(value)})
 			}
@@ -40,7 +44,7 @@ func (o *Operation) parseRows(a answer) ([]cluster.Row, error) {
 		}
 		for _, element := range elements {
 			object, _ := element.(map[string]any)
-			if !isRow(object) {
+			if key, hasKey := object["key"].(string); !isRow(object) && (!hasKey || isOwn(key)) {
 				text, _ := json.Marshal(element)
 				return nil, errors.New("read_all must find an object with all values by key, or objects with key and value, not " + string(text[:min(len(text), 100)]))
 			}

@@ -93,6 +93,9 @@ func (l *attachedLab) Reaches(context.Context, lab.Link) (bool, error) {
 
 // NewCluster implements lab.Lab.
 func (l *attachedLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
+	if attach.Of(server) == nil {
+		return nil, errors.New("this lab has only the nodes of its description, and starts no others")
+	}
 	c := &attachedCluster{logDir: logDir}
 	c.watching, c.stopWatching = context.WithCancel(context.Background())
 	for i, config := range configs {

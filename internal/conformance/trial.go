@@ -62,7 +62,9 @@ func newBench(r engine.Registry, c engine.Campaign, f fault.Fault) (b *bench, er
 	}
 	s.Quorum = cmp.Or(s.Quorum, cycle.Majority(s.Nodes))
 	b.settings = s
-	b.place, err = r.Lab(c.Lab)
+	if b.place, err = r.Lab(c.Lab); b.place.Attached > 0 {
+		err = errors.New("the service runs already and belongs to its owner: use chaosctl check-system")
+	}
 	return b, err
 }
 

@@ -42,6 +42,7 @@ func (env Env) describedFaults(system string, faultFiles []string) (engine.Regis
 		return env.Registry, nil
 	}
 	_, r, err := campaign.Request{System: system, FaultFiles: faultFiles, Quorum: 1}.Resolve(env.Registry)
+	r.Labs = env.Registry.Labs // the doctor tries faults on idle processes, never on a service that runs already
 	return r, err
 }
 
