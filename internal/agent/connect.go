@@ -41,8 +41,8 @@ func Local(ctx context.Context, o Options) (*Agent, error) {
 		o.Dir = fmt.Sprintf("/var/tmp/chaosctl-host-%d", os.Geteuid())
 	}
 	cmd := cluster.Self(agentProgram)
-	cmd.Args[0], cmd.SysProcAttr = os.Args[0], &syscall.SysProcAttr{Setsid: true} // Ctrl-C must not reach it
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}
+	cmd.Args[0], cmd.SysProcAttr = os.Args[0], &syscall.SysProcAttr{Setsid: true}                                         // Ctrl-C must not reach it
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmp.Or(os.Getenv("CHAOSCTL_USER_HOME"), os.Getenv("HOME"))} // a shard has no HOME
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
 	if err := cmp.Or(inErr, outErr); err != nil {

@@ -98,8 +98,11 @@ func (n *node) restore(ctx context.Context) error {
 	ready, cancel := context.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
 	err := n.start(ready)
-	if err == nil || n.newest() != p && n.Running() { // if it does not become ready, the health probe says so
+	switch {
+	case err == nil, n.newest() != p && n.Running(): // if it does not become ready, the health probe says so
 		return nil
+	case n.agent.Err() != nil: // its host starts it
+		return n.agent.Err()
 	}
 	return &fault.UnhealedError{
 		Fault: "stop", Nodes: []int{n.config.Index}, Err: err,

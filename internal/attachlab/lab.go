@@ -3,6 +3,7 @@
 package attachlab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,9 +26,9 @@ func Kind(service *attach.Service, options agent.Options) lab.Kind {
 		Open: func(ctx context.Context, _ int) (lab.Lab, error) {
 			agents, err := connect(ctx, service, options)
 			if err != nil {
-				return nil, err
+				return nil, &lab.UnavailableError{Err: err}
 			}
-			return &attachedLab{service: service, agents: agents}, nil
+			return newLab(service, agents), nil
 		},
 	}
 	if os.Geteuid() != 0 && slices.ContainsFunc(service.Nodes, isLocal) { // on other hosts, sudo makes the agent root
@@ -71,20 +72,50 @@ func connect(ctx context.Context, service *attach.Service, options agent.Options
 	return agents, nil
 }
 
-// attachedLab implements lab.Lab and attach.Inspector.
+// attachedLab implements lab.Lab, lab.Remote and attach.Inspector.
 type attachedLab struct {
 	service *attach.Service
 	agents  []*agent.Agent // by node
 	nodes   []*node        // of the newest cluster
+
+	lost     chan struct{}
+	watchers sync.WaitGroup
 }
 
-var errNoIsolation = errors.New("a node that runs already is not cut off to be read")
+func newLab(service *attach.Service, agents []*agent.Agent) *attachedLab {
+	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{})}
+	lose := sync.OnceFunc(func() { close(l.lost) })
+	for _, a := range agents {
+		l.watchers.Go(func() {
+			if <-a.Done(); a.Err() != nil {
+				lose()
+			}
+		})
+	}
+	return l
+}
+
+// Lost implements lab.Remote.
+func (l *attachedLab) Lost() <-chan struct{} { return l.lost }
+
+// Err implements lab.Remote.
+func (l *attachedLab) Err() (err error) {
+	for _, a := range l.agents {
+		err = cmp.Or(err, a.Err())
+	}
+	return err
+}
+
+// Close does not report a lost host: Err does, and that host heals itself.
+func (l *attachedLab) Close() error {
+	defer l.watchers.Wait()
+	return agent.CloseAll(slices.DeleteFunc(slices.Clone(l.agents), func(a *agent.Agent) bool { return a.Err() != nil }))
+}
 
 func (l *attachedLab) Address(node int) string { return l.service.Nodes[node].Address }
 func (l *attachedLab) Network() lab.Network    { return network{lab: l} }
-func (l *attachedLab) Isolate(int) error       { return errNoIsolation }
+func (l *attachedLab) Isolate(int) error       { return errors.ErrUnsupported }
 func (l *attachedLab) Rejoin(int) error        { return nil }
-func (l *attachedLab) Close() error            { return agent.CloseAll(l.agents) }
 
 // Reaches implements lab.Lab. No packet can be sent in the name of a foreign process.
 func (l *attachedLab) Reaches(context.Context, lab.Link) (bool, error) {

@@ -25,7 +25,7 @@ const (
 	startTimeout = 2 * time.Minute
 )
 
-// node implements lab.Node.
+// node implements lab.Node and lab.Guarded.
 type node struct {
 	attach.Node
 	cluster *attachedCluster
@@ -267,6 +267,15 @@ func (n *node) Run(ctx context.Context, cmd *exec.Cmd) error {
 	}
 	n.cluster.isDisturbed.Store(true)
 	return n.agent.Run(ctx, remote(cmd), cmd.Stdout, cmd.Stderr)
+}
+
+// Guard implements lab.Guarded. The command may fail because there is nothing to heal, so it is tried only once.
+func (n *node) Guard(ctx context.Context, what string, undo *exec.Cmd) (func(context.Context) error, error) {
+	if undo.Err != nil {
+		return nil, undo.Err
+	}
+	entry, err := n.agent.Journal(ctx, agent.Undo{What: what, Command: new(remote(undo)), Once: true})
+	return entry.Forget, err
 }
 
 func remote(cmd *exec.Cmd) agent.Command {

@@ -10,7 +10,6 @@ import (
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/agent"
 	"chaosctl/internal/attachlab"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/textfile"
@@ -63,7 +62,7 @@ func withDescribed(r engine.Registry, c engine.Campaign) (engine.Registry, error
 		r.Systems = []system.Kind{described} // it may have the name of a built-in one
 		r.Faults = slices.Concat(r.Faults, kinds)
 		if service := d.Attached(); service != nil {
-			r.Labs = []lab.Kind{attachlab.Kind(service, agent.Options{})} // no other lab may start its nodes
+			r.Labs = []lab.Kind{attachlab.Kind(service, c.Agents)} // no other lab may start its nodes
 		}
 	}
 	for _, file := range c.FaultFiles {

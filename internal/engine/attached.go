@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/attach"
 	"chaosctl/internal/schedule"
@@ -26,6 +27,10 @@ func (v *validation) attached(p *Plan) {
 	v.check(p.Nodes == nodes, "nodes", "%s has %d nodes under attach, not %d", p.Service.Name, nodes, p.Nodes)
 	v.check(p.Parallel <= 1, "parallel", "%s runs already, so it takes one cycle at a time", p.Service.Name)
 	v.check(p.Reuse <= 1, "reuse", "%s runs already, so all cycles use the same cluster anyway", p.Service.Name)
+	if len(p.Schedules) > 0 && p.Service.Open != nil {
+		_, hasKeys := p.open(p.Schedules[0]).(cluster.System)
+		v.check(hasKeys, "system", "%s has neither write nor client, which a campaign needs: describe them, or use chaosctl inject", p.Service.Name)
+	}
 	v.check(!p.SeedLoss, "seed-loss", "it changes the files of a node, and those of %s belong to its owner", p.Service.Name)
 }
 

@@ -59,7 +59,7 @@ func TestCatchUpOverASlowLink(t *testing.T) {
 func TestFaultsThatCannotReachTheServiceDoNotPass(t *testing.T) {
 	t.Parallel()
 	for fault, reason := range map[string]string{
-		"dns_error(for=50ms)":      "no node asked for the name",
+		"dns_error(for=50ms)":                     "no node asked for the name",
 		"http_error(path=/none,for=50ms)":         "no matching HTTP/1 request",
 		"partition(port=unused,for=50ms)":         "do not use port 9001",
 		"reset_connections(port=unused,for=50ms)": "nothing to port 9001",

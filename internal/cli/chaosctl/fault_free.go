@@ -2,21 +2,26 @@ package chaosctl
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/cluster/system"
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/engine/faultfree"
 	"chaosctl/metrics"
 	"chaosctl/reports"
+	"chaosctl/runner/event"
 )
 
 const (
@@ -40,11 +45,11 @@ EXAMPLES
 
 EXIT STATUS
    0 everything works   1 something does not   2 usage error   4 refused, nothing was started`,
-		Flags: []cli.Flag{
+		Flags: append([]cli.Flag{
 			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "on a service that runs already, also restart a node and try the described faults"},
 			&cli.StringFlag{Name: flagLogs, Value: filepath.Join(campaign.DefaultOut, "check-system"), Usage: "keep the logs of the nodes in `FOLDER`"},
-		},
+		}, sshFlags()...),
 		Before: argumentCount(1, 1, "one system"),
 		Action: env.checkSystem,
 	}
@@ -86,15 +91,14 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 		System: c.Args().First(), Program: c.String(flagBin), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile),
 		Nodes: given(c, flagNodes, c.Int), QuorumTimeout: faultFreeQuorumTimeout,
 	}
-	if c.IsSet(flagNodes) {
-		q.Explicit = []string{flagNodes}
-	}
+	q = withHosts(c, q)
+	q.Explicit = slices.DeleteFunc(q.Explicit, func(flag string) bool { return flag != flagNodes && flag != flagLease })
 	settings, r, err := q.Resolve(env.Registry)
 	if err != nil {
 		return faultfree.Task{}, err
 	}
-	service, _ := r.System(settings.System) // Resolve has found it
-	if settings.Definition != "" {          // a campaign finds the mistakes in its defaults
+	service, _ := r.System(settings.System)                  // Resolve has found it
+	if settings.Definition != "" && takesWorkload(service) { // a campaign finds the mistakes in its defaults
 		if len(service.Campaign.Faults) == 0 {
 			q.Faults = []string{"none"}
 		}
@@ -110,12 +114,20 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 	}
 	task := faultfree.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
-		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes),
+		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents,
 	}
-	if task.Attached {
+	if nodes := r.Labs[0].Attached; task.Attached && task.Nodes != nodes {
+		return task, usageError("--%s: %s has %d nodes under attach", flagNodes, service.Name, nodes)
+	} else if task.Attached {
 		return task, nil
 	}
 	return task, sandbox.Available(c.Context)
+}
+
+// takesWorkload reports whether a description says how to use its service.
+func takesWorkload(service system.Kind) bool {
+	_, ok := service.Open(system.Options{}).(cluster.System)
+	return ok
 }
 
 func (env Env) checkSystem(c *cli.Context) error {
@@ -229,6 +241,9 @@ func runFaultFree[Result any](env Env, c *cli.Context, t faultfree.Task, handle 
 		}
 		return faultfree.Run(ctx, env.Executable, t, nil, handle)
 	})
+	if stop, ok := errors.AsType[*event.StopReason](err); ok {
+		return stopFailure(stop, signal)
+	}
 	if signal != nil {
 		return interrupted(signal)
 	}

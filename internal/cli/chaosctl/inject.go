@@ -54,7 +54,7 @@ func injectCommand(env Env) *cli.Command {
 			&cli.DurationFlag{Name: flagFor, DefaultText: "no limit", Usage: "heal the fault after `DURATION`, even if the command still runs"},
 			&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
 			faultFileFlag(), setFlag(), outputFlag(formatText, formatJSON),
-		}, attachFlags()),
+		}, attachFlags(), sshFlags()),
 		Before: func(*cli.Context) error { return nil }, // the action checks the arguments
 		Action: env.inject,
 	}
@@ -72,9 +72,9 @@ func (env Env) inject(c *cli.Context) error {
 	case c.IsSet(flagFor) && c.Duration(flagFor) <= 0:
 		return usageError("--%s: %v must be above 0", flagFor, c.Duration(flagFor))
 	}
-	settings, r, err := campaign.Request{
+	settings, r, err := withHosts(c, campaign.Request{
 		System: c.String(flagSystem), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile), Seed: c.String(flagSeed),
-	}.Resolve(env.Registry)
+	}).Resolve(env.Registry)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package chaosctl
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -115,6 +116,11 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 	progress.close()
 	if keysLeft != "" {
 		env.warn([]error{errors.New(keysLeft)})
+	}
+	if errors.Is(err, errSecondSignal) && plan.Survey.Prefix != "" {
+		return &failure{signalStatus(signal), codeInterrupted, fmt.Errorf(
+			"stopped at once: the agent on each host heals the faults, but keys that begin with %s may be left; %s removes them",
+			plan.Survey.Prefix, env.resumeCommand(plan.Dir))}
 	}
 	if errors.Is(err, errSecondSignal) {
 		return stoppedAtOnce(signal, "continue with: "+env.resumeCommand(plan.Dir))

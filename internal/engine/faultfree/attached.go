@@ -19,12 +19,11 @@ func (c *testCluster) checkAttached(ctx context.Context, server attach.Server, e
 	prefix := server.Attached().Prefix(rand.Text(), "")
 	c.attached, c.space = server, prefix+"check"
 	err := c.check(ctx, emit)
-	if !c.isHealthy {
+	ctx = context.WithoutCancel(ctx)
+	if closeErr := c.nodes.Close(ctx); closeErr != nil || !c.isHealthy || c.system == nil { // the caller gets that error again
 		return err
 	}
-	ctx = context.WithoutCancel(ctx)
 	result := Step{"cleanup", true, "the keys that begin with " + prefix + " were removed"}
-	_ = c.nodes.Close(ctx) // it starts the nodes that are down; the caller closes them again, and gets the error
 	if err := server.RemoveKeys(ctx, c.configs(), prefix); err != nil {
 		result.OK, result.Details = !server.Attached().CanRemove, attach.KeysLeft(prefix, err).Error()
 	}

@@ -82,7 +82,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		steps = append(c.attachSteps(), steps[1:]...)
 	}
 	for _, s := range slices.Concat(steps, c.faultSteps(values)) {
-		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && c.hasOnlyQueues() {
+		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues()) {
 			continue
 		}
 		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues {

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/agent"
 	"chaosctl/internal/attach"
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine"
@@ -39,6 +40,7 @@ type Task struct {
 	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
 	Attached   bool               `json:"attached,omitempty"`    // the service runs already
 	MayDisturb bool               `json:"may_disturb,omitempty"` // a node of such a service may be restarted, and get faults
+	Agents     agent.Options      `json:"agents,omitzero"`       // for the hosts of such a service
 	// Progress gets a line about what the task waits for. It may be nil.
 	Progress      func(line string) `json:"-"`
 	WantsProgress bool              `json:"progress,omitempty"` // set by Run
@@ -55,7 +57,7 @@ const (
 )
 
 // Run runs a task in a new sandbox and passes on its results. The executable is chaosctl. Closing stop ends the task in good order,
-// the end of ctx at once.
+// the end of ctx at once. It returns an *event.StopReason if a node of a service that runs already stays stopped.
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
 	t.WantsProgress = t.Progress != nil
 	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: !t.Attached, Stop: stop}, t)
@@ -66,6 +68,10 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 	err = running.Events(func(e event.Event) {
 		if line := ""; e.Type == event.StepStarted && json.Unmarshal(e.Step, &line) == nil {
 			t.Progress(line)
+			return
+		}
+		if e.Type == event.ShardStopped {
+			invalid = e.StopReason
 			return
 		}
 		var r Result
@@ -81,7 +87,7 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 // Serve returns the child process that runs a task. The function returns the registry of a campaign.
 func Serve(extend func(engine.Campaign) (engine.Registry, error)) cluster.Program {
 	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
-		r, err := extend(engine.Campaign{Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles})
+		r, err := extend(engine.Campaign{Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents})
 		if err != nil {
 			return err
 		}
@@ -97,7 +103,11 @@ func Serve(extend func(engine.Campaign) (engine.Registry, error)) cluster.Progra
 				_ = emit(event.StepStarted, line) // the next result fails too
 			}
 		}
-		return t.run(ctx, r, func(result any) error { return emit(event.StepFinished, result) })
+		err = t.run(ctx, r, func(result any) error { return emit(event.StepFinished, result) })
+		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok && t.Attached {
+			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
+		}
+		return err
 	})
 }
 
@@ -110,11 +120,12 @@ func (t Task) run(ctx context.Context, r engine.Registry, emit func(any) error) 
 	if err != nil {
 		return err
 	}
-	rows, ok := service.Open(system.Options{Program: t.Binary, Timeout: changeTimeout, Settings: settings, Progress: t.Progress}).(cluster.System)
-	if !ok {
+	server := service.Open(system.Options{Program: t.Binary, Timeout: changeTimeout, Settings: settings, Progress: t.Progress})
+	rows, ok := server.(cluster.System)
+	if !ok && !t.Attached {
 		return fmt.Errorf("%s stores no rows: test it with chaosctl run --fault none", service.Name)
 	}
-	c := &testCluster{Task: t, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.Faults, host: r.Labs[0].Host, log: service.Log}
+	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.Faults, host: r.Labs[0].Host, log: service.Log}
 	c.listTimeout = service.ReadTimeout
 	c.roles, c.space = service.Roles, checkedSpace
 	if t.Attached { // no sandbox provides workDir
@@ -123,21 +134,23 @@ func (t Task) run(ctx context.Context, r engine.Registry, emit func(any) error) 
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(c.DataDir)) }()
 	}
-	if c.lab, err = r.Labs[0].Open(ctx, t.Nodes); err != nil {
+	if c.lab, err = r.Labs[0].Open(ctx, t.Nodes); err != nil && t.Attached {
+		return emit(Step{"attach", false, err.Error()})
+	} else if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.lab.Close()) }()
-	if c.nodes, err = c.lab.NewCluster(rows, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir)), t.LogDir); err != nil {
+	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir)), t.LogDir); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.nodes.Close(context.WithoutCancel(ctx))) }()
 	defer func() { err = errors.Join(err, c.closeClients()) }()
-	c.harness = injection.New(c.lab, c.nodes, rows, func(func(context.Context) error) {}) // the end of the lab undoes everything
+	c.harness = injection.New(c.lab, c.nodes, server, func(func(context.Context) error) {}) // the end of the lab undoes everything
 	if len(t.Clients) > 0 {
 		return c.measure(ctx, emit)
 	}
-	if server := attach.Of(rows); server != nil {
-		return c.checkAttached(ctx, server, emit)
+	if attached := attach.Of(server); attached != nil {
+		return c.checkAttached(ctx, attached, emit)
 	}
 	return c.check(ctx, emit)
 }
@@ -145,7 +158,8 @@ func (t Task) run(ctx context.Context, r engine.Registry, emit func(any) error) 
 // testCluster is a cluster without faults.
 type testCluster struct {
 	Task
-	system    cluster.System
+	system    cluster.System // nil for a service that runs already and takes no workload
+	server    cluster.Server
 	nodes     lab.Cluster
 	lab       lab.Lab
 	host      lab.Host
@@ -184,7 +198,7 @@ func (c *testCluster) awaitLeader(ctx context.Context) (leader int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	err = cluster.Await(ctx, leaderInterval, func(ctx context.Context) (err error) {
-		leader, err = c.system.Leader(ctx, c.configs())
+		leader, err = c.server.Leader(ctx, c.configs())
 		return err
 	})
 	return leader, err

@@ -76,6 +76,9 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 
 // awaitContents waits until all nodes show the values. A system with only queues must accept a message again.
 func (c *testCluster) awaitContents(ctx context.Context, values map[string]string) error {
+	if c.system == nil {
+		return nil
+	}
 	q, ok := c.system.(cluster.Queue)
 	if !ok || !c.hasOnlyQueues() {
 		_, err := c.awaitRows(ctx, values)

@@ -40,6 +40,8 @@ func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values 
 	result := "with all keys"
 	if c.hasOnlyQueues() {
 		result = "and the queue accepted a message"
+	} else if c.system == nil {
+		result = "and was found again"
 	}
 	return fmt.Sprintf("%s answered %v after its restart, %s", history.NodeName(last.Config().Index), took, result), c.awaitContents(ctx, values)
 }

@@ -1,6 +1,7 @@
 package hold
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/attach"
 	"chaosctl/internal/child"
@@ -41,7 +43,8 @@ func Serve(extend func(engine.Campaign) (engine.Registry, error)) cluster.Progra
 			return err
 		}
 		h := &holder{Plan: p, Session: session, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
-		if err := errors.Join(h.run(ctx, t.EndsAfterSteps && p.HasSteps()), session.Close(ctx)); err != nil {
+		err = errors.Join(h.run(ctx, t.EndsAfterSteps && p.HasSteps()), session.Close(ctx))
+		if err = cmp.Or(session.Lab.(lab.Remote).Err(), err); err != nil { // a lost host explains the rest, and heals itself
 			h.emit(event.Event{Type: event.ShardStopped, StopReason: stopReason(err)})
 		}
 		return nil
@@ -82,12 +85,20 @@ func (h *holder) run(ctx context.Context, endsAlone bool) error {
 	defer abort()
 	h.monitor = attach.Watch(lasting, h.Server, h.Cluster.Nodes(), patience, func(*attach.UnhealthyError) { abort() })
 	defer h.monitor.Stop()
+	remote := h.Lab.(lab.Remote)
+	go func() {
+		select {
+		case <-remote.Lost():
+			abort()
+		case <-holding.Done():
+		}
+	}()
 	err := h.inject(holding)
 	if err == nil && !endsAlone {
 		<-holding.Done()
 	}
 	h.emit(event.Event{Type: event.StageStarted, Stage: "heal"})
-	if err = errors.Join(err, h.heal(lasting)); err != nil && holding.Err() == ctx.Err() {
+	if err = errors.Join(err, h.heal(lasting)); err != nil && holding.Err() == ctx.Err() || remote.Err() != nil {
 		return err
 	}
 	h.monitor.Healed()
