@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -106,6 +105,6 @@ func (n *node) restore(ctx context.Context) error {
 	}
 	return &fault.UnhealedError{
 		Fault: "stop", Nodes: []int{n.config.Index}, Err: err,
-		Remedy: fmt.Sprintf("start it on %s, as with: %s", n.agent.Name, strings.Join(n.Node.Start, " ")),
+		Remedy: fmt.Sprintf("start it on %s yourself, or correct the cause and run chaosctl heal; its command is %q", n.agent.Name, n.Node.Start),
 	}
 }

@@ -206,7 +206,8 @@ func TestAttachedEtcd(t *testing.T) {
 	}
 
 	for signal, status := range map[string]int{"INT": 130, "KILL": -1} { // the consent still holds
-		aborted := o.begin("run", "--system", "etcd.yaml", "--fault", "latency(nodes=all,delay=1ms,for=1m) and stop(node=1,signal=KILL,for=1m)")
+		aborted := o.begin("run", "--system", "etcd.yaml", "--workload", "inserts",
+			"--fault", "latency(nodes=all,delay=1ms,for=1m) and stop(node=1,signal=KILL,for=1m)")
 		o.awaitFaults(1)
 		aborted.signal(signal)
 		aborted.end(status)
