@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -33,6 +34,27 @@ type nodeParam struct {
 
 // String returns the fault with every parameter.
 func (f Fault) String() string { return cmp.Or(f.Text, f.kind()) }
+
+// Brief returns the fault with only those parameters that differ from their defaults. The parameter "for" is the field Duration.
+func (f Fault) Brief() string {
+	if f.values == nil {
+		return f.String()
+	}
+	var pairs []string
+	for _, p := range f.Spec.Params {
+		value := f.values[p.Name]
+		if p.Name == durationName {
+			value = f.Duration.String()
+		}
+		if value != p.Default {
+			pairs = append(pairs, p.Name+"="+quote(value))
+		}
+	}
+	if pairs == nil {
+		return f.kind()
+	}
+	return f.kind() + "(" + strings.Join(pairs, ",") + ")"
+}
 
 func (f Fault) kind() string { return cmp.Or(f.Spec.Name, f.Name) }
 

@@ -138,7 +138,12 @@ func (s Schedule) checkConflicts() error {
 }
 
 // String returns the schedule with every parameter, in the syntax that Parse reads.
-func (s Schedule) String() string {
+func (s Schedule) String() string { return s.format(fault.Fault.String) }
+
+// Brief is String without the parameters that have their defaults.
+func (s Schedule) Brief() string { return s.format(fault.Fault.Brief) }
+
+func (s Schedule) format(text func(fault.Fault) string) string {
 	var b strings.Builder
 	if s.IsControl() {
 		b.WriteString(control)
@@ -154,7 +159,7 @@ func (s Schedule) String() string {
 			if j > 0 {
 				b.WriteString(" " + sameTime + " ")
 			}
-			b.WriteString(f.String())
+			b.WriteString(text(f))
 		}
 	}
 	if options := s.Options.String(); options != "" {

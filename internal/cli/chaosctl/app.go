@@ -46,7 +46,7 @@ func newApp(env Env) *cli.App {
 		},
 		Commands: []*cli.Command{
 			runCommand(env), campaignCommand(env), crashPointsCommand(env), injectCommand(env),
-			env.withPlugins(usesNamed, showCommand), replayCommand(env),
+			env.withPlugins(usesNamed, showCommand), replayCommand(env), minimizeCommand(env),
 			env.withPlugins(usesNamed, checkCommand),
 			env.withPlugins(usesNamed, verifyCommand),
 			env.withPlugins(usesNamed, compareCommand),

@@ -1,0 +1,169 @@
+package chaosctl
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/internal/campaign"
+	"chaosctl/internal/engine"
+	"chaosctl/internal/minimize"
+	"chaosctl/metrics"
+	"chaosctl/reports"
+)
+
+const flagFailedCheck = "check"
+
+const minimizeHelp = `Usage: chaosctl minimize [FLAGS] FOLDER
+
+The command takes the first failed cycle of a campaign. It runs it again with fewer faults and rounds, shorter
+faults, and fewer writes, clients and nodes, and keeps each change after which the same check fails. It prints
+the smallest command that it has found, and how often that fails.
+
+EXAMPLES
+   chaosctl minimize runs/nightly
+   chaosctl minimize runs/nightly --fault 'partition(for=2s) then kill' --check acked_lost --for 20m
+
+EXIT STATUS
+   0 a failing command was found   2 usage error, or no cycle has failed   3 the failure did not happen again
+   4 refused, nothing was started   5 a fault may still be active   130, 143 interrupted`
+
+func minimizeCommand(env Env) *cli.Command {
+	return &cli.Command{
+		Name:        "minimize",
+		Usage:       "shrink a failed cycle to the smallest command that fails the same check",
+		ArgsUsage:   "RUN",
+		Description: minimizeHelp,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: flagFault, DefaultText: "the first that failed", Usage: "shrink a cycle of `FAULT`"},
+			&cli.IntFlag{Name: flagCycle, DefaultText: "the first that failed", Usage: "shrink cycle `N`"},
+			&cli.StringFlag{Name: flagFailedCheck, DefaultText: "the one that says most about the cause", Usage: "keep the failure of `CHECKER`"},
+			&cli.DurationFlag{Name: flagFor, Value: 5 * time.Minute, Usage: "end after `DURATION` with the smallest command so far"},
+			&cli.IntFlag{Name: flagCycles, Value: 10, Usage: "measure how often the result fails in `N` cycles, or more if it rarely does"},
+			&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: "one per processor, or 1 on other hosts", Usage: "run `N` cycles at a time, each in its own sandbox"},
+			pluginsFlag(), outputFlag(formatText, formatJSON),
+			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
+			&cli.BoolFlag{Name: flagVerbose, DisableDefaultText: true, Usage: "print every stage of every cycle"},
+		},
+		Before: argumentCount(1, 1, "one campaign's folder"),
+		Action: env.minimize,
+	}
+}
+
+// minimized is the result of chaosctl minimize.
+type minimized struct {
+	Schema string `json:"schema"`
+	minimize.Result
+	Command string `json:"command,omitempty"`
+}
+
+func (env Env) minimize(c *cli.Context) error {
+	f, limits, err := env.findFailure(c)
+	if err != nil {
+		return err
+	}
+	p := env.newProgress(limits, true, c.Bool(flagVerbose))
+	if !c.Bool(flagQuiet) {
+		p.out = env.Stderr
+	}
+	ctx, interruption := env.handleSignals(c.Context, p)
+	p.println(fmt.Sprintf("minimize=%s check=%s limit=%v", limits.ID, f.Check, limits.For))
+	p.wait.Go(p.printHeartbeats)
+	result, err := f.Run(ctx, minimize.Options{
+		Limit: limits.For, Cycles: limits.Cycles, Parallel: limits.Parallel, Stop: interruption.stop, Handle: p.count,
+		Tried: func(t minimize.Trial) { p.println(fmt.Sprintf("failed=%d/%d %v", t.Failed, t.Cycles, t.Case)) },
+	})
+	signal := interruption.close()
+	p.close()
+	m := minimized{Schema: metrics.Schema, Result: result}
+	if err == nil && m.Smallest != nil {
+		m.Command = env.repeatCommand(c, result)
+	}
+	switch {
+	case errors.Is(err, errSecondSignal):
+		return stoppedAtOnce(signal, "start chaosctl minimize again")
+	case err != nil:
+		return err
+	case c.String(flagOutput) == formatJSON:
+		err = printJSON(env.Stdout, m)
+	default:
+		_, err = io.WriteString(env.Stdout, env.describeMinimized(m))
+	}
+	if signal != nil {
+		err = errors.Join(outputError(err), interrupted(signal))
+	} else if err = outputError(err); m.Smallest == nil {
+		err = cmp.Or(err, verdictFailure(metrics.Inconclusive))
+	}
+	return errors.Join(err, stopFailure(result.StopReason, signal))
+}
+
+// findFailure also returns the stored campaign with the limits of the search.
+func (env Env) findFailure(c *cli.Context) (*minimize.Failure, engine.Campaign, error) {
+	stored, err := env.openPlan(c, c.Args().First())
+	if err != nil {
+		return nil, engine.Campaign{}, err
+	}
+	limits := stored.Campaign
+	limits.For, limits.Cycles, limits.Parallel = c.Duration(flagFor), c.Int(flagCycles), c.Int(flagParallel)
+	if len(stored.Hosts) > 0 && !c.IsSet(flagParallel) {
+		limits.Parallel = 1
+	}
+	switch {
+	case limits.For == 0:
+		return nil, limits, usageError("--%s: 0s must be from 1s to %v", flagFor, engine.MaxFor)
+	case stored.Attached() != nil:
+		return nil, limits, usageError("%s ran on a service that runs already: minimize needs a new cluster for each cycle", c.Args().First())
+	}
+	if _, err := engine.NewPlan(stored.Registry, limits); err != nil {
+		return nil, limits, err
+	}
+	selection := minimize.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle), Check: c.String(flagFailedCheck)}
+	f, err := minimize.Find(stored, selection)
+	if err != nil && selection != (minimize.Selection{}) {
+		err = fmt.Errorf("%w that matches --%s, --%s and --%s", err, flagFault, flagCycle, flagFailedCheck)
+	}
+	if err != nil {
+		return nil, limits, &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w", c.Args().First(), err)}
+	}
+	return f, limits, nil
+}
+
+// repeatCommand returns a replay if no flags lead to the same settings.
+func (env Env) repeatCommand(c *cli.Context, r minimize.Result) string {
+	args, ok := campaign.Arguments(c.Context, env.Registry, r.Repeat)
+	if !ok {
+		return fmt.Sprintf("%s replay %s --cycle %d", env.program(), reports.ShellPath(r.Folder), r.Cycle)
+	}
+	for i, arg := range args {
+		args[i] = reports.ShellQuote(arg)
+	}
+	return env.program() + " run " + strings.Join(args, " ")
+}
+
+func (env Env) describeMinimized(m minimized) string {
+	var text strings.Builder
+	line := func(format string, args ...any) { text.WriteString(oneLine(fmt.Sprintf(format, args...)) + "\n") }
+	describe := func(label string, t minimize.Trial) {
+		line("%-10s %s", label, t.Schedule)
+		line("%-10s nodes %d, writes %d, clients %d: %s failed in %d of %d cycles", "", t.Nodes, t.Writes, t.Clients, m.Check, t.Failed, t.Cycles)
+	}
+	describe("Original", m.Original)
+	if m.Smallest == nil {
+		line("The failure did not happen again. If the program has not changed, it is rare: allow more time with --%s.", flagFor)
+		return text.String()
+	}
+	describe("Smallest", *m.Smallest)
+	if !m.Complete {
+		line("%-10s the search ended early: a smaller case may fail, too", "")
+	}
+	line("")
+	line("Reproduce  %s", m.Command)
+	line("Explain    %s --cycle %d", env.showRunCommand(m.Folder), m.Cycle)
+	return text.String()
+}
