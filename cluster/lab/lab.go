@@ -41,7 +41,7 @@ const (
 	Links          Capability = "drop and delay packets between nodes"
 	Connections    Capability = "intercept connections between nodes"
 	Commands       Capability = "run commands beside nodes"
-	Programs       Capability = "replace the programs of nodes" // WrapCommand may change the path and the arguments
+	Programs       Capability = "change the programs of nodes"  // their commands and their code in memory: the lab starts and ends them
 	LocalFiles     Capability = "change the files of nodes"     // their directories are on this host, and disposable
 	LocalProcesses Capability = "change the processes of nodes" // they are on this host, and the lab starts them
 )

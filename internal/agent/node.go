@@ -40,7 +40,6 @@ type NodeSpec struct {
 	Index     int
 	Dir       string       // within the WorkDir
 	Addresses []netip.Addr // of all nodes, which get the host names node0, node1 and so on
-	Group     uint32       // unless it is 0, the node's processes are in this group too; see Flow
 }
 
 // NodeUsage is the resource usage of a node.

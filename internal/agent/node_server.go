@@ -115,7 +115,7 @@ func SourceTo(ctx context.Context, dial func(ctx context.Context, network, addre
 func (s *server) newNode(_ context.Context, spec NodeSpec) (int, error) {
 	number := int(s.numbers.Add(2)) // of two marks
 	n, err := supervisor.New(supervisor.Options{
-		Index: spec.Index, Dir: filepath.Join(s.workDir(), spec.Dir), Addresses: spec.Addresses, Group: spec.Group, Starter: &s.starter,
+		Index: spec.Index, Dir: filepath.Join(s.workDir(), spec.Dir), Addresses: spec.Addresses, Starter: &s.starter,
 		Mark: s.journal.Family.Member(number), CommandMark: s.journal.Family.Member(number - 1),
 	})
 	if err != nil {

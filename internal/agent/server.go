@@ -58,6 +58,7 @@ type server struct {
 	guardian atomic.Pointer[guardian] // nil before the session has begun
 	starter  procs.Starter
 	numbers  atomic.Int64 // of chains and marks
+	sockets  sync.Map     // by number
 	heal     func() error
 
 	mu          sync.Mutex           // guards the fields below
@@ -90,6 +91,7 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	s.handleFiles(h)
 	s.handlePrograms(h)
 	s.handleNodes(h)
+	s.handleSockets(h)
 	fmt.Fprintln(out, marker+"ready", self.Hash)
 	renew := func() { s.guardian.Load().renew() }
 	wire.Serve(ctx, in, out, h, renew)

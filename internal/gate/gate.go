@@ -29,11 +29,6 @@ func Faults() []string {
 	return []string{"kill_primary_mid_write", "partition_minority", "drop_random_acks", "clock_skew_peer"}
 }
 
-// FaultsOnHosts returns those of a gate on other hosts that names none. Its lab can neither intercept connections nor skew clocks.
-func FaultsOnHosts() []string {
-	return []string{"kill_primary_mid_write", "partition_minority", "packet_loss", "pause"}
-}
-
 // Program returns the child process that runs a phase.
 func Program() cluster.Program {
 	return cluster.Program{Name: phases.Command, Main: func(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {

@@ -54,7 +54,7 @@ func (l *hostLab) newNode(ctx context.Context, server cluster.Server, config clu
 	}
 	config.Dir, config.Remote = dir, true
 	n := &node{place: l.places[config.Index], lab: l, server: server, config: config, remoteDir: filepath.Join(clusterName, filepath.Base(dir))}
-	spec := agent.NodeSpec{Index: config.Index, Dir: n.remoteDir, Group: n.group, Addresses: make([]netip.Addr, len(config.Addresses))}
+	spec := agent.NodeSpec{Index: config.Index, Dir: n.remoteDir, Addresses: make([]netip.Addr, len(config.Addresses))}
 	for i := range spec.Addresses {
 		spec.Addresses[i] = l.places[i].address
 	}

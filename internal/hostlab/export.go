@@ -36,6 +36,9 @@ func (n *node) export(ctx context.Context, cmd *exec.Cmd) (c agent.Command, err 
 	if len(c.Args) == 0 {
 		c.Args = []string{cmd.Path}
 	}
+	if n.group != 0 {
+		c.Groups = []uint32{n.group}
+	}
 	texts := []*string{&c.Dir}
 	for i := range c.Args[1:] {
 		texts = append(texts, &c.Args[1+i])

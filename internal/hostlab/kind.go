@@ -82,7 +82,7 @@ func Kind(o Options) (lab.Kind, error) {
 	found := &survey{options: o, targets: targets}
 	return lab.Kind{
 		Name:         Name,
-		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.Links, lab.Ports, lab.Bandwidth, lab.Commands},
+		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.Links, lab.Ports, lab.Bandwidth, lab.Connections, lab.Commands},
 		Host:         found,
 		Machines:     len(targets),
 		CheckNodes:   func(nodes int) error { return o.checkPorts(targets, nodes) },

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"time"
 
@@ -43,12 +42,6 @@ const minLoss = 1e-9
 
 func (n network) Delay(ctx context.Context, links []lab.Link, delay, jitter time.Duration) (lab.Impairment, error) {
 	return n.impair(ctx, links, agent.Rule{Delay: max(delay, 1), Jitter: jitter})
-}
-
-func (network) Intercept(
-	context.Context, int, func(*net.TCPConn, int, func(context.Context) (*net.TCPConn, error)),
-) (func(context.Context) error, error) {
-	return nil, fmt.Errorf("the lab %s cannot %s", Name, lab.Connections)
 }
 
 var errNoPorts = errors.New("the nodes listen on no port that the fault may touch")
@@ -109,9 +102,11 @@ func (n network) addFlows(flows map[*host][]agent.Flow, from, to *node, preferre
 }
 
 func (n network) portsOf(member *node) []uint16 {
-	return slices.DeleteFunc(member.knownPorts(), func(port uint16) bool {
-		return len(n.only) > 0 && !slices.ContainsFunc(n.only, func(r lab.PortRange) bool { return r.First <= int(port) && int(port) <= r.Last })
-	})
+	return slices.DeleteFunc(member.knownPorts(), func(port uint16) bool { return !selects(n.only, port) })
+}
+
+func selects(only []lab.PortRange, port uint16) bool {
+	return len(only) == 0 || slices.ContainsFunc(only, func(r lab.PortRange) bool { return r.First <= int(port) && int(port) <= r.Last })
 }
 
 // impairment is one rule on each of some hosts.

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -28,6 +29,8 @@ type node struct {
 	remoteDir string // within the WorkDir of its host
 	log       *nodelog.Log
 	mirror    mirror
+
+	interception atomic.Pointer[interception] // nil if there is none
 
 	mu       sync.Mutex // guards the fields below
 	runs     []*process // newest last
@@ -192,6 +195,9 @@ func (n *node) launch(ctx context.Context, config cluster.NodeConfig, wrote io.W
 	command, err := n.command(ctx, config)
 	if err != nil {
 		return nil, err
+	}
+	if n.interception.Load() != nil {
+		command.Groups = append(command.Groups, interceptedGroup(config.Index))
 	}
 	p, started := &process{remote: n.remote, output: cluster.NewTail(startLines), exited: make(chan struct{})}, make(chan int, 1)
 	go func() {

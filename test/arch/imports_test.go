@@ -64,7 +64,7 @@ func importRules() []importRule {
 		{"reports/site", []string{"reports", "reports/charts", "reports/evaluation", "reports/internal/judge", "reports/timeline", "reports/verify", "metrics/..."}, "a page depends on the files of a campaign only"},
 		{"faults", []string{"cluster/lab", "cluster/system", "internal/schedule", "metrics/history"}, "a fault does not depend on campaigns or verdicts"},
 		{"faults/fault", []string{"cluster", "cluster/lab", "cluster/system", "metrics/history", "faults/internal/diskcalls", "internal/simdisk/..."}, "it defines interfaces, and knows no built-in fault"},
-		{"faults/internal/clock", []string{"faults/fault", "faults/internal/vdso", "cluster/lab", "metrics/history"}, "built-in faults use the public API"},
+		{"faults/internal/clock", []string{"cluster", "faults/fault", "faults/internal/vdso", "cluster/lab", "metrics/history"}, "built-in faults use the public API"},
 		{"faults/internal/disk", []string{"faults/fault", "faults/internal/diskcalls", "internal/simdisk", "cluster", "cluster/lab", "cluster/system", "metrics/history"}, "built-in faults use the public API"},
 		{"faults/internal/message", []string{"faults/fault", "faults/internal/proxy", "cluster/lab", "cluster/system", "metrics/history"}, "built-in faults use the public API"},
 		{"faults/internal/network", []string{"faults/fault", "cluster/lab", "cluster/system", "metrics/history"}, "built-in faults use the public API"},

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/vdso"
@@ -40,8 +41,9 @@ func Skew() fault.Kind {
 			Requirements: []string{"an x86-64 processor"},
 			ConflictKey:  "process",
 			Coverage:     fault.Coverage{Contained: true, Overlap: true},
-			Needs:        fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalProcesses}},
+			Needs:        fault.Needs{Lab: []lab.Capability{lab.Signals, lab.Programs}},
 		},
+		Programs:    []cluster.Program{{Name: clockProgram, Main: serveTask}},
 		AliasParams: map[string]map[string]string{"clock_skew_peer": {"node": "peer"}},
 		New: func(p *fault.Params) fault.Injector {
 			s := skew{p.Node("node"), p.DurationWithin("offset", -maxOffset, maxOffset), p.DurationWithin("drift", -maxDrift, maxDrift)}
@@ -76,17 +78,16 @@ func (s skew) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 	if err != nil {
 		return nil, err
 	}
-	remove := func(ctx context.Context) error {
-		_, err := change(ctx, n, vdso.Remove)
+	restore := func(ctx context.Context) error {
+		_, err := change(ctx, t, n, task{Action: remove})
 		return err
 	}
-	wrong := vdso.Skew{Offset: s.offset, Drift: s.drift, Start: time.Now()}
-	processes, err := change(ctx, n, func(pids []int) error { return vdso.Apply(pids, wrong) })
+	processes, err := change(ctx, t, n, task{Action: apply, Offset: s.offset, Drift: s.drift})
 	if errors.Is(err, vdso.ErrUnsupported) {
 		err = &fault.UnsupportedError{Reason: err.Error(), Remedy: "leave it out, or use a program and a kernel with a vDSO"}
 	}
 	if err != nil {
-		return nil, t.Abort(ctx, []int{n.Number}, fmt.Errorf("change the clock of node %d: %w", n.Number, err), remove)
+		return nil, t.Abort(ctx, []int{n.Number}, fmt.Errorf("change the clock of node %d: %w", n.Number, err), restore)
 	}
 	var beforeFirstAttempt sync.Once
 	return t.Active(history.FaultWindow{
@@ -98,14 +99,14 @@ func (s skew) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 			"offset_us": s.offset.Microseconds(), "drift_us_per_s": s.drift.Microseconds(),
 		},
 	}, func(ctx context.Context, w *history.FaultWindow) error {
-		beforeFirstAttempt.Do(func() { checkClockRead(n, w) })
-		return remove(ctx)
+		beforeFirstAttempt.Do(func() { checkClockRead(ctx, t, n, w) })
+		return restore(ctx)
 	}), nil
 }
 
-// change runs a function on the processes of the node while all their threads are stopped. It tries again while a thread is
+// change does a task for the processes of the node while all their threads are stopped. It tries again while a thread is
 // in the way. It returns the number of processes.
-func change(ctx context.Context, n fault.Node, do func(pids []int) error) (processes int, err error) {
+func change(ctx context.Context, t fault.Target, n fault.Node, k task) (processes int, err error) {
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), fault.HealTimeout, fmt.Errorf("not confirmed within %v", fault.HealTimeout))
 	defer cancel()
 	for {
@@ -114,8 +115,9 @@ func change(ctx context.Context, n fault.Node, do func(pids []int) error) (proce
 			if err != nil {
 				return err
 			}
-			processes = len(pids)
-			return do(pids)
+			processes, k.PIDs = len(pids), pids
+			_, err = k.doAt(ctx, t, n.Number)
+			return err
 		})
 		if !errors.Is(err, vdso.ErrBusy) {
 			return processes, err
@@ -124,16 +126,10 @@ func change(ctx context.Context, n fault.Node, do func(pids []int) error) (proce
 }
 
 // checkClockRead finds out whether the node has read the wrong clock.
-func checkClockRead(n fault.Node, w *history.FaultWindow) {
+func checkClockRead(ctx context.Context, t fault.Target, n fault.Node, w *history.FaultWindow) {
 	pids, err := n.Process.PIDs()
-	readers := 0
-	for _, pid := range pids {
-		called, callErr := vdso.WasCalled(pid)
-		if called {
-			readers++
-		}
-		err = errors.Join(err, callErr)
-	}
+	readers, countErr := task{Action: countReaders, PIDs: pids}.doAt(ctx, t, n.Number)
+	err = errors.Join(err, countErr)
 	w.Facts["processes_that_read_it"] = int64(readers)
 	switch {
 	case readers > 0:

@@ -25,6 +25,9 @@ func NewChain(session string, number int, r Rule) Chain {
 	if r.IsQueued() || r.Tag {
 		c.Table = "mangle" // a delayed packet skips the rest of its table, which must not be the host's filter
 	}
+	if r.Redirect > 0 {
+		c.Table = "nat"
+	}
 	return c
 }
 
@@ -136,7 +139,9 @@ func (f Firewall) Remove(c Chain) (dropped uint64, wasActive bool, err error) {
 // Chains returns the chains of all sessions, as far as this host can list them.
 func (f Firewall) Chains() []Chain {
 	var chains []Chain
-	for _, c := range []Chain{{Table: "filter"}, {Table: "mangle"}, {Table: "filter", IPv6: true}, {Table: "mangle", IPv6: true}} {
+	for _, c := range []Chain{
+		{Table: "filter"}, {Table: "mangle"}, {Table: "nat"}, {Table: "filter", IPv6: true}, {Table: "mangle", IPv6: true}, {Table: "nat", IPv6: true},
+	} {
 		listing, _ := f.list(c) // a table that cannot be listed got no chain either
 		for _, m := range chainSyntax.FindAllStringSubmatch(listing, -1) {
 			if c.Name != m[1] {

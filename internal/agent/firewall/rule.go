@@ -31,6 +31,7 @@ type Rule struct {
 	Delay, Jitter time.Duration // above 0: packets are delayed instead
 	Rate          int64         // above 0: the IPv4 packets of each sender are delayed to this many bits per second instead
 	Tag           bool          // packets pass, and their connections are tagged with the group; it needs no ports
+	Redirect      uint16        // above 0: outgoing TCP connections of a group go to this port of the host instead; it needs no ports
 }
 
 // Control is the SSH connection of the agent, which no rule may touch. It is zero if there is none.
@@ -63,7 +64,7 @@ func (r Rule) Check(control Control) error {
 			return fmt.Errorf("a rule cannot mix IPv4 and IPv6, as from %v to %v", f.From, f.To)
 		case r.Rate > 0 && !f.From.Is4():
 			return errors.New("the bandwidth can only be limited for IPv4")
-		case len(f.FromPorts)+len(f.ToPorts) == 0 && !r.Tag:
+		case len(f.FromPorts)+len(f.ToPorts) == 0 && (f.Group == 0 || !r.Tag && r.Redirect == 0):
 			return fmt.Errorf("a rule from %v to %v needs a port", f.From, f.To)
 		case port != 0 && f.Outgoing && slices.Contains(f.FromPorts, port), port != 0 && !f.Outgoing && slices.Contains(f.ToPorts, port):
 			return fmt.Errorf("port %d carries the control connection, which a fault must not cut", port)
@@ -79,7 +80,7 @@ func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
 		if f.Outgoing != outgoing {
 			continue
 		}
-		for _, match := range f.matches() {
+		for _, match := range f.matches(r.protocols()) {
 			lines = append(lines, match+" "+r.target(f, queue))
 			if r.Loss > 0 { // a packet that two flows select gets one chance
 				lines = append(lines, match+" -j RETURN")
@@ -97,10 +98,19 @@ func (r Rule) Lines(outgoing bool, control Control, queue uint16) []string {
 		from.Addr().WithZone(""), to.Addr().WithZone(""), from.Port(), to.Port()))
 }
 
+func (r Rule) protocols() []string {
+	if r.Redirect > 0 {
+		return []string{"tcp"}
+	}
+	return []string{"tcp", "udp"}
+}
+
 func (r Rule) target(f Flow, queue uint16) string {
 	switch {
 	case r.Tag:
 		return "-m conntrack --ctdir ORIGINAL -j CONNMARK --set-xmark " + tag(f.Group)
+	case r.Redirect > 0:
+		return fmt.Sprint("-j REDIRECT --to-ports ", r.Redirect)
 	case r.IsQueued():
 		return fmt.Sprint("-j NFQUEUE --queue-bypass --queue-num ", queue) // without the agent, packets pass
 	case r.Loss > 0:
@@ -109,7 +119,7 @@ func (r Rule) target(f Flow, queue uint16) string {
 	return "-j DROP"
 }
 
-func (f Flow) matches() []string {
+func (f Flow) matches(protocols []string) []string {
 	owner := ""
 	if f.Group != 0 && f.Outgoing {
 		owner = fmt.Sprintf(" -m owner --gid-owner %d --suppl-groups", f.Group)
@@ -117,7 +127,7 @@ func (f Flow) matches() []string {
 		owner = " -m connmark --mark " + tag(f.Group)
 	}
 	var matches []string
-	for _, protocol := range []string{"tcp", "udp"} {
+	for _, protocol := range protocols {
 		for _, from := range portMatches("--sports", f.FromPorts) {
 			for _, to := range portMatches("--dports", f.ToPorts) {
 				matches = append(matches, fmt.Sprintf("-s %v -d %v -p %s%s%s%s", f.From.WithZone(""), f.To.WithZone(""), protocol, from, to, owner))

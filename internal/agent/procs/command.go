@@ -18,11 +18,12 @@ import (
 
 // Command is a program to run on a host.
 type Command struct {
-	Args  []string `json:"args"`           // the first is the program: a path, or a name in the PATH
-	Env   []string `json:"env,omitempty"`  // is added to PATH and HOME; a PATH comes before that of the host
-	Dir   string   `json:"dir,omitempty"`  // by default /
-	User  string   `json:"user,omitempty"` // a name or a number; by default that of the agent
-	Stdin []byte   `json:"stdin,omitempty"`
+	Args   []string `json:"args"`             // the first is the program: a path, or a name in the PATH
+	Env    []string `json:"env,omitempty"`    // is added to PATH and HOME; a PATH comes before that of the host
+	Dir    string   `json:"dir,omitempty"`    // by default /
+	User   string   `json:"user,omitempty"`   // a name or a number; by default that of the agent
+	Groups []uint32 `json:"groups,omitempty"` // besides those of the user
+	Stdin  []byte   `json:"stdin,omitempty"`
 	// Detach lets processes that the command leaves outlive the agent, as a service must. Its output arrives when it has ended.
 	Detach bool `json:"detach,omitempty"`
 }
@@ -50,6 +51,10 @@ func (c Command) Cmd() *exec.Cmd {
 		if int(ids.Uid) != os.Geteuid() {
 			cmd.SysProcAttr.Credential = ids
 		}
+	}
+	if len(c.Groups) > 0 {
+		ids := cmp.Or(cmd.SysProcAttr.Credential, &syscall.Credential{Uid: uint32(os.Geteuid()), Gid: uint32(os.Getegid())})
+		ids.Groups, cmd.SysProcAttr.Credential = append(ids.Groups, c.Groups...), ids
 	}
 	for _, variable := range c.Env {
 		if own, ok := strings.CutPrefix(variable, "PATH="); ok {

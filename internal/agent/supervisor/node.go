@@ -24,7 +24,6 @@ type Options struct {
 	Index     int
 	Dir       string
 	Addresses []netip.Addr // of all nodes
-	Group     uint32       // a further group for its processes; 0 for none
 	Starter   *procs.Starter
 
 	Mark, CommandMark procs.Mark // of its own processes, and of commands beside it
@@ -103,22 +102,13 @@ func (n *Node) MarkReady() {
 	}
 }
 
-// prepare gives the folder to the user of a command, and adds the group.
+// prepare gives the folder to the user of a command.
 func (n *Node) prepare(cmd *exec.Cmd) error {
 	if cmd.Err != nil {
 		return cmd.Err
 	}
-	ids := cmd.SysProcAttr.Credential
-	if ids != nil {
-		if err := giveAway(n.options.Dir, ids); err != nil {
-			return err
-		}
-	}
-	if n.options.Group != 0 {
-		if ids == nil {
-			ids = &syscall.Credential{Uid: uint32(os.Geteuid()), Gid: uint32(os.Getegid())}
-		}
-		ids.Groups, cmd.SysProcAttr.Credential = append(ids.Groups, n.options.Group), ids
+	if ids := cmd.SysProcAttr.Credential; ids != nil && int(ids.Uid) != os.Geteuid() {
+		return giveAway(n.options.Dir, ids)
 	}
 	return nil
 }

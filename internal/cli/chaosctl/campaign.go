@@ -90,9 +90,7 @@ func (env Env) newGate(c *cli.Context) (gate.Gate, error) {
 		return gate.Gate{}, err
 	}
 	if q.System, q.Parallel = catalog.DefaultSystem, c.Int(flagParallel); len(q.Faults) == 0 {
-		if q.Faults = gate.Faults(); len(q.Hosts) > 0 {
-			q.Faults = gate.FaultsOnHosts()
-		}
+		q.Faults = gate.Faults()
 	}
 	if len(q.Hosts) > 0 {
 		q.Nodes, q.Parallel = engine.DefaultNodes, given(c, flagParallel, c.Int)
