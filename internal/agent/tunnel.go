@@ -84,7 +84,7 @@ func (s Socket) Close(reset bool) {
 }
 
 // readSize is the number of bytes that one Read returns at most.
-const readSize = 64 << 10
+const readSize = 16 << 10
 
 func (s *server) addSocket(socket io.Closer) int {
 	number := int(s.numbers.Add(1))

@@ -9,7 +9,7 @@ import (
 
 // Client calls a server. It is safe for concurrent use.
 type Client struct {
-	requests sender
+	requests *sender
 	done     <-chan struct{}
 	cause    func() error
 
@@ -20,13 +20,14 @@ type Client struct {
 
 type pendingCall struct {
 	outputs []io.Writer
-	result  chan frame
+	value   any // points to the result
+	done    chan *remoteError
 }
 
 // NewClient returns a client whose calls fail with the cause of session once that ends. The caller runs Receive, and closes out then.
 func NewClient(session context.Context, out io.Writer) *Client {
 	return &Client{
-		requests: sender{encoder: gob.NewEncoder(out)}, pending: map[uint64]pendingCall{},
+		requests: newSender(out), pending: map[uint64]pendingCall{},
 		done: session.Done(), cause: func() error { return context.Cause(session) },
 	}
 }
@@ -38,40 +39,46 @@ func (c *Client) Receive(in io.Reader) error {
 		if err := decoder.Decode(&f); err != nil {
 			return err
 		}
-		c.deliver(f)
+		if err := c.deliver(f, decoder); err != nil {
+			return err
+		}
 	}
 }
 
-func (c *Client) deliver(f frame) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	switch call, ok := c.pending[f.Call]; {
-	case !ok:
-	case f.Kind == result:
-		call.result <- f
-	case f.Stream < len(call.outputs) && call.outputs[f.Stream] != nil:
-		_, _ = call.outputs[f.Stream].Write(f.Body) // a writer that fails cancels its call
+func (c *Client) deliver(f frame, in *gob.Decoder) (err error) {
+	var data []byte
+	if f.Kind == output {
+		err = in.Decode(&data) // it may take long, so without the lock
 	}
+	c.mu.Lock()
+	call, isPending := c.pending[f.Call]
+	if err == nil && f.Kind == output && f.Stream < len(call.outputs) && call.outputs[f.Stream] != nil {
+		_, _ = call.outputs[f.Stream].Write(data) // a writer that fails cancels its call
+	}
+	c.mu.Unlock()
+	if f.Kind == result && f.Err == nil {
+		err = in.Decode(call.value) // nil drops it
+	}
+	if f.Kind == result && isPending && err == nil {
+		call.done <- f.Err
+	}
+	return err
 }
 
 // Call runs an operation. The end of ctx cancels it, but Call still waits for the result, so that the caller knows what has happened.
 // The outputs must not block, and may be nil.
-func (op Op[A, R]) Call(ctx context.Context, c *Client, argument A, outputs ...io.Writer) (value R, err error) {
-	body, err := encode(argument)
-	if err == nil {
-		body, err = c.call(ctx, string(op), body, outputs)
+func (op Op[A, R]) Call(ctx context.Context, c *Client, argument A, outputs ...io.Writer) (none R, _ error) {
+	var value R
+	if err := c.call(ctx, string(op), argument, pendingCall{outputs, &value, make(chan *remoteError, 1)}); err != nil {
+		return none, err
 	}
-	if err != nil {
-		return value, err
-	}
-	return decode[R](body)
+	return value, nil
 }
 
-func (c *Client) call(ctx context.Context, op string, body []byte, outputs []io.Writer) ([]byte, error) {
+func (c *Client) call(ctx context.Context, op string, argument any, call pendingCall) error {
 	if err := c.cause(); err != nil {
-		return nil, err
+		return err
 	}
-	call := pendingCall{outputs, make(chan frame, 1)}
 	c.mu.Lock()
 	c.last++
 	id := c.last
@@ -82,15 +89,15 @@ func (c *Client) call(ctx context.Context, op string, body []byte, outputs []io.
 		defer c.mu.Unlock()
 		delete(c.pending, id)
 	}()
-	_ = c.requests.send(frame{Kind: request, Call: id, Op: op, Body: body}) // if it fails, the session ends
-	defer context.AfterFunc(ctx, func() { _ = c.requests.send(frame{Kind: cancellation, Call: id}) })()
+	_ = c.requests.send(frame{Kind: request, Call: id, Op: op}, argument) // if it fails, the session ends
+	defer context.AfterFunc(ctx, func() { _ = c.requests.send(frame{Kind: cancellation, Call: id}, nil) })()
 	select {
-	case f := <-call.result:
-		if f.Err != nil {
-			return nil, f.Err
+	case err := <-call.done:
+		if err != nil {
+			return err
 		}
-		return f.Body, nil
+		return nil
 	case <-c.done:
-		return nil, c.cause()
+		return c.cause()
 	}
 }

@@ -3,7 +3,8 @@
 package wire
 
 import (
-	"bytes"
+	"bufio"
+	"cmp"
 	"context"
 	"encoding/gob"
 	"errors"
@@ -28,12 +29,12 @@ const (
 	result
 )
 
+// frame is followed by a value: the argument, the output or the result. A cancellation and an error have none.
 type frame struct {
 	Kind   frameKind
 	Call   uint64
 	Op     string
 	Stream int // of output
-	Body   []byte
 	Err    *remoteError
 }
 
@@ -67,42 +68,51 @@ func (e *remoteError) Unwrap() error {
 // sender is safe for concurrent use.
 type sender struct {
 	mu      sync.Mutex
+	buffer  *bufio.Writer
 	encoder *gob.Encoder
 }
 
-func (s *sender) send(f frame) error {
+func newSender(out io.Writer) *sender {
+	buffer := bufio.NewWriter(out)
+	return &sender{buffer: buffer, encoder: gob.NewEncoder(buffer)}
+}
+
+// send writes a frame and, unless it is nil, its value.
+func (s *sender) send(f frame, value any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.encoder.Encode(f)
+	err := s.encoder.Encode(f)
+	if err == nil && value != nil {
+		err = s.encoder.Encode(value)
+	}
+	return cmp.Or(err, s.buffer.Flush())
 }
 
-func encode(value any) ([]byte, error) {
-	var body bytes.Buffer
-	err := gob.NewEncoder(&body).Encode(value)
-	return body.Bytes(), err
-}
+// Handlers holds the functions that a server offers. Each reads its argument, and returns the work.
+type Handlers map[string]func(*gob.Decoder) (work, error)
 
-func decode[T any](body []byte) (value T, err error) {
-	err = gob.NewDecoder(bytes.NewReader(body)).Decode(&value)
-	return value, err
-}
-
-// Handlers holds the functions that a server offers.
-type Handlers map[string]func(ctx context.Context, body []byte) ([]byte, error)
+type work func(context.Context) (any, error)
 
 // Handle adds the function behind an operation.
 func (op Op[A, R]) Handle(h Handlers, do func(context.Context, A) (R, error)) {
-	h[string(op)] = func(ctx context.Context, body []byte) ([]byte, error) {
-		argument, err := decode[A](body)
-		if err != nil {
-			return nil, err
-		}
-		value, err := do(ctx, argument)
-		if err != nil {
-			return nil, err
-		}
-		return encode(value)
+	h[string(op)] = func(in *gob.Decoder) (work, error) {
+		var argument A
+		err := in.Decode(&argument)
+		return func(ctx context.Context) (any, error) { return do(ctx, argument) }, err
 	}
+}
+
+// incoming is a frame with the work that it asks for.
+type incoming struct {
+	frame
+	work work
+}
+
+func (h Handlers) read(in *gob.Decoder) (f incoming, err error) {
+	if err = in.Decode(&f.frame); err == nil && f.Kind == request {
+		f.work, err = h[f.Op](in)
+	}
+	return f, err
 }
 
 // Serve answers calls until in or ctx ends. Then it cancels the running ones and waits for them. It calls received for each frame.
@@ -111,12 +121,12 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, h Handlers, receive
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	frames := make(chan frame)
+	frames := make(chan incoming)
 	go func() { // ends with in, at the latest with the process
 		defer cancel()
 		for decoder := gob.NewDecoder(in); ctx.Err() == nil; {
-			var f frame
-			if decoder.Decode(&f) != nil {
+			f, err := h.read(decoder)
+			if err != nil {
 				return
 			}
 			select {
@@ -125,10 +135,10 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, h Handlers, receive
 			}
 		}
 	}()
-	replies := &sender{encoder: gob.NewEncoder(out)}
+	replies := newSender(out)
 	var cancels sync.Map
 	for {
-		var f frame
+		var f incoming
 		select {
 		case f = <-frames:
 			received()
@@ -146,8 +156,11 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, h Handlers, receive
 		running.Go(func() {
 			defer cancels.Delete(f.Call)
 			defer cancelCall()
-			body, err := h[f.Op](ctx, f.Body)
-			_ = replies.send(frame{Kind: result, Call: f.Call, Body: body, Err: toRemote(err)}) // if it fails, in ends too
+			value, err := f.work(ctx)
+			if err != nil {
+				value = nil
+			}
+			_ = replies.send(frame{Kind: result, Call: f.Call, Err: toRemote(err)}, value) // if it fails, in ends too
 		})
 	}
 }
@@ -161,7 +174,7 @@ type outputWriter struct {
 }
 
 func (w outputWriter) Write(p []byte) (int, error) {
-	if err := w.replies.send(frame{Kind: output, Call: w.call, Stream: w.stream, Body: p}); err != nil {
+	if err := w.replies.send(frame{Kind: output, Call: w.call, Stream: w.stream}, p); err != nil {
 		return 0, err
 	}
 	return len(p), nil
