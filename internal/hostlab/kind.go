@@ -95,7 +95,7 @@ func Kind(o Options) (lab.Kind, error) {
 		Open: func(ctx context.Context, nodes int) (lab.Lab, error) {
 			l, err := open(ctx, o, targets, nodes)
 			if err != nil {
-				return nil, err // not a typed nil in the interface
+				return nil, &lab.UnavailableError{Err: err}
 			}
 			return l, nil
 		},

@@ -43,7 +43,13 @@ func (c *config) knownKeys() (*knownKeys, error) {
 }
 
 func (k *knownKeys) lookUp(key ssh.PublicKey) error {
-	return k.verify(k.name, &net.TCPAddr{IP: net.IPv4zero}, key) // the name counts, not the address
+	anywhere := &net.TCPAddr{IP: net.IPv4zero} // the name counts, not the address
+	err := k.verify(k.name, anywhere, key)
+	if unknown, ok := errors.AsType[*knownhosts.KeyError](err); ok && len(unknown.Want) == 0 { // as ssh does, try the name without its port
+		host, _, _ := net.SplitHostPort(k.name)
+		return k.verify(net.JoinHostPort(host, "22"), anywhere, key)
+	}
+	return err
 }
 
 // algorithms puts the types of known keys first. Otherwise a host with several keys may show one that is not listed.

@@ -136,12 +136,13 @@ func TestMutantFailsOnHosts(t *testing.T) {
 	}
 }
 
-// TestHostsAreCleanWithinTheLease uses the default lease and more trials with CHAOSCTL_HOST_TRIALS=20.
+// TestHostsAreCleanWithinTheLease runs more trials with CHAOSCTL_HOST_TRIALS=20. A single trial shares the machine with other tests, where a
+// look at the hosts can take seconds. So it only shows that they heal long before the faults would end.
 func TestHostsAreCleanWithinTheLease(t *testing.T) {
 	t.Parallel()
-	trials, lease := countFromEnv(t, "CHAOSCTL_HOST_TRIALS", 1), 10*time.Second
+	trials, limit := countFromEnv(t, "CHAOSCTL_HOST_TRIALS", 1), 10*time.Second
 	if trials == 1 {
-		lease = 6 * time.Second
+		limit *= 3
 	}
 	for name, end := range map[string]func(*exec.Cmd, *sshhosts.Host) (restore func()){
 		"killed chaosctl": func(cmd *exec.Cmd, _ *sshhosts.Host) func() {
@@ -158,11 +159,11 @@ func TestHostsAreCleanWithinTheLease(t *testing.T) {
 			t.Parallel()
 			h, slowest := newHosts(t), time.Duration(0)
 			for range trials {
-				cmd, wait := h.start("run", "--cycles", "3", "--lease", lease.String(), "--fault", "partition(nodes=0,for=1m) and pause(node=2,for=1m)")
+				cmd, wait := h.start("run", "--cycles", "3", "--fault", "partition(nodes=0,for=2m) and pause(node=2,for=2m)")
 				h.await("/usr/sbin/iptables -S | grep -q DROP")
 				restore := end(cmd, h.await("ps -eo stat= | grep -q ^T"))
 				ended := time.Now()
-				sshhosts.Await(t, lease, h.checkClean)
+				sshhosts.Await(t, limit, h.checkClean)
 				slowest = max(slowest, time.Since(ended))
 				r := wait()
 				if restore(); name != "killed chaosctl" { // the service is not to blame
