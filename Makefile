@@ -2,6 +2,7 @@
 GOLANGCI_LINT_VERSION := v2.15.0
 GOVULNCHECK_VERSION   := v1.9.0
 GOTESTSUM_VERSION     := v1.13.0
+NFPM_VERSION          := v2.48.0
 RUFF_VERSION          := 0.17.8
 MYPY_VERSION          := 2.5.0
 
@@ -14,6 +15,7 @@ TOOLS         := bin/tools
 GOLANGCI_LINT := $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION)/golangci-lint
 GOVULNCHECK   := $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION)/govulncheck
 GOTESTSUM     := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
+NFPM          := $(TOOLS)/nfpm-$(NFPM_VERSION)/nfpm
 PYTHON_TOOLS  := $(TOOLS)/ruff-$(RUFF_VERSION)-mypy-$(MYPY_VERSION)/bin
 
 # Programs that targets need besides Go, git and make. Unless deps says otherwise, their Debian packages have the same names.
@@ -23,7 +25,11 @@ NEEDS := iptables jq
 PREFIX  ?= /usr/local
 DESTDIR ?=
 
-INSTALLED := lib/systemd/system/chaosctl.service lib/systemd/system/chaosctl.timer $(foreach program,chaosctl ai-memory, \
+# These files of deploy/ go to share/chaosctl, from where users copy them.
+SHARED := crontab prometheus/chaosctl.rules.yml grafana/chaosctl.json
+
+INSTALLED := $(addprefix share/chaosctl/,$(notdir $(SHARED))) share/doc/chaosctl/copyright \
+	lib/systemd/system/chaosctl.service lib/systemd/system/chaosctl.timer $(foreach program,chaosctl ai-memory, \
 	bin/$(program) share/man/man1/$(program).1 share/bash-completion/completions/$(program) \
 	share/zsh/site-functions/_$(program) share/fish/vendor_completions.d/$(program).fish)
 
@@ -69,9 +75,16 @@ run: deps build ## build everything and run 50 cycles of kill_primary_mid_write
 .PHONY: install
 install: ## install programs, manual pages, completions and systemd units in PREFIX (/usr/local)
 	@if type -P go >/dev/null || [ ! -x bin/chaosctl ]; then $(MAKE) --no-print-directory build; fi
+	@$(MAKE) --no-print-directory install-files
+
+# The folder with the programs to install. Those in bin/ print the manual pages and completions, because they run on this machine.
+PROGRAMS := bin
+
+.PHONY: install-files
+install-files:
 	@to="$(DESTDIR)$(PREFIX)"; \
 	for program in chaosctl ai-memory; do \
-		install -D -m 755 bin/$$program "$$to/bin/$$program"; \
+		install -D -m 755 $(PROGRAMS)/$$program "$$to/bin/$$program"; \
 		bin/$$program man | install -D -m 644 /dev/stdin "$$to/share/man/man1/$$program.1"; \
 		bin/$$program completions bash | install -D -m 644 /dev/stdin "$$to/share/bash-completion/completions/$$program"; \
 		bin/$$program completions zsh | install -D -m 644 /dev/stdin "$$to/share/zsh/site-functions/_$$program"; \
@@ -79,11 +92,26 @@ install: ## install programs, manual pages, completions and systemd units in PRE
 	done; \
 	for unit in chaosctl.service chaosctl.timer; do \
 		sed 's|/usr/local/|$(PREFIX)/|' deploy/systemd/$$unit | install -D -m 644 /dev/stdin "$$to/lib/systemd/system/$$unit"; \
-	done
+	done; \
+	for file in $(SHARED); do \
+		sed 's|/usr/local/|$(PREFIX)/|' deploy/$$file | install -D -m 644 /dev/stdin "$$to/share/chaosctl/$${file##*/}"; \
+	done; \
+	install -D -m 644 LICENSE "$$to/share/doc/chaosctl/copyright"
 
 .PHONY: uninstall
 uninstall: ## remove what install installed
 	@rm -f $(foreach file,$(INSTALLED),"$(DESTDIR)$(PREFIX)/$(file)")
+	@rmdir "$(DESTDIR)$(PREFIX)"/share/{,doc/}chaosctl 2>/dev/null || true
+
+# What dist builds, and where. Without VERSION, the last tag and the commit give the version.
+ARCHES  := amd64 arm64
+FORMATS := tar.gz deb rpm
+DIST    := bin/dist
+VERSION :=
+
+.PHONY: dist
+dist: build $(NFPM) ## build archives, .deb and .rpm packages, and their checksums in bin/dist
+	@ARCHES='$(ARCHES)' FORMATS='$(FORMATS)' DIST='$(DIST)' VERSION='$(VERSION)' NFPM='$(NFPM)' BUILD_FLAGS='$(BUILD_FLAGS)' deploy/package/build
 
 .PHONY: mutants
 mutants: ## build ai-memory-mutant, a server with deliberate bugs, in bin/
@@ -289,14 +317,20 @@ pictures: ## draw the pictures of the documentation from stored cycles
 clean: ## remove bin/, but keep the campaigns in runs/
 	@rm -rf bin
 
+# With the flags of the programs, the tools share the compiled standard library with them.
+install_tool = GOBIN="$(abspath $(@D))" CGO_ENABLED=0 go install -trimpath -ldflags='-s -w' $(1)
+
 $(GOLANGCI_LINT):
-	@GOBIN="$(abspath $(@D))" go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_LINT_VERSION)
+	@$(call install_tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_LINT_VERSION))
 
 $(GOVULNCHECK):
-	@GOBIN="$(abspath $(@D))" go install golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION)
+	@$(call install_tool,golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION))
 
 $(GOTESTSUM):
-	@GOBIN="$(abspath $(@D))" go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
+	@$(call install_tool,gotest.tools/gotestsum@$(GOTESTSUM_VERSION))
+
+$(NFPM):
+	@$(call install_tool,github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION))
 
 $(PYTHON_TOOLS)/mypy: | deps
 	@python3 -m venv --clear $(dir $(PYTHON_TOOLS))

@@ -36,6 +36,31 @@ func TestCrontabLines(t *testing.T) {
 	}
 }
 
+// TestTimer runs the commands of the service that the installed timer starts.
+func TestTimer(t *testing.T) {
+	var commands []string
+	unit := readFile(t, prefix, "lib/systemd/system/chaosctl.service")
+	for _, match := range regexp.MustCompile(`(?m)^ExecStart(?:Pre)?=(.+)$`).FindAllStringSubmatch(unit, -1) {
+		commands = append(commands, match[1])
+	}
+	runAsCron(t, strings.Join(commands, " && "))
+}
+
+// wantMetricsOfAlerts checks that a file has every metric that the alerts read. The shipped jobs have no gate.
+func wantMetricsOfAlerts(t *testing.T, file string) {
+	t.Helper()
+	written := readFile(t, file)
+	names := regexp.MustCompile(`chaosctl_\w+`).FindAllString(readFile(t, prefix, "share/chaosctl/chaosctl.rules.yml"), -1)
+	if len(names) == 0 {
+		t.Fatal("the alerts read no metrics")
+	}
+	for _, name := range names {
+		if name != "chaosctl_gate_met" && !regexp.MustCompile(`(?m)^`+name+`[ {]`).MatchString(written) {
+			t.Errorf("an alert reads %s, which the job did not write", name)
+		}
+	}
+}
+
 func runAsCron(t *testing.T, command string) {
 	t.Helper()
 	home := t.TempDir()
@@ -48,9 +73,7 @@ func runAsCron(t *testing.T, command string) {
 	if out, err := cron.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("%s: %v; a pass must print nothing, got:\n%s", short, err, out)
 	}
-	if _, err := os.Stat(filepath.Join(home, "prometheus/node-exporter/chaosctl.prom")); err != nil && strings.Contains(command, "--metrics-textfile") {
-		t.Errorf("no metrics: %v", err)
-	}
+	wantMetricsOfAlerts(t, filepath.Join(home, "prometheus/node-exporter/chaosctl.prom"))
 	if records, err := filepath.Glob(filepath.Join(home, "chaosctl", "*", "chaos-report.jsonl")); err != nil || len(records) != 1 {
 		entries, _ := os.ReadDir(home)
 		t.Errorf("%d campaigns, %v; the home folder has %v", len(records), err, entries)

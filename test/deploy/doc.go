@@ -1,3 +1,3 @@
-// Package deploy tests make install, and the files in deploy/ with the programs for which they are made: sh with the environment
-// of cron, systemd and Prometheus.
+// Package deploy tests make install, make dist, and the files in deploy/ with the programs for which they are made: dpkg, sh with
+// the environment of cron, systemd and Prometheus.
 package deploy

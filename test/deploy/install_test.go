@@ -33,6 +33,8 @@ func TestInstallAndUninstall(t *testing.T) {
 		"opt/chaos/bin/ai-memory", "opt/chaos/bin/chaosctl",
 		"opt/chaos/lib/systemd/system/chaosctl.service", "opt/chaos/lib/systemd/system/chaosctl.timer",
 		"opt/chaos/share/bash-completion/completions/ai-memory", "opt/chaos/share/bash-completion/completions/chaosctl",
+		"opt/chaos/share/chaosctl/chaosctl.json", "opt/chaos/share/chaosctl/chaosctl.rules.yml", "opt/chaos/share/chaosctl/crontab",
+		"opt/chaos/share/doc/chaosctl/copyright",
 		"opt/chaos/share/fish/vendor_completions.d/ai-memory.fish", "opt/chaos/share/fish/vendor_completions.d/chaosctl.fish",
 		"opt/chaos/share/man/man1/ai-memory.1", "opt/chaos/share/man/man1/chaosctl.1",
 		"opt/chaos/share/zsh/site-functions/_ai-memory", "opt/chaos/share/zsh/site-functions/_chaosctl",

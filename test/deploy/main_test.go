@@ -32,7 +32,11 @@ func run(m *testing.M) int {
 }
 
 func runMake(ctx context.Context, args ...string) ([]byte, error) {
-	command := exec.CommandContext(ctx, "make", append([]string{"--no-print-directory", "-C", filepath.Join("..", "..")}, args...)...)
+	return runMakeIn(ctx, filepath.Join("..", ".."), args...)
+}
+
+func runMakeIn(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	command := exec.CommandContext(ctx, "make", append([]string{"--no-print-directory", "-C", dir}, args...)...)
 	for _, variable := range os.Environ() {
 		if !strings.HasPrefix(variable, "MAKE") && !strings.HasPrefix(variable, "MFLAGS") { // of a make that runs the tests
 			command.Env = append(command.Env, variable)
