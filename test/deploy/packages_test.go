@@ -172,7 +172,7 @@ func TestInstallFromAClone(t *testing.T) {
 	runQuietly(t, "git", "clone", "--quiet", "--depth", "1", "file://"+repository, clone)
 	u := newUser(t, filepath.Join(root, "bin"))
 	installAndRun := func(id string) {
-		mustMake(t, clone, "install", "PREFIX="+root)
+		mustMake(t, clone, "install", "PREFIX="+root, "GOFLAGS=-buildvcs=true") // whatever the settings of Go are
 		commit := strings.TrimSpace(runQuietly(t, "git", "-C", clone, "rev-parse", "HEAD"))
 		if version := u.chaosctl(t, "version"); !strings.Contains(version, commit) {
 			t.Errorf("%q is not the version of commit %s", version, commit)
