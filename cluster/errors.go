@@ -18,10 +18,14 @@ var (
 // LimitError reports that an answer or an output is too large. Await does not ask again after it.
 type LimitError struct {
 	What  string
-	Limit int // in bytes, a multiple of 1 MiB
+	Limit int
+	Unit  string // of Limit, such as "keys"; if it is empty, Limit is in bytes and a multiple of 1 MiB
 }
 
 func (e *LimitError) Error() string {
+	if e.Unit != "" {
+		return fmt.Sprintf("%s has more than the limit of %d %s", e.What, e.Limit, e.Unit)
+	}
 	return fmt.Sprintf("%s is longer than the limit of %d MiB", e.What, e.Limit>>20)
 }
 

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/internal/bounded"
 	"chaosctl/internal/oldformat"
 )
 
@@ -40,7 +41,7 @@ func ReadRecords(in io.Reader) ([]Record, error) {
 	lines := bufio.NewReader(in)
 	records := []Record{}
 	for number := 1; ; number++ {
-		line, err := lines.ReadBytes('\n')
+		line, err := bounded.Line(lines, bounded.MaxRecord)
 		last := errors.Is(err, io.EOF)
 		if err != nil && !last {
 			return records, fmt.Errorf("read line %d: %w", number, err)

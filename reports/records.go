@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"iter"
@@ -12,6 +13,7 @@ import (
 	"runtime"
 	"sync"
 
+	"chaosctl/internal/bounded"
 	"chaosctl/metrics"
 )
 
@@ -46,7 +48,7 @@ func Records(path string) iter.Seq2[metrics.Record, error] {
 			}
 			if readErr != nil {
 				if !errors.Is(readErr, io.EOF) {
-					yield(metrics.Record{}, readErr)
+					yield(metrics.Record{}, fmt.Errorf("read line %d: %w", first+len(lines), readErr))
 				}
 				return
 			}
@@ -87,7 +89,7 @@ func withLineNumber(err error, number int) error {
 func readLines(reader *bufio.Reader, n int) ([][]byte, error) {
 	var lines [][]byte
 	for range n {
-		line, err := reader.ReadBytes('\n')
+		line, err := bounded.Line(reader, bounded.MaxRecord)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return lines, err
 		}

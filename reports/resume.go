@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"chaosctl/internal/bounded"
 	"chaosctl/internal/oldformat"
 	"chaosctl/metrics"
 )
@@ -97,7 +98,7 @@ func removeUnfinished(dir string) error {
 func copyFinished(out io.Writer, records io.Reader) (interrupted []byte, err error) {
 	finished := bufio.NewWriter(out)
 	for lines := bufio.NewReader(records); ; {
-		line, err := lines.ReadBytes('\n')
+		line, err := bounded.Line(lines, bounded.MaxRecord)
 		if errors.Is(err, io.EOF) {
 			return interrupted, finished.Flush()
 		}

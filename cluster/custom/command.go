@@ -61,25 +61,13 @@ func printWith(nodes *parse.ListNode, function string) {
 		return
 	}
 	for _, node := range nodes.Nodes {
-		var branch *parse.BranchNode
-		switch node := node.(type) {
-		case *parse.ActionNode:
-			if len(node.Pipe.Decl) == 0 {
-				call := &parse.CommandNode{NodeType: parse.NodeCommand, Args: []parse.Node{parse.NewIdentifier(function)}}
-				node.Pipe.Cmds = append(node.Pipe.Cmds, call)
-			}
-			continue
-		case *parse.IfNode:
-			branch = &node.BranchNode
-		case *parse.RangeNode:
-			branch = &node.BranchNode
-		case *parse.WithNode:
-			branch = &node.BranchNode
-		default:
-			continue
+		if action, ok := node.(*parse.ActionNode); ok && len(action.Pipe.Decl) == 0 {
+			call := &parse.CommandNode{NodeType: parse.NodeCommand, Args: []parse.Node{parse.NewIdentifier(function)}}
+			action.Pipe.Cmds = append(action.Pipe.Cmds, call)
+		} else if branch := branchOf(node); branch != nil {
+			printWith(branch.List, function)
+			printWith(branch.ElseList, function)
 		}
-		printWith(branch.List, function)
-		printWith(branch.ElseList, function)
 	}
 }
 

@@ -16,13 +16,16 @@ const functionNames = "add, sub, mul, div, mod, join, withPort, base64, and thos
 // functions returns the functions of templates.
 func functions() template.FuncMap {
 	return template.FuncMap{
-		"add":    arithmetic(func(a, b int) int { return a + b }, false),
-		"sub":    arithmetic(func(a, b int) int { return a - b }, false),
-		"mul":    arithmetic(func(a, b int) int { return a * b }, false),
-		"div":    arithmetic(func(a, b int) int { return a / b }, true),
-		"mod":    arithmetic(func(a, b int) int { return a % b }, true),
-		"join":   func(separator string, all list) string { return strings.Join(all, separator) },
-		"base64": variables{}.encodeBase64,
+		"add":     arithmetic(func(a, b int) int { return a + b }, false),
+		"sub":     arithmetic(func(a, b int) int { return a - b }, false),
+		"mul":     arithmetic(func(a, b int) int { return a * b }, false),
+		"div":     arithmetic(func(a, b int) int { return a / b }, true),
+		"mod":     arithmetic(func(a, b int) int { return a % b }, true),
+		"join":    func(separator string, all list) string { return strings.Join(all, separator) },
+		"base64":  variables{}.encodeBase64,
+		"print":   func(all ...any) (string, error) { return limited(fmt.Sprint(all...)) },
+		"println": func(all ...any) (string, error) { return limited(fmt.Sprintln(all...)) },
+		"printf":  func(format string, all ...any) (string, error) { return limited(fmt.Sprintf(format, all...)) },
 		"withPort": func(port any, hosts list) list {
 			var addresses list
 			for _, host := range hosts {

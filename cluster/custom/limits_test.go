@@ -30,6 +30,8 @@ func TestFileLimits(t *testing.T) {
 		"key":         {strings.Repeat("k", 1000) + ": 1", "limit of 512 bytes"},
 		"aliases":     {aliases.String(), "aliases expand the file beyond the limit of 4 MiB"},
 		"template":    {operations + "node: {command: 'x {{range 1000000}}0123456789{{end}}'}", "limit of 4 MiB"},
+		"loop":        {operations + "node: {command: 'x {{range 100000000000}}{{end}}'}", "limit of 1048576 steps"},
+		"variable":    {operations + "node: {command: 'x {{$a := .Dir}}{{range 40}}{{$a = print $a $a}}{{end}}'}", "limit of 4 MiB"},
 		"cycle":       {"node: &a {env: {}}\nwrite: &a {<<: *a}", `unknown key "env"`},
 	} {
 		if _, err := custom.Parse(test.text, "."); err == nil || !strings.Contains(err.Error(), test.want) {
@@ -59,6 +61,29 @@ func TestAnswerLimits(t *testing.T) {
 		service, node := open(t, "node: {command: x}\nread_all: {request: GET /}\nwrite:\n  "+write, address)
 		if r := service.Write(t.Context(), node, cluster.Write{}); r.Outcome != cluster.Unknown || !strings.Contains(fmt.Sprint(r.Err), want) {
 			t.Errorf("%s: outcome %v, error %v; want an unknown one and %q", write, r.Outcome, r.Err, want)
+		}
+	}
+}
+
+func TestListLimits(t *testing.T) {
+	t.Parallel()
+	address := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		io.WriteString(w, map[string]string{
+			"/values":  "[" + strings.Repeat("1,", 1<<22) + "1]",
+			"/levels":  strings.Repeat("[", 10_001),
+			"/in-text": `{"k": "\"` + strings.Repeat("[", 10_001) + `"}`,
+			"/empty":   "{}",
+		}[r.URL.Path])
+	})
+	for list, want := range map[string]string{
+		"request: GET /values":                             "the answer has more than the limit of 4194304 keys and values",
+		"request: GET /levels":                             "the answer has more than the limit of 10000 levels",
+		"request: GET /in-text":                            "<nil>",
+		"{request: GET /empty, result: 'until(false; .)'}": "limit of 3 seconds",
+	} {
+		service, node := open(t, "node: {command: x}\nwrite: {request: PUT /}\nread_all:\n  "+list, address)
+		if _, err := service.ReadAll(t.Context(), node, "chaos"); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: error %.300v, want %q", list, err, want)
 		}
 	}
 }

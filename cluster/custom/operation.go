@@ -1,12 +1,16 @@
 package custom
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
+	"time"
+
+	"chaosctl/cluster"
 
 	"github.com/itchyny/gojq"
 )
@@ -45,6 +49,9 @@ type answer struct {
 
 // find returns what a jq program finds in an answer, one value for each output.
 func find(text string, a answer) ([]any, error) {
+	if err := checkJSON(a.text); err != nil {
+		return nil, err
+	}
 	var value any
 	decoder := json.NewDecoder(strings.NewReader(a.text))
 	decoder.UseNumber() // a float64 would round long ids and times
@@ -56,17 +63,22 @@ func find(text string, a answer) ([]any, error) {
 	if err != nil {
 		return nil, err
 	}
+	limit := jqTime + time.Duration(len(a.text)>>20)*jqTimePerMiB
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
 	var results []any
-	for next := program.Run(value); ; {
+	for next := program.RunWithContext(ctx, value); ; {
 		result, more := next.Next()
 		if !more {
 			return results, nil
 		}
-		if err, isError := result.(error); isError {
+		if err, isError := result.(error); isError && ctx.Err() != nil {
+			return nil, &cluster.LimitError{What: "the run of " + text, Limit: int(limit.Seconds()), Unit: "seconds"}
+		} else if isError {
 			return nil, fmt.Errorf("%s does not fit the answer %.100q: %w", text, a.text, err)
 		}
 		if results = append(results, result); len(results) > maxResults {
-			return nil, fmt.Errorf("%s finds more than the limit of %d results", text, maxResults)
+			return nil, &cluster.LimitError{What: text, Limit: maxResults, Unit: "results"}
 		}
 	}
 }

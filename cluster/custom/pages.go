@@ -38,6 +38,9 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		if err != nil {
 			return nil, v.Page, err
 		}
+		if len(rows)+len(page) > maxKeys {
+			return nil, v.Page, &cluster.LimitError{What: "the list", Limit: maxKeys, Unit: "keys"}
+		}
 		for _, r := range page {
 			if earlier[r.ID] && (a.service.Attach == nil || strings.HasPrefix(r.ID, prefix)) { // the owner's clients move other keys
 				return nil, v.Page, fmt.Errorf("key %s is on page %d and on an earlier one: the list changed meanwhile, or the request does not select a page", r.ID, v.Page)
@@ -59,7 +62,7 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		}
 		v.Next, v.Offset = next, len(rows)
 	}
-	return nil, maxPages, fmt.Errorf("the list does not end after %d pages", maxPages)
+	return nil, maxPages, &cluster.LimitError{What: "the list", Limit: maxPages, Unit: "pages"}
 }
 
 // nextPage returns what next finds in an answer. Without next, numbered pages end with an empty one.

@@ -3,6 +3,7 @@ package custom
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -203,17 +204,21 @@ func parseTemplate(text string) (*template.Template, error) {
 	if err != nil {
 		return nil, newTemplateError(err, variables{})
 	}
+	for _, defined := range t.Templates() {
+		markSteps(defined.Root)
+	}
 	return t, nil
 }
 
 func execute(t *template.Template, v variables) (string, error) {
-	out := &output{limit: maxExpanded, end: func(error) {}}
-	if err := t.Funcs(template.FuncMap{"base64": v.encodeBase64}).Execute(out, v); out.size > out.limit {
-		return "", &cluster.LimitError{What: "the expanded template", Limit: out.limit}
+	out := &expansion{}
+	err := t.Funcs(template.FuncMap{"base64": v.encodeBase64}).Execute(out, v)
+	if tooLarge, ok := errors.AsType[*cluster.LimitError](err); ok {
+		return "", tooLarge
 	} else if err != nil {
 		return "", newTemplateError(err, v)
 	}
-	return out.String(), nil
+	return out.text.String(), nil
 }
 
 // inURL escapes what users and services choose, for a path or a query. Vars and parameters may be several parts of a path.

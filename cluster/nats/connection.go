@@ -9,11 +9,17 @@ import (
 	"net"
 	"strconv"
 	"strings"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 // inbox begins the subjects of answers. The rest is random for each connection: subscriptions reach the whole cluster, and
 // connections to different nodes can have the same local port.
 const inbox = "_INBOX.chaosctl."
+
+// maxMessage bounds a message and a line. No server of NATS allows more.
+const maxMessage = 64 << 20
 
 // connection speaks the protocol of NATS (https://docs.nats.io/reference/reference-protocols/nats-protocol).
 type connection struct {
@@ -56,8 +62,8 @@ func dial(ctx context.Context, address string) (*connection, error) {
 // readLine returns the next line. It answers the server's pings.
 func (c *connection) readLine() (string, error) {
 	for {
-		line, err := c.reader.ReadString('\n')
-		line = strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r")
+		raw, err := bounded.Line(c.reader, maxMessage)
+		line := strings.TrimSuffix(strings.TrimSuffix(string(raw), "\n"), "\r")
 		switch {
 		case err != nil:
 			return "", err
@@ -91,12 +97,15 @@ func (c *connection) receive() (message, error) {
 			return message{}, err
 		}
 		words := strings.Fields(line) // MSG subject sid [reply] size, or HMSG subject sid [reply] headers size
-		if words[0] != "MSG" && words[0] != "HMSG" {
+		if len(words) == 0 || words[0] != "MSG" && words[0] != "HMSG" {
 			continue // INFO, when the cluster changes
 		}
 		size, err := strconv.Atoi(words[len(words)-1])
-		if err != nil {
-			return message{}, fmt.Errorf("an invalid message: %q", line)
+		if err != nil || size < 0 {
+			return message{}, fmt.Errorf("an invalid message: %.100q", line)
+		}
+		if size > maxMessage {
+			return message{}, &cluster.LimitError{What: "a message", Limit: maxMessage}
 		}
 		content := make([]byte, size+len("\r\n"))
 		if _, err := io.ReadFull(c.reader, content); err != nil {
@@ -116,7 +125,7 @@ func (c *connection) receive() (message, error) {
 
 func parseHeaders(content []byte, size string) (message, error) {
 	end, err := strconv.Atoi(size)
-	if err != nil || end > len(content) {
+	if err != nil || end < 0 || end > len(content) {
 		return message{}, fmt.Errorf("invalid headers: %q", content)
 	}
 	m := message{headers: map[string]string{}, payload: content[end:]}

@@ -9,6 +9,9 @@ import (
 	"net"
 	"strconv"
 	"strings"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 // serverError is an error that the server answered. It has not run the command.
@@ -17,6 +20,12 @@ type serverError string
 func (e serverError) Error() string { return string(e) }
 
 var errNil = errors.New("no such value")
+
+// Limits of the answers on a connection.
+const (
+	maxAnswer   = 64 << 20
+	maxElements = 1 << 22
+)
 
 // connection speaks RESP 2, the protocol of Redis. It is used for one exchange, so that no answer belongs to an earlier request.
 type connection struct {
@@ -33,7 +42,7 @@ func dial(ctx context.Context, address string) (*connection, error) {
 	if deadline, ok := ctx.Deadline(); ok {
 		err = conn.SetDeadline(deadline)
 	}
-	return &connection{conn, bufio.NewReader(conn)}, err
+	return &connection{conn, bufio.NewReader(&bounded.Reader{In: conn, What: "the answer", Limit: maxAnswer})}, err
 }
 
 // send sends commands together.
@@ -69,15 +78,19 @@ func (c *connection) receive() ([]string, error) {
 	size, err := strconv.Atoi(rest)
 	switch {
 	case err != nil || kind != '$' && kind != '*':
-		return nil, fmt.Errorf("an answer of an unknown kind: %q", line)
+		return nil, fmt.Errorf("an answer of an unknown kind: %.100q", line)
 	case size < 0:
 		return nil, errNil
+	case size > maxAnswer:
+		return nil, &cluster.LimitError{What: "the answer", Limit: maxAnswer}
+	case kind == '*' && size > maxElements:
+		return nil, &cluster.LimitError{What: "the answer", Limit: maxElements, Unit: "values"}
 	case kind == '$':
 		text := make([]byte, size+len("\r\n"))
 		_, err := io.ReadFull(c.reader, text)
 		return []string{string(text[:size])}, err
 	}
-	texts := make([]string, 0, size)
+	texts := []string{}
 	for range size {
 		element, err := c.receive()
 		if err != nil && !errors.Is(err, errNil) {

@@ -61,7 +61,7 @@ func (v *validation) settings(p *Plan) {
 	v.check(c.ProbeRate == 0 || c.ProbeRate >= 1 && c.ProbeRate <= maxProbeRate, "probe-rate", "%v must be from 1 to %d", c.ProbeRate, maxProbeRate)
 	v.check(c.Threshold > 0 && c.Threshold <= 1, "threshold", "%v must be above 0 and at most 1", c.Threshold)
 	v.check(regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`).MatchString(c.ID),
-		"id", "%q must be a file name of letters, digits, dots, dashes and underscores", c.ID)
+		"id", "%q must be a file name of up to 128 letters, digits, dots, dashes and underscores", c.ID)
 	v.check(filepath.IsAbs(c.Dir), "out", "%q must be an absolute path", c.Dir)
 }
 

@@ -9,8 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/bounded"
+
 	"github.com/klauspost/compress/gzip"
 )
+
+// maxLine bounds a line after decompression. The longest line has the rows of a node, with about 100 bytes for each.
+const maxLine = 120 << 20
 
 // Decode reads a history that Encode wrote. Observations with equal rows share them, so callers must not
 // change rows in place. Errors wrap ErrTruncated, ErrSchema, ErrCorrupt or the error of r.
@@ -28,7 +33,8 @@ func decode(r io.Reader) (CycleInfo, History, error) {
 	if err != nil {
 		return CycleInfo{}, History{}, input.classify(err)
 	}
-	lines := &lineReader{input: input, lines: json.NewDecoder(text)}
+	line := &bounded.Reader{In: text, What: "a line", Limit: maxLine}
+	lines := &lineReader{input: input, lines: json.NewDecoder(line)}
 	header, err := lines.header()
 	if err != nil {
 		return CycleInfo{}, History{}, err
@@ -36,6 +42,7 @@ func decode(r io.Reader) (CycleInfo, History, error) {
 	d := &decoder{header: header, texts: []string{""}, lists: [][]Row{nil}, history: header.History}
 	for {
 		var chunk fileChunk
+		line.Reset()
 		err := lines.chunk(&chunk)
 		if errors.Is(err, io.EOF) {
 			break

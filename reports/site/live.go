@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/bounded"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/reports"
@@ -171,7 +172,7 @@ func (l *Live) readRecords(file io.ReadSeeker) error {
 	l.campaign.readJudge(l.Checkers)
 	first := len(l.campaign.cycles)
 	for lines := bufio.NewReader(file); ; {
-		line, err := lines.ReadBytes('\n')
+		line, err := bounded.Line(lines, bounded.MaxRecord)
 		if errors.Is(err, io.EOF) { // the rest of the line is still being written
 			break
 		}

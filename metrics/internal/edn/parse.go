@@ -13,6 +13,9 @@ func (r *Reader) value(depth int) Value {
 		r.fail("values are nested more than %d deep", maxDepth)
 		return Value{}
 	}
+	if r.values++; r.values > maxValues {
+		r.fail("an operation may have at most %d values", maxValues)
+	}
 	c, ok := r.skip(depth)
 	switch {
 	case !ok:

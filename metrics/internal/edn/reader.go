@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"strings"
 
 	"chaosctl/internal/textfile"
@@ -17,6 +18,7 @@ import (
 const (
 	maxFileBytes = 1 << 30
 	maxMapBytes  = 16 << 20
+	maxValues    = 1 << 20 // in a map; each takes far more memory than its text
 	maxDepth     = 100
 )
 
@@ -27,6 +29,7 @@ type Reader struct {
 	line     int
 	offset   int
 	limit    int  // of offset
+	values   int  // in the current map
 	closer   byte // of the vector or list around the maps, or 0
 	openedAt int  // its line
 	token    []byte
@@ -37,6 +40,11 @@ type Reader struct {
 func NewReader(in io.Reader) *Reader {
 	raw := bufio.NewReader(in)
 	r := &Reader{in: bufio.NewReaderSize(textfile.NewReader(raw), 1<<16), line: 1}
+	if file, ok := in.(fs.File); ok { // reading up to the limit would take long
+		if info, err := file.Stat(); err == nil && info.Size() > maxFileBytes {
+			r.fail("a file may have at most %d MiB", maxFileBytes>>20)
+		}
+	}
 	if head, _ := raw.Peek(2); string(head) == "\x1f\x8b" { // Next reports other errors
 		r.fail("the file is compressed: unpack it with gunzip")
 	}
@@ -45,6 +53,7 @@ func NewReader(in io.Reader) *Reader {
 
 // Next returns the next map and the line in which it begins, or io.EOF. Other errors begin with their line.
 func (r *Reader) Next() (m Value, line int, err error) {
+	r.values = 0
 	for r.limit = min(r.offset+maxMapBytes, maxFileBytes); r.err == nil; {
 		c, ok := r.skip(0)
 		line = r.line

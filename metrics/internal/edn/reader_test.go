@@ -53,19 +53,20 @@ func TestValid(t *testing.T) {
 func TestInvalid(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"[{}\n{}":                            "line 2: the file ends before the ']' of the list that begins in line 1",
-		"{}\n{:a [1":                         "line 2: the file ends before the ']'",
-		"{:a \"x\n":                          "line 2: the file ends in the string that begins in line 1",
-		"{:a #<x":                            "line 1: the file ends where a value is expected",
-		"\n\n{:a}":                           "line 3: the map that begins in line 3 has a key without a value",
-		"{:a [1}":                            "line 1: unexpected '}'",
-		"{}\n0 :invoke :read nil":            "line 2: expected an operation",
-		"{}\n\x00":                           "line 2: the byte 0x00",
-		"\x1f\x8b\x08":                       "line 1: the file is compressed",
-		"{:a " + strings.Repeat("[", 1e6):    "line 1: values are nested more than 100 deep",
-		strings.Repeat("#_", 1e6):            "line 1: values are nested more than 100 deep",
-		strings.Repeat("#a ", 1e6):           "line 1: values are nested more than 100 deep",
-		"{:a " + strings.Repeat("a", 17<<20): "line 1: an operation may have at most 16 MiB",
+		"[{}\n{}":                             "line 2: the file ends before the ']' of the list that begins in line 1",
+		"{}\n{:a [1":                          "line 2: the file ends before the ']'",
+		"{:a \"x\n":                           "line 2: the file ends in the string that begins in line 1",
+		"{:a #<x":                             "line 1: the file ends where a value is expected",
+		"\n\n{:a}":                            "line 3: the map that begins in line 3 has a key without a value",
+		"{:a [1}":                             "line 1: unexpected '}'",
+		"{}\n0 :invoke :read nil":             "line 2: expected an operation",
+		"{}\n\x00":                            "line 2: the byte 0x00",
+		"\x1f\x8b\x08":                        "line 1: the file is compressed",
+		"{:a " + strings.Repeat("[", 1e6):     "line 1: values are nested more than 100 deep",
+		strings.Repeat("#_", 1e6):             "line 1: values are nested more than 100 deep",
+		strings.Repeat("#a ", 1e6):            "line 1: values are nested more than 100 deep",
+		"{:a [" + strings.Repeat("1 ", 1<<20): "line 1: an operation may have at most 1048576 values",
+		"{:a " + strings.Repeat("a", 17<<20):  "line 1: an operation may have at most 16 MiB",
 	} {
 		if _, err := readAll(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%.20q: got %v, want %s", text, err, want)

@@ -1,0 +1,52 @@
+// Package bounded reads input that may have no end, such as a damaged file or the answer of a broken service.
+package bounded
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+)
+
+// MaxRecord is the length in bytes of the longest line in a file of records.
+const MaxRecord = 64 << 20
+
+// Line is like ReadBytes('\n'), but refuses a line of more than limit bytes.
+func Line(r *bufio.Reader, limit int) ([]byte, error) {
+	var pieces [][]byte // a growing buffer would need a multiple of the limit
+	for size := 0; ; {
+		piece, err := r.ReadSlice('\n')
+		if size += len(piece); size > limit {
+			return nil, tooLong("a line", limit)
+		}
+		if !errors.Is(err, bufio.ErrBufferFull) {
+			return bytes.Join(append(pieces, piece), nil), err
+		}
+		pieces = append(pieces, bytes.Clone(piece))
+	}
+}
+
+// Reader fails when it has given Limit bytes since its start or the last Reset. Unlike io.LimitReader, it says why.
+type Reader struct {
+	In    io.Reader
+	What  string // names the input in the error
+	Limit int
+	count int
+}
+
+func (r *Reader) Read(p []byte) (int, error) {
+	if r.count >= r.Limit {
+		return 0, tooLong(r.What, r.Limit)
+	}
+	n, err := r.In.Read(p[:min(len(p), r.Limit-r.count)])
+	r.count += n
+	return n, err
+}
+
+// Reset allows another Limit bytes.
+func (r *Reader) Reset() { r.count = 0 }
+
+func tooLong(what string, limit int) error {
+	return fmt.Errorf("%s is longer than the limit of %d MiB", what, limit>>20)
+}
