@@ -30,6 +30,8 @@ type adapter struct {
 	client  *httpclient.Client
 	// progress gets what the start of a node waits for. It may be nil.
 	progress func(string)
+	// largeList has an element while a list of more than largeList bytes is read.
+	largeList chan struct{}
 
 	mu      sync.Mutex          // guards the fields below
 	written map[string][]string // keys by namespace, for services that cannot list their keys
@@ -46,7 +48,7 @@ func (d *Definition) Open(timeout time.Duration) cluster.System {
 }
 
 func (d *Definition) newAdapter(timeout time.Duration) *adapter {
-	return &adapter{service: d, timeout: timeout, client: httpclient.New(), written: map[string][]string{}}
+	return &adapter{service: d, timeout: timeout, client: httpclient.New(), written: map[string][]string{}, largeList: make(chan struct{}, 1)}
 }
 
 // system returns the adapter with the methods that the service supports.

@@ -16,12 +16,20 @@ import (
 // maxPages bounds the pages of a list. A longer one is taken for an endless one.
 const maxPages = 10_000
 
+// largeList is the size in bytes from which nodes are read one after the other. Otherwise each might take the memory of a whole limit.
+const largeList = 8 << 20
+
 // readPages reads the whole list of a node, page by page if the service returns pages. It returns how many of them had rows, but at
 // least 1. Only the keys with the prefix matter.
 func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix string) (rows []cluster.Row, pages int, err error) {
 	o, v := a.service.ReadAll, a.service.variables(n)
 	earlier := map[string]bool{} // keys on earlier pages
-	size := 0
+	size, hasTurn := 0, false
+	defer func() {
+		if hasTurn {
+			<-a.largeList
+		}
+	}()
 	v.Prefix = prefix
 	for v.Page = 1; v.Page <= maxPages; v.Page++ {
 		answer, err := a.send(ctx, o, v, nil)
@@ -30,6 +38,14 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		}
 		if size += len(answer.text); size > maxPageSum {
 			return nil, v.Page, &cluster.LimitError{What: "the sum of the pages", Limit: maxPageSum}
+		}
+		if size > largeList && !hasTurn {
+			select {
+			case a.largeList <- struct{}{}:
+				hasTurn = true
+			case <-ctx.Done():
+				return nil, v.Page, context.Cause(ctx)
+			}
 		}
 		if v.Page > 1 && o.Next == "" && answer.code == http.StatusNotFound { // some services have no page after the last one
 			return rows, pages, nil
