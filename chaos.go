@@ -18,6 +18,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/campaign"
 	"chaosctl/internal/catalog"
 	"chaosctl/internal/child"
 	"chaosctl/internal/cli/chaosctl"
@@ -47,5 +48,5 @@ func Main(r Registry) int { return chaosctl.Execute(engine.Registry(r)) }
 // ServeChild does the work of a child process, and returns its exit status. It returns false if this process is none. A program
 // that runs campaigns without Main must call it first.
 func ServeChild(r Registry) (status int, isChild bool) {
-	return child.Dispatch(catalog.Programs(engine.Registry(r)), os.Args, os.Stdin, os.Stdout, os.Stderr)
+	return child.Dispatch(campaign.Programs(engine.Registry(r)), os.Args, os.Stdin, os.Stdout, os.Stderr)
 }

@@ -48,6 +48,14 @@ type Campaign struct {
 	Gates    []string // limits for times, such as "failover_p95<2s"
 	SeedLoss bool     // first check that the checkers find a lost write
 
+	Workers       int           // on this host; without Engine they need package natsengine, or an installed chaosctl
+	Engine        string        // the URL of NATS servers whose workers run the cycles, such as "tls://ci@nats.example.com:4222"
+	EngineCA      string        // the path of the certificate authorities for Engine; by default those of this host
+	EngineCert    string        // the path of a client certificate
+	EngineKey     string        // the path of its key
+	EngineCreds   string        // the path of a credentials file of NATS
+	WorkerTimeout time.Duration // how long the campaign waits without a worker or an engine
+
 	Confirmed bool // allows the first campaign on a service that runs already, as --yes does
 
 	Hosts      []string      // that run the nodes, as ssh names them; by default a sandbox runs them

@@ -61,6 +61,14 @@ type Request struct {
 	Gates    []string
 	SeedLoss bool
 
+	Workers       int
+	Engine        string
+	EngineCA      string
+	EngineCert    string
+	EngineKey     string
+	EngineCreds   string
+	WorkerTimeout time.Duration
+
 	Confirmed bool
 
 	Hosts      []string
@@ -122,6 +130,9 @@ func New(ctx context.Context, base engine.Registry, q Request) (*Plan, error) {
 		return nil, given.locate(c.Selection, err)
 	}
 	p.NameCheckers()
+	if err := p.UseWorkers(given); err != nil {
+		return nil, err
+	}
 	return p, nil
 }
 

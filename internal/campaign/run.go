@@ -7,11 +7,13 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"chaosctl/internal/attach"
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine"
+	"chaosctl/internal/fleet"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
@@ -26,6 +28,9 @@ type Plan struct {
 
 	Survey    attach.Survey // of a service that runs already, after Preflight
 	Confirmed bool          // the user allows faults on such a service
+
+	workers  workers
+	endpoint *fleet.Endpoint // of workers.Engine, with its secrets
 
 	startedAt time.Time // zero before the campaign has begun
 	isStored  bool      // its folder exists, so that Run resumes it
@@ -52,7 +57,7 @@ func (p *Plan) Preflight(ctx context.Context) error {
 	if p.isChecked {
 		return nil
 	}
-	err := p.Plan.Preflight(ctx)
+	err := p.checkHosts(ctx)
 	if err == nil {
 		err = p.inspect(ctx)
 	}
@@ -103,12 +108,15 @@ func (p *Plan) Begin() (lock *Lock, err error) {
 			return nil, err
 		}
 		err = errors.Join(reports.PrepareResume(p.Dir), engine.RemoveWork(p.Dir))
+		if !p.HasWorkers() {
+			err = errors.Join(err, fleet.RemoveState(p.Dir))
+		}
 	} else {
 		if lock, err = CreateFolder(p.Dir); err != nil {
 			return nil, err
 		}
 		p.startedAt, p.isStored = time.Now(), true
-		err = reports.WriteCampaign(p.Dir, storedCampaign{Campaign: p.Campaign, StartedAt: p.startedAt, Phases: p.Phases})
+		err = reports.WriteCampaign(p.Dir, storedCampaign{Campaign: p.Campaign, StartedAt: p.startedAt, Phases: p.Phases, Workers: p.workers})
 	}
 	if err != nil {
 		return nil, errors.Join(&FolderError{Err: err}, lock.Release())
@@ -121,7 +129,7 @@ func (p *Plan) RunCycles(ctx context.Context, o Options) (engine.Result, error) 
 	return p.runCycles(ctx, o, false)
 }
 
-func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (engine.Result, error) {
+func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ engine.Result, err error) {
 	executable, err := os.Executable()
 	if err != nil {
 		return engine.Result{}, fmt.Errorf("find this program: %w", err)
@@ -130,22 +138,28 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (engine
 	if err != nil {
 		return engine.Result{}, &FolderError{Err: err}
 	}
+	defer func() { err = errors.Join(err, records.Close()) }()
+	var handling sync.Mutex // notices about workers come from another goroutine
+	handle := func(e event.Event) error {
+		handling.Lock()
+		defer handling.Unlock()
+		err := storeCycle(p.Dir, records, e)
+		if o.Handle != nil {
+			err = errors.Join(err, o.Handle(e))
+		}
+		return err
+	}
 	options := engine.Options{
 		Launcher: engine.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, Heal: o.Heal},
-		Stop:     o.Stop, StartedAt: p.startedAt,
-		Handle: func(e event.Event) error {
-			err := storeCycle(p.Dir, records, e)
-			if o.Handle != nil {
-				err = errors.Join(err, o.Handle(e))
-			}
-			return err
-		},
+		Stop:     o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir),
 	}
 	if isResumed {
 		options.Finished = p.finished(o.Resumed)
 	}
-	result, err := engine.Run(ctx, p.Plan, options)
-	return result, errors.Join(err, records.Close())
+	if p.HasWorkers() {
+		return p.runOnWorkers(ctx, o, options)
+	}
+	return engine.Run(ctx, p.Plan, options)
 }
 
 func (p *Plan) finished(handle func(metrics.Record)) iter.Seq2[metrics.Record, error] {
@@ -163,13 +177,21 @@ func (p *Plan) finished(handle func(metrics.Record)) iter.Seq2[metrics.Record, e
 
 // storeCycle stores the history first, so that every record has its evidence.
 func storeCycle(dir string, records *reports.RecordFile, e event.Event) error {
-	if e.Type != event.CycleFinished {
+	if e.Type != event.CycleFinished && e.Type != event.CycleRevised {
 		return nil
+	}
+	if e.Record.Host != "" || e.Logs != nil {
+		if err := engine.WriteLogs(dir, e.Label, e.Cycle, e.Logs); err != nil {
+			return err
+		}
 	}
 	if len(e.History) > 0 {
 		if err := reports.WriteHistory(dir, e.Label, e.Cycle, e.History); err != nil {
 			return err
 		}
+	}
+	if e.Type == event.CycleRevised {
+		return records.Replace(*e.Record)
 	}
 	return records.Append(*e.Record)
 }

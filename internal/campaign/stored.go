@@ -26,6 +26,7 @@ type storedCampaign struct {
 	engine.Campaign
 	StartedAt time.Time `json:"started_at"`
 	Phases    int       `json:"phases,omitempty"` // of a release gate, whose last phase is the campaign
+	Workers   workers   `json:"workers,omitzero"`
 }
 
 // Open returns the plan of a stored campaign. Running it resumes the campaign. Its plug-ins must be unchanged, or be in one of
@@ -46,7 +47,7 @@ func Open(r engine.Registry, dir string, plugins ...string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Plan{Plan: plan, Warnings: warnings, Phases: stored.Phases, startedAt: stored.StartedAt, isStored: true}, nil
+	return &Plan{Plan: plan, Warnings: warnings, Phases: stored.Phases, startedAt: stored.StartedAt, isStored: true, workers: stored.Workers}, nil
 }
 
 func readCampaign(dir string) (storedCampaign, error) {

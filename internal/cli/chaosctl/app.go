@@ -46,6 +46,7 @@ func newApp(env Env) *cli.App {
 		},
 		Commands: []*cli.Command{
 			runCommand(env), campaignCommand(env), crashPointsCommand(env), injectCommand(env),
+			workerCommand(env), statusCommand(env), engineCommand(env),
 			env.withPlugins(usesNamed, showCommand), replayCommand(env), minimizeCommand(env),
 			env.withPlugins(usesNamed, checkCommand),
 			env.withPlugins(usesNamed, verifyCommand),

@@ -53,7 +53,7 @@ func campaignCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagPostgres, DefaultText: "start a server if PostgreSQL is installed", Usage: "migrate to the PostgreSQL database `URL`, which keeps the memories"},
 			&cli.StringSliceFlag{Name: flagFault, DefaultText: "those of ai-memory's own release test", Usage: "inject `FAULT` in phase 4; repeat the flag for more faults; all means every fault"},
 			&cli.IntFlag{Name: flagCycles, Value: engine.DefaultCycles, Usage: "run `N` cycles per fault"},
-		}, hostFlags(hostsOfNodes), campaignFlags(onePerProcessor, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
+		}, hostFlags(hostsOfNodes), workerFlags(), campaignFlags(onePerProcessor, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
 		Action: env.campaign,
 	}
 }
@@ -94,6 +94,9 @@ func (env Env) newGate(c *cli.Context) (gate.Gate, error) {
 	}
 	if len(q.Hosts) > 0 {
 		q.Nodes, q.Parallel = engine.DefaultNodes, given(c, flagParallel, c.Int)
+	}
+	if (q.Workers != 0 || q.Engine != "") && !c.IsSet(flagParallel) {
+		q.Parallel = 0 // as many as the workers offer
 	}
 	g := gate.Gate{Executable: env.Executable, Ref: c.String(flagRef)}
 	if g.Plan, err = env.newPlan(c, q); err != nil {

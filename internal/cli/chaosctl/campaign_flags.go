@@ -76,7 +76,7 @@ func request(c *cli.Context) campaign.Request {
 	if c.IsSet(flagGuarantees) {
 		q.Guarantees = strings.Split(c.String(flagGuarantees), ",")
 	}
-	return withHosts(c, q)
+	return withWorkers(c, withHosts(c, q))
 }
 
 func given[T any](c *cli.Context, flag string, value func(string) T) (zero T) {

@@ -9,6 +9,7 @@ import (
 	"chaosctl/internal/buildinfo"
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/cli/appdoc"
+	"chaosctl/internal/fleet"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/jepsen"
 )
@@ -28,6 +29,8 @@ func manualSections() []appdoc.Section {
 		{Title: "ENVIRONMENT", Items: []appdoc.Item{
 			{Name: "NO_COLOR", Text: "any value: print no colors"},
 			{Name: stepSummaryVariable, Text: "file to which run appends a summary in Markdown; GitHub Actions sets it"},
+			{Name: fleet.PasswordVariable, Text: "password of the user in --engine"},
+			{Name: fleet.TokenVariable, Text: "token for --engine"},
 		}},
 		{Title: "EXIT STATUS", Items: []appdoc.Item{
 			{Name: "0", Text: "pass"},

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/term"
 
-	"chaosctl/internal/catalog"
+	"chaosctl/internal/campaign"
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/gate"
@@ -21,7 +21,7 @@ import (
 
 // Execute runs this process as the command line of a registry, or as one of its child processes. It returns the exit status.
 func Execute(r engine.Registry) int {
-	if status, isChild := child.Dispatch(append(catalog.Programs(r), gate.Program()), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
+	if status, isChild := child.Dispatch(append(campaign.Programs(r), gate.Program()), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
 		return status
 	}
 	if err := addSystemFolders(); err != nil {

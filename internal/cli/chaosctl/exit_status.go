@@ -12,6 +12,7 @@ import (
 	"chaosctl/internal/attach"
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/engine"
+	"chaosctl/internal/fleet"
 	"chaosctl/internal/plugin"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -39,6 +40,7 @@ const (
 	codeNoBinary     = "E_NO_BINARY"
 	codePlugin       = "E_PLUGIN"
 	codeNoDatabase   = "E_NO_DATABASE"
+	codeEngine       = "E_ENGINE"
 	codeOutput       = "E_OUTPUT"
 	codeLocked       = "E_LOCKED"
 	codeNotReady     = "E_NOT_READY"
@@ -111,6 +113,7 @@ func classify(err error) *failure {
 		noLab        *lab.UnavailableError
 		binary       *engine.BinaryError
 		program      *plugin.Error
+		workers      *fleet.Error
 		unhealthy    *attach.UnhealthyError
 	)
 	switch {
@@ -134,6 +137,8 @@ func classify(err error) *failure {
 		return &failure{ExitRefused, codeNoSandbox, err}
 	case errors.As(err, &noLab):
 		return &failure{ExitRefused, codeNoLab, err}
+	case errors.As(err, &workers):
+		return &failure{ExitRefused, codeEngine, err}
 	case errors.As(err, &binary):
 		return &failure{ExitRefused, codeNoBinary, err}
 	case errors.As(err, &unhealthy):

@@ -109,7 +109,7 @@ func (p *livePage) handle(e event.Event) {
 	now := p.running[e.Shard]
 	switch e.Type {
 	case event.StageStarted:
-		if now.Cycle != e.Cycle {
+		if now.Cycle != e.Cycle || e.Stage == "start" { // a cycle may begin again on another worker
 			now.Active = nil
 		}
 		now.Fault, now.Cycle, now.Stage = e.Fault, e.Cycle, e.Stage
@@ -120,7 +120,9 @@ func (p *livePage) handle(e event.Event) {
 			now.Active = slices.Delete(slices.Clone(now.Active), i, i+1)
 		}
 	case event.CycleFinished, event.ShardStopped, event.ShardDied:
-		delete(p.running, e.Shard)
+		if e.Type != event.CycleFinished || now.Cycle <= e.Cycle { // the result of a worker may come after its next cycle has begun
+			delete(p.running, e.Shard)
+		}
 		return
 	default:
 		return

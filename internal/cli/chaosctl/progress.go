@@ -118,6 +118,10 @@ func (p *progress) handle(e event.Event) {
 		if p.bar == nil || e.Record.Verdict != metrics.Pass {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
 		}
+	case event.CycleRevised:
+		p.printLocked(formatCycle(*e.Record, p.lastCycle()) + " revised=true")
+	case event.WorkersChanged:
+		p.printLocked("workers=" + strconv.Quote(e.Message))
 	case event.ShardDied:
 		p.printLocked("shard_died=" + strconv.Quote(e.Error))
 	}
@@ -175,6 +179,9 @@ func formatCycle(r metrics.Record, last string) string {
 	line := fmt.Sprintf("cycle=%d%s fault=%s ok=%d quorum_not_met=%d fail=%d counts=%s bound=%s converge_ms=%s result=%s",
 		r.Cycle, last, r.Fault, r.OK, r.QuorumNotMet, r.Fail, strings.Join(counts, ","),
 		formatDecimal(r.ConvergenceBound, 3), converged, r.Verdict)
+	if r.Host != "" {
+		line += " host=" + oneLine(r.Host)
+	}
 	if len(r.Flags) > 0 {
 		line += " flags=" + strings.Join(r.Flags, ",")
 	}

@@ -25,6 +25,7 @@ EXAMPLES
    chaosctl run --schedule 'partition(for=2s) then kill with(workload=mixed)' --cycles 5
    chaosctl run --fault kill --cycles 50 --gate 'failover_p95<2s' --output junit
    chaosctl run --fault pause --bin ./other-server --guarantees durable --output json
+   chaosctl run --fault kill --cycles 2000 --workers 4
    chaosctl run --ui --for 1h
    chaosctl run --resume runs/nightly
 
@@ -33,8 +34,9 @@ EXIT STATUS
    5 a fault may still be active   130, 143 interrupted
 
 ENVIRONMENT
-   NO_COLOR              print no colors if set
-   GITHUB_STEP_SUMMARY   append a summary in Markdown to this file; GitHub Actions sets it`
+   NO_COLOR                   print no colors if set
+   GITHUB_STEP_SUMMARY        append a summary in Markdown to this file; GitHub Actions sets it
+` + engineEnvironment
 
 func runCommand(env Env) *cli.Command {
 	return &cli.Command{
@@ -58,11 +60,14 @@ func runCommand(env Env) *cli.Command {
 // resume runs the cycles of a stored campaign that have no record yet or were interrupted.
 func (env Env) resume(c *cli.Context) error {
 	for _, name := range c.LocalFlagNames() {
-		if !slices.Contains([]string{flagResume, flagOutput, flagQuiet, "q", flagVerbose, flagKeep, flagMetricsTextfile, flagUI, flagYes, flagDryRun, flagPlugins}, name) {
+		if !isWorkerFlag(name) && !slices.Contains([]string{flagResume, flagOutput, flagQuiet, "q", flagVerbose, flagKeep, flagMetricsTextfile, flagUI, flagYes, flagDryRun, flagPlugins}, name) {
 			return usageError("--%s cannot be used with --%s: a campaign continues with its own settings", name, flagResume)
 		}
 	}
 	plan, err := env.openPlan(c, c.String(flagResume))
+	if err == nil {
+		err = plan.UseWorkers(withWorkers(c, campaign.Request{Explicit: c.LocalFlagNames()}))
+	}
 	if err != nil {
 		return err
 	}
@@ -80,6 +85,9 @@ func (env Env) openPlan(c *cli.Context, dir string) (*campaign.Plan, error) {
 
 // runPlan runs a plan, and shows its progress and its result.
 func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
+	if err := env.checkWorkers(c.Context, plan); err != nil {
+		return err
+	}
 	if ok, err := env.admitPlan(c, plan); !ok {
 		return err
 	}
@@ -102,7 +110,7 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 			if e.Type == event.KeysRemoved {
 				keysLeft = e.Error
 			}
-			if e.Type == event.CycleFinished && c.String(flagOutput) == formatJSONL {
+			if (e.Type == event.CycleFinished || e.Type == event.CycleRevised) && c.String(flagOutput) == formatJSONL {
 				return records.Encode(e.Record)
 			}
 			return nil

@@ -88,5 +88,5 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.BoolFlag{Name: flagSeedLoss, DisableDefaultText: true, Usage: "remove an acknowledged write first; the campaign is inconclusive unless this loss is reported"},
 		uiFlag(),
 		&cli.StringFlag{Name: flagResume, Usage: "continue the campaign in `FOLDER` with its own settings"},
-	}, attachFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(engine.DefaultParallel, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJSONL, formatJUnit))
+	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(engine.DefaultParallel, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJSONL, formatJUnit))
 }
