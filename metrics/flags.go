@@ -84,5 +84,5 @@ func compareRowCounts(x *index.Index) rowCounts {
 }
 
 func isHealedLate(w history.FaultWindow) bool {
-	return w.ActiveFrom != history.Never && w.IsHealed() && !w.UntilSettled && w.Healed-w.ActiveFrom > w.Planned+healTolerance
+	return w.ActiveFrom != history.Never && w.IsHealed() && !w.UntilSettled && !w.Restarted && w.Healed-w.ActiveFrom > w.Planned+healTolerance
 }

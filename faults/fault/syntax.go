@@ -130,7 +130,7 @@ func isWordRune(r rune) bool {
 	return strings.ContainsRune("_-+.µ", r)
 }
 
-func isValueRune(r rune) bool { return isWordRune(r) || r == '/' || r == ':' }
+func isValueRune(r rune) bool { return isWordRune(r) || strings.ContainsRune("/:%", r) }
 
 // quote writes a value so that the scanner reads it again.
 func quote(value string) string {

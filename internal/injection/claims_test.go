@@ -29,6 +29,7 @@ func claims(w window) string {
 		text   any
 	}{
 		{w.Killed, "killed"}, {w.Disk != "", w.Disk}, {w.DiskFailed, "disk_failed"}, {w.Facts[history.DisksCut] > 0, "disks_cut"},
+		{w.Restarted, "restarted"}, {w.Starved, "starved"},
 		{w.Stopped != nil, fmt.Sprint("stopped", w.Stopped)}, {w.Isolated != nil, fmt.Sprint("isolated", w.Isolated)}, {w.Groups != nil, w.Groups},
 	} {
 		if c.isMade {
@@ -124,9 +125,14 @@ func TestClaims(t *testing.T) {
 				return nil
 			}}
 		}, "[1]", "ended after the injection"},
-		"one of two killed": {func(*world) *script { return &script{claim: window{Nodes: []int{1, 2}, Killed: true}, inject: kill} }, "[1] killed", "node 2 still runs"},
-		"secret kill":       {func(*world) *script { return &script{claim: window{Nodes: one}, inject: kill} }, "[1]", `"killed" is missing`},
-		"no stop":           {says(window{Nodes: one, Stopped: one}), "[1]", `"stopped" is refuted`},
+		"one of two killed":       {func(*world) *script { return &script{claim: window{Nodes: []int{1, 2}, Killed: true}, inject: kill} }, "[1] killed", "node 2 still runs"},
+		"no restart":              {says(window{Nodes: one, Restarted: true}), "[1]", `"restarted" is refuted`},
+		"first step of a restart": {func(*world) *script { return &script{claim: window{Nodes: one, Restarted: true}, inject: kill} }, "[1] restarted", ""},
+		"restart of another node": {func(*world) *script { return &script{claim: window{Nodes: []int{2}, Restarted: true}, inject: kill} }, "[1] restarted", "ended nodes [1], not [2]"},
+		"no lack":                 {says(window{Nodes: one, Starved: true}), "[1]", `"starved" is refuted`},
+		"no OOM kill":             {says(window{Nodes: one, Facts: map[string]int64{history.OOMKills: 1}}), "[1]", `"oom_kills" is refuted`},
+		"secret kill":             {func(*world) *script { return &script{claim: window{Nodes: one}, inject: kill} }, "[1]", `"killed" is missing`},
+		"no stop":                 {says(window{Nodes: one, Stopped: one}), "[1]", `"stopped" is refuted`},
 		"outside stop": {func(w *world) *script {
 			w.nodes[1].stopped = true
 			return &script{claim: window{Nodes: one, Stopped: one}, atHeal: true, heal: resume}

@@ -13,7 +13,7 @@ import (
 func unexpectedExitChecker() Checker {
 	return Checker{
 		Name:       "unexpected_exit",
-		Definition: "No node's process ends by itself, except after an error of its disk or on damaged files.",
+		Definition: "No node's process ends by itself, except after an error of its disk, on damaged files, or at a limit of memory or files that allows it.",
 		Check:      unexpectedExit,
 		Decisive:   Decisive{Rank: 70, Event: AtFirstFailure},
 	}
@@ -39,7 +39,7 @@ const maxCrashLines = 3
 func crashLogChecker() Checker {
 	return Checker{
 		Name:       "crash_log",
-		Definition: "No node logs a damaged database, or a panic or fatal error without an error of its disk.",
+		Definition: "No node logs a damaged database, or a panic or fatal error when it may not exit.",
 		Check:      crashLog,
 		Decisive:   Decisive{Rank: 60, Evidence: Logs},
 	}

@@ -38,6 +38,7 @@ func Mutants() []Mutant {
 			[]string{"crash_durability", "acked_lost", "under_replicated"},
 		},
 		{"ignore-peer-disk-errors", Durability, "confirms a copy whose commit failed because of the disk", missing},
+		{"ack-refused-commit", Durability, "answers a transaction that the disk has refused as done, on every copy", missing},
 		{
 			"ack-before-replicating", Copies, "acknowledges every third memory but never replicates it",
 			[]string{"acked_lost", "under_replicated", "false_ack"},
@@ -78,6 +79,7 @@ func Mutants() []Mutant {
 		{"drop-large-rows", Volume, "does not replicate rows above 32 KiB", missing},
 		{"cut-large-rows", Volume, "replicates only the first 16 KiB of a content", []string{"corrupted", "divergence"}},
 		{"overflow-backlog", Volume, "a returning node gets only the last 1000 changes", missing},
+		{"stop-after-page", Volume, "a catch-up from the disk stops after its first full page", missing},
 		{"clock-lww", Time, "the write with the later wall clock wins, and the clocks of the nodes differ", []string{"lost_update"}},
 		{"wall-clock-wins", Time, "the write with the later wall clock wins", []string{"lost_update", "linearizable"}},
 		{"forget-absent", Time, "a node that was away for more than two seconds counts as up to date", missing},

@@ -38,8 +38,8 @@ func TestMutants(t *testing.T) {
 			t.Errorf("%s: no checkers", m.Name)
 		}
 	}
-	if len(names) != 47 {
-		t.Errorf("%d mutants, want 47", len(names))
+	if len(names) != 49 {
+		t.Errorf("%d mutants, want 49", len(names))
 	}
 }
 

@@ -58,3 +58,44 @@ func (s ignoredPeerErrorStore) Update(do func(replication.Tx) error) error {
 	}
 	return nil
 }
+
+// refusedCommitStore reports every transaction as committed that the disk has refused. One sound copy repairs the others, so a write
+// is lost only if the disks of all its copies fail.
+type refusedCommitStore struct {
+	*changeLog
+	observer store.Observer
+}
+
+func newRefusedCommitStore(s store.Store) *refusedCommitStore {
+	return &refusedCommitStore{changeLog: &changeLog{Store: s}}
+}
+
+func (s *refusedCommitStore) Observe(o store.Observer) {
+	s.observer = o
+	s.changeLog.Observe(o)
+}
+
+func (s *refusedCommitStore) Write(ctx context.Context, number uint64, do func(store.Tx) error) (bool, error) {
+	changed, err := s.Store.Write(ctx, number, do)
+	if isDiskError(err) {
+		return true, s.pretend()
+	}
+	return changed, err
+}
+
+func (s *refusedCommitStore) Update(do func(replication.Tx) error) error {
+	if err := s.Store.Update(do); !isDiskError(err) {
+		return err
+	}
+	return s.pretend()
+}
+
+func (s *refusedCommitStore) pretend() error {
+	s.mu.Lock()
+	last := s.last
+	s.mu.Unlock()
+	if s.observer != nil {
+		s.observer.Committed(last)
+	}
+	return nil
+}

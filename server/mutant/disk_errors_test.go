@@ -80,6 +80,9 @@ func TestIgnoredDiskErrors(t *testing.T) {
 	} {
 		_, err := ignoredErrorStore{failingStore{err: test.err}}.Write(t.Context(), 0, nil)
 		peerErr := ignoredPeerErrorStore{failingStore{err: test.err}}.Update(nil)
+		if changed, _ := newRefusedCommitStore(failingStore{err: test.err}).Write(t.Context(), 0, nil); changed != test.isIgnored {
+			t.Errorf("%v: the refused commit counts as a change: %v", test.err, changed)
+		}
 		if (err == nil) != test.isIgnored || (peerErr == nil) != test.isIgnored {
 			t.Errorf("%v: ignored is %v and %v, want %v", test.err, err == nil, peerErr == nil, test.isIgnored)
 		}

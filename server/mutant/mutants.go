@@ -23,6 +23,7 @@ func mutants() []mutant {
 		{name: "no-fsync", beforeOpen: disableSync},
 		{name: "ignore-disk-errors", intercept: inStore(func(s store.Store) ignoredErrorStore { return ignoredErrorStore{s} })},
 		{name: "ignore-peer-disk-errors", intercept: neverCompare(inStore(func(s store.Store) ignoredPeerErrorStore { return ignoredPeerErrorStore{s} }))},
+		{name: "ack-refused-commit", intercept: inStore(newRefusedCommitStore)},
 
 		// Copies
 		{name: "ack-before-replicating", intercept: inStore(newUnreplicatedStore)},
@@ -45,6 +46,7 @@ func mutants() []mutant {
 		{name: "drop-large-rows", intercept: inSend(changeItems(dropLargeItems))},
 		{name: "cut-large-rows", intercept: inSend(changeMemories(cutContent))},
 		{name: "overflow-backlog", intercept: inWelcome(overflowBacklog)},
+		{name: "stop-after-page", intercept: neverCompare(inStore(func(s store.Store) firstPageStore { return firstPageStore{s} }))},
 
 		// Time
 		{name: "clock-lww", intercept: skewClocks},

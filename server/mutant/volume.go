@@ -7,6 +7,7 @@ import (
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
+	"chaosctl/server/internal/store"
 )
 
 // changeItems changes the items that are sent to a peer.
@@ -62,4 +63,16 @@ func cutContent(m *memory.Memory) {
 	if len(m.Content) > contentBuffer {
 		m.Content = strings.ToValidUTF8(m.Content[:contentBuffer], "")
 	}
+}
+
+// firstPageStore makes a full page of the log look like its last one, so a catch-up stops there. Only a peer that has missed more
+// changes than a node keeps in memory gets pages from the store.
+type firstPageStore struct{ store.Store }
+
+func (s firstPageStore) Changes(after int64, limit int, skip func(int64, merge.Origin) bool) ([]replication.Change, error) {
+	changes, err := s.Store.Changes(after, limit, skip)
+	if len(changes) == limit && limit > 1 {
+		changes = changes[:limit-1]
+	}
+	return changes, err
 }

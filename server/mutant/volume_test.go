@@ -8,6 +8,7 @@ import (
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/merge"
 	"chaosctl/server/internal/replication"
+	"chaosctl/server/internal/store"
 )
 
 // numbers returns the whole numbers below n.
@@ -62,5 +63,22 @@ func TestChangedFields(t *testing.T) {
 		if err := merge.Validate(sent.Items[0]); err != nil {
 			t.Errorf("%s: peers reject the memory: %v", name, err)
 		}
+	}
+}
+
+type logStore struct {
+	store.Store
+	length int
+}
+
+func (s logStore) Changes(_ int64, limit int, _ func(int64, merge.Origin) bool) ([]replication.Change, error) {
+	return make([]replication.Change, min(limit, s.length)), nil
+}
+
+func TestFullPageLooksLikeTheLast(t *testing.T) {
+	t.Parallel()
+	for length, want := range map[int]int{9: 9, 10: 9, 25: 9} {
+		page, _ := firstPageStore{logStore{length: length}}.Changes(0, 10, nil)
+		wantEqual(t, "changes", want, len(page))
 	}
 }

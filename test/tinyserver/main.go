@@ -55,8 +55,8 @@ func parseDefect(program string) (defect, error) {
 	if !found {
 		return "", nil
 	}
-	if !slices.Contains(defects(), defect(suffix)) {
-		return "", fmt.Errorf("program name selects the unknown defect %q: use one of %v", suffix, defects())
+	if all := append(defects(), lifecycleDefects()...); !slices.Contains(all, defect(suffix)) {
+		return "", fmt.Errorf("program name selects the unknown defect %q: use one of %v", suffix, all)
 	}
 	return defect(suffix), nil
 }
@@ -117,6 +117,9 @@ func run(ctx context.Context, args []string, dbPath string, stderr io.Writer) er
 		return errors.New("AI_MEMORY_DB is not set: set it to the path of the database file")
 	}
 	rows, err := openStore(dbPath, d == emptyAfterKill)
+	if err == nil {
+		err = breakLifecycle(d, rows)
+	}
 	if err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ type node struct {
 	defect  defect
 	rows    *store
 	client  *http.Client
+	memory  peerMemory
 	quitter quitter
 }
 
@@ -89,6 +90,12 @@ func (n *node) pushTo(ctx context.Context, peer string, body []byte) error {
 func (n *node) do(request *http.Request, result any) (err error) {
 	if !n.quitter.allows(request.Host, request.Method == http.MethodGet) {
 		return errQuit
+	}
+	if n.defect == forgetPeer {
+		if n.memory.isLost(request.Host) {
+			return errQuit
+		}
+		defer func() { n.memory.record(request.Host, err) }()
 	}
 	defer func() { n.quitter.record(n.defect, request.Host, err) }()
 	response, err := n.client.Do(request)

@@ -45,6 +45,7 @@ func (r row) key() key { return key{r.Namespace, r.Title} }
 type store struct {
 	file    *os.File
 	commits chan commit
+	reopens bool // see ignoreOpen
 
 	mu   sync.RWMutex // guards rows
 	rows map[key]entry
@@ -135,6 +136,9 @@ func (s *store) append(batch []commit) error {
 			}
 			lines = append(append(lines, line...), '\n')
 		}
+	}
+	if s.reopens && !canOpen(s.file.Name()) {
+		lines = nil
 	}
 	if _, err := s.file.Write(lines); err != nil {
 		return err

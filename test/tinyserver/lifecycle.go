@@ -1,0 +1,88 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// These defects show only when the process ends, starts or lacks a resource. The tests of test/e2e expose each.
+const (
+	loseAtStop     defect = "lose-at-stop"     // saves only half of its rows at SIGTERM
+	rewriteAtStart defect = "rewrite-at-start" // empties its file at start, and writes it again
+	forgetPeer     defect = "forget-peer"      // never turns again to a peer that has been restarted
+	strictWatchdog defect = "strict-watchdog"  // exits once it was kept from running for a second in all
+	ignoreOpen     defect = "ignore-open"      // opens its file for each commit, and ignores an error
+)
+
+func lifecycleDefects() []defect {
+	return []defect{loseAtStop, rewriteAtStart, forgetPeer, strictWatchdog, ignoreOpen}
+}
+
+// breakLifecycle applies a defect to a store that is not in use yet.
+func breakLifecycle(d defect, s *store) error {
+	switch d {
+	case loseAtStop:
+		stop := make(chan os.Signal, 1)
+		signal.Notify(stop, syscall.SIGTERM)
+		go func() {
+			<-stop
+			size, _ := s.file.Seek(0, io.SeekCurrent)
+			_ = s.file.Truncate(size / 2)
+			os.Exit(0)
+		}()
+	case rewriteAtStart:
+		rows, err := os.ReadFile(s.file.Name())
+		if err = errors.Join(err, s.file.Truncate(0)); err != nil {
+			return err
+		}
+		<-time.After(200 * time.Millisecond) // as with much data
+		_, err = s.file.WriteAt(rows, 0)
+		return errors.Join(err, s.file.Sync())
+	case strictWatchdog:
+		go watch()
+	case ignoreOpen:
+		s.reopens = true
+	default:
+	}
+	return nil
+}
+
+func watch() {
+	const patience, budget = 80 * time.Millisecond, time.Second
+	for late, last := time.Duration(0), time.Now(); late < budget; last = time.Now() {
+		<-time.After(10 * time.Millisecond)
+		if took := time.Since(last); took > patience {
+			late += took
+		}
+	}
+	fmt.Fprintln(os.Stderr, "the watchdog has expired")
+	os.Exit(1)
+}
+
+// canOpen reports whether the process has a descriptor left for a file.
+func canOpen(path string) bool {
+	file, err := os.Open(path)
+	return err == nil && file.Close() == nil
+}
+
+// peerMemory remembers the peers that have refused a connection after they had answered.
+type peerMemory struct{ answered, lost sync.Map }
+
+func (m *peerMemory) record(peer string, err error) {
+	if _, isKnown := m.answered.Load(peer); isKnown && errors.Is(err, syscall.ECONNREFUSED) {
+		m.lost.Store(peer, true)
+	} else if err == nil {
+		m.answered.Store(peer, true)
+	}
+}
+
+func (m *peerMemory) isLost(peer string) bool {
+	_, isLost := m.lost.Load(peer)
+	return isLost
+}
