@@ -30,11 +30,13 @@ type adapter struct {
 	client  *httpclient.Client
 	// progress gets what the start of a node waits for. It may be nil.
 	progress func(string)
+	// readKey reads one key, for services that cannot list their keys.
+	readKey func(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error)
 	// largeList has an element while a list of more than largeList bytes is read.
 	largeList chan struct{}
 
-	mu      sync.Mutex          // guards the fields below
-	written map[string][]string // keys by namespace, for services that cannot list their keys
+	mu      sync.Mutex                // guards the fields below
+	written map[string]map[string]int // by namespace, the keys and their order, for services that cannot list their keys
 }
 
 // readingAdapter is an adapter for a service that can read one key.
@@ -48,7 +50,9 @@ func (d *Definition) Open(timeout time.Duration) cluster.System {
 }
 
 func (d *Definition) newAdapter(timeout time.Duration) *adapter {
-	return &adapter{service: d, timeout: timeout, client: httpclient.New(), written: map[string][]string{}, largeList: make(chan struct{}, 1)}
+	a := &adapter{service: d, timeout: timeout, client: httpclient.New(), written: map[string]map[string]int{}, largeList: make(chan struct{}, 1)}
+	a.readKey = a.read
+	return a
 }
 
 // system returns the adapter with the methods that the service supports.

@@ -103,7 +103,7 @@ func (a *adapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, pr
 	if err == nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		maps.DeleteFunc(a.written, func(namespace string, _ []string) bool { return strings.HasPrefix(namespace, prefix) })
+		maps.DeleteFunc(a.written, func(namespace string, _ map[string]int) bool { return strings.HasPrefix(namespace, prefix) })
 	}
 	return err
 }
@@ -116,6 +116,8 @@ func (a *clientAdapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConf
 			values, err := a.program.List(ctx, n.Index, prefix)
 			return slices.Collect(maps.Keys(values)), err
 		}
+	} else if a.program.Offers("get") {
+		store.list = a.listKeys
 	}
 	if a.program.Offers("delete") {
 		store.delete = a.Delete

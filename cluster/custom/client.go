@@ -64,6 +64,7 @@ func (a *clientAdapter) Connect(ctx context.Context, nodes []cluster.NodeConfig,
 	if err != nil {
 		return nil, err
 	}
+	a.readKey = a.Read
 	return a.program.Close, nil
 }
 
@@ -93,6 +94,9 @@ func (a *clientAdapter) Leader(ctx context.Context, nodes []cluster.NodeConfig) 
 
 // Write implements cluster.System.
 func (a *clientAdapter) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Write) cluster.WriteResult {
+	if !a.program.Offers("list") {
+		a.remember(w)
+	}
 	id := w.Namespace + separator + w.Key
 	result := a.program.Put(ctx, n.Index, id, w.Value, w.Sent)
 	result.ID = id
@@ -118,8 +122,11 @@ func (a *clientAdapter) Read(ctx context.Context, n cluster.NodeConfig, id strin
 	return cluster.Row{ID: id, Value: value}, found, err
 }
 
-// ReadAll implements cluster.System.
+// ReadAll implements cluster.System. If the client cannot list keys, it reads each key that was written.
 func (a *clientAdapter) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace string) (cluster.NodeContents, error) {
+	if !a.program.Offers("list") {
+		return a.adapter.ReadAll(ctx, n, namespace)
+	}
 	values, err := a.program.List(ctx, n.Index, namespace+separator)
 	if err != nil {
 		return cluster.NodeContents{}, fmt.Errorf("read node %d: %w", n.Index, err)

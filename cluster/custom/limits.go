@@ -26,7 +26,7 @@ const (
 const (
 	maxAnswer  = 4 << 20
 	maxPage    = 64 << 20  // of read_all
-	maxPageSum = 256 << 20 // of all its pages
+	maxPageSum = 128 << 20 // of all its pages
 	maxResults = 1 << 20   // of a jq program
 	maxKeys    = 1 << 20   // on all pages
 	// maxValues bounds the keys and values of a JSON answer, which take up to fifty times the memory of their text.

@@ -88,6 +88,13 @@ func TestListLimits(t *testing.T) {
 	}
 }
 
+func TestNoBreakSpace(t *testing.T) {
+	t.Parallel()
+	if _, err := custom.Parse("name:\u00a0kv\nnode: {command: x}\n", "."); !strings.Contains(fmt.Sprint(err), "line 1 has a no-break space") {
+		t.Errorf("error %v", err)
+	}
+}
+
 func TestScriptThatCannotStart(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{

@@ -17,7 +17,7 @@ import (
 const maxPages = 10_000
 
 // largeList is the size in bytes from which nodes are read one after the other. Otherwise each might take the memory of a whole limit.
-const largeList = 8 << 20
+const largeList = 4 << 20
 
 // readPages reads the whole list of a node, page by page if the service returns pages. It returns how many of them had rows, but at
 // least 1. Only the keys with the prefix matter.

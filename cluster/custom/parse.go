@@ -57,7 +57,9 @@ func parseYAML(text string) (ast.Node, error) {
 		return nil, err
 	}
 	file, err := parser.Parse(tokens, 0)
-	if err != nil {
+	if before, _, found := strings.Cut(text, "\u00a0"); err != nil && found { // text from a web page
+		return nil, fmt.Errorf("%w; line %d has a no-break space, which is no space in YAML", explainSyntax(err), 1+strings.Count(before, "\n"))
+	} else if err != nil {
 		return nil, explainSyntax(err)
 	}
 	var root ast.Node

@@ -34,6 +34,7 @@ func (o *Operation) parseRows(a answer, prefix string) ([]cluster.Row, error) {
 	for _, result := range results {
 		elements, isList := result.([]any)
 		if object, isObject := result.(map[string]any); isObject && (!isRow(object) || slices.ContainsFunc(slices.Collect(maps.Keys(object)), isOwn)) {
+			rows = slices.Grow(rows, len(object))
 			for key, value := range object {
 				rows = append(rows, cluster.Row{ID: key, Value: toText(value)})
 			}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -20,17 +19,28 @@ const concurrentReads = 16
 
 // Write implements cluster.System. It sends the request once.
 func (a *adapter) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Write) cluster.WriteResult {
-	a.mu.Lock()
-	if a.service.ReadAll == nil && !slices.Contains(a.written[w.Namespace], w.Key) {
-		a.written[w.Namespace] = append(a.written[w.Namespace], w.Key)
+	if a.service.ReadAll == nil {
+		a.remember(w)
 	}
-	a.mu.Unlock()
 	id := w.Namespace + separator + w.Key
 	v := a.service.variables(n)
 	v.Key, v.Value = id, w.Value
 	result := a.change(ctx, a.service.Write, v, w.Sent)
 	result.ID = id
 	return result
+}
+
+// remember notes the key of a write for readWritten.
+func (a *adapter) remember(w cluster.Write) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.written[w.Namespace] == nil {
+		a.written[w.Namespace] = map[string]int{}
+	}
+	keys := a.written[w.Namespace]
+	if _, isKnown := keys[w.Key]; !isKnown {
+		keys[w.Key] = len(keys)
+	}
 }
 
 // Delete implements cluster.System. It sends the request once.
@@ -123,14 +133,18 @@ func (a *adapter) readRows(ctx context.Context, n cluster.NodeConfig, prefix str
 // readWritten reads each key that was written, several at once. As for read_all, only ctx limits the time.
 func (a *adapter) readWritten(ctx context.Context, n cluster.NodeConfig, prefix string) ([]cluster.Row, error) {
 	a.mu.Lock()
-	keys := slices.Clone(a.written[strings.TrimSuffix(prefix, separator)])
+	written := a.written[strings.TrimSuffix(prefix, separator)]
+	keys := make([]string, len(written))
+	for key, i := range written {
+		keys[i] = key
+	}
 	a.mu.Unlock()
 	found := make([]*cluster.Row, len(keys))
 	group, limited := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentReads)
 	for i, key := range keys {
 		group.Go(func() error {
-			row, exists, err := a.read(limited, n, prefix+key)
+			row, exists, err := a.readKey(limited, n, prefix+key)
 			if err != nil {
 				return fmt.Errorf("key %s: %w", key, err)
 			}

@@ -1,7 +1,7 @@
 """A lasting client for chaosctl. Replace http.client with the driver of your service.
 
 A method that returns is acknowledged. Raise chaos_client.Refused only if the request certainly had no effect. After any other
-exception, its outcome is unknown. Never repeat a change. docs/systems.md also describes swap, leader, ready and txn.
+exception, its outcome is unknown. Never repeat a change. docs/descriptions.md also describes swap, leader, ready and txn.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Client:
         return self.request("GET", f"/keys/{quote(key)}")
 
     def list(self, prefix: str) -> dict[str, str]:
-        """Returns what this node has: at least all keys with the prefix, and their values."""
+        """Is optional. It returns what this node has: at least all keys with the prefix, and their values."""
         return json.loads(self.request("GET", "/keys") or "")
 
     def delete(self, key: str) -> bool:

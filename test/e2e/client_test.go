@@ -41,6 +41,12 @@ func TestLastingClient(t *testing.T) {
 	w.run(t, currentUser(), "run", "--system", "kv.yaml", "--fault", "kill_primary_mid_write", "--cycles", "1").wantStatus(t, 0)
 }
 
+func TestClientWithoutList(t *testing.T) {
+	t.Parallel()
+	r := exampleClient(t, "    del list\n").run(t, currentUser(), "run", "--system", "kv.yaml", "--fault", "none", "--cycles", "1")
+	r.wantStatus(t, 0)
+}
+
 // TestBrokenClient expects that the service is not blamed for its client, and that the client's words are kept.
 func TestBrokenClient(t *testing.T) {
 	t.Parallel()

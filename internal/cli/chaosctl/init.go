@@ -107,7 +107,7 @@ func writeNew(path, text string) error {
 func (env Env) askAbout(e *custom.Example) error {
 	terminal, ok := env.Stdin.(*os.File)
 	if !ok || !term.IsTerminal(int(terminal.Fd())) {
-		return usageError("give --%s %s or --%s %s: questions need a terminal", flagFrom, custom.HTTP, flagFrom, custom.Commands)
+		return usageError("give --%s http, command or client: questions need a terminal", flagFrom)
 	}
 	answers := bufio.NewScanner(terminal)
 	ask := func(question, byDefault string) string {
