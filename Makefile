@@ -134,17 +134,21 @@ SEQUENTIAL := metrics metrics/check metrics/history reports/site \
 	server/internal/fulltext server/internal/merge server/internal/replication/simulation
 END_TO_END := test/e2e test/deploy
 
-# End-to-end tests wait a lot, so work that depends on no clock runs beside them at the lowest priority.
+# lint includes go vet, which go test would run again for each set of flags.
+NO_VET := -vet=off
+
+# End-to-end tests wait a lot, so work that depends on no clock runs beside them at the lowest priority. Many other tests wait, too,
+# so three packages run at a time.
 .PHONY: test
 test: NEEDS += sshd sudo ip pgrep gcc python3 python3-venv shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
-test: deps build lint vuln $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
+test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \
 	others="$$(go list ./... | grep -vxF $(addprefix -e chaosctl/,$(SEQUENTIAL) $(END_TO_END) test/compat))"; \
-	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -timeout 10m $$others || status=$$?; \
-	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(BUILD_FLAGS) $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
-	nice -n 19 $(MAKE) --no-print-directory -k simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
-	$(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 -p 1 -parallel 3 -timeout 30m $(addprefix ./,$(END_TO_END)) || status=$$?; \
+	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race $(NO_VET) -p 3 -timeout 10m $$others || status=$$?; \
+	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
+	nice -n 19 $(MAKE) --no-print-directory -k $(NFPM) lint vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
+	CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 1 -parallel 3 -timeout 30m $(addprefix ./,$(END_TO_END)) || status=$$?; \
 	$(MAKE) --no-print-directory test-examples || status=$$?; \
 	$(MAKE) --no-print-directory compat || status=$$?; \
 	$(MAKE) --no-print-directory test-sdk || status=$$?; \
@@ -170,7 +174,7 @@ COMPAT :=
 .PHONY: compat
 compat: NEEDS += initdb curl
 compat: deps $(GOTESTSUM) ## check that programs and data of released commits still work
-	@CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-compat.jsonl -- -count 1 $(BUILD_FLAGS) -parallel 3 -timeout 15m ./test/compat $(COMPAT)
+	@CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-compat.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 3 -timeout 15m ./test/compat $(COMPAT)
 
 # The folders in examples/systems to test, and the cycles per fault.
 RECIPES := $(notdir $(patsubst %/packages,%,$(wildcard examples/systems/*/packages)))
@@ -188,7 +192,7 @@ test-systems: deps build ## install real services, and run each recipe in exampl
 .PHONY: test-examples
 test-examples: NEEDS += etcd
 test-examples: deps $(GOTESTSUM) ## test the module in examples/
-	@cd examples && CGO_ENABLED=0 ../$(GOTESTSUM) --format pkgname --jsonfile ../bin/test-examples.jsonl -- -count 1 $(BUILD_FLAGS) ./...
+	@cd examples && CGO_ENABLED=0 ../$(GOTESTSUM) --format pkgname --jsonfile ../bin/test-examples.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) ./...
 
 .PHONY: test-sdk
 test-sdk: build ## build the TypeScript SDK and test it against a real server
@@ -207,16 +211,16 @@ SIMULATE := -seeds 25000
 
 .PHONY: simulate
 simulate: ## replicate between simulated nodes with random faults
-	@CGO_ENABLED=0 go test $(BUILD_FLAGS) ./server/internal/replication/simulation -run 'TestHistories$$' -count 1 -v -timeout 24h $(SIMULATE)
+	@CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./server/internal/replication/simulation -run 'TestHistories$$' -count 1 -v -timeout 24h $(SIMULATE)
 
 # Fuzz longer with: make fuzz FUZZTIME=10m. Minimizing is limited, because it can take a minute per input.
 # Go's fuzzer sometimes reports the end of its time as a failure (context deadline exceeded), so that case is retried.
 FUZZTIME := 3s
-FUZZ := go test -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 10x
+FUZZ := go test $(NO_VET) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 10x
 
 .PHONY: build-fuzzers
 build-fuzzers: # fills Go's cache with the instrumented packages
-	@for package in $$(git grep -lE '^func Fuzz[A-Za-z]+' | xargs dirname | sort -u); do go test -c -fuzz Fuzz -o /dev/null "./$$package" || exit; done
+	@for package in $$(git grep -lE '^func Fuzz[A-Za-z]+' | xargs dirname | sort -u); do go test $(NO_VET) -c -fuzz Fuzz -o /dev/null "./$$package" || exit; done
 
 .PHONY: fuzz
 fuzz: ## run each fuzz test for FUZZTIME (3s)

@@ -164,28 +164,31 @@ func testScenarios(t *testing.T, server string) {
 		rounds: 1, duration: time.Second, rows: 50, clients: 2, rtt: 10 * time.Millisecond,
 	}
 	for name, measure := range scenarios() {
-		dir, remove, err := newDataDir("") // PostgreSQL runs as another user, who cannot enter t.TempDir
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := remove(); err != nil {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()                       // they mostly wait for servers to become idle
+			dir, remove, err := newDataDir("") // PostgreSQL runs as another user, who cannot enter t.TempDir
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() {
+				if err := remove(); err != nil {
+					t.Error(err)
+				}
+			})
+			result, err := measure(t.Context(), dir, o)
+			if err != nil {
+				t.Errorf("%s: %v", name, err)
+				return
+			}
+			var text bytes.Buffer
+			if err := result.print(&text); err != nil {
 				t.Error(err)
 			}
+			t.Logf("%s:\n%s", name, text.String())
+			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+				t.Errorf("%s left %v, %v", name, left, err)
+			}
 		})
-		result, err := measure(t.Context(), dir, o)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		var text bytes.Buffer
-		if err := result.print(&text); err != nil {
-			t.Error(err)
-		}
-		t.Logf("%s:\n%s", name, text.String())
-		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-			t.Errorf("%s left %v, %v", name, left, err)
-		}
 	}
 }
 

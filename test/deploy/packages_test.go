@@ -76,6 +76,7 @@ func mustMake(t *testing.T, dir string, args ...string) {
 
 // TestPackages builds for this machine only, because another architecture would compile everything again.
 func TestPackages(t *testing.T) {
+	t.Parallel()
 	dist := func(version, formats string) string {
 		dir := t.TempDir()
 		mustMake(t, "../..", "dist", "ARCHES="+runtime.GOARCH, "VERSION="+version, "FORMATS="+formats, "DIST="+dir)
@@ -164,6 +165,7 @@ func installUpgradeAndRemove(t *testing.T, old, current string) {
 
 // TestInstallFromAClone installs the last commit, and upgrades it to a newer one. The programs must not need the clone.
 func TestInstallFromAClone(t *testing.T) {
+	t.Parallel()
 	repository, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -24,6 +24,7 @@ func (w workspace) writePlugin(t *testing.T, name, cases string) {
 }
 
 func TestPluginTemplatesAndExamplesConform(t *testing.T) {
+	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)
 	paths, err := filepath.Glob("../../examples/plugins/chaosctl-*")

@@ -12,6 +12,7 @@ import (
 
 // TestBuiltinSystems runs every system without faults, and through the loss of its primary.
 func TestBuiltinSystems(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "systems", "--output", "json")
 	r.wantStatus(t, 0)
 	var systems []struct{ Name, Version, Remedy string }

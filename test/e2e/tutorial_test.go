@@ -11,6 +11,7 @@ import (
 
 // TestTutorial saves the files of docs/tutorial.md and runs its commands, in the order of the page.
 func TestTutorial(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../../docs/tutorial.md")
 	if err != nil {
 		t.Fatal(err)

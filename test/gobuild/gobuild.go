@@ -10,13 +10,14 @@ import (
 )
 
 // Programs builds main packages into a folder. It uses the flags of "make build": with others, Go would compile all packages again.
+// It leaves out the information for debuggers, which slows down the linker.
 func Programs(ctx context.Context, dir string, packages ...string) error {
 	return ProgramsOf(ctx, ".", dir, packages...)
 }
 
 // ProgramsOf is like Programs, for the module that contains the folder source.
 func ProgramsOf(ctx context.Context, source, dir string, packages ...string) error {
-	flags := []string{"build", "-trimpath", "-tags", "urfave_cli_no_docs", "-o", dir + string(filepath.Separator)}
+	flags := []string{"build", "-trimpath", "-tags", "urfave_cli_no_docs", "-ldflags=-w", "-o", dir + string(filepath.Separator)}
 	cmd := exec.CommandContext(ctx, "go", append(flags, packages...)...)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
