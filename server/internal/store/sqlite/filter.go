@@ -16,6 +16,9 @@ import (
 // unexpired selects memories whose expiry is not before a time in Unix nanoseconds.
 const unexpired = "(expires_ns IS NULL OR expires_ns >= ?)"
 
+// unexpiredByIndex selects the same without reading the row of each memory, but it first collects all expired ones.
+const unexpiredByIndex = "rowid NOT IN (SELECT rowid FROM memories WHERE expires_ns < ?)"
+
 // filter is an SQL condition on memories.
 type filter struct {
 	conditions []string
@@ -63,9 +66,12 @@ func selectQuery(statement, order string, s store.Filter) (query string, args []
 }
 
 // newFilter selects the memories of a query that are unexpired at a time in Unix nanoseconds.
-func newFilter(q store.Query, now int64) *filter {
+func newFilter(q store.Query, now int64) *filter { return newFilterWith(unexpired, q, now) }
+
+// newFilterWith is newFilter with one of the conditions for unexpired memories.
+func newFilterWith(live string, q store.Query, now int64) *filter {
 	f := &filter{}
-	f.add(unexpired, now)
+	f.add(live, now)
 	if q.Namespace != nil {
 		f.add("namespace = ?", *q.Namespace)
 	}

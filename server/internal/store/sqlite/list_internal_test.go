@@ -1,6 +1,8 @@
 package sqlite
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +27,36 @@ func TestListIndexes(t *testing.T) {
 		query, args := listQuery(q, time.Now())
 		if got := queryPlan(t, s, query, args...); got != want {
 			t.Errorf("%s\nhas the plan %q, want %q", query, got, want)
+		}
+	}
+}
+
+// TestLongSkip checks that a page far behind leaves out expired memories, before it and on it.
+func TestLongSkip(t *testing.T) {
+	t.Parallel()
+	s := newStore(t)
+	var live []string // newest first
+	writeTo(t, s, func(tx store.Tx) error {
+		for n := 2 * longSkip; n > 0; n-- {
+			m := newMemory(n, fmt.Sprint("title ", n), "content")
+			m.ExpiresAt = []*string{new("2001-01-01T00:00:00+00:00"), new("2200-01-01T00:00:00+00:00"), nil}[n%3]
+			if n%3 != 0 {
+				live = append(live, m.ID)
+			}
+			if _, err := tx.Create(m); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	for _, offset := range []int{longSkip - 1, longSkip} {
+		page, err := s.List(t.Context(), store.Query{Namespace: new("n"), Offset: offset, Limit: 10})
+		var got []string
+		for _, m := range page {
+			got = append(got, m.ID)
+		}
+		if want := live[offset : offset+10]; err != nil || !slices.Equal(got, want) {
+			t.Errorf("offset %d: got %v and %v, want %v", offset, got, err, want)
 		}
 	}
 }

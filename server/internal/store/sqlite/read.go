@@ -160,9 +160,16 @@ func (s *Store) List(ctx context.Context, q store.Query) ([]memory.Memory, error
 	return s.readMemories(ctx, query, args...)
 }
 
+// longSkip is the offset from which a list skips rows in the index alone.
+const longSkip = 1000
+
 func listQuery(q store.Query, now time.Time) (query string, args []any) {
 	const order = " ORDER BY priority DESC, updated_ns DESC, rowid LIMIT ? + 0 OFFSET ? + 0"
-	f := newFilter(q, now.UnixNano())
+	live := unexpired
+	if q.Offset >= longSkip {
+		live = unexpiredByIndex
+	}
+	f := newFilterWith(live, q, now.UnixNano())
 	return selectMemories + " WHERE " + f.String() + order, append(f.args, max(q.Limit, 0), max(q.Offset, 0))
 }
 
