@@ -2,11 +2,13 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine/cycle"
 	"chaosctl/runner/event"
@@ -60,7 +62,10 @@ func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 			return err
 		}
 		r := s.plan.runner(s.Schedule())
-		if r.Lab, err = s.plan.Place.Open(ctx, r.Settings.Nodes); err != nil {
+		r.Lab, err = s.plan.Place.Open(ctx, r.Settings.Nodes)
+		if _, isGone := errors.AsType[*lab.UnavailableError](err); isGone && ctx.Err() == nil { // further shards would fail the same way
+			return parent.Emit(event.Event{Type: event.ShardStopped, Shard: s.Index, StopReason: &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}})
+		} else if err != nil {
 			return err
 		}
 		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(r.Schedule), s.workDir(), s.logDir, &parent.Heal
