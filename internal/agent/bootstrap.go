@@ -26,12 +26,12 @@ import (
 // marker begins the lines that the scripts and the agent print before the first call. Login scripts may print others.
 const marker = "@chaosctl "
 
-// The scripts have one line and no single quote, so that every login shell passes them on. The first changes nothing before the
-// caller agrees, and runs the second as root. Its arguments are the agent's path, its size, a temporary name, and "copy" or "keep".
+// The scripts have one line and no single quote, so that every login shell passes them on. The first runs the second as root, which
+// changes nothing before the caller agrees. Its arguments are the agent's path, its size, a temporary name, and "copy" or "keep".
 const (
 	loginScript = `echo; echo "` + marker + `host $(uname -s) $(uname -m) $SSH_CONNECTION"; read -r options || exit; ` +
 		`[ "$(id -u)" = 0 ] && exec sh -c "$0" sh "$@"; exec sudo $options sh -c "$0" sh "$@"`
-	rootScript = `echo "` + marker + `root"; umask 022; home=${1%/*/*/*}; mkdir -p "$home" || exit; ` +
+	rootScript = `echo "` + marker + `root"; read -r agreed || exit; umask 022; home=${1%/*/*/*}; mkdir -p "$home" || exit; ` +
 		`[ -O "$home" ] || { echo "$home must belong to root" >&2; exit 1; }; [ "$4" = keep ] && [ -x "$1" ] && exec "$1" ` + agentProgram + `; ` +
 		`mkdir -p "${1%/*}" && echo "` + marker + `send" && head -c "$2" >"$1.$3" && [ "$(wc -c <"$1.$3")" = "$2" ] && chmod 755 "$1.$3" && ` +
 		`mv -f "$1.$3" "$1" && exec "$1" ` + agentProgram + `; rm -f "$1.$3"; rmdir "${1%/*}" 2>/dev/null; exit 1`
@@ -43,8 +43,8 @@ const stallTimeout = 30 * time.Second
 
 var errDamagedCopy = errors.New("its copy of chaosctl differs")
 
-// connect returns errors of one line that name the host.
-func connect(ctx context.Context, host string, o Options, self File) (*Agent, error) {
+// connect returns errors of one line that name the host. It calls agree before it changes the host.
+func connect(ctx context.Context, host string, o Options, self File, agree func() error) (*Agent, error) {
 	if _, err := sshconn.ParseDestination(host); err != nil {
 		return nil, err
 	}
@@ -59,6 +59,11 @@ func connect(ctx context.Context, host string, o Options, self File) (*Agent, er
 	defer stalled.Stop()
 	keep := context.AfterFunc(starting, release)
 	b := bootstrap{client: client, self: self, settings: o.settings(), progress: func() { stalled.Reset(stallTimeout) }}
+	b.agree = func() error {
+		stalled.Stop()
+		defer b.progress()
+		return agree()
+	}
 	s, err := b.run("keep")
 	if err != nil && b.mayBeDamaged {
 		s, err = b.run("copy")
@@ -77,6 +82,7 @@ type bootstrap struct {
 	self     File
 	settings settings
 	progress func()
+	agree    func() error
 
 	isRoot, mayBeDamaged bool
 }
@@ -136,7 +142,11 @@ func (b *bootstrap) converse(lines *bufio.Reader, in io.Writer, sudoOptions stri
 			}
 			_, _ = fmt.Fprintln(in, sudoOptions) // if a write fails, the next read does too
 		case "root":
+			if err := b.agree(); err != nil {
+				return err
+			}
 			b.isRoot, b.mayBeDamaged = true, true
+			_, _ = fmt.Fprintln(in)
 		case "send":
 			b.mayBeDamaged = false
 			if err := b.send(in); err != nil {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"chaosctl/cluster"
@@ -72,8 +73,10 @@ func Remote(ctx context.Context, host string, o Options) (*Agent, error) {
 	return agents[0], nil
 }
 
-// RemoteAll is Remote for several hosts at the same time. Equal names share an agent. If one fails, it closes all and returns the
-// first error.
+var errAnotherFailed = errors.New("another host has failed")
+
+// RemoteAll is Remote for several hosts at the same time. Equal names share an agent. It changes no host before it is root on
+// all. If one fails, it closes all and returns the first error.
 func RemoteAll(ctx context.Context, hosts []string, o Options) ([]*Agent, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
@@ -83,11 +86,29 @@ func RemoteAll(ctx context.Context, hosts []string, o Options) ([]*Agent, error)
 		return nil, err
 	}
 	agents, errs := make([]*Agent, len(hosts)), make([]error, len(hosts))
-	var group sync.WaitGroup
+	var group, logins sync.WaitGroup
+	var anyFailed atomic.Bool
+	logins.Add(len(hosts))
 	for i, host := range hosts {
-		if slices.Index(hosts, host) == i {
-			group.Go(func() { agents[i], errs[i] = connect(ctx, host, o, self) })
-		}
+		loggedIn := sync.OnceFunc(logins.Done)
+		group.Go(func() {
+			defer loggedIn()
+			if slices.Index(hosts, host) < i {
+				return
+			}
+			agents[i], errs[i] = connect(ctx, host, o, self, func() error {
+				loggedIn()
+				if logins.Wait(); anyFailed.Load() {
+					return errAnotherFailed
+				}
+				return nil
+			})
+			if errors.Is(errs[i], errAnotherFailed) {
+				errs[i] = nil
+			} else if errs[i] != nil {
+				anyFailed.Store(true)
+			}
+		})
 	}
 	group.Wait()
 	if err := cmp.Or(errs...); err != nil {

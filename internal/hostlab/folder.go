@@ -26,38 +26,51 @@ const (
 var errTooLarge = fmt.Errorf("it has more than %d files or %d MiB", maxFolderFiles, maxFolderBytes>>20)
 
 // ship copies the folder of a description to the host if one of the names is in it, and returns its path there. Otherwise it returns
-// the folder as it is: the name then means something that only the host has.
+// the folder as it is: the name then means something of the host, also if this machine gets such a file later.
 func (h *host) ship(ctx context.Context, folder string, names ...string) (string, error) {
-	i := slices.IndexFunc(names, func(name string) bool { return exists(folder + name) })
-	if i < 0 || !filepath.IsLocal("."+names[i]) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	i := slices.IndexFunc(names, func(name string) bool {
+		path := folder + name
+		h.absent[path] = h.absent[path] || !exists(path) || !filepath.IsLocal("."+name) || filepath.Clean(path) == "/tmp"
+		return !h.absent[path]
+	})
+	if i < 0 {
 		return folder, nil
 	}
 	copyName := fmt.Sprintf("files-%.4x", sha256.Sum256([]byte(folder)))
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	upload := h.Upload(ctx)
-	for _, part := range []string{".", filepath.Clean("." + names[i])} { // scripts need the files beside them
+	named := filepath.Clean("." + names[i])
+	for _, part := range []string{".", named} { // scripts need the files beside them
 		path := filepath.Join(folder, part)
-		if h.shipped[path] {
-			continue
+		if _, isTried := h.shipped[path]; !isTried {
+			h.shipped[path] = h.copyPart(ctx, folder, part, copyName)
 		}
-		files, err := listFiles(folder, part)
-		if errors.Is(err, errTooLarge) && part == "." && names[i] != "" {
-			continue
-		}
-		for _, file := range files {
-			if err == nil && !h.shipped[filepath.Join(folder, file)] {
-				err = addFile(upload, filepath.Join(folder, file), filepath.Join(copyName, file))
+		if err := h.shipped[path]; err != nil && (part == named || !errors.Is(err, errTooLarge)) {
+			if !errors.Is(err, errTooLarge) {
+				delete(h.shipped, path) // it may have been interrupted
 			}
-		}
-		if err := cmp.Or(err, upload.Flush()); err != nil {
 			return "", fmt.Errorf("copy %s to host %s: %w", path, h.Name, err)
-		}
-		for _, file := range files {
-			h.shipped[filepath.Join(folder, file)] = true
 		}
 	}
 	return filepath.Join(h.WorkDir, copyName), nil
+}
+
+// copyPart copies the files that the host does not have yet; mu is held.
+func (h *host) copyPart(ctx context.Context, folder, part, copyName string) error {
+	files, err := listFiles(folder, part)
+	upload := h.Upload(ctx)
+	for _, file := range files {
+		if _, isTried := h.shipped[filepath.Join(folder, file)]; err == nil && !isTried {
+			err = addFile(upload, filepath.Join(folder, file), filepath.Join(copyName, file))
+		}
+	}
+	if err := cmp.Or(err, upload.Flush()); err != nil {
+		return err
+	}
+	for _, file := range files {
+		h.shipped[filepath.Join(folder, file)] = nil
+	}
+	return nil
 }
 
 // exists also accepts a pattern, such as a class path with *.

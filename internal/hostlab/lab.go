@@ -42,7 +42,8 @@ type host struct {
 
 	mu       sync.Mutex        // guards the fields below, and is held while they are filled
 	programs map[string]string // paths on the host by those here
-	shipped  map[string]bool   // folders and files of this host
+	shipped  map[string]error  // the results of copying folders and files of descriptions
+	absent   map[string]bool   // paths in such folders that this machine did not have
 }
 
 // place is where one node runs.
@@ -116,7 +117,7 @@ func (l *hostLab) adopt(a *agent.Agent) *host {
 			return h
 		}
 	}
-	h := &host{Agent: a, programs: map[string]string{}, shipped: map[string]bool{}}
+	h := &host{Agent: a, programs: map[string]string{}, shipped: map[string]error{}, absent: map[string]bool{}}
 	h.noFirewall = sync.OnceValue(h.tryFirewall)
 	l.hosts = append(l.hosts, h)
 	go func() {

@@ -199,7 +199,7 @@ func TestHostsThatAreRefused(t *testing.T) {
 		{[]string{"--hosts", "a", "--ssh-config", in("no_key")}, "CHAOSCTL_SSH_PASSWORD", []string{"host a", "authentication failed"}},
 		{[]string{"--hosts", "198.19.0.99", "--ssh-config", in("impatient")}, "", []string{"host 198.19.0.99", "cannot connect"}},
 		{[]string{"--hosts", "a:23"}, "", []string{"host a:23", "connection refused"}},
-		{[]string{"--hosts", "plain@a"}, "", []string{"host plain@a", "cannot become root"}},
+		{[]string{"--hosts", "a,b,plain@c"}, "", []string{"host plain@c", "cannot become root"}},
 		{[]string{"--hosts", "asked@a"}, "CHAOSCTL_SUDO_PASSWORD", []string{"sudo refuses the password"}},
 		{[]string{"--hosts", "foreign@a"}, "", []string{"architecture", "s390x"}},
 	} {

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
 )
 
 // Listener is a socket that waits for TCP connections or for datagrams.
@@ -27,7 +30,29 @@ const (
 
 // Listeners returns all of this host.
 func Listeners() []Listener {
-	return slices.Concat(readListeners("tcp", false), readListeners("tcp6", false), readListeners("udp", true), readListeners("udp6", true))
+	return slices.Concat(tcpListeners(unix.AF_INET, "tcp"), tcpListeners(unix.AF_INET6, "tcp6"), readListeners("udp", true), readListeners("udp6", true))
+}
+
+// tcpListeners asks sock_diag(7) if the kernel has it. The table in /proc takes milliseconds, even without connections.
+func tcpListeners(family byte, table string) (found []Listener) {
+	const requestSize, answerSize, listening = 56, 72, 10 // of inet_diag_req_v2 and inet_diag_msg; TCP_LISTEN
+	query := binary.NativeEndian.AppendUint32([]byte{family, unix.IPPROTO_TCP, 0, 0}, 1<<listening)
+	request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
+	request.AddRawData(append(query, make([]byte, requestSize-len(query))...))
+	answers, err := request.Execute(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY)
+	if err != nil || slices.ContainsFunc(answers, func(a []byte) bool { return len(a) < answerSize }) {
+		return readListeners(table, false)
+	}
+	for _, a := range answers {
+		address := netip.AddrFrom16([16]byte(a[8:])).Unmap()
+		if family == unix.AF_INET {
+			address = netip.AddrFrom4([4]byte(a[8:]))
+		}
+		found = append(found, Listener{
+			Address: netip.AddrPortFrom(address, binary.BigEndian.Uint16(a[4:])), inode: strconv.Itoa(int(binary.NativeEndian.Uint32(a[68:]))),
+		})
+	}
+	return found
 }
 
 // ListenersOf returns those of some processes.

@@ -49,7 +49,7 @@ EXIT STATUS
 			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "on a service that runs already, also restart a node and try the described faults"},
 			&cli.StringFlag{Name: flagLogs, Value: filepath.Join(campaign.DefaultOut, "check-system"), Usage: "keep the logs of the nodes in `FOLDER`"},
-		}, sshFlags()...),
+		}, hostFlags(hostsOfNodes)...),
 		Before: argumentCount(1, 1, "one system"),
 		Action: env.checkSystem,
 	}
@@ -109,12 +109,18 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 	if n := settings.Nodes; n < 1 || n > engine.MaxNodes {
 		return faultfree.Task{}, usageError("--%s: %d must be from 1 to %d", flagNodes, n, engine.MaxNodes)
 	}
-	if err := engine.CheckProgram(service, settings.Binary); err != nil {
+	if err := engine.CheckProgram(service, settings.Binary); err != nil && filepath.IsAbs(settings.Binary) { // otherwise the hosts have it
 		return faultfree.Task{}, err
 	}
 	task := faultfree.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
-		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents,
+		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
+	}
+	if len(task.Hosts) > 0 {
+		if err := r.Labs[0].CheckNodes(task.Nodes); err != nil {
+			return task, usageError("--%s: %w", flagHosts, err)
+		}
+		return task, r.Labs[0].Check(c.Context)
 	}
 	if nodes := r.Labs[0].Attached; task.Attached && task.Nodes != nodes {
 		return task, usageError("--%s: %s has %d nodes under attach", flagNodes, service.Name, nodes)

@@ -40,7 +40,8 @@ type Task struct {
 	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
 	Attached   bool               `json:"attached,omitempty"`    // the service runs already
 	MayDisturb bool               `json:"may_disturb,omitempty"` // a node of such a service may be restarted, and get faults
-	Agents     agent.Options      `json:"agents,omitzero"`       // for the hosts of such a service
+	Hosts      []string           `json:"hosts,omitempty"`       // of the nodes, in place of a sandbox
+	Agents     agent.Options      `json:"agents,omitzero"`       // for those, or the hosts of such a service
 	// Progress gets a line about what the task waits for. It may be nil.
 	Progress      func(line string) `json:"-"`
 	WantsProgress bool              `json:"progress,omitempty"` // set by Run
@@ -60,7 +61,7 @@ const (
 // the end of ctx at once. It returns an *event.StopReason if a node of a service that runs already stays stopped.
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
 	t.WantsProgress = t.Progress != nil
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: !t.Attached, Stop: stop}, t)
+	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop}, t)
 	if err != nil {
 		return err
 	}
@@ -84,10 +85,12 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 	return errors.Join(err, invalid)
 }
 
+func (t Task) isSandboxed() bool { return !t.Attached && len(t.Hosts) == 0 }
+
 // Serve returns the child process that runs a task. The function returns the registry of a campaign.
 func Serve(extend func(engine.Campaign) (engine.Registry, error)) cluster.Program {
 	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
-		r, err := extend(engine.Campaign{Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents})
+		r, err := extend(engine.Campaign{Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary})
 		if err != nil {
 			return err
 		}
@@ -128,7 +131,7 @@ func (t Task) run(ctx context.Context, r engine.Registry, emit func(any) error) 
 	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.Faults, host: r.Labs[0].Host, log: service.Log}
 	c.listTimeout = service.ReadTimeout
 	c.roles, c.space = service.Roles, checkedSpace
-	if t.Attached { // no sandbox provides workDir
+	if !t.isSandboxed() { // no sandbox provides workDir
 		if c.DataDir, err = os.MkdirTemp("", "chaosctl-check"); err != nil {
 			return err
 		}
