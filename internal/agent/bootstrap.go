@@ -166,8 +166,8 @@ func (b *bootstrap) readHost(words []string) error {
 	words = append(words, make([]string, 6)...)
 	goNames := map[string]string{"x86_64": "amd64", "aarch64": "arm64", "i686": "386", "armv7l": "arm", "loongarch64": "loong64"}
 	if platform := strings.ToLower(words[0]) + "/" + cmp.Or(goNames[words[1]], words[1]); platform != "linux/"+runtime.GOARCH {
-		return fmt.Errorf("its architecture is %.40q (%.20q), but this chaosctl is built for linux/%s: run it from a machine like the hosts",
-			platform, words[1], runtime.GOARCH)
+		return fmt.Errorf("its architecture is %.40q, but this chaosctl is built for linux/%s: run it from a machine like the hosts",
+			words[0]+" "+words[1], runtime.GOARCH)
 	}
 	b.settings.Control = firewall.Control{Client: addrPort(words[2], words[3]), Server: addrPort(words[4], words[5])}
 	return nil

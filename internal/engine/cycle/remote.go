@@ -25,8 +25,7 @@ func (c *cycle) watchLab(stages context.Context) {
 // checkLab records the loss of a host. It explains all other problems of the cycle, and that host heals itself.
 func (c *cycle) checkLab() {
 	if remote, ok := c.Lab.(lab.Remote); ok && remote.Err() != nil {
-		c.history.Errors = nil
-		c.hostFailed("%v", remote.Err())
+		c.history.Errors, c.history.HostErrors = nil, []string{remote.Err().Error()}
 		c.stopReason = &event.StopReason{Code: event.HarnessFailed, Message: remote.Err().Error()}
 	}
 }
