@@ -1,9 +1,8 @@
 package campaign
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
-	"strings"
 
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
@@ -19,20 +18,26 @@ const (
 
 // withUpgradeLoad gives each schedule with an upgrade a load that can show that, unless the user or the system has chosen one.
 func (q Request) withUpgradeLoad(r engine.Registry, c engine.Campaign, service system.Kind) []string {
-	var settings []string
+	var workload string
 	if i := slices.Index(r.WorkloadNames(), upgradeWorkload); i >= 0 && q.Workload == "" && service.Defaults.Workload == "" &&
 		engine.CheckWorkload(r.Workloads[i], service, c.Binary, c.Set) == nil {
-		settings = append(settings, "workload="+upgradeWorkload)
+		workload = upgradeWorkload
 	}
+	var writes int
 	if q.Writes == 0 && !slices.Contains(q.Explicit, "writes") && q.Rate == 0 {
-		settings = append(settings, fmt.Sprint("writes=", upgradeWrites))
+		writes = upgradeWrites
 	}
+	isUpgrade := func(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.System, system.NextProgram) }
 	texts := slices.Clone(c.Faults)
 	for i, text := range texts {
 		s, err := schedule.Parse(fault.WithRoles(r.Faults, service.Roles), text)
-		isUpgrade := func(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.System, system.NextProgram) }
-		if err == nil && len(settings) > 0 && s.Options == (schedule.Options{}) && slices.ContainsFunc(s.Faults(), isUpgrade) {
-			texts[i] = fmt.Sprintf("%s with(%s)", text, strings.Join(settings, ","))
+		if err != nil || !slices.ContainsFunc(s.Faults(), isUpgrade) {
+			continue
+		}
+		given := s.Options
+		s.Workload, s.Writes = cmp.Or(s.Workload, workload), cmp.Or(s.Writes, writes*len(s.Rounds))
+		if s.Options != given {
+			texts[i] = s.String()
 		}
 	}
 	return texts

@@ -18,7 +18,7 @@ const (
 
 // One kind may need several round trips where the other needs one. On a slow node, it then runs into a timeout alone.
 const (
-	minTimeout  = 100 * time.Millisecond
+	minTimeout  = 200 * time.Millisecond // the default quorum timeout; a faster answer is no timeout
 	maxSlowdown = 4
 )
 
@@ -89,17 +89,18 @@ func mayBeSlowness(failed, otherAcks []*history.Operation, otherFailures int) bo
 		return true
 	}
 	rate := float64(otherFailures+1) / float64(otherFailures+len(otherAcks)+2) // Laplace's rule of succession
-	took := medianLatency(failed)
-	return math.Pow(rate, float64(len(failed))) > maxChance || took >= minTimeout && took < maxSlowdown*medianLatency(otherAcks)
+	took, usual := latencies(failed), latencies(otherAcks)
+	return math.Pow(rate, float64(len(failed))) > maxChance || took[0] >= minTimeout && took[len(took)/2] < maxSlowdown*usual[len(usual)/2]
 }
 
-func medianLatency(operations []*history.Operation) time.Duration {
+// latencies returns them in ascending order.
+func latencies(operations []*history.Operation) []time.Duration {
 	var times []time.Duration
 	for _, op := range operations {
 		times = append(times, op.Returned-op.Invoked)
 	}
 	slices.Sort(times)
-	return times[len(times)/2]
+	return times
 }
 
 // answersIn returns the changes that a node answered in a respite, from its first acknowledgement on.

@@ -51,13 +51,14 @@ func TestServiceBetweenTheStepsOfARollingRestart(t *testing.T) {
 	}
 	refused := fails("deleted")
 	checkCases(t, "recovery_time", map[string]testCase{
-		"recovers in time":    {change: refusesUntil(1500 * ms), want: passes()},
-		"recovers late":       {change: refusesUntil(4000 * ms), want: fails()},
-		"refuses all deletes": {change: deletes(func(*history.History, operations, operations) {}), want: refused},
-		"deletes time out":    {change: deletes(func(_ *history.History, _, d operations) { take(d, 200*ms) }), want: refused},
-		"a slow node":         {change: deletes(func(_ *history.History, w, d operations) { take(w, 120*ms); take(d, 200*ms) }), want: passes()},
-		"one delete works":    {change: deletes(func(_ *history.History, _, d operations) { d[3].Outcome = history.OK }), want: passes()},
-		"rows are not found":  {change: deletes(func(_ *history.History, _, d operations) { d[0].NotFound, d[1].NotFound = true, true }), want: passes()},
+		"recovers in time":         {change: refusesUntil(1500 * ms), want: passes()},
+		"recovers late":            {change: refusesUntil(4000 * ms), want: fails()},
+		"refuses all deletes":      {change: deletes(func(*history.History, operations, operations) {}), want: refused},
+		"deletes time out":         {change: deletes(func(_ *history.History, _, d operations) { take(d, 200*ms) }), want: refused},
+		"a slow node":              {change: deletes(func(_ *history.History, w, d operations) { take(w, 120*ms); take(d, 200*ms) }), want: passes()},
+		"a slow node that refuses": {change: deletes(func(_ *history.History, w, d operations) { take(w, 120*ms); take(d[1:], 200*ms) }), want: refused},
+		"one delete works":         {change: deletes(func(_ *history.History, _, d operations) { d[3].Outcome = history.OK }), want: passes()},
+		"rows are not found":       {change: deletes(func(_ *history.History, _, d operations) { d[0].NotFound, d[1].NotFound = true, true }), want: passes()},
 		"writes fail, too": {change: deletes(func(_ *history.History, w, _ operations) {
 			for i := 1; i < len(w); i += 3 {
 				w[i].Outcome = history.Unknown

@@ -38,6 +38,8 @@ func TestReleases(t *testing.T) {
 			run("sqlite", true, checkSQLite)
 			run("postgres", old.hasCommand(t, "ai-memory", "migrate"), checkPostgres)
 			run("upgrade", true, checkRollingUpgrade)
+			run("upgrade_campaign", true, checkUpgradeCampaign)
+			run("refused_deletes", r.commit == "b5d19777", checkRefusedDeletes)
 			run("passed_campaign", true, checkPassedCampaign)
 			run("failed_campaign", true, checkFailedCampaign)
 			run("interrupted_campaign", true, checkInterruptedCampaign)

@@ -193,3 +193,22 @@ func TestLoadFindsLosses(t *testing.T) {
 		t.Errorf("problems %q, want %q", got, want)
 	}
 }
+
+// upgradeCampaign runs the fault upgrade from one server to another. Writes may wait long, because the host may be busy.
+func upgradeCampaign(t *testing.T, current, from, to programs, status int) string {
+	t.Helper()
+	return current.output(t, t.TempDir(), status, "chaosctl", "run", "--fault", "upgrade", "--cycles", "1", "--seed", "1",
+		"--bin", filepath.Join(from.bin, "ai-memory"), "--bin-next", filepath.Join(to.bin, "ai-memory"), "--quorum-timeout", "1s")
+}
+
+func checkUpgradeCampaign(t *testing.T, old, current programs) {
+	upgradeCampaign(t, current, old, current, passed)
+}
+
+// checkRefusedDeletes finds a known defect: a node of b5d19777 cannot delete while its peers run b1b88a4.
+func checkRefusedDeletes(t *testing.T, broken, current programs) {
+	first := buildPrograms(t, checkOut(t, releases()[0].commit))
+	if out := upgradeCampaign(t, current, first, broken, failed); !strings.Contains(out, "deletes after the restart of") {
+		t.Errorf("the refused deletes are not reported:\n%s", out)
+	}
+}

@@ -10,7 +10,7 @@ import (
 // replacement changes a path in the words of a command.
 type replacement struct {
 	old, next string
-	isWhole   bool // only a whole word is replaced
+	isFolder  bool // it is the first one of the variable PATH
 }
 
 // shellWord matches a path within an argument, such as the script of sh -c.
@@ -20,7 +20,8 @@ var shellWord = regexp.MustCompile(`[^\s"';&|()<>=:]+`)
 func pathsIn(words []string) []string {
 	var paths []string
 	for _, word := range words {
-		paths = slices.Concat(paths, []string{word}, shellWord.FindAllString(word, -1))
+		_, value, _ := strings.Cut(word, "=")
+		paths = slices.Concat(paths, []string{word, value}, shellWord.FindAllString(word, -1))
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { return !filepath.IsAbs(path) })
 }
@@ -30,16 +31,29 @@ func (r replacement) is(path string) bool {
 }
 
 func (r replacement) matches(words []string) bool {
-	return slices.ContainsFunc(words, r.is) || !r.isWhole && slices.ContainsFunc(pathsIn(words), r.is)
+	if r.isFolder {
+		return slices.ContainsFunc(words, r.beginsPath)
+	}
+	return slices.ContainsFunc(pathsIn(words), r.is)
+}
+
+func (r replacement) beginsPath(word string) bool {
+	return strings.HasPrefix(word, "PATH="+r.old+":")
 }
 
 func (r replacement) apply(words []string) []string {
 	words = slices.Clone(words)
 	for i, word := range words {
-		switch {
+		switch name, value, _ := strings.Cut(word, "="); {
+		case r.isFolder:
+			if r.beginsPath(word) {
+				words[i] = name + "=" + r.next + ":" + value
+			}
 		case r.is(word):
 			words[i] = r.next
-		case !r.isWhole:
+		case r.is(value) && !strings.Contains(name, " "): // a flag or a variable
+			words[i] = name + "=" + r.next
+		default:
 			words[i] = shellWord.ReplaceAllStringFunc(word, func(part string) string {
 				if !r.is(part) {
 					return part

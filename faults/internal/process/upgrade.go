@@ -33,7 +33,7 @@ type commands struct {
 	program, next string
 
 	mu       sync.Mutex // guards the fields below
-	words    [][]string // by node: the path and the arguments of its first start
+	words    [][]string // by node: the path, the arguments and the environment of its first start
 	replaced []replacement
 	started  []bool // with the replacement
 }
@@ -56,16 +56,20 @@ func (u upgrade) Prepare(_ context.Context, s fault.Setup) (fault.Injector, erro
 func (c *commands) change(node int, cmd *exec.Cmd) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.words[node] == nil && len(cmd.Args) > 0 {
-		c.words[node] = append([]string{cmd.Path}, cmd.Args[1:]...)
+	if len(cmd.Args) == 0 { // its start reports the mistake
+		return
 	}
-	if r := c.replaced[node]; r.old != "" && len(cmd.Args) > 0 {
-		before := slices.Concat([]string{cmd.Path}, cmd.Args[1:])
+	before := slices.Concat([]string{cmd.Path}, cmd.Args[1:], cmd.Env)
+	if c.words[node] == nil {
+		c.words[node] = before
+	}
+	if r := c.replaced[node]; r.old != "" {
 		after := r.apply(before)
 		if c.started[node] = r.matches(before); after[0] != before[0] {
 			cmd.Path, cmd.Args[0] = after[0], after[0]
 		}
 		copy(cmd.Args[1:], after[1:])
+		copy(cmd.Env, after[len(cmd.Args):])
 	}
 }
 
@@ -128,8 +132,8 @@ func (c *commands) choose(nodes []int) (replacement, []int, error) {
 // candidates lists what the next program may replace, the most certain first. A described service need not name its program.
 func candidates(program, next string, words, programs []string) []replacement {
 	if program != "" {
-		// PostgreSQL is a folder of programs.
-		return []replacement{{old: program, next: next}, {old: filepath.Dir(resolve(program)), next: filepath.Dir(resolve(next)), isWhole: true}}
+		// PostgreSQL is a folder of programs at the start of the PATH.
+		return []replacement{{old: program, next: next}, {old: filepath.Dir(resolve(program)), next: filepath.Dir(resolve(next)), isFolder: true}}
 	}
 	files := slices.DeleteFunc(pathsIn(words), func(path string) bool {
 		info, err := os.Stat(path)
