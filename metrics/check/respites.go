@@ -74,6 +74,9 @@ func refusedKind(h *history.History) (refused []*history.Operation, reason strin
 			if len(acks[kind]) > 0 || len(failed[kind]) < minRefusals || mayBeSlowness(failed[kind], acks[other], len(failed[other])) {
 				continue
 			}
+			if !slices.ContainsFunc(h.Operations, func(op history.Operation) bool { return op.Kind == kind && op.Outcome == history.OK }) {
+				continue // the service does not have this operation
+			}
 			if refused = append(refused, failed[kind]...); reason == "" {
 				reason = fmt.Sprintf("%s refused all %d %ss after the restart of %s, although every node ran, and it acknowledged %d %ss",
 					nameOf(node), len(failed[kind]), kind, history.NodeName(r.After.Node), len(acks[other]), other)

@@ -33,7 +33,9 @@ func TestServiceBetweenTheStepsOfARollingRestart(t *testing.T) {
 					op.Kind, op.Key, op.Outcome, op.Code = history.Delete, "deleted", history.Unknown, 503
 				}
 			}
-			change(h, h.Operations[first:first+30], h.Operations[first+30:])
+			addProbe(h, 1, 700*ms, history.OK)
+			h.Operations[first+34].Kind = history.Delete
+			change(h, h.Operations[first:first+30], h.Operations[first+30:first+34])
 		}
 	}
 	type operations = []history.Operation
@@ -57,6 +59,7 @@ func TestServiceBetweenTheStepsOfARollingRestart(t *testing.T) {
 		"deletes time out":         {change: deletes(func(_ *history.History, _, d operations) { take(d, 200*ms) }), want: refused},
 		"a slow node":              {change: deletes(func(_ *history.History, w, d operations) { take(w, 120*ms); take(d, 200*ms) }), want: passes()},
 		"a slow node that refuses": {change: deletes(func(_ *history.History, w, d operations) { take(w, 120*ms); take(d[1:], 200*ms) }), want: refused},
+		"no node can delete":       {change: deletes(func(h *history.History, _, _ operations) { h.Operations = h.Operations[:len(h.Operations)-1] }), want: passes()},
 		"one delete works":         {change: deletes(func(_ *history.History, _, d operations) { d[3].Outcome = history.OK }), want: passes()},
 		"rows are not found":       {change: deletes(func(_ *history.History, _, d operations) { d[0].NotFound, d[1].NotFound = true, true }), want: passes()},
 		"writes fail, too": {change: deletes(func(_ *history.History, w, _ operations) {
