@@ -145,7 +145,7 @@ func (a *adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	}
 	awaited := path + ".ready"
 	if node.Ready == nil {
-		awaited = fmt.Sprint("port ", node.Port)
+		awaited = fmt.Sprint("port ", a.service.portOf(n.Index))
 	}
 	a.report(a.service.variables(n), awaited)
 	return a.awaitReady(ctx, n)

@@ -84,6 +84,9 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *engine
 	q := request(c)
 	q.Faults, q.Nodes, q.Quorum, q.Reuse, q.Concurrency = []string{"none"}, 1, 1, 1, c.Int(flagConcurrency)
 	q.Out = filepath.Join(q.Out, crashPointsName)
+	if _, r, err := q.Resolve(env.Registry); err == nil && r.Labs[0].Attached > 0 {
+		return t, nil, usageError("--%s: %s runs already, and its disks belong to its owner", flagSystem, q.System)
+	}
 	p, err := env.newPlan(c, q)
 	if err != nil {
 		return t, nil, err
