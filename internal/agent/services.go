@@ -13,11 +13,13 @@ import (
 	"chaosctl/internal/agent/wire"
 )
 
-// The arguments for nodes that chaosctl has not started.
 type (
-	Service  = procs.Service
+	// Service finds a node that chaosctl has not started.
+	Service = procs.Service
+	// Endpoint is an address on which such a node listens.
 	Endpoint = links.Endpoint
-	Effect   = links.Effect
+	// Effect says what happens to the packets between such nodes.
+	Effect = links.Effect
 )
 
 const (

@@ -30,7 +30,7 @@ type attachedCluster struct {
 	// isDisturbed is set once a fault has acted. A node that ends before that was stopped by its owner, and stays so.
 	isDisturbed atomic.Bool
 
-	watching     context.Context // ends with Close
+	watching     context.Context //nolint:containedctx // it is the lifetime of the cluster, and ends with Close
 	stopWatching context.CancelFunc
 	watchers     sync.WaitGroup
 

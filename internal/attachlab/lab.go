@@ -157,7 +157,7 @@ func (l *attachedLab) CheckSignals(ctx context.Context, node int) error {
 	if err := n.agent.Signal(ctx, 0, n.newest().known()...); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return unsupported("run chaosctl as root, or as the user of the service", "node %d: %v", node, err)
 	}
-	for _, command := range [][]string{n.Node.Stop, n.Node.Start} {
+	for _, command := range [][]string{n.Stop, n.Node.Start} {
 		if len(command) > 0 {
 			if err := findProgram(ctx, n.agent, n.command(command), command[0]); err != nil {
 				return unsupported("correct stop and start under attach", "node %d cannot be stopped and started: %v", node, err)

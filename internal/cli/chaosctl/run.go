@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/attach"
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/engine"
 	"chaosctl/runner/event"
@@ -109,6 +110,8 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 			page.handle(e)
 			if e.Type == event.KeysRemoved {
 				keysLeft = e.Error
+			} else if e.Type == event.ShardDied && plan.Survey.Prefix != "" {
+				keysLeft = attach.KeysLeft(plan.Survey.Prefix, errors.New("the process that removes them has died")).Error()
 			}
 			if (e.Type == event.CycleFinished || e.Type == event.CycleRevised) && c.String(flagOutput) == formatJSONL {
 				return records.Encode(e.Record)

@@ -98,7 +98,8 @@ func (h *holder) run(ctx context.Context, endsAlone bool) error {
 		<-holding.Done()
 	}
 	h.emit(event.Event{Type: event.StageStarted, Stage: "heal"})
-	if err = errors.Join(err, h.heal(lasting)); err != nil && holding.Err() == ctx.Err() || remote.Err() != nil {
+	isAborted := holding.Err() != nil && ctx.Err() == nil // then the monitor has the reason
+	if err = errors.Join(err, h.heal(lasting)); err != nil && !isAborted || remote.Err() != nil {
 		return err
 	}
 	h.monitor.Healed()
