@@ -95,7 +95,11 @@ type LostError struct {
 }
 
 func (e *LostError) Error() string {
-	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and chaosctl heal --hosts %s confirms that", e.Host, e.Reason, e.Lease, e.Host)
+	heal := "chaosctl heal"
+	if e.Host != "localhost" { // which needs no SSH
+		heal += " --hosts " + e.Host
+	}
+	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and %s confirms that", e.Host, e.Reason, e.Lease, heal)
 }
 
 var errClosed = errors.New("the session is closed")
