@@ -34,12 +34,15 @@ type Options struct {
 }
 
 // Adapter implements cluster.RowReader. It is safe for concurrent use.
-type Adapter struct{ options Options }
+type Adapter struct {
+	options     Options
+	syncsAlways bool
+}
 
 var _ cluster.RowReader = (*Adapter)(nil)
 
 // New returns an adapter.
-func New(o Options) *Adapter { return &Adapter{o} }
+func New(o Options) *Adapter { return &Adapter{options: o} }
 
 // Command implements cluster.System.
 func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
@@ -57,10 +60,9 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 		args = append(args, "--cluster_name", stream, "--cluster", url(n.Address()), "--routes", strings.Join(routes, ","))
 	}
 	var err error
-	if len(n.Addresses) > 1 && n.Index < maxReplicas {
-		var config string
-		config, err = writeConfig(n)
-		args = append(args, "--config", config)
+	if config := a.config(n); len(config) > 0 {
+		path := filepath.Join(n.Dir, "nats.conf")
+		err, args = os.WriteFile(path, config, 0o600), append(args, "--config", path)
 	}
 	cmd := exec.Command(a.options.Program, args...)
 	cmd.Err = errors.Join(cmd.Err, err)

@@ -2,8 +2,6 @@ package nats
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"chaosctl/cluster"
 )
@@ -20,8 +18,16 @@ cluster {
 }
 `
 
-// writeConfig writes the settings of a replica that have no flag, and returns the path of the file.
-func writeConfig(n cluster.NodeConfig) (string, error) {
-	path := filepath.Join(n.Dir, "nats.conf")
-	return path, os.WriteFile(path, fmt.Appendf(nil, replicaConfig, replicaTag, n.Address(), clusterPort, directGet), 0o600)
+// syncConfig is known since version 2.10.
+const syncConfig = "jetstream { sync_interval: always }\n"
+
+// config returns the settings of a node that have no flag.
+func (a *Adapter) config(n cluster.NodeConfig) (text []byte) {
+	if len(n.Addresses) > 1 && n.Index < maxReplicas {
+		text = fmt.Appendf(nil, replicaConfig, replicaTag, n.Address(), clusterPort, directGet)
+	}
+	if a.syncsAlways {
+		text = append(text, syncConfig...)
+	}
+	return text
 }

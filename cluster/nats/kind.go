@@ -22,6 +22,11 @@ func Kind() system.Kind {
 		},
 		Capabilities: []system.Capability{system.RejoinsAfterDataLoss},
 		Log:          system.LogPatterns{Crash: system.GoCrashes()},
-		Open:         func(o system.Options) cluster.Server { return New(Options{Program: o.Program, Timeout: o.Timeout}) },
+		Settings: []system.Setting{{
+			Name: "sync", Default: "default", Values: []string{"default", "always"}, Help: "with always, JetStream syncs each write; needs NATS 2.10",
+		}},
+		Open: func(o system.Options) cluster.Server {
+			return &Adapter{Options{Program: o.Program, Timeout: o.Timeout}, o.Settings["sync"] == "always"}
+		},
 	}
 }

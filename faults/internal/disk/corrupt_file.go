@@ -34,7 +34,7 @@ func Corrupt() fault.Kind {
 				node,
 				{Name: "mode", Default: flip, Range: "flip, truncate or zero", Help: "flip a bit, cut off the end of a file, or zero a block of 4 KiB"},
 				{
-					Name: "file", Default: recentFiles, Range: "recent, or a pattern such as '*.wal'",
+					Name: "file", Default: recentFiles, Range: "recent, or a pattern such as *.wal",
 					Help: "the files, by name or by path in the data directory; recent are the eight that were written last, without text logs",
 				},
 				{Name: "count", Default: "4", Range: fmt.Sprint("a number from 1 to ", maxDamages), Help: "in how many places"},
