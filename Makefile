@@ -129,8 +129,9 @@ selftest: deps build mutants ## test chaosctl with servers that have deliberate 
 RACE := -race -gcflags=modernc.org/...=-race=false
 export GORACE := atexit_sleep_ms=0
 
-# These packages compute a lot and start no goroutines, so the race detector would only slow down their tests.
-SEQUENTIAL := metrics metrics/check metrics/history reports/site \
+# These packages compute a lot and start no goroutines, so the race detector would only slow down their tests. The first two have
+# the NATS server, which it would compile for minutes.
+SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history reports/site \
 	server/internal/fulltext server/internal/merge server/internal/replication/simulation
 END_TO_END := test/e2e test/deploy
 
@@ -269,6 +270,12 @@ BENCH :=
 bench-cycle: NEEDS := iptables
 bench-cycle: deps build ## measure how long each stage of a cycle takes
 	@go run ./test/benchcycle $(BENCH)
+
+.PHONY: bench-scale
+bench-scale: NEEDS := iptables
+bench-scale: deps build ## measure what workers gain, and what the engine costs
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchscale/...
+	@exec bin/benchscale $(BENCH)
 
 .PHONY: bench-client
 bench-client: NEEDS += python3 $(call missing_packages,zookeeper)

@@ -5,6 +5,11 @@ import (
 	"os"
 
 	chaos "chaosctl"
+	"chaosctl/runner/natsengine"
 )
 
-func main() { os.Exit(chaos.Main(chaos.Builtin())) }
+func main() {
+	r := chaos.Builtin()
+	r.Programs = append(r.Programs, natsengine.Program())
+	os.Exit(chaos.Main(r))
+}

@@ -223,7 +223,9 @@ func (c *Conn) retrySlow(ctx context.Context, limit, timeout time.Duration, requ
 		if attempt.Err() != nil && timeout > requestTimeout {
 			timeout *= 2
 		}
-		cancel()
+		if cancel(); errors.Is(err, nats.ErrReconnectBufExceeded) {
+			err = errors.New("the connection is lost")
+		}
 		for _, last := range []error{c.nats.LastError(), c.files.Conn().LastError()} {
 			if err != nil && errors.Is(last, nats.ErrPermissionViolation) { // the request has only timed out
 				return last

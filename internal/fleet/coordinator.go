@@ -88,7 +88,7 @@ func Start(ctx context.Context, o Options) (_ *Coordinator, err error) {
 		launches: map[int]*launch{}, workers: map[string]*member{}, stopped: make(chan struct{}),
 	}
 	c.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
-	c.state = announcement{Protocol: protocol, Key: c.store.key, Session: c.session, ID: o.Plan.ID, Host: hostname(), Platform: platform, State: running}
+	c.state = announcement{Protocol: protocol, Key: c.store.key, Session: c.session, ID: o.Plan.ID, Host: hostname(), Platform: platform, State: preparing}
 	if o.Plan.For == 0 {
 		c.state.Planned = o.Plan.Cycles * len(o.Plan.Faults)
 	}
@@ -103,6 +103,7 @@ func Start(ctx context.Context, o Options) (_ *Coordinator, err error) {
 	}
 	c.routines.Go(func() { c.readResults(lifetime) })
 	c.awaitResults(ctx) // of an earlier run, so that their cycles do not run again
+	c.update(func() { c.state.State = running })
 	c.routines.Go(func() { c.watch(lifetime) })
 	c.routines.Go(func() { c.watchEngine(lifetime) })
 	if c.Engine != nil {
@@ -144,12 +145,13 @@ func (c *Coordinator) open(ctx context.Context) (err error) {
 	if replicas == 1 && c.store.nats.ConnectedClusterName() != "" {
 		c.notice("the engine has fewer than three usable servers, so the campaign depends on one of them")
 	}
-	if err := c.offer(ctx, m); err != nil {
-		return err
-	}
-	return errors.Join(
+	err = errors.Join(
 		subscribe(c.store.Conn, workersSubject, c.follow), subscribe(c.store.Conn, c.store.subject("live"), c.passLive),
 		subscribe(c.store.Conn, pingCampaignsSubject, func(struct{}) { c.update(func() {}) }))
+	if err != nil {
+		return err
+	}
+	return c.offer(ctx, m)
 }
 
 func (c *Coordinator) offer(ctx context.Context, m manifest) (err error) {

@@ -170,3 +170,14 @@ func TestACycleThatKillsItsWorkersGetsARecord(t *testing.T) {
 		t.Errorf("ended: %v, with %+v", l.hasEnded, l.events)
 	}
 }
+
+func TestOnlyLostJobsAreSubmittedAgain(t *testing.T) {
+	t.Parallel()
+	for position, want := range map[uint64]int{0: 0, 4: 1, 5: 0} {
+		c, l := newTestLaunch()
+		l.position, l.isLost = position, make(chan struct{}, 1)
+		if c.resubmit(5); len(l.isLost) != want {
+			t.Errorf("a job at %d is submitted %d times again, want %d", position, len(l.isLost), want)
+		}
+	}
+}

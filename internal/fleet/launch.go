@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
 	"time"
 
 	"chaosctl/internal/engine"
@@ -20,6 +21,8 @@ type launch struct {
 	next       int    // cycle
 	host       string // of the worker that took it last
 	deliveries int    // since its last result
+	position   uint64 // in the queue; 0 while it is submitted
+	isLost     chan struct{}
 	events     []event.Event
 	hasEnded   bool
 	changed    chan struct{}
@@ -37,7 +40,7 @@ func (c *Coordinator) Launch(ctx context.Context, s engine.Shard, stop <-chan st
 	if err != nil {
 		return nil, fmt.Errorf("encode shard %d: %w", s.Index, err)
 	}
-	l := &launch{shard: s, next: s.First, changed: make(chan struct{}, 1)}
+	l := &launch{shard: s, next: s.First, changed: make(chan struct{}, 1), isLost: make(chan struct{}, 1)}
 	c.mu.Lock()
 	c.state.Jobs++
 	j.Number = c.state.Jobs
@@ -48,19 +51,46 @@ func (c *Coordinator) Launch(ctx context.Context, s engine.Shard, stop <-chan st
 	events := make(chan event.Event)
 	go func() {
 		defer close(events)
+		var submitter sync.WaitGroup
+		defer submitter.Wait()
 		submitting, cancel := context.WithCancel(ctx)
-		submitted := make(chan struct{})
-		go func() {
-			defer close(submitted)
-			if err := c.store.publish(submitting, c.Timeout, "shards", j); err != nil && submitting.Err() == nil {
-				c.endAll(err.Error())
-			}
-		}()
+		defer cancel()
+		submitter.Go(func() { c.submit(submitting, l, j) })
 		c.relay(ctx, l, stop, events)
-		cancel()
-		<-submitted
 	}()
 	return events, nil
+}
+
+// submit puts a job into the queue, and again whenever the engine has lost it.
+func (c *Coordinator) submit(ctx context.Context, l *launch, j job) {
+	for {
+		position, err := c.store.publish(ctx, c.Timeout, "shards", j)
+		if err != nil && ctx.Err() == nil {
+			c.endAll(err.Error())
+		}
+		c.mu.Lock()
+		l.position = position
+		c.mu.Unlock()
+		select {
+		case <-l.isLost:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// resubmit handles the jobs before the first one in the queue. A worker takes a job out of the queue after its last result, so one that
+// is still open after all results is lost.
+func (c *Coordinator) resubmit(first uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, l := range c.launches {
+		if l.position > 0 && l.position < first {
+			c.notice("the engine has lost the shard with cycle %d of %s: it is queued again", min(l.next, l.shard.Last), l.shard.Label)
+			l.position, l.host = 0, ""
+			signal(l.isLost)
+		}
+	}
 }
 
 func (c *Coordinator) newJob(s engine.Shard) (j job, err error) {

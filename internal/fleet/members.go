@@ -50,7 +50,6 @@ func (c *Coordinator) watch(ctx context.Context) {
 	defer ticker.Stop()
 	var idle, refusing time.Duration
 	wasConnected := true
-	c.update(func() {})
 	for heal, stopped := c.Heal.Next(), c.stopped; ; {
 		select {
 		case <-ctx.Done():

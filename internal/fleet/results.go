@@ -112,18 +112,27 @@ func (c *Coordinator) pass(r report) {
 // purgeInterval is how long results stay in the engine after they were passed on, so that they are on the disk by then.
 const purgeInterval = 5 * time.Second
 
-// watchEngine removes old results, and ends the campaign if JetStream stays unusable.
+// watchEngine removes old results, looks for lost jobs, and ends the campaign if JetStream stays unusable.
 func (c *Coordinator) watchEngine(ctx context.Context) {
 	var position uint64
 	var objects []string
 	for pause(ctx, min(purgeInterval, c.Timeout)) {
-		err := c.store.retry(ctx, c.Timeout, func(ctx context.Context) error {
-			stream, err := c.store.js.Stream(ctx, c.store.resultsStream())
+		var queue, results jetstream.Stream
+		err := c.store.retry(ctx, c.Timeout, func(ctx context.Context) (err error) {
+			if queue, err = c.store.js.Stream(ctx, c.store.shardsStream()); err == nil {
+				_, err = queue.Consumer(ctx, c.session)
+			}
+			if err == nil {
+				results, err = c.store.js.Stream(ctx, c.store.resultsStream())
+			}
 			if err == nil && position > 0 {
-				err = stream.Purge(ctx, jetstream.WithPurgeSequence(position+1))
+				err = results.Purge(ctx, jetstream.WithPurgeSequence(position+1))
 			}
 			return err
 		})
+		if err == nil && c.awaitPosition(ctx, results.CachedInfo().State) {
+			c.resubmit(queue.CachedInfo().State.FirstSeq)
+		}
 		if err != nil && ctx.Err() == nil {
 			c.endAll(c.lostEngine() + ": " + err.Error())
 			return
@@ -142,18 +151,26 @@ const poll = 20 * time.Millisecond
 
 // awaitResults waits a while until the coordinator has passed on all results that the engine has.
 func (c *Coordinator) awaitResults(ctx context.Context) {
-	for deadline := time.Now().Add(lease); time.Now().Before(deadline) && c.store.nats.IsConnected(); {
-		if c.hasAllResults(ctx) || !pause(ctx, poll) {
-			return
+	var results jetstream.Stream
+	err := c.store.retry(ctx, lease, func(ctx context.Context) (err error) {
+		if results, err = c.store.js.Stream(ctx, c.store.resultsStream()); err != nil && !c.store.nats.IsConnected() {
+			return permanent{err}
 		}
+		return err
+	})
+	if err == nil {
+		c.awaitPosition(ctx, results.CachedInfo().State)
 	}
 }
 
-func (c *Coordinator) hasAllResults(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, heartbeat)
-	defer cancel()
-	stream, err := c.store.js.Stream(ctx, c.store.resultsStream())
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return err == nil && (stream.CachedInfo().State.Msgs == 0 || stream.CachedInfo().State.LastSeq <= c.position)
+// awaitPosition reports whether the coordinator soon has the results that a stream had.
+func (c *Coordinator) awaitPosition(ctx context.Context, results jetstream.StreamState) bool {
+	for deadline := time.Now().Add(lease); ; {
+		c.mu.Lock()
+		hasAll := results.Msgs == 0 || results.LastSeq <= c.position
+		c.mu.Unlock()
+		if hasAll || time.Now().After(deadline) || !pause(ctx, poll) {
+			return hasAll
+		}
+	}
 }

@@ -22,7 +22,7 @@ type Status struct {
 type Campaign struct {
 	ID       string `json:"id"`
 	Host     string `json:"host"`    // of its coordinator
-	State    string `json:"state"`   // running, stopping, ended, or "no coordinator"
+	State    string `json:"state"`   // preparing, running, stopping, ended, or "no coordinator"
 	Planned  int    `json:"planned"` // cycles; 0 with a time limit
 	Finished int    `json:"finished"`
 	Failed   int    `json:"failed"`

@@ -121,8 +121,8 @@ func (s *store) sweep(ctx context.Context) {
 // objectHeader names the object with the value of a message that would be too large.
 const objectHeader = "Chaosctl-Object"
 
-// publish returns once JetStream has stored a value.
-func (s *store) publish(ctx context.Context, limit time.Duration, kind string, value any) error {
+// publish returns once JetStream has stored a value. The result is its position in the stream.
+func (s *store) publish(ctx context.Context, limit time.Duration, kind string, value any) (position uint64, err error) {
 	m, id := nats.NewMsg(s.subject(kind)), rand.Text()
 	text, err := json.Marshal(value)
 	if err == nil && len(text) > s.inlineLimit() {
@@ -131,14 +131,17 @@ func (s *store) publish(ctx context.Context, limit time.Duration, kind string, v
 	}
 	if m.Data = text; err == nil {
 		err = s.retry(ctx, limit, func(ctx context.Context) error {
-			_, err := s.js.PublishMsg(ctx, m, jetstream.WithMsgID(id))
+			ack, err := s.js.PublishMsg(ctx, m, jetstream.WithMsgID(id))
+			if err == nil {
+				position = ack.Sequence
+			}
 			return err
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("the engine does not store %s: %w", kind, err)
+		return 0, fmt.Errorf("the engine does not store %s: %w", kind, err)
 	}
-	return nil
+	return position, nil
 }
 
 // decode returns the value of a message from publish.

@@ -108,7 +108,7 @@ func (t *task) run(wanted context.Context, release func()) error {
 		var err error
 		for r := range t.results {
 			if err == nil {
-				if err = t.store.publish(t.alive, publishLimit, "results", r); err != nil {
+				if _, err = t.store.publish(t.alive, publishLimit, "results", r); err != nil {
 					t.stop()
 				}
 			}

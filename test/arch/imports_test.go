@@ -210,6 +210,18 @@ func TestEngineKnowsNothingBuiltIn(t *testing.T) {
 	}
 }
 
+// The server takes long to compile and link, so only the program pays for it, and no test or user of the library.
+func TestOnlyTheProgramHasTheNATSServer(t *testing.T) {
+	t.Parallel()
+	for _, p := range listPackages(t) {
+		has := slices.Contains(slices.Concat(p.Deps, p.TestImports, p.XTestImports), "github.com/nats-io/nats-server/v2/server") ||
+			slices.Contains(slices.Concat(p.TestImports, p.XTestImports), module+"runner/natsengine")
+		if want := p.path() == "cmd/chaosctl" || p.path() == "runner/natsengine"; has != want {
+			t.Errorf("%s depends on nats-server: %v, want %v", p.path(), has, want)
+		}
+	}
+}
+
 func TestForbiddenImports(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
