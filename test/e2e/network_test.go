@@ -43,7 +43,7 @@ func TestNetworkFaultsExposeTheirDefects(t *testing.T) {
 	}
 	t.Run("correct", func(t *testing.T) {
 		t.Parallel()
-		namedPeers(t, u, "tinyserver", append(all, "--rate", "100", "--parallel", "3")...).wantStatus(t, 0)
+		namedPeers(t, u, "tinyserver", append(all, "--rate", "100", "--parallel", "3", "--max-recovery", "30s")...).wantStatus(t, 0)
 	})
 }
 
@@ -58,17 +58,20 @@ func TestCatchUpOverASlowLink(t *testing.T) {
 
 func TestFaultsThatCannotReachTheServiceDoNotPass(t *testing.T) {
 	t.Parallel()
-	for fault, reason := range map[string]string{
-		"dns_error(for=50ms)":                     "no node asked for the name",
-		"http_error(path=/none,for=50ms)":         "no matching HTTP/1 request",
-		"partition(port=unused,for=50ms)":         "do not use port 9001",
-		"reset_connections(port=unused,for=50ms)": "nothing to port 9001",
-	} {
-		r := namedPeers(t, currentUser(), "tinyserver", "--fault", fault, "--writes", "20", "--set", "by=address")
+	wantReason := func(r result, reason string) {
+		t.Helper()
 		if r.wantStatus(t, 3); !strings.Contains(r.stdout, reason) {
-			t.Errorf("%s: %q is not in\n%s", fault, reason, r.stdout)
+			t.Errorf("%q is not in\n%s", reason, r.stdout)
 		}
 	}
+	for fault, reason := range map[string]string{
+		"http_error(path=/none,for=10ms)":    "no matching HTTP/1 request",
+		"partition(port=9,for=10ms)":         "do not use port 9",
+		"reset_connections(port=9,for=10ms)": "nothing to port 9",
+	} {
+		wantReason(chaosctl(t, currentUser(), "run", "--fault", fault, "--writes", "20", "--cycles", "1"), reason)
+	}
+	wantReason(namedPeers(t, currentUser(), "tinyserver", "--fault", "dns_error(for=10ms)", "--writes", "20", "--set", "by=address"), "no node asked for the name")
 	r := chaosctl(t, currentUser(), "run", "--fault", "dns_error")
 	r.wantStatus(t, 2)
 	r.wantOneError(t, "resolve no names")

@@ -6,12 +6,13 @@ vars:
 node:
   command: "{{.Vars.program}} serve --host {{.Host}} --port 9000 --quorum-writes 2 --quorum-timeout-ms 200 --quorum-peers {{if eq .Vars.by `name`}}{{range .PeerNames}}http://{{.}}:9000,{{end}}{{else}}{{range .Peers}}http://{{.}},{{end}}{{end}}"
   port: 9000
-  ports: {api: 9000, unused: 9001}
+  ports: {api: 9000}
   env:
     AI_MEMORY_DB: "{{.Dir}}/rows"
 write:
   request: POST /api/v1/memories
   body: '{"title": "{{.Key}}", "content": "{{.Value}}"}'
+  timeout: 500ms
 read_all:
   request: GET /api/v1/sync/since?limit=10000
   result: .memories | map({(.title):.content}) | add // {}
