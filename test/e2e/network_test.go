@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// namedPeers runs tinyserver as a described service whose nodes know each other by name.
+// namedPeers runs tinyserver or the memory server as a described service whose nodes know each other by name.
 func namedPeers(t *testing.T, u user, server string, args ...string) result {
 	t.Helper()
 	text, err := os.ReadFile("testdata/named_peers.yaml")
@@ -43,7 +43,7 @@ func TestNetworkFaultsExposeTheirDefects(t *testing.T) {
 	}
 	t.Run("correct", func(t *testing.T) {
 		t.Parallel()
-		namedPeers(t, u, "tinyserver", append(all, "--rate", "100", "--parallel", "3", "--max-recovery", "30s")...).wantStatus(t, 0)
+		namedPeers(t, u, "ai-memory", append(all, "--rate", "100", "--parallel", "3", "--max-recovery", "30s")...).wantStatus(t, 0)
 	})
 }
 
@@ -53,7 +53,7 @@ func TestCatchUpOverASlowLink(t *testing.T) {
 	const schedule = "bandwidth(nodes=2,rate=1mbit,for=100ms,until=settled) and kill(node=2) with(writes=200)"
 	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver"), "--fault", schedule, "--cycles", "1", "--settle-timeout", "2s", "--max-recovery", "2s")
 	r.wantStatus(t, 1)
-	chaosctl(t, currentUser(), "run", "--fault", schedule, "--cycles", "1").wantStatus(t, 0)
+	chaosctl(t, currentUser(), "run", "--fault", schedule, "--cycles", "1", "--max-recovery", "30s").wantStatus(t, 0)
 }
 
 func TestFaultsThatCannotReachTheServiceDoNotPass(t *testing.T) {

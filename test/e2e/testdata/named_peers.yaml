@@ -1,4 +1,4 @@
-# tinyserver with host names instead of addresses.
+# tinyserver or the memory server, with host names instead of addresses.
 name: named-peers
 vars:
   program: tinyserver
