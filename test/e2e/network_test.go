@@ -38,7 +38,8 @@ func TestNetworkFaultsExposeTheirDefects(t *testing.T) {
 		all = append(all, "--fault", test.schedule+paced)
 		t.Run(test.defect, func(t *testing.T) {
 			t.Parallel()
-			namedPeers(t, u, "tinyserver-"+test.defect, "--fault", test.schedule+paced, "--rate", "100", "--settle-timeout", "1s", "--max-recovery", "1s").wantStatus(t, 1)
+			namedPeers(t, u, "tinyserver-"+test.defect, "--fault", test.schedule+paced, "--rate", "100", "--settle-timeout", "1s", "--max-recovery", "1s",
+				"--cycles", "5", "--fail-fast").wantStatus(t, 1)
 		})
 	}
 	t.Run("correct", func(t *testing.T) {

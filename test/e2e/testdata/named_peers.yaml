@@ -4,7 +4,9 @@ vars:
   program: tinyserver
   by: name
 node:
-  command: "{{.Vars.program}} serve --host {{.Host}} --port 9000 --quorum-writes 2 --quorum-timeout-ms 200 --quorum-peers {{if eq .Vars.by `name`}}{{range .PeerNames}}http://{{.}}:9000,{{end}}{{else}}{{range .Peers}}http://{{.}},{{end}}{{end}}"
+  command: >-
+    {{.Vars.program}} serve --host {{.Host}} --port 9000 --quorum-writes 2 --quorum-timeout-ms 200 --quorum-peers
+    {{$hosts := .PeerHosts}}{{if eq .Vars.by "name"}}{{$hosts = .PeerNames}}{{end}}http://{{index $hosts 0}}:9000,http://{{index $hosts 1}}:9000
   port: 9000
   ports: {api: 9000}
   env:
