@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"chaosctl/internal/nfqueue"
 )
 
 // Link is one direction between two nodes: the packets that From sends to To.
@@ -78,13 +80,13 @@ func (n *Network) impair(ctx context.Context, links []Link, e effect) (*Impairme
 func (n *Network) turnOn(s *linkSwitch, e effect) error {
 	if e.holdsPackets() {
 		if s.queue == nil {
-			queue, err := openDelayQueue(s.number, e.rate)
+			queue, err := nfqueue.Open(s.number, e.rate)
 			if err != nil {
 				return err
 			}
 			s.queue = queue
 		}
-		s.queue.start(e)
+		s.queue.Start(e.delay, e.jitter, e.rate)
 	}
 	return n.iptables.setTarget(s, rulesChain(s.chain))
 }
@@ -98,7 +100,7 @@ func (i *Impairment) Packets(ctx context.Context) (uint64, error) {
 	var sum uint64
 	for _, s := range i.set.switches {
 		if s.queue != nil {
-			sum += s.queue.delayedPackets()
+			sum += s.queue.Packets()
 			continue
 		}
 		err := n.runAt(ctx, s, func() error {
@@ -140,7 +142,7 @@ func (n *Network) heal(ctx context.Context, switches []*linkSwitch) error {
 			return n.iptables.checkPasses(s)
 		})
 		if err == nil && s.queue != nil {
-			err = s.queue.stop()
+			err = s.queue.Stop()
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("heal links of node %d: %w", s.node, err))
@@ -167,10 +169,10 @@ type linkSwitch struct {
 	number  uint16 // of the set; names the chain and the queue
 	table   string
 	chain   string
-	in      []int       // senders whose packets are impaired
-	matches int         // rules for each sender
-	rules   int         // in the chain
-	queue   *delayQueue // nil unless it has delayed packets
+	in      []int          // senders whose packets are impaired
+	matches int            // rules for each sender
+	rules   int            // in the chain
+	queue   *nfqueue.Queue // nil unless it has delayed packets
 }
 
 // switchesAtReceivers makes each node impair the packets that it receives. The kernel tells a sender about packets that
@@ -205,4 +207,19 @@ func normalizeLinks(links []Link, nodes int) ([]Link, error) {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
 	})
 	return slices.Compact(sorted), nil
+}
+
+// Throughput describes what throttled links have carried.
+type Throughput = nfqueue.Throughput
+
+// Throughput returns what the links of Throttle have carried. It is zero for other impairments.
+func (i *Impairment) Throughput() (t Throughput) {
+	i.network.mu.Lock()
+	defer i.network.mu.Unlock()
+	for _, s := range i.set.switches {
+		if s.queue != nil {
+			s.queue.AddThroughput(&t)
+		}
+	}
+	return t
 }

@@ -222,7 +222,7 @@ func (f *firewall) closeQueues() error {
 	for _, set := range f.sets {
 		for _, s := range set.switches {
 			if s.queue != nil {
-				errs = append(errs, s.queue.close())
+				errs = append(errs, s.queue.Close())
 			}
 		}
 	}

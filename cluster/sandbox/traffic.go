@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"chaosctl/internal/nfqueue"
 )
 
 // PortRange is the TCP and UDP ports from First to Last.
@@ -50,7 +52,7 @@ func (t Traffic) Lose(ctx context.Context, links []Link, probability float64) (*
 
 // Delay is Network.Delay for these packets.
 func (t Traffic) Delay(ctx context.Context, links []Link, delay, jitter time.Duration) (*Impairment, error) {
-	return t.network.impair(ctx, links, effect{table: mangleTable, matches: t.matches(), rule: delayRule, delay: delay, jitter: jitter})
+	return t.network.impair(ctx, links, effect{table: mangleTable, matches: t.matches(), rule: nfqueue.Target, delay: delay, jitter: jitter})
 }
 
 // Throttle lets each link carry at most this many bits of these packets per second, including the headers of IP. Packets wait in a
@@ -59,5 +61,5 @@ func (t Traffic) Throttle(ctx context.Context, links []Link, bitsPerSecond int64
 	if bitsPerSecond <= 0 {
 		return nil, fmt.Errorf("throttle links: the rate %d must be above 0", bitsPerSecond)
 	}
-	return t.network.impair(ctx, links, effect{table: rawTable, matches: t.matches(), rule: delayRule, rate: bitsPerSecond})
+	return t.network.impair(ctx, links, effect{table: rawTable, matches: t.matches(), rule: nfqueue.Target, rate: bitsPerSecond})
 }

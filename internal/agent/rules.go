@@ -7,9 +7,9 @@ import (
 	"math/rand/v2"
 	"sync"
 
-	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/agent/firewall"
 	"chaosctl/internal/agent/wire"
+	"chaosctl/internal/nfqueue"
 )
 
 const (
@@ -64,7 +64,7 @@ func (i *Impairment) Heal(ctx context.Context) (err error) {
 type impairment struct {
 	chain firewall.Chain
 	entry string
-	queue *sandbox.HostQueue // nil unless it delays packets
+	queue *nfqueue.Queue // nil unless it delays packets
 }
 
 func removalOf(c firewall.Chain) string { return "remove the iptables chain " + c.Name }
@@ -113,7 +113,9 @@ func (s *server) impair(_ context.Context, r Rule) (number int, err error) {
 	var queue uint16
 	for attempt := 0; r.IsQueued() && i.queue == nil && attempt < queueAttempts; attempt++ {
 		queue = firstQueue + rand.N[uint16](firstQueue)
-		i.queue, err = sandbox.OpenHostQueue(queue, r.Delay, r.Jitter, r.Rate)
+		if i.queue, err = nfqueue.Open(queue, r.Rate); err == nil {
+			i.queue.Start(r.Delay, r.Jitter, r.Rate)
+		}
 	}
 	if err == nil {
 		err = s.firewall().Install(i.chain, r, s.Control, queue)
@@ -131,7 +133,7 @@ func (i *impairment) closeQueue() error {
 	if i.queue == nil {
 		return nil
 	}
-	return errors.Join(i.queue.Release(), i.queue.Close())
+	return errors.Join(i.queue.Stop(), i.queue.Close())
 }
 
 // repair returns 0 packets if another program has removed the rule. Then the fault has not lasted, and counts as one without effect.
@@ -141,7 +143,7 @@ func (s *server) repair(_ context.Context, number int) (packets uint64, err erro
 		return 0, err
 	}
 	if i.queue != nil {
-		if err := i.queue.Release(); err != nil {
+		if err := i.queue.Stop(); err != nil {
 			return 0, err
 		}
 	}
@@ -167,7 +169,7 @@ func (s *server) releaseQueues() {
 	defer s.mu.Unlock()
 	for _, i := range s.impairments {
 		if i.queue != nil {
-			_ = i.queue.Release() // TCP sends them again
+			_ = i.queue.Stop() // TCP sends them again
 		}
 	}
 }

@@ -1,4 +1,5 @@
-package sandbox
+// Package nfqueue delays packets in user space, by a time or to a rate. That needs no netem.
+package nfqueue
 
 import (
 	"encoding/binary"
@@ -16,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// delayRule sends packets to a queue of the namespace, whose number follows. Without a listener, as after the end of
+// Target sends packets to a queue of the namespace, whose number follows. Without a listener, as after the end of
 // this process, they pass at once.
-const delayRule = "-j NFQUEUE --queue-bypass"
+const Target = "-j NFQUEUE --queue-bypass"
 
 // From linux/netfilter/nfnetlink_queue.h.
 const (
@@ -49,8 +50,8 @@ const (
 	shaperBuffer = 4 << 20 // bytes of the socket, for the bursts of a sender that does not know the rate yet
 )
 
-// delayQueue delays the packets that delayRule sends to it, in one network namespace: by a time, or as a shaper demands.
-type delayQueue struct {
+// Queue delays the packets that Target sends to it, in one network namespace: by a time, or as a shaper demands.
+type Queue struct {
 	number uint16 // in the order of the network
 	socket int
 	served chan struct{} // closed when packets are no longer held
@@ -62,7 +63,7 @@ type delayQueue struct {
 	shaper  *shaper      // nil unless the queue throttles
 	delayed uint64       // packets that were held; with a shaper, those that waited noticeably or were dropped
 	closing bool
-	err     error // the first one since the last stop
+	err     error // the first one since the last Stop
 }
 
 type heldPacket struct {
@@ -70,13 +71,13 @@ type heldPacket struct {
 	due time.Time
 }
 
-// openDelayQueue opens a queue in the namespace of the calling thread. The rate is 0 unless it throttles.
-func openDelayQueue(number uint16, rate int64) (*delayQueue, error) {
+// Open opens a queue in the namespace of the calling thread. The rate is 0 unless it throttles.
+func Open(number uint16, rate int64) (*Queue, error) {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_NETFILTER)
 	if err != nil {
 		return nil, fmt.Errorf("open a netfilter queue: %w", err)
 	}
-	q := &delayQueue{
+	q := &Queue{
 		number: binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, number)), socket: fd, served: make(chan struct{}),
 	}
 	if err := q.configure(rate); err != nil {
@@ -89,7 +90,7 @@ func openDelayQueue(number uint16, rate int64) (*delayQueue, error) {
 
 func bigEndian(n uint32) []byte { return binary.BigEndian.AppendUint32(nil, n) }
 
-func (q *delayQueue) configure(rate int64) error {
+func (q *Queue) configure(rate int64) error {
 	copied, flags := append(bigEndian(0), copyMetadata), uint32(failOpen|wholeSegment)
 	if rate > 0 { // packets that the socket has no room for are dropped, or they would exceed the rate
 		if copied, flags = append(bigEndian(ipHeaderSize), copyContent), 0; rate >= wholeSegmentRate {
@@ -125,7 +126,7 @@ func (q *delayQueue) configure(rate int64) error {
 	return nil
 }
 
-func (q *delayQueue) send(kind, flags int, attributes ...*nl.RtAttr) error {
+func (q *Queue) send(kind, flags int, attributes ...*nl.RtAttr) error {
 	request := nl.NewNetlinkRequest(kind, flags)
 	request.AddData(&nl.Nfgenmsg{NfgenFamily: unix.AF_UNSPEC, Version: unix.NFNETLINK_V0, ResId: q.number})
 	for _, a := range attributes {
@@ -137,7 +138,7 @@ func (q *delayQueue) send(kind, flags int, attributes ...*nl.RtAttr) error {
 
 // serve holds packets and lets them pass when they are due, until the queue is closed. A thread of its own with
 // real-time priority keeps delays exact on a busy machine. Without the right to it, delays are a few milliseconds longer there.
-func (q *delayQueue) serve() {
+func (q *Queue) serve() {
 	runtime.LockOSThread() // and never unlock it, so that the thread ends with its priority
 	defer close(q.served)
 	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 1}, 0)
@@ -160,20 +161,20 @@ func (q *delayQueue) serve() {
 }
 
 // abort lets packets pass without the queue.
-func (q *delayQueue) abort(err error) {
+func (q *Queue) abort(err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.fail(errors.Join(err, q.unbind()))
 }
 
-func (q *delayQueue) isClosing() bool {
+func (q *Queue) isClosing() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.closing
 }
 
 // hold adds the packets that the kernel announced.
-func (q *delayQueue) hold(announcement []byte) {
+func (q *Queue) hold(announcement []byte) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	messages, err := syscall.ParseNetlinkMessage(announcement)
@@ -200,7 +201,7 @@ func (q *delayQueue) hold(announcement []byte) {
 }
 
 // schedule holds a packet until it is due, unless the shaper drops it; mu is held.
-func (q *delayQueue) schedule(id uint32, content []byte) {
+func (q *Queue) schedule(id uint32, content []byte) {
 	now := time.Now()
 	p, isAdmitted := heldPacket{id: id, due: now.Add(q.drawDelay())}, true
 	if q.shaper != nil && q.shaper.ended.IsZero() {
@@ -221,11 +222,11 @@ func (q *delayQueue) schedule(id uint32, content []byte) {
 	q.held = slices.Insert(q.held, at, p)
 }
 
-func (q *delayQueue) decide(id, verdict uint32) {
+func (q *Queue) decide(id, verdict uint32) {
 	q.fail(q.send(queueVerdict, 0, nl.NewRtAttr(verdictHeader, append(bigEndian(verdict), bigEndian(id)...))))
 }
 
-func (q *delayQueue) drawDelay() time.Duration {
+func (q *Queue) drawDelay() time.Duration {
 	if q.jitter == 0 {
 		return q.delay
 	}
@@ -233,7 +234,7 @@ func (q *delayQueue) drawDelay() time.Duration {
 }
 
 // releaseDue lets all packets pass that are due. It returns the time until the next one is, or nil.
-func (q *delayQueue) releaseDue() *unix.Timespec {
+func (q *Queue) releaseDue() *unix.Timespec {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	now := time.Now()
@@ -250,7 +251,7 @@ func (q *delayQueue) releaseDue() *unix.Timespec {
 }
 
 // release lets the first packets pass; mu is held.
-func (q *delayQueue) release(packets int) {
+func (q *Queue) release(packets int) {
 	for _, p := range q.held[:packets] {
 		q.decide(p.id, verdictPass)
 	}
@@ -260,23 +261,24 @@ func (q *delayQueue) release(packets int) {
 	}
 }
 
-func (q *delayQueue) fail(err error) {
+func (q *Queue) fail(err error) {
 	if q.err == nil {
 		q.err = err
 	}
 }
 
-func (q *delayQueue) start(e effect) {
+// Start delays packets from now on. With a rate in bits per second, it throttles the IPv4 packets of each sender instead.
+func (q *Queue) Start(delay, jitter time.Duration, rate int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.delay, q.jitter = e.delay, e.jitter; e.rate > 0 {
-		q.shaper = newShaper(e.rate, time.Now())
+	if q.delay, q.jitter = delay, jitter; rate > 0 {
+		q.shaper = newShaper(rate, time.Now())
 	}
 }
 
-// stop lets all packets pass at once, also those that the kernel still announces. It returns the first error since
+// Stop lets all packets pass at once, also those that the kernel still announces. It returns the first error since
 // the last call.
-func (q *delayQueue) stop() error {
+func (q *Queue) Stop() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.delay, q.jitter = 0, 0; q.shaper != nil && q.shaper.ended.IsZero() {
@@ -290,18 +292,20 @@ func (q *delayQueue) stop() error {
 	return nil
 }
 
-func (q *delayQueue) delayedPackets() uint64 {
+// Packets returns the number of packets that were delayed.
+func (q *Queue) Packets() uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.delayed
 }
 
 // unbind removes the queue from the kernel, whose answer wakes serve.
-func (q *delayQueue) unbind() error {
+func (q *Queue) unbind() error {
 	return q.send(queueConfig, unix.NLM_F_ACK, nl.NewRtAttr(configCommand, []byte{commandUnbind, 0, 0, 0}))
 }
 
-func (q *delayQueue) close() error {
+// Close drops the packets that are still held.
+func (q *Queue) Close() error {
 	q.mu.Lock()
 	q.closing = true
 	err := q.unbind()

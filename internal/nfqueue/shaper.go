@@ -1,4 +1,4 @@
-package sandbox
+package nfqueue
 
 import (
 	"encoding/binary"
@@ -83,18 +83,11 @@ func (s *shaper) addTo(t *Throughput, now time.Time) {
 	}
 }
 
-// Throughput returns what the links of Throttle have carried. It is zero for other impairments.
-func (i *Impairment) Throughput() (t Throughput) {
-	i.network.mu.Lock()
-	defer i.network.mu.Unlock()
-	for _, s := range i.set.switches {
-		if q := s.queue; q != nil {
-			q.mu.Lock()
-			if q.shaper != nil {
-				q.shaper.addTo(&t, time.Now())
-			}
-			q.mu.Unlock()
-		}
+// AddThroughput adds nothing unless the queue throttles.
+func (q *Queue) AddThroughput(t *Throughput) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.shaper != nil {
+		q.shaper.addTo(t, time.Now())
 	}
-	return t
 }
