@@ -136,8 +136,8 @@ func TestMutantFailsOnHosts(t *testing.T) {
 	}
 }
 
-// TestHostsAreCleanWithinTheLease runs more trials with CHAOSCTL_HOST_TRIALS=20. A single trial shares the machine with other tests, where a
-// look at the hosts can take seconds. So it only shows that they heal long before the faults would end.
+// TestHostsAreCleanWithinTheLease runs more trials with CHAOSCTL_HOST_TRIALS=20. A single trial shares the machine with other tests.
+// So it only shows that they heal long before the faults would end.
 func TestHostsAreCleanWithinTheLease(t *testing.T) {
 	t.Parallel()
 	trials, limit := countFromEnv(t, "CHAOSCTL_HOST_TRIALS", 1), 10*time.Second
@@ -163,15 +163,23 @@ func TestHostsAreCleanWithinTheLease(t *testing.T) {
 				h.await("/usr/sbin/iptables -S | grep -q DROP")
 				restore := end(cmd, h.await("ps -eo stat= | grep -q ^T"))
 				ended := time.Now()
-				sshhosts.Await(t, limit, h.checkClean)
+				sshhosts.Await(t, time.Minute, func() error {
+					if slices.ContainsFunc(h.Hosts, (*sshhosts.Host).HasSession) {
+						return errors.New("a host has not healed")
+					}
+					return nil
+				})
 				slowest = max(slowest, time.Since(ended))
+				sshhosts.Await(t, 5*time.Second, h.checkClean) // the agents end
 				r := wait()
 				if restore(); name != "killed chaosctl" { // the service is not to blame
 					r.wantStatus(t, 3)
 					r.wantOneError(t, "host c", "chaosctl heal")
 				}
 			}
-			t.Logf("all hosts were clean after at most %v", slowest)
+			if t.Logf("all hosts were clean after at most %v", slowest); slowest > limit {
+				t.Errorf("that is more than %v", limit)
+			}
 		})
 	}
 }

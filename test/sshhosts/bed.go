@@ -261,6 +261,12 @@ func (h *Host) CheckClean() error {
 	return nil
 }
 
+// HasSession reports whether the host has a journal, which is removed after all else is healed. Unlike CheckClean, it takes no time.
+func (h *Host) HasSession() bool {
+	sessions, _ := os.ReadDir(fmt.Sprintf("/proc/%d/root/var/lib/chaosctl-host/sessions", h.pid))
+	return len(sessions) > 0
+}
+
 // Disconnect drops all packets between the host and the client, until the returned function is called.
 func (h *Host) Disconnect() (reconnect func()) {
 	client := h.bed.Client
