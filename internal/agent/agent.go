@@ -42,7 +42,7 @@ func renewalInterval(lease time.Duration) time.Duration  { return lease / 20 }
 func callerPatience(lease time.Duration) time.Duration   { return lease * 6 / 10 }
 func guardianPatience(lease time.Duration) time.Duration { return lease * 8 / 10 }
 
-// The arguments and results of an agent.
+// Command and the types beside it are the arguments and results of an agent.
 type (
 	Command   = procs.Command
 	ProcessID = procs.ID

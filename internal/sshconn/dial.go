@@ -139,7 +139,8 @@ func (o Options) configure(destination string) (*config, error) {
 		}
 	}
 	c.set("identityfile", o.Keys...)
-	return c, c.load(o.Config)
+	err = c.load(o.Config)
+	return c, err
 }
 
 func (c *config) connect(ctx context.Context, dial dialFunc) (*ssh.Client, error) {

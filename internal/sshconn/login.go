@@ -37,16 +37,16 @@ func (l *login) methods() []ssh.AuthMethod {
 	if l.password == "" {
 		return methods
 	}
-	password := func() (string, error) {
+	password := ssh.PasswordCallback(func() (string, error) {
 		l.sentPassword = true
 		return l.password, nil
-	}
-	return append(methods, ssh.PasswordCallback(password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
+	})
+	return append(methods, password, ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
 		if len(questions) != 1 {
 			return make([]string, len(questions)), nil
 		}
-		answer, err := password()
-		return []string{answer}, err
+		l.sentPassword = true
+		return []string{l.password}, nil
 	}))
 }
 

@@ -162,8 +162,7 @@ func (h *Host) boot(namespaces uintptr, script string, args ...string) {
 	b.check(<-result)
 	h.pid = cmd.Process.Pid
 	b.t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		<-result
+		_, _ = cmd.Process.Kill(), <-result // it ends by the signal
 	})
 }
 
