@@ -51,7 +51,7 @@ func (c crashLoop) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	}
 	w := history.FaultWindow{Restarted: true, Facts: map[string]int64{"pid": int64(n.Process.PID()), "signal": int64(syscall.SIGKILL)}}
 	if err := c.run(ctx, t, n, &w); err != nil {
-		if err = interrupted(&w, err); err != nil {
+		if err := interrupted(w, err); err != nil {
 			return nil, err
 		}
 	}

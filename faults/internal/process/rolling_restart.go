@@ -85,13 +85,13 @@ func (r rollout) run(ctx context.Context, t fault.Target, nodes []int, beforeSta
 		n := t.Node(number)
 		releaseRequests(ctx, t, shareAtSignal/steps)
 		if err := r.end(ctx, t, n, &w); err != nil {
-			return w, interrupted(&w, err)
+			return w, interrupted(w, err)
 		}
 		t.Pacer.Release(shareWhenDown / steps)
 		wait(ctx, r.down)
 		beforeStart(number)
 		if err := n.Start(ctx); err != nil {
-			return w, interrupted(&w, err)
+			return w, interrupted(w, err)
 		}
 		w.Facts["restarts"]++
 		next := t.Elapsed() + r.interval
@@ -106,7 +106,7 @@ func (r rollout) run(ctx context.Context, t fault.Target, nodes []int, beforeSta
 
 // interrupted returns nil if a fault has ended a node before an error. That cannot be undone, so the evidence must stay. The
 // campaign restarts the nodes that are down, and its checkers report a node that crashed or did not start.
-func interrupted(w *history.FaultWindow, err error) error {
+func interrupted(w history.FaultWindow, err error) error {
 	if _, isUnhealed := errors.AsType[*fault.UnhealedError](err); isUnhealed || len(w.Nodes) == 0 {
 		return err
 	}

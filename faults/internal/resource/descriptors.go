@@ -110,7 +110,7 @@ func (l *limiter) restore(ctx context.Context) error {
 			restored[pid] = true
 			return prlimit(pid, &unix.Rlimit{Cur: min(p.before.Cur, now.Max), Max: now.Max}, nil)
 		})
-		if err = errors.Join(err, context.Cause(ctx)); err != nil {
+		if err := errors.Join(err, context.Cause(ctx)); err != nil {
 			return err
 		}
 	}
