@@ -20,8 +20,9 @@ const (
 	ignoreOpen     defect = "ignore-open"      // opens its file for each commit, and ignores an error
 )
 
-func lifecycleDefects() []defect {
-	return []defect{loseAtStop, rewriteAtStart, forgetPeer, strictWatchdog, ignoreOpen}
+// faultDefects need a fault to show, so that only campaigns test them.
+func faultDefects() []defect {
+	return []defect{loseAtStop, rewriteAtStart, forgetPeer, strictWatchdog, ignoreOpen, quitsOnReset, quitsOn503, quitsOnLookup, quitsOnTimeout}
 }
 
 // breakLifecycle applies a defect to a store that is not in use yet.

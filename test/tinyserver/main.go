@@ -45,7 +45,6 @@ const (
 func defects() []defect {
 	return []defect{
 		ackBeforePeers, emptyAfterKill, ackInPartition, truncate, list20, neverAck, refuseChaos, dieAtStart,
-		quitsOnReset, quitsOn503, quitsOnLookup, quitsOnTimeout,
 	}
 }
 
@@ -55,7 +54,7 @@ func parseDefect(program string) (defect, error) {
 	if !found {
 		return "", nil
 	}
-	if all := append(defects(), lifecycleDefects()...); !slices.Contains(all, defect(suffix)) {
+	if all := append(defects(), faultDefects()...); !slices.Contains(all, defect(suffix)) {
 		return "", fmt.Errorf("program name selects the unknown defect %q: use one of %v", suffix, all)
 	}
 	return defect(suffix), nil
