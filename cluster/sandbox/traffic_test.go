@@ -1,6 +1,7 @@
 package sandbox_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"math"
@@ -109,7 +110,7 @@ func TestTrafficOfPorts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer stop(t.Context())
+			t.Cleanup(func() { stop(context.WithoutCancel(t.Context())) })
 		}
 		wantRelayed(t, n, true, relaying)
 		wantRelayed(t, n, false, skipping)

@@ -124,7 +124,7 @@ func (r *runner) keepEvidence(c Case, e evidence) error {
 		superfluous, r.failed[c.String()] = r.failed[c.String()].campaign.Dir, e
 	}
 	if superfluous == "" || r.stopReason != nil {
-		return nil
+		return nil //nolint:nilerr // the result has the reason
 	}
 	if err := os.RemoveAll(superfluous); err != nil {
 		return fmt.Errorf("remove a trial: %w", err)
