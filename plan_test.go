@@ -43,9 +43,9 @@ func TestPlanNamesMistakes(t *testing.T) {
 		change   func(*chaos.Registry)
 		campaign chaos.Campaign
 	}{
-		`two faults have the name "clock_skew"`: {change: func(r *chaos.Registry) { r.Faults = append(r.Faults, r.Faults[0]) }},
-		`two checkers have the name "host"`:     {change: func(r *chaos.Registry) { r.Checkers = append(r.Checkers, r.Checkers[0]) }},
-		"the registry has no lab":               {change: func(r *chaos.Registry) { r.Labs = nil }},
+		`two faults have the name "bandwidth"`: {change: func(r *chaos.Registry) { r.Faults = append(r.Faults, r.Faults[0]) }},
+		`two checkers have the name "host"`:    {change: func(r *chaos.Registry) { r.Checkers = append(r.Checkers, r.Checkers[0]) }},
+		"the registry has no lab":              {change: func(r *chaos.Registry) { r.Labs = nil }},
 		`no checker judges its family "sets"`: {change: func(r *chaos.Registry) {
 			r.Workloads = append(r.Workloads, load.Kind{Name: "add", Family: "sets", New: r.Workloads[0].New})
 		}},

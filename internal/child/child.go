@@ -35,7 +35,6 @@ type Child struct {
 	stdout  io.Reader
 	stderr  *cluster.Tail
 	ended   chan struct{}
-	cleanUp func() error // waits for the janitors; may be nil
 }
 
 type process interface {
@@ -69,13 +68,23 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 		return nil, err
 	}
 	if box, ok := c.process.(*sandbox.Child); ok && len(o.Janitors) > 0 { // before the task, so that there is nothing to remove yet
-		if c.cleanUp, err = startJanitor(o.Executable, box.PID(), o.Janitors); err != nil {
+		cleanUp, err := startJanitor(o.Executable, box.PID(), o.Janitors)
+		if err != nil {
 			return nil, errors.Join(err, box.Kill(), box.Wait())
 		}
+		c.process = &cleanedProcess{box, cleanUp}
 	}
 	go c.control(ctx, stdin, task, o)
 	return c, nil
 }
+
+// cleanedProcess has ended only once its janitors have.
+type cleanedProcess struct {
+	process
+	cleanUp func() error
+}
+
+func (p *cleanedProcess) Wait() error { return errors.Join(p.process.Wait(), p.cleanUp()) }
 
 // plainProcess is a child outside a sandbox.
 type plainProcess struct{ *exec.Cmd }
@@ -117,9 +126,7 @@ func Read[Event any](c *Child, handle func(Event)) error {
 	if err != nil {
 		err = errors.Join(err, c.process.Kill())
 	}
-	if err = errors.Join(err, c.process.Wait()); c.cleanUp != nil {
-		err = errors.Join(err, c.cleanUp())
-	}
+	err = errors.Join(err, c.process.Wait())
 	if lines := c.stderr.Lines(); err != nil && len(lines) > 0 {
 		return fmt.Errorf("%w: %s", err, strings.Join(lines, " | "))
 	}
