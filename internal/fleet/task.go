@@ -163,7 +163,7 @@ func (t *task) runShard(wanted context.Context) error {
 		return death
 	case wanted.Err() != nil || strings.HasPrefix(death.Error(), "signal: killed"): // from outside, like the death of the worker
 		t.isWithdrawn = true
-		return nil
+		return nil //nolint:nilerr // another worker continues
 	}
 	text, err := json.Marshal(event.Event{
 		Type: event.ShardDied, Time: time.Now(), Shard: t.shard.Index, Error: fmt.Sprintf("the shard died on %s: %v", t.worker.Name, death),

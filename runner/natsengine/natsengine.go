@@ -48,7 +48,7 @@ func serveEmbedded(ctx context.Context, t fleet.ServerTask, parent *child.Parent
 	if _, err := lock.TryLockContext(waiting, 10*time.Millisecond); err != nil {
 		return fmt.Errorf("lock %s: %w", t.Dir, err)
 	}
-	defer lock.Close()
+	defer lock.Close() //nolint:errcheck // the lock ends with the process
 	o := &server.Options{Host: "127.0.0.1", Port: t.Port, Authorization: t.Token, AuthTimeout: 10, JetStream: true, StoreDir: t.Dir}
 	if t.Port == 0 {
 		o.Port = server.RANDOM_PORT

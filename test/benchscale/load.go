@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -39,7 +40,7 @@ func (b bench) load() error {
 		if err := startAndAwait(cmd); err != nil {
 			return err
 		}
-		defer func() { _, _ = cmd.Process.Signal(syscall.SIGTERM), cmd.Wait() }()
+		defer func() { _, _ = cmd.Process.Signal(syscall.SIGTERM), cmd.Wait() }() //nolint:gocritic // all three run until the end
 	}
 	var at [3]usage
 	var seconds [3]float64
@@ -77,8 +78,10 @@ func freePort() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer listener.Close()
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
+	if err := listener.Close(); err != nil {
+		return 0, err
+	}
 	return strconv.Atoi(port)
 }
 
@@ -102,7 +105,11 @@ func startAndAwait(cmd *exec.Cmd) error {
 }
 
 func readUsage(pid, monitor int) (u usage, err error) {
-	response, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/varz", monitor))
+	request, err := http.NewRequestWithContext(context.Background(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/varz", monitor), http.NoBody)
+	if err != nil {
+		return u, err
+	}
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return u, err
 	}

@@ -124,7 +124,7 @@ func (b bench) start() error {
 	for range b.starts {
 		for i, name := range programs {
 			took, err := startShard(filepath.Join(b.bin, name), shard)
-			if err = errors.Join(err, os.RemoveAll(filepath.Join(b.dir, "shard"))); err != nil {
+			if err := errors.Join(err, os.RemoveAll(filepath.Join(b.dir, "shard"))); err != nil {
 				return err
 			}
 			times[i] = append(times[i], float64(took.Microseconds())/1000)
