@@ -29,7 +29,8 @@ func TestMain(m *testing.M) {
 func TestGeneralMixIsValid(t *testing.T) {
 	t.Parallel()
 	r := chaos.Builtin()
-	if _, err := r.Plan(t.Context(), chaos.Campaign{Faults: r.Mix}); err != nil {
+	r.Systems[0].Capabilities = append(r.Systems[0].Capabilities, system.ResolvesNames) // so that every schedule suits it
+	if _, err := r.Plan(t.Context(), chaos.Campaign{Faults: r.Mix, NextProgram: os.Args[0]}); err != nil {
 		t.Error(err)
 	}
 }

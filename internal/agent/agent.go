@@ -43,6 +43,8 @@ func callerPatience(lease time.Duration) time.Duration   { return lease * 6 / 10
 func guardianPatience(lease time.Duration) time.Duration { return lease * 8 / 10 }
 
 // Command and the types beside it are the arguments and results of an agent.
+//
+//nolint:revive // the types that they stand for have the comments
 type (
 	Command   = procs.Command
 	ProcessID = procs.ID

@@ -52,7 +52,7 @@ type Rack struct {
 // a power cut removes only what the kernel has not written, and they can do nothing else.
 func NewRack(ctx context.Context) (r *Rack, err error) {
 	if r = (&Rack{}); CheckSimulation(ctx) != nil {
-		return r, nil
+		return r, nil //nolint:nilerr // plain disks need no simulation
 	}
 	if r.server, err = startServer(); err != nil {
 		return nil, err

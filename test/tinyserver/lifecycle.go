@@ -39,7 +39,7 @@ func breakLifecycle(d defect, s *store) error {
 		}()
 	case rewriteAtStart:
 		rows, err := os.ReadFile(s.file.Name())
-		if err = errors.Join(err, s.file.Truncate(0)); err != nil {
+		if err := errors.Join(err, s.file.Truncate(0)); err != nil {
 			return err
 		}
 		<-time.After(200 * time.Millisecond) // as with much data

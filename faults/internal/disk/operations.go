@@ -150,7 +150,7 @@ func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 // fill takes the free space of the disks, unless the fault affects only some writes.
 func (f filtered) fill(nodes []int, facts map[string]int64) (fillers []io.Closer, err error) {
 	if f.disks == nil || f.rule.Errno != syscall.ENOSPC || f.rule.First > 1 || f.rule.Count > 0 {
-		return nil, nil
+		return nil, nil //nolint:nilerr // Errno is the error to inject
 	}
 	for _, node := range nodes {
 		filler, bytes, err := f.disks[node].Fill()

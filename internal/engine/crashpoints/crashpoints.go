@@ -69,7 +69,7 @@ func Serve(newPlan func(engine.Campaign) (*engine.Plan, error)) cluster.Program 
 			err = serve(ctx, t, plan, parent)
 		}
 		if err == nil || ctx.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // the parent knows that it has stopped the run
 		}
 		reason, ok := errors.AsType[*event.StopReason](err)
 		if !ok {
