@@ -122,6 +122,11 @@ func cases() map[string]struct {
 			h.Restarts[0].Ready, h.Restarts[0].Rejoined = history.Never, history.Never
 		}, want{timeline.Restart, 311 * ms}},
 		"corrupted": {func(h *history.History) { show(h, 300*ms, []int{1}, "b", "x") }, want{timeline.Reading, 300 * ms}},
+		"corruption_served": {func(h *history.History) {
+			kill(h)
+			h.FaultWindows[0].Disk, h.Expectations.Guarantees.DetectsCorruption = history.DiskCorrupt, true
+			show(h, 321*ms, []int{0}, "b", "x")
+		}, want{timeline.Reading, 321 * ms}},
 		"namespace_leak": {func(h *history.History) {
 			op := write(h, "other", "1", 1, 220*ms)
 			op.Namespace = "second"
