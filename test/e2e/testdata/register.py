@@ -3,6 +3,7 @@
 import json
 import sys
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 data, lock = {}, threading.Lock()
@@ -14,6 +15,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def handle_request(self):
         key, body = self.path.removeprefix("/keys").lstrip("/"), self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+        if self.command == "POST":
+            time.sleep(0.01)  # so that other clients change the value first, however the threads are scheduled
         with lock:
             status, text = self.apply(key, body)
         self.send_response(status)
