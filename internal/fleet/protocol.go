@@ -81,7 +81,7 @@ type membership struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// manifest is what a worker needs before it takes the first shard.
+// manifest describes a campaign and its files. A worker reads it before its first shard.
 type manifest struct {
 	Campaign   json.RawMessage `json:"campaign"`
 	Executable string          `json:"executable"`

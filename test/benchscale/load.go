@@ -16,7 +16,7 @@ import (
 	"syscall"
 )
 
-// usage is what a server has done since its start.
+// usage holds the counters of a server since its start.
 type usage struct {
 	Messages float64 `json:"in_msgs"`
 	Received float64 `json:"in_bytes"`

@@ -58,7 +58,7 @@ func childrenOf(parent int, name string) []int {
 func (w workspace) runWithKills(t *testing.T, cycles int, flags []string, meanwhile func(finished int)) {
 	t.Helper()
 	u := currentUser()
-	r := w.start(t, u, append([]string{"run", "--workers", "4", "--fault", "kill", "--max-recovery", "0", "--cycles", fmt.Sprint(cycles)}, flags...)...)
+	r := w.start(t, u, append([]string{"run", "--workers", "4", "--fault", "kill", "--cycles", fmt.Sprint(cycles)}, flags...)...)
 	resumed, killed, nextKill := 0, 0, time.Now()
 	for finished := 0; finished < cycles; {
 		await(t, "another cycle has its record", func() bool {

@@ -50,7 +50,7 @@ type activeRule struct {
 	recall   func() (drive.Hits, error) // takes it back; nil unless the drive has it
 }
 
-// isTotal reports whether the rule stands for a dead drive. That fails beside the filter, since nothing is left to count.
+// isTotal reports whether every operation fails. The drive and the filter then apply the rule at the same time, because no count matters.
 func (r Rule) isTotal() bool { return r.Errno == syscall.EIO && r.First <= 1 && r.Count == 0 }
 
 // Apply replaces the rule. The drive may be nil. The function remove ends the rule.
@@ -60,7 +60,7 @@ func (d *Filter) Apply(rule Rule, under Drive) (remove func() Hits) {
 	defer d.mu.Unlock()
 	d.rule = r
 	if under != nil {
-		r.quiet = time.AfterFunc(time.Hour, func() {
+		r.quiet = time.AfterFunc(time.Hour, func() { // handOver sets the time
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			d.handOver(r)
@@ -92,8 +92,8 @@ func (d *Filter) handOver(r *activeRule) {
 		r.quiet.Reset(wait)
 		return
 	}
-	rest := drive.Rule{Operation: drive.Write, First: r.First - r.hits.Seen, Errno: r.Errno, Delay: r.Delay}
-	if rest.First = max(rest.First, 1); r.Count > 0 {
+	rest := drive.Rule{Operation: drive.Write, First: max(r.First-r.hits.Seen, 1), Errno: r.Errno, Delay: r.Delay}
+	if r.Count > 0 {
 		rest.Count = r.Count - r.hits.Affected
 	}
 	switch {
@@ -114,7 +114,8 @@ func (r *activeRule) takeBack() {
 	}
 	hits, err := r.recall()
 	h := &r.hits
-	if h.OnDrive, h.Err, r.recall = h.OnDrive+hits.Affected, cmp.Or(h.Err, err), nil; r.isTotal() && h.OnData > 0 {
+	h.OnDrive, h.Err, r.recall = h.OnDrive+hits.Affected, cmp.Or(h.Err, err), nil
+	if r.isTotal() && h.OnData > 0 {
 		return // the filter has counted the operations that led to these requests
 	}
 	h.Seen, h.Affected, h.OnData = h.Seen+hits.Seen, h.Affected+hits.Affected, h.OnData+hits.Affected
@@ -133,13 +134,15 @@ func (d *Filter) decide(call seccomp.Call) (decision seccomp.Decision) {
 		d.logs.Synced(d.dir, path)
 	}
 	isData := !d.logs.Contains(d.dir, path)
-	if r := d.rule; r != nil && r.Operation == operation {
+	r := d.rule
+	applies := r != nil && r.Operation == operation
+	if applies {
 		decision = r.decide(call, isData)
 	}
 	if isData {
 		d.lastUse[operation] = time.Now().Add(decision.Delay)
 	}
-	if r := d.rule; r != nil && r.drive != nil && r.Operation == operation {
+	if applies && r.drive != nil {
 		d.handOver(r)
 	}
 	return decision

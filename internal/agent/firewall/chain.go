@@ -105,7 +105,7 @@ func (c Chain) dropped(listing string) (packets uint64) {
 	return packets
 }
 
-// Dropped returns the number of packets that a chain has dropped. It returns an error if somebody has removed the chain.
+// Dropped returns the number of packets that a chain has dropped. It returns an error if the chain no longer exists.
 func (f Firewall) Dropped(c Chain) (uint64, error) {
 	listing, err := f.list(c)
 	if err == nil && !strings.Contains(listing, "-j "+c.Name+"-") {

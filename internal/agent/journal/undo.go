@@ -26,7 +26,7 @@ type Undo struct {
 	Chain     *firewall.Chain `json:"chain,omitempty"`
 	Command   *procs.Command  `json:"command,omitempty"` // must exit with 0; it always runs detached
 	Timeout   time.Duration   `json:"timeout,omitempty"` // of the command; by default one minute
-	// Service is what the command starts, once the processes have ended. The command is left out if the service runs by then.
+	// The command starts Service after the processes have ended. It is skipped if the service already runs.
 	Service *procs.Service `json:"service,omitempty"`
 	// Once is for a command that fails if there is nothing to take back. Its entry is dropped after the first attempt.
 	Once bool `json:"once,omitempty"`

@@ -33,8 +33,8 @@ func (e Effect) hasPort(port int) bool {
 	return len(e.Ports) == 0 || slices.ContainsFunc(e.Ports, func(r lab.PortRange) bool { return r.First <= port && port <= r.Last })
 }
 
-// nobody owns the sockets of processes that belong to no node.
-const nobody = -1
+// noNode marks a socket whose process belongs to no node.
+const noNode = -1
 
 // maxSockets bounds the memory for the owners of sockets.
 const maxSockets = 200_000
@@ -130,7 +130,7 @@ func (f *Filter) lookUp() {
 		for _, p := range waiting {
 			socket, _ := p.ends()
 			if _, isOwned := found[socket]; !isOwned {
-				f.owners[socket] = nobody
+				f.owners[socket] = noNode
 			}
 			f.decide(p, f.owners[socket])
 		}

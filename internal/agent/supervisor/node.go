@@ -41,7 +41,7 @@ type Node struct {
 	run run
 }
 
-// run is what the caller has given for the latest start.
+// run holds the arguments of the latest start.
 type run struct {
 	cmd       *exec.Cmd
 	output    io.Writer
