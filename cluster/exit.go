@@ -35,6 +35,10 @@ func explains(sent []syscall.Signal, status syscall.WaitStatus) bool {
 	if status.Signaled() {
 		return slices.Contains(sent, status.Signal())
 	}
+	crashes := []syscall.Signal{syscall.SIGILL, syscall.SIGABRT, syscall.SIGBUS, syscall.SIGFPE, syscall.SIGSEGV}
+	if ofChild := syscall.Signal(status.ExitStatus() - 128); slices.Contains(crashes, ofChild) { // as a shell script reports it
+		return slices.Contains(sent, ofChild)
+	}
 	return slices.ContainsFunc(sent, func(s syscall.Signal) bool { return s != syscall.SIGKILL })
 }
 

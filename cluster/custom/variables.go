@@ -170,9 +170,7 @@ func (v variables) suggestVariable(unknown string) string {
 func fieldsOf[T any]() (names []string) {
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[T]()) {
 		if field.IsExported() {
-			if field.IsExported() {
-				names = append(names, "."+field.Name)
-			}
+			names = append(names, "."+field.Name)
 		}
 	}
 	return names

@@ -22,7 +22,7 @@ import (
 // Shared holds the disks and filters that several faults of one cycle use, and knows what was done with them. The zero value is
 // ready for use.
 type Shared struct {
-	rack    *simdisk.Rack
+	pool    *simdisk.Pool
 	disks   map[int]*Disk       // by node
 	filters map[int]*DiskFilter // by node
 }
@@ -59,13 +59,13 @@ func CheckSimulatedDisks(ctx context.Context) error { return simdisk.CheckSimula
 // Disks gives each wanted node a disk of its own, and returns the disks by node. That needs root, loop devices, mkfs.ext4,
 // lab.LocalFiles, and DiskProgram among the Programs of the Kind. Without simulated drives, the disks have no write cache.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
-	if s.Shared.rack == nil {
-		rack, err := simdisk.NewRack(ctx)
+	if s.Shared.pool == nil {
+		pool, err := simdisk.NewPool(ctx)
 		if err != nil {
 			return nil, err
 		}
-		s.Shared.rack, s.Shared.disks = rack, map[int]*Disk{}
-		s.Cleanup(func(context.Context) error { rack.Close(); return nil })
+		s.Shared.pool, s.Shared.disks = pool, map[int]*Disk{}
+		s.Cleanup(func(context.Context) error { pool.Close(); return nil })
 	}
 	created := make([]*simdisk.Disk, len(s.Nodes))
 	group, limited := errgroup.WithContext(ctx)
@@ -73,7 +73,7 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 		if s.Shared.disks[i] == nil && wanted(i) {
 			group.Go(func() (err error) {
 				if err = os.MkdirAll(node.Dir, 0o755); err == nil {
-					created[i], err = s.Shared.rack.Create(limited, node.Dir)
+					created[i], err = s.Shared.pool.Create(limited, node.Dir)
 				}
 				return err
 			})

@@ -97,11 +97,15 @@ type LostError struct {
 }
 
 func (e *LostError) Error() string {
-	heal := "chaosctl heal"
-	if e.Host != "localhost" { // which needs no SSH
-		heal += " --hosts " + e.Host
+	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and %s confirms that", e.Host, e.Reason, e.Lease, HealCommand(e.Host))
+}
+
+// HealCommand returns the command that heals a host by hand.
+func HealCommand(host string) string {
+	if host == "localhost" { // which needs no SSH
+		return "chaosctl heal"
 	}
-	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and %s confirms that", e.Host, e.Reason, e.Lease, heal)
+	return "chaosctl heal --hosts " + host
 }
 
 var errClosed = errors.New("the session is closed")

@@ -105,6 +105,6 @@ func (n *node) restore(ctx context.Context) error {
 	}
 	return &fault.UnhealedError{
 		Fault: "stop", Nodes: []int{n.config.Index}, Err: err,
-		Remedy: fmt.Sprintf("start it on %s yourself, or correct the cause and run chaosctl heal; its command is %q", n.agent.Name, n.Node.Start),
+		Remedy: fmt.Sprintf("start it on %s yourself, or correct the cause and run %s; its command is %q", n.agent.Name, agent.HealCommand(n.agent.Name), n.Node.Start),
 	}
 }

@@ -80,10 +80,13 @@ type attachedLab struct {
 
 	lost     chan struct{}
 	watchers sync.WaitGroup
+
+	mu     sync.Mutex                     // guards latest
+	latest map[string]continuedImpairment // by effect
 }
 
 func newLab(service *attach.Service, agents []*agent.Agent) *attachedLab {
-	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{})}
+	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{}), latest: map[string]continuedImpairment{}}
 	lose := sync.OnceFunc(func() { close(l.lost) })
 	for _, a := range agents {
 		l.watchers.Go(func() {

@@ -72,7 +72,26 @@ func (n network) impair(ctx context.Context, e agent.Effect) (lab.Impairment, er
 	if err != nil {
 		return nil, errors.Join(err, active.Heal(context.WithoutCancel(ctx)))
 	}
-	return active, nil
+	return l.continueCount(ctx, fmt.Sprint(e), active), nil
+}
+
+// continuedImpairment also counts the packets of earlier impairments with the same effect, as lab.Impairment requires.
+type continuedImpairment struct {
+	impairments
+	earlier uint64
+}
+
+func (c continuedImpairment) Packets(ctx context.Context) (uint64, error) {
+	packets, err := c.impairments.Packets(ctx)
+	return c.earlier + packets, err
+}
+
+func (l *attachedLab) continueCount(ctx context.Context, effect string, active impairments) lab.Impairment {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	earlier, _ := l.latest[effect].Packets(ctx) // it is healed, so it knows them
+	l.latest[effect] = continuedImpairment{active, earlier}
+	return l.latest[effect]
 }
 
 // locate finds the sockets on which the nodes listen, and returns the IP addresses of their described addresses by node.

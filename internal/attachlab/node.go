@@ -22,7 +22,7 @@ const (
 	// stopTimeout is how long a node may take to end in good order, as systemd allows by default.
 	stopTimeout = 90 * time.Second
 	// startTimeout covers the end of the former processes and the command.
-	startTimeout = 2 * time.Minute
+	startTimeout = 3 * time.Minute
 )
 
 // node implements lab.Node and lab.Guarded.

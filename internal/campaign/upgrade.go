@@ -30,7 +30,7 @@ func (q Request) withUpgradeLoad(r engine.Registry, c engine.Campaign, service s
 	isUpgrade := func(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.System, system.NextProgram) }
 	texts := slices.Clone(c.Faults)
 	for i, text := range texts {
-		s, err := schedule.Parse(fault.WithRoles(r.Faults, service.Roles), text)
+		s, err := schedule.Parse(fault.WithPorts(fault.WithRoles(r.Faults, service.Roles), service.NamedPorts), text)
 		if err != nil || !slices.ContainsFunc(s.Faults(), isUpgrade) {
 			continue
 		}

@@ -3,12 +3,15 @@
 package cgroup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/moby/sys/mountinfo"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,7 +41,11 @@ func Of(process string, c Controller) (Group, error) {
 	if err != nil {
 		return Group{}, err
 	}
-	mounts, err := os.ReadFile(process + "/mountinfo")
+	table, err := os.ReadFile(process + "/mountinfo")
+	if err != nil {
+		return Group{}, err
+	}
+	mounts, err := mountinfo.GetMountsFromReader(bytes.NewReader(table), mountinfo.FSTypeFilter("cgroup", "cgroup2"))
 	if err != nil {
 		return Group{}, err
 	}
@@ -52,14 +59,12 @@ func Of(process string, c Controller) (Group, error) {
 			path = fields[2]
 		}
 	}
-	for _, line := range slices.Backward(strings.Split(string(mounts), "\n")) { // later mounts hide earlier ones
-		before, after, _ := strings.Cut(line, " - ")
-		place, kind := strings.Fields(before), strings.Fields(after) // see proc_pid_mountinfo(5)
-		if len(place) < 5 || len(kind) < 3 || isV2 && kind[0] != "cgroup2" || !isV2 && (kind[0] != "cgroup" || !hasWord(kind[2], c)) {
+	for _, m := range slices.Backward(mounts) { // later mounts hide earlier ones
+		if isV2 != (m.FSType == "cgroup2") || !isV2 && !hasWord(m.VFSOptions, c) {
 			continue
 		}
-		if below, err := filepath.Rel(place[3], path); err == nil && filepath.IsLocal(below) {
-			return Group{Dir: filepath.Join(place[4], below), IsV2: isV2, mount: place[4]}, nil
+		if below, err := filepath.Rel(m.Root, path); err == nil && filepath.IsLocal(below) {
+			return Group{Dir: filepath.Join(m.Mountpoint, below), IsV2: isV2, mount: m.Mountpoint}, nil
 		}
 	}
 	return Group{}, fmt.Errorf("no cgroup file system has the %s controller", c)

@@ -98,9 +98,9 @@ type poolSource struct {
 	plan *Plan
 	pool Pool
 
-	mu       sync.Mutex       // guards the fields below
-	finished map[cycleID]bool //
-	position int              // of the next cycle, among those of all schedules
+	mu       sync.Mutex // guards the fields below
+	finished map[cycleID]bool
+	position int // of the next cycle, among those of all schedules
 	shards   int
 }
 

@@ -193,7 +193,7 @@ func (c *Coordinator) close(wasOpen bool) error {
 	return c.local.close()
 }
 
-// update changes the state of the campaign, and tells everybody.
+// update changes the state of the campaign, and broadcasts it.
 func (c *Coordinator) update(change func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

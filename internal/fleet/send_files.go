@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/textfile"
+
 	"chaosctl/internal/engine"
 )
 
@@ -80,7 +82,7 @@ func listFiles(p *engine.Plan, executable string) ([]file, error) {
 	return files, nil
 }
 
-// list adds the entries of a folder. It leaves out campaigns, and hidden entries that no description names, such as .git and .ssh.
+// list adds the entries of a folder. It leaves out campaigns, and private keys and hidden entries that no description names.
 func (f *file) list(dir, prefix, descriptions string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -96,7 +98,7 @@ func (f *file) list(dir, prefix, descriptions string) error {
 		if err != nil {
 			return err
 		}
-		if header == nil {
+		if header == nil || header.Typeflag == tar.TypeReg && textfile.HasPrivateKey(path) && !isNamed(e.Name(), descriptions) {
 			continue
 		}
 		f.entries, f.Size = append(f.entries, entry{header, path}), f.Size+header.Size

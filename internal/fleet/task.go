@@ -141,7 +141,7 @@ func (t *task) runShard(wanted context.Context) error {
 		return err
 	}
 	t.store.broadcast(t.store.subject("live"), t.report(nil))
-	options := child.Options{Program: engine.ShardProgram, Sandboxed: true, Stop: wanted.Done(), Heal: &t.heal}
+	options := child.Options{Program: engine.ShardProgram, Sandboxed: true, Stop: wanted.Done(), Heal: &t.heal, Janitors: t.shard.Janitors}
 	shard, err := t.start(t.alive, options, t.job.Shard.with(map[string]any{
 		"campaign": t.campaignSettings(), "dir": t.shard.Dir, "first": t.shard.First, "until": t.shard.Until, "paths": t.paths,
 	}))

@@ -148,7 +148,7 @@ func (w *worker) follow(ctx context.Context, a announcement) {
 	w.serving.Go(s.serve)
 }
 
-// update changes the state of the worker, and tells everybody.
+// update changes the state of the worker, and broadcasts it.
 func (w *worker) update(change func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -1,18 +1,20 @@
 package hostlab
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/textfile"
 
 	"chaosctl/internal/agent/filetree"
 )
@@ -108,13 +110,7 @@ func listFiles(folder, part string) (files []string, err error) {
 }
 
 func isUnreadableOrKey(path string) bool {
-	file, err := os.Open(path)
-	if err != nil {
-		return true
-	}
-	defer file.Close()
-	start, _ := io.ReadAll(io.LimitReader(file, 64))
-	return bytes.HasPrefix(start, []byte("-----BEGIN OPENSSH PRIVATE KEY"))
+	return unix.Access(path, unix.R_OK) != nil || textfile.HasPrivateKey(path)
 }
 
 // addFile follows links. The copy belongs to root, and the node may run as another user, so all may read it.

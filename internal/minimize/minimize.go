@@ -91,7 +91,7 @@ func (t *Trial) count(r metrics.Record, check string) {
 	}
 }
 
-// failedCheck returns the wanted check if it has failed the cycle, or else "". Without a wish, it returns the one that says most
+// failedCheck returns the wanted check if it has failed the cycle, or else "". If wanted is empty, it returns the one that says most
 // about the cause.
 func failedCheck(r metrics.Record, wanted string) string {
 	failed := slices.DeleteFunc(slices.Clone(r.Findings), func(f metrics.Finding) bool {

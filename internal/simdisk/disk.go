@@ -26,7 +26,7 @@ var ErrPlain = errors.New("it needs a simulated disk, and so root and " + FUSEDe
 // Disk is mounted on a directory until Close. It is safe for concurrent use.
 type Disk struct {
 	dir    string
-	rack   *Rack
+	pool   *Pool
 	memory *os.File      // of a plain disk
 	drive  atomic.Uint64 // of a simulated one; each mount has a new drive
 
@@ -35,14 +35,14 @@ type Disk struct {
 }
 
 // IsSimulated reports whether the disk has a simulated drive.
-func (d *Disk) IsSimulated() bool { return d.rack.server != nil }
+func (d *Disk) IsSimulated() bool { return d.pool.server != nil }
 
 func (d *Disk) call(request drive.Request) (drive.Response, error) {
 	if !d.IsSimulated() {
 		return drive.Response{}, ErrPlain
 	}
 	request.Drive = d.drive.Load()
-	return d.rack.server.call(request)
+	return d.pool.server.call(request)
 }
 
 // mount attaches a file to a new loop device, of which the kernel has cached nothing, and mounts it.
@@ -133,7 +133,7 @@ func (d *Disk) Restore() error {
 
 // Load mounts the disk again, with other contents.
 func (d *Disk) Load(contents drive.Blocks) error {
-	return d.replaceDrive(drive.Request{Verb: drive.Create, Layout: d.rack.layout, Blocks: contents})
+	return d.replaceDrive(drive.Request{Verb: drive.Create, Layout: d.pool.layout, Blocks: contents})
 }
 
 func (d *Disk) replaceDrive(request drive.Request) error {
@@ -143,7 +143,7 @@ func (d *Disk) replaceDrive(request drive.Request) error {
 	if err != nil {
 		return err
 	}
-	file, err := d.rack.server.open(created.ID)
+	file, err := d.pool.server.open(created.ID)
 	if err != nil {
 		return err
 	}

@@ -78,10 +78,10 @@ func newDisk(t testing.TB, isSimulated bool) (*simdisk.Disk, string) {
 		ctx = programs.With(ctx, simdisk.Program().Name)
 		must(t, simdisk.CheckSimulation(ctx))
 	}
-	rack, err := simdisk.NewRack(ctx)
+	pool, err := simdisk.NewPool(ctx)
 	must(t, err)
-	t.Cleanup(rack.Close)
-	disk, err := rack.Create(ctx, dir)
+	t.Cleanup(pool.Close)
+	disk, err := pool.Create(ctx, dir)
 	must(t, err)
 	t.Cleanup(func() { must(t, disk.Close()) })
 	return disk, dir

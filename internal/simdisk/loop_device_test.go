@@ -16,7 +16,7 @@ func TestDiskWithoutDeviceFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &Disk{dir: t.TempDir(), rack: &Rack{}, memory: memory}
+	d := &Disk{dir: t.TempDir(), pool: &Pool{}, memory: memory}
 	defer d.Close()
 	devices := t.TempDir()
 	device, err := attach(int(memory.Fd()), devices)

@@ -3,6 +3,7 @@ package check
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -40,14 +41,19 @@ func hasRefused(h *history.History, node int) bool {
 func wrongValuesServed(n *index.Namespace) metrics.Finding {
 	gating := n.Expectations.Guarantees.DetectsCorruption
 	keys, nodes := map[int32]struct{}{}, map[int]struct{}{}
-	for _, o := range readsAfterStart(n.History) {
-		if o.Began < n.CorruptedAt(o.Node) {
-			continue
+	judge := func(node int, at time.Duration, value int32) {
+		if at >= n.CorruptedAt(node) && kindOf(n, value) != possibleRow && !n.Values[value].NotFound {
+			keys[n.Values[value].Key], nodes[node] = struct{}{}, struct{}{}
 		}
+	}
+	for _, o := range readsAfterStart(n.History) {
 		for _, value := range n.Rows(o) {
-			if kindOf(n, value) != possibleRow && !n.Values[value].NotFound {
-				keys[n.Values[value].Key], nodes[o.Node] = struct{}{}, struct{}{}
-			}
+			judge(o.Node, o.Began, value)
+		}
+	}
+	for i := range n.Operations { // the other checkers do not see the answers of a node that ends later
+		if op := &n.Operations[i]; op.Kind == history.Read && op.Outcome == history.OK && op.Hash != "" {
+			judge(op.Node, op.Invoked, n.ValueNumber(op.Key, op.Hash))
 		}
 	}
 	if len(keys) > 0 {
@@ -55,6 +61,13 @@ func wrongValuesServed(n *index.Namespace) metrics.Finding {
 			nodeNames(slices.Sorted(maps.Keys(nodes))), len(keys))
 	}
 	return pass(gating)
+}
+
+// needsCopies reports whether missing copies can explain a finding. They cannot explain the behavior of a process, which the
+// checkers without a family judge, or a loss on the intact disk of a node.
+func needsCopies(c Checker, f metrics.Finding) bool {
+	isLoss := f.Verdict == metrics.Fail && c.Guarantee != "" && c.Name != crashDurabilityChecker().Name
+	return c.Family != "" && (isLoss || f.Verdict == metrics.Inconclusive)
 }
 
 // lostAllCopies replaces a finding that needs a copy of each write. If the nodes have refused their files as promised, that is a result.

@@ -37,22 +37,36 @@ func TestDamagedFilesExcuseOnlyTheirNode(t *testing.T) {
 	staysBehind := func(h *history.History) { lose(h, history.AtSettleB, []int{0}, key(2)) }
 	othersLose := func(h *history.History) { lose(h, history.AtFinal, all, key(2)) }
 	otherExits := func(h *history.History) { h.Exits = append(h.Exits, history.Exit{Node: 1, At: 600 * ms}) }
+	otherStaysDown := func(h *history.History) {
+		h.Restarts = append(h.Restarts, history.Restart{Node: 1, Started: 600 * ms, Ready: history.Never, Rejoined: history.Never})
+	}
+	answersClient := func(hash string) func(*history.History) {
+		return func(h *history.History) {
+			read := acked(len(h.Operations), 0, 410*ms)
+			read.Kind, read.Key, read.Hash, read.Probe = history.Read, key(1), hash, true
+			h.Operations = append(h.Operations, read)
+		}
+	}
+	exitsLater := func(h *history.History) { h.Exits = append(h.Exits, history.Exit{At: 600 * ms}) }
 	oneCopy := func(h *history.History) { h.Expectations.Quorum = 1 }
 	for name, test := range map[string]struct {
 		changes changes
 		want    metrics.Verdict
 	}{
-		"it repairs itself":                       {nil, metrics.Pass},
-		"it refuses to start":                     {changes{refuseToStart}, metrics.Pass},
-		"it refuses reads":                        {changes{func(h *history.History) { unread(h, history.AtFinal, 0) }}, metrics.Pass},
-		"it serves a wrong value":                 {changes{serveWrongValue(0)}, metrics.Fail},
-		"it serves without a write":               {changes{staysBehind}, metrics.Fail},
-		"a wrong value without the promise":       {changes{promiseNoDetection, serveWrongValue(0), staysBehind}, metrics.Pass},
-		"the damage spreads without the promise":  {changes{promiseNoDetection, serveWrongValue(1)}, metrics.Fail},
-		"the others lose a write":                 {changes{refuseToStart, othersLose}, metrics.Fail},
-		"another node exits":                      {changes{refuseToStart, otherExits}, metrics.Fail},
-		"it refuses, and had the only copy":       {changes{oneCopy, refuseToStart, othersLose}, metrics.Pass},
-		"it had the only copy, without a promise": {changes{oneCopy, promiseNoDetection, othersLose}, metrics.Inconclusive},
+		"it repairs itself":                                {nil, metrics.Pass},
+		"it refuses to start":                              {changes{refuseToStart}, metrics.Pass},
+		"it refuses reads":                                 {changes{func(h *history.History) { unread(h, history.AtFinal, 0) }}, metrics.Pass},
+		"it serves a wrong value":                          {changes{serveWrongValue(0)}, metrics.Fail},
+		"it serves without a write":                        {changes{staysBehind}, metrics.Fail},
+		"a wrong value without the promise":                {changes{promiseNoDetection, serveWrongValue(0), staysBehind}, metrics.Pass},
+		"the damage spreads without the promise":           {changes{promiseNoDetection, serveWrongValue(1)}, metrics.Fail},
+		"the others lose a write":                          {changes{refuseToStart, othersLose}, metrics.Fail},
+		"another node exits":                               {changes{refuseToStart, otherExits}, metrics.Fail},
+		"no copy is left, and another node does not start": {changes{oneCopy, refuseToStart, otherStaysDown}, metrics.Fail},
+		"it answers a client wrongly, and exits later":     {changes{answersClient("damaged"), exitsLater}, metrics.Fail},
+		"it answers a client rightly, and exits later":     {changes{answersClient(acked(1, 0, 0).Hash), exitsLater}, metrics.Pass},
+		"it refuses, and had the only copy":                {changes{oneCopy, refuseToStart, othersLose}, metrics.Pass},
+		"it had the only copy, without a promise":          {changes{oneCopy, promiseNoDetection, othersLose}, metrics.Inconclusive},
 	} {
 		h := damaged()
 		for _, change := range test.changes {

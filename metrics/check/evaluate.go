@@ -77,9 +77,7 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 	case c.Name == corruptionServedCheck:
 		f = c.Check(e.whole)
 	case builtin >= 0:
-		f = c.Check(e.cycle)
-		needsCopies := c.Guarantee != "" && f.Verdict != metrics.Pass || c.Family != "" && f.Verdict == metrics.Inconclusive
-		if needsCopies && e.cycle.HasLostAllCopies() {
+		if f = c.Check(e.cycle); needsCopies(c, f) && e.cycle.HasLostAllCopies() {
 			f = lostAllCopies(e.cycle.History)
 		}
 	default:

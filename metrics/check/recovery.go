@@ -56,7 +56,7 @@ func recoveryTime(x *Cycle) metrics.Finding {
 	beforeReturn := x.Operations // the time of a failover does not include the restart
 	if x.Expectations.HasProbes() {
 		beforeReturn = slices.DeleteFunc(slices.Clone(x.Operations), func(op history.Operation) bool { return x.IsRecoveryProbe(&op) })
-		for _, r := range append(refusals(x.History), respiteRefusals(x.History)...) {
+		for _, r := range append(refusals(x.History), intervalRefusals(x.History)...) {
 			measure(r.what, r.took)
 		}
 	}

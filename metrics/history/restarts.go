@@ -26,15 +26,15 @@ func (h *History) RestartsWithoutKill(node int) []Restart {
 	return slices.DeleteFunc(slices.Clone(h.Restarts), func(r Restart) bool { return r.Node != node })
 }
 
-// Respite is a time within a fault at which all nodes that it has restarted were running.
-type Respite struct {
+// RestartInterval is a time within a fault at which all nodes that it has restarted were running.
+type RestartInterval struct {
 	After    Restart
 	From, To time.Duration
 }
 
-// Respites returns the times between the restart of one node by a fault, and its signal to another one.
-func (h *History) Respites() []Respite {
-	var respites []Respite
+// RestartIntervals returns the times between the restart of one node by a fault, and its signal to another one or its end.
+func (h *History) RestartIntervals() []RestartInterval {
+	var intervals []RestartInterval
 	for _, w := range h.FaultWindows {
 		var last *Restart
 		for i, r := range h.Restarts {
@@ -42,10 +42,17 @@ func (h *History) Respites() []Respite {
 				continue
 			}
 			if last != nil && last.Node != r.Node && last.Ready != Never {
-				respites = append(respites, Respite{After: *last, From: last.Ready, To: r.Signaled})
+				intervals = append(intervals, RestartInterval{After: *last, From: last.Ready, To: r.Signaled})
 			}
 			last = &h.Restarts[i]
 		}
+		if last == nil || last.Ready == Never {
+			continue
+		}
+		endsAgain := func(e Exit) bool { return e.Node == last.Node && e.At >= last.Started && e.At <= w.HealStarted }
+		if !slices.ContainsFunc(h.Exits, endsAgain) {
+			intervals = append(intervals, RestartInterval{After: *last, From: last.Ready, To: w.HealStarted})
+		}
 	}
-	return respites
+	return intervals
 }

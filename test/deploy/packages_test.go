@@ -93,6 +93,9 @@ func TestPackages(t *testing.T) {
 			}
 		}
 	})
+	t.Run("reproducible", func(t *testing.T) {
+		runQuietly(t, "cmp", filepath.Join(current, "SHA256SUMS"), filepath.Join(dist("1.10.0", "tar.gz deb rpm"), "SHA256SUMS"))
+	})
 	t.Run("archive", func(t *testing.T) {
 		root := publicFolder(t)
 		runQuietly(t, "tar", "-xzf", filepath.Join(current, "chaosctl_1.10.0_linux_"+runtime.GOARCH+".tar.gz"), "-C", root, "--strip-components=1")

@@ -26,21 +26,27 @@ func TestKillAtAnyMoment(t *testing.T) {
 	moments := rand.New(rand.NewPCG(seed, seed))
 	for _, u := range users() {
 		t.Run(u.String(), func(t *testing.T) {
-			rules, faults := hostRules(t), faultNames(t, u)
+			rules, faults := hostRules(t), append(faultNames(t, u), "upgrade")
+			if u == currentUser() { // who can read the description
+				faults = append(faults, "dns_error")
+			}
 			for trial := range max(kills, len(faults)) {
 				w := newWorkspace(t, u)
 				fault := faults[trial%len(faults)]
 				if trial >= max(len(faults), kills/2) {
 					fault = busyDiskFault(u, trial)
 				}
-				r := w.start(t, u, "run", "--schedule", fault, "--cycles", "1000", "--parallel", "2")
+				needs := map[string][]string{
+					"upgrade": {"--bin-next", program("ai-memory")}, "dns_error": {"--system", absolute(t, "testdata/named_peers.yaml"), "--set", "program=" + program("tinyserver")},
+				}[fault]
+				r := w.start(t, u, append([]string{"run", "--schedule", fault, "--cycles", "1000", "--parallel", "2"}, needs...)...)
 				moment := time.Duration(moments.Int64N(int64(1500 * time.Millisecond)))
 				time.Sleep(moment)
-				inside, disks := namespaces(ownProcesses()), disksInUse(ownProcesses())
+				inside, disks, groups := namespaces(ownProcesses()), disksInUse(ownProcesses()), cgroupsOfNodes(w.dir)
 				r.signal(t, syscall.SIGKILL)
 				r.wait(t)
 				left := awaitNoResidue(func() []string {
-					return slices.Concat(residue(t, w.dir), entries(t, w.tmp), namespacesInUse(inside), disks.left())
+					return slices.Concat(residue(t, w.dir), entries(t, w.tmp), namespacesInUse(inside), disks.left(), findCgroups(groups))
 				})
 				if len(left) > 0 {
 					t.Errorf("trial %d, %s, killed after %v: left %q", trial, fault, moment, left)

@@ -89,15 +89,7 @@ func TestKillLeavesNoCgroup(t *testing.T) {
 	}
 	r.signal(t, syscall.SIGKILL)
 	r.wait(t)
-	left := awaitNoResidue(func() (left []string) {
-		_ = filepath.WalkDir("/sys/fs/cgroup", func(path string, _ os.DirEntry, _ error) error { // others may vanish meanwhile
-			if slices.Contains(groups, filepath.Base(path)) {
-				left = append(left, path)
-			}
-			return nil
-		})
-		return left
-	})
+	left := awaitNoResidue(func() []string { return findCgroups(groups) })
 	if len(left) > 0 {
 		t.Errorf("left %q", left)
 	}
@@ -116,4 +108,14 @@ func cgroupsOfNodes(dir string) (names []string) {
 		}
 	}
 	return names
+}
+
+func findCgroups(names []string) (found []string) {
+	_ = filepath.WalkDir("/sys/fs/cgroup", func(path string, _ os.DirEntry, _ error) error { // others may vanish meanwhile
+		if slices.Contains(names, filepath.Base(path)) {
+			found = append(found, path)
+		}
+		return nil
+	})
+	return found
 }

@@ -67,7 +67,14 @@ type corrupt struct {
 }
 
 // DisksLost implements fault.DiskLoser. The fault alone is never refused: nodes that refuse their files lose nothing silently.
-func (corrupt) DisksLost(quorum int) int { return min(1, quorum-1) }
+// With several nodes, no further disk may be lost at the same time.
+func (c corrupt) DisksLost(quorum int) int {
+	const manyNodes = 63
+	if c.isPeer {
+		return min(1, quorum-1)
+	}
+	return min(c.nodes.Size(manyNodes), quorum-1)
+}
 
 func (c corrupt) choose(t fault.Target) ([]int, error) {
 	if !c.isPeer {
@@ -87,22 +94,27 @@ func (c corrupt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 	if err != nil {
 		return nil, err
 	}
+	files := map[int][]string{}
+	for _, node := range w.Nodes { // before any damage, because the evidence holds for all nodes or for none
+		if files[node], err = dataFiles(t.Dirs[node], c.pattern); err != nil {
+			return nil, &fault.UnhealedError{Nodes: w.Nodes, Err: fmt.Errorf("list the files of the killed node: %w", err)}
+		}
+		if len(files[node]) == 0 {
+			w.Effective, w.Reason = false, fmt.Sprintf("node %d has no data in a file that matches %s", node, c.pattern)
+			return t.Active(w, nil), nil
+		}
+	}
 	w.Disk = history.DiskCorrupt
 	for _, node := range w.Nodes {
-		damaged, err := c.damage(t.Dirs[node], t.Rand, w.Facts)
-		if err != nil {
+		if err := c.damage(t.Dirs[node], files[node], t.Rand, w.Facts); err != nil {
 			return nil, &fault.UnhealedError{Nodes: w.Nodes, Err: fmt.Errorf("damage the files of the killed node: %w", err)}
-		}
-		if !damaged {
-			w.Effective, w.Disk, w.Reason = false, history.DiskIntact, fmt.Sprintf("node %d has no data in a file that matches %s", node, c.pattern)
 		}
 	}
 	return t.Active(w, nil), nil
 }
 
 // damage adds each damaged file to the facts, with the offset of its first damage.
-func (c corrupt) damage(dir string, random *rand.Rand, facts map[string]int64) (damaged bool, err error) {
-	files, err := dataFiles(dir, c.pattern)
+func (c corrupt) damage(dir string, files []string, random *rand.Rand, facts map[string]int64) (err error) {
 	for i := 0; i < c.count && len(files) > 0 && err == nil; {
 		k := random.IntN(len(files))
 		var offset int64
@@ -110,13 +122,13 @@ func (c corrupt) damage(dir string, random *rand.Rand, facts map[string]int64) (
 			files = slices.Delete(files, k, k+1)
 			continue
 		}
-		i, damaged = i+1, true
+		i++
 		facts["damages"]++
 		if name := "offset_in:" + lastBytes(files[k], maxFileName); len(facts) < maxFileFacts {
 			facts[name] = min(offset, cmp.Or(facts[name], offset))
 		}
 	}
-	return damaged, err
+	return err
 }
 
 // Limits of the facts that name files.

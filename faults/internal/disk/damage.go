@@ -23,7 +23,7 @@ const (
 
 const blockSize = 4096
 
-// dataFiles returns the paths in a directory of the regular files that match a pattern and are not empty, sorted.
+// dataFiles returns the paths in a directory of the regular files that match a pattern and have a byte that is not zero, sorted.
 func dataFiles(dir, pattern string) ([]string, error) {
 	var logs diskcalls.TextLogs
 	var paths, textLogs []string
@@ -47,7 +47,8 @@ func dataFiles(dir, pattern string) ([]string, error) {
 		}
 		return nil
 	})
-	if len(paths) == 0 { // then the data only looks like a log
+	isBlank := func(path string) bool { return hasOnlyZeros(filepath.Join(dir, path)) }
+	if paths = slices.DeleteFunc(paths, isBlank); len(paths) == 0 { // then the data only looks like a log
 		paths = textLogs
 	}
 	if pattern == recentFiles {
@@ -56,6 +57,21 @@ func dataFiles(dir, pattern string) ([]string, error) {
 	}
 	slices.Sort(paths)
 	return paths, err
+}
+
+// hasOnlyZeros is also true for a file that cannot be read.
+func hasOnlyZeros(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return true
+	}
+	defer file.Close()
+	for buffer := make([]byte, 16*blockSize); ; {
+		n, err := file.Read(buffer)
+		if hasData := bytes.Count(buffer[:n], []byte{0}) < n; hasData || err != nil {
+			return !hasData
+		}
+	}
 }
 
 // damageFile damages a file at a random byte that is not zero, since databases reserve much space that they have not used yet. It

@@ -24,7 +24,7 @@ func writeFiles(t *testing.T, files map[string]string) (dir string) {
 }
 
 func TestPatternsSelectFiles(t *testing.T) {
-	dir := writeFiles(t, map[string]string{"wal/1.wal": "x", "snap/db": "x", "empty.wal": "", "server.log": "started\n"})
+	dir := writeFiles(t, map[string]string{"wal/1.wal": "x", "snap/db": "x", "empty.wal": "", "reserved.wal": "\x00\x00", "server.log": "started\n"})
 	for pattern, want := range map[string][]string{
 		recentFiles: {"snap/db", "wal/1.wal"}, "*.wal": {"wal/1.wal"}, "snap/*": {"snap/db"}, "*.log": {"server.log"}, "other": nil,
 	} {

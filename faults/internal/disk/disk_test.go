@@ -40,3 +40,12 @@ func TestHitsInTextLogsAreNoEffect(t *testing.T) {
 		}
 	}
 }
+
+func TestCorruptFileCountsItsDisks(t *testing.T) {
+	for node, want := range map[string]int{"any": 1, "peer": 1, "0+1": 2, "all": 2} {
+		f, err := fault.Parse([]fault.Kind{Corrupt()}, "corrupt_file(node="+node+")")
+		if err != nil || f.DisksLost(3) != want {
+			t.Errorf("%s: %d of three copies are lost, want %d; %v", node, f.DisksLost(3), want, err)
+		}
+	}
+}

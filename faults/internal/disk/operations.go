@@ -59,7 +59,7 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name: name, Summary: summary,
-			Params: slices.Concat([]fault.Param{victimsParam("any", "the node whose disk is affected")}, params, []fault.Param{
+			Params: slices.Concat([]fault.Param{targetNodesParam("any", "the node whose disk is affected")}, params, []fault.Param{
 				{Name: "nth", Default: "1", Range: numbers, Help: "the first operation that is affected, counted from the start of the fault"},
 				{Name: "count", Default: "all", Range: "all, or " + numbers, Help: "how many operations are affected"},
 				fault.DurationParam("for", "500ms", "how long the fault lasts"),
@@ -70,7 +70,7 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 		},
 		Programs: []cluster.Program{fault.FilterProgram(), fault.DiskProgram()},
 		New: func(p *fault.Params) fault.Injector {
-			f := filtered{victims: readVictims(p), rule: read(p)}
+			f := filtered{targetNodes: readTargetNodes(p), rule: read(p)}
 			f.rule.First = p.Number("nth", 1, maxOperations)
 			if p.Text("count") != "all" {
 				f.rule.Count = p.Number("count", 1, maxOperations)
@@ -81,7 +81,7 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 }
 
 type filtered struct {
-	victims
+	targetNodes
 	rule fault.DiskRule
 
 	// Once prepared:

@@ -16,7 +16,7 @@ var errNotPrepared = errors.New("it was not prepared before the nodes started")
 // PowerCut kills nodes and removes all data that they had not synced. SIGKILL alone removes nothing, because the kernel still
 // writes the data.
 func PowerCut() fault.Kind {
-	node := victimsParam("primary", "the node that loses power; all lose it at the same time")
+	node := targetNodesParam("primary", "the node that loses power; all lose it at the same time")
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name:    "power_cut",
@@ -36,13 +36,13 @@ func PowerCut() fault.Kind {
 		Programs: []cluster.Program{fault.DiskProgram()},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("torn")
-			return powerCut{readVictims(p), p.Bool("torn"), nil}
+			return powerCut{readTargetNodes(p), p.Bool("torn"), nil}
 		},
 	}
 }
 
 type powerCut struct {
-	victims
+	targetNodes
 	torn  bool
 	disks []*fault.Disk // by node, once prepared
 }

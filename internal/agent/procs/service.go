@@ -65,7 +65,7 @@ func (s Service) readPIDFile() ([]int, error) {
 		return nil, errors.Unwrap(err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > 1<<20 {
-		return nil, errors.New("it is no small file")
+		return nil, errors.New("it is not a small regular file")
 	}
 	text, err := os.ReadFile(s.PIDFile)
 	if err != nil {
@@ -149,7 +149,7 @@ func parsePIDs(text string) (pids []int, _ error) {
 
 // Limits of Revive.
 const (
-	shutdownTimeout = 30 * time.Second
+	shutdownTimeout = 90 * time.Second // as systemd allows by default
 	appearTimeout   = 10 * time.Second // after the command has succeeded
 	findInterval    = 20 * time.Millisecond
 	// foregroundAfter is how long a command that goes on must have had processes. They are then more than its own steps.

@@ -127,6 +127,7 @@ func (env Env) crashPoints(c *cli.Context) error {
 	} else if signal != nil {
 		err = interrupted(signal)
 	}
+	report.System = plan.Service.Name
 	switch {
 	case report.Total == 0:
 		return err
@@ -135,7 +136,6 @@ func (env Env) crashPoints(c *cli.Context) error {
 	case !task.IsRepeat:
 		err = errors.Join(err, outputError(report.Store()))
 	}
-	report.System = plan.Service.Name
 	if c.String(flagOutput) == formatJSON {
 		return errors.Join(err, outputError(printJSON(env.Stdout, report)), verdictFailure(report.Verdict))
 	}

@@ -32,7 +32,7 @@ func sshFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: flagSSHKey, Usage: "log in to hosts with the private key in `FILE`; repeat the flag for more keys"},
 		&cli.StringFlag{Name: flagKnownHosts, DefaultText: "~/.ssh/known_hosts", Usage: "accept only the host keys in `FILE`"},
 		&cli.DurationFlag{Name: flagLease, Value: agent.DefaultLease, Usage: "let a host heal its faults within `DURATION` after it last heard from chaosctl"},
-		&cli.StringFlag{Name: flagHostDir, Value: agent.DefaultDir, Usage: "keep programs, journals and the data of nodes in `FOLDER` on each host"},
+		&cli.StringFlag{Name: flagHostDir, Value: agent.DefaultDir, Usage: "keep programs, journals and the data of nodes in `HOST_FOLDER` on each host"},
 	}
 }
 

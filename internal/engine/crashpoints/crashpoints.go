@@ -38,7 +38,7 @@ type Task struct {
 
 // Run checks the points of a task in a sandbox. It passes each to a function, with the number of all.
 func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(p Point, total int)) (Report, error) {
-	report := Report{System: t.Campaign.System, Seed: t.Campaign.Seed.String(), Dir: t.Dir, Points: []Point{}}
+	report := Report{Seed: t.Campaign.Seed.String(), Dir: t.Dir, Points: []Point{}}
 	running, err := child.Start(ctx, child.Options{Executable: executable, Program: program, Sandboxed: true, Stop: stop}, t)
 	if err != nil {
 		return report, err
@@ -90,12 +90,12 @@ func serve(ctx context.Context, t Task, plan *engine.Plan, parent *child.Parent)
 	if err := errors.Join(simdisk.CheckSimulation(ctx), os.MkdirAll(dir, 0o755)); err != nil {
 		return err
 	}
-	rack, err := simdisk.NewRack(ctx)
+	pool, err := simdisk.NewPool(ctx)
 	if err != nil {
 		return err
 	}
-	defer rack.Close()
-	disk, err := rack.Create(ctx, dir)
+	defer pool.Close()
+	disk, err := pool.Create(ctx, dir)
 	if err != nil {
 		return err
 	}

@@ -7,11 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
 
+	"chaosctl/internal/bounded"
 	"chaosctl/internal/engine/cycle"
 	"chaosctl/internal/simdisk/drive"
 	"chaosctl/metrics/history"
@@ -86,7 +86,7 @@ func readRecording(dir string) (r cycle.Recording, err error) {
 	var stored storedRecording
 	packed, err := gzip.NewReader(file)
 	if err == nil {
-		err = gob.NewDecoder(io.LimitReader(packed, maxRecording)).Decode(&stored)
+		err = gob.NewDecoder(&bounded.Reader{In: packed, What: "the recording", Limit: maxRecording}).Decode(&stored)
 	}
 	if err == nil {
 		_, r.History, err = history.Decode(bytes.NewReader(stored.History))

@@ -2,29 +2,29 @@ package disk
 
 import "chaosctl/faults/fault"
 
-// victims is the parameter node of a fault that can also hit all nodes.
-type victims struct {
+// targetNodes is the parameter node of a fault that can also hit all nodes.
+type targetNodes struct {
 	all  bool
 	node fault.NodeChoice
 }
 
-func victimsParam(value, help string) fault.Param {
+func targetNodesParam(value, help string) fault.Param {
 	node := fault.NodeParam("node", value, help)
 	node.Range = "all, " + node.Range
 	return node
 }
 
-func readVictims(p *fault.Params) victims {
+func readTargetNodes(p *fault.Params) targetNodes {
 	if p.Text("node") == "all" {
-		return victims{all: true}
+		return targetNodes{all: true}
 	}
-	return victims{node: p.Node("node")}
+	return targetNodes{node: p.Node("node")}
 }
 
-func (v victims) canBe(node int) bool { return v.all || v.node.CanBe(node) }
+func (v targetNodes) canBe(node int) bool { return v.all || v.node.CanBe(node) }
 
 // choose returns at least one node, or an error.
-func (v victims) choose(t fault.Target) ([]int, error) {
+func (v targetNodes) choose(t fault.Target) ([]int, error) {
 	if !v.all {
 		n, err := v.node.Select(t)
 		return []int{n.Number}, err

@@ -24,12 +24,12 @@ const (
 
 // servingIn calls a function for each node that must accept changes between two steps of a rolling restart. With a leader, all
 // nodes count as one.
-func servingIn(h *history.History, do func(r history.Respite, node int)) {
+func servingIn(h *history.History, do func(r history.RestartInterval, node int)) {
 	writers := fixedWriters(h)
 	if len(writers) == 0 {
 		writers = []int{anyNode}
 	}
-	for _, r := range h.Respites() {
+	for _, r := range h.RestartIntervals() {
 		if !h.MustServe(h.DownAt(r.From)) || meetsOtherFault(h, r) {
 			continue
 		}
@@ -39,7 +39,7 @@ func servingIn(h *history.History, do func(r history.Respite, node int)) {
 	}
 }
 
-func meetsOtherFault(h *history.History, r history.Respite) bool {
+func meetsOtherFault(h *history.History, r history.RestartInterval) bool {
 	for _, w := range h.FaultWindows {
 		if !w.Restarted && w.InjectStarted != history.Never && w.InjectStarted <= r.To && (!w.IsHealed() || w.Healed >= r.From) {
 			return true
@@ -48,10 +48,10 @@ func meetsOtherFault(h *history.History, r history.Respite) bool {
 	return false
 }
 
-// respiteRefusals returns for how long changes failed after each step of a rolling restart.
-func respiteRefusals(h *history.History) []refusal {
+// intervalRefusals returns for how long changes failed after each step of a rolling restart.
+func intervalRefusals(h *history.History) []refusal {
 	var found []refusal
-	servingIn(h, func(r history.Respite, node int) {
+	servingIn(h, func(r history.RestartInterval, node int) {
 		what := fmt.Sprintf("the next acknowledgement of %s after the restart of %s", nameOf(node), history.NodeName(r.After.Node))
 		found = append(found, refusal{what, refusedFor(h, node, r.From, r.To)})
 	})
@@ -65,10 +65,10 @@ func nameOf(node int) string {
 	return history.NodeName(node)
 }
 
-// refusedKind looks for writes or deletes that a node refused throughout a respite, while it served the other kind. That happens
+// refusedKind looks for writes or deletes that a node refused throughout an interval, while it served the other kind. That happens
 // if two versions of a program do not understand each other. It returns the refused operations, and a reason.
 func refusedKind(h *history.History) (refused []*history.Operation, reason string) {
-	servingIn(h, func(r history.Respite, node int) {
+	servingIn(h, func(r history.RestartInterval, node int) {
 		acks, failed := answersIn(h, r, node)
 		for kind, other := range map[history.OpKind]history.OpKind{history.Write: history.Delete, history.Delete: history.Write} {
 			if len(acks[kind]) > 0 || len(failed[kind]) < minRefusals || mayBeSlowness(failed[kind], acks[other], len(failed[other])) {
@@ -106,8 +106,8 @@ func latencies(operations []*history.Operation) []time.Duration {
 	return times
 }
 
-// answersIn returns the changes that a node answered in a respite, from its first acknowledgement on.
-func answersIn(h *history.History, r history.Respite, node int) (acks, failed map[history.OpKind][]*history.Operation) {
+// answersIn returns the changes that a node answered in an interval, from its first acknowledgement on.
+func answersIn(h *history.History, r history.RestartInterval, node int) (acks, failed map[history.OpKind][]*history.Operation) {
 	var changes []*history.Operation
 	firstAck := history.Unbounded
 	for i := range h.Operations {

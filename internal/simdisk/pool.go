@@ -41,17 +41,17 @@ func CheckSimulation(ctx context.Context) error {
 	return nil
 }
 
-// Rack creates disks. It is safe for concurrent use.
-type Rack struct {
+// Pool creates disks. It is safe for concurrent use.
+type Pool struct {
 	server *server // nil for plain disks
 	layout drive.Layout
 	empty  drive.Blocks
 }
 
-// NewRack returns a rack of simulated drives. If CheckSimulation fails, its disks are plain memory instead. They have no cache, so
+// NewPool returns a pool of simulated drives. If CheckSimulation fails, its disks are plain memory instead. They have no cache, so
 // a power cut removes only what the kernel has not written, and they can do nothing else.
-func NewRack(ctx context.Context) (r *Rack, err error) {
-	if r = (&Rack{}); CheckSimulation(ctx) != nil {
+func NewPool(ctx context.Context) (r *Pool, err error) {
+	if r = (&Pool{}); CheckSimulation(ctx) != nil {
 		return r, nil //nolint:nilerr // plain disks need no simulation
 	}
 	if r.server, err = startServer(); err != nil {
@@ -65,8 +65,8 @@ func NewRack(ctx context.Context) (r *Rack, err error) {
 }
 
 // Create mounts an empty disk on a directory.
-func (r *Rack) Create(ctx context.Context, dir string) (d *Disk, err error) {
-	d = &Disk{dir: dir, rack: r}
+func (r *Pool) Create(ctx context.Context, dir string) (d *Disk, err error) {
+	d = &Disk{dir: dir, pool: r}
 	if r.server != nil {
 		err = d.Load(r.empty)
 	} else if d.memory, err = format(ctx); err == nil {
@@ -85,7 +85,7 @@ func (r *Rack) Create(ctx context.Context, dir string) (d *Disk, err error) {
 }
 
 // Close ends the drives. Close their disks first.
-func (r *Rack) Close() {
+func (r *Pool) Close() {
 	if r.server != nil {
 		r.server.close()
 	}
