@@ -97,13 +97,39 @@ func TestSystemsOnHosts(t *testing.T) {
 	for name, args := range map[string][]string{
 		"ai-memory":   append(slices.Clone(common), "--seed-loss", "--hosts", "a,sudoer@b,c"),
 		"etcd":        append(slices.Clone(common), "--system", "etcd"),
-		"doctor":      {"doctor"},
 		"shared host": {"run", "--cycles", "1", "--fault", "partition(nodes=0) then drop_acks then clock_skew", "--hosts", "a,a,b"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			newHosts(t).run(args...).wantStatus(t, 0)
 		})
+	}
+}
+
+// TestDoctorOnHosts wants each fault either proven, or refused because the lab lacks a capability.
+func TestDoctorOnHosts(t *testing.T) {
+	t.Parallel()
+	r := newHosts(t).run("doctor", "--output", "json")
+	r.wantStatus(t, 3)
+	var faults []struct {
+		Fault, Detail string
+		Supported     bool
+	}
+	if err := json.Unmarshal([]byte(r.stdout), &faults); err != nil {
+		t.Fatal(err)
+	}
+	refused := strings.Fields("corrupt_file cpu_pressure disk_error disk_full dns_error file_limit lose_disk memory_limit power_cut revert_disk slow_disk")
+	for _, f := range faults {
+		want := "injected and healed"
+		if slices.Contains(refused, f.Fault) {
+			want = "the lab hosts cannot"
+		}
+		if !strings.HasPrefix(f.Detail, want) || f.Supported == slices.Contains(refused, f.Fault) {
+			t.Errorf("%+v, want %q", f, want)
+		}
+	}
+	if proven := len(faults) - len(refused); proven < 23 {
+		t.Errorf("%d faults are proven, want 23", proven)
 	}
 }
 
