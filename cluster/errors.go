@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"chaosctl/internal/bounded"
 )
 
 // Errors of nodes.
@@ -15,19 +17,9 @@ var (
 	ErrClosed     = errors.New("the cluster is closed")
 )
 
-// LimitError reports that an answer or an output is too large. Await does not ask again after it.
-type LimitError struct {
-	What  string
-	Limit int
-	Unit  string // of Limit, such as "keys"; if it is empty, Limit is in bytes and a multiple of 1 MiB
-}
-
-func (e *LimitError) Error() string {
-	if e.Unit != "" {
-		return fmt.Sprintf("%s has more than the limit of %d %s", e.What, e.Limit, e.Unit)
-	}
-	return fmt.Sprintf("%s is longer than the limit of %d MiB", e.What, e.Limit>>20)
-}
+// LimitError reports that an answer or an output is too large. Await does not ask again after it, and a read that returns it ends the
+// campaign. What names the input. Unit is that of Limit, such as "keys"; without it, Limit is in bytes and a multiple of 1 MiB.
+type LimitError = bounded.LimitError
 
 // ExitedError reports that a node ended before it was ready.
 type ExitedError struct {

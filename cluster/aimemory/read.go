@@ -2,7 +2,6 @@ package aimemory
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,12 +10,12 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/bounded"
 )
 
 const (
-	pageSize    = 200       // the largest page that the server returns
-	maxPages    = 1000      // a longer list is taken for an endless one
-	maxPageSize = 256 << 20 // in bytes
+	pageSize = 200  // the largest page that the server returns
+	maxPages = 1000 // a longer list is taken for an endless one
 )
 
 // page is one page of the list.
@@ -81,6 +80,7 @@ func (a *Adapter) readPages(
 ) ([]cluster.Row, error) {
 	rows := []cluster.Row{}
 	earlier := make(map[string]bool) // ids on earlier pages; duplicates on one page are kept
+	var size bounded.List
 	for *pages < maxPages {
 		page, err := a.readPage(ctx, n, namespace, withFields, *pages*pageSize)
 		if err != nil {
@@ -93,6 +93,9 @@ func (a *Adapter) readPages(
 		}
 		for _, r := range page {
 			earlier[r.ID] = true
+			if err := size.Add(rowSize(r), 1); err != nil {
+				return nil, err
+			}
 		}
 		rows = append(rows, page...)
 		*pages++
@@ -100,7 +103,16 @@ func (a *Adapter) readPages(
 			return rows, nil
 		}
 	}
-	return nil, fmt.Errorf("the list does not end after %d pages", maxPages)
+	return nil, &cluster.LimitError{What: "the list", Limit: maxPages, Unit: "pages"}
+}
+
+// rowSize counts what is kept of a memory, which is a small part of its text.
+func rowSize(r cluster.Row) int {
+	size := len(r.ID) + len(r.Key) + len(r.Value)
+	for _, value := range r.Fields {
+		size += len(value)
+	}
+	return size
 }
 
 func (a *Adapter) readPage(
@@ -120,7 +132,7 @@ func (a *Adapter) readPage(
 
 func decodePage(text []byte, namespace string, withFields bool) ([]cluster.Row, error) {
 	var p page
-	if err := json.Unmarshal(text, &p); err != nil {
+	if err := bounded.DecodeJSON(text, &p); err != nil {
 		return nil, err
 	}
 	if p.Memories == nil {
@@ -160,11 +172,11 @@ func (a *Adapter) get(ctx context.Context, url string, answer any) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, answer)
+	return bounded.DecodeJSON(text, answer)
 }
 
 func (a *Adapter) getText(ctx context.Context, url string) ([]byte, error) {
-	response, err := a.client.Do(ctx, httpclient.Request{Method: http.MethodGet, URL: url, MaxAnswer: maxPageSize + 1, IsRead: true})
+	response, err := a.client.Do(ctx, httpclient.Request{Method: http.MethodGet, URL: url, MaxAnswer: bounded.MaxPage + 1, IsRead: true})
 	switch {
 	case response.Code == 0:
 		return nil, err
@@ -172,10 +184,8 @@ func (a *Adapter) getText(ctx context.Context, url string) ([]byte, error) {
 		return nil, &statusError{response.Code, httpclient.Message(response.Body)}
 	case err != nil:
 		return nil, err
-	case len(response.Body) > maxPageSize:
-		return nil, fmt.Errorf("it is longer than %d bytes", maxPageSize)
 	}
-	return response.Body, nil
+	return response.Body, bounded.CheckSize(response.Body, bounded.MaxPage)
 }
 
 func (m memory) validate() error {

@@ -132,7 +132,7 @@ func TestReadAllEndsWithAnEndlessList(t *testing.T) {
 		}
 		fmt.Fprintf(w, `{"memories":[%s]}`, page.String())
 	})
-	if _, err := newAdapter(t, 0).ReadAll(t.Context(), node, "ns"); err == nil {
-		t.Error("no error for an endless list")
+	if _, err := newAdapter(t, 0).ReadAll(t.Context(), node, "ns"); !strings.Contains(fmt.Sprint(err), "limit of 1000 pages") {
+		t.Errorf("error %v for an endless list", err)
 	}
 }

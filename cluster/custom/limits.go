@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"chaosctl/cluster"
-
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -22,50 +20,14 @@ const (
 	maxSteps    = 1 << 20 // of a template: each text, value and round of a loop
 )
 
-// Limits of what services and commands answer.
-const (
-	maxAnswer  = 4 << 20
-	maxPage    = 64 << 20  // of read_all
-	maxPageSum = 128 << 20 // of all its pages
-	maxResults = 1 << 20   // of a jq program
-	maxKeys    = 1 << 20   // on all pages
-	// maxValues bounds the keys and values of a JSON answer, which take up to fifty times the memory of their text.
-	maxValues = 1 << 22
-	maxLevels = 10_000 // of a JSON answer, as in encoding/json
-)
+// maxResults bounds the results of a jq program.
+const maxResults = 1 << 20
 
 // A jq program gets jqTime, and jqTimePerMiB more for each MiB of the answer.
 const (
 	jqTime       = 3 * time.Second
 	jqTimePerMiB = time.Second
 )
-
-// checkJSON refuses an answer with too many or too deeply nested values, before it is decoded.
-func checkJSON(text string) error {
-	values, level, inString := 0, 0, false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '"':
-			inString = !inString
-		case inString:
-			if c == '\\' {
-				i++
-			}
-		case c == '[', c == '{':
-			values, level = values+1, level+1
-		case c == ']', c == '}':
-			level--
-		case c == ',', c == ':':
-			values++
-		}
-		if level > maxLevels {
-			return &cluster.LimitError{What: "the answer", Limit: maxLevels, Unit: "levels"}
-		} else if values > maxValues {
-			return &cluster.LimitError{What: "the answer", Limit: maxValues, Unit: "keys and values"}
-		}
-	}
-	return nil
-}
 
 // checkShape refuses a file with too many or too deeply nested values.
 func checkShape(tokens token.Tokens) error {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 
 	"github.com/itchyny/gojq"
 )
@@ -49,7 +50,7 @@ type answer struct {
 
 // find returns what a jq program finds in an answer, one value for each output.
 func find(text string, a answer) ([]any, error) {
-	if err := checkJSON(a.text); err != nil {
+	if err := bounded.CheckJSON(a.text); err != nil {
 		return nil, err
 	}
 	var value any

@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/bounded"
 )
 
 // maxPages bounds the pages of a list. A longer one is taken for an endless one.
@@ -24,7 +25,7 @@ const largeList = 4 << 20
 func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix string) (rows []cluster.Row, pages int, err error) {
 	o, v := a.service.ReadAll, a.service.variables(n)
 	earlier := map[string]bool{} // keys on earlier pages
-	size, hasTurn := 0, false
+	size, hasTurn := bounded.List{}, false
 	defer func() {
 		if hasTurn {
 			<-a.largeList
@@ -36,10 +37,10 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		if err != nil {
 			return nil, v.Page, err
 		}
-		if size += len(answer.text); size > maxPageSum {
-			return nil, v.Page, &cluster.LimitError{What: "the sum of the pages", Limit: maxPageSum}
+		if err := size.Add(len(answer.text), 0); err != nil {
+			return nil, v.Page, err
 		}
-		if size > largeList && !hasTurn {
+		if size.Bytes > largeList && !hasTurn {
 			select {
 			case a.largeList <- struct{}{}:
 				hasTurn = true
@@ -54,8 +55,8 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		if err != nil {
 			return nil, v.Page, err
 		}
-		if len(rows)+len(page) > maxKeys {
-			return nil, v.Page, &cluster.LimitError{What: "the list", Limit: maxKeys, Unit: "keys"}
+		if err := size.Add(0, len(page)); err != nil {
+			return nil, v.Page, err
 		}
 		for _, r := range page {
 			if earlier[r.ID] && (a.service.Attach == nil || strings.HasPrefix(r.ID, prefix)) { // the owner's clients move other keys

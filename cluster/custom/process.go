@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 // command returns a command without a folder and an environment. Mistakes are in its Err.
@@ -85,14 +86,14 @@ func checkInterpreter(path string) error {
 func capture(ctx context.Context, cmd *exec.Cmd, limit int, run cluster.RunFunc) (answer, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stdout, stderr := &output{limit: limit, end: cancel}, &output{limit: maxAnswer, end: cancel}
+	stdout, stderr := &output{limit: limit, end: cancel}, &output{limit: bounded.MaxAnswer, end: cancel}
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	if cmd.Err != nil {
 		return answer{unseen: true}, cmd.Err
 	}
 	err := run(ctx, cmd)
 	if ctx.Err() != nil {
-		if stdout.pieces = nil; stdout.size > maxAnswer {
+		if stdout.pieces = nil; stdout.size > bounded.MaxAnswer {
 			runtime.GC() // a shard collects rarely, and the command is repeated
 		}
 		return answer{stderr: stderr.String(), unseen: cmd.Process == nil}, context.Cause(ctx)

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/bounded"
 )
 
 const contentType = "Content-Type"
@@ -21,9 +21,9 @@ func (a *adapter) send(ctx context.Context, o *Operation, v variables, sent func
 		ctx, cancel = withLimit(ctx, o.Timeout)
 		defer cancel()
 	}
-	limit := maxAnswer
+	limit := bounded.MaxAnswer
 	if o == a.service.ReadAll {
-		limit = maxPage
+		limit = bounded.MaxPage
 	}
 	if o.Command != "" {
 		cmd := a.service.command(o.Command, v)
@@ -59,8 +59,8 @@ func (a *adapter) send(ctx context.Context, o *Operation, v variables, sent func
 	})
 	if got.Code >= http.StatusMultipleChoices { // the status suffices
 		err = nil
-	} else if len(got.Body) > limit {
-		return answer{code: got.Code}, &cluster.LimitError{What: "the answer", Limit: limit}
+	} else if err := bounded.CheckSize(got.Body, limit); err != nil {
+		return answer{code: got.Code}, err
 	}
 	return answer{code: got.Code, text: string(got.Body), unseen: got.Unseen}, err
 }

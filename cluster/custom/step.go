@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 // step is an operation whose command runs where a node runs. A text alone is its request or its command.
@@ -36,7 +37,7 @@ func (a *adapter) step(ctx context.Context, s *step, v variables, run cluster.Ru
 	if s.Command == "" {
 		return a.clientStep(ctx, s, v)
 	}
-	return s.judge(capture(ctx, a.service.nodeCommand(s.Command, v), maxAnswer, run))
+	return s.judge(capture(ctx, a.service.nodeCommand(s.Command, v), bounded.MaxAnswer, run))
 }
 
 // clientStep is step, but a command runs where the clients run.

@@ -16,6 +16,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/bounded"
 )
 
 const (
@@ -27,7 +28,6 @@ const (
 	electionMS  = "500"
 
 	readyInterval = 10 * time.Millisecond
-	maxAnswer     = 256 << 20
 )
 
 // Options are the settings of an Adapter.
@@ -75,7 +75,7 @@ func url(address, port string) string { return "http://" + net.JoinHostPort(addr
 func (a *Adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	a.CloseIdle() // connections to an earlier process of the node
 	return cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
-		answer, err := a.client.Do(ctx, httpclient.Request{Method: http.MethodGet, URL: url(n.Address(), clientPort) + "/health", MaxAnswer: maxAnswer})
+		answer, err := a.client.Do(ctx, httpclient.Request{Method: http.MethodGet, URL: url(n.Address(), clientPort) + "/health", MaxAnswer: bounded.MaxAnswer})
 		if err != nil {
 			return fmt.Errorf("check health: %w", err)
 		}

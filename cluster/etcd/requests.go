@@ -1,14 +1,17 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/bounded"
 )
 
 // pair is a key with its value. JSON has both in base64.
@@ -98,12 +101,16 @@ func (a *Adapter) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace s
 	prefix := fullKey(namespace, "")
 	var answer rangeAnswer
 	_, err := a.ask(ctx, n, rangePath, rangeRequest{[]byte(prefix), append([]byte(namespace), separator+1), true}, &answer)
-	if err != nil {
+	if err = cmp.Or(err, new(bounded.List).Add(0, len(answer.KVs))); err != nil {
 		return cluster.NodeContents{}, fmt.Errorf("read node %d: %w", n.Index, err)
 	}
 	contents := cluster.NodeContents{Pages: 1, Rows: []cluster.Row{}}
 	for _, kv := range answer.KVs {
-		contents.Rows = append(contents.Rows, cluster.Row{Key: string(kv.Key[len(prefix):]), ID: string(kv.Key), Value: string(kv.Value)})
+		key, isInRange := strings.CutPrefix(string(kv.Key), prefix)
+		if !isInRange {
+			return cluster.NodeContents{}, fmt.Errorf("read node %d: the key %.100q does not begin with %q", n.Index, kv.Key, prefix)
+		}
+		contents.Rows = append(contents.Rows, cluster.Row{Key: key, ID: string(kv.Key), Value: string(kv.Value)})
 	}
 	return contents, nil
 }
@@ -141,12 +148,21 @@ func (a *Adapter) send(ctx context.Context, n cluster.NodeConfig, path string, r
 	if err != nil {
 		return httpclient.Answer{Unseen: true}, err
 	}
-	answer, err := a.client.Do(ctx, httpclient.Request{Method: http.MethodPost, URL: url(n.Address(), clientPort) + path, Body: body, Sent: sent, MaxAnswer: maxAnswer, IsRead: path == rangePath})
+	limit := bounded.MaxAnswer
+	if r, isRange := request.(rangeRequest); isRange && r.End != nil {
+		limit = bounded.MaxPage
+	}
+	answer, err := a.client.Do(ctx, httpclient.Request{
+		Method: http.MethodPost, URL: url(n.Address(), clientPort) + path, Body: body, Sent: sent, MaxAnswer: int64(limit) + 1, IsRead: path == rangePath,
+	})
 	switch {
 	case err != nil:
 		return answer, err
 	case answer.Code != http.StatusOK:
 		return answer, fmt.Errorf("status %d: %s", answer.Code, httpclient.Message(answer.Body))
+	}
+	if err := cmp.Or(bounded.CheckSize(answer.Body, limit), bounded.CheckJSON(answer.Body)); err != nil {
+		return answer, err
 	}
 	if err := json.Unmarshal(answer.Body, into); err != nil {
 		return answer, errors.Join(errors.New("the answer is no valid JSON"), err)

@@ -12,6 +12,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"chaosctl/internal/bounded"
 )
 
 // connectTimeout bounds one attempt to connect, which takes microseconds on a working host.
@@ -143,7 +145,7 @@ func (c *conn) readHeader(request *http.Request) (*http.Response, error) {
 	for {
 		response, err := http.ReadResponse(c.reader, request)
 		if err != nil && c.limited.N == 0 {
-			return nil, fmt.Errorf("the header of the answer is longer than the limit of %d MiB", maxHeader>>20)
+			return nil, &bounded.LimitError{What: "the header of the answer", Limit: maxHeader}
 		}
 		if err != nil || response.StatusCode >= http.StatusOK {
 			return response, err

@@ -18,14 +18,12 @@ import (
 // connections to different nodes can have the same local port.
 const inbox = "_INBOX.chaosctl."
 
-// maxMessage bounds a message and a line. No server of NATS allows more.
-const maxMessage = 64 << 20
-
 // connection speaks the protocol of NATS (https://docs.nats.io/reference/reference-protocols/nats-protocol).
 type connection struct {
 	net.Conn
 	reader *bufio.Reader
 	inbox  string
+	stored bounded.List // the messages of the stream that it has read
 }
 
 // message is an answer. The status and the headers are empty if it has none.
@@ -42,7 +40,7 @@ func dial(ctx context.Context, address string) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{conn, bufio.NewReader(conn), inbox + rand.Text()}
+	c := &connection{Conn: conn, reader: bufio.NewReader(conn), inbox: inbox + rand.Text()}
 	if deadline, ok := ctx.Deadline(); ok {
 		err = conn.SetDeadline(deadline)
 	}
@@ -62,7 +60,7 @@ func dial(ctx context.Context, address string) (*connection, error) {
 // readLine returns the next line. It answers the server's pings.
 func (c *connection) readLine() (string, error) {
 	for {
-		raw, err := bounded.Line(c.reader, maxMessage)
+		raw, err := bounded.Line(c.reader, bounded.MaxPage)
 		line := strings.TrimSuffix(strings.TrimSuffix(string(raw), "\n"), "\r")
 		switch {
 		case err != nil:
@@ -104,8 +102,8 @@ func (c *connection) receive() (message, error) {
 		if err != nil || size < 0 {
 			return message{}, fmt.Errorf("an invalid message: %.100q", line)
 		}
-		if size > maxMessage {
-			return message{}, &cluster.LimitError{What: "a message", Limit: maxMessage}
+		if size > bounded.MaxPage {
+			return message{}, &cluster.LimitError{What: "a message", Limit: bounded.MaxPage}
 		}
 		content := make([]byte, size+len("\r\n"))
 		if _, err := io.ReadFull(c.reader, content); err != nil {

@@ -72,6 +72,9 @@ func (c *connection) get(ctx context.Context, timeout time.Duration, questions .
 		if err != nil {
 			return nil, fmt.Errorf("a message has no sequence number: %w", err)
 		}
+		if err := c.stored.Add(len(answer.headers["Nats-Subject"])+len(answer.payload), 1); err != nil {
+			return nil, err
+		}
 		found = append(found, storedMessage{seq, answer.headers["Nats-Subject"], string(answer.payload)})
 	}
 	return found, nil

@@ -21,16 +21,14 @@ func (e serverError) Error() string { return string(e) }
 
 var errNil = errors.New("no such value")
 
-// Limits of the answers on a connection.
-const (
-	maxAnswer   = 64 << 20
-	maxElements = 1 << 22
-)
+// maxLevels bounds the nesting of an answer. Redis uses three.
+const maxLevels = 16
 
 // connection speaks RESP 2, the protocol of Redis. It is used for one exchange, so that no answer belongs to an earlier request.
 type connection struct {
 	net.Conn
 	reader *bufio.Reader
+	values int // in all lists so far
 }
 
 func dial(ctx context.Context, address string) (*connection, error) {
@@ -42,7 +40,7 @@ func dial(ctx context.Context, address string) (*connection, error) {
 	if deadline, ok := ctx.Deadline(); ok {
 		err = conn.SetDeadline(deadline)
 	}
-	return &connection{conn, bufio.NewReader(&bounded.Reader{In: conn, What: "the answer", Limit: maxAnswer})}, err
+	return &connection{Conn: conn, reader: bufio.NewReader(&bounded.Reader{In: conn, What: "the answer", Limit: bounded.MaxPage})}, err
 }
 
 // send sends commands together.
@@ -59,12 +57,14 @@ func (c *connection) send(commands ...[]string) error {
 }
 
 // receive returns the texts of the next answer. A single value is one text.
-func (c *connection) receive() ([]string, error) {
-	line, err := c.reader.ReadString('\n')
+func (c *connection) receive() ([]string, error) { return c.receiveAt(1) }
+
+func (c *connection) receiveAt(level int) ([]string, error) {
+	raw, err := bounded.Line(c.reader, bounded.MaxAnswer)
 	if err != nil {
 		return nil, err
 	}
-	line = strings.TrimSuffix(line, "\r\n")
+	line := strings.TrimSuffix(string(raw), "\r\n")
 	if line == "" {
 		return nil, errors.New("an empty answer")
 	}
@@ -81,18 +81,21 @@ func (c *connection) receive() ([]string, error) {
 		return nil, fmt.Errorf("an answer of an unknown kind: %.100q", line)
 	case size < 0:
 		return nil, errNil
-	case size > maxAnswer:
-		return nil, &cluster.LimitError{What: "the answer", Limit: maxAnswer}
-	case kind == '*' && size > maxElements:
-		return nil, &cluster.LimitError{What: "the answer", Limit: maxElements, Unit: "values"}
+	case kind == '$' && size > bounded.MaxPage:
+		return nil, &cluster.LimitError{What: "the answer", Limit: bounded.MaxPage}
+	case kind == '*' && size > bounded.MaxValues-c.values:
+		return nil, &cluster.LimitError{What: "the answer", Limit: bounded.MaxValues, Unit: "values"}
+	case level > maxLevels:
+		return nil, &cluster.LimitError{What: "the answer", Limit: maxLevels, Unit: "levels"}
 	case kind == '$':
 		text := make([]byte, size+len("\r\n"))
 		_, err := io.ReadFull(c.reader, text)
 		return []string{string(text[:size])}, err
 	}
+	c.values += size
 	texts := []string{}
 	for range size {
-		element, err := c.receive()
+		element, err := c.receiveAt(level + 1)
 		if err != nil && !errors.Is(err, errNil) {
 			return nil, err
 		}

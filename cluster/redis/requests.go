@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 // The fields of one hash are the rows of a namespace.
@@ -50,7 +52,7 @@ func (a *Adapter) Read(ctx context.Context, n cluster.NodeConfig, id string) (ro
 // ReadAll implements cluster.System.
 func (a *Adapter) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace string) (cluster.NodeContents, error) {
 	answer, err := ask(ctx, server(n.Address()), "HGETALL", namespace)
-	if err != nil {
+	if err = cmp.Or(err, new(bounded.List).Add(0, len(answer)/2)); err != nil {
 		return cluster.NodeContents{}, fmt.Errorf("read node %d: %w", n.Index, err)
 	}
 	contents := cluster.NodeContents{Pages: 1, Rows: []cluster.Row{}}

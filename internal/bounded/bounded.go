@@ -12,13 +12,27 @@ import (
 // MaxRecord is the length in bytes of the longest line in a file of records.
 const MaxRecord = 64 << 20
 
+// LimitError reports that an input is too large.
+type LimitError struct {
+	What  string
+	Limit int
+	Unit  string // of Limit, such as "keys"; if it is empty, Limit is in bytes and a multiple of 1 MiB
+}
+
+func (e *LimitError) Error() string {
+	if e.Unit != "" {
+		return fmt.Sprintf("%s has more than the limit of %d %s", e.What, e.Limit, e.Unit)
+	}
+	return fmt.Sprintf("%s is longer than the limit of %d MiB", e.What, e.Limit>>20)
+}
+
 // Line is like ReadBytes('\n'), but refuses a line of more than limit bytes.
 func Line(r *bufio.Reader, limit int) ([]byte, error) {
 	var pieces [][]byte // a growing buffer would need a multiple of the limit
 	for size := 0; ; {
 		piece, err := r.ReadSlice('\n')
 		if size += len(piece); size > limit {
-			return nil, tooLong("a line", limit)
+			return nil, &LimitError{What: "a line", Limit: limit}
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
 			return bytes.Join(append(pieces, piece), nil), err
@@ -37,7 +51,7 @@ type Reader struct {
 
 func (r *Reader) Read(p []byte) (int, error) {
 	if r.count >= r.Limit {
-		return 0, tooLong(r.What, r.Limit)
+		return 0, &LimitError{What: r.What, Limit: r.Limit}
 	}
 	n, err := r.In.Read(p[:min(len(p), r.Limit-r.count)])
 	r.count += n
@@ -46,7 +60,3 @@ func (r *Reader) Read(p []byte) (int, error) {
 
 // Reset allows another Limit bytes.
 func (r *Reader) Reset() { r.count = 0 }
-
-func tooLong(what string, limit int) error {
-	return fmt.Errorf("%s is longer than the limit of %d MiB", what, limit>>20)
-}

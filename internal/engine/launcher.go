@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/child"
 	"chaosctl/internal/engine/cycle"
+	"chaosctl/internal/garbage"
 	"chaosctl/runner/event"
 )
 
@@ -47,13 +47,10 @@ func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}
 	return events, nil
 }
 
-// gcPercent makes garbage collections rare. They would take processor time from the nodes, and a shard needs little memory.
-const gcPercent = 800
-
 // ServeShards returns the child process that runs a shard. It plans the campaign again, with the same function as its parent.
 func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 	return child.Task(ShardProgram, func(ctx context.Context, s Shard, parent *child.Parent) (err error) {
-		debug.SetGCPercent(gcPercent)
+		garbage.Budget{Bytes: 96 << 20, MaxPercent: 800}.Apply() // collections take processor time from the nodes
 		s.Campaign = s.Campaign.withPaths(s.Paths)
 		s.Campaign.Dir, s.Campaign.Faults = s.Dir, []string{s.Fault}
 		// A shard that a program has built needs no numbers for the whole campaign.

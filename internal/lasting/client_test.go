@@ -213,7 +213,7 @@ func TestBadLines(t *testing.T) {
 		"echo oops":                             `the client wrote "oops": an answer is a JSON object`,
 		`echo '{"id":2,"outcome":"ok"}'`:        "the outcome must be acknowledged, refused or unknown",
 		`echo '{"id":99,"outcome":"refused"}'`:  "no request with this id",
-		`head -c 70000000 /dev/zero | tr \\0 x`: "a line may have at most 64 MiB",
+		`head -c 70000000 /dev/zero | tr \\0 x`: "a line is longer than the limit of 64 MiB",
 	} {
 		c := start(t, config(t, patience, "sh", "-c", greet+"read request; "+script+"; cat >/dev/null"))
 		wantWords(t, c.Put(t.Context(), 0, "k", "v", nil).Err, want)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 // The operations of the workload families.
@@ -56,6 +57,9 @@ func (c *Client) List(ctx context.Context, node int, prefix string) (map[string]
 	}
 	if all == nil { // a forgotten return would otherwise look like the loss of all keys
 		return nil, c.badValue(opList, nil)
+	}
+	if err := new(bounded.List).Add(0, len(all)); err != nil {
+		return nil, err
 	}
 	values := map[string]string{}
 	for key, value := range all {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 // outputDelay bounds the wait for the last output of an ended client, whose children may keep its pipes open.
@@ -97,33 +98,23 @@ func (p *process) run(cmd *exec.Cmd, log io.Writer) error {
 func (p *process) read(output io.Reader) error {
 	lines := bufio.NewReaderSize(output, 64<<10)
 	for handle := p.handleGreeting; ; {
-		line, err := readLine(lines)
-		if _, isBad := errors.AsType[protocolError](err); isBad {
-			return err
+		line, err := bounded.Line(lines, bounded.MaxPage)
+		if err == nil {
+			err = bounded.CheckJSON(line)
+		}
+		if _, isTooLarge := errors.AsType[*bounded.LimitError](err); isTooLarge {
+			return protocolError{fmt.Errorf("the client wrote too much: %w", err)}
 		}
 		if err != nil {
 			return nil //nolint:nilerr // the exit status says more, and a last line that was cut off is no answer
 		}
-		if len(line) == 0 {
+		if line = bytes.TrimSpace(line); len(line) == 0 {
 			continue
 		}
 		if err := handle(line); err != nil {
 			return err
 		}
 		handle = p.handleAnswer
-	}
-}
-
-func readLine(from *bufio.Reader) ([]byte, error) {
-	var line []byte
-	for {
-		part, err := from.ReadSlice('\n')
-		if line = append(line, part...); len(line) > maxLine {
-			return nil, badLine(line, fmt.Sprintf("a line may have at most %d MiB", maxLine>>20))
-		}
-		if !errors.Is(err, bufio.ErrBufferFull) {
-			return bytes.TrimSpace(line), err
-		}
 	}
 }
 

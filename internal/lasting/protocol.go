@@ -17,7 +17,6 @@ const protocolVersion = 1
 
 // Limits of what a client writes.
 const (
-	maxLine    = 64 << 20
 	maxMessage = 1 << 10 // as in cluster.WriteResult
 	maxLog     = 16 << 20
 )

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/buildinfo"
+	"chaosctl/internal/garbage"
 	"chaosctl/server"
 	"chaosctl/server/internal/access"
 )
@@ -96,7 +97,7 @@ func allowHostFlag() cli.Flag {
 
 func serve(c *cli.Context) error {
 	if os.Getenv("GOGC") == "" {
-		limitGarbage()
+		garbage.Budget{Bytes: 24 << 20, MaxPercent: 400}.Apply() // most data is in SQLite's cache, outside of the heap
 	}
 	config, err := serveConfig(c, loadConfig(c.App.ErrWriter))
 	if err != nil {

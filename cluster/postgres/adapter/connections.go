@@ -1,7 +1,9 @@
 package adapter
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net"
 	"slices"
@@ -9,8 +11,10 @@ import (
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"chaosctl/cluster/postgres/member"
+	"chaosctl/internal/bounded"
 )
 
 // connections are the unused connections to each node.
@@ -27,6 +31,27 @@ type connection struct {
 	// mustNotCancel stops the request to cancel that pgconn sends after a timeout. It would end the wait of a commit for its
 	// standbys, and others could read appends that a failover then loses.
 	mustNotCancel atomic.Bool
+}
+
+// exec runs a statement. It closes the connection if the answer is beyond a limit.
+func (c *connection) exec(ctx context.Context, sql string, values ...string) (rows [][]string, tag pgconn.CommandTag, err error) {
+	var size bounded.List
+	answer := c.ExecParams(ctx, sql, parameters(values), nil, nil, nil)
+	for err == nil && answer.NextRow() {
+		row, length := make([]string, len(answer.Values())), 0
+		for i, value := range answer.Values() {
+			row[i], length = string(value), length+len(value)
+		}
+		rows, err = append(rows, row), size.Add(length, 1)
+	}
+	if err != nil {
+		_ = c.Conn().Close() // otherwise the rest would be read
+	}
+	tag, closeErr := answer.Close()
+	if _, isTooLong := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](closeErr); isTooLong {
+		err = &bounded.LimitError{What: "a row", Limit: bounded.MaxPage}
+	}
+	return rows, tag, cmp.Or(err, closeErr)
 }
 
 // sender is the network connection of a connection.
@@ -53,6 +78,7 @@ func (c *connections) get(ctx context.Context, address string) (*connection, err
 	if err != nil {
 		return nil, err
 	}
+	config.MaxProtocolMessageBodyLen = bounded.MaxPage
 	conn, dial := &connection{address: address}, config.DialFunc
 	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if conn.mustNotCancel.Load() {

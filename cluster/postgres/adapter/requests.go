@@ -41,21 +41,21 @@ func (a *Adapter) change(ctx context.Context, n cluster.NodeConfig, sent func(),
 	if sent != nil {
 		conn.sent.Store(&sent)
 	}
-	answer := conn.ExecParams(ctx, sql, parameters(values), nil, nil, nil).Read()
+	_, tag, err := conn.exec(ctx, sql, values...)
 	var refusal *pgconn.PgError
 	switch {
-	case answer.Err == nil && answer.CommandTag.RowsAffected() == 0:
+	case err == nil && tag.RowsAffected() == 0:
 		return cluster.WriteResult{Outcome: cluster.Refused, NotFound: true, Code: http.StatusNotFound}
-	case answer.Err == nil:
+	case err == nil:
 		return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: http.StatusOK, Acks: a.copies(n)}
-	case errors.As(answer.Err, &refusal) && hadNoEffect(refusal):
+	case errors.As(err, &refusal) && hadNoEffect(refusal):
 		return cluster.WriteResult{
 			Outcome: cluster.Refused, Code: http.StatusConflict, Body: refusal.Error(), NotLeader: refusal.Code == readOnlyTransaction,
 		}
-	case pgconn.SafeToRetry(answer.Err):
-		return cluster.WriteResult{Outcome: cluster.Refused, Err: answer.Err}
+	case pgconn.SafeToRetry(err):
+		return cluster.WriteResult{Outcome: cluster.Refused, Err: err}
 	}
-	return cluster.WriteResult{Err: answer.Err}
+	return cluster.WriteResult{Err: err}
 }
 
 // copies is the number of nodes that have an acknowledged write on disk.
@@ -109,14 +109,13 @@ func (a *Adapter) read(ctx context.Context, n cluster.NodeConfig, sql, namespace
 		return nil, fmt.Errorf("read node %d: %w", n.Index, err)
 	}
 	defer a.connections.put(conn)
-	answer := conn.ExecParams(ctx, sql, parameters(append([]string{namespace}, values...)), nil, nil, nil).Read()
-	if answer.Err != nil {
-		return nil, fmt.Errorf("read node %d: %w", n.Index, answer.Err)
+	found, _, err := conn.exec(ctx, sql, append([]string{namespace}, values...)...)
+	if err != nil {
+		return nil, fmt.Errorf("read node %d: %w", n.Index, err)
 	}
 	rows := []cluster.Row{}
-	for _, columns := range answer.Rows {
-		key := string(columns[0])
-		rows = append(rows, cluster.Row{Key: key, ID: rowID(namespace, key), Value: string(columns[1])})
+	for _, columns := range found {
+		rows = append(rows, cluster.Row{Key: columns[0], ID: rowID(namespace, columns[0]), Value: columns[1]})
 	}
 	return rows, nil
 }

@@ -127,11 +127,11 @@ func (c *connection) readLocally(ctx context.Context, t cluster.Transaction) (li
 
 // query runs a statement, and decodes the JSON in its first row, if it has one.
 func (c *connection) query(ctx context.Context, result any, sql string, values ...string) error {
-	answer := c.ExecParams(ctx, sql, parameters(values), nil, nil, nil).Read()
-	if answer.Err != nil || len(answer.Rows) == 0 {
-		return answer.Err
+	rows, _, err := c.exec(ctx, sql, values...)
+	if err != nil || len(rows) == 0 {
+		return err
 	}
-	if err := json.Unmarshal(answer.Rows[0][0], result); err != nil {
+	if err := json.Unmarshal([]byte(rows[0][0]), result); err != nil {
 		return fmt.Errorf("decode a list: %w", err)
 	}
 	return nil

@@ -1,0 +1,74 @@
+package bounded
+
+import "encoding/json"
+
+// Limits of what services, their clients and commands answer. They are the same for every system.
+const (
+	MaxAnswer = 4 << 20  // bytes
+	MaxPage   = 64 << 20 // bytes of one answer with a list
+	// MaxValues bounds the keys and values of a JSON answer, which take up to fifty times the memory of their text.
+	MaxValues = 1 << 22
+	maxLevels = 10_000    // of a JSON answer, as in encoding/json
+	maxList   = 128 << 20 // bytes, on all pages
+	maxKeys   = 1 << 20   // on all pages
+)
+
+// List is the size of what has been read of a node so far.
+type List struct{ Bytes, Keys int }
+
+// Add counts more of the list, and refuses it beyond its limits.
+func (l *List) Add(bytes, keys int) error {
+	l.Bytes, l.Keys = l.Bytes+bytes, l.Keys+keys
+	switch {
+	case l.Bytes > maxList:
+		return &LimitError{What: "the list", Limit: maxList}
+	case l.Keys > maxKeys:
+		return &LimitError{What: "the list", Limit: maxKeys, Unit: "keys"}
+	}
+	return nil
+}
+
+// CheckSize refuses an answer of more than limit bytes.
+func CheckSize(answer []byte, limit int) error {
+	if len(answer) > limit {
+		return &LimitError{What: "the answer", Limit: limit}
+	}
+	return nil
+}
+
+// CheckJSON refuses an answer with too many or too deeply nested values, before it is decoded.
+func CheckJSON[T string | []byte](text T) error {
+	values, level, inString := 0, 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '"':
+			inString = !inString
+		case inString:
+			if c == '\\' {
+				i++
+			}
+		case c == '[', c == '{':
+			values, level = values+1, level+1
+		case c == ']', c == '}':
+			level--
+		case c == ',', c == ':':
+			values++
+		}
+		if level > maxLevels {
+			return &LimitError{What: "the answer", Limit: maxLevels, Unit: "levels"}
+		} else if values > MaxValues {
+			return &LimitError{What: "the answer", Limit: MaxValues, Unit: "keys and values"}
+		}
+	}
+	return nil
+}
+
+// DecodeJSON is json.Unmarshal for an answer that passes CheckJSON.
+func DecodeJSON(text []byte, into any) error {
+	if len(text) > maxLevels { // a shorter one cannot reach a limit
+		if err := CheckJSON(text); err != nil {
+			return err
+		}
+	}
+	return json.Unmarshal(text, into)
+}
