@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"chaosctl/internal/bounded"
+	"chaosctl/internal/textfile"
 	"chaosctl/metrics"
 )
 
@@ -33,7 +34,7 @@ func Records(path string) iter.Seq2[metrics.Record, error] {
 			return
 		}
 		defer file.Close()
-		for reader, first := bufio.NewReader(file), 1; ; first += recordsPerBatch {
+		for reader, first := bufio.NewReader(textfile.NewLenientReader(file)), 1; ; first += recordsPerBatch {
 			lines, readErr := readLines(reader, recordsPerBatch)
 			for i, line := range parseLines(lines) {
 				for _, r := range line.records {

@@ -3,6 +3,7 @@ package reports
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 
 	"chaosctl/internal/bounded"
 	"chaosctl/internal/oldformat"
+	"chaosctl/internal/textfile"
 	"chaosctl/metrics"
 )
 
@@ -97,8 +99,11 @@ func removeUnfinished(dir string) error {
 // incomplete last line.
 func copyFinished(out io.Writer, records io.Reader) (interrupted []byte, err error) {
 	finished := bufio.NewWriter(out)
-	for lines := bufio.NewReader(records); ; {
+	for lines := bufio.NewReader(textfile.NewLenientReader(records)); ; {
 		line, err := bounded.Line(lines, bounded.MaxRecord)
+		if errors.Is(err, io.EOF) && json.Valid(line) { // an editor has removed the last line end
+			line, err = append(line, '\n'), nil
+		}
 		if errors.Is(err, io.EOF) {
 			return interrupted, finished.Flush()
 		}

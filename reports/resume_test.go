@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -32,7 +33,8 @@ func TestPrepareResume(t *testing.T) {
 	}{
 		"complete":          {one + two, one + two, "", 2},
 		"truncated":         {one + two + `{"cycle":3`, one + two, "", 2},
-		"without a newline": {one + `{"cycle":2,"fault":"pause"}`, one, "", 1},
+		"without a newline": {one + strings.TrimSpace(two), one + two, "", 2},
+		"in UTF-16":         {"\xff\xfe" + strings.Join(strings.Split(one+cut+two, ""), "\x00") + "\x00", one + two, cut, 2},
 		"interrupted":       {one + cut + two, one + two, cut, 2},
 		"nothing finished":  {cut, "", cut, 0},
 		"empty":             {"", "", "", 0},

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"chaosctl/internal/oldformat"
+	"chaosctl/internal/textfile"
 	"chaosctl/metrics"
 )
 
@@ -69,21 +70,21 @@ func isLink(root *os.Root, name string) bool {
 // maxTextFile is far above the size of a result or a summary. Larger files are logs.
 const maxTextFile = 16 << 20
 
-// ReadText reads a small file in the folder of a run, without a byte order mark and without spaces around its text.
+// ReadText reads a small file in the folder of a run, as UTF-8 without a byte order mark and without spaces around its text.
 func ReadText(dir, name string) ([]byte, error) {
 	file, err := OpenFile(dir, name)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxTextFile+1))
+	text, err := io.ReadAll(io.LimitReader(textfile.NewLenientReader(file), maxTextFile+1))
 	switch {
 	case err != nil:
 		return nil, err
 	case len(text) > maxTextFile:
 		return nil, fmt.Errorf("the file is larger than %d MiB", maxTextFile>>20)
 	}
-	if text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))); len(text) == 0 {
+	if text = bytes.TrimSpace(text); len(text) == 0 {
 		return nil, errors.New("the file is empty")
 	}
 	return text, nil
@@ -110,6 +111,9 @@ func readJSON(dir, name string, into any) error {
 	text, err := ReadText(dir, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return err
+	}
+	if err == nil && name == CampaignFile { // JSON would replace invalid bytes, and so change the commands that run again
+		_, err = textfile.Decode(text)
 	}
 	if err == nil {
 		err = CheckJSON(text)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/textfile"
 	"chaosctl/metrics"
 )
 
@@ -85,7 +86,7 @@ func (r *StoredRun) readRecords() error {
 		return fmt.Errorf("open the records: %w", err)
 	}
 	defer file.Close()
-	r.Records, err = metrics.ReadRecords(file)
+	r.Records, err = metrics.ReadRecords(textfile.NewLenientReader(file))
 	if err != nil {
 		r.ReadError = fmt.Errorf("%s: %w", filepath.Base(RecordsPath(r.Path)), err)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/internal/attach"
+	"chaosctl/internal/userpath"
 )
 
 // attachment describes nodes that run already.
@@ -183,9 +184,17 @@ func (d *Definition) addAttached(v *variables) {
 	}
 	v.FirstStart, v.Dir = false, ""
 	dir, _ := expand(d.Attach.controlOf(v.Node).Dir, *v) // attachedNode reports mistakes
-	if v.Dir = within(d.folder, dir); n.Host != "" {
+	if v.Dir = within(d.folder, inHome(dir)); n.Host != "" {
 		v.Dir = within("/", dir)
 	}
+}
+
+// inHome expands a leading ~/ for this host. Without a home folder, the path stays as it is, and is not found.
+func inHome(path string) string {
+	if expanded, err := userpath.Expand(path); err == nil && (path == "~" || strings.HasPrefix(path, "~/")) {
+		return expanded
+	}
+	return path
 }
 
 // within returns a path that begins at a folder, unless it is absolute.
@@ -236,11 +245,20 @@ func (d *Definition) attachedNode(m *mistakes, v variables) attach.Node {
 		m.addTemplate(pathOf(key), err)
 		return expanded
 	}
+	onHost := func(key, path string) string {
+		if described.Host == "" {
+			return inHome(path)
+		}
+		if path == "~" || strings.HasPrefix(path, "~/") { // it could mean the login user, the agent or the service
+			m.add(pathOf(key), "%q is on the host %s, where ~ is not expanded: write the whole path", path, described.Host)
+		}
+		return path
+	}
 	file := func(key, template string) string {
 		if template == "" {
 			return ""
 		}
-		return within(v.Dir, text(key, template))
+		return within(v.Dir, onHost(key, text(key, template)))
 	}
 	command := func(key, template string) []string {
 		if template == "" {
@@ -251,9 +269,14 @@ func (d *Definition) attachedNode(m *mistakes, v variables) attach.Node {
 		}
 		all, err := d.wordsOn(template, v)
 		m.addTemplate(pathOf(key), err)
+		for i, word := range all {
+			if strings.HasPrefix(word, "~/") && (i == 0 || all[i-1] != "-c") { // a shell expands its own script
+				all[i] = onHost(key, word)
+			}
+		}
 		return all
 	}
-	text("dir", c.Dir)
+	onHost("dir", text("dir", c.Dir))
 	n := attach.Node{
 		Name: v.Name, Host: described.Host, Address: v.Address, Dir: v.Dir, User: text("user", c.User), Log: file("log", c.Log),
 		PIDFile: file("pid_file", c.PIDFile), Unit: text("unit", c.Unit), PIDs: command("pids", c.PIDs),

@@ -52,6 +52,24 @@ attach:
 	}
 }
 
+func TestHomeFolderUnderAttach(t *testing.T) {
+	t.Setenv("CHAOSCTL_USER_HOME", "/home/ann")
+	const keys = "address: 'a:1', dir: '~', pid_file: ~/kv.pid, log: kv.log, start: ~/start --data ~/db, stop: sh -c '~/stop now'"
+	d, err := custom.Parse("attach: {nodes: [{"+keys+"}]}", "/folder")
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := d.Attached().Nodes[0]
+	const want = "/home/ann /home/ann/kv.pid /home/ann/kv.log [/home/ann/start --data /home/ann/db] [sh -c ~/stop now]"
+	if got := fmt.Sprintf("%s %s %s %v %v", n.Dir, n.PIDFile, n.Log, n.Start, n.Stop); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	_, err = custom.Parse("attach: {nodes: [{host: db1, "+keys+"}]}", "/folder")
+	if err == nil || !strings.Contains(err.Error(), `"~/kv.pid" is on the host db1, where ~ is not expanded`) {
+		t.Errorf("on another host: %v", err)
+	}
+}
+
 func TestAttachMistakes(t *testing.T) {
 	t.Parallel()
 	_, validate := openSchema(t)

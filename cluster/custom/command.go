@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"text/template"
 	"text/template/parse"
 
@@ -71,12 +72,15 @@ func printWith(nodes *parse.ListNode, function string) {
 	}
 }
 
-// words returns the words of a command for a node. Those that name a file in the folder of the definition become absolute paths, because
-// nodes run in their own folders.
+// words returns the words of a command for a node. Those that name a file in the folder of the definition, or one under ~/, become absolute
+// paths, because nodes run in their own folders.
 func (d *Definition) words(command string, v variables) ([]string, error) {
 	all, err := words(command, v)
 	for i, word := range all {
 		path := filepath.Join(d.folder, word)
+		if strings.HasPrefix(word, "~/") && !v.isRemote {
+			path = inHome(word)
+		}
 		if info, err := os.Stat(path); err == nil && !filepath.IsAbs(word) && info.Mode().IsRegular() {
 			all[i] = path
 		}

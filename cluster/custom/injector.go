@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/textfile"
 	"chaosctl/metrics/history"
 )
 
@@ -81,7 +82,7 @@ func checkProgram(host lab.Host, program string) error {
 	if err != nil {
 		return err
 	}
-	return checkInterpreter(path)
+	return textfile.CheckScript(path)
 }
 
 // Inject implements fault.Injector.

@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
-	"strings"
 	"syscall"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/bounded"
+	"chaosctl/internal/textfile"
 )
 
 // command returns a command without a folder and an environment. Mistakes are in its Err.
@@ -24,7 +22,7 @@ func (d *Definition) command(text string, v variables) *exec.Cmd {
 	}
 	cmd := exec.Command(words[0], words[1:]...)
 	if cmd.Err == nil {
-		cmd.Err = checkInterpreter(cmd.Path)
+		cmd.Err = textfile.CheckScript(cmd.Path)
 	}
 	return cmd
 }
@@ -54,32 +52,6 @@ func (d *Definition) environment(v variables) (env []string, err error) {
 		env, err = append(env, name+"="+value), errors.Join(err, expandErr)
 	}
 	return env, err
-}
-
-// checkInterpreter explains why a script cannot be started. The kernel would only say that the script itself does not exist.
-func checkInterpreter(path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil //nolint:nilerr // the start reports it
-	}
-	defer file.Close()
-	start := make([]byte, 256) // as much as the kernel reads
-	n, _ := file.Read(start)
-	line, _, _ := strings.Cut(string(start[:n]), "\n")
-	rest, isScript := strings.CutPrefix(line, "#!")
-	words := strings.Fields(rest)
-	switch {
-	case strings.HasPrefix(line, "\ufeff#!"):
-		return fmt.Errorf("the script %s begins with a byte-order mark, which hides its interpreter: save it as UTF-8 without one", path)
-	case !isScript || len(words) == 0 || !filepath.IsAbs(words[0]):
-		return nil
-	case strings.HasSuffix(line, "\r") && (len(words) == 1 || filepath.Base(words[0]) == "env" && len(words) == 2):
-		return fmt.Errorf("the script %s has CRLF line ends, so that its interpreter is not found: save it with LF", path)
-	}
-	if _, err := os.Stat(words[0]); err != nil {
-		return fmt.Errorf("the interpreter %q of the script %s does not exist: install it, or correct the first line", words[0], path)
-	}
-	return nil
 }
 
 // capture runs a command and returns its exit code and output. It ends a command that writes more than the limit to stdout or stderr.

@@ -21,6 +21,7 @@ import (
 	"chaosctl/internal/agent/filetree"
 	"chaosctl/internal/agent/firewall"
 	"chaosctl/internal/sshconn"
+	"chaosctl/internal/textfile"
 )
 
 // marker begins the lines that the scripts and the agent print before the first call. Login scripts may print others.
@@ -94,7 +95,8 @@ func (b *bootstrap) run(mode string) (s stream, err error) {
 	}
 	in, _ := session.StdinPipe() // both fail only after the start
 	out, _ := session.StdoutPipe()
-	sudo := &sudoDialog{in: in, stderr: cluster.NewTail(3), password: cmp.Or(os.Getenv(SudoPasswordVariable), os.Getenv(sshconn.PasswordVariable))}
+	password := textfile.Secret(cmp.Or(os.Getenv(SudoPasswordVariable), os.Getenv(sshconn.PasswordVariable)))
+	sudo := &sudoDialog{in: in, stderr: cluster.NewTail(3), password: password}
 	session.Stderr = sudo
 	path := programPath(b.settings.Dir, b.self.Hash, "chaosctl")
 	command := fmt.Sprintf("sh -c '%s' '%s' %s %d %s %s", loginScript, rootScript, path, b.self.Size, rand.Text(), mode)

@@ -18,6 +18,7 @@ import (
 
 const (
 	opLocate   wire.Op[string, string]               = "locate"
+	opCheck    wire.Op[Command, wire.None]           = "check command"
 	opPrograms wire.Op[wire.None, map[string]string] = "programs"
 	opFindCopy wire.Op[File, string]                 = "find copy"
 	opInstall  wire.Op[File, string]                 = "install"
@@ -44,6 +45,12 @@ func DescribeFile(path string) (File, error) {
 // Locate returns the path of a program on the host, or "" if it has none. The name may be a path.
 func (a *Agent) Locate(ctx context.Context, name string) (string, error) {
 	return call(ctx, a, opLocate, name)
+}
+
+// CheckCommand returns why a command would not start, such as a script with CRLF line ends. It runs nothing.
+func (a *Agent) CheckCommand(ctx context.Context, c Command) error {
+	_, err := call(ctx, a, opCheck, c)
+	return err
 }
 
 // InstalledPrograms returns the paths of all programs in the PATH of the host by name.
@@ -81,6 +88,7 @@ func (s *server) handlePrograms(h wire.Handlers) {
 		}
 		return path, nil
 	})
+	opCheck.Handle(h, func(_ context.Context, c Command) (wire.None, error) { return wire.None{}, c.Cmd().Err })
 	opPrograms.Handle(h, func(context.Context, wire.None) (map[string]string, error) {
 		paths := map[string]string{}
 		for _, dir := range filepath.SplitList(os.Getenv("PATH")) {

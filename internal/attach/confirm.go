@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"chaosctl/internal/userpath"
 )
 
 // ErrUnconfirmed reports that the user has not yet allowed faults on a service.
@@ -14,7 +16,7 @@ var ErrUnconfirmed = errors.New("the service runs already, and the first run on 
 
 // confirmation returns the file that records a confirmation. It holds for the same hosts, addresses and commands only.
 func (s *Service) confirmation() (string, error) {
-	state := os.Getenv("XDG_STATE_HOME")
+	state, _ := userpath.Expand(os.Getenv("XDG_STATE_HOME")) // without a home, the default fails too
 	if !filepath.IsAbs(state) {
 		home, err := os.UserHomeDir()
 		if err != nil {

@@ -60,8 +60,11 @@ func findProgram(ctx context.Context, a *agent.Agent, like agent.Command, progra
 	err := a.Run(ctx, like, nil, nil)
 	if _, isMissing := errors.AsType[*agent.ExitError](err); isMissing {
 		return fmt.Errorf("host %s has no program %s", a.Name, program)
+	} else if err != nil {
+		return err
 	}
-	return err
+	like.Args = []string{program}
+	return a.CheckCommand(ctx, like)
 }
 
 // Architecture implements lab.Host. Agents are copies of this executable.

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"chaosctl/internal/engine"
+	"chaosctl/internal/textfile"
+	"chaosctl/internal/userpath"
 )
 
 // Environment variables with secrets. Other users of a host can read its command lines.
@@ -46,7 +48,8 @@ func accessError(flag, format string, args ...any) error {
 
 // Resolve checks the access and adds the secrets of the environment. Its errors never quote the URL, which may have a password.
 func (a Access) Resolve(getenv func(string) string) (Endpoint, error) {
-	e := Endpoint{Access: a, Password: getenv(PasswordVariable), Token: getenv(TokenVariable), UseTLS: a.CA != "" || a.Cert != ""}
+	e := Endpoint{Access: a, UseTLS: a.CA != "" || a.Cert != ""}
+	e.Password, e.Token = textfile.Secret(getenv(PasswordVariable)), textfile.Secret(getenv(TokenVariable))
 	// A password may have commas, so only those before a scheme separate servers.
 	for text := range strings.SplitSeq(regexp.MustCompile(`,\s*(\w+://)`).ReplaceAllString(strings.TrimSpace(a.URL), "\x00$1"), "\x00") {
 		if err := e.addServer(text); err != nil {
@@ -72,8 +75,9 @@ func (a Access) Resolve(getenv func(string) string) (Endpoint, error) {
 	var errs []error
 	for _, path := range []*string{&e.CA, &e.Cert, &e.Key, &e.Creds} {
 		if *path != "" {
-			absolute, err := filepath.Abs(*path)
-			*path, errs = absolute, append(errs, err)
+			expanded, homeErr := userpath.Expand(*path)
+			absolute, err := filepath.Abs(expanded)
+			*path, errs = absolute, append(errs, homeErr, err)
 		}
 	}
 	return e, errors.Join(errs...)

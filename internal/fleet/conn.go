@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -83,37 +82,8 @@ func (c *Conn) options(d *dialer) ([]nats.Option, error) {
 	if e.UseTLS {
 		options = append(options, nats.Secure(&tls.Config{MinVersion: tls.VersionTLS12}))
 	}
-	for _, f := range []struct {
-		flag, path string
-		option     nats.Option
-	}{{"engine-ca", e.CA, nats.RootCAs(e.CA)}, {"engine-cert", e.Cert, nats.ClientCert(e.Cert, e.Key)}, {"engine-creds", e.Creds, credentials(e.Creds)}} {
-		if f.path == "" {
-			continue
-		}
-		if err := f.option(&nats.Options{}); err != nil {
-			return nil, fmt.Errorf("--%s: %s", f.flag, strings.TrimPrefix(err.Error(), "nats: "))
-		}
-		options = append(options, f.option)
-	}
-	return options, nil
-}
-
-// credentials reads a file with a JWT and its seed, or with the seed of an NKey alone.
-func credentials(path string) nats.Option {
-	return func(o *nats.Options) error {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		if strings.Contains(string(text), "BEGIN NATS USER JWT") {
-			return nats.UserCredentials(path)(o)
-		}
-		option, err := nats.NkeyOptionFromSeed(path)
-		if err != nil {
-			return fmt.Errorf("%s is neither a credentials file of NATS nor the seed of a user's NKey", path)
-		}
-		return option(o)
-	}
+	files, err := e.fileOptions()
+	return append(options, files...), err
 }
 
 // dialer keeps a connection without TLS and credentials on loopback. A cluster may advertise other addresses.

@@ -47,6 +47,11 @@ func parseTargets(hosts []string) ([]target, error) {
 	var targets []target
 	for _, text := range hosts {
 		t := target{destination: strings.TrimSpace(text)}
+		if t.destination == "" {
+			return nil, errors.New(`invalid host "": write a,b,c with one comma between two hosts`)
+		} else if strings.ContainsAny(t.destination, " \t\n;") && !strings.Contains(t.destination, ":") { // a password must not be quoted
+			return nil, fmt.Errorf("invalid host %q: separate hosts with commas, as in a,b,c", t.destination)
+		}
 		if i := strings.LastIndexByte(t.destination, '='); i > strings.LastIndexByte(t.destination, '@') {
 			address, err := netip.ParseAddr(t.destination[i+1:])
 			if err != nil || address.IsUnspecified() {

@@ -196,9 +196,10 @@ func TestClientThatDiesOrHangsIsRestarted(t *testing.T) {
 func TestClientThatCannotStart(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
-		"echo no module named kazoo >&2; exit 3": "the client ended (exit status 3): no module named kazoo",
-		`printf '\033[31mhello\n'; cat`:          `the client wrote "\x1b[31mhello": its first line must be`,
-		`echo '{"protocol":2}'; cat`:             "this chaosctl speaks protocol 1",
+		"echo no module named kazoo >&2; exit 3":       "the client ended (exit status 3): no module named kazoo",
+		`printf '\033[31mhello\n'; cat`:                `the client wrote "\x1b[31mhello": its first line must be`,
+		`printf '\357\273\277{"protocol":2}\r\n'; cat`: "this chaosctl speaks protocol 1",
+		`echo '{"protocol":2}'; cat`:                   "this chaosctl speaks protocol 1",
 	} {
 		_, err := lasting.Start(t.Context(), config(t, patience, "sh", "-c", script))
 		wantWords(t, err, want)

@@ -3,6 +3,7 @@ package lasting
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -18,6 +20,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/bounded"
+	"chaosctl/internal/textfile"
 )
 
 // outputDelay bounds the wait for the last output of an ended client, whose children may keep its pipes open.
@@ -74,7 +77,11 @@ func (p *process) run(cmd *exec.Cmd, log io.Writer) error {
 	err = cmd.Start()
 	_, _ = requests.Close(), stdout.Close() // the client has its own
 	if err != nil {
-		return fmt.Errorf("start the client: %w", err)
+		script := cmd.Path
+		if !filepath.IsAbs(script) {
+			script = filepath.Join(cmd.Dir, script)
+		}
+		return fmt.Errorf("start the client: %w", cmp.Or(textfile.CheckScript(script), err))
 	}
 	killGroup := func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // it fails if all have ended
 	defer context.AfterFunc(p.alive, killGroup)()
@@ -96,7 +103,7 @@ func (p *process) run(cmd *exec.Cmd, log io.Writer) error {
 
 // read passes on the client's lines until its output ends or breaks the protocol.
 func (p *process) read(output io.Reader) error {
-	lines := bufio.NewReaderSize(output, 64<<10)
+	lines := bufio.NewReaderSize(textfile.NewLenientReader(output), 64<<10)
 	for handle := p.handleGreeting; ; {
 		line, err := bounded.Line(lines, bounded.MaxPage)
 		if err == nil {
@@ -104,6 +111,9 @@ func (p *process) read(output io.Reader) error {
 		}
 		if _, isTooLarge := errors.AsType[*bounded.LimitError](err); isTooLarge {
 			return protocolError{fmt.Errorf("the client wrote too much: %w", err)}
+		}
+		if _, isNoText := errors.AsType[*textfile.EncodingError](err); isNoText {
+			return protocolError{fmt.Errorf("the output of the client: %w", err)}
 		}
 		if err != nil {
 			return nil //nolint:nilerr // the exit status says more, and a last line that was cut off is no answer

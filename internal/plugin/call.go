@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"chaosctl/internal/textfile"
 )
 
 // protocol is the version of requests and answers.
@@ -132,13 +134,18 @@ type envelope struct {
 
 func ownError(stdout []byte) string {
 	var e envelope
-	_ = json.Unmarshal(stdout, &e) // a program that fails may print anything
+	_ = json.NewDecoder(textfile.NewLenientReader(bytes.NewReader(stdout))).Decode(&e) // a program that fails may print anything
 	return shorten(e.Error, maxQuote)
 }
 
 // decode refuses unknown fields, because a misspelled one would be taken for a missing one.
-func decode(text []byte, answer any) error {
-	if text = bytes.TrimSpace(text); len(text) == 0 {
+func decode(stdout []byte, answer any) error {
+	decoded, err := textfile.Decode(stdout)
+	if err != nil {
+		return fmt.Errorf("must print one JSON object in UTF-8: %w", err)
+	}
+	text := bytes.TrimSpace([]byte(decoded))
+	if len(text) == 0 {
 		return nil
 	}
 	if depth(text) > maxDepth {
@@ -157,7 +164,7 @@ func decode(text []byte, answer any) error {
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	err := decoder.Decode(answer)
+	err = decoder.Decode(answer)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("gave an invalid answer: the field %q cannot hold this %s", wrong.Field, wrong.Value)
 	}

@@ -18,6 +18,8 @@ import (
 	"strings"
 
 	"golang.org/x/sync/errgroup"
+
+	"chaosctl/internal/textfile"
 )
 
 // The types of plug-ins, as in the names of their files.
@@ -142,6 +144,9 @@ func (p Plugin) checkExecutable() error {
 		return p.errorf("%s is not a file", p.Path)
 	case info.Mode()&0o111 == 0:
 		return p.errorf("%s is not executable: run chmod +x on it", p.Path)
+	}
+	if err := textfile.CheckScript(p.Path); err != nil {
+		return p.errorf("%w", err)
 	}
 	return nil
 }

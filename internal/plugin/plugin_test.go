@@ -63,21 +63,23 @@ func TestBrokenDescriptions(t *testing.T) {
 	const head = `echo '{"protocol":1,"summary":"s",`
 	for script, want := range map[string]string{
 		`printf 'first\n\033[31mno\tlicense\n' >&2; exit 7`: "chaosctl-fault-x: describe failed (exit status 7): [31mno license",
-		`kill -SEGV $$`:                      "exit status 139",
-		`echo '{"error":"own words"}'`:       "describe failed: own words",
-		`echo hello`:                         "must print one JSON object, but printed: hello",
-		`echo '{}{}'`:                        "must print one JSON object",
-		`:`:                                  `with "protocol": 1`,
-		`yes`:                                "more than 1 MiB on stdout",
-		`yes >&2`:                            "more than 1 MiB on stderr",
-		`yes '{"a":' | head -n 9999`:         "nested more than 16",
-		`echo '{"protocol":2,"other":1}'`:    "speaks protocol version 2",
-		`echo '{"protocol":1}'`:              `needs a "summary"`,
-		head + `"parms":[]}'`:                `unknown field "parms"`,
-		head + `"params":3}'`:                `"params" cannot hold this number`,
-		head + `"name":"kill"}'`:             `calls itself "kill"`,
-		head + `"params":[{"name":"a b"}]}'`: `invalid parameter "a b"`,
-		head + `"needs":["\u001b"]}'`:        "must be one line",
+		`kill -SEGV $$`:                                    "exit status 139",
+		`echo '{"error":"own words"}'`:                     "describe failed: own words",
+		`echo hello`:                                       "must print one JSON object, but printed: hello",
+		`printf '{"summary":"caf\351"}'`:                   "the byte 0xE9 is not valid UTF-8",
+		`printf '\357\273\277{"error":"after a BOM"}\r\n'`: "describe failed: after a BOM",
+		`echo '{}{}'`:                                      "must print one JSON object",
+		`:`:                                                `with "protocol": 1`,
+		`yes`:                                              "more than 1 MiB on stdout",
+		`yes >&2`:                                          "more than 1 MiB on stderr",
+		`yes '{"a":' | head -n 9999`:                       "nested more than 16",
+		`echo '{"protocol":2,"other":1}'`:                  "speaks protocol version 2",
+		`echo '{"protocol":1}'`:                            `needs a "summary"`,
+		head + `"parms":[]}'`:                              `unknown field "parms"`,
+		head + `"params":3}'`:                              `"params" cannot hold this number`,
+		head + `"name":"kill"}'`:                           `calls itself "kill"`,
+		head + `"params":[{"name":"a b"}]}'`:               `invalid parameter "a b"`,
+		head + `"needs":["\u001b"]}'`:                      "must be one line",
 		head + `"params":[{"name":"for","default":"x"}]}'`:  "is not a duration",
 		head + `"params":[{"name":"a-b"},{"name":"a_b"}]}'`: "CHAOSCTL_PARAM_A_B",
 		head + `"params":[{"name":"a","type":"float"}]}'`:   "must be text, number or duration",
@@ -88,6 +90,15 @@ func TestBrokenDescriptions(t *testing.T) {
 		}
 		wantLine(t, err, want)
 	}
+}
+
+func TestScriptWithCRLF(t *testing.T) {
+	p := write(t, Fault, describes)
+	if err := os.WriteFile(p.Path, []byte("#!/bin/sh\r\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, err := p.Describe(t.Context())
+	wantLine(t, err, "has CRLF line ends")
 }
 
 func isRunning(t *testing.T, pidFile string) bool {

@@ -1,6 +1,7 @@
 package sshconn
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,14 +10,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/internal/textfile"
+	"chaosctl/internal/userpath"
 )
 
 const (
 	systemConfig    = "/etc/ssh/ssh_config"
-	maxConfigSize   = 16 << 20
-	maxIncludeDepth = 16 // as in OpenSSH
+	maxConfigSize   = 16 << 20 // also of known_hosts
+	maxIncludeDepth = 16       // as in OpenSSH
 )
 
 // config holds the settings of ssh_config(5) that apply to one host.
@@ -61,7 +64,7 @@ func (c *config) read(file, includeDir string, depth int) error {
 	if file == os.DevNull || file == "none" {
 		return nil
 	}
-	text, err := textfile.Read(file, maxConfigSize)
+	text, err := textfile.ReadLenient(file, maxConfigSize)
 	if err != nil {
 		return fmt.Errorf("read the SSH configuration: %w", err)
 	}
@@ -90,7 +93,7 @@ func (c *config) read(file, includeDir string, depth int) error {
 
 func (c *config) include(patterns []string, dir string, depth int) error {
 	if depth == maxIncludeDepth {
-		return errors.New("the files include each other")
+		return fmt.Errorf("the files include each other, or are nested more than %d levels deep", maxIncludeDepth)
 	}
 	for _, pattern := range patterns {
 		if pattern = c.expand(pattern); !filepath.IsAbs(pattern) {
@@ -200,12 +203,16 @@ func (c *config) hostName() string {
 }
 
 func (c *config) user() string { return c.getOr("user", c.localUser) }
-func (c *config) port() string { return c.getOr("port", "22") }
+
+// port has no leading zeros, because known_hosts has none.
+func (c *config) port() string { return cmp.Or(strings.TrimLeft(c.getOr("port", "22"), "0"), "0") }
 
 // expand replaces ~ and the tokens of ssh_config(5).
 func (c *config) expand(text string) string {
 	if rest, inHome := strings.CutPrefix(text, "~/"); inHome {
 		text = "%d/" + rest
+	} else if expanded, err := userpath.Expand(text); err == nil { // the home of another user
+		text = expanded
 	}
 	return strings.NewReplacer(
 		"%%", "%", "%d", c.home, "${HOME}", c.home, "%h", c.hostName(), "%n", c.alias, "%p", c.port(), "%r", c.user(), "%u", c.localUser,
@@ -225,4 +232,20 @@ func (c *config) files(keyword string, defaults ...string) []string {
 		}
 	}
 	return paths
+}
+
+// timeout reads ConnectTimeout: seconds, or a time such as 1m30s.
+func (c *config) timeout() (time.Duration, error) {
+	text := c.get("connecttimeout")
+	if text == "" || text == "none" {
+		return defaultTimeout, nil
+	}
+	timeout, err := time.ParseDuration(strings.ToLower(text))
+	if err != nil {
+		timeout, err = time.ParseDuration(strings.ToLower(text) + "s")
+	}
+	if err != nil || timeout < 0 {
+		return 0, fmt.Errorf("ConnectTimeout %q in the SSH configuration must be seconds, or a time such as 1m30s", text)
+	}
+	return cmp.Or(timeout, defaultTimeout), nil
 }

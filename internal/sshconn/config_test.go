@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
@@ -115,5 +116,54 @@ func TestEncryptedKeysAndTheAgent(t *testing.T) {
 	t.Setenv("SSH_AUTH_SOCK", dir+"/agent")
 	if err := logIn(nil); err != nil {
 		t.Errorf("with the agent: %v", err)
+	}
+}
+
+func TestFilesAsEditorsSaveThem(t *testing.T) {
+	_, private, _ := ed25519.GenerateKey(nil)
+	signer, _ := ssh.NewSignerFromKey(private)
+	block, _ := ssh.MarshalPrivateKey(private, "")
+	crlf := func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
+	for name, save := range map[string]func(string) string{
+		"BOM and CRLF": func(text string) string { return "\ufeff" + crlf(text) },
+		"UTF-16": func(text string) string {
+			return "\xff\xfe" + strings.Join(strings.Split(crlf(text), ""), "\x00") + "\x00"
+		},
+		"Latin-1": func(text string) string { return "# Andr\xe9\n" + strings.TrimSpace(text) },
+	} {
+		home := t.TempDir()
+		write(t, home+"/.ssh/known_hosts", save("[db]:2200 "+string(ssh.MarshalAuthorizedKey(signer.PublicKey()))))
+		write(t, home+"/.ssh/more", save("Port 02200\nConnectTimeout 1m30\n"))
+		key := write(t, home+"/key", save(string(pem.EncodeToMemory(block))))
+		c, err := Options{Config: write(t, home+"/config", save("Include more\n")), Home: home}.configure("db")
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		if timeout, err := c.timeout(); timeout != 90*time.Second {
+			t.Errorf("%s: the timeout is %v, %v", name, timeout, err)
+		}
+		if _, err := c.newLogin().readKey(key, nil); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		known, err := c.knownKeys()
+		if err == nil {
+			err = known.check("", nil, signer.PublicKey())
+		}
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestMistakesInKnownHostsNameTheFile(t *testing.T) {
+	dir := t.TempDir()
+	for file, want := range map[string]string{
+		write(t, dir+"/short", "\ndb ssh-ed25519\n"): dir + "/short:2",
+		write(t, dir+"/mixed", "# a\nd\x00b\x00"):    dir + "/mixed:2: the line is in UTF-16",
+		"/dev/zero": "/dev/zero: the file has more than 16777216 bytes",
+	} {
+		if _, err := Dial(t.Context(), "localhost", Options{Config: os.DevNull, KnownHosts: file}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
 	}
 }

@@ -144,9 +144,9 @@ func (o Options) configure(destination string) (*config, error) {
 }
 
 func (c *config) connect(ctx context.Context, dial dialFunc) (*ssh.Client, error) {
-	timeout := defaultTimeout
-	if seconds, err := strconv.Atoi(c.get("connecttimeout")); err == nil && seconds > 0 {
-		timeout = time.Duration(seconds) * time.Second
+	timeout, err := c.timeout()
+	if err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %v", timeout))
 	defer cancel()

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
+
+	"chaosctl/internal/textfile"
 )
 
 // login offers the credentials of the user to one host.
@@ -24,7 +26,9 @@ type login struct {
 	sentPassword bool
 }
 
-func (c *config) newLogin() *login { return &login{config: c, password: os.Getenv(PasswordVariable)} }
+func (c *config) newLogin() *login {
+	return &login{config: c, password: textfile.Secret(os.Getenv(PasswordVariable))}
+}
 
 func (l *login) close() {
 	if l.agent != nil {
@@ -96,7 +100,7 @@ func (l *login) agentSigners() []ssh.Signer {
 
 // readKey also accepts a public or encrypted key whose private part the agent has.
 func (l *login) readKey(file string, inAgent []ssh.Signer) (ssh.Signer, error) {
-	text, err := os.ReadFile(file)
+	text, err := readKeyFile(file)
 	if err != nil {
 		return nil, err
 	}
@@ -112,13 +116,21 @@ func (l *login) readKey(file string, inAgent []ssh.Signer) (ssh.Signer, error) {
 	if signer := findKey(inAgent, public); signer != nil {
 		return signer, nil
 	}
-	if !isEncrypted {
+	switch {
+	case bytes.HasPrefix(text, []byte("PuTTY-User-Key-File-")):
+		return nil, fmt.Errorf("%s is a key of PuTTY: convert it with puttygen -O private-openssh", file)
+	case !isEncrypted:
 		return nil, fmt.Errorf("%s is no private key", file)
 	}
-	if signer, err = ssh.ParsePrivateKeyWithPassphrase(text, []byte(os.Getenv(PassphraseVariable))); err != nil {
+	if signer, err = ssh.ParsePrivateKeyWithPassphrase(text, []byte(textfile.Secret(os.Getenv(PassphraseVariable)))); err != nil {
 		return nil, fmt.Errorf("%s has a passphrase: load it with ssh-add, or set %s", file, PassphraseVariable)
 	}
 	return signer, nil
+}
+
+func readKeyFile(file string) ([]byte, error) {
+	text, err := textfile.ReadLenient(file, textfile.MaxKeyFile)
+	return []byte(text), err
 }
 
 func findKey(signers []ssh.Signer, key ssh.PublicKey) ssh.Signer {
@@ -134,7 +146,7 @@ func findKey(signers []ssh.Signer, key ssh.PublicKey) ssh.Signer {
 func (l *login) certified(key ssh.Signer, keyFile string) []ssh.Signer {
 	var signers []ssh.Signer
 	for _, file := range append(l.config.files("certificatefile"), keyFile+"-cert.pub") {
-		text, _ := os.ReadFile(file)                       // most keys have none
+		text, _ := readKeyFile(file)                       // most keys have none
 		public, _, _, _, _ := ssh.ParseAuthorizedKey(text) //nolint:dogsled // nil if it is invalid
 		if certificate, ok := public.(*ssh.Certificate); ok {
 			if signer, err := ssh.NewCertSigner(certificate, key); err == nil {

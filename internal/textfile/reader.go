@@ -21,10 +21,16 @@ func (e *EncodingError) Error() string { return e.problem + "; save the file as 
 // then an *EncodingError. It does not wait for more input after a line.
 func NewReader(from io.Reader) io.Reader { return &reader{from: from} }
 
+// NewLenientReader converts UTF-16 and skips a byte-order mark, but passes on all other input as it is. It suits formats whose own
+// parser judges the bytes: one that allows Latin-1 in comments, or a file whose last line a crash has torn.
+func NewLenientReader(from io.Reader) io.Reader { return &reader{from: from, isLenient: true} }
+
 const chunkSize = 32 << 10
 
 type reader struct {
-	from    io.Reader
+	from      io.Reader
+	isLenient bool
+
 	raw     []byte // read, but not decoded
 	text    []byte // decoded, but not returned
 	err     error  // follows the text
@@ -36,6 +42,9 @@ type reader struct {
 
 func (r *reader) Read(p []byte) (int, error) {
 	for len(r.text) == 0 && r.err == nil {
+		if r.started && r.isVerbatim() {
+			return r.from.Read(p)
+		}
 		r.fill()
 	}
 	if len(r.text) == 0 {
@@ -46,12 +55,18 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+func (r *reader) isVerbatim() bool { return r.isLenient && r.order == nil }
+
 // fill reads once, and decodes all complete characters.
 func (r *reader) fill() {
 	r.raw = slices.Grow(r.raw, chunkSize)
 	n, err := r.from.Read(r.raw[len(r.raw):cap(r.raw)])
 	r.raw, r.err = r.raw[:len(r.raw)+n], err
 	if !r.started && !r.start() {
+		return
+	}
+	if r.isVerbatim() {
+		r.text, r.raw = r.raw, nil
 		return
 	}
 	var text []byte

@@ -9,7 +9,14 @@ import (
 )
 
 // Read returns the text of a file of at most maxBytes, as Decode does. Its errors name the file.
-func Read(path string, maxBytes int64) (string, error) {
+func Read(path string, maxBytes int64) (string, error) { return read(path, maxBytes, NewReader) }
+
+// ReadLenient is like Read, but decodes as NewLenientReader does.
+func ReadLenient(path string, maxBytes int64) (string, error) {
+	return read(path, maxBytes, NewLenientReader)
+}
+
+func read(path string, maxBytes int64, decoder func(io.Reader) io.Reader) (string, error) {
 	f, err := os.Open(path) //nolint:gosec // the user names the file
 	if err != nil {
 		return "", err
@@ -22,11 +29,11 @@ func Read(path string, maxBytes int64) (string, error) {
 	if int64(len(data)) > maxBytes {
 		return "", fmt.Errorf("%s: the file has more than %d bytes", path, maxBytes)
 	}
-	text, err := Decode(data)
+	text, err := io.ReadAll(decoder(bytes.NewReader(data)))
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", path, err)
 	}
-	return text, nil
+	return string(text), nil
 }
 
 // Decode converts UTF-8 or UTF-16 to UTF-8 without a byte-order mark, and CRLF to LF. It never drops or replaces

@@ -22,6 +22,9 @@ func Expand(path string) (string, error) {
 		}
 		return path, nil
 	}
+	if home := os.Getenv("CHAOSCTL_USER_HOME"); home != "" { // the child processes of chaosctl have no HOME
+		return home + rest, nil
+	}
 	if home, err := os.UserHomeDir(); err == nil {
 		return home + rest, nil
 	}

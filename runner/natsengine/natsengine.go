@@ -11,9 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"path/filepath"
-	"regexp"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -60,9 +58,9 @@ func serveEmbedded(ctx context.Context, t fleet.ServerTask, parent *child.Parent
 }
 
 func serveFile(ctx context.Context, path string, log io.Writer) error {
-	o, err := server.ProcessConfigFile(path)
+	o, err := readConfig(path)
 	if err != nil {
-		return configError(path, err)
+		return err
 	}
 	if o.JetStream = true; o.Host == "" {
 		o.Host = "127.0.0.1"
@@ -123,15 +121,4 @@ func (l *logger) Fatalf(format string, args ...any) {
 	case l.fatal <- fmt.Errorf(format, args...):
 	default:
 	}
-}
-
-// configError names the place of a mistake, but not the text there, which may be a password.
-func configError(path string, err error) error {
-	if _, statErr := os.Stat(path); statErr != nil {
-		return statErr
-	}
-	if line := regexp.MustCompile(`on line (\d+)`).FindStringSubmatch(err.Error()); line != nil {
-		return fmt.Errorf("%s: line %s has a syntax error, or a variable that is not set", path, line[1])
-	}
-	return err
 }

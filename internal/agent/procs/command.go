@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"chaosctl/internal/textfile"
 )
 
 // Command is a program to run on a host.
@@ -62,7 +64,12 @@ func (c Command) Cmd() *exec.Cmd {
 		}
 	}
 	cmd.Env = append(append(cmd.Env, c.Env...), "PATH="+path)
-	cmd.Path, cmd.Err = LookPath(c.Args[0], path)
+	switch cmd.Path, cmd.Err = LookPath(c.Args[0], path); {
+	case filepath.IsAbs(cmd.Path):
+		cmd.Err = textfile.CheckScript(cmd.Path)
+	case cmd.Err == nil:
+		cmd.Err = textfile.CheckScript(filepath.Join(cmd.Dir, cmd.Path))
+	}
 	return cmd
 }
 

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"chaosctl/internal/textfile"
 )
 
 // Service finds the processes of a server that chaosctl has not started. It has one of PIDFile, Unit and PIDs.
@@ -55,6 +57,8 @@ func (s Service) Find(ctx context.Context, start func(*exec.Cmd) error) ([]ID, e
 	return nil, fmt.Errorf("%s names no running process", source)
 }
 
+const maxPIDFile = 1 << 20
+
 // clockSlack covers the coarse times of files and of the start of the host.
 const clockSlack = 2 * time.Second
 
@@ -64,14 +68,14 @@ func (s Service) readPIDFile() ([]int, error) {
 	if err != nil {
 		return nil, errors.Unwrap(err)
 	}
-	if !info.Mode().IsRegular() || info.Size() > 1<<20 {
-		return nil, errors.New("it is not a small regular file")
+	if !info.Mode().IsRegular() || info.Size() > maxPIDFile {
+		return nil, fmt.Errorf("it must be a regular file of at most %d MiB", maxPIDFile>>20)
 	}
-	text, err := os.ReadFile(s.PIDFile)
+	text, err := textfile.ReadLenient(s.PIDFile, maxPIDFile)
 	if err != nil {
-		return nil, errors.Unwrap(err)
+		return nil, cmp.Or(errors.Unwrap(err), err)
 	}
-	line, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	pids, err := parsePIDs(line)
 	for _, pid := range pids {
 		if id, ok := Identify(pid); ok && id.startTime().After(info.ModTime().Add(clockSlack)) && !s.listens(pid) {

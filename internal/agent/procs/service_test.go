@@ -49,16 +49,18 @@ func TestFind(t *testing.T) {
 		service procs.Service
 		problem string
 	}{
-		"pid file":        {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("%d\n/data\n5432\n", pid), 0)}, ""},
-		"stale pid file":  {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprint(pid), time.Hour)}, "it is stale"},
-		"missing file":    {procs.Service{PIDFile: "/no/such.pid"}, "no such file"},
-		"process group":   {procs.Service{PIDFile: writeFile(t, "pid", "-1", 0)}, "is no process id"},
-		"own ancestors":   {procs.Service{PIDs: shell("echo 1 %d %d", os.Getppid(), os.Getpid())}, "names no running process"},
-		"command":         {procs.Service{PIDs: shell("echo %d", pid)}, ""},
-		"nothing found":   {procs.Service{PIDs: shell("exit 1")}, "names no running process"},
-		"failing command": {procs.Service{PIDs: shell("echo denied >&2; exit 2")}, "exit status 2: denied"},
-		"unit":            {procs.Service{Unit: "up"}, ""},
-		"inactive unit":   {procs.Service{Unit: "down"}, "the unit down names no running process"},
+		"pid file":         {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("%d\n/data\n5432\n", pid), 0)}, ""},
+		"BOM and CRLF":     {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("\ufeff%d\r\n", pid), 0)}, ""},
+		"script with CRLF": {procs.Service{PIDs: &procs.Command{Args: []string{writeFile(t, "pids", "#!/bin/sh\r\n", 0)}}}, "has CRLF line ends"},
+		"stale pid file":   {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprint(pid), time.Hour)}, "it is stale"},
+		"missing file":     {procs.Service{PIDFile: "/no/such.pid"}, "no such file"},
+		"process group":    {procs.Service{PIDFile: writeFile(t, "pid", "-1", 0)}, "is no process id"},
+		"own ancestors":    {procs.Service{PIDs: shell("echo 1 %d %d", os.Getppid(), os.Getpid())}, "names no running process"},
+		"command":          {procs.Service{PIDs: shell("echo %d", pid)}, ""},
+		"nothing found":    {procs.Service{PIDs: shell("exit 1")}, "names no running process"},
+		"failing command":  {procs.Service{PIDs: shell("echo denied >&2; exit 2")}, "exit status 2: denied"},
+		"unit":             {procs.Service{Unit: "up"}, ""},
+		"inactive unit":    {procs.Service{Unit: "down"}, "the unit down names no running process"},
 	} {
 		ids, err := test.service.Find(t.Context(), start)
 		if test.problem == "" && (len(ids) != 1 || ids[0].PID != pid) || test.problem != "" && (err == nil || !strings.Contains(err.Error(), test.problem)) {

@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/bounded"
 	"chaosctl/internal/engine/cycle"
 	"chaosctl/internal/simdisk/drive"
+	"chaosctl/internal/textfile"
 	"chaosctl/metrics/history"
 )
 
@@ -23,6 +24,8 @@ const (
 	recordingFile = "recording.gob.gz"
 	ReportFile    = "crash-points.json"
 )
+
+const maxTaskFile = 16 << 20
 
 // maxRecording bounds what is unpacked. It is more than a drive records.
 const maxRecording = 4 << 30
@@ -49,9 +52,9 @@ func writeJSON(path string, value any) error {
 
 // Open returns the task that repeats a stored run.
 func Open(dir string) (t Task, err error) {
-	text, err := os.ReadFile(filepath.Join(dir, taskFile))
+	text, err := textfile.Read(filepath.Join(dir, taskFile), maxTaskFile)
 	if err == nil {
-		err = json.Unmarshal(text, &t)
+		err = json.Unmarshal([]byte(text), &t)
 	}
 	if err == nil {
 		_, err = os.Stat(filepath.Join(dir, recordingFile))
