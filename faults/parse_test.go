@@ -2,6 +2,7 @@ package faults_test
 
 import (
 	"errors"
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -190,4 +191,25 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%q changed kind from %v to %v", text, fault.Spec(), again.Spec())
 		}
 	})
+}
+
+func TestSlipsAreUnderstoodOrGetAHint(t *testing.T) {
+	for text, want := range map[string]string{
+		"corrupt_file(file=*.wal)":   `file="*.wal"`,
+		"packet_loss(percent=5%)":    "percent=5,",
+		"crash_loop(count=010)":      "count=10,",
+		"packet_loss(percent=0x1p2)": "is not a valid percentage",
+		"packet_loss(percent=1_0)":   "is not a valid percentage",
+		"crash_loop(count=0x10)":     "count=0x10 is not a whole decimal number",
+		"bandwidth(rate=64 kbit)":    "write the unit without a space",
+		"bandwidth(rate=1,5mbit)":    "write a fraction as 1.5",
+		"partition(port=80,443)":     "join ports or nodes with +",
+		"memory_limit(limit=100)":    "limit=100 has no unit",
+		"memory_limit(limit=1.5%)":   "is not a whole percentage",
+	} {
+		f, err := faults.Parse(text)
+		if got := fmt.Sprint(f, err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
 }

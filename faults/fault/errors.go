@@ -77,6 +77,10 @@ func (s *SyntaxError) Error() string {
 		hint = `repeat --fault for several faults, or join them with "and" or "then"`
 	case regexp.MustCompile(`=\s*[0-9.]+\s+$`).MatchString(before) && regexp.MustCompile(`^(ms|s|m|h)\b`).MatchString(after):
 		hint = "write a duration without a space, as in 2s"
+	case regexp.MustCompile(`=\s*[0-9.]+\s+$`).MatchString(before) && regexp.MustCompile(`^[A-Za-z%/]+\s*[,)]`).MatchString(after):
+		hint = "write the unit without a space, as in 64kbit or 64MiB"
+	case regexp.MustCompile(`=[^=,]*\d,\s*\d[^=,]*$`).MatchString(before):
+		hint = "a comma begins the next parameter: join ports or nodes with +, as in 80+443, and write a fraction as 1.5"
 	}
 	return fmt.Sprintf("fault %q: expected %s at offset %d: %s", s.Text, s.Want, s.Offset, hint)
 }

@@ -2,6 +2,7 @@ package fault
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -143,17 +144,21 @@ func (p *Params) DurationWithin(name string, low, high time.Duration) time.Durat
 // Number reads a whole number from low to high.
 func (p *Params) Number(name string, low, high int) int {
 	n, err := strconv.Atoi(p.Text(name))
-	if err != nil || n < low || n > high {
-		p.reject(name, "is out of range", fmt.Sprintf("a number from %d to %d", low, high))
+	accepted := fmt.Sprintf("a number from %d to %d", low, high)
+	if errors.Is(err, strconv.ErrSyntax) {
+		p.reject(name, "is not a whole decimal number", accepted)
+	} else if err != nil || n < low || n > high {
+		p.reject(name, "is out of range", accepted)
 	}
 	p.canonical[name] = strconv.Itoa(n)
 	return n
 }
 
-// Percent reads a number above 0 and up to 100.
+// Percent reads a number above 0 and up to 100, with or without a percent sign.
 func (p *Params) Percent(name string) float64 {
-	n, err := strconv.ParseFloat(p.Text(name), 64)
-	if err != nil || !(n > 0 && n <= 100) { // also refuses NaN
+	n, err := strconv.ParseFloat(strings.TrimSuffix(p.Text(name), "%"), 64)
+	isDecimal := !strings.ContainsAny(p.Text(name), "xX_")
+	if err != nil || !isDecimal || !(n > 0 && n <= 100) { // also refuses NaN
 		p.reject(name, "is not a valid percentage", "a number above 0 and up to 100")
 	}
 	p.canonical[name] = fmt.Sprint(n)

@@ -23,7 +23,7 @@ type argument struct{ key, value string }
 //	argument = word "=" ( word | quoted ) .
 //
 // A word consists of letters, digits and "_-+.µ" (the last one for microseconds). Blanks around
-// words are ignored. A value may also contain "/" and ":", or be any text in double quotes, with the escapes of Go.
+// words are ignored. A value may also contain "/", ":", "%" and "*", or be any text in double quotes, with the escapes of Go.
 func parseCall(text string) (call, error) {
 	s := scanner{text: text}
 	var c call
@@ -77,7 +77,7 @@ func (s *scanner) argument() (argument, error) {
 
 func (s *scanner) value(want string) (string, error) {
 	if s.atEnd() || s.text[s.offset] != '"' {
-		return s.word(want, isValueRune)
+		return s.word(want, func(r rune) bool { return isValueRune(r) || r == '*' })
 	}
 	quoted, err := strconv.QuotedPrefix(s.text[s.offset:])
 	if err != nil {

@@ -57,7 +57,7 @@ func lacks(c lab.Capability) error {
 	return &fault.UnsupportedError{Reason: "the lab cannot " + string(c), Remedy: "use another lab"}
 }
 
-var rateSyntax = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)([kKmMgG]?)(.*)$`)
+var rateSyntax = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?) ?([kKmMgG]?)(.*)$`)
 
 // parseRate returns bits per second. It refuses units that mean bytes in some tools and bits in others.
 func parseRate(text string) (bitsPerSecond int64, problem string) {

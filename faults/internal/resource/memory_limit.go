@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -39,7 +40,7 @@ func MemoryLimit() fault.Kind {
 		New: func(p *fault.Params) fault.Injector {
 			m := memoryLimit{node: p.Node("node"), mayExit: p.Bool("may_exit")}
 			if m.bytes, m.percent = parseLimit(p.Text("limit")); m.bytes == 0 && m.percent == 0 {
-				p.Reject("limit", "is not accepted")
+				p.Reject("limit", limitProblem(p.Text("limit")))
 			}
 			return m
 		},
@@ -47,15 +48,25 @@ func MemoryLimit() fault.Kind {
 	}
 }
 
+func limitProblem(text string) string {
+	switch {
+	case strings.Trim(text, "0123456789.") == "":
+		return "has no unit"
+	case strings.Contains(text, ".") && strings.HasSuffix(text, "%"):
+		return "is not a whole percentage"
+	}
+	return "is not accepted"
+}
+
 // parseLimit returns a size or a percentage, or neither. As in Docker and Kubernetes, 64m and 64Mi are 64MiB.
 func parseLimit(text string) (bytes, percent int64) {
-	parts := regexp.MustCompile(`^([0-9]{1,13}(?:\.[0-9]+)?)(%|[kmg](?:i?b|i)?|b?)$`).FindStringSubmatch(strings.ToLower(text))
+	parts := regexp.MustCompile(`^([0-9]{1,13}(?:\.[0-9]+)?) ?(%|[kmg](?:i?b|i)?|b?)$`).FindStringSubmatch(strings.ToLower(text))
 	if parts == nil {
 		return 0, 0
 	}
 	number, _ := strconv.ParseFloat(parts[1], 64) // the pattern has checked it
 	if parts[2] == "%" {
-		if number < 1 || number > 1000 {
+		if number < 1 || number > 1000 || number != math.Trunc(number) {
 			return 0, 0
 		}
 		return 0, int64(number)

@@ -15,7 +15,7 @@ func TestParseLimit(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][2]int64{
 		"64MiB": {64 << 20}, "64Mi": {64 << 20}, "64m": {64 << 20}, "64MB": {64e6}, "1.5GiB": {3 << 29}, "2000000": {2e6}, "150%": {0, 150},
-		"64": {}, "0%": {}, "1001%": {}, "2000GiB": {}, "-1MiB": {}, "MiB": {}, "1e9": {}, "": {},
+		"64": {}, "1.5%": {}, "64 MiB": {64 << 20}, "0%": {}, "1001%": {}, "2000GiB": {}, "-1MiB": {}, "MiB": {}, "1e9": {}, "": {},
 	} {
 		if bytes, percent := parseLimit(text); [2]int64{bytes, percent} != want {
 			t.Errorf("%q: %d bytes, %d %%, want %v", text, bytes, percent, want)

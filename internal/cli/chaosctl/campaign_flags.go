@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/engine"
+	"chaosctl/internal/termtext"
 )
 
 // onePerProcessor is the default of --parallel for commands whose cycles mostly wait.
@@ -97,7 +98,7 @@ func (env Env) newPlan(c *cli.Context, q campaign.Request) (*campaign.Plan, erro
 		if slices.Contains(q.Faults, campaign.AllFaults) {
 			what = "faults"
 		}
-		fmt.Fprintf(env.Stderr, "Some %s are left out:\n%v\n", what, p.LeftOut)
+		fmt.Fprintf(env.Stderr, "Some %s are left out:\n%s\n", what, termtext.Escape(p.LeftOut.Error()))
 	}
 	return p, err
 }

@@ -175,9 +175,9 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 	var text strings.Builder
 	style := env.terminalStyle()
 	fmt.Fprintf(&text, "%s  %s\n  %s: %d acknowledged writes, %d flushes; %.1f points per second\n",
-		style.Paint(r.Verdict, strings.ToUpper(r.Verdict.String())), r.Summary, oneLine(r.System), r.Writes, r.Flushes, r.PointsPerSecond)
+		style.Paint(r.Verdict, strings.ToUpper(r.Verdict.String())), oneLine(r.Summary), oneLine(r.System), r.Writes, r.Flushes, r.PointsPerSecond)
 	if r.Note != "" {
-		fmt.Fprintf(&text, "  %s\n", r.Note)
+		fmt.Fprintf(&text, "  %s\n", oneLine(r.Note))
 	}
 	next := fmt.Sprintf("Result     %s\n", filepath.Join(r.Dir, crashpoints.ReportFile))
 	var shown []string // the first point of each checker

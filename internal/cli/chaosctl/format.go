@@ -4,13 +4,18 @@ import (
 	"encoding/json"
 	"io"
 	"strconv"
+
+	"chaosctl/internal/termtext"
 )
 
 // unknown is printed for a missing value.
 const unknown = "-"
 
+// newJSONEncoder also escapes DEL and the control characters from U+0080, which encoding/json leaves as they are.
+func newJSONEncoder(out io.Writer) *json.Encoder { return json.NewEncoder(termtext.NewWriter(out)) }
+
 func printJSON(out io.Writer, value any) error {
-	encoder := json.NewEncoder(out)
+	encoder := newJSONEncoder(out)
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(value)
 }

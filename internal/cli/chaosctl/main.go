@@ -3,7 +3,6 @@ package chaosctl
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -86,7 +85,7 @@ func (env Env) printErrors(all []*failure) {
 		return
 	}
 	if env.wantsJSON() {
-		_ = json.NewEncoder(env.Stderr).Encode(struct {
+		_ = newJSONEncoder(env.Stderr).Encode(struct {
 			Status int       `json:"exit_status"`
 			Errors []problem `json:"errors"`
 		}{exitStatus(all), problems})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/internal/engine"
+	"chaosctl/internal/termtext"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -94,7 +95,7 @@ func (p *progress) println(text string) {
 }
 
 func (p *progress) printLocked(text string) {
-	p.lastPrint = p.now()
+	p.lastPrint, text = p.now(), termtext.Escape(text)
 	if p.bar != nil {
 		_ = p.bar.Clear()
 		fmt.Fprintln(p.out, text)

@@ -133,3 +133,15 @@ func TestProgressCountsTheCyclesOfAResumedCampaign(t *testing.T) {
 		t.Errorf("%d cycles and %d acknowledged writes, want 2 and 12", p.cycles, p.acked)
 	}
 }
+
+func TestControlCharactersDoNotReachTheTerminal(t *testing.T) {
+	const foreign = "a\x1b[2J\u009b\x7fb"
+	var out strings.Builder
+	(&progress{now: time.Now, out: &out}).println(foreign)
+	if err := printJSON(&out, foreign); err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Count(out.String(), `a\u001b[2J\u009b\u007fb`); got != 2 {
+		t.Errorf("got %q, want the text escaped twice", out.String())
+	}
+}

@@ -1,7 +1,6 @@
 package chaosctl
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -100,7 +99,7 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 	defer func() { err = errors.Join(err, page.close()) }()
 	progress := env.newProgress(plan.Campaign, c.Bool(flagQuiet), c.Bool(flagVerbose))
 	ctx, interruption := env.handleSignals(c.Context, progress)
-	records := json.NewEncoder(env.Stdout)
+	records := newJSONEncoder(env.Stdout)
 	var published error
 	keysLeft := "" // after the last cycle, which also removes those of earlier ones
 	result, err := plan.Run(ctx, campaign.Options{

@@ -72,6 +72,9 @@ func (env Env) findEngine(c *cli.Context) (*fleet.Conn, error) {
 		}
 		return env.connect(c)
 	}
+	if engineAccess(c) != (fleet.Access{}) {
+		return nil, usageError("--%s, --%s, --%s and --%s need --%s", flagEngineCA, flagEngineCert, flagEngineKey, flagEngineCreds, flagEngine)
+	}
 	dir := cmp.Or(c.Args().First(), campaign.DefaultOut)
 	for _, endpoint := range fleet.FindEmbedded(dir) {
 		if conn, err := fleet.Connect(c.Context, endpoint); err == nil { // else its campaign was killed

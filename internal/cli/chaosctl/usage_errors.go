@@ -70,6 +70,8 @@ func expectedValue(command *cli.Command, name string) string {
 	switch command.Flags[i].(type) {
 	case *cli.IntFlag:
 		return "a whole number"
+	case *cli.IntSliceFlag:
+		return "one whole number; repeat the flag for more"
 	case *cli.Float64Flag:
 		return "a number"
 	case *cli.DurationFlag:

@@ -3,7 +3,6 @@ package chaosctl
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -16,6 +15,7 @@ import (
 	"chaosctl/internal/campaign"
 	"chaosctl/internal/engine"
 	"chaosctl/internal/fleet"
+	"chaosctl/internal/userpath"
 	"chaosctl/metrics"
 )
 
@@ -143,8 +143,11 @@ func workerCommand(env Env) *cli.Command {
 }
 
 func (env Env) worker(c *cli.Context) error {
-	o := fleet.WorkerOptions{Name: c.String(flagWorkerName), Slots: c.Int(flagParallel), Dir: cmp.Or(c.String(flagWorkerDir), env.Getenv("TMPDIR"), "/var/tmp")}
+	dir, err := userpath.Expand(cmp.Or(c.String(flagWorkerDir), env.Getenv("TMPDIR"), "/var/tmp"))
+	o := fleet.WorkerOptions{Name: c.String(flagWorkerName), Slots: c.Int(flagParallel), Dir: dir}
 	switch {
+	case err != nil:
+		return usageError("TMPDIR: %w", err)
 	case c.String(flagEngine) == "":
 		return usageError("--%s is missing: give the URL of a NATS server, such as tls://NAME@HOST:4222", flagEngine)
 	case o.Slots < 1 || o.Slots > fleet.MaxWorkers:
@@ -171,7 +174,7 @@ func (env Env) worker(c *cli.Context) error {
 		if c.String(flagOutput) != formatText {
 			printing.Lock()
 			defer printing.Unlock()
-			_ = json.NewEncoder(env.Stdout).Encode(r) // the coordinator stores the record
+			_ = newJSONEncoder(env.Stdout).Encode(r) // the coordinator stores the record
 		}
 	}
 	err = fleet.Work(ctx, conn, o)

@@ -74,7 +74,7 @@ func findFlag(flags []cli.Flag, name string) cli.DocGenerationFlag {
 func normalize(f cli.DocGenerationFlag, name, value string) (result string, err error) {
 	result = value
 	switch f.(type) {
-	case *cli.IntFlag, *cli.Int64Flag, *cli.UintFlag, *cli.Uint64Flag:
+	case *cli.IntFlag, *cli.IntSliceFlag, *cli.Int64Flag, *cli.UintFlag, *cli.Uint64Flag:
 		result, err = decimal(value, `^([+-]?)0*(\d+)$`, "use a whole decimal number")
 	case *cli.Float64Flag:
 		result, err = Decimal(value)
