@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/agent/procs"
+	"chaosctl/internal/nfqueue"
 )
 
 // Endpoint is an address and a port on which a node listens.
@@ -73,7 +74,7 @@ func Open(endpoints map[Endpoint]int, processes func() map[int][]procs.ID) (*Fil
 		return nil, err
 	}
 	f := &Filter{
-		queue: q, endpoints: endpoints, processes: processes, unknown: make(chan packet, maxHeld),
+		queue: q, endpoints: endpoints, processes: processes, unknown: make(chan packet, nfqueue.MaxHeld),
 		owners: procs.SocketOwners(processes()), effects: map[int]*activeEffect{}, // now, because a closed socket has no owner but still sends
 	}
 	f.running.Go(func() {
@@ -85,7 +86,7 @@ func Open(endpoints map[Endpoint]int, processes func() map[int][]procs.ID) (*Fil
 }
 
 // Queue returns the number of the netfilter queue to which rules must send the packets.
-func (f *Filter) Queue() uint16 { return f.queue.number }
+func (f *Filter) Queue() uint16 { return f.queue.Number }
 
 // ends returns the socket of a packet on this host, and the endpoint at its other end.
 func (p packet) ends() (procs.Socket, Endpoint) {
@@ -235,7 +236,7 @@ func (f *Filter) Remove(number int) (packets uint64, remaining int) {
 
 // Close drops the packets that still wait. Rules with --queue-bypass then let all others pass.
 func (f *Filter) Close() error {
-	err := f.queue.socket.Close()
+	err := f.queue.file.Close()
 	f.running.Wait()
 	return err
 }

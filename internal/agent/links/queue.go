@@ -3,40 +3,17 @@ package links
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"net/netip"
 	"os"
-	"syscall"
 
-	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
-)
 
-// From linux/netfilter/nfnetlink_queue.h.
-const (
-	queuePacket  = unix.NFNL_SUBSYS_QUEUE << 8
-	queueVerdict = queuePacket + 1
-	queueConfig  = queuePacket + 2
-
-	packetHeader  = 1 // attributes of queuePacket; the header has the id, the protocol and the hook
-	packetPayload = 10
-	verdictHeader = 2
-
-	configCommand   = 1 // attributes of queueConfig
-	configCopy      = 2
-	configMaxLength = 3
-	configMask      = 4
-	configFlags     = 5
-
-	commandBind  = 1
-	copyContent  = 2
-	wholeSegment = 4 // large TCP segments stay whole
+	"chaosctl/internal/nfqueue"
 )
 
 const (
 	copiedBytes = 96      // enough for the headers of IP and TCP
-	maxHeld     = 1e5     // packets in the kernel's queue; it drops further ones
 	bufferSize  = 8 << 20 // for announcements that were not read yet
 	firstNumber = 1 << 15 // numbers are random, because other programs may have queues
 )
@@ -44,8 +21,8 @@ const (
 // queue gets the packets of an NFQUEUE rule, which wait in the kernel for their verdicts. A full queue drops packets instead of
 // letting them pass, because a cut must not leak.
 type queue struct {
-	number uint16
-	socket *os.File
+	nfqueue.Socket
+	file *os.File // of the socket; closing it ends serve
 }
 
 // packet is a TCP segment or a datagram that waits in a queue.
@@ -56,107 +33,41 @@ type packet struct {
 	from, to     netip.AddrPort
 }
 
-func bigEndian(n uint32) []byte { return binary.BigEndian.AppendUint32(nil, n) }
-
-func openQueue() (*queue, error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_NETFILTER)
-	if err != nil {
-		return nil, fmt.Errorf("open a netfilter queue: %w", err)
-	}
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, bufferSize) // the default lasts for all but bursts
-	q := &queue{socket: os.NewFile(uintptr(fd), "netfilter queue")}
+func openQueue() (q *queue, err error) {
 	for range 3 {
-		q.number = firstNumber + rand.N[uint16](firstNumber)
-		if err = q.bind(); err == nil {
-			return q, nil
+		var socket nfqueue.Socket
+		socket, err = nfqueue.Bind(firstNumber+rand.N[uint16](firstNumber), nfqueue.Options{Copied: copiedBytes, Buffer: bufferSize, WholeSegments: true})
+		if err == nil {
+			return &queue{Socket: socket, file: os.NewFile(uintptr(socket.FD), "netfilter queue")}, nil
 		}
 	}
-	return nil, errors.Join(fmt.Errorf("open a netfilter queue (it needs root, and CONFIG_NETFILTER_NETLINK_QUEUE): %w", err), q.socket.Close())
-}
-
-func (q *queue) bind() error {
-	err := q.send(queueConfig, unix.NLM_F_ACK,
-		nl.NewRtAttr(configCommand, []byte{commandBind, 0, 0, 0}),
-		nl.NewRtAttr(configCopy, append(bigEndian(copiedBytes), copyContent)),
-		nl.NewRtAttr(configMaxLength, bigEndian(maxHeld)),
-		nl.NewRtAttr(configMask, bigEndian(wholeSegment)),
-		nl.NewRtAttr(configFlags, bigEndian(wholeSegment)))
-	if err != nil {
-		return err
-	}
-	messages, err := q.receive(make([]byte, os.Getpagesize()))
-	switch {
-	case err != nil:
-		return err
-	case len(messages) == 0 || messages[0].Header.Type != unix.NLMSG_ERROR || len(messages[0].Data) < 4:
-		return errors.New("the kernel gave an unexpected answer")
-	}
-	if code := int32(binary.NativeEndian.Uint32(messages[0].Data)); code != 0 { //nolint:gosec // it is signed
-		return unix.Errno(-code) //nolint:gosec // and negative
-	}
-	return nil
-}
-
-func (q *queue) send(kind, flags int, attributes ...*nl.RtAttr) error {
-	request := nl.NewNetlinkRequest(kind, flags)
-	request.AddData(&nl.Nfgenmsg{NfgenFamily: unix.AF_UNSPEC, Version: unix.NFNETLINK_V0, ResId: nl.Swap16(q.number)})
-	for _, a := range attributes {
-		request.AddData(a)
-	}
-	_, err := q.socket.Write(request.Serialize())
-	return err
-}
-
-func (q *queue) receive(buffer []byte) ([]syscall.NetlinkMessage, error) {
-	size, err := q.socket.Read(buffer)
-	if err != nil {
-		return nil, err
-	}
-	return syscall.ParseNetlinkMessage(buffer[:(size+3)&^3]) // it expects the padding that the content of a packet lacks
+	return nil, err
 }
 
 // decide lets a packet pass or drops it. If the queue is closed, the kernel has dropped it.
 func (q *queue) decide(id uint32, passes bool) {
-	verdict := uint32(0)
-	if passes {
-		verdict = 1
+	if open, err := q.file.SyscallConn(); err == nil { // it keeps the descriptor from being closed and reused meanwhile
+		_ = open.Control(func(uintptr) { _ = q.Decide(id, passes) })
 	}
-	_ = q.send(queueVerdict, 0, nl.NewRtAttr(verdictHeader, append(bigEndian(verdict), bigEndian(id)...)))
 }
 
 // serve passes on packets until the socket is closed.
 func (q *queue) serve(handle func(packet)) {
 	for buffer := make([]byte, os.Getpagesize()); ; {
-		messages, err := q.receive(buffer)
+		size, err := q.file.Read(buffer)
 		if errors.Is(err, os.ErrClosed) {
 			return
 		}
-		for _, m := range messages { // none after ENOBUFS, when the kernel has dropped packets
-			if m.Header.Type == queuePacket && len(m.Data) >= nl.SizeofNfgenmsg {
-				handle(parsePacket(m.Data[nl.SizeofNfgenmsg:]))
-			}
+		packets, _ := nfqueue.Packets(buffer, size) // none after ENOBUFS, when the kernel has dropped packets
+		for _, queued := range packets {
+			p := packet{id: queued.ID, isOutgoing: queued.IsOutgoing}
+			p.parseHeaders(queued.Content)
+			handle(p)
 		}
 	}
 }
 
-// parsePacket leaves the addresses zero if it does not understand the headers.
-func parsePacket(message []byte) (p packet) {
-	for len(message) >= unix.SizeofNlAttr { // the last attribute has no padding
-		size, kind := int(binary.NativeEndian.Uint16(message)), binary.NativeEndian.Uint16(message[2:])
-		if size < unix.SizeofNlAttr || size > len(message) {
-			break
-		}
-		switch value := message[unix.SizeofNlAttr:size]; {
-		case kind == packetHeader && len(value) >= 7:
-			p.id, p.isOutgoing = binary.BigEndian.Uint32(value), value[6] == unix.NF_INET_LOCAL_OUT
-		case kind == packetPayload:
-			p.parseHeaders(value)
-		}
-		message = message[min(len(message), (size+3)&^3):]
-	}
-	return p
-}
-
+// parseHeaders leaves the addresses zero if it does not understand the headers.
 func (p *packet) parseHeaders(ip []byte) {
 	var from, to netip.Addr
 	var protocol byte
