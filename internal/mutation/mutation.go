@@ -61,6 +61,7 @@ func (t Test) Run(ctx context.Context, o Options) (r Result, stopReason *event.S
 	defer func() { err = errors.Join(err, lock.Release()) }()
 	o.Begin()
 	r = Result{Schema: metrics.Schema, WrittenBy: buildinfo.Writer()}
+	r.Healthy.FalsePositiveRateUpper = 1 // until a healthy cycle has run
 	if r.Result, stopReason, err = t.runCampaigns(ctx, o); err != nil {
 		return r, nil, err
 	}

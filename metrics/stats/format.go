@@ -27,7 +27,9 @@ func FormatPercent(fraction float64, rounding Rounding) string {
 	const slack = 1e-9 // because 0.29*100 is slightly less than 29
 	switch rounding {
 	case Up:
-		percent = math.Ceil(percent*scale-slack) / scale
+		if percent != 0 { // which would become -0
+			percent = math.Ceil(percent*scale-slack) / scale
+		}
 	case Down:
 		percent = math.Floor(percent*scale+slack) / scale
 	case Nearest:

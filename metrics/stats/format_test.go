@@ -14,7 +14,7 @@ func TestFormatPercentRounding(t *testing.T) {
 	}{
 		{0.00498051, stats.Up, "0.50 %"}, {0.0050001, stats.Up, "0.51 %"}, {0.012549, stats.Down, "1.25 %"},
 		{0.29, stats.Down, "29.00 %"}, {0.29, stats.Up, "29.00 %"}, {0, stats.Down, "0.00 %"}, {1, stats.Up, "100.00 %"},
-		{2.9957e-6, stats.Up, "0.00030 %"}, {2.9957e-6, stats.Down, "0.00029 %"}, {0.005, stats.Nearest, "0.50 %"},
+		{2.9957e-6, stats.Up, "0.00030 %"}, {2.9957e-6, stats.Down, "0.00029 %"}, {0.005, stats.Nearest, "0.50 %"}, {0, stats.Up, "0.00 %"},
 	} {
 		diff(t, test.want, stats.FormatPercent(test.fraction, test.rounding))
 	}
