@@ -63,7 +63,7 @@ func (env Env) campaign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := env.checkWorkers(c.Context, g.Plan); err != nil {
+	if err := env.checkRemote(c.Context, g.Plan); err != nil {
 		return err
 	}
 	if err := errors.Join(g.Plan.Preflight(c.Context), env.checkDatabase(c.Context, g.Database)); err != nil {

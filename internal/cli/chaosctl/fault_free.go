@@ -120,7 +120,7 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 		if err := r.Labs[0].CheckNodes(task.Nodes); err != nil {
 			return task, usageError("--%s: %w", flagHosts, err)
 		}
-		return task, r.Labs[0].Check(c.Context)
+		return task, env.interruptible(c.Context, r.Labs[0].Check)
 	}
 	if nodes := r.Labs[0].Attached; task.Attached && task.Nodes != nodes {
 		return task, usageError("--%s: %s has %d nodes under attach", flagNodes, service.Name, nodes)

@@ -1,6 +1,7 @@
 package chaosctl
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -83,9 +84,17 @@ func (env Env) openPlan(c *cli.Context, dir string) (*campaign.Plan, error) {
 	return plan, err
 }
 
+// checkRemote runs the checks of a plan with workers or hosts so that a signal ends them. They may wait for the network.
+func (env Env) checkRemote(ctx context.Context, plan *campaign.Plan) error {
+	if !plan.HasWorkers() && len(plan.Hosts) == 0 {
+		return nil
+	}
+	return env.interruptible(ctx, plan.Preflight)
+}
+
 // runPlan runs a plan, and shows its progress and its result.
 func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
-	if err := env.checkWorkers(c.Context, plan); err != nil {
+	if err := env.checkRemote(c.Context, plan); err != nil {
 		return err
 	}
 	if ok, err := env.admitPlan(c, plan); !ok {

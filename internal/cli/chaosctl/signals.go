@@ -79,6 +79,15 @@ func (env Env) withSignals(ctx context.Context, action func(context.Context) err
 	return signal, err
 }
 
+// interruptible is withSignals for an action whose result does not matter after a signal.
+func (env Env) interruptible(ctx context.Context, action func(context.Context) error) error {
+	signal, err := env.withSignals(ctx, action)
+	if signal != nil {
+		return interrupted(signal)
+	}
+	return err
+}
+
 // readOnly wraps an action that changes nothing, so that a signal ends the command at once. The action
 // is abandoned, and ends with the process.
 func (env Env) readOnly(action cli.ActionFunc) cli.ActionFunc {

@@ -96,18 +96,6 @@ func engineAccess(c *cli.Context) fleet.Access {
 	}
 }
 
-// checkWorkers runs the checks of a plan with workers so that a signal ends them. They may wait for an engine.
-func (env Env) checkWorkers(ctx context.Context, plan *campaign.Plan) error {
-	if !plan.HasWorkers() {
-		return nil
-	}
-	signal, err := env.withSignals(ctx, plan.Preflight)
-	if signal != nil {
-		return interrupted(signal)
-	}
-	return err
-}
-
 // connect returns a connection to the engine that the flags name.
 func (env Env) connect(c *cli.Context) (conn *fleet.Conn, err error) {
 	endpoint, err := engineAccess(c).Resolve(env.Getenv)
