@@ -73,6 +73,7 @@ func (c Config) peerHandler(ctx context.Context, d clusterDriver, database store
 
 // routePeers separates the requests of peers, which have their own access control, from all others.
 func routePeers(peers, other http.Handler) http.Handler {
+	other = transport.RefuseFallback(other)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, transport.PathPrefix) {
 			peers.ServeHTTP(w, r)

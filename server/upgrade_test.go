@@ -7,6 +7,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -110,4 +111,33 @@ func TestUpgradedPeerGetsStream(t *testing.T) {
 	target.Store(&upgraded.base)
 	upgraded.start(t)
 	waitForMemories(t, convergenceTimeout/2, 1, n, upgraded)
+}
+
+// TestErrorsOfAGatewayAreNoOldPeer has a gateway answer the requests for a stream. The routes of old peers would lose concurrent
+// updates, so a node may use them only if the gateway cannot carry a stream at all.
+func TestErrorsOfAGatewayAreNoOldPeer(t *testing.T) {
+	t.Parallel()
+	for status, want := range map[int]int{502: 503, 429: 503, 404: 503, 403: 503, 426: 201} {
+		t.Run(strconv.Itoa(status), func(t *testing.T) {
+			t.Parallel()
+			n, peer := newNode(t), newNode(t)
+			to, _ := url.Parse(peer.base)
+			proxy := &httputil.ReverseProxy{Transport: client.Transport, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }}
+			var isMended atomic.Bool
+			gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.Header.Get("Upgrade") != "" && !isMended.Load() {
+					w.WriteHeader(status)
+					return
+				}
+				proxy.ServeHTTP(w, r)
+			}))
+			t.Cleanup(gateway.Close)
+			n.setPeers(2, map[int]time.Duration{503: 200 * time.Millisecond, 201: convergenceTimeout}[want], gateway.URL)
+			peer.setPeers(2, convergenceTimeout, n.base)
+			startAll(t, []*node{peer, n})
+			n.create(t, "one").want(t, "create", want, nil)
+			isMended.Store(true)
+			waitForMemories(t, convergenceTimeout, 1, n, peer) // a refused create stays
+		})
+	}
 }

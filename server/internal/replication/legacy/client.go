@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -32,6 +33,7 @@ type Client struct {
 	URL    string
 	HTTP   *http.Client
 	APIKey func() string // nil or an empty result for none
+	Header http.Header   // for each request
 }
 
 // AnswerError means that the server has answered, but not as it should.
@@ -193,6 +195,7 @@ func (c Client) call(ctx context.Context, method, path string, query url.Values,
 	if err != nil {
 		return err
 	}
+	maps.Copy(request.Header, c.Header)
 	if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}

@@ -30,9 +30,6 @@ const (
 	toGuest         = "to-guest" // the node that calls
 )
 
-// errNoStream means that a peer has no stream route, like ai-memory 0.6.0.
-var errNoStream = errors.New("the peer has no stream route")
-
 const (
 	// The time between two attempts to connect while none is answered grows by a quarter each time, from the first to the
 	// last of these. The kernel repeats a lost packet only after a second.
@@ -206,7 +203,7 @@ func (d *Driver) upgrade(ctx context.Context, p *peer, c net.Conn, u *url.URL, t
 		}
 		return nil, fmt.Errorf("%w: %s", err, strings.TrimSpace(string(reason)))
 	default:
-		return nil, errNoStream
+		return nil, whyNoStream(response.StatusCode)
 	}
 	proof, err := d.verifyServer(nonce, response.Header)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/fnv"
 	"io"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -65,6 +66,7 @@ func (p *legacyProgress) stored(reached replication.Cursor) {
 // legacyPeer pretends to the node that a peer of ai-memory 0.6.0 is a node. It sends the memories to the sync route of
 // that version.
 type legacyPeer struct {
+	client legacy.Client
 	driver *Driver
 	peer   *peer
 	ready  chan struct{} // there are messages
@@ -105,11 +107,15 @@ func (l *legacyPeer) take() []replication.Message {
 	return messages
 }
 
-// runLegacy serves a legacy peer until it fails.
-func (d *Driver) runLegacy(ctx context.Context, p *peer) error {
+// runLegacy serves a legacy peer until it fails. The cause says why it has no stream.
+func (d *Driver) runLegacy(ctx context.Context, p *peer, cause error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	l := &legacyPeer{driver: d, peer: p, ready: make(chan struct{}, 1), ended: make(chan struct{})}
+	l.client = legacy.Client{URL: p.url, HTTP: d.client, APIKey: d.options.APIKey}
+	if !errors.Is(cause, errNoUpgrade) {
+		l.client.Header = http.Header{fallbackHeader: {"true"}}
+	}
 	id := d.open(endpoint{l, p.index}, func(now replication.Time, c replication.Conn) { d.node.Opened(now, c, p.index) })
 	defer d.closed(id)
 	if p.problem.Swap(nil) != nil || p.legacy.cursor() == (replication.Cursor{}) {
@@ -223,8 +229,7 @@ func (l *legacyPeer) push(ctx context.Context, id replication.Conn, batch []*rep
 	timeout := l.peer.legacy.timeout(max(l.driver.options.Timeout, minPushTimeout))
 	limited, cancel := context.WithTimeout(ctx, timeout+time.Duration(size)*pushTimePerByte)
 	defer cancel()
-	client := legacy.Client{URL: l.peer.url, HTTP: l.driver.client, APIKey: l.driver.options.APIKey}
-	missing, err := client.Push(limited, items)
+	missing, err := l.client.Push(limited, items)
 	if err == nil {
 		l.peer.pushFailure.Store(nil)
 	} else {
@@ -244,7 +249,7 @@ func (l *legacyPeer) push(ctx context.Context, id replication.Conn, batch []*rep
 	return err
 }
 
-// withoutRenamed separates the traces of memories that live on under another title. A legacy peer deletes by id, and would pass that
+// withoutRenamed separates the tombstones of memories that live on under another title. A legacy peer deletes by id, and would pass that
 // on to all nodes.
 func withoutRenamed(store replication.Store, items []merge.Item) (rest []merge.Item, renamed []merge.Key, err error) {
 	isTrace := func(i merge.Item) bool { return i.Kind == "" && !i.Exists() }

@@ -126,7 +126,7 @@ func (d *Driver) converse(ctx context.Context, p *peer) error {
 	c, err := d.dial(ctx, p, toPeer)
 	p.isLegacy.Store(errors.Is(err, errNoStream))
 	if errors.Is(err, errNoStream) && !d.options.IsGuest {
-		return d.runLegacy(ctx, p)
+		return d.runLegacy(ctx, p, err)
 	}
 	if err != nil {
 		if ctx.Err() == nil {
