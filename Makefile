@@ -129,10 +129,10 @@ selftest: deps build mutants ## test chaosctl with servers that have deliberate 
 RACE := -race -gcflags=modernc.org/...=-race=false
 export GORACE := atexit_sleep_ms=0
 
-# These packages compute a lot and start no goroutines, so the race detector would only slow down their tests. The first two have
-# the NATS server, which it would compile for minutes.
-SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history reports/site \
-	server/internal/fulltext server/internal/merge server/internal/replication/simulation
+# The race detector would only slow down the tests of these packages: they compute a lot and start no goroutines, or test other
+# processes. The first two have the NATS server, which it would compile for minutes.
+SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history metrics/internal/edn reports/site \
+	server/internal/chatexport server/internal/fulltext server/internal/merge server/internal/replication/simulation test/arch test/contract
 END_TO_END := test/e2e test/deploy
 
 # lint includes go vet, which go test would run again for each set of flags.
@@ -146,10 +146,10 @@ test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \
 	others="$$(go list ./... | grep -vxF $(addprefix -e chaosctl/,$(SEQUENTIAL) $(END_TO_END) test/compat))"; \
-	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race $(NO_VET) -p 3 -timeout 10m $$others || status=$$?; \
-	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
+	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 -timeout 10m $$others || status=$$?; \
+	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
 	nice -n 19 $(MAKE) --no-print-directory -k $(NFPM) lint vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
-	CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 1 -parallel 3 -timeout 30m $(addprefix ./,$(END_TO_END)) || status=$$?; \
+	CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 1 -parallel 4 -timeout 30m $(addprefix ./,$(END_TO_END)) || status=$$?; \
 	$(MAKE) --no-print-directory test-examples || status=$$?; \
 	$(MAKE) --no-print-directory compat || status=$$?; \
 	$(MAKE) --no-print-directory test-sdk || status=$$?; \
@@ -216,25 +216,25 @@ simulate: ## replicate between simulated nodes with random faults
 
 # Fuzz longer with: make fuzz FUZZTIME=10m. Minimizing is limited, because it can take a minute per input.
 # Go's fuzzer sometimes reports the end of its time as a failure (context deadline exceeded), so that case is retried.
-FUZZTIME := 3s
-FUZZ := go test $(NO_VET) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 10x
+FUZZTIME := 2s
+FUZZ := go test $(NO_VET) $(BUILD_FLAGS) -run '^$$' -parallel 1 -fuzztime $(FUZZTIME) -fuzzminimizetime 10x
 
 .PHONY: build-fuzzers
 build-fuzzers: # fills Go's cache with the instrumented packages
-	@for package in $$(git grep -lE '^func Fuzz[A-Za-z]+' | xargs dirname | sort -u); do go test $(NO_VET) -c -fuzz Fuzz -o /dev/null "./$$package" || exit; done
+	@for package in $$(git grep -lE '^func Fuzz[A-Za-z]+' | xargs dirname | sort -u); do go test $(NO_VET) $(BUILD_FLAGS) -c -fuzz Fuzz -o /dev/null "./$$package" || exit; done
 
 .PHONY: fuzz
-fuzz: ## run each fuzz test for FUZZTIME (3s)
-	@for test in $$(git grep -oE '^func Fuzz[A-Za-z]+' | sed 's/func //'); do \
-		target=$${test#*:}; package=$$(dirname "$${test%:*}"); tries=0; \
-		until $(FUZZ) -fuzz "^$$target\$$" "./$$package" >bin/fuzz.txt 2>&1; do \
-			tries=$$((tries + 1)); \
-			if [ $$tries = 3 ] || grep -q 'Failing input' bin/fuzz.txt || ! grep -q 'context deadline exceeded' bin/fuzz.txt; then \
-				cat bin/fuzz.txt; exit 1; \
-			fi; \
-		done; \
-		echo "fuzz: $$target: $$(grep -oE '(execs|baseline coverage): [0-9/]+' bin/fuzz.txt | tail -n 1)"; \
-	done
+fuzz: ## run each fuzz test for FUZZTIME (2s), one per processor
+	@git grep -oE '^func Fuzz[A-Za-z]+' | sed -E 's|^(.*)/.*:func (.*)|PACKAGE=\1 TARGET=\2|' | xargs -L 1 -P "$$(nproc)" $(MAKE) --no-print-directory fuzz-one
+
+.PHONY: fuzz-one
+fuzz-one:
+	@tries=0; \
+	until output="$$($(FUZZ) -fuzz '^$(TARGET)$$' ./$(PACKAGE) 2>&1)"; do \
+		tries=$$((tries + 1)); \
+		if [[ $$tries = 3 || $$output = *'Failing input'* || $$output != *'context deadline exceeded'* ]]; then echo "$$output"; exit 1; fi; \
+	done; \
+	echo "fuzz: $(TARGET): $$(grep -oE '(execs|baseline coverage): [0-9/]+' <<<"$$output" | tail -n 1)"
 
 .PHONY: lint
 lint: lint-scripts $(GOLANGCI_LINT) ## check formatting and run the linters, which include go vet

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl"
+	chaos "chaosctl"
 	"chaosctl/chaostest"
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
@@ -124,7 +124,7 @@ func TestScenario(t *testing.T) {
 func failedRun(t *testing.T, scenario string, cmd *exec.Cmd) (output string, kept []string) {
 	t.Helper()
 	dir := t.TempDir()
-	cmd.Env = append(os.Environ(), scenarioVariable+"="+scenario, "TMPDIR="+dir)
+	cmd.Env = append(cmd.Environ(), scenarioVariable+"="+scenario, "TMPDIR="+dir)
 	out, err := cmd.CombinedOutput()
 	if err == nil || strings.Contains(string(out), "panic") {
 		t.Fatalf("got %v, want a failed test:\n%s", err, out)
@@ -189,7 +189,7 @@ func TestThePrintedCommandRepeatsOneSubtest(t *testing.T) {
 		t.Fatalf("want a command for each of 3 subtests:\n%s", output)
 	}
 	cmd := exec.Command("sh", "-c", commands[1][1])
-	cmd.Dir = "/"
+	cmd.Dir, cmd.Env = "/", append(os.Environ(), "CGO_ENABLED=0") // as in make build, whose packages Go has compiled
 	output, _ = failedRun(t, "fail", cmd)
 	if again := repeat.FindAllStringSubmatch(output, -1); len(again) != 1 || again[0][1] != commands[1][1] {
 		t.Errorf("%s did not run the same subtest with the same seed:\n%s", commands[1][1], output)

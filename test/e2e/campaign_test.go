@@ -38,6 +38,7 @@ func TestMemoryServerPasses(t *testing.T) {
 	for _, u := range users() {
 		for _, fault := range faultNames(t, u) {
 			t.Run(u.String()+"/"+fault, func(t *testing.T) {
+				t.Parallel()
 				r := chaosctl(t, u, "run", "--fault", fault, "--cycles", strconv.Itoa(cycles))
 				r.wantStatus(t, 0)
 				records := r.records(t)
@@ -123,6 +124,7 @@ func TestAnotherServerPasses(t *testing.T) {
 	cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", 2)
 	for _, fault := range faultNames(t, currentUser()) {
 		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
 			r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver"), "--fault", fault, "--cycles", strconv.Itoa(cycles))
 			r.wantStatus(t, 0)
 			for _, record := range r.records(t) {

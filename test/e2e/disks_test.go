@@ -54,7 +54,7 @@ func TestServerSurvivesFailedSyncs(t *testing.T) {
 	needRoot(t)
 	chaosctl(t, 0, "run", "--cycles", "2", "--max-recovery", "30s",
 		"--schedule", "disk_error(for=200ms) then power_cut(node=all,torn=true)",
-		"--schedule", "disk_error(node=0,for=200ms) and kill(node=0) then power_cut(node=all)").wantStatus(t, 0)
+		"--schedule", "disk_error(node=0,for=200ms) and stop(node=0) then power_cut(node=all)").wantStatus(t, 0)
 }
 
 func TestFilterNamesItsLimit(t *testing.T) {

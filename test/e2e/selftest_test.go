@@ -35,7 +35,7 @@ func selftest(t *testing.T, u user, args ...string) (result, selftestResult) {
 // TestSelftest runs every schedule of the general mix on the healthy server, and catches a few mutants. The other mutants take
 // longer: see make selftest.
 func TestSelftest(t *testing.T) {
-	args := []string{"--seeds", "1", "--for", "2m", "--healthy-cycles", "38"} // one for each schedule
+	args := []string{"--seeds", "1", "--for", "2m", "--parallel", "3", "--healthy-cycles", "38"} // one for each schedule
 	mutants := []string{"ack-refused", "drop-nth", "empty-after-kill", "no-fsync", "truncate"}
 	for _, m := range mutants {
 		args = append(args, "--mutant", m)

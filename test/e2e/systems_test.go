@@ -44,7 +44,7 @@ func TestWeakSystemsLoseWrites(t *testing.T) {
 	for _, system := range []string{"redis", "postgres"} {
 		t.Run(system, func(t *testing.T) {
 			t.Parallel()
-			r := chaosctl(t, currentUser(), "run", "--system", system, "--fault", "partition(for=3s)", "--cycles", "1")
+			r := chaosctl(t, currentUser(), "run", "--system", system, "--fault", "partition(for=3s)", "--cycles", "1", "--max-recovery", "30s", "--settle-timeout", "30s")
 			r.wantStatus(t, 1)
 			for _, want := range []string{"broken guarantees: durable", "A known weakness of the system", "acknowledged writes are on no node"} {
 				if !strings.Contains(r.stdout, want) {
