@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"chaosctl/internal/bounded"
 )
 
 // Await repeats a check until it succeeds. When ctx ends, it returns the error of the last complete check.
@@ -24,7 +26,7 @@ func await(ctx context.Context, interval time.Duration, now <-chan struct{}, che
 	defer ticker.Stop()
 	for {
 		err := check(ctx)
-		if _, isTooLarge := errors.AsType[*LimitError](err); err == nil || isTooLarge {
+		if err == nil || bounded.Exceeded(err) {
 			return err
 		}
 		if !hasEnded(ctx) { // otherwise the check was only interrupted

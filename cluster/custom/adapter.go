@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -34,6 +35,7 @@ type adapter struct {
 	readKey func(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error)
 	// largeList has an element while a list of more than largeList bytes is read.
 	largeList chan struct{}
+	writes    atomic.Int64 // that were sent
 
 	mu      sync.Mutex                // guards the fields below
 	written map[string]map[string]int // by namespace, the keys and their order, for services that cannot list their keys

@@ -14,8 +14,18 @@ import (
 	"chaosctl/internal/bounded"
 )
 
-// maxPages bounds the pages of a list. A longer one is taken for an endless one.
-const maxPages = 10_000
+// A list with more pages is taken for an endless one. A node that chaosctl has started has few keys besides those that were written.
+const (
+	maxPages   = 10_000
+	sparePages = 1_000 // beyond one for each write
+)
+
+func (a *adapter) pageLimit() int {
+	if a.service.Attach != nil {
+		return maxPages
+	}
+	return int(min(maxPages, sparePages+a.writes.Load()))
+}
 
 // largeList is the size in bytes from which nodes are read one after the other. Otherwise each might take the memory of a whole limit.
 const largeList = 4 << 20
@@ -32,8 +42,11 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		}
 	}()
 	v.Prefix = prefix
-	for v.Page = 1; v.Page <= maxPages; v.Page++ {
+	for v.Page = 1; v.Page <= a.pageLimit(); v.Page++ {
 		answer, err := a.send(ctx, o, v, nil)
+		if err != nil && v.Page > 1 {
+			err = fmt.Errorf("page %d: %w", v.Page, err)
+		}
 		if err != nil {
 			return nil, v.Page, err
 		}
@@ -79,7 +92,7 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		}
 		v.Next, v.Offset = next, len(rows)
 	}
-	return nil, maxPages, &cluster.LimitError{What: "the list", Limit: maxPages, Unit: "pages"}
+	return nil, v.Page - 1, &cluster.LimitError{What: "the list", Limit: v.Page - 1, Unit: "pages"}
 }
 
 // nextPage returns what next finds in an answer. Without next, numbered pages end with an empty one.

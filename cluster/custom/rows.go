@@ -22,6 +22,7 @@ func (a *adapter) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Wri
 	if a.service.ReadAll == nil {
 		a.remember(w)
 	}
+	a.writes.Add(1)
 	id := w.Namespace + separator + w.Key
 	v := a.service.variables(n)
 	v.Key, v.Value = id, w.Value

@@ -21,10 +21,20 @@ const connectTimeout = 2 * time.Second
 
 // Client sends requests to http and https URLs over connections of its own. Unlike net/http, it never repeats a change, and the goroutine
 // that sends one also reads the answer. It follows no redirects and is safe for concurrent use.
-type Client struct{ idle pool }
+type Client struct {
+	idle  pool
+	large chan struct{} // has an element for each large answer that is being read
+}
+
+// Only a few answers of more than largeAnswer bytes are read at a time, or each node of a cluster might take the memory of a whole
+// limit. It is more than one, so that a node that stalls does not hold up the others.
+const (
+	largeAnswer  = bounded.MaxAnswer + 1
+	largeAnswers = 2
+)
 
 // New returns a client.
-func New() *Client { return &Client{} }
+func New() *Client { return &Client{large: make(chan struct{}, largeAnswers)} }
 
 // CloseIdle closes the connections that are not in use.
 func (c *Client) CloseIdle() { c.idle.closeAll() }
@@ -72,7 +82,7 @@ func (c *Client) Do(ctx context.Context, r Request) (Answer, error) {
 	if err == nil && r.Sent != nil {
 		r.Sent()
 	}
-	answer, isDone, readErr := conn.read(request, r.MaxAnswer) // a server may answer before it has read everything
+	answer, isDone, readErr := conn.read(request, func(body io.Reader) ([]byte, error) { return c.readBody(ctx, body, r.MaxAnswer) }) // a server may answer before it has read everything
 	if conn.release() && isDone && err == nil {
 		c.idle.put(request.URL.Host, conn)
 	} else {
@@ -116,7 +126,7 @@ func withCause(ctx context.Context, err error) error {
 }
 
 // read reads the answer to a request. It reports whether the connection is ready for another one.
-func (c *conn) read(request *http.Request, maxBody int64) (answer Answer, isDone bool, err error) {
+func (c *conn) read(request *http.Request, readBody func(io.Reader) ([]byte, error)) (answer Answer, isDone bool, err error) {
 	response, err := c.readHeader(request)
 	if err != nil {
 		return Answer{}, false, err
@@ -127,12 +137,28 @@ func (c *conn) read(request *http.Request, maxBody int64) (answer Answer, isDone
 			c.Close() // first, because closing the body would read an endless answer to its end
 		}
 	}()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody))
+	body, err := readBody(response.Body)
 	if err == nil && !response.Close {
 		_, end := response.Body.Read(make([]byte, 1))
 		isDone = errors.Is(end, io.EOF)
 	}
 	return Answer{Code: response.StatusCode, Body: body}, isDone, err
+}
+
+func (c *Client) readBody(ctx context.Context, body io.Reader, limit int64) ([]byte, error) {
+	first, err := io.ReadAll(io.LimitReader(body, min(limit, largeAnswer)))
+	if err != nil || len(first) < largeAnswer || limit == largeAnswer {
+		return first, err
+	}
+	if c.large != nil { // it is nil in the zero Client
+		select {
+		case c.large <- struct{}{}:
+			defer func() { <-c.large }()
+		case <-ctx.Done():
+			return first, ctx.Err()
+		}
+	}
+	return io.ReadAll(io.MultiReader(bytes.NewReader(first), io.LimitReader(body, limit-largeAnswer)))
 }
 
 // maxHeader bounds the bytes before the body of an answer.

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -142,6 +143,26 @@ func TestEndlessAnswer(t *testing.T) {
 	if string(answer.Body) != "moremoremo" || err != nil {
 		t.Errorf("answer %+v, error %v", answer, err)
 	}
+}
+
+// TestLargeAnswers reads more of them at once than the client has room for.
+func TestLargeAnswers(t *testing.T) {
+	t.Parallel()
+	text := strings.Repeat("0123456", 5<<20/7)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, text) }))
+	defer server.Close()
+	client := httpclient.New()
+	defer client.CloseIdle()
+	var readers sync.WaitGroup
+	for _, limit := range []int{4 << 20, 4<<20 + 1, 4<<20 + 2, len(text), 64 << 20, 64 << 20} {
+		readers.Go(func() {
+			answer, err := client.Do(t.Context(), httpclient.Request{Method: http.MethodGet, URL: server.URL, MaxAnswer: int64(limit)})
+			if string(answer.Body) != text[:min(limit, len(text))] || err != nil {
+				t.Errorf("limit %d: %d bytes, error %v", limit, len(answer.Body), err)
+			}
+		})
+	}
+	readers.Wait()
 }
 
 // TestClosingServer reads from a server that closes each connection after its answer without saying so.

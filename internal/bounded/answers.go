@@ -7,10 +7,11 @@ const (
 	MaxAnswer = 4 << 20  // bytes
 	MaxPage   = 64 << 20 // bytes of one answer with a list
 	// MaxValues bounds the keys and values of a JSON answer, which take up to fifty times the memory of their text.
-	MaxValues = 1 << 22
-	maxLevels = 10_000    // of a JSON answer, as in encoding/json
-	maxList   = 128 << 20 // bytes, on all pages
-	maxKeys   = 1 << 20   // on all pages
+	MaxValues  = 1 << 22
+	maxObjects = 1 << 20   // of a JSON answer; each may become a large struct
+	maxLevels  = 10_000    // of a JSON answer, as in encoding/json
+	maxList    = 128 << 20 // bytes, on all pages
+	maxKeys    = 1 << 19   // on all pages
 )
 
 // List is the size of what has been read of a node so far.
@@ -38,7 +39,7 @@ func CheckSize(answer []byte, limit int) error {
 
 // CheckJSON refuses an answer with too many or too deeply nested values, before it is decoded.
 func CheckJSON[T string | []byte](text T) error {
-	values, level, inString := 0, 0, false
+	values, objects, level, inString := 0, 0, 0, false
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '"':
@@ -48,16 +49,19 @@ func CheckJSON[T string | []byte](text T) error {
 				i++
 			}
 		case c == '[', c == '{':
-			values, level = values+1, level+1
+			values, objects, level = values+1, objects+1, level+1
 		case c == ']', c == '}':
 			level--
 		case c == ',', c == ':':
 			values++
 		}
-		if level > maxLevels {
+		switch {
+		case level > maxLevels:
 			return &LimitError{What: "the answer", Limit: maxLevels, Unit: "levels"}
-		} else if values > MaxValues {
+		case values > MaxValues:
 			return &LimitError{What: "the answer", Limit: MaxValues, Unit: "keys and values"}
+		case objects > maxObjects:
+			return &LimitError{What: "the answer", Limit: maxObjects, Unit: "objects and lists"}
 		}
 	}
 	return nil

@@ -26,6 +26,12 @@ func (e *LimitError) Error() string {
 	return fmt.Sprintf("%s is longer than the limit of %d MiB", e.What, e.Limit>>20)
 }
 
+// Exceeded reports whether an error is a LimitError. Asking again would only take the time and the memory again.
+func Exceeded(err error) bool {
+	_, is := errors.AsType[*LimitError](err)
+	return is
+}
+
 // Line is like ReadBytes('\n'), but refuses a line of more than limit bytes.
 func Line(r *bufio.Reader, limit int) ([]byte, error) {
 	var pieces [][]byte // a growing buffer would need a multiple of the limit

@@ -36,3 +36,16 @@ func TestReader(t *testing.T) {
 		t.Errorf("after Reset: %d bytes and %v", len(got), err)
 	}
 }
+
+func TestList(t *testing.T) {
+	for want, more := range map[string]bounded.List{
+		"the list is longer than the limit of 128 MiB":    {Bytes: 1},
+		"the list has more than the limit of 524288 keys": {Keys: 1},
+		"<nil>": {},
+	} {
+		full := bounded.List{Bytes: 128 << 20, Keys: 1 << 19}
+		if err := full.Add(more.Bytes, more.Keys); fmt.Sprint(err) != want || bounded.Exceeded(err) != (err != nil) {
+			t.Errorf("%+v: error %v, want %q", more, err, want)
+		}
+	}
+}

@@ -109,7 +109,7 @@ func (p *process) read(output io.Reader) error {
 		if err == nil {
 			err = bounded.CheckJSON(line)
 		}
-		if _, isTooLarge := errors.AsType[*bounded.LimitError](err); isTooLarge {
+		if bounded.Exceeded(err) {
 			return protocolError{fmt.Errorf("the client wrote too much: %w", err)}
 		}
 		if _, isNoText := errors.AsType[*textfile.EncodingError](err); isNoText {

@@ -78,6 +78,8 @@ const (
 // protocolError is a line that the client must not write.
 type protocolError struct{ error }
 
+func (e protocolError) Unwrap() error { return e.error }
+
 func badLine(line []byte, problem string) error {
 	return protocolError{fmt.Errorf("the client wrote %.200q: %s", line, problem)}
 }

@@ -160,7 +160,7 @@ func TestMistakesInKnownHostsNameTheFile(t *testing.T) {
 	for file, want := range map[string]string{
 		write(t, dir+"/short", "\ndb ssh-ed25519\n"): dir + "/short:2",
 		write(t, dir+"/mixed", "# a\nd\x00b\x00"):    dir + "/mixed:2: the line is in UTF-16",
-		"/dev/zero": "/dev/zero: the file has more than 16777216 bytes",
+		"/dev/zero": "/dev/zero: the file has more than the limit of 16777216 bytes",
 	} {
 		if _, err := Dial(t.Context(), "localhost", Options{Config: os.DevNull, KnownHosts: file}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"chaosctl/internal/bounded"
 )
 
 // Read returns the text of a file of at most maxBytes, as Decode does. Its errors name the file.
@@ -27,7 +29,7 @@ func read(path string, maxBytes int64, decoder func(io.Reader) io.Reader) (strin
 		return "", err
 	}
 	if int64(len(data)) > maxBytes {
-		return "", fmt.Errorf("%s: the file has more than %d bytes", path, maxBytes)
+		return "", fmt.Errorf("%s: %w", path, &bounded.LimitError{What: "the file", Limit: int(maxBytes), Unit: "bytes"})
 	}
 	text, err := io.ReadAll(decoder(bytes.NewReader(data)))
 	if err != nil {

@@ -76,7 +76,7 @@ func TestRead(t *testing.T) {
 	}
 	for data, want := range map[string]string{
 		"\xef\xbb\xbfa\r\n": "a\n",
-		"1234567":           path + ": the file has more than 6 bytes",
+		"1234567":           path + ": the file has more than the limit of 6 bytes",
 		"\n\xff":            path + ": line 2: the byte 0xFF is not valid UTF-8; save the file as UTF-8",
 	} {
 		if err := os.WriteFile(path, []byte(data), 0o600); err != nil {

@@ -25,7 +25,7 @@ func importRules() []importRule {
 		{"internal/buildinfo", nil, "it describes the binary"},
 		{"internal/garbage", nil, "it works in any program"},
 		{"internal/bounded", nil, "it reads any input"},
-		{"internal/textfile", nil, "it decodes any text file"},
+		{"internal/textfile", []string{"internal/bounded"}, "it decodes any text file"},
 		{"internal/termtext", nil, "it escapes any text"},
 		{"internal/userpath", nil, "it expands any path"},
 		{"internal/cli/flagvalue", []string{"internal/cli/appdoc", "internal/userpath"}, "it reads the values of any command"},

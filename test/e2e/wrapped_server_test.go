@@ -111,6 +111,18 @@ func TestSlowWarmUpDoesNotEndACampaign(t *testing.T) {
 	r.wantStatus(t, 0)
 }
 
+func TestAnswerBeyondALimitEndsTheWarmUp(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, currentUser())
+	w.putFile(t, "endless.yaml", `node: {command: sleep 1000, ready: {command: "true"}}
+write: {command: "yes {{.Key}} {{.Value}}"}
+read_all: {command: "echo {}"}
+`)
+	r := w.run(t, currentUser(), "run", "--system", "endless.yaml", "--fault", "pause", "--cycles", "1")
+	r.wantStatus(t, 3)
+	r.wantOutput(t, "the warm-up write: the output of the command is longer than the limit of 4 MiB")
+}
+
 // A full disk is the host's problem: the run ends in an error that names it, not in a failure of the
 // server.
 func TestFullDiskIsNoFailureOfTheServer(t *testing.T) {

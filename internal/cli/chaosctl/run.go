@@ -14,8 +14,8 @@ import (
 	"chaosctl/runner/event"
 )
 
-const runHelp = `Each cycle starts three servers in a sandbox, writes to them, injects a fault while writes are in flight,
-heals it, waits until the nodes agree, and checks that they hold every acknowledged write.
+const runHelp = `Each cycle starts a cluster, by default three servers in a sandbox, writes to it, injects a fault while
+writes are in flight, heals it, waits until the nodes agree, and checks that they hold every acknowledged write.
 
 EXAMPLES
    chaosctl run

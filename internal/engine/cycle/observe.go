@@ -3,12 +3,12 @@ package cycle
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 	"chaosctl/runner/load"
@@ -83,7 +83,7 @@ func (c *cycle) readNode(ctx context.Context, stage history.Stage, node int, spa
 // readWithinLimits reads a node. An answer beyond a limit ends the campaign: the limit is that of the harness, and no verdict can rest on it.
 func (c *cycle) readWithinLimits(ctx context.Context, n cluster.NodeConfig, space string) (load.Reading, error) {
 	reading, err := c.workload.Read(ctx, n, space)
-	if _, isTooLarge := errors.AsType[*cluster.LimitError](err); isTooLarge {
+	if bounded.Exceeded(err) {
 		c.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: err.Error()})
 	}
 	return reading, err

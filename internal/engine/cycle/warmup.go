@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 	"chaosctl/runner/event"
 )
 
@@ -42,11 +43,13 @@ func (c *cycle) warmUp(ctx context.Context) error {
 			return true // the limit has interrupted it, so the attempt before says more about the system
 		}
 		last = result
-		return last.Outcome != cluster.Unknown && !last.NotLeader
+		return last.Outcome != cluster.Unknown && !last.NotLeader || bounded.Exceeded(last.Err)
 	})
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
+	case bounded.Exceeded(last.Err):
+		return &event.StopReason{Code: event.HarnessFailed, Message: "the warm-up write: " + last.Err.Error()}
 	case last.Outcome == cluster.Refused && last.Code != 0:
 		return &event.StopReason{Code: event.WriteRefused, Message: fmt.Sprintf(
 			"the system refused the warm-up write (status %d): %s", last.Code, last.Body)}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 	"chaosctl/metrics/history"
 )
 
@@ -55,6 +56,9 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		}},
 		{"read", func(ctx context.Context) (string, error) { return c.checkRead(ctx, id, values[checkedKey(0)]) }},
 		{"read_all", func(ctx context.Context) (string, error) {
+			if bounded.Exceeded(emptyErr) {
+				return "", emptyErr
+			}
 			details, err := c.checkList(ctx, values)
 			return details, cmp.Or(err, emptyErr)
 		}},

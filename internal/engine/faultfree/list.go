@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
 )
 
 const (
@@ -32,10 +33,11 @@ func (e *missingRows) Error() string {
 
 // checkEmpty reads nodes without keys, which a service may answer in another way.
 func (c *testCluster) checkEmpty(ctx context.Context) error {
-	if _, err := c.awaitRows(ctx, nil); err != nil {
-		return fmt.Errorf(`without any keys, %w: describe this answer in read_all, such as not_found: [404], or [""] if it has no text`, err)
+	_, err := c.awaitRows(ctx, nil)
+	if err == nil || bounded.Exceeded(err) {
+		return err
 	}
-	return nil
+	return fmt.Errorf(`without any keys, %w: describe this answer in read_all, such as not_found: [404], or [""] if it has no text`, err)
 }
 
 // checkList expects the values on all nodes. Then it adds many keys, because a list may return only its first page.
