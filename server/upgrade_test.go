@@ -117,7 +117,7 @@ func TestUpgradedPeerGetsStream(t *testing.T) {
 // updates, so a node may use them only if the gateway cannot carry a stream at all.
 func TestErrorsOfAGatewayAreNoOldPeer(t *testing.T) {
 	t.Parallel()
-	for status, want := range map[int]int{502: 503, 429: 503, 404: 503, 403: 503, 426: 201} {
+	for status, want := range map[int]int{502: 503, 429: 503, 404: 503, 403: 503, 501: 503, 426: 201} {
 		t.Run(strconv.Itoa(status), func(t *testing.T) {
 			t.Parallel()
 			n, peer := newNode(t), newNode(t)

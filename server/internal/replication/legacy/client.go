@@ -37,7 +37,10 @@ type Client struct {
 }
 
 // AnswerError means that the server has answered, but not as it should.
-type AnswerError struct{ Reason string }
+type AnswerError struct {
+	Reason string
+	Status int // if that is the reason
+}
 
 // Error returns the reason.
 func (e *AnswerError) Error() string { return e.Reason }
@@ -144,7 +147,7 @@ func (c Client) pushOnce(ctx context.Context, body pushBody, sent, deleted []mer
 			}
 		}
 	case answer.Applied == nil || answer.Skipped == nil:
-		return nil, &AnswerError{"the answer lacks ids, applied and skipped"}
+		return nil, &AnswerError{Reason: "the answer lacks ids, applied and skipped"}
 	case *answer.Skipped == 0 && *answer.Applied >= len(sent):
 	case len(sent) == 1:
 		return append(missing, sent[0].Key), nil
@@ -179,9 +182,14 @@ func (c Client) Since(ctx context.Context, after string, limit int) ([]memory.Me
 		return nil, err
 	}
 	if answer.Memories == nil {
-		return nil, &AnswerError{"the answer lacks memories"}
+		return nil, &AnswerError{Reason: "the answer lacks memories"}
 	}
 	return *answer.Memories, nil
+}
+
+// Health calls a route that every version has.
+func (c Client) Health(ctx context.Context) error {
+	return c.call(ctx, http.MethodGet, "/api/v1/health", nil, nil, new(any))
 }
 
 func (c Client) call(ctx context.Context, method, path string, query url.Values, body []byte, answer any) error {
@@ -213,10 +221,10 @@ func (c Client) call(ctx context.Context, method, path string, query url.Values,
 		return err
 	}
 	if response.StatusCode/100 != 2 {
-		return &AnswerError{fmt.Sprintf("http status %d", response.StatusCode)}
+		return &AnswerError{Reason: fmt.Sprintf("http status %d", response.StatusCode), Status: response.StatusCode}
 	}
 	if err := json.Unmarshal(text, answer); err != nil {
-		return &AnswerError{"invalid answer: " + err.Error()}
+		return &AnswerError{Reason: "invalid answer: " + err.Error()}
 	}
 	return nil
 }

@@ -1,9 +1,12 @@
 package transport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
+
+	"chaosctl/server/internal/replication/legacy"
 )
 
 // A node falls back to the routes of a legacy peer only where it must. Those replace whole memories, so they lose concurrent updates.
@@ -21,12 +24,35 @@ const fallbackHeader = "Ai-Memory-Fallback"
 // whyNoStream explains an answer to the request for a stream that no node has signed with the name of the protocol.
 func whyNoStream(status int) error {
 	switch {
+	case status == http.StatusNotImplemented: // a gateway without upgrades
 	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout:
 		return fmt.Errorf("http status %d", status) // of a gateway in trouble, which says nothing about the peer
 	case status == http.StatusUpgradeRequired:
 		return errNoUpgrade
 	}
 	return errNoStream
+}
+
+// errGateway means that a peer takes streams, but the request for one did not reach it.
+var errGateway = errors.New("a gateway has refused the stream: it must pass the Upgrade header on " + streamPath)
+
+// checkFallback asks a peer that seems to be a legacy one. The node must not take a current peer for an empty old one.
+func (d *Driver) checkFallback(ctx context.Context, c legacy.Client) error {
+	ctx, cancel := context.WithTimeout(ctx, d.dialTimeout())
+	defer cancel()
+	if answer, ok := errors.AsType[*legacy.AnswerError](c.Health(ctx)); ok && answer.Status == http.StatusUpgradeRequired {
+		return errGateway
+	}
+	return nil
+}
+
+// legacyClient returns the client for a peer that has no stream for the given cause.
+func (d *Driver) legacyClient(p *peer, cause error) legacy.Client {
+	c := legacy.Client{URL: p.url, HTTP: d.client, APIKey: d.options.APIKey}
+	if !errors.Is(cause, errNoUpgrade) {
+		c.Header = http.Header{fallbackHeader: {"true"}}
+	}
+	return c
 }
 
 // RefuseFallback answers nodes that take this one for a legacy peer, because a gateway has answered in its place. They connect again.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"hash/fnv"
 	"io"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -107,15 +106,11 @@ func (l *legacyPeer) take() []replication.Message {
 	return messages
 }
 
-// runLegacy serves a legacy peer until it fails. The cause says why it has no stream.
-func (d *Driver) runLegacy(ctx context.Context, p *peer, cause error) error {
+// runLegacy serves a legacy peer until it fails.
+func (d *Driver) runLegacy(ctx context.Context, p *peer, client legacy.Client) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	l := &legacyPeer{driver: d, peer: p, ready: make(chan struct{}, 1), ended: make(chan struct{})}
-	l.client = legacy.Client{URL: p.url, HTTP: d.client, APIKey: d.options.APIKey}
-	if !errors.Is(cause, errNoUpgrade) {
-		l.client.Header = http.Header{fallbackHeader: {"true"}}
-	}
+	l := &legacyPeer{client: client, driver: d, peer: p, ready: make(chan struct{}, 1), ended: make(chan struct{})}
 	id := d.open(endpoint{l, p.index}, func(now replication.Time, c replication.Conn) { d.node.Opened(now, c, p.index) })
 	defer d.closed(id)
 	if p.problem.Swap(nil) != nil || p.legacy.cursor() == (replication.Cursor{}) {

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,7 +70,7 @@ func pauseAfter(err error, unconnected time.Duration) time.Duration {
 	switch pause := max(minPause, unconnected/8); {
 	case errors.Is(err, syscall.ECONNREFUSED): // the peer is down; its first connection to this node ends the pause
 		return maxPause
-	case errors.Is(err, errIgnored), errors.Is(err, errRejected):
+	case errors.Is(err, errIgnored), errors.Is(err, errRejected), errors.Is(err, errGateway):
 		return min(pause, maxRejectedPause)
 	default:
 		return min(pause, maxPause)
@@ -124,9 +125,13 @@ func (d *Driver) listen(ctx context.Context, p *peer) error {
 func (d *Driver) converse(ctx context.Context, p *peer) error {
 	began := d.now().Elapsed
 	c, err := d.dial(ctx, p, toPeer)
+	client := d.legacyClient(p, err)
+	if errors.Is(err, errNoStream) {
+		err = cmp.Or(d.checkFallback(ctx, client), err)
+	}
 	p.isLegacy.Store(errors.Is(err, errNoStream))
 	if errors.Is(err, errNoStream) && !d.options.IsGuest {
-		return d.runLegacy(ctx, p, err)
+		return d.runLegacy(ctx, p, client)
 	}
 	if err != nil {
 		if ctx.Err() == nil {

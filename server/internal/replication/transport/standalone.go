@@ -32,7 +32,11 @@ func (s Standalone) Handler(ctx context.Context) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+streamPath, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Upgrade", protocolName)
-		if r.Header.Get("Upgrade") != protocolName || r.Header.Get(directionHeader) != toPeer {
+		if r.Header.Get("Upgrade") != protocolName {
+			http.Error(w, "this route is for nodes", http.StatusUpgradeRequired)
+			return
+		}
+		if r.Header.Get(directionHeader) != toPeer {
 			http.Error(w, "it has neither --quorum-peers nor a --cluster-secret-file", http.StatusForbidden)
 			return
 		}
