@@ -34,3 +34,13 @@ func TestJSONKeepsItsMeaning(t *testing.T) {
 		t.Errorf("%q decodes to %q, %v", &out, got, err)
 	}
 }
+
+func TestJSONStaysValid(t *testing.T) {
+	var out strings.Builder
+	if err := json.NewEncoder(termtext.NewJSONWriter(&out)).Encode(json.RawMessage("\"caf\xe9\u009b\"")); err != nil {
+		t.Fatal(err)
+	}
+	if want := "\"caf\ufffd\\u009b\"\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}

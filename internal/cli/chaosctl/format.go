@@ -12,7 +12,7 @@ import (
 const unknown = "-"
 
 // newJSONEncoder also escapes DEL and the control characters from U+0080, which encoding/json leaves as they are.
-func newJSONEncoder(out io.Writer) *json.Encoder { return json.NewEncoder(termtext.NewWriter(out)) }
+func newJSONEncoder(out io.Writer) *json.Encoder { return json.NewEncoder(termtext.NewJSONWriter(out)) }
 
 func printJSON(out io.Writer, value any) error {
 	encoder := newJSONEncoder(out)
