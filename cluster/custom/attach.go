@@ -270,7 +270,7 @@ func (d *Definition) attachedNode(m *mistakes, v variables) attach.Node {
 		all, err := d.wordsOn(template, v)
 		m.addTemplate(pathOf(key), err)
 		for i, word := range all {
-			if strings.HasPrefix(word, "~/") && (i == 0 || all[i-1] != "-c") { // a shell expands its own script
+			if isInHome(all, i) {
 				all[i] = onHost(key, word)
 			}
 		}

@@ -54,13 +54,13 @@ attach:
 
 func TestHomeFolderUnderAttach(t *testing.T) {
 	t.Setenv("CHAOSCTL_USER_HOME", "/home/ann")
-	const keys = "address: 'a:1', dir: '~', pid_file: ~/kv.pid, log: kv.log, start: ~/start --data ~/db, stop: sh -c '~/stop now'"
+	const keys = "address: 'a:1', dir: '~', pid_file: ~/kv.pid, log: kv.log, start: ~/start -c ~/db, stop: bash -lc '~/stop now'"
 	d, err := custom.Parse("attach: {nodes: [{"+keys+"}]}", "/folder")
 	if err != nil {
 		t.Fatal(err)
 	}
 	n := d.Attached().Nodes[0]
-	const want = "/home/ann /home/ann/kv.pid /home/ann/kv.log [/home/ann/start --data /home/ann/db] [sh -c ~/stop now]"
+	const want = "/home/ann /home/ann/kv.pid /home/ann/kv.log [/home/ann/start -c /home/ann/db] [bash -lc ~/stop now]"
 	if got := fmt.Sprintf("%s %s %s %v %v", n.Dir, n.PIDFile, n.Log, n.Start, n.Stop); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

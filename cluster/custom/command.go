@@ -78,7 +78,7 @@ func (d *Definition) words(command string, v variables) ([]string, error) {
 	all, err := words(command, v)
 	for i, word := range all {
 		path := filepath.Join(d.folder, word)
-		if strings.HasPrefix(word, "~/") && !v.isRemote {
+		if isInHome(all, i) && !v.isRemote {
 			path = inHome(word)
 		}
 		if info, err := os.Stat(path); err == nil && !filepath.IsAbs(word) && info.Mode().IsRegular() {
@@ -86,4 +86,10 @@ func (d *Definition) words(command string, v variables) ([]string, error) {
 		}
 	}
 	return all, err
+}
+
+// isInHome reports whether a word of a command is a path under ~/. The script of a shell is not: that expands it for its own user.
+func isInHome(words []string, i int) bool {
+	const beforeScript = `(^|[ /])((ba|da|z|k)?sh|su|runuser)( \S+)* -[a-z]*c$`
+	return strings.HasPrefix(words[i], "~/") && !regexp.MustCompile(beforeScript).MatchString(strings.Join(words[:i], " "))
 }

@@ -8,30 +8,38 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/bounded"
 )
 
-// A list with more pages is taken for an endless one. A node that chaosctl has started has few keys besides those that were written.
+// A list with more pages than maxPages is taken for an endless one. Reading that many may outlast the timeout, which would blame the
+// node. So a slow list ends sooner if it has far more pages than the writes explain.
 const (
 	maxPages   = 10_000
 	sparePages = 1_000 // beyond one for each write
+	slowList   = 3 * time.Second
 )
 
-func (a *adapter) pageLimit() int {
-	if a.service.Attach != nil {
-		return maxPages
+// checkPages refuses the next page of a list that has taken some time.
+func (a *adapter) checkPages(pages int, taken time.Duration) error {
+	if pages >= maxPages {
+		return &cluster.LimitError{What: "the list", Limit: maxPages, Unit: "pages"}
 	}
-	return int(min(maxPages, sparePages+a.writes.Load()))
+	isExpected := a.service.Attach != nil || a.service.ReadAll.Timeout > 0
+	if limit := sparePages + int(a.writes.Load()); pages >= limit && taken > slowList && !isExpected {
+		return fmt.Errorf("after %v, %w: if it has an end, give read_all a timeout", slowList, &cluster.LimitError{What: "the list", Limit: limit, Unit: "pages"})
+	}
+	return nil
 }
 
 // largeList is the size in bytes from which nodes are read one after the other. Otherwise each might take the memory of a whole limit.
 const largeList = 4 << 20
 
 // readPages reads the whole list of a node, page by page if the service returns pages. It returns how many of them had rows, but at
-// least 1. Only the keys with the prefix matter.
+// least 1. It keeps only the keys with the prefix.
 func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix string) (rows []cluster.Row, pages int, err error) {
 	o, v := a.service.ReadAll, a.service.variables(n)
 	earlier := map[string]bool{} // keys on earlier pages
@@ -41,8 +49,12 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 			<-a.largeList
 		}
 	}()
-	v.Prefix = prefix
-	for v.Page = 1; v.Page <= a.pageLimit(); v.Page++ {
+	rows, v.Prefix = []cluster.Row{}, prefix
+	began := time.Now()
+	for v.Page = 1; ; v.Page++ {
+		if err := a.checkPages(v.Page-1, time.Since(began)); err != nil {
+			return nil, v.Page - 1, err
+		}
 		answer, err := a.send(ctx, o, v, nil)
 		if err != nil && v.Page > 1 {
 			err = fmt.Errorf("page %d: %w", v.Page, err)
@@ -78,8 +90,10 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		}
 		for _, r := range page {
 			earlier[r.ID] = true
+			if key, isOwn := strings.CutPrefix(r.ID, prefix); isOwn {
+				rows = append(rows, cluster.Row{ID: r.ID, Key: key, Value: r.Value})
+			}
 		}
-		rows = append(rows, page...)
 		if len(page) > 0 || pages == 0 {
 			pages++
 		}
@@ -90,9 +104,8 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		if next != "" && next == v.Next && len(page) == 0 {
 			return nil, v.Page, fmt.Errorf("after page %d, next finds the same page again: %s", v.Page, httpclient.Message([]byte(next)))
 		}
-		v.Next, v.Offset = next, len(rows)
+		v.Next, v.Offset = next, size.Keys
 	}
-	return nil, v.Page - 1, &cluster.LimitError{What: "the list", Limit: v.Page - 1, Unit: "pages"}
 }
 
 // nextPage returns what next finds in an answer. Without next, numbered pages end with an empty one.

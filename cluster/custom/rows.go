@@ -120,15 +120,7 @@ func (a *adapter) readRows(ctx context.Context, n cluster.NodeConfig, prefix str
 		rows, err = a.readWritten(ctx, n, prefix)
 		return rows, 1, err
 	}
-	all, pages, err := a.readPages(ctx, n, prefix)
-	rows = []cluster.Row{}
-	for _, row := range all {
-		if key, isHere := strings.CutPrefix(row.ID, prefix); isHere {
-			row.Key = key
-			rows = append(rows, row)
-		}
-	}
-	return rows, pages, err
+	return a.readPages(ctx, n, prefix)
 }
 
 // readWritten reads each key that was written, several at once. As for read_all, only ctx limits the time.

@@ -11,7 +11,7 @@ const (
 	maxObjects = 1 << 20   // of a JSON answer; each may become a large struct
 	maxLevels  = 10_000    // of a JSON answer, as in encoding/json
 	maxList    = 128 << 20 // bytes, on all pages
-	maxKeys    = 1 << 19   // on all pages
+	maxKeys    = 1 << 20   // on all pages
 )
 
 // List is the size of what has been read of a node so far.

@@ -39,11 +39,11 @@ func TestReader(t *testing.T) {
 
 func TestList(t *testing.T) {
 	for want, more := range map[string]bounded.List{
-		"the list is longer than the limit of 128 MiB":    {Bytes: 1},
-		"the list has more than the limit of 524288 keys": {Keys: 1},
+		"the list is longer than the limit of 128 MiB":     {Bytes: 1},
+		"the list has more than the limit of 1048576 keys": {Keys: 1},
 		"<nil>": {},
 	} {
-		full := bounded.List{Bytes: 128 << 20, Keys: 1 << 19}
+		full := bounded.List{Bytes: 128 << 20, Keys: 1 << 20}
 		if err := full.Add(more.Bytes, more.Keys); fmt.Sprint(err) != want || bounded.Exceeded(err) != (err != nil) {
 			t.Errorf("%+v: error %v, want %q", more, err, want)
 		}

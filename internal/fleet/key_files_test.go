@@ -68,7 +68,7 @@ func TestKeyFilesAsEditorsSaveThem(t *testing.T) {
 		}
 	}
 	for _, a := range []Access{{CA: "/dev/zero"}, {Cert: "/dev/zero"}, {Creds: "/dev/zero"}} {
-		if _, err := a.fileOptions(); err == nil || !strings.Contains(err.Error(), "more than 1048576 bytes") {
+		if _, err := a.fileOptions(); err == nil || !strings.Contains(err.Error(), "more than the limit of 1048576 bytes") {
 			t.Errorf("%+v: got %v, want the limit", a, err)
 		}
 	}

@@ -52,7 +52,7 @@ func TestServersRefuseConfig(t *testing.T) {
 		"Latin-1":          {text: "api_key = 's3cret'\n# caf\xe9\n", want: "line 2: the byte 0xE9 is not valid UTF-8"},
 		"appended UTF-16":  {text: "# a\nk\x00=\x00", want: "line 2: the byte 0x00"},
 		"CR only":          {text: "# a\rapi_key = 's3cret'\r", want: "invalid TOML"},
-		"too long":         {text: strings.Repeat("#", 1<<20+1), want: "more than 1048576 bytes"},
+		"too long":         {text: strings.Repeat("#", 1<<20+1), want: "more than the limit of 1048576 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
