@@ -131,7 +131,7 @@ func processesWith(t *testing.T, variable string) (processes []string, namespace
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := os.Readlink("/proc/self/ns/net")
+	own, err := os.Readlink("/proc/thread-self/ns/net") // the main thread may have stayed in a node
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -101,7 +101,7 @@ func cmdline(pid int) string {
 
 // namespaces returns the namespaces of processes, without those of this test.
 func namespaces(pids []int) []string {
-	own := namespacesOf("self")
+	own := namespacesOf("thread-self") // self is the main thread, which stays in a test host if it has dialed from there
 	var found []string
 	for _, pid := range pids {
 		for _, ns := range namespacesOf(strconv.Itoa(pid)) {

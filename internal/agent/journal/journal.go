@@ -34,7 +34,7 @@ type Host struct {
 // ThisHost returns the host of the calling process.
 func ThisHost() Host {
 	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	network, _ := os.Readlink("/proc/self/ns/net")
+	network, _ := os.Readlink("/proc/thread-self/ns/net") // a goroutine may have left the main thread in another one
 	return Host{strings.TrimSpace(string(boot)), strings.Trim(network, "net:[]")}
 }
 
