@@ -2,7 +2,6 @@ package custom
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/goccy/go-yaml/token"
 )
@@ -18,15 +17,6 @@ const (
 	// maxExpanded bounds the bytes of a file in which aliases are replaced, and those of an expanded template.
 	maxExpanded = 4 << 20
 	maxSteps    = 1 << 20 // of a template: each text, value and round of a loop
-)
-
-// maxResults bounds the results of a jq program.
-const maxResults = 1 << 20
-
-// A jq program gets jqTime, and jqTimePerMiB more for each MiB of the answer.
-const (
-	jqTime       = 3 * time.Second
-	jqTimePerMiB = time.Second
 )
 
 // checkShape refuses a file with too many or too deeply nested values.

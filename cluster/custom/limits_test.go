@@ -81,12 +81,12 @@ func TestListLimits(t *testing.T) {
 		}[r.URL.Path])
 	})
 	for list, want := range map[string]string{
-		"request: GET /values":                             "the answer has more than the limit of 4194304 keys and values",
-		"request: GET /levels":                             "the answer has more than the limit of 10000 levels",
-		"request: GET /objects":                            "the answer has more than the limit of 1048576 objects and lists",
-		"request: 'GET /pages?{{.Page}}'":                  "000 pages",
-		"request: GET /in-text":                            "<nil>",
-		"{request: GET /empty, result: 'until(false; .)'}": "limit of 3 seconds",
+		"request: GET /values":                           "the answer has more than the limit of 4194304 keys and values",
+		"request: GET /levels":                           "the answer has more than the limit of 10000 levels",
+		"request: GET /objects":                          "the answer has more than the limit of 1048576 objects and lists",
+		"{request: 'GET /pages?{{.Page}}', timeout: 1m}": "the list has more than the limit of 10000 pages",
+		"request: GET /in-text":                          "<nil>",
+		"{request: GET /empty, result: '\"x\" * 100000 | until(false; ascii_downcase)'}": "limit of 3 seconds",
 	} {
 		service, node := open(t, "node: {command: x}\nwrite: {request: PUT /}\nread_all:\n  "+list, address)
 		if _, err := service.ReadAll(t.Context(), node, "chaos"); !strings.Contains(fmt.Sprint(err), want) {

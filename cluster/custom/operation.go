@@ -1,17 +1,10 @@
 package custom
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"regexp"
 	"strings"
-	"time"
-
-	"chaosctl/cluster"
-	"chaosctl/internal/bounded"
 
 	"github.com/itchyny/gojq"
 )
@@ -46,42 +39,6 @@ type answer struct {
 	text   string
 	stderr string // of a command
 	unseen bool   // the service has not seen the request
-}
-
-// find returns what a jq program finds in an answer, one value for each output.
-func find(text string, a answer) ([]any, error) {
-	if err := bounded.CheckJSON(a.text); err != nil {
-		return nil, err
-	}
-	var value any
-	decoder := json.NewDecoder(strings.NewReader(a.text))
-	decoder.UseNumber() // a float64 would round long ids and times
-	err := decoder.Decode(&value)
-	if _, end := decoder.Token(); err != nil || !errors.Is(end, io.EOF) {
-		return nil, fmt.Errorf("the answer is no JSON: %.100q", a.text)
-	}
-	program, err := gojq.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	limit := jqTime + time.Duration(len(a.text)>>20)*jqTimePerMiB
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	var results []any
-	for next := program.RunWithContext(ctx, value); ; {
-		result, more := next.Next()
-		if !more {
-			return results, nil
-		}
-		if err, isError := result.(error); isError && ctx.Err() != nil {
-			return nil, &cluster.LimitError{What: "the run of " + text, Limit: int(limit.Seconds()), Unit: "seconds"}
-		} else if isError {
-			return nil, fmt.Errorf("%s does not fit the answer %.100q: %w", text, a.text, err)
-		}
-		if results = append(results, result); len(results) > maxResults {
-			return nil, &cluster.LimitError{What: text, Limit: maxResults, Unit: "results"}
-		}
-	}
 }
 
 // value returns the answer as a text, or what the jq program finds in it.

@@ -1,0 +1,79 @@
+package custom
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/itchyny/gojq"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/bounded"
+)
+
+// The limits of a jq program. Its steps and its time grow with the answer. The steps also bound what a loop can collect in memory.
+const (
+	maxResults     = 1 << 20
+	jqSteps        = 1 << 23
+	jqStepsPerByte = 128
+	jqTime         = 3 * time.Second
+	jqTimePerMiB   = time.Second
+)
+
+// countedRun ends the run of a program after a number of steps. gojq calls Done before each of them.
+type countedRun struct {
+	context.Context
+	cancel          context.CancelFunc
+	steps, maxSteps int
+}
+
+func (r *countedRun) Done() <-chan struct{} {
+	if r.steps++; r.steps > r.maxSteps {
+		r.cancel()
+	}
+	return r.Context.Done()
+}
+
+// find returns what a jq program finds in an answer, one value for each output.
+func find(text string, a answer) ([]any, error) {
+	if err := bounded.CheckJSON(a.text); err != nil {
+		return nil, err
+	}
+	var value any
+	decoder := json.NewDecoder(strings.NewReader(a.text))
+	decoder.UseNumber() // a float64 would round long ids and times
+	err := decoder.Decode(&value)
+	if _, end := decoder.Token(); err != nil || !errors.Is(end, io.EOF) {
+		return nil, fmt.Errorf("the answer is no JSON: %.100q", a.text)
+	}
+	program, err := gojq.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	limit := jqTime + time.Duration(len(a.text)>>20)*jqTimePerMiB
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	run := &countedRun{Context: ctx, cancel: cancel, maxSteps: jqSteps + len(a.text)*jqStepsPerByte}
+	var results []any
+	for next := program.RunWithContext(run, value); ; {
+		result, more := next.Next()
+		if !more {
+			return results, nil
+		}
+		switch err, isError := result.(error); {
+		case isError && run.steps > run.maxSteps:
+			return nil, &cluster.LimitError{What: "the run of " + text, Limit: run.maxSteps, Unit: "steps"}
+		case isError && ctx.Err() != nil:
+			return nil, &cluster.LimitError{What: "the run of " + text, Limit: int(limit.Seconds()), Unit: "seconds"}
+		case isError:
+			return nil, fmt.Errorf("%s does not fit the answer %.100q: %w", text, a.text, err)
+		}
+		if results = append(results, result); len(results) > maxResults {
+			return nil, &cluster.LimitError{What: text, Limit: maxResults, Unit: "results"}
+		}
+	}
+}
