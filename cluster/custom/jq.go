@@ -26,7 +26,7 @@ const (
 
 // countedRun ends the run of a program after a number of steps. gojq calls Done before each of them.
 type countedRun struct {
-	context.Context
+	context.Context //nolint:containedctx // it is a context itself
 	cancel          context.CancelFunc
 	steps, maxSteps int
 }
