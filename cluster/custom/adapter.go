@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -127,56 +125,4 @@ func (a answer) message() string { return httpclient.Message([]byte(a.stderr + a
 
 func (a answer) problem() error {
 	return fmt.Errorf("answer %d: %s", a.code, cmp.Or(a.message(), "no text"))
-}
-
-// Leader implements cluster.System. Nodes answer whether they lead, or who does.
-func (a *adapter) Leader(ctx context.Context, nodes []cluster.NodeConfig) (int, error) {
-	if a.service.Leader == nil {
-		return cluster.AnyNode, nil
-	}
-	o := a.service.Leader
-	return a.findLeader(ctx, nodes, cmp.Or(o.Timeout, askTimeout), func(ctx context.Context, n cluster.NodeConfig) (string, error) {
-		answer, err := a.send(ctx, o, a.service.variables(n), nil)
-		if err != nil {
-			return "", err
-		}
-		if o.meaning(answer) != done {
-			return "", answer.problem()
-		}
-		return o.value(answer)
-	})
-}
-
-// findLeader asks one node after the other.
-func (a *adapter) findLeader(
-	ctx context.Context, nodes []cluster.NodeConfig, timeout time.Duration, ask func(context.Context, cluster.NodeConfig) (string, error),
-) (int, error) {
-	var errs []error
-	for _, n := range nodes {
-		if !a.service.roles.Of(n.Index).Serves {
-			continue
-		}
-		limited, cancel := withLimit(ctx, timeout)
-		text, err := ask(limited, n)
-		cancel()
-		if err != nil {
-			errs = append(errs, fmt.Errorf("node %d: %w", n.Index, err))
-			continue
-		}
-		if text == "true" {
-			return n.Index, nil
-		}
-		leader := slices.IndexFunc(nodes, func(other cluster.NodeConfig) bool { return a.isNamed(other, text) })
-		if leader >= 0 {
-			return leader, nil
-		}
-	}
-	return cluster.AnyNode, fmt.Errorf("no node names the leader: %w", errors.Join(errs...))
-}
-
-// isNamed reports whether a text means a node.
-func (a *adapter) isNamed(n cluster.NodeConfig, text string) bool {
-	v := a.service.variables(n)
-	text = strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(text), "http://"), "/")
-	return text != "" && slices.Contains([]string{fmt.Sprint(v.Node), v.Name, v.Host, v.Address}, text)
 }

@@ -1,0 +1,81 @@
+package custom
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+)
+
+// Leader implements cluster.System. Nodes answer whether they lead, or who does.
+func (a *adapter) Leader(ctx context.Context, nodes []cluster.NodeConfig) (int, error) {
+	if a.service.Leader == nil {
+		return cluster.AnyNode, nil
+	}
+	o := a.service.Leader
+	return a.findLeader(ctx, nodes, cmp.Or(o.Timeout, askTimeout), func(ctx context.Context, n cluster.NodeConfig) (string, error) {
+		answer, err := a.send(ctx, o, a.service.variables(n), nil)
+		if err != nil {
+			return "", err
+		}
+		if o.meaning(answer) != done {
+			return "", answer.problem()
+		}
+		return o.value(answer)
+	})
+}
+
+// findLeader asks one node after the other.
+func (a *adapter) findLeader(
+	ctx context.Context, nodes []cluster.NodeConfig, timeout time.Duration, ask func(context.Context, cluster.NodeConfig) (string, error),
+) (int, error) {
+	var errs []error
+	for _, n := range nodes {
+		if !a.service.roles.Of(n.Index).Serves {
+			continue
+		}
+		limited, cancel := withLimit(ctx, timeout)
+		text, err := ask(limited, n)
+		cancel()
+		if err != nil {
+			errs = append(errs, fmt.Errorf("node %d: %w", n.Index, err))
+			continue
+		}
+		if text == "true" {
+			return n.Index, nil
+		}
+		if leader, ok := a.named(nodes, text); ok {
+			return leader, nil
+		}
+		errs = append(errs, fmt.Errorf("node %d answers %.100q", n.Index, text))
+	}
+	const forms = "true, or the number, name or address of a node"
+	return cluster.AnyNode, fmt.Errorf("no node names the leader by %s: %w", forms, cmp.Or(errors.Join(errs...), errors.New("none was asked")))
+}
+
+// named returns the node that a text means. Many services name their leader by its port for peers, so a host that only one node has
+// is enough.
+func (a *adapter) named(nodes []cluster.NodeConfig, text string) (int, bool) {
+	text = strings.TrimSuffix(strings.TrimPrefix(strings.Trim(strings.TrimSpace(text), `"`), "http://"), "/")
+	host, _, _ := net.SplitHostPort(text) // without a port it is empty
+	var onHost []int
+	for i, n := range nodes {
+		v := a.service.variables(n)
+		if text != "" && slices.Contains([]string{fmt.Sprint(v.Node), v.Name, v.Host, v.Address}, text) {
+			return i, true
+		}
+		if host != "" && (host == v.Host || host == v.Name) {
+			onHost = append(onHost, i)
+		}
+	}
+	if len(onHost) != 1 {
+		return 0, false
+	}
+	return onHost[0], true
+}
