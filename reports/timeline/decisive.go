@@ -94,6 +94,11 @@ func decisiveInCycle(h *history.History, c check.Checker, f metrics.Finding) mar
 		if m.at = s.firstFailure(&light); m.at == history.Never {
 			m.at = s.firstFailure(h)
 		}
+		if d.Note == "" && m.at != history.Never { // the reason of the whole cycle may be a later event
+			if first := c.Evaluate(until(h, m.at, d.Event)); first.Verdict == f.Verdict {
+				m.note = cmp.Or(first.Reason, m.note)
+			}
+		}
 		return m
 	}
 	m.kinds = map[check.Evidence][]Kind{check.Faults: {Fault, Kill}, check.Logs: {Log}, check.Files: {File}, check.Usage: {Usage}}[d.Evidence]

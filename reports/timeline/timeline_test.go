@@ -238,6 +238,18 @@ func TestDecisiveEvents(t *testing.T) {
 	}
 }
 
+func TestNoteIsThatOfTheFirstFailure(t *testing.T) {
+	t.Parallel()
+	h := cycle()
+	h.Expectations.MaxRecovery = 49 * ms
+	h.Restarts = append(h.Restarts, history.Restart{Node: 1, Started: 500 * ms, Ready: 900 * ms, Rejoined: history.Never})
+	l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
+	i := slices.IndexFunc(l.Events, func(e timeline.Event) bool { return e.Decisive })
+	if i < 0 || !strings.HasPrefix(l.Events[i].Note, "the agreement of the nodes took") {
+		t.Errorf("event %d is decisive, want the agreement with its own reason: %+v", i, l.Events)
+	}
+}
+
 // TestDecisiveNode writes a key again after its deletion. Only one node still shows the deleted value.
 func TestDecisiveNode(t *testing.T) {
 	t.Parallel()
