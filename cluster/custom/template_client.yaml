@@ -10,6 +10,8 @@ node:
   port: [[.Port]]
   # If a node needs others to become ready, or to answer reads:
   # needs_peers: true
+  # If a start may take more than 10 seconds:
+  # ready_timeout: 1m
 
 # This program sends all requests through the driver of your service. It runs outside the nodes, so no fault stops it.
 client:
@@ -23,3 +25,6 @@ guarantees:
   catches_up: true         # a node that was away gets what it missed
   failover: false          # true if the others accept writes when any node is killed
   consistency: eventual    # or linearizable
+
+# If the service may take more than 5 seconds to recover from a fault, such as for an election:
+# defaults: {max_recovery: 30s}

@@ -91,7 +91,7 @@ func recoveryTime(x *Cycle) metrics.Finding {
 	case limit > 0 && longest.Duration > limit && x.Interrupted:
 		f = inconclusive(gating, "the cycle was interrupted")
 	case limit > 0 && longest.Duration > limit:
-		f = fail(gating, nil, "%s took %v, the limit is %v", longest.what, longest.Round(time.Millisecond), limit)
+		f = fail(gating, nil, "%s took %v, the limit is %v (--max-recovery)", longest.what, longest.Round(time.Millisecond), limit)
 	case len(unread) > 0:
 		slices.Sort(unread)
 		f = inconclusive(gating, "%s could not be read when the nodes had to agree", nodeNames(slices.Compact(unread)))
