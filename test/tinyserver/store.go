@@ -2,10 +2,12 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
@@ -87,8 +89,9 @@ func (s *store) load() error {
 	for reader := bufio.NewReader(s.file); ; {
 		line, err := reader.ReadBytes('\n')
 		var e entry
-		if err != nil || json.Unmarshal(line, &e) != nil {
-			break // the rest was never synced, so never acknowledged
+		sum, text, _ := bytes.Cut(bytes.TrimSuffix(line, []byte("\n")), []byte(" "))
+		if err != nil || string(sum) != checksum(text) || json.Unmarshal(text, &e) != nil {
+			break // the rest was never synced, or it is damaged and comes back from the peers
 		}
 		size += int64(len(line))
 		s.merge(e)
@@ -99,6 +102,9 @@ func (s *store) load() error {
 	_, err := s.file.Seek(size, io.SeekStart)
 	return err
 }
+
+// checksum precedes each entry, so that a node does not pass damaged rows on to its peers.
+func checksum(text []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(text)) }
 
 // put returns after the entries are synced to disk and visible.
 func (s *store) put(entries ...entry) error {
@@ -134,7 +140,7 @@ func (s *store) append(batch []commit) error {
 			if err != nil {
 				return err
 			}
-			lines = append(append(lines, line...), '\n')
+			lines = fmt.Appendf(lines, "%s %s\n", checksum(line), line)
 		}
 	}
 	if s.reopens && !canOpen(s.file.Name()) {

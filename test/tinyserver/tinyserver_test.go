@@ -239,6 +239,30 @@ func TestAcknowledgedRowsSurviveKills(t *testing.T) {
 	c.waitForConvergence(append(acked, "alone"))
 }
 
+func TestDamagedRowIsNotPassedOn(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, "")
+	acked := c.createMany(0, 3, "intact")
+	c.waitForConvergence(acked)
+	c.kill(0)
+	path := filepath.Join(c.dir, "node0.jsonl")
+	stored, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, bytes.ReplaceAll(stored, []byte("intact"), []byte("broken")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.start(0)
+	c.waitForConvergence(acked)
+	damaged := strings.ReplaceAll(acked[0], "intact", "broken")
+	for i := range c.nodes {
+		if len(c.missing(i, []string{damaged})) == 0 {
+			t.Errorf("node%d shows %s", i, damaged)
+		}
+	}
+}
+
 func TestIncompleteLineIsDropped(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "")
