@@ -55,8 +55,7 @@ func (a *adapter) findLeader(
 		}
 		errs = append(errs, fmt.Errorf("node %d answers %.100q", n.Index, text))
 	}
-	const forms = "true, or the number, name or address of a node"
-	return cluster.AnyNode, fmt.Errorf("no node names the leader by %s: %w", forms, cmp.Or(errors.Join(errs...), errors.New("none was asked")))
+	return cluster.AnyNode, fmt.Errorf("no node answers true, or with the number, name or address of the leader: %w", errors.Join(errs...))
 }
 
 // named returns the node that a text means. Many services name their leader by its port for peers, so a host that only one node has

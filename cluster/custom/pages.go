@@ -23,14 +23,14 @@ const (
 	slowList   = 3 * time.Second
 )
 
-// checkPages refuses the next page of a list that has taken some time.
+// checkPages returns an error if a list may not go on after this many pages and this much time.
 func (a *adapter) checkPages(pages int, taken time.Duration) error {
 	if pages >= maxPages {
 		return &cluster.LimitError{What: "the list", Limit: maxPages, Unit: "pages"}
 	}
 	isExpected := a.service.Attach != nil || a.service.ReadAll.Timeout > 0
 	if limit := sparePages + int(a.writes.Load()); pages >= limit && taken > slowList && !isExpected {
-		return fmt.Errorf("after %v, %w: if it has an end, give read_all a timeout", slowList, &cluster.LimitError{What: "the list", Limit: limit, Unit: "pages"})
+		return fmt.Errorf("%w: if it has an end, give read_all a timeout", &cluster.LimitError{What: "the list", Limit: limit, Unit: "pages"})
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ type Client struct {
 // AnswerError means that the server has answered, but not as it should.
 type AnswerError struct {
 	Reason string
-	Status int // if that is the reason
+	Status int // of an HTTP answer that is not 2xx; otherwise 0
 }
 
 // Error returns the reason.
