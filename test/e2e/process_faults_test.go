@@ -19,7 +19,8 @@ func TestProcessAndResourceFaultsExposeDefects(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ server, fault, checker string }{
 		{"tinyserver-lose-at-stop", "stop(node=0)", "crash_durability"},
-		{"tinyserver-rewrite-at-start", "crash_loop(node=0)", "crash_durability"},
+		// The pause lets node 0 acknowledge writes first. A fifth kill may come after its peers have repaired it.
+		{"tinyserver-rewrite-at-start", "pause(node=1,for=100ms) then crash_loop(node=0,count=4)", "crash_durability"},
 		{"tinyserver-forget-peer", "rolling_restart(down=300ms)", "recovery_time"},
 		{"tinyserver", "upgrade with(writes=100)", "crash_recovery"},
 		{"tinyserver-strict-watchdog", "cpu_pressure(percent=99,for=3s)", "unexpected_exit"},

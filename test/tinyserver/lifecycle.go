@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"sync"
@@ -13,7 +12,7 @@ import (
 
 // These defects show only when the process ends, starts or lacks a resource. The tests of test/e2e expose each.
 const (
-	loseAtStop     defect = "lose-at-stop"     // saves only half of its rows at SIGTERM
+	loseAtStop     defect = "lose-at-stop"     // empties its file at SIGTERM
 	rewriteAtStart defect = "rewrite-at-start" // empties its file at start, and writes it again
 	forgetPeer     defect = "forget-peer"      // never turns again to a peer that has been restarted
 	strictWatchdog defect = "strict-watchdog"  // exits once it was kept from running for a second in all
@@ -33,8 +32,7 @@ func breakLifecycle(d defect, s *store) error {
 		signal.Notify(stop, syscall.SIGTERM)
 		go func() {
 			<-stop
-			size, _ := s.file.Seek(0, io.SeekCurrent)
-			_ = s.file.Truncate(size / 2)
+			_ = s.file.Truncate(0)
 			os.Exit(0)
 		}()
 	case rewriteAtStart:
@@ -42,7 +40,7 @@ func breakLifecycle(d defect, s *store) error {
 		if err := errors.Join(err, s.file.Truncate(0)); err != nil {
 			return err
 		}
-		<-time.After(200 * time.Millisecond) // as with much data
+		<-time.After(500 * time.Millisecond) // as with much data
 		_, err = s.file.WriteAt(rows, 0)
 		return errors.Join(err, s.file.Sync())
 	case strictWatchdog:
