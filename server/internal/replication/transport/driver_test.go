@@ -14,6 +14,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -242,8 +243,9 @@ func TestKnownNonceProvesPeer(t *testing.T) {
 	const nonceHeader = "Ai-Memory-Nonce"
 	n := newNodes(t, 1, 1)[0]
 	statuses := make(chan string, 2)
+	var asked atomic.Bool // the node dials again, also while the test ends
 	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodGet || len(statuses) == cap(statuses) {
+		if r.Method != http.MethodGet || asked.Swap(true) {
 			w.WriteHeader(http.StatusNotFound)
 			return
 		}
