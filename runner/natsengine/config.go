@@ -2,7 +2,6 @@ package natsengine
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 
@@ -13,16 +12,9 @@ import (
 	"chaosctl/internal/userpath"
 )
 
-const maxConfigSize = 1 << 20
-
 // readConfig explains the files that nats-server cannot read. It opens them by itself, without a limit and as plain UTF-8.
 func readConfig(path string) (*server.Options, error) {
-	if info, err := os.Stat(path); err != nil {
-		return nil, err
-	} else if !info.Mode().IsRegular() || info.Size() > maxConfigSize {
-		return nil, fmt.Errorf("%s must be a regular file of at most %d MiB", path, maxConfigSize>>20)
-	}
-	if err := textfile.CheckPlain(path); err != nil {
+	if err := new(configFiles).check(path); err != nil {
 		return nil, err
 	}
 	settings, err := conf.ParseFile(path)
