@@ -75,12 +75,13 @@ type Agent struct {
 	Name    string           // of the host, as the user gave it
 	Control firewall.Control // the SSH connection as the host sees it; zero on this host
 
-	client *wire.Client
-	end    context.CancelCauseFunc
-	cause  func() error
-	done   <-chan struct{}
-	ended  chan struct{} // closed when the stream has ended
-	close  func() error
+	client   *wire.Client
+	end      context.CancelCauseFunc
+	cause    func() error
+	done     <-chan struct{}
+	ended    chan struct{} // closed when the stream has ended
+	released chan struct{} // closed when the process or the connection is gone
+	close    func() error
 }
 
 // stream leads to the process of an agent.
@@ -115,11 +116,14 @@ func begin(ctx context.Context, name string, s stream, settings settings) (*Agen
 	session, end := context.WithCancelCause(context.Background())
 	a := &Agent{
 		Name: name, Control: settings.Control, client: wire.NewClient(session, s.in), end: end, done: session.Done(),
-		cause: func() error { return context.Cause(session) }, ended: make(chan struct{}),
+		cause: func() error { return context.Cause(session) }, ended: make(chan struct{}), released: make(chan struct{}),
 	}
 	a.close = sync.OnceValue(a.finish)
 	lose := func(reason string) { end(&LostError{name, reason, settings.Lease}) }
-	context.AfterFunc(session, s.release)
+	context.AfterFunc(session, func() {
+		defer close(a.released)
+		s.release()
+	})
 	patience := callerPatience(settings.Lease)
 	silence := time.AfterFunc(patience, func() { lose(fmt.Sprintf("no answer for %v", patience)) })
 	go func() {
@@ -186,6 +190,9 @@ func (a *Agent) finish() error {
 	err := do(context.Background(), a, opEnd, wire.None{})
 	a.end(errClosed)
 	<-a.ended
+	if err == nil { // an agent that does not answer may never exit
+		<-a.released
+	}
 	return err
 }
 
