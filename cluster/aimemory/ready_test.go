@@ -57,26 +57,38 @@ func TestReadyWaitsForAListener(t *testing.T) {
 }
 
 func TestReadyLimitsItsRequests(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	defer cancel()
 	var requests atomic.Int32
 	node := serve(t, func(w http.ResponseWriter, _ *http.Request) {
-		requests.Add(1)
+		if requests.Add(1) == 16 {
+			cancel()
+		}
 		http.Error(w, "the index is broken", http.StatusServiceUnavailable)
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-	defer cancel()
+	began := time.Now()
 	err := newAdapter(t, 0).Ready(ctx, node)
 	if err == nil || !strings.Contains(err.Error(), "503 the index is broken") {
 		t.Errorf("error = %v, want the answer of the node", err)
 	}
-	if requests.Load() > 15 {
-		t.Errorf("%d requests in 300 ms", requests.Load())
+	if took := time.Since(began); took < 300*time.Millisecond {
+		t.Errorf("%d requests in %v", requests.Load(), took)
 	}
 }
 
 func TestReadyReturnsTheLastError(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	err := newAdapter(t, 0).Ready(ctx, nodeAt(fmt.Sprint("127.0.0.1:", freeport.New(t))))
+	node, wrote := nodeAt(fmt.Sprint("127.0.0.1:", freeport.New(t))), make(chan struct{})
+	node.Wrote = wrote
+	go func() {
+		select {
+		case wrote <- struct{}{}: // Ready receives it only after a check
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	err := newAdapter(t, 0).Ready(ctx, node)
 	if err == nil || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("error = %v, want the refused connection", err)
 	}
