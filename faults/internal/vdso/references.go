@@ -11,6 +11,12 @@ func clearReferences(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("1"), 0)
 }
 
+// flushTLB is needed after clearReferences, because a processor marks a page as used only when it is not in its TLB. Of the requests
+// that the kernel takes without privileges, only the one that clears the soft-dirty bits flushes the TLB of another process.
+func flushTLB(pid int) error {
+	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("4"), 0)
+}
+
 // WasCalled reports whether a process has run a function of its vDSO since Apply.
 func WasCalled(pid int) (bool, error) {
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/smaps", pid))

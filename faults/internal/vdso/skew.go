@@ -80,7 +80,11 @@ func apply(pid int, original image, entries []int, writes []write) error {
 	if err := own.write(pid, writes); err != nil {
 		return errors.Join(err, Remove([]int{pid}))
 	}
-	return clearReferences(pid)
+	// The first change copies the pages, which removes them from the TLB.
+	if err := clearReferences(pid); err != nil || own.size() == original.size() {
+		return err
+	}
+	return flushTLB(pid)
 }
 
 // Remove gives stopped processes the clock of the host. It does nothing if they have it already, and skips those that have ended.

@@ -193,6 +193,18 @@ func TestStoppedProcessHasNotCalled(t *testing.T) {
 	})
 }
 
+func TestCallsAreSeenAfterEveryChange(t *testing.T) {
+	p := start(t, build(t, "c", "gcc", "-pthread", "testdata/clock.c"))
+	for change := range 20 {
+		p.stopped(t, func() error { return vdso.Apply([]int{p.cmd.Process.Pid}, vdso.Skew{Offset: time.Hour}) })
+		p.clocks(t)
+		if called, err := vdso.WasCalled(p.cmd.Process.Pid); err != nil || !called {
+			t.Fatalf("change %d: called = %v, %v", change, called, err)
+		}
+		p.stopped(t, func() error { return vdso.Remove([]int{p.cmd.Process.Pid}) })
+	}
+}
+
 // The programs read the clock all the time, so that threads are often inside the changed functions.
 func TestManyChangesDoNotCrashTheProcess(t *testing.T) {
 	for name, path := range map[string]string{
