@@ -148,6 +148,9 @@ func (c *config) connect(ctx context.Context, dial dialFunc) (*ssh.Client, error
 	if err != nil {
 		return nil, err
 	}
+	login := c.newLogin()
+	defer login.close()
+	methods := login.methods() // before the host's time begins: decrypting a key may take seconds
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %v", timeout))
 	defer cancel()
 	address := net.JoinHostPort(c.hostName(), c.port())
@@ -162,11 +165,9 @@ func (c *config) connect(ctx context.Context, dial dialFunc) (*ssh.Client, error
 		}
 		return nil, fmt.Errorf("cannot connect to %s: %w", address, cmp.Or(context.Cause(ctx), err))
 	}
-	login := c.newLogin()
-	defer login.close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	secured, channels, requests, err := ssh.NewClientConn(conn, address, &ssh.ClientConfig{
-		User: c.user(), Auth: login.methods(), HostKeyCallback: keys.check, HostKeyAlgorithms: keys.algorithms(),
+		User: c.user(), Auth: methods, HostKeyCallback: keys.check, HostKeyAlgorithms: keys.algorithms(),
 	})
 	if stop() && err == nil {
 		return ssh.NewClient(secured, channels, requests), nil

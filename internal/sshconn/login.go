@@ -23,6 +23,7 @@ type login struct {
 
 	offered      []string // for the message after a refusal
 	unusable     []string
+	takesKeys    bool // the host does
 	sentPassword bool
 }
 
@@ -37,7 +38,11 @@ func (l *login) close() {
 }
 
 func (l *login) methods() []ssh.AuthMethod {
-	methods := []ssh.AuthMethod{ssh.PublicKeysCallback(func() ([]ssh.Signer, error) { return l.signers(), nil })}
+	signers := l.signers()
+	methods := []ssh.AuthMethod{ssh.PublicKeysCallback(func() ([]ssh.Signer, error) {
+		l.takesKeys = true
+		return signers, nil
+	})}
 	if l.password == "" {
 		return methods
 	}
@@ -159,7 +164,10 @@ func (l *login) certified(key ssh.Signer, keyFile string) []ssh.Signer {
 
 // refusal says what the host has refused, and what could not be tried.
 func (l *login) refusal() string {
-	offered := l.offered
+	var offered, unusable []string
+	if l.takesKeys {
+		offered, unusable = l.offered, l.unusable
+	}
 	if l.sentPassword {
 		offered = append(offered, "the password in "+PasswordVariable)
 	}
@@ -167,5 +175,5 @@ func (l *login) refusal() string {
 	if len(offered) > 0 {
 		text = "authentication failed with " + strings.Join(offered, " and ")
 	}
-	return strings.Join(append([]string{text}, l.unusable...), "; ")
+	return strings.Join(append([]string{text}, unusable...), "; ")
 }
