@@ -26,7 +26,8 @@ func TestProcessAndResourceFaultsExposeDefects(t *testing.T) {
 		{"tinyserver-strict-watchdog", "cpu_pressure(percent=99,for=3s)", "unexpected_exit"},
 		{"tinyserver-empty-after-kill", "memory_limit(node=0,limit=1%)", "crash_durability"},
 		{"tinyserver", "memory_limit(limit=1%,may_exit=false)", "unexpected_exit"},
-		{"tinyserver-ignore-open", "file_limit(node=0) then kill(node=0)", "crash_durability"},
+		// A write must be accepted while only its file lacks a descriptor. On a busy machine, that takes several turns of the limit.
+		{"tinyserver-ignore-open", "file_limit(node=0,for=1500ms) then kill(node=0) with(writes=400)", "crash_durability"},
 	} {
 		t.Run(test.server+"/"+test.fault, func(t *testing.T) {
 			t.Parallel()
