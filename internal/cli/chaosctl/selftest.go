@@ -38,7 +38,7 @@ checker that points at the bug fails. It also runs the mix against the healthy s
 
 EXAMPLES
    chaosctl selftest
-   chaosctl selftest --mutant truncate --mutant leak --seeds 1 --healthy-cycles 20
+   chaosctl selftest --mutant truncate --mutant leak --seeds 1 --healthy-cycles 70
    chaosctl selftest --for 2m --output json
 
 EXIT STATUS

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/mutation"
+	"chaosctl/metrics"
 	"chaosctl/metrics/stats"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
@@ -45,8 +46,11 @@ func (t selftestRun) printProblems(result selftest.Result) {
 			}
 		}
 	}
-	if result.Healthy.Stopped != "" {
-		fmt.Fprintf(t.Stdout, "healthy server: the campaign ended early: %s\n", oneLine(result.Healthy.Stopped))
+	switch h := result.Healthy; {
+	case h.Stopped != "":
+		fmt.Fprintf(t.Stdout, "healthy server: the campaign ended early: %s\n", oneLine(h.Stopped))
+	case h.Verdict == metrics.Inconclusive && len(h.Issues) == 0:
+		fmt.Fprintf(t.Stdout, "healthy server: inconclusive after %d cycles: raise --healthy-cycles, so that every schedule is tested\n", h.Cycles)
 	}
 	for _, issue := range result.Healthy.Issues {
 		fmt.Fprintf(t.Stdout, "healthy server: %s is %s in %d cycles: %s\n   Reproduce  chaosctl replay %s --fault %s --cycle %d\n   Explain    %s\n",
