@@ -92,7 +92,7 @@ func TestStartErrorNamesTheFirstProblem(t *testing.T) {
 func TestNodeThatIsNeverReady(t *testing.T) {
 	n := newCluster(t, modeIdle).Nodes()[0]
 	cause := errors.New("impatient")
-	ctx, cancel := context.WithTimeoutCause(t.Context(), 2*time.Second, cause) // the start and one check must fit, also on a busy machine
+	ctx, cancel := context.WithTimeoutCause(t.Context(), 200*time.Millisecond, cause)
 	defer cancel()
 	err := n.Start(ctx)
 	var notReady *cluster.NotReadyError

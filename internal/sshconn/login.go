@@ -21,10 +21,10 @@ type login struct {
 	password string
 	agent    net.Conn // nil if there is none
 
-	offered      []string // for the message after a refusal
-	unusable     []string
-	takesKeys    bool // the host does
-	sentPassword bool
+	offered       []string // for the message after a refusal
+	unusable      []string
+	hostTakesKeys bool
+	sentPassword  bool
 }
 
 func (c *config) newLogin() *login {
@@ -40,7 +40,7 @@ func (l *login) close() {
 func (l *login) methods() []ssh.AuthMethod {
 	signers := l.signers()
 	methods := []ssh.AuthMethod{ssh.PublicKeysCallback(func() ([]ssh.Signer, error) {
-		l.takesKeys = true
+		l.hostTakesKeys = true
 		return signers, nil
 	})}
 	if l.password == "" {
@@ -165,7 +165,7 @@ func (l *login) certified(key ssh.Signer, keyFile string) []ssh.Signer {
 // refusal says what the host has refused, and what could not be tried.
 func (l *login) refusal() string {
 	var offered, unusable []string
-	if l.takesKeys {
+	if l.hostTakesKeys {
 		offered, unusable = l.offered, l.unusable
 	}
 	if l.sentPassword {

@@ -11,8 +11,8 @@ func clearReferences(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("1"), 0)
 }
 
-// flushTLB is needed after clearReferences, because a processor marks a page as used only when it is not in its TLB. Of the requests
-// that the kernel takes without privileges, only the one that clears the soft-dirty bits flushes the TLB of another process.
+// flushTLB is needed after clearReferences, because a processor marks a page as used only when it is not in its TLB. It asks
+// the kernel to clear the soft-dirty bits, which flushes the TLB and needs no privileges.
 func flushTLB(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("4"), 0)
 }

@@ -77,14 +77,17 @@ func apply(pid int, original image, entries []int, writes []write) error {
 	if err := own.checkIdle(pid, entries); err != nil {
 		return err
 	}
-	if err := own.write(pid, writes); err != nil {
-		return errors.Join(err, Remove([]int{pid}))
+	if err = own.write(pid, writes); err == nil {
+		err = clearReferences(pid)
 	}
 	// The first change copies the pages, which removes them from the TLB.
-	if err := clearReferences(pid); err != nil || own.size() == original.size() {
-		return err
+	if changedBefore := own.size() > original.size(); err == nil && changedBefore {
+		err = flushTLB(pid)
 	}
-	return flushTLB(pid)
+	if err != nil {
+		return errors.Join(err, Remove([]int{pid}))
+	}
+	return nil
 }
 
 // Remove gives stopped processes the clock of the host. It does nothing if they have it already, and skips those that have ended.
