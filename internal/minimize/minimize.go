@@ -164,7 +164,7 @@ func (r *runner) measure(ctx context.Context, steps []Trial, result *Result) (er
 	var smallest Trial
 	for _, smallest = range slices.Backward(steps) {
 		var measured Trial
-		cycles := min(max(r.Cycles, smallest.cyclesToFail()), max(r.Cycles, maxTries))
+		cycles := min(max(r.Cycles, smallest.cyclesToFail(1)), max(r.Cycles, maxTries))
 		measured, err = r.try(ctx, smallest.Case, cycles, 0)
 		if measured.mustHit = smallest.mustHit; err == nil && measured.Failed > 0 && !measured.isTooSmall() {
 			smallest = measured
@@ -176,7 +176,7 @@ func (r *runner) measure(ctx context.Context, steps []Trial, result *Result) (er
 	}
 	e := r.failed[smallest.String()]
 	result.Smallest, result.Folder, result.Cycle, result.Repeat = &smallest, e.campaign.Dir, e.cycle, e.campaign
-	result.Repeat.First, result.Repeat.Cycles, result.Repeat.FailFast = 1, max(e.cycle, smallest.cyclesToFail()), true
+	result.Repeat.First, result.Repeat.Cycles, result.Repeat.FailFast = 1, max(e.cycle, smallest.cyclesToFail(1)), true
 	return err
 }
 

@@ -34,7 +34,7 @@ type evidence struct {
 
 // reproduce runs the stored schedule again, beginning with the random choices of the failed cycle.
 func (r *runner) reproduce(ctx context.Context) (Trial, error) {
-	c := r.newCampaign(min(maxTries, 2*max(minTries, r.original.cyclesToFail())))
+	c := r.newCampaign(min(maxTries, 2*max(minTries, r.original.cyclesToFail(1))))
 	c.Faults, c.First, c.Seed = []string{r.schedule.Text}, r.cycle, r.Stored.Seed
 	plan, err := engine.NewPlan(r.Stored.Registry, c)
 	if err != nil {

@@ -1,9 +1,6 @@
 package minimize
 
-import (
-	"errors"
-	"math"
-)
+import "errors"
 
 // Limits of the cycles with which one case is tried.
 const (
@@ -37,9 +34,19 @@ func (t *Trial) add(other Trial) {
 // probability estimates how likely a cycle fails. It is never 0 or 1.
 func (t Trial) probability() float64 { return (float64(t.Failed) + 0.5) / float64(t.Cycles+1) }
 
-// cyclesToFail returns after how many cycles the case has failed with a probability of 95 %.
-func (t Trial) cyclesToFail() int {
-	return int(math.Ceil(math.Log(0.05) / math.Log1p(-t.probability())))
+// cyclesToFail returns after how many cycles the case has failed some number of times with a probability of 95 %.
+func (t Trial) cyclesToFail(times int) (cycles int) {
+	p := t.probability()
+	exactly := make([]float64, times) // the probability of each lower number of failures
+	exactly[0] = 1
+	for fewer := 1.0; fewer > 0.05; cycles++ {
+		fewer -= p * exactly[times-1]
+		for failed := times - 1; failed > 0; failed-- {
+			exactly[failed] += p * (exactly[failed-1] - exactly[failed])
+		}
+		exactly[0] *= 1 - p
+	}
+	return cycles
 }
 
 // search shrinks a case step by step. Every step has failed the check.
@@ -61,15 +68,16 @@ func (s *search) run() error {
 		return err
 	}
 	if len(s.steps) > 1 { // one failure says little about how often the case fails
-		measured, err := s.try(s.best().Case, min(maxTries, confirmations*max(minTries, s.best().cyclesToFail())), confirmations)
+		measured, err := s.try(s.best().Case, min(maxTries, confirmations*max(minTries, s.best().cyclesToFail(1))), confirmations)
 		s.steps[len(s.steps)-1].add(measured)
 		if err != nil {
 			return err
 		}
 	}
 	s.mustHit = s.best().missed == 0
-	// A smaller case may fail a little less often. The limit stays, so that such losses do not add up.
-	cycles := min(maxTries, int(math.Ceil(confirmations/s.best().probability())))
+	// A smaller case that fails as often must get through, so one that fails less often may. The limit stays, so that such losses do
+	// not add up.
+	cycles := min(maxTries, s.best().cyclesToFail(confirmations))
 	for before := 0; before < len(s.steps); {
 		before = len(s.steps)
 		for _, smaller := range s.best().dimensions() {
@@ -83,7 +91,7 @@ func (s *search) run() error {
 
 // removeFaults tries all cases briefly before it tries any of them long, because most failures show soon.
 func (s *search) removeFaults() error {
-	usual := min(maxTries, max(minTries, s.best().cyclesToFail()))
+	usual := min(maxTries, max(minTries, s.best().cyclesToFail(1)))
 	for _, cycles := range []int{2, usual, min(maxTries, 2*usual)} {
 		if cycles > usual && s.best().Faults < 2 {
 			break

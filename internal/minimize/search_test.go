@@ -92,6 +92,34 @@ func TestSearchCopesWithRareFailures(t *testing.T) {
 	}
 }
 
+func TestSearchShrinksWhatARandomFailureDoesNotNeed(t *testing.T) {
+	reduced := 0
+	for seed := range uint64(100) {
+		got, err := shrink(t, seed, 1000, func(c Case) float64 { // the fault hits the broken node by chance
+			return 0.67 * certainIf(func(c Case) bool { return hasPartition(c, 0) })(c)
+		})
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		if got.String() == `schedule="partition(nodes=any,for=100ms)" nodes=1 writes=10 clients=1` {
+			reduced++
+		}
+	}
+	if reduced < 75 {
+		t.Errorf("only %d of 100 searches found the smallest case", reduced)
+	}
+}
+
+func TestCyclesToFail(t *testing.T) {
+	for _, test := range []struct{ failed, cycles, times, want int }{
+		{20, 20, 1, 1}, {20, 20, 3, 4}, {1, 2, 1, 5}, {1, 2, 3, 11}, {1, 149, 1, 299}, {1, 149, 3, 628},
+	} {
+		if got := (Trial{Failed: test.failed, Cycles: test.cycles}).cyclesToFail(test.times); got != test.want {
+			t.Errorf("%+v: got %d", test, got)
+		}
+	}
+}
+
 func TestSearchKeepsItsResultWhenTheTimeIsOver(t *testing.T) {
 	got, err := shrink(t, 1, 2, certainIf(func(c Case) bool { return hasPartition(c, 0) }))
 	if !errors.Is(err, errEnded) || got.Faults != 1 || got.Writes != 3000 {

@@ -14,7 +14,8 @@ import (
 func TestMinimize(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ mutant, schedule, fault string }{
-		{"empty-after-kill", "kill and latency(for=50ms) then pause(for=50ms) then reorder(for=50ms)", "kill"},
+		// Another node than the primary may have acknowledged nothing that it could lose.
+		{"empty-after-kill", "kill(node=primary) and latency(for=50ms) then pause(for=50ms) then reorder(for=50ms)", "kill"},
 		{"ignore-disk-errors", "pause then latency and disk_error(node=primary,operation=write) then drop_acks", "disk_error"},
 		{"count-self-twice", "clock_skew then latency then partition and slow_disk", "partition"},
 	}
@@ -27,7 +28,7 @@ func TestMinimize(t *testing.T) {
 				t.Fatal(err)
 			}
 			w.run(t, u, "run", "--id", "bug", "--bin", mutant, "--fault", test.schedule+" with(writes=90,clients=2)", "--cycles", "20", "--fail-fast",
-				"--settle-timeout", "1s").wantStatus(t, 1)
+				"--settle-timeout", "1s", "--seed", "1").wantStatus(t, 1)
 			r := w.run(t, u, "minimize", "runs/bug", "--cycles", "2", "--output", "json")
 			r.wantStatus(t, 0)
 			var got struct {
