@@ -45,7 +45,7 @@ func (h onHosts) start(args ...string) (cmd *exec.Cmd, wait func() result) {
 		h.t.Fatal(err)
 	}
 	var stdout, stderr bytes.Buffer
-	cmd = h.Client.Command(program("chaosctl"), args...)
+	cmd = h.Client.Command(program("chaosctl"), workspace{dir: dir}.seeded(h.t, args)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir}, h.env...)
 	if err := cmd.Start(); err != nil {

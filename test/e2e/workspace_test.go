@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -65,9 +67,22 @@ func newWorkspace(t *testing.T, u user) workspace {
 	return w
 }
 
+// seeded gives a new campaign a seed, unless it has one, so that a test hits the same nodes at the same writes each time.
+// CHAOSCTL_E2E_SEED selects other seeds.
+func (w workspace) seeded(t *testing.T, args []string) []string {
+	t.Helper()
+	hasSeed := slices.ContainsFunc(args, func(arg string) bool { return arg == "--seed" || arg == "--resume" || arg == "--point" })
+	if hasSeed || !slices.Contains([]string{"run", "campaign", "crash-points", "selftest"}, args[0]) {
+		return args
+	}
+	earlier, _ := os.ReadDir(filepath.Join(w.dir, "runs")) // two campaigns of one second and seed would want the same folder
+	seed := crc32.ChecksumIEEE(fmt.Appendln(nil, t.Name(), len(earlier), countFromEnv(t, "CHAOSCTL_E2E_SEED", 1)))
+	return slices.Concat(args[:1], []string{"--seed", fmt.Sprintf("%x", seed)}, args[1:])
+}
+
 func (w workspace) command(t *testing.T, u user, args ...string) *exec.Cmd {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), program("chaosctl"), args...)
+	cmd := exec.CommandContext(t.Context(), program("chaosctl"), w.seeded(t, args)...)
 	cmd.Dir = w.dir
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp}
 	if int(u) != os.Getuid() {
