@@ -62,7 +62,7 @@ func register() error {
 	if code := sqlite3.Xsqlite3_vfs_register(tls, memory, 0); code != sqlite3.SQLITE_OK {
 		return fmt.Errorf("registering a VFS: SQLite error %d", code)
 	}
-	return nil
+	return reportReadErrors(tls, unix)
 }
 
 type vfs struct {
