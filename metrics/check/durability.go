@@ -136,7 +136,7 @@ func onlyOnKilled(n *index.Namespace, copiesAtEnd []int) []string {
 func crashRecoveryChecker() Checker {
 	return Checker{
 		Name:       "crash_recovery",
-		Definition: "Every killed node becomes ready after its restart, unless its files were damaged.",
+		Definition: "Every killed node becomes ready after its restart, unless its files were damaged or a fault still allows it to exit.",
 		Guarantee:  "durable",
 		Check:      crashRecovery,
 		Decisive:   Decisive{Rank: 80, Event: AtFirstFailure, Note: "did not become ready"},
@@ -151,7 +151,7 @@ func crashRecovery(x *Cycle) metrics.Finding {
 	}
 	for _, r := range x.Restarts {
 		switch {
-		case r.Ready != history.Never, r.Started > x.CorruptedAt(r.Node):
+		case r.Ready != history.Never, r.Started > x.CorruptedAt(r.Node), isDisturbedStart(x.History, r):
 		case x.Interrupted:
 			return inconclusive(gating, "the cycle was interrupted before %s was ready", history.NodeName(r.Node))
 		default:
@@ -160,6 +160,14 @@ func crashRecovery(x *Cycle) metrics.Finding {
 		}
 	}
 	return withNumber(pass(gating), "restarts", len(x.Restarts))
+}
+
+// isDisturbedStart reports whether a start ended while the node was allowed to exit, as on a disk that still fails. The next start
+// counts instead.
+func isDisturbedStart(h *history.History, r history.Restart) bool {
+	end := slices.IndexFunc(h.Exits, func(e history.Exit) bool { return e.Node == r.Node && e.At > r.Started })
+	return end >= 0 && h.MayExit(r.Node, h.Exits[end].At) &&
+		slices.ContainsFunc(h.Restarts, func(next history.Restart) bool { return next.Node == r.Node && next.Started > h.Exits[end].At })
 }
 
 func crashDurabilityChecker() Checker {

@@ -42,6 +42,10 @@ func mustBecomeEqual(h *history.History) bool {
 	return g.Convergent && (g.CatchesUp || len(awayNodes(h))+len(killedNodes(h)) == 0) && !lostPrimary(h)
 }
 
+// deadFrom returns when the nodes that a fault killed had ended. They may serve long after the injection began: revert_disk waits for
+// writes first.
+func deadFrom(w history.FaultWindow) time.Duration { return max(w.InjectStarted, w.ActiveFrom) }
+
 // wasKilled reports whether a signal from the harness ended the process of a node: after the injection began
 // and before the node was restarted.
 func wasKilled(h *history.History, w history.FaultWindow, node int) bool {

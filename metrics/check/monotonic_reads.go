@@ -98,7 +98,7 @@ func splitByKills(h *history.History, node int, reads []history.Observation) [][
 	var kills []time.Duration
 	for _, w := range h.FaultWindows {
 		if w.Killed && slices.Contains(w.Nodes, node) {
-			kills = append(kills, w.InjectStarted)
+			kills = append(kills, deadFrom(w))
 		}
 	}
 	for _, r := range h.RestartsWithoutKill(node) {

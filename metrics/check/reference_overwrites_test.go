@@ -206,7 +206,7 @@ func naiveResurrected(h *history.History) []string {
 func naiveRegressed(h *history.History) []string {
 	sameLife := func(a, b history.Observation) bool {
 		return !slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
-			return w.Killed && a.Node == 0 && a.Began < w.InjectStarted && b.Began >= w.InjectStarted
+			return w.Killed && a.Node == 0 && a.Began < w.ActiveFrom && b.Began >= w.ActiveFrom
 		})
 	}
 	return forEachKey(h, func(ops []history.Operation, reads []history.Observation, key string) bool {

@@ -10,7 +10,7 @@ import (
 func naiveStale(h *history.History) []string {
 	kills := func(node int, at time.Duration) (n int) {
 		for _, w := range h.FaultWindows {
-			if w.Killed && node == 0 && w.InjectStarted <= at {
+			if w.Killed && node == 0 && w.ActiveFrom <= at {
 				n++
 			}
 		}
@@ -29,7 +29,7 @@ func naiveStale(h *history.History) []string {
 			if op.Kind != history.Read {
 				changes = append(changes, op)
 			}
-			if op.Outcome == history.OK && op.Node == read.Node && op.Returned <= read.Invoked && kills(op.Node, op.Returned) == kills(op.Node, read.Invoked) {
+			if op.Outcome == history.OK && op.Node == read.Node && op.Returned <= read.Invoked && kills(op.Node, op.Invoked) == kills(op.Node, read.Returned) {
 				before = append(before, op)
 			}
 		}

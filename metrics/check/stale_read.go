@@ -79,7 +79,7 @@ func newNodeKnowledge(n *index.Namespace) *nodeKnowledge {
 			}
 		}
 		if op.Outcome == history.OK && began != history.Never && !n.IsContended(op) {
-			key := k.key(op, op.Returned)
+			key := k.key(op, op.Invoked)
 			k.bounds[key] = append(k.bounds[key], lowerBound{op.Returned, began})
 		}
 	}
@@ -90,7 +90,7 @@ func newNodeKnowledge(n *index.Namespace) *nodeKnowledge {
 		}
 	}
 	for _, op := range n.Required {
-		key := k.key(op, op.Returned)
+		key := k.key(op, op.Invoked)
 		key.id = op.ID
 		if since, ok := k.present[key]; !ok || op.Returned < since {
 			k.present[key] = op.Returned
@@ -99,11 +99,13 @@ func newNodeKnowledge(n *index.Namespace) *nodeKnowledge {
 	return k
 }
 
+// key takes the earliest time of an operation that sets a bound, and the latest of a read that must keep it. If their keys are
+// equal, one process has served both.
 func (k *nodeKnowledge) key(op *history.Operation, at time.Duration) nodeKey {
 	key := nodeKey{node: op.Node, key: op.Key}
 	source, _ := k.history.Source(op.Node)
 	for _, w := range k.history.FaultWindows {
-		if w.Killed && w.InjectStarted <= at && slices.Contains(w.Nodes, source) {
+		if w.Killed && deadFrom(w) <= at && slices.Contains(w.Nodes, source) {
 			key.kills++
 		}
 		if (w.Restarted || w.Starved) && slices.Contains(w.Nodes, source) {
@@ -118,7 +120,7 @@ func (k *nodeKnowledge) key(op *history.Operation, at time.Duration) nodeKey {
 }
 
 func (k *nodeKnowledge) isStale(read *history.Operation) bool {
-	key := k.key(read, read.Invoked)
+	key := k.key(read, read.Returned)
 	if read.Hash == "" {
 		key.id = read.ID
 		since, ok := k.present[key]
