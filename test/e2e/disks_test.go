@@ -57,6 +57,23 @@ func TestServerSurvivesFailedSyncs(t *testing.T) {
 		"--schedule", "disk_error(node=0,for=200ms) and stop(node=0) then power_cut(node=all)").wantStatus(t, 0)
 }
 
+// TestServerSurvivesFailedReads fails if the server takes them for a damaged database. It also starts on the failing disk.
+func TestServerSurvivesFailedReads(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	chaosctl(t, 0, "run", "--cycles", "1", "--max-recovery", "30s", "--workload", "mixed", "--writes", "300",
+		"--schedule", "disk_error(node=0,operation=read,for=1s)",
+		"--schedule", "disk_error(node=0,operation=read,for=2s) and crash_loop(node=0)").wantStatus(t, 0)
+}
+
+func TestDamageOnAFailingDiskIsInconclusive(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	r := chaosctl(t, 0, "run", "--cycles", "1", "--max-recovery", "30s", "--schedule", "disk_error(node=0,for=3s) and corrupt_file(node=0)")
+	r.wantStatus(t, 3)
+	r.wantOutput(t, "cannot damage the files of node 0")
+}
+
 func TestFilterNamesItsLimit(t *testing.T) {
 	t.Parallel()
 	all := users()

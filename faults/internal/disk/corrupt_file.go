@@ -107,7 +107,8 @@ func (c corrupt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 	w.Disk = history.DiskCorrupt
 	for _, node := range w.Nodes {
 		if err := c.damage(t.Dirs[node], files[node], t.Rand, w.Facts); err != nil {
-			return nil, &fault.UnhealedError{Nodes: w.Nodes, Err: fmt.Errorf("damage the files of the killed node: %w", err)}
+			// Another fault may make the disk fail. The evidence must stay, or the service is blamed for the damage so far.
+			w.Effective, w.Reason = false, fmt.Sprintf("cannot damage the files of node %d: %v", node, err)
 		}
 	}
 	return t.Active(w, nil), nil

@@ -109,6 +109,16 @@ func TestUnreadableDataIsNotDamaged(t *testing.T) {
 	}
 }
 
+func TestDamagedFilesAreNoErrorOfTheHost(t *testing.T) {
+	t.Parallel()
+	c := cycle{nodes: fakeCluster{size: 2}}
+	c.history.FaultWindows = []history.FaultWindow{{Nodes: []int{0}, Killed: true, Disk: history.DiskCorrupt}}
+	c.checkIntegrity(t.Context(), unreadableStore{})
+	if diff := cmp.Diff([]string{"cannot check the data of node 1: permission denied"}, c.history.HostErrors); diff != "" {
+		t.Errorf("problems of the host (-want +got):\n%s", diff)
+	}
+}
+
 func TestCleanupRunsEveryStepInReverse(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -54,6 +54,7 @@ func (c *cycle) checkIntegrity(ctx context.Context, inspector cluster.Inspector)
 	for i := range nodes {
 		switch {
 		case errors.Is(errs[i], cluster.ErrUnknownStore):
+		case errs[i] != nil && slices.Contains(c.history.CorruptedNodes(), i): // damage can cause any error
 		case errs[i] != nil:
 			c.hostFailed("cannot check the data of node %d: %v", i, errs[i])
 		case len(problems[i]) > 0:
