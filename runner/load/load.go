@@ -67,7 +67,7 @@ type Workload struct {
 	AwaitCatchUp func(ctx context.Context, h *history.History)
 
 	// Finish runs the last operations after all nodes have settled, such as the draining of a queue. The function do sends one
-	// request and adds it to the history.
+	// request and adds it to the history. If a node exits meanwhile, as a fault may allow, Finish runs again after its restart.
 	Finish func(ctx context.Context, do func(Request) history.Operation) error
 
 	// Digest identifies the planned operations, to compare two runs of one seed.

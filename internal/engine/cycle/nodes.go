@@ -93,7 +93,7 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 	defer c.attached.healed()
 	c.sampling.Wait()
 	killed := c.killedNodes()
-	c.hasRestarted = len(killed) > 0
+	c.hasRestarted, c.knownExits = len(killed) > 0, 0
 	var connected, frontEnds []int
 	for _, node := range killed {
 		switch role := c.Roles.Of(node); {
@@ -166,15 +166,34 @@ func (c *cycle) restartTogether(ctx context.Context, nodes []int) error {
 
 // killedNodes returns the nodes that faults killed or made exit, and that must return.
 func (c *cycle) killedNodes() []int {
-	var nodes []int
+	var nodes, lost []int
 	for _, w := range c.history.FaultWindows {
+		if w.Disk == history.DiskGone {
+			lost = append(lost, w.Nodes...)
+		}
 		for _, node := range w.Nodes {
-			if w.MayLeaveDown() && w.Disk != history.DiskGone && !c.nodes.Nodes()[node].Running() && !slices.Contains(nodes, node) {
+			if w.MayLeaveDown() && !c.isRunning(node) && !slices.Contains(nodes, node) {
 				nodes = append(nodes, node)
 			}
 		}
 	}
-	return nodes
+	// Another fault may have hit a lost node, too. Its return would bring back the writes that only it had.
+	return slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(lost, node) })
+}
+
+// allowedExits counts the nodes that may exit, and that wait for their restart. A node with damaged files may stay down instead.
+func (c *cycle) allowedExits() int {
+	return len(slices.DeleteFunc(c.killedNodes(), func(node int) bool {
+		return !c.history.MayExit(node, c.elapsed()) || c.history.CorruptedAt(node) != history.Unbounded
+	}))
+}
+
+// checkExits returns errNodeExited after an allowed exit that the stage does not expect.
+func (c *cycle) checkExits() error {
+	if c.allowedExits() > c.knownExits {
+		return errNodeExited
+	}
+	return nil
 }
 
 // allNodes returns the nodes that the cluster still has, and that clients can read.

@@ -157,6 +157,7 @@ type cycle struct {
 	lastPoll     map[pollKey]history.Observation
 	allReady     bool // every node was ready once
 	hasRestarted bool // killed nodes were restarted in this round
+	knownExits   int  // the allowed exits that the next restart stage is expected to find
 	hasAgreed    bool // the nodes were equal when they last settled
 	stopReason   *event.StopReason
 	interrupt    context.CancelCauseFunc // ends the stages
@@ -199,61 +200,6 @@ func (r *Runner) newHistory(number int) history.History {
 }
 
 func namespace(cycle int) string { return fmt.Sprintf("chaos-c%d", cycle) }
-
-// stage is a step of the cycle.
-type stage struct {
-	name string
-	run  func(context.Context) error
-}
-
-// stages lists the stages of the schedule.
-func (c *cycle) stages() []stage {
-	stages := []stage{{"start", c.startNodes}, {"warmup", c.warmUp}}
-	for i := range c.Schedule.Rounds {
-		stages = append(stages, stage{history.LoadStage, func(ctx context.Context) error { return c.runLoad(ctx, i) }})
-		if i+1 < len(c.Schedule.Rounds) && c.Schedule.Rounds[i+1].AtOnce {
-			stages = append(stages, stage{"restart", c.restartKilled})
-			continue
-		}
-		stages = append(stages, stage{"settle_a", c.settleSurvivors}, stage{"restart", c.restartKilled},
-			stage{history.RecoverStage, c.probeRestarted}, stage{"settle_b", c.settleAll})
-	}
-	return append(stages, stage{"final_read", c.finalRead})
-}
-
-// runStages runs the stages in order and stops at the first that fails.
-func (c *cycle) runStages(ctx context.Context) {
-	for _, s := range c.stages() {
-		if ctx.Err() != nil {
-			return
-		}
-		c.emit(event.Event{Type: event.StageStarted, Stage: s.name})
-		err := c.measure(s.name, func() error { return s.run(ctx) })
-		c.checkDisk()
-		if err != nil {
-			c.stageFailed(ctx, s.name, err)
-			return
-		}
-	}
-}
-
-// measure runs a stage and records its start and end.
-func (c *cycle) measure(name string, run func() error) error {
-	began := c.elapsed()
-	err := run()
-	c.history.Stages = append(c.history.Stages, history.StageInterval{Name: name, Began: began, Ended: c.elapsed()})
-	return err
-}
-
-func (c *cycle) stageFailed(ctx context.Context, stage string, err error) {
-	var stop *event.StopReason
-	switch {
-	case errors.As(err, &stop):
-		c.stopReason = stop
-	case ctx.Err() == nil:
-		c.history.Errors = append(c.history.Errors, fmt.Sprintf("%s: %v", stage, err))
-	}
-}
 
 // result evaluates the cycle.
 func (c *cycle) result() Result {

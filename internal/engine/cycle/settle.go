@@ -1,6 +1,7 @@
 package cycle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -21,8 +22,8 @@ const stallTimeout = 2 * time.Second
 
 // settleSurvivors waits until the running nodes agree.
 func (c *cycle) settleSurvivors(ctx context.Context) error {
-	c.settle(ctx, history.AtSettleA, c.history.Answering(c.downNodes()))
-	return nil
+	c.knownExits = c.allowedExits()
+	return c.settle(ctx, history.AtSettleA, c.history.Answering(c.downNodes()))
 }
 
 // settleAll waits until all nodes agree after a restart, and then heals the faults that have lasted until now.
@@ -31,7 +32,9 @@ func (c *cycle) settleAll(ctx context.Context) error {
 		if c.workload.AwaitCatchUp != nil {
 			c.workload.AwaitCatchUp(ctx, &c.history)
 		}
-		c.settle(ctx, history.AtSettleB, c.allNodes())
+		if err := c.settle(ctx, history.AtSettleB, c.allNodes()); err != nil {
+			return err
+		}
 	}
 	return c.healLasting(ctx)
 }
@@ -42,38 +45,40 @@ func (c *cycle) finalRead(ctx context.Context) error {
 	if c.workload.Finish != nil {
 		err := c.workload.Finish(ctx, func(r load.Request) history.Operation { return c.clients.Do(ctx, r) })
 		if c.history.Operations = c.clients.Operations(); err != nil {
-			return err
+			return cmp.Or(c.checkExits(), err)
 		}
 	}
-	c.readAtEnd(ctx)
-	if c.Schedule.Watch > 0 {
-		sleep(ctx, c.Schedule.Watch)
-		c.readAtEnd(ctx)
+	if err := c.readAtEnd(ctx); err != nil || c.Schedule.Watch == 0 {
+		return err
 	}
-	return nil
+	sleep(ctx, c.Schedule.Watch)
+	return c.readAtEnd(ctx)
 }
 
 // readAtEnd reads all nodes for the verdict. If they had agreed and now differ, they settle again first: a write may take effect
 // long after its client gave up, and then needs time to reach every node.
-func (c *cycle) readAtEnd(ctx context.Context) {
+func (c *cycle) readAtEnd(ctx context.Context) error {
 	readings := c.read(ctx, history.AtFinal, c.allNodes())
+	if err := c.checkExits(); err != nil {
+		return err
+	}
 	if c.isAgreed(readings) || !c.hasAgreed || ctx.Err() != nil {
 		c.history.Observations = append(c.history.Observations, readings...)
-		return
+		return nil
 	}
 	for i := range readings {
 		readings[i].Stage = history.DuringPoll
 	}
 	c.recordPoll(readings)
-	c.settle(ctx, history.AtFinal, c.allNodes())
+	return c.settle(ctx, history.AtFinal, c.allNodes())
 }
 
 // settle reads nodes until the workload finds them settled, or until that cannot
 // happen any more. The last reading represents the stage; earlier ones are kept where they differ
 // from the one before. Nodes that cannot be read get the recovery limit, even beyond the settle limit.
-func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) {
+func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (err error) {
 	if len(nodes) == 0 || c.workload.Read == nil {
-		return
+		return nil
 	}
 	deadline, isLate := c.elapsed()+c.Settings.SettleTimeout, false
 	recovered := c.history.UndisturbedFrom(c.elapsed()) + c.Settings.MaxRecovery
@@ -91,6 +96,9 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) {
 		if c.recordPoll(last) {
 			lastChange = c.elapsed()
 		}
+		if err = c.checkExits(); err != nil {
+			return true
+		}
 		state := c.state(last)
 		stalled := c.elapsed()-lastChange >= stallTimeout
 		down := c.downNodes()
@@ -100,12 +108,16 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) {
 		isLate = state != load.Settled && c.elapsed() >= deadline && (!isUnreadable || !mayRecover)
 		return state == load.Settled || isLate || stalled && !mayRecover && (state == load.Lost || isDown || c.settleTimedOut)
 	})
+	if err != nil {
+		return err
+	}
 	c.hasAgreed = c.isAgreed(last)
 	c.settleTimedOut = c.settleTimedOut || isLate || errors.Is(limited.Err(), context.DeadlineExceeded)
 	for _, o := range last {
 		o.Stage = stage
 		c.history.Observations = append(c.history.Observations, o)
 	}
+	return nil
 }
 
 func (c *cycle) state(readings []history.Observation) load.State {
