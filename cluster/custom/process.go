@@ -110,6 +110,8 @@ func (o *output) String() string { return string(bytes.Join(o.pieces, nil)) }
 // runAsClient returns a function that runs commands in the network of the clients. It calls sent, unless that is nil, after the start.
 func runAsClient(sent func()) cluster.RunFunc {
 	return func(ctx context.Context, cmd *exec.Cmd) error {
+		runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
+		defer runtime.UnlockOSThread()
 		cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}, askTimeout
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

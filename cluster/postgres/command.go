@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -83,6 +84,8 @@ func Run(ctx context.Context, dir, program string, args ...string) error {
 	if err != nil {
 		return err
 	}
+	runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
+	defer runtime.UnlockOSThread()
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", program, err, output)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -69,13 +70,19 @@ func StartWithLog(ctx context.Context, dir string, log io.Writer, settings ...st
 	s := &Server{dir: dir, cmd: cmd, log: cluster.NewTail(logLines), ended: make(chan struct{})}
 	cmd.Stdout = io.MultiWriter(s.log, log)
 	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
+	started := make(chan error)
+	go func() {
+		runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
+		defer runtime.UnlockOSThread()
+		defer close(s.ended)
+		err := cmd.Start()
+		if started <- err; err == nil {
+			_ = cmd.Wait() // the log says more
+		}
+	}()
+	if err := <-started; err != nil {
 		return nil, fmt.Errorf("start PostgreSQL: %w", err)
 	}
-	go func() {
-		_ = cmd.Wait() // the log says more
-		close(s.ended)
-	}()
 	if err := s.awaitReady(ctx); err != nil {
 		s.Stop()
 		return nil, fmt.Errorf("start PostgreSQL: %w: %s", err, strings.Join(s.log.Lines(), " | "))

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -32,6 +33,8 @@ func (p program) run(ctx context.Context, stdin io.Reader, args ...string) ([]by
 	defer cancel()
 	cmd := exec.CommandContext(ctx, p.path, args...)
 	cmd.Env, cmd.Dir, cmd.Stdin = p.env, p.dir, stdin
+	runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
+	defer runtime.UnlockOSThread()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
