@@ -23,6 +23,12 @@ contents:
   # The zsh of Debian does not look in site-functions below /usr/share.
   - {src: "${ROOT}/usr/share/zsh/site-functions/*", dst: /usr/share/zsh/vendor-completions/, expand: true, packager: deb}
   # rpm removes only the folders that a package lists.
+  - {dst: /usr/share/bash-completion, type: dir, packager: rpm}
+  - {dst: /usr/share/bash-completion/completions, type: dir, packager: rpm}
+  - {dst: /usr/share/fish, type: dir, packager: rpm}
+  - {dst: /usr/share/fish/vendor_completions.d, type: dir, packager: rpm}
+  - {dst: /usr/share/zsh, type: dir, packager: rpm}
+  - {dst: /usr/share/zsh/site-functions, type: dir, packager: rpm}
   - {dst: /usr/share/chaosctl, type: dir}
   - {src: "${ROOT}/usr/share/chaosctl/*", dst: /usr/share/chaosctl/, expand: true}
   - {dst: /usr/share/doc/chaosctl, type: dir}
