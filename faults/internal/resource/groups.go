@@ -40,12 +40,17 @@ func checkCgroups(host lab.Host, c cgroup.Controller) error {
 		err = host.OpenDevice(parent.Dir + "/cgroup.procs")
 	}
 	if err != nil {
-		return &fault.UnsupportedError{
-			Reason: err.Error(),
-			Remedy: "run as root, or with cgroup v2 in a session of systemd, as with: systemd-run --user --scope chaosctl ...",
-		}
+		return &fault.UnsupportedError{Reason: err.Error(), Remedy: cgroupRemedy()}
 	}
 	return nil
+}
+
+// cgroupRemedy has Delegate, because systemd turns the cpu controller on only while a unit asks for it.
+func cgroupRemedy() string {
+	if os.Geteuid() == 0 {
+		return "with systemd, run: systemd-run --scope -p Delegate=yes chaosctl ...; in a container, give it a writable cgroup"
+	}
+	return "run as root, or with cgroup v2 in a session of systemd, as with: systemd-run --user --scope -p Delegate=yes chaosctl ..."
 }
 
 // prepareGroups has the nodes that a fault may choose start in cgroups of their own. Memory stays charged to the group in which it
