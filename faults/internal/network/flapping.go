@@ -94,7 +94,7 @@ func (r *repeatedCut) start(ctx context.Context, links []lab.Link) (lab.Impairme
 		defer close(r.stopped)
 		ticker := time.NewTicker(r.interval)
 		defer ticker.Stop()
-		for isCut := true; ; isCut = !isCut {
+		for isCut := true; waiting.Err() == nil; isCut = !isCut { // after a slow change, select might prefer the tick
 			select {
 			case <-ticker.C:
 			case <-waiting.Done():
