@@ -39,13 +39,14 @@ const (
 
 // The facts about a fault.
 const (
-	AnswersDropped     = "answer_bytes_dropped"
-	ConnectionsReset   = "connections_reset"
-	MessagesDelayed    = "messages_delayed"
-	RequestsDuplicated = "requests_duplicated"
-	MessagesReordered  = "messages_reordered"
-	RequestsFailed     = "requests_failed"
-	RequestsSpared     = "requests_spared"
+	AnswersDropped      = "answer_bytes_dropped"
+	ConnectionsReset    = "connections_reset"
+	MessagesDelayed     = "messages_delayed"
+	RequestsDuplicated  = "requests_duplicated"
+	MessagesReordered   = "messages_reordered"
+	LateMessagesRefused = "late_messages_refused"
+	RequestsFailed      = "requests_failed"
+	RequestsSpared      = "requests_spared"
 )
 
 // Settings describe a fault.
@@ -149,7 +150,7 @@ func (f *Fault) HadEffect() bool {
 	case HTTPError:
 		return facts[RequestsFailed] > 0
 	}
-	return facts[MessagesReordered] > 0
+	return facts[MessagesReordered]+facts[LateMessagesRefused] > 0
 }
 
 func (f *Fault) count(fact string) {

@@ -54,11 +54,13 @@ func (f *Fault) reorderStream(c *conn, server *net.TCPConn, data []byte) ([]byte
 	reset(c.client)
 	isLate := f.wait(maxReconnectTime, reconnected)
 	f.wait(f.randomDelay(maxReconnectDelay), nil)
-	if err := writeLast(server, data); err != nil {
-		return nil, err
-	}
+	err := writeLast(server, data)
 	<-time.After(streamAnswerTime)
-	if isLate && !c.answersHaveEnded() {
+	switch {
+	case !isLate:
+	case c.answersHaveEnded(): // a server may fence off the earlier connections of a peer, which is the defense under test
+		f.count(LateMessagesRefused)
+	case err == nil:
 		f.count(MessagesReordered)
 	}
 	return nil, errReset
