@@ -126,7 +126,11 @@ func TestCrashPointsTearWrites(t *testing.T) {
 	needRoot(t)
 	for habit, status := range map[string]int{"strict": 1, "careful": 0} {
 		r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit="+habit, "--writes", "2", "--seed", "1", "--output", "json")
-		for _, p := range crashReport(t, r, status).Points {
+		report := crashReport(t, r, status)
+		if strings.Contains(report.Summary, "none lost") != (status == 0) || strings.Contains(report.Summary, "did not recover") != (status == 1) {
+			t.Errorf("%s: the summary is %q", habit, report.Summary)
+		}
+		for _, p := range report.Points {
 			if p.Verdict != metrics.Pass && (!p.IsTorn || !strings.Contains(p.Findings[0].Reason, "a slot is damaged")) {
 				t.Errorf("%s: %+v", habit, p)
 			}

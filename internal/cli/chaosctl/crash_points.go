@@ -118,7 +118,7 @@ func (env Env) crashPoints(c *cli.Context) error {
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
 		executable, err := os.Executable()
 		if err == nil {
-			report, err = crashpoints.Run(context.WithoutCancel(ctx), executable, task, ctx.Done(), env.crashPointsProgress(c.Bool(flagQuiet)))
+			report, err = crashpoints.Run(context.WithoutCancel(ctx), executable, task, ctx.Done(), env.crashPointsProgress(task, c.Bool(flagQuiet)))
 		}
 		return err
 	})
@@ -158,15 +158,20 @@ func checkCrashPoints(ctx context.Context, plan *engine.Plan) error {
 }
 
 // crashPointsProgress prints each failed point, and a line per second otherwise.
-func (env Env) crashPointsProgress(isQuiet bool) func(crashpoints.Point, int) {
+func (env Env) crashPointsProgress(task crashpoints.Task, isQuiet bool) func(crashpoints.Point, int) {
 	var last time.Time
-	if !isQuiet {
+	hasExplained := false
+	if !isQuiet && !task.IsRepeat {
 		fmt.Fprintln(env.Stderr, "Recording the workload")
 	}
 	return func(p crashpoints.Point, total int) {
 		if !isQuiet && (p.Verdict != metrics.Pass || time.Since(last) >= time.Second) {
 			last = time.Now()
 			fmt.Fprintf(env.Stderr, "point=%d/%d flush=%d torn=%v acknowledged=%d result=%v\n", p.Number, total, p.Flush, p.IsTorn, p.Acknowledged, p.Verdict)
+		}
+		if !isQuiet && !hasExplained && len(p.Findings) > 0 && task.Point == 0 { // each further one may wait for a node that hangs
+			hasExplained = true
+			fmt.Fprintf(env.Stderr, "  %s\n  Ctrl-C or --fail-fast ends the run with the result so far\n", oneLine(p.Findings[0].Reason))
 		}
 	}
 }

@@ -40,9 +40,11 @@ func (p Point) String() string {
 }
 
 // hasLostWrite reports whether the node came back without an acknowledged write.
-func (p Point) hasLostWrite() bool {
+func (p Point) hasLostWrite() bool { return p.fails(metrics.AckedLostCheck, "lost_update") }
+
+func (p Point) fails(checkers ...string) bool {
 	return slices.ContainsFunc(p.Findings, func(f metrics.Finding) bool {
-		return f.Verdict == metrics.Fail && (f.Checker == metrics.AckedLostCheck || f.Checker == "lost_update")
+		return f.Verdict == metrics.Fail && slices.Contains(checkers, f.Checker)
 	})
 }
 
@@ -71,11 +73,13 @@ type Report struct {
 }
 
 func (r *Report) conclude(t Task) {
-	lost, errs, acknowledged, took := 0, 0, 0, 0.0
+	lost, unread, errs, acknowledged, took := 0, 0, 0, 0, 0.0
 	for _, p := range slices.Backward(r.Points) {
 		acknowledged, took = max(acknowledged, p.Acknowledged), took+p.DurationMS
 		if p.hasLostWrite() {
 			lost, r.FirstLostWrite = lost+1, p.Number
+		} else if p.fails("crash_recovery") {
+			unread++
 		}
 		if p.Verdict == metrics.Fail {
 			r.Failed, r.FirstFailure = r.Failed+1, p.Number
@@ -86,12 +90,13 @@ func (r *Report) conclude(t Task) {
 	if r.Checked = len(r.Points); took > 0 {
 		r.PointsPerSecond = 1000 * float64(r.Checked) / took
 	}
-	r.Summary = fmt.Sprintf("%d of %d crash points, none lost a write", r.Checked, r.Total)
-	if lost > 0 {
-		r.Summary = fmt.Sprintf("%d of %d crash points, %d lost a write", r.Checked, r.Total, lost)
+	r.Summary = fmt.Sprintf("%d of %d crash points", r.Checked, r.Total)
+	if r.Failed+errs == 0 { // a node that cannot be read may have lost anything
+		r.Summary += ", none lost a write"
 	}
-	if r.Failed > lost {
-		r.Summary += fmt.Sprintf(", %d failed another check", r.Failed-lost)
+	r.Summary += count(lost, "lost a write") + count(unread, "did not recover") + count(r.Failed-lost-unread, "failed another check")
+	if t.Point == 0 {
+		r.Summary += count(r.Total-r.Checked, "not checked")
 	}
 	promised := t.Campaign.Guarantees
 	switch r.Verdict = metrics.Inconclusive; {
@@ -109,4 +114,12 @@ func (r *Report) conclude(t Task) {
 	default:
 		r.Verdict = metrics.Pass
 	}
+}
+
+// count returns a part of a summary, or nothing for 0.
+func count(n int, what string) string {
+	if n <= 0 {
+		return ""
+	}
+	return fmt.Sprintf(", %d %s", n, what)
 }
