@@ -3,6 +3,7 @@ package custom
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -191,7 +192,11 @@ func (d *decoder) section(path string, node ast.Node, target reflect.Value) {
 			d.decode(path, value, field)
 			return
 		}
-		d.addAt(d.position(path), "", "unknown key %q: %s", key, suggest(keys, key))
+		hint := suggest(keys, key)
+		if node, exists := fields["node"]; exists && node.Kind() == reflect.Struct && slices.Contains(keysOf(node.Type()), key) {
+			hint = "indent it under node"
+		}
+		d.addAt(d.position(path), "", "unknown key %q: %s", key, hint)
 	})
 }
 

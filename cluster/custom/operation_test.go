@@ -43,6 +43,17 @@ func serve(t *testing.T, handle http.HandlerFunc) (address string) {
 	return strings.TrimPrefix(server.URL, "http://")
 }
 
+func TestSpacesInARequest(t *testing.T) {
+	t.Parallel()
+	var got url.URL
+	address := serve(t, func(_ http.ResponseWriter, r *http.Request) { got = *r.URL })
+	system, node := open(t, "node: {command: x}\nwrite: {request: 'POST /my db?q=SET {{.Key}} {{.Value}}'}\nread_all: {request: GET /}\n", address)
+	r := system.Write(t.Context(), node, cluster.Write{Namespace: "space", Key: "key", Value: "a b"})
+	if r.Outcome != cluster.Acknowledged || got.Path != "/my db" || got.Query().Get("q") != "SET space.key a b" {
+		t.Errorf("%+v after a request for %v", r, &got)
+	}
+}
+
 func TestRequest(t *testing.T) {
 	t.Parallel()
 	const value = `1+1 = 2 & "more"`

@@ -39,6 +39,7 @@ func (a *adapter) send(ctx context.Context, o *Operation, v variables, sent func
 	if path, err = o.follow(path, v); err != nil {
 		return answer{unseen: true}, err
 	}
+	path = strings.ReplaceAll(strings.TrimSpace(path), " ", "%20") // net/http escapes them only before the query
 	header, err := o.header(v)
 	if err != nil {
 		return answer{unseen: true}, err

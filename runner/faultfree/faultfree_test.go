@@ -109,6 +109,22 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestCheckReadsAMissingKey(t *testing.T) {
+	t.Parallel()
+	for notFound, wantWarning := range map[string]bool{"[404]": false, "[410]": true} {
+		task := newTask(t, func(d string) string { return strings.Replace(d, "not_found: [404]", "not_found: "+notFound, 1) })
+		var read faultfree.Step
+		err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) {
+			if s.Name == "read" {
+				read = s
+			}
+		})
+		if err != nil || !read.OK || strings.Contains(read.Details, "read.not_found") != wantWarning {
+			t.Errorf("with %s: %+v, %v; want a warning: %v", notFound, read, err, wantWarning)
+		}
+	}
+}
+
 func TestCheckKeepsReadyTimeout(t *testing.T) {
 	t.Parallel()
 	task := newTask(t, func(d string) string { return strings.Replace(d, "GET /health", "GET /missing", 1) })

@@ -75,7 +75,7 @@ func NodeConfigs(runtime interface{ Address(node int) string }, s Settings, dir 
 // ReadyContext returns a context that ends when started nodes must be ready.
 func (s Settings) ReadyContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	timeout := cmp.Or(s.ReadyTimeout, defaultReadyTimeout)
-	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v", timeout))
+	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (node.ready_timeout of a description)", timeout))
 }
 
 // clusterFailed handles a cluster that never worked. Before any cycle has reached its load, this

@@ -3,9 +3,11 @@ package faultfree
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster"
@@ -193,7 +195,15 @@ func (c *testCluster) checkRead(ctx context.Context, id, value string) (string, 
 	case row.Value != value:
 		return "", fmt.Errorf("the value is %q instead of %q", row.Value, value)
 	}
-	return "a read returned what was written", nil
+	const works = "a read returned what was written"
+	if strings.HasSuffix(id, checkedKey(0)) { // else the service chooses the ids, and may refuse another form
+		// With read_all, campaigns work nevertheless, so this is no failure.
+		if _, found, err := reader.Read(ctx, node, id+"-missing"); found || err != nil {
+			return fmt.Sprintf("%s. Warning: a missing key is not recognized, so campaigns may blame the service; describe its answer under read.not_found: %v",
+				works, cmp.Or(err, errors.New("it counts as a value"))), nil
+		}
+	}
+	return works, nil
 }
 
 // awaitRows waits until all nodes show exactly these values by key. It lets a slow reading finish.
