@@ -64,7 +64,7 @@ func (c *cycle) readAtEnd(ctx context.Context) error {
 	}
 	if c.isAgreed(readings) || !c.hasAgreed || ctx.Err() != nil {
 		c.history.Observations = append(c.history.Observations, readings...)
-		return nil
+		return nil //nolint:nilerr // an interrupted cycle is judged by these readings
 	}
 	for i := range readings {
 		readings[i].Stage = history.DuringPoll
