@@ -13,7 +13,10 @@ func bugs() []bug {
 		{
 			issue: "etcd-io/etcd#14370", summary: "a cluster with one node acknowledges writes before they are on its disk",
 			system: "etcd", buggy: "3.5.0", fixed: "3.5.21",
-			campaign: []string{"--nodes", "1", "--schedule", "slow_disk(node=primary,delay=300ms,for=1s) and power_cut with(workload=inserts)"},
+			campaign: []string{
+				"--nodes", "1", "--guarantees", "durable", // inserts do not exercise the guarantees about reads
+				"--schedule", "slow_disk(node=primary,delay=300ms,for=1s) and power_cut with(workload=inserts)",
+			},
 		},
 		{
 			issue: "nats-io/nats-server#4710", summary: "replicas of a stream differ for ever after the leader was cut off",
