@@ -244,8 +244,7 @@ func TestSentFollowsTheLastByte(t *testing.T) {
 			io.WriteString(conn, acknowledgement)
 		}
 	})
-	// With the race detector, a busy machine needs seconds to encode this value.
-	result := newAdapter(t, time.Minute).Write(t.Context(), node, cluster.Write{
+	result := newAdapter(t, testTimeout).Write(t.Context(), node, cluster.Write{
 		Key: "large", Value: strings.Repeat("x", 32<<20), Sent: func() { sent.Add(1) },
 	})
 	if result.Outcome != cluster.Acknowledged {

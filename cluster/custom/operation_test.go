@@ -43,7 +43,7 @@ func serve(t *testing.T, handle http.HandlerFunc) (address string) {
 	return strings.TrimPrefix(server.URL, "http://")
 }
 
-func TestSpacesInARequest(t *testing.T) {
+func TestRequestWithSpaces(t *testing.T) {
 	t.Parallel()
 	var got url.URL
 	address := serve(t, func(_ http.ResponseWriter, r *http.Request) { got = *r.URL })

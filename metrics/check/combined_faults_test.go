@@ -15,7 +15,7 @@ func lateKill() *history.History {
 	return h
 }
 
-func TestReadsAroundALateKill(t *testing.T) {
+func TestReadsWithDelayedKill(t *testing.T) {
 	missesAt := func(at time.Duration) func(*history.History) {
 		return func(h *history.History) {
 			read := acked(0, 0, at)
@@ -47,8 +47,8 @@ func TestReadsAroundALateKill(t *testing.T) {
 	})
 }
 
-// TestStartOnAFailingDisk has a start of node 0 that fails from 200 to 210 ms, and another one at 350 ms.
-func TestStartOnAFailingDisk(t *testing.T) {
+// TestStartOnFailingDisk has a start of node 0 that fails from 200 to 210 ms, and another one at 350 ms.
+func TestStartOnFailingDisk(t *testing.T) {
 	diskFails := func(node int, from, to time.Duration) func(*history.History) {
 		return func(h *history.History) {
 			h.FaultWindows = append(h.FaultWindows, history.FaultWindow{

@@ -109,7 +109,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestCheckReadsAMissingKey(t *testing.T) {
+func TestMissingKeyWarning(t *testing.T) {
 	t.Parallel()
 	for notFound, wantWarning := range map[string]bool{"[404]": false, "[410]": true} {
 		task := newTask(t, func(d string) string { return strings.Replace(d, "not_found: [404]", "not_found: "+notFound, 1) })

@@ -66,7 +66,7 @@ func TestServerSurvivesFailedReads(t *testing.T) {
 		"--schedule", "disk_error(node=0,operation=read,for=2s) and crash_loop(node=0)").wantStatus(t, 0)
 }
 
-func TestDamageOnAFailingDiskIsInconclusive(t *testing.T) {
+func TestDamageOnFailingDiskIsInconclusive(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
 	r := chaosctl(t, 0, "run", "--cycles", "1", "--max-recovery", "30s", "--schedule", "disk_error(node=0,for=3s) and corrupt_file(node=0)")

@@ -8,8 +8,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// TestLostNodeStaysAway hits all nodes before it loses one. That node must not bring its writes back.
-func TestLostNodeStaysAway(t *testing.T) {
+// TestLostNodeIsNotRestarted hits all nodes before it loses one. That node must not bring its writes back.
+func TestLostNodeIsNotRestarted(t *testing.T) {
 	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--schedule", "rolling_restart then lose_nodes", "--cycles", "1", "--max-recovery", "30s")
 	r.wantStatus(t, 0)
@@ -19,8 +19,8 @@ func TestLostNodeStaysAway(t *testing.T) {
 	}
 }
 
-// TestLateExitAfterADiskError lets a node exit in each stage that compares the nodes.
-func TestLateExitAfterADiskError(t *testing.T) {
+// TestLateExitAfterDiskError lets a node exit in each stage that compares the nodes.
+func TestLateExitAfterDiskError(t *testing.T) {
 	t.Parallel()
 	const diskError = "disk_error(node=0,for=300ms)"
 	for _, test := range []struct{ stage, schedule, lists string }{

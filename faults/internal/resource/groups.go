@@ -45,7 +45,7 @@ func checkCgroups(host lab.Host, c cgroup.Controller) error {
 	return nil
 }
 
-// cgroupRemedy has Delegate, because systemd turns the cpu controller on only while a unit asks for it.
+// cgroupRemedy suggests Delegate, because systemd turns the cpu controller on only while a unit asks for it.
 func cgroupRemedy() string {
 	if os.Geteuid() == 0 {
 		return "with systemd, run: systemd-run --scope -p Delegate=yes chaosctl ...; in a container, give it a writable cgroup"

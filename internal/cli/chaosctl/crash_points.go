@@ -169,7 +169,7 @@ func (env Env) crashPointsProgress(task crashpoints.Task, isQuiet bool) func(cra
 			last = time.Now()
 			fmt.Fprintf(env.Stderr, "point=%d/%d flush=%d torn=%v acknowledged=%d result=%v\n", p.Number, total, p.Flush, p.IsTorn, p.Acknowledged, p.Verdict)
 		}
-		if !isQuiet && !hasExplained && len(p.Findings) > 0 && task.Point == 0 { // each further one may wait for a node that hangs
+		if !isQuiet && !hasExplained && len(p.Findings) > 0 && task.Point == 0 { // the run is slow if the node hangs at every point
 			hasExplained = true
 			fmt.Fprintf(env.Stderr, "  %s\n  Ctrl-C or --fail-fast ends the run with the result so far\n", oneLine(p.Findings[0].Reason))
 		}

@@ -109,7 +109,7 @@ func TestUnreadableDataIsNotDamaged(t *testing.T) {
 	}
 }
 
-func TestDamagedFilesAreNoErrorOfTheHost(t *testing.T) {
+func TestCorruptionIsNotHostError(t *testing.T) {
 	t.Parallel()
 	c := cycle{nodes: fakeCluster{size: 2}}
 	c.history.FaultWindows = []history.FaultWindow{{Nodes: []int{0}, Killed: true, Disk: history.DiskCorrupt}}

@@ -188,10 +188,10 @@ func (c *cycle) allowedExits() int {
 	}))
 }
 
-// checkExits returns errNodeExited after an allowed exit that the stage does not expect.
+// checkExits returns errLateExit after an allowed exit that the stage does not expect.
 func (c *cycle) checkExits() error {
 	if c.allowedExits() > c.knownExits {
-		return errNodeExited
+		return errLateExit
 	}
 	return nil
 }

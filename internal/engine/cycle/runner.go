@@ -157,7 +157,7 @@ type cycle struct {
 	lastPoll     map[pollKey]history.Observation
 	allReady     bool // every node was ready once
 	hasRestarted bool // killed nodes were restarted in this round
-	knownExits   int  // the allowed exits that the next restart stage is expected to find
+	knownExits   int  // allowedExits when settle_a began; 0 after the restart
 	hasAgreed    bool // the nodes were equal when they last settled
 	stopReason   *event.StopReason
 	interrupt    context.CancelCauseFunc // ends the stages

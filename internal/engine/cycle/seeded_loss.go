@@ -62,7 +62,9 @@ func (c *cycle) seedLoss(ctx context.Context) (key string, err error) {
 	c.clients.Reset(0, true)
 	c.clients.Next(1).Run(ctx, 0)
 	c.history.Operations = c.clients.Operations()
-	_ = c.settle(ctx, history.AtSettleA, c.allNodes()) // no fault has allowed an exit
+	if err := c.settle(ctx, history.AtSettleA, c.allNodes()); err != nil {
+		return "", err
+	}
 	if key = c.keyAckedBy(0); key == "" {
 		return "", errors.New("cannot seed a loss: node 0 acknowledged nothing")
 	}

@@ -62,15 +62,15 @@ func (c *cycle) readAtEnd(ctx context.Context) error {
 	if err := c.checkExits(); err != nil {
 		return err
 	}
-	if c.isAgreed(readings) || !c.hasAgreed || ctx.Err() != nil {
-		c.history.Observations = append(c.history.Observations, readings...)
-		return nil //nolint:nilerr // an interrupted cycle is judged by these readings
+	if !c.isAgreed(readings) && c.hasAgreed && ctx.Err() == nil {
+		for i := range readings {
+			readings[i].Stage = history.DuringPoll
+		}
+		c.recordPoll(readings)
+		return c.settle(ctx, history.AtFinal, c.allNodes())
 	}
-	for i := range readings {
-		readings[i].Stage = history.DuringPoll
-	}
-	c.recordPoll(readings)
-	return c.settle(ctx, history.AtFinal, c.allNodes())
+	c.history.Observations = append(c.history.Observations, readings...)
+	return nil
 }
 
 // settle reads nodes until the workload finds them settled, or until that cannot

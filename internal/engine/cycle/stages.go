@@ -10,15 +10,15 @@ import (
 	"chaosctl/runner/event"
 )
 
-// errNodeExited ends a stage that compares nodes, because one of them has exited as a fault allows. A database may notice an error of
+// errLateExit ends a stage that compares nodes, because one of them has exited as a fault allows. A database may notice an error of
 // its disk seconds after the fault. The stage then runs again, at most once per node, because a restart ends the permission.
-var errNodeExited = errors.New("a node has exited")
+var errLateExit = errors.New("a node has exited")
 
 // stage is a step of the cycle.
 type stage struct {
 	name        string
 	run         func(context.Context) error
-	beforeRetry []stage // after errNodeExited
+	beforeRetry []stage // after errLateExit
 }
 
 // stages lists the stages of the schedule.
@@ -50,7 +50,7 @@ func (c *cycle) runStages(ctx context.Context) {
 		err := c.measure(s.name, func() error { return s.run(ctx) })
 		c.checkDisk()
 		switch {
-		case errors.Is(err, errNodeExited):
+		case errors.Is(err, errLateExit):
 			pending = slices.Concat(s.beforeRetry, pending)
 		case err != nil:
 			c.stageFailed(ctx, s.name, err)

@@ -1,5 +1,5 @@
 // Package walbuffer makes SQLite write the log entries of a transaction with few system calls. SQLite itself makes two for
-// each page, which takes longer than copying the page.
+// each page, which takes longer than copying the page. The package also makes SQLite report a failed read as an I/O error.
 package walbuffer
 
 import (
