@@ -46,7 +46,8 @@ func (p programs) recordFailure(t *testing.T, dir string) {
 	if err := os.Link(filepath.Join(p.bin, "tinyserver"), broken); err != nil {
 		t.Fatal(err)
 	}
-	p.record(t, dir, failed, "run", "--bin", broken, "--fault", "pause", "--cycles", "1", "--settle-timeout", "1s")
+	// The server truncates by its count of stored rows. Concurrent writes see the same count, so all of them may stay whole.
+	p.record(t, dir, failed, "run", "--bin", broken, "--fault", "pause", "--cycles", "1", "--concurrency", "1", "--settle-timeout", "1s")
 }
 
 func checkPassedCampaign(t *testing.T, old, current programs) {
