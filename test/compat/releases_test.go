@@ -7,6 +7,7 @@ func releases() []release {
 	return []release{
 		{commit: "b1b88a4", early: true},
 		{commit: "b5d19777"},
+		{commit: "fcdceb1c"},
 	}
 }
 
