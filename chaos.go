@@ -18,11 +18,11 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/child"
 	"chaosctl/internal/cli/chaosctl"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/child"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/load"
 )
@@ -43,10 +43,10 @@ type Registry struct {
 func Builtin() Registry { return Registry(catalog.Builtin()) }
 
 // Main runs the command line of chaosctl with a registry, and returns the exit status.
-func Main(r Registry) int { return chaosctl.Execute(engine.Registry(r)) }
+func Main(r Registry) int { return chaosctl.Execute(runner.Registry(r)) }
 
 // ServeChild does the work of a child process, and returns its exit status. It returns false if this process is none. A program
 // that runs campaigns without Main must call it first.
 func ServeChild(r Registry) (status int, isChild bool) {
-	return child.Dispatch(campaign.Programs(engine.Registry(r)), os.Args, os.Stdin, os.Stdout, os.Stderr)
+	return child.Dispatch(campaign.Programs(runner.Registry(r)), os.Args, os.Stdin, os.Stdout, os.Stderr)
 }

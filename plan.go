@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -77,13 +77,13 @@ type Plan struct{ plan *campaign.Plan }
 
 // Plan returns the plan of a campaign, or an error that joins all mistakes. It starts and stores nothing.
 func (r Registry) Plan(ctx context.Context, c Campaign) (*Plan, error) {
-	return newPlan(campaign.New(ctx, engine.Registry(r), campaign.Request(c)))
+	return newPlan(campaign.New(ctx, runner.Registry(r), campaign.Request(c)))
 }
 
 // Open returns the plan of a stored campaign. Running it resumes the campaign. Its plug-ins must be unchanged, or be in one of
 // the given folders.
 func (r Registry) Open(dir string, plugins ...string) (*Plan, error) {
-	return newPlan(campaign.Open(engine.Registry(r), dir, plugins...))
+	return newPlan(campaign.Open(runner.Registry(r), dir, plugins...))
 }
 
 func newPlan(p *campaign.Plan, err error) (*Plan, error) {

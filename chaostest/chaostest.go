@@ -19,7 +19,7 @@ import (
 
 	"chaosctl"
 	"chaosctl/cluster"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
 )
 
 // process describes the test binary.
@@ -84,7 +84,7 @@ func limit(tb testing.TB) (stop, kill context.Context) {
 // must ends the test after an error.
 func must(tb testing.TB, err error) {
 	tb.Helper()
-	if _, ok := errors.AsType[*engine.BinaryError](err); ok {
+	if _, ok := errors.AsType[*runner.BinaryError](err); ok {
 		tb.Fatalf("chaostest: %v\nIn a test, put the program in the PATH, or set Campaign.Program, for example to the result of chaostest.Build.", err)
 	} else if err != nil {
 		tb.Fatalf("chaostest: %v", err)

@@ -14,7 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/engine/doctor"
+	"chaosctl/internal/tools/doctor"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"

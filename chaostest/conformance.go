@@ -10,10 +10,10 @@ import (
 	chaos "chaosctl"
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/conformance"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/faultfree"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/tools/checksystem"
+	"chaosctl/internal/tools/conformance"
 )
 
 // CheckFaults runs the conformance suite for each of the campaign's faults, which must be no schedules. A fault must prove its
@@ -21,7 +21,7 @@ import (
 // unless the campaign names a system.
 func CheckFaults(t *testing.T, c chaos.Campaign) {
 	t.Helper()
-	base := engine.Registry(mustHaveMain(t).registry)
+	base := runner.Registry(mustHaveMain(t).registry)
 	if len(c.Faults) == 0 {
 		t.Fatal("chaostest: CheckFaults needs Campaign.Faults")
 	}
@@ -57,11 +57,11 @@ func CheckSystem(t *testing.T, c chaos.Campaign) {
 	t.Helper()
 	q := campaign.Request(c)
 	q.QuorumTimeout = cmp.Or(q.QuorumTimeout, quorumTimeout)
-	settings, r, err := q.Resolve(engine.Registry(mustHaveMain(t).registry))
+	settings, r, err := q.Resolve(runner.Registry(mustHaveMain(t).registry))
 	must(t, err)
 	service, err := r.System(settings.System)
 	must(t, err)
-	must(t, engine.CheckProgram(service, settings.Binary))
+	must(t, runner.CheckProgram(service, settings.Binary))
 	if _, hasRows := service.Open(system.Options{Program: settings.Binary}).(cluster.System); hasRows {
 		if !t.Run("rows", func(t *testing.T) { checkRows(t, settings) }) {
 			return
@@ -75,13 +75,13 @@ func CheckSystem(t *testing.T, c chaos.Campaign) {
 	}
 }
 
-func checkRows(t *testing.T, c engine.Campaign) {
+func checkRows(t *testing.T, c runner.Campaign) {
 	t.Helper()
 	executable, err := os.Executable()
 	must(t, err)
 	stop, kill := limit(t)
-	task := faultfree.Task{Selection: c.Selection, Settings: c.Settings, Binary: c.Binary, Set: c.Set, FaultFiles: c.FaultFiles}
-	err = faultfree.Run(kill, executable, task, stop.Done(), func(s faultfree.Step) {
+	task := checksystem.Task{Selection: c.Selection, Settings: c.Settings, Binary: c.Binary, Set: c.Set, FaultFiles: c.FaultFiles}
+	err = checksystem.Run(kill, executable, task, stop.Done(), func(s checksystem.Step) {
 		if !s.OK {
 			t.Errorf("%s: %s", s.Name, s.Details)
 		}

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // Await repeats a check until it succeeds. When ctx ends, it returns the error of the last complete check.

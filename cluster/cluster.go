@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"chaosctl/internal/nodelog"
+	"chaosctl/internal/sys/nodelog"
 )
 
 // Options are the optional settings of a cluster.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // Errors of nodes.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync"
 
-	"chaosctl/internal/nodelog"
+	"chaosctl/internal/sys/nodelog"
 )
 
 // Node is one member of a cluster. It is safe for concurrent use.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"chaosctl/internal/schedule"
+	"chaosctl/internal/runner/schedule"
 )
 
 // Schedule lists the faults of one cycle. Its text is a fault, or several joined by words:

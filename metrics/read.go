@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/bounded"
-	"chaosctl/internal/oldformat"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/oldformat"
 )
 
 // TruncatedError reports that the last line of a file of records is incomplete.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"chaosctl/internal/buildinfo"
+	"chaosctl/internal/sys/buildinfo"
 	"chaosctl/metrics"
 )
 

@@ -13,8 +13,8 @@ import (
 	"runtime"
 	"sync"
 
-	"chaosctl/internal/bounded"
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
 

@@ -11,9 +11,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"chaosctl/internal/bounded"
-	"chaosctl/internal/oldformat"
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
 

@@ -11,8 +11,8 @@ import (
 	"path"
 	"path/filepath"
 
-	"chaosctl/internal/oldformat"
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
 

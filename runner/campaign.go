@@ -11,10 +11,10 @@ import (
 
 	"chaosctl/cluster/systems"
 	"chaosctl/faults"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	enginecycle "chaosctl/internal/engine/cycle"
-	"chaosctl/internal/sandboxlab"
+	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	enginecycle "chaosctl/internal/runner/cycle"
 	"chaosctl/runner/cycle"
 )
 
@@ -39,32 +39,32 @@ type Campaign struct {
 
 // Defaults of a campaign.
 const (
-	DefaultFor           = engine.DefaultFor
-	DefaultCycles        = engine.DefaultCycles
-	DefaultWrites        = engine.DefaultWrites
-	DefaultConcurrency   = engine.DefaultConcurrency
-	DefaultParallel      = engine.DefaultParallel
-	DefaultNodes         = engine.DefaultNodes
-	DefaultQuorum        = engine.DefaultQuorum
-	DefaultQuorumTimeout = engine.DefaultQuorumTimeout
-	DefaultSettleTimeout = engine.DefaultSettleTimeout
-	DefaultMaxRecovery   = engine.DefaultMaxRecovery
-	DefaultThreshold     = engine.DefaultThreshold
+	DefaultFor           = runner.DefaultFor
+	DefaultCycles        = runner.DefaultCycles
+	DefaultWrites        = runner.DefaultWrites
+	DefaultConcurrency   = runner.DefaultConcurrency
+	DefaultParallel      = runner.DefaultParallel
+	DefaultNodes         = runner.DefaultNodes
+	DefaultQuorum        = runner.DefaultQuorum
+	DefaultQuorumTimeout = runner.DefaultQuorumTimeout
+	DefaultSettleTimeout = runner.DefaultSettleTimeout
+	DefaultMaxRecovery   = runner.DefaultMaxRecovery
+	DefaultThreshold     = runner.DefaultThreshold
 )
 
 // Limits of a campaign, which catch typing errors.
 const (
-	MaxCycles      = engine.MaxCycles
-	MaxFor         = engine.MaxFor
-	MaxNodes       = engine.MaxNodes
-	MaxConcurrency = engine.MaxConcurrency
+	MaxCycles      = runner.MaxCycles
+	MaxFor         = runner.MaxFor
+	MaxNodes       = runner.MaxNodes
+	MaxConcurrency = runner.MaxConcurrency
 )
 
 // FieldError reports one invalid field of a campaign.
-type FieldError = engine.FieldError
+type FieldError = runner.FieldError
 
 // BinaryError reports that the server under test cannot be run.
-type BinaryError = engine.BinaryError
+type BinaryError = runner.BinaryError
 
 // Host is a faults.Host for this machine.
 type Host = sandboxlab.Host
@@ -75,7 +75,7 @@ func (c Campaign) Validate() error {
 	return err
 }
 
-func (c Campaign) plan() (*engine.Plan, error) {
+func (c Campaign) plan() (*runner.Plan, error) {
 	var errs []error
 	for _, s := range c.Faults {
 		if parsed, err := faults.ParseSchedule(textOf(s)); err == nil && !slices.EqualFunc(s.Faults(), parsed.Faults(), isSameFault) {
@@ -99,9 +99,9 @@ func textOf(s faults.Schedule) string {
 	return string(text)
 }
 
-func (c Campaign) settings() engine.Campaign {
-	converted := engine.Campaign{
-		ID: c.ID, First: c.First, Cycles: c.Cycles, For: c.For, Parallel: c.Parallel, Selection: engine.Selection(c.Selection),
+func (c Campaign) settings() runner.Campaign {
+	converted := runner.Campaign{
+		ID: c.ID, First: c.First, Cycles: c.Cycles, For: c.For, Parallel: c.Parallel, Selection: runner.Selection(c.Selection),
 		Binary: c.Binary, Settings: enginecycle.Settings(c.Settings), FailFast: c.FailFast, StopWhen: c.StopWhen, Gates: c.Gates,
 		SeedLoss: c.SeedLoss, Attempt: c.Attempt, Dir: c.Dir,
 	}

@@ -5,15 +5,15 @@ import (
 	"io"
 
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/child"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/child"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 )
 
 // ShardCommand is the first argument of a child process that calls ServeShard.
-const ShardCommand = engine.ShardProgram
+const ShardCommand = runner.ShardProgram
 
 // SandboxLauncher runs shards as child processes in namespaces that end with them.
 type SandboxLauncher struct {
@@ -23,7 +23,7 @@ type SandboxLauncher struct {
 
 // Launch implements Launcher.
 func (l SandboxLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
-	return engine.ChildLauncher{Executable: l.Executable, Sandboxed: true, Heal: l.Heal}.Launch(ctx, engine.Shard{
+	return runner.ChildLauncher{Executable: l.Executable, Sandboxed: true, Heal: l.Heal}.Launch(ctx, runner.Shard{
 		Campaign: s.Campaign.settings(), Dir: s.Dir, Index: s.Index, Fault: textOf(s.Fault),
 		Label: s.Label, First: s.First, Last: s.Last, SeedLoss: s.SeedLoss,
 	}, stop)
@@ -32,8 +32,8 @@ func (l SandboxLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct
 // ServeShard runs in the sandbox process. It reads a Shard from in and writes events to out. It
 // stops in good order at the end of in or ctx.
 func ServeShard(ctx context.Context, in io.Reader, out io.Writer) error {
-	plan := func(c engine.Campaign) (*engine.Plan, error) { return catalog.Plan(catalog.Builtin(), c) }
-	return engine.ServeShards(plan).Main(ctx, nil, in, out)
+	plan := func(c runner.Campaign) (*runner.Plan, error) { return catalog.Plan(catalog.Builtin(), c) }
+	return runner.ServeShards(plan).Main(ctx, nil, in, out)
 }
 
 // Child is a chaosctl process in its own sandbox that reads its task from stdin and writes events

@@ -10,8 +10,8 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/cluster/systems"
 	"chaosctl/faults"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
 )
 
 // Preflight returns every reason why this host cannot run the campaign, joined: a *BinaryError, the
@@ -30,7 +30,7 @@ func CheckProgram(c Campaign) error {
 	if err != nil {
 		return err
 	}
-	return engine.CheckProgram(system.Kind{Program: s.Program, Package: s.Package}, c.Binary)
+	return runner.CheckProgram(system.Kind{Program: s.Program, Package: s.Package}, c.Binary)
 }
 
 // CheckSuitable returns an error if the system cannot be tested with a fault of the schedule.

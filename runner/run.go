@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"chaosctl/faults"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -57,7 +57,7 @@ func Run(ctx context.Context, c Campaign, o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	result, err := engine.Run(ctx, p, engine.Options{
+	result, err := runner.Run(ctx, p, runner.Options{
 		Launcher: engineLauncher{c, o.Launcher}, Handle: o.Handle, Stop: o.Stop, Finished: o.Finished, StartedAt: o.StartedAt,
 	})
 	result.Summary.Config = c
@@ -70,7 +70,7 @@ type engineLauncher struct {
 	launcher Launcher
 }
 
-func (l engineLauncher) Launch(ctx context.Context, s engine.Shard, stop <-chan struct{}) (<-chan event.Event, error) {
+func (l engineLauncher) Launch(ctx context.Context, s runner.Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	return l.launcher.Launch(ctx, Shard{
 		Campaign: l.campaign, Dir: s.Dir, Index: s.Index, Fault: l.campaign.Faults[slices.Index(s.Campaign.Faults, s.Fault)],
 		Label: s.Label, First: s.First, Last: s.Last, SeedLoss: s.SeedLoss,
@@ -78,4 +78,4 @@ func (l engineLauncher) Launch(ctx context.Context, s engine.Shard, stop <-chan 
 }
 
 // RemoveWork removes the data that the nodes of a killed campaign left in its folder.
-func RemoveWork(campaignDir string) error { return engine.RemoveWork(campaignDir) }
+func RemoveWork(campaignDir string) error { return runner.RemoveWork(campaignDir) }

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/custom"
-	"chaosctl/internal/examplestore"
+	"chaosctl/internal/cluster/examplestore"
 	"chaosctl/test/systemtest"
 )
 

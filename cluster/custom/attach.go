@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/attach"
-	"chaosctl/internal/userpath"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/input/userpath"
 )
 
 // attachment describes nodes that run already.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/attach"
+	"chaosctl/internal/cluster/attach"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/attach"
+	"chaosctl/internal/cluster/attach"
 )
 
 const keyOperations = "write: {request: 'PUT /{{.Key}}'}\nread_all: {request: GET /}\n"

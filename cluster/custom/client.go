@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/lasting"
+	"chaosctl/cluster/custom/internal/client"
 )
 
 // lastingClient is a program that sends the requests of all clients through a driver.
@@ -38,7 +38,7 @@ func (d *Definition) checkClient(m *mistakes) {
 // clientAdapter is an adapter for a service with a lasting client. Its requests need Connect.
 type clientAdapter struct {
 	*adapter
-	program *lasting.Client // of the current cluster
+	program *client.Client // of the current cluster
 }
 
 var (
@@ -58,7 +58,7 @@ func (a *clientAdapter) Connect(ctx context.Context, nodes []cluster.NodeConfig,
 	if err != nil {
 		return nil, fmt.Errorf("client.command: %w", err)
 	}
-	a.program, err = lasting.Start(ctx, lasting.Config{
+	a.program, err = client.Start(ctx, client.Config{
 		Command: command, Dir: d.folder, Addresses: addresses, WorkDir: dir, Timeout: cmp.Or(d.Client.Timeout, a.timeout),
 	})
 	if err != nil {

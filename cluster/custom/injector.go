@@ -14,7 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics/history"
 )
 

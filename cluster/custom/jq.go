@@ -12,7 +12,7 @@ import (
 	"github.com/itchyny/gojq"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // The limits of a jq program. Its steps and its time grow with the answer. The steps also bound what a loop can collect in memory.

@@ -5,7 +5,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/attach"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/metrics/history"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // A list with more pages than maxPages is taken for an endless one. Reading that many may outlast the timeout, which would blame the

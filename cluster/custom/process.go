@@ -10,8 +10,8 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/bounded"
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/textfile"
 )
 
 // command returns a command without a folder and an environment. Mistakes are in its Err.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/httpclient"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 const contentType = "Content-Type"

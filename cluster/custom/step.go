@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // step is an operation whose command runs where a node runs. A text alone is its request or its command.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"chaosctl/internal/textfile"
-	"chaosctl/internal/userpath"
+	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/input/userpath"
 )
 
 // tlsSettings turn requests into HTTPS. Their texts are templates, and paths begin at the folder of the definition.

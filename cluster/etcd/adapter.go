@@ -16,7 +16,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/httpclient"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // pair is a key with its value. JSON has both in base64.

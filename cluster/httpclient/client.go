@@ -13,7 +13,7 @@ import (
 	"net/url"
 	"time"
 
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // connectTimeout bounds one attempt to connect, which takes microseconds on a working host.

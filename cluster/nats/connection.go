@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // inbox begins the subjects of answers. The rest is random for each connection: subscriptions reach the whole cluster, and

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // serverError is an error that the server answered. It has not run the command.

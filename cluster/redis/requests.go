@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 )
 
 // The fields of one hash are the rows of a namespace.

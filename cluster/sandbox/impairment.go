@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/nfqueue"
+	"chaosctl/internal/sys/nfqueue"
 )
 
 // Link is one direction between two nodes: the packets that From sends to To.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/nfqueue"
+	"chaosctl/internal/sys/nfqueue"
 )
 
 // PortRange is the TCP and UDP ports from First to Last.

@@ -7,8 +7,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
 )
 
 // System is a replicated service in one configuration.
@@ -42,7 +42,7 @@ const Default = "ai-memory"
 
 // Open returns an adapter. Each has its own connections.
 func (s System) Open(o Options) cluster.System {
-	settings, _ := engine.SystemSettings(s.kind, nil) // the defaults are valid
+	settings, _ := runner.SystemSettings(s.kind, nil) // the defaults are valid
 	return s.kind.Open(system.Options{Program: o.Program, Timeout: o.Timeout, Settings: settings}).(cluster.System)
 }
 
@@ -56,7 +56,7 @@ func Builtin() []System {
 	return all
 }
 
-func newSystem(r engine.Registry, k system.Kind) System {
+func newSystem(r runner.Registry, k system.Kind) System {
 	s := System{
 		Name: k.Name, Summary: k.Summary, Program: k.Program, Package: k.Package, Weakness: k.Weakness,
 		Defaults: Defaults(k.Defaults), ReadsSingleKeys: k.ReadsSingleKeys, kind: k,
@@ -79,7 +79,7 @@ func newSystem(r engine.Registry, k system.Kind) System {
 func Names() []string { return catalog.Builtin().SystemNames() }
 
 // Selection names the system of a campaign. The zero value selects ai-memory.
-type Selection engine.Selection
+type Selection runner.Selection
 
 // Select returns the selection of a built-in system, or of a service that a file describes.
 func Select(nameOrFile string) (Selection, error) {
@@ -89,7 +89,7 @@ func Select(nameOrFile string) (Selection, error) {
 
 // Resolve returns the selected system.
 func (s Selection) Resolve() (System, error) {
-	r, err := catalog.Extend(catalog.Builtin(), engine.Campaign{Selection: engine.Selection(s)})
+	r, err := catalog.Extend(catalog.Builtin(), runner.Campaign{Selection: runner.Selection(s)})
 	if err != nil {
 		return System{}, err
 	}

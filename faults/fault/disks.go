@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/simdisk"
-	"chaosctl/internal/simdisk/drive"
+	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/oldformat"
+	"chaosctl/internal/input/oldformat"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )

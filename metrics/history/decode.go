@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 
 	"github.com/klauspost/compress/gzip"
 )

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"chaosctl/internal/oldformat"
+	"chaosctl/internal/input/oldformat"
 )
 
 // lineReader reads the lines of a history in today's format, whichever release wrote them.

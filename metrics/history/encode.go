@@ -9,7 +9,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"chaosctl/internal/buildinfo"
+	"chaosctl/internal/sys/buildinfo"
 )
 
 // chunkSize is the largest number of operations or observations in a chunk.

@@ -23,7 +23,7 @@ import (
 func oldCampaign(t *testing.T, name string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), name)
-	must(t, os.CopyFS(dir, os.DirFS(filepath.Join("../../internal/oldformat/testdata/b1b88a4", name))))
+	must(t, os.CopyFS(dir, os.DirFS(filepath.Join("../../internal/input/oldformat/testdata/b1b88a4", name))))
 	return dir
 }
 

@@ -17,7 +17,7 @@ func TestLabelsThatChangeBetweenCycles(t *testing.T) {
 		{"f", "deletes/history/pause-c1"}, {"f-2", "interrupted/history/partition-c1"},
 		{"f-2", "deletes/history/pause-c2"}, {"f", "interrupted/history/partition-c2"},
 	} {
-		path := filepath.Join("../../internal/oldformat/testdata/b1b88a4", file.source+".hist.gz")
+		path := filepath.Join("../../internal/input/oldformat/testdata/b1b88a4", file.source+".hist.gz")
 		info, err := reports.ReadHistoryInfo(path)
 		if err != nil {
 			t.Fatal(err)

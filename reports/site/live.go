@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/bounded"
+	"chaosctl/internal/input/bounded"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/reports"

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/oldformat"
+	"chaosctl/internal/input/oldformat"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )

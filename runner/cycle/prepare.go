@@ -8,7 +8,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/faults"
-	"chaosctl/internal/sandboxlab"
+	"chaosctl/internal/cluster/sandboxlab"
 )
 
 // Preparation sets up a cluster for faults before its nodes start.

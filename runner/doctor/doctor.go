@@ -5,10 +5,10 @@ import (
 	"context"
 	"io"
 
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/child"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/doctor"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/child"
+	"chaosctl/internal/tools/doctor"
 )
 
 // FaultSupport says whether this host can inject a fault.
@@ -22,7 +22,7 @@ const (
 
 // Run probes every built-in fault. The executable is chaosctl.
 func Run(ctx context.Context, executable string) []FaultSupport {
-	return doctor.Run(ctx, executable, catalog.Builtin(), engine.Campaign{})
+	return doctor.Run(ctx, executable, catalog.Builtin(), runner.Campaign{})
 }
 
 // ServeProbe runs in the sandbox process. It reads a fault from in, injects it into idle processes,

@@ -8,18 +8,18 @@ import (
 	"time"
 
 	"chaosctl/cluster/systems"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	enginecycle "chaosctl/internal/engine/cycle"
-	"chaosctl/internal/engine/faultfree"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	enginecycle "chaosctl/internal/runner/cycle"
+	"chaosctl/internal/tools/checksystem"
 	"chaosctl/runner/cycle"
 )
 
 // Command is the first argument of a child process that calls Serve.
-const Command = faultfree.Program
+const Command = checksystem.Program
 
 // Step is the result of one step of a check.
-type Step = faultfree.Step
+type Step = checksystem.Step
 
 // Task describes a cluster and what to do with it.
 type Task struct {
@@ -34,14 +34,14 @@ type Task struct {
 // Run runs a task in a new sandbox and passes on its results. The executable is chaosctl. Closing stop ends the task in good order,
 // the end of ctx at once.
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
-	return faultfree.Run(ctx, executable, faultfree.Task{
-		Selection: engine.Selection(t.Selection), Settings: enginecycle.Settings(t.Settings),
+	return checksystem.Run(ctx, executable, checksystem.Task{
+		Selection: runner.Selection(t.Selection), Settings: enginecycle.Settings(t.Settings),
 		Binary: t.Binary, DataDir: t.DataDir, Clients: t.Clients, Time: t.Time,
 	}, stop, handle)
 }
 
 // Serve runs in the sandbox process. It reads a Task from in and writes an event with each result to out.
 func Serve(ctx context.Context, in io.Reader, out io.Writer) error {
-	extend := func(c engine.Campaign) (engine.Registry, error) { return catalog.Extend(catalog.Builtin(), c) }
-	return faultfree.Serve(extend).Main(ctx, nil, in, out)
+	extend := func(c runner.Campaign) (runner.Registry, error) { return catalog.Extend(catalog.Builtin(), c) }
+	return checksystem.Serve(extend).Main(ctx, nil, in, out)
 }

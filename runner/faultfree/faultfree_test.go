@@ -13,7 +13,7 @@ import (
 
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/systems"
-	"chaosctl/internal/examplestore"
+	"chaosctl/internal/cluster/examplestore"
 	"chaosctl/metrics"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/faultfree"

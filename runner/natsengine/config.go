@@ -8,8 +8,8 @@ import (
 	"github.com/nats-io/nats-server/v2/conf"
 	"github.com/nats-io/nats-server/v2/server"
 
-	"chaosctl/internal/textfile"
-	"chaosctl/internal/userpath"
+	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/input/userpath"
 )
 
 // readConfig explains the files that nats-server cannot read. It opens them by itself, without a limit and as plain UTF-8.

@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 )
 
 const (

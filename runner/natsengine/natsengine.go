@@ -18,8 +18,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/child"
-	"chaosctl/internal/fleet"
+	"chaosctl/internal/runner/fleet"
+	"chaosctl/internal/sys/child"
 	"chaosctl/runner/event"
 )
 

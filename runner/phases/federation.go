@@ -11,8 +11,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/cycle"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/metrics"
 )
 
@@ -41,7 +41,7 @@ type federation struct {
 
 func (t Task) runFederation(ctx context.Context) (any, error) {
 	f := &federation{Result: newResult(FederationPhase), Counts: map[string]int{}, MissingAcked: map[string]int{}, missing: map[string][]string{}}
-	settings := cycle.Settings{Nodes: engine.DefaultNodes, Quorum: engine.DefaultQuorum, QuorumTimeout: quorumTimeout}
+	settings := cycle.Settings{Nodes: runner.DefaultNodes, Quorum: runner.DefaultQuorum, QuorumTimeout: quorumTimeout}
 	return f, t.withCluster(ctx, settings, func(system cluster.System, nodes lab.Cluster) {
 		var configs []cluster.NodeConfig
 		for _, n := range nodes.Nodes() {
@@ -103,7 +103,7 @@ func (f *federation) count(w cluster.WriteResult) {
 // converge reads all nodes until each has every acknowledged write.
 func (f *federation) converge(ctx context.Context, system cluster.System, nodes []cluster.NodeConfig, acked map[string]string) {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, engine.DefaultSettleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, runner.DefaultSettleTimeout)
 	defer cancel()
 	for ctx.Err() == nil {
 		missing, err := f.read(ctx, system, nodes, acked)
@@ -121,10 +121,10 @@ func (f *federation) converge(ctx context.Context, system cluster.System, nodes 
 	for i := range nodes {
 		if missing := f.missing[nodeLabel(i)]; len(missing) > 0 {
 			f.failIf(true, "node %s lacks %d of %d acknowledged writes after %v, such as %q",
-				nodeLabel(i), len(missing), len(acked), engine.DefaultSettleTimeout, missing[0])
+				nodeLabel(i), len(missing), len(acked), runner.DefaultSettleTimeout, missing[0])
 		}
 	}
-	f.failIf(f.Pass, "the nodes could not be read within %v", engine.DefaultSettleTimeout)
+	f.failIf(f.Pass, "the nodes could not be read within %v", runner.DefaultSettleTimeout)
 }
 
 // read counts the rows of each node and the acknowledged writes that it lacks.

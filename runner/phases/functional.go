@@ -15,7 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/engine/cycle"
+	"chaosctl/internal/runner/cycle"
 )
 
 const (

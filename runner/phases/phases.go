@@ -10,8 +10,8 @@ import (
 	"io"
 
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/child"
-	"chaosctl/internal/hostlab"
+	"chaosctl/internal/cluster/hostlab"
+	"chaosctl/internal/sys/child"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )

@@ -11,9 +11,9 @@ import (
 	"chaosctl/cluster/aimemory"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/engine/cycle"
-	"chaosctl/internal/hostlab"
-	"chaosctl/internal/sandboxlab"
+	"chaosctl/internal/cluster/hostlab"
+	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/internal/runner/cycle"
 )
 
 // isOnHosts reports whether the phase runs its nodes on other hosts. A migration has no nodes.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/engine/clients"
+	"chaosctl/internal/runner/clients"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/server/internal/access"
 	"chaosctl/server/internal/replication/transport"
 )

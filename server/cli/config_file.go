@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/internal/termtext"
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/server/internal/memory"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/server"
 	"chaosctl/server/internal/curator"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/userpath"
+	"chaosctl/internal/input/userpath"
 	"chaosctl/server"
 	"chaosctl/server/internal/memory"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/service"
 )

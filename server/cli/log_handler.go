@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
 )
 
 // newLogger returns a logger that writes one line per event in the format of ai-memory 0.6.0. RUST_LOG=debug adds a line

@@ -16,8 +16,8 @@ import (
 	"chaosctl/internal/cli/appdoc"
 	"chaosctl/internal/cli/argorder"
 	"chaosctl/internal/cli/flagvalue"
-	"chaosctl/internal/termtext"
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/server"
 	"chaosctl/server/internal/service"
 )

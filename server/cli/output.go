@@ -12,7 +12,7 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/service"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/buildinfo"
-	"chaosctl/internal/garbage"
+	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/sys/gcpace"
 	"chaosctl/server"
 	"chaosctl/server/internal/access"
 )
@@ -97,7 +97,7 @@ func allowHostFlag() cli.Flag {
 
 func serve(c *cli.Context) error {
 	if os.Getenv("GOGC") == "" {
-		garbage.Budget{Bytes: 24 << 20, MaxPercent: 400}.Apply() // most data is in SQLite's cache, outside of the heap
+		gcpace.Budget{Bytes: 24 << 20, MaxPercent: 400}.Apply() // most data is in SQLite's cache, outside of the heap
 	}
 	config, err := serveConfig(c, loadConfig(c.App.ErrWriter))
 	if err != nil {

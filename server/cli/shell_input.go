@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 )
 
 const shellPrompt = "memory> "

@@ -14,7 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/server/internal/memory"
 	"chaosctl/server/internal/service"
 )

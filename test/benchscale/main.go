@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/child"
+	"chaosctl/internal/sys/child"
 	"chaosctl/runner/event"
 )
 

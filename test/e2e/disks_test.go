@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/engine/crashpoints"
+	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
 )
 

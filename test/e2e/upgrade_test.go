@@ -11,7 +11,7 @@ import (
 )
 
 // oldCampaigns are folders that the release b1b88a4 wrote.
-const oldCampaigns = "../../internal/oldformat/testdata/b1b88a4"
+const oldCampaigns = "../../internal/input/oldformat/testdata/b1b88a4"
 
 // copyOldCampaign copies a campaign into the workspace, and points it to a server.
 func (w workspace) copyOldCampaign(t *testing.T, name, server string) string {

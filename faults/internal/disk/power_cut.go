@@ -8,7 +8,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/simdisk"
+	"chaosctl/internal/sys/simdisk"
 )
 
 var errNotPrepared = errors.New("it was not prepared before the nodes started")

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/faults/internal/seccomp"
-	"chaosctl/internal/simdisk/drive"
+	"chaosctl/internal/sys/simdisk/drive"
 )
 
 // failWriteBack writes the unsynced data of a file while the drive fails. The kernel then treats it as written, as after a real

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"chaosctl/faults/internal/seccomp"
-	"chaosctl/internal/simdisk/drive"
+	"chaosctl/internal/sys/simdisk/drive"
 )
 
 // Rule says which operations a fault affects, and how.

@@ -11,7 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cgroup"
+	"chaosctl/internal/sys/cgroup"
 	"chaosctl/metrics/history"
 )
 

@@ -17,7 +17,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cgroup"
+	"chaosctl/internal/sys/cgroup"
 )
 
 // The programs of the faults with cgroups.

@@ -13,7 +13,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/cgroup"
+	"chaosctl/internal/sys/cgroup"
 	"chaosctl/metrics/history"
 )
 

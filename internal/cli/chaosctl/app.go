@@ -3,7 +3,7 @@ package chaosctl
 import (
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/buildinfo"
+	"chaosctl/internal/sys/buildinfo"
 )
 
 const appHelp = `chaosctl injects faults into a replicated service and checks that it keeps its guarantees.

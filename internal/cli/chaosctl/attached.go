@@ -12,8 +12,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/attach"
-	"chaosctl/internal/campaign"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/runner/campaign"
 	"chaosctl/reports"
 )
 

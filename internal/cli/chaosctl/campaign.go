@@ -9,9 +9,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/gate"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/tools/releasetest"
 	"chaosctl/runner/phases"
 )
 
@@ -52,8 +52,8 @@ func campaignCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagRef, DefaultText: "none", Usage: "store `REF`, such as a tag of the tested version, in the summary"},
 			&cli.StringFlag{Name: flagPostgres, DefaultText: "start a server if PostgreSQL is installed", Usage: "migrate to the PostgreSQL database `URL`, which keeps the memories"},
 			&cli.StringSliceFlag{Name: flagFault, DefaultText: "those of ai-memory's own release test", Usage: "inject `FAULT` in phase 4; repeat the flag for more faults; all means every fault"},
-			&cli.IntFlag{Name: flagCycles, Value: engine.DefaultCycles, Usage: "run `N` cycles per fault"},
-		}, hostFlags(hostsOfNodes), workerFlags(), campaignFlags(onePerProcessor, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
+			&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, Usage: "run `N` cycles per fault"},
+		}, hostFlags(hostsOfNodes), workerFlags(), campaignFlags(onePerProcessor, runner.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
 		Action: env.campaign,
 	}
 }
@@ -87,28 +87,28 @@ func (env Env) checkDatabase(ctx context.Context, database *phases.Database) err
 	return nil
 }
 
-func (env Env) newGate(c *cli.Context) (gate.Gate, error) {
+func (env Env) newGate(c *cli.Context) (releasetest.Gate, error) {
 	q, err := request(c).WithPrefix("campaign-")
 	if err != nil {
-		return gate.Gate{}, err
+		return releasetest.Gate{}, err
 	}
 	if q.System, q.Parallel = catalog.DefaultSystem, c.Int(flagParallel); len(q.Faults) == 0 {
-		q.Faults = gate.Faults()
+		q.Faults = releasetest.Faults()
 	}
 	if len(q.Hosts) > 0 {
-		q.Nodes, q.Parallel = engine.DefaultNodes, given(c, flagParallel, c.Int)
+		q.Nodes, q.Parallel = runner.DefaultNodes, given(c, flagParallel, c.Int)
 	}
 	if (q.Workers != 0 || q.Engine != "") && !c.IsSet(flagParallel) {
 		q.Parallel = 0 // as many as the workers offer
 	}
-	g := gate.Gate{Executable: env.Executable, Ref: c.String(flagRef)}
+	g := releasetest.Gate{Executable: env.Executable, Ref: c.String(flagRef)}
 	if g.Plan, err = env.newPlan(c, q); err != nil {
-		return gate.Gate{}, err
+		return releasetest.Gate{}, err
 	}
 	if c.IsSet(flagPostgres) {
 		database, err := phases.ParseDatabase(c.String(flagPostgres), os.Environ())
 		if err != nil {
-			return gate.Gate{}, usageError("--%s: %w", flagPostgres, err)
+			return releasetest.Gate{}, usageError("--%s: %w", flagPostgres, err)
 		}
 		g.Database = &database
 	}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
 )
 
 // onePerProcessor is the default of --parallel for commands whose cycles mostly wait.
@@ -25,7 +25,7 @@ func campaignFlags(parallel int, settleTimeout time.Duration) []cli.Flag {
 	}
 	return []cli.Flag{
 		&cli.StringFlag{Name: flagBin, DefaultText: "that of the system next to chaosctl, else in PATH", Usage: "test the server `PROGRAM`"},
-		&cli.IntFlag{Name: flagWrites, Value: engine.DefaultWrites, Usage: "send `N` writes per cycle"},
+		&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, Usage: "send `N` writes per cycle"},
 		&cli.IntFlag{Name: flagParallel, Value: parallel, DefaultText: parallelText, Usage: "run `N` cycles at a time, each in its own sandbox"},
 		&cli.DurationFlag{Name: flagSettleTimeout, Value: settleTimeout, Usage: "let the nodes take `DURATION` to agree"},
 		&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},

@@ -14,10 +14,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/crashpoints"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
@@ -48,7 +48,7 @@ EXIT STATUS
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 			binFlag(), setFlag(),
-			&cli.IntFlag{Name: flagWrites, Value: engine.DefaultWrites, Usage: "record `N` writes"},
+			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, Usage: "record `N` writes"},
 			&cli.IntFlag{Name: flagConcurrency, Value: 1, Usage: "use `N` concurrent clients"},
 			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, Usage: "record `WORKLOAD`, which must be one on rows"},
 			&cli.StringFlag{Name: flagGuarantees, DefaultText: "those of the system", Usage: "check these `GUARANTEES`"},
@@ -67,7 +67,7 @@ EXIT STATUS
 }
 
 // crashPointsTask returns the task of the flags, or that of a stored run.
-func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *engine.Plan, err error) {
+func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *runner.Plan, err error) {
 	if c.Args().Present() {
 		for _, name := range c.LocalFlagNames() {
 			if !slices.Contains([]string{flagPoint, flagFailFast, flagOutput, flagQuiet, "q"}, name) {
@@ -143,7 +143,7 @@ func (env Env) crashPoints(c *cli.Context) error {
 }
 
 // checkCrashPoints returns why the plan or the host does not suit.
-func checkCrashPoints(ctx context.Context, plan *engine.Plan) error {
+func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
 	if !plan.Place.Sandboxed {
 		return usageError("%s needs a node of its own on this host, and %s runs elsewhere", crashPointsName, plan.Service.Name)
 	}

@@ -5,10 +5,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/doctor"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/tools/doctor"
 	"chaosctl/reports"
 )
 
@@ -36,7 +36,7 @@ func (env Env) doctor(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	settings := engine.Campaign{Plugins: env.plugins.Usable, Hosts: q.Hosts, Agents: agents}
+	settings := runner.Campaign{Plugins: env.plugins.Usable, Hosts: q.Hosts, Agents: agents}
 	if env.Registry, err = catalog.WithHosts(env.Registry, settings); err != nil {
 		return err
 	}

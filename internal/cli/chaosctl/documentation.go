@@ -6,10 +6,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/buildinfo"
-	"chaosctl/internal/campaign"
 	"chaosctl/internal/cli/appdoc"
-	"chaosctl/internal/fleet"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/fleet"
+	"chaosctl/internal/sys/buildinfo"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/jepsen"
 )

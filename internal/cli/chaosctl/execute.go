@@ -13,15 +13,15 @@ import (
 
 	"golang.org/x/term"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/child"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/gate"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/sys/child"
+	"chaosctl/internal/tools/releasetest"
 )
 
 // Execute runs this process as the command line of a registry, or as one of its child processes. It returns the exit status.
-func Execute(r engine.Registry) int {
-	if status, isChild := child.Dispatch(append(campaign.Programs(r), gate.Program()), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
+func Execute(r runner.Registry) int {
+	if status, isChild := child.Dispatch(append(campaign.Programs(r), releasetest.Program()), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
 		return status
 	}
 	if err := addSystemFolders(); err != nil {

@@ -9,11 +9,11 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/attach"
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/fleet"
-	"chaosctl/internal/plugin"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/fleet"
+	"chaosctl/internal/runner/plugin"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -103,7 +103,7 @@ func classify(err error) *failure {
 		input        *campaign.InputError
 		folder       *campaign.FolderError
 		store        *campaign.StoreError
-		field        *engine.FieldError
+		field        *runner.FieldError
 		syntax       *fault.SyntaxError
 		unknownFault *fault.UnknownFaultError
 		parameter    *fault.ParameterError
@@ -111,7 +111,7 @@ func classify(err error) *failure {
 		unsupported  *fault.UnsupportedError
 		unavailable  *sandbox.UnavailableError
 		noLab        *lab.UnavailableError
-		binary       *engine.BinaryError
+		binary       *runner.BinaryError
 		program      *plugin.Error
 		workers      *fleet.Error
 		unhealthy    *attach.UnhealthyError
@@ -183,7 +183,7 @@ func priority(status int) int {
 }
 
 // outcome returns nil if a campaign passed.
-func outcome(result engine.Result, signal os.Signal) error {
+func outcome(result runner.Result, signal os.Signal) error {
 	return errors.Join(verdictFailure(result.Summary.Verdict), stopFailure(result.StopReason, signal))
 }
 

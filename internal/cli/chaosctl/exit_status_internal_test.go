@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/schedule"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -20,7 +20,7 @@ func TestExitStatus(t *testing.T) {
 	_, unknown := schedule.Parse(catalog.Builtin().Faults, "no_such_fault")
 	_, parameter := schedule.Parse(catalog.Builtin().Faults, "pause(for=never,speed=3)")
 	refused := &fault.UnsupportedError{Fault: "pause", Reason: "x"}
-	invalidField := &engine.FieldError{Field: "cycles", Problem: "0"}
+	invalidField := &runner.FieldError{Field: "cycles", Problem: "0"}
 	for name, test := range map[string]struct {
 		err  error
 		want int
@@ -30,7 +30,7 @@ func TestExitStatus(t *testing.T) {
 		"bad parameters":      {parameter, ExitUsage},
 		"an invalid field":    {invalidField, ExitUsage},
 		"a refused fault":     {refused, ExitRefused},
-		"no binary":           {&engine.BinaryError{Path: "x", Reason: "y"}, ExitRefused},
+		"no binary":           {&runner.BinaryError{Path: "x", Reason: "y"}, ExitRefused},
 		"refused and invalid": {errors.Join(refused, invalidField), ExitUsage},
 		"wrapped":             {fmt.Errorf("outer: %w", invalidField), ExitUsage},
 		"anything else":       {errors.New("disk full"), ExitInconclusive},
@@ -72,7 +72,7 @@ func TestOutcome(t *testing.T) {
 		{metrics.Fail, stopped(event.Interrupted), syscall.SIGTERM, 143},
 		{metrics.Pass, nil, syscall.SIGINT, ExitPass}, // it arrived after the last cycle
 	} {
-		result := engine.Result{Summary: metrics.Summary{Verdict: test.verdict}, StopReason: test.stopped}
+		result := runner.Result{Summary: metrics.Summary{Verdict: test.verdict}, StopReason: test.stopped}
 		if got := exitStatus(failures(outcome(result, test.signal))); got != test.want {
 			t.Errorf("verdict %v, stopped %+v, signal %v: exit status %d, want %d",
 				test.verdict, test.stopped, test.signal, got, test.want)

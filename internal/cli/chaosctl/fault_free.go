@@ -16,9 +16,9 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/faultfree"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/tools/checksystem"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
@@ -78,7 +78,7 @@ EXAMPLES
 }
 
 func nodesFlag() cli.Flag {
-	return &cli.IntFlag{Name: flagNodes, Value: engine.DefaultNodes, Usage: "start `N` nodes"}
+	return &cli.IntFlag{Name: flagNodes, Value: runner.DefaultNodes, Usage: "start `N` nodes"}
 }
 
 func binFlag() cli.Flag {
@@ -86,7 +86,7 @@ func binFlag() cli.Flag {
 }
 
 // faultFreeTask returns a task for the system that the first argument names.
-func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
+func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	q := campaign.Request{
 		System: c.Args().First(), Program: c.String(flagBin), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile),
 		Nodes: given(c, flagNodes, c.Int), QuorumTimeout: faultFreeQuorumTimeout,
@@ -95,7 +95,7 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 	q.Explicit = slices.DeleteFunc(q.Explicit, func(flag string) bool { return flag != flagNodes && flag != flagLease })
 	settings, r, err := q.Resolve(env.Registry)
 	if err != nil {
-		return faultfree.Task{}, err
+		return checksystem.Task{}, err
 	}
 	service, _ := r.System(settings.System)                  // Resolve has found it
 	if settings.Definition != "" && takesWorkload(service) { // a campaign finds the mistakes in its defaults
@@ -103,16 +103,16 @@ func (env Env) faultFreeTask(c *cli.Context) (faultfree.Task, error) {
 			q.Faults = []string{"none"}
 		}
 		if _, err := campaign.New(c.Context, env.Registry, q); err != nil {
-			return faultfree.Task{}, err
+			return checksystem.Task{}, err
 		}
 	}
-	if n := settings.Nodes; n < 1 || n > engine.MaxNodes {
-		return faultfree.Task{}, usageError("--%s: %d must be from 1 to %d", flagNodes, n, engine.MaxNodes)
+	if n := settings.Nodes; n < 1 || n > runner.MaxNodes {
+		return checksystem.Task{}, usageError("--%s: %d must be from 1 to %d", flagNodes, n, runner.MaxNodes)
 	}
-	if err := engine.CheckProgram(service, settings.Binary); err != nil && filepath.IsAbs(settings.Binary) { // otherwise the hosts have it
-		return faultfree.Task{}, err
+	if err := runner.CheckProgram(service, settings.Binary); err != nil && filepath.IsAbs(settings.Binary) { // otherwise the hosts have it
+		return checksystem.Task{}, err
 	}
-	task := faultfree.Task{
+	task := checksystem.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
 		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
 	}
@@ -150,9 +150,9 @@ func (env Env) checkSystem(c *cli.Context) error {
 		fmt.Fprintf(env.Stderr, "The logs of the nodes are not kept: %v; choose a folder with --%s\n", err, flagLogs)
 	}
 	task.Progress = func(line string) { fmt.Fprintln(env.Stderr, " ", oneLine(line)) }
-	steps, failed := []faultfree.Step{}, false
+	steps, failed := []checksystem.Step{}, false
 	style := env.terminalStyle()
-	err = runFaultFree(env, c, task, func(s faultfree.Step) {
+	err = runFaultFree(env, c, task, func(s checksystem.Step) {
 		steps, failed = append(steps, s), failed || !s.OK
 		if c.String(flagOutput) == formatText {
 			verdict := metrics.Pass
@@ -202,8 +202,8 @@ func (env Env) bench(c *cli.Context) error {
 	}
 	task.Clients, task.Time = c.IntSlice(flagClients), c.Duration(flagFor)
 	for _, n := range task.Clients {
-		if n < 1 || n > engine.MaxConcurrency {
-			return usageError("--%s: %d must be from 1 to %d", flagClients, n, engine.MaxConcurrency)
+		if n < 1 || n > runner.MaxConcurrency {
+			return usageError("--%s: %d must be from 1 to %d", flagClients, n, runner.MaxConcurrency)
 		}
 	}
 	if task.DataDir, err = os.MkdirTemp("", "chaosctl-bench"); err != nil { // on a disk, unlike the files of a sandbox
@@ -240,12 +240,12 @@ func (env Env) bench(c *cli.Context) error {
 }
 
 // runFaultFree runs a task until its end or a signal.
-func runFaultFree[Result any](env Env, c *cli.Context, t faultfree.Task, handle func(Result)) error {
+func runFaultFree[Result any](env Env, c *cli.Context, t checksystem.Task, handle func(Result)) error {
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
 		if t.Attached { // its nodes do not end with the task, which has to clean up
-			return faultfree.Run(context.WithoutCancel(ctx), env.Executable, t, ctx.Done(), handle)
+			return checksystem.Run(context.WithoutCancel(ctx), env.Executable, t, ctx.Done(), handle)
 		}
-		return faultfree.Run(ctx, env.Executable, t, nil, handle)
+		return checksystem.Run(ctx, env.Executable, t, nil, handle)
 	})
 	if stop, ok := errors.AsType[*event.StopReason](err); ok {
 		return stopFailure(stop, signal)

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strconv"
 
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
 )
 
 // unknown is printed for a missing value.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/gate"
+	"chaosctl/internal/tools/releasetest"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/verify"
@@ -15,17 +15,17 @@ import (
 )
 
 // runGate runs a release gate, and shows its progress and its result.
-func (env Env) runGate(c *cli.Context, g gate.Gate) error {
+func (env Env) runGate(c *cli.Context, g releasetest.Gate) error {
 	p := env.newProgress(g.Plan.Campaign, c.Bool(flagQuiet), c.Bool(flagVerbose))
 	ctx, interruption := env.handleSignals(c.Context, p)
 	var published error
-	result, err := g.Run(ctx, gate.Options{
+	result, err := g.Run(ctx, releasetest.Options{
 		Begin: p.start, Report: p.println, Stop: interruption.stop,
 		Handle: func(e event.Event) error {
 			p.handle(e)
 			return nil
 		},
-		Finish: func(r gate.Result) { published = env.publish(c, r.Summary.Summary, g.Plan.Dir) },
+		Finish: func(r releasetest.Result) { published = env.publish(c, r.Summary.Summary, g.Plan.Dir) },
 	})
 	signal := interruption.close()
 	p.close()
@@ -41,7 +41,7 @@ func (env Env) runGate(c *cli.Context, g gate.Gate) error {
 	return errors.Join(verdictFailure(result.Summary.Verdict), stopFailure(result.Chaos.StopReason, signal), published)
 }
 
-func (env Env) printGate(c *cli.Context, r gate.Result, dir string) error {
+func (env Env) printGate(c *cli.Context, r releasetest.Result, dir string) error {
 	s, report := r.Summary, r.Report
 	if c.Bool(flagQuiet) && s.Verdict == metrics.Pass {
 		return nil

@@ -7,9 +7,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/hostlab"
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/cluster/hostlab"
+	"chaosctl/internal/runner/campaign"
 )
 
 func healCommand(env Env) *cli.Command {

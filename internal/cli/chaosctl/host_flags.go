@@ -5,8 +5,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/agent"
-	"chaosctl/internal/campaign"
+	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/runner/campaign"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"chaosctl/cluster/custom"
-	"chaosctl/internal/examplestore"
+	"chaosctl/internal/cluster/examplestore"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/plugin"
+	"chaosctl/internal/runner/plugin"
 	"chaosctl/reports"
 )
 

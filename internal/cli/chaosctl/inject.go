@@ -15,8 +15,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine/hold"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/tools/inject"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -79,7 +79,7 @@ func (env Env) inject(c *cli.Context) error {
 		return err
 	}
 	settings.Faults = args[:1]
-	plan, err := hold.New(r, settings)
+	plan, err := inject.New(r, settings)
 	if err != nil {
 		return err
 	}
@@ -122,15 +122,15 @@ type heldFault struct {
 
 func (h *heldFault) heal() { h.stopOnce.Do(func() { close(h.stop) }) }
 
-func (h *heldFault) run(c *cli.Context, plan *hold.Plan) error {
+func (h *heldFault) run(c *cli.Context, plan *inject.Plan) error {
 	ctx, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
 	injected, healing, done := make(chan []history.FaultWindow, 1), make(chan struct{}), make(chan struct{})
-	var result hold.Result
+	var result inject.Result
 	var err error
 	go func() {
 		defer close(done)
-		result, err = plan.Run(ctx, hold.Options{
+		result, err = plan.Run(ctx, inject.Options{
 			Executable: h.env.Executable, Stop: h.stop, EndsAfterSteps: h.command == nil,
 			Injected: func(windows []history.FaultWindow) { injected <- windows }, Healing: func() { close(healing) },
 		})
@@ -237,7 +237,7 @@ func (h *heldFault) send(signal os.Signal) {
 }
 
 // report prints the result. Problems of the fault or the service come before the status of the command.
-func (h *heldFault) report(c *cli.Context, r hold.Result) error {
+func (h *heldFault) report(c *cli.Context, r inject.Result) error {
 	type held struct {
 		Fault      string           `json:"fault"`
 		Nodes      []int            `json:"nodes"`

@@ -12,7 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/child"
+	"chaosctl/internal/sys/child"
 	"chaosctl/reports/live"
 	"chaosctl/reports/site"
 	"chaosctl/runner/event"

@@ -10,17 +10,17 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/catalog"
 	"chaosctl/internal/cli/appdoc"
 	"chaosctl/internal/cli/argorder"
 	"chaosctl/internal/cli/flagvalue"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
 )
 
 // Env gives commands access to streams, environment variables, signals and the clock.
 type Env struct {
-	Registry   engine.Registry
+	Registry   runner.Registry
 	Args       []string // Args[0] is the program's name
 	Stdin      io.Reader
 	Stdout     io.Writer // results

@@ -11,9 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/minimize"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/tools/minimize"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -104,10 +104,10 @@ func (env Env) minimize(c *cli.Context) error {
 }
 
 // findFailure also returns the stored campaign with the limits of the search.
-func (env Env) findFailure(c *cli.Context) (*minimize.Failure, engine.Campaign, error) {
+func (env Env) findFailure(c *cli.Context) (*minimize.Failure, runner.Campaign, error) {
 	stored, err := env.openPlan(c, c.Args().First())
 	if err != nil {
-		return nil, engine.Campaign{}, err
+		return nil, runner.Campaign{}, err
 	}
 	limits := stored.Campaign
 	limits.For, limits.Cycles, limits.Parallel = c.Duration(flagFor), c.Int(flagCycles), c.Int(flagParallel)
@@ -116,11 +116,11 @@ func (env Env) findFailure(c *cli.Context) (*minimize.Failure, engine.Campaign, 
 	}
 	switch {
 	case limits.For == 0:
-		return nil, limits, usageError("--%s: 0s must be from 1s to %v", flagFor, engine.MaxFor)
+		return nil, limits, usageError("--%s: 0s must be from 1s to %v", flagFor, runner.MaxFor)
 	case stored.Attached() != nil:
 		return nil, limits, usageError("%s ran on a service that runs already: minimize needs a new cluster for each cycle", c.Args().First())
 	}
-	if _, err := engine.NewPlan(stored.Registry, limits); err != nil {
+	if _, err := runner.NewPlan(stored.Registry, limits); err != nil {
 		return nil, limits, err
 	}
 	selection := minimize.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle), Check: c.String(flagFailedCheck)}

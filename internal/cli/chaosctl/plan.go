@@ -11,9 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/schedule"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -47,7 +47,7 @@ func planCommand(env Env) *cli.Command {
 			&cli.Float64Flag{Name: flagConfidence, Value: metrics.ClaimConfidence, Usage: "make the claim with this `CONFIDENCE`"},
 			&cli.IntFlag{Name: flagLossy, Value: 2, Usage: "plan for up to `N` cycles that lose a write"},
 			&cli.StringSliceFlag{Name: flagFault, DefaultText: "one fault", Usage: "plan for `FAULT`; repeat the flag for more faults; all means every fault"},
-			&cli.IntFlag{Name: flagParallel, Value: engine.DefaultParallel, Usage: "run `N` cycles at a time"},
+			&cli.IntFlag{Name: flagParallel, Value: runner.DefaultParallel, Usage: "run `N` cycles at a time"},
 			&cli.DurationFlag{Name: flagCycleTime, DefaultText: "unknown", Usage: "assume that a cycle takes `DURATION`"},
 			&cli.StringFlag{Name: flagLike, Usage: "assume that a cycle takes as long as in `RUN`"},
 			outputFlag(formatText, formatJSON),

@@ -9,11 +9,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/conformance"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/doctor"
-	"chaosctl/internal/plugin"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/plugin"
+	"chaosctl/internal/tools/conformance"
+	"chaosctl/internal/tools/doctor"
 	"chaosctl/reports"
 )
 
@@ -90,7 +90,7 @@ func (env Env) testPlugin(c *cli.Context) error {
 // checkPlugin returns an error only if this host cannot run the checks.
 func (env Env) checkPlugin(ctx context.Context, p plugin.Plugin, report *pluginReport) error {
 	p, describeErr := p.Describe(ctx)
-	settings := engine.Campaign{Plugins: []engine.Plugin{engine.Plugin(p)}}
+	settings := runner.Campaign{Plugins: []runner.Plugin{runner.Plugin(p)}}
 	r, err := catalog.WithPlugins(env.Registry, settings.Plugins)
 	if report.add("describe", cmp.Or(describeErr, err)); !report.Passed {
 		return nil

@@ -10,11 +10,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/plugin"
-	"chaosctl/internal/userpath"
+	"chaosctl/internal/input/userpath"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/plugin"
 	"chaosctl/reports"
 )
 
@@ -83,15 +83,15 @@ func (env Env) warn(warnings []error) {
 }
 
 // changedCheckers compares checkers with those of the campaigns at or directly below some paths. It returns each difference once.
-func changedCheckers(found []engine.Plugin, paths []string) (warnings []error) {
-	found = slices.DeleteFunc(slices.Clone(found), func(p engine.Plugin) bool { return p.Type != plugin.Checker })
+func changedCheckers(found []runner.Plugin, paths []string) (warnings []error) {
+	found = slices.DeleteFunc(slices.Clone(found), func(p runner.Plugin) bool { return p.Type != plugin.Checker })
 	if len(found) == 0 {
 		return nil
 	}
 	seen := map[[2]string]bool{}
 	for _, dir := range campaignFolders(paths) {
 		var stored struct {
-			Plugins []engine.Plugin `json:"plugins"`
+			Plugins []runner.Plugin `json:"plugins"`
 		}
 		_ = reports.ReadCampaign(dir, &stored) // the command reports what it cannot read
 		for _, s := range stored.Plugins {

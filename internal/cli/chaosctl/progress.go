@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/engine"
-	"chaosctl/internal/termtext"
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/runner"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -19,7 +19,7 @@ const heartbeat = 30 * time.Second
 
 // progress shows on stderr how far a campaign is: a bar on a terminal, else one line per cycle.
 type progress struct {
-	campaign engine.Campaign
+	campaign runner.Campaign
 	now      func() time.Time
 	verbose  bool
 	start    func() // prints the first line
@@ -35,7 +35,7 @@ type progress struct {
 	stage     *event.Event // the last stage that started
 }
 
-func (env Env) newProgress(c engine.Campaign, quiet, verbose bool) *progress {
+func (env Env) newProgress(c runner.Campaign, quiet, verbose bool) *progress {
 	p := &progress{campaign: c, now: env.Now, verbose: verbose, out: env.Stderr, done: make(chan struct{}), lastPrint: env.Now()}
 	switch {
 	case quiet:

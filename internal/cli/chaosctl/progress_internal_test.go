@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"chaosctl/internal/engine"
-	"chaosctl/internal/engine/cycle"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -20,8 +20,8 @@ func testEnv(stderr *strings.Builder) Env {
 	return Env{Stderr: stderr, Now: time.Now, Getenv: func(string) string { return "" }}
 }
 
-func campaignWith(cycles int) engine.Campaign {
-	return engine.Campaign{ID: "c", Settings: cycle.Settings{Seed: 0x5f}, Faults: make([]string, 1), First: 1, Cycles: cycles}
+func campaignWith(cycles int) runner.Campaign {
+	return runner.Campaign{ID: "c", Settings: cycle.Settings{Seed: 0x5f}, Faults: make([]string, 1), First: 1, Cycles: cycles}
 }
 
 func TestProgressWithoutTerminal(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/attach"
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
 	"chaosctl/runner/event"
 )
 
@@ -126,7 +126,7 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 			}
 			return nil
 		},
-		Finish: func(result engine.Result) error { // before the result is printed, because a closed stdout ends the process
+		Finish: func(result runner.Result) error { // before the result is printed, because a closed stdout ends the process
 			published = env.publish(c, result.Summary, plan.Dir)
 			return nil
 		},

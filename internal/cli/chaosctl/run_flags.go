@@ -6,8 +6,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
 )
 
 // Names of flags that several commands have.
@@ -62,9 +62,9 @@ func (env Env) runFlags() []cli.Flag {
 		faultFileFlag(), setFlag(),
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade replace the server by `PROGRAM`, node by node"},
 		&cli.StringFlag{Name: flagLab, DefaultText: env.Registry.Labs[0].Name, Hidden: len(env.Registry.Labs) == 1, Usage: "run the nodes in `LAB`"},
-		&cli.IntFlag{Name: flagNodes, Value: engine.DefaultNodes, Usage: "start `N` nodes"},
+		&cli.IntFlag{Name: flagNodes, Value: runner.DefaultNodes, Usage: "start `N` nodes"},
 		&cli.IntFlag{Name: flagQuorum, DefaultText: "majority", Usage: "acknowledge a write when `W` nodes hold it"},
-		&cli.IntFlag{Name: flagCycles, Value: engine.DefaultCycles, Usage: "run `N` cycles per fault, or in all if there is a time limit"},
+		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, Usage: "run `N` cycles per fault, or in all if there is a time limit"},
 		&cli.DurationFlag{Name: flagFor, Aliases: []string{"max-duration"}, DefaultText: "10m without a fault, else no limit", Usage: "run cycles for `DURATION`, and prefer faults that show new behavior"},
 		&cli.IntFlag{Name: flagReuse, Value: 1, Usage: "run up to `N` cycles on one cluster, each with keys of its own; a cycle that does not pass ends its cluster"},
 		&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, Usage: "run `WORKLOAD`: " + strings.Join(env.Registry.WorkloadNames(), ", ")},
@@ -72,21 +72,21 @@ func (env Env) runFlags() []cli.Flag {
 			Name: flagRate, Usage: "start `OPS` operations per second, even if earlier ones have no answer yet",
 			DefaultText: "each client waits for its answer",
 		},
-		&cli.Float64Flag{Name: flagProbeRate, Value: engine.DefaultProbeRate, Usage: "send `N` further writes per second and node, until the service has recovered"},
-		&cli.IntFlag{Name: flagConcurrency, Value: engine.DefaultConcurrency, Usage: "use `N` concurrent clients"},
+		&cli.Float64Flag{Name: flagProbeRate, Value: runner.DefaultProbeRate, Usage: "send `N` further writes per second and node, until the service has recovered"},
+		&cli.IntFlag{Name: flagConcurrency, Value: runner.DefaultConcurrency, Usage: "use `N` concurrent clients"},
 		&cli.StringFlag{
 			Name: flagGuarantees, DefaultText: "those of the system",
 			Usage: "check these `GUARANTEES`, such as durable,converges; none disables all. Other violations are reported but do not fail a cycle",
 		},
 		isolationFlag(),
-		&cli.Float64Flag{Name: flagThreshold, Value: engine.DefaultThreshold, Usage: "require a convergence bound of at least `FRACTION`"},
-		&cli.DurationFlag{Name: flagMaxRecovery, Value: engine.DefaultMaxRecovery, DefaultText: "that of the system, else " + engine.DefaultMaxRecovery.String(), Usage: "require that the cluster recovers from a fault within `DURATION`; 0 sets no limit"},
-		&cli.DurationFlag{Name: flagQuorumTimeout, Value: engine.DefaultQuorumTimeout, Usage: "let a write wait `DURATION` for its quorum"},
+		&cli.Float64Flag{Name: flagThreshold, Value: runner.DefaultThreshold, Usage: "require a convergence bound of at least `FRACTION`"},
+		&cli.DurationFlag{Name: flagMaxRecovery, Value: runner.DefaultMaxRecovery, DefaultText: "that of the system, else " + runner.DefaultMaxRecovery.String(), Usage: "require that the cluster recovers from a fault within `DURATION`; 0 sets no limit"},
+		&cli.DurationFlag{Name: flagQuorumTimeout, Value: runner.DefaultQuorumTimeout, Usage: "let a write wait `DURATION` for its quorum"},
 		&cli.BoolFlag{Name: flagFailFast, DisableDefaultText: true, Usage: "stop the campaign at the first failed cycle"},
 		&cli.StringFlag{Name: flagStopWhen, Usage: "stop the campaign when a sequential `TEST` such as 'loss<0.005@0.95' has decided"},
 		&cli.StringSliceFlag{Name: flagGate, Usage: "fail unless a time stays below a limit, such as 'failover_p95<2s' or 'write_p99<500ms'; repeat the flag for more gates; see docs/automation.md for `GATE`"},
 		&cli.BoolFlag{Name: flagSeedLoss, DisableDefaultText: true, Usage: "remove an acknowledged write first; the campaign is inconclusive unless this loss is reported"},
 		uiFlag(),
 		&cli.StringFlag{Name: flagResume, Usage: "continue the campaign in `FOLDER` with its own settings"},
-	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(engine.DefaultParallel, engine.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJSONL, formatJUnit))
+	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultParallel, runner.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJSONL, formatJUnit))
 }

@@ -10,8 +10,8 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/sandbox"
-	"chaosctl/internal/catalog"
 	"chaosctl/internal/cli/chaosctl"
+	"chaosctl/internal/runner/catalog"
 )
 
 // TestMain lets the test binary act as the chaosctl that the scripts run.

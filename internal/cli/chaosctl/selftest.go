@@ -12,10 +12,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/catalog"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/mutation"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
+	mutation "chaosctl/internal/tools/selftest"
 	"chaosctl/runner/selftest"
 )
 
@@ -52,7 +52,7 @@ func selftestCommand(env Env) *cli.Command {
 		Description: selftestHelp,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.IntFlag{Name: flagSeeds, Value: selftestSeeds, Usage: "run `N` campaigns per mutant, each with another seed"},
-			&cli.DurationFlag{Name: flagFor, Value: engine.DefaultFor, Usage: "stop a campaign that has not caught its mutant after `DURATION`"},
+			&cli.DurationFlag{Name: flagFor, Value: runner.DefaultFor, Usage: "stop a campaign that has not caught its mutant after `DURATION`"},
 			&cli.IntFlag{Name: flagHealthyCycles, Value: selftestHealthyCycles, Usage: "run `N` cycles of the healthy server"},
 			&cli.StringSliceFlag{Name: flagMutant, DefaultText: "all", Usage: "run the mutant `NAME`; repeat the flag for more"},
 			&cli.StringFlag{Name: flagMutants, DefaultText: mutation.Program + " next to chaosctl", Usage: "use the mutants in `PROGRAM`"},
@@ -109,7 +109,7 @@ func (env Env) newSelftest(c *cli.Context) (selftestRun, error) {
 	if err != nil {
 		return selftestRun{}, err
 	}
-	q.System, q.Cycles, q.SettleTimeout = catalog.DefaultSystem, engine.MaxCycles, c.Duration(flagSettleTimeout)
+	q.System, q.Cycles, q.SettleTimeout = catalog.DefaultSystem, runner.MaxCycles, c.Duration(flagSettleTimeout)
 	base, err := env.newPlan(c, q)
 	if err != nil {
 		return selftestRun{}, err
@@ -129,7 +129,7 @@ func (env Env) newSelftest(c *cli.Context) (selftestRun, error) {
 	if t.Seeds < 1 {
 		return selftestRun{}, usageError("--%s: %d must be at least 1", flagSeeds, t.Seeds)
 	}
-	q.ID, q.For, q.SettleTimeout = "healthy", engine.MaxFor, engine.DefaultSettleTimeout
+	q.ID, q.For, q.SettleTimeout = "healthy", runner.MaxFor, runner.DefaultSettleTimeout
 	q.Cycles, q.Explicit = c.Int(flagHealthyCycles), append(slices.Clone(q.Explicit), flagCycles)
 	t.Healthy, err = campaign.New(c.Context, env.Registry, q)
 	return t, err

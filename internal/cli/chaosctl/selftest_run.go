@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/mutation"
+	mutation "chaosctl/internal/tools/selftest"
 	"chaosctl/runner/event"
 	"chaosctl/runner/selftest"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/mutation"
+	mutation "chaosctl/internal/tools/selftest"
 	"chaosctl/metrics"
 	"chaosctl/metrics/stats"
 	"chaosctl/reports"

@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/schedule"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/catalog"
 	"chaosctl/internal/cli/chaosctl"
+	"chaosctl/internal/runner/catalog"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/fleet"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/fleet"
 	"chaosctl/reports"
 )
 

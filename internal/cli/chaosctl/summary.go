@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
@@ -15,7 +15,7 @@ import (
 )
 
 // printResult prints the summary of a campaign. With jsonl, the records have already been printed.
-func (env Env) printResult(result engine.Result, dir, format string, quiet bool) error {
+func (env Env) printResult(result runner.Result, dir, format string, quiet bool) error {
 	s := result.Summary
 	if format == formatJSONL || quiet && s.Verdict == metrics.Pass {
 		return nil

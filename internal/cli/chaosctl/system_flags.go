@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
 )
 
 const (
@@ -37,7 +37,7 @@ func withDescribedFaults(newCommand func(Env) *cli.Command) func(Env) *cli.Comma
 }
 
 // describedFaults returns the registry with what files describe.
-func (env Env) describedFaults(system string, faultFiles []string) (engine.Registry, error) {
+func (env Env) describedFaults(system string, faultFiles []string) (runner.Registry, error) {
 	if system == "" && len(faultFiles) == 0 {
 		return env.Registry, nil
 	}

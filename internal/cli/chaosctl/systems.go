@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/cluster/custom"
-	"chaosctl/internal/campaign"
+	"chaosctl/internal/runner/campaign"
 	"chaosctl/reports"
 )
 

@@ -3,7 +3,7 @@ package chaosctl
 import (
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/buildinfo"
+	"chaosctl/internal/sys/buildinfo"
 )
 
 func versionCommand(env Env) *cli.Command {

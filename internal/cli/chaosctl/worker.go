@@ -12,10 +12,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/campaign"
-	"chaosctl/internal/engine"
-	"chaosctl/internal/fleet"
-	"chaosctl/internal/userpath"
+	"chaosctl/internal/input/userpath"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/fleet"
 	"chaosctl/metrics"
 )
 
@@ -121,7 +121,7 @@ func workerCommand(env Env) *cli.Command {
 		Usage:       "run the cycles of campaigns from other hosts",
 		Description: workerHelp,
 		Flags: append(engineFlags("take cycles from the NATS servers at `URL`"),
-			&cli.IntFlag{Name: flagParallel, Value: engine.DefaultParallel, Usage: "run `N` cycles at a time, each in its own sandbox"},
+			&cli.IntFlag{Name: flagParallel, Value: runner.DefaultParallel, Usage: "run `N` cycles at a time, each in its own sandbox"},
 			&cli.StringFlag{Name: flagWorkerName, DefaultText: "the host name", Usage: "use `NAME` as the host in records"},
 			&cli.StringFlag{Name: flagWorkerDir, DefaultText: "TMPDIR, else /var/tmp", Usage: "keep programs and the data of nodes in a folder within `FOLDER`"},
 			outputFlag(formatText, formatJSON, formatJSONL),

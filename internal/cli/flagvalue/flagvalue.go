@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/cli/appdoc"
-	"chaosctl/internal/userpath"
+	"chaosctl/internal/input/userpath"
 )
 
 // Normalize rewrites a command line that argorder.FlagsFirst has sorted. The values of number flags are decimal or an error.

@@ -11,7 +11,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 )
 
 // Limits of the input.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 )
 
 const maxFileBytes = 16 << 20

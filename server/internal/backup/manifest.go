@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 )
 
 // Manifest describes a snapshot.

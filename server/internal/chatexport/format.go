@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/server/internal/memory"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 )
 
 // readSlack reads a folder with one folder per channel, which holds one file per day. Each channel becomes one

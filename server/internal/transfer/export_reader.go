@@ -7,7 +7,7 @@ import (
 	"io"
 	"math"
 
-	"chaosctl/internal/textfile"
+	"chaosctl/internal/input/textfile"
 	"chaosctl/server/internal/jsontext"
 	"chaosctl/server/internal/memory"
 )

@@ -1,0 +1,161 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/cluster/agent/firewall"
+	"chaosctl/internal/cluster/agent/journal"
+	"chaosctl/internal/cluster/agent/procs"
+	"chaosctl/internal/cluster/agent/supervisor"
+	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/child"
+)
+
+const (
+	agentProgram    = "agent"
+	guardianProgram = "guardian"
+)
+
+// Programs returns the child processes that an executable needs to be an agent.
+func Programs() []cluster.Program {
+	return []cluster.Program{{Name: agentProgram, Main: serve}, {Name: guardianProgram, Main: guard}}
+}
+
+// settings are those of one session.
+type settings struct {
+	Lease   time.Duration
+	Dir     string
+	Control firewall.Control
+}
+
+const (
+	opBegin wire.Op[settings, Info]       = "begin"
+	opRenew wire.Op[wire.None, wire.None] = "renew"
+	opEnd   wire.Op[wire.None, wire.None] = "end"
+)
+
+// server is the side of a session on the host.
+type server struct {
+	settings
+	hash     string // of this executable
+	journal  *journal.Journal
+	guardian atomic.Pointer[guardian] // nil before the session has begun
+	starter  procs.Starter
+	numbers  atomic.Int64 // of chains and marks
+	sockets  sync.Map     // by number
+	heal     func() error
+
+	mu          sync.Mutex           // guards the fields below
+	stopped     map[ProcessID]string // the entry that continues each
+	impairments map[int]*impairment
+	nodes       map[int]*supervisor.Node
+	reservation net.Listener // nil unless the host is reserved
+}
+
+// serve is the agent. The caller starts it, and talks to it on stdin and stdout.
+func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
+	self, err := DescribeFile("/proc/self/exe")
+	if err != nil {
+		return err
+	}
+	syscall.Umask(0o022)
+	if err := errors.Join(os.Chdir("/"), os.Setenv("PATH", child.SearchPath(os.Getenv("PATH")))); err != nil {
+		return err
+	}
+	s := &server{stopped: map[ProcessID]string{}, impairments: map[int]*impairment{}, nodes: map[int]*supervisor.Node{}, hash: self.Hash}
+	s.heal = sync.OnceValue(s.healSession)
+	h := wire.Handlers{}
+	opBegin.Handle(h, s.begin)
+	opRenew.Handle(h, func(context.Context, wire.None) (wire.None, error) { return wire.None{}, nil })
+	opEnd.Handle(h, func(context.Context, wire.None) (wire.None, error) { return wire.None{}, s.heal() })
+	s.handleProcesses(h)
+	s.handleRules(h)
+	s.handleJournal(h)
+	s.handleServices(h)
+	s.handleFiles(h)
+	s.handlePrograms(h)
+	s.handleNodes(h)
+	s.handleSockets(h)
+	fmt.Fprintln(out, marker+"ready", self.Hash)
+	renew := func() { s.guardian.Load().renew() }
+	wire.Serve(ctx, in, out, h, renew)
+	if s.journal == nil {
+		return nil
+	}
+	go func() { // so that the guardian does not interrupt a slow command; it ends with the process
+		for range time.Tick(renewalInterval(s.Lease)) {
+			renew()
+		}
+	}()
+	return s.heal()
+}
+
+func (s *server) begin(_ context.Context, given settings) (info Info, err error) {
+	s.settings = given
+	if err := os.MkdirAll(s.sessionsDir(), 0o711); err != nil {
+		return info, err
+	}
+	var stat unix.Stat_t
+	if err := unix.Stat(s.Dir, &stat); err != nil || int(stat.Uid) != os.Geteuid() || stat.Mode&0o022 != 0 { // journals hold commands
+		return info, fmt.Errorf("%s must belong to user %d, and nobody else may write to it: choose another folder with --host-dir", s.Dir, os.Geteuid())
+	}
+	if s.journal, err = journal.Create(s.sessionsDir()); err != nil {
+		return info, err
+	}
+	g := &guardian{journal: s.journal, lease: s.Lease, start: s.startDetached}
+	if err := g.launch(); err != nil {
+		return info, err
+	}
+	s.guardian.Store(g)
+	s.markUsed(s.hash)
+	s.removeOldPrograms()
+	var name unix.Utsname
+	_ = unix.Uname(&name) // it fails only for an invalid pointer
+	info = Info{
+		Identity: s.journal.Host, Architecture: runtime.GOARCH, Kernel: unix.ByteSliceToString(name.Release[:]), IsRoot: os.Geteuid() == 0,
+		WorkDir: s.workDir(),
+	}
+	addresses, _ := net.InterfaceAddrs() // the caller can name one
+	for _, address := range addresses {
+		if prefix, err := netip.ParsePrefix(address.String()); err == nil {
+			info.Addresses = append(info.Addresses, prefix.Addr())
+		}
+	}
+	info.Executable, err = os.Executable()
+	return info, err
+}
+
+func (s *server) sessionsDir() string { return filepath.Join(s.Dir, "sessions") }
+
+// start starts a process that ends with the session.
+func (s *server) start(cmd *exec.Cmd) error { return s.starter.Start(cmd, s.journal.Family) }
+
+func (s *server) startDetached(cmd *exec.Cmd) error { return s.starter.Start(cmd, procs.Unmarked) }
+
+func (s *server) healSession() error {
+	s.releaseQueues()
+	_, err := s.journal.Heal(s.startDetached)
+	s.guardian.Load().dismiss(err == nil)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.reservation != nil {
+		_ = s.reservation.Close() // before the caller starts another session
+	}
+	return err
+}

@@ -1,0 +1,189 @@
+// Package supervisor runs a node on a host without a sandbox. It leaves the watching of processes to package cluster.
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"net/netip"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/cluster/agent/filetree"
+	"chaosctl/internal/cluster/agent/procs"
+)
+
+// Options are the settings of a Node.
+type Options struct {
+	Index     int
+	Dir       string
+	Addresses []netip.Addr // of all nodes
+	Starter   *procs.Starter
+
+	Mark, CommandMark procs.Mark // of its own processes, and of commands beside it
+}
+
+// Node is safe for concurrent use, but has one run at a time.
+type Node struct {
+	*cluster.Node
+	options Options
+	cluster *cluster.Cluster
+	spawner *spawner
+	owns    func(pid int) bool
+
+	mu  sync.Mutex // guards run
+	run run
+}
+
+// run holds the arguments of the latest start.
+type run struct {
+	cmd       *exec.Cmd
+	output    io.Writer
+	started   func(pid int)
+	markReady func()
+	ready     <-chan struct{}
+}
+
+// New creates the folder of a node.
+func New(o Options) (*Node, error) {
+	// Only the parent of a daemon learns how it ends.
+	if err := errors.Join(os.MkdirAll(o.Dir, 0o755), unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)); err != nil {
+		return nil, err
+	}
+	n := &Node{options: o, owns: o.Mark.Owner()}
+	var err error
+	if n.cluster, err = cluster.NewFor(adapter{n}, adapter{n}, []cluster.NodeConfig{{Dir: o.Dir}}, cluster.Options{}); err != nil {
+		return nil, err
+	}
+	n.Node, n.spawner = n.cluster.Nodes()[0], newSpawner(func() { nameNodes(o) })
+	return n, nil
+}
+
+func (n *Node) latest() run {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.run
+}
+
+// Run starts the node and returns how it has ended. The end of ctx kills it.
+func (n *Node) Run(ctx context.Context, c procs.Command, started func(pid int), output io.Writer) (cluster.Exit, error) {
+	cmd := c.Cmd()
+	if err := n.prepare(cmd); err != nil {
+		return cluster.Exit{}, err
+	}
+	ready, before := make(chan struct{}), n.Process()
+	n.mu.Lock()
+	n.run = run{cmd, output, started, sync.OnceFunc(func() { close(ready) }), ready}
+	n.mu.Unlock()
+	err := n.Start(ctx)
+	p := n.Process()
+	if p == before {
+		return cluster.Exit{}, errors.Unwrap(err) // without the number, which is always 0 here
+	}
+	select {
+	case <-p.Exited():
+	case <-ctx.Done():
+		return cluster.Exit{}, errors.Join(context.Cause(ctx), p.Signal(syscall.SIGKILL))
+	}
+	exit, _ := p.Exit()
+	return exit, nil
+}
+
+// MarkReady ends the start of the latest run.
+func (n *Node) MarkReady() {
+	if r := n.latest(); r.markReady != nil {
+		r.markReady()
+	}
+}
+
+// prepare gives the folder to the user of a command.
+func (n *Node) prepare(cmd *exec.Cmd) error {
+	if cmd.Err != nil {
+		return cmd.Err
+	}
+	if ids := cmd.SysProcAttr.Credential; ids != nil && int(ids.Uid) != os.Geteuid() {
+		return giveAway(n.options.Dir, ids)
+	}
+	return nil
+}
+
+// giveAway changes the owner of a folder and its files. It follows no link, which the service may have made.
+func giveAway(dir string, ids *syscall.Credential) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close() //nolint:errcheck // nothing is written through it
+	return filetree.Walk(root.FS(), func(path string, _ fs.FileInfo) error { return root.Lchown(path, int(ids.Uid), int(ids.Gid)) })
+}
+
+// RunBeside runs a command that is no process of the node.
+func (n *Node) RunBeside(ctx context.Context, c procs.Command, stdout, stderr io.Writer) (procs.Status, error) {
+	return c.Run(ctx, func(cmd *exec.Cmd) error {
+		if err := n.prepare(cmd); err != nil {
+			return err
+		}
+		return n.spawner.do(func() error { return n.options.Starter.Start(cmd, n.options.CommandMark) })
+	}, stdout, stderr)
+}
+
+// Listeners returns none if the node does not run.
+func (n *Node) Listeners() []procs.Listener {
+	if !n.Running() {
+		return nil
+	}
+	pids, _ := n.Process().PIDs() // it may have just ended
+	return procs.ListenersOf(pids)
+}
+
+// DiskUsage sums up the space of all files.
+func (n *Node) DiskUsage() (bytes uint64) {
+	_ = filetree.Walk(os.DirFS(n.options.Dir), func(_ string, info fs.FileInfo) error {
+		if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+			bytes += uint64(stat.Blocks) * 512 // stat(2)
+		}
+		return nil
+	})
+	return bytes
+}
+
+// Remove kills all processes, also those that commands have left, and removes the folder.
+func (n *Node) Remove(ctx context.Context) error {
+	defer n.spawner.close()
+	return errors.Join(n.cluster.Close(ctx), n.options.CommandMark.Kill(), os.RemoveAll(n.options.Dir))
+}
+
+// adapter is the cluster.Server and the cluster.Runtime of a Node. The real adapter runs beside the clients.
+type adapter struct{ node *Node }
+
+func (a adapter) Command(cluster.NodeConfig) *exec.Cmd { return a.node.latest().cmd }
+
+func (a adapter) Ready(ctx context.Context, _ cluster.NodeConfig) error {
+	r := a.node.latest()
+	r.started(a.node.Process().PID())
+	select {
+	case <-r.ready:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (a adapter) Leader(context.Context, []cluster.NodeConfig) (int, error) {
+	return cluster.AnyNode, nil
+}
+
+func (a adapter) Start(_ context.Context, _ int, cmd *exec.Cmd) error {
+	cmd.Stdout = a.node.latest().output
+	cmd.Stderr = cmd.Stdout
+	return a.node.spawner.do(func() error { return a.node.options.Starter.Start(cmd, a.node.options.Mark) })
+}
+
+func (a adapter) Address(int) string   { return a.node.options.Addresses[a.node.options.Index].String() }
+func (a adapter) Owns(_, pid int) bool { return a.node.owns(pid) }

@@ -1,0 +1,45 @@
+package attach
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"chaosctl/internal/input/userpath"
+)
+
+// ErrUnconfirmed reports that the user has not yet allowed faults on a service.
+var ErrUnconfirmed = errors.New("the service runs already, and the first run on it must be confirmed")
+
+// confirmation returns the file that records a confirmation. It holds for the same hosts, addresses and commands only.
+func (s *Service) confirmation() (string, error) {
+	state, _ := userpath.Expand(os.Getenv("XDG_STATE_HOME")) // without a home, the default fails too
+	if !filepath.IsAbs(state) {
+		home, err := os.UserHomeDir()
+		if err != nil {
+			return "", err
+		}
+		state = filepath.Join(home, ".local", "state")
+	}
+	content, err := json.Marshal(s.Nodes)
+	return filepath.Join(state, "chaosctl", "confirmed", fmt.Sprintf("%x", sha256.Sum256(content))), err
+}
+
+// IsConfirmed reports whether this user has confirmed a run on these nodes before.
+func (s *Service) IsConfirmed() bool {
+	path, err := s.confirmation()
+	if err == nil {
+		_, err = os.Stat(path)
+	}
+	return err == nil
+}
+
+// Confirm records that the user allows runs on these nodes. If that fails, the next run asks again.
+func (s *Service) Confirm() {
+	if path, err := s.confirmation(); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		_ = os.WriteFile(path, nil, 0o600)
+	}
+}

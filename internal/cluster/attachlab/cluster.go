@@ -1,0 +1,110 @@
+package attachlab
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/agent"
+)
+
+const (
+	findInterval = 100 * time.Millisecond
+	// restoreTimeout is how long Close waits until a node that it has started is ready, or has ended again.
+	restoreTimeout = 10 * time.Second
+)
+
+// attachedCluster implements lab.Cluster.
+type attachedCluster struct {
+	nodes  []*node
+	logDir string
+	// isDisturbed is set once a fault has acted. A node that ends before that was stopped by its owner, and stays so.
+	isDisturbed atomic.Bool
+
+	watching     context.Context //nolint:containedctx // it is the lifetime of the cluster, and ends with Close
+	stopWatching context.CancelFunc
+	watchers     sync.WaitGroup
+
+	closeOnce sync.Once
+	closeErr  error
+}
+
+func (c *attachedCluster) Nodes() []lab.Node {
+	nodes := make([]lab.Node, len(c.nodes))
+	for i, n := range c.nodes {
+		nodes[i] = n
+	}
+	return nodes
+}
+
+// Start implements lab.Cluster. It starts nothing, and waits until it has found the processes of every node.
+func (c *attachedCluster) Start(ctx context.Context) error {
+	_ = eachNode(c.nodes, func(n *node) error {
+		n.missing = cluster.Await(ctx, findInterval, func(context.Context) error { return n.adopt(context.WithoutCancel(ctx)) })
+		if n.missing == nil {
+			n.missing = n.log.begin(context.WithoutCancel(ctx), n)
+		}
+		return nil
+	})
+	var first error
+	for i, n := range c.nodes {
+		for _, other := range c.nodes[:i] {
+			if n.missing == nil && other.missing == nil && n.agent == other.agent &&
+				slices.ContainsFunc(n.newest().known(), func(id agent.ProcessID) bool { return slices.Contains(other.newest().known(), id) }) {
+				n.missing = fmt.Errorf("it shares a process with node %d: make pid_file, unit or pids find only its own", other.config.Index)
+			}
+		}
+		first = cmp.Or(first, nodeError(n, n.missing))
+	}
+	return first
+}
+
+// Close implements lab.Cluster. It leaves every node running, or returns a *fault.UnhealedError.
+func (c *attachedCluster) Close(ctx context.Context) error {
+	c.closeOnce.Do(func() {
+		ctx := context.WithoutCancel(ctx)
+		if c.isDisturbed.Load() {
+			c.closeErr = eachNode(c.nodes, func(n *node) error { return n.restore(ctx) })
+		}
+		c.stopWatching()
+		c.watchers.Wait()
+		c.closeErr = errors.Join(c.closeErr, eachNode(c.nodes, func(n *node) error { return n.log.end(ctx, n, c.logDir) }))
+	})
+	return c.closeErr
+}
+
+// restore continues a node if it is frozen, and starts it if it has ended or was told to.
+func (n *node) restore(ctx context.Context) error {
+	p := n.newest()
+	if p == nil {
+		return nil
+	}
+	if p.isFrozen.Load() {
+		_ = p.Signal(syscall.SIGCONT) // otherwise it has ended, or the agent does it
+	}
+	if p.poll(ctx); n.Running() && p.sent.Load() == 0 {
+		return nil
+	}
+	ready, cancel := context.WithTimeout(ctx, restoreTimeout)
+	defer cancel()
+	err := n.start(ready)
+	switch {
+	case err == nil, n.newest() != p && n.Running(): // if it does not become ready, the health probe says so
+		return nil
+	case n.agent.Err() != nil: // its host starts it
+		return n.agent.Err()
+	}
+	return &fault.UnhealedError{
+		Fault: "stop", Nodes: []int{n.config.Index}, Err: err,
+		Remedy: fmt.Sprintf("start it on %s yourself, or correct the cause and run %s; its command is %q", n.agent.Name, agent.HealCommand(n.agent.Name), n.Node.Start),
+	}
+}

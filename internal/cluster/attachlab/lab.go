@@ -1,0 +1,189 @@
+// Package attachlab is the lab of a service that runs already. It acts through one agent per host, also on this one, so that the
+// agents' journals start stopped nodes and remove rules if chaosctl cannot. It has no way to change the files of a node.
+package attachlab
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/cluster/attach"
+)
+
+// Kind returns the lab of a service for a registry.
+func Kind(service *attach.Service, options agent.Options) lab.Kind {
+	k := lab.Kind{
+		Name: "attach", Attached: len(service.Nodes),
+		Capabilities: []lab.Capability{lab.Signals, lab.Commands, lab.Links, lab.Ports},
+		Host:         &hosts{service: service, options: options, programs: map[string]error{}},
+		Open: func(ctx context.Context, _ int) (lab.Lab, error) {
+			agents, err := connect(ctx, service, options)
+			if err != nil {
+				return nil, &lab.UnavailableError{Err: err}
+			}
+			return newLab(service, agents), nil
+		},
+	}
+	if os.Geteuid() != 0 && slices.ContainsFunc(service.Nodes, isLocal) { // on other hosts, sudo makes the agent root
+		k.Name, k.Capabilities = "attach without root", []lab.Capability{lab.Signals, lab.Commands}
+	}
+	return k
+}
+
+func isLocal(n attach.Node) bool { return n.Host == "" }
+
+// connect returns the agent of each node. Nodes on one host share one.
+func connect(ctx context.Context, service *attach.Service, options agent.Options) ([]*agent.Agent, error) {
+	var names []string
+	for _, n := range service.Nodes {
+		if !isLocal(n) {
+			names = append(names, n.Host)
+		}
+	}
+	remote, err := agent.RemoteAll(ctx, names, options)
+	if err != nil {
+		return nil, err
+	}
+	var local *agent.Agent
+	if len(names) < len(service.Nodes) {
+		if local, err = agent.Local(ctx, options); err != nil {
+			return nil, errors.Join(err, agent.CloseAll(remote))
+		}
+	}
+	agents := make([]*agent.Agent, len(service.Nodes))
+	for i, n := range service.Nodes {
+		if agents[i] = local; !isLocal(n) {
+			agents[i] = remote[slices.Index(names, n.Host)]
+		}
+		// Two names of one host need one filter, because a packet passes only the first.
+		if same := slices.IndexFunc(agents[:i], func(a *agent.Agent) bool { return a.Identity == agents[i].Identity }); same >= 0 && agents[same].IsRoot {
+			agents[i] = agents[same]
+		}
+	}
+	unused := slices.DeleteFunc(append(remote, local), func(a *agent.Agent) bool { return slices.Contains(agents, a) })
+	_ = agent.CloseAll(unused) // they have done nothing
+	return agents, nil
+}
+
+// attachedLab implements lab.Lab, lab.Remote and attach.Inspector.
+type attachedLab struct {
+	service *attach.Service
+	agents  []*agent.Agent // by node
+	nodes   []*node        // of the newest cluster
+
+	lost     chan struct{}
+	watchers sync.WaitGroup
+
+	mu     sync.Mutex                     // guards latest
+	latest map[string]continuedImpairment // by effect
+}
+
+func newLab(service *attach.Service, agents []*agent.Agent) *attachedLab {
+	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{}), latest: map[string]continuedImpairment{}}
+	lose := sync.OnceFunc(func() { close(l.lost) })
+	for _, a := range agents {
+		l.watchers.Go(func() {
+			if <-a.Done(); a.Err() != nil {
+				lose()
+			}
+		})
+	}
+	return l
+}
+
+// Lost implements lab.Remote.
+func (l *attachedLab) Lost() <-chan struct{} { return l.lost }
+
+// Err implements lab.Remote.
+func (l *attachedLab) Err() (err error) {
+	for _, a := range l.agents {
+		err = cmp.Or(err, a.Err())
+	}
+	return err
+}
+
+// Close does not report a lost host: Err does, and that host heals itself.
+func (l *attachedLab) Close() error {
+	defer l.watchers.Wait()
+	return agent.CloseAll(slices.DeleteFunc(slices.Clone(l.agents), func(a *agent.Agent) bool { return a.Err() != nil }))
+}
+
+func (l *attachedLab) Address(node int) string { return l.service.Nodes[node].Address }
+func (l *attachedLab) Network() lab.Network    { return network{lab: l} }
+func (l *attachedLab) Isolate(int) error       { return errors.ErrUnsupported }
+func (l *attachedLab) Rejoin(int) error        { return nil }
+
+// Reaches implements lab.Lab. No packet can be sent in the name of a foreign process.
+func (l *attachedLab) Reaches(context.Context, lab.Link) (bool, error) {
+	return false, errors.New("the links of a service that runs already cannot be probed")
+}
+
+// NewCluster implements lab.Lab.
+func (l *attachedLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
+	if attach.Of(server) == nil {
+		return nil, errors.New("this lab has only the nodes of its description, and starts no others")
+	}
+	c := &attachedCluster{logDir: logDir}
+	c.watching, c.stopWatching = context.WithCancel(context.Background())
+	for i, config := range configs {
+		config.HasRun = true
+		c.nodes = append(c.nodes, &node{Node: l.service.Nodes[i], cluster: c, agent: l.agents[i], server: server, config: config})
+	}
+	l.nodes = c.nodes
+	return c, nil
+}
+
+// Processes implements attach.Inspector.
+func (l *attachedLab) Processes(ctx context.Context, node int) ([]attach.Process, error) {
+	n := l.nodes[node]
+	found := []attach.Process{}
+	if n.missing != nil {
+		return found, n.missing
+	}
+	all, err := n.agent.Inspect(ctx, n.newest().known()...)
+	for _, p := range all {
+		found = append(found, attach.Process{PID: p.PID, Program: p.Args[0]})
+	}
+	return found, err
+}
+
+// CheckSignals implements attach.Inspector.
+func (l *attachedLab) CheckSignals(ctx context.Context, node int) error {
+	n := l.nodes[node]
+	if err := n.agent.Signal(ctx, 0, n.newest().known()...); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		return unsupported("run chaosctl as root, or as the user of the service", "node %d: %v", node, err)
+	}
+	for _, command := range [][]string{n.Stop, n.Node.Start} {
+		if len(command) > 0 {
+			if err := findProgram(ctx, n.agent, n.command(command), command[0]); err != nil {
+				return unsupported("correct stop and start under attach", "node %d cannot be stopped and started: %v", node, err)
+			}
+		}
+	}
+	return nil
+}
+
+// eachNode calls a function for all nodes at the same time.
+func eachNode(nodes []*node, do func(*node) error) error {
+	errs := make([]error, len(nodes))
+	var group sync.WaitGroup
+	for i, n := range nodes {
+		group.Go(func() { errs[i] = do(n) })
+	}
+	group.Wait()
+	return errors.Join(errs...)
+}
+
+func nodeError(n *node, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("node %d (%s): %w", n.config.Index, n.Address, err)
+}

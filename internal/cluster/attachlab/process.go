@@ -1,0 +1,160 @@
+package attachlab
+
+import (
+	"context"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/cluster/agent"
+)
+
+// Only its parent can wait for a process, so the end of a node is polled: quickly after a signal.
+const (
+	minWatchInterval = time.Millisecond
+	maxWatchInterval = 100 * time.Millisecond
+)
+
+// process is one run of a node. It implements lab.Process.
+type process struct {
+	node     *node
+	exited   chan struct{}
+	exitOnce sync.Once
+	hurry    chan struct{}
+	sent     atomic.Int32 // the last signal that may end it
+	isFrozen atomic.Bool
+	stopErr  atomic.Pointer[error] // of the command that stops it
+
+	mu  sync.Mutex        // guards ids
+	ids []agent.ProcessID // never empty
+}
+
+func (p *process) PID() int                { return p.known()[0].PID }
+func (p *process) Exited() <-chan struct{} { return p.exited }
+
+func (p *process) hasExited() bool {
+	select {
+	case <-p.exited:
+		return true
+	default:
+		return false
+	}
+}
+
+func (p *process) known() []agent.ProcessID {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.ids)
+}
+
+func (p *process) setKnown(ids []agent.ProcessID) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ids = ids
+}
+
+// current returns the known processes that live, and those that they have started since.
+func (p *process) current(ctx context.Context) ([]agent.ProcessID, error) {
+	living, err := p.node.agent.Inspect(ctx, p.known()...)
+	if err != nil {
+		return nil, err
+	}
+	var pids []int
+	for _, one := range living {
+		pids = append(pids, one.PID)
+	}
+	ids, err := p.node.agent.Trees(ctx, pids...)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(ids) == 0:
+		return nil, os.ErrProcessDone
+	}
+	p.setKnown(ids)
+	return ids, nil
+}
+
+// PIDs implements lab.Process. They are those of the node's host, where the commands of faults run.
+func (p *process) PIDs() (pids []int, _ error) {
+	ids, err := p.current(context.Background())
+	for _, id := range ids {
+		pids = append(pids, id.PID)
+	}
+	return pids, err
+}
+
+// Signal implements lab.Process.
+func (p *process) Signal(sig syscall.Signal) error {
+	ctx, n := context.Background(), p.node
+	ids, err := p.current(ctx)
+	if err != nil {
+		return err
+	}
+	n.cluster.isDisturbed.Store(true)
+	defer func() {
+		select {
+		case p.hurry <- struct{}{}:
+		default:
+		}
+	}()
+	switch sig {
+	case 0:
+	case syscall.SIGSTOP, syscall.SIGCONT:
+		p.isFrozen.Store(sig == syscall.SIGSTOP)
+	default:
+		return n.end(ctx, p, sig, ids)
+	}
+	return n.agent.Signal(ctx, sig, ids...)
+}
+
+// ThreadStates implements lab.Process.
+func (p *process) ThreadStates() (states []byte, _ error) {
+	living, err := p.node.agent.Inspect(context.Background(), p.known()...)
+	if err == nil && len(living) == 0 {
+		err = os.ErrProcessDone
+	}
+	for _, one := range living {
+		states = append(states, one.States...)
+	}
+	return states, err
+}
+
+// watch polls until the node has ended, or until ctx does.
+func (p *process) watch(ctx context.Context) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for interval := maxWatchInterval; ; interval = min(interval*3/2, maxWatchInterval) {
+		timer.Reset(interval)
+		select {
+		case <-timer.C:
+			p.poll(ctx)
+		case <-p.hurry:
+			interval = minWatchInterval
+		case <-p.exited:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// poll records the end of the node if it has no process left. One that cannot be reached has not ended.
+func (p *process) poll(ctx context.Context) {
+	if living, err := p.node.agent.Inspect(ctx, p.known()...); err != nil || len(living) > 0 {
+		return
+	}
+	p.exitOnce.Do(func() {
+		exit := cluster.Exit{At: time.Now(), Status: "a status that only its parent knows"}
+		if sig := syscall.Signal(p.sent.Load()); sig != 0 {
+			exit.Killed, exit.Status = true, "signal: "+sig.String()
+		}
+		p.node.mu.Lock()
+		defer p.node.mu.Unlock()
+		p.node.exits = append(p.node.exits, exit)
+		close(p.exited)
+	})
+}

@@ -1,0 +1,36 @@
+package campaign
+
+import (
+	"context"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/attach"
+)
+
+// inspect surveys a service that runs already.
+func (p *Plan) inspect(ctx context.Context) (err error) {
+	server := p.Attached()
+	if server == nil {
+		return nil
+	}
+	var faults []fault.Fault
+	for _, s := range p.Schedules {
+		faults = append(faults, s.Faults()...)
+	}
+	p.Survey = attach.Survey{Service: p.Service.Name, Faults: p.Faults, Prefix: server.Attached().Prefix(p.ID, p.Seed.String())}
+	p.Survey.Nodes, err = attach.Inspect(ctx, p.Place, server, faults)
+	return err
+}
+
+// checkConfirmed returns an error if the campaign would be the first one on a service that runs already, and the user has not allowed it.
+func (p *Plan) checkConfirmed() error {
+	server := p.Attached()
+	switch {
+	case server == nil:
+	case p.Confirmed:
+		server.Attached().Confirm()
+	case !server.Attached().IsConfirmed():
+		return attach.ErrUnconfirmed
+	}
+	return nil
+}

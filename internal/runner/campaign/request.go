@@ -1,0 +1,325 @@
+// Package campaign turns the wishes of a user into a plan, runs it, and stores and resumes it. Package chaos and the command line
+// both use it.
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/metrics/history"
+)
+
+// Request is chaos.Campaign.
+type Request struct {
+	System      string
+	Program     string
+	NextProgram string
+	Set         map[string]string
+	Faults      []string
+	FaultFiles  []string
+	Workload    string
+	Lab         string
+	Guarantees  []string
+	Plugins     []string
+	Isolation   string
+
+	Cycles   int
+	For      time.Duration
+	Parallel int
+	Reuse    int
+	Seed     string
+
+	Nodes       int
+	Quorum      int
+	Writes      int
+	Concurrency int
+	Rate        float64
+	ProbeRate   float64
+
+	Threshold     float64
+	QuorumTimeout time.Duration
+	SettleTimeout time.Duration
+	MaxRecovery   time.Duration
+
+	FailFast bool
+	StopWhen string
+	Gates    []string
+	SeedLoss bool
+
+	Workers       int
+	Engine        string
+	EngineCA      string
+	EngineCert    string
+	EngineKey     string
+	EngineCreds   string
+	WorkerTimeout time.Duration
+
+	Confirmed bool
+
+	Hosts      []string
+	SSHConfig  string
+	SSHKeys    []string
+	KnownHosts string
+	Lease      time.Duration
+	HostDir    string
+
+	Out string
+	ID  string
+
+	Explicit []string
+}
+
+// AllFaults stands for every fault that suits the system, the lab and its host.
+const AllFaults = "all"
+
+// DefaultOut is the output folder of a request that names none.
+const DefaultOut = "runs"
+
+// InputError is a mistake of the user.
+type InputError struct{ Err error }
+
+func (e *InputError) Error() string { return e.Err.Error() }
+func (e *InputError) Unwrap() error { return e.Err }
+
+func inputError(format string, args ...any) error { return &InputError{fmt.Errorf(format, args...)} }
+
+// asInputErrors marks each of several errors as a mistake of the user.
+func asInputErrors(err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		var all []error
+		for _, one := range joined.Unwrap() {
+			all = append(all, asInputErrors(one))
+		}
+		return errors.Join(all...)
+	}
+	return &InputError{err}
+}
+
+// New applies the defaults to a request and checks it. The error joins all mistakes.
+func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
+	c, r, err := q.Resolve(base)
+	if err != nil {
+		return nil, err
+	}
+	service, _ := r.System(c.System) // Resolve has found it
+	given, q := q, q.withDefaults(service.Campaign)
+	p := &Plan{Confirmed: q.Confirmed}
+	if p.Warnings, err = q.addPlugins(ctx, &r, &c); err != nil {
+		return nil, err
+	}
+	if c.Faults, p.LeftOut = q.schedules(ctx, r, c); len(c.Faults) == 0 && p.LeftOut != nil {
+		return nil, p.LeftOut
+	}
+	c.Faults = q.withUpgradeLoad(r, c, service)
+	if p.Plan, err = runner.NewPlan(r, c); err != nil {
+		return nil, given.locate(c.Selection, err)
+	}
+	p.NameCheckers()
+	if err := p.UseWorkers(given); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// Resolve returns the settings of the request without its faults, and the registry with all that the request brings along.
+func (q Request) Resolve(base runner.Registry) (c runner.Campaign, r runner.Registry, err error) {
+	if err := base.Validate(); err != nil {
+		return c, r, asInputErrors(err)
+	}
+	c = runner.Campaign{First: 1, Set: q.Set, Lab: q.Lab, FailFast: q.FailFast, StopWhen: q.StopWhen, Gates: q.Gates, SeedLoss: q.SeedLoss}
+	if c.Selection, err = catalog.Select(cmp.Or(q.System, base.Systems[0].Name)); err != nil {
+		return c, r, asInputErrors(err)
+	}
+	if c.Selection == (runner.Selection{System: catalog.DefaultSystem}) && base.Systems[0].Name == c.System {
+		c.System = "" // as in earlier releases, so that campaigns can be compared
+	}
+	if c.FaultFiles, err = catalog.ReadFaultFiles(q.FaultFiles); err != nil {
+		return c, r, err
+	}
+	if q.NextProgram != "" {
+		c.NextBinary = FindProgram(q.NextProgram, "")
+	}
+	if c.Agents, err = q.AgentOptions(); err != nil {
+		return c, r, err
+	}
+	if c.Hosts = q.Hosts; len(c.Hosts) > 0 && c.Definition == "" { // the lab copies it
+		service, _ := base.System(c.System) // an unknown one is reported below
+		c.Binary = q.findProgram(service)
+	}
+	if r, err = catalog.Extend(base, c); err != nil {
+		return c, r, err
+	}
+	service, err := r.System(c.System)
+	if err != nil {
+		return c, r, &InputError{err}
+	}
+	if _, err := runner.SystemSettings(service, c.Set); err != nil {
+		return c, r, err
+	}
+	c.Binary = q.findProgram(service)
+	q = q.withDefaults(service.Campaign).onHosts(service.Roles.Size() > 0, q)
+	if c.Reuse = q.Reuse; q.Reuse == 0 && slices.Contains(q.Explicit, "reuse") {
+		return c, r, inputError("--reuse: 0 must be from 1 to %d", runner.MaxReuse)
+	}
+	q.setLength(&c)
+	err = errors.Join(q.setCycle(&c.Settings, service), q.setIdentity(&c))
+	return c, r, err
+}
+
+// or returns a setting of the request, or else the first default that is not zero.
+func or[T comparable](q Request, flag string, value T, defaults ...T) T {
+	if slices.Contains(q.Explicit, flag) {
+		return value
+	}
+	return cmp.Or(value, cmp.Or(defaults...))
+}
+
+// setLength decides how long the campaign runs. The general mix always has a time limit.
+func (q Request) setLength(c *runner.Campaign) {
+	c.For, c.Cycles, c.Parallel = q.For, runner.DefaultCycles, runner.DefaultParallel
+	if len(q.Faults) == 0 {
+		c.Parallel = runtime.NumCPU() // most cycles wait for the end of a fault
+		if c.For = cmp.Or(q.For, runner.DefaultFor); q.For == 0 && q.Cycles != 0 {
+			c.For = runner.MaxFor
+		}
+	}
+	if c.For > 0 {
+		c.Cycles = runner.MaxCycles
+	}
+	c.Cycles, c.Parallel = or(q, "cycles", q.Cycles, c.Cycles), or(q, "parallel", q.Parallel, c.Parallel)
+}
+
+func (q Request) setCycle(s *cycle.Settings, service system.Kind) (err error) {
+	d := service.Defaults
+	s.Nodes = or(q, "nodes", q.Nodes, service.Roles.Size(), runner.DefaultNodes)
+	s.Quorum = or(q, "quorum", q.Quorum, d.Copies, cycle.Majority(len(service.Roles.Holding(min(s.Nodes, runner.MaxNodes)))))
+	if err := runner.CheckRoles(service, *s); err != nil {
+		return err
+	}
+	s.Writes = or(q, "writes", q.Writes, runner.DefaultWrites)
+	s.Concurrency = or(q, "concurrency", q.Concurrency, runner.DefaultConcurrency)
+	s.Workload = cmp.Or(q.Workload, d.Workload, catalog.DefaultWorkload)
+	s.Threshold = or(q, "threshold", q.Threshold, runner.DefaultThreshold)
+	s.QuorumTimeout = or(q, "quorum-timeout", q.QuorumTimeout, runner.DefaultQuorumTimeout)
+	s.SettleTimeout = or(q, "settle-timeout", q.SettleTimeout, d.SettleLimit, runner.DefaultSettleTimeout)
+	s.MaxRecovery = or(q, "max-recovery", q.MaxRecovery, d.MaxRecovery, runner.DefaultMaxRecovery)
+	if q.SettleTimeout == 0 && !slices.Contains(q.Explicit, "settle-timeout") { // else nodes would be judged while they may recover
+		s.SettleTimeout = min(max(s.SettleTimeout, s.MaxRecovery), time.Hour)
+	}
+	if s.ProbeRate = or(q, "probe-rate", q.ProbeRate, runner.DefaultProbeRate); s.ProbeRate == 0 {
+		return inputError("--probe-rate: it must be at least 1, or no cycle shows whether the service recovers")
+	}
+	s.Rate, s.Guarantees, s.ReadyTimeout, s.NeedsPeers = q.Rate, d.Guarantees, d.ReadyTimeout, d.NeedsPeers
+	if nodes := max(s.Nodes, 1); d.Copies > nodes && q.Quorum == 0 {
+		return inputError("%s: guarantees.copies: %d must be from 1 to %d, the number of nodes", q.System, d.Copies, nodes)
+	}
+	if q.Isolation != "" {
+		if s.Isolation, err = history.ParseIsolation(q.Isolation); err != nil {
+			return inputError("--isolation: %w", err)
+		}
+	}
+	if len(q.Guarantees) > 0 {
+		s.Guarantees, err = parseGuarantees(q.Guarantees)
+	}
+	return err
+}
+
+func (q Request) setIdentity(c *runner.Campaign) (err error) {
+	if c.Seed, err = q.seed(); err != nil {
+		return err
+	}
+	c.ID = or(q, "id", q.ID, NewID(c.Seed))
+	out, err := filepath.Abs(cmp.Or(q.Out, DefaultOut))
+	if err != nil {
+		return notWritable(q.Out, err)
+	}
+	c.Dir = filepath.Join(out, c.ID)
+	return nil
+}
+
+func (q Request) seed() (cycle.Seed, error) {
+	if q.Seed == "" && !slices.Contains(q.Explicit, "seed") {
+		var b [8]byte
+		_, _ = rand.Read(b[:]) // never fails
+		return cycle.Seed(binary.BigEndian.Uint64(b[:])), nil
+	}
+	seed, err := cycle.ParseSeed(strings.TrimPrefix(q.Seed, "0x"))
+	if err != nil {
+		return 0, inputError("--seed: %w", err)
+	}
+	return seed, nil
+}
+
+// NewID returns the default name of a campaign that starts now.
+func NewID(seed cycle.Seed) string {
+	return fmt.Sprintf("%s-%v", time.Now().UTC().Format("20060102T150405Z"), seed)
+}
+
+// WithPrefix returns the request with a default name that starts with a prefix.
+func (q Request) WithPrefix(prefix string) (Request, error) {
+	seed, err := q.seed()
+	q.Seed, q.ID = seed.String(), or(q, "id", q.ID, prefix+NewID(seed))
+	return q, err
+}
+
+// schedules returns the texts of the faults, and why some of the general mix or of AllFaults are left out.
+func (q Request) schedules(ctx context.Context, r runner.Registry, c runner.Campaign) (texts []string, leftOut error) {
+	service, _ := r.System(c.System) // Resolve has found it
+	place, err := r.Lab(c.Lab)
+	if err != nil {
+		return q.Faults, nil //nolint:nilerr // the plan reports it
+	}
+	if len(q.Faults) == 0 {
+		return r.Supported(ctx, r.Mix, c.Settings, service, place)
+	}
+	for _, text := range q.Faults {
+		if text != AllFaults {
+			texts = append(texts, text)
+			continue
+		}
+		var all []string
+		for _, k := range r.Faults {
+			all = append(all, k.Spec.Name)
+		}
+		all, leftOut = r.Supported(ctx, all, c.Settings, service, place)
+		texts = append(texts, all...)
+	}
+	return texts, leftOut
+}
+
+// FindProgram returns the absolute path of a program, or of the default one if it is empty. Preflight reports programs that do
+// not exist.
+func FindProgram(program, byDefault string) string {
+	if program == "" {
+		executable, _ := os.Executable() // without it, Run fails anyway
+		sibling := filepath.Join(filepath.Dir(executable), byDefault)
+		if _, err := os.Stat(sibling); err == nil {
+			return sibling
+		}
+		program = byDefault
+	}
+	if !strings.ContainsRune(program, filepath.Separator) {
+		if found, err := postgres.Find(program); err == nil { // Debian keeps PostgreSQL out of the PATH
+			program = found
+		}
+	}
+	if absolute, err := filepath.Abs(program); err == nil {
+		return absolute
+	}
+	return program
+}

@@ -1,0 +1,154 @@
+package campaign
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/reports"
+)
+
+// storedCampaign is the content of reports.CampaignFile.
+type storedCampaign struct {
+	runner.Campaign
+	StartedAt time.Time `json:"started_at"`
+	Phases    int       `json:"phases,omitempty"` // of a release gate, whose last phase is the campaign
+	Workers   workers   `json:"workers,omitzero"`
+}
+
+// Open returns the plan of a stored campaign. Running it resumes the campaign. Its plug-ins must be unchanged, or be in one of
+// the given folders.
+func Open(r runner.Registry, dir string, plugins ...string) (*Plan, error) {
+	if err := r.Validate(); err != nil {
+		return nil, asInputErrors(err)
+	}
+	stored, err := readCampaign(dir)
+	if err != nil {
+		return nil, err
+	}
+	var warnings []error
+	if stored.Plugins, warnings, err = catalog.LocatePlugins(context.Background(), stored.Plugins, plugins); err != nil {
+		return nil, err
+	}
+	plan, err := catalog.Plan(r, stored.Campaign)
+	if err != nil {
+		return nil, err
+	}
+	return &Plan{Plan: plan, Warnings: warnings, Phases: stored.Phases, startedAt: stored.StartedAt, isStored: true, workers: stored.Workers}, nil
+}
+
+func readCampaign(dir string) (storedCampaign, error) {
+	var stored storedCampaign
+	absolute, err := filepath.Abs(dir)
+	if err != nil {
+		return stored, inputError("%w", err)
+	}
+	var settings json.RawMessage
+	err = reports.ReadCampaign(absolute, &settings)
+	if errors.Is(err, fs.ErrNotExist) {
+		return stored, inputError("%s is not a campaign's folder: it has no %s", dir, reports.CampaignFile)
+	}
+	if err != nil {
+		return stored, inputError("%w", err)
+	}
+	if err := stored.decode(settings); err != nil {
+		return stored, inputError("read %s: %w", filepath.Join(absolute, reports.CampaignFile), err)
+	}
+	stored.Dir = absolute
+	return stored, nil
+}
+
+// decode refuses unknown settings and missing guarantees, because a campaign that ran without them could pass by mistake.
+func (s *storedCampaign) decode(settings []byte) error {
+	decoder := json.NewDecoder(bytes.NewReader(settings))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(s); err != nil {
+		if name, found := strings.CutPrefix(err.Error(), "json: unknown field "); found {
+			return fmt.Errorf("unknown setting %s: correct it, or use the version of chaosctl that wrote the file", name)
+		}
+		return err
+	}
+	var required struct {
+		Guarantees *struct{} `json:"guarantees"`
+	}
+	if json.Unmarshal(settings, &required) != nil || required.Guarantees == nil {
+		return errors.New(`the setting "guarantees" is missing`)
+	}
+	return nil
+}
+
+// Replay returns a plan that repeats one cycle of a stored campaign after those before it on its cluster, in a folder within its
+// own. The fault may be empty if the campaign has only one.
+func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
+	if last := p.First + p.Cycles - 1; cycle < p.First || cycle > last {
+		return nil, inputError("--cycle: %d must be from %d to %d", cycle, p.First, last)
+	}
+	i, err := p.findSchedule(fault)
+	if err != nil {
+		return nil, err
+	}
+	c := p.Campaign
+	c.Faults, c.First, c.Cycles, c.Parallel = c.Faults[i:i+1], cycle, 1, 1
+	c.SeedLoss, c.StopWhen, c.Gates = false, "", nil
+	record := recordOf(p.Dir, p.Schedules[i].String(), cycle)
+	c.Attempt, c.Replayed = max(record.Attempts, 1), nil
+	if len(record.PrecededBy) > 0 {
+		c.Replayed = append(record.PrecededBy, history.Attempt{Cycle: cycle, Attempt: c.Attempt})
+		c.First, c.For, c.FailFast = c.Replayed[0].Cycle, 0, false
+		c.Cycles = cycle - c.First + 1
+	}
+	c.ID = fmt.Sprintf("%s-replay-c%d-%s", p.ID, cycle, time.Now().UTC().Format("20060102T150405.000Z"))
+	c.Dir = filepath.Join(p.Dir, "replays", c.ID) // not beside the campaigns, of which the last one is monitored
+	plan, err := runner.NewPlan(p.Registry, c)
+	if err != nil {
+		return nil, err
+	}
+	return &Plan{Plan: plan}, nil
+}
+
+// findSchedule returns the index of the schedule that a text means, or else meant in an earlier release.
+func (p *Plan) findSchedule(text string) (int, error) {
+	switch {
+	case text == "" && len(p.Schedules) == 1:
+		return 0, nil
+	case text == "":
+		return 0, inputError("the campaign has several faults: choose one of %v with --fault", p.Schedules)
+	}
+	wanted, err := schedule.Parse(p.Registry.Faults, text)
+	if err != nil {
+		return 0, err
+	}
+	former, _ := schedule.Parse(p.Registry.Faults, oldformat.Fault(text)) // an invalid one matches nothing
+	for _, meant := range []schedule.Schedule{wanted, former} {
+		if i := slices.IndexFunc(p.Schedules, func(s schedule.Schedule) bool { return s.String() == meant.String() }); i >= 0 {
+			return i, nil
+		}
+	}
+	return 0, inputError("--fault: the campaign has no fault %v; it has %v", wanted, p.Schedules)
+}
+
+// recordOf returns the record of a cycle, or an empty one.
+func recordOf(dir, fault string, cycle int) metrics.Record {
+	for r, err := range reports.Records(dir) {
+		if err != nil {
+			break // after SIGKILL, the last line may be incomplete
+		}
+		if r.Cycle == cycle && r.FaultSpec == fault {
+			return r
+		}
+	}
+	return metrics.Record{}
+}

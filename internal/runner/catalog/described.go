@@ -1,0 +1,102 @@
+package catalog
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"chaosctl/cluster/custom"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/cluster/attachlab"
+	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/input/userpath"
+	"chaosctl/internal/runner"
+)
+
+// ReadFaultFiles returns fault files as a campaign stores them. Extend finds their mistakes.
+func ReadFaultFiles(paths []string) (files []runner.FaultFile, err error) {
+	for _, path := range paths {
+		text, folder, err := readDescription(path)
+		if err != nil {
+			return nil, &runner.FieldError{Field: "fault-file", Problem: err.Error()}
+		}
+		file := runner.FaultFile{Name: filepath.Base(path), Text: text, Folder: folder}
+		if !slices.Contains(files, file) {
+			files = append(files, file)
+		}
+	}
+	return files, nil
+}
+
+func readDescription(path string) (text, folder string, err error) {
+	if path, err = userpath.Expand(path); err != nil {
+		return "", "", err
+	}
+	if text, err = textfile.Read(path, custom.MaxFileSize); err != nil {
+		return "", "", err
+	}
+	folder, err = filepath.Abs(filepath.Dir(path))
+	return text, folder, err
+}
+
+// withDescribed returns a registry with the system and the faults that the files of a campaign describe.
+func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
+	var d *custom.Definition
+	if c.Definition != "" {
+		var err error
+		if d, err = custom.Parse(c.Definition, c.Folder); err != nil {
+			return r, inField("system", err)
+		}
+		if d, err = d.With(c.Set); err != nil {
+			return r, inField("set", err)
+		}
+		kinds, err := d.FaultKinds(r.FaultNames())
+		if err != nil {
+			return r, inField("system", err)
+		}
+		described := d.Kind()
+		described.Name = cmp.Or(c.System, described.Name)
+		r.Systems = []system.Kind{described} // it may have the name of a built-in one
+		r.Faults = slices.Concat(r.Faults, kinds)
+		if service := d.Attached(); service != nil {
+			r.Labs = []lab.Kind{attachlab.Kind(service, c.Agents)} // no other lab may start its nodes
+		}
+	}
+	for _, file := range c.FaultFiles {
+		service, err := r.System(c.System)
+		if err != nil {
+			return r, inField("system", err)
+		}
+		kinds, err := custom.ParseFaults(file.Text, file.Folder, d, service.Port, r.FaultNames())
+		if err != nil {
+			return r, inField("fault-file", inFile(file.Name, err))
+		}
+		r.Faults = slices.Concat(r.Faults, kinds)
+	}
+	return r, nil
+}
+
+// inField turns each of several errors into one about a flag.
+func inField(flag string, err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		var all []error
+		for _, one := range joined.Unwrap() {
+			all = append(all, inField(flag, one))
+		}
+		return errors.Join(all...)
+	}
+	return &runner.FieldError{Field: flag, Problem: err.Error()}
+}
+
+// LocateDefault names the place of a key under defaults in the description of a campaign, if it has that key.
+func LocateDefault(s runner.Selection, key string) (place string, ok bool) {
+	d, err := custom.Parse(s.Definition, s.Folder)
+	if err != nil {
+		return "", false
+	}
+	place, ok = d.Locate("defaults." + key)
+	return fmt.Sprintf("%s: defaults.%s", place, key), ok
+}

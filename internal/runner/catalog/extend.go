@@ -1,0 +1,67 @@
+package catalog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"chaosctl/cluster/custom"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/runner"
+)
+
+// Plan extends a registry for a campaign, and plans the campaign.
+func Plan(r runner.Registry, c runner.Campaign) (*runner.Plan, error) {
+	extended, err := Extend(r, c)
+	if err != nil {
+		return nil, err
+	}
+	return runner.NewPlan(extended, c)
+}
+
+// Extend returns a registry with what a campaign has stored in its settings. It does not change the given one.
+func Extend(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
+	r, err := withDescribed(r, c)
+	if err != nil {
+		return r, err
+	}
+	if c.NextBinary != "" {
+		r.Systems = slices.Clone(r.Systems)
+		for i, s := range r.Systems {
+			r.Systems[i].Capabilities = append(slices.Clone(s.Capabilities), system.NextProgram)
+		}
+	}
+	if r, err = WithHosts(r, c); err != nil {
+		return r, err
+	}
+	return WithPlugins(r, c.Plugins)
+}
+
+// Select returns the selection of a system by its name, or of a service that a file describes.
+func Select(nameOrFile string) (runner.Selection, error) {
+	if !strings.ContainsAny(nameOrFile, "./") {
+		return runner.Selection{System: nameOrFile}, nil
+	}
+	text, folder, err := readDescription(nameOrFile)
+	if err != nil {
+		return runner.Selection{}, fmt.Errorf("read the definition of the system: %w", err)
+	}
+	d, err := custom.Parse(text, folder)
+	if err != nil {
+		return runner.Selection{}, inFile(nameOrFile, err)
+	}
+	return runner.Selection{System: d.Name, Definition: text, Folder: folder}, nil
+}
+
+// inFile adds the name of a file to each of several errors.
+func inFile(name string, err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		var all []error
+		for _, one := range joined.Unwrap() {
+			all = append(all, inFile(name, one))
+		}
+		return errors.Join(all...)
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}

@@ -1,0 +1,232 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/metrics"
+	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
+)
+
+// Recording is a workload on one node, with all that its disk has stored meanwhile.
+type Recording struct {
+	Disk    drive.Recording // with times on the clock of the history
+	History history.History
+	Ready   time.Duration // when the node had acknowledged its first write
+}
+
+// CrashTest restarts the node of a recording on what power cuts would have left.
+type CrashTest struct {
+	Recording
+	cycle *cycle
+	disk  *simdisk.Disk
+}
+
+// flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
+const flushDelay = 2 * time.Millisecond
+
+// RecordCrashTest runs the workload without a fault on one node, whose directory is on the disk. The recording begins when the node
+// accepts writes, or with its process. The caller must call Close, also after an error.
+func (r *Runner) RecordCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
+	c := r.newCycle(1, 1)
+	t, clock := &CrashTest{cycle: c, disk: disk}, drive.Now()-c.elapsed()
+	ctx, c.interrupt = context.WithCancelCause(ctx)
+	defer c.interrupt(nil)
+	var end func() (drive.Recording, error)
+	record := func() (err error) {
+		end, err = disk.Record()
+		return err
+	}
+	if fromStart {
+		c.beforeStart = func(*exec.Cmd) error {
+			if end != nil {
+				return nil
+			}
+			return errors.Join(disk.Sync(), record()) // files that were installed before are no work of the program
+		}
+	}
+	if err := c.startNodes(ctx); err != nil {
+		return t, err
+	}
+	if c.workload.Read == nil || c.workload.Finish != nil {
+		return t, fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows", c.Workload.Name)
+	}
+	if err := c.warmUp(ctx); err != nil {
+		return t, err
+	}
+	if t.Ready = c.elapsed(); end == nil {
+		if err := record(); err != nil {
+			return t, err
+		}
+	}
+	restore, err := disk.Apply(drive.Rule{Operation: drive.Sync, Delay: flushDelay})
+	if err != nil {
+		return t, err
+	}
+	c.clients = c.newClients(ctx)
+	c.clients.Next(1).Run(ctx, 0)
+	c.history.Operations = c.clients.Operations()
+	_, restored := restore()
+	t.Disk, err = end()
+	for i := range t.Disk.Flushes {
+		t.Disk.Flushes[i].At -= clock
+	}
+	if !c.isRunning(0) {
+		err = errors.Join(err, errors.New("the node ended during the workload, without a fault"))
+	}
+	t.History = c.history
+	return t, errors.Join(context.Cause(ctx), restored, err, t.stop(ctx))
+}
+
+// stop kills the node, and moves its exits and the new lines of its log into the history.
+func (t *CrashTest) stop(ctx context.Context) error {
+	c, n := t.cycle, t.cycle.nodes.Nodes()[0]
+	if err := n.Kill(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
+	c.recordExits()
+	return c.scanLog(0, n)
+}
+
+// Close removes the node.
+func (t *CrashTest) Close(ctx context.Context) error {
+	c := t.cycle
+	if c.nodes != nil {
+		c.deployment.pushCleanup(c.nodes.Close)
+	}
+	return c.deployment.cleanup.run(ctx)
+}
+
+// Crash is the result of one power cut.
+type Crash struct {
+	Verdict      metrics.Verdict
+	Findings     []metrics.Finding // that decide it, the most important one first
+	Acknowledged int               // writes that had to survive
+	Loss         drive.Loss
+	Log          []byte // of the restart, unless it has passed
+}
+
+// Check cuts the power just before a flush ends, restarts the node, and judges what it has.
+func (t *CrashTest) Check(ctx context.Context, flush int, tear drive.Tear) (Crash, error) {
+	c, at := t.cycle, t.Disk.Flushes[flush].At
+	ctx, c.interrupt = context.WithCancelCause(ctx)
+	defer c.interrupt(nil)
+	image, loss := t.Disk.Cut(flush, tear)
+	if err := t.disk.Load(image); err != nil {
+		return Crash{}, err
+	}
+	c.history = t.until(at)
+	c.started = time.Now().Add(-at - time.Millisecond) // the history goes on after the cut
+	logStart := c.deployment.logs[0]
+	if err := c.restartTogether(ctx, []int{0}); err != nil {
+		return Crash{}, err
+	}
+	unreadable := ""
+	if c.isRunning(0) && at >= t.Ready { // before, the set-up that reads need may be missing
+		unreadable = t.read(ctx)
+	}
+	if inspector, ok := c.Server.(cluster.Inspector); ok && c.isRunning(0) {
+		c.checkIntegrity(ctx, inspector)
+	}
+	if err := errors.Join(t.stop(ctx), context.Cause(ctx)); err != nil {
+		return Crash{}, err
+	}
+	crash := t.judge(unreadable)
+	if crash.Loss = loss; crash.Verdict == metrics.Pass {
+		return crash, nil
+	}
+	log, err := c.nodes.Nodes()[0].Log()
+	if err != nil {
+		return crash, err
+	}
+	defer log.Close()
+	_, _ = io.CopyN(io.Discard, log, logStart) // a long log loses its middle
+	crash.Log, err = io.ReadAll(log)
+	return crash, err
+}
+
+// until returns the history of a cycle whose power is cut at a time.
+func (t *CrashTest) until(at time.Duration) history.History {
+	recorded := &t.History
+	h := history.History{
+		Expectations: recorded.Expectations, Namespace: recorded.Namespace, OtherNamespaces: recorded.OtherNamespaces, Checkers: recorded.Checkers,
+		Exits: []history.Exit{{At: at, Expected: true, Status: "signal: killed"}},
+		FaultWindows: []history.FaultWindow{{
+			ID: "f-0001", Fault: "power_cut", Nodes: []int{0}, Killed: true, Effective: true, Facts: map[string]int64{history.DisksCut: 1},
+			InjectStarted: at, ActiveFrom: at, HealStarted: at, Healed: at,
+		}},
+	}
+	h.Expectations.Control, h.Expectations.ProbeRate, h.Expectations.MaxRecovery = false, 0, 0
+	for _, op := range recorded.Operations {
+		if op.Returned > at {
+			op.Returned, op.Outcome, op.NotFound, op.Mismatch, op.Code, op.ID = at, history.Unknown, false, false, 0, ""
+			op.Sent = min(op.Sent, at)
+		}
+		if op.Invoked <= at {
+			h.Operations = append(h.Operations, op)
+		}
+	}
+	h.Observations = slices.DeleteFunc(slices.Clone(recorded.Observations), func(o history.Observation) bool { return o.Ended > at })
+	return h
+}
+
+// read reads the restarted node as soon as it answers. It returns why it does not, or "".
+func (t *CrashTest) read(ctx context.Context) (problem string) {
+	c := t.cycle
+	limited, cancel := c.Settings.ReadyContext(ctx)
+	defer cancel()
+	var readings []history.Observation
+	poll(limited, func(int) bool {
+		readings, problem = c.read(ctx, history.AtFinal, []int{0}), ""
+		for _, o := range readings {
+			problem = cmp.Or(problem, o.Error)
+		}
+		return problem == "" || !c.isRunning(0)
+	})
+	c.history.Observations = append(c.history.Observations, readings...)
+	return problem
+}
+
+// judge ignores findings that lack evidence, because early crash points have no acknowledged write yet.
+func (t *CrashTest) judge(unreadable string) Crash {
+	h := &t.cycle.history
+	_, findings := check.EvaluateWith(t.cycle.Checkers, h)
+	findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool {
+		return !f.Gating || f.Verdict != metrics.Fail && f.Verdict != metrics.Error
+	})
+	if restart := h.Restarts[0]; restart.Ready == history.Never && len(findings) == 0 {
+		unreadable = restart.Error
+	}
+	if unreadable != "" && len(findings) == 0 {
+		findings = []metrics.Finding{{
+			Checker: "crash_recovery", Verdict: metrics.Fail, Gating: true, Reason: "the node cannot be read after its restart: " + unreadable,
+		}}
+	}
+	slices.SortStableFunc(findings, func(a, b metrics.Finding) int { return cmp.Compare(importance(a), importance(b)) })
+	crash := Crash{Verdict: metrics.MergeFindings(findings), Findings: findings}
+	if len(findings) == 0 {
+		crash.Verdict = metrics.Pass
+	}
+	if h.Expectations.Guarantees.Durable {
+		crash.Acknowledged = len(h.MustSurvive())
+	}
+	return crash
+}
+
+// importance puts a failed restart before the exit and the log lines that come with it.
+func importance(f metrics.Finding) int {
+	if f.Checker == "crash_recovery" {
+		return 0
+	}
+	return f.Rank
+}

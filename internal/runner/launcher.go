@@ -1,0 +1,96 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/gcpace"
+	"chaosctl/runner/event"
+)
+
+// Launcher runs a shard and streams its events. It closes the channel once nothing of the shard is
+// left. Closing stop ends the shard in good order. The end of ctx kills it.
+type Launcher interface {
+	Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error)
+}
+
+// ShardProgram is the name of the child process that runs a shard.
+const ShardProgram = "shard"
+
+// ChildLauncher runs shards as child processes.
+type ChildLauncher struct {
+	Executable string
+	Sandboxed  bool              // as in lab.Kind
+	Heal       *child.HealSignal // heals the active faults of all shards; may be nil
+}
+
+// Launch implements Launcher.
+func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
+	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
+	running, err := child.Start(ctx, o, s)
+	if err != nil {
+		return nil, fmt.Errorf("start shard %d: %w", s.Index, err)
+	}
+	events := make(chan event.Event)
+	go func() {
+		defer close(events)
+		if err := running.Events(func(e event.Event) { events <- e }); err != nil {
+			events <- event.Event{Type: event.ShardDied, Time: time.Now(), Shard: s.Index, Error: "the shard died: " + err.Error()}
+		}
+	}()
+	return events, nil
+}
+
+// ServeShards returns the child process that runs a shard. It plans the campaign again, with the same function as its parent.
+func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
+	return child.Task(ShardProgram, func(ctx context.Context, s Shard, parent *child.Parent) (err error) {
+		gcpace.Budget{Bytes: 96 << 20, MaxPercent: 800}.Apply() // collections take processor time from the nodes
+		s.Campaign = s.Campaign.withPaths(s.Paths)
+		s.Campaign.Dir, s.Campaign.Faults = s.Dir, []string{s.Fault}
+		// A shard that a program has built needs no numbers for the whole campaign.
+		s.Campaign.First, s.Campaign.Cycles, s.Campaign.Parallel = max(s.Campaign.First, 1), max(s.Campaign.Cycles, 1), max(s.Campaign.Parallel, 1)
+		if s.plan, err = newPlan(s.Campaign); err != nil {
+			return err
+		}
+		r := s.plan.runner(s.Schedule())
+		r.Lab, err = s.plan.Place.Open(ctx, r.Settings.Nodes)
+		if _, isGone := errors.AsType[*lab.UnavailableError](err); isGone && ctx.Err() == nil { // further shards would fail the same way
+			return parent.Emit(event.Event{Type: event.ShardStopped, Shard: s.Index, StopReason: &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}})
+		} else if err != nil {
+			return err
+		}
+		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(r.Schedule), s.workDir(), s.logDir, &parent.Heal
+		r.Emit = func(e event.Event) {
+			e.Shard, e.Label = s.Index, s.Label
+			_ = parent.Emit(e) // the task returns the error
+		}
+		s.run(ctx, r)
+		return r.Lab.Close()
+	})
+}
+
+func (s Shard) run(ctx context.Context, r *cycle.Runner) {
+	if s.SeedLoss {
+		loss := r.CheckSeededLoss(ctx)
+		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
+		return
+	}
+	r.Continues = s.continues
+	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || s.continues(number-1)); number++ {
+		result := r.Run(ctx, number, s.Campaign.firstAttempt())
+		r.Emit(event.Event{Type: event.CycleFinished, Fault: r.Schedule.Name, Cycle: number, Record: &result.Record, History: result.History})
+		if result.StopReason != nil {
+			r.Emit(event.Event{Type: event.ShardStopped, StopReason: result.StopReason})
+			return
+		}
+	}
+	if ctx.Err() != nil {
+		r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted, Message: context.Cause(ctx).Error()}})
+	}
+}

@@ -1,0 +1,97 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
+)
+
+// CheckSuitable returns an error if the system or the lab lacks a capability that a fault of the schedule needs.
+func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) error {
+	if err := checkAttached(s, service.Name, place); err != nil {
+		return err
+	}
+	for _, f := range s.Faults() {
+		for _, need := range f.Spec.Needs.System {
+			if !slices.Contains(service.Capabilities, need) {
+				return fmt.Errorf("%s does not suit %s: %s", f.Spec.Name, service.Name, need.Lack())
+			}
+		}
+		for _, need := range f.Spec.Needs.Lab {
+			if !slices.Contains(place.Capabilities, need) {
+				return fmt.Errorf("%s does not suit the lab %s: it cannot %s", f.Spec.Name, place.Name, need)
+			}
+		}
+	}
+	return checkOptions(s, service)
+}
+
+// CheckKnownToSuit is CheckSuitable for a schedule that the user has not named. It also refuses one that may not reach the system.
+func CheckKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) error {
+	for _, f := range s.Faults() {
+		for _, need := range f.Spec.Needs.System {
+			if slices.Contains(service.Unconfirmed, need) {
+				return fmt.Errorf("%s may not reach %s, which does not declare the capability %s", f.Spec.Name, service.Name, need)
+			}
+		}
+	}
+	return CheckSuitable(s, service, place)
+}
+
+func checkRoom(place lab.Kind, nodes int) error {
+	if place.CheckNodes == nil || nodes > MaxNodes {
+		return nil
+	}
+	return place.CheckNodes(nodes)
+}
+
+// Supported returns the schedules that the settings, the system, the lab and its host support, and why the others are left out.
+func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.Settings, service system.Kind, place lab.Kind) (supported []string, leftOut error) {
+	var reasons []error
+	for _, text := range texts {
+		s, err := schedule.Parse(r.Faults, text)
+		if err == nil {
+			err = CheckKnownToSuit(s, service, place)
+		}
+		if err == nil {
+			err = s.CheckNodes(settings.With(s.Options).Nodes)
+		}
+		if err == nil {
+			err = checkPromises(s, settings, service)
+		}
+		if err == nil {
+			err = s.CheckQuorum(settings.With(s.Options).Quorum)
+		}
+		if err == nil {
+			err = checkRoom(place, settings.With(s.Options).Nodes)
+		}
+		if workload, exists := r.workload(s.Workload); err == nil && s.Workload != "" && exists {
+			err = CheckWorkload(workload, service, service.Program, nil)
+		}
+		if err == nil {
+			err = s.Preflight(ctx, place.Host)
+		}
+		switch {
+		case err == nil:
+			supported = append(supported, text)
+		case !slices.ContainsFunc(reasons, func(other error) bool { return other.Error() == err.Error() }): // schedules share faults
+			reasons = append(reasons, err)
+		}
+	}
+	return supported, errors.Join(reasons...)
+}
+
+func checkPromises(s schedule.Schedule, settings cycle.Settings, service system.Kind) error {
+	for _, f := range s.Faults() {
+		if isPromised, _ := settings.Guarantees.Has(f.Spec.Needs.Promise); !isPromised && f.Spec.Needs.Promise != "" {
+			return fmt.Errorf("%s tests the guarantee %s, which %s does not give", f.Spec.Name, f.Spec.Needs.Promise, service.Name)
+		}
+	}
+	return nil
+}

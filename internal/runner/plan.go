@@ -1,0 +1,148 @@
+package runner
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics/check"
+)
+
+// Plan is a campaign whose names are resolved and whose settings are checked.
+type Plan struct {
+	Campaign
+	Registry  Registry
+	Schedules []schedule.Schedule // of Campaign.Faults
+	Service   system.Kind         // of Campaign.Selection
+	Place     lab.Kind            // of Campaign.Lab
+
+	systemSettings map[string]string // Campaign.Set with the defaults
+}
+
+// NewPlan returns every error of the campaign, joined: *FieldError values and those of faults. The registry must have the system
+// of the campaign.
+func NewPlan(r Registry, c Campaign) (*Plan, error) {
+	service, serviceErr := r.System(c.System)
+	r.Faults = fault.WithPorts(fault.WithRoles(r.Faults, service.Roles), service.NamedPorts)
+	p := &Plan{Campaign: c, Registry: r}
+	v := validation{}
+	for _, text := range c.Faults {
+		s, err := schedule.Parse(r.Faults, text)
+		if v.errs = append(v.errs, err); err == nil {
+			p.Schedules = append(p.Schedules, s)
+		}
+	}
+	v.settings(p)
+	v.errs = append(v.errs, CheckRoles(service, c.Settings))
+	v.check(serviceErr == nil, "system", "%v", serviceErr)
+	place, placeErr := r.Lab(c.Lab)
+	v.check(placeErr == nil, "lab", "%v", placeErr)
+	p.Service, p.Place = service, place
+	if serviceErr == nil {
+		var err error
+		p.systemSettings, err = SystemSettings(service, c.Set)
+		v.errs = append(v.errs, err)
+	}
+	v.faults(p, serviceErr == nil && placeErr == nil)
+	v.attached(p)
+	v.stopWhen(c)
+	if _, err := c.gates(); err != nil {
+		v.check(false, "gate", "%v", err)
+	}
+	for _, name := range c.Checkers {
+		v.check(slices.Contains(r.checkerNames(), name), "plugins", "the campaign has the checker %q, which this program lacks", name)
+	}
+	if errors.Join(v.errs...) == nil {
+		v.workloads(p)
+	}
+	if err := errors.Join(v.errs...); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// NameCheckers makes the plan's campaign name all checkers of the registry that judge its workloads.
+func (p *Plan) NameCheckers() {
+	p.Checkers = nil
+	for _, s := range p.Schedules {
+		workload, _ := p.Registry.workload(p.With(s.Options).Workload) // NewPlan has found it
+		for _, name := range check.Names(p.Registry.Checkers, workload.Family) {
+			if !slices.Contains(p.Checkers, name) {
+				p.Checkers = append(p.Checkers, name)
+			}
+		}
+	}
+}
+
+// runner returns the runner of a schedule's cycles, without its lab, server and files.
+func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
+	r := &cycle.Runner{
+		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
+		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
+		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, NextProgram: p.NextBinary,
+	}
+	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program
+		r.Program = p.Binary
+	}
+	r.Workload, _ = p.Registry.workload(r.Settings.Workload)
+	for _, c := range p.Registry.Checkers {
+		isListed := func(other check.Checker) bool { return other.Name == c.Name }
+		if slices.Contains(p.Checkers, c.Name) && !slices.ContainsFunc(r.Checkers, isListed) {
+			r.Checkers = append(r.Checkers, c)
+		}
+	}
+	return r
+}
+
+// open returns an adapter for the cycles of a schedule.
+func (p *Plan) open(s schedule.Schedule) cluster.Server {
+	timeout := cmp.Or(p.Service.Defaults.RequestTimeout, cycle.WriteTimeout(p.With(s.Options), s))
+	return p.Service.Open(system.Options{Program: p.Binary, Timeout: timeout, Settings: p.systemSettings})
+}
+
+// FirstRunner returns the runner of the first schedule with an adapter, but without a lab and files.
+func (p *Plan) FirstRunner() *cycle.Runner {
+	r := p.runner(p.Schedules[0])
+	r.Server = p.open(r.Schedule)
+	return r
+}
+
+// faultNames returns the names of the faults, as the user wrote them.
+func (p *Plan) faultNames() []string {
+	names := make([]string, len(p.Schedules))
+	for i, f := range p.Schedules {
+		names[i] = f.Name
+	}
+	return names
+}
+
+// faultSpecs returns the faults with all parameters.
+func (p *Plan) faultSpecs() []string {
+	specs := make([]string, len(p.Schedules))
+	for i, f := range p.Schedules {
+		specs[i] = f.String()
+	}
+	return specs
+}
+
+// label names a fault in file names. Variants of one fault get different labels.
+func (p *Plan) label(index int) string {
+	name, variant := p.Schedules[index].Name, 1
+	for _, f := range p.Schedules[:index] {
+		if f.Name == name {
+			variant++
+		}
+	}
+	if variant == 1 {
+		return name
+	}
+	return fmt.Sprintf("%s-%d", name, variant)
+}

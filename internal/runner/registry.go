@@ -1,0 +1,142 @@
+package runner
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/xrash/smetrics"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/metrics/check"
+	"chaosctl/runner/load"
+)
+
+// Registry is chaos.Registry.
+type Registry struct {
+	Faults    []fault.Kind
+	Systems   []system.Kind
+	Workloads []load.Kind
+	Checkers  []check.Checker
+	Labs      []lab.Kind
+	Mix       []string
+	Programs  []cluster.Program
+}
+
+// FaultNames returns the names and aliases of the faults, sorted.
+func (r Registry) FaultNames() []string {
+	var names []string
+	for _, k := range r.Faults {
+		names = append(append(names, k.Spec.Name), k.Spec.Aliases...)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// SystemNames returns the names of the systems.
+func (r Registry) SystemNames() []string {
+	return namesOf(r.Systems, func(k system.Kind) string { return k.Name })
+}
+
+// WorkloadNames returns the names of the workloads.
+func (r Registry) WorkloadNames() []string {
+	return namesOf(r.Workloads, func(k load.Kind) string { return k.Name })
+}
+
+func (r Registry) labNames() []string {
+	return namesOf(r.Labs, func(k lab.Kind) string { return k.Name })
+}
+
+func (r Registry) checkerNames() []string {
+	return namesOf(r.Checkers, func(c check.Checker) string { return c.Name })
+}
+
+func namesOf[T any](all []T, name func(T) string) []string {
+	names := make([]string, len(all))
+	for i, one := range all {
+		names[i] = name(one)
+	}
+	return names
+}
+
+// find returns the entry with a name, or the first one for an empty name.
+func find[T any](all []T, names []string, name string) (found T, ok bool) {
+	i := slices.IndexFunc(names, func(other string) bool { return name == "" || other == name })
+	if i < 0 {
+		return found, false
+	}
+	return all[i], true
+}
+
+// System returns the system with a name, or the first one for an empty name.
+func (r Registry) System(name string) (system.Kind, error) {
+	names := r.SystemNames()
+	if k, ok := find(r.Systems, names, name); ok {
+		return k, nil
+	}
+	for distance := range 3 {
+		isNear := func(other string) bool { return smetrics.WagnerFischer(name, other, 1, 1, 1) == distance }
+		if i := slices.IndexFunc(names, isNear); i >= 0 {
+			return system.Kind{}, fmt.Errorf("unknown system %q: did you mean %s?", name, names[i])
+		}
+	}
+	return system.Kind{}, fmt.Errorf("unknown system %q: use %s, or the path of a .yaml file that describes one", name, strings.Join(names, ", "))
+}
+
+// Lab returns the lab with a name, or the first one for an empty name.
+func (r Registry) Lab(name string) (lab.Kind, error) {
+	k, ok := find(r.Labs, r.labNames(), name)
+	if !ok {
+		return k, fmt.Errorf("%q must be one of %s", name, strings.Join(r.labNames(), ", "))
+	}
+	return k, nil
+}
+
+func (r Registry) workload(name string) (load.Kind, bool) {
+	return find(r.Workloads, r.WorkloadNames(), name)
+}
+
+// Validate returns an error for each entry that is incomplete or has the name of another one.
+func (r Registry) Validate() error {
+	var errs []error
+	require := func(ok bool, format string, args ...any) {
+		if !ok {
+			errs = append(errs, fmt.Errorf(format, args...))
+		}
+	}
+	for _, k := range r.Faults {
+		errs = append(errs, k.Validate())
+	}
+	for _, c := range r.Checkers {
+		errs = append(errs, c.Validate())
+	}
+	for _, k := range r.Systems {
+		require(k.Name != "" && !strings.ContainsAny(k.Name, "./"), "system %q: its name must not be empty or look like a path", k.Name)
+		require(k.Open != nil, "system %q: Open is missing", k.Name)
+		errs = append(errs, validateRoles(k))
+	}
+	for _, k := range r.Workloads {
+		isJudged := slices.ContainsFunc(r.Checkers, func(c check.Checker) bool { return c.Family == k.Family })
+		require(k.Name != "" && k.New != nil && k.Family != "", "workload %q: it needs Name, Family and New", k.Name)
+		require(isJudged, "workload %q: no checker judges its family %q", k.Name, k.Family)
+	}
+	for _, k := range r.Labs {
+		require(k.Name != "" && k.Open != nil && k.Host != nil, "lab %q: it needs Name, Host and Open", k.Name)
+	}
+	for _, list := range []struct {
+		kind  string
+		names []string
+	}{
+		{"fault", r.FaultNames()}, {"system", r.SystemNames()}, {"workload", r.WorkloadNames()}, {"checker", r.checkerNames()}, {"lab", r.labNames()},
+	} {
+		require(len(list.names) > 0, "the registry has no %s: start with chaos.Builtin()", list.kind)
+		for i, name := range list.names {
+			require(!slices.Contains(list.names[:i], name), "two %ss have the name %q: rename yours", list.kind, name)
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,124 @@
+package runner
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// Shard is a range of cycles of one fault that run one after the other in one sandbox.
+type Shard struct {
+	Campaign Campaign `json:"campaign"`
+	Dir      string   `json:"dir"` // the campaign's own folder, an absolute path
+	Index    int      `json:"index"`
+	Fault    string   `json:"fault"` // one of Campaign.Faults
+	Label    string   `json:"label"` // unique name of the fault in file names
+	First    int      `json:"first"` // cycle numbers, from 1
+	Last     int      `json:"last"`
+	SeedLoss bool     `json:"seed_loss,omitempty"` // run no cycle; only check that a seeded loss is found
+	// Until is the time after which no cycle but the first begins; zero for no limit.
+	Until time.Time `json:"until,omitzero"`
+	// Paths replaces the paths of the campaign by those of a worker's copies.
+	Paths    map[string]string `json:"paths,omitempty"`
+	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
+
+	plan *Plan
+}
+
+// shard returns a shard with one cycle of a schedule.
+func (p *Plan) shard(index, scheduleIndex, number int) Shard {
+	campaign := p.Campaign
+	if campaign.Isolation != "" && p.runner(p.Schedules[scheduleIndex]).Workload.Family != history.Transactions {
+		campaign.Isolation = "" // it is meant for another schedule
+	}
+	return Shard{
+		Campaign: campaign, Dir: p.Dir, Index: index, Fault: p.Faults[scheduleIndex], Label: p.label(scheduleIndex),
+		First: number, Last: number, Janitors: p.Schedules[scheduleIndex].Janitors(), plan: p,
+	}
+}
+
+// continues reports whether another cycle follows the given one.
+func (s Shard) continues(number int) bool {
+	return number < s.Last && (s.Until.IsZero() || time.Now().Before(s.Until))
+}
+
+// Schedule returns the parsed Fault.
+func (s Shard) Schedule() schedule.Schedule {
+	return s.plan.Schedules[slices.Index(s.plan.Faults, s.Fault)]
+}
+
+// maxShardCycles bounds the cycles per sandbox. Rules of healed partitions stay in a sandbox until
+// it ends, and each slows down the next a little.
+const maxShardCycles = 50
+
+// shards splits the unfinished cycles into shards, so that Parallel of them can run at a time.
+func (p *Plan) shards(finished map[cycleID]bool) []Shard {
+	reuse := max(p.Reuse, 1) // a cluster ends with its shard
+	size := min((p.Cycles+p.Parallel-1)/p.Parallel, max(maxShardCycles/reuse, 1)*reuse)
+	var shards []Shard
+	for i, fault := range p.Schedules {
+		last := -1 // index of the shard that the next cycle can extend
+		for number := p.First; number < p.First+p.Cycles; number++ {
+			switch {
+			case finished[cycleID{fault.String(), number}]:
+				last = -1
+			case last >= 0 && number-shards[last].First < size:
+				shards[last].Last = number
+			default:
+				last = len(shards)
+				shards = append(shards, p.shard(last, i, number))
+			}
+		}
+	}
+	return shards
+}
+
+// cycleID identifies a cycle within its campaign.
+type cycleID struct {
+	fault string // with all parameters
+	cycle int
+}
+
+func idOf(r metrics.Record) cycleID { return cycleID{r.FaultSpec, r.Cycle} }
+
+func (s Shard) workDir() string {
+	return filepath.Join(workRoot(s.Dir), fmt.Sprintf("shard-%d", s.Index))
+}
+
+// logDir keeps the nodes' logs of a cycle that did not pass.
+func (s Shard) logDir(cycle int) string { return logDir(s.Dir, s.Label, cycle) }
+
+func logDir(campaignDir, label string, cycle int) string {
+	return filepath.Join(campaignDir, "logs", fmt.Sprintf("%s-c%d", label, cycle))
+}
+
+// removeWork removes the files of an ended shard.
+func (s Shard) removeWork() error {
+	if err := os.RemoveAll(s.workDir()); err != nil {
+		return fmt.Errorf("remove the nodes' data: %w", err)
+	}
+	return nil
+}
+
+// crashRecord returns the record of a cycle whose shard died.
+func (s Shard) crashRecord(number int, started time.Time, interrupted bool, reason string) metrics.Record {
+	r := s.plan.runner(s.Schedule())
+	info := cycle.NewInfo(r.Settings, r.Campaign, r.Schedule, number, s.Campaign.firstAttempt(), started)
+	info.Duration = time.Since(started)
+	return r.CrashRecord(info, interrupted, reason)
+}
+
+// keepLogs keeps the node logs of a cycle whose shard died.
+func (s Shard) keepLogs(number int) error {
+	return cycle.KeepLogs(cycle.WorkDir(s.workDir(), number, s.Campaign.Reuse), s.logDir(number))
+}
+
+// RemoveWork removes the data that the nodes of a killed campaign left in its folder.
+func RemoveWork(campaignDir string) error { return os.RemoveAll(workRoot(campaignDir)) }

@@ -1,0 +1,52 @@
+package runner
+
+import (
+	"time"
+
+	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/metrics"
+	"chaosctl/runner/event"
+)
+
+func (r *run) summary() metrics.Summary {
+	facts := metrics.CampaignInfo{
+		ID:         r.plan.ID,
+		Service:    metrics.Service{Name: r.plan.Service.Name, Version: r.plan.Version},
+		StartedAt:  r.started,
+		EndedAt:    time.Now(),
+		Planned:    r.plan.planned(),
+		Faults:     r.plan.faultNames(),
+		FaultSpecs: r.plan.faultSpecs(),
+		Config:     r.plan.Campaign,
+		Weakness:   r.plan.Service.Weakness,
+		SeededLoss: r.seededLoss,
+	}
+	facts.Gates, _ = r.plan.gates() // NewPlan accepted them
+	switch {
+	case r.endedBy(event.EnoughEvidence):
+		facts.Planned = r.finished
+	case r.stopReason != nil:
+		facts.Stopped = r.stopReason.Message
+	default:
+		facts.Stopped = r.source.incompleteness()
+	}
+	if r.test != nil {
+		facts.Decision = r.test.Result().Summary
+	}
+	if r.plan.For > 0 { // no number of cycles was planned
+		facts.Planned, facts.Faults, facts.FaultSpecs = r.finished, nil, nil
+	}
+	summary := r.records.Summary(facts)
+	summary.WrittenBy = buildinfo.Writer()
+	return summary
+}
+
+// sequentialTest returns the test that can end the campaign early, or nil.
+func (c Campaign) sequentialTest() *metrics.SequentialTestRun {
+	test, err := metrics.ParseSequentialTest(c.StopWhen)
+	if err != nil {
+		return nil // there is none, since NewPlan accepted the campaign
+	}
+	test.First = c.First
+	return test.Start()
+}

@@ -1,0 +1,160 @@
+package runner
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// Limits of a campaign, which catch typing errors.
+const (
+	MaxCycles      = 1_000_000
+	MaxFor         = 7 * 24 * time.Hour
+	MaxNodes       = 9
+	MaxReuse       = 1_000
+	maxWrites      = 100_000
+	MaxConcurrency = 1_000
+	maxParallel    = 256
+	maxProbeRate   = 1_000
+	maxRate        = 100_000
+)
+
+// FieldError reports one invalid field of a campaign.
+type FieldError struct {
+	Field   string // the name of its flag
+	Problem string
+}
+
+func (e *FieldError) Error() string { return "--" + e.Field + ": " + e.Problem }
+
+func (v *validation) settings(p *Plan) {
+	c, workloads := p.Campaign, p.Registry.WorkloadNames()
+	v.inRange("first", c.First, MaxCycles)
+	v.inRange("cycles", c.Cycles, MaxCycles)
+	v.check(c.For == 0 || c.For >= time.Second && c.For <= MaxFor, "for", "%v must be from 1s to %v", c.For, MaxFor)
+	v.inRange("writes", c.Writes, maxWrites)
+	v.inRange("concurrency", c.Concurrency, MaxConcurrency)
+	v.inRange("parallel", c.Parallel, maxParallel)
+	v.check(c.Parallel <= 1 || len(c.Hosts) == 0, "parallel", "hosts run one cluster at a time, because its nodes use their ports")
+	v.inRange("reuse", cmp.Or(c.Reuse, 1), MaxReuse)
+	v.inRange("nodes", c.Nodes, MaxNodes)
+	v.inRange("quorum", c.Quorum, max(c.Nodes, 1))
+	v.durationInRange("quorum-timeout", c.QuorumTimeout, time.Millisecond, time.Minute)
+	v.durationInRange("settle-timeout", c.SettleTimeout, 10*time.Millisecond, time.Hour)
+	v.check(c.Workload == "" || slices.Contains(workloads, c.Workload),
+		"workload", "%q must be one of %s", c.Workload, strings.Join(workloads, ", "))
+	v.check(c.Rate >= 0 && c.Rate <= maxRate, "rate", "%v must be from 0 to %d", c.Rate, maxRate)
+	v.check(c.ProbeRate == 0 || c.ProbeRate >= 1 && c.ProbeRate <= maxProbeRate, "probe-rate", "%v must be from 1 to %d", c.ProbeRate, maxProbeRate)
+	v.check(c.Threshold > 0 && c.Threshold <= 1, "threshold", "%v must be above 0 and at most 1", c.Threshold)
+	v.check(regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`).MatchString(c.ID),
+		"id", "%q must be a file name of up to 128 letters, digits, dots, dashes and underscores", c.ID)
+	v.check(filepath.IsAbs(c.Dir), "out", "%q must be an absolute path", c.Dir)
+}
+
+// gates parses the gates. It returns the first error.
+func (c Campaign) gates() ([]metrics.Gate, error) {
+	var gates []metrics.Gate
+	for _, text := range c.Gates {
+		gate, err := metrics.ParseGate(text)
+		if err != nil {
+			return nil, err
+		}
+		gates = append(gates, gate)
+	}
+	return gates, nil
+}
+
+type validation struct{ errs []error }
+
+func (v *validation) check(ok bool, field, problem string, args ...any) {
+	if !ok {
+		v.errs = append(v.errs, &FieldError{Field: field, Problem: fmt.Sprintf(problem, args...)})
+	}
+}
+
+func (v *validation) inRange(field string, n, high int) {
+	v.check(n >= 1 && n <= high, field, "%d must be from 1 to %d", n, high)
+}
+
+func (v *validation) durationInRange(field string, d, low, high time.Duration) {
+	v.check(d >= low && d <= high, field, "%v must be from %v to %v", d, low, high)
+}
+
+func (v *validation) faults(p *Plan, isResolved bool) {
+	v.check(len(p.Faults) > 0, "fault", "give at least one fault: %s", strings.Join(p.Registry.FaultNames(), ", "))
+	for i, s := range p.Schedules {
+		settings := p.With(s.Options)
+		if err := CheckSuitable(s, p.Service, p.Place); err != nil && isResolved {
+			v.check(false, "fault", "%v", err)
+		}
+		if err := checkRoom(p.Place, settings.Nodes); err != nil && (i == 0 || s.Nodes > 0) {
+			v.check(false, "hosts", "%v", err)
+		}
+		v.errs = append(v.errs, s.CheckNodes(settings.Nodes), s.CheckQuorum(settings.Quorum))
+		if s.Options != (schedule.Options{}) {
+			_, exists := p.Registry.workload(s.Workload)
+			v.check(settings.Quorum <= settings.Nodes, "fault", "%v needs %d copies in a cluster of %d", s, settings.Quorum, settings.Nodes)
+			v.check(exists, "fault", "%v: the workload must be one of %s", s, strings.Join(p.Registry.WorkloadNames(), ", "))
+		}
+		duplicate := slices.ContainsFunc(p.Schedules[:i], func(other schedule.Schedule) bool { return other.String() == s.String() })
+		v.check(!duplicate, "fault", "%v is given twice: use --cycles to run it more often", s)
+	}
+}
+
+// workloads checks that the system suits each workload of a plan that is valid otherwise.
+func (v *validation) workloads(p *Plan) {
+	checked := map[string]bool{}
+	for _, s := range p.Schedules {
+		if name := p.With(s.Options).Workload; !checked[name] {
+			checked[name] = true
+			err := CheckWorkload(p.runner(s).Workload, p.Service, p.Binary, p.Set)
+			v.check(err == nil, "workload", "%v", err)
+			isRows := p.runner(s).Workload.Family == history.Rows
+			v.check(isRows || p.StopWhen == "", "stop-when", "it counts lost rows, which the workload %s does not have", name)
+			v.check(isRows || !p.SeedLoss, "seed-loss", "it removes a row, which the workload %s does not have", name)
+		}
+	}
+	hasTransactions := slices.ContainsFunc(p.Schedules, func(s schedule.Schedule) bool { return p.runner(s).Workload.Family == history.Transactions })
+	v.check(hasTransactions || p.Isolation == "", "isolation", "the workload has no transactions: add --workload append")
+}
+
+// CheckWorkload returns an error if a workload cannot run on a system.
+func CheckWorkload(k load.Kind, service system.Kind, program string, set map[string]string) error {
+	values, _ := SystemSettings(service, set) // NewPlan reports mistakes
+	settings := cycle.Settings{Nodes: 1, Writes: 1, Concurrency: 1}
+	server := service.Open(system.Options{Program: program, Timeout: time.Second, Settings: values})
+	env := cycle.Env(settings, server, []cluster.NodeConfig{{Addresses: []string{"127.0.0.1"}}}, 1)
+	env.Rand = rand.New(rand.NewPCG(0, 0))
+	w, err := k.New(env)
+	if err == nil && w.Begin == nil {
+		err = errors.New("it has no function Begin")
+	}
+	if err != nil {
+		return fmt.Errorf("%s does not suit %s: %w", k.Name, service.Name, err)
+	}
+	return nil
+}
+
+func (v *validation) stopWhen(c Campaign) {
+	if c.StopWhen == "" {
+		return
+	}
+	if _, err := metrics.ParseSequentialTest(c.StopWhen); err != nil {
+		v.check(false, "stop-when", "%v", err)
+	}
+	v.check(len(c.Faults) <= 1, "stop-when", "a test covers one fault: run a campaign for each")
+}

@@ -1,0 +1,71 @@
+package runner
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"io"
+	"os/exec"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/sys/child"
+	"chaosctl/runner/event"
+)
+
+const (
+	versionProgram = "version-of"
+	versionTimeout = 10 * time.Second
+	maxVersion     = 100 // bytes
+)
+
+// AskVersion sets the version of the system, if its program prints one. The program runs in a sandbox, because it may be a script
+// that ignores its arguments and starts a server.
+func (p *Plan) AskVersion(ctx context.Context, executable string) {
+	command := p.Service.VersionCommand
+	if len(command) == 0 && p.Service.Program != "" {
+		command = []string{p.Binary, "--version"}
+	}
+	if p.Version = ""; len(command) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
+	defer cancel()
+	running, err := child.Start(ctx, child.Options{Executable: executable, Program: versionProgram, Sandboxed: true}, command)
+	if err != nil {
+		return
+	}
+	_ = running.Events(func(e event.Event) { _ = json.Unmarshal(e.Step, &p.Version) }) // a campaign needs no version
+}
+
+// ServeVersion returns the child process of AskVersion.
+func ServeVersion() cluster.Program {
+	return child.Task(versionProgram, func(ctx context.Context, command []string, parent *child.Parent) error {
+		if err := sandbox.Enter(); err != nil {
+			return err
+		}
+		cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+		cmd.Dir = "/run" // it ends with the sandbox
+		output, err := cmd.StdoutPipe()
+		if err != nil {
+			return err
+		}
+		cmd.Stderr = cmd.Stdout
+		if err := cmd.Start(); err != nil {
+			return err
+		}
+		line, _ := bufio.NewReader(io.LimitReader(output, maxVersion)).ReadString('\n')
+		go io.Copy(io.Discard, output) //nolint:errcheck // it only lets the program end
+		defer time.AfterFunc(time.Second, func() { _ = cmd.Process.Kill() }).Stop()
+		if err := cmd.Wait(); err != nil || !strings.ContainsAny(line, "0123456789") { // a usage error, or the log of a server
+			return err
+		}
+		text, err := json.Marshal(strings.Join(strings.Fields(strings.ToValidUTF8(line, "")), " "))
+		if err != nil {
+			return err
+		}
+		return parent.Emit(event.Event{Type: event.StepFinished, Step: text})
+	})
+}

@@ -1,0 +1,141 @@
+// Package queue is the workload queue: clients enqueue unique messages, and dequeue and acknowledge them.
+package queue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// The shares of planned operations. There are more enqueues than dequeues, so that faults meet a backlog.
+const (
+	dequeueShare = 0.4
+	abandonShare = 0.05 // dequeues without an acknowledgement, which test redelivery
+)
+
+// maxMessage bounds what the history keeps of a message that no client sent.
+const maxMessage = 200
+
+// Kind returns the workload for a registry.
+func Kind() load.Kind {
+	return load.Kind{
+		Name: "queue", Summary: "producers and consumers of a queue, to check delivery and order", Family: history.Queues, New: newWorkload,
+	}
+}
+
+type workload struct {
+	load.Env
+	queue cluster.Queue
+	seed  uint64
+
+	mu       sync.Mutex      // guards the fields below
+	enqueued map[string]bool // the messages that may be in the queue; true if the system acknowledged them
+	consumed map[string]bool // or perhaps consumed
+}
+
+func newWorkload(env load.Env) (load.Workload, error) {
+	queue, ok := env.Server.(cluster.Queue)
+	if !ok {
+		return load.Workload{}, errors.New("it has no queues; a description needs a client and guarantees.delivery")
+	}
+	w := &workload{Env: env, queue: queue, seed: env.Rand.Uint64(), enqueued: map[string]bool{}, consumed: map[string]bool{}}
+	return load.Workload{
+		Begin: w.begin, Probe: w.enqueue, IsRead: func(index int) bool { return w.draw(index) < dequeueShare },
+		WarmUp: w.warmUp, Finish: w.drain, Digest: fmt.Sprintf("%016x", w.seed),
+	}, nil
+}
+
+// draw returns the number from 0 to 1 that decides what an operation does. The first one always enqueues.
+func (w *workload) draw(index int) float64 {
+	if index == 0 {
+		return 1
+	}
+	return rand.New(rand.NewPCG(w.seed, uint64(index))).Float64()
+}
+
+func (w *workload) begin(call load.Call) load.Request {
+	if drawn := w.draw(call.Index); drawn < dequeueShare {
+		return w.dequeue(drawn < abandonShare)
+	}
+	return w.enqueue(call)
+}
+
+// enqueue names the queue in the message, so that a message of another queue is unexpected.
+func (w *workload) enqueue(call load.Call) load.Request {
+	message := fmt.Sprintf("%s/%d", w.Namespace, call.Index)
+	return load.Request{
+		Kind: history.Write, Data: history.QueueEvent{Type: history.Enqueue, Message: message}.String(),
+		Send: func(ctx context.Context, n cluster.NodeConfig, sent func()) load.Result {
+			return load.Result{WriteResult: w.queue.Enqueue(ctx, n, w.Namespace, message, sent)}
+		},
+		Done: func(op history.Operation) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.enqueued[message] = op.Outcome == history.OK
+		},
+	}
+}
+
+// dequeue is a read for the harness, because an answer to it does not show that the cluster accepts changes.
+func (w *workload) dequeue(abandons bool) load.Request {
+	return load.Request{
+		Kind: history.Read, Data: history.QueueEvent{Type: history.DequeueUnknown}.String(),
+		Send: func(ctx context.Context, n cluster.NodeConfig, _ func()) load.Result {
+			event, result := w.consume(ctx, n, abandons)
+			return load.Result{WriteResult: result, Data: event.String()}
+		},
+	}
+}
+
+// consume dequeues one message and acknowledges it. The result is that of the dequeue.
+func (w *workload) consume(ctx context.Context, n cluster.NodeConfig, abandons bool) (history.QueueEvent, cluster.WriteResult) {
+	d := w.queue.Dequeue(ctx, n, w.Namespace)
+	switch {
+	case d.Outcome == cluster.Refused:
+		return history.QueueEvent{Type: history.DequeueRefused}, d.WriteResult
+	case d.Outcome != cluster.Acknowledged:
+		return history.QueueEvent{Type: history.DequeueUnknown}, d.WriteResult
+	case !d.Found:
+		return history.QueueEvent{Type: history.DequeueEmpty}, d.WriteResult
+	}
+	event := history.QueueEvent{Type: history.Abandoned, Message: d.Message[:min(len(d.Message), maxMessage)]}
+	if abandons {
+		d.Abandon()
+		return event, d.WriteResult
+	}
+	switch d.Ack(ctx).Outcome {
+	case cluster.Refused:
+		return event, d.WriteResult
+	case cluster.Acknowledged:
+		event.Type = history.Consumed
+	default:
+		event.Type = history.MaybeConsumed
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.consumed[event.Message] = true
+	return event, d.WriteResult
+}
+
+// warmUp creates the queue of the cycle before any fault. It tries a consumer too, so that a broken one is not blamed on a fault.
+func (w *workload) warmUp(ctx context.Context, n cluster.NodeConfig, namespace string, try int) cluster.WriteResult {
+	for _, queue := range []string{w.Namespace, namespace} {
+		if r := w.queue.Declare(ctx, n, queue); r.Outcome != cluster.Acknowledged {
+			return r
+		}
+	}
+	if r := w.queue.Enqueue(ctx, n, namespace, fmt.Sprintf("%s/%d", namespace, try), nil); r.Outcome != cluster.Acknowledged {
+		return r
+	}
+	d := w.queue.Dequeue(ctx, n, namespace)
+	if d.Outcome == cluster.Acknowledged && d.Found {
+		return d.Ack(ctx)
+	}
+	return d.WriteResult
+}

@@ -1,0 +1,51 @@
+package child
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/programs"
+)
+
+// Exit statuses of a child.
+const (
+	statusDone   = 0
+	statusFailed = 3
+)
+
+// statusError is the result of a program that chooses its exit status, and has printed what it has to say.
+type statusError interface {
+	error
+	ChildStatus() int
+}
+
+// Dispatch runs the program that the first argument after the executable names, and returns its exit status. It returns false if
+// the arguments name none.
+func Dispatch(all []cluster.Program, args []string, stdin io.Reader, stdout, stderr io.Writer) (status int, isChild bool) {
+	i := slices.IndexFunc(all, func(p cluster.Program) bool { return len(args) > 1 && p.Name == args[1] })
+	if i < 0 {
+		return 0, false
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	names := make([]string, len(all))
+	for k, p := range all {
+		names[k] = p.Name
+	}
+	ctx = programs.With(ctx, names...)
+	if err := all[i].Main(ctx, args[2:], stdin, stdout); err != nil {
+		if own, ok := errors.AsType[statusError](err); ok {
+			return own.ChildStatus(), true
+		}
+		fmt.Fprintln(stderr, "error:", err)
+		return statusFailed, true
+	}
+	return statusDone, true
+}

@@ -1,0 +1,190 @@
+package simdisk
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/simdisk/drive"
+)
+
+// mountOptions keep the kernel from writing data before the node syncs it: ext4 would commit every 5 s, and write
+// a file that replaces another one. The journal keeps the order of data and metadata, as on every ext4.
+const (
+	commitInterval = "commit=3600"
+	mountOptions   = commitInterval + ",noauto_da_alloc,noinit_itable,data=ordered,errors=remount-ro"
+)
+
+// ErrPlain reports that a disk has no simulated drive.
+var ErrPlain = errors.New("it needs a simulated disk, and so root and " + FUSEDevice)
+
+// Disk is mounted on a directory until Close. It is safe for concurrent use.
+type Disk struct {
+	dir    string
+	pool   *Pool
+	memory *os.File      // of a plain disk
+	drive  atomic.Uint64 // of a simulated one; each mount has a new drive
+
+	mu      sync.Mutex // held while the mount changes
+	mounted bool
+}
+
+// IsSimulated reports whether the disk has a simulated drive.
+func (d *Disk) IsSimulated() bool { return d.pool.server != nil }
+
+func (d *Disk) call(request drive.Request) (drive.Response, error) {
+	if !d.IsSimulated() {
+		return drive.Response{}, ErrPlain
+	}
+	request.Drive = d.drive.Load()
+	return d.pool.server.call(request)
+}
+
+// mount attaches a file to a new loop device, of which the kernel has cached nothing, and mounts it.
+func (d *Disk) mount(file int) error {
+	device, err := attach(file, "/dev")
+	if err != nil {
+		return err
+	}
+	defer device.Close()
+	if err := unix.Mount(device.Name(), d.dir, "ext4", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOATIME, mountOptions); err != nil {
+		return fmt.Errorf("mount %s: %w", device.Name(), err)
+	}
+	d.mounted = true
+	return nil
+}
+
+// ext4 accepts the request of XFS (fs/ext4/ext4.h: EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH).
+const (
+	shutdownRequest         = 0x8004587d
+	shutdownWithoutLogFlush = 2
+)
+
+// unmount first stops the file system. So it writes nothing more, even if a dying process still has a file open.
+func (d *Disk) unmount() error {
+	if !d.mounted {
+		return nil
+	}
+	err := d.onRoot(func(fd int) error { return unix.IoctlSetPointerInt(fd, shutdownRequest, shutdownWithoutLogFlush) })
+	if err != nil && !d.IsSimulated() { // the next mount of a simulated disk has another drive
+		return fmt.Errorf("shut down the file system of %s: %w", d.dir, err)
+	}
+	if err := unix.Unmount(d.dir, unix.MNT_DETACH); err != nil {
+		return fmt.Errorf("unmount %s: %w", d.dir, err)
+	}
+	d.mounted = false
+	return nil
+}
+
+func (d *Disk) onRoot(do func(fd int) error) error {
+	fd, err := unix.Open(d.dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd) //nolint:errcheck // nothing was written
+	return do(fd)
+}
+
+// Sync makes everything durable that was written.
+func (d *Disk) Sync() error { return d.onRoot(unix.Syncfs) }
+
+// Arm lets Freeze wait for the next flush.
+func (d *Disk) Arm() error {
+	_, err := d.call(drive.Request{Verb: drive.Arm})
+	return err
+}
+
+// Freeze is the moment of a power cut: it decides what Restore will find. Requests wait until Thaw, so that the node can be killed
+// before it learns anything more.
+func (d *Disk) Freeze(wait time.Duration, tear drive.Tear) (drive.Loss, error) {
+	if !d.IsSimulated() {
+		return drive.Loss{}, nil
+	}
+	response, err := d.call(drive.Request{Verb: drive.Freeze, Wait: wait, Tear: tear})
+	return response.Loss, err
+}
+
+// Thaw answers the requests that wait, also because of a rule, so that a killed process can end.
+func (d *Disk) Thaw() error {
+	if !d.IsSimulated() {
+		return nil
+	}
+	_, err := d.call(drive.Request{Verb: drive.Thaw})
+	return err
+}
+
+// Restore mounts the disk again, as the last Freeze has left it. The node must have ended.
+func (d *Disk) Restore() error {
+	if d.IsSimulated() {
+		return d.replaceDrive(drive.Request{Verb: drive.Restore})
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.unmount(); err != nil {
+		return err
+	}
+	return d.mount(int(d.memory.Fd()))
+}
+
+// Load mounts the disk again, with other contents.
+func (d *Disk) Load(contents drive.Blocks) error {
+	return d.replaceDrive(drive.Request{Verb: drive.Create, Layout: d.pool.layout, Blocks: contents})
+}
+
+func (d *Disk) replaceDrive(request drive.Request) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	created, err := d.call(request)
+	if err != nil {
+		return err
+	}
+	file, err := d.pool.server.open(created.ID)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(file) //nolint:errcheck // the loop device keeps it open
+	if err := d.unmount(); err != nil {
+		return err
+	}
+	d.drive.Store(created.ID)
+	return d.mount(file)
+}
+
+// Apply replaces the rule of the drive, until remove or a power cut ends it.
+func (d *Disk) Apply(r drive.Rule) (remove func() (drive.Hits, error), err error) {
+	applied, err := d.call(drive.Request{Verb: drive.Apply, Rule: r})
+	return func() (drive.Hits, error) {
+		removed, err := d.call(drive.Request{Verb: drive.Remove, RuleID: applied.ID})
+		return removed.Hits, err
+	}, err
+}
+
+// Record records all that the drive stores until end is called.
+func (d *Disk) Record() (end func() (drive.Recording, error), err error) {
+	_, err = d.call(drive.Request{Verb: drive.Record})
+	return func() (drive.Recording, error) {
+		response, err := d.call(drive.Request{Verb: drive.EndRecording})
+		return response.Recording, err
+	}, err
+}
+
+// Close removes the disk and its contents. It can be called again.
+func (d *Disk) Close() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.mounted {
+		_ = d.Thaw() // if the server has ended, no request waits
+	}
+	if err := d.unmount(); err != nil {
+		return err
+	}
+	if d.memory != nil {
+		_ = d.memory.Close()
+	}
+	return nil
+}

@@ -1,0 +1,270 @@
+package checksystem
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/metrics/history"
+)
+
+// Step is the result of one step of a check.
+type Step struct {
+	Name    string `json:"name"`
+	OK      bool   `json:"ok"`
+	Details string `json:"details"`
+}
+
+const (
+	checkedRows  = 3
+	checkedSpace = "chaos-check"
+	readInterval = 20 * time.Millisecond
+	readTimeout  = 10 * time.Second // for all keys of one node, as in a campaign
+)
+
+// hardToEncode is a part of the first values.
+const hardToEncode = `"quoted" \ <b>&amp;</b> 100 % äöü 漢字`
+
+// step is a part of a check. It returns what it has seen. Without that, only its failure is reported.
+type step struct {
+	name string
+	run  func(context.Context) (string, error)
+}
+
+// check starts the cluster once and tries everything that a campaign needs. After an error, it skips the steps that would fail for the
+// same reason.
+func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
+	values := valuesOf("value " + hardToEncode) // that the nodes must show
+	var id string                               // of the first key
+	var emptyErr error                          // from reading nodes without keys
+	steps := []step{
+		{"start", func(ctx context.Context) (string, error) {
+			began := time.Now()
+			err := c.start(ctx)
+			return fmt.Sprintf("%d nodes were ready after %v", c.Nodes, time.Since(began).Round(time.Millisecond)), err
+		}},
+		{"leader", c.checkLeader},
+		{"write", func(ctx context.Context) (details string, err error) {
+			emptyErr = c.checkEmpty(ctx)
+			id, err = c.write(ctx, values)
+			return fmt.Sprintf("%d writes were acknowledged", checkedRows), err
+		}},
+		{"read", func(ctx context.Context) (string, error) { return c.checkRead(ctx, id, values[checkedKey(0)]) }},
+		{"read_all", func(ctx context.Context) (string, error) {
+			if bounded.Exceeded(emptyErr) {
+				return "", emptyErr
+			}
+			details, err := c.checkList(ctx, values)
+			return details, cmp.Or(err, emptyErr)
+		}},
+		{"overwrite", func(ctx context.Context) (string, error) {
+			maps.Copy(values, valuesOf("another value"))
+			if _, err := c.write(ctx, values); err != nil {
+				return "", err
+			}
+			hasSwap, err := c.checkSwap(ctx, id, values)
+			if err != nil {
+				return "", err
+			}
+			details, err := c.awaitRows(ctx, values)
+			if hasSwap {
+				details += "; swap changed only the expected value"
+			}
+			return details, err
+		}},
+		{"queue", c.checkQueue},
+		{"restart", c.disturbing(func(ctx context.Context) (string, error) { return c.checkRestart(ctx, values) })},
+		{"delete", func(ctx context.Context) (string, error) { return c.checkDelete(ctx, id, values) }},
+		{"log", func(context.Context) (string, error) { return "", c.checkLogs() }},
+	}
+	if c.attached != nil {
+		steps = append(c.attachSteps(), steps[1:]...)
+	}
+	for _, s := range slices.Concat(steps, c.faultSteps(values)) {
+		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues()) {
+			continue
+		}
+		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues {
+			continue
+		}
+		c.Progress("checking " + s.name)
+		details, err := s.run(ctx)
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err == nil && details == "" {
+			continue
+		}
+		result := Step{s.name, err == nil, details}
+		if err != nil {
+			result.Details = err.Error()
+		}
+		if err := emit(result); err != nil {
+			return err
+		}
+		if err != nil && slices.Contains([]string{"start", "attach", "health", "leader", "write", "read_all", "queue"}, s.name) {
+			return nil // the others need them
+		}
+	}
+	return nil
+}
+
+func checkedKey(i int) string { return fmt.Sprintf("key-%d", i) }
+
+// valuesOf returns a value for each key. They differ, which shows whether a service confuses keys.
+func valuesOf(text string) map[string]string {
+	values := map[string]string{}
+	for i := range checkedRows {
+		values[checkedKey(i)] = fmt.Sprintf("%s %d", text, i)
+	}
+	return values
+}
+
+func (c *testCluster) checkLeader(ctx context.Context) (string, error) {
+	leader, err := c.awaitLeader(ctx)
+	if err == nil && len(c.roles) > 0 && (leader == cluster.AnyNode || !c.roles.Of(leader).Serves) {
+		return "every node that serves accepts writes", nil
+	}
+	if err == nil && leader == cluster.AnyNode {
+		return "every node accepts writes", nil
+	}
+	return history.NodeName(max(0, leader)) + " accepts writes", err
+}
+
+// write writes the values of the first keys. It returns the id of the first key.
+func (c *testCluster) write(ctx context.Context, values map[string]string) (id string, err error) {
+	for i := range checkedRows {
+		node, err := c.primary(ctx)
+		if err != nil {
+			return "", err
+		}
+		key := checkedKey(i)
+		r := c.system.Write(ctx, node, cluster.Write{Namespace: c.space, Key: key, Value: values[key]})
+		if err := explain(r); err != nil {
+			return "", err
+		}
+		if i == 0 {
+			id = r.ID
+		}
+	}
+	return id, nil
+}
+
+// explain returns an error unless a change was acknowledged.
+func explain(r cluster.WriteResult) error {
+	switch r.Outcome {
+	case cluster.Acknowledged:
+		return nil
+	case cluster.Refused:
+		return fmt.Errorf("it counts as refused: %w", answerOf(r))
+	default:
+		return fmt.Errorf("its outcome is unknown: %w", answerOf(r))
+	}
+}
+
+// answerOf returns the answer to a change that was not acknowledged, or why there is none.
+func answerOf(r cluster.WriteResult) error {
+	if r.Err != nil {
+		return r.Err
+	}
+	return fmt.Errorf("answer %d %s", r.Code, r.Body)
+}
+
+func (c *testCluster) checkRead(ctx context.Context, id, value string) (string, error) {
+	reader, ok := c.system.(cluster.RowReader)
+	if !ok {
+		return "not described: clients do not read single keys", nil
+	}
+	node, err := c.primary(ctx)
+	if err != nil {
+		return "", err
+	}
+	row, found, err := reader.Read(ctx, node, id)
+	switch {
+	case err != nil:
+		return "", err
+	case !found:
+		return "", fmt.Errorf("the key %s was written but not found", id)
+	case row.Value != value:
+		return "", fmt.Errorf("the value is %q instead of %q", row.Value, value)
+	}
+	const works = "a read returned what was written"
+	if strings.HasSuffix(id, checkedKey(0)) { // else the service chooses the ids, and may refuse another form
+		// With read_all, campaigns work nevertheless, so this is no failure.
+		if _, found, err := reader.Read(ctx, node, id+"-missing"); found || err != nil {
+			return fmt.Sprintf("%s. Warning: a missing key is not recognized, so campaigns may blame the service; describe its answer under read.not_found: %v",
+				works, cmp.Or(err, errors.New("it counts as a value"))), nil
+		}
+	}
+	return works, nil
+}
+
+// awaitRows waits until all nodes show exactly these values by key. It lets a slow reading finish.
+func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (string, error) {
+	began := time.Now()
+	limited, cancel := context.WithTimeout(ctx, c.SettleTimeout)
+	defer cancel()
+	for _, i := range c.roles.Serving(c.Nodes) {
+		n := c.configs()[i]
+		var last error
+		err := cluster.Await(limited, readInterval, func(context.Context) error {
+			limit := cmp.Or(c.listTimeout, readTimeout)
+			reading, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not list its keys within %v", history.NodeName(n.Index), limit))
+			defer cancel()
+			last = c.compareRows(reading, n, values)
+			return last
+		})
+		if err != nil {
+			return "", fmt.Errorf("after %v, %w", time.Since(began).Round(time.Second), last)
+		}
+	}
+	return fmt.Sprintf("all nodes showed the values after %v", time.Since(began).Round(time.Millisecond)), nil
+}
+
+func (c *testCluster) compareRows(ctx context.Context, n cluster.NodeConfig, values map[string]string) error {
+	contents, err := c.system.ReadAll(ctx, n, c.space)
+	if err != nil {
+		return err
+	}
+	node := history.NodeName(n.Index)
+	if len(contents.Rows) < len(values) {
+		return &missingRows{node, len(contents.Rows), len(values)}
+	}
+	for _, row := range contents.Rows {
+		switch value, exists := values[row.Key]; {
+		case !exists:
+			return fmt.Errorf("%s shows %s, which was deleted, or whose write was refused", node, row.Key)
+		case row.Value != value:
+			return fmt.Errorf("%s shows %q instead of %q under %s", node, row.Value, value, row.Key)
+		}
+	}
+	if len(contents.Rows) > len(values) {
+		return fmt.Errorf("%s shows %d rows for %d keys", node, len(contents.Rows), len(values))
+	}
+	return nil
+}
+
+// checkDelete deletes the first row, also from the values, and expects the others.
+func (c *testCluster) checkDelete(ctx context.Context, id string, values map[string]string) (string, error) {
+	node, err := c.primary(ctx)
+	if err != nil {
+		return "", err
+	}
+	r := c.system.Delete(ctx, node, cluster.Deletion{ID: id})
+	if r.Code < 0 {
+		return "not described: clients do not delete", nil
+	}
+	if err := explain(r); err != nil {
+		return "", err
+	}
+	delete(values, checkedKey(0))
+	_, err = c.awaitRows(ctx, values)
+	return "a deleted key disappeared from all nodes", err
+}

@@ -1,0 +1,217 @@
+// Package checksystem runs systems without faults: to find out whether chaosctl can use them, and to measure their speed.
+package checksystem
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/child"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+)
+
+// Program is the name of the child process that runs a task.
+const Program = "fault-free"
+
+// workDir is on a file system of the sandbox, so that it ends with the sandbox.
+const workDir = "/run/chaosctl-fault-free"
+
+// Task describes a cluster and what to do with it.
+type Task struct {
+	runner.Selection
+	cycle.Settings
+	Binary     string             `json:"binary"`        // the program of the system, an absolute path
+	Set        map[string]string  `json:"set,omitempty"` // settings of the system
+	FaultFiles []runner.FaultFile `json:"fault_files,omitempty"`
+	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
+	Attached   bool               `json:"attached,omitempty"`    // the service runs already
+	MayDisturb bool               `json:"may_disturb,omitempty"` // a node of such a service may be restarted, and get faults
+	Hosts      []string           `json:"hosts,omitempty"`       // of the nodes, in place of a sandbox
+	Agents     agent.Options      `json:"agents,omitzero"`       // for those, or the hosts of such a service
+	// Progress gets a line about what the task waits for. It may be nil.
+	Progress      func(line string) `json:"-"`
+	WantsProgress bool              `json:"progress,omitempty"` // set by Run
+	DataDir       string            `json:"data_dir"`           // for a benchmark, an absolute path
+	Clients       []int             `json:"clients,omitempty"`  // of a benchmark; empty for a check
+	Time          time.Duration     `json:"time,omitempty"`     // of the measurement with each number of clients
+}
+
+const (
+	changeTimeout = 10 * time.Second
+	leaderTimeout = 30 * time.Second
+	// leaderInterval is the time between two questions for the leader.
+	leaderInterval = 50 * time.Millisecond
+)
+
+// Run runs a task in a new sandbox and passes on its results. The executable is chaosctl. Closing stop ends the task in good order,
+// the end of ctx at once. It returns an *event.StopReason if a node of a service that runs already stays stopped.
+func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
+	t.WantsProgress = t.Progress != nil
+	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop}, t)
+	if err != nil {
+		return err
+	}
+	var invalid error
+	err = running.Events(func(e event.Event) {
+		if line := ""; e.Type == event.StepStarted && json.Unmarshal(e.Step, &line) == nil {
+			t.Progress(line)
+			return
+		}
+		if e.Type == event.ShardStopped {
+			invalid = e.StopReason
+			return
+		}
+		var r Result
+		if err := json.Unmarshal(e.Step, &r); err != nil {
+			invalid = err
+			return
+		}
+		handle(r)
+	})
+	return errors.Join(err, invalid)
+}
+
+func (t Task) isSandboxed() bool { return !t.Attached && len(t.Hosts) == 0 }
+
+// Serve returns the child process that runs a task. The function returns the registry of a campaign.
+func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Program {
+	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
+		r, err := extend(runner.Campaign{Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary})
+		if err != nil {
+			return err
+		}
+		emit := func(kind event.Type, content any) error {
+			text, err := json.Marshal(content)
+			if err != nil {
+				return err
+			}
+			return parent.Emit(event.Event{Type: kind, Step: text})
+		}
+		t.Progress = func(line string) {
+			if t.WantsProgress {
+				_ = emit(event.StepStarted, line) // the next result fails too
+			}
+		}
+		err = t.run(ctx, r, func(result any) error { return emit(event.StepFinished, result) })
+		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok && t.Attached {
+			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
+		}
+		return err
+	})
+}
+
+func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) (err error) {
+	service, err := r.System(t.System)
+	if err != nil {
+		return err
+	}
+	settings, err := runner.SystemSettings(service, t.Set)
+	if err != nil {
+		return err
+	}
+	server := service.Open(system.Options{Program: t.Binary, Timeout: changeTimeout, Settings: settings, Progress: t.Progress})
+	rows, ok := server.(cluster.System)
+	if !ok && !t.Attached {
+		return fmt.Errorf("%s stores no rows: test it with chaosctl run --fault none", service.Name)
+	}
+	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.Faults, host: r.Labs[0].Host, log: service.Log}
+	c.listTimeout = service.ReadTimeout
+	c.roles, c.space = service.Roles, checkedSpace
+	if !t.isSandboxed() { // no sandbox provides workDir
+		if c.DataDir, err = os.MkdirTemp("", "chaosctl-check"); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(c.DataDir)) }()
+	}
+	if c.lab, err = r.Labs[0].Open(ctx, t.Nodes); err != nil && t.Attached {
+		return emit(Step{"attach", false, err.Error()})
+	} else if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.lab.Close()) }()
+	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir)), t.LogDir); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.nodes.Close(context.WithoutCancel(ctx))) }()
+	defer func() { err = errors.Join(err, c.closeClients()) }()
+	c.harness = injection.New(c.lab, c.nodes, server, func(func(context.Context) error) {}) // the end of the lab undoes everything
+	if len(t.Clients) > 0 {
+		return c.measure(ctx, emit)
+	}
+	if attached := attach.Of(server); attached != nil {
+		return c.checkAttached(ctx, attached, emit)
+	}
+	return c.check(ctx, emit)
+}
+
+// testCluster is a cluster without faults.
+type testCluster struct {
+	Task
+	system    cluster.System // nil for a service that runs already and takes no workload
+	server    cluster.Server
+	nodes     lab.Cluster
+	lab       lab.Lab
+	host      lab.Host
+	harness   *injection.Harness
+	faults    []fault.Kind
+	log       system.LogPatterns
+	roles     history.Roles
+	space     string        // the namespace of a check
+	attached  attach.Server // nil unless the service runs already
+	isHealthy bool          // such a service was so at first
+	// readsSingleKeys is as in system.Kind.
+	readsSingleKeys bool
+	listTimeout     time.Duration // system.Kind.ReadTimeout
+	disconnect      func() error  // of a cluster.Connector
+}
+
+func (c *testCluster) start(ctx context.Context) error {
+	if err := c.connect(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := c.ReadyContext(ctx)
+	defer cancel()
+	return c.nodes.Start(ctx)
+}
+
+func (c *testCluster) configs() []cluster.NodeConfig {
+	var configs []cluster.NodeConfig
+	for _, n := range c.nodes.Nodes() {
+		configs = append(configs, n.Config())
+	}
+	return configs
+}
+
+// awaitLeader returns the leader, which a new cluster may still have to elect.
+func (c *testCluster) awaitLeader(ctx context.Context) (leader int, err error) {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	err = cluster.Await(ctx, leaderInterval, func(ctx context.Context) (err error) {
+		leader, err = c.server.Leader(ctx, c.configs())
+		return err
+	})
+	return leader, err
+}
+
+// primary returns the node that accepts writes.
+func (c *testCluster) primary(ctx context.Context) (cluster.NodeConfig, error) {
+	leader, err := c.awaitLeader(ctx)
+	if leader < 0 || !c.roles.Of(leader).Serves {
+		leader = c.roles.Serving(c.Nodes)[0]
+	}
+	return c.configs()[leader], err
+}

@@ -1,0 +1,62 @@
+package checksystem
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/metrics/history"
+)
+
+// faultSteps returns a step for each fault that the doctor cannot try, because it needs the service.
+func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
+	for _, kind := range c.faults {
+		if kind.Spec.Needs.Service {
+			steps = append(steps, step{"fault " + kind.Spec.Name, c.disturbing(func(ctx context.Context) (string, error) {
+				details, err := c.checkFault(ctx, kind)
+				if err != nil {
+					return "", err
+				}
+				if err := c.awaitContents(ctx, values); err != nil {
+					return "", fmt.Errorf("it was healed, but %w", err)
+				}
+				return details, nil
+			})})
+		}
+	}
+	return steps
+}
+
+// checkFault injects a fault with its defaults, and heals it at once.
+func (c *testCluster) checkFault(ctx context.Context, kind fault.Kind) (string, error) {
+	f, err := fault.Parse([]fault.Kind{kind}, kind.Spec.Name)
+	if err == nil {
+		err = f.Preflight(ctx, c.host)
+	}
+	if err != nil {
+		return "", err
+	}
+	primary, err := c.primary(ctx)
+	if err != nil {
+		return "", err
+	}
+	began := time.Now()
+	active, err := c.harness.Inject(ctx, f, injection.Moment{
+		Primary: primary.Index, Rand: rand.New(rand.NewPCG(0, 0)), Elapsed: func() time.Duration { return time.Since(began) },
+	})
+	if err != nil {
+		return "", err
+	}
+	if err := active.Heal(ctx); err != nil {
+		return "", err
+	}
+	w := active.Window()
+	if !w.Effective || len(w.Nodes) == 0 {
+		return "", errors.New(w.Reason)
+	}
+	return fmt.Sprintf("its evidence held on %s after inject, and no longer after heal", history.NodeName(w.Nodes[0])), nil
+}

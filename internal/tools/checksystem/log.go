@@ -1,0 +1,42 @@
+package checksystem
+
+import (
+	"bufio"
+	"fmt"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/metrics/history"
+)
+
+// maxLine bounds a line of a log. After a longer one, the rest is not read.
+const maxLine = 1 << 20
+
+// checkLogs reads the logs, if they are kept.
+func (c *testCluster) checkLogs() error {
+	if c.LogDir == "" {
+		return nil
+	}
+	for _, n := range c.nodes.Nodes() {
+		if err := c.checkLog(n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkLog finds patterns that match the lines of a healthy node. They would spoil every cycle.
+func (c *testCluster) checkLog(n lab.Node) error {
+	log, err := n.Log()
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	lines := bufio.NewScanner(log)
+	lines.Buffer(nil, maxLine)
+	for lines.Scan() {
+		if l := c.log.Classify(lines.Text()); l.IsCrash || l.IsDamage || l.IsDiskFull {
+			return fmt.Errorf("campaigns take this line of %s for a crash, damaged data or a full disk: %.200q", history.NodeName(n.Config().Index), lines.Text())
+		}
+	}
+	return nil
+}

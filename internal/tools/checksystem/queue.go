@@ -1,0 +1,99 @@
+package checksystem
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics/history"
+)
+
+// queue returns the name of the queue of a check. It differs from the namespace of the keys, because a system may store both in one place.
+func (c *testCluster) queue() string { return c.space + "-queue" }
+
+// hasOnlyQueues reports whether the started system has no keys to check.
+func (c *testCluster) hasOnlyQueues() bool {
+	s, ok := c.system.(interface{ HasOnlyQueues() bool })
+	return ok && s.HasOnlyQueues()
+}
+
+// checkQueue enqueues messages and expects each of them, also the first one, which a consumer takes without an acknowledgement.
+func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
+	q, ok := c.system.(cluster.Queue)
+	if !ok {
+		return "", nil
+	}
+	node, err := c.primary(ctx)
+	if err != nil {
+		return "", err
+	}
+	if err := explain(q.Declare(ctx, node, c.queue())); err != nil {
+		return "", fmt.Errorf("declare: %w", err)
+	}
+	missing := map[string]bool{}
+	for _, message := range valuesOf("message " + hardToEncode) {
+		if err := explain(q.Enqueue(ctx, node, c.queue(), message, nil)); err != nil {
+			return "", fmt.Errorf("enqueue: %w", err)
+		}
+		missing[message] = true
+	}
+	began, abandoned, sent := time.Now(), "", maps.Clone(missing)
+	ticker := time.NewTicker(readInterval)
+	defer ticker.Stop()
+	for len(missing) > 0 {
+		switch d := q.Dequeue(ctx, node, c.queue()); {
+		case d.Outcome != cluster.Acknowledged:
+			return "", fmt.Errorf("dequeue: %w", explain(d.WriteResult))
+		case d.Found && !sent[d.Message]:
+			d.Abandon()
+			return "", fmt.Errorf("dequeue returned %.200q, which was not enqueued", d.Message)
+		case d.Found && abandoned == "":
+			d.Abandon()
+			began, abandoned = time.Now(), d.Message
+		case d.Found:
+			if err := explain(d.Ack(ctx)); err != nil {
+				return "", fmt.Errorf("ack: %w", err)
+			}
+			delete(missing, d.Message)
+		}
+		if limit := 3 * q.RedeliveryTimeout(); len(missing) > 0 && time.Since(began) > limit {
+			if len(missing) == 1 && missing[abandoned] {
+				return "", fmt.Errorf("a message without an acknowledgement did not return within %v: let close end the connection, or raise guarantees.redelivery", limit)
+			}
+			return "", fmt.Errorf("%q was not delivered within %v", slices.Min(slices.Collect(maps.Keys(missing))), limit)
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return "", context.Cause(ctx)
+		}
+	}
+	return fmt.Sprintf("%d messages were consumed; one without an acknowledgement was delivered again", checkedRows), nil
+}
+
+// awaitContents waits until all nodes show the values. A system with only queues must accept a message again.
+func (c *testCluster) awaitContents(ctx context.Context, values map[string]string) error {
+	if c.system == nil {
+		return nil
+	}
+	q, ok := c.system.(cluster.Queue)
+	if !ok || !c.hasOnlyQueues() {
+		_, err := c.awaitRows(ctx, values)
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(c.SettleTimeout, c.MaxRecovery))
+	defer cancel()
+	return cluster.Await(ctx, leaderInterval, func(ctx context.Context) error {
+		node, err := c.primary(ctx)
+		if err != nil {
+			return err
+		}
+		if err := explain(q.Enqueue(ctx, node, c.queue(), "again", nil)); err != nil {
+			return fmt.Errorf("enqueue at %s: %w", history.NodeName(node.Index), err)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,77 @@
+package checksystem
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/metrics/history"
+)
+
+// checkRestart restarts the last node of each role.
+func (c *testCluster) checkRestart(ctx context.Context, values map[string]string) (string, error) {
+	var all []string
+	for i, n := range c.nodes.Nodes() {
+		if i == c.Nodes-1 || c.roles.Of(i) != c.roles.Of(i+1) {
+			details, err := c.checkRestartOf(ctx, n, values)
+			if err != nil {
+				return "", err
+			}
+			all = append(all, details)
+		}
+	}
+	return strings.Join(all, "; "), nil
+}
+
+// checkRestartOf kills a node and starts it on its data.
+func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values map[string]string) (string, error) {
+	if err := last.Kill(ctx); err != nil {
+		return "", err
+	}
+	began := time.Now()
+	if err := c.restart(ctx, last); err != nil {
+		return "", err
+	}
+	took := time.Since(began).Round(time.Millisecond)
+	result := "with all keys"
+	if c.hasOnlyQueues() {
+		result = "and the queue accepted a message"
+	} else if c.system == nil {
+		result = "and was found again"
+	}
+	return fmt.Sprintf("%s answered %v after its restart, %s", history.NodeName(last.Config().Index), took, result), c.awaitContents(ctx, values)
+}
+
+// restart starts a killed node as a campaign does: cut off from the others and read, unless it needs them.
+func (c *testCluster) restart(ctx context.Context, node lab.Node) error {
+	ready, cancel := c.ReadyContext(ctx)
+	defer cancel()
+	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData {
+		return node.Start(ready)
+	}
+	if err := c.lab.Isolate(node.Config().Index); err != nil {
+		return err
+	}
+	err := node.Start(ready)
+	if err == nil && !c.hasOnlyQueues() {
+		err = c.awaitAnswer(ctx, node.Config())
+	}
+	if err != nil {
+		err = fmt.Errorf("cut off from the others after a restart: %w; if a node needs them, say needs_peers: true", err)
+	}
+	return errors.Join(err, c.lab.Rejoin(node.Config().Index))
+}
+
+// awaitAnswer waits until a node can be read.
+func (c *testCluster) awaitAnswer(ctx context.Context, n cluster.NodeConfig) error {
+	ctx, cancel := context.WithTimeout(ctx, c.SettleTimeout)
+	defer cancel()
+	return cluster.Await(ctx, readInterval, func(ctx context.Context) error {
+		_, err := c.system.ReadAll(ctx, n, c.space)
+		return err
+	})
+}

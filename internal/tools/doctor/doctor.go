@@ -1,0 +1,166 @@
+// Package doctor finds out which faults this host can inject, by injecting each into idle processes.
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/sandbox"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/child"
+	"chaosctl/runner/event"
+)
+
+// FaultSupport says whether this host can inject a fault.
+type FaultSupport struct {
+	Fault     string `json:"fault"`
+	Supported bool   `json:"supported"`
+	Detail    string `json:"detail"` // the evidence, or the reason why not
+	Remedy    string `json:"remedy"` // what helps; may be empty
+}
+
+// ProbeProgram is the name of the child process that injects one fault.
+const ProbeProgram = "probe"
+
+// Task is the input of ProbeProgram.
+type Task struct {
+	Fault    string          `json:"fault"`
+	Campaign runner.Campaign `json:"campaign"` // names the lab, and what extends the registry
+}
+
+// UnmarshalJSON also accepts the text of a fault alone.
+func (t *Task) UnmarshalJSON(text []byte) error {
+	if json.Unmarshal(text, &t.Fault) == nil {
+		return nil
+	}
+	type fields Task
+	return json.Unmarshal(text, (*fields)(t))
+}
+
+// Run probes every fault of a registry, which the campaign has extended.
+func Run(ctx context.Context, executable string, r runner.Registry, c runner.Campaign) []FaultSupport {
+	place, unavailable := r.Lab(c.Lab)
+	if unavailable == nil && place.Check != nil {
+		unavailable = place.Check(ctx)
+	}
+	var all []FaultSupport
+	for _, kind := range r.Faults {
+		if ctx.Err() != nil {
+			return all
+		}
+		support := FaultSupport{Fault: kind.Spec.Name}
+		err := preflight(ctx, kind, place)
+		if err = cmp.Or(err, unavailable); err == nil && kind.Spec.Needs.Service {
+			support.Detail = "its programs are installed; it needs the service, so chaosctl check-system tries it"
+		} else if err == nil {
+			o := child.Options{Executable: executable, Program: ProbeProgram, Sandboxed: place.Sandboxed, Janitors: strings.Fields(kind.Spec.Needs.Janitor)}
+			support.Detail, err = probe(ctx, o, Task{kind.Spec.Name, c})
+		}
+		if support.Supported = err == nil; err != nil {
+			support.Detail, support.Remedy = explain(err)
+		}
+		all = append(all, support)
+	}
+	return all
+}
+
+func preflight(ctx context.Context, kind fault.Kind, place lab.Kind) error {
+	f, err := fault.Parse([]fault.Kind{kind}, kind.Spec.Name)
+	if err != nil || place.Host == nil {
+		return err
+	}
+	for _, need := range f.Spec.Needs.Lab {
+		if !slices.Contains(place.Capabilities, need) {
+			return &fault.UnsupportedError{Fault: f.Name, Reason: fmt.Sprintf("the lab %s cannot %s", place.Name, need), Remedy: "use another lab"}
+		}
+	}
+	return f.Preflight(ctx, place.Host)
+}
+
+func probe(ctx context.Context, o child.Options, t Task) (detail string, err error) {
+	running, err := child.Start(ctx, o, t)
+	if err != nil {
+		return "", err
+	}
+	result := errors.New("the probe ended without a result")
+	err = running.Events(func(e event.Event) {
+		if e.Error != "" {
+			result = errors.New(e.Error)
+		} else if e.FaultWindow != nil {
+			detail, result = evidence(*e.FaultWindow)
+		}
+	})
+	return detail, cmp.Or(err, result)
+}
+
+func explain(err error) (reason, remedy string) {
+	var unsupported *fault.UnsupportedError
+	var unavailable *sandbox.UnavailableError
+	switch {
+	case errors.As(err, &unsupported):
+		return unsupported.Reason, unsupported.Remedy
+	case errors.As(err, &unavailable):
+		return unavailable.Reason, unavailable.Remedy
+	}
+	return err.Error(), "run a campaign with --verbose for details"
+}
+
+// probeNodes is the size of the cluster of idle processes.
+const probeNodes = 3
+
+// Programs returns the child processes of the doctor. The function returns the registry of a campaign.
+func Programs(extend func(runner.Campaign) (runner.Registry, error)) []cluster.Program {
+	idle := cluster.Program{Name: IdleProgram, Main: func(ctx context.Context, args []string, _ io.Reader, _ io.Writer) error {
+		if len(args) == 0 {
+			return errors.New("give the node's own address and those of its peers")
+		}
+		return ServeIdle(ctx, args[0], args[1:])
+	}}
+	return []cluster.Program{idle, child.Task(ProbeProgram, func(ctx context.Context, t Task, parent *child.Parent) error {
+		r, err := extend(t.Campaign)
+		if err != nil {
+			return err
+		}
+		return Probe(ctx, r, t, parent)
+	})}
+}
+
+// Probe runs in the child process. It injects a fault into idle processes, heals it, and emits one event.
+func Probe(ctx context.Context, r runner.Registry, t Task, parent *child.Parent) error {
+	f, err := fault.Parse(r.Faults, t.Fault)
+	if err != nil {
+		return err
+	}
+	place, err := r.Lab(t.Campaign.Lab)
+	if err != nil {
+		return err
+	}
+	size, dir := max(probeNodes, place.Machines), probeDir
+	if !place.Sandboxed {
+		if dir, err = os.MkdirTemp("", "chaosctl-probe"); err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+	}
+	opened, err := place.Open(ctx, size)
+	if err != nil {
+		return err
+	}
+	result := event.Event{Type: event.FaultProbed, Fault: f.Name}
+	if window, err := injectIntoIdle(ctx, f, opened, size, dir); err != nil {
+		result.Error = err.Error()
+	} else {
+		result.FaultWindow = &window
+	}
+	return errors.Join(parent.Emit(result), opened.Close())
+}

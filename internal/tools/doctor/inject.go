@@ -1,0 +1,111 @@
+package doctor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/metrics/history"
+)
+
+const (
+	startTimeout  = 10 * time.Second
+	faultDuration = 250 * time.Millisecond
+)
+
+// probeDir is on a file system of the sandbox, so that it ends with the sandbox.
+const probeDir = "/run/chaosctl-probe"
+
+// injectIntoIdle injects a fault into idle processes, heals it and returns the evidence.
+func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab, size int, dir string) (w history.FaultWindow, err error) {
+	var cleanup []func(context.Context) error
+	defer func() {
+		for _, step := range slices.Backward(cleanup) {
+			err = errors.Join(err, step(context.WithoutCancel(ctx)))
+		}
+	}()
+	nodes, err := l.NewCluster(IdleFor(f), cycle.NodeConfigs(l, cycle.Settings{Nodes: size, Quorum: cycle.Majority(size)}, dir), "")
+	if err != nil {
+		return w, err
+	}
+	harness := injection.New(l, nodes, IdleSystem{}, func(step func(context.Context) error) { cleanup = append(cleanup, step) })
+	harness.NextProgram = NextIdleProgram()
+	f, err = harness.Prepare(ctx, f)
+	if cleanup = append(cleanup, nodes.Close); err != nil {
+		return w, err
+	}
+	starting, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	if err := nodes.Start(starting); err != nil {
+		return w, err
+	}
+	if err := WriteData(nodes); err != nil {
+		return w, err
+	}
+	start := time.Now()
+	active, err := harness.Inject(ctx, f, injection.Moment{
+		Requests: OneRequest{}, Rand: rand.New(rand.NewPCG(0, 0)), Elapsed: func() time.Duration { return time.Since(start) },
+	})
+	if err != nil {
+		return w, err
+	}
+	select {
+	case <-time.After(faultDuration):
+	case <-ctx.Done():
+	}
+	err = active.Heal(ctx)
+	return active.Window(), err
+}
+
+// NextIdleProgram returns a program to which idle nodes can be upgraded: this executable under another name.
+func NextIdleProgram() string { return fmt.Sprintf("/proc/%d/exe", os.Getpid()) }
+
+// evidence returns the facts of a probe, or an error if the fault had no effect or was not healed.
+func evidence(w history.FaultWindow) (string, error) {
+	switch {
+	case !w.Effective:
+		return "", errors.New("injected without effect: " + w.Reason)
+	case !w.IsHealed():
+		return "", errors.New("not healed: " + w.Reason)
+	}
+	facts, err := json.Marshal(w.Facts)
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("injected and healed: %s", facts), nil
+}
+
+// OneRequest is a fault.Requests with one request in flight.
+type OneRequest struct{}
+
+// Unanswered implements fault.Requests.
+func (OneRequest) Unanswered() int { return 1 }
+
+// Drain implements fault.Requests.
+func (OneRequest) Drain(context.Context) (int, error) { return 1, nil }
+
+// AwaitRecentRequest implements fault.Requests.
+func (OneRequest) AwaitRecentRequest(context.Context) error { return nil }
+
+// AwaitAcked implements fault.Requests.
+func (OneRequest) AwaitAcked(context.Context, int) (node int, err error) { return 0, nil }
+
+// WriteData gives idle nodes a file that a fault can lose.
+func WriteData(nodes lab.Cluster) error {
+	for _, n := range nodes.Nodes() {
+		if err := os.WriteFile(filepath.Join(n.Config().Dir, "data"), []byte("probe"), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}

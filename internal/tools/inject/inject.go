@@ -1,0 +1,131 @@
+// Package inject holds faults on a service that runs already, without a workload.
+package inject
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/child"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+)
+
+// Plan is a checked set of faults for one service.
+type Plan struct {
+	Server attach.Server
+
+	campaign runner.Campaign
+	schedule schedule.Schedule
+	service  system.Kind
+	place    lab.Kind
+}
+
+// New plans the only schedule of a campaign. The registry must have the system of the campaign.
+func New(r runner.Registry, c runner.Campaign) (p *Plan, err error) {
+	p = &Plan{campaign: c}
+	if p.service, err = r.System(c.System); err != nil {
+		return nil, err
+	}
+	if p.place, err = r.Lab(c.Lab); err != nil {
+		return nil, err
+	}
+	if p.place.Attached == 0 {
+		return nil, &runner.FieldError{Field: "system", Problem: p.service.Name + " does not run already: give a description with attach, or use chaosctl run"}
+	}
+	if p.schedule, err = schedule.Parse(fault.WithPorts(fault.WithRoles(r.Faults, p.service.Roles), p.service.NamedPorts), c.Faults[0]); err != nil {
+		return nil, err
+	}
+	if err := p.check(); err != nil {
+		return nil, &fault.ScheduleError{Schedule: c.Faults[0], Problem: err.Error()}
+	}
+	settings, err := runner.SystemSettings(p.service, c.Set)
+	p.Server = attach.Of(p.service.Open(system.Options{Timeout: p.service.Defaults.RequestTimeout, Settings: settings}))
+	return p, errors.Join(err, p.schedule.CheckNodes(p.place.Attached))
+}
+
+func (p *Plan) check() error {
+	switch s := p.schedule; {
+	case s.IsControl() || len(s.Rounds) > 1 || s.Options != schedule.Options{}:
+		return errors.New(`only one fault can be held, or several joined by "and"`)
+	case p.HasSteps() && len(s.Faults()) > 1:
+		return errors.New("a fault that works in steps can only be held alone")
+	case s.Coverage().MidWrite:
+		return errors.New("it waits for a write of the workload, and there is none: use kill(node=primary)")
+	}
+	return runner.CheckSuitable(p.schedule, p.service, p.place)
+}
+
+// HasSteps reports whether the fault is a sequence, such as a rolling restart.
+func (p *Plan) HasSteps() bool {
+	return slices.ContainsFunc(p.schedule.Faults(), func(f fault.Fault) bool { return f.Spec.Steps })
+}
+
+// Duration returns the time that the user has given with the parameter for, or 0. Defaults suit cycles, and are too short to watch.
+func (p *Plan) Duration() time.Duration {
+	if regexp.MustCompile(`[(,]\s*for\s*=`).MatchString(p.schedule.Text) {
+		return p.schedule.LongestFault()
+	}
+	return 0
+}
+
+// Survey returns what the faults may touch, or why they cannot be injected. With an *attach.UnhealthyError, it returns both.
+func (p *Plan) Survey(ctx context.Context) (s attach.Survey, err error) {
+	if err := p.schedule.Preflight(ctx, p.place.Host); err != nil {
+		return s, err
+	}
+	s = attach.Survey{Service: p.service.Name, Faults: []string{p.schedule.Text}}
+	s.Nodes, err = attach.Inspect(ctx, p.place, p.Server, p.schedule.Faults())
+	return s, err
+}
+
+// Options connect a run to its caller. The functions must not block.
+type Options struct {
+	Executable     string
+	Stop           <-chan struct{}             // closed to heal the faults
+	Injected       func([]history.FaultWindow) // is called once all faults are active, or before the first step
+	EndsAfterSteps bool                        // a fault with steps does not wait for Stop
+	Healing        func()                      // is called when they end, for whatever reason
+}
+
+// Result is the outcome of a run.
+type Result struct {
+	Windows    []history.FaultWindow
+	StopReason *event.StopReason // nil if the faults were held and healed, and the service is healthy again
+}
+
+// Run injects the faults and holds them. A child process does it, which heals them also if this one is killed.
+func (p *Plan) Run(ctx context.Context, o Options) (r Result, err error) {
+	running, err := child.Start(ctx, child.Options{Executable: o.Executable, Program: program, Stop: o.Stop}, task{p.campaign, o.EndsAfterSteps})
+	if err != nil {
+		return r, err
+	}
+	var active []history.FaultWindow
+	err = running.Events(func(e event.Event) {
+		switch e.Type {
+		case event.FaultInjected:
+			if active = append(active, *e.FaultWindow); len(active) == len(p.schedule.Faults()) {
+				o.Injected(active)
+			}
+		case event.StageStarted:
+			o.Healing()
+		case event.FaultHealed:
+			r.Windows = append(r.Windows, *e.FaultWindow)
+		case event.ShardStopped:
+			r.StopReason = e.StopReason
+		}
+	})
+	if err != nil {
+		return r, fmt.Errorf("hold %v: %w", p.schedule, err)
+	}
+	return r, nil
+}
