@@ -1,4 +1,4 @@
-// Package phases runs the phases of a release gate that need no faults: the functions of single nodes, replication, and
+// Package phases runs the phases of a release test that need no faults: the functions of single nodes, replication, and
 // migration between databases. It reaches the server by its command line, HTTP and MCP.
 package phases
 

@@ -28,7 +28,7 @@ const (
 	Checker = "check"
 )
 
-// Plugin is engine.Plugin. Find sets its type, name and path, and Describe sets the hash and the description.
+// Plugin is runner.Plugin. Find sets its type, name and path, and Describe sets the hash and the description.
 type Plugin struct {
 	Type        string
 	Name        string

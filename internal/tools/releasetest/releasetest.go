@@ -1,4 +1,4 @@
-// Package releasetest is the release gate of ai-memory: three phases without faults, and then a campaign.
+// Package releasetest is the release test of ai-memory: three phases without faults, and then a campaign.
 package releasetest
 
 import (

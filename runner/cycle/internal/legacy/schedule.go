@@ -1,4 +1,4 @@
-// Package legacy converts the types of released packages into those of the engine.
+// Package legacy converts the types of released packages into those of internal/runner.
 package legacy
 
 import (
