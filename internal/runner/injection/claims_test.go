@@ -72,7 +72,7 @@ func TestClaims(t *testing.T) {
 	kill, resume := send(1, syscall.SIGKILL), send(1, syscall.SIGCONT)
 	ends := func(e cluster.Exit) func(*world) *script {
 		return func(w *world) *script {
-			return &script{claim: killed, inject: func(fault.Target) error { w.nodes[1].end(e); return nil }}
+			return &script{claim: killed, inject: func(fault.Target) error { w.lab.Node(1).Exit(e); return nil }}
 		}
 	}
 	disk := func(state history.DiskState, declared int, change func(dir string) error) func(*world) *script {
@@ -93,7 +93,7 @@ func TestClaims(t *testing.T) {
 				claim: window{Nodes: one, Isolated: one}, atHeal: atHeal,
 				inject: func(t fault.Target) (err error) {
 					if !isWitnessed {
-						t.Network = network{world: w}
+						t.Network = w.lab.Network()
 					}
 					c, err = t.Network.Cut(context.Background(), t.Links(one, direction))
 					return err
@@ -115,13 +115,13 @@ func TestClaims(t *testing.T) {
 		"failure":         {ends(cluster.Exit{Status: "exit status 1"}), "[1]", "crashed with exit status 1"},
 		"out of memory":   {ends(cluster.Exit{Status: "signal: killed", OutOfMemory: true}), "[1]", "out of memory"},
 		"dead before": {func(w *world) *script {
-			w.nodes[1].end(cluster.Exit{Status: "signal: killed"})
+			w.lab.Node(1).Exit(cluster.Exit{Status: "signal: killed"})
 			return &script{claim: killed}
 		}, "[1]", "had ended before"},
 		"dead later": {func(w *world) *script {
 			return &script{claim: killed, heal: func(fault.Target) error {
 				time.Sleep(time.Second)
-				w.nodes[1].end(cluster.Exit{Status: "exit status 0"})
+				w.lab.Node(1).Exit(cluster.Exit{Status: "exit status 0"})
 				return nil
 			}}
 		}, "[1]", "ended after the injection"},
@@ -134,7 +134,7 @@ func TestClaims(t *testing.T) {
 		"secret kill":             {func(*world) *script { return &script{claim: window{Nodes: one}, inject: kill} }, "[1]", `"killed" is missing`},
 		"no stop":                 {says(window{Nodes: one, Stopped: one}), "[1]", `"stopped" is refuted`},
 		"outside stop": {func(w *world) *script {
-			w.nodes[1].stopped = true
+			_ = w.lab.Node(1).Process().Signal(syscall.SIGSTOP)
 			return &script{claim: window{Nodes: one, Stopped: one}, atHeal: true, heal: resume}
 		}, "[1] stopped[1]", ""},
 		"no cut":             {says(window{Nodes: one, Isolated: one}), "[1]", `"isolated" is refuted`},
@@ -151,7 +151,10 @@ func TestClaims(t *testing.T) {
 		"gone but running":   {says(window{Nodes: one, Disk: history.DiskGone}), "[1]", "no node was killed"},
 		"working disk":       {says(window{Nodes: one, DiskFailed: true}), "[1]", `"disk_failed" is refuted`},
 		"broken disk": {func(w *world) *script {
-			w.nodes[1].config.Dir = filepath.Join(w.nodes[1].config.Dir, "data") // a file, in which even root cannot create one
+			dir := w.lab.Node(1).Config().Dir // becomes a file, in which even root cannot create one
+			if err := errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)); err != nil {
+				w.t.Fatal(err)
+			}
 			return &script{claim: window{Nodes: one, DiskFailed: true}}
 		}, "[1] disk_failed", ""},
 		"no power cut": {says(window{Nodes: one, Facts: map[string]int64{history.DisksCut: 1}}), "[1]", `"disks_cut" is refuted`},
@@ -163,7 +166,7 @@ func TestClaims(t *testing.T) {
 				if claims(got) != test.want || got.Effective != (test.reason == "") || !strings.Contains(got.Reason, test.reason) {
 					t.Errorf("got %s, %q, want %s, %q", claims(got), got.Reason, test.want, test.reason)
 				}
-				for _, exit := range w.nodes[1].Exits() {
+				for _, exit := range w.lab.Node(1).Exits() {
 					if w.harness.Caused(1, exit) != got.Killed || w.harness.Caused(0, exit) {
 						t.Errorf("Caused differs from the window %s", claims(got))
 					}

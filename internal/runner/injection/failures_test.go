@@ -36,8 +36,8 @@ func (w *world) checkUndone() {
 	w.t.Helper()
 	time.Sleep(time.Hour)
 	w.cleanup()
-	if len(w.cuts) > 0 || w.nodes[1].stopped {
-		w.t.Errorf("%d cuts are left, stopped: %v", len(w.cuts), w.nodes[1].stopped)
+	if w.lab.Impairments() > 0 || w.lab.Node(1).Stopped() {
+		w.t.Errorf("%d cuts are left, stopped: %v", w.lab.Impairments(), w.lab.Node(1).Stopped())
 	}
 }
 
@@ -118,7 +118,7 @@ func TestFaultDoesNotAnswerForTheStopsOfAnother(t *testing.T) {
 		if partition := w.heal(w.mustInject(w.builtin("partition(nodes=1)"))); !partition.Effective || !w.heal(pause).Effective {
 			t.Errorf("got %+v and %+v", partition, pause.Window())
 		}
-		outside := w.mustInject((&script{inject: func(fault.Target) error { return w.nodes[2].Signal(syscall.SIGSTOP) }}).fault())
+		outside := w.mustInject((&script{inject: func(fault.Target) error { return w.lab.Node(2).Process().Signal(syscall.SIGSTOP) }}).fault())
 		checkError(t, outside.Heal(t.Context()), "nodes [2]: their processes are still stopped", true)
 	})
 }

@@ -3,11 +3,7 @@ package injection_test
 import (
 	"context"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -15,11 +11,11 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/lab"
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics/history"
+	"chaosctl/test/fakelab"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -29,25 +25,25 @@ type world struct {
 	t       *testing.T
 	harness *injection.Harness
 	start   time.Time
-	nodes   []*node
+	lab     *fakelab.Lab
 	steps   []func(context.Context) error
-
-	mu   sync.Mutex // guards cuts and the nodes
-	cuts map[*cut]bool
 }
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{t: t, start: time.Now(), cuts: map[*cut]bool{}}
-	var members fakeCluster
+	w := &world{t: t, start: time.Now(), lab: fakelab.New()}
+	var configs []cluster.NodeConfig
 	for i := range 3 {
-		n := &node{world: w, config: cluster.NodeConfig{Index: i, Dir: t.TempDir(), Quorum: 2}, exited: make(chan struct{})}
-		if err := os.WriteFile(filepath.Join(n.config.Dir, "data"), []byte("old"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		w.nodes, members.nodes = append(w.nodes, n), append(members.nodes, n)
+		configs = append(configs, cluster.NodeConfig{Index: i, Dir: t.TempDir(), Quorum: 2})
 	}
-	w.harness = injection.New(fakeLab{world: w}, members, nil, func(step func(context.Context) error) { w.steps = append(w.steps, step) })
+	members, err := w.lab.NewCluster(nil, configs, "")
+	if err == nil {
+		err = members.Start(t.Context())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.harness = injection.New(w.lab, members, nil, func(step func(context.Context) error) { w.steps = append(w.steps, step) })
 	t.Cleanup(w.cleanup)
 	return w
 }
@@ -95,122 +91,6 @@ func (w *world) builtin(text string) fault.Fault {
 		w.t.Fatal(err)
 	}
 	return f
-}
-
-type fakeLab struct {
-	lab.Lab
-	world *world
-}
-
-func (l fakeLab) Network() lab.Network { return network{world: l.world} }
-
-func (l fakeLab) Reaches(_ context.Context, link lab.Link) (bool, error) {
-	l.world.mu.Lock()
-	defer l.world.mu.Unlock()
-	for c := range l.world.cuts {
-		if slices.Contains(c.links, link) {
-			return false, nil
-		}
-	}
-	return true, nil
-}
-
-type fakeCluster struct {
-	lab.Cluster
-	nodes []lab.Node
-}
-
-func (c fakeCluster) Nodes() []lab.Node { return c.nodes }
-
-type network struct {
-	lab.Network
-	world *world
-}
-
-func (n network) Cut(_ context.Context, links []lab.Link) (lab.Impairment, error) {
-	return n.world.cut(links), nil
-}
-
-// Delay lets every packet arrive.
-func (n network) Delay(context.Context, []lab.Link, time.Duration, time.Duration) (lab.Impairment, error) {
-	return n.world.cut(nil), nil
-}
-
-func (w *world) cut(links []lab.Link) *cut {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	c := &cut{world: w, links: links}
-	w.cuts[c] = true
-	return c
-}
-
-type cut struct {
-	world   *world
-	links   []lab.Link
-	packets uint64
-}
-
-func (c *cut) Packets(context.Context) (uint64, error) {
-	c.packets++
-	return c.packets, nil
-}
-
-func (c *cut) Heal(context.Context) error {
-	c.world.mu.Lock()
-	defer c.world.mu.Unlock()
-	delete(c.world.cuts, c)
-	return nil
-}
-
-// node is a lab.Node and its only process.
-type node struct {
-	lab.Node
-	world   *world
-	config  cluster.NodeConfig
-	exited  chan struct{}
-	exits   []cluster.Exit
-	stopped bool
-}
-
-func (n *node) Config() cluster.NodeConfig      { return n.config }
-func (*node) WrapCommand(func(*exec.Cmd) error) {}
-func (n *node) Process() lab.Process            { return n }
-func (n *node) PID() int                        { return 1000 + n.config.Index }
-func (*node) PIDs() ([]int, error)              { return nil, nil }
-func (n *node) Exited() <-chan struct{}         { return n.exited }
-
-func (n *node) Exits() []cluster.Exit {
-	n.world.mu.Lock()
-	defer n.world.mu.Unlock()
-	return n.exits
-}
-
-func (n *node) end(e cluster.Exit) {
-	n.world.mu.Lock()
-	defer n.world.mu.Unlock()
-	e.At = time.Now()
-	n.exits = append(n.exits, e)
-	close(n.exited)
-}
-
-func (n *node) Signal(sig syscall.Signal) error {
-	if sig == syscall.SIGKILL {
-		n.end(cluster.Exit{Killed: true, Status: "signal: killed"})
-		return nil
-	}
-	n.world.mu.Lock()
-	defer n.world.mu.Unlock()
-	n.stopped = sig == syscall.SIGSTOP
-	return nil
-}
-
-func (n *node) ThreadStates() ([]byte, error) {
-	n.world.mu.Lock()
-	defer n.world.mu.Unlock()
-	if n.stopped {
-		return []byte("TT"), nil
-	}
-	return []byte("SR"), nil
 }
 
 // requestTime passes while a fault waits for requests.
