@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"text/template/parse"
@@ -12,6 +13,7 @@ import (
 type expansion struct {
 	text  strings.Builder
 	steps int
+	built int // bytes that functions have returned
 }
 
 func (e *expansion) Write(text []byte) (int, error) {
@@ -31,8 +33,44 @@ func checkExpanded(size int) error {
 	return nil
 }
 
-// limited bounds a text that a function has joined. A template may keep it in a variable, where expansion does not see it.
-func limited(text string) (string, error) { return text, checkExpanded(len(text)) }
+// build bounds the result of a function, which a template may keep in a variable without printing it. The estimate of its size
+// refuses a huge result before it is allocated.
+func (e *expansion) build(estimate int, result func() string) (string, error) {
+	if err := checkExpanded(estimate); err != nil {
+		return "", err
+	}
+	text := result()
+	if e.built += len(text); e.built > maxBuilt {
+		return "", &cluster.LimitError{What: "the output of the template's functions", Limit: maxBuilt}
+	}
+	return text, checkExpanded(len(text))
+}
+
+// printedSize estimates the bytes that the operands of a format take. A format can repeat and pad each of them.
+func printedSize(format string, operands []any) (size int) {
+	meters, width := make([]any, len(operands)), 0
+	for i, operand := range operands {
+		if n, isInt := operand.(int); isInt {
+			width = max(width, min(max(n, -n), maxExpanded))
+		}
+		meters[i] = meter{operand, &size}
+	}
+	dry := fmt.Sprintf(format, meters...)
+	return size + width*(strings.Count(dry, "(BADWIDTH)")+strings.Count(dry, "(BADPREC)")) // a * takes no meter as its number
+}
+
+// meter adds the size of an operand to a sum, instead of printing it.
+type meter struct {
+	operand any
+	sum     *int
+}
+
+// Format implements fmt.Formatter.
+func (m meter) Format(state fmt.State, verb rune) {
+	if *m.sum <= maxExpanded {
+		*m.sum += len(fmt.Sprintf(fmt.FormatString(state, verb), m.operand))
+	}
+}
 
 // markSteps puts an empty text before each block, so that a loop without output also reaches expansion.Write.
 func markSteps(block *parse.ListNode) {

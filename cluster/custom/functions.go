@@ -13,25 +13,45 @@ import (
 
 const functionNames = "add, sub, mul, div, mod, join, withPort, base64, and those of Go's templates"
 
-// functions returns the functions of templates.
-func functions() template.FuncMap {
+// functions returns the functions of templates. It replaces each of Go's that can return more than it gets.
+func (e *expansion) functions(v variables) template.FuncMap {
+	bounded := func(convert func(...any) string) any {
+		return func(all ...any) (string, error) {
+			return e.build(printedSize(strings.Repeat("%v", len(all)), all), func() string { return convert(all...) })
+		}
+	}
 	return template.FuncMap{
-		"add":     arithmetic(func(a, b int) int { return a + b }, false),
-		"sub":     arithmetic(func(a, b int) int { return a - b }, false),
-		"mul":     arithmetic(func(a, b int) int { return a * b }, false),
-		"div":     arithmetic(func(a, b int) int { return a / b }, true),
-		"mod":     arithmetic(func(a, b int) int { return a % b }, true),
-		"join":    func(separator string, all list) string { return strings.Join(all, separator) },
-		"base64":  variables{}.encodeBase64,
-		"print":   func(all ...any) (string, error) { return limited(fmt.Sprint(all...)) },
-		"println": func(all ...any) (string, error) { return limited(fmt.Sprintln(all...)) },
-		"printf":  func(format string, all ...any) (string, error) { return limited(fmt.Sprintf(format, all...)) },
-		"withPort": func(port any, hosts list) list {
-			var addresses list
-			for _, host := range hosts {
-				addresses = append(addresses, net.JoinHostPort(hostOf(host), fmt.Sprint(port)))
+		"add":      arithmetic(func(a, b int) int { return a + b }, false),
+		"sub":      arithmetic(func(a, b int) int { return a - b }, false),
+		"mul":      arithmetic(func(a, b int) int { return a * b }, false),
+		"div":      arithmetic(func(a, b int) int { return a / b }, true),
+		"mod":      arithmetic(func(a, b int) int { return a % b }, true),
+		"print":    bounded(fmt.Sprint),
+		"println":  bounded(fmt.Sprintln),
+		"html":     bounded(template.HTMLEscaper),
+		"js":       bounded(template.JSEscaper),
+		"urlquery": bounded(template.URLQueryEscaper),
+		"printf": func(format string, all ...any) (string, error) {
+			return e.build(printedSize(format, all), func() string { return fmt.Sprintf(format, all...) })
+		},
+		"join": func(separator string, all list) (string, error) {
+			return e.build(len(separator)*(len(all)-1), func() string { return strings.Join(all, separator) })
+		},
+		"base64": func(texts ...string) (string, error) {
+			size := 0
+			for _, text := range texts {
+				size += len(text)
 			}
-			return addresses
+			return e.build(size, func() string { return v.encodeBase64(texts...) })
+		},
+		"withPort": func(port any, hosts list) (addresses list, err error) {
+			_, err = e.build(len(fmt.Sprint(port))*len(hosts), func() string {
+				for _, host := range hosts {
+					addresses = append(addresses, net.JoinHostPort(hostOf(host), fmt.Sprint(port)))
+				}
+				return addresses.String()
+			})
+			return addresses, err
 		},
 	}
 }

@@ -16,7 +16,8 @@ const (
 	maxKeyLength = 512
 	// maxExpanded bounds the bytes of a file in which aliases are replaced, and those of an expanded template.
 	maxExpanded = 4 << 20
-	maxSteps    = 1 << 20 // of a template: each text, value and round of a loop
+	maxBuilt    = 128 << 20 // bytes that all function calls of a template return
+	maxSteps    = 1 << 20   // of a template: each text, value and round of a loop
 )
 
 // checkShape refuses a file with too many or too deeply nested values.

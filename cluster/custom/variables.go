@@ -198,7 +198,7 @@ func (v variables) suggestEntry(variable string) string {
 }
 
 func parseTemplate(text string) (*template.Template, error) {
-	t, err := template.New("").Funcs(functions()).Option("missingkey=error").Parse(text)
+	t, err := template.New("").Funcs(new(expansion).functions(variables{})).Option("missingkey=error").Parse(text)
 	if err != nil {
 		return nil, newTemplateError(err, variables{})
 	}
@@ -210,7 +210,7 @@ func parseTemplate(text string) (*template.Template, error) {
 
 func execute(t *template.Template, v variables) (string, error) {
 	out := &expansion{}
-	err := t.Funcs(template.FuncMap{"base64": v.encodeBase64}).Execute(out, v)
+	err := t.Funcs(out.functions(v)).Execute(out, v)
 	if tooLarge, ok := errors.AsType[*cluster.LimitError](err); ok {
 		return "", tooLarge
 	} else if err != nil {
