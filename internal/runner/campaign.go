@@ -41,6 +41,8 @@ type Campaign struct {
 	Hosts    []string      `json:"hosts,omitempty"` // of the nodes; none for a lab of the registry
 	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts
 	Dir      string        `json:"-"`               // the campaign's own folder, an absolute path
+
+	isChecked bool // the parent process has tried the workloads, which costs as much as planning all their operations
 }
 
 // Selection names the system of a campaign. The zero value selects the first one of the registry.

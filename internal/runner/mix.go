@@ -53,9 +53,16 @@ func checkRoom(place lab.Kind, nodes int) error {
 
 // Supported returns the schedules that the settings, the system, the lab and its host support, and why the others are left out.
 func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.Settings, service system.Kind, place lab.Kind) (supported []string, leftOut error) {
+	checkWorkload := func(s cycle.Settings) error {
+		if workload, exists := r.workload(s.Workload); exists {
+			return CheckWorkload(workload, service, s, service.Program, nil)
+		}
+		return nil
+	}
+	isWorkloadSuitable := checkWorkload(settings) == nil // else the plan reports it, and no schedule is to blame
 	var reasons []error
 	for _, text := range texts {
-		s, err := schedule.Parse(r.Faults, text)
+		s, err := schedule.Parse(r.FaultsFor(service), text)
 		if err == nil {
 			err = CheckKnownToSuit(s, service, place)
 		}
@@ -71,8 +78,8 @@ func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.
 		if err == nil {
 			err = checkRoom(place, settings.With(s.Options).Nodes)
 		}
-		if workload, exists := r.workload(s.Workload); err == nil && s.Workload != "" && exists {
-			err = CheckWorkload(workload, service, service.Program, nil)
+		if err == nil && (s.Workload != "" || isWorkloadSuitable) {
+			err = checkWorkload(settings.With(s.Options))
 		}
 		if err == nil {
 			err = s.Preflight(ctx, place.Host)

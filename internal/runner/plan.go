@@ -10,7 +10,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics/check"
@@ -31,7 +30,7 @@ type Plan struct {
 // of the campaign.
 func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	service, serviceErr := r.System(c.System)
-	r.Faults = fault.WithPorts(fault.WithRoles(r.Faults, service.Roles), service.NamedPorts)
+	r.Faults = r.FaultsFor(service)
 	p := &Plan{Campaign: c, Registry: r}
 	v := validation{}
 	for _, text := range c.Faults {
@@ -60,7 +59,7 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	for _, name := range c.Checkers {
 		v.check(slices.Contains(r.checkerNames(), name), "plugins", "the campaign has the checker %q, which this program lacks", name)
 	}
-	if errors.Join(v.errs...) == nil {
+	if errors.Join(v.errs...) == nil && !c.isChecked {
 		v.workloads(p)
 	}
 	if err := errors.Join(v.errs...); err != nil {

@@ -37,6 +37,11 @@ func (r Registry) FaultNames() []string {
 	return names
 }
 
+// FaultsFor returns the faults with parameters that accept the roles and the named ports of a system.
+func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
+	return fault.WithPorts(fault.WithRoles(r.Faults, service.Roles), service.NamedPorts)
+}
+
 // SystemNames returns the names of the systems.
 func (r Registry) SystemNames() []string {
 	return namesOf(r.Systems, func(k system.Kind) string { return k.Name })

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -117,12 +118,17 @@ func (v *validation) faults(p *Plan, isResolved bool) {
 
 // workloads checks that the system suits each workload of a plan that is valid otherwise.
 func (v *validation) workloads(p *Plan) {
-	checked := map[string]bool{}
+	checked, refused := map[string]bool{}, map[string]bool{}
 	for _, s := range p.Schedules {
-		if name := p.With(s.Options).Workload; !checked[name] {
-			checked[name] = true
-			err := CheckWorkload(p.runner(s).Workload, p.Service, p.Binary, p.Set)
+		settings := p.With(s.Options)
+		name := settings.Workload
+		if !refused[name] {
+			err := CheckWorkload(p.runner(s).Workload, p.Service, settings, p.Binary, p.Set)
 			v.check(err == nil, "workload", "%v", err)
+			refused[name] = err != nil
+		}
+		if !checked[name] {
+			checked[name] = true
 			isRows := p.runner(s).Workload.Family == history.Rows
 			v.check(isRows || p.StopWhen == "", "stop-when", "it counts lost rows, which the workload %s does not have", name)
 			v.check(isRows || !p.SeedLoss, "seed-loss", "it removes a row, which the workload %s does not have", name)
@@ -132,13 +138,18 @@ func (v *validation) workloads(p *Plan) {
 	v.check(hasTransactions || p.Isolation == "", "isolation", "the workload has no transactions: add --workload append")
 }
 
-// CheckWorkload returns an error if a workload cannot run on a system.
-func CheckWorkload(k load.Kind, service system.Kind, program string, set map[string]string) error {
-	values, _ := SystemSettings(service, set) // NewPlan reports mistakes
-	settings := cycle.Settings{Nodes: 1, Writes: 1, Concurrency: 1}
-	server := service.Open(system.Options{Program: program, Timeout: time.Second, Settings: values})
-	env := cycle.Env(settings, server, []cluster.NodeConfig{{Addresses: []string{"127.0.0.1"}}}, 1)
-	env.Rand = rand.New(rand.NewPCG(0, 0))
+// CheckWorkload returns an error if a workload cannot run on a system in a cycle with these settings.
+func CheckWorkload(k load.Kind, service system.Kind, s cycle.Settings, program string, set map[string]string) error {
+	values, _ := SystemSettings(service, set) // NewPlan reports mistakes, also in the numbers below
+	s.Nodes, s.Writes, s.Concurrency = min(max(s.Nodes, 1), MaxNodes), min(max(s.Writes, 1), maxWrites), min(max(s.Concurrency, 1), MaxConcurrency)
+	nodes, addresses := make([]cluster.NodeConfig, s.Nodes), make([]string, s.Nodes)
+	for i := range nodes {
+		addresses[i] = fmt.Sprint("127.0.0.", i+1)
+		nodes[i] = cluster.NodeConfig{Index: i, Addresses: addresses, Quorum: s.Quorum, QuorumTimeout: s.QuorumTimeout}
+	}
+	env := cycle.Env(s, service.Open(system.Options{Program: program, Timeout: time.Second, Settings: values}), nodes, 1)
+	env.Rand, env.Serving = rand.New(rand.NewPCG(0, 0)), service.Roles.Serving(s.Nodes)
+	env.Observe = func(context.Context, int, string) history.Observation { return history.Observation{} }
 	w, err := k.New(env)
 	if err == nil && w.Begin == nil {
 		err = errors.New("it has no function Begin")

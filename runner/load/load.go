@@ -19,7 +19,7 @@ type Kind struct {
 	// Spread makes clients go on during the whole fault, instead of working as fast as they can.
 	Spread bool
 	// New returns the workload of one cycle, or an error if the system does not suit it. The nodes have not started yet. It is
-	// also called once to check a campaign.
+	// also called to check each schedule of a campaign.
 	New func(Env) (Workload, error)
 }
 

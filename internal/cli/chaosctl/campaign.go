@@ -53,7 +53,7 @@ func campaignCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagPostgres, DefaultText: "start a server if PostgreSQL is installed", Usage: "migrate to the PostgreSQL database `URL`, which keeps the memories"},
 			&cli.StringSliceFlag{Name: flagFault, DefaultText: "those of ai-memory's own release test", Usage: "inject `FAULT` in phase 4; repeat the flag for more faults; all means every fault"},
 			&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, Usage: "run `N` cycles per fault"},
-		}, hostFlags(hostsOfNodes), workerFlags(), campaignFlags(onePerProcessor, runner.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
+		}, hostFlags(hostsOfNodes), workerFlags(), campaignFlags(runner.DefaultSettleTimeout, defaultTexts{parallel: "one per processor, or 1 on other hosts; with workers, all that they offer"}), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
 		Action: env.campaign,
 	}
 }

@@ -14,20 +14,19 @@ import (
 	"chaosctl/internal/runner/campaign"
 )
 
-// onePerProcessor is the default of --parallel for commands whose cycles mostly wait.
-const onePerProcessor = 0
+// ofSystem is the help for a default that a system can replace.
+func ofSystem(otherwise any) string { return fmt.Sprint("that of the system, else ", otherwise) }
+
+// defaultTexts holds the help for defaults that depend on other settings. An empty one shows the value of the flag.
+type defaultTexts struct{ writes, parallel, settleTimeout string }
 
 // campaignFlags are the flags that all commands with campaigns share.
-func campaignFlags(parallel int, settleTimeout time.Duration) []cli.Flag {
-	parallelText := ""
-	if parallel == onePerProcessor {
-		parallel, parallelText = runtime.NumCPU(), "one per processor"
-	}
+func campaignFlags(settleTimeout time.Duration, texts defaultTexts) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: flagBin, DefaultText: "that of the system next to chaosctl, else in PATH", Usage: "test the server `PROGRAM`"},
-		&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, Usage: "send `N` writes per cycle"},
-		&cli.IntFlag{Name: flagParallel, Value: parallel, DefaultText: parallelText, Usage: "run `N` cycles at a time, each in its own sandbox"},
-		&cli.DurationFlag{Name: flagSettleTimeout, Value: settleTimeout, Usage: "let the nodes take `DURATION` to agree"},
+		binFlag(),
+		&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: texts.writes, Usage: "send `N` writes per cycle"},
+		&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: texts.parallel, Usage: "run `N` cycles at a time, each in its own sandbox"},
+		&cli.DurationFlag{Name: flagSettleTimeout, Value: settleTimeout, DefaultText: texts.settleTimeout, Usage: "let the nodes take `DURATION` to agree"},
 		&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
 		&cli.StringFlag{Name: flagOut, Value: campaign.DefaultOut, Usage: "store campaigns in `FOLDER`, which only one chaosctl can use at a time"},
 		&cli.StringFlag{Name: flagID, DefaultText: "time and seed", Usage: "use `NAME` for the campaign and its folder"},

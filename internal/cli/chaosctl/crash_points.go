@@ -48,9 +48,9 @@ EXIT STATUS
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 			binFlag(), setFlag(),
-			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, Usage: "record `N` writes"},
+			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: ofSystem(runner.DefaultWrites), Usage: "record `N` writes"},
 			&cli.IntFlag{Name: flagConcurrency, Value: 1, Usage: "use `N` concurrent clients"},
-			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, Usage: "record `WORKLOAD`, which must be one on rows"},
+			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "record `WORKLOAD`, which must be one on rows"},
 			&cli.StringFlag{Name: flagGuarantees, DefaultText: "those of the system", Usage: "check these `GUARANTEES`"},
 			&cli.BoolFlag{Name: flagIncludeStart, DisableDefaultText: true, Usage: "also cut the power while the program starts on its empty directory"},
 			&cli.IntFlag{Name: flagPoint, DefaultText: "all", Usage: "check only the crash point `N`"},

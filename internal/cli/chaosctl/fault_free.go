@@ -78,11 +78,11 @@ EXAMPLES
 }
 
 func nodesFlag() cli.Flag {
-	return &cli.IntFlag{Name: flagNodes, Value: runner.DefaultNodes, Usage: "start `N` nodes"}
+	return &cli.IntFlag{Name: flagNodes, Value: runner.DefaultNodes, DefaultText: ofSystem(runner.DefaultNodes) + " or one per host", Usage: "start `N` nodes"}
 }
 
 func binFlag() cli.Flag {
-	return &cli.StringFlag{Name: flagBin, DefaultText: "the program of the system in PATH", Usage: "test the server `PROGRAM`"}
+	return &cli.StringFlag{Name: flagBin, DefaultText: "that of the system next to chaosctl, else in PATH", Usage: "test the server `PROGRAM`"}
 }
 
 // faultFreeTask returns a task for the system that the first argument names.

@@ -55,32 +55,37 @@ const (
 )
 
 func (env Env) runFlags() []cli.Flag {
+	texts := defaultTexts{
+		writes:        ofSystem(runner.DefaultWrites) + "; more for upgrade and the general mix",
+		parallel:      ofSystem("one per processor for the general mix; 1 with a fault or on other hosts; with workers, all that they offer"),
+		settleTimeout: ofSystem(runner.DefaultSettleTimeout) + "; at least the limit for recovery",
+	}
 	return slices.Concat([]cli.Flag{
-		&cli.StringSliceFlag{Name: flagFault, Usage: "inject `FAULT`, such as 'partition(for=2s)'; repeat the flag for more faults; all means every fault, none is the control; without a fault, a general mix runs"},
+		&cli.StringSliceFlag{Name: flagFault, Usage: "inject `FAULT`, such as 'partition(for=2s)'; repeat the flag for more faults; all means every fault, none is the control; without a fault, those of the system run, else a general mix"},
 		&cli.StringSliceFlag{Name: flagSchedule, Usage: "inject several faults per cycle, such as 'partition(for=2s) then kill'; see docs/faults.md for `SCHEDULE`"},
 		&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 		faultFileFlag(), setFlag(),
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade replace the server by `PROGRAM`, node by node"},
 		&cli.StringFlag{Name: flagLab, DefaultText: env.Registry.Labs[0].Name, Hidden: len(env.Registry.Labs) == 1, Usage: "run the nodes in `LAB`"},
-		&cli.IntFlag{Name: flagNodes, Value: runner.DefaultNodes, Usage: "start `N` nodes"},
-		&cli.IntFlag{Name: flagQuorum, DefaultText: "majority", Usage: "acknowledge a write when `W` nodes hold it"},
-		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, Usage: "run `N` cycles per fault, or in all if there is a time limit"},
-		&cli.DurationFlag{Name: flagFor, Aliases: []string{"max-duration"}, DefaultText: "10m without a fault, else no limit", Usage: "run cycles for `DURATION`, and prefer faults that show new behavior"},
-		&cli.IntFlag{Name: flagReuse, Value: 1, Usage: "run up to `N` cycles on one cluster, each with keys of its own; a cycle that does not pass ends its cluster"},
-		&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, Usage: "run `WORKLOAD`: " + strings.Join(env.Registry.WorkloadNames(), ", ")},
+		nodesFlag(),
+		&cli.IntFlag{Name: flagQuorum, DefaultText: ofSystem("a majority"), Usage: "acknowledge a write when `W` nodes hold it"},
+		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, DefaultText: ofSystem(runner.DefaultCycles) + "; no limit with a time limit or the general mix", Usage: "run `N` cycles per fault, or in all if there is a time limit"},
+		&cli.DurationFlag{Name: flagFor, Aliases: []string{"max-duration"}, DefaultText: "10m for the general mix without a number of cycles, else no limit", Usage: "run cycles for `DURATION`, and prefer faults that show new behavior"},
+		&cli.IntFlag{Name: flagReuse, Value: 1, DefaultText: ofSystem(1), Usage: "run up to `N` cycles on one cluster, each with keys of its own; a cycle that does not pass ends its cluster"},
+		&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "run `WORKLOAD`: " + strings.Join(env.Registry.WorkloadNames(), ", ")},
 		&cli.Float64Flag{
 			Name: flagRate, Usage: "start `OPS` operations per second, even if earlier ones have no answer yet",
-			DefaultText: "each client waits for its answer",
+			DefaultText: ofSystem("each client waits for its answer"),
 		},
 		&cli.Float64Flag{Name: flagProbeRate, Value: runner.DefaultProbeRate, Usage: "send `N` further writes per second and node, until the service has recovered"},
-		&cli.IntFlag{Name: flagConcurrency, Value: runner.DefaultConcurrency, Usage: "use `N` concurrent clients"},
+		&cli.IntFlag{Name: flagConcurrency, Value: runner.DefaultConcurrency, DefaultText: ofSystem(runner.DefaultConcurrency), Usage: "use `N` concurrent clients"},
 		&cli.StringFlag{
 			Name: flagGuarantees, DefaultText: "those of the system",
 			Usage: "check these `GUARANTEES`, such as durable,converges; none disables all. Other violations are reported but do not fail a cycle",
 		},
 		isolationFlag(),
 		&cli.Float64Flag{Name: flagThreshold, Value: runner.DefaultThreshold, Usage: "require a convergence bound of at least `FRACTION`"},
-		&cli.DurationFlag{Name: flagMaxRecovery, Value: runner.DefaultMaxRecovery, DefaultText: "that of the system, else " + runner.DefaultMaxRecovery.String(), Usage: "require that the cluster recovers from a fault within `DURATION`; 0 sets no limit"},
+		&cli.DurationFlag{Name: flagMaxRecovery, Value: runner.DefaultMaxRecovery, DefaultText: ofSystem(runner.DefaultMaxRecovery), Usage: "require that the cluster recovers from a fault within `DURATION`; 0 sets no limit"},
 		&cli.DurationFlag{Name: flagQuorumTimeout, Value: runner.DefaultQuorumTimeout, Usage: "let a write wait `DURATION` for its quorum"},
 		&cli.BoolFlag{Name: flagFailFast, DisableDefaultText: true, Usage: "stop the campaign at the first failed cycle"},
 		&cli.StringFlag{Name: flagStopWhen, Usage: "stop the campaign when a sequential `TEST` such as 'loss<0.005@0.95' has decided"},
@@ -88,5 +93,5 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.BoolFlag{Name: flagSeedLoss, DisableDefaultText: true, Usage: "remove an acknowledged write first; the campaign is inconclusive unless this loss is reported"},
 		uiFlag(),
 		&cli.StringFlag{Name: flagResume, Usage: "continue the campaign in `FOLDER` with its own settings"},
-	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultParallel, runner.DefaultSettleTimeout), automationFlags(), presentationFlags(formatText, formatJSON, formatJSONL, formatJUnit))
+	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultSettleTimeout, texts), automationFlags(), presentationFlags(formatText, formatJSON, formatJSONL, formatJUnit))
 }

@@ -57,7 +57,7 @@ func selftestCommand(env Env) *cli.Command {
 			&cli.StringSliceFlag{Name: flagMutant, DefaultText: "all", Usage: "run the mutant `NAME`; repeat the flag for more"},
 			&cli.StringFlag{Name: flagMutants, DefaultText: mutation.Program + " next to chaosctl", Usage: "use the mutants in `PROGRAM`"},
 			formerCyclesFlag(),
-		}, campaignFlags(onePerProcessor, selftestSettle), presentationFlags(formatText, formatJSON)),
+		}, campaignFlags(selftestSettle, defaultTexts{parallel: "one per processor"}), presentationFlags(formatText, formatJSON)),
 		Action: env.selftest,
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
@@ -131,7 +133,7 @@ func (env Env) selectedCycle(c *cli.Context) reports.CycleSelector {
 	selector := reports.CycleSelector{Cycle: c.Int(flagCycle)}
 	if text := c.String(flagFault); text != "" {
 		selector.Faults = []string{text}
-		if parsed, err := schedule.Parse(fault.WithRoles(env.Registry.Faults, rolesOf(c.Args().First())), text); err == nil {
+		if parsed, err := schedule.Parse(env.faultsOf(c.Args().First()), text); err == nil {
 			selector.Faults = append(selector.Faults, parsed.String())
 		}
 	}
@@ -144,6 +146,18 @@ func (env Env) showRunCommand(run string) string {
 
 func (env Env) showCommandLine(run, fault string, cycle int) string {
 	return fmt.Sprintf("%s --fault %s --cycle %d", env.showRunCommand(run), reports.ShellQuote(fault), cycle)
+}
+
+// faultsOf returns the faults that a run could use. Without its settings, only the roles in its records are known.
+func (env Env) faultsOf(run string) []fault.Kind {
+	var stored runner.Campaign
+	if reports.ReadCampaign(campaignFolders([]string{run})[0], &stored) == nil {
+		r, _ := catalog.Extend(env.Registry, runner.Campaign{Selection: stored.Selection, Set: stored.Set, FaultFiles: stored.FaultFiles})
+		if service, err := r.System(stored.System); err == nil {
+			return r.FaultsFor(service)
+		}
+	}
+	return fault.WithRoles(env.Registry.Faults, rolesOf(run))
 }
 
 // rolesOf returns the roles of a run's system, which each record has.

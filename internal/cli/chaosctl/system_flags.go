@@ -24,7 +24,7 @@ func faultFileFlag() cli.Flag {
 func withDescribedFaults(newCommand func(Env) *cli.Command) func(Env) *cli.Command {
 	return func(env Env) *cli.Command {
 		command := newCommand(env)
-		command.Flags = append(command.Flags, faultFileFlag(), &cli.StringFlag{Name: flagSystem, Usage: "add the faults of the file that describes `SYSTEM`"})
+		command.Flags = append(command.Flags, faultFileFlag(), &cli.StringFlag{Name: flagSystem, Usage: "add the faults, roles and named ports of `SYSTEM`"})
 		command.Action = func(c *cli.Context) (err error) {
 			extended := env
 			if extended.Registry, err = env.describedFaults(c.String(flagSystem), c.StringSlice(flagFaultFile)); err != nil {
@@ -41,7 +41,9 @@ func (env Env) describedFaults(system string, faultFiles []string) (runner.Regis
 	if system == "" && len(faultFiles) == 0 {
 		return env.Registry, nil
 	}
-	_, r, err := campaign.Request{System: system, FaultFiles: faultFiles, Quorum: 1}.Resolve(env.Registry)
+	c, r, err := campaign.Request{System: system, FaultFiles: faultFiles, Quorum: 1}.Resolve(env.Registry)
+	service, _ := r.System(c.System) // Resolve has reported an unknown one
+	r.Faults = r.FaultsFor(service)
 	r.Labs = env.Registry.Labs // the doctor tries faults on idle processes, never on a service that runs already
 	return r, err
 }

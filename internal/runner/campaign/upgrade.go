@@ -20,7 +20,7 @@ const (
 func (q Request) withUpgradeLoad(r runner.Registry, c runner.Campaign, service system.Kind) []string {
 	var workload string
 	if i := slices.Index(r.WorkloadNames(), upgradeWorkload); i >= 0 && q.Workload == "" && service.Defaults.Workload == "" &&
-		runner.CheckWorkload(r.Workloads[i], service, c.Binary, c.Set) == nil {
+		runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.Set) == nil {
 		workload = upgradeWorkload
 	}
 	var writes int
@@ -30,7 +30,7 @@ func (q Request) withUpgradeLoad(r runner.Registry, c runner.Campaign, service s
 	isUpgrade := func(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.System, system.NextProgram) }
 	texts := slices.Clone(c.Faults)
 	for i, text := range texts {
-		s, err := schedule.Parse(fault.WithPorts(fault.WithRoles(r.Faults, service.Roles), service.NamedPorts), text)
+		s, err := schedule.Parse(r.FaultsFor(service), text)
 		if err != nil || !slices.ContainsFunc(s.Faults(), isUpgrade) {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
@@ -54,7 +55,8 @@ func Fault(ctx context.Context, executable string, base runner.Registry, c runne
 		return []Result{{setUp, err}}
 	}
 	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed}
-	if s, err := schedule.Parse(base.Faults, text); err == nil { // the child reports a mistake
+	name, _, _ := strings.Cut(text, "(")                         // only the child knows the roles that parameters may name
+	if s, err := schedule.Parse(base.Faults, name); err == nil { // the child reports a mistake
 		o.Janitors = s.Janitors()
 	}
 	running, err := child.Start(ctx, o, task{text, c})
@@ -106,6 +108,9 @@ func Program(extend func(runner.Campaign) (runner.Registry, error)) cluster.Prog
 }
 
 func checkFault(ctx context.Context, r runner.Registry, t task, emit func(string, error)) error {
+	if service, err := r.System(t.Campaign.System); err == nil && t.Campaign.System != "" {
+		r.Faults = r.FaultsFor(service)
+	}
 	f, err := fault.Parse(r.Faults, t.Fault)
 	if err != nil {
 		return err

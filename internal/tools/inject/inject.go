@@ -42,7 +42,7 @@ func New(r runner.Registry, c runner.Campaign) (p *Plan, err error) {
 	if p.place.Attached == 0 {
 		return nil, &runner.FieldError{Field: "system", Problem: p.service.Name + " does not run already: give a description with attach, or use chaosctl run"}
 	}
-	if p.schedule, err = schedule.Parse(fault.WithPorts(fault.WithRoles(r.Faults, p.service.Roles), p.service.NamedPorts), c.Faults[0]); err != nil {
+	if p.schedule, err = schedule.Parse(r.FaultsFor(p.service), c.Faults[0]); err != nil {
 		return nil, err
 	}
 	if err := p.check(); err != nil {
