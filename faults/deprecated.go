@@ -1,9 +1,13 @@
 package faults
 
 import (
+	"context"
+	"os"
+
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/diskcalls"
+	"chaosctl/faults/internal/resource"
 )
 
 // Coverage is defined in package fault.
@@ -76,4 +80,12 @@ var ErrNodeExited = fault.ErrNodeExited
 const FilterCommand = diskcalls.Command
 
 // ExecFiltered replaces this process by the node that the arguments describe. It returns only if it fails.
-func ExecFiltered(args []string) error { return diskcalls.Exec(args) }
+func ExecFiltered(args []string) error {
+	program := fault.FilterProgram()
+	for _, p := range resource.CPUPressure().Programs { // the caller has no commands for them
+		if len(args) > 0 && args[0] == p.Name {
+			program, args = p, args[1:]
+		}
+	}
+	return program.Main(context.Background(), args, os.Stdin, os.Stdout)
+}

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"chaosctl/faults"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/cycle"
 )
 
 // Preflight returns every reason why this host cannot run the campaign, joined: a *BinaryError, the
@@ -48,7 +50,13 @@ func CheckSuitable(system systems.System, s faults.Schedule) error {
 // Mix returns the schedules of the general mix that this host and the system support, and why the others are left out.
 func Mix(ctx context.Context, system systems.System) (supported []faults.Schedule, unsupported error) {
 	var reasons []error
-	for _, text := range catalog.Builtin().Mix {
+	r := catalog.Builtin()
+	if kind := system.Kind(); kind.Open != nil { // else the caller has made the System, and only Unsuitable is known
+		s := cycle.Settings{Nodes: cmp.Or(kind.Roles.Size(), kind.Campaign.Nodes, DefaultNodes), Guarantees: system.Defaults.Guarantees}
+		s.Quorum = cmp.Or(system.Defaults.Copies, cycle.Majority(len(kind.Roles.Holding(s.Nodes))))
+		r.Mix, unsupported = r.Supported(ctx, r.Mix, s, kind, r.Labs[0])
+	}
+	for _, text := range r.Mix {
 		s, err := faults.ParseSchedule(text)
 		if err == nil {
 			err = CheckSuitable(system, s)
@@ -65,5 +73,5 @@ func Mix(ctx context.Context, system systems.System) (supported []faults.Schedul
 		}
 		supported = append(supported, s)
 	}
-	return supported, errors.Join(reasons...)
+	return supported, errors.Join(append(reasons, unsupported)...)
 }

@@ -46,6 +46,9 @@ func (s System) Open(o Options) cluster.System {
 	return s.kind.Open(system.Options{Program: o.Program, Timeout: o.Timeout, Settings: settings}).(cluster.System)
 }
 
+// Kind returns the system as a chaos.Registry has it.
+func (s System) Kind() system.Kind { return s.kind }
+
 // Builtin returns the systems that need no definition.
 func Builtin() []System {
 	r := catalog.Builtin()

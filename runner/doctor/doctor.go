@@ -5,9 +5,11 @@ import (
 	"context"
 	"io"
 
+	"chaosctl/faults"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/tools/doctor"
 )
 
@@ -22,13 +24,17 @@ const (
 
 // Run probes every built-in fault. The executable is chaosctl.
 func Run(ctx context.Context, executable string) []FaultSupport {
-	return doctor.Run(ctx, executable, catalog.Builtin(), runner.Campaign{})
+	r := catalog.Builtin()
+	for i := range r.Faults {
+		r.Faults[i].Spec.Needs.Janitor = "" // the executable may know only the commands above
+	}
+	return doctor.Run(ctx, executable, r, runner.Campaign{})
 }
 
 // ServeProbe runs in the sandbox process. It reads a fault from in, injects it into idle processes,
 // heals it, and writes one event to out.
 func ServeProbe(ctx context.Context, in io.Reader, out io.Writer) error {
-	return child.Serve(ctx, in, out, func(ctx context.Context, t doctor.Task, parent *child.Parent) error {
+	return child.Serve(programs.With(ctx, faults.FilterCommand), in, out, func(ctx context.Context, t doctor.Task, parent *child.Parent) error {
 		return doctor.Probe(context.WithoutCancel(ctx), catalog.Builtin(), t, parent) // in may end after the fault
 	})
 }

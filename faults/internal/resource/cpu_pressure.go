@@ -53,8 +53,8 @@ func (cpuPressure) Preflight(_ context.Context, host lab.Host) error {
 }
 
 // Prepare implements fault.Preparer.
-func (c cpuPressure) Prepare(_ context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	c.groups, err = prepareGroups(s, c.node, cgroup.CPU)
+func (c cpuPressure) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
+	c.groups, err = prepareGroups(ctx, s, c.node, cgroup.CPU)
 	return c, err
 }
 
@@ -67,7 +67,7 @@ func (c cpuPressure) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	if err != nil {
 		return nil, err
 	}
-	pid, stopBurning, err := startBurning()
+	pid, stopBurning, err := startBurning(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("start a busy process: %w", err)
 	}
@@ -99,8 +99,8 @@ func (c cpuPressure) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 }
 
 // startBurning returns once the process is busy. It is not in the network of a node, so it is no part of one.
-func startBurning() (pid int, stop func(), err error) {
-	cmd := cluster.Self(burnProgram)
+func startBurning(ctx context.Context) (pid int, stop func(), err error) {
+	cmd := self(ctx, burnProgram)
 	if _, err := cmd.StdinPipe(); err != nil {
 		return 0, nil, err
 	}

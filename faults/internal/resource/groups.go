@@ -17,7 +17,9 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/sys/programs"
 )
 
 // The programs of the faults with cgroups.
@@ -28,6 +30,15 @@ const (
 
 func cgroupPrograms() []cluster.Program {
 	return []cluster.Program{{Name: enterProgram, Main: enter}, {Name: sweepProgram, Main: sweep}}
+}
+
+// self returns the command of a program. An executable that dispatches its child processes by hand may know only the command of
+// faults.ExecFiltered, which passes the others on.
+func self(ctx context.Context, name string, args ...string) *exec.Cmd {
+	if !programs.Has(ctx, name) && programs.Has(ctx, diskcalls.Command) {
+		return cluster.Self(diskcalls.Command, append([]string{name}, args...)...)
+	}
+	return cluster.Self(name, args...)
 }
 
 func cgroupNeeds(more ...lab.Capability) fault.Needs {
@@ -55,7 +66,7 @@ func cgroupRemedy() string {
 
 // prepareGroups has the nodes that a fault may choose start in cgroups of their own. Memory stays charged to the group in which it
 // was allocated, so a process cannot be moved later.
-func prepareGroups(s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) ([]*cgroup.Owned, error) {
+func prepareGroups(ctx context.Context, s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) ([]*cgroup.Owned, error) {
 	parent, err := cgroup.Parent(cgroup.Self, c)
 	if err != nil {
 		return nil, err
@@ -77,7 +88,7 @@ func prepareGroups(s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) 
 		n.WrapCommand(func(cmd *exec.Cmd) error {
 			const firstExtraFile = 3
 			file := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles))
-			wrapper := cluster.Self(enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
+			wrapper := self(ctx, enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
 			cmd.Path, cmd.Args, cmd.ExtraFiles = wrapper.Path, wrapper.Args, append(cmd.ExtraFiles, entry)
 			return cmd.Err
 		})
