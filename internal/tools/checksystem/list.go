@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -58,16 +57,15 @@ func (c *testCluster) checkList(ctx context.Context, values map[string]string) (
 	return strings.Join(append([]string{details}, refusals...), "; "), err
 }
 
-// writeMany writes more keys and adds the acknowledged ones to the values. A slow service writes fewer of them. It returns a message about
-// refused writes, if there are any.
+// writeMany writes more keys and adds the acknowledged ones to the values. A slow service gets as many, or they would fit into one
+// page. It returns a message about refused writes, if there are any.
 func (c *testCluster) writeMany(ctx context.Context, values map[string]string) (refusals []string, err error) {
 	var mu sync.Mutex // guards the values and the variables below
 	var refused int
 	var reason error // of the last refusal
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentWrites)
-	began := time.Now()
-	for i := checkedRows; i < listedRows && time.Since(began) < c.SettleTimeout; i++ {
+	for i := checkedRows; i < listedRows && groupCtx.Err() == nil; i++ {
 		group.Go(func() error {
 			node, err := c.primary(groupCtx)
 			if err != nil {
