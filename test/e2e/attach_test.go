@@ -143,7 +143,7 @@ type attached struct {
 func (o *owner) begin(command string, args ...string) *attached {
 	o.t.Helper()
 	script := fmt.Sprintf(`cd %s && echo $$ >chaosctl.pid && HOME=$PWD exec env -u XDG_STATE_HOME "$@"`, o.dir)
-	args = o.seeded(o.t, slices.Concat([]string{command}, o.flags, args))
+	args = o.seeded(o.t, patient(slices.Concat([]string{command}, o.flags, args)))
 	a := &attached{owner: o, cmd: o.from.Command("sh", append([]string{"-c", script, "sh", program("chaosctl")}, args...)...)}
 	a.cmd.Stdout, a.cmd.Stderr = &a.stdout, &a.stderr
 	if err := a.cmd.Start(); err != nil {

@@ -14,6 +14,7 @@ import (
 
 // TestGatesAndExports misses a gate and looks for the result in every output for other programs.
 func TestGatesAndExports(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	old := w.run(t, currentUser(), "run", "--quiet", "--fault", "pause", "--cycles", "1", "--id", "old")
 	old.wantStatus(t, 0)
@@ -80,6 +81,7 @@ func TestReleaseGateForCI(t *testing.T) {
 
 // TestOutputsForOtherProgramsWithoutAReader closes stdout before chaosctl prints its result, which ends chaosctl.
 func TestOutputsForOtherProgramsWithoutAReader(t *testing.T) {
+	t.Parallel()
 	for _, command := range []string{"run", "campaign"} {
 		t.Run(command, func(t *testing.T) {
 			w := newWorkspace(t, currentUser())

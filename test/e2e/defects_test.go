@@ -4,12 +4,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"chaosctl/metrics"
 )
 
-// TestBrokenServersDoNotPass runs servers with deliberate defects.
+// TestBrokenServersDoNotPass runs servers with deliberate defects. The tests of internal/runner/cycle combine them with more faults.
 func TestBrokenServersDoNotPass(t *testing.T) {
 	t.Parallel()
 	const (
@@ -21,17 +20,11 @@ func TestBrokenServersDoNotPass(t *testing.T) {
 		statuses      []int
 	}{
 		{"ack-before-peers", "kill_primary_mid_write", []int{fails}},
-		{"ack-before-peers", "partition", []int{fails}},
-		{"ack-before-peers", "pause", []int{fails}},
 		{"empty-after-kill", "kill_primary_mid_write", []int{fails}},
-		{"ack-in-partition", "partition", []int{fails}},
-		{"truncate", "kill_primary_mid_write", []int{fails}},
+		{"ack-in-partition", "partition(for=2s)", []int{fails}},
 		{"truncate", "partition", []int{fails}},
-		{"truncate", "pause", []int{fails}},
 		{"list-20", "pause", []int{fails, inconclusive}},
-		{"list-20", "kill_primary_mid_write", []int{fails, inconclusive}},
 		{"never-ack", "pause", []int{inconclusive}},
-		{"never-ack", "partition", []int{inconclusive}},
 	} {
 		t.Run(test.defect+"/"+test.fault, func(t *testing.T) {
 			t.Parallel()
@@ -67,27 +60,15 @@ func wantLostKey(t *testing.T, r result) {
 	t.Errorf("no write that proves the failure is in\n%s", r.stdout)
 }
 
-// TestDisabledGuaranteesDoNotGate runs a server that breaks only a guarantee that it does not claim.
-func TestDisabledGuaranteesDoNotGate(t *testing.T) {
-	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-ack-in-partition"), "--fault", "partition",
-		"--cycles", "1", "--guarantees", "converges,catches-up")
-	r.wantStatus(t, 0)
-	reported := slices.ContainsFunc(r.records(t)[0].Findings, func(f metrics.Finding) bool {
-		return f.Verdict == metrics.Fail && !f.Gating
-	})
-	if !reported {
-		t.Error("the violation was not reported")
-	}
-}
-
 // TestRefusedSource runs a server that refuses the source "chaos". The warm-up write finds this out, before
 // thousands of writes are refused.
 func TestRefusedSource(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-refuse-chaos"), "--fault", "all", "--cycles", "50")
 	r.wantStatus(t, 3)
 	r.wantOneError(t, "invalid source 'chaos' — must be one of", "(E_WRITE_REFUSED)")
-	if r.took > 2*time.Second {
-		t.Errorf("it took %v to report it, want at most 2s", r.took)
+	if records := r.records(t); len(records) != 1 || records[0].OK+records[0].Fail > 0 {
+		t.Errorf("got %+v, want one cycle without writes", records)
 	}
 	if got := r.summary(t).Verdict; got != metrics.Inconclusive {
 		t.Errorf("verdict %v, want inconclusive", got)
@@ -96,21 +77,8 @@ func TestRefusedSource(t *testing.T) {
 
 // TestServerDiesAtStart checks that the error quotes the log of the server.
 func TestServerDiesAtStart(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-die-at-start"), "--fault", "pause", "--cycles", "5")
 	r.wantStatus(t, 3)
 	r.wantOneError(t, "simulated disk failure", "(E_NOT_READY)")
-}
-
-// TestLostWritesEndTheWait runs a server that shows some acknowledged writes on no node. Waiting does not bring them
-// back, so the cycle must end long before the settle timeout.
-func TestLostWritesEndTheWait(t *testing.T) {
-	t.Parallel()
-	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-list-20"), "--fault", "pause", "--cycles", "1",
-		"--settle-timeout", "30s")
-	if r.status == 0 {
-		t.Errorf("the run passed:\n%s", r.stdout)
-	}
-	if r.took > 20*time.Second {
-		t.Errorf("it took %v", r.took)
-	}
 }

@@ -52,7 +52,7 @@ func TestDiskFaults(t *testing.T) {
 func TestServerSurvivesFailedSyncs(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	chaosctl(t, 0, "run", "--cycles", "2", "--max-recovery", "30s",
+	chaosctl(t, 0, "run", "--cycles", "2",
 		"--schedule", "disk_error(for=200ms) then power_cut(node=all,torn=true)",
 		"--schedule", "disk_error(node=0,for=200ms) and stop(node=0) then power_cut(node=all)").wantStatus(t, 0)
 }
@@ -61,7 +61,7 @@ func TestServerSurvivesFailedSyncs(t *testing.T) {
 func TestServerSurvivesFailedReads(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	chaosctl(t, 0, "run", "--cycles", "1", "--max-recovery", "30s", "--workload", "mixed", "--writes", "300",
+	chaosctl(t, 0, "run", "--cycles", "1", "--workload", "mixed", "--writes", "300",
 		"--schedule", "disk_error(node=0,operation=read,for=1s)",
 		"--schedule", "disk_error(node=0,operation=read,for=2s) and crash_loop(node=0)").wantStatus(t, 0)
 }
@@ -69,7 +69,7 @@ func TestServerSurvivesFailedReads(t *testing.T) {
 func TestDamageOnFailingDiskIsInconclusive(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	r := chaosctl(t, 0, "run", "--cycles", "1", "--max-recovery", "30s", "--schedule", "disk_error(node=0,for=3s) and corrupt_file(node=0)")
+	r := chaosctl(t, 0, "run", "--cycles", "1", "--schedule", "disk_error(node=0,for=3s) and corrupt_file(node=0)")
 	r.wantStatus(t, 3)
 	r.wantOutput(t, "cannot damage the files of node 0")
 }
@@ -77,7 +77,7 @@ func TestDamageOnFailingDiskIsInconclusive(t *testing.T) {
 func TestFilterNamesItsLimit(t *testing.T) {
 	t.Parallel()
 	all := users()
-	r := chaosctl(t, all[len(all)-1], "run", "--fault", "disk_error(for=200ms)", "--cycles", "1", "--max-recovery", "30s")
+	r := chaosctl(t, all[len(all)-1], "run", "--fault", "disk_error(for=200ms)", "--cycles", "1")
 	r.wantStatus(t, 0)
 	r.wantOutput(t, "they miss mmap")
 }

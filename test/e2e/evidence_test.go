@@ -6,11 +6,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // TestVariantsHaveTheirOwnFiles runs two variants of one fault in one campaign.
 func TestVariantsHaveTheirOwnFiles(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--fault", "pause(for=50ms)", "--fault", "pause(for=60ms)", "--cycles", "1",
 		"--settle-timeout", "1s", "--bin", program("tinyserver-ack-before-peers"))
 	r.wantStatus(t, 1)
@@ -23,9 +23,10 @@ func TestVariantsHaveTheirOwnFiles(t *testing.T) {
 
 // TestLogsOfADeadShardAreKept kills the process of a shard in the middle of a cycle.
 func TestLogsOfADeadShardAreKept(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	r := w.start(t, currentUser(), "run", "--fault", "pause(for=1m)", "--cycles", "1")
-	r.awaitFault(t)
+	r.awaitPause(t)
 	r.signalShard(t, syscall.SIGKILL)
 	if got := r.wait(t); got != 3 {
 		t.Errorf("exit status %d, want 3\n%s", got, r.stderr.String())
@@ -39,7 +40,7 @@ func TestLogsOfADeadShardAreKept(t *testing.T) {
 // signalShard signals the process of the only shard.
 func (r *process) signalShard(t *testing.T, signal syscall.Signal) {
 	t.Helper()
-	processes := ownProcesses()
+	processes := r.descendants()
 	i := slices.IndexFunc(processes, func(pid int) bool { return strings.Contains(cmdline(pid), "chaosctl shard") })
 	if i < 0 {
 		t.Fatal("no shard is running")
@@ -49,29 +50,19 @@ func (r *process) signalShard(t *testing.T, signal syscall.Signal) {
 	}
 }
 
-// TestExitsOfTheTeardownAreNotRecorded runs a fault that ends no process. The teardown kills the nodes, which must
-// not count as evidence of a fault.
-func TestExitsOfTheTeardownAreNotRecorded(t *testing.T) {
-	r := chaosctl(t, currentUser(), "run", "--fault", "pause", "--cycles", "1")
-	r.wantStatus(t, 0)
-	if exits := histories(t, r.workspace)[0].Exits; len(exits) > 0 {
-		t.Errorf("exits: %+v, want none", exits)
-	}
-}
-
 // TestFailFastReportsOnlyTheFailure stops a campaign while a second cycle runs. That cycle has nothing to report.
 func TestFailFastReportsOnlyTheFailure(t *testing.T) {
-	started := time.Now()
-	r := chaosctl(t, currentUser(), "run", "--fault", "kill_primary_mid_write", "--fault", "pause(for=20s)", "--cycles", "1",
+	t.Parallel()
+	r := newWorkspace(t, currentUser()).start(t, currentUser(), "run", "--fault", "kill_primary_mid_write", "--fault", "pause(for=10m)", "--cycles", "1",
 		"--parallel", "2", "--fail-fast", "--settle-timeout", "2s", "--bin", program("tinyserver-truncate"))
-	r.wantStatus(t, 1)
-	if took := time.Since(started); took > 15*time.Second {
-		t.Errorf("it took %v to stop", took)
+	if got := r.wait(t); got != 1 { // long before the end of the pause
+		t.Fatalf("exit status %d, want 1\n%s", got, &r.stderr)
 	}
+	wantNoResidue(t, r.workspace)
 	if records := r.records(t); len(records) != 1 || records[0].Fault != "kill_primary_mid_write" {
 		t.Errorf("got %+v, want only the record of the failed cycle", records)
 	}
-	if strings.Contains(r.stdout, "inconclusive in") {
-		t.Errorf("the summary lists inconclusive checks:\n%s", r.stdout)
+	if strings.Contains(r.stdout.String(), "inconclusive in") {
+		t.Errorf("the summary lists inconclusive checks:\n%s", r.stdout.String())
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/test/postgres"
@@ -171,17 +170,11 @@ func TestCampaignNeedsPostgres(t *testing.T) {
 
 // TestInterruptedCampaign interrupts the migration. The results of earlier phases stay, and the database server ends.
 func TestInterruptedCampaign(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	r := w.start(t, currentUser(), "campaign", "--id", "x")
 	dir := filepath.Join(w.dir, "runs", "x")
-	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(10 * time.Millisecond) {
-		if _, err := os.Stat(filepath.Join(dir, "phase2.json")); err == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("phase 2 has no result after %v", waitTimeout)
-		}
-	}
+	r.awaitFile(t, "phase2.json")
 	r.signal(t, syscall.SIGINT)
 	if got := r.wait(t); got != 130 {
 		t.Errorf("exit status %d, want 130\n%s", got, r.stderr.String())

@@ -45,7 +45,7 @@ func (h onHosts) start(args ...string) (cmd *exec.Cmd, wait func() result) {
 		h.t.Fatal(err)
 	}
 	var stdout, stderr bytes.Buffer
-	cmd = h.Client.Command(program("chaosctl"), workspace{dir: dir}.seeded(h.t, args)...)
+	cmd = h.Client.Command(program("chaosctl"), workspace{dir: dir}.seeded(h.t, patient(args))...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir}, h.env...)
 	if err := cmd.Start(); err != nil {
@@ -169,7 +169,7 @@ func TestHostsAreCleanWithinTheLease(t *testing.T) {
 	t.Parallel()
 	trials, limit := countFromEnv(t, "CHAOSCTL_HOST_TRIALS", 1), 10*time.Second
 	if trials == 1 {
-		limit *= 3
+		limit = time.Minute
 	}
 	for name, end := range map[string]func(*exec.Cmd, *sshhosts.Host) (restore func()){
 		"killed chaosctl": func(cmd *exec.Cmd, _ *sshhosts.Host) func() {
@@ -197,7 +197,7 @@ func TestHostsAreCleanWithinTheLease(t *testing.T) {
 					return nil
 				})
 				slowest = max(slowest, time.Since(ended))
-				sshhosts.Await(t, 5*time.Second, h.checkClean) // the agents end
+				sshhosts.Await(t, time.Minute, h.checkClean) // the agents end
 				r := wait()
 				if restore(); name != "killed chaosctl" { // the service is not to blame
 					r.wantStatus(t, 3)
@@ -260,6 +260,7 @@ node:
   user: plain
   command: service.sh {{.Dir}}/settings
   port: 2379
+  ready_timeout: 60s
   files:
     settings: |
       export ETCD_NAME={{.Name}} ETCD_DATA_DIR={{.Dir}}/data ETCD_INITIAL_CLUSTER={{.Name}}=http://{{.Name}}:2380

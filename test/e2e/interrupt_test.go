@@ -29,6 +29,8 @@ func TestKillAtAnyMoment(t *testing.T) {
 			rules, faults := hostRules(t), append(faultNames(t, u), "upgrade")
 			if u == currentUser() { // who can read the description
 				faults = append(faults, "dns_error")
+			} else if kills == 0 { // one fault of each mechanism
+				faults = []string{"kill", "pause", "partition", "latency", "drop_acks", "clock_skew", "disk_error", "slow_disk", "file_limit", "upgrade"}
 			}
 			for trial := range max(kills, len(faults)) {
 				w := newWorkspace(t, u)
@@ -45,10 +47,11 @@ func TestKillAtAnyMoment(t *testing.T) {
 				inside, disks, groups := namespaces(ownProcesses()), disksInUse(ownProcesses()), cgroupsOfNodes(w.dir)
 				r.signal(t, syscall.SIGKILL)
 				r.wait(t)
+				killed := time.Now()
 				left := awaitNoResidue(func() []string {
 					return slices.Concat(residue(t, w.dir), entries(t, w.tmp), namespacesInUse(inside), disks.left(), findCgroups(groups))
 				})
-				if len(left) > 0 {
+				if wantPrompt(t, "the end of "+fault, killed); len(left) > 0 {
 					t.Errorf("trial %d, %s, killed after %v: left %q", trial, fault, moment, left)
 				}
 				if got := hostRules(t); got != rules {
@@ -86,6 +89,7 @@ func hostRules(t *testing.T) string {
 // TestInterrupt sends the signals of Ctrl-C and of a service manager. chaosctl heals the fault, stores the record
 // of the interrupted cycle and the summary, and suggests how to continue.
 func TestInterrupt(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		signal syscall.Signal
 		status int
@@ -95,16 +99,14 @@ func TestInterrupt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t, currentUser())
-			r := w.start(t, currentUser(), "run", "--fault", "partition(for=5s)", "--cycles", "100", "--id", "x")
-			r.awaitFault(t)
+			r := w.start(t, currentUser(), "run", "--fault", "partition(for=10m) and pause(for=10m)", "--cycles", "100", "--id", "x")
+			r.awaitPause(t)
 			r.signal(t, test.signal)
 			began := time.Now()
 			if got := r.wait(t); got != test.status {
 				t.Errorf("exit status %d, want %d\n%s", got, test.status, r.stderr.String())
 			}
-			if took := time.Since(began); took > 5*time.Second {
-				t.Errorf("it took %v to stop", took)
-			}
+			wantPrompt(t, "stopping", began)
 			wantNoResidue(t, w)
 			records := w.records(t)
 			if len(records) == 0 || !records[len(records)-1].Interrupted {
@@ -136,26 +138,14 @@ func (r *process) wantResumeHint(t *testing.T) {
 	}
 }
 
-// awaitFault waits until the first nodes run and their fault is probably active.
-func (r *process) awaitFault(t *testing.T) {
-	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		data, _ := filepath.Glob(filepath.Join(r.dir, "runs", "*", ".work", "*", "*", "*"))
-		if len(data) > 0 {
-			time.Sleep(400 * time.Millisecond)
-			return
-		}
-	}
-	t.Fatal("no node was started")
-}
-
 // TestSecondInterrupt stops a campaign at once. It must leave nothing behind, and the campaign must be able to
 // continue and pass.
 func TestSecondInterrupt(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	started := time.Now()
-	r := w.start(t, currentUser(), "run", "--fault", "partition(for=3s)", "--cycles", "2", "--id", "x")
-	r.awaitFault(t)
+	r := w.start(t, currentUser(), "run", "--fault", "pause(for=3s)", "--cycles", "2", "--id", "x")
+	r.awaitPause(t)
 	r.signalShard(t, syscall.SIGSTOP) // so that it cannot end in good order
 	r.signal(t, syscall.SIGINT)
 	began := time.Now()
@@ -198,6 +188,7 @@ func (r *process) signalUntilEnd(t *testing.T, signal syscall.Signal) {
 
 // TestTimeout stops a campaign with GNU timeout, which signals chaosctl and then its process group. Each campaign must end in good order.
 func TestTimeout(t *testing.T) {
+	t.Parallel()
 	for _, command := range []string{"run", "campaign"} {
 		t.Run(command, func(t *testing.T) {
 			w := newWorkspace(t, currentUser())
@@ -206,15 +197,17 @@ func TestTimeout(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			cmd.Path, cmd.Args = timeout, slices.Concat([]string{"timeout", "2"}, cmd.Args)
-			output, err := cmd.CombinedOutput()
+			cmd.Path, cmd.Args = timeout, slices.Concat([]string{"timeout", "1h"}, cmd.Args)
+			r := w.startCommand(t, cmd)
+			r.awaitFile(t, "campaign.json")
+			r.signal(t, syscall.SIGALRM) // as if its time were over
 			const timedOut = 124
-			if exit := new(exec.ExitError); !errors.As(err, &exit) || exit.ExitCode() != timedOut {
-				t.Errorf("%v, want exit status %d\n%s", err, timedOut, output)
+			if got := r.wait(t); got != timedOut {
+				t.Errorf("exit status %d, want %d\n%s", got, timedOut, &r.stderr)
 			}
 			wantNoResidue(t, w)
 			if got := w.summary(t).Verdict; got != metrics.Inconclusive {
-				t.Errorf("verdict %v, want inconclusive\n%s", got, output)
+				t.Errorf("verdict %v, want inconclusive\n%s", got, &r.stdout)
 			}
 		})
 	}
@@ -222,6 +215,7 @@ func TestTimeout(t *testing.T) {
 
 // TestInterruptReading interrupts commands while they read a run. The run is a pipe that never has data.
 func TestInterruptReading(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"check"}, {"compare"}, {"plan", "--like"}} {
 		t.Run(args[0], func(t *testing.T) {
 			w := newWorkspace(t, currentUser())
@@ -265,9 +259,7 @@ func (r *process) wantPromptEnd(t *testing.T, signal syscall.Signal, status int)
 	if got := r.wait(t); got != status {
 		t.Errorf("exit status %d, want %d\n%s", got, status, r.stderr.String())
 	}
-	if took := time.Since(began); took > 2*time.Second {
-		t.Errorf("it took %v to stop", took)
-	}
+	wantPrompt(t, "stopping", began)
 	if text := r.stdout.String(); text != "" {
 		t.Errorf("it printed %q", text)
 	}

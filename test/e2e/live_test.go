@@ -15,10 +15,11 @@ import (
 // TestLivePage follows a campaign to its end over HTTP. Its fault lasts longer than the test may, so that only the heal button
 // can end it.
 func TestLivePage(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	address := fmt.Sprintf("127.0.0.1:%d", freeport.New(t))
 	r := w.start(t, currentUser(), "run", "--ui="+address, "--fault", "pause(for=10m)", "--cycles", "1")
-	r.awaitFault(t)
+	r.awaitPause(t)
 	url := "http://" + address + "/"
 	response, err := http.Get(url + "events")
 	if err != nil {
@@ -51,6 +52,7 @@ func TestLivePage(t *testing.T) {
 
 // TestServe opens the pages of an empty output folder, and ends the server like a service manager.
 func TestServe(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	address := fmt.Sprintf("127.0.0.1:%d", freeport.New(t))
 	r := w.start(t, currentUser(), "serve", "--listen", address, ".")

@@ -28,7 +28,7 @@ func TestMinimize(t *testing.T) {
 				t.Fatal(err)
 			}
 			w.run(t, u, "run", "--id", "bug", "--bin", mutant, "--fault", test.schedule+" with(writes=90,clients=2)", "--cycles", "20", "--fail-fast",
-				"--settle-timeout", "1s").wantStatus(t, 1)
+				"--settle-timeout", "30s", "--max-recovery", "30s").wantStatus(t, 1)
 			r := w.run(t, u, "minimize", "runs/bug", "--cycles", "2", "--output", "json")
 			r.wantStatus(t, 0)
 			var got struct {

@@ -44,17 +44,17 @@ func TestNetworkFaultsExposeTheirDefects(t *testing.T) {
 	}
 	t.Run("correct", func(t *testing.T) {
 		t.Parallel()
-		namedPeers(t, u, "ai-memory", append(all, "--rate", "100", "--parallel", "3", "--max-recovery", "30s")...).wantStatus(t, 0)
+		namedPeers(t, u, "ai-memory", append(all, "--rate", "100", "--parallel", "3")...).wantStatus(t, 0)
 	})
 }
 
-// TestCatchUpOverASlowLink uses that tinyserver pulls all rows in one request with a fixed timeout.
+// TestCatchUpOverASlowLink uses a server that pulls all rows in one request with a fixed timeout.
 func TestCatchUpOverASlowLink(t *testing.T) {
 	t.Parallel()
 	const schedule = "bandwidth(nodes=2,rate=1mbit,for=100ms,until=settled) and kill(node=2) with(writes=200)"
-	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver"), "--fault", schedule, "--cycles", "1", "--settle-timeout", "2s", "--max-recovery", "2s")
+	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-fixed-timeout"), "--fault", schedule, "--cycles", "1", "--settle-timeout", "2s", "--max-recovery", "2s")
 	r.wantStatus(t, 1)
-	chaosctl(t, currentUser(), "run", "--fault", schedule, "--cycles", "1", "--max-recovery", "30s").wantStatus(t, 0)
+	chaosctl(t, currentUser(), "run", "--fault", schedule, "--cycles", "1").wantStatus(t, 0)
 }
 
 func TestFaultsThatCannotReachTheServiceDoNotPass(t *testing.T) {

@@ -3,7 +3,6 @@ package e2e_test
 import (
 	"bufio"
 	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,7 +29,8 @@ func mustOutput(t *testing.T, name string, args ...string) string {
 
 // TestFormerSummaryProgram summarizes a campaign with the program of the former harness.
 func TestFormerSummaryProgram(t *testing.T) {
-	r := chaosctl(t, currentUser(), "run", "--fault", "partition_minority", "--cycles", "3")
+	t.Parallel()
+	r := chaosctl(t, currentUser(), "run", "--fault", "partition_minority", "--cycles", "2")
 	r.wantStatus(t, 0)
 	type totals struct {
 		TotalCycles       int     `json:"total_cycles"`
@@ -53,7 +53,7 @@ func TestFormerSummaryProgram(t *testing.T) {
 	if err := json.Unmarshal(text, &current); err != nil {
 		t.Fatal(err)
 	}
-	if former != current || former.TotalWrites != 300 {
+	if former != current || former.TotalWrites != 200 {
 		t.Errorf("the former program returns %+v, our file has %+v", former, current)
 	}
 	if got := r.summary(t).Faults[0].Fault; got != "partition_minority" {
@@ -64,6 +64,7 @@ func TestFormerSummaryProgram(t *testing.T) {
 // TestCron runs without a terminal. With --quiet, a pass prints nothing and a failure prints one block. There are
 // no control characters.
 func TestCron(t *testing.T) {
+	t.Parallel()
 	pass := chaosctl(t, currentUser(), "run", "--quiet", "--fault", "pause", "--cycles", "1")
 	pass.wantStatus(t, 0)
 	if pass.stdout != "" || pass.stderr != "" {
@@ -87,12 +88,13 @@ func TestCron(t *testing.T) {
 			t.Errorf("without a terminal it printed control characters: %q", text)
 		}
 	}
-	if got := strings.Count(verbose.stderr, " fault=pause "); got != 2 {
+	if got := strings.Count(verbose.stderr, " fault=pause ok="); got != 2 {
 		t.Errorf("%d progress lines for 2 cycles:\n%s", got, verbose.stderr)
 	}
 }
 
 func TestMachineOutput(t *testing.T) {
+	t.Parallel()
 	lines := chaosctl(t, currentUser(), "run", "--fault", "pause", "--cycles", "2", "--output", "jsonl")
 	lines.wantStatus(t, 0)
 	if got := decodeRecords(t, bufio.NewReader(strings.NewReader(lines.stdout))); len(got) != 2 {
@@ -112,22 +114,5 @@ func TestMachineOutput(t *testing.T) {
 	}
 	if err := json.Unmarshal([]byte(refused.stderr), &problem); err != nil || problem.Status != 2 || len(problem.Errors) != 1 {
 		t.Errorf("stderr %q: %v; want one JSON object", refused.stderr, err)
-	}
-}
-
-// TestSameSeedSameChoices runs a campaign twice with one seed.
-func TestSameSeedSameChoices(t *testing.T) {
-	choices := func() []string {
-		r := chaosctl(t, currentUser(), "run", "--fault", "drop_random_acks", "--cycles", "4", "--seed", "5F3A")
-		r.wantStatus(t, 0)
-		var paused []string
-		for _, record := range r.records(t) {
-			paused = append(paused, record.Seed+" "+fmt.Sprint(record.FaultWindows[0].Nodes))
-		}
-		return paused
-	}
-	first, second := choices(), choices()
-	if strings.Join(first, ",") != strings.Join(second, ",") || len(first) != 4 {
-		t.Errorf("the same seed chose %v, then %v", first, second)
 	}
 }

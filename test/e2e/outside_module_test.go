@@ -14,6 +14,7 @@ const outsideTest = `package faults
 import (
 	"os"
 	"testing"
+	"time"
 
 	"chaosctl"
 	"chaosctl/chaostest"
@@ -26,11 +27,11 @@ func TestMain(m *testing.M) {
 }
 
 func TestMemoryServer(t *testing.T) {
-	chaostest.Run(t, chaos.Campaign{Faults: []string{"fd_limit"}, Cycles: 2})
+	chaostest.Run(t, chaos.Campaign{Faults: []string{"fd_limit"}, Cycles: 1, MaxRecovery: time.Minute, QuorumTimeout: 2 * time.Second})
 }
 
 func TestEtcd(t *testing.T) {
-	chaostest.Run(t, chaos.Campaign{System: "etcd", Faults: []string{"fd_limit"}, Cycles: 2})
+	chaostest.Run(t, chaos.Campaign{System: "etcd", Faults: []string{"fd_limit"}, Cycles: 1, MaxRecovery: time.Minute, QuorumTimeout: 2 * time.Second})
 }
 `
 
@@ -54,7 +55,7 @@ go mod init example.com/mine
 echo 'replace chaosctl => ../chaosctl' >>go.mod
 go get chaosctl@v0.0.0
 go mod tidy
-go test -trimpath -tags urfave_cli_no_docs -count 1 -v`
+go test -trimpath -tags urfave_cli_no_docs -vet=off -ldflags=-w -count 1 -v`
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", checkout, program("ai-memory"), outsideTest)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0", fmt.Sprintf("PATH=%s:%s", path, os.Getenv("PATH")))
 	out, err := cmd.CombinedOutput()

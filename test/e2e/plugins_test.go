@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// writePlugin writes a shell plug-in into the folder plugins. Tests that call it are not parallel: a fork of another one would
-// keep the file open for writing.
+// writePlugin writes a shell plug-in into the folder plugins.
 func (w workspace) writePlugin(t *testing.T, name, cases string) {
 	t.Helper()
+	defer holdForks()()
 	dir := filepath.Join(w.dir, "plugins")
 	script := "#!/bin/sh\ncase $1 in\n" + cases + "\ndescribe) echo '{\"protocol\":1,\"summary\":\"A test.\"}' ;;\nesac\n"
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -51,6 +51,7 @@ func TestPluginTemplatesAndExamplesConform(t *testing.T) {
 }
 
 func TestStoredCampaignWithPlugins(t *testing.T) {
+	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)
 	const passes = `check) touch ran; echo '{"verdict":"pass"}' ;;`
@@ -81,6 +82,7 @@ func TestStoredCampaignWithPlugins(t *testing.T) {
 }
 
 func TestBrokenPluginEndsTheCampaign(t *testing.T) {
+	t.Parallel()
 	const injects = `inject) echo '{"effective":true}' ;;`
 	for _, c := range []struct {
 		name, cases, fault string
@@ -108,6 +110,7 @@ func TestBrokenPluginEndsTheCampaign(t *testing.T) {
 }
 
 func TestPluginsEndWithKilledChaosctl(t *testing.T) {
+	t.Parallel()
 	for _, verb := range []string{"describe", "inject"} {
 		w := newWorkspace(t, currentUser())
 		w.writePlugin(t, "fault-x", verb+`) setsid sh -c 'touch started; while sleep 1; do :; done' "$0" & wait ;;`)

@@ -2,7 +2,6 @@ package e2e_test
 
 import (
 	"fmt"
-	"strconv"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -14,14 +13,15 @@ import (
 // TestPostgresNodePasses runs faults against three nodes of which one has a PostgreSQL database: the one that gets the writes,
 // or another one. CHAOSCTL_E2E_CYCLES is the number of cycles.
 func TestPostgresNodePasses(t *testing.T) {
-	cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", 2)
+	t.Parallel()
+	cycles := countFromEnv(t, "CHAOSCTL_E2E_CYCLES", 1)
 	server := postgres.Start(t)
 	databases := 0
 	for node := range 2 {
 		wrapper := postgresNode(t, server, node)
 		for _, fault := range []string{"kill_primary_mid_write", "partition_minority", "drop_random_acks", "clock_skew_peer"} {
 			t.Run(fmt.Sprintf("node%d/%s", node, fault), func(t *testing.T) {
-				r := chaosctl(t, currentUser(), "run", "--bin", wrapper, "--fault", fault, "--cycles", strconv.Itoa(cycles))
+				r := chaosctl(t, currentUser(), passingRun(fault, cycles, "--bin", wrapper)...)
 				r.wantStatus(t, 0)
 				for _, record := range r.records(t) {
 					wantPass(t, record)

@@ -18,15 +18,15 @@ import (
 func TestProcessAndResourceFaultsExposeDefects(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ server, fault, checker string }{
-		{"tinyserver-lose-at-stop", "stop(node=0)", "crash_durability"},
-		// The pause lets node 0 acknowledge writes first. A fifth kill may come after its peers have repaired it.
+		// A pause lets node 0 acknowledge writes that it can lose.
+		{"tinyserver-lose-at-stop", "pause(node=1,for=100ms) then stop(node=0)", "crash_durability"},
+		// A fifth kill may come after its peers have repaired it.
 		{"tinyserver-rewrite-at-start", "pause(node=1,for=100ms) then crash_loop(node=0,count=4)", "crash_durability"},
-		{"tinyserver-forget-peer", "rolling_restart(down=300ms)", "recovery_time"},
+		{"tinyserver-forget-peer", "rolling_restart(down=1s)", "recovery_time"},
 		{"tinyserver", "upgrade with(writes=100)", "crash_recovery"},
 		{"tinyserver-strict-watchdog", "cpu_pressure(percent=99,for=3s)", "unexpected_exit"},
-		{"tinyserver-empty-after-kill", "memory_limit(node=0,limit=1%)", "crash_durability"},
+		{"tinyserver-empty-after-kill", "pause(node=1,for=100ms) then memory_limit(node=0,limit=1%)", "crash_durability"},
 		{"tinyserver", "memory_limit(limit=1%,may_exit=false)", "unexpected_exit"},
-		// A write must be accepted while only its file lacks a descriptor. On a busy machine, that takes several turns of the limit.
 		{"tinyserver-ignore-open", "file_limit(node=0,for=1500ms) then kill(node=0) with(writes=400)", "crash_durability"},
 	} {
 		t.Run(test.server+"/"+test.fault, func(t *testing.T) {

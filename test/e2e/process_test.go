@@ -3,9 +3,11 @@ package e2e_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 )
@@ -19,11 +21,16 @@ type process struct {
 }
 
 // waitTimeout bounds every wait of a test.
-const waitTimeout = 30 * time.Second
+const waitTimeout = 2 * time.Minute
 
 func (w workspace) start(t *testing.T, u user, args ...string) *process {
 	t.Helper()
-	r := &process{workspace: w, cmd: w.command(t, u, args...), ended: make(chan error, 1)}
+	return w.startCommand(t, w.command(t, u, args...))
+}
+
+func (w workspace) startCommand(t *testing.T, cmd *exec.Cmd) *process {
+	t.Helper()
+	r := &process{workspace: w, cmd: cmd, ended: make(chan error, 1)}
 	r.cmd.Stdout, r.cmd.Stderr = &r.stdout, &r.stderr
 	if err := r.cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -75,4 +82,31 @@ func (r *process) awaitRecords(t *testing.T, n int) {
 			t.Fatalf("no %d records within %v", n, waitTimeout)
 		}
 	}
+}
+
+// descendants returns the processes of the command.
+func (r *process) descendants() []int {
+	return slices.DeleteFunc(ownProcesses(), func(pid int) bool { return !descendsFrom(pid, r.cmd.Process.Pid) })
+}
+
+// countPaused counts the stopped processes of the command.
+func (r *process) countPaused() int {
+	return len(slices.DeleteFunc(r.descendants(), func(pid int) bool {
+		fields := statFields(fmt.Sprint("/proc/", pid))
+		return len(fields) == 0 || fields[0] != "T"
+	}))
+}
+
+func (r *process) awaitPause(t *testing.T) {
+	t.Helper()
+	await(t, "a node is paused", func() bool { return r.countPaused() > 0 })
+}
+
+// awaitFile waits for a file of the campaign with the id x.
+func (r *process) awaitFile(t *testing.T, name string) {
+	t.Helper()
+	await(t, name+" exists", func() bool {
+		_, err := os.Stat(filepath.Join(r.dir, "runs", "x", name))
+		return err == nil
+	})
 }

@@ -10,6 +10,7 @@ import (
 )
 
 func TestQueueOfNATS(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--system", "nats", "--workload", "queue", "--fault", "kill", "--cycles", "1")
 	r.wantStatus(t, 0)
 	record := r.records(t)[0]

@@ -12,6 +12,7 @@ import (
 
 // TestRefusals checks that invalid or impossible campaigns are refused with one clear line before anything starts.
 func TestRefusals(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		args   []string
 		status int
@@ -46,6 +47,7 @@ func TestRefusals(t *testing.T) {
 
 // TestOutputFolderIsLocked starts a second campaign in the same output folder.
 func TestOutputFolderIsLocked(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	first := w.start(t, currentUser(), "run", "--fault", "pause", "--cycles", "1000")
 	first.awaitRecords(t, 1)
@@ -67,6 +69,7 @@ func TestOutputFolderIsLocked(t *testing.T) {
 
 // TestWithoutIptables hides iptables from chaosctl. Only partition is refused.
 func TestWithoutIptables(t *testing.T) {
+	t.Parallel()
 	if os.Getuid() != 0 {
 		t.Skip("only root can hide a program from others")
 	}
@@ -98,6 +101,7 @@ func TestWithoutIptables(t *testing.T) {
 
 // TestWithoutNamespaces runs chaosctl as an ordinary user who cannot create namespaces.
 func TestWithoutNamespaces(t *testing.T) {
+	t.Parallel()
 	if os.Getuid() != 0 {
 		t.Skip("only root can limit the namespaces of others")
 	}

@@ -9,6 +9,7 @@ import (
 
 // TestForbiddenFolder reports about campaigns of which the user may not open one.
 func TestForbiddenFolder(t *testing.T) {
+	t.Parallel()
 	u := users()[len(users())-1] // permissions of files do not concern root
 	w := newWorkspace(t, u)
 	hidden := filepath.Join(w.dir, "runs", "hidden")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,8 +12,21 @@ import (
 	"time"
 )
 
-// residueLimit is how long the kernel may take to end the sandboxes of an ended chaosctl.
-const residueLimit = 2 * time.Second
+// residueLimit is how long the kernel may take to end the sandboxes of an ended chaosctl. Leftovers would never end by themselves.
+const residueLimit = 30 * time.Second
+
+// wantPrompt checks that something took at most two seconds. A busy machine gets more, by the number of threads that wait for each CPU.
+func wantPrompt(t *testing.T, what string, began time.Time) {
+	t.Helper()
+	took := time.Since(began)
+	var average, ignored, now float64
+	if _, err := fmt.Sscanf(string(fileContent(t, "/proc/loadavg")), "%f %f %f %f/", &average, &ignored, &ignored, &now); err != nil {
+		t.Fatal(err)
+	}
+	if limit := 2 * max(1, max(average, now)/float64(runtime.NumCPU())); took.Seconds() > limit {
+		t.Errorf("%s took %v, want at most %.1fs", what, took, limit)
+	}
+}
 
 // wantNoResidue checks that an ended command has left no process and no mount, and that the temporary folder is empty.
 func wantNoResidue(t *testing.T, w workspace) {
@@ -37,7 +51,7 @@ func residue(t *testing.T, dir string) []string {
 	t.Helper()
 	var left []string
 	for _, pid := range ownProcesses() {
-		if isOrphan(pid) { // others belong to a command of a parallel test, which still runs
+		if !descendsFrom(pid, os.Getpid()) { // others belong to a command of a parallel test, which still runs
 			left = append(left, fmt.Sprintf("process %d %s", pid, cmdline(pid)))
 		}
 	}
@@ -82,16 +96,15 @@ func ownProcesses() []int {
 	return pids
 }
 
-// isOrphan reports whether a process does not descend from this one, because the command that started it has ended.
-func isOrphan(pid int) bool {
-	for pid > 1 && pid != os.Getpid() {
+func descendsFrom(pid, ancestor int) bool {
+	for pid > 1 && pid != ancestor {
 		fields := statFields(fmt.Sprintf("/proc/%d", pid))
 		if len(fields) < 2 {
-			return true // an ancestor has just ended
+			return false // an ancestor has just ended
 		}
 		pid, _ = strconv.Atoi(fields[1])
 	}
-	return pid != os.Getpid()
+	return pid == ancestor
 }
 
 func cmdline(pid int) string {

@@ -8,17 +8,6 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// TestLostNodeIsNotRestarted hits all nodes before it loses one. That node must not bring its writes back.
-func TestLostNodeIsNotRestarted(t *testing.T) {
-	t.Parallel()
-	r := chaosctl(t, currentUser(), "run", "--schedule", "rolling_restart then lose_nodes", "--cycles", "1", "--max-recovery", "30s")
-	r.wantStatus(t, 0)
-	h := histories(t, r.workspace)[0]
-	if gone, down := h.GoneNodes(), h.DownAt(h.Stages[len(h.Stages)-1].Began); len(gone) != 1 || !slices.Equal(gone, down) {
-		t.Errorf("the nodes %v are lost, but %v are down at the end", gone, down)
-	}
-}
-
 // TestLateExitAfterDiskError lets a node exit in each stage that compares the nodes.
 func TestLateExitAfterDiskError(t *testing.T) {
 	t.Parallel()

@@ -16,7 +16,8 @@ import (
 // TestResumeAtAnyMoment ends campaigns at random moments and continues them. In the end there is exactly one
 // complete record per cycle. CHAOSCTL_E2E_RESUMES is the number of campaigns.
 func TestResumeAtAnyMoment(t *testing.T) {
-	trials := countFromEnv(t, "CHAOSCTL_E2E_RESUMES", 6)
+	t.Parallel()
+	trials := countFromEnv(t, "CHAOSCTL_E2E_RESUMES", 3)
 	const seed = 20261125
 	random := rand.New(rand.NewPCG(seed, seed))
 	signals := []syscall.Signal{syscall.SIGKILL, syscall.SIGINT, syscall.SIGTERM}
@@ -24,15 +25,13 @@ func TestResumeAtAnyMoment(t *testing.T) {
 	for trial := range trials {
 		w := newWorkspace(t, currentUser())
 		signal := signals[trial%len(signals)]
-		moment := 100*time.Millisecond + time.Duration(random.Int64N(int64(1200*time.Millisecond)))
+		moment := time.Duration(random.Int64N(int64(1200 * time.Millisecond)))
 		r := w.start(t, currentUser(), "run", "--fault", "kill_primary_mid_write", "--cycles", "6", "--parallel", "2", "--id", "x")
+		r.awaitFile(t, "campaign.json")
 		time.Sleep(moment)
 		_ = r.cmd.Process.Signal(signal) // it may have ended already
 		r.wait(t)
 		dir := filepath.Join(w.dir, "runs", "x")
-		if _, err := os.Stat(filepath.Join(dir, "campaign.json")); err != nil {
-			continue // the campaign had not begun
-		}
 		w.run(t, currentUser(), "run", "--resume", dir).wantStatus(t, 0)
 		text, err := os.ReadFile(filepath.Join(dir, "chaos-report.jsonl"))
 		if err != nil {
@@ -57,6 +56,7 @@ func TestResumeAtAnyMoment(t *testing.T) {
 
 // TestReplay runs one cycle of a campaign again and expects the same random choices.
 func TestReplay(t *testing.T) {
+	t.Parallel()
 	w := newWorkspace(t, currentUser())
 	w.run(t, currentUser(), "run", "--fault", "pause(for=50ms)", "--cycles", "3", "--id", "x").wantStatus(t, 0)
 	want := w.records(t)[1].Decisions

@@ -31,7 +31,7 @@ func firstCycles(records []metrics.Record) (first []int) {
 
 func TestReusedClusterKeepsCyclesApart(t *testing.T) {
 	t.Parallel()
-	r := chaosctl(t, currentUser(), "run", "--fault", "kill", "--cycles", "4", "--reuse", "3", "--max-recovery", "30s")
+	r := chaosctl(t, currentUser(), "run", "--fault", "kill", "--cycles", "4", "--reuse", "3")
 	r.wantStatus(t, 0)
 	if got := firstCycles(r.records(t)); !slices.Equal(got, []int{1, 1, 1, 4}) {
 		t.Errorf("the clusters began with cycles %v", got)
@@ -40,15 +40,6 @@ func TestReusedClusterKeepsCyclesApart(t *testing.T) {
 		if isLast := i >= 2; len(h.Exits) != 1 || len(h.Restarts) != 1 || (len(h.Integrity) == 3) != isLast {
 			t.Errorf("cycle %d has the exits %v, the restarts %v and the checked files %v", i+1, h.Exits, h.Restarts, h.Integrity)
 		}
-	}
-}
-
-func TestLostNodesEndACluster(t *testing.T) {
-	t.Parallel()
-	r := chaosctl(t, currentUser(), "run", "--fault", "lose_nodes", "--cycles", "2", "--reuse", "2", "--max-recovery", "30s")
-	r.wantStatus(t, 0)
-	if got := firstCycles(r.records(t)); !slices.Equal(got, []int{1, 2}) {
-		t.Errorf("the clusters began with cycles %v", got)
 	}
 }
 

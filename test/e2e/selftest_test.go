@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -32,10 +33,19 @@ func selftest(t *testing.T, u user, args ...string) (result, selftestResult) {
 	return r, s
 }
 
-// TestSelftest runs every schedule of the general mix on the healthy server, and catches a few mutants. The other mutants take
-// longer: see make selftest.
+// TestGeneralMixPasses runs every schedule on the memory server.
+func TestGeneralMixPasses(t *testing.T) {
+	const cycles = 38 // one for each schedule
+	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--parallel", "3", "--quorum-timeout", "500ms")
+	r.wantStatus(t, 0)
+	if got := len(r.records(t)); got != cycles {
+		t.Errorf("%d records, want %d", got, cycles)
+	}
+}
+
+// TestSelftest catches a few mutants. The others take longer: see make selftest.
 func TestSelftest(t *testing.T) {
-	args := []string{"--seeds", "1", "--for", "2m", "--parallel", "3", "--healthy-cycles", "38"} // one for each schedule
+	args := []string{"--seeds", "1", "--for", "10m", "--parallel", "3", "--healthy-cycles", "1"}
 	mutants := []string{"ack-refused", "drop-nth", "empty-after-kill", "no-fsync", "truncate"}
 	for _, m := range mutants {
 		args = append(args, "--mutant", m)
@@ -66,6 +76,7 @@ func TestSelftestFails(t *testing.T) {
 }
 
 func TestSelftestRefuses(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		args   []string
 		status int

@@ -57,6 +57,7 @@ func TestWeakSystemsLoseWrites(t *testing.T) {
 
 // TestUnsuitableFault asks for a fault after which an etcd member needs an operator.
 func TestUnsuitableFault(t *testing.T) {
+	t.Parallel()
 	r := chaosctl(t, currentUser(), "run", "--system", "etcd", "--fault", "lose_disk")
 	r.wantStatus(t, 2)
 	r.wantOneError(t, "lose_disk does not suit etcd", "operator")
@@ -133,6 +134,7 @@ func TestFixedPrimary(t *testing.T) {
 
 // TestOddServers tests services that no cycle can use. None may leave processes, or fill the disk.
 func TestOddServers(t *testing.T) {
+	t.Parallel()
 	const maxEvidence = 200 << 20
 	for name, test := range map[string]struct{ script, want string }{
 		"does not exist":    {"./missing", "missing"},
@@ -143,8 +145,9 @@ func TestOddServers(t *testing.T) {
 		"forks a daemon":    {`sh -c "echo forked; sleep 1000 & exit 0"`, "forked"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			w := newWorkspace(t, currentUser())
-			definition := "node:\n  ready_timeout: 2s\n  command: >-\n    " + test.script + "\nwrite: {request: 'PUT /{{.Key}}', body: '{{.Value}}'}\nread: {request: 'GET /{{.Key}}'}\n"
+			definition := "node:\n  ready_timeout: 4s\n  command: >-\n    " + test.script + "\nwrite: {request: 'PUT /{{.Key}}', body: '{{.Value}}'}\nread: {request: 'GET /{{.Key}}'}\n"
 			if err := os.WriteFile(filepath.Join(w.dir, "odd.yaml"), []byte(definition), 0o600); err != nil {
 				t.Fatal(err)
 			}

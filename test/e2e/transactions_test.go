@@ -14,6 +14,7 @@ func appendCampaign(system, fault string, flags ...string) []string {
 
 // TestIsolationLevelsOfPostgres checks each level that clients can request against what it promises, and against the next promise.
 func TestIsolationLevelsOfPostgres(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct{ requested, promised, anomaly string }{
 		{"read-committed", "read-committed", "G-single"},
 		{"repeatable-read", "snapshot-isolation", "G2-item"},
@@ -42,6 +43,7 @@ func TestIsolationLevelsOfPostgres(t *testing.T) {
 }
 
 func TestFailoverLosesTransactionsUnlessItIsSynchronous(t *testing.T) {
+	t.Parallel()
 	chaosctl(t, currentUser(), appendCampaign("postgres-sync", "kill")...).wantStatus(t, 0)
 
 	r := chaosctl(t, currentUser(), appendCampaign("postgres", "partition(for=3s)")...)

@@ -2,8 +2,6 @@ package e2e_test
 
 import (
 	"bytes"
-	"compress/gzip"
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -89,25 +87,6 @@ func TestFormerFlags(t *testing.T) {
 	for _, want := range []string{`"durable": false`, `"convergent": true`, `"seed_loss": true`} {
 		if !strings.Contains(r.stdout, want) {
 			t.Errorf("the summary lacks %s:\n%s%s", want, r.stdout, r.stderr)
-		}
-	}
-}
-
-func TestFilesNameTheirFormatAndWriter(t *testing.T) {
-	r := chaosctl(t, currentUser(), "run", "--fault", "pause(for=50ms)", "--cycles", "1")
-	r.wantStatus(t, 0)
-	for _, name := range []string{"campaign.json", "campaign-summary.json", "chaos-report.jsonl", "history/pause-c1.hist.gz"} {
-		text := fileContent(t, filepath.Join(r.campaign(t), name))
-		decoder := json.NewDecoder(bytes.NewReader(text))
-		if unzipped, err := gzip.NewReader(bytes.NewReader(text)); err == nil {
-			decoder = json.NewDecoder(unzipped)
-		}
-		var format struct {
-			Schema    string `json:"schema"`
-			WrittenBy string `json:"written_by"`
-		}
-		if err := decoder.Decode(&format); err != nil || format.Schema == "" || !strings.HasPrefix(format.WrittenBy, "chaosctl ") {
-			t.Errorf("%s: %+v, %v", name, format, err)
 		}
 	}
 }

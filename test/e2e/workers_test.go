@@ -151,6 +151,7 @@ func (w workspace) startWorkerOnSmallDisk(t *testing.T, args ...string) *process
 
 // TestWorkersGetTheirFiles runs a campaign whose files are gone before the first worker starts. That worker's disk fills up in a cycle.
 func TestWorkersGetTheirFiles(t *testing.T) {
+	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)
 	w.writeCertificate(t, "engine")
@@ -206,18 +207,14 @@ case $PWD in */small/*) cat /dev/zero >../../../../../filler;; esac; true`)
 
 // TestWorkersHealAndStop uses faults that last longer than the test may. The button of the page heals two, and Ctrl-C the next two.
 func TestWorkersHealAndStop(t *testing.T) {
+	t.Parallel()
 	u := currentUser()
 	w := newWorkspace(t, u)
 	e := w.startEngine(t, "plain", "")
 	worker := w.start(t, u, "worker", "--engine", e.url())
 	address := fmt.Sprint("127.0.0.1:", freeport.New(t))
 	r := w.start(t, u, "run", "--engine", e.url(), "--workers", "1", "--ui="+address, "--fault", "pause(for=10m)", "--cycles", "9")
-	countPaused := func() int {
-		return len(slices.DeleteFunc(ownProcesses(), func(pid int) bool {
-			fields := statFields(fmt.Sprint("/proc/", pid))
-			return len(fields) == 0 || fields[0] != "T"
-		}))
-	}
+	countPaused := func() int { return r.countPaused() + worker.countPaused() }
 	await(t, "the page has healed two cycles", func() bool {
 		if countPaused() == 2 {
 			if response, err := http.Post("http://"+address+"/heal", "", nil); err == nil {
@@ -230,9 +227,7 @@ func TestWorkersHealAndStop(t *testing.T) {
 	r.signal(t, syscall.SIGINT)
 	began := time.Now()
 	await(t, "no node is paused", func() bool { return countPaused() == 0 })
-	if took := time.Since(began); took > 2*time.Second {
-		t.Errorf("healing took %v", took)
-	}
+	wantPrompt(t, "healing", began)
 	if status := r.wait(t); status != 130 {
 		t.Errorf("exit status %d, want 130\n%s", status, r.stderr.String())
 	}

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"chaosctl/metrics"
 )
@@ -80,9 +79,27 @@ func (w workspace) seeded(t *testing.T, args []string) []string {
 	return slices.Concat(args[:1], []string{"--seed", fmt.Sprintf("%x", seed)}, args[1:])
 }
 
+// patient gives a new campaign limits that a busy machine keeps, unless the test sets its own.
+func patient(args []string) []string {
+	if args[0] != "run" || slices.Contains(args, "--resume") {
+		return args
+	}
+	mentions := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(strings.Join(args, " "), word) })
+	}
+	var limits []string
+	if !mentions("--max-recovery", "--settle-timeout") { // a test that expects a failure waits for these limits
+		limits = append(limits, "--max-recovery", "1m")
+	}
+	if !mentions("--quorum-timeout", "partition") { // a write at an isolated node only counts if it ends during the fault
+		limits = append(limits, "--quorum-timeout", "2s")
+	}
+	return slices.Concat(args[:1], limits, args[1:])
+}
+
 func (w workspace) command(t *testing.T, u user, args ...string) *exec.Cmd {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), program("chaosctl"), w.seeded(t, args)...)
+	cmd := exec.CommandContext(t.Context(), program("chaosctl"), w.seeded(t, patient(args))...)
 	cmd.Dir = w.dir
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp}
 	if int(u) != os.Getuid() {
@@ -96,7 +113,6 @@ type result struct {
 	workspace
 	stdout, stderr string
 	status         int
-	took           time.Duration
 }
 
 // chaosctl runs a command in a new workspace.
@@ -112,9 +128,8 @@ func (w workspace) run(t *testing.T, u user, args ...string) result {
 	cmd := w.command(t, u, args...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	began := time.Now()
 	err := cmd.Run()
-	r := result{workspace: w, stdout: stdout.String(), stderr: stderr.String(), took: time.Since(began)}
+	r := result{workspace: w, stdout: stdout.String(), stderr: stderr.String()}
 	var exit *exec.ExitError
 	switch {
 	case errors.As(err, &exit):

@@ -16,7 +16,6 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, urlparse
 
 WRITE_SECONDS = 0.05
-FIRST_WRITE_SECONDS = float(os.environ.get("FIRST_WRITE_SECONDS", WRITE_SECONDS))
 CATCH_UP_SECONDS = 0.15
 ROW = ("id", "title", "namespace", "content")
 
@@ -26,7 +25,6 @@ class Store:
 
     def __init__(self, path):
         self.lock = threading.Lock()
-        self.write_seconds = FIRST_WRITE_SECONDS
         self.db = sqlite3.connect(path, check_same_thread=False)
         self.db.execute("PRAGMA journal_mode = WAL")
         self.db.execute("PRAGMA synchronous = FULL")
@@ -38,8 +36,7 @@ class Store:
 
     def put(self, rows):
         """Stores new rows, keeps existing ones, and returns the stored ids."""
-        time.sleep(self.write_seconds)
-        self.write_seconds = WRITE_SECONDS
+        time.sleep(WRITE_SECONDS)
         with self.lock:
             for row in rows:
                 self.db.execute(
@@ -102,7 +99,7 @@ class Node:
         while True:
             time.sleep(CATCH_UP_SECONDS)
             try:
-                with urllib.request.urlopen(f"{peer}/api/v1/sync/since?since={seen}", timeout=0.5) as answer:
+                with urllib.request.urlopen(f"{peer}/api/v1/sync/since?since={seen}", timeout=2) as answer:
                     rows = json.load(answer)["memories"]
                 if rows:
                     self.store.put(rows)

@@ -77,8 +77,8 @@ func (n *node) create(w http.ResponseWriter, r *http.Request) {
 		n.quorumNotMet(w, 1)
 		return
 	}
-	localOnly := n.defect == ackBeforePeers && n.affectsRow(0)
-	if err := n.rows.put(n.newEntry(m, 0, localOnly)); err != nil {
+	localOnly := n.defect == ackBeforePeers && isAffected(m)
+	if err := n.rows.put(n.newEntry(m, localOnly)); err != nil {
 		writeError(w, http.StatusInternalServerError, err)
 		return
 	}
@@ -122,16 +122,18 @@ func (n *node) validate(m row) error {
 	return nil
 }
 
-// newEntry returns the entry to store for a row. Its batch has pending entries before it.
-func (n *node) newEntry(m row, pending int, localOnly bool) entry {
-	if n.defect == truncate && n.port%10 == 8 && n.affectsRow(pending) {
+// newEntry returns the entry to store for a row.
+func (n *node) newEntry(m row, localOnly bool) entry {
+	if n.defect == truncate && n.port%10 == 8 && isAffected(m) {
 		m.Content = m.Content[:len(m.Content)/2]
 	}
 	return entry{Row: m, LocalOnly: localOnly}
 }
 
-// affectsRow reports whether a defect affects the row that is stored after all current and pending ones.
-func (n *node) affectsRow(pending int) bool { return (n.rows.len()+pending)%3 == 2 }
+// isAffected reports whether a defect affects a row. Only its title decides, so that the order of requests does not matter.
+func isAffected(m row) bool {
+	return !strings.HasPrefix(m.Title, "warmup") && strings.TrimRight(m.Title, "258") != m.Title
+}
 
 func (n *node) list(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
@@ -176,6 +178,9 @@ func (n *node) since(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	rows := n.rows.list(func(e entry) bool { return !e.LocalOnly && e.Row.UpdatedAt > after })
+	if r.URL.Query().Get("unless") == n.rows.digest() { // the peer has them all
+		rows = rows[:0]
+	}
 	slices.Reverse(rows)
 	rows = rows[:min(limit, maxSinceLimit, len(rows))]
 	writeJSON(w, http.StatusOK, map[string]any{"count": len(rows), "limit": limit, "memories": rows})

@@ -21,7 +21,7 @@ const (
 
 // faultDefects need a fault to show, so that only campaigns test them.
 func faultDefects() []defect {
-	return []defect{loseAtStop, rewriteAtStart, forgetPeer, strictWatchdog, ignoreOpen, quitsOnReset, quitsOn503, quitsOnLookup, quitsOnTimeout}
+	return []defect{loseAtStop, rewriteAtStart, forgetPeer, strictWatchdog, ignoreOpen, fixedTimeout, quitsOnReset, quitsOn503, quitsOnLookup, quitsOnTimeout}
 }
 
 // breakLifecycle applies a defect to a store that is not in use yet.
@@ -40,7 +40,7 @@ func breakLifecycle(d defect, s *store) error {
 		if err := errors.Join(err, s.file.Truncate(0)); err != nil {
 			return err
 		}
-		<-time.After(500 * time.Millisecond) // as with much data
+		<-time.After(2 * time.Second) // as with much data: most of a start, even on a busy machine
 		_, err = s.file.WriteAt(rows, 0)
 		return errors.Join(err, s.file.Sync())
 	case strictWatchdog:
@@ -64,10 +64,17 @@ func watch() {
 	os.Exit(1)
 }
 
-// canOpen reports whether the process has a descriptor left for a file.
-func canOpen(path string) bool {
+// filesPerCommit is more than file_limit ever leaves free, so that ignoreOpen loses every commit during that fault.
+const filesPerCommit = 16
+
+// canOpen reports whether the process has the descriptors to open a file several times.
+func canOpen(path string, times int) bool {
 	file, err := os.Open(path)
-	return err == nil && file.Close() == nil
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	return times == 1 || canOpen(path, times-1)
 }
 
 // peerMemory remembers the peers that have refused a connection after they had answered.

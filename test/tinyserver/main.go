@@ -24,7 +24,7 @@ import (
 // defect is a deliberate bug. The zero value means none.
 type defect string
 
-// ackBeforePeers and truncate affect every third row only, so that chaosctl's first write succeeds.
+// ackBeforePeers and truncate affect three of ten rows only, so that chaosctl's first write succeeds.
 const (
 	ackBeforePeers defect = "ack-before-peers" // acknowledges writes without replicating them
 	emptyAfterKill defect = "empty-after-kill" // deletes its data at start
@@ -34,6 +34,8 @@ const (
 	neverAck       defect = "never-ack"        // answers 503 to every write
 	refuseChaos    defect = "refuse-chaos"     // rejects rows with source "chaos"
 	dieAtStart     defect = "die-at-start"     // exits with an error at start
+
+	fixedTimeout defect = "fixed-timeout" // never gives a pull more time
 
 	// These stop replicating for good after one temporary error.
 	quitsOnReset   defect = "quits-on-reset"

@@ -10,11 +10,14 @@ import (
 	"time"
 )
 
-// Peers run on the same host, so short timeouts suffice, and a restarted node catches up soon.
 const (
-	dialTimeout  = 100 * time.Millisecond
-	pullTimeout  = 250 * time.Millisecond
-	pullInterval = 100 * time.Millisecond
+	dialTimeout  = time.Second
+	pullInterval = 100 * time.Millisecond // at least
+	// The timeout of a pull is short, so that a node catches up soon after a partition. It grows on a slow link or a busy machine.
+	minPullTimeout = 250 * time.Millisecond
+	maxPullTimeout = 8 * time.Second
+	// maxConnections to one peer keeps a node from burying a slow peer in requests.
+	maxConnections = 16
 )
 
 type node struct {
@@ -35,7 +38,8 @@ type pushBody struct {
 func newClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
-		MaxIdleConnsPerHost: 64,
+		MaxIdleConnsPerHost: maxConnections,
+		MaxConnsPerHost:     maxConnections,
 	}}
 }
 
@@ -115,22 +119,25 @@ func (n *node) do(request *http.Request, result any) (err error) {
 // pullPeriodically copies all rows of a peer, so that a row on one node reaches every node even if its
 // coordinator died.
 func (n *node) pullPeriodically(ctx context.Context, peer string) {
-	tick := time.NewTicker(pullInterval)
-	defer tick.Stop()
-	for {
+	for timeout, took := minPullTimeout, time.Duration(0); ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
-			_ = n.pull(ctx, peer) // the next tick retries
+		case <-time.After(pullInterval):
 		}
+		if n.defect != fixedTimeout {
+			timeout = min(max(minPullTimeout, 2*took), maxPullTimeout)
+		}
+		began := time.Now()
+		_ = n.pull(ctx, peer, timeout) // the next one retries
+		took = time.Since(began)
 	}
 }
 
-func (n *node) pull(ctx context.Context, peer string) error {
-	ctx, cancel := context.WithTimeout(ctx, pullTimeout)
+func (n *node) pull(ctx context.Context, peer string, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	url := fmt.Sprintf("%s/api/v1/sync/since?limit=%d", peer, maxSinceLimit)
+	url := fmt.Sprintf("%s/api/v1/sync/since?limit=%d&unless=%s", peer, maxSinceLimit, n.rows.digest())
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
@@ -149,7 +156,7 @@ func (n *node) merge(rows []row) error {
 	var entries []entry
 	for _, r := range rows {
 		if n.rows.isNewer(r) {
-			entries = append(entries, n.newEntry(r, len(entries), false))
+			entries = append(entries, n.newEntry(r, false))
 		}
 	}
 	if len(entries) == 0 {

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 )
 
@@ -143,7 +144,7 @@ func (s *store) append(batch []commit) error {
 			lines = fmt.Appendf(lines, "%s %s\n", checksum(line), line)
 		}
 	}
-	if s.reopens && !canOpen(s.file.Name()) {
+	if s.reopens && !canOpen(s.file.Name(), filesPerCommit) {
 		lines = nil
 	}
 	if _, err := s.file.Write(lines); err != nil {
@@ -181,12 +182,6 @@ func (s *store) isNewerLocked(r row) bool {
 	return !ok || cmp.Or(cmp.Compare(r.UpdatedAt, old.Row.UpdatedAt), cmp.Compare(r.ID, old.Row.ID)) > 0
 }
 
-func (s *store) len() int {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return len(s.rows)
-}
-
 func (s *store) id(k key) (string, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -208,4 +203,15 @@ func (s *store) list(matches func(entry) bool) []row {
 		return cmp.Or(cmp.Compare(b.UpdatedAt, a.UpdatedAt), cmp.Compare(a.ID, b.ID))
 	})
 	return rows
+}
+
+// digest is equal for stores with the same versions of the same rows.
+func (s *store) digest() string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	var sum uint64
+	for _, e := range s.rows {
+		sum += uint64(crc32.ChecksumIEEE([]byte(e.Row.ID + e.Row.UpdatedAt)))
+	}
+	return strconv.FormatUint(sum, 16)
 }

@@ -98,7 +98,7 @@ func (c *cluster) start(i int) {
 		}
 	}
 	cmd := exec.Command(c.bin, "serve", "--host", "127.0.0.1", "--port", strconv.Itoa(c.ports[i]),
-		"--quorum-writes", "2", "--quorum-peers", strings.Join(peers, ","), "--quorum-timeout-ms", "300")
+		"--quorum-writes", "2", "--quorum-peers", strings.Join(peers, ","), "--quorum-timeout-ms", "60000")
 	cmd.Env = []string{"AI_MEMORY_DB=" + filepath.Join(c.dir, fmt.Sprintf("node%d.jsonl", i))}
 	cmd.Stderr = c.t.Output()
 	if err := cmd.Start(); err != nil {
@@ -125,7 +125,7 @@ func (c *cluster) kill(i int) {
 
 func (c *cluster) eventually(check func() error) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
 	defer cancel()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/metrics"
 	"chaosctl/reports"
@@ -114,5 +115,18 @@ func TestFilesNameTheirFormatAndWriter(t *testing.T) {
 		if err := decoder.Decode(&format); err != nil || format.Schema == "" || !strings.HasPrefix(format.WrittenBy, "chaosctl ") {
 			t.Errorf("%s: %+v, %v", name, format, err)
 		}
+	}
+}
+
+func TestAllFaultsInParallel(t *testing.T) {
+	t.Parallel()
+	r := registry()
+	names := []string{"kill", "pause", "partition", "stop", "corrupt_file"} // the last tests a guarantee that the store does not give
+	r.Faults = slices.DeleteFunc(r.Faults, func(k fault.Kind) bool { return !slices.Contains(names, k.Spec.Name) })
+	p := plan(t, r, request{Faults: []string{campaign.AllFaults}, Cycles: 1, Parallel: 3, Seed: "1", MaxRecovery: time.Minute, Out: t.TempDir()})
+	records := run(t, p)
+	var summary metrics.Summary
+	if err := json.Unmarshal(read(t, p, "campaign-summary.json"), &summary); err != nil || len(summary.Faults) != 4 || len(records) != 4 {
+		t.Errorf("%d records of %d faults, want one for each of 4: %v", len(records), len(summary.Faults), err)
 	}
 }

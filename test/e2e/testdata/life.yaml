@@ -1,6 +1,7 @@
 name: life
 vars: {shared: /nowhere}
 node:
+  ready_timeout: 60s
   user: 65534
   init: sh -c 'echo once >> init; echo init of {{.Name}}'
   command: python3 life.py {{.FirstStart}} {{.Vars.shared}} {{.Node}}

@@ -7,6 +7,7 @@ node:
   command: >-
     {{.Vars.program}} serve --host {{.Host}} --port 9000 --quorum-writes 2 --quorum-timeout-ms 200 --quorum-peers
     {{$hosts := .PeerHosts}}{{if eq .Vars.by "name"}}{{$hosts = .PeerNames}}{{end}}http://{{index $hosts 0}}:9000,http://{{index $hosts 1}}:9000
+  ready_timeout: 60s
   port: 9000
   ports: {api: 9000}
   env:

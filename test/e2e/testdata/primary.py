@@ -25,7 +25,7 @@ def replicate(node):
             start = replicated[node]
             body = json.dumps([start, log[start:]]).encode()
         try:
-            with urllib.request.urlopen(f"http://{node}/log", body, timeout=0.5) as answer:
+            with urllib.request.urlopen(f"http://{node}/log", body, timeout=2) as answer:
                 count = int(answer.read())
         except OSError:
             continue

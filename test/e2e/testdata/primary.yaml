@@ -1,5 +1,6 @@
 name: primary
 node:
+  ready_timeout: 60s
   command: python3 primary.py {{.Address}} {{.Nodes}} {{.Dir}}
 write:
   request: PUT /keys/{{.Key}}
