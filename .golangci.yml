@@ -1,9 +1,6 @@
 # Only linters that find bugs or enforce a rule of this project are enabled.
 version: "2"
 
-run:
-  timeout: 30m # make test runs it at the lowest priority
-
 linters:
   default: standard
   enable:

@@ -138,18 +138,21 @@ END_TO_END := test/e2e test/deploy
 # lint includes go vet, which go test would run again for each set of flags.
 NO_VET := -vet=off
 
-# End-to-end tests wait a lot, so work that depends on no clock runs beside them at the lowest priority. Many other tests wait, too,
-# so three packages run at a time.
+# The limit only ends a package that hangs. A busy machine needs several times as long as an idle one.
+TIMEOUT := -timeout 90m
+
+# End-to-end tests wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve
+# on a busy machine. Many other tests wait, too, so three packages run at a time.
 .PHONY: test
 test: NEEDS += sshd sudo ip pgrep gcc python3 python3-venv shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
 test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \
 	others="$$(go list ./... | grep -vxF $(addprefix -e chaosctl/,$(SEQUENTIAL) $(END_TO_END) test/compat))"; \
-	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 -timeout 10m $$others || status=$$?; \
-	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
-	nice -n 19 $(MAKE) --no-print-directory -k $(NFPM) lint vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
-	CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 1 -parallel 4 -timeout 30m $(addprefix ./,$(END_TO_END)) || status=$$?; \
+	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 $(TIMEOUT) $$others || status=$$?; \
+	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 $(TIMEOUT) $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
+	nice -n 5 $(MAKE) --no-print-directory -k $(NFPM) lint vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
+	CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 1 -parallel 4 $(TIMEOUT) $(addprefix ./,$(END_TO_END)) || status=$$?; \
 	$(MAKE) --no-print-directory test-examples || status=$$?; \
 	$(MAKE) --no-print-directory compat || status=$$?; \
 	$(MAKE) --no-print-directory test-sdk || status=$$?; \
@@ -167,7 +170,7 @@ QUICK = $(shell go list ./... | grep -vE $(foreach package,$(SLOW),-e '^chaosctl
 .PHONY: test-quick
 test-quick: NEEDS += python3 elvish fish zsh initdb curl
 test-quick: deps $(GOTESTSUM) ## run the tests that are fast, without linters and the race detector
-	@CGO_ENABLED=0 $(GOTESTSUM) --format pkgname -- $(BUILD_FLAGS) -p 4 -timeout 5m $(QUICK)
+	@CGO_ENABLED=0 $(GOTESTSUM) --format pkgname -- $(BUILD_FLAGS) -p 4 $(TIMEOUT) $(QUICK)
 
 # Flags of go test, such as COMPAT='-run TestGoAPI'.
 COMPAT :=
@@ -175,7 +178,7 @@ COMPAT :=
 .PHONY: compat
 compat: NEEDS += initdb curl
 compat: deps $(GOTESTSUM) ## check that programs and data of released commits still work
-	@CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-compat.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 3 -timeout 15m ./test/compat $(COMPAT)
+	@CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-compat.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 3 $(TIMEOUT) ./test/compat $(COMPAT)
 
 # The folders in examples/systems to test, and the cycles per fault.
 RECIPES := $(notdir $(patsubst %/packages,%,$(wildcard examples/systems/*/packages)))
@@ -193,7 +196,7 @@ test-systems: deps build ## install real services, and run each recipe in exampl
 .PHONY: test-examples
 test-examples: NEEDS += etcd
 test-examples: deps $(GOTESTSUM) ## test the module in examples/
-	@cd examples && CGO_ENABLED=0 ../$(GOTESTSUM) --format pkgname --jsonfile ../bin/test-examples.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) ./...
+	@cd examples && CGO_ENABLED=0 ../$(GOTESTSUM) --format pkgname --jsonfile ../bin/test-examples.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT) ./...
 
 .PHONY: test-sdk
 test-sdk: build ## build the TypeScript SDK and test it against a real server

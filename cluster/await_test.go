@@ -11,7 +11,7 @@ import (
 
 func TestAwaitOutput(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	wrote, checks := make(chan struct{}, 1), 0
 	err := cluster.AwaitOutput(ctx, cluster.NodeConfig{Wrote: wrote}, time.Hour, func(context.Context) error {

@@ -92,7 +92,7 @@ func TestStartErrorNamesTheFirstProblem(t *testing.T) {
 func TestNodeThatIsNeverReady(t *testing.T) {
 	n := newCluster(t, modeIdle).Nodes()[0]
 	cause := errors.New("impatient")
-	ctx, cancel := context.WithTimeoutCause(t.Context(), 200*time.Millisecond, cause)
+	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Second, cause)
 	defer cancel()
 	err := n.Start(ctx)
 	var notReady *cluster.NotReadyError

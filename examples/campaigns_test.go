@@ -3,6 +3,7 @@ package mychaos_test
 import (
 	"os"
 	"testing"
+	"time"
 
 	"chaosctl"
 	"chaosctl/chaostest"
@@ -21,7 +22,7 @@ func TestCounterConforms(t *testing.T) {
 }
 
 func TestCounter(t *testing.T) {
-	chaostest.Run(t, chaos.Campaign{System: "counter", Faults: []string{"fd_limit then kill", "partition"}, Cycles: 2})
+	chaostest.Run(t, chaos.Campaign{System: "counter", Faults: []string{"fd_limit then kill", "partition"}, Cycles: 2, MaxRecovery: time.Minute})
 }
 
 func TestWriteBehindLosesIncrements(t *testing.T) {
@@ -30,7 +31,7 @@ func TestWriteBehindLosesIncrements(t *testing.T) {
 }
 
 func TestMemoryServer(t *testing.T) {
-	c := chaos.Campaign{Program: chaostest.Build(t, "chaosctl/cmd/ai-memory"), Faults: []string{"freeze"}, Cycles: 2}
+	c := chaos.Campaign{Program: chaostest.Build(t, "chaosctl/cmd/ai-memory"), Faults: []string{"freeze"}, Cycles: 2, MaxRecovery: time.Minute}
 	chaostest.CheckSystem(t, c)
 	chaostest.CheckFaults(t, c)
 	chaostest.Run(t, c)

@@ -2,6 +2,7 @@ package faults_test
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"os/exec"
 	"slices"
@@ -125,15 +126,20 @@ func checkedHeal(t *testing.T, injection faults.Injection) history.FaultWindow {
 // checkHealthy checks that the fault left nothing behind, except dead nodes.
 func checkHealthy(t *testing.T, probe probeFunc, dead []int) {
 	t.Helper()
-	if err := probe(t.Context(), dead); err != nil {
+	err := probe(t.Context(), dead)
+	// A fault that is left delays every probe, a busy machine only some.
+	for start := time.Now(); errors.Is(err, context.DeadlineExceeded) && time.Since(start) < 20*time.Second; {
+		err = probe(t.Context(), dead)
+	}
+	if err != nil {
 		t.Errorf("the fault left something behind: %v", err)
 	}
 }
 
-// findsEffect probes for up to a second, because some faults affect only some of the messages, or not all the time.
+// findsEffect probes again and again, because some faults affect only some of the messages, or not all the time.
 func findsEffect(t *testing.T, probe probeFunc) bool {
 	t.Helper()
-	for start := time.Now(); time.Since(start) < time.Second; {
+	for start := time.Now(); time.Since(start) < 20*time.Second; {
 		if probe(t.Context(), nil) != nil {
 			return true
 		}

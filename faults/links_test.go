@@ -83,7 +83,7 @@ func TestFlappingCutsRepeatedly(t *testing.T) {
 	cluster := newFakeCluster(3, 0)
 	injection := inject(t, "flapping(interval=1ms)", cluster.Target())
 	wasCut, changes := true, 0
-	for deadline := time.Now().Add(10 * time.Second); changes < 6 && time.Now().Before(deadline); time.Sleep(100 * time.Microsecond) {
+	for deadline := time.Now().Add(time.Minute); changes < 6 && time.Now().Before(deadline); time.Sleep(100 * time.Microsecond) {
 		if isCut := cluster.Probe(t.Context(), nil) != nil; isCut != wasCut {
 			wasCut = isCut
 			changes++

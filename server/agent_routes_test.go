@@ -12,7 +12,7 @@ import (
 // TestNotifyAndInbox sends messages through one node, and reads and acknowledges them through another.
 func TestNotifyAndInbox(t *testing.T) {
 	t.Parallel()
-	nodes := startAll(t, newCluster(t, 2, 2, 2*time.Second))
+	nodes := startAll(t, newCluster(t, 2, 2, patientTimeout))
 	var ids []any
 	for _, body := range []map[string]any{
 		{"target_agent_id": "ai:bob", "title": "hi", "payload": map[string]any{"a": []any{1.0}}},

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -138,12 +137,12 @@ func TestReloadAPIKeys(t *testing.T) {
 	statuses(map[string]int{"old": 200, "new": 401, "# of May": 401, "": 401})
 
 	writeFileAtomically(t, path, "new\nold\n")
-	waitFor(t, 10*time.Second, "the server reloads the file", func() bool { return status("new") == 200 })
+	waitFor(t, convergenceTimeout, "the server reloads the file", func() bool { return status("new") == 200 })
 	statuses(map[string]int{"old": 200, "new": 200})
 
 	writeFileAtomically(t, path, "new\n")
 	reread <- syscall.SIGHUP
-	waitFor(t, 10*time.Second, "the server reloads the file", func() bool { return status("old") == 401 })
+	waitFor(t, convergenceTimeout, "the server reloads the file", func() bool { return status("old") == 401 })
 	statuses(map[string]int{"old": 401, "new": 200})
 
 	writeFileAtomically(t, path, "# none\n")
@@ -202,7 +201,7 @@ func TestAPIKeysOfPeers(t *testing.T) {
 	peer := newStubPeer(t, acknowledge)
 	n := newNode(t)
 	n.config.Access.APIKeys = []string{"first", "second"}
-	n.setPeers(2, 2*time.Second, peer.URL)
+	n.setPeers(2, patientTimeout, peer.URL)
 	n.start(t)
 	body := []byte(`{"title":"t","content":"c"}`)
 	key := map[string]string{"X-API-Key": "second"}
@@ -215,7 +214,7 @@ func TestAPIKeysOfPeers(t *testing.T) {
 		}
 	}
 
-	nodes := newCluster(t, 3, 2, 5*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	for i, n := range nodes {
 		key := fmt.Sprint("key-", i)
 		n.config.Access.APIKeys = []string{key}
@@ -253,7 +252,7 @@ func TestAPIKeyIsNotLogged(t *testing.T) {
 	t.Parallel()
 	const key = "do-not-print-me"
 	log := &safeBuffer{}
-	nodes := newCluster(t, 2, 2, time.Second)
+	nodes := newCluster(t, 2, 2, patientTimeout)
 	nodes = nodes[:1] // without its peer
 	nodes[0].config.Access.APIKeyFile = writeFileAtomically(t, filepath.Join(t.TempDir(), "keys"), key)
 	nodes[0].config.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))

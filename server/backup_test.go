@@ -22,7 +22,7 @@ func TestRestoredNodeCatchesUp(t *testing.T) {
 		a.create(t, title)
 	}
 	b.create(t, "b before")
-	waitForMemories(t, 10*time.Second, 3, a, b)
+	waitForMemories(t, convergenceTimeout, 3, a, b)
 
 	to := filepath.Join(t.TempDir(), "bk")
 	if _, err := backup.Create(t.Context(), backup.CreateOptions{DB: a.config.DB, Dir: to}); err != nil {
@@ -31,7 +31,7 @@ func TestRestoredNodeCatchesUp(t *testing.T) {
 	a.create(t, "a after")
 	a.create(t, "a after, too")
 	b.create(t, "b after")
-	waitForMemories(t, 10*time.Second, 6, a, b)
+	waitForMemories(t, convergenceTimeout, 6, a, b)
 
 	b.create(t, "b while away")
 	b.shutDown(t)
@@ -50,7 +50,7 @@ func TestRestoredNodeCatchesUp(t *testing.T) {
 			}
 		}
 		b.start(t)
-		waitForMemories(t, 20*time.Second, want, a, b)
+		waitForMemories(t, convergenceTimeout, want, a, b)
 		b.shutDown(t)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"chaosctl/server"
 	"chaosctl/server/internal/curator"
@@ -86,7 +85,7 @@ func TestMCPConsolidationKeepsSources(t *testing.T) {
 // TestConsolidatedSourcesAreRestoredOnPeer consolidates over HTTP on one node, and restores and purges on the other.
 func TestConsolidatedSourcesAreRestoredOnPeer(t *testing.T) {
 	t.Parallel()
-	nodes := startAll(t, newCluster(t, 2, 2, 20*time.Second))
+	nodes := startAll(t, newCluster(t, 2, 2, patientTimeout))
 	nodes[0].importMemories(t, memoryJSON("m-one", "content", "every fact"), memoryJSON("m-two"))
 	nodes[0].postText(t, "/api/v1/consolidate", `{"ids":["m-one","m-two"],"title":"sum","summary":"s"}`).want(t, "consolidate", 201, nil)
 	waitFor(t, convergenceTimeout, "the other node restores a source", func() bool {

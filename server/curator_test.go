@@ -634,19 +634,19 @@ func TestCuratorWithLongContents(t *testing.T) {
 // its rollback.
 func TestCuratorIsReplicated(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 2, 2, time.Second)
+	nodes := newCluster(t, 2, 2, patientTimeout)
 	a, b := nodes[0], nodes[1]
 	a.start(t)
 	b.start(t)
 	d := openDatabase(t, a.config.DB)
 	importAll(t, d, similarMemories()...)
-	waitForMemories(t, 10*time.Second, 3, a, b)
+	waitForMemories(t, convergenceTimeout, 3, a, b)
 	runCurator(t, d, curator.Options{Passes: []curator.Pass{curator.PassClusters}})
-	waitForMemories(t, 10*time.Second, 2, a, b) // the merged one and the one that differs
+	waitForMemories(t, convergenceTimeout, 2, a, b) // the merged one and the one that differs
 	if done, err := d.RollBackLast(t.Context(), 1); err != nil || done != 1 {
 		t.Fatalf("rolled back %d entries, %v", done, err)
 	}
-	waitForMemories(t, 10*time.Second, 3, a, b)
+	waitForMemories(t, convergenceTimeout, 3, a, b)
 	rows := b.memories(t)
 	for _, id := range []string{"a", "b", "c"} {
 		if rows[id] == "" {

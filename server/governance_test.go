@@ -54,7 +54,7 @@ func (n *node) titleCounts(t *testing.T, namespace string) map[string]int {
 // once.
 func TestVotesOnDifferentNodes(t *testing.T) {
 	t.Parallel()
-	nodes := startAll(t, newCluster(t, 3, 2, 2*time.Second))
+	nodes := startAll(t, newCluster(t, 3, 2, patientTimeout))
 	for _, agent := range []string{"amy", "bob"} {
 		nodes[0].post(t, "/api/v1/agents", map[string]any{"agent_id": agent, "agent_type": "human"})
 	}
@@ -131,7 +131,7 @@ func TestConcurrentVotes(t *testing.T) {
 
 func TestPoliciesReachEveryNode(t *testing.T) {
 	t.Parallel()
-	nodes := startAll(t, newCluster(t, 3, 2, 2*time.Second))
+	nodes := startAll(t, newCluster(t, 3, 2, patientTimeout))
 	standard := nodes[0].setPolicy(t, "owner", "human")
 	create := func(n *node) int {
 		t.Helper()

@@ -128,7 +128,7 @@ func postMCP(t *testing.T, url, body string, headers map[string]string) mcpRespo
 	}
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
-	resp, err := (&http.Client{Transport: transport, Timeout: 10 * time.Second}).Do(r)
+	resp, err := (&http.Client{Transport: transport, Timeout: time.Minute}).Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -209,6 +209,9 @@ func (n *node) memories(t *testing.T) map[string]string {
 	}
 }
 
+// patientTimeout is the quorum timeout of tests that do not wait for it.
+const patientTimeout = 20 * time.Second
+
 // convergenceTimeout bounds waits where the duration does not matter. Even a busy machine is faster.
 const convergenceTimeout = time.Minute
 

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"chaosctl/test/postgres"
 )
@@ -18,7 +17,7 @@ func TestPostgresNode(t *testing.T) {
 	t.Parallel()
 	const password = "s3cret" // which the server does not check
 	url := postgres.Start(t).NewDatabase(t, "node")
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	nodes[1].config.DB = strings.Replace(url, "postgres@", "postgres:"+password+"@", 1)
 	var log bytes.Buffer
 	nodes[1].config.Logger = slog.New(slog.NewTextHandler(&log, nil))

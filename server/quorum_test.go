@@ -115,7 +115,7 @@ func hangingURL(t *testing.T) string {
 // TestAcknowledgement checks which responses of a peer count as acknowledgements.
 func TestAcknowledgement(t *testing.T) {
 	t.Parallel()
-	const timeout = 5 * time.Second // long enough for a busy machine
+	const timeout = patientTimeout
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, `{"applied":1,"skipped":0}`)
 	}))
@@ -198,7 +198,7 @@ func wantQuorumNotMet(t *testing.T, n *node, a response, want map[string]any) {
 func TestQuorum(t *testing.T) {
 	t.Parallel()
 	// The timeout is short if the write waits for it, and otherwise long enough for a busy machine.
-	deadlines := map[bool]time.Duration{true: 300 * time.Millisecond, false: 5 * time.Second}
+	deadlines := map[bool]time.Duration{true: 2 * time.Second, false: patientTimeout}
 	acking := func(t *testing.T) string { return newStubPeer(t, acknowledge).URL }
 	failing := func(t *testing.T) string { return newStubPeer(t, respondWith(500, "")).URL }
 	for _, test := range []struct {
@@ -246,11 +246,11 @@ func TestQuorum(t *testing.T) {
 // TestDuplicatePeersCountOnce lists one node under two names, and a node as its own peer.
 func TestDuplicatePeersCountOnce(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 2, 2, 5*time.Second)
+	nodes := newCluster(t, 2, 2, patientTimeout)
 	alias := strings.Replace(nodes[1].base, "127.0.0.1", "localhost", 1)
-	nodes[0].setPeers(3, 5*time.Second, nodes[1].base, alias)
+	nodes[0].setPeers(3, patientTimeout, nodes[1].base, alias)
 	self := newNode(t)
-	self.setPeers(2, 5*time.Second, self.base)
+	self.setPeers(2, patientTimeout, self.base)
 	for _, n := range []*node{nodes[0], nodes[1], self} {
 		n.start(t)
 	}
@@ -263,7 +263,7 @@ func TestPushFormat(t *testing.T) {
 	t.Parallel()
 	peer := newStubPeer(t, acknowledge)
 	n := newNode(t)
-	n.setPeers(2, time.Second, peer.URL)
+	n.setPeers(2, patientTimeout, peer.URL)
 	n.start(t)
 	id := n.create(t, "one").decode(t)["id"]
 	got := peer.received()
@@ -302,7 +302,7 @@ func TestClientDisconnects(t *testing.T) {
 		acknowledge(w, p)
 	})
 	n := newNode(t)
-	n.setPeers(2, 5*time.Second, peer.URL)
+	n.setPeers(2, patientTimeout, peer.URL)
 	n.start(t)
 	for _, title := range []string{"one", "two"} {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -348,7 +348,7 @@ func TestPartialAcknowledgement(t *testing.T) {
 		fmt.Fprintf(w, `{"applied":%d,"skipped":%d}`, len(p.Memories)-skipped, skipped)
 	})
 	n := newNode(t)
-	n.setPeers(2, 5*time.Second, peer.URL)
+	n.setPeers(2, patientTimeout, peer.URL)
 	n.start(t)
 	titles := []string{"first", "good", "bad", "fine"}
 	answers := make([]response, len(titles))

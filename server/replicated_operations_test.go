@@ -116,7 +116,7 @@ func checkOperations(t *testing.T, state map[string]string) {
 
 func TestOperationsReachEveryNode(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	startAll(t, nodes)
 	nodes[2].importMemories(t, operationSeeds()...)
 	waitForSameState(t, nodes...)
@@ -131,9 +131,9 @@ func TestOperationsReachEveryNode(t *testing.T) {
 }
 
 // seedAndStopMajority returns three nodes that have operationSeeds. Only the last one runs.
-func seedAndStopMajority(t *testing.T, quorumTimeout time.Duration) []*node {
+func seedAndStopMajority(t *testing.T) []*node {
 	t.Helper()
-	nodes := newCluster(t, 3, 2, quorumTimeout)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	startAll(t, nodes)
 	nodes[0].importMemories(t, operationSeeds()...)
 	waitForSameState(t, nodes...)
@@ -146,7 +146,7 @@ func seedAndStopMajority(t *testing.T, quorumTimeout time.Duration) []*node {
 // before. All nodes must end in the same state.
 func TestMissedOperations(t *testing.T) {
 	t.Parallel()
-	nodes := seedAndStopMajority(t, 500*time.Millisecond)
+	nodes := seedAndStopMajority(t)
 	for _, id := range []string{"m-forgotten", "m-one", "m-imported"} { // changes that no other node receives
 		nodes[2].put(t, id, map[string]any{"content": "written apart"}).want(t, "write without peers", 503, nil)
 	}
@@ -168,7 +168,7 @@ func TestOperationsWithoutQuorum(t *testing.T) {
 	n.postText(t, "/api/v1/forget", `{"namespace":"forgotten"}`).want(t, "forget", 200, nil)
 	before := n.state(t)
 	n.shutDown(t)
-	n.setPeers(2, time.Second, refusingURL(t))
+	n.setPeers(2, patientTimeout, refusingURL(t))
 	n.start(t)
 	for _, test := range []struct {
 		what string
@@ -233,7 +233,7 @@ func size(t *testing.T, path string) int64 {
 // TestExpiredMemoryArrivesAfterItsArchiving has a node send a memory that the others have archived meanwhile. It must not hide their copy.
 func TestExpiredMemoryArrivesAfterItsArchiving(t *testing.T) {
 	t.Parallel()
-	nodes := seedAndStopMajority(t, 2*time.Second)
+	nodes := seedAndStopMajority(t)
 	nodes[2].put(t, "m-expired", map[string]any{"content": "refused"}).want(t, "write without peers", 503, nil)
 	nodes[2].shutDown(t)
 	startAll(t, nodes[:2])

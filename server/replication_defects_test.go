@@ -33,7 +33,7 @@ func (n *node) contentOf(t *testing.T, id string) any {
 // with the same title.
 func TestRefusedOperationsDestroyNothing(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	nodes[0].start(t)
 	nodes[1].start(t)
 	acknowledged := nodes[0].create(t, "one")
@@ -148,7 +148,7 @@ func TestClientsCannotStopReplication(t *testing.T) {
 // TestClockAhead has a node whose clock is days ahead. It must not expire memories, nor win over later changes of others.
 func TestClockAhead(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	nodes[0].interceptors.Clock = func() time.Time { return time.Now().Add(30 * 24 * time.Hour) }
 	for _, n := range nodes {
 		n.config.GCInterval = 10 * time.Millisecond
@@ -175,7 +175,7 @@ func TestClockAhead(t *testing.T) {
 // TestDistantNodes has nodes with round trips of 150 ms and default settings.
 func TestDistantNodes(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	for i, n := range nodes {
 		var peers []string
 		for j, other := range nodes {
@@ -183,7 +183,7 @@ func TestDistantNodes(t *testing.T) {
 				peers = append(peers, "http://"+transporttest.SlowLink(t, strings.TrimPrefix(other.base, "http://"), 75*time.Millisecond))
 			}
 		}
-		n.setPeers(2, 2*time.Second, peers...)
+		n.setPeers(2, patientTimeout, peers...)
 	}
 	startAll(t, nodes)
 	for i := range 10 {
@@ -195,7 +195,7 @@ func TestDistantNodes(t *testing.T) {
 // TestUnknownKindIsQuarantined has a node that sends a kind of record that the others do not know, as during an upgrade.
 func TestUnknownKindIsQuarantined(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	nodes[0].interceptors.Send = func(_ int, m replication.Message) replication.Message {
 		changes, ok := m.(*replication.Changes)
 		if !ok {
@@ -262,7 +262,7 @@ func TestConcurrentUpdates(t *testing.T) {
 // TestRestoreAndForget restores a memory on a node whose clock is ahead, and forgets it on another one.
 func TestRestoreAndForget(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	nodes[0].interceptors.Clock = func() time.Time { return time.Now().Add(time.Hour) }
 	startAll(t, nodes)
 	id := nodes[1].create(t, "one").id(t)

@@ -30,7 +30,7 @@ func waitForMemories(t *testing.T, limit time.Duration, want int, nodes ...*node
 // TestConcurrentWrites writes through all nodes at once.
 func TestConcurrentWrites(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	startAll(t, nodes)
 	const each, writers = 20, 6
 	var all sync.WaitGroup
@@ -73,7 +73,7 @@ func TestHandoff(t *testing.T) {
 	}{{"with its data", false}, {"empty", true}} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			nodes := newCluster(t, 3, 2, time.Second)
+			nodes := newCluster(t, 3, 2, patientTimeout)
 			for _, n := range nodes {
 				n.start(t)
 			}
@@ -99,7 +99,7 @@ func TestHandoff(t *testing.T) {
 // TestSurvivorsConverge stops a node for good when only one of its peers has its memories.
 func TestSurvivorsConverge(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	nodes[0].start(t)
 	nodes[1].start(t)
 	for i := range 20 {
@@ -147,7 +147,7 @@ func TestCatchUpInPages(t *testing.T) {
 // TestReconnectTimes limits how long a restarted peer takes to catch up with ten writes. On a busy machine, it may take longer
 // by the time that the writes took.
 func TestReconnectTimes(t *testing.T) {
-	nodes := newCluster(t, 3, 2, time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	startAll(t, nodes)
 	var times, writes []time.Duration
 	for round := range 20 {
@@ -172,7 +172,7 @@ func TestReconnectTimes(t *testing.T) {
 func TestMetricsHaveDescriptions(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.setPeers(2, time.Second, newStubPeer(t, acknowledge).URL, newStubPeer(t, acknowledge).URL)
+	n.setPeers(2, patientTimeout, newStubPeer(t, acknowledge).URL, newStubPeer(t, acknowledge).URL)
 	n.start(t)
 	n.create(t, "one")
 	types, texts := map[string]int{}, map[string]string{}
@@ -206,7 +206,7 @@ func TestReplicationMetrics(t *testing.T) {
 	t.Parallel()
 	peer := newStubPeer(t, acknowledge)
 	n := newNode(t)
-	n.setPeers(2, time.Second, peer.URL)
+	n.setPeers(2, patientTimeout, peer.URL)
 	n.start(t)
 	n.create(t, "one")
 	lag := `ai_memory_peer_lag_rows{peer="` + peer.URL + `"}`

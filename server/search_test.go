@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -135,7 +134,7 @@ func TestSearchSyntax(t *testing.T) {
 // memory on one node while another counts recalls. The merge must keep both.
 func TestRecallCountsMerge(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 5*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	startAll(t, nodes)
 	id := nodes[0].create(t, "touched").decode(t)["id"].(string)
 	row := func(n *node) map[string]any {

@@ -136,7 +136,7 @@ func runSyncDaemon(t *testing.T, db, peer string, page, exchanges int) string {
 	done := make(chan error, 1)
 	config := server.Config{DB: db, QuorumWrites: 1, QuorumPeers: &peer, Logger: slog.New(slog.NewTextHandler(logged, nil))}
 	go func() { done <- server.RunSyncDaemon(ctx, config, 20*time.Millisecond, page) }()
-	waitFor(t, 10*time.Second, fmt.Sprint(exchanges, " exchanges"), func() bool {
+	waitFor(t, convergenceTimeout, fmt.Sprint(exchanges, " exchanges"), func() bool {
 		return strings.Count(logged.String(), "pulled=") >= exchanges || strings.Contains(logged.String(), "failed")
 	})
 	stop()

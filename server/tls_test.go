@@ -41,7 +41,7 @@ func tlsClient(t *testing.T, a *certAuthority, shown ...tls.Certificate) (*http.
 	config := &tls.Config{RootCAs: a.pool(), Certificates: shown}
 	transport := &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: true}
 	t.Cleanup(transport.CloseIdleConnections)
-	return &http.Client{Transport: transport, Timeout: 10 * time.Second}, config
+	return &http.Client{Transport: transport, Timeout: time.Minute}, config
 }
 
 const healthy = "/api/v1/health"
@@ -377,7 +377,7 @@ func TestReplicationOverTLS(t *testing.T) {
 						peers = append(peers, other.base)
 					}
 				}
-				n.setPeers(2, 3*time.Second, peers...)
+				n.setPeers(2, patientTimeout, peers...)
 				n.config.Access.APIKeys = []string{key}
 				n.config.Access.MTLSAllowlist, n.config.Access.PeerCA = allowed, a.file
 				n.config.Access.ClientCert, n.config.Access.ClientKey = shown[i].certFile, shown[i].keyFile
@@ -422,7 +422,7 @@ func TestPeerNeedsClientCertificate(t *testing.T) {
 	n := newNode(t)
 	n.config.Logger = slog.New(slog.DiscardHandler)
 	n.config.Access.PeerCA = a.file
-	n.setPeers(2, time.Second, peer.base)
+	n.setPeers(2, patientTimeout, peer.base)
 	n.start(t)
 	got := n.create(t, "t")
 	if diff := cmp.Diff(http.StatusServiceUnavailable, got.status); diff != "" {

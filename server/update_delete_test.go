@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -159,7 +158,7 @@ func TestUpdate(t *testing.T) {
 func TestUpdateAndDeleteWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	n.setPeers(2, 5*time.Second, refusingURL(t))
+	n.setPeers(2, patientTimeout, refusingURL(t))
 	n.start(t)
 	id := n.create(t, "one").id(t)
 	want := map[string]any{"error": "quorum_not_met", "got": 1.0, "needed": 2.0, "reason": "unreachable", "id": id}
@@ -180,7 +179,7 @@ func TestLegacyPeerIgnoresDeletions(t *testing.T) {
 	t.Parallel()
 	peer := newStubPeer(t, acknowledge)
 	n := newNode(t)
-	n.setPeers(2, 5*time.Second, peer.URL)
+	n.setPeers(2, patientTimeout, peer.URL)
 	n.start(t)
 	id := n.create(t, "one").id(t)
 	n.put(t, id, map[string]any{"content": "d"}).want(t, "update", 200, nil)
@@ -214,7 +213,7 @@ func TestPushOfDeletedIDs(t *testing.T) {
 // startCluster returns three running nodes with W=2.
 func startCluster(t *testing.T) []*node {
 	t.Helper()
-	return startAll(t, newCluster(t, 3, 2, 2*time.Second))
+	return startAll(t, newCluster(t, 3, 2, patientTimeout))
 }
 
 // TestUpdatesReachEveryNode updates, renames and deletes a memory through different nodes.
@@ -291,7 +290,7 @@ func TestSurvivorsDelete(t *testing.T) {
 func TestCoordinatorKilledMidDelete(t *testing.T) {
 	t.Parallel()
 	const count = 60
-	nodes := newCluster(t, 3, 2, time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	kill := nodes[0].startProcess(t)
 	nodes[1].start(t)
 	nodes[2].start(t)

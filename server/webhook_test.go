@@ -59,7 +59,7 @@ func (r *webhookReceiver) received() (bodies []map[string]any, bad []string) {
 // delivers its event.
 func TestWebhooksAreDeliveredOnce(t *testing.T) {
 	t.Parallel()
-	nodes := newCluster(t, 3, 2, 2*time.Second)
+	nodes := newCluster(t, 3, 2, patientTimeout)
 	for _, n := range nodes {
 		n.config.WebhookAllowLoopback = true
 	}

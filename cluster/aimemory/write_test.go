@@ -1,6 +1,7 @@
 package aimemory_test
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,7 +19,7 @@ import (
 	"chaosctl/test/freeport"
 )
 
-const testTimeout = 5 * time.Second
+const testTimeout = time.Minute
 
 // write writes once and returns the number of calls of Sent.
 func write(t *testing.T, timeout time.Duration, n cluster.NodeConfig) (cluster.WriteResult, int32) {
@@ -197,7 +198,11 @@ func TestBrokenConnections(t *testing.T) {
 	t.Cleanup(func() { close(release) }) // before listen waits for its handlers
 	for name, tt := range cases {
 		t.Run(name, func(t *testing.T) {
-			result, sent := write(t, 100*time.Millisecond, tt.node)
+			timeout := testTimeout
+			if name == "no answer" {
+				timeout = 2 * time.Second
+			}
+			result, sent := write(t, timeout, tt.node)
 			if result.Outcome != tt.want || result.Err == nil {
 				t.Errorf("result = %+v, want %v with an error", result, tt.want)
 			}
@@ -232,15 +237,17 @@ func TestWriteIsNotRepeated(t *testing.T) {
 	}
 }
 
-// TestSentFollowsTheLastByte uses a server that reads late: the request is not sent while a part of
-// it is in a buffer of the client.
+// TestSentFollowsTheLastByte uses a body that no buffer of the kernel can hold, so that a part of it is still with the client when
+// the server has the header.
 func TestSentFollowsTheLastByte(t *testing.T) {
-	var sent atomic.Int32
-	early := int32(-1)
+	var sent, early atomic.Int32
 	node := listen(t, func(conn *net.TCPConn) {
-		time.Sleep(50 * time.Millisecond)
-		early = sent.Load()
-		if readRequest(conn) {
+		request, err := http.ReadRequest(bufio.NewReader(conn))
+		if err != nil {
+			return
+		}
+		early.Store(sent.Load())
+		if _, err := io.Copy(io.Discard, request.Body); err == nil {
 			io.WriteString(conn, acknowledgement)
 		}
 	})
@@ -250,8 +257,8 @@ func TestSentFollowsTheLastByte(t *testing.T) {
 	if result.Outcome != cluster.Acknowledged {
 		t.Fatalf("result = %+v", result)
 	}
-	if early != 0 || sent.Load() != 1 {
-		t.Errorf("%d calls of Sent before the server read, %d in total, want 0 and 1", early, sent.Load())
+	if early.Load() != 0 || sent.Load() != 1 {
+		t.Errorf("%d calls of Sent before the server read, %d in total, want 0 and 1", early.Load(), sent.Load())
 	}
 }
 

@@ -98,7 +98,7 @@ read_all: {request: GET /}
 func TestReadyNamesItsLimit(t *testing.T) {
 	t.Parallel()
 	system, node := open(t, "node: {command: x, ready: {command: sleep 60}}\nwrite: {request: PUT /}\nread_all: {request: GET /}\n", "10.0.0.1")
-	ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
 	defer cancel()
 	if err := system.Ready(ctx, node); err == nil || !strings.Contains(err.Error(), "no answer within 1s") {
 		t.Errorf("error %v, want one with the limit", err)

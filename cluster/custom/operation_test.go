@@ -20,7 +20,7 @@ import (
 // open returns an adapter for a definition, and a node at an address.
 func open(t *testing.T, definition, address string) (cluster.System, cluster.NodeConfig) {
 	t.Helper()
-	return openWithTimeout(t, definition, address, 10*time.Second)
+	return openWithTimeout(t, definition, address, time.Minute)
 }
 
 func openWithTimeout(t *testing.T, definition, address string, timeout time.Duration) (cluster.System, cluster.NodeConfig) {
@@ -110,7 +110,7 @@ func TestReadsKeysTogether(t *testing.T) {
 	for i := range keys {
 		system.Write(t.Context(), node, cluster.Write{Namespace: "space", Key: fmt.Sprint(i)})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	contents, err := system.ReadAll(ctx, node, "space")
 	if err != nil || len(contents.Rows) != keys {
@@ -126,7 +126,7 @@ func TestReadsKeysTogether(t *testing.T) {
 // TestReadsSlowKeys reads a key that takes longer than a client waits for an answer.
 func TestReadsSlowKeys(t *testing.T) {
 	t.Parallel()
-	const timeout = 200 * time.Millisecond
+	const timeout = time.Second
 	address := serve(t, func(_ http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
 			<-time.After(2 * timeout)

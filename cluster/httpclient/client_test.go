@@ -95,7 +95,11 @@ func TestConnections(t *testing.T) {
 	client := httpclient.New()
 	defer client.CloseIdle()
 	do := func(path string, size int, maxAnswer int64) (httpclient.Answer, error) {
-		ctx, cancel := context.WithTimeoutCause(t.Context(), time.Second, errors.New("too slow"))
+		timeout := time.Minute
+		if path == "/hang" {
+			timeout = time.Second
+		}
+		ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, errors.New("too slow"))
 		defer cancel()
 		return client.Do(ctx, httpclient.Request{Method: http.MethodPost, URL: server.URL + path, Body: make([]byte, size), MaxAnswer: maxAnswer})
 	}

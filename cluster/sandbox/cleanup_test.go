@@ -72,8 +72,8 @@ func loop() error {
 func TestEverythingEndsWithTheTool(t *testing.T) {
 	const (
 		attempts      = 20
-		timeout       = 2 * time.Second
-		startTimeout  = 10 * time.Second
+		timeout       = 20 * time.Second
+		startTimeout  = time.Minute
 		toolProcesses = 5 // the tool, the sandbox and three nodes
 	)
 	before := hostState(t)

@@ -82,7 +82,7 @@ func receiveAll(t *testing.T, conn *net.UDPConn, expected []string) map[string]b
 	for {
 		timeout := receiveTimeout
 		if slices.ContainsFunc(expected, func(text string) bool { return !got[text] }) {
-			timeout = 2 * time.Second
+			timeout = 20 * time.Second
 		}
 		conn.SetReadDeadline(time.Now().Add(timeout))
 		size, err := conn.Read(buffer)

@@ -89,6 +89,9 @@ func (n *testNetwork) icmpSocket(t *testing.T, node int) *net.IPConn {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := conn.SetReadBuffer(4 << 20); err != nil { // for the answers that arrive while the reader waits for a CPU
+		t.Fatal(err)
+	}
 	raw, err := conn.SyscallConn()
 	if err != nil {
 		t.Fatal(err)
@@ -186,7 +189,7 @@ func TestDelay(t *testing.T) {
 		const ms = time.Millisecond
 		n := build(t, 3)
 		ping := func(from, to int) func() []pong {
-			return func() []pong { return n.ping(t, from, to, 50, 2*ms, 100*ms) }
+			return func() []pong { return n.ping(t, from, to, 50, 2*ms, time.Minute) }
 		}
 		for range 2 { // the second time, the queues exist
 			started := time.Now()
@@ -206,7 +209,7 @@ func TestDelay(t *testing.T) {
 			wantDelay(t, "healed", ping(0, 1), 0, 0)
 		}
 		d := impaired(t)(n.Delay(t.Context(), []link{{0, 1}}, 20*ms, 15*ms))
-		pongs := n.ping(t, 0, 1, 200, 2*ms, 100*ms)
+		pongs := n.ping(t, 0, 1, 200, 2*ms, time.Minute)
 		byDelay := func(a, b pong) int { return cmp.Compare(a.oneWay, b.oneWay) }
 		shortest, longest := slices.MinFunc(pongs, byDelay).oneWay, slices.MaxFunc(pongs, byDelay).oneWay
 		t.Logf("20 ± 15 ms: from %v to %v", shortest, longest)
@@ -223,14 +226,14 @@ func TestHealDeliversDelayedPackets(t *testing.T) {
 		n := build(t, 2)
 		d := impaired(t)(n.Delay(t.Context(), []link{{0, 1}}, time.Minute, 0))
 		healed := make(chan error, 1)
-		time.AfterFunc(200*time.Millisecond, func() { healed <- d.Heal(context.WithoutCancel(t.Context())) })
-		pongs := n.ping(t, 0, 1, 100, time.Millisecond, 2*time.Second)
+		time.AfterFunc(time.Second, func() { healed <- d.Heal(context.WithoutCancel(t.Context())) })
+		pongs := n.ping(t, 0, 1, 100, time.Millisecond, time.Minute)
 		if len(pongs) != 100 {
 			t.Errorf("%d of 100 pings were answered after the heal", len(pongs))
 		}
 		longest := slices.MaxFunc(pongs, func(a, b pong) int { return cmp.Compare(a.oneWay, b.oneWay) }).oneWay
 		if longest < 20*time.Millisecond {
-			t.Errorf("the longest delay was %v, want almost 200 ms", longest)
+			t.Errorf("the longest delay was %v, want almost 1 s", longest)
 		}
 		if err := <-healed; err != nil {
 			t.Error(err)
@@ -240,11 +243,11 @@ func TestHealDeliversDelayedPackets(t *testing.T) {
 
 func TestLose(t *testing.T) {
 	inside(t, func(t *testing.T) {
-		const packets = 5000
+		const packets = 15_000 // so that 2 % are five standard deviations
 		n := build(t, 3)
 		for _, probability := range []float64{0.1, 0.5} {
 			loss := impaired(t)(n.Lose(t.Context(), []link{{0, 1}}, probability))
-			answered := len(n.ping(t, 0, 1, packets, 100*time.Microsecond, 200*time.Millisecond))
+			answered := len(n.ping(t, 0, 1, packets, 100*time.Microsecond, time.Second))
 			got := float64(packets-answered) / packets
 			t.Logf("lost %.2f %% at a probability of %v", 100*got, probability)
 			if got < probability-0.02 || got > probability+0.02 {
@@ -254,7 +257,7 @@ func TestLose(t *testing.T) {
 				t.Errorf("%d pings were not answered, but %d packets counted as dropped", packets-answered, counted)
 			}
 			heal(t, loss)
-			if answered := len(n.ping(t, 0, 1, 500, 100*time.Microsecond, 200*time.Millisecond)); answered != 500 {
+			if answered := len(n.ping(t, 0, 1, 500, 100*time.Microsecond, time.Minute)); answered != 500 {
 				t.Errorf("%d of 500 pings were answered after the heal", answered)
 			}
 		}
@@ -270,7 +273,7 @@ func TestImpairmentsOverlap(t *testing.T) {
 			t.Helper()
 			const packets = 1000
 			ping := func() []pong {
-				pongs := n.ping(t, 0, 1, packets, 200*time.Microsecond, 200*ms)
+				pongs := n.ping(t, 0, 1, packets, 200*time.Microsecond, time.Second)
 				if got := packets - len(pongs); got < lost[0] || got > lost[1] {
 					t.Errorf("%s: lost %d of %d pings, want %v", what, got, packets, lost)
 				}

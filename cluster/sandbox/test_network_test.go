@@ -22,8 +22,8 @@ import (
 
 const (
 	nodePort       = "19077"
-	dialTimeout    = 100 * time.Millisecond
-	receiveTimeout = 60 * time.Millisecond // a datagram between two nodes takes microseconds
+	dialTimeout    = 800 * time.Millisecond // less than TCP waits before it repeats a lost SYN
+	receiveTimeout = 60 * time.Millisecond  // a datagram between two nodes takes microseconds
 )
 
 // runNode serves one command per connection: "dial ADDRESS" connects to another node, "ask ADDRESS" also gets an answer
@@ -121,7 +121,7 @@ func ask(address string) error {
 		return err
 	}
 	defer peer.Close()
-	if err := peer.SetDeadline(time.Now().Add(time.Second)); err != nil {
+	if err := peer.SetDeadline(time.Now().Add(3 * time.Second)); err != nil {
 		return err
 	}
 	fmt.Fprintln(peer, "hello")
@@ -186,8 +186,8 @@ func (n *testNetwork) start(tb testing.TB, node int, pidfd *int) *exec.Cmd {
 // awaitNode waits until a node listens.
 func (n *testNetwork) awaitNode(tb testing.TB, node int) {
 	tb.Helper()
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
-		conn, err := net.DialTimeout("tcp", n.endpoint(node), time.Second)
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+		conn, err := net.DialTimeout("tcp", n.endpoint(node), time.Minute)
 		if err == nil {
 			conn.Close()
 			return
@@ -211,7 +211,7 @@ func (n *testNetwork) endpoint(node int) string { return net.JoinHostPort(n.Addr
 // run sends a command to a node, as a client in the hub, and returns the answer.
 func (n *testNetwork) run(t *testing.T, node int, format string, args ...any) string {
 	t.Helper()
-	conn, err := net.DialTimeout("tcp", n.endpoint(node), time.Second)
+	conn, err := net.DialTimeout("tcp", n.endpoint(node), time.Minute)
 	if err != nil {
 		t.Fatalf("a client cannot reach node %d: %v", node, err)
 	}

@@ -20,7 +20,7 @@ func TestIdleNodeConnectsToItsPeers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer peer.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { ended <- doctor.ServeIdle(ctx, "127.0.0.1:0", []string{peer.Addr().String()}) }()

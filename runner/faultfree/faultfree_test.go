@@ -52,7 +52,7 @@ func newTask(t *testing.T, change func(definition string) string) faultfree.Task
 	}
 	return faultfree.Task{
 		Selection: systems.Selection{System: "x", Definition: change(text), Folder: t.TempDir()},
-		Settings:  cycle.Settings{Nodes: 3, Quorum: 2, QuorumTimeout: time.Second, SettleTimeout: 2 * time.Second},
+		Settings:  cycle.Settings{Nodes: 3, Quorum: 2, QuorumTimeout: time.Second, SettleTimeout: time.Minute, ReadyTimeout: time.Minute},
 	}
 }
 
@@ -94,7 +94,11 @@ func TestCheck(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			failed, details := "", ""
-			err := faultfree.Run(t.Context(), os.Args[0], newTask(t, test.change), nil, func(s faultfree.Step) {
+			task := newTask(t, test.change)
+			if test.failed != "" { // it waits for this limit
+				task.SettleTimeout = 3 * time.Second
+			}
+			err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) {
 				if !s.OK && failed == "" {
 					failed, details = s.Name, s.Details
 				}
@@ -144,7 +148,7 @@ func TestCheckNeedsPeers(t *testing.T) {
 		wait := "test ! -e started || until curl -sS http://{{index .Peers 0}}/health; do sleep 0.1; done; touch started; "
 		return regexp.MustCompile(`(?m)^  command: .*$`).ReplaceAllLiteralString(d, "  command: sh -c '"+wait+start+"'")
 	})
-	task.ReadyTimeout = 3 * time.Second
+	task.ReadyTimeout = 10 * time.Second
 	for _, task.NeedsPeers = range []bool{false, true} {
 		var failures []string
 		err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) {
@@ -164,7 +168,7 @@ func TestCheckNeedsPeers(t *testing.T) {
 func TestMeasure(t *testing.T) {
 	t.Parallel()
 	task := newTask(t, unchanged)
-	task.Clients, task.Time, task.DataDir = []int{1, 4}, 100*time.Millisecond, t.TempDir()
+	task.Clients, task.Time, task.DataDir = []int{1, 4}, 500*time.Millisecond, t.TempDir()
 	var all []metrics.Speed
 	err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(m metrics.Speed) { all = append(all, m) })
 	if err != nil || len(all) != 2 {

@@ -189,7 +189,7 @@ func TestCuratorDaemon(t *testing.T) {
 				if err != nil {
 					t.Errorf("%v %s: %v\n%s", signal, args, err, log)
 				}
-			case <-time.After(5 * time.Second):
+			case <-time.After(time.Minute):
 				t.Errorf("%v %s: still running after 5 s", signal, args)
 			}
 			if lines := strings.Count(log.String(), "\n"); !strings.HasSuffix(log.String(), "curator: stopped\n") || lines > 2 {

@@ -121,7 +121,7 @@ func matches(pattern, text string) bool {
 // waitFor waits until a condition holds.
 func waitFor(t *testing.T, condition func() bool) {
 	t.Helper()
-	limit := time.After(10 * time.Second)
+	limit := time.After(time.Minute)
 	for !condition() {
 		select {
 		case <-limit:

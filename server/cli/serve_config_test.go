@@ -143,7 +143,7 @@ func TestReloadOnSIGHUP(t *testing.T) {
 	if err := p.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	limit := time.After(10 * time.Second)
+	limit := time.After(time.Minute)
 	for {
 		if status, _ := p.request(t, http.MethodGet, "/api/v1/stats", "new", ""); status == http.StatusOK {
 			break

@@ -96,12 +96,12 @@ func startProcess(t *testing.T, cmd *exec.Cmd, port int) *serverProcess {
 	return p
 }
 
-var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 10 * time.Second}
+var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
 
 // waitUntilHealthy polls every 0.5 ms, for TestStartTime.
 func (p *serverProcess) waitUntilHealthy(t *testing.T) {
 	t.Helper()
-	limit := time.After(10 * time.Second)
+	limit := time.After(time.Minute)
 	for {
 		if resp, err := client.Get(p.base + "/api/v1/health"); err == nil {
 			resp.Body.Close()
@@ -169,7 +169,7 @@ func (p *serverProcess) stop(t *testing.T, sig os.Signal) int {
 	select {
 	case err := <-p.exited:
 		return exitStatus(t, err)
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatalf("the server still runs 10 s after %v:\n%s", sig, p.output)
 		return -1
 	}
@@ -264,7 +264,7 @@ func TestThreeProcesses(t *testing.T) {
 			}
 		}
 		return startServer(t, ports[i], filepath.Join(dir, fmt.Sprintf("%d.db", i)),
-			"--quorum-writes", "2", "--quorum-peers", strings.Join(peers, ","), "--quorum-timeout-ms", "1000")
+			"--quorum-writes", "2", "--quorum-peers", strings.Join(peers, ","), "--quorum-timeout-ms", "20000")
 	}
 	nodes := []*serverProcess{startNode(0), startNode(1), startNode(2)}
 

@@ -127,7 +127,7 @@ func TestShellInterrupted(t *testing.T) {
 // waitFor waits until the output contains a text.
 func (o *output) waitFor(t *testing.T, text string) {
 	t.Helper()
-	limit := time.After(10 * time.Second)
+	limit := time.After(time.Minute)
 	for !strings.Contains(o.String(), text) {
 		select {
 		case <-limit:

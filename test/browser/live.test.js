@@ -13,12 +13,12 @@ import { chromium } from 'playwright-core';
 
 import { accessibilityProblems } from './accessibility.js';
 
-test('the live page follows a campaign, reconnects and heals', { timeout: 60_000 }, async (t) => {
+test('the live page follows a campaign, reconnects and heals', { timeout: 300_000 }, async (t) => {
   const dir = await mkdtemp(path.join(tmpdir(), 'chaosctl-live-'));
   t.after(() => rm(dir, { recursive: true, force: true }));
   // The second fault lasts longer than the test may, so that only the button can end it.
-  const faults = ['--fault', 'partition', '--fault', 'pause(for=10m)'];
-  const campaign = spawn(process.env.CHAOSCTL, ['run', '--ui', ...faults, '--cycles', '1', '--out', dir], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const flags = ['--fault', 'partition', '--fault', 'pause(for=10m)', '--max-recovery', '1m'];
+  const campaign = spawn(process.env.CHAOSCTL, ['run', '--ui', ...flags, '--cycles', '1', '--out', dir], { stdio: ['ignore', 'ignore', 'pipe'] });
   const exit = once(campaign, 'exit');
   t.after(async () => {
     campaign.kill();
@@ -28,6 +28,7 @@ test('the live page follows a campaign, reconnects and heals', { timeout: 60_000
   const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
   t.after(() => browser.close());
   const page = await browser.newPage();
+  page.setDefaultTimeout(120_000);
   const errors = [];
   page.on('pageerror', (error) => errors.push(String(error)));
   await page.goto(proxy.url);
@@ -47,7 +48,7 @@ test('the live page follows a campaign, reconnects and heals', { timeout: 60_000
   assert.deepEqual(errors, []);
 });
 
-test('the live page is accessible', { timeout: 60_000 }, async (t) => {
+test('the live page is accessible', { timeout: 300_000 }, async (t) => {
   const server = spawn(process.env.CHAOSCTL, ['serve', process.env.RUN], { stdio: ['ignore', 'pipe', 'inherit'] });
   const exit = once(server, 'exit');
   t.after(async () => {
@@ -57,6 +58,7 @@ test('the live page is accessible', { timeout: 60_000 }, async (t) => {
   const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
   t.after(() => browser.close());
   const page = await (await browser.newContext({ bypassCSP: true })).newPage();
+  page.setDefaultTimeout(120_000);
   const [line] = await once(createInterface(server.stdout), 'line');
   await page.goto(line);
   await page.getByRole('heading', { name: 'Last cycles' }).waitFor();

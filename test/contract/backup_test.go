@@ -66,7 +66,7 @@ func TestBackupUnderLoad(t *testing.T) {
 		return values
 	}
 	acknowledged := func() map[string]int64 { return collect(func(c *counter) int64 { return c.acknowledged.Load() }) }
-	waitFor(t, 20*time.Second, "every counter is written", func() bool {
+	waitFor(t, time.Minute, "every counter is written", func() bool {
 		return !slices.Contains(slices.Collect(maps.Values(acknowledged())), 0)
 	})
 	to, trials := t.TempDir(), countFromEnv(t, "CHAOSCTL_BACKUP_TRIALS", 5)
@@ -137,7 +137,7 @@ func TestRestoreIsRefusedWhileInUse(t *testing.T) {
 	if err := idle.Start(); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, 10*time.Second, "sync-daemon opens the database", func() bool {
+	waitFor(t, time.Minute, "sync-daemon opens the database", func() bool {
 		_, err := os.Stat(n.db + "-shm")
 		return err == nil
 	})

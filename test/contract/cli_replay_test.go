@@ -289,7 +289,7 @@ func (r *cliReplay) startProcess(t *testing.T, s cliStep) {
 func (r *cliReplay) stopProcess(t *testing.T, s cliStep) {
 	t.Helper()
 	cmd := r.processes[s.Proc]
-	waitFor(t, 20*time.Second, "the process opens the database", func() bool {
+	waitFor(t, time.Minute, "the process opens the database", func() bool {
 		fds, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", cmd.Process.Pid))
 		return err == nil && slices.ContainsFunc(fds, func(fd string) bool {
 			path, _ := os.Readlink(fd)

@@ -122,7 +122,7 @@ func (p *httpReplay) play(t *testing.T, e httpExchange) {
 	body := requestBody(t, e)
 	call := func() response { return n.call(t, e.Request.Method, path, body, headers) }
 	if e.Request.Method == http.MethodGet && (len(e.Before) > 0 || isEventual(e)) {
-		waitFor(t, 20*time.Second, fmt.Sprintf("GET %s returns %v", path, e.Body), func() bool {
+		waitFor(t, time.Minute, fmt.Sprintf("GET %s returns %v", path, e.Body), func() bool {
 			r := call()
 			return r.status == e.Status && cmp.Equal(e.Body, p.substitutePlaceholders(e.Body, p.extractBody(t, e, r)))
 		})

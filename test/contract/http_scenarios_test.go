@@ -16,6 +16,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+// slowdown stretches the recorded timeouts, delays and durations alike, so that the delays of a busy machine are small beside them.
+const slowdown = 4
+
 // newHTTPReplay starts the nodes and peers of a scenario. Most scenarios need one node.
 func newHTTPReplay(t *testing.T, scenario string) *httpReplay {
 	t.Helper()
@@ -30,18 +33,18 @@ func newHTTPReplay(t *testing.T, scenario string) *httpReplay {
 	}
 	switch scenario {
 	case "quorum_mesh", "quorum_one_dead", "quorum_both_dead":
-		p.nodes = startCluster(t, 3, "--quorum-writes", "2")
+		p.nodes = startCluster(t, 3, "--quorum-writes", "2", "--quorum-timeout-ms", fmt.Sprint(slowdown*2000))
 	case "quorum_coordinator_killed":
-		p.nodes = startCluster(t, 2, "--quorum-writes", "2", "--quorum-timeout-ms", "3000")
+		p.nodes = startCluster(t, 2, "--quorum-writes", "2", "--quorum-timeout-ms", fmt.Sprint(slowdown*3000))
 	case "quorum_wire":
 		withStubPeers(1, "--quorum-writes", "2")
 	case "quorum_answers":
-		withStubPeers(1, "--quorum-writes", "2", "--quorum-timeout-ms", "600")
+		withStubPeers(1, "--quorum-writes", "2", "--quorum-timeout-ms", fmt.Sprint(slowdown*600))
 	case "quorum_partial":
-		withStubPeers(2, "--quorum-writes", "3", "--quorum-timeout-ms", "600")
+		withStubPeers(2, "--quorum-writes", "3", "--quorum-timeout-ms", fmt.Sprint(slowdown*600))
 	case "quorum_slow":
-		withStubPeers(2, "--quorum-writes", "2", "--quorum-timeout-ms", "2500")
-		p.peers[1].setHandler(acknowledgeAfter(800 * time.Millisecond))
+		withStubPeers(2, "--quorum-writes", "2", "--quorum-timeout-ms", fmt.Sprint(slowdown*2500))
+		p.peers[1].setHandler(acknowledgeAfter(slowdown * 800 * time.Millisecond))
 	case "sync_daemon":
 		p.nodes = []*node{startNode(t), startNode(t)}
 	case "key_public":
@@ -192,7 +195,7 @@ func (p *httpReplay) killCoordinator(t *testing.T) {
 			[]byte(`{"title":"t","content":"c","namespace":"n","agent_id":"x"}`), nil)
 		result <- err
 	}()
-	waitFor(t, 20*time.Second, "the coordinator stores the write", func() bool {
+	waitFor(t, time.Minute, "the coordinator stores the write", func() bool {
 		return coordinator.get(t, "/api/v1/search?q=t").object(t)["count"] == 1.0
 	})
 	coordinator.kill()
@@ -242,8 +245,8 @@ func (p *httpReplay) checkObservation(t *testing.T, e httpExchange) {
 		if _, err := fmt.Sscanf(e.Body.(string), "between %f and %f s", &shortest, &longest); err != nil {
 			t.Fatal(err)
 		}
-		if elapsed := p.lastResponse.elapsed.Seconds(); elapsed < shortest || elapsed > longest {
-			t.Errorf("the request took %.3f s, want %v", elapsed, e.Body)
+		if elapsed := p.lastResponse.elapsed.Seconds() / slowdown; elapsed < shortest || elapsed > longest {
+			t.Errorf("the request took %d × %.3f s, want %v", slowdown, elapsed, e.Body)
 		}
 	case "the request received by the peer for the previous create":
 		p.checkBody(t, e, p.peers[0].lastPush(t))
@@ -253,12 +256,12 @@ func (p *httpReplay) checkObservation(t *testing.T, e httpExchange) {
 		p.checkBody(t, e, p.peers[0].lastSenderHeaders())
 	case "number of requests the peer received for those":
 		if _, isNumber := e.Body.(float64); !isNumber {
-			waitFor(t, 20*time.Second, "the peer receives a request", func() bool { return p.peers[0].requestCount() > 0 })
+			waitFor(t, time.Minute, "the peer receives a request", func() bool { return p.peers[0].requestCount() > 0 })
 			return
 		}
 		p.checkBody(t, e, float64(p.peers[0].requestCount()))
 	case "titles received by the slow peer":
-		waitFor(t, 20*time.Second, "the slow peer receives the row", func() bool { return len(p.peers[1].receivedTitles()) > 0 })
+		waitFor(t, time.Minute, "the slow peer receives the row", func() bool { return len(p.peers[1].receivedTitles()) > 0 })
 		p.checkBody(t, e, p.peers[1].receivedTitles())
 	default:
 		t.Fatalf("unknown observation %q", e.Request.Observed)

@@ -56,7 +56,7 @@ func (n *node) serveMCPOverHTTP(t *testing.T, args ...string) *mcpHTTPServer {
 		}
 	})
 	s := &mcpHTTPServer{cmd: cmd}
-	waitFor(t, 10*time.Second, "the server prints its URL", func() bool {
+	waitFor(t, time.Minute, "the server prints its URL", func() bool {
 		s.url = regexp.MustCompile(`http://127\.0\.0\.1:\d+/mcp`).FindString(stderr.String())
 		return s.url != ""
 	})

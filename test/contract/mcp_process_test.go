@@ -69,7 +69,7 @@ func (p *mcpProcess) request(t *testing.T, line string) string {
 			t.Fatal("the MCP server has exited")
 		}
 		return response
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatalf("no response to %s within 10 s", line)
 	}
 	return ""

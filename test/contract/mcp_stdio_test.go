@@ -152,7 +152,7 @@ func TestMCPSignals(t *testing.T) {
 			if ok {
 				t.Errorf("response to %v: %s", sig, response)
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatalf("the server still runs 10 s after %v", sig)
 		}
 		if exitCode := p.close(t); exitCode != 0 {
@@ -248,10 +248,10 @@ func TestMCPAgentID(t *testing.T) {
 // TestMCPWritesReplicate stores through MCP on the database of a running server, which must replicate the write.
 func TestMCPWritesReplicate(t *testing.T) {
 	t.Parallel()
-	nodes := startCluster(t, 2, "--quorum-writes", "2")
+	nodes := startCluster(t, 2, "--quorum-writes", "2", "--quorum-timeout-ms", "20000")
 	c := nodes[0].connectMCP(t)
 	id := c.storeMemory("shared", "over MCP")
-	waitFor(t, 10*time.Second, "the other node has the memory", func() bool {
+	waitFor(t, time.Minute, "the other node has the memory", func() bool {
 		return nodes[1].get(t, "/api/v1/memories/"+id).status == http.StatusOK
 	})
 	if err := c.Close(); err != nil {

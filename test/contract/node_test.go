@@ -123,7 +123,7 @@ func (n *node) start(t testing.TB) {
 	case <-ready:
 	case <-exited:
 		t.Fatalf("the server exited at start: %v\n%s", process.ProcessState, stderr.String())
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the server is not ready after 20 s")
 	}
 }
@@ -148,7 +148,7 @@ func (n *node) interrupt(t testing.TB) int {
 	n.signal(t, syscall.SIGINT)
 	select {
 	case <-n.exited:
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the server still runs 20 s after SIGINT")
 	}
 	return n.process.ProcessState.ExitCode()

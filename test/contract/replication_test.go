@@ -14,12 +14,12 @@ import (
 // TestCommandsReplicate runs commands on the database of a running server, which must replicate their writes.
 func TestCommandsReplicate(t *testing.T) {
 	t.Parallel()
-	nodes := startCluster(t, 3, "--quorum-writes", "2")
+	nodes := startCluster(t, 3, "--quorum-writes", "2", "--quorum-timeout-ms", "20000")
 	first := nodes[0]
 	waitForAll := func(description, path string, condition func(response) bool) {
 		t.Helper()
 		for _, n := range nodes {
-			waitFor(t, 20*time.Second, description+" on every node", func() bool {
+			waitFor(t, time.Minute, description+" on every node", func() bool {
 				r, err := n.do(t.Context(), http.MethodGet, path, nil, nil)
 				return err == nil && condition(r)
 			})

@@ -81,7 +81,7 @@ func TestMTLSAllowlist(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		resp, err := (&http.Client{Transport: transport, Timeout: 10 * time.Second}).Do(req)
+		resp, err := (&http.Client{Transport: transport, Timeout: time.Minute}).Do(req)
 		if err != nil {
 			return err
 		}

@@ -76,7 +76,7 @@ func TestDashboardHasData(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "chaosctl.prom")
 	// A failover time needs writes after the partition. With the default number, none may be left.
 	runQuietly(t, filepath.Join(prefix, "bin", "chaosctl"), "run", "--fault", "partition", "--cycles", "2", "--writes", "1000", "--seed", "1",
-		"--gate", "failover_p95<1h", "--out", t.TempDir(), "--metrics-textfile", file)
+		"--max-recovery", "1m", "--gate", "failover_p95<1h", "--out", t.TempDir(), "--metrics-textfile", file)
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 		http.ServeFile(w, r, file)

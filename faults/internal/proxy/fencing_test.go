@@ -31,7 +31,7 @@ func TestReorderAgainstFencing(t *testing.T) {
 			if reconnects {
 				wantAnswer(t, connect(t, dial), "next")
 			}
-			for deadline := time.Now().Add(10 * time.Second); reconnects && !f.HadEffect() && time.Now().Before(deadline); {
+			for deadline := time.Now().Add(time.Minute); reconnects && !f.HadEffect() && time.Now().Before(deadline); {
 				time.Sleep(time.Millisecond)
 			}
 			if heal(t, f); f.HadEffect() != reconnects {

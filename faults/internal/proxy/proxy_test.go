@@ -120,7 +120,7 @@ func (s *streamServer) received() []string {
 
 // ask sends a line and returns the answer.
 func ask(c *net.TCPConn, line string) (string, error) {
-	if err := c.SetDeadline(time.Now().Add(5 * time.Second)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		return "", err
 	}
 	if _, err := io.WriteString(c, line+"\n"); err != nil {
@@ -158,10 +158,11 @@ func TestRelayWithoutFault(t *testing.T) {
 }
 
 func TestResetIsRelayed(t *testing.T) {
-	ended := make(chan error, 1)
+	received, ended := make(chan struct{}), make(chan error, 1)
 	server := listen(t, func(c *net.TCPConn) {
 		defer c.Close()
 		_, _ = c.Read(make([]byte, 1))
+		close(received)
 		_, err := c.Read(make([]byte, 1))
 		ended <- err
 	})
@@ -170,7 +171,7 @@ func TestResetIsRelayed(t *testing.T) {
 	if _, err := c.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(10 * time.Millisecond) // so that the server gets the byte
+	<-received
 	_ = c.SetLinger(0)
 	c.Close()
 	if err := <-ended; err == nil || errors.Is(err, io.EOF) {
@@ -305,7 +306,7 @@ func client(t *testing.T, dial proxy.Dial) *http.Client {
 	t.Helper()
 	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }}
 	t.Cleanup(transport.CloseIdleConnections)
-	return &http.Client{Transport: transport, Timeout: 5 * time.Second}
+	return &http.Client{Transport: transport, Timeout: time.Minute}
 }
 
 func send(t *testing.T, c *http.Client, method, body string) {
@@ -353,7 +354,9 @@ func TestReorderHTTPRequests(t *testing.T) {
 	f := inject(t, p, proxy.Reorder, 0)
 	var requests sync.WaitGroup
 	requests.Go(func() { send(t, c, http.MethodPost, "first") })
-	time.Sleep(20 * time.Millisecond)
+	for !f.IsHolding() && len(record.received()) == 0 {
+		time.Sleep(time.Millisecond)
+	}
 	requests.Go(func() { send(t, c, http.MethodPost, "second") })
 	requests.Wait()
 	if got, want := record.received(), []string{"POST second", "POST first"}; !slices.Equal(got, want) {

@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-const delay = 200 * time.Millisecond
+const delay = time.Second
 
 // runFiltered returns the results of the syncs.
 func runFiltered(t *testing.T, decide func(call int) seccomp.Decision) string {

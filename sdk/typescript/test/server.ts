@@ -40,7 +40,7 @@ export class Server {
       child.stderr.setEncoding("utf8").on("data", read);
       child.on("error", reject);
       child.on("exit", (status) => reject(new Error(`ai-memory exited with status ${status}:\n${output}`)));
-      setTimeout(() => reject(new Error(`ai-memory did not listen in time:\n${output}`)), 20_000).unref();
+      setTimeout(() => reject(new Error(`ai-memory did not listen in time:\n${output}`)), 60_000).unref();
     });
     return new Server(baseUrl, child, folder);
   }

@@ -99,7 +99,7 @@ func TestConsensusAcrossNodes(t *testing.T) {
 			t.Fatalf("%s: %+v, %v", agent, d, err)
 		}
 	}
-	for began := time.Now(); getPending(t, a.Service, id).Status == memory.StatusPending && time.Since(began) < 10*time.Second; {
+	for began := time.Now(); getPending(t, a.Service, id).Status == memory.StatusPending && time.Since(began) < time.Minute; {
 		a.sendTo(t, b)
 		b.sendTo(t, a)
 	}

@@ -86,12 +86,12 @@ func (r *resultRecorder) onDone(id string, ok bool) {
 // newDispatcher returns a dispatcher with loopback access and a short backoff.
 func newDispatcher(t *testing.T, results *resultRecorder, change func(*webhook.Options)) *webhook.Dispatcher {
 	t.Helper()
-	o := webhook.Options{Guard: webhook.Guard{AllowLoopback: true}, OnDone: results.onDone, Backoff: time.Millisecond, Timeout: 5 * time.Second}
+	o := webhook.Options{Guard: webhook.Guard{AllowLoopback: true}, OnDone: results.onDone, Backoff: time.Millisecond, Timeout: time.Minute}
 	if change != nil {
 		change(&o)
 	}
 	d := webhook.New(o)
-	t.Cleanup(func() { closeDispatcher(t, d, 10*time.Second) })
+	t.Cleanup(func() { closeDispatcher(t, d, time.Minute) })
 	return d
 }
 
@@ -106,7 +106,7 @@ func closeDispatcher(t *testing.T, d *webhook.Dispatcher, limit time.Duration) {
 
 func eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	limit := time.After(5 * time.Second)
+	limit := time.After(time.Minute)
 	for !condition() {
 		select {
 		case <-limit:
@@ -132,7 +132,7 @@ func TestSignedDelivery(t *testing.T) {
 	key := sha256.Sum256([]byte("hush"))
 	body := `{"event":"memory_store"}`
 	send(t, d, webhook.Delivery{SubscriptionID: "signed", URL: r.URL, SigningKey: &key, Body: []byte(body)})
-	closeDispatcher(t, d, 10*time.Second)
+	closeDispatcher(t, d, time.Minute)
 	requests := r.received()
 	if len(requests) != 1 || requests[0].body != body {
 		t.Fatalf("received %v", requests)
@@ -191,7 +191,7 @@ func TestTries(t *testing.T) {
 			var results resultRecorder
 			d := newDispatcher(t, &results, nil)
 			send(t, d, webhook.Delivery{SubscriptionID: "s", URL: r.URL, Body: []byte("{}")})
-			closeDispatcher(t, d, 10*time.Second)
+			closeDispatcher(t, d, time.Minute)
 			requests := r.received()
 			if len(requests) != test.attempts {
 				t.Errorf("%d attempts, want %d", len(requests), test.attempts)
@@ -220,7 +220,7 @@ func TestRedirects(t *testing.T) {
 		var results resultRecorder
 		d := newDispatcher(t, &results, nil)
 		send(t, d, webhook.Delivery{SubscriptionID: "s", URL: r.URL, Body: []byte("{}")})
-		closeDispatcher(t, d, 10*time.Second)
+		closeDispatcher(t, d, time.Minute)
 		if diff := cmp.Diff(map[string][]bool{"s": {false}}, results.all); diff != "" || len(r.received()) != 1 {
 			t.Errorf("%d: %d attempts, results (-want +got):\n%s", code, len(r.received()), diff)
 		}
@@ -249,7 +249,7 @@ func TestRefusedDeliveries(t *testing.T) {
 		send(t, d, webhook.Delivery{SubscriptionID: id, URL: url, Body: []byte("{}")})
 		want[id] = []bool{false}
 	}
-	closeDispatcher(t, d, 10*time.Second)
+	closeDispatcher(t, d, time.Minute)
 	if diff := cmp.Diff(want, results.all); diff != "" || connections() != 0 {
 		t.Errorf("%d connections, results (-want +got):\n%s", connections(), diff)
 	}
@@ -273,7 +273,7 @@ func TestCertificates(t *testing.T) {
 			var results resultRecorder
 			d := newDispatcher(t, &results, func(o *webhook.Options) { o.RootCAs = test.roots })
 			send(t, d, webhook.Delivery{SubscriptionID: "s", URL: r.URL, Body: []byte("{}")})
-			closeDispatcher(t, d, 10*time.Second)
+			closeDispatcher(t, d, time.Minute)
 			if diff := cmp.Diff(map[string][]bool{"s": {test.ok}}, results.all); diff != "" {
 				t.Errorf("results (-want +got):\n%s", diff)
 			}
@@ -307,7 +307,7 @@ func TestOrder(t *testing.T) {
 		want = append(want, fmt.Sprint(i))
 		send(t, d, webhook.Delivery{SubscriptionID: "s", URL: r.URL, Body: []byte(want[i])})
 	}
-	closeDispatcher(t, d, 10*time.Second)
+	closeDispatcher(t, d, time.Minute)
 	if diff := cmp.Diff(want, received); diff != "" {
 		t.Errorf("received (-want +got):\n%s", diff)
 	}
@@ -341,7 +341,7 @@ func TestHangingReceiver(t *testing.T) {
 	}
 	eventually(t, "20 deliveries to other receivers", func() bool { return len(quick.received()) == 20 })
 	close(release)
-	closeDispatcher(t, d, 10*time.Second)
+	closeDispatcher(t, d, time.Minute)
 	if got := len(results.all["slow"]); got != accepted {
 		t.Errorf("%d of %d deliveries are done", got, accepted)
 	}

@@ -171,7 +171,7 @@ func TestClientThatDiesOrHangsIsRestarted(t *testing.T) {
 	for key, logged := range map[string]string{"die": "chaosctl: the client ended (exit status 1)", "hang": "chaosctl: the client hangs"} {
 		t.Run(key, func(t *testing.T) {
 			t.Parallel()
-			config := config(t, time.Second)
+			config := config(t, 4*time.Second)
 			ctx, c := t.Context(), start(t, config)
 			pid, child := get(ctx, t, c, 0, "pid"), get(ctx, t, c, 0, "child")
 			if r := c.Put(ctx, 0, key, "", nil); r.Outcome != cluster.Unknown || r.Err == nil {

@@ -41,7 +41,7 @@ func newNodes(t *testing.T, count, writes int) []*testNode {
 		n := &testNode{memoryStore: &memoryStore{}}
 		n.server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.driver.Handler().ServeHTTP(w, r) }))
 		n.options = transport.Options{
-			Writes: writes, Timeout: 2 * time.Second, Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
+			Writes: writes, Timeout: 20 * time.Second, Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		}
 		nodes[i] = n
 	}

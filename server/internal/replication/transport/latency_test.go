@@ -46,7 +46,7 @@ func TestHighLatency(t *testing.T) {
 func TestSlowPeer(t *testing.T) {
 	t.Parallel()
 	nodes := newNodes(t, 2, 2)
-	nodes[0].options.Timeout = 4 * time.Second
+	nodes[0].options.Timeout = 20 * time.Second
 	nodes[1].slow = 2500 * time.Millisecond
 	startAll(t, nodes)
 	for _, title := range []string{"one", "two"} {
