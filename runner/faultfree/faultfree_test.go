@@ -148,8 +148,10 @@ func TestCheckNeedsPeers(t *testing.T) {
 		wait := "test ! -e started || until curl -sS http://{{index .Peers 0}}/health; do sleep 0.1; done; touch started; "
 		return regexp.MustCompile(`(?m)^  command: .*$`).ReplaceAllLiteralString(d, "  command: sh -c '"+wait+start+"'")
 	})
-	task.ReadyTimeout = 10 * time.Second
-	for _, task.NeedsPeers = range []bool{false, true} {
+	for _, task.NeedsPeers = range []bool{true, false} {
+		if !task.NeedsPeers { // it waits for both limits
+			task.ReadyTimeout, task.SettleTimeout = 6*time.Second, 3*time.Second
+		}
 		var failures []string
 		err := faultfree.Run(t.Context(), os.Args[0], task, nil, func(s faultfree.Step) {
 			if !s.OK {

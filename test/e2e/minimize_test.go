@@ -28,7 +28,7 @@ func TestMinimize(t *testing.T) {
 				t.Fatal(err)
 			}
 			w.run(t, u, "run", "--id", "bug", "--bin", mutant, "--fault", test.schedule+" with(writes=90,clients=2)", "--cycles", "20", "--fail-fast",
-				"--settle-timeout", "30s", "--max-recovery", "30s").wantStatus(t, 1)
+				"--settle-timeout", "1s").wantStatus(t, 1)
 			r := w.run(t, u, "minimize", "runs/bug", "--cycles", "2", "--output", "json")
 			r.wantStatus(t, 0)
 			var got struct {
@@ -54,7 +54,8 @@ func TestMinimize(t *testing.T) {
 			if err := os.Remove(mutant); err != nil || os.Symlink(program("ai-memory"), mutant) != nil {
 				t.Fatalf("cannot replace the mutant: %v", err)
 			}
-			if r = w.run(t, u, append(words[1:], "--id", "fixed")...); r.status != 0 && r.status != 3 { // a busy machine may make a fault miss
+			r = w.run(t, u, append(words[1:], "--id", "fixed", "--settle-timeout", "1m", "--max-recovery", "1m")...)
+			if r.status != 0 && r.status != 3 { // a busy machine may make a fault miss
 				t.Errorf("exit status %d without the bug:\n%s", r.status, r.stdout)
 			}
 			w.run(t, u, "minimize", "runs/bug", "--for", "1s").wantStatus(t, 3)
