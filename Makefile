@@ -176,7 +176,7 @@ test-quick: deps $(GOTESTSUM) ## run the tests that are fast, without linters an
 COMPAT :=
 
 .PHONY: compat
-compat: NEEDS += initdb curl
+compat: NEEDS += initdb curl python3 etcd redis-server sshd sudo ip pgrep
 compat: deps $(GOTESTSUM) ## check that programs and data of released commits still work
 	@CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-compat.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 3 $(TIMEOUT) ./test/compat $(COMPAT)
 

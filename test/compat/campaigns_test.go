@@ -21,22 +21,26 @@ const (
 	recordsFile = "chaos-report.jsonl"
 )
 
-func campaignFlags() []string { return []string{"--id", "old", "--seed", "1", "--quiet"} }
+// pausePeer leaves a quorum, and lasts long enough to meet writes on a busy machine.
+const pausePeer = "pause(node=2,for=2s)"
 
-// record stores a campaign with the given exit status. It tries again after another one, which load can cause: the stored
-// campaign is the input of a test, and a release cannot be repaired.
-func (p programs) record(t *testing.T, dir string, status int, args ...string) {
+// campaign returns the arguments of a command for one cycle, with limits that a busy machine meets. The given flags replace these.
+func (p programs) campaign(t *testing.T, dir string, args ...string) []string {
 	t.Helper()
-	var r result
-	for range 5 {
-		if err := os.RemoveAll(filepath.Join(dir, folder)); err != nil {
-			t.Fatal(err)
-		}
-		if r = p.run(t, dir, "chaosctl", slices.Concat(args, campaignFlags())...); r.status == status {
-			return
+	all := []string{args[0], "--id", "old", "--seed", "1", "--quiet"}
+	help := p.output(t, dir, 0, "chaosctl", args[0], "--help")
+	for _, flag := range [][]string{{"--cycles", "1"}, {"--quorum-timeout", "5s"}, {"--settle-timeout", "1m"}, {"--max-recovery", "1m"}} {
+		if strings.Contains(help, flag[0]) && !slices.Contains(args, flag[0]) {
+			all = append(all, flag...)
 		}
 	}
-	t.Fatalf("chaosctl %v: status %d, want %d\n%s%s", args, r.status, status, r.stderr, r.stdout)
+	return append(all, args[1:]...)
+}
+
+// record stores a campaign, which must end with the given exit status.
+func (p programs) record(t *testing.T, dir string, status int, args ...string) {
+	t.Helper()
+	p.output(t, dir, status, "chaosctl", p.campaign(t, dir, args...)...)
 }
 
 // recordFailure stores a campaign of a server that truncates values.
@@ -47,12 +51,12 @@ func (p programs) recordFailure(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	// The server truncates by its count of stored rows. Concurrent writes see the same count, so all of them may stay whole.
-	p.record(t, dir, failed, "run", "--bin", broken, "--fault", "pause", "--cycles", "1", "--concurrency", "1", "--settle-timeout", "1s")
+	p.record(t, dir, failed, "run", "--bin", broken, "--fault", "pause(node=2)", "--concurrency", "1", "--settle-timeout", "2s")
 }
 
 func checkPassedCampaign(t *testing.T, old, current programs) {
 	dir := t.TempDir()
-	old.record(t, dir, passed, "run", "--fault", "kill_primary_mid_write", "--fault", "partition", "--cycles", "1", "--workload", "mixed")
+	old.record(t, dir, passed, "run", "--fault", "kill_primary_mid_write", "--fault", "partition(nodes=2,for=2s)", "--workload", "mixed")
 	checkFolder(t, old, current, dir, passed)
 	checkResume(t, current, dir, 2, passed)
 }
@@ -68,7 +72,7 @@ func checkFailedCampaign(t *testing.T, old, current programs) {
 
 func checkInterruptedCampaign(t *testing.T, old, current programs) {
 	dir := t.TempDir()
-	campaign := old.start(t, dir, "chaosctl", append([]string{"run", "--fault", "pause", "--cycles", "3"}, campaignFlags()...)...)
+	campaign := old.start(t, dir, "chaosctl", old.campaign(t, dir, "run", "--fault", "pause(node=2,for=1s)", "--cycles", "3")...)
 	waitFor(t, "the first record", func() bool {
 		records, _ := os.ReadFile(filepath.Join(dir, folder, recordsFile))
 		return len(records) > 0 || campaign.hasEnded()
@@ -79,20 +83,8 @@ func checkInterruptedCampaign(t *testing.T, old, current programs) {
 
 func checkReleaseGate(t *testing.T, old, current programs) {
 	dir := t.TempDir()
-	old.record(t, dir, passed, "campaign", "--fault", "pause", "--cycles", "1")
+	old.record(t, dir, passed, "campaign", "--fault", pausePeer)
 	checkFolder(t, old, current, dir, passed)
-}
-
-// checkDescriptions uses the files that "chaosctl init" writes, and a campaign of such a service.
-func checkDescriptions(t *testing.T, old, current programs) {
-	dir := t.TempDir()
-	for _, protocol := range []string{"http", "command"} {
-		old.output(t, dir, 0, "chaosctl", "init", "--from", protocol, protocol+".yaml")
-		current.output(t, dir, 0, "chaosctl", "check-system", protocol+".yaml")
-	}
-	old.record(t, dir, passed, "run", "--system", "http.yaml", "--fault", "pause", "--cycles", "1")
-	checkFolder(t, old, current, dir, passed)
-	checkResume(t, current, dir, 1, passed)
 }
 
 // checkFolder requires that every reader opens a campaign, with all its histories and the verdict of the release.

@@ -70,7 +70,7 @@ func checkMemoryCommandFields(t *testing.T, old, current programs) {
 // checkChaosctlFields lets both versions read the same campaigns, so that chance cannot decide which fields appear.
 func checkChaosctlFields(t *testing.T, old, current programs) {
 	good, bad := t.TempDir(), t.TempDir()
-	old.record(t, good, passed, "run", "--fault", "kill_primary_mid_write", "--cycles", "1", "--gate", "write_p99<1m")
+	old.record(t, good, passed, "run", "--fault", "kill_primary_mid_write", "--gate", "write_p99<1m")
 	old.recordFailure(t, bad)
 	requireSameOutput(t, old, current, func(p programs) map[string]set {
 		seen := map[string]set{}
@@ -101,7 +101,7 @@ func checkChaosctlFields(t *testing.T, old, current programs) {
 
 	// In new campaigns, inner fields depend on chance. TestGoAPI compares those.
 	fresh := t.TempDir()
-	current.record(t, fresh, passed, "run", "--fault", "kill_primary_mid_write", "--cycles", "1", "--gate", "write_p99<1m")
+	current.record(t, fresh, passed, "run", "--fault", "kill_primary_mid_write", "--gate", "write_p99<1m")
 	for _, file := range []string{"campaign.json", "campaign-summary.json", "chaos-summary-kill_primary_mid_write.json", recordsFile} {
 		outerFields := func(dir string) set {
 			names := set{}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"chaosctl/test/gobuild"
+	"chaosctl/test/sshhosts"
 )
 
 // root is the folder of this module.
@@ -42,10 +43,13 @@ func checkOut(t *testing.T, commit string) string {
 }
 
 // patience limits each wait. It is long, because a loaded machine must not fail a test.
-const patience = 2 * time.Minute
+const patience = 4 * time.Minute
 
 // programs are the programs of one version.
-type programs struct{ source, bin string }
+type programs struct {
+	source, bin string
+	host        *sshhosts.Host // on which they run; nil for this one
+}
 
 func buildPrograms(t *testing.T, source string) programs {
 	t.Helper()
@@ -59,10 +63,14 @@ func buildPrograms(t *testing.T, source string) programs {
 // command prepares a program in a working directory, without the settings of the user.
 func (p programs) command(ctx context.Context, dir, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(p.bin, program), args...)
+	if p.host != nil {
+		entered := p.host.Command(cmd.Path, args...)
+		cmd.Path, cmd.Args = entered.Path, entered.Args
+	}
 	cmd.Dir = dir
 	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(variable string) bool {
-		return strings.HasPrefix(variable, "AI_MEMORY_") || strings.HasPrefix(variable, "GITHUB_")
-	}), "AI_MEMORY_NO_CONFIG=1", "AI_MEMORY_AGENT_ID=ann")
+		return strings.HasPrefix(variable, "AI_MEMORY_") || strings.HasPrefix(variable, "GITHUB_") || strings.HasPrefix(variable, "CHAOSCTL_")
+	}), "AI_MEMORY_NO_CONFIG=1", "AI_MEMORY_AGENT_ID=ann", "CHAOSCTL_ENGINE_PASSWORD="+enginePassword, "XDG_STATE_HOME="+dir)
 	return cmd
 }
 
@@ -165,4 +173,25 @@ func readFile(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// runTool runs a program of this machine, which must succeed. Go gets the flags of "make build", and may add dependencies.
+func runTool(t *testing.T, dir, program string, args ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-trimpath -tags=urfave_cli_no_docs -buildvcs=false -mod=mod")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+}
+
+// glob returns the files in a folder that match a pattern. There must be one.
+func glob(t *testing.T, dir, pattern string) []string {
+	t.Helper()
+	files, _ := filepath.Glob(filepath.Join(dir, pattern))
+	if len(files) == 0 {
+		t.Fatalf("%s has no file %s", dir, pattern)
+	}
+	return files
 }

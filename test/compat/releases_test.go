@@ -2,7 +2,7 @@ package compat_test
 
 import "testing"
 
-// releases lists the released commits, oldest first. To add one, append a line and run "make compat".
+// releases lists the released commits, oldest first. To add one, append a line, write testdata/COMMIT/main.go, and run "make compat".
 func releases() []release {
 	return []release{
 		{commit: "b1b88a4", early: true},
@@ -50,6 +50,19 @@ func TestReleases(t *testing.T) {
 			run("server_fields", !r.early, checkServerFields)
 			run("memory_command_fields", !r.early, checkMemoryCommandFields)
 			run("chaosctl_fields", !r.early, checkChaosctlFields)
+			run("program", true, checkProgram)
+
+			isExtensible := old.hasCommand(t, "chaosctl", "plugin") // all of these came with the same release
+			run("examples", isExtensible, checkExamples)
+			run("plugins", isExtensible, checkPlugins)
+			run("plugin_protocol", isExtensible, checkPluginProtocol)
+			run("clients", isExtensible, checkClients)
+			run("transactions", isExtensible, checkHistories("append"))
+			run("queues", isExtensible, checkHistories("queue"))
+			run("recipes", isExtensible, checkRecipes)
+			run("attach", isExtensible, checkAttach)
+			run("journals", isExtensible, checkJournals)
+			run("workers", isExtensible, checkWorkers)
 		})
 	}
 }

@@ -195,20 +195,21 @@ func TestLoadFindsLosses(t *testing.T) {
 }
 
 // upgradeCampaign runs the fault upgrade from one server to another. Writes may wait long, because the host may be busy.
-func upgradeCampaign(t *testing.T, current, from, to programs, status int) string {
+func upgradeCampaign(t *testing.T, current, from, to programs, status int, quorumTimeout, recovery string) string {
 	t.Helper()
 	return current.output(t, t.TempDir(), status, "chaosctl", "run", "--fault", "upgrade", "--cycles", "1", "--seed", "1",
-		"--bin", filepath.Join(from.bin, "ai-memory"), "--bin-next", filepath.Join(to.bin, "ai-memory"), "--quorum-timeout", "1s")
+		"--bin", filepath.Join(from.bin, "ai-memory"), "--bin-next", filepath.Join(to.bin, "ai-memory"),
+		"--quorum-timeout", quorumTimeout, "--max-recovery", recovery, "--settle-timeout", "1m")
 }
 
 func checkUpgradeCampaign(t *testing.T, old, current programs) {
-	upgradeCampaign(t, current, old, current, passed)
+	upgradeCampaign(t, current, old, current, passed, "5s", "1m")
 }
 
 // checkRefusedDeletes finds a known defect: a node of b5d19777 cannot delete while its peers run b1b88a4.
 func checkRefusedDeletes(t *testing.T, broken, current programs) {
 	first := buildPrograms(t, checkOut(t, releases()[0].commit))
-	if out := upgradeCampaign(t, current, first, broken, failed); !strings.Contains(out, "deletes after the restart of") {
+	if out := upgradeCampaign(t, current, first, broken, failed, "1s", "5s"); !strings.Contains(out, "deletes after the restart of") {
 		t.Errorf("the refused deletes are not reported:\n%s", out)
 	}
 }

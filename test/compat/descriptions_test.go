@@ -1,0 +1,47 @@
+package compat_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// checkDescriptions uses the files that "chaosctl init" writes, and a campaign of such a service.
+func checkDescriptions(t *testing.T, old, current programs) {
+	dir, protocols := t.TempDir(), []string{"http", "command"}
+	if strings.Contains(old.output(t, dir, 0, "chaosctl", "init", "--help"), "--from client") {
+		protocols = append(protocols, "client")
+	}
+	for _, protocol := range protocols {
+		old.output(t, dir, 0, "chaosctl", "init", "--from", protocol, protocol+".yaml")
+		current.output(t, dir, 0, "chaosctl", "check-system", protocol+".yaml")
+	}
+	old.record(t, dir, passed, "run", "--system", "http.yaml", "--fault", pausePeer)
+	checkFolder(t, old, current, dir, passed)
+	checkResume(t, current, dir, 1, passed)
+}
+
+const faultFile = `faults:
+  mark:
+    summary: create a file
+    params: {file: marked, for: 2s}
+    inject: touch {{.Dir}}/{{.Params.file}}
+    evidence: test -e {{.Dir}}/{{.Params.file}}
+    heal: rm -f {{.Dir}}/{{.Params.file}}
+`
+
+// checkRecipes opens all descriptions among the examples of the release, and runs the one with roles, with a fault file.
+func checkRecipes(t *testing.T, old, current programs) {
+	dir := t.TempDir()
+	for _, file := range append(glob(t, old.source, "examples/systems/*/*.yaml"), glob(t, old.source, "examples/attach/*.yaml")...) {
+		current.output(t, dir, 0, "chaosctl", "plan", "--system", file)
+	}
+	writeFile(t, filepath.Join(dir, "faults.yaml"), faultFile)
+	const schedule = "mark(node=db) then kill(node=app)"
+	old.record(t, dir, passed, "run", "--system", filepath.Join(old.source, "examples/systems/redis-app/redis-app.yaml"),
+		"--fault-file", "faults.yaml", "--fault", schedule, "--writes", "200")
+	checkFolder(t, old, current, dir, passed)
+	for _, command := range []string{"show", "replay"} {
+		current.output(t, dir, passed, "chaosctl", command, folder, "--fault", schedule, "--cycle", "1")
+	}
+}
