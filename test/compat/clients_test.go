@@ -27,9 +27,8 @@ func checkClients(t *testing.T, old, current programs) {
 	runTool(t, released, "find", old.source, "-name", "chaos_client.py", "-exec", "cp", "{}", ".", ";")
 	glob(t, released, "chaos_client.py") // the folder of a script precedes PYTHONPATH
 	for _, dir := range []string{own, released} {
-		for _, workload := range []string{"mixed", "append", "queue"} {
-			current.record(t, t.TempDir(), passed, "run", "--system", filepath.Join(dir, "service.yaml"), "--workload", workload, "--writes", "400")
-		}
+		current.record(t, dir, passed, "run", "--system", "service.yaml", "--writes", "400", "--isolation", "serializable",
+			"--fault", "none with(workload=mixed)", "--fault", "none with(workload=append)", "--fault", "none with(workload=queue)")
 		for method := range strings.FieldsSeq("ready leader put get list delete swap txn declare enqueue dequeue ack") {
 			glob(t, dir, "called-"+method)
 		}

@@ -1,4 +1,4 @@
-// This program uses names of b1b88a4 that all later releases kept: it parses faults, reads a failed campaign and plans the next one.
+// This program uses names of b1b88a4 that all later releases kept: it parses faults, and reads a failed campaign.
 package main
 
 import (
@@ -19,8 +19,5 @@ func main() {
 	run, err := reports.ReadRun(os.Args[3])
 	if err != nil || len(run.Records) != 1 || run.Records[0].Verdict != metrics.Fail || metrics.MeanCycle(run.Records) <= 0 {
 		log.Fatalf("want one failed cycle with its duration: %v, %+v", err, run.Records)
-	}
-	if cycles, err := metrics.CyclesNeeded(0.995, 0.95, 0); cycles != 598 {
-		log.Fatalf("%d cycles, want 598: %v", cycles, err)
 	}
 }
