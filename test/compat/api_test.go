@@ -49,7 +49,9 @@ func loadAPI(t *testing.T, dir string) *types.Package {
 	}
 	config.Mode |= packages.NeedTypes | packages.NeedImports
 	api := types.NewPackage("api", "api")
+	var imported []*types.Package // also indirectly, if the API has their types
 	for _, p := range loadPackages(t, config, libraries...) {
+		imported = append(imported, p.Types.Imports()...)
 		for _, name := range p.Types.Scope().Names() {
 			object := p.Types.Scope().Lookup(name)
 			qualified := strings.TrimPrefix(p.PkgPath, "chaosctl/") + "." + name
@@ -68,7 +70,20 @@ func loadAPI(t *testing.T, dir string) *types.Package {
 			}
 		}
 	}
+	dropInternalPaths(imported)
 	return api
+}
+
+// dropInternalPaths lets internal types move: no user can have written their paths.
+func dropInternalPaths(all []*types.Package) {
+	internal := types.NewPackage("internal", "internal")
+	for _, p := range all {
+		for _, name := range p.Scope().Names() {
+			if o, isType := p.Scope().Lookup(name).(*types.TypeName); isType && o.Pkg() == p && isInternal(p.Path()) {
+				adopt(internal, name, o)
+			}
+		}
+	}
 }
 
 func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }
@@ -163,7 +178,7 @@ func TestGoAPIChanges(t *testing.T) {
 	load := func(t *testing.T, a, b, c string) *types.Package {
 		dir := t.TempDir()
 		writeFile(t, filepath.Join(dir, "go.mod"), "module chaosctl\ngo 1.26\n")
-		for path, text := range map[string]string{"a": a, "b": b, "internal/c": c} {
+		for path, text := range map[string]string{"a": a, "b": b, "internal/c": c, "internal/group/c": c} {
 			writeFile(t, filepath.Join(dir, path, "p.go"), "package "+filepath.Base(path)+"; "+text)
 		}
 		return loadAPI(t, dir)
@@ -171,6 +186,8 @@ func TestGoAPIChanges(t *testing.T) {
 	for name, test := range map[string]struct{ a, b, c, want string }{
 		"moved with an alias":       {alias, user, store + record, ""},
 		"internal type changed":     {record + "; func F(T) {}", user, "type Store interface{ Move() }", ""},
+		"internal type moved":       {record + "; func F(T) {}", strings.Replace(user, "internal/c", "internal/group/c", 1), store, ""},
+		"internal type replaced":    {record + "; func F(T) {}", strings.Replace(user, "Store", "T", 1), record, "b.Hook: changed"},
 		"moved without its method":  {alias, user, store + "type T struct{ N int `json:\"n\"` }", "a.T.M: removed"},
 		"moved with another tag":    {alias, user, store + strings.Replace(record, `"n"`, `"m"`, 1), `a.T: JSON field "n" removed`},
 		"function removed":          {record, user, store, "a.F: removed"},
