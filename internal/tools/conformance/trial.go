@@ -55,9 +55,13 @@ func newBench(r runner.Registry, c runner.Campaign, f fault.Fault) (b *bench, er
 			return nil, err
 		}
 		b.program, b.next = c.Binary, cmp.Or(c.NextBinary, c.Binary)
+		values, err := runner.SystemSettings(service, c.Set)
+		if err != nil {
+			return nil, err
+		}
 		d := service.Defaults
 		s.Quorum, s.ReadyTimeout = cmp.Or(s.Quorum, d.Copies), cmp.Or(s.ReadyTimeout, d.ReadyTimeout)
-		b.service, b.server = &service, service.Open(system.Options{Program: c.Binary, Timeout: time.Second})
+		b.service, b.server = &service, service.Open(system.Options{Program: c.Binary, Timeout: time.Second, Settings: values})
 		b.workload = &r.Workloads[max(0, slices.Index(r.WorkloadNames(), cmp.Or(s.Workload, d.Workload)))]
 	}
 	s.Quorum = cmp.Or(s.Quorum, cycle.Majority(s.Nodes))
