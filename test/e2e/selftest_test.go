@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"chaosctl/test/gobuild"
 )
 
 // selftestResult has the fields of a self-test's result that the tests use.
@@ -23,9 +25,12 @@ type selftestResult struct {
 	} `json:"healthy"`
 }
 
-func selftest(t *testing.T, u user, args ...string) (result, selftestResult) {
+func selftest(t *testing.T, executable string, args ...string) (result, selftestResult) {
 	t.Helper()
-	r := chaosctl(t, u, append([]string{"selftest", "--mutants", program("mutant"), "--output", "json"}, args...)...)
+	w := newWorkspace(t, currentUser())
+	cmd := w.command(t, currentUser(), append([]string{"selftest", "--mutants", program("mutant"), "--output", "json"}, args...)...)
+	cmd.Path = program(executable)
+	r := w.runCommand(t, cmd)
 	var s selftestResult
 	if err := json.Unmarshal([]byte(r.stdout), &s); err != nil {
 		t.Fatalf("%v: exit status %d\n%s\n%s", err, r.status, r.stdout, r.stderr)
@@ -45,12 +50,15 @@ func TestGeneralMixPasses(t *testing.T) {
 
 // TestSelftest catches a few mutants. The others take longer: see make selftest.
 func TestSelftest(t *testing.T) {
-	args := []string{"--seeds", "1", "--for", "10m", "--parallel", "3", "--healthy-cycles", "1"}
+	args := []string{"--seeds", "1", "--for", "10m", "--parallel", "2", "--healthy-cycles", "2"}
 	mutants := []string{"ack-refused", "drop-nth", "empty-after-kill", "no-fsync", "truncate"}
 	for _, m := range mutants {
 		args = append(args, "--mutant", m)
 	}
-	r, s := selftest(t, currentUser(), args...)
+	if err := gobuild.Programs(t.Context(), bin, "./testdata/shortmix"); err != nil {
+		t.Fatal(err)
+	}
+	r, s := selftest(t, "shortmix", args...)
 	if len(s.Healthy.Issues) > 0 { // in the whole output, they come last
 		t.Logf("issues of the healthy server: %v", s.Healthy.Issues)
 	}
@@ -63,12 +71,12 @@ func TestSelftest(t *testing.T) {
 // TestSelftestFails runs the healthy server instead of a mutant, and a broken server instead of the healthy one.
 func TestSelftestFails(t *testing.T) {
 	t.Parallel()
-	r, s := selftest(t, currentUser(), "--mutants", program("ai-memory"), "--mutant", "duplicate", "--seeds", "1", "--for", "3s", "--healthy-cycles", "1")
+	r, s := selftest(t, "chaosctl", "--mutants", program("ai-memory"), "--mutant", "duplicate", "--seeds", "1", "--for", "3s", "--healthy-cycles", "1")
 	r.wantStatus(t, 1)
 	if s.Passed || s.Caught != 0 || len(s.Mutants) != 1 || s.Mutants[0].Caught != 0 {
 		t.Errorf("the self-test passed with a healthy server as a mutant: %+v", s)
 	}
-	r, s = selftest(t, currentUser(), "--bin", program("tinyserver-truncate"), "--mutant", "truncate", "--seeds", "1", "--healthy-cycles", "1")
+	r, s = selftest(t, "chaosctl", "--bin", program("tinyserver-truncate"), "--mutant", "truncate", "--seeds", "1", "--healthy-cycles", "1")
 	r.wantStatus(t, 1)
 	if s.Passed || s.Caught != 1 || s.Healthy.FalsePositives == 0 {
 		t.Errorf("the self-test passed with a broken server as the healthy one: %+v", s)

@@ -93,7 +93,7 @@ func TestFormerFlags(t *testing.T) {
 
 func TestFormerSelftestFlags(t *testing.T) {
 	t.Parallel()
-	_, s := selftest(t, currentUser(), "--cycles", "2", "--mutant", "untold-deletes", "--for", "1s", "--seeds", "1")
+	_, s := selftest(t, "chaosctl", "--cycles", "2", "--mutant", "untold-deletes", "--for", "1s", "--seeds", "1")
 	if s.Healthy.Cycles != 2 || len(s.Mutants) != 1 || s.Mutants[0].Mutant != "unreplicated-deletes" {
 		t.Errorf("result %+v, want 2 healthy cycles and the mutant unreplicated-deletes", s)
 	}

@@ -125,7 +125,11 @@ func chaosctl(t *testing.T, u user, args ...string) result {
 // run runs a command to its end and checks that it leaves nothing behind.
 func (w workspace) run(t *testing.T, u user, args ...string) result {
 	t.Helper()
-	cmd := w.command(t, u, args...)
+	return w.runCommand(t, w.command(t, u, args...))
+}
+
+func (w workspace) runCommand(t *testing.T, cmd *exec.Cmd) result {
+	t.Helper()
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err := cmd.Run()
