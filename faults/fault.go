@@ -9,6 +9,8 @@ import (
 )
 
 // Fault is a parsed fault. MarshalText returns the parsed text, and String the same fault with all parameters.
+//
+// Deprecated: Use fault.Fault.
 type Fault struct {
 	Name string // the kind's name or the alias that the user gave
 	text string
@@ -30,6 +32,8 @@ func (f *Fault) UnmarshalText(text []byte) error {
 // Parse reads a fault: a name, or name(key=value,key=value). Durations are written as in Go, node
 // sets as 0 or 0+2, booleans as true or false. It returns a *SyntaxError, an *UnknownFaultError,
 // or one *ParameterError for each mistake, joined.
+//
+// Deprecated: Use fault.Parse.
 func Parse(text string) (Fault, error) {
 	f, err := fault.Parse(Builtin(), text)
 	if err != nil {
@@ -60,6 +64,8 @@ func (f Fault) Prepare(ctx context.Context, s Setup) (Fault, error) {
 }
 
 // Injector is one kind of fault with its parameters.
+//
+// Deprecated: Use fault.Injector.
 type Injector interface {
 	// String returns the fault with every parameter, in the syntax that Parse reads.
 	fmt.Stringer
@@ -77,6 +83,8 @@ type Injector interface {
 
 // Preparer is an Injector that needs something in place before the nodes start, such as a proxy between them or a file
 // system for their data.
+//
+// Deprecated: Use fault.Preparer.
 type Preparer interface {
 	Injector
 	// Prepare changes how the nodes of one cycle start. It returns the injector for this cycle.

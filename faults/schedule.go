@@ -14,6 +14,8 @@ import (
 //	partition then kill                     the second one after the nodes agree again
 //	partition then at once kill             the second one as soon as the first one is healed
 //	partition then kill with(writes=2000)   with other settings than those of the campaign
+//
+// Deprecated: Put the text of the schedule into the Faults of a chaos.Campaign.
 type Schedule struct {
 	Name   string // the names of the faults, joined by "+"
 	Rounds []Round
@@ -41,6 +43,8 @@ type Options struct {
 func (o Options) String() string { return schedule.Options(o).String() }
 
 // ParseSchedule parses a schedule of built-in faults. Its errors are those of Parse and *ScheduleError.
+//
+// Deprecated: Put the text of the schedule into the Faults of a chaos.Campaign.
 func ParseSchedule(text string) (Schedule, error) {
 	parsed, err := schedule.Parse(Builtin(), text)
 	if err != nil {

@@ -1,5 +1,6 @@
-// Package runner runs campaigns of built-in faults, systems and workloads, without storing them. New code uses package chaos, which
-// also runs those of users.
+// Package runner runs campaigns of built-in faults, systems and workloads, without storing them.
+//
+// Deprecated: Use chaos.Run, which also runs the faults, systems and workloads of users.
 package runner
 
 import (

@@ -1,4 +1,6 @@
-// Package systems lists the built-in systems for package runner. New code finds them in chaos.Builtin.
+// Package systems lists the built-in systems for package runner.
+//
+// Deprecated: Use the Systems of chaos.Builtin.
 package systems
 
 import (

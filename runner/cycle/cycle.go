@@ -1,4 +1,6 @@
-// Package cycle runs single cycles of built-in workloads in a sandbox. New code uses package chaos.
+// Package cycle runs single cycles of built-in workloads in a sandbox.
+//
+// Deprecated: Use chaos.Run with a campaign of one cycle.
 package cycle
 
 import (

@@ -1,4 +1,6 @@
 // Package doctor finds out which built-in faults this host can inject, by injecting each into idle processes in a sandbox.
+//
+// Deprecated: Use chaostest.CheckFaults, or the command chaosctl doctor.
 package doctor
 
 import (

@@ -1,5 +1,7 @@
 // Package faultfree runs built-in and described systems without faults: to find out whether chaosctl can use them, and to measure
 // their speed.
+//
+// Deprecated: Use chaostest.CheckSystem, or the commands chaosctl check-system and chaosctl bench.
 package faultfree
 
 import (

@@ -11,8 +11,6 @@ import (
 	"chaosctl/runner/load"
 )
 
-// This file runs a plan outside a campaign. New code adds a load.Kind to a registry instead.
-
 // ErrFinished reports that the load ended before the awaited moment.
 var ErrFinished = clients.ErrFinished
 
@@ -30,6 +28,8 @@ type Cluster struct {
 }
 
 // Load runs a plan.
+//
+// Deprecated: Add a load.Kind to a chaos.Registry, and use chaos.Run.
 type Load struct {
 	*clientLoad
 
@@ -51,6 +51,8 @@ type (
 
 // NewLoad prepares a load. With a rate above 0 it starts that many operations per second,
 // whatever the earlier ones do; otherwise each client waits for its answer.
+//
+// Deprecated: Add a load.Kind to a chaos.Registry, and use chaos.Run.
 func NewLoad(plan Plan, c Cluster, clientCount int, rate float64, primary int) *Load {
 	l := &Load{}
 	observe := func(ctx context.Context, node int, namespace string) history.Observation {
