@@ -3,16 +3,13 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
-	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
-	"github.com/shirou/gopsutil/v3/net"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/procs"
 )
 
 // member is a process of a node. Its pidfd never refers to another process.
@@ -24,21 +21,12 @@ type member struct {
 
 // findMembers returns the processes that belong to a node according to owns.
 func findMembers(owns func(pid int) bool) ([]member, error) {
-	proc, err := os.Open("/proc")
-	if err != nil {
-		return nil, err
-	}
-	defer proc.Close()
-	names, err := proc.Readdirnames(-1)
+	pids, err := procs.Matching(owns)
 	if err != nil {
 		return nil, err
 	}
 	var members []member
-	for _, name := range names {
-		pid, err := strconv.Atoi(name)
-		if err != nil || !owns(pid) {
-			continue
-		}
+	for _, pid := range pids {
 		pidfd, err := unix.PidfdOpen(pid, 0)
 		if errors.Is(err, unix.ESRCH) {
 			continue
@@ -127,128 +115,10 @@ func killAll(members []member) {
 // reap returns the exit status of a process that has ended, or SIGKILL if its parent has removed it already. It removes the
 // zombie if this process has inherited it, and reports whether it has.
 func (m member) reap() (status syscall.WaitStatus, inherited bool) {
-	stat, err := readStat(fmt.Sprintf("/proc/%d", m.pid))
+	stat, err := procs.ReadStat(m.pid)
 	inherited = unix.Waitid(unix.P_PIDFD, m.pidfd, nil, unix.WEXITED|unix.WNOHANG, nil) == nil
-	if err != nil || !stat.hasEnded() {
+	if err != nil || !stat.HasEnded() {
 		return syscall.WaitStatus(syscall.SIGKILL), inherited
 	}
-	return stat.exit, inherited
-}
-
-// isListening reports whether the process listens on a TCP port. It looks at the process's own sockets. Where the host
-// forbids that, it reads the kernel's list of all connections, which takes milliseconds.
-func (m member) isListening() (bool, error) {
-	listens, err := m.hasListener()
-	if err == nil || hasVanished(err) {
-		return listens, nil
-	}
-	connections, err := net.ConnectionsPid("tcp", int32(m.pid))
-	return slices.ContainsFunc(connections, func(c net.ConnectionStat) bool { return c.Status == "LISTEN" }), err
-}
-
-func (m member) hasListener() (bool, error) {
-	dir := fmt.Sprintf("/proc/%d/fd/", m.pid)
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		return false, err
-	}
-	for _, file := range files {
-		target, err := os.Readlink(dir + file.Name())
-		if err != nil || !strings.HasPrefix(target, "socket:") {
-			continue // the process has closed it
-		}
-		number, err := strconv.Atoi(file.Name())
-		if err != nil {
-			return false, err
-		}
-		fd, err := unix.PidfdGetfd(m.pidfd, number, 0)
-		if errors.Is(err, unix.EBADF) {
-			continue
-		}
-		if err != nil {
-			return false, err
-		}
-		listens := isTCPListener(fd)
-		if err := unix.Close(fd); listens || err != nil {
-			return listens, err
-		}
-	}
-	return false, nil
-}
-
-func isTCPListener(fd int) bool {
-	accepts, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ACCEPTCONN)
-	if err != nil || accepts == 0 {
-		return false
-	}
-	domain, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_DOMAIN) // the protocol may be TCP or MPTCP
-	return err == nil && (domain == unix.AF_INET || domain == unix.AF_INET6)
-}
-
-func (m member) threadStates() ([]byte, error) {
-	tasks := fmt.Sprintf("/proc/%d/task/", m.pid)
-	threads, err := os.ReadDir(tasks)
-	if err != nil && !hasVanished(err) {
-		return nil, fmt.Errorf("list the threads of process %d: %w", m.pid, err)
-	}
-	var states []byte
-	for _, thread := range threads {
-		stat, err := readStat(tasks + thread.Name())
-		if err != nil && !hasVanished(err) {
-			return nil, err
-		}
-		if err == nil && !stat.hasEnded() {
-			states = append(states, stat.state)
-		}
-	}
-	return states, nil
-}
-
-// inProcessTree reports whether a living process descends from root or is in its process group.
-func inProcessTree(root, pid int) bool {
-	stat, err := readStat(fmt.Sprintf("/proc/%d", pid))
-	if err != nil || stat.hasEnded() {
-		return false
-	}
-	for pid != root && stat.group != root && stat.parent > 1 {
-		pid = stat.parent
-		if stat, err = readStat(fmt.Sprintf("/proc/%d", pid)); err != nil {
-			return false
-		}
-	}
-	return pid == root || stat.group == root
-}
-
-// procStat holds some fields of a stat file (proc(5)).
-type procStat struct {
-	state         byte
-	parent, group int
-	exit          syscall.WaitStatus
-}
-
-func (s procStat) hasEnded() bool { return strings.IndexByte("ZXx", s.state) >= 0 }
-
-// readStat reads the stat file of a process or thread. Its second field is the program's name in
-// parentheses, which may contain blanks and parentheses.
-func readStat(dir string) (procStat, error) {
-	content, err := os.ReadFile(dir + "/stat")
-	if err != nil {
-		return procStat{}, err
-	}
-	text := string(content)
-	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:]) // from the third field on
-	if len(fields) < 50 {
-		return procStat{}, fmt.Errorf("read %s/stat: unexpected content %q", dir, text)
-	}
-	parent, parentErr := strconv.Atoi(fields[1])
-	group, groupErr := strconv.Atoi(fields[2])
-	exit, exitErr := strconv.Atoi(fields[49])
-	if err := errors.Join(parentErr, groupErr, exitErr); err != nil {
-		return procStat{}, fmt.Errorf("read %s/stat: %w", dir, err)
-	}
-	return procStat{state: fields[0][0], parent: parent, group: group, exit: syscall.WaitStatus(exit)}, nil
-}
-
-func hasVanished(err error) bool {
-	return errors.Is(err, os.ErrNotExist) || errors.Is(err, unix.ESRCH)
+	return stat.Exit, inherited
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/procs"
 )
 
 const (
@@ -64,7 +66,7 @@ func startProcess(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd)
 	}
 	pid := cmd.Process.Pid
 	p := &Process{cmd: cmd, hostPID: pid, oomKills: countOOMKills(), exited: make(chan struct{})}
-	p.owns = func(other int) bool { return inProcessTree(pid, other) }
+	p.owns = func(other int) bool { return procs.InTree(pid, other) }
 	if owner, ok := runtime.(processOwner); ok {
 		p.owns = func(other int) bool { return owner.Owns(node, other) }
 	}
@@ -182,15 +184,14 @@ func (p *Process) findOthers(others *[]member) (alive bool, err error) {
 	case len(p.sent) > 0: // after SIGTERM, for example, they may still be writing their data
 		return true, nil
 	}
-	first, err := readStat(fmt.Sprintf("/proc/%d", p.PID()))
-	if !p.ready && err == nil && first.exit == 0 { // it is starting
+	first, err := procs.ReadStat(p.PID())
+	if !p.ready && err == nil && first.Exit == 0 { // it is starting
 		return true, nil
 	}
 	for i := range *others {
 		m := &(*others)[i]
-		listens, err := m.isListening()
-		m.isServer = m.isServer || listens
-		if listens || err != nil {
+		if procs.ListensOnTCP(m.pid, m.pidfd) {
+			m.isServer = true
 			return true, nil
 		}
 	}
@@ -227,7 +228,7 @@ func (p *Process) markReady() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ready = true
-	if first, err := readStat(fmt.Sprintf("/proc/%d", p.PID())); err == nil && first.hasEnded() {
+	if first, err := procs.ReadStat(p.PID()); err == nil && first.HasEnded() {
 		p.firstEnded = true // the watcher may not have noticed yet
 	}
 	members, _ := p.membersLocked() // the watcher reports errors
@@ -236,7 +237,7 @@ func (p *Process) markReady() {
 			m.close()
 			continue
 		}
-		m.isServer, _ = m.isListening()
+		m.isServer = procs.ListensOnTCP(m.pid, m.pidfd)
 		m.hadParent = !p.firstEnded
 		p.others = append(p.others, m)
 	}
@@ -353,7 +354,7 @@ func (p *Process) ThreadStates() ([]byte, error) {
 	defer p.holdLocked(members) // a fault that kills them may follow
 	var states []byte
 	for _, m := range members {
-		more, err := m.threadStates()
+		more, err := procs.ThreadStates(m.pid)
 		if err != nil {
 			return nil, err
 		}

@@ -9,10 +9,11 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
+
+	"chaosctl/internal/sys/procs"
 )
 
 // Command returns a command for a program of PostgreSQL that owns a data directory. PostgreSQL refuses to run as root, so root
@@ -84,9 +85,7 @@ func Run(ctx context.Context, dir, program string, args ...string) error {
 	if err != nil {
 		return err
 	}
-	runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
-	defer runtime.UnlockOSThread()
-	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
+	defer procs.Tie(cmd)()
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", program, err, output)
 	}

@@ -10,12 +10,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
-	"syscall"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/procs"
 )
 
 const (
@@ -66,21 +65,10 @@ func StartWithLog(ctx context.Context, dir string, log io.Writer, settings ...st
 		return nil, err
 	}
 	Isolate(cmd)
-	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	s := &Server{dir: dir, cmd: cmd, log: cluster.NewTail(logLines), ended: make(chan struct{})}
 	cmd.Stdout = io.MultiWriter(s.log, log)
 	cmd.Stderr = cmd.Stdout
-	started := make(chan error)
-	go func() {
-		runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
-		defer runtime.UnlockOSThread()
-		defer close(s.ended)
-		err := cmd.Start()
-		if started <- err; err == nil {
-			_ = cmd.Wait() // the log says more
-		}
-	}()
-	if err := <-started; err != nil {
+	if err := procs.StartTied(cmd, s.ended); err != nil {
 		return nil, fmt.Errorf("start PostgreSQL: %w", err)
 	}
 	if err := s.awaitReady(ctx); err != nil {

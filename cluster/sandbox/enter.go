@@ -9,6 +9,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/procs"
 )
 
 // hostProc is the read-only /proc of the parent, which shows the process ids of the host.
@@ -68,16 +70,15 @@ func bindHostProc(flags uintptr) error {
 // checkParent returns an error if the parent has ended. It may have done so before the kernel
 // registered the child's death signal.
 func checkParent() error {
-	stat, err := os.ReadFile("/proc/self/stat") // still the parent's /proc, with its pids
+	stat, err := procs.OwnStat() // still the parent's /proc, with its pids
 	if err != nil {
 		return err
 	}
-	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	parent := os.Getenv(parentEnv)
 	if parent == "" {
 		return errors.New("this process was not started by sandbox.Start")
 	}
-	if len(fields) < 2 || fields[1] != parent {
+	if strconv.Itoa(stat.Parent) != parent {
 		return errors.New("the parent process has ended")
 	}
 	return nil

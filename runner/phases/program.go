@@ -8,12 +8,11 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"runtime"
 	"strings"
-	"syscall"
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/procs"
 )
 
 // commandTimeout bounds one command of the server's program, which normally takes milliseconds.
@@ -33,9 +32,7 @@ func (p program) run(ctx context.Context, stdin io.Reader, args ...string) ([]by
 	defer cancel()
 	cmd := exec.CommandContext(ctx, p.path, args...)
 	cmd.Env, cmd.Dir, cmd.Stdin = p.env, p.dir, stdin
-	runtime.LockOSThread() // Pdeathsig follows the thread that starts the child, so no other goroutine may end it
-	defer runtime.UnlockOSThread()
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	defer procs.Tie(cmd)()
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	run := cmd.Run

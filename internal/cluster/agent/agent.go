@@ -14,9 +14,9 @@ import (
 
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/journal"
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/cluster/ssh"
+	"chaosctl/internal/sys/procs"
 )
 
 // Defaults and limits of Options.

@@ -18,10 +18,10 @@ import (
 	cryptossh "golang.org/x/crypto/ssh"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/agent/filetree"
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/ssh"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/sys/filetree"
 )
 
 // marker begins the lines that the scripts and the agent print before the first call. Login scripts may print others.

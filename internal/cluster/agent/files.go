@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/cluster/agent/filetree"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/filetree"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/procs"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/supervisor"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/procs"
 )
 
 // onNode returns a handler for the node that an argument names.

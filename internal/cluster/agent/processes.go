@@ -9,8 +9,8 @@ import (
 	"slices"
 	"syscall"
 
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/procs"
 )
 
 const (

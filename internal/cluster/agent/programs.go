@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/procs"
 )
 
 const (

@@ -21,10 +21,10 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/journal"
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/supervisor"
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/procs"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/links"
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/procs"
 )
 
 type (

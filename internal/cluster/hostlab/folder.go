@@ -16,7 +16,7 @@ import (
 
 	"chaosctl/internal/input/textfile"
 
-	"chaosctl/internal/cluster/agent/filetree"
+	"chaosctl/internal/sys/filetree"
 )
 
 // A description may be in a folder with much else, such as a home. Above these limits, only the files that commands name are copied.

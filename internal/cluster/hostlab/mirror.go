@@ -16,7 +16,7 @@ import (
 	"unicode/utf8"
 
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/cluster/agent/filetree"
+	"chaosctl/internal/sys/filetree"
 )
 
 const (

@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/shirou/gopsutil/v3/process"
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/procs"
 )
 
 // node implements lab.Node.
@@ -66,7 +66,7 @@ func (r *Runtime) Run(ctx context.Context, node int, cmd *exec.Cmd) error {
 	if err := r.Network.Start(ctx, node, cmd); err != nil {
 		return err
 	}
-	defer context.AfterFunc(ctx, func() { killTree(cmd.Process.Pid) })()
+	defer context.AfterFunc(ctx, func() { procs.KillTrees(cmd.Process.Pid) })()
 	switch err := cmd.Wait(); {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -75,16 +75,4 @@ func (r *Runtime) Run(ctx context.Context, node int, cmd *exec.Cmd) error {
 	default:
 		return err
 	}
-}
-
-// killTree kills a process and its descendants. Each is stopped first, so that it starts no other.
-func killTree(pid int) {
-	_ = unix.Kill(pid, unix.SIGSTOP)
-	all, _ := process.Pids()
-	for _, other := range all {
-		if parent, err := (&process.Process{Pid: other}).Ppid(); err == nil && int(parent) == pid {
-			killTree(int(other))
-		}
-	}
-	_ = unix.Kill(pid, unix.SIGKILL)
 }

@@ -1,22 +1,19 @@
 package plugin
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
-	"slices"
-	"strconv"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/procs"
 )
 
 const supervisorName = "plugin-supervisor"
@@ -75,10 +72,10 @@ func runSupervised(ctx context.Context, args []string) (status int) {
 		_, _ = io.Copy(io.Discard, os.NewFile(lifelineFD, "lifeline"))
 		cancel()
 	}()
-	runtime.LockOSThread()                                // Pdeathsig is sent when the starting thread ends
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the user has chosen the program
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	defer procs.Tie(cmd)()
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		fmt.Fprintln(os.Stderr, explainStart(err))
 		return cannotExecute
@@ -91,46 +88,22 @@ func runSupervised(ctx context.Context, args []string) (status int) {
 
 // killChildren kills and reaps children until none is left. The children of each become those of this process.
 func killChildren() {
-	parent := []byte(strconv.Itoa(os.Getpid()))
-	isChild := func(stat []byte) bool {
-		fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-		return len(fields) > 1 && bytes.Equal(fields[1], parent)
+	isChild := func(pid int) bool {
+		stat, err := procs.ReadStat(pid)
+		return err == nil && stat.Parent == os.Getpid()
 	}
 	for deadline := time.Now().Add(callTimeout); time.Now().Before(deadline); {
 		switch pid, err := unix.Wait4(-1, nil, unix.WNOHANG, nil); {
 		case errors.Is(err, unix.ECHILD):
 			return
 		case pid <= 0:
-			killMatching("stat", isChild)
+			_, _ = procs.KillAll(killTimeout, isChild) // the next round shows what is left
 		}
 	}
 }
 
-// killMarked kills the processes that have an entry in their environment. It reports whether none is left.
+// killMarked kills the processes that have an entry in their environment, and their descendants. It reports whether none is left.
 func killMarked(entry string) bool {
-	isMarked := func(environ []byte) bool {
-		return slices.ContainsFunc(bytes.Split(environ, []byte{0}), func(e []byte) bool { return string(e) == entry })
-	}
-	for deadline := time.Now().Add(killTimeout); killMatching("environ", isMarked); {
-		if time.Now().After(deadline) {
-			return false
-		}
-	}
-	return true
-}
-
-// killMatching kills the processes with a matching file in /proc, and reports whether there were any.
-func killMatching(file string, matches func([]byte) bool) (found bool) {
-	entries, _ := os.ReadDir("/proc")
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
-			continue
-		}
-		if text, err := os.ReadFile("/proc/" + e.Name() + "/" + file); err == nil && matches(text) {
-			found = true
-			_ = unix.Kill(pid, unix.SIGKILL) // it may just have ended
-		}
-	}
-	return found
+	_, err := procs.KillAll(killTimeout, func(pid int) bool { return procs.HasVariable(pid, entry) })
+	return err == nil
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/simdisk/drive"
 )
 
@@ -82,7 +82,7 @@ func startServer() (*server, error) {
 	}
 	s := &server{root: root, cmd: cluster.Self(programName), stderr: cluster.NewTail(5), ended: make(chan struct{})}
 	s.cmd.Dir, s.cmd.ExtraFiles, s.cmd.Stderr = "/", []*os.File{connection}, s.stderr
-	s.cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
+	s.cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNS}
 	if err := s.start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("start the server of the disks: %w", err), unix.Close(root))
 	}
@@ -99,18 +99,7 @@ func (s *server) start() error {
 		return err
 	}
 	s.in, s.out = gob.NewEncoder(in), gob.NewDecoder(out)
-	started := make(chan error)
-	go func() {
-		// The death signal comes when this thread ends. That frees the other threads of a killed process if they wait for a disk.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		defer close(s.ended)
-		err := s.cmd.Start()
-		if started <- err; err == nil {
-			_ = s.cmd.Wait() // calls fail afterwards
-		}
-	}()
-	return <-started
+	return procs.StartTied(s.cmd, s.ended) // its end frees the threads of a killed process that wait for a disk
 }
 
 func (s *server) call(request drive.Request) (response drive.Response, err error) {

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
-
-	"github.com/shirou/gopsutil/v3/process"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/procs"
 )
 
 // exitTimeout is how long a process may take to end after its fault.
@@ -72,28 +72,23 @@ func (b *bench) checkLinks(ctx context.Context) error {
 }
 
 // processes lists the living processes of the sandbox. Outside one, those of a fault cannot be told from others.
-func (b *bench) processes() []int32 {
+func (b *bench) processes() []procs.ID {
 	if !b.place.Sandboxed {
 		return nil
 	}
-	pids, _ := process.Pids() // the sandbox has mounted /proc
-	return slices.DeleteFunc(pids, func(pid int32) bool {
-		status, err := (&process.Process{Pid: pid}).Status()
-		return err != nil || slices.Contains(status, process.Zombie)
-	})
+	return procs.Trees(procs.All())
 }
 
 // checkProcesses returns an error if a process has outlived its cluster.
-func (b *bench) checkProcesses(ctx context.Context, before []int32) error {
+func (b *bench) checkProcesses(ctx context.Context, before []procs.ID) error {
 	var stray error
 	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
 	defer cancel()
 	_ = cluster.Await(ctx, pollInterval, func(context.Context) error {
 		stray = nil
-		for _, pid := range b.processes() {
-			if !slices.Contains(before, pid) {
-				command, _ := (&process.Process{Pid: pid}).Cmdline() // it may have just ended
-				stray = fmt.Errorf("the process %.200q still runs after the fault", command)
+		for _, p := range procs.Inspect(b.processes()) {
+			if !slices.Contains(before, p.ID) {
+				stray = fmt.Errorf("the process %.200q still runs after the fault", strings.Join(p.Args, " "))
 			}
 		}
 		return stray

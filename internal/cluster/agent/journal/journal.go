@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/cluster/agent/procs"
+	"chaosctl/internal/sys/procs"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent/firewall"
-	"chaosctl/internal/cluster/agent/procs"
+	"chaosctl/internal/sys/procs"
 )
 
 // Undo says how to take back one change: by a signal, by removing a chain, or by a command. It is written before the change, and may

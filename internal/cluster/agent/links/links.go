@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/sys/nfqueue"
+	"chaosctl/internal/sys/procs"
 )
 
 // Endpoint is an address and a port on which a node listens.

@@ -15,7 +15,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/links"
-	"chaosctl/internal/cluster/agent/procs"
+	"chaosctl/internal/sys/procs"
 	"chaosctl/test/sshhosts"
 )
 

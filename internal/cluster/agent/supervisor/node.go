@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/agent/filetree"
-	"chaosctl/internal/cluster/agent/procs"
+	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/procs"
 )
 
 // Options are the settings of a Node.
@@ -34,7 +34,7 @@ type Node struct {
 	*cluster.Node
 	options Options
 	cluster *cluster.Cluster
-	spawner *spawner
+	spawner *procs.Thread
 	owns    func(pid int) bool
 
 	mu  sync.Mutex // guards run
@@ -61,7 +61,7 @@ func New(o Options) (*Node, error) {
 	if n.cluster, err = cluster.NewFor(adapter{n}, adapter{n}, []cluster.NodeConfig{{Dir: o.Dir}}, cluster.Options{}); err != nil {
 		return nil, err
 	}
-	n.Node, n.spawner = n.cluster.Nodes()[0], newSpawner(func() { nameNodes(o) })
+	n.Node, n.spawner = n.cluster.Nodes()[0], procs.NewThread(func() { nameNodes(o) }, cluster.ErrClosed)
 	return n, nil
 }
 
@@ -129,7 +129,7 @@ func (n *Node) RunBeside(ctx context.Context, c procs.Command, stdout, stderr io
 		if err := n.prepare(cmd); err != nil {
 			return err
 		}
-		return n.spawner.do(func() error { return n.options.Starter.Start(cmd, n.options.CommandMark) })
+		return n.spawner.Do(ctx, func() error { return n.options.Starter.Start(cmd, n.options.CommandMark) })
 	}, stdout, stderr)
 }
 
@@ -155,7 +155,7 @@ func (n *Node) DiskUsage() (bytes uint64) {
 
 // Remove kills all processes, also those that commands have left, and removes the folder.
 func (n *Node) Remove(ctx context.Context) error {
-	defer n.spawner.close()
+	defer n.spawner.Close()
 	return errors.Join(n.cluster.Close(ctx), n.options.CommandMark.Kill(), os.RemoveAll(n.options.Dir))
 }
 
@@ -179,10 +179,10 @@ func (a adapter) Leader(context.Context, []cluster.NodeConfig) (int, error) {
 	return cluster.AnyNode, nil
 }
 
-func (a adapter) Start(_ context.Context, _ int, cmd *exec.Cmd) error {
+func (a adapter) Start(ctx context.Context, _ int, cmd *exec.Cmd) error {
 	cmd.Stdout = a.node.latest().output
 	cmd.Stderr = cmd.Stdout
-	return a.node.spawner.do(func() error { return a.node.options.Starter.Start(cmd, a.node.options.Mark) })
+	return a.node.spawner.Do(ctx, func() error { return a.node.options.Starter.Start(cmd, a.node.options.Mark) })
 }
 
 func (a adapter) Address(int) string   { return a.node.options.Addresses[a.node.options.Index].String() }

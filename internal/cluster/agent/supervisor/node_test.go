@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/agent/procs"
 	"chaosctl/internal/cluster/agent/supervisor"
+	"chaosctl/internal/sys/procs"
 	"chaosctl/test/sshhosts"
 )
 

@@ -145,11 +145,8 @@ func (c Command) Run(ctx context.Context, start func(*exec.Cmd) error, stdout, s
 	}
 	pid := cmd.Process.Pid
 	defer context.AfterFunc(ctx, func() {
-		tree := Trees([]int{pid})
-		_ = syscall.Kill(-pid, syscall.SIGKILL)
-		for _, id := range tree {
-			_ = id.Signal(syscall.SIGKILL) // it may have ended with its group
-		}
+		KillTrees(pid)
+		_ = syscall.Kill(-pid, syscall.SIGKILL) // the orphans in its group
 	})()
 	if err := cmd.Wait(); cmd.ProcessState == nil {
 		return Status{}, err

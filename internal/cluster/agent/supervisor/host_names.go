@@ -3,47 +3,10 @@ package supervisor
 import (
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"chaosctl/cluster"
 )
-
-// spawner starts processes on a thread of its own. They inherit its namespaces, and get their death signal when it ends.
-type spawner struct {
-	jobs chan func()
-	quit chan struct{}
-}
-
-func newSpawner(setUp func()) *spawner {
-	s := &spawner{make(chan func()), make(chan struct{})}
-	go func() {
-		runtime.LockOSThread() // and never unlock it, so that the thread ends with its namespaces
-		for job := setUp; ; {
-			job()
-			select {
-			case job = <-s.jobs:
-			case <-s.quit:
-				return
-			}
-		}
-	}()
-	return s
-}
-
-func (s *spawner) do(job func() error) error {
-	result := make(chan error)
-	select {
-	case s.jobs <- func() { result <- job() }:
-		return <-result
-	case <-s.quit:
-		return cluster.ErrClosed
-	}
-}
-
-func (s *spawner) close() { close(s.quit) }
 
 const hostsFile = "/etc/hosts"
 

@@ -86,32 +86,11 @@ const killTimeout = 5 * time.Second
 
 // Kill ends the processes with this mark and their descendants.
 func (m Mark) Kill() error {
-	_, err := kill(func(other Mark) bool { return other == m })
+	_, err := KillAll(killTimeout, func(pid int) bool { return markOf(pid) == m })
 	return err
 }
 
 // KillFamily is Kill for all marks of the family. It returns the number of processes.
 func (m Mark) KillFamily() (int, error) {
-	return kill(func(other Mark) bool { return other.family() == m.family() })
-}
-
-func kill(matches func(Mark) bool) (int, error) {
-	killed := map[ID]bool{}
-	for deadline := time.Now().Add(killTimeout); ; <-time.After(time.Millisecond) {
-		marked := slices.DeleteFunc(All(), func(pid int) bool { return pid == os.Getpid() || !matches(markOf(pid)) })
-		var left []ID
-		if len(marked) > 0 {
-			left = Trees(marked)
-		}
-		if len(left) == 0 {
-			return len(killed), nil
-		}
-		if time.Now().After(deadline) {
-			return len(killed), fmt.Errorf("process %d does not end after SIGKILL", left[0].PID)
-		}
-		for _, id := range left {
-			killed[id] = true
-			_ = id.Signal(unix.SIGKILL) // the next round shows whether it has worked
-		}
-	}
+	return KillAll(killTimeout, func(pid int) bool { return markOf(pid).family() == m.family() })
 }

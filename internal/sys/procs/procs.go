@@ -1,4 +1,4 @@
-// Package procs finds, inspects and signals the processes of this host.
+// Package procs starts, finds, inspects and kills the processes of this host.
 package procs
 
 import (
@@ -33,61 +33,31 @@ type Process struct {
 // ticksPerSecond is USER_HZ.
 const ticksPerSecond = 100
 
-type stat struct {
-	ID
-	state             byte
-	parent, threads   int
-	cpuTicks, rssPage uint64
-}
-
-// readStat reads the stat file of a process or thread. Its second field is the program's name, which may contain anything.
-func readStat(dir string) (s stat, ok bool) {
-	content, err := os.ReadFile(dir + "/stat")
-	text := string(content)
-	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:]) // from the third field on
-	if err != nil || len(fields) < 22 {
-		return s, false
-	}
-	number := func(field int) uint64 {
-		n, _ := strconv.ParseUint(fields[field-3], 10, 64)
-		return n
-	}
-	s.PID, _ = strconv.Atoi(text[:strings.IndexByte(text, ' ')])
-	s.state, s.parent, s.threads = fields[0][0], int(number(4)), int(number(20))
-	s.cpuTicks, s.Started, s.rssPage = number(14)+number(15), number(22), number(24)
-	return s, true
-}
-
-func (s stat) hasEnded() bool { return strings.IndexByte("ZXx", s.state) >= 0 }
-
-func dirOf(pid int) string { return "/proc/" + strconv.Itoa(pid) }
-
-// living returns a process that still has a thread.
-func living(pid int) (stat, bool) {
-	s, ok := readStat(dirOf(pid))
-	return s, ok && (!s.hasEnded() || s.threads > 1)
-}
-
 // Identify returns false if the process has ended.
 func Identify(pid int) (ID, bool) {
 	s, ok := living(pid)
 	return s.ID, ok
 }
 
-// All returns the pids of this host.
-func All() []int {
+// Matching returns the pids of this host that a function accepts.
+func Matching(accepts func(pid int) bool) (pids []int, _ error) {
 	dir, err := os.Open("/proc")
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	defer dir.Close()
-	names, _ := dir.Readdirnames(-1)
-	var pids []int
+	names, err := dir.Readdirnames(-1)
 	for _, name := range names {
-		if pid, err := strconv.Atoi(name); err == nil {
+		if pid, err := strconv.Atoi(name); err == nil && accepts(pid) {
 			pids = append(pids, pid)
 		}
 	}
+	return pids, err
+}
+
+// All returns the pids of this host, as far as they can be read.
+func All() []int {
+	pids, _ := Matching(func(int) bool { return true })
 	return pids
 }
 
@@ -96,7 +66,7 @@ func Trees(roots []int) []ID {
 	all, children := map[int]ID{}, map[int][]int{}
 	for _, pid := range All() {
 		if s, ok := living(pid); ok {
-			all[pid], children[s.parent] = s.ID, append(children[s.parent], pid)
+			all[pid], children[s.Parent] = s.ID, append(children[s.Parent], pid)
 		}
 	}
 	var found []ID
@@ -120,16 +90,11 @@ func Inspect(ids []ID) []Process {
 		dir := dirOf(id.PID)
 		args, _ := os.ReadFile(dir + "/cmdline")
 		files, _ := os.ReadDir(dir + "/fd")
-		threads, _ := os.ReadDir(dir + "/task")
 		p := Process{
-			ID: id, Parent: s.parent, Args: strings.Split(strings.TrimRight(string(args), "\x00"), "\x00"), OpenFiles: len(files),
+			ID: id, Parent: s.Parent, Args: strings.Split(strings.TrimRight(string(args), "\x00"), "\x00"), OpenFiles: len(files),
 			RSSBytes: s.rssPage * uint64(os.Getpagesize()), CPUSeconds: float64(s.cpuTicks) / ticksPerSecond,
 		}
-		for _, thread := range threads {
-			if s, ok := readStat(dir + "/task/" + thread.Name()); ok && !s.hasEnded() {
-				p.States = append(p.States, s.state)
-			}
-		}
+		p.States, _ = ThreadStates(id.PID)
 		found = append(found, p)
 	}
 	return found
@@ -157,8 +122,23 @@ func (id ID) Signal(sig syscall.Signal) error {
 // Lineage returns a process and its ancestors.
 func Lineage(pid int) []int {
 	var pids []int
-	for s, ok := readStat(dirOf(pid)); ok; s, ok = readStat(dirOf(s.parent)) {
+	for s, err := ReadStat(pid); err == nil; s, err = ReadStat(s.Parent) {
 		pids = append(pids, s.PID)
 	}
 	return pids
+}
+
+// InTree reports whether a process lives, and it or one of its ancestors is root or in the process group of root.
+func InTree(root, pid int) bool {
+	s, ok := living(pid)
+	for ok && s.PID != root && s.group != root {
+		s, ok = living(s.Parent)
+	}
+	return ok
+}
+
+// HasVariable reports whether a process was started with an entry NAME=VALUE in its environment.
+func HasVariable(pid int, entry string) bool {
+	text, _ := os.ReadFile(dirOf(pid) + "/environ") // it may have ended, or belong to another user
+	return slices.Contains(strings.Split(string(text), "\x00"), entry)
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/cluster/agent/procs"
+	"chaosctl/internal/sys/procs"
 )
 
 var start = (*exec.Cmd).Start
