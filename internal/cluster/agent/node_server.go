@@ -16,6 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent/supervisor"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -69,7 +70,7 @@ func (s *server) handleNodes(h wire.Handlers) {
 	opNodePorts.Handle(h, onNode(s, itself, func(_ context.Context, n *supervisor.Node, _ int) ([]Listener, error) { return n.Listeners(), nil }))
 	opNodeUsage.Handle(h, onNode(s, itself, func(ctx context.Context, n *supervisor.Node, _ int) (NodeUsage, error) {
 		sample, _ := n.Sample(ctx) // a dead node uses nothing
-		return NodeUsage{sample, n.DiskUsage(), isFull(s.journal.Dir)}, nil
+		return NodeUsage{sample, filetree.DiskUsage(n.Config().Dir), isFull(s.journal.Dir)}, nil
 	}))
 	opRemoveNode.Handle(h, onNode(s, itself, func(ctx context.Context, n *supervisor.Node, number int) (wire.None, error) {
 		s.mu.Lock()

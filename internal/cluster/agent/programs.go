@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -69,7 +70,7 @@ func (a *Agent) Provide(ctx context.Context, program File) (string, error) {
 	}
 	defer content.Close()
 	upload := a.Upload(ctx)
-	if err := cmp.Or(upload.AddContent(program.Hash, 0o755, content), upload.Flush()); err != nil {
+	if err := cmp.Or(upload.AddContent(filetree.Piece{Name: program.Hash, Mode: 0o755}, content), upload.Flush()); err != nil {
 		return "", fmt.Errorf("copy %s: %w", program.Path, err)
 	}
 	return call(ctx, a, opInstall, program)

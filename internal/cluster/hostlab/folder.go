@@ -10,11 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"chaosctl/internal/input/textfile"
 
 	"chaosctl/internal/sys/filetree"
 )
@@ -24,8 +21,6 @@ const (
 	maxFolderBytes = 32 << 20
 	maxFolderFiles = 2000
 )
-
-var errTooLarge = fmt.Errorf("it has more than %d files or %d MiB", maxFolderFiles, maxFolderBytes>>20)
 
 // ship copies the folder of a description to the host if one of the names is in it, and returns its path there. Otherwise it returns
 // the folder as it is: the name then means something of the host, also if this machine gets such a file later.
@@ -47,8 +42,8 @@ func (h *host) ship(ctx context.Context, folder string, names ...string) (string
 		if _, isTried := h.shipped[path]; !isTried {
 			h.shipped[path] = h.copyPart(ctx, folder, part, copyName)
 		}
-		if err := h.shipped[path]; err != nil && (part == named || !errors.Is(err, errTooLarge)) {
-			if !errors.Is(err, errTooLarge) {
+		if err := h.shipped[path]; err != nil && (part == named || !errors.Is(err, filetree.ErrTooLarge)) {
+			if !errors.Is(err, filetree.ErrTooLarge) {
 				delete(h.shipped, path) // it may have been interrupted
 			}
 			return "", fmt.Errorf("copy %s to host %s: %w", path, h.Name, err)
@@ -84,33 +79,31 @@ func exists(path string) bool {
 	return len(matches) > 0
 }
 
-// listFiles returns a part of a folder. Unless they are that part, it leaves out hidden files, keys for SSH and stored campaigns.
-func listFiles(folder, part string) (files []string, err error) {
-	size := int64(0)
-	err = fs.WalkDir(os.DirFS(folder), part, func(path string, entry fs.DirEntry, err error) error {
-		info, statErr := os.Stat(filepath.Join(folder, path))
-		switch {
-		case err != nil || statErr != nil:
-			return nil //nolint:nilerr // a command that needs the file says so
-		case path == part:
-		case entry.IsDir() && (strings.HasPrefix(entry.Name(), ".") || exists(filepath.Join(folder, path, "campaign.json"))):
-			return fs.SkipDir
-		case entry.IsDir():
-		case strings.HasPrefix(entry.Name(), ".") || !info.Mode().IsRegular() || isUnreadableOrKey(filepath.Join(folder, path)):
-			return nil
-		default:
-			size += info.Size()
-		}
-		if files = append(files, path); len(files) > maxFolderFiles || size > maxFolderBytes {
-			return errTooLarge
-		}
-		return nil
-	})
+// listFiles returns a part of a folder, which travels whatever it is, and the entries below it.
+func listFiles(folder, part string) ([]string, error) {
+	path := filepath.Join(folder, part)
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, nil //nolint:nilerr // it is a pattern
+	}
+	files := []string{part}
+	if !info.IsDir() {
+		return files, nil
+	}
+	entries, _, err := filetree.Selection{MaxBytes: maxFolderBytes, MaxEntries: maxFolderFiles, Stat: statReadable}.List(folder, part)
+	for _, e := range entries {
+		files = append(files, e.Name)
+	}
 	return files, err
 }
 
-func isUnreadableOrKey(path string) bool {
-	return unix.Access(path, unix.R_OK) != nil || textfile.HasPrivateKey(path)
+// statReadable follows links to files, and leaves out other links and all that cannot be read.
+func statReadable(path, _ string) (fs.FileInfo, error) {
+	info, err := os.Stat(path)
+	if target, _ := os.Readlink(path); err != nil || target != "" && info.IsDir() || unix.Access(path, unix.R_OK) != nil {
+		return nil, nil //nolint:nilerr // a command that needs the file says so
+	}
+	return info, nil
 }
 
 // addFile follows links. The copy belongs to root, and the node may run as another user, so all may read it.
@@ -127,5 +120,5 @@ func addFile(upload *filetree.Packer, path, name string) error {
 	if info.IsDir() {
 		return upload.Add(filetree.Piece{Name: name, Mode: fs.ModeDir | 0o755})
 	}
-	return upload.AddContent(name, info.Mode().Perm()|0o444|info.Mode()&0o100>>6*0o11, file)
+	return upload.AddContent(filetree.Piece{Name: name, Mode: info.Mode().Perm() | 0o444 | info.Mode()&0o100>>6*0o11}, file)
 }

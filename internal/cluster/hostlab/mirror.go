@@ -131,5 +131,5 @@ func (n *node) pushSmallFile(ctx context.Context, upload *filetree.Packer, path,
 			return err
 		}
 	}
-	return upload.AddContent(name, mode, strings.NewReader(text))
+	return upload.AddContent(filetree.Piece{Name: name, Mode: mode}, strings.NewReader(text))
 }

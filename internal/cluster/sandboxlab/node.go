@@ -4,16 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -37,20 +34,7 @@ func (p Process) PID() int { return p.HostPID() }
 
 func (n node) Usage(ctx context.Context) lab.Usage {
 	sample, _ := n.Sample(ctx) // a dead node uses nothing
-	return lab.Usage{Sample: sample, DiskBytes: diskUsage(n.Config().Dir)}
-}
-
-// diskUsage sums up the space of all files in a folder. Files that vanish meanwhile do not count.
-func diskUsage(dir string) uint64 {
-	total := int64(0)
-	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-		var stat unix.Stat_t
-		if err == nil && unix.Lstat(path, &stat) == nil {
-			total += stat.Blocks * 512 // stat(2)
-		}
-		return nil
-	})
-	return uint64(total)
+	return lab.Usage{Sample: sample, DiskBytes: filetree.DiskUsage(n.Config().Dir)}
 }
 
 // outputGrace bounds the wait for the output of a command that has ended but left a child.

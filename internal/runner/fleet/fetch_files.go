@@ -3,14 +3,16 @@ package fleet
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
+
+	"chaosctl/internal/sys/filetree"
 )
 
 // fetch provides the files of a campaign, and returns their paths on this host by those on the coordinator.
@@ -56,38 +58,23 @@ func (f file) unpack(content io.Reader, folder string) error {
 	if err := os.Mkdir(folder, 0o755); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(folder)
-	if err != nil {
-		return err
-	}
-	defer root.Close() //nolint:errcheck // each file is closed with a check
+	out := filetree.Packer{Send: func(batch []filetree.Piece) error { return filetree.Unpack(folder, batch) }}
 	if !f.IsFolder {
-		return writeFile(root, filepath.Base(f.Path), 0o755, content)
+		return cmp.Or(out.AddContent(filetree.Piece{Name: filepath.Base(f.Path), Mode: 0o755}, content), out.Flush())
 	}
-	for archive := tar.NewReader(content); err == nil; {
-		var h *tar.Header
-		switch h, err = archive.Next(); {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-		case h.Typeflag == tar.TypeDir:
-			err = root.Mkdir(h.Name, 0o755)
-		case h.Typeflag == tar.TypeSymlink:
-			err = root.Symlink(h.Linkname, h.Name)
-		default:
-			if err = writeFile(root, h.Name, h.FileInfo().Mode().Perm(), archive); err == nil {
-				err = root.Chtimes(h.Name, h.ModTime, h.ModTime) // Python and make compare times
-			}
+	for archive := tar.NewReader(content); ; {
+		h, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return out.Flush()
+		} else if err != nil {
+			return err
+		}
+		piece := filetree.Piece{Name: h.Name, Mode: h.FileInfo().Mode(), Link: h.Linkname, Time: h.ModTime} // Python and make compare times
+		if piece.Mode.IsDir() {
+			piece.Mode |= 0o755
+		}
+		if err := out.AddContent(piece, archive); err != nil {
+			return err
 		}
 	}
-	return err
-}
-
-func writeFile(root *os.Root, name string, mode fs.FileMode, content io.Reader) error {
-	out, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, content)
-	return errors.Join(err, out.Close())
 }

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -67,9 +68,9 @@ func TestAFolderTravels(t *testing.T) {
 	for name, target := range map[string]string{"inside": "lib/a.py", "installed": "/bin/sh", "outside": "../built"} {
 		errs = append(errs, os.Symlink(target, filepath.Join(from, name)))
 	}
-	f := file{IsFolder: true}
+	f := file{Path: from, IsFolder: true}
 	var archive bytes.Buffer
-	if err := errors.Join(append(errs, f.list(from, "", "command: .venv/bin/python {{.env}}"), f.pack(&archive), f.unpack(&archive, to))...); err != nil {
+	if err := errors.Join(append(errs, f.list("command: .venv/bin/python {{.env}}"), f.pack(&archive), f.unpack(&archive, to))...); err != nil {
 		t.Fatal(err)
 	}
 	got := map[string]string{}
@@ -86,7 +87,10 @@ func TestAFolderTravels(t *testing.T) {
 	if info, _ := os.Lstat(filepath.Join(to, "outside")); err != nil || !maps.Equal(got, want) || !info.Mode().IsRegular() {
 		t.Errorf("%q, %v, want %q", got, err, want)
 	}
-	if err := (&file{Size: maxFolderBytes}).list(from, "", ""); err == nil {
+	if err := os.Truncate(filepath.Join(from, "run.sh"), maxFolderBytes); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.list(""); !errors.Is(err, filetree.ErrTooLarge) {
 		t.Error("a folder above the limit is accepted")
 	}
 }

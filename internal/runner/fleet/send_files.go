@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -14,9 +15,8 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/input/textfile"
-
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/filetree"
 )
 
 // Limits of one folder that travels to the workers.
@@ -33,13 +33,7 @@ type file struct {
 	Object   string `json:"object"`
 	SHA256   []byte `json:"sha256"`
 
-	entries []entry
-}
-
-// entry is a part of a folder.
-type entry struct {
-	header *tar.Header
-	path   string
+	entries []filetree.Entry
 }
 
 // listFiles returns everything that a plan needs on another host.
@@ -74,7 +68,7 @@ func listFiles(p *runner.Plan, executable string) ([]file, error) {
 			continue
 		}
 		f := file{Path: path, IsFolder: true}
-		if err := f.list(path, "", texts); err != nil {
+		if err := f.list(texts); err != nil {
 			return nil, fmt.Errorf("cannot send the folder %s to the workers: %w", path, err)
 		}
 		files = append(files, f)
@@ -82,71 +76,31 @@ func listFiles(p *runner.Plan, executable string) ([]file, error) {
 	return files, nil
 }
 
-// list adds the entries of a folder. It leaves out campaigns, and private keys and hidden entries that no description names.
-func (f *file) list(dir, prefix, descriptions string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return err
+// list finds the entries of a folder.
+func (f *file) list(descriptions string) (err error) {
+	f.entries, f.Size, err = filetree.Selection{
+		MaxBytes: maxFolderBytes, MaxEntries: maxFolderEntries, Stat: statForWorker,
+		IsNamed: func(base string) bool { return isNamed(base, descriptions) },
+	}.List(f.Path, ".")
+	if errors.Is(err, filetree.ErrTooLarge) {
+		return fmt.Errorf("%w: move what the campaign needs into a folder of its own", err)
 	}
-	for _, e := range entries {
-		path, name := filepath.Join(dir, e.Name()), filepath.Join(prefix, e.Name())
-		isInsideNamed := strings.HasPrefix(prefix, ".")
-		if strings.HasPrefix(e.Name(), ".") && !isInsideNamed && !isNamed(e.Name(), descriptions) || e.IsDir() && isCampaign(path) {
-			continue
-		}
-		header, err := headerOf(path, name)
-		if err != nil {
-			return err
-		}
-		if header == nil || header.Typeflag == tar.TypeReg && textfile.HasPrivateKey(path) && !isNamed(e.Name(), descriptions) {
-			continue
-		}
-		f.entries, f.Size = append(f.entries, entry{header, path}), f.Size+header.Size
-		if f.Size > maxFolderBytes || len(f.entries) > maxFolderEntries {
-			return fmt.Errorf("it has more than %d MiB or %d files: move what the campaign needs into a folder of its own", maxFolderBytes>>20, maxFolderEntries)
-		}
-		if header.Typeflag == tar.TypeDir {
-			if err := f.list(path, name, descriptions); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return err
 }
 
 func isNamed(name, text string) bool {
 	return regexp.MustCompile(`(^|[\s/"'=\[,])` + regexp.QuoteMeta(strings.ToValidUTF8(name, "?")) + `($|[\s/"'\],;])`).MatchString(text)
 }
 
-func isCampaign(dir string) bool {
-	_, err := os.Lstat(filepath.Join(dir, "chaos-report.jsonl"))
-	return err == nil
-}
-
-// headerOf returns nil for sockets, pipes and devices. A link stays one if it works on the worker, too: if it stays in the folder or
-// leads to an installed file. Otherwise its target takes its place.
-func headerOf(path, name string) (*tar.Header, error) {
-	info, err := os.Lstat(path)
-	if err != nil {
-		return nil, err
+// statForWorker keeps a link if it works the same on the worker: if it is broken, stays in the folder or leads to an installed file.
+// Otherwise its target takes its place.
+func statForWorker(path, name string) (fs.FileInfo, error) {
+	target, _ := os.Readlink(path) // without a link, both results are the same
+	isInside := !filepath.IsAbs(target) && filepath.IsLocal(filepath.Join(filepath.Dir(name), target))
+	if info, err := os.Stat(path); err == nil && !isInside && !isInstalled(target) {
+		return info, nil
 	}
-	if info.Mode()&fs.ModeSymlink != 0 {
-		target, err := os.Readlink(path)
-		if err != nil {
-			return nil, err
-		}
-		isInside := !filepath.IsAbs(target) && filepath.IsLocal(filepath.Join(filepath.Dir(name), target))
-		if info, err = os.Stat(path); err != nil || isInside || isInstalled(target) {
-			return &tar.Header{Typeflag: tar.TypeSymlink, Name: name, Linkname: target}, nil //nolint:nilerr // a broken link stays broken
-		}
-	}
-	switch {
-	case info.IsDir():
-		return &tar.Header{Typeflag: tar.TypeDir, Name: name}, nil
-	case info.Mode().IsRegular():
-		return &tar.Header{Typeflag: tar.TypeReg, Name: name, Size: info.Size(), Mode: int64(info.Mode().Perm()), ModTime: info.ModTime()}, nil
-	}
-	return nil, nil
+	return os.Lstat(path)
 }
 
 // isInstalled reports whether a path is in a folder that only the administrator of a host can change.
@@ -186,32 +140,35 @@ func (f *file) open() (io.ReadCloser, error) {
 func (f *file) pack(out io.Writer) error {
 	archive := tar.NewWriter(out)
 	for _, e := range f.entries {
-		if err := e.write(archive); err != nil {
+		if err := writeEntry(archive, filepath.Join(f.Path, e.Name), e); err != nil {
 			return err
 		}
 	}
 	return archive.Close()
 }
 
-func (e entry) write(archive *tar.Writer) error {
-	if e.header.Typeflag != tar.TypeReg {
-		return archive.WriteHeader(e.header)
+func writeEntry(archive *tar.Writer, path string, e filetree.Entry) error {
+	if e.Info.IsDir() {
+		return archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: e.Name})
 	}
-	content, err := os.Open(e.path)
+	if !e.Info.Mode().IsRegular() {
+		target, err := os.Readlink(path)
+		return cmp.Or(err, archive.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: e.Name, Linkname: target}))
+	}
+	content, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer content.Close()
 	info, err := content.Stat() // it may be the log of this campaign, which grows
 	if err == nil {
-		e.header.Size = info.Size()
-		err = archive.WriteHeader(e.header)
+		err = archive.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: e.Name, Size: info.Size(), Mode: int64(info.Mode().Perm()), ModTime: info.ModTime()})
 	}
 	if err == nil {
-		_, err = io.CopyN(archive, content, e.header.Size)
+		_, err = io.CopyN(archive, content, info.Size())
 	}
 	if errors.Is(err, io.EOF) { // it must not look like the end of the archive
-		return fmt.Errorf("%s has changed meanwhile", e.path)
+		return fmt.Errorf("%s has changed meanwhile", path)
 	}
 	return err
 }

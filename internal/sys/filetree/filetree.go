@@ -1,4 +1,5 @@
-// Package filetree cuts folders into batches of bounded size, and puts them together again. It follows no link out of a folder.
+// Package filetree ships folders to hosts and workers. It selects the files that may travel, cuts them into batches of bounded size,
+// and puts them together again. Unpacking follows no link out of its folder.
 package filetree
 
 import (
@@ -7,12 +8,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Piece is a folder, a link, a part of a file, or the removal of one of them.
 type Piece struct {
 	Name   string // within the root
 	Mode   fs.FileMode
+	Time   time.Time // of the last change to a file; zero for now
 	Link   string
 	Offset int64
 	Data   []byte
@@ -50,11 +55,12 @@ func (p *Packer) Flush() error {
 }
 
 // AddContent adds a file.
-func (p *Packer) AddContent(name string, mode fs.FileMode, content io.Reader) error {
+func (p *Packer) AddContent(file Piece, content io.Reader) error {
 	for offset := int64(0); ; offset += BatchSize {
 		data, err := io.ReadAll(io.LimitReader(content, BatchSize))
 		if err == nil {
-			err = p.Add(Piece{Name: name, Mode: mode, Offset: offset, Data: data})
+			file.Offset, file.Data = offset, data
+			err = p.Add(file)
 		}
 		if err != nil || len(data) < BatchSize {
 			return err
@@ -80,7 +86,7 @@ func (p *Packer) AddEntry(tree fs.FS, path, name string, info fs.FileInfo) error
 	if err != nil {
 		return err
 	}
-	return errors.Join(p.AddContent(name, info.Mode(), file), file.Close())
+	return errors.Join(p.AddContent(Piece{Name: name, Mode: info.Mode()}, file), file.Close())
 }
 
 // Walk visits all entries of a tree, each folder before its content. It leaves out those that vanish meanwhile.
@@ -142,5 +148,18 @@ func (p Piece) apply(root *os.Root) error {
 	if _, err = file.WriteAt(p.Data, p.Offset); err == nil && p.Hole > 0 {
 		err = file.Truncate(p.Hole)
 	}
-	return errors.Join(err, file.Chmod(p.Mode.Perm()|0o600), file.Close())
+	return errors.Join(err, file.Chmod(p.Mode.Perm()|0o600), file.Close(), root.Chtimes(p.Name, p.Time, p.Time))
+}
+
+// DiskUsage sums up the space of all files in a folder. Files that vanish meanwhile do not count.
+func DiskUsage(dir string) uint64 {
+	total := int64(0)
+	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		var stat unix.Stat_t
+		if err == nil && unix.Lstat(path, &stat) == nil {
+			total += stat.Blocks * 512 // stat(2)
+		}
+		return nil
+	})
+	return uint64(total)
 }

@@ -142,17 +142,6 @@ func (n *Node) Listeners() []procs.Listener {
 	return procs.ListenersOf(pids)
 }
 
-// DiskUsage sums up the space of all files.
-func (n *Node) DiskUsage() (bytes uint64) {
-	_ = filetree.Walk(os.DirFS(n.options.Dir), func(_ string, info fs.FileInfo) error {
-		if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-			bytes += uint64(stat.Blocks) * 512 // stat(2)
-		}
-		return nil
-	})
-	return bytes
-}
-
 // Remove kills all processes, also those that commands have left, and removes the folder.
 func (n *Node) Remove(ctx context.Context) error {
 	defer n.spawner.Close()
