@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/nodelog"
 )
 
@@ -43,7 +43,7 @@ func NewFor(system Server, runtime Runtime, configs []NodeConfig, options Option
 	for i, config := range configs {
 		n, err := newNode(system, runtime, i, config, options)
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("create a cluster: node %d: %w", i, err), c.closeLogs())
+			return nil, errors.Join(fmt.Errorf("create a cluster: node %d: %w", i, err), c.Close(context.Background()))
 		}
 		c.nodes = append(c.nodes, n)
 	}
@@ -70,14 +70,6 @@ func newNode(system Server, runtime Runtime, position int, config NodeConfig, op
 	return &Node{config: config, system: system, runtime: runtime, log: log}, nil
 }
 
-func (c *Cluster) closeLogs() error {
-	var errs []error
-	for _, n := range c.nodes {
-		errs = append(errs, n.log.Close())
-	}
-	return errors.Join(errs...)
-}
-
 // Nodes returns the nodes by index.
 func (c *Cluster) Nodes() []*Node { return c.nodes }
 
@@ -89,7 +81,7 @@ func (c *Cluster) Start(ctx context.Context) error {
 			return fmt.Errorf("start the cluster: node %d: %w", n.config.Index, ErrRunning)
 		}
 	}
-	isNew := c.nodes[0].Process() == nil
+	isNew := c.nodes[0].runs.Newest() == nil
 	group, limited := errgroup.WithContext(ctx)
 	for _, n := range c.nodes {
 		group.Go(func() error { return n.Start(limited) })
@@ -104,21 +96,11 @@ func (c *Cluster) Start(ctx context.Context) error {
 		return nil
 	}
 	ctx = context.WithoutCancel(ctx)
-	return errors.Join(err, c.forEach(func(n *Node) error { return n.Kill(ctx) }))
+	return errors.Join(err, joined.Each(c.nodes, func(_ int, n *Node) error { return n.Kill(ctx) }))
 }
 
 // Close kills all nodes, which cannot be started again, and closes their logs. It can be called
 // again.
 func (c *Cluster) Close(ctx context.Context) error {
-	return c.forEach(func(n *Node) error { return n.close(ctx) })
-}
-
-func (c *Cluster) forEach(do func(*Node) error) error {
-	errs := make([]error, len(c.nodes))
-	var group sync.WaitGroup
-	for i, n := range c.nodes {
-		group.Go(func() { errs[i] = do(n) })
-	}
-	group.Wait()
-	return errors.Join(errs...)
+	return joined.Each(c.nodes, func(_ int, n *Node) error { return n.close(ctx) })
 }

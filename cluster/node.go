@@ -7,7 +7,9 @@ import (
 	"io"
 	"os"
 	"sync"
+	"syscall"
 
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/nodelog"
 )
 
@@ -17,9 +19,9 @@ type Node struct {
 	system  Server
 	runtime Runtime
 	log     *nodelog.Log
+	runs    lifecycle.Runs[run, Exit]
 
-	mu     sync.Mutex // guards the fields below
-	runs   []*Process // newest last
+	mu     sync.Mutex // guards closed, and is held while a run is launched
 	closed bool
 }
 
@@ -31,34 +33,15 @@ func (n *Node) LogFile() string { return n.log.Path() }
 
 // Process returns the newest run of the node, which may have ended, or nil before the first start.
 func (n *Node) Process() *Process {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.newest()
-}
-
-// newest is Process for callers that hold mu.
-func (n *Node) newest() *Process {
-	if len(n.runs) == 0 {
-		return nil
-	}
-	return n.runs[len(n.runs)-1]
+	local, _ := n.runs.Newest().(localRun)
+	return local.Process
 }
 
 // Running reports whether a process of the node is left.
-func (n *Node) Running() bool { return n.Process().running() }
+func (n *Node) Running() bool { return n.runs.Running() }
 
 // Exits returns the ends of all runs, oldest first.
-func (n *Node) Exits() []Exit {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	var exits []Exit
-	for _, p := range n.runs {
-		if exit, ended := p.Exit(); ended {
-			exits = append(exits, exit)
-		}
-	}
-	return exits
-}
+func (n *Node) Exits() []Exit { return n.runs.Exits() }
 
 // Start starts the node, with the data that it already has, and returns once it is ready. It
 // returns an *ExitedError if the node ends first. If ctx ends first, it kills the node and returns a
@@ -66,40 +49,27 @@ func (n *Node) Exits() []Exit {
 func (n *Node) Start(ctx context.Context) error {
 	config := n.config
 	wrote := make(signal, 1)
-	config.HasRun, config.Wrote = n.Process() != nil, wrote
-	if err := n.init(ctx, config); err != nil {
-		return err
-	}
-	p, err := n.launch(ctx, config, wrote)
+	config.HasRun, config.Wrote = n.runs.Newest() != nil, wrote
+	output := newStartTail()
+	r, err := n.launch(ctx, config, io.MultiWriter(output, n.log, wrote))
 	if err != nil {
-		return err
+		return fmt.Errorf("start node %d: %w", config.Index, err)
 	}
-	waiting, stopWaiting := context.WithCancel(ctx)
-	watched := make(chan struct{})
-	go func() {
-		defer close(watched)
-		select {
-		case <-p.Exited():
-			stopWaiting()
-		case <-waiting.Done():
+	err = lifecycle.While(ctx, r, func(ctx context.Context) error { return n.system.Ready(ctx, config) })
+	if err == nil && !lifecycle.HasExited(r) {
+		if err = r.MarkReady(ctx); err == nil {
+			return nil
 		}
-	}()
-	err = n.system.Ready(waiting, config)
-	stopWaiting()
-	<-watched
-	exit, ended := p.Exit()
-	switch {
-	case ended:
-		return &ExitedError{Node: n.config.Index, Status: exit.Status, Output: p.output.Lines()}
-	case err == nil:
-		p.markReady()
-		return nil
+	}
+	if lifecycle.HasExited(r) {
+		exit, _ := r.Exit()
+		return r.Explain(&ExitedError{Node: config.Index, Status: exit.Status, Output: output.Lines()})
 	}
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) {
 		err = fmt.Errorf("%w: %w", cause, err)
 	}
-	err = errors.Join(err, p.kill(context.WithoutCancel(ctx)))
-	return &NotReadyError{Node: n.config.Index, Output: p.output.Lines(), Err: err}
+	err = errors.Join(err, n.Kill(context.WithoutCancel(ctx)))
+	return r.Explain(&NotReadyError{Node: config.Index, Output: output.Lines(), Err: err})
 }
 
 // signal is a writer that gives its channel a value, unless it has one.
@@ -113,43 +83,50 @@ func (s signal) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-func (n *Node) launch(ctx context.Context, config NodeConfig, wrote io.Writer) (*Process, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (n *Node) checkCanStartLocked() error {
 	switch {
 	case n.closed:
-		return nil, fmt.Errorf("start node %d: %w", n.config.Index, ErrClosed)
-	case n.newest().running():
-		return nil, fmt.Errorf("start node %d: %w", n.config.Index, ErrRunning)
+		return ErrClosed
+	case n.Running():
+		return ErrRunning
 	}
-	if err := os.MkdirAll(n.config.Dir, 0o755); err != nil {
-		return nil, fmt.Errorf("start node %d: create its data directory: %w", n.config.Index, err)
+	return nil
+}
+
+func (n *Node) launch(ctx context.Context, config NodeConfig, output io.Writer) (run, error) {
+	if err := n.prepare(ctx, config); err != nil {
+		return nil, err
 	}
-	output := newStartTail()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if err := n.checkCanStartLocked(); err != nil {
+		return nil, err
+	}
 	cmd := n.system.Command(config)
-	cmd.Dir = n.config.Dir
-	cmd.Stdout = io.MultiWriter(output, n.log, wrote)
-	cmd.Stderr = cmd.Stdout
-	p, err := startProcess(ctx, n.runtime, n.config.Index, cmd)
-	if err != nil {
-		return nil, fmt.Errorf("start node %d: %w", n.config.Index, err)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = config.Dir, output, output
+	r, err := startRun(ctx, n.runtime, config.Index, cmd)
+	if err == nil {
+		n.runs.Add(r)
 	}
-	p.output = output
-	n.runs = append(n.runs, p)
-	return p, nil
+	return r, err
 }
 
 // Kill sends SIGKILL to every process of the node and returns once all have ended. It does nothing
 // if the node does not run.
 func (n *Node) Kill(ctx context.Context) error {
-	p := n.Process()
-	if !p.running() {
+	r := n.runs.Newest()
+	if r == nil || lifecycle.HasExited(r) {
 		return nil
 	}
-	if err := p.kill(ctx); err != nil {
+	if err := r.Signal(syscall.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("kill node %d: %w", n.config.Index, err)
 	}
-	return nil
+	select {
+	case <-r.Exited():
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("kill node %d: process %d did not end after SIGKILL: %w", n.config.Index, r.HostPID(), context.Cause(ctx))
+	}
 }
 
 // close kills the node and prevents another start.
@@ -157,8 +134,5 @@ func (n *Node) close(ctx context.Context) error {
 	n.mu.Lock()
 	n.closed = true
 	n.mu.Unlock()
-	if err := n.Kill(ctx); err != nil {
-		return err
-	}
-	return n.log.Close()
+	return errors.Join(n.Kill(ctx), n.log.Close())
 }

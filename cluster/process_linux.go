@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -34,7 +35,6 @@ type Process struct {
 	cmd      *exec.Cmd
 	hostPID  int
 	owns     func(pid int) bool
-	output   *Tail
 	oomKills int // on the host, when the node started
 	exited   chan struct{}
 	exit     Exit // complete once exited is closed
@@ -222,9 +222,9 @@ func (p *Process) membersLocked() ([]member, error) {
 	return members, err
 }
 
-// markReady records that the node has accepted requests. Its first process may be about to end and leave a daemon. So all
+// MarkReady records that the node has accepted requests. Its first process may be about to end and leave a daemon. So all
 // other processes are held from now on, to know their exit status even if they crash at once.
-func (p *Process) markReady() {
+func (p localRun) MarkReady(context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ready = true
@@ -241,6 +241,7 @@ func (p *Process) markReady() {
 		m.hadParent = !p.firstEnded
 		p.others = append(p.others, m)
 	}
+	return nil
 }
 
 // PID returns the id of the first process, as this process sees it.
@@ -278,13 +279,7 @@ func (p *Process) Exit() (Exit, bool) {
 }
 
 // running reports whether the node has not ended. A nil Process does not run.
-func (p *Process) running() bool {
-	if p == nil {
-		return false
-	}
-	_, ended := p.Exit()
-	return !ended
-}
+func (p *Process) running() bool { return p != nil && !lifecycle.HasExited(p) }
 
 // Signal sends a signal to every process of the node. It returns os.ErrProcessDone if none is left.
 // A process that is forked meanwhile may miss any signal except SIGKILL.
@@ -361,16 +356,4 @@ func (p *Process) ThreadStates() ([]byte, error) {
 		states = append(states, more...)
 	}
 	return states, nil
-}
-
-func (p *Process) kill(ctx context.Context) error {
-	if err := p.Signal(syscall.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return err
-	}
-	select {
-	case <-p.Exited():
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("process %d did not end after SIGKILL: %w", p.HostPID(), context.Cause(ctx))
-	}
 }

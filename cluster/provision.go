@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // RunFunc runs a command on the host of a node and in its network, and waits for its end. It kills the command when ctx ends.
@@ -24,22 +26,24 @@ type commandRunner interface {
 	Run(ctx context.Context, node int, cmd *exec.Cmd) error
 }
 
-func (n *Node) init(ctx context.Context, config NodeConfig) error {
-	p, ok := n.system.(Provisioner)
+// prepare provides the directory of a node for a start. It may take long, so it does not hold mu.
+func (n *Node) prepare(ctx context.Context, config NodeConfig) error {
 	n.mu.Lock()
-	canStart := !n.closed && !n.newest().running() // launch reports the opposite
+	err := n.checkCanStartLocked()
 	n.mu.Unlock()
-	if !ok || !canStart {
-		return nil
+	if err != nil {
+		return err
 	}
-	err := os.MkdirAll(config.Dir, 0o755)
-	if err == nil {
+	if err := os.MkdirAll(config.Dir, 0o755); err != nil {
+		return fmt.Errorf("create its data directory: %w", err)
+	}
+	if remote, ok := n.runtime.(lifecycle.Remote[Exit]); ok && config.HasRun {
+		err = remote.Refresh(ctx, config.Index)
+	}
+	if p, ok := n.system.(Provisioner); ok && err == nil {
 		err = p.Init(ctx, config, n.run)
 	}
-	if err != nil {
-		return fmt.Errorf("start node %d: %w", config.Index, err)
-	}
-	return nil
+	return err
 }
 
 func (n *Node) setup(ctx context.Context) error {

@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"os/exec"
+
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // Runtime runs the processes of nodes.
@@ -22,4 +24,20 @@ type processOwner interface {
 // hostPIDs is a Runtime with a pid namespace of its own.
 type hostPIDs interface {
 	HostPID(pidfd int) (int, error)
+}
+
+type run = lifecycle.OwnRun[Exit]
+
+// localRun is a run on this host. It keeps the methods that only Node needs out of the API of Process.
+type localRun struct{ *Process }
+
+func (localRun) Explain(err error) error { return err }
+
+func startRun(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd) (run, error) {
+	if remote, ok := runtime.(lifecycle.Remote[Exit]); ok {
+		err := runtime.Start(ctx, node, cmd)
+		return remote.Newest(node), err
+	}
+	p, err := startProcess(ctx, runtime, node, cmd)
+	return localRun{p}, err
 }

@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/fleet"
 	"chaosctl/internal/runner/plugin"
+	"chaosctl/internal/sys/joined"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -83,18 +84,11 @@ func outputError(err error) error {
 }
 
 // failures splits joined errors and classifies each.
-func failures(err error) []*failure {
-	if err == nil {
-		return nil
+func failures(err error) (all []*failure) {
+	for _, one := range joined.Split(err) {
+		all = append(all, classify(one))
 	}
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		var all []*failure
-		for _, one := range joined.Unwrap() {
-			all = append(all, failures(one)...)
-		}
-		return all
-	}
-	return []*failure{classify(err)}
+	return all
 }
 
 func classify(err error) *failure {

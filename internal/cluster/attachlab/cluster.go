@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/joined"
 )
 
 const (
@@ -48,7 +49,7 @@ func (c *attachedCluster) Nodes() []lab.Node {
 
 // Start implements lab.Cluster. It starts nothing, and waits until it has found the processes of every node.
 func (c *attachedCluster) Start(ctx context.Context) error {
-	_ = eachNode(c.nodes, func(n *node) error {
+	_ = joined.Each(c.nodes, func(_ int, n *node) error {
 		n.missing = cluster.Await(ctx, findInterval, func(context.Context) error { return n.adopt(context.WithoutCancel(ctx)) })
 		if n.missing == nil {
 			n.missing = n.log.begin(context.WithoutCancel(ctx), n)
@@ -59,7 +60,7 @@ func (c *attachedCluster) Start(ctx context.Context) error {
 	for i, n := range c.nodes {
 		for _, other := range c.nodes[:i] {
 			if n.missing == nil && other.missing == nil && n.agent == other.agent &&
-				slices.ContainsFunc(n.newest().known(), func(id agent.ProcessID) bool { return slices.Contains(other.newest().known(), id) }) {
+				slices.ContainsFunc(n.Newest().known(), func(id agent.ProcessID) bool { return slices.Contains(other.Newest().known(), id) }) {
 				n.missing = fmt.Errorf("it shares a process with node %d: make pid_file, unit or pids find only its own", other.config.Index)
 			}
 		}
@@ -73,18 +74,18 @@ func (c *attachedCluster) Close(ctx context.Context) error {
 	c.closeOnce.Do(func() {
 		ctx := context.WithoutCancel(ctx)
 		if c.isDisturbed.Load() {
-			c.closeErr = eachNode(c.nodes, func(n *node) error { return n.restore(ctx) })
+			c.closeErr = joined.Each(c.nodes, func(_ int, n *node) error { return n.restore(ctx) })
 		}
 		c.stopWatching()
 		c.watchers.Wait()
-		c.closeErr = errors.Join(c.closeErr, eachNode(c.nodes, func(n *node) error { return n.log.end(ctx, n, c.logDir) }))
+		c.closeErr = errors.Join(c.closeErr, joined.Each(c.nodes, func(_ int, n *node) error { return n.log.end(ctx, n, c.logDir) }))
 	})
 	return c.closeErr
 }
 
 // restore continues a node if it is frozen, and starts it if it has ended or was told to.
 func (n *node) restore(ctx context.Context) error {
-	p := n.newest()
+	p := n.Newest()
 	if p == nil {
 		return nil
 	}
@@ -98,7 +99,7 @@ func (n *node) restore(ctx context.Context) error {
 	defer cancel()
 	err := n.start(ready)
 	switch {
-	case err == nil, n.newest() != p && n.Running(): // if it does not become ready, the health probe says so
+	case err == nil, n.Newest() != p && n.Running(): // if it does not become ready, the health probe says so
 		return nil
 	case n.agent.Err() != nil: // its host starts it
 		return n.agent.Err()

@@ -81,12 +81,12 @@ type attachedLab struct {
 	lost     chan struct{}
 	watchers sync.WaitGroup
 
-	mu     sync.Mutex                     // guards latest
-	latest map[string]continuedImpairment // by effect
+	mu     sync.Mutex                    // guards latest
+	latest map[string]*agent.Impairments // by effect
 }
 
 func newLab(service *attach.Service, agents []*agent.Agent) *attachedLab {
-	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{}), latest: map[string]continuedImpairment{}}
+	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{}), latest: map[string]*agent.Impairments{}}
 	lose := sync.OnceFunc(func() { close(l.lost) })
 	for _, a := range agents {
 		l.watchers.Go(func() {
@@ -147,7 +147,7 @@ func (l *attachedLab) Processes(ctx context.Context, node int) ([]attach.Process
 	if n.missing != nil {
 		return found, n.missing
 	}
-	all, err := n.agent.Inspect(ctx, n.newest().known()...)
+	all, err := n.agent.Inspect(ctx, n.Newest().known()...)
 	for _, p := range all {
 		found = append(found, attach.Process{PID: p.PID, Program: p.Args[0]})
 	}
@@ -157,7 +157,7 @@ func (l *attachedLab) Processes(ctx context.Context, node int) ([]attach.Process
 // CheckSignals implements attach.Inspector.
 func (l *attachedLab) CheckSignals(ctx context.Context, node int) error {
 	n := l.nodes[node]
-	if err := n.agent.Signal(ctx, 0, n.newest().known()...); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := n.agent.Signal(ctx, 0, n.Newest().known()...); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return unsupported("run chaosctl as root, or as the user of the service", "node %d: %v", node, err)
 	}
 	for _, command := range [][]string{n.Stop, n.Node.Start} {
@@ -168,17 +168,6 @@ func (l *attachedLab) CheckSignals(ctx context.Context, node int) error {
 		}
 	}
 	return nil
-}
-
-// eachNode calls a function for all nodes at the same time.
-func eachNode(nodes []*node, do func(*node) error) error {
-	errs := make([]error, len(nodes))
-	var group sync.WaitGroup
-	for i, n := range nodes {
-		group.Go(func() { errs[i] = do(n) })
-	}
-	group.Wait()
-	return errors.Join(errs...)
 }
 
 func nodeError(n *node, err error) error {

@@ -8,12 +8,12 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/agent/firewall"
+	"chaosctl/internal/sys/joined"
 )
 
 // network implements lab.Network. Each connection is impaired on the host of the node that has opened it, in both directions.
@@ -57,53 +57,31 @@ func (n network) impair(ctx context.Context, e agent.Effect) (lab.Impairment, er
 			hosts = append(hosts, node)
 		}
 	}
-	var mu sync.Mutex
-	var active impairments
-	err = eachNode(hosts, func(host *node) error {
+	active, err := agent.ImpairAll(ctx, hosts, func(host *node) (*agent.Impairment, error) {
 		endpoints, needsIPv6 := l.endpoints(host.agent, addresses)
-		i, err := host.agent.AddEffect(ctx, e, endpoints, needsIPv6)
-		if err == nil {
-			mu.Lock()
-			defer mu.Unlock()
-			active = append(active, i)
-		}
-		return err
+		return host.agent.AddEffect(ctx, e, endpoints, needsIPv6)
 	})
 	if err != nil {
-		return nil, errors.Join(err, active.Heal(context.WithoutCancel(ctx)))
+		return nil, err
 	}
-	return l.continueCount(ctx, fmt.Sprint(e), active), nil
-}
-
-// continuedImpairment also counts the packets of earlier impairments with the same effect, as lab.Impairment requires.
-type continuedImpairment struct {
-	impairments
-	earlier uint64
-}
-
-func (c continuedImpairment) Packets(ctx context.Context) (uint64, error) {
-	packets, err := c.impairments.Packets(ctx)
-	return c.earlier + packets, err
-}
-
-func (l *attachedLab) continueCount(ctx context.Context, effect string, active impairments) lab.Impairment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	earlier, _ := l.latest[effect].Packets(ctx) // it is healed, so it knows them
-	l.latest[effect] = continuedImpairment{active, earlier}
-	return l.latest[effect]
+	key := fmt.Sprint(e)
+	active.Continue(ctx, l.latest[key])
+	l.latest[key] = active
+	return active, nil
 }
 
 // locate finds the sockets on which the nodes listen, and returns the IP addresses of their described addresses by node.
 func (l *attachedLab) locate(ctx context.Context) ([][]netip.Addr, error) {
 	addresses := make([][]netip.Addr, len(l.nodes))
-	return addresses, eachNode(l.nodes, func(n *node) error {
+	return addresses, joined.Each(l.nodes, func(_ int, n *node) error {
 		host, _, _ := net.SplitHostPort(n.Address) // the description has checked it
 		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		if addresses[n.config.Index] = found; err != nil || !n.Running() {
 			return nodeError(n, err)
 		}
-		pids, _ := n.newest().PIDs() // it may just have ended
+		pids, _ := n.Newest().PIDs() // it may just have ended
 		if len(pids) == 0 {
 			return nil
 		}
@@ -180,28 +158,4 @@ func (l *attachedLab) Rules(ctx context.Context) ([][]string, error) {
 		}
 	}
 	return rules, nil
-}
-
-// impairments is one impairment on several hosts.
-type impairments []*agent.Impairment
-
-func (all impairments) Packets(ctx context.Context) (sum uint64, _ error) {
-	for _, i := range all {
-		packets, err := i.Packets(ctx)
-		if err != nil {
-			return 0, err
-		}
-		sum += packets
-	}
-	return sum, nil
-}
-
-func (all impairments) Heal(ctx context.Context) error {
-	errs := make([]error, len(all))
-	var group sync.WaitGroup
-	for host, i := range all {
-		group.Go(func() { errs[host] = i.Heal(ctx) })
-	}
-	group.Wait()
-	return errors.Join(errs...)
 }

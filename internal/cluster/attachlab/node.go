@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/lifecycle"
 )
 
 const (
@@ -28,6 +28,7 @@ const (
 // node implements lab.Node and lab.Guarded.
 type node struct {
 	attach.Node
+	lifecycle.Runs[*process, cluster.Exit]
 	cluster *attachedCluster
 	agent   *agent.Agent
 	server  cluster.Server
@@ -40,35 +41,13 @@ type node struct {
 	stopping context.CancelFunc
 	stoppers sync.WaitGroup
 
-	mu        sync.Mutex // guards the fields below
-	runs      []*process
-	exits     []cluster.Exit
+	mu        sync.Mutex       // guards listeners
 	listeners []agent.Listener // the last ones that were seen
 }
 
 func (n *node) Config() cluster.NodeConfig        { return n.config }
 func (n *node) WrapCommand(func(*exec.Cmd) error) {} // the lab lacks lab.LocalProcesses
-func (n *node) Process() lab.Process              { return n.newest() }
-
-func (n *node) newest() *process {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.runs) == 0 {
-		return nil
-	}
-	return n.runs[len(n.runs)-1]
-}
-
-func (n *node) Running() bool {
-	p := n.newest()
-	return p != nil && !p.hasExited()
-}
-
-func (n *node) Exits() []cluster.Exit {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return slices.Clone(n.exits)
-}
+func (n *node) Process() lab.Process              { return n.Newest() }
 
 // command returns a command whose children outlive the agent, because it may start the service.
 func (n *node) command(args []string) agent.Command {
@@ -93,13 +72,11 @@ func (n *node) adopt(ctx context.Context) error {
 		return err
 	}
 	if n.Running() {
-		n.newest().setKnown(ids)
+		n.Newest().setKnown(ids)
 		return nil
 	}
 	p := &process{node: n, ids: ids, exited: make(chan struct{}), hurry: make(chan struct{}, 1)}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.runs = append(n.runs, p)
+	n.Add(p)
 	n.cluster.watchers.Go(func() { p.watch(n.cluster.watching) })
 	return nil
 }
@@ -165,7 +142,7 @@ func (n *node) keepDown(ctx context.Context, p *process, atOnce bool) {
 		case <-ctx.Done():
 			return
 		}
-		if !p.hasExited() {
+		if !lifecycle.HasExited(p) {
 			continue
 		}
 		ids, err := n.agent.Find(ctx, n.service())
@@ -184,14 +161,14 @@ func (n *node) Kill(ctx context.Context) error {
 	if !n.Running() {
 		return nil
 	}
-	p := n.newest()
+	p := n.Newest()
 	if err := p.Signal(syscall.SIGTERM); err != nil {
 		return nodeError(n, err)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, stopTimeout, fmt.Errorf("it still runs %v after it was told to stop", stopTimeout))
 	defer cancel()
 	err := cluster.Await(ctx, findInterval, func(ctx context.Context) error {
-		if p.poll(ctx); p.hasExited() || p.stopErr.Load() != nil {
+		if p.poll(ctx); lifecycle.HasExited(p) || p.stopErr.Load() != nil {
 			return nil
 		}
 		return cluster.ErrRunning
@@ -199,7 +176,7 @@ func (n *node) Kill(ctx context.Context) error {
 	switch failure := p.stopErr.Load(); {
 	case err != nil:
 		return nodeError(n, context.Cause(ctx))
-	case failure != nil && !p.hasExited():
+	case failure != nil && !lifecycle.HasExited(p):
 		return nodeError(n, *failure)
 	}
 	return nil
@@ -218,19 +195,10 @@ func (n *node) start(ctx context.Context) error {
 	if err := n.revive(lasting); err != nil {
 		return err
 	}
-	p := n.newest()
-	waiting, stopWaiting := context.WithCancel(ctx)
-	defer stopWaiting()
-	go func() {
-		select {
-		case <-p.exited:
-			stopWaiting()
-		case <-waiting.Done():
-		}
-	}()
-	err := n.server.Ready(waiting, n.config)
+	p := n.Newest()
+	err := lifecycle.While(ctx, p, func(ctx context.Context) error { return n.server.Ready(ctx, n.config) })
 	switch p.poll(lasting); {
-	case p.hasExited():
+	case lifecycle.HasExited(p):
 		return errors.New("it ended before it was ready")
 	case err != nil:
 		return fmt.Errorf("it is not ready: %w", err)
@@ -256,7 +224,7 @@ func (n *node) revive(ctx context.Context) error {
 		return err
 	}
 	n.revival = nil
-	n.newest().poll(ctx)
+	n.Newest().poll(ctx)
 	return n.adopt(ctx)
 }
 
@@ -284,7 +252,7 @@ func remote(cmd *exec.Cmd) agent.Command {
 
 // Usage implements lab.Node. The files of the node are not looked at.
 func (n *node) Usage(ctx context.Context) (u lab.Usage) {
-	all, _ := n.agent.Inspect(ctx, n.newest().known()...) // a node that cannot be reached uses nothing
+	all, _ := n.agent.Inspect(ctx, n.Newest().known()...) // a node that cannot be reached uses nothing
 	for _, p := range all {
 		u.RSSBytes, u.CPUSeconds, u.OpenFiles = u.RSSBytes+p.RSSBytes, u.CPUSeconds+p.CPUSeconds, u.OpenFiles+p.OpenFiles
 	}

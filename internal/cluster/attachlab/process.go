@@ -11,6 +11,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/procs"
 )
 
 // Only its parent can wait for a process, so the end of a node is polled: quickly after a signal.
@@ -23,6 +25,7 @@ const (
 type process struct {
 	node     *node
 	exited   chan struct{}
+	exit     cluster.Exit // complete once exited is closed
 	exitOnce sync.Once
 	hurry    chan struct{}
 	sent     atomic.Int32 // the last signal that may end it
@@ -36,13 +39,11 @@ type process struct {
 func (p *process) PID() int                { return p.known()[0].PID }
 func (p *process) Exited() <-chan struct{} { return p.exited }
 
-func (p *process) hasExited() bool {
-	select {
-	case <-p.exited:
-		return true
-	default:
-		return false
+func (p *process) Exit() (cluster.Exit, bool) {
+	if !lifecycle.HasExited(p) {
+		return cluster.Exit{}, false
 	}
+	return p.exit, true
 }
 
 func (p *process) known() []agent.ProcessID {
@@ -79,12 +80,9 @@ func (p *process) current(ctx context.Context) ([]agent.ProcessID, error) {
 }
 
 // PIDs implements lab.Process. They are those of the node's host, where the commands of faults run.
-func (p *process) PIDs() (pids []int, _ error) {
+func (p *process) PIDs() ([]int, error) {
 	ids, err := p.current(context.Background())
-	for _, id := range ids {
-		pids = append(pids, id.PID)
-	}
-	return pids, err
+	return procs.PIDsOf(ids), err
 }
 
 // Signal implements lab.Process.
@@ -148,13 +146,10 @@ func (p *process) poll(ctx context.Context) {
 		return
 	}
 	p.exitOnce.Do(func() {
-		exit := cluster.Exit{At: time.Now(), Status: "a status that only its parent knows"}
+		p.exit = cluster.Exit{At: time.Now(), Status: "a status that only its parent knows"}
 		if sig := syscall.Signal(p.sent.Load()); sig != 0 {
-			exit.Killed, exit.Status = true, "signal: "+sig.String()
+			p.exit.Killed, p.exit.Status = true, "signal: "+sig.String()
 		}
-		p.node.mu.Lock()
-		defer p.node.mu.Unlock()
-		p.node.exits = append(p.node.exits, exit)
 		close(p.exited)
 	})
 }

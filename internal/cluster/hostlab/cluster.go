@@ -1,25 +1,29 @@
 package hostlab
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
+	"sync"
+	"sync/atomic"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/sys/nodelog"
+	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // hostCluster implements lab.Cluster.
-type hostCluster struct{ nodes []*node }
+type hostCluster struct {
+	*cluster.Cluster
+	nodes    []*node
+	isClosed atomic.Bool
+}
 
 // NewCluster implements lab.Lab.
 func (l *hostLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
@@ -32,12 +36,20 @@ func (l *hostLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig
 	l.clusters++
 	name := fmt.Sprint(l.clusters)
 	l.mu.Unlock()
-	nodes := make([]*node, len(configs))
-	err := each(configs, func(i int, config cluster.NodeConfig) (err error) {
-		nodes[i], err = l.newNode(ctx, server, config, name, logDir)
+	configs = slices.Clone(configs)
+	for i := range configs {
+		configs[i].Remote = true
+	}
+	nodes := make(hostRuntime, len(configs))
+	members, err := cluster.NewFor(server, nodes, configs, cluster.Options{LogDir: logDir})
+	if err != nil {
+		return nil, err
+	}
+	err = joined.First(members.Nodes(), func(i int, member *cluster.Node) (err error) {
+		nodes[i], err = l.newNode(ctx, member, name)
 		return err
 	})
-	c := hostCluster{slices.DeleteFunc(nodes, func(n *node) bool { return n == nil })}
+	c := &hostCluster{Cluster: members, nodes: slices.DeleteFunc(nodes, func(n *node) bool { return n == nil })}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("create a cluster: %w", err), c.Close(ctx))
 	}
@@ -47,29 +59,14 @@ func (l *hostLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig
 	return c, nil
 }
 
-func (l *hostLab) newNode(ctx context.Context, server cluster.Server, config cluster.NodeConfig, clusterName, logDir string) (*node, error) {
-	dir, err := filepath.Abs(config.Dir)
-	if err != nil {
-		return nil, err
-	}
-	config.Dir, config.Remote = dir, true
-	n := &node{place: l.places[config.Index], lab: l, server: server, config: config, remoteDir: filepath.Join(clusterName, filepath.Base(dir))}
+func (l *hostLab) newNode(ctx context.Context, member *cluster.Node, clusterName string) (n *node, err error) {
+	config := member.Config()
+	n = &node{Node: member, place: l.places[config.Index], lab: l, config: config, remoteDir: filepath.Join(clusterName, filepath.Base(config.Dir))}
 	spec := agent.NodeSpec{Index: config.Index, Dir: n.remoteDir, Addresses: make([]netip.Addr, len(config.Addresses))}
 	for i := range spec.Addresses {
 		spec.Addresses[i] = l.places[i].address
 	}
-	logFile := ""
-	if logDir != "" {
-		logFile = filepath.Join(logDir, fmt.Sprintf("node%d.log", config.Index))
-	}
-	if err := os.MkdirAll(cmp.Or(logDir, dir), 0o755); err != nil {
-		return nil, err
-	}
-	if n.log, err = nodelog.Open(logFile); err != nil {
-		return nil, err
-	}
 	if n.remote, err = n.NewNode(ctx, spec); err != nil {
-		_ = n.log.Close() // it is empty
 		return nil, err
 	}
 	return n, nil
@@ -81,7 +78,7 @@ func (l *hostLab) currentNodes() []*node {
 	return l.nodes
 }
 
-func (c hostCluster) Nodes() []lab.Node {
+func (c *hostCluster) Nodes() []lab.Node {
 	nodes := make([]lab.Node, len(c.nodes))
 	for i, n := range c.nodes {
 		nodes[i] = n
@@ -89,29 +86,36 @@ func (c hostCluster) Nodes() []lab.Node {
 	return nodes
 }
 
-func (c hostCluster) Start(ctx context.Context) error {
-	if i := slices.IndexFunc(c.nodes, (*node).Running); i >= 0 {
-		return fmt.Errorf("start the cluster: node %d: %w", i, cluster.ErrRunning)
-	}
-	isNew := c.nodes[0].newest() == nil
-	group, limited := errgroup.WithContext(ctx)
-	for _, n := range c.nodes {
-		group.Go(func() error { return n.Start(limited) })
-	}
-	err := group.Wait()
-	for _, n := range c.nodes {
-		if p, ok := n.server.(cluster.Provisioner); ok && isNew && err == nil {
-			if err = p.Setup(ctx, n.config, n.provision); err != nil {
-				err = fmt.Errorf("set up the cluster: %w", err)
-			}
-		}
-	}
-	if err == nil {
+func (c *hostCluster) Close(ctx context.Context) error {
+	if c.isClosed.Swap(true) {
 		return nil
 	}
-	return errors.Join(err, ignoreLoss(each(c.nodes, func(_ int, n *node) error { return n.Kill(context.WithoutCancel(ctx)) })))
+	var measured sync.WaitGroup
+	for _, n := range c.nodes {
+		measured.Go(func() { n.measure(ctx) }) // to notice a full disk
+	}
+	measured.Wait()
+	err := joined.Map(c.Cluster.Close(ctx), ignoreLoss)
+	return errors.Join(err, joined.First(c.nodes, func(_ int, n *node) error { return ignoreLoss(n.remote.Remove(ctx)) }))
 }
 
-func (c hostCluster) Close(ctx context.Context) error {
-	return each(c.nodes, func(_ int, n *node) error { return n.close(ctx) })
+// hostRuntime is the cluster.Runtime through which package cluster runs nodes on their hosts.
+type hostRuntime []*node
+
+var _ lifecycle.Remote[cluster.Exit] = hostRuntime{}
+
+func (r hostRuntime) Address(i int) string                        { return r[i].address.String() }
+func (r hostRuntime) Newest(i int) lifecycle.OwnRun[cluster.Exit] { return r[i].newest.Load() }
+func (r hostRuntime) Refresh(ctx context.Context, i int) error    { return r[i].fetch(ctx, maxMirrored) }
+
+func (r hostRuntime) Start(ctx context.Context, i int, cmd *exec.Cmd) error {
+	return r[i].launch(ctx, cmd)
+}
+
+// Run runs a command of a cluster.Provisioner. Afterwards, the adapter sees what the command has written.
+func (r hostRuntime) Run(ctx context.Context, i int, cmd *exec.Cmd) error {
+	if err := r[i].Run(ctx, cmd); err != nil {
+		return err
+	}
+	return r.Refresh(ctx, i)
 }

@@ -17,11 +17,12 @@ import (
 	"sync"
 
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/joined"
 )
 
 // export returns a command of this host for that of the node. It sends the files that the command needs.
 func (n *node) export(ctx context.Context, cmd *exec.Cmd) (c agent.Command, err error) {
-	if err := withoutNotFound(cmd.Err); err != nil {
+	if err := joined.Map(cmd.Err, withoutNotFound); err != nil {
 		return c, err
 	}
 	if err := n.push(ctx); err != nil {
@@ -59,13 +60,6 @@ func (n *node) export(ctx context.Context, cmd *exec.Cmd) (c agent.Command, err 
 
 // withoutNotFound drops the error that this host lacks a program.
 func withoutNotFound(err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		var rest []error
-		for _, one := range joined.Unwrap() {
-			rest = append(rest, withoutNotFound(one))
-		}
-		return errors.Join(rest...)
-	}
 	if errors.Is(err, exec.ErrNotFound) {
 		return nil
 	}

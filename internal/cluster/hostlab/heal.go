@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/joined"
 )
 
 // Healing is the result of Heal for one host.
@@ -24,7 +25,7 @@ func Heal(ctx context.Context, destinations []string, o agent.Options) []Healing
 	}
 	results, agents := make([]Healing, len(destinations)), make([]*agent.Agent, len(destinations))
 	errs := make([]error, len(destinations))
-	_ = each(destinations, func(i int, host string) error {
+	_ = joined.First(destinations, func(i int, host string) error {
 		agents[i], errs[i] = open(host)
 		return nil
 	})
@@ -35,7 +36,7 @@ func Heal(ctx context.Context, destinations []string, o agent.Options) []Healing
 			}
 		}
 	}
-	_ = each(agents, func(i int, a *agent.Agent) error {
+	_ = joined.First(agents, func(i int, a *agent.Agent) error {
 		results[i] = Healing{Host: destinations[i], Healed: []string{}}
 		if a != nil {
 			done, err := a.HealAll(ctx)

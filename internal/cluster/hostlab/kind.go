@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/ssh"
+	"chaosctl/internal/sys/joined"
 )
 
 // Name is the name of the lab.
@@ -142,7 +143,7 @@ func (s *survey) take(ctx context.Context) *survey {
 			return
 		}
 		hosts := make([]surveyed, len(l.hosts))
-		s.err = each(l.hosts, func(i int, h *host) (err error) {
+		s.err = joined.First(l.hosts, func(i int, h *host) (err error) {
 			hosts[i] = surveyed{name: h.Name, kernel: h.Kernel, noFirewall: h.noFirewall()}
 			hosts[i].programs, err = h.InstalledPrograms(ctx)
 			return err

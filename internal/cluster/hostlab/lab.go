@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/joined"
 )
 
 // hostLab implements lab.Lab and lab.Remote.
@@ -30,8 +31,8 @@ type hostLab struct {
 	clusters   int
 	nodes      []*node // of the latest cluster
 	isolations map[int]lab.Impairment
-	cuts       map[*impairment]bool   // that are active
-	latest     map[string]*impairment // by links and effect
+	cuts       map[*impairment]bool          // that are active
+	latest     map[string]*agent.Impairments // by links and effect
 	described  map[string]func() (agent.File, error)
 }
 
@@ -57,17 +58,6 @@ type place struct {
 
 // firstGroup is in a range that neither Debian nor systemd assigns.
 const firstGroup = 0xed01
-
-// each calls a function for all items at the same time, and returns the first error.
-func each[T any](items []T, do func(int, T) error) error {
-	errs := make([]error, len(items))
-	var group sync.WaitGroup
-	for i, item := range items {
-		group.Go(func() { errs[i] = do(i, item) })
-	}
-	group.Wait()
-	return cmp.Or(errs...)
-}
 
 func open(ctx context.Context, o Options, targets []target, nodes int) (*hostLab, error) {
 	l, err := connect(ctx, o, targets, nodes)
@@ -97,7 +87,7 @@ func connect(ctx context.Context, o Options, targets []target, nodes int) (*host
 	alive, lose := context.WithCancelCause(context.Background())
 	l := &hostLab{
 		options: o, lost: alive.Done(), lose: lose, cause: func() error { return context.Cause(alive) },
-		isolations: map[int]lab.Impairment{}, cuts: map[*impairment]bool{}, latest: map[string]*impairment{},
+		isolations: map[int]lab.Impairment{}, cuts: map[*impairment]bool{}, latest: map[string]*agent.Impairments{},
 		described: map[string]func() (agent.File, error){},
 	}
 	for i, a := range agents {
@@ -139,7 +129,7 @@ func (h *host) tryFirewall() error {
 
 // prepare returns an error unless the hosts are free, and nodes and clients can reach each other. It copies the program of the system.
 func (l *hostLab) prepare(ctx context.Context) error {
-	err := each(l.hosts, func(_ int, h *host) error {
+	err := joined.First(l.hosts, func(_ int, h *host) error {
 		if err := h.Reserve(ctx); err != nil {
 			return err
 		}
@@ -147,7 +137,7 @@ func (l *hostLab) prepare(ctx context.Context) error {
 		return err
 	})
 	if err == nil {
-		err = each(l.places, func(node int, p *place) error {
+		err = joined.First(l.places, func(node int, p *place) error {
 			return cmp.Or(l.findRoutes(ctx, node, p), l.checkPortIsFree(ctx, node, p))
 		})
 	}
@@ -156,7 +146,7 @@ func (l *hostLab) prepare(ctx context.Context) error {
 	}
 	for _, program := range l.options.Programs {
 		if err == nil {
-			err = each(l.hosts, func(_ int, h *host) error {
+			err = joined.First(l.hosts, func(_ int, h *host) error {
 				_, err := l.program(ctx, h, program, program)
 				return err
 			})
@@ -249,7 +239,7 @@ func (l *hostLab) Err() error {
 
 // Close does not report a lost host: Err does, and that host heals itself.
 func (l *hostLab) Close() error {
-	return each(l.hosts, func(_ int, h *host) error { return ignoreLoss(h.Close()) })
+	return joined.First(l.hosts, func(_ int, h *host) error { return ignoreLoss(h.Close()) })
 }
 
 func ignoreLoss(err error) error {

@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/joined"
 )
 
 // network implements lab.Network. A link is the packets to the ports on which its receiver listens, and those from the ports of its
@@ -54,7 +55,7 @@ func (n network) impair(ctx context.Context, links []lab.Link, effect agent.Rule
 			return nil, fmt.Errorf("a cluster of %d nodes has no link from node %d to node %d", len(nodes), link.From, link.To)
 		}
 	}
-	if err := each(nodes, func(_ int, n *node) error { return n.findPorts(ctx) }); err != nil {
+	if err := joined.First(nodes, func(_ int, n *node) error { return n.findPorts(ctx) }); err != nil {
 		return nil, err
 	}
 	flows := map[*host][]agent.Flow{}
@@ -70,10 +71,8 @@ func (n network) impair(ctx context.Context, links []lab.Link, effect agent.Rule
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := fmt.Sprint(links, effect, n.only)
-	if earlier := l.latest[key]; earlier != nil {
-		i.earlier, _ = earlier.Packets(ctx) // it is healed, so it knows them
-	}
-	if l.latest[key] = i; effect.Loss == 0 && !effect.IsQueued() && len(n.only) == 0 {
+	i.Continue(ctx, l.latest[key])
+	if l.latest[key] = i.Impairments; effect.Loss == 0 && !effect.IsQueued() && len(n.only) == 0 {
 		i.links, l.cuts[i] = slices.Clone(links), true
 	}
 	return i, nil
@@ -111,10 +110,9 @@ func selects(only []lab.PortRange, port uint16) bool {
 
 // impairment is one rule on each of some hosts.
 type impairment struct {
-	lab     *hostLab
-	rules   []*agent.Impairment // nil where none was installed
-	links   []lab.Link          // of a cut
-	earlier uint64              // packets of earlier impairments of the same kind
+	*agent.Impairments
+	lab   *hostLab
+	links []lab.Link // of a cut
 }
 
 // install changes all hosts at the same time.
@@ -122,37 +120,19 @@ func (l *hostLab) install(ctx context.Context, flows map[*host][]agent.Flow, eff
 	if len(flows) == 0 {
 		return nil, errNoPorts
 	}
-	hosts := slices.Collect(maps.Keys(flows))
-	i := &impairment{lab: l, rules: make([]*agent.Impairment, len(hosts))}
-	err := each(hosts, func(k int, h *host) (err error) {
+	rules, err := agent.ImpairAll(ctx, slices.Collect(maps.Keys(flows)), func(h *host) (*agent.Impairment, error) {
 		rule := effect
 		rule.Flows = flows[h]
-		i.rules[k], err = h.Impair(ctx, rule)
-		return err
+		return h.Impair(ctx, rule)
 	})
-	if i.rules = slices.DeleteFunc(i.rules, func(r *agent.Impairment) bool { return r == nil }); err != nil {
-		return nil, errors.Join(err, ignoreLoss(i.Heal(context.WithoutCancel(ctx))))
-	}
-	return i, nil
-}
-
-func (i *impairment) Packets(ctx context.Context) (sum uint64, err error) {
-	counts := make([]uint64, len(i.rules))
-	err = each(i.rules, func(k int, r *agent.Impairment) (err error) {
-		counts[k], err = r.Packets(ctx)
-		return err
-	})
-	for _, count := range counts {
-		sum += count
-	}
-	return i.earlier + sum, err
+	return &impairment{Impairments: rules, lab: l}, err
 }
 
 func (i *impairment) Heal(ctx context.Context) error {
 	i.lab.mu.Lock()
 	delete(i.lab.cuts, i)
 	i.lab.mu.Unlock()
-	return each(i.rules, func(_ int, r *agent.Impairment) error { return r.Heal(ctx) })
+	return i.Impairments.Heal(ctx)
 }
 
 // tagConnections lets the hosts of nodes with a group recognise the answers on connections that those nodes open. The rules end with

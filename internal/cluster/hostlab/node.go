@@ -2,7 +2,6 @@ package hostlab
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,34 +15,32 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/sys/nodelog"
+	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // node implements lab.Node, lab.Mirror and lab.Guarded. Its adapter runs on this host, and works on a mirror of its directory.
 type node struct {
+	*cluster.Node
 	*place
 	lab       *hostLab
-	server    cluster.Server
 	config    cluster.NodeConfig
 	remote    agent.Node
 	remoteDir string // within the WorkDir of its host
-	log       *nodelog.Log
 	mirror    mirror
 
 	interception atomic.Pointer[interception] // nil if there is none
+	newest       atomic.Pointer[process]
 
-	mu       sync.Mutex // guards the fields below
-	runs     []*process // newest last
-	ports    []uint16   // on which it has ever listened
-	isClosed bool
-	changes  []func(*exec.Cmd) error
+	mu      sync.Mutex // guards the fields below
+	ports   []uint16   // on which it has ever listened
+	changes []func(*exec.Cmd) error
 }
 
-// process implements lab.Process.
+// process implements lab.Process and lifecycle.OwnRun.
 type process struct {
-	remote agent.Node
+	node   *node
 	pid    int
-	output *cluster.Tail
 	exited chan struct{}
 
 	// Complete once exited is closed:
@@ -51,33 +48,36 @@ type process struct {
 	err  error // why the end is unknown
 }
 
-// startLines is the number of last lines that explain a failed start.
-const startLines = 60
-
 func (p *process) PID() int                      { return p.pid }
-func (p *process) PIDs() ([]int, error)          { return p.remote.PIDs(p.pid) }
+func (p *process) HostPID() int                  { return p.pid }
+func (p *process) PIDs() ([]int, error)          { return p.node.remote.PIDs(p.pid) }
 func (p *process) Exited() <-chan struct{}       { return p.exited }
-func (p *process) ThreadStates() ([]byte, error) { return p.remote.ThreadStates(p.pid) }
+func (p *process) ThreadStates() ([]byte, error) { return p.node.remote.ThreadStates(p.pid) }
 
-func (p *process) Signal(sig syscall.Signal) error { return p.remote.Signal(p.pid, sig) }
+func (p *process) Signal(sig syscall.Signal) error { return p.node.remote.Signal(p.pid, sig) }
 
-// running is false for a nil process.
-func (p *process) running() bool {
-	if p == nil {
-		return false
+// Exit returns false for a run that was lost with its host, because the service did not end it.
+func (p *process) Exit() (cluster.Exit, bool) {
+	if !lifecycle.HasExited(p) {
+		return cluster.Exit{}, false
 	}
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return true
-	}
+	return p.exit, p.err == nil
 }
 
-func (n *node) Config() cluster.NodeConfig  { return n.config }
-func (n *node) Running() bool               { return n.newest().running() }
-func (n *node) Process() lab.Process        { return n.newest() }
-func (n *node) Log() (io.ReadCloser, error) { return os.Open(n.log.Path()) }
+func (p *process) MarkReady(ctx context.Context) error {
+	steps := []func(context.Context) error{p.node.remote.Ready, p.node.findPorts}
+	return joined.First(steps, func(_ int, step func(context.Context) error) error { return step(ctx) })
+}
+
+func (p *process) Explain(err error) error {
+	if lifecycle.HasExited(p) && p.err != nil {
+		return fmt.Errorf("start node %d: %w", p.node.config.Index, p.err)
+	}
+	return fmt.Errorf("host %s: %w", p.node.Name, err)
+}
+
+func (n *node) Process() lab.Process        { return n.newest.Load() }
+func (n *node) Log() (io.ReadCloser, error) { return os.Open(n.LogFile()) }
 
 func (n *node) WrapCommand(change func(*exec.Cmd) error) {
 	n.mu.Lock()
@@ -85,162 +85,35 @@ func (n *node) WrapCommand(change func(*exec.Cmd) error) {
 	n.changes = append(n.changes, change)
 }
 
-func (n *node) newest() *process {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.runs) == 0 {
-		return nil
-	}
-	return n.runs[len(n.runs)-1]
-}
-
-// Exits leaves out runs that were lost with their host, because the service did not end them.
-func (n *node) Exits() (exits []cluster.Exit) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for _, p := range n.runs {
-		if !p.running() && p.err == nil {
-			exits = append(exits, p.exit)
-		}
-	}
-	return exits
-}
-
-// signal is a writer that gives its channel a value, unless it has one.
-type signal chan struct{}
-
-func (s signal) Write(text []byte) (int, error) {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-	return len(text), nil
-}
-
-func (n *node) Start(ctx context.Context) error {
-	config, wrote := n.config, make(signal, 1)
-	config.HasRun, config.Wrote = n.newest() != nil, wrote
-	p, err := n.launch(ctx, config, wrote)
-	if err != nil {
-		return fmt.Errorf("start node %d: %w", config.Index, err)
-	}
-	waiting, stopWaiting := context.WithCancel(ctx)
-	defer stopWaiting()
-	go func() {
-		select {
-		case <-p.exited:
-			stopWaiting()
-		case <-waiting.Done():
-		}
-	}()
-	if err = n.server.Ready(waiting, config); err == nil {
-		err = each([]func(context.Context) error{n.remote.Ready, n.findPorts}, func(_ int, step func(context.Context) error) error { return step(ctx) })
-	}
-	switch {
-	case !p.running() && p.err != nil:
-		return fmt.Errorf("start node %d: %w", config.Index, p.err)
-	case !p.running():
-		return fmt.Errorf("host %s: %w", n.Name, &cluster.ExitedError{Node: config.Index, Status: p.exit.Status, Output: p.output.Lines()})
-	case err == nil:
-		return nil
-	}
-	if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) {
-		err = fmt.Errorf("%w: %w", cause, err)
-	}
-	err = errors.Join(err, n.Kill(context.WithoutCancel(ctx)))
-	return fmt.Errorf("host %s: %w", n.Name, &cluster.NotReadyError{Node: config.Index, Output: p.output.Lines(), Err: err})
-}
-
-func (n *node) checkCanStart() error {
-	isRunning := n.Running()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	switch {
-	case n.isClosed:
-		return cluster.ErrClosed
-	case isRunning:
-		return cluster.ErrRunning
-	}
-	return nil
-}
-
-// command lets the adapter prepare the directory, and returns its command for the host.
-func (n *node) command(ctx context.Context, config cluster.NodeConfig) (c agent.Command, err error) {
-	if err = n.checkCanStart(); err == nil {
-		err = os.MkdirAll(config.Dir, 0o755)
-	}
-	if err == nil && config.HasRun {
-		err = n.fetch(ctx, maxMirrored)
-	}
-	if p, ok := n.server.(cluster.Provisioner); ok && err == nil {
-		err = p.Init(ctx, config, n.provision)
-	}
-	if err != nil {
-		return c, err
-	}
-	cmd := n.server.Command(config)
+// launch starts a command on the host as the newest run.
+func (n *node) launch(ctx context.Context, cmd *exec.Cmd) error {
 	n.mu.Lock()
 	changes := n.changes
 	n.mu.Unlock()
 	for _, change := range changes {
 		if err := change(cmd); err != nil {
-			return c, err
+			return err
 		}
 	}
-	cmd.Dir = config.Dir
-	return n.export(ctx, cmd)
-}
-
-func (n *node) launch(ctx context.Context, config cluster.NodeConfig, wrote io.Writer) (*process, error) {
-	command, err := n.command(ctx, config)
+	command, err := n.export(ctx, cmd)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if n.interception.Load() != nil {
-		command.Groups = append(command.Groups, interceptedGroup(config.Index))
+		command.Groups = append(command.Groups, interceptedGroup(n.config.Index))
 	}
-	p, started := &process{remote: n.remote, output: cluster.NewTail(startLines), exited: make(chan struct{})}, make(chan int, 1)
+	p, started := &process{node: n, exited: make(chan struct{})}, make(chan int, 1)
 	go func() {
 		defer close(p.exited)
-		p.exit, p.err = n.remote.Run(command, func(pid int) { started <- pid }, io.MultiWriter(p.output, n.log, wrote))
+		p.exit, p.err = n.remote.Run(command, func(pid int) { started <- pid }, cmd.Stdout)
 		p.exit.At = time.Now() // all times of a history are on the clock of the clients
 		close(started)
 	}()
 	if p.pid = <-started; p.pid == 0 {
-		return nil, p.err
+		return p.err
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.runs = append(n.runs, p)
-	return p, nil
-}
-
-func (n *node) Kill(ctx context.Context) error {
-	p := n.newest()
-	if !p.running() {
-		return nil
-	}
-	if err := p.Signal(syscall.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return fmt.Errorf("kill node %d: %w", n.config.Index, err)
-	}
-	select {
-	case <-p.exited:
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("kill node %d: process %d on host %s did not end after SIGKILL: %w", n.config.Index, p.pid, n.Name, context.Cause(ctx))
-	}
-}
-
-func (n *node) close(ctx context.Context) error {
-	n.mu.Lock()
-	wasClosed := n.isClosed
-	n.isClosed = true
-	n.mu.Unlock()
-	if wasClosed {
-		return nil
-	}
-	n.measure(ctx) // to notice a full disk
-	return errors.Join(ignoreLoss(n.Kill(ctx)), ignoreLoss(n.remote.Remove(ctx)), n.log.Close())
+	n.newest.Store(p)
+	return nil
 }
 
 func (n *node) Run(ctx context.Context, cmd *exec.Cmd) error {
@@ -249,20 +122,6 @@ func (n *node) Run(ctx context.Context, cmd *exec.Cmd) error {
 		return err
 	}
 	return n.remote.RunBeside(ctx, command, cmd.Stdout, cmd.Stderr)
-}
-
-// provision is a cluster.RunFunc. Afterwards, the adapter sees what the command has written.
-func (n *node) provision(ctx context.Context, cmd *exec.Cmd) error {
-	for _, out := range []*io.Writer{&cmd.Stdout, &cmd.Stderr} {
-		if *out == nil {
-			*out = io.Discard
-		}
-		*out = io.MultiWriter(n.log, *out)
-	}
-	if err := n.Run(ctx, cmd); err != nil {
-		return err
-	}
-	return n.fetch(ctx, maxMirrored)
 }
 
 // Guard implements lab.Guarded. The node has ended when the command runs, so the command may fail, and is tried only once.

@@ -8,6 +8,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/joined"
 )
 
 // withDefaults returns the request with the settings that its system prefers, where the request has none.
@@ -26,13 +27,10 @@ func (q Request) withDefaults(d system.Campaign) Request {
 
 // locate names the line of the description in each error about a setting that comes from its defaults.
 func (q Request) locate(s runner.Selection, err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		var all []error
-		for _, one := range joined.Unwrap() {
-			all = append(all, q.locate(s, one))
-		}
-		return errors.Join(all...)
-	}
+	return joined.Map(err, func(one error) error { return q.locateOne(s, one) })
+}
+
+func (q Request) locateOne(s runner.Selection, err error) error {
 	key, problem := "faults", err.Error()
 	if field, ok := errors.AsType[*runner.FieldError](err); ok && field.Field != "fault" {
 		key, problem = strings.ReplaceAll(field.Field, "-", "_"), field.Problem

@@ -21,6 +21,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/joined"
 	"chaosctl/metrics/history"
 )
 
@@ -100,14 +101,7 @@ func inputError(format string, args ...any) error { return &InputError{fmt.Error
 
 // asInputErrors marks each of several errors as a mistake of the user.
 func asInputErrors(err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		var all []error
-		for _, one := range joined.Unwrap() {
-			all = append(all, asInputErrors(one))
-		}
-		return errors.Join(all...)
-	}
-	return &InputError{err}
+	return joined.Map(err, func(one error) error { return &InputError{one} })
 }
 
 // New applies the defaults to a request and checks it. The error joins all mistakes.

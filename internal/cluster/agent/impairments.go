@@ -1,0 +1,56 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"chaosctl/internal/sys/joined"
+)
+
+// Impairments is one impairment on several hosts. It implements lab.Impairment.
+type Impairments struct {
+	parts   []*Impairment
+	earlier uint64 // packets of earlier impairments with the same effect
+}
+
+// ImpairAll changes some hosts at the same time. If one fails, it heals the others.
+func ImpairAll[H any](ctx context.Context, hosts []H, impair func(H) (*Impairment, error)) (*Impairments, error) {
+	parts := make([]*Impairment, len(hosts))
+	err := joined.First(hosts, func(i int, host H) error {
+		part, err := impair(host)
+		if err == nil {
+			parts[i] = part
+		}
+		return err
+	})
+	all := &Impairments{parts: slices.DeleteFunc(parts, func(i *Impairment) bool { return i == nil })}
+	if err != nil {
+		return nil, errors.Join(err, all.Heal(context.WithoutCancel(ctx)))
+	}
+	return all, nil
+}
+
+// Continue counts on from a healed impairment with the same effect, as lab.Impairment requires. That may be nil.
+func (all *Impairments) Continue(ctx context.Context, earlier *Impairments) {
+	if earlier != nil {
+		all.earlier, _ = earlier.Packets(ctx) // it is healed, so it knows them
+	}
+}
+
+// Packets returns the sum of all hosts.
+func (all *Impairments) Packets(ctx context.Context) (uint64, error) {
+	var sum atomic.Uint64
+	err := joined.First(all.parts, func(_ int, i *Impairment) error {
+		packets, err := i.Packets(ctx)
+		sum.Add(packets)
+		return err
+	})
+	return all.earlier + sum.Load(), err
+}
+
+// Heal heals all hosts at the same time.
+func (all *Impairments) Heal(ctx context.Context) error {
+	return joined.Each(all.parts, func(_ int, i *Impairment) error { return i.Heal(ctx) })
+}
