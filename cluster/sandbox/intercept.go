@@ -3,7 +3,6 @@ package sandbox
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -16,6 +15,8 @@ import (
 
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/redirect"
 )
 
 // Intercept redirects the TCP connections that a node opens to other nodes. The function handle gets each of them, the
@@ -106,7 +107,7 @@ func (i *interception) accept() {
 			<-time.After(time.Millisecond)
 			continue
 		}
-		to, err := originalDestination(conn)
+		to, err := redirect.Destination(conn)
 		if err != nil { // the connection has ended
 			_ = conn.Close()
 			continue
@@ -115,60 +116,23 @@ func (i *interception) accept() {
 	}
 }
 
-// originalDestination returns the address to which a redirected connection was opened.
-func originalDestination(conn *net.TCPConn) (netip.AddrPort, error) {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return netip.AddrPort{}, err
-	}
-	var address *unix.IPv6Mreq // large enough for the sockaddr_in that the kernel returns
-	controlErr := raw.Control(func(fd uintptr) {
-		address, err = unix.GetsockoptIPv6Mreq(int(fd), unix.SOL_IP, unix.SO_ORIGINAL_DST)
+// dial connects from the namespace of the node. It tries until it gets an answer or ctx ends.
+func (i *interception) dial(ctx context.Context, to netip.AddrPort) (conn *net.TCPConn, err error) {
+	var thread sync.WaitGroup
+	thread.Go(func() {
+		runtime.LockOSThread() // and never unlock it, so that the thread, which stays in the namespace, ends
+		if err = i.enterNamespace(); err == nil {
+			conn, err = redirect.Dial(ctx, net.Dialer{Control: i.mark}, to)
+		}
 	})
-	if err := errors.Join(controlErr, err); err != nil {
-		return netip.AddrPort{}, err
-	}
-	b := address.Multiaddr
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:8])), binary.BigEndian.Uint16(b[2:4])), nil
+	thread.Wait()
+	return conn, err
 }
 
-// attemptTimeout bounds one attempt to connect. The kernel repeats a lost packet only after a second, and a node would
-// then notice late that a partition is over.
-const attemptTimeout = 200 * time.Millisecond
-
-// dial connects from the namespace of the node. It tries until it gets an answer or ctx ends.
-func (i *interception) dial(ctx context.Context, to netip.AddrPort) (*net.TCPConn, error) {
-	type result struct {
-		conn net.Conn
-		err  error
-	}
-	done := make(chan result, 1)
-	go func() {
-		runtime.LockOSThread() // and never unlock it, so that the thread, which stays in the namespace, ends
-		if err := i.enterNamespace(); err != nil {
-			done <- result{err: err}
-			return
-		}
-		dialer := net.Dialer{Timeout: attemptTimeout, Control: func(_, _ string, raw syscall.RawConn) error {
-			var err error
-			controlErr := raw.Control(func(fd uintptr) {
-				err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MARK, i.layer+1)
-			})
-			return errors.Join(controlErr, err)
-		}}
-		for {
-			conn, err := dialer.DialContext(ctx, "tcp4", to.String())
-			if timeout, ok := errors.AsType[net.Error](err); !ok || !timeout.Timeout() || ctx.Err() != nil {
-				done <- result{conn, err}
-				return
-			}
-		}
-	}()
-	r := <-done
-	if r.err != nil {
-		return nil, r.err
-	}
-	return r.conn.(*net.TCPConn), nil
+// mark keeps this interception and earlier ones from redirecting a socket.
+func (i *interception) mark(_, _ string, raw syscall.RawConn) (err error) {
+	controlErr := raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MARK, i.layer+1) })
+	return errors.Join(controlErr, err)
 }
 
 // enterNamespace moves the thread of the caller to the namespace of the node, unless the network is closed: a connection may still

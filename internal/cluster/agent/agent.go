@@ -3,7 +3,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"chaosctl/internal/cluster/agent/journal"
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/cluster/ssh"
+	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -198,13 +198,10 @@ func (a *Agent) finish() error {
 
 // CloseAll closes agents at the same time, and returns the first error. Entries may be nil.
 func CloseAll(agents []*Agent) error {
-	errs := make([]error, len(agents))
-	var group sync.WaitGroup
-	for i, a := range agents {
-		if a != nil {
-			group.Go(func() { errs[i] = a.Close() })
+	return joined.First(agents, func(_ int, a *Agent) error {
+		if a == nil {
+			return nil
 		}
-	}
-	group.Wait()
-	return cmp.Or(errs...)
+		return a.Close()
+	})
 }

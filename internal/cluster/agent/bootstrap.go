@@ -45,7 +45,7 @@ const stallTimeout = 30 * time.Second
 var errDamagedCopy = errors.New("its copy of chaosctl differs")
 
 // connect returns errors of one line that name the host. It calls agree before it changes the host.
-func connect(ctx context.Context, host string, o Options, self File, agree func() error) (*Agent, error) {
+func connect(ctx context.Context, host string, o Options, self filetree.File, agree func() error) (*Agent, error) {
 	if _, err := ssh.ParseDestination(host); err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func connect(ctx context.Context, host string, o Options, self File, agree func(
 // bootstrap starts an agent in an SSH session.
 type bootstrap struct {
 	client   *cryptossh.Client
-	self     File
+	self     filetree.File
 	settings settings
 	progress func()
 	agree    func() error

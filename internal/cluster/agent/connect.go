@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/filetree"
 )
 
 // Check returns an error if the lease or the folder is invalid.
@@ -81,7 +82,7 @@ func RemoteAll(ctx context.Context, hosts []string, o Options) ([]*Agent, error)
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
-	self, err := DescribeFile("/proc/self/exe")
+	self, err := filetree.DescribeFile("/proc/self/exe")
 	if err != nil {
 		return nil, err
 	}

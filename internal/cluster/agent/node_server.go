@@ -21,10 +21,10 @@ import (
 )
 
 // onNode returns a handler for the node that an argument names.
-func onNode[A, R any](s *server, number func(A) int, do func(context.Context, *supervisor.Node, A) (R, error)) func(context.Context, A) (R, error) {
-	return func(ctx context.Context, argument A) (none R, _ error) {
+func onNode[R any](s *server, do func(context.Context, *supervisor.Node, nodeCall) (R, error)) func(context.Context, nodeCall) (R, error) {
+	return func(ctx context.Context, argument nodeCall) (none R, _ error) {
 		s.mu.Lock()
-		n := s.nodes[number(argument)]
+		n := s.nodes[argument.Node]
 		s.mu.Unlock()
 		if n == nil {
 			return none, fmt.Errorf("%w: %w", cluster.ErrClosed, os.ErrProcessDone)
@@ -34,47 +34,44 @@ func onNode[A, R any](s *server, number func(A) int, do func(context.Context, *s
 }
 
 // onRun is onNode for one run.
-func onRun[A, R any](s *server, run func(A) nodeRun, do func(*cluster.Process, A) (R, error)) func(context.Context, A) (R, error) {
-	return onNode(s, func(a A) int { return run(a).Node }, func(_ context.Context, n *supervisor.Node, argument A) (none R, _ error) {
-		if p := n.Process(); p != nil && p.PID() == run(argument).PID {
+func onRun[R any](s *server, do func(*cluster.Process, nodeCall) (R, error)) func(context.Context, nodeCall) (R, error) {
+	return onNode(s, func(_ context.Context, n *supervisor.Node, argument nodeCall) (none R, _ error) {
+		if p := n.Process(); p != nil && p.PID() == argument.PID {
 			return do(p, argument)
 		}
 		return none, os.ErrProcessDone
 	})
 }
 
-func itself[T any](value T) T { return value }
-
 func (s *server) handleNodes(h wire.Handlers) {
-	ofCommand := func(c nodeCommand) int { return c.Node }
 	opReserve.Handle(h, s.reserve)
 	opSource.Handle(h, func(ctx context.Context, to netip.Addr) (netip.Addr, error) {
 		return SourceTo(ctx, new(net.Dialer).DialContext, to)
 	})
 	opNewNode.Handle(h, s.newNode)
-	opRunNode.Handle(h, onNode(s, ofCommand, func(ctx context.Context, n *supervisor.Node, c nodeCommand) (cluster.Exit, error) {
+	opRunNode.Handle(h, onNode(s, func(ctx context.Context, n *supervisor.Node, c nodeCall) (cluster.Exit, error) {
 		return n.Run(ctx, c.Command, func(pid int) { fmt.Fprint(wire.Output(ctx, 1), pid) }, wire.Output(ctx, 0))
 	}))
-	opRunBeside.Handle(h, onNode(s, ofCommand, func(ctx context.Context, n *supervisor.Node, c nodeCommand) (procs.Status, error) {
+	opRunBeside.Handle(h, onNode(s, func(ctx context.Context, n *supervisor.Node, c nodeCall) (procs.Status, error) {
 		return n.RunBeside(ctx, c.Command, wire.Output(ctx, 0), wire.Output(ctx, 1))
 	}))
-	opReady.Handle(h, onNode(s, itself, func(_ context.Context, n *supervisor.Node, _ int) (wire.None, error) {
+	opReady.Handle(h, onNode(s, func(_ context.Context, n *supervisor.Node, _ nodeCall) (wire.None, error) {
 		n.MarkReady()
 		return wire.None{}, nil
 	}))
-	opSignalNode.Handle(h, onRun(s, func(r nodeSignal) nodeRun { return r.Run }, func(p *cluster.Process, r nodeSignal) (wire.None, error) {
+	opSignalNode.Handle(h, onRun(s, func(p *cluster.Process, r nodeCall) (wire.None, error) {
 		return wire.None{}, p.Signal(r.Signal)
 	}))
-	opNodeThreads.Handle(h, onRun(s, itself, func(p *cluster.Process, _ nodeRun) ([]byte, error) { return p.ThreadStates() }))
-	opNodePIDs.Handle(h, onRun(s, itself, func(p *cluster.Process, _ nodeRun) ([]int, error) { return p.PIDs() }))
-	opNodePorts.Handle(h, onNode(s, itself, func(_ context.Context, n *supervisor.Node, _ int) ([]Listener, error) { return n.Listeners(), nil }))
-	opNodeUsage.Handle(h, onNode(s, itself, func(ctx context.Context, n *supervisor.Node, _ int) (NodeUsage, error) {
+	opNodeThreads.Handle(h, onRun(s, func(p *cluster.Process, _ nodeCall) ([]byte, error) { return p.ThreadStates() }))
+	opNodePIDs.Handle(h, onRun(s, func(p *cluster.Process, _ nodeCall) ([]int, error) { return p.PIDs() }))
+	opNodePorts.Handle(h, onNode(s, func(_ context.Context, n *supervisor.Node, _ nodeCall) ([]Listener, error) { return n.Listeners(), nil }))
+	opNodeUsage.Handle(h, onNode(s, func(ctx context.Context, n *supervisor.Node, _ nodeCall) (NodeUsage, error) {
 		sample, _ := n.Sample(ctx) // a dead node uses nothing
 		return NodeUsage{sample, filetree.DiskUsage(n.Config().Dir), isFull(s.journal.Dir)}, nil
 	}))
-	opRemoveNode.Handle(h, onNode(s, itself, func(ctx context.Context, n *supervisor.Node, number int) (wire.None, error) {
+	opRemoveNode.Handle(h, onNode(s, func(ctx context.Context, n *supervisor.Node, c nodeCall) (wire.None, error) {
 		s.mu.Lock()
-		delete(s.nodes, number)
+		delete(s.nodes, c.Node)
 		s.mu.Unlock()
 		return wire.None{}, n.Remove(ctx)
 	}))

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -21,27 +19,9 @@ const (
 	opLocate   wire.Op[string, string]               = "locate"
 	opCheck    wire.Op[Command, wire.None]           = "check command"
 	opPrograms wire.Op[wire.None, map[string]string] = "programs"
-	opFindCopy wire.Op[File, string]                 = "find copy"
-	opInstall  wire.Op[File, string]                 = "install"
+	opFindCopy wire.Op[filetree.File, string]        = "find copy"
+	opInstall  wire.Op[filetree.File, string]        = "install"
 )
-
-// File is a regular file with the hash of its content.
-type File struct {
-	Path, Hash string
-	Size       int64
-}
-
-// DescribeFile reads a file of this host.
-func DescribeFile(path string) (File, error) {
-	opened, err := os.Open(path)
-	if err != nil {
-		return File{}, err
-	}
-	defer opened.Close()
-	hash := sha256.New()
-	size, err := io.Copy(hash, opened)
-	return File{path, hex.EncodeToString(hash.Sum(nil)), size}, err
-}
 
 // Locate returns the path of a program on the host, or "" if it has none. The name may be a path.
 func (a *Agent) Locate(ctx context.Context, name string) (string, error) {
@@ -60,7 +40,7 @@ func (a *Agent) InstalledPrograms(ctx context.Context) (map[string]string, error
 }
 
 // Provide returns the path of a program of this host on that of the agent. It copies the program unless that host has one with its hash.
-func (a *Agent) Provide(ctx context.Context, program File) (string, error) {
+func (a *Agent) Provide(ctx context.Context, program filetree.File) (string, error) {
 	if path, err := call(ctx, a, opFindCopy, program); path != "" || err != nil {
 		return path, err
 	}
@@ -100,7 +80,7 @@ func (s *server) handlePrograms(h wire.Handlers) {
 		}
 		return paths, nil
 	})
-	opFindCopy.Handle(h, func(_ context.Context, program File) (string, error) {
+	opFindCopy.Handle(h, func(_ context.Context, program filetree.File) (string, error) {
 		for _, path := range []string{program.Path, programPath(s.Dir, program.Hash, program.Path)} {
 			if isCopy(path, program) {
 				s.markUsed(program.Hash)
@@ -109,7 +89,7 @@ func (s *server) handlePrograms(h wire.Handlers) {
 		}
 		return "", nil
 	})
-	opInstall.Handle(h, func(_ context.Context, program File) (string, error) {
+	opInstall.Handle(h, func(_ context.Context, program filetree.File) (string, error) {
 		uploaded, path := filepath.Join(s.workDir(), program.Hash), programPath(s.Dir, program.Hash, program.Path)
 		if !isCopy(uploaded, program) {
 			return "", fmt.Errorf("%s has changed while it was copied", program.Path)
@@ -118,11 +98,11 @@ func (s *server) handlePrograms(h wire.Handlers) {
 	})
 }
 
-func isCopy(path string, program File) bool {
+func isCopy(path string, program filetree.File) bool {
 	if info, err := os.Stat(path); err != nil || info.Size() != program.Size || info.Mode()&0o111 == 0 {
 		return false
 	}
-	found, err := DescribeFile(path)
+	found, err := filetree.DescribeFile(path)
 	return err == nil && found.Hash == program.Hash
 }
 

@@ -24,6 +24,7 @@ import (
 	"chaosctl/internal/cluster/agent/supervisor"
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -70,7 +71,7 @@ type server struct {
 
 // serve is the agent. The caller starts it, and talks to it on stdin and stdout.
 func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
-	self, err := DescribeFile("/proc/self/exe")
+	self, err := filetree.DescribeFile("/proc/self/exe")
 	if err != nil {
 		return err
 	}

@@ -106,10 +106,7 @@ func (a *adopter) processes() map[int][]ProcessID {
 	nodes := maps.Clone(a.nodes)
 	a.nodesMu.Unlock()
 	for node, ids := range nodes {
-		nodes[node] = procs.Trees(procs.PIDsOf(slices.DeleteFunc(slices.Clone(ids), func(id ProcessID) bool {
-			now, _ := procs.Identify(id.PID)
-			return now != id
-		})))
+		nodes[node] = procs.Trees(procs.PIDsOf(slices.DeleteFunc(slices.Clone(ids), func(id ProcessID) bool { return !id.Lives() })))
 	}
 	return nodes
 }

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"io"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/sys/redirect"
 )
 
 const (
@@ -151,7 +151,7 @@ func (s *server) accept(ctx context.Context, number int) (info socketInfo, err e
 			if err != nil {
 				return err
 			}
-			if to, err := originalDestination(conn); err == nil && to != listener.Addr().(*net.TCPAddr).AddrPort() {
+			if to, err := redirect.Destination(conn); err == nil && to != listener.Addr().(*net.TCPAddr).AddrPort() {
 				info = socketInfo{s.addSocket(conn), to}
 				return nil
 			}
@@ -161,32 +161,6 @@ func (s *server) accept(ctx context.Context, number int) (info socketInfo, err e
 	return info, err
 }
 
-// originalDestination returns the address to which a redirected connection was opened.
-func originalDestination(conn *net.TCPConn) (netip.AddrPort, error) {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return netip.AddrPort{}, err
-	}
-	level, isV4 := unix.SOL_IPV6, conn.LocalAddr().(*net.TCPAddr).IP.To4() != nil
-	if isV4 {
-		level = unix.SOL_IP
-	}
-	var answer *unix.IPv6MTUInfo // it begins with a socket address of either family
-	controlErr := raw.Control(func(fd uintptr) { answer, err = unix.GetsockoptIPv6MTUInfo(int(fd), level, unix.SO_ORIGINAL_DST) })
-	if err := errors.Join(controlErr, err); err != nil {
-		return netip.AddrPort{}, err
-	}
-	address := netip.AddrFrom16(answer.Addr.Addr)
-	if isV4 {
-		address = netip.AddrFrom4([4]byte(binary.NativeEndian.AppendUint32(nil, answer.Addr.Flowinfo)))
-	}
-	return netip.AddrPortFrom(address, binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, answer.Addr.Port))), nil
-}
-
-// attemptTimeout bounds one attempt to connect. The kernel repeats a lost packet only after a second, and a node would then notice late
-// that a partition is over.
-const attemptTimeout = 200 * time.Millisecond
-
 func (s *server) dial(ctx context.Context, d dialing) (int, error) {
 	if d.Group != 0 { // a socket gets the file-system group of its thread
 		runtime.LockOSThread() // and never unlock it, so that the thread ends with the call
@@ -194,13 +168,9 @@ func (s *server) dial(ctx context.Context, d dialing) (int, error) {
 			return 0, err
 		}
 	}
-	for timeout := attemptTimeout; ; timeout = min(timeout+timeout/10, time.Second) { // the peer may be far away
-		conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", d.To.String())
-		if err == nil {
-			return s.addSocket(conn), nil
-		}
-		if failure, ok := errors.AsType[net.Error](err); !ok || !failure.Timeout() || ctx.Err() != nil {
-			return 0, err
-		}
+	conn, err := redirect.Dial(ctx, net.Dialer{Timeout: time.Second}, d.To)
+	if err != nil {
+		return 0, err
 	}
+	return s.addSocket(conn), nil
 }

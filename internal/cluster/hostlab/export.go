@@ -17,6 +17,7 @@ import (
 	"sync"
 
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -125,7 +126,7 @@ func (l *hostLab) program(ctx context.Context, h *host, name, path string) (remo
 		return "", fmt.Errorf("host %s has no program %s, and neither has this machine: install it there", h.Name, name)
 	}
 	if remote == "" {
-		var file agent.File
+		var file filetree.File
 		if file, err = l.describe(path); err == nil {
 			remote, err = h.Provide(ctx, file)
 		}
@@ -137,10 +138,10 @@ func (l *hostLab) program(ctx context.Context, h *host, name, path string) (remo
 }
 
 // describe hashes a file once for all hosts.
-func (l *hostLab) describe(path string) (agent.File, error) {
+func (l *hostLab) describe(path string) (filetree.File, error) {
 	l.mu.Lock()
 	if l.described[path] == nil {
-		l.described[path] = sync.OnceValues(func() (agent.File, error) { return agent.DescribeFile(path) })
+		l.described[path] = sync.OnceValues(func() (filetree.File, error) { return filetree.DescribeFile(path) })
 	}
 	describe := l.described[path]
 	l.mu.Unlock()

@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -33,7 +34,7 @@ type hostLab struct {
 	isolations map[int]lab.Impairment
 	cuts       map[*impairment]bool          // that are active
 	latest     map[string]*agent.Impairments // by links and effect
-	described  map[string]func() (agent.File, error)
+	described  map[string]func() (filetree.File, error)
 }
 
 // host is one machine of the lab.
@@ -88,7 +89,7 @@ func connect(ctx context.Context, o Options, targets []target, nodes int) (*host
 	l := &hostLab{
 		options: o, lost: alive.Done(), lose: lose, cause: func() error { return context.Cause(alive) },
 		isolations: map[int]lab.Impairment{}, cuts: map[*impairment]bool{}, latest: map[string]*agent.Impairments{},
-		described: map[string]func() (agent.File, error){},
+		described: map[string]func() (filetree.File, error){},
 	}
 	for i, a := range agents {
 		address := cmp.Or(targets[i%len(targets)].address, a.Control.Server.Addr())

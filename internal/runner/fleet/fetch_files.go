@@ -2,10 +2,9 @@ package fleet
 
 import (
 	"archive/tar"
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -43,14 +42,8 @@ func (f file) equals(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() != f.Size {
 		return false
 	}
-	content, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer content.Close()
-	hash := sha256.New()
-	_, err = io.Copy(hash, content)
-	return err == nil && bytes.Equal(hash.Sum(nil), f.SHA256)
+	found, err := filetree.DescribeFile(path)
+	return err == nil && found.Hash == hex.EncodeToString(f.SHA256)
 }
 
 // unpack writes a program or an archive into a new folder, and nowhere else.

@@ -4,12 +4,9 @@ package plugin
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -20,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/sys/filetree"
 )
 
 // The types of plug-ins, as in the names of their files.
@@ -155,16 +153,11 @@ func (p Plugin) hash() (string, error) {
 	if err := p.checkExecutable(); err != nil {
 		return "", err
 	}
-	file, err := os.Open(p.Path)
+	file, err := filetree.DescribeFile(p.Path)
 	if err != nil {
 		return "", p.errorf("cannot read %s: %w", p.Path, cause(err))
 	}
-	defer file.Close()
-	sum := sha256.New()
-	if _, err := io.Copy(sum, file); err != nil {
-		return "", p.errorf("cannot read %s: %w", p.Path, cause(err))
-	}
-	return hex.EncodeToString(sum.Sum(nil)), nil
+	return file.Hash, nil
 }
 
 // Verify returns an *Error if the program is missing, or has another hash.

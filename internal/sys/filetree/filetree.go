@@ -3,6 +3,8 @@
 package filetree
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"io"
 	"io/fs"
@@ -162,4 +164,22 @@ func DiskUsage(dir string) uint64 {
 		return nil
 	})
 	return uint64(total)
+}
+
+// File is a regular file with the hash of its content.
+type File struct {
+	Path, Hash string
+	Size       int64
+}
+
+// DescribeFile reads a file of this host.
+func DescribeFile(path string) (File, error) {
+	opened, err := os.Open(path)
+	if err != nil {
+		return File{}, err
+	}
+	defer opened.Close()
+	hash := sha256.New()
+	size, err := io.Copy(hash, opened)
+	return File{path, hex.EncodeToString(hash.Sum(nil)), size}, err
 }

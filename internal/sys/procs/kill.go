@@ -45,7 +45,7 @@ func KillAll(timeout time.Duration, matches func(pid int) bool) (int, error) {
 		isLate := time.Now().After(deadline)
 		roots, err := Matching(func(pid int) bool { return pid != self && matches(pid) })
 		for id := range killed { // a descendant may end after its parent
-			if now, lives := Identify(id.PID); lives && now == id {
+			if id.Lives() {
 				roots = append(roots, id.PID)
 			}
 		}

@@ -39,6 +39,12 @@ func Identify(pid int) (ID, bool) {
 	return s.ID, ok
 }
 
+// Lives reports whether the process has not ended.
+func (id ID) Lives() bool {
+	now, ok := Identify(id.PID)
+	return ok && now == id
+}
+
 // Matching returns the pids of this host that a function accepts.
 func Matching(accepts func(pid int) bool) (pids []int, _ error) {
 	dir, err := os.Open("/proc")
@@ -105,7 +111,7 @@ func (id ID) Signal(sig syscall.Signal) error {
 	pidfd, err := unix.PidfdOpen(id.PID, 0)
 	if err == nil {
 		defer unix.Close(pidfd) //nolint:errcheck // nothing is written
-		if now, ok := Identify(id.PID); !ok || now != id {
+		if !id.Lives() {
 			return os.ErrProcessDone
 		}
 		err = unix.PidfdSendSignal(pidfd, sig, nil, 0)
