@@ -101,7 +101,8 @@ func (w workspace) command(t *testing.T, u user, args ...string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program("chaosctl"), w.seeded(t, patient(args))...)
 	cmd.Dir = w.dir
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp}
+	// The shim of a version manager may need a second for each start of Python.
+	cmd.Env = []string{"PATH=/usr/bin:" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp}
 	if int(u) != os.Getuid() {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(u), Gid: uint32(u)}}
 	}

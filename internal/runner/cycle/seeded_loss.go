@@ -109,5 +109,6 @@ func (c *cycle) removeRow(ctx context.Context, inspector cluster.Inspector, key 
 		return err
 	}
 	c.observe(ctx, history.AtFirst, []int{0})
+	c.hasAgreed = false // the node stays cut off, so waiting for it is in vain
 	return c.finalRead(ctx)
 }
