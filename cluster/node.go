@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/nodelog"
+	"chaosctl/internal/sys/wait"
 )
 
 // Node is one member of a cluster. It is safe for concurrent use.
@@ -121,12 +122,10 @@ func (n *Node) Kill(ctx context.Context) error {
 	if err := r.Signal(syscall.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("kill node %d: %w", n.config.Index, err)
 	}
-	select {
-	case <-r.Exited():
-		return nil
-	case <-ctx.Done():
+	if !wait.For(ctx, r.Exited()) {
 		return fmt.Errorf("kill node %d: process %d did not end after SIGKILL: %w", n.config.Index, r.HostPID(), context.Cause(ctx))
 	}
+	return nil
 }
 
 // close kills the node and prevents another start.

@@ -14,8 +14,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -258,11 +260,7 @@ func (p *Process) PIDs() ([]int, error) {
 		return nil, err
 	}
 	defer closeAll(members)
-	var pids []int
-	for _, m := range members {
-		pids = append(pids, m.pid)
-	}
-	return pids, nil
+	return each.Map(members, func(m member) int { return m.pid }), nil
 }
 
 // Exited is closed once no process of the node is left and its output has been read.
@@ -270,12 +268,10 @@ func (p *Process) Exited() <-chan struct{} { return p.exited }
 
 // Exit returns how the node ended, or false while it runs.
 func (p *Process) Exit() (Exit, bool) {
-	select {
-	case <-p.exited:
-		return p.exit, true
-	default:
+	if !wait.IsClosed(p.exited) {
 		return Exit{}, false
 	}
+	return p.exit, true
 }
 
 // running reports whether the node has not ended. A nil Process does not run.

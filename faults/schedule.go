@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/each"
 )
 
 // Schedule lists the faults of one cycle. Its text is a fault, or several joined by words:
@@ -106,11 +107,7 @@ func (s Schedule) CheckQuorum(quorum int) error { return s.unwrap().CheckQuorum(
 
 // Preflight returns an *UnsupportedError for each fault that this host cannot inject.
 func (s Schedule) Preflight(ctx context.Context, host Host) error {
-	var errs []error
-	for _, f := range s.Faults() {
-		errs = append(errs, f.Preflight(ctx, host))
-	}
-	return errors.Join(errs...)
+	return errors.Join(each.Map(s.Faults(), func(f Fault) error { return f.Preflight(ctx, host) })...)
 }
 
 // LongestFault returns how long the longest fault lasts.

@@ -211,10 +211,7 @@ func oneIf(condition bool) float64 {
 
 // nonZero returns NaN for 0, which stands for an unknown value.
 func nonZero(value float64) float64 {
-	if value == 0 {
-		return math.NaN()
-	}
-	return value
+	return cmp.Or(value, math.NaN())
 }
 
 func orNaN(value *float64) float64 {

@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -156,8 +157,7 @@ func (a *adapter) removeKeys(ctx context.Context, store keyStore, nodes []cluste
 		return errNoRemoval
 	}
 	fewest, deadline := -1, time.Now().Add(removalPatience)
-	ticker := time.NewTicker(removalInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(removalInterval)
 	for {
 		found, err := a.sweep(ctx, store, nodes, prefix)
 		if found == 0 && err == nil {
@@ -169,9 +169,7 @@ func (a *adapter) removeKeys(ctx context.Context, store keyStore, nodes []cluste
 		if time.Now().After(deadline) {
 			return cmp.Or(err, fmt.Errorf("the nodes still list %d of them", found))
 		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+		if !wait.For(ctx, ticks) {
 			return context.Cause(ctx)
 		}
 	}

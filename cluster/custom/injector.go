@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -145,12 +146,7 @@ type nodeSteps struct {
 }
 
 func (n *nodeSteps) hasExited() bool {
-	select {
-	case <-n.node.Process.Exited():
-		return true
-	default:
-		return false
-	}
+	return wait.IsClosed(n.node.Process.Exited())
 }
 
 func (n *nodeSteps) do(ctx context.Context, key string, s *step) error {

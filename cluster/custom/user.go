@@ -3,7 +3,6 @@ package custom
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"os/user"
@@ -12,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"chaosctl/internal/sys/filetree"
 )
 
 // setUser has a command run as node.user, who gets the folder of the node.
@@ -35,7 +36,7 @@ func (d *Definition) setUser(cmd *exec.Cmd, v variables) error {
 		return nil
 	}
 	cmd.Env = append([]string{"USER=" + account, "LOGNAME=" + account}, cmd.Env...)
-	if os.Geteuid() == 0 && d.isReachable(v) && giveAway(v.Dir, ids) == nil {
+	if os.Geteuid() == 0 && d.isReachable(v) && filetree.GiveAway(v.Dir, ids) == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: ids}
 		return nil
 	}
@@ -98,22 +99,4 @@ func isOpenToAll(dir string) bool {
 		}
 		dir = filepath.Dir(dir)
 	}
-}
-
-// giveAway changes the owner of a folder and its files. It follows no link, which the service may have made.
-func giveAway(dir string, ids *syscall.Credential) error {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close() //nolint:errcheck // nothing is written through it
-	return fs.WalkDir(root.FS(), ".", func(path string, _ fs.DirEntry, err error) error {
-		if err == nil {
-			err = root.Lchown(path, int(ids.Uid), int(ids.Gid))
-		}
-		if errors.Is(err, fs.ErrNotExist) { // a running node has removed it
-			return nil
-		}
-		return err
-	})
 }

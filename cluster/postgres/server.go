@@ -82,8 +82,7 @@ func StartWithLog(ctx context.Context, dir string, log io.Writer, settings ...st
 func (s *Server) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("not ready within %v", startTimeout))
 	defer cancel()
-	ticker := time.NewTicker(readyInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(readyInterval)
 	for {
 		status, err := os.ReadFile(statusFile(s.dir))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -93,7 +92,7 @@ func (s *Server) awaitReady(ctx context.Context) error {
 			return nil
 		}
 		select {
-		case <-ticker.C:
+		case <-ticks:
 		case <-s.ended:
 			return errors.New("it ended")
 		case <-ctx.Done():

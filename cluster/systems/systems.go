@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/each"
 )
 
 // System is a replicated service in one configuration.
@@ -54,11 +55,7 @@ func (s System) Kind() system.Kind { return s.kind }
 // Builtin returns the systems that need no definition.
 func Builtin() []System {
 	r := catalog.Builtin()
-	var all []System
-	for _, k := range r.Systems {
-		all = append(all, newSystem(r, k))
-	}
-	return all
+	return each.Map(r.Systems, func(k system.Kind) System { return newSystem(r, k) })
 }
 
 func newSystem(r runner.Registry, k system.Kind) System {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"syscall"
 
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -91,10 +92,7 @@ func (n Node) sendKill(ctx context.Context) (history.FaultWindow, error) {
 func (n Node) awaitExit(ctx context.Context) error {
 	ctx, cancel := healContext(ctx)
 	defer cancel()
-	select {
-	case <-n.Process.Exited():
-		return nil
-	case <-ctx.Done():
+	if !wait.For(ctx, n.Process.Exited()) {
 		return &UnhealedError{
 			Fault:  n.target.fault.kind(),
 			Nodes:  []int{n.Number},
@@ -102,4 +100,5 @@ func (n Node) awaitExit(ctx context.Context) error {
 			Err:    fmt.Errorf("end of pid %d after SIGKILL: %w", n.Process.PID(), context.Cause(ctx)),
 		}
 	}
+	return nil
 }

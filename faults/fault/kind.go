@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -127,10 +128,7 @@ func (k Kind) Validate() error {
 }
 
 func (k Kind) checkNames() error {
-	var params []string
-	for _, p := range k.Spec.Params {
-		params = append(params, p.Name)
-	}
+	params := each.Map(k.Spec.Params, func(p Param) string { return p.Name })
 	connectors := []string{"and", "then", "with"}
 	errs := []error{
 		checkNames("name", k.names(), append(connectors, "at", "once", "all", "none")),

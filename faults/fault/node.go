@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/wait"
 )
 
 // stopTimeout bounds the time until all threads have stopped. A thread stops when it next returns
@@ -52,7 +53,7 @@ func (n Node) String() string { return fmt.Sprintf("node %d (pid %d)", n.Number,
 // CheckAlive returns nil if the node has a thread that has not ended.
 func (n Node) CheckAlive() error {
 	states, err := n.Process.ThreadStates()
-	if hasExited(n.Process) || errors.Is(err, os.ErrProcessDone) || err == nil && !anyAlive(states) {
+	if wait.IsClosed(n.Process.Exited()) || errors.Is(err, os.ErrProcessDone) || err == nil && !anyAlive(states) {
 		err = ErrNodeExited
 	}
 	if err != nil {
@@ -89,7 +90,7 @@ func (n Node) Stop(ctx context.Context) (threads int, err error) {
 func (n Node) CheckStopped() (threads int, err error) {
 	states, err := n.Process.ThreadStates()
 	switch {
-	case hasExited(n.Process):
+	case wait.IsClosed(n.Process.Exited()):
 		return 0, fmt.Errorf("node %d ended while it was stopped: %w", n.Number, ErrNodeExited)
 	case err != nil:
 		return 0, fmt.Errorf("cannot read the threads of node %d before it is continued: %w", n.Number, err)
@@ -137,7 +138,7 @@ func (n Node) WhileStopped(ctx context.Context, do func() error) error {
 
 // signal sends a signal. It returns ErrNodeExited if the node has ended.
 func signal(p lab.Process, sig syscall.Signal) error {
-	if hasExited(p) {
+	if wait.IsClosed(p.Exited()) {
 		return ErrNodeExited
 	}
 	err := p.Signal(sig)
@@ -153,7 +154,7 @@ func awaitStates(ctx context.Context, p lab.Process, condition func(states []byt
 	defer timer.Stop()
 	for interval := minPollInterval; ; interval = min(2*interval, maxPollInterval) {
 		states, err := p.ThreadStates()
-		if hasExited(p) {
+		if wait.IsClosed(p.Exited()) {
 			return ErrNodeExited
 		}
 		if err == nil && condition(states) {
@@ -198,12 +199,3 @@ func allRunning(states []byte) bool {
 }
 
 func anyAlive(states []byte) bool { return len(bytes.Trim(states, statesDead)) > 0 }
-
-func hasExited(p lab.Process) bool {
-	select {
-	case <-p.Exited():
-		return true
-	default:
-		return false
-	}
-}

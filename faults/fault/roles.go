@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -48,10 +49,7 @@ func (p *Params) suggestRole(text string, words ...string) string {
 	if len(p.roles) == 0 {
 		return ""
 	}
-	var names []string
-	for _, role := range p.roles {
-		names = append(names, role.Name)
-	}
+	names := each.Map(p.roles, func(role history.Role) string { return role.Name })
 	if similar := similarNames(text, append(words, names...)); len(similar) > 0 {
 		return fmt.Sprintf(" or a role (did you mean %s? The roles are %s)", similar[0], strings.Join(names, ", "))
 	}

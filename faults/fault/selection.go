@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // maxNodes is the highest number of nodes that a NodeSet can name.
@@ -218,7 +220,7 @@ func (t Target) RandomNodes(count int, excluded ...int) ([]int, error) {
 func (t Target) Running() []int {
 	var running []int
 	for node, process := range t.Nodes {
-		if !hasExited(process) {
+		if !wait.IsClosed(process.Exited()) {
 			running = append(running, node)
 		}
 	}

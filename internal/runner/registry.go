@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/load"
 )
@@ -44,28 +45,20 @@ func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
 
 // SystemNames returns the names of the systems.
 func (r Registry) SystemNames() []string {
-	return namesOf(r.Systems, func(k system.Kind) string { return k.Name })
+	return each.Map(r.Systems, func(k system.Kind) string { return k.Name })
 }
 
 // WorkloadNames returns the names of the workloads.
 func (r Registry) WorkloadNames() []string {
-	return namesOf(r.Workloads, func(k load.Kind) string { return k.Name })
+	return each.Map(r.Workloads, func(k load.Kind) string { return k.Name })
 }
 
 func (r Registry) labNames() []string {
-	return namesOf(r.Labs, func(k lab.Kind) string { return k.Name })
+	return each.Map(r.Labs, func(k lab.Kind) string { return k.Name })
 }
 
 func (r Registry) checkerNames() []string {
-	return namesOf(r.Checkers, func(c check.Checker) string { return c.Name })
-}
-
-func namesOf[T any](all []T, name func(T) string) []string {
-	names := make([]string, len(all))
-	for i, one := range all {
-		names[i] = name(one)
-	}
-	return names
+	return each.Map(r.Checkers, func(c check.Checker) string { return c.Name })
 }
 
 // find returns the entry with a name, or the first one for an empty name.

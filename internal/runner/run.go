@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -242,12 +243,7 @@ func (r *run) reportCrashedCycle(ctx context.Context, s Shard, number int, start
 }
 
 func (r *run) stopping() bool {
-	select {
-	case <-r.stop:
-		return true
-	default:
-		return false
-	}
+	return wait.IsClosed(r.stop)
 }
 
 // collect handles the events of all shards until they have ended.

@@ -10,6 +10,7 @@ import (
 	"github.com/xrash/smetrics"
 
 	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/each"
 )
 
 // SystemSettings returns the value of every setting of a system: the one that is set, or else its default. The error joins a
@@ -34,7 +35,7 @@ func SystemSettings(service system.Kind, set map[string]string) (map[string]stri
 }
 
 func suggestSetting(service system.Kind, key string) string {
-	names := namesOf(service.Settings, func(s system.Setting) string { return s.Name })
+	names := each.Map(service.Settings, func(s system.Setting) string { return s.Name })
 	if len(names) == 0 {
 		return "it has none; a description declares them under vars"
 	}

@@ -62,10 +62,6 @@ func ServeVersion() cluster.Program {
 		if err := cmd.Wait(); err != nil || !strings.ContainsAny(line, "0123456789") { // a usage error, or the log of a server
 			return err
 		}
-		text, err := json.Marshal(strings.Join(strings.Fields(strings.ToValidUTF8(line, "")), " "))
-		if err != nil {
-			return err
-		}
-		return parent.Emit(event.Event{Type: event.StepFinished, Step: text})
+		return parent.EmitStep(event.StepFinished, strings.Join(strings.Fields(strings.ToValidUTF8(line, "")), " "))
 	})
 }

@@ -31,8 +31,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	out := stream{out: w}
 	out.status, out.results, _ = strings.Cut(r.Header.Get("Last-Event-ID"), "-")
 	fmt.Fprint(w, "retry: 1000\n\n")
-	ticker := time.NewTicker(updateInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(updateInterval)
 	for last, ending := time.Now(), false; ; {
 		v, err := s.view()
 		_ = connection.SetWriteDeadline(time.Now().Add(writeTimeout))
@@ -57,7 +56,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		select {
-		case <-ticker.C:
+		case <-ticks:
 		case <-s.ending:
 			ending = true
 		case <-r.Context().Done():

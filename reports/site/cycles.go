@@ -122,10 +122,7 @@ func markNotable(faults []faultCycles) {
 
 // page returns the name of the cycle's page.
 func (h histories) page(c *cycle) string {
-	label := h.labels[faultID{c.Fault, c.Spec}]
-	if label == "" {
-		label = c.Fault
-	}
+	label := cmp.Or(h.labels[faultID{c.Fault, c.Spec}], c.Fault)
 	return uniqueSlug(historyName(label, c.Number), map[string]int{}) + ".html"
 }
 

@@ -13,6 +13,8 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 )
 
@@ -43,10 +45,7 @@ func (t Task) runFederation(ctx context.Context) (any, error) {
 	f := &federation{Result: newResult(FederationPhase), Counts: map[string]int{}, MissingAcked: map[string]int{}, missing: map[string][]string{}}
 	settings := cycle.Settings{Nodes: runner.DefaultNodes, Quorum: runner.DefaultQuorum, QuorumTimeout: quorumTimeout}
 	return f, t.withCluster(ctx, settings, func(system cluster.System, nodes lab.Cluster) {
-		var configs []cluster.NodeConfig
-		for _, n := range nodes.Nodes() {
-			configs = append(configs, n.Config())
-		}
+		configs := each.Map(nodes.Nodes(), lab.Node.Config)
 		if err := start(ctx, nodes); err != nil {
 			f.failOn(err)
 		} else {
@@ -112,9 +111,7 @@ func (f *federation) converge(ctx context.Context, system cluster.System, nodes 
 			f.ConvergeMS = &elapsed
 			return
 		}
-		select {
-		case <-time.After(readInterval):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, readInterval) {
 			f.failOn(err)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"chaosctl/cluster/postgres"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 )
 
@@ -73,13 +74,7 @@ func startPostgres(ctx context.Context, dir string) (*postgres.Server, error) {
 func Migrate(ctx context.Context, binary, dir, campaign string, db Database, stop <-chan struct{}) (_ json.RawMessage, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() {
-		select {
-		case <-stop:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+	wait.AfterFunc(ctx, stop, cancel)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 )
 
 func rowID(namespace, key string) string { return namespace + "/" + key }
@@ -78,11 +79,7 @@ func hadNoEffect(e *pgconn.PgError) bool {
 }
 
 func parameters(values []string) [][]byte {
-	var all [][]byte
-	for _, value := range values {
-		all = append(all, []byte(value))
-	}
-	return all
+	return each.Map(values, func(value string) []byte { return []byte(value) })
 }
 
 // Read implements cluster.RowReader. A standby answers from its own data.

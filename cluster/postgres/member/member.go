@@ -68,8 +68,7 @@ func Serve(ctx context.Context, c Config) error {
 	defer manager.Close() //nolint:errcheck // the process ends
 	go func() { _ = manager.Serve(listener) }()
 	m.turn <- struct{}{}
-	ticker := time.NewTicker(stepInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(stepInterval)
 	for {
 		<-m.turn
 		err := m.step(ctx)
@@ -83,7 +82,7 @@ func Serve(ctx context.Context, c Config) error {
 			return nil
 		case <-ended:
 			return errors.New("the PostgreSQL server has ended")
-		case <-ticker.C:
+		case <-ticks:
 		}
 	}
 }

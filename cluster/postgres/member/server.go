@@ -121,8 +121,7 @@ func (s *server) endOfLog(ctx context.Context) (position, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(pollInterval)
 	for quiet := 0; ; {
 		answer, err := s.query(ctx, `SELECT pg_last_wal_replay_lsn() - '0/0',
 			EXISTS (SELECT FROM pg_stat_wal_receiver)
@@ -141,7 +140,7 @@ func (s *server) endOfLog(ctx context.Context) (position, error) {
 		select {
 		case <-ctx.Done():
 			return 0, errors.New("the replication does not stop")
-		case <-ticker.C:
+		case <-ticks:
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/faults/internal/seccomp"
+	"chaosctl/internal/sys/each"
 )
 
 // Operations on a disk.
@@ -86,10 +87,7 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	defer d.mu.Unlock()
 	d.open = append(d.open, theirs)
 	cmd.ExtraFiles = append(cmd.ExtraFiles, theirs)
-	numbers := make([]string, len(d.numbers))
-	for i, number := range d.numbers {
-		numbers[i] = strconv.Itoa(number)
-	}
+	numbers := each.Map(d.numbers, strconv.Itoa)
 	const firstExtraFile = 3
 	socket := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles) - 1)
 	cmd.Args = append([]string{"chaosctl", Command, "--", socket, strings.Join(numbers, ","), cmd.Path}, cmd.Args...)

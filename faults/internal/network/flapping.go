@@ -92,11 +92,10 @@ func (r *repeatedCut) start(ctx context.Context, links []lab.Link) (lab.Impairme
 	r.stop, r.stopped = stop, make(chan struct{})
 	go func() {
 		defer close(r.stopped)
-		ticker := time.NewTicker(r.interval)
-		defer ticker.Stop()
+		ticks := time.Tick(r.interval)
 		for isCut := true; waiting.Err() == nil; isCut = !isCut { // after a slow change, select might prefer the tick
 			select {
-			case <-ticker.C:
+			case <-ticks:
 			case <-waiting.Done():
 				return
 			}

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -46,10 +47,7 @@ func (l loseNodes) CheckNodes(nodes int) error {
 
 // DisksLost implements fault.DiskLoser.
 func (l loseNodes) DisksLost(quorum int) int {
-	if l.count == 0 {
-		return max(quorum-1, 1)
-	}
-	return l.count
+	return cmp.Or(l.count, max(quorum-1, 1))
 }
 
 // Inject kills the nodes at the same time and returns once they have ended.

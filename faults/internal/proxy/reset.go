@@ -11,11 +11,10 @@ func (f *Fault) startResets() {
 		f.resetDue[l] = f.resetLink(l, nil) == 0
 	}
 	f.deliveries.Go(func() {
-		ticker := time.NewTicker(f.Interval)
-		defer ticker.Stop()
+		ticks := time.Tick(f.Interval)
 		for {
 			select {
-			case <-ticker.C:
+			case <-ticks:
 				f.nextInterval()
 			case <-f.healed:
 				return

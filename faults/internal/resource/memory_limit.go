@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -155,10 +156,8 @@ func endRest(ctx context.Context, n fault.Node) error {
 	if !errors.Is(err, fault.ErrNodeExited) {
 		return err
 	}
-	select {
-	case <-n.Process.Exited():
-		return nil
-	case <-ctx.Done():
+	if !wait.For(ctx, n.Process.Exited()) {
 		return context.Cause(ctx)
 	}
+	return nil
 }

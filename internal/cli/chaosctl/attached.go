@@ -14,6 +14,7 @@ import (
 
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/sys/each"
 	"chaosctl/reports"
 )
 
@@ -135,9 +136,5 @@ func foundBy(n attach.Node) string {
 }
 
 func shellWords(words []string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = reports.ShellQuote(word)
-	}
-	return strings.Join(quoted, " ")
+	return strings.Join(each.Map(words, reports.ShellQuote), " ")
 }

@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/fleet"
 	"chaosctl/internal/runner/plugin"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -84,31 +85,12 @@ func outputError(err error) error {
 }
 
 // failures splits joined errors and classifies each.
-func failures(err error) (all []*failure) {
-	for _, one := range joined.Split(err) {
-		all = append(all, classify(one))
-	}
-	return all
-}
+func failures(err error) []*failure { return each.Map(joined.Split(err), classify) }
 
 func classify(err error) *failure {
 	var (
-		classified   *failure
-		input        *campaign.InputError
-		folder       *campaign.FolderError
-		store        *campaign.StoreError
-		field        *runner.FieldError
-		syntax       *fault.SyntaxError
-		unknownFault *fault.UnknownFaultError
-		parameter    *fault.ParameterError
-		combination  *fault.ScheduleError
-		unsupported  *fault.UnsupportedError
-		unavailable  *sandbox.UnavailableError
-		noLab        *lab.UnavailableError
-		binary       *runner.BinaryError
-		program      *plugin.Error
-		workers      *fleet.Error
-		unhealthy    *attach.UnhealthyError
+		classified *failure
+		folder     *campaign.FolderError
 	)
 	switch {
 	case errors.As(err, &classified):
@@ -117,29 +99,29 @@ func classify(err error) *failure {
 		return &failure{ExitRefused, codeLocked, err}
 	case errors.As(err, &folder):
 		return &failure{ExitRefused, codeOutput, err}
-	case errors.As(err, &store):
+	case is[*campaign.StoreError](err):
 		return &failure{ExitInconclusive, codeOutput, err}
-	case errors.As(err, &field), errors.As(err, &input):
+	case is[*runner.FieldError](err), is[*campaign.InputError](err):
 		return &failure{ExitUsage, codeUsage, err}
-	case errors.As(err, &unknownFault):
+	case is[*fault.UnknownFaultError](err):
 		return &failure{ExitUsage, codeUnknownFault, err}
-	case errors.As(err, &syntax), errors.As(err, &parameter), errors.As(err, &combination):
+	case is[*fault.SyntaxError](err), is[*fault.ParameterError](err), is[*fault.ScheduleError](err):
 		return &failure{ExitUsage, codeBadParameter, err}
-	case errors.As(err, &unsupported):
+	case is[*fault.UnsupportedError](err):
 		return &failure{ExitRefused, codeFaultRefused, err}
-	case errors.As(err, &unavailable):
+	case is[*sandbox.UnavailableError](err):
 		return &failure{ExitRefused, codeNoSandbox, err}
-	case errors.As(err, &noLab):
+	case is[*lab.UnavailableError](err):
 		return &failure{ExitRefused, codeNoLab, err}
-	case errors.As(err, &workers):
+	case is[*fleet.Error](err):
 		return &failure{ExitRefused, codeEngine, err}
-	case errors.As(err, &binary):
+	case is[*runner.BinaryError](err):
 		return &failure{ExitRefused, codeNoBinary, err}
-	case errors.As(err, &unhealthy):
+	case is[*attach.UnhealthyError](err):
 		return &failure{ExitRefused, codeUnhealthy, err}
 	case errors.Is(err, attach.ErrUnconfirmed):
 		return &failure{ExitRefused, codeUnconfirmed, err}
-	case errors.As(err, &program):
+	case is[*plugin.Error](err):
 		return &failure{ExitRefused, codePlugin, err}
 	}
 	return &failure{ExitInconclusive, codeHarness, err}
@@ -220,4 +202,9 @@ func signalStatus(signal os.Signal) int {
 		return 128 + int(s)
 	}
 	return ExitInconclusive
+}
+
+func is[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
+	return ok
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/inject"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -151,9 +152,7 @@ func (h *heldFault) supervise(injected <-chan []history.FaultWindow, healing, do
 	var ended <-chan struct{}
 	var signaled time.Time
 	endsEarly := func() { // the fault ends, but not because it was asked to
-		select {
-		case <-h.stop:
-		default:
+		if !wait.IsClosed(h.stop) {
 			h.heal()
 			h.send(syscall.SIGTERM)
 		}
@@ -205,10 +204,8 @@ func (h *heldFault) begin(windows []history.FaultWindow) {
 		}
 		fmt.Fprintf(h.env.Stderr, "Holding %s on nodes %v %s\n", oneLine(faultName(w)), w.Nodes, until)
 	}
-	select {
-	case <-h.stop:
+	if wait.IsClosed(h.stop) {
 		return
-	default:
 	}
 	if h.command == nil {
 		return

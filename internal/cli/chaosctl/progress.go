@@ -141,13 +141,12 @@ func (p *progress) countResumed(r metrics.Record) {
 
 // printHeartbeats prints a line whenever nothing else was printed for a while.
 func (p *progress) printHeartbeats() {
-	ticker := time.NewTicker(heartbeat / 10)
-	defer ticker.Stop()
+	ticks := time.Tick(heartbeat / 10)
 	for {
 		select {
 		case <-p.done:
 			return
-		case <-ticker.C:
+		case <-ticks:
 			p.printHeartbeat()
 		}
 	}

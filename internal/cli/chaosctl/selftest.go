@@ -1,6 +1,7 @@
 package chaosctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,10 +120,7 @@ func (env Env) newSelftest(c *cli.Context) (selftestRun, error) {
 	if err != nil {
 		return selftestRun{}, err
 	}
-	program := c.String(flagMutants)
-	if program == "" {
-		program = filepath.Join(filepath.Dir(env.Executable), mutation.Program)
-	}
+	program := cmp.Or(c.String(flagMutants), filepath.Join(filepath.Dir(env.Executable), mutation.Program))
 	t := selftestRun{env, mutation.Test{
 		Registry: env.Registry, Request: q, Base: base, Mutants: mutants, Program: campaign.FindProgram(program, ""), Seeds: c.Int(flagSeeds),
 	}}

@@ -17,6 +17,7 @@ import (
 	"chaosctl/internal/cluster/ssh"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/wait"
 )
 
 // Defaults and limits of Options.
@@ -143,14 +144,8 @@ func begin(ctx context.Context, name string, s stream, settings settings) (*Agen
 
 // renew counts only answers as signs of life. Other output also arrives if the host no longer hears the caller.
 func (a *Agent) renew(session context.Context, lease time.Duration, renewed func()) {
-	ticker := time.NewTicker(renewalInterval(lease))
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-session.Done():
-			return
-		}
+	ticks := time.Tick(renewalInterval(lease))
+	for wait.For(session, ticks) {
 		if _, err := opRenew.Call(session, a.client, wire.None{}); err != nil {
 			return
 		}

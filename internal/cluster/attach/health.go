@@ -86,8 +86,7 @@ func Watch(ctx context.Context, server Server, nodes []lab.Node, patience time.D
 
 func (m *Monitor) run(ctx context.Context) {
 	defer close(m.done)
-	ticker := time.NewTicker(m.server.Attached().HealthInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(m.server.Attached().HealthInterval)
 	for {
 		began := time.Now()
 		problems := Probe(ctx, m.server, m.nodes)
@@ -99,7 +98,7 @@ func (m *Monitor) run(ctx context.Context) {
 			return
 		}
 		select {
-		case <-ticker.C:
+		case <-ticks:
 		case <-m.now:
 		case <-ctx.Done():
 			return

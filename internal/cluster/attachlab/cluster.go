@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -40,11 +41,7 @@ type attachedCluster struct {
 }
 
 func (c *attachedCluster) Nodes() []lab.Node {
-	nodes := make([]lab.Node, len(c.nodes))
-	for i, n := range c.nodes {
-		nodes[i] = n
-	}
-	return nodes
+	return each.Map(c.nodes, func(n *node) lab.Node { return n })
 }
 
 // Start implements lab.Cluster. It starts nothing, and waits until it has found the processes of every node.

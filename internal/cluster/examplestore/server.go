@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"os"
 	"time"
+
+	"chaosctl/internal/sys/wait"
 )
 
 const (
@@ -148,16 +150,12 @@ func (n *node) post(peer string, body []byte) error {
 
 // catchUp gets the entries that this node lacks.
 func (n *node) catchUp(ctx context.Context) {
-	ticker := time.NewTicker(syncInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(syncInterval)
 	for ctx.Err() == nil {
 		for _, peer := range n.peers {
 			_ = n.pull(ctx, peer) // the next round tries again
 		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-		}
+		wait.For(ctx, ticks)
 	}
 }
 

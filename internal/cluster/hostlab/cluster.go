@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/lifecycle"
 )
@@ -79,11 +80,7 @@ func (l *hostLab) currentNodes() []*node {
 }
 
 func (c *hostCluster) Nodes() []lab.Node {
-	nodes := make([]lab.Node, len(c.nodes))
-	for i, n := range c.nodes {
-		nodes[i] = n
-	}
-	return nodes
+	return each.Map(c.nodes, func(n *node) lab.Node { return n })
 }
 
 func (c *hostCluster) Close(ctx context.Context) error {

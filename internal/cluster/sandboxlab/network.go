@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/sys/each"
 )
 
 // network is a lab.Network.
@@ -47,11 +48,7 @@ func (n network) Datagrams(ctx context.Context) (map[lab.Link]uint64, error) {
 }
 
 func sandboxLinks(links []lab.Link) []sandbox.Link {
-	converted := make([]sandbox.Link, len(links))
-	for i, l := range links {
-		converted[i] = sandbox.Link(l)
-	}
-	return converted
+	return each.Map(links, func(l lab.Link) sandbox.Link { return sandbox.Link(l) })
 }
 
 func impairment(i *sandbox.Impairment, err error) (lab.Impairment, error) {

@@ -6,6 +6,7 @@ package oldformat
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 )
 
 // object is a decoded JSON object. A missing or damaged one is nil, which has no keys.
@@ -69,9 +70,7 @@ func (n names) renameKeys(objects ...object) {
 				delete(o, old)
 			}
 		}
-		for key, value := range renamed {
-			o[key] = value
-		}
+		maps.Copy(o, renamed)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/fleet"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -157,13 +158,7 @@ func (p *Plan) startWorkers(ctx context.Context, o Options, handle func(event.Ev
 	}
 	starting, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() {
-		select {
-		case <-o.Stop:
-			cancel()
-		case <-starting.Done():
-		}
-	}()
+	wait.AfterFunc(starting, o.Stop, cancel)
 	coordinator, err := fleet.Start(starting, options)
 	if err != nil && starting.Err() != nil {
 		return nil, context.Cause(ctx)

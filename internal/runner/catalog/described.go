@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/joined"
 )
 
 // ReadFaultFiles returns fault files as a campaign stores them. Extend finds their mistakes.
@@ -109,14 +109,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 
 // inField turns each of several errors into one about a flag.
 func inField(flag string, err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		var all []error
-		for _, one := range joined.Unwrap() {
-			all = append(all, inField(flag, one))
-		}
-		return errors.Join(all...)
-	}
-	return &runner.FieldError{Field: flag, Problem: err.Error()}
+	return joined.Map(err, func(err error) error { return &runner.FieldError{Field: flag, Problem: err.Error()} })
 }
 
 // LocateDefault names the place of a key under defaults in the description of a campaign, if it has that key.

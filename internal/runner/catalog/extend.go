@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/joined"
 )
 
 // Plan extends a registry for a campaign, and plans the campaign.
@@ -56,12 +56,5 @@ func Select(nameOrFile string) (runner.Selection, error) {
 
 // inFile adds the name of a file to each of several errors.
 func inFile(name string, err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		var all []error
-		for _, one := range joined.Unwrap() {
-			all = append(all, inFile(name, one))
-		}
-		return errors.Join(all...)
-	}
-	return fmt.Errorf("%s: %w", name, err)
+	return joined.Map(err, func(err error) error { return fmt.Errorf("%s: %w", name, err) })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -41,13 +42,11 @@ func (p *Part) awaitRelease(ctx context.Context, index int) bool {
 		if !held.holds(index) {
 			return true
 		}
-		select {
-		case <-held.released:
-			if !isPaced { // a Pacer may have released only earlier ones
-				return true
-			}
-		case <-ctx.Done():
+		if !wait.For(ctx, held.released) {
 			return false
+		}
+		if !isPaced { // a Pacer may have released only earlier ones
+			return true
 		}
 	}
 }

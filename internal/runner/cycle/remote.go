@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"
 )
 
@@ -13,13 +14,9 @@ func (c *cycle) watchLab(stages context.Context) {
 	if !ok {
 		return
 	}
-	go func() {
-		select {
-		case <-remote.Lost():
-			c.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: remote.Err().Error()})
-		case <-stages.Done():
-		}
-	}()
+	wait.AfterFunc(stages, remote.Lost(), func() {
+		c.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: remote.Err().Error()})
+	})
 }
 
 // checkLab records the loss of a host. It explains all other problems of the cycle, and that host heals itself.

@@ -15,6 +15,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // Error reports an engine or a worker that cannot be used. It has no secret.
@@ -201,19 +203,9 @@ func (c *Conn) retrySlow(ctx context.Context, limit, timeout time.Duration, requ
 				return last
 			}
 		}
-		if _, isPermanent := errors.AsType[permanent](err); err == nil || isPermanent || c.nats.IsClosed() || time.Now().After(deadline) || !pause(ctx, retryDelay) {
+		if _, isPermanent := errors.AsType[permanent](err); err == nil || isPermanent || c.nats.IsClosed() || time.Now().After(deadline) || !wait.Sleep(ctx, retryDelay) {
 			return err
 		}
-	}
-}
-
-// pause waits, and reports whether ctx still lasts.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

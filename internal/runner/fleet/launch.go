@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"
 )
 
@@ -71,9 +72,7 @@ func (c *Coordinator) submit(ctx context.Context, l *launch, j job) {
 		c.mu.Lock()
 		l.position = position
 		c.mu.Unlock()
-		select {
-		case <-l.isLost:
-		case <-ctx.Done():
+		if !wait.For(ctx, l.isLost) {
 			return
 		}
 	}

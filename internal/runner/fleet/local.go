@@ -16,6 +16,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"
 )
 
@@ -152,14 +153,10 @@ func (g *group) run(ctx context.Context, executable, program string, task any, h
 func (l *localProcesses) supervise(g *group, name string, run func(context.Context) (again bool, err error)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	go func() { // a child that hangs must not keep the coordinator
-		select {
-		case <-g.stop:
-			pause(ctx, redeliverAfter)
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+	wait.AfterFunc(ctx, g.stop, func() { // a child that hangs must not keep the coordinator
+		wait.Sleep(ctx, redeliverAfter)
+		cancel()
+	})
 	for reported := ""; ; {
 		again, err := run(ctx)
 		if !again {

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // member is a worker as the coordinator knows it.
@@ -46,8 +48,7 @@ const refusalGrace = 15 * time.Second
 
 // watch sends heartbeats, and ends a campaign without workers. It counts ticks, so that the time after Ctrl-Z does not count.
 func (c *Coordinator) watch(ctx context.Context) {
-	ticker := time.NewTicker(heartbeat)
-	defer ticker.Stop()
+	ticks := time.Tick(heartbeat)
 	var idle, refusing time.Duration
 	wasConnected := true
 	for heal, stopped := c.Heal.Next(), c.stopped; ; {
@@ -62,7 +63,7 @@ func (c *Coordinator) watch(ctx context.Context) {
 			stopped = nil
 			c.routines.Go(func() { c.awaitStop(ctx) })
 			continue
-		case <-ticker.C:
+		case <-ticks:
 		}
 		c.update(c.forgetSilent)
 		isConnected := c.store.nats.IsConnected()
@@ -123,7 +124,7 @@ func (c *Coordinator) census() (active int, problem string) {
 // awaitStop ends all launches once the workers have sent their last results.
 func (c *Coordinator) awaitStop(ctx context.Context) {
 	deadline := time.Now().Add(max(c.Timeout, DefaultTimeout))
-	for time.Now().Before(deadline) && pause(ctx, poll) {
+	for time.Now().Before(deadline) && wait.Sleep(ctx, poll) {
 		if active, _ := c.census(); active == 0 {
 			break
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -16,7 +17,7 @@ import (
 func (c *Coordinator) readResults(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := c.consumeResults(ctx); err != nil { // watchEngine notices if it lasts
-			pause(ctx, retryDelay)
+			wait.Sleep(ctx, retryDelay)
 		}
 	}
 }
@@ -116,7 +117,7 @@ const purgeInterval = 5 * time.Second
 func (c *Coordinator) watchEngine(ctx context.Context) {
 	var position uint64
 	var objects []string
-	for pause(ctx, min(purgeInterval, c.Timeout)) {
+	for wait.Sleep(ctx, min(purgeInterval, c.Timeout)) {
 		var queue, results jetstream.Stream
 		err := c.store.retry(ctx, c.Timeout, func(ctx context.Context) (err error) {
 			if queue, err = c.store.js.Stream(ctx, c.store.shardsStream()); err == nil {
@@ -169,7 +170,7 @@ func (c *Coordinator) awaitPosition(ctx context.Context, results jetstream.Strea
 		c.mu.Lock()
 		hasAll := results.Msgs == 0 || results.LastSeq <= c.position
 		c.mu.Unlock()
-		if hasAll || time.Now().After(deadline) || !pause(ctx, poll) {
+		if hasAll || time.Now().After(deadline) || !wait.Sleep(ctx, poll) {
 			return hasAll
 		}
 	}

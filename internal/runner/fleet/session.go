@@ -17,6 +17,7 @@ import (
 
 	"chaosctl/internal/runner"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"
 )
 
@@ -173,7 +174,7 @@ func (s *session) start(ctx context.Context, o child.Options, task any) (*child.
 	o.Executable = s.executable
 	for attempt := 1; ; attempt++ {
 		started, err := child.Start(ctx, o, task)
-		if err == nil || !strings.Contains(err.Error(), "text file busy") || attempt == 5 || !pause(ctx, retryDelay) {
+		if err == nil || !strings.Contains(err.Error(), "text file busy") || attempt == 5 || !wait.Sleep(ctx, retryDelay) {
 			return started, err
 		}
 	}
@@ -212,7 +213,7 @@ func (s *session) next() jetstream.Msg {
 	defer cancel()
 	m, err := s.queue.Next(jetstream.FetchContext(ctx))
 	if err != nil && !errors.Is(err, nats.ErrTimeout) {
-		pause(ctx, retryDelay)
+		wait.Sleep(ctx, retryDelay)
 	}
 	return m
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // Status is the state of an engine.
@@ -74,7 +76,7 @@ func ReadStatus(ctx context.Context, conn *Conn) (Status, error) {
 	if err = errors.Join(err, listErr); err != nil {
 		return Status{}, &Error{fmt.Errorf("read the state of the engine at %s: %w", conn.endpoint, err)}
 	}
-	pause(ctx, heartbeat)
+	wait.Sleep(ctx, heartbeat)
 	mu.Lock()
 	defer mu.Unlock()
 	for key, info := range stored {

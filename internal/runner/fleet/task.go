@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/internal/runner"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -67,7 +68,7 @@ func (s *session) run(m jetstream.Msg, dir string, release func()) {
 func keep(m jetstream.Msg) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
-		for pause(ctx, heartbeat) {
+		for wait.Sleep(ctx, heartbeat) {
 			_ = m.InProgress() // the next one may arrive
 		}
 	}()

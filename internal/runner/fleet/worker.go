@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -51,9 +52,7 @@ type worker struct {
 // Work runs shards until o.Stop is closed. The end of ctx kills them.
 func Work(ctx context.Context, conn *Conn, o WorkerOptions) (err error) {
 	w := &worker{WorkerOptions: o, conn: conn, id: rand.Text(), slots: make(chan struct{}, o.Slots), sessions: map[string]*session{}}
-	if w.Name == "" {
-		w.Name = hostname()
-	}
+	w.Name = cmp.Or(w.Name, hostname())
 	if w.executable, err = os.Executable(); err != nil {
 		return fmt.Errorf("find this program: %w", err)
 	}
@@ -85,16 +84,12 @@ func Work(ctx context.Context, conn *Conn, o WorkerOptions) (err error) {
 
 func hostname() string {
 	name, _ := os.Hostname()
-	if name == "" {
-		return "unknown"
-	}
-	return name
+	return cmp.Or(name, "unknown")
 }
 
 // watch sends heartbeats and ends leases, until the worker has to end.
 func (w *worker) watch(ctx context.Context) error {
-	ticker := time.NewTicker(heartbeat)
-	defer ticker.Stop()
+	ticks := time.Tick(heartbeat)
 	for wasConnected := true; ; {
 		w.update(w.endLeases)
 		if isConnected := w.conn.nats.IsConnected(); isConnected != wasConnected {
@@ -102,7 +97,7 @@ func (w *worker) watch(ctx context.Context) error {
 			wasConnected = isConnected
 		}
 		select {
-		case <-ticker.C:
+		case <-ticks:
 		case <-w.Stop:
 			return nil
 		case <-ctx.Done():

@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -87,10 +88,7 @@ func (e *evidence) awaitKills(ctx context.Context, claim history.FaultWindow) {
 	defer cancel()
 	nodes, _ := e.validNodes(claim.Nodes)
 	for _, node := range nodes {
-		select {
-		case <-e.nodes[node].Process.Exited():
-		case <-ctx.Done():
-		}
+		wait.For(ctx, e.nodes[node].Process.Exited())
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -117,9 +118,5 @@ func (h *Harness) release(w *witness) {
 // undo removes what faults have left behind through their targets, because the lab outlives the cycle.
 func (h *Harness) undo(ctx context.Context) error {
 	defer h.close()
-	var errs []error
-	for _, w := range h.witnesses() {
-		errs = append(errs, w.undo(ctx))
-	}
-	return errors.Join(errs...)
+	return errors.Join(each.Map(h.witnesses(), func(w *witness) error { return w.undo(ctx) })...)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -50,10 +51,7 @@ func (w *witness) injectStarted(verified history.FaultWindow) time.Duration {
 	if !verified.Killed {
 		return w.started
 	}
-	var kills []time.Duration
-	for _, node := range verified.Nodes {
-		kills = append(kills, w.nodes[node].received().killedAt)
-	}
+	kills := each.Map(verified.Nodes, func(node int) time.Duration { return w.nodes[node].received().killedAt })
 	if slices.Contains(kills, history.Never) {
 		return w.started
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -108,9 +109,7 @@ func (w *witness) awaitNothingLeft(ctx context.Context) *fault.UnhealedError {
 		if stopped == nil {
 			return nil
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, pollInterval) {
 			return &fault.UnhealedError{
 				Nodes: stopped, Err: errors.New("their processes are still stopped"),
 				Remedy: fmt.Sprintf("continue them, as with: kill -CONT %d", w.nodes[stopped[0]].PID()),

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -72,7 +73,7 @@ func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 		process := member.Process()
 		w.nodes = append(w.nodes, &node{
 			member: member, witness: w, dir: member.Config().Dir,
-			ran: !isClosed(process.Exited()), powerCuts: h.shared.PowerCuts(i), failingRules: h.shared.FailingRules(i),
+			ran: !wait.IsClosed(process.Exited()), powerCuts: h.shared.PowerCuts(i), failingRules: h.shared.FailingRules(i),
 			signals: signals{stoppedAt: history.Never, killedAt: history.Never},
 		})
 		w.nodes[i].Process.set(process)
@@ -207,16 +208,7 @@ func (n *node) received() signals {
 	return n.signals
 }
 
-func (n *node) hasEnded() bool { return isClosed(n.Process.Exited()) }
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
-}
+func (n *node) hasEnded() bool { return wait.IsClosed(n.Process.Exited()) }
 
 // network is the lab.Network that a fault gets.
 type network struct {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -186,9 +187,7 @@ func (n *injection) awaitSignals(ctx context.Context, e evidence) error {
 		if claim == "" {
 			return nil
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, pollInterval) {
 			return n.plugin.errorf("the claim %q is refuted: node %d still runs", claim, n.selected.Number)
 		}
 	}

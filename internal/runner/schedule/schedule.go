@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/each"
 )
 
 // Schedule lists the faults of one cycle. Its text is a fault, or several joined by words:
@@ -97,10 +98,7 @@ func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 	if err := errors.Join(append(errs, s.checkConflicts())...); err != nil {
 		return Schedule{}, err
 	}
-	var names []string
-	for _, f := range s.Faults() {
-		names = append(names, f.Name)
-	}
+	names := each.Map(s.Faults(), func(f fault.Fault) string { return f.Name })
 	s.Name = cmp.Or(strings.Join(names, "+"), control)
 	return s, nil
 }
@@ -179,11 +177,7 @@ func (s Schedule) Faults() []fault.Fault {
 
 // CheckNodes returns a *ParameterError for each fault that names nodes that a cluster of this size does not have.
 func (s Schedule) CheckNodes(nodes int) error {
-	var errs []error
-	for _, f := range s.Faults() {
-		errs = append(errs, f.CheckNodes(nodes))
-	}
-	return errors.Join(errs...)
+	return errors.Join(each.Map(s.Faults(), func(f fault.Fault) error { return f.CheckNodes(nodes) })...)
 }
 
 // CheckQuorum returns a *ScheduleError if nodes lose as many disks, before they agree again, as an acknowledged write has copies.
@@ -205,11 +199,7 @@ func (s Schedule) CheckQuorum(quorum int) error {
 
 // Preflight returns an *UnsupportedError for each fault that this host cannot inject.
 func (s Schedule) Preflight(ctx context.Context, host lab.Host) error {
-	var errs []error
-	for _, f := range s.Faults() {
-		errs = append(errs, f.Preflight(ctx, host))
-	}
-	return errors.Join(errs...)
+	return errors.Join(each.Map(s.Faults(), func(f fault.Fault) error { return f.Preflight(ctx, host) })...)
 }
 
 // Janitors returns the names of the programs that clean up after the faults, each once.

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/programs"
 )
 
@@ -35,10 +36,7 @@ func Dispatch(all []cluster.Program, args []string, stdin io.Reader, stdout, std
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	names := make([]string, len(all))
-	for k, p := range all {
-		names[k] = p.Name
-	}
+	names := each.Map(all, func(p cluster.Program) string { return p.Name })
 	ctx = programs.With(ctx, names...)
 	if err := all[i].Main(ctx, args[2:], stdin, stdout); err != nil {
 		if own, ok := errors.AsType[statusError](err); ok {

@@ -44,6 +44,15 @@ func (p *Parent) Emit(e event.Event) error {
 	return p.err
 }
 
+// EmitStep sends an event whose Step is a value as JSON.
+func (p *Parent) EmitStep(kind event.Type, value any) error {
+	step, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return p.Emit(event.Event{Type: kind, Step: step})
+}
+
 // Serve runs in the child. It reads a task from in and runs it. The context of the task ends with in or ctx.
 func Serve[Task any](ctx context.Context, in io.Reader, out io.Writer, run func(context.Context, Task, *Parent) error) error {
 	var t Task

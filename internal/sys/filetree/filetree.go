@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -182,4 +183,14 @@ func DescribeFile(path string) (File, error) {
 	hash := sha256.New()
 	size, err := io.Copy(hash, opened)
 	return File{path, hex.EncodeToString(hash.Sum(nil)), size}, err
+}
+
+// GiveAway changes the owner of a folder and its files. It follows no link, which the service may have made.
+func GiveAway(dir string, ids *syscall.Credential) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close() //nolint:errcheck // nothing is written through it
+	return Walk(root.FS(), func(path string, _ fs.FileInfo) error { return root.Lchown(path, int(ids.Uid), int(ids.Gid)) })
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"sync"
 	"syscall"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // Run is one run of a node. E is cluster.Exit, whose package imports this one.
@@ -76,24 +78,13 @@ func (r *Runs[R, E]) Exits() (exits []E) {
 
 // HasExited reports whether Exited is closed.
 func HasExited[E any](run Run[E]) bool {
-	select {
-	case <-run.Exited():
-		return true
-	default:
-		return false
-	}
+	return wait.IsClosed(run.Exited())
 }
 
 // While calls a function with a context that also ends with a run.
 func While[E any](ctx context.Context, run Run[E], do func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() {
-		select {
-		case <-run.Exited():
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+	wait.AfterFunc(ctx, run.Exited(), cancel)
 	return do(ctx)
 }

@@ -20,6 +20,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -94,19 +95,12 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 		if err != nil {
 			return err
 		}
-		emit := func(kind event.Type, content any) error {
-			text, err := json.Marshal(content)
-			if err != nil {
-				return err
-			}
-			return parent.Emit(event.Event{Type: kind, Step: text})
-		}
 		t.Progress = func(line string) {
 			if t.WantsProgress {
-				_ = emit(event.StepStarted, line) // the next result fails too
+				_ = parent.EmitStep(event.StepStarted, line) // the next result fails too
 			}
 		}
-		err = t.run(ctx, r, func(result any) error { return emit(event.StepFinished, result) })
+		err = t.run(ctx, r, func(result any) error { return parent.EmitStep(event.StepFinished, result) })
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok && t.Attached {
 			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
 		}
@@ -189,11 +183,7 @@ func (c *testCluster) start(ctx context.Context) error {
 }
 
 func (c *testCluster) configs() []cluster.NodeConfig {
-	var configs []cluster.NodeConfig
-	for _, n := range c.nodes.Nodes() {
-		configs = append(configs, n.Config())
-	}
-	return configs
+	return each.Map(c.nodes.Nodes(), lab.Node.Config)
 }
 
 // awaitLeader returns the leader, which a new cluster may still have to elect.

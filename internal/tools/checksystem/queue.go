@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -41,8 +42,7 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 		missing[message] = true
 	}
 	began, abandoned, sent := time.Now(), "", maps.Clone(missing)
-	ticker := time.NewTicker(readInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(readInterval)
 	for len(missing) > 0 {
 		switch d := q.Dequeue(ctx, node, c.queue()); {
 		case d.Outcome != cluster.Acknowledged:
@@ -65,9 +65,7 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 			}
 			return "", fmt.Errorf("%q was not delivered within %v", slices.Min(slices.Collect(maps.Keys(missing))), limit)
 		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+		if !wait.For(ctx, ticks) {
 			return "", context.Cause(ctx)
 		}
 	}

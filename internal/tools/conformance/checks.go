@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 )
 
 // A fault stays in place for its own duration, within these limits, so that it has something to affect.
@@ -64,10 +65,7 @@ func (t *trial) hold(ctx context.Context) {
 	if t.fault.Duration == 0 {
 		return
 	}
-	select {
-	case <-time.After(min(max(t.fault.Duration, minHold), maxHold)):
-	case <-ctx.Done():
-	}
+	wait.Sleep(ctx, min(max(t.fault.Duration, minHold), maxHold))
 }
 
 func (t *trial) checkEvidence() error {

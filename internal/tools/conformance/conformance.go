@@ -93,8 +93,7 @@ func Program(extend func(runner.Campaign) (runner.Registry, error)) cluster.Prog
 			if err != nil {
 				r.Error = cmp.Or(err.Error(), "failed")
 			}
-			step, _ := json.Marshal(r)                                         // two strings
-			_ = parent.Emit(event.Event{Type: event.StepFinished, Step: step}) // child.Serve returns the error
+			_ = parent.EmitStep(event.StepFinished, r) // child.Serve returns the error
 		}
 		r, err := extend(t.Campaign)
 		if err == nil {

@@ -117,12 +117,8 @@ func serve(ctx context.Context, t Task, plan *runner.Plan, parent *child.Parent)
 
 func checkPoints(ctx context.Context, t Task, test *cycle.CrashTest, parent *child.Parent) error {
 	points := list(test.Recording)
-	emit := func(kind event.Type, value any) error {
-		step, err := json.Marshal(value)
-		return errors.Join(err, parent.Emit(event.Event{Type: kind, Step: step}))
-	}
 	coverage := Coverage{Total: len(points), Flushes: len(test.Disk.Flushes) - 1, Writes: len(test.History.Acked())}
-	if err := emit(event.StepStarted, coverage); err != nil || t.Point > len(points) {
+	if err := parent.EmitStep(event.StepStarted, coverage); err != nil || t.Point > len(points) {
 		return err
 	}
 	if t.Point > 0 {
@@ -140,7 +136,7 @@ func checkPoints(ctx context.Context, t Task, test *cycle.CrashTest, parent *chi
 			p.Log = filepath.Join(t.Dir, fmt.Sprintf("point-%d.log", p.Number))
 			err = os.WriteFile(p.Log, crash.Log, 0o644)
 		}
-		if err := errors.Join(err, emit(event.StepFinished, p)); err != nil || p.Verdict == metrics.Fail && t.Campaign.FailFast {
+		if err := errors.Join(err, parent.EmitStep(event.StepFinished, p)); err != nil || p.Verdict == metrics.Fail && t.Campaign.FailFast {
 			return err
 		}
 	}

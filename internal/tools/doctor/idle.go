@@ -16,6 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -112,14 +113,10 @@ func hasHostName(address string) bool {
 }
 
 func sendRequests(ctx context.Context, client *http.Client, url string) {
-	ticker := time.NewTicker(dialInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(dialInterval)
 	for ctx.Err() == nil {
 		_ = sendRequest(ctx, client, url) // a fault makes it fail
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-		}
+		wait.For(ctx, ticks)
 	}
 }
 
@@ -142,9 +139,6 @@ func keepWriting(ctx context.Context) {
 			_ = file.Sync() // a disk fault makes it fail
 			_ = file.Close()
 		}
-		select {
-		case <-time.After(dialInterval):
-		case <-ctx.Done():
-		}
+		wait.Sleep(ctx, dialInterval)
 	}
 }

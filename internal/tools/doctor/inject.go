@@ -15,6 +15,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -59,10 +60,7 @@ func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab, size int, dir
 	if err != nil {
 		return w, err
 	}
-	select {
-	case <-time.After(faultDuration):
-	case <-ctx.Done():
-	}
+	wait.Sleep(ctx, faultDuration)
 	err = active.Heal(ctx)
 	return active.Window(), err
 }

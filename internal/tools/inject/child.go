@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -86,13 +87,7 @@ func (h *holder) run(ctx context.Context, endsAlone bool) error {
 	h.monitor = attach.Watch(lasting, h.Server, h.Cluster.Nodes(), patience, func(*attach.UnhealthyError) { abort() })
 	defer h.monitor.Stop()
 	remote := h.Lab.(lab.Remote)
-	go func() {
-		select {
-		case <-remote.Lost():
-			abort()
-		case <-holding.Done():
-		}
-	}()
+	wait.AfterFunc(holding, remote.Lost(), abort)
 	err := h.inject(holding)
 	if err == nil && !endsAlone {
 		<-holding.Done()

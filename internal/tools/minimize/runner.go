@@ -12,6 +12,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"
 )
 
@@ -81,13 +82,7 @@ func (r *trialRunner) run(ctx context.Context, plan *runner.Plan, c Case, isDeci
 	r.trials++
 	running, end := context.WithDeadline(ctx, r.deadline)
 	defer end()
-	go func() {
-		select {
-		case <-r.Stop:
-			end()
-		case <-running.Done():
-		}
-	}()
+	wait.AfterFunc(running, r.Stop, end)
 	first := 0
 	result, err := (&campaign.Plan{Plan: plan}).Run(ctx, campaign.Options{Stop: running.Done(), Handle: func(e event.Event) error {
 		if e.Type == event.CycleFinished {
@@ -133,10 +128,5 @@ func (r *trialRunner) keepEvidence(c Case, e evidence) error {
 }
 
 func (r *trialRunner) hasEnded() bool {
-	select {
-	case <-r.Stop:
-		return true
-	default:
-		return r.stopReason != nil || !time.Now().Before(r.deadline)
-	}
+	return wait.IsClosed(r.Stop) || r.stopReason != nil || !time.Now().Before(r.deadline)
 }

@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/cluster/hostlab"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/site"
@@ -99,10 +100,8 @@ func (g Gate) runPhases(ctx context.Context, o Options) (r Result, err error) {
 		{Phase: phases.FunctionalPhase, Node: "a"}, {Phase: phases.FunctionalPhase, Node: "b"}, {Phase: phases.FunctionalPhase, Node: "c"},
 		{Phase: phases.FederationPhase}, {Phase: phases.MigrationPhase},
 	} {
-		select {
-		case <-o.Stop:
+		if wait.IsClosed(o.Stop) {
 			continue
-		default:
 		}
 		if task.Phase == phases.MigrationPhase && g.Database == nil && !phases.HasPostgres() {
 			r.NotRun = append(r.NotRun, fmt.Sprintf("phase %d did not run: PostgreSQL is not installed: install the package postgresql or give --postgres", task.Phase))

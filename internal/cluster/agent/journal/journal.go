@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -227,9 +228,5 @@ func (j *Journal) entries() []entry {
 
 // Pending says what the entries would do.
 func (j *Journal) Pending() []string {
-	var all []string
-	for _, e := range j.entries() {
-		all = append(all, e.What)
-	}
-	return all
+	return each.Map(j.entries(), func(e entry) string { return e.What })
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -17,6 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/wait"
 )
 
 // Options are the settings of a Node.
@@ -86,9 +86,7 @@ func (n *Node) Run(ctx context.Context, c procs.Command, started func(pid int), 
 	if p == before {
 		return cluster.Exit{}, errors.Unwrap(err) // without the number, which is always 0 here
 	}
-	select {
-	case <-p.Exited():
-	case <-ctx.Done():
+	if !wait.For(ctx, p.Exited()) {
 		return cluster.Exit{}, errors.Join(context.Cause(ctx), p.Signal(syscall.SIGKILL))
 	}
 	exit, _ := p.Exit()
@@ -108,19 +106,9 @@ func (n *Node) prepare(cmd *exec.Cmd) error {
 		return cmd.Err
 	}
 	if ids := cmd.SysProcAttr.Credential; ids != nil && int(ids.Uid) != os.Geteuid() {
-		return giveAway(n.options.Dir, ids)
+		return filetree.GiveAway(n.options.Dir, ids)
 	}
 	return nil
-}
-
-// giveAway changes the owner of a folder and its files. It follows no link, which the service may have made.
-func giveAway(dir string, ids *syscall.Credential) error {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close() //nolint:errcheck // nothing is written through it
-	return filetree.Walk(root.FS(), func(path string, _ fs.FileInfo) error { return root.Lchown(path, int(ids.Uid), int(ids.Gid)) })
 }
 
 // RunBeside runs a command that is no process of the node.
@@ -156,12 +144,10 @@ func (a adapter) Command(cluster.NodeConfig) *exec.Cmd { return a.node.latest().
 func (a adapter) Ready(ctx context.Context, _ cluster.NodeConfig) error {
 	r := a.node.latest()
 	r.started(a.node.Process().PID())
-	select {
-	case <-r.ready:
-		return nil
-	case <-ctx.Done():
+	if !wait.For(ctx, r.ready) {
 		return context.Cause(ctx)
 	}
+	return nil
 }
 
 func (a adapter) Leader(context.Context, []cluster.NodeConfig) (int, error) {
