@@ -107,9 +107,10 @@ type operationColumns struct {
 	Code         column `json:"code,omitempty"`
 	ID           column `json:"id,omitempty"` // text
 	Acks         column `json:"acks,omitempty"`
-	Error        column `json:"error,omitempty"` // text
-	Probe        column `json:"probe,omitempty"` // 0 or 1
-	Data         column `json:"data,omitempty"`  // text
+	Error        column `json:"error,omitempty"`  // text
+	Probe        column `json:"probe,omitempty"`  // 0 or 1
+	Data         column `json:"data,omitempty"`   // text
+	Routed       column `json:"routed,omitempty"` // 0 or 1
 }
 
 // observationColumns holds observations. Times are nanoseconds; Ended counts from Began.
@@ -123,7 +124,8 @@ type observationColumns struct {
 	List      column `json:"list,omitempty"`
 	Pages     column `json:"pages,omitempty"`
 	PageSize  column `json:"page_size,omitempty"`
-	Error     column `json:"error,omitempty"` // text
+	Error     column `json:"error,omitempty"`  // text
+	Routed    column `json:"routed,omitempty"` // 0 or 1
 }
 
 // newColumn encodes n values.

@@ -64,6 +64,7 @@ type Expectations struct {
 	ProbeRate       float64       `json:"probe_rate,omitempty"` // probes per second and node; 0 if clients stopped after the planned operations
 	Control         bool          `json:"control,omitempty"`    // the cycle has no fault on purpose
 	Isolation       Isolation     `json:"isolation,omitempty"`  // that the family Transactions is checked for
+	Routed          bool          `json:"routed,omitempty"`     // drivers choose the nodes, so no single node owes an answer
 }
 
 // Rows is the family of workloads that write rows under keys, and compare the rows of all nodes.
@@ -106,6 +107,22 @@ type CrashLine struct {
 	Line string `json:"line"`
 
 	Damage bool `json:"damage,omitempty"` // it reports damaged data, which no fault excuses
+	// The node wrote the line between these times. Both are 0 if that is unknown.
+	From  time.Duration `json:"from,omitempty"`
+	Until time.Duration `json:"until,omitempty"`
+}
+
+// LeaderReport is the answer of a system that was asked for its leader.
+type LeaderReport struct {
+	At   time.Duration `json:"at"`
+	Node int           `json:"node"`
+}
+
+// Stall is an interval in which other work on the host kept a node or the clients waiting for a CPU.
+type Stall struct {
+	From  time.Duration `json:"from"`
+	Until time.Duration `json:"until"`
+	Delay time.Duration `json:"delay"` // the longest run-queue delay of one of them, at most the interval
 }
 
 // StageInterval is the time that a stage of the cycle took.
@@ -137,6 +154,9 @@ type History struct {
 	Writers         []int            `json:"writers,omitempty"`     // the nodes that accept changes; empty if the system has a leader
 	PrecededBy      []Attempt        `json:"preceded_by,omitempty"` // what ran on the same cluster before, in order
 	Checkers        []string         `json:"checkers,omitempty"`    // that judge the cycle; empty means the built-in ones
+	Leaders         []LeaderReport   `json:"leaders,omitempty"`     // in the order of time
+	Stalls          []Stall          `json:"stalls,omitempty"`      // in the order of time
+	Unstated        []string         `json:"unstated,omitempty"`    // those of stale_reads, needs_peers and routing that the description could add
 }
 
 // HasRows reports whether the workload is of the family Rows.

@@ -45,6 +45,7 @@ type Observation struct {
 	Pages     int // number of requests
 	PageSize  int // requested rows per page
 	Error     string
+	Routed    bool // a driver may have read other nodes instead
 }
 
 // Readable reports whether all rows were read.

@@ -68,6 +68,7 @@ type Operation struct {
 	Error        string        // the client's error if there was no answer
 	Probe        bool          // it was not planned: it keeps clients active, or ends the workload
 	Data         string        // request and answer in the terms of the workload's family, usually JSON; empty for rows
+	Routed       bool          // a driver chose the node and did not name it, so Node may not have got the request
 }
 
 // Never is the time of events that did not happen.
