@@ -7,11 +7,13 @@ import (
 	"os"
 
 	"github.com/shirou/gopsutil/v3/process"
+
+	"chaosctl/internal/sys/usage"
 )
 
 // Sample is the resource usage of a node, summed over its living processes.
 type Sample struct {
-	RSSBytes   uint64  // resident memory; memory that processes share counts for each
+	RSSBytes   uint64  // resident memory; memory that processes share counts once
 	CPUSeconds float64 // user and system time
 	OpenFiles  int     // file descriptors
 }
@@ -38,7 +40,7 @@ func (p *Process) sample(ctx context.Context) (Sample, error) {
 	}
 	defer closeAll(members)
 	var sum Sample
-	var measured int
+	var measured []int
 	for _, m := range members {
 		s, err := m.sample(ctx)
 		if awaitEnd(0, m) {
@@ -47,23 +49,19 @@ func (p *Process) sample(ctx context.Context) (Sample, error) {
 		if err != nil {
 			return Sample{}, err
 		}
-		sum.RSSBytes += s.RSSBytes
 		sum.CPUSeconds += s.CPUSeconds
 		sum.OpenFiles += s.OpenFiles
-		measured++
+		measured = append(measured, m.pid)
 	}
-	if measured == 0 {
+	if len(measured) == 0 {
 		return Sample{}, ErrNotRunning
 	}
+	sum.RSSBytes = usage.Memory(measured)
 	return sum, nil
 }
 
 func (m member) sample(ctx context.Context) (Sample, error) {
 	p := process.Process{Pid: int32(m.pid)}
-	memory, err := p.MemoryInfoWithContext(ctx)
-	if err != nil {
-		return Sample{}, err
-	}
 	times, err := p.TimesWithContext(ctx)
 	if err != nil {
 		return Sample{}, err
@@ -72,5 +70,5 @@ func (m member) sample(ctx context.Context) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	return Sample{RSSBytes: memory.RSS, CPUSeconds: times.User + times.System, OpenFiles: int(files)}, nil
+	return Sample{CPUSeconds: times.User + times.System, OpenFiles: int(files)}, nil
 }

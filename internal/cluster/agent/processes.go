@@ -11,9 +11,11 @@ import (
 
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/usage"
 )
 
 const (
+	opMemory    wire.Op[[]int, uint64]          = "memory"
 	opRun       wire.Op[Command, procs.Status]  = "run"
 	opTrees     wire.Op[[]int, []ProcessID]     = "trees"
 	opInspect   wire.Op[[]ProcessID, []Process] = "inspect"
@@ -59,6 +61,11 @@ func (a *Agent) Inspect(ctx context.Context, ids ...ProcessID) ([]Process, error
 	return call(ctx, a, opInspect, ids)
 }
 
+// Memory returns the resident bytes of some processes. Pages that they share count once.
+func (a *Agent) Memory(ctx context.Context, pids []int) (uint64, error) {
+	return call(ctx, a, opMemory, pids)
+}
+
 // Listeners returns the sockets on which some processes wait for connections or datagrams. Without pids, it returns all of the host.
 func (a *Agent) Listeners(ctx context.Context, pids ...int) ([]Listener, error) {
 	return call(ctx, a, opListeners, pids)
@@ -87,6 +94,7 @@ func (s *server) handleProcesses(h wire.Handlers) {
 		own := []int{os.Getpid(), s.guardian.Load().pid()}
 		return slices.DeleteFunc(procs.Trees(pids), func(id ProcessID) bool { return slices.Contains(own, id.PID) }), nil
 	})
+	opMemory.Handle(h, func(_ context.Context, pids []int) (uint64, error) { return usage.Memory(pids), nil })
 	opInspect.Handle(h, func(_ context.Context, ids []ProcessID) ([]Process, error) { return procs.Inspect(ids), nil })
 	opListeners.Handle(h, func(_ context.Context, pids []int) ([]Listener, error) {
 		if len(pids) == 0 {

@@ -253,9 +253,11 @@ func remote(cmd *exec.Cmd) agent.Command {
 // Usage implements lab.Node. The files of the node are not looked at.
 func (n *node) Usage(ctx context.Context) (u lab.Usage) {
 	all, _ := n.agent.Inspect(ctx, n.Newest().known()...) // a node that cannot be reached uses nothing
+	var pids []int
 	for _, p := range all {
-		u.RSSBytes, u.CPUSeconds, u.OpenFiles = u.RSSBytes+p.RSSBytes, u.CPUSeconds+p.CPUSeconds, u.OpenFiles+p.OpenFiles
+		pids, u.CPUSeconds, u.OpenFiles = append(pids, p.PID), u.CPUSeconds+p.CPUSeconds, u.OpenFiles+p.OpenFiles
 	}
+	u.RSSBytes, _ = n.agent.Memory(ctx, pids)
 	return u
 }
 

@@ -25,7 +25,6 @@ type Process struct {
 	Parent     int
 	Args       []string
 	States     []byte // the letter (proc(5)) of each living thread
-	RSSBytes   uint64
 	CPUSeconds float64
 	OpenFiles  int
 }
@@ -98,7 +97,7 @@ func Inspect(ids []ID) []Process {
 		files, _ := os.ReadDir(dir + "/fd")
 		p := Process{
 			ID: id, Parent: s.Parent, Args: strings.Split(strings.TrimRight(string(args), "\x00"), "\x00"), OpenFiles: len(files),
-			RSSBytes: s.rssPage * uint64(os.Getpagesize()), CPUSeconds: float64(s.cpuTicks) / ticksPerSecond,
+			CPUSeconds: float64(s.cpuTicks) / ticksPerSecond,
 		}
 		p.States, _ = ThreadStates(id.PID)
 		found = append(found, p)

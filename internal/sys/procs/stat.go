@@ -17,9 +17,9 @@ type Stat struct {
 	Parent int
 	Exit   syscall.WaitStatus // of a zombie
 
-	state             byte
-	group, threads    int
-	cpuTicks, rssPage uint64
+	state          byte
+	group, threads int
+	cpuTicks       uint64
 }
 
 // HasEnded reports whether the thread, or the first thread of the process, is a zombie.
@@ -49,7 +49,7 @@ func readStat(dir string) (s Stat, _ error) {
 	}
 	s.PID, _ = strconv.Atoi(text[:strings.IndexByte(text, ' ')])
 	s.state, s.Parent, s.group, s.threads = fields[0][0], int(number(4)), int(number(5)), int(number(20))
-	s.cpuTicks, s.Started, s.rssPage = number(14)+number(15), number(22), number(24)
+	s.cpuTicks, s.Started = number(14)+number(15), number(22)
 	s.Exit = syscall.WaitStatus(number(52))
 	return s, nil
 }
