@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/usage"
 	"chaosctl/metrics/check"
 )
 
@@ -90,6 +91,9 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 	}
 	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program
 		r.Program = p.Binary
+	}
+	if l := p.Place; l.Sandboxed || l.Machines+l.Attached > 0 || slices.Contains(l.Capabilities, lab.LocalProcesses) {
+		r.WatchStalls = usage.WatchStalls
 	}
 	r.Workload, _ = p.Registry.workload(r.Settings.Workload)
 	for _, c := range p.Registry.Checkers {

@@ -46,6 +46,8 @@ type Runner struct {
 	// RequestTimeout is how long clients wait for an answer; 0 for longer than any fault.
 	RequestTimeout time.Duration
 	ReadTimeout    time.Duration // for one full read of one node; 0 selects the default
+	// WatchStalls is usage.WatchStalls, or nil if the lab runs no processes.
+	WatchStalls func(elapsed func() time.Duration) (stop func() []history.Stall)
 	// Reuse is the highest number of cycles on one cluster. Above 1, Continues must report whether a cycle follows the given one.
 	Reuse     int
 	Continues func(cycle int) bool

@@ -44,6 +44,10 @@ func (c *cycle) stages() []stage {
 
 // runStages runs the stages in order and stops at the first that fails.
 func (c *cycle) runStages(ctx context.Context) {
+	if c.WatchStalls != nil {
+		stop := c.WatchStalls(c.elapsed)
+		defer func() { c.history.Stalls = stop() }()
+	}
 	for pending := c.stages(); len(pending) > 0 && ctx.Err() == nil; {
 		s := pending[0]
 		c.emit(event.Event{Type: event.StageStarted, Stage: s.name})
