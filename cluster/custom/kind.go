@@ -1,7 +1,9 @@
 package custom
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
@@ -52,12 +54,10 @@ func (d *Definition) Kind() system.Kind {
 	if d.Write != nil && d.Write.Timeout > 0 {
 		k.Defaults.RequestTimeout = d.Write.Timeout
 	}
-	if d.ReadAll != nil {
-		k.ReadTimeout = d.ReadAll.Timeout
-	}
 	if d.Client != nil && d.Client.Timeout > 0 {
 		k.Defaults.RequestTimeout = d.Client.Timeout
 	}
+	k.ReadTimeout = d.listTimeout(k.Defaults)
 	for path, n := range d.nodes() {
 		timeout := n.ReadyTimeout
 		if timeout == 0 && len(n.steps(path)) > 0 {
@@ -72,6 +72,20 @@ func (d *Definition) Kind() system.Kind {
 		k.Defaults.Workload = queueWorkload
 	}
 	return k
+}
+
+// defaultListTimeout is the time for a list in a description that states no longer limits.
+const defaultListTimeout = 10 * time.Second
+
+// listTimeout returns the time for one full read of a node, or 0 for the default.
+func (d *Definition) listTimeout(limits system.Defaults) time.Duration {
+	if d.ReadAll != nil && d.ReadAll.Timeout > 0 {
+		return d.ReadAll.Timeout
+	}
+	if longest := max(limits.RequestTimeout, limits.MaxRecovery, cmp.Or(d.Read, &Operation{}).Timeout); longest > defaultListTimeout {
+		return longest
+	}
+	return 0
 }
 
 // isTrue returns the value of a setting that is true by default.

@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -20,6 +23,11 @@ import (
 
 // stopNodes kills the nodes and looks for damage in their stored data and for crashes in their logs.
 func (c *cycle) stopNodes(ctx context.Context) error {
+	for i, n := range c.nodes.Nodes() {
+		if _, isRemote := n.(lab.Mirror); isRemote && c.allReady {
+			_ = c.scanLog(i, n) // while its folder can still take a write; the scan below reports errors
+		}
+	}
 	if inspector, ok := c.Server.(cluster.Inspector); ok && c.allReady {
 		c.checkIntegrity(ctx, inspector)
 	}
@@ -65,7 +73,7 @@ func (c *cycle) checkIntegrity(ctx context.Context, inspector cluster.Inspector)
 	}
 }
 
-// maxCrashLines bounds the lines kept per node.
+// maxCrashLines bounds the lines kept per node, kind and interval, so that lines which a fault excuses hide no others.
 const maxCrashLines = 5
 
 // scanLog reads the lines that were not scanned yet.
@@ -79,7 +87,7 @@ func (c *cycle) scanLog(node int, n lab.Node) error {
 	if _, err := io.CopyN(io.Discard, file, c.deployment.logs[node]); err != nil {
 		return err
 	}
-	found, saysDiskFull, scanner := 0, false, system.NewLogScanner(c.Log)
+	found, saysDiskFull, scanner := map[history.CrashLine]int{}, false, system.NewLogScanner(c.Log)
 	for lines := bufio.NewReader(file); ; {
 		line, err := lines.ReadString('\n')
 		if mayGrow && errors.Is(err, io.EOF) { // the line is incomplete
@@ -87,14 +95,20 @@ func (c *cycle) scanLog(node int, n lab.Node) error {
 		}
 		c.deployment.logs[node] += int64(len(line))
 		kind := scanner.Classify(line)
-		if (kind.IsCrash || kind.IsDamage) && found < maxCrashLines {
-			found++
-			c.history.CrashLines = append(c.history.CrashLines, history.CrashLine{Node: node, Line: line, Damage: kind.IsDamage})
+		if kind.IsCrash || kind.IsDamage {
+			from, until := c.deployment.marks.bounds(node, c.deployment.logs[node], c.started, time.Now())
+			crash := history.CrashLine{Node: node, Damage: kind.IsDamage, From: from.Sub(c.started)}
+			if found[crash]++; found[crash] <= maxCrashLines {
+				crash.Line, crash.Until = line, until.Sub(c.started)
+				c.history.CrashLines = append(c.history.CrashLines, crash)
+			}
 		}
 		if kind.IsDiskFull && !saysDiskFull {
 			saysDiskFull = true
-			if isHostDiskFull(c.history.FaultWindows, c.WorkDir) {
+			if isDiskFull(c.WorkDir) || isDiskFull(n.Config().Dir) {
 				c.hostFailed("the disk under %s is full", c.WorkDir)
+			} else if isRemoteDiskFull(n) {
+				c.hostFailed("the disk of the host of node %d is full", node)
 			}
 		}
 		if errors.Is(err, io.EOF) {
@@ -106,18 +120,27 @@ func (c *cycle) scanLog(node int, n lab.Node) error {
 	}
 }
 
-// isHostDiskFull judges a log that reports a full disk. Nodes pass on the errors of their peers, so after an injected error the
-// text proves nothing in any log. A write decides then, which also notices a quota.
-func isHostDiskFull(windows []history.FaultWindow, dir string) bool {
-	if !slices.ContainsFunc(windows, func(w history.FaultWindow) bool { return w.DiskFailed }) {
-		return true
-	}
+// isDiskFull tries a write, which also notices a quota. A log proves nothing: faults, peers and inotify cause the same message.
+func isDiskFull(dir string) bool {
 	file, err := os.CreateTemp(dir, "free-space")
 	if err == nil {
 		_, err = file.Write(make([]byte, minFreeBytes))
 		err = errors.Join(err, file.Close(), os.Remove(file.Name()))
 	}
 	return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
+}
+
+// isRemoteDiskFull is isDiskFull for a node that the lab has started on another host.
+func isRemoteDiskFull(n lab.Node) bool {
+	if _, isRemote := n.(lab.Mirror); !isRemote {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout/3)
+	defer cancel()
+	var output strings.Builder
+	script := fmt.Sprintf("export LC_ALL=C; head -c %d /dev/zero >.free-space; rm -f .free-space", minFreeBytes)
+	write := &exec.Cmd{Path: "/bin/sh", Args: []string{"sh", "-c", script}, Dir: n.Config().Dir, Stdout: io.Discard, Stderr: &output}
+	return n.Run(ctx, write) == nil && system.LogPatterns{}.Classify(output.String()).IsDiskFull
 }
 
 // minFreeBytes is the free space below which a disk counts as full: a server can no longer write a

@@ -5,18 +5,12 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
-
-	"chaosctl/metrics/history"
 )
 
-func TestInjectedErrorIsNoFullHostDisk(t *testing.T) {
-	injected := []history.FaultWindow{{Nodes: []int{1}, DiskFailed: true}}
+func TestOnlyAFailedWriteShowsAFullDisk(t *testing.T) {
 	dir := t.TempDir()
-	if isHostDiskFull(injected, dir) {
-		t.Error("an injected error counts as a full disk of the host")
-	}
-	if !isHostDiskFull([]history.FaultWindow{{Nodes: []int{1}}}, dir) {
-		t.Error("a full disk that no fault explains is ignored")
+	if isDiskFull(dir) {
+		t.Error("a disk with free space counts as full")
 	}
 	if os.Geteuid() != 0 {
 		return // only root can mount a small disk
@@ -25,7 +19,7 @@ func TestInjectedErrorIsNoFullHostDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unix.Unmount(dir, 0)
-	if !isHostDiskFull(injected, dir) {
-		t.Error("an injected error hides a full disk of the host")
+	if !isDiskFull(dir) {
+		t.Error("a full disk is ignored")
 	}
 }

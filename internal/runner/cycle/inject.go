@@ -90,6 +90,7 @@ func (c *cycle) healLasting(ctx context.Context) error {
 
 func (c *cycle) heal(ctx context.Context, active fault.Injection, f scheduledFault) error {
 	err := active.Heal(ctx)
+	c.markLogs()
 	window := c.window(active, f)
 	c.addWindow(window)
 	if err != nil {
@@ -123,6 +124,9 @@ func (c *cycle) injectIntoLoad(ctx context.Context, part *clients.Part, f schedu
 		held := part.Held()
 		defer held.Release()
 		m.Requests = held
+	}
+	if !f.Spec.Coverage.MidWrite { // it must not miss its moment
+		c.markLogs()
 	}
 	return c.harness.Inject(ctx, f.Fault, m)
 }

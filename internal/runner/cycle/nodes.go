@@ -52,7 +52,8 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return c.clusterFailed(err)
 	}
 	c.allReady = true
-	c.observeStart(ready)
+	c.markStarts()
+	c.observeStart(ctx, ready)
 	return nil
 }
 

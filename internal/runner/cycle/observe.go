@@ -14,7 +14,7 @@ import (
 	"chaosctl/runner/load"
 )
 
-// readTimeout bounds one full read of one node.
+// readTimeout bounds one full read of one node, unless the system allows more for a request or for its recovery.
 const readTimeout = 10 * time.Second
 
 // observe reads nodes in full and adds the readings to the history.
@@ -25,19 +25,20 @@ func (c *cycle) observe(ctx context.Context, stage history.Stage, nodes []int) {
 // startInterval is the time between two attempts to read new nodes.
 const startInterval = 20 * time.Millisecond
 
-// observeStart reads all nodes before the first write. Some systems answer health checks before they can be read.
-func (c *cycle) observeStart(ctx context.Context) {
+// observeStart reads all nodes before the first write. Some systems answer health checks before they can be read, so it
+// tries again until ready ends.
+func (c *cycle) observeStart(ctx, ready context.Context) {
 	ticker := time.NewTicker(startInterval)
 	defer ticker.Stop()
 	for {
 		readings := c.read(ctx, history.AtStart, c.allNodes())
 		isComplete := !slices.ContainsFunc(readings, func(o history.Observation) bool { return o.Error != "" })
-		if isComplete || ctx.Err() != nil {
+		if isComplete || ready.Err() != nil {
 			c.history.Observations = append(c.history.Observations, readings...)
 			return
 		}
 		select {
-		case <-ctx.Done():
+		case <-ready.Done():
 		case <-ticker.C:
 		}
 	}
@@ -63,7 +64,7 @@ func (c *cycle) read(ctx context.Context, stage history.Stage, nodes []int) []hi
 }
 
 func (c *cycle) readNode(ctx context.Context, stage history.Stage, node int, space string) history.Observation {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.ReadTimeout, readTimeout))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.ReadTimeout, max(readTimeout, c.RequestTimeout, c.Settings.MaxRecovery)))
 	defer cancel()
 	o := history.Observation{Node: node, Stage: stage, Began: c.elapsed(), Rows: []history.Row{}}
 	if space != c.history.Namespace {

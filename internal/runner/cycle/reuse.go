@@ -19,6 +19,7 @@ type deployment struct {
 	attempts []history.Attempt // that have ended on the cluster, in order
 	exits    map[int]int       // by node: how many are in the history of a cycle
 	logs     map[int]int64     // by node: how many bytes a cycle has scanned
+	marks    logMarks
 
 	mu      sync.Mutex   // guards cleanup
 	cleanup cleanupStack // runs once all nodes have ended
@@ -62,7 +63,7 @@ func (c *cycle) resumeNodes(ctx context.Context) {
 	}
 	ready, cancel := c.Settings.ReadyContext(ctx)
 	defer cancel()
-	c.observeStart(ready)
+	c.observeStart(ctx, ready)
 }
 
 // isReusable reports whether the cycle has left its cluster as the next one needs it: complete, in agreement, and without a node

@@ -55,6 +55,7 @@ type Runner struct {
 	Replayed []history.Attempt
 
 	previous       *cycle // that has left its cluster to the next one
+	lastWriters    []int  // of the last warm-up
 	warmedUp       bool   // a cycle has reached its load
 	settleTimedOut bool   // the nodes of a cycle did not agree in time
 }

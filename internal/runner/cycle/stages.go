@@ -53,6 +53,7 @@ func (c *cycle) runStages(ctx context.Context) {
 		c.emit(event.Event{Type: event.StageStarted, Stage: s.name})
 		err := c.measure(s.name, func() error { return s.run(ctx) })
 		c.checkDisk()
+		c.markLogs()
 		switch {
 		case errors.Is(err, errLateExit):
 			pending = slices.Concat(s.beforeRetry, pending)

@@ -3,6 +3,7 @@ package cycle
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,13 +12,23 @@ import (
 	"chaosctl/runner/event"
 )
 
-// Limits of the warm-up. Only a system that is unusable for this long ends a campaign.
+// Limits of the warm-up.
 const (
-	warmupTimeout      = 10 * time.Second
-	warmupWriteTimeout = 5 * time.Second // of one write
-	maxWarmupTries     = 1000            // more than fit into those times, so that the writes of all nodes have different numbers
+	warmupWriteTimeout = 5 * time.Second // of one write, unless the system allows more
+	maxWarmupTries     = 100_000         // more than fit into its time, so that the writes of all nodes have different numbers
 	visibilityTimeout  = time.Second     // until every node shows it
+
+	// A node is read-only once it has promptly refused writes for refusalTimeout, or promptly failed them for errorTimeout.
+	refusalTimeout = time.Second
+	errorTimeout   = 3 * time.Second
+	promptResponse = 500 * time.Millisecond
 )
+
+// warmupLimits returns the time for one write, which may have to connect first, and for all attempts on a node.
+func (r *Runner) warmupLimits() (write, total time.Duration) {
+	write = max(warmupWriteTimeout, 2*r.RequestTimeout)
+	return write, max(2*write, r.Settings.ReadyTimeout, r.Settings.MaxRecovery)
+}
 
 // warmUp writes to a separate namespace until one write is acknowledged, and waits until the nodes
 // show it. A system that refuses the write would refuse the whole workload, so the campaign ends
@@ -30,12 +41,14 @@ func (c *cycle) warmUp(ctx context.Context) error {
 		return nil
 	}
 	space := c.ownName(fmt.Sprintf("chaos-warmup-c%d", c.number))
-	deadline := time.Now().Add(warmupTimeout)
+	writeTimeout, timeout := c.warmupLimits()
+	began := time.Now()
+	deadline := began.Add(timeout)
 	limited, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	var last cluster.WriteResult
 	poll(limited, func(try int) bool {
-		writeCtx, cancel := context.WithTimeout(limited, warmupWriteTimeout)
+		writeCtx, cancel := context.WithTimeout(limited, writeTimeout)
 		defer cancel()
 		node := c.nodes.Nodes()[c.leader(writeCtx, c.allNodes()[0])].Config()
 		result := c.workload.WarmUp(writeCtx, node, space, try)
@@ -43,18 +56,19 @@ func (c *cycle) warmUp(ctx context.Context) error {
 			return true // the limit has interrupted it, so the attempt before says more about the system
 		}
 		last = result
-		return last.Outcome != cluster.Unknown && !last.NotLeader || bounded.Exceeded(last.Err)
+		isFinal := isRefusal(last) && !last.NotLeader && try > 1 && time.Since(began) >= refusalTimeout || !c.isRunning(node.Index)
+		return last.Outcome == cluster.Acknowledged || isFinal || bounded.Exceeded(last.Err)
 	})
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case bounded.Exceeded(last.Err):
 		return &event.StopReason{Code: event.HarnessFailed, Message: "the warm-up write: " + last.Err.Error()}
-	case last.Outcome == cluster.Refused && last.Code != 0:
+	case isRefusal(last):
 		return &event.StopReason{Code: event.WriteRefused, Message: fmt.Sprintf(
 			"the system refused the warm-up write (status %d): %s", last.Code, last.Body)}
 	case last.Outcome != cluster.Acknowledged:
-		return c.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", warmupTimeout, describe(last)))
+		return c.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", timeout, describe(last)))
 	}
 	c.recordUsage(ctx)
 	var visible sync.WaitGroup
@@ -79,16 +93,7 @@ func (c *cycle) findWriters(ctx context.Context, space string) {
 		if accepts[i] = i == serving[0] || c.workload.WarmUp == nil; accepts[i] { // it had the first warm-up write
 			continue
 		}
-		nodes.Go(func() {
-			retrying, cancel := context.WithTimeout(ctx, visibilityTimeout)
-			defer cancel()
-			poll(retrying, func(try int) bool {
-				limited, cancel := context.WithTimeout(ctx, warmupWriteTimeout)
-				defer cancel()
-				accepts[i] = c.workload.WarmUp(limited, n, space, i*maxWarmupTries+try).Outcome == cluster.Acknowledged
-				return accepts[i]
-			})
-		})
+		nodes.Go(func() { accepts[i] = c.acceptsWrites(ctx, n, space) })
 	}
 	nodes.Wait()
 	for node, ok := range accepts {
@@ -96,7 +101,35 @@ func (c *cycle) findWriters(ctx context.Context, space string) {
 			c.history.Writers = append(c.history.Writers, node)
 		}
 	}
+	c.lastWriters = c.history.Writers
 }
+
+// acceptsWrites writes to a node until it acknowledges or proves to be read-only. A slow failure proves nothing: the node may still
+// be connecting to its peers.
+func (c *cycle) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space string) (accepts bool) {
+	writeTimeout, timeout := c.warmupLimits()
+	if c.lastWriters != nil && !slices.Contains(c.lastWriters, n.Index) { // an earlier cycle has waited in vain
+		timeout = refusalTimeout
+	}
+	retrying, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	promptSince := time.Now()
+	poll(retrying, func(try int) bool {
+		limited, cancel := context.WithTimeout(ctx, writeTimeout)
+		defer cancel()
+		began := time.Now()
+		result := c.workload.WarmUp(limited, n, space, n.Index*maxWarmupTries+try)
+		if time.Since(began) > promptResponse && (try == 1 || !isRefusal(result)) {
+			promptSince = time.Now()
+		}
+		accepts = result.Outcome == cluster.Acknowledged
+		return accepts || time.Since(promptSince) >= errorTimeout || isRefusal(result) && time.Since(promptSince) >= refusalTimeout
+	})
+	return accepts
+}
+
+// isRefusal reports whether a node was reached and refused a write.
+func isRefusal(r cluster.WriteResult) bool { return r.Outcome == cluster.Refused && r.Code != 0 }
 
 // awaitVisible waits until every node shows the warm-up write. A node that never does is
 // no error yet: the checkers judge it after the workload.
