@@ -5,6 +5,8 @@ package load
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
@@ -37,6 +39,17 @@ type Env struct {
 
 	// Observe reads a namespace of a node with Workload.Read, and adds the reading to the history.
 	Observe func(ctx context.Context, node int, namespace string) history.Observation
+	// Lost returns the nodes that faults have removed for good. Only Workload.Finish may call it. It may be nil.
+	Lost func() []int
+	// Timeout is how long Workload.Finish should at least wait for a response: the service may take so long.
+	Timeout time.Duration
+}
+
+// Remaining returns the nodes that serve clients and are not lost, for Workload.Finish.
+func (e Env) Remaining() []cluster.NodeConfig {
+	return slices.DeleteFunc(slices.Clone(e.Nodes), func(n cluster.NodeConfig) bool {
+		return len(e.Serving) > 0 && !slices.Contains(e.Serving, n.Index) || e.Lost != nil && slices.Contains(e.Lost(), n.Index)
+	})
 }
 
 // Workload is the work of one cycle. Only Begin is required.

@@ -117,7 +117,10 @@ func Env(s Settings, server cluster.Server, configs []cluster.NodeConfig, number
 func (c *cycle) planLoad(configs []cluster.NodeConfig) (err error) {
 	env := Env(c.Settings, c.Server, configs, c.number)
 	env.Namespace, env.Rand, env.Observe = c.history.Namespace, c.stream(forValues), c.observeDuringLoad
-	env.Serving = c.history.Serving()
+	env.Serving, env.Timeout = c.history.Serving(), max(c.Settings.MaxRecovery, 2*c.RequestTimeout, c.ReadTimeout)
+	env.Lost = func() []int {
+		return slices.DeleteFunc(c.history.Serving(), func(node int) bool { return slices.Contains(c.allNodes(), node) })
+	}
 	if c.workload, err = c.Workload.New(env); err != nil {
 		return fmt.Errorf("workload %s: %w", c.Workload.Name, err)
 	}

@@ -15,7 +15,7 @@ import (
 
 const (
 	keysPerRead   = 100
-	finalTimeout  = 10 * time.Second // without an answer to a final read
+	finalTimeout  = 10 * time.Second // without an answer to a final read, unless the service may take longer
 	retryInterval = 100 * time.Millisecond
 )
 
@@ -52,11 +52,15 @@ func (w *workload) readNode(ctx context.Context, n cluster.NodeConfig, namespace
 
 // finish reads every list once more, which shows the order of all appends. Without an answer the checkers are inconclusive.
 func (w *workload) finish(ctx context.Context, do func(load.Request) history.Operation) error {
+	nodes := w.Remaining()
+	if len(nodes) == 0 {
+		return nil
+	}
 	ticker := time.NewTicker(retryInterval)
 	defer ticker.Stop()
-	node := w.bestNode(ctx)
+	node := w.bestNode(ctx, nodes)
 	for steps := range slices.Chunk(w.allKeys(), keysPerRead) {
-		for deadline := time.Now().Add(finalTimeout); ; node = w.bestNode(ctx) {
+		for deadline := time.Now().Add(max(finalTimeout, w.Timeout)); ; node = w.bestNode(ctx, nodes) {
 			r := w.request(steps, load.To(node))
 			if r.ID = history.FinalRead; do(r).Outcome == history.OK {
 				break
@@ -75,11 +79,12 @@ func (w *workload) finish(ctx context.Context, do func(load.Request) history.Ope
 }
 
 // bestNode returns the leader, or else the node that showed most. An append is not lost just because a node lags.
-func (w *workload) bestNode(ctx context.Context) int {
-	if leader, err := w.Server.Leader(ctx, w.Nodes); err == nil && leader != cluster.AnyNode {
+func (w *workload) bestNode(ctx context.Context, nodes []cluster.NodeConfig) int {
+	leader, err := w.Server.Leader(ctx, w.Nodes)
+	if err == nil && slices.ContainsFunc(nodes, func(n cluster.NodeConfig) bool { return n.Index == leader }) {
 		return leader
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.MaxFunc(w.Nodes, func(m, n cluster.NodeConfig) int { return w.elements[m.Index] - w.elements[n.Index] }).Index
+	return slices.MaxFunc(nodes, func(m, n cluster.NodeConfig) int { return w.elements[m.Index] - w.elements[n.Index] }).Index
 }

@@ -2,7 +2,6 @@ package queue
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"chaosctl/cluster"
@@ -19,7 +18,7 @@ const (
 	pollsPerTimeout = 10
 )
 
-// drain consumes messages until all nodes find the queue empty in one round that began after every redelivery was due. It marks the
+// drain consumes messages until the remaining nodes find the queue empty in one round that began after every redelivery was due. It marks the
 // last dequeue of that round. Without the mark, the checkers are inconclusive.
 func (w *workload) drain(ctx context.Context, do func(load.Request) history.Operation) error {
 	timeout := max(w.queue.RedeliveryTimeout(), time.Millisecond)
@@ -27,7 +26,7 @@ func (w *workload) drain(ctx context.Context, do func(load.Request) history.Oper
 	defer ticker.Stop()
 	// Timers of redelivery may have started again with a restart or an election, so the wait begins now at the earliest.
 	d := drainer{workload: w, do: do, inDoubt: time.Now(), progressed: time.Now()}
-	for time.Since(d.progressed) < giveUpAfter*timeout {
+	for time.Since(d.progressed) < max(giveUpAfter*timeout, w.Timeout+missingGrace*timeout) {
 		wait := timeout
 		if w.isMissing() {
 			wait *= missingGrace
@@ -54,9 +53,7 @@ type drainer struct {
 // round empties one node after the other. It reports whether that proved the queue to be empty.
 func (d *drainer) round(ctx context.Context, isDue bool) (isProof bool) {
 	isQuiet, hasAnswer := isDue, false
-	nodes := slices.DeleteFunc(slices.Clone(d.Nodes), func(n cluster.NodeConfig) bool {
-		return len(d.Serving) > 0 && !slices.Contains(d.Serving, n.Index)
-	})
+	nodes := d.Remaining()
 	for i, node := range nodes {
 		for hasMore := true; hasMore && ctx.Err() == nil; {
 			r := d.dequeue(false)
