@@ -76,7 +76,7 @@ func printFaults(w io.Writer, s metrics.Summary) error {
 			printable(faultLabel(s, f)),
 			fmt.Sprintf("%d/%d", f.TotalCycles, max(f.Planned, f.TotalCycles)),
 			f.Verdict.String(),
-			fmt.Sprintf("%d/%d", f.Acked, f.TotalWrites),
+			fmt.Sprintf("%d/%d", f.TotalOK, f.TotalWrites),
 			formatLost(f),
 			formatBound(f.ConvergenceBound),
 		})
@@ -89,7 +89,7 @@ func formatLost(f metrics.FaultSummary) string {
 	if !f.IsLossKnown() {
 		return unknown
 	}
-	if f.Lost > 0 && f.Probes.OK > 0 { // the column before leaves them out
+	if f.Lost > 0 && f.Acked+f.Probes.OK != f.TotalOK { // the column before has deletes, and no probes
 		return fmt.Sprintf("%d of %d", f.Lost, f.Acked+f.Probes.OK)
 	}
 	return strconv.Itoa(f.Lost)

@@ -21,6 +21,7 @@ type Result struct {
 	Run         string               `json:"run"`
 	Histories   int                  `json:"histories"` // cycles evaluated from their history; the others from their record
 	Differences []metrics.Difference `json:"differences"`
+	Changes     []Change             `json:"changes,omitempty"`
 	Summary     metrics.Summary      `json:"summary"`
 
 	Skipped      int      `json:"-"` // histories that were not evaluated, because of Options.MaxHistories
@@ -51,7 +52,7 @@ func Verify(path string, o Options) (verify.Report, Result) {
 		cycles, run.Summary.Reasons = nil, []string{}
 		run.Differences = slices.DeleteFunc(run.Differences, func(d metrics.Difference) bool { return d.Kind == metrics.PlanMissing })
 	}
-	report := verify.Run(path, cycles)
+	report := verify.Revised(path, cycles, run.overturned())
 	report.Service = run.Summary.Service
 	run.addReport(report)
 	return report, run
@@ -65,6 +66,9 @@ func (r *Result) addReport(report verify.Report) {
 		if ofCycles == "" || !strings.HasSuffix(reason, ": "+ofCycles) {
 			r.OtherReasons = append(r.OtherReasons, reason)
 		}
+	}
+	if old := report.RecordedVerdict; old != nil && *old != report.Verdict {
+		r.Changes = slices.Insert(r.Changes, 0, Change{Old: *old, New: report.Verdict})
 	}
 	s.Reasons = append(s.Reasons, r.OtherReasons...)
 	s.CampaignID, s.Verdict, s.OverallPass = report.CampaignID, report.Verdict, report.Verdict == metrics.Pass
@@ -147,6 +151,12 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 	if h.isEvaluated {
 		r := e.judge.Restore(h.record, stored.Findings)
 		lacksChecker := len(e.judge.Missing()) > 0 && r.Verdict == metrics.Inconclusive // one difference says that for all cycles
+		if !lacksChecker {
+			e.addChanges(stored, r)
+		}
+		if h.isUnsynced { // the checkers decide which writes had to survive a power cut, so the number is no evidence
+			stored.Acked = r.Acked
+		}
 		e.Differences = append(e.Differences, slices.DeleteFunc(metrics.CompareRecords(stored, r), func(d metrics.Difference) bool {
 			return lacksChecker && d.Kind == metrics.VerdictChanged && stored.Verdict == metrics.Pass
 		})...)

@@ -16,6 +16,7 @@ type cycleHistory struct {
 	record      metrics.Record // if the history was not evaluated, it only identifies the cycle
 	checkers    []string       // that it names
 	isEvaluated bool
+	isUnsynced  bool // as its guarantees say
 	hasRecord   bool // among those of the run
 	err         error
 }
@@ -101,7 +102,10 @@ func (e *evaluator) evaluateHistory(path string) *cycleHistory {
 	if !e.needsHistograms() {
 		newRecord = metrics.NewRecordWithoutHistograms
 	}
-	return &cycleHistory{file: filepath.Base(path), record: newRecord(info, &h, verdict, findings), checkers: h.Checkers, isEvaluated: true}
+	return &cycleHistory{
+		file: filepath.Base(path), record: newRecord(info, &h, verdict, findings), checkers: h.Checkers, isEvaluated: true,
+		isUnsynced: h.Expectations.Guarantees.Unsynced,
+	}
 }
 
 // identifyHistory also finds damage.

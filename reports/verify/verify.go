@@ -26,6 +26,8 @@ type Report struct {
 	Reasons    []string        `json:"reasons"`               // why the verdict is not a pass
 	Remarks    []string        `json:"remarks"`               // what is unusual, but does not change the verdict
 	Parts      []Part          `json:"parts"`
+
+	RecordedVerdict *metrics.Verdict `json:"-"` // nil if the summary has none
 }
 
 // Part is the verdict of one phase, of one node in phase 1, or of the cycles of a campaign.
@@ -63,7 +65,11 @@ func HasCycles(dir string) bool {
 }
 
 // Run returns the verdict of a run. The summary is the result of evaluating its cycles again, or nil if it has none.
-func Run(dir string, cycles *metrics.Summary) Report {
+func Run(dir string, cycles *metrics.Summary) Report { return Revised(dir, cycles, nil) }
+
+// Revised is Run for cycles whose histories pass today, although they were recorded with the given verdicts. Those explain the same
+// verdict of the run, which can then pass.
+func Revised(dir string, cycles *metrics.Summary, overturned []metrics.Verdict) Report {
 	summary, err := readDocument(dir, reports.SummaryFile)
 	var parts []Part
 	if cycles == nil && summary.text("schema") == metrics.Schema {
@@ -75,7 +81,10 @@ func Run(dir string, cycles *metrics.Summary) Report {
 		parts = []Part{cyclesPart(*cycles)}
 	}
 	r := newReport(dir, parts)
-	r.compare(summary, err, cycles)
+	if recorded := new(metrics.Verdict); recorded.UnmarshalText([]byte(summary.text("verdict"))) == nil {
+		r.RecordedVerdict = recorded
+	}
+	r.compare(summary, err, cycles, r.RecordedVerdict != nil && slices.Contains(overturned, *r.RecordedVerdict))
 	return r
 }
 
@@ -135,9 +144,9 @@ func (r *Report) conclude() {
 	}
 }
 
-// compare compares the verdict with the recorded one. Without a recorded pass, the run is no pass either: something that the files
-// do not show may have failed.
-func (r *Report) compare(summary document, err error, cycles *metrics.Summary) {
+// compare compares the verdict with the recorded one. A recorded failure prevents a pass unless it is overturned: something that the
+// files do not show may have failed.
+func (r *Report) compare(summary document, err error, cycles *metrics.Summary, isOverturned bool) {
 	if id := summary.text("campaign_id"); id != "" {
 		r.CampaignID = id
 	}
@@ -151,6 +160,8 @@ func (r *Report) compare(summary document, err error, cycles *metrics.Summary) {
 		problem = fmt.Sprintf("%s: %v", reports.SummaryFile, err)
 	case !known:
 		problem = reports.SummaryFile + " has no verdict"
+	case !recorded && isOverturned:
+		r.Remarks = append(r.Remarks, "the current checkers pass the cycles that the run did not pass")
 	case !recorded:
 		problem = "the run recorded a failure that its other files do not show"
 	case len(problems) > 0:

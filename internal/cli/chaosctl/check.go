@@ -115,6 +115,11 @@ func (env Env) printRun(out io.Writer, run evaluatedRun, quiet bool) error {
 	for _, d := range run.Differences {
 		style.StoredRuns = append(style.StoredRuns, evaluation.DescribeDifference(d))
 	}
+	for _, c := range run.Changes {
+		if c.Fault == "" || c.Checker != "" { // the differences have those of cycles
+			style.StoredRuns = append(style.StoredRuns, c.String())
+		}
+	}
 	if quiet {
 		return reports.PrintFailure(out, run.Summary, style)
 	}
