@@ -15,6 +15,26 @@ import (
 type lastingClient struct {
 	Command string        `yaml:"command"`
 	Timeout time.Duration `yaml:"timeout"` // for a connection, and for an answer
+	Routing string        `yaml:"routing"` // who chooses the node of a request
+}
+
+// Values of client.routing.
+const (
+	driverRouting = "driver"
+	directRouting = "direct"
+)
+
+// completeRouting checks client.routing. A client with only this key describes the operations, and is no program.
+func (d *Definition) completeRouting(m *mistakes) {
+	if _, isGiven := m.positions["client.routing"]; !isGiven || d.Client == nil {
+		return
+	}
+	if d.routing = d.Client.Routing; d.routing != driverRouting && d.routing != directRouting {
+		m.add("client.routing", "%q must be %s or %s", d.routing, driverRouting, directRouting)
+	}
+	if *d.Client == (lastingClient{Routing: d.routing}) && d.Write != nil {
+		d.Client = nil
+	}
 }
 
 // checkClient finds the mistakes in client, except in its template.
@@ -60,6 +80,7 @@ func (a *clientAdapter) Connect(ctx context.Context, nodes []cluster.NodeConfig,
 	}
 	a.program, err = client.Start(ctx, client.Config{
 		Command: command, Dir: d.folder, Addresses: addresses, WorkDir: dir, Timeout: cmp.Or(d.Client.Timeout, a.timeout),
+		Node: func(name string) (int, bool) { return a.named(nodes, name) },
 	})
 	if err != nil {
 		return nil, err

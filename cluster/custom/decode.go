@@ -112,6 +112,8 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 			d.add(path, "%s must be a number without quotes", describe(node))
 		}
 		*value = number
+	case *Guarantees:
+		d.guarantees(path, node, value)
 	case *[]step:
 		*value = d.steps(path, node)
 	case *[]attachedNode:

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/metrics/history"
 )
 
@@ -36,6 +37,7 @@ type Definition struct {
 	Traffic  traffic                   `yaml:"traffic"`
 
 	roles      history.Roles      // Roles in the order of their nodes
+	routing    string             // Client.Routing
 	folder     string             // of the file; commands run there
 	tlsFolder  string             // of the description, also for the faults of another file
 	source     source             // where the keys are in the file
@@ -97,6 +99,8 @@ type Guarantees struct {
 	Delivery   string        `yaml:"delivery"`   // of a service with queues: at-least-once, exactly-once or best-effort
 	Ordered    bool          `yaml:"ordered"`    // the messages of each producer are first delivered in their order
 	Redelivery time.Duration `yaml:"redelivery"` // the time within which a message without an acknowledgement is available again
+
+	stated *guarantee.Statement // all keys but copies and redelivery, also those without a field; may be nil
 }
 
 // Values of Guarantees.Consistency.
@@ -142,6 +146,7 @@ func (d *Definition) complete(m *mistakes) {
 			m.add(key, format, args...)
 		}
 	}
+	d.completeRouting(m)
 	d.completeRoles(m)
 	for path, n := range d.nodes() {
 		d.completeNode(m, path, n)
@@ -157,7 +162,6 @@ func (d *Definition) complete(m *mistakes) {
 	if g.Consistency == "" {
 		g.Consistency = Eventual
 	}
-	check(g.Consistency == Eventual || g.Consistency == Linearizable, "guarantees.consistency", "%q must be %s or %s", g.Consistency, Linearizable, Eventual)
 	check(g.Consistency != Linearizable || d.readsKeys(), "guarantees.consistency", "linearizable needs read, which reads one key")
 	_, hasCopies := m.positions["guarantees.copies"]
 	check(g.Copies > 0 || !hasCopies, "guarantees.copies", "%d must be at least 1", g.Copies)
@@ -169,6 +173,7 @@ func (d *Definition) complete(m *mistakes) {
 			d.checkOperation(m, name, o)
 		}
 	}
+	check(g.statement().Isolation == "" || d.Client != nil, "guarantees.isolation", "transactions need a client with txn")
 	d.checkClient(m)
 	d.checkSwap(m)
 	d.checkQueue(m)

@@ -8,7 +8,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
-	"chaosctl/metrics/history"
+	"chaosctl/internal/cluster/guarantee"
 )
 
 // Kind returns the described service for a registry.
@@ -19,12 +19,7 @@ func (d *Definition) Kind() system.Kind {
 		Defaults: system.Defaults{
 			Copies: g.Copies, RequestTimeout: system.FailoverTimeout,
 			Workload: c.Workload, MaxRecovery: c.MaxRecovery, SettleLimit: c.SettleTimeout,
-			Guarantees: history.Guarantees{
-				Durable: true, Convergent: true, CatchesUp: isTrue(g.CatchesUp), Bounded: true, ReadYourWrites: g.ReadYourWrites,
-				Linearizable: g.Consistency == Linearizable, Unsynced: !isTrue(g.Synced), ManualFailover: !g.Failover,
-				AtLeastOnce: g.Delivery == atLeastOnce, ExactlyOnce: g.Delivery == exactlyOnce, Ordered: g.Ordered, StaleReads: g.StaleReads,
-				DetectsCorruption: g.DetectsCorruption,
-			},
+			Guarantees: g.promised(),
 		},
 		Campaign: system.Campaign{
 			Nodes: c.Nodes, Writes: c.Writes, Concurrency: c.Concurrency, Rate: c.Rate, Faults: c.Faults, Cycles: c.Cycles, Parallel: c.Parallel,
@@ -36,6 +31,9 @@ func (d *Definition) Kind() system.Kind {
 		Capabilities:    []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests},
 		Log:             d.logPatterns(),
 		ReadsSingleKeys: d.ReadAll == nil && d.Client == nil,
+		Routed:          d.routing == driverRouting,
+		Unstated:        d.unstated(),
+		Isolation:       g.statement().Isolation,
 		Open: func(o system.Options) cluster.Server {
 			a := d.with(o.Settings).newAdapter(o.Timeout)
 			a.progress = o.Progress
@@ -44,6 +42,9 @@ func (d *Definition) Kind() system.Kind {
 			}
 			return a.system()
 		},
+	}
+	if rejoins, _ := g.statement().Get(guarantee.Rejoins); !rejoins {
+		k.Unconfirmed = append(k.Unconfirmed, system.RejoinsAfterDataLoss)
 	}
 	d.describeTraffic(&k)
 	if d.Attach != nil {
@@ -67,6 +68,9 @@ func (d *Definition) Kind() system.Kind {
 	}
 	if c.Workload == "" && d.readsKeys() && (g.ReadYourWrites || g.Consistency == Linearizable) {
 		k.Defaults.Workload = "mixed" // it reads single keys
+	}
+	if c.Workload == "" && k.Isolation != "" {
+		k.Defaults.Workload = "append"
 	}
 	if c.Workload == "" && g.Delivery != "" {
 		k.Defaults.Workload = queueWorkload

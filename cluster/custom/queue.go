@@ -26,14 +26,13 @@ func (d *Definition) checkQueue(m *mistakes) {
 	g := &d.Guarantees
 	_, hasRedelivery := m.positions["guarantees.redelivery"]
 	if g.Ordered || hasRedelivery || d.Defaults.Workload == queueWorkload {
+		if isPromised, isStated := g.statement().Get(atLeastOnce); isStated && !isPromised {
+			g.Delivery = bestEffort
+		}
 		g.Delivery = cmp.Or(g.Delivery, atLeastOnce)
 	}
-	switch g.Delivery {
-	case "":
+	if g.Delivery == "" {
 		return
-	case atLeastOnce, exactlyOnce, bestEffort:
-	default:
-		m.add("guarantees.delivery", "%q must be %s, %s or %s", g.Delivery, atLeastOnce, exactlyOnce, bestEffort)
 	}
 	if d.Client == nil {
 		m.add("client", "it is missing: queues need a client with enqueue, dequeue and ack")

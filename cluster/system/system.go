@@ -33,6 +33,15 @@ type Kind struct {
 	// ReadsSingleKeys means that the service cannot list its keys, so that the adapter reads them one by one.
 	ReadsSingleKeys bool
 
+	// Routed means that a driver chooses the node of a request. The adapter may report that node with load.AnsweredBy.
+	Routed bool
+
+	// Unstated lists the keys that the description of the system could add, and that may explain a failure.
+	Unstated []string
+
+	// Isolation is the level that transactions are checked for, unless the user chooses one; empty for serializable.
+	Isolation history.Isolation
+
 	// ReadTimeout bounds one full read of one node; 0 selects the default.
 	ReadTimeout time.Duration
 

@@ -34,14 +34,25 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 
 // CheckKnownToSuit is CheckSuitable for a schedule that the user has not named. It also refuses one that may not reach the system.
 func CheckKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) error {
+	if err := CheckSuitable(s, service, place); err != nil {
+		return err
+	}
 	for _, f := range s.Faults() {
 		for _, need := range f.Spec.Needs.System {
-			if slices.Contains(service.Unconfirmed, need) {
+			switch {
+			case !slices.Contains(service.Unconfirmed, need):
+			case need == system.RejoinsAfterDataLoss:
+				return notPromised(f.Spec.Name, string(need), service)
+			default:
 				return fmt.Errorf("%s may not reach %s, which does not declare the capability %s", f.Spec.Name, service.Name, need)
 			}
 		}
 	}
-	return CheckSuitable(s, service, place)
+	return nil
+}
+
+func notPromised(fault, word string, service system.Kind) error {
+	return fmt.Errorf("%s tests the guarantee %s, which %s does not give: add it to the guarantees, or name the fault", fault, word, service.Name)
 }
 
 func checkRoom(place lab.Kind, nodes int) error {
@@ -97,7 +108,7 @@ func (r Registry) Supported(ctx context.Context, texts []string, settings cycle.
 func checkPromises(s schedule.Schedule, settings cycle.Settings, service system.Kind) error {
 	for _, f := range s.Faults() {
 		if isPromised, _ := settings.Guarantees.Has(f.Spec.Needs.Promise); !isPromised && f.Spec.Needs.Promise != "" {
-			return fmt.Errorf("%s tests the guarantee %s, which %s does not give", f.Spec.Name, f.Spec.Needs.Promise, service.Name)
+			return notPromised(f.Spec.Name, f.Spec.Needs.Promise, service)
 		}
 	}
 	return nil

@@ -190,7 +190,7 @@ func (d *decoder) addOperations(c *operationColumns) {
 	invoked, sent, returned, outcome := c.Invoked.reader(), c.Sent.reader(), c.Returned.reader(), c.Outcome.reader()
 	expected, quorumNotMet, notFound, mismatch := c.Expected.reader(), c.QuorumNotMet.reader(), c.NotFound.reader(), c.Mismatch.reader()
 	code, id, acks, failure, data := c.Code.reader(), c.ID.reader(), c.Acks.reader(), c.Error.reader(), c.Data.reader()
-	probe := c.Probe.reader()
+	probe, routed := c.Probe.reader(), c.Routed.reader()
 	for range c.N {
 		began := time.Duration(invoked.next())
 		*ops = append(*ops, Operation{
@@ -202,7 +202,7 @@ func (d *decoder) addOperations(c *operationColumns) {
 			Outcome:      Outcome(d.below(len(outcomeNames), outcome, "outcome")),
 			QuorumNotMet: quorumNotMet.next() == 1, NotFound: notFound.next() == 1, Mismatch: mismatch.next() == 1,
 			Code: int(code.next()), ID: d.text(id), Acks: int(acks.next()), Error: d.text(failure), Data: d.text(data),
-			Probe: probe.next() == 1,
+			Probe: probe.next() == 1, Routed: routed.next() == 1,
 		})
 	}
 }
@@ -214,14 +214,14 @@ func (d *decoder) addObservations(c *observationColumns) {
 	}
 	*observations = grow(*observations, c.N, d.header.Observations)
 	node, stage, namespace, began, ended := c.Node.reader(), c.Stage.reader(), c.Namespace.reader(), c.Began.reader(), c.Ended.reader()
-	list, pages, pageSize, failure := c.List.reader(), c.Pages.reader(), c.PageSize.reader(), c.Error.reader()
+	list, pages, pageSize, failure, routed := c.List.reader(), c.Pages.reader(), c.PageSize.reader(), c.Error.reader(), c.Routed.reader()
 	for range c.N {
 		from := time.Duration(began.next())
 		rows := d.lists[d.below(len(d.lists), list, "list")]
 		*observations = append(*observations, Observation{
 			Node: int(node.next()), Stage: Stage(d.text(stage)), Namespace: d.text(namespace),
 			Began: from, Ended: from + time.Duration(ended.next()), Rows: slices.Clip(rows),
-			Pages: int(pages.next()), PageSize: int(pageSize.next()), Error: d.text(failure),
+			Pages: int(pages.next()), PageSize: int(pageSize.next()), Error: d.text(failure), Routed: routed.next() == 1,
 		})
 	}
 }

@@ -183,6 +183,7 @@ func (e *encoder) operations(ops []Operation) *operationColumns {
 		Error:        newColumn(n, func(i int) int64 { return e.text(ops[i].Error) }),
 		Probe:        newColumn(n, func(i int) int64 { return boolToInt(ops[i].Probe) }),
 		Data:         newColumn(n, func(i int) int64 { return e.text(ops[i].Data) }),
+		Routed:       newColumn(n, func(i int) int64 { return boolToInt(ops[i].Routed) }),
 	}
 }
 
@@ -199,5 +200,6 @@ func (e *encoder) observations(all []Observation) *observationColumns {
 		Pages:     newColumn(n, func(i int) int64 { return int64(all[i].Pages) }),
 		PageSize:  newColumn(n, func(i int) int64 { return int64(all[i].PageSize) }),
 		Error:     newColumn(n, func(i int) int64 { return e.text(all[i].Error) }),
+		Routed:    newColumn(n, func(i int) int64 { return boolToInt(all[i].Routed) }),
 	}
 }

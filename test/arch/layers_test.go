@@ -102,7 +102,7 @@ func restrictions() []restriction {
 		{of: packages{"faults"}, except: packages{"faults/."}, only: publicAnd("faults/internal", "internal/sys"), reason: usesPublicAPI},
 		{
 			of: packages{"cluster"}, except: packages{"cluster/systems"},
-			only: publicAnd("cluster", "internal/sys", "internal/cluster/attach"), reason: usesPublicAPI,
+			only: publicAnd("cluster", "internal/sys", "internal/cluster/attach", "internal/cluster/guarantee"), reason: usesPublicAPI,
 		},
 		{of: packages{"internal/runner/workload", "internal/runner/plugin"}, only: publicAnd("metrics", "internal/sys"), reason: usesPublicAPI},
 		{of: packages{"runner/workload"}, only: publicAnd("internal/runner/clients"), reason: "only its deprecated part runs clients"},

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/cli/appdoc"
+	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/fleet"
 	"chaosctl/internal/sys/buildinfo"
@@ -68,7 +69,7 @@ func (env Env) flagValues(command, flag string) []string {
 	case flagWorkload:
 		return env.Registry.WorkloadNames()
 	case flagGuarantees:
-		return append(campaign.GuaranteeNames(), "none")
+		return append(guarantee.Words(), "none")
 	case flagIsolation:
 		return []string{string(history.ReadCommitted), string(history.SnapshotIsolation), string(history.Serializable), string(history.StrictSerializable)}
 	case flagModel:

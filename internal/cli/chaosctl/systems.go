@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/cluster/custom"
+	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/reports"
 )
@@ -49,7 +50,7 @@ type systemDescription struct {
 func (env Env) describeSystems() []systemDescription {
 	var all []systemDescription
 	for _, s := range env.Registry.Systems {
-		d := systemDescription{Name: s.Name, Summary: s.Summary, Guarantees: campaign.GuaranteesOf(s.Defaults.Guarantees), Weakness: s.Weakness}
+		d := systemDescription{Name: s.Name, Summary: s.Summary, Guarantees: guarantee.Of(s.Defaults.Guarantees), Weakness: s.Weakness}
 		if s.Program == "" {
 			d.Version = "part of this program"
 		} else if d.Version = versionOf(campaign.FindProgram("", s.Program)); d.Version == "" {

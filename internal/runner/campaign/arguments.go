@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner"
 )
 
@@ -107,7 +108,7 @@ func (l *commandLine) addSettings(c, d runner.Campaign) {
 	set(l, "bin", &l.Program, c.Binary, d.Binary)
 	set(l, "bin-next", &l.NextProgram, c.NextBinary, "")
 	if c.Guarantees != d.Guarantees {
-		words := cmp.Or(strings.Join(GuaranteesOf(c.Guarantees), ","), "none")
+		words := cmp.Or(strings.Join(guarantee.Of(c.Guarantees), ","), "none")
 		l.Guarantees = strings.Split(words, ",")
 		l.add("guarantees", words)
 	}

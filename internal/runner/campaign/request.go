@@ -18,6 +18,7 @@ import (
 
 	"chaosctl/cluster/postgres"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
@@ -222,15 +223,19 @@ func (q Request) setCycle(s *cycle.Settings, service system.Kind) (err error) {
 	if nodes := max(s.Nodes, 1); d.Copies > nodes && q.Quorum == 0 {
 		return inputError("%s: guarantees.copies: %d must be from 1 to %d, the number of nodes", q.System, d.Copies, nodes)
 	}
+	stated, err := guarantee.Parse(q.Guarantees)
+	if err != nil {
+		return inputError("--guarantees: %w", err)
+	}
 	if q.Isolation != "" {
-		if s.Isolation, err = history.ParseIsolation(q.Isolation); err != nil {
+		if err := stated.Set("isolation", q.Isolation); err != nil {
 			return inputError("--isolation: %w", err)
 		}
 	}
-	if len(q.Guarantees) > 0 {
-		s.Guarantees, err = parseGuarantees(q.Guarantees)
+	if s.Isolation = stated.Isolation; len(q.Guarantees) > 0 {
+		s.Guarantees = stated.Apply(history.Guarantees{})
 	}
-	return err
+	return nil
 }
 
 func (q Request) setIdentity(c *runner.Campaign) (err error) {
@@ -277,6 +282,13 @@ func (q Request) schedules(ctx context.Context, r runner.Registry, c runner.Camp
 	place, err := r.Lab(c.Lab)
 	if err != nil {
 		return q.Faults, nil //nolint:nilerr // the plan reports it
+	}
+	stated, _ := guarantee.Parse(q.Guarantees) // Resolve has checked them
+	if rejoins, isStated := stated.Get(guarantee.Rejoins); isStated {
+		service.Unconfirmed = slices.DeleteFunc(slices.Clone(service.Unconfirmed), func(c system.Capability) bool { return c == system.RejoinsAfterDataLoss })
+		if !rejoins {
+			service.Unconfirmed = append(service.Unconfirmed, system.RejoinsAfterDataLoss)
+		}
 	}
 	if len(q.Faults) == 0 {
 		return r.Supported(ctx, r.Mix, c.Settings, service, place)

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/cluster/system"
+	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
@@ -143,9 +144,9 @@ func TestMistakesNameTheirFlag(t *testing.T) {
 
 func TestEachGuaranteeHasItsOwnWord(t *testing.T) {
 	t.Parallel()
-	for _, name := range campaign.GuaranteeNames() {
+	for _, name := range guarantee.Words() {
 		c, _, err := request{Guarantees: []string{name}}.Resolve(registry())
-		if got := campaign.GuaranteesOf(c.Guarantees); err != nil || !slices.Equal(got, []string{name}) {
+		if got := guarantee.Of(c.Guarantees); err != nil || !slices.Equal(got, []string{name}) {
 			t.Errorf("%s selects %v, %v", name, got, err)
 		}
 	}

@@ -35,6 +35,8 @@ type Config struct {
 	ProbeRate float64
 	// ManualFailover is set if no other node replaces a killed leader. After one search in vain, clients then stop searching.
 	ManualFailover bool
+	// Routing may be nil.
+	Routing *Routing
 }
 
 // Load runs a workload.
@@ -45,6 +47,7 @@ type Load struct {
 	mu           sync.Mutex // guards the fields below
 	primary      int        // the node that clients write to
 	operations   []history.Operation
+	responders   map[int]int     // by index: the node that answered, if the adapter reported one
 	sent         int             // changes sent completely, or impossible to send
 	unanswered   map[int]bool    // of those, the unanswered ones, by index
 	acked        int             // of those, the acknowledged ones
@@ -70,9 +73,11 @@ type Part struct {
 
 // New prepares a load.
 func New(c Config) *Load {
+	c.Routing = cmp.Or(c.Routing, &Routing{Nodes: len(c.Nodes)})
 	l := &Load{
 		config: c, primary: c.Primary,
 		operations: make([]history.Operation, c.Operations),
+		responders: map[int]int{},
 		unanswered: map[int]bool{},
 		isBusy:     map[int]bool{},
 		changed:    make(chan struct{}),
@@ -170,7 +175,7 @@ func (l *Load) perform(ctx context.Context, call load.Call) {
 }
 
 func (l *Load) send(ctx context.Context, r request) history.Operation {
-	if r.Kind == history.Read {
+	if r = l.tracked(r); r.Kind == history.Read {
 		return l.recordResult(r, r.Send(ctx, l.config.Nodes[r.node], func() {}))
 	}
 	return l.recordResult(r, l.change(ctx, r))
@@ -249,7 +254,8 @@ func (l *Load) countAnswer(op *history.Operation) {
 		l.sent++
 	}
 	if op.Outcome == history.OK && op.Kind != history.Read {
-		l.acked, l.lastAckFrom = l.acked+1, op.Node
+		l.acked++
+		l.lastAckFrom, _ = l.responder(op)
 	}
 	delete(l.unanswered, op.Index)
 	l.notifyChange()
@@ -265,7 +271,7 @@ func (l *Load) notifyChange() {
 func (l *Load) Operations() []history.Operation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(l.operations), func(op history.Operation) bool {
+	return slices.DeleteFunc(l.attributed(), func(op history.Operation) bool {
 		return op.Invoked == history.Never
 	})
 }

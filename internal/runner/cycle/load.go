@@ -134,7 +134,7 @@ func (c *cycle) newClients(ctx context.Context) *clients.Load {
 	config := clients.Config{
 		Workload: c.workload, Spread: c.Workload.Spread, Operations: c.Settings.Writes, Clients: c.Settings.clients(), Rate: c.Settings.Rate,
 		Nodes: c.configs(), Elapsed: c.elapsed, ManualFailover: c.Settings.Guarantees.ManualFailover,
-		Serving: c.history.Serving(), Writers: c.history.Writers, ProbeRate: c.Settings.ProbeRate,
+		Serving: c.history.Serving(), Writers: c.history.Writers, ProbeRate: c.Settings.ProbeRate, Routing: &c.routing,
 	}
 	if len(config.Writers) == 0 {
 		config.Primary, config.Leader = c.leader(ctx, config.Serving[0]), func(ctx context.Context) int { return c.leader(ctx, cluster.AnyNode) }

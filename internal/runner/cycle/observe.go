@@ -70,7 +70,12 @@ func (c *cycle) readNode(ctx context.Context, stage history.Stage, node int, spa
 	if space != c.history.Namespace {
 		o.Namespace = space
 	}
-	reading, err := c.readWithinLimits(ctx, c.nodes.Nodes()[node].Config(), space)
+	var reading load.Reading
+	var err error
+	responders := c.routing.Track(ctx, node, func(ctx context.Context) {
+		reading, err = c.readWithinLimits(ctx, c.nodes.Nodes()[node].Config(), space)
+	})
+	o.Routed = (c.Routed || len(responders) > 0) && !slices.Equal(responders, []int{node})
 	o.Ended, o.Pages, o.PageSize = c.elapsed(), reading.Pages, reading.PageSize
 	switch {
 	case err != nil:
@@ -97,4 +102,11 @@ func (c *cycle) observeDuringLoad(ctx context.Context, node int, space string) h
 	defer c.mu.Unlock()
 	c.history.Observations = append(c.history.Observations, o)
 	return o
+}
+
+// recordRouting records whether a driver chooses the nodes. An adapter that reports an unknown node ends the campaign.
+func (c *cycle) recordRouting() (err error) {
+	c.history.Expectations.Routed, err = c.routing.IsRouted()
+	c.harnessFailed(err)
+	return err
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +36,8 @@ type Runner struct {
 	Program, NextProgram string             // as in fault.Setup
 	Log                  system.LogPatterns // of the server
 	Roles                history.Roles
+	Routed               bool     // as in system.Kind
+	Unstated             []string // the same
 	Workload             load.Kind
 	Checkers             []check.Checker
 	Lab                  lab.Lab
@@ -152,6 +155,7 @@ type cycle struct {
 	rounds       [][]scheduledFault
 	workload     load.Workload
 	clients      *clients.Load // nil before the first round
+	routing      clients.Routing
 	deployment   *deployment
 	nodes        lab.Cluster
 	beforeStart  func(*exec.Cmd) error // sees every start of a node; may be nil
@@ -180,6 +184,7 @@ func (r *Runner) newCycle(number, attempt int) *cycle {
 		Runner: r, number: number, attempt: attempt, started: time.Now(),
 		history:  r.newHistory(number),
 		lastPoll: map[pollKey]history.Observation{}, deployment: newDeployment(), attached: r.newAttachment(),
+		routing: clients.Routing{Nodes: r.Settings.Nodes, IsStated: r.Routed},
 	}
 	c.history.Namespace = c.ownName(c.history.Namespace)
 	if r.previous != nil {
@@ -191,7 +196,10 @@ func (r *Runner) newCycle(number, attempt int) *cycle {
 
 func (r *Runner) newHistory(number int) history.History {
 	h := history.History{Expectations: r.Settings.expectations(r.Schedule.Coverage()), Namespace: namespace(number), Roles: r.Roles}
-	h.Expectations.Control = r.Schedule.IsControl()
+	h.Expectations.Control, h.Expectations.Routed = r.Schedule.IsControl(), r.Routed
+	h.Unstated = slices.DeleteFunc(slices.Clone(r.Unstated), func(key string) bool { // a flag may state it
+		return key == "stale_reads" && r.Settings.Guarantees.StaleReads || key == "needs_peers" && r.Settings.NeedsPeers
+	})
 	if r.Workload.Family != history.Rows {
 		h.Expectations.Family = r.Workload.Family
 	}

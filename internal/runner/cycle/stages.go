@@ -1,6 +1,7 @@
 package cycle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,6 +53,7 @@ func (c *cycle) runStages(ctx context.Context) {
 		s := pending[0]
 		c.emit(event.Event{Type: event.StageStarted, Stage: s.name})
 		err := c.measure(s.name, func() error { return s.run(ctx) })
+		err = cmp.Or(c.recordRouting(), err)
 		c.checkDisk()
 		c.markLogs()
 		switch {

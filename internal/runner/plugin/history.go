@@ -16,6 +16,7 @@ type plainHistory struct {
 	Family      string                `json:"family"`
 	Guarantees  history.Guarantees    `json:"guarantees"`
 	Interrupted bool                  `json:"interrupted"`
+	Routed      bool                  `json:"routed"`
 	Operations  []plainOperation      `json:"operations"`
 	Readings    []plainReading        `json:"readings"`
 	Faults      []history.FaultWindow `json:"faults"`
@@ -38,6 +39,7 @@ type plainOperation struct {
 	Code      int      `json:"code"`
 	Error     string   `json:"error"`
 	Data      any      `json:"data"`
+	Routed    bool     `json:"routed"`
 }
 
 type plainReading struct {
@@ -48,6 +50,7 @@ type plainReading struct {
 	Ended     *float64      `json:"ended_ms"`
 	Rows      []plainRow    `json:"rows"`
 	Error     string        `json:"error"`
+	Routed    bool          `json:"routed"`
 }
 
 type plainRow struct {
@@ -74,10 +77,10 @@ func newPlainHistory(h *history.History) *plainHistory {
 	e := h.Expectations
 	p := &plainHistory{
 		Nodes: e.Nodes, Quorum: e.Quorum, Workload: e.Workload, Family: e.WorkloadFamily(), Guarantees: e.Guarantees, Interrupted: h.Interrupted,
-		Operations: make([]plainOperation, 0, len(h.Operations)),
+		Routed: e.Routed, Operations: make([]plainOperation, 0, len(h.Operations)),
 		Readings: convert(h.Observations, func(o history.Observation) plainReading {
 			rows := convert(o.Rows, func(r history.Row) plainRow { return plainRow(r) })
-			return plainReading{o.Node, o.Stage, cmp.Or(o.Namespace, h.Namespace), milliseconds(o.Began), milliseconds(o.Ended), rows, o.Error}
+			return plainReading{o.Node, o.Stage, cmp.Or(o.Namespace, h.Namespace), milliseconds(o.Began), milliseconds(o.Ended), rows, o.Error, o.Routed}
 		}),
 		Faults: convert(h.FaultWindows, func(w history.FaultWindow) history.FaultWindow {
 			w.Nodes, w.Stopped, w.Isolated = append([]int{}, w.Nodes...), append([]int{}, w.Stopped...), append([]int{}, w.Isolated...)
@@ -95,7 +98,7 @@ func newPlainHistory(h *history.History) *plainHistory {
 		if op := &h.Operations[i]; op.Invoked != history.Never {
 			p.Operations = append(p.Operations, plainOperation{
 				op.Index, op.Process, op.Node, op.Kind.String(), cmp.Or(op.Namespace, h.Namespace), op.Key, op.Hash, op.Expected,
-				op.Outcome.String(), milliseconds(op.Invoked), milliseconds(op.Returned), op.Code, op.Error, plainData(op.Data),
+				op.Outcome.String(), milliseconds(op.Invoked), milliseconds(op.Returned), op.Code, op.Error, plainData(op.Data), op.Routed,
 			})
 		}
 	}

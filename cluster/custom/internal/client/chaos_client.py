@@ -51,6 +51,18 @@ class NotLeader(Refused):
     """The request had no effect, because another node accepts changes."""
 
 
+_request = threading.local()
+
+
+def answered_by(node: int | str | tuple[str, int] | Node | None) -> None:
+    """Reports the node that answered the current request: its number, name, address, or host and port. Call it in the method."""
+    if isinstance(node, Node):
+        node = node.number
+    elif isinstance(node, tuple):
+        node = Node(0, node[0], node[1], 0).address
+    _request.report = {} if node is None else {"answered_by": node if isinstance(node, int) else str(node)}
+
+
 def serve(client: Callable[[Node], Any], refused: tuple[type[Exception], ...] = ()) -> NoReturn:
     """Answers requests until chaosctl ends. The driver's exceptions in refused mean the same as Refused."""
     output = _Output()
@@ -119,15 +131,16 @@ class _Connection:
             os._exit(1)
 
     def _answer(self, request: dict[str, Any]) -> None:
+        answered_by(None)
         try:
-            self._output.send({"id": request["id"], **self._call(request["op"], request["node"], request.get("args", ()))})
+            self._output.send({"id": request["id"], **self._call(request["op"], request["node"], request.get("args", ())), **_request.report})
         except Exception as error:
             answer = {"id": request["id"], "outcome": "unknown", "error": f"{type(error).__name__}: {error}"}
             if isinstance(error, self._refused):
                 answer.update(outcome="refused", reason="not_leader" if isinstance(error, NotLeader) else "")
             else:
                 self._output.trace(request, error)
-            self._output.send(answer)
+            self._output.send({**answer, **_request.report})
 
     def _call(self, operation: str, node: int, args: Any) -> dict[str, Any]:
         if operation == "open":

@@ -29,6 +29,8 @@ type Config struct {
 	Addresses []string      // host and port of each node
 	WorkDir   string        // gets the Python helper, and client.log with the stderr of the client
 	Timeout   time.Duration // for opening a connection, and for the answer to a request
+	// Node returns the node with a number, name or address.
+	Node func(name string) (node int, found bool)
 }
 
 // Client is a lasting client, which it restarts when necessary. It is safe for concurrent use.

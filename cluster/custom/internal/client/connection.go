@@ -75,6 +75,15 @@ func (c *Client) exchange(ctx context.Context, k connection, r call) cluster.Wri
 	if err != nil {
 		return cluster.WriteResult{Err: err}
 	}
+	if a.AnsweredBy != nil {
+		name := fmt.Sprint(a.AnsweredBy)
+		node, found := c.config.Node(name)
+		if !found {
+			return cluster.WriteResult{Err: c.blame(fmt.Errorf("the client reported that %.100q answered %s, which is no node: "+
+				"answered_by must be a number from 0 to %d, or an address such as %s", name, r.op, len(c.config.Addresses)-1, c.config.Addresses[0]))}
+		}
+		load.AnsweredBy(ctx, node)
+	}
 	if a.Outcome == acknowledged && r.value != nil && a.Value != nil {
 		if err := json.Unmarshal(a.Value, r.value); err != nil {
 			return cluster.WriteResult{Err: c.badValue(r.op, a.Value)}

@@ -56,6 +56,8 @@ type answer struct {
 	Reason  string          `json:"reason"` // of a refusal
 	Error   string          `json:"error"`
 	Value   json.RawMessage `json:"value"`
+
+	AnsweredBy any `json:"answered_by"` // the number, name or address of a node; optional
 }
 
 // The outcomes and the reasons of refusals.
