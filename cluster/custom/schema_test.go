@@ -11,6 +11,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"chaosctl/cluster/custom"
+	"chaosctl/internal/cluster/guarantee"
 )
 
 // schemaKeys returns the paths of all keys that a schema allows, without the contents of free objects.
@@ -90,6 +91,9 @@ func TestSchema(t *testing.T) {
 	inSchema, inType := map[string]bool{}, map[string]bool{}
 	schemaKeys(t, root, root, "", inSchema)
 	typeKeys(reflect.TypeFor[custom.Definition](), "", inType)
+	for _, key := range append(guarantee.Words(), guarantee.Choices()...) {
+		inType["guarantees."+strings.ReplaceAll(key, "-", "_")] = true
+	}
 	if !reflect.DeepEqual(inSchema, inType) {
 		t.Errorf("the schema allows %v, definitions have %v", inSchema, inType)
 	}

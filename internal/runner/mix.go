@@ -52,7 +52,8 @@ func CheckKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) 
 }
 
 func notPromised(fault, word string, service system.Kind) error {
-	return fmt.Errorf("%s tests the guarantee %s, which %s does not give: add it to the guarantees, or name the fault", fault, word, service.Name)
+	return fmt.Errorf("%s tests the guarantee %s, which %s does not give: state %[2]s: true in its guarantees, or name the fault",
+		fault, word, service.Name)
 }
 
 func checkRoom(place lab.Kind, nodes int) error {

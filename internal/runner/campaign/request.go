@@ -232,9 +232,10 @@ func (q Request) setCycle(s *cycle.Settings, service system.Kind) (err error) {
 			return inputError("--isolation: %w", err)
 		}
 	}
-	if s.Isolation = stated.Isolation; len(q.Guarantees) > 0 {
-		s.Guarantees = stated.Apply(history.Guarantees{})
+	if slices.ContainsFunc(q.Guarantees, func(element string) bool { return !strings.Contains(element, "=") }) {
+		s.Guarantees = history.Guarantees{} // words replace those of the system, whereas bounded=false must not drop the others
 	}
+	s.Guarantees, s.Isolation = stated.Apply(s.Guarantees), stated.Isolation
 	return nil
 }
 
