@@ -62,12 +62,13 @@ func arbitrary(r *rand.Rand) *history.History {
 			Index: number(), Process: number(), Node: number(), Kind: history.OpKind(r.IntN(3)), Namespace: text(), Key: text(),
 			Hash: text(), Scheduled: at(), Invoked: at(), Sent: at(), Returned: at(), Outcome: history.Outcome(r.IntN(3)),
 			NotFound: number()%2 == 0, Mismatch: number()%2 == 0, Expected: text(), Code: number(), ID: text(), Acks: number(), Error: text(),
+			Routed: r.IntN(2) == 0,
 		})
 	}
 	for range r.IntN(12) {
 		o := history.Observation{
 			Node: number(), Stage: history.Stage(pick("start", "load", "final", "another")), Namespace: text(), Began: at(), Ended: at(),
-			Pages: number(), PageSize: number(), Error: text(),
+			Pages: number(), PageSize: number(), Error: text(), Routed: r.IntN(2) == 0,
 		}
 		if n := len(h.Observations); n > 0 && r.IntN(3) == 0 {
 			o.Rows = h.Observations[r.IntN(n)].Rows

@@ -92,3 +92,21 @@ func TestMistakeOfTheAdapterIsNoAnomaly(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestFinalReadAvoidsALostNode(t *testing.T) {
+	t.Parallel()
+	w, err := listappend.Kind().New(load.Env{
+		Server: &store{}, Nodes: []cluster.NodeConfig{{Index: 0}, {Index: 1}}, Lost: func() []int { return []int{0} }, Rand: rand.New(rand.NewPCG(1, 2)),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var route load.Route
+	err = w.Finish(t.Context(), func(r load.Request) history.Operation {
+		route = r.Route
+		return history.Operation{Outcome: history.OK}
+	})
+	if err != nil || route != load.To(1) {
+		t.Errorf("got the route %v and %v", route, err)
+	}
+}

@@ -94,7 +94,7 @@ func (b *broker) Enqueue(_ context.Context, _ cluster.NodeConfig, _, message str
 }
 
 func (b *broker) Dequeue(_ context.Context, n cluster.NodeConfig, _ string) (d cluster.Delivery) {
-	if b.defect == "node down" && n.Index == 1 || n.Index == 2 {
+	if (b.defect == "node down" || b.defect == "node lost") && n.Index == 1 || n.Index == 2 {
 		return cluster.Delivery{WriteResult: cluster.WriteResult{Outcome: cluster.Refused}}
 	}
 	if b.defect == "follower" && n.Index == 1 {
@@ -128,7 +128,11 @@ func simulate(t *testing.T, seed uint64, defect string) *history.History {
 	t.Helper()
 	b := &broker{defect: defect, rand: rand.New(rand.NewPCG(seed, 1)), hasFaults: true}
 	nodes := []cluster.NodeConfig{{Index: 0}, {Index: 1}, {Index: 2}} // the last one serves no clients
-	w, err := queue.Kind().New(load.Env{Server: b, Nodes: nodes, Serving: []int{0, 1}, Namespace: "q", Rand: rand.New(rand.NewPCG(seed, 2))})
+	env := load.Env{Server: b, Nodes: nodes, Serving: []int{0, 1}, Namespace: "q", Rand: rand.New(rand.NewPCG(seed, 2))}
+	if defect == "node lost" {
+		env.Lost = func() []int { return []int{1} }
+	}
+	w, err := queue.Kind().New(env)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -183,6 +187,7 @@ func TestDefects(t *testing.T) {
 	undrained := verdicts{"lost_messages": metrics.Inconclusive, "repeated_messages": metrics.Inconclusive}
 	for defect, want := range map[string]verdicts{
 		"none":             {},
+		"node lost":        {},
 		"follower":         {},
 		"drops":            {"lost_messages": metrics.Fail},
 		"never redelivers": {"lost_messages": metrics.Fail},
