@@ -145,8 +145,12 @@ func TestMistakesNameTheirFlag(t *testing.T) {
 func TestEachGuaranteeHasItsOwnWord(t *testing.T) {
 	t.Parallel()
 	for _, name := range guarantee.Words() {
+		want := []string{name}
+		if name == "synced" || name == "failover" || name == guarantee.Rejoins { // they set no field
+			want = nil
+		}
 		c, _, err := request{Guarantees: []string{name}}.Resolve(registry())
-		if got := guarantee.Of(c.Guarantees); err != nil || !slices.Equal(got, []string{name}) {
+		if got := guarantee.Of(c.Guarantees); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s selects %v, %v", name, got, err)
 		}
 	}

@@ -196,9 +196,10 @@ func TestChangedProgramDoesNotRun(t *testing.T) {
 func TestPlainHistory(t *testing.T) {
 	h := healthyHistory(2, "k%d")
 	h.Operations[0].Returned, h.Operations[0].Data, h.Operations[1].Invoked = history.Never, `[["r",1,null]]`, history.Never
+	h.Operations[0].Routed = true
 	text, err := json.Marshal(newPlainHistory(h))
 	for _, want := range []string{
-		`"kind":"write","namespace":"test","key":"k0"`, `"invoked_ms":1,"returned_ms":null`, `"data":[["r",1,null]]}],"readings"`, `"exits":[]`, `"stopped":[]`,
+		`"kind":"write","namespace":"test","key":"k0"`, `"invoked_ms":1,"returned_ms":null`, `"data":[["r",1,null]],"routed":true}],"readings"`, `"exits":[]`, `"stopped":[]`,
 	} {
 		if err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s, %v: lacks %s", text, err, want)
