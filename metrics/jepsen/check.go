@@ -27,6 +27,8 @@ type Result struct {
 	Isolation  history.Isolation `json:"isolation,omitempty"`
 	Operations int               `json:"operations"` // of clients; an invocation and its completion count once
 	Witnesses  []metrics.Witness `json:"witnesses"`
+
+	IgnoredReads int `json:"ignored_reads,omitempty"` // reads of nil from a register, which match every value
 }
 
 // Check reads a history in EDN or JSON and judges it. Only ListAppend has a level. The verdict is inconclusive if the deadline of

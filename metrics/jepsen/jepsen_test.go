@@ -92,8 +92,9 @@ func TestTimeLimitIsInconclusive(t *testing.T) {
 	var begin, end []string // all orders of 40 writes have to be excluded
 	for i := range 40 {
 		begin, end = append(begin, fmt.Sprintf("%d invoke write %d", i, i)), append(end, fmt.Sprintf("%d ok write %d", i, i))
+		begin, end = append(begin, fmt.Sprintf("%d invoke read nil", 40+i)), append(end, fmt.Sprintf("%d ok read %d", 40+i, i))
 	}
-	text := events(slices.Concat(begin, end, []string{"0 invoke read nil", "0 ok read 99"})...)
+	text := events(slices.Concat(begin, end, []string{"0 invoke read nil", "0 ok read 99", "0 invoke cas [98 1]", "0 fail cas [98 1] :mismatch? true"})...)
 	for _, limit := range []time.Duration{0, 50 * time.Millisecond} {
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		result, err := jepsen.Check(ctx, strings.NewReader(text), jepsen.CASRegister, "")

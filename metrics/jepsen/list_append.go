@@ -52,6 +52,9 @@ func (n *names) steps(e event) ([]history.Step, error) {
 	steps := make([]history.Step, len(value.Items))
 	for i, v := range value.Items {
 		name := ""
+		if v.IsVector(2) && v.Items[0].Name() != "append" && e.Get("type").Name() != "ok" { // a read without a result yet
+			v.Items = []edn.Value{v.Items[0], v.Items[1], {}}
+		}
 		if v.IsVector(3) {
 			name = v.Items[0].Name()
 		}

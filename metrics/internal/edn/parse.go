@@ -1,6 +1,7 @@
 package edn
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -55,6 +56,7 @@ func (r *Reader) collection(kind Kind, depth int) Value {
 			return Value{Kind: kind, Items: slices.Clone(items)}
 		case c == ':' && isAfterKey && items[len(items)-1].Kind == String:
 			// In JSON the colon separates, and in EDN it begins a keyword. Without it, the keyword is read as a symbol.
+			r.isJSON = r.isJSON || depth == 0 && len(items) == 1
 			r.take()
 		}
 		item := r.value(depth + 1)
@@ -112,11 +114,34 @@ func (r *Reader) atom() Value {
 	if n, err := strconv.Atoi(strings.TrimSuffix(string(word), "N")); err == nil {
 		return Value{Kind: Integer, Integer: n}
 	}
-	text := string(word)
-	if _, err := strconv.ParseFloat(strings.TrimRight(text, "MN"), 64); err == nil {
-		return Value{Kind: Literal, Text: text}
+	return r.number(string(word))
+}
+
+// number gives equal numbers one spelling, without rounding. JSON has one type of number, but in EDN 1.0 is not the integer 1.
+func (r *Reader) number(word string) Value {
+	const maxZeros = 30 // more are written as an exponent
+	mantissa, power, _ := strings.Cut(strings.ToLower(strings.TrimRight(word, "MN")), "e")
+	sign := strings.Repeat("-", strings.Count(word[:1], "-"))
+	whole, fraction, _ := strings.Cut(strings.TrimPrefix(mantissa, cmp.Or(sign, "+")), ".")
+	exponent, err := strconv.ParseInt(cmp.Or(power, "0"), 10, 32)
+	if err != nil || whole+fraction == "" || strings.Trim(whole+fraction, "0123456789") != "" {
+		return Value{Kind: Symbol, Text: word}
 	}
-	return Value{Kind: Symbol, Text: text}
+	digits := strings.TrimLeft(whole+fraction, "0")
+	point := len(digits) - len(fraction) + int(exponent)
+	if digits = strings.TrimRight(digits, "0"); digits == "" {
+		sign, point = "", 1
+	}
+	if point < -maxZeros || point > len(digits)+maxZeros {
+		return Value{Kind: Literal, Text: sign + "0." + digits + "e" + strconv.Itoa(point)}
+	}
+	digits, point = strings.Repeat("0", max(0, 1-point))+digits+strings.Repeat("0", max(0, point-len(digits))), max(1, point)
+	if point < len(digits) || !r.isJSON && strings.ContainsAny(word, ".eEM") {
+		digits = digits[:point] + "." + cmp.Or(digits[point:], "0")
+	} else if n, err := strconv.Atoi(sign + digits); err == nil {
+		return Value{Kind: Integer, Integer: n}
+	}
+	return Value{Kind: Literal, Text: sign + digits}
 }
 
 // text reads a string. The escapes of EDN are among those of JSON; a string with others, such as a pattern, keeps them.
@@ -137,7 +162,11 @@ func (r *Reader) text() Value {
 	}
 	if hasEscape {
 		var text string
-		if json.Unmarshal(r.token, &text) == nil {
+		quoted := string(r.token)
+		if strings.ContainsAny(quoted, "\n\r\t") { // only EDN allows them
+			quoted = strings.NewReplacer("\n", `\n`, "\r", `\r`, "\t", `\t`).Replace(quoted)
+		}
+		if json.Unmarshal([]byte(quoted), &text) == nil {
 			return Value{Kind: String, Text: text}
 		}
 	}

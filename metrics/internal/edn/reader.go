@@ -32,6 +32,7 @@ type Reader struct {
 	values   int  // in the current map
 	closer   byte // of the vector or list around the maps, or 0
 	openedAt int  // its line
+	isJSON   bool // of the current map
 	token    []byte
 	stack    []Value // elements of the open collections
 }
@@ -53,7 +54,7 @@ func NewReader(in io.Reader) *Reader {
 
 // Next returns the next map and the line in which it begins, or io.EOF. Other errors begin with their line.
 func (r *Reader) Next() (m Value, line int, err error) {
-	r.values = 0
+	r.values, r.isJSON = 0, false
 	for r.limit = min(r.offset+maxMapBytes, maxFileBytes); r.err == nil; {
 		c, ok := r.skip(0)
 		line = r.line

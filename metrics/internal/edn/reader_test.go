@@ -37,7 +37,7 @@ func valid() map[string]string {
 		`[{"a":1,"b" : [null,true,"\"\u00e4"]}]`: `1 {"a" 1 "b" [nil true "\"ä"]}`,
 		"\ufeff{:a \"x\ny\"} {}":                 `1 {:a "x\ny"}; 2 {}`,
 		"\xff\xfe{\x00:\x00a\x00 \x001\x00}\x00": "1 {:a 1}",
-		`{:e #object[a.B 0x1f "}"] :c \} :p #"\d" :n ##NaN :o #<A <b> }> :r 1/2}`: `1 {:e [a.B 0x1f "}"] :c \\} :p "\\d" :n ##NaN :o #<> :r 1/2}`,
+		`{:e #object[a.B 0x1f "}"] :c \} :p #"\d" :n ##NaN :o #<A <b> }> :r 1/2}`: `1 {:c \\} :e [a.B 0x1f "}"] :n ##NaN :o #<> :p "\\d" :r 1/2}`,
 	}
 }
 

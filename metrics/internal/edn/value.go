@@ -1,6 +1,7 @@
 package edn
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -39,18 +40,24 @@ func (v Value) Name() string {
 
 // Get returns the value of a map under a name, or nil.
 func (v Value) Get(name string) Value {
+	value, _ := v.Lookup(name)
+	return value
+}
+
+// Lookup is like Get, and reports whether the map has the name.
+func (v Value) Lookup(name string) (Value, bool) {
 	for i := 0; i+1 < len(v.Items); i += 2 {
 		if v.Items[i].Name() == name {
-			return v.Items[i+1]
+			return v.Items[i+1], true
 		}
 	}
-	return Value{}
+	return Value{}, false
 }
 
 // IsVector reports whether the value is a vector of n elements.
 func (v Value) IsVector(n int) bool { return v.Kind == Vector && len(v.Items) == n }
 
-// String returns the value as EDN, without control characters.
+// String returns the value as EDN, without control characters. Maps and sets are sorted, so equal values have equal strings.
 func (v Value) String() string {
 	switch v.Kind {
 	case Nil:
@@ -66,9 +73,16 @@ func (v Value) String() string {
 		}
 		return quoted[1 : len(quoted)-1]
 	}
-	items := make([]string, len(v.Items))
+	items := make([]string, 0, len(v.Items))
 	for i, item := range v.Items {
-		items[i] = item.String()
+		if v.Kind == Map && i%2 == 1 {
+			items[i/2] += " " + item.String()
+		} else {
+			items = append(items, item.String())
+		}
+	}
+	if v.Kind != Vector {
+		slices.Sort(items)
 	}
 	opener := [...]string{Vector: "[", Set: "#{", Map: "{"}[v.Kind]
 	return opener + strings.Join(items, " ") + string(closerOf(opener[len(opener)-1]))
