@@ -6,14 +6,15 @@ import (
 
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // convergeTimes returns how many milliseconds each node took to show the state that all nodes settled on, or
 // nil for a node that did not. Surviving nodes are measured from the last heal or the last write, restarted
 // nodes from their return to the cluster.
-func convergeTimes(x *index.Index) map[string]*float64 {
+func convergeTimes(x *model.Model) map[string]*float64 {
 	slowest := map[string]*float64{}
-	for _, n := range x.Namespaces {
+	for _, n := range x.Namespaces() {
 		for node, took := range namespaceConvergeTimes(n) {
 			previous, known := slowest[node]
 			if !known || took == nil || previous != nil && *previous < *took {
@@ -24,7 +25,7 @@ func convergeTimes(x *index.Index) map[string]*float64 {
 	return slowest
 }
 
-func namespaceConvergeTimes(n *index.Namespace) map[string]*float64 {
+func namespaceConvergeTimes(n *model.Rows) map[string]*float64 {
 	times := map[string]*float64{}
 	survivors := n.LastObservationsAt(history.AtSettleA)
 	state, start := newSettledState(n, survivors), lastDisturbance(n.History)
@@ -47,7 +48,7 @@ func namespaceConvergeTimes(n *index.Namespace) map[string]*float64 {
 
 // settledState holds the values that the nodes had when a settling ended.
 type settledState struct {
-	*index.Namespace
+	*index.Index
 	values  []int32 // by key; absent if no node has the key
 	size    int     // number of keys
 	matches map[*int32]bool
@@ -56,11 +57,11 @@ type settledState struct {
 const absent = -1
 
 // newSettledState returns nil if two nodes disagree on a value, or if an acknowledged write is on no node.
-func newSettledState(n *index.Namespace, last []history.Observation) *settledState {
+func newSettledState(n *model.Rows, last []history.Observation) *settledState {
 	for _, o := range last {
 		n.Rows(o) // adds all keys to the index
 	}
-	s := &settledState{n, slices.Repeat([]int32{absent}, len(n.Keys)), 0, map[*int32]bool{}}
+	s := &settledState{n.Index, slices.Repeat([]int32{absent}, len(n.Keys)), 0, map[*int32]bool{}}
 	for _, o := range index.Distinct(last) {
 		for _, value := range n.Rows(o) {
 			switch known := &s.values[n.Values[value].Key]; *known {

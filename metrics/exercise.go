@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 // Exercise says whether a cycle tested a guarantee.
@@ -45,7 +46,7 @@ func remedy(guarantee string) string {
 }
 
 // exercises returns how a cycle tested each guarantee that its system promises.
-func exercises(h *history.History, findings []Finding) map[string]Exercise {
+func exercises(h *model.Model, findings []Finding) map[string]Exercise {
 	promised, all := h.Expectations.Guarantees, map[string]Exercise{}
 	for _, f := range findings {
 		switch isPromised, isKnown := promised.Has(f.Guarantee); {
@@ -61,17 +62,15 @@ func exercises(h *history.History, findings []Finding) map[string]Exercise {
 		}
 	}
 	if all[catchesUp] == Exercised && !hasFailed(findings, CatchesUpCheck) {
-		all[catchesUp] = whileAway(h, false)
+		all[catchesUp] = exercise(h.CatchUp())
 	}
 	if !promised.ManualFailover && (promised.Durable || promised.CatchesUp) {
-		if all[failover] = whileAway(h, true); all[failover] == Missed && hasFailed(findings, RecoveryTimeCheck) {
+		if all[failover] = exercise(h.Failover()); all[failover] == Missed && hasFailed(findings, RecoveryTimeCheck) {
 			all[failover] = Exercised
 		}
 	}
 	if promised.MergesFields && h.HasRows() {
-		if all[mergesFields] = Untested; updatesFields(h) {
-			all[mergesFields] = Exercised
-		}
+		all[mergesFields] = exercise(updatesFields(h.History), false)
 	}
 	return all
 }
@@ -80,31 +79,14 @@ func hasFailed(findings []Finding, checker string) bool {
 	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Checker == checker && f.Verdict == Fail })
 }
 
-// whileAway reports whether a change was acknowledged while a fault kept a node away, and whether the system had to accept one.
-// After a kill, the change must also begin then.
-func whileAway(h *history.History, onlyKills bool) Exercise {
-	result := Untested
-	for _, w := range h.FaultWindows {
-		if !w.HasInterval() || !w.IsHealed() || onlyKills && !w.Killed {
-			continue
-		}
-		until, away := w.Healed, h.DownAt(w.Healed)
-		for _, e := range h.Exits {
-			if w.Killed && slices.Contains(w.Nodes, e.Node) && e.At >= w.InjectStarted && e.At <= w.Healed {
-				until = max(until, h.ReturnedAfter(e))
-			}
-		}
-		if slices.ContainsFunc(h.Operations, func(op history.Operation) bool {
-			return op.Kind != history.Read && op.Outcome == history.OK && op.Overlaps(w.ActiveFrom, until) && (!onlyKills || op.ContainedIn(w.ActiveFrom, until))
-		}) {
-			return Exercised
-		}
-		away = slices.Compact(slices.Sorted(slices.Values(append(away, w.Nodes...))))
-		if h.MustServe(away) {
-			result = Missed
-		}
+func exercise(isTested, wasPossible bool) Exercise {
+	switch {
+	case isTested:
+		return Exercised
+	case wasPossible:
+		return Missed
 	}
-	return result
+	return Untested
 }
 
 // updatesFields reports whether clients changed different fields of one row, each with an acknowledged update.

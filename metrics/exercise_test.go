@@ -20,6 +20,7 @@ func afterKill(second time.Duration) *history.History {
 		FaultWindows: []history.FaultWindow{{
 			Nodes: []int{0}, Killed: true, Effective: true, InjectStarted: kill, ActiveFrom: kill, HealStarted: kill, Healed: kill,
 		}},
+		Leaders:  []history.LeaderReport{{Node: 0}},
 		Exits:    []history.Exit{{Node: 0, At: kill, Expected: true}},
 		Restarts: []history.Restart{{Node: 0, Started: 5 * kill, Ready: 6 * kill, Rejoined: 6 * kill}},
 	}

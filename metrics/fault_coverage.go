@@ -31,7 +31,8 @@ func MeasureFaultCoverage(h *history.History) FaultCoverage {
 			}
 			if op.Sent != history.Never && op.Sent <= w.InjectStarted && (op.Returned == history.Never || op.Returned >= w.InjectStarted) {
 				inFlight = true
-				midWrite = midWrite || op.Outcome == history.Unknown && op.Code == 0 && slices.Contains(w.Nodes, op.Node)
+				// A driver hides which node had the request, and may send it again.
+				midWrite = midWrite || h.Expectations.Routed || op.Outcome == history.Unknown && op.Code == 0 && slices.Contains(w.Nodes, op.Node)
 			}
 			contained = contained || op.ContainedIn(w.ActiveFrom, w.HealStarted)
 			from := w.ActiveFrom

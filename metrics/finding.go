@@ -18,6 +18,7 @@ type Finding struct {
 	Guarantee  string `json:"guarantee,omitempty"`  // that a failure breaks; empty if the checker does not test a single one
 	Rank       int    `json:"rank,omitempty"`       // of a finding that did not pass: the lowest one says most about the cause; 0 is last
 	Operations []int  `json:"operations,omitempty"` // indexes of the first MaxKeys operations that decide it
+	Hint       string `json:"hint,omitempty"`       // a statement that the description lacks, and that would explain the finding
 
 	Witnesses []Witness `json:"witnesses,omitempty"` // one per kind of anomaly, the gravest first
 }

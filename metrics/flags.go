@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // Flags mark records that need attention.
@@ -25,7 +25,7 @@ const (
 // healTolerance covers the few milliseconds that a heal takes, and the scheduling of a busy host.
 const healTolerance = 250 * time.Millisecond
 
-func flags(x *index.Index, r *Record) []string {
+func flags(x *model.Model, r *Record) []string {
 	var rows rowCounts
 	if x.HasRows() {
 		rows = compareRowCounts(x)
@@ -59,9 +59,9 @@ func flags(x *index.Index, r *Record) []string {
 // end.
 type rowCounts struct{ tooFew, tooMany, pageFull, unread bool }
 
-func compareRowCounts(x *index.Index) rowCounts {
+func compareRowCounts(x *model.Model) rowCounts {
 	var c rowCounts
-	for _, n := range x.Namespaces {
+	for _, n := range x.Namespaces() {
 		writes, required := 0, map[string]struct{}{}
 		for _, key := range n.Keys {
 			writes += key.Writes

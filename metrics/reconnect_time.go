@@ -6,14 +6,15 @@ import (
 
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // reconnectTime returns the milliseconds from the end of the heal until an affected node and the others
 // provably exchanged a write. For a restarted node the time counts from its return to the cluster. It is nil
 // without such a proof, for example if there was nothing to exchange.
-func reconnectTime(x *index.Index) *float64 {
+func reconnectTime(x *model.Model) *float64 {
 	var times []time.Duration
-	for _, n := range x.Namespaces {
+	for _, n := range x.Namespaces() {
 		for _, w := range n.FaultWindows {
 			switch {
 			case !w.HasInterval() || !w.IsHealed():
@@ -35,7 +36,7 @@ func reconnectTime(x *index.Index) *float64 {
 //
 //   - an affected node acknowledged a write, which needs a copy on a peer;
 //   - a read showed a write that the other side received during the fault.
-func exchangesAfterHeal(n *index.Namespace, w history.FaultWindow) []time.Duration {
+func exchangesAfterHeal(n *model.Rows, w history.FaultWindow) []time.Duration {
 	var times []time.Duration
 	isAffected := func(node int) bool { return slices.Contains(w.Nodes, node) }
 	writtenTo := map[int32]int{} // node by value, of writes that began and ended during the fault
@@ -64,7 +65,7 @@ func exchangesAfterHeal(n *index.Namespace, w history.FaultWindow) []time.Durati
 
 // exchangesAfterRestart finds reads in which a restarted node shows a value that was not on its own disk, or
 // another node shows a new value that was on that disk.
-func exchangesAfterRestart(n *index.Namespace, w history.FaultWindow) []time.Duration {
+func exchangesAfterRestart(n *model.Rows, w history.FaultWindow) []time.Duration {
 	before := map[int]index.Set{} // values by node, before the restarted node could reach the others
 	for _, o := range slices.Concat(n.LastObservationsAt(history.AtSettleA), n.LastObservationsAt(history.AtFirst)) {
 		if o.Readable() {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // Schema is the version of the JSON files of a campaign. It changes when old readers cannot read the new format.
@@ -85,6 +85,7 @@ type Record struct {
 	Guarantees   map[string]Exercise   `json:"guarantees"`           // the promised ones
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle
 	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
+	Excuses      []Excuse              `json:"excuses,omitzero"`
 }
 
 // WriteCount counts writes and deletes.
@@ -123,7 +124,7 @@ func NewRecord(info history.CycleInfo, h *history.History, verdict Verdict, find
 
 // NewRecordWithoutHistograms is a faster NewRecord, whose LatencyByPhase has only the numbers of operations.
 func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verdict Verdict, findings []Finding) Record {
-	x := index.New(h)
+	x := model.New(h)
 	lost, _ := lostWrites(findings)
 	r := Record{
 		Cycle: info.Cycle, Fault: info.Fault,
@@ -170,7 +171,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		text := strings.Join(h.Errors, "; ")
 		r.HarnessError = &text
 	}
-	r.Flags, r.Guarantees = flags(x, &r), exercises(h, findings)
+	r.Flags, r.Guarantees, r.Excuses = flags(x, &r), exercises(x, findings), excuses(x)
 	return r
 }
 

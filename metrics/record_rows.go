@@ -2,14 +2,14 @@ package metrics
 
 import (
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // measureRows sets the fields that compare the rows of nodes.
-func (r *Record) measureRows(x *index.Index) {
-	convergence := x.Convergence()
+func (r *Record) measureRows(x *model.Model) {
+	convergence := x.Convergence(x.Last(history.AtSettleA), false)
 	r.ConvergenceBound = convergence.Bound()
-	for _, n := range x.Namespaces {
+	for _, n := range x.Namespaces() {
 		for _, op := range n.Required {
 			r.Acked += countIf(!op.Probe)
 		}
@@ -25,10 +25,10 @@ func (r *Record) measureRows(x *index.Index) {
 }
 
 // countRows sets the row counts of the first three nodes after the first settling, over all namespaces.
-func (r *Record) countRows(x *index.Index) {
+func (r *Record) countRows(x *model.Model) {
 	for node, count := range []**int{&r.CountNode0, &r.CountNode1, &r.CountNode2} {
 		total, read, unread := 0, false, false
-		for _, n := range x.Namespaces {
+		for _, n := range x.Namespaces() {
 			for _, o := range n.LastObservationsAt(history.AtSettleA) {
 				if o.Node == node {
 					total += plannedRows(n, o)
@@ -43,9 +43,9 @@ func (r *Record) countRows(x *index.Index) {
 }
 
 // extraUnacked counts, for each live node that was read, the keys without an acknowledged write.
-func extraUnacked(x *index.Index) map[string]int {
+func extraUnacked(x *model.Model) map[string]int {
 	extra := map[string]int{}
-	for _, n := range x.Namespaces {
+	for _, n := range x.Namespaces() {
 		for _, o := range n.LastObservationsAt(history.AtSettleA) {
 			if !o.Readable() {
 				continue
@@ -64,13 +64,13 @@ func extraUnacked(x *index.Index) map[string]int {
 }
 
 // finalCounts counts the rows of each node that serves at the end, over all namespaces.
-func finalCounts(x *index.Index) []NodeCount {
+func finalCounts(x *model.Model) []NodeCount {
 	serving := x.Serving()
 	counts := make([]NodeCount, len(serving))
 	for i, node := range serving {
 		c := NodeCount{Node: history.NodeName(node)}
 		total := 0
-		for _, n := range x.Namespaces {
+		for _, n := range x.Namespaces() {
 			problem := "not read at the end of the cycle"
 			for _, o := range n.LastObservationsAt(history.AtFinal) {
 				if o.Node == node {
@@ -93,7 +93,7 @@ func finalCounts(x *index.Index) []NodeCount {
 }
 
 // plannedRows counts the rows of a reading without those of probes, so that the count can be compared with the planned writes.
-func plannedRows(n *index.Namespace, o history.Observation) int {
+func plannedRows(n *model.Rows, o history.Observation) int {
 	probes, count := n.ProbeKeys(), 0
 	for _, row := range o.Rows {
 		count += countIf(!probes[row.Key])

@@ -62,7 +62,7 @@ func TestFlagsOfOverwritesAndDeletes(t *testing.T) {
 		h.Operations = append(h.Operations, again)
 	}
 	gone := h.Operations[0]
-	gone.Index, gone.Kind, gone.Hash, gone.Invoked, gone.Sent, gone.Returned = 8, history.Delete, "", 200*ms, 201*ms, 202*ms
+	gone.Index, gone.Kind, gone.Hash, gone.Invoked, gone.Sent, gone.Returned = 8, history.Delete, "", 90*ms, 91*ms, 92*ms
 	h.Operations = append(h.Operations, gone)
 	h.Expectations.Writes = 9
 	for i := range h.Observations {

@@ -30,7 +30,8 @@ type Summary struct {
 	Gates      []GateResult   `json:"gates"`
 
 	Guarantees []GuaranteeSummary `json:"guarantees,omitempty"` // the promised ones, by name
-	Notes      []string           `json:"notes,omitempty"`      // guarantees that the campaign could have exercised, and did not
+	Notes      []string           `json:"notes,omitempty"`      // what the campaign did not test, and statements that would explain a failure
+	Excused    map[string]int     `json:"excused,omitempty"`    // by Excuse.What
 
 	BrokenGuarantees []string `json:"broken_guarantees,omitempty"`
 	Weakness         string   `json:"weakness,omitempty"` // a guarantee that the system does not claim

@@ -51,6 +51,7 @@ func Summarize(facts CampaignInfo, records []Record) Summary {
 type SummaryBuilder struct {
 	faults     []*faultBuilder // in the order of their first records
 	guarantees guaranteeCounter
+	excuses    excuseCounter
 }
 
 // Add adds the record of a cycle.
@@ -62,6 +63,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	}
 	b.faults[i].add(r)
 	b.guarantees.add(r)
+	b.excuses.add(r)
 }
 
 // Summary returns the summary of all records so far. The verdict of a fault is the worst of its cycles, and that
@@ -123,6 +125,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	s.LossClaim = losses.claim(facts.Decision)
 	s.Verdict = Merge(verdicts...)
 	b.guarantees.summarize(&s)
+	b.excuses.summarize(&s)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {
 		s.Reasons = append(s.Reasons, missingRecords(records, facts.Planned))
@@ -259,6 +262,9 @@ func (s *FaultSummary) addFinding(cycle int, f Finding) {
 	}
 	c := &s.Checks[i]
 	c.Guarantee = cmp.Or(c.Guarantee, f.Guarantee, releasedGuarantee(f.Checker))
+	if f.Gating && f.Verdict == Fail { // it knows best which guarantee is broken
+		c.Guarantee = cmp.Or(f.Guarantee, c.Guarantee)
+	}
 	c.Cycles.Add(f.Verdict)
 	c.Rank = max(c.Rank, f.Rank)
 	if f.Gating {

@@ -42,6 +42,9 @@ func (p printer) checks(s metrics.Summary) {
 	if exercised := s.DescribeExercised(); exercised != "" {
 		p.line("  %s", printable(exercised))
 	}
+	if excused := s.DescribeExcused(); excused != "" {
+		p.line("  %s", printable(excused))
+	}
 	for _, note := range s.Notes {
 		if slices.Contains(s.Reasons, note) {
 			p.line("  %s %s", p.sign(metrics.Inconclusive), printable(note))

@@ -47,7 +47,11 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 		if f.Checker == t.Checker && len(f.Witnesses) > 0 {
 			p.witness(f.Witnesses[0])
 		}
+		if f.Hint != "" {
+			p.line("  note on %s: %s", f.Checker, printable(f.Hint))
+		}
 	}
+	p.excuses(t.Excuses)
 	p.line("\n%s", timelineTitle(t))
 	more := moreKeys(t)
 	shown := allEvents(t.Events)
@@ -202,4 +206,20 @@ func (p printer) event(e timeline.Event) {
 		text += fmt.Sprintf("\n%*s", prefix, "")
 	}
 	p.line("%s  %s", text, note)
+}
+
+// maxExcuses leaves room for the events.
+const maxExcuses = 6
+
+func (p printer) excuses(all []metrics.Excuse) {
+	for _, e := range all[:min(len(all), maxExcuses)] {
+		until := "the end"
+		if e.UntilMS != nil {
+			until = fmt.Sprintf("%.3f", *e.UntilMS/1000)
+		}
+		p.line("    excused %s (%d), %.3f to %s: %s %s", e.What, e.Count, e.FromMS/1000, until, cmp.Or(strings.Join(e.Nodes, ", "), "the service"), printable(e.Reason))
+	}
+	if len(all) > maxExcuses {
+		p.line("    %d more excuses are in --output json", len(all)-maxExcuses)
+	}
 }

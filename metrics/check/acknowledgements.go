@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 const noSecondCopy = "an acknowledged write needs only one copy"
@@ -23,14 +24,14 @@ func falseAckChecker() Checker {
 		Name:       "false_ack",
 		Definition: "A node that is cut off from all others acknowledges nothing.",
 		Guarantee:  "durable",
-		Check:      falseAck,
+		Check:      modeled(falseAck),
 		Decisive:   Decisive{Rank: 130, Event: AtFirstFailure, Note: "acknowledged while its node was cut off from all others"},
 	}
 }
 
 // falseAck considers writes and deletes that began and ended while their node was isolated. It does not matter
 // whether the write reaches other nodes later.
-func falseAck(x *Cycle) metrics.Finding {
+func falseAck(x *model.Model) metrics.Finding {
 	gating := x.Expectations.Guarantees.Durable
 	if !anyNeedsOthers(x.History) {
 		return NotTested(noSecondCopy)
@@ -40,7 +41,7 @@ func falseAck(x *Cycle) metrics.Finding {
 	var acked, unproven []*history.Operation
 	for i := range x.Operations {
 		op := &x.Operations[i]
-		isolated, proven := isIsolated(x.History, op)
+		isolated, proven := x.IsIsolated(op)
 		if op.Kind == history.Read || !isolated || !needsOthers(x.History, op.Node) {
 			continue
 		}
@@ -66,25 +67,12 @@ func falseAck(x *Cycle) metrics.Finding {
 	return withNumber(pass(gating), "tested", tested)
 }
 
-// isIsolated reports whether the node of an operation was cut off from all others for the whole operation, and
-// whether the fault had an observed effect.
-func isIsolated(h *history.History, op *history.Operation) (isolated, proven bool) {
-	for _, w := range h.FaultWindows {
-		if w.ActiveFrom != history.Never && w.HealStarted != history.Never &&
-			slices.Contains(w.Isolated, op.Node) && op.ContainedIn(w.ActiveFrom, w.HealStarted) {
-			isolated = true
-			proven = proven || w.Effective
-		}
-	}
-	return isolated, proven
-}
-
 func falseAckDegradedChecker() Checker {
 	return Checker{
 		Name:       "false_ack_degraded",
 		Definition: "A node acknowledges nothing while too few of its peers can store the write.",
 		Guarantee:  "durable",
-		Check:      falseAckDegraded,
+		Check:      modeled(falseAckDegraded),
 		Decisive:   Decisive{Rank: 140, Event: AtFirstFailure, Note: "acknowledged while too few peers could store it"},
 	}
 }
@@ -92,14 +80,11 @@ func falseAckDegradedChecker() Checker {
 // falseAckDegraded considers writes and deletes for which fewer nodes than the quorum could store anything from
 // beginning to end. A peer cannot while the node does not reach it, while it is stopped, or
 // between its kill and its return.
-func falseAckDegraded(x *Cycle) metrics.Finding {
+func falseAckDegraded(x *model.Model) metrics.Finding {
 	gating := x.Expectations.Guarantees.Durable
 	if !anyNeedsOthers(x.History) {
 		return NotTested(noSecondCopy)
 	}
-	proven := slices.DeleteFunc(slices.Clone(x.FaultWindows), func(w history.FaultWindow) bool {
-		return !w.HasInterval() || x.AckWhileStopped(w) != nil
-	})
 	tested := 0
 	var acked []*history.Operation
 	for i := range x.Operations {
@@ -107,10 +92,7 @@ func falseAckDegraded(x *Cycle) metrics.Finding {
 		if op.Kind == history.Read || op.Returned == history.Never {
 			continue
 		}
-		if isolated, _ := isIsolated(x.History, op); isolated {
-			continue
-		}
-		if len(x.Holding(unavailablePeers(x.History, proven, op)...)) >= x.Expectations.Quorum {
+		if isolated, _ := x.IsIsolated(op); isolated || x.Reach(op) >= x.Expectations.Quorum {
 			continue
 		}
 		tested++
@@ -134,32 +116,6 @@ func falseAckDegraded(x *Cycle) metrics.Finding {
 	return withNumber(pass(gating), "tested", tested)
 }
 
-// unavailablePeers returns the peers that could not store anything during an operation.
-func unavailablePeers(h *history.History, windows []history.FaultWindow, op *history.Operation) []int {
-	var nodes []int
-	for _, w := range windows {
-		switch {
-		case op.Invoked < w.ActiveFrom:
-		case w.Killed:
-			for _, node := range w.Nodes {
-				if wasKilled(h, w, node) && !hasRejoined(h, w, node, op) {
-					nodes = append(nodes, node)
-				}
-			}
-		case op.Returned <= w.HealStarted:
-			nodes = slices.Concat(nodes, w.Unreachable(op.Node), w.Stopped)
-		}
-	}
-	return slices.DeleteFunc(nodes, func(node int) bool { return node == op.Node })
-}
-
-// hasRejoined reports whether a killed node could reach the others before an operation ended.
-func hasRejoined(h *history.History, w history.FaultWindow, node int, op *history.Operation) bool {
-	return slices.ContainsFunc(h.Restarts, func(r history.Restart) bool {
-		return r.Node == node && r.Started > w.InjectStarted && r.Rejoined != history.Never && r.Rejoined <= op.Returned
-	})
-}
-
 // falseNackBudget is the tolerated fraction of unacknowledged operations.
 const falseNackBudget = 0.05
 
@@ -168,18 +124,18 @@ func falseNackChecker() Checker {
 		Name:       "false_nack",
 		Definition: "On a healthy cluster, at most 5 % of the operations are not acknowledged. Reported only.",
 		ReportOnly: true,
-		Check:      falseNack,
+		Check:      modeled(falseNack),
 	}
 }
 
 // falseNack ignores operations that a fault may have affected, and requests that were definitely refused. It
 // never gates, because being slow violates no guarantee.
-func falseNack(x *Cycle) metrics.Finding {
+func falseNack(x *model.Model) metrics.Finding {
 	tested := 0
 	var unacked []*history.Operation
 	for i := range x.Operations {
 		op := &x.Operations[i]
-		if op.Kind == history.Read || op.Outcome == history.Refused || mayBeAffected(x.History, op) {
+		if op.Kind == history.Read || op.Outcome == history.Refused || x.IsDisturbed(op) {
 			continue
 		}
 		tested++
@@ -197,16 +153,4 @@ func falseNack(x *Cycle) metrics.Finding {
 	}
 	f = withNumber(f, "unacked", len(unacked))
 	return withNumber(f, "tested", tested)
-}
-
-func mayBeAffected(h *history.History, op *history.Operation) bool {
-	return slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
-		switch {
-		case w.InjectStarted == history.Never:
-			return false
-		case w.Killed, !w.IsHealed():
-			return op.Overlaps(w.InjectStarted, history.Unbounded)
-		}
-		return op.Overlaps(w.InjectStarted, w.Healed)
-	})
 }

@@ -3,11 +3,11 @@ package check
 import (
 	"maps"
 	"slices"
-	"time"
+	"strings"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 const corruptionServedCheck = "corruption_served"
@@ -28,7 +28,7 @@ func corruptionServed(x *Cycle) metrics.Finding {
 	if !slices.ContainsFunc(x.Restarts, func(r history.Restart) bool { return r.Started > x.CorruptedAt(r.Node) }) {
 		return NotTested("no node was restarted on damaged files")
 	}
-	f := indexed(perField(wrongValuesServed))(x)
+	f := modeled(perField(wrongValuesServed))(x)
 	return withNumber(f, "refused", len(slices.DeleteFunc(corrupted, func(node int) bool { return !hasRefused(x.History, node) })))
 }
 
@@ -38,36 +38,25 @@ func hasRefused(h *history.History, node int) bool {
 	return slices.Contains(promising.GoneNodes(), node)
 }
 
-func wrongValuesServed(n *index.Namespace) metrics.Finding {
+func wrongValuesServed(n *model.Rows) metrics.Finding {
 	gating := n.Expectations.Guarantees.DetectsCorruption
-	keys, nodes := map[int32]struct{}{}, map[int]struct{}{}
-	judge := func(node int, at time.Duration, value int32) {
-		if at >= n.CorruptedAt(node) && kindOf(n, value) != possibleRow && !n.Values[value].NotFound {
-			keys[n.Values[value].Key], nodes[node] = struct{}{}, struct{}{}
+	keys, nodes := map[int32]struct{}{}, map[string]struct{}{}
+	damaged := n.CorruptedNodes()
+	for _, o := range allReads(n) {
+		if !slices.ContainsFunc(damaged, func(node int) bool { return (o.Routed || o.Node == node) && o.Began >= n.CorruptedAt(node) }) {
+			continue
 		}
-	}
-	for _, o := range readsAfterStart(n.History) {
 		for _, value := range n.Rows(o) {
-			judge(o.Node, o.Began, value)
-		}
-	}
-	for i := range n.Operations { // the other checkers do not see the answers of a node that ends later
-		if op := &n.Operations[i]; op.Kind == history.Read && op.Outcome == history.OK && op.Hash != "" {
-			judge(op.Node, op.Invoked, n.ValueNumber(op.Key, op.Hash))
+			if kindOf(n, value) != possibleRow && !n.Values[value].NotFound {
+				keys[n.Values[value].Key], nodes[sourceOf(o)] = struct{}{}, struct{}{}
+			}
 		}
 	}
 	if len(keys) > 0 {
 		return fail(gating, n.Names(keys), "%s served %d keys or values from damaged files that no client had written",
-			nodeNames(slices.Sorted(maps.Keys(nodes))), len(keys))
+			strings.Join(slices.Sorted(maps.Keys(nodes)), ", "), len(keys))
 	}
 	return pass(gating)
-}
-
-// needsCopies reports whether missing copies can explain a finding. They cannot explain the behavior of a process, which the
-// checkers without a family judge, or a loss on the intact disk of a node.
-func needsCopies(c Checker, f metrics.Finding) bool {
-	isLoss := f.Verdict == metrics.Fail && c.Guarantee != "" && c.Name != crashDurabilityChecker().Name
-	return c.Family != "" && (isLoss || f.Verdict == metrics.Inconclusive)
 }
 
 // lostAllCopies replaces a finding that needs a copy of each write. If the nodes have refused their files as promised, that is a result.

@@ -5,7 +5,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // Cycle is the input of a checker. A test can make one as &Cycle{History: h}.
@@ -43,7 +43,7 @@ func Shared[T any](c *Cycle, build func(*history.History) T) T {
 	return value
 }
 
-// indexed gives a check the index of the cycle's keys and values.
-func indexed(check func(*index.Index) metrics.Finding) func(*Cycle) metrics.Finding {
-	return func(c *Cycle) metrics.Finding { return check(Shared(c, index.New)) }
+// modeled gives a check the model of the cycle.
+func modeled(check func(*model.Model) metrics.Finding) func(*Cycle) metrics.Finding {
+	return func(c *Cycle) metrics.Finding { return check(Shared(c, model.New)) }
 }

@@ -9,7 +9,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 func hostChecker() Checker {
@@ -79,11 +79,11 @@ func assumptions(x *Cycle) metrics.Finding {
 	if !x.HasRows() {
 		return pass(true)
 	}
-	return indexed(perNamespace(namespaceAssumptions))(x)
+	return modeled(perNamespace(namespaceAssumptions))(x)
 }
 
-func namespaceAssumptions(n *index.Namespace) metrics.Finding {
-	start, end := readsAt(n.History, history.AtStart), finalReads(n.History)
+func namespaceAssumptions(n *model.Rows) metrics.Finding {
+	start, end := readsAt(n.Model, n.History, model.Checkpoint{Stage: history.AtStart, At: history.Unbounded}), finalReads(n)
 	notEmpty := slices.IndexFunc(start.read, func(o history.Observation) bool { return len(o.Rows) > 0 })
 	switch {
 	case len(start.unread) > 0:
@@ -110,7 +110,7 @@ func namespaceAssumptions(n *index.Namespace) metrics.Finding {
 
 // repeatedWrites returns the keys that were written more than once. With sameValue, it returns those to which one
 // value was written more than once.
-func repeatedWrites(n *index.Namespace, sameValue bool) []string {
+func repeatedWrites(n *model.Rows, sameValue bool) []string {
 	if !n.HasOverwrites {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 func convergenceChecker() Checker {
@@ -14,37 +15,40 @@ func convergenceChecker() Checker {
 		Definition: "After the first settling, every live node holds at least the threshold fraction of the acknowledged writes.",
 		Guarantee:  "converges",
 		Family:     history.Rows,
-		Check:      indexed(convergence),
+		Check:      modeled(convergence),
 		Decisive:   Decisive{Rank: 240, Event: AtReadingOfNode, Contradicts: Acked, Note: "the acknowledged write is missing after the first settling"},
 	}
 }
 
-// convergence only fails on the nodes that were read: an unread node could only lower the bound.
-func convergence(x *index.Index) metrics.Finding {
-	guarantees := x.Expectations.Guarantees
-	gating := guarantees.Convergent && (guarantees.CatchesUp || len(awayNodes(x.History)) == 0)
-	for _, o := range x.LastObservationsAt(history.AtSettleA) {
-		gating = gating && !waitsForPrimary(x.History, o.Began)
+func convergence(m *model.Model) metrics.Finding {
+	isFirstSettling := func(c model.Checkpoint) bool { return c.Stage == history.AtSettleA }
+	return atCheckpoints(m, m.Last(history.AtSettleA), isFirstSettling, func(c model.Checkpoint) metrics.Finding {
+		return inTime(m, c, convergenceAt(m, c))
+	})
+}
+
+// convergenceAt only fails on the nodes that were read: an unread node could only lower the bound.
+func convergenceAt(m *model.Model, c model.Checkpoint) metrics.Finding {
+	gating, measured := m.MustAgree(c), m.Convergence(c, false)
+	bound, owed := measured.UpperBound(), measured
+	if !m.MustShow(c) {
+		owed = m.Convergence(c, true)
 	}
-	measured := x.Convergence()
-	bound := measured.UpperBound()
 	switch {
+	case measured.Acked == 0 && len(m.Rollbacks) > 0:
+		return NotTested("the faults may have removed every write")
 	case measured.Acked == 0:
 		return inconclusive(gating, noRequiredWrites)
-	case bound == nil && len(killedNodes(x.History)) >= x.Expectations.Nodes:
-		return NotTested("no node survived the faults")
-	case bound == nil && len(x.Answering(killedNodes(x.History))) == 0:
-		return NotTested("the nodes that survived the faults cannot answer without the others")
+	case bound == nil && len(m.Answering(m.Down(c))) == 0:
+		return NotTested("no node survived the faults that can answer without the others")
 	case bound == nil:
 		return inconclusive(gating, "no live node could be read after the first settling")
 	}
 	f := pass(gating)
-	switch {
-	case *bound < x.Expectations.Threshold && x.Interrupted:
-		f = withKeys(inconclusive(gating, "the cycle was interrupted before the settle limit"), measured.MissingKeys())
-	case *bound < x.Expectations.Threshold:
-		f = fail(gating, measured.MissingKeys(), "a node held %.4f of the %d acknowledged writes after the heal, at least %v is needed",
-			*bound, measured.Acked, x.Expectations.Threshold)
+	switch least := owed.UpperBound(); {
+	case least != nil && *least < m.Expectations.Threshold:
+		f = fail(gating, owed.MissingKeys(), "a node held %.4f of the %d acknowledged writes after the heal, at least %v is needed",
+			*least, owed.Acked, m.Expectations.Threshold)
 	case len(measured.Unread) > 0:
 		f = inconclusive(gating, "%s was alive and could not be read in full after the first settling", nodeNames(measured.Unread))
 	}
@@ -58,39 +62,33 @@ func catchesUpChecker() Checker {
 		Definition: "After a node was away or killed, all nodes become equal within the settle limit.",
 		Guarantee:  "catches-up",
 		Family:     history.Rows,
-		Check:      indexed(perField(catchesUp)),
+		Check:      modeled(perField(catchesUp)),
 		Decisive:   Decisive{Rank: 260, Event: AtFirstReading, Contradicts: Acked, Note: "the nodes still differ after the settle limit"},
 	}
 }
 
-// catchesUp compares all nodes after the last settling: the second one if a node was restarted, and the first one
+// catchesUp compares all nodes after the last settling of each round: the second one if a node was restarted, and the first one
 // otherwise. The runner ends a settling when nodes are equal or the limit is reached.
-func catchesUp(n *index.Namespace) metrics.Finding {
-	gating, gone := n.Expectations.Guarantees.CatchesUp && !lostPrimary(n.History), n.GoneNodes()
-	returned := append(awayNodes(n.History), killedNodes(n.History)...)
-	returned = slices.DeleteFunc(returned, func(node int) bool { return slices.Contains(gone, node) })
-	slices.Sort(returned)
-	if returned = slices.Compact(returned); len(returned) == 0 {
+func catchesUp(n *model.Rows) metrics.Finding {
+	m := n.Model
+	return atCheckpoints(m, m.LastSettling(), m.IsComplete, func(c model.Checkpoint) metrics.Finding { return inTime(m, c, caughtUpAt(n, c)) })
+}
+
+func caughtUpAt(n *model.Rows, c model.Checkpoint) metrics.Finding {
+	gating, gone, settled := n.Model.MustCatchUp(c), n.Model.Gone(c), readsAt(n.Model, n.History, c)
+	returned := slices.DeleteFunc(n.Model.Hit(c.At), func(node int) bool { return slices.Contains(gone, node) })
+	switch {
+	case len(returned) == 0:
 		return NotTested("no node was away")
-	}
-	settled := readsAt(n.History, history.AtSettleA)
-	if hasRestarted := len(killedNodes(n.History)) > len(gone); hasRestarted {
-		if b := readsAt(n.History, history.AtSettleB); len(b.read) > 0 || !settlesAgain(n.History) {
-			settled = b
-		}
-	}
-	if len(settled.read) == 0 {
+	case len(settled.read) == 0:
 		return inconclusive(gating, "no node could be read after the return of %s", nodeNames(returned))
 	}
-	keys := differingKeys(n, settled.read)
-	for _, held := range settled.held(n) {
-		keys = append(keys, n.Missing(n.RequiredAt(settled.read[0]), held)...)
+	keys, expected := differingKeys(n, settled.read), n.Expected(c, settled.read)
+	for _, o := range settled.read {
+		keys = append(keys, n.Missing(expected, n.Held(o))...)
 	}
 	slices.SortFunc(keys, index.CompareKeys)
-	keys = slices.Compact(keys)
-	switch {
-	case len(keys) > 0 && n.Interrupted:
-		return withKeys(inconclusive(gating, "the cycle was interrupted before the settle limit"), keys)
+	switch keys = slices.Compact(keys); {
 	case len(keys) > 0:
 		return fail(gating, keys, "%d writes did not reach all nodes after the return of %s", len(keys), nodeNames(returned))
 	case len(settled.unread) > 0:
@@ -99,36 +97,27 @@ func catchesUp(n *index.Namespace) metrics.Finding {
 	return pass(gating)
 }
 
-// settlesAgain reports whether the cycle had another round after the last restart of a node.
-func settlesAgain(h *history.History) bool {
-	if len(h.Restarts) == 0 {
-		return false
-	}
-	restarted := h.Restarts[len(h.Restarts)-1].Started
-	return slices.ContainsFunc(h.Stages, func(s history.StageInterval) bool { return s.Name == string(history.AtSettleA) && s.Began > restarted })
-}
-
 func divergenceChecker() Checker {
 	return Checker{
 		Name:       "divergence",
 		Definition: "All nodes hold the same contents at the end.",
 		Guarantee:  "converges",
 		Family:     history.Rows,
-		Check:      indexed(perField(divergence)),
-		Decisive:   Decisive{Rank: 250, Event: AtFirstReading, Contradicts: Acked, Note: "the nodes differ at the end"},
+		Check:      modeled(perField(afterEachRound(divergence))),
+		Decisive:   Decisive{Rank: 250, Event: AtFirstReading, Contradicts: Acked, Note: "the nodes differ after they have settled"},
 	}
 }
 
-func divergence(n *index.Namespace) metrics.Finding {
-	gating, end := mustBecomeEqual(n.History), finalReads(n.History)
+func divergence(n *model.Rows, end clusterRead) metrics.Finding {
+	gating := n.Model.MustAgree(end.Checkpoint)
 	if keys := differingKeys(n, end.read); len(keys) > 0 {
-		return fail(gating, keys, "%d keys differ between nodes at the end", len(keys))
+		return inTime(n.Model, end.Checkpoint, fail(gating, keys, "%d keys differ between nodes at the end", len(keys)))
 	}
 	return end.requireAll(pass(gating))
 }
 
 // differingKeys returns the keys of all values that some reads show and others do not.
-func differingKeys(n *index.Namespace, reads []history.Observation) []string {
+func differingKeys(n *model.Rows, reads []history.Observation) []string {
 	if len(index.Distinct(reads)) < 2 && !slices.ContainsFunc(reads, func(o history.Observation) bool { return len(o.Rows) == 0 }) {
 		return nil
 	}

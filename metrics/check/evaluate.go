@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 
 	"chaosctl/metrics"
@@ -30,10 +31,11 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 			findings[i] = e.finish(Missing(name))
 		}
 	}
+	addHints(h, findings)
 	return metrics.MergeFindings(findings), findings
 }
 
-// Evaluate returns the finding that EvaluateWith gets from this checker, and runs no other one.
+// Evaluate returns the finding that EvaluateWith gets from this checker, without a hint, and runs no other one.
 func (c Checker) Evaluate(h *history.History) metrics.Finding { return newEvaluator(h).run(c) }
 
 // Missing returns the finding of a checker that a campaign used and that this program lacks.
@@ -77,13 +79,13 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 	case c.Name == corruptionServedCheck:
 		f = c.Check(e.whole)
 	case builtin >= 0:
-		if f = c.Check(e.cycle); needsCopies(c, f) && e.cycle.HasLostAllCopies() {
+		if f = c.Check(e.cycle); c.Family != "" && f.Verdict == metrics.Inconclusive && f.Gating && e.cycle.HasLostAllCopies() {
 			f = lostAllCopies(e.cycle.History)
 		}
 	default:
 		f = runForeign(c, e.cycle.History, e.foreignMemo)
 	}
-	f.Checker, f.Guarantee = clean(c.Name, maxName), clean(c.Guarantee, maxName)
+	f.Checker, f.Guarantee = clean(c.Name, maxName), clean(cmp.Or(f.Guarantee, c.Guarantee), maxName)
 	if f.Rank = 0; f.Verdict != metrics.Pass && (f.Gating || f.Verdict == metrics.Fail) {
 		f.Rank = c.Decisive.Rank
 	}

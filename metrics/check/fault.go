@@ -2,22 +2,24 @@ package check
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 func faultEffectChecker() Checker {
 	return Checker{
 		Name:       metrics.FaultEffectCheck,
 		Definition: "Every fault had an observed effect and was healed.",
-		Check:      faultEffect,
+		Check:      modeled(faultEffect),
 		Decisive:   Decisive{Rank: 40, Evidence: Faults},
 	}
 }
 
-func faultEffect(x *Cycle) metrics.Finding {
+func faultEffect(x *model.Model) metrics.Finding {
 	if x.IsControl() {
 		return NotTested("the cycle is a control without faults")
 	}
@@ -38,7 +40,7 @@ func faultEffect(x *Cycle) metrics.Finding {
 				w.Fault, history.NodeName(op.Node), op.Kind, cmp.Or(op.Key, strconv.Itoa(op.Index))), x.History, []*history.Operation{op})
 		}
 		for _, node := range w.Nodes {
-			if w.Killed && !wasKilled(x.History, w, node) {
+			if w.Killed && !x.WasKilled(&w, node) {
 				return inconclusive(true, "%s had no effect: the process of %s did not end by its signal", w.Fault, history.NodeName(node))
 			}
 		}
@@ -74,13 +76,26 @@ func faultCoverage(x *Cycle) metrics.Finding {
 		f = inconclusive(true, "no write was in flight when the fault was injected and got no answer")
 	case measured.Contained < want.MinContained:
 		f = inconclusive(true, "%d writes began and ended during the fault, %d are needed", measured.Contained, want.MinContained)
-	case measured.Overlapping < want.MinOverlapping:
+	case measured.Overlapping < want.MinOverlapping && countMetByKills(x.History) < want.MinOverlapping:
 		f = inconclusive(true, "%d writes overlapped the fault, %d are needed", measured.Overlapping, want.MinOverlapping)
 	}
 	f = withNumber(f, "acked", acked)
 	f = withNumber(f, "mid_write", measured.MidWrite)
 	f = withNumber(f, "contained", measured.Contained)
 	return withNumber(f, "overlapping", measured.Overlapping)
+}
+
+// countMetByKills counts the changes that were in progress between a signal and the confirmation of the kill. All clients may have
+// failed before that.
+func countMetByKills(h *history.History) (met int) {
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.Kind != history.Read && slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
+			return w.Killed && w.HasInterval() && op.Overlaps(w.InjectStarted, w.HealStarted)
+		}) {
+			met++
+		}
+	}
+	return met
 }
 
 func countAcked(operations []history.Operation) int {

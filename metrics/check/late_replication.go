@@ -5,7 +5,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 func lateReplicationChecker() Checker {
@@ -14,7 +14,7 @@ func lateReplicationChecker() Checker {
 		Definition: "No node receives an acknowledged write later than the settle limit.",
 		Guarantee:  "converges",
 		Family:     history.Rows,
-		Check:      indexed(perNamespace(lateReplication)),
+		Check:      modeled(perNamespace(lateReplication)),
 		Decisive:   Decisive{Rank: 270, Event: AtArrival, Contradicts: Acked, Note: "the write arrived after the settle limit"},
 	}
 }
@@ -22,61 +22,49 @@ func lateReplicationChecker() Checker {
 // lateReplication measures how long a node misses a write that it has at the end. The time counts from the
 // acknowledgement, the last heal or the node's return, whichever is last, to the last read without the write.
 // Jepsen calls this the stable latency.
-func lateReplication(n *index.Namespace) metrics.Finding {
+func lateReplication(n *model.Rows) metrics.Finding {
 	if len(n.Required) == 0 {
 		return NotTested(noRequiredWrites)
 	}
-	v := newVisibility(n)
+	m, keys := n.Model, make([]int32, len(n.Required))
+	for i, op := range n.Required {
+		keys[i] = n.KeyNumber(op.Key)
+	}
 	delayed, tooLate := map[int32]struct{}{}, map[int32]struct{}{}
-	longest := time.Duration(0)
+	var longest model.Interval
 	for node := range n.Expectations.Nodes {
-		undisturbed, reads := undisturbedSince(n.History, node), snapshotsOf(n.History, node)
+		undisturbed, reads := m.SyncsFrom(node), n.Snapshots(node)
 		if undisturbed == history.Unbounded || len(reads) == 0 || reads[len(reads)-1].Stage != history.AtFinal {
 			continue
 		}
-		since := make([]time.Duration, len(v.ackedAt))
-		for key := range since {
-			since[key] = max(v.ackedAt[key], undisturbed)
-		}
-		for key, last := range v.lastMissing(reads, since) {
-			delayed[key] = struct{}{}
-			longest = max(longest, last-since[key])
-			if last-since[key] > n.Expectations.SettleLimit {
-				tooLate[key] = struct{}{}
+		atEnd := n.Held(reads[len(reads)-1])
+		for _, o := range reads[:len(reads)-1] {
+			if o.Began < undisturbed {
+				continue
+			}
+			held := n.Held(o)
+			for i, op := range n.Required {
+				if key := keys[i]; op.Returned <= o.Began && !held.Has(key) && atEnd.Has(key) {
+					late := model.Interval{From: max(op.Returned, undisturbed), Until: o.Began}
+					if delayed[key] = struct{}{}; late.Length() > longest.Length() {
+						longest = late
+					}
+					if late.Length() > n.Expectations.SettleLimit {
+						tooLate[key] = struct{}{}
+					}
+				}
 			}
 		}
 	}
-	gating := mustBecomeEqual(n.History)
+	gating := m.MustAgree(m.Last(history.AtFinal))
 	f := pass(gating)
 	if len(tooLate) > 0 {
 		f = fail(gating, n.Names(tooLate), "%d writes reached a node up to %v late, the settle limit is %v",
-			len(tooLate), longest.Round(time.Millisecond), n.Expectations.SettleLimit)
+			len(tooLate), longest.Length().Round(time.Millisecond), n.Expectations.SettleLimit)
+		if m.IsDueToHost(model.Wait{Interval: longest, IsOver: true}, n.Expectations.SettleLimit) {
+			f = starved(m, longest, f)
+		}
 	}
 	f = withNumber(f, "delayed", len(delayed))
-	return withNumber(f, "longest_ms", metrics.Milliseconds(longest))
-}
-
-// lastMissing finds keys that were missing for a while, but are in the last read. It returns the beginning of the
-// last read without each key. Only reads that began at or after since[key] count.
-func (v *visibility) lastMissing(reads []history.Observation, since []time.Duration) map[int32]time.Duration {
-	open := v.missingSince(reads, since)
-	result := map[int32]time.Duration{}
-	shownIn := make([]int32, len(v.ackedAt)) // earliest read so far that shows the key, from 1
-	for i := len(reads) - 1; i >= 0 && len(open) > 0; i-- {
-		o := reads[i]
-		for key := range v.shown(o) {
-			shownIn[key] = int32(i + 1)
-		}
-		remaining := open[:0]
-		for _, key := range open {
-			switch {
-			case shownIn[key] == int32(i+1):
-				remaining = append(remaining, key)
-			case i < len(reads)-1 && o.Began >= since[key]:
-				result[key] = o.Began
-			}
-		}
-		open = remaining
-	}
-	return result
+	return withNumber(f, "longest_ms", metrics.Milliseconds(longest.Length()))
 }

@@ -1,22 +1,20 @@
 package check
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"time"
 
-	"github.com/anishathalye/porcupine"
-
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/linear"
+	"chaosctl/metrics/internal/model"
 )
 
-// Limits of the search for an order, which takes exponential time in the worst case.
-const (
-	linearizableMaxOps  = 5000 // per key
-	linearizableTimeout = 5 * time.Second
-)
+// linearizableTimeout limits the search for an order, which takes exponential time in the worst case.
+const linearizableTimeout = 5 * time.Second
 
 func linearizableChecker() Checker {
 	return Checker{
@@ -24,82 +22,81 @@ func linearizableChecker() Checker {
 		Definition: "The operations on each key have an order that agrees with real time and explains every read.",
 		Guarantee:  "linearizable",
 		Family:     history.Rows,
-		Check:      indexed(linearizable),
+		Check:      modeled(linearizable),
 		Decisive:   Decisive{Rank: 230, Event: AtFirstReading, Note: "no order of the operations explains this result"},
 	}
 }
 
 // linearizable runs only if the system guarantees it, because the search is expensive.
-func linearizable(x *index.Index) metrics.Finding {
+func linearizable(x *model.Model) metrics.Finding {
 	if !x.Expectations.Guarantees.Linearizable {
 		return NotTested("the system does not guarantee it")
 	}
 	return perField(linearizableKeys)(x)
 }
 
-func linearizableKeys(n *index.Namespace) metrics.Finding {
-	operations := map[string][]porcupine.Operation{}
-	wasRead := map[string]struct{}{}
-	for i := range n.Operations {
-		op := &n.Operations[i]
-		until := op.EffectUntil()
-		switch {
-		case op.Mismatch: // it shows which value the key did not have
-			until = op.Returned
-		case op.Outcome == history.Refused, op.Kind == history.Read && op.Outcome != history.OK:
-			continue
-		}
-		operations[op.Key] = append(operations[op.Key], porcupine.Operation{
-			ClientId: op.Process, Input: op, Call: int64(op.Invoked), Return: int64(until),
-		})
-		if op.Kind == history.Read {
-			wasRead[op.Key] = struct{}{}
-		}
-	}
-	if len(wasRead) == 0 {
+func linearizableKeys(n *model.Rows) metrics.Finding {
+	keys, registers := readRegisters(n)
+	if len(keys) == 0 {
 		return NotTested("no read was answered")
 	}
-	deadline := time.Now().Add(linearizableTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), linearizableTimeout)
+	defer cancel()
 	var violations, undecided []string
-	for _, key := range slices.SortedFunc(maps.Keys(wasRead), index.CompareKeys) {
-		result := porcupine.Unknown
-		if left := time.Until(deadline); len(operations[key]) <= linearizableMaxOps && left > 0 {
-			result = porcupine.CheckOperationsTimeout(register(), operations[key], left)
-		}
-		switch result {
-		case porcupine.Illegal:
-			violations = append(violations, key)
-		case porcupine.Unknown:
-			undecided = append(undecided, key)
+	var limit string
+	for i, result := range linear.Check(ctx, "", registers) {
+		switch result.Verdict {
+		case metrics.Fail:
+			violations = append(violations, keys[i])
+		case metrics.Inconclusive:
+			undecided, limit = append(undecided, keys[i]), result.Limit
 		}
 	}
-	switch {
+	if len(n.Model.Rollbacks) > 0 { // the search lets a rollback undo any change, also one that began after it
+		violations = unique(append(violations, n.StaleReads(model.ServiceSession).Stale...))
+	}
+	switch slices.SortFunc(violations, index.CompareKeys); {
 	case len(violations) > 0:
-		return fail(true, violations, "the operations on %d of %d keys have no order that agrees with real time", len(violations), len(wasRead))
+		return fail(true, violations, "the operations on %d of %d keys have no order that agrees with real time", len(violations), len(keys))
 	case len(undecided) > 0:
-		return withKeys(inconclusive(true, "no order was found or excluded for the operations on %d of %d keys within %v",
-			len(undecided), len(wasRead), linearizableTimeout), undecided)
+		return withKeys(inconclusive(true, "no order was found or excluded for the operations on %d of %d keys within %s",
+			len(undecided), len(keys), limit), undecided)
 	}
-	return withNumber(pass(true), "keys_read", len(wasRead))
+	return withNumber(pass(true), "keys_read", len(keys))
 }
 
-// register models a key. The input is the operation.
-func register() porcupine.Model {
-	return porcupine.Model{
-		Init: func() any { return "" },
-		Step: func(state, input, _ any) (bool, any) {
-			op := input.(*history.Operation)
-			switch isExpected := op.Expected == state; {
-			case op.Kind == history.Read:
-				return op.Hash == state, state
-			case op.Kind == history.Delete:
-				return true, ""
-			case op.Mismatch:
-				return !isExpected, state
-			case op.Expected != "" && !isExpected: // if the outcome is unknown, it had no effect
-				return op.Outcome == history.Unknown, state
-			}
-			return true, op.Hash
-		},
+// readRegisters returns the keys that were read, and the operations on each.
+func readRegisters(n *model.Rows) (keys []string, registers [][]linear.Operation[string]) {
+	byKey := map[string][]linear.Operation[string]{}
+	for i := range n.Operations {
+		if op, ok := registerOperation(&n.Operations[i]); ok {
+			byKey[n.Operations[i].Key] = append(byKey[n.Operations[i].Key], op)
+		}
 	}
+	for _, key := range slices.SortedFunc(maps.Keys(byKey), index.CompareKeys) {
+		if slices.ContainsFunc(byKey[key], func(op linear.Operation[string]) bool { return op.Kind == linear.Read }) {
+			for _, r := range n.Model.Rollbacks {
+				byKey[key] = append(byKey[key], linear.Operation[string]{Kind: linear.Forget, Call: int64(r.From), Return: int64(r.Until)})
+			}
+			keys, registers = append(keys, key), append(registers, byKey[key])
+		}
+	}
+	return keys, registers
+}
+
+// registerOperation converts an operation, and reports whether it may have changed or shown the value.
+func registerOperation(op *history.Operation) (linear.Operation[string], bool) {
+	o := linear.Operation[string]{Kind: linear.Write, Expected: op.Expected, Value: op.Hash, Call: int64(op.Invoked), Return: int64(op.EffectUntil())}
+	switch {
+	case op.Kind == history.Read:
+		o.Kind = linear.Read
+		return o, op.Outcome == history.OK
+	case op.Mismatch:
+		o.Kind, o.Return = linear.Mismatch, int64(op.Returned)
+	case op.Kind == history.Delete:
+		o.Value = ""
+	case op.Expected != "":
+		o.Kind = linear.Swap
+	}
+	return o, op.Outcome != history.Refused || op.Mismatch
 }

@@ -42,7 +42,8 @@ func TestLinearizable(t *testing.T) {
 		"unanswered read":                   {base: withReads, change: func(h *history.History) { h.Operations[10].Hash = ""; h.Operations[10].Outcome = history.Refused }, want: passes()},
 		"deleted, then absent":              {base: withReads, change: func(h *history.History) { deleteKey0(h); h.Operations[10].Hash = "" }, want: passes()},
 		"deleted, then present":             {base: withReads, change: deleteKey0, want: fails(key(0))},
-		"too many operations":               {base: withReads, change: manyWrites, want: inconclusive(key(0))},
+		"many operations":                   {base: withReads, change: manyWrites, want: passes()},
+		"too many orders":                   {base: withReads, change: manyOrders, want: inconclusive(key(0))},
 		"not guaranteed":                    {base: withReads, change: guaranteeNothing, want: notGating(inconclusive())},
 		"swap of the current value":         {base: withReads, change: swapKey0(history.ContentHash(key(0)), history.OK), want: passes()},
 		"swap of another value":             {base: withReads, change: swapKey0("x", history.OK), want: fails(key(0))},
@@ -72,7 +73,21 @@ func swapKey0(expected string, outcome history.Outcome) func(*history.History) {
 	}
 }
 
-// manyWrites adds more writes of key 0 than the checker searches.
+// manyOrders adds concurrent writes and reads of key 0. One read is wrong, but all subsets of the writes must be tried to show it.
+func manyOrders(h *history.History) {
+	for i := range 401 {
+		op := acked(0, 0, time.Second)
+		if op.Hash = fmt.Sprint(i / 2); i%2 == 0 {
+			op.Kind = history.Read
+		}
+		h.Operations = append(h.Operations, op)
+	}
+	mismatch := acked(0, 0, 2*time.Second) // any write may be needed for it
+	mismatch.Expected, mismatch.Outcome, mismatch.Mismatch = "x", history.Refused, true
+	h.Operations = append(h.Operations, mismatch)
+}
+
+// manyWrites adds a long series of overlapping writes of key 0.
 func manyWrites(h *history.History) {
 	for i := range 5001 {
 		op := acked(0, 0, time.Second+time.Duration(i)*ms)

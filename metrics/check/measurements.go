@@ -6,6 +6,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 	"chaosctl/metrics/stats"
 )
 
@@ -15,13 +16,13 @@ func unknownWritesChecker() Checker {
 		Definition: "Counts how many writes with an unknown outcome exist at the end.",
 		Family:     history.Rows,
 		ReportOnly: true,
-		Check:      indexed(perField(unknownWrites)),
+		Check:      modeled(perField(unknownWrites)),
 	}
 }
 
 // unknownWrites accepts both results: a write with an unknown outcome may exist or not.
-func unknownWrites(n *index.Namespace) metrics.Finding {
-	end := finalReads(n.History)
+func unknownWrites(n *model.Rows) metrics.Finding {
+	end := finalReads(n)
 	present := map[int32]bool{} // by value
 	for i := range n.Operations {
 		if op := &n.Operations[i]; op.Kind == history.Write && op.Outcome == history.Unknown {

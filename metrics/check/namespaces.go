@@ -8,42 +8,56 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // perNamespace turns a check of one namespace into a check of all. The most important finding wins; keys are
 // prefixed with their namespace, and numbers are summed.
-func perNamespace(check func(*index.Namespace) metrics.Finding) func(*index.Index) metrics.Finding {
-	return forAll(func(x *index.Index) []*index.Namespace { return x.Namespaces }, check)
+func perNamespace(check func(*model.Rows) metrics.Finding) func(*model.Model) metrics.Finding {
+	return forAll((*model.Model).Namespaces, check)
 }
 
 // perField is perNamespace for a check that compares values. It checks each field of a row like a key of its own.
-func perField(check func(*index.Namespace) metrics.Finding) func(*index.Index) metrics.Finding {
-	return forAll((*index.Index).Fields, check)
+func perField(check func(*model.Rows) metrics.Finding) func(*model.Model) metrics.Finding {
+	return forAll((*model.Model).Fields, check)
+}
+
+// rowsThenFields names whole rows if those fail, and else checks their fields.
+func rowsThenFields(check func(*model.Rows) metrics.Finding) func(*model.Model) metrics.Finding {
+	return func(m *model.Model) metrics.Finding {
+		f := perNamespace(check)(m)
+		if f.Verdict != metrics.Fail && m.Fields()[0] != m.Namespaces()[0] {
+			if ofFields := perField(check)(m); ofFields.Verdict == metrics.Fail {
+				return ofFields
+			}
+		}
+		return f
+	}
 }
 
 func forAll(
-	namespaces func(*index.Index) []*index.Namespace, check func(*index.Namespace) metrics.Finding,
-) func(*index.Index) metrics.Finding {
-	return func(x *index.Index) metrics.Finding {
-		if len(x.Namespaces) == 1 {
+	namespaces func(*model.Model) []*model.Rows, check func(*model.Rows) metrics.Finding,
+) func(*model.Model) metrics.Finding {
+	return func(x *model.Model) metrics.Finding {
+		if len(x.Namespaces()) == 1 {
 			return check(namespaces(x)[0])
 		}
-		findings := make([]metrics.Finding, len(x.Namespaces))
+		findings := make([]metrics.Finding, len(x.Namespaces()))
 		for i, n := range namespaces(x) {
 			findings[i] = check(n)
 		}
 		top := slices.MaxFunc(findings, func(a, b metrics.Finding) int { return importance(a) - importance(b) })
-		merged := metrics.Finding{Verdict: top.Verdict, Gating: top.Gating}
+		merged := metrics.Finding{Verdict: top.Verdict, Gating: top.Gating, Guarantee: top.Guarantee}
 		var reasons []string
 		for i, f := range findings {
 			if importance(f) != importance(merged) {
 				continue
 			}
 			for _, key := range f.Keys {
-				merged.Keys = append(merged.Keys, x.Qualified(x.Namespaces[i].Namespace, key))
+				merged.Keys = append(merged.Keys, x.Qualified(x.Namespaces()[i].Namespace, key))
 			}
 			if f.Reason != "" {
-				reasons = append(reasons, x.Namespaces[i].Namespace+": "+f.Reason)
+				reasons = append(reasons, x.Namespaces()[i].Namespace+": "+f.Reason)
 			}
 			for name, number := range f.Numbers {
 				merged = withNumber(merged, name, number+merged.Numbers[name])
@@ -77,19 +91,19 @@ func namespaceLeakChecker() Checker {
 		Name:       "namespace_leak",
 		Definition: "No row appears in a namespace that it was not written to.",
 		Family:     history.Rows,
-		Check:      indexed(namespaceLeak),
+		Check:      modeled(namespaceLeak),
 		Decisive:   Decisive{Rank: 100, Event: AtReadingOfNode, AcrossNamespaces: true, Note: "written to another namespace only"},
 	}
 }
 
 // namespaceLeak looks for rows whose key, or whose key and value, was written to another namespace only. It
 // gates if the workload used several namespaces.
-func namespaceLeak(x *index.Index) metrics.Finding {
-	if len(x.Namespaces) < 2 {
+func namespaceLeak(x *model.Model) metrics.Finding {
+	if len(x.Namespaces()) < 2 {
 		return NotTested("all writes went to one namespace")
 	}
 	keys, values := writtenTo[string]{}, writtenTo[history.KeyValue]{}
-	for i, n := range x.Namespaces {
+	for i, n := range x.Namespaces() {
 		for j := range n.Operations {
 			if op := &n.Operations[j]; op.Kind == history.Write {
 				keys.add(op.Key, i)
@@ -98,8 +112,8 @@ func namespaceLeak(x *index.Index) metrics.Finding {
 		}
 	}
 	leaked := map[string]struct{}{}
-	for i, n := range x.Namespaces {
-		for _, o := range readsAfterStart(n.History) {
+	for i, n := range x.Namespaces() {
+		for _, o := range allReads(n) {
 			for _, r := range o.Rows {
 				if keys.onlyElsewhere(r.Key, i) || values.onlyElsewhere(history.KeyValue{Key: r.Key, Hash: r.Hash}, i) {
 					leaked[x.Qualified(n.Namespace, r.Key)] = struct{}{}
@@ -111,12 +125,12 @@ func namespaceLeak(x *index.Index) metrics.Finding {
 		names := slices.SortedFunc(maps.Keys(leaked), index.CompareKeys)
 		return fail(true, names, "%d rows appeared in a namespace that they were not written to", len(names))
 	}
-	for _, n := range x.Namespaces {
-		if f := finalReads(n.History).requireAll(pass(true)); f.Verdict != metrics.Pass {
+	for _, n := range x.Namespaces() {
+		if f := finalReads(n).requireAll(pass(true)); f.Verdict != metrics.Pass {
 			return f
 		}
 	}
-	return withNumber(pass(true), "namespaces", len(x.Namespaces))
+	return withNumber(pass(true), "namespaces", len(x.Namespaces()))
 }
 
 // writtenTo maps keys or values to the namespaces that they were written to.

@@ -227,7 +227,7 @@ func TestLateReplication(t *testing.T) {
 			short(h)
 			readWithout(1, 750*ms, 2)(h)
 			h.FaultWindows[0].Healed = history.Never
-		}, want: passes()},
+		}, want: notGating(passes())},
 		"soon after a restart": {base: killed, change: func(h *history.History) { short(h); readWithout(0, 440*ms, 6)(h) }, want: passes()},
 		"long after a restart": {base: killed, change: func(h *history.History) {
 			short(h)

@@ -5,24 +5,24 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/input/oldformat"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 func unexpectedExitChecker() Checker {
 	return Checker{
 		Name:       "unexpected_exit",
 		Definition: "No node's process ends by itself, except after an error of its disk, on damaged files, or at a limit of memory or files that allows it.",
-		Check:      unexpectedExit,
+		Check:      modeled(unexpectedExit),
 		Decisive:   Decisive{Rank: 70, Event: AtFirstFailure},
 	}
 }
 
-func unexpectedExit(x *Cycle) metrics.Finding {
+func unexpectedExit(x *model.Model) metrics.Finding {
 	var exits []string
 	for _, e := range x.Exits {
-		if !e.Expected && !x.MayExit(e.Node, e.At) {
+		if !e.Expected && !x.AllowsExit(e) {
 			exits = append(exits, fmt.Sprintf("the process of %s ended by itself after %v: %s",
 				history.NodeName(e.Node), e.At.Round(time.Millisecond), e.Status))
 		}
@@ -40,16 +40,16 @@ func crashLogChecker() Checker {
 	return Checker{
 		Name:       "crash_log",
 		Definition: "No node logs a damaged database, or a panic or fatal error when it may not exit.",
-		Check:      crashLog,
+		Check:      modeled(crashLog),
 		Decisive:   Decisive{Rank: 60, Evidence: Logs},
 	}
 }
 
-func crashLog(x *Cycle) metrics.Finding {
+func crashLog(x *model.Model) metrics.Finding {
 	lines := 0
 	var quotes []string
 	for _, c := range x.CrashLines {
-		if isAllowedPanic(x.History, c) {
+		if x.AllowsCrashLine(c) {
 			continue
 		}
 		if lines++; lines <= maxCrashLines {
@@ -60,10 +60,4 @@ func crashLog(x *Cycle) metrics.Finding {
 		return pass(false)
 	}
 	return withNumber(metrics.Finding{Verdict: metrics.Fail, Gating: true, Reason: strings.Join(quotes, "; ")}, "lines", lines)
-}
-
-// isAllowedPanic reports whether a node may have written a line because it was starved or its disk returned errors. Damaged data has no excuse.
-func isAllowedPanic(h *history.History, c history.CrashLine) bool {
-	isDamage := c.Damage || len(h.Checkers) == 0 && oldformat.ReportsDamage(c.Line)
-	return h.MayCrash(c.Node) && !isDamage
 }

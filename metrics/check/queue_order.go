@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 func reorderedMessagesChecker() Checker {
@@ -28,20 +28,21 @@ type overtaking struct {
 }
 
 // reorderedMessages lets each dequeue without an answer excuse one overtaken message: it may have been the first delivery of it.
-// The excuse must begin before the later message arrived. Serving the earliest arrival first excuses as many as possible.
-func reorderedMessages(c *Cycle, q queueLog) metrics.Finding {
+// It must have been pending at some time between the enqueue and the arrival of the later message. Giving the earliest arrival
+// the dequeue that ends first excuses as many as possible.
+func reorderedMessages(c *model.Model, q queueLog) metrics.Finding {
 	gating := c.Expectations.Guarantees.Ordered
 	overtaken, compared := overtakings(q.messages)
 	slices.SortStableFunc(overtaken, func(a, b overtaking) int { return cmp.Compare(a.early.Returned, b.early.Returned) })
-	excuses := make([]time.Duration, len(q.unanswered))
+	excuses := make([]model.Interval, len(q.unanswered))
 	for i, op := range q.unanswered {
-		excuses[i] = op.Invoked
+		excuses[i] = model.Interval{From: op.Invoked, Until: c.PendingUntil(op)}
 	}
-	slices.Sort(excuses)
+	slices.SortFunc(excuses, func(a, b model.Interval) int { return cmp.Compare(a.Until, b.Until) })
 	var reordered violations
 	for _, o := range overtaken {
-		if len(excuses) > 0 && excuses[0] <= o.early.Returned {
-			excuses = excuses[1:]
+		if i := slices.IndexFunc(excuses, func(e model.Interval) bool { return e.From <= o.early.Returned && e.Until >= o.earlier.enqueue.Invoked }); i >= 0 {
+			excuses = slices.Delete(excuses, i, i+1)
 			continue
 		}
 		what := fmt.Sprintf("client %d enqueued %q before %q, which was delivered first", o.earlier.enqueue.Process, o.earlier.text, o.later.text)

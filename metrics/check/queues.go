@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 func lostMessagesChecker() Checker {
@@ -98,13 +99,13 @@ func readQueueLog(h *history.History) (q queueLog) {
 	return q
 }
 
-func withMessages(check func(*Cycle, queueLog) metrics.Finding) func(*Cycle) metrics.Finding {
+func withMessages(check func(*model.Model, queueLog) metrics.Finding) func(*Cycle) metrics.Finding {
 	return func(c *Cycle) metrics.Finding {
 		q := Shared(c, readQueueLog)
 		if q.err != nil {
 			return failure("%v", q.err)
 		}
-		return check(c, q)
+		return check(Shared(c, model.New), q)
 	}
 }
 
@@ -132,14 +133,13 @@ func (v *violations) finding(gating bool, format string, args ...any) metrics.Fi
 	return withNumber(f, "messages", v.count)
 }
 
-func lostMessages(c *Cycle, q queueLog) metrics.Finding {
+func lostMessages(c *model.Model, q queueLog) metrics.Finding {
 	promised := c.Expectations.Guarantees
-	isPowerCut := slices.ContainsFunc(c.FaultWindows, func(w history.FaultWindow) bool { return w.Facts[history.DisksCut] > 0 })
-	gating := (promised.AtLeastOnce || promised.ExactlyOnce) && (!promised.Unsynced || !isPowerCut)
+	gating := promised.AtLeastOnce || promised.ExactlyOnce
 	var lost violations
 	acked := 0
 	for _, m := range q.messages {
-		if !m.isAcked() {
+		if !m.isAcked() || !c.Holds(m.enqueue, history.Unbounded) {
 			continue
 		}
 		acked++
@@ -157,13 +157,13 @@ func lostMessages(c *Cycle, q queueLog) metrics.Finding {
 	case lost.count > 0:
 		f = withNumber(lost.finding(gating, "%d of %d acknowledged messages are lost", acked), metrics.LostNumber, lost.count)
 	case acked == 0:
-		f = inconclusive(gating, "no message was acknowledged")
+		f = inconclusive(gating, "no message was acknowledged that must still exist")
 	}
 	return withNumber(f, "acked", acked)
 }
 
 // unexpectedMessages gates with any guarantee of a queue, because each of them speaks of the messages that were enqueued.
-func unexpectedMessages(c *Cycle, q queueLog) metrics.Finding {
+func unexpectedMessages(c *model.Model, q queueLog) metrics.Finding {
 	g := c.Expectations.Guarantees
 	gating := g.AtLeastOnce || g.ExactlyOnce || g.Ordered
 	var unexpected violations
@@ -186,20 +186,23 @@ func unexpectedMessages(c *Cycle, q queueLog) metrics.Finding {
 }
 
 // repeatedMessages accepts a redelivery while the consumer cannot know that its acknowledgement took effect.
-func repeatedMessages(c *Cycle, q queueLog) metrics.Finding {
+func repeatedMessages(c *model.Model, q queueLog) metrics.Finding {
 	gating := c.Expectations.Guarantees.ExactlyOnce
 	var repeated violations
 	consumed, redelivered := 0, 0
 	for _, m := range q.messages {
 		redelivered += max(0, len(m.deliveries)-1)
-		first := slices.IndexFunc(m.deliveries, func(d delivery) bool { return d.end == history.Consumed })
-		if first < 0 {
-			continue
+		if slices.ContainsFunc(m.deliveries, func(d delivery) bool { return d.end == history.Consumed }) {
+			consumed++
 		}
-		consumed++
-		for i, d := range m.deliveries {
-			if i != first && (d.end == history.Consumed || d.Invoked > m.deliveries[first].Returned) {
-				repeated.add(fmt.Sprintf("client %d consumed %q, and client %d got it too", m.deliveries[first].Process, m.text, d.Process), m.deliveries[first].Operation, d.Operation)
+		for _, first := range m.deliveries {
+			again := slices.IndexFunc(m.deliveries, func(d delivery) bool {
+				isLater := d.Invoked > first.Returned || d.end == history.Consumed && d.Invoked >= first.Invoked
+				return first.end == history.Consumed && d != first && isLater && c.Holds(first.Operation, max(first.Returned, d.Returned))
+			})
+			if again >= 0 {
+				d := m.deliveries[again]
+				repeated.add(fmt.Sprintf("client %d consumed %q, and client %d got it too", first.Process, m.text, d.Process), first.Operation, d.Operation)
 				break
 			}
 		}

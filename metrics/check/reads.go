@@ -1,30 +1,31 @@
 package check
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
-	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
-// clusterRead is the last read of every node that serves, at one stage. Nodes that faults removed for good do not count.
+// clusterRead is the last read of every node that serves, at one checkpoint. Nodes that faults removed for good do not count.
 type clusterRead struct {
+	model.Checkpoint
 	read   []history.Observation // of the nodes that were read in full, ordered by node
 	unread []int                 // the other nodes of the cluster
 }
 
-func finalReads(h *history.History) clusterRead { return readsAt(h, history.AtFinal) }
+func finalReads(n *model.Rows) clusterRead {
+	return readsAt(n.Model, n.History, n.Model.Last(history.AtFinal))
+}
 
-func readsAt(h *history.History, stage history.Stage) clusterRead {
-	var c clusterRead
-	for _, o := range h.LastObservationsAt(stage) {
-		if o.Readable() {
-			c.read = append(c.read, o)
-		}
-	}
-	for _, node := range h.Serving(h.GoneNodes()...) {
+// readsAt takes the history of one namespace.
+func readsAt(m *model.Model, h *history.History, at model.Checkpoint) clusterRead {
+	c := clusterRead{Checkpoint: at, read: slices.DeleteFunc(at.Readings(h), func(o history.Observation) bool { return !o.Readable() })}
+	for _, node := range m.Serving(m.Gone(at)...) {
 		if !slices.ContainsFunc(c.read, func(o history.Observation) bool { return o.Node == node }) {
 			c.unread = append(c.unread, node)
 		}
@@ -32,21 +33,65 @@ func readsAt(h *history.History, stage history.Stage) clusterRead {
 	return c
 }
 
-// ofCopies leaves out the front ends, which show the copies of other nodes.
-func (c clusterRead) ofCopies(roles history.Roles) clusterRead {
-	return clusterRead{
-		read:   slices.DeleteFunc(slices.Clone(c.read), func(o history.Observation) bool { return !roles.Of(o.Node).HoldsData }),
-		unread: slices.DeleteFunc(slices.Clone(c.unread), func(node int) bool { return !roles.Of(node).HoldsData }),
+// atCheckpoints returns the finding of the last checkpoint, unless an earlier one that counts has failed.
+func atCheckpoints(m *model.Model, last model.Checkpoint, counts func(model.Checkpoint) bool, check func(model.Checkpoint) metrics.Finding) metrics.Finding {
+	f := check(last)
+	for _, c := range m.Earlier() {
+		if isViolation(f) || !counts(c) {
+			continue
+		}
+		if earlier := check(c); isViolation(earlier) {
+			f = earlier
+			f.Reason = fmt.Sprintf("%s after %v, before the next fault", strings.TrimSuffix(f.Reason, " at the end"), c.At.Round(time.Millisecond))
+		}
+	}
+	return f
+}
+
+func isViolation(f metrics.Finding) bool { return f.Gating && f.Verdict == metrics.Fail }
+
+// afterEachRound checks the final readings, and those of all nodes after each earlier round.
+func afterEachRound(check func(*model.Rows, clusterRead) metrics.Finding) func(*model.Rows) metrics.Finding {
+	return func(n *model.Rows) metrics.Finding {
+		return atCheckpoints(n.Model, n.Model.Last(history.AtFinal), n.Model.IsComplete, func(c model.Checkpoint) metrics.Finding {
+			return check(n, readsAt(n.Model, n.History, c))
+		})
 	}
 }
 
-// held returns the keys that each node holds.
-func (c clusterRead) held(n *index.Namespace) []index.Set {
-	held := make([]index.Set, len(c.read))
-	for i, o := range c.read {
-		held[i] = n.Held(o)
+// inTime makes the failure of nodes to agree inconclusive if they did not have their time.
+func inTime(m *model.Model, c model.Checkpoint, f metrics.Finding) metrics.Finding {
+	switch settling := (model.Interval{From: c.Began, Until: c.At}); {
+	case f.Verdict != metrics.Fail:
+	case m.Interrupted && c.Stage != history.AtFinal:
+		f.Verdict, f.Reason = metrics.Inconclusive, "the cycle was interrupted before the settle limit"
+	case m.IsStarved(settling):
+		return starved(m, settling, f)
 	}
-	return held
+	return f
+}
+
+// starved turns a missed time limit into an inconclusive finding.
+func starved(m *model.Model, i model.Interval, f metrics.Finding) metrics.Finding {
+	f.Verdict = metrics.Inconclusive
+	f.Reason = fmt.Sprintf("the host was starved, and the cycle waited for a CPU for %v of %v (use an idle host, or a lower --parallel): %s",
+		m.Delay(i).Round(time.Millisecond), i.Length().Round(time.Millisecond), f.Reason)
+	return f
+}
+
+// keysWith returns the keys with one of some results, in order.
+func keysWith(n *model.Rows, results []model.Freshness, wanted ...model.Freshness) []string {
+	keys := map[int32]struct{}{}
+	for key, f := range results {
+		if slices.Contains(wanted, f) {
+			keys[int32(key)] = struct{}{}
+		}
+	}
+	return n.Names(keys)
+}
+
+func isKind(kind history.OpKind) func(*history.Operation) bool {
+	return func(op *history.Operation) bool { return op.Kind == kind }
 }
 
 // requireAll makes a pass inconclusive if a node was not read.
@@ -68,13 +113,15 @@ func readsAfterStart(h *history.History) []history.Observation {
 	return reads
 }
 
-// snapshotsOf returns the reads of a node that show a single state, ordered by their beginning. During writes, a
-// read of several pages may miss a row that moves to an earlier page. Such a read only counts if the node was cut
-// off, or at the end of the cycle.
-func snapshotsOf(h *history.History, node int) []history.Observation {
-	reads := slices.DeleteFunc(readsAfterStart(h), func(o history.Observation) bool {
-		return o.Node != node || o.Pages > 1 && o.Stage != history.AtFirst && o.Stage != history.AtFinal
-	})
-	slices.SortStableFunc(reads, func(a, b history.Observation) int { return cmp.Compare(a.Began, b.Began) })
+// allReads adds to readsAfterStart each read of one key, as a reading of one row.
+func allReads(n *model.Rows) []history.Observation {
+	reads := readsAfterStart(n.History)
+	for _, op := range n.SingleReads() {
+		if op.Hash != "" {
+			reads = append(reads, history.Observation{
+				Node: op.Node, Stage: history.DuringLoad, Began: op.Invoked, Routed: op.Routed, Rows: []history.Row{{Key: op.Key, Hash: op.Hash}},
+			})
+		}
+	}
 	return reads
 }

@@ -37,7 +37,7 @@ func randomOverwrites(r *rand.Rand) *history.History {
 		w.ActiveFrom, w.HealStarted, w.Healed = w.InjectStarted+1, w.InjectStarted+12*ms, w.InjectStarted+13*ms
 		node := []int{r.IntN(3)}
 		w.Nodes = node
-		switch r.IntN(3) {
+		switch r.IntN(3 - len(h.Exits)) { // a dead node cannot be killed
 		case 0:
 			w.Isolated = node
 		case 1:
@@ -46,7 +46,7 @@ func randomOverwrites(r *rand.Rand) *history.History {
 			w.Killed, w.Nodes = true, []int{0}
 			h.Exits = append(h.Exits, history.Exit{Node: 0, Expected: true, At: w.ActiveFrom})
 			h.Restarts = append(h.Restarts, history.Restart{
-				Node: 0, Started: w.ActiveFrom + 1, Ready: w.ActiveFrom + 2, Rejoined: w.InjectStarted + time.Duration(r.IntN(20))*ms,
+				Node: 0, Started: w.ActiveFrom + 1, Ready: w.ActiveFrom + 2, Rejoined: w.InjectStarted + time.Duration(1+r.IntN(20))*ms,
 			})
 		}
 		h.FaultWindows = append(h.FaultWindows, w)
@@ -145,13 +145,16 @@ func forEachKey(h *history.History, bad func(ops []history.Operation, reads []hi
 	return keys
 }
 
+func mayBeDeleted(ops []history.Operation, w history.Operation, at time.Duration) bool {
+	return slices.ContainsFunc(ops, func(d history.Operation) bool {
+		return d.Kind == history.Delete && d.Invoked <= at && naiveEnd(d) >= w.Invoked
+	})
+}
+
 func naiveRequired(ops []history.Operation) []history.Operation {
 	var required []history.Operation
 	for _, w := range ops {
-		undone := slices.ContainsFunc(ops, func(d history.Operation) bool {
-			return d.Kind == history.Delete && naiveEnd(d) >= w.Invoked
-		})
-		if w.Kind == history.Write && w.Outcome == history.OK && !undone {
+		if w.Kind == history.Write && w.Outcome == history.OK && !mayBeDeleted(ops, w, time.Hour) {
 			required = append(required, w)
 		}
 	}
@@ -179,13 +182,16 @@ func naiveLostUpdates(h *history.History) []string {
 		older, newer := 0, 0
 		for _, o := range finalOnly(reads) {
 			shown, there := shownAs(ops, o, key)
-			if !there {
-				continue
-			}
-			if slices.ContainsFunc(naiveRequired(ops), func(last history.Operation) bool { return naiveEnd(shown) < last.Invoked }) {
-				older++
-			} else {
+			isStale := slices.ContainsFunc(ops, func(last history.Operation) bool {
+				isDeleted := slices.ContainsFunc(ops, func(d history.Operation) bool {
+					return d.Kind == history.Delete && d.Outcome == history.OK && d.Invoked >= last.Invoked
+				})
+				return last.Outcome == history.OK && !isDeleted && (there && naiveEnd(shown) < last.Invoked || !there && !mayBeDeleted(ops, last, o.Ended))
+			})
+			if !isStale {
 				newer++
+			} else if there {
+				older++
 			}
 		}
 		return len(finalOnly(reads)) == 3 && older > 0 && newer == 0
@@ -206,20 +212,18 @@ func naiveResurrected(h *history.History) []string {
 func naiveRegressed(h *history.History) []string {
 	sameLife := func(a, b history.Observation) bool {
 		return !slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
-			return w.Killed && a.Node == 0 && a.Began < w.ActiveFrom && b.Began >= w.ActiveFrom
+			return w.Killed && a.Node == 0 && a.Began < w.ActiveFrom && b.Ended >= w.ActiveFrom
 		})
 	}
 	return forEachKey(h, func(ops []history.Operation, reads []history.Observation, key string) bool {
-		required := naiveRequired(ops)
 		for _, a := range reads {
 			for _, b := range reads {
-				if a.Node != b.Node || b.Began < a.Ended || len(required) == 0 || !sameLife(a, b) {
+				if a.Node != b.Node || b.Began < a.Ended || !sameLife(a, b) {
 					continue
 				}
 				first, seen := shownAs(ops, a, key)
 				later, still := shownAs(ops, b, key)
-				isRequired := slices.ContainsFunc(required, func(op history.Operation) bool { return op.Index == first.Index })
-				if seen && (!still && isRequired || first.Outcome == history.OK && naiveEnd(later) < first.Invoked) {
+				if seen && first.Outcome == history.OK && (!still && !mayBeDeleted(ops, first, b.Ended) || naiveEnd(later) < first.Invoked) {
 					return true
 				}
 			}
@@ -237,7 +241,7 @@ func naiveLate(h *history.History) []string {
 				quiet = max(quiet, w.Healed)
 			}
 			for _, w := range h.FaultWindows {
-				if w.Killed && w.Effective && node == 0 {
+				if w.Killed && (node == 0 || h.Expectations.Quorum == 3) {
 					quiet = max(quiet, h.Restarts[len(h.Restarts)-1].Rejoined)
 				}
 			}

@@ -42,16 +42,13 @@ func naiveStale(h *history.History) []string {
 		}
 		shown, there := written(read.Hash)
 		if slices.ContainsFunc(before, func(op history.Operation) bool {
-			if read.Hash == "" {
-				return slices.ContainsFunc(naiveRequired(changes), func(r history.Operation) bool { return r.Index == op.Index })
-			}
 			if op.Kind == history.Read {
 				var known bool
 				if op, known = written(op.Hash); !known || op.Outcome != history.OK {
 					return false
 				}
 			}
-			return there && naiveEnd(shown) < op.Invoked
+			return read.Hash == "" && !mayBeDeleted(changes, op, read.Returned) || there && naiveEnd(shown) < op.Invoked
 		}) {
 			keys = append(keys, h.Qualified(read.Namespace, read.Key))
 		}

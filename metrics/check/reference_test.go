@@ -24,6 +24,9 @@ func randomHistory(r *rand.Rand) *history.History {
 		Nodes: []int{0}, Isolated: []int{0}, Killed: chance(50), Effective: chance(90),
 		InjectStarted: 30 * ms, ActiveFrom: 31 * ms, HealStarted: 60 * ms, Healed: 61 * ms,
 	}}
+	if h.FaultWindows[0].Killed {
+		h.Restarts = []history.Restart{{Started: 86 * ms, Ready: 87 * ms, Rejoined: 88 * ms}}
+	}
 	for i := range r.IntN(8) {
 		op := acked(i, r.IntN(h.Expectations.Nodes), time.Duration(r.IntN(80))*ms)
 		op.Outcome = history.Outcome(r.IntN(3))
@@ -128,9 +131,25 @@ func naiveLost(h *history.History) []string {
 	return ackedKeys(h, func(have, unread int) bool { return have == 0 && unread == 0 })
 }
 
+// naiveUnder counts the nodes that lack a write at the end, or before they can have got it from others.
 func naiveUnder(h *history.History) []string {
-	w := min(h.Expectations.Quorum, h.Expectations.Nodes)
-	return ackedKeys(h, func(have, unread int) bool { return have+unread < w && have+unread > 0 })
+	nodes, end := h.Expectations.Nodes, readable(h, history.AtFinal)
+	lacking := func(readings []history.Observation, op history.Operation) int {
+		return len(slices.DeleteFunc(slices.Clone(readings), func(o history.Observation) bool { return holds(h, o, op.Key) && !holdsOnlyOlder(h, o, op) }))
+	}
+	for _, readings := range [][]history.Observation{end, readable(h, history.AtFirst)} {
+		var keys []string
+		for _, op := range h.Acked() {
+			isLost := slices.ContainsFunc(h.Acked(), func(other history.Operation) bool { return other.Key == op.Key && lacking(end, other) == nodes })
+			if !isLost && nodes-lacking(readings, op) < min(h.Expectations.Quorum, nodes) {
+				keys = append(keys, op.Key)
+			}
+		}
+		if len(keys) > 0 {
+			return keys
+		}
+	}
+	return nil
 }
 
 func naiveCrashDurability(h *history.History) []string {

@@ -62,7 +62,8 @@ func TestServiceBetweenTheStepsOfARollingRestart(t *testing.T) {
 		"no node can delete":       {change: deletes(func(h *history.History, _, _ operations) { h.Operations = h.Operations[:len(h.Operations)-1] }), want: passes()},
 		"one delete works":         {change: deletes(func(_ *history.History, _, d operations) { d[3].Outcome = history.OK }), want: passes()},
 		"rows are not found":       {change: deletes(func(_ *history.History, _, d operations) { d[0].NotFound, d[1].NotFound = true, true }), want: passes()},
-		"writes fail, too": {change: deletes(func(_ *history.History, w, _ operations) {
+		"writes fail, too": {change: deletes(func(h *history.History, w, _ operations) {
+			h.Expectations.MaxRecovery = 2 * time.Second // longer than they fail
 			for i := 1; i < len(w); i += 3 {
 				w[i].Outcome = history.Unknown
 			}

@@ -9,6 +9,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/index"
+	"chaosctl/metrics/internal/model"
 )
 
 // rowKind says whether a node may show a value.
@@ -20,7 +21,7 @@ const (
 	corruptedRow                // the key was written, but never with this value
 )
 
-func kindOf(n *index.Namespace, value int32) rowKind {
+func kindOf(n *model.Rows, value int32) rowKind {
 	v := n.Values[value]
 	key := n.Keys[v.Key]
 	switch {
@@ -37,16 +38,16 @@ func phantomChecker() Checker {
 		Name:       "phantom",
 		Definition: "No node shows a key that was never written, or a value whose write was refused.",
 		Family:     history.Rows,
-		Check:      indexed(perField(phantom)),
+		Check:      modeled(perField(phantom)),
 		Decisive:   Decisive{Rank: 120, Event: AtReadingOfNode, Note: "never written, or its write was refused"},
 	}
 }
 
 // phantom accepts the value of an update that found no row, except at the end. If a concurrent delete removed the row, a node that
 // does not know of the delete yet may show the update.
-func phantom(n *index.Namespace) metrics.Finding {
-	phantoms, end := map[int32]struct{}{}, finalReads(n.History)
-	for _, o := range slices.Concat(index.Distinct(readsAfterStart(n.History)), end.read) {
+func phantom(n *model.Rows) metrics.Finding {
+	phantoms, end := map[int32]struct{}{}, finalReads(n)
+	for _, o := range slices.Concat(index.Distinct(allReads(n)), end.read) {
 		for _, value := range n.Rows(o) {
 			if kindOf(n, value) == phantomRow && (o.Stage == history.AtFinal || !n.Values[value].NotFound) {
 				phantoms[n.Values[value].Key] = struct{}{}
@@ -64,12 +65,12 @@ func corruptedChecker() Checker {
 		Name:       "corrupted",
 		Definition: "No node shows a value that was never written, and every checked database file is intact.",
 		Family:     history.Rows,
-		Check:      indexed(corrupted),
+		Check:      modeled(corrupted),
 		Decisive:   Decisive{Rank: 90, Event: AtReadingOfNode, Evidence: Files, Note: "this value was never written"},
 	}
 }
 
-func corrupted(x *index.Index) metrics.Finding {
+func corrupted(x *model.Model) metrics.Finding {
 	f := perField(corruptedValues)(x)
 	var damaged []string
 	for _, c := range x.Integrity {
@@ -89,21 +90,29 @@ func corrupted(x *index.Index) metrics.Finding {
 	return f
 }
 
-func corruptedValues(n *index.Namespace) metrics.Finding {
-	keys, nodes := map[int32]struct{}{}, map[int]struct{}{}
-	for _, o := range readsAfterStart(n.History) {
+func corruptedValues(n *model.Rows) metrics.Finding {
+	keys, nodes := map[int32]struct{}{}, map[string]struct{}{}
+	for _, o := range allReads(n) {
 		for _, value := range n.Rows(o) {
 			if kindOf(n, value) == corruptedRow {
 				keys[n.Values[value].Key] = struct{}{}
-				nodes[o.Node] = struct{}{}
+				nodes[sourceOf(o)] = struct{}{}
 			}
 		}
 	}
 	if len(keys) > 0 {
 		return fail(true, n.Names(keys), "%d keys have a value on %s that was never written",
-			len(keys), nodeNames(slices.Sorted(maps.Keys(nodes))))
+			len(keys), strings.Join(slices.Sorted(maps.Keys(nodes)), ", "))
 	}
-	return finalReads(n.History).requireAll(pass(true))
+	return finalReads(n).requireAll(pass(true))
+}
+
+// sourceOf names the node that a reading shows.
+func sourceOf(o history.Observation) string {
+	if o.Routed {
+		return "a node that the driver chose"
+	}
+	return history.NodeName(o.Node)
 }
 
 func duplicateChecker() Checker {
@@ -111,7 +120,7 @@ func duplicateChecker() Checker {
 		Name:       "duplicate",
 		Definition: "A node has each key once, and all nodes agree on its id.",
 		Family:     history.Rows,
-		Check:      indexed(perNamespace(duplicate)),
+		Check:      modeled(perNamespace(duplicate)),
 		Decisive:   Decisive{Rank: 110, Event: AtFirstReading, Note: "the key is there twice, or with different ids"},
 	}
 }
@@ -119,24 +128,25 @@ func duplicateChecker() Checker {
 // duplicate always gates for a key that is twice on one node. Different ids on different nodes gate if the
 // system guarantees convergence. Nodes may need time to agree on the id of a key that was written more than
 // once.
-func duplicate(n *index.Namespace) metrics.Finding {
+func duplicate(n *model.Rows) metrics.Finding {
 	if keys := repeatedKeys(n); len(keys) > 0 {
 		return fail(true, keys, "%d keys are more than once on one node", len(keys))
 	}
-	end := finalReads(n.History)
+	end := finalReads(n)
 	keys := keysWithSeveralIDs(n, end.read)
-	gating := n.Expectations.Guarantees.Convergent
+	isWrittenOnce := slices.ContainsFunc(keys, func(key string) bool { return n.Keys[n.KeyNumber(key)].Writes < 2 })
+	gating := n.Model.MustAgree(end.Checkpoint) || isWrittenOnce && n.Expectations.Guarantees.Convergent
 	switch {
 	case len(keys) == 0:
 		return end.requireAll(pass(true))
-	case isSettleLimitOver(n.History, end), slices.ContainsFunc(keys, func(key string) bool { return n.Keys[n.KeyNumber(key)].Writes < 2 }):
+	case isWrittenOnce, isSettleLimitOver(n, end):
 		return fail(gating, keys, "%d keys have different ids on different nodes", len(keys))
 	}
 	return withKeys(inconclusive(gating, "%d keys that were written more than once had different ids on different nodes before the settle limit of %v",
 		len(keys), n.Expectations.SettleLimit), keys)
 }
 
-func repeatedKeys(n *index.Namespace) []string {
+func repeatedKeys(n *model.Rows) []string {
 	repeated := map[int32]struct{}{}
 	reads := slices.DeleteFunc(readsAfterStart(n.History), func(o history.Observation) bool {
 		mayChange := o.Stage == history.DuringLoad || o.Stage == history.DuringPoll
@@ -157,7 +167,7 @@ func repeatedKeys(n *index.Namespace) []string {
 }
 
 // keysWithSeveralIDs ignores rows without an id.
-func keysWithSeveralIDs(n *index.Namespace, reads []history.Observation) []string {
+func keysWithSeveralIDs(n *model.Rows, reads []history.Observation) []string {
 	for _, o := range reads {
 		n.Rows(o) // adds all keys to the index
 	}
@@ -180,7 +190,7 @@ func keysWithSeveralIDs(n *index.Namespace, reads []history.Observation) []strin
 
 // isSettleLimitOver reports whether the final reads began after the settle limit, counted from the last
 // disturbance and the last write.
-func isSettleLimitOver(h *history.History, end clusterRead) bool {
+func isSettleLimitOver(h *model.Rows, end clusterRead) bool {
 	var lastWrite = history.Never
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.Kind != history.Read {
@@ -188,7 +198,7 @@ func isSettleLimitOver(h *history.History, end clusterRead) bool {
 		}
 	}
 	return !slices.ContainsFunc(end.read, func(o history.Observation) bool {
-		since := max(undisturbedSince(h, o.Node), lastWrite)
+		since := max(h.Model.SyncsFrom(o.Node), lastWrite)
 		return since == history.Unbounded || o.Began-since < h.Expectations.SettleLimit
 	})
 }
@@ -199,44 +209,32 @@ func resurrectedChecker() Checker {
 		Definition: "A deleted key that was not written again is on no node at the end.",
 		Guarantee:  "converges",
 		Family:     history.Rows,
-		Check:      indexed(perField(resurrected)),
+		Check:      modeled(perField(afterEachRound(resurrected))),
 		Decisive:   Decisive{Rank: 190, Event: AtReadingOfNode, Contradicts: Acked, Note: "deleted, but still or again on a node"},
 	}
 }
 
-// resurrected looks for values whose writes had all been acknowledged before the delete began. A concurrent
-// or later write, or one with an unknown outcome, explains a row.
-func resurrected(n *index.Namespace) metrics.Finding {
-	deletes := latest[string]{} // begin of the last acknowledged delete
-	for i := range n.Operations {
-		if op := &n.Operations[i]; op.Kind == history.Delete && op.Outcome == history.OK {
-			deletes.add(op.Key, op.Invoked)
-		}
-	}
-	if len(deletes) == 0 {
+// resurrected looks for values whose writes had all been acknowledged before the delete began. A concurrent or later write, or one
+// with an unknown outcome, explains a row. A delete that no node has is lost, which breaks durability.
+func resurrected(n *model.Rows, end clusterRead) metrics.Finding {
+	floors, deletes := n.Floors(end.At, isKind(history.Delete))
+	if deletes == 0 {
 		return NotTested("no delete was acknowledged")
 	}
-	writtenUntil := latest[history.KeyValue]{} // latest time at which a write of the value may have taken effect
-	for i := range n.Operations {
-		op := &n.Operations[i]
-		if _, deleted := deletes[op.Key]; deleted && op.Kind == history.Write && op.Outcome != history.Refused {
-			writtenUntil.add(history.KeyValue{Key: op.Key, Hash: op.Hash}, op.EffectUntil())
+	if keys := keysWith(n, n.Best(end.read, floors), model.Older); len(keys) > 0 {
+		if f := end.lost(n.Model, keys, "%d of %d deleted keys are on every node", len(keys), floors.Keys()); isViolation(f) {
+			f.Guarantee = "durable"
+			return f
 		}
 	}
-	end := finalReads(n.History)
-	found := map[string]struct{}{}
+	var keys []string
 	for _, o := range end.read {
-		for _, r := range o.Rows {
-			until, written := writtenUntil[history.KeyValue{Key: r.Key, Hash: r.Hash}]
-			if written && until < deletes[r.Key] {
-				found[r.Key] = struct{}{}
-			}
-		}
+		keys = append(keys, keysWith(n, n.Compare(o, floors), model.Older)...)
 	}
-	gating := mustBecomeEqual(n.History)
-	if len(found) > 0 {
-		keys := slices.SortedFunc(maps.Keys(found), index.CompareKeys)
-		return fail(gating, keys, "%d of %d deleted keys are on a node at the end", len(keys), len(deletes))
+	gating := n.Model.MustAgree(end.Checkpoint) && n.Model.MustShow(end.Checkpoint)
+	if slices.SortFunc(keys, index.CompareKeys); len(keys) > 0 {
+		keys = slices.Compact(keys)
+		return inTime(n.Model, end.Checkpoint, fail(gating, keys, "%d of %d deleted keys are on a node at the end", len(keys), floors.Keys()))
 	}
-	return withNumber(end.requireAll(pass(gating)), "deleted", len(deletes))
+	return withNumber(end.requireAll(pass(gating)), "deleted", floors.Keys())
 }

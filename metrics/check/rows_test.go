@@ -140,6 +140,6 @@ func TestDifferentIDsOfOverwrittenKeys(t *testing.T) {
 		"after the limit":  {base: overwritten, change: func(h *history.History) { drift(h); h.Expectations.SettleLimit = 100 * ms }, want: fails("k")},
 		"not guaranteed":   {base: overwritten, change: func(h *history.History) { guaranteeNothing(h); drift(h) }, want: notGating(inconclusive("k"))},
 		"with another key": {base: overwritten, change: func(h *history.History) { drift(h); at(h, history.AtFinal, 1).Rows[2].ID = "x" }, want: fails(key(2), "k")},
-		"not healed":       {base: overwritten, change: func(h *history.History) { drift(h); h.FaultWindows[0].Healed = history.Never }, want: inconclusive("k")},
+		"not healed":       {base: overwritten, change: func(h *history.History) { drift(h); h.FaultWindows[0].Healed = history.Never }, want: notGating(inconclusive("k"))},
 	})
 }

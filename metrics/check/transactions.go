@@ -10,6 +10,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/isolation"
+	"chaosctl/metrics/internal/model"
 )
 
 // isolationTimeout limits the search for anomalies in one cycle.
@@ -43,7 +44,7 @@ func equalListsChecker() Checker {
 		Definition: "In the end all nodes show the same lists.",
 		Guarantee:  "converges",
 		Family:     history.Transactions,
-		Check:      equalLists,
+		Check:      modeled(equalLists),
 		Decisive:   Decisive{Event: AtFirstReading, Note: "the nodes show different lists"},
 	}
 }
@@ -61,18 +62,37 @@ func allowedAnomaliesChecker() Checker {
 // anomalies is the analysis that the checkers of transactions share.
 type anomalies struct {
 	isolation.Result
-	level history.Isolation
-	err   error
+	level     history.Isolation
+	hasAppend bool // that must survive
+	err       error
 }
 
-func analyze(h *history.History) anomalies {
+// analyze joins the results of all epochs. Only the last one has the final read.
+func analyze(h *history.History) (all anomalies) {
 	level, err := history.ParseIsolation(string(cmp.Or(h.Expectations.Isolation, history.Serializable)))
 	if err != nil {
 		return anomalies{err: fmt.Errorf("the isolation level %w", err)}
 	}
-	transactions := make([]isolation.Transaction, len(h.Operations))
-	for i := range h.Operations {
-		op := &h.Operations[i]
+	ctx, cancel := context.WithTimeout(context.Background(), isolationTimeout)
+	defer cancel()
+	for _, epoch := range model.New(h).Epochs() {
+		a := analyzeEpoch(ctx, epoch, level)
+		if a.err != nil {
+			return a
+		}
+		a.Witnesses = append(all.Witnesses, slices.DeleteFunc(a.Witnesses, func(w metrics.Witness) bool {
+			return slices.ContainsFunc(all.Witnesses, func(known metrics.Witness) bool { return known.Anomaly == w.Anomaly })
+		})...)
+		a.Committed, a.Observed = a.Committed+all.Committed, a.Observed+all.Observed
+		all = a
+	}
+	return all
+}
+
+func analyzeEpoch(ctx context.Context, operations []history.Operation, level history.Isolation) anomalies {
+	a, transactions := anomalies{level: level}, make([]isolation.Transaction, len(operations))
+	for i := range operations {
+		op := &operations[i]
 		steps, err := history.ParseSteps(op.Data)
 		if err != nil {
 			return anomalies{err: fmt.Errorf("operation %d: %w", op.Index, err)}
@@ -81,11 +101,10 @@ func analyze(h *history.History) anomalies {
 			Index: op.Index, Client: op.Process, Invoked: int64(op.Invoked), Returned: int64(op.EffectUntil()), Outcome: op.Outcome,
 			IsFinal: op.ID == history.FinalRead, Steps: steps,
 		}
+		a.hasAppend = a.hasAppend || op.Kind == history.Write && op.Outcome == history.OK
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), isolationTimeout)
-	defer cancel()
-	result, err := isolation.Check(ctx, isolation.History{Transactions: transactions}, level)
-	return anomalies{result, level, err}
+	a.Result, a.err = isolation.Check(ctx, isolation.History{Transactions: transactions}, level)
+	return a
 }
 
 func analyzed(check func(*Cycle, anomalies) metrics.Finding) func(*Cycle) metrics.Finding {
@@ -123,9 +142,7 @@ func allowedAnomalies(_ *Cycle, a anomalies) metrics.Finding {
 }
 
 func lostAppends(c *Cycle, a anomalies) metrics.Finding {
-	promised := c.Expectations.Guarantees
-	isPowerCut := slices.ContainsFunc(c.FaultWindows, func(w history.FaultWindow) bool { return w.Facts[history.DisksCut] > 0 })
-	gating := promised.Durable && (!promised.Unsynced || !isPowerCut)
+	gating := c.Expectations.Guarantees.Durable
 	lost := slices.DeleteFunc(a.Witnesses, func(w metrics.Witness) bool { return w.Anomaly != isolation.LostAppend })
 	switch {
 	case len(lost) > 0:
@@ -135,8 +152,8 @@ func lostAppends(c *Cycle, a anomalies) metrics.Finding {
 		return inconclusive(gating, "the time limit ended the search for anomalies")
 	case a.Unverified > 0:
 		return inconclusive(gating, "the final read of %d keys got no answer", a.Unverified)
-	case !slices.ContainsFunc(c.Operations, func(op history.Operation) bool { return op.Kind == history.Write && op.Outcome == history.OK }):
-		return inconclusive(gating, "no transaction with an append has committed")
+	case !a.hasAppend:
+		return inconclusive(gating, "no transaction with an append has committed that must still exist")
 	}
 	return pass(gating)
 }
@@ -155,23 +172,16 @@ func withWitnesses(f metrics.Finding, witnesses []metrics.Witness) metrics.Findi
 	return f
 }
 
-func equalLists(c *Cycle) metrics.Finding {
-	gating := c.Expectations.Guarantees.Convergent
-	var readable []history.Observation
-	for _, o := range c.LastObservationsAt(history.AtFinal) {
-		if o.Readable() {
-			readable = append(readable, o)
+func equalLists(m *model.Model) metrics.Finding {
+	return atCheckpoints(m, m.Last(history.AtFinal), m.IsComplete, func(c model.Checkpoint) metrics.Finding {
+		gating, end := m.MustAgree(c), readsAt(m, m.History, c)
+		for _, o := range end.read {
+			if first := end.read[0]; !o.SameRows(first) {
+				return inTime(m, c, fail(gating, differentKeys(first, o), "%s and %s show different lists", sourceOf(first), sourceOf(o)))
+			}
 		}
-	}
-	for _, o := range readable {
-		if !o.SameRows(readable[0]) {
-			return fail(gating, differentKeys(readable[0], o), "%s and %s show different lists", history.NodeName(readable[0].Node), history.NodeName(o.Node))
-		}
-	}
-	if serving := len(c.Serving()); len(readable) < serving {
-		return inconclusive(gating, "only %d of %d nodes could be read at the end", len(readable), serving)
-	}
-	return pass(gating)
+		return end.requireAll(pass(gating))
+	})
 }
 
 func differentKeys(one, other history.Observation) []string {

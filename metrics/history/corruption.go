@@ -47,14 +47,20 @@ func (h *History) WithoutDamage() *History {
 	}
 	gone, view := h.GoneNodes(), *h
 	isLost := func(node int, at time.Duration) bool { return slices.Contains(gone, node) && at >= h.CorruptedAt(node) }
-	view.CrashLines = leaveOut(h.CrashLines, func(c CrashLine) bool { return slices.Contains(corrupted, c.Node) })
+	view.CrashLines = leaveOut(h.CrashLines, func(c CrashLine) bool {
+		return slices.Contains(corrupted, c.Node) && (c.Until == 0 || c.Until >= h.CorruptedAt(c.Node))
+	})
 	view.Integrity = leaveOut(h.Integrity, func(c IntegrityCheck) bool { return slices.Contains(corrupted, c.Node) })
 	view.Observations = leaveOut(h.Observations, func(o Observation) bool {
 		return isLost(o.Node, o.Began) && (o.Readable() || o.Stage != AtFinal) // a failed final read is why it is lost
 	})
 	view.Operations = slices.Clone(h.Operations)
 	for i := range view.Operations {
-		if op := &view.Operations[i]; isLost(op.Node, op.Invoked) && (op.Kind == Read || op.NotFound || op.Mismatch) {
+		op := &view.Operations[i]
+		mayHaveServed := func(node int) bool {
+			return isLost(node, op.Invoked) && (op.Node == node && !op.Routed || op.Routed && h.RejoinedAt(node) > h.CorruptedAt(node))
+		}
+		if slices.ContainsFunc(corrupted, mayHaveServed) && (op.Kind == Read || op.NotFound || op.Mismatch) {
 			op.Outcome, op.NotFound, op.Mismatch = Unknown, false, false
 		}
 	}

@@ -8,6 +8,8 @@ type KeyValue struct{ Key, Hash string }
 // MustSurvive returns the acknowledged writes that no delete may have undone. A delete may have undone a
 // write unless the delete failed, or was answered before the write began. A delete that found no row may have
 // removed it: a system may run a request again after a conflict, and answers for the last time.
+//
+// Without syncs, it leaves out all writes before a power cut of any node. metrics.MustSurvive counts the copies instead.
 func (h *History) MustSurvive() []*Operation {
 	deletedUntil := map[string]time.Duration{} // latest time at which a delete of the key may have taken effect
 	for i := range h.Operations {

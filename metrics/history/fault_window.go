@@ -70,7 +70,7 @@ func (h *History) DiskFailed(node int) bool {
 
 // MayExit reports whether a node may end by itself at a time, because it was starved or its disk returned errors. Many databases do that
 // deliberately, because the result of a failed write is unknown. A restart after the heal ends this permission, unless the node's files
-// are damaged.
+// are damaged. The harness restarts such a node; the verdict ends the excuse sooner.
 func (h *History) MayExit(node int, at time.Duration) bool {
 	return h.CorruptedAt(node) <= at || slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool {
 		return w.allowsExit() && slices.Contains(w.Nodes, node) && w.InjectStarted != Never && w.InjectStarted <= at &&
@@ -88,7 +88,7 @@ func (h *History) AckWhileStopped(w FaultWindow) *Operation {
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.Outcome == OK && slices.Contains(w.Stopped, op.Node) && op.ContainedIn(w.ActiveFrom, w.HealStarted) {
+		if op.Outcome == OK && !op.Routed && slices.Contains(w.Stopped, op.Node) && op.ContainedIn(w.ActiveFrom, w.HealStarted) {
 			return op
 		}
 	}

@@ -115,7 +115,7 @@ type CrashLine struct {
 // LeaderReport is the answer of a system that was asked for its leader.
 type LeaderReport struct {
 	At   time.Duration `json:"at"`
-	Node int           `json:"node"`
+	Node int           `json:"node"` // -1 if it named none
 }
 
 // Stall is an interval in which other work on the host kept a node or the clients waiting for a CPU.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -65,10 +66,8 @@ func Convergence(h *history.History) Chart {
 // requiredKeys returns the keys of the main namespace whose rows must exist at the end.
 func requiredKeys(h *history.History) map[string]bool {
 	keys := map[string]bool{}
-	for _, op := range h.MustSurvive() {
-		if op.Namespace == "" || op.Namespace == h.Namespace {
-			keys[op.Key] = true
-		}
+	for _, op := range metrics.MustSurvive(h) {
+		keys[op.Key] = true
 	}
 	return keys
 }

@@ -90,7 +90,10 @@ func decisiveInCycle(h *history.History, c check.Checker, f metrics.Finding) mar
 	if d.Event == check.AtFirstFailure && f.Verdict == metrics.Fail {
 		s := search{c, f, func(metrics.Finding) bool { return true }}
 		light := *h
-		light.Observations = nil // few checkers need them, and they take most of the time
+		light.Observations = slices.Clone(h.Observations)
+		for i := range light.Observations { // few checkers need the rows, and they take most of the time
+			light.Observations[i].Rows = nil
+		}
 		if m.at = s.firstFailure(&light); m.at == history.Never {
 			m.at = s.firstFailure(h)
 		}

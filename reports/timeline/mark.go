@@ -139,10 +139,13 @@ func (k keyHistory) decisive(c check.Checker, f metrics.Finding) mark {
 	case check.AtArrival:
 		m.at = k.lastArrival()
 	case check.AtLastWrite:
-		for _, op := range k.MustSurvive() {
+		for _, op := range metrics.MustSurvive(k.History) {
 			if k.valueOf(op.Hash) != "" {
 				m.at = op.Returned
 			}
+		}
+		if m.at == 0 { // a later delete or fault has ended the promise
+			m.at = search{c, f, k.concerns}.firstFailure(k.History)
 		}
 	default:
 		m.at = search{c, f, k.concerns}.firstFailure(k.History)

@@ -23,8 +23,9 @@ type Timeline struct {
 	OtherKeys []string          `json:"other_keys,omitempty"` // that the finding names too, at most metrics.MaxKeys
 	Events    []Event           `json:"events"`               // in the order of time
 
-	Service metrics.Service `json:"service,omitzero"`  // only known from a campaign
-	Control bool            `json:"control,omitempty"` // the cycle had no fault on purpose
+	Service metrics.Service  `json:"service,omitzero"`  // only known from a campaign
+	Control bool             `json:"control,omitempty"` // the cycle had no fault on purpose
+	Excuses []metrics.Excuse `json:"excuses,omitempty"`
 }
 
 // Options select a part of a cycle. The zero value selects the key that the clearest finding names first.
@@ -52,7 +53,7 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 	all, verdict := o.checkers(), metrics.MergeFindings(findings)
 	t := Timeline{
 		Campaign: info.Campaign, Cycle: info.Cycle, Schedule: info.FaultSpec, Seed: info.Seed, Verdict: verdict,
-		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{},
+		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{}, Excuses: metrics.Excuses(h),
 	}
 	f := all.clearest(t.Findings)
 	if f != nil && t.Key == "" && len(f.Keys) > 0 && len(f.Operations) == 0 {

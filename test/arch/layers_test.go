@@ -29,7 +29,7 @@ type layer struct {
 // basics are all that the framework and the server share.
 func basics() packages {
 	return packages{
-		"internal/input", "internal/sys/buildinfo", "internal/sys/gcpace",
+		"internal/input", "internal/sys/buildinfo", "internal/sys/gcpace", "internal/sys/outage",
 		"internal/cli/appdoc", "internal/cli/argorder", "internal/cli/flagvalue", "internal/cli/termtext",
 	}
 }
@@ -105,7 +105,7 @@ func restrictions() []restriction {
 			only: publicAnd("cluster", "internal/sys", "internal/cluster/attach", "internal/cluster/guarantee"), reason: usesPublicAPI,
 		},
 		{of: packages{"internal/runner/workload", "internal/runner/plugin"}, only: publicAnd("metrics", "internal/sys"), reason: usesPublicAPI},
-		{of: packages{"runner/workload"}, only: publicAnd("internal/runner/clients"), reason: "only its deprecated part runs clients"},
+		{of: packages{"runner/workload"}, only: publicAnd("metrics/.", "internal/runner/clients"), reason: "only its deprecated part runs clients"},
 		{
 			of: packages{"internal/cluster"}, only: publicAnd("internal/cluster", "internal/sys", "cluster/sandbox"),
 			reason: "a lab knows no cycle, verdict, system or built-in fault",

@@ -8,21 +8,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Fields returns an index of each namespace in which every field of a row is a key of its own, such as c1-k3.tags. A write of a
-// whole row writes all of them, an update one, and a delete removes all. If rows have only a value, it returns Namespaces.
-func (x *Index) Fields() []*Namespace {
-	if x.fields == nil {
-		x.fields = slices.Clone(x.Namespaces)
-		if names := fieldNames(x.History); len(names) > 0 {
-			for i, n := range x.fields {
-				x.fields[i] = newFieldIndex(n.History, names)
-			}
-		}
-	}
-	return x.fields
-}
-
-func fieldNames(h *history.History) []string {
+// FieldNames returns the names of the fields of rows. There are none if rows have only a value.
+func FieldNames(h *history.History) []string {
 	names := map[string]bool{}
 	for i := range h.Operations {
 		for name := range history.FieldHashes(h.Operations[i].Hash) {
@@ -32,7 +19,9 @@ func fieldNames(h *history.History) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-func newFieldIndex(h *history.History, names []string) *Namespace {
+// ByField is New with a key of its own for each field of a row. A write of a whole row writes all of them, an update one, and a
+// delete removes all.
+func ByField(h *history.History, names []string) *Index {
 	contended := map[int]bool{}
 	if !h.Expectations.Guarantees.MergesFields {
 		contended = contendedWrites(h)
@@ -40,9 +29,8 @@ func newFieldIndex(h *history.History, names []string) *Namespace {
 	s := splitter{names: names, fields: map[history.Row][]history.Row{}, lists: map[rowList][]history.Row{}}
 	split := *h
 	split.Operations, split.Observations = s.operations(h.Operations), s.observations(h.Observations)
-	n := newNamespace(&split)
+	n := New(&split)
 	n.contended = contended
-	n.Required = slices.DeleteFunc(n.Required, n.IsContended)
 	return n
 }
 

@@ -9,31 +9,13 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Index is a history together with an index of each of its namespaces.
+// Index numbers the part of a history that belongs to one namespace. A key's number is its position in
+// Keys, a value's number its position in Values. If rows have several fields, all rows of a key count as one value: merged updates
+// leave combinations of fields that no client wrote. ByField tells them apart.
 type Index struct {
 	*history.History
-	Namespaces []*Namespace // the main one first
-
-	fields []*Namespace // see Fields; nil until it is called
-}
-
-// New indexes a history.
-func New(h *history.History) *Index {
-	x := &Index{History: h}
-	for _, part := range h.ByNamespace() {
-		x.Namespaces = append(x.Namespaces, newNamespace(part))
-	}
-	return x
-}
-
-// Namespace is the part of a history that belongs to one namespace. A key's number is its position in
-// Keys, a value's number its position in Values. If rows have several fields, all rows of a key count as one value: merged updates
-// leave combinations of fields that no client wrote. Index.Fields tells them apart.
-type Namespace struct {
-	*history.History
-	Keys     []Key
-	Values   []Value
-	Required []*history.Operation // History.MustSurvive
+	Keys   []Key
+	Values []Value
 
 	HasOverwrites bool // a key was written more than once
 
@@ -72,12 +54,12 @@ type rowList struct {
 
 func listOf(o history.Observation) rowList { return rowList{&o.Rows[0], len(o.Rows)} }
 
-func newNamespace(h *history.History) *Namespace {
-	n := &Namespace{
+// New indexes the history of one namespace.
+func New(h *history.History) *Index {
+	n := &Index{
 		History:     h,
 		Keys:        make([]Key, 0, len(h.Operations)),
 		Values:      make([]Value, 0, len(h.Operations)),
-		Required:    h.MustSurvive(),
 		keyNumbers:  make(map[string]int32, len(h.Operations)),
 		laterValues: map[history.KeyValue]int32{},
 		rows:        map[rowList][]int32{},
@@ -110,16 +92,16 @@ func newNamespace(h *history.History) *Namespace {
 func hasFields(op history.Operation) bool { return strings.Contains(op.Hash, "=") }
 
 // IsContended reports whether a concurrent change of another field may undo a write, because the system does not merge fields.
-func (n *Namespace) IsContended(write *history.Operation) bool { return n.contended[write.Index] }
+func (n *Index) IsContended(write *history.Operation) bool { return n.contended[write.Index] }
 
 // KeyOf returns the key of a write.
-func (n *Namespace) KeyOf(write *history.Operation) *Key { return &n.Keys[n.keyNumbers[write.Key]] }
+func (n *Index) KeyOf(write *history.Operation) *Key { return &n.Keys[n.keyNumbers[write.Key]] }
 
 // KeyNumber returns the number of a key that was written or shown.
-func (n *Namespace) KeyNumber(key string) int32 { return n.keyNumbers[key] }
+func (n *Index) KeyNumber(key string) int32 { return n.keyNumbers[key] }
 
 // ValueNumber returns the number of a value. It numbers values that it sees for the first time.
-func (n *Namespace) ValueNumber(key, hash string) int32 {
+func (n *Index) ValueNumber(key, hash string) int32 {
 	if n.hasFields {
 		hash = ""
 	}
@@ -145,7 +127,7 @@ func (n *Namespace) ValueNumber(key, hash string) int32 {
 }
 
 // Rows returns the values that an observation shows. It may add keys and values.
-func (n *Namespace) Rows(o history.Observation) []int32 {
+func (n *Index) Rows(o history.Observation) []int32 {
 	if len(o.Rows) == 0 {
 		return nil
 	}
@@ -161,7 +143,7 @@ func (n *Namespace) Rows(o history.Observation) []int32 {
 }
 
 // Held returns the keys that an observation shows with a value that was written.
-func (n *Namespace) Held(o history.Observation) Set {
+func (n *Index) Held(o history.Observation) Set {
 	values := n.Rows(o)
 	held := NewSet(len(n.Keys))
 	for _, value := range values {
@@ -172,8 +154,30 @@ func (n *Namespace) Held(o history.Observation) Set {
 	return held
 }
 
+// HeldByAny returns the keys that at least one observation holds.
+func (n *Index) HeldByAny(observations []history.Observation) Set {
+	held := NewSet(len(n.Keys))
+	for _, o := range observations {
+		for i, word := range n.Held(o)[:len(held)] {
+			held[i] |= word
+		}
+	}
+	return held
+}
+
+// ProbeKeys returns the keys that only probes wrote.
+func (n *Index) ProbeKeys() map[string]bool {
+	keys := map[string]bool{}
+	for _, op := range slices.Backward(n.Operations) { // probes come last
+		if op.Kind == history.Write && (op.Probe || keys[op.Key]) {
+			keys[op.Key] = op.Probe
+		}
+	}
+	return keys
+}
+
 // Missing returns the keys of the writes that are not held, each once, in the order of the writes.
-func (n *Namespace) Missing(writes []*history.Operation, held Set) []string {
+func (n *Index) Missing(writes []*history.Operation, held Set) []string {
 	var missing []string
 	listed := NewSet(len(n.Keys))
 	for _, op := range writes {

@@ -21,7 +21,7 @@ func (s Set) Has(number int32) bool {
 }
 
 // Names returns the names of keys, sorted by CompareKeys.
-func (n *Namespace) Names(keys map[int32]struct{}) []string {
+func (n *Index) Names(keys map[int32]struct{}) []string {
 	names := make([]string, 0, len(keys))
 	for key := range keys {
 		names = append(names, n.Keys[key].Name)

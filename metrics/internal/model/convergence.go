@@ -1,9 +1,9 @@
-package index
+package model
 
 import (
 	"slices"
 
-	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/index"
 )
 
 // Convergence compares the nodes that were alive at the first settling with the acknowledged writes.
@@ -14,12 +14,14 @@ type Convergence struct {
 	Missing map[int][]string // by node that was read: the acknowledged keys it lacked
 }
 
-// Convergence measures the convergence over all namespaces.
-func (x *Index) Convergence() Convergence {
+// Convergence measures the convergence over all namespaces. With onlyOwed, it leaves out the writes that nodes need not show.
+func (m *Model) Convergence(at Checkpoint, onlyOwed bool) Convergence {
 	c := Convergence{Missing: map[int][]string{}}
-	for _, n := range x.Namespaces {
-		required, settled := n.Required, n.LastObservationsAt(history.AtSettleA)
-		if len(settled) > 0 {
+	for _, n := range m.Namespaces() {
+		required, settled := n.Required, at.Readings(n.History)
+		if onlyOwed {
+			required = n.Expected(at, settled)
+		} else if len(settled) > 0 {
 			required = n.RequiredAt(settled[0])
 		}
 		c.Acked += len(required)
@@ -31,8 +33,8 @@ func (x *Index) Convergence() Convergence {
 			}
 			missing, held := c.Missing[o.Node], n.Held(o)
 			for _, op := range required {
-				if !held.Has(n.keyNumbers[op.Key]) {
-					missing = append(missing, x.Qualified(n.Namespace, op.Key))
+				if !held.Has(n.KeyNumber(op.Key)) {
+					missing = append(missing, m.Qualified(n.Namespace, op.Key))
 				}
 			}
 			c.Missing[o.Node] = missing
@@ -77,26 +79,6 @@ func (c Convergence) MissingKeys() []string {
 	for _, node := range c.Nodes {
 		keys = append(keys, c.Missing[node]...)
 	}
-	slices.SortFunc(keys, CompareKeys)
+	slices.SortFunc(keys, index.CompareKeys)
 	return slices.Compact(keys)
-}
-
-// RequiredAt returns the part of Required that a reading must show. A probe may begin after a settling.
-func (n *Namespace) RequiredAt(o history.Observation) []*history.Operation {
-	end := len(n.Required)
-	for end > 0 && n.Required[end-1].Probe && n.Required[end-1].Invoked > o.Began { // probes come last, in the order of time
-		end--
-	}
-	return n.Required[:end]
-}
-
-// ProbeKeys returns the keys that only probes wrote.
-func (n *Namespace) ProbeKeys() map[string]bool {
-	keys := map[string]bool{}
-	for i := range n.Operations {
-		if op := &n.Operations[i]; op.Probe {
-			keys[op.Key] = true
-		}
-	}
-	return keys
 }

@@ -1,4 +1,4 @@
-package check
+package model
 
 import (
 	"fmt"
@@ -10,11 +10,8 @@ import (
 )
 
 // A busy host causes timeouts, but of all kinds of changes alike. So a kind counts as refused from this many answers on, if they are
-// this unlikely at the failure rate of the other kind.
-const (
-	minRefusals = 3
-	maxChance   = 1e-4
-)
+// unlikely at the failure rate of the other kind.
+const minRefusals = 3
 
 // One kind may need several round trips where the other needs one. On a slow node, it then runs into a timeout alone.
 const (
@@ -24,14 +21,14 @@ const (
 
 // servingIn calls a function for each node that must accept changes between two steps of a rolling restart. With a leader, all
 // nodes count as one.
-func servingIn(h *history.History, do func(r history.RestartInterval, node int)) {
-	writers := fixedWriters(h)
-	if len(writers) == 0 {
-		writers = []int{anyNode}
-	}
-	for _, r := range h.RestartIntervals() {
-		if !h.MustServe(h.DownAt(r.From)) || meetsOtherFault(h, r) {
+func (m *Model) servingIn(do func(r history.RestartInterval, node int)) {
+	for _, r := range m.RestartIntervals() {
+		if between := (Interval{r.From, r.To}); m.Owed(between) != between {
 			continue
+		}
+		writers := m.FixedWriters(r.To)
+		if len(writers) == 0 {
+			writers = []int{anyNode}
 		}
 		for _, node := range writers {
 			do(r, node)
@@ -39,42 +36,16 @@ func servingIn(h *history.History, do func(r history.RestartInterval, node int))
 	}
 }
 
-func meetsOtherFault(h *history.History, r history.RestartInterval) bool {
-	for _, w := range h.FaultWindows {
-		if !w.Restarted && w.InjectStarted != history.Never && w.InjectStarted <= r.To && (!w.IsHealed() || w.Healed >= r.From) {
-			return true
-		}
-	}
-	return false
-}
-
-// intervalRefusals returns for how long changes failed after each step of a rolling restart.
-func intervalRefusals(h *history.History) []refusal {
-	var found []refusal
-	servingIn(h, func(r history.RestartInterval, node int) {
-		what := fmt.Sprintf("the next acknowledgement of %s after the restart of %s", nameOf(node), history.NodeName(r.After.Node))
-		found = append(found, refusal{what, refusedFor(h, node, r.From, r.To)})
-	})
-	return found
-}
-
-func nameOf(node int) string {
-	if node == anyNode {
-		return "the service"
-	}
-	return history.NodeName(node)
-}
-
-// refusedKind looks for writes or deletes that a node refused throughout an interval, while it served the other kind. That happens
+// RefusedKind looks for writes or deletes that a node refused throughout an interval, while it served the other kind. That happens
 // if two versions of a program do not understand each other. It returns the refused operations, and a reason.
-func refusedKind(h *history.History) (refused []*history.Operation, reason string) {
-	servingIn(h, func(r history.RestartInterval, node int) {
-		acks, failed := answersIn(h, r, node)
+func (m *Model) RefusedKind() (refused []*history.Operation, reason string) {
+	m.servingIn(func(r history.RestartInterval, node int) {
+		acks, failed := answersIn(m.History, r, node)
 		for kind, other := range map[history.OpKind]history.OpKind{history.Write: history.Delete, history.Delete: history.Write} {
 			if len(acks[kind]) > 0 || len(failed[kind]) < minRefusals || mayBeSlowness(failed[kind], acks[other], len(failed[other])) {
 				continue
 			}
-			if !slices.ContainsFunc(h.Operations, func(op history.Operation) bool { return op.Kind == kind && op.Outcome == history.OK }) {
+			if !slices.ContainsFunc(m.Operations, func(op history.Operation) bool { return op.Kind == kind && op.Outcome == history.OK }) {
 				continue // the service does not have this operation
 			}
 			if refused = append(refused, failed[kind]...); reason == "" {

@@ -1,0 +1,39 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// addHints judges a cycle that did not pass again, as if its description made the statements that it lacks. A hint would mislead if
+// data is lost or wrong in any case.
+func addHints(h *history.History, findings []metrics.Finding) {
+	isProblem := func(f metrics.Finding) bool { return f.Gating && f.Verdict != metrics.Pass }
+	if len(h.Unstated) == 0 || h.Interrupted || !slices.ContainsFunc(findings, isProblem) {
+		return
+	}
+	withAll, explained := newEvaluator(model.Assuming(h, h.Unstated...)), map[int]Checker{}
+	for i, f := range findings {
+		c, isBuiltin := Find(nil, f.Checker)
+		if !isBuiltin || !isProblem(f) || f.Checker == metrics.FaultCoverageCheck {
+			continue
+		}
+		if again := withAll.run(c); !isProblem(again) {
+			explained[i] = c
+		} else if isViolation(again) && c.Family != "" {
+			return
+		}
+	}
+	for _, statement := range h.Unstated {
+		e := newEvaluator(model.Assuming(h, statement))
+		for i, c := range explained {
+			if !isProblem(e.run(c)) {
+				findings[i].Hint = strings.TrimPrefix(findings[i].Hint+"; "+model.Advice(statement), "; ")
+			}
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package metrics
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// Excuse counts events that would break a guarantee, if it were not for the state of some nodes during an interval.
+type Excuse struct {
+	What    string   `json:"what"` // the kind of the events, such as "failed requests"
+	Count   int      `json:"count"`
+	Nodes   []string `json:"nodes"`
+	FromMS  float64  `json:"from_ms"`
+	UntilMS *float64 `json:"until_ms"` // null if it lasts to the end of the cycle
+	Reason  string   `json:"reason"`
+}
+
+// Excuses returns what the verdict of a cycle excuses, in the order of time.
+func Excuses(h *history.History) []Excuse { return excuses(model.New(h)) }
+
+func excuses(m *model.Model) []Excuse {
+	all := []Excuse{}
+	for _, e := range m.Excuses() {
+		excuse := Excuse{What: e.What, Count: e.Count, Nodes: []string{}, FromMS: Milliseconds(e.From), Reason: e.Reason}
+		for _, node := range e.Nodes {
+			excuse.Nodes = append(excuse.Nodes, history.NodeName(node))
+		}
+		if e.Until != history.Unbounded {
+			excuse.UntilMS = new(Milliseconds(e.Until))
+		}
+		all = append(all, excuse)
+	}
+	return all
+}
+
+// MustSurvive returns the acknowledged writes of rows that must exist at the end: neither a delete nor a fault may have undone them.
+// They are those of the main namespace.
+func MustSurvive(h *history.History) []*history.Operation {
+	return model.New(h).Namespaces()[0].Required
+}
+
+// LacksChange reports whether the readings of all running nodes lack an acknowledged change of rows that the service must show.
+func LacksChange(h *history.History, readings []history.Observation) bool {
+	return model.LacksChange(h, readings)
+}
+
+// excuseCounter summarizes what records excuse, and their hints.
+type excuseCounter struct {
+	counts map[string]int
+	notes  []string
+}
+
+func (c *excuseCounter) add(r Record) {
+	for _, e := range r.Excuses {
+		if e.What == model.ReadOnlyNodes {
+			c.note(fmt.Sprintf("only reads were tested on %s, which %s", strings.Join(e.Nodes, ", "), e.Reason))
+			continue
+		}
+		if c.counts == nil {
+			c.counts = map[string]int{}
+		}
+		c.counts[e.What] += e.Count
+	}
+	for _, f := range r.Findings {
+		if f.Hint != "" {
+			c.note(fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, f.Hint))
+		}
+	}
+}
+
+func (c *excuseCounter) note(text string) {
+	if i, isKnown := slices.BinarySearch(c.notes, text); !isKnown && len(c.notes) < MaxKeys {
+		c.notes = slices.Insert(c.notes, i, text)
+	}
+}
+
+func (c *excuseCounter) summarize(s *Summary) {
+	s.Excused, s.Notes = maps.Clone(c.counts), append(s.Notes, c.notes...)
+}
+
+// DescribeExcused counts what faults have excused. It returns "" if that is nothing.
+func (s Summary) DescribeExcused() string {
+	var parts []string
+	for _, what := range slices.Sorted(maps.Keys(s.Excused)) {
+		parts = append(parts, fmt.Sprintf("%s %d", what, s.Excused[what]))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return "excused by faults: " + strings.Join(parts, ", ")
+}

@@ -1,0 +1,179 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/metrics/history"
+)
+
+// anyNode stands for the service as a whole.
+const anyNode = -1
+
+// findConditions translates the evidence of faults and processes. No other code of the model reads what a fault has claimed.
+func (m *Model) findConditions() {
+	lost := m.GoneNodes()
+	for i := range m.FaultWindows {
+		w := &m.FaultWindows[i]
+		if w.InjectStarted == history.Never {
+			continue
+		}
+		m.addWindow(w)
+		for _, node := range w.Nodes {
+			m.addAftermath(w, node, slices.Contains(lost, node) && (w.Disk == history.DiskGone || w.Disk == history.DiskCorrupt))
+		}
+	}
+	for _, e := range m.Exits {
+		m.addExit(e)
+	}
+}
+
+func (m *Model) add(c condition, s state, nodes ...int) {
+	for _, node := range nodes {
+		c.state, c.node = s, node
+		m.conditions = append(m.conditions, c)
+	}
+}
+
+// addWindow adds the conditions that end with the heal.
+func (m *Model) addWindow(w *history.FaultWindow) {
+	c := condition{fault: w, possible: Interval{w.InjectStarted, orUnbounded(w.Healed)}}
+	if w.HasInterval() && m.AckWhileStopped(*w) == nil {
+		c.proven = Interval{w.ActiveFrom, w.HealStarted}
+	}
+	switch {
+	case w.Restarted: // between its steps, nothing is wrong
+	case len(w.Nodes) == 0:
+		m.add(c, impaired, anyNode)
+	default:
+		m.add(c, impaired, w.Nodes...)
+	}
+	m.add(c, stopped, w.Stopped...)
+	all := history.Roles(nil).Serving(m.Expectations.Nodes)
+	for _, node := range all {
+		if c.peers = w.Unreachable(node); slices.Contains(w.Isolated, node) {
+			c.peers = without(all, []int{node})
+		}
+		if len(c.peers) > 0 {
+			m.add(c, cutOff, node)
+		}
+	}
+}
+
+// addAftermath adds the conditions of a node that outlast the heal.
+func (m *Model) addAftermath(w *history.FaultWindow, node int, isLost bool) {
+	c := condition{fault: w, at: max(w.InjectStarted, w.ActiveFrom), possible: Interval{w.InjectStarted, history.Unbounded}}
+	if !w.Killed { // the heal remounts a disk that has failed
+		c.at = max(c.at, w.Healed)
+	}
+	if w.Disk != history.DiskIntact || m.promised.Unsynced && w.Facts[history.DisksCut] > 0 {
+		m.add(c, lossy, node)
+	}
+	if isLost {
+		m.add(c, gone, node)
+	}
+	if w.Disk == history.DiskCorrupt {
+		m.add(c, failing, node)
+	}
+	if w.Killed {
+		killed := c
+		if !isLost {
+			killed.possible.Until = m.returnedAfter(node, w.InjectStarted)
+		}
+		if w.HasInterval() && m.WasKilled(w, node) {
+			killed.proven = Interval{w.ActiveFrom, m.absentUntil(node, w.InjectStarted) - 1}
+		}
+		m.add(killed, down, node)
+	}
+	if w.DiskFailed || w.Starved {
+		c.possible.Until = m.recoveredAfter(node, c.at)
+		m.add(c, failing, node)
+	}
+}
+
+// addExit adds the end of a process, unless a kill stands for it.
+func (m *Model) addExit(e history.Exit) {
+	if m.find(down, func(c *condition) bool { return c.node == e.Node && c.possible.has(e.At) }) != nil {
+		return
+	}
+	c := condition{at: e.At, possible: Interval{e.At, m.returnedAfter(e.Node, e.At)}}
+	for i, w := range m.FaultWindows {
+		if !w.Killed && w.MayLeaveDown() && slices.Contains(w.Nodes, e.Node) && w.InjectStarted <= e.At {
+			c.fault = &m.FaultWindows[i]
+		}
+	}
+	if r := m.nextRestart(e.Node, e.At); r != nil && r.Signaled > 0 {
+		m.add(condition{fault: c.fault, possible: Interval{r.Signaled, e.At}}, impaired, e.Node) // it shuts down
+		if m.nextExit(e.Node, e.At) > r.Started {                                                // else the history lacks a start
+			c.proven = Interval{e.At, r.Started}
+		}
+	}
+	m.add(c, down, e.Node)
+}
+
+// WasKilled reports whether a signal from the harness ended the process of a node after an injection, and before its next restart.
+func (m *Model) WasKilled(w *history.FaultWindow, node int) bool {
+	next := m.nextRestart(node, w.InjectStarted)
+	return slices.ContainsFunc(m.Exits, func(e history.Exit) bool {
+		return e.Node == node && e.Expected && e.At >= w.InjectStarted && (next == nil || e.At < next.Started)
+	})
+}
+
+func (m *Model) nextRestart(node int, after time.Duration) (next *history.Restart) {
+	for i, r := range m.Restarts {
+		if r.Node == node && r.Started > after && (next == nil || r.Started < next.Started) {
+			next = &m.Restarts[i]
+		}
+	}
+	return next
+}
+
+func (m *Model) nextExit(node int, after time.Duration) time.Duration {
+	next := history.Unbounded
+	for _, e := range m.Exits {
+		if e.Node == node && e.At > after {
+			next = min(next, e.At)
+		}
+	}
+	return next
+}
+
+// returnedAfter returns when a node was next ready and could reach the others.
+func (m *Model) returnedAfter(node int, after time.Duration) time.Duration {
+	next := history.Unbounded
+	for _, r := range m.Restarts {
+		if r.Node == node && r.Started >= after {
+			next = min(next, orUnbounded(r.Rejoined))
+		}
+	}
+	return next
+}
+
+// absentUntil returns from when a killed node may have heard from the others. It may store changes before it is ready.
+func (m *Model) absentUntil(node int, killed time.Duration) time.Duration {
+	if r := m.nextRestart(node, killed); r != nil && (r.Joined || r.Rejoined == history.Never) {
+		return r.Started
+	}
+	return m.returnedAfter(node, killed)
+}
+
+// recoveredAfter returns until when a node may exit because of a fault that was healed. A database may notice an error seconds
+// later. That ends with its restart. Once the nodes have settled, it also ends with the next round or the recovery limit.
+func (m *Model) recoveredAfter(node int, healed time.Duration) time.Duration {
+	until, hasSettled := history.Unbounded, false
+	if r := m.nextRestart(node, healed); r != nil {
+		until = r.Started
+	}
+	for _, s := range m.Stages {
+		switch {
+		case s.Began < healed:
+		case s.Name == string(history.AtSettleB):
+			if hasSettled = true; m.Expectations.MaxRecovery > 0 {
+				until = min(until, max(s.Ended, healed+m.Expectations.MaxRecovery))
+			}
+		case s.Name == history.LoadStage && hasSettled:
+			until = min(until, s.Began)
+		}
+	}
+	return until
+}

@@ -1,0 +1,101 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/internal/input/oldformat"
+	"chaosctl/metrics/history"
+)
+
+// AllowsExit reports whether a node may end by itself at a time. Many databases do that deliberately, if the result of a write is
+// unknown, or if they find no peers at their start.
+func (m *Model) AllowsExit(e history.Exit) bool { return m.exitExcuse(e) != nil }
+
+func (m *Model) exitExcuse(e history.Exit) *condition {
+	for _, r := range m.Restarts {
+		if r.Node == e.Node && r.Ready == history.Never && m.nextExit(r.Node, r.Started) == e.At && !slices.Contains(m.Unstated, needsPeers) {
+			if _, c := m.startsFrom(r, e.At); c != nil && c.state != impaired {
+				return c
+			}
+		}
+	}
+	return m.find(failing, func(c *condition) bool { return c.node == e.Node && c.possible.has(e.At) })
+}
+
+// AllowsCrashLine reports whether a node may have written a line while it was allowed to exit. Damaged data has no such excuse.
+func (m *Model) AllowsCrashLine(l history.CrashLine) bool { return m.crashLineExcuse(l) != nil }
+
+func (m *Model) crashLineExcuse(l history.CrashLine) *condition {
+	if l.Damage || len(m.Checkers) == 0 && oldformat.ReportsDamage(l.Line) {
+		return nil
+	}
+	return m.find(failing, func(c *condition) bool {
+		return c.node == l.Node && (l.Until == 0 || c.possible.meets(l.From, l.Until))
+	})
+}
+
+// StartTime returns the part of a restart in which the node had to become ready. It ends with the process if the node did not.
+func (m *Model) StartTime(r history.Restart) Interval {
+	until := r.Ready
+	if until == history.Never {
+		until = m.nextExit(r.Node, r.Started)
+	}
+	from, _ := m.startsFrom(r, until)
+	return Interval{from, until}
+}
+
+// AllowsFailedStart reports whether a node need not have become ready. The next start counts instead.
+func (m *Model) AllowsFailedStart(r history.Restart) bool { return m.startExcuse(r) != nil }
+
+func (m *Model) startExcuse(r history.Restart) *condition {
+	until := m.StartTime(r).Until
+	_, obstacle := m.startsFrom(r, until)
+	if r.Ready != history.Never || obstacle != nil && obstacle.state != impaired {
+		return obstacle
+	}
+	isRepeated := m.nextRestart(r.Node, r.Started) != nil
+	if obstacle != nil && isRepeated {
+		return obstacle
+	}
+	return m.find(failing, func(c *condition) bool {
+		return c.node == r.Node && (isRepeated && c.possible.has(until) || c.fault.Disk == history.DiskCorrupt && c.possible.has(r.Started))
+	})
+}
+
+// startsFrom returns from when nothing hindered a start that lasted until a time, and the last obstacle before.
+func (m *Model) startsFrom(r history.Restart, until time.Duration) (from time.Duration, obstacle *condition) {
+	from = r.Started
+	for _, p := range m.periods {
+		if part := p.within(Interval{r.Started, until}); part.Length() > 0 {
+			if c := m.obstacle(r, part.From); c != nil {
+				from, obstacle = part.Until, c
+			}
+		}
+	}
+	return from, obstacle
+}
+
+// obstacle returns what may keep a starting node from being ready at a time, or nil: it cannot reach a quorum, or a fault acts on it.
+// The harness starts a node alone only if that needs no peers. It restarts all others together, so they are no obstacle.
+func (m *Model) obstacle(r history.Restart, at time.Duration) *condition {
+	var absent []int
+	var own, last *condition
+	for i := range m.conditions {
+		switch c := &m.conditions[i]; {
+		case !c.possible.has(at) || c.fault != nil && c.fault.UntilSettled:
+		case c.node == r.Node && c.state == impaired:
+			own = c
+		case c.node == r.Node && c.state == cutOff:
+			absent, last = append(absent, c.peers...), c
+		case c.node != r.Node && (c.state&(impaired|stopped|gone) != 0 || c.state == down && r.Signaled > 0):
+			if absent = append(absent, c.node); last == nil || last.state == impaired {
+				last = c
+			}
+		}
+	}
+	if r.Joined && !m.MustServe(absent) {
+		return last
+	}
+	return own
+}

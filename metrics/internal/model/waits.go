@@ -1,0 +1,81 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/metrics/history"
+)
+
+// Wait is an interval in which the service owed something.
+type Wait struct {
+	Interval
+	What       string
+	Error      string // of a reading that failed; What is its node then
+	IsOver     bool   // the service has delivered it
+	IsDoubtful bool   // the service may have been no better before the faults
+}
+
+// IsDueToHost reports whether a starved host explains why a wait exceeded a limit.
+func (m *Model) IsDueToHost(w Wait, limit time.Duration) bool {
+	if w.IsOver {
+		return w.Length()-m.Delay(w.Interval) <= limit
+	}
+	return m.IsStarved(w.Interval)
+}
+
+// Agreements returns how long the nodes took to agree whenever they had to. The reading that shows it does not count, because it
+// may be slow. It also returns the nodes that could not be read then: they may have agreed long before.
+func (m *Model) Agreements() (waits []Wait, unread []int) {
+	for _, c := range m.Checkpoints {
+		if c.since == 0 || !m.MustAgree(c) && !m.MustCatchUp(c) {
+			continue
+		}
+		unread = append(unread, c.unread...)
+		w := Wait{Interval: Interval{c.Began, c.At}, What: "the agreement of the nodes"}
+		w.IsOver = w.Length() <= m.Expectations.MaxRecovery || m.HasAgreed(c)
+		if len(c.unread) == 0 && !m.MayHide(c) { // else the harness may have waited for more than the service owed
+			waits = append(waits, w)
+		}
+	}
+	slices.Sort(unread)
+	return waits, slices.Compact(unread)
+}
+
+// Unreadable returns the nodes that had to answer for longer than the recovery limit, and failed the last reading of a settling.
+func (m *Model) Unreadable() (waits []Wait) {
+	if !m.Expectations.HasProbes() || m.Interrupted { // the harness did not wait for them
+		return nil
+	}
+	for _, c := range append(slices.DeleteFunc(m.Earlier(), func(c Checkpoint) bool { return !m.IsComplete(c) }), m.Last(history.AtFinal)) {
+		for _, o := range c.Readings(m.History) {
+			if owed := m.OwedBy(o.Node, o.Ended); !o.Readable() && owed.Length() > m.Expectations.MaxRecovery {
+				waits = append(waits, Wait{Interval: owed, What: nameOf(m.server(o.Node)), Error: o.Error})
+			}
+		}
+	}
+	return waits
+}
+
+// FirstAck returns how long clients waited for an acknowledgement after a fault had ended. After a kill, it counts from the kill,
+// and leaves out the probes after the restart.
+func (m *Model) FirstAck(w history.FaultWindow) Wait {
+	wait, until := Wait{What: "the next acknowledgement after " + w.Fault}, history.Unbounded
+	if !w.HasInterval() || !w.IsHealed() {
+		return wait
+	}
+	counts := func(op *history.Operation) bool {
+		return op.Kind != history.Read && op.Returned > w.Healed && op.Returned < until && !m.IsRecoveryProbe(op)
+	}
+	for i := range m.Operations {
+		if op := &m.Operations[i]; op.Outcome == history.OK && counts(op) {
+			wait.Interval, wait.IsOver, until = Interval{max(op.Invoked, w.Healed), op.Returned}, true, op.Returned
+		}
+	}
+	for i := range m.Operations {
+		if op := &m.Operations[i]; counts(op) && op.Returned-w.Healed > wait.Length() {
+			wait.Interval = Interval{w.Healed, op.Returned}
+		}
+	}
+	return wait
+}
