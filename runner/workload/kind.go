@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
@@ -49,9 +50,10 @@ type rows struct {
 	env       load.Env
 	prober    *planner
 	known     map[rowKey]knownRow // the rows whose write was acknowledged and that no client deleted
+	created   []rowKey            // the keys that known has had, in order
 
-	required   map[rowKey]struct{} // see requiredRows
-	requiredAt int                 // the number of operations from which required was derived
+	isLost    bool // see settled
+	checkedAt time.Duration
 }
 
 // rowKey is a key within a namespace.
@@ -69,8 +71,8 @@ func newRows(plan Plan, system cluster.System, env load.Env) *rows {
 
 func (r *rows) workload() load.Workload {
 	return load.Workload{
-		Begin:  func(c load.Call) load.Request { return r.request(r.plan.steps[c.Index]) },
-		Probe:  r.probe,
+		Begin: func(c load.Call) load.Request { return r.request(r.plan.steps[c.Index]) },
+		Probe: r.probe, Recheck: r.recheck,
 		IsRead: func(index int) bool { return !r.plan.steps[index].action.isChange() },
 		WarmUp: r.warmUp, Read: r.read, Settled: r.settled, AwaitCatchUp: r.awaitCatchUp,
 		Namespaces: r.plan.OtherNamespaces(), Digest: r.plan.Digest(),

@@ -6,58 +6,27 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
 
-// settled requires equal nodes that hold every acknowledged write.
+// settled requires equal nodes that hold every acknowledged change.
 func (r *rows) settled(h *history.History, readings []history.Observation) load.State {
-	if r.required == nil || r.requiredAt != len(h.Operations) {
-		r.required, r.requiredAt = requiredRows(h), len(h.Operations)
+	isEqual, now := load.Equal(readings), time.Duration(0)
+	for _, o := range readings {
+		now = max(now, o.Began)
+	}
+	if isEqual || r.checkedAt == 0 || now-r.checkedAt > time.Second { // while the nodes differ, it only shortens the wait
+		r.isLost, r.checkedAt = metrics.LacksChange(h, readings), now
 	}
 	switch {
-	case isMissingEverywhere(readings, r.required):
+	case r.isLost:
 		return load.Lost
-	case load.Equal(readings):
+	case isEqual:
 		return load.Settled
 	}
 	return load.Unsettled
-}
-
-// requiredRows returns the rows that every node must hold in the end: those of acknowledged writes that no
-// delete can have removed.
-func requiredRows(h *history.History) map[rowKey]struct{} {
-	required := map[rowKey]struct{}{}
-	for _, space := range h.ByNamespace() {
-		name := space.Namespace
-		if name == h.Namespace {
-			name = "" // as in observations
-		}
-		for _, op := range space.MustSurvive() {
-			required[rowKey{name, op.Key}] = struct{}{}
-		}
-	}
-	return required
-}
-
-// isMissingEverywhere reports whether a required row is on none of the nodes. An unreadable node may
-// hold anything.
-func isMissingEverywhere(readings []history.Observation, required map[rowKey]struct{}) bool {
-	present := map[rowKey]struct{}{}
-	for _, o := range readings {
-		if !o.Readable() {
-			return false
-		}
-		for _, r := range o.Rows {
-			present[rowKey{o.Namespace, r.Key}] = struct{}{}
-		}
-	}
-	for key := range required {
-		if _, ok := present[key]; !ok {
-			return true
-		}
-	}
-	return false
 }
 
 const (

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
 )
 
 func reading(node int, keys ...string) history.Observation {
@@ -14,9 +15,9 @@ func reading(node int, keys ...string) history.Observation {
 	return o
 }
 
-func TestIsMissingEverywhere(t *testing.T) {
+func TestSettlingFindsLostWrites(t *testing.T) {
 	t.Parallel()
-	required := map[rowKey]struct{}{{"", "a"}: {}, {"", "b"}: {}}
+	h := &history.History{Operations: []history.Operation{{Key: "a", Hash: "h", Outcome: history.OK}, {Key: "b", Hash: "h", Outcome: history.OK}}}
 	unreadable := history.Observation{Node: 2, Error: "connection refused"}
 	for name, test := range map[string]struct {
 		readings []history.Observation
@@ -27,7 +28,7 @@ func TestIsMissingEverywhere(t *testing.T) {
 		"on no node":             {[]history.Observation{reading(0, "a"), reading(1, "a")}, true},
 		"one node is unreadable": {[]history.Observation{reading(0, "a"), unreadable}, false},
 	} {
-		if got := isMissingEverywhere(test.readings, required); got != test.want {
+		if got := new(rows).settled(h, test.readings) == load.Lost; got != test.want {
 			t.Errorf("%s: %v, want %v", name, got, test.want)
 		}
 	}

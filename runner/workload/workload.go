@@ -150,7 +150,8 @@ func (p *planner) write(key string) step {
 }
 
 func (p *planner) uniqueKey(i int) string { return fmt.Sprintf("%s-w%d", p.KeyPrefix, i) }
-func (p *planner) hotKey() string         { return fmt.Sprintf("%s-k%d", p.KeyPrefix, p.Rand.IntN(hotKeys)) }
+func (p *planner) hotPrefix() string      { return p.KeyPrefix + "-k" }
+func (p *planner) hotKey() string         { return fmt.Sprint(p.hotPrefix(), p.Rand.IntN(hotKeys)) }
 
 func planInserts(p *planner) []step {
 	steps := make([]step, p.Writes)

@@ -37,6 +37,8 @@ type Config struct {
 	ManualFailover bool
 	// Routing may be nil.
 	Routing *Routing
+	// MayRefuse is set if a healthy service may refuse a change, such as a transaction with a conflict.
+	MayRefuse bool
 }
 
 // Load runs a workload.
@@ -48,6 +50,7 @@ type Load struct {
 	primary      int        // the node that clients write to
 	operations   []history.Operation
 	responders   map[int]int     // by index: the node that answered, if the adapter reported one
+	ended        []int           // the indexes of the operations that have ended, in order
 	sent         int             // changes sent completely, or impossible to send
 	unanswered   map[int]bool    // of those, the unanswered ones, by index
 	acked        int             // of those, the acknowledged ones
@@ -211,7 +214,7 @@ func (l *Load) recordResult(r request, result load.Result) history.Operation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	op, isRead := &l.operations[r.index], r.Kind == history.Read
-	op.Returned = l.config.Elapsed()
+	op.Returned, l.ended = l.config.Elapsed(), append(l.ended, r.index)
 	op.Code, op.QuorumNotMet, op.NotFound, op.Mismatch = result.Code, result.QuorumNotMet, result.NotFound, result.Mismatch
 	op.ID, op.Acks = cmp.Or(result.ID, op.ID), result.Acks
 	op.Hash, op.Data = cmp.Or(result.Hash, op.Hash), cmp.Or(result.Data, op.Data)

@@ -19,6 +19,7 @@ type Probes struct {
 	stop      chan struct{}
 	clients   sync.WaitGroup
 	triedFrom map[int]time.Duration // by client's node: when its last finished probe began; guarded by load.mu
+	isAwaited bool                  // AwaitService was called; guarded by load.mu
 }
 
 // StartProbes starts the clients. Each sends its first probe after one interval, or at Wake. Without a rate, there are none.
@@ -76,7 +77,10 @@ func (p *Probes) run(ctx context.Context, home int, wake <-chan struct{}) {
 			continue
 		}
 		timer.Reset(p.interval)
-		if !p.isProbed(node) {
+		l.mu.Lock()
+		isProbed := p.isProbed(node)
+		l.mu.Unlock()
+		if !isProbed {
 			node = home
 			continue
 		}
@@ -91,10 +95,20 @@ func (p *Probes) run(ctx context.Context, home int, wake <-chan struct{}) {
 	}
 }
 
-// isProbed reports whether a node gets probes now. Read-only replicas get them while no writer runs, because one may take over.
+// isProbed reports whether a node gets probes now. One that refused the warm-up may only have been slow, or may take over. So it gets
+// them while it acknowledges them, or no writer does. The caller holds load.mu.
 func (p *Probes) isProbed(node int) bool {
-	writers := p.load.writers()
-	return p.isRunning(node) && (slices.Contains(writers, node) || !slices.ContainsFunc(writers, p.isRunning))
+	l := p.load
+	serves := func(node int) bool {
+		return p.isRunning(node) && (!p.isAwaited || l.servedFrom[node] != history.Never)
+	}
+	return p.isRunning(node) && (slices.Contains(l.writers(), node) || !slices.ContainsFunc(l.writers(), serves) ||
+		l.servedFrom[node] != history.Never)
+}
+
+// hasNewWriter reports whether a node that refused the warm-up accepts changes now. The caller holds mu.
+func (l *Load) hasNewWriter() bool {
+	return slices.ContainsFunc(l.serving(), func(node int) bool { return l.servedFrom[node] != history.Never && !slices.Contains(l.writers(), node) })
 }
 
 // probeClient returns the first number that no client of planned operations has.
@@ -151,6 +165,9 @@ func (p *Probes) AwaitService(ctx context.Context, healed, since, limit time.Dur
 		return
 	}
 	l := p.load
+	l.mu.Lock()
+	p.isAwaited = true
+	l.mu.Unlock()
 	late, isLate := time.After(limit+2*p.interval), false
 	tick := time.NewTicker(p.interval) // a node may end meanwhile
 	defer tick.Stop()
@@ -158,7 +175,7 @@ func (p *Probes) AwaitService(ctx context.Context, healed, since, limit time.Dur
 		l.mu.Lock()
 		isServing, changed := slices.Max(l.servedFrom) >= since, l.changed
 		for _, node := range l.config.Writers {
-			isServing = isServing && (l.servedFrom[node] >= healed || !p.isRunning(node))
+			isServing = isServing && (l.servedFrom[node] >= healed || !p.isRunning(node) || l.isRouted() || l.hasNewWriter())
 		}
 		givesUp := isLate && !slices.ContainsFunc(l.serving(), func(node int) bool { return p.triedFrom[node] < since && p.isProbed(node) })
 		l.mu.Unlock()

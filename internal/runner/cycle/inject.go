@@ -105,7 +105,9 @@ func (c *cycle) inject(ctx context.Context, part *clients.Part, f scheduledFault
 	moment := injection.Moment{Rand: c.stream(f.purpose(forFault)), Elapsed: c.elapsed, Pacer: f.pacer, ReadyTimeout: c.Settings.ReadyTimeout}
 	for {
 		if len(c.history.Writers) > 0 {
-			moment.Primary = c.firstWriter()
+			if moment.Primary = c.firstWriter(); len(c.Roles) > 0 {
+				c.leader(ctx, moment.Primary) // for the history: a node behind the front ends may lead
+			}
 		} else {
 			moment.Primary = c.leader(ctx, part.Primary())
 		}

@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/runner/clients"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
 
@@ -76,14 +77,20 @@ func (c *cycle) runLoad(ctx context.Context, round int) error {
 	return err
 }
 
-// awaitService waits until the service accepts changes again, if it has to with the nodes that run.
+// shortCycle is the length up to which a sample of probes would add much to a cycle. Only the first of such cycles takes one.
+const shortCycle = time.Second
+
+// awaitService waits until the service answers clients again, if it has to with the nodes that run.
 func (c *cycle) awaitService(ctx context.Context, probes *clients.Probes) {
 	if c.history.MustServe(c.downNodes()) {
 		healed := time.Duration(0)
 		for _, w := range c.history.FaultWindows {
 			healed = max(healed, w.Healed)
 		}
-		probes.AwaitService(ctx, healed, c.history.UndisturbedFrom(c.elapsed()), c.Settings.recoveryLimit())
+		since, limit := c.history.UndisturbedFrom(c.elapsed()), c.Settings.recoveryLimit()
+		if probes.AwaitService(ctx, healed, since, limit); len(c.history.FaultWindows) > 0 {
+			probes.Confirm(ctx, since, limit, !c.hasFinishedCycle || c.elapsed() > shortCycle)
+		}
 	}
 }
 
@@ -135,6 +142,7 @@ func (c *cycle) newClients(ctx context.Context) *clients.Load {
 		Workload: c.workload, Spread: c.Workload.Spread, Operations: c.Settings.Writes, Clients: c.Settings.clients(), Rate: c.Settings.Rate,
 		Nodes: c.configs(), Elapsed: c.elapsed, ManualFailover: c.Settings.Guarantees.ManualFailover,
 		Serving: c.history.Serving(), Writers: c.history.Writers, ProbeRate: c.Settings.ProbeRate, Routing: &c.routing,
+		MayRefuse: c.Workload.Family != history.Rows && c.Workload.Family != history.Queues,
 	}
 	if len(config.Writers) == 0 {
 		config.Primary, config.Leader = c.leader(ctx, config.Serving[0]), func(ctx context.Context) int { return c.leader(ctx, cluster.AnyNode) }
@@ -142,11 +150,19 @@ func (c *cycle) newClients(ctx context.Context) *clients.Load {
 	return clients.New(config)
 }
 
-// leader asks the system for its leader. It returns the fallback if every node accepts writes or no
+// leader asks the system for its leader, and records changes. It returns the fallback if every node accepts writes or no
 // leader is known that serves clients.
 func (c *cycle) leader(ctx context.Context, fallback int) int {
 	leader, err := c.Server.Leader(ctx, c.configs())
-	if err != nil || leader < 0 || leader >= c.Settings.Nodes || !c.Roles.Of(leader).Serves {
+	if err != nil || leader < 0 || leader >= c.Settings.Nodes {
+		leader = cluster.AnyNode
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if n := len(c.history.Leaders); n == 0 && leader != cluster.AnyNode || n > 0 && c.history.Leaders[n-1].Node != leader {
+		c.history.Leaders = append(c.history.Leaders, history.LeaderReport{At: c.elapsed(), Node: leader})
+	}
+	if leader == cluster.AnyNode || !c.Roles.Of(leader).Serves {
 		return fallback
 	}
 	return leader

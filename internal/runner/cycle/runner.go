@@ -57,10 +57,11 @@ type Runner struct {
 	// Replayed are the attempts that ran on one cluster in an earlier run, and that run again.
 	Replayed []history.Attempt
 
-	previous       *cycle // that has left its cluster to the next one
-	lastWriters    []int  // of the last warm-up
-	warmedUp       bool   // a cycle has reached its load
-	settleTimedOut bool   // the nodes of a cycle did not agree in time
+	previous         *cycle // that has left its cluster to the next one
+	lastWriters      []int  // of the last warm-up
+	warmedUp         bool   // a cycle has reached its load
+	settleTimedOut   bool   // the nodes of a cycle did not agree in time
+	hasFinishedCycle bool
 }
 
 // Result is the outcome of a cycle.
@@ -83,6 +84,7 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	for attempt := firstAttempt; ; attempt++ {
 		result, repeat := r.attempt(ctx, number, attempt, attempt-firstAttempt < maxAttempts-1)
 		if !repeat {
+			r.hasFinishedCycle = true
 			return result
 		}
 	}
