@@ -132,7 +132,8 @@ export GORACE := atexit_sleep_ms=0
 # The race detector would only slow down the tests of these packages: they compute a lot and start no goroutines, or test other
 # processes. The first two have the NATS server, which it would compile for minutes.
 SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history metrics/internal/edn reports/site \
-	server/internal/chatexport server/internal/fulltext server/internal/merge server/internal/replication/simulation test/arch test/contract
+	server/internal/chatexport server/internal/fulltext server/internal/merge server/internal/replication/simulation test/arch test/contract \
+	test/simservice
 END_TO_END := test/e2e test/deploy
 
 # lint includes go vet, which go test would run again for each set of flags.
@@ -216,6 +217,13 @@ SIMULATE := -seeds 25000
 .PHONY: simulate
 simulate: ## replicate between simulated nodes with random faults
 	@CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./server/internal/replication/simulation -run 'TestHistories$$' -count 1 -v -timeout 24h $(SIMULATE)
+
+# make test judges the first 5,000 of these services.
+JUDGE := -seeds 200000
+
+.PHONY: test-judge
+test-judge: ## compare the verdicts of 200,000 simulated services with the truth
+	@CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./test/simservice -count 1 -v -timeout 24h $(JUDGE)
 
 # Fuzz longer with: make fuzz FUZZTIME=10m. Minimizing is limited, because it can take a minute per input.
 # Go's fuzzer sometimes reports the end of its time as a failure (context deadline exceeded), so that case is retried.
