@@ -118,7 +118,7 @@ func (c *confirmation) follow() {
 			continue
 		}
 		if c.trackers[c.server(op.Node)] == nil {
-			c.trackers[c.server(op.Node)] = &outage.Tracker{Limit: c.limit}
+			c.trackers[c.server(op.Node)] = &outage.Tracker{Limit: c.limit + c.limit/20} // the verdict may count from a little later
 		}
 		if c.trackers[c.server(op.Node)].Add(op.Invoked, op.Returned, isOK); isOK {
 			if c.acks++; !slices.Contains(c.servers, op.Node) {

@@ -3,7 +3,6 @@ package cycle
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -82,13 +81,11 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 	}
 	deadline, isLate := c.elapsed()+c.Settings.SettleTimeout, false
 	recovered := c.history.UndisturbedFrom(c.elapsed()) + c.Settings.MaxRecovery
-	limited, cancel := context.WithTimeout(ctx, max(deadline, recovered+2*maxPollInterval)-c.elapsed())
-	defer cancel()
 	var last []history.Observation
 	lastChange := c.elapsed()
-	poll(limited, func(try int) bool {
-		reread := lagging(last, nodes)
-		if len(reread) == 0 || try%readAllEach == 0 {
+	poll(ctx, func(try int) bool {
+		began, reread := c.elapsed(), lagging(last, nodes) // a slow reading may show the state of its beginning
+		if len(reread) == 0 || try%readAllEach == 0 || began >= deadline {
 			reread = nodes
 		}
 		last = slices.DeleteFunc(slices.Clone(last), func(o history.Observation) bool { return slices.Contains(reread, o.Node) })
@@ -103,16 +100,16 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 		stalled := c.elapsed()-lastChange >= stallTimeout
 		down := c.downNodes()
 		isDown := len(c.history.Answering(down)) < len(nodes) || c.Settings.Guarantees.ManualFailover && len(down) > 0
-		mayRecover := c.elapsed() <= recovered && !isDown
+		mayRecover := began <= recovered && !isDown
 		isUnreadable := slices.ContainsFunc(last, func(o history.Observation) bool { return !o.Readable() })
-		isLate = state != load.Settled && c.elapsed() >= deadline && (!isUnreadable || !mayRecover)
+		isLate = state != load.Settled && began >= deadline && (!isUnreadable || !mayRecover)
 		return state == load.Settled || isLate || stalled && !mayRecover && (state == load.Lost || isDown || c.settleTimedOut)
 	})
 	if err != nil {
 		return err
 	}
 	c.hasAgreed = c.isAgreed(last)
-	c.settleTimedOut = c.settleTimedOut || isLate || errors.Is(limited.Err(), context.DeadlineExceeded)
+	c.settleTimedOut = c.settleTimedOut || isLate
 	for _, o := range last {
 		o.Stage = stage
 		c.history.Observations = append(c.history.Observations, o)

@@ -33,7 +33,7 @@ func TestFinalReadWaitsForCopies(t *testing.T) {
 	}{
 		"already equal":                     {true, 0, true, 0},
 		"equal soon":                        {true, 150 * time.Millisecond, true, time.Second},
-		"never equal":                       {true, time.Hour, false, 10 * time.Second},
+		"never equal":                       {true, time.Hour, false, 10*time.Second + maxPollInterval},
 		"different since the last settling": {false, 150 * time.Millisecond, false, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,8 +15,9 @@ import (
 // Stat holds some fields of the stat file (proc(5)) of a process or thread.
 type Stat struct {
 	ID
-	Parent int
-	Exit   syscall.WaitStatus // of a zombie
+	Parent   int
+	Exit     syscall.WaitStatus // of a zombie
+	ChildCPU time.Duration      // used by the children that it has waited for
 
 	state          byte
 	group, threads int
@@ -50,6 +52,7 @@ func readStat(dir string) (s Stat, _ error) {
 	s.PID, _ = strconv.Atoi(text[:strings.IndexByte(text, ' ')])
 	s.state, s.Parent, s.group, s.threads = fields[0][0], int(number(4)), int(number(5)), int(number(20))
 	s.cpuTicks, s.Started = number(14)+number(15), number(22)
+	s.ChildCPU = time.Duration(number(16)+number(17)) * time.Second / ticksPerSecond
 	s.Exit = syscall.WaitStatus(number(52))
 	return s, nil
 }

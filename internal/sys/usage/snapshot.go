@@ -3,6 +3,7 @@ package usage
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,10 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/sys/procs"
 )
 
 // tick is the unit of CPU times in proc(5).
 const tick = 10 * time.Millisecond
+
+// overload is the number of runnable threads per CPU from which the threads of the kernel are slow, too.
+const overload = 4
 
 // snapshot holds the scheduler's counters for this process and its descendants.
 type snapshot struct {
@@ -30,6 +35,7 @@ type process struct {
 	threads   map[int]thread // empty if the kernel lacks CONFIG_SCHED_INFO
 	throttled int64          // periods of its own cgroup, if it has one
 	isLimited bool           // that number has just grown
+	isBlocked bool           // a thread waits for the kernel, such as for a sync, while the host is overloaded
 }
 
 // thread is a schedstat file. The kernel adds a wait when it ends.
@@ -41,14 +47,11 @@ type thread struct {
 func takeSnapshot(at time.Duration, previous snapshot) snapshot {
 	s := snapshot{at: at, processes: map[int]process{}, foreign: map[int]bool{}}
 	s.readCPUs()
-	const parentField, childUserField, childSystemField = 1, 13, 14 // after the name
 	children, reaped := map[int][]int{}, map[int]time.Duration{}
-	for _, pid := range numbersIn("/proc") {
+	for _, pid := range procs.All() {
 		if s.foreign[pid] = true; !previous.foreign[pid] {
-			text := read("/proc/%d/stat", pid)
-			stat := strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
-			parent := int(field(stat, parentField))
-			children[parent], reaped[pid] = append(children[parent], pid), time.Duration(field(stat, childUserField)+field(stat, childSystemField))*tick
+			stat, _ := procs.ReadStat(pid) // it may have ended
+			children[stat.Parent], reaped[pid] = append(children[stat.Parent], pid), stat.ChildCPU
 		}
 	}
 	ownGroups := read("/proc/self/cgroup")
@@ -56,6 +59,10 @@ func takeSnapshot(at time.Duration, previous snapshot) snapshot {
 		pid := next[0]
 		p := readProcess(pid, ownGroups)
 		p.cpu, p.isLimited = p.cpu+reaped[pid], p.throttled > previous.processes[pid].throttled
+		if s.runnable > overload*int64(s.cpus) {
+			states, _ := procs.ThreadStates(pid)
+			p.isBlocked = slices.Contains(states, 'D')
+		}
 		s.processes[pid], s.foreign[pid] = p, false
 	}
 	return s

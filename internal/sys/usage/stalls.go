@@ -96,6 +96,9 @@ func queueDelay(before, after snapshot) time.Duration {
 		if p.isLimited || earlier.isLimited { // a fault makes it wait
 			continue
 		}
+		if p.isBlocked { // the threads that write for it wait for a CPU in its place
+			worst = max(worst, interval)
+		}
 		var ran, lost, longest time.Duration
 		for id, t := range p.threads {
 			delay := t.lostSince(earlier.threads[id])

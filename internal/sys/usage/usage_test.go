@@ -55,6 +55,7 @@ func TestQueueDelay(t *testing.T) {
 		"threads that have ended": {process{cpu: 12 * ms, threads: one(ms, 40*ms, 2)}, true},
 		"no schedstat":            {process{cpu: 12 * ms}, true},
 		"no schedstat, asleep":    {process{}, false},
+		"waiting for the kernel":  {process{isBlocked: true}, true},
 	} {
 		after := snapshot{at: 250 * ms, cpus: 2, runnable: 40, processes: map[int]process{1: test.process}}
 		got := queueDelay(snapshot{processes: map[int]process{}}, after)

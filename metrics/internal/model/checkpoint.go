@@ -15,6 +15,7 @@ type Checkpoint struct {
 	At    time.Duration // the last reading began
 
 	since        time.Duration // readings of the stage belong to it from this time on
+	longest      time.Duration // of its readings
 	read, unread []int         // nodes
 }
 
@@ -38,7 +39,7 @@ func (m *Model) findCheckpoints() {
 			m.Checkpoints = append(m.Checkpoints, c)
 		}
 		c := &m.Checkpoints[i]
-		if c.At = max(c.At, o.Began); o.Readable() {
+		if c.At, c.longest = max(c.At, o.Began), max(c.longest, o.Ended-o.Began); o.Readable() {
 			c.read = append(c.read, o.Node)
 		} else {
 			c.unread = append(c.unread, o.Node)

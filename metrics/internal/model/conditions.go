@@ -160,7 +160,7 @@ func (m *Model) absentUntil(node int, killed time.Duration) time.Duration {
 // recoveredAfter returns until when a node may exit because of a fault that was healed. A database may notice an error seconds
 // later. That ends with its restart. Once the nodes have settled, it also ends with the next round or the recovery limit.
 func (m *Model) recoveredAfter(node int, healed time.Duration) time.Duration {
-	until, hasSettled := history.Unbounded, false
+	until, settled := history.Unbounded, history.Unbounded
 	if r := m.nextRestart(node, healed); r != nil {
 		until = r.Started
 	}
@@ -168,11 +168,11 @@ func (m *Model) recoveredAfter(node int, healed time.Duration) time.Duration {
 		switch {
 		case s.Began < healed:
 		case s.Name == string(history.AtSettleB):
-			if hasSettled = true; m.Expectations.MaxRecovery > 0 {
+			if settled = s.Ended; m.Expectations.MaxRecovery > 0 {
 				until = min(until, max(s.Ended, healed+m.Expectations.MaxRecovery))
 			}
-		case s.Name == history.LoadStage && hasSettled:
-			until = min(until, s.Began)
+		case s.Name == history.LoadStage:
+			until = min(until, settled)
 		}
 	}
 	return until

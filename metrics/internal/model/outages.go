@@ -132,7 +132,7 @@ func (m *Model) partialOutages(owed, all []*history.Operation, down []int) []Wai
 		isProven := chance(t.Failures, t.Requests, failures, requests) < maxChance || failures == 0 && rate >= largePart && requests >= minBaseline
 		if rate > outage.Tolerance && (isProven || failures == 0) {
 			what := fmt.Sprintf("an outage in which %s failed %d of %d changes", nameOf(node), t.Failures, t.Requests)
-			waits = append(waits, Wait{Interval: Interval{t.From, t.Until}, What: what, IsDoubtful: !isProven})
+			waits = append(waits, Wait{Interval: Interval{t.From, t.Until}, What: what, IsDoubtful: !isProven, hasTimeouts: op.Returned-op.Invoked >= minTimeout})
 		}
 	}
 	return waits

@@ -14,6 +14,8 @@ type Wait struct {
 	Error      string // of a reading that failed; What is its node then
 	IsOver     bool   // the service has delivered it
 	IsDoubtful bool   // the service may have been no better before the faults
+
+	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
 }
 
 // IsDueToHost reports whether a starved host explains why a wait exceeded a limit.
@@ -21,7 +23,7 @@ func (m *Model) IsDueToHost(w Wait, limit time.Duration) bool {
 	if w.IsOver {
 		return w.Length()-m.Delay(w.Interval) <= limit
 	}
-	return m.IsStarved(w.Interval)
+	return m.IsStarved(w.Interval) || w.hasTimeouts && m.Delay(w.Interval) > w.Length()/10
 }
 
 // Agreements returns how long the nodes took to agree whenever they had to. The reading that shows it does not count, because it
@@ -33,7 +35,9 @@ func (m *Model) Agreements() (waits []Wait, unread []int) {
 		}
 		unread = append(unread, c.unread...)
 		w := Wait{Interval: Interval{c.Began, c.At}, What: "the agreement of the nodes"}
-		w.IsOver = w.Length() <= m.Expectations.MaxRecovery || m.HasAgreed(c)
+		if w.IsOver = w.Length() <= m.Expectations.MaxRecovery; !w.IsOver && m.HasAgreed(c) {
+			w.IsOver, w.Until = true, w.Until-c.longest // they may have agreed just after the reading before had begun
+		}
 		if len(c.unread) == 0 && !m.MayHide(c) { // else the harness may have waited for more than the service owed
 			waits = append(waits, w)
 		}
