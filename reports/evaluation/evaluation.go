@@ -154,7 +154,7 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 		if !lacksChecker {
 			e.addChanges(stored, r)
 		}
-		if h.isUnsynced { // the checkers decide which writes had to survive a power cut, so the number is no evidence
+		if h.mayLoseData { // the model decides which writes had to survive, so the number is no evidence
 			stored.Acked = r.Acked
 		}
 		e.Differences = append(e.Differences, slices.DeleteFunc(metrics.CompareRecords(stored, r), func(d metrics.Difference) bool {

@@ -4,9 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )
 
@@ -16,7 +18,7 @@ type cycleHistory struct {
 	record      metrics.Record // if the history was not evaluated, it only identifies the cycle
 	checkers    []string       // that it names
 	isEvaluated bool
-	isUnsynced  bool // as its guarantees say
+	mayLoseData bool // its guarantees or its faults allow that on some nodes
 	hasRecord   bool // among those of the run
 	err         error
 }
@@ -104,7 +106,7 @@ func (e *evaluator) evaluateHistory(path string) *cycleHistory {
 	}
 	return &cycleHistory{
 		file: filepath.Base(path), record: newRecord(info, &h, verdict, findings), checkers: h.Checkers, isEvaluated: true,
-		isUnsynced: h.Expectations.Guarantees.Unsynced,
+		mayLoseData: h.Expectations.Guarantees.Unsynced || slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool { return w.Disk != history.DiskIntact }),
 	}
 }
 
