@@ -12,6 +12,7 @@ import (
 func lateKill() *history.History {
 	h := killed()
 	h.FaultWindows[0].InjectStarted, h.FaultWindows[0].Disk = 5*ms, history.DiskReverted
+	lose(h, history.AtFirst, []int{0}, key(0))
 	return h
 }
 

@@ -88,3 +88,28 @@ func TestExcusesNameNodesAndIntervals(t *testing.T) {
 		t.Errorf("a loss after the end of the excuse gives %v", verdict)
 	}
 }
+
+func TestReadsMustFindWhatTheirNodeHas(t *testing.T) {
+	findsNothing := func(kind history.OpKind, node int, change func(*history.History)) func(*history.History) {
+		return func(h *history.History) {
+			op := acked(1, node, 410*ms)
+			if op.Index, op.Kind, op.Hash = len(h.Operations), kind, ""; kind == history.Delete {
+				op.Outcome, op.NotFound = history.Refused, true
+			}
+			h.Operations = append(h.Operations, op)
+			change(h)
+		}
+	}
+	unlisted := func(h *history.History) { unread(h, history.AtFirst, 0) }
+	described := func(h *history.History) { unlisted(h); h.Unstated = []string{"needs_peers"} }
+	checkCases(t, "stale_read", map[string]testCase{
+		"listed before":              {base: killed, change: findsNothing(history.Read, 1, unlisted), want: fails(key(1))},
+		"acknowledged before a kill": {base: killed, change: findsNothing(history.Read, 0, described), want: fails(key(1))},
+		"it may need its peers":      {base: killed, change: findsNothing(history.Read, 0, unlisted), want: passes()},
+		"a delete misses a row":      {base: killed, change: findsNothing(history.Delete, 0, described), want: fails(key(1))},
+		"a delete has removed it, too": {base: killed, want: notGating(inconclusive()), change: findsNothing(history.Delete, 0, func(h *history.History) {
+			described(h)
+			lose(h, history.AtFinal, all, key(1))
+		})},
+	})
+}

@@ -52,9 +52,8 @@ func linearizableKeys(n *model.Rows) metrics.Finding {
 			undecided, limit = append(undecided, keys[i]), result.Limit
 		}
 	}
-	if len(n.Model.Rollbacks) > 0 { // the search lets a rollback undo any change, also one that began after it
-		violations = unique(append(violations, n.StaleReads(model.ServiceSession).Stale...))
-	}
+	// The search ignores deletes that found no row, and lets a rollback undo even a change that began after it.
+	violations = unique(append(violations, n.StaleReads(model.ServiceSession).Stale...))
 	switch slices.SortFunc(violations, index.CompareKeys); {
 	case len(violations) > 0:
 		return fail(true, violations, "the operations on %d of %d keys have no order that agrees with real time", len(violations), len(keys))

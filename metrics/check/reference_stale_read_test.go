@@ -33,6 +33,14 @@ func naiveStale(h *history.History) []string {
 				before = append(before, op)
 			}
 		}
+		for _, o := range h.Observations {
+			isBefore := o.Node == read.Node && o.Ended <= read.Invoked && kills(o.Node, o.Began) == kills(o.Node, read.Returned)
+			for _, r := range o.Rows { // they have no ids, so they say nothing about a read that finds no row
+				if isBefore && o.Readable() && o.Namespace == read.Namespace && r.Key == read.Key && read.Hash != "" {
+					before = append(before, history.Operation{Kind: history.Read, Hash: r.Hash})
+				}
+			}
+		}
 		written := func(hash string) (history.Operation, bool) {
 			i := slices.IndexFunc(changes, func(op history.Operation) bool { return op.Kind == history.Write && op.Hash == hash })
 			if i < 0 {

@@ -18,16 +18,18 @@ func staleReadChecker() Checker {
 }
 
 // staleRead covers read-your-writes and monotonic reads of all clients that stay on one node. Other nodes may show a write
-// later. After a kill, a node may lack values that it has shown; crashDurability checks those that it has
-// acknowledged.
+// later. After a kill, a node may lack values that it has only shown.
 func staleRead(n *model.Rows) metrics.Finding {
 	g := n.Expectations.Guarantees
 	gating, found := g.Durable && !g.StaleReads, n.StaleReads(n.Model.NodeSession)
+	if len(found.Stale) == 0 && len(n.Restarts) > 0 && len(n.Unstated) > 0 {
+		found.Stale = n.StaleReads(n.Model.DiskSession).Stale
+	}
 	switch {
+	case len(found.Stale) > 0:
+		return fail(gating, unique(found.Stale), "%d of %d reads missed what their node had acknowledged or shown before", len(found.Stale), max(found.Reads, len(found.Stale)))
 	case found.Reads == 0:
 		return NotTested("no key was read alone")
-	case len(found.Stale) > 0:
-		return fail(gating, unique(found.Stale), "%d of %d reads missed what their node had acknowledged or shown before", len(found.Stale), found.Reads)
 	}
 	return withNumber(pass(gating), "reads", found.Reads)
 }

@@ -62,7 +62,7 @@ type Workload struct {
 	Probe func(Call) Request
 
 	// Recheck returns a new request of the same kind as an operation, for the same key if that is safe, or else false. It tests
-	// whether the service has recovered from a failure. For a read without a key, it chooses one. The harness selects the node.
+	// whether the service has recovered from a failure. Without a key, it chooses an existing one. The harness selects the node.
 	Recheck func(like history.Operation) (Request, bool)
 
 	// IsRead reports whether a planned operation only reads. With it, faults wait for changes and not for operations.

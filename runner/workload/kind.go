@@ -44,13 +44,14 @@ func (w Workload) start(env load.Env) (load.Workload, error) {
 
 // rows is the state of the workload in one cycle.
 type rows struct {
-	plan      Plan
-	hasFields bool
-	system    cluster.System
-	env       load.Env
-	prober    *planner
-	known     map[rowKey]knownRow // the rows whose write was acknowledged and that no client deleted
-	created   []rowKey            // the keys that known has had, in order
+	plan       Plan
+	hasFields  bool
+	system     cluster.System
+	env        load.Env
+	prober     *planner
+	known      map[rowKey]knownRow // the rows whose write was acknowledged and that no client deleted
+	created    []rowKey            // the keys that known has had, in order
+	hasChanged [readRow]bool       // the system has acknowledged this action on an existing row
 
 	isLost    bool // see settled
 	checkedAt time.Duration

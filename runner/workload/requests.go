@@ -1,12 +1,9 @@
 package workload
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
-	"slices"
-	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
@@ -15,36 +12,11 @@ import (
 
 // probe returns the request for a new row.
 func (r *rows) probe(c load.Call) load.Request {
-	key := fmt.Sprintf("%s-p%d", r.prober.KeyPrefix, c.Index-len(r.plan.steps))
+	key := fmt.Sprint(r.prober.probePrefix(), c.Index-len(r.plan.steps))
 	if r.hasFields {
 		return r.request(r.prober.row(key, false))
 	}
 	return r.request(r.prober.write(key))
-}
-
-// recheck only does what the plan does, too. A failed delete may have removed its row, so the newest row takes its place.
-func (r *rows) recheck(like history.Operation) (load.Request, bool) {
-	key := rowKey{cmp.Or(like.Namespace, r.plan.Namespace), like.Key}
-	if like.Kind == history.Write {
-		s := r.prober.write(key.key)
-		if r.hasFields {
-			s = r.prober.row(key.key, true)
-		}
-		return r.request(s), strings.HasPrefix(key.key, r.prober.hotPrefix())
-	}
-	action := map[history.OpKind]action{history.Read: readRow, history.Delete: remove}[like.Kind]
-	if !slices.ContainsFunc(r.plan.steps, func(s step) bool { return s.action == action }) {
-		return load.Request{}, false
-	}
-	switch r.created = slices.DeleteFunc(r.created, func(k rowKey) bool { return r.known[k].id == "" }); {
-	case len(r.created) == 0:
-		return load.Request{}, false
-	case action == remove:
-		key = r.created[len(r.created)-1]
-	case r.known[key].id == "":
-		key = r.created[r.prober.Rand.IntN(len(r.created))]
-	}
-	return r.request(step{action: action, namespace: key.namespace, target: key.key}), true
 }
 
 // request returns the request of a step. If the step needs a row that the clients do not know, it creates one.
@@ -101,9 +73,13 @@ func (r *rows) remember(s step, op history.Operation) {
 	key := rowKey{s.namespace, op.Key}
 	switch {
 	case op.Kind == history.Write && op.Outcome == history.OK:
+		if r.known[key].id != "" {
+			r.hasChanged[s.action] = true
+		}
 		r.known[key], r.created = knownRow{op.ID, s.value}, append(r.created, key)
 	case op.Kind == history.Delete && op.Outcome != history.Refused && r.known[key].id == op.ID:
 		delete(r.known, key)
+		r.hasChanged[remove] = r.hasChanged[remove] || op.Outcome == history.OK
 	}
 }
 

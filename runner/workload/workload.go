@@ -150,6 +150,7 @@ func (p *planner) write(key string) step {
 }
 
 func (p *planner) uniqueKey(i int) string { return fmt.Sprintf("%s-w%d", p.KeyPrefix, i) }
+func (p *planner) probePrefix() string    { return p.KeyPrefix + "-p" }
 func (p *planner) hotPrefix() string      { return p.KeyPrefix + "-k" }
 func (p *planner) hotKey() string         { return fmt.Sprint(p.hotPrefix(), p.Rand.IntN(hotKeys)) }
 

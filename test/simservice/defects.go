@@ -40,6 +40,7 @@ const (
 	locksKey               Defect = "one-key-stays-locked"
 	refusesReads           Defect = "reads-stay-broken"
 	refusesDeletes         Defect = "deletes-stay-broken"
+	refusesDequeues        Defect = "dequeues-stay-broken"
 	losesAppend            Defect = "loses-append"
 	readsAborted           Defect = "reads-aborted-append"
 	listsDiffer            Defect = "lists-differ"
@@ -89,7 +90,7 @@ func defects() (all []defect) {
 	add("", func(d Design) bool { return !d.HasLeader && !d.HasDriver && d.Nodes > 1 }, nodeRefuses)
 	add(lists, nil, losesAppend, readsAborted)
 	add(lists, catchesUp, listsDiffer)
-	add(queues, nil, losesMessage, deliversUnknownMessage)
+	add(queues, nil, refusesDequeues, losesMessage, deliversUnknownMessage)
 	add(queues, func(d Design) bool { return d.ExactlyOnce }, repeatsMessage)
 	add(queues, func(d Design) bool { return d.Ordered }, reordersMessages)
 	return all

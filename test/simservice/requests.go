@@ -148,7 +148,7 @@ func (s *simulation) stayBroken() {
 		blocks = func(r *request) bool { counts[r.Node]++; return counts[r.Node]%share == 0 }
 	case locksKey:
 		key = "k0"
-	case refusesReads:
+	case refusesReads, refusesDequeues:
 		kind = history.Read
 	case refusesDeletes:
 		if kind = history.Delete; !slices.ContainsFunc(s.log, func(e *entry) bool { return e.Kind == kind && e.Outcome == history.OK }) {
@@ -163,7 +163,9 @@ func (s *simulation) stayBroken() {
 		if s.send(probe); kind == history.Write && key == "" {
 			continue
 		}
-		if s.HasLeader {
+		if up := s.running(); s.bug == refusesDequeues {
+			target = up[s.turn%len(up)]
+		} else if s.HasLeader {
 			target = s.leader
 		}
 		turn := s.turn

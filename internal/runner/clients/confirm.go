@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/outage"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -29,8 +30,8 @@ type confirmation struct {
 }
 
 // Confirm follows AwaitService, because one acknowledgement is no recovery. It sends changes until the nodes that have failed some
-// since a time have recovered, or have exceeded the limit. With takesSample, it sends some in any case. Then it reads at each node,
-// and tries again what has failed.
+// since a time have recovered, or have exceeded the limit. With takesSample, it sends some in any case. Then it tries again what has
+// failed, and each kind of request at each node.
 func (p *Probes) Confirm(ctx context.Context, since, limit time.Duration, takesSample bool) {
 	if p.interval == 0 {
 		return
@@ -47,6 +48,9 @@ func (p *Probes) Confirm(ctx context.Context, since, limit time.Duration, takesS
 	requests := slices.Clone(c.failed[max(0, len(c.failed)-maxRechecks):])
 	for _, node := range c.readers() {
 		requests = append(requests, slices.Repeat([]history.Operation{{Node: node, Kind: history.Read}}, readsPerNode)...)
+	}
+	for _, node := range c.servers { // an overwrite, a conditional one, and a delete
+		requests = append(requests, []history.Operation{{Node: node}, {Node: node, Expected: "any"}, {Node: node, Kind: history.Delete}}...)
 	}
 	for _, op := range requests {
 		if !c.recheck(ctx, op) {
@@ -172,10 +176,7 @@ func (c *confirmation) recheck(ctx context.Context, like history.Operation) bool
 
 // pause keeps the rate of the probes, but not if that would leave gaps in the evidence.
 func (c *confirmation) pause(ctx context.Context) {
-	select {
-	case <-time.After(min(c.interval, c.limit/outage.MinStreak)):
-	case <-ctx.Done():
-	}
+	wait.Sleep(ctx, min(c.interval, c.limit/outage.MinStreak))
 }
 
 func (l *Load) isRouted() bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -133,5 +134,17 @@ func TestASlowListIsNoSlowAgreement(t *testing.T) {
 			return rows, sleep(ctx, 11*time.Second)
 		}
 		f.run().want(metrics.Pass)
+	})
+}
+
+func TestOverwritesMustRecover(t *testing.T) {
+	simulate(t, "kill(node=1) with(workload=upserts)", func(_ *testing.T, f *fixture) {
+		var written sync.Map
+		restarted := f.hasRestarted()
+		f.failWrites(func(node int, key string) bool {
+			_, exists := written.LoadOrStore(key, true)
+			return exists && node == 1 && restarted.Load()
+		})
+		f.run().want(metrics.Fail, "recovery_time")
 	})
 }

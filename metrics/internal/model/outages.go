@@ -46,7 +46,7 @@ func (m *Model) Outages() (waits []Wait) {
 		for _, node := range append(writers, anyNode) {
 			waits = append(waits, totalOutage(owed, node, p.From))
 		}
-		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers))
+		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down))
 	}
 	return waits
 }

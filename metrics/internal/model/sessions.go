@@ -11,7 +11,7 @@ import (
 // Session is a sequence of requests in which reads must not go back.
 type Session struct {
 	owner      int           // a node or a client
-	since      time.Duration // the start of the process
+	since      time.Duration // when it began
 	keepsShown bool          // reads raise the floor, too
 }
 
@@ -21,28 +21,26 @@ func (m *Model) NodeSession(op *history.Operation, at time.Duration) (Session, b
 	return Session{op.Node, m.runningSince(source, at), true}, isKnown && !op.Routed
 }
 
+// DiskSession returns a session that outlasts the restarts of a node, as long as its disk is intact. It only applies to a node that
+// is known to need no peers to show its data.
+func (m *Model) DiskSession(op *history.Operation, at time.Duration) (Session, bool) {
+	showsDisk := m.ShowsDisk(history.Observation{Node: op.Node, Routed: op.Routed, Ended: at})
+	return Session{owner: op.Node, since: m.IntactSince(op.Node, at)}, showsDisk && slices.Contains(m.Unstated, needsPeers)
+}
+
 // ClientSession returns the session of the client of an operation.
 func ClientSession(op *history.Operation, _ time.Duration) (Session, bool) {
 	return Session{owner: op.Process}, true
 }
 
 // ServiceSession returns one session for all operations.
-func ServiceSession(*history.Operation, time.Duration) (Session, bool) { return Session{}, true }
+func ServiceSession(*history.Operation, time.Duration) (Session, bool) {
+	return Session{owner: anyNode}, true
+}
 
 // runningSince returns from when a node must keep what it shows. A quorum is a number of copies, so a node may lose its own in a crash.
 func (m *Model) runningSince(node int, at time.Duration) time.Duration {
 	return m.lastAt(down, node, at)
-}
-
-// settledSince is runningSince, but not before the end of a rollback: what a node shows after that has survived it.
-func (m *Model) settledSince(node int, at time.Duration) time.Duration {
-	since := m.runningSince(node, at)
-	for _, r := range m.Rollbacks {
-		if r.Until <= at {
-			since = max(since, r.Until)
-		}
-	}
-	return since
 }
 
 // SessionReads is the result of judging the reads of single keys.
@@ -60,27 +58,51 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 		isOfRow bool // a read asks for an id, and may find nothing while the key exists with another one
 		id      string
 	}
-	reads := r.SingleReads()
-	if len(reads) == 0 {
+	reads, denials := r.SingleReads(), r.denials()
+	if len(reads)+len(denials) == 0 {
 		return result
 	}
 	floors := map[subject]steps{}
 	raise := func(op *history.Operation, key int32, floor time.Duration) {
 		if s, ok := sessionOf(op, op.Invoked); ok && (op.Kind != history.Read || s.keepsShown) {
+			from := op.Returned
+			if s.owner == anyNode { // linearizability gives equal times no order
+				from++
+			}
 			for _, of := range []subject{{s, key, false, ""}, {s, key, true, op.ID}} {
-				floors[of] = append(floors[of], step{op.Returned, floor})
+				floors[of] = append(floors[of], step{from, floor})
 			}
 		}
 	}
 	for _, c := range r.acked {
 		raise(c.Operation, c.key, c.Invoked)
 	}
+	isRead := map[int32]bool{}
 	for _, op := range reads {
 		value := r.ValueNumber(op.Key, op.Hash)
+		isRead[r.Values[value].Key] = true
 		raise(op, r.Values[value].Key, r.age(value).floor)
+	}
+	// A read is at least as new as a list before. The reverse does not hold, because a node may relay reads.
+	listedAt := map[subject]time.Duration{} // the key is the number of a value
+	for _, o := range r.Observations {
+		list := history.Operation{Kind: history.Read, Node: o.Node, Routed: o.Routed, Invoked: o.Began, Returned: o.Ended}
+		if s, ok := sessionOf(&list, o.Began); ok && s.keepsShown && o.Readable() {
+			for i, value := range r.Rows(o) {
+				if key, of := r.Values[value].Key, (subject{s, value, true, o.Rows[i].ID}); isRead[key] && o.Ended < cmp.Or(listedAt[of], history.Unbounded) {
+					list.ID, listedAt[of] = of.id, o.Ended
+					raise(&list, key, r.age(value).floor)
+				}
+			}
+		}
 	}
 	for _, s := range floors {
 		s.order()
+	}
+	for _, d := range denials {
+		if s, ok := sessionOf(d.Operation, d.Returned); ok && floors[subject{s, d.key, true, d.ID}].at(d.Invoked) != history.Never {
+			result = SessionReads{append(result.Stale, d.Key), result.Reads + 1, result.Bounded + 1}
+		}
 	}
 	for _, op := range reads {
 		s, ok := sessionOf(op, op.Returned)
@@ -105,6 +127,32 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 	return result
 }
 
+// denials returns the deletes that found no row, although nothing ever removed it: all nodes have it at the end, with a value from
+// before. Each is a read that has found nothing.
+func (r *Rows) denials() []change {
+	if len(r.deletes) == 0 || len(r.Model.Rollbacks) > 0 {
+		return nil
+	}
+	var found []change
+	mayBeDeleted := map[string]bool{}
+	for i := range r.Operations {
+		if op := &r.Operations[i]; op.Kind == history.Delete && op.NotFound {
+			found = append(found, change{op, r.KeyNumber(op.Key)})
+		} else if op.Kind == history.Delete && op.Outcome != history.Refused {
+			mayBeDeleted[op.Key] = true
+		}
+	}
+	final := r.LastObservationsAt(history.AtFinal)
+	found = slices.DeleteFunc(found, func(d change) bool { return mayBeDeleted[d.Key] || len(final) == 0 })
+	for _, o := range final {
+		until, _ := r.shownUntil(o)
+		found = slices.DeleteFunc(found, func(d change) bool {
+			return until[d.key] >= d.Invoked || !slices.ContainsFunc(o.Rows, func(row history.Row) bool { return row.Key == d.Key && row.ID == d.ID })
+		})
+	}
+	return found
+}
+
 // SingleReads returns the reads of one key that were answered.
 func (r *Rows) SingleReads() []*history.Operation {
 	var reads []*history.Operation
@@ -114,63 +162,4 @@ func (r *Rows) SingleReads() []*history.Operation {
 		}
 	}
 	return reads
-}
-
-// Snapshots returns the readings that show one state of a node, ordered by their beginning. During writes, a reading of several
-// pages may miss a row that moves to an earlier page. Such a reading only counts if the node was cut off, or at the end.
-func (r *Rows) Snapshots(node int) []history.Observation {
-	var readings []history.Observation
-	for _, o := range r.Observations {
-		isAtomic := o.Pages <= 1 || o.Stage == history.AtFirst || o.Stage == history.AtFinal
-		if o.Node == node && o.Stage != history.AtStart && o.Readable() && !o.Routed && isAtomic {
-			readings = append(readings, o)
-		}
-	}
-	slices.SortStableFunc(readings, func(a, b history.Observation) int { return cmp.Compare(a.Began, b.Began) })
-	return readings
-}
-
-// Regressions adds the keys for which a reading of a node is older than one before, and returns the number of comparisons. With
-// acrossCrashes, it demands more than the service promises: that a node keeps what it has shown as long as its disk is intact.
-func (r *Rows) Regressions(node int, acrossCrashes bool, keys map[int32]struct{}) (compared int) {
-	m, readings := r.Model, r.Snapshots(node)
-	source, isKnown := r.Source(node)
-	if !isKnown || len(readings) < 2 || len(r.acked) == 0 {
-		return 0
-	}
-	if acrossCrashes {
-		r.addRegressions(readings, source, m.IntactSince, keys)
-	} else if r.addRegressions(readings, source, m.runningSince, keys); len(m.Rollbacks) > 0 {
-		r.addRegressions(readings, source, m.settledSince, keys)
-	}
-	return len(readings) - 1
-}
-
-// addRegressions compares the readings for which sinceAt returns the same time.
-func (r *Rows) addRegressions(readings []history.Observation, source int, sinceAt func(int, time.Duration) time.Duration, keys map[int32]struct{}) {
-	earlier := slices.SortedStableFunc(slices.Values(readings), func(a, b history.Observation) int { return cmp.Compare(a.Ended, b.Ended) })
-	bySession := map[time.Duration]Floors{}
-	for _, o := range readings {
-		for ; len(earlier) > 0 && earlier[0].Ended <= o.Began; earlier = earlier[1:] {
-			since := sinceAt(source, earlier[0].Began)
-			if bySession[since] == nil {
-				bySession[since] = slices.Repeat(Floors{history.Never}, len(r.Keys))
-			}
-			floors := bySession[since]
-			for _, value := range r.Rows(earlier[0]) {
-				if key := r.Values[value].Key; int(key) < len(floors) {
-					floors[key] = max(floors[key], r.age(value).floor)
-				}
-			}
-		}
-		since := sinceAt(source, o.Ended)
-		if floors, rolledBack := bySession[since], r.Model.rolledBack(since, o.Ended); floors != nil {
-			o.Stage = history.DuringPoll // an update that a delete overtook is no step back, even at the end
-			for key, freshness := range r.Compare(o, floors) {
-				if freshness != Fresh && floors[key] > rolledBack {
-					keys[int32(key)] = struct{}{}
-				}
-			}
-		}
-	}
 }

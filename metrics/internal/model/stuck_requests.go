@@ -55,6 +55,33 @@ func (m *Model) stuckRequests(owed []*history.Operation, writers []int) []Wait {
 	return nil
 }
 
+// stuckConsumers finds an outage of dequeues. Any one node may be the one that serves them, so all must have failed.
+func (m *Model) stuckConsumers(owed []*history.Operation, down []int) []Wait {
+	if m.Expectations.Family != history.Queues {
+		return nil
+	}
+	limit, failing := m.Expectations.MaxRecovery, map[int]Interval{}
+	for _, op := range owed {
+		switch run, isOpen := failing[op.Node]; {
+		case op.Kind != history.Read:
+		case isServed(op):
+			clear(failing)
+		case !isOpen || op.Invoked-run.Until > limit/2:
+			failing[op.Node] = Interval{op.Returned, op.Returned} // one request may hang on its own
+		default:
+			failing[op.Node] = Interval{run.From, op.Returned}
+			all := failing[op.Node]
+			for _, node := range m.Serving(down...) {
+				all = all.within(failing[node])
+			}
+			if all.Length() > limit {
+				return []Wait{{Interval: all, What: fmt.Sprintf("an outage in which every dequeue failed (%.200q)", op.Error)}}
+			}
+		}
+	}
+	return nil
+}
+
 // service is what a system was seen to offer.
 type service struct {
 	readers       []int // the nodes that had answered a read
