@@ -74,6 +74,7 @@ func (m *fakeMessages) probe(ctx context.Context, nodes int) error {
 func (m *fakeMessages) probeLink(ctx context.Context, from, to int) error {
 	var requests sync.WaitGroup
 	var errs [2]error
+	var late error // the second message may overtake a late one on any link
 	var want []string
 	for i := range errs {
 		message := m.newMessage()
@@ -81,6 +82,9 @@ func (m *fakeMessages) probeLink(ctx context.Context, from, to int) error {
 		requests.Go(func() { errs[i] = m.send(ctx, from, to, message) })
 		for deadline := time.Now().Add(maxArrivalTime); !m.hasReceived(message) && time.Now().Before(deadline); {
 			time.Sleep(time.Millisecond)
+		}
+		if !m.hasReceived(message) {
+			late = context.DeadlineExceeded
 		}
 	}
 	requests.Wait()
@@ -93,7 +97,7 @@ func (m *fakeMessages) probeLink(ctx context.Context, from, to int) error {
 		}
 	}
 	if !slices.Equal(received, want) {
-		errs[0] = errors.Join(errs[0], fmt.Errorf("node %d received %q from node %d, want %q", to, received, from, want))
+		errs[0] = errors.Join(errs[0], late, fmt.Errorf("node %d received %q from node %d, want %q", to, received, from, want))
 	}
 	return errors.Join(errs[:]...)
 }

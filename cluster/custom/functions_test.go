@@ -14,17 +14,17 @@ func TestFunctionsAreBounded(t *testing.T) {
 	t.Parallel()
 	const large = `(printf "%999999d" 1)`
 	for call, limit := range map[string]string{
-		`join $v $.Nodes`:     "4 MiB",
-		`base64 $v`:           "4 MiB",
-		`html $v $v`:          "4 MiB",
-		`js $v $v`:            "4 MiB",
-		`urlquery $v $v`:      "4 MiB",
-		`withPort $v $.Hosts`: "4 MiB",
+		`join $v $.Nodes`:         "4 MiB",
+		`base64 $v`:               "4 MiB",
+		`html $v $v $v $v $v`:     "4 MiB",
+		`js $v $v $v $v $v`:       "4 MiB",
+		`urlquery $v $v $v $v $v`: "4 MiB",
+		`withPort $v $.Hosts`:     "4 MiB",
 		`printf "` + strings.Repeat("%[1]s", 100) + `" ` + large:   "4 MiB",
 		`printf "` + strings.Repeat("%[1]*[1]d", 100) + `" 999999`: "4 MiB",
-		large: "128 MiB",
+		`print $v`: "128 MiB",
 	} {
-		_, err := custom.Parse(operations+"node: {command: 'x {{$v := .Name}}{{range 200}}{{$v = "+call+"}}{{end}}'}", ".")
+		_, err := custom.Parse(operations+"node: {command: 'x {{$v := "+large+"}}{{range 200}}{{$v = "+call+"}}{{end}}'}", ".")
 		if !strings.Contains(fmt.Sprint(err), "limit of "+limit) {
 			t.Errorf("%.40s: error %.300v, want the limit of %s", call, err, limit)
 		}
