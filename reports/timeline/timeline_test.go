@@ -210,7 +210,7 @@ func cases() map[string]struct {
 			transactions(h, `[["append",1,1]]`, `[["r",1,[1]]]`)
 			show(h, 400*ms, []int{2}, "a")
 		}, want{timeline.Reading, 400 * ms}},
-		"recovery_time": {func(h *history.History) { h.Expectations.MaxRecovery = 49 * ms }, want{timeline.Stage, 250 * ms}},
+		"recovery_time": {func(h *history.History) { h.Expectations.MaxRecovery = 45 * ms }, want{timeline.Stage, 250 * ms}},
 	}
 }
 
@@ -241,7 +241,7 @@ func TestDecisiveEvents(t *testing.T) {
 func TestNoteIsThatOfTheFirstFailure(t *testing.T) {
 	t.Parallel()
 	h := cycle()
-	h.Expectations.MaxRecovery = 49 * ms
+	h.Expectations.MaxRecovery = 45 * ms
 	h.Restarts = append(h.Restarts, history.Restart{Node: 1, Started: 500 * ms, Ready: 900 * ms, Rejoined: history.Never})
 	l := timeline.New(history.CycleInfo{}, h, timeline.Options{})
 	i := slices.IndexFunc(l.Events, func(e timeline.Event) bool { return e.Decisive })
