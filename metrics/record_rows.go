@@ -10,7 +10,11 @@ func (r *Record) measureRows(x *model.Model) {
 	convergence := x.Convergence(x.Last(history.AtSettleA), false)
 	r.ConvergenceBound = convergence.Bound()
 	for _, n := range x.Namespaces() {
-		for _, op := range n.Required {
+		acked := n.Required
+		if x.HasLostAllCopies() { // the writes were the test of whether nodes refuse their damaged files
+			acked = n.MustSurvive()
+		}
+		for _, op := range acked {
 			r.Acked += countIf(!op.Probe)
 		}
 	}
