@@ -247,7 +247,10 @@ fuzz-one:
 	done; \
 	echo "fuzz: $(TARGET): $$(grep -oE '(execs|baseline coverage): [0-9/]+' <<<"$$output" | tail -n 1)"
 
+# With the flags of the programs, the linters need not compile all dependencies again.
 .PHONY: lint
+lint: export CGO_ENABLED := 0
+lint: export GOFLAGS := -trimpath -tags=urfave_cli_no_docs
 lint: lint-scripts $(GOLANGCI_LINT) ## check formatting and run the linters, which include go vet
 	@unformatted="$$(git ls-files --cached --others --exclude-standard '*.go' | xargs gofmt -l)"; \
 	if [ -n "$$unformatted" ]; then echo "not formatted with gofmt: $$unformatted"; exit 1; fi
