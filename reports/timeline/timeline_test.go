@@ -173,11 +173,13 @@ func cases() map[string]struct {
 		"stale_read":       {func(h *history.History) { write(h, "b", "", 0, 220*ms).Kind = history.Read }, want{timeline.Read, 220 * ms}},
 		"read_your_writes": {func(h *history.History) {
 			h.Expectations.Guarantees.ReadYourWrites = true
+			h.Expectations.Guarantees.StaleReads = true // else stale_read explains it: the node has listed the row
 			read := write(h, "b", "", 1, 220*ms)
 			read.Kind, read.Process = history.Read, h.Operations[1].Process
 		}, want{timeline.Read, 220 * ms}},
 		"linearizable": {func(h *history.History) {
 			h.Expectations.Guarantees.Linearizable = true
+			h.Expectations.Guarantees.StaleReads = true // else stale_read explains it: the node has listed the row
 			write(h, "b", "", 1, 220*ms).Kind = history.Read
 		}, want{timeline.Read, 220 * ms}},
 		"convergence": {func(h *history.History) {
