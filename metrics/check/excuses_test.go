@@ -107,6 +107,12 @@ func TestReadsMustFindWhatTheirNodeHas(t *testing.T) {
 		"acknowledged before a kill": {base: killed, change: findsNothing(history.Read, 0, described), want: fails(key(1))},
 		"it may need its peers":      {base: killed, change: findsNothing(history.Read, 0, unlisted), want: passes()},
 		"a delete misses a row":      {base: killed, change: findsNothing(history.Delete, 0, described), want: fails(key(1))},
+		"a delete meets an update": {base: killed, want: notGating(inconclusive()), change: findsNothing(history.Delete, 0, func(h *history.History) {
+			described(h)
+			update := h.Operations[len(h.Operations)-1]
+			update.Index, update.Kind, update.Hash = len(h.Operations), history.Write, "other"
+			h.Operations = append(h.Operations, update)
+		})},
 		"a delete has removed it, too": {base: killed, want: notGating(inconclusive()), change: findsNothing(history.Delete, 0, func(h *history.History) {
 			described(h)
 			lose(h, history.AtFinal, all, key(1))

@@ -128,22 +128,33 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 }
 
 // denials returns the deletes that found no row, although nothing ever removed it: all nodes have it at the end, with a value from
-// before. Each is a read that has found nothing.
+// before. Each is a read that has found nothing. Only the last change of a row counts, after all others were acknowledged: in a
+// conflict, a delete may remove the row for a moment, run again, and find none.
 func (r *Rows) denials() []change {
 	if len(r.deletes) == 0 || len(r.Model.Rollbacks) > 0 {
 		return nil
 	}
 	var found []change
-	mayBeDeleted := map[string]bool{}
+	others := map[string]time.Duration{} // by key and by id, which the fields of a row share: when the other changes were over
+	denied := map[string]int{}
 	for i := range r.Operations {
-		if op := &r.Operations[i]; op.Kind == history.Delete && op.NotFound {
+		op, until := &r.Operations[i], history.Unbounded
+		switch {
+		case op.Kind == history.Read:
+			continue
+		case op.Kind == history.Delete && op.NotFound:
 			found = append(found, change{op, r.KeyNumber(op.Key)})
-		} else if op.Kind == history.Delete && op.Outcome != history.Refused {
-			mayBeDeleted[op.Key] = true
+			denied[op.Key]++
+			continue
+		case op.Kind == history.Write && op.Outcome == history.OK:
+			until = op.Returned
 		}
+		others[op.Key], others[op.ID] = max(others[op.Key], until), max(others[op.ID], until)
 	}
 	final := r.LastObservationsAt(history.AtFinal)
-	found = slices.DeleteFunc(found, func(d change) bool { return mayBeDeleted[d.Key] || len(final) == 0 })
+	found = slices.DeleteFunc(found, func(d change) bool {
+		return denied[d.Key] > 1 || max(others[d.Key], others[d.ID]) >= d.Invoked || len(final) == 0
+	})
 	for _, o := range final {
 		until, _ := r.shownUntil(o)
 		found = slices.DeleteFunc(found, func(d change) bool {
