@@ -2,8 +2,10 @@ package checksystem
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"time"
 
@@ -20,6 +22,9 @@ func (c *testCluster) hasOnlyQueues() bool {
 	s, ok := c.system.(interface{ HasOnlyQueues() bool })
 	return ok && s.HasOnlyQueues()
 }
+
+// maxUnanswered is the number of dequeues that may get no response. A busy broker may drop a poll that has expired.
+const maxUnanswered = 3
 
 // checkQueue enqueues messages and expects each of them, also the first one, which a consumer takes without an acknowledgement.
 func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
@@ -43,8 +48,10 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 	}
 	began, abandoned, sent := time.Now(), "", maps.Clone(missing)
 	ticks := time.Tick(readInterval)
-	for len(missing) > 0 {
+	for unanswered := 0; len(missing) > 0; {
 		switch d := q.Dequeue(ctx, node, c.queue()); {
+		case d.Outcome == cluster.Unknown && errors.Is(d.Err, os.ErrDeadlineExceeded) && unanswered < maxUnanswered:
+			began, unanswered = time.Now(), unanswered+1 // a message that it took must return
 		case d.Outcome != cluster.Acknowledged:
 			return "", fmt.Errorf("dequeue: %w", explain(d.WriteResult))
 		case d.Found && !sent[d.Message]:
