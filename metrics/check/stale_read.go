@@ -22,7 +22,7 @@ func staleReadChecker() Checker {
 func staleRead(n *model.Rows) metrics.Finding {
 	g := n.Expectations.Guarantees
 	gating, found := g.Durable && !g.StaleReads, n.StaleReads(n.Model.NodeSession)
-	if len(found.Stale) == 0 && len(n.Restarts) > 0 && len(n.Unstated) > 0 {
+	if len(found.Stale) == 0 && len(n.Restarts) > 0 {
 		found.Stale = n.StaleReads(n.Model.DiskSession).Stale
 	}
 	switch {

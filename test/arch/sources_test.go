@@ -140,7 +140,7 @@ func isGenericName(name string) bool {
 func TestGoroutineLeakChecks(t *testing.T) {
 	t.Parallel()
 	for _, p := range listPackages(t) {
-		testLibrary := strings.HasSuffix(p.Name, "test") || p.Name == "fakelab" // the tests that use it check for leaks
+		testLibrary := strings.HasSuffix(p.Name, "test") // the tests that use it check for leaks
 		if p.Name == "main" || testLibrary {
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/joined"
 )
 
 // Lab implements lab.Lab and lab.Remote.
@@ -122,13 +123,7 @@ func (s nodeSet) Nodes() (nodes []lab.Node) {
 }
 
 func (s nodeSet) Start(ctx context.Context) error {
-	errs := make([]error, len(s.nodes))
-	var starts sync.WaitGroup
-	for i, n := range s.nodes {
-		starts.Go(func() { errs[i] = n.Start(ctx) })
-	}
-	starts.Wait()
-	if err := errors.Join(errs...); err != nil {
+	if err := joined.Each(s.nodes, func(_ int, n *Node) error { return n.Start(ctx) }); err != nil {
 		return errors.Join(err, s.Close(ctx))
 	}
 	return nil

@@ -90,13 +90,6 @@ func (n *Node) replicas() []*Node {
 	})
 }
 
-// HasQuorum reports whether the node reaches a quorum.
-func (n *Node) HasQuorum() bool {
-	n.lab.mu.Lock()
-	defer n.lab.mu.Unlock()
-	return len(n.replicas()) >= n.config.Quorum
-}
-
 // LoseRows empties the node.
 func (n *Node) LoseRows() {
 	n.lab.mu.Lock()

@@ -71,7 +71,7 @@ func (l *Load) responder(op *history.Operation) (node int, isReported bool) {
 // attributed returns a copy of the operations with the nodes that answered. The originals keep the nodes of the clients' sessions.
 // The caller holds mu.
 func (l *Load) attributed() []history.Operation {
-	isRouted, _ := l.config.Routing.IsRouted() // the cycle reports the error
+	isRouted := l.isRouted()
 	all := slices.Clone(l.operations)
 	for i := range all {
 		node, isReported := l.responder(&all[i])

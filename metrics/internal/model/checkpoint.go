@@ -102,9 +102,9 @@ func (m *Model) Down(c Checkpoint) []int { return without(m.possibly(down, c.At)
 // IsComplete reports whether no node was waiting for its restart at a checkpoint.
 func (m *Model) IsComplete(c Checkpoint) bool { return len(without(m.Down(c), m.Gone(c))) == 0 }
 
-// CanSync reports whether the nodes that ran at a checkpoint had what they need to exchange their data: each other, a quorum,
+// canSync reports whether the nodes that ran at a checkpoint had what they need to exchange their data: each other, a quorum,
 // and the primary unless the service replaces it.
-func (m *Model) CanSync(c Checkpoint) bool {
+func (m *Model) canSync(c Checkpoint) bool {
 	return m.hasQuorum(c) && len(m.possibly(stopped|cutOff, c.At)) == 0
 }
 
@@ -121,11 +121,11 @@ func (m *Model) MustAgree(c Checkpoint) bool {
 			return slices.Contains(behind, d.node) && d.possible.From <= c.At && !isOnlyKill
 		})
 	}
-	return m.promised.Convergent && (m.promised.CatchesUp || len(behind) == 0) && m.CanSync(c)
+	return m.promised.Convergent && (m.promised.CatchesUp || len(behind) == 0) && m.canSync(c)
 }
 
 // MustCatchUp reports whether nodes that were away must have everything at a checkpoint.
-func (m *Model) MustCatchUp(c Checkpoint) bool { return m.promised.CatchesUp && m.CanSync(c) }
+func (m *Model) MustCatchUp(c Checkpoint) bool { return m.promised.CatchesUp && m.canSync(c) }
 
 // HasCaughtUp reports whether the service also had the time for that, so that it must have replaced lost copies.
 func (m *Model) HasCaughtUp(c Checkpoint) bool {
@@ -136,7 +136,7 @@ func (m *Model) HasCaughtUp(c Checkpoint) bool {
 // nodes that are down, or in logs that nodes do not apply without their peers.
 func (m *Model) MayHide(c Checkpoint) bool {
 	absent := len(m.Holding()) - len(m.Holding(append(m.Down(c), m.possibly(lossy, c.At)...)...))
-	return !m.IsComplete(c) && absent >= m.copies() || m.promised.StaleReads && !m.CanSync(c)
+	return !m.IsComplete(c) && absent >= m.copies() || m.promised.StaleReads && !m.canSync(c)
 }
 
 // MustShow reports whether some node must show each acknowledged change at a checkpoint.

@@ -93,7 +93,7 @@ func (m *Model) ShowsDisk(o history.Observation) bool {
 
 // OfCopies returns the readings of a checkpoint that show whether their node has a copy.
 func (m *Model) OfCopies(c Checkpoint, readings []history.Observation) []history.Observation {
-	mayLag := m.promised.StaleReads && (!m.CanSync(c) || m.IsStarved(Interval{c.Began, c.At}))
+	mayLag := m.promised.StaleReads && (!m.canSync(c) || m.IsStarved(Interval{c.Began, c.At}))
 	return slices.DeleteFunc(slices.Clone(readings), func(o history.Observation) bool { return mayLag || o.Routed || !m.Roles.Of(o.Node).HoldsData })
 }
 
@@ -102,7 +102,7 @@ func (m *Model) OfCopies(c Checkpoint, readings []history.Observation) []history
 func (r *Rows) UnsyncedReadings() []history.Observation {
 	readings := r.ObservationsAt(history.AtFirst)
 	for _, c := range r.Model.Checkpoints {
-		if c.Stage == history.AtSettleA && !r.Model.CanSync(c) {
+		if c.Stage == history.AtSettleA && !r.Model.canSync(c) {
 			readings = append(readings, c.Readings(r.History)...)
 		}
 	}

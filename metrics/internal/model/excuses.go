@@ -52,7 +52,7 @@ func (m *Model) Excuses() []Excuse {
 		all[i].Count++
 	}
 	for i := range m.Operations {
-		if op := &m.Operations[i]; !isServed(op) && !m.OwedBy(op.Node, op.Returned).has(op.Invoked) {
+		if op := &m.Operations[i]; !isServed(op) && !m.owedBy(op.Node, op.Returned).has(op.Invoked) {
 			overlaps := func(c *condition) bool { return op.Overlaps(c.possible.From, c.possible.Until) }
 			count(failedRequests, cmp.Or(m.find(down, overlaps), m.find(impaired, overlaps)))
 		}
@@ -69,7 +69,7 @@ func (m *Model) Excuses() []Excuse {
 		count(hinderedStarts, m.startExcuse(r))
 	}
 	for _, k := range m.Checkpoints {
-		if m.promised.Convergent && !m.MustAgree(k) && !m.HasAgreed(k) {
+		if m.promised.Convergent && !m.MustAgree(k) && !m.hasAgreed(k) {
 			count(disagreements, cmp.Or(
 				m.find(away, func(c *condition) bool { return c.possible.has(k.At) }),
 				m.find(impaired|down, func(c *condition) bool { return c.possible.From <= k.At })))
@@ -89,8 +89,8 @@ func (c *condition) describe() string {
 	}[c.state] + c.fault.Fault
 }
 
-// HasAgreed reports whether all readings of a checkpoint show the same rows.
-func (m *Model) HasAgreed(c Checkpoint) bool {
+// hasAgreed reports whether all readings of a checkpoint show the same rows.
+func (m *Model) hasAgreed(c Checkpoint) bool {
 	return !slices.ContainsFunc(m.ByNamespace(), func(h *history.History) bool {
 		readings := c.Readings(h)
 		return slices.ContainsFunc(readings, func(o history.Observation) bool { return !o.SameRows(readings[0]) })

@@ -16,7 +16,7 @@ func (m *Model) Outages() (waits []Wait) {
 	if !m.Expectations.HasProbes() { // the clients may have finished, so only their next acknowledgement says something
 		for _, w := range m.FaultWindows {
 			wait := m.FirstAck(w)
-			wait.Interval = m.Owed(wait.Interval)
+			wait.Interval = m.owed(wait.Interval)
 			waits = append(waits, wait)
 		}
 		return waits
@@ -42,7 +42,7 @@ func (m *Model) Outages() (waits []Wait) {
 		if len(owed) == 0 || owed[len(owed)-1].Returned-p.From <= limit {
 			continue
 		}
-		writers := without(m.FixedWriters(p.Until), p.down)
+		writers := without(m.fixedWriters(p.Until), p.down)
 		for _, node := range append(writers, anyNode) {
 			waits = append(waits, totalOutage(owed, node, p.From))
 		}
@@ -155,7 +155,7 @@ func (m *Model) baseline(all []*history.Operation, counts func(*history.Operatio
 	for _, op := range all {
 		switch {
 		case !counts(op):
-		case op.Returned >= first && (failures > 0 || !isServed(op) && m.OwedBy(op.Node, op.Returned).has(op.Invoked)):
+		case op.Returned >= first && (failures > 0 || !isServed(op) && m.owedBy(op.Node, op.Returned).has(op.Invoked)):
 			return failures, requests
 		case isServed(op):
 			requests++

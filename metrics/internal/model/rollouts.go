@@ -23,10 +23,10 @@ const (
 // nodes count as one.
 func (m *Model) servingIn(do func(r history.RestartInterval, node int)) {
 	for _, r := range m.RestartIntervals() {
-		if between := (Interval{r.From, r.To}); m.Owed(between) != between {
+		if between := (Interval{r.From, r.To}); m.owed(between) != between {
 			continue
 		}
-		writers := m.FixedWriters(r.To)
+		writers := m.fixedWriters(r.To)
 		if len(writers) == 0 {
 			writers = []int{anyNode}
 		}

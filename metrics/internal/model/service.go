@@ -36,8 +36,8 @@ func (m *Model) findPeriods() {
 	}
 }
 
-// Owed returns the longest part of an interval in which the service had to answer. Each change of a node gives it new time.
-func (m *Model) Owed(i Interval) (longest Interval) {
+// owed returns the longest part of an interval in which the service had to answer. Each change of a node gives it new time.
+func (m *Model) owed(i Interval) (longest Interval) {
 	for _, p := range m.periods {
 		if part := p.within(i); p.mustServe && part.Length() > longest.Length() {
 			longest = part
@@ -46,8 +46,8 @@ func (m *Model) Owed(i Interval) (longest Interval) {
 	return longest
 }
 
-// OwedBy returns for how long a node had had to answer at a time.
-func (m *Model) OwedBy(node int, at time.Duration) Interval {
+// owedBy returns for how long a node had had to answer at a time.
+func (m *Model) owedBy(node int, at time.Duration) Interval {
 	for _, p := range m.periods {
 		if p.has(at) && p.mustServe && !slices.Contains(p.down, node) {
 			return Interval{p.From, at}
@@ -72,9 +72,9 @@ func (m *Model) firstFault() time.Duration {
 	return first
 }
 
-// FixedWriters returns the nodes that must each accept changes up to a time. There are none if drivers choose the node, or if another
+// fixedWriters returns the nodes that must each accept changes up to a time. There are none if drivers choose the node, or if another
 // node has taken over: then the system has a leader, although it names none.
-func (m *Model) FixedWriters(until time.Duration) []int {
+func (m *Model) fixedWriters(until time.Duration) []int {
 	first := m.firstFault()
 	if m.Expectations.Routed || slices.ContainsFunc(m.Operations, func(op history.Operation) bool {
 		return op.Probe && op.Kind != history.Read && op.Outcome == history.OK && op.ContainedIn(first, until) && !slices.Contains(m.Writers, op.Node)

@@ -35,7 +35,7 @@ func (m *Model) Agreements() (waits []Wait, unread []int) {
 		}
 		unread = append(unread, c.unread...)
 		w := Wait{Interval: Interval{c.Began, c.At}, What: "the agreement of the nodes"}
-		if w.IsOver = w.Length() <= m.Expectations.MaxRecovery; !w.IsOver && m.HasAgreed(c) {
+		if w.IsOver = w.Length() <= m.Expectations.MaxRecovery; !w.IsOver && m.hasAgreed(c) {
 			w.IsOver, w.Until = true, w.Until-c.longest // they may have agreed just after the reading before had begun
 		}
 		if len(c.unread) == 0 && !m.MayHide(c) { // else the harness may have waited for more than the service owed
@@ -53,7 +53,7 @@ func (m *Model) Unreadable() (waits []Wait) {
 	}
 	for _, c := range append(slices.DeleteFunc(m.Earlier(), func(c Checkpoint) bool { return !m.IsComplete(c) }), m.Last(history.AtFinal)) {
 		for _, o := range c.Readings(m.History) {
-			if owed := m.OwedBy(o.Node, o.Ended); !o.Readable() && owed.Length() > m.Expectations.MaxRecovery {
+			if owed := m.owedBy(o.Node, o.Ended); !o.Readable() && owed.Length() > m.Expectations.MaxRecovery {
 				waits = append(waits, Wait{Interval: owed, What: nameOf(m.server(o.Node)), Error: o.Error})
 			}
 		}
