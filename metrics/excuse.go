@@ -20,7 +20,7 @@ type Excuse struct {
 	Reason  string   `json:"reason"`
 }
 
-// Excuses returns what the verdict of a cycle excuses, in the order of time.
+// Excuses returns the excuses of a cycle, in the order of time.
 func Excuses(h *history.History) []Excuse { return excuses(model.New(h)) }
 
 func excuses(m *model.Model) []Excuse {
@@ -49,7 +49,7 @@ func LacksChange(h *history.History, readings []history.Observation) bool {
 	return model.LacksChange(h, readings)
 }
 
-// excuseCounter summarizes what records excuse, and their hints.
+// excuseCounter sums up the excuses and hints of records.
 type excuseCounter struct {
 	counts map[string]int
 	notes  []string
@@ -83,7 +83,7 @@ func (c *excuseCounter) summarize(s *Summary) {
 	s.Excused, s.Notes = maps.Clone(c.counts), append(s.Notes, c.notes...)
 }
 
-// DescribeExcused counts what faults have excused. It returns "" if that is nothing.
+// DescribeExcused lists the counts of excused events. It returns "" if there are none.
 func (s Summary) DescribeExcused() string {
 	var parts []string
 	for _, what := range slices.Sorted(maps.Keys(s.Excused)) {

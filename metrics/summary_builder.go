@@ -262,7 +262,7 @@ func (s *FaultSummary) addFinding(cycle int, f Finding) {
 	}
 	c := &s.Checks[i]
 	c.Guarantee = cmp.Or(c.Guarantee, f.Guarantee, releasedGuarantee(f.Checker))
-	if f.Gating && f.Verdict == Fail { // it knows best which guarantee is broken
+	if f.Gating && f.Verdict == Fail { // a failure may name another guarantee than its checker
 		c.Guarantee = cmp.Or(f.Guarantee, c.Guarantee)
 	}
 	c.Cycles.Add(f.Verdict)

@@ -190,7 +190,7 @@ func TestCuratorDaemon(t *testing.T) {
 					t.Errorf("%v %s: %v\n%s", signal, args, err, log)
 				}
 			case <-time.After(time.Minute):
-				t.Errorf("%v %s: still running after 5 s", signal, args)
+				t.Errorf("%v %s: still running after a minute", signal, args)
 			}
 			if lines := strings.Count(log.String(), "\n"); !strings.HasSuffix(log.String(), "curator: stopped\n") || lines > 2 {
 				t.Errorf("%v %s: log\n%s", signal, args, log)

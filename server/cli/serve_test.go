@@ -170,7 +170,7 @@ func (p *serverProcess) stop(t *testing.T, sig os.Signal) int {
 	case err := <-p.exited:
 		return exitStatus(t, err)
 	case <-time.After(time.Minute):
-		t.Fatalf("the server still runs 10 s after %v:\n%s", sig, p.output)
+		t.Fatalf("the server still runs a minute after %v:\n%s", sig, p.output)
 		return -1
 	}
 }

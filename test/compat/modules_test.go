@@ -17,8 +17,8 @@ func useThisTree(t *testing.T, module string) {
 	runTool(t, module, "go", "mod", "edit", "-require", "chaosctl@v0.0.0", "-replace", "chaosctl="+tree)
 }
 
-// checkProgram runs testdata/COMMIT/main.go as a module of its own. It must also compile with the release, so that nobody adapts
-// it to a change.
+// checkProgram runs testdata/COMMIT/main.go as a module of its own. The program must also compile with its release.
+// That prevents edits that would hide a breaking change.
 func checkProgram(t *testing.T, old, current programs) {
 	module, dir := t.TempDir(), t.TempDir()
 	writeFile(t, filepath.Join(module, "main.go"), readFile(t, filepath.Join("testdata", filepath.Base(old.source), "main.go")))

@@ -70,7 +70,7 @@ func (p *mcpProcess) request(t *testing.T, line string) string {
 		}
 		return response
 	case <-time.After(time.Minute):
-		t.Fatalf("no response to %s within 10 s", line)
+		t.Fatalf("no response to %s within a minute", line)
 	}
 	return ""
 }

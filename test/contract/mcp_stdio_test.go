@@ -153,7 +153,7 @@ func TestMCPSignals(t *testing.T) {
 				t.Errorf("response to %v: %s", sig, response)
 			}
 		case <-time.After(time.Minute):
-			t.Fatalf("the server still runs 10 s after %v", sig)
+			t.Fatalf("the server still runs a minute after %v", sig)
 		}
 		if exitCode := p.close(t); exitCode != 0 {
 			t.Errorf("exit code %d after %v, want 0\n%s", exitCode, sig, p.stderr.String())

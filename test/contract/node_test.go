@@ -124,7 +124,7 @@ func (n *node) start(t testing.TB) {
 	case <-exited:
 		t.Fatalf("the server exited at start: %v\n%s", process.ProcessState, stderr.String())
 	case <-time.After(time.Minute):
-		t.Fatal("the server is not ready after 20 s")
+		t.Fatal("the server is not ready after a minute")
 	}
 }
 
@@ -149,7 +149,7 @@ func (n *node) interrupt(t testing.TB) int {
 	select {
 	case <-n.exited:
 	case <-time.After(time.Minute):
-		t.Fatal("the server still runs 20 s after SIGINT")
+		t.Fatal("the server still runs a minute after SIGINT")
 	}
 	return n.process.ProcessState.ExitCode()
 }

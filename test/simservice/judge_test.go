@@ -20,7 +20,7 @@ var (
 	first = flag.Uint64("first", 0, "first seed")
 )
 
-// result is what the judge made of one seed.
+// result holds the cycle of one seed, its verdict, and any mistake of the judge.
 type result struct {
 	simservice.Cycle
 	verdict metrics.Verdict

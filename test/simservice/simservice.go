@@ -39,7 +39,7 @@ type Design struct {
 // Generate returns the cycle of a seed. Two of three services have a defect.
 func Generate(seed uint64) Cycle { return newSimulation(seed).run(false) }
 
-// Extend returns the same cycle with one more round, whose faults excuse as much as possible. The defect rests in that round.
+// Extend returns the same cycle with one more round, whose faults excuse as much as possible. The defect is inactive in that round.
 func Extend(seed uint64) Cycle { return newSimulation(seed).run(true) }
 
 const (
@@ -54,7 +54,7 @@ type simulation struct {
 	Design
 	*rand.Rand
 	h   *history.History
-	bug Defect // empty while it rests
+	bug Defect // empty while it is inactive
 	now time.Duration
 
 	nodes     []node
@@ -128,7 +128,7 @@ func (s *simulation) pass(d time.Duration) time.Duration {
 
 func pick[T any](s *simulation, choices ...T) T { return choices[s.IntN(len(choices))] }
 
-// reveal records whether the defect has become visible. It rests from then on, so that one event must be enough.
+// reveal records whether the defect has become visible. It is inactive from then on, so that one event must be enough.
 func (s *simulation) reveal(isVisible bool) {
 	if isVisible {
 		s.IsVisible, s.bug = true, ""

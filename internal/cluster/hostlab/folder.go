@@ -79,12 +79,12 @@ func exists(path string) bool {
 	return len(matches) > 0
 }
 
-// listFiles returns a part of a folder, which travels whatever it is, and the entries below it.
+// listFiles returns a part of a folder, even a hidden one, and the selected entries below it.
 func listFiles(folder, part string) ([]string, error) {
 	path := filepath.Join(folder, part)
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, nil //nolint:nilerr // it is a pattern
+		return nil, nil //nolint:nilerr // the name may be a shell pattern; a command that lacks a file reports it
 	}
 	files := []string{part}
 	if !info.IsDir() {

@@ -14,7 +14,7 @@ import (
 // Plugins is the result of FindPlugins.
 type Plugins struct {
 	Usable   []runner.Plugin
-	Broken   []error // of those that are wanted; a *plugin.Error, or an *runner.FieldError for a name that is taken
+	Broken   []error // of those that are wanted; a *plugin.Error, or a *runner.FieldError for a name that is taken
 	Warnings []error // about files that are ignored
 }
 

@@ -20,7 +20,7 @@ import (
 type Piece struct {
 	Name   string // within the root
 	Mode   fs.FileMode
-	Time   time.Time // of the last change to a file; zero for now
+	Time   time.Time // modification time of a file; if zero, the file gets the time of unpacking
 	Link   string
 	Offset int64
 	Data   []byte

@@ -1,5 +1,5 @@
 // Package outage follows a stream of responses, and finds outages in which only a part of the requests fails. Clients use it to
-// know when they have seen enough, and the verdict to judge what they saw.
+// decide when to stop probing. The model uses it to judge the same responses.
 package outage
 
 import "time"

@@ -73,7 +73,7 @@ func (m *Model) LastSettling() Checkpoint {
 	return first
 }
 
-// Earlier returns the checkpoints after which another fault began. What they show stays a violation, whatever that fault excuses.
+// Earlier returns the checkpoints after which another fault began. That fault does not excuse their violations.
 func (m *Model) Earlier() []Checkpoint {
 	return slices.DeleteFunc(slices.Clone(m.Checkpoints), func(c Checkpoint) bool {
 		return m.find(impaired|down, func(later *condition) bool { return later.possible.From > c.At }) == nil

@@ -10,7 +10,7 @@ import (
 // anyNode stands for the service as a whole.
 const anyNode = -1
 
-// findConditions translates the evidence of faults and processes. No other code of the model reads what a fault has claimed.
+// findConditions derives the conditions of nodes from fault windows, exits and restarts.
 func (m *Model) findConditions() {
 	lost := m.GoneNodes()
 	for i := range m.FaultWindows {

@@ -29,7 +29,7 @@ const (
 	ReadOnlyNodes = "read-only nodes"
 )
 
-// Excuses returns what the model has excused, in the order of time.
+// Excuses returns the excused events, in the order of time.
 func (m *Model) Excuses() []Excuse {
 	type use struct {
 		what string

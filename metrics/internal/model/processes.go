@@ -76,7 +76,7 @@ func (m *Model) startsFrom(r history.Restart, until time.Duration) (from time.Du
 	return from, obstacle
 }
 
-// obstacle returns what may keep a starting node from being ready at a time, or nil: it cannot reach a quorum, or a fault acts on it.
+// obstacle returns a condition that may keep a starting node from being ready at a time, or nil: it cannot reach a quorum, or a fault acts on it.
 // The harness starts a node alone only if that needs no peers. It restarts all others together, so they are no obstacle.
 func (m *Model) obstacle(r history.Restart, at time.Duration) *condition {
 	var absent []int

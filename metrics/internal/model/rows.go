@@ -10,7 +10,7 @@ import (
 	"chaosctl/metrics/internal/index"
 )
 
-// Rows says what the reads of one namespace may return.
+// Rows defines the legal results of reads in one namespace.
 //
 // There is one rule. A read has a floor: the beginning of the newest change that it must reflect. It may show the result of any
 // change that was not over before then, and a rollback removes the floor. Guarantees differ only in the changes that raise the floor.

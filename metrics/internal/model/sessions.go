@@ -58,8 +58,8 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 		isOfRow bool // a read asks for an id, and may find nothing while the key exists with another one
 		id      string
 	}
-	reads, denials := r.SingleReads(), r.denials()
-	if len(reads)+len(denials) == 0 {
+	reads, missedDeletes := r.SingleReads(), r.missedDeletes()
+	if len(reads)+len(missedDeletes) == 0 {
 		return result
 	}
 	floors := map[subject]steps{}
@@ -99,7 +99,7 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 	for _, s := range floors {
 		s.order()
 	}
-	for _, d := range denials {
+	for _, d := range missedDeletes {
 		if s, ok := sessionOf(d.Operation, d.Returned); ok && floors[subject{s, d.key, true, d.ID}].at(d.Invoked) != history.Never {
 			result = SessionReads{append(result.Stale, d.Key), result.Reads + 1, result.Bounded + 1}
 		}
@@ -118,7 +118,7 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 		}
 		result.Reads++
 		if floor := floors[of].at(op.Invoked); floor > r.Model.rolledBack(s.since, op.Returned) {
-			// A value that nobody wrote has no age.
+			// A value that no client wrote has no age.
 			if result.Bounded++; until < floor && (op.Hash == "" || until != history.Never) {
 				result.Stale = append(result.Stale, op.Key)
 			}
@@ -127,16 +127,16 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 	return result
 }
 
-// denials returns the deletes that found no row, although nothing ever removed it: all nodes have it at the end, with a value from
+// missedDeletes returns the deletes that found no row, although nothing ever removed it: all nodes have it at the end, with a value from
 // before. Each is a read that has found nothing. Only the last change of a row counts, after all others were acknowledged: in a
 // conflict, a delete may remove the row for a moment, run again, and find none.
-func (r *Rows) denials() []change {
+func (r *Rows) missedDeletes() []change {
 	if len(r.deletes) == 0 || len(r.Model.Rollbacks) > 0 {
 		return nil
 	}
 	var found []change
 	others := map[string]time.Duration{} // by key and by id, which the fields of a row share: when the other changes were over
-	denied := map[string]int{}
+	misses := map[string]int{}
 	for i := range r.Operations {
 		op, until := &r.Operations[i], history.Unbounded
 		switch {
@@ -144,7 +144,7 @@ func (r *Rows) denials() []change {
 			continue
 		case op.Kind == history.Delete && op.NotFound:
 			found = append(found, change{op, r.KeyNumber(op.Key)})
-			denied[op.Key]++
+			misses[op.Key]++
 			continue
 		case op.Kind == history.Write && op.Outcome == history.OK:
 			until = op.Returned
@@ -153,7 +153,7 @@ func (r *Rows) denials() []change {
 	}
 	final := r.LastObservationsAt(history.AtFinal)
 	found = slices.DeleteFunc(found, func(d change) bool {
-		return denied[d.Key] > 1 || max(others[d.Key], others[d.ID]) >= d.Invoked || len(final) == 0
+		return misses[d.Key] > 1 || max(others[d.Key], others[d.ID]) >= d.Invoked || len(final) == 0
 	})
 	for _, o := range final {
 		until, _ := r.shownUntil(o)

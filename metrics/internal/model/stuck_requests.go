@@ -25,7 +25,7 @@ func (m *Model) stuckRequests(owed []*history.Operation, writers []int) []Wait {
 		Interval
 		tries int // one after the other
 	}
-	seen, limit := m.seenService(owed[0].Returned), m.Expectations.MaxRecovery
+	seen, limit := m.servedUntil(owed[0].Returned), m.Expectations.MaxRecovery
 	runs, lastAck := map[class]run{}, map[int]time.Duration{}
 	for _, op := range owed {
 		node := m.server(op.Node)
@@ -82,16 +82,16 @@ func (m *Model) stuckConsumers(owed []*history.Operation, down []int) []Wait {
 	return nil
 }
 
-// service is what a system was seen to offer.
-type service struct {
+// servedRequests records the kinds of requests that a system has served or failed.
+type servedRequests struct {
 	readers       []int // the nodes that had answered a read
 	readsAnywhere bool  // several of them before the first fault, so not only a leader
 	deletes       bool
 	failed        map[history.OpKind]bool // the kinds of which a planned request failed before the first fault
 }
 
-func (m *Model) seenService(until time.Duration) service {
-	s, first, early := service{failed: map[history.OpKind]bool{}}, m.firstFault(), map[int]bool{}
+func (m *Model) servedUntil(until time.Duration) servedRequests {
+	s, first, early := servedRequests{failed: map[history.OpKind]bool{}}, m.firstFault(), map[int]bool{}
 	for i := range m.Operations {
 		switch op := &m.Operations[i]; {
 		case !isServed(op):

@@ -7,12 +7,12 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Wait is an interval in which the service owed something.
+// Wait is an interval in which clients or the harness waited for the service.
 type Wait struct {
 	Interval
 	What       string
 	Error      string // of a reading that failed; What is its node then
-	IsOver     bool   // the service has delivered it
+	IsOver     bool   // the awaited event has happened
 	IsDoubtful bool   // the service may have been no better before the faults
 
 	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
