@@ -21,6 +21,8 @@ type Fault struct {
 	Injector Injector
 	// UntilSettled is set if a cycle heals the fault only after the nodes have settled; see Outlaster.
 	UntilSettled bool
+	// Down is the time after which a cycle restarts the killed nodes; 0 for after the round. See DownParam.
+	Down time.Duration
 
 	values map[string]string // of the parameters, as in Text
 	nodes  []nodeParam

@@ -28,6 +28,9 @@ type Kind struct {
 	AliasParams map[string]map[string]string
 	// Programs are those that the fault starts with cluster.Self. Several kinds may list the same one.
 	Programs []cluster.Program
+	// Variants are parameters that the search draws from, such as "torn=true", or "" for the defaults. A repeated one is drawn more
+	// often. The search adds the nodes, "for" and "down", unless a variant has them.
+	Variants []string
 
 	roles history.Roles    // of the system; see WithRoles
 	ports map[string][]int // of the system; see WithPorts
@@ -40,11 +43,15 @@ type Spec struct {
 	Summary      string   // one line
 	Params       []Param  // the one named "for" is the time until the fault is healed
 	Requirements []string // what a host needs besides a sandbox, in words
-	ConflictKey  string   // faults with equal keys must not overlap; the name if empty
+	ConflictKey  string   // faults with equal keys must not hit a node at the same time; the name if empty
 	Coverage     Coverage // Overlap if zero
 	Needs        Needs
 	// Steps is set if Inject takes several steps under load, and returns after the last one. It then gets a Pacer.
 	Steps bool
+	// Exclusive is set if no fault with the same ConflictKey may overlap this one, not even on other nodes.
+	Exclusive bool
+	// Action marks maintenance that a healthy service gets, such as a compaction. It conflicts with nothing.
+	Action bool
 }
 
 // Needs says where a fault can be injected.

@@ -31,12 +31,32 @@ const (
 
 const (
 	durationName = "for"
+	downName     = "down"
 	anotherValue = "another value"
 )
 
 // DurationParam declares a parameter for Params.Duration.
 func DurationParam(name, value, help string) Param {
 	return Param{Name: name, Default: value, Range: "a duration from 1ms to 10m", Help: help}
+}
+
+// DownParam declares the parameter "down" of a fault that kills nodes. The cycle reads it, and restarts them.
+func DownParam() Param {
+	return Param{
+		Name: downName, Default: "round", Range: "round, or a duration from 1ms to 10m",
+		Help: "how long the nodes stay down; with a duration, they restart beside the clients and other faults",
+	}
+}
+
+// down returns 0 unless the fault has a duration for DownParam.
+func (p *Params) down() time.Duration {
+	if !slices.Contains(p.spec.Params, DownParam()) {
+		return 0
+	}
+	if p.OmitDefault(downName); p.Text(downName) == DownParam().Default {
+		return 0
+	}
+	return p.Duration(downName)
 }
 
 func (s Spec) param(name string) (Param, bool) {

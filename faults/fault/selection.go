@@ -151,15 +151,20 @@ func (s NodeSet) String() string { return s.text }
 
 // Size returns the number of nodes that the set selects in a cluster.
 func (s NodeSet) Size(nodes int) int {
+	if s.nodes != 0 {
+		return bits.OnesCount64(s.nodes)
+	}
 	switch s.text {
 	case primary, anyNode:
 		return 1
+	case majority:
+		return nodes/2 + 1
 	case minority:
 		return (nodes - 1) / 2
 	case all:
 		return nodes
 	}
-	return bits.OnesCount64(s.nodes)
+	return 0
 }
 
 // Contains reports whether the set has all nodes of another one, whatever is chosen when the fault is injected.
@@ -179,12 +184,12 @@ func (s NodeSet) problem(nodes int) string {
 
 // Select returns the node numbers in ascending order. Random nodes still run, and are not among the excluded ones.
 func (s NodeSet) Select(t Target, excluded ...int) ([]int, error) {
-	switch s.text {
-	case all:
+	switch {
+	case s.text == all:
 		return numbers(1<<len(t.Nodes) - 1), nil
-	case primary:
+	case s.text == primary:
 		return []int{t.Primary}, nil
-	case anyNode, minority:
+	case s.nodes == 0 && s.text != "":
 		nodes, err := t.RandomNodes(s.Size(len(t.Nodes)), excluded...)
 		slices.Sort(nodes)
 		return nodes, err
@@ -203,7 +208,7 @@ func numbers(set uint64) []int {
 	return nodes
 }
 
-// RandomNodes chooses among the nodes that still run. An earlier fault may have removed some for good.
+// RandomNodes chooses among the nodes that still run, and that no conflicting fault holds.
 func (t Target) RandomNodes(count int, excluded ...int) ([]int, error) {
 	if t.Rand == nil {
 		return nil, errors.New("the target has no source of random choices")
@@ -213,6 +218,9 @@ func (t Target) RandomNodes(count int, excluded ...int) ([]int, error) {
 		return nil, fmt.Errorf("choose %d of %d running nodes: %w", count, len(running), ErrNodeExited)
 	}
 	t.Rand.Shuffle(len(running), func(i, j int) { running[i], running[j] = running[j], running[i] })
+	if t.Choose != nil {
+		return t.Choose(running, count)
+	}
 	return running[:count], nil
 }
 

@@ -33,6 +33,8 @@ type Target struct {
 	// Start is called by Node.Start. It needs lab.Signals.
 	Start func(ctx context.Context, node int) error
 	Pacer Pacer // only for a fault with Spec.Steps
+	// Choose is called by RandomNodes. It reserves the first nodes that are free. It may be nil.
+	Choose func(shuffled []int, count int) ([]int, error)
 
 	fault   Fault         // that is being injected
 	started time.Duration // when that began

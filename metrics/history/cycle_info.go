@@ -14,6 +14,8 @@ type CycleInfo struct {
 	FaultSpec     string        `json:"fault_spec"` // the fault with all its parameters
 	QuorumTimeout time.Duration `json:"quorum_timeout"`
 	Decisions     []string      `json:"decisions"` // every random choice as name=value, in order
+	// Reached lists the log templates and file operations that the search saw, unless earlier cycles of the shard had them.
+	Reached []string `json:"reached,omitempty"`
 }
 
 // Attempt identifies one attempt of a cycle. Both numbers count from 1.

@@ -65,6 +65,7 @@ type Expectations struct {
 	Control         bool          `json:"control,omitempty"`    // the cycle has no fault on purpose
 	Isolation       Isolation     `json:"isolation,omitempty"`  // that the family Transactions is checked for
 	Routed          bool          `json:"routed,omitempty"`     // drivers choose the nodes, so no single node owes an answer
+	Generated       bool          `json:"generated,omitempty"`  // the search wrote the schedule, so a fault may find no target
 }
 
 // Rows is the family of workloads that write rows under keys, and compare the rows of all nodes.
@@ -157,6 +158,7 @@ type History struct {
 	Leaders         []LeaderReport   `json:"leaders,omitempty"`     // in the order of time
 	Stalls          []Stall          `json:"stalls,omitempty"`      // in the order of time
 	Unstated        []string         `json:"unstated,omitempty"`    // those of stale_reads, needs_peers and routing that the description could add
+	Rereads         []Reread         `json:"rereads,omitempty"`
 }
 
 // HasRows reports whether the workload is of the family Rows.

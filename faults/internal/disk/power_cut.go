@@ -16,7 +16,7 @@ var errNotPrepared = errors.New("it was not prepared before the nodes started")
 // PowerCut kills nodes and removes all data that they had not synced. SIGKILL alone removes nothing, because the kernel still
 // writes the data.
 func PowerCut() fault.Kind {
-	node := targetNodesParam("primary", "the node that loses power; all lose it at the same time")
+	node := targetNodesParam("primary", "the nodes that lose power at the same time")
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name:    "power_cut",
@@ -24,7 +24,7 @@ func PowerCut() fault.Kind {
 			Params: []fault.Param{node, {
 				Name: "torn", Default: "false", Range: "true or false",
 				Help: "cut the power during a flush, and keep a random part of the sectors that were not flushed",
-			}},
+			}, fault.DownParam()},
 			Requirements: []string{"root", "loop devices", "the program " + simdisk.MkfsProgram},
 			ConflictKey:  "process",
 			Coverage:     fault.Coverage{Overlap: true},

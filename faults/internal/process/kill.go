@@ -8,30 +8,30 @@ import (
 	"chaosctl/faults/fault"
 )
 
-// Kill ends a node with SIGKILL.
+// Kill ends nodes with SIGKILL.
 func Kill() fault.Kind {
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name:        "kill",
-			Summary:     "kill one node (SIGKILL); it is restarted on its own data",
-			Params:      []fault.Param{fault.NodeParam("node", "any", "the node to kill")},
+			Summary:     "kill nodes (SIGKILL); they are restarted on their own data",
+			Params:      []fault.Param{fault.NodesParam("node", "any", "the nodes to kill at the same time"), fault.DownParam()},
 			ConflictKey: "process",
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.Signals}},
 		},
-		New: func(p *fault.Params) fault.Injector { return kill{p.Node("node")} },
+		New: func(p *fault.Params) fault.Injector { return kill{p.Nodes("node")} },
 	}
 }
 
-type kill struct{ node fault.NodeChoice }
+type kill struct{ node fault.Nodes }
 
-// Inject kills the node and returns once it has ended.
+// Inject kills the nodes and returns once they have ended.
 func (k kill) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
-	n, err := k.node.Select(t)
+	nodes, err := k.node.Select(t)
 	if err != nil {
 		return nil, err
 	}
-	w, err := t.Kill(ctx, n.Number)
+	w, err := t.Kill(ctx, nodes...)
 	if err != nil {
 		return nil, err
 	}
