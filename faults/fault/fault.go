@@ -25,6 +25,7 @@ type Fault struct {
 	Down time.Duration
 
 	values map[string]string // of the parameters, as in Text
+	drawn  map[string]string // see WithDrawn
 	nodes  []nodeParam
 }
 

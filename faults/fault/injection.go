@@ -139,6 +139,7 @@ func cloneWindow(w history.FaultWindow) history.FaultWindow {
 	for i, group := range w.Groups {
 		w.Groups[i] = slices.Clone(group)
 	}
+	w.Drawn = maps.Clone(w.Drawn)
 	if w.Facts = maps.Clone(w.Facts); w.Facts == nil {
 		w.Facts = map[string]int64{}
 	}

@@ -26,8 +26,9 @@ const (
 
 // Thread states of proc(5).
 const (
-	stateStopped = 'T'
-	statesDead   = "ZXx"
+	stateStopped  = 'T'
+	statesStopped = "Tt" // a thread with a tracer shows t for every stop
+	statesDead    = "ZXx"
 )
 
 // Node is a node of a Target. Its methods need lab.Signals, and return ErrNodeExited if it has ended.
@@ -191,9 +192,10 @@ func (d *stopDetector) allStoppedTwice(states []byte) bool {
 }
 
 func allStopped(states []byte) bool {
-	return len(states) > 0 && bytes.Count(states, []byte{stateStopped}) == len(states)
+	return len(states) > 0 && len(bytes.Trim(states, statesStopped)) == 0
 }
 
+// allRunning accepts threads that wait for a tracer, because SIGCONT does not end that.
 func allRunning(states []byte) bool {
 	return !bytes.ContainsRune(states, stateStopped) && anyAlive(states)
 }

@@ -30,6 +30,10 @@ type FaultWindow struct {
 	Facts         map[string]int64 `json:"facts"`                   // measurements: pids, dropped packets, stopped threads
 	Reason        string           `json:"reason,omitempty"`        // why the fault was not effective or not healed
 	Limit         string           `json:"limit,omitempty"`         // how the fault differs from the real event; the same text in every cycle
+
+	Held  bool              `json:"held,omitempty"`  // a tracer held a thread of those nodes, which may have paused the others
+	Point string            `json:"point,omitempty"` // where in its program the fault hit the node, such as "function main.commit"
+	Drawn map[string]string `json:"drawn,omitempty"` // parameters that repeat a choice of the fault that the seed does not determine
 }
 
 // DisksCut is the fact of a FaultWindow that counts the nodes that lost everything they had not synced.
@@ -104,6 +108,14 @@ func (w FaultWindow) Unreachable(node int) []int {
 		}
 	}
 	return unreachable
+}
+
+// Label returns the fault, and its Point if it has one.
+func (w FaultWindow) Label() string {
+	if w.Point == "" {
+		return w.Fault
+	}
+	return w.Fault + " at " + w.Point
 }
 
 // IsHealed reports whether healing was confirmed.

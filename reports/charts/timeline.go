@@ -223,7 +223,7 @@ func (t *Table) addFaults(h *history.History) {
 		case !w.IsHealed():
 			t.Rows = append(t.Rows, []string{w.Fault, "not healed", FormatDuration(w.InjectStarted), "", ""})
 		default:
-			t.addInterval(w.Fault, "from injection to heal", w.InjectStarted, w.Healed)
+			t.addInterval(w.Label(), "from injection to heal", w.InjectStarted, w.Healed)
 		}
 	}
 }

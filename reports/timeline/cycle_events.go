@@ -29,7 +29,7 @@ func faults(h *history.History) []Event {
 			continue
 		}
 		injected := moment(Fault, w.InjectStarted, w.Nodes...)
-		injected.Until, injected.Detail = Offset(w.ActiveFrom), w.Fault
+		injected.Until, injected.Detail = Offset(w.ActiveFrom), w.Label()
 		if !w.Effective {
 			injected.Note = "no observed effect"
 		}

@@ -41,6 +41,7 @@ func (e *evidence) verify(claim history.FaultWindow) history.FaultWindow {
 	e.verifyDisk(v)
 	e.verifyDiskServices(v)
 	e.verifyStopped(v)
+	e.verifyHeld(v)
 	e.verifySeparation(v)
 	switch {
 	case len(v.refuted) > 0:

@@ -39,9 +39,9 @@ func (i *injection) activate(ctx context.Context) error {
 	i.evidence.last = i.evidence.first
 	activeFrom := w.activeFrom()
 	window := i.evidence.verify(i.claim)
-	i.publish(window, history.FaultWindow{
+	i.publish(window, w.includeHold(window, history.FaultWindow{
 		InjectStarted: w.injectStarted(window), ActiveFrom: activeFrom, HealStarted: history.Never, Healed: history.Never,
-	})
+	}))
 	return err
 }
 
@@ -136,6 +136,6 @@ func clone(w history.FaultWindow) history.FaultWindow {
 	for i, group := range w.Groups {
 		w.Groups[i] = slices.Clone(group)
 	}
-	w.Facts = maps.Clone(w.Facts)
+	w.Facts, w.Drawn = maps.Clone(w.Facts), maps.Clone(w.Drawn)
 	return w
 }

@@ -29,7 +29,7 @@ func (w *witness) observe(ctx context.Context, claim history.FaultWindow) observ
 		o.continued[i] = signals.continued
 		if !n.hasEnded() && (isHit || slices.Contains(claim.Stopped, i) || signals.stoppedAt != history.Never) {
 			states, err := n.ThreadStates()
-			o.stopped[i] = err == nil && len(states) > 0 && bytes.Count(states, []byte{stateStopped}) == len(states)
+			o.stopped[i] = err == nil && len(states) > 0 && bytes.Count(states, []byte{stateStopped})+bytes.Count(states, []byte{stateTraced}) == len(states)
 		}
 		o.lacksFiles[i] = isHit && claim.Starved && n.limits.hasFewerFiles()
 		if isHit && claim.DiskFailed && !w.hadFailingRule(i) {

@@ -52,6 +52,7 @@ type node struct {
 	limits limits // nil maps unless the fault may change processes
 
 	signals     signals
+	wasHeld     bool          // a thread was seen to wait for a tracer; guarded by witness.mu
 	lackedFiles bool          // guarded by witness.mu
 	firstExit   *cluster.Exit // nil unless the fault has started the node again; guarded by witness.mu
 	disk        *diskWatch    // nil unless the fault may lose disks
@@ -191,8 +192,7 @@ func (n *node) Signal(sig syscall.Signal) error {
 	return nil
 }
 
-func (n *node) PID() int                      { return n.Process.PID() }
-func (n *node) ThreadStates() ([]byte, error) { return n.Process.ThreadStates() }
+func (n *node) PID() int { return n.Process.PID() }
 
 // Exited implements lab.Process.
 func (n *node) Exited() <-chan struct{} {

@@ -49,6 +49,9 @@ func (m *Model) addWindow(w *history.FaultWindow) {
 		m.add(c, impaired, w.Nodes...)
 	}
 	m.add(c, stopped, w.Stopped...)
+	if w.Held { // the other threads may have waited for the held one, but nothing proves it
+		m.add(condition{fault: w, possible: c.possible}, stopped, w.Nodes...)
+	}
 	all := history.Roles(nil).Serving(m.Expectations.Nodes)
 	for _, node := range all {
 		if c.peers = w.Unreachable(node); slices.Contains(w.Isolated, node) {
