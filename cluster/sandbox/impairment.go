@@ -56,10 +56,14 @@ type effect struct {
 
 func (e effect) holdsPackets() bool { return e.delay > 0 || e.rate > 0 }
 
-func (n *Network) impair(ctx context.Context, links []Link, e effect) (*Impairment, error) {
+func (t Traffic) impair(ctx context.Context, links []Link, e effect) (*Impairment, error) {
+	n := t.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	set, err := n.linkSet(ctx, links, e)
+	set, err := n.linkSet(ctx, links, e, 0)
+	for layer := 1; t.stacks && err == nil && set.active; layer++ {
+		set, err = n.linkSet(ctx, links, e, layer)
+	}
 	if err == nil && set.active {
 		err = ErrAlreadyImpaired
 	}
@@ -88,6 +92,7 @@ func (n *Network) turnOn(s *linkSwitch, e effect) error {
 		}
 		s.queue.Start(e.delay, e.jitter, e.rate)
 	}
+	s.isCounted = false
 	return n.iptables.setTarget(s, rulesChain(s.chain))
 }
 
@@ -103,13 +108,32 @@ func (i *Impairment) Packets(ctx context.Context) (uint64, error) {
 			sum += s.queue.Packets()
 			continue
 		}
-		err := n.runAt(ctx, s, func() error {
-			packets, err := n.iptables.countDropped(s)
-			sum += packets
-			return err
-		})
+		packets, err := n.droppedAt(ctx, i.set, s)
+		sum += packets
 		if err != nil {
 			return 0, fmt.Errorf("count dropped packets: %w", err)
+		}
+	}
+	return sum, nil
+}
+
+// droppedAt counts the packets on the links of a switch that any set with the same rule has dropped. Where sets overlap, only one of
+// them sees a packet, although each would drop it; mu is held.
+func (n *Network) droppedAt(ctx context.Context, own *linkSet, at *linkSwitch) (sum uint64, err error) {
+	for _, set := range n.iptables.sets {
+		for _, s := range set.switches {
+			if set.rule != own.rule || s.node != at.node || !slices.ContainsFunc(s.in, func(from int) bool { return slices.Contains(at.in, from) }) {
+				continue
+			}
+			if s == at || !s.isCounted {
+				if err := n.runAt(ctx, s, func() error { return n.iptables.countDropped(s) }); err != nil {
+					return 0, err
+				}
+				s.isCounted = !set.active
+			}
+			for _, from := range at.in {
+				sum += s.dropped[from]
+			}
 		}
 	}
 	return sum, nil
@@ -160,6 +184,7 @@ func (n *Network) runAt(ctx context.Context, s *linkSwitch, do func() error) err
 
 type linkSet struct {
 	switches []*linkSwitch
+	rule     string // with its matches
 	active   bool
 }
 
@@ -173,6 +198,9 @@ type linkSwitch struct {
 	matches int            // rules for each sender
 	rules   int            // in the chain
 	queue   *nfqueue.Queue // nil unless it has delayed packets
+
+	dropped   map[int]uint64 // packets by sender, when they were last counted
+	isCounted bool           // it has been off since then
 }
 
 // switchesAtReceivers makes each node impair the packets that it receives. The kernel tells a sender about packets that

@@ -148,3 +148,18 @@ func TestCutNodes(t *testing.T) {
 		})
 	}
 }
+
+func TestStackedCutsCountAndHealIndependently(t *testing.T) {
+	inside(t, func(t *testing.T) {
+		n := build(t, 3)
+		first, second := cut(t, n, node0Links...), impaired(t)(n.Traffic().Stacking().Cut(t.Context(), node0Links))
+		n.wantCut(t, "both", node0Links...)
+		if a, b := dropped(t, first), dropped(t, second); min(a, b) < 4 {
+			t.Errorf("the cuts dropped %d and %d packets, want one for each link", a, b)
+		}
+		heal(t, first)
+		n.wantCut(t, "the second", node0Links...)
+		heal(t, second)
+		n.wantCut(t, "healed")
+	})
+}

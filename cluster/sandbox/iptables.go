@@ -83,8 +83,9 @@ func (n *Network) openFirewall() (err error) {
 	return err
 }
 
-// linkSet returns the set of the links for an effect and creates its chains if they are missing; mu is held.
-func (n *Network) linkSet(ctx context.Context, links []Link, e effect) (*linkSet, error) {
+// linkSet returns the set of the links for an effect and creates its chains if they are missing; mu is held. The layer
+// tells equal sets apart.
+func (n *Network) linkSet(ctx context.Context, links []Link, e effect, layer int) (*linkSet, error) {
 	links, err := normalizeLinks(links, len(n.nodes))
 	if err != nil {
 		return nil, err
@@ -92,10 +93,10 @@ func (n *Network) linkSet(ctx context.Context, links []Link, e effect) (*linkSet
 	if err := n.openFirewall(); err != nil {
 		return nil, err
 	}
-	rule, key := e.rule, fmt.Sprint(links, e.matches, e.rule, e.rate)
+	rule, key := e.rule, fmt.Sprint(links, e.matches, e.rule, e.rate, layer)
 	set := n.iptables.sets[key]
 	if set == nil {
-		set = &linkSet{switches: switchesAtReceivers(links, len(n.nodes))}
+		set = &linkSet{switches: switchesAtReceivers(links, len(n.nodes)), rule: fmt.Sprint(e.matches, e.rule)}
 		number := len(n.iptables.sets)
 		if e.holdsPackets() {
 			rule += fmt.Sprint(" --queue-num ", number)
@@ -179,28 +180,26 @@ func (f *firewall) checkPasses(s *linkSwitch) error {
 	return nil
 }
 
-func (f *firewall) countDropped(s *linkSwitch) (uint64, error) {
+// countDropped updates the counters of a switch.
+func (f *firewall) countDropped(s *linkSwitch) error {
 	rules, err := f.program.ListWithCounters(s.table, rulesChain(s.chain))
 	if err != nil {
-		return 0, err
+		return err
 	}
-	var sum uint64
-	found := 0
-	for _, rule := range rules {
-		if !strings.HasSuffix(rule, "-j DROP") && !strings.Contains(rule, "-j DROP ") {
-			continue
-		}
+	rules = slices.DeleteFunc(rules, func(rule string) bool { return !strings.Contains(rule+" ", "-j DROP ") })
+	if want := len(s.in) * s.matches; len(rules) != want {
+		return fmt.Errorf("found %d drop rules instead of %d: %q", len(rules), want, rules)
+	}
+	dropped := map[int]uint64{}
+	for i, rule := range rules {
 		packets, err := packetCount(rule)
 		if err != nil {
-			return 0, err
+			return err
 		}
-		sum += packets
-		found++
+		dropped[s.in[i/s.matches]] += packets
 	}
-	if want := len(s.in) * s.matches; found != want {
-		return 0, fmt.Errorf("found %d drop rules instead of %d: %q", found, want, rules)
-	}
-	return sum, nil
+	s.dropped = dropped
+	return nil
 }
 
 // packetCount parses the counter of a rule that contains "-c PACKETS BYTES".

@@ -16,6 +16,13 @@ type PortRange struct{ First, Last int }
 type Traffic struct {
 	network *Network
 	ports   string // as iptables reads them; empty for all traffic
+	stacks  bool
+}
+
+// Stacking returns traffic whose impairments never fail with ErrAlreadyImpaired. Equal ones then heal independently.
+func (t Traffic) Stacking() Traffic {
+	t.stacks = true
+	return t
 }
 
 // Traffic selects the TCP and UDP packets from or to some ports. Without ports, it selects all packets.
@@ -28,7 +35,7 @@ func (n *Network) Traffic(ports ...PortRange) Traffic {
 			list = append(list, fmt.Sprintf("%d:%d", r.First, r.Last))
 		}
 	}
-	return Traffic{n, strings.Join(list, ",")}
+	return Traffic{network: n, ports: strings.Join(list, ",")}
 }
 
 // matches returns the conditions of iptables for the packets. No packet fulfils two of them.
@@ -41,18 +48,18 @@ func (t Traffic) matches() []string {
 
 // Cut is Network.Cut for these packets.
 func (t Traffic) Cut(ctx context.Context, links []Link) (*Impairment, error) {
-	return t.network.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: "-j DROP"})
+	return t.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: "-j DROP"})
 }
 
 // Lose is Network.Lose for these packets.
 func (t Traffic) Lose(ctx context.Context, links []Link, probability float64) (*Impairment, error) {
 	rule := fmt.Sprintf("-m statistic --mode random --probability %.6f -j DROP", probability)
-	return t.network.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: rule})
+	return t.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: rule})
 }
 
 // Delay is Network.Delay for these packets.
 func (t Traffic) Delay(ctx context.Context, links []Link, delay, jitter time.Duration) (*Impairment, error) {
-	return t.network.impair(ctx, links, effect{table: mangleTable, matches: t.matches(), rule: nfqueue.Target, delay: delay, jitter: jitter})
+	return t.impair(ctx, links, effect{table: mangleTable, matches: t.matches(), rule: nfqueue.Target, delay: delay, jitter: jitter})
 }
 
 // Throttle lets each link carry at most this many bits of these packets per second, including the headers of IP. Packets wait in a
@@ -61,5 +68,5 @@ func (t Traffic) Throttle(ctx context.Context, links []Link, bitsPerSecond int64
 	if bitsPerSecond <= 0 {
 		return nil, fmt.Errorf("throttle links: the rate %d must be above 0", bitsPerSecond)
 	}
-	return t.network.impair(ctx, links, effect{table: rawTable, matches: t.matches(), rule: nfqueue.Target, rate: bitsPerSecond})
+	return t.impair(ctx, links, effect{table: rawTable, matches: t.matches(), rule: nfqueue.Target, rate: bitsPerSecond})
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,12 +20,56 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Shared holds the disks and filters that several faults of one cycle use, and knows what was done with them. The zero value is
+// Shared holds the disks and filters that the faults of one cluster use, and knows what was done with them. The zero value is
 // ready for use.
 type Shared struct {
 	pool    *simdisk.Pool
 	disks   map[int]*Disk       // by node
 	filters map[int]*DiskFilter // by node
+	values  map[any]any         // of Once
+}
+
+// Once returns the result of build, which it calls once per cluster and key. A cluster may be prepared for hundreds of faults, which
+// share their proxies and wrappers in this way. The key should have a private type, like that of a context.
+func Once[K comparable, V any](s Setup, key K, build func() (V, error)) (V, error) {
+	if s.Shared == nil {
+		return build()
+	}
+	if value, ok := s.Shared.values[key].(V); ok {
+		return value, nil
+	}
+	value, err := build()
+	if err != nil {
+		return value, err
+	}
+	if s.Shared.values == nil {
+		s.Shared.values = map[any]any{}
+	}
+	s.Shared.values[key] = value
+	return value, nil
+}
+
+// WithWorkingDisk runs a function that uses the files of a node. Other faults do not make its Disk
+// fail meanwhile, and a filled one gets its space back. The receiver may be nil.
+func (s *Shared) WithWorkingDisk(node int, do func() error) error {
+	if s == nil || s.disks[node] == nil {
+		return do()
+	}
+	d := s.disks[node]
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	defer d.disk.Suspend()()
+	if d.filler != nil {
+		_ = d.filler.Close() // its fault may have closed it
+	}
+	return do()
+}
+
+// SyncDisk makes all files on the Disk of a node durable, if it has one. The receiver may be nil.
+func (s *Shared) SyncDisk(node int) {
+	if s != nil && s.disks[node] != nil {
+		_ = s.disks[node].disk.Sync() // it also reports the errors that earlier faults have injected
+	}
 }
 
 // PowerCuts returns how often the Disk of a node has lost its unsynced data.
@@ -48,6 +93,9 @@ type Disk struct {
 	disk *simdisk.Disk
 	dir  string
 	cuts atomic.Int64
+
+	mu     sync.Mutex // held during a power cut, in which the directory has no working file system
+	filler io.Closer  // of the last Fill
 }
 
 // DiskProgram returns the program that simulates the drives of Disks.
@@ -92,10 +140,19 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 }
 
 // Fill takes all free space of the disk, until the filler is closed. It returns how much that is.
-func (d *Disk) Fill() (filler io.Closer, bytes int64, err error) { return d.disk.Fill() }
+func (d *Disk) Fill() (filler io.Closer, bytes int64, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.filler, bytes, err = d.disk.Fill()
+	return d.filler, bytes, err
+}
 
 // HasAborted reports whether the file system has given up after an error. Only a power cut brings it back.
-func (d *Disk) HasAborted() bool { return d.disk.HasAborted() }
+func (d *Disk) HasAborted() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.disk.HasAborted()
+}
 
 // flushWait is how long a torn power cut waits for a flush. Between flushes, the cache of a drive is usually empty.
 const flushWait = 50 * time.Millisecond
@@ -103,9 +160,32 @@ const flushWait = 50 * time.Millisecond
 // CutPower cuts the power of nodes at the same time, and returns the evidence once their disks, which are given by node, are back.
 // They have lost everything that was not flushed. If they are torn, a random part of those sectors survives.
 func (t Target) CutPower(ctx context.Context, disks []*Disk, torn bool, nodes ...int) (history.FaultWindow, error) {
+	return t.cutPower(ctx, disks, nodes, torn, nil)
+}
+
+// CutPowerInAppends is a torn CutPower after which files may also end in a part of their unsynced appends, or in zeros.
+func (t Target) CutPowerInAppends(ctx context.Context, disks []*Disk, nodes ...int) (history.FaultWindow, error) {
+	return t.cutPower(ctx, disks, nodes, true, new(t.Rand.Uint64()))
+}
+
+// cutPower tears appends if it gets a seed for that.
+func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn bool, appendSeed *uint64) (history.FaultWindow, error) {
+	var undo []func()
+	defer func() {
+		for _, step := range slices.Backward(undo) {
+			step()
+		}
+	}()
+	for node, d := range disks { // in one order for all power cuts
+		if slices.Contains(nodes, node) {
+			d.mu.Lock()
+			undo = append(undo, d.mu.Unlock)
+		}
+	}
 	var loss drive.Loss
 	thaw := func() {
 		for _, node := range nodes {
+			undo = append(undo, disks[node].disk.Suspend())
 			_ = disks[node].disk.Thaw() // if the server of the drives has ended, no request waits
 		}
 	}
@@ -119,10 +199,16 @@ func (t Target) CutPower(ctx context.Context, disks []*Disk, torn bool, nodes ..
 		return w, err
 	}
 	var group errgroup.Group
-	lost := make([]bool, len(w.Nodes))
+	lost, tornFiles := make([]bool, len(w.Nodes)), make([][]string, len(w.Nodes))
 	for i, node := range w.Nodes {
 		group.Go(func() (err error) {
-			lost[i], err = disks[node].restore()
+			var tails simdisk.Tails
+			if appendSeed != nil {
+				tails = disks[node].disk.Tails()
+			}
+			if lost[i], err = disks[node].restore(); err == nil && appendSeed != nil {
+				tornFiles[i], err = disks[node].disk.AppendTorn(tails, *appendSeed+uint64(node))
+			}
 			return err
 		})
 	}
@@ -133,6 +219,11 @@ func (t Target) CutPower(ctx context.Context, disks []*Disk, torn bool, nodes ..
 		w.Effective, w.Reason = false, "a file that was never synced survived the power cut"
 	}
 	w.Facts[history.DisksCut] = int64(len(w.Nodes))
+	if appendSeed != nil {
+		if w.Facts["appends_torn"] = int64(len(slices.Concat(tornFiles...))); w.Facts["appends_torn"] > 0 {
+			w.Limit = "a power cut tore an append, as ext4 can with data=writeback; chaosctl minimize shows whether a failure needs that"
+		}
+	}
 	if disks[nodes[0]].disk.IsSimulated() {
 		w.Facts["cached_sectors_lost"], w.Facts["cached_sectors_kept"] = int64(loss.Lost), int64(loss.Kept)
 	} else {
@@ -167,6 +258,9 @@ func (t Target) freeze(disks []*Disk, torn bool, nodes []int, total *drive.Loss)
 
 // Remount brings back a disk that has aborted. It kills the node, unless that has ended, and loses what was not flushed.
 func (d *Disk) Remount(ctx context.Context, n Node) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	defer d.disk.Suspend()()
 	if _, err := n.Kill(ctx); err != nil && !errors.Is(err, ErrNodeExited) {
 		return err
 	}

@@ -88,7 +88,7 @@ func (t Target) impair(
 		if err := e.heal(ctx); err != nil {
 			return err
 		}
-		e.evaluate(ctx, w, t.ports)
+		e.evaluate(ctx, w, t)
 		return nil
 	}), nil
 }
@@ -102,7 +102,7 @@ func (e linkEffect) heal(ctx context.Context) error {
 
 // evaluate decides by the packet counter whether the fault had an effect. Nodes count as
 // separated only then, because an acknowledgement that needed another node counts against the system.
-func (e linkEffect) evaluate(ctx context.Context, w *history.FaultWindow, ports PortSet) {
+func (e linkEffect) evaluate(ctx context.Context, w *history.FaultWindow, t Target) {
 	after, err := e.impairment.Packets(ctx)
 	if err != nil {
 		w.Reason = fmt.Sprintf("cannot count %s packets: %v", e.action, err)
@@ -120,8 +120,10 @@ func (e linkEffect) evaluate(ctx context.Context, w *history.FaultWindow, ports 
 	}
 	if affected == 0 {
 		w.Reason = fmt.Sprintf("no packet was %s: the nodes sent too little over these links", e.action)
-		if !ports.IsAll() {
-			w.Reason += fmt.Sprintf(", or do not use port %v", ports)
+		if !t.ports.IsAll() {
+			w.Reason += fmt.Sprintf(", or do not use port %v", t.ports)
+		} else if t.fault.choosesAtRandom() {
+			w.Facts[IdleChoice] = 1
 		}
 		return
 	}
@@ -131,6 +133,13 @@ func (e linkEffect) evaluate(ctx context.Context, w *history.FaultWindow, ports 
 			w.Isolated = append(w.Isolated, g[0])
 		}
 	}
+}
+
+// IdleChoice is the fact of a fault without effect whose random choice fell on unused links. The cycle is then tried again.
+const IdleChoice = "idle_choice"
+
+func (f Fault) choosesAtRandom() bool {
+	return slices.ContainsFunc(f.nodes, func(p nodeParam) bool { return slices.Contains([]string{anyNode, anyPeer, minority}, f.values[p.name]) })
 }
 
 func toInt64(n uint64) int64 { return int64(min(n, math.MaxInt64)) }

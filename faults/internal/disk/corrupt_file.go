@@ -43,6 +43,7 @@ func Corrupt() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalFiles}, Promise: "detects-corruption"},
 		},
+		Variants: []string{"node=any", "node=any,count=1", "node=any,mode=zero"},
 		New: func(p *fault.Params) fault.Injector {
 			c := corrupt{mode: p.Choice("mode", flip, truncate, zero), pattern: p.Text("file"), count: p.Number("count", 1, maxDamages)}
 			if _, err := filepath.Match(c.pattern, ""); err != nil {

@@ -25,7 +25,7 @@ func Lose() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       dataLossNeeds(),
 		},
-		New: func(p *fault.Params) fault.Injector { return lose{p.Node("node")} },
+		New: func(p *fault.Params) fault.Injector { return lose{node: p.Node("node")} },
 	}
 }
 
@@ -35,7 +35,16 @@ func dataLossNeeds(programs ...string) fault.Needs {
 	}
 }
 
-type lose struct{ node fault.NodeChoice }
+type lose struct {
+	node   fault.NodeChoice
+	shared *fault.Shared // nil unless prepared
+}
+
+// Prepare finds the disks of other faults.
+func (l lose) Prepare(_ context.Context, s fault.Setup) (fault.Injector, error) {
+	l.shared = s.Shared
+	return l, nil
+}
 
 // DisksLost implements fault.DiskLoser.
 func (lose) DisksLost(int) int { return 1 }
@@ -49,17 +58,24 @@ func (l lose) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 	if _, err := t.AwaitAcked(ctx, 1); err != nil {
 		return nil, err
 	}
-	return replaceDisk(ctx, t, n, history.DiskEmpty, func() error { return nil })
+	return replaceDisk(ctx, t, l.shared, n, history.DiskEmpty, func() error { return nil })
 }
 
 // replaceDisk kills a node, removes its data and puts other data in its place.
-func replaceDisk(ctx context.Context, t fault.Target, n fault.Node, state history.DiskState, restore func() error) (fault.Injection, error) {
+func replaceDisk(
+	ctx context.Context, t fault.Target, shared *fault.Shared, n fault.Node, state history.DiskState, restore func() error,
+) (fault.Injection, error) {
 	w, err := t.Kill(ctx, n.Number)
 	if err != nil {
 		return nil, err
 	}
-	removed, err := emptyDir(n.Dir)
-	if err := errors.Join(err, restore()); err != nil {
+	removed := 0
+	err = shared.WithWorkingDisk(n.Number, func() (err error) {
+		defer shared.SyncDisk(n.Number) // or a later fault would damage files that the node had synced
+		removed, err = emptyDir(n.Dir)
+		return errors.Join(err, restore())
+	})
+	if err != nil {
 		return nil, &fault.UnhealedError{Nodes: w.Nodes, Err: fmt.Errorf("replace the data of the killed node: %w", err)}
 	}
 	w.Disk, w.Facts["files_removed"] = state, int64(removed)

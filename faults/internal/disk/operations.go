@@ -18,28 +18,37 @@ import (
 
 // Error makes operations on the disk of a node fail.
 func Error() fault.Kind {
-	return filtering("disk_error", "make operations on the disk of one node fail with an I/O error (EIO)",
+	k := filtering("disk_error", "make operations on the disk of one node fail with an I/O error (EIO)",
 		func(p *fault.Params) fault.DiskRule {
 			return fault.DiskRule{Operation: readOperation(p), Errno: syscall.EIO}
 		},
 		operationParam())
+	k.Variants = []string{
+		"", "count=1", "nth=3,count=1", "operation=write", "operation=write,count=1", "operation=read", "node=all",
+		"node=all,count=1", "node=all,operation=write",
+	}
+	return k
 }
 
 // Full makes the disk of a node refuse writes.
 func Full() fault.Kind {
-	return filtering("disk_full", "make writes to the disk of one node fail because no space is left (ENOSPC)",
+	k := filtering("disk_full", "make writes to the disk of one node fail because no space is left (ENOSPC)",
 		func(*fault.Params) fault.DiskRule {
 			return fault.DiskRule{Operation: fault.Write, Errno: syscall.ENOSPC}
 		})
+	k.Variants = []string{"", "", "nth=2,count=1"}
+	return k
 }
 
 // Slow makes operations on the disk of a node wait.
 func Slow() fault.Kind {
-	return filtering("slow_disk", "delay operations on the disk of one node",
+	k := filtering("slow_disk", "delay operations on the disk of one node",
 		func(p *fault.Params) fault.DiskRule {
 			return fault.DiskRule{Operation: readOperation(p), Delay: p.Duration("delay")}
 		},
 		operationParam(), fault.DurationParam("delay", "50ms", "how long each operation waits"))
+	k.Variants = []string{"", "delay=100ms", "delay=500ms", "delay=2s", "operation=write,delay=100ms"}
+	return k
 }
 
 func operationParam() fault.Param {
@@ -109,17 +118,13 @@ func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector,
 	return f, nil
 }
 
-// Inject starts the fault. Whether it had an effect is known after Heal, which counts the affected operations.
+// Inject starts the fault, which also holds for later runs of a node that is down or ends.
+// Whether it had an effect is known after Heal, which counts the affected operations.
 func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
 	if f.filters == nil {
 		return nil, errNotPrepared
 	}
 	nodes, err := f.choose(t)
-	for _, node := range nodes {
-		if err == nil {
-			err = t.Node(node).CheckAlive()
-		}
-	}
 	if err != nil {
 		return nil, err
 	}

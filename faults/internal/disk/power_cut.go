@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/simdisk"
+	"chaosctl/metrics/history"
 )
 
 var errNotPrepared = errors.New("it was not prepared before the nodes started")
@@ -22,8 +24,8 @@ func PowerCut() fault.Kind {
 			Name:    "power_cut",
 			Summary: "kill nodes (SIGKILL); they return without everything that they had not synced (fsync)",
 			Params: []fault.Param{node, {
-				Name: "torn", Default: "false", Range: "true or false",
-				Help: "cut the power during a flush, and keep a random part of the sectors that were not flushed",
+				Name: "torn", Default: "false", Range: "true, false or appends",
+				Help: "cut the power during a flush, and keep a random part of the sectors that were not flushed; appends: also at the ends of files",
 			}, fault.DownParam()},
 			Requirements: []string{"root", "loop devices", "the program " + simdisk.MkfsProgram},
 			ConflictKey:  "process",
@@ -34,23 +36,34 @@ func PowerCut() fault.Kind {
 			},
 		},
 		Programs: []cluster.Program{fault.DiskProgram()},
+		Variants: []string{"", "", "torn=true", "torn=appends"},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("torn")
-			return powerCut{readTargetNodes(p), p.Bool("torn"), nil}
+			tearsAppends := p.Text("torn") == "appends"
+			return powerCut{targetNodes: readTargetNodes(p), torn: tearsAppends || p.Bool("torn"), tearsAppends: tearsAppends}
 		},
 	}
 }
 
 type powerCut struct {
 	targetNodes
-	torn  bool
-	disks []*fault.Disk // by node, once prepared
+	torn, tearsAppends bool
+	disks              []*fault.Disk // by node, once prepared
 }
 
 // Coverage implements fault.Coverer. No write overlaps a fault that ends all nodes.
 func (p powerCut) Coverage() fault.Coverage {
 	hitsPrimary := p.all || p.node.String() == "primary"
 	return fault.Coverage{MidWrite: hitsPrimary, Overlap: !hitsPrimary}
+}
+
+// Soften implements fault.Softener.
+func (p powerCut) Soften() (param, value string, milder fault.Injector) {
+	if !p.torn {
+		return "", "", nil
+	}
+	p.torn, p.tearsAppends = p.tearsAppends, false
+	return "torn", strconv.FormatBool(p.torn), p
 }
 
 // Preflight implements fault.Preflighter.
@@ -84,7 +97,12 @@ func (p powerCut) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 	if err != nil {
 		return nil, err
 	}
-	w, err := t.CutPower(ctx, p.disks, p.torn, nodes...)
+	var w history.FaultWindow
+	if p.tearsAppends {
+		w, err = t.CutPowerInAppends(ctx, p.disks, nodes...)
+	} else {
+		w, err = t.CutPower(ctx, p.disks, p.torn, nodes...)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -30,13 +30,23 @@ func Revert() fault.Kind {
 			Coverage:     fault.Coverage{Overlap: true},
 			Needs:        dataLossNeeds("cp"),
 		},
-		New: func(p *fault.Params) fault.Injector { return revert{p.Node("node"), p.Number("writes", 1, 100_000)} },
+		Variants: []string{"", "writes=1", "writes=100"},
+		New: func(p *fault.Params) fault.Injector {
+			return revert{node: p.Node("node"), writes: p.Number("writes", 1, 100_000)}
+		},
 	}
 }
 
 type revert struct {
 	node   fault.NodeChoice
-	writes int // acknowledged by the cluster between the copy and the kill
+	writes int           // acknowledged by the cluster between the copy and the kill
+	shared *fault.Shared // nil unless prepared
+}
+
+// Prepare finds the disks of other faults.
+func (r revert) Prepare(_ context.Context, s fault.Setup) (fault.Injector, error) {
+	r.shared = s.Shared
+	return r, nil
 }
 
 // DisksLost implements fault.DiskLoser.
@@ -57,13 +67,16 @@ func (r revert) Inject(ctx context.Context, t fault.Target) (fault.Injection, er
 	}
 	defer os.RemoveAll(snapshot)
 	// A copy of a stopped node is as consistent as the data after a kill.
-	if err := n.WhileStopped(ctx, func() error { return copyDir(ctx, n.Dir, snapshot) }); err != nil {
+	err = r.shared.WithWorkingDisk(n.Number, func() error { // first, because a thread that waits for a slow disk cannot stop
+		return n.WhileStopped(ctx, func() error { return copyDir(ctx, n.Dir, snapshot) })
+	})
+	if err != nil {
 		return nil, err
 	}
 	if _, err := t.AwaitAcked(ctx, r.writes); err != nil {
 		return nil, err
 	}
-	return replaceDisk(ctx, t, n, history.DiskReverted, func() error { return copyDir(context.WithoutCancel(ctx), snapshot, n.Dir) })
+	return replaceDisk(ctx, t, r.shared, n, history.DiskReverted, func() error { return copyDir(context.WithoutCancel(ctx), snapshot, n.Dir) })
 }
 
 // copyDir copies everything in a directory into another one, with owners, permissions and times.

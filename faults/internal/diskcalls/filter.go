@@ -75,6 +75,8 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	if cmd.Err != nil {
 		return cmd.Err
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if resolved, err := filepath.EvalSymlinks(d.dir); err == nil { // as the kernel shows it
 		d.dir = resolved
 	}
@@ -83,8 +85,6 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 		return fmt.Errorf("create a socket for the node's system calls: %w", err)
 	}
 	ours, theirs := os.NewFile(uintptr(sockets[0]), "socket"), os.NewFile(uintptr(sockets[1]), "socket")
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	d.open = append(d.open, theirs)
 	cmd.ExtraFiles = append(cmd.ExtraFiles, theirs)
 	numbers := each.Map(d.numbers, strconv.Itoa)
@@ -92,7 +92,10 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	socket := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles) - 1)
 	cmd.Args = append([]string{"chaosctl", Command, "--", socket, strings.Join(numbers, ","), cmd.Path}, cmd.Args...)
 	cmd.Path = "/proc/self/exe"
-	d.serving.Go(func() { d.serve(ours) })
+	d.serving.Go(func() {
+		d.serve(ours)
+		d.release(theirs)
+	})
 	return nil
 }
 
@@ -132,6 +135,15 @@ func (d *Filter) serve(socket *os.File) {
 	d.open = append(d.open, listener)
 	d.mu.Unlock()
 	_ = seccomp.Serve(listener, d.decide) // the node fails if this does
+	d.release(listener)
+}
+
+// release closes a file of a run that has ended, because a node may start hundreds of times.
+func (d *Filter) release(file io.Closer) {
+	_ = file.Close()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.open = slices.DeleteFunc(d.open, func(other io.Closer) bool { return other == file })
 }
 
 // Close ends the service. The node must have ended.

@@ -14,6 +14,7 @@ var methodSyntax = regexp.MustCompile(`^[A-Za-z-]{1,32}$`)
 // HTTPError answers requests as an overloaded or broken gateway does.
 func HTTPError() fault.Kind {
 	k := proxied("http_error", "answer a share of the HTTP requests between nodes with an error", proxy.HTTPError, system.HTTPBetweenNodes)
+	k.Variants = []string{"", "delivered=true", "percent=100", "status=504,delivered=true"}
 	return withParams(inBothDirections(k), readFailure,
 		fault.Param{Name: "status", Default: "503", Range: "a number from 400 to 599", Help: "the status code of the error"},
 		fault.Param{Name: "percent", Default: "50", Range: "a number above 0 and up to 100", Help: "how many of the matching requests fail"},

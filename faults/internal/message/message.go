@@ -21,6 +21,7 @@ import (
 // DropAcks loses the answers to requests.
 func DropAcks() fault.Kind {
 	k := proxied("drop_acks", "deliver requests between nodes, but lose the answers", proxy.DropAcks)
+	k.Variants = append(k.Variants, "direction=both", "direction=in", "direction=out")
 	k.Spec.Aliases = []string{"drop_random_acks"}
 	k.AliasParams = map[string]map[string]string{"drop_random_acks": {"node": "peer", "direction": "in"}}
 	return k
@@ -29,6 +30,7 @@ func DropAcks() fault.Kind {
 // DelayRequests holds requests back.
 func DelayRequests() fault.Kind {
 	k := proxied("delay_requests", "deliver requests between nodes late", proxy.DelayRequests, system.DelayableMessages)
+	k.Variants = append(k.Variants, "direction=both,delay=50ms", "direction=both,delay=1s")
 	return withParams(k, func(p *fault.Params, s *proxy.Settings) { s.Delay = p.Duration("delay") },
 		fault.DurationParam("delay", "200ms", "how long each message waits"))
 }
@@ -36,6 +38,7 @@ func DelayRequests() fault.Kind {
 // ResetConnections breaks connections again and again.
 func ResetConnections() fault.Kind {
 	k := proxied("reset_connections", "reset the TCP connections between a node and the others, again and again", proxy.ResetConnections)
+	k.Variants = []string{"", "interval=30ms", "interval=500ms"}
 	return withParams(inBothDirections(k), func(p *fault.Params, s *proxy.Settings) { s.Interval = p.Duration("interval") },
 		fault.DurationParam("interval", "100ms", "the time between two resets of the connections between two nodes"))
 }
@@ -89,6 +92,7 @@ func proxied(name, summary string, kind proxy.Kind, needs ...system.Capability) 
 			Coverage:     fault.Coverage{Overlap: true},
 			Needs:        fault.Needs{Lab: []lab.Capability{lab.Connections}, System: needs, Programs: []string{"iptables"}},
 		},
+		Variants: []string{"direction=both"}, // in many services, only one side opens connections
 		New: func(p *fault.Params) fault.Injector {
 			return disturbance{
 				settings: proxy.Settings{Kind: kind}, node: p.Node("node"), direction: p.Choice("direction", "in", "out", "both"), ports: p.PortSet("port"),
@@ -103,11 +107,17 @@ type disturbance struct {
 	direction string
 	ports     fault.PortSet
 
-	// Once prepared:
+	interception // once prepared
+}
+
+// interception is shared by all faults of a cluster that have the same ports.
+type interception struct {
 	proxy   *proxy.Proxy
 	network lab.Network // whose datagrams count; nil if the user has chosen the traffic by its ports
 	atStart datagramCounts
 }
+
+type interceptionKey struct{ ports string }
 
 // CheckNodes implements fault.NodeChecker.
 func (disturbance) CheckNodes(nodes int) error {
@@ -117,30 +127,33 @@ func (disturbance) CheckNodes(nodes int) error {
 	return nil
 }
 
-// Prepare opens a proxy for each node.
-func (d disturbance) Prepare(ctx context.Context, s fault.Setup) (fault.Injector, error) {
-	network, err := d.ports.Filter(s.Network)
+// Prepare leads the connections of each node through the proxy.
+func (d disturbance) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
+	d.interception, err = fault.Once(s, interceptionKey{d.ports.String()}, func() (interception, error) { return intercept(ctx, s, d.ports) })
+	return d, err
+}
+
+func intercept(ctx context.Context, s fault.Setup, ports fault.PortSet) (interception, error) {
+	i := interception{proxy: &proxy.Proxy{}}
+	network, err := ports.Filter(s.Network)
 	if err != nil {
-		return nil, err
+		return i, err
 	}
-	d.proxy = &proxy.Proxy{}
-	s.Cleanup(func(context.Context) error { d.proxy.Close(); return nil })
+	s.Cleanup(func(context.Context) error { i.proxy.Close(); return nil })
 	for node := range s.Nodes {
 		stop, err := network.Intercept(ctx, node, func(conn *net.TCPConn, to int, dial func(context.Context) (*net.TCPConn, error)) {
-			d.proxy.Relay(conn, proxy.Link{From: node, To: to}, dial)
+			i.proxy.Relay(conn, proxy.Link{From: node, To: to}, dial)
 		})
 		if err != nil {
-			return nil, err
+			return i, err
 		}
 		s.Cleanup(stop)
 	}
-	if d.ports.IsAll() {
-		d.network = s.Network
+	if ports.IsAll() {
+		i.network = s.Network
 	}
-	if d.atStart, err = countDatagrams(ctx, d.network); err != nil {
-		return nil, err
-	}
-	return d, nil
+	i.atStart, err = countDatagrams(ctx, i.network)
+	return i, err
 }
 
 // Inject starts to disturb messages. Whether that had an effect is known after Heal, which waits until no message is held.
@@ -152,19 +165,14 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	if err != nil {
 		return nil, err
 	}
-	links := map[proxy.Link]bool{}
-	for _, l := range t.Links([]int{n.Number}, d.direction) {
-		links[proxy.Link(l)] = true
-	}
+	links := d.links(t, n.Number)
 	before, err := countDatagrams(ctx, d.network)
 	if err != nil {
 		return nil, err
 	}
 	d.settings.Links, d.settings.Rand = links, rand.New(rand.NewPCG(t.Rand.Uint64(), t.Rand.Uint64()))
-	active, err := d.proxy.Inject(d.settings)
-	if err != nil {
-		return nil, err
-	}
+	earlier := d.proxy.Messages(links)
+	active := d.proxy.Inject(d.settings)
 	return t.Active(history.FaultWindow{
 		Nodes:  []int{n.Number},
 		Facts:  map[string]int64{"links": int64(len(links))},
@@ -174,7 +182,10 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 			return fmt.Errorf("deliver the held messages: %w", err)
 		}
 		maps.Copy(w.Facts, active.Facts())
-		w.Effective, w.Reason = active.HadEffect(), d.whyNoEffect(links)
+		w.Effective, w.Reason = active.HadEffect(), d.whyNoEffect(links, earlier, w.Facts)
+		if !w.Effective && d.isIdleChoice(t, links) {
+			w.Facts[fault.IdleChoice] = 1
+		}
 		after, err := countDatagrams(ctx, d.network)
 		if err != nil {
 			w.Effective, w.Reason = false, err.Error()
@@ -185,12 +196,36 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	}), nil
 }
 
-func (d disturbance) whyNoEffect(links map[proxy.Link]bool) string {
+// isIdleChoice reports whether the links have never carried a message, unlike those of another node that could have been drawn.
+func (d disturbance) isIdleChoice(t fault.Target, links map[proxy.Link]bool) bool {
+	for node := range t.Nodes {
+		if choice := d.node.String(); (choice == "any" || choice == "peer" && node != t.Primary) && d.proxy.Messages(d.links(t, node)) > 0 {
+			return d.proxy.Messages(links) == 0
+		}
+	}
+	return false
+}
+
+func (d disturbance) links(t fault.Target, node int) map[proxy.Link]bool {
+	links := map[proxy.Link]bool{}
+	for _, l := range t.Links([]int{node}, d.direction) {
+		links[proxy.Link(l)] = true
+	}
+	return links
+}
+
+// whyNoEffect gets the number of messages on the links before the fault.
+func (d disturbance) whyNoEffect(links map[proxy.Link]bool, earlier int64, facts map[string]int64) string {
 	switch messages := d.proxy.Messages(links); {
 	case messages == 0 && !d.ports.IsAll():
 		return fmt.Sprintf("no message was affected: the nodes have sent nothing to port %v on these links", d.ports)
 	case messages > 0 && d.settings.Kind == proxy.HTTPError:
 		return "no request was affected: during the fault, the nodes sent no matching HTTP/1 request without TLS on these links"
+	case facts[proxy.RequestsHeldInVain] > 0:
+		return fmt.Sprintf("no message was affected: %d requests were held, but no later one overtook them, as when nodes send one at a time",
+			facts[proxy.RequestsHeldInVain])
+	case messages > earlier:
+		return fmt.Sprintf("no message was affected: the fault applied to none of the %d that the nodes sent meanwhile", messages-earlier)
 	}
 	return "no message was affected: the nodes sent too little during the fault"
 }

@@ -35,6 +35,7 @@ func Bandwidth() fault.Kind {
 			ConflictKey: "bandwidth",
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.Bandwidth}},
 		}),
+		Variants: []string{"", "rate=256kbit", "rate=64kbit"},
 		New: func(p *fault.Params) fault.Injector {
 			slow := readBadLinks(p, "throttled")
 			rate, problem := parseRate(p.Text("rate"))

@@ -28,6 +28,7 @@ func DNSError() fault.Kind {
 			},
 			Needs: fault.Needs{Lab: []lab.Capability{lab.Names}, System: []system.Capability{system.ResolvesNames}},
 		},
+		Variants: []string{"", "error=nxdomain", "error=timeout"},
 		New: func(p *fault.Params) fault.Injector {
 			return dnsError{
 				pairs{names: [2]string{"nodes", "peers"}, from: p.NodeSet("nodes"), to: p.NodeSet("peers")},

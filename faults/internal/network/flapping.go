@@ -24,6 +24,7 @@ func Flapping() fault.Kind {
 			},
 			ConflictKey: "network",
 		}),
+		Variants: []string{"", "interval=300ms", "interval=1s,for=4s"},
 		New: func(p *fault.Params) fault.Injector {
 			return flapping{readSide(p), p.Duration("interval")}
 		},

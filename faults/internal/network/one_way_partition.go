@@ -21,6 +21,7 @@ func OneWayPartition() fault.Kind {
 			},
 			ConflictKey: "network",
 		}),
+		Variants: []string{"", "", "to=any"},
 		New: func(p *fault.Params) fault.Injector {
 			cut := readPairs(p, "from", "to")
 			cut.action = "dropped"

@@ -22,6 +22,7 @@ func PacketLoss() fault.Kind {
 			},
 			ConflictKey: "packet_loss",
 		}),
+		Variants: []string{"", "percent=5", "percent=30"},
 		New: func(p *fault.Params) fault.Injector {
 			loss, percent := readBadLinks(p, "dropped"), p.Percent("percent")
 			loss.start = func(ctx context.Context, n lab.Network, links []lab.Link) (lab.Impairment, error) {

@@ -37,6 +37,7 @@ func Partition() fault.Kind {
 			},
 			ConflictKey: "network",
 		}),
+		Variants: []string{"", "", "", "", "direction=in", "direction=out", "peers=any"},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("peers")
 			return partition{readSide(p), p.NodeSet("peers"), p.Choice("direction", "both", "in", "out")}

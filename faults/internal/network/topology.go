@@ -25,7 +25,8 @@ func Ring() fault.Kind {
 			},
 			ConflictKey: "network",
 		}),
-		New: func(p *fault.Params) fault.Injector { return ring{readTopology(p)} },
+		Variants: []string{"nodes=all"},
+		New:      func(p *fault.Params) fault.Injector { return ring{readTopology(p)} },
 	}
 }
 
@@ -42,7 +43,8 @@ func Bridge() fault.Kind {
 			},
 			ConflictKey: "network",
 		}),
-		New: func(p *fault.Params) fault.Injector { return bridge{readTopology(p), p.Node("bridge")} },
+		Variants: []string{"nodes=all", "nodes=all,bridge=peer"},
+		New:      func(p *fault.Params) fault.Injector { return bridge{readTopology(p), p.Node("bridge")} },
 	}
 }
 

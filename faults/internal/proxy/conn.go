@@ -37,11 +37,12 @@ type conn struct {
 	// Guarded by Proxy.mu:
 	server       *net.TCPConn // nil until it is connected
 	isReset      bool
-	dropsAnswers bool          // answers are dropped from now on, and the connection is reset later
+	droppedBy    *Fault        // drops all further answers, and resets the connection later; nil for none
 	answered     bool          // the server has sent something
 	hasEnded     bool          // the server sends nothing more
 	overtaken    chan struct{} // closed with the next answer; nil for none
 	pendingError []byte        // replaces the next answer; nil for none
+	failedBy     *Fault        // of pendingError, which ends with it
 	hasFailed    bool          // the client gets an error instead of anything that the server still sends
 }
 
@@ -117,7 +118,7 @@ func (c *conn) receiveRequests() {
 func (c *conn) clientReset() {
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
-	if c.server == nil || c.proxy.fault == nil || !c.proxy.fault.Links[c.link] {
+	if c.server == nil || len(c.proxy.faultsOn(c.link)) == 0 {
 		c.reset()
 	}
 }
@@ -126,9 +127,10 @@ func (c *conn) deliverRequests(server *net.TCPConn) {
 	for next := range c.requests {
 		c.proxy.mu.Lock()
 		c.proxy.messages[c.link]++
+		faults := c.proxy.faultsOn(c.link)
 		c.proxy.mu.Unlock()
 		c.inspect(next.data)
-		if err := c.deliver(server, next); err != nil {
+		if err := c.deliver(server, next, faults); err != nil {
 			c.lockedReset()
 			return
 		}
@@ -140,20 +142,22 @@ func (c *conn) deliverRequests(server *net.TCPConn) {
 	_ = server.CloseWrite()
 }
 
-func (c *conn) deliver(server *net.TCPConn, next chunk) error {
+func (c *conn) deliver(server *net.TCPConn, next chunk, faults []*Fault) error {
 	if c.discards {
 		return nil
 	}
-	data := next.data
-	if f := c.proxy.beginDelivery(c.link); f != nil {
+	for _, f := range faults {
+		if !f.beginDelivery() {
+			continue
+		}
 		var err error
-		data, err = f.affect(c, server, next)
+		next.data, err = f.affect(c, server, next)
 		f.deliveries.Done() // the server may read the data much later, without any fault
 		if err != nil || c.discards {
 			return err
 		}
 	}
-	_, err := server.Write(data)
+	_, err := server.Write(next.data)
 	return err
 }
 
@@ -182,13 +186,14 @@ func (c *conn) dropsAnswer(size int) bool {
 		close(c.overtaken)
 		c.overtaken = nil
 	}
-	f := c.proxy.fault
-	if f != nil && f.Links[c.link] {
-		c.dropsAnswers = c.dropsAnswers || f.Kind == DropAcks
+	for _, f := range c.proxy.faultsOn(c.link) {
+		if c.droppedBy == nil && f.Kind == DropAcks {
+			c.droppedBy = f
+		}
 		f.answered(c, size)
 	}
 	c.answered = true
-	return c.dropsAnswers
+	return c.droppedBy != nil
 }
 
 func (c *conn) answersEnded(err error) {
@@ -196,7 +201,7 @@ func (c *conn) answersEnded(err error) {
 	defer c.proxy.mu.Unlock()
 	c.hasEnded = true
 	switch {
-	case c.dropsAnswers: // the client learns nothing until the connection is reset
+	case c.droppedBy != nil: // the client learns nothing until the connection is reset
 	case c.hasFailed: // the client closes the connection when it has read the error
 	case errors.Is(err, io.EOF):
 		_ = c.client.CloseWrite()

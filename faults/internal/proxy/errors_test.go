@@ -20,11 +20,7 @@ import (
 func injectSettings(t *testing.T, p *proxy.Proxy, s proxy.Settings) *proxy.Fault {
 	t.Helper()
 	s.Links, s.Rand = map[proxy.Link]bool{link: true}, rand.New(rand.NewPCG(1, 2))
-	f, err := p.Inject(s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return f
+	return p.Inject(s)
 }
 
 func TestResetConnections(t *testing.T) {

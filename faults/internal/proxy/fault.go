@@ -2,10 +2,10 @@ package proxy
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -45,6 +45,7 @@ const (
 	RequestsDuplicated  = "requests_duplicated"
 	MessagesReordered   = "messages_reordered"
 	LateMessagesRefused = "late_messages_refused"
+	RequestsHeldInVain  = "requests_not_overtaken"
 	RequestsFailed      = "requests_failed"
 	RequestsSpared      = "requests_spared"
 )
@@ -74,35 +75,35 @@ type Fault struct {
 	hasChosen   bool                   // a request was chosen to fail
 }
 
-// ErrActive reports that the proxy has a fault already.
-var ErrActive = errors.New("another message fault is active")
-
-// Inject starts a fault.
-func (p *Proxy) Inject(s Settings) (*Fault, error) {
+// Inject starts a fault. On a link with several faults, a message passes them in the order of their injection.
+func (p *Proxy) Inject(s Settings) *Fault {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.fault != nil {
-		return nil, ErrActive
-	}
-	p.fault = &Fault{
+	f := &Fault{
 		Settings: s, proxy: p, healed: make(chan struct{}), facts: map[string]int64{},
 		held: map[Link]chan struct{}{}, reconnected: map[Link]chan struct{}{}, resetDue: map[Link]bool{},
 	}
+	p.faults = append(p.faults, f)
 	switch s.Kind {
 	case ResetConnections:
-		p.fault.startResets()
+		f.startResets()
 	case HTTPError:
-		p.fault.resetUpgraded()
+		f.resetUpgraded()
 	}
-	return p.fault, nil
+	return f
+}
+
+// faultsOn returns the active faults of a link; mu is held.
+func (p *Proxy) faultsOn(l Link) []*Fault {
+	return slices.DeleteFunc(slices.Clone(p.faults), func(f *Fault) bool { return !f.Links[l] })
 }
 
 // Heal ends the fault. It returns when the fault holds no message any more, and every connection that has lost data is
 // reset. It can be called again.
 func (f *Fault) Heal(ctx context.Context) error {
 	f.proxy.mu.Lock()
-	if f.proxy.fault == f {
-		f.proxy.fault = nil
+	if i := slices.Index(f.proxy.faults, f); i >= 0 {
+		f.proxy.faults = slices.Delete(f.proxy.faults, i, i+1)
 		close(f.healed)
 	}
 	f.proxy.mu.Unlock()
@@ -119,8 +120,7 @@ func (f *Fault) Heal(ctx context.Context) error {
 	f.proxy.mu.Lock()
 	defer f.proxy.mu.Unlock()
 	for c := range f.proxy.conns {
-		c.pendingError = nil // the real answer follows
-		if c.dropsAnswers && !c.isReset {
+		if c.droppedBy == f && !c.isReset {
 			c.reset()
 			f.facts[ConnectionsReset]++
 		}
@@ -165,16 +165,16 @@ func (f *Fault) randomDelay(limit time.Duration) time.Duration {
 	return time.Duration(f.Rand.Int64N(int64(limit)))
 }
 
-// beginDelivery returns the fault that affects a link, or nil. The caller must call deliveries.Done when the fault no longer
+// beginDelivery reports whether the fault is still active. The caller must then call deliveries.Done when the fault no longer
 // holds the message.
-func (p *Proxy) beginDelivery(l Link) *Fault {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.fault == nil || !p.fault.Links[l] {
-		return nil
+func (f *Fault) beginDelivery() bool {
+	f.proxy.mu.Lock()
+	defer f.proxy.mu.Unlock()
+	isActive := slices.Contains(f.proxy.faults, f)
+	if isActive {
+		f.deliveries.Add(1)
 	}
-	p.fault.deliveries.Add(1)
-	return p.fault
+	return isActive
 }
 
 // wait returns true if the event happens within a time and before the fault is healed.
@@ -218,7 +218,7 @@ func (f *Fault) affect(c *conn, server *net.TCPConn, next chunk) ([]byte, error)
 
 // answered must be called with the lock of the proxy.
 func (f *Fault) answered(c *conn, size int) {
-	if c.dropsAnswers && f.Kind != ResetConnections {
+	if f.Kind == DropAcks || c.droppedBy == f && f.Kind != ResetConnections {
 		f.facts[AnswersDropped] += int64(size)
 	}
 	if reconnected := f.reconnected[c.link]; reconnected != nil && c.isStream && !c.answered {

@@ -147,5 +147,7 @@ func (f *Fault) hold(l Link, overtaken chan struct{}) {
 	}
 	if isOvertaken {
 		f.facts[MessagesReordered]++
+	} else {
+		f.facts[RequestsHeldInVain]++
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 )
@@ -70,7 +71,7 @@ func (f *Fault) failRequest(c *conn, server *net.TCPConn, data []byte) []byte {
 	case !isChosen:
 		f.facts[RequestsSpared]++
 	case f.Failure.IsDelivered:
-		f.hasChosen, c.pendingError = true, f.Failure.response(request)
+		f.hasChosen, c.failedBy, c.pendingError = true, f, f.Failure.response(request)
 	default:
 		f.hasChosen, c.hasFailed, c.discards = true, true, true
 	}
@@ -85,9 +86,9 @@ func (f *Fault) failRequest(c *conn, server *net.TCPConn, data []byte) []byte {
 // replacesAnswer sends a pending error instead of data from the server. It reports whether the client must not get the data.
 func (c *conn) replacesAnswer(data []byte) bool {
 	c.proxy.mu.Lock()
-	f, response := c.proxy.fault, c.pendingError
+	f, response := c.failedBy, c.pendingError
 	isInterim := bytes.HasPrefix(data, []byte("HTTP/1.1 100")) // the client waits for it before it sends the body
-	if f == nil || response == nil || isInterim {
+	if response == nil || !slices.Contains(c.proxy.faults, f) || isInterim {
 		defer c.proxy.mu.Unlock()
 		return c.hasFailed
 	}

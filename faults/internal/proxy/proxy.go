@@ -18,7 +18,7 @@ type Dial func(context.Context) (*net.TCPConn, error)
 // Proxy relays connections, unchanged unless there is a Fault. Its zero value is ready for use.
 type Proxy struct {
 	mu       sync.Mutex // guards the fields below and those of connections and faults that say so
-	fault    *Fault     // nil if there is none
+	faults   []*Fault   // the active ones, oldest first
 	conns    map[*conn]struct{}
 	messages map[Link]int64 // that clients have sent
 	closed   bool

@@ -75,11 +75,7 @@ func connect(t *testing.T, dial proxy.Dial) *net.TCPConn {
 
 func inject(t *testing.T, p *proxy.Proxy, kind proxy.Kind, delay time.Duration) *proxy.Fault {
 	t.Helper()
-	f, err := p.Inject(proxy.Settings{Kind: kind, Links: map[proxy.Link]bool{link: true}, Delay: delay, Rand: rand.New(rand.NewPCG(1, 2))})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return f
+	return p.Inject(proxy.Settings{Kind: kind, Links: map[proxy.Link]bool{link: true}, Delay: delay, Rand: rand.New(rand.NewPCG(1, 2))})
 }
 
 func heal(t *testing.T, f *proxy.Fault) map[string]int64 {
@@ -365,14 +361,4 @@ func TestReorderHTTPRequests(t *testing.T) {
 	if facts := heal(t, f); facts[proxy.MessagesReordered] != 1 {
 		t.Errorf("facts: %v", facts)
 	}
-}
-
-func TestOneFaultAtATime(t *testing.T) {
-	p := &proxy.Proxy{}
-	f := inject(t, p, proxy.DropAcks, 0)
-	if _, err := p.Inject(proxy.Settings{}); !errors.Is(err, proxy.ErrActive) {
-		t.Errorf("second fault: %v", err)
-	}
-	heal(t, f)
-	heal(t, inject(t, p, proxy.Reorder, 0))
 }

@@ -56,7 +56,7 @@ func (f *Fault) resetIfDue(c *conn, server *net.TCPConn, data []byte) ([]byte, e
 		f.proxy.mu.Unlock()
 		return data, nil
 	}
-	f.resetDue[c.link], c.dropsAnswers = false, true
+	f.resetDue[c.link], c.droppedBy = false, f
 	f.resetLink(c.link, c)
 	f.facts[ConnectionsReset]++
 	isDelivered := f.Rand.IntN(2) == 0

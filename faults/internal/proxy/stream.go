@@ -23,7 +23,7 @@ func (f *Fault) repeatStream(c *conn, server *net.TCPConn, data []byte) ([]byte,
 	if time.Since(c.opened) < streamInterval {
 		return data, nil
 	}
-	c.dropAnswers()
+	c.dropAnswers(f)
 	f.count(ConnectionsReset)
 	if err := writeLast(server, data); err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func (f *Fault) reorderStream(c *conn, server *net.TCPConn, data []byte) ([]byte
 		next := <-c.requests
 		data = append(data, next.data...)
 	}
-	c.dropAnswers()
+	c.dropAnswers(f)
 	f.proxy.mu.Lock()
 	reconnected := f.reconnected[c.link]
 	if reconnected == nil {
@@ -76,10 +76,10 @@ func writeLast(server *net.TCPConn, data []byte) error {
 }
 
 // dropAnswers drops all further answers.
-func (c *conn) dropAnswers() {
+func (c *conn) dropAnswers(f *Fault) {
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
-	c.dropsAnswers = true
+	c.droppedBy = f
 }
 
 func (c *conn) answersHaveEnded() bool {

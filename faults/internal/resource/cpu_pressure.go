@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -34,6 +35,7 @@ func CPUPressure() fault.Kind {
 			Coverage:     fault.Coverage{Overlap: true},
 			Needs:        cgroupNeeds(),
 		},
+		Variants: []string{"", "percent=90", "percent=80"},
 		New: func(p *fault.Params) fault.Injector {
 			return cpuPressure{node: p.Node("node"), quota: cgroup.CPUPeriod * time.Duration(100-p.Number("percent", 1, 99)) / 100}
 		},
@@ -44,7 +46,7 @@ func CPUPressure() fault.Kind {
 type cpuPressure struct {
 	node   fault.NodeChoice
 	quota  time.Duration
-	groups []*cgroup.Owned // by node
+	groups []*nodeGroup // by node
 }
 
 // Preflight implements fault.Preflighter.
@@ -67,6 +69,7 @@ func (c cpuPressure) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	if err != nil {
 		return nil, err
 	}
+	starts, wasDown := group.starts.Load(), wait.IsClosed(n.Process.Exited())
 	pid, stopBurning, err := startBurning(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("start a busy process: %w", err)
@@ -93,7 +96,9 @@ func (c cpuPressure) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 		return nil
 	})
 	return t.Active(w, func(ctx context.Context, w *history.FaultWindow) error {
-		measure(w)
+		if measure(w); wasDown && group.starts.Load() == starts {
+			w.Effective, w.Reason = false, "the node was down all the time"
+		}
 		return undo(ctx)
 	}), nil
 }

@@ -30,6 +30,7 @@ func FileLimit() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.LocalProcesses}},
 		},
+		Variants: []string{"may_exit=true"},
 		New: func(p *fault.Params) fault.Injector {
 			f := fileLimit{node: p.Node("node"), mayExit: p.Bool("may_exit")}
 			if p.Text("limit") != "auto" {

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -64,36 +65,55 @@ func cgroupRemedy() string {
 	return "run as root, or with cgroup v2 in a session of systemd, as with: systemd-run --user --scope -p Delegate=yes chaosctl ..."
 }
 
+// nodeGroup is the cgroup of a node. Its limits also hold for later runs.
+type nodeGroup struct {
+	*cgroup.Owned
+	starts atomic.Int64
+}
+
+// Keys of fault.Once. In version 2, all controllers have the same parent.
+type (
+	parentKey cgroup.Controller
+	groupKey  struct {
+		parent string
+		node   int
+	}
+)
+
 // prepareGroups has the nodes that a fault may choose start in cgroups of their own. Memory stays charged to the group in which it
 // was allocated, so a process cannot be moved later.
-func prepareGroups(ctx context.Context, s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) ([]*cgroup.Owned, error) {
-	parent, err := cgroup.Parent(cgroup.Self, c)
+func prepareGroups(ctx context.Context, s fault.Setup, choice fault.NodeChoice, c cgroup.Controller) ([]*nodeGroup, error) {
+	parent, err := fault.Once(s, parentKey(c), func() (cgroup.Group, error) { return cgroup.Parent(cgroup.Self, c) })
+	groups := make([]*nodeGroup, len(s.Nodes))
+	for i, n := range s.Nodes {
+		if err == nil && choice.CanBe(i) {
+			groups[i], err = fault.Once(s, groupKey{parent.Dir, i}, func() (*nodeGroup, error) { return createGroup(ctx, s, n, parent) })
+		}
+	}
+	return groups, err
+}
+
+func createGroup(ctx context.Context, s fault.Setup, n fault.NodeSetup, parent cgroup.Group) (*nodeGroup, error) {
+	owned, err := parent.Create(groupName(n.Dir))
 	if err != nil {
 		return nil, err
 	}
-	groups := make([]*cgroup.Owned, len(s.Nodes))
-	for i, n := range s.Nodes {
-		if !choice.CanBe(i) {
-			continue
-		}
-		if groups[i], err = parent.Create(groupName(n.Dir)); err != nil {
-			return nil, err
-		}
-		s.Cleanup(groups[i].Remove)
-		entry, err := groups[i].OpenEntry()
-		if err != nil {
-			return nil, err
-		}
-		s.Cleanup(func(context.Context) error { return entry.Close() })
-		n.WrapCommand(func(cmd *exec.Cmd) error {
-			const firstExtraFile = 3
-			file := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles))
-			wrapper := self(ctx, enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
-			cmd.Path, cmd.Args, cmd.ExtraFiles = wrapper.Path, wrapper.Args, append(cmd.ExtraFiles, entry)
-			return cmd.Err
-		})
+	s.Cleanup(owned.Remove)
+	entry, err := owned.OpenEntry()
+	if err != nil {
+		return nil, err
 	}
-	return groups, nil
+	s.Cleanup(func(context.Context) error { return entry.Close() })
+	group := &nodeGroup{Owned: owned}
+	n.WrapCommand(func(cmd *exec.Cmd) error {
+		const firstExtraFile = 3
+		file := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles))
+		wrapper := self(ctx, enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
+		cmd.Path, cmd.Args, cmd.ExtraFiles = wrapper.Path, wrapper.Args, append(cmd.ExtraFiles, entry)
+		group.starts.Add(1)
+		return cmd.Err
+	})
+	return group, nil
 }
 
 // groupName is the same for all faults of a node, because in version 2 a process is in only one group. Process ids and folders repeat
@@ -132,12 +152,9 @@ func sweep(ctx context.Context, _ []string, _ io.Reader, _ io.Writer) error {
 	return errors.Join(errs...)
 }
 
-// selectGroup chooses a node that runs.
-func selectGroup(t fault.Target, choice fault.NodeChoice, groups []*cgroup.Owned) (fault.Node, *cgroup.Owned, error) {
+// selectGroup chooses a node, which may be down.
+func selectGroup(t fault.Target, choice fault.NodeChoice, groups []*nodeGroup) (fault.Node, *nodeGroup, error) {
 	n, err := choice.Select(t)
-	if err == nil {
-		err = n.CheckAlive()
-	}
 	if err != nil {
 		return n, nil, err
 	}

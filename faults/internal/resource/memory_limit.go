@@ -38,6 +38,7 @@ func MemoryLimit() fault.Kind {
 			Coverage:     fault.Coverage{Overlap: true},
 			Needs:        cgroupNeeds(lab.Signals),
 		},
+		Variants: []string{"", "limit=50%", "limit=90%"},
 		New: func(p *fault.Params) fault.Injector {
 			m := memoryLimit{node: p.Node("node"), mayExit: p.Bool("may_exit")}
 			if m.bytes, m.percent = parseLimit(p.Text("limit")); m.bytes == 0 && m.percent == 0 {
@@ -88,7 +89,7 @@ type memoryLimit struct {
 	node           fault.NodeChoice
 	bytes, percent int64 // one of them is 0
 	mayExit        bool
-	groups         []*cgroup.Owned // by node
+	groups         []*nodeGroup // by node
 }
 
 // Preflight implements fault.Preflighter.
@@ -108,6 +109,9 @@ const tightenInterval = 20 * time.Millisecond
 // Inject returns once the limit holds.
 func (m memoryLimit) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
 	n, group, err := selectGroup(t, m.node, m.groups)
+	if err == nil {
+		err = n.CheckAlive() // the limit may depend on its use
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func New(built *sandbox.Network) lab.Lab { return sandboxLab{built} }
 type sandboxLab struct{ network *sandbox.Network }
 
 func (l sandboxLab) Address(node int) string { return l.network.Address(node) }
-func (l sandboxLab) Network() lab.Network    { return network{l.network, l.network.Traffic()} }
+func (l sandboxLab) Network() lab.Network    { return network{l.network, l.network.Traffic().Stacking()} }
 func (l sandboxLab) Isolate(node int) error  { return l.network.Isolate(node) }
 func (l sandboxLab) Rejoin(node int) error   { return l.network.Rejoin(node) }
 func (l sandboxLab) Close() error            { return l.network.Close() }

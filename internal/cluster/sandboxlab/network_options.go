@@ -13,7 +13,7 @@ func (n network) OnPorts(ports []lab.PortRange) (lab.Network, error) {
 	for i, r := range ports {
 		ranges[i] = sandbox.PortRange(r)
 	}
-	n.traffic = n.Traffic(ranges...)
+	n.traffic = n.Traffic(ranges...).Stacking()
 	return n, nil
 }
 

@@ -128,7 +128,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat boo
 // needsAttempt reports whether another attempt may show more than this one.
 func (c *cycle) needsAttempt(r metrics.Record) bool {
 	return c.stopReason == nil && (metrics.OnlyLacksCoverage(r.Findings) || metrics.MissedAllWrites(r.Findings) || c.hasLowCoverage(r) ||
-		r.Verdict == metrics.Pass && c.wasRepeated())
+		choseIdleLinks(r) || r.Verdict == metrics.Pass && c.wasRepeated())
 }
 
 // WriteTimeout is how long a client waits for an answer: longer than the longest fault can delay it.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -27,8 +26,10 @@ var ErrPlain = errors.New("it needs a simulated disk, and so root and " + FUSEDe
 type Disk struct {
 	dir    string
 	pool   *Pool
-	memory *os.File      // of a plain disk
-	drive  atomic.Uint64 // of a simulated one; each mount has a new drive
+	memory *os.File // of a plain disk
+
+	calling sync.Mutex // guards drive
+	drive   uint64     // of a simulated disk; each mount has a new one
 
 	mu      sync.Mutex // held while the mount changes
 	mounted bool
@@ -41,8 +42,14 @@ func (d *Disk) call(request drive.Request) (drive.Response, error) {
 	if !d.IsSimulated() {
 		return drive.Response{}, ErrPlain
 	}
-	request.Drive = d.drive.Load()
-	return d.pool.server.call(request)
+	d.calling.Lock()
+	defer d.calling.Unlock()
+	request.Drive = d.drive
+	response, err := d.pool.server.call(request)
+	if err == nil && (request.Verb == drive.Create || request.Verb == drive.Restore) {
+		d.drive = response.ID
+	}
+	return response, err
 }
 
 // mount attaches a file to a new loop device, of which the kernel has cached nothing, and mounts it.
@@ -109,7 +116,7 @@ func (d *Disk) Freeze(wait time.Duration, tear drive.Tear) (drive.Loss, error) {
 	return response.Loss, err
 }
 
-// Thaw answers the requests that wait, also because of a rule, so that a killed process can end.
+// Thaw answers the requests that wait since Freeze, so that a killed process can end.
 func (d *Disk) Thaw() error {
 	if !d.IsSimulated() {
 		return nil
@@ -151,17 +158,28 @@ func (d *Disk) replaceDrive(request drive.Request) error {
 	if err := d.unmount(); err != nil {
 		return err
 	}
-	d.drive.Store(created.ID)
 	return d.mount(file)
 }
 
-// Apply replaces the rule of the drive, until remove or a power cut ends it.
+// Apply replaces the rule of the drive, until remove ends it. It outlasts power cuts.
 func (d *Disk) Apply(r drive.Rule) (remove func() (drive.Hits, error), err error) {
 	applied, err := d.call(drive.Request{Verb: drive.Apply, Rule: r})
 	return func() (drive.Hits, error) {
 		removed, err := d.call(drive.Request{Verb: drive.Remove, RuleID: applied.ID})
 		return removed.Hits, err
 	}, err
+}
+
+// Suspend ends the delays of the rule, and keeps rules from affecting requests until resume is called.
+func (d *Disk) Suspend() (resume func()) {
+	_, _ = d.call(drive.Request{Verb: drive.Suspend}) // without a server, there is no rule
+	return func() { _, _ = d.call(drive.Request{Verb: drive.Resume}) }
+}
+
+// RecordedBytes returns the size of the recording so far.
+func (d *Disk) RecordedBytes() (int64, error) {
+	response, err := d.call(drive.Request{Verb: drive.Recorded})
+	return response.Bytes, err
 }
 
 // Record records all that the drive stores until end is called.
@@ -178,6 +196,7 @@ func (d *Disk) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.mounted {
+		d.Suspend()
 		_ = d.Thaw() // if the server has ended, no request waits
 	}
 	if err := d.unmount(); err != nil {

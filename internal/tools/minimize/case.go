@@ -84,7 +84,7 @@ func (c Case) dimensions() []dimension {
 	all := []dimension{fewerWrites}
 	for i, r := range c.rounds {
 		for j := range r.Faults {
-			all = append(all, shorterFault(i, j))
+			all = append(all, milderFault(i, j), shorterFault(i, j))
 		}
 		all = append(all, settledBefore(i))
 	}
@@ -139,6 +139,18 @@ func shorterFault(round, index int) dimension {
 			shorter := c.withRounds(c.rounds)
 			shorter.rounds[round].Faults[index].Duration = duration
 			cases = append(cases, shorter.withRounds(shorter.rounds))
+		}
+		return cases
+	}
+}
+
+// milderFault shows, for example, whether a failure needs a torn append.
+func milderFault(round, index int) dimension {
+	return func(c Case) (cases []Case) {
+		for f, ok := c.rounds[round].Faults[index].Milder(); ok; f, ok = f.Milder() {
+			milder := c.withRounds(c.rounds)
+			milder.rounds[round].Faults[index] = f
+			cases = slices.Insert(cases, 0, milder.withRounds(milder.rounds))
 		}
 		return cases
 	}

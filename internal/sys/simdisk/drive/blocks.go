@@ -127,6 +127,11 @@ func (r Recording) Cut(flush int, t Tear) (Blocks, Loss) {
 	return stored, t.apply(r.Layout, stored, r.Flushes[flush].Cached)
 }
 
+// IsCommit reports whether a flush only ends a transaction of the journal. The new lengths of files become durable with it.
+func (r Recording) IsCommit(flush int) bool {
+	return flush+1 < len(r.Flushes) && r.Layout.isCommit(r.Flushes[flush].Cached)
+}
+
 // Now returns the time on the monotonic clock, which all processes share.
 func Now() time.Duration {
 	var now unix.Timespec

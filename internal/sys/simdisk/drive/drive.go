@@ -23,6 +23,8 @@ type drive struct {
 	stored    Blocks
 	cached    Blocks
 	rule      *activeRule   // nil if there is none
+	suspended int           // while above 0, the rule affects nothing
+	released  chan struct{} // closed and replaced to end the delays of the rule
 	armed     chan struct{} // if not nil, the next flush freezes the drive, and closes it
 	thawed    chan struct{} // if not nil, the drive is frozen: requests wait until it is closed
 	recording *Recording
@@ -30,7 +32,7 @@ type drive struct {
 }
 
 func newDrive(l Layout, stored Blocks) *drive {
-	d := &drive{layout: l, stored: Blocks{}, cached: Blocks{}}
+	d := &drive{layout: l, stored: Blocks{}, cached: Blocks{}, released: make(chan struct{})}
 	maps.Copy(d.stored, stored)
 	return d
 }
@@ -112,12 +114,14 @@ func (d *drive) flush() syscall.Errno {
 
 // admit applies the rule to a request for some data blocks, and returns once the drive may answer. It releases mu meanwhile.
 func (d *drive) admit(op Operation, blocks []int64) (errno syscall.Errno) {
-	if r := d.rule; r != nil && len(blocks) > 0 && r.affects(op, blocks) {
+	if r := d.rule; r != nil && d.suspended == 0 && len(blocks) > 0 && r.affects(op, blocks) {
 		if errno = r.Errno; r.Delay > 0 {
+			released := d.released
 			d.mu.Unlock()
 			select {
 			case <-time.After(r.Delay):
 			case <-r.ended:
+			case <-released:
 			}
 			d.mu.Lock()
 		}
@@ -148,7 +152,25 @@ func (d *drive) writeBack() {
 	d.cached = Blocks{}
 }
 
-// apply replaces the rule, also by none.
+// suspend changes the number of callers for which the rule must not apply.
+func (d *drive) suspend(change int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.suspended += change
+	close(d.released)
+	d.released = make(chan struct{})
+}
+
+// successor returns the drive after a power cut. It takes over the rule, because a bad drive stays bad.
+func (d *drive) successor(stored Blocks) *drive {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	next := newDrive(d.layout, stored)
+	next.rule, next.suspended, d.rule = d.rule, d.suspended, nil
+	return next
+}
+
+// apply replaces the rule.
 func (d *drive) apply(r *activeRule) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -205,6 +227,12 @@ func (d *drive) record() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.recording, d.recorded = &Recording{Layout: d.layout, Start: maps.Clone(d.stored)}, 0
+}
+
+func (d *drive) recordedBytes() int64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return int64(d.recorded) * BlockSize
 }
 
 func (d *drive) endRecording() (Recording, error) {

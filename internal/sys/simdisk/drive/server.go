@@ -20,12 +20,15 @@ const (
 	Create       Verb = iota // Layout and Blocks; answers with ID
 	Arm                      // the next flush freezes the drive
 	Freeze                   // Wait and Tear; answers with Loss
-	Thaw                     // also ends the rule
+	Thaw                     // ends Arm and Freeze
 	Restore                  // answers with the ID of a new drive, which has what the last Freeze left
 	Apply                    // Rule; answers with its ID
 	Remove                   // RuleID; answers with Hits
 	Record                   // starts a recording
 	EndRecording             // answers with Recording
+	Suspend                  // rules affect nothing until Resume
+	Resume                   // ends one Suspend
+	Recorded                 // answers with Bytes
 )
 
 // Request is a message to Serve.
@@ -44,6 +47,7 @@ type Request struct {
 type Response struct {
 	Error     string
 	ID        uint64
+	Bytes     int64
 	Loss      Loss
 	Hits      Hits
 	Recording Recording
@@ -105,10 +109,15 @@ func (s *server) answer(q Request) (a Response, err error) {
 	case q.Verb == Freeze:
 		s.left[q.Drive], a.Loss = d.freeze(q.Wait, q.Tear)
 	case q.Verb == Thaw:
-		d.apply(nil)
 		d.thaw()
+	case q.Verb == Suspend:
+		d.suspend(1)
+	case q.Verb == Resume:
+		d.suspend(-1)
+	case q.Verb == Recorded:
+		a.Bytes = d.recordedBytes()
 	case q.Verb == Restore:
-		a.ID = s.files.add(newDrive(d.layout, s.left[q.Drive]))
+		a.ID = s.files.add(d.successor(s.left[q.Drive]))
 		delete(s.left, q.Drive)
 	case q.Verb == Apply:
 		s.lastRule++
