@@ -45,7 +45,7 @@ func NewFor(system Server, runtime Runtime, configs []NodeConfig, options Option
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("create a cluster: node %d: %w", i, err), c.Close(context.Background()))
 		}
-		c.nodes = append(c.nodes, n)
+		n.cluster, c.nodes = c, append(c.nodes, n)
 	}
 	return c, nil
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"chaosctl/internal/sys/lifecycle"
@@ -21,6 +22,10 @@ type Node struct {
 	runtime Runtime
 	log     *nodelog.Log
 	runs    lifecycle.Runs[run, Exit]
+	cluster *Cluster
+
+	replacement atomic.Int32               // the next step
+	membership  atomic.Pointer[Membership] // nil before the first replacement
 
 	mu     sync.Mutex // guards closed, and is held while a run is launched
 	closed bool
@@ -51,6 +56,7 @@ func (n *Node) Start(ctx context.Context) error {
 	config := n.config
 	wrote := make(signal, 1)
 	config.HasRun, config.Wrote = n.runs.Newest() != nil, wrote
+	config.Replaced = n.replacement.Load() != original
 	output := newStartTail()
 	r, err := n.launch(ctx, config, io.MultiWriter(output, n.log, wrote))
 	if err != nil {

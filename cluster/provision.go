@@ -31,6 +31,9 @@ func (n *Node) prepare(ctx context.Context, config NodeConfig) error {
 	n.mu.Lock()
 	err := n.checkCanStartLocked()
 	n.mu.Unlock()
+	if err == nil {
+		err = n.completeReplacement(ctx)
+	}
 	if err != nil {
 		return err
 	}

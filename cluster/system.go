@@ -47,6 +47,7 @@ type NodeConfig struct {
 	Remote        bool
 	Quorum        int           // copies per acknowledged write, including the node's own
 	QuorumTimeout time.Duration // how long a write waits for its quorum
+	Replaced      bool          // it has joined an existing cluster as a new member; only for Init, Command and Ready
 }
 
 // Address returns the node's own address.
@@ -87,12 +88,15 @@ type WriteResult struct {
 	Acks         int    // the number of copies that the answer claims
 	Body         string // the server's message if it did not acknowledge, at most 1 KiB
 	Err          error  // why there is no answer
+	Version      int64  // of the row after an acknowledged write, as in Row
 }
 
 // Row is one row of a node.
 type Row struct {
 	Key, ID, Value string
 	Fields         map[string]string // by name, if they were requested from a FieldStore
+	// Version is optional. It is the same on all nodes, and only decreases if the row is deleted and written again.
+	Version int64
 }
 
 // NodeContents is the result of reading a node in full.

@@ -30,6 +30,9 @@ type Kind struct {
 	// Roles divides the nodes into groups, and fixes their number. Without roles, all nodes are alike.
 	Roles history.Roles
 
+	// Actions are the maintenance that schedules can run beside faults.
+	Actions []Action
+
 	// ReadsSingleKeys means that the service cannot list its keys, so that the adapter reads them one by one.
 	ReadsSingleKeys bool
 
@@ -78,10 +81,11 @@ type Campaign struct {
 
 // Setting is a setting of a system.
 type Setting struct {
-	Name    string
-	Default string
-	Values  []string // that are accepted; nil for any text
-	Help    string   // one line
+	Name     string
+	Default  string
+	Values   []string // that are accepted; nil for any text
+	Help     string   // one line
+	Min, Max int      // if Max is above 0, the value is a whole number in this range
 }
 
 // Defaults are the settings of a campaign, unless the user chooses others. Zero values select those of all campaigns.
@@ -110,6 +114,7 @@ const (
 	SeparateRequests     Capability = "separate-requests"       // nodes send single requests, which can be repeated and reordered
 	HTTPBetweenNodes     Capability = "http-between-nodes"      // nodes send each other HTTP/1 requests without TLS
 	ResolvesNames        Capability = "resolves-names"          // nodes keep resolving the host names of other nodes
+	ReplaceableMembers   Capability = "replaceable-members"     // the adapter is a cluster.Membership
 	NextProgram          Capability = "next-program"            // there is a program to upgrade to; a campaign with --bin-next adds this to every system
 )
 
@@ -118,6 +123,8 @@ func (c Capability) Lack() string {
 	switch c {
 	case RejoinsAfterDataLoss:
 		return "an operator has to replace a member that has lost data"
+	case ReplaceableMembers:
+		return "it has no steps with which members leave and join"
 	case NextProgram:
 		return "it needs the program to upgrade to: give --bin-next"
 	case DelayableMessages, SeparateRequests:

@@ -32,9 +32,12 @@ type Target struct {
 	Guard func(ctx context.Context, node int, undo *exec.Cmd) (forget func(context.Context) error, err error)
 	// Start is called by Node.Start. It needs lab.Signals.
 	Start func(ctx context.Context, node int) error
-	Pacer Pacer // only for a fault with Spec.Steps
 	// Choose is called by RandomNodes. It reserves the first nodes that are free. It may be nil.
 	Choose func(shuffled []int, count int) ([]int, error)
+	// Replace removes a node that the fault has killed from the members of its cluster. Even after an error, the node joins as a new
+	// member at its next start. It is nil unless the Server is a cluster.Membership, and the lab supports that.
+	Replace func(ctx context.Context, node int) error
+	Pacer   Pacer // only for a fault with Spec.Steps
 
 	fault   Fault         // that is being injected
 	started time.Duration // when that began

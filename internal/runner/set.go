@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/xrash/smetrics"
@@ -29,6 +30,10 @@ func SystemSettings(service system.Kind, set map[string]string) (map[string]stri
 		}
 		accepted := service.Settings[i].Values
 		v.check(accepted == nil || slices.Contains(accepted, set[key]), "set", "%s=%q must be one of %s", key, set[key], strings.Join(accepted, ", "))
+		if s := service.Settings[i]; s.Max > 0 {
+			n, err := strconv.Atoi(set[key])
+			v.check(err == nil && strconv.Itoa(n) == set[key] && s.Min <= n && n <= s.Max, "set", "%s=%q must be a number from %d to %d", key, set[key], s.Min, s.Max)
+		}
 		values[key] = set[key]
 	}
 	return values, errors.Join(v.errs...)

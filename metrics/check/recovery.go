@@ -25,7 +25,7 @@ func recoveryTimeChecker() Checker {
 func recoveryTime(m *model.Model) metrics.Finding {
 	limit, g := m.Expectations.MaxRecovery, m.Expectations.Guarantees
 	gating := limit > 0 && (g.Durable || g.CatchesUp)
-	if len(m.Hit(history.Unbounded)) == 0 {
+	if !m.HasEffect() {
 		return NotTested("no fault had an effect")
 	}
 	var restarts []model.Wait

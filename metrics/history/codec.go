@@ -77,12 +77,13 @@ func (c *integers) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// rowColumns holds rows. All fields are numbers of texts.
+// rowColumns holds rows. All fields but the version are numbers of texts.
 type rowColumns struct {
-	N    int    `json:"n"`
-	Key  column `json:"key,omitempty"`
-	ID   column `json:"id,omitempty"`
-	Hash column `json:"hash,omitempty"`
+	N       int    `json:"n"`
+	Key     column `json:"key,omitempty"`
+	ID      column `json:"id,omitempty"`
+	Hash    column `json:"hash,omitempty"`
+	Version column `json:"version,omitempty"`
 }
 
 // operationColumns holds operations. Times are nanoseconds; Sent and Returned count from Invoked.
@@ -111,6 +112,7 @@ type operationColumns struct {
 	Probe        column `json:"probe,omitempty"`  // 0 or 1
 	Data         column `json:"data,omitempty"`   // text
 	Routed       column `json:"routed,omitempty"` // 0 or 1
+	Version      column `json:"version,omitempty"`
 }
 
 // observationColumns holds observations. Times are nanoseconds; Ended counts from Began.

@@ -146,12 +146,12 @@ func (d *decoder) checkCount(n, limit int) bool {
 }
 
 func (d *decoder) addRows(c *rowColumns) {
-	if c == nil || !d.checkCount(c.N, max(len(c.Key), len(c.ID), len(c.Hash), 1)) {
+	if c == nil || !d.checkCount(c.N, max(len(c.Key), len(c.ID), len(c.Hash), len(c.Version), 1)) {
 		return
 	}
-	key, id, hash := c.Key.reader(), c.ID.reader(), c.Hash.reader()
+	key, id, hash, version := c.Key.reader(), c.ID.reader(), c.Hash.reader(), c.Version.reader()
 	for range c.N {
-		d.rows = append(d.rows, Row{Key: d.text(key), ID: d.text(id), Hash: d.text(hash)})
+		d.rows = append(d.rows, Row{Key: d.text(key), ID: d.text(id), Hash: d.text(hash), Version: version.next()})
 	}
 }
 
@@ -190,7 +190,7 @@ func (d *decoder) addOperations(c *operationColumns) {
 	invoked, sent, returned, outcome := c.Invoked.reader(), c.Sent.reader(), c.Returned.reader(), c.Outcome.reader()
 	expected, quorumNotMet, notFound, mismatch := c.Expected.reader(), c.QuorumNotMet.reader(), c.NotFound.reader(), c.Mismatch.reader()
 	code, id, acks, failure, data := c.Code.reader(), c.ID.reader(), c.Acks.reader(), c.Error.reader(), c.Data.reader()
-	probe, routed := c.Probe.reader(), c.Routed.reader()
+	probe, routed, version := c.Probe.reader(), c.Routed.reader(), c.Version.reader()
 	for range c.N {
 		began := time.Duration(invoked.next())
 		*ops = append(*ops, Operation{
@@ -202,7 +202,7 @@ func (d *decoder) addOperations(c *operationColumns) {
 			Outcome:      Outcome(d.below(len(outcomeNames), outcome, "outcome")),
 			QuorumNotMet: quorumNotMet.next() == 1, NotFound: notFound.next() == 1, Mismatch: mismatch.next() == 1,
 			Code: int(code.next()), ID: d.text(id), Acks: int(acks.next()), Error: d.text(failure), Data: d.text(data),
-			Probe: probe.next() == 1, Routed: routed.next() == 1,
+			Probe: probe.next() == 1, Routed: routed.next() == 1, Version: version.next(),
 		})
 	}
 }

@@ -90,10 +90,11 @@ func (e *encoder) history(info CycleInfo, h *History) error {
 func (e *encoder) flush() error {
 	if n, rows := len(e.newRows), e.newRows; n > 0 {
 		e.chunk.Rows = &rowColumns{
-			N:    n,
-			Key:  newColumn(n, func(i int) int64 { return e.text(rows[i].Key) }),
-			ID:   newColumn(n, func(i int) int64 { return e.text(rows[i].ID) }),
-			Hash: newColumn(n, func(i int) int64 { return e.text(rows[i].Hash) }),
+			N:       n,
+			Key:     newColumn(n, func(i int) int64 { return e.text(rows[i].Key) }),
+			ID:      newColumn(n, func(i int) int64 { return e.text(rows[i].ID) }),
+			Hash:    newColumn(n, func(i int) int64 { return e.text(rows[i].Hash) }),
+			Version: newColumn(n, func(i int) int64 { return rows[i].Version }),
 		}
 	}
 	err := e.out.Encode(e.chunk)
@@ -184,6 +185,7 @@ func (e *encoder) operations(ops []Operation) *operationColumns {
 		Probe:        newColumn(n, func(i int) int64 { return boolToInt(ops[i].Probe) }),
 		Data:         newColumn(n, func(i int) int64 { return e.text(ops[i].Data) }),
 		Routed:       newColumn(n, func(i int) int64 { return boolToInt(ops[i].Routed) }),
+		Version:      newColumn(n, func(i int) int64 { return ops[i].Version }),
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 type FaultWindow struct {
 	ID            string           `json:"id"`                      // unique within the cycle
 	Fault         string           `json:"fault"`                   // the fault with all its parameters
+	Action        bool             `json:"action,omitempty"`        // it is maintenance, and no fault
 	Nodes         []int            `json:"nodes"`                   // the nodes it hit
 	Killed        bool             `json:"killed"`                  // those nodes are dead afterwards
 	Disk          DiskState        `json:"disk,omitempty"`          // the contents of a killed node's disk afterwards

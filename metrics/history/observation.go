@@ -31,6 +31,8 @@ type Row struct {
 	Key  string
 	ID   string
 	Hash string // ContentHash of the value, or HashFields of the row
+
+	Version int64 `json:",omitempty"` // that the system gave the row; 0 for none
 }
 
 // Observation is one attempt to read all rows of a node. If it has an Error, the contents of the node
@@ -51,7 +53,7 @@ type Observation struct {
 // Readable reports whether all rows were read.
 func (o Observation) Readable() bool { return o.Error == "" }
 
-// SameRows reports whether two readings show the same keys, contents and ids, in any order.
+// SameRows reports whether two readings show the same keys, contents, ids and versions, in any order.
 func (o Observation) SameRows(other Observation) bool {
 	if o.Readable() != other.Readable() || len(o.Rows) != len(other.Rows) {
 		return false

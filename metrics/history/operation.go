@@ -69,6 +69,7 @@ type Operation struct {
 	Probe        bool          // it was not planned: it keeps clients active, or ends the workload
 	Data         string        // request and answer in the terms of the workload's family, usually JSON; empty for rows
 	Routed       bool          // a driver chose the node and did not name it, so Node may not have got the request
+	Version      int64         // of the row that was written or read; 0 for none
 }
 
 // Never is the time of events that did not happen.

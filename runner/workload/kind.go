@@ -92,7 +92,7 @@ func (r *rows) read(ctx context.Context, n cluster.NodeConfig, namespace string)
 	contents, err := readAll(ctx, n, namespace)
 	reading := load.Reading{Pages: contents.Pages, PageSize: contents.PageSize, Rows: make([]history.Row, len(contents.Rows))}
 	for i, row := range contents.Rows {
-		reading.Rows[i] = history.Row{Key: row.Key, ID: row.ID, Hash: HashRow(row)}
+		reading.Rows[i] = history.Row{Key: row.Key, ID: row.ID, Hash: HashRow(row), Version: row.Version}
 	}
 	return reading, err
 }

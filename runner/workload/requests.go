@@ -93,10 +93,10 @@ func (r *rows) readRow(request load.Request, s step) load.Request {
 		case err != nil:
 			return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Refused, Err: err}}
 		case !exists:
-			return readResult("", "")
+			return readResult(history.Row{})
 		}
 		found = &row
-		return readResult(row.ID, HashRow(row))
+		return readResult(history.Row{ID: row.ID, Hash: HashRow(row), Version: row.Version})
 	}
 	request.Done = func(history.Operation) {
 		if found != nil {
@@ -110,10 +110,10 @@ func (r *rows) readRow(request load.Request, s step) load.Request {
 func (r *rows) findRow(request load.Request, s step) load.Request {
 	request.Kind = history.Read
 	request.Send = func(ctx context.Context, n cluster.NodeConfig, _ func()) load.Result {
-		o, result := r.env.Observe(ctx, n.Index, s.namespace), readResult("", "")
+		o, result := r.env.Observe(ctx, n.Index, s.namespace), readResult(history.Row{})
 		for _, row := range o.Rows {
 			if row.Key == s.target {
-				result = readResult(row.ID, row.Hash)
+				result = readResult(history.Row{ID: row.ID, Hash: row.Hash}) // the reading has its version
 			}
 		}
 		switch {
@@ -127,8 +127,8 @@ func (r *rows) findRow(request load.Request, s step) load.Request {
 	return request
 }
 
-func readResult(id, hash string) load.Result {
-	return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Acknowledged, ID: id}, Hash: hash}
+func readResult(row history.Row) load.Result {
+	return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Acknowledged, ID: row.ID, Version: row.Version}, Hash: row.Hash}
 }
 
 func hashRow(value string, fields map[string]string) string {

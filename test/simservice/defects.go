@@ -15,6 +15,8 @@ const (
 	listsPhantom           Defect = "list-has-unknown-key"
 	listsTwice             Defect = "list-has-key-twice"
 	listGoesBack           Defect = "list-goes-back"
+	versionsDiffer         Defect = "versions-differ"
+	versionGoesBack        Defect = "version-goes-back"
 	losesWrite             Defect = "loses-write"
 	losesUpdate            Defect = "loses-update"
 	losesDelete            Defect = "loses-delete"
@@ -82,6 +84,8 @@ func defects() (all []defect) {
 	add(rows, func(d Design) bool { return d.Unsynced && d.Copies > 1 }, survivorsLose)
 	add(rows, func(d Design) bool { return d.Copies > 1 && !d.hidesNodes() }, keepsOneCopy)
 	add(rows, catchesUp, staysBehind, agreesSlowly)
+	add(rows, func(d Design) bool { return d.HasVersions && catchesUp(d) }, versionsDiffer)
+	add(rows, func(d Design) bool { return d.HasVersions && !d.hidesNodes() }, versionGoesBack)
 	add(rows, showsDisks, neverSyncs, forgetsDeletes)
 	add(rows, func(d Design) bool { return showsDisks(d) && d.Copies > 1 }, peersNeverSync)
 	add("", nil, exits, exitsRoundLater, panics, neverStarts, startsSlowly, leaksMemory, staysUnavailable, relapses, locksShard)

@@ -35,7 +35,8 @@ func (set nodeSet) size() int { return bits.OnesCount8(uint8(set)) }
 type entry struct {
 	history.Operation
 	stored, shown nodeSet
-	isClear       bool // every earlier change of its key was over when it began
+	repeated      nodeSet // have applied it twice
+	isClear       bool    // every earlier change of its key was over when it began
 	steps         []history.Step
 	message       *message
 }
@@ -92,6 +93,9 @@ func (s *simulation) store(e *entry, server, copies int) {
 		if s.Family == history.Transactions && earlier.stored != 0 {
 			earlier.stored, earlier.shown = earlier.stored|e.stored, earlier.shown|e.shown
 		}
+	}
+	if s.HasVersions && s.Family == history.Rows && e.Kind == history.Write {
+		e.Version = 1 + s.newest(e.Key, func(earlier *entry) bool { return earlier.stored != 0 }).Version
 	}
 	s.log = append(s.log, e)
 	s.WasBehind = s.WasBehind || len(nodes) < s.Nodes

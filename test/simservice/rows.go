@@ -43,19 +43,24 @@ func (s *simulation) useRow(r *request) {
 	}
 }
 
-// value returns the newest value of a key among the changes that count.
-func (s *simulation) value(key string, counts func(*entry) bool) string {
+// newest returns the last change of a key among those that count, or an empty one.
+func (s *simulation) newest(key string, counts func(*entry) bool) *entry {
 	for _, e := range slices.Backward(s.log) {
 		if e.Key == key && counts(e) {
-			return e.Hash
+			return e
 		}
 	}
-	return ""
+	return &entry{}
+}
+
+func (s *simulation) value(key string, counts func(*entry) bool) string {
+	return s.newest(key, counts).Hash
 }
 
 func (s *simulation) readRow(r *request) {
 	isSeen := func(e *entry) bool { return e.shown.has(r.server) || s.RelaysReads && e.stored != 0 }
-	r.Hash = s.value(r.Key, isSeen)
+	seen := s.newest(r.Key, isSeen)
+	r.Hash, r.Version = seen.Hash, seen.Version
 	if s.bug == "" || !s.oneIn(3) {
 		return
 	}
@@ -93,7 +98,7 @@ func (s *simulation) listRows(sources nodeSet) (rows []history.Row) {
 	for _, e := range slices.Backward(s.log) {
 		if e.shown&sources != 0 && !isListed[e.Key] {
 			if isListed[e.Key] = true; e.Hash != "" {
-				rows = append(rows, history.Row{Key: e.Key, Hash: e.Hash})
+				rows = append(rows, history.Row{Key: e.Key, Hash: e.Hash, Version: e.Version + int64((e.repeated & sources).size())})
 			}
 		}
 	}
@@ -147,6 +152,20 @@ func (s *simulation) spoilData() {
 		remove(up&^setOf(n), func(e *entry) bool { return s.losses(e) == 0 && up.size() == s.Nodes })
 	case staysBehind, listsDiffer:
 		remove(setOf(n), func(*entry) bool { return true })
+	case versionsDiffer:
+		if e := s.victim(func(e *entry) bool { return isInsert(e) && e.shown&up == up && up.size() == s.Nodes }); e != nil {
+			e.repeated = setOf(n)
+			s.reveal(true)
+		}
+	case versionGoesBack:
+		if e := s.victim(func(e *entry) bool { return isInsert(e) && e.shown.has(n) }); e != nil {
+			e.repeated = setOf(n)
+			s.observe(history.DuringPoll, n)
+			e.repeated = 0
+			s.pass(tick)
+			s.observe(history.DuringPoll, n)
+			s.reveal(true)
+		}
 	case listGoesBack:
 		if e := s.victim(func(e *entry) bool { return isInsert(e) && e.shown.has(n) }); e != nil {
 			s.observe(history.DuringPoll, n)

@@ -31,6 +31,7 @@ type Design struct {
 	LeaderReads    bool // only the leader answers them
 	HasDriver      bool // which chooses the node
 	NamesResponder bool
+	HasVersions    bool // they count the writes of a row since its last delete
 	NeedsPeers     bool // to become ready
 	FailsEach      int  // a node fails one of so many changes, also without faults; 0 for none
 	IsStarved      bool // its host
@@ -107,7 +108,7 @@ func (s *simulation) drawDesign() Design {
 		Linearizable: d.RelaysReads && s.oneIn(2), ReadYourWrites: d.RelaysReads && s.oneIn(2), DetectsCorruption: s.oneIn(2),
 		AtLeastOnce: true, ExactlyOnce: s.oneIn(2), Ordered: s.oneIn(2),
 	}
-	d.Convergent = d.CatchesUp || !s.oneIn(3)
+	d.Convergent, d.HasVersions = d.CatchesUp || !s.oneIn(3), s.oneIn(2)
 	if s.bug == "" {
 		d.FailsEach, d.IsStarved = pick(s, 0, 0, 0, 3, 8), s.oneIn(10)
 	}

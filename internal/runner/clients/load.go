@@ -216,7 +216,7 @@ func (l *Load) recordResult(r request, result load.Result) history.Operation {
 	op, isRead := &l.operations[r.index], r.Kind == history.Read
 	op.Returned, l.ended = l.config.Elapsed(), append(l.ended, r.index)
 	op.Code, op.QuorumNotMet, op.NotFound, op.Mismatch = result.Code, result.QuorumNotMet, result.NotFound, result.Mismatch
-	op.ID, op.Acks = cmp.Or(result.ID, op.ID), result.Acks
+	op.ID, op.Acks, op.Version = cmp.Or(result.ID, op.ID), result.Acks, result.Version
 	op.Hash, op.Data = cmp.Or(result.Hash, op.Hash), cmp.Or(result.Data, op.Data)
 	switch {
 	case result.Outcome == cluster.Acknowledged:

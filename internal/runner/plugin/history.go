@@ -40,6 +40,7 @@ type plainOperation struct {
 	Error     string   `json:"error"`
 	Data      any      `json:"data"`
 	Routed    bool     `json:"routed"`
+	Version   int64    `json:"version"`
 }
 
 type plainReading struct {
@@ -54,9 +55,10 @@ type plainReading struct {
 }
 
 type plainRow struct {
-	Key  string `json:"key"`
-	ID   string `json:"id"`
-	Hash string `json:"hash"`
+	Key     string `json:"key"`
+	ID      string `json:"id"`
+	Hash    string `json:"hash"`
+	Version int64  `json:"version"`
 }
 
 type plainExit struct {
@@ -98,7 +100,7 @@ func newPlainHistory(h *history.History) *plainHistory {
 		if op := &h.Operations[i]; op.Invoked != history.Never {
 			p.Operations = append(p.Operations, plainOperation{
 				op.Index, op.Process, op.Node, op.Kind.String(), cmp.Or(op.Namespace, h.Namespace), op.Key, op.Hash, op.Expected,
-				op.Outcome.String(), milliseconds(op.Invoked), milliseconds(op.Returned), op.Code, op.Error, plainData(op.Data), op.Routed,
+				op.Outcome.String(), milliseconds(op.Invoked), milliseconds(op.Returned), op.Code, op.Error, plainData(op.Data), op.Routed, op.Version,
 			})
 		}
 	}

@@ -116,14 +116,19 @@ func (m *Model) lastAt(states state, node int, until time.Duration) time.Duratio
 	return last
 }
 
-// Hit returns the nodes on which a fault had an observed effect up to a time.
+// Hit returns the nodes on which a fault had an observed effect up to a time. An action may delay requests, but its node misses nothing.
 func (m *Model) Hit(until time.Duration) []int {
-	return m.nodes(impaired|down, func(c *condition) bool { return c.fault != nil && c.fault.Effective && c.possible.From <= until })
+	return m.nodes(impaired|down, func(c *condition) bool { return c.isEffective() && !c.fault.Action && c.possible.From <= until })
 }
+
+// HasEffect reports whether a fault or an action had an observed effect.
+func (m *Model) HasEffect() bool { return m.find(impaired|down, (*condition).isEffective) != nil }
+
+func (c *condition) isEffective() bool { return c.fault != nil && c.fault.Effective }
 
 // Killed returns the nodes that faults killed or made exit.
 func (m *Model) Killed() []int {
-	return m.nodes(down, func(c *condition) bool { return c.fault != nil && c.fault.Effective })
+	return m.nodes(down, (*condition).isEffective)
 }
 
 // copies returns the number of nodes that hold an acknowledged change.
