@@ -324,10 +324,10 @@ systems: deps build ## test all built-in systems, and print the table of docs/sy
 	@go build -o bin/systemtable ./test/systemtable
 	@exec bin/systemtable $(SYSTEMS)
 
-.PHONY: track-record
-track-record: deps build ## find known bugs in published versions, and print the table of docs/track-record.md
-	@go build -o bin/trackrecord ./test/trackrecord
-	@exec bin/trackrecord $(TRACK_RECORD)
+.PHONY: bench-bugs
+bench-bugs: deps build ## measure the time until chaosctl run finds known bugs; BENCH_BUGS=-h lists the flags
+	@go build -o bin/benchbugs ./test/benchbugs
+	@exec bin/benchbugs $(BENCH_BUGS)
 
 .PHONY: generate
 generate: ## regenerate generated files

@@ -47,6 +47,7 @@ func Builtin() []Kind {
 		process.Pause(),
 		disk.PowerCut(),
 		message.Reorder(),
+		disk.ReplaceMember(),
 		message.ResetConnections(),
 		disk.Revert(),
 		process.RollingRestart(),

@@ -12,6 +12,7 @@ func TestBuiltinsAreValidAndStateTheirNeeds(t *testing.T) {
 		"lose_disk": {system.RejoinsAfterDataLoss}, "revert_disk": {system.RejoinsAfterDataLoss},
 		"dns_error": {system.ResolvesNames}, "http_error": {system.HTTPBetweenNodes},
 		"upgrade":            {system.NextProgram},
+		"replace_member":     {system.ReplaceableMembers},
 		"delay_requests":     {system.DelayableMessages},
 		"duplicate_requests": {system.SeparateRequests}, "reorder": {system.SeparateRequests},
 	}

@@ -1,7 +1,12 @@
 package aimemory
 
 import (
+	"context"
+	"fmt"
+	"net/http"
+
 	"chaosctl/cluster"
+	"chaosctl/cluster/httpclient"
 	"chaosctl/cluster/system"
 	"chaosctl/metrics/history"
 )
@@ -20,6 +25,17 @@ func Kind() system.Kind {
 			Damage:   []string{"database disk image is malformed", "file is not a database"},
 			DiskFull: []string{"database or disk is full"},
 		},
-		Open: func(o system.Options) cluster.Server { return New(Options{Binary: o.Program, Timeout: o.Timeout}) },
+		Actions: []system.Action{{Name: "gc", Summary: "collect the garbage of one node", Run: collectGarbage}},
+		Open:    func(o system.Options) cluster.Server { return New(Options{Binary: o.Program, Timeout: o.Timeout}) },
 	}
+}
+
+func collectGarbage(ctx context.Context, t system.ActionTarget) error {
+	client := httpclient.New()
+	defer client.CloseIdle()
+	answer, err := client.Do(ctx, httpclient.Request{Method: http.MethodPost, URL: baseURL(t.Node, t.Node.Index) + "/api/v1/gc", MaxAnswer: maxAnswer})
+	if err == nil && answer.Code != http.StatusOK {
+		err = fmt.Errorf("status %d: %s", answer.Code, httpclient.Message(answer.Body))
+	}
+	return err
 }

@@ -49,6 +49,11 @@ func (d *Definition) checkTemplates(m *mistakes) {
 	for n.Index = range max(2, d.roles.Size()) { // conditions on .Node and .FirstStart take both branches
 		if n.Index < len(n.Addresses) {
 			n.HasRun = !d.isFirst(n.Index)
+			if len(d.Join) > 0 {
+				v := d.variables(n)
+				v.Replaced = true
+				d.checkStart(m, v)
+			}
 			d.checkStart(m, d.variables(n))
 		}
 		if n.HasRun = true; d.roles.Of(n.Index).Count == 1 {

@@ -36,6 +36,10 @@ type Definition struct {
 	Attach   *attachment               `yaml:"attach"` // the nodes run already
 	Traffic  traffic                   `yaml:"traffic"`
 
+	Actions map[string]*step `yaml:"actions"`
+	Leave   []step           `yaml:"leave"` // another node removes a member
+	Join    []step           `yaml:"join"`  // another node adds it again
+
 	roles      history.Roles      // Roles in the order of their nodes
 	routing    string             // Client.Routing
 	folder     string             // of the file; commands run there
@@ -80,8 +84,9 @@ type Operation struct {
 	Mismatch  []string `yaml:"mismatch"`   // of swap: the key has another value
 	Unknown   []string `yaml:"unknown"`    // it may have taken effect
 
-	Result string `yaml:"result"` // a jq program that finds the result in a JSON answer
-	Next   string `yaml:"next"`   // of read_all: a jq program that finds the next page, for {{.Next}} or as a path
+	Result  string `yaml:"result"`  // a jq program that finds the result in a JSON answer
+	Next    string `yaml:"next"`    // of read_all: a jq program that finds the next page, for {{.Next}} or as a path
+	Version string `yaml:"version"` // a jq program that finds the version of a row: in the answer, or in each row of read_all
 }
 
 // Guarantees says what the service promises. Campaigns check it.
@@ -180,6 +185,7 @@ func (d *Definition) complete(m *mistakes) {
 	d.checkSettings(m)
 	d.checkTemplates(m)
 	d.checkFaults(m)
+	d.checkMaintenance(m)
 }
 
 // completeNode is complete for node or for a role.
@@ -215,6 +221,9 @@ func (d *Definition) checkOperation(m *mistakes, name string, o *Operation) {
 	o.check(func(key, format string, args ...any) { m.add(name+"."+key, format, args...) })
 	if o.Next != "" && o != d.ReadAll {
 		m.add(name+".next", "only read_all has pages")
+	}
+	if o.Version != "" && !slices.Contains([]*Operation{d.Write, d.Swap, d.Read, d.ReadAll}, o) {
+		m.add(name+".version", "only write, swap, read and read_all return versions")
 	}
 	if _, isGiven := m.positions[name+".timeout"]; isGiven && o.Timeout <= 0 {
 		m.add(name+".timeout", "%v must be above 0", o.Timeout)

@@ -74,6 +74,7 @@ func ParseFaults(text, folder string, service *Definition, port func(node int) i
 	}
 	d := *cmp.Or(service, &Definition{portOfNode: port})
 	d.Faults, d.folder, d.source = file.Faults, folder, m.source
+	taken, d.Actions = slices.AppendSeq(slices.Clip(taken), maps.Keys(d.Actions)), nil
 	if len(d.Faults) == 0 {
 		m.add("faults", "give at least one fault, with inject, evidence and heal")
 	}
@@ -92,6 +93,11 @@ func (d *Definition) FaultKinds(taken []string) ([]fault.Kind, error) {
 			m.add("faults."+name, "another fault has this name: rename yours, such as to my_%s", name)
 		}
 		kinds = append(kinds, d.faultKind(name))
+	}
+	for name := range d.Actions {
+		if _, isFault := d.Faults[name]; isFault || slices.Contains(taken, name) {
+			m.add("actions."+name, "a fault has this name: rename the action, such as to my_%s", name)
+		}
 	}
 	return kinds, m.err()
 }

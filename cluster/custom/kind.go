@@ -27,6 +27,7 @@ func (d *Definition) Kind() system.Kind {
 		},
 		Port:            d.portOf,
 		Roles:           d.roles,
+		Actions:         d.actions(),
 		Settings:        d.settings(),
 		Capabilities:    []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests},
 		Log:             d.logPatterns(),
@@ -45,6 +46,9 @@ func (d *Definition) Kind() system.Kind {
 	}
 	if rejoins, _ := g.statement().Get(guarantee.Rejoins); !rejoins {
 		k.Unconfirmed = append(k.Unconfirmed, system.RejoinsAfterDataLoss)
+	}
+	if len(d.Join) > 0 {
+		k.Capabilities = append(k.Capabilities, system.ReplaceableMembers)
 	}
 	d.describeTraffic(&k)
 	if d.Attach != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/joined"
 )
 
 // Leader implements cluster.System. Nodes answer whether they lead, or who does.
@@ -31,21 +32,19 @@ func (a *adapter) Leader(ctx context.Context, nodes []cluster.NodeConfig) (int, 
 	})
 }
 
-// findLeader asks one node after the other.
+// hedgeDelay is the time after which the next node is asked for the leader, too.
+const hedgeDelay = 100 * time.Millisecond
+
+// findLeader asks one node after the other, without waiting long for one that hangs.
 func (a *adapter) findLeader(
 	ctx context.Context, nodes []cluster.NodeConfig, timeout time.Duration, ask func(context.Context, cluster.NodeConfig) (string, error),
 ) (int, error) {
-	var errs []error
-	for _, n := range nodes {
-		if !a.service.roles.Of(n.Index).Serves {
-			continue
-		}
-		limited, cancel := withLimit(ctx, timeout)
-		text, err := ask(limited, n)
-		cancel()
+	askOne := func(ctx context.Context, n cluster.NodeConfig) (int, error) {
+		ctx, cancel := withLimit(ctx, timeout)
+		defer cancel()
+		text, err := ask(ctx, n)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("node %d: %w", n.Index, err))
-			continue
+			return 0, fmt.Errorf("node %d: %w", n.Index, err)
 		}
 		if text == "true" {
 			return n.Index, nil
@@ -53,7 +52,19 @@ func (a *adapter) findLeader(
 		if leader, ok := a.named(nodes, text); ok {
 			return leader, nil
 		}
-		errs = append(errs, fmt.Errorf("node %d answers %.100q", n.Index, text))
+		return 0, fmt.Errorf("node %d answers %.100q", n.Index, text)
+	}
+	delay := hedgeDelay
+	if a.service.Leader == nil { // a canceled request would cost the persistent client a connection
+		delay = timeout
+	}
+	serving := slices.DeleteFunc(slices.Clone(nodes), func(n cluster.NodeConfig) bool { return !a.service.roles.Of(n.Index).Serves })
+	var errs []error
+	for leader, err := range joined.Hedged(ctx, serving, delay, askOne) {
+		if err == nil {
+			return leader, nil
+		}
+		errs = append(errs, err)
 	}
 	return cluster.AnyNode, fmt.Errorf("no node answers true, or with the number, name or address of the leader: %w", errors.Join(errs...))
 }

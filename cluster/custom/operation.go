@@ -26,7 +26,7 @@ func (o *Operation) check(add func(key, format string, args ...any)) {
 			}
 		}
 	}
-	for key, program := range map[string]string{"result": o.Result, "next": o.Next} {
+	for key, program := range map[string]string{"result": o.Result, "next": o.Next, "version": o.Version} {
 		if _, err := gojq.Parse(program); program != "" && err != nil {
 			add(key, "%q is no jq program: %w", program, err)
 		}

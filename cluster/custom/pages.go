@@ -91,7 +91,7 @@ func (a *adapter) readPages(ctx context.Context, n cluster.NodeConfig, prefix st
 		for _, r := range page {
 			earlier[r.ID] = true
 			if key, isOwn := strings.CutPrefix(r.ID, prefix); isOwn {
-				rows = append(rows, cluster.Row{ID: r.ID, Key: key, Value: r.Value})
+				rows = append(rows, cluster.Row{ID: r.ID, Key: key, Value: r.Value, Version: r.Version})
 			}
 		}
 		if len(page) > 0 || pages == 0 {

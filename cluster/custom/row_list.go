@@ -34,6 +34,9 @@ func (o *Operation) parseRows(a answer, prefix string) ([]cluster.Row, error) {
 	for _, result := range results {
 		elements, isList := result.([]any)
 		if object, isObject := result.(map[string]any); isObject && (!isRow(object) || slices.ContainsFunc(slices.Collect(maps.Keys(object)), isOwn)) {
+			if o.Version != "" && len(object) > 0 {
+				return nil, errors.New("with version, read_all must find objects with key, value and the version")
+			}
 			rows = slices.Grow(rows, len(object))
 			for key, value := range object {
 				rows = append(rows, cluster.Row{ID: key, Value: toText(value)})
@@ -49,7 +52,13 @@ func (o *Operation) parseRows(a answer, prefix string) ([]cluster.Row, error) {
 				text, _ := json.Marshal(element)
 				return nil, errors.New("read_all must find an object with all values by key, or objects with key and value, not " + string(text[:min(len(text), 100)]))
 			}
-			rows = append(rows, cluster.Row{ID: toText(object["key"]), Value: toText(object["value"])})
+			row := cluster.Row{ID: toText(object["key"]), Value: toText(object["value"])}
+			if isOwn(row.ID) {
+				if row.Version, err = o.rowVersion(object); err != nil {
+					return nil, err
+				}
+			}
+			rows = append(rows, row)
 		}
 	}
 	return rows, nil

@@ -75,7 +75,8 @@ func (a *adapter) change(ctx context.Context, o *Operation, v variables, sent fu
 	case refused:
 		result.Outcome = cluster.Refused
 	case done:
-		return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: answer.code}
+		version, _ := o.version(answer) // the write is acknowledged even without one
+		return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: answer.code, Version: version}
 	case unknown:
 	}
 	return result
@@ -100,7 +101,8 @@ func (a *adapter) read(ctx context.Context, n cluster.NodeConfig, id string) (ro
 		return row, false, nil
 	case done:
 		value, err := o.value(answer)
-		return cluster.Row{ID: id, Value: value}, true, err
+		version, versionErr := o.version(answer)
+		return cluster.Row{ID: id, Value: value, Version: version}, true, cmp.Or(err, versionErr)
 	default:
 		return row, false, answer.problem()
 	}

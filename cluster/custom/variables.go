@@ -43,6 +43,8 @@ type variables struct {
 	Vars       map[string]string
 	Folder     string // of the file
 	FirstStart bool   // the node has never run; only for its start
+	Replaced   bool   // it has joined as a new member; only for its start
+	Member     member // in leave and join
 
 	Role     string // of the node
 	RoleNode int    // number of the node within its role, from 0
@@ -72,7 +74,7 @@ func (l list) String() string { return strings.Join(l, ",") }
 func (d *Definition) variables(n cluster.NodeConfig) variables {
 	v := variables{
 		Node: n.Index, Port: d.portOf(n.Index), Dir: n.Dir, Ports: d.ports(n.Index), Vars: valuesOf(d.Vars), Folder: d.folder, FirstStart: !n.HasRun,
-		isRemote: n.Remote,
+		Replaced: n.Replaced, isRemote: n.Remote,
 	}
 	for i := range n.Addresses {
 		v.Nodes, v.Hosts = append(v.Nodes, d.address(n, i)), append(v.Hosts, hostOf(n.Addresses[i]))
@@ -134,6 +136,8 @@ func newTemplateError(err error, v variables) error {
 	switch {
 	case strings.HasPrefix(reason, "can't evaluate field") && strings.HasSuffix(reason, "roleNodes"):
 		reason = fmt.Sprintf("unknown variable %s: %s", at, suggest(fieldsOf[roleNodes](), at[max(0, strings.LastIndex(at, ".")):]))
+	case strings.HasPrefix(reason, "can't evaluate field") && strings.HasSuffix(reason, ".member"):
+		reason = fmt.Sprintf("unknown variable %s: %s", at, suggest(fieldsOf[member](), at[max(0, strings.LastIndex(at, ".")):]))
 	case strings.HasPrefix(reason, "can't evaluate field"):
 		field, _, _ := strings.Cut(strings.TrimPrefix(reason, "can't evaluate field "), " ")
 		reason = fmt.Sprintf("unknown variable %s: %s", at, v.suggestVariable(field))

@@ -4,7 +4,6 @@ package etcd
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -38,14 +37,17 @@ type Options struct {
 
 // Adapter implements cluster.Swapper. It is safe for concurrent use.
 type Adapter struct {
-	options Options
-	client  *httpclient.Client
+	options    Options
+	client     *httpclient.Client
+	thresholds *thresholds
 }
 
 var _ cluster.Swapper = (*Adapter)(nil)
 
 // New returns an adapter with its own connections.
-func New(o Options) *Adapter { return &Adapter{o, httpclient.New()} }
+func New(o Options) *Adapter {
+	return &Adapter{options: o, client: httpclient.New(), thresholds: &thresholds{}}
+}
 
 // CloseIdle closes the connections that are not in use.
 func (a *Adapter) CloseIdle() { a.client.CloseIdle() }
@@ -56,14 +58,20 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 	for i, address := range n.Addresses {
 		members = append(members, name(i)+"="+url(address, peerPort))
 	}
+	state := "new"
+	if n.Replaced {
+		state = "existing"
+	}
 	cmd := exec.Command(a.options.Program,
 		"--name", name(n.Index), "--data-dir", filepath.Join(n.Dir, "data"),
 		"--listen-peer-urls", url(n.Address(), peerPort), "--initial-advertise-peer-urls", url(n.Address(), peerPort),
 		"--listen-client-urls", url(n.Address(), clientPort), "--advertise-client-urls", url(n.Address(), clientPort),
-		"--initial-cluster", strings.Join(members, ","), "--initial-cluster-state", "new",
+		"--initial-cluster", strings.Join(members, ","), "--initial-cluster-state", state,
 		"--heartbeat-interval", heartbeatMS, "--election-timeout", electionMS, "--logger", "zap",
+		"--strict-reconfig-check=false", // it refuses a new member for 5 s after each lost connection
 	)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + n.Dir, "TMPDIR=" + n.Dir}
+	a.thresholds.apply(cmd)
 	return cmd
 }
 
@@ -85,35 +93,4 @@ func (a *Adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 		}
 		return nil
 	})
-}
-
-// leaderTimeout bounds the question to one node, which may be cut off.
-const leaderTimeout = 500 * time.Millisecond
-
-// Leader implements cluster.System. It returns the member that considers itself the leader in the latest term.
-func (a *Adapter) Leader(ctx context.Context, nodes []cluster.NodeConfig) (int, error) {
-	leader, latest := cluster.AnyNode, uint64(0)
-	err := errors.New("no member is the leader")
-	for _, n := range nodes {
-		limited, cancel := context.WithTimeout(ctx, leaderTimeout)
-		var status struct {
-			Header struct {
-				Member string `json:"member_id"`
-				Term   uint64 `json:"raft_term,string"`
-			} `json:"header"`
-			Leader string `json:"leader"`
-		}
-		_, askErr := a.ask(limited, n, "/v3/maintenance/status", struct{}{}, &status)
-		cancel()
-		switch {
-		case askErr != nil:
-			err = errors.Join(err, askErr)
-		case status.Leader == status.Header.Member && status.Header.Term > latest:
-			leader, latest = n.Index, status.Header.Term
-		}
-	}
-	if leader == cluster.AnyNode {
-		return leader, fmt.Errorf("find the leader: %w", err)
-	}
-	return leader, nil
 }

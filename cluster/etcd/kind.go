@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"sync"
 	"time"
 
 	"chaosctl/cluster"
@@ -18,7 +19,14 @@ func Kind() system.Kind {
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true, Linearizable: true, ReadYourWrites: true},
 			Workload:   "mixed", NeedsPeers: true, MaxRecovery: 10 * time.Second, RequestTimeout: system.FailoverTimeout,
 		},
-		Log:  system.LogPatterns{Crash: system.GoCrashes()},
-		Open: func(o system.Options) cluster.Server { return New(Options{Program: o.Program, Timeout: o.Timeout}) },
+		Capabilities: []system.Capability{system.ReplaceableMembers},
+		Settings:     settings(),
+		Actions:      actions(),
+		Log:          system.LogPatterns{Crash: system.GoCrashes()},
+		Open: func(o system.Options) cluster.Server {
+			a := New(Options{Program: o.Program, Timeout: o.Timeout})
+			a.thresholds = &thresholds{o.Settings, sync.OnceValue(func() string { return variablePrefix(o.Program) })}
+			return a
+		},
 	}
 }

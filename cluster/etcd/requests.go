@@ -31,8 +31,11 @@ func fullKey(namespace, key string) string { return namespace + string(separator
 // Write implements cluster.System. It sends the request once.
 func (a *Adapter) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Write) cluster.WriteResult {
 	id := fullKey(w.Namespace, w.Key)
-	result := a.change(ctx, n, "/v3/kv/put", pair{[]byte(id), []byte(w.Value)}, w.Sent, &struct{}{})
-	result.ID = id
+	var answer struct {
+		Header header `json:"header"`
+	}
+	result := a.change(ctx, n, "/v3/kv/put", pair{[]byte(id), []byte(w.Value)}, w.Sent, &answer)
+	result.ID, result.Version = id, answer.Header.Revision
 	return result
 }
 
@@ -59,7 +62,8 @@ func (a *Adapter) Swap(ctx context.Context, n cluster.NodeConfig, s cluster.Swap
 		Put pair `json:"request_put"`
 	}
 	var answer struct {
-		Succeeded bool `json:"succeeded"`
+		Header    header `json:"header"`
+		Succeeded bool   `json:"succeeded"`
 	}
 	result := a.change(ctx, n, "/v3/kv/txn", struct {
 		Compare []compare   `json:"compare"`
@@ -69,6 +73,8 @@ func (a *Adapter) Swap(ctx context.Context, n cluster.NodeConfig, s cluster.Swap
 	}, s.Sent, &answer)
 	if result.Outcome == cluster.Acknowledged && !answer.Succeeded {
 		result.Outcome, result.Mismatch = cluster.Refused, true
+	} else {
+		result.Version = answer.Header.Revision
 	}
 	result.ID = s.ID
 	return result
@@ -82,7 +88,10 @@ type rangeRequest struct {
 }
 
 type rangeAnswer struct {
-	KVs []pair `json:"kvs"`
+	KVs []struct {
+		pair
+		Revision int64 `json:"mod_revision,string"`
+	} `json:"kvs"`
 }
 
 // Read implements cluster.RowReader by a linearizable read.
@@ -93,7 +102,7 @@ func (a *Adapter) Read(ctx context.Context, n cluster.NodeConfig, id string) (ro
 	if _, err := a.ask(ctx, n, rangePath, rangeRequest{Key: []byte(id)}, &answer); err != nil || len(answer.KVs) == 0 {
 		return cluster.Row{}, false, err
 	}
-	return cluster.Row{ID: id, Value: string(answer.KVs[0].Value)}, true, nil
+	return cluster.Row{ID: id, Value: string(answer.KVs[0].Value), Version: answer.KVs[0].Revision}, true, nil
 }
 
 // ReadAll implements cluster.System. It returns what the node itself has.
@@ -110,7 +119,7 @@ func (a *Adapter) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace s
 		if !isInRange {
 			return cluster.NodeContents{}, fmt.Errorf("read node %d: the key %.100q does not begin with %q", n.Index, kv.Key, prefix)
 		}
-		contents.Rows = append(contents.Rows, cluster.Row{Key: key, ID: string(kv.Key), Value: string(kv.Value)})
+		contents.Rows = append(contents.Rows, cluster.Row{Key: key, ID: string(kv.Key), Value: string(kv.Value), Version: kv.Revision})
 	}
 	return contents, nil
 }
@@ -140,6 +149,12 @@ func hadNoEffect(status int) bool { return status == http.StatusBadRequest }
 
 func (a *Adapter) ask(ctx context.Context, n cluster.NodeConfig, path string, request, into any) (httpclient.Answer, error) {
 	return a.send(ctx, n, path, request, nil, into)
+}
+
+// call is ask for a request whose status is enough.
+func (a *Adapter) call(ctx context.Context, n cluster.NodeConfig, path string, request any) error {
+	_, err := a.ask(ctx, n, path, request, &struct{}{})
+	return err
 }
 
 // send sends a request once and decodes the answer.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/joined"
 )
 
 const (
@@ -25,6 +26,8 @@ const (
 	readyInterval = 20 * time.Millisecond
 	// askTimeout bounds a question to one node, which may be cut off.
 	askTimeout = time.Second
+	// hedgeDelay is the time after which the next node is asked, too.
+	hedgeDelay = 20 * time.Millisecond
 )
 
 // Options are the settings of an Adapter.
@@ -148,6 +151,7 @@ func askAboutStream(ctx context.Context, n cluster.NodeConfig, action string, qu
 		return info, err
 	}
 	defer conn.Close()
+	defer conn.closeAfter(ctx)()
 	answer, err := conn.ask("$JS.API.STREAM."+action+"."+stream, payload)
 	switch {
 	case err != nil:
@@ -169,8 +173,10 @@ func client(n cluster.NodeConfig) string { return net.JoinHostPort(n.Address(), 
 // Leader implements cluster.System. Every node accepts writes and passes them on, but a fault should hit the leader.
 func (a *Adapter) Leader(ctx context.Context, nodes []cluster.NodeConfig) (int, error) {
 	var errs []error
-	for _, n := range nodes {
-		info, err := askAboutStream(ctx, n, "INFO", nil)
+	ask := func(ctx context.Context, n cluster.NodeConfig) (streamInfo, error) {
+		return askAboutStream(ctx, n, "INFO", nil)
+	}
+	for info, err := range joined.Hedged(ctx, nodes, hedgeDelay, ask) {
 		leader := slices.IndexFunc(nodes, func(other cluster.NodeConfig) bool { return name(other.Index) == info.Cluster.Leader })
 		if err == nil && (leader >= 0 || len(nodes) == 1) {
 			return max(0, leader), nil

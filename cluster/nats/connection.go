@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -41,6 +42,7 @@ func dial(ctx context.Context, address string) (*connection, error) {
 		return nil, err
 	}
 	c := &connection{Conn: conn, reader: bufio.NewReader(conn), inbox: inbox + rand.Text()}
+	defer c.closeAfter(ctx)()
 	if deadline, ok := ctx.Deadline(); ok {
 		err = conn.SetDeadline(deadline)
 	}
@@ -55,6 +57,15 @@ func dial(ctx context.Context, address string) (*connection, error) {
 		return nil, fmt.Errorf("connect to %s: %w", address, err)
 	}
 	return c, nil
+}
+
+// closeAfter closes the connection if ctx is canceled before stop is called. A deadline gives a clearer error by itself.
+func (c *connection) closeAfter(ctx context.Context) (stop func() bool) {
+	return context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.Canceled) {
+			_ = c.Close()
+		}
+	})
 }
 
 // readLine returns the next line. It answers the server's pings.

@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"context"
 	"time"
 
 	"chaosctl/cluster"
@@ -24,6 +25,13 @@ func Kind() system.Kind {
 		Log:          system.LogPatterns{Crash: system.GoCrashes()},
 		Settings: []system.Setting{{
 			Name: "sync", Default: "default", Values: []string{"default", "always"}, Help: "with always, JetStream syncs each write; needs NATS 2.10",
+		}},
+		Actions: []system.Action{{
+			Name: "step_down", Summary: "have the leader of the stream hand over to another replica", MinNodes: 2, Interval: time.Second,
+			Run: func(ctx context.Context, t system.ActionTarget) error {
+				_, err := askAboutStream(ctx, t.Node, "LEADER.STEPDOWN", nil)
+				return err
+			},
 		}},
 		Open: func(o system.Options) cluster.Server {
 			return &Adapter{Options{Program: o.Program, Timeout: o.Timeout}, o.Settings["sync"] == "always"}

@@ -35,7 +35,7 @@ type storedMessage struct {
 // row returns false for a deletion.
 func (m storedMessage) row() (cluster.Row, bool) {
 	value, exists := strings.CutPrefix(m.content, mark)
-	return cluster.Row{Key: m.subject[strings.LastIndexByte(m.subject, '.')+1:], ID: m.subject, Value: value}, exists
+	return cluster.Row{Key: m.subject[strings.LastIndexByte(m.subject, '.')+1:], ID: m.subject, Value: value, Version: int64(m.seq)}, exists
 }
 
 // get sends all questions at once and returns the messages that exist. The timeout applies to this round trip.

@@ -47,6 +47,7 @@ func (a *Adapter) change(ctx context.Context, n cluster.NodeConfig, id, content 
 	}
 	var ack struct {
 		Error *apiError `json:"error"`
+		Seq   int64     `json:"seq"`
 	}
 	switch {
 	case answer.status == http.StatusServiceUnavailable: // no node leads the stream
@@ -56,5 +57,5 @@ func (a *Adapter) change(ctx context.Context, n cluster.NodeConfig, id, content 
 	case ack.Error != nil: // it may already be on some replicas
 		return cluster.WriteResult{Code: ack.Error.Code, Body: ack.Error.Description}
 	}
-	return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: http.StatusOK, Acks: n.Quorum}
+	return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: http.StatusOK, Acks: n.Quorum, Version: ack.Seq}
 }

@@ -34,12 +34,15 @@ type Options struct {
 }
 
 // Adapter implements cluster.RowReader. It is safe for concurrent use.
-type Adapter struct{ options Options }
+type Adapter struct {
+	options    Options
+	thresholds string
+}
 
 var _ cluster.RowReader = (*Adapter)(nil)
 
 // New returns an adapter.
-func New(o Options) *Adapter { return &Adapter{o} }
+func New(o Options) *Adapter { return &Adapter{options: o} }
 
 // runServer runs a sentinel that ends with the server.
 const runServer = `"$0" "$1" --sentinel & sentinel=$!; shift; "$0" "$@"; status=$?; kill $sentinel; exit $status`
@@ -57,6 +60,7 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 		"--port", serverPort, "--bind", n.Address(), "--protected-mode", "no", "--dir", n.Dir, "--replica-announce-ip", n.Address(),
 		"--appendonly", "yes", "--appendfsync", fsync, "--save", "", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
 	}
+	args = append(args, strings.Fields(a.thresholds)...)
 	if primary != n.Index {
 		args = append(args, "--replicaof", n.Addresses[primary], serverPort)
 	}

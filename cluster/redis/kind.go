@@ -21,8 +21,10 @@ func Kind(synchronous bool) system.Kind {
 		},
 		Capabilities: []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests},
 		Log:          system.LogPatterns{Crash: []string{"redis bug report start", "segmentation fault"}},
+		Settings:     settings(),
+		Actions:      actions(),
 		Open: func(o system.Options) cluster.Server {
-			return New(Options{Program: o.Program, Timeout: o.Timeout, Synchronous: synchronous})
+			return &Adapter{Options{Program: o.Program, Timeout: o.Timeout, Synchronous: synchronous}, thresholds(o.Settings)}
 		},
 	}
 	if !synchronous {

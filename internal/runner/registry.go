@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/action"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/load"
@@ -38,9 +39,15 @@ func (r Registry) FaultNames() []string {
 	return names
 }
 
-// FaultsFor returns the faults with parameters that accept the roles and the named ports of a system.
+// FaultsFor returns the faults and the actions of a system, with parameters that accept its roles and its named ports.
 func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
-	return fault.WithPorts(fault.WithRoles(r.Faults, service.Roles), service.NamedPorts)
+	kinds, taken := slices.Clip(r.Faults), r.FaultNames()
+	for _, a := range service.Actions {
+		if !slices.Contains(taken, a.Name) { // a user's fault keeps its name when a system gains an action
+			kinds = append(kinds, action.Kind(a))
+		}
+	}
+	return fault.WithPorts(fault.WithRoles(kinds, service.Roles), service.NamedPorts)
 }
 
 // SystemNames returns the names of the systems.
@@ -116,6 +123,11 @@ func (r Registry) Validate() error {
 		require(k.Name != "" && !strings.ContainsAny(k.Name, "./"), "system %q: its name must not be empty or look like a path", k.Name)
 		require(k.Open != nil, "system %q: Open is missing", k.Name)
 		errs = append(errs, validateRoles(k))
+		for i, a := range k.Actions {
+			isUnique := !slices.ContainsFunc(k.Actions[:i], func(other system.Action) bool { return other.Name == a.Name })
+			require(a.Run != nil && isUnique, "system %q: the action %q needs Run, and a name of its own", k.Name, a.Name)
+			errs = append(errs, fault.WithRoles([]fault.Kind{action.Kind(a)}, k.Roles)[0].Validate())
+		}
 	}
 	for _, k := range r.Workloads {
 		isJudged := slices.ContainsFunc(r.Checkers, func(c check.Checker) bool { return c.Family == k.Family })

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"chaosctl/metrics"
 )
 
 // TestBuiltinSystems runs every system without faults, and through the loss of its primary.
@@ -26,7 +28,8 @@ func TestBuiltinSystems(t *testing.T) {
 			}
 			r := chaosctl(t, currentUser(), "check-system", s.Name)
 			r.wantStatus(t, 0)
-			steps := 8
+			actions := map[string]int{"ai-memory": 1, "etcd": 3, "nats": 1, "postgres": 3, "postgres-sync": 3, "redis": 2, "redis-wait": 2}
+			steps := 8 + actions[s.Name]
 			if s.Name == "nats" { // it also has queues
 				steps++
 			}
@@ -179,4 +182,16 @@ func folderSize(t *testing.T, dir string) (size int64) {
 		t.Fatal(err)
 	}
 	return size
+}
+
+// TestEtcdReplacesAMember also runs an action, and compares the revisions of the new member with those of the others.
+func TestEtcdReplacesAMember(t *testing.T) {
+	t.Parallel()
+	r := chaosctl(t, currentUser(), "run", "--system", "etcd", "--cycles", "1", "--writes", "400", "--fault", "defragment(node=0,for=1s) and replace_member(node=1)")
+	r.wantStatus(t, 0)
+	for _, checker := range []string{"version_divergence", "version_regression"} {
+		if f := finding(t, r.records(t)[0], checker); f.Verdict != metrics.Pass {
+			t.Errorf("%+v", f)
+		}
+	}
 }

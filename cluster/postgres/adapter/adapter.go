@@ -37,6 +37,7 @@ type Options struct {
 // Adapter implements cluster.RowReader. It is safe for concurrent use.
 type Adapter struct {
 	options     Options
+	maxWAL      string
 	status      *http.Client
 	connections connections
 
@@ -64,7 +65,7 @@ func ServeMember(ctx context.Context, description string) error {
 
 // Command implements cluster.System. A node gets the data of the template only once: if it loses them, it copies those of the primary.
 func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
-	config := member.Config{Index: n.Index, Addresses: n.Addresses, Dir: n.Dir}
+	config := member.Config{Index: n.Index, Addresses: n.Addresses, Dir: n.Dir, MaxWAL: a.maxWAL}
 	if a.options.Synchronous {
 		config.Synchronous = n.Quorum - 1
 	}

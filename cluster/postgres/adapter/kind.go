@@ -24,7 +24,8 @@ func Kind(synchronous bool) system.Kind {
 			NeedsPeers: true, ReadyTimeout: 30 * time.Second, MaxRecovery: 20 * time.Second, SettleLimit: 20 * time.Second,
 			RequestTimeout: system.FailoverTimeout,
 		},
-		Settings:     []system.Setting{isolationSetting()},
+		Settings:     []system.Setting{isolationSetting(), walSetting()},
+		Actions:      actions(),
 		Capabilities: []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages},
 		// PostgreSQL restarts its children after a crash, so no exit shows it. Signal 9 may be a fault, and 3 is a shutdown.
 		Log: system.LogPatterns{Crash: append(system.GoCrashes(),
@@ -33,7 +34,9 @@ func Kind(synchronous bool) system.Kind {
 			return ServeMember(ctx, strings.Join(args, " "))
 		}}},
 		Open: func(o system.Options) cluster.Server {
-			return New(Options{Program: o.Program, Template: sandboxTemplate, Timeout: o.Timeout, Synchronous: synchronous, Isolation: o.Settings[isolationSetting().Name]})
+			a := New(Options{Program: o.Program, Template: sandboxTemplate, Timeout: o.Timeout, Synchronous: synchronous, Isolation: o.Settings[isolationSetting().Name]})
+			a.maxWAL = o.Settings[walSetting().Name]
+			return a
 		},
 	}
 	if !synchronous {

@@ -3,6 +3,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,6 +31,7 @@ type Config struct {
 	Addresses   []string `json:"addresses"`             // of all members
 	Dir         string   `json:"dir"`                   // with the folder data, if it is not empty
 	Synchronous int      `json:"synchronous,omitempty"` // standbys that must have a write on disk before it is acknowledged
+	MaxWAL      string   `json:"max_wal,omitempty"`     // max_wal_size; empty for the default
 }
 
 type member struct {
@@ -52,7 +54,7 @@ type member struct {
 func Serve(ctx context.Context, c Config) error {
 	m := &member{
 		Config: c, client: &http.Client{Transport: &http.Transport{}}, turn: make(chan struct{}, 1), started: time.Now(),
-		server: &server{dir: c.Dir, address: c.Addresses[c.Index], synchronous: c.Synchronous},
+		server: &server{dir: c.Dir, address: c.Addresses[c.Index], synchronous: c.Synchronous, maxWAL: cmp.Or(c.MaxWAL, "1GB")},
 	}
 	defer m.client.CloseIdleConnections()
 	defer m.server.stop()

@@ -28,6 +28,7 @@ const (
 // server is the PostgreSQL server of a member. Only one goroutine may use it.
 type server struct {
 	dir, address string
+	maxWAL       string
 	synchronous  int // standbys that must have a write on disk before it is acknowledged
 	process      *postgres.Server
 	conn         *pgconn.PgConn // nil or closed if there is none
@@ -47,6 +48,7 @@ func (s *server) start(ctx context.Context) error {
 	process, err := postgres.StartWithLog(ctx, s.dir, os.Stderr,
 		"port="+Port, "listen_addresses="+s.address, "unix_socket_directories=", "fsync=on", "max_connections=300", "shared_buffers=16MB",
 		"synchronous_standby_names="+standbys, "wal_keep_size=1GB", "min_wal_size=2MB", "wal_recycle=off",
+		"max_wal_size="+s.maxWAL, "checkpoint_warning=0",
 		// A local network needs less than the defaults, and a lost connection is noticed sooner.
 		"wal_retrieve_retry_interval=100ms", "wal_receiver_timeout=2s", "wal_sender_timeout=2s",
 	)

@@ -183,7 +183,9 @@ func (env Env) parseFaults(texts []string) ([]schedule.Schedule, error) {
 		if text == campaign.AllFaults {
 			names = nil
 			for _, kind := range env.Registry.Faults {
-				names = append(names, kind.Spec.Name)
+				if !kind.Spec.Action {
+					names = append(names, kind.Spec.Name)
+				}
 			}
 		}
 		for _, name := range names {

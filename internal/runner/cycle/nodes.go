@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -98,7 +99,7 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 	var connected, frontEnds []int
 	for _, node := range killed {
 		switch role := c.Roles.Of(node); {
-		case role.IsFrontEnd():
+		case role.IsFrontEnd(), injection.MustJoin(c.nodes.Nodes()[node]):
 			frontEnds = append(frontEnds, node)
 		case c.Settings.NeedsPeers || !role.Serves:
 			connected = append(connected, node)

@@ -74,7 +74,7 @@ func (i *injection) readClaim(ctx context.Context) error {
 // publish stores verified claims with the times of the harness.
 func (i *injection) publish(w, times history.FaultWindow) {
 	w.ID, w.Fault, w.Planned = "", i.witness.fault.String(), i.witness.fault.Duration
-	w.UntilSettled = i.witness.fault.UntilSettled
+	w.UntilSettled, w.Action = i.witness.fault.UntilSettled, i.witness.fault.Spec.Action
 	w.InjectStarted, w.ActiveFrom, w.HealStarted, w.Healed = times.InjectStarted, times.ActiveFrom, times.HealStarted, times.Healed
 	i.mu.Lock()
 	defer i.mu.Unlock()

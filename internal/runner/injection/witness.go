@@ -93,6 +93,7 @@ func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 		t.Guard = w.guard
 	}
 	t.Start, t.Pacer = w.start, m.Pacer
+	t.Replace = w.replacer()
 	if inner := w.harness.lab.Network(); inner != nil {
 		t.Network = network{Network: inner, witness: w}
 	}

@@ -122,7 +122,7 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	if !ok && !t.Attached {
 		return fmt.Errorf("%s stores no rows: test it with chaosctl run --fault none", service.Name)
 	}
-	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.Faults, host: r.Labs[0].Host, log: service.Log}
+	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.FaultsFor(service), host: r.Labs[0].Host, log: service.Log}
 	c.listTimeout = service.ReadTimeout
 	c.roles, c.space = service.Roles, checkedSpace
 	if !t.isSandboxed() { // no sandbox provides workDir

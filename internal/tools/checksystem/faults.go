@@ -5,17 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
+	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics/history"
 )
 
-// faultSteps returns a step for each fault that the doctor cannot try, because it needs the service.
+// faultSteps returns a step for each fault that the doctor cannot try, because it needs the service. Only a campaign tries
+// those that replace members.
 func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
 	for _, kind := range c.faults {
-		if kind.Spec.Needs.Service {
+		if kind.Spec.Needs.Service && c.canTry(kind) {
 			steps = append(steps, step{"fault " + kind.Spec.Name, c.disturbing(func(ctx context.Context) (string, error) {
 				details, err := c.checkFault(ctx, kind)
 				if err != nil {
@@ -29,6 +32,11 @@ func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
 		}
 	}
 	return steps
+}
+
+func (c *testCluster) canTry(kind fault.Kind) bool {
+	f, err := fault.Parse([]fault.Kind{kind}, kind.Spec.Name)
+	return err != nil || !slices.Contains(f.Spec.Needs.System, system.ReplaceableMembers) && (!f.Spec.Action || f.CheckNodes(c.Nodes) == nil)
 }
 
 // checkFault injects a fault with its defaults, and heals it at once.
@@ -57,6 +65,9 @@ func (c *testCluster) checkFault(ctx context.Context, kind fault.Kind) (string, 
 	w := active.Window()
 	if !w.Effective || len(w.Nodes) == 0 {
 		return "", errors.New(w.Reason)
+	}
+	if w.Action {
+		return "the action succeeded on " + history.NodeName(w.Nodes[0]), nil
 	}
 	return fmt.Sprintf("its evidence held on %s after inject, and no longer after heal", history.NodeName(w.Nodes[0])), nil
 }

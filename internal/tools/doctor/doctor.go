@@ -61,7 +61,7 @@ func Run(ctx context.Context, executable string, r runner.Registry, c runner.Cam
 		support := FaultSupport{Fault: kind.Spec.Name}
 		err := preflight(ctx, kind, place)
 		if err = cmp.Or(err, unavailable); err == nil && kind.Spec.Needs.Service {
-			support.Detail = "its programs are installed; it needs the service, so chaosctl check-system tries it"
+			support.Detail = "its programs are installed; it needs the service, so chaosctl check-system or a campaign tries it"
 		} else if err == nil {
 			o := child.Options{Executable: executable, Program: ProbeProgram, Sandboxed: place.Sandboxed, Janitors: strings.Fields(kind.Spec.Needs.Janitor)}
 			support.Detail, err = probe(ctx, o, Task{kind.Spec.Name, c})

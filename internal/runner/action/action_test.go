@@ -1,0 +1,50 @@
+package action_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/action"
+)
+
+func TestWindows(t *testing.T) {
+	succeed := func(context.Context) error { return nil }
+	for _, test := range []struct {
+		text      string
+		run       func(context.Context) error
+		succeeded int64
+		reason    string
+	}{
+		{"a", succeed, 1, ""},
+		{"a(for=2500ms)", succeed, 3, ""},
+		{"a(for=1s)", func(context.Context) error { return errors.New("refused") }, 0, "refused"},
+		{"a", func(context.Context) error { panic("bug") }, 0, "it panicked: bug"},
+		{"a", func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, 0, "it has not finished in time"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			run := func(ctx context.Context, _ system.ActionTarget) error { return test.run(ctx) }
+			f, err := fault.Parse([]fault.Kind{action.Kind(system.Action{Name: "a", Node: "0", Interval: time.Second, Run: run})}, test.text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			active, err := f.Inject(t.Context(), fault.Target{
+				Nodes: make([]lab.Process, 1), Configs: make([]cluster.NodeConfig, 1), Elapsed: func() time.Duration { return 0 },
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(f.Duration)
+			err = active.Heal(t.Context())
+			if w := active.Window(); err != nil || w.Effective != (test.reason == "") || w.Reason != test.reason || w.Facts["succeeded"] != test.succeeded {
+				t.Errorf("%s: %+v, %v", test.text, w, err)
+			}
+		})
+	}
+}

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// target is all that chaosctl is told about a bug.
+type target struct {
+	system       string
+	version      string // empty for the program that a description names
+	isSingleNode bool
+}
+
+// bug is a known bug in a published version.
+type bug struct {
+	name string
+	target
+	fixed      string // a version without it; empty if there is none to build
+	isRequired bool
+	shows      func(cycle) bool
+}
+
+func bugs() []bug {
+	const etcd, nats = "3.7.5", "2.15.3"
+	return []bug{
+		{"etcd#14370", target{"etcd", "3.5.1", true}, etcd, true, func(c cycle) bool { return c.fails("acked_lost|lost_update") }},
+		{"etcd#13766", target{"etcd", "3.5.1", false}, etcd, true, func(c cycle) bool {
+			return c.fails("divergence") && c.has(history.FaultWindow.MayLeaveDown) && !c.crashedIn("defragment")
+		}},
+		// 3.5.1 has it, too, but there the bug above also shifts revisions.
+		{"etcd#14685", target{"etcd", "3.5.5", false}, etcd, true, func(c cycle) bool { return c.fails("version_divergence") && c.crashedIn("defragment") }},
+		{"nats#4710", target{"nats", "2.9.10", false}, nats, true, func(c cycle) bool { return c.fails("divergence") && !c.has(harmsDisk) }},
+
+		{"etcd#17780", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
+			return c.fails("version_.*") && !c.fails("divergence") && c.has(named("compact")) && !c.crashedIn("defragment")
+		}},
+		{"etcd#20271", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
+			return c.failsWith("crash_log|crash_recovery", "snapshot|page|database") && c.has(named("defragment")) && !c.has(cutsPower)
+		}},
+		{"nats#6888", target{"nats", "2.10.22", false}, nats, false, func(c cycle) bool {
+			return (c.fails("acked_lost") || c.failsWith(".*", "stream not found")) && c.has(history.FaultWindow.MayLeaveDown) && !c.has(harmsDisk)
+		}},
+		{"nats#7567", target{"nats", "2.12.1", false}, "", false, func(c cycle) bool { return c.fails("divergence") && c.has(cutsPower) }},
+		{"zookeeper#2332", target{system: "examples/systems/zookeeper/zookeeper.yaml"}, "", false, func(c cycle) bool {
+			return c.failsWith("crash_log|crash_recovery", "EOFException|Unable to load database")
+		}},
+	}
+}
+
+// cycle is a record, in which symptoms show.
+type cycle metrics.Record
+
+func (c cycle) fails(checkers string) bool { return c.failsWith(checkers, "") }
+
+// failsWith takes regular expressions.
+func (c cycle) failsWith(checkers, reason string) bool {
+	return slices.ContainsFunc(c.Findings, func(f metrics.Finding) bool {
+		return f.Gating && f.Verdict == metrics.Fail && regexp.MustCompile("^("+checkers+")$").MatchString(f.Checker) && regexp.MustCompile(reason).MatchString(f.Reason)
+	})
+}
+
+func (c cycle) has(matches func(history.FaultWindow) bool) bool {
+	return slices.ContainsFunc(c.FaultWindows, matches)
+}
+
+// crashedIn reports whether a fault may have ended a node while it ran an action.
+func (c cycle) crashedIn(action string) bool {
+	return c.has(func(a history.FaultWindow) bool {
+		return named(action)(a) && len(a.Nodes) > 0 && c.has(func(w history.FaultWindow) bool {
+			return w.MayLeaveDown() && slices.Contains(w.Nodes, a.Nodes[0]) && w.InjectStarted <= a.Healed && a.InjectStarted <= w.Healed
+		})
+	})
+}
+
+func named(kind string) func(history.FaultWindow) bool {
+	return func(w history.FaultWindow) bool { return strings.HasPrefix(w.Fault, kind+"(") }
+}
+
+func cutsPower(w history.FaultWindow) bool { return w.Facts[history.DisksCut] > 0 }
+
+func harmsDisk(w history.FaultWindow) bool {
+	return cutsPower(w) || w.DiskFailed || w.Disk != history.DiskIntact
+}
