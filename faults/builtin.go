@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/clock"
+	"chaosctl/faults/internal/crashat"
 	"chaosctl/faults/internal/disk"
 	"chaosctl/faults/internal/message"
 	"chaosctl/faults/internal/network"
@@ -23,6 +24,7 @@ func Builtin() []Kind {
 		clock.Skew(),
 		disk.Corrupt(),
 		resource.CPUPressure(),
+		crashat.Kind(),
 		process.CrashLoop(),
 		message.DelayRequests(),
 		disk.Error(),

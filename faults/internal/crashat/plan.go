@@ -1,0 +1,129 @@
+package crashat
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/symbols"
+	"chaosctl/faults/internal/tracer"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/procs"
+)
+
+// plan says where one injection holds a thread.
+type plan struct {
+	task      tracer.Task
+	goal      string // in words
+	functions symbols.Table
+	draw      *draw             // nil if the place is known
+	drawn     map[string]string // the parameters of a known place that the user did not give
+}
+
+// maxStartCalls bounds the drawn call of a start. Most programs make only a few.
+const maxStartCalls = 8
+
+func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
+	pids, err := n.Process.PIDs()
+	if errors.Is(err, os.ErrProcessDone) {
+		err = fault.ErrNodeExited
+	}
+	if err != nil {
+		return plan{}, err
+	}
+	p := plan{task: tracer.Task{Dir: n.Dir, Processes: identify(pids)}}
+	if c.isBlind() {
+		c, p.drawn = c.withEarlyChoice(t)
+	}
+	p.task.File, p.task.Skip = c.file, c.n-1
+	switch {
+	case c.call != "":
+		p.goal, p.task.Calls = fmt.Sprintf("call %s on %s", c.call, c.file), callsOf(c.call)
+	case c.function != "":
+		err = p.findFunction(c, pids)
+	default:
+		program := c.shared.programs.main(pids)
+		p.goal, p.functions, p.task.Executable = "one of its functions or a call on a file", program.own, program.executable
+		p.draw, p.task.Points = newDraw(program.profile, t.Rand, c.wait)
+	}
+	if c.n > 1 {
+		p.goal += fmt.Sprintf(" %d times", c.n)
+	}
+	return p, err
+}
+
+// withEarlyChoice sets the place of a blind fault if that needs no profile: during a start, and in a replay.
+func (c crashAt) withEarlyChoice(t fault.Target) (_ crashAt, drawn map[string]string) {
+	switch {
+	case c.isAtStart:
+		c.call, c.n = anyCall, 1+t.Rand.IntN(1+t.Rand.IntN(maxStartCalls))
+		return c, map[string]string{"call": c.call, "n": strconv.Itoa(c.n)}
+	case t.Drawn("function") != "":
+		c.function = t.Drawn("function")
+		return c, map[string]string{"function": c.function}
+	case t.Drawn("call") != "":
+		c.call, c.file = t.Drawn("call"), t.Drawn("file")
+		return c, map[string]string{"call": c.call, "file": c.file}
+	}
+	return c, nil
+}
+
+// findFunction takes the first program of the node that has the function.
+func (p *plan) findFunction(c crashAt, pids []int) error {
+	servers, others := splitServers(pids)
+	var problem error
+	for program := range c.shared.programs.of(slices.Concat(servers, others)) {
+		found, err := program.all.Find(c.function)
+		if err == nil && c.n > 1 && len(addresses(found)) > tracer.MaxCounted {
+			err = fmt.Errorf("has %d instances, but n can count the entries of only %d", len(found), tracer.MaxCounted)
+		}
+		if err == nil {
+			p.goal, p.functions = "function "+found[0].Name, found
+			p.task.Executable, p.task.Hold = program.executable, addresses(found)
+			return nil
+		}
+		problem = cmp.Or(problem, program.err, err)
+	}
+	switch {
+	case problem == nil:
+		return fault.ErrNodeExited
+	case p.drawn != nil || len(servers) == 0: // the program has changed, or a wrapper has not started it yet
+		return missError(fmt.Sprintf("cannot be held: the function %s %v", c.function, problem))
+	}
+	return &fault.ParameterError{Parameter: "function", Problem: problem.Error()}
+}
+
+// variablePart matches the sequence numbers in the name of a file, and the characters that have a meaning in patterns.
+var variablePart = regexp.MustCompile(`([0-9][0-9a-fA-F]*|[*?[\\])+`)
+
+// record describes a hit, and returns the parameters that repeat it.
+func (p *plan) record(hit tracer.Hit) (point string, drawn map[string]string) {
+	point = hit.Call + " of " + hit.File
+	drawn = map[string]string{"call": hit.Call, "file": variablePart.ReplaceAllString(hit.File, "*")}
+	if i := slices.IndexFunc(p.functions, func(f symbols.Function) bool { return f.Address == hit.Function }); i >= 0 {
+		point, drawn = "function "+p.functions[i].Name, map[string]string{"function": p.functions[i].Name}
+	}
+	if p.draw == nil {
+		return point, p.drawn
+	}
+	p.draw.profile.addTry(hit.Function)
+	return point, drawn
+}
+
+func addresses(functions symbols.Table) []uint64 {
+	return slices.Compact(each.Map(functions, func(f symbols.Function) uint64 { return f.Address }))
+}
+
+func identify(pids []int) (ids []procs.ID) {
+	for _, pid := range pids {
+		if id, ok := procs.Identify(pid); ok {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}

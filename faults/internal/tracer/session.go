@@ -1,0 +1,143 @@
+// Package tracer holds a thread of a running program at the entry of a function, or before a system call on a file. It uses
+// ptrace(2) from a process of its own, because the parent of a node would mistake the stops of a tracee for its end.
+package tracer
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/procs"
+)
+
+const tracerProgram = "trace-node"
+
+// Programs returns the programs that Start and Gate run.
+func Programs() []cluster.Program {
+	return []cluster.Program{{Name: tracerProgram, Main: serve}, {Name: gateProgram, Main: awaitTracer}}
+}
+
+// Executable identifies the file of a program.
+type Executable struct {
+	Device, Inode uint64
+	Modified      int64
+}
+
+// ExecutableOf returns the file that a process runs.
+func ExecutableOf(pid int) (Executable, error) {
+	var stat syscall.Stat_t
+	err := syscall.Stat(procPath(pid, "exe"), &stat)
+	return Executable{stat.Dev, stat.Ino, stat.Mtim.Nano()}, os.NewSyscallError("stat", err)
+}
+
+func procPath(pid int, name string) string { return fmt.Sprintf("/proc/%d/%s", pid, name) }
+
+// Task says which processes to trace. Their new threads and children are traced, too.
+type Task struct {
+	Processes  []procs.ID
+	Executable Executable // to which addresses refer
+	Dir        string     // calls count only on files in it
+	File       string     // a pattern of path.Match for their name, or their path in Dir
+	Skip       int        // how many hits pass before a thread is held
+	Points
+}
+
+// MaxCounted is the number of debug registers, and so the limit of Points.Hold in a task that skips hits.
+const MaxCounted = 4
+
+// Points are places in a program. Functions are given by their addresses as linked.
+type Points struct {
+	Hold  []uint64 // functions whose entry is a hit
+	Watch []uint64 // functions whose first entry is reported
+	Calls []string // calls that are a hit
+}
+
+// Event is a report of the tracer. It has one field.
+type Event struct {
+	Armed   bool   `json:",omitempty"` // the points of the task are in place
+	Ran     uint64 `json:",omitempty"` // a watched function
+	Hit     *Hit   `json:",omitempty"` // a thread is held until Close, and the others run untraced
+	Refusal string `json:",omitempty"` // why the processes cannot be traced
+}
+
+// Hit is the place at which a thread is held.
+type Hit struct {
+	Thread     int
+	Function   uint64 // 0 for a call
+	Call, File string
+}
+
+// Session is a running tracer.
+type Session struct {
+	// Events is closed when the tracer has ended, as it does with the last of its processes.
+	Events <-chan Event
+	// Close lets the processes go on untraced. It can be called again. After an error, they may crash at a breakpoint.
+	Close func() error
+
+	requests *json.Encoder
+}
+
+// detachTimeout bounds the wait for the tracer. A thread that waits for a slow disk cannot be detached, so it may finish later.
+const detachTimeout = 2 * time.Second
+
+// Start starts a tracer. It also detaches if this process ends.
+func Start(task Task) (*Session, error) {
+	const stderrLines = 10
+	cmd, stderr := cluster.Self(tracerProgram), cluster.NewTail(stderrLines)
+	cmd.Stderr = stderr
+	stdin, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	stdout, err := cmd.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, fmt.Errorf("start the tracer: %w", err)
+	}
+	const otherEvents = 3
+	events, ended := make(chan Event, len(task.Watch)+otherEvents), make(chan error, 1) // room for all, so that the tracer never waits
+	go func() {
+		decodeAll(json.NewDecoder(stdout), events)
+		ended <- cmd.Wait()
+	}()
+	s := &Session{Events: events, requests: json.NewEncoder(stdin)}
+	s.Close = sync.OnceValue(func() error { return finish(stdin, ended, stderr) })
+	_ = s.requests.Encode(task) // Close reports a tracer that has failed
+	return s, nil
+}
+
+func finish(stdin io.Closer, ended <-chan error, stderr *cluster.Tail) error {
+	_ = stdin.Close()
+	select {
+	case err := <-ended:
+		if err != nil {
+			return fmt.Errorf("the tracer failed: %w: %s", err, strings.Join(stderr.Lines(), " | "))
+		}
+	case <-time.After(detachTimeout):
+	}
+	return nil
+}
+
+// Add adds functions and calls that are a hit. A task that skips hits cannot get more functions.
+func (s *Session) Add(functions []uint64, calls []string) {
+	_ = s.requests.Encode(Points{Hold: functions, Calls: calls}) // the tracer may have ended
+}
+
+func decodeAll[T any](from *json.Decoder, to chan<- T) {
+	defer close(to)
+	for {
+		var value T
+		if from.Decode(&value) != nil {
+			return
+		}
+		to <- value
+	}
+}

@@ -1,0 +1,241 @@
+package tracer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os/signal"
+	"runtime"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// phase is the state of the tracer. It only advances.
+type phase int
+
+const (
+	attaching phase = iota // there may be untraced threads, which a breakpoint would kill
+	armed
+	detaching // each thread but the held one is detached at its next stop
+)
+
+// tracer is the state of the tracing process. Only one thread uses it, as ptrace demands.
+type tracer struct {
+	task      Task
+	events    *json.Encoder
+	phase     phase
+	threads   map[int]*thread
+	processes map[int]*process
+	seized    chan struct{} // wakes awaitStops
+	code      breakpoints
+	calls     []string
+	hits      int
+	held      *thread
+	err       error // the first one
+}
+
+// stop is a result of wait4(2).
+type stop struct {
+	thread int
+	status unix.WaitStatus
+}
+
+// pruneInterval is the time between two searches for threads that have ended without a report.
+const pruneInterval = 50 * time.Millisecond
+
+// serve traces until its input ends, or until no process is left.
+func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
+	runtime.LockOSThread()
+	signal.Ignore(unix.SIGPIPE, unix.SIGCHLD) // it must detach without a reader, and needs no signal for each stop
+	t := &tracer{
+		events: json.NewEncoder(out), threads: map[int]*thread{}, processes: map[int]*process{}, seized: make(chan struct{}, 1),
+		code: breakpoints{original: map[uint64]byte{}, holds: map[uint64]bool{}, watches: map[uint64]bool{}},
+	}
+	input := json.NewDecoder(in)
+	if err := input.Decode(&t.task); err != nil {
+		return fmt.Errorf("read the task: %w", err)
+	}
+	const backlog = 4096 // an attach waits for an exec, which waits until the other threads of its process are reaped
+	requests, stops := make(chan Points), make(chan stop, backlog)
+	go decodeAll(input, requests)
+	go awaitStops(stops, t.seized)
+	t.add(t.task.Points)
+	prune := time.Tick(pruneInterval)
+	for t.attach(); len(t.threads) > 0; t.attach() {
+		select {
+		case s := <-stops:
+			t.handle(s)
+		case <-prune:
+			t.prune()
+		case points, isOpen := <-requests:
+			if isOpen {
+				t.add(points)
+				continue
+			}
+			requests = nil
+			if t.disarm(); t.held != nil {
+				t.detach(t.held, 0)
+			}
+		}
+	}
+	return t.err
+}
+
+// awaitStops runs until the process ends. The parent of a tracee still gets its exit status afterwards.
+func awaitStops(stops chan<- stop, seized <-chan struct{}) {
+	for {
+		var status unix.WaitStatus
+		if id, err := unix.Wait4(-1, &status, unix.WALL, nil); err == nil {
+			stops <- stop{id, status}
+		} else if !errors.Is(err, unix.EINTR) {
+			<-seized
+		}
+	}
+}
+
+func (t *tracer) emit(e Event) { _ = t.events.Encode(e) } // without a reader, the input ends too
+
+// check ends the tracing after an error, unless that only says that a tracee has ended.
+func (t *tracer) check(err error) {
+	if err != nil && !hasVanished(err) && t.err == nil {
+		t.err = err
+		t.disarm()
+	}
+}
+
+func (t *tracer) refuse(format string, args ...any) {
+	if t.phase != detaching {
+		t.emit(Event{Refusal: fmt.Sprintf(format, args...)})
+		t.disarm()
+	}
+}
+
+func (t *tracer) add(points Points) {
+	if len(t.calls) == 0 && len(points.Calls) > 0 {
+		t.interruptAll() // to resume them with stops at system calls
+	}
+	if t.calls = append(t.calls, points.Calls...); t.task.Skip > 0 {
+		points.Hold = nil // debug registers count them
+	}
+	t.insertEverywhere(t.code.add(points))
+}
+
+func (t *tracer) insertEverywhere(functions []uint64) {
+	for _, p := range t.processes {
+		if t.phase == armed {
+			t.check(t.code.insert(p, functions))
+		}
+	}
+}
+
+// disarm removes all breakpoints, and begins to detach.
+func (t *tracer) disarm() {
+	if t.phase == detaching {
+		return
+	}
+	t.phase = detaching
+	all := t.code.inserted()
+	for _, p := range t.processes {
+		t.check(t.code.remove(p, all))
+	}
+	t.interruptAll()
+}
+
+// syscallTrap is the signal of a stop at a system call, with PTRACE_O_TRACESYSGOOD.
+const syscallTrap = unix.SIGTRAP | 0x80
+
+func (t *tracer) handle(s stop) {
+	if !s.status.Stopped() {
+		t.forget(s.thread)
+		return
+	}
+	event, sig := int(s.status>>16), s.status.StopSignal()
+	if event == unix.PTRACE_EVENT_EXEC { // the thread has taken the id of its process, and has new memory
+		former, _ := unix.PtraceGetEventMsg(s.thread)
+		t.forget(int(former))
+		t.forget(s.thread)
+	}
+	th := t.stopped(s.thread)
+	if th == nil {
+		return
+	}
+	var hit *Hit
+	var deliver unix.Signal
+	switch {
+	case event == unix.PTRACE_EVENT_STOP:
+		if sig != unix.SIGTRAP && t.phase != detaching { // the process is paused, and must stay so until SIGCONT
+			t.check(ptrace(unix.PTRACE_LISTEN, th.id, 0, 0))
+			return
+		}
+	case event == unix.PTRACE_EVENT_EXEC:
+		if t.phase == armed {
+			t.check(t.code.insert(th.process, t.code.wanted()))
+		}
+	case event != 0:
+		child, _ := unix.PtraceGetEventMsg(th.id)
+		t.adopt(int(child))
+	case sig == syscallTrap:
+		hit = t.fileCall(th)
+	case sig == unix.SIGTRAP:
+		hit, deliver = t.trap(th)
+	default:
+		deliver = sig
+	}
+	if hit != nil && t.phase == armed {
+		if t.hits++; t.hits > t.task.Skip {
+			t.held, hit.Thread = th, th.id
+			t.emit(Event{Hit: hit})
+			t.disarm()
+			return
+		}
+	}
+	t.resume(th, deliver)
+}
+
+func (t *tracer) resume(th *thread, sig unix.Signal) {
+	switch {
+	case t.phase == detaching && !readStatus(th.id).hasPendingTrap: // else it has just hit a breakpoint, and stops again at once
+		t.detach(th, sig)
+	case len(t.calls) > 0:
+		t.check(unix.PtraceSyscall(th.id, int(sig)))
+	default:
+		t.check(unix.PtraceCont(th.id, int(sig)))
+	}
+}
+
+// Values of si_code for SIGTRAP.
+const (
+	codeDebugRegister = 4    // TRAP_HWBKPT
+	codeBreakpoint    = 0x80 // SI_KERNEL
+)
+
+// trap handles a SIGTRAP. It returns the signal if the tracer has not caused it.
+func (t *tracer) trap(th *thread) (*Hit, unix.Signal) {
+	var info unix.Siginfo
+	var registers unix.PtraceRegs
+	if ptraceRead(unix.PTRACE_GETSIGINFO, th.id, &info) != nil || unix.PtraceGetRegs(th.id, &registers) != nil || th.process.memory == nil {
+		return nil, unix.SIGTRAP
+	}
+	address := registers.PC() - th.process.bias
+	if info.Code == codeDebugRegister && th.isCounting {
+		return &Hit{Function: address}, 0
+	}
+	address-- // the thread has executed the breakpoint
+	if _, isOurs := t.code.original[address]; !isOurs || info.Code != codeBreakpoint {
+		return nil, unix.SIGTRAP
+	}
+	registers.SetPC(registers.PC() - 1)
+	t.check(unix.PtraceSetRegs(th.id, &registers))
+	t.check(t.code.remove(th.process, []uint64{address}))
+	if t.code.watches[address] {
+		delete(t.code.watches, address)
+		t.emit(Event{Ran: address})
+	}
+	if t.code.holds[address] {
+		return &Hit{Function: address}, 0
+	}
+	return nil, 0
+}
