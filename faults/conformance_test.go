@@ -52,7 +52,7 @@ func needsProcesses(name string) bool {
 // needsSandbox reports whether a fault needs more of a lab than the fake has. Package conformance checks it.
 func needsSandbox(name string) bool {
 	return slices.Contains([]string{
-		"bandwidth", "cpu_pressure", "crash_loop", "dns_error", "file_limit", "memory_limit", "rolling_restart", "stop", "upgrade",
+		"bandwidth", "cpu_pressure", "crash_at", "crash_loop", "dns_error", "file_limit", "memory_limit", "rolling_restart", "stop", "upgrade",
 	}, name)
 }
 

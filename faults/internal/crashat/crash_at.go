@@ -21,6 +21,7 @@ const (
 	endPowerCut = "power_cut"
 	endResume   = "resume"
 	anyCall     = "any"
+	autoWait    = "auto"
 	anyFile     = "*"
 )
 
@@ -30,6 +31,12 @@ const (
 	maxHold      = time.Minute
 	maxStartHold = time.Second
 	maxName      = 1000
+)
+
+// Default waits. A start makes thousands of system calls, and each stops for the tracer.
+const (
+	loadWait  = 2 * time.Second
+	startWait = 6 * time.Second
 )
 
 // Kind holds a thread at a function or a call on a file, lets the others run, and then ends the node.
@@ -48,7 +55,7 @@ func Kind() fault.Kind {
 				{Name: "hold", Default: "300ms", Range: "a duration from 0s to 1m", Help: "how long the other threads run on"},
 				{Name: "end", Default: endKill, Range: "kill, power_cut or resume", Help: "how the hold ends"},
 				{Name: "during", Default: "load", Range: "load or start", Help: "start restarts the node, and catches it before it is ready"},
-				fault.DurationParam("wait", "2s", "how long to wait for the function or the call"),
+				{Name: "wait", Default: autoWait, Range: "auto, or a duration from 1ms to 10m", Help: "how long to wait for it; auto is 2s, or 6s for a start"},
 				fault.DownParam(),
 			},
 			Requirements: []string{"ptrace"},
@@ -90,8 +97,13 @@ type crashAt struct {
 func parse(p *fault.Params, state *shared) crashAt {
 	c := crashAt{
 		node: p.Node("node"), function: p.Text("function"), call: p.Choice("call", append(callsOf(anyCall), anyCall, "")...), file: p.Text("file"),
-		n: p.Number("n", 1, maxHits), hold: p.DurationWithin("hold", 0, maxHold), wait: p.Duration("wait"),
+		n: p.Number("n", 1, maxHits), hold: p.DurationWithin("hold", 0, maxHold), wait: loadWait,
 		end: p.Choice("end", endKill, endPowerCut, endResume), isAtStart: p.Choice("during", "load", "start") == "start", shared: state,
+	}
+	if p.Text("wait") != autoWait {
+		c.wait = p.Duration("wait")
+	} else if c.isAtStart {
+		c.wait = startWait
 	}
 	for _, name := range []string{"function", "call", "file", "n", "during", "wait"} {
 		p.OmitDefault(name)

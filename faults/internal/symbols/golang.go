@@ -5,6 +5,7 @@ import (
 	"debug/buildinfo"
 	"debug/elf"
 	"debug/gosym"
+	"path"
 	"slices"
 	"strings"
 )
@@ -32,7 +33,7 @@ func (m image) goFunctions() (table Table, isGo bool) {
 	}
 	owners := map[string]bool{"main": true, organisation(info.Path): true}
 	isOwn := func(f gosym.Func) bool {
-		if name := f.PackageName(); name == "" || !owners[organisation(name)] || strings.Contains(name, "/vendor/") {
+		if name := packageOf(f.Name); !owners[organisation(name)] || strings.Contains(name, "/vendor/") {
 			return false
 		}
 		file, _, _ := lines.PCToLine(f.Entry)
@@ -51,9 +52,17 @@ func (m image) goFunctions() (table Table, isGo bool) {
 	return table, true
 }
 
+// packageOf returns the import path in the name of a function. For old programs, package gosym rejects all that begin with "go.".
+func packageOf(function string) string {
+	function, _, _ = strings.Cut(function, "[")
+	dir, rest := path.Split(function)
+	name, _, _ := strings.Cut(rest, ".")
+	return dir + name
+}
+
 // organisation returns the part of an import path that the modules of one project share.
-func organisation(path string) string {
-	host, rest, _ := strings.Cut(path, "/")
+func organisation(importPath string) string {
+	host, rest, _ := strings.Cut(importPath, "/")
 	if slices.Contains([]string{"github.com", "gitlab.com", "bitbucket.org", "codeberg.org", "gitee.com", "gopkg.in"}, host) {
 		account, _, _ := strings.Cut(rest, "/")
 		return host + "/" + account
@@ -72,7 +81,7 @@ func (m image) calledPackages(lines *gosym.Table, callers []gosym.Func) (names [
 			}
 			target := f.Entry + uint64(i+length+int(int32(m.ByteOrder.Uint32(code[i+1:]))))
 			if callee := lines.PCToFunc(target); callee != nil && callee.Entry == target {
-				names = append(names, callee.PackageName())
+				names = append(names, packageOf(callee.Name))
 			}
 		}
 	}

@@ -110,6 +110,9 @@ func (m *Model) addExit(e history.Exit) {
 		if m.nextExit(e.Node, e.At) > r.Started {                                                // else the history lacks a start
 			c.proven = Interval{e.At, r.Started}
 		}
+	} else if w := c.fault; w != nil && w.Restarted && len(w.Nodes) == 1 && m.nextExit(e.Node, w.InjectStarted) == e.At {
+		// The fault has cut the next start short, so no restart has the time of its signal.
+		m.add(condition{fault: w, possible: Interval{w.InjectStarted, e.At}}, impaired, e.Node)
 	}
 	m.add(c, down, e.Node)
 }
