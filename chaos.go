@@ -35,7 +35,7 @@ type Registry struct {
 	Workloads []load.Kind
 	Checkers  []check.Checker
 	Labs      []lab.Kind        // the first is the default
-	Mix       []string          // the schedules of a campaign that names no fault
+	Mix       []string          // the schedules of a campaign that names no fault; with the built-in ones, it searches instead
 	Programs  []cluster.Program // child processes besides those of faults and systems
 }
 

@@ -38,6 +38,7 @@ type Options struct {
 	Clients  int // concurrent clients
 	Workload string
 	Watch    time.Duration // how long the nodes are watched after they agree
+	Load     time.Duration // how long the clients run at least in each round
 }
 
 // String returns the options in the syntax of a schedule, or "" if there are none.
@@ -50,6 +51,9 @@ func ParseSchedule(text string) (Schedule, error) {
 	parsed, err := schedule.Parse(Builtin(), text)
 	if err != nil {
 		return Schedule{}, err
+	}
+	if parsed.HasStarts() {
+		return Schedule{}, &ScheduleError{Schedule: text, Problem: "this type cannot hold delays and events: use chaos.Campaign"}
 	}
 	s := Schedule{Name: parsed.Name, Options: Options(parsed.Options), text: text}
 	parts := schedule.Parts(text)

@@ -117,7 +117,7 @@ type faultRecords struct {
 func groupByFault(records []Record) []*faultRecords {
 	var groups []*faultRecords
 	for _, r := range records {
-		spec := cmp.Or(r.FaultSpec, r.Fault) // legacy records have no spec
+		spec := cmp.Or(r.Group(), r.Fault) // legacy records have no spec
 		i := slices.IndexFunc(groups, func(g *faultRecords) bool { return g.fault == r.Fault && g.spec == spec })
 		if i < 0 {
 			i = len(groups)
@@ -166,11 +166,15 @@ func lossRate(records []Record) Proportion {
 // because an attempt with a failure is never retried. If the last one had too little coverage, it counts like the
 // earlier ones, which were discarded for the same reason.
 func rateOfAttempts(records []Record, evaluate func(Record) (counts, event bool)) Proportion {
-	events, attempts := 0, 0
+	events, attempts, hasEvent := 0, 0, map[clusterID]bool{}
 	for _, r := range records {
 		if counts, event := evaluate(r); counts || r.Checked() > 0 && OnlyLacksCoverage(r.Findings) {
-			events += countIf(event)
-			attempts += max(r.Attempts, 1)
+			had, isCounted := hasEvent[clusterOf(r)]
+			if !isCounted || !r.followsAnother() { // cycles on one cluster are not independent
+				had, attempts = false, attempts+max(r.Attempts, 1)
+			}
+			events += countIf(event && !had)
+			hasEvent[clusterOf(r)] = had || event
 		}
 	}
 	return Proportion{N: attempts, K: events, Interval: stats.ClopperPearson(events, attempts, CompareConfidence)}

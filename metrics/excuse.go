@@ -49,6 +49,9 @@ func LacksChange(h *history.History, readings []history.Observation) bool {
 	return model.LacksChange(h, readings)
 }
 
+// MayLoseEarlierKeys reports whether a cycle may remove rows of those before it on its cluster.
+func MayLoseEarlierKeys(h *history.History) bool { return model.New(h).MayLoseEarlierKeys() }
+
 // excuseCounter sums up the excuses and hints of records.
 type excuseCounter struct {
 	counts map[string]int

@@ -69,6 +69,13 @@ func exercises(h *model.Model, findings []Finding) map[string]Exercise {
 			all[failover] = Exercised
 		}
 	}
+	if h.Expectations.Generated { // a search has all faults, so it must exercise all that the cluster allows
+		for _, name := range []string{catchesUp, failover} {
+			if all[name] == Untested && h.CanSpareLeader() {
+				all[name] = Missed
+			}
+		}
+	}
 	if promised.MergesFields && h.HasRows() {
 		all[mergesFields] = exercise(updatesFields(h.History), false)
 	}
@@ -131,7 +138,7 @@ func (c *guaranteeCounter) add(r Record) {
 			(*c)[name] = &guaranteeCount{GuaranteeSummary: GuaranteeSummary{Guarantee: name}}
 		}
 		g := (*c)[name]
-		g.Exercised += countIf(exercise == Exercised)
+		g.Exercised += countIf(exercise == Exercised && !r.isIdle())
 		g.Missed += countIf(exercise == Missed)
 		g.isRequired = g.isRequired || exercise == Missed && r.Probes != nil
 	}
@@ -147,6 +154,9 @@ func (c guaranteeCounter) summarize(s *Summary) {
 			continue
 		}
 		text := fmt.Sprintf("no cycle exercised the guarantee %s: %s", name, remedy(name))
+		if s.Search != nil && (name == catchesUp || name == failover) {
+			text = fmt.Sprintf("no cycle exercised the guarantee %s: give the search more time with --for", name)
+		}
 		if g.isRequired {
 			s.Verdict, s.Reasons = Inconclusive, append(s.Reasons, text)
 		}

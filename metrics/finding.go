@@ -34,6 +34,7 @@ const (
 	FaultEffectCheck   = "fault_effect"
 	FaultCoverageCheck = "fault_coverage"
 	AckedLostCheck     = "acked_lost"
+	EarlierKeysCheck   = "earlier_keys"
 	LostAppendsCheck   = "lost_appends"
 	LostMessagesCheck  = "lost_messages"
 	ConvergenceCheck   = "convergence"
@@ -102,7 +103,8 @@ func lostWrites(findings []Finding) (keys []string, n int) {
 		return nil, 0
 	}
 	for _, f := range findings {
-		if slices.Contains([]string{AckedLostCheck, LostAppendsCheck, LostMessagesCheck}, f.Checker) && f.Verdict == Fail {
+		if slices.Contains([]string{AckedLostCheck, LostAppendsCheck, LostMessagesCheck}, f.Checker) && f.Verdict == Fail ||
+			f.Checker == EarlierKeysCheck && f.Numbers[LostNumber] > 0 {
 			return f.Keys, max(len(f.Keys), int(f.Numbers["keys"]), int(f.Numbers[LostNumber]))
 		}
 	}

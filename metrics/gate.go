@@ -91,7 +91,7 @@ func (g Gate) SlowestCycle(records []Record, faultSpec string) int {
 	cycle, longest := 0, 0.0
 	for _, r := range records {
 		var times timeSamples
-		if r.FaultSpec == faultSpec {
+		if r.Group() == faultSpec {
 			times.add(r)
 		}
 		if took, _, measured := g.measure(&times); measured && (cycle == 0 || took > longest) {

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"fmt"
+	"unique"
 
 	"chaosctl/metrics/stats"
 )
@@ -23,6 +24,37 @@ type LossClaim struct {
 	Upper             *float64   `json:"upper"`   // null likewise; one-sided if no cycle lost a write
 	Uncounted         int        `json:"uncounted"`
 	UncountedExamples []CycleRef `json:"uncounted_examples"` // the first MaxKeys of them
+
+	// Cycles on one cluster are not independent. If there are such, the bounds are about the clusters with a counted cycle.
+	Clusters      int `json:"clusters,omitempty"`
+	LossyClusters int `json:"lossy_clusters,omitempty"`
+}
+
+// clusterID identifies a cluster by its first cycle.
+type clusterID struct {
+	spec  unique.Handle[string] // zero in a search
+	first int
+}
+
+func clusterOf(r Record) clusterID {
+	id := clusterID{first: r.Cycle}
+	if !r.Generated {
+		id.spec = unique.Make(r.FaultSpec)
+	}
+	if len(r.PrecededBy) > 0 {
+		id.first = r.PrecededBy[0].Cycle
+	}
+	return id
+}
+
+func (r Record) followsAnother() bool { return clusterOf(r).first != r.Cycle }
+
+// independentResult is the result of a cycle for a test that cannot wait for the end of its cluster. Only a loss counts on a used one.
+func independentResult(r Record) lossResult {
+	if result, _ := lossResultOf(r); result == lossy || !r.followsAnother() {
+		return result
+	}
+	return uncounted
 }
 
 // CycleRef names a cycle that does not count, and the reason.
@@ -58,6 +90,8 @@ func lossResultOf(r Record) (result lossResult, reason string) {
 	switch {
 	case r.Verdict == Inconclusive, r.Verdict == Error:
 		return uncounted, "verdict: " + r.Verdict.String()
+	case r.isIdle():
+		return uncounted, "no fault had an effect"
 	case r.Checked() == 0:
 		return uncounted, "no write was acknowledged"
 	case !wasChecked:
@@ -69,7 +103,9 @@ func lossResultOf(r Record) (result lossResult, reason string) {
 // lossCounter counts the cycles of a fault by their result.
 type lossCounter struct {
 	fault      string
-	results    map[int]lossResult // by cycle number
+	results    map[int]lossResult       // by cycle number
+	clusters   map[clusterID]lossResult // the worst one of their counted cycles
+	isShared   bool                     // a cycle ran on a used cluster
 	counts     [lossy + 1]int
 	notCounted []CycleRef
 	hasNoRows  bool // no checker counts lost writes, so no cycle is to blame
@@ -94,11 +130,21 @@ func (c *lossCounter) add(r Record) (isDuplicate bool) {
 	}
 	c.results[r.Cycle] = result
 	c.counts[result]++
+	if c.isShared = c.isShared || r.followsAnother(); result != uncounted {
+		c.addCluster(clusterOf(r), result)
+	}
 	c.hasNoRows = c.hasNoRows || lossChecker(r.Family) == ""
 	if result == uncounted && lossChecker(r.Family) != "" && len(c.notCounted) < MaxKeys {
 		c.notCounted = append(c.notCounted, CycleRef{c.fault, r.Cycle, reason})
 	}
 	return isDuplicate
+}
+
+func (c *lossCounter) addCluster(id clusterID, result lossResult) {
+	if c.clusters == nil {
+		c.clusters = map[clusterID]lossResult{}
+	}
+	c.clusters[id] = max(c.clusters[id], result)
 }
 
 func deleteCycle(refs []CycleRef, cycle int) []CycleRef {
@@ -116,7 +162,10 @@ func (c *lossCounter) merge(other *lossCounter) {
 	for result, n := range other.counts {
 		c.counts[result] += n
 	}
-	c.hasNoRows = c.hasNoRows || other.hasNoRows
+	for id, result := range other.clusters {
+		c.addCluster(id, result)
+	}
+	c.hasNoRows, c.isShared = c.hasNoRows || other.hasNoRows, c.isShared || other.isShared
 	c.notCounted = append(c.notCounted, other.notCounted[:min(len(other.notCounted), MaxKeys-len(c.notCounted))]...)
 }
 
@@ -137,14 +186,21 @@ func (c *lossCounter) claim(decision string) LossClaim {
 		claim.Text = "no cycle counts, so nothing can be claimed about lost writes"
 		return claim
 	}
-	bounds := stats.ClopperPearson(claim.Lossy, claim.Counted, claim.Confidence)
+	lost, counted, unit := claim.Lossy, claim.Counted, "cycles"
+	if c.isShared {
+		for _, result := range c.clusters {
+			claim.Clusters, claim.LossyClusters = claim.Clusters+1, claim.LossyClusters+countIf(result == lossy)
+		}
+		lost, counted, unit = claim.LossyClusters, claim.Clusters, "clusters"
+	}
+	bounds := stats.ClopperPearson(lost, counted, claim.Confidence)
 	rate := fmt.Sprintf("between %s and %s do", stats.FormatPercent(bounds.Low, stats.Down), stats.FormatPercent(bounds.High, stats.Up))
 	if claim.Lossy == 0 {
-		bounds.High = stats.UpperBound(0, claim.Counted, claim.Confidence)
+		bounds.High = stats.UpperBound(0, counted, claim.Confidence)
 		rate = fmt.Sprintf("fewer than %s do", stats.FormatPercent(bounds.High, stats.Up))
 	}
 	claim.Lower, claim.Upper = &bounds.Low, &bounds.High
-	claim.Text = fmt.Sprintf("%d of %d cycles lost an acknowledged write; with %s confidence %s",
-		claim.Lossy, claim.Counted, stats.FormatConfidence(claim.Confidence), rate)
+	claim.Text = fmt.Sprintf("%d of %d %s lost an acknowledged write; with %s confidence %s",
+		lost, counted, unit, stats.FormatConfidence(claim.Confidence), rate)
 	return claim
 }

@@ -86,6 +86,9 @@ type Record struct {
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle
 	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
 	Excuses      []Excuse              `json:"excuses,omitzero"`
+
+	Generated bool     `json:"generated,omitempty"` // the search wrote FaultSpec; Fault is the kind of its first fault
+	Reached   []string `json:"reached,omitempty"`   // as in history.CycleInfo
 }
 
 // WriteCount counts writes and deletes.
@@ -153,6 +156,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		QuorumTimeoutMS:  Milliseconds(info.QuorumTimeout),
 		Interrupted:      h.Interrupted,
 		Control:          h.IsControl(),
+		Generated:        h.Expectations.Generated, Reached: info.Reached,
 	}
 	r.countWrites(h)
 	if h.HasRows() {

@@ -94,7 +94,9 @@ type TestResult struct {
 func (s SequentialTest) Evaluate(records []Record) TestResult {
 	var losses lossCounter
 	for _, r := range records {
-		losses.add(r)
+		if isDuplicate := losses.add(r); !isDuplicate {
+			losses.results[r.Cycle] = independentResult(r)
+		}
 	}
 	run := s.Start()
 	for _, cycle := range slices.Sorted(maps.Keys(losses.results)) {
@@ -121,8 +123,7 @@ type SequentialTestRun struct {
 
 // Add adds the record of a cycle and returns the result so far.
 func (r *SequentialTestRun) Add(record Record) TestResult {
-	result, _ := lossResultOf(record)
-	r.add(record.Cycle, result)
+	r.add(record.Cycle, independentResult(record))
 	return r.Result()
 }
 

@@ -32,6 +32,7 @@ type Summary struct {
 	Guarantees []GuaranteeSummary `json:"guarantees,omitempty"` // the promised ones, by name
 	Notes      []string           `json:"notes,omitempty"`      // what the campaign did not test, and statements that would explain a failure
 	Excused    map[string]int     `json:"excused,omitempty"`    // by Excuse.What
+	Search     *SearchSummary     `json:"search,omitempty"`     // nil if the schedules were named
 
 	BrokenGuarantees []string `json:"broken_guarantees,omitempty"`
 	Weakness         string   `json:"weakness,omitempty"` // a guarantee that the system does not claim

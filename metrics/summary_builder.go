@@ -26,7 +26,8 @@ type CampaignInfo struct {
 	Decision   string      // of the sequential test; empty without one
 	SeededLoss *SeededLoss // nil if no loss was seeded
 	Gates      []Gate
-	Weakness   string // a guarantee that the system does not claim; empty if there is none
+	Weakness   string   // a guarantee that the system does not claim; empty if there is none
+	Offered    []string // the faults that a search draws from
 }
 
 // duration returns 0 if it is unknown.
@@ -52,18 +53,20 @@ type SummaryBuilder struct {
 	faults     []*faultBuilder // in the order of their first records
 	guarantees guaranteeCounter
 	excuses    excuseCounter
+	search     searchCounter
 }
 
 // Add adds the record of a cycle.
 func (b *SummaryBuilder) Add(r Record) {
-	i := slices.IndexFunc(b.faults, func(f *faultBuilder) bool { return f.summary.Fault == r.Fault && f.summary.FaultSpec == r.FaultSpec })
+	i := slices.IndexFunc(b.faults, func(f *faultBuilder) bool { return f.summary.Fault == r.Fault && f.summary.FaultSpec == r.Group() })
 	if i < 0 {
 		i = len(b.faults)
-		b.faults = append(b.faults, newFaultBuilder(r.Fault, r.FaultSpec))
+		b.faults = append(b.faults, newFaultBuilder(r.Fault, r.Group()))
 	}
 	b.faults[i].add(r)
 	b.guarantees.add(r)
 	b.excuses.add(r)
+	b.search.add(r)
 }
 
 // Summary returns the summary of all records so far. The verdict of a fault is the worst of its cycles, and that
@@ -124,6 +127,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	s.Times = times.summarize()
 	s.LossClaim = losses.claim(facts.Decision)
 	s.Verdict = Merge(verdicts...)
+	b.search.summarize(&s, facts.Offered)
 	b.guarantees.summarize(&s)
 	b.excuses.summarize(&s)
 	s.OverallPass = s.Verdict == Pass

@@ -14,6 +14,9 @@ import (
 func (p printer) checks(s metrics.Summary) {
 	p.line("\nCHECKS")
 	for _, f := range s.Faults {
+		if s.Search != nil && f.Verdict == metrics.Pass { // the table has it
+			continue
+		}
 		writes := describeLosses(f)
 		if f.Family == "" {
 			writes += ", bound " + formatBound(f.ConvergenceBound)
@@ -36,8 +39,11 @@ func (p printer) checks(s metrics.Summary) {
 			p.line("      not counted: %s", printable(notCounted(f.LossClaim)))
 		}
 	}
-	if len(s.Faults) > 1 {
+	if len(s.Faults) > 1 || s.Search != nil {
 		p.line("  all faults: %s", s.Text)
+	}
+	for _, line := range s.Search.Describe() {
+		p.line("  %s", printable(line))
 	}
 	if exercised := s.DescribeExercised(); exercised != "" {
 		p.line("  %s", printable(exercised))

@@ -108,6 +108,9 @@ type storedConfig struct {
 	StopWhen string   `json:"stop_when"`
 	SeedLoss bool     `json:"seed_loss"`
 	Gates    []string `json:"gates"`
+	Search   *struct {
+		Replayed []string `json:"replayed"`
+	} `json:"search"`
 }
 
 // readFacts reads the settings from the summary, or from CampaignFile if there is no summary yet.
@@ -149,6 +152,9 @@ func (r *StoredRun) readFacts() error {
 	isSchedule := func(fault string) bool { return strings.Contains(fault, " ") }
 	if config.For > 0 || slices.ContainsFunc(config.Faults, isSchedule) { // the records have their names
 		r.Facts.Faults = nil
+	}
+	if config.Search != nil && config.Search.Replayed == nil {
+		r.Facts.Offered = config.Faults
 	}
 	if config.For > 0 {
 		r.Facts.Planned = 0

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics/history"
 )
 
@@ -23,6 +24,8 @@ type Campaign struct {
 	Reuse    int           `json:"reuse,omitempty"` // highest number of cycles on one cluster; 0 is 1
 	// Replayed are the attempts that ran on one cluster, up to the cycle that a replay is about.
 	Replayed []history.Attempt `json:"replayed,omitempty"`
+	// Search is set if the schedules are generated. Faults then lists the variants that they are made of.
+	Search *search.Settings `json:"search,omitempty"`
 	Selection
 	Binary     string            `json:"binary"`                // the program of the system, an absolute path
 	NextBinary string            `json:"binary_next,omitempty"` // the program to upgrade to, an absolute path
@@ -71,7 +74,7 @@ type FaultFile struct {
 
 // Defaults of a campaign.
 const (
-	DefaultFor           = 10 * time.Minute // of the general mix
+	DefaultFor           = 10 * time.Minute // of the search
 	DefaultCycles        = 50
 	DefaultWrites        = 100
 	DefaultConcurrency   = 8

@@ -9,6 +9,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/gcpace"
 	"chaosctl/runner/event"
@@ -58,14 +59,22 @@ func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 		if s.plan, err = newPlan(s.Campaign); err != nil {
 			return err
 		}
-		r := s.plan.runner(s.Schedule())
+		r := s.plan.runner(s.scheduleOf(s.First))
+		longest := r.Schedule
+		for _, text := range s.Generated {
+			if other, err := schedule.Parse(s.plan.Registry.Faults, text); err != nil {
+				return err
+			} else if other.LongestFault() > longest.LongestFault() {
+				longest = other
+			}
+		}
 		r.Lab, err = s.plan.Place.Open(ctx, r.Settings.Nodes)
 		if _, isGone := errors.AsType[*lab.UnavailableError](err); isGone && ctx.Err() == nil { // further shards would fail the same way
 			return parent.Emit(event.Event{Type: event.ShardStopped, Shard: s.Index, StopReason: &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}})
 		} else if err != nil {
 			return err
 		}
-		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(r.Schedule), s.workDir(), s.logDir, &parent.Heal
+		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(longest), s.workDir(), s.logDir, &parent.Heal
 		r.Emit = func(e event.Event) {
 			e.Shard, e.Label = s.Index, s.Label
 			_ = parent.Emit(e) // the task returns the error
@@ -83,6 +92,9 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 	}
 	r.Continues = s.continues
 	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || s.continues(number-1)); number++ {
+		if s.Generated != nil {
+			s.advance(r, number)
+		}
 		result := r.Run(ctx, number, s.Campaign.firstAttempt())
 		r.Emit(event.Event{Type: event.CycleFinished, Fault: r.Schedule.Name, Cycle: number, Record: &result.Record, History: result.History})
 		if result.StopReason != nil {
@@ -92,5 +104,14 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 	}
 	if ctx.Err() != nil {
 		r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted, Message: context.Cause(ctx).Error()}})
+	}
+}
+
+// advance gives a runner the generated schedule of a cycle.
+func (s Shard) advance(r *cycle.Runner, number int) {
+	next := s.plan.runner(s.scheduleOf(number))
+	r.Schedule, r.Settings, r.Workload, r.Later = next.Schedule, next.Settings, next.Workload, nil
+	for later := number + 1; !r.HasCluster() && later <= min(s.Last, number+r.Reuse-1); later++ {
+		r.Later = append(r.Later, s.scheduleOf(later))
 	}
 }

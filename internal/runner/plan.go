@@ -40,6 +40,12 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 			p.Schedules = append(p.Schedules, s)
 		}
 	}
+	if c.Search != nil {
+		for _, text := range c.Search.Replayed {
+			_, err := schedule.Parse(r.Faults, text)
+			v.errs = append(v.errs, err)
+		}
+	}
 	v.settings(p)
 	v.errs = append(v.errs, CheckRoles(service, c.Settings))
 	v.check(serviceErr == nil, "system", "%v", serviceErr)
@@ -88,7 +94,7 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
 		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
 		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, NextProgram: p.NextBinary,
-		Routed: p.Service.Routed, Unstated: p.Service.Unstated,
+		Routed: p.Service.Routed, Unstated: p.Service.Unstated, Generated: p.Search != nil,
 	}
 	r.Settings.Isolation = cmp.Or(r.Settings.Isolation, p.Service.Isolation)
 	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -21,46 +20,15 @@ type Pool interface {
 	Changed() <-chan struct{}
 }
 
-// dispatch launches shards as the capacity of the pool allows.
-func (r *run) dispatch(ctx context.Context) {
-	defer close(r.events)
-	ended := make(chan struct{})
-	for running := 0; ; {
-		for _, e := range r.pool.Late() {
-			if r.plan.accepts(&e) {
-				r.events <- delivery{Event: e}
-			}
-		}
-		slots, limit := r.pool.Capacity()
-		if r.plan.For > 0 { // a shard that waits would begin after the time limit
-			limit = slots
-		}
-		for running < max(limit, 1) && !r.stopping() && ctx.Err() == nil {
-			s, ok := r.source.next()
-			if !ok {
-				break
-			}
-			running++
-			go func() { r.runShard(ctx, s); ended <- struct{}{} }()
-		}
-		if running == 0 {
-			return
-		}
-		select {
-		case <-r.pool.Changed():
-		case <-ended:
-			running--
-		}
-	}
-}
-
 // accepts reports whether a late result belongs to a cycle of the plan, and gives it the label of its fault.
 func (p *Plan) accepts(e *event.Event) bool {
 	i := slices.Index(p.faultSpecs(), e.Record.FaultSpec)
-	if i < 0 || e.Record.Campaign != p.ID || e.Record.Cycle < p.First || e.Record.Cycle >= p.First+p.Cycles {
+	if i < 0 && !e.Record.Generated || e.Record.Campaign != p.ID || e.Record.Cycle < p.First || e.Record.Cycle >= p.First+p.Cycles {
 		return false
 	}
-	e.Label, e.Cycle = p.label(i), e.Record.Cycle
+	if e.Label, e.Cycle = searchLabel, e.Record.Cycle; !e.Record.Generated {
+		e.Label = p.label(i)
+	}
 	return !e.Record.Interrupted || e.Record.Verdict == metrics.Fail
 }
 

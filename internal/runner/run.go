@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -53,11 +52,7 @@ func Run(ctx context.Context, p *Plan, o Options) (_ Result, err error) {
 			return Result{}, err
 		}
 	}
-	if r.pool != nil {
-		go r.dispatch(ctx)
-	} else {
-		r.startWorkers(ctx)
-	}
+	go r.dispatch(ctx)
 	err = r.collect(cancel)
 	if err == nil {
 		err = context.Cause(ctx)
@@ -96,7 +91,11 @@ func newRun(p *Plan, o Options) (*run, error) {
 	}
 	finished, spent := map[cycleID]bool{}, timeSpent{}
 	fixed, adaptive := &fixedSource{}, newAdaptiveSource(p, time.Now().Add(p.For))
-	if r.source = fixed; p.For > 0 {
+	deadline := &adaptive.deadline
+	if r.source = fixed; p.Search != nil {
+		generated := newSearchSource(p)
+		r.source, deadline = generated, &generated.deadline
+	} else if p.For > 0 {
 		r.source = adaptive
 	}
 	if o.Finished != nil {
@@ -114,7 +113,7 @@ func newRun(p *Plan, o Options) (*run, error) {
 	}
 	switch {
 	case p.For > 0:
-		adaptive.deadline = adaptive.deadline.Add(-spent.total(p.Parallel))
+		*deadline = time.Now().Add(p.For - spent.total(p.Parallel))
 	case r.pool != nil:
 		r.source = newPoolSource(p, r.pool, finished)
 	default:
@@ -155,33 +154,6 @@ func (r *run) checkSeededLoss(ctx context.Context) error {
 type delivery struct {
 	event.Event
 	err error
-}
-
-func (r *run) startWorkers(ctx context.Context) {
-	pending := make(chan Shard)
-	var workers sync.WaitGroup
-	for range r.plan.Parallel {
-		workers.Go(func() {
-			for s := range pending {
-				r.runShard(ctx, s)
-			}
-		})
-	}
-	workers.Go(func() {
-		defer close(pending)
-		for {
-			s, ok := r.source.next()
-			if !ok {
-				return
-			}
-			select {
-			case pending <- s:
-			case <-r.stop:
-				return
-			}
-		}
-	})
-	go func() { workers.Wait(); close(r.events) }()
 }
 
 // runShard runs the cycles of a shard. After a death, or a cluster that did not start, the remaining
@@ -235,7 +207,7 @@ func (r *run) reportCrashedCycle(ctx context.Context, s Shard, number int, start
 	record := s.crashRecord(number, started, ctx.Err() != nil, cmp.Or(death.Error, "the shard ended without a result"))
 	r.events <- delivery{
 		Event: event.Event{
-			Type: event.CycleFinished, Time: time.Now(), Shard: s.Index, Fault: s.Schedule().Name, Label: s.Label, Cycle: number, Record: &record,
+			Type: event.CycleFinished, Time: time.Now(), Shard: s.Index, Fault: record.Fault, Label: s.Label, Cycle: number, Record: &record,
 			Logs: death.Logs,
 		},
 		err: s.keepLogs(number),

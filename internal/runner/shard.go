@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/internal/runner/cycle"
@@ -28,6 +29,8 @@ type Shard struct {
 	// Paths replaces the paths of the campaign by those of a worker's copies.
 	Paths    map[string]string `json:"paths,omitempty"`
 	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
+	// Generated replaces Fault in a search. It has the schedule of each cycle, and all need the same number of nodes.
+	Generated map[int]string `json:"generated,omitempty"`
 
 	plan *Plan
 }
@@ -49,9 +52,15 @@ func (s Shard) continues(number int) bool {
 	return number < s.Last && (s.Until.IsZero() || time.Now().Before(s.Until))
 }
 
-// Schedule returns the parsed Fault.
-func (s Shard) Schedule() schedule.Schedule {
-	return s.plan.Schedules[slices.Index(s.plan.Faults, s.Fault)]
+// scheduleOf returns the schedule of a cycle. A generated one is named after its first fault.
+func (s Shard) scheduleOf(number int) schedule.Schedule {
+	text, isGenerated := s.Generated[number]
+	if !isGenerated {
+		return s.plan.Schedules[slices.Index(s.plan.Faults, s.Fault)]
+	}
+	parsed, _ := schedule.Parse(s.plan.Registry.Faults, text) // the generator has checked its parts, and ServeShards checks the whole
+	parsed.Name, _, _ = strings.Cut(parsed.Name, "+")
+	return parsed
 }
 
 // maxShardCycles bounds the cycles per sandbox. Rules of healed partitions stay in a sandbox until
@@ -86,7 +95,12 @@ type cycleID struct {
 	cycle int
 }
 
-func idOf(r metrics.Record) cycleID { return cycleID{r.FaultSpec, r.Cycle} }
+func idOf(r metrics.Record) cycleID {
+	if r.Generated {
+		return cycleID{searchLabel, r.Cycle}
+	}
+	return cycleID{r.FaultSpec, r.Cycle}
+}
 
 func (s Shard) workDir() string {
 	return filepath.Join(workRoot(s.Dir), fmt.Sprintf("shard-%d", s.Index))
@@ -109,7 +123,7 @@ func (s Shard) removeWork() error {
 
 // crashRecord returns the record of a cycle whose shard died.
 func (s Shard) crashRecord(number int, started time.Time, interrupted bool, reason string) metrics.Record {
-	r := s.plan.runner(s.Schedule())
+	r := s.plan.runner(s.scheduleOf(number))
 	info := cycle.NewInfo(r.Settings, r.Campaign, r.Schedule, number, s.Campaign.firstAttempt(), started)
 	info.Duration = time.Since(started)
 	return r.CrashRecord(info, interrupted, reason)

@@ -36,6 +36,9 @@ func (r *run) summary() metrics.Summary {
 	if r.plan.For > 0 { // no number of cycles was planned
 		facts.Planned, facts.Faults, facts.FaultSpecs = r.finished, nil, nil
 	}
+	if r.plan.Search != nil && r.plan.Search.Replayed == nil {
+		facts.Offered = r.plan.Faults
+	}
 	summary := r.records.Summary(facts)
 	summary.WrittenBy = buildinfo.Writer()
 	return summary

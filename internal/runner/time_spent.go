@@ -15,14 +15,14 @@ type timeSpent struct {
 
 func (t *timeSpent) add(r metrics.Record) {
 	duration := time.Duration(r.DurationMS * float64(time.Millisecond))
-	if r.Host == "" {
+	if r.Host == "" && !r.Generated {
 		t.local += duration
 	} else {
 		t.remote = append(t.remote, [2]time.Time{r.StartedAt, r.StartedAt.Add(duration)})
 	}
 }
 
-// total counts the time in which any worker ran a cycle, because the number of workers changes.
+// total counts the time in which any worker ran a cycle, because the number of workers changes, as does that of the clusters of a search.
 func (t *timeSpent) total(parallel int) time.Duration {
 	total := t.local / time.Duration(parallel)
 	slices.SortFunc(t.remote, func(a, b [2]time.Time) int { return a[0].Compare(b[0]) })

@@ -11,6 +11,7 @@ func All() []Checker {
 		faultCoverageChecker(),
 
 		ackedLostChecker(),
+		earlierKeysChecker(),
 		underReplicatedChecker(),
 		crashRecoveryChecker(),
 		crashDurabilityChecker(),

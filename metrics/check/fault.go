@@ -26,23 +26,36 @@ func faultEffect(x *model.Model) metrics.Finding {
 	if len(x.FaultWindows) == 0 {
 		return inconclusive(true, "no fault was injected")
 	}
+	result := NotTested("no generated fault had an effect")
 	for _, w := range x.FaultWindows {
-		switch {
-		case !w.Effective:
-			return inconclusive(true, "%s had no observed effect%s", w.Fault, detail(w))
-		case w.ActiveFrom == history.Never || len(w.Facts) == 0:
-			return inconclusive(true, "there is no evidence for the effect of %s", w.Fault)
-		case !w.IsHealed():
-			return inconclusive(true, "%s was not healed%s", w.Fault, detail(w))
-		}
-		if op := x.AckWhileStopped(w); op != nil {
-			return withOperations(inconclusive(true, "%s had no effect: %s acknowledged %v %s while it was supposed to be stopped",
-				w.Fault, history.NodeName(op.Node), op.Kind, cmp.Or(op.Key, strconv.Itoa(op.Index))), x.History, []*history.Operation{op})
-		}
-		for _, node := range w.Nodes {
-			if w.Killed && !x.WasKilled(&w, node) {
-				return inconclusive(true, "%s had no effect: the process of %s did not end by its signal", w.Fault, history.NodeName(node))
+		switch f := windowEffect(x, w); {
+		case f.Verdict == metrics.Pass:
+			if !w.Action || !x.Expectations.Generated {
+				result = f
 			}
+		case !x.Expectations.Generated || w.InjectStarted != history.Never && !w.IsHealed():
+			return f
+		}
+	}
+	return result
+}
+
+func windowEffect(x *model.Model, w history.FaultWindow) metrics.Finding {
+	switch {
+	case !w.Effective:
+		return inconclusive(true, "%s had no observed effect%s", w.Fault, detail(w))
+	case w.ActiveFrom == history.Never || len(w.Facts) == 0:
+		return inconclusive(true, "there is no evidence for the effect of %s", w.Fault)
+	case !w.IsHealed():
+		return inconclusive(true, "%s was not healed%s", w.Fault, detail(w))
+	}
+	if op := x.AckWhileStopped(w); op != nil {
+		return withOperations(inconclusive(true, "%s had no effect: %s acknowledged %v %s while it was supposed to be stopped",
+			w.Fault, history.NodeName(op.Node), op.Kind, cmp.Or(op.Key, strconv.Itoa(op.Index))), x.History, []*history.Operation{op})
+	}
+	for _, node := range w.Nodes {
+		if w.Killed && !x.WasKilled(&w, node) {
+			return inconclusive(true, "%s had no effect: the process of %s did not end by its signal", w.Fault, history.NodeName(node))
 		}
 	}
 	return pass(true)

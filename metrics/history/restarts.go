@@ -42,7 +42,7 @@ func (h *History) RestartIntervals() []RestartInterval {
 	for _, w := range h.FaultWindows {
 		var last *Restart
 		for i, r := range h.Restarts {
-			if !w.Restarted || r.Signaled == 0 || r.Started < w.InjectStarted || r.Started > w.HealStarted {
+			if !w.Restarted || r.Signaled == 0 || !slices.Contains(w.Nodes, r.Node) || r.Started < w.InjectStarted || r.Started > w.HealStarted {
 				continue
 			}
 			if last != nil && last.Node != r.Node && last.Ready != Never {

@@ -15,6 +15,7 @@ import (
 // cycle is the part of a record that the page of the campaign needs.
 type cycle struct {
 	Fault, Spec string
+	group       faultID // as in the summary
 	Number      int
 	Verdict     metrics.Verdict
 	Recorded    metrics.Verdict
@@ -32,6 +33,7 @@ func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
 		Fault: strings.Clone(r.Fault), Spec: strings.Clone(r.FaultSpec), Number: r.Cycle,
 		Verdict: r.Verdict, Recorded: recorded, outcomes: outcomesOf(r), hasRows: r.Family == "", isControl: r.Control,
 	}
+	c.group = faultID{c.Fault, strings.Clone(r.Group())}
 	for _, f := range r.Findings {
 		if f.Verdict == metrics.Fail {
 			c.failures = append(c.failures, f)
@@ -61,7 +63,7 @@ func (c *campaign) byFault() []faultCycles {
 	position := map[faultID]int{}
 	for i := range c.cycles {
 		one := &c.cycles[i]
-		id := faultID{one.Fault, one.Spec}
+		id := one.group
 		at, known := position[id]
 		if !known {
 			at = len(faults)

@@ -232,7 +232,7 @@ func (l *Live) readHistories(cycles []cycle) {
 		if err != nil {
 			continue
 		}
-		id := faultID{c.Fault, c.Spec}
+		id := c.group
 		if outage, ok := charts.Outage(h); ok {
 			l.outages[id] = append(l.outages[id], outage)
 		}

@@ -75,7 +75,8 @@ func (r *rows) workload() load.Workload {
 		Begin: func(c load.Call) load.Request { return r.request(r.plan.steps[c.Index]) },
 		Probe: r.probe, Recheck: r.recheck,
 		IsRead: func(index int) bool { return !r.plan.steps[index].action.isChange() },
-		WarmUp: r.warmUp, Read: r.read, Settled: r.settled, AwaitCatchUp: r.awaitCatchUp,
+		WarmUp: r.warmUp, Read: (&rows{system: r.system, hasFields: r.hasFields}).read, // later cycles keep it
+		Settled: r.settled, AwaitCatchUp: r.awaitCatchUp,
 		Namespaces: r.plan.OtherNamespaces(), Digest: r.plan.Digest(),
 	}
 }

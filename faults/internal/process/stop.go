@@ -19,7 +19,7 @@ func Stop() fault.Kind {
 			Summary: "shut one node down with a signal, and SIGKILL after a grace period; it is restarted on its own data",
 			Params: []fault.Param{
 				fault.NodeParam("node", "any", "the node to shut down"), signalParam(), graceParam(),
-				fault.DurationParam("for", "200ms", "how long the node stays down at least"),
+				fault.DurationParam("for", "200ms", "how long the node stays down at least"), fault.DownParam(),
 			},
 			ConflictKey: "process",
 			Coverage:    fault.Coverage{Overlap: true},

@@ -94,7 +94,7 @@ func (env Env) newPlan(c *cli.Context, q campaign.Request) (*campaign.Plan, erro
 	}
 	if err == nil && p.LeftOut != nil && !c.Bool(flagQuiet) {
 		what := "schedules of the general mix"
-		if slices.Contains(q.Faults, campaign.AllFaults) {
+		if p.Search != nil || slices.Contains(q.Faults, campaign.AllFaults) {
 			what = "faults"
 		}
 		fmt.Fprintf(env.Stderr, "Some %s are left out:\n%s\n", what, termtext.Escape(p.LeftOut.Error()))

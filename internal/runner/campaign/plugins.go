@@ -18,6 +18,10 @@ func (q Request) addPlugins(ctx context.Context, r *runner.Registry, c *runner.C
 	found, err := catalog.FindPlugins(ctx, *r, q.Plugins, func(p plugin.Plugin) bool {
 		return p.Type == plugin.Checker || NamesFault(q.Faults, p.Name)
 	})
+	if err == nil && len(found.Broken) == 0 && q.isSearch(*r) { // it takes all faults that work
+		found, err = catalog.FindPlugins(ctx, *r, q.Plugins, func(plugin.Plugin) bool { return true })
+		found.Warnings, found.Broken = append(found.Warnings, found.Broken...), nil
+	}
 	if err := errors.Join(append(found.Broken, err)...); err != nil {
 		return nil, err
 	}

@@ -117,7 +117,7 @@ func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
 	if p.Warnings, err = q.addPlugins(ctx, &r, &c); err != nil {
 		return nil, err
 	}
-	if c.Faults, p.LeftOut = q.schedules(ctx, r, c); len(c.Faults) == 0 && p.LeftOut != nil {
+	if c.Faults, p.LeftOut = q.schedules(ctx, r, &c); len(c.Faults) == 0 && p.LeftOut != nil {
 		return nil, p.LeftOut
 	}
 	c.Faults = q.withUpgradeLoad(r, c, service)
@@ -184,7 +184,7 @@ func or[T comparable](q Request, flag string, value T, defaults ...T) T {
 	return cmp.Or(value, cmp.Or(defaults...))
 }
 
-// setLength decides how long the campaign runs. The general mix always has a time limit.
+// setLength decides how long the campaign runs. One without named faults always has a time limit.
 func (q Request) setLength(c *runner.Campaign) {
 	c.For, c.Cycles, c.Parallel = q.For, runner.DefaultCycles, runner.DefaultParallel
 	if len(q.Faults) == 0 {
@@ -277,8 +277,8 @@ func (q Request) WithPrefix(prefix string) (Request, error) {
 	return q, err
 }
 
-// schedules returns the texts of the faults, and why some of the general mix or of AllFaults are left out.
-func (q Request) schedules(ctx context.Context, r runner.Registry, c runner.Campaign) (texts []string, leftOut error) {
+// schedules returns the texts of the faults, and why some of the search, of the mix or of AllFaults are left out.
+func (q Request) schedules(ctx context.Context, r runner.Registry, c *runner.Campaign) (texts []string, leftOut error) {
 	service, _ := r.System(c.System) // Resolve has found it
 	place, err := r.Lab(c.Lab)
 	if err != nil {
@@ -290,6 +290,10 @@ func (q Request) schedules(ctx context.Context, r runner.Registry, c runner.Camp
 		if !rejoins {
 			service.Unconfirmed = append(service.Unconfirmed, system.RejoinsAfterDataLoss)
 		}
+	}
+	if q.isSearch(r) {
+		q.planSearch(r, c, service, place)
+		return offers(ctx, r, *c, service, place)
 	}
 	if len(q.Faults) == 0 {
 		return r.Supported(ctx, r.Mix, c.Settings, service, place)

@@ -91,25 +91,16 @@ func (s *storedCampaign) decode(settings []byte) error {
 }
 
 // Replay returns a plan that repeats one cycle of a stored campaign after those before it on its cluster, in a folder within its
-// own. The fault may be empty if the campaign has only one.
+// own. The fault may be empty if the campaign has only one, or is a search.
 func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 	if last := p.First + p.Cycles - 1; cycle < p.First || cycle > last {
 		return nil, inputError("--cycle: %d must be from %d to %d", cycle, p.First, last)
 	}
-	i, err := p.findSchedule(fault)
+	c, err := p.replaySettings(fault, cycle)
 	if err != nil {
 		return nil, err
 	}
-	c := p.Campaign
-	c.Faults, c.First, c.Cycles, c.Parallel = c.Faults[i:i+1], cycle, 1, 1
 	c.SeedLoss, c.StopWhen, c.Gates = false, "", nil
-	record := recordOf(p.Dir, p.Schedules[i].String(), cycle)
-	c.Attempt, c.Replayed = max(record.Attempts, 1), nil
-	if len(record.PrecededBy) > 0 {
-		c.Replayed = append(record.PrecededBy, history.Attempt{Cycle: cycle, Attempt: c.Attempt})
-		c.First, c.For, c.FailFast = c.Replayed[0].Cycle, 0, false
-		c.Cycles = cycle - c.First + 1
-	}
 	c.ID = fmt.Sprintf("%s-replay-c%d-%s", p.ID, cycle, time.Now().UTC().Format("20060102T150405.000Z"))
 	c.Dir = filepath.Join(p.Dir, "replays", c.ID) // not beside the campaigns, of which the last one is monitored
 	plan, err := runner.NewPlan(p.Registry, c)
@@ -117,6 +108,26 @@ func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 		return nil, err
 	}
 	return &Plan{Plan: plan}, nil
+}
+
+func (p *Plan) replaySettings(fault string, cycle int) (runner.Campaign, error) {
+	if p.Search != nil {
+		return p.replaySearch(cycle)
+	}
+	i, err := p.findSchedule(fault)
+	if err != nil {
+		return runner.Campaign{}, err
+	}
+	c := p.Campaign
+	c.Faults, c.First, c.Cycles, c.Parallel = c.Faults[i:i+1], cycle, 1, 1
+	record := recordOf(p.Dir, p.Schedules[i].String(), cycle)
+	c.Attempt, c.Replayed = max(record.Attempts, 1), nil
+	if len(record.PrecededBy) > 0 {
+		c.Replayed = append(record.PrecededBy, history.Attempt{Cycle: cycle, Attempt: c.Attempt})
+		c.First, c.For, c.FailFast = c.Replayed[0].Cycle, 0, false
+		c.Cycles = cycle - c.First + 1
+	}
+	return c, nil
 }
 
 // findSchedule returns the index of the schedule that a text means, or else meant in an earlier release.

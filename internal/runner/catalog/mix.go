@@ -1,7 +1,11 @@
 package catalog
 
-// mix returns the schedules of the general mix. Together they cover the ways in which replicated stores are known to lose
-// data. Each takes a few seconds.
+import "slices"
+
+// IsBuiltinMix reports whether a program has left Registry.Mix as it was. Its campaigns then search instead.
+func IsBuiltinMix(schedules []string) bool { return slices.Equal(schedules, mix()) }
+
+// mix returns the schedules of the general mix, which programs read and extend.
 func mix() []string {
 	return []string{
 		"kill_primary_mid_write",

@@ -49,19 +49,20 @@ type Load struct {
 	mu           sync.Mutex // guards the fields below
 	primary      int        // the node that clients write to
 	operations   []history.Operation
-	responders   map[int]int     // by index: the node that answered, if the adapter reported one
-	ended        []int           // the indexes of the operations that have ended, in order
-	sent         int             // changes sent completely, or impossible to send
-	unanswered   map[int]bool    // of those, the unanswered ones, by index
-	acked        int             // of those, the acknowledged ones
-	lastAckFrom  int             // the node that acknowledged the last one
-	changed      chan struct{}   // closed and replaced when one of the numbers above changes
-	begun        int             // operations of the parts so far
-	isLeaderless bool            // a client searched for a leader in vain, and none has answered since
-	nodeOf       []int           // the node that each client uses, for load.OwnNode
-	isPinned     bool            // load.Primary is one node, although there are several writers
-	isBusy       map[int]bool    // the clients of Do
-	servedFrom   []time.Duration // by node: when its last change began, or Never unless it acknowledged that
+	responders   map[int]int       // by index: the node that answered, if the adapter reported one
+	ended        []int             // the indexes of the operations that have ended, in order
+	sent         int               // changes sent completely, or impossible to send
+	unanswered   map[int]bool      // of those, the unanswered ones, by index
+	acked        int               // of those, the acknowledged ones
+	lastAckFrom  int               // the node that acknowledged the last one
+	changed      chan struct{}     // closed and replaced when one of the numbers above changes
+	begun        int               // operations of the parts so far
+	isLeaderless bool              // a client searched for a leader in vain, and none has answered since
+	nodeOf       []int             // the node that each client uses, for load.OwnNode
+	isPinned     bool              // load.Primary is one node, although there are several writers
+	isBusy       map[int]bool      // the clients of Do
+	newest       history.Operation // the write that was acknowledged last
+	servedFrom   []time.Duration   // by node: when its last change began, or Never unless it acknowledged that
 }
 
 // Part is a part of a load. Parts run one after the other. It implements fault.Requests.
@@ -72,6 +73,7 @@ type Part struct {
 	finished   chan struct{}  // closed when every operation has ended
 	held       heldOperations // guarded by mu
 	paced      heldOperations // the same for a Pacer
+	burst      chan struct{}  // see Burst
 }
 
 // New prepares a load.
@@ -104,7 +106,7 @@ func (l *Load) Next(parts int) *Part {
 	defer l.mu.Unlock()
 	total := l.config.Operations
 	part := &Part{Load: l, from: l.begun, to: min(total, l.begun+(total+parts-1)/parts), sentBefore: l.sent, finished: make(chan struct{})}
-	l.begun = part.to
+	l.begun, part.burst = part.to, make(chan struct{}, 1)
 	return part
 }
 
@@ -115,7 +117,7 @@ func (p *Part) Run(ctx context.Context, duration time.Duration) {
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	if p.config.Rate > 0 {
-		p.runAtRate(ctx, &clients)
+		p.runAtRate(ctx, &clients, nil)
 		return
 	}
 	start, interval := p.config.Elapsed(), time.Duration(0)
@@ -145,12 +147,14 @@ func (p *Part) Run(ctx context.Context, duration time.Duration) {
 
 // runAtRate starts operations at scheduled times, each with its own client, so that a stall
 // affects every operation that should begin during it.
-func (p *Part) runAtRate(ctx context.Context, clients *sync.WaitGroup) {
+func (p *Part) runAtRate(ctx context.Context, clients *sync.WaitGroup, stop <-chan struct{}) {
 	start, interval := p.config.Elapsed(), time.Duration(float64(time.Second)/p.config.Rate)
 	for i := p.from; i < p.to; i++ {
 		scheduled := start + time.Duration(i-p.from)*interval
 		select {
 		case <-time.After(scheduled - p.config.Elapsed()):
+		case <-stop:
+			return
 		case <-ctx.Done():
 			return
 		}
@@ -233,6 +237,9 @@ func (l *Load) recordResult(r request, result load.Result) history.Operation {
 	case isRead:
 	case op.Outcome == history.OK:
 		l.servedFrom[op.Node] = max(l.servedFrom[op.Node], op.Invoked)
+		if op.Kind == history.Write {
+			l.newest = *op
+		}
 	case op.Invoked > l.servedFrom[op.Node]:
 		l.servedFrom[op.Node] = history.Never
 	}

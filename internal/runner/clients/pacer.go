@@ -65,10 +65,3 @@ func (c *Pacer) AwaitReleased(ctx context.Context) {
 		}
 	}
 }
-
-// Rebalance brings clients back to the nodes that they have left.
-func (c *Pacer) Rebalance() {
-	c.part.mu.Lock()
-	defer c.part.mu.Unlock()
-	c.part.shareClients()
-}

@@ -34,6 +34,13 @@ func (l *Load) shareClients() {
 	}
 }
 
+// Rebalance brings clients back to the nodes that they have left.
+func (l *Load) Rebalance() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.shareClients()
+}
+
 // nextNode returns the node to which clients move from another one.
 func nextNode(nodes []int, node int) int {
 	return nodes[(slices.Index(nodes, node)+1)%len(nodes)]

@@ -10,7 +10,6 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/runner/clients"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -39,11 +38,11 @@ func (a *attachment) namespace(name string) string {
 }
 
 // injectIfHealthy is inject, but a service that runs already must be healthy first.
-func (c *cycle) injectIfHealthy(ctx context.Context, part *clients.Part, f scheduledFault) (fault.Injection, error) {
-	if c.attached == nil {
-		return c.inject(ctx, part, f)
+func (r *round) injectIfHealthy(ctx context.Context, f *scheduledFault) (fault.Injection, error) {
+	if r.attached == nil {
+		return r.inject(ctx, f)
 	}
-	injected, err := c.attached.monitor.Inject(ctx, f.Fault, func() (fault.Injection, error) { return c.inject(ctx, part, f) })
+	injected, err := r.attached.monitor.Inject(ctx, f.Fault, func() (fault.Injection, error) { return r.inject(ctx, f) })
 	return injected, unhealthy(err)
 }
 

@@ -79,14 +79,11 @@ const maxCrashLines = 5
 // scanLog reads the lines that were not scanned yet.
 func (c *cycle) scanLog(node int, n lab.Node) error {
 	mayGrow := n.Running()
-	file, err := n.Log()
+	file, err := openLogAt(n, c.deployment.logs[node])
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if _, err := io.CopyN(io.Discard, file, c.deployment.logs[node]); err != nil {
-		return err
-	}
 	found, saysDiskFull, scanner := map[history.CrashLine]int{}, false, system.NewLogScanner(c.Log)
 	for lines := bufio.NewReader(file); ; {
 		line, err := lines.ReadString('\n')
@@ -94,6 +91,9 @@ func (c *cycle) scanLog(node int, n lab.Node) error {
 			return nil
 		}
 		c.deployment.logs[node] += int64(len(line))
+		if c.Generated && line != "" {
+			c.reachLine(line)
+		}
 		kind := scanner.Classify(line)
 		if kind.IsCrash || kind.IsDamage {
 			from, until := c.deployment.marks.bounds(node, c.deployment.logs[node], c.started, time.Now())

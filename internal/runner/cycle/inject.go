@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/injection"
@@ -25,7 +28,7 @@ type trigger struct {
 // drawTrigger draws a moment between a tenth and six tenths of the load, so that there are writes before and after the fault. A
 // fault that is active together with an earlier one begins in the first half of the load that then remains. Without automatic
 // failover, no write may be acknowledged after a kill, so every client must have sent one before, and one of them another.
-func (c *cycle) drawTrigger(f scheduledFault, changes int, earlier trigger) trigger {
+func (c *cycle) drawTrigger(f *scheduledFault, changes int, earlier trigger) trigger {
 	r := c.stream(f.purpose(forMoment))
 	first := max(1, changes/10)
 	if c.Settings.Guarantees.ManualFailover {
@@ -47,35 +50,39 @@ func (c *cycle) drawTrigger(f scheduledFault, changes int, earlier trigger) trig
 	return at
 }
 
-// injectAt waits for the trigger and injects a fault.
-func (c *cycle) injectAt(ctx context.Context, part *clients.Part, f scheduledFault, at trigger) (fault.Injection, error) {
-	if err := part.AwaitSent(ctx, at.sent); err != nil {
-		return nil, err
+// awaitTrigger draws the moment of a fault without a start, which follows an earlier one, and waits for it.
+func (r *round) awaitTrigger(ctx context.Context, f *scheduledFault, at *trigger) error {
+	if r.isTimed {
+		return nil
 	}
-	sleep(ctx, at.delay)
-	return c.injectIfHealthy(ctx, part, f)
+	*at = r.drawTrigger(f, r.part.Changes(), *at)
+	err := r.part.AwaitSent(ctx, at.sent)
+	if err == nil && !f.Spec.Steps {
+		sleep(ctx, at.delay)
+	}
+	return err
 }
 
 // keepActive keeps a fault active for its duration and heals it, unless it lasts until the nodes have settled.
-func (c *cycle) keepActive(ctx context.Context, active fault.Injection, f scheduledFault) error {
-	window := c.window(active, f)
-	c.decide(string(f.purpose("nodes")), "%v", window.Nodes)
-	healNow := c.Heal.Next() // before the event, which may cause the signal
-	c.emitFault(event.FaultInjected, window)
-	c.pushCleanup(active.Heal)
+func (r *round) keepActive(ctx context.Context, active fault.Injection, f *scheduledFault) error {
+	window := r.window(active, f)
+	r.decide(string(f.purpose("nodes")), "%v", window.Nodes)
+	healNow := r.Heal.Next() // before the event, which may cause the signal
+	r.emitFault(event.FaultInjected, window)
+	r.pushCleanup(active.Heal)
 	select {
-	case <-time.After(faultDuration(f.Duration, c.RequestTimeout, c.attempt)):
+	case <-time.After(faultDuration(f.Duration, r.RequestTimeout, r.attempt)):
 		if f.UntilSettled {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			c.lasting = append(c.lasting, func(ctx context.Context) error { return c.heal(ctx, active, f) })
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.lasting = append(r.lasting, func(ctx context.Context) error { return r.heal(ctx, active, f) })
 			return nil
 		}
 	case <-healNow:
-		c.decide(string(f.purpose("healed")), "on request")
+		r.decide(string(f.purpose("healed")), "on request")
 	case <-ctx.Done():
 	}
-	return c.heal(ctx, active, f)
+	return r.heal(ctx, active, f)
 }
 
 // healLasting heals the faults that have stayed while the nodes settled.
@@ -88,62 +95,114 @@ func (c *cycle) healLasting(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (c *cycle) heal(ctx context.Context, active fault.Injection, f scheduledFault) error {
+func (r *round) heal(ctx context.Context, active fault.Injection, f *scheduledFault) error {
+	defer r.leases.release(f)
 	err := active.Heal(ctx)
-	c.markLogs()
-	window := c.window(active, f)
-	c.addWindow(window)
+	r.markLogs()
+	window := r.window(active, f)
+	r.addWindow(window)
 	if err != nil {
 		return fmt.Errorf("heal %v: %w", f, err) // the cleanup tries again
 	}
-	c.emitFault(event.FaultHealed, window)
+	r.emitFault(event.FaultHealed, window)
+	if f.Down > 0 && window.Killed && window.Disk != history.DiskGone && !f.UntilSettled {
+		r.restartAfter(ctx, faultDuration(f.Down, 0, r.attempt), window)
+	}
 	return nil
 }
 
-// inject injects the fault. If the fault finds no target, it is tried again with the next write.
-func (c *cycle) inject(ctx context.Context, part *clients.Part, f scheduledFault) (fault.Injection, error) {
-	moment := injection.Moment{Rand: c.stream(f.purpose(forFault)), Elapsed: c.elapsed, Pacer: f.pacer, ReadyTimeout: c.Settings.ReadyTimeout}
+// inject injects a fault once its nodes are free. If it finds no target, it is tried again with the next write.
+func (r *round) inject(ctx context.Context, f *scheduledFault) (fault.Injection, error) {
+	waiting, cancel := until(ctx, r.closed, nil)
+	defer cancel()
+	moment := injection.Moment{Rand: r.stream(f.purpose(forFault)), Elapsed: r.elapsed, Pacer: f.pacer, ReadyTimeout: r.Settings.ReadyTimeout}
+	moment.Choose = func(shuffled []int, count int) ([]int, error) { return r.leases.choose(f, shuffled, count) }
 	for {
-		if len(c.history.Writers) > 0 {
-			if moment.Primary = c.firstWriter(); len(c.Roles) > 0 {
-				c.leader(ctx, moment.Primary) // for the history: a node behind the front ends may lead
-			}
-		} else {
-			moment.Primary = c.leader(ctx, part.Primary())
+		moment.Primary = r.primary(ctx, f)
+		aim := f.Aim(r.Settings.Nodes, moment.Primary)
+		if aim.Count == 1 && len(f.preferred) == 1 && slices.Contains(aim.Among, f.preferred[0]) {
+			aim.Among = f.preferred
 		}
-		injected, err := c.injectIntoLoad(ctx, part, f, moment)
-		var noTarget *fault.NoTargetError
-		if !errors.As(err, &noTarget) || part.AwaitSent(ctx, part.Sent()+1) != nil {
+		if hasWaited, err := r.leases.acquire(waiting, f, aim); err != nil {
+			return nil, err
+		} else if hasWaited {
+			continue
+		}
+		f.avoided = r.namedByOthers(f, moment.Primary)
+		injected, err := r.injectIntoLoad(ctx, f, moment)
+		if _, isEarly := errors.AsType[*fault.NoTargetError](err); !isEarly {
 			return injected, err
+		}
+		if r.leases.release(f); waiting.Err() != nil || r.part.AwaitSent(waiting, r.part.Sent()+1) != nil {
+			return nil, err
 		}
 	}
 }
 
-// injectIntoLoad injects a fault. If it lasts, some operations wait until it is active.
-func (c *cycle) injectIntoLoad(ctx context.Context, part *clients.Part, f scheduledFault, m injection.Moment) (fault.Injection, error) {
-	m.Requests = part
-	if !f.Spec.Steps && (f.Spec.Coverage.Contained || f.Duration > 0) {
-		held := part.Held()
+// leaderPatience bounds the question for the leader if the nodes of a fault do not depend on it, and its moment matters.
+const leaderPatience = 50 * time.Millisecond
+
+func (r *round) primary(ctx context.Context, f *scheduledFault) int {
+	if nodes := r.Settings.Nodes; len(f.start) > 0 && f.Aim(nodes, 0).Param != "" && !strings.Contains(f.String(), "primary") &&
+		slices.Equal(f.Aim(nodes, 0).Among, f.Aim(nodes, 1).Among) {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, leaderPatience)
+		defer cancel()
+	}
+	if len(r.history.Writers) == 0 {
+		return r.leader(ctx, r.part.Primary())
+	}
+	if len(r.Roles) > 0 {
+		r.askLeader(ctx) // for the history: a node behind the front ends may lead
+	}
+	return r.firstWriter()
+}
+
+// namedByOthers returns the nodes that conflicting faults need, which are to begin together with this one.
+func (r *round) namedByOthers(f *scheduledFault, primary int) (nodes []int) {
+	for i := range r.faults {
+		if other := &r.faults[i]; other != f && len(other.start) == 0 && other.Spec.ConflictKey == f.Spec.ConflictKey {
+			if aim := other.Aim(r.Settings.Nodes, primary); aim.Count == len(aim.Among) {
+				nodes = append(nodes, aim.Among...)
+			}
+		}
+	}
+	return nodes
+}
+
+// injectIntoLoad injects a fault while requests are in flight. If it lasts, and the operations may run out, some wait until it is active.
+func (r *round) injectIntoLoad(ctx context.Context, f *scheduledFault, m injection.Moment) (fault.Injection, error) {
+	m.Requests = r.part
+	if !r.isTimed && !f.Spec.Steps && (f.Spec.Coverage.Contained || f.Duration > 0) {
+		held := r.part.Held()
 		defer held.Release()
 		m.Requests = held
 	}
 	if !f.Spec.Coverage.MidWrite { // it must not miss its moment
-		c.markLogs()
+		r.markLogs()
 	}
-	return c.harness.Inject(ctx, f.Fault, m)
+	switch {
+	case !r.isTimed:
+	case len(f.preferred) > 0: // nor must one that follows an event
+		r.part.Burst(ctx, 0)
+	default:
+		r.part.Burst(ctx, 1+r.stream(f.purpose(forMoment)).IntN(3*r.Settings.clients()/2))
+	}
+	return r.harness.Inject(ctx, f.Fault, m)
 }
 
 // faultMissed records why the fault could not be injected, for the checkers. An injection that failed
 // and could not be undone ends the campaign.
-func (c *cycle) faultMissed(ctx context.Context, f scheduledFault, err error) error {
+func (c *cycle) faultMissed(ctx context.Context, f *scheduledFault, err error) error {
 	var unhealed *fault.UnhealedError
 	var noTarget *fault.NoTargetError
+	_, isStop := errors.AsType[*event.StopReason](err)
 	switch {
 	case errors.As(err, &unhealed):
 		return &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case errors.Is(err, clients.ErrFinished), errors.Is(err, fault.ErrNodeExited), errors.As(err, &noTarget):
+	case c.Generated && !isStop, errors.Is(err, clients.ErrFinished), errors.Is(err, fault.ErrNodeExited), errors.As(err, &noTarget):
 		c.addWindow(history.FaultWindow{
 			ID: c.windowID(f), Fault: f.String(), Planned: faultDuration(f.Duration, c.RequestTimeout, c.attempt),
 			InjectStarted: history.Never, ActiveFrom: history.Never, HealStarted: history.Never, Healed: history.Never,
@@ -154,7 +213,33 @@ func (c *cycle) faultMissed(ctx context.Context, f scheduledFault, err error) er
 	return fmt.Errorf("inject %v: %w", f, err)
 }
 
-func (c *cycle) window(active fault.Injection, f scheduledFault) history.FaultWindow {
+// nameKills corrects the reasons of faults that found a node ended. They cannot know that another fault has done that.
+func (r *round) nameKills() {
+	for i, n := range r.nodes.Nodes() {
+		if slices.ContainsFunc(n.Exits()[r.deployment.exits[i]:], func(e cluster.Exit) bool {
+			return !e.Killed && !r.harness.Caused(i, e) && !r.history.MayExit(i, e.At.Sub(r.started))
+		}) {
+			return
+		}
+	}
+	windows := r.history.FaultWindows
+	for i := range windows {
+		w, cause := &windows[i], ""
+		for j, other := range windows {
+			isNamed := func(node int) bool {
+				return slices.Contains(w.Nodes, node) || strings.Contains(w.Reason, fmt.Sprintf("node %d ", node))
+			}
+			if j != i && other.MayLeaveDown() && (cause == "" || j < i && slices.ContainsFunc(other.Nodes, isNamed)) {
+				cause = other.Fault
+			}
+		}
+		if cause != "" {
+			w.Reason = strings.ReplaceAll(w.Reason, fault.ErrNodeExited.Error(), "the node was down after "+cause)
+		}
+	}
+}
+
+func (c *cycle) window(active fault.Injection, f *scheduledFault) history.FaultWindow {
 	w := active.Window()
 	w.ID, w.Planned = c.windowID(f), faultDuration(f.Duration, c.RequestTimeout, c.attempt)
 	return w
@@ -167,7 +252,7 @@ func (c *cycle) addWindow(w history.FaultWindow) {
 	c.history.FaultWindows = append(c.history.FaultWindows, w)
 }
 
-func (c *cycle) windowID(f scheduledFault) string {
+func (c *cycle) windowID(f *scheduledFault) string {
 	if f.position == 0 {
 		return fmt.Sprintf("f-%04d", c.number)
 	}

@@ -2,10 +2,8 @@ package cycle
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"chaosctl/cluster"
@@ -14,67 +12,57 @@ import (
 	"chaosctl/runner/load"
 )
 
-// injectTimeout bounds an injection that outlasts the clients.
-const injectTimeout = 30 * time.Second
-
-// runLoad runs a part of the workload and injects the faults of a round, one after the other, while requests are in flight.
-func (c *cycle) runLoad(ctx context.Context, round int) error {
+// runLoad runs a part of the workload, and injects the faults of a round while requests are in flight.
+func (c *cycle) runLoad(ctx context.Context, index int) error {
 	if err := c.attached.beforeRound(ctx); err != nil {
 		return err
 	}
 	if c.clients == nil {
 		c.clients = c.newClients(ctx)
+		c.reachFiles()
 	}
-	injecting, giveUp := context.WithCancelCause(ctx)
-	defer giveUp(nil)
-	part, faults := c.clients.Next(len(c.rounds)), c.rounds[round]
+	rounds := c.deployment.faults[c.Schedule.String()]
+	r := &round{cycle: c, part: c.clients.Next(len(rounds)), faults: slices.Clone(rounds[index]), isTimed: c.Schedule.IsTimed(), length: c.Schedule.Length(index)}
 	if len(c.history.Writers) > 0 {
-		needsPrimary := slices.ContainsFunc(faults, func(f scheduledFault) bool { return f.Spec.Coverage.MidWrite })
+		needsPrimary := !c.Generated && slices.ContainsFunc(r.faults, func(f scheduledFault) bool { return f.Spec.Coverage.MidWrite })
 		c.clients.Reset(c.firstWriter(), needsPrimary || c.Settings.ProbeRate == 0) // campaigns of releases replay as they ran
 	}
-	probes := c.clients.StartProbes(ctx, c.isRunning)
-	errs := make([]error, len(faults))
-	var active sync.WaitGroup
-	active.Go(func() {
-		var at trigger
-		for i, f := range faults {
-			at = c.drawTrigger(f, part.Changes(), at)
-			if f.Spec.Steps && part.AwaitSent(injecting, at.sent) == nil { // later faults of the round begin during its steps
-				p := pacer{part.Pace(), c, probes}
-				active.Go(func() { errs[i] = c.runSteps(ctx, part, f, p) })
-				continue
-			}
-			injected, err := c.injectAt(injecting, part, f, at)
-			if err != nil {
-				errs[i] = c.faultMissed(ctx, f, err)
-				continue
-			}
-			if f.Duration > 0 {
-				probes.Wake()
-			}
-			active.Go(func() {
-				errs[i] = c.keepActive(ctx, injected, f)
-				probes.Wake()
-			})
-		}
-	})
-	longest := time.Duration(0)
-	for _, f := range faults {
-		longest = max(longest, faultDuration(f.Duration, c.RequestTimeout, c.attempt))
+	r.probes = c.clients.StartProbes(ctx, c.isRunning)
+	err := r.run(ctx)
+	if isRushed := index+1 < len(rounds) && c.Schedule.Rounds[index+1].AtOnce; err == nil && !isRushed {
+		c.awaitService(ctx, r.probes)
 	}
-	part.Run(ctx, longest+longest/2)
-	limit := time.AfterFunc(injectTimeout, func() { giveUp(fmt.Errorf("it was not injected %v after the load ended", injectTimeout)) })
-	defer limit.Stop()
-	active.Wait()
-	c.history.Restarts = append(c.history.Restarts, c.harness.TakeRestarts()...)
-	err := errors.Join(errs...)
-	if isRushed := round+1 < len(c.rounds) && c.Schedule.Rounds[round+1].AtOnce; err == nil && !isRushed {
-		c.awaitService(ctx, probes)
+	r.probes.Stop()
+	if c.history.Operations = c.clients.Operations(); r.isTimed {
+		c.history.Expectations.Writes = c.history.Planned()
 	}
-	probes.Stop()
-	c.history.Operations = c.clients.Operations()
 	c.recordUsage(ctx)
+	c.reachFiles()
 	return err
+}
+
+const (
+	timedRate   = 100         // operations per second, unless a schedule has its own number
+	timedMargin = time.Second // for restarts and events
+	maxPlanned  = 100_000
+)
+
+// operations returns the number of planned operations. In a timed schedule, that is a limit.
+func (r *Runner) operations() int {
+	s := r.Schedule
+	if !s.IsTimed() || s.Writes > 0 && r.Settings.Rate == 0 {
+		return r.Settings.Writes
+	}
+	most := 0
+	for i, round := range s.Rounds {
+		length := s.Length(i) + timedMargin
+		if r.Settings.Rate > 0 { // such clients cannot slow down
+			most = max(most, int(r.Settings.Rate*(length+r.Settings.recoveryLimit()).Seconds()))
+		} else {
+			most = max(most, int(timedRate*length.Seconds())+len(round.Faults)*clients.BurstPerClient*r.Settings.clients())
+		}
+	}
+	return min(max(most*len(s.Rounds), r.Settings.Writes), maxPlanned)
 }
 
 // shortCycle is the length up to which a sample of probes would add much to a cycle. Only the first of such cycles takes one.
@@ -123,6 +111,7 @@ func Env(s Settings, server cluster.Server, configs []cluster.NodeConfig, number
 // planLoad creates the workload of the cycle. That decides which namespaces are read.
 func (c *cycle) planLoad(configs []cluster.NodeConfig) (err error) {
 	env := Env(c.Settings, c.Server, configs, c.number)
+	env.Operations = c.operations()
 	env.Namespace, env.Rand, env.Observe = c.history.Namespace, c.stream(forValues), c.observeDuringLoad
 	env.Serving, env.Timeout = c.history.Serving(), max(c.Settings.MaxRecovery, 2*c.RequestTimeout, c.ReadTimeout)
 	env.Lost = func() []int {
@@ -139,7 +128,7 @@ func (c *cycle) planLoad(configs []cluster.NodeConfig) (err error) {
 
 func (c *cycle) newClients(ctx context.Context) *clients.Load {
 	config := clients.Config{
-		Workload: c.workload, Spread: c.Workload.Spread, Operations: c.Settings.Writes, Clients: c.Settings.clients(), Rate: c.Settings.Rate,
+		Workload: c.workload, Spread: c.Workload.Spread, Operations: c.operations(), Clients: c.Settings.clients(), Rate: c.Settings.Rate,
 		Nodes: c.configs(), Elapsed: c.elapsed, ManualFailover: c.Settings.Guarantees.ManualFailover,
 		Serving: c.history.Serving(), Writers: c.history.Writers, ProbeRate: c.Settings.ProbeRate, Routing: &c.routing,
 		MayRefuse: c.Workload.Family != history.Rows && c.Workload.Family != history.Queues,
@@ -150,9 +139,16 @@ func (c *cycle) newClients(ctx context.Context) *clients.Load {
 	return clients.New(config)
 }
 
-// leader asks the system for its leader, and records changes. It returns the fallback if every node accepts writes or no
-// leader is known that serves clients.
+// leader returns the fallback if every node accepts writes, or no leader is known that serves clients.
 func (c *cycle) leader(ctx context.Context, fallback int) int {
+	if leader := c.askLeader(ctx); leader != cluster.AnyNode && c.Roles.Of(leader).Serves {
+		return leader
+	}
+	return fallback
+}
+
+// askLeader asks the system for its leader, and records changes.
+func (c *cycle) askLeader(ctx context.Context) int {
 	leader, err := c.Server.Leader(ctx, c.configs())
 	if err != nil || leader < 0 || leader >= c.Settings.Nodes {
 		leader = cluster.AnyNode
@@ -161,9 +157,6 @@ func (c *cycle) leader(ctx context.Context, fallback int) int {
 	defer c.mu.Unlock()
 	if n := len(c.history.Leaders); n == 0 && leader != cluster.AnyNode || n > 0 && c.history.Leaders[n-1].Node != leader {
 		c.history.Leaders = append(c.history.Leaders, history.LeaderReport{At: c.elapsed(), Node: leader})
-	}
-	if leader == cluster.AnyNode || !c.Roles.Of(leader).Serves {
-		return fallback
 	}
 	return leader
 }

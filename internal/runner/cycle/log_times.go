@@ -1,8 +1,6 @@
 package cycle
 
 import (
-	"io"
-	"os"
 	"os/exec"
 	"sync"
 	"time"
@@ -28,16 +26,8 @@ type logMark struct {
 // add measures a log. If it cannot, the bounds of its lines are wider.
 func (m *logMarks) add(node int, n lab.Node) {
 	mark := logMark{node: node, before: time.Now()}
-	log, err := n.Log()
-	if err != nil {
-		return
-	}
-	defer log.Close()
-	if file, ok := log.(*os.File); ok {
-		mark.size, err = file.Seek(0, io.SeekEnd)
-	} else {
-		mark.size, err = io.Copy(io.Discard, log)
-	}
+	var err error
+	mark.size, err = logSize(n)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if mark.after = time.Now(); err == nil {

@@ -151,19 +151,23 @@ func (c *cycle) restartTogether(ctx context.Context, nodes []int) error {
 	restarts := make([]history.Restart, len(nodes))
 	var group sync.WaitGroup
 	for i, node := range nodes {
-		group.Go(func() {
-			restarts[i] = history.Restart{Node: node, Started: c.elapsed(), Ready: history.Never, Rejoined: history.Never, Joined: true}
-			if err := c.nodes.Nodes()[node].Start(ready); err != nil {
-				restarts[i].Error = err.Error()
-				return
-			}
-			restarts[i].Ready = c.elapsed()
-			restarts[i].Rejoined = restarts[i].Ready
-		})
+		group.Go(func() { restarts[i] = c.startJoined(ready, node) })
 	}
 	group.Wait()
 	c.history.Restarts = append(c.history.Restarts, restarts...)
 	return context.Cause(ctx)
+}
+
+// startJoined starts a node that can reach the others.
+func (c *cycle) startJoined(ready context.Context, node int) history.Restart {
+	r := history.Restart{Node: node, Started: c.elapsed(), Ready: history.Never, Rejoined: history.Never, Joined: true}
+	if err := c.nodes.Nodes()[node].Start(ready); err != nil {
+		r.Error = err.Error()
+		return r
+	}
+	r.Ready = c.elapsed()
+	r.Rejoined = r.Ready
+	return r
 }
 
 // killedNodes returns the nodes that faults killed or made exit, and that must return.

@@ -64,6 +64,13 @@ func (c *cycle) read(ctx context.Context, stage history.Stage, nodes []int) []hi
 }
 
 func (c *cycle) readNode(ctx context.Context, stage history.Stage, node int, space string) history.Observation {
+	return c.readNodeWith(ctx, c.workload.Read, stage, node, space)
+}
+
+// readFunc is load.Workload.Read.
+type readFunc func(context.Context, cluster.NodeConfig, string) (load.Reading, error)
+
+func (c *cycle) readNodeWith(ctx context.Context, read readFunc, stage history.Stage, node int, space string) history.Observation {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.ReadTimeout, max(readTimeout, c.RequestTimeout, c.Settings.MaxRecovery)))
 	defer cancel()
 	o := history.Observation{Node: node, Stage: stage, Began: c.elapsed(), Rows: []history.Row{}}
@@ -73,7 +80,7 @@ func (c *cycle) readNode(ctx context.Context, stage history.Stage, node int, spa
 	var reading load.Reading
 	var err error
 	responders := c.routing.Track(ctx, node, func(ctx context.Context) {
-		reading, err = c.readWithinLimits(ctx, c.nodes.Nodes()[node].Config(), space)
+		reading, err = c.readWithinLimits(ctx, read, c.nodes.Nodes()[node].Config(), space)
 	})
 	o.Routed = (c.Routed || len(responders) > 0) && !slices.Equal(responders, []int{node})
 	o.Ended, o.Pages, o.PageSize = c.elapsed(), reading.Pages, reading.PageSize
@@ -87,8 +94,8 @@ func (c *cycle) readNode(ctx context.Context, stage history.Stage, node int, spa
 }
 
 // readWithinLimits reads a node. An answer beyond a limit ends the campaign: the limit is that of the harness, and no verdict can rest on it.
-func (c *cycle) readWithinLimits(ctx context.Context, n cluster.NodeConfig, space string) (load.Reading, error) {
-	reading, err := c.workload.Read(ctx, n, space)
+func (c *cycle) readWithinLimits(ctx context.Context, read readFunc, n cluster.NodeConfig, space string) (load.Reading, error) {
+	reading, err := read(ctx, n, space)
 	if bounded.Exceeded(err) {
 		c.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: err.Error()})
 	}

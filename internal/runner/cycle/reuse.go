@@ -20,12 +20,18 @@ type deployment struct {
 	exits    map[int]int       // by node: how many are in the history of a cycle
 	logs     map[int]int64     // by node: how many bytes a cycle has scanned
 	marks    logMarks
+	faults   map[string][][]scheduledFault // by schedule and round
+	files    map[int][]string              // by node: see reachFiles
+	settled  []settledRows                 // of earlier cycles; the first one is read next
+	keptRows int                           // of those
 
 	mu      sync.Mutex   // guards cleanup
 	cleanup cleanupStack // runs once all nodes have ended
 }
 
-func newDeployment() *deployment { return &deployment{exits: map[int]int{}, logs: map[int]int64{}} }
+func newDeployment() *deployment {
+	return &deployment{exits: map[int]int{}, logs: map[int]int64{}, faults: map[string][][]scheduledFault{}, files: map[int][]string{}}
+}
 
 func (d *deployment) pushCleanup(step func(context.Context) error) {
 	d.mu.Lock()
@@ -39,7 +45,7 @@ func (r *Runner) HasCluster() bool { return r.previous != nil }
 
 // takeOver continues on the cluster of an earlier cycle, with the faults that were prepared before its start.
 func (c *cycle) takeOver(previous *cycle) {
-	c.deployment, c.nodes, c.harness, c.rounds, c.allReady = previous.deployment, previous.nodes, previous.harness, previous.rounds, true
+	c.deployment, c.nodes, c.harness, c.allReady = previous.deployment, previous.nodes, previous.harness, true
 	c.history.PrecededBy = slices.Clone(c.deployment.attempts)
 	c.history.Namespace = c.ownName(c.history.Namespace)
 }
@@ -98,6 +104,7 @@ func (c *cycle) handOver(record metrics.Record, repeat bool) bool {
 		return false
 	}
 	c.deployment.attempts = append(c.deployment.attempts, history.Attempt{Cycle: c.number, Attempt: c.attempt})
+	c.keepRows(record)
 	c.previous = c
 	return true
 }

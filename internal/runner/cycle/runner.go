@@ -16,6 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/runner/schedule"
@@ -27,7 +28,7 @@ import (
 	"chaosctl/runner/load"
 )
 
-// Runner runs the cycles of one schedule, one after the other, in one lab.
+// Runner runs cycles one after the other, in one lab.
 type Runner struct {
 	Settings             Settings
 	Campaign             string // its id
@@ -56,12 +57,17 @@ type Runner struct {
 	Continues func(cycle int) bool
 	// Replayed are the attempts that ran on one cluster in an earlier run, and that run again.
 	Replayed []history.Attempt
+	// Generated is set in a search. The schedule, its settings and its workload may then change between cycles, and Later has the
+	// schedules that may follow on the same cluster.
+	Generated bool
+	Later     []schedule.Schedule
 
 	previous         *cycle // that has left its cluster to the next one
 	lastWriters      []int  // of the last warm-up
 	warmedUp         bool   // a cycle has reached its load
 	settleTimedOut   bool   // the nodes of a cycle did not agree in time
 	hasFinishedCycle bool
+	known            map[string]bool // see reach
 }
 
 // Result is the outcome of a cycle.
@@ -82,7 +88,7 @@ const maxFaultFactor = 4
 func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	firstAttempt = r.firstAttempt(number, firstAttempt)
 	for attempt := firstAttempt; ; attempt++ {
-		result, repeat := r.attempt(ctx, number, attempt, attempt-firstAttempt < maxAttempts-1)
+		result, repeat := r.attempt(ctx, number, attempt, !r.Generated && attempt-firstAttempt < maxAttempts-1)
 		if !repeat {
 			r.hasFinishedCycle = true
 			return result
@@ -154,7 +160,8 @@ type cycle struct {
 
 	started      time.Time
 	history      history.History
-	rounds       [][]scheduledFault
+	leases       leases
+	reached      []string // see reach
 	workload     load.Workload
 	clients      *clients.Load // nil before the first round
 	routing      clients.Routing
@@ -197,8 +204,12 @@ func (r *Runner) newCycle(number, attempt int) *cycle {
 }
 
 func (r *Runner) newHistory(number int) history.History {
-	h := history.History{Expectations: r.Settings.expectations(r.Schedule.Coverage()), Namespace: namespace(number), Roles: r.Roles}
-	h.Expectations.Control, h.Expectations.Routed = r.Schedule.IsControl(), r.Routed
+	coverage := r.Schedule.Coverage()
+	if r.Generated { // the campaign counts which faults had an effect
+		coverage = fault.Coverage{}
+	}
+	h := history.History{Expectations: r.Settings.expectations(coverage), Namespace: namespace(number), Roles: r.Roles}
+	h.Expectations.Control, h.Expectations.Routed, h.Expectations.Generated = r.Schedule.IsControl(), r.Routed, r.Generated
 	h.Unstated = slices.DeleteFunc(slices.Clone(r.Unstated), func(key string) bool { // a flag may state it
 		return key == "stale_reads" && r.Settings.Guarantees.StaleReads || key == "needs_peers" && r.Settings.NeedsPeers
 	})
@@ -256,7 +267,7 @@ func brokenChecker(findings []metrics.Finding) error {
 // info returns the part of the record that the history does not contain.
 func (c *cycle) info() history.CycleInfo {
 	info := NewInfo(c.Settings, c.Campaign, c.Schedule, c.number, c.attempt, c.started)
-	info.Duration, info.Decisions = c.elapsed(), c.decisions
+	info.Duration, info.Decisions, info.Reached = c.elapsed(), c.decisions, c.reached
 	return info
 }
 
@@ -285,7 +296,7 @@ const wantContained = 8
 // hasLowCoverage reports whether a cycle passed with fewer writes during its fault than a fast
 // system reaches. The pass counts, but another attempt may show more.
 func (c *cycle) hasLowCoverage(r metrics.Record) bool {
-	return r.Verdict == metrics.Pass && c.Schedule.Coverage().Contained && r.FaultCoverage != nil &&
+	return r.Verdict == metrics.Pass && !c.Schedule.IsTimed() && c.Schedule.Coverage().Contained && r.FaultCoverage != nil &&
 		r.FaultCoverage.Contained < min(wantContained, c.Settings.Concurrency)
 }
 

@@ -16,7 +16,7 @@ import (
 //   - if the primary was killed and the service has no automatic failover, or
 //   - if an earlier cycle has waited for the full limit without success.
 //
-// In the first and the last case, the service also gets its recovery limit: it may still be electing a leader.
+// In the first and the last case, the service also gets its recovery limit, unless it has moved on: it may still be electing a leader.
 const stallTimeout = 2 * time.Second
 
 // settleSurvivors waits until the running nodes agree.
@@ -47,11 +47,15 @@ func (c *cycle) finalRead(ctx context.Context) error {
 			return cmp.Or(c.checkExits(), err)
 		}
 	}
-	if err := c.readAtEnd(ctx); err != nil || c.Schedule.Watch == 0 {
+	err := c.readAtEnd(ctx)
+	if err == nil && c.Schedule.Watch > 0 {
+		sleep(ctx, c.Schedule.Watch)
+		err = c.readAtEnd(ctx)
+	}
+	if err != nil {
 		return err
 	}
-	sleep(ctx, c.Schedule.Watch)
-	return c.readAtEnd(ctx)
+	return c.rereadEarlier(ctx)
 }
 
 // readAtEnd reads all nodes for the verdict. If they had agreed and now differ, they settle again first: a write may take effect
@@ -100,7 +104,7 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 		stalled := c.elapsed()-lastChange >= stallTimeout
 		down := c.downNodes()
 		isDown := len(c.history.Answering(down)) < len(nodes) || c.Settings.Guarantees.ManualFailover && len(down) > 0
-		mayRecover := began <= recovered && !isDown
+		mayRecover := began <= recovered && !isDown && (state != load.Lost || !c.hasMovedOn(last, c.elapsed()-lastChange))
 		isUnreadable := slices.ContainsFunc(last, func(o history.Observation) bool { return !o.Readable() })
 		isLate = state != load.Settled && began >= deadline && (!isUnreadable || !mayRecover)
 		return state == load.Settled || isLate || stalled && !mayRecover && (state == load.Lost || isDown || c.settleTimedOut)
@@ -115,6 +119,16 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 		c.history.Observations = append(c.history.Observations, o)
 	}
 	return nil
+}
+
+// hasMovedOn reports whether nodes that lack a change have recovered without it: they are equal, have acknowledged changes since the
+// faults, and have not changed for a good part of the recovery limit. With stale reads, they may still have it in a log.
+func (c *cycle) hasMovedOn(readings []history.Observation, unchanged time.Duration) bool {
+	since := c.history.UndisturbedFrom(c.elapsed())
+	return unchanged >= c.Settings.MaxRecovery/10 && !c.Settings.Guarantees.StaleReads && len(c.lasting) == 0 && load.Equal(readings) &&
+		slices.ContainsFunc(c.history.Operations, func(op history.Operation) bool {
+			return op.Kind == history.Write && op.Outcome == history.OK && op.Invoked >= since
+		})
 }
 
 func (c *cycle) state(readings []history.Observation) load.State {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/clients"
 )
 
@@ -13,29 +14,45 @@ const stepsTimeout = 2 * time.Hour
 
 // pacer implements fault.Pacer.
 type pacer struct {
-	*clients.Pacer
-	cycle  *cycle
-	probes *clients.Probes
+	round *round
+	held  *clients.Pacer // nil in a timed round, whose clients never wait
+}
+
+// Release implements fault.Pacer.
+func (p pacer) Release(share float64) {
+	if p.held != nil {
+		p.held.Release(share)
+	}
+}
+
+// AwaitReleased implements fault.Pacer.
+func (p pacer) AwaitReleased(ctx context.Context) {
+	if p.held != nil {
+		p.held.AwaitReleased(ctx)
+	} else {
+		p.round.part.Burst(ctx, 2*p.round.Settings.clients())
+	}
 }
 
 // AwaitService implements fault.Pacer.
 func (p pacer) AwaitService(ctx context.Context) {
-	c := p.cycle
-	if now := c.elapsed(); c.history.MustServe(c.downNodes()) {
-		p.probes.AwaitService(ctx, now, now, c.Settings.recoveryLimit())
+	r := p.round
+	if now := r.elapsed(); r.mustServe() {
+		r.probes.AwaitService(ctx, now, now, r.Settings.recoveryLimit())
 	}
-	p.Rebalance()
+	r.part.Rebalance()
 }
 
-// runSteps injects and heals a fault that works in steps.
-func (c *cycle) runSteps(ctx context.Context, part *clients.Part, f scheduledFault, p pacer) error {
+// injectSteps injects a fault that works in steps. It calls begun first, so that later faults of the round begin during its steps.
+func (r *round) injectSteps(ctx context.Context, f *scheduledFault, begun func()) (fault.Injection, error) {
 	limited, cancel := context.WithTimeoutCause(ctx, stepsTimeout, fmt.Errorf("its steps took more than %v", stepsTimeout))
 	defer cancel()
-	f.pacer = p
-	injected, err := c.injectIfHealthy(limited, part, f)
-	p.Release(1)
-	if err != nil {
-		return c.faultMissed(ctx, f, err)
+	p := pacer{round: r}
+	if !r.isTimed {
+		p.held = r.part.Pace()
 	}
-	return c.keepActive(ctx, injected, f)
+	defer p.Release(1)
+	begun()
+	f.pacer = p
+	return r.injectIfHealthy(limited, f)
 }

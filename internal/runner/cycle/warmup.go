@@ -144,7 +144,7 @@ func (c *cycle) awaitVisible(ctx context.Context, space string) {
 		n := c.nodes.Nodes()[i]
 		nodes.Go(func() {
 			poll(limited, func(int) bool {
-				contents, err := c.readWithinLimits(limited, n.Config(), space)
+				contents, err := c.readWithinLimits(limited, c.workload.Read, n.Config(), space)
 				return err == nil && len(contents.Rows) > 0
 			})
 		})

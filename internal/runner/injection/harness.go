@@ -46,8 +46,9 @@ type Moment struct {
 	Rand     *rand.Rand
 	Elapsed  func() time.Duration
 
-	Pacer        fault.Pacer   // may be nil
-	ReadyTimeout time.Duration // for a node that the fault starts; 0 selects the default
+	Pacer        fault.Pacer                                    // may be nil
+	Choose       func(shuffled []int, count int) ([]int, error) // as in fault.Target
+	ReadyTimeout time.Duration                                  // for a node that the fault starts; 0 selects the default
 }
 
 // New returns a harness for a cluster. The function cleanup adds a step that runs once all nodes have ended.

@@ -99,7 +99,7 @@ func (w *witness) awaitNothingLeft(ctx context.Context) *fault.UnhealedError {
 		}
 		return &fault.UnhealedError{Nodes: ends, Err: errors.New("it has not healed the links that it changed")}
 	}
-	if limited := w.leftLimited(); limited != nil {
+	if limited := w.leftLimited(); limited != nil && len(w.harness.unfinished()) == 0 { // one may have begun meanwhile
 		return &fault.UnhealedError{Nodes: limited, Err: errors.New("their processes still have less CPU time, memory or file descriptors than before")}
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), signalTimeout)

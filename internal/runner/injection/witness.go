@@ -94,6 +94,7 @@ func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 	}
 	t.Start, t.Pacer = w.start, m.Pacer
 	t.Replace = w.replacer()
+	t.Choose = m.Choose
 	if inner := w.harness.lab.Network(); inner != nil {
 		t.Network = network{Network: inner, witness: w}
 	}

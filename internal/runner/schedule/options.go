@@ -19,6 +19,7 @@ type Options struct {
 	Clients  int // concurrent clients
 	Workload string
 	Watch    time.Duration // how long the nodes are watched after they agree
+	Load     time.Duration // how long the clients run at least in each round
 }
 
 // optionsName starts the settings in the text of a schedule.
@@ -33,6 +34,7 @@ func optionsSpec() fault.Spec {
 		{Name: "clients", Range: "a number from 1 to 1000", Help: "concurrent clients"},
 		{Name: "workload", Range: "the name of a workload", Help: "what the clients do"},
 		{Name: "watch", Range: "a duration up to 10m", Help: "how long the nodes are watched after they agree"},
+		{Name: "load", Range: "a duration up to 10m", Help: "how long the clients run at least in each round"},
 	}}
 }
 
@@ -64,6 +66,9 @@ func readOptions(p *fault.Params) Options {
 	if p.Text("watch") != "" {
 		o.Watch = p.Duration("watch")
 	}
+	if p.Text("load") != "" {
+		o.Load = p.Duration("load")
+	}
 	return o
 }
 
@@ -88,6 +93,7 @@ func (o Options) String() string {
 	add("clients", o.Clients, o.Clients > 0)
 	add("workload", o.Workload, o.Workload != "")
 	add("watch", o.Watch, o.Watch > 0)
+	add("load", o.Load, o.Load > 0)
 	if len(set) == 0 {
 		return ""
 	}

@@ -22,6 +22,7 @@ import (
 //	partition then kill                     the second one after the nodes agree again
 //	partition then at once kill             the second one as soon as the first one is healed
 //	partition then kill with(writes=2000)   with other settings than those of the campaign
+//	partition and after 1s kill(down=2s)    the second one after a delay, or on an event: see Start
 //	none                                    the control: the workload and its checkers without a fault
 type Schedule struct {
 	Name   string // the names of the faults, joined by "+"
@@ -33,7 +34,8 @@ type Schedule struct {
 // Round is a part of a schedule. Its faults are active at the same time.
 type Round struct {
 	Faults []fault.Fault
-	AtOnce bool // it begins as soon as the faults of the round before are healed, while nodes still catch up
+	Starts []Start // by position; may be shorter
+	AtOnce bool    // it begins as soon as the faults of the round before are healed, while nodes still catch up
 }
 
 const (
@@ -95,20 +97,39 @@ func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 			break
 		}
 	}
-	if err := errors.Join(append(errs, s.checkConflicts())...); err != nil {
+	if err := errors.Join(append(errs, s.checkConflicts(anySize))...); err != nil {
 		return Schedule{}, err
 	}
 	names := each.Map(s.Faults(), func(f fault.Fault) string { return f.Name })
+	if s.IsTimed() { // it may have hundreds of faults, and the name is a part of file names
+		names = firstDistinct(names)
+	}
 	s.Name = cmp.Or(strings.Join(names, "+"), control)
 	return s, nil
 }
 
+// maxName bounds the name of a timed schedule, in bytes.
+const maxName = 100
+
+func firstDistinct(names []string) (distinct []string) {
+	for _, name := range names {
+		if !slices.Contains(distinct, name) && len(strings.Join(distinct, "+"))+len(name) < maxName {
+			distinct = append(distinct, name)
+		}
+	}
+	return distinct
+}
+
 // add adds a fault to the last round.
 func (s *Schedule) add(kinds []fault.Kind, text string) error {
+	start, text, err := cutStart(text)
+	if err != nil {
+		return s.problem(err.Error())
+	}
 	f, err := fault.Parse(kinds, text)
 	if err == nil {
 		last := &s.Rounds[len(s.Rounds)-1]
-		last.Faults = append(last.Faults, f)
+		last.Faults, last.Starts = append(last.Faults, f), append(last.Starts, start)
 	}
 	return err
 }
@@ -119,21 +140,6 @@ func (s Schedule) problem(text string) error {
 
 // IsControl reports whether the schedule is "none": one round without a fault.
 func (s Schedule) IsControl() bool { return len(s.Rounds) == 1 && len(s.Rounds[0].Faults) == 0 }
-
-func (s Schedule) checkConflicts() error {
-	var active []fault.Fault
-	for _, r := range s.Rounds {
-		active = slices.DeleteFunc(active, func(f fault.Fault) bool { return !r.AtOnce || !f.UntilSettled })
-		for _, f := range r.Faults {
-			conflict := slices.IndexFunc(active, func(other fault.Fault) bool { return other.Spec.ConflictKey == f.Spec.ConflictKey })
-			if conflict >= 0 {
-				return s.problem(fmt.Sprintf("%v and %v cannot be active at the same time: join them with \"then\"", active[conflict], f))
-			}
-			active = append(active, f)
-		}
-	}
-	return nil
-}
 
 // String returns the schedule with every parameter, in the syntax that Parse reads.
 func (s Schedule) String() string { return s.format(fault.Fault.String) }
@@ -157,6 +163,9 @@ func (s Schedule) format(text func(fault.Fault) string) string {
 			if j > 0 {
 				b.WriteString(" " + sameTime + " ")
 			}
+			for _, w := range r.Start(j) {
+				b.WriteString(w.String() + " ")
+			}
 			b.WriteString(text(f))
 		}
 	}
@@ -177,7 +186,11 @@ func (s Schedule) Faults() []fault.Fault {
 
 // CheckNodes returns a *ParameterError for each fault that names nodes that a cluster of this size does not have.
 func (s Schedule) CheckNodes(nodes int) error {
-	return errors.Join(each.Map(s.Faults(), func(f fault.Fault) error { return f.CheckNodes(nodes) })...)
+	err := errors.Join(each.Map(s.Faults(), func(f fault.Fault) error { return f.CheckNodes(nodes) })...)
+	if err == nil && nodes > 0 && nodes < anySize {
+		err = s.checkConflicts(nodes)
+	}
+	return err
 }
 
 // CheckQuorum returns a *ScheduleError if nodes lose as many disks, before they agree again, as an acknowledged write has copies.

@@ -57,6 +57,8 @@ func (p *Plan) check() error {
 	switch s := p.schedule; {
 	case s.IsControl() || len(s.Rounds) > 1 || s.Options != schedule.Options{}:
 		return errors.New(`only one fault can be held, or several joined by "and"`)
+	case s.IsTimed():
+		return errors.New(`"after", "on" and down= need a campaign: use chaosctl run`)
 	case p.HasSteps() && len(s.Faults()) > 1:
 		return errors.New("a fault that works in steps can only be held alone")
 	case s.Coverage().MidWrite:

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 )
@@ -19,13 +20,13 @@ type Case struct {
 	Writes   int    `json:"writes"`
 	Clients  int    `json:"clients"`
 
-	rounds []schedule.Round // shared with other cases
-	watch  time.Duration
+	rounds      []schedule.Round // shared with other cases
+	watch, load time.Duration
 }
 
 func newCase(s schedule.Schedule, campaign cycle.Settings) Case {
 	own := campaign.With(s.Options)
-	return Case{Nodes: own.Nodes, Quorum: own.Quorum, Writes: own.Writes, Clients: min(own.Concurrency, own.Writes), watch: s.Watch}.withRounds(s.Rounds)
+	return Case{Nodes: own.Nodes, Quorum: own.Quorum, Writes: own.Writes, Clients: min(own.Concurrency, own.Writes), watch: s.Watch, load: s.Load}.withRounds(s.Rounds)
 }
 
 func (c Case) String() string {
@@ -37,12 +38,12 @@ func (c Case) withRounds(rounds []schedule.Round) Case {
 	c.rounds, c.Faults = nil, 0
 	for _, r := range rounds {
 		if len(r.Faults) > 0 {
-			c.rounds = append(c.rounds, schedule.Round{Faults: slices.Clone(r.Faults), AtOnce: r.AtOnce && c.Faults > 0})
+			c.rounds = append(c.rounds, schedule.Round{Faults: slices.Clone(r.Faults), Starts: slices.Clone(r.Starts), AtOnce: r.AtOnce && c.Faults > 0})
 			c.Faults += len(r.Faults)
 		}
 	}
 	c.Rounds = max(1, len(c.rounds))
-	s := schedule.Schedule{Rounds: c.rounds, Options: schedule.Options{Watch: c.watch}}
+	s := schedule.Schedule{Rounds: c.rounds, Options: schedule.Options{Watch: c.watch, Load: c.load}}
 	if c.Faults == 0 {
 		s.Rounds = []schedule.Round{{}}
 	}
@@ -55,9 +56,9 @@ func (c Case) keeping(keep func(position int) bool) Case {
 	rounds, position := make([]schedule.Round, len(c.rounds)), 0
 	for i, r := range c.rounds {
 		rounds[i].AtOnce = r.AtOnce
-		for _, f := range r.Faults {
+		for j, f := range r.Faults {
 			if keep(position) {
-				rounds[i].Faults = append(rounds[i].Faults, f)
+				rounds[i].Faults, rounds[i].Starts = append(rounds[i].Faults, f), append(rounds[i].Starts, r.Start(j))
 			}
 			position++
 		}
@@ -65,8 +66,19 @@ func (c Case) keeping(keep func(position int) bool) Case {
 	return c.withRounds(rounds)
 }
 
-// fewerFaults returns cases with a part of the faults, the smallest first: each fault alone, and then all but one.
+const manyFaults = 5
+
+// fewerFaults returns cases with a part of the faults, the smallest first: each fault alone, and then all but one. A long schedule
+// first loses whole kinds and halves, which takes fewer trials.
 func (c Case) fewerFaults() (cases []Case) {
+	if faults := (schedule.Schedule{Rounds: c.rounds}).Faults(); len(faults) > manyFaults {
+		cases = []Case{c.keeping(func(position int) bool { return position < c.Faults/2 }), c.keeping(func(position int) bool { return position >= c.Faults/2 })}
+		for _, f := range faults {
+			if fewer := c.keeping(func(position int) bool { return faults[position].Name != f.Name }); fewer.Faults > 0 {
+				cases = append(cases, fewer)
+			}
+		}
+	}
 	for i := 0; i < c.Faults && c.Faults > 1; i++ {
 		cases = append(cases, c.keeping(func(position int) bool { return position == i }))
 	}
@@ -86,7 +98,7 @@ func (c Case) dimensions() []dimension {
 		for j := range r.Faults {
 			all = append(all, milderFault(i, j), shorterFault(i, j))
 		}
-		all = append(all, settledBefore(i))
+		all = append(all, settledBefore(i), earlier(i))
 	}
 	return append(all, shorterWatch, fewerClients, fewerNodes)
 }
@@ -103,7 +115,11 @@ func steps[T int | time.Duration](low, high T) (all []T) {
 const minWrites = 10
 
 func fewerWrites(c Case) (cases []Case) {
-	for _, c.Writes = range steps(minWrites, c.Writes) {
+	least := minWrites
+	if (schedule.Schedule{Rounds: c.rounds, Options: schedule.Options{Load: c.load}}).IsTimed() { // its time decides below that
+		least = runner.DefaultWrites
+	}
+	for _, c.Writes = range steps(least, c.Writes) {
 		fewer := c
 		fewer.Clients = min(c.Clients, c.Writes)
 		cases = append(cases, fewer)
@@ -153,6 +169,27 @@ func milderFault(round, index int) dimension {
 			cases = slices.Insert(cases, 0, milder.withRounds(milder.rounds))
 		}
 		return cases
+	}
+}
+
+// earlier removes the time before the first fault of a round, if all begin with a delay.
+func earlier(round int) dimension {
+	return func(c Case) []Case {
+		r, idle := c.withRounds(c.rounds).rounds[round], time.Hour
+		for i := range r.Faults {
+			if len(r.Start(i)) == 0 {
+				return nil
+			}
+			idle = min(idle, r.Starts[i][0].Delay-shortestFault)
+		}
+		if idle <= 0 {
+			return nil
+		}
+		for i := range r.Starts {
+			r.Starts[i] = slices.Clone(r.Starts[i])
+			r.Starts[i][0].Delay -= idle
+		}
+		return []Case{c.withRounds(slices.Replace(slices.Clone(c.rounds), round, round+1, r))}
 	}
 }
 

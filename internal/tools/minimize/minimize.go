@@ -42,13 +42,14 @@ type Failure struct {
 	Stored   *campaign.Plan
 	Check    string
 	cycle    int
+	reuse    int
 	schedule schedule.Schedule
 	original Trial // with all stored cycles of the schedule
 }
 
 // Find returns a failure of a stored campaign.
 func Find(stored *campaign.Plan, s Selection) (*Failure, error) {
-	if parsed, err := schedule.Parse(stored.Registry.Faults, s.Fault); err == nil &&
+	if parsed, err := schedule.Parse(stored.Registry.Faults, s.Fault); err == nil && stored.Search == nil &&
 		slices.ContainsFunc(stored.Schedules, func(other schedule.Schedule) bool { return other.String() == parsed.String() }) {
 		s.Fault = parsed.String()
 	}
@@ -56,10 +57,15 @@ func Find(stored *campaign.Plan, s Selection) (*Failure, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w before the records end: %w", ErrNoFailure, err)
 		}
-		i := slices.IndexFunc(stored.Schedules, func(other schedule.Schedule) bool { return other.String() == r.FaultSpec })
+		known, reuse := stored.Schedules, stored.Reuse
+		if r.Generated { // repeating it on one cluster replaces the cycles before it
+			generated, _ := schedule.Parse(stored.Registry.Faults, r.FaultSpec) // an invalid one matches nothing
+			known, reuse = []schedule.Schedule{generated}, len(r.PrecededBy)+1
+		}
+		i := slices.IndexFunc(known, func(other schedule.Schedule) bool { return other.String() == r.FaultSpec })
 		check := failedCheck(r, s.Check)
 		if i >= 0 && check != "" && cmp.Or(s.Cycle, r.Cycle) == r.Cycle && slices.Contains([]string{"", r.Fault, r.FaultSpec}, s.Fault) {
-			f := &Failure{Stored: stored, Check: check, cycle: r.Cycle, schedule: stored.Schedules[i]}
+			f := &Failure{Stored: stored, Check: check, cycle: r.Cycle, reuse: reuse, schedule: known[i]}
 			f.countStored()
 			return f, nil
 		}

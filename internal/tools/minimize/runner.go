@@ -70,6 +70,7 @@ func (r *trialRunner) newCampaign(cycles int) runner.Campaign {
 	c.ID, c.Seed = fmt.Sprintf("trial-%d", r.trials+1), c.Seed+cycle.Seed(r.trials+1)
 	c.Dir, c.First, c.Cycles, c.For, c.Parallel = filepath.Join(r.dir, c.ID), 1, cycles, 0, r.Parallel
 	c.FailFast, c.SeedLoss, c.StopWhen, c.Gates, c.Attempt, c.Replayed = false, false, "", nil, 0, nil
+	c.Search, c.Reuse = nil, r.reuse
 	return c
 }
 

@@ -19,6 +19,11 @@ func (m *Model) Failover() (isTested, wasPossible bool) {
 	return isTested, wasPossible
 }
 
+// CanSpareLeader reports whether the service must go on without any one node that holds data.
+func (m *Model) CanSpareLeader() bool {
+	return !slices.ContainsFunc(m.Holding(), func(node int) bool { return !m.MustServe([]int{node}) })
+}
+
 // leads reports whether a node was the leader at a time. Without a leader, every node counts, except read-only replicas. If the
 // system did not name its leader, it is the node that had acknowledged last.
 func (m *Model) leads(node int, at time.Duration) bool {

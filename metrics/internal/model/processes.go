@@ -50,7 +50,15 @@ func (m *Model) AllowsFailedStart(r history.Restart) bool { return m.startExcuse
 
 func (m *Model) startExcuse(r history.Restart) *condition {
 	until := m.StartTime(r).Until
-	_, obstacle := m.startsFrom(r, until)
+	from, obstacle := m.startsFrom(r, until)
+	if limit := m.Expectations.MaxRecovery; r.Ready == history.Never {
+		if kill := m.killAt(r.Node, until); kill != nil && kill.possible.From > r.Started {
+			return kill
+		}
+		if limit > 0 && until != history.Unbounded && until-from > limit { // it had its time after the obstacle
+			obstacle = nil
+		}
+	}
 	if r.Ready != history.Never || obstacle != nil && obstacle.state != impaired {
 		return obstacle
 	}
@@ -67,13 +75,54 @@ func (m *Model) startExcuse(r history.Restart) *condition {
 func (m *Model) startsFrom(r history.Restart, until time.Duration) (from time.Duration, obstacle *condition) {
 	from = r.Started
 	for _, p := range m.periods {
-		if part := p.within(Interval{r.Started, until}); part.Length() > 0 {
+		for part := p.within(Interval{r.Started, until}); part.Length() > 0; {
+			next := min(part.Until, m.nextStartOrExit(part.From))
 			if c := m.obstacle(r, part.From); c != nil {
-				from, obstacle = part.Until, c
+				from, obstacle = next, c
 			}
+			part.From = next
 		}
 	}
 	return from, obstacle
+}
+
+func (m *Model) nextStartOrExit(after time.Duration) time.Duration {
+	next := history.Unbounded
+	for node := range m.Expectations.Nodes {
+		if r := m.nextRestart(node, after); r != nil {
+			next = min(next, r.Started)
+		}
+		next = min(next, m.nextExit(node, after))
+	}
+	return next
+}
+
+// isStarting reports whether a node that is down has a process again. Nodes that wait for each other then have no excuse. That lasts
+// until its next start if the harness has given up on it, which it does with all nodes at about the same time.
+func (m *Model) isStarting(node int, at time.Duration) bool {
+	return slices.ContainsFunc(m.Restarts, func(r history.Restart) bool {
+		if r.Node != node || r.Started > at {
+			return false
+		}
+		exit, next := m.nextExit(node, r.Started), m.nextRestart(node, r.Started)
+		isGivenUp := r.Ready == history.Never && m.isSignaled(node, exit) && m.killAt(node, exit) == nil
+		return at < exit || isGivenUp && (next == nil || at < next.Started)
+	})
+}
+
+func (m *Model) isSignaled(node int, exit time.Duration) bool {
+	return slices.ContainsFunc(m.Exits, func(e history.Exit) bool { return e.Node == node && e.At == exit && e.Expected })
+}
+
+// killAt returns the fault that has ended a process at a time, or nil.
+func (m *Model) killAt(node int, exit time.Duration) *condition {
+	for i, w := range m.FaultWindows {
+		during := Interval{w.InjectStarted, orUnbounded(w.Healed)}
+		if (w.Killed || w.Restarted) && slices.Contains(w.Nodes, node) && during.meets(exit-1, exit) && m.isSignaled(node, exit) {
+			return &condition{state: down, node: node, possible: during, fault: &m.FaultWindows[i]}
+		}
+	}
+	return nil
 }
 
 // obstacle returns a condition that may keep a starting node from being ready at a time, or nil: it cannot reach a quorum, or a fault acts on it.
@@ -88,7 +137,7 @@ func (m *Model) obstacle(r history.Restart, at time.Duration) *condition {
 			own = c
 		case c.node == r.Node && c.state == cutOff:
 			absent, last = append(absent, c.peers...), c
-		case c.node != r.Node && (c.state&(impaired|stopped|gone) != 0 || c.state == down && r.Signaled > 0):
+		case c.node != r.Node && (c.state&(impaired|stopped|gone) != 0 || c.state == down && r.Signaled > 0 && !m.isStarting(c.node, at)):
 			if absent = append(absent, c.node); last == nil || last.state == impaired {
 				last = c
 			}

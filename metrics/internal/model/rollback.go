@@ -105,3 +105,9 @@ func (m *Model) Epochs() [][]history.Operation {
 	}
 	return epochs
 }
+
+// MayLoseEarlierKeys reports whether the rows of earlier cycles on the cluster may vanish. Without catching up, losses add up over cycles.
+func (m *Model) MayLoseEarlierKeys() bool {
+	isLasting := func(c *condition) bool { return !m.promised.CatchesUp || c.fault.Disk == history.DiskCorrupt }
+	return !m.promised.Durable || len(m.Rollbacks) > 0 || m.find(lossy, isLasting) != nil || m.MayHide(m.Last(history.AtFinal))
+}

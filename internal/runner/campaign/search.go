@@ -1,0 +1,96 @@
+package campaign
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/search"
+	"chaosctl/reports"
+)
+
+// isSearch reports whether neither the request nor the program has chosen schedules.
+func (q Request) isSearch(r runner.Registry) bool {
+	return len(q.Faults) == 0 && catalog.IsBuiltinMix(r.Mix)
+}
+
+// planSearch lets the search vary the settings that the user and the system have left open.
+func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service system.Kind, place lab.Kind) {
+	isOwn := place.Attached == 0
+	isLocal := isOwn && place.Machines == 0 && len(c.Hosts) == 0
+	c.Search = &search.Settings{
+		Gentle:  !isOwn,
+		Elastic: isLocal && place.Sandboxed && q.Parallel == 0,
+		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !service.ReadsSingleKeys,
+		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
+	}
+	if isOwn && c.Reuse == 0 {
+		c.Reuse = search.MaxCycles
+	}
+	const mixed = "mixed"
+	if own := service.Defaults.Workload; q.Workload != "" || own != "" && own != mixed {
+		return
+	}
+	for _, name := range []string{mixed, mixed, mixed, mixed, mixed, "inserts", "deletes", "namespaces"} {
+		if i := slices.Index(r.WorkloadNames(), name); i >= 0 && runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.Set) == nil {
+			c.Search.Workloads = append(c.Search.Workloads, name)
+		}
+	}
+}
+
+// offers returns the variants of all faults and actions that suit a campaign, and why whole kinds are left out.
+func offers(ctx context.Context, r runner.Registry, c runner.Campaign, service system.Kind, place lab.Kind) (texts []string, leftOut error) {
+	kinds := r.FaultsFor(service)
+	seen := map[string]bool{}
+	for _, k := range kinds {
+		variants := slices.DeleteFunc(search.Offers(k), func(text string) bool {
+			f, err := fault.Parse(kinds, text)
+			isRepeated := err == nil && seen[f.String()]
+			seen[f.String()] = true
+			return isRepeated
+		})
+		supported, reason := r.Supported(ctx, variants, c.Settings, service, place)
+		needsPeers := slices.Contains(k.Spec.Needs.Lab, lab.Links) || slices.Contains(k.Spec.Needs.Lab, lab.Connections)
+		switch {
+		case c.Nodes == 1 && needsPeers:
+			continue
+		case len(supported) > 0:
+		case c.Nodes == 1: // by default, it may hit a peer
+			supported, _ = r.Supported(ctx, []string{k.Spec.Name + "(node=0)"}, c.Settings, service, place)
+		case c.Search.Resizes:
+			supported, _ = r.Supported(ctx, []string{fmt.Sprintf("%s with(nodes=%d)", k.Spec.Name, search.LargeCluster)}, c.Settings, service, place)
+		}
+		if texts = append(texts, supported...); len(supported) == 0 {
+			leftOut = errors.Join(leftOut, reason)
+		}
+	}
+	return texts, leftOut
+}
+
+// replaySearch returns the settings that repeat a generated cycle after those before it on its cluster.
+func (p *Plan) replaySearch(cycle int) (runner.Campaign, error) {
+	c, texts := p.Campaign, map[int]string{}
+	c.Search, c.First, c.For, c.FailFast = &search.Settings{}, cycle, runner.MaxFor, false
+	for r, err := range reports.Records(p.Dir) {
+		if err != nil {
+			break // after SIGKILL, the last line may be incomplete
+		}
+		if texts[r.Cycle] = r.FaultSpec; r.Cycle == cycle && len(r.PrecededBy) > 0 {
+			c.First = r.PrecededBy[0].Cycle
+		}
+	}
+	for number := c.First; number <= cycle; number++ {
+		if texts[number] == "" {
+			return c, inputError("--cycle: the search has no record of cycle %d", number)
+		}
+		c.Search.Replayed = append(c.Search.Replayed, texts[number])
+	}
+	c.Cycles = len(c.Search.Replayed)
+	return c, nil
+}

@@ -1,0 +1,104 @@
+package clients
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// BurstPerClient is the number of operations that each client sends without a pause around an injection.
+const BurstPerClient = 3
+
+// RunUntil runs operations of the part until stop is closed, and waits for their end. It spreads them over the expected length, and
+// slows down if that is exceeded, so that they never run out. A slow service leaves some of them unused.
+func (p *Part) RunUntil(ctx context.Context, stop <-chan struct{}, length time.Duration) {
+	defer close(p.finished)
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	if p.config.Rate > 0 {
+		p.runAtRate(ctx, &clients, stop)
+		return
+	}
+	next := make(chan int)
+	defer close(next)
+	for client := range p.config.Clients {
+		clients.Go(func() {
+			for i := range next {
+				p.perform(ctx, load.Call{Index: i, Client: client})
+			}
+		})
+	}
+	dealing, cancel := context.WithCancel(ctx)
+	defer cancel()
+	wait.AfterFunc(dealing, stop, cancel)
+	for _, node := range p.serving() {
+		clients.Go(func() { p.readNewest(ctx, dealing.Done(), node, &clients) })
+	}
+	p.deal(dealing, next, length)
+}
+
+// deal hands out operations in small batches, so that they also overlap at a low rate.
+func (p *Part) deal(ctx context.Context, next chan<- int, length time.Duration) {
+	began, batch := time.Now(), (p.config.Clients+1)/2
+	for i, size := p.from, p.config.Clients; i < p.to; {
+		left := max(length-time.Since(began), time.Since(began)/2)
+		pause := time.After(left * time.Duration(batch) / time.Duration(p.to-i))
+		for end := min(i+size, p.to); i < end; i++ {
+			select {
+			case next <- i:
+			case <-ctx.Done():
+				return
+			}
+		}
+		select {
+		case <-pause:
+			size = batch
+		case <-p.burst:
+			size = max(batch, min(BurstPerClient*p.config.Clients, (p.to-i)/8))
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Burst lets the clients of RunUntil work without a pause for a moment. It waits briefly until they have sent some changes.
+func (p *Part) Burst(ctx context.Context, changes int) {
+	sent := p.Sent()
+	select {
+	case p.burst <- struct{}{}:
+	default:
+	}
+	limited, cancel := context.WithTimeout(ctx, maxRequestWait)
+	defer cancel()
+	_ = p.AwaitSent(limited, sent+changes) // all clients may be waiting for responses
+}
+
+const (
+	readerInterval = 100 * time.Millisecond
+	maxOpenReads   = 4 // per node
+)
+
+// readNewest keeps asking a node for the key that was written last. Other clients leave a node that does not take their writes, and
+// so never see the stale reads of a former leader. Further reads join one that hangs, for the moment at which a paused node continues.
+func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, reads *sync.WaitGroup) {
+	open := make(chan struct{}, maxOpenReads)
+	for pause := readerInterval; p.config.Workload.Recheck != nil; {
+		select {
+		case <-time.After(pause):
+		case <-stop:
+			return
+		}
+		pause = readerInterval * time.Duration(1+2*len(open))
+		p.mu.Lock()
+		r, ok := p.config.Workload.Recheck(history.Operation{Kind: history.Read, Namespace: p.newest.Namespace, Key: p.newest.Key})
+		p.mu.Unlock()
+		if r.Route = load.To(node); ok && len(open) < maxOpenReads {
+			open <- struct{}{}
+			reads.Go(func() { p.Do(ctx, r); <-open })
+		}
+	}
+}

@@ -1,0 +1,130 @@
+package schedule
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+)
+
+// Start lists what a fault waits for, one after the other, from the beginning of its round.
+type Start []Wait
+
+// Wait is a delay or an event.
+type Wait struct {
+	Delay   time.Duration
+	Event   Event
+	Pattern *regexp.Regexp // of OnLog
+}
+
+// Event is something that a node does.
+type Event string
+
+// The events.
+const (
+	OnLeader  Event = "leader"  // it becomes the leader
+	OnRestart Event = "restart" // its process starts again
+	OnLog     Event = "log"     // it writes a line that matches
+)
+
+const (
+	maxDelay   = 10 * time.Minute
+	maxPattern = 1000 // bytes
+)
+
+var waitSyntax = regexp.MustCompile(`^\s*(after|on)\s+([^\s("]+)\s*("(?:[^"\\]|\\.)*")?`)
+
+// cutStart splits the text of a fault from its start.
+func cutStart(text string) (start Start, rest string, err error) {
+	for {
+		match := waitSyntax.FindStringSubmatch(text)
+		if match == nil {
+			return start, text, nil
+		}
+		w, err := parseWait(match[1], match[2], match[3])
+		if err != nil {
+			return nil, "", err
+		}
+		if start, text = append(start, w), strings.TrimSpace(text[len(match[0]):]); text == "" {
+			return nil, "", fmt.Errorf("a fault must follow %q", w)
+		}
+	}
+}
+
+func parseWait(word, value, pattern string) (Wait, error) {
+	event := Event(value)
+	switch {
+	case word == "after":
+		delay, err := time.ParseDuration(value)
+		if err != nil || delay < 0 || delay > maxDelay || pattern != "" {
+			return Wait{}, fmt.Errorf("after %q: give a duration from 0s to 10m, as in after 500ms kill", value)
+		}
+		return Wait{Delay: delay}, nil
+	case (event == OnLeader || event == OnRestart) && pattern == "":
+		return Wait{Event: event}, nil
+	case event != OnLog || pattern == "":
+		return Wait{}, fmt.Errorf(`on %q: the events are leader, restart and log "PATTERN"`, value)
+	case len(pattern) > maxPattern:
+		return Wait{}, fmt.Errorf("on log: the pattern has more than %d bytes", maxPattern)
+	}
+	unquoted, err := strconv.Unquote(pattern)
+	if err != nil { // it has an escape of regular expressions, such as \d
+		unquoted = pattern[1 : len(pattern)-1]
+	}
+	compiled, err := regexp.Compile(unquoted)
+	if err != nil {
+		return Wait{}, fmt.Errorf("on log: %w", err)
+	}
+	return Wait{Event: event, Pattern: compiled}, nil
+}
+
+func (w Wait) String() string {
+	switch w.Event {
+	case "":
+		return "after " + w.Delay.String()
+	case OnLog:
+		return "on log " + strconv.Quote(w.Pattern.String())
+	}
+	return "on " + string(w.Event)
+}
+
+// Delay returns the sum of the delays.
+func (s Start) Delay() (sum time.Duration) {
+	for _, w := range s {
+		sum += w.Delay
+	}
+	return sum
+}
+
+// Start returns the start of a fault by its position. Without one, it begins at a random write.
+func (r Round) Start(position int) Start {
+	if position < len(r.Starts) {
+		return r.Starts[position]
+	}
+	return nil
+}
+
+// HasStarts reports whether a fault waits for a delay or an event.
+func (s Schedule) HasStarts() bool {
+	return slices.ContainsFunc(s.Rounds, func(r Round) bool {
+		return slices.ContainsFunc(r.Starts, func(start Start) bool { return len(start) > 0 })
+	})
+}
+
+// IsTimed reports whether the clients run until the end of each round, and not for a number of operations.
+func (s Schedule) IsTimed() bool {
+	return s.Load > 0 || s.HasStarts() || slices.ContainsFunc(s.Faults(), func(f fault.Fault) bool { return f.Down > 0 })
+}
+
+// Length returns how long a round takes if no fault has to wait for an event or a node.
+func (s Schedule) Length(round int) time.Duration {
+	length, r := s.Load, s.Rounds[round]
+	for i, f := range r.Faults {
+		length = max(length, r.Start(i).Delay()+f.Duration+f.Down)
+	}
+	return length
+}

@@ -1,0 +1,235 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
+)
+
+const (
+	maxPerStream = 8
+	// Words with which services announce their rare work.
+	rareWork = `on log "(?i)snapshot|compact|checkpoint|defrag|rotat|rewrit|truncat|recover|catch"`
+)
+
+// draft is a schedule that is being written. Its faults form one timed round.
+type draft struct {
+	*Generator
+	*rand.Rand
+	kinds []*kind       // of the cluster
+	size  int           // of the cluster
+	unit  time.Duration // about one failover
+	scale float64       // up to 1
+
+	victim     int // the node on which faults pile up
+	entries    []entry
+	leavesDown bool // a fault may keep nodes down for the rest of the round
+	options    schedule.Options
+}
+
+// entry is a fault with its start.
+type entry struct {
+	fault.Fault
+	at    time.Duration
+	event string // that it waits for after that
+}
+
+func (e entry) end() time.Duration { return e.at + e.Duration + e.Down }
+
+// write returns a schedule whose first fault is of one kind. With measures, it kills the leader instead, to time the failover.
+func (d *draft) write(focus *kind, measures bool) string {
+	if d.victim = d.IntN(d.size); d.size != d.nodes {
+		d.options.Nodes = d.size
+	}
+	if len(d.settings.Workloads) > 0 {
+		d.options.Workload = pick(d.Rand, d.settings.Workloads...)
+	}
+	kill := slices.IndexFunc(d.common, func(k *kind) bool { return k.Spec.Name == "kill" })
+	switch own := focus.offers[0]; {
+	case measures && kill >= 0:
+		d.add(d.common[kill], 100*time.Millisecond, "primary", 0)
+		if d.options.Load = 200 * time.Millisecond; len(d.settings.Workloads) > 0 {
+			d.options.Workload = d.settings.Workloads[0]
+		}
+	case own.Writes > 0 || own.Workload != "": // it brings its own load
+		own.Nodes = d.options.Nodes
+		return own.Brief()
+	case d.settings.Gentle:
+		d.add(focus, d.between(0.1, 0.5), pick(d.Rand, "primary", "peer"), d.between(0.5, 4))
+	case d.scale > 0.3 && isCommon(focus) && d.IntN(4) == 0:
+		d.absence(focus)
+	default:
+		d.storm(focus)
+	}
+	return d.String()
+}
+
+// storm merges a few streams of faults and actions. It often ends in a crash after which the node is read on its own.
+func (d *draft) storm(focus *kind) {
+	length := time.Duration(d.scale * float64(d.between(3, 7)))
+	d.stream(focus, d.between(0.05, 0.2), length)
+	others := 1 + d.IntN(3) // streams of faults, at most
+	for _, i := range d.Perm(len(d.kinds)) {
+		switch k := d.kinds[i]; {
+		case k == focus || d.IntN(4) == 0 || !isCommon(k) && d.IntN(3) > 0:
+		case k.Spec.Action:
+			d.stream(k, d.between(0.2, 1), length)
+		case others > 0:
+			others--
+			d.stream(k, d.between(0.2, 2), length)
+		}
+	}
+	if crash := d.crash(); crash != nil && !d.leavesDown && d.IntN(3) == 0 {
+		d.add(crash, d.length()+d.between(0.01, 0.5), d.target(crash), 0)
+	}
+	if d.settings.Heavy && d.IntN(8) == 0 {
+		d.intensify(600, 16)
+	}
+}
+
+// absence keeps a node away for long and under full load, so that it needs more than the log of its peers. A crash may follow while it
+// catches up.
+func (d *draft) absence(focus *kind) {
+	long := min(time.Minute, max(d.unit, time.Second)*time.Duration(3+d.IntN(int(1+7*d.scale))))
+	e := d.add(focus, d.between(0.2, 0.5), pick(d.Rand, "primary", "peer", strconv.Itoa(d.victim)), long)
+	for _, k := range d.kinds {
+		if k.Spec.Action && d.IntN(2) == 0 {
+			d.add(k, max(e.at, e.end()-d.unit/4), strconv.Itoa(d.victim), d.unit)
+		}
+	}
+	if crash := d.crash(); crash != nil && d.IntN(2) == 0 {
+		d.add(crash, e.end()+d.between(0.01, 1), d.target(crash), d.between(0.01, 0.5))
+	}
+	if d.settings.Heavy && d.IntN(4) > 0 {
+		d.intensify(2500, 32)
+	}
+}
+
+// intensify raises the limit of the load. The time still ends it.
+func (d *draft) intensify(perSecond float64, clients int) {
+	d.options.Writes, d.options.Clients = min(20_000, int(perSecond*(d.length().Seconds()+1))/100*100), clients
+}
+
+// stream adds faults of one kind, one after the other.
+func (d *draft) stream(k *kind, at, length time.Duration) {
+	if isFinal := !k.Spec.Action && (!restarts(k) && !lasts(k) || k.offers[0].Faults()[0].DisksLost(d.quorum) > 0); isFinal {
+		if !d.leavesDown {
+			d.leavesDown = true
+			d.add(k, at+time.Duration(d.Float64()*float64(length)/2), d.target(k), d.between(0.25, 2))
+		}
+		return
+	}
+	gap := d.between(0.2, 1.5)
+	for i := 0; i == 0 || i < maxPerStream && at < length; i++ {
+		duration, event := d.between(0.25, 1+3*d.scale), ""
+		if restarts(k) {
+			duration = d.between(0.01, 2)
+		}
+		if len(d.entries) > 0 {
+			at, event = d.couple(at)
+		}
+		e := d.add(k, at, d.target(k), duration)
+		d.entries[len(d.entries)-1].event = event
+		at = e.end() + time.Duration((0.5+d.Float64())*float64(gap))
+	}
+}
+
+// couple sometimes moves a start to a moment at which the service changes its state: an edge of another fault, or an event.
+func (d *draft) couple(at time.Duration) (start time.Duration, event string) {
+	other, soon := pick(d.Rand, d.entries...), d.between(0.002, 0.2)
+	switch edge, n := pick(d.Rand, other.at, other.end()), d.IntN(10); {
+	case n < 3 && edge > at-d.unit:
+		return edge + soon, ""
+	case n < 5 && other.Down > 0 && other.end() > at:
+		return at, fmt.Sprintf("on restart after %v", soon)
+	case n == 5 && other.end() > at && d.size > 2:
+		return at, "on leader"
+	case n == 6:
+		return at, rareWork
+	}
+	return at, ""
+}
+
+// target hits the leader as often as the other nodes together.
+func (d *draft) target(k *kind) string {
+	switch n := d.IntN(12); {
+	case n < 4:
+		return "primary"
+	case n < 8:
+		return strconv.Itoa(d.victim)
+	case n < 10:
+		return "peer"
+	case restarts(k):
+		return pick(d.Rand, "all", "all", "majority", "minority")
+	}
+	return pick(d.Rand, "all", "minority")
+}
+
+// add adds a fault, with those of the wishes that it accepts. The duration is that of "down" or else of "for"; 0 keeps the default.
+func (d *draft) add(k *kind, at time.Duration, target string, duration time.Duration) entry {
+	offer := pick(d.Rand, k.offers...)
+	text, f := schedule.Parts(offer.Text)[0], offer.Faults()[0]
+	set := func(name string, value any) bool {
+		longer := withParams(text, fmt.Sprintf("%s=%v", name, value))
+		parsed, err := fault.Parse(d.all, longer)
+		if err != nil || parsed.CheckNodes(d.size) != nil || parsed.DisksLost(d.quorum) > f.DisksLost(d.quorum) {
+			return false
+		}
+		text, f = longer, parsed
+		return true
+	}
+	if aim := f.Aim(d.size, 0); aim.Param != "" && (aim.Count < d.size || d.IntN(2) == 0) && !set(aim.Param, target) {
+		set(aim.Param, "any")
+	}
+	switch {
+	case duration == 0:
+	case restarts(k):
+		set("down", duration)
+	default:
+		set("for", duration)
+	}
+	d.entries = append(d.entries, entry{Fault: f, at: at.Round(time.Millisecond)})
+	return d.entries[len(d.entries)-1]
+}
+
+// crash returns one of the cluster's kinds that kill nodes, or nil.
+func (d *draft) crash() *kind {
+	if crashes := slices.DeleteFunc(slices.Clone(d.kinds), func(k *kind) bool { return !restarts(k) }); len(crashes) > 0 {
+		return pick(d.Rand, crashes...)
+	}
+	return nil
+}
+
+func restarts(k *kind) bool { return slices.Contains(k.Spec.Params, fault.DownParam()) }
+
+func lasts(k *kind) bool { return k.offers[0].LongestFault() > 0 }
+
+// between draws a multiple of the unit. Each order of magnitude is equally likely.
+func (d *draft) between(low, high float64) time.Duration {
+	return max(time.Millisecond, time.Duration(low*math.Pow(high/low, d.Float64())*float64(d.unit)).Round(time.Millisecond))
+}
+
+func (d *draft) length() (length time.Duration) {
+	for _, e := range d.entries {
+		length = max(length, e.end())
+	}
+	return length
+}
+
+// String keeps the first fault in its place, because it names the cycle, and sorts the others by time.
+func (d *draft) String() string {
+	slices.SortStableFunc(d.entries[1:], func(a, b entry) int { return cmp.Compare(a.at, b.at) })
+	var parts []string
+	for _, e := range d.entries {
+		parts = append(parts, strings.TrimSpace(fmt.Sprintf("after %v %s", min(e.at, 10*time.Minute), e.event))+" "+e.Brief())
+	}
+	return strings.TrimSpace(strings.Join(parts, " and ") + " " + d.options.String())
+}

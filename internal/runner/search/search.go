@@ -1,0 +1,162 @@
+// Package search writes the schedules of a campaign that names no fault. Each cluster gets a subset of the faults (swarm testing:
+// Groce et al., 2012), because a bug often needs one fault many times, and is hidden by another.
+package search
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
+)
+
+// Settings are stored with a campaign.
+type Settings struct {
+	Workloads []string `json:"workloads,omitempty"` // to draw from; none for that of the campaign
+	Resizes   bool     `json:"resizes,omitempty"`   // some clusters may have LargeCluster nodes
+	Heavy     bool     `json:"heavy,omitempty"`     // some cycles may have more clients, and no pauses
+	Elastic   bool     `json:"elastic,omitempty"`   // more clusters run while processors are idle
+	Gentle    bool     `json:"gentle,omitempty"`    // each cycle has one fault, on one node
+	Replayed  []string `json:"replayed,omitempty"`  // the schedules of one cluster, in place of new ones
+}
+
+const (
+	// LargeCluster is the smallest size with two different majorities.
+	LargeCluster = 5
+	// MaxCycles is the length of the longest-lived clusters.
+	MaxCycles = 24
+
+	dealtKinds = 4 // per cluster, besides the common ones
+)
+
+// isCommon reports whether a kind is among those behind most known bugs. Half of the clusters get it.
+func isCommon(k *kind) bool {
+	return k.Spec.Action || slices.Contains([]string{"kill", "crash_at", "power_cut", "partition", "pause"}, k.Spec.Name)
+}
+
+// Offers returns each variant of a kind as a schedule, as often as it is to be drawn.
+func Offers(k fault.Kind) []string {
+	if len(k.Variants) == 0 {
+		return []string{k.Spec.Name}
+	}
+	var texts []string
+	for _, variant := range k.Variants {
+		texts = append(texts, withParams(k.Spec.Name, variant))
+	}
+	return texts
+}
+
+// withParams adds parameters to the text of a fault.
+func withParams(text, params string) string {
+	switch open, hasParams := strings.CutSuffix(text, ")"); {
+	case params == "":
+		return text
+	case hasParams:
+		return open + "," + params + ")"
+	}
+	return text + "(" + params + ")"
+}
+
+// kind is a kind of fault that suits the system.
+type kind struct {
+	fault.Kind
+	offers []schedule.Schedule // of one fault each
+}
+
+// Generator writes schedules. They depend only on its arguments.
+type Generator struct {
+	settings      Settings
+	seed          uint64
+	nodes, quorum int
+	all           []fault.Kind
+	common, deck  []*kind
+}
+
+// New returns a generator that draws from some offers, of which there must be at least one.
+func New(s Settings, seed uint64, nodes, quorum int, kinds []fault.Kind, offers []schedule.Schedule) *Generator {
+	g := &Generator{settings: s, seed: seed, nodes: nodes, quorum: quorum, all: kinds}
+	for _, one := range kinds {
+		k := &kind{Kind: one}
+		for _, offer := range offers {
+			if faults := offer.Faults(); len(faults) > 0 && faults[0].Spec.Name == one.Spec.Name {
+				weight := len(slices.DeleteFunc(Offers(one), func(text string) bool { return text != offer.Text }))
+				k.offers = append(k.offers, slices.Repeat([]schedule.Schedule{offer}, max(weight, 1))...)
+			}
+		}
+		switch {
+		case len(k.offers) == 0:
+		case isCommon(k):
+			g.common = append(g.common, k)
+		default:
+			g.deck = append(g.deck, k)
+		}
+	}
+	shuffle(rand.New(rand.NewPCG(seed, 0)), g.deck)
+	shuffle(rand.New(rand.NewPCG(seed, 1)), g.common)
+	return g
+}
+
+// Cluster returns the schedules of a cluster, by its number from 0. Their durations lie around the failover time of the service, which
+// is 0 while it is unknown. The first clusters have few and small cycles, so that a shallow bug gets a simple schedule.
+func (g *Generator) Cluster(number int, failover time.Duration) []string {
+	random := rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16))
+	kinds := g.subset(random, number)
+	nodes := g.nodes
+	if g.settings.Resizes && random.IntN(8) == 0 {
+		nodes = LargeCluster
+	}
+	for _, k := range kinds {
+		nodes = max(nodes, k.offers[0].Nodes)
+	}
+	faults := slices.DeleteFunc(slices.Clone(kinds), func(k *kind) bool { return k.Spec.Action })
+	if len(faults) == 0 {
+		faults = kinds
+	}
+	texts := make([]string, len(faults)+1)
+	if number > 1 && !g.settings.Gentle {
+		texts = make([]string, max(len(texts), pick(random, MaxCycles/3, MaxCycles/2, MaxCycles)))
+	}
+	for i := range texts {
+		d := &draft{
+			Generator: g, Rand: rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16+uint64(i+1))),
+			kinds: kinds, size: nodes, unit: unitOf(failover), scale: min(1, float64(1+number+i)/6),
+		}
+		texts[i] = d.write(faults[i%len(faults)], i == 0 && number%4 == 0)
+	}
+	return texts
+}
+
+// subset deals the rare kinds in turn, so that each gets its cluster soon. One common fault takes its turn in the same way.
+func (g *Generator) subset(random *rand.Rand, number int) (kinds []*kind) {
+	faults := slices.DeleteFunc(slices.Clone(g.common), func(k *kind) bool { return k.Spec.Action })
+	for _, k := range g.common {
+		if random.IntN(2) == 0 || len(faults) == 0 || k == faults[number%len(faults)] {
+			kinds = append(kinds, k)
+		}
+	}
+	shuffle(random, kinds)
+	for i := range min(dealtKinds, len(g.deck)) {
+		kinds = append(kinds, g.deck[(number*dealtKinds+i)%len(g.deck)])
+	}
+	return kinds
+}
+
+// unitOf rounds coarsely, so that the noise of a measurement rarely changes the schedules of a seed.
+func unitOf(failover time.Duration) time.Duration {
+	if failover == 0 {
+		return time.Second
+	}
+	unit := 500 * time.Millisecond
+	for unit*3/2 < failover && unit < 16*time.Second {
+		unit *= 2
+	}
+	return unit
+}
+
+func shuffle[T any](r *rand.Rand, list []T) {
+	r.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
+}
+
+func pick[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }

@@ -1,0 +1,82 @@
+package runner
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/internal/runner/search"
+	"chaosctl/metrics"
+)
+
+// searchLabel names all generated cycles in file names. Their numbers are unique within the campaign.
+const searchLabel = "search"
+
+// searchSource gives each shard the generated schedules of one cluster, until the deadline or the planned number of cycles.
+type searchSource struct {
+	plan      *Plan
+	generator *search.Generator
+	deadline  time.Time
+
+	mu        sync.Mutex // guards the fields below
+	finished  map[int]bool
+	clusters  int // that were generated
+	number    int // of the first cycle of the next one
+	failovers []time.Duration
+}
+
+func newSearchSource(p *Plan) *searchSource {
+	return &searchSource{
+		plan: p, number: p.First, finished: map[int]bool{},
+		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules),
+	}
+}
+
+// next leaves out the cycles that a resumed campaign has finished.
+func (s *searchSource) next() (Shard, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.plan
+	for end := p.First + p.Cycles; s.number < end && time.Now().Before(s.deadline); {
+		texts := p.Search.Replayed
+		if texts == nil {
+			texts = s.generator.Cluster(s.clusters, s.failover())
+		}
+		shard := p.shard(s.clusters, 0, s.number)
+		shard.Label, shard.Until, shard.Generated = searchLabel, s.deadline, map[int]string{}
+		for _, text := range texts[:min(len(texts), end-s.number)] {
+			if shard.Last, shard.Generated[s.number] = s.number, text; s.finished[s.number] {
+				shard.First = s.number + 1
+			}
+			s.number++
+		}
+		if s.clusters++; shard.First <= shard.Last {
+			for number := range shard.Generated {
+				shard.Janitors = append(shard.Janitors, shard.scheduleOf(number).Janitors()...)
+			}
+			shard.Janitors = slices.Compact(slices.Sorted(slices.Values(shard.Janitors)))
+			return shard, true
+		}
+	}
+	return Shard{}, false
+}
+
+// failover returns the median time, or 0 before the first measurement.
+func (s *searchSource) failover() time.Duration {
+	if len(s.failovers) == 0 {
+		return 0
+	}
+	slices.Sort(s.failovers)
+	return s.failovers[(len(s.failovers)-1)/2]
+}
+
+func (s *searchSource) add(r metrics.Record) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.finished[r.Cycle] = true
+	if ms, isKnown := r.FailoverTime(); isKnown && len(r.FaultWindows) == 1 && r.Guarantees["failover"] == metrics.Exercised {
+		s.failovers = append(s.failovers, time.Millisecond+time.Duration(ms*float64(time.Millisecond)))
+	}
+}
+
+func (*searchSource) incompleteness() string { return "" }
