@@ -137,3 +137,33 @@ func TestCrashPointsTearWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestAppendsTear(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	const points, cycles = "crash-points --writes 2", "run --concurrency 2 --max-recovery 0 --fail-fast --schedule power_cut(torn=appends)"
+	for _, test := range []struct {
+		bug, command string
+		status       int
+		want         string
+	}{
+		{"no-checksum", points, 1, "it needs a torn append to wal"},
+		{"no-checksum", points + " --whole-appends", 0, "PASS"},
+		{"none", points, 0, "PASS"},
+		{"no-checksum", cycles + " --cycles 20", 1, "tore an append"},
+		{"none", cycles, 0, "PASS"},
+	} {
+		r := chaosctl(t, 0, append(strings.Fields(test.command), "--system", absolute(t, "testdata/segments.yaml"), "--set", "bug="+test.bug)...)
+		r.wantStatus(t, test.status)
+		r.wantOutput(t, test.want)
+	}
+}
+
+func TestCrashPointsReachARotation(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/segments.yaml"), "--set", "bug=early-truncate", "--for", "1m", "--fail-fast")
+	r.wantStatus(t, 1)
+	r.wantOutput(t, "1 lost a write", "rename snapshot (", "truncate wal (", ", near ")
+	chaosctl(t, 0, "crash-points", "--for", "1s", "--writes", "5").wantOneError(t, "--for", "--writes")
+}

@@ -27,7 +27,14 @@ import (
 const (
 	flagPoint        = "point"
 	flagIncludeStart = "include-start"
+	flagWholeAppends = "whole-appends"
 	crashPointsName  = "crash-points"
+)
+
+// How long a recording waits for rare file operations.
+const (
+	defaultRecordFor = 15 * time.Second
+	maxRecordFor     = time.Hour
 )
 
 func crashPointsCommand(env Env) *cli.Command {
@@ -35,8 +42,9 @@ func crashPointsCommand(env Env) *cli.Command {
 		Name:      crashPointsName,
 		Usage:     "cut the power of one node at every flush of a workload, and check what it had acknowledged",
 		ArgsUsage: "[FOLDER]",
-		Description: `The command records a short workload on one node. For each flush of its disk, it restarts the node on what a power cut
-would have left, whole and torn. It needs root. With the FOLDER of an earlier run, it uses that recording again.
+		Description: `The command records a workload on one node, until it has seen rare file operations such as a log rotation. For the flushes
+around those, and for the first ones, it restarts the node on what a power cut would have left, whole and torn. It needs root.
+With the FOLDER of an earlier run, it uses that recording again.
 
 EXAMPLES
    chaosctl crash-points
@@ -48,11 +56,13 @@ EXIT STATUS
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 			binFlag(), setFlag(),
-			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: ofSystem(runner.DefaultWrites), Usage: "record `N` writes"},
+			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: "until rare file operations", Usage: "record exactly `N` writes, and check every flush"},
+			&cli.DurationFlag{Name: flagFor, Value: defaultRecordFor, Usage: "wait at most `DURATION` for rare file operations"},
 			&cli.IntFlag{Name: flagConcurrency, Value: 1, Usage: "use `N` concurrent clients"},
 			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "record `WORKLOAD`, which must be one on rows"},
 			&cli.StringFlag{Name: flagGuarantees, DefaultText: "those of the system", Usage: "check these `GUARANTEES`"},
 			&cli.BoolFlag{Name: flagIncludeStart, DisableDefaultText: true, Usage: "also cut the power while the program starts on its empty directory"},
+			&cli.BoolFlag{Name: flagWholeAppends, DisableDefaultText: true, Usage: "never tear appended data, like ext4 with its default options"},
 			&cli.IntFlag{Name: flagPoint, DefaultText: "all", Usage: "check only the crash point `N`"},
 			&cli.BoolFlag{Name: flagFailFast, DisableDefaultText: true, Usage: "stop at the first failed point"},
 			&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
@@ -81,7 +91,16 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *runner
 		plan, err = catalog.Plan(env.Registry, t.Campaign)
 		return t, plan, err
 	}
+	switch limit := c.Duration(flagFor); {
+	case c.IsSet(flagWrites) && c.IsSet(flagFor):
+		return t, nil, usageError("--%s cannot be used with --%s: each sets the length of the recording", flagFor, flagWrites)
+	case limit < time.Second || limit > maxRecordFor:
+		return t, nil, usageError("--%s: %v must be from 1s to 1h", flagFor, limit)
+	case !c.IsSet(flagWrites):
+		t.For = limit
+	}
 	q := request(c)
+	q.For, q.Explicit = 0, slices.DeleteFunc(q.Explicit, func(name string) bool { return name == flagFor })
 	q.Faults, q.Nodes, q.Quorum, q.Reuse, q.Concurrency = []string{"none"}, 1, 1, 1, c.Int(flagConcurrency)
 	q.Out = filepath.Join(q.Out, crashPointsName)
 	if _, r, err := q.Resolve(env.Registry); err == nil && r.Labs[0].Attached > 0 {
@@ -91,7 +110,8 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *runner
 	if err != nil {
 		return t, nil, err
 	}
-	return crashpoints.Task{Campaign: p.Campaign, Dir: p.Dir, IncludeStart: c.Bool(flagIncludeStart)}, p.Plan, nil
+	t.Campaign, t.Dir, t.IncludeStart, t.TearsAppends = p.Campaign, p.Dir, c.Bool(flagIncludeStart), !c.Bool(flagWholeAppends)
+	return t, p.Plan, nil
 }
 
 func (env Env) crashPoints(c *cli.Context) error {
@@ -181,19 +201,30 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 	style := env.terminalStyle()
 	fmt.Fprintf(&text, "%s  %s\n  %s: %d acknowledged writes, %d flushes; %.1f points per second\n",
 		style.Paint(r.Verdict, strings.ToUpper(r.Verdict.String())), oneLine(r.Summary), oneLine(r.System), r.Writes, r.Flushes, r.PointsPerSecond)
+	fmt.Fprintf(&text, "  rare file operations: %s\n", oneLine(r.RareOperations()))
+	if r.Skipped > 0 {
+		fmt.Fprintf(&text, "  %d further points were skipped; --%s checks every flush\n", r.Skipped, flagWrites)
+	}
 	if r.Note != "" {
 		fmt.Fprintf(&text, "  %s\n", oneLine(r.Note))
 	}
 	next := fmt.Sprintf("Result     %s\n", filepath.Join(r.Dir, crashpoints.ReportFile))
-	var shown []string // the first point of each checker
+	var shown []string // the first point of each checker, with and without a torn append
 	for _, p := range r.Points {
-		if len(p.Findings) == 0 || slices.Contains(shown, p.Findings[0].Checker) && p.Number != r.FirstLostWrite {
+		if len(p.Findings) == 0 {
 			continue
 		}
-		if shown = append(shown, p.Findings[0].Checker); len(shown) == 1 {
+		kind := fmt.Sprint(p.Findings[0].Checker, p.NeedsTornAppend)
+		if slices.Contains(shown, kind) && p.Number != r.FirstLostWrite {
+			continue
+		}
+		if shown = append(shown, kind); len(shown) == 1 {
 			next += fmt.Sprintf("Log        %s\nRepeat     chaosctl %s %s --%s %d\n", p.Log, crashPointsName, reports.ShellQuote(task.Dir), flagPoint, p.Number)
 		}
-		fmt.Fprintf(&text, "\n%s first at %v\n", style.Sign(p.Verdict), p)
+		fmt.Fprintf(&text, "\n%s first at %s\n", style.Sign(p.Verdict), oneLine(p.String()))
+		if p.NeedsTornAppend {
+			fmt.Fprintf(&text, "    it needs a torn append to %s: the same point passes without the tear\n", oneLine(strings.Join(p.TornAppends, ", ")))
+		}
 		for _, f := range p.Findings {
 			fmt.Fprintf(&text, "    %s: %s\n", oneLine(f.Checker), oneLine(f.Reason))
 		}

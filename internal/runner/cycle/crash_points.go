@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/system"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
@@ -30,26 +31,30 @@ type CrashTest struct {
 	Recording
 	cycle *cycle
 	disk  *simdisk.Disk
+
+	end       func() (drive.Recording, error) // of the recording
+	origin    time.Duration                   // of the history, on the clock of the drive
+	lengths   simdisk.Lengths                 // of the files before the flush lengthsAt; nil if none are known
+	lengthsAt int
 }
 
 // flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
 const flushDelay = 2 * time.Millisecond
 
-// RecordCrashTest runs the workload without a fault on one node, whose directory is on the disk. The recording begins when the node
+// StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node
 // accepts writes, or with its process. The caller must call Close, also after an error.
-func (r *Runner) RecordCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
+func (r *Runner) StartCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
 	c := r.newCycle(1, 1)
-	t, clock := &CrashTest{cycle: c, disk: disk}, drive.Now()-c.elapsed()
+	t := &CrashTest{cycle: c, disk: disk, origin: drive.Now() - c.elapsed()}
 	ctx, c.interrupt = context.WithCancelCause(ctx)
 	defer c.interrupt(nil)
-	var end func() (drive.Recording, error)
 	record := func() (err error) {
-		end, err = disk.Record()
+		t.end, err = disk.Record()
 		return err
 	}
 	if fromStart {
 		c.beforeStart = func(*exec.Cmd) error {
-			if end != nil {
+			if t.end != nil {
 				return nil
 			}
 			return errors.Join(disk.Sync(), record()) // files that were installed before are no work of the program
@@ -64,28 +69,63 @@ func (r *Runner) RecordCrashTest(ctx context.Context, disk *simdisk.Disk, fromSt
 	if err := c.warmUp(ctx); err != nil {
 		return t, err
 	}
-	if t.Ready = c.elapsed(); end == nil {
+	if t.Ready = c.elapsed(); t.end == nil {
 		if err := record(); err != nil {
 			return t, err
 		}
 	}
-	restore, err := disk.Apply(drive.Rule{Operation: drive.Sync, Delay: flushDelay})
+	return t, context.Cause(ctx)
+}
+
+// Elapsed returns the time on the clock of the recording.
+func (t *CrashTest) Elapsed() time.Duration { return drive.Now() - t.origin }
+
+// ActionTarget returns the node for the actions of its system.
+func (t *CrashTest) ActionTarget() system.ActionTarget {
+	n := t.cycle.nodes.Nodes()[0]
+	return system.ActionTarget{Server: t.cycle.Server, Node: n.Config(), Nodes: t.cycle.configs(), Run: n.Run}
+}
+
+// batchPerClient is the number of operations between two decisions to go on.
+const batchPerClient = 10
+
+// Run runs the workload without a fault. The first operations get slow flushes. Further ones follow at full speed while a function,
+// which gets their number so far, asks for more.
+func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int) bool) error {
+	c := t.cycle
+	ctx, c.interrupt = context.WithCancelCause(ctx)
+	defer c.interrupt(nil)
+	speedUp, err := t.disk.Apply(drive.Rule{Operation: drive.Sync, Delay: flushDelay})
 	if err != nil {
-		return t, err
+		return err
 	}
 	c.clients = c.newClients(ctx)
-	c.clients.Next(1).Run(ctx, 0)
-	c.history.Operations = c.clients.Operations()
-	_, restored := restore()
-	t.Disk, err = end()
-	for i := range t.Disk.Flushes {
-		t.Disk.Flushes[i].At -= clock
+	total, done := c.Settings.Writes, 0
+	runAtLeast := func(operations int) {
+		parts := max(1, total/operations)
+		c.clients.Next(parts).Run(ctx, 0)
+		done += (total + parts - 1) / parts
 	}
-	if !c.isRunning(0) {
+	runAtLeast(first)
+	_, err = speedUp()
+	for done < total && ctx.Err() == nil && c.isRunning(0) && wantsMore(done) {
+		runAtLeast(batchPerClient * c.Settings.clients())
+	}
+	c.history.Operations = c.clients.Operations()
+	return errors.Join(context.Cause(ctx), err)
+}
+
+// EndRecording completes the Recording, and kills the node.
+func (t *CrashTest) EndRecording(ctx context.Context) (err error) {
+	t.Disk, err = t.end()
+	for i := range t.Disk.Flushes {
+		t.Disk.Flushes[i].At -= t.origin
+	}
+	if !t.cycle.isRunning(0) {
 		err = errors.Join(err, errors.New("the node ended during the workload, without a fault"))
 	}
-	t.History = c.history
-	return t, errors.Join(context.Cause(ctx), restored, err, t.stop(ctx))
+	t.History = t.cycle.history
+	return errors.Join(err, t.stop(ctx))
 }
 
 // stop kills the node, and moves its exits and the new lines of its log into the history.
@@ -114,17 +154,64 @@ type Crash struct {
 	Acknowledged int               // writes that had to survive
 	Loss         drive.Loss
 	Log          []byte // of the restart, unless it has passed
+
+	TornAppends     []string // the files
+	NeedsTornAppend bool     // the point fails, and passes with whole appends
 }
 
 // Check cuts the power just before a flush ends, restarts the node, and judges what it has.
 func (t *CrashTest) Check(ctx context.Context, flush int, tear drive.Tear) (Crash, error) {
+	loss, err := t.load(flush, tear)
+	if err != nil {
+		return Crash{}, err
+	}
+	return t.restart(ctx, flush, loss)
+}
+
+// CheckTornAppends is Check for a flush that commits the journal. The new lengths of files survive, but only a part of the appended
+// data does. After a failure, it checks the same point with all of that data.
+func (t *CrashTest) CheckTornAppends(ctx context.Context, flush int, seed uint64) (Crash, error) {
+	if t.lengths == nil || t.lengthsAt != flush {
+		if _, err := t.load(flush, drive.Tear{}); err != nil {
+			return Crash{}, err
+		}
+	}
+	committed, _ := t.Disk.Cut(flush+1, drive.Tear{})
+	if err := t.disk.Load(committed); err != nil {
+		return Crash{}, err
+	}
+	files, err := t.disk.TearAppends(t.lengths, seed)
+	if err != nil {
+		return Crash{}, err
+	}
+	torn, err := t.restart(ctx, flush, drive.Loss{})
+	if torn.TornAppends = files; err != nil || torn.Verdict != metrics.Fail || len(files) == 0 {
+		return torn, err
+	}
+	if err := t.disk.Load(committed); err != nil {
+		return torn, err
+	}
+	whole, err := t.restart(ctx, flush, drive.Loss{})
+	torn.NeedsTornAppend = whole.Verdict == metrics.Pass
+	return torn, err
+}
+
+// load mounts the disk as a power cut in a flush leaves it.
+func (t *CrashTest) load(flush int, tear drive.Tear) (drive.Loss, error) {
+	image, loss := t.Disk.Cut(flush, tear)
+	err := t.disk.Load(image)
+	if err == nil && !tear.IsTorn && t.Disk.IsCommit(flush) { // this saves CheckTornAppends a mount
+		t.lengthsAt = flush
+		t.lengths, err = t.disk.Lengths()
+	}
+	return loss, err
+}
+
+// restart starts the node on the mounted disk, and judges it by the history up to a flush.
+func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Crash, error) {
 	c, at := t.cycle, t.Disk.Flushes[flush].At
 	ctx, c.interrupt = context.WithCancelCause(ctx)
 	defer c.interrupt(nil)
-	image, loss := t.Disk.Cut(flush, tear)
-	if err := t.disk.Load(image); err != nil {
-		return Crash{}, err
-	}
 	c.history = t.until(at)
 	c.started = time.Now().Add(-at - time.Millisecond) // the history goes on after the cut
 	logStart := c.deployment.logs[0]

@@ -1,4 +1,4 @@
-// Package crashpoints cuts the power of one node at every flush of a recorded workload, and checks what it has afterwards.
+// Package crashpoints cuts the power of one node at the flushes of a recorded workload, and checks what it has afterwards.
 package crashpoints
 
 import (
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"chaosctl/cluster"
@@ -30,6 +31,9 @@ const workDir = "/run/chaosctl-crash-points"
 type Task struct {
 	Campaign     runner.Campaign `json:"campaign"` // with one node and the fault none
 	IncludeStart bool            `json:"include_start,omitempty"`
+	TearsAppends bool            `json:"tears_appends,omitempty"`
+	// For is how long the recording may wait for rare operations. With 0, it has the writes of the campaign, and all flushes are checked.
+	For time.Duration `json:"for_ns,omitempty"`
 
 	Dir      string `json:"dir"`
 	IsRepeat bool   `json:"is_repeat,omitempty"` // the folder has the recording already
@@ -56,6 +60,7 @@ func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}, h
 			handle(p, report.Total)
 		}
 	})
+	slices.SortFunc(report.Points, func(a, b Point) int { return a.Number - b.Number })
 	report.conclude(t)
 	return report, errors.Join(failed, err)
 }
@@ -100,37 +105,54 @@ func serve(ctx context.Context, t Task, plan *runner.Plan, parent *child.Parent)
 		return err
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
-	test, err := r.RecordCrashTest(ctx, disk, t.IncludeStart) // also for a repeat: the adapter learns the keys
+	var recorded recording
+	if r.Settings.Writes = t.plannedWrites(plan.Service); t.IsRepeat {
+		if recorded, err = readRecording(t.Dir); err != nil {
+			return err
+		}
+	}
+	test, err := r.StartCrashTest(ctx, disk, t.IncludeStart)
 	defer func() { err = errors.Join(err, test.Close(ctx)) }()
 	switch {
 	case err != nil:
-	case t.IsRepeat:
-		test.Recording, err = readRecording(t.Dir)
+	case t.IsRepeat: // the adapter learns the keys
+		err = test.Run(ctx, t.Campaign.Writes, func(done int) bool { return done < len(recorded.History.Operations) })
+		err = errors.Join(err, test.EndRecording(ctx))
+		test.Recording = recorded.Recording
 	default:
-		err = writeRecording(t.Dir, test.Recording)
+		if recorded, err = (&recorder{task: t, test: test, disk: disk, actions: plan.Service.Actions}).record(ctx, dir); err == nil {
+			err = writeRecording(t.Dir, recorded)
+		}
 	}
 	if err != nil {
 		return err
 	}
-	return checkPoints(ctx, t, test, parent)
+	return checkPoints(ctx, t, test, recorded, parent)
 }
 
-func checkPoints(ctx context.Context, t Task, test *cycle.CrashTest, parent *child.Parent) error {
-	points := list(test.Recording)
+func checkPoints(ctx context.Context, t Task, test *cycle.CrashTest, recorded recording, parent *child.Parent) error {
+	points := recorded.list(t.For > 0)
 	coverage := Coverage{Total: len(points), Flushes: len(test.Disk.Flushes) - 1, Writes: len(test.History.Acked())}
+	coverage.Skipped = len(recorded.list(false)) - len(points)
+	for _, o := range recorded.Operations {
+		coverage.Operations = append(coverage.Operations, o.Operation)
+	}
 	if err := parent.EmitStep(event.StepStarted, coverage); err != nil || t.Point > len(points) {
 		return err
 	}
 	if t.Point > 0 {
 		points = points[t.Point-1 : t.Point]
+	} else if t.For > 0 {
+		points = rareFirst(points)
 	}
 	for _, p := range points {
 		began := time.Now()
-		crash, err := test.Check(ctx, p.Flush-1, drive.Tear{IsTorn: p.IsTorn, Seed: uint64(t.Campaign.Seed) + uint64(p.Number)})
+		crash, err := t.check(ctx, test, p)
 		if err != nil {
 			return fmt.Errorf("crash point %d: %w", p.Number, err)
 		}
 		p.Verdict, p.Findings, p.Acknowledged = crash.Verdict, crash.Findings, crash.Acknowledged
+		p.TornAppends, p.NeedsTornAppend = crash.TornAppends, crash.NeedsTornAppend
 		p.SectorsKept, p.SectorsLost, p.DurationMS = crash.Loss.Kept, crash.Loss.Lost, metrics.Milliseconds(time.Since(began))
 		if p.Verdict != metrics.Pass {
 			p.Log = filepath.Join(t.Dir, fmt.Sprintf("point-%d.log", p.Number))
@@ -143,15 +165,11 @@ func checkPoints(ctx context.Context, t Task, test *cycle.CrashTest, parent *chi
 	return nil
 }
 
-// list returns two points for each flush, and for the end of the recording. Without sectors in the cache, nothing can be torn.
-func list(r cycle.Recording) []Point {
-	var points []Point
-	for i, flush := range r.Disk.Flushes {
-		p := Point{Number: len(points) + 1, Flush: i + 1, IsEnd: i+1 == len(r.Disk.Flushes), IsStart: flush.At < r.Ready}
-		if points = append(points, p); len(flush.Cached) > 0 {
-			p.Number, p.IsTorn = p.Number+1, true
-			points = append(points, p)
-		}
+// check tears appends at a journal commit, in whose single block nothing else can be torn.
+func (t Task) check(ctx context.Context, test *cycle.CrashTest, p Point) (cycle.Crash, error) {
+	flush, seed := p.Flush-1, uint64(t.Campaign.Seed)+uint64(p.Number)
+	if t.TearsAppends && p.IsTorn && test.Disk.IsCommit(flush) {
+		return test.CheckTornAppends(ctx, flush, seed)
 	}
-	return points
+	return test.Check(ctx, flush, drive.Tear{IsTorn: p.IsTorn, Seed: seed})
 }

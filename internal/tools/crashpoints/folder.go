@@ -13,7 +13,6 @@ import (
 
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/textfile"
-	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
 )
@@ -31,9 +30,10 @@ const maxTaskFile = 16 << 20
 const maxRecording = 4 << 30
 
 type storedRecording struct {
-	Disk    drive.Recording
-	History []byte // as written by history.Encode
-	Ready   time.Duration
+	Disk       drive.Recording
+	History    []byte // as written by history.Encode
+	Ready      time.Duration
+	Operations []timedOperation
 }
 
 // Store writes the task into its folder.
@@ -67,7 +67,7 @@ func Open(dir string) (t Task, err error) {
 	return t, err
 }
 
-func writeRecording(dir string, r cycle.Recording) error {
+func writeRecording(dir string, r recording) error {
 	var encoded bytes.Buffer
 	if err := history.Encode(&encoded, history.CycleInfo{Cycle: 1}, &r.History); err != nil {
 		return err
@@ -77,10 +77,10 @@ func writeRecording(dir string, r cycle.Recording) error {
 		return err
 	}
 	packed, _ := gzip.NewWriterLevel(file, gzip.BestSpeed) // the level is valid
-	return errors.Join(gob.NewEncoder(packed).Encode(storedRecording{r.Disk, encoded.Bytes(), r.Ready}), packed.Close(), file.Close())
+	return errors.Join(gob.NewEncoder(packed).Encode(storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations}), packed.Close(), file.Close())
 }
 
-func readRecording(dir string) (r cycle.Recording, err error) {
+func readRecording(dir string) (r recording, err error) {
 	file, err := os.Open(filepath.Join(dir, recordingFile))
 	if err != nil {
 		return r, err
@@ -97,6 +97,6 @@ func readRecording(dir string) (r cycle.Recording, err error) {
 	if err != nil {
 		return r, fmt.Errorf("%s is damaged: %w", file.Name(), err)
 	}
-	r.Disk, r.Ready = stored.Disk, stored.Ready
+	r.Disk, r.Ready, r.Operations = stored.Disk, stored.Ready, stored.Operations
 	return r, nil
 }

@@ -1,19 +1,22 @@
 package crashpoints
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/metrics"
 )
 
 // Point is one power cut, and its result.
 type Point struct {
-	Number  int  `json:"point"` // from 1, in the order of time
-	Flush   int  `json:"flush"` // that the power cut interrupts, from 1
-	IsTorn  bool `json:"torn"`
-	IsStart bool `json:"during_start,omitempty"`
-	IsEnd   bool `json:"at_end,omitempty"` // it comes after the last write, and interrupts no flush
+	Number  int    `json:"point"` // from 1, in the order of time
+	Flush   int    `json:"flush"` // that the power cut interrupts, from 1
+	IsTorn  bool   `json:"torn"`
+	IsStart bool   `json:"during_start,omitempty"`
+	IsEnd   bool   `json:"at_end,omitempty"` // it comes after the last write, and interrupts no flush
+	Near    string `json:"near,omitempty"`   // a rare operation
 
 	Verdict      metrics.Verdict   `json:"verdict"`
 	Acknowledged int               `json:"acknowledged"` // writes that had to survive
@@ -22,6 +25,9 @@ type Point struct {
 	DurationMS   float64           `json:"duration_ms"`
 	Findings     []metrics.Finding `json:"findings,omitempty"`
 	Log          string            `json:"log,omitempty"`
+
+	TornAppends     []string `json:"torn_appends,omitempty"`      // the files
+	NeedsTornAppend bool     `json:"needs_torn_append,omitempty"` // the point fails, and passes with whole appends
 }
 
 // String says when the power is cut.
@@ -32,6 +38,8 @@ func (p Point) String() string {
 		moment = "after the last write"
 	case p.IsStart:
 		moment += ", during the start"
+	case p.Near != "":
+		moment += ", near " + p.Near
 	}
 	if p.IsTorn {
 		how = "torn"
@@ -53,6 +61,21 @@ type Coverage struct {
 	Total   int `json:"crash_points"`
 	Flushes int `json:"flushes"`
 	Writes  int `json:"acknowledged_writes"`
+	Skipped int `json:"skipped_points,omitempty"` // of a long recording; they are no part of Total
+
+	Operations []Operation `json:"file_operations,omitempty"`
+}
+
+// RareOperations lists the first rare operations with their counts.
+func (c Coverage) RareOperations() string {
+	const shown = 8
+	var rare []string
+	for _, o := range c.Operations {
+		if o.IsRare {
+			rare = append(rare, fmt.Sprintf("%s %s (%d)", o.Kind, o.Name, o.Count))
+		}
+	}
+	return cmp.Or(strings.Join(rare[:min(len(rare), shown)], ", "), "none seen") + count(len(rare)-shown, "more")
 }
 
 // Report is the result of a run.
@@ -66,6 +89,7 @@ type Report struct {
 	Coverage
 	Checked         int     `json:"checked"`
 	Failed          int     `json:"failed"`
+	NeedTornAppend  int     `json:"need_torn_append,omitempty"` // of the failed points
 	FirstFailure    int     `json:"first_failure,omitempty"`    // the number of a point
 	FirstLostWrite  int     `json:"first_lost_write,omitempty"` // the same
 	PointsPerSecond float64 `json:"points_per_second"`
@@ -80,6 +104,9 @@ func (r *Report) conclude(t Task) {
 			lost, r.FirstLostWrite = lost+1, p.Number
 		} else if p.fails("crash_recovery") {
 			unread++
+		}
+		if p.NeedsTornAppend {
+			r.NeedTornAppend++
 		}
 		if p.Verdict == metrics.Fail {
 			r.Failed, r.FirstFailure = r.Failed+1, p.Number
@@ -101,7 +128,10 @@ func (r *Report) conclude(t Task) {
 	promised := t.Campaign.Guarantees
 	switch r.Verdict = metrics.Inconclusive; {
 	case r.Failed > 0:
-		r.Verdict = metrics.Fail
+		if r.Verdict = metrics.Fail; r.NeedTornAppend > 0 {
+			r.Note = fmt.Sprintf("%d of %d failures need a torn append, which ext4 with its default options prevents; --whole-appends leaves them out",
+				r.NeedTornAppend, r.Failed)
+		}
 	case errs > 0:
 		r.Note = fmt.Sprintf("%d points could not be judged", errs)
 	case r.Checked == 0 || t.Point == 0 && r.Checked < r.Total:
