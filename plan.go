@@ -17,7 +17,7 @@ type Campaign struct {
 	Program     string            // of the system; by default the one next to this executable, or in the PATH
 	NextProgram string            // to which the fault upgrade changes
 	Set         map[string]string // settings of the system by name, such as the vars of a description
-	Faults      []string          // faults or schedules, such as "pause(for=1s) then kill", "all" or "none"; by default the general mix
+	Faults      []string          // faults or schedules, such as "pause(for=1s) then kill", "all" or "none"; by default the search
 	FaultFiles  []string          // paths of files that describe more faults
 	Workload    string
 	Lab         string
@@ -99,7 +99,7 @@ func (p *Plan) Dir() string { return p.plan.Dir }
 // Seed returns the seed of the campaign, for Campaign.Seed.
 func (p *Plan) Seed() string { return p.plan.Seed.String() }
 
-// LeftOut returns why some schedules of the general mix or of "all" do not run, or nil.
+// LeftOut returns why some schedules of the search or of "all" do not run, or nil.
 func (p *Plan) LeftOut() error { return p.plan.LeftOut }
 
 // Warnings names the plug-ins that are ignored, or that differ from those of a stored campaign.

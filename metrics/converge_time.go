@@ -145,7 +145,7 @@ func (s *settledState) equals(values []int32) bool {
 func lastDisturbance(h *history.History) time.Duration {
 	last := history.Never
 	for _, w := range h.FaultWindows {
-		if !w.IsHealed() {
+		if w.InjectStarted != history.Never && !w.IsHealed() {
 			return history.Never
 		}
 		if !w.UntilSettled { // the nodes converge during such a fault

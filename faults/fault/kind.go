@@ -60,7 +60,7 @@ type Needs struct {
 	System   []system.Capability
 	Programs []string // installed on the host of the nodes
 	Service  bool     // it acts through the service, so that it cannot be tried on idle processes
-	Promise  string   // a word of --guarantees; only for a system with it do the general mix and "all" take the fault
+	Promise  string   // a word of --guarantees; only for a system with it do the search and "all" take the fault
 	Kernel   string   // the oldest version of Linux there, such as "5.8"; empty for any
 	// Janitor names one of the Programs of the Kind. It runs on the host after a sandbox has ended, also after SIGKILL of chaosctl,
 	// and removes what the kernel does not remove with the sandbox.

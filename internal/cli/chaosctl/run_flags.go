@@ -56,12 +56,12 @@ const (
 
 func (env Env) runFlags() []cli.Flag {
 	texts := defaultTexts{
-		writes:        ofSystem(runner.DefaultWrites) + "; more for upgrade and the general mix",
-		parallel:      ofSystem("one per processor for the general mix; 1 with a fault or on other hosts; with workers, all that they offer"),
+		writes:        ofSystem(runner.DefaultWrites) + "; more for upgrade and the search",
+		parallel:      ofSystem("one per processor for the search, and more while processors are idle; 1 with a fault or on other hosts; with workers, all that they offer"),
 		settleTimeout: ofSystem(runner.DefaultSettleTimeout) + "; at least the limit for recovery",
 	}
 	return slices.Concat([]cli.Flag{
-		&cli.StringSliceFlag{Name: flagFault, Usage: "inject `FAULT`, such as 'partition(for=2s)'; repeat the flag for more faults; all means every fault, none is the control; without a fault, those of the system run, else a general mix"},
+		&cli.StringSliceFlag{Name: flagFault, Usage: "inject `FAULT`, such as 'partition(for=2s)'; repeat the flag for more faults; all means every fault, none is the control; without a fault, those of the system run, else the search writes schedules"},
 		&cli.StringSliceFlag{Name: flagSchedule, Usage: "inject several faults per cycle, such as 'partition(for=2s) then kill'; see docs/faults.md for `SCHEDULE`"},
 		&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 		faultFileFlag(), setFlag(),
@@ -69,8 +69,8 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.StringFlag{Name: flagLab, DefaultText: env.Registry.Labs[0].Name, Hidden: len(env.Registry.Labs) == 1, Usage: "run the nodes in `LAB`"},
 		nodesFlag(),
 		&cli.IntFlag{Name: flagQuorum, DefaultText: ofSystem("a majority"), Usage: "acknowledge a write when `W` nodes hold it"},
-		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, DefaultText: ofSystem(runner.DefaultCycles) + "; no limit with a time limit or the general mix", Usage: "run `N` cycles per fault, or in all if there is a time limit"},
-		&cli.DurationFlag{Name: flagFor, Aliases: []string{"max-duration"}, DefaultText: "10m for the general mix without a number of cycles, else no limit", Usage: "run cycles for `DURATION`, and prefer faults that show new behavior"},
+		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, DefaultText: ofSystem(runner.DefaultCycles) + "; no limit with a time limit or the search", Usage: "run `N` cycles per fault, or in all if there is a time limit"},
+		&cli.DurationFlag{Name: flagFor, Aliases: []string{"max-duration"}, DefaultText: "10m for the search without a number of cycles, else no limit", Usage: "run cycles for `DURATION`, and start none after that"},
 		&cli.IntFlag{Name: flagReuse, Value: 1, DefaultText: ofSystem(1), Usage: "run up to `N` cycles on one cluster, each with keys of its own; a cycle that does not pass ends its cluster"},
 		&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "run `WORKLOAD`: " + strings.Join(env.Registry.WorkloadNames(), ", ")},
 		&cli.Float64Flag{

@@ -34,8 +34,8 @@ const (
 	selftestSettle        = 4 * time.Second
 )
 
-const selftestHelp = `The command runs the general mix against mutants, which are servers with one deliberate bug each, until a
-checker that points at the bug fails. It also runs the mix against the healthy server, which must pass.
+const selftestHelp = `The command runs the search against mutants, which are servers with one deliberate bug each, until a
+checker that points at the bug fails. It also runs the search against the healthy server, which must pass.
 
 EXAMPLES
    chaosctl selftest

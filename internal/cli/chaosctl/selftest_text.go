@@ -50,7 +50,7 @@ func (t selftestRun) printProblems(result selftest.Result) {
 	case h.Stopped != "":
 		fmt.Fprintf(t.Stdout, "healthy server: the campaign ended early: %s\n", oneLine(h.Stopped))
 	case h.Verdict == metrics.Inconclusive && len(h.Issues) == 0:
-		fmt.Fprintf(t.Stdout, "healthy server: inconclusive after %d cycles: raise --healthy-cycles, so that every schedule is tested\n", h.Cycles)
+		fmt.Fprintf(t.Stdout, "healthy server: inconclusive after %d cycles: raise --healthy-cycles, so that every guarantee is exercised\n", h.Cycles)
 	}
 	for _, issue := range result.Healthy.Issues {
 		fmt.Fprintf(t.Stdout, "healthy server: %s is %s in %d cycles: %s\n   Reproduce  chaosctl replay %s --fault %s --cycle %d\n   Explain    %s\n",

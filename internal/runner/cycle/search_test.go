@@ -1,0 +1,86 @@
+package cycle_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/faults"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/runner/search"
+	"chaosctl/metrics"
+	"chaosctl/test/fakelab"
+)
+
+var clusters = flag.Int("clusters", 4, "number of clusters in TestGeneratedSchedulesPass")
+
+func parseAll(t *testing.T, texts ...string) (schedules []schedule.Schedule) {
+	for _, text := range texts {
+		s, err := schedule.Parse(faults.Builtin(), text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		schedules = append(schedules, s)
+	}
+	return schedules
+}
+
+func TestGeneratedSchedulesPass(t *testing.T) {
+	offers := parseAll(t, "kill", "kill_primary_mid_write", "stop", "pause", "partition", "flapping", "latency", "lose_disk", "lose_nodes", "rolling_restart", "crash_loop")
+	generator := search.New(search.Settings{}, 1, 3, 2, faults.Builtin(), offers)
+	for number := range *clusters {
+		schedules := parseAll(t, generator.Cluster(number, time.Millisecond)...)
+		t.Run(fmt.Sprint(number), func(t *testing.T) {
+			simulate(t, "none with(workload=mixed)", func(t *testing.T, f *fixture) {
+				if f.store.HasLeader = number%2 == 1; f.store.HasLeader {
+					f.needPeer()
+				}
+				f.Generated, f.Reuse, f.Continues = true, len(schedules), func(cycle int) bool { return cycle < len(schedules) }
+				for i, s := range schedules {
+					f.Schedule, f.Later = s, schedules[i+1:]
+					o := f.runCycle(t.Context(), i+1)
+					if o.Record.Verdict != metrics.Pass {
+						t.Logf("%s\n%+v\n%+v", s.Text, o.h.Restarts, o.h.Exits)
+					}
+					o.want(metrics.Pass)
+				}
+			})
+		})
+	}
+}
+
+func TestLossOfEarlierKeysFails(t *testing.T) {
+	for guarantee, nodes := range map[string][]int{"durable": {0, 1, 2}, "catches-up": {1}} {
+		simulate(t, "pause", func(t *testing.T, f *fixture) {
+			f.Reuse, f.Continues = 3, func(cycle int) bool { return cycle < 3 }
+			f.run().want(metrics.Pass)
+			f.runCycle(t.Context(), 2).want(metrics.Pass, metrics.EarlierKeysCheck)
+			f.store.OnList = func(_ context.Context, n *fakelab.Node, rows []cluster.Row) ([]cluster.Row, error) {
+				return slices.DeleteFunc(rows, func(r cluster.Row) bool { return r.Key == "c1-w0" && slices.Contains(nodes, n.Config().Index) }), nil
+			}
+			o := f.runCycle(t.Context(), 3)
+			o.want(metrics.Fail, metrics.EarlierKeysCheck)
+			if got := o.finding(metrics.EarlierKeysCheck); got.Guarantee != guarantee || !strings.Contains(got.Reason, "c1-w0") || o.Record.Lost() != len(nodes)/3 {
+				t.Errorf("%+v, want %s", got, guarantee)
+			}
+		})
+	}
+}
+
+func TestCertainLossEndsTheWait(t *testing.T) {
+	simulate(t, "kill", func(t *testing.T, f *fixture) {
+		f.Settings.MaxRecovery, f.Settings.SettleTimeout = time.Minute, time.Minute
+		f.store.OnList = func(_ context.Context, _ *fakelab.Node, rows []cluster.Row) ([]cluster.Row, error) {
+			return slices.DeleteFunc(rows, func(r cluster.Row) bool { return r.Key == "c1-w0" }), nil
+		}
+		o := f.run()
+		if o.want(metrics.Fail, metrics.AckedLostCheck); o.duration() > 20*time.Second {
+			t.Errorf("the cycle took %v", o.duration())
+		}
+	})
+}

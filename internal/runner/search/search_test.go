@@ -1,0 +1,101 @@
+package search_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"chaosctl/faults"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/runner/search"
+)
+
+func generate(t *testing.T, s search.Settings, seed uint64, nodes int, failover time.Duration) (all, offers []schedule.Schedule) {
+	kinds, quorum := faults.Builtin(), nodes/2+1
+	for _, k := range kinds {
+		for _, text := range slices.Compact(slices.Sorted(slices.Values(search.Offers(k)))) {
+			offer, err := schedule.Parse(kinds, text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if offer.CheckNodes(nodes) == nil && offer.CheckQuorum(quorum) == nil {
+				offers = append(offers, offer)
+			}
+		}
+	}
+	g := search.New(s, seed, nodes, quorum, kinds, offers)
+	for number := range 12 {
+		for _, text := range g.Cluster(number, failover) {
+			parsed, err := schedule.Parse(kinds, text)
+			if err = errors.Join(err, parsed.CheckNodes(nodes), parsed.CheckQuorum(quorum)); err != nil || parsed.Nodes != 0 {
+				t.Fatalf("%s on %d nodes: %v", text, nodes, err)
+			}
+			if again, err := schedule.Parse(kinds, parsed.String()); err != nil || again.String() != parsed.String() {
+				t.Fatalf("%v reads as %v: %v", parsed, again, err)
+			}
+			all = append(all, parsed)
+		}
+	}
+	return all, offers
+}
+
+func faultsOf(schedules []schedule.Schedule) (all []fault.Fault) {
+	for _, s := range schedules {
+		all = append(all, s.Faults()...)
+	}
+	return all
+}
+
+func TestEveryKindGetsValidSchedules(t *testing.T) {
+	for _, nodes := range []int{1, 2, 3, 6} {
+		all, offers := generate(t, search.Settings{Heavy: true}, uint64(nodes), nodes, time.Duration(nodes-1)*10*time.Second)
+		for _, offer := range offers {
+			if !slices.ContainsFunc(all, func(s schedule.Schedule) bool { return s.Faults()[0].Name == offer.Name }) {
+				t.Errorf("no cycle on %d nodes begins with %s", nodes, offer.Name)
+			}
+		}
+	}
+}
+
+func TestSeedAndFailoverDecide(t *testing.T) {
+	draw := func(seed uint64, failover time.Duration) (text string, length time.Duration) {
+		all, _ := generate(t, search.Settings{}, seed, 3, failover)
+		for _, s := range all {
+			text, length = text+s.Text, length+s.Length(0)
+		}
+		return text, length
+	}
+	first, short := draw(1, 900*time.Millisecond)
+	second, _ := draw(1, 1100*time.Millisecond)
+	other, _ := draw(2, time.Second)
+	if _, long := draw(1, 8*time.Second); first != second || first == other || long < 4*short {
+		t.Errorf("one seed is equal: %v, two are: %v; the faults take %v, and %v with a slow failover", first == second, first == other, short, long)
+	}
+}
+
+func TestLeaderIsHitAsOftenAsFollowers(t *testing.T) {
+	all, _ := generate(t, search.Settings{}, 1, 3, 0)
+	var hits, total float64
+	for _, f := range faultsOf(all) {
+		if aim := f.Aim(3, 0); aim.Count == 1 {
+			if total++; slices.Contains(aim.Among, 0) {
+				hits += 1 / float64(len(aim.Among))
+			}
+		}
+	}
+	if share := hits / total; share < 0.4 || share > 0.6 {
+		t.Errorf("%.2f of %v faults hit the leader", share, total)
+	}
+}
+
+func TestGentleSearchEndsOneNodeAtATime(t *testing.T) {
+	all, _ := generate(t, search.Settings{Gentle: true}, 1, 3, 0)
+	for _, s := range all {
+		if f := s.Faults(); len(f) != 1 || strings.HasPrefix(s.Name, "kill") && f[0].Aim(3, 0).Count != 1 {
+			t.Errorf("%v", s)
+		}
+	}
+}
