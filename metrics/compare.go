@@ -166,7 +166,7 @@ func lossRate(records []Record) Proportion {
 // because an attempt with a failure is never retried. If the last one had too little coverage, it counts like the
 // earlier ones, which were discarded for the same reason.
 func rateOfAttempts(records []Record, evaluate func(Record) (counts, event bool)) Proportion {
-	events, attempts, hasEvent := 0, 0, map[clusterID]bool{}
+	events, attempts, hasEvent := 0, 0, map[int]bool{}
 	for _, r := range records {
 		if counts, event := evaluate(r); counts || r.Checked() > 0 && OnlyLacksCoverage(r.Findings) {
 			had, isCounted := hasEvent[clusterOf(r)]

@@ -1,8 +1,9 @@
 package metrics
 
 import (
+	"cmp"
 	"fmt"
-	"unique"
+	"maps"
 
 	"chaosctl/metrics/stats"
 )
@@ -30,24 +31,15 @@ type LossClaim struct {
 	LossyClusters int `json:"lossy_clusters,omitempty"`
 }
 
-// clusterID identifies a cluster by its first cycle.
-type clusterID struct {
-	spec  unique.Handle[string] // zero in a search
-	first int
-}
-
-func clusterOf(r Record) clusterID {
-	id := clusterID{first: r.Cycle}
-	if !r.Generated {
-		id.spec = unique.Make(r.FaultSpec)
-	}
+// clusterOf identifies the cluster of a cycle by the first cycle on it.
+func clusterOf(r Record) int {
 	if len(r.PrecededBy) > 0 {
-		id.first = r.PrecededBy[0].Cycle
+		return r.PrecededBy[0].Cycle
 	}
-	return id
+	return r.Cycle
 }
 
-func (r Record) followsAnother() bool { return clusterOf(r).first != r.Cycle }
+func (r Record) followsAnother() bool { return clusterOf(r) != r.Cycle }
 
 // independentResult is the result of a cycle for a test that cannot wait for the end of its cluster. Only a loss counts on a used one.
 func independentResult(r Record) lossResult {
@@ -102,20 +94,22 @@ func lossResultOf(r Record) (result lossResult, reason string) {
 
 // lossCounter counts the cycles of a fault by their result.
 type lossCounter struct {
-	fault      string
-	results    map[int]lossResult       // by cycle number
-	clusters   map[clusterID]lossResult // the worst one of their counted cycles
-	isShared   bool                     // a cycle ran on a used cluster
-	counts     [lossy + 1]int
-	notCounted []CycleRef
-	hasNoRows  bool // no checker counts lost writes, so no cycle is to blame
+	fault       string
+	results     map[int]lossResult // by cycle number
+	clusters    map[int]int        // by cycle number, of those that follow another one
+	merged      [lossy + 1]int     // the clusters of other named faults
+	isGenerated bool               // other groups have cycles on the same clusters
+	isShared    bool               // a cycle ran on a used cluster
+	counts      [lossy + 1]int
+	notCounted  []CycleRef
+	hasNoRows   bool // no checker counts lost writes, so no cycle is to blame
 }
 
 // add adds a record and reports whether the cycle already has one. A cycle with several records counts only if
 // one of them lost a write.
 func (c *lossCounter) add(r Record) (isDuplicate bool) {
 	if c.results == nil {
-		c.results = map[int]lossResult{}
+		c.results, c.clusters = map[int]lossResult{}, map[int]int{}
 	}
 	result, reason := lossResultOf(r)
 	previous, isDuplicate := c.results[r.Cycle]
@@ -130,8 +124,8 @@ func (c *lossCounter) add(r Record) (isDuplicate bool) {
 	}
 	c.results[r.Cycle] = result
 	c.counts[result]++
-	if c.isShared = c.isShared || r.followsAnother(); result != uncounted {
-		c.addCluster(clusterOf(r), result)
+	if c.isGenerated = r.Generated; r.followsAnother() {
+		c.clusters[r.Cycle], c.isShared = clusterOf(r), true
 	}
 	c.hasNoRows = c.hasNoRows || lossChecker(r.Family) == ""
 	if result == uncounted && lossChecker(r.Family) != "" && len(c.notCounted) < MaxKeys {
@@ -140,11 +134,17 @@ func (c *lossCounter) add(r Record) (isDuplicate bool) {
 	return isDuplicate
 }
 
-func (c *lossCounter) addCluster(id clusterID, result lossResult) {
-	if c.clusters == nil {
-		c.clusters = map[clusterID]lossResult{}
+// countClusters counts clusters by the worst result of their cycles.
+func (c *lossCounter) countClusters() [lossy + 1]int {
+	worst, counts := map[int]lossResult{}, c.merged
+	for cycle, result := range c.results {
+		cluster := cmp.Or(c.clusters[cycle], cycle)
+		worst[cluster] = max(worst[cluster], result)
 	}
-	c.clusters[id] = max(c.clusters[id], result)
+	for _, result := range worst {
+		counts[result]++
+	}
+	return counts
 }
 
 func deleteCycle(refs []CycleRef, cycle int) []CycleRef {
@@ -162,8 +162,16 @@ func (c *lossCounter) merge(other *lossCounter) {
 	for result, n := range other.counts {
 		c.counts[result] += n
 	}
-	for id, result := range other.clusters {
-		c.addCluster(id, result)
+	if c.results == nil {
+		c.results, c.clusters = map[int]lossResult{}, map[int]int{}
+	}
+	if other.isGenerated {
+		maps.Copy(c.results, other.results)
+		maps.Copy(c.clusters, other.clusters)
+	} else {
+		for result, n := range other.countClusters() {
+			c.merged[result] += n
+		}
 	}
 	c.hasNoRows, c.isShared = c.hasNoRows || other.hasNoRows, c.isShared || other.isShared
 	c.notCounted = append(c.notCounted, other.notCounted[:min(len(other.notCounted), MaxKeys-len(c.notCounted))]...)
@@ -188,9 +196,8 @@ func (c *lossCounter) claim(decision string) LossClaim {
 	}
 	lost, counted, unit := claim.Lossy, claim.Counted, "cycles"
 	if c.isShared {
-		for _, result := range c.clusters {
-			claim.Clusters, claim.LossyClusters = claim.Clusters+1, claim.LossyClusters+countIf(result == lossy)
-		}
+		clusters := c.countClusters()
+		claim.Clusters, claim.LossyClusters = clusters[lossless]+clusters[lossy], clusters[lossy]
 		lost, counted, unit = claim.LossyClusters, claim.Clusters, "clusters"
 	}
 	bounds := stats.ClopperPearson(lost, counted, claim.Confidence)

@@ -59,7 +59,9 @@ func missingEvidence(r Record) []string {
 		problems.addIf(lossChecker(r.Family) != "" && !slices.ContainsFunc(r.Findings, func(f Finding) bool {
 			return f.Checker == lossChecker(r.Family) && f.Verdict != Inconclusive
 		}), "%s was not decided", lossChecker(r.Family))
-		problems.addIf(len(r.FaultWindows) == 0 && !isControl || slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool { return !w.Effective || !w.IsHealed() }),
+		problems.addIf(len(r.FaultWindows) == 0 && !isControl || slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool {
+			return (!r.Generated || w.Effective) && (!w.Effective || !w.IsHealed())
+		}),
 			"a fault had no effect or was not healed")
 		problems.addIf(hasRows && r.ConvergenceBound == nil, "the convergence bound is unknown")
 	}

@@ -31,7 +31,7 @@ func TestAdaptiveSource(t *testing.T) {
 		if s.First != counts[name] || s.Last != s.First {
 			t.Fatalf("cycle %d to %d of %s after %d cycles", s.First, s.Last, name, counts[name]-1)
 		}
-		r := metrics.Record{FaultSpec: s.Schedule().String(), Cycle: s.First, Verdict: metrics.Pass, DurationMS: 1000}
+		r := metrics.Record{FaultSpec: s.scheduleOf(s.First).String(), Cycle: s.First, Verdict: metrics.Pass, DurationMS: 1000}
 		if name == "partition" {
 			r.Flags = []string{time.Duration(s.First).String()} // something new each time
 		}

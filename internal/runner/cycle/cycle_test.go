@@ -64,7 +64,7 @@ func TestFaultWaitsForAcknowledgement(t *testing.T) {
 		c := cycle{Runner: &Runner{Settings: Settings{
 			Writes: writes, Concurrency: clients, Seed: seed, Guarantees: history.Guarantees{ManualFailover: true},
 		}}}
-		if at := c.drawTrigger(scheduledFault{}, writes, trigger{}); at.sent <= clients || at.sent > writes {
+		if at := c.drawTrigger(&scheduledFault{}, writes, trigger{}); at.sent <= clients || at.sent > writes {
 			t.Errorf("seed %v: the fault starts after %d writes, want more than %d", seed, at.sent, clients)
 		}
 	}
