@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/symbols"
 )
 
 func TestParameters(t *testing.T) {
@@ -63,11 +64,11 @@ func drawOnce(p *profile, r *rand.Rand, frequent, once []uint64) (held uint64) {
 }
 
 func TestDrawReachesRareCodeAndRepeatsNothing(t *testing.T) {
-	var all []uint64
+	var own symbols.Table
 	for f := range uint64(5000) {
-		all = append(all, f+1)
+		own = append(own, symbols.Function{Address: f + 1, Name: []string{"db.flush", "db.parse"}[min(f%10, 1)]})
 	}
-	p, r := newProfile(all), rand.New(rand.NewPCG(1, 1))
+	all, p, r := addresses(own), newProfile(own), rand.New(rand.NewPCG(1, 1))
 	frequent, burst, inBurst := all[:300], all[300:360], 0
 	for i := range 100 {
 		var once []uint64

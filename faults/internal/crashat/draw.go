@@ -3,10 +3,14 @@ package crashat
 import (
 	"cmp"
 	"math/rand/v2"
+	"path"
+	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"chaosctl/faults/internal/symbols"
 	"chaosctl/faults/internal/tracer"
 )
 
@@ -18,21 +22,35 @@ const (
 	widenFactor   = 4
 	// A function is rare if it ran in at most one of this many watches.
 	rareRatio = 3
-	// A draw arms one in 8 to 64 of the rare functions. Rare code runs in bursts, and with all it would always be hit at its start.
-	minSpacing, spacings = 8, 4
+	// A draw arms one in 32 to 128 of the rare functions. Rare code runs in bursts, and with all it would always be hit at its start.
+	minSpacing, spacings = 32, 3
+	// storageWeight is how much likelier a function with a storageWord is chosen.
+	storageWeight = 10
 )
+
+// storageWord matches the usual words for changing stored state, where authors put failpoints by hand. Most other functions parse,
+// count or send, and a crash there is no better than one at a random moment.
+var storageWord = regexp.MustCompile(`appl[yi]|commit|persist|save|flush|sync|put|insert|delete|remove|rename|truncat|rotat|rewrit|` +
+	`snapshot|checkpoint|compact|defrag|vacuum|merge|purge|restor|recover|replay`)
 
 // profile records which functions of a program ran and were held. It is safe for concurrent use.
 type profile struct {
 	functions []uint64
+	weights   map[uint64]int
 
 	mu          sync.Mutex // guards the fields below
 	watches     int        // that saw a function
 	runs, tries map[uint64]int
 }
 
-func newProfile(functions []uint64) *profile {
-	return &profile{functions: functions, runs: map[uint64]int{}, tries: map[uint64]int{}}
+func newProfile(own symbols.Table) *profile {
+	p := &profile{functions: addresses(own), weights: map[uint64]int{}, runs: map[uint64]int{}, tries: map[uint64]int{}}
+	for _, f := range own {
+		if p.weights[f.Address] = 1; storageWord.MatchString(strings.ToLower(path.Base(f.Name))) {
+			p.weights[f.Address] = storageWeight
+		}
+	}
+	return p
 }
 
 func (p *profile) addTry(function uint64) {
@@ -76,7 +94,7 @@ func (p *profile) sampleRareLocked(r *rand.Rand) (sample []uint64) {
 	}
 	spacing, pass := minSpacing<<r.IntN(spacings), total/len(p.runs)
 	for _, f := range p.functions {
-		if p.runs[f]*rareRatio <= p.watches && p.tries[f] <= pass && r.IntN(spacing) == 0 {
+		if p.runs[f]*rareRatio <= p.watches && p.tries[f] <= pass && r.IntN(spacing) < p.weights[f] {
 			sample = append(sample, f)
 		}
 	}
@@ -100,8 +118,13 @@ func (d *draw) widen() (functions []uint64, calls []string) {
 	}
 	d.profile.mu.Lock()
 	defer d.profile.mu.Unlock()
-	d.rand.Shuffle(len(d.ran), func(i, j int) { d.ran[i], d.ran[j] = d.ran[j], d.ran[i] })
-	slices.SortStableFunc(d.ran, func(a, b uint64) int { return cmp.Compare(d.profile.tries[a], d.profile.tries[b]) })
+	keys := map[uint64]float64{} // sorting by them is a weighted shuffle
+	for _, f := range d.ran {
+		keys[f] = d.rand.ExpFloat64() / float64(d.profile.weights[f])
+	}
+	slices.SortFunc(d.ran, func(a, b uint64) int {
+		return cmp.Or(cmp.Compare(d.profile.tries[a], d.profile.tries[b]), cmp.Compare(keys[a], keys[b]))
+	})
 	n := min(d.batch, len(d.ran))
 	functions, d.ran, d.batch = d.ran[:n], d.ran[n:], n*widenFactor
 	return functions, nil

@@ -79,7 +79,7 @@ func (c *programCache) load(pid int) *program {
 	if after, _ := tracer.ExecutableOf(pid); after != executable {
 		return nil
 	}
-	if p.profile = newProfile(addresses(p.own)); c.known == nil {
+	if p.profile = newProfile(p.own); c.known == nil {
 		c.known = map[tracer.Executable]*program{}
 	}
 	c.known[executable] = p
