@@ -28,15 +28,18 @@ func TestBuiltinSystems(t *testing.T) {
 			}
 			r := chaosctl(t, currentUser(), "check-system", s.Name)
 			r.wantStatus(t, 0)
-			actions := map[string]int{"ai-memory": 1, "etcd": 3, "nats": 1, "postgres": 3, "postgres-sync": 3, "redis": 2, "redis-wait": 2}
-			steps := 8 + actions[s.Name]
+			steps := 8
 			if s.Name == "nats" { // it also has queues
 				steps++
 			}
 			if strings.Count("\n"+r.stdout, "\nok ") != steps {
 				t.Errorf("want %d steps:\n%s", steps, r.stdout)
 			}
-			chaosctl(t, currentUser(), "run", "--system", s.Name, "--fault", "kill(node=peer)", "--cycles", "1").wantStatus(t, 0)
+			family, _, _ := strings.Cut(s.Name, "-")
+			actions := map[string]string{
+				"ai": "gc", "etcd": "compact then move_leader(for=2s)", "nats": "step_down", "postgres": "checkpoint and vacuum and switch_wal", "redis": "rewrite_aof and save",
+			}
+			chaosctl(t, currentUser(), "run", "--system", s.Name, "--fault", actions[family]+" then kill(node=peer)", "--cycles", "1").wantStatus(t, 0)
 		})
 	}
 }

@@ -20,7 +20,10 @@ func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
 	for _, kind := range c.faults {
 		if kind.Spec.Needs.Service && c.canTry(kind) {
 			steps = append(steps, step{"fault " + kind.Spec.Name, c.disturbing(func(ctx context.Context) (string, error) {
-				details, err := c.checkFault(ctx, kind)
+				details, err := c.checkFault(ctx, kind, kind.Spec.Name)
+				if err != nil && kind.Spec.Action { // only the leader may accept it
+					details, err = c.checkFault(ctx, kind, kind.Spec.Name+"(node=primary)")
+				}
 				if err != nil {
 					return "", err
 				}
@@ -34,14 +37,14 @@ func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
 	return steps
 }
 
+// canTry leaves out the actions of built-in systems, which a compatible program may lack.
 func (c *testCluster) canTry(kind fault.Kind) bool {
-	f, err := fault.Parse([]fault.Kind{kind}, kind.Spec.Name)
-	return err != nil || !slices.Contains(f.Spec.Needs.System, system.ReplaceableMembers) && (!f.Spec.Action || f.CheckNodes(c.Nodes) == nil)
+	return !slices.Contains(kind.Spec.Needs.System, system.ReplaceableMembers) && (!kind.Spec.Action || c.Definition != "")
 }
 
-// checkFault injects a fault with its defaults, and heals it at once.
-func (c *testCluster) checkFault(ctx context.Context, kind fault.Kind) (string, error) {
-	f, err := fault.Parse([]fault.Kind{kind}, kind.Spec.Name)
+// checkFault injects a fault, and heals it at once.
+func (c *testCluster) checkFault(ctx context.Context, kind fault.Kind, text string) (string, error) {
+	f, err := fault.Parse([]fault.Kind{kind}, text)
 	if err == nil {
 		err = f.Preflight(ctx, c.host)
 	}
