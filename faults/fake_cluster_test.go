@@ -47,6 +47,7 @@ func (c *fakeCluster) Target() faults.Target {
 	t := faults.Target{
 		Network: network{c}, Requests: requests{c}, Rand: rand.New(rand.NewPCG(1, 2)), Quorum: 2,
 		Elapsed: func() time.Duration { return time.Since(start) },
+		Replace: func(context.Context, int) error { return nil },
 	}
 	for _, p := range c.processes {
 		t.Nodes = append(t.Nodes, p)

@@ -84,5 +84,6 @@ func compareRowCounts(x *model.Model) rowCounts {
 }
 
 func isHealedLate(w history.FaultWindow) bool {
-	return w.ActiveFrom != history.Never && w.IsHealed() && !w.UntilSettled && !w.Restarted && w.Healed-w.ActiveFrom > w.Planned+healTolerance
+	waitsForService := w.UntilSettled || w.Restarted || w.Action || w.Disk == history.DiskEmpty // a replaced member leaves in the heal
+	return w.ActiveFrom != history.Never && w.IsHealed() && !waitsForService && w.Healed-w.ActiveFrom > w.Planned+healTolerance
 }

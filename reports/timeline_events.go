@@ -71,7 +71,7 @@ func (p printer) data(e timeline.Event) string {
 func (p printer) answer(e timeline.Event) string {
 	value := ""
 	if e.Value != "" || e.Kind == timeline.Read && e.Data == "" {
-		value = p.value(e.Value) + ", "
+		value = p.value(e.Value) + rowVersion(e.Version) + ", "
 	}
 	switch {
 	case time.Duration(e.Until) == history.Never:
@@ -147,7 +147,7 @@ func (p printer) content(s timeline.Shown) string {
 	case len(s.Values) > 0:
 		values := make([]string, len(s.Values))
 		for i, v := range s.Values {
-			values[i] = p.value(v)
+			values[i] = p.value(v) + rowVersion(s.Version)
 		}
 		text = strings.Join(values, " and ")
 	}
@@ -164,4 +164,11 @@ func (p printer) note(e timeline.Event) string {
 		return e.Note
 	}
 	return fmt.Sprintf("%s has %s: %s", e.Shown[i].Node, p.content(e.Shown[i]), e.Note)
+}
+
+func rowVersion(version int64) string {
+	if version == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (version %d)", version)
 }

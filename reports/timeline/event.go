@@ -41,6 +41,7 @@ type Event struct {
 	Value     string         `json:"value,omitempty"`     // hash of the value that was written or read
 	Outcome   string         `json:"outcome,omitempty"`   // what the client knows: ok, refused or unknown
 	Code      int            `json:"code,omitempty"`      // status code of the answer
+	Version   int64          `json:"version,omitempty"`   // of the row that was written or read
 	Copies    int            `json:"copies,omitempty"`    // that the answer reported
 	Stage     string         `json:"stage,omitempty"`     // of the cycle
 	Shown     []Shown        `json:"shown,omitempty"`     // contents of the nodes that were read
@@ -62,6 +63,7 @@ type Shown struct {
 	Node      string   `json:"node"`
 	Namespace string   `json:"namespace,omitempty"` // if the events concern several
 	Values    []string `json:"values,omitempty"`    // of the key: none if the node lacks it, several if it has the key more than once
+	Version   int64    `json:"version,omitempty"`   // of its row
 	Rows      *int     `json:"rows,omitempty"`      // number of rows, if the event is not about a key
 	Error     string   `json:"error,omitempty"`     // why the node could not be read
 	Decisive  bool     `json:"decisive,omitempty"`  // it decides the finding, whatever the other nodes show

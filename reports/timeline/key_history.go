@@ -128,7 +128,7 @@ func operation(op *history.Operation, value string) Event {
 	}
 	e.Until, e.Client, e.Value = Offset(op.Returned), new(op.Process), value
 	e.Outcome, e.Code, e.Copies, e.Detail = op.Outcome.String(), op.Code, op.Acks, op.Error
-	e.Data, e.index = op.Data, new(op.Index)
+	e.Data, e.Version, e.index = op.Data, op.Version, new(op.Index)
 	return e
 }
 
@@ -144,7 +144,7 @@ func (k keyHistory) namespace(name string) string {
 func (k keyHistory) values(o history.Observation) Shown {
 	s := Shown{Node: history.NodeName(o.Node), Namespace: k.namespace(o.Namespace), Error: o.Error}
 	for _, r := range o.Rows {
-		s.Values = append(s.Values, cmp.Or(k.valueOf(r.Hash), r.Hash))
+		s.Values, s.Version = append(s.Values, cmp.Or(k.valueOf(r.Hash), r.Hash)), r.Version
 	}
 	return s
 }

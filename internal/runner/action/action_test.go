@@ -7,12 +7,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"go.uber.org/goleak"
+
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/action"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestWindows(t *testing.T) {
 	succeed := func(context.Context) error { return nil }
