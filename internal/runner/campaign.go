@@ -24,6 +24,8 @@ type Campaign struct {
 	Reuse    int           `json:"reuse,omitempty"` // highest number of cycles on one cluster; 0 is 1
 	// Replayed are the attempts that ran on one cluster, up to the cycle that a replay is about.
 	Replayed []history.Attempt `json:"replayed,omitempty"`
+	// Drawn holds, by the id of their window, the parameters that faults drew in the cycles that run again.
+	Drawn map[string]map[string]string `json:"drawn,omitempty"`
 	// Search is set if the schedules are generated. Faults then lists the variants that they are made of.
 	Search *search.Settings `json:"search,omitempty"`
 	Selection

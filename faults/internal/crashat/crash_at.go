@@ -77,7 +77,6 @@ func Kind() fault.Kind {
 type shared struct {
 	checkHost func() error
 	programs  programCache
-	gates     sync.Map // *fault.Shared to []gateSlot, by node
 }
 
 type crashAt struct {
@@ -168,9 +167,9 @@ func (c crashAt) Preflight(_ context.Context, host lab.Host) error {
 // Prepare implements fault.Preparer.
 func (c crashAt) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
 	if c.isAtStart {
-		c.gates = c.shared.gatesOf(s)
+		c.gates, err = gatesOf(s)
 	}
-	if c.end == endPowerCut {
+	if err == nil && c.end == endPowerCut {
 		c.disks, err = s.Disks(ctx, c.node.CanBe)
 	}
 	return c, err

@@ -18,21 +18,20 @@ import (
 type gateSlot struct{ atomic.Pointer[tracer.Gate] }
 
 // gatesOf wraps the commands of a cluster the first time.
-func (s *shared) gatesOf(setup fault.Setup) []gateSlot {
-	slots := make([]gateSlot, len(setup.Nodes))
-	if earlier, ok := s.gates.LoadOrStore(setup.Shared, slots); ok {
-		return earlier.([]gateSlot)
-	}
-	setup.Cleanup(func(context.Context) error { s.gates.Delete(setup.Shared); return nil })
-	for i, node := range setup.Nodes {
-		node.WrapCommand(func(cmd *exec.Cmd) error {
-			if gate := slots[i].Swap(nil); gate != nil {
-				gate.Wrap(cmd)
-			}
-			return nil
-		})
-	}
-	return slots
+func gatesOf(s fault.Setup) ([]gateSlot, error) {
+	type key struct{}
+	return fault.Once(s, key{}, func() ([]gateSlot, error) {
+		slots := make([]gateSlot, len(s.Nodes))
+		for i, node := range s.Nodes {
+			node.WrapCommand(func(cmd *exec.Cmd) error {
+				if gate := slots[i].Swap(nil); gate != nil {
+					gate.Wrap(cmd)
+				}
+				return nil
+			})
+		}
+		return slots, nil
+	})
 }
 
 // catchStarting kills the node, and traces its next start from the first instruction.

@@ -91,6 +91,6 @@ func (p *Plan) replaySearch(cycle int) (runner.Campaign, error) {
 		}
 		c.Search.Replayed = append(c.Search.Replayed, texts[number])
 	}
-	c.Cycles = len(c.Search.Replayed)
+	c.Cycles, c.Drawn = len(c.Search.Replayed), drawnIn(p.Dir, "", c.First, cycle)
 	return c, nil
 }

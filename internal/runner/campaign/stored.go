@@ -127,7 +127,24 @@ func (p *Plan) replaySettings(fault string, cycle int) (runner.Campaign, error) 
 		c.First, c.For, c.FailFast = c.Replayed[0].Cycle, 0, false
 		c.Cycles = cycle - c.First + 1
 	}
+	c.Drawn = drawnIn(p.Dir, p.Schedules[i].String(), c.First, cycle)
 	return c, nil
+}
+
+// drawnIn returns the parameters that faults drew in some cycles of a schedule, or of a search.
+func drawnIn(dir, fault string, first, last int) map[string]map[string]string {
+	drawn := map[string]map[string]string{}
+	for r, err := range reports.Records(dir) {
+		if err != nil {
+			break // after SIGKILL, the last line may be incomplete
+		}
+		for _, w := range r.FaultWindows {
+			if w.Drawn != nil && first <= r.Cycle && r.Cycle <= last && (r.Generated || r.FaultSpec == fault) {
+				drawn[w.ID] = w.Drawn
+			}
+		}
+	}
+	return drawn
 }
 
 // findSchedule returns the index of the schedule that a text means, or else meant in an earlier release.

@@ -105,7 +105,8 @@ func (r *round) heal(ctx context.Context, active fault.Injection, f *scheduledFa
 		return fmt.Errorf("heal %v: %w", f, err) // the cleanup tries again
 	}
 	r.emitFault(event.FaultHealed, window)
-	if f.Down > 0 && window.Killed && window.Disk != history.DiskGone && !f.UntilSettled {
+	isDown := window.Killed || window.Restarted && !slices.ContainsFunc(window.Nodes, r.isRunning)
+	if f.Down > 0 && isDown && window.Disk != history.DiskGone && !f.UntilSettled {
 		r.restartAfter(ctx, faultDuration(f.Down, 0, r.attempt), window)
 	}
 	return nil
@@ -188,7 +189,7 @@ func (r *round) injectIntoLoad(ctx context.Context, f *scheduledFault, m injecti
 	default:
 		r.part.Burst(ctx, 1+r.stream(f.purpose(forMoment)).IntN(3*r.Settings.clients()/2))
 	}
-	return r.harness.Inject(ctx, f.Fault, m)
+	return r.harness.Inject(ctx, f.WithDrawn(r.Drawn[r.windowID(f)]), m)
 }
 
 // faultMissed records why the fault could not be injected, for the checkers. An injection that failed
@@ -252,11 +253,14 @@ func (c *cycle) addWindow(w history.FaultWindow) {
 	c.history.FaultWindows = append(c.history.FaultWindows, w)
 }
 
-func (c *cycle) windowID(f *scheduledFault) string {
-	if f.position == 0 {
-		return fmt.Sprintf("f-%04d", c.number)
+func (c *cycle) windowID(f *scheduledFault) string { return WindowID(c.number, f.position) }
+
+// WindowID identifies a fault by its cycle and its position in the schedule, from 0.
+func WindowID(cycle, position int) string {
+	if position == 0 {
+		return fmt.Sprintf("f-%04d", cycle)
 	}
-	return fmt.Sprintf("f-%04d-%d", c.number, f.position+1)
+	return fmt.Sprintf("f-%04d-%d", cycle, position+1)
 }
 
 func (c *cycle) emitFault(t event.Type, w history.FaultWindow) {

@@ -57,6 +57,8 @@ type Runner struct {
 	Continues func(cycle int) bool
 	// Replayed are the attempts that ran on one cluster in an earlier run, and that run again.
 	Replayed []history.Attempt
+	// Drawn holds, by WindowID, the parameters that faults drew in an earlier run.
+	Drawn map[string]map[string]string
 	// Generated is set in a search. The schedule, its settings and its workload may then change between cycles, and Later has the
 	// schedules that may follow on the same cluster.
 	Generated bool

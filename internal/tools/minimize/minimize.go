@@ -44,7 +44,8 @@ type Failure struct {
 	cycle    int
 	reuse    int
 	schedule schedule.Schedule
-	original Trial // with all stored cycles of the schedule
+	drawn    map[int]map[string]string // by the faults of the cycle, by position
+	original Trial                     // with all stored cycles of the schedule
 }
 
 // Find returns a failure of a stored campaign.
@@ -67,6 +68,7 @@ func Find(stored *campaign.Plan, s Selection) (*Failure, error) {
 		if i >= 0 && check != "" && cmp.Or(s.Cycle, r.Cycle) == r.Cycle && slices.Contains([]string{"", r.Fault, r.FaultSpec}, s.Fault) {
 			f := &Failure{Stored: stored, Check: check, cycle: r.Cycle, reuse: reuse, schedule: known[i]}
 			f.countStored()
+			f.keepDrawn(r)
 			return f, nil
 		}
 	}

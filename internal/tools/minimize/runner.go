@@ -37,6 +37,7 @@ type evidence struct {
 func (r *trialRunner) reproduce(ctx context.Context) (Trial, error) {
 	c := r.newCampaign(min(maxTries, 2*max(minTries, r.original.cyclesToFail(1))))
 	c.Faults, c.First, c.Seed = []string{r.schedule.Text}, r.cycle, r.Stored.Seed
+	c.Drawn = r.drawnFor(c.First, c.Cycles)
 	plan, err := runner.NewPlan(r.Stored.Registry, c)
 	if err != nil {
 		return Trial{}, err
@@ -70,7 +71,7 @@ func (r *trialRunner) newCampaign(cycles int) runner.Campaign {
 	c.ID, c.Seed = fmt.Sprintf("trial-%d", r.trials+1), c.Seed+cycle.Seed(r.trials+1)
 	c.Dir, c.First, c.Cycles, c.For, c.Parallel = filepath.Join(r.dir, c.ID), 1, cycles, 0, r.Parallel
 	c.FailFast, c.SeedLoss, c.StopWhen, c.Gates, c.Attempt, c.Replayed = false, false, "", nil, 0, nil
-	c.Search, c.Reuse = nil, r.reuse
+	c.Search, c.Drawn, c.Reuse = nil, nil, r.reuse
 	return c
 }
 
