@@ -37,6 +37,7 @@ func TestDiskFaults(t *testing.T) {
 		{"mapped", "slow_disk(for=300ms) then disk_error(for=300ms) then power_cut", 0, "PASS"},
 		{"careful", "corrupt_file", 0, "detects-corruption 1"},
 		{"aborting", "disk_error(for=200ms)", 0, "remounted disk"},
+		{"aborting", "kill(down=300ms) and disk_error(node=0,for=8s)", 0, "remounted disk"},
 	} {
 		t.Run(test.habit+" "+test.schedule, func(t *testing.T) {
 			t.Parallel()

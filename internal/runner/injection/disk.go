@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"chaosctl/metrics/history"
 )
 
 // diskWatch lists the files of a node when it ends. File times alone cannot show a later change: they are milliseconds coarse.
@@ -92,4 +94,15 @@ func refusesWrites(ctx context.Context, dir string) bool {
 		return errors.Join(err, f.Sync(), f.Close()) != nil, nil
 	})
 	return refuses
+}
+
+// followRestarts shows a fault the current runs of the nodes on its failed disks, because its heal may have to end them for a remount.
+func (w *witness) followRestarts(claim history.FaultWindow) {
+	nodes, _ := w.validNodes(claim.Nodes)
+	for _, number := range nodes {
+		if n := w.nodes[number]; claim.DiskFailed && !claim.Killed && !n.received().sent && n.hasEnded() && n.member.Running() {
+			n.Process.set(n.member.Process())
+			n.ran = true
+		}
+	}
 }

@@ -100,6 +100,7 @@ func (i *injection) Heal(ctx context.Context) error {
 		times.HealStarted = w.moment.Elapsed()
 		_ = i.readClaim(ctx) // the fault is healed in any case, and asked again then
 		i.evidence.last = w.observe(ctx, i.claim)
+		w.followRestarts(i.claim)
 	}
 	healed, err := i.heal(ctx)
 	if errors.Is(err, errAbandoned) {
