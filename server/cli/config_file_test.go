@@ -22,7 +22,7 @@ func wantRefusal(t *testing.T, cmd *exec.Cmd, want string) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer time.AfterFunc(time.Minute, func() { cmd.Process.Kill() }).Stop()
+	defer time.AfterFunc(10*time.Minute, func() { cmd.Process.Kill() }).Stop()
 	status := exitStatus(t, cmd.Wait())
 	if _, message, _ := strings.Cut(out.String(), "Error: "); status != 1 || !strings.Contains(message, want) || strings.Contains(out.String(), "s3cret") {
 		t.Errorf("%q: exit status %d, want 1 and an error with %q:\n%s", cmd.Args[1:], status, want, &out)

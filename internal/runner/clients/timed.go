@@ -11,7 +11,7 @@ import (
 )
 
 // BurstPerClient is the number of operations that each client sends without a pause around an injection.
-const BurstPerClient = 3
+const BurstPerClient = 2
 
 // RunUntil runs operations of the part until stop is closed, and waits for their end. It spreads them over the expected length, and
 // slows down if that is exceeded, so that they never run out. A slow service leaves some of them unused.
@@ -25,10 +25,15 @@ func (p *Part) RunUntil(ctx context.Context, stop <-chan struct{}, length time.D
 	}
 	next := make(chan int)
 	defer close(next)
+	active := make(chan struct{}, (p.config.Clients+1)/2)
 	for client := range p.config.Clients {
 		clients.Go(func() {
 			for i := range next {
 				p.perform(ctx, load.Call{Index: i, Client: client})
+				select {
+				case <-active:
+				default:
+				}
 			}
 		})
 	}
@@ -38,16 +43,23 @@ func (p *Part) RunUntil(ctx context.Context, stop <-chan struct{}, length time.D
 	for _, node := range p.serving() {
 		clients.Go(func() { p.readNewest(ctx, dealing.Done(), node, &clients) })
 	}
-	p.deal(dealing, next, length)
+	p.deal(dealing, next, active, length)
 }
 
-// deal hands out operations in small batches, so that they also overlap at a low rate.
-func (p *Part) deal(ctx context.Context, next chan<- int, length time.Duration) {
-	began, batch := time.Now(), (p.config.Clients+1)/2
+// deal hands out operations in small batches, so that they also overlap at a low rate. Half of the clients are a reserve that
+// joins one by one while the others hang. Otherwise, all would wait for their timeouts long after the service has recovered.
+func (p *Part) deal(ctx context.Context, next chan<- int, active chan<- struct{}, length time.Duration) {
+	began, batch := time.Now(), (p.config.Clients+3)/4
 	for i, size := p.from, p.config.Clients; i < p.to; {
 		left := max(length-time.Since(began), time.Since(began)/2)
 		pause := time.After(left * time.Duration(batch) / time.Duration(p.to-i))
 		for end := min(i+size, p.to); i < end; i++ {
+			select {
+			case active <- struct{}{}:
+			case <-time.After(reserveInterval):
+			case <-ctx.Done():
+				return
+			}
 			select {
 			case next <- i:
 			case <-ctx.Done():
@@ -78,8 +90,9 @@ func (p *Part) Burst(ctx context.Context, changes int) {
 }
 
 const (
-	readerInterval = 100 * time.Millisecond
-	maxOpenReads   = 4 // per node
+	reserveInterval = 200 * time.Millisecond
+	readerInterval  = 100 * time.Millisecond
+	maxOpenReads    = 4 // per node
 )
 
 // readNewest keeps asking a node for the key that was written last. Other clients leave a node that does not take their writes, and

@@ -107,7 +107,7 @@ func (r *round) heal(ctx context.Context, active fault.Injection, f *scheduledFa
 	r.emitFault(event.FaultHealed, window)
 	isDown := window.Killed || window.Restarted && !slices.ContainsFunc(window.Nodes, r.isRunning)
 	if f.Down > 0 && isDown && window.Disk != history.DiskGone && !f.UntilSettled {
-		r.restartAfter(ctx, faultDuration(f.Down, 0, r.attempt), window)
+		r.restartAfter(ctx, f, window)
 	}
 	return nil
 }
@@ -187,7 +187,7 @@ func (r *round) injectIntoLoad(ctx context.Context, f *scheduledFault, m injecti
 	case len(f.preferred) > 0: // nor must one that follows an event
 		r.part.Burst(ctx, 0)
 	default:
-		r.part.Burst(ctx, 1+r.stream(f.purpose(forMoment)).IntN(3*r.Settings.clients()/2))
+		r.part.Burst(ctx, 1+r.stream(f.purpose(forMoment)).IntN(r.Settings.clients()))
 	}
 	return r.harness.Inject(ctx, f.WithDrawn(r.Drawn[r.windowID(f)]), m)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/wait"
 )
@@ -20,13 +21,17 @@ type leases struct {
 type lease struct {
 	holder *scheduledFault
 	node   int
+	isBoot bool // the holder has just started the node
 }
 
 // holder returns another fault that keeps one from a node, or nil. The caller holds mu.
 func (l *leases) holder(f *scheduledFault, node int) *scheduledFault {
 	for _, other := range l.held {
 		h := other.holder
-		if h != f && !f.Spec.Action && h.Spec.ConflictKey == f.Spec.ConflictKey && (other.node == node || h.Spec.Exclusive || f.Spec.Exclusive) {
+		if other.isBoot && other.node == node && changesProcess(f) {
+			return h
+		}
+		if !other.isBoot && h != f && !f.Spec.Action && h.Spec.ConflictKey == f.Spec.ConflictKey && (other.node == node || h.Spec.Exclusive || f.Spec.Exclusive) {
 			return h
 		}
 	}
@@ -66,7 +71,7 @@ func (l *leases) acquire(ctx context.Context, f *scheduledFault, aim fault.Aim) 
 
 func (l *leases) take(f *scheduledFault, nodes []int) {
 	for _, node := range nodes {
-		l.held = append(l.held, lease{f, node})
+		l.held = append(l.held, lease{holder: f, node: node})
 	}
 }
 
@@ -94,9 +99,27 @@ func (l *leases) choose(f *scheduledFault, shuffled []int, count int) ([]int, er
 
 // release frees the nodes of a fault.
 func (l *leases) release(f *scheduledFault) {
+	l.remove(func(one lease) bool { return one.holder == f && !one.isBoot })
+}
+
+// boot keeps faults that change processes from a node, whose process may still be a wrapper of the harness.
+func (l *leases) boot(f *scheduledFault, node int) (release func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.held = slices.DeleteFunc(l.held, func(one lease) bool { return one.holder == f })
+	l.held = append(l.held, lease{f, node, true})
+	return func() { l.remove(func(one lease) bool { return one == lease{f, node, true} }) }
+}
+
+// changesProcess leaves out disk faults, which act through a filter that is there from the start.
+func changesProcess(f *scheduledFault) bool {
+	needs := f.Spec.Needs.Lab
+	return f.Spec.ConflictKey != "disk" && (slices.Contains(needs, lab.LocalProcesses) || slices.Contains(needs, lab.Programs))
+}
+
+func (l *leases) remove(matches func(lease) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.held = slices.DeleteFunc(l.held, matches)
 	if l.released != nil {
 		close(l.released)
 		l.released = nil

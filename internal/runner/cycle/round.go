@@ -20,6 +20,8 @@ const (
 	injectTimeout = 30 * time.Second
 	// leadIn bounds the wait for the first acknowledgements, after which the clock of a timed round starts.
 	leadIn = 5 * time.Second
+	// maxBoot is the time after which a node that is not ready surely runs its own program.
+	maxBoot = 2 * time.Second
 )
 
 // round runs faults beside a part of the load. Each fault has its own goroutine.
@@ -174,15 +176,18 @@ func (r *round) runFault(ctx context.Context, f *scheduledFault, missed error, i
 var errOverdue = errors.New("it was not injected long after the load had ended")
 
 // restartAfter starts the nodes that a fault has killed, and returns once their processes run. They become ready in the background.
-func (r *round) restartAfter(ctx context.Context, down time.Duration, w history.FaultWindow) {
-	if r.probes.Wake(); !wait.Sleep(ctx, down) {
+func (r *round) restartAfter(ctx context.Context, f *scheduledFault, w history.FaultWindow) {
+	if r.probes.Wake(); !wait.Sleep(ctx, faultDuration(f.Down, 0, r.attempt)) {
 		return
 	}
 	var launched sync.WaitGroup
 	for _, node := range w.Nodes {
 		launching, returned := context.WithCancel(ctx)
+		booted := r.leases.boot(f, node)
 		r.starting.Go(func() {
 			defer returned()
+			defer booted()
+			defer time.AfterFunc(maxBoot, booted).Stop()
 			ready, cancel := until(ctx, r.expired, fmt.Errorf("not ready within %v after the faults", r.readyLimit()))
 			defer cancel()
 			restart := r.startJoined(ready, node)

@@ -40,10 +40,11 @@ func TestFinalReadWaitsForCopies(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
 				c := cycle{
-					Runner:   &Runner{Settings: Settings{Nodes: 3, SettleTimeout: 10 * time.Second}},
-					history:  history.History{Expectations: history.Expectations{Nodes: 3}},
-					workload: load.Workload{Read: lateCopies{copied: start.Add(test.copied)}.read},
-					nodes:    fakeCluster{size: 3}, started: start, lastPoll: map[pollKey]history.Observation{}, hasAgreed: test.hasAgreed,
+					deployment: newDeployment(),
+					Runner:     &Runner{Settings: Settings{Nodes: 3, SettleTimeout: 10 * time.Second}},
+					history:    history.History{Expectations: history.Expectations{Nodes: 3}},
+					workload:   load.Workload{Read: lateCopies{copied: start.Add(test.copied)}.read},
+					nodes:      fakeCluster{size: 3}, started: start, lastPoll: map[pollKey]history.Observation{}, hasAgreed: test.hasAgreed,
 				}
 				if err := c.finalRead(t.Context()); err != nil {
 					t.Fatal(err)

@@ -29,7 +29,8 @@ type draft struct {
 	unit  time.Duration // about one failover
 	scale float64       // up to 1
 
-	victim     int // the node on which faults pile up
+	victim     int           // the node on which faults pile up
+	gap        time.Duration // between two faults of a stream, on average
 	entries    []entry
 	leavesDown bool // a fault may keep nodes down for the rest of the round
 	options    schedule.Options
@@ -51,6 +52,9 @@ func (d *draft) write(focus *kind, measures bool) string {
 	}
 	if len(d.settings.Workloads) > 0 {
 		d.options.Workload = pick(d.Rand, d.settings.Workloads...)
+	}
+	if d.settings.Heavy {
+		d.options.Clients = 16
 	}
 	kill := slices.IndexFunc(d.common, func(k *kind) bool { return k.Spec.Name == "kill" })
 	switch own := focus.offers[0]; {
@@ -75,8 +79,10 @@ func (d *draft) write(focus *kind, measures bool) string {
 // storm merges a few streams of faults and actions. It often ends in a crash after which the node is read on its own.
 func (d *draft) storm(focus *kind) {
 	length := time.Duration(d.scale * float64(d.between(3, 7)))
+	others := pick(d.Rand, 0, 1, 1, 2, 3) // streams of faults, at most
+	// The service must mostly have time to acknowledge writes between the faults.
+	d.gap = d.between(0.3, 1.5) * time.Duration(2+others) / 2
 	d.stream(focus, d.between(0.05, 0.2), length)
-	others := 1 + d.IntN(3) // streams of faults, at most
 	for _, i := range d.Perm(len(d.kinds)) {
 		switch k := d.kinds[i]; {
 		case k == focus || d.IntN(4) == 0 || !isCommon(k) && d.IntN(3) > 0:
@@ -84,14 +90,14 @@ func (d *draft) storm(focus *kind) {
 			d.stream(k, d.between(0.2, 1), length)
 		case others > 0:
 			others--
-			d.stream(k, d.between(0.2, 2), length)
+			d.stream(k, d.between(0.3, 3), length)
 		}
 	}
 	if crash := d.crash(); crash != nil && !d.leavesDown && d.IntN(3) == 0 {
 		d.add(crash, d.length()+d.between(0.01, 0.5), d.target(crash), 0)
 	}
 	if d.settings.Heavy && d.IntN(8) == 0 {
-		d.intensify(600, 16)
+		d.intensify(600, 32)
 	}
 }
 
@@ -109,7 +115,7 @@ func (d *draft) absence(focus *kind) {
 		d.add(crash, e.end()+d.between(0.01, 1), d.target(crash), d.between(0.01, 0.5))
 	}
 	if d.settings.Heavy && d.IntN(4) > 0 {
-		d.intensify(2500, 32)
+		d.intensify(2500, 64)
 	}
 }
 
@@ -127,7 +133,6 @@ func (d *draft) stream(k *kind, at, length time.Duration) {
 		}
 		return
 	}
-	gap := d.between(0.2, 1.5)
 	for i := 0; i == 0 || i < maxPerStream && at < length; i++ {
 		duration, event := d.between(0.25, 1+3*d.scale), ""
 		if restarts(k) {
@@ -138,7 +143,7 @@ func (d *draft) stream(k *kind, at, length time.Duration) {
 		}
 		e := d.add(k, at, d.target(k), duration)
 		d.entries[len(d.entries)-1].event = event
-		at = e.end() + time.Duration((0.5+d.Float64())*float64(gap))
+		at = e.end() + time.Duration((0.5+d.Float64())*float64(d.gap))
 	}
 }
 
