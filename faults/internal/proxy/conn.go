@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,13 +18,14 @@ const (
 
 // conn is a connection that a node, the client, has opened to another one, the server.
 type conn struct {
-	proxy  *Proxy
-	link   Link
-	client *net.TCPConn
-	dial   Dial
-	ended  <-chan struct{}    // closed after a reset
-	cancel context.CancelFunc // closes ended
-	opened time.Time
+	proxy   *Proxy
+	link    Link
+	client  *net.TCPConn
+	dial    Dial
+	ended   <-chan struct{}    // closed after a reset
+	cancel  context.CancelFunc // closes ended
+	opened  time.Time
+	hasSent atomic.Bool // see Fault.spares
 
 	requests chan chunk
 	wasReset bool // by the client; set before requests is closed

@@ -64,6 +64,7 @@ type Settings struct {
 type Fault struct {
 	Settings
 	proxy      *Proxy
+	began      time.Time
 	healed     chan struct{}
 	deliveries sync.WaitGroup // messages that the fault holds; added with the proxy's lock
 
@@ -80,7 +81,7 @@ func (p *Proxy) Inject(s Settings) *Fault {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := &Fault{
-		Settings: s, proxy: p, healed: make(chan struct{}), facts: map[string]int64{},
+		Settings: s, proxy: p, began: time.Now(), healed: make(chan struct{}), facts: map[string]int64{},
 		held: map[Link]chan struct{}{}, reconnected: map[Link]chan struct{}{}, resetDue: map[Link]bool{},
 	}
 	p.faults = append(p.faults, f)

@@ -18,9 +18,15 @@ const (
 // errReset means that a fault ends a connection.
 var errReset = errors.New("reset by a fault")
 
+// spares reports whether a stream is too new for a reset. One that began during the fault gets its first message through, however late.
+func (f *Fault) spares(c *conn) bool {
+	isFirst := c.opened.After(f.began) && !c.hasSent.Swap(true)
+	return isFirst || time.Since(c.opened) < streamInterval
+}
+
 // repeatStream delivers a message and drops the answer. The client must connect again and repeat the message.
 func (f *Fault) repeatStream(c *conn, server *net.TCPConn, data []byte) ([]byte, error) {
-	if time.Since(c.opened) < streamInterval {
+	if f.spares(c) {
 		return data, nil
 	}
 	c.dropAnswers(f)
@@ -35,7 +41,7 @@ func (f *Fault) repeatStream(c *conn, server *net.TCPConn, data []byte) ([]byte,
 // reorderStream resets the client's side of a connection. It delivers the data that it has received there after
 // the client has connected again.
 func (f *Fault) reorderStream(c *conn, server *net.TCPConn, data []byte) ([]byte, error) {
-	if time.Since(c.opened) < streamInterval {
+	if f.spares(c) {
 		return data, nil
 	}
 	for len(c.requests) > 0 {

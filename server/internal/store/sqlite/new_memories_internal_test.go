@@ -123,7 +123,6 @@ func lockForWrites(t *testing.T, path string) (release func()) {
 
 // TestReadWhileAnotherProcessWrites reads new memories that cannot move.
 func TestReadWhileAnotherProcessWrites(t *testing.T) {
-	t.Parallel()
 	path := filepath.Join(t.TempDir(), "memory.db")
 	s := openStore(t, path)
 	createIn(t, s, 1, "one", "apple")
@@ -132,6 +131,7 @@ func TestReadWhileAnotherProcessWrites(t *testing.T) {
 }
 
 // expectAll checks several kinds of reads. All memories must have the text apple. No read may wait for the lock of another process.
+// Its callers are not parallel, because other tests could use up that time limit.
 func expectAll(t *testing.T, s *Store, want int) {
 	t.Helper()
 	reads := map[string]func(context.Context) (int, error){
@@ -182,7 +182,6 @@ func TestCloseWhileAnotherProcessWrites(t *testing.T) {
 
 // TestReadWithFullDisk reads new memories when the database cannot grow.
 func TestReadWithFullDisk(t *testing.T) {
-	t.Parallel()
 	s := newStore(t)
 	const count = 200
 	for i := range count {
