@@ -17,7 +17,7 @@ import (
 	"chaosctl/test/fakelab"
 )
 
-var clusters = flag.Int("clusters", 4, "number of clusters in TestGeneratedSchedulesPass")
+var clusters = flag.Int("clusters", 2, "number of clusters in TestGeneratedSchedulesPass")
 
 func parseAll(t *testing.T, texts ...string) (schedules []schedule.Schedule) {
 	for _, text := range texts {

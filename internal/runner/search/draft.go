@@ -68,6 +68,8 @@ func (d *draft) write(focus *kind, measures bool) string {
 		return own.Brief()
 	case d.settings.Gentle:
 		d.add(focus, d.between(0.1, 0.5), pick(d.Rand, "primary", "peer"), d.between(0.5, 4))
+	case isDeep(focus) && d.IntN(3) > 0:
+		d.sweep(focus)
 	case d.scale > 0.3 && isCommon(focus) && d.IntN(4) == 0:
 		d.absence(focus)
 	default:
@@ -98,6 +100,20 @@ func (d *draft) storm(focus *kind) {
 	}
 	if d.settings.Heavy && d.IntN(8) == 0 {
 		d.intensify(600, 32)
+	}
+}
+
+// sweep repeats one kind quickly, beside actions only. Going round the nodes mostly leaves a quorum, so that the service stays busy.
+func (d *draft) sweep(focus *kind) {
+	at := d.between(0.05, 0.2)
+	for i := range 2 + int(d.scale*maxPerStream) {
+		at = d.add(focus, at, strconv.Itoa((d.victim+i)%d.size), d.between(0.01, 0.05)).end() + d.between(0.7, 1.4)
+	}
+	d.gap = d.unit
+	for _, k := range d.kinds {
+		if k.Spec.Action && d.IntN(2) == 0 {
+			d.stream(k, d.between(0.2, 1), at-d.unit)
+		}
 	}
 }
 

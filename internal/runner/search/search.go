@@ -36,6 +36,9 @@ func isCommon(k *kind) bool {
 	return k.Spec.Action || slices.Contains([]string{"kill", "crash_at", "power_cut", "partition", "pause"}, k.Spec.Name)
 }
 
+// isDeep reports whether a kind draws from hundreds of places in the program, so that it needs more tries than others.
+func isDeep(k *kind) bool { return k.Spec.Name == "crash_at" }
+
 // Offers returns each variant of a kind as a schedule, as often as it is to be drawn.
 func Offers(k fault.Kind) []string {
 	if len(k.Variants) == 0 {
@@ -114,6 +117,11 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 	if len(faults) == 0 {
 		faults = kinds
 	}
+	if deep := slices.IndexFunc(faults, isDeep); deep >= 0 { // about every third cycle
+		for k, i := faults[deep], 3; i <= len(faults); i += 4 {
+			faults = slices.Insert(faults, i, k)
+		}
+	}
 	texts := make([]string, len(faults)+1)
 	if number > 1 && !g.settings.Gentle {
 		texts = make([]string, max(len(texts), pick(random, MaxCycles/3, MaxCycles/2, MaxCycles)))
@@ -132,7 +140,7 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 func (g *Generator) subset(random *rand.Rand, number int) (kinds []*kind) {
 	faults := slices.DeleteFunc(slices.Clone(g.common), func(k *kind) bool { return k.Spec.Action })
 	for _, k := range g.common {
-		if random.IntN(2) == 0 || len(faults) == 0 || k == faults[number%len(faults)] {
+		if n := random.IntN(4); n < 2 || n == 2 && isDeep(k) || len(faults) == 0 || k == faults[number%len(faults)] {
 			kinds = append(kinds, k)
 		}
 	}
