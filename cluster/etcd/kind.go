@@ -17,7 +17,9 @@ func Kind() system.Kind {
 		NamedPorts: map[string][]int{"client": {2379}, "peer": {2380}},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true, Linearizable: true, ReadYourWrites: true},
-			Workload:   "mixed", NeedsPeers: true, MaxRecovery: 10 * time.Second, RequestTimeout: system.FailoverTimeout,
+			Workload:   "mixed", NeedsPeers: true, RequestTimeout: system.FailoverTimeout,
+			// A member that starts announces itself through the log. If a snapshot skips that entry, it tries again after 6 s.
+			ReadyTimeout: 20 * time.Second, MaxRecovery: 20 * time.Second,
 		},
 		Capabilities: []system.Capability{system.ReplaceableMembers},
 		Settings:     settings(),

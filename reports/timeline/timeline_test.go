@@ -121,7 +121,9 @@ func cases() map[string]struct {
 			kill(h)
 			h.Restarts[0].Ready, h.Restarts[0].Rejoined = history.Never, history.Never
 		}, want{timeline.Restart, 311 * ms}},
-		"corrupted": {func(h *history.History) { show(h, 300*ms, []int{1}, "b", "x") }, want{timeline.Reading, 300 * ms}},
+		"corrupted":          {func(h *history.History) { show(h, 300*ms, []int{1}, "b", "x") }, want{timeline.Reading, 300 * ms}},
+		"version_divergence": {func(h *history.History) { h.Observations[len(h.Observations)-1].Rows[1].Version = 2 }, want{timeline.Reading, 400 * ms}},
+		"version_regression": {func(h *history.History) { h.Observations[3].Rows[1].Version = 2 }, want{timeline.Reading, 300 * ms}},
 		"corruption_served": {func(h *history.History) {
 			kill(h)
 			h.FaultWindows[0].Disk, h.Expectations.Guarantees.DetectsCorruption = history.DiskCorrupt, true

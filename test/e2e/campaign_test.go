@@ -20,7 +20,7 @@ func faultNames(t *testing.T, u user) []string {
 	}
 	var names []string
 	for _, fault := range known {
-		if fault.Name == "dns_error" || fault.Name == "upgrade" { // the nodes of the memory server get addresses, and there is one program
+		if fault.Name == "dns_error" || fault.Name == "replace_member" || fault.Name == "upgrade" { // the memory server has fixed addresses and members, and there is one program
 			continue
 		}
 		if u == 0 || !slices.Contains([]string{"power_cut", "cpu_pressure", "memory_limit"}, fault.Name) { // they need loop devices or cgroups
