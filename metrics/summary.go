@@ -99,6 +99,8 @@ type FaultSummary struct {
 	Control bool   `json:"control,omitempty"` // its cycles had no fault on purpose
 
 	Limits []string `json:"limits,omitempty"` // how the fault differs from the real event; sorted
+	// Points are the functions and calls at which faults hit the worst cycle, if it failed.
+	Points []string `json:"points,omitempty"`
 }
 
 // MarshalJSON writes null for the numbers about rows if the workload has none.

@@ -239,6 +239,7 @@ func (b *faultBuilder) add(r Record) {
 		}
 		if s.WorstCycle == 0 || r.Verdict.rank() > b.worstVerdict.rank() || r.Verdict == b.worstVerdict && lost > b.worstLost {
 			s.WorstCycle, b.worstVerdict, b.worstLost = r.Cycle, r.Verdict, lost
+			s.Points = pointsOfFailure(r)
 		}
 	}
 }
@@ -247,6 +248,15 @@ func (b *faultBuilder) add(r Record) {
 // finding of HarnessCheck already says that the cycle was interrupted.
 func isDueToInterruption(r Record, f Finding) bool {
 	return r.Interrupted && f.Verdict == Inconclusive && f.Checker != HarnessCheck
+}
+
+func pointsOfFailure(r Record) (points []string) {
+	for _, w := range r.FaultWindows {
+		if r.Verdict == Fail && w.Point != "" && len(points) < MaxKeys {
+			points = append(points, w.Point)
+		}
+	}
+	return points
 }
 
 // addLimits keeps a few different limits. It replaces the list, which earlier summaries share.

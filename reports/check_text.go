@@ -29,6 +29,9 @@ func (p printer) checks(s metrics.Summary) {
 			p.remark("      ", c.DescribeFollowing())
 		}
 		p.remark("    "+p.sign(metrics.Inconclusive)+" ", causes.DescribeUndecided())
+		for _, point := range f.Points {
+			p.line("      cycle %d held a thread at %s", f.WorstCycle, printable(point))
+		}
 		p.coverage(f)
 		p.writesByNode(f)
 		p.line("      claim: %s", f.Text)

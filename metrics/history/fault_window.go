@@ -111,12 +111,12 @@ func (w FaultWindow) Unreachable(node int) []int {
 	return unreachable
 }
 
-// Label returns the fault, and its Point if it has one.
+// Label returns the fault after its Point, if it has one. Tables cut off the end of a long label.
 func (w FaultWindow) Label() string {
 	if w.Point == "" {
 		return w.Fault
 	}
-	return w.Fault + " at " + w.Point
+	return "at " + w.Point + ": " + w.Fault
 }
 
 // IsHealed reports whether healing was confirmed.

@@ -19,7 +19,7 @@ func tinyserverDefects() []string {
 	return []string{
 		"ack-before-peers", "empty-after-kill", "ack-in-partition", "truncate", "list-20", "never-ack",
 		"refuse-chaos", "die-at-start", "quits-on-reset", "quits-on-503", "quits-on-lookup", "quits-on-timeout",
-		"lose-at-stop", "rewrite-at-start", "forget-peer", "strict-watchdog", "ignore-open", "fixed-timeout",
+		"lose-at-stop", "rewrite-at-start", "unlink-first", "forget-peer", "strict-watchdog", "ignore-open", "fixed-timeout",
 	}
 }
 

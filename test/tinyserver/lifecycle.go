@@ -14,6 +14,7 @@ import (
 const (
 	loseAtStop     defect = "lose-at-stop"     // empties its file at SIGTERM
 	rewriteAtStart defect = "rewrite-at-start" // empties its file at start, and writes it again
+	unlinkFirst    defect = "unlink-first"     // replaces its file at start, and removes the old one before the rename
 	forgetPeer     defect = "forget-peer"      // never turns again to a peer that has been restarted
 	strictWatchdog defect = "strict-watchdog"  // exits once it was kept from running for a second in all
 	ignoreOpen     defect = "ignore-open"      // opens its file for each commit, and ignores an error
@@ -21,7 +22,7 @@ const (
 
 // faultDefects need a fault to show, so that only campaigns test them.
 func faultDefects() []defect {
-	return []defect{loseAtStop, rewriteAtStart, forgetPeer, strictWatchdog, ignoreOpen, fixedTimeout, quitsOnReset, quitsOn503, quitsOnLookup, quitsOnTimeout}
+	return []defect{loseAtStop, rewriteAtStart, unlinkFirst, forgetPeer, strictWatchdog, ignoreOpen, fixedTimeout, quitsOnReset, quitsOn503, quitsOnLookup, quitsOnTimeout}
 }
 
 // breakLifecycle applies a defect to a store that is not in use yet.
@@ -43,6 +44,9 @@ func breakLifecycle(d defect, s *store) error {
 		<-time.After(2 * time.Second) // as with much data: most of a start, even on a busy machine
 		_, err = s.file.WriteAt(rows, 0)
 		return errors.Join(err, s.file.Sync())
+	case unlinkFirst:
+		name, next := s.file.Name(), s.file.Name()+".next"
+		return errors.Join(os.RemoveAll(next), os.Link(name, next), os.Remove(name), os.Rename(next, name))
 	case strictWatchdog:
 		go watch()
 	case ignoreOpen:

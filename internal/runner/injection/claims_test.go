@@ -29,7 +29,7 @@ func claims(w window) string {
 		text   any
 	}{
 		{w.Killed, "killed"}, {w.Disk != "", w.Disk}, {w.DiskFailed, "disk_failed"}, {w.Facts[history.DisksCut] > 0, "disks_cut"},
-		{w.Restarted, "restarted"}, {w.Starved, "starved"},
+		{w.Restarted, "restarted"}, {w.Starved, "starved"}, {w.Held, "held"},
 		{w.Stopped != nil, fmt.Sprint("stopped", w.Stopped)}, {w.Isolated != nil, fmt.Sprint("isolated", w.Isolated)}, {w.Groups != nil, w.Groups},
 	} {
 		if c.isMade {
@@ -132,6 +132,7 @@ func TestClaims(t *testing.T) {
 		"no lack":                 {says(window{Nodes: one, Starved: true}), "[1]", `"starved" is refuted`},
 		"no OOM kill":             {says(window{Nodes: one, Facts: map[string]int64{history.OOMKills: 1}}), "[1]", `"oom_kills" is refuted`},
 		"secret kill":             {func(*world) *script { return &script{claim: window{Nodes: one}, inject: kill} }, "[1]", `"killed" is missing`},
+		"no hold":                 {says(window{Nodes: one, Held: true}), "[1]", `"held" is refuted`},
 		"no stop":                 {says(window{Nodes: one, Stopped: one}), "[1]", `"stopped" is refuted`},
 		"outside stop": {func(w *world) *script {
 			_ = w.lab.Node(1).Process().Signal(syscall.SIGSTOP)
