@@ -15,10 +15,10 @@ var (
 	copySuffix     = regexp.MustCompile(`(\.(isra|constprop|lto_priv|llvm)\.\d+)+$`)
 	// libraryName matches reserved names, and those of runtimes and of libraries that are often linked statically.
 	libraryName = regexp.MustCompile(`^(_|operator|(je|tc|mi|rust|lua[A-Z]?|ZSTD|LZ4|SSL|EVP|CRYPTO|OPENSSL|ossl|pthread)_|` +
-		`(malloc|calloc|realloc|free)$|(std|core|alloc|hashbrown|boost|absl|fmt|google|grpc|grpc_core|tcmalloc)::|` +
+		`(malloc|calloc|realloc|free)$|(std|core|alloc|hashbrown|gimli|boost|absl|fmt|google|grpc|grpc_core|tcmalloc)::|` +
 		`([A-Z]|[iuf]\d+|[iu]size|str|char|bool|\[.*\]|\(.*\)) as (std|core|alloc)::)`)
 	// cratePath matches the sources of dependencies, which Rust names in the messages of panics.
-	cratePath = regexp.MustCompile(`/registry/src/[\w.-]+/([\w-]+?)-\d+\.\d+\.\d+`)
+	cratePath = regexp.MustCompile(`(?:/registry/src/[\w.-]+|/rust/deps)/([\w-]+?)-\d+\.\d+\.\d+`)
 )
 
 // nativeFunctions reads the symbol tables, without the known addresses. A stripped program may still export its functions.
