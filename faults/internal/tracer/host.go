@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -24,9 +25,12 @@ func CheckHost() error {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait() // it was killed
 	}()
-	pid := cmd.Process.Pid
-	if _, err := unix.Wait4(pid, nil, 0, nil); err != nil { // for its stop after exec
+	if _, err := unix.Wait4(cmd.Process.Pid, nil, 0, nil); err != nil { // for its stop after exec
 		return os.NewSyscallError("wait4", err)
+	}
+	pid, err := pidInProc(cmd.Process.Pid)
+	if err != nil {
+		return err
 	}
 	entry, err := entryPoint(pid)
 	if err != nil {
@@ -38,4 +42,20 @@ func CheckHost() error {
 	}
 	defer memory.Close()
 	return (&process{memory: memory}).patch([]uint64{entry}, func(_ uint64, old byte) byte { return old })
+}
+
+// pidInProc returns the name of a child in /proc. Until a sandbox has mounted its own, the child's pid names a process of the host there.
+func pidInProc(child int) (pid int, err error) {
+	pidfd, err := unix.PidfdOpen(child, 0)
+	if err != nil {
+		return 0, os.NewSyscallError("pidfd_open", err)
+	}
+	defer unix.Close(pidfd) //nolint:errcheck // nothing is written
+	info, err := os.ReadFile(fmt.Sprintf("/proc/self/fdinfo/%d", pidfd))
+	if err != nil {
+		return 0, err
+	}
+	_, value, _ := strings.Cut(string(info), "\nPid:")
+	_, err = fmt.Sscan(value, &pid)
+	return pid, err
 }

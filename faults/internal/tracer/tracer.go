@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/procs"
 )
 
 // phase is the state of the tracer. It only advances.
@@ -48,6 +50,9 @@ const pruneInterval = 50 * time.Millisecond
 
 // serve traces until its input ends, or until no process is left.
 func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
+	if own, err := procs.OwnStat(); err != nil || own.PID != unix.Getpid() {
+		return errors.New("/proc does not show the processes of this pid namespace")
+	}
 	runtime.LockOSThread()
 	signal.Ignore(unix.SIGPIPE, unix.SIGCHLD) // it must detach without a reader, and needs no signal for each stop
 	t := &tracer{
