@@ -13,7 +13,7 @@ func earlierKeysChecker() Checker {
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(earlierKeys),
-		Decisive:   Decisive{Rank: 270, Evidence: Faults},
+		Decisive:   Decisive{Rank: 275},
 	}
 }
 

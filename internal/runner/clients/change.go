@@ -32,11 +32,7 @@ func (l *Load) change(ctx context.Context, r request) load.Result {
 		if l.config.Leader == nil || hasAnswered || isOver {
 			return result
 		}
-		select {
-		case <-time.After(leaderInterval):
-		case <-r.giveUp:
-			return result
-		case <-ctx.Done():
+		if !l.awaitRetry(ctx, r) {
 			return result
 		}
 		leader := cluster.AnyNode
@@ -45,6 +41,23 @@ func (l *Load) change(ctx context.Context, r request) load.Result {
 		}
 		r.node = l.redirect(r.index, leader)
 	}
+}
+
+// awaitRetry returns false if the client is to give up. The clients of a timed round share one rate of attempts, because a storm of
+// them can keep a service from recovering.
+func (l *Load) awaitRetry(ctx context.Context, r request) bool {
+	interval := leaderInterval
+	if r.giveUp != nil && !r.isProbe {
+		interval *= 2 * time.Duration(l.searching.Add(1))
+		defer l.searching.Add(-1)
+	}
+	select {
+	case <-time.After(interval):
+		return true
+	case <-r.giveUp:
+	case <-ctx.Done():
+	}
+	return false
 }
 
 // recordSearch records whether a client found the leader, or searched for too long. It reports whether the cluster has none until

@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -44,7 +45,8 @@ type Config struct {
 // Load runs a workload.
 type Load struct {
 	config    Config
-	lastProbe []time.Time // by node
+	lastProbe []time.Time  // by node
+	searching atomic.Int64 // clients in awaitRetry
 
 	mu           sync.Mutex // guards the fields below
 	primary      int        // the node that clients write to
@@ -138,7 +140,7 @@ func (p *Part) Run(ctx context.Context, duration time.Duration) {
 					}
 				}
 				if p.awaitRelease(ctx, i) {
-					p.perform(ctx, load.Call{Index: i, Client: client})
+					p.perform(ctx, load.Call{Index: i, Client: client}, nil)
 				}
 			}
 		})
@@ -161,7 +163,7 @@ func (p *Part) runAtRate(ctx context.Context, clients *sync.WaitGroup, stop <-ch
 		p.mu.Lock()
 		p.operations[i].Scheduled = scheduled
 		p.mu.Unlock()
-		clients.Go(func() { p.perform(ctx, load.Call{Index: i, Client: i}) })
+		clients.Go(func() { p.perform(ctx, load.Call{Index: i, Client: i}, stop) })
 	}
 }
 
@@ -174,10 +176,11 @@ type request struct {
 }
 
 // perform runs one operation once. An operation with an unknown outcome is never repeated.
-func (l *Load) perform(ctx context.Context, call load.Call) {
+func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct{}) {
 	l.mu.Lock()
 	r := l.begin(call, l.config.Workload.Begin(call))
 	l.mu.Unlock()
+	r.giveUp = giveUp
 	l.send(load.WithClient(ctx, call.Client), r)
 }
 

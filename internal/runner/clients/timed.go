@@ -29,7 +29,7 @@ func (p *Part) RunUntil(ctx context.Context, stop <-chan struct{}, length time.D
 	for client := range p.config.Clients {
 		clients.Go(func() {
 			for i := range next {
-				p.perform(ctx, load.Call{Index: i, Client: client})
+				p.perform(ctx, load.Call{Index: i, Client: client}, stop)
 				select {
 				case <-active:
 				default:

@@ -78,7 +78,8 @@ func (d *draft) write(focus *kind, measures bool) string {
 	return d.String()
 }
 
-// storm merges a few streams of faults and actions. It often ends in a crash after which the node is read on its own.
+// storm merges a few streams of faults and actions. It often ends in a crash that leaves nodes down, so that they are
+// read before their peers can repair them.
 func (d *draft) storm(focus *kind) {
 	length := time.Duration(d.scale * float64(d.between(3, 7)))
 	others := pick(d.Rand, 0, 1, 1, 2, 3) // streams of faults, at most
@@ -95,11 +96,15 @@ func (d *draft) storm(focus *kind) {
 			d.stream(k, d.between(0.3, 3), length)
 		}
 	}
-	if crash := d.crash(); crash != nil && !d.leavesDown && d.IntN(3) == 0 {
-		d.add(crash, d.length()+d.between(0.01, 0.5), d.target(crash), 0)
+	crash := focus
+	if !restarts(focus) {
+		crash = pick(d.Rand, d.crash(), nil)
+	}
+	if crash != nil && !d.leavesDown {
+		d.add(crash, d.length()+d.between(0.01, 1), pick(d.Rand, "primary", "all", d.target(crash)), 0)
 	}
 	if d.settings.Heavy && d.IntN(8) == 0 {
-		d.intensify(600, 32)
+		d.intensify(600, 16)
 	}
 }
 
@@ -131,7 +136,7 @@ func (d *draft) absence(focus *kind) {
 		d.add(crash, e.end()+d.between(0.01, 1), d.target(crash), d.between(0.01, 0.5))
 	}
 	if d.settings.Heavy && d.IntN(4) > 0 {
-		d.intensify(2500, 64)
+		d.intensify(2500, 32)
 	}
 }
 
@@ -186,12 +191,12 @@ func (d *draft) target(k *kind) string {
 		return "primary"
 	case n < 8:
 		return strconv.Itoa(d.victim)
-	case n < 10:
+	case n < 9:
 		return "peer"
 	case restarts(k):
 		return pick(d.Rand, "all", "all", "majority", "minority")
 	}
-	return pick(d.Rand, "all", "minority")
+	return pick(d.Rand, "all", "all", "minority")
 }
 
 // add adds a fault, with those of the wishes that it accepts. The duration is that of "down" or else of "for"; 0 keeps the default.

@@ -28,7 +28,7 @@ const (
 	// MaxCycles is the length of the longest-lived clusters.
 	MaxCycles = 24
 
-	dealtKinds = 4 // per cluster, besides the common ones
+	dealtKinds = 5 // per cluster, besides the common ones
 )
 
 // isCommon reports whether a kind is among those behind most known bugs. Half of the clusters get it.
@@ -107,7 +107,7 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 	random := rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16))
 	kinds := g.subset(random, number)
 	nodes := g.nodes
-	if g.settings.Resizes && random.IntN(8) == 0 {
+	if g.settings.Resizes && number%6 == 3 {
 		nodes = LargeCluster
 	}
 	for _, k := range kinds {
@@ -123,7 +123,7 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 		}
 	}
 	texts := make([]string, len(faults)+1)
-	if number > 1 && !g.settings.Gentle {
+	if isDealt := number*dealtKinds >= len(g.deck); (isDealt && number > 1 || number%3 == 2) && !g.settings.Gentle {
 		texts = make([]string, max(len(texts), pick(random, MaxCycles/3, MaxCycles/2, MaxCycles)))
 	}
 	for i := range texts {
