@@ -54,7 +54,7 @@ func TestPauseOfAnUnknownNode(t *testing.T) {
 
 // A thread that hangs in the kernel does not stop. The node must run again after the error.
 func TestPauseWithAThreadThatDoesNotStop(t *testing.T) {
-	for _, states := range []string{"TTD", "TTt", "TRT", ""} {
+	for _, states := range []string{"TTD", "TSt", "TRT", ""} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newFakeCluster(3, 0)
 			target := c.Target()
@@ -82,6 +82,18 @@ func TestPauseWithAThreadThatDoesNotStop(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPauseOfATracedNode(t *testing.T) {
+	target := newFakeCluster(3, 0).Target()
+	node := target.Nodes[1]
+	target.Nodes[1] = statesFunc{node, func() ([]byte, error) {
+		states, err := node.ThreadStates()
+		return append(states, 't'), err
+	}}
+	injection := inject(t, "pause(node=1)", target)
+	heal(t, injection)
+	diff(t, []int{1}, injection.Window().Stopped)
 }
 
 func TestPauseWaitsForNewThreads(t *testing.T) {
