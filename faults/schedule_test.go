@@ -68,7 +68,7 @@ func TestScheduleSummary(t *testing.T) {
 func TestParseScheduleRejects(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"pause and kill_primary_mid_write":     "cannot be active at the same time",
+		"pause(node=primary) and kill_primary_mid_write": "cannot be active at the same time",
 		"pause then":                           "the name of a fault",
 		"then pause":                           "",
 		"pause with(writes=0)":                 "settings of a schedule: writes=0 is out of range",

@@ -38,13 +38,18 @@ func selftest(t *testing.T, executable string, args ...string) (result, selftest
 	return r, s
 }
 
-// TestGeneralMixPasses runs every schedule on the memory server.
-func TestGeneralMixPasses(t *testing.T) {
-	const cycles = 38 // one for each schedule
-	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--parallel", "3", "--quorum-timeout", "500ms")
+// TestSearchPasses runs the first clusters of a search on the memory server, and the commands that read its result.
+func TestSearchPasses(t *testing.T) {
+	const cycles = 16
+	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--seed", "1", "--parallel", "2", "--writes", "100",
+		"--quorum-timeout", "2s", "--max-recovery", "1m")
 	r.wantStatus(t, 0)
-	if got := len(r.records(t)); got != cycles {
-		t.Errorf("%d records, want %d", got, cycles)
+	if got := len(r.records(t)); got != cycles || !strings.Contains(r.stdout, "clusters lost an acknowledged write") {
+		t.Errorf("%d records, want %d on shared clusters:\n%s", got, cycles, r.stdout)
+	}
+	dir := r.campaignDir(t)
+	for _, args := range [][]string{{"check", dir}, {"verify", dir}, {"replay", dir, "--cycle", "2"}} {
+		chaosctl(t, currentUser(), args...).wantStatus(t, 0)
 	}
 }
 

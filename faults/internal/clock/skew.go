@@ -44,6 +44,7 @@ func Skew() fault.Kind {
 			Needs:        fault.Needs{Lab: []lab.Capability{lab.Signals, lab.Programs}},
 		},
 		Programs:    []cluster.Program{{Name: clockProgram, Main: serveTask}},
+		Variants:    []string{"", "offset=1h", "offset=-10s", "offset=-1m,drift=100ms"},
 		AliasParams: map[string]map[string]string{"clock_skew_peer": {"node": "peer"}},
 		New: func(p *fault.Params) fault.Injector {
 			s := skew{p.Node("node"), p.DurationWithin("offset", -maxOffset, maxOffset), p.DurationWithin("drift", -maxDrift, maxDrift)}

@@ -118,7 +118,7 @@ func (m image) lineTable() *gosym.Table {
 // relocate fills in the pointers of a position-independent executable, which some linkers leave at zero.
 func (m image) relocate() {
 	for _, s := range m.Sections {
-		if s.Type != elf.SHT_RELA || m.Machine != elf.EM_X86_64 {
+		if s.Type != elf.SHT_RELA || m.Machine != elf.EM_X86_64 { //nolint:misspell // a name of ELF
 			continue
 		}
 		for entry := range slices.Chunk(m.data[s.Offset:s.Offset+s.Size], 3*wordSize) {

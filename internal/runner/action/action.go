@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -56,6 +57,9 @@ func (i injector) CheckNodes(nodes int) error {
 	return nil
 }
 
+// exitTimeout is how long the end of a node may show later than the reset of its connections.
+const exitTimeout = 200 * time.Millisecond
+
 // Inject returns while the action runs, so that the next fault can interrupt it.
 func (i injector) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
 	n, err := i.node.Select(t)
@@ -71,7 +75,13 @@ func (i injector) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 	go func() {
 		defer close(r.done)
 		for more := true; more; more = i.repeats && wait.Sleep(ctx, cmp.Or(i.action.Interval, defaultInterval)) {
-			if err := i.runOnce(ctx, target); err == nil || ctx.Err() == nil {
+			wasAlive := !wait.IsClosed(n.Process.Exited())
+			err := i.runOnce(ctx, target)
+			if err != nil && wasAlive {
+				await(n.Process.Exited(), exitTimeout)
+				r.isInterrupted.Store(wait.IsClosed(n.Process.Exited()))
+			}
+			if err == nil || ctx.Err() == nil {
 				r.record(err)
 			}
 		}
@@ -93,6 +103,7 @@ func (i injector) runOnce(ctx context.Context, t system.ActionTarget) (err error
 type runs struct {
 	cancel          context.CancelFunc
 	hasResult, done chan struct{}
+	isInterrupted   atomic.Bool // the node ended during a run, which is what a crash beside an action is for
 
 	mu                sync.Mutex // guards the fields below
 	succeeded, failed int64
@@ -120,7 +131,7 @@ func (r *runs) stop(_ context.Context, w *history.FaultWindow) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	w.Facts["succeeded"], w.Facts["failed"] = r.succeeded, r.failed
-	w.Effective, w.Reason = r.succeeded > 0, r.lastErr.Error()
+	w.Effective, w.Reason = r.succeeded > 0 || r.isInterrupted.Load(), r.lastErr.Error()
 	return nil
 }
 

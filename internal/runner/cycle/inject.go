@@ -211,6 +211,9 @@ func (c *cycle) faultMissed(ctx context.Context, f *scheduledFault, err error) e
 		})
 		return nil
 	}
+	if _, isInvalid := errors.AsType[*fault.ParameterError](err); isInvalid { // every cycle would end like this
+		c.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: err.Error()})
+	}
 	return fmt.Errorf("inject %v: %w", f, err)
 }
 

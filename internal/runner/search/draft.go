@@ -108,17 +108,18 @@ func (d *draft) storm(focus *kind) {
 	}
 }
 
-// sweep repeats one kind quickly, beside actions only. Going round the nodes mostly leaves a quorum, so that the service stays busy.
+// sweep repeats one kind quickly, often beside an action on the same node. Going round the nodes mostly leaves a quorum, so that the
+// service stays busy.
 func (d *draft) sweep(focus *kind) {
+	actions := slices.DeleteFunc(slices.Clone(d.kinds), func(k *kind) bool { return !k.Spec.Action || d.IntN(2) == 0 })
 	at := d.between(0.05, 0.2)
 	for i := range 2 + int(d.scale*maxPerStream) {
-		at = d.add(focus, at, strconv.Itoa((d.victim+i)%d.size), d.between(0.01, 0.05)).end() + d.between(0.7, 1.4)
-	}
-	d.gap = d.unit
-	for _, k := range d.kinds {
-		if k.Spec.Action && d.IntN(2) == 0 {
-			d.stream(k, d.between(0.2, 1), at-d.unit)
+		node := strconv.Itoa((d.victim + i) % d.size)
+		e := d.add(focus, at, node, d.between(0.01, 0.05))
+		if len(actions) > 0 && d.IntN(2) == 0 {
+			d.add(pick(d.Rand, actions...), at, node, time.Second)
 		}
+		at = e.end() + d.between(0.7, 1.4)
 	}
 }
 
