@@ -3,6 +3,7 @@ package timeline
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/metrics/history"
@@ -135,6 +136,11 @@ func evidenceAtEnd(h *history.History) []Event {
 	}
 	for _, text := range slices.Concat(h.HostErrors, h.Errors) {
 		add(Problem, text)
+	}
+	for _, r := range h.Rereads {
+		if len(r.Differ) > 0 {
+			add(Problem, "keys of "+r.Namespace+" have changed since its cycle: "+strings.Join(r.Differ, " "), r.Nodes...)
+		}
 	}
 	if h.Interrupted {
 		add(Problem, "the cycle was interrupted")

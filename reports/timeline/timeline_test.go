@@ -204,7 +204,9 @@ func cases() map[string]struct {
 			show(h, 0, []int{2}, "a")
 			show(h, 300*ms, []int{2}, "a", "1")
 		}, want{timeline.Reading, 300 * ms}},
-		"earlier_keys": {func(h *history.History) { h.Rereads = []history.Reread{{Namespace: "chaos-c0", Lost: []string{"a"}}} }, want{timeline.Problem, 250 * ms}},
+		"earlier_keys": {func(h *history.History) {
+			h.Rereads = []history.Reread{{Namespace: "chaos-c0", Differ: []string{"a"}, Lost: []string{"a"}}}
+		}, want{timeline.Problem, 250 * ms}},
 		"growth": {func(h *history.History) {
 			h.Usage = []history.ResourceUsage{
 				{Node: "node1", At: 5 * ms, PID: 7, RSSBytes: 1, OpenFiles: 10}, {Node: "node1", At: 240 * ms, PID: 7, RSSBytes: 1, OpenFiles: 999},

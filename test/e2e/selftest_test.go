@@ -41,15 +41,14 @@ func selftest(t *testing.T, executable string, args ...string) (result, selftest
 // TestSearchPasses runs the first clusters of a search on the memory server, and the commands that read its result.
 func TestSearchPasses(t *testing.T) {
 	const cycles = 16
-	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--seed", "1", "--parallel", "2", "--writes", "100",
-		"--quorum-timeout", "2s", "--max-recovery", "1m")
+	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--seed", "1", "--parallel", "2", "--writes", "100")
 	r.wantStatus(t, 0)
 	if got := len(r.records(t)); got != cycles || !strings.Contains(r.stdout, "clusters lost an acknowledged write") {
 		t.Errorf("%d records, want %d on shared clusters:\n%s", got, cycles, r.stdout)
 	}
-	dir := r.campaignDir(t)
+	dir := r.campaign(t)
 	for _, args := range [][]string{{"check", dir}, {"verify", dir}, {"replay", dir, "--cycle", "2"}} {
-		chaosctl(t, currentUser(), args...).wantStatus(t, 0)
+		r.run(t, currentUser(), args...).wantStatus(t, 0)
 	}
 }
 

@@ -97,7 +97,7 @@ func (c *cycle) healLasting(ctx context.Context) error {
 
 func (r *round) heal(ctx context.Context, active fault.Injection, f *scheduledFault) error {
 	defer r.leases.release(f)
-	err := active.Heal(ctx)
+	err := r.healWithoutStarts(ctx, active, f)
 	r.markLogs()
 	window := r.window(active, f)
 	r.addWindow(window)
@@ -110,6 +110,14 @@ func (r *round) heal(ctx context.Context, active fault.Injection, f *scheduledFa
 		r.restartAfter(ctx, f, window)
 	}
 	return nil
+}
+
+func (r *round) healWithoutStarts(ctx context.Context, active fault.Injection, f *scheduledFault) error {
+	if f.Spec.ConflictKey == diskKey {
+		r.mounts.Lock()
+		defer r.mounts.Unlock()
+	}
+	return active.Heal(ctx)
 }
 
 // inject injects a fault once its nodes are free. If it finds no target, it is tried again with the next write.

@@ -110,10 +110,13 @@ func (l *leases) boot(f *scheduledFault, node int) (release func()) {
 	return func() { l.remove(func(one lease) bool { return one == lease{f, node, true} }) }
 }
 
+// diskKey is the conflict key of faults that make the operations on a disk fail or wait.
+const diskKey = "disk"
+
 // changesProcess leaves out disk faults, which act through a filter that is there from the start.
 func changesProcess(f *scheduledFault) bool {
 	needs := f.Spec.Needs.Lab
-	return f.Spec.ConflictKey != "disk" && (slices.Contains(needs, lab.LocalProcesses) || slices.Contains(needs, lab.Programs))
+	return f.Spec.ConflictKey != diskKey && (slices.Contains(needs, lab.LocalProcesses) || slices.Contains(needs, lab.Programs))
 }
 
 func (l *leases) remove(matches func(lease) bool) {

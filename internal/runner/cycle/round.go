@@ -37,6 +37,7 @@ type round struct {
 	overdue  chan struct{}  // closed when injections must end
 	expired  chan struct{}  // closed when restarted nodes must be ready
 	starting sync.WaitGroup // those nodes
+	mounts   sync.RWMutex   // no node starts during the heal of a disk fault, which may remount its disk
 }
 
 // run returns once the faults are healed and the clients have stopped.
@@ -180,6 +181,8 @@ func (r *round) restartAfter(ctx context.Context, f *scheduledFault, w history.F
 	if r.probes.Wake(); !wait.Sleep(ctx, faultDuration(f.Down, 0, r.attempt)) {
 		return
 	}
+	r.mounts.RLock()
+	defer r.mounts.RUnlock()
 	var launched sync.WaitGroup
 	for _, node := range w.Nodes {
 		launching, returned := context.WithCancel(ctx)
