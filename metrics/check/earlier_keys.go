@@ -28,9 +28,9 @@ func earlierKeys(m *model.Model) metrics.Finding {
 	f, rows := pass(true), 0
 	for _, r := range m.Rereads {
 		switch rows += r.Rows; {
-		case len(r.Lost) > 0:
-			f = fail(true, nil, "no node shows %s as at the end of its cycle: keys such as %q are lost, changed or back", r.Namespace, r.Lost[0])
-			return withNumber(f, metrics.LostNumber, len(r.Lost))
+		case r.Lost > 0 && len(r.Differ) > 0:
+			f = fail(true, nil, "no node shows %s as at the end of its cycle: %d keys are lost, changed or back; the first difference is %q", r.Namespace, r.Lost, r.Differ[0])
+			return withNumber(f, metrics.LostNumber, r.Lost)
 		case len(r.Differ) > 0 && m.MustCatchUp(m.Last(history.AtFinal)):
 			f = fail(true, nil, "%s does not show %s as at the end of its cycle: keys such as %q are lost, changed or back", nodeNames(r.Nodes), r.Namespace, r.Differ[0])
 			if waited := (model.Interval{From: r.Began, Until: r.Ended}); m.IsStarved(waited) {

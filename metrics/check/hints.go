@@ -19,7 +19,7 @@ func addHints(h *history.History, findings []metrics.Finding) {
 	withAll, explained := newEvaluator(model.Assuming(h, h.Unstated...)), map[int]Checker{}
 	for i, f := range findings {
 		c, isBuiltin := Find(nil, f.Checker)
-		if !isBuiltin || !isProblem(f) || f.Checker == metrics.FaultCoverageCheck {
+		if !isBuiltin || !isProblem(f) || f.Checker == metrics.FaultCoverageCheck || f.Verdict != metrics.MergeFindings(findings) {
 			continue
 		}
 		if again := withAll.run(c); !isProblem(again) {

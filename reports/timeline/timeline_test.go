@@ -205,7 +205,7 @@ func cases() map[string]struct {
 			show(h, 300*ms, []int{2}, "a", "1")
 		}, want{timeline.Reading, 300 * ms}},
 		"earlier_keys": {func(h *history.History) {
-			h.Rereads = []history.Reread{{Namespace: "chaos-c0", Differ: []string{"a"}, Lost: []string{"a"}}}
+			h.Rereads = []history.Reread{{Namespace: "chaos-c0", Differ: []string{"a"}, Lost: 1}}
 		}, want{timeline.Problem, 250 * ms}},
 		"growth": {func(h *history.History) {
 			h.Usage = []history.ResourceUsage{

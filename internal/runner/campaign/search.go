@@ -63,6 +63,9 @@ func offers(ctx context.Context, r runner.Registry, c runner.Campaign, service s
 		case len(supported) > 0:
 		case c.Nodes == 1: // by default, it may hit a peer
 			supported, _ = r.Supported(ctx, []string{k.Spec.Name + "(node=0)"}, c.Settings, service, place)
+			if _, needsNodes := errors.AsType[*fault.ParameterError](reason); needsNodes {
+				reason = fmt.Errorf("%s needs more than one node", k.Spec.Name)
+			}
 		case c.Search.Resizes:
 			supported, _ = r.Supported(ctx, []string{fmt.Sprintf("%s with(nodes=%d)", k.Spec.Name, search.LargeCluster)}, c.Settings, service, place)
 		}

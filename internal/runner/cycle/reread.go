@@ -34,7 +34,7 @@ func (c *cycle) keepRows(record metrics.Record) {
 	if !slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool { return f.Checker == metrics.EarlierKeysCheck && f.Gating }) {
 		d.settled, d.keptRows = nil, 0
 	}
-	if !c.history.HasRows() || record.Verdict != metrics.Pass || d.keptRows > maxKeptRows {
+	if !c.history.HasRows() || !c.isSound(record) || d.keptRows > maxKeptRows {
 		return
 	}
 	for _, h := range c.history.ByNamespace() {
@@ -80,7 +80,7 @@ func (c *cycle) rereadEarlier(ctx context.Context) error {
 			r.Began = first
 			isOver = isLast || len(r.Nodes) == 0 && r.Error == "" || metrics.MayLoseEarlierKeys(&c.history) || !wait.Sleep(ctx, maxPollInterval)
 		}
-		if ctx.Err() != nil || !c.hasAgreed && len(r.Lost) == 0 { // other checkers explain nodes that differ
+		if ctx.Err() != nil || !c.hasAgreed && r.Lost == 0 { // other checkers explain nodes that differ
 			return context.Cause(ctx)
 		}
 		c.history.Rereads, d.settled = append(c.history.Rereads, r), append(d.settled[1:], d.settled[0])
@@ -119,8 +119,8 @@ func (c *cycle) reread(ctx context.Context, s settledRows) history.Reread {
 		if len(r.Differ) < metrics.MaxKeys {
 			r.Differ = append(r.Differ, key)
 		}
-		if differing[key] == len(nodes) && len(r.Lost) < metrics.MaxKeys {
-			r.Lost = append(r.Lost, key)
+		if differing[key] == len(nodes) {
+			r.Lost++
 		}
 	}
 	return r

@@ -98,9 +98,16 @@ func (c *cycle) hasSuccessor() bool {
 	return cycles < c.Reuse && c.Continues(c.number)
 }
 
+// isSound reports whether a cycle has passed. Of a timed one, with its many faults, it does not ask that each had an effect.
+func (c *cycle) isSound(record metrics.Record) bool {
+	return record.Verdict == metrics.Pass || c.Schedule.IsTimed() && !slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool {
+		return f.Gating && f.Verdict != metrics.Pass && f.Checker != metrics.FaultEffectCheck
+	})
+}
+
 // handOver leaves the cluster to the next attempt or cycle, if the result of this one allows that.
 func (c *cycle) handOver(record metrics.Record, repeat bool) bool {
-	if !repeat && (record.Verdict != metrics.Pass || !c.hasSuccessor()) {
+	if !repeat && (!c.isSound(record) || !c.hasSuccessor()) {
 		return false
 	}
 	c.deployment.attempts = append(c.deployment.attempts, history.Attempt{Cycle: c.number, Attempt: c.attempt})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +15,8 @@ import (
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
 	"chaosctl/test/fakelab"
 )
 
@@ -83,4 +86,24 @@ func TestCertainLossEndsTheWait(t *testing.T) {
 			t.Errorf("the cycle took %v", o.duration())
 		}
 	})
+}
+
+func TestOutageOnAHostThatWasAlwaysTooSlow(t *testing.T) {
+	for wasSlow, want := range map[bool]metrics.Verdict{true: metrics.Inconclusive, false: metrics.Fail} {
+		simulate(t, "after 2s pause", func(_ *testing.T, f *fixture) {
+			f.WatchStalls = func(func() time.Duration) func() []history.Stall {
+				return func() []history.Stall { return []history.Stall{{Until: time.Minute, Delay: 20 * time.Second}} }
+			}
+			var hasFault atomic.Bool
+			var writes atomic.Int64
+			f.on(event.FaultInjected, func(event.Event) { hasFault.Store(true) })
+			f.store.OnWrite = func(ctx context.Context, _ *fakelab.Node, _ cluster.Write) *cluster.WriteResult {
+				if !hasFault.Load() && (!wasSlow || writes.Add(1)%2 == 1) {
+					return nil
+				}
+				return &cluster.WriteResult{Code: 503, Err: sleep(ctx, 300*time.Millisecond)}
+			}
+			f.run().want(want, metrics.RecoveryTimeCheck)
+		})
+	}
 }

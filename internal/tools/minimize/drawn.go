@@ -1,8 +1,12 @@
 package minimize
 
 import (
+	"slices"
+
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 )
 
 // keepDrawn writes the parameters that faults drew in the failed cycle into the case, so that every trial has them.
@@ -20,6 +24,20 @@ func (f *Failure) keepDrawn(r metrics.Record) {
 		}
 	}
 	f.original.Case = f.original.withRounds(f.original.rounds)
+}
+
+// keepInjected drops the generated faults that found no target. In a named schedule, they would wait long for one.
+func (f *Failure) keepInjected(r metrics.Record) (err error) {
+	f.original.Case = f.original.keeping(func(position int) bool {
+		return slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool {
+			return w.ID == cycle.WindowID(r.Cycle, position) && w.InjectStarted != history.Never
+		})
+	})
+	options := f.schedule.Options
+	f.schedule, err = schedule.Parse(f.Stored.Registry.Faults, f.original.Schedule) // it has the drawn parameters
+	f.schedule.Options, f.drawn = options, nil
+	f.schedule.Text = f.schedule.Brief()
+	return err
 }
 
 // drawnFor gives these parameters to cycles of the stored schedule, whose text must stay because the random choices derive from it.

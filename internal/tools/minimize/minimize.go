@@ -68,7 +68,9 @@ func Find(stored *campaign.Plan, s Selection) (*Failure, error) {
 		if i >= 0 && check != "" && cmp.Or(s.Cycle, r.Cycle) == r.Cycle && slices.Contains([]string{"", r.Fault, r.FaultSpec}, s.Fault) {
 			f := &Failure{Stored: stored, Check: check, cycle: r.Cycle, reuse: reuse, schedule: known[i]}
 			f.countStored()
-			f.keepDrawn(r)
+			if f.keepDrawn(r); r.Generated {
+				return f, f.keepInjected(r)
+			}
 			return f, nil
 		}
 	}

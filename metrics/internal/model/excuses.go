@@ -47,6 +47,9 @@ func (m *Model) Excuses() []Excuse {
 			alike := m.nodes(c.state, func(d *condition) bool {
 				return d == c || c.state == impaired && d.fault == c.fault && d.possible == c.possible
 			})
+			if len(alike) == 0 { // a kill during a start is not among the conditions
+				alike = []int{c.node}
+			}
 			all = append(all, Excuse{Interval: c.possible, What: what, Nodes: without(alike, []int{anyNode}), Reason: c.describe()})
 		}
 		all[i].Count++

@@ -44,11 +44,26 @@ func (m *Model) Outages() (waits []Wait) {
 		}
 		writers := without(m.fixedWriters(p.Until), p.down)
 		for _, node := range append(writers, anyNode) {
-			waits = append(waits, totalOutage(owed, node, p.From))
+			wait := totalOutage(owed, node, p.From)
+			wait.hasTimeouts = m.timedOutBefore(first)
+			waits = append(waits, wait)
 		}
 		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down))
 	}
 	return waits
+}
+
+// timedOutBefore reports whether a large part of the planned changes failed slowly before a time, as on a host that is too busy.
+func (m *Model) timedOutBefore(until time.Duration) bool {
+	var changes, timeouts float64
+	for i := range m.Operations {
+		if op := &m.Operations[i]; !op.Probe && m.isJudged(op) && op.ContainedIn(0, until) {
+			if changes++; op.Outcome == history.Unknown && op.Latency() >= minTimeout {
+				timeouts++
+			}
+		}
+	}
+	return timeouts > largePart*changes
 }
 
 // isServed counts an answer about the data, such as "no such row", as service.
