@@ -146,7 +146,7 @@ func (s *SearchSummary) Describe() []string {
 			lines = append(lines, title+": "+strings.Join(names, ", "))
 		}
 	}
-	list(fmt.Sprintf("reached %d faults and actions on %d clusters", total, s.Clusters), reached)
+	list(fmt.Sprintf("%d injections had an effect, on %d clusters", total, s.Clusters), reached)
 	list("reached file operations", s.Files)
 	list("not reached, for lack of an effect", useless)
 	list("not reached, for lack of time", untried)

@@ -147,8 +147,12 @@ func crashRecovery(m *model.Model) metrics.Finding {
 		if r.Ready != history.Never || m.AllowsFailedStart(r) {
 			continue
 		}
+		how := "on its own data"
+		if m.IntactSince(r.Node, r.Started) != history.Never {
+			how = "after a loss of data"
+		}
 		f = metrics.Finding{Verdict: metrics.Fail, Gating: gating, Reason: history.NodeName(r.Node) +
-			" was killed, restarted on its own data, and did not become ready: " + r.Error}
+			" was killed, restarted " + how + ", and did not become ready: " + r.Error}
 		switch start := m.StartTime(r); {
 		case m.Interrupted:
 			return inconclusive(gating, "the cycle was interrupted before %s was ready", history.NodeName(r.Node))

@@ -17,30 +17,35 @@ func earlierKeysChecker() Checker {
 	}
 }
 
-// earlierKeys names the keys in its reason, because the history has no events of them.
+// earlierKeys names a key in its reason, because the history has no events of it.
 func earlierKeys(m *model.Model) metrics.Finding {
 	switch {
 	case len(m.Rereads) == 0:
-		return NotTested("no rows of an earlier cycle were read")
+		return pass(false)
 	case m.MayLoseEarlierKeys():
 		return NotTested("the service does not promise to keep its rows under these faults")
 	}
-	f, rows := pass(true), 0
+	f, rows, end := pass(true), 0, m.Last(history.AtFinal)
 	for _, r := range m.Rereads {
-		switch rows += r.Rows; {
-		case r.Lost > 0 && len(r.Differ) > 0:
-			f = fail(true, nil, "no node shows %s as at the end of its cycle: %d keys are lost, changed or back; the first difference is %q", r.Namespace, r.Lost, r.Differ[0])
-			return withNumber(f, metrics.LostNumber, r.Lost)
-		case len(r.Differ) > 0 && m.MustCatchUp(m.Last(history.AtFinal)):
-			f = fail(true, nil, "%s does not show %s as at the end of its cycle: keys such as %q are lost, changed or back", nodeNames(r.Nodes), r.Namespace, r.Differ[0])
-			if waited := (model.Interval{From: r.Began, Until: r.Ended}); m.IsStarved(waited) {
-				return starved(m, waited, f)
+		if rows += r.Rows; len(r.Differ) == 0 {
+			if r.Error != "" {
+				f = inconclusive(true, "%s could not be read again: %s", r.Namespace, r.Error)
 			}
-			f.Guarantee = "catches-up"
-			return f
-		case r.Error != "":
-			f = inconclusive(true, "%s could not be read again: %s", r.Namespace, r.Error)
+			continue
 		}
+		f = fail(true, nil, "keys of %s such as %q are lost, changed or back on %s since the end of their cycle", r.Namespace, r.Differ[0], nodeNames(r.Nodes))
+		switch waited := (model.Interval{From: r.Began, Until: r.Ended}); {
+		case r.Lost > 0:
+			return withNumber(f, metrics.LostNumber, r.Lost)
+		case m.IsStarved(waited):
+			return starved(m, waited, f)
+		case m.LacksCopies(r):
+		case m.MustCatchUp(end):
+			f.Guarantee = "catches-up"
+		default:
+			f.Guarantee, f.Gating = "converges", m.MustAgree(end)
+		}
+		return f
 	}
 	return withNumber(f, "rows", rows)
 }

@@ -11,6 +11,7 @@ type Reread struct {
 	Rows      int           `json:"rows"`             // that were expected
 	Nodes     []int         `json:"nodes,omitempty"`  // that show other rows
 	Differ    []string      `json:"differ,omitempty"` // the first keys that one of those lacks, has again, or shows with another value
-	Lost      int           `json:"lost,omitempty"`   // the number of keys that no node shows as before
+	Lost      int           `json:"lost,omitempty"`   // the number of rows that no node shows as before
+	Most      int           `json:"most,omitempty"`   // the largest number of nodes that differ in one key
 	Error     string        `json:"error,omitempty"`  // of a node that could not be read
 }

@@ -65,6 +65,9 @@ func (p *progress) planned() int {
 
 // limit returns the number of planned cycles or the time limit.
 func (p *progress) limit() string {
+	if p.campaign.For == runner.MaxFor && p.campaign.Cycles < runner.MaxCycles {
+		return strconv.Itoa(p.campaign.Cycles)
+	}
 	if p.campaign.For > 0 {
 		return p.campaign.For.String()
 	}

@@ -77,7 +77,7 @@ func (i injector) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 		for more := true; more; more = i.repeats && wait.Sleep(ctx, cmp.Or(i.action.Interval, defaultInterval)) {
 			wasAlive := !wait.IsClosed(n.Process.Exited())
 			err := i.runOnce(ctx, target)
-			if err != nil && wasAlive {
+			if err != nil && wasAlive && !wait.IsClosed(r.hasResult) { // after a first failure, the action itself may be wrong
 				await(n.Process.Exited(), exitTimeout)
 				r.isInterrupted.Store(wait.IsClosed(n.Process.Exited()))
 			}

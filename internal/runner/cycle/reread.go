@@ -119,7 +119,7 @@ func (c *cycle) reread(ctx context.Context, s settledRows) history.Reread {
 		if len(r.Differ) < metrics.MaxKeys {
 			r.Differ = append(r.Differ, key)
 		}
-		if differing[key] == len(nodes) {
+		if r.Most = max(r.Most, differing[key]); differing[key] == len(nodes) && s.hashes[key] != "" {
 			r.Lost++
 		}
 	}

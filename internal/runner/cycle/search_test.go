@@ -58,8 +58,10 @@ func TestGeneratedSchedulesPass(t *testing.T) {
 }
 
 func TestLossOfEarlierKeysFails(t *testing.T) {
-	for guarantee, nodes := range map[string][]int{"durable": {0, 1, 2}, "catches-up": {1}} {
+	for i, guarantee := range []string{"catches-up", "durable", "durable"} {
+		nodes := []int{0, 1, 2}[:i+1]
 		simulate(t, "pause", func(t *testing.T, f *fixture) {
+			f.Settings.Guarantees.CatchesUp = i == 0
 			f.Reuse, f.Continues = 3, func(cycle int) bool { return cycle < 3 }
 			f.run().want(metrics.Pass)
 			f.runCycle(t.Context(), 2).want(metrics.Pass, metrics.EarlierKeysCheck)

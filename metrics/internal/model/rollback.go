@@ -111,3 +111,9 @@ func (m *Model) MayLoseEarlierKeys() bool {
 	isLasting := func(c *condition) bool { return !m.promised.CatchesUp || c.fault.Disk == history.DiskCorrupt }
 	return !m.promised.Durable || len(m.Rollbacks) > 0 || m.find(lossy, isLasting) != nil || m.MayHide(m.Last(history.AtFinal))
 }
+
+// LacksCopies reports whether so many nodes differ in an earlier key that its last change has fewer copies than promised.
+func (m *Model) LacksCopies(r history.Reread) bool {
+	holders := len(m.Holding(m.GoneNodes()...))
+	return r.Most > holders-min(m.copies(), holders)
+}
