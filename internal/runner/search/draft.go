@@ -56,10 +56,10 @@ func (d *draft) write(focus *kind, measures bool) string {
 	if d.settings.Heavy {
 		d.options.Clients = 16
 	}
-	kill := slices.IndexFunc(d.common, func(k *kind) bool { return k.Spec.Name == "kill" })
+	kill := d.find("kill")
 	switch own := focus.offers[0]; {
-	case measures && kill >= 0:
-		d.add(d.common[kill], 100*time.Millisecond, "primary", 0)
+	case measures && kill != nil:
+		d.add(kill, 100*time.Millisecond, "primary", 0)
 		if d.options.Load = 200 * time.Millisecond; len(d.settings.Workloads) > 0 {
 			d.options.Workload = d.settings.Workloads[0]
 		}
@@ -188,6 +188,8 @@ func (d *draft) couple(at time.Duration) (start time.Duration, event string) {
 // target hits the leader as often as the other nodes together.
 func (d *draft) target(k *kind) string {
 	switch n := d.IntN(12); {
+	case d.size >= LargeCluster && d.IntN(3) == 0: // only here does a minority have several nodes
+		return "minority"
 	case n < 4:
 		return "primary"
 	case n < 8:

@@ -113,6 +113,9 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 	for _, k := range kinds {
 		nodes = max(nodes, k.offers[0].Nodes)
 	}
+	if split := g.find("partition"); nodes > g.nodes && split != nil && !slices.Contains(kinds, split) { // the reason for its size
+		kinds = slices.Insert(kinds, 0, split)
+	}
 	faults := slices.DeleteFunc(slices.Clone(kinds), func(k *kind) bool { return k.Spec.Action })
 	if len(faults) == 0 {
 		faults = kinds
@@ -134,6 +137,14 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 		texts[i] = d.write(faults[i%len(faults)], i == 0 && number%4 == 0)
 	}
 	return texts
+}
+
+// find returns a common kind, or nil if it does not suit.
+func (g *Generator) find(name string) *kind {
+	if i := slices.IndexFunc(g.common, func(k *kind) bool { return k.Spec.Name == name }); i >= 0 {
+		return g.common[i]
+	}
+	return nil
 }
 
 // subset deals the rare kinds in turn, so that each gets its cluster soon. One common fault takes its turn in the same way.

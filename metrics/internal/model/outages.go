@@ -44,9 +44,7 @@ func (m *Model) Outages() (waits []Wait) {
 		}
 		writers := without(m.fixedWriters(p.Until), p.down)
 		for _, node := range append(writers, anyNode) {
-			wait := totalOutage(owed, node, p.From)
-			wait.hasTimeouts = m.timedOutBefore(first)
-			waits = append(waits, wait)
+			waits = append(waits, totalOutage(owed, node, p.From))
 		}
 		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down))
 	}

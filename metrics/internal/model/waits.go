@@ -20,6 +20,9 @@ type Wait struct {
 
 // IsDueToHost reports whether a starved host explains why a wait exceeded a limit.
 func (m *Model) IsDueToHost(w Wait, limit time.Duration) bool {
+	if m.Delay(w.Interval) > w.Length()/10 && m.timedOutBefore(m.firstFault()) { // the delays of processes that wait for each other add up
+		return true
+	}
 	if w.IsOver {
 		return w.Length()-m.Delay(w.Interval) <= limit
 	}
