@@ -51,6 +51,7 @@ type Filter struct {
 	numbers []int                // of the filtered system calls
 	rule    *activeRule          // of the active fault; nil if there is none
 	open    []io.Closer
+	socket  *os.File // that the newest start inherits
 }
 
 // New returns a filter for the files in a directory.
@@ -85,17 +86,15 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 		return fmt.Errorf("create a socket for the node's system calls: %w", err)
 	}
 	ours, theirs := os.NewFile(uintptr(sockets[0]), "socket"), os.NewFile(uintptr(sockets[1]), "socket")
-	d.open = append(d.open, theirs)
+	_ = d.socket.Close() // of the start before, if there was one
+	d.socket = theirs
 	cmd.ExtraFiles = append(cmd.ExtraFiles, theirs)
 	numbers := each.Map(d.numbers, strconv.Itoa)
 	const firstExtraFile = 3
 	socket := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles) - 1)
 	cmd.Args = append([]string{"chaosctl", Command, "--", socket, strings.Join(numbers, ","), cmd.Path}, cmd.Args...)
 	cmd.Path = "/proc/self/exe"
-	d.serving.Go(func() {
-		d.serve(ours)
-		d.release(theirs)
-	})
+	d.serving.Go(func() { d.serve(ours) })
 	return nil
 }
 
@@ -149,6 +148,7 @@ func (d *Filter) release(file io.Closer) {
 // Close ends the service. The node must have ended.
 func (d *Filter) Close() {
 	d.mu.Lock()
+	_ = d.socket.Close()
 	for _, file := range d.open {
 		_ = file.Close()
 	}

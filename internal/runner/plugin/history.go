@@ -40,7 +40,7 @@ type plainOperation struct {
 	Error     string   `json:"error"`
 	Data      any      `json:"data"`
 	Routed    bool     `json:"routed"`
-	Version   int64    `json:"version"`
+	Version   int64    `json:"version,omitempty"`
 }
 
 type plainReading struct {
@@ -58,7 +58,7 @@ type plainRow struct {
 	Key     string `json:"key"`
 	ID      string `json:"id"`
 	Hash    string `json:"hash"`
-	Version int64  `json:"version"`
+	Version int64  `json:"version,omitempty"`
 }
 
 type plainExit struct {
