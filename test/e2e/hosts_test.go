@@ -119,7 +119,7 @@ func TestDoctorOnHosts(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.stdout), &faults); err != nil {
 		t.Fatal(err)
 	}
-	refused := strings.Fields("corrupt_file cpu_pressure disk_error disk_full dns_error file_limit lose_disk memory_limit power_cut replace_member revert_disk slow_disk")
+	refused := strings.Fields("corrupt_file cpu_pressure crash_at disk_error disk_full dns_error file_limit lose_disk memory_limit power_cut replace_member revert_disk slow_disk")
 	for _, f := range faults {
 		want := "injected and healed"
 		if slices.Contains(refused, f.Fault) {

@@ -22,7 +22,7 @@ func TestRefusals(t *testing.T) {
 		"an unknown parameter": {[]string{"--fault", "pause(speed=3)"}, 2, []string{`"speed"`, "(E_BAD_PARAMETER)"}},
 		"a bad parameter":      {[]string{"--fault", "pause(for=never)"}, 2, []string{"never", "(E_BAD_PARAMETER)"}},
 		"no cycles":            {[]string{"--fault", "pause", "--cycles", "0"}, 2, []string{"--cycles", "(E_USAGE)"}},
-		"a conflict":           {[]string{"--schedule", "kill and pause"}, 2, []string{"cannot be active at the same time", "(E_BAD_PARAMETER)"}},
+		"a conflict":           {[]string{"--schedule", "kill(node=1) and pause(node=1)"}, 2, []string{"cannot be active at the same time", "(E_BAD_PARAMETER)"}},
 		"an unknown flag":      {[]string{"--fautl", "pause"}, 2, []string{"did you mean --fault?", "(E_USAGE)"}},
 		"a missing binary":     {[]string{"--fault", "pause", "--bin", "./nothing"}, 4, []string{"nothing", "--bin", "(E_NO_BINARY)"}},
 		"an unwritable folder": {[]string{"--fault", "pause", "--out", "/proc/runs"}, 4, []string{"/proc/runs", "--out", "(E_OUTPUT)"}},

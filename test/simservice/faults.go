@@ -169,7 +169,9 @@ func (s *simulation) restartUnderLoad(w *history.FaultWindow, n int) {
 	w.Restarted, w.ActiveFrom, r.Started, s.hasMissed = true, s.now, s.now+s.upTo(limit/3), true
 	givesUp := r.Started + tick + s.upTo(2*limit)
 	s.active = append(s.active, func() bool {
-		switch hasPeers := !s.NeedsPeers || 2*(len(s.reachable(n))+1) > s.Nodes; {
+		s.nodes[n].isStarting = s.now >= r.Started
+		starting := s.nodesWhere(func(peer *node) bool { return peer.isStarting && peer.sides == s.nodes[n].sides })
+		switch hasPeers := !s.NeedsPeers || 2*(len(s.reachable(n))+len(starting)) > s.Nodes; {
 		case s.now < r.Started, !hasPeers && s.now < givesUp:
 			return false
 		case hasPeers:
@@ -178,7 +180,7 @@ func (s *simulation) restartUnderLoad(w *history.FaultWindow, n int) {
 		default:
 			s.end(n, true)
 		}
-		s.h.Restarts, w.HealStarted = append(s.h.Restarts, r), s.now
+		s.h.Restarts, w.HealStarted, s.nodes[n].isStarting = append(s.h.Restarts, r), s.now, false
 		s.finish(w)
 		return true
 	})

@@ -11,6 +11,7 @@ import (
 type node struct {
 	isDown, isGone, isStopped bool
 	isReserved                bool // a fault will restart it
+	isStarting                bool // it waits for peers, which may be starting too
 	hadDiskError              bool
 	sides                     uint64        // one bit for each active partition
 	startedAt, lostDataAt     time.Duration // 0 for never

@@ -76,9 +76,11 @@ func (m *Model) startsFrom(r history.Restart, until time.Duration) (from time.Du
 	from = r.Started
 	for _, p := range m.periods {
 		for part := p.within(Interval{r.Started, until}); part.Length() > 0; {
-			next := min(part.Until, m.nextStartOrExit(part.From))
-			if c := m.obstacle(r, part.From); c != nil {
-				from, obstacle = next, c
+			next := min(part.Until, m.nextStart(part.From))
+			if c := m.obstacle(r, part.From, false); c != nil {
+				if obstacle = c; m.obstacle(r, part.From, true) != nil {
+					from = next
+				}
 			}
 			part.From = next
 		}
@@ -86,27 +88,24 @@ func (m *Model) startsFrom(r history.Restart, until time.Duration) (from time.Du
 	return from, obstacle
 }
 
-func (m *Model) nextStartOrExit(after time.Duration) time.Duration {
+func (m *Model) nextStart(after time.Duration) time.Duration {
 	next := history.Unbounded
-	for node := range m.Expectations.Nodes {
-		if r := m.nextRestart(node, after); r != nil {
+	for _, r := range m.Restarts {
+		if r.Started > after {
 			next = min(next, r.Started)
 		}
-		next = min(next, m.nextExit(node, after))
 	}
 	return next
 }
 
-// isStarting reports whether a node that is down has a process again. Nodes that wait for each other then have no excuse. That lasts
-// until its next start if the harness has given up on it, which it does with all nodes at about the same time.
-func (m *Model) isStarting(node int, at time.Duration) bool {
+// hangsInStart reports whether a node is in a start that the harness had to give up. Nodes that wait for each other get no time for that.
+func (m *Model) hangsInStart(node int, at time.Duration) bool {
 	return slices.ContainsFunc(m.Restarts, func(r history.Restart) bool {
-		if r.Node != node || r.Started > at {
+		if r.Node != node || r.Started > at || r.Ready != history.Never {
 			return false
 		}
 		exit, next := m.nextExit(node, r.Started), m.nextRestart(node, r.Started)
-		isGivenUp := r.Ready == history.Never && m.isSignaled(node, exit) && m.killAt(node, exit) == nil
-		return at < exit || isGivenUp && (next == nil || at < next.Started)
+		return m.isSignaled(node, exit) && m.killAt(node, exit) == nil && (next == nil || at < next.Started)
 	})
 }
 
@@ -127,7 +126,7 @@ func (m *Model) killAt(node int, exit time.Duration) *condition {
 
 // obstacle returns a condition that may keep a starting node from being ready at a time, or nil: it cannot reach a quorum, or a fault acts on it.
 // The harness starts a node alone only if that needs no peers. It restarts all others together, so they are no obstacle.
-func (m *Model) obstacle(r history.Restart, at time.Duration) *condition {
+func (m *Model) obstacle(r history.Restart, at time.Duration, ignoresHung bool) *condition {
 	var absent []int
 	var own, last *condition
 	for i := range m.conditions {
@@ -137,7 +136,7 @@ func (m *Model) obstacle(r history.Restart, at time.Duration) *condition {
 			own = c
 		case c.node == r.Node && c.state == cutOff:
 			absent, last = append(absent, c.peers...), c
-		case c.node != r.Node && (c.state&(impaired|stopped|gone) != 0 || c.state == down && r.Signaled > 0 && !m.isStarting(c.node, at)):
+		case c.node != r.Node && (c.state&(impaired|stopped|gone) != 0 || c.state == down && r.Signaled > 0 && (!ignoresHung || !m.hangsInStart(c.node, at))):
 			if absent = append(absent, c.node); last == nil || last.state == impaired {
 				last = c
 			}
