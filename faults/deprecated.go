@@ -8,6 +8,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/faults/internal/resource"
+	"chaosctl/faults/internal/tracer"
 )
 
 // Coverage is defined in package fault.
@@ -130,7 +131,7 @@ const FilterCommand = diskcalls.Command
 // Deprecated: Use chaos.ServeChild, which runs fault.FilterProgram.
 func ExecFiltered(args []string) error {
 	program := fault.FilterProgram()
-	for _, p := range resource.CPUPressure().Programs { // the caller has no commands for them
+	for _, p := range append(resource.CPUPressure().Programs, tracer.Programs()...) { // the caller has no commands for them
 		if len(args) > 0 && args[0] == p.Name {
 			program, args = p, args[1:]
 		}

@@ -58,7 +58,7 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 }
 
 func (a *attempt) catchRunning(ctx context.Context) (err error) {
-	session, err := tracer.Start(a.plan.task)
+	session, err := tracer.Start(ctx, a.plan.task)
 	if err != nil {
 		return err
 	}

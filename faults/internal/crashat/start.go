@@ -77,7 +77,7 @@ func (a *attempt) traceStart(ctx context.Context, gate *tracer.Gate) (err error)
 		return context.Cause(starting)
 	}
 	a.plan.task.Processes = identify([]int{pid})
-	session, err := tracer.Start(a.plan.task)
+	session, err := tracer.Start(ctx, a.plan.task)
 	if err != nil {
 		return err
 	}

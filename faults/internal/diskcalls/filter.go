@@ -2,6 +2,7 @@
 package diskcalls
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,8 +18,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/cluster"
 	"chaosctl/faults/internal/seccomp"
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/programs"
 )
 
 // Operations on a disk.
@@ -70,6 +73,15 @@ func (d *Filter) Include(operation string) {
 
 // Command is the hidden command of chaosctl that calls Exec.
 const Command = "filter-system-calls"
+
+// Self returns the command of another program of a fault. An executable that dispatches its child processes by hand may know only
+// Command, and faults.ExecFiltered then passes the others on.
+func Self(ctx context.Context, name string, args ...string) *exec.Cmd {
+	if !programs.Has(ctx, name) && programs.Has(ctx, Command) {
+		return cluster.Self(Command, append([]string{name}, args...)...)
+	}
+	return cluster.Self(name, args...)
+}
 
 // Wrap makes this program start the node, so that it can filter its system calls.
 func (d *Filter) Wrap(cmd *exec.Cmd) error {

@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
@@ -105,7 +106,7 @@ func (c cpuPressure) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 
 // startBurning returns once the process is busy. It is not in the network of a node, so it is no part of one.
 func startBurning(ctx context.Context) (pid int, stop func(), err error) {
-	cmd := self(ctx, burnProgram)
+	cmd := diskcalls.Self(ctx, burnProgram)
 	if _, err := cmd.StdinPipe(); err != nil {
 		return 0, nil, err
 	}

@@ -20,7 +20,6 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/internal/sys/cgroup"
-	"chaosctl/internal/sys/programs"
 )
 
 // The programs of the faults with cgroups.
@@ -31,15 +30,6 @@ const (
 
 func cgroupPrograms() []cluster.Program {
 	return []cluster.Program{{Name: enterProgram, Main: enter}, {Name: sweepProgram, Main: sweep}}
-}
-
-// self returns the command of a program. An executable that dispatches its child processes by hand may know only the command of
-// faults.ExecFiltered, which passes the others on.
-func self(ctx context.Context, name string, args ...string) *exec.Cmd {
-	if !programs.Has(ctx, name) && programs.Has(ctx, diskcalls.Command) {
-		return cluster.Self(diskcalls.Command, append([]string{name}, args...)...)
-	}
-	return cluster.Self(name, args...)
 }
 
 func cgroupNeeds(more ...lab.Capability) fault.Needs {
@@ -108,7 +98,7 @@ func createGroup(ctx context.Context, s fault.Setup, n fault.NodeSetup, parent c
 	n.WrapCommand(func(cmd *exec.Cmd) error {
 		const firstExtraFile = 3
 		file := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles))
-		wrapper := self(ctx, enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
+		wrapper := diskcalls.Self(ctx, enterProgram, append([]string{file, cmd.Path}, cmd.Args...)...)
 		cmd.Path, cmd.Args, cmd.ExtraFiles = wrapper.Path, wrapper.Args, append(cmd.ExtraFiles, entry)
 		group.starts.Add(1)
 		return cmd.Err

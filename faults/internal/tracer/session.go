@@ -3,6 +3,7 @@
 package tracer
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -87,9 +89,9 @@ type Session struct {
 const detachTimeout = 2 * time.Second
 
 // Start starts a tracer. It also detaches if this process ends.
-func Start(task Task) (*Session, error) {
+func Start(ctx context.Context, task Task) (*Session, error) {
 	const stderrLines = 10
-	cmd, stderr := cluster.Self(tracerProgram), cluster.NewTail(stderrLines)
+	cmd, stderr := diskcalls.Self(ctx, tracerProgram), cluster.NewTail(stderrLines)
 	cmd.Stderr = stderr
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
