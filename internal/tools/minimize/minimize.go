@@ -69,9 +69,9 @@ func Find(stored *campaign.Plan, s Selection) (*Failure, error) {
 			f := &Failure{Stored: stored, Check: check, cycle: r.Cycle, reuse: reuse, schedule: known[i]}
 			f.countStored()
 			if f.keepDrawn(r); r.Generated {
-				return f, f.keepInjected(r)
+				err = f.keepInjected(r)
 			}
-			return f, nil
+			return f, err
 		}
 	}
 	return nil, ErrNoFailure
