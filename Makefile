@@ -169,7 +169,7 @@ SLOW := $(END_TO_END) internal/cluster/agent internal/cluster/ssh test/sshhosts 
 QUICK = $(shell go list ./... | grep -vE $(foreach package,$(SLOW),-e '^chaosctl/$(package)(/|$$)'))
 
 .PHONY: test-quick
-test-quick: NEEDS += python3 elvish fish zsh initdb curl
+test-quick: NEEDS += gcc python3 elvish fish zsh initdb curl
 test-quick: deps $(GOTESTSUM) ## run the tests that are fast, without linters and the race detector
 	@CGO_ENABLED=0 $(GOTESTSUM) --format pkgname -- $(BUILD_FLAGS) -p 4 $(TIMEOUT) $(QUICK)
 

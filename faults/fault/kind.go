@@ -48,8 +48,6 @@ type Spec struct {
 	Needs        Needs
 	// Steps is set if Inject takes several steps under load, and returns after the last one. It then gets a Pacer.
 	Steps bool
-	// Exclusive is set if no fault with the same ConflictKey may overlap this one, not even on other nodes.
-	Exclusive bool
 	// Action marks maintenance that a healthy service gets, such as a compaction. It conflicts with nothing.
 	Action bool
 }

@@ -18,7 +18,7 @@ func NodesParam(name, value, help string) Param {
 	return Param{Name: name, Default: value, Range: "any, peer, primary, minority, majority, all, or node numbers joined by +", Help: help}
 }
 
-// Nodes reads what Node or NodeSet accept, or majority.
+// Nodes reads a parameter that names one node, a set of nodes, or "majority".
 func (p *Params) Nodes(name string) Nodes {
 	switch text := p.Text(name); {
 	case text == majority && p.members(text) == 0:

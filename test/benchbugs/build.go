@@ -54,7 +54,7 @@ func build(folder, system, version string) (program string, err error) {
 		return "", err
 	}
 	fmt.Fprintf(os.Stderr, "building %s %s\n", system, version)
-	command := exec.Command("go", "build", "-mod=mod", "-o", program, target) //nolint:noctx // it ends by itself
+	command := exec.Command("go", "build", "-mod=mod", "-o", program, target)
 	command.Dir, command.Stderr = dir, os.Stderr
 	if err := command.Run(); err != nil {
 		return "", fmt.Errorf("build %s %s: %w", system, version, err)

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"debug/elf"
+	"errors"
 	"fmt"
 	"os"
 	"runtime/debug"
@@ -39,7 +40,7 @@ func Read(path string) (table Table, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("map %s: %w", path, err)
 	}
-	defer unix.Munmap(data) //nolint:errcheck // the mapping is private
+	defer func() { err = errors.Join(err, unix.Munmap(data)) }()
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() { // the packages under debug may panic on malformed input
 		if problem := recover(); problem != nil {

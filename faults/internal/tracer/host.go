@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -50,7 +51,7 @@ func pidInProc(child int) (pid int, err error) {
 	if err != nil {
 		return 0, os.NewSyscallError("pidfd_open", err)
 	}
-	defer unix.Close(pidfd) //nolint:errcheck // nothing is written
+	defer func() { err = errors.Join(err, unix.Close(pidfd)) }()
 	info, err := os.ReadFile(fmt.Sprintf("/proc/self/fdinfo/%d", pidfd))
 	if err != nil {
 		return 0, err

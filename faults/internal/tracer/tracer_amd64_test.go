@@ -45,9 +45,6 @@ type tracee struct {
 
 func start(t *testing.T) tracee {
 	t.Helper()
-	if _, err := exec.LookPath("gcc"); err != nil {
-		t.Skip(err)
-	}
 	path := filepath.Join(t.TempDir(), "tracee")
 	if out, err := exec.Command("gcc", "-O0", "-pthread", "-o", path, "testdata/tracee.c").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

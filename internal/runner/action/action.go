@@ -103,7 +103,7 @@ func (i injector) runOnce(ctx context.Context, t system.ActionTarget) (err error
 type runs struct {
 	cancel          context.CancelFunc
 	hasResult, done chan struct{}
-	isInterrupted   atomic.Bool // the node ended during a run, which is what a crash beside an action is for
+	isInterrupted   atomic.Bool // the node ended while the action ran
 
 	mu                sync.Mutex // guards the fields below
 	succeeded, failed int64

@@ -192,7 +192,7 @@ func (r *round) injectIntoLoad(ctx context.Context, f *scheduledFault, m injecti
 	}
 	switch {
 	case !r.isTimed:
-	case len(f.preferred) > 0: // nor must one that follows an event
+	case len(f.preferred) > 0: // a fault that follows an event starts without delay
 		r.part.Burst(ctx, 0)
 	default:
 		r.part.Burst(ctx, 1+r.stream(f.purpose(forMoment)).IntN(r.Settings.clients()))

@@ -31,7 +31,7 @@ func (l *leases) holder(f *scheduledFault, node int) *scheduledFault {
 		if other.isBoot && other.node == node && changesProcess(f) {
 			return h
 		}
-		if !other.isBoot && h != f && !f.Spec.Action && h.Spec.ConflictKey == f.Spec.ConflictKey && (other.node == node || h.Spec.Exclusive || f.Spec.Exclusive) {
+		if !other.isBoot && h != f && !f.Spec.Action && h.Spec.ConflictKey == f.Spec.ConflictKey && other.node == node {
 			return h
 		}
 	}

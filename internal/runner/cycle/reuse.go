@@ -98,7 +98,7 @@ func (c *cycle) hasSuccessor() bool {
 	return cycles < c.Reuse && c.Continues(c.number)
 }
 
-// isSound reports whether a cycle has passed. Of a timed one, with its many faults, it does not ask that each had an effect.
+// isSound reports whether a cycle has passed. In a timed cycle, some of the faults may have had no effect.
 func (c *cycle) isSound(record metrics.Record) bool {
 	return record.Verdict == metrics.Pass || c.Schedule.IsTimed() && !slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool {
 		return f.Gating && f.Verdict != metrics.Pass && f.Checker != metrics.FaultEffectCheck

@@ -34,5 +34,5 @@ func conflict(a, b fault.Fault, nodes int) bool {
 	}
 	first, second := a.Aim(nodes, anySize), b.Aim(nodes, anySize)
 	available := len(slices.Compact(slices.Sorted(slices.Values(slices.Concat(first.Among, second.Among)))))
-	return a.Spec.Exclusive || b.Spec.Exclusive || first.Count+second.Count > min(available, nodes)
+	return first.Count+second.Count > min(available, nodes)
 }

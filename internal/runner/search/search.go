@@ -113,7 +113,7 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 	for _, k := range kinds {
 		nodes = max(nodes, k.offers[0].Nodes)
 	}
-	if split := g.find("partition"); nodes > g.nodes && split != nil && !slices.Contains(kinds, split) { // the reason for its size
+	if split := g.find("partition"); nodes > g.nodes && split != nil && !slices.Contains(kinds, split) { // a cluster gets more nodes to allow more kinds of partition
 		kinds = slices.Insert(kinds, 0, split)
 	}
 	faults := slices.DeleteFunc(slices.Clone(kinds), func(k *kind) bool { return k.Spec.Action })
