@@ -22,6 +22,7 @@ node:
       syncLimit=5
       maxClientCnxns=0
       preAllocSize=1024
+      snapCount=200
       admin.enableServer=false
       snapshot.trust.empty={{.Vars.trust_empty}}
       {{range $i, $name := .Names}}server.{{add $i 1}}={{$name}}:2888:3888

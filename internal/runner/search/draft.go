@@ -28,6 +28,7 @@ type draft struct {
 	size  int           // of the cluster
 	unit  time.Duration // about one failover
 	scale float64       // up to 1
+	turn  int           // earlier cycles of the cluster that begin with the same kind
 
 	victim     int           // the node on which faults pile up
 	gap        time.Duration // between two faults of a stream, on average
@@ -148,10 +149,14 @@ func (d *draft) intensify(perSecond float64, clients int) {
 
 // stream adds faults of one kind, one after the other.
 func (d *draft) stream(k *kind, at, length time.Duration) {
-	if isFinal := !k.Spec.Action && (!restarts(k) && !lasts(k) || k.offers[0].Faults()[0].DisksLost(d.quorum) > 0); isFinal {
+	if isFinal := !k.Spec.Action && (!restarts(k) && !lasts(k) || d.losesDisks(k)); isFinal {
 		if !d.leavesDown {
+			target := d.target(k)
+			if len(d.entries) == 0 && d.losesDisks(k) {
+				target = []string{"primary", "peer"}[d.turn%2]
+			}
 			d.leavesDown = true
-			d.add(k, at+time.Duration(d.Float64()*float64(length)/2), d.target(k), d.between(0.25, 2))
+			d.add(k, at+time.Duration(d.Float64()*float64(length)/2), target, d.between(0.25, 2))
 		}
 		return
 	}

@@ -3,6 +3,7 @@
 package search
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -29,9 +30,10 @@ const (
 	MaxCycles = 24
 
 	dealtKinds = 5 // per cluster, besides the common ones
+	groupSize  = 3 // clusters among which the common kinds are dealt
 )
 
-// isCommon reports whether a kind is among those behind most known bugs. Half of the clusters get it.
+// isCommon reports whether a kind is among those behind most known bugs. Most clusters get it.
 func isCommon(k *kind) bool {
 	return k.Spec.Action || slices.Contains([]string{"kill", "crash_at", "power_cut", "partition", "pause"}, k.Spec.Name)
 }
@@ -97,7 +99,6 @@ func New(s Settings, seed uint64, nodes, quorum int, kinds []fault.Kind, offers 
 		}
 	}
 	shuffle(rand.New(rand.NewPCG(seed, 0)), g.deck)
-	shuffle(rand.New(rand.NewPCG(seed, 1)), g.common)
 	return g
 }
 
@@ -116,25 +117,19 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 	if split := g.find("partition"); nodes > g.nodes && split != nil && !slices.Contains(kinds, split) { // a cluster gets more nodes to allow more kinds of partition
 		kinds = slices.Insert(kinds, 0, split)
 	}
-	faults := slices.DeleteFunc(slices.Clone(kinds), func(k *kind) bool { return k.Spec.Action })
-	if len(faults) == 0 {
-		faults = kinds
-	}
-	if deep := slices.IndexFunc(faults, isDeep); deep >= 0 { // about every third cycle
-		for k, i := faults[deep], 3; i <= len(faults); i += 4 {
-			faults = slices.Insert(faults, i, k)
-		}
-	}
+	faults, turns := g.agenda(kinds), map[*kind]int{}
 	texts := make([]string, len(faults)+1)
 	if isDealt := number*dealtKinds >= len(g.deck); (isDealt && number > 1 || number%3 == 2) && !g.settings.Gentle {
 		texts = make([]string, max(len(texts), pick(random, MaxCycles/3, MaxCycles/2, MaxCycles)))
 	}
 	for i := range texts {
+		focus := faults[i%len(faults)]
 		d := &draft{
 			Generator: g, Rand: rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16+uint64(i+1))),
-			kinds: kinds, size: nodes, unit: unitOf(failover), scale: min(1, float64(1+number+i)/6),
+			kinds: kinds, size: nodes, unit: unitOf(failover), scale: min(1, float64(1+number+i)/6), turn: turns[focus],
 		}
-		texts[i] = d.write(faults[i%len(faults)], i == 0 && number%4 == 0)
+		texts[i] = d.write(focus, i == 0 && number%4 == 0)
+		turns[focus]++
 	}
 	return texts
 }
@@ -147,11 +142,16 @@ func (g *Generator) find(name string) *kind {
 	return nil
 }
 
-// subset deals the rare kinds in turn, so that each gets its cluster soon. One common fault takes its turn in the same way.
+// subset deals the rare kinds in turn, so that each gets its cluster soon. Each group of clusters has every common kind, and also
+// a cluster without it. With independent draws, a kind that always fails could hide all other bugs for a whole campaign.
 func (g *Generator) subset(random *rand.Rand, number int) (kinds []*kind) {
-	faults := slices.DeleteFunc(slices.Clone(g.common), func(k *kind) bool { return k.Spec.Action })
+	group := rand.New(rand.NewPCG(g.seed, uint64(number/groupSize)<<16+math.MaxUint16))
 	for _, k := range g.common {
-		if n := random.IntN(4); n < 2 || n == 2 && isDeep(k) || len(faults) == 0 || k == faults[number%len(faults)] {
+		clusters := pick(group, 1, 2, 2, 2)
+		if isDeep(k) {
+			clusters = pick(group, 2, groupSize)
+		}
+		if group.Perm(groupSize)[number%groupSize] < clusters {
 			kinds = append(kinds, k)
 		}
 	}
@@ -159,8 +159,34 @@ func (g *Generator) subset(random *rand.Rand, number int) (kinds []*kind) {
 	for i := range min(dealtKinds, len(g.deck)) {
 		kinds = append(kinds, g.deck[(number*dealtKinds+i)%len(g.deck)])
 	}
+	if !slices.ContainsFunc(kinds, func(k *kind) bool { return !k.Spec.Action }) {
+		return slices.Clone(g.common)
+	}
 	return kinds
 }
+
+// agenda returns the first kind of each cycle of a cluster. A long-lived cluster repeats the list.
+func (g *Generator) agenda(kinds []*kind) (faults []*kind) {
+	for _, k := range kinds {
+		switch {
+		case g.losesDisks(k): // a cycle has only one such fault, so the leader and a follower each need their own
+			faults = append(faults, k, k)
+		case !k.Spec.Action:
+			faults = append(faults, k)
+		}
+	}
+	if len(faults) == 0 {
+		return kinds
+	}
+	if deep := slices.IndexFunc(faults, isDeep); deep >= 0 { // about every third cycle
+		for k, i := faults[deep], 3; i <= len(faults); i += 4 {
+			faults = slices.Insert(faults, i, k)
+		}
+	}
+	return faults
+}
+
+func (g *Generator) losesDisks(k *kind) bool { return k.offers[0].Faults()[0].DisksLost(g.quorum) > 0 }
 
 // unitOf rounds coarsely, so that the noise of a measurement rarely changes the schedules of a seed.
 func unitOf(failover time.Duration) time.Duration {

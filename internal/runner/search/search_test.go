@@ -13,7 +13,7 @@ import (
 	"chaosctl/internal/runner/search"
 )
 
-func generate(t *testing.T, s search.Settings, seed uint64, nodes int, failover time.Duration) (all, offers []schedule.Schedule) {
+func generator(t *testing.T, s search.Settings, seed uint64, nodes int) (g *search.Generator, offers []schedule.Schedule) {
 	kinds, quorum := faults.Builtin(), nodes/2+1
 	for _, k := range kinds {
 		for _, text := range slices.Compact(slices.Sorted(slices.Values(search.Offers(k)))) {
@@ -26,7 +26,12 @@ func generate(t *testing.T, s search.Settings, seed uint64, nodes int, failover 
 			}
 		}
 	}
-	g := search.New(s, seed, nodes, quorum, kinds, offers)
+	return search.New(s, seed, nodes, quorum, kinds, offers), offers
+}
+
+func generate(t *testing.T, s search.Settings, seed uint64, nodes int, failover time.Duration) (all, offers []schedule.Schedule) {
+	kinds, quorum := faults.Builtin(), nodes/2+1
+	g, offers := generator(t, s, seed, nodes)
 	for number := range 12 {
 		for _, text := range g.Cluster(number, failover) {
 			parsed, err := schedule.Parse(kinds, text)
@@ -96,6 +101,34 @@ func TestGentleSearchEndsOneNodeAtATime(t *testing.T) {
 	for _, s := range all {
 		if f := s.Faults(); len(f) != 1 || strings.HasPrefix(s.Name, "kill") && f[0].Aim(3, 0).Count != 1 {
 			t.Errorf("%v", s)
+		}
+	}
+}
+
+func TestNoCommonKindFillsOrMissesThreeClusters(t *testing.T) {
+	for seed := range uint64(10) {
+		g, _ := generator(t, search.Settings{}, seed, 3)
+		clusters := 0
+		for number := range 3 {
+			if strings.Contains(strings.Join(g.Cluster(number, 0), " "), " power_cut") {
+				clusters++
+			}
+		}
+		if clusters == 0 || clusters == 3 {
+			t.Errorf("seed %d: %d of 3 clusters have power_cut", seed, clusters)
+		}
+	}
+}
+
+func TestLeaderAndFollowerLoseTheirDisks(t *testing.T) {
+	for seed := range uint64(3) {
+		all, _ := generate(t, search.Settings{}, seed, 3, 0)
+		for _, among := range [][]int{{0}, {1, 2}} {
+			if !slices.ContainsFunc(faultsOf(all), func(f fault.Fault) bool {
+				return f.Name == "lose_disk" && slices.Equal(f.Aim(3, 0).Among, among)
+			}) {
+				t.Errorf("seed %d: no lose_disk aims at the nodes %v", seed, among)
+			}
 		}
 	}
 }
