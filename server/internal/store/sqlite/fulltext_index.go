@@ -32,7 +32,7 @@ func (w *writer) indexIfIdle(written int64) time.Duration {
 	if len(w.newMemories.oldest) > 0 {
 		step = func() error { return w.moveSome(moveStep) }
 	}
-	if written > busyRows || w.unindexed() == 0 || step() != nil {
+	if written > busyRows || w.unindexed() == 0 || w.unlessLocked(step) != nil {
 		return indexDelay
 	}
 	if written > 0 {

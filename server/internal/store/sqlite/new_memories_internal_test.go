@@ -121,13 +121,15 @@ func lockForWrites(t *testing.T, path string) (release func()) {
 	}
 }
 
-// TestReadWhileAnotherProcessWrites reads new memories that cannot move.
+// TestReadWhileAnotherProcessWrites reads new memories that cannot move, also while the idle writer tries to move them.
 func TestReadWhileAnotherProcessWrites(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "memory.db")
 	s := openStore(t, path)
 	createIn(t, s, 1, "one", "apple")
 	defer lockForWrites(t, path)()
-	expectAll(t, s, 1)
+	for began := time.Now(); time.Since(began) < 2*indexDelay; {
+		expectAll(t, s, 1)
+	}
 }
 
 // expectAll checks several kinds of reads. All memories must have the text apple. No read may wait for the lock of another process.

@@ -56,7 +56,7 @@ func (w *writer) observing() store.Observer {
 func (w *writer) noticeExternalWrites() {
 	version, err := dataVersion(w.conn)
 	if err == nil && version != w.dataVersion {
-		_ = w.transact(func(*tx) error { return nil }) // after an error, the next write tries again
+		_ = w.unlessLocked(func() error { return w.transact(func(*tx) error { return nil }) }) // after an error, the next call tries again
 	}
 }
 

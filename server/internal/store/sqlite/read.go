@@ -48,11 +48,16 @@ func (s *Store) readIfMissing(ctx context.Context, find func(*connection) (bool,
 // moveTimeout is how long a read waits for the writes of another process.
 const moveTimeout = 50 * time.Millisecond
 
+// unlessLocked runs work that can be postponed. It fails soon if another process has the lock, because reads may wait for the writer.
+func (w *writer) unlessLocked(work func() error) error {
+	w.conn.SetBusyTimeout(moveTimeout)
+	defer w.conn.SetBusyTimeout(busyTimeout)
+	return work()
+}
+
 // moveAll moves all new memories, and has a reading transaction continue from there.
 func (w *writer) moveAll(reader *connection) error {
-	w.conn.SetBusyTimeout(moveTimeout)
-	err := w.moveNew(math.MaxInt64)
-	w.conn.SetBusyTimeout(busyTimeout)
+	err := w.unlessLocked(func() error { return w.moveNew(math.MaxInt64) })
 	if err != nil {
 		return err
 	}
