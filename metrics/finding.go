@@ -47,6 +47,7 @@ const (
 const (
 	FailoverNumber   = "outage_ms"      // how long clients waited for an acknowledgement after a fault
 	NoFailoverNumber = "outage_over_ms" // how long they tried in vain, if no write after a fault was acknowledged
+	TakeoverNumber   = "takeover_ms"    // in a generated cycle with one fault, a crash: until a later write was acknowledged
 )
 
 // LostNumber is a number of LostAppendsCheck and LostMessagesCheck: the committed transactions with a lost append, or the lost messages.

@@ -7,6 +7,8 @@ import (
 
 	"github.com/shirou/gopsutil/v3/cpu"
 	"github.com/shirou/gopsutil/v3/mem"
+
+	"chaosctl/internal/runner/search"
 )
 
 // dispatch launches shards as the capacity of the pool or of this host allows. It takes each from the source only when it can begin.
@@ -23,12 +25,20 @@ func (r *run) dispatch(ctx context.Context) {
 	}
 	ended := make(chan struct{})
 	for running, admitted := 0, 0; ; {
-		for limit := max(r.capacity(), admitted); running < limit && !r.stopping() && ctx.Err() == nil; running++ {
+		limit := max(r.capacity(), admitted)
+		if s, isSearch := r.source.(*searchSource); isSearch && ticks != nil && s.isMeasuring() {
+			limit = min(limit, search.UnmeasuredClusters)
+		}
+		for ; running < limit && !r.stopping() && ctx.Err() == nil; running++ {
 			s, ok := r.source.next()
 			if !ok {
 				break
 			}
-			go func() { r.runShard(ctx, s); ended <- struct{}{} }()
+			go func() {
+				r.runShard(ctx, s)
+				r.events <- delivery{isBarrier: true} // the next shard may depend on the records of this one
+				ended <- struct{}{}
+			}()
 		}
 		if admitted = 0; running == 0 {
 			return

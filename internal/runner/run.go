@@ -154,6 +154,8 @@ func (r *run) checkSeededLoss(ctx context.Context) error {
 type delivery struct {
 	event.Event
 	err error
+	// isBarrier marks a delivery without content. When the collector takes it, it has handled all earlier ones.
+	isBarrier bool
 }
 
 // runShard runs the cycles of a shard. After a death, or a cluster that did not start, the remaining
@@ -241,7 +243,7 @@ func (r *run) collect(cancel context.CancelCauseFunc) error {
 
 func (r *run) handle(d delivery) error {
 	switch {
-	case d.err != nil:
+	case d.err != nil || d.isBarrier:
 		return d.err
 	case d.Type == event.ShardStopped:
 		r.end(d.StopReason)

@@ -61,6 +61,13 @@ func (s *searchSource) next() (Shard, bool) {
 	return Shard{}, false
 }
 
+// isMeasuring reports whether the cycle that times the failover has yet to end.
+func (s *searchSource) isMeasuring() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.finished[s.plan.First] && s.clusters <= search.UnmeasuredClusters
+}
+
 // failover returns the median time, or 0 before the first measurement.
 func (s *searchSource) failover() time.Duration {
 	if len(s.failovers) == 0 {
@@ -74,8 +81,10 @@ func (s *searchSource) add(r metrics.Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.finished[r.Cycle] = true
-	if ms, isKnown := r.FailoverTime(); isKnown && len(r.FaultWindows) == 1 && r.Guarantees["failover"] == metrics.Exercised {
-		s.failovers = append(s.failovers, time.Millisecond+time.Duration(ms*float64(time.Millisecond)))
+	for _, f := range r.Findings {
+		if ms, isKnown := f.Numbers[metrics.TakeoverNumber]; isKnown && r.Guarantees["failover"] == metrics.Exercised {
+			s.failovers = append(s.failovers, time.Millisecond+time.Duration(ms*float64(time.Millisecond)))
+		}
 	}
 }
 

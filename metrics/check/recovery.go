@@ -49,6 +49,9 @@ func recoveryTime(m *model.Model) metrics.Finding {
 	if len(unread) == 0 {
 		f = withNumber(f, "agreement_ms", longest(agreements))
 	}
+	if took := m.Takeover(); took > 0 && m.Expectations.Generated {
+		f = withNumber(f, metrics.TakeoverNumber, metrics.Milliseconds(took))
+	}
 	return withOutage(m, f)
 }
 

@@ -95,3 +95,11 @@ func TestOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestTakeoverLeavesOutResponsesOnTheirWay(t *testing.T) {
+	h := killed()
+	h.Expectations.Generated, h.Operations[4] = true, acked(4, 1, 99*ms)
+	if numbers := checker("recovery_time").Evaluate(h).Numbers; numbers["outage_ms"] != 1 || numbers["takeover_ms"] != 22 {
+		t.Errorf("got %v, want an outage of 1 ms and a takeover of 22 ms", numbers)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -58,7 +59,7 @@ func (r *round) awaitTrigger(ctx context.Context, f *scheduledFault, at *trigger
 	*at = r.drawTrigger(f, r.part.Changes(), *at)
 	err := r.part.AwaitSent(ctx, at.sent)
 	if err == nil && !f.Spec.Steps {
-		sleep(ctx, at.delay)
+		wait.Sleep(ctx, at.delay)
 	}
 	return err
 }
@@ -276,11 +277,4 @@ func WindowID(cycle, position int) string {
 
 func (c *cycle) emitFault(t event.Type, w history.FaultWindow) {
 	c.Emit(event.Event{Type: t, Time: time.Now(), Fault: c.Schedule.Name, Cycle: c.number, FaultWindow: &w})
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

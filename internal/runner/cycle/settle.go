@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -49,7 +50,7 @@ func (c *cycle) finalRead(ctx context.Context) error {
 	}
 	err := c.readAtEnd(ctx)
 	if err == nil && c.Schedule.Watch > 0 {
-		sleep(ctx, c.Schedule.Watch)
+		wait.Sleep(ctx, c.Schedule.Watch)
 		err = c.readAtEnd(ctx)
 	}
 	if err != nil {

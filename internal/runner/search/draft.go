@@ -16,6 +16,8 @@ import (
 
 const (
 	maxPerStream = 8
+	// New requests must follow those that hang in a short election. Otherwise their timeout would count as the failover time.
+	measuringLoad = 1200 * time.Millisecond
 	// Words with which services announce their rare work.
 	rareWork = `on log "(?i)snapshot|compact|checkpoint|defrag|rotat|rewrit|truncat|recover|catch"`
 )
@@ -61,7 +63,7 @@ func (d *draft) write(focus *kind, measures bool) string {
 	switch own := focus.offers[0]; {
 	case measures && kill != nil:
 		d.add(kill, 100*time.Millisecond, "primary", 0)
-		if d.options.Load = 200 * time.Millisecond; len(d.settings.Workloads) > 0 {
+		if d.options.Load = measuringLoad; len(d.settings.Workloads) > 0 {
 			d.options.Workload = d.settings.Workloads[0]
 		}
 	case own.Writes > 0 || own.Workload != "": // it brings its own load
@@ -71,6 +73,8 @@ func (d *draft) write(focus *kind, measures bool) string {
 		d.add(focus, d.between(0.1, 0.5), pick(d.Rand, "primary", "peer"), d.between(0.5, 4))
 	case isDeep(focus) && d.IntN(3) > 0:
 		d.sweep(focus)
+	case d.scale > 0.3 && d.size > 2 && removesNodes(focus) && d.IntN(4) == 0:
+		d.shiftQuorum(focus)
 	case d.scale > 0.3 && isCommon(focus) && d.IntN(4) == 0:
 		d.absence(focus)
 	default:
@@ -140,6 +144,30 @@ func (d *draft) absence(focus *kind) {
 	if d.settings.Heavy && d.IntN(4) > 0 {
 		d.intensify(2500, 32)
 	}
+}
+
+// shiftQuorum keeps one minority away, and then another one. Only one node belongs to both quorums, so the writes and votes of the
+// first one depend on it. It often crashes at the shift. Sometimes the returning nodes get a moment to catch up first.
+func (d *draft) shiftQuorum(focus *kind) {
+	order, minority := d.Perm(d.size), (d.size-1)/2
+	at := d.between(0.1, 0.4)
+	for i := range pick(d.Rand, 2, 2, 3) {
+		pivot := order[minority]
+		if crash := d.crash(); i > 0 && crash != nil && d.IntN(4) > 0 {
+			d.add(crash, at, strconv.Itoa(pivot), d.between(0.05, 0.3))
+		}
+		e := d.add(focus, at, nodeSet(order[:minority]), d.between(1.5, 3))
+		at = e.end() + pick(d.Rand, -d.unit/20, -d.unit/20, d.between(0.02, 0.5))
+		slices.Reverse(order)
+	}
+}
+
+func nodeSet(nodes []int) string {
+	var names []string
+	for _, node := range slices.Sorted(slices.Values(nodes)) {
+		names = append(names, strconv.Itoa(node))
+	}
+	return strings.Join(names, "+")
 }
 
 // intensify raises the limit of the load. The time still ends it.
@@ -243,6 +271,9 @@ func (d *draft) crash() *kind {
 }
 
 func restarts(k *kind) bool { return slices.Contains(k.Spec.Params, fault.DownParam()) }
+
+// removesNodes reports whether a kind takes nodes out of the cluster at a chosen time.
+func removesNodes(k *kind) bool { return isCommon(k) && !isDeep(k) && !k.Spec.Action }
 
 func lasts(k *kind) bool { return k.offers[0].LongestFault() > 0 }
 

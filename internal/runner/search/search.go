@@ -28,6 +28,8 @@ const (
 	LargeCluster = 5
 	// MaxCycles is the length of the longest-lived clusters.
 	MaxCycles = 24
+	// UnmeasuredClusters is the number of clusters that do not wait for the failover time.
+	UnmeasuredClusters = 2
 
 	dealtKinds = 5 // per cluster, besides the common ones
 	groupSize  = 3 // clusters among which the common kinds are dealt
@@ -103,8 +105,22 @@ func New(s Settings, seed uint64, nodes, quorum int, kinds []fault.Kind, offers 
 }
 
 // Cluster returns the schedules of a cluster, by its number from 0. Their durations lie around the failover time of the service, which
-// is 0 while it is unknown. The first clusters have few and small cycles, so that a shallow bug gets a simple schedule.
+// is 0 while it is unknown. The first cluster only measures it. The second one does not use it, so that both can start at once.
 func (g *Generator) Cluster(number int, failover time.Duration) []string {
+	kill := g.find("kill")
+	switch {
+	case kill == nil:
+		return g.swarm(number, failover)
+	case number == 0:
+		return []string{(&draft{Generator: g, Rand: rand.New(rand.NewPCG(g.seed, 1)), size: g.nodes}).write(kill, true)}
+	case number < UnmeasuredClusters:
+		failover = 0
+	}
+	return g.swarm(number-1, failover)
+}
+
+// swarm returns schedules of a subset of the kinds. The first ones are few and small, so that a shallow bug gets a simple schedule.
+func (g *Generator) swarm(number int, failover time.Duration) []string {
 	random := rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16))
 	kinds := g.subset(random, number)
 	nodes := g.nodes
@@ -128,7 +144,7 @@ func (g *Generator) Cluster(number int, failover time.Duration) []string {
 			Generator: g, Rand: rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16+uint64(i+1))),
 			kinds: kinds, size: nodes, unit: unitOf(failover), scale: min(1, float64(1+number+i)/6), turn: turns[focus],
 		}
-		texts[i] = d.write(focus, i == 0 && number%4 == 0)
+		texts[i] = d.write(focus, i == 0 && number%4 == 3)
 		turns[focus]++
 	}
 	return texts
@@ -188,16 +204,18 @@ func (g *Generator) agenda(kinds []*kind) (faults []*kind) {
 
 func (g *Generator) losesDisks(k *kind) bool { return k.offers[0].Faults()[0].DisksLost(g.quorum) > 0 }
 
-// unitOf rounds coarsely, so that the noise of a measurement rarely changes the schedules of a seed.
+// unitOf rounds coarsely, so that the noise of a measurement rarely changes the schedules of a seed. The longest faults, of four
+// units, outlast a failover of up to a minute.
 func unitOf(failover time.Duration) time.Duration {
-	if failover == 0 {
+	switch {
+	case failover > 0 && failover < 400*time.Millisecond:
+		return 500 * time.Millisecond
+	case failover < 2500*time.Millisecond:
 		return time.Second
+	case failover < 10*time.Second:
+		return 4 * time.Second
 	}
-	unit := 500 * time.Millisecond
-	for unit*3/2 < failover && unit < 16*time.Second {
-		unit *= 2
-	}
-	return unit
+	return 16 * time.Second
 }
 
 func shuffle[T any](r *rand.Rand, list []T) {

@@ -2,6 +2,7 @@ package search_test
 
 import (
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -74,9 +75,9 @@ func TestSeedAndFailoverDecide(t *testing.T) {
 		return text, length
 	}
 	first, short := draw(1, 900*time.Millisecond)
-	second, _ := draw(1, 1100*time.Millisecond)
+	second, _ := draw(1, 2100*time.Millisecond)
 	other, _ := draw(2, time.Second)
-	if _, long := draw(1, 8*time.Second); first != second || first == other || long < 4*short {
+	if _, long := draw(1, 12*time.Second); first != second || first == other || long < 4*short {
 		t.Errorf("one seed is equal: %v, two are: %v; the faults take %v, and %v with a slow failover", first == second, first == other, short, long)
 	}
 }
@@ -110,7 +111,7 @@ func TestNoCommonKindFillsOrMissesThreeClusters(t *testing.T) {
 		g, _ := generator(t, search.Settings{}, seed, 3)
 		clusters := 0
 		for number := range 3 {
-			if strings.Contains(strings.Join(g.Cluster(number, 0), " "), " power_cut") {
+			if strings.Contains(strings.Join(g.Cluster(1+number, 0), " "), " power_cut") {
 				clusters++
 			}
 		}
@@ -130,5 +131,29 @@ func TestLeaderAndFollowerLoseTheirDisks(t *testing.T) {
 				t.Errorf("seed %d: no lose_disk aims at the nodes %v", seed, among)
 			}
 		}
+	}
+}
+
+func TestOnlyLaterClustersUseTheFailoverTime(t *testing.T) {
+	g, _ := generator(t, search.Settings{}, 1, 3)
+	if first := g.Cluster(0, 0); len(first) != 1 || !strings.Contains(first[0], "kill(node=primary)") {
+		t.Errorf("the first cluster runs %q", first)
+	}
+	for number := range 4 {
+		fast, slow := g.Cluster(number, time.Second), g.Cluster(number, 5*time.Second)
+		if slices.Equal(fast, slow) != (number < search.UnmeasuredClusters) || len(fast) != len(slow) {
+			t.Errorf("cluster %d runs %q, and %q with a slow failover", number, fast, slow)
+		}
+	}
+}
+
+func TestNodeCrashesWhileTheQuorumShifts(t *testing.T) {
+	shift := regexp.MustCompile(`^after \S+ \w+\(nodes?=(\d),\S+ and after (\S+) (?:kill|power_cut)\(node=(\d),\S+ and after (\S+) \w+\(nodes?=(\d),`)
+	all, _ := generate(t, search.Settings{}, 1, 3, 0)
+	if !slices.ContainsFunc(all, func(s schedule.Schedule) bool {
+		m := shift.FindStringSubmatch(s.Text)
+		return m != nil && m[2] == m[4] && m[1] != m[3] && m[3] != m[5] && m[1] != m[5]
+	}) {
+		t.Error("no schedule takes one node away, and then crashes the second while it takes the third away")
 	}
 }

@@ -86,3 +86,21 @@ func (m *Model) FirstAck(w history.FaultWindow) Wait {
 	}
 	return wait
 }
+
+// Takeover returns the time from a crash until the service acknowledged a write that was sent after it. Unlike FirstAck, it leaves out
+// the responses that were on their way. It returns 0 unless the crash is the only fault, and the write came before the restart.
+func (m *Model) Takeover() (took time.Duration) {
+	if len(m.FaultWindows) != 1 || !m.FaultWindows[0].Killed || !m.FaultWindows[0].IsHealed() {
+		return 0
+	}
+	crash, until := m.FaultWindows[0].Healed, history.Unbounded
+	for _, r := range m.Restarts {
+		until = min(until, m.StartTime(r).From)
+	}
+	for i := range m.Operations {
+		if op := &m.Operations[i]; op.Kind != history.Read && op.Outcome == history.OK && op.Invoked > crash && op.Returned < until {
+			took, until = op.Returned-crash, op.Returned
+		}
+	}
+	return took
+}
