@@ -32,6 +32,9 @@ type draft struct {
 	scale float64       // up to 1
 	turn  int           // earlier cycles of the cluster that begin with the same kind
 
+	isAbsence     bool // the shape is not drawn
+	restartsPeers bool // in an absence
+
 	victim     int           // the node on which faults pile up
 	gap        time.Duration // between two faults of a stream, on average
 	entries    []entry
@@ -55,6 +58,9 @@ func (d *draft) write(focus *kind, measures bool) string {
 	}
 	if len(d.settings.Workloads) > 0 {
 		d.options.Workload = pick(d.Rand, d.settings.Workloads...)
+		if measures || !isCommon(focus) && d.turn == 0 { // a rare kind may get no second cycle
+			d.options.Workload = d.settings.Workloads[0]
+		}
 	}
 	if d.settings.Heavy {
 		d.options.Clients = 16
@@ -63,19 +69,19 @@ func (d *draft) write(focus *kind, measures bool) string {
 	switch own := focus.offers[0]; {
 	case measures && kill != nil:
 		d.add(kill, 100*time.Millisecond, "primary", 0)
-		if d.options.Load = measuringLoad; len(d.settings.Workloads) > 0 {
-			d.options.Workload = d.settings.Workloads[0]
-		}
+		d.options.Load = measuringLoad
 	case own.Writes > 0 || own.Workload != "": // it brings its own load
 		own.Nodes = d.options.Nodes
 		return own.Brief()
 	case d.settings.Gentle:
 		d.add(focus, d.between(0.1, 0.5), pick(d.Rand, "primary", "peer"), d.between(0.5, 4))
+	case d.isAbsence:
+		d.absence(focus)
 	case isDeep(focus) && d.IntN(3) > 0:
 		d.sweep(focus)
 	case d.scale > 0.3 && d.size > 2 && removesNodes(focus) && d.IntN(4) == 0:
 		d.shiftQuorum(focus)
-	case d.scale > 0.3 && isCommon(focus) && d.IntN(4) == 0:
+	case d.scale > 0.3 && isCommon(focus) && d.IntN(6) == 0:
 		d.absence(focus)
 	default:
 		d.storm(focus)
@@ -128,11 +134,20 @@ func (d *draft) sweep(focus *kind) {
 	}
 }
 
-// absence keeps a node away for long and under full load, so that it needs more than the log of its peers. A crash may follow while it
-// catches up.
+// absence keeps a node away for long and under full load, so that it needs more than the log of its peers. The peers may restart before it
+// returns, so that they must serve it from their disks. A crash may follow while it catches up.
 func (d *draft) absence(focus *kind) {
 	long := min(time.Minute, max(d.unit, time.Second)*time.Duration(3+d.IntN(int(1+7*d.scale))))
-	e := d.add(focus, d.between(0.2, 0.5), pick(d.Rand, "primary", "peer", strconv.Itoa(d.victim)), long)
+	target, restart := pick(d.Rand, "primary", "peer"), d.find("kill")
+	restartsPeers := restart != nil && d.size > 1 && d.restartsPeers
+	if restartsPeers {
+		target = strconv.Itoa(d.victim)
+	}
+	e := d.add(focus, d.between(0.2, 0.5), target, long)
+	if restartsPeers {
+		peers := slices.DeleteFunc(d.Perm(d.size), func(node int) bool { return node == d.victim })
+		d.add(restart, max(e.at, e.end()-d.unit/2), nodeSet(peers), d.between(0.01, 0.2))
+	}
 	for _, k := range d.kinds {
 		if k.Spec.Action && d.IntN(2) == 0 {
 			d.add(k, max(e.at, e.end()-d.unit/4), strconv.Itoa(d.victim), d.unit)
@@ -141,7 +156,7 @@ func (d *draft) absence(focus *kind) {
 	if crash := d.crash(); crash != nil && d.IntN(2) == 0 {
 		d.add(crash, e.end()+d.between(0.01, 1), d.target(crash), d.between(0.01, 0.5))
 	}
-	if d.settings.Heavy && d.IntN(4) > 0 {
+	if d.settings.Heavy && (d.isAbsence || d.IntN(4) > 0) {
 		d.intensify(2500, 32)
 	}
 }

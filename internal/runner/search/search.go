@@ -15,7 +15,7 @@ import (
 
 // Settings are stored with a campaign.
 type Settings struct {
-	Workloads []string `json:"workloads,omitempty"` // to draw from; none for that of the campaign
+	Workloads []string `json:"workloads,omitempty"` // to draw from, the most general one first; none for that of the campaign
 	Resizes   bool     `json:"resizes,omitempty"`   // some clusters may have LargeCluster nodes
 	Heavy     bool     `json:"heavy,omitempty"`     // some cycles may have more clients, and no pauses
 	Elastic   bool     `json:"elastic,omitempty"`   // more clusters run while processors are idle
@@ -140,9 +140,15 @@ func (g *Generator) swarm(number int, failover time.Duration) []string {
 	}
 	for i := range texts {
 		focus := faults[i%len(faults)]
+		remover := slices.IndexFunc(kinds, removesNodes)
+		isAbsence := i == len(texts)-1 && remover >= 0 // it comes last, because its many rows would slow down later cycles
+		if isAbsence {
+			focus = kinds[remover]
+		}
 		d := &draft{
 			Generator: g, Rand: rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16+uint64(i+1))),
-			kinds: kinds, size: nodes, unit: unitOf(failover), scale: min(1, float64(1+number+i)/6), turn: turns[focus],
+			kinds: kinds, size: nodes, unit: unitOf(failover), scale: min(1, float64(1+number+i)/6),
+			turn: turns[focus], isAbsence: isAbsence, restartsPeers: number%2 == 0,
 		}
 		texts[i] = d.write(focus, i == 0 && number%4 == 3)
 		turns[focus]++

@@ -157,3 +157,22 @@ func TestNodeCrashesWhileTheQuorumShifts(t *testing.T) {
 		t.Error("no schedule takes one node away, and then crashes the second while it takes the third away")
 	}
 }
+
+func TestClustersEndWithAnAbsenceUnderFullLoad(t *testing.T) {
+	g, _ := generator(t, search.Settings{Heavy: true}, 1, 3)
+	restartsPeers := false
+	for number := 1; number < 7; number++ {
+		texts := g.Cluster(number, 0)
+		last, err := schedule.Parse(faults.Builtin(), texts[len(texts)-1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f := last.Faults()[0]; f.Duration+f.Down < 3*time.Second || last.Writes < 7500 {
+			t.Errorf("cluster %d ends with %v", number, last)
+		}
+		restartsPeers = restartsPeers || regexp.MustCompile(` kill\(node=\d\+\d,down=`).MatchString(last.Text)
+	}
+	if !restartsPeers {
+		t.Error("the peers of an absent node never restart")
+	}
+}
