@@ -164,8 +164,8 @@ func (g *Generator) find(name string) *kind {
 	return nil
 }
 
-// subset deals the rare kinds in turn, so that each gets its cluster soon. Each group of clusters has every common kind, and also
-// a cluster without it. With independent draws, a kind that always fails could hide all other bugs for a whole campaign.
+// subset deals the rare kinds in turn, so that each gets its cluster soon. Each group of clusters has every common kind, and,
+// unless that is deep, a cluster without it. With independent draws, a kind that always fails could hide all other bugs.
 func (g *Generator) subset(random *rand.Rand, number int) (kinds []*kind) {
 	group := rand.New(rand.NewPCG(g.seed, uint64(number/groupSize)<<16+math.MaxUint16))
 	for _, k := range g.common {
