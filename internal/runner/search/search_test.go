@@ -152,7 +152,7 @@ func TestNodeCrashesWhileTheQuorumShifts(t *testing.T) {
 	all, _ := generate(t, search.Settings{}, 1, 3, 0)
 	if !slices.ContainsFunc(all, func(s schedule.Schedule) bool {
 		m := shift.FindStringSubmatch(s.Text)
-		return m != nil && m[2] == m[4] && m[1] != m[3] && m[3] != m[5] && m[1] != m[5]
+		return len(m) == 6 && m[2] == m[4] && m[1] != m[3] && m[3] != m[5] && m[1] != m[5]
 	}) {
 		t.Error("no schedule takes one node away, and then crashes the second while it takes the third away")
 	}
