@@ -2,6 +2,7 @@ package redis
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/system"
@@ -31,6 +32,9 @@ func actions() []system.Action {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			_, err := ask(ctx, server(t.Node.Address()), command...)
+			if err != nil && strings.Contains(err.Error(), "already in progress") { // with low thresholds, Redis often starts the work itself
+				return nil
+			}
 			return err
 		}}
 	}
