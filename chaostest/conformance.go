@@ -80,7 +80,7 @@ func checkRows(t *testing.T, c runner.Campaign) {
 	executable, err := os.Executable()
 	must(t, err)
 	stop, kill := limit(t)
-	task := checksystem.Task{Selection: c.Selection, Settings: c.Settings, Binary: c.Binary, Set: c.Set, FaultFiles: c.FaultFiles}
+	task := checksystem.Task{Selection: c.Selection, Settings: c.Settings, Binary: c.Binary, Set: c.Set, FaultFiles: c.FaultFiles, Secrets: c.Secrets}
 	err = checksystem.Run(kill, executable, task, stop.Done(), func(s checksystem.Step) {
 		if !s.OK {
 			t.Errorf("%s: %s", s.Name, s.Details)

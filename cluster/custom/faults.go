@@ -79,7 +79,7 @@ func ParseFaults(text, folder string, service *Definition, port func(node int) i
 		m.add("faults", "give at least one fault, with inject, evidence and heal")
 	}
 	if d.checkFaults(m); len(m.all) > 0 {
-		return nil, m.err()
+		return nil, d.redact(m.err())
 	}
 	return d.FaultKinds(taken)
 }

@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"chaosctl/cluster/system"
 )
 
 // logPatterns are system.LogPatterns that a definition adds to the usual ones.
@@ -34,7 +32,7 @@ type campaignDefaults struct {
 
 // checkSettings finds the mistakes in vars, tls, log and defaults.
 func (d *Definition) checkSettings(m *mistakes) {
-	checkParams(m, "vars", d.Vars)
+	d.checkVars(m)
 	if d.TLS != nil && (d.TLS.CertFile == "") != (d.TLS.KeyFile == "") {
 		m.add("tls", "give both cert_file and key_file, or neither")
 	}
@@ -65,20 +63,11 @@ func port(named map[string]int, text string) (int, bool) {
 	return port, err == nil && isPort(port)
 }
 
-// settings returns the vars for --set.
-func (d *Definition) settings() (all []system.Setting) {
-	for _, name := range slices.Sorted(maps.Keys(d.Vars)) {
-		p := d.Vars[name]
-		all = append(all, system.Setting{Name: name, Default: p.value(), Values: p.Values, Help: p.Help})
-	}
-	return all
-}
-
 // With returns the definition with other values of its vars, and the mistakes that these cause in templates. It ignores other names.
 func (d *Definition) With(values map[string]string) (*Definition, error) {
 	changed, m := d.with(values), &mistakes{source: d.source}
 	changed.checkTemplates(m)
-	return changed, m.err()
+	return changed, changed.redact(m.err())
 }
 
 func (d *Definition) with(values map[string]string) *Definition {

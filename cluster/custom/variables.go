@@ -73,7 +73,7 @@ func (l list) String() string { return strings.Join(l, ",") }
 
 func (d *Definition) variables(n cluster.NodeConfig) variables {
 	v := variables{
-		Node: n.Index, Port: d.portOf(n.Index), Dir: n.Dir, Ports: d.ports(n.Index), Vars: valuesOf(d.Vars), Folder: d.folder, FirstStart: !n.HasRun,
+		Node: n.Index, Port: d.portOf(n.Index), Dir: n.Dir, Ports: d.ports(n.Index), Vars: valuesOf(d.varsAsParams()), Folder: d.folder, FirstStart: !n.HasRun,
 		Replaced: n.Replaced, isRemote: n.Remote,
 	}
 	for i := range n.Addresses {

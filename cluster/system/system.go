@@ -86,6 +86,10 @@ type Setting struct {
 	Values   []string // that are accepted; nil for any text
 	Help     string   // one line
 	Min, Max int      // if Max is above 0, the value is a whole number in this range
+
+	Env, File string // an environment variable and an absolute path that supply the value, unless the user sets it; may be empty
+	Required  bool   // it has no default
+	Secret    bool   // it is required, and its value is never stored or printed
 }
 
 // Defaults are the settings of a campaign, unless the user chooses others. Zero values select those of all campaigns.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/search"
 	"chaosctl/metrics/history"
@@ -46,6 +47,10 @@ type Campaign struct {
 	Hosts    []string      `json:"hosts,omitempty"` // of the nodes; none for a lab of the registry
 	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts
 	Dir      string        `json:"-"`               // the campaign's own folder, an absolute path
+
+	// SecretSources are stored in the place of Secrets, which are the settings of the system that Set leaves out.
+	SecretSources secret.Sources `json:"secrets,omitempty"`
+	Secrets       secret.Values  `json:"-"`
 
 	isChecked bool // the parent process has tried the workloads, which costs as much as planning all their operations
 }

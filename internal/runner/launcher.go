@@ -34,6 +34,7 @@ type ChildLauncher struct {
 // Launch implements Launcher.
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
+	o.Secrets = s.Campaign.Secrets
 	running, err := child.Start(ctx, o, s)
 	if err != nil {
 		return nil, fmt.Errorf("start shard %d: %w", s.Index, err)
@@ -53,6 +54,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 	return child.Task(ShardProgram, func(ctx context.Context, s Shard, parent *child.Parent) (err error) {
 		gcpace.Budget{Bytes: 96 << 20, MaxPercent: 800}.Apply() // collections take processor time from the nodes
 		s.Campaign = s.Campaign.withPaths(s.Paths)
+		s.Campaign.Secrets = parent.Secrets
 		s.Campaign.Dir, s.Campaign.Faults, s.Campaign.isChecked = s.Dir, []string{s.Fault}, true
 		// A shard that a program has built needs no numbers for the whole campaign.
 		s.Campaign.First, s.Campaign.Cycles, s.Campaign.Parallel = max(s.Campaign.First, 1), max(s.Campaign.Cycles, 1), max(s.Campaign.Parallel, 1)
@@ -75,6 +77,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 			return err
 		}
 		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(longest), s.workDir(), s.logDir, &parent.Heal
+		r.Redactor = parent.Redactor
 		r.Emit = func(e event.Event) {
 			e.Shard, e.Label = s.Index, s.Label
 			_ = parent.Emit(e) // the task returns the error

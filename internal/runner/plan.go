@@ -54,7 +54,8 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	p.Service, p.Place = service, place
 	if serviceErr == nil {
 		var err error
-		p.systemSettings, err = SystemSettings(service, c.Set)
+		p.systemSettings, err = SystemSettings(service, c.SetWithSecrets())
+		v.sources(service, c)
 		v.errs = append(v.errs, err)
 	}
 	v.faults(p, serviceErr == nil && placeErr == nil)

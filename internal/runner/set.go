@@ -11,6 +11,7 @@ import (
 	"github.com/xrash/smetrics"
 
 	"chaosctl/cluster/system"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/each"
 )
 
@@ -28,11 +29,15 @@ func SystemSettings(service system.Kind, set map[string]string) (map[string]stri
 			v.check(false, "set", "%s has no setting %q: %s", service.Name, key, suggestSetting(service, key))
 			continue
 		}
+		shown := set[key]
+		if service.Settings[i].Secret {
+			shown = secret.Marker
+		}
 		accepted := service.Settings[i].Values
-		v.check(accepted == nil || slices.Contains(accepted, set[key]), "set", "%s=%q must be one of %s", key, set[key], strings.Join(accepted, ", "))
+		v.check(accepted == nil || slices.Contains(accepted, set[key]), "set", "%s=%q must be one of %s", key, shown, strings.Join(accepted, ", "))
 		if s := service.Settings[i]; s.Max > 0 {
 			n, err := strconv.Atoi(set[key])
-			v.check(err == nil && strconv.Itoa(n) == set[key] && s.Min <= n && n <= s.Max, "set", "%s=%q must be a number from %d to %d", key, set[key], s.Min, s.Max)
+			v.check(err == nil && strconv.Itoa(n) == set[key] && s.Min <= n && n <= s.Max, "set", "%s=%q must be a number from %d to %d", key, shown, s.Min, s.Max)
 		}
 		values[key] = set[key]
 	}

@@ -124,7 +124,7 @@ func (v *validation) workloads(p *Plan) {
 		settings := p.With(s.Options)
 		name := settings.Workload
 		if !refused[name] {
-			err := CheckWorkload(p.runner(s).Workload, p.Service, settings, p.Binary, p.Set)
+			err := CheckWorkload(p.runner(s).Workload, p.Service, settings, p.Binary, p.SetWithSecrets())
 			v.check(err == nil, "workload", "%v", err)
 			refused[name] = err != nil
 		}

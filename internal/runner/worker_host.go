@@ -18,9 +18,9 @@ const PreflightProgram = "preflight"
 
 // ServePreflight returns the child process that fails if its host cannot run a campaign.
 func ServePreflight(newPlan func(Campaign) (*Plan, error)) cluster.Program {
-	return child.Task(PreflightProgram, func(ctx context.Context, s Shard, _ *child.Parent) error {
+	return child.Task(PreflightProgram, func(ctx context.Context, s Shard, parent *child.Parent) error {
 		c := s.Campaign.withPaths(s.Paths)
-		c.Dir = s.Dir
+		c.Dir, c.Secrets = s.Dir, parent.Secrets
 		p, err := newPlan(c)
 		if err != nil {
 			return err

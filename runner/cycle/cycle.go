@@ -124,7 +124,7 @@ func CrashRecord(s Settings, info history.CycleInfo, schedule faults.Schedule, i
 }
 
 // KeepLogs moves the nodes' logs from a cycle's work folder to another folder. It does nothing if there are none.
-func KeepLogs(workDir, to string) error { return engine.KeepLogs(workDir, to) }
+func KeepLogs(workDir, to string) error { return engine.KeepLogs(workDir, to, nil) }
 
 // WorkDir returns the folder for the nodes of a cycle within the work folder of its shard.
 func WorkDir(shardDir string, cycle int) string { return engine.WorkDir(shardDir, cycle, 1) }

@@ -219,7 +219,9 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 			continue
 		}
 		if shown = append(shown, kind); len(shown) == 1 {
-			next += fmt.Sprintf("Log        %s\nRepeat     chaosctl %s %s --%s %d\n", p.Log, crashPointsName, reports.ShellQuote(task.Dir), flagPoint, p.Number)
+			if next += fmt.Sprintf("Log        %s\n", p.Log); task.KeepsRecording() {
+				next += fmt.Sprintf("Repeat     chaosctl %s %s --%s %d\n", crashPointsName, reports.ShellQuote(task.Dir), flagPoint, p.Number)
+			}
 		}
 		fmt.Fprintf(&text, "\n%s first at %s\n", style.Sign(p.Verdict), oneLine(p.String()))
 		if p.NeedsTornAppend {

@@ -41,8 +41,8 @@ func (env Env) describedFaults(system string, faultFiles []string) (runner.Regis
 	if system == "" && len(faultFiles) == 0 {
 		return env.Registry, nil
 	}
-	c, r, err := campaign.Request{System: system, FaultFiles: faultFiles, Quorum: 1}.Resolve(env.Registry)
-	service, _ := r.System(c.System) // Resolve has reported an unknown one
+	c, r, err := campaign.Request{System: system, FaultFiles: faultFiles, Quorum: 1}.Describe(env.Registry)
+	service, _ := r.System(c.System) // Describe has reported an unknown one
 	r.Faults = r.FaultsFor(service)
 	r.Labs = env.Registry.Labs // the doctor tries faults on idle processes, never on a service that runs already
 	return r, err

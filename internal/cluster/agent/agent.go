@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/cluster/agent/journal"
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/cluster/ssh"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/wait"
@@ -36,6 +37,8 @@ type Options struct {
 	SSH   ssh.Options   `json:"ssh,omitzero"`
 	Lease time.Duration `json:"lease,omitempty"` // within which a host is clean after the last contact
 	Dir   string        `json:"dir,omitempty"`   // on the hosts, for programs, journals and the data of nodes
+
+	Secrets secret.Values `json:"-"` // that journaled commands may contain
 }
 
 // Parts of the lease. The caller gives up before the guardian acts, so that it never trusts a fault that was healed without it.
@@ -76,6 +79,7 @@ type Agent struct {
 	Name    string           // of the host, as the user gave it
 	Control firewall.Control // the SSH connection as the host sees it; zero on this host
 
+	secrets  secret.Values
 	client   *wire.Client
 	end      context.CancelCauseFunc
 	cause    func() error
@@ -118,6 +122,7 @@ func begin(ctx context.Context, name string, s stream, settings settings) (*Agen
 	a := &Agent{
 		Name: name, Control: settings.Control, client: wire.NewClient(session, s.in), end: end, done: session.Done(),
 		cause: func() error { return context.Cause(session) }, ended: make(chan struct{}), released: make(chan struct{}),
+		secrets: settings.secrets,
 	}
 	a.close = sync.OnceValue(a.finish)
 	lose := func(reason string) { end(&LostError{name, reason, settings.Lease}) }

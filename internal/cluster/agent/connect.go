@@ -31,7 +31,7 @@ func (o Options) Check() error {
 }
 
 func (o Options) settings() settings {
-	return settings{Lease: cmp.Or(o.Lease, DefaultLease), Dir: filepath.Clean(cmp.Or(o.Dir, DefaultDir))}
+	return settings{Lease: cmp.Or(o.Lease, DefaultLease), Dir: filepath.Clean(cmp.Or(o.Dir, DefaultDir)), secrets: o.Secrets}
 }
 
 // Local starts an agent on this host, as this user. The executable must dispatch Programs.

@@ -23,6 +23,7 @@ import (
 	"chaosctl/internal/cluster/agent/journal"
 	"chaosctl/internal/cluster/agent/supervisor"
 	"chaosctl/internal/cluster/agent/wire"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/procs"
@@ -43,6 +44,8 @@ type settings struct {
 	Lease   time.Duration
 	Dir     string
 	Control firewall.Control
+
+	secrets secret.Values // not sent to the host
 }
 
 const (

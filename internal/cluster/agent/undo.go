@@ -28,6 +28,9 @@ type Entry struct {
 
 // Journal returns once the host has stored how to take back a change. Make the change afterwards.
 func (a *Agent) Journal(ctx context.Context, u Undo) (Entry, error) {
+	if u.Command != nil { // whoever heals the host prints its output
+		u.Command = new(u.Command.WithSecrets(a.secrets))
+	}
 	name, err := call(ctx, a, opJournal, u)
 	return Entry{a, name}, err
 }

@@ -54,7 +54,7 @@ func (h *host) ship(ctx context.Context, folder string, names ...string) (string
 
 // copyPart copies the files that the host does not have yet; mu is held.
 func (h *host) copyPart(ctx context.Context, folder, part, copyName string) error {
-	files, err := listFiles(folder, part)
+	files, err := h.listFiles(folder, part)
 	upload := h.Upload(ctx)
 	for _, file := range files {
 		if _, isTried := h.shipped[filepath.Join(folder, file)]; err == nil && !isTried {
@@ -80,7 +80,7 @@ func exists(path string) bool {
 }
 
 // listFiles returns a part of a folder, even a hidden one, and the selected entries below it.
-func listFiles(folder, part string) ([]string, error) {
+func (h *host) listFiles(folder, part string) ([]string, error) {
 	path := filepath.Join(folder, part)
 	info, err := os.Stat(path)
 	if err != nil {
@@ -90,7 +90,7 @@ func listFiles(folder, part string) ([]string, error) {
 	if !info.IsDir() {
 		return files, nil
 	}
-	entries, _, err := filetree.Selection{MaxBytes: maxFolderBytes, MaxEntries: maxFolderFiles, Stat: statReadable}.List(folder, part)
+	entries, _, err := filetree.Selection{MaxBytes: maxFolderBytes, MaxEntries: maxFolderFiles, Stat: statReadable, Secrets: h.secrets}.List(folder, part)
 	for _, e := range entries {
 		files = append(files, e.Name)
 	}

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/ssh"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -31,6 +32,8 @@ type Options struct {
 
 	Programs []string `json:"programs"` // under test: paths on this host, or names on the others
 	Folders  []string `json:"folders"`  // with the files of descriptions
+	// Secrets name files in those folders that travel only if a command names them.
+	Secrets secret.Sources `json:"-"`
 	// Port returns a port on which a node listens. It may be nil.
 	Port func(node int) int `json:"-"`
 }

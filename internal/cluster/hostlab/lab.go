@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/joined"
 )
@@ -41,6 +42,7 @@ type hostLab struct {
 type host struct {
 	*agent.Agent
 	noFirewall func() error // why it cannot drop packets
+	secrets    secret.Sources
 
 	mu       sync.Mutex        // guards the fields below, and is held while they are filled
 	programs map[string]string // paths on the host by those here
@@ -108,7 +110,7 @@ func (l *hostLab) adopt(a *agent.Agent) *host {
 			return h
 		}
 	}
-	h := &host{Agent: a, programs: map[string]string{}, shipped: map[string]error{}, absent: map[string]bool{}}
+	h := &host{Agent: a, secrets: l.options.Secrets, programs: map[string]string{}, shipped: map[string]error{}, absent: map[string]bool{}}
 	h.noFirewall = sync.OnceValue(h.tryFirewall)
 	l.hosts = append(l.hosts, h)
 	go func() {

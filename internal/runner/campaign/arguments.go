@@ -59,7 +59,7 @@ func Arguments(ctx context.Context, base runner.Registry, c runner.Campaign) ([]
 // addSources adds the system and the faults, on which the defaults of other flags depend.
 func (l *commandLine) addSources(c runner.Campaign) {
 	set(l, "system", &l.System, cmp.Or(findFile(c.Folder, c.Definition), c.System), "")
-	l.Set, l.Faults = c.Set, c.Faults
+	l.Set, l.Faults = c.SetWithSecrets(), c.Faults
 	for _, key := range slices.Sorted(maps.Keys(c.Set)) {
 		l.add("set", key+"="+c.Set[key])
 	}

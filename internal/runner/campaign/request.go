@@ -133,6 +133,22 @@ func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
 
 // Resolve returns the settings of the request without its faults, and the registry with all that the request brings along.
 func (q Request) Resolve(base runner.Registry) (c runner.Campaign, r runner.Registry, err error) {
+	if c, r, err = q.Describe(base); err != nil {
+		return c, r, err
+	}
+	service, _ := r.System(c.System) // Describe has found it
+	if err := c.ReadSources(service); err != nil || len(c.Secrets) == 0 && len(c.Set) == len(q.Set) {
+		return c, r, asInputErrors(err)
+	}
+	if _, err := runner.SystemSettings(service, c.SetWithSecrets()); err != nil {
+		return c, r, err
+	}
+	r, err = catalog.Extend(base, c) // described faults and labs keep the values
+	return c, r, err
+}
+
+// Describe is Resolve for a command that runs no service and stores nothing. It reads no setting from its source.
+func (q Request) Describe(base runner.Registry) (c runner.Campaign, r runner.Registry, err error) {
 	if err := base.Validate(); err != nil {
 		return c, r, asInputErrors(err)
 	}

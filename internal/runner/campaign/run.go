@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/fleet"
 	"chaosctl/internal/sys/child"
@@ -61,6 +62,8 @@ func (p *Plan) Preflight(ctx context.Context) error {
 	if err == nil {
 		err = p.inspect(ctx)
 	}
+	redactor := p.Secrets.Redactor()
+	p.Survey.Nodes, err = secret.AllFields(redactor, p.Survey.Nodes), redactor.Error(err)
 	if p.isChecked = err == nil; p.isChecked && !p.isStored {
 		if executable, err := os.Executable(); err == nil {
 			p.AskVersion(ctx, executable)

@@ -38,7 +38,7 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		return
 	}
 	for _, name := range []string{mixed, mixed, mixed, mixed, mixed, "inserts", "deletes", "namespaces"} {
-		if i := slices.Index(r.WorkloadNames(), name); i >= 0 && runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.Set) == nil {
+		if i := slices.Index(r.WorkloadNames(), name); i >= 0 && runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.SetWithSecrets()) == nil {
 			c.Search.Workloads = append(c.Search.Workloads, name)
 		}
 	}

@@ -39,6 +39,9 @@ func Open(r runner.Registry, dir string, plugins ...string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if stored.Secrets, err = stored.SecretSources.Read(); err != nil {
+		return nil, asInputErrors(err)
+	}
 	var warnings []error
 	if stored.Plugins, warnings, err = catalog.LocatePlugins(context.Background(), stored.Plugins, plugins); err != nil {
 		return nil, err

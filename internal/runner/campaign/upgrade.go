@@ -20,7 +20,7 @@ const (
 func (q Request) withUpgradeLoad(r runner.Registry, c runner.Campaign, service system.Kind) []string {
 	var workload string
 	if i := slices.Index(r.WorkloadNames(), upgradeWorkload); i >= 0 && q.Workload == "" && service.Defaults.Workload == "" &&
-		runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.Set) == nil {
+		runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.SetWithSecrets()) == nil {
 		workload = upgradeWorkload
 	}
 	var writes int

@@ -78,7 +78,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 		if d, err = custom.Parse(c.Definition, c.Folder); err != nil {
 			return r, inField("system", err)
 		}
-		if d, err = d.With(c.Set); err != nil {
+		if d, err = d.With(c.SetWithSecrets()); err != nil {
 			return r, inField("set", err)
 		}
 		kinds, err := d.FaultKinds(r.FaultNames())

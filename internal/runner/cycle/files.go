@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"chaosctl/internal/input/secret"
 )
 
 // WorkDir returns the folder for the nodes of a cycle within the work folder of its shard. Cycles that may share a cluster
@@ -15,9 +17,9 @@ func WorkDir(shardDir string, cycle, reuse int) string {
 	return filepath.Join(shardDir, fmt.Sprintf("cycle-%d", cycle))
 }
 
-// KeepLogs moves the nodes' logs from a cycle's work folder to another folder. It does nothing if
+// KeepLogs moves the nodes' logs from a cycle's work folder to another folder, without secrets. It does nothing if
 // there are none.
-func KeepLogs(workDir, to string) error {
+func KeepLogs(workDir, to string, redactor *secret.Redactor) error {
 	logs, err := filepath.Glob(filepath.Join(workDir, "*.log"))
 	if err != nil || len(logs) == 0 {
 		return err
@@ -26,6 +28,9 @@ func KeepLogs(workDir, to string) error {
 		return fmt.Errorf("keep node logs: %w", err)
 	}
 	for _, log := range logs {
+		if err := redactor.File(log); err != nil {
+			return fmt.Errorf("keep node logs: %w", err)
+		}
 		if err := os.Rename(log, filepath.Join(to, filepath.Base(log))); err != nil {
 			return fmt.Errorf("keep node logs: %w", err)
 		}

@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/runner/schedule"
@@ -47,6 +48,8 @@ type Runner struct {
 	LogDir func(cycle int) string
 	Emit   func(event.Event)
 	Heal   *child.HealSignal // ends active faults before their time; may be nil
+	// Redactor removes secrets from histories and kept logs. It may be nil.
+	Redactor *secret.Redactor
 	// RequestTimeout is how long clients wait for an answer; 0 for longer than any fault.
 	RequestTimeout time.Duration
 	ReadTimeout    time.Duration // for one full read of one node; 0 selects the default
@@ -230,12 +233,13 @@ func namespace(cycle int) string { return fmt.Sprintf("chaos-c%d", cycle) }
 // result evaluates the cycle.
 func (c *cycle) result() Result {
 	info := c.info()
-	verdict, findings := check.EvaluateWith(c.Checkers, &c.history)
+	h := secret.Fields(c.Redactor, &c.history) // before the checkers, so that they judge and quote the stored history
+	verdict, findings := check.EvaluateWith(c.Checkers, h)
 	c.harnessFailed(brokenChecker(findings))
 	var encoded bytes.Buffer
 	written := make(chan error)
-	go func() { written <- history.Encode(&encoded, info, &c.history) }()
-	result := Result{Record: metrics.NewRecord(info, &c.history, verdict, findings)}
+	go func() { written <- history.Encode(&encoded, info, h) }()
+	result := Result{Record: metrics.NewRecord(info, h, verdict, findings)}
 	if err := <-written; err != nil {
 		c.harnessFailed(fmt.Errorf("write the history: %w", err))
 	}
@@ -248,7 +252,7 @@ func (c *cycle) removeFiles(verdict metrics.Verdict) {
 	if verdict == metrics.Pass {
 		c.harnessFailed(os.RemoveAll(c.LogDir(c.number))) // of an earlier attempt
 	} else {
-		c.harnessFailed(KeepLogs(c.dir(), c.LogDir(c.number)))
+		c.harnessFailed(KeepLogs(c.dir(), c.LogDir(c.number), c.Redactor))
 	}
 	c.harnessFailed(os.RemoveAll(c.dir()))
 }

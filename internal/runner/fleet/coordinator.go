@@ -134,7 +134,7 @@ func (c *Coordinator) open(ctx context.Context) (err error) {
 	if c.Engine == nil { // there are no other workers to reach the limit
 		slots = max((c.Limit+c.Workers-1)/c.Workers, 1)
 	}
-	c.local.startWorkers(endpoint, m.Executable, c.Workers, slots, c.session)
+	c.local.startWorkers(endpoint, m.Executable, c.Workers, WorkerOptions{Slots: slots, Session: c.session, Secrets: c.Plan.Secrets})
 	if c.store.Conn, err = Connect(ctx, endpoint); err != nil {
 		return err
 	}

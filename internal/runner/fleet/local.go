@@ -129,8 +129,9 @@ func (l *localProcesses) startServer(ctx context.Context, executable string) (En
 	return embeddedEndpoint(address)
 }
 
-func (l *localProcesses) startWorkers(e Endpoint, executable string, n, slots int, session string) {
-	task := workerTask{e, WorkerOptions{Dir: l.dir, Slots: slots, Session: session}}
+func (l *localProcesses) startWorkers(e Endpoint, executable string, n int, o WorkerOptions) {
+	o.Dir = l.dir
+	task := workerTask{e, o}
 	for range n {
 		l.workers.running.Go(func() {
 			l.supervise(&l.workers, "a local worker", func(ctx context.Context) (bool, error) {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/sys/filetree"
 )
@@ -34,6 +35,7 @@ type file struct {
 	SHA256   []byte `json:"sha256"`
 
 	entries []filetree.Entry
+	secrets secret.Sources
 }
 
 // listFiles returns everything that a plan needs on another host.
@@ -67,7 +69,7 @@ func listFiles(p *runner.Plan, executable string) ([]file, error) {
 		if path == "" {
 			continue
 		}
-		f := file{Path: path, IsFolder: true}
+		f := file{Path: path, IsFolder: true, secrets: p.SecretSources}
 		if err := f.list(texts); err != nil {
 			return nil, fmt.Errorf("cannot send the folder %s to the workers: %w", path, err)
 		}
@@ -79,7 +81,7 @@ func listFiles(p *runner.Plan, executable string) ([]file, error) {
 // list finds the entries of a folder.
 func (f *file) list(descriptions string) (err error) {
 	f.entries, f.Size, err = filetree.Selection{
-		MaxBytes: maxFolderBytes, MaxEntries: maxFolderEntries, Stat: statForWorker,
+		MaxBytes: maxFolderBytes, MaxEntries: maxFolderEntries, Stat: statForWorker, Secrets: f.secrets,
 		IsNamed: func(base string) bool { return isNamed(base, descriptions) },
 	}.List(f.Path, ".")
 	if errors.Is(err, filetree.ErrTooLarge) {

@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/wait"
@@ -35,6 +36,7 @@ type session struct {
 
 	// These are set by prepare.
 	settings   object
+	secrets    secret.Values
 	executable string
 	paths      map[string]string
 	queue      jetstream.Consumer
@@ -145,6 +147,9 @@ func (s *session) prepare(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("read the campaign from the engine: %w", err)
 	}
+	if s.secrets, err = s.readSecrets(m.Campaign); err != nil {
+		return err
+	}
 	if s.executable = m.Executable; s.worker.Session != "" || len(m.Files) == 0 {
 		return nil // the coordinator has checked this host
 	}
@@ -153,6 +158,20 @@ func (s *session) prepare(ctx context.Context) (err error) {
 	}
 	s.executable = s.paths[m.Executable]
 	return s.checkHost(ctx)
+}
+
+// readSecrets reads the secrets of a campaign on this host, because they never travel over the engine.
+func (s *session) readSecrets(campaign []byte) (secret.Values, error) {
+	if s.worker.Session != "" {
+		return s.worker.Secrets, nil
+	}
+	var settings struct {
+		Sources secret.Sources `json:"secrets"`
+	}
+	if err := json.Unmarshal(campaign, &settings); err != nil {
+		return nil, err
+	}
+	return settings.Sources.Read()
 }
 
 func (s *session) checkHost(ctx context.Context) error {
@@ -171,7 +190,7 @@ func (s *session) checkHost(ctx context.Context) error {
 
 // start runs the executable of the coordinator. A child that was forked while the file was written has it open for a moment.
 func (s *session) start(ctx context.Context, o child.Options, task any) (*child.Child, error) {
-	o.Executable = s.executable
+	o.Executable, o.Secrets = s.executable, s.secrets
 	for attempt := 1; ; attempt++ {
 		started, err := child.Start(ctx, o, task)
 		if err == nil || !strings.Contains(err.Error(), "text file busy") || attempt == 5 || !wait.Sleep(ctx, retryDelay) {

@@ -170,6 +170,7 @@ func (t *task) runShard(wanted context.Context) error {
 		Type: event.ShardDied, Time: time.Now(), Shard: t.shard.Index, Error: fmt.Sprintf("the shard died on %s: %v", t.worker.Name, death),
 	})
 	r := t.report(text)
+	t.shard.Campaign.Secrets = t.secrets              // the shard could not redact its logs
 	r.Logs, _ = t.shard.ReadLogs(t.shard.First, true) // the death counts without them
 	t.ending = append(t.ending, r)
 	return err

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/buildinfo"
 	"chaosctl/metrics"
 )
@@ -26,6 +27,7 @@ type WorkerOptions struct {
 	Slots int    // shards at a time
 	// Session makes it a local worker: it serves only that run of a coordinator, and uses its files.
 	Session string
+	Secrets secret.Values // of that run; other workers read them from their sources
 
 	Stop     <-chan struct{}      `json:"-"` // closed to heal all faults, hand the shards back and return
 	Log      func(line string)    `json:"-"` // may be nil

@@ -16,6 +16,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/input/secret"
 	"chaosctl/runner/event"
 )
 
@@ -27,6 +28,7 @@ type Options struct {
 	Stop       <-chan struct{} // closed to end it in good order
 	Heal       *HealSignal     // may be nil
 	Janitors   []string        // names of programs that run after the end of the sandbox, even if this process is killed
+	Secrets    secret.Values   // the child gets them beside its task; its events and errors are redacted
 }
 
 // Child is a running task.
@@ -35,6 +37,7 @@ type Child struct {
 	stdout  io.Reader
 	stderr  *cluster.Tail
 	ended   chan struct{}
+	secrets secret.Values
 }
 
 type process interface {
@@ -49,7 +52,7 @@ const stderrLines = 40
 func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	cmd := exec.Command(o.Executable, o.Program)
 	cmd.Env = childEnv()
-	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{})}
+	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: o.Secrets}
 	cmd.Stderr = c.stderr
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -100,7 +103,7 @@ func (c *Child) control(ctx context.Context, stdin io.WriteCloser, task any, o O
 	defer context.AfterFunc(ctx, func() { _ = c.process.Kill() })()
 	requests := json.NewEncoder(stdin)
 	healNow := o.Heal.Next()
-	for err := requests.Encode(task); err == nil; { // else the child has ended
+	for err := sendTask(requests, task, o.Secrets); err == nil; { // else the child has ended
 		select {
 		case <-healNow:
 			healNow = o.Heal.Next()
@@ -128,7 +131,7 @@ func Read[Event any](c *Child, handle func(Event)) error {
 	}
 	err = errors.Join(err, c.process.Wait())
 	if lines := c.stderr.Lines(); err != nil && len(lines) > 0 {
-		return fmt.Errorf("%w: %s", err, strings.Join(lines, " | "))
+		return fmt.Errorf("%w: %s", err, c.secrets.Redactor().Text(strings.Join(lines, " | ")))
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/secret"
 	"chaosctl/runner/event"
 )
 
@@ -24,7 +25,9 @@ var errStopped = errors.New("the shard was asked to stop")
 
 // Parent connects a task to the process that started it. It is safe for concurrent use.
 type Parent struct {
-	Heal HealSignal
+	Heal     HealSignal
+	Secrets  secret.Values
+	Redactor *secret.Redactor // of Secrets, for the files that the task writes
 
 	mu  sync.Mutex // guards the fields below
 	out *json.Encoder
@@ -39,14 +42,14 @@ func (p *Parent) Emit(e event.Event) error {
 		e.Time = time.Now()
 	}
 	if p.err == nil {
-		p.err = p.out.Encode(e)
+		p.err = p.out.Encode(p.redact(e))
 	}
 	return p.err
 }
 
 // EmitStep sends an event whose Step is a value as JSON.
 func (p *Parent) EmitStep(kind event.Type, value any) error {
-	step, err := json.Marshal(value)
+	step, err := json.Marshal(secret.Fields(p.Redactor, value))
 	if err != nil {
 		return err
 	}
@@ -57,12 +60,13 @@ func (p *Parent) EmitStep(kind event.Type, value any) error {
 func Serve[Task any](ctx context.Context, in io.Reader, out io.Writer, run func(context.Context, Task, *Parent) error) error {
 	var t Task
 	input := json.NewDecoder(in)
-	if err := input.Decode(&t); err != nil {
+	secrets, err := receiveTask(input, &t)
+	if err != nil {
 		return fmt.Errorf("read the task: %w", err)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	parent := &Parent{out: json.NewEncoder(out)}
+	parent := &Parent{Secrets: secrets, Redactor: secrets.Redactor(), out: json.NewEncoder(out)}
 	go func() { // ends with in, at the latest with the process
 		for request := ""; input.Decode(&request) == nil; {
 			if request == healRequest {

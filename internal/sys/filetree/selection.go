@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
 )
 
@@ -23,6 +24,8 @@ type Selection struct {
 	IsNamed func(base string) bool
 	// Stat returns what travels in the place of an entry: it decides about links. A nil result leaves the entry out.
 	Stat func(path, name string) (fs.FileInfo, error)
+	// Secrets name files that never travel.
+	Secrets secret.Sources
 }
 
 // Entry is a file, a folder or a link that travels.
@@ -49,7 +52,7 @@ func (s Selection) List(folder, part string) (entries []Entry, size int64, err e
 			if err != nil {
 				return err
 			}
-			if info == nil || !s.travels(path, info.Mode()) {
+			if info == nil || s.Secrets.HasFile(info) || !s.travels(path, info.Mode()) {
 				continue
 			}
 			if entries = append(entries, Entry{name, info}); info.Mode().IsRegular() {

@@ -10,11 +10,13 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
 )
 
@@ -28,6 +30,14 @@ type Command struct {
 	Stdin  []byte   `json:"stdin,omitempty"`
 	// Detach lets processes that the command leaves outlive the agent, as a service must. Its output arrives when it has ended.
 	Detach bool `json:"detach,omitempty"`
+	// Secrets are redacted in the output of a detached command.
+	Secrets []string `json:"secrets,omitempty"`
+}
+
+// WithSecrets returns the command with the secrets that it contains. Its host learns no others.
+func (c Command) WithSecrets(all secret.Values) Command {
+	c.Secrets = all.UsedIn(slices.Concat(c.Args, c.Env))
+	return c
 }
 
 // outputGrace bounds the wait for the output of a command that has ended but left a child.
@@ -135,7 +145,8 @@ func (c Command) Run(ctx context.Context, start func(*exec.Cmd) error, stdout, s
 		}
 		_ = os.Remove(file.Name())
 		defer func(to io.Writer) { //nolint:gocritic // after the command has ended
-			_, _ = io.Copy(to, io.NewSectionReader(file, 0, maxDetachedOutput))
+			output, _ := io.ReadAll(io.NewSectionReader(file, 0, maxDetachedOutput))
+			_, _ = io.Copy(to, io.LimitReader(strings.NewReader(secret.NewRedactor(c.Secrets...).Text(string(output))), maxDetachedOutput))
 			_ = file.Close()
 		}(*out)
 		*out = file

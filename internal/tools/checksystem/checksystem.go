@@ -16,6 +16,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
@@ -49,6 +50,9 @@ type Task struct {
 	DataDir       string            `json:"data_dir"`           // for a benchmark, an absolute path
 	Clients       []int             `json:"clients,omitempty"`  // of a benchmark; empty for a check
 	Time          time.Duration     `json:"time,omitempty"`     // of the measurement with each number of clients
+
+	SecretSources secret.Sources `json:"secrets,omitempty"` // as in runner.Campaign
+	Secrets       secret.Values  `json:"-"`
 }
 
 const (
@@ -62,7 +66,7 @@ const (
 // the end of ctx at once. It returns an *event.StopReason if a node of a service that runs already stays stopped.
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
 	t.WantsProgress = t.Progress != nil
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop}, t)
+	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets}, t)
 	if err != nil {
 		return err
 	}
@@ -83,7 +87,7 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 		}
 		handle(r)
 	})
-	return errors.Join(err, invalid)
+	return errors.Join(err, invalid, t.redactLogs())
 }
 
 func (t Task) isSandboxed() bool { return !t.Attached && len(t.Hosts) == 0 }
@@ -91,7 +95,11 @@ func (t Task) isSandboxed() bool { return !t.Attached && len(t.Hosts) == 0 }
 // Serve returns the child process that runs a task. The function returns the registry of a campaign.
 func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Program {
 	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
-		r, err := extend(runner.Campaign{Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary})
+		t.Secrets = parent.Secrets
+		r, err := extend(runner.Campaign{
+			Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary,
+			SecretSources: t.SecretSources, Secrets: t.Secrets,
+		})
 		if err != nil {
 			return err
 		}
@@ -113,7 +121,7 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	if err != nil {
 		return err
 	}
-	settings, err := runner.SystemSettings(service, t.Set)
+	settings, err := runner.SystemSettings(service, t.Secrets.With(t.Set))
 	if err != nil {
 		return err
 	}

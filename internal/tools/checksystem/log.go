@@ -2,7 +2,10 @@ package checksystem
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/metrics/history"
@@ -22,6 +25,23 @@ func (c *testCluster) checkLogs() error {
 		}
 	}
 	return nil
+}
+
+// redactLogs removes secrets from the kept logs. Other files in their folder belong to the user.
+func (t Task) redactLogs() (err error) {
+	if t.LogDir == "" {
+		return nil
+	}
+	names, redactor := []string{"client"}, t.Secrets.Redactor()
+	for node := range t.Nodes {
+		names = append(names, history.NodeName(node))
+	}
+	for _, name := range names {
+		if problem := redactor.File(filepath.Join(t.LogDir, name+".log")); !errors.Is(problem, fs.ErrNotExist) {
+			err = errors.Join(err, problem)
+		}
+	}
+	return err
 }
 
 // checkLog finds patterns that match the lines of a healthy node. They would spoil every cycle.

@@ -54,7 +54,7 @@ func Fault(ctx context.Context, executable string, base runner.Registry, c runne
 	if err != nil {
 		return []Result{{setUp, err}}
 	}
-	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed}
+	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed, Secrets: c.Secrets}
 	name, _, _ := strings.Cut(text, "(")                         // only the child knows the roles that parameters may name
 	if s, err := schedule.Parse(base.Faults, name); err == nil { // the child reports a mistake
 		o.Janitors = s.Janitors()
@@ -95,6 +95,7 @@ func Program(extend func(runner.Campaign) (runner.Registry, error)) cluster.Prog
 			}
 			_ = parent.EmitStep(event.StepFinished, r) // child.Serve returns the error
 		}
+		t.Campaign.Secrets = parent.Secrets
 		r, err := extend(t.Campaign)
 		if err == nil {
 			err = checkFault(ctx, r, t, emit)

@@ -55,7 +55,7 @@ func newBench(r runner.Registry, c runner.Campaign, f fault.Fault) (b *bench, er
 			return nil, err
 		}
 		b.program, b.next = c.Binary, cmp.Or(c.NextBinary, c.Binary)
-		values, err := runner.SystemSettings(service, c.Set)
+		values, err := runner.SystemSettings(service, c.SetWithSecrets())
 		if err != nil {
 			return nil, err
 		}

@@ -43,7 +43,7 @@ type Task struct {
 // Run checks the points of a task in a sandbox. It passes each to a function, with the number of all.
 func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(p Point, total int)) (Report, error) {
 	report := Report{Seed: t.Campaign.Seed.String(), Dir: t.Dir, Points: []Point{}}
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: program, Sandboxed: true, Stop: stop}, t)
+	running, err := child.Start(ctx, child.Options{Executable: executable, Program: program, Sandboxed: true, Stop: stop, Secrets: t.Campaign.Secrets}, t)
 	if err != nil {
 		return report, err
 	}
@@ -68,7 +68,7 @@ func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}, h
 // Serve returns the child process of Run. It plans the campaign again, with the same function as its parent.
 func Serve(newPlan func(runner.Campaign) (*runner.Plan, error)) cluster.Program {
 	return child.Task(program, func(ctx context.Context, t Task, parent *child.Parent) error {
-		t.Campaign.Dir = t.Dir
+		t.Campaign.Dir, t.Campaign.Secrets = t.Dir, parent.Secrets
 		plan, err := newPlan(t.Campaign)
 		if err == nil {
 			err = serve(ctx, t, plan, parent)
@@ -120,7 +120,7 @@ func serve(ctx context.Context, t Task, plan *runner.Plan, parent *child.Parent)
 		err = errors.Join(err, test.EndRecording(ctx))
 		test.Recording = recorded.Recording
 	default:
-		if recorded, err = (&recorder{task: t, test: test, disk: disk, actions: plan.Service.Actions}).record(ctx, dir); err == nil {
+		if recorded, err = (&recorder{task: t, test: test, disk: disk, actions: plan.Service.Actions}).record(ctx, dir); err == nil && t.KeepsRecording() {
 			err = writeRecording(t.Dir, recorded)
 		}
 	}
@@ -156,7 +156,7 @@ func checkPoints(ctx context.Context, t Task, test *cycle.CrashTest, recorded re
 		p.SectorsKept, p.SectorsLost, p.DurationMS = crash.Loss.Kept, crash.Loss.Lost, metrics.Milliseconds(time.Since(began))
 		if p.Verdict != metrics.Pass {
 			p.Log = filepath.Join(t.Dir, fmt.Sprintf("point-%d.log", p.Number))
-			err = os.WriteFile(p.Log, crash.Log, 0o644)
+			err = os.WriteFile(p.Log, []byte(parent.Redactor.Text(string(crash.Log))), 0o644)
 		}
 		if err := errors.Join(err, parent.EmitStep(event.StepFinished, p)); err != nil || p.Verdict == metrics.Fail && t.Campaign.FailFast {
 			return err

@@ -36,6 +36,9 @@ type storedRecording struct {
 	Operations []timedOperation
 }
 
+// KeepsRecording reports whether the run can be repeated. A disk image cannot be redacted, so a run with secrets stores none.
+func (t Task) KeepsRecording() bool { return len(t.Campaign.SecretSources) == 0 }
+
 // Store writes the task into its folder.
 func (t Task) Store() error { return writeJSON(filepath.Join(t.Dir, taskFile), t) }
 
@@ -55,6 +58,9 @@ func Open(dir string) (t Task, err error) {
 	text, err := textfile.Read(filepath.Join(dir, taskFile), maxTaskFile)
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &t)
+	}
+	if err == nil && !t.KeepsRecording() {
+		return t, fmt.Errorf("%s has no recording, because the disk of the node may hold secret vars: record it again with --seed %v", dir, t.Campaign.Seed)
 	}
 	if err == nil {
 		_, err = os.Stat(filepath.Join(dir, recordingFile))

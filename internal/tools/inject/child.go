@@ -31,6 +31,7 @@ type task struct {
 func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Program {
 	return child.Task(program, func(ctx context.Context, t task, parent *child.Parent) error {
 		c := t.Campaign
+		c.Secrets = parent.Secrets
 		r, err := extend(c)
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
@@ -48,7 +49,7 @@ func New(r runner.Registry, c runner.Campaign) (p *Plan, err error) {
 	if err := p.check(); err != nil {
 		return nil, &fault.ScheduleError{Schedule: c.Faults[0], Problem: err.Error()}
 	}
-	settings, err := runner.SystemSettings(p.service, c.Set)
+	settings, err := runner.SystemSettings(p.service, c.SetWithSecrets())
 	p.Server = attach.Of(p.service.Open(system.Options{Timeout: p.service.Defaults.RequestTimeout, Settings: settings}))
 	return p, errors.Join(err, p.schedule.CheckNodes(p.place.Attached))
 }
@@ -82,6 +83,8 @@ func (p *Plan) Duration() time.Duration {
 
 // Survey returns what the faults may touch, or why they cannot be injected. With an *attach.UnhealthyError, it returns both.
 func (p *Plan) Survey(ctx context.Context) (s attach.Survey, err error) {
+	redactor := p.campaign.Secrets.Redactor()
+	defer func() { s.Nodes, err = secret.AllFields(redactor, s.Nodes), redactor.Error(err) }()
 	if err := p.schedule.Preflight(ctx, p.place.Host); err != nil {
 		return s, err
 	}
@@ -107,7 +110,7 @@ type Result struct {
 
 // Run injects the faults and holds them. A child process does it, which heals them also if this one is killed.
 func (p *Plan) Run(ctx context.Context, o Options) (r Result, err error) {
-	running, err := child.Start(ctx, child.Options{Executable: o.Executable, Program: program, Stop: o.Stop}, task{p.campaign, o.EndsAfterSteps})
+	running, err := child.Start(ctx, child.Options{Executable: o.Executable, Program: program, Stop: o.Stop, Secrets: p.campaign.Secrets}, task{p.campaign, o.EndsAfterSteps})
 	if err != nil {
 		return r, err
 	}

@@ -1,0 +1,130 @@
+package secret
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// Marker replaces a secret.
+const Marker = "[redacted]"
+
+// Lengths in bytes. Parts of a secret count, because messages truncate the text that they quote.
+const (
+	shortPart  = 8
+	longPart   = 16
+	minForData = 12 // a shorter secret may equal a part of a key by chance
+)
+
+// Redactor replaces secrets and their encoded forms by Marker. A nil Redactor changes nothing. It is safe for concurrent use.
+type Redactor struct{ text, data matcher }
+
+// NewRedactor returns nil if there are no values.
+func NewRedactor(values ...string) *Redactor { return newRedactor(values, shortPart) }
+
+// NewPageRedactor is NewRedactor for documents, whose own words may equal short parts of a secret.
+func NewPageRedactor(values ...string) *Redactor { return newRedactor(values, longPart) }
+
+func newRedactor(values []string, part int) *Redactor {
+	if len(values) == 0 {
+		return nil
+	}
+	r := &Redactor{matcher{parts: map[string]bool{}}, matcher{parts: map[string]bool{}}}
+	for _, value := range values {
+		for _, form := range encodedForms(value) {
+			if r.text.add(form, part); len(form) >= minForData {
+				r.data.add(form, longPart)
+			}
+		}
+	}
+	return r
+}
+
+// Text returns free text without secrets. It must not be applied to JSON or other syntax: see Fields.
+func (r *Redactor) Text(text string) string {
+	if r == nil {
+		return text
+	}
+	return r.text.replace(text)
+}
+
+// Error returns an error of the same kind whose message has no secret.
+func (r *Redactor) Error(err error) error {
+	if r == nil || err == nil || r.Text(err.Error()) == err.Error() {
+		return err
+	}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { // each is reported alone
+		var all []error
+		for _, one := range joined.Unwrap() {
+			all = append(all, r.Error(one))
+		}
+		return errors.Join(all...)
+	}
+	return &redactedError{r.Text(err.Error()), err}
+}
+
+type redactedError struct {
+	message string
+	cause   error
+}
+
+func (e *redactedError) Error() string { return e.message }
+func (e *redactedError) Unwrap() error { return e.cause }
+
+// File redacts a log of bounded size in place.
+func (r *Redactor) File(path string) error {
+	if r == nil {
+		return nil
+	}
+	content, err := os.ReadFile(path)
+	if redacted := r.Text(string(content)); err == nil && redacted != string(content) {
+		err = os.WriteFile(path, []byte(redacted), 0o600)
+	}
+	return err
+}
+
+// matcher finds the strings of a set.
+type matcher struct {
+	parts   map[string]bool
+	lengths [256][]int // of the parts, by their first byte
+}
+
+// add adds all parts of a text that have a length, or the text itself if it is shorter.
+func (m *matcher) add(text string, length int) {
+	length = min(length, len(text))
+	for i := 0; i+length <= len(text); i++ {
+		if part := text[i : i+length]; strings.TrimSpace(part) != "" {
+			if m.parts[part] = true; !slices.Contains(m.lengths[part[0]], length) {
+				m.lengths[part[0]] = append(m.lengths[part[0]], length)
+			}
+		}
+	}
+}
+
+// replace puts one Marker in the place of matches that overlap. It keeps existing markers, so that a text can pass twice.
+func (m *matcher) replace(text string) string {
+	var out strings.Builder
+	done := 0 // bytes of the text that are copied or replaced
+	for i := 0; i < len(text); i++ {
+		if i >= done && strings.HasPrefix(text[i:], Marker) {
+			i += len(Marker) - 1
+			continue
+		}
+		for _, length := range m.lengths[text[i]] {
+			end := i + length
+			if end > len(text) || !m.parts[text[i:end]] || !utf8.RuneStart(text[i]) && i >= done {
+				continue
+			}
+			if i >= done {
+				out.WriteString(text[done:i] + Marker)
+			}
+			for end < len(text) && !utf8.RuneStart(text[end]) {
+				end++
+			}
+			done = max(done, end)
+		}
+	}
+	return out.String() + text[done:]
+}
