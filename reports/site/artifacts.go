@@ -60,11 +60,15 @@ func (w *writer) copyArtifacts(c *campaign, wanted map[string]bool) (copied []ar
 		a := artifact{Name: name}
 		isHistory := path.Base(path.Dir(name)) == reports.HistoryDir
 		shown := len(copied) < maxArtifacts && (!isHistory || wanted[path.Base(name)])
-		target := ""
+		target, content := "", io.Reader(in)
 		if shown {
 			target = filepath.Join(w.out, "runs", c.Slug, artifactsFolder, filepath.FromSlash(name))
+			if content, err = c.redaction.file(name, in); err != nil {
+				c.addUnreadableArtifact(name, err)
+				return nil
+			}
 		}
-		if err := a.copy(in, target); err != nil {
+		if err := a.copy(content, target); err != nil {
 			return fmt.Errorf("copy %s: %w", file, err)
 		}
 		fmt.Fprintf(&sums, "%s  %s\n", a.Hash, a.Name)

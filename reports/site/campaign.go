@@ -32,6 +32,7 @@ type campaign struct {
 	cycles     []cycle
 	histories  histories
 	judge      judge.Judge
+	redaction  redaction
 	problems   []string // for the user of the command
 }
 
@@ -48,7 +49,7 @@ func readCampaign(dir string, checkers []check.Checker) (*campaign, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find the campaign: %w", err)
 	}
-	c := &campaign{Dir: absolute}
+	c := &campaign{Dir: absolute, redaction: readRedaction(absolute)}
 	if c.histories, err = findHistories(absolute); err != nil {
 		c.addProblem(err)
 	}

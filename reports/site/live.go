@@ -169,7 +169,9 @@ func (l *Live) readRecords(file io.ReadSeeker) error {
 	if l.campaign.histories, err = findHistories(l.campaign.Dir); err != nil {
 		return err
 	}
-	l.campaign.readJudge(l.Checkers)
+	if l.campaign.readJudge(l.Checkers); l.offset == 0 {
+		l.campaign.redaction = readRedaction(l.campaign.Dir)
+	}
 	first := len(l.campaign.cycles)
 	for lines := bufio.NewReader(file); ; {
 		line, err := bounded.Line(lines, bounded.MaxRecord)
@@ -286,5 +288,6 @@ func (l *Live) execute(name string, data any) ([]byte, error) {
 	if err := l.parsed.ExecuteTemplate(&text, name, data); err != nil {
 		return nil, fmt.Errorf("draw the campaign: %w", err)
 	}
-	return []byte(strings.TrimSpace(printable(text.String()))), nil
+	redacted := cmp.Or(l.campaign, &campaign{}).redaction.page(text.String())
+	return []byte(strings.TrimSpace(printable(redacted))), nil
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/metrics/check"
 )
 
@@ -58,12 +59,14 @@ func BuildWith(checkers []check.Checker, out string, sources []string) (Result, 
 	w := &writer{out: next}
 	index := indexPage{}
 	slugs := map[string]int{}
+	var credentials []string // of all campaigns, for the index
 	for _, dir := range dirs {
 		c, err := readCampaign(dir, checkers)
 		if err != nil {
 			return Result{}, err
 		}
 		c.Slug = uniqueSlug(c.ID, slugs)
+		w.redaction, credentials = c.redaction, append(credentials, c.redaction.values...)
 		if err := w.writeCampaign(c); err != nil {
 			return Result{}, err
 		}
@@ -73,6 +76,8 @@ func BuildWith(checkers []check.Checker, out string, sources []string) (Result, 
 	slices.SortStableFunc(index.Campaigns, func(a, b indexRow) int {
 		return cmp.Or(b.Time().Compare(a.Time()), cmp.Compare(b.ID, a.ID), cmp.Compare(b.Slug, a.Slug))
 	})
+	slices.Sort(credentials)
+	w.redaction = redaction{redactor: secret.NewPageRedactor(slices.Compact(credentials)...)}
 	if err := w.writeIndex(&index); err != nil {
 		return Result{}, err
 	}

@@ -24,6 +24,8 @@ type writer struct {
 	parsed   *template.Template
 	pages    int
 	problems []string
+
+	redaction redaction // of the next pages
 }
 
 // page is the data of a template. The path from the page to the index starts each link.
@@ -47,7 +49,7 @@ func (w *writer) writePage(path, name string, p page) error {
 		return fmt.Errorf("write the page %s: %w", path, err)
 	}
 	w.pages++
-	return w.writeFile(path, []byte(printable(text.String()))) // any text of a campaign may have control characters
+	return w.writeFile(path, []byte(printable(w.redaction.page(text.String())))) // any text of a campaign may have control characters
 }
 
 func (w *writer) writeFile(path string, content []byte) error {

@@ -1,0 +1,84 @@
+package site
+
+import (
+	"encoding/json"
+	"io"
+	"strings"
+	"testing"
+)
+
+func publishedSettings(t *testing.T, s storedSettings) (stored, published string) {
+	t.Helper()
+	text, _ := json.Marshal(s)
+	file, err := newRedaction(s).file("campaign.json", strings.NewReader(string(text)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	copied, _ := io.ReadAll(file)
+	if !json.Valid(copied) {
+		t.Errorf("invalid JSON: %s", copied)
+	}
+	return string(text), string(copied)
+}
+
+func TestUnmarkedCredentialsAreLeftOut(t *testing.T) {
+	t.Parallel()
+	for _, description := range []string{
+		`write: {headers: {Authorization: "Bearer VALUE"}}`,
+		`write: {headers: {authorization: "Bearer {{.Vars.x}}"}}`,
+		`write: {headers: {X-Tenant: '{{index .Vars "x"}}'}}`,
+		`write: {headers: {Authorization: 'Basic {{base64 "ann:VALUE"}}'}}`,
+		`write: {headers: {Cookie: "a=b; id=VALUE"}}`,
+		"write:\n  headers:\n    X-Api-Key: >-\n      VALUE\n",
+		"vars: {y: {default: VALUE}}\nwrite: {headers: {X-Api-Key: '{{.Vars.y}}'}}",
+		"node: {env: &h {X-Tenant: '{{.Vars.x}}'}}\nwrite: {headers: {<<: *h}}",
+		`write: {request: "PUT /{{.Key}}?w=2&access_token=VALUE"}`,
+		`write: {request: "PUT /{{.Key}}?apikey={{ .Vars.x }}"}`,
+		`write: {command: "psql postgres://ann:VALUE@{{.Host}}/db"}`,
+		`write: {command: "nats -s nats://{{.Vars.x}}@{{.Host}}"}`,
+		`write: {command: "curl -H 'X-Auth: VALUE' {{.Host}}"}`,
+		`write: {command: "curl -u ann:{{.Vars.x}} {{.Host}}"}`,
+		`node: {env: {PGPASSWORD: VALUE}}`,
+		`vars: {password: VALUE}`,
+		`name: x # was https://ann:VALUE@example.com`,
+		`write: {headers: [VALUE`,
+	} {
+		for _, value := range []string{"made-up-4711", "zq7"} {
+			s := storedSettings{Definition: strings.ReplaceAll(description, "VALUE", value)}
+			if s.Definition == description {
+				s.Set = map[string]string{"x": value}
+			}
+			asFaultFile := storedSettings{Set: s.Set, FaultFiles: []struct{ Text string }{{s.Definition}}}
+			for _, settings := range []storedSettings{s, asFaultFile} {
+				if _, got := publishedSettings(t, settings); strings.Contains(got, value) {
+					t.Errorf("the site has %s", got)
+				}
+			}
+		}
+	}
+}
+
+func TestOtherSettingsArePublished(t *testing.T) {
+	t.Parallel()
+	stored, published := publishedSettings(t, storedSettings{
+		Definition: `vars: {w: 2, token: {secret: true, env: API_TOKEN}}
+write: {request: "PUT /?key={{.Key}}&w={{.Vars.w}}", headers: {Content-Type: application/json, Authorization: "Bearer {{.Vars.token}}"}}`,
+		Set: map[string]string{"w": "quorum"},
+	})
+	if published != stored {
+		t.Errorf("got %s, want %s", published, stored)
+	}
+}
+
+func TestRedactionKeepsSyntax(t *testing.T) {
+	t.Parallel()
+	r := newRedaction(storedSettings{Set: map[string]string{"token": "123456", "password": "section"}})
+	for got, want := range map[string]string{
+		r.jsonText(`{"section":[123456,"a 123456"],"e":"\"section\""}`):                     `{"section":[123456,"a [redacted]"],"e":"\"[redacted]\""}`,
+		r.page(`<style>section{}</style><section title="123456">&lt;section&gt;</section>`): `<style>section{}</style><section title="[redacted]">&lt;[redacted]&gt;</section>`,
+	} {
+		if got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
