@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	credentialWord = `(?:auth(?:orization|entication)?|token|secret|pass(?:w(?:or)?d|phrase)?|pwd?|credentials?|cookie|session(?:[-_]?id)?|sig(?:nature)?|jwt|key)`
-	action         = `\{\{.*?\}\}`
+	credentialWord = `(?:auth(?:orization|entication)?|token|secret|pass(?:w(?:or)?d|phrase)?|pwd?|credentials?|cookie|session(?:[-_]?id)?|sig(?:nature)?|jwt|` +
+		`(?:api|app|access|auth|secret|private)[-_]?key)`
+	action = `\{\{.*?\}\}`
 )
 
 var (
@@ -23,6 +24,7 @@ var (
 	publicHeader   = regexp.MustCompile(`(?i)^(accept.*|content-.*|cache-control|connection|host|if-.*|prefer|user-agent)$`)
 	urlUser        = regexp.MustCompile(`://((?:` + action + `|[^\s/"])+)@`)
 	urlParameter   = regexp.MustCompile(`(?i)[?&][\w.-]*` + credentialWord + `=((?:` + action + `|[^\s&#"'])+)`)
+	keyParameter   = regexp.MustCompile(`(?i)[?&][\w.-]*key=([^\s&#"'{]+)`) // a credential, or the key of a row
 	urlText        = regexp.MustCompile(`(?:^[A-Z]+ /|://)(?:` + action + `|\S)+`)
 	curlUser       = regexp.MustCompile(`\s(?:-u ?|--user[ =])["']?(?:` + action + `|[^\s:])*:((?:` + action + `|[^\s"'])+)`)
 	curlHeader     = regexp.MustCompile(`\s(?:-H ?|--header[ =])(?:\\?["']([\w-]+):((?:` + action + `|[^"'\\\n])+)|([\w-]+):(\S+))`)
@@ -140,6 +142,9 @@ func (c *credentials) addText(text string) {
 	}
 	for _, m := range slices.Concat(urlParameter.FindAllStringSubmatch(text, -1), curlUser.FindAllStringSubmatch(text, -1)) {
 		c.addTemplate(m[1], inCredential)
+	}
+	for _, m := range keyParameter.FindAllStringSubmatch(text, -1) {
+		c.addTemplate(m[1], inURL)
 	}
 	for _, m := range curlHeader.FindAllStringSubmatch(text, -1) {
 		c.addHeader(m[1]+m[3], m[2]+m[4])

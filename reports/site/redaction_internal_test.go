@@ -62,6 +62,7 @@ func TestOtherSettingsArePublished(t *testing.T) {
 	t.Parallel()
 	stored, published := publishedSettings(t, storedSettings{
 		Definition: `vars: {w: 2, token: {secret: true, env: API_TOKEN}}
+leader: {request: "GET /?key=leader"}
 write: {request: "PUT /?key={{.Key}}&w={{.Vars.w}}", headers: {Content-Type: application/json, Authorization: "Bearer {{.Vars.token}}"}}`,
 		Set: map[string]string{"w": "quorum"},
 	})
