@@ -34,7 +34,7 @@ type ChildLauncher struct {
 // Launch implements Launcher.
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
-	o.Secrets = s.Campaign.Secrets
+	o.Secrets, o.Unredacted = s.Campaign.Secrets, []string{s.workDir()}
 	running, err := child.Start(ctx, o, s)
 	if err != nil {
 		return nil, fmt.Errorf("start shard %d: %w", s.Index, err)

@@ -71,6 +71,9 @@ func setFlag() cli.Flag {
 		Action: func(_ *cli.Context, pairs []string) error {
 			for _, pair := range pairs {
 				if !strings.Contains(pair, "=") {
+					if end := strings.IndexAny(pair, ": "); end >= 0 { // a secret may follow
+						pair = pair[:end+1] + "..."
+					}
 					return usageError("--%s: %q must be KEY=VALUE", flagSet, pair)
 				}
 			}

@@ -29,6 +29,8 @@ type Options struct {
 	Heal       *HealSignal     // may be nil
 	Janitors   []string        // names of programs that run after the end of the sandbox, even if this process is killed
 	Secrets    secret.Values   // the child gets them beside its task; its events and errors are redacted
+	// Unredacted are absolute paths at which a sandbox may leave Secrets. They are removed if this process is killed.
+	Unredacted []string
 }
 
 // Child is a running task.
@@ -70,8 +72,11 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	if err != nil {
 		return nil, err
 	}
-	if box, ok := c.process.(*sandbox.Child); ok && len(o.Janitors) > 0 { // before the task, so that there is nothing to remove yet
-		cleanUp, err := startJanitor(o.Executable, box.PID(), o.Janitors)
+	if len(o.Secrets) == 0 {
+		o.Unredacted = nil
+	}
+	if box, ok := c.process.(*sandbox.Child); ok && len(o.Janitors)+len(o.Unredacted) > 0 { // before the task, so that there is nothing to remove yet
+		cleanUp, err := startJanitor(o.Executable, box.PID(), o.Janitors, o.Unredacted)
 		if err != nil {
 			return nil, errors.Join(err, box.Kill(), box.Wait())
 		}

@@ -66,7 +66,9 @@ const (
 // the end of ctx at once. It returns an *event.StopReason if a node of a service that runs already stays stopped.
 func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(Result)) error {
 	t.WantsProgress = t.Progress != nil
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets}, t)
+	running, err := child.Start(ctx, child.Options{
+		Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets, Unredacted: t.logFiles(),
+	}, t)
 	if err != nil {
 		return err
 	}
@@ -109,6 +111,7 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 			}
 		}
 		err = t.run(ctx, r, func(result any) error { return parent.EmitStep(event.StepFinished, result) })
+		_ = t.redactLogs() // the parent tries again, and reports the error
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok && t.Attached {
 			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
 		}

@@ -27,17 +27,23 @@ func (c *testCluster) checkLogs() error {
 	return nil
 }
 
-// redactLogs removes secrets from the kept logs. Other files in their folder belong to the user.
-func (t Task) redactLogs() (err error) {
+// logFiles returns the paths of the kept logs. Other files in their folder belong to the user.
+func (t Task) logFiles() []string {
 	if t.LogDir == "" {
 		return nil
 	}
-	names, redactor := []string{"client"}, t.Secrets.Redactor()
+	paths := []string{filepath.Join(t.LogDir, "client.log")}
 	for node := range t.Nodes {
-		names = append(names, history.NodeName(node))
+		paths = append(paths, filepath.Join(t.LogDir, history.NodeName(node)+".log"))
 	}
-	for _, name := range names {
-		if problem := redactor.File(filepath.Join(t.LogDir, name+".log")); !errors.Is(problem, fs.ErrNotExist) {
+	return paths
+}
+
+// redactLogs runs in the child and in its parent, because either may be killed.
+func (t Task) redactLogs() (err error) {
+	redactor := t.Secrets.Redactor()
+	for _, path := range t.logFiles() {
+		if problem := redactor.File(path); !errors.Is(problem, fs.ErrNotExist) {
 			err = errors.Join(err, problem)
 		}
 	}
