@@ -3,6 +3,7 @@ package natsengine
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/nats-io/nats-server/v2/server"
 
@@ -18,6 +19,8 @@ func check(o *server.Options) error {
 		return errors.New("it needs a folder for its data: add jetstream { store_dir: FOLDER }")
 	case !hasUsers && !o.TLSVerify || o.NoAuthUser != "":
 		return errors.New("an engine needs credentials, even on loopback: add authorization { user: NAME, password: SECRET }")
+	case !o.TLSVerify && slices.ContainsFunc(o.Users, func(u *server.User) bool { return u.Password == "" }):
+		return errors.New("every user needs a password: check that its variable is not empty")
 	case !fleet.IsLoopback(o.Host) && (o.TLSConfig == nil || o.AllowNonTLS):
 		return errors.New("an engine beyond loopback needs TLS: add tls { cert_file: FILE, key_file: FILE }")
 	case hasRoutes && o.Cluster.Password == "" && o.Cluster.TLSConfig == nil:

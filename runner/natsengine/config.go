@@ -1,6 +1,7 @@
 package natsengine
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -14,14 +15,16 @@ import (
 
 // readConfig explains the files that nats-server cannot read. It opens them by itself, without a limit and as plain UTF-8.
 func readConfig(path string) (*server.Options, error) {
-	if err := new(configFiles).check(path); err != nil {
+	var files configFiles
+	if err := files.check(path); err != nil {
 		return nil, err
 	}
+	defer quoteCredentials(files.credentials)()
 	settings, err := conf.ParseFile(path)
 	if err != nil {
 		return nil, configError(path, err)
 	}
-	if err := checkPEMFiles(settings); err != nil {
+	if err := cmp.Or(checkPEMFiles(settings), checkCredentials("", settings)); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	o, err := server.ProcessConfigFile(path)

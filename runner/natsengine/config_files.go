@@ -24,6 +24,8 @@ const configToken = `(?im)(?:^|[\s{,;])include[ \t]+("[^"]*"|'[^']*'|[^\s;}']+)|
 type configFiles struct {
 	count int
 	size  int64
+
+	credentials []string // the names of variables
 }
 
 func (c *configFiles) check(path string) error {
@@ -47,6 +49,7 @@ func (c *configFiles) check(path string) error {
 	if err != nil {
 		return err
 	}
+	c.credentials = append(c.credentials, credentialVariables(text)...)
 	for _, token := range regexp.MustCompile(configToken).FindAllStringSubmatch(text, -1) {
 		if token[1] == "" {
 			continue
