@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/term"
@@ -34,7 +33,7 @@ func Execute(r runner.Registry) int {
 		return ExitInconclusive
 	}
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	signal.Notify(signals, child.StopSignals()...)
 	return Main(context.Background(), Env{
 		Registry:   r,
 		Args:       os.Args,

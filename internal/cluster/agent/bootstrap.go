@@ -13,15 +13,14 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync"
 	"time"
-
-	cryptossh "golang.org/x/crypto/ssh"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/ssh"
-	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/userenv"
 )
 
 // marker begins the lines that the scripts and the agent print before the first call. Login scripts may print others.
@@ -49,79 +48,79 @@ func connect(ctx context.Context, host string, o Options, self filetree.File, ag
 	if _, err := ssh.ParseDestination(host); err != nil {
 		return nil, err
 	}
-	client, err := ssh.Dial(ctx, host, o.SSH)
+	env, err := userenv.Load()
+	if err != nil {
+		return nil, err
+	}
+	b := bootstrap{
+		host: host, login: o.SSH, self: self, settings: o.settings(), agree: agree,
+		sudoPassword: cmp.Or(env.Secret(SudoPasswordVariable), env.Secret(ssh.PasswordVariable)),
+	}
+	s, err := b.run(ctx, "keep")
+	if err != nil && b.mayBeDamaged {
+		s, err = b.run(ctx, "copy")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("host %s: %w", host, err)
 	}
-	release := func() { _ = client.Close() }
-	starting, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	stalled := time.AfterFunc(stallTimeout, func() { cancel(fmt.Errorf("the start of the agent has stalled for %v", stallTimeout)) })
-	defer stalled.Stop()
-	keep := context.AfterFunc(starting, release)
-	b := bootstrap{client: client, self: self, settings: o.settings(), progress: func() { stalled.Reset(stallTimeout) }}
-	b.agree = func() error {
-		stalled.Stop()
-		defer b.progress()
-		return agree()
-	}
-	s, err := b.run("keep")
-	if err != nil && b.mayBeDamaged {
-		s, err = b.run("copy")
-	}
-	if !keep() || err != nil {
-		release()
-		return nil, fmt.Errorf("host %s: %w", host, cmp.Or(context.Cause(starting), err))
-	}
-	s.release = release
 	return begin(ctx, host, s, b.settings)
 }
 
 // bootstrap starts an agent in an SSH session.
 type bootstrap struct {
-	client   *cryptossh.Client
-	self     filetree.File
-	settings settings
-	progress func()
-	agree    func() error
+	host         string
+	login        ssh.Options
+	sudoPassword string
+	self         filetree.File
+	settings     settings
+	agree        func() error
 
+	stalled              *time.Timer
 	isRoot, mayBeDamaged bool
 }
 
-func (b *bootstrap) run(mode string) (s stream, err error) {
-	session, err := b.client.NewSession()
-	if err != nil {
-		return s, fmt.Errorf("open an SSH session: %w", err)
-	}
-	in, _ := session.StdinPipe() // both fail only after the start
-	out, _ := session.StdoutPipe()
-	password := textfile.Secret(cmp.Or(os.Getenv(SudoPasswordVariable), os.Getenv(ssh.PasswordVariable)))
-	sudo := &sudoDialog{in: in, stderr: cluster.NewTail(3), password: password}
-	session.Stderr = sudo
+func (b *bootstrap) progress() { b.stalled.Reset(stallTimeout) }
+
+func (b *bootstrap) run(ctx context.Context, mode string) (stream, error) {
+	sudo := &sudoDialog{stderr: cluster.NewTail(3), password: b.sudoPassword}
 	path := programPath(b.settings.Dir, b.self.Hash, "chaosctl")
-	command := fmt.Sprintf("sh -c '%s' '%s' %s %d %s %s", loginScript, rootScript, path, b.self.Size, rand.Text(), mode)
-	if err := session.Start(command); err != nil {
-		return s, fmt.Errorf("run a command: %w", err)
+	line := fmt.Sprintf("sh -c '%s' '%s' %s %d %s %s", loginScript, rootScript, path, b.self.Size, rand.Text(), mode)
+	session, err := ssh.Start(ctx, b.host, b.login, ssh.Command{Line: line, Stderr: sudo})
+	if err != nil {
+		return stream{}, err
 	}
-	lines := bufio.NewReader(out)
-	if err = b.converse(lines, in, sudo.options()); err == nil {
-		return stream{in: in, out: lines}, nil
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	b.stalled = time.AfterFunc(stallTimeout, func() { cancel(fmt.Errorf("the start of the agent has stalled for %v", stallTimeout)) })
+	defer b.stalled.Stop()
+	keep, lines := context.AfterFunc(ctx, session.Close), bufio.NewReader(session.Stdout)
+	sudo.answerOn(session.Stdin)
+	if err = b.converse(lines, session.Stdin, sudo.options()); errors.Is(err, io.EOF) {
+		err = b.explainEnd(session, sudo)
 	}
-	defer session.Close() //nolint:errcheck // it may have ended
-	if !errors.Is(err, io.EOF) {
-		return s, err
+	if !keep() {
+		err, b.mayBeDamaged = context.Cause(ctx), false
 	}
-	words := cmp.Or(session.Wait(), err).Error()
+	if err != nil {
+		session.Close()
+		return stream{}, err
+	}
+	return stream{in: session.Stdin, out: lines, release: session.Close}, nil
+}
+
+// explainEnd returns why the scripts have ended without an agent.
+func (b *bootstrap) explainEnd(session *ssh.Session, sudo *sudoDialog) error {
+	words := cmp.Or(session.Wait(), io.EOF).Error()
 	words = cmp.Or(strings.TrimSpace(strings.Join(sudo.stderr.Lines(), " ")), words)
 	switch {
 	case b.isRoot:
-		return s, fmt.Errorf("cannot start the agent in %s: %s; choose another folder with --host-dir", b.settings.Dir, words)
+		return fmt.Errorf("cannot start the agent in %s: %s; choose another folder with --host-dir", b.settings.Dir, words)
 	case sudo.prompts > 1:
-		return s, fmt.Errorf("sudo refuses the password of %s: correct %s", b.client.User(), SudoPasswordVariable)
+		return fmt.Errorf("sudo refuses the password of %s: correct %s", session.User, SudoPasswordVariable)
 	case !b.settings.Control.Server.IsValid():
-		return s, fmt.Errorf("cannot run sh: %s", words)
+		return fmt.Errorf("cannot run sh: %s", words)
 	}
-	return s, fmt.Errorf("%s cannot become root (%s): log in as root, allow sudo without a password, or set %s", b.client.User(), words, SudoPasswordVariable)
+	return fmt.Errorf("%s cannot become root (%s): log in as root, allow sudo without a password, or set %s", session.User, words, SudoPasswordVariable)
 }
 
 // converse answers the scripts until the agent is ready.
@@ -144,9 +143,11 @@ func (b *bootstrap) converse(lines *bufio.Reader, in io.Writer, sudoOptions stri
 			}
 			_, _ = fmt.Fprintln(in, sudoOptions) // if a write fails, the next read does too
 		case "root":
+			b.stalled.Stop() // other hosts may take longer
 			if err := b.agree(); err != nil {
 				return err
 			}
+			b.progress()
 			b.isRoot, b.mayBeDamaged = true, true
 			_, _ = fmt.Fprintln(in)
 		case "send":
@@ -199,10 +200,18 @@ func (b *bootstrap) send(in io.Writer) error {
 
 // sudoDialog is the stderr of the scripts. It gives sudo the password only if sudo asks, and only once.
 type sudoDialog struct {
-	in       io.WriteCloser
 	password string
 	stderr   *cluster.Tail
-	prompts  int
+
+	mu      sync.Mutex     // guards the fields below while the session runs
+	in      io.WriteCloser // nil during the login
+	prompts int
+}
+
+func (d *sudoDialog) answerOn(in io.WriteCloser) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.in = in
 }
 
 func (d *sudoDialog) options() string {
@@ -214,7 +223,9 @@ func (d *sudoDialog) options() string {
 
 func (d *sudoDialog) Write(p []byte) (int, error) {
 	_, _ = d.stderr.Write(bytes.ReplaceAll(p, []byte(sudoPrompt), nil)) // never fails
-	if bytes.Contains(p, []byte(sudoPrompt)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.in != nil && bytes.Contains(p, []byte(sudoPrompt)) {
 		if d.prompts++; d.prompts == 1 {
 			_, _ = fmt.Fprintln(d.in, d.password) // the session reports errors
 		} else {

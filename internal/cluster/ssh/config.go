@@ -5,27 +5,35 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
+	"chaosctl/internal/sys/userenv"
 )
 
 const (
 	systemConfig    = "/etc/ssh/ssh_config"
 	maxConfigSize   = 16 << 20 // also of known_hosts
 	maxIncludeDepth = 16       // as in OpenSSH
+	variableSyntax  = `\$\{(\w+)\}`
 )
 
 // config holds the settings of ssh_config(5) that apply to one host.
 type config struct {
 	alias, localUser, home string
+	accountHome            string // may differ from $HOME; empty if it is unknown
+	env                    userenv.Environment
 	values                 map[string][]string // by keyword in lower case
+
+	wantsFinalPass, isFinalPass bool // Match final makes ssh read the files twice
 }
 
 func (c *config) get(keyword string) string {
@@ -35,15 +43,34 @@ func (c *config) get(keyword string) string {
 	return ""
 }
 
-// set keeps the first value of a keyword. Keys and certificates add up.
+// isOpen reports whether another line with a keyword counts. The first one wins, but keys and certificates add up.
+func (c *config) isOpen(keyword string) bool {
+	_, isSet := c.values[keyword]
+	return !isSet || keyword == "identityfile" || keyword == "certificatefile"
+}
+
 func (c *config) set(keyword string, values ...string) {
-	if _, isSet := c.values[keyword]; !isSet || keyword == "identityfile" || keyword == "certificatefile" {
-		c.values[keyword] = append(c.values[keyword], values...)
+	if !c.isOpen(keyword) {
+		return
+	}
+	for _, value := range values {
+		if !slices.Contains(c.values[keyword], value) {
+			c.values[keyword] = append(c.values[keyword], value)
+		}
 	}
 }
 
 // load reads one file, or else those of the user and of the system.
 func (c *config) load(file string) error {
+	if err := c.readAll(file); err != nil || !c.wantsFinalPass {
+		return err
+	}
+	c.set("hostname", "%h") // the final pass cannot change it
+	c.isFinalPass = true
+	return c.readAll(file)
+}
+
+func (c *config) readAll(file string) error {
 	userDir := filepath.Join(c.home, ".ssh")
 	if file != "" {
 		return c.read(file, userDir, 0)
@@ -70,18 +97,22 @@ func (c *config) read(file, includeDir string, depth int) error {
 	}
 	applies := true
 	for i, line := range strings.Split(text, "\n") {
-		keyword, args, err := splitLine(line)
+		spelling, args, err := splitLine(line)
+		keyword := strings.ToLower(spelling)
 		switch {
 		case err != nil, keyword == "":
+		case keyword == "host" && c.isFinalPass:
+			applies = matchesList(strings.ToLower(c.hostName()), args)
 		case keyword == "host":
 			applies = matchesList(c.alias, args)
 		case keyword == "match":
-			applies = c.matches(args)
+			applies, err = c.matches(args)
 		case !applies:
 		case keyword == "include":
 			err = c.include(args, includeDir, depth)
 		case keyword == "proxyjump" && c.get("proxycommand") != "", keyword == "proxycommand" && c.get("proxyjump") != "": // the first counts
 		default:
+			err = c.checkSetting(keyword, spelling, args)
 			c.set(keyword, args...)
 		}
 		if err != nil {
@@ -95,8 +126,11 @@ func (c *config) include(patterns []string, dir string, depth int) error {
 	if depth == maxIncludeDepth {
 		return fmt.Errorf("the files include each other, or are nested more than %d levels deep", maxIncludeDepth)
 	}
+	if err := c.checkSetting("include", "Include", patterns); err != nil {
+		return err
+	}
 	for _, pattern := range patterns {
-		if pattern = c.expand(pattern); !filepath.IsAbs(pattern) {
+		if pattern = c.expandPath(pattern); !filepath.IsAbs(pattern) {
 			pattern = filepath.Join(dir, pattern)
 		}
 		files, err := filepath.Glob(pattern)
@@ -104,6 +138,10 @@ func (c *config) include(patterns []string, dir string, depth int) error {
 			return err
 		}
 		for _, file := range files {
+			isHidden := strings.HasPrefix(filepath.Base(file), ".") && !strings.HasPrefix(filepath.Base(pattern), ".")
+			if info, err := os.Stat(file); isHidden || errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
+				continue
+			}
 			if err := c.read(file, dir, depth+1); err != nil {
 				return err
 			}
@@ -112,7 +150,7 @@ func (c *config) include(patterns []string, dir string, depth int) error {
 	return nil
 }
 
-// splitLine returns the keyword of a line in lower case, and its arguments. The argument of ProxyCommand stays whole.
+// splitLine returns the keyword of a line and its arguments. The argument of ProxyCommand stays whole.
 func splitLine(line string) (keyword string, args []string, err error) {
 	line = strings.TrimSpace(line)
 	if line == "" || line[0] == '#' {
@@ -122,9 +160,9 @@ func splitLine(line string) (keyword string, args []string, err error) {
 	if end < 0 {
 		return "", nil, fmt.Errorf("%.40q has no value", line)
 	}
-	keyword = strings.ToLower(line[:end])
+	keyword = line[:end]
 	rest := strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(line[end:]), "="))
-	if strings.HasSuffix(keyword, "command") {
+	if strings.HasSuffix(strings.ToLower(keyword), "command") {
 		return keyword, []string{rest}, nil
 	}
 	for rest != "" && rest[0] != '#' {
@@ -161,30 +199,11 @@ func nextWord(text string) (word, rest string, err error) {
 	return string(letters), "", nil
 }
 
-// matches evaluates the criteria after Match. Those that need a program or a canonical name never hold.
-func (c *config) matches(criteria []string) bool {
-	subjects := map[string]string{"host": c.hostName(), "originalhost": c.alias, "user": c.user(), "localuser": c.localUser}
-	for len(criteria) > 0 {
-		name, isNegated := strings.CutPrefix(strings.ToLower(criteria[0]), "!")
-		criteria = criteria[1:]
-		holds := name == "all" || name == "final"
-		if subject, isKnown := subjects[name]; isKnown && len(criteria) > 0 {
-			holds, criteria = matchesList(subject, strings.Split(criteria[0], ",")), criteria[1:]
-		} else if !holds {
-			return false
-		}
-		if holds == isNegated {
-			return false
-		}
-	}
-	return true
-}
-
 // matchesList reports whether a name matches a pattern of the list, and none that begins with "!".
 func matchesList(name string, patterns []string) bool {
 	matches := func(pattern string) bool {
 		pattern = strings.NewReplacer(`[`, `\[`, `\`, `\\`).Replace(pattern)
-		ok, _ := path.Match(strings.ToLower(pattern), strings.ToLower(name))
+		ok, _ := path.Match(pattern, name)
 		return ok
 	}
 	excludes := func(pattern string) bool { return strings.HasPrefix(pattern, "!") && matches(pattern[1:]) }
@@ -207,6 +226,20 @@ func (c *config) user() string { return c.getOr("user", c.localUser) }
 // port has no leading zeros, because known_hosts has none.
 func (c *config) port() string { return cmp.Or(strings.TrimLeft(c.getOr("port", "22"), "0"), "0") }
 
+func (c *config) address() string { return net.JoinHostPort(c.hostName(), c.port()) }
+
+func (c *config) jumps() []string {
+	if listed := c.getOr("proxyjump", "none"); !strings.EqualFold(listed, "none") {
+		return strings.Split(c.expand(listed), ",")
+	}
+	return nil
+}
+
+// expandPath is expand, and also replaces ${NAME}.
+func (c *config) expandPath(text string) string {
+	return regexp.MustCompile(variableSyntax).ReplaceAllStringFunc(c.expand(text), func(name string) string { return c.env.Get(name[2 : len(name)-1]) })
+}
+
 // expand replaces ~ and the tokens of ssh_config(5).
 func (c *config) expand(text string) string {
 	if rest, inHome := strings.CutPrefix(text, "~/"); inHome {
@@ -228,7 +261,7 @@ func (c *config) files(keyword string, defaults ...string) []string {
 	var paths []string
 	for _, name := range names {
 		if name != "none" {
-			paths = append(paths, c.expand(name))
+			paths = append(paths, c.expandPath(name))
 		}
 	}
 	return paths

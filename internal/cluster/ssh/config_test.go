@@ -35,7 +35,7 @@ func TestConfig(t *testing.T) {
 Host db* !db9
   User ann
   IdentityFile "~/my keys/%r"
-Match exec "true"
+Match exec "true" host elsewhere
   User nobody
 Match host *.example user ann
   ProxyJump gate
@@ -47,7 +47,7 @@ Host *
 `)
 	for destination, want := range map[string]string{
 		"db1":              "ann@db1.example:2200 gate [HOME/my keys/ann /common]",
-		"db9":              "bob@db9.example:2200  [/common]",
+		"db9":              "bob@db9.example:2200  [/common HOME/my keys/bob]", // the final pass matches db9.example
 		"cy@db1:7":         "cy@db1.example:7  [HOME/my keys/cy /common]",
 		"other":            "bob@other:22  [/common]",
 		"ssh://cy@[::1]:7": "cy@::1:7  [/common]",
@@ -70,7 +70,7 @@ func TestMistakesInConfig(t *testing.T) {
 		"\nUser \"ann":          "config:2: a quote is not closed",
 		"Host *\n  ProxyJump a": "leads in a circle",
 	} {
-		if _, err := Dial(t.Context(), "a", Options{Config: write(t, file, text)}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := (Options{Config: write(t, file, text)}).dial(t.Context(), "a", nil, 0); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
@@ -87,7 +87,7 @@ func TestEncryptedKeysAndTheAgent(t *testing.T) {
 	keys := []string{write(t, dir+"/key", string(pem.EncodeToMemory(block)))}
 	logIn := func(keys []string) error {
 		o := Options{Config: os.DevNull, Home: dir, Keys: keys, KnownHosts: bed.KnownHosts, Dial: bed.Client.Dial}
-		client, err := Dial(t.Context(), "root@"+bed.Hosts[0].Address, o)
+		client, err := o.dial(t.Context(), "root@"+bed.Hosts[0].Address, nil, 0)
 		if err == nil {
 			_ = client.Close()
 		}
@@ -162,7 +162,7 @@ func TestMistakesInKnownHostsNameTheFile(t *testing.T) {
 		write(t, dir+"/mixed", "# a\nd\x00b\x00"):    dir + "/mixed:2: the line is in UTF-16",
 		"/dev/zero": "/dev/zero: the file has more than the limit of 16777216 bytes",
 	} {
-		if _, err := Dial(t.Context(), "localhost", Options{Config: os.DevNull, KnownHosts: file}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := (Options{Config: os.DevNull, KnownHosts: file}).dial(t.Context(), "localhost", nil, 0); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

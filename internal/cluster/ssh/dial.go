@@ -1,5 +1,5 @@
-// Package ssh connects to hosts as the program ssh does: with ssh_config, an agent or key files, and jump hosts. It accepts only
-// host keys that are known.
+// Package ssh runs commands on hosts with the installed OpenSSH client. Without one, it uses a built-in client, which refuses the
+// parts of ssh_config that it cannot follow. Both accept only host keys that are known.
 package ssh
 
 import (
@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"os/user"
 	"regexp"
 	"strconv"
@@ -16,12 +15,14 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"chaosctl/internal/sys/userenv"
 )
 
 // The environment variables with secrets.
 const (
-	PasswordVariable   = "CHAOSCTL_SSH_PASSWORD"   //nolint:gosec // for hosts
-	PassphraseVariable = "CHAOSCTL_SSH_PASSPHRASE" //nolint:gosec // for key files
+	PasswordVariable   = userenv.SSHPassword   // for hosts
+	PassphraseVariable = userenv.SSHPassphrase // for key files
 )
 
 const (
@@ -36,7 +37,7 @@ type Options struct {
 	KnownHosts string   `json:"known_hosts,omitempty"` // replaces UserKnownHostsFile
 	Home       string   `json:"home,omitempty"`        // the meaning of ~; by default $HOME, which child processes get as $CHAOSCTL_USER_HOME
 
-	// Dial opens the connection to the first host; nil for this machine's network.
+	// Dial opens the connection to the first host; nil for this machine's network. It selects the built-in client.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error) `json:"-"`
 }
 
@@ -65,22 +66,25 @@ func ParseDestination(text string) (Destination, error) {
 	return Destination{User: m[1], Host: m[2] + m[3], Port: m[4]}, nil
 }
 
-// Dial connects and logs in. Closing the client also closes the connections to its jump hosts.
-func Dial(ctx context.Context, destination string, o Options) (*ssh.Client, error) {
-	return o.dial(ctx, destination, nil, 0)
+var errTooManyJumps = fmt.Errorf("ProxyJump names more than %d hosts in a row, or leads in a circle", maxJumps)
+
+// jumpError leaves out the user, in which there may be a password.
+func jumpError(destination string, err error) error {
+	return fmt.Errorf("jump host %s: %w", destination[strings.LastIndexByte(destination, '@')+1:], err)
 }
 
-// dial reaches the destination through the jump hosts, or else as its configuration says.
+// dial logs in with the built-in client. It reaches the destination through the jump hosts, or else as its configuration says.
+// Closing the client also closes the connections to them.
 func (o Options) dial(ctx context.Context, destination string, jumps []string, depth int) (*ssh.Client, error) {
 	if depth > maxJumps {
-		return nil, fmt.Errorf("ProxyJump names more than %d hosts in a row, or leads in a circle", maxJumps)
+		return nil, errTooManyJumps
 	}
 	c, err := o.configure(destination)
 	if err != nil {
 		return nil, err
 	}
-	if listed := c.get("proxyjump"); len(jumps) == 0 && listed != "" && listed != "none" {
-		jumps = strings.Split(c.expand(listed), ",")
+	if len(jumps) == 0 {
+		jumps = c.jumps()
 	}
 	if len(jumps) == 0 {
 		return c.connect(ctx, o.firstHop(c))
@@ -88,7 +92,7 @@ func (o Options) dial(ctx context.Context, destination string, jumps []string, d
 	last := jumps[len(jumps)-1]
 	jump, err := o.dial(ctx, last, jumps[:len(jumps)-1], depth+1)
 	if err != nil {
-		return nil, fmt.Errorf("jump host %s: %w", last[strings.LastIndexByte(last, '@')+1:], err)
+		return nil, jumpError(last, err)
 	}
 	client, err := c.connect(ctx, func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := jump.DialContext(ctx, network, address)
@@ -116,7 +120,7 @@ type dialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 
 func (o Options) firstHop(c *config) dialFunc {
 	if command := c.get("proxycommand"); command != "" && command != "none" {
-		return func(context.Context, string, string) (net.Conn, error) { return startProxy(c.expand(command), c.home) }
+		return func(context.Context, string, string) (net.Conn, error) { return c.startProxy(command) }
 	}
 	if o.Dial != nil {
 		return o.Dial
@@ -125,13 +129,26 @@ func (o Options) firstHop(c *config) dialFunc {
 }
 
 func (o Options) configure(destination string) (*config, error) {
+	env, err := userenv.Load()
+	if err != nil {
+		return nil, err
+	}
+	c, err := o.newConfig(destination, env)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.load(o.Config)
+}
+
+// newConfig returns the settings that precede those of the files.
+func (o Options) newConfig(destination string, env userenv.Environment) (*config, error) {
 	d, err := ParseDestination(destination)
 	if err != nil {
 		return nil, err
 	}
-	c := &config{alias: d.Host, home: cmp.Or(o.Home, os.Getenv("CHAOSCTL_USER_HOME"), os.Getenv("HOME")), localUser: os.Getenv("USER"), values: map[string][]string{}}
+	c := &config{alias: d.Host, env: env, home: cmp.Or(o.Home, env.Get("CHAOSCTL_USER_HOME"), env.Get("HOME")), localUser: env.Get("USER"), values: map[string][]string{}}
 	if account, err := user.Current(); err == nil {
-		c.localUser, c.home = account.Username, cmp.Or(c.home, account.HomeDir)
+		c.localUser, c.accountHome, c.home = account.Username, account.HomeDir, cmp.Or(c.home, account.HomeDir)
 	}
 	for keyword, value := range map[string]string{"user": d.User, "port": d.Port, "userknownhostsfile": o.KnownHosts} {
 		if value != "" {
@@ -139,8 +156,7 @@ func (o Options) configure(destination string) (*config, error) {
 		}
 	}
 	c.set("identityfile", o.Keys...)
-	err = c.load(o.Config)
-	return c, err
+	return c, nil
 }
 
 func (c *config) connect(ctx context.Context, dial dialFunc) (*ssh.Client, error) {
@@ -151,9 +167,9 @@ func (c *config) connect(ctx context.Context, dial dialFunc) (*ssh.Client, error
 	login := c.newLogin()
 	defer login.close()
 	methods := login.methods() // before the host's time begins: decrypting a key may take seconds
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %v", timeout))
+	ctx, cancel := withTimeout(ctx, timeout)
 	defer cancel()
-	address := net.JoinHostPort(c.hostName(), c.port())
+	address := c.address()
 	keys, err := c.knownKeys()
 	if err != nil {
 		return nil, err

@@ -6,20 +6,24 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
-	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/input/textfile"
 )
 
 // hostKeyError reports a key that is not trusted.
 type hostKeyError struct{ error }
+
+const changedKeyRemedy = "find out why before you replace it"
+
+func unknownKeyError(key string, files []string) error {
+	return fmt.Errorf("%s is unknown: verify it, and add it to %s, for example by logging in with ssh once", key, append(files, "known_hosts")[0])
+}
 
 // knownKeys checks the key of one host. StrictHostKeyChecking does not turn that off, because the host gets programs and passwords.
 type knownKeys struct {
@@ -48,6 +52,8 @@ func (c *config) knownKeys() (*knownKeys, error) {
 // load reads the files that exist. The package knownhosts takes only paths, so it gets decoded copies in memory.
 func (k *knownKeys) load(files []string) error {
 	var copies []string
+	var decoded memoryFiles
+	defer decoded.close()
 	k.sources = map[string]source{}
 	for _, file := range files {
 		text, err := textfile.ReadLenient(file, maxConfigSize)
@@ -60,20 +66,15 @@ func (k *knownKeys) load(files []string) error {
 		if before, _, isMixed := strings.Cut(text, "\x00"); isMixed { // as after >> in PowerShell
 			return fmt.Errorf("%s:%d: the line is in UTF-16, or no text: save the file as UTF-8", file, strings.Count(before, "\n")+1)
 		}
-		fd, err := unix.MemfdCreate("known_hosts", unix.MFD_CLOEXEC)
+		path, err := decoded.add(file, text)
 		if err != nil {
 			return err
 		}
-		decoded := os.NewFile(uintptr(fd), fmt.Sprint("/proc/self/fd/", fd))
-		defer decoded.Close() //nolint:gocritic // after all have been parsed
-		if _, err := decoded.WriteString(text); err != nil {
-			return err
-		}
-		copies, k.sources[decoded.Name()] = append(copies, decoded.Name()), source{file, text}
+		copies, k.sources[path] = append(copies, path), source{file, text}
 	}
 	var err error
 	if k.verify, err = knownhosts.New(copies...); err != nil {
-		return errors.New(regexp.MustCompile(`/proc/self/fd/\d+`).ReplaceAllStringFunc(err.Error(), func(path string) string { return k.sources[path].path }))
+		return errors.New(decoded.restoreNames(err.Error()))
 	}
 	return nil
 }
@@ -123,9 +124,9 @@ func (k *knownKeys) check(_ string, _ net.Addr, key ssh.PublicKey) error {
 	case !ok:
 		err = fmt.Errorf("%s is not accepted: %w", shown, err)
 	case len(mismatch.Want) > 0:
-		err = fmt.Errorf("%s differs from the one in %s:%d: find out why before you replace it", shown, k.sources[mismatch.Want[0].Filename].path, mismatch.Want[0].Line)
+		err = fmt.Errorf("%s differs from the one in %s:%d: %s", shown, k.sources[mismatch.Want[0].Filename].path, mismatch.Want[0].Line, changedKeyRemedy)
 	default:
-		err = fmt.Errorf("%s is unknown: verify it, and add it to %s, for example by logging in with ssh once", shown, append(k.files, "known_hosts")[0])
+		err = unknownKeyError(shown, k.files)
 	}
 	return hostKeyError{err}
 }

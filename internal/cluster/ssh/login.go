@@ -28,7 +28,7 @@ type login struct {
 }
 
 func (c *config) newLogin() *login {
-	return &login{config: c, password: textfile.Secret(os.Getenv(PasswordVariable))}
+	return &login{config: c, password: c.env.Secret(PasswordVariable)}
 }
 
 func (l *login) close() {
@@ -37,26 +37,32 @@ func (l *login) close() {
 	}
 }
 
-func (l *login) methods() []ssh.AuthMethod {
-	signers := l.signers()
-	methods := []ssh.AuthMethod{ssh.PublicKeysCallback(func() ([]ssh.Signer, error) {
-		l.hostTakesKeys = true
-		return signers, nil
-	})}
-	if l.password == "" {
-		return methods
+func (l *login) methods() (methods []ssh.AuthMethod) {
+	if l.config.allows("publickey") {
+		signers := l.signers()
+		methods = append(methods, ssh.PublicKeysCallback(func() ([]ssh.Signer, error) {
+			l.hostTakesKeys = true
+			return signers, nil
+		}))
 	}
-	password := ssh.PasswordCallback(func() (string, error) {
-		l.sentPassword = true
-		return l.password, nil
-	})
-	return append(methods, password, ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
-		if len(questions) != 1 {
-			return make([]string, len(questions)), nil
-		}
-		l.sentPassword = true
-		return []string{l.password}, nil
-	}))
+	if l.password != "" && l.config.allows("password") {
+		methods = append(methods, ssh.PasswordCallback(func() (string, error) {
+			l.sentPassword = true
+			return l.password, nil
+		}))
+	}
+	if l.password != "" && l.config.allows("keyboard-interactive") {
+		methods = append(methods, ssh.KeyboardInteractive(l.answer))
+	}
+	return methods
+}
+
+func (l *login) answer(_, _ string, questions []string, _ []bool) ([]string, error) {
+	if len(questions) != 1 {
+		return make([]string, len(questions)), nil
+	}
+	l.sentPassword = true
+	return []string{l.password}, nil
 }
 
 // signers returns the configured keys first, because a host ends the login after a few wrong ones.
@@ -85,9 +91,9 @@ func (l *login) signers() []ssh.Signer {
 }
 
 func (l *login) agentSigners() []ssh.Signer {
-	socket := l.config.expand(l.config.getOr("identityagent", "SSH_AUTH_SOCK"))
-	if socket == "SSH_AUTH_SOCK" || socket == "$SSH_AUTH_SOCK" {
-		socket = os.Getenv("SSH_AUTH_SOCK")
+	socket := l.config.expandPath(l.config.getOr("identityagent", "SSH_AUTH_SOCK"))
+	if socket == "SSH_AUTH_SOCK" || strings.HasPrefix(socket, "$") {
+		socket = l.config.env.Get(strings.TrimPrefix(socket, "$"))
 	}
 	if socket == "" || socket == "none" {
 		return nil
@@ -127,7 +133,7 @@ func (l *login) readKey(file string, inAgent []ssh.Signer) (ssh.Signer, error) {
 	case !isEncrypted:
 		return nil, fmt.Errorf("%s is no private key", file)
 	}
-	if signer, err = ssh.ParsePrivateKeyWithPassphrase(text, []byte(textfile.Secret(os.Getenv(PassphraseVariable)))); err != nil {
+	if signer, err = ssh.ParsePrivateKeyWithPassphrase(text, []byte(l.config.env.Secret(PassphraseVariable))); err != nil {
 		return nil, fmt.Errorf("%s has a passphrase: load it with ssh-add, or set %s", file, PassphraseVariable)
 	}
 	return signer, nil

@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/sys/userenv"
 	"chaosctl/runner/event"
 )
 
@@ -67,7 +68,7 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 		c.process, err = sandbox.Start(cmd)
 	} else { // it ends with its stdin, and so gets the time to heal its faults
 		cmd.Env, cmd.SysProcAttr = append(cmd.Env, loginEnv()...), &syscall.SysProcAttr{Setsid: true}
-		c.process, err = plainProcess{cmd}, cmd.Start()
+		c.process, err = plainProcess{cmd}, userenv.Start(cmd)
 	}
 	if err != nil {
 		return nil, err
@@ -164,10 +165,10 @@ func childEnv() []string {
 	}
 }
 
-// loginEnv returns what a child needs to log in to other hosts as the user.
+// loginEnv returns what the commands of a child need to act as the user. The child itself has all variables from package userenv.
 func loginEnv() []string {
 	env := []string{"CHAOSCTL_USER_HOME=" + cmp.Or(os.Getenv("CHAOSCTL_USER_HOME"), os.Getenv("HOME"))}
-	for _, name := range []string{"USER", "SSH_AUTH_SOCK", "CHAOSCTL_SSH_PASSWORD", "CHAOSCTL_SSH_PASSPHRASE", "CHAOSCTL_SUDO_PASSWORD"} {
+	for _, name := range []string{"USER", "SSH_AUTH_SOCK"} {
 		if value, isSet := os.LookupEnv(name); isSet {
 			env = append(env, name+"="+value)
 		}

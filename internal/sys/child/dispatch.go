@@ -1,18 +1,15 @@
 package child
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/programs"
+	"chaosctl/internal/sys/userenv"
 )
 
 // Exit statuses of a child.
@@ -28,13 +25,17 @@ type statusError interface {
 }
 
 // Dispatch runs the program that the first argument after the executable names, and returns its exit status. It returns false if
-// the arguments name none.
+// the arguments name none. Every process calls it first, so it also takes the passwords for hosts out of the environment.
 func Dispatch(all []cluster.Program, args []string, stdin io.Reader, stdout, stderr io.Writer) (status int, isChild bool) {
+	if err := userenv.Protect(); err != nil {
+		fmt.Fprintln(stderr, "error: hide the passwords for SSH and sudo from commands:", err)
+		return statusFailed, true
+	}
 	i := slices.IndexFunc(all, func(p cluster.Program) bool { return len(args) > 1 && p.Name == args[1] })
 	if i < 0 {
 		return 0, false
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, stop := stopContext()
 	defer stop()
 	names := each.Map(all, func(p cluster.Program) string { return p.Name })
 	ctx = programs.With(ctx, names...)
