@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"chaosctl/internal/sys/userenv"
@@ -33,6 +34,9 @@ func Start(ctx context.Context, destination string, o Options, command Command) 
 		return nil, err
 	}
 	if program, err := exec.LookPath("ssh"); err == nil && o.Dial == nil && fitsAskpass(env) {
+		if shell := filepath.Base(env.Get("SHELL")); shell == "nologin" || shell == "false" {
+			env = append(env, "SHELL=/bin/sh") // ssh runs proxies with it, also in the account of a service
+		}
 		client := &openSSH{program: program, options: o, env: env}
 		if s, err := client.start(ctx, destination, command); !errors.Is(err, errNotOpenSSH) {
 			return s, err

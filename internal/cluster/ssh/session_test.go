@@ -41,6 +41,7 @@ func newBed(t *testing.T) (bed *sshhosts.Bed, dir string) {
 	sshhosts.Await(t, time.Minute, func() error { return bed.Hosts[0].Command("sh", "-c", "ss -ltn | grep :2222").Run() })
 	t.Setenv("PATH", dir+"/bin:"+os.Getenv("PATH"))
 	t.Setenv("SSH_AUTH_SOCK", "")
+	t.Setenv("SHELL", "/usr/sbin/nologin")
 	t.Setenv("KEYS", dir)
 	t.Setenv("GATEWAY", "-F "+bed.Config+" b")
 	return bed, dir
