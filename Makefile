@@ -48,7 +48,7 @@ deps: ## install missing Debian packages as root, otherwise list them
 		if [ $$program = python3-venv ]; then python3 -c 'import ensurepip' 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \
 	done; \
-	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
+	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
 	if [ -z "$$missing" ]; then exit 0; fi; \
 	if [ "$$(id -u)" = 0 ] && type -P apt-get >/dev/null; then \
 		echo "deps: installing$$packages"; \
@@ -145,7 +145,7 @@ TIMEOUT := -timeout 90m
 # End-to-end tests wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve
 # on a busy machine. Many other tests wait, too, so three packages run at a time.
 .PHONY: test
-test: NEEDS += sshd sudo ip pgrep gcc python3 python3-venv shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
+test: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
 test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \
@@ -193,6 +193,13 @@ missing_packages = $(shell for package in $$(cat /dev/null $(1:%=examples/system
 test-systems: NEEDS += $(call missing_packages,$(RECIPES))
 test-systems: deps build ## install real services, and run each recipe in examples/systems through four faults
 	@CYCLES=$(CYCLES) examples/systems/test.sh bin/chaosctl $(addprefix examples/systems/,$(RECIPES))
+
+TRIALS := 200
+
+.PHONY: test-accidents
+test-accidents: NEEDS += nft sshd ip pgrep curl systemd-analyze
+test-accidents: deps $(GOTESTSUM) ## check in TRIALS (200) random accidents that an existing service and its hosts end as they began
+	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 4 $(TIMEOUT) ./test/e2e -run TestAccidents
 
 .PHONY: test-examples
 test-examples: NEEDS += etcd

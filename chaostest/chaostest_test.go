@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 
 // registry has a workload for each verdict.
 func registry() chaos.Registry {
-	r := chaos.Builtin()
+	r := withLabs(chaos.Builtin())
 	for name, server := range map[string]cluster.Server{"idle": doctor.IdleSystem{}, "unlisted": unlisted{}, "forgetful": forgetful{}} {
 		r.Systems = append(r.Systems, system.Kind{
 			Name: name, Defaults: system.Defaults{Workload: "pass"}, Open: func(system.Options) cluster.Server { return server },

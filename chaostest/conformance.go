@@ -48,6 +48,28 @@ func CheckFaults(t *testing.T, c chaos.Campaign) {
 	}
 }
 
+// CheckLab runs the conformance suite for the campaign's lab, with the nodes of its system. The lab must start, pause, kill and restart
+// nodes, run commands and cut links, as far as it claims to. Close must end the nodes, or leave them all running if they are attached.
+// An attached lab needs Campaign.Confirmed, because a node is killed.
+func CheckLab(tb testing.TB, c chaos.Campaign) {
+	tb.Helper()
+	settings, r, err := campaign.Request(c).Resolve(runner.Registry(mustHaveMain(tb).registry))
+	must(tb, err)
+	place, err := r.Lab(settings.Lab)
+	if must(tb, err); place.Attached > 0 && !c.Confirmed {
+		tb.Fatal("chaostest: CheckLab kills a node of an existing service: set Campaign.Confirmed")
+	}
+	executable, err := os.Executable()
+	must(tb, err)
+	_, ctx := limit(tb)
+	settings.System = cmp.Or(settings.System, r.Systems[0].Name)
+	for _, result := range conformance.Lab(ctx, executable, r, settings) {
+		if result.Err != nil {
+			tb.Errorf("%s: %v", result.Name, result.Err)
+		}
+	}
+}
+
 // quorumTimeout is long enough for a loaded machine, since no fault makes writes wait.
 const quorumTimeout = 5 * time.Second
 

@@ -38,6 +38,9 @@ func (p printer) describe(e timeline.Event) string {
 	case timeline.Reading:
 		return fmt.Sprintf("%s (%s)", p.contents(e.Shown), e.Stage)
 	case timeline.Restart:
+		if e.Detail == timeline.BySupervisor {
+			return nodes + " was restarted " + e.Detail
+		}
 		if !ended {
 			return fmt.Sprintf("%s never became ready: %s", nodes, e.Detail)
 		}

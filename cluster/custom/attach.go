@@ -49,11 +49,7 @@ type control struct {
 	Log     string `yaml:"log"`
 }
 
-const (
-	defaultKeyBase        = "chaos"
-	defaultHealthInterval = 500 * time.Millisecond
-	minHealthInterval     = 10 * time.Millisecond
-)
+const minHealthInterval = 10 * time.Millisecond
 
 var (
 	validKeyBase = regexp.MustCompile(`^[A-Za-z0-9/][A-Za-z0-9_:/.-]{0,63}$`)
@@ -113,11 +109,11 @@ func (d *Definition) completeAttach(m *mistakes) {
 	for _, key := range []string{"nodes", "parallel", "reuse"} {
 		m.forbid("defaults."+key, "all cycles run on the nodes under attach, one after the other: remove this key")
 	}
-	if a.Prefix = cmp.Or(a.Prefix, defaultKeyBase); !validKeyBase.MatchString(a.Prefix) {
+	if a.Prefix = cmp.Or(a.Prefix, attach.DefaultKeyBase); !validKeyBase.MatchString(a.Prefix) {
 		m.add("attach.prefix", "%q must have up to 64 letters, digits and _ : / . -, and start with a letter, a digit or /", a.Prefix)
 	}
 	if _, isGiven := m.positions["attach.health_interval"]; !isGiven {
-		a.HealthInterval = defaultHealthInterval
+		a.HealthInterval = attach.DefaultHealthInterval
 	} else if a.HealthInterval < minHealthInterval {
 		m.add("attach.health_interval", "%v must be at least %v", a.HealthInterval, minHealthInterval)
 	}
@@ -280,7 +276,7 @@ func (d *Definition) attachedNode(m *mistakes, v variables) attach.Node {
 	n := attach.Node{
 		Name: v.Name, Host: described.Host, Address: v.Address, Dir: v.Dir, User: text("user", c.User), Log: file("log", c.Log),
 		PIDFile: file("pid_file", c.PIDFile), Unit: text("unit", c.Unit), PIDs: command("pids", c.PIDs),
-		Stop: command("stop", c.Stop), Start: command("start", c.Start),
+		Stop: command("stop", c.Stop), Start: command("start", c.Start), Probe: d.probeURL(v),
 	}
 	if c.Unit != "" {
 		n.Stop, n.Start = orSystemctl(n.Stop, "stop", n.Unit), orSystemctl(n.Start, "start", n.Unit)

@@ -19,7 +19,6 @@ import (
 )
 
 const (
-	probeTimeout = 2 * time.Second
 	// removalPatience is how long the removal of keys goes on without progress. The service may still have to elect a leader.
 	removalPatience = 10 * time.Second
 	removalInterval = 100 * time.Millisecond
@@ -76,7 +75,7 @@ func (a *adapter) probe(ctx context.Context, n cluster.NodeConfig, read func(con
 	if serves {
 		s = cmp.Or(a.service.Attach.Health, s)
 	}
-	ctx, cancel := withLimit(ctx, cmp.Or(cmp.Or(s, &step{}).Timeout, probeTimeout))
+	ctx, cancel := withLimit(ctx, cmp.Or(cmp.Or(s, &step{}).Timeout, attach.ProbeTimeout))
 	defer cancel()
 	switch {
 	case s != nil:
@@ -87,6 +86,17 @@ func (a *adapter) probe(ctx context.Context, n cluster.NodeConfig, read func(con
 	return cluster.CheckListening(ctx, n.Address())
 }
 
+// probeURL returns the URL of a node's health check if that is a plain GET without variables, or else "".
+func (d *Definition) probeURL(v variables) string {
+	node, _ := d.node(v.Node)
+	o := cmp.Or(d.Attach.Health, (*step)(node.Ready), &step{}).operation()
+	origin, secure := d.origin(o, v)
+	if path, isGet := strings.CutPrefix(o.Request, "GET "); isGet && secure == nil && d.roles.Of(v.Node).Serves && len(o.OK) == 0 && !strings.Contains(path, "{{") {
+		return origin + strings.TrimSpace(path)
+	}
+	return ""
+}
+
 // keyStore lists and deletes the keys of a service. A function is nil if the service cannot do it.
 type keyStore struct {
 	leader func(context.Context, []cluster.NodeConfig) (int, error)
@@ -95,7 +105,7 @@ type keyStore struct {
 }
 
 // RemoveKeys implements attach.Server.
-func (a *adapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string) error {
+func (a *adapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string, _ ...string) error {
 	store := keyStore{leader: a.Leader, list: a.listKeys}
 	if a.service.Delete != nil {
 		store.delete = a.Delete
@@ -110,7 +120,7 @@ func (a *adapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, pr
 }
 
 // RemoveKeys implements attach.Server.
-func (a *clientAdapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string) error {
+func (a *clientAdapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string, _ ...string) error {
 	store := keyStore{leader: a.Leader}
 	if a.program.Offers("list") {
 		store.list = func(ctx context.Context, n cluster.NodeConfig, prefix string) ([]string, error) {

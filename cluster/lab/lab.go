@@ -20,7 +20,8 @@ type Kind struct {
 	// Sandboxed is set if Open must run in the first process of a sandbox.
 	Sandboxed bool
 	// Attached is the number of nodes if they run already and belong to someone else, or else 0. Cluster.Start then only finds their
-	// processes, and Cluster.Close starts those that do not run.
+	// processes, and Cluster.Close starts those that do not run. A campaign needs consent, watches the health of the nodes, and writes
+	// only under a key prefix of its own.
 	Attached int
 	// Machines is the number of hosts if the nodes use their ports, or else 0. Such a lab runs one cluster at a time.
 	Machines int

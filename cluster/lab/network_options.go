@@ -48,3 +48,9 @@ type Meter interface {
 	// Facts returns measurements for the evidence of a fault. They are final after Heal.
 	Facts() map[string]int64
 }
+
+// Watched is an Impairment that other programs can undermine, for example by reloading a firewall.
+type Watched interface {
+	// Leak returns where packets may have escaped the impairment, or nil. Call it after Heal. A fault with a leak proves nothing.
+	Leak() error
+}

@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 	"os/exec"
+	"time"
 )
 
 // UnavailableError reports that a lab cannot be used, for example because a host cannot be reached. Nothing was started.
@@ -29,4 +30,16 @@ type Mirror interface {
 type Guarded interface {
 	// Guard has the host run a command if chaosctl ends or loses the host before it calls forget. The text says what the command does.
 	Guard(ctx context.Context, what string, undo *exec.Cmd) (forget func(context.Context) error, err error)
+}
+
+// Supervised is a Node that another program may start again.
+type Supervised interface {
+	// SupervisorRestarts returns those starts, oldest first.
+	SupervisorRestarts() []Restart
+}
+
+// Restart is a start of a node that chaosctl has not asked for.
+type Restart struct {
+	Started time.Time // the earliest possible time
+	Ready   time.Time // zero unless the node was seen to accept requests
 }

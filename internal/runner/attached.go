@@ -15,7 +15,7 @@ func (p *Plan) Attached() attach.Server {
 	if p.Place.Attached == 0 {
 		return nil
 	}
-	return attach.Of(p.open(p.Schedules[0]))
+	return attach.For(p.Place, p.open(p.Schedules[0]))
 }
 
 // attached checks the settings of a campaign on nodes that run already.
@@ -28,8 +28,9 @@ func (v *validation) attached(p *Plan) {
 	v.check(p.Parallel <= 1, "parallel", "%s runs already, so it takes one cycle at a time", p.Service.Name)
 	v.check(p.Reuse <= 1, "reuse", "%s runs already, so all cycles use the same cluster anyway", p.Service.Name)
 	if len(p.Schedules) > 0 && p.Service.Open != nil {
-		_, hasKeys := p.open(p.Schedules[0]).(cluster.System)
-		v.check(hasKeys, "system", "%s has neither write nor client, which a campaign needs: describe them, or use chaosctl inject", p.Service.Name)
+		server := p.open(p.Schedules[0])
+		_, hasKeys := server.(cluster.System)
+		v.check(hasKeys || attach.Of(server) == nil, "system", "%s has neither write nor client, which a campaign needs: describe them, or use chaosctl inject", p.Service.Name)
 	}
 	v.check(!p.SeedLoss, "seed-loss", "it changes the files of a node, and those of %s belong to its owner", p.Service.Name)
 }

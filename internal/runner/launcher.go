@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
@@ -82,9 +84,44 @@ func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 			e.Shard, e.Label = s.Index, s.Label
 			_ = parent.Emit(e) // the task returns the error
 		}
+		if !s.plan.Place.Sandboxed {
+			r.Emit = withoutBlocking(r.Emit)
+		}
 		s.run(ctx, r)
-		return r.Lab.Close()
+		err = r.Lab.Close()
+		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
+			r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
+			return nil
+		}
+		return err
 	})
+}
+
+// emitPatience is how long a cycle waits for its parent to take an event.
+const emitPatience = 100 * time.Millisecond
+
+// withoutBlocking lets a cycle go on and heal its faults while the parent is suspended. Only the events between cycles wait for it.
+func withoutBlocking(emit func(event.Event)) func(event.Event) {
+	var newest atomic.Pointer[chan struct{}] // closed once all events so far are sent
+	return func(e event.Event) {
+		sent := make(chan struct{})
+		earlier := newest.Swap(&sent)
+		go func() {
+			defer close(sent)
+			if earlier != nil {
+				<-*earlier
+			}
+			emit(e)
+		}()
+		var timeout <-chan time.Time
+		if e.Record == nil && e.StopReason == nil && e.SeededLoss == nil {
+			timeout = time.After(emitPatience)
+		}
+		select {
+		case <-sent:
+		case <-timeout:
+		}
+	}
 }
 
 func (s Shard) run(ctx context.Context, r *cycle.Runner) {

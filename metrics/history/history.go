@@ -93,6 +93,8 @@ type Restart struct {
 	Rejoined time.Duration `json:"rejoined"`         // it could reach the other nodes again, or Never
 	Joined   bool          `json:"joined,omitempty"` // it could reach the others from the start
 	Error    string        `json:"error,omitempty"`  // why it did not become ready
+	// BySupervisor is set if another program started the node. Ready is then Never if chaosctl stopped it again, or did not wait for it.
+	BySupervisor bool `json:"by_supervisor,omitempty"`
 }
 
 // IntegrityCheck is the result of checking the database file of a stopped node.

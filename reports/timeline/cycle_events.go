@@ -60,6 +60,9 @@ func processes(h *history.History) []Event {
 	for _, r := range h.Restarts {
 		restart := moment(Restart, r.Started, r.Node)
 		restart.Until, restart.Detail = Offset(r.Ready), r.Error
+		if r.BySupervisor {
+			restart.Detail = BySupervisor
+		}
 		events = append(events, restart)
 		if r.Rejoined == history.Never {
 			continue
@@ -160,3 +163,6 @@ func usage(h *history.History) []Event {
 	}
 	return events
 }
+
+// BySupervisor is the Detail of a Restart that another program has made.
+const BySupervisor = "by a supervisor"

@@ -41,7 +41,8 @@ func (env Env) admitPlan(c *cli.Context, plan *campaign.Plan) (bool, error) {
 		return err == nil, err
 	}
 	var err error
-	plan.Confirmed, err = env.admit(c, server.Attached(), func(ctx context.Context) (attach.Survey, error) {
+	plan.Confirmed, err = env.admit(c, func(ctx context.Context, consent attach.Consent) (attach.Survey, error) {
+		plan.Consent = consent
 		err := plan.Preflight(ctx)
 		return plan.Survey, err
 	})
@@ -49,10 +50,16 @@ func (env Env) admitPlan(c *cli.Context, plan *campaign.Plan) (bool, error) {
 }
 
 // admit surveys a service that runs already, and reports whether faults may follow.
-func (env Env) admit(c *cli.Context, service *attach.Service, inspect func(context.Context) (attach.Survey, error)) (bool, error) {
+func (env Env) admit(c *cli.Context, inspect func(context.Context, attach.Consent) (attach.Survey, error)) (bool, error) {
 	var survey attach.Survey
+	consent := attach.AsStored
+	if c.Bool(flagDryRun) {
+		consent = attach.Withheld
+	} else if c.Bool(flagYes) {
+		consent = attach.Given
+	}
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
-		survey, err = inspect(ctx)
+		survey, err = inspect(ctx, consent)
 		return err
 	})
 	switch {
@@ -64,12 +71,12 @@ func (env Env) admit(c *cli.Context, service *attach.Service, inspect func(conte
 		return false, errors.Join(err, outputError(printSurvey(env.Stdout, survey)))
 	case err != nil:
 		return false, err
-	case !c.Bool(flagYes) && !service.IsConfirmed():
+	case !c.Bool(flagYes) && !survey.IsConfirmed():
 		if err := env.readOnly(func(*cli.Context) error { return env.ask(survey) })(c); err != nil {
 			return false, err
 		}
 	}
-	service.Confirm()
+	survey.Confirm()
 	return true, nil
 }
 
@@ -102,9 +109,13 @@ func printSurvey(out io.Writer, s attach.Survey) error {
 		line("keys", "only those that begin with %s", s.Prefix)
 	}
 	for i, n := range s.Nodes {
+		byLab := ""
+		if n.Lab != "" {
+			byLab = "up to the lab " + n.Lab
+		}
 		b.WriteString("\n")
 		line(fmt.Sprint("node ", i), "%s at %s", n.Name, n.Address)
-		line("  host", "%s", cmp.Or(n.Host, "this one"))
+		line("  host", "%s", cmp.Or(n.Host, byLab, "this one"))
 		line("  health", "%s", cmp.Or(n.Problem, "passes"))
 		line("  found by", "%s", foundBy(n.Node))
 		for _, p := range n.Processes {
@@ -113,7 +124,7 @@ func printSurvey(out io.Writer, s attach.Survey) error {
 		if n.Signaled {
 			line("  stop", "%s", cmp.Or(shellWords(n.Stop), "SIGTERM")+"; faults may also send SIGKILL, SIGSTOP and SIGCONT")
 		}
-		line("  start", "%s", shellWords(n.Start))
+		line("  start", "%s", cmp.Or(byLab, shellWords(n.Start)))
 		for _, rule := range n.Rules {
 			line("  rule", "%s", rule)
 		}
@@ -127,6 +138,8 @@ func printSurvey(out io.Writer, s attach.Survey) error {
 
 func foundBy(n attach.Node) string {
 	switch {
+	case n.Lab != "":
+		return "the lab " + n.Lab
 	case n.PIDFile != "":
 		return "the pid file " + n.PIDFile
 	case n.Unit != "":

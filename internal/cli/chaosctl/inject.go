@@ -94,7 +94,7 @@ func (env Env) inject(c *cli.Context) error {
 	} else if h.limit == 0 {
 		h.limit = plan.Duration()
 	}
-	if ok, err := env.admit(c, plan.Server.Attached(), plan.Survey); !ok {
+	if ok, err := env.admit(c, plan.Survey); !ok {
 		return err
 	}
 	return h.run(c, plan)
@@ -114,11 +114,12 @@ type heldFault struct {
 	command *exec.Cmd     // nil without one
 	limit   time.Duration // 0 for none
 
-	stop     chan struct{} // closed to heal the fault
-	stopOnce sync.Once
-	ended    chan struct{} // closed at the end of the command; nil before its start
-	err      error         // of the command
-	signal   os.Signal     // the first one
+	stop      chan struct{} // closed to heal the fault
+	stopOnce  sync.Once
+	ended     chan struct{} // closed at the end of the command; nil before its start
+	err       error         // of the command
+	isAborted bool          // the fault has ended, but not because it was asked to
+	signal    os.Signal     // the first one
 }
 
 func (h *heldFault) heal() { h.stopOnce.Do(func() { close(h.stop) }) }
@@ -132,7 +133,7 @@ func (h *heldFault) run(c *cli.Context, plan *inject.Plan) error {
 	go func() {
 		defer close(done)
 		result, err = plan.Run(ctx, inject.Options{
-			Executable: h.env.Executable, Stop: h.stop, EndsAfterSteps: h.command == nil,
+			Executable: h.env.Executable, Stop: h.stop, EndsAfterSteps: h.command == nil, Limit: h.limit, Expired: h.heal,
 			Injected: func(windows []history.FaultWindow) { injected <- windows }, Healing: func() { close(healing) },
 		})
 	}()
@@ -148,24 +149,20 @@ func (h *heldFault) run(c *cli.Context, plan *inject.Plan) error {
 
 // supervise returns once the fault is healed and the command has ended.
 func (h *heldFault) supervise(injected <-chan []history.FaultWindow, healing, done <-chan struct{}, kill context.CancelCauseFunc) {
-	var timeout <-chan time.Time
 	var ended <-chan struct{}
 	var signaled time.Time
-	endsEarly := func() { // the fault ends, but not because it was asked to
+	endsEarly := func() {
 		if !wait.IsClosed(h.stop) {
+			h.isAborted = true
 			h.heal()
 			h.send(syscall.SIGTERM)
 		}
 	}
-	for done != nil || ended != nil {
+	for done != nil || ended != nil || len(injected) > 0 {
 		select {
 		case windows := <-injected:
 			h.begin(windows)
-			if ended = h.ended; h.limit > 0 {
-				timeout = time.After(h.limit)
-			}
-		case <-timeout:
-			h.heal()
+			ended = h.ended
 		case <-ended:
 			ended = nil
 			h.heal()
@@ -174,7 +171,7 @@ func (h *heldFault) supervise(injected <-chan []history.FaultWindow, healing, do
 			fmt.Fprintln(h.env.Stderr, "Healing, and waiting until the service is healthy")
 			endsEarly()
 		case <-done:
-			done, injected = nil, nil
+			done = nil
 			endsEarly()
 		case signal := <-h.env.Signals:
 			if h.signal == nil {
@@ -204,7 +201,7 @@ func (h *heldFault) begin(windows []history.FaultWindow) {
 		}
 		fmt.Fprintf(h.env.Stderr, "Holding %s on nodes %v %s\n", oneLine(faultName(w)), w.Nodes, until)
 	}
-	if wait.IsClosed(h.stop) {
+	if h.signal != nil || h.isAborted {
 		return
 	}
 	if h.command == nil {

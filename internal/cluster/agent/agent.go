@@ -172,6 +172,16 @@ func do[A any](ctx context.Context, a *Agent, op wire.Op[A, wire.None], argument
 	return err
 }
 
+// Limit has the agent end the session and heal after some time, whatever the caller does. A limit of 0 lifts that.
+func (a *Agent) Limit(ctx context.Context, limit time.Duration) error {
+	return do(ctx, a, opLimit, limit)
+}
+
+// CurrentAddresses returns those that the interfaces of the host have now.
+func (a *Agent) CurrentAddresses(ctx context.Context) ([]netip.Addr, error) {
+	return call(ctx, a, opAddresses, wire.None{})
+}
+
 // Done is closed when the session has ended.
 func (a *Agent) Done() <-chan struct{} { return a.done }
 

@@ -1,16 +1,24 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 )
 
-// Impairments is one impairment on several hosts. It implements lab.Impairment.
+// Impairments is one impairment on several hosts. It implements lab.Impairment and lab.Watched.
 type Impairments struct {
+	// Recheck runs after the heal, and returns an error if the rules have missed a new port or address. It may be nil.
+	Recheck func(context.Context) error
+
+	once    sync.Once
+	missed  error // from Recheck
 	parts   []*Impairment
 	earlier uint64 // packets of earlier impairments with the same effect
 }
@@ -52,5 +60,14 @@ func (all *Impairments) Packets(ctx context.Context) (uint64, error) {
 
 // Heal heals all hosts at the same time.
 func (all *Impairments) Heal(ctx context.Context) error {
-	return joined.Each(all.parts, func(_ int, i *Impairment) error { return i.Heal(ctx) })
+	err := joined.Each(all.parts, func(_ int, i *Impairment) error { return i.Heal(ctx) })
+	if all.Recheck != nil {
+		all.once.Do(func() { all.missed = all.Recheck(ctx) })
+	}
+	return err
+}
+
+// Leak implements lab.Watched. One host voids the whole.
+func (all *Impairments) Leak() error {
+	return cmp.Or(append(each.Map(all.parts, (*Impairment).Leak), all.missed)...)
 }

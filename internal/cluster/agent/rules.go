@@ -7,26 +7,31 @@ import (
 	"math/rand/v2"
 	"sync"
 
-	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/sys/nfqueue"
 )
 
 const (
-	opImpair  wire.Op[Rule, int]   = "impair"
-	opPackets wire.Op[int, uint64] = "packets"
-	opRepair  wire.Op[int, uint64] = "repair"
+	opImpair  wire.Op[Rule, int]  = "impair"
+	opPackets wire.Op[int, tally] = "packets"
+	opRepair  wire.Op[int, tally] = "repair"
 )
+
+// tally is the result of a rule so far.
+type tally struct {
+	Packets uint64 // that were dropped or delayed
+	Leak    string // why others may have escaped
+}
 
 // Impairment is an active rule on one host. It implements lab.Impairment.
 type Impairment struct {
 	agent       *Agent
 	number      int
-	count, heal wire.Op[int, uint64]
+	count, heal wire.Op[int, tally]
 
 	mu       sync.Mutex // guards the fields below
 	isHealed bool
-	packets  uint64 // when it was healed
+	last     tally // when it was healed
 }
 
 // Impair journals a rule and makes it active, for all its flows at the same instant. It needs root and iptables. If it fails, nothing is
@@ -44,9 +49,10 @@ func (i *Impairment) Packets(ctx context.Context) (uint64, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.isHealed {
-		return i.packets, nil
+		return i.last.Packets, nil
 	}
-	return call(ctx, i.agent, i.count, i.number)
+	t, err := call(ctx, i.agent, i.count, i.number)
+	return t.Packets, err
 }
 
 // Heal removes the rule. It can be called again.
@@ -54,35 +60,42 @@ func (i *Impairment) Heal(ctx context.Context) (err error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if !i.isHealed {
-		i.packets, err = call(ctx, i.agent, i.heal, i.number)
+		i.last, err = call(ctx, i.agent, i.heal, i.number)
 		i.isHealed = err == nil
 	}
 	return err
 }
 
+// Leak implements lab.Watched.
+func (i *Impairment) Leak() error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.last.Leak == "" {
+		return nil
+	}
+	return fmt.Errorf("host %s: %s", i.agent.Name, i.last.Leak)
+}
+
 // impairment is an active rule on this host.
 type impairment struct {
-	chain firewall.Chain
-	entry string
+	chain *journaledChain
 	queue *nfqueue.Queue // nil unless it delays packets
 }
 
-func removalOf(c firewall.Chain) string { return "remove the iptables chain " + c.Name }
-
-func (s *server) firewall() firewall.Firewall { return firewall.Firewall{Start: s.start} }
-
 func (s *server) handleRules(h wire.Handlers) {
 	opImpair.Handle(h, s.impair)
+	opTryRules.Handle(h, s.rehearseRules)
 	opRepair.Handle(h, s.repair)
-	opPackets.Handle(h, func(_ context.Context, number int) (uint64, error) {
+	opPackets.Handle(h, func(_ context.Context, number int) (t tally, _ error) {
 		i, err := s.impairment(number)
 		switch {
 		case err != nil:
-			return 0, err
 		case i.queue != nil:
-			return i.queue.Packets(), nil
+			t.Packets = i.queue.Packets()
+		default:
+			t.Packets, t.Leak = i.chain.Status()
 		}
-		return s.firewall().Dropped(i.chain)
+		return t, err
 	})
 }
 
@@ -106,10 +119,7 @@ func (s *server) impair(_ context.Context, r Rule) (number int, err error) {
 		return 0, err
 	}
 	number = int(s.numbers.Add(1))
-	i := &impairment{chain: firewall.NewChain(s.journal.Name(), number, r)}
-	if i.entry, err = s.journal.Add(Undo{What: removalOf(i.chain), Chain: &i.chain}); err != nil {
-		return 0, err
-	}
+	i := &impairment{}
 	var queue uint16
 	for attempt := 0; r.IsQueued() && i.queue == nil && attempt < queueAttempts; attempt++ {
 		queue = firstQueue + rand.N[uint16](firstQueue)
@@ -118,10 +128,10 @@ func (s *server) impair(_ context.Context, r Rule) (number int, err error) {
 		}
 	}
 	if err == nil {
-		err = s.firewall().Install(i.chain, r, s.Control, queue)
+		i.chain, err = s.install(s.firewall().Table(r), r.IsIPv6(), func(outgoing bool) []string { return r.Lines(outgoing, s.Control, queue) })
 	}
 	if err != nil {
-		return 0, errors.Join(err, i.closeQueue(), s.journal.Forget(i.entry))
+		return 0, errors.Join(err, i.closeQueue())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -136,31 +146,24 @@ func (i *impairment) closeQueue() error {
 	return errors.Join(i.queue.Stop(), i.queue.Close())
 }
 
-// repair returns 0 packets if another program has removed the rule. Then the fault has not lasted, and counts as one without effect.
-func (s *server) repair(_ context.Context, number int) (packets uint64, err error) {
+func (s *server) repair(_ context.Context, number int) (t tally, err error) {
 	i, err := s.impairment(number)
-	if err != nil {
-		return 0, err
+	if err == nil && i.queue != nil {
+		err = i.queue.Stop()
 	}
-	if i.queue != nil {
-		if err := i.queue.Stop(); err != nil {
-			return 0, err
-		}
+	if err == nil {
+		t, err = s.uninstall(i.chain)
 	}
-	packets, wasActive, err := s.firewall().Remove(i.chain)
 	if err != nil {
-		return 0, fmt.Errorf("%s: %w", removalOf(i.chain), err)
+		return t, err
 	}
 	s.mu.Lock()
 	delete(s.impairments, number)
 	s.mu.Unlock()
 	if i.queue != nil {
-		packets = i.queue.Packets()
+		t.Packets = i.queue.Packets()
 	}
-	if !wasActive {
-		packets = 0
-	}
-	return packets, errors.Join(i.closeQueue(), s.journal.Forget(i.entry))
+	return t, i.closeQueue()
 }
 
 // releaseQueues lets held packets pass. The kernel would drop them at the end of the agent.

@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/netip"
 	"os"
@@ -25,7 +27,10 @@ import (
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/claim"
+	"chaosctl/internal/sys/daemon"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -36,7 +41,7 @@ const (
 
 // Programs returns the child processes that an executable needs to be an agent.
 func Programs() []cluster.Program {
-	return []cluster.Program{{Name: agentProgram, Main: serve}, {Name: guardianProgram, Main: guard}}
+	return []cluster.Program{{Name: agentProgram, Main: serve}, {Name: guardianProgram, Main: guard}, daemon.Launcher()}
 }
 
 // settings are those of one session.
@@ -52,6 +57,9 @@ const (
 	opBegin wire.Op[settings, Info]       = "begin"
 	opRenew wire.Op[wire.None, wire.None] = "renew"
 	opEnd   wire.Op[wire.None, wire.None] = "end"
+
+	opLimit     wire.Op[time.Duration, wire.None] = "limit"
+	opAddresses wire.Op[wire.None, []netip.Addr]  = "addresses"
 )
 
 // server is the side of a session on the host.
@@ -63,6 +71,8 @@ type server struct {
 	starter  procs.Starter
 	numbers  atomic.Int64 // of chains and marks
 	sockets  sync.Map     // by number
+	tables   sync.Map     // in which the session has had chains
+	claims   claim.Set
 	heal     func() error
 
 	mu          sync.Mutex           // guards the fields below
@@ -88,10 +98,19 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	opBegin.Handle(h, s.begin)
 	opRenew.Handle(h, func(context.Context, wire.None) (wire.None, error) { return wire.None{}, nil })
 	opEnd.Handle(h, func(context.Context, wire.None) (wire.None, error) { return wire.None{}, s.heal() })
+	opAddresses.Handle(h, func(context.Context, wire.None) ([]netip.Addr, error) { return addresses(), nil })
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	deadline := time.AfterFunc(math.MaxInt64, end)
+	opLimit.Handle(h, func(_ context.Context, limit time.Duration) (wire.None, error) {
+		deadline.Reset(cmp.Or(limit, math.MaxInt64))
+		return wire.None{}, nil
+	})
 	s.handleProcesses(h)
 	s.handleRules(h)
 	s.handleJournal(h)
 	s.handleServices(h)
+	s.handleEffects(h)
 	s.handleFiles(h)
 	s.handlePrograms(h)
 	s.handleNodes(h)
@@ -133,16 +152,20 @@ func (s *server) begin(_ context.Context, given settings) (info Info, err error)
 	_ = unix.Uname(&name) // it fails only for an invalid pointer
 	info = Info{
 		Identity: s.journal.Host, Architecture: runtime.GOARCH, Kernel: unix.ByteSliceToString(name.Release[:]), IsRoot: os.Geteuid() == 0,
-		WorkDir: s.workDir(),
-	}
-	addresses, _ := net.InterfaceAddrs() // the caller can name one
-	for _, address := range addresses {
-		if prefix, err := netip.ParsePrefix(address.String()); err == nil {
-			info.Addresses = append(info.Addresses, prefix.Addr())
-		}
+		WorkDir: s.workDir(), Addresses: addresses(),
 	}
 	info.Executable, err = os.Executable()
 	return info, err
+}
+
+func addresses() (all []netip.Addr) {
+	assigned, _ := net.InterfaceAddrs() // the caller can name one
+	for _, address := range assigned {
+		if prefix, err := netip.ParsePrefix(address.String()); err == nil {
+			all = append(all, prefix.Addr())
+		}
+	}
+	return all
 }
 
 func (s *server) sessionsDir() string { return filepath.Join(s.Dir, "sessions") }
@@ -155,7 +178,14 @@ func (s *server) startDetached(cmd *exec.Cmd) error { return s.starter.Start(cmd
 func (s *server) healSession() error {
 	s.releaseQueues()
 	_, err := s.journal.Heal(s.startDetached)
+	err = joined.Map(errors.Join(err, s.removeOwnChains()), func(err error) error {
+		if errors.Is(err, daemon.ErrNotReady) { // the health check of the caller reports it, and the entry stays for chaosctl heal
+			return nil
+		}
+		return err
+	})
 	s.guardian.Load().dismiss(err == nil)
+	s.claims.Release()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.reservation != nil {

@@ -16,7 +16,6 @@ import (
 const (
 	opJournal wire.Op[Undo, string]      = "journal"
 	opForget  wire.Op[string, wire.None] = "forget"
-	opApply   wire.Op[string, wire.None] = "apply"
 	opHeal    wire.Op[bool, healing]     = "heal"
 )
 
@@ -37,9 +36,6 @@ func (a *Agent) Journal(ctx context.Context, u Undo) (Entry, error) {
 
 // Forget removes the entry. It can be called again.
 func (e Entry) Forget(ctx context.Context) error { return do(ctx, e.agent, opForget, e.name) }
-
-// Apply takes the change back now, and forgets the entry unless that fails. It can be called again.
-func (e Entry) Apply(ctx context.Context) error { return do(ctx, e.agent, opApply, e.name) }
 
 // HealAbandoned heals what sessions have left whose agent and guardian are both gone, and says what it has done.
 func (a *Agent) HealAbandoned(ctx context.Context) ([]string, error) { return a.heal(ctx, false) }
@@ -64,9 +60,6 @@ func (a *Agent) heal(ctx context.Context, all bool) ([]string, error) {
 func (s *server) handleJournal(h wire.Handlers) {
 	opJournal.Handle(h, func(_ context.Context, u Undo) (string, error) { return s.journal.Add(u) })
 	opForget.Handle(h, func(_ context.Context, name string) (wire.None, error) { return wire.None{}, s.journal.Forget(name) })
-	opApply.Handle(h, func(_ context.Context, name string) (wire.None, error) {
-		return wire.None{}, s.journal.Apply(name, s.startDetached)
-	})
 	opHeal.Handle(h, s.healOthers)
 }
 
@@ -121,7 +114,7 @@ func (s *server) removeOrphanedChains() (done []string, err error) {
 		if _, statErr := os.Stat(s.sessionsDir() + "/" + c.Session()); statErr == nil {
 			continue
 		}
-		if _, _, err := s.firewall().Remove(c); err != nil {
+		if err := s.firewall().Remove(c); err != nil {
 			return done, err
 		}
 		done = append(done, removalOf(c))

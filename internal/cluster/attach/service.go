@@ -23,13 +23,14 @@ type Service struct {
 	HealthTimeout  time.Duration // how long it may stay unhealthy; 0 selects the default
 }
 
-// Node says where a node runs and how to control it. It has one of PIDFile, Unit and PIDs.
+// Node says where a node runs and how to control it. It has one of Lab, PIDFile, Unit and PIDs.
 type Node struct {
 	Name    string `json:"name"`
 	Host    string `json:"host,omitempty"` // for SSH; empty for this one
 	Address string `json:"address"`        // host and port, for clients
 	Ports   []int  `json:"ports"`          // all on which it listens
 
+	Lab     string   `json:"lab,omitempty"` // that of a user, which finds, stops and starts the node itself
 	PIDFile string   `json:"pid_file,omitempty"`
 	Unit    string   `json:"unit,omitempty"` // of systemd
 	PIDs    []string `json:"pids,omitempty"` // a command that prints process ids
@@ -39,6 +40,7 @@ type Node struct {
 	Dir   string   `json:"dir,omitempty"` // in which commands run
 	User  string   `json:"user,omitempty"`
 	Env   []string `json:"-"` // it may have secrets
+	Probe string   `json:"-"` // the URL of its health check, if a host can send that alone
 	Log   string   `json:"log,omitempty"`
 }
 
@@ -50,11 +52,18 @@ type Server interface {
 	Attached() *Service
 	// Health probes a node once.
 	Health(ctx context.Context, n cluster.NodeConfig) error
-	// RemoveKeys removes the keys that begin with a prefix. An error means that some may be left.
-	RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string) error
+	// RemoveKeys removes the keys that begin with a prefix. They are in the namespaces, or left from earlier calls. An
+	// error means that some may be left.
+	RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string, namespaces ...string) error
 }
 
-// Of returns an adapter as a Server, or nil unless its service runs already.
+// Limiter is a lab whose hosts can keep a deadline.
+type Limiter interface {
+	// Limit has the hosts heal everything after some time, even if this process is suspended. A limit of 0 lifts that.
+	Limit(ctx context.Context, limit time.Duration) error
+}
+
+// Of returns an adapter as a Server, or nil unless its description has attach.
 func Of(server cluster.Server) Server {
 	if s, ok := server.(Server); ok && s.Attached() != nil {
 		return s

@@ -3,13 +3,15 @@ package attach
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/joined"
+	"chaosctl/metrics/history"
 )
 
 // Survey lists everything that a run may touch.
@@ -18,6 +20,8 @@ type Survey struct {
 	Faults  []string     `json:"faults"`
 	Prefix  string       `json:"key_prefix,omitempty"` // empty if no key is written
 	Nodes   []NodeSurvey `json:"nodes"`
+
+	subject []Node // of a consent; callers hide the secrets in Nodes
 }
 
 // NodeSurvey is the part of a Survey about one node.
@@ -36,14 +40,17 @@ type Process struct {
 	Program string `json:"program"` // without its arguments, which may have secrets
 }
 
-// Inspector is the lab of a Service. Its methods are for a cluster whose Start has returned.
+// Inspector is the lab of a Service. Call OnlySurvey first, and the others once Cluster.Start has returned.
 type Inspector interface {
+	// OnlySurvey keeps later clusters from claiming their nodes. A survey must not lock out the run that has them.
+	OnlySurvey()
 	// Processes returns those of a node, or why it has none.
 	Processes(ctx context.Context, node int) ([]Process, error)
 	// CheckSignals returns a *fault.UnsupportedError if a node cannot be signaled, stopped or started.
 	CheckSignals(ctx context.Context, node int) error
 	// Rules returns those that faults of the network add on each host, at the index of its first node, or a *fault.UnsupportedError.
-	Rules(ctx context.Context) ([][]string, error)
+	// A rehearsal adds and removes a rule without an effect.
+	Rules(ctx context.Context, rehearse bool) ([][]string, error)
 }
 
 // Stepper is a fault.Injector that runs commands or sends requests.
@@ -54,57 +61,68 @@ type Stepper interface {
 // surveyPatience lets a survey ignore a single probe that fails.
 const surveyPatience = 2 * time.Second
 
-// Inspect surveys a service for some faults, and changes nothing. With an *UnhealthyError, the survey is complete.
-func Inspect(ctx context.Context, place lab.Kind, server Server, faults []fault.Fault) (nodes []NodeSurvey, err error) {
-	s, err := Open(ctx, place, server, 0)
+// Inspect surveys a service for some faults. With consent, it rehearses their undo; otherwise it changes nothing. With an
+// *UnhealthyError, the survey is complete.
+func (s *Survey) Inspect(ctx context.Context, place lab.Kind, server Server, faults []fault.Fault, consent Consent) (err error) {
+	session, err := connect(ctx, place, server, 0, "")
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer func() { err = errors.Join(err, s.Close(ctx)) }()
-	finding, cancel := context.WithTimeout(ctx, surveyPatience)
-	defer cancel()
-	_ = s.Cluster.Start(finding) // Processes says which nodes do not run
-	var problems []error
+	defer func() { err = errors.Join(err, session.Close(ctx)) }()
+	nodes := each.Map(session.Configs, func(c cluster.NodeConfig) NodeSurvey {
+		return NodeSurvey{Node: Node{Name: history.NodeName(c.Index), Address: c.Address(), Lab: place.Name}, Processes: []Process{}, Rules: []string{}, Steps: []string{}}
+	})
+	problems := make([]error, len(nodes))
+	inspector, canInspect := session.Lab.(Inspector)
+	if canInspect { // the cluster of another lab would start stopped nodes at its end
+		inspector.OnlySurvey()
+		if err := session.addCluster(server); err != nil {
+			return err
+		}
+		finding, cancel := context.WithTimeout(ctx, surveyPatience)
+		defer cancel()
+		_ = session.Cluster.Start(finding) // Processes says which nodes do not run
+		for i, described := range server.Attached().Nodes {
+			nodes[i].Node = described
+			nodes[i].Processes, problems[i] = inspector.Processes(ctx, i)
+		}
+	}
 	probing, cancel := context.WithTimeout(ctx, surveyPatience)
 	defer cancel()
-	_ = cluster.Await(probing, server.Attached().HealthInterval, func(context.Context) error {
-		problems = Probe(ctx, server, s.Cluster.Nodes())
-		return errors.Join(problems...)
+	unhealthy := joined.First(problems, func(i int, problem error) error {
+		if problem == nil {
+			problem = cluster.Await(probing, server.Attached().HealthInterval, func(context.Context) error { return server.Health(ctx, session.Configs[i]) })
+		}
+		if problem == nil {
+			return nil
+		}
+		nodes[i].Problem = problem.Error()
+		return &UnhealthyError{Err: nodeError(session.Configs[i], problem)}
 	})
-	var first error
-	for i, described := range server.Attached().Nodes {
-		n := NodeSurvey{Node: described, Rules: []string{}, Steps: []string{}}
-		if n.Processes, err = s.Lab.(Inspector).Processes(ctx, i); err != nil {
-			problems[i] = nodeError(s.Configs[i], err)
-		}
-		if problems[i] != nil {
-			if n.Problem = errors.Unwrap(problems[i]).Error(); first == nil {
-				first = &UnhealthyError{Err: problems[i]}
-			}
-		}
-		nodes = append(nodes, n)
-	}
+	s.subject = each.Map(nodes, func(n NodeSurvey) Node { return n.Node })
+	rehearse := consent == Given || consent == AsStored && s.IsConfirmed()
 	for _, f := range faults {
-		if err := s.addFault(ctx, nodes, f); err != nil {
+		if err := session.addFault(ctx, nodes, f, rehearse); err != nil {
 			if unsupported, ok := errors.AsType[*fault.UnsupportedError](err); ok {
 				unsupported.Fault = f.Spec.Name
 			}
-			return nil, err
+			return err
 		}
 	}
-	return nodes, first
+	s.Nodes = nodes
+	return unhealthy
 }
 
 // addFault adds what a fault may touch, unless the survey has it.
-func (s *Session) addFault(ctx context.Context, nodes []NodeSurvey, f fault.Fault) error {
-	inspector := s.Lab.(Inspector)
+func (s *Session) addFault(ctx context.Context, nodes []NodeSurvey, f fault.Fault, rehearse bool) error {
+	inspector, canInspect := s.Lab.(Inspector)
 	for i := range nodes {
 		n := &nodes[i]
 		if stepper, ok := f.Injector.(Stepper); ok {
 			n.Steps = append(n.Steps, slices.DeleteFunc(stepper.Steps(s.Configs[i]), func(step string) bool { return slices.Contains(n.Steps, step) })...)
 		}
 		if !n.Signaled && slices.Contains(f.Spec.Needs.Lab, lab.Signals) {
-			if n.Signaled = true; len(n.Processes) == 0 {
+			if n.Signaled = true; len(n.Processes) == 0 || !canInspect {
 				continue
 			}
 			if err := inspector.CheckSignals(ctx, i); err != nil {
@@ -112,65 +130,12 @@ func (s *Session) addFault(ctx context.Context, nodes []NodeSurvey, f fault.Faul
 			}
 		}
 	}
-	if len(nodes[0].Rules) > 0 || !slices.Contains(f.Spec.Needs.Lab, lab.Links) {
+	if !canInspect || len(nodes[0].Rules) > 0 || !slices.Contains(f.Spec.Needs.Lab, lab.Links) {
 		return nil
 	}
-	rules, err := inspector.Rules(ctx)
+	rules, err := inspector.Rules(ctx, rehearse)
 	for i := range rules {
 		nodes[i].Rules = rules[i]
-	}
-	return err
-}
-
-// Session is a service with its lab and its clients, outside a campaign.
-type Session struct {
-	Lab     lab.Lab
-	Cluster lab.Cluster // not started
-	Configs []cluster.NodeConfig
-
-	closers []func(context.Context) error
-}
-
-// Open opens the lab of a service and connects its clients. The quorum is that of cluster.NodeConfig.
-func Open(ctx context.Context, place lab.Kind, server Server, quorum int) (_ *Session, err error) {
-	s := &Session{}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, s.Close(ctx))
-		}
-	}()
-	if s.Lab, err = place.Open(ctx, place.Attached); err != nil {
-		return nil, err
-	}
-	s.closers = append(s.closers, func(context.Context) error { return s.Lab.Close() })
-	addresses := make([]string, place.Attached)
-	for i := range addresses {
-		addresses[i] = s.Lab.Address(i)
-		s.Configs = append(s.Configs, cluster.NodeConfig{Index: i, Addresses: addresses, Quorum: quorum})
-	}
-	if connector, ok := server.(cluster.Connector); ok {
-		dir, err := os.MkdirTemp("", "chaosctl-client")
-		if err != nil {
-			return nil, err
-		}
-		s.closers = append(s.closers, func(context.Context) error { return os.RemoveAll(dir) })
-		disconnect, err := connector.Connect(ctx, s.Configs, dir)
-		if err != nil {
-			return nil, err
-		}
-		s.closers = append(s.closers, func(context.Context) error { return disconnect() })
-	}
-	if s.Cluster, err = s.Lab.NewCluster(server, s.Configs, ""); err != nil {
-		return nil, err
-	}
-	s.closers = append(s.closers, s.Cluster.Close)
-	return s, nil
-}
-
-// Close ignores the end of ctx.
-func (s *Session) Close(ctx context.Context) (err error) {
-	for _, closer := range slices.Backward(s.closers) {
-		err = errors.Join(err, closer(context.WithoutCancel(ctx)))
 	}
 	return err
 }

@@ -29,6 +29,7 @@ const (
 type attachedCluster struct {
 	nodes  []*node
 	logDir string
+	holder string // of the nodes
 	// isDisturbed is set once a fault has acted. A node that ends before that was stopped by its owner, and stays so.
 	isDisturbed atomic.Bool
 
@@ -46,10 +47,19 @@ func (c *attachedCluster) Nodes() []lab.Node {
 
 // Start implements lab.Cluster. It starts nothing, and waits until it has found the processes of every node.
 func (c *attachedCluster) Start(ctx context.Context) error {
+	for _, n := range c.nodes { // in order, so that one of two runs gets all
+		if err := n.agent.Claim(ctx, n.Address, c.holder); err != nil {
+			for _, other := range c.nodes {
+				other.missing = err
+			}
+			return nodeError(n, err)
+		}
+	}
 	_ = joined.Each(c.nodes, func(_ int, n *node) error {
-		n.missing = cluster.Await(ctx, findInterval, func(context.Context) error { return n.adopt(context.WithoutCancel(ctx)) })
+		n.missing = cluster.Await(ctx, findInterval, func(context.Context) error { return n.observe(context.WithoutCancel(ctx)) })
 		if n.missing == nil {
-			n.missing = n.log.begin(context.WithoutCancel(ctx), n)
+			n.missing = cmp.Or(n.claimPorts(context.WithoutCancel(ctx), c.holder), n.log.begin(context.WithoutCancel(ctx), n))
+			c.watchers.Go(func() { n.follow(c.watching) })
 		}
 		return nil
 	})

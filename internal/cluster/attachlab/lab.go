@@ -10,11 +10,16 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/claim"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/joined"
 )
 
 // Kind returns the lab of a service for a registry.
@@ -27,6 +32,11 @@ func Kind(service *attach.Service, options agent.Options) lab.Kind {
 			agents, err := connect(ctx, service, options)
 			if err != nil {
 				return nil, &lab.UnavailableError{Err: err}
+			}
+			for i, n := range service.Nodes {
+				if err := agents[i].Claim(ctx, n.Address, ""); err != nil {
+					return nil, errors.Join(&lab.UnavailableError{Err: fmt.Errorf("node %d (%s): %w", i, n.Address, err)}, agent.CloseAll(agents))
+				}
 			}
 			return newLab(service, agents), nil
 		},
@@ -74,9 +84,12 @@ func connect(ctx context.Context, service *attach.Service, options agent.Options
 
 // attachedLab implements lab.Lab, lab.Remote and attach.Inspector.
 type attachedLab struct {
-	service *attach.Service
-	agents  []*agent.Agent // by node
-	nodes   []*node        // of the newest cluster
+	service   *attach.Service
+	agents    []*agent.Agent // by node
+	records   []*record      // by node
+	holder    string         // empty for a survey
+	rehearsal func() error
+	nodes     []*node // of the newest cluster
 
 	lost     chan struct{}
 	watchers sync.WaitGroup
@@ -87,6 +100,13 @@ type attachedLab struct {
 
 func newLab(service *attach.Service, agents []*agent.Agent) *attachedLab {
 	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{}), latest: map[string]*agent.Impairments{}}
+	l.records = each.Map(service.Nodes, func(n attach.Node) *record { return newRecord(n, service.Patience(0, 0)) })
+	l.holder, l.rehearsal = claim.Holder(), sync.OnceValue(func() error {
+		return joined.First(l.hosts(), func(_ int, a *agent.Agent) error {
+			_, err := a.RehearseRules(context.Background(), agent.Rehearsal{Queued: true})
+			return err
+		})
+	})
 	lose := sync.OnceFunc(func() { close(l.lost) })
 	for _, a := range agents {
 		l.watchers.Go(func() {
@@ -96,6 +116,24 @@ func newLab(service *attach.Service, agents []*agent.Agent) *attachedLab {
 		})
 	}
 	return l
+}
+
+// hosts returns each agent once.
+func (l *attachedLab) hosts() (all []*agent.Agent) {
+	for _, a := range l.agents {
+		if !slices.Contains(all, a) {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// OnlySurvey implements attach.Inspector.
+func (l *attachedLab) OnlySurvey() { l.holder = "" }
+
+// Limit implements attach.Limiter.
+func (l *attachedLab) Limit(ctx context.Context, limit time.Duration) error {
+	return joined.First(l.hosts(), func(_ int, a *agent.Agent) error { return a.Limit(ctx, limit) })
 }
 
 // Lost implements lab.Remote.
@@ -112,7 +150,14 @@ func (l *attachedLab) Err() (err error) {
 // Close does not report a lost host: Err does, and that host heals itself.
 func (l *attachedLab) Close() error {
 	defer l.watchers.Wait()
-	return agent.CloseAll(slices.DeleteFunc(slices.Clone(l.agents), func(a *agent.Agent) bool { return a.Err() != nil }))
+	return joined.First(l.hosts(), func(_ int, a *agent.Agent) error {
+		if err := a.Close(); err != nil && a.Err() == nil {
+			return &fault.UnhealedError{
+				Fault: "stop", Nodes: []int{slices.Index(l.agents, a)}, Err: err, Remedy: "correct the cause and run " + agent.HealCommand(a.Name),
+			}
+		}
+		return nil
+	})
 }
 
 func (l *attachedLab) Address(node int) string { return l.service.Nodes[node].Address }
@@ -130,11 +175,11 @@ func (l *attachedLab) NewCluster(server cluster.Server, configs []cluster.NodeCo
 	if attach.Of(server) == nil {
 		return nil, errors.New("this lab has only the nodes of its description, and starts no others")
 	}
-	c := &attachedCluster{logDir: logDir}
+	c := &attachedCluster{logDir: logDir, holder: l.holder}
 	c.watching, c.stopWatching = context.WithCancel(context.Background())
 	for i, config := range configs {
 		config.HasRun = true
-		c.nodes = append(c.nodes, &node{Node: l.service.Nodes[i], cluster: c, agent: l.agents[i], server: server, config: config})
+		c.nodes = append(c.nodes, &node{Node: l.service.Nodes[i], record: l.records[i], cluster: c, agent: l.agents[i], server: server, config: config})
 	}
 	l.nodes = c.nodes
 	return c, nil
@@ -166,6 +211,9 @@ func (l *attachedLab) CheckSignals(ctx context.Context, node int) error {
 				return unsupported("correct stop and start under attach", "node %d cannot be stopped and started: %v", node, err)
 			}
 		}
+	}
+	if err := n.agent.RehearseStart(ctx, n.restoring(nil)); err != nil {
+		return unsupported("run chaosctl as root, and check user, dir and start under attach", "node %d cannot be started as it runs now: %v", node, err)
 	}
 	return nil
 }

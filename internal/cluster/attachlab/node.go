@@ -25,9 +25,10 @@ const (
 	startTimeout = 3 * time.Minute
 )
 
-// node implements lab.Node and lab.Guarded.
+// node implements lab.Node, lab.Guarded and lab.Supervised.
 type node struct {
 	attach.Node
+	*record
 	lifecycle.Runs[*process, cluster.Exit]
 	cluster *attachedCluster
 	agent   *agent.Agent
@@ -36,13 +37,13 @@ type node struct {
 	missing error // why the start of the cluster has not found it
 	log     nodeLog
 
-	control  sync.Mutex   // is held while the node is told to end, or started; guards the fields below
-	revival  *agent.Entry // starts the node; nil unless it was told to end
-	stopping context.CancelFunc
-	stoppers sync.WaitGroup
+	control    sync.Mutex // is held while the node is told to end, or started; guards the fields below
+	isKeptDown bool       // by its stop command
+	stoppers   sync.WaitGroup
 
-	mu        sync.Mutex       // guards listeners
-	listeners []agent.Listener // the last ones that were seen
+	mu       sync.Mutex  // guards the fields below
+	reach    agent.Reach // with all sockets on which it was seen to listen
+	restarts []lab.Restart
 }
 
 func (n *node) Config() cluster.NodeConfig        { return n.config }
@@ -54,23 +55,17 @@ func (n *node) command(args []string) agent.Command {
 	return agent.Command{Args: args, Dir: n.Dir, Env: n.Env, User: n.User, Detach: true}
 }
 
-func (n *node) service() agent.Service {
-	s := agent.Service{PIDFile: n.PIDFile, Unit: n.Unit, Ports: n.Ports}
-	if n.PIDs != nil {
-		s.PIDs = &agent.Command{Args: n.PIDs, Dir: n.Dir, Env: n.Env}
-	}
-	return s
-}
-
 // adopt finds the processes of the node. They are a new run unless the node is known to run.
 func (n *node) adopt(ctx context.Context) error {
-	ids, err := n.agent.Find(ctx, n.service())
-	if err == nil {
-		err = n.agent.Adopt(ctx, n.config.Index, ids)
-	}
+	ids, err := n.agent.Find(ctx, *n.service.Load())
 	if err != nil {
 		return err
 	}
+	service, err := n.agent.Adopt(ctx, n.config.Index, *n.service.Load(), ids)
+	if err != nil {
+		return err
+	}
+	n.service.Store(&service)
 	if n.Running() {
 		n.Newest().setKnown(ids)
 		return nil
@@ -81,28 +76,11 @@ func (n *node) adopt(ctx context.Context) error {
 	return nil
 }
 
-// planRevival journals how to start the node once some processes have ended; control is held. The entry first finishes their end: a
-// node that is still shutting down would otherwise seem to need no start.
-func (n *node) planRevival(ctx context.Context, ending []agent.ProcessID) error {
-	entry, err := n.agent.Journal(ctx, agent.Undo{
-		What: fmt.Sprintf("start %s (%s)", n.Name, n.Address), Signal: syscall.SIGTERM, Processes: ending,
-		Service: new(n.service()), Command: new(n.command(n.Node.Start)), Timeout: startTimeout,
-	})
-	if err != nil {
-		return err
-	}
-	former := n.revival
-	if n.revival = &entry; former != nil {
-		return former.Forget(ctx)
-	}
-	return nil
-}
-
 // end sends a signal that may end the node. SIGTERM is left to the owner's command, if there is one.
 func (n *node) end(ctx context.Context, p *process, sig syscall.Signal, ids []agent.ProcessID) error {
 	n.control.Lock()
 	defer n.control.Unlock()
-	if err := n.planRevival(ctx, ids); err != nil {
+	if err := n.journal(ctx, ids); err != nil {
 		return err
 	}
 	p.sent.Store(int32(sig)) //nolint:gosec // signals are small
@@ -112,48 +90,12 @@ func (n *node) end(ctx context.Context, p *process, sig syscall.Signal, ids []ag
 			return err
 		}
 	}
-	if n.Stop != nil && n.stopping == nil {
-		keeping, cancel := context.WithCancel(n.cluster.watching)
-		n.stopping = cancel
-		n.stoppers.Go(func() { n.keepDown(keeping, p, usesCommand || n.Unit != "") })
+	if n.Stop != nil && !n.isKeptDown {
+		if n.isKeptDown = true; usesCommand || n.service.Load().Record.Unit != "" || n.hasSupervisor.Load() {
+			n.stop(p)
+		}
 	}
 	return nil
-}
-
-// keepDown runs the command that stops the node, at once or whenever a supervisor has started it again. Checkers rely on its being down.
-// A command that fails shows in a node that does not end.
-func (n *node) keepDown(ctx context.Context, p *process, atOnce bool) {
-	stop := func() {
-		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
-		defer cancel()
-		var output bytes.Buffer
-		if err := n.agent.Run(limited, n.command(n.Stop), &output, &output); err != nil {
-			p.stopErr.Store(new(fmt.Errorf("stop: %w: %.400s", err, bytes.TrimSpace(output.Bytes()))))
-		}
-	}
-	if atOnce {
-		stop()
-	}
-	ticker := time.NewTicker(findInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
-		if !lifecycle.HasExited(p) {
-			continue
-		}
-		ids, err := n.agent.Find(ctx, n.service())
-		if err != nil || !n.control.TryLock() { // then it is being started
-			continue
-		}
-		err = n.planRevival(context.WithoutCancel(ctx), ids)
-		if n.control.Unlock(); err == nil {
-			stop()
-		}
-	}
 }
 
 // Kill implements lab.Node. It stops the node in good order, as its owner would.
@@ -184,7 +126,9 @@ func (n *node) Kill(ctx context.Context) error {
 
 // Start implements lab.Node. It never kills a node that is not ready.
 func (n *node) Start(ctx context.Context) error {
-	if n.Running() {
+	n.control.Lock()
+	isRunning := n.Running() && !n.Newest().isForeign.Load() // a supervisor may be faster than the caller
+	if n.control.Unlock(); isRunning {
 		return nodeError(n, cluster.ErrRunning)
 	}
 	return nodeError(n, n.start(ctx))
@@ -203,27 +147,23 @@ func (n *node) start(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("it is not ready: %w", err)
 	}
+	n.control.Lock()
+	defer n.control.Unlock()
 	return n.adopt(lasting) // it may have started more processes
 }
 
-// revive has the agent apply the entry that starts the node, which it would also do without chaosctl.
+// revive has the agent start the node, as it would without chaosctl.
 func (n *node) revive(ctx context.Context) error {
-	n.control.Lock()
-	defer n.control.Unlock()
-	if n.stopping != nil {
-		n.stopping()
-		n.stoppers.Wait()
-		n.stopping = nil
-	}
-	if n.revival == nil {
-		if err := n.planRevival(ctx, nil); err != nil {
-			return err
-		}
-	}
-	if err := n.revival.Apply(ctx); err != nil {
+	if err := n.cluster.disturb(ctx); err != nil {
 		return err
 	}
-	n.revival = nil
+	n.control.Lock()
+	defer n.control.Unlock()
+	n.isKeptDown = false
+	n.stoppers.Wait()
+	if err := n.agent.Revive(ctx, n.undo); err != nil {
+		return err
+	}
 	n.Newest().poll(ctx)
 	return n.adopt(ctx)
 }
@@ -233,7 +173,9 @@ func (n *node) Run(ctx context.Context, cmd *exec.Cmd) error {
 	if cmd.Err != nil {
 		return cmd.Err
 	}
-	n.cluster.isDisturbed.Store(true)
+	if err := n.cluster.disturb(ctx); err != nil {
+		return err
+	}
 	return n.agent.Run(ctx, remote(cmd), cmd.Stdout, cmd.Stderr)
 }
 

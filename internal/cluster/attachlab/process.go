@@ -23,14 +23,16 @@ const (
 
 // process is one run of a node. It implements lab.Process.
 type process struct {
-	node     *node
-	exited   chan struct{}
-	exit     cluster.Exit // complete once exited is closed
-	exitOnce sync.Once
-	hurry    chan struct{}
-	sent     atomic.Int32 // the last signal that may end it
-	isFrozen atomic.Bool
-	stopErr  atomic.Pointer[error] // of the command that stops it
+	node       *node
+	exited     chan struct{}
+	exit       cluster.Exit // complete once exited is closed
+	exitOnce   sync.Once
+	hurry      chan struct{}
+	sent       atomic.Int32 // the last signal that may end it
+	isFrozen   atomic.Bool
+	isForeign  atomic.Bool           // a supervisor has started it
+	isOrphaned atomic.Bool           // its first process has ended by itself, and others are left
+	stopErr    atomic.Pointer[error] // of the command that stops it
 
 	mu  sync.Mutex        // guards ids
 	ids []agent.ProcessID // never empty
@@ -88,11 +90,13 @@ func (p *process) PIDs() ([]int, error) {
 // Signal implements lab.Process.
 func (p *process) Signal(sig syscall.Signal) error {
 	ctx, n := context.Background(), p.node
+	if err := n.cluster.disturb(ctx); err != nil {
+		return err
+	}
 	ids, err := p.current(ctx)
 	if err != nil {
 		return err
 	}
-	n.cluster.isDisturbed.Store(true)
 	defer func() {
 		select {
 		case p.hurry <- struct{}{}:
@@ -143,6 +147,7 @@ func (p *process) watch(ctx context.Context) {
 // poll records the end of the node if it has no process left. One that cannot be reached has not ended.
 func (p *process) poll(ctx context.Context) {
 	if living, err := p.node.agent.Inspect(ctx, p.known()...); err != nil || len(living) > 0 {
+		p.isOrphaned.Store(err == nil && p.sent.Load() == 0 && living[0].ID != p.node.service.Load().Record.Main)
 		return
 	}
 	p.exitOnce.Do(func() {

@@ -69,10 +69,8 @@ func (i *interception) start(ctx context.Context, nodes []*node) error {
 	}
 	rule := agent.Rule{Redirect: port}
 	for _, peer := range nodes {
-		for _, source := range own.sources {
-			if peer != own {
-				rule.Flows = append(rule.Flows, agent.Flow{From: source, To: peer.address, Group: interceptedGroup(own.config.Index), Outgoing: true})
-			}
+		if peer != own {
+			rule.Flows = append(rule.Flows, agent.Flow{From: anyLike(peer.address), To: peer.address, Group: interceptedGroup(own.config.Index), Outgoing: true})
 		}
 	}
 	if i.rule, err = own.Impair(ctx, rule); err != nil {
@@ -101,7 +99,7 @@ func peerAt(nodes []*node, own *node, to netip.AddrPort) int {
 	port := own.lab.options.Port
 	return slices.IndexFunc(nodes, func(n *node) bool {
 		return n != own && n.address.WithZone("") == to.Addr() &&
-			(n.group == 0 || slices.Contains(n.knownPorts(), to.Port()) || port != nil && port(n.config.Index) == int(to.Port()))
+			(n.group == 0 || n.hasPort(to.Port()) || port != nil && port(n.config.Index) == int(to.Port()))
 	})
 }
 

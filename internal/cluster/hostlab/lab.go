@@ -1,7 +1,6 @@
 package hostlab
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,7 +8,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -32,7 +30,7 @@ type hostLab struct {
 	mu         sync.Mutex // guards the fields below
 	clusters   int
 	nodes      []*node // of the latest cluster
-	isolations map[int]lab.Impairment
+	isolations map[int]*impairment
 	cuts       map[*impairment]bool          // that are active
 	latest     map[string]*agent.Impairments // by links and effect
 	described  map[string]func() (filetree.File, error)
@@ -41,8 +39,8 @@ type hostLab struct {
 // host is one machine of the lab.
 type host struct {
 	*agent.Agent
-	noFirewall func() error // why it cannot drop packets
-	secrets    secret.Sources
+	noFirewall, noIPv6Firewall func() error // why it cannot drop packets
+	secrets                    secret.Sources
 
 	mu       sync.Mutex        // guards the fields below, and is held while they are filled
 	programs map[string]string // paths on the host by those here
@@ -54,8 +52,7 @@ type host struct {
 type place struct {
 	*host
 	address netip.Addr
-	sources []netip.Addr // from which its packets reach other nodes, with address
-	// group tells the sockets of the node from those of other nodes and of the clients at the same address. It is 0 if there are none.
+	// group tells the sockets of the node from those of other nodes and of the clients on the same host. It is 0 if there are none.
 	group uint32
 }
 
@@ -90,12 +87,12 @@ func connect(ctx context.Context, o Options, targets []target, nodes int) (*host
 	alive, lose := context.WithCancelCause(context.Background())
 	l := &hostLab{
 		options: o, lost: alive.Done(), lose: lose, cause: func() error { return context.Cause(alive) },
-		isolations: map[int]lab.Impairment{}, cuts: map[*impairment]bool{}, latest: map[string]*agent.Impairments{},
+		isolations: map[int]*impairment{}, cuts: map[*impairment]bool{}, latest: map[string]*agent.Impairments{},
 		described: map[string]func() (filetree.File, error){},
 	}
 	for i, a := range agents {
 		address := cmp.Or(targets[i%len(targets)].address, a.Control.Server.Addr())
-		l.places = append(l.places, &place{host: l.adopt(a), address: address, sources: []netip.Addr{address}})
+		l.places = append(l.places, &place{host: l.adopt(a), address: address})
 	}
 	return l, nil
 }
@@ -111,7 +108,7 @@ func (l *hostLab) adopt(a *agent.Agent) *host {
 		}
 	}
 	h := &host{Agent: a, secrets: l.options.Secrets, programs: map[string]string{}, shipped: map[string]error{}, absent: map[string]bool{}}
-	h.noFirewall = sync.OnceValue(h.tryFirewall)
+	h.noFirewall, h.noIPv6Firewall = h.rehearsal(false), h.rehearsal(true)
 	l.hosts = append(l.hosts, h)
 	go func() {
 		if <-a.Done(); a.Err() != nil {
@@ -121,13 +118,11 @@ func (l *hostLab) adopt(a *agent.Agent) *host {
 	return h
 }
 
-func (h *host) tryFirewall() error {
-	var stderr bytes.Buffer
-	err := h.Run(context.Background(), agent.Command{Args: []string{"iptables", "--wait", "5", "-S", "INPUT"}}, nil, &stderr)
-	if _, hasRun := errors.AsType[*agent.ExitError](err); hasRun {
-		return fmt.Errorf("host %s: iptables fails: %.200s", h.Name, strings.Join(strings.Fields(stderr.String()), " "))
-	}
-	return err
+func (h *host) rehearsal(ipv6 bool) func() error {
+	return sync.OnceValue(func() error {
+		_, err := h.RehearseRules(context.Background(), agent.Rehearsal{IPv6: ipv6})
+		return err
+	})
 }
 
 // prepare returns an error unless the hosts are free, and nodes and clients can reach each other. It copies the program of the system.
@@ -174,12 +169,8 @@ func (l *hostLab) findRoutes(ctx context.Context, node int, p *place) error {
 		if peer.address.Is4() != p.address.Is4() {
 			return fmt.Errorf("hosts %s and %s mix IPv4 and IPv6: "+howToChooseAddress, p.Name, peer.Name, peer.Name)
 		}
-		source, err := p.Source(ctx, peer.address)
-		if err != nil {
+		if _, err := p.Source(ctx, peer.address); err != nil {
 			return fmt.Errorf("%w, where host %s is: "+howToChooseAddress, err, peer.Name, peer.Name)
-		}
-		if !slices.Contains(p.sources, source) {
-			p.sources = append(p.sources, source)
 		}
 	}
 	return nil
@@ -199,7 +190,7 @@ func (l *hostLab) checkPortIsFree(ctx context.Context, node int, p *place) error
 	return err
 }
 
-// assignGroups finds the nodes that an address alone does not identify.
+// assignGroups finds the nodes that their host alone does not identify.
 func (l *hostLab) assignGroups(ctx context.Context) error {
 	dial := l.options.Agents.SSH.Dial
 	if dial == nil {
@@ -214,10 +205,8 @@ func (l *hostLab) assignGroups(ctx context.Context) error {
 		ofClients = append(ofClients, source)
 	}
 	for i, p := range l.places {
-		isShared := func(a netip.Addr) bool {
-			return slices.Contains(ofClients, a) || slices.ContainsFunc(l.places, func(q *place) bool { return q != p && slices.Contains(q.sources, a) })
-		}
-		if slices.ContainsFunc(p.sources, isShared) {
+		hasClients := slices.ContainsFunc(ofClients, func(a netip.Addr) bool { return a == p.address || slices.Contains(p.Addresses, a) })
+		if hasClients || slices.ContainsFunc(l.places, func(q *place) bool { return q != p && q.host == p.host }) {
 			p.group = firstGroup + uint32(i)
 		}
 	}

@@ -1,6 +1,7 @@
 package hostlab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -55,7 +57,8 @@ func (n network) impair(ctx context.Context, links []lab.Link, effect agent.Rule
 			return nil, fmt.Errorf("a cluster of %d nodes has no link from node %d to node %d", len(nodes), link.From, link.To)
 		}
 	}
-	if err := joined.First(nodes, func(_ int, n *node) error { return n.findPorts(ctx) }); err != nil {
+	before, err := findReach(ctx, nodes)
+	if err != nil {
 		return nil, err
 	}
 	flows := map[*host][]agent.Flow{}
@@ -68,6 +71,10 @@ func (n network) impair(ctx context.Context, links []lab.Link, effect agent.Rule
 	if err != nil {
 		return nil, err
 	}
+	i.Recheck = func(ctx context.Context) error {
+		after, err := findReach(ctx, nodes)
+		return cmp.Or(err, agent.NewReach(before, after))
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := fmt.Sprint(links, effect, n.only)
@@ -78,30 +85,9 @@ func (n network) impair(ctx context.Context, links []lab.Link, effect agent.Rule
 	return i, nil
 }
 
-// addFlows adds the rules for one link. They are at its receiver, as in a sandbox, unless only the sender's host can tell whose
-// packets they are, or unless that host is preferred.
-func (n network) addFlows(flows map[*host][]agent.Flow, from, to *node, preferred *host) {
-	add := func(f agent.Flow) {
-		at := to.host
-		if f.Outgoing {
-			at = from.host
-		}
-		flows[at] = append(flows[at], f)
-	}
-	if ports := n.portsOf(to); len(ports) > 0 { // on connections that the sender has opened
-		for _, source := range from.sources {
-			add(agent.Flow{From: source, To: to.address, ToPorts: ports, Group: from.group, Outgoing: from.group != 0 || from.host == preferred})
-		}
-	}
-	if ports := n.portsOf(from); len(ports) > 0 { // on those that the receiver has opened
-		for _, source := range to.sources {
-			add(agent.Flow{From: from.address, To: source, FromPorts: ports, Group: to.group, Outgoing: to.group == 0 && from.host == preferred})
-		}
-	}
-}
-
-func (n network) portsOf(member *node) []uint16 {
-	return slices.DeleteFunc(member.knownPorts(), func(port uint16) bool { return !selects(n.only, port) })
+func findReach(ctx context.Context, nodes []*node) ([]agent.Reach, error) {
+	err := joined.First(nodes, func(_ int, n *node) error { return n.findPorts(ctx) })
+	return each.Map(nodes, (*node).knownReach), err
 }
 
 func selects(only []lab.PortRange, port uint16) bool {
@@ -120,10 +106,27 @@ func (l *hostLab) install(ctx context.Context, flows map[*host][]agent.Flow, eff
 	if len(flows) == 0 {
 		return nil, errNoPorts
 	}
-	rules, err := agent.ImpairAll(ctx, slices.Collect(maps.Keys(flows)), func(h *host) (*agent.Impairment, error) {
+	type part struct {
+		*host
+		ipv6 bool
+	}
+	parts := map[part][]agent.Flow{}
+	for h, all := range flows {
+		for _, f := range all {
+			p := part{h, f.From.Is6()}
+			isOptional := !f.From.IsGlobalUnicast() && !f.To.IsGlobalUnicast() // every host has such addresses, also one that cannot filter them
+			if !p.ipv6 || l.places[0].address.Is6() || effect.Rate == 0 && (!isOptional || h.noIPv6Firewall() == nil) {
+				parts[p] = append(parts[p], f)
+			}
+		}
+	}
+	rules, err := agent.ImpairAll(ctx, slices.Collect(maps.Keys(parts)), func(p part) (*agent.Impairment, error) {
+		if err := p.noFirewall(); err != nil {
+			return nil, err
+		}
 		rule := effect
-		rule.Flows = flows[h]
-		return h.Impair(ctx, rule)
+		rule.Flows = parts[p]
+		return p.Impair(ctx, rule)
 	})
 	return &impairment{Impairments: rules, lab: l}, err
 }
@@ -144,8 +147,8 @@ func (l *hostLab) tagConnections(ctx context.Context) error {
 			if p.group == 0 || peer == p || p.noFirewall() != nil {
 				continue
 			}
-			for _, source := range p.sources {
-				flows[p.host] = append(flows[p.host], agent.Flow{From: source, To: peer.address, Group: p.group, Outgoing: true})
+			for _, address := range peer.addressesFor(p, peer.Addresses) {
+				flows[p.host] = append(flows[p.host], agent.Flow{From: anyLike(address), To: address, Group: p.group, Outgoing: true})
 			}
 		}
 	}
@@ -186,7 +189,7 @@ func (l *hostLab) Isolate(index int) error {
 	return nil
 }
 
-func (l *hostLab) isolation(node int) lab.Impairment {
+func (l *hostLab) isolation(node int) *impairment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.isolations[node]
@@ -196,15 +199,17 @@ func (l *hostLab) isolation(node int) lab.Impairment {
 func (l *hostLab) Rejoin(node int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
-	if i := l.isolation(node); i != nil {
-		if err := i.Heal(ctx); err != nil {
-			return err
-		}
+	i := l.isolation(node)
+	if i == nil {
+		return nil
+	}
+	if err := i.Heal(ctx); err != nil {
+		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.isolations, node)
-	return nil
+	return i.Leak() // the node may have learned from the others what its disk lacked
 }
 
 // Reaches implements lab.Lab. It knows only the cuts of the lab. A probe would need a port of its own, which the firewall of a host may

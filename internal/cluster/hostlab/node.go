@@ -1,6 +1,7 @@
 package hostlab
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -32,8 +33,8 @@ type node struct {
 	interception atomic.Pointer[interception] // nil if there is none
 	newest       atomic.Pointer[process]
 
-	mu      sync.Mutex // guards the fields below
-	ports   []uint16   // on which it has ever listened
+	mu      sync.Mutex  // guards the fields below
+	reach   agent.Reach // with all sockets on which it has ever listened
 	changes []func(*exec.Cmd) error
 }
 
@@ -150,18 +151,21 @@ func (n *node) measure(ctx context.Context) lab.Usage {
 
 func (n *node) findPorts(ctx context.Context) error {
 	listeners, err := n.remote.Listeners(ctx)
+	addresses, addressErr := n.CurrentAddresses(ctx)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, l := range listeners {
-		if a := l.Address.Addr(); (a.IsUnspecified() || a == n.address.WithZone("")) && !slices.Contains(n.ports, l.Address.Port()) {
-			n.ports = append(n.ports, l.Address.Port())
-		}
-	}
-	return err
+	n.reach.Add(addresses, listeners)
+	return cmp.Or(err, addressErr)
 }
 
-func (n *node) knownPorts() []uint16 {
+func (n *node) knownReach() agent.Reach {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Clone(n.ports)
+	return n.reach
+}
+
+func (n *node) hasPort(port uint16) bool {
+	return slices.ContainsFunc(n.knownReach().Listeners, func(l agent.Listener) bool {
+		return l.Address.Port() == port && (l.Address.Addr().IsUnspecified() || l.Address.Addr() == n.address.WithZone(""))
+	})
 }

@@ -18,18 +18,20 @@ func (p *Plan) inspect(ctx context.Context) (err error) {
 		faults = append(faults, s.Faults()...)
 	}
 	p.Survey = attach.Survey{Service: p.Service.Name, Faults: p.Faults, Prefix: server.Attached().Prefix(p.ID, p.Seed.String())}
-	p.Survey.Nodes, err = attach.Inspect(ctx, p.Place, server, faults)
+	if p.Confirmed {
+		p.Consent = attach.Given
+	}
+	err = p.Survey.Inspect(ctx, p.Place, server, faults, p.Consent)
 	return err
 }
 
 // checkConfirmed returns an error if the campaign would be the first one on a service that runs already, and the user has not allowed it.
 func (p *Plan) checkConfirmed() error {
-	server := p.Attached()
 	switch {
-	case server == nil:
+	case p.Place.Attached == 0:
 	case p.Confirmed:
-		server.Attached().Confirm()
-	case !server.Attached().IsConfirmed():
+		p.Survey.Confirm()
+	case !p.Survey.IsConfirmed():
 		return attach.ErrUnconfirmed
 	}
 	return nil

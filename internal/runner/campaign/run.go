@@ -27,8 +27,9 @@ type Plan struct {
 	Warnings []error // about plug-ins that are ignored or have changed
 	Phases   int     // of a release test, whose last phase is the campaign
 
-	Survey    attach.Survey // of a service that runs already, after Preflight
-	Confirmed bool          // the user allows faults on such a service
+	Survey    attach.Survey  // of a service that runs already, after Preflight
+	Consent   attach.Consent // for the survey
+	Confirmed bool           // the user allows faults on such a service
 
 	workers  workers
 	endpoint *fleet.Endpoint // of workers.Engine, with its secrets

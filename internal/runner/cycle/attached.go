@@ -1,15 +1,19 @@
 package cycle
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/claim"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -17,13 +21,14 @@ import (
 // attachment is the state of a cycle on a service that runs already. Its methods do nothing if it is nil.
 type attachment struct {
 	server  attach.Server
-	prefix  string // of the campaign's keys
-	suffix  string // of this attempt's namespaces: other schedules, attempts and resumed runs use the same data
+	prefix  string   // of the campaign's keys
+	suffix  string   // of this attempt's namespaces: other schedules, attempts and resumed runs use the same data
+	spaces  []string // that the cycle has used
 	monitor *attach.Monitor
 }
 
 func (r *Runner) newAttachment() *attachment {
-	server := attach.Of(r.Server)
+	server := attach.For(r.Place, r.Server)
 	if server == nil {
 		return nil
 	}
@@ -34,7 +39,9 @@ func (r *Runner) newAttachment() *attachment {
 
 // namespace moves a namespace under the prefix of the campaign.
 func (a *attachment) namespace(name string) string {
-	return a.prefix + strings.TrimPrefix(name, "chaos-") + "-" + a.suffix
+	name = a.prefix + strings.TrimPrefix(name, "chaos-") + "-" + a.suffix
+	a.spaces = append(a.spaces, name)
+	return name
 }
 
 // injectIfHealthy is inject, but a service that runs already must be healthy first.
@@ -74,7 +81,12 @@ func (c *cycle) attachNodes(ctx context.Context) error {
 	patience := a.server.Attached().Patience(c.Settings.MaxRecovery, c.Settings.ReadyTimeout)
 	finding, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	if err := c.nodes.Start(finding); err != nil {
+	release, err := attach.Hold(ctx, c.Lab, c.Place.Attached, claim.Holder())
+	if err == nil {
+		c.pushCleanup(func(context.Context) error { release(); return nil })
+		err = c.nodes.Start(finding)
+	}
+	if err != nil {
 		c.interrupt(unhealthy(&attach.UnhealthyError{Err: err}))
 		return err
 	}
@@ -110,7 +122,7 @@ func (c *cycle) detach(ctx context.Context) error {
 // removeKeys also removes those that earlier cycles of the campaign have left.
 func (c *cycle) removeKeys(ctx context.Context) {
 	a := c.attached
-	err := a.server.RemoveKeys(ctx, c.configs(), a.prefix)
+	err := a.server.RemoveKeys(ctx, c.configs(), a.prefix, slices.Concat(a.spaces, c.history.OtherNamespaces)...)
 	if err == nil && c.Workload.Family != history.Rows && !a.server.Attached().HasCleanup {
 		err = fmt.Errorf("the workload %s needs attach.cleanup for that", c.Workload.Name)
 	}
@@ -119,4 +131,25 @@ func (c *cycle) removeKeys(ctx context.Context) {
 		e.Error = attach.KeysLeft(a.prefix, err).Error()
 	}
 	c.Emit(e)
+}
+
+// recordSupervisors adds the restarts of a node that other programs have made.
+func (c *cycle) recordSupervisors(index int, n lab.Node) {
+	supervised, ok := n.(lab.Supervised)
+	if !ok {
+		return
+	}
+	c.history.Restarts = slices.DeleteFunc(c.history.Restarts, func(r history.Restart) bool { return r.Node == index && r.BySupervisor })
+	for _, r := range supervised.SupervisorRestarts() {
+		ready := history.Never
+		if !r.Ready.IsZero() {
+			ready = r.Ready.Sub(c.started)
+		}
+		if r.Started.After(c.started) {
+			c.history.Restarts = append(c.history.Restarts, history.Restart{
+				Node: index, Started: r.Started.Sub(c.started), Ready: ready, Rejoined: ready, Joined: true, BySupervisor: true,
+			})
+		}
+	}
+	slices.SortStableFunc(c.history.Restarts, func(a, b history.Restart) int { return cmp.Compare(a.Started, b.Started) })
 }

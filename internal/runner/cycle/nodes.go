@@ -236,6 +236,7 @@ func (c *cycle) downNodes() []int {
 // the remaining ones.
 func (c *cycle) recordExits() {
 	for i, n := range c.nodes.Nodes() {
+		c.recordSupervisors(i, n)
 		for _, e := range n.Exits()[c.deployment.exits[i]:] {
 			c.deployment.exits[i]++
 			c.history.Exits = append(c.history.Exits, history.Exit{

@@ -42,6 +42,7 @@ type Runner struct {
 	Unstated             []string // the same
 	Workload             load.Kind
 	Checkers             []check.Checker
+	Place                lab.Kind
 	Lab                  lab.Lab
 	WorkDir              string // holds the nodes' data during a cycle
 	// LogDir returns the folder that keeps the nodes' logs of a cycle that did not pass.

@@ -43,6 +43,7 @@ func (e *evidence) verify(claim history.FaultWindow) history.FaultWindow {
 	e.verifyStopped(v)
 	e.verifyHeld(v)
 	e.verifySeparation(v)
+	e.verifyTightness(v)
 	switch {
 	case len(v.refuted) > 0:
 		if !v.Effective && v.Reason != "" {
@@ -220,6 +221,15 @@ func (e *evidence) verifySeparation(v *verdict) {
 	if problem := e.separationProblem(v.Groups); problem != "" {
 		v.refute("groups", "%s", problem)
 		v.Groups = nil
+	}
+}
+
+// verifyTightness keeps the groups of a fault that has leaked. They prove nothing then, but still excuse.
+func (e *evidence) verifyTightness(v *verdict) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.leak != nil {
+		v.refuted, v.Reason, v.Isolated = append(v.refuted, "it may have leaked: "+e.leak.Error()), "", nil
 	}
 }
 

@@ -1,6 +1,7 @@
 package injection
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ type witness struct {
 	acted       bool       // the fault has used its target to change something
 	finished    bool       // it says that it has nothing in place any more
 	revoked     bool
+	leak        error                // the first of its impairments
 	impairments map[*impairment]bool // that are not healed
 }
 
@@ -269,6 +271,9 @@ func (i *impairment) Heal(ctx context.Context) error {
 	i.witness.mu.Lock()
 	defer i.witness.mu.Unlock()
 	delete(i.witness.impairments, i)
+	if watched, ok := i.Impairment.(lab.Watched); ok {
+		i.witness.leak = cmp.Or(i.witness.leak, watched.Leak())
+	}
 	return nil
 }
 

@@ -4,11 +4,15 @@ package procs
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
+
+	"chaosctl/internal/sys/each"
 
 	"golang.org/x/sys/unix"
 )
@@ -43,6 +47,14 @@ func (id ID) Lives() bool {
 	now, ok := Identify(id.PID)
 	return ok && now == id
 }
+
+// SinceBoot returns when the process started, rounded down to a clock tick.
+func (id ID) SinceBoot() time.Duration {
+	return time.Duration(min(id.Started, math.MaxInt64)) * (time.Second / ticksPerSecond)
+}
+
+// PIDsOf returns the pids of some processes.
+func PIDsOf(ids []ID) []int { return each.Map(ids, func(id ID) int { return id.PID }) }
 
 // Matching returns the pids of this host that a function accepts.
 func Matching(accepts func(pid int) bool) (pids []int, _ error) {

@@ -66,6 +66,15 @@ func ListenersOf(pids []int) []Listener {
 	return slices.DeleteFunc(Listeners(), func(l Listener) bool { return own[l.inode] == nil })
 }
 
+// ListenersIn is ListenersOf for the network namespace of one process.
+func ListenersIn(pid int) (found []Listener) {
+	own := socketsOf(pid)
+	for _, table := range []string{"tcp", "tcp6", "udp", "udp6"} {
+		found = append(found, readListeners(dirOf(pid), table)...)
+	}
+	return slices.DeleteFunc(found, func(l Listener) bool { return own[l.inode] == nil })
+}
+
 // ListensOnTCP reports whether a process listens on a TCP port, in any network namespace. It asks the sockets themselves. Where the
 // host forbids that, it reads the tables in /proc, which takes milliseconds.
 func ListensOnTCP(pid, pidfd int) bool {
@@ -103,7 +112,10 @@ type Socket struct {
 	Remote    netip.AddrPort // zero for UDP
 }
 
-// SocketOwners returns the sockets of some groups of processes, each with the key of its group.
+// NoOwner is the key of a socket that belongs to none of the groups.
+const NoOwner = -1
+
+// SocketOwners returns the sockets of some groups of processes, each with the key of its group, and all other UDP sockets.
 func SocketOwners(groups map[int][]ID) map[Socket]int {
 	byInode := map[string]int{}
 	for key, ids := range groups {
@@ -120,6 +132,11 @@ func SocketOwners(groups map[int][]ID) map[Socket]int {
 					s.Remote = parseAddress(r.remote)
 				}
 				owners[s] = key
+			} else if r.isUDP {
+				s := Socket{UDP: true, LocalPort: parseAddress(r.local).Port()}
+				if _, isShared := owners[s]; !isShared {
+					owners[s] = NoOwner
+				}
 			}
 		}
 	}

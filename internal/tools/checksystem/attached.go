@@ -24,7 +24,7 @@ func (c *testCluster) checkAttached(ctx context.Context, server attach.Server, e
 		return err
 	}
 	result := Step{"cleanup", true, "the keys that begin with " + prefix + " were removed"}
-	if err := server.RemoveKeys(ctx, c.configs(), prefix); err != nil {
+	if err := server.RemoveKeys(ctx, c.configs(), prefix, c.space); err != nil {
 		result.OK, result.Details = !server.Attached().CanRemove, attach.KeysLeft(prefix, err).Error()
 	}
 	if emitErr := emit(result); err == nil {

@@ -21,6 +21,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -148,6 +149,11 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 		return err
 	}
 	defer func() { err = errors.Join(err, c.lab.Close()) }()
+	release, err := attach.Hold(ctx, c.lab, r.Labs[0].Attached, claim.Holder())
+	if err != nil {
+		return emit(Step{"attach", false, err.Error()})
+	}
+	defer release()
 	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir)), t.LogDir); err != nil {
 		return err
 	}
@@ -157,7 +163,7 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	if len(t.Clients) > 0 {
 		return c.measure(ctx, emit)
 	}
-	if attached := attach.Of(server); attached != nil {
+	if attached := attach.For(r.Labs[0], server); attached != nil {
 		return c.checkAttached(ctx, attached, emit)
 	}
 	return c.check(ctx, emit)

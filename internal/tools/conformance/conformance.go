@@ -1,4 +1,4 @@
-// Package conformance checks that a fault keeps its contract. It treats the fault as a black box, so Go code, descriptions and
+// Package conformance checks that a fault or a lab keeps its contract. It treats the fault as a black box, so Go code, descriptions and
 // plug-ins get the same checks.
 package conformance
 
@@ -32,7 +32,7 @@ const faultProgram = "fault-conformance"
 const setUp = "set-up"
 
 type task struct {
-	Fault    string          `json:"fault"`
+	Fault    string          `json:"fault"` // empty for the lab
 	Campaign runner.Campaign `json:"campaign"`
 }
 
@@ -97,7 +97,9 @@ func Program(extend func(runner.Campaign) (runner.Registry, error)) cluster.Prog
 		}
 		t.Campaign.Secrets = parent.Secrets
 		r, err := extend(t.Campaign)
-		if err == nil {
+		if err == nil && t.Fault == "" {
+			err = checkLab(ctx, r, t.Campaign, emit)
+		} else if err == nil {
 			err = checkFault(ctx, r, t, emit)
 		}
 		if err != nil {
@@ -122,6 +124,9 @@ func checkFault(ctx context.Context, r runner.Registry, t task, emit func(string
 	b, err := newBench(r, t.Campaign, f)
 	if err != nil {
 		return err
+	}
+	if b.place.Attached > 0 {
+		return errors.New("the service runs already and belongs to its owner: use chaosctl check-system")
 	}
 	alone, err := schedule.Parse(r.Faults, t.Fault)
 	if err != nil {

@@ -66,9 +66,7 @@ func newBench(r runner.Registry, c runner.Campaign, f fault.Fault) (b *bench, er
 	}
 	s.Quorum = cmp.Or(s.Quorum, cycle.Majority(s.Nodes))
 	b.settings = s
-	if b.place, err = r.Lab(c.Lab); b.place.Attached > 0 {
-		err = errors.New("the service runs already and belongs to its owner: use chaosctl check-system")
-	}
+	b.place, err = r.Lab(c.Lab)
 	return b, err
 }
 
@@ -103,19 +101,24 @@ func (b *bench) run(ctx context.Context, check func(*trial) error) (err, left er
 
 func (t *trial) push(step func(context.Context) error) { t.cleanup = append(t.cleanup, step) }
 
-func (t *trial) start(ctx context.Context) error {
+func (b *bench) tempDir() (string, error) {
 	parent := ""
-	if t.place.Sandboxed {
+	if b.place.Sandboxed {
 		parent = "/run" // it ends with the sandbox
 	}
 	dir, err := os.MkdirTemp(parent, "chaosctl-conformance")
 	if err != nil {
+		return "", err
+	}
+	return dir, os.Chmod(dir, 0o755) // a node may run as another user
+}
+
+func (t *trial) start(ctx context.Context) error {
+	dir, err := t.tempDir()
+	if err != nil {
 		return err
 	}
 	t.push(func(context.Context) error { return os.RemoveAll(dir) })
-	if err := os.Chmod(dir, 0o755); err != nil { // a node may run as another user
-		return err
-	}
 	t.configs = cycle.NodeConfigs(t.lab, t.settings, dir)
 	if t.nodes, err = t.lab.NewCluster(t.server, t.configs, dir); err != nil {
 		return err

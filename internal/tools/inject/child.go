@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -22,9 +23,18 @@ import (
 
 const program = "hold-fault"
 
+// expiredStage replaces the stage heal after the time limit.
+const expiredStage = "expired"
+
+// limitGrace lets this process heal in good order before the hosts do it alone.
+const limitGrace = 5 * time.Second
+
+var errExpired = errors.New("the time of the fault is over")
+
 type task struct {
 	Campaign       runner.Campaign `json:"campaign"`
 	EndsAfterSteps bool            `json:"ends_after_steps"`
+	Limit          time.Duration   `json:"limit"`
 }
 
 // Serve returns the child process of Plan.Run. The function returns the registry of a campaign.
@@ -44,9 +54,9 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 		if err != nil {
 			return err
 		}
-		h := &holder{Plan: p, Session: session, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
+		h := &holder{Plan: p, Session: session, limit: t.Limit, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
 		err = errors.Join(h.run(ctx, t.EndsAfterSteps && p.HasSteps()), session.Close(ctx))
-		if err = cmp.Or(session.Lab.(lab.Remote).Err(), err); err != nil { // a lost host explains the rest, and heals itself
+		if err = cmp.Or(h.lost(), err); err != nil { // a lost host explains the rest, and heals itself
 			h.emit(event.Event{Type: event.ShardStopped, StopReason: stopReason(err)})
 		}
 		return nil
@@ -67,7 +77,9 @@ func stopReason(err error) *event.StopReason {
 type holder struct {
 	*Plan
 	*attach.Session
-	emit func(event.Event)
+	emit   func(event.Event)
+	limit  time.Duration // 0 for none
+	expire func()        // ends the faults
 
 	monitor  *attach.Monitor
 	active   []fault.Injection
@@ -77,6 +89,9 @@ type holder struct {
 // run holds the faults until ctx ends, or until the service has been unhealthy for too long.
 func (h *holder) run(ctx context.Context, endsAlone bool) error {
 	patience := h.Server.Attached().Patience(h.campaign.MaxRecovery, h.campaign.ReadyTimeout)
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	h.expire = func() { end(errExpired) }
 	finding, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	if err := h.Cluster.Start(finding); err != nil {
@@ -87,23 +102,51 @@ func (h *holder) run(ctx context.Context, endsAlone bool) error {
 	defer abort()
 	h.monitor = attach.Watch(lasting, h.Server, h.Cluster.Nodes(), patience, func(*attach.UnhealthyError) { abort() })
 	defer h.monitor.Stop()
-	remote := h.Lab.(lab.Remote)
-	wait.AfterFunc(holding, remote.Lost(), abort)
+	if remote, ok := h.Lab.(lab.Remote); ok {
+		wait.AfterFunc(holding, remote.Lost(), abort)
+	}
 	err := h.inject(holding)
 	if err == nil && !endsAlone {
 		<-holding.Done()
 	}
-	h.emit(event.Event{Type: event.StageStarted, Stage: "heal"})
+	stage := "heal"
+	if errors.Is(context.Cause(ctx), errExpired) {
+		stage = expiredStage
+	}
+	h.limitHosts(lasting, 0)
+	h.emit(event.Event{Type: event.StageStarted, Stage: stage})
 	isAborted := holding.Err() != nil && ctx.Err() == nil // then the monitor has the reason
-	if err = errors.Join(err, h.heal(lasting)); err != nil && !isAborted || remote.Err() != nil {
+	if err = errors.Join(err, h.heal(lasting)); err != nil && !isAborted || h.lost() != nil {
 		return err
 	}
 	h.monitor.Healed()
 	return errors.Join(err, h.monitor.Await(lasting))
 }
 
+func (h *holder) lost() error {
+	if remote, ok := h.Lab.(lab.Remote); ok {
+		return remote.Err()
+	}
+	return nil
+}
+
+func (h *holder) limitHosts(ctx context.Context, limit time.Duration) {
+	if limiter, ok := h.Lab.(attach.Limiter); ok {
+		_ = limiter.Limit(ctx, limit) // a lost host heals itself
+	}
+}
+
+// announce reports an active fault. The time limit begins with the last one.
+func (h *holder) announce(ctx context.Context, w history.FaultWindow, isLast bool) {
+	if isLast && h.limit > 0 {
+		h.limitHosts(ctx, h.limit+limitGrace)
+		time.AfterFunc(h.limit, h.expire)
+	}
+	h.emit(event.Event{Type: event.FaultInjected, FaultWindow: &w})
+}
+
 func (h *holder) inject(ctx context.Context) error {
-	harness := injection.New(h.Lab, h.Cluster, h.Server, func(step func(context.Context) error) { h.cleanups = append(h.cleanups, step) })
+	harness := injection.New(h.Lab, h.Cluster, attach.Adapter(h.Server), func(step func(context.Context) error) { h.cleanups = append(h.cleanups, step) })
 	began := time.Now()
 	moment := injection.Moment{
 		Rand: rand.New(rand.NewPCG(uint64(h.campaign.Seed), 0)), Elapsed: func() time.Duration { return time.Since(began) },
@@ -128,7 +171,7 @@ func (h *holder) inject(ctx context.Context) error {
 		}
 		active, err := h.monitor.Inject(ctx, f, func() (fault.Injection, error) {
 			if f.Spec.Steps {
-				h.emit(event.Event{Type: event.FaultInjected, FaultWindow: &history.FaultWindow{Fault: f.String()}})
+				h.announce(ctx, history.FaultWindow{Fault: f.String()}, true)
 			}
 			return harness.Inject(ctx, prepared, moment)
 		})
@@ -136,7 +179,7 @@ func (h *holder) inject(ctx context.Context) error {
 			return err
 		}
 		if h.active = append(h.active, active); !f.Spec.Steps {
-			h.emit(event.Event{Type: event.FaultInjected, FaultWindow: new(active.Window())})
+			h.announce(ctx, active.Window(), len(h.active) == len(h.schedule.Faults()))
 		}
 	}
 	return nil
@@ -155,7 +198,26 @@ func (h *holder) heal(ctx context.Context) (err error) {
 	err = errors.Join(err, h.Cluster.Close(ctx))
 	for _, active := range h.active {
 		window := active.Window()
+		h.noteSupervisors(&window)
 		h.emit(event.Event{Type: event.FaultHealed, FaultWindow: &window})
 	}
 	return err
+}
+
+// noteSupervisors counts the restarts by other programs. A node that has served again was not held down.
+func (h *holder) noteSupervisors(w *history.FaultWindow) {
+	for node, n := range h.Cluster.Nodes() {
+		supervised, ok := n.(lab.Supervised)
+		if !ok {
+			continue
+		}
+		for _, r := range supervised.SupervisorRestarts() {
+			if w.Facts == nil {
+				w.Facts = map[string]int64{}
+			}
+			if w.Facts["supervisor_restarts"]++; !r.Ready.IsZero() && w.MayLeaveDown() && !h.HasSteps() && slices.Contains(w.Nodes, node) {
+				w.Effective, w.Reason = false, fmt.Sprintf("a supervisor has restarted node %d: give stop under attach to keep it down", node)
+			}
+		}
+	}
 }

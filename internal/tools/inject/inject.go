@@ -50,7 +50,7 @@ func New(r runner.Registry, c runner.Campaign) (p *Plan, err error) {
 		return nil, &fault.ScheduleError{Schedule: c.Faults[0], Problem: err.Error()}
 	}
 	settings, err := runner.SystemSettings(p.service, c.SetWithSecrets())
-	p.Server = attach.Of(p.service.Open(system.Options{Timeout: p.service.Defaults.RequestTimeout, Settings: settings}))
+	p.Server = attach.For(p.place, p.service.Open(system.Options{Program: c.Binary, Timeout: p.service.Defaults.RequestTimeout, Settings: settings}))
 	return p, errors.Join(err, p.schedule.CheckNodes(p.place.Attached))
 }
 
@@ -82,14 +82,14 @@ func (p *Plan) Duration() time.Duration {
 }
 
 // Survey returns what the faults may touch, or why they cannot be injected. With an *attach.UnhealthyError, it returns both.
-func (p *Plan) Survey(ctx context.Context) (s attach.Survey, err error) {
+func (p *Plan) Survey(ctx context.Context, consent attach.Consent) (s attach.Survey, err error) {
 	redactor := p.campaign.Secrets.Redactor()
 	defer func() { s.Nodes, err = secret.AllFields(redactor, s.Nodes), redactor.Error(err) }()
 	if err := p.schedule.Preflight(ctx, p.place.Host); err != nil {
 		return s, err
 	}
 	s = attach.Survey{Service: p.service.Name, Faults: []string{p.schedule.Text}}
-	s.Nodes, err = attach.Inspect(ctx, p.place, p.Server, p.schedule.Faults())
+	err = s.Inspect(ctx, p.place, p.Server, p.schedule.Faults(), consent)
 	return s, err
 }
 
@@ -99,6 +99,8 @@ type Options struct {
 	Stop           <-chan struct{}             // closed to heal the faults
 	Injected       func([]history.FaultWindow) // is called once all faults are active, or before the first step
 	EndsAfterSteps bool                        // a fault with steps does not wait for Stop
+	Limit          time.Duration               // after which the faults end, even if this process is suspended; 0 for none
+	Expired        func()                      // is called then, before Healing
 	Healing        func()                      // is called when they end, for whatever reason
 }
 
@@ -110,7 +112,7 @@ type Result struct {
 
 // Run injects the faults and holds them. A child process does it, which heals them also if this one is killed.
 func (p *Plan) Run(ctx context.Context, o Options) (r Result, err error) {
-	running, err := child.Start(ctx, child.Options{Executable: o.Executable, Program: program, Stop: o.Stop, Secrets: p.campaign.Secrets}, task{p.campaign, o.EndsAfterSteps})
+	running, err := child.Start(ctx, child.Options{Executable: o.Executable, Program: program, Stop: o.Stop, Secrets: p.campaign.Secrets}, task{p.campaign, o.EndsAfterSteps, o.Limit})
 	if err != nil {
 		return r, err
 	}
@@ -122,6 +124,9 @@ func (p *Plan) Run(ctx context.Context, o Options) (r Result, err error) {
 				o.Injected(active)
 			}
 		case event.StageStarted:
+			if e.Stage == expiredStage {
+				o.Expired()
+			}
 			o.Healing()
 		case event.FaultHealed:
 			r.Windows = append(r.Windows, *e.FaultWindow)

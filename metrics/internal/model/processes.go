@@ -46,7 +46,9 @@ func (m *Model) StartTime(r history.Restart) Interval {
 }
 
 // AllowsFailedStart reports whether a node need not have become ready. The next start counts instead.
-func (m *Model) AllowsFailedStart(r history.Restart) bool { return m.startExcuse(r) != nil }
+func (m *Model) AllowsFailedStart(r history.Restart) bool {
+	return r.BySupervisor || m.startExcuse(r) != nil
+}
 
 func (m *Model) startExcuse(r history.Restart) *condition {
 	until := m.StartTime(r).Until

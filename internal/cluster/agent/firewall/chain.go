@@ -2,10 +2,11 @@ package firewall
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"os/exec"
-	"regexp"
-	"strconv"
+	"slices"
 	"strings"
 )
 
@@ -16,23 +17,22 @@ type Chain struct {
 	IPv6  bool   `json:"ipv6,omitempty"`
 }
 
-// chainSyntax tells our chains from all others, also from those in a sandbox.
-var chainSyntax = regexp.MustCompile(`(?m)^-N (CHAOSCTL-[0-9a-f]{8}-\d+)-(?:IN|OUT)$`)
+const namePrefix = "CHAOSCTL-"
 
-// NewChain returns the chain for a rule. The session has eight hexadecimal digits.
-func NewChain(session string, number int, r Rule) Chain {
-	c := Chain{Name: fmt.Sprintf("CHAOSCTL-%s-%d", session, number), Table: "filter", IPv6: !r.Flows[0].From.Is4()}
-	if r.IsQueued() || r.Tag {
-		c.Table = "mangle" // a delayed packet skips the rest of its table, which must not be the host's filter
-	}
-	if r.Redirect > 0 {
-		c.Table = "nat"
-	}
-	return c
+// NewChain returns a chain of a session, which has eight hexadecimal digits.
+func NewChain(session string, number int, table string, ipv6 bool) Chain {
+	return Chain{fmt.Sprintf("%s%s-%d", namePrefix, session, number), table, ipv6}
 }
 
 // Session returns the session that has made the chain.
 func (c Chain) Session() string { return strings.Split(c.Name, "-")[1] }
+
+func (c Chain) family() string {
+	if c.IPv6 {
+		return "ip6"
+	}
+	return "ip"
+}
 
 type direction struct {
 	outgoing     bool
@@ -41,7 +41,7 @@ type direction struct {
 
 func directions() []direction { return []direction{{false, "INPUT", "-IN"}, {true, "OUTPUT", "-OUT"}} }
 
-// Firewall runs iptables.
+// Firewall runs iptables, and nft for what that cannot read.
 type Firewall struct {
 	Start func(*exec.Cmd) error // as exec.Cmd.Start
 }
@@ -49,13 +49,9 @@ type Firewall struct {
 // lockTimeout is the number of seconds to wait for the lock of old iptables versions.
 const lockTimeout = "5"
 
-func (f Firewall) run(c Chain, suffix, input string, args ...string) (string, error) {
-	program := "iptables" + suffix
-	if c.IPv6 {
-		program = "ip6tables" + suffix
-	}
+func (f Firewall) run(program, input string, args ...string) (string, error) {
 	var stdout, stderr bytes.Buffer
-	cmd := exec.Command(program, append([]string{"--wait", lockTimeout}, args...)...)
+	cmd := exec.Command(program, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &stdout, &stderr
 	err := f.Start(cmd)
 	if err == nil {
@@ -67,88 +63,66 @@ func (f Firewall) run(c Chain, suffix, input string, args ...string) (string, er
 	return stdout.String(), nil
 }
 
+func (f Firewall) iptables(c Chain, args ...string) (string, error) {
+	return f.run(c.family()+"tables", "", append([]string{"--wait", lockTimeout, "-t", c.Table}, args...)...)
+}
+
 // commit applies all lines at the same instant, or none.
 func (f Firewall) commit(c Chain, lines []string) error {
-	_, err := f.run(c, "-restore", "*"+c.Table+"\n"+strings.Join(lines, "\n")+"\nCOMMIT\n", "--noflush")
+	_, err := f.run(c.family()+"tables-restore", "*"+c.Table+"\n"+strings.Join(lines, "\n")+"\nCOMMIT\n", "--wait", lockTimeout, "--noflush")
 	return err
 }
 
-// Install makes a rule active, before all rules of the host.
-func (f Firewall) Install(c Chain, r Rule, control Control, queue uint16) error {
-	var lines []string
-	for _, d := range directions() {
-		rules := r.Lines(d.outgoing, control, queue)
-		if len(rules) == 0 {
-			continue
-		}
-		name := c.Name + d.suffix
-		lines = append(lines, "-N "+name, "-I "+d.hook+" -j "+name)
-		for _, rule := range rules {
-			lines = append(lines, "-A "+name+" "+rule)
-		}
-	}
-	return f.commit(c, lines)
-}
-
-// list returns the rules of the chain's table with their counters.
-func (f Firewall) list(c Chain) (string, error) { return f.run(c, "", "", "-t", c.Table, "-S", "-v") }
-
-var counterSyntax = regexp.MustCompile(` -c (\d+) \d+`)
-
-func (c Chain) dropped(listing string) (packets uint64) {
-	for line := range strings.Lines(listing) {
-		if m := counterSyntax.FindStringSubmatch(line); m != nil && strings.HasPrefix(line, "-A "+c.Name+"-") && strings.Contains(line, "-j DROP") {
-			n, _ := strconv.ParseUint(m[1], 10, 64)
-			packets += n
-		}
-	}
-	return packets
-}
-
-// Dropped returns the number of packets that a chain has dropped. It returns an error if the chain no longer exists.
-func (f Firewall) Dropped(c Chain) (uint64, error) {
-	listing, err := f.list(c)
-	if err == nil && !strings.Contains(listing, "-j "+c.Name+"-") {
-		err = fmt.Errorf("another program has removed the iptables chain %s", c.Name)
-	}
-	return c.dropped(listing), err
-}
-
-// Remove removes whatever is left of a chain. It returns the number of dropped packets, and whether the chain was still active.
-func (f Firewall) Remove(c Chain) (dropped uint64, wasActive bool, err error) {
-	listing, err := f.list(c)
+// Remove removes whatever is left of a chain, and checks that it is gone.
+func (f Firewall) Remove(c Chain) error {
+	l, err := f.list(c)
 	if err != nil {
-		return 0, false, err
+		return f.removeByName(c)
 	}
-	var lines []string
-	for _, d := range directions() {
-		name := c.Name + d.suffix
-		for range strings.Count(listing, "-j "+name+"\n") {
-			lines, wasActive = append(lines, "-D "+d.hook+" -j "+name), true
-		}
-		if strings.Contains(listing, "-N "+name+"\n") {
-			lines = append(lines, "-F "+name, "-X "+name)
-		}
+	if err := f.remove(c, l); err != nil {
+		return err
 	}
-	if len(lines) > 0 {
-		err = f.commit(c, lines)
+	if slices.Contains(f.ChainsBeside(c), c) {
+		return errors.New("it is still there after its removal")
 	}
-	return c.dropped(listing), wasActive, err
+	return nil
 }
 
-// Chains returns the chains of all sessions, as far as this host can list them.
-func (f Firewall) Chains() []Chain {
-	var chains []Chain
-	for _, c := range []Chain{
-		{Table: "filter"}, {Table: "mangle"}, {Table: "nat"}, {Table: "filter", IPv6: true}, {Table: "mangle", IPv6: true}, {Table: "nat", IPv6: true},
-	} {
-		listing, _ := f.list(c) // a table that cannot be listed got no chain either
-		for _, m := range chainSyntax.FindAllStringSubmatch(listing, -1) {
-			if c.Name != m[1] {
-				c.Name = m[1]
-				chains = append(chains, c)
+// remove deletes the parts of a chain that a listing has, in one transaction.
+func (f Firewall) remove(c Chain, l listing) (err error) {
+	var lines, nftLines []string
+	for _, d := range directions() {
+		name, table := c.Name+d.suffix, c.family()+" "+c.Table
+		for _, r := range l[d.hook] {
+			if r.jump == name {
+				lines, nftLines = append(lines, "-D "+d.hook+" -j "+name), append(nftLines, fmt.Sprintf("delete rule %s %s handle %s", table, d.hook, r.handle))
 			}
 		}
+		if l[name] != nil {
+			lines, nftLines = append(lines, "-F "+name, "-X "+name), append(nftLines, "flush chain "+table+" "+name, "delete chain "+table+" "+name)
+		}
 	}
-	return chains
+	if len(lines) == 0 || f.commit(c, lines) == nil {
+		return nil
+	}
+	if _, err := f.run("nft", "", strings.Join(nftLines, "; ")); err != nil { // iptables finds no jump behind a rule that it cannot read
+		return f.removeByName(c)
+	}
+	return nil
+}
+
+// removeByName needs no listing. It empties the chains first, so that they do no harm if they cannot be deleted.
+func (f Firewall) removeByName(c Chain) (failure error) {
+	for _, d := range directions() {
+		name := c.Name + d.suffix
+		_, err := f.iptables(c, "-F", name)
+		if err == nil {
+			_, _ = f.iptables(c, "-D", d.hook, "-j", name) // if a jump stays, the next step fails
+			_, err = f.iptables(c, "-X", name)
+		}
+		if err != nil && !strings.Contains(err.Error(), "No chain/target/match by that name") {
+			failure = cmp.Or(failure, err)
+		}
+	}
+	return failure
 }

@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// Flow selects TCP and UDP packets. It needs both addresses, and the ports of at least one side.
+// Flow selects TCP and UDP packets. It needs the ports of at least one side. The address on this host may be unspecified, for all
+// that it has, with those of broadcasts.
 type Flow struct {
 	From, To           netip.Addr
 	FromPorts, ToPorts []uint16 // none for any
@@ -22,6 +23,8 @@ type Flow struct {
 	// Group, unless it is 0, selects only the sockets of processes in this group. For incoming packets, a rule with Tag must have
 	// been active when the connection was opened.
 	Group uint32
+	// ToSeveral selects only broadcasts and multicasts.
+	ToSeveral bool
 }
 
 // Rule says what happens to the packets of some flows. By default, all are dropped.
@@ -51,6 +54,22 @@ func tag(group uint32) string { return fmt.Sprintf("%#x/%#x", group<<tagShift&ta
 // IsQueued reports whether the packets go through a queue of the agent.
 func (r Rule) IsQueued() bool { return r.Delay > 0 || r.Rate > 0 }
 
+// IsIPv6 reports whether the flows have addresses of IPv6.
+func (r Rule) IsIPv6() bool { return r.Flows[0].From.Is6() }
+
+// Table returns the table for a rule.
+func (f Firewall) Table(r Rule) string {
+	switch {
+	case r.IsQueued():
+		return f.QueueTable(r.IsIPv6())
+	case r.Tag:
+		return "mangle"
+	case r.Redirect > 0:
+		return "nat"
+	}
+	return "filter"
+}
+
 // Check returns an error if the rule could touch more than the ports of nodes.
 func (r Rule) Check(control Control) error {
 	if len(r.Flows) == 0 {
@@ -58,7 +77,7 @@ func (r Rule) Check(control Control) error {
 	}
 	for _, f := range r.Flows {
 		switch port := control.Server.Port(); {
-		case !f.From.IsValid() || !f.To.IsValid() || f.From.IsUnspecified() || f.To.IsUnspecified():
+		case !f.From.IsValid() || !f.To.IsValid() || f.From.IsUnspecified() && !f.Outgoing || f.To.IsUnspecified() && f.Outgoing:
 			return errors.New("a rule needs the addresses of both ends")
 		case f.From.Is4() != r.Flows[0].From.Is4() || f.To.Is4() != f.From.Is4():
 			return fmt.Errorf("a rule cannot mix IPv4 and IPv6, as from %v to %v", f.From, f.To)
@@ -126,15 +145,25 @@ func (f Flow) matches(protocols []string) []string {
 	} else if f.Group != 0 {
 		owner = " -m connmark --mark " + tag(f.Group)
 	}
+	if f.ToSeveral {
+		protocols, owner = []string{"udp"}, " "+toSeveral(f.To)
+	}
 	var matches []string
 	for _, protocol := range protocols {
 		for _, from := range portMatches("--sports", f.FromPorts) {
 			for _, to := range portMatches("--dports", f.ToPorts) {
-				matches = append(matches, fmt.Sprintf("-s %v -d %v -p %s%s%s%s", f.From.WithZone(""), f.To.WithZone(""), protocol, from, to, owner))
+				matches = append(matches, fmt.Sprintf("-s %v -d %v -p %s%s%s%s", network(f.From), network(f.To), protocol, from, to, owner))
 			}
 		}
 	}
 	return matches
+}
+
+func network(address netip.Addr) netip.Prefix {
+	if address.IsUnspecified() {
+		return netip.PrefixFrom(address, 0)
+	}
+	return netip.PrefixFrom(address, address.BitLen())
 }
 
 func portMatches(option string, ports []uint16) []string {

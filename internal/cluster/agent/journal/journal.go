@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
@@ -156,20 +157,6 @@ func (j *Journal) Add(u Undo) (string, error) {
 // Forget removes an entry. It can be called again.
 func (j *Journal) Forget(name string) error { return os.RemoveAll(filepath.Join(j.Dir, name)) }
 
-// Apply applies an entry and forgets it. It can be called again.
-func (j *Journal) Apply(name string, start func(*exec.Cmd) error) error {
-	var u Undo
-	if err := read(filepath.Join(j.Dir, name), &u); errors.Is(err, os.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	if err := u.Apply(start); err != nil {
-		return err
-	}
-	return j.Forget(name)
-}
-
 // Heal kills the processes of the session, applies all entries and removes the folder. It says what it has done. Entries that fail
 // stay for another attempt.
 func (j *Journal) Heal(start func(*exec.Cmd) error) (done []string, err error) {
@@ -181,20 +168,36 @@ func (j *Journal) Heal(start func(*exec.Cmd) error) (done []string, err error) {
 			done = append(done, fmt.Sprintf("end the processes that chaosctl has started (%d)", killed))
 		}
 	}
-	for _, e := range j.entries() {
-		if e.Command != nil || isSameBoot {
-			switch err := e.Apply(start); {
-			case err == nil:
-				done = append(done, e.What)
-			case e.Once:
-				dropped = append(dropped, err)
-			default:
-				errs = append(errs, err)
-				continue
-			}
+	var mu sync.Mutex // guards the results
+	apply := func(e entry) {
+		differed, err := e.apply(isSameBoot, start)
+		mu.Lock()
+		defer mu.Unlock()
+		if differed && err == nil {
+			done = append(done, e.What)
 		}
-		errs = append(errs, j.Forget(e.name))
+		if err == nil || e.Once {
+			dropped, err = append(dropped, err), j.Forget(e.name)
+		}
+		errs = append(errs, err)
 	}
+	byNode := map[string][]entry{}
+	for _, e := range j.entries() {
+		if e.Service == nil {
+			apply(e)
+		} else {
+			byNode[e.What] = append(byNode[e.What], e)
+		}
+	}
+	var nodes sync.WaitGroup // they may need each other to become ready
+	for _, entries := range byNode {
+		nodes.Go(func() {
+			for _, e := range entries {
+				apply(e)
+			}
+		})
+	}
+	nodes.Wait()
 	if err = errors.Join(errs...); err == nil {
 		err = os.RemoveAll(j.Dir)
 	}
@@ -204,6 +207,18 @@ func (j *Journal) Heal(start func(*exec.Cmd) error) (done []string, err error) {
 type entry struct {
 	Undo
 	name string
+}
+
+func (e entry) apply(isSameBoot bool, start func(*exec.Cmd) error) (differed bool, _ error) {
+	switch {
+	case isSameBoot:
+	case e.Command == nil:
+		return false, nil
+	case e.Service != nil:
+		e.Processes = nil
+		e.Service.ForgetProcesses()
+	}
+	return e.Apply(start)
 }
 
 // entries returns the newest first, but commands last: they may be slow, and may need the network.

@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent/firewall"
+	"chaosctl/internal/sys/daemon"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -26,8 +27,8 @@ type Undo struct {
 	Chain     *firewall.Chain `json:"chain,omitempty"`
 	Command   *procs.Command  `json:"command,omitempty"` // must exit with 0; it always runs detached
 	Timeout   time.Duration   `json:"timeout,omitempty"` // of the command; by default one minute
-	// The command starts Service after the processes have ended. It is skipped if the service already runs.
-	Service *procs.Service `json:"service,omitempty"`
+	// Service is restored after the processes have ended. The command starts it if that is needed.
+	Service *daemon.Service `json:"service,omitempty"`
 	// Once is for a command that fails if there is nothing to take back. Its entry is dropped after the first attempt.
 	Once bool `json:"once,omitempty"`
 }
@@ -37,41 +38,53 @@ const (
 	quotedLines    = 3 // of a command that fails
 )
 
-// Apply takes the change back. The function starts processes that may outlive the caller.
-func (u Undo) Apply(start func(*exec.Cmd) error) error {
+// Apply takes the change back, and reports whether there may have been one. The function starts processes that may outlive the caller.
+func (u Undo) Apply(start func(*exec.Cmd) error) (differed bool, _ error) {
+	differed = true
+	err := u.afterSignal(func(ctx context.Context) (err error) {
+		switch {
+		case u.Chain != nil:
+			err = firewall.Firewall{Start: start}.Remove(*u.Chain)
+		case u.Service != nil:
+			differed, err = u.Service.Restore(ctx, u.Processes, *u.Command, start)
+		case u.Command != nil:
+			err = u.run(ctx, start)
+		}
+		return err
+	})
+	return differed, err
+}
+
+// Revive is the beginning of Apply for a Service: it returns once that has a process.
+func (u Undo) Revive(start func(*exec.Cmd) error) error {
+	return u.afterSignal(func(ctx context.Context) error { return u.Service.Revive(ctx, u.Processes, *u.Command, start) })
+}
+
+func (u Undo) timeout() time.Duration { return cmp.Or(u.Timeout, defaultTimeout) }
+
+func (u Undo) afterSignal(do func(context.Context) error) error {
 	var errs []error
 	for _, id := range u.Processes {
 		if err := id.Signal(u.Signal); !errors.Is(err, os.ErrProcessDone) {
 			errs = append(errs, err)
 		}
 	}
-	if u.Chain != nil {
-		_, _, err := firewall.Firewall{Start: start}.Remove(*u.Chain)
-		errs = append(errs, err)
-	}
-	if u.Command != nil {
-		errs = append(errs, u.run(start))
-	}
-	if err := errors.Join(errs...); err != nil {
+	ctx, cancel := context.WithTimeout(context.Background(), u.timeout())
+	defer cancel()
+	if err := errors.Join(append(errs, do(ctx))...); err != nil {
 		return fmt.Errorf("%s: %w", u.What, err)
 	}
 	return nil
 }
 
-func (u Undo) run(start func(*exec.Cmd) error) error {
-	timeout := cmp.Or(u.Timeout, defaultTimeout)
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	if u.Service != nil {
-		return u.Service.Revive(ctx, u.Processes, *u.Command, start)
-	}
+func (u Undo) run(ctx context.Context, start func(*exec.Cmd) error) error {
 	command, output := *u.Command, cluster.NewTail(quotedLines)
 	command.Detach = true
 	switch status, err := command.Run(ctx, start, output, output); {
 	case err != nil || status.Code == 0:
 		return err
 	case ctx.Err() != nil:
-		return fmt.Errorf("no end within %v", timeout)
+		return fmt.Errorf("no end within %v", u.timeout())
 	default:
 		return fmt.Errorf("%s: %s", status.Text, cmp.Or(strings.Join(output.Lines(), " | "), "no output"))
 	}

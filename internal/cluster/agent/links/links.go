@@ -4,9 +4,9 @@
 package links
 
 import (
+	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -15,12 +15,6 @@ import (
 	"chaosctl/internal/sys/nfqueue"
 	"chaosctl/internal/sys/procs"
 )
-
-// Endpoint is an address and a port on which a node listens.
-type Endpoint struct {
-	Address netip.AddrPort
-	UDP     bool
-}
 
 // Effect says what happens to the packets of some links. By default, all are dropped.
 type Effect struct {
@@ -34,9 +28,6 @@ func (e Effect) hasPort(port int) bool {
 	return len(e.Ports) == 0 || slices.ContainsFunc(e.Ports, func(r lab.PortRange) bool { return r.First <= port && port <= r.Last })
 }
 
-// noNode marks a socket whose process belongs to no node.
-const noNode = -1
-
 // maxSockets bounds the memory for the owners of sockets.
 const maxSockets = 200_000
 
@@ -44,7 +35,6 @@ const maxSockets = 200_000
 // filters on their hosts. It is safe for concurrent use.
 type Filter struct {
 	queue     *queue
-	endpoints map[Endpoint]int
 	processes func() map[int][]procs.ID
 	unknown   chan packet // whose socket has no known owner
 	running   sync.WaitGroup
@@ -58,7 +48,10 @@ type Filter struct {
 
 type activeEffect struct {
 	Effect
+	Topology
 	packets uint64
+	passed  map[procs.Socket]packet // one of each socket that seemed to belong to no node
+	leak    string
 }
 
 type heldPacket struct {
@@ -67,14 +60,14 @@ type heldPacket struct {
 	effect *activeEffect
 }
 
-// Open returns a filter without effects, given the node of each endpoint. The function returns the processes of the nodes on this host.
-func Open(endpoints map[Endpoint]int, processes func() map[int][]procs.ID) (*Filter, error) {
+// Open returns a filter without effects. The function returns the processes of the nodes on this host.
+func Open(processes func() map[int][]procs.ID) (*Filter, error) {
 	q, err := openQueue()
 	if err != nil {
 		return nil, err
 	}
 	f := &Filter{
-		queue: q, endpoints: endpoints, processes: processes, unknown: make(chan packet, nfqueue.MaxHeld),
+		queue: q, processes: processes, unknown: make(chan packet, nfqueue.MaxHeld),
 		owners: procs.SocketOwners(processes()), effects: map[int]*activeEffect{}, // now, because a closed socket has no owner but still sends
 	}
 	f.running.Go(func() {
@@ -104,7 +97,12 @@ func (f *Filter) receive(p packet) {
 	socket, _ := p.ends()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if owner, isKnown := f.owners[socket]; isKnown && !p.opens { // another process may get the same port
+	for _, e := range f.effects {
+		if p.opens {
+			delete(e.passed, socket)
+		}
+	}
+	if owner, isKnown := f.owners[socket]; p.isBroadcast() || isKnown && !p.opens && (!p.isUDP || owner != procs.NoOwner) { // another process may get the same port
 		f.decide(p, owner)
 		return
 	}
@@ -122,18 +120,24 @@ func (f *Filter) lookUp() {
 		for range len(f.unknown) {
 			waiting = append(waiting, <-f.unknown)
 		}
-		found := procs.SocketOwners(f.processes())
+		nodes := f.processes()
+		found := procs.SocketOwners(nodes)
 		f.mu.Lock()
 		if len(f.owners) > maxSockets {
 			clear(f.owners)
 		}
-		maps.Copy(f.owners, found)
+		f.learn(found)
 		for _, p := range waiting {
 			socket, _ := p.ends()
-			if _, isOwned := found[socket]; !isOwned {
-				f.owners[socket] = noNode
+			switch owner, isFound := found[socket]; {
+			case isFound:
+				f.decide(p, owner)
+			case p.isUDP: // its socket is closed already
+				f.decide(p, slices.Collect(maps.Keys(nodes))...)
+			default:
+				f.owners[socket] = procs.NoOwner
+				f.decide(p, procs.NoOwner)
 			}
-			f.decide(p, f.owners[socket])
 		}
 		f.mu.Unlock()
 	}
@@ -144,21 +148,30 @@ func (f *Filter) Refresh() {
 	found := procs.SocketOwners(f.processes())
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.learn(found)
+}
+
+// learn notices sockets of nodes that were taken for those of others; mu is held.
+func (f *Filter) learn(found map[procs.Socket]int) {
 	maps.Copy(f.owners, found)
+	for _, e := range f.effects {
+		for socket, owner := range found {
+			if p, hasPassed := e.passed[socket]; hasPassed && e.selects(p, []int{owner}) {
+				e.leak = fmt.Sprintf("a new process of node %d has reached %v before it was recognized", owner, socket.Remote)
+			}
+		}
+	}
 }
 
 // decide applies all effects to a packet; mu is held.
-func (f *Filter) decide(p packet, owner int) {
-	_, endpoint := p.ends()
-	peer, isNode := f.endpoints[endpoint]
-	link := lab.Link{From: peer, To: owner}
-	if p.isOutgoing {
-		link = lab.Link{From: owner, To: peer}
-	}
+func (f *Filter) decide(p packet, owners ...int) {
 	held := heldPacket{id: p.id, due: time.Now()}
 	for _, e := range f.effects {
 		switch {
-		case !isNode || !slices.Contains(e.Links, link) || !e.hasPort(int(endpoint.Address.Port())):
+		case !e.selects(p, owners):
+			if socket, _ := p.ends(); p.opens && owners[0] == procs.NoOwner && len(e.passed) < maxSockets {
+				e.passed[socket] = p
+			}
 		case e.Delay > 0:
 			e.packets++
 			held.due, held.effect = held.due.Add(e.Delay-e.Jitter+rand.N(2*e.Jitter+1)), e
@@ -200,10 +213,10 @@ func (f *Filter) releaseDue() {
 }
 
 // Add makes an effect active, for all its links at the same instant.
-func (f *Filter) Add(number int, e Effect) {
+func (f *Filter) Add(number int, e Effect, t Topology) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.effects[number] = &activeEffect{Effect: e}
+	f.effects[number] = &activeEffect{Effect: e, Topology: t, passed: map[procs.Socket]packet{}}
 }
 
 // Packets returns the number of packets that an active effect has dropped or delayed.
@@ -216,12 +229,13 @@ func (f *Filter) Packets(number int) uint64 {
 	return 0
 }
 
-// Remove ends an effect, and lets the packets pass that it delays. It returns their total number, and that of the remaining effects.
-func (f *Filter) Remove(number int) (packets uint64, remaining int) {
+// Remove ends an effect, and lets the packets pass that it delays. It returns their total number, how others have
+// escaped if any did, and the number of remaining effects.
+func (f *Filter) Remove(number int) (packets uint64, leak string, remaining int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if e := f.effects[number]; e != nil {
-		packets = e.packets
+		packets, leak = e.packets, e.leak
 		f.held = slices.DeleteFunc(f.held, func(p heldPacket) bool {
 			if p.effect == e {
 				f.queue.decide(p.id, true)
@@ -231,7 +245,7 @@ func (f *Filter) Remove(number int) (packets uint64, remaining int) {
 	}
 	delete(f.effects, number)
 	f.releaseDue()
-	return packets, len(f.effects)
+	return packets, leak, len(f.effects)
 }
 
 // Close drops the packets that still wait. Rules with --queue-bypass then let all others pass.

@@ -1,4 +1,4 @@
-package procs_test
+package daemon_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/internal/sys/daemon"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -46,21 +47,21 @@ func TestFind(t *testing.T) {
 	systemctl := writeFile(t, "systemctl", fmt.Sprintf("#!/bin/sh\n[ $3 = up ] && echo MainPID=%d || echo MainPID=0\n", pid), 0)
 	t.Setenv("PATH", filepath.Dir(systemctl)+":"+os.Getenv("PATH"))
 	for name, test := range map[string]struct {
-		service procs.Service
+		service daemon.Service
 		problem string
 	}{
-		"pid file":         {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("%d\n/data\n5432\n", pid), 0)}, ""},
-		"BOM and CRLF":     {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("\ufeff%d\r\n", pid), 0)}, ""},
-		"script with CRLF": {procs.Service{PIDs: &procs.Command{Args: []string{writeFile(t, "pids", "#!/bin/sh\r\n", 0)}}}, "has CRLF line ends"},
-		"stale pid file":   {procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprint(pid), time.Hour)}, "it is stale"},
-		"missing file":     {procs.Service{PIDFile: "/no/such.pid"}, "no such file"},
-		"process group":    {procs.Service{PIDFile: writeFile(t, "pid", "-1", 0)}, "is no process id"},
-		"own ancestors":    {procs.Service{PIDs: shell("echo 1 %d %d", os.Getppid(), os.Getpid())}, "names no running process"},
-		"command":          {procs.Service{PIDs: shell("echo %d", pid)}, ""},
-		"nothing found":    {procs.Service{PIDs: shell("exit 1")}, "names no running process"},
-		"failing command":  {procs.Service{PIDs: shell("echo denied >&2; exit 2")}, "exit status 2: denied"},
-		"unit":             {procs.Service{Unit: "up"}, ""},
-		"inactive unit":    {procs.Service{Unit: "down"}, "the unit down names no running process"},
+		"pid file":         {daemon.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("%d\n/data\n5432\n", pid), 0)}, ""},
+		"BOM and CRLF":     {daemon.Service{PIDFile: writeFile(t, "pid", fmt.Sprintf("\ufeff%d\r\n", pid), 0)}, ""},
+		"script with CRLF": {daemon.Service{PIDs: &procs.Command{Args: []string{writeFile(t, "pids", "#!/bin/sh\r\n", 0)}}}, "has CRLF line ends"},
+		"stale pid file":   {daemon.Service{PIDFile: writeFile(t, "pid", fmt.Sprint(pid), time.Hour)}, "it is stale"},
+		"missing file":     {daemon.Service{PIDFile: "/no/such.pid"}, "no such file"},
+		"process group":    {daemon.Service{PIDFile: writeFile(t, "pid", "-1", 0)}, "is no process id"},
+		"own ancestors":    {daemon.Service{PIDs: shell("echo 1 %d %d", os.Getppid(), os.Getpid())}, "names no running process"},
+		"command":          {daemon.Service{PIDs: shell("echo %d", pid)}, ""},
+		"nothing found":    {daemon.Service{PIDs: shell("exit 1")}, "names no running process"},
+		"failing command":  {daemon.Service{PIDs: shell("echo denied >&2; exit 2")}, "exit status 2: denied"},
+		"unit":             {daemon.Service{Unit: "up"}, ""},
+		"inactive unit":    {daemon.Service{Unit: "down"}, "the unit down names no running process"},
 	} {
 		ids, err := test.service.Find(t.Context(), start)
 		if test.problem == "" && (len(ids) != 1 || ids[0].PID != pid) || test.problem != "" && (err == nil || !strings.Contains(err.Error(), test.problem)) {
@@ -81,7 +82,7 @@ func TestRevive(t *testing.T) {
 		"with a bad start": {"echo cannot write %s; exit 3", true, false, "exit status 3: cannot write"},
 	} {
 		pid := sleeper(t)
-		service := procs.Service{PIDFile: writeFile(t, "pid", fmt.Sprint(pid), 0)}
+		service := daemon.Service{PIDFile: writeFile(t, "pid", fmt.Sprint(pid), 0)}
 		var ending []procs.ID
 		if test.isEnding { // it still runs, which must not count
 			ending = procs.Trees([]int{pid})
