@@ -71,7 +71,7 @@ func TestSupervisorRestartsNode(t *testing.T) {
 	run := s.begin("run", "--cycles", "1", "--id", "one", "--fault", "kill(node=1,down=5s)", "--guarantees", "converges")
 	run.end(0, "PASS")
 	s.flags = nil
-	s.begin("show", "runs/one", "--cycle", "1", "--all").end(0, "node1 was restarted by a supervisor")
+	s.begin("show", "runs/one", "--cycle", "1", "--node", "1").end(0, "node1 was restarted by a supervisor")
 	s.wantAsBefore()
 }
 

@@ -67,12 +67,12 @@ func (s *server) rehearseRules(_ context.Context, r Rehearsal) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	t, err := s.uninstall(c)
+	_, err = s.uninstall(c)
 	if err = cmp.Or(err, s.firewall().Remove(c.Chain)); err != nil {
 		return "", fmt.Errorf("a rule could not be removed again: %w", err)
 	}
-	if t.Leak != "" {
-		return "", fmt.Errorf("a rule could not be checked, which needs nft if that has added rules: %s", t.Leak)
+	if err := s.firewall().CheckReadable(c.Chain); err != nil {
+		return "", fmt.Errorf("its rules cannot be read: %w", err)
 	}
 	return table, nil
 }

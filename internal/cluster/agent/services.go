@@ -39,7 +39,10 @@ func (a *Agent) Find(ctx context.Context, s Service) ([]ProcessID, error) {
 func (a *Agent) RehearseStart(ctx context.Context, u Undo) error { return do(ctx, a, opTryStart, u) }
 
 // Revive starts the service of an undo, and returns once it has a process. The undo must be in the journal, and stays there.
-func (a *Agent) Revive(ctx context.Context, u Undo) error { return do(ctx, a, opRevive, u) }
+func (a *Agent) Revive(ctx context.Context, u Undo) error {
+	u.Command = new(u.Command.WithSecrets(a.secrets))
+	return do(ctx, a, opRevive, u)
+}
 
 func (s *server) handleServices(h wire.Handlers) {
 	opClaim.Handle(h, func(ctx context.Context, c claiming) (wire.None, error) {

@@ -54,6 +54,12 @@ func (f Firewall) list(c Chain) (listing, error) {
 	return l, nil
 }
 
+// CheckReadable returns an error if the table of a chain cannot be listed.
+func (f Firewall) CheckReadable(c Chain) error {
+	_, err := f.list(c)
+	return err
+}
+
 func parseRule(line string) listedRule {
 	find := func(syntax *regexp.Regexp) string { return append(syntax.FindStringSubmatch(line), "", "")[1] }
 	dropped, _ := strconv.ParseUint(find(counterSyntax), 10, 64) // 0 for other rules
