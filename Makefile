@@ -163,7 +163,7 @@ test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged
 	exit $$status
 
 # test-quick leaves out these packages and those below them. Their tests run whole campaigns, servers of others, or long searches.
-SLOW := $(END_TO_END) internal/cluster/agent internal/cluster/ssh test/sshhosts chaostest internal/tools/conformance test/compat test/contract test/benchpeers test/postgres \
+SLOW := $(END_TO_END) internal/sys/daemon internal/cluster/agent internal/cluster/ssh test/sshhosts chaostest internal/tools/conformance test/compat test/contract test/benchpeers test/postgres \
 	cluster/etcd cluster/nats cluster/postgres cluster/redis runner/doctor runner/phases runner/selftest \
 	server/mutant server/internal/replication/simulation server/internal/store/postgres
 QUICK = $(shell go list ./... | grep -vE $(foreach package,$(SLOW),-e '^chaosctl/$(package)(/|$$)'))

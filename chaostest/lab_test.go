@@ -18,7 +18,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
-	"chaosctl/runner/cycle"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/test/fakelab"
 	"chaosctl/test/sshhosts"
 )

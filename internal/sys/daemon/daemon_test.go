@@ -2,16 +2,21 @@ package daemon_test
 
 import (
 	"fmt"
+	"maps"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/sys/daemon"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/test/sshhosts"
 )
 
 var start = (*exec.Cmd).Start
@@ -99,5 +104,50 @@ func TestRevive(t *testing.T) {
 		for _, id := range found {
 			_ = id.Signal(syscall.SIGKILL)
 		}
+	}
+}
+
+// TestRestoreBesideAWatcher has a source that also names an unrelated process while the node is down.
+func TestRestoreBesideAWatcher(t *testing.T) {
+	const listen = `/usr/bin/python3 -c 'import socket, time; s = socket.create_server(("%s", %d)); time.sleep(600)'`
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil || free.Close() != nil {
+		t.Fatal(err)
+	}
+	port := free.Addr().(*net.TCPAddr).Port
+	for name, serve := range map[string]string{
+		"wrapper":   fmt.Sprintf(listen+"; exit", "127.0.0.1", port),
+		"container": fmt.Sprintf("exec unshare --net "+listen, "", 80),
+		"no port":   "exec sleep 601",
+	} {
+		list := writeFile(t, "pids", "", 0)
+		command := *shell("echo $$ >>%s; %s", list, serve)
+		service := daemon.Service{PIDs: shell("cat %s", list), Ports: []int{port}}
+		if err := service.Revive(t.Context(), nil, command, start); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		sshhosts.Await(t, time.Minute, func() error {
+			if service, err = service.Observe(t.Context(), start); err == nil && service.Record.HasPort() == (name == "no port") {
+				return fmt.Errorf("%s has the record %+v", name, service.Record)
+			}
+			return err
+		})
+		watcher := sleeper(t)
+		ending := slices.Collect(maps.Keys(procs.KillTrees(service.Record.Main.PID)))
+		if err := os.WriteFile(list, fmt.Appendln(nil, watcher), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		differed, err := service.Restore(t.Context(), ending, command, start)
+		found, _ := service.Find(t.Context(), start)
+		if err != nil || !differed || len(found) == 0 || slices.Contains(procs.PIDsOf(found), watcher) {
+			t.Errorf("%s: beside the watcher %d, the node has %v after %t, %v", name, watcher, found, differed, err)
+		}
+		procs.KillTrees(procs.PIDsOf(found)...)
+		sshhosts.Await(t, time.Minute, func() error {
+			if slices.ContainsFunc(found, procs.ID.Lives) {
+				return cluster.ErrRunning
+			}
+			return nil
+		})
 	}
 }
