@@ -3,6 +3,7 @@ package chaostest_test
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -137,23 +138,28 @@ func TestCheckLab(t *testing.T) {
 	}
 }
 
+// TestCheckLabsOnHosts runs itself again for each lab, in the network that reaches the hosts.
 func TestCheckLabsOnHosts(t *testing.T) {
+	if args := flag.Args(); len(args) >= 2 {
+		chaostest.CheckLab(t, chaos.Campaign{System: args[0], SSHConfig: args[1], Hosts: args[2:], Lease: 2 * time.Minute, Confirmed: true})
+		return
+	}
 	bed, dir := sshhosts.New(t, 2), t.TempDir()
-	check := func(c chaos.Campaign, description string) {
-		c.System, c.SSHConfig, c.Lease = filepath.Join(dir, "service.yaml"), bed.Config, 2*time.Minute
+	check := func(description string, hosts ...string) {
+		path := filepath.Join(dir, "service.yaml")
 		description += "\nwrite: {request: 'PUT /keys/{{.Key}}', body: '{{.Value}}'}\nread_all: {request: GET /}\n"
-		if err := os.WriteFile(c.System, []byte(description), 0o600); err != nil {
+		if err := os.WriteFile(path, []byte(description), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := bed.Client.Do(func() error { chaostest.CheckLab(t, c); return nil }); err != nil {
-			t.Fatal(err)
+		if output, err := bed.Client.Command(os.Args[0], append([]string{"-test.run", t.Name(), path, bed.Config}, hosts...)...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, output)
 		}
 	}
 	const serve = "/usr/bin/python3 -m http.server --directory /var/empty 8080"
-	check(chaos.Campaign{Hosts: []string{"a", "b"}}, "node: {command: "+serve+", port: 8080, ready: 'curl -s --noproxy {{.Host}} {{.Address}}'}")
+	check("node: {command: "+serve+", port: 8080, ready: 'curl -s --noproxy {{.Host}} {{.Address}}'}", "a", "b")
 	for _, h := range bed.Hosts {
 		h.Run("setsid -f " + serve + " >/dev/null 2>&1")
 	}
-	check(chaos.Campaign{Confirmed: true}, `node: {ready: 'curl -s --noproxy {{.Host}} {{.Address}}'}
-attach: {nodes: [{host: a, address: "198.19.0.1:8080"}, {host: b, address: "198.19.0.2:8080"}], pids: pgrep -f http.server, start: `+serve+"}")
+	check(`node: {ready: 'curl -s --noproxy {{.Host}} {{.Address}}'}
+attach: {nodes: [{host: a, address: "198.19.0.1:8080"}, {host: b, address: "198.19.0.2:8080"}], pids: pgrep -f http.server, start: ` + serve + "}")
 }
