@@ -155,11 +155,11 @@ func TestCheckLabsOnHosts(t *testing.T) {
 			t.Fatalf("%v: %s", err, output)
 		}
 	}
-	const serve = "/usr/bin/python3 -m http.server --directory /var/empty 8080"
-	check("node: {command: "+serve+", port: 8080, ready: 'curl -s --noproxy {{.Host}} {{.Address}}'}", "a", "b")
+	const serve = "/usr/bin/python3 -m http.server --directory /run 8080"
+	check("node: {command: "+serve+", port: 8080, ready: {request: GET /}, ready_timeout: 1m}", "a", "b")
 	for _, h := range bed.Hosts {
 		h.Run("setsid -f " + serve + " >/dev/null 2>&1")
 	}
-	check(`node: {ready: 'curl -s --noproxy {{.Host}} {{.Address}}'}
+	check(`node: {ready: {request: GET /}, ready_timeout: 1m}
 attach: {nodes: [{host: a, address: "198.19.0.1:8080"}, {host: b, address: "198.19.0.2:8080"}], pids: pgrep -f http.server, start: ` + serve + "}")
 }

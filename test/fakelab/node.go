@@ -162,7 +162,7 @@ type process struct {
 }
 
 func (p *process) PID() int                { return p.pid }
-func (*process) PIDs() ([]int, error)      { return nil, nil }
+func (p *process) PIDs() ([]int, error)    { return []int{p.pid}, nil }
 func (p *process) Exited() <-chan struct{} { return p.exited }
 
 // Signal ignores all signals that neither stop, continue nor usually end a server.

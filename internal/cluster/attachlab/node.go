@@ -2,6 +2,7 @@ package attachlab
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -149,7 +150,7 @@ func (n *node) start(ctx context.Context) error {
 	}
 	n.control.Lock()
 	defer n.control.Unlock()
-	return n.adopt(lasting) // it may have started more processes
+	return cmp.Or(n.adopt(lasting), n.journal(lasting, nil)) // it may have started more processes
 }
 
 // revive has the agent start the node, as it would without chaosctl.
