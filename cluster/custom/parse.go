@@ -25,7 +25,8 @@ func Parse(text, folder string) (*Definition, error) {
 	if d.source = m.source; err == nil { // otherwise a mistyped key would also be missing
 		d.complete(m)
 	}
-	return d, d.redact(m.err())
+	err = d.redact(m.err())
+	return d, err
 }
 
 // decodeFile fills a struct from the text of a file. It returns no mistakes if the text is no YAML.

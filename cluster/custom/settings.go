@@ -67,7 +67,8 @@ func port(named map[string]int, text string) (int, bool) {
 func (d *Definition) With(values map[string]string) (*Definition, error) {
 	changed, m := d.with(values), &mistakes{source: d.source}
 	changed.checkTemplates(m)
-	return changed, changed.redact(m.err())
+	err := changed.redact(m.err())
+	return changed, err
 }
 
 func (d *Definition) with(values map[string]string) *Definition {

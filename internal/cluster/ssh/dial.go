@@ -137,7 +137,8 @@ func (o Options) configure(destination string) (*config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c, c.load(o.Config)
+	err = c.load(o.Config)
+	return c, err
 }
 
 // newConfig returns the settings that precede those of the files.

@@ -61,7 +61,8 @@ func (c *config) checkSetting(keyword, spelling string, args []string) error {
 	case keyword == "user" && (strings.Contains(value, "%") || strings.Contains(value, "${")):
 		return unsupported(spelling + " " + value)
 	case isAmong(keyword, appliedKeywords), regexp.MustCompile(neutralSettings).MatchString(keyword + " " + strings.ToLower(value)):
-	case strings.Contains(neutralSettings+restrictingKeywords, keyword), !matchesFold(keyword, c.get("ignoreunknown")):
+	case isAmong(keyword, restrictingKeywords), isAmong(keyword, regexp.MustCompile(`\w+`).FindAllString(neutralSettings, -1)...),
+		!matchesFold(keyword, c.get("ignoreunknown")):
 		return unsupported(spelling)
 	}
 	return nil
