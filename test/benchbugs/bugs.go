@@ -37,7 +37,7 @@ func bugs() []bug {
 		{"nats#4710", target{"nats", "2.9.10", false}, nats, true, func(c cycle) bool { return c.fails("divergence") && !c.has(harmsDisk) }},
 
 		{"etcd#17780", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
-			return c.fails("version_.*") && !c.fails("divergence") && c.has(named("compact")) && !c.crashedIn("defragment")
+			return c.fails("version_.*") && !c.fails("divergence") && c.has(named("compact")) && !c.has(named("defragment")) // #14685 may strike just after it
 		}},
 		{"etcd#20271", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
 			return c.failsWith("crash_log|crash_recovery", "snapshot|page|database") && c.has(named("defragment")) && !c.has(cutsPower)
