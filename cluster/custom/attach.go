@@ -265,9 +265,12 @@ func (d *Definition) attachedNode(m *mistakes, v variables) attach.Node {
 		}
 		all, err := d.wordsOn(template, v)
 		m.addTemplate(pathOf(key), err)
+		written, _ := words(template, v) // it has the same error
 		for i, word := range all {
 			if isInHome(all, i) {
 				all[i] = onHost(key, word)
+			} else if i > 0 && v.Dir == d.folder && !strings.ContainsAny(written[i], "./") { // as in "service kv start", beside a file kv
+				all[i] = written[i]
 			}
 		}
 		return all

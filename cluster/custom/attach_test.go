@@ -7,6 +7,8 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"sync"
@@ -199,5 +201,20 @@ func TestHealthJudgesTheAnswer(t *testing.T) {
 		if err := server.Health(t.Context(), nodes[0]); (err == nil) != isHealthy {
 			t.Errorf("health: %s gives the error %v", health, err)
 		}
+	}
+}
+
+func TestStartKeepsAWordThatNamesAFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "kv"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d, err := custom.Parse("attach: {nodes: [{address: 'db:1'}], pid_file: pid, start: service kv start}", dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(d.Attached().Nodes[0].Start, " "); got != "service kv start" {
+		t.Errorf("the command is %q", got)
 	}
 }

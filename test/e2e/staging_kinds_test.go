@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"chaosctl/test/sshhosts"
 )
@@ -45,6 +46,21 @@ func TestPartitionHoldsOrSaysWhere(t *testing.T) {
 	}
 }
 
+func TestPartitionFollowsNAT(t *testing.T) {
+	t.Parallel()
+	s := newStaging(t, twoNetworks)
+	s.hosts[0].Run("iptables -t nat -A OUTPUT -d 198.18.0.3 -j DNAT --to-destination 198.19.0.3")
+	s.hosts[2].Run("ip addr del 198.18.0.3/24 dev eth0")
+	sshhosts.Await(t, time.Minute, func() error {
+		return s.hosts[0].Command("curl", "-f", "--noproxy", "*", "198.18.0.3:8080/health").Run()
+	})
+	held := s.hold("--output", "json", "partition(nodes=0)")
+	s.wantCutOff(0)
+	s.wantCutOff(0) // the first may have used a connection from before the rule
+	s.release()
+	held.end(0, `"effective": true`)
+}
+
 func TestHostThatCannotHealIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newStaging(t, plainHost)
@@ -67,6 +83,8 @@ func TestSupervisorRestartsNode(t *testing.T) {
 	s.release()
 	held.end(0, `"effective": true`, `"supervisor_restarts": 1`)
 
+	_ = s.begin("inject", "--for", "1ms", "kill(node=1)").cmd.Wait() // either may be first, but only one may start the node
+	s.wantAsBefore()
 	s.begin("inject", "--for", "5s", "kill(node=1)").end(3, "a supervisor has restarted node 1")
 	run := s.begin("run", "--cycles", "1", "--id", "one", "--fault", "kill(node=1,down=5s)", "--guarantees", "converges")
 	run.end(0, "PASS")

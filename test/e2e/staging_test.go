@@ -87,7 +87,7 @@ func newStaging(t *testing.T, kind hostKind, lines ...string) *staging {
 	network, start, launch, control := "198.19.0.", "setsid -f sh serve.sh", "umask 077; "+asNobody+"sh start.sh", byPIDFile
 	switch kind {
 	case supervised:
-		start = `setsid -f flock -n lock sh -c "while :; do sh serve.sh; sleep .1; done"`
+		start = `setsid -f sh -c "while :; do sh serve.sh; sleep 1; done"`
 	case systemdUnit:
 		launch, control = startSystemd, "  unit: kv\n"
 	case twoNetworks:
@@ -131,7 +131,7 @@ func (s *staging) state(node int) string {
 	keys, err := s.send(node, http.MethodGet, "/keys", "")
 	return fmt.Sprintf("%s %v\n", keys, err) + s.hosts[node].Run(`exec 2>/dev/null; ls /var/lib/chaosctl-host/sessions
 		nft --stateless list ruleset | grep -vE '^(table|\s*(chain (INPUT|OUTPUT|FORWARD)|type|}|$))'; find /run/kv ! -uid 65534
-		for pid in $(pgrep -f '^([^ ]*/chaosctl|sleep 900|flock)'); do
+		for pid in $(pgrep -f '^([^ ]*/chaosctl|sleep 900|sh -c while.*serve)'); do
 			echo $(ps -o cmd= $pid; grep -E '^(Uid|Gid|Groups|Umask|State.*stopped)' /proc/$pid/status; grep ^0: /proc/$pid/cgroup)
 		done | sort; [ ! -e /run/manager ] || /usr/local/bin/systemctl is-active kv shop front idle; true`)
 }

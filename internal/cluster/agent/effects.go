@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 
@@ -25,10 +26,11 @@ type (
 )
 
 const (
-	opAdopt        wire.Op[adoption, Service]  = "adopt"
-	opAddEffect    wire.Op[effectRequest, int] = "add effect"
-	opEffect       wire.Op[int, tally]         = "effect"
-	opRemoveEffect wire.Op[int, tally]         = "remove effect"
+	opAdopt        wire.Op[adoption, Service]                      = "adopt"
+	opTranslations wire.Op[wire.None, map[Endpoint]netip.AddrPort] = "translations"
+	opAddEffect    wire.Op[effectRequest, int]                     = "add effect"
+	opEffect       wire.Op[int, tally]                             = "effect"
+	opRemoveEffect wire.Op[int, tally]                             = "remove effect"
 )
 
 type adoption struct {
@@ -45,6 +47,11 @@ type effectRequest struct {
 // Adopt names the processes of an observed node for AddEffect. It returns the service with them as its latest run.
 func (a *Agent) Adopt(ctx context.Context, node int, s Service, ids []ProcessID) (Service, error) {
 	return call(ctx, a, opAdopt, adoption{node, s, ids})
+}
+
+// Translations is links.Translations on the host.
+func (a *Agent) Translations(ctx context.Context) (map[Endpoint]netip.AddrPort, error) {
+	return call(ctx, a, opTranslations, wire.None{})
 }
 
 // AddEffect is Impair for the connections that adopted nodes open to others, and for the broadcasts that they receive.
@@ -71,6 +78,9 @@ type adopter struct {
 
 func (s *server) handleEffects(h wire.Handlers) {
 	a := &adopter{server: s, nodes: map[int]adoption{}, diverted: map[Endpoint]bool{}}
+	opTranslations.Handle(h, func(context.Context, wire.None) (map[Endpoint]netip.AddrPort, error) {
+		return links.Translations(), nil
+	})
 	opAdopt.Handle(h, a.adopt)
 	opAddEffect.Handle(h, a.addEffect)
 	opRemoveEffect.Handle(h, a.removeEffect)

@@ -10,7 +10,6 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/sys/each"
 )
 
 // network implements lab.Network. Each connection is impaired on the host of the node that has opened it, in both directions.
@@ -46,19 +45,15 @@ func (n network) impair(ctx context.Context, e agent.Effect) (lab.Impairment, er
 	if err := cmp.Or(l.rehearsal(), l.nodes[0].cluster.disturb(ctx)); err != nil {
 		return nil, err
 	}
-	addresses, err := l.locate(ctx)
+	at, err := l.locate(ctx)
 	if err != nil {
 		return nil, err
 	}
-	before := each.Map(l.nodes, (*node).knownReach)
-	active, err := agent.ImpairAll(ctx, l.hosts(), func(a *agent.Agent) (*agent.Impairment, error) { return a.AddEffect(ctx, e, l.topology(a, addresses)) })
+	active, err := agent.ImpairAll(ctx, l.hosts(), func(a *agent.Agent) (*agent.Impairment, error) { return a.AddEffect(ctx, e, l.topology(a, at)) })
 	if err != nil {
 		return nil, err
 	}
-	active.Recheck = func(ctx context.Context) error {
-		_, err := l.locate(ctx)
-		return cmp.Or(err, agent.NewReach(before, each.Map(l.nodes, (*node).knownReach)))
-	}
+	active.Recheck = func(ctx context.Context) error { return l.recheck(ctx, at) }
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := fmt.Sprint(e)

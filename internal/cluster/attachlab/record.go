@@ -23,7 +23,7 @@ type record struct {
 }
 
 func newRecord(n attach.Node, patience time.Duration) *record {
-	r, s := &record{}, agent.Service{PIDFile: n.PIDFile, Unit: n.Unit, Ports: n.Ports, Address: n.Address, Probe: n.Probe, Patience: patience}
+	r, s := &record{}, agent.Service{PIDFile: n.PIDFile, Unit: n.Unit, Ports: n.Ports, Address: n.Address, Probe: n.Probe, Patience: patience, HasStop: n.Stop != nil}
 	if n.PIDs != nil {
 		s.PIDs = &agent.Command{Args: n.PIDs, Dir: n.Dir, Env: n.Env}
 	}

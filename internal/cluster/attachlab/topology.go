@@ -14,15 +14,53 @@ import (
 	"chaosctl/internal/sys/joined"
 )
 
-// locate finds where the nodes can be reached, and returns the IP addresses of their described addresses by node.
-func (l *attachedLab) locate(ctx context.Context) ([][]netip.Addr, error) {
-	addresses := make([][]netip.Addr, len(l.nodes))
-	return addresses, joined.Each(l.nodes, func(i int, n *node) error {
+// layout says where the nodes can be reached at one time.
+type layout struct {
+	reach        []agent.Reach                       // by node
+	described    [][]netip.Addr                      // by node: the IP addresses of its address
+	translations []map[agent.Endpoint]netip.AddrPort // at the first node of each host
+}
+
+func (l *attachedLab) locate(ctx context.Context) (layout, error) {
+	at := layout{described: make([][]netip.Addr, len(l.nodes)), translations: make([]map[agent.Endpoint]netip.AddrPort, len(l.nodes))}
+	err := joined.Each(l.nodes, func(i int, n *node) error {
 		host, _, _ := net.SplitHostPort(n.Address) // the description has checked it
 		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-		addresses[i] = each.Map(found, func(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") })
+		at.described[i] = each.Map(found, func(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") })
+		if err == nil && slices.Index(l.agents, n.agent) == i {
+			at.translations[i], err = n.agent.Translations(ctx)
+		}
 		return nodeError(n, cmp.Or(err, n.findReach(ctx)))
 	})
+	at.reach = each.Map(l.nodes, (*node).knownReach)
+	return at, err
+}
+
+// recheck returns an error if the nodes can now be reached in a way that the rules for an earlier layout do not cover.
+func (l *attachedLab) recheck(ctx context.Context, before layout) error {
+	now, err := l.locate(ctx)
+	for _, a := range l.hosts() {
+		earlier, t := l.topology(a, before), l.topology(a, now)
+		for dialed := range t.Translated {
+			if _, isCovered := earlier.Endpoints[dialed]; !isCovered {
+				err = cmp.Or(err, fmt.Errorf("NAT has begun to forward %v to node %d", dialed.Address, t.Endpoints[dialed]))
+			}
+		}
+	}
+	return cmp.Or(err, agent.NewReach(before.reach, now.reach))
+}
+
+// addTranslations adds the destinations that the NAT of a host, or that of a node's own host, turns into an endpoint of the node.
+func (l *attachedLab) addTranslations(t *agent.Topology, from *agent.Agent, at layout) {
+	t.Translated = map[agent.Endpoint]netip.AddrPort{}
+	for host, all := range at.translations {
+		for dialed, reached := range all {
+			node, isNode := t.Endpoints[agent.Endpoint{Address: reached, UDP: dialed.UDP}]
+			if isNode && (l.agents[host] == from || l.agents[host] == l.agents[node] && !dialed.Address.Addr().IsLoopback()) {
+				t.Endpoints[dialed], t.Translated[dialed] = node, reached
+			}
+		}
+	}
 }
 
 // findReach remembers earlier sockets, because a node may be down or starting.
@@ -47,24 +85,24 @@ func (n *node) knownReach() agent.Reach {
 }
 
 // topology returns where the nodes on one host reach other nodes, and whose broadcasts they get.
-func (l *attachedLab) topology(from *agent.Agent, described [][]netip.Addr) agent.Topology {
+func (l *attachedLab) topology(from *agent.Agent, at layout) agent.Topology {
 	t := agent.Topology{Endpoints: map[agent.Endpoint]int{}, Senders: map[netip.Addr][]int{}, Receivers: map[uint16][]int{}}
 	for i, n := range l.nodes {
-		reach, isHere := n.knownReach(), n.agent == from
-		own := slices.DeleteFunc(slices.Concat(reach.Addresses, described[i]), func(a netip.Addr) bool {
+		reach, isHere := at.reach[i], n.agent == from
+		own := slices.DeleteFunc(slices.Concat(reach.Addresses, at.described[i]), func(a netip.Addr) bool {
 			return !isHere && (a.IsLoopback() || slices.Contains(from.Addresses, a)) // bridges of containers have the same address everywhere
 		})
 		hasPeerHere := slices.ContainsFunc(l.nodes, func(other *node) bool { return other != n && other.agent == from })
 		add := func(address netip.Addr, port uint16, isUDP bool) {
 			if hasPeerHere {
 				t.Endpoints[agent.Endpoint{Address: netip.AddrPortFrom(address, port), UDP: isUDP}] = i
-				t.NeedsIPv6 = t.NeedsIPv6 || address.Is6() && (address.IsGlobalUnicast() || slices.Equal(described[i], []netip.Addr{address}))
+				t.NeedsIPv6 = t.NeedsIPv6 || address.Is6() && (address.IsGlobalUnicast() || slices.Equal(at.described[i], []netip.Addr{address}))
 			}
 		}
 		for _, address := range own {
 			t.Senders[address] = append(t.Senders[address], i)
 			for _, port := range n.Ports { // they may be forwarded to the node, or it opens them later
-				if slices.Contains(described[i], address) {
+				if slices.Contains(at.described[i], address) {
 					add(address, uint16(port), false) //nolint:gosec // the description has checked it
 				}
 			}
@@ -79,6 +117,7 @@ func (l *attachedLab) topology(from *agent.Agent, described [][]netip.Addr) agen
 			}
 		}
 	}
+	l.addTranslations(&t, from, at)
 	return t
 }
 
@@ -92,7 +131,7 @@ func reachedAt(bound netip.Addr, all []netip.Addr, isHere bool) []netip.Addr {
 
 // Rules implements attach.Inspector.
 func (l *attachedLab) Rules(ctx context.Context, rehearse bool) ([][]string, error) {
-	addresses, err := l.locate(ctx)
+	at, err := l.locate(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +141,7 @@ func (l *attachedLab) Rules(ctx context.Context, rehearse bool) ([][]string, err
 			return nil, unsupported("use faults of processes, or give the container the network of its host",
 				"node %d listens on no port in the network of its host, so its packets cannot be told from others", i)
 		}
-		t := l.topology(n.agent, addresses)
+		t := l.topology(n.agent, at)
 		for _, program := range []string{"iptables", "ip6tables"} {
 			ipv6 := program == "ip6tables"
 			if slices.Index(l.agents, n.agent) < i || len(t.Diversions(ipv6)) == 0 {

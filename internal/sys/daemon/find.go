@@ -29,6 +29,7 @@ type Service struct {
 	Address  string        `json:"address,omitempty"`  // host and port, for clients
 	Probe    string        `json:"probe,omitempty"`    // a URL that responds with success once the node is ready
 	Patience time.Duration `json:"patience,omitempty"` // until a started node must be ready
+	HasStop  bool          `json:"has_stop,omitempty"` // a command may have told its supervisor to leave it down
 	Record   *Record       `json:"record,omitempty"`   // nil before Observe, and in journals of fcdceb1c
 }
 

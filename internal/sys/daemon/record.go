@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -24,6 +25,9 @@ type Record struct {
 	OwnsFile   bool     `json:"owns_file,omitempty"` // its user has written the pid file
 	Signatures []string `json:"signatures"`          // of its first process, and of those that listen
 
+	// Keepers are the ancestors that ran nothing but the node. One that outlives it is its supervisor.
+	Keepers []procs.ID `json:"keepers,omitempty"`
+
 	First procs.ID      `json:"first"` // its first process at the time of the record
 	Main  procs.ID      `json:"main"`  // that of the latest known run
 	Seen  time.Duration `json:"seen"`  // when that run was found, since the start of the host
@@ -37,7 +41,7 @@ func (s Service) Observe(ctx context.Context, start Starter) (Service, error) {
 		return s, err
 	}
 	main := seen.ids[0]
-	r := &Record{Listens: seen.listens, First: main, Unit: s.Unit, Signatures: []string{signature(main.PID)}}
+	r := &Record{Listens: seen.listens, First: main, Keepers: keepersOf(seen.ids), Unit: s.Unit, Signatures: []string{signature(main.PID)}}
 	if r.Identity, err = identityOf(main.PID); err != nil {
 		return s, err
 	}
@@ -61,6 +65,25 @@ func (s Service) Observe(ctx context.Context, start Starter) (Service, error) {
 	return s.Follow(main), nil
 }
 
+func keepersOf(node []procs.ID) (keepers []procs.ID) {
+	for _, pid := range procs.Lineage(node[0].PID) {
+		if pid == node[0].PID {
+			continue
+		}
+		t := procs.Trees([]int{pid})
+		if pid == 1 || len(t) != len(node)+len(keepers)+1 || strings.HasPrefix(readLink(pid, "fd/0"), "/dev/pts/") { // a user's shell restarts nothing
+			break
+		}
+		keepers = append(keepers, t[0])
+	}
+	return keepers
+}
+
+// awaitsSupervisor reports whether another program will probably start the node. The start command would then make a second one.
+func (s Service) awaitsSupervisor() bool {
+	return s.Record != nil && !s.HasStop && !s.Record.IsManaged && slices.ContainsFunc(s.Record.Keepers, procs.ID.Lives)
+}
+
 // Follow returns the service with another run as its latest one.
 func (s Service) Follow(main procs.ID) Service {
 	r := *s.Record
@@ -71,7 +94,7 @@ func (s Service) Follow(main procs.ID) Service {
 // ForgetProcesses is for a record from before the last start of the host.
 func (s Service) ForgetProcesses() {
 	if r := s.Record; r != nil {
-		r.First, r.Main, r.Seen = procs.ID{}, procs.ID{}, 0
+		r.First, r.Main, r.Seen, r.Keepers = procs.ID{}, procs.ID{}, 0, nil
 	}
 }
 

@@ -19,6 +19,7 @@ const (
 	shutdownTimeout = 90 * time.Second // as systemd allows by default
 	killTimeout     = 5 * time.Second
 	appearTimeout   = 10 * time.Second // after the command has succeeded
+	supervisorDelay = 8 * time.Second  // within the default time for a restart
 	defaultPatience = 30 * time.Second
 	findInterval    = 20 * time.Millisecond
 	// settleTime is how long a state must last to be more than a step of a start: the processes of a command that goes on, a process
@@ -63,7 +64,10 @@ func (s Service) revive(ctx context.Context, ending []procs.ID, c procs.Command,
 	awaitEnd(ending)
 	isOff := func(seen sighting) bool { return s.hasOtherUser(seen, c) }
 	seen, missing := s.look(ctx, start)
-	for began := time.Now(); (seen.hasDoubts || isOff(seen)) && time.Since(began) < settleTime && wait.For(ctx, time.After(findInterval)); {
+	isOpen := func(waited time.Duration) bool {
+		return (seen.hasDoubts || isOff(seen)) && waited < settleTime || missing != nil && s.awaitsSupervisor() && waited < supervisorDelay
+	}
+	for began := time.Now(); isOpen(time.Since(began)) && wait.For(ctx, time.After(findInterval)); {
 		seen, missing = s.look(ctx, start)
 	}
 	switch {

@@ -153,10 +153,10 @@ func (h *holder) inject(ctx context.Context) error {
 		ReadyTimeout: h.campaign.ReadyTimeout,
 	}
 	for _, f := range h.schedule.Faults() {
-		if err := h.monitor.Await(ctx); err != nil {
-			return err
-		}
-		if len(h.active) == 0 {
+		if len(h.active) == 0 { // a later probe would wait for a paused node
+			if err := h.monitor.Await(ctx); err != nil {
+				return err
+			}
 			leader, err := h.Server.Leader(ctx, h.Configs)
 			if err != nil {
 				return &attach.UnhealthyError{Err: err}

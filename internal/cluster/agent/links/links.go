@@ -151,11 +151,14 @@ func (f *Filter) Refresh() {
 	f.learn(found)
 }
 
-// learn notices sockets of nodes that were taken for those of others; mu is held.
+// learn adds the translated forms of sockets, and notices sockets of nodes that were taken for those of others; mu is held.
 func (f *Filter) learn(found map[procs.Socket]int) {
-	maps.Copy(f.owners, found)
+	defer maps.Copy(f.owners, found)
 	for _, e := range f.effects {
 		for socket, owner := range found {
+			if reached, ok := e.Translated[Endpoint{Address: socket.Remote}]; ok {
+				found[procs.Socket{LocalPort: socket.LocalPort, Remote: reached}] = owner
+			}
 			if p, hasPassed := e.passed[socket]; hasPassed && e.selects(p, []int{owner}) {
 				e.leak = fmt.Sprintf("a new process of node %d has reached %v before it was recognized", owner, socket.Remote)
 			}
@@ -172,6 +175,8 @@ func (f *Filter) decide(p packet, owners ...int) {
 			if socket, _ := p.ends(); p.opens && owners[0] == procs.NoOwner && len(e.passed) < maxSockets {
 				e.passed[socket] = p
 			}
+		case slices.ContainsFunc(owners, func(owner int) bool { return !e.selects(p, []int{owner}) }):
+			e.leak = fmt.Sprintf("a datagram to %v came from a socket that was closed at once, so its sender is unknown", p.to)
 		case e.Delay > 0:
 			e.packets++
 			held.due, held.effect = held.due.Add(e.Delay-e.Jitter+rand.N(2*e.Jitter+1)), e

@@ -17,6 +17,8 @@ type Endpoint struct {
 // Topology says where nodes are, as one host sees them.
 type Topology struct {
 	Endpoints map[Endpoint]int
+	// Translated holds the endpoints that NAT replaces by others. A packet may have either, whichever its socket has.
+	Translated map[Endpoint]netip.AddrPort
 	// A broadcast goes from any node with its source address to all nodes of this host with its port.
 	Senders   map[netip.Addr][]int
 	Receivers map[uint16][]int
