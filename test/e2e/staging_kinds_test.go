@@ -50,9 +50,10 @@ func TestPartitionFollowsNAT(t *testing.T) {
 	t.Parallel()
 	s := newStaging(t, twoNetworks)
 	s.hosts[0].Run("iptables -t nat -A OUTPUT -d 198.18.0.3 -j DNAT --to-destination 198.19.0.3")
+	s.hosts[0].Run("iptables -t nat -A POSTROUTING -d 198.19.0.3 -j MASQUERADE")
 	s.hosts[2].Run("ip addr del 198.18.0.3/24 dev eth0")
 	sshhosts.Await(t, time.Minute, func() error {
-		return s.hosts[0].Command("curl", "-f", "--noproxy", "*", "198.18.0.3:8080/health").Run()
+		return s.hosts[0].Command("curl", "-f", "-m", "5", "--noproxy", "*", "198.18.0.3:8080/health").Run()
 	})
 	held := s.hold("--output", "json", "partition(nodes=0)")
 	s.wantCutOff(0)
