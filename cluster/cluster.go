@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sync/errgroup"
-
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/nodelog"
 )
@@ -73,7 +71,7 @@ func newNode(system Server, runtime Runtime, position int, config NodeConfig, op
 // Nodes returns the nodes by index.
 func (c *Cluster) Nodes() []*Node { return c.nodes }
 
-// Start starts all nodes at once and returns when all are ready. If one fails, it kills the others
+// Start starts all nodes at once, or in the order of a Dependent, and returns when all are ready. If one fails, it kills the others
 // and returns the first error. If a node runs already, it returns ErrRunning and changes nothing.
 func (c *Cluster) Start(ctx context.Context) error {
 	for _, n := range c.nodes {
@@ -81,17 +79,7 @@ func (c *Cluster) Start(ctx context.Context) error {
 			return fmt.Errorf("start the cluster: node %d: %w", n.config.Index, ErrRunning)
 		}
 	}
-	isNew := c.nodes[0].runs.Newest() == nil
-	group, limited := errgroup.WithContext(ctx)
-	for _, n := range c.nodes {
-		group.Go(func() error { return n.Start(limited) })
-	}
-	err := group.Wait()
-	for _, n := range c.nodes {
-		if err == nil && isNew {
-			err = n.setup(ctx)
-		}
-	}
+	err := c.startInOrder(ctx)
 	if err == nil {
 		return nil
 	}

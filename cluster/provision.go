@@ -17,7 +17,7 @@ type RunFunc func(ctx context.Context, cmd *exec.Cmd) error
 type Provisioner interface {
 	// Init prepares the directory of a node. It is called before every start.
 	Init(ctx context.Context, n NodeConfig, run RunFunc) error
-	// Setup is called for each node of a new cluster in turn, once all are ready.
+	// Setup is called for each node of a new cluster in turn, once all are ready. With a Dependent, it precedes the nodes that need it.
 	Setup(ctx context.Context, n NodeConfig, run RunFunc) error
 }
 

@@ -102,7 +102,7 @@ func (d *Definition) completeAttach(m *mistakes) {
 		d.completeAttachedNode(m, i)
 	}
 	for path := range d.nodes() {
-		for _, key := range []string{"command", "init", "setup", "form_cluster", "files", "user"} {
+		for _, key := range []string{"command", "init", "setup", "form_cluster", "files", "user", "depends_on"} {
 			m.forbid(path+"."+key, "the service runs already and belongs to its owner: remove this key; attach says how to stop and start its nodes")
 		}
 	}

@@ -190,6 +190,9 @@ func (d *decoder) section(path string, node ast.Node, target reflect.Value) {
 		}
 	}
 	d.entries(path, node, "keys such as "+strings.Join(keys[:min(2, len(keys))], " and "), func(path, key string, value ast.Node) {
+		if n, isNode := target.Addr().Interface().(nodeSection); isNode && key == "port" && d.portWord(path, value, n.section()) {
+			return
+		}
 		if field, exists := fields[key]; exists {
 			d.decode(path, value, field)
 			return
@@ -219,7 +222,7 @@ func (d *decoder) list(path string, node ast.Node) []string {
 	sequence, isSequence := node.(*ast.SequenceNode)
 	if !isSequence {
 		example := "[200, some words]"
-		if strings.HasPrefix(path, "log.") || strings.HasSuffix(path, ".values") || path == "defaults.faults" {
+		if strings.HasPrefix(path, "log.") || strings.HasSuffix(path, ".values") || strings.HasSuffix(path, ".depends_on") || path == "defaults.faults" {
 			example = "[one, another]"
 		}
 		d.add(path, "it must be a list, such as %s, not %s", example, describe(node))

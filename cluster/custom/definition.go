@@ -63,6 +63,8 @@ type Node struct {
 	User  string         `yaml:"user"`  // of the command, init and setup
 	Init  []step         `yaml:"init"`  // commands before the first start of each node
 	Setup []step         `yaml:"setup"` // steps on node 0 of a new cluster, once all nodes are ready
+
+	hasNoPort bool // port: none
 }
 
 // Operation is an HTTP request or a command, and the meaning of its answers.
@@ -199,7 +201,8 @@ func (d *Definition) completeNode(m *mistakes, path string, n *Node) {
 	if _, isGiven := m.positions[path+".port"]; !isGiven {
 		n.Port = defaultPort
 	}
-	check(isPort(n.Port), "port", "%d must be from 1 to 65535", n.Port)
+	check(isPort(n.Port) || n.hasNoPort, "port", "%d must be from 1 to 65535", n.Port)
+	d.checkWithoutPort(m, path, n)
 	for name, port := range n.Ports {
 		checkIdentifier(m, path+".ports."+name, name)
 		check(isPort(port), "ports."+name, "%d must be from 1 to 65535", port)

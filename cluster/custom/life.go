@@ -56,6 +56,9 @@ func (a *adapter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error
 		return nil
 	}
 	for _, index := range roles.Holding(roles.Size()) {
+		if len(a.DependsOn(index)) > 0 && a.service.isDependency(roles.Of(n.Index).Name) { // it may wait for this node
+			continue
+		}
 		a.report(a.service.variables(n), history.NodeName(index))
 		other := n
 		other.Index, other.Dir = index, filepath.Join(filepath.Dir(n.Dir), history.NodeName(index))
@@ -143,6 +146,9 @@ func (a *adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 			return fmt.Errorf("form the cluster: %w", err)
 		}
 	}
+	if node.isReadyAtOnce() {
+		return nil
+	}
 	awaited := path + ".ready"
 	if node.Ready == nil {
 		awaited = fmt.Sprint("port ", a.service.portOf(n.Index))
@@ -153,6 +159,9 @@ func (a *adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 
 func (a *adapter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
 	node, path := a.service.node(n.Index)
+	if node.isReadyAtOnce() {
+		return nil
+	}
 	if node.Ready == nil {
 		return awaitPort(ctx, a.service.address(n, n.Index))
 	}

@@ -19,6 +19,8 @@ type role struct {
 	Count     *int  `yaml:"count"`      // by default 1
 	Serves    *bool `yaml:"serves"`     // clients send requests to its nodes; by default true
 	HoldsData *bool `yaml:"holds_data"` // by default true
+
+	DependsOn []string `yaml:"depends_on"` // roles that are ready and set up before its nodes start
 }
 
 // nodes returns the sections that describe nodes, by their paths.
@@ -83,6 +85,7 @@ func (d *Definition) completeRoles(m *mistakes) {
 		}
 		d.roles = append(d.roles, history.Role{Name: name, Count: count, Serves: isTrue(r.Serves), HoldsData: isTrue(r.HoldsData)})
 	}
+	d.checkDependencies(m)
 	if _, isGiven := m.positions["node"]; isGiven {
 		m.add("node", "the roles describe all nodes: move its keys into a role")
 	}

@@ -115,7 +115,7 @@ func Kind(o Options) (lab.Kind, error) {
 func (o Options) checkPorts(targets []target, nodes int) error {
 	for b := range nodes {
 		for a := range b {
-			if t := targets[a%len(targets)]; o.Port != nil && t == targets[b%len(targets)] && o.Port(a) == o.Port(b) {
+			if t := targets[a%len(targets)]; o.Port != nil && t == targets[b%len(targets)] && o.Port(a) == o.Port(b) && o.Port(a) != 0 {
 				return fmt.Errorf("nodes %d and %d would both listen on port %d of host %s: give %d different hosts", a, b, o.Port(a), t.destination, nodes)
 			}
 		}

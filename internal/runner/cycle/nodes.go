@@ -99,9 +99,9 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 	var connected, frontEnds []int
 	for _, node := range killed {
 		switch role := c.Roles.Of(node); {
-		case role.IsFrontEnd(), injection.MustJoin(c.nodes.Nodes()[node]):
+		case c.needsFrontEnd(node), injection.MustJoin(c.nodes.Nodes()[node]):
 			frontEnds = append(frontEnds, node)
-		case c.Settings.NeedsPeers || !role.Serves:
+		case c.Settings.NeedsPeers || !role.Serves || len(cluster.Dependencies(c.Server, node)) > 0:
 			connected = append(connected, node)
 		default:
 			if err := c.restart(ctx, node); err != nil {
@@ -113,6 +113,12 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 		return err
 	}
 	return c.restartTogether(ctx, frontEnds) // they may need the others to start
+}
+
+// needsFrontEnd reports whether a node is a front end, or depends on one.
+func (c *cycle) needsFrontEnd(node int) bool {
+	isFrontEnd := func(node int) bool { return c.Roles.Of(node).IsFrontEnd() }
+	return isFrontEnd(node) || slices.ContainsFunc(cluster.Dependencies(c.Server, node), isFrontEnd)
 }
 
 // restart restarts one node. If the node does not become ready, that is a failure of the system and
@@ -141,10 +147,24 @@ func (c *cycle) restart(ctx context.Context, node int) error {
 	return nil
 }
 
-// restartTogether restarts nodes that need each other to become ready.
+// restartTogether restarts nodes that need each other to become ready. Those that depend on others among them follow.
 func (c *cycle) restartTogether(ctx context.Context, nodes []int) error {
 	if len(nodes) == 0 {
 		return nil
+	}
+	var first, later []int
+	for _, node := range nodes {
+		if slices.ContainsFunc(cluster.Dependencies(c.Server, node), func(other int) bool { return slices.Contains(nodes, other) }) {
+			later = append(later, node)
+		} else {
+			first = append(first, node)
+		}
+	}
+	if len(first) > 0 && len(later) > 0 {
+		if err := c.restartTogether(ctx, first); err != nil {
+			return err
+		}
+		return c.restartTogether(ctx, later)
 	}
 	ready, cancel := c.Settings.ReadyContext(ctx)
 	defer cancel()

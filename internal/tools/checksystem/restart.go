@@ -29,6 +29,9 @@ func (c *testCluster) checkRestart(ctx context.Context, values map[string]string
 
 // checkRestartOf kills a node and starts it on its data.
 func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values map[string]string) (string, error) {
+	if exits := last.Exits(); len(exits) > 0 && !last.Running() { // no other step notices the end of a worker
+		return "", fmt.Errorf("%s has ended by itself: %s", history.NodeName(last.Config().Index), exits[len(exits)-1].Status)
+	}
 	if err := last.Kill(ctx); err != nil {
 		return "", err
 	}
@@ -50,7 +53,7 @@ func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values 
 func (c *testCluster) restart(ctx context.Context, node lab.Node) error {
 	ready, cancel := c.ReadyContext(ctx)
 	defer cancel()
-	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData {
+	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData || len(cluster.Dependencies(c.server, node.Config().Index)) > 0 {
 		return node.Start(ready)
 	}
 	if err := c.lab.Isolate(node.Config().Index); err != nil {

@@ -1,0 +1,75 @@
+package cluster
+
+import (
+	"context"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// Dependent is a Server with nodes that cannot start without others.
+type Dependent interface {
+	// DependsOn returns the nodes that must be ready and set up before a node starts. They must not form a cycle.
+	DependsOn(node int) []int
+}
+
+// Dependencies returns the nodes that a node needs in order to start. Only a Dependent has any.
+func Dependencies(s Server, node int) []int {
+	if d, ok := s.(Dependent); ok {
+		return d.DependsOn(node)
+	}
+	return nil
+}
+
+// startInOrder starts each node after its dependencies. A node of a new cluster is set up when another one needs it, or else at the end.
+func (c *Cluster) startInOrder(ctx context.Context) error {
+	isNew := c.nodes[0].runs.Newest() == nil
+	starts := make([]nodeStart, len(c.nodes))
+	for i, n := range c.nodes {
+		starts[i] = nodeStart{node: n, ended: make(chan struct{}), needsSetup: isNew}
+	}
+	group, limited := errgroup.WithContext(ctx)
+	for i := range starts {
+		group.Go(func() error { return starts[i].run(limited, starts) })
+	}
+	err := group.Wait()
+	for i := 0; i < len(starts) && err == nil; i++ {
+		err = starts[i].setup(ctx)
+	}
+	return err
+}
+
+// nodeStart is the part of one node in the start of a cluster.
+type nodeStart struct {
+	node       *Node
+	ended      chan struct{}
+	isReady    bool // valid once ended is closed
+	needsSetup bool
+	setupOnce  sync.Once
+	setupErr   error
+}
+
+func (s *nodeStart) run(ctx context.Context, all []nodeStart) error {
+	defer close(s.ended)
+	needed := Dependencies(s.node.system, s.node.config.Index)
+	for _, other := range needed {
+		if <-all[other].ended; !all[other].isReady {
+			return nil // the error of that node says more
+		}
+	}
+	for _, other := range needed {
+		if err := all[other].setup(ctx); err != nil {
+			return err
+		}
+	}
+	err := s.node.Start(ctx)
+	s.isReady = err == nil
+	return err
+}
+
+func (s *nodeStart) setup(ctx context.Context) error {
+	if s.needsSetup {
+		s.setupOnce.Do(func() { s.setupErr = s.node.setup(ctx) })
+	}
+	return s.setupErr
+}
