@@ -28,7 +28,7 @@ type searchSource struct {
 func newSearchSource(p *Plan) *searchSource {
 	return &searchSource{
 		plan: p, number: p.First, finished: map[int]bool{},
-		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules),
+		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules).AimAt(p.Service.Roles),
 	}
 }
 

@@ -99,7 +99,7 @@ func (d *draft) storm(focus *kind) {
 	d.stream(focus, d.between(0.05, 0.2), length)
 	for _, i := range d.Perm(len(d.kinds)) {
 		switch k := d.kinds[i]; {
-		case k == focus || d.IntN(4) == 0 || !isCommon(k) && d.IntN(3) > 0:
+		case k == focus || d.IntN(4) == 0 || !d.isFrequent(k) && d.IntN(3) > 0:
 		case k.Spec.Action:
 			d.stream(k, d.between(0.2, 1), length)
 		case others > 0:
@@ -233,9 +233,11 @@ func (d *draft) couple(at time.Duration) (start time.Duration, event string) {
 	return at, ""
 }
 
-// target hits the leader as often as the other nodes together.
+// target hits the leader as often as the other nodes together. Most targets of a system with roles are a role, each equally often.
 func (d *draft) target(k *kind) string {
 	switch n := d.IntN(12); {
+	case d.roles != nil && d.IntN(3) > 0:
+		return pick(d.Rand, d.roles...).Name
 	case d.size >= LargeCluster && d.IntN(3) == 0: // only here does a minority have several nodes
 		return "minority"
 	case n < 4:
@@ -263,8 +265,20 @@ func (d *draft) add(k *kind, at time.Duration, target string, duration time.Dura
 		text, f = longer, parsed
 		return true
 	}
-	if aim := f.Aim(d.size, 0); aim.Param != "" && (aim.Count < d.size || d.IntN(2) == 0) && !set(aim.Param, target) {
+	switch aim := f.Aim(d.size, 0); {
+	case aim.Param == "":
+	case d.roles != nil && needsData(f, text):
+		var own string
+		if text, own = withoutParam(text, aim.Param); !set(aim.Param, d.holders(cmp.Or(own, target))) {
+			set(aim.Param, d.holders("any"))
+		}
+	case aim.Count >= d.size && d.IntN(2) != 0:
+	case !set(aim.Param, target):
 		set(aim.Param, "any")
+	default:
+		if partner := d.partner(target); partner != "" && !set("peers", partner) && aim.Param == "from" {
+			set("to", partner)
+		}
 	}
 	switch {
 	case duration == 0:

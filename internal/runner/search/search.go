@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics/history"
 )
 
 // Settings are stored with a campaign.
@@ -79,6 +80,7 @@ type Generator struct {
 	nodes, quorum int
 	all           []fault.Kind
 	common, deck  []*kind
+	roles         history.Roles // nil if all nodes are alike
 }
 
 // New returns a generator that draws from some offers, of which there must be at least one.
