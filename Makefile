@@ -201,6 +201,11 @@ test-accidents: NEEDS += nft sshd ip pgrep curl systemd-analyze
 test-accidents: deps $(GOTESTSUM) ## check in TRIALS (200) random accidents that an existing service and its hosts end as they began
 	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 4 $(TIMEOUT) ./test/e2e -run TestAccidents
 
+.PHONY: test-assertions
+test-assertions: NEEDS += python3 python3-venv
+test-assertions: deps ## install the Antithesis SDKs for Go and Python, and check that campaigns read their assertions
+	@CHAOSCTL_E2E_SDKS=1 CGO_ENABLED=0 go test -count 1 -v $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT) ./test/e2e -run 'TestServiceAssertions$$'
+
 .PHONY: test-examples
 test-examples: NEEDS += etcd
 test-examples: deps $(GOTESTSUM) ## test the module in examples/

@@ -89,6 +89,8 @@ type Record struct {
 
 	Generated bool     `json:"generated,omitempty"` // the search wrote FaultSpec; Fault is the kind of its first fault
 	Reached   []string `json:"reached,omitempty"`   // as in history.CycleInfo
+
+	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all nodes
 }
 
 // WriteCount counts writes and deletes.
@@ -156,7 +158,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		QuorumTimeoutMS:  Milliseconds(info.QuorumTimeout),
 		Interrupted:      h.Interrupted,
 		Control:          h.IsControl(),
-		Generated:        h.Expectations.Generated, Reached: info.Reached,
+		Generated:        h.Expectations.Generated, Reached: info.Reached, Assertions: assertionsOf(h),
 	}
 	r.countWrites(h)
 	if h.HasRows() {

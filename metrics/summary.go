@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"chaosctl/metrics/history"
 )
 
 // Summary is the result of a campaign, written to campaign-summary.json. docs/records.md describes the fields.
@@ -33,6 +35,8 @@ type Summary struct {
 	Notes      []string           `json:"notes,omitempty"`      // what the campaign did not test, and statements that would explain a failure
 	Excused    map[string]int     `json:"excused,omitempty"`    // by Excuse.What
 	Search     *SearchSummary     `json:"search,omitempty"`     // nil if the schedules were named
+
+	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all cycles
 
 	BrokenGuarantees []string `json:"broken_guarantees,omitempty"`
 	Weakness         string   `json:"weakness,omitempty"` // a guarantee that the system does not claim

@@ -54,6 +54,7 @@ type SummaryBuilder struct {
 	guarantees guaranteeCounter
 	excuses    excuseCounter
 	search     searchCounter
+	assertions assertionSet
 }
 
 // Add adds the record of a cycle.
@@ -67,6 +68,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.guarantees.add(r)
 	b.excuses.add(r)
 	b.search.add(r)
+	b.assertions.add(r.Assertions)
 }
 
 // Summary returns the summary of all records so far. The verdict of a fault is the worst of its cycles, and that
@@ -125,6 +127,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	}
 	s.BrokenGuarantees = brokenGuarantees(s.Faults)
 	s.Times = times.summarize()
+	s.Assertions = b.assertions.sorted()
 	s.LossClaim = losses.claim(facts.Decision)
 	s.Verdict = Merge(verdicts...)
 	b.search.summarize(&s, facts.Offered)

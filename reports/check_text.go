@@ -45,7 +45,7 @@ func (p printer) checks(s metrics.Summary) {
 	if len(s.Faults) > 1 || s.Search != nil {
 		p.line("  all faults: %s", s.Text)
 	}
-	for _, line := range s.Search.Describe() {
+	for _, line := range append(s.Search.Describe(), s.DescribeAssertions()...) {
 		p.line("  %s", printable(line))
 	}
 	if exercised := s.DescribeExercised(); exercised != "" {

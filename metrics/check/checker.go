@@ -62,10 +62,11 @@ func (c Checker) Validate() error {
 func (c Checker) judges(family string) bool { return c.Family == "" || c.Family == family }
 
 // Names returns the names of the checkers that judge a family of workloads, in their order. An empty family means history.Rows.
+// It leaves out service_assertions, which judges only the histories that have assertions.
 func Names(checkers []Checker, family string) []string {
 	var names []string
 	for _, c := range checkers {
-		if c.judges(cmp.Or(family, history.Rows)) && !slices.Contains(names, c.Name) {
+		if c.judges(cmp.Or(family, history.Rows)) && c.Name != assertionsCheck && !slices.Contains(names, c.Name) {
 			names = append(names, c.Name)
 		}
 	}

@@ -34,6 +34,7 @@ func All() []Checker {
 		corruptionServedChecker(),
 		unexpectedExitChecker(),
 		crashLogChecker(),
+		assertionsChecker(),
 		recoveryTimeChecker(),
 		growthChecker(),
 		readYourWritesChecker(),

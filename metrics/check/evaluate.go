@@ -17,6 +17,9 @@ func Evaluate(h *history.History) (metrics.Verdict, []metrics.Finding) { return 
 func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []metrics.Finding) {
 	e := newEvaluator(h)
 	names := Names(e.builtins, h.Expectations.Family)
+	if len(h.Assertions) > 0 {
+		names = append(names, assertionsCheck)
+	}
 	for _, name := range h.Checkers {
 		if !slices.Contains(names, name) {
 			names = append(names, name)

@@ -149,6 +149,7 @@ type History struct {
 	Stages          []StageInterval  `json:"stages"`
 	Integrity       []IntegrityCheck `json:"integrity,omitempty"` // empty if no file was checked
 	CrashLines      []CrashLine      `json:"crash_lines,omitempty"`
+	Assertions      []NodeAssertions `json:"assertions,omitempty"`
 	Usage           []ResourceUsage  `json:"usage,omitempty"`       // in the order of time
 	HostErrors      []string         `json:"host_errors,omitempty"` // host problems that make every finding unreliable: disk full, out of memory
 	Errors          []string         `json:"errors,omitempty"`      // errors of the harness itself

@@ -129,6 +129,16 @@ func evidenceAtEnd(h *history.History) []Event {
 		e.Detail = detail
 		events = append(events, e)
 	}
+	for _, n := range h.Assertions {
+		for _, a := range n.Reported {
+			if a.Broken {
+				add(Log, "broke "+a.String(), n.Node)
+			}
+		}
+		if n.Error != "" {
+			add(Log, n.Error, n.Node)
+		}
+	}
 	for _, c := range h.CrashLines {
 		add(Log, c.Line, c.Node)
 	}

@@ -117,6 +117,9 @@ func cases() map[string]struct {
 		"assumptions":     {func(h *history.History) { write(h, "a", "1", 0, 220*ms) }, want{timeline.Write, 220 * ms}},
 		"crash_log":       {func(h *history.History) { h.CrashLines = []history.CrashLine{{Node: 1, Line: "panic: x"}} }, want{timeline.Log, 250 * ms}},
 		"unexpected_exit": {func(h *history.History) { h.Exits = []history.Exit{{Node: 1, At: 220 * ms, Status: "exit 1"}} }, want{timeline.Exit, 220 * ms}},
+		"service_assertions": {func(h *history.History) {
+			h.Assertions = []history.NodeAssertions{{Node: 1, Reported: []history.Assertion{{Kind: history.AssertAlways, Broken: true}}}}
+		}, want{timeline.Log, 250 * ms}},
 		"crash_recovery": {func(h *history.History) {
 			kill(h)
 			h.Restarts[0].Ready, h.Restarts[0].Rejoined = history.Never, history.Never

@@ -45,6 +45,7 @@ const flushDelay = 2 * time.Millisecond
 // accepts writes, or with its process. The caller must call Close, also after an error.
 func (r *Runner) StartCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
 	c := r.newCycle(1, 1)
+	c.ignoresAssertions = true
 	t := &CrashTest{cycle: c, disk: disk, origin: drive.Now() - c.elapsed()}
 	ctx, c.interrupt = context.WithCancelCause(ctx)
 	defer c.interrupt(nil)

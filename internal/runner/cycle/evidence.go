@@ -23,6 +23,7 @@ import (
 
 // stopNodes kills the nodes and looks for damage in their stored data and for crashes in their logs.
 func (c *cycle) stopNodes(ctx context.Context) error {
+	c.deployment.assertions.Discard(ctx)
 	for i, n := range c.nodes.Nodes() {
 		if _, isRemote := n.(lab.Mirror); isRemote && c.allReady {
 			_ = c.scanLog(i, n) // while its folder can still take a write; the scan below reports errors

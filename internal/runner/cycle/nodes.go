@@ -41,6 +41,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 			n.WrapCommand(c.beforeStart)
 		}
 	}
+	c.watchAssertions()
 	if err := c.prepareFaults(ctx); err != nil {
 		return err
 	}

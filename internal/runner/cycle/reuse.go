@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"chaosctl/internal/runner/assertions"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -24,6 +25,8 @@ type deployment struct {
 	files    map[int][]string              // by node: see reachFiles
 	settled  []settledRows                 // of earlier cycles; the first one is read next
 	keptRows int                           // of those
+
+	assertions assertions.Collector
 
 	mu      sync.Mutex   // guards cleanup
 	cleanup cleanupStack // runs once all nodes have ended
@@ -48,6 +51,9 @@ func (c *cycle) takeOver(previous *cycle) {
 	c.deployment, c.nodes, c.harness, c.allReady = previous.deployment, previous.nodes, previous.harness, true
 	c.history.PrecededBy = slices.Clone(c.deployment.attempts)
 	c.history.Namespace = c.ownName(c.history.Namespace)
+	if previous.number == c.number { // that attempt leaves no record, and a process reports each result only once
+		c.history.Assertions = previous.history.Assertions
+	}
 }
 
 // ownName returns a name of a namespace that no earlier attempt of the cycle has used on this cluster.

@@ -120,6 +120,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat boo
 	}
 	isRepeated := func(r metrics.Record) bool { return mayRepeat && ctx.Err() == nil && c.needsAttempt(r) }
 	c.undoFaults(ctx)
+	c.collectAssertions(ctx)
 	if c.checkLab(); c.isReusable() {
 		result = c.result()
 		if repeat = isRepeated(result.Record); c.stopReason == nil && c.handOver(result.Record, repeat) {
@@ -164,16 +165,19 @@ type cycle struct {
 	*Runner
 	number, attempt int
 
-	started      time.Time
-	history      history.History
-	leases       leases
-	reached      []string // see reach
-	workload     load.Workload
-	clients      *clients.Load // nil before the first round
-	routing      clients.Routing
-	deployment   *deployment
-	nodes        lab.Cluster
-	beforeStart  func(*exec.Cmd) error // sees every start of a node; may be nil
+	started     time.Time
+	history     history.History
+	leases      leases
+	reached     []string // see reach
+	workload    load.Workload
+	clients     *clients.Load // nil before the first round
+	routing     clients.Routing
+	deployment  *deployment
+	nodes       lab.Cluster
+	beforeStart func(*exec.Cmd) error // sees every start of a node; may be nil
+
+	ignoresAssertions bool // inside the service
+
 	harness      *injection.Harness
 	attached     *attachment // nil unless the service runs already
 	lastPoll     map[pollKey]history.Observation
