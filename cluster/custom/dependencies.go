@@ -38,6 +38,11 @@ func (d *Definition) dependencies(name string) map[string][]string {
 	return chains
 }
 
+// hasDependencies reports whether any role has depends_on. Like needs_peers, that says that a start may fail without other nodes.
+func (d *Definition) hasDependencies() bool {
+	return slices.ContainsFunc(d.roles, func(r history.Role) bool { return d.isDependency(r.Name) })
+}
+
 // isDependency reports whether any role depends on a role.
 func (d *Definition) isDependency(name string) bool {
 	return slices.ContainsFunc(d.roles, func(r history.Role) bool { return slices.Contains(d.Roles[r.Name].DependsOn, name) })

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +53,9 @@ func TestRolesStartAfterTheirDependencies(t *testing.T) {
 		d, err := custom.Parse(test.text, ".")
 		if err != nil {
 			t.Fatal(err)
+		}
+		if slices.Contains(d.Kind().Unstated, "needs_peers") {
+			t.Error("a node that exits while its dependency is down would fail the cycle")
 		}
 		dir, addresses := t.TempDir(), strings.Fields(strings.Repeat("127.0.0.1 ", 4))
 		var configs []cluster.NodeConfig
