@@ -98,7 +98,7 @@ func (s *settledState) reachedAfter(start time.Duration, last history.Observatio
 		if o.Node != last.Node || !isSettling || !o.Readable() || o.Began < start || o.Began > last.Began {
 			continue
 		}
-		if !s.isShownBy(o) {
+		if isOwnPart := s.Expectations.Sharded && o.SameRows(last); !isOwnPart && !s.isShownBy(o) {
 			reached = history.Never
 		} else if reached == history.Never {
 			reached = o.Ended

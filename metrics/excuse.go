@@ -49,6 +49,11 @@ func LacksChange(h *history.History, readings []history.Observation) bool {
 	return model.LacksChange(h, readings)
 }
 
+// AwaitsCopies reports whether a key of a sharded service lacks copies in the readings of all running nodes, or has outdated ones.
+func AwaitsCopies(h *history.History, readings []history.Observation) bool {
+	return model.AwaitsCopies(h, readings)
+}
+
 // MayLoseEarlierKeys reports whether a cycle may remove rows of those before it on its cluster.
 func MayLoseEarlierKeys(h *history.History) bool { return model.New(h).MayLoseEarlierKeys() }
 

@@ -67,7 +67,7 @@ func compareRowCounts(x *model.Model) rowCounts {
 			writes += key.Writes
 		}
 		settled, final := n.LastObservationsAt(history.AtSettleA), n.LastObservationsAt(history.AtFinal)
-		if len(settled) > 0 {
+		if len(settled) > 0 && x.HasFullCopies() {
 			for _, op := range n.RequiredAt(settled[0]) {
 				required[op.Key] = struct{}{}
 			}

@@ -79,6 +79,7 @@ type Record struct {
 
 	Family  string `json:"family,omitempty"`  // of the workload; empty for history.Rows. Otherwise, fields about rows are null or empty
 	Control bool   `json:"control,omitempty"` // the cycle had no fault on purpose
+	Sharded bool   `json:"sharded,omitempty"` // the count of a node covers only its own rows
 
 	Probes       *WriteCount           `json:"probes,omitempty"`     // writes beyond the planned ones; nil if clients sent none
 	WritesByNode map[string]WriteCount `json:"writes_by_node"`       // planned ones and probes

@@ -8,7 +8,7 @@ import (
 // measureRows sets the fields that compare the rows of nodes.
 func (r *Record) measureRows(x *model.Model) {
 	convergence := x.Convergence(x.Last(history.AtSettleA), false)
-	r.ConvergenceBound = convergence.Bound()
+	r.ConvergenceBound, r.Sharded = convergence.Bound(), !x.HasFullCopies()
 	for _, n := range x.Namespaces() {
 		acked := n.Required
 		if x.HasLostAllCopies() { // the writes were the test of whether nodes refuse their damaged files

@@ -88,10 +88,10 @@ func contradictingCounts(r Record) []string {
 		}
 		const rounding = 1e-6
 		problems.addIf(*count > r.Writes, "%s had %d rows after %d writes", history.NodeName(i), *count, r.Writes)
-		problems.addIf(r.ConvergenceBound != nil && float64(*count) < float64(r.Acked)-(1-*r.ConvergenceBound)*float64(boundedWrites(r))-rounding,
+		problems.addIf(!r.Sharded && r.ConvergenceBound != nil && float64(*count) < float64(r.Acked)-(1-*r.ConvergenceBound)*float64(boundedWrites(r))-rounding,
 			"%s had %d rows, fewer than the convergence bound allows", history.NodeName(i), *count)
 	}
-	mustBeEqual := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Checker == CatchesUpCheck && f.Gating })
+	mustBeEqual := !r.Sharded && slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Checker == CatchesUpCheck && f.Gating })
 	total := 0
 	for _, c := range r.FinalCounts {
 		if c.Rows == nil {

@@ -23,7 +23,7 @@ func TestValidateReturnsEveryError(t *testing.T) {
 		"concurrency":    func(c *runner.Campaign) { c.Concurrency = -1 },
 		"parallel":       func(c *runner.Campaign) { c.Parallel = 1000 },
 		"quorum":         func(c *runner.Campaign) { c.Quorum = 4 },
-		"nodes":          func(c *runner.Campaign) { c.Nodes = 10 },
+		"nodes":          func(c *runner.Campaign) { c.Nodes = 33 },
 		"quorum-timeout": func(c *runner.Campaign) { c.QuorumTimeout = 0 },
 		"settle-timeout": func(c *runner.Campaign) { c.SettleTimeout = 2 * time.Hour },
 		"threshold":      func(c *runner.Campaign) { c.Threshold = 1.01 },

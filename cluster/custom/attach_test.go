@@ -96,7 +96,7 @@ func TestAttachMistakes(t *testing.T) {
 		{one + ", prefix: 'a*'", "", "attach.prefix", true},
 		{one + ", health_timeout: 0s", "", "must be above 0", false},
 		{one + ", helth: x", "", "did you mean health?", true},
-		{"nodes: []", "", "1 to 9 nodes", true},
+		{"nodes: []", "", "1 to 32 nodes", true},
 		{"nodes: {a: b}", "", "it must be a list", true},
 		{"nodes: [{unit: u}]", "", "attach.nodes.0.address", true},
 		{"nodes: [{address: a, unit: u}]", "", "must be the host and port", false},

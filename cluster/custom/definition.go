@@ -23,6 +23,7 @@ type Definition struct {
 	Delete     *Operation `yaml:"delete"`
 	Leader     *Operation `yaml:"leader"`
 	Guarantees Guarantees `yaml:"guarantees"`
+	Placement  string     `yaml:"placement"` // replicated, which is the default, or sharded
 
 	Roles    map[string]*role          `yaml:"roles"`   // replaces Node
 	Version  string                    `yaml:"version"` // a command that prints it
@@ -153,6 +154,7 @@ func (d *Definition) complete(m *mistakes) {
 			m.add(key, format, args...)
 		}
 	}
+	d.completePlacement(m)
 	d.completeRouting(m)
 	d.completeRoles(m)
 	for path, n := range d.nodes() {

@@ -33,6 +33,7 @@ func (d *Definition) Kind() system.Kind {
 		Log:             d.logPatterns(),
 		ReadsSingleKeys: d.ReadAll == nil && d.Client == nil,
 		Routed:          d.routing == driverRouting,
+		Sharded:         d.Placement == sharded,
 		Unstated:        d.unstated(),
 		Isolation:       g.statement().Isolation,
 		Open: func(o system.Options) cluster.Server {

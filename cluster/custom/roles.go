@@ -11,7 +11,7 @@ import (
 )
 
 // maxRoleNodes is the size of the largest cluster.
-const maxRoleNodes = 9
+const maxRoleNodes = 32
 
 // role is a group of nodes with a command of its own.
 type role struct {

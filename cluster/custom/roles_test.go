@@ -50,8 +50,8 @@ func TestMistakesInRoles(t *testing.T) {
 	for _, test := range []struct{ old, new, want string }{
 		{"  web:", "  primary:", "line 2, column 3: roles.primary: primary already selects nodes"},
 		{"count: 2", "cuont: 2", `line 3, column 5: unknown key "cuont": did you mean count?`},
-		{"count: 2", "count: 0", "line 3, column 5: roles.web.count: 0 must be from 1 to 9"},
-		{"count: 2", "count: 9", "line 6, column 3: roles.db: all roles together may have 9 nodes"},
+		{"count: 2", "count: 0", "line 3, column 5: roles.web.count: 0 must be from 1 to 32"},
+		{"count: 2", "count: 32", "line 6, column 3: roles.db: all roles together may have 32 nodes"},
 		{"{{.Roles.db}}", "{{.Roles.dbs.Host}}", "line 5, column 5: roles.web.command: unknown variable .Roles.dbs.Host: did you mean db?"},
 		{".Roles.web.Hosts", ".Roles.web.Hots", "line 10, column 5: roles.db.command: unknown variable .Roles.web.Hots: did you mean .Hosts?"},
 		{"Ports.admin", "Ports.admn", "roles.db.ports: did you mean admin?"},

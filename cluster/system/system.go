@@ -38,6 +38,8 @@ type Kind struct {
 
 	// Routed means that a driver chooses the node of a request. The adapter may report that node with load.AnsweredBy.
 	Routed bool
+	// Sharded means that a node holds and lists only its own keys. Defaults.Copies is then the number of copies of one key.
+	Sharded bool
 
 	// Unstated lists the keys that the description of the system could add, and that may explain a failure.
 	Unstated []string

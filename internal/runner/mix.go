@@ -29,6 +29,9 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 			}
 		}
 	}
+	if service.Sharded && s.Nodes > 0 && s.Quorum == 0 {
+		return fmt.Errorf("%s is sharded, so a schedule that sets nodes must also set quorum, the copies of one key", service.Name)
+	}
 	return checkOptions(s, service)
 }
 
@@ -36,6 +39,9 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 func CheckKnownToSuit(s schedule.Schedule, service system.Kind, place lab.Kind) error {
 	if err := CheckSuitable(s, service, place); err != nil {
 		return err
+	}
+	if service.Sharded && s.Quorum > 0 {
+		return fmt.Errorf("%s is sharded, so it keeps its numbers of nodes and copies", service.Name)
 	}
 	for _, f := range s.Faults() {
 		for _, need := range f.Spec.Needs.System {

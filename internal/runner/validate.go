@@ -25,7 +25,7 @@ import (
 const (
 	MaxCycles      = 1_000_000
 	MaxFor         = 7 * 24 * time.Hour
-	MaxNodes       = 9
+	MaxNodes       = 32
 	MaxReuse       = 1_000
 	maxWrites      = 100_000
 	MaxConcurrency = 1_000

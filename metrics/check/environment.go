@@ -101,7 +101,7 @@ func namespaceAssumptions(n *model.Rows) metrics.Finding {
 			return withKeys(inconclusive(true, "%d keys were given the same value more than once", len(keys)), keys)
 		}
 	default:
-		if keys := repeatedWrites(n, false); len(keys) > 0 {
+		if keys := repeatedWrites(n, n.Expectations.Sharded); len(keys) > 0 { // probes of a shard retry their keys
 			return withKeys(inconclusive(true, "%d keys were written more than once", len(keys)), keys)
 		}
 	}

@@ -83,6 +83,7 @@ func caughtUpAt(n *model.Rows, c model.Checkpoint) metrics.Finding {
 	case len(settled.read) == 0:
 		return inconclusive(gating, "no node could be read after the return of %s", nodeNames(returned))
 	}
+	settled.read = n.Comparable(settled.read)
 	keys, expected := differingKeys(n, settled.read), n.Expected(c, settled.read)
 	for _, o := range settled.read {
 		keys = append(keys, n.Missing(expected, n.Held(o))...)
@@ -110,7 +111,7 @@ func divergenceChecker() Checker {
 
 func divergence(n *model.Rows, end clusterRead) metrics.Finding {
 	gating := n.Model.MustAgree(end.Checkpoint)
-	if keys := differingKeys(n, end.read); len(keys) > 0 {
+	if keys := differingKeys(n, n.Comparable(end.read)); len(keys) > 0 {
 		return inTime(n.Model, end.Checkpoint, fail(gating, keys, "%d keys differ between nodes at the end", len(keys)))
 	}
 	return end.requireAll(pass(gating))

@@ -26,6 +26,9 @@ func lateReplication(n *model.Rows) metrics.Finding {
 	if len(n.Required) == 0 {
 		return NotTested(noRequiredWrites)
 	}
+	if !n.Model.HasFullCopies() {
+		return NotTested("a key may move to a node at any time")
+	}
 	m, keys := n.Model, make([]int32, len(n.Required))
 	for i, op := range n.Required {
 		keys[i] = n.KeyNumber(op.Key)

@@ -175,6 +175,7 @@ func withWitnesses(f metrics.Finding, witnesses []metrics.Witness) metrics.Findi
 func equalLists(m *model.Model) metrics.Finding {
 	return atCheckpoints(m, m.Last(history.AtFinal), m.IsComplete, func(c model.Checkpoint) metrics.Finding {
 		gating, end := m.MustAgree(c), readsAt(m, m.History, c)
+		end.read = m.Comparable(end.read)
 		for _, o := range end.read {
 			if first := end.read[0]; !o.SameRows(first) {
 				return inTime(m, c, fail(gating, differentKeys(first, o), "%s and %s show different lists", sourceOf(first), sourceOf(o)))

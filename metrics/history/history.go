@@ -66,6 +66,7 @@ type Expectations struct {
 	Isolation       Isolation     `json:"isolation,omitempty"`  // that the family Transactions is checked for
 	Routed          bool          `json:"routed,omitempty"`     // drivers choose the nodes, so no single node owes an answer
 	Generated       bool          `json:"generated,omitempty"`  // the search wrote the schedule, so a fault may find no target
+	Sharded         bool          `json:"sharded,omitempty"`    // a node holds and lists only a part of the keys
 }
 
 // Rows is the family of workloads that write rows under keys, and compare the rows of all nodes.

@@ -82,6 +82,9 @@ func (h *History) MustServe(down []int) bool {
 			return false
 		}
 	}
+	if h.mayLackShard(down) {
+		return false
+	}
 	e := h.Expectations
 	backEnds := h.Roles.filter(e.Nodes, func(role Role) bool { return !role.IsFrontEnd() })
 	majority := len(backEnds)/2 + 1

@@ -43,6 +43,8 @@ type Env struct {
 	Lost func() []int
 	// Timeout is how long Workload.Finish should at least wait for a response: the service may take so long.
 	Timeout time.Duration
+	// Sharded means that a reading of a node has only its own keys.
+	Sharded bool
 }
 
 // Remaining returns the nodes that serve clients and are not lost, for Workload.Finish.

@@ -49,7 +49,7 @@ func (p *planner) change(percent int) action {
 	switch {
 	case percent < 33:
 		return remove
-	case percent == 99 && (hasFields || !p.CanRead): // a full read shows one node, a read of one row may show the cluster
+	case percent == 99 && !p.Sharded && (hasFields || !p.CanRead): // a full read shows one node, a read of one row may show the cluster
 		return readAll
 	case hasFields && percent < 70:
 		return update

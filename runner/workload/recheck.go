@@ -42,5 +42,6 @@ func (r *rows) recheck(like history.Operation) (load.Request, bool) {
 	case like.Expected != "":
 		s.action = swap
 	}
-	return r.request(s), key.key != "" && r.hasChanged[s.action]
+	isRetry := r.env.Sharded && s.action == create && key.key == like.Key // only the same key surely reaches the same shard
+	return r.request(s), key.key != "" && (r.hasChanged[s.action] || isRetry)
 }

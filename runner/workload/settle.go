@@ -13,7 +13,7 @@ import (
 
 // settled requires equal nodes that hold every acknowledged change.
 func (r *rows) settled(h *history.History, readings []history.Observation) load.State {
-	isEqual, now := load.Equal(readings), time.Duration(0)
+	isEqual, now := load.Equal(h.Comparable(readings)), time.Duration(0)
 	for _, o := range readings {
 		now = max(now, o.Began)
 	}
@@ -23,7 +23,7 @@ func (r *rows) settled(h *history.History, readings []history.Observation) load.
 	switch {
 	case r.isLost:
 		return load.Lost
-	case isEqual:
+	case isEqual && !metrics.AwaitsCopies(h, readings):
 		return load.Settled
 	}
 	return load.Unsettled
@@ -38,7 +38,7 @@ const (
 // less than reading all.
 func (r *rows) awaitCatchUp(ctx context.Context, h *history.History) {
 	reader, ok := r.system.(cluster.RowReader)
-	if !ok {
+	if !ok || r.env.Sharded {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxCatchUpWait)

@@ -58,6 +58,7 @@ type Options struct {
 	Fields  []cluster.Field
 	CanRead bool // the system is a cluster.RowReader
 	CanSwap bool // it is a cluster.Swapper
+	Sharded bool // a full read of a node cannot show that a key is missing
 }
 
 // Plan is the fixed list of operations of one cycle.

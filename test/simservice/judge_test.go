@@ -72,6 +72,15 @@ func describe(c simservice.Cycle, findings []metrics.Finding) string {
 }
 
 func TestVerdictsOfSimulatedServices(t *testing.T) {
+	judgeAll(t, *first, *seeds, simservice.Defects())
+}
+
+func TestVerdictsOfShardedServices(t *testing.T) {
+	judgeAll(t, *first|simservice.FirstSharded, *seeds/3, simservice.ShardedDefects())
+}
+
+func judgeAll(t *testing.T, first, count uint64, defects []simservice.Defect) {
+	t.Helper()
 	const maxReports = 10
 	var (
 		next    atomic.Uint64
@@ -84,8 +93,8 @@ func TestVerdictsOfSimulatedServices(t *testing.T) {
 	)
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for i := next.Add(1); i <= *seeds; i = next.Add(1) {
-				r := judge(*first + i - 1)
+			for i := next.Add(1); i <= count; i = next.Add(1) {
+				r := judge(first + i - 1)
 				mu.Lock()
 				if r.Defect == "" {
 					correct.Add(r.verdict)
@@ -102,7 +111,7 @@ func TestVerdictsOfSimulatedServices(t *testing.T) {
 		})
 	}
 	workers.Wait()
-	t.Logf("%d services, %d wrong verdicts; correct services: %+v; visible defects: %v", *seeds, wrong, correct, visible)
+	t.Logf("%d services, %d wrong verdicts; correct services: %+v; visible defects: %v", count, wrong, correct, visible)
 	if *seeds < 5000 {
 		return
 	}
@@ -110,7 +119,7 @@ func TestVerdictsOfSimulatedServices(t *testing.T) {
 	if correct.Pass < 3*correct.Inconclusive {
 		t.Errorf("too few correct services pass: %+v", correct)
 	}
-	for _, d := range simservice.Defects() {
+	for _, d := range defects {
 		if visible[d] < 10 {
 			t.Errorf("%s was visible in %d histories only", d, visible[d])
 		}

@@ -64,7 +64,7 @@ func (s *simulation) reachable(from int) []int {
 // canWork reports whether the service promises to work with the nodes that run.
 func (s *simulation) canWork() bool {
 	up := len(s.running())
-	return up == s.Nodes || !s.ManualFailover && up >= s.Copies && 2*up > s.Nodes
+	return up == s.Nodes || !s.ManualFailover && up >= s.Copies && 2*up > s.Nodes && (!s.isSharded() || up == s.Nodes-1)
 }
 
 // disturb lets the service use its time to recover.
@@ -84,7 +84,7 @@ func (s *simulation) disturb() {
 func (s *simulation) store(e *entry, server, copies int) {
 	nodes := s.reachable(server)
 	s.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-	if i := slices.Index(nodes, server); !s.StaleReads {
+	if i := slices.Index(nodes, server); !s.StaleReads && !s.isSharded() {
 		nodes[0], nodes[i] = nodes[i], nodes[0]
 	}
 	if e.stored = setOf(nodes[:min(copies, len(nodes))]...); !s.StaleReads || s.oneIn(2) {
@@ -107,7 +107,12 @@ func (s *simulation) spread() {
 	up := setOf(s.running()...)
 	for _, e := range s.log {
 		if e.stored&up != 0 && (s.CatchesUp || s.Convergent && !s.hasMissed) {
-			e.stored |= up
+			owners := up
+			if s.isSharded() {
+				owners = s.owners(e.Key)
+			}
+			e.drop(up &^ owners)
+			e.stored |= owners
 		}
 		e.shown |= e.stored & up
 	}

@@ -131,6 +131,10 @@ func (s *simulation) missing(e, skipped *entry, nodes nodeSet) (set nodeSet) {
 
 // spoilData removes a change from nodes that have settled.
 func (s *simulation) spoilData() {
+	if s.isSharded() {
+		s.spoilShard()
+		return
+	}
 	up, n := setOf(s.running()...), pick(s, s.running()...)
 	remove := func(from nodeSet, matches func(*entry) bool) {
 		if e := s.victim(func(e *entry) bool { return matches(e) && (s.Family != history.Rows || s.missing(e, e, from) == from) }); e != nil {

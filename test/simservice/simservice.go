@@ -4,6 +4,7 @@ package simservice
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"chaosctl/metrics/history"
@@ -25,6 +26,7 @@ type Design struct {
 	history.Guarantees
 	Family        string
 	Nodes, Copies int
+	Replicas      int // the owners of a key if the rows are sharded, or 0
 
 	HasLeader      bool
 	RelaysReads    bool // reads of one key show the state of the whole service
@@ -78,16 +80,21 @@ type simulation struct {
 func newSimulation(seed uint64) *simulation {
 	s := &simulation{Rand: rand.New(rand.NewPCG(seed, 42)), now: tick}
 	suits := func(Design) bool { return true }
-	if all := defects(); seed%3 != 0 {
+	all, draw := defects(), s.drawDesign
+	if seed >= FirstSharded {
+		all = slices.DeleteFunc(all, func(d defect) bool { return !slices.Contains(ShardedDefects(), d.name) })
+		draw = func() Design { return s.shard(s.drawDesign()) }
+	}
+	if seed%3 != 0 {
 		d := all[seed/3%uint64(len(all))]
 		s.Defect, s.bug, suits = d.name, d.name, d.suits
 	}
-	for s.Design = s.drawDesign(); !suits(s.Design); {
-		s.Design = s.drawDesign()
+	for s.Design = draw(); !suits(s.Design); {
+		s.Design = draw()
 	}
 	s.h = &history.History{Namespace: "sim", Expectations: history.Expectations{
 		Nodes: s.Nodes, Quorum: s.Copies, Workload: "mixed", Family: s.Family, Guarantees: s.Guarantees, Routed: s.HasDriver,
-		Threshold: 1, SettleLimit: 3 * limit, MaxRecovery: limit, ProbeRate: 20, Isolation: history.StrictSerializable,
+		Threshold: 1, SettleLimit: 3 * limit, MaxRecovery: limit, ProbeRate: 20, Isolation: history.StrictSerializable, Sharded: s.isSharded(),
 	}}
 	s.History, s.Cycle.Design, s.nodes = s.h, s.Design, make([]node, s.Nodes)
 	s.rows = rowState{last: map[string]*entry{}, busyUntil: map[string]time.Duration{}}

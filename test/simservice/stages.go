@@ -150,7 +150,7 @@ func (s *simulation) settle(stage history.Stage) {
 // observe reads nodes in full. A driver shows the whole service, or any node while they settle.
 func (s *simulation) observe(stage history.Stage, nodes ...int) {
 	for _, n := range nodes {
-		o := history.Observation{Node: n, Stage: stage, Began: s.pass(blur / 10), Ended: s.pass(blur / 10), Pages: 1, Routed: s.hidesNodes()}
+		o := history.Observation{Node: n, Stage: stage, Began: s.pass(blur / 10), Ended: s.pass(blur / 10), Pages: 1, Routed: s.hidesNodes() && !s.isSharded()}
 		sources := setOf(n)
 		if o.Routed {
 			if sources = setOf(s.running()...); stage == history.DuringPoll || stage == history.AtFirst {

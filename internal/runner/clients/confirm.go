@@ -14,6 +14,7 @@ import (
 const (
 	maxSampleTime = time.Second          // for the sample of a service that shows no failure
 	maxBurst      = 3 * outage.MinStreak // changes that do not wait for the rate of the probes
+	keysPerNode   = 10                   // of a sharded service; such a sample misses a shard once in 22,000 times
 	readsPerNode  = 4
 	maxRechecks   = 8 // failed requests that are tried again
 )
@@ -62,7 +63,10 @@ func (p *Probes) Confirm(ctx context.Context, since, limit time.Duration, takesS
 // sendChanges reports whether the service has recovered.
 func (c *confirmation) sendChanges(ctx context.Context, takesSample bool) bool {
 	l := c.load
-	began := l.config.Elapsed()
+	began, sample, sampleTime := l.config.Elapsed(), outage.MinStreak, maxSampleTime
+	if l.config.Sharded {
+		takesSample, sample, sampleTime = true, max(sample, keysPerNode*len(l.config.Nodes)), max(sampleTime, c.limit)
+	}
 	for sent := 0; ctx.Err() == nil; sent++ {
 		c.follow()
 		var open []int
@@ -75,7 +79,7 @@ func (c *confirmation) sendChanges(ctx context.Context, takesSample bool) bool {
 			}
 		}
 		took := l.config.Elapsed() - began
-		if len(open) == 0 && takesSample && c.acks < outage.MinStreak && took < maxSampleTime {
+		if len(open) == 0 && takesSample && c.acks < sample && took < sampleTime {
 			open = c.servers
 		}
 		if len(open) == 0 || took > time.Minute+3*c.limit {
@@ -86,7 +90,7 @@ func (c *confirmation) sendChanges(ctx context.Context, takesSample bool) bool {
 		if op.Node != node && !l.isRouted() { // it no longer leads
 			c.servers = slices.DeleteFunc(c.servers, func(other int) bool { return other == node })
 		}
-		if op.Outcome != history.OK || sent >= maxBurst || l.config.Rate > 0 {
+		if op.Outcome != history.OK || sent >= max(maxBurst, sample) || l.config.Rate > 0 {
 			c.pause(ctx)
 		}
 	}
@@ -115,7 +119,7 @@ func (c *confirmation) follow() {
 		if op.Invoked < c.since || op.NotFound || op.Mismatch || !c.isRunning(op.Node) {
 			continue
 		}
-		if !isOK && !op.Probe && c.acks > 0 {
+		if !isOK && (!op.Probe || l.config.Sharded) && c.acks > 0 { // a small shard fails too few changes for an outage
 			c.failed = append(c.failed, *op)
 		}
 		if op.Kind == history.Read || op.Outcome == history.Refused && l.config.MayRefuse {

@@ -111,7 +111,7 @@ func Env(s Settings, server cluster.Server, configs []cluster.NodeConfig, number
 // planLoad creates the workload of the cycle. That decides which namespaces are read.
 func (c *cycle) planLoad(configs []cluster.NodeConfig) (err error) {
 	env := Env(c.Settings, c.Server, configs, c.number)
-	env.Operations = c.operations()
+	env.Operations, env.Sharded = c.operations(), c.Sharded
 	env.Namespace, env.Rand, env.Observe = c.history.Namespace, c.stream(forValues), c.observeDuringLoad
 	env.Serving, env.Timeout = c.history.Serving(), max(c.Settings.MaxRecovery, 2*c.RequestTimeout, c.ReadTimeout)
 	env.Lost = func() []int {
@@ -130,7 +130,7 @@ func (c *cycle) newClients(ctx context.Context) *clients.Load {
 	config := clients.Config{
 		Workload: c.workload, Spread: c.Workload.Spread, Operations: c.operations(), Clients: c.Settings.clients(), Rate: c.Settings.Rate,
 		Nodes: c.configs(), Elapsed: c.elapsed, ManualFailover: c.Settings.Guarantees.ManualFailover,
-		Serving: c.history.Serving(), Writers: c.history.Writers, ProbeRate: c.Settings.ProbeRate, Routing: &c.routing,
+		Serving: c.history.Serving(), Writers: c.history.Writers, ProbeRate: c.Settings.ProbeRate, Routing: &c.routing, Sharded: c.Sharded,
 		MayRefuse: c.Workload.Family != history.Rows && c.Workload.Family != history.Queues,
 	}
 	if len(config.Writers) == 0 {

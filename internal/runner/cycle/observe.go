@@ -82,7 +82,7 @@ func (c *cycle) readNodeWith(ctx context.Context, read readFunc, stage history.S
 	responders := c.routing.Track(ctx, node, func(ctx context.Context) {
 		reading, err = c.readWithinLimits(ctx, read, c.nodes.Nodes()[node].Config(), space)
 	})
-	o.Routed = (c.Routed || len(responders) > 0) && !slices.Equal(responders, []int{node})
+	o.Routed = (c.Routed && !c.Sharded || len(responders) > 0) && !slices.Equal(responders, []int{node})
 	o.Ended, o.Pages, o.PageSize = c.elapsed(), reading.Pages, reading.PageSize
 	switch {
 	case err != nil:

@@ -38,7 +38,7 @@ func (c *cycle) keepRows(record metrics.Record) {
 		return
 	}
 	for _, h := range c.history.ByNamespace() {
-		final := h.LastObservationsAt(history.AtFinal)
+		final := h.Comparable(h.LastObservationsAt(history.AtFinal))
 		if len(final) == 0 {
 			continue
 		}
@@ -91,6 +91,34 @@ func (c *cycle) rereadEarlier(ctx context.Context) error {
 	return nil
 }
 
+// placedKeys returns the keys of a sharded service that have their copies, so that other nodes need none. A node that was not read
+// may have one.
+func (c *cycle) placedKeys(s settledRows, readings []history.Observation) map[string]bool {
+	if !c.Sharded {
+		return nil
+	}
+	var read []int
+	copies, isPlaced := map[string]int{}, map[string]bool{}
+	for _, o := range readings {
+		if o.Readable() {
+			read = append(read, o.Node)
+		}
+		for _, row := range o.Rows {
+			if row.Hash == s.hashes[row.Key] {
+				copies[row.Key]++
+			}
+		}
+	}
+	needed := min(c.Settings.Quorum, len(c.history.Holding())) - len(c.history.Holding(read...))
+	if len(read) == len(readings) {
+		needed = max(needed, 1)
+	}
+	for key := range s.hashes {
+		isPlaced[key] = copies[key] >= needed
+	}
+	return isPlaced
+}
+
 func (c *cycle) reread(ctx context.Context, s settledRows) history.Reread {
 	nodes := c.allNodes()
 	readings := make([]history.Observation, len(nodes))
@@ -100,6 +128,7 @@ func (c *cycle) reread(ctx context.Context, s settledRows) history.Reread {
 	}
 	readers.Wait()
 	r, differing := history.Reread{Namespace: s.namespace, Rows: len(s.hashes), Ended: c.elapsed()}, map[string]int{}
+	isElsewhere := c.placedKeys(s, readings)
 	for _, o := range readings {
 		if r.Error = cmp.Or(r.Error, o.Error); !o.Readable() {
 			continue
@@ -107,7 +136,9 @@ func (c *cycle) reread(ctx context.Context, s settledRows) history.Reread {
 		shown := hashesOf(o)
 		keys := maps.Clone(shown)
 		maps.Copy(keys, s.hashes)
-		maps.DeleteFunc(keys, func(key, _ string) bool { return shown[key] == s.hashes[key] || s.uncertain[key] })
+		maps.DeleteFunc(keys, func(key, _ string) bool {
+			return shown[key] == s.hashes[key] || s.uncertain[key] || shown[key] == "" && isElsewhere[key]
+		})
 		for key := range keys {
 			differing[key]++
 		}

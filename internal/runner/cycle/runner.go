@@ -38,7 +38,7 @@ type Runner struct {
 	Program, NextProgram string             // as in fault.Setup
 	Log                  system.LogPatterns // of the server
 	Roles                history.Roles
-	Routed               bool     // as in system.Kind
+	Routed, Sharded      bool     // as in system.Kind
 	Unstated             []string // the same
 	Workload             load.Kind
 	Checkers             []check.Checker
@@ -219,6 +219,7 @@ func (r *Runner) newHistory(number int) history.History {
 		coverage = fault.Coverage{}
 	}
 	h := history.History{Expectations: r.Settings.expectations(coverage), Namespace: namespace(number), Roles: r.Roles}
+	h.Expectations.Sharded = r.Sharded
 	h.Expectations.Control, h.Expectations.Routed, h.Expectations.Generated = r.Schedule.IsControl(), r.Routed, r.Generated
 	h.Unstated = slices.DeleteFunc(slices.Clone(r.Unstated), func(key string) bool { // a flag may state it
 		return key == "stale_reads" && r.Settings.Guarantees.StaleReads || key == "needs_peers" && r.Settings.NeedsPeers

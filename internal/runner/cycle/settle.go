@@ -90,7 +90,7 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 	lastChange := c.elapsed()
 	poll(ctx, func(try int) bool {
 		began, reread := c.elapsed(), lagging(last, nodes) // a slow reading may show the state of its beginning
-		if len(reread) == 0 || try%readAllEach == 0 || began >= deadline {
+		if len(reread) == 0 || try%readAllEach == 0 || began >= deadline || c.Sharded {
 			reread = nodes
 		}
 		last = slices.DeleteFunc(slices.Clone(last), func(o history.Observation) bool { return slices.Contains(reread, o.Node) })
@@ -126,7 +126,7 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 // faults, and have not changed for a good part of the recovery limit. With stale reads, they may still have it in a log.
 func (c *cycle) hasMovedOn(readings []history.Observation, unchanged time.Duration) bool {
 	since := c.history.UndisturbedFrom(c.elapsed())
-	return unchanged >= c.Settings.MaxRecovery/10 && !c.Settings.Guarantees.StaleReads && len(c.lasting) == 0 && load.Equal(readings) &&
+	return unchanged >= c.Settings.MaxRecovery/10 && !c.Settings.Guarantees.StaleReads && len(c.lasting) == 0 && c.isEqual(readings) &&
 		slices.ContainsFunc(c.history.Operations, func(op history.Operation) bool {
 			return op.Kind == history.Write && op.Outcome == history.OK && op.Invoked >= since
 		})
@@ -136,7 +136,7 @@ func (c *cycle) state(readings []history.Observation) load.State {
 	switch {
 	case c.workload.Settled != nil:
 		return c.workload.Settled(&c.history, readings)
-	case load.Equal(readings):
+	case c.isEqual(readings):
 		return load.Settled
 	}
 	return load.Unsettled
@@ -144,7 +144,14 @@ func (c *cycle) state(readings []history.Observation) load.State {
 
 // isAgreed reports whether waiting cannot make nodes more alike.
 func (c *cycle) isAgreed(readings []history.Observation) bool {
+	if c.Sharded && c.isEqual(readings) { // holders that agree may still be too few
+		return c.state(readings) == load.Settled
+	}
 	return load.Equal(readings) || c.state(readings) == load.Settled
+}
+
+func (c *cycle) isEqual(readings []history.Observation) bool {
+	return load.Equal(c.history.Comparable(readings))
 }
 
 // readAllEach is how often all nodes are read while some lag behind: a node may have too many rows instead.

@@ -147,6 +147,9 @@ func (c *cycle) awaitVisible(ctx context.Context, space string) {
 				contents, err := c.readWithinLimits(limited, c.workload.Read, n.Config(), space)
 				return err == nil && len(contents.Rows) > 0
 			})
+			if c.Sharded { // most nodes never get the key
+				cancel()
+			}
 		})
 	}
 	nodes.Wait()

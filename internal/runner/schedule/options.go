@@ -28,8 +28,8 @@ const optionsName = "with"
 // optionsSpec describes the options like the parameters of a fault, so that they share syntax and errors.
 func optionsSpec() fault.Spec {
 	return fault.Spec{Name: optionsName, Params: []fault.Param{
-		{Name: "nodes", Range: "a number from 1 to 9", Help: "size of the cluster"},
-		{Name: "quorum", Range: "a number from 1 to 9", Help: "copies per acknowledged write"},
+		{Name: "nodes", Range: "a number from 1 to 32", Help: "size of the cluster"},
+		{Name: "quorum", Range: "a number from 1 to 32", Help: "copies per acknowledged write"},
 		{Name: "writes", Range: "a number from 1 to 100000", Help: "operations per cycle"},
 		{Name: "clients", Range: "a number from 1 to 1000", Help: "concurrent clients"},
 		{Name: "workload", Range: "the name of a workload", Help: "what the clients do"},
@@ -57,7 +57,7 @@ func readOptions(p *fault.Params) Options {
 		return p.Number(name, 1, limit)
 	}
 	o := Options{
-		Nodes: number("nodes", 9), Quorum: number("quorum", 9), Writes: number("writes", 100_000), Clients: number("clients", 1000),
+		Nodes: number("nodes", 32), Quorum: number("quorum", 32), Writes: number("writes", 100_000), Clients: number("clients", 1000),
 		Workload: p.Text("workload"),
 	}
 	if !workloadName.MatchString(o.Workload) {

@@ -211,33 +211,42 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, c.SettleTimeout)
 	defer cancel()
-	for _, i := range c.roles.Serving(c.Nodes) {
-		n := c.configs()[i]
+	await := func(compare func() error) error {
 		var last error
-		err := cluster.Await(limited, readInterval, func(context.Context) error {
-			limit := cmp.Or(c.listTimeout, readTimeout)
-			reading, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not list its keys within %v", history.NodeName(n.Index), limit))
-			defer cancel()
-			last = c.compareRows(reading, n, values)
-			return last
+		if cluster.Await(limited, readInterval, func(context.Context) error { last = compare(); return last }) != nil {
+			return fmt.Errorf("after %v, %w", time.Since(began).Round(time.Second), last)
+		}
+		return nil
+	}
+	if c.isSharded {
+		err := await(func() error { return c.compareShards(ctx, values) })
+		return fmt.Sprintf("all keys had their copies after %v", time.Since(began).Round(time.Millisecond)), err
+	}
+	for _, i := range c.roles.Serving(c.Nodes) {
+		err := await(func() error {
+			rows, err := c.listRows(ctx, c.configs()[i])
+			return cmp.Or(err, compareRows(history.NodeName(i), rows, values))
 		})
 		if err != nil {
-			return "", fmt.Errorf("after %v, %w", time.Since(began).Round(time.Second), last)
+			return "", err
 		}
 	}
 	return fmt.Sprintf("all nodes showed the values after %v", time.Since(began).Round(time.Millisecond)), nil
 }
 
-func (c *testCluster) compareRows(ctx context.Context, n cluster.NodeConfig, values map[string]string) error {
+func (c *testCluster) listRows(ctx context.Context, n cluster.NodeConfig) ([]cluster.Row, error) {
+	limit := cmp.Or(c.listTimeout, readTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not list its keys within %v", history.NodeName(n.Index), limit))
+	defer cancel()
 	contents, err := c.system.ReadAll(ctx, n, c.space)
-	if err != nil {
-		return err
+	return contents.Rows, err
+}
+
+func compareRows(node string, rows []cluster.Row, values map[string]string) error {
+	if len(rows) < len(values) {
+		return &missingRows{node, len(rows), len(values)}
 	}
-	node := history.NodeName(n.Index)
-	if len(contents.Rows) < len(values) {
-		return &missingRows{node, len(contents.Rows), len(values)}
-	}
-	for _, row := range contents.Rows {
+	for _, row := range rows {
 		switch value, exists := values[row.Key]; {
 		case !exists:
 			return fmt.Errorf("%s shows %s, which was deleted, or whose write was refused", node, row.Key)
@@ -245,8 +254,8 @@ func (c *testCluster) compareRows(ctx context.Context, n cluster.NodeConfig, val
 			return fmt.Errorf("%s shows %q instead of %q under %s", node, row.Value, value, row.Key)
 		}
 	}
-	if len(contents.Rows) > len(values) {
-		return fmt.Errorf("%s shows %d rows for %d keys", node, len(contents.Rows), len(values))
+	if len(rows) > len(values) {
+		return fmt.Errorf("%s shows %d rows for %d keys", node, len(rows), len(values))
 	}
 	return nil
 }

@@ -133,8 +133,11 @@ func (m *Model) HasCaughtUp(c Checkpoint) bool {
 }
 
 // MayHide reports whether an acknowledged change that is not lost may be in no reading of a checkpoint. All its copies may be on
-// nodes that are down, or in logs that nodes do not apply without their peers.
+// nodes that are down, or in logs that nodes do not apply without their peers. A node that was not read may hide a shard.
 func (m *Model) MayHide(c Checkpoint) bool {
+	if !m.HasFullCopies() && len(c.unread) > 0 {
+		return true
+	}
 	absent := len(m.Holding()) - len(m.Holding(append(m.Down(c), m.possibly(lossy, c.At)...)...))
 	return !m.IsComplete(c) && absent >= m.copies() || m.promised.StaleReads && !m.canSync(c)
 }

@@ -18,8 +18,8 @@ type Convergence struct {
 func (m *Model) Convergence(at Checkpoint, onlyOwed bool) Convergence {
 	c := Convergence{Missing: map[int][]string{}}
 	for _, n := range m.Namespaces() {
-		required, settled := n.Required, at.Readings(n.History)
-		if onlyOwed {
+		required, settled := n.Required, m.Comparable(at.Readings(n.History))
+		if onlyOwed || !m.HasFullCopies() { // the keys of a shard that is down do not belong on the live nodes
 			required = n.Expected(at, settled)
 		} else if len(settled) > 0 {
 			required = n.RequiredAt(settled[0])

@@ -86,8 +86,11 @@ func (m *Model) Crashes() []Crash {
 }
 
 // ShowsDisk reports whether the absence of a change from a reading proves that its node has not stored it. With stale reads, a node
-// may have it in its log and wait for its peers.
-func (m *Model) ShowsDisk(o history.Observation) bool {
+// may have it in its log and wait for its peers. With sharded data, the change may belong to other nodes.
+func (m *Model) ShowsDisk(o history.Observation) bool { return m.HasFullCopies() && m.showsCopies(o) }
+
+// showsCopies reports whether a reading has all that its node has stored.
+func (m *Model) showsCopies(o history.Observation) bool {
 	return !m.promised.StaleReads && !o.Routed && m.Roles.Of(o.Node).HoldsData && m.CorruptedAt(o.Node) > o.Ended
 }
 
@@ -106,7 +109,7 @@ func (r *Rows) UnsyncedReadings() []history.Observation {
 			readings = append(readings, c.Readings(r.History)...)
 		}
 	}
-	return slices.DeleteFunc(readings, func(o history.Observation) bool { return !o.Readable() || !r.Model.ShowsDisk(o) })
+	return r.Model.ofOnePlacement(slices.DeleteFunc(readings, func(o history.Observation) bool { return !o.Readable() || !r.Model.showsCopies(o) }))
 }
 
 // Short returns the keys of the changes that readings prove to have fewer copies than promised. A node that was not read may have
@@ -114,7 +117,7 @@ func (r *Rows) UnsyncedReadings() []history.Observation {
 func (r *Rows) Short(readings []history.Observation, isRepaired bool) map[int32]struct{} {
 	m, short := r.Model, map[int32]struct{}{}
 	holders := len(m.Holding())
-	if isRepaired && len(readings) > 0 {
+	if isRepaired && len(readings) > 0 && m.HasFullCopies() { // a shard need not replace a member that is gone
 		holders = len(m.Holding(m.possibly(gone, readings[0].Began)...))
 	}
 	spare := holders - min(m.copies(), holders)

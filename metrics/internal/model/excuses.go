@@ -95,7 +95,7 @@ func (c *condition) describe() string {
 // hasAgreed reports whether all readings of a checkpoint show the same rows.
 func (m *Model) hasAgreed(c Checkpoint) bool {
 	return !slices.ContainsFunc(m.ByNamespace(), func(h *history.History) bool {
-		readings := c.Readings(h)
+		readings := m.Comparable(c.Readings(h))
 		return slices.ContainsFunc(readings, func(o history.Observation) bool { return !o.SameRows(readings[0]) })
 	})
 }

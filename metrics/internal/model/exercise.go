@@ -12,7 +12,7 @@ import (
 func (m *Model) Failover() (isTested, wasPossible bool) {
 	for _, c := range m.conditions {
 		if c.state == down && c.proven.Length() > 0 && c.fault != nil && c.fault.Killed && m.leads(c.node, c.possible.From) {
-			isTested = isTested || m.hasAck(c.proven.covers)
+			isTested = isTested || m.servesAllKeys(c.proven)
 			wasPossible = wasPossible || m.MustServe(m.possibly(down, c.at))
 		}
 	}
@@ -69,7 +69,7 @@ func (m *Model) CatchUp() (isTested, wasPossible bool) {
 		default:
 			continue
 		}
-		if m.hasAck(misses) {
+		if isOwn := m.concerns(c.node); m.hasAck(func(op *history.Operation) bool { return misses(op) && isOwn(op) }) {
 			return true, true
 		}
 		wasPossible = wasPossible || c.proven.Length() > 0 && !c.fault.Restarted && m.MustServe(append(m.possibly(down, c.proven.From), c.fault.Nodes...)) &&

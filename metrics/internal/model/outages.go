@@ -42,11 +42,14 @@ func (m *Model) Outages() (waits []Wait) {
 		if len(owed) == 0 || owed[len(owed)-1].Returned-p.From <= limit {
 			continue
 		}
-		writers := without(m.fixedWriters(p.Until), p.down)
+		writers, earlier := without(m.fixedWriters(p.Until), p.down), len(waits)
 		for _, node := range append(writers, anyNode) {
 			waits = append(waits, totalOutage(owed, node, p.From))
 		}
 		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down))
+		for i := earlier; i < len(waits) && !m.HasFullCopies() && len(p.down) == 1; i++ {
+			waits[i].What = fmt.Sprintf("no failover for the keys of %s: %s", nameOf(p.down[0]), waits[i].What)
+		}
 	}
 	return waits
 }

@@ -24,7 +24,9 @@ func (m *Model) findRollbacks() {
 	var losses []*condition
 	for i := range m.conditions {
 		if c := &m.conditions[i]; c.state == lossy && m.Roles.Of(c.node).HoldsData {
-			c.possible.Until = m.settledAfter(c.at, m.HasCaughtUp)
+			if m.HasFullCopies() || !slices.Contains(m.possibly(gone, c.at), c.node) { // a shard need not replace a member
+				c.possible.Until = m.settledAfter(c.at, m.HasCaughtUp)
+			}
 			losses = append(losses, c)
 		}
 	}

@@ -122,13 +122,7 @@ func LacksChange(h *history.History, readings []history.Observation) bool {
 	if len(readings) == 0 || slices.ContainsFunc(readings, func(o history.Observation) bool { return !o.Readable() }) {
 		return false
 	}
-	now := *h
-	now.Observations = slices.Clone(readings)
-	for _, o := range h.Observations { // earlier checkpoints have ended losses
-		o.Rows = nil
-		now.Observations = append(now.Observations, o)
-	}
-	m, at := New(&now), slices.MinFunc(readings, func(a, b history.Observation) int { return cmp.Compare(a.Began, b.Began) }).Began
+	m, now := whileSettling(h, readings)
 	current := func(r *Rows) []history.Observation { return r.Observations[:len(readings)/len(m.Namespaces())] }
 	lacksKey := func(r *Rows) bool {
 		isShown := map[string]bool{}
@@ -140,11 +134,23 @@ func LacksChange(h *history.History, readings []history.Observation) bool {
 		return slices.ContainsFunc(r.Required, func(op *history.Operation) bool { return !isShown[op.Key] })
 	}
 	lags := func(r *Rows) bool {
-		floors, _ := r.Floors(at, func(*history.Operation) bool { return true })
+		floors, _ := r.Floors(now.At, func(*history.Operation) bool { return true })
 		return slices.Contains(r.Best(current(r), floors), Older)
 	}
-	return m.MustShow(Checkpoint{At: at}) &&
+	return m.MustShow(now) &&
 		(slices.ContainsFunc(m.Namespaces(), lacksKey) || m.promised.Durable && m.promised.StaleReads && slices.ContainsFunc(m.Fields(), lags))
+}
+
+// whileSettling returns a model whose observations begin with the current readings, and their moment.
+func whileSettling(h *history.History, readings []history.Observation) (*Model, Checkpoint) {
+	now := *h
+	now.Observations = slices.Clone(readings)
+	for _, o := range h.Observations { // earlier checkpoints have ended losses
+		o.Rows = nil
+		now.Observations = append(now.Observations, o)
+	}
+	at := slices.MinFunc(readings, func(a, b history.Observation) int { return cmp.Compare(a.Began, b.Began) }).Began
+	return New(&now), Checkpoint{Began: at, At: at}
 }
 
 // Best returns for each key the freshest state that one of some readings shows.

@@ -18,7 +18,7 @@ type Session struct {
 // NodeSession returns the session of the process that served an operation at a time, or false if its copy is unknown.
 func (m *Model) NodeSession(op *history.Operation, at time.Duration) (Session, bool) {
 	source, isKnown := m.Source(op.Node)
-	return Session{op.Node, m.runningSince(source, at), true}, isKnown && !op.Routed
+	return Session{op.Node, m.runningSince(source, at), true}, isKnown && !op.Routed && m.HasFullCopies()
 }
 
 // DiskSession returns a session that outlasts the restarts of a node, as long as its disk is intact. It only applies to a node that

@@ -59,7 +59,7 @@ func (r *Rows) addRegressions(readings []history.Observation, source int, sinceA
 		if floors, rolledBack := bySession[since], r.Model.rolledBack(since, o.Ended); floors != nil {
 			o.Stage = history.DuringPoll // an update that a delete overtook is no step back, even at the end
 			for key, freshness := range r.Compare(o, floors) {
-				if freshness != Fresh && floors[key] > rolledBack {
+				if (freshness == Older || freshness == Missing && r.Model.HasFullCopies()) && floors[key] > rolledBack {
 					keys[int32(key)] = struct{}{}
 				}
 			}

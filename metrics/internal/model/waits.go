@@ -71,6 +71,9 @@ func (m *Model) FirstAck(w history.FaultWindow) Wait {
 	if !w.HasInterval() || !w.IsHealed() {
 		return wait
 	}
+	if !m.HasFullCopies() && m.Expectations.HasProbes() {
+		return m.slowestShardAfter(w.Healed)
+	}
 	counts := func(op *history.Operation) bool {
 		return op.Kind != history.Read && op.Returned > w.Healed && op.Returned < until && !m.IsRecoveryProbe(op)
 	}
@@ -96,6 +99,12 @@ func (m *Model) Takeover() (took time.Duration) {
 	crash, until := m.FaultWindows[0].Healed, history.Unbounded
 	for _, r := range m.Restarts {
 		until = min(until, m.StartTime(r).From)
+	}
+	if !m.HasFullCopies() {
+		if wait := m.slowestShard(Interval{crash, until}); wait.IsOver {
+			return wait.Length()
+		}
+		return 0
 	}
 	for i := range m.Operations {
 		if op := &m.Operations[i]; op.Kind != history.Read && op.Outcome == history.OK && op.Invoked > crash && op.Returned < until {

@@ -1,0 +1,20 @@
+package custom
+
+// Values of Definition.Placement.
+const (
+	replicated = "replicated"
+	sharded    = "sharded"
+)
+
+// completePlacement also sets the default of copies, because no shard has a majority of all nodes.
+func (d *Definition) completePlacement(m *mistakes) {
+	switch d.Placement {
+	case "", replicated:
+	case sharded:
+		if _, isGiven := m.positions["guarantees.copies"]; !isGiven && d.Guarantees.Copies == 0 {
+			d.Guarantees.Copies = 1
+		}
+	default:
+		m.add("placement", "unknown placement %q: %s", d.Placement, suggest([]string{replicated, sharded}, d.Placement))
+	}
+}
