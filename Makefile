@@ -40,12 +40,13 @@ POSTGRES_BIN := $(lastword $(wildcard /usr/lib/postgresql/*/bin))
 help:
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sort | awk -F ':.*## ' '{ printf "make %-13s %s\n", $$1, $$2 }'
 
-# python3-venv is not a program, but a module of Python. policy-rc.d keeps Debian from starting the services of the packages.
+# python3-* are not programs, but modules of Python. policy-rc.d keeps Debian from starting the services of the packages.
 .PHONY: deps
 deps: ## install missing Debian packages as root, otherwise list them
 	@missing=""; \
 	for program in $(NEEDS); do \
 		if [ $$program = python3-venv ]; then python3 -c 'import ensurepip' 2>/dev/null && continue; fi; \
+		if [ $$program = python3-psycopg2 ]; then /usr/bin/python3 -c 'import psycopg2' 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \
 	done; \
 	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
@@ -145,7 +146,7 @@ TIMEOUT := -timeout 90m
 # End-to-end tests wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve
 # on a busy machine. Many other tests wait, too, so three packages run at a time.
 .PHONY: test
-test: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
+test: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
 test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \

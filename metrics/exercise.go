@@ -53,7 +53,7 @@ func exercises(h *model.Model, findings []Finding) map[string]Exercise {
 		case f.Guarantee == "", isKnown && !isPromised, all[f.Guarantee] == Exercised:
 		case f.Gating && (f.Verdict == Pass || f.Verdict == Fail):
 			all[f.Guarantee] = Exercised
-		case promised.DetectsCorruption && h.HasLostAllCopies(), f.Guarantee == catchesUp, remedy(f.Guarantee) == "", f.Guarantee == durable && h.Expectations.Family == history.Queues:
+		case promised.DetectsCorruption && h.HasLostAllCopies(), f.Guarantee == catchesUp, remedy(f.Guarantee) == "", f.Guarantee == durable && (h.Expectations.Family == history.Queues || h.Expectations.Family == history.Applications):
 			all[f.Guarantee] = Untested
 		case !f.Gating && (f.Guarantee == "converges" || f.Verdict == Fail): // the faults went beyond the promise
 			all[f.Guarantee] = Untested

@@ -88,6 +88,8 @@ type Record struct {
 	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
 	Excuses      []Excuse              `json:"excuses,omitzero"`
 
+	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
+
 	Generated bool     `json:"generated,omitempty"` // the search wrote FaultSpec; Fault is the kind of its first fault
 	Reached   []string `json:"reached,omitempty"`   // as in history.CycleInfo
 
@@ -165,7 +167,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	if h.HasRows() {
 		r.measureRows(x)
 	} else {
-		r.Family, r.Acked = h.Expectations.Family, r.OK
+		r.Family, r.Acked, r.Operations = h.Expectations.Family, r.OK, countOperations(x)
 	}
 	for _, s := range h.Stages {
 		r.StagesMS[s.Name] += Milliseconds(s.Ended - s.Began)

@@ -33,6 +33,7 @@ const AllPhases history.Phase = "all"
 type timeSamples struct {
 	failover, converge, reconnect eventTimes
 	writes                        map[history.Phase]*hdrhistogram.PackedHistogram
+	operations                    operationSamples // only gates use them, fault by fault
 }
 
 // eventTimes are the times until an event, in milliseconds and one per cycle.
@@ -51,6 +52,7 @@ func (s *timeSamples) add(r Record) {
 	if r.Interrupted || HasHostError(r.Findings) {
 		return
 	}
+	s.operations.add(r)
 	if took, converged := r.ConvergenceTime(); converged {
 		s.converge.known = append(s.converge.known, took)
 	} else if len(r.ConvergeMS) > 0 {

@@ -22,6 +22,9 @@ func describeGate(g metrics.GateResult) string {
 	if g.Reason != "" {
 		return g.Reason
 	}
+	if g.Percent != nil {
+		return fmt.Sprintf("%.2f %% during %s", *g.Percent, g.Fault)
+	}
 	return fmt.Sprintf("%s after %s", formatMilliseconds(g.ValueMS), g.Fault)
 }
 

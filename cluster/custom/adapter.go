@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/client"
 	"chaosctl/cluster/httpclient"
 )
 
@@ -27,6 +28,8 @@ type adapter struct {
 	service *Definition
 	timeout time.Duration // for the answer to a change
 	client  *httpclient.Client
+	program *client.Client // the persistent client of the current cluster; nil without one
+	ledger  *ledger
 	// progress gets what the start of a node waits for. It may be nil.
 	progress func(string)
 	// readKey reads one key, for services that cannot list their keys.
@@ -51,7 +54,7 @@ func (d *Definition) Open(timeout time.Duration) cluster.System {
 
 func (d *Definition) newAdapter(timeout time.Duration) *adapter {
 	a := &adapter{service: d, timeout: timeout, client: httpclient.New(), written: map[string]map[string]int{}, largeList: make(chan struct{}, 1)}
-	a.readKey = a.read
+	a.readKey, a.ledger = a.read, d.newLedger()
 	return a
 }
 

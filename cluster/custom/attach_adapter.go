@@ -80,7 +80,7 @@ func (a *adapter) probe(ctx context.Context, n cluster.NodeConfig, read func(con
 	switch {
 	case s != nil:
 		return a.clientStep(ctx, s, a.service.variables(n))
-	case serves && !a.service.hasOnlyNodes():
+	case serves && (a.service.readsKeys() || a.service.ReadAll != nil):
 		return read(ctx)
 	}
 	return cluster.CheckListening(ctx, n.Address())

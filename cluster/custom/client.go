@@ -3,6 +3,7 @@ package custom
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -32,7 +33,7 @@ func (d *Definition) completeRouting(m *mistakes) {
 	if d.routing = d.Client.Routing; d.routing != driverRouting && d.routing != directRouting {
 		m.add("client.routing", "%q must be %s or %s", d.routing, driverRouting, directRouting)
 	}
-	if *d.Client == (lastingClient{Routing: d.routing}) && d.Write != nil {
+	if *d.Client == (lastingClient{Routing: d.routing}) && (d.Write != nil || d.Operations != nil) {
 		d.Client = nil
 	}
 }
@@ -56,10 +57,7 @@ func (d *Definition) checkClient(m *mistakes) {
 }
 
 // clientAdapter is an adapter for a service with a lasting client. Its requests need Connect.
-type clientAdapter struct {
-	*adapter
-	program *client.Client // of the current cluster
-}
+type clientAdapter struct{ *adapter }
 
 var (
 	_ cluster.Connector  = (*clientAdapter)(nil)
@@ -84,6 +82,11 @@ func (a *clientAdapter) Connect(ctx context.Context, nodes []cluster.NodeConfig,
 	})
 	if err != nil {
 		return nil, err
+	}
+	for _, method := range d.methods() {
+		if !a.program.Offers(method) {
+			return nil, errors.Join(fmt.Errorf("the client has no method %q", method), a.program.Close())
+		}
 	}
 	a.readKey = a.Read
 	return a.program.Close, nil
@@ -119,14 +122,14 @@ func (a *clientAdapter) Write(ctx context.Context, n cluster.NodeConfig, w clust
 		a.remember(w)
 	}
 	id := w.Namespace + separator + w.Key
-	result := a.program.Put(ctx, n.Index, id, w.Value, w.Sent)
+	result := a.ledger.record("write", id, w.Value, func() cluster.WriteResult { return a.program.Put(ctx, n.Index, id, w.Value, w.Sent) })
 	result.ID = id
 	return result
 }
 
 // Delete implements cluster.System.
 func (a *clientAdapter) Delete(ctx context.Context, n cluster.NodeConfig, d cluster.Deletion) cluster.WriteResult {
-	return a.program.Delete(ctx, n.Index, d.ID, d.Sent)
+	return a.ledger.record("delete", d.ID, "", func() cluster.WriteResult { return a.program.Delete(ctx, n.Index, d.ID, d.Sent) })
 }
 
 // CanSwap reports whether the client has compare-and-set.
@@ -134,7 +137,7 @@ func (a *clientAdapter) CanSwap() bool { return a.program != nil && a.program.Of
 
 // Swap implements cluster.Swapper.
 func (a *clientAdapter) Swap(ctx context.Context, n cluster.NodeConfig, s cluster.Swap) cluster.WriteResult {
-	return a.program.Swap(ctx, n.Index, s)
+	return a.ledger.record("write", s.ID, s.Value, func() cluster.WriteResult { return a.program.Swap(ctx, n.Index, s) })
 }
 
 // Read implements cluster.RowReader.

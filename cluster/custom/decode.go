@@ -116,9 +116,15 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 		d.guarantees(path, node, value)
 	case *[]step:
 		*value = d.steps(path, node)
+	case *[]callStep:
+		*value = d.callSteps(path, node)
 	case *[]attachedNode:
 		*value = d.attachedNodes(path, node)
 	case shortForm:
+		if o, isOperation := value.(*appOperation); isOperation && node.Type() == ast.SequenceType {
+			o.Steps = d.callSteps(path+".steps", node)
+			return
+		}
 		if isScalar {
 			value.setText(text)
 			d.blocks[path+".command"], d.blocks[path+".request"] = d.blocks[path], d.blocks[path]
@@ -222,7 +228,7 @@ func (d *decoder) list(path string, node ast.Node) []string {
 	sequence, isSequence := node.(*ast.SequenceNode)
 	if !isSequence {
 		example := "[200, some words]"
-		if strings.HasPrefix(path, "log.") || strings.HasSuffix(path, ".values") || strings.HasSuffix(path, ".depends_on") || path == "defaults.faults" {
+		if strings.HasPrefix(path, "log.") || strings.HasSuffix(path, ".values") || strings.HasSuffix(path, ".depends_on") || strings.HasSuffix(path, ".args") || path == "defaults.faults" {
 			example = "[one, another]"
 		}
 		d.add(path, "it must be a list, such as %s, not %s", example, describe(node))

@@ -37,6 +37,9 @@ type Definition struct {
 	Attach   *attachment               `yaml:"attach"` // the nodes run already
 	Traffic  traffic                   `yaml:"traffic"`
 
+	Operations map[string]*appOperation `yaml:"operations"`
+	Invariants map[string]*invariant    `yaml:"invariants"`
+
 	Actions map[string]*step `yaml:"actions"`
 	Leave   []step           `yaml:"leave"` // another node removes a member
 	Join    []step           `yaml:"join"`  // another node adds it again
@@ -161,8 +164,9 @@ func (d *Definition) complete(m *mistakes) {
 		d.completeNode(m, path, n)
 	}
 	d.completeAttach(m)
-	check(d.Write != nil || d.Client != nil || d.hasOnlyNodes(), "write", "it is missing: it says how a client writes a key")
-	check(d.readsKeys() || d.ReadAll != nil || d.hasOnlyNodes(), "read", "read and read_all are missing: one of them is needed to find lost writes")
+	needsNoKeys := d.hasOnlyNodes() || d.Operations != nil && d.Write == nil && d.Read == nil && d.ReadAll == nil && d.Delete == nil
+	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
+	check(d.readsKeys() || d.ReadAll != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
 	d.Name = cmp.Or(d.Name, "custom")
 	if _, err := words(d.Version, variables{}); d.Version != "" && err != nil {
 		m.add("version", "%w", err)
@@ -185,6 +189,7 @@ func (d *Definition) complete(m *mistakes) {
 	check(g.statement().Isolation == "" || d.Client != nil, "guarantees.isolation", "transactions need a client with txn")
 	d.checkClient(m)
 	d.checkSwap(m)
+	d.checkApplication(m)
 	d.checkQueue(m)
 	d.checkSettings(m)
 	d.checkTemplates(m)

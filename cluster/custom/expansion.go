@@ -2,6 +2,7 @@ package custom
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"text/template/parse"
@@ -14,6 +15,8 @@ type expansion struct {
 	text  strings.Builder
 	steps int
 	built int // bytes that functions have returned
+
+	random *rand.Rand // nil outside the operations of an application
 }
 
 func (e *expansion) Write(text []byte) (int, error) {

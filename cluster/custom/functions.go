@@ -11,7 +11,7 @@ import (
 	"text/template"
 )
 
-const functionNames = "add, sub, mul, div, mod, join, withPort, base64, and those of Go's templates"
+const functionNames = "add, sub, mul, div, mod, join, withPort, base64, random, and those of Go's templates"
 
 // functions returns the functions of templates. It replaces each of Go's that can return more than it gets.
 func (e *expansion) functions(v variables) template.FuncMap {
@@ -26,6 +26,7 @@ func (e *expansion) functions(v variables) template.FuncMap {
 		"mul":      arithmetic(func(a, b int) int { return a * b }, false),
 		"div":      arithmetic(func(a, b int) int { return a / b }, true),
 		"mod":      arithmetic(func(a, b int) int { return a % b }, true),
+		"random":   e.draw,
 		"print":    bounded(fmt.Sprint),
 		"println":  bounded(fmt.Sprintln),
 		"html":     bounded(template.HTMLEscaper),
@@ -54,6 +55,19 @@ func (e *expansion) functions(v variables) template.FuncMap {
 			return addresses, err
 		},
 	}
+}
+
+// draw returns a whole number between two, or one of them.
+func (e *expansion) draw(least, most any) (int64, error) {
+	low, lowErr := strconv.ParseInt(fmt.Sprint(least), 10, 53)
+	high, highErr := strconv.ParseInt(fmt.Sprint(most), 10, 53)
+	switch {
+	case e.random == nil:
+		return 0, errors.New("it exists only under operations")
+	case lowErr != nil || highErr != nil || low > high:
+		return 0, errors.New("give the least and the greatest whole number, as in {{random 1 9}}")
+	}
+	return low + e.random.Int64N(high-low+1), nil
 }
 
 // encodeBase64 joins texts and encodes them. It undoes the escaping of variables, which is meant for the result.

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,27 +41,48 @@ func (r *countedRun) Done() <-chan struct{} {
 }
 
 // find returns what a jq program finds in an answer, one value for each output.
-func find(text string, a answer) ([]any, error) {
-	if err := bounded.CheckJSON(a.text); err != nil {
+func find(text string, a answer) ([]any, error) { return findWith(text, a, nil) }
+
+func decodeJSON(text string) (value any, _ error) {
+	if err := bounded.CheckJSON(text); err != nil {
 		return nil, err
 	}
-	var value any
-	decoder := json.NewDecoder(strings.NewReader(a.text))
+	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber() // a float64 would round long ids and times
 	err := decoder.Decode(&value)
 	if _, end := decoder.Token(); err != nil || !errors.Is(end, io.EOF) {
-		return nil, fmt.Errorf("the answer is no JSON: %.100q", a.text)
+		return nil, fmt.Errorf("the answer is no JSON: %.100q", text)
 	}
-	program, err := gojq.Parse(text)
+	return value, nil
+}
+
+// findWith is find with variables, whose values are JSON.
+func findWith(text string, a answer, variables map[string]string) ([]any, error) {
+	value, err := decodeJSON(a.text)
 	if err != nil {
 		return nil, err
 	}
-	limit := jqTime + time.Duration(len(a.text)>>20)*jqTimePerMiB
+	names, values, size := slices.Collect(maps.Keys(variables)), make([]any, len(variables)), len(a.text)
+	for i, name := range names {
+		if values[i], err = decodeJSON(variables[name]); err != nil {
+			return nil, err
+		}
+		size += len(variables[name])
+	}
+	query, err := gojq.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	program, err := gojq.Compile(query, gojq.WithVariables(names))
+	if err != nil {
+		return nil, fmt.Errorf("%s is no jq program: %w", text, err)
+	}
+	limit := jqTime + time.Duration(size>>20)*jqTimePerMiB
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	run := &countedRun{Context: ctx, cancel: cancel, maxSteps: jqSteps + len(a.text)*jqStepsPerByte}
+	run := &countedRun{Context: ctx, cancel: cancel, maxSteps: jqSteps + size*jqStepsPerByte}
 	var results []any
-	for next := program.RunWithContext(run, value); ; {
+	for next := program.RunWithContext(run, value, values...); ; {
 		result, more := next.Next()
 		if !more {
 			return results, nil

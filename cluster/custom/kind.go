@@ -2,6 +2,7 @@ package custom
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/runner/load/application"
 )
 
 // Kind returns the described service for a registry.
@@ -79,6 +81,10 @@ func (d *Definition) Kind() system.Kind {
 	}
 	if c.Workload == "" && g.Delivery != "" {
 		k.Defaults.Workload = queueWorkload
+	}
+	k.Invariants = slices.Sorted(maps.Keys(d.Invariants))
+	if k.Operations = slices.Sorted(maps.Keys(d.Operations)); c.Workload == "" && d.Operations != nil {
+		k.Defaults.Workload = application.Workload
 	}
 	return k
 }

@@ -57,7 +57,7 @@ func (a queueAdapter) Declare(ctx context.Context, n cluster.NodeConfig, queue s
 
 // Enqueue implements cluster.Queue.
 func (a queueAdapter) Enqueue(ctx context.Context, n cluster.NodeConfig, queue, message string, sent func()) cluster.WriteResult {
-	return a.program.Enqueue(ctx, n.Index, queue, message, sent)
+	return a.ledger.record("enqueue", queue, message, func() cluster.WriteResult { return a.program.Enqueue(ctx, n.Index, queue, message, sent) })
 }
 
 // Dequeue implements cluster.Queue.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -19,6 +20,9 @@ const concurrentReads = 16
 
 // Write implements cluster.System. It sends the request once.
 func (a *adapter) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Write) cluster.WriteResult {
+	if a.service.Write == nil {
+		return cluster.WriteResult{Outcome: cluster.Refused, Code: -1, Body: "the definition has no write"}
+	}
 	if a.service.ReadAll == nil {
 		a.remember(w)
 	}
@@ -26,7 +30,7 @@ func (a *adapter) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Wri
 	id := w.Namespace + separator + w.Key
 	v := a.service.variables(n)
 	v.Key, v.Value = id, w.Value
-	result := a.change(ctx, a.service.Write, v, w.Sent)
+	result := a.ledger.record("write", id, w.Value, func() cluster.WriteResult { return a.change(ctx, a.service.Write, v, w.Sent) })
 	result.ID = id
 	return result
 }
@@ -51,13 +55,22 @@ func (a *adapter) Delete(ctx context.Context, n cluster.NodeConfig, d cluster.De
 	}
 	v := a.service.variables(n)
 	v.Key = d.ID
-	return a.change(ctx, a.service.Delete, v, d.Sent)
+	return a.ledger.record("delete", d.ID, "", func() cluster.WriteResult { return a.change(ctx, a.service.Delete, v, d.Sent) })
 }
 
 func (a *adapter) change(ctx context.Context, o *Operation, v variables, sent func()) cluster.WriteResult {
-	ctx, cancel := withLimit(ctx, cmp.Or(o.Timeout, a.timeout))
+	_, result := a.exchange(ctx, o, v, a.timeout, sent)
+	return result
+}
+
+func (a *adapter) exchange(ctx context.Context, o *Operation, v variables, timeout time.Duration, sent func()) (answer, cluster.WriteResult) {
+	ctx, cancel := withLimit(ctx, cmp.Or(o.Timeout, timeout))
 	defer cancel()
-	answer, err := a.send(ctx, o, v, sent)
+	got, err := a.send(ctx, o, v, sent)
+	return got, o.outcome(got, err)
+}
+
+func (o *Operation) outcome(answer answer, err error) cluster.WriteResult {
 	result := cluster.WriteResult{Code: answer.code, Body: answer.message(), Err: err}
 	if err != nil {
 		if answer.unseen {

@@ -15,7 +15,7 @@ var _ cluster.Swapper = swappingAdapter{}
 func (a swappingAdapter) Swap(ctx context.Context, n cluster.NodeConfig, s cluster.Swap) cluster.WriteResult {
 	v := a.service.variables(n)
 	v.Key, v.Expected, v.Value = s.ID, s.Expected, s.Value
-	result := a.change(ctx, a.service.Swap, v, s.Sent)
+	result := a.ledger.record("write", s.ID, s.Value, func() cluster.WriteResult { return a.change(ctx, a.service.Swap, v, s.Sent) })
 	result.Mismatch, result.NotFound = result.Mismatch || result.NotFound, false
 	return result
 }

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"net/url"
 	"reflect"
@@ -49,6 +51,10 @@ type variables struct {
 	Role     string // of the node
 	RoleNode int    // number of the node within its role, from 0
 	Roles    map[string]roleNodes
+
+	// In the operations of an application:
+	Values map[string]string
+	seed   uint64 // of random; 0 elsewhere
 
 	// In faults:
 	Params map[string]string
@@ -184,7 +190,7 @@ func fieldsOf[T any]() (names []string) {
 func (v variables) declared() map[string][]string {
 	return map[string][]string{
 		"Vars": slices.Sorted(maps.Keys(v.Vars)), "Ports": slices.Sorted(maps.Keys(v.Ports)), "Params": slices.Sorted(maps.Keys(v.Params)),
-		"Roles": slices.Sorted(maps.Keys(v.Roles)),
+		"Roles": slices.Sorted(maps.Keys(v.Roles)), "Values": slices.Sorted(maps.Keys(v.Values)),
 	}
 }
 
@@ -198,7 +204,7 @@ func (v variables) suggestEntry(variable string) string {
 	if declared := v.declared()[section]; len(declared) > 0 {
 		return suggest(declared, name)
 	}
-	return "declare it under " + cmp.Or(map[string]string{"Ports": "node.ports", "Roles": "roles", "Params": "the params of a fault"}[section], "vars")
+	return "declare it under " + cmp.Or(map[string]string{"Ports": "node.ports", "Roles": "roles", "Params": "the params of a fault", "Values": "values, or save of an earlier step"}[section], "vars")
 }
 
 func parseTemplate(text string) (*template.Template, error) {
@@ -214,6 +220,9 @@ func parseTemplate(text string) (*template.Template, error) {
 
 func execute(t *template.Template, v variables) (string, error) {
 	out := &expansion{}
+	if v.seed != 0 { // the same template draws the same numbers in a retry
+		out.random = rand.New(rand.NewPCG(v.seed, uint64(crc32.ChecksumIEEE([]byte(t.Root.String())))))
+	}
 	err := t.Funcs(out.functions(v)).Execute(out, v)
 	if tooLarge, ok := errors.AsType[*cluster.LimitError](err); ok {
 		return "", tooLarge
@@ -243,8 +252,8 @@ func (v variables) escaped(escape, escapeSetting func(string) string) variables 
 	for _, text := range []*string{&v.Key, &v.Value, &v.Expected, &v.Next, &v.Prefix} {
 		v.unescaped[escape(*text)], *text = *text, escape(*text)
 	}
-	v.Vars, v.Params = maps.Clone(v.Vars), maps.Clone(v.Params)
-	for _, values := range []map[string]string{v.Vars, v.Params} {
+	v.Vars, v.Params, v.Values = maps.Clone(v.Vars), maps.Clone(v.Params), maps.Clone(v.Values)
+	for _, values := range []map[string]string{v.Vars, v.Params, v.Values} {
 		for name, value := range values {
 			v.unescaped[escapeSetting(value)], values[name] = value, escapeSetting(value)
 		}

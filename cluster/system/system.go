@@ -61,6 +61,8 @@ type Kind struct {
 
 	// Open returns an adapter with connections of its own. For the workloads of the family rows, it is a cluster.System.
 	Open func(Options) cluster.Server
+	// Operations and Invariants name those of a described application.
+	Operations, Invariants []string
 }
 
 // Options are the settings of an adapter.

@@ -61,9 +61,8 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	v.faults(p, serviceErr == nil && placeErr == nil)
 	v.attached(p)
 	v.stopWhen(c)
-	if _, err := c.gates(); err != nil {
-		v.check(false, "gate", "%v", err)
-	}
+	v.gates(c, service)
+	v.invariants(r, service)
 	for _, name := range c.Checkers {
 		v.check(slices.Contains(r.checkerNames(), name), "plugins", "the campaign has the checker %q, which this program lacks", name)
 	}

@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/load"
+	"chaosctl/runner/load/application"
 )
 
 // Registry is chaos.Registry.
@@ -101,12 +102,23 @@ func (r Registry) Lab(name string) (lab.Kind, error) {
 	return k, nil
 }
 
+// withoutReplaced lets a user's workload keep the name operations, which was free in released versions.
+func (r Registry) withoutReplaced() Registry {
+	names := r.WorkloadNames()
+	if i := slices.Index(names, application.Workload); i >= 0 && slices.Contains(names[i+1:], application.Workload) {
+		r.Workloads = slices.Delete(slices.Clone(r.Workloads), i, i+1)
+	}
+	return r
+}
+
 func (r Registry) workload(name string) (load.Kind, bool) {
+	r = r.withoutReplaced()
 	return find(r.Workloads, r.WorkloadNames(), name)
 }
 
 // Validate returns an error for each entry that is incomplete or has the name of another one.
 func (r Registry) Validate() error {
+	r = r.withoutReplaced()
 	var errs []error
 	require := func(ok bool, format string, args ...any) {
 		if !ok {

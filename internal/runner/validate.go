@@ -82,6 +82,22 @@ func (c Campaign) gates() ([]metrics.Gate, error) {
 
 type validation struct{ errs []error }
 
+func (v *validation) invariants(r Registry, service system.Kind) {
+	taken := append(r.checkerNames(), metrics.StoredRecordCheck)
+	for _, name := range service.Invariants {
+		v.check(!slices.Contains(taken, name), "system", "the invariant %s has the name of a checker: choose another one", name)
+	}
+}
+
+func (v *validation) gates(c Campaign, service system.Kind) {
+	gates, err := c.gates()
+	v.check(err == nil, "gate", "%v", err)
+	for _, g := range gates {
+		v.check(g.Operation() == "" || slices.Contains(service.Operations, g.Operation()), "gate",
+			"%s has no operation %q: it has %s", service.Name, g.Operation(), cmp.Or(strings.Join(service.Operations, ", "), "none"))
+	}
+}
+
 func (v *validation) check(ok bool, field, problem string, args ...any) {
 	if !ok {
 		v.errs = append(v.errs, &FieldError{Field: field, Problem: fmt.Sprintf(problem, args...)})

@@ -9,6 +9,7 @@ func All() []Checker {
 		assumptionsChecker(),
 		faultEffectChecker(),
 		faultCoverageChecker(),
+		operationsAcceptedChecker(),
 
 		ackedLostChecker(),
 		earlierKeysChecker(),

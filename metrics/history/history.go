@@ -145,6 +145,7 @@ type History struct {
 	Operations      []Operation      `json:"-"`
 	FaultWindows    []FaultWindow    `json:"fault_windows"`
 	Observations    []Observation    `json:"-"`
+	Invariants      []Invariant      `json:"invariants,omitempty"`
 	Exits           []Exit           `json:"exits"`
 	Restarts        []Restart        `json:"restarts"`
 	Stages          []StageInterval  `json:"stages"`

@@ -44,7 +44,7 @@ func (all checkers) clearest(findings []metrics.Finding) *metrics.Finding {
 	if len(findings) == 0 {
 		return nil
 	}
-	rank := func(f metrics.Finding) int { return cmp.Or(all.of(f).Decisive.Rank, math.MaxInt) }
+	rank := func(f metrics.Finding) int { return cmp.Or(all.of(f).Decisive.Rank, f.Rank, math.MaxInt) }
 	best := slices.MinFunc(findings, func(a, b metrics.Finding) int {
 		switch {
 		case a.Gating == b.Gating:

@@ -76,6 +76,8 @@ func (t *Timeline) explainCycle(h *history.History, all checkers, f *metrics.Fin
 	var more []Event
 	switch {
 	case f == nil:
+	case len(audits(h, *f)) > 0:
+		more = audits(h, *f)
 	case len(f.Operations) > 0:
 		m = markOperations(all.of(*f), *f)
 		more = namedOperations(h, f.Operations)

@@ -117,6 +117,16 @@ func cases() map[string]struct {
 		"assumptions":     {func(h *history.History) { write(h, "a", "1", 0, 220*ms) }, want{timeline.Write, 220 * ms}},
 		"crash_log":       {func(h *history.History) { h.CrashLines = []history.CrashLine{{Node: 1, Line: "panic: x"}} }, want{timeline.Log, 250 * ms}},
 		"unexpected_exit": {func(h *history.History) { h.Exits = []history.Exit{{Node: 1, At: 220 * ms, Status: "exit 1"}} }, want{timeline.Exit, 220 * ms}},
+		"operations_accepted": {func(h *history.History) {
+			h.Expectations.Family, h.Observations = history.Applications, nil
+			for i := range 10 {
+				op := write(h, "pay", "1", 0, time.Duration(60+i)*ms)
+				op.Process, op.Outcome = i, history.Unknown
+			}
+		}, want{timeline.Write, 69 * ms}},
+		"an_invariant": {func(h *history.History) {
+			h.Invariants = []history.Invariant{{Name: "an_invariant", Evaluations: []history.Evaluation{{Holds: true}, {Began: 220 * ms, Ended: 221 * ms}}}}
+		}, want{timeline.Audit, 220 * ms}},
 		"service_assertions": {func(h *history.History) {
 			h.Assertions = []history.NodeAssertions{{Node: 1, Reported: []history.Assertion{{Kind: history.AssertAlways, Broken: true}}}}
 		}, want{timeline.Log, 250 * ms}},

@@ -18,7 +18,7 @@ func (w Workload) Kind() load.Kind {
 
 func (w Workload) start(env load.Env) (load.Workload, error) {
 	system, ok := env.Server.(cluster.System)
-	if !ok {
+	if described, isDescribed := system.(interface{ LacksKeys() bool }); !ok || isDescribed && described.LacksKeys() {
 		return load.Workload{}, errors.New("the system stores no rows")
 	}
 	o := Options{

@@ -19,6 +19,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/plugin"
 	"chaosctl/internal/runner/workload/listappend"
+	"chaosctl/internal/runner/workload/operations"
 	"chaosctl/internal/runner/workload/queue"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/tools/checksystem"
@@ -51,7 +52,7 @@ func Builtin() runner.Registry {
 	for _, w := range workload.All() {
 		r.Workloads = append(r.Workloads, w.Kind())
 	}
-	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind())
+	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind(), operations.Kind())
 	return r
 }
 

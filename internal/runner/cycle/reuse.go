@@ -92,7 +92,7 @@ func (c *cycle) isReusable() bool {
 			return false // the teardown reports a log that cannot be read
 		}
 	}
-	return c.hasAgreed || c.workload.Read == nil
+	return (c.hasAgreed || c.workload.Read == nil) && c.keepsInvariants()
 }
 
 // hasSuccessor reports whether another cycle may follow on the cluster.

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -188,6 +189,9 @@ type cycle struct {
 	stopReason   *event.StopReason
 	interrupt    context.CancelCauseFunc // ends the stages
 
+	stopAudit    func() // see beginAudit
+	isAuditFinal atomic.Bool
+
 	sampling sync.WaitGroup // appends to usage
 	usage    []history.ResourceUsage
 	usedCPU  map[int]float64 // by process id: the seconds that belong to earlier cycles
@@ -200,7 +204,7 @@ type cycle struct {
 
 func (r *Runner) newCycle(number, attempt int) *cycle {
 	c := &cycle{
-		Runner: r, number: number, attempt: attempt, started: time.Now(),
+		Runner: r, number: number, attempt: attempt, started: time.Now(), stopAudit: func() {},
 		history:  r.newHistory(number),
 		lastPoll: map[pollKey]history.Observation{}, deployment: newDeployment(), attached: r.newAttachment(),
 		routing: clients.Routing{Nodes: r.Settings.Nodes, IsStated: r.Routed},

@@ -53,6 +53,9 @@ func (c *cycle) finalRead(ctx context.Context) error {
 		wait.Sleep(ctx, c.Schedule.Watch)
 		err = c.readAtEnd(ctx)
 	}
+	if err == nil {
+		err = c.finishAudit(ctx)
+	}
 	if err != nil {
 		return err
 	}

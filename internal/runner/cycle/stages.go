@@ -30,7 +30,10 @@ func (c *cycle) stages() []stage {
 		probe   = stage{name: history.RecoverStage, run: c.probeRestarted}
 		settleB = stage{name: "settle_b", run: c.settleAll, beforeRetry: []stage{restart, probe}}
 	)
-	stages := []stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.warmUp}}
+	stages := []stage{{name: "start", run: c.startNodes}, {name: "warmup", run: func(ctx context.Context) error {
+		c.beginAudit(ctx)
+		return c.warmUp(ctx)
+	}}}
 	for i := range c.Schedule.Rounds {
 		stages = append(stages, stage{name: history.LoadStage, run: func(ctx context.Context) error { return c.runLoad(ctx, i) }})
 		if i+1 < len(c.Schedule.Rounds) && c.Schedule.Rounds[i+1].AtOnce {
@@ -45,6 +48,7 @@ func (c *cycle) stages() []stage {
 
 // runStages runs the stages in order and stops at the first that fails.
 func (c *cycle) runStages(ctx context.Context) {
+	defer func() { c.stopAudit() }()
 	if c.WatchStalls != nil {
 		stop := c.WatchStalls(c.elapsed)
 		defer func() { c.history.Stalls = stop() }()

@@ -80,6 +80,8 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 			return details, err
 		}},
 		{"queue", c.checkQueue},
+		{"operations", c.checkOperations},
+		{"invariants", c.checkInvariants},
 		{"restart", c.disturbing(func(ctx context.Context) (string, error) { return c.checkRestart(ctx, values) })},
 		{"delete", func(ctx context.Context) (string, error) { return c.checkDelete(ctx, id, values) }},
 		{"log", func(context.Context) (string, error) { return "", c.checkLogs() }},
@@ -88,7 +90,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		steps = append(c.attachSteps(), steps[1:]...)
 	}
 	for _, s := range slices.Concat(steps, c.faultSteps(values)) {
-		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues()) {
+		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues() || c.lacksKeys()) {
 			continue
 		}
 		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues {
@@ -109,7 +111,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		if err := emit(result); err != nil {
 			return err
 		}
-		if err != nil && slices.Contains([]string{"start", "attach", "health", "leader", "write", "read_all", "queue"}, s.name) {
+		if err != nil && slices.Contains([]string{"start", "attach", "health", "leader", "write", "read_all", "queue", "invariants"}, s.name) {
 			return nil // the others need them
 		}
 	}

@@ -84,6 +84,10 @@ func (c *testCluster) awaitContents(ctx context.Context, values map[string]strin
 	if c.system == nil {
 		return nil
 	}
+	if c.lacksKeys() {
+		_, err := c.checkInvariants(ctx)
+		return err
+	}
 	q, ok := c.system.(cluster.Queue)
 	if !ok || !c.hasOnlyQueues() {
 		_, err := c.awaitRows(ctx, values)

@@ -41,9 +41,12 @@ func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values 
 	}
 	took := time.Since(began).Round(time.Millisecond)
 	result := "with all keys"
-	if c.hasOnlyQueues() {
+	switch {
+	case c.hasOnlyQueues():
 		result = "and the queue accepted a message"
-	} else if c.system == nil {
+	case c.lacksKeys():
+		result = "and no invariant broke"
+	case c.system == nil:
 		result = "and was found again"
 	}
 	return fmt.Sprintf("%s answered %v after its restart, %s", history.NodeName(last.Config().Index), took, result), c.awaitContents(ctx, values)

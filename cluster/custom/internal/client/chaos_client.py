@@ -11,6 +11,7 @@ chaosctl puts this file on the PYTHONPATH of the client. It needs only the stand
     chaos_client.serve(Client)
 
 A client of a queue has enqueue(queue, message), dequeue(queue), which returns None or (message, receipt), and ack(receipt) instead.
+Operations and invariants of a description may call any other public method.
 
 Each session has one object for each node, and each object has a thread of its own. A method that returns is acknowledged. One that
 raises Refused had no effect. After any other exception the outcome is unknown, and the object is closed and replaced.
@@ -66,7 +67,8 @@ def answered_by(node: int | str | tuple[str, int] | Node | None) -> None:
 def serve(client: Callable[[Node], Any], refused: tuple[type[Exception], ...] = ()) -> NoReturn:
     """Answers requests until chaosctl ends. The driver's exceptions in refused mean the same as Refused."""
     output = _Output()
-    output.send({"protocol": PROTOCOL, "operations": [name for name in OPERATIONS if hasattr(client, name)]})
+    own = [name for name in dir(client) if name[0] != "_" and name not in (*OPERATIONS, "open", "close") and callable(getattr(client, name, None))]
+    output.send({"protocol": PROTOCOL, "operations": [name for name in OPERATIONS if hasattr(client, name)] + own})
     connections: dict[int, _Connection] = {}
     for line in _take_stdin():
         request = json.loads(line)
@@ -153,7 +155,8 @@ class _Connection:
             return {"outcome": "refused", "reason": {"swap": "mismatch", "delete": "not_found"}.get(operation, "")}
         if operation == "list" and value is not None:
             value = {key.decode(errors="replace") if isinstance(key, bytes) else key: text for key, text in dict(value).items()}
-        return {"outcome": "acknowledged", "value": value if operation in ("get", "list", "leader", "txn", "dequeue") else None}
+        has_value = operation in ("get", "list", "leader", "txn", "dequeue") or operation not in OPERATIONS
+        return {"outcome": "acknowledged", "value": value if has_value else None}
 
     def _close(self, request: dict[str, Any]) -> None:
         try:

@@ -2,11 +2,13 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/each"
 )
 
 // The operations of the workload families.
@@ -100,4 +102,10 @@ func (c *Client) Leader(ctx context.Context, node int) (string, error) {
 	var leader any
 	err := failure(c.do(ctx, node, call{op: opLeader, isRead: true, value: &leader}))
 	return fmt.Sprint(leader), err
+}
+
+// Call calls a method that a description names, and returns its value as JSON.
+func (c *Client) Call(ctx context.Context, node int, method string, args []string, sent func()) (value json.RawMessage, r cluster.WriteResult) {
+	r = c.do(ctx, node, call{op: method, args: each.Map(args, func(text string) any { return text }), sent: sent, value: &value})
+	return value, r
 }

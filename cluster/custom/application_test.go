@@ -1,0 +1,63 @@
+package custom_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"chaosctl/cluster/custom"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/runner/load/application"
+)
+
+func TestInvariantGetsWhatClientsSaw(t *testing.T) {
+	t.Parallel()
+	var status atomic.Int64
+	system, node := open(t, `node: {command: sleep 1}
+operations:
+  order:
+    - {request: GET /cart, save: {cart: .id}}
+    - {request: "PUT /{{.Values.cart}}/{{.Key}}", body: '{"n": {{random 3 3}}}'}
+invariants:
+  lists: {request: GET /, result: '[$acked, $refused, $unknown | map(.key) | add] == ["ad", "b", "c"]'}
+  values: {request: GET /, result: '$acked[0].steps[1] == {request: "PUT /7/a", body: {n: 3}, response: .}'}
+  broken: {request: GET /, result: .id == 8}
+  misspelled: {request: GET /, result: .idd}
+`, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut {
+			w.WriteHeader(int(status.Load()))
+		}
+		fmt.Fprint(w, `{"id": 7}`)
+	}))
+	for i, attempts := range [][]int64{{200}, {400, 400}, {500, 400}, {500, 200}} {
+		for _, code := range attempts {
+			status.Store(code)
+			system.(application.Server).Perform(t.Context(), node, application.Call{Name: "order", Key: "abcd"[i : i+1], Seed: 1}, func() {})
+		}
+	}
+	for name, holds := range map[string]bool{"lists": true, "values": true, "broken": false, "misspelled": false} {
+		if e := system.(cycle.Auditor).Evaluate(t.Context(), node, name); e.Holds != holds || e.IsBroken() != (name == "broken") {
+			t.Errorf("%s: %+v", name, e)
+		}
+	}
+}
+
+func TestMistakesInApplications(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"  b: {request: PUT /, weigt: 2}":                            "weight",
+		"  b: {method: pay}":                                         "persistent client",
+		"  b: [PUT /, 'PUT /{{.Values.id}}']":                        "save of an earlier step",
+		"  b: PUT /{{random 9 1}}":                                   "random 1 9",
+		"invariants: {i: {request: GET /, result: .a, when: later}}": "eventually",
+		"invariants: {i: {request: GET /, result: $aked}}":           "$acked",
+		"invariants: {durable: {request: GET /, result: .a}}":        "a guarantee has this name",
+	} {
+		_, err := custom.Parse("node: {command: sleep 1}\noperations:\n  a: PUT /\n"+text, t.TempDir())
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "4") {
+			t.Errorf("%s: %v, want %q in line 4", text, err, want)
+		}
+	}
+}

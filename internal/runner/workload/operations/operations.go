@@ -1,0 +1,123 @@
+// Package operations is the workload that runs the operations of an application.
+package operations
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+	"chaosctl/runner/load/application"
+)
+
+// Kind returns the workload.
+func Kind() load.Kind {
+	return load.Kind{Name: application.Workload, Summary: "the operations of a description, to check its invariants", Family: history.Applications, Spread: true, New: start}
+}
+
+type workload struct {
+	application.Server
+
+	namespace    string
+	seed         uint64
+	all, changes []application.Operation
+
+	// A retry waits until the service has acknowledged a later request. In an outage, all would be used up at once.
+	waiting, due []attempt
+}
+
+type attempt struct {
+	application.Call
+
+	isRead, isRetry bool
+	retries         int           // that are left
+	failedAt        time.Duration // the one before
+}
+
+func start(env load.Env) (load.Workload, error) {
+	app, ok := env.Server.(application.Server)
+	if !ok || len(app.Operations()) == 0 {
+		return load.Workload{}, errors.New("the system has no operations")
+	}
+	w := &workload{Server: app, namespace: env.Namespace, seed: env.Rand.Uint64(), all: app.Operations()}
+	if w.changes = slices.DeleteFunc(slices.Clone(w.all), func(o application.Operation) bool { return o.IsRead }); len(w.changes) == 0 {
+		for i := range w.all { // faults and recovery are measured by changes
+			w.all[i].IsRead = false
+		}
+		w.changes = w.all
+	}
+	return load.Workload{
+		Begin: w.begin, WarmUp: w.warmUp, Finish: w.finish, Digest: fmt.Sprintf("%016x", w.seed),
+		Probe:  func(c load.Call) load.Request { return w.request(w.draw(w.changes, w.namespace, c.Index)) },
+		IsRead: func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
+	}, nil
+}
+
+// draw depends only on its arguments and the seed, whichever client comes first.
+func (w *workload) draw(from []application.Operation, namespace string, index int) attempt {
+	random, total := rand.New(rand.NewPCG(w.seed, uint64(max(index, 0)))), 0
+	var o application.Operation
+	for _, candidate := range from {
+		if total += candidate.Weight; random.IntN(total) < candidate.Weight {
+			o = candidate
+		}
+	}
+	return attempt{Call: application.Call{Name: o.Name, Key: fmt.Sprintf("%s.%d", namespace, index), Seed: random.Uint64() | 1}, isRead: o.IsRead, retries: o.Retries}
+}
+
+func (w *workload) begin(c load.Call) load.Request {
+	a := w.draw(w.all, w.namespace, c.Index)
+	if len(w.due) > 0 && !a.isRead {
+		a, w.due = w.due[0], w.due[1:]
+	}
+	return w.request(a)
+}
+
+func (w *workload) request(a attempt) load.Request {
+	r := load.Request{Key: a.Key, ID: a.Name, Done: func(op history.Operation) { w.done(a, op) }}
+	r.Send = func(ctx context.Context, n cluster.NodeConfig, sent func()) load.Result {
+		return w.Perform(ctx, n, a.Call, sent)
+	}
+	if a.isRead {
+		r.Kind, r.Route = history.Read, load.OwnNode
+	}
+	return r
+}
+
+func (w *workload) done(a attempt, op history.Operation) {
+	switch {
+	case a.isRead:
+	case op.Outcome == history.OK:
+		for len(w.waiting) > 0 && w.waiting[0].failedAt <= op.Invoked {
+			w.due, w.waiting = append(w.due, w.waiting[0]), w.waiting[1:]
+		}
+	case a.retries > 0 && (op.Outcome == history.Unknown && !op.Mismatch || a.isRetry && op.Code == 0):
+		a.retries, a.isRetry, a.failedAt = a.retries-1, true, op.Returned
+		w.waiting = append(w.waiting, a)
+	}
+}
+
+func (w *workload) warmUp(ctx context.Context, n cluster.NodeConfig, namespace string, try int) cluster.WriteResult {
+	return w.Perform(ctx, n, w.draw(w.changes, namespace, try).Call, func() {}).WriteResult
+}
+
+// maxFailures in a row end the last retries. A service that hangs would cost a timeout for each.
+const maxFailures = 3
+
+// finish sends the retries for which the load ended too early.
+func (w *workload) finish(ctx context.Context, do func(load.Request) history.Operation) error {
+	for failures := 0; len(w.due)+len(w.waiting) > 0 && failures < maxFailures && ctx.Err() == nil; {
+		w.due, w.waiting = append(w.due, w.waiting...), nil
+		r := w.request(w.due[0])
+		w.due, r.Route = w.due[1:], load.NextNode
+		if failures++; do(r).Outcome != history.Unknown {
+			failures = 0
+		}
+	}
+	return nil
+}

@@ -1,0 +1,150 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// invariantRank is that of wrong contents.
+const invariantRank = 100
+
+// invariantChecker judges an invariant under its own name, which is also that of its guarantee.
+func invariantChecker(v history.Invariant) Checker {
+	return Checker{
+		Name: v.Name, Definition: "The invariant of the description holds.", Guarantee: v.Name, Decisive: Decisive{Rank: invariantRank},
+		Check: modeled(func(m *model.Model) metrics.Finding {
+			return withNumber(invariant(m, v), "evaluations", len(v.Evaluations))
+		}),
+	}
+}
+
+func invariant(m *model.Model, v history.Invariant) metrics.Finding {
+	if broken, held := v.Violation(); broken != nil {
+		return violation(m, v, broken, held)
+	}
+	unanswered, end := map[int]string{}, history.Never
+	for _, e := range v.Evaluations {
+		if e.Problem != "" {
+			return Inconclusive("it could not be evaluated at %s: %s", history.NodeName(e.Node), e.Problem)
+		}
+		if e.Final {
+			unanswered[e.Node], end = e.Error, e.Ended
+		}
+	}
+	if end == history.Never {
+		return Inconclusive("it was never evaluated after the load")
+	}
+	for _, node := range slices.Sorted(maps.Keys(unanswered)) {
+		switch {
+		case unanswered[node] == "":
+		case m.MayHaveLostData(end) || !m.OwesWork(end):
+			return NotTested(beyondPromise)
+		default:
+			return Inconclusive("it was never evaluated at %s after the load: %s", history.NodeName(node), unanswered[node])
+		}
+	}
+	return Pass()
+}
+
+const beyondPromise = "the faults went beyond what the service promises to survive"
+
+func violation(m *model.Model, v history.Invariant, broken, held *history.Evaluation) metrics.Finding {
+	if m.MayHaveLostData(broken.Ended) || v.Eventually && !m.OwesWork(broken.Ended) {
+		return NotTested(beyondPromise)
+	}
+	what := fmt.Sprintf("%.200s is false", v.Condition)
+	if v.Condition == "" {
+		what = "its request fails"
+	}
+	when := "at " + clock(broken.Ended)
+	var waited model.Interval
+	if v.Eventually {
+		first := v.Evaluations[slices.IndexFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Final && e.Node == broken.Node })]
+		waited = model.Interval{From: first.Began, Until: broken.Began}
+		when = fmt.Sprintf("%s after the load (--max-recovery)", clock(waited.Length()))
+	}
+	f := Fail(nil, "%s on %s %s; %s; the response was %.300s", what, history.NodeName(broken.Node), when, course(m, v, broken, held), broken.Detail)
+	switch {
+	case !v.Eventually:
+	case waited.Length() < cmp.Or(m.Expectations.MaxRecovery, m.Expectations.SettleLimit):
+		return Inconclusive("there was no response at the end of its time: %s", f.Reason)
+	case m.IsStarved(waited):
+		return starved(m, waited, f)
+	}
+	return f
+}
+
+// course says when an invariant last held, and which faults followed.
+func course(m *model.Model, v history.Invariant, broken, held *history.Evaluation) string {
+	isEarly := func(e history.Evaluation) bool {
+		return e.IsBroken() && len(m.FaultsIn(model.Interval{Until: e.Ended})) == 0
+	}
+	early := "it failed before any fault"
+	if len(m.PrecededBy) > 0 {
+		early += " of this cycle"
+	}
+	text, from := "it never held", time.Duration(0)
+	if held != nil {
+		text, from = "it last held at "+clock(held.Began), held.Began
+	}
+	if isEarly(*broken) || held == nil && slices.ContainsFunc(v.Evaluations, isEarly) {
+		return text + ", and " + early
+	}
+	faults, label := m.FaultsIn(model.Interval{From: from, Until: broken.Ended}), "faults since then"
+	if len(faults) == 0 {
+		faults, label = m.FaultsIn(model.Interval{Until: broken.Ended}), "no fault since then, but before"
+	}
+	const most = 6
+	var names []string
+	for _, w := range faults[max(0, len(faults)-most):] {
+		kind, _, _ := strings.Cut(w.Fault, "(")
+		names = append(names, strings.TrimSuffix(kind+" of "+nodeNames(w.Nodes), " of "))
+	}
+	if len(faults) > most {
+		names = append(names, fmt.Sprintf("and %d earlier ones", len(faults)-most))
+	}
+	return fmt.Sprintf("%s; %s: %s", text, label, strings.Join(names, ", "))
+}
+
+func clock(d time.Duration) string { return d.Round(time.Millisecond).String() }
+
+func operationsAcceptedChecker() Checker {
+	return Checker{
+		Name:       "operations_accepted",
+		Definition: "No operation of an application fails every time, even without a fault.",
+		Family:     history.Applications,
+		Check:      modeled(operationsAccepted),
+		Decisive:   Decisive{Rank: 60},
+	}
+}
+
+// minAttempts is the number of failures without a fault that chance does not explain.
+const minAttempts = 10
+
+// operationsAccepted keeps a mistake in an operation from passing for a test of it.
+func operationsAccepted(m *model.Model) metrics.Finding {
+	accepted, failures := map[string]bool{}, map[string]int{}
+	for i := range m.Operations {
+		op := &m.Operations[i]
+		accepted[op.ID] = accepted[op.ID] || op.Outcome == history.OK
+	}
+	for i := range m.Operations {
+		op := &m.Operations[i]
+		if accepted[op.ID] || len(m.FaultsIn(model.Interval{From: op.Invoked, Until: op.Returned})) > 0 {
+			continue
+		}
+		if failures[op.ID]++; failures[op.ID] == minAttempts {
+			f := Inconclusive("the operation %s was never acknowledged: status %d: %s", clean(op.ID, maxName), op.Code, clean(op.Error, maxKey))
+			return withOperations(f, m.History, []*history.Operation{op})
+		}
+	}
+	return Pass()
+}

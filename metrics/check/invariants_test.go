@@ -1,0 +1,58 @@
+package check_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
+)
+
+func TestInvariants(t *testing.T) {
+	type series = []history.Evaluation
+	seen := func(at time.Duration, isFinal, holds bool) history.Evaluation {
+		return history.Evaluation{Began: at, Ended: at + time.Millisecond, Final: isFinal, Holds: holds, Detail: "7\x1b"}
+	}
+	held, broken, kept := seen(0, false, true), seen(time.Minute, true, false), seen(time.Hour, true, true)
+	for name, test := range map[string]struct {
+		history     *history.History
+		eventually  bool
+		evaluations series
+		verdict     metrics.Verdict
+		reason      string
+	}{
+		"holds":              {killed(), false, series{held, kept}, metrics.Pass, ""},
+		"broken for a while": {killed(), false, series{held, broken, kept}, metrics.Fail, "it last held at 0s; faults since then: kill"},
+		"before the fault":   {healthy(), false, series{seen(0, false, false)}, metrics.Fail, "before any fault; the response was 7"},
+		"only at first":      {healthy(), false, series{held}, metrics.Inconclusive, "never evaluated"},
+		"no response":        {healthy(), false, series{kept, {Node: 1, Final: true, Error: "404"}}, metrics.Inconclusive, "at node1 after the load: 404"},
+		"wrong program":      {healthy(), false, series{{Problem: "null"}, kept}, metrics.Inconclusive, "could not be evaluated"},
+		"in the end":         {killed(), true, series{broken, kept}, metrics.Pass, ""},
+		"not in the end":     {killed(), true, series{held, broken, seen(time.Hour, true, false)}, metrics.Fail, "--max-recovery"},
+	} {
+		test.history.Invariants = []history.Invariant{{Name: "total", Condition: ". == 8", Eventually: test.eventually, Evaluations: test.evaluations}}
+		verdict, findings := check.Evaluate(test.history)
+		f := findings[len(findings)-1]
+		if verdict != test.verdict || f.Checker != "total" || !strings.Contains(f.Reason, test.reason) || strings.Contains(f.Reason, "\x1b") {
+			t.Errorf("%s: %v with %+v, want %v with %q", name, verdict, f, test.verdict, test.reason)
+		}
+	}
+}
+
+func TestOperationsAccepted(t *testing.T) {
+	for outcome, want := range map[history.Outcome]metrics.Verdict{history.OK: metrics.Pass, history.Unknown: metrics.Inconclusive} {
+		h := healthy()
+		h.Expectations.Family, h.Operations, h.Observations = history.Applications, nil, nil
+		for i := range 11 {
+			op := acked(i, 0, time.Duration(i)*time.Millisecond)
+			op.ID, op.Outcome = "order", history.Unknown
+			h.Operations = append(h.Operations, op)
+		}
+		h.Operations[10].Outcome = outcome
+		if f := checker("operations_accepted").Evaluate(h); f.Verdict != want {
+			t.Errorf("after %v: %+v, want %v", outcome, f, want)
+		}
+	}
+}

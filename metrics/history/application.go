@@ -1,0 +1,51 @@
+package history
+
+import (
+	"slices"
+	"time"
+)
+
+// Applications is the family of workloads that run the operations of an application. The ID of each is its name, and attempts with the
+// same key are retries.
+const Applications = "applications"
+
+// Invariant is a promise of an application, with the responses to the request that checks it.
+type Invariant struct {
+	Name        string       `json:"name"`
+	Condition   string       `json:"condition"`            // a jq program; empty if the request only has to succeed
+	Eventually  bool         `json:"eventually,omitempty"` // otherwise it holds on every successful response
+	Evaluations []Evaluation `json:"evaluations"`          // in the order of their ends
+}
+
+// Evaluation is one check of an Invariant at one node.
+type Evaluation struct {
+	Node    int           `json:"node"`
+	Began   time.Duration `json:"began"`
+	Ended   time.Duration `json:"ended"`
+	Final   bool          `json:"final,omitempty"` // the load had stopped
+	Holds   bool          `json:"holds"`
+	Detail  string        `json:"response,omitempty"` // its beginning; empty within a series of equal results
+	Error   string        `json:"error,omitempty"`    // why there was no successful response
+	Problem string        `json:"problem,omitempty"`  // why the condition could not be applied to one
+}
+
+// IsBroken reports whether a response has contradicted the invariant.
+func (e Evaluation) IsBroken() bool { return !e.Holds && e.Error == "" && e.Problem == "" }
+
+// Violation returns the evaluation that contradicts the invariant, and the last one before it that held. Either may be nil. For one that
+// holds eventually, only the last response of each node counts.
+func (v Invariant) Violation() (broken, held *Evaluation) {
+	for i, e := range v.Evaluations {
+		isLater := func(other Evaluation) bool { return other.Node == e.Node && (other.Holds || other.IsBroken()) }
+		if e.IsBroken() && (!v.Eventually || e.Final && !slices.ContainsFunc(v.Evaluations[i+1:], isLater)) {
+			broken = &v.Evaluations[i]
+			break
+		}
+	}
+	for i, e := range v.Evaluations {
+		if broken != nil && e.Holds && e.Ended <= broken.Began && (held == nil || e.Node == broken.Node || held.Node != broken.Node) {
+			held = &v.Evaluations[i]
+		}
+	}
+	return broken, held
+}

@@ -1,0 +1,29 @@
+package timeline
+
+import (
+	"cmp"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// audits returns the response that has broken the invariant of a finding, and the last one that kept it.
+func audits(h *history.History, f metrics.Finding) (events []Event) {
+	for _, v := range h.Invariants {
+		broken, held := v.Violation()
+		if v.Name != f.Checker || broken == nil {
+			continue
+		}
+		event := func(e *history.Evaluation, detail, note string) Event {
+			return Event{
+				At: Offset(e.Began), Until: Offset(e.Ended), Kind: Audit, Nodes: names([]int{e.Node}),
+				Detail: v.Name + detail, Data: e.Detail, Decisive: e == broken, Note: note,
+			}
+		}
+		if held != nil {
+			events = append(events, event(held, " holds", "the last time that it held"))
+		}
+		events = append(events, event(broken, " is broken", cmp.Or(v.Condition, "success")+" is required"))
+	}
+	return events
+}

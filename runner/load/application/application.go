@@ -1,0 +1,33 @@
+// Package application is the interface between a service with operations of its own and their workload.
+package application
+
+import (
+	"context"
+
+	"chaosctl/cluster"
+	"chaosctl/runner/load"
+)
+
+// Workload is the name of the workload that runs the operations.
+const Workload = "operations"
+
+// Operation describes one kind of operation.
+type Operation struct {
+	Name    string
+	Weight  int
+	Retries int  // after an unknown outcome
+	IsRead  bool // it changes nothing
+}
+
+// Call is one operation. Its attempts send the same requests.
+type Call struct {
+	Name, Key string
+	Seed      uint64 // of its random values; not 0
+}
+
+// Server is an adapter with operations.
+type Server interface {
+	Operations() []Operation
+	// Perform makes one attempt. The Data of the result has the requests and the responses.
+	Perform(ctx context.Context, n cluster.NodeConfig, c Call, sent func()) load.Result
+}
