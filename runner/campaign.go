@@ -57,7 +57,7 @@ const (
 const (
 	MaxCycles      = runner.MaxCycles
 	MaxFor         = runner.MaxFor
-	MaxNodes       = runner.MaxNodes
+	MaxNodes       = 9 // keeps its released value; a campaign accepts up to 32
 	MaxConcurrency = runner.MaxConcurrency
 )
 

@@ -29,7 +29,7 @@ type Definition struct {
 	Version  string                    `yaml:"version"` // a command that prints it
 	Swap     *Operation                `yaml:"swap"`    // compare-and-set
 	Client   *lastingClient            `yaml:"client"`  // replaces the operations on keys
-	Vars     map[string]varSpec        `yaml:"vars"`    // for templates; --set changes them
+	Vars     map[string]param          `yaml:"vars"`    // for templates; --set changes them
 	TLS      *tlsSettings              `yaml:"tls"`
 	Log      logPatterns               `yaml:"log"`
 	Faults   map[string]describedFault `yaml:"faults"`

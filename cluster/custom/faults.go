@@ -26,6 +26,11 @@ type param struct {
 	Default *string  `yaml:"default"`
 	Values  []string `yaml:"values"` // that are accepted; nil for any text
 	Help    string   `yaml:"help"`
+
+	// Only of vars:
+	Secret bool   `yaml:"secret"`
+	Env    string `yaml:"env"`
+	File   string `yaml:"file"`
 }
 
 // setText implements shortForm.
@@ -112,6 +117,11 @@ func (d *Definition) checkFaults(m *mistakes) {
 		path := "faults." + name
 		before := len(m.all)
 		checkParams(m, path+".params", f.Params)
+		for own := range f.Params {
+			for _, key := range []string{"secret", "env", "file"} {
+				m.forbid(path+".params."+own+"."+key, "only vars have this key")
+			}
+		}
 		if err := d.faultKind(name).Validate(); err != nil && len(m.all) == before {
 			m.add(path, "%w", err)
 		}

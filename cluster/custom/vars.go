@@ -11,16 +11,8 @@ import (
 	"chaosctl/internal/input/secret"
 )
 
-// varSpec is one of the vars of a definition.
-type varSpec struct {
-	param
-	Secret bool   `yaml:"secret"`
-	Env    string `yaml:"env"`
-	File   string `yaml:"file"`
-}
-
-func (v varSpec) isRequired() bool {
-	return v.Default == nil && (v.Secret || v.Env != "" || v.File != "")
+func (p param) isRequired() bool {
+	return p.Default == nil && (p.Secret || p.Env != "" || p.File != "")
 }
 
 // varsAsParams gives each var that has no value yet an example, so that templates can be checked without its source.
@@ -32,7 +24,7 @@ func (d *Definition) varsAsParams() map[string]param {
 				v.Default = &v.Values[0]
 			}
 		}
-		params[name] = v.param
+		params[name] = v
 	}
 	return params
 }

@@ -1,14 +1,17 @@
+from typing import Any
+
 import chaos_client
 import redis
 
 class Client:
     def __init__(self, node: chaos_client.Node) -> None:
-        self.node, self.links = node, {}
+        self.node = node
+        self.links: dict[str, redis.Redis] = {}
     def link(self, host: str) -> redis.Redis:
         if host not in self.links:
             self.links[host] = redis.Redis(host, self.node.port, socket_timeout=2, decode_responses=True)
         return self.links[host]
-    def send(self, *command: str):
+    def send(self, *command: str) -> Any:
         link = self.link(self.node.host)
         for _ in range(3):
             try:

@@ -40,7 +40,7 @@ type Child struct {
 	stdout  io.Reader
 	stderr  *cluster.Tail
 	ended   chan struct{}
-	secrets secret.Values
+	secrets *secret.Values // a pointer keeps Child comparable
 }
 
 type process interface {
@@ -55,7 +55,7 @@ const stderrLines = 40
 func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	cmd := exec.Command(o.Executable, o.Program)
 	cmd.Env = childEnv()
-	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: o.Secrets}
+	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: &o.Secrets}
 	cmd.Stderr = c.stderr
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
