@@ -26,7 +26,7 @@ const (
 	maxShownResponse  = 2 << 10  // of an invariant
 )
 
-// LacksKeys reports whether the service has no way to write rows. Only a client that runs knows that.
+// LacksKeys reports whether the service has no way to write rows. With a persistent client, the result is valid after Connect.
 func (a *adapter) LacksKeys() bool {
 	return a.service.Write == nil && (a.service.Client == nil || a.program != nil && a.service.Operations != nil && !a.program.Offers("put"))
 }

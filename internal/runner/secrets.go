@@ -49,7 +49,7 @@ func sourceOf(s system.Setting) secret.Source {
 	return secret.Source{Name: s.Name, Env: s.Env, File: s.File}
 }
 
-// sources refuses a campaign whose values nobody has read, as on a worker of an earlier release.
+// sources refuses a campaign whose values were not read from their sources, as on a worker of an earlier release.
 func (v *validation) sources(service system.Kind, c Campaign) {
 	for _, s := range service.Settings {
 		_, isSet := c.Set[s.Name]

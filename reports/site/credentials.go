@@ -35,7 +35,7 @@ var (
 	authScheme     = regexp.MustCompile(`(?i)^(bearer|basic|token|apikey|digest)(\s+|$)`)
 )
 
-// credentials are the values in the settings of a campaign that look like credentials, although nobody has marked them.
+// credentials are the values in the settings of a campaign that look like credentials, but are not marked as secret.
 type credentials struct {
 	values   []string
 	varValue map[string][]string // defaults and those of --set

@@ -27,7 +27,7 @@ type Entry struct {
 
 // Journal returns once the host has stored how to take back a change. Make the change afterwards.
 func (a *Agent) Journal(ctx context.Context, u Undo) (Entry, error) {
-	if u.Command != nil { // whoever heals the host prints its output
+	if u.Command != nil { // the process that heals the host prints the command's output
 		u.Command = new(u.Command.WithSecrets(a.secrets))
 	}
 	name, err := call(ctx, a, opJournal, u)

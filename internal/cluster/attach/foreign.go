@@ -44,7 +44,7 @@ func Adapter(s Server) cluster.Server {
 	return s
 }
 
-// foreign guards a system in a user's lab. Its Service has no Nodes, because only the open lab knows them.
+// foreign guards a system in a user's lab. Its Service has no Nodes, because they are available only after Open.
 type foreign struct {
 	cluster.Server
 

@@ -12,7 +12,7 @@ import (
 	"chaosctl/internal/sys/joined"
 )
 
-// record is what a lab knows about a node. It outlasts the clusters, so that every cycle restores the state before the first fault.
+// record holds the original state of a node. It outlasts the clusters, so that every cycle restores the state before the first fault.
 type record struct {
 	service       atomic.Pointer[agent.Service]
 	hasSupervisor atomic.Bool

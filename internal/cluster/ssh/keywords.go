@@ -42,7 +42,7 @@ func unsupported(what string) error {
 	return fmt.Errorf("the built-in SSH client does not support %.60q: install the OpenSSH client, or give --ssh-config a file without it", what)
 }
 
-// checkSetting refuses a line with which ssh might reach another machine, log in as somebody else, or trust fewer keys.
+// checkSetting refuses a line with which ssh might reach another machine, log in as another user, or trust fewer keys.
 func (c *config) checkSetting(keyword, spelling string, args []string) error {
 	value := strings.Join(args, " ")
 	switch {

@@ -36,7 +36,7 @@ func (o *openSSH) explain(stderr []string) error {
 	return fmt.Errorf("cannot log in at %s: %s", h.address(), words)
 }
 
-// diagnose returns nil unless it knows a message in the log of ssh. The log may also have the messages of an ssh in a ProxyCommand.
+// diagnose returns nil unless the log of ssh has a known message. The log may also have the messages of an ssh in a ProxyCommand.
 func (h *hop) diagnose(log string) error {
 	var m []string
 	has := func(pattern string) bool {

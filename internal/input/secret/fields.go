@@ -2,7 +2,7 @@ package secret
 
 import "reflect"
 
-// Fields returns a value without secrets in the fields that can quote a service or a command. It knows these by their names, and
+// Fields returns a value without secrets in the fields that can quote a service or a command. It selects these by name, and
 // keeps all others, so that a secret such as "1" or "pass" changes no verdict. It does not change its argument.
 func Fields[T any](r *Redactor, value T) T { return redactValue(walker{Redactor: r}, value) }
 

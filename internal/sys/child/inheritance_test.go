@@ -16,7 +16,7 @@ import (
 	"chaosctl/runner/event"
 )
 
-// inheritance is what a process knows, and what its commands see.
+// inheritance holds the variables of a process, and the environment of its commands.
 type inheritance struct{ Password, Variable, Command string }
 
 func inherit() inheritance {

@@ -19,7 +19,7 @@ import (
 
 // The names of the variables with secrets.
 //
-//nolint:gosec // they are names
+//nolint:gosec // names of environment variables, not credentials
 const (
 	SSHPassword   = "CHAOSCTL_SSH_PASSWORD"
 	SSHPassphrase = "CHAOSCTL_SSH_PASSPHRASE"
