@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/reserved"
 )
 
 // describedFault is a fault that consists of three steps.
@@ -100,7 +101,7 @@ func (d *Definition) FaultKinds(taken []string) ([]fault.Kind, error) {
 		kinds = append(kinds, d.faultKind(name))
 	}
 	for name := range d.Actions {
-		if _, isFault := d.Faults[name]; isFault || slices.Contains(taken, name) {
+		if _, isFault := d.Faults[name]; isFault || slices.Contains(taken, name) || reserved.Faults.GivesWay(name) {
 			m.add("actions."+name, "a fault has this name: rename the action, such as to my_%s", name)
 		}
 	}

@@ -64,7 +64,7 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	v.gates(c, service)
 	v.invariants(r, service)
 	for _, name := range c.Checkers {
-		v.check(slices.Contains(r.checkerNames(), name), "plugins", "the campaign has the checker %q, which this program lacks", name)
+		v.check(r.hasChecker(name), "plugins", "the campaign has the checker %q, which this program lacks", name)
 	}
 	if errors.Join(v.errs...) == nil && !c.isChecked {
 		v.workloads(p)
@@ -105,8 +105,7 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 	}
 	r.Workload, _ = p.Registry.workload(r.Settings.Workload)
 	for _, c := range p.Registry.Checkers {
-		isListed := func(other check.Checker) bool { return other.Name == c.Name }
-		if slices.Contains(p.Checkers, c.Name) && !slices.ContainsFunc(r.Checkers, isListed) {
+		if slices.Contains(p.Checkers, c.Name) {
 			r.Checkers = append(r.Checkers, c)
 		}
 	}

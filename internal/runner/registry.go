@@ -12,11 +12,11 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/reserved"
 	"chaosctl/internal/runner/action"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/load"
-	"chaosctl/runner/load/application"
 )
 
 // Registry is chaos.Registry.
@@ -42,7 +42,7 @@ func (r Registry) FaultNames() []string {
 
 // FaultsFor returns the faults and the actions of a system, with parameters that accept its roles and its named ports.
 func (r Registry) FaultsFor(service system.Kind) []fault.Kind {
-	kinds, taken := slices.Clip(r.Faults), r.FaultNames()
+	kinds, taken := slices.Clip(r.withoutReplaced().Faults), r.FaultNames()
 	for _, a := range service.Actions {
 		if !slices.Contains(taken, a.Name) { // a user's fault keeps its name when a system gains an action
 			kinds = append(kinds, action.Kind(a))
@@ -67,6 +67,14 @@ func (r Registry) labNames() []string {
 
 func (r Registry) checkerNames() []string {
 	return each.Map(r.Checkers, func(c check.Checker) string { return c.Name })
+}
+
+func (r Registry) hasChecker(name string) bool {
+	if slices.Contains(r.checkerNames(), name) {
+		return true
+	}
+	_, isBuiltin := check.Find(nil, name) // perhaps under its other name
+	return isBuiltin
 }
 
 // find returns the entry with a name, or the first one for an empty name.
@@ -102,12 +110,18 @@ func (r Registry) Lab(name string) (lab.Kind, error) {
 	return k, nil
 }
 
-// withoutReplaced lets a user's workload keep the name operations, which was free in released versions.
+// TakenFaultNames returns the names that a user's fault cannot have.
+func (r Registry) TakenFaultNames() []string { return reserved.Faults.Taken(r.FaultNames()) }
+
+// TakenCheckerNames returns the names that a user's checker cannot have.
+func (r Registry) TakenCheckerNames() []string { return reserved.Checkers.Taken(r.checkerNames()) }
+
+// withoutReplaced leaves out the built-in faults and workloads that have given way to a user's.
 func (r Registry) withoutReplaced() Registry {
-	names := r.WorkloadNames()
-	if i := slices.Index(names, application.Workload); i >= 0 && slices.Contains(names[i+1:], application.Workload) {
-		r.Workloads = slices.Delete(slices.Clone(r.Workloads), i, i+1)
-	}
+	r.Faults = reserved.WithoutReplaced(reserved.Faults, r.Faults, func(k fault.Kind, name string) bool {
+		return k.Spec.Name == name || slices.Contains(k.Spec.Aliases, name)
+	})
+	r.Workloads = reserved.WithoutReplaced(reserved.Workloads, r.Workloads, func(k load.Kind, name string) bool { return k.Name == name })
 	return r
 }
 
@@ -153,7 +167,7 @@ func (r Registry) Validate() error {
 		kind  string
 		names []string
 	}{
-		{"fault", r.FaultNames()}, {"system", r.SystemNames()}, {"workload", r.WorkloadNames()}, {"checker", r.checkerNames()}, {"lab", r.labNames()},
+		{"fault", r.FaultNames()}, {"system", r.SystemNames()}, {"workload", r.WorkloadNames()}, {"checker", r.TakenCheckerNames()}, {"lab", r.labNames()},
 	} {
 		require(len(list.names) > 0, "the registry has no %s: start with chaos.Builtin()", list.kind)
 		for i, name := range list.names {

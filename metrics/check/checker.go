@@ -1,14 +1,11 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"chaosctl/metrics"
-	"chaosctl/metrics/history"
 )
 
 // Checker decides one property of a cycle.
@@ -23,6 +20,8 @@ type Checker struct {
 	// Check judges a cycle from its history alone. It may run for several cycles at a time, and on parts of a history.
 	Check    func(*Cycle) metrics.Finding
 	Decisive Decisive
+
+	builtin string // its name in All, if it comes from there
 }
 
 // Limits of the texts of a checker, in bytes.
@@ -60,25 +59,3 @@ func (c Checker) Validate() error {
 }
 
 func (c Checker) judges(family string) bool { return c.Family == "" || c.Family == family }
-
-// Names returns the names of the checkers that judge a family of workloads, in their order. An empty family means history.Rows.
-// It leaves out service_assertions, which judges only the histories that have assertions.
-func Names(checkers []Checker, family string) []string {
-	var names []string
-	for _, c := range checkers {
-		if c.judges(cmp.Or(family, history.Rows)) && c.Name != assertionsCheck && !slices.Contains(names, c.Name) {
-			names = append(names, c.Name)
-		}
-	}
-	return names
-}
-
-// Find returns the checker with a name: the built-in one, or else the first one of a list.
-func Find(checkers []Checker, name string) (Checker, bool) {
-	for _, c := range slices.Concat(All(), checkers) {
-		if c.Name == name {
-			return c, true
-		}
-	}
-	return Checker{}, false
-}

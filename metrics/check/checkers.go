@@ -3,6 +3,14 @@ package check
 // All returns every built-in checker in the order of their findings: first those that decide whether the cycle can
 // be judged at all, then the system's guarantees, then measurements.
 func All() []Checker {
+	all := builtins()
+	for i := range all {
+		all[i].builtin = all[i].Name
+	}
+	return all
+}
+
+func builtins() []Checker {
 	return []Checker{
 		hostChecker(),
 		harnessChecker(),

@@ -15,21 +15,20 @@ func Evaluate(h *history.History) (metrics.Verdict, []metrics.Finding) { return 
 // the others that h.Checkers names, and the invariants. The list cannot remove or replace a built-in checker. A checker that it lacks gives an
 // inconclusive finding. After a problem of the host the verdict is an error, and the other findings do not count.
 func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []metrics.Finding) {
-	e := newEvaluator(h)
+	e := newEvaluator(h, checkers...)
 	names := Names(e.builtins, h.Expectations.Family)
 	if len(h.Assertions) > 0 {
-		names = append(names, assertionsCheck)
+		names = append(names, e.builtins[position(All(), assertionsCheck)].Name)
 	}
 	for _, name := range h.Checkers {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
-	known := slices.Concat(e.builtins, checkers)
 	findings := make([]metrics.Finding, len(names))
 	for i, name := range names {
-		if j := position(known, name); j >= 0 {
-			findings[i] = e.run(known[j])
+		if j := position(e.known, name); j >= 0 {
+			findings[i] = e.run(e.known[j])
 		} else {
 			findings[i] = e.finish(Missing(name))
 		}
@@ -42,7 +41,10 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 }
 
 // Evaluate returns the finding that EvaluateWith gets from this checker, without a hint, and runs no other one.
-func (c Checker) Evaluate(h *history.History) metrics.Finding { return newEvaluator(h).run(c) }
+func (c Checker) Evaluate(h *history.History) metrics.Finding {
+	e := newEvaluator(h, c)
+	return e.run(e.known[len(e.builtins)])
+}
 
 // Missing returns the finding of a checker that a campaign used and that this program lacks.
 func Missing(name string) metrics.Finding {
@@ -59,16 +61,19 @@ func position(checkers []Checker, name string) int {
 // evaluator runs checkers on one history. Built-in checkers share nothing with the others.
 type evaluator struct {
 	builtins     []Checker
-	cycle        *Cycle // of the built-in checkers
-	whole        *Cycle // also has what damaged files excuse
+	known        []Checker // the built-in ones, and then the others
+	cycle        *Cycle    // of the built-in checkers
+	whole        *Cycle    // also has what damaged files excuse
 	foreignMemo  *memo
 	hasHostError bool
 }
 
-func newEvaluator(h *history.History) *evaluator {
+func newEvaluator(h *history.History, others ...Checker) *evaluator {
+	known := givingWay(append(All(), others...), h.Checkers)
 	cycle := &Cycle{History: h.WithoutDamage()}
 	return &evaluator{
-		builtins: All(), cycle: cycle, whole: &Cycle{History: h}, foreignMemo: newMemo(func() *history.History { return deepCopy(cycle.History) }),
+		builtins: known[:len(known)-len(others)], known: known,
+		cycle: cycle, whole: &Cycle{History: h}, foreignMemo: newMemo(func() *history.History { return deepCopy(cycle.History) }),
 		hasHostError: host(cycle).Verdict == metrics.Error,
 	}
 }

@@ -81,7 +81,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 		if d, err = d.With(c.SetWithSecrets()); err != nil {
 			return r, inField("set", err)
 		}
-		kinds, err := d.FaultKinds(r.FaultNames())
+		kinds, err := d.FaultKinds(r.TakenFaultNames())
 		if err != nil {
 			return r, inField("system", err)
 		}
@@ -98,7 +98,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 		if err != nil {
 			return r, inField("system", err)
 		}
-		kinds, err := custom.ParseFaults(file.Text, file.Folder, d, service.Port, r.FaultNames())
+		kinds, err := custom.ParseFaults(file.Text, file.Folder, d, service.Port, r.TakenFaultNames())
 		if err != nil {
 			return r, inField("fault-file", inFile(file.Name, err))
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"chaosctl/internal/input/reserved"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/plugin"
 	"chaosctl/metrics/check"
@@ -51,10 +52,10 @@ func FindPlugins(ctx context.Context, r runner.Registry, dirs []string, isWanted
 func pluginsError(err error) error { return &runner.FieldError{Field: "plugins", Problem: err.Error()} }
 
 func checkNameIsFree(r runner.Registry, p plugin.Plugin) error {
-	what, isTaken := "fault", slices.Contains(r.FaultNames(), p.Name)
+	what, isTaken := "fault", slices.Contains(r.TakenFaultNames(), p.Name)
 	if p.Type == plugin.Checker {
-		what = "checker"
-		_, isTaken = check.Find(r.Checkers, p.Name)
+		_, isBuiltin := check.Find(nil, p.Name)
+		what, isTaken = "checker", slices.Contains(r.TakenCheckerNames(), p.Name) || isBuiltin && !reserved.Checkers.GivesWay(p.Name)
 	}
 	if isTaken {
 		return &plugin.Error{Plugin: p, Err: fmt.Errorf("it is not used, because the %s %s is built in or defined already: rename %s", what, p.Name, p.Path)}
