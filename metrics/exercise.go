@@ -64,7 +64,7 @@ func exercises(h *model.Model, findings []Finding) map[string]Exercise {
 	if all[catchesUp] == Exercised && !hasFailed(findings, CatchesUpCheck) {
 		all[catchesUp] = exercise(h.CatchUp())
 	}
-	if !promised.ManualFailover && (promised.Durable || promised.CatchesUp) {
+	if !promised.ManualFailover && all[failover] != Exercised && (promised.Durable || promised.CatchesUp) {
 		if all[failover] = exercise(h.Failover()); all[failover] == Missed && hasFailed(findings, RecoveryTimeCheck) {
 			all[failover] = Exercised
 		}

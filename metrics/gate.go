@@ -92,6 +92,10 @@ func (g Gate) String() string { return g.text }
 func (g Gate) evaluate(faults []*faultBuilder) GateResult {
 	name, _, _ := strings.Cut(g.text, "<")
 	worst := GateResult{Gate: g.text, Reason: "no cycle measured " + name}
+	when := "after"
+	if g.operation != "" {
+		when = "during"
+	}
 	for _, f := range faults {
 		low, high, measured := g.measure(&f.times)
 		if !measured {
@@ -105,7 +109,7 @@ func (g Gate) evaluate(faults []*faultBuilder) GateResult {
 		switch {
 		case low >= g.limit:
 			result.Verdict = Fail
-			result.Reason = fmt.Sprintf("%s is %v after %s", name, took, result.Fault)
+			result.Reason = fmt.Sprintf("%s is %v %s %s", name, took, when, result.Fault)
 		case high >= g.limit:
 			result.Verdict = Inconclusive
 			result.Reason = fmt.Sprintf("%s is unknown after %s, but at least %v: too many cycles ended before that", name, result.Fault, took)

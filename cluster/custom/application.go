@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/check"
 )
 
 // call is a request, a command or a method of the persistent client.
@@ -102,6 +103,8 @@ func (d *Definition) checkApplication(m *mistakes) {
 		checkIdentifier(m, path, name)
 		if slices.Contains(guarantee.Words(), name) {
 			m.add(path, "a guarantee has this name: choose another one")
+		} else if _, isBuiltin := check.Find(nil, name); isBuiltin {
+			m.add(path, "a checker has this name: choose another one, such as my_%s", name)
 		}
 		if whens := []string{always, eventually}; !slices.Contains(whens, cmp.Or(i.When, always)) {
 			m.add(path+".when", "%q must be always or eventually%s", i.When, suggestName(whens, i.When))

@@ -54,6 +54,7 @@ func TestMistakesInApplications(t *testing.T) {
 		"invariants: {i: {request: GET /, result: .a, when: later}}": "eventually",
 		"invariants: {i: {request: GET /, result: $aked}}":           "$acked",
 		"invariants: {durable: {request: GET /, result: .a}}":        "a guarantee has this name",
+		"invariants: {growth: {request: GET /, result: .a}}":         "a checker has this name",
 	} {
 		_, err := custom.Parse("node: {command: sleep 1}\noperations:\n  a: PUT /\n"+text, t.TempDir())
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "4") {

@@ -72,6 +72,9 @@ func judgeWaits(m *model.Model, waits []model.Wait, f metrics.Finding) metrics.F
 			f = starved(m, w.Interval, f)
 		case w.IsDoubtful:
 			f = inconclusive(f.Gating, "%s, but too few changes came before the faults to compare with: use more --writes", f.Reason)
+		case w.IsFailover && f.Gating:
+			f.Guarantee = "failover"
+			return f
 		default:
 			return f
 		}

@@ -93,7 +93,7 @@ type restriction struct {
 }
 
 func restrictions() []restriction {
-	public := slices.Concat(interfaces(), basics(), packages{"metrics/history"})
+	public := slices.Concat(interfaces(), basics(), packages{"metrics/history", "metrics/check"})
 	publicAnd := func(more ...string) packages { return slices.Concat(public, more) }
 	const usesPublicAPI = "built-ins use the public API, as the code of users does"
 	return []restriction{

@@ -160,7 +160,7 @@ func (env Env) checkSystem(c *cli.Context) error {
 			if !s.OK {
 				verdict = metrics.Fail
 			}
-			fmt.Fprintf(env.Stdout, "%s %-9s  %s\n", style.Sign(verdict), s.Name, oneLine(s.Details))
+			fmt.Fprintf(env.Stdout, "%s %-10s %s\n", style.Sign(verdict), s.Name, oneLine(s.Details))
 		}
 	})
 	if err != nil {

@@ -47,8 +47,10 @@ func (m *Model) Outages() (waits []Wait) {
 			waits = append(waits, totalOutage(owed, node, p.From))
 		}
 		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down))
-		for i := earlier; i < len(waits) && !m.HasFullCopies() && len(p.down) == 1; i++ {
-			waits[i].What = fmt.Sprintf("no failover for the keys of %s: %s", nameOf(p.down[0]), waits[i].What)
+		for i := earlier; i < len(waits) && len(p.down) > 0; i++ {
+			if waits[i].IsFailover = !m.promised.ManualFailover; !m.HasFullCopies() && len(p.down) == 1 {
+				waits[i].What = fmt.Sprintf("no failover for the keys of %s: %s", nameOf(p.down[0]), waits[i].What)
+			}
 		}
 	}
 	return waits

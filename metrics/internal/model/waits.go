@@ -14,6 +14,7 @@ type Wait struct {
 	Error      string // of a reading that failed; What is its node then
 	IsOver     bool   // the awaited event has happened
 	IsDoubtful bool   // the service may have been no better before the faults
+	IsFailover bool   // the others had to take over from a node that was down
 
 	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
 }
