@@ -36,10 +36,11 @@ func (s *callStep) setText(text string) { (*step)(&s.Operation).setText(text) }
 type appOperation struct {
 	callStep
 
-	Steps   []callStep        `yaml:"steps"`
-	Values  map[string]string `yaml:"values"` // templates that are expanded once
-	Weight  *int              `yaml:"weight"` // by default 1
-	Retries int               `yaml:"retries"`
+	Steps    []callStep        `yaml:"steps"`
+	Values   map[string]string `yaml:"values"` // templates that are expanded once
+	Weight   *int              `yaml:"weight"` // by default 1
+	Retries  int               `yaml:"retries"`
+	ReadOnly bool              `yaml:"read_only"` // although it is no GET
 }
 
 // invariant is a call whose result must be true.
@@ -198,4 +199,13 @@ func (d *Definition) methods() (all []string) {
 		all = append(all, i.Method)
 	}
 	return slices.DeleteFunc(all, func(name string) bool { return name == "" })
+}
+
+// copies returns 0 for a majority. The roles of an application hold different data, so they are no copies of each other.
+func (d *Definition) copies() int {
+	holding := d.roles.Holding(d.roles.Size())
+	if d.Operations != nil && len(holding) > 0 && d.roles.Of(holding[0]) != d.roles.Of(holding[len(holding)-1]) {
+		return cmp.Or(d.Guarantees.Copies, 1)
+	}
+	return d.Guarantees.Copies
 }

@@ -36,7 +36,7 @@ func (a *adapter) Operations() []application.Operation {
 	return each.Map(slices.Sorted(maps.Keys(a.service.Operations)), func(name string) application.Operation {
 		o := a.service.Operations[name]
 		changes := slices.ContainsFunc(o.steps(), func(s callStep) bool { return !s.isRead() })
-		return application.Operation{Name: name, Weight: *cmp.Or(o.Weight, new(1)), Retries: o.Retries, IsRead: !changes}
+		return application.Operation{Name: name, Weight: *cmp.Or(o.Weight, new(1)), Retries: o.Retries, IsRead: o.ReadOnly || !changes}
 	})
 }
 
@@ -67,7 +67,7 @@ func (a *adapter) Perform(ctx context.Context, n cluster.NodeConfig, c applicati
 		if seen.addResponse(got.text, v.Values); r.Outcome == cluster.Refused && hasChanged { // the earlier steps have had their effect
 			r.WriteResult = cluster.WriteResult{Code: r.Code, Mismatch: r.Code != 0 && !r.NotLeader, Err: fmt.Errorf("step %d was refused: %w", i+1, failureOf(r.WriteResult))}
 		}
-		if hasChanged = hasChanged || !s.isRead(); r.Outcome != cluster.Acknowledged {
+		if hasChanged = hasChanged || !s.isRead() && !o.ReadOnly; r.Outcome != cluster.Acknowledged {
 			break
 		}
 	}

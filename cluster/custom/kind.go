@@ -19,7 +19,7 @@ func (d *Definition) Kind() system.Kind {
 	k := system.Kind{
 		Name: d.Name, Summary: "described by a file",
 		Defaults: system.Defaults{
-			Copies: g.Copies, RequestTimeout: system.FailoverTimeout,
+			Copies: d.copies(), RequestTimeout: system.FailoverTimeout,
 			Workload: c.Workload, MaxRecovery: c.MaxRecovery, SettleLimit: c.SettleTimeout,
 			Guarantees: g.promised(),
 		},

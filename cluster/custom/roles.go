@@ -83,6 +83,9 @@ func (d *Definition) completeRoles(m *mistakes) {
 			m.add("roles."+name, "all roles together may have %d nodes: lower a count", maxRoleNodes)
 			continue
 		}
+		if r.HoldsData == nil && r.hasNoPort { // no other node could use its data
+			r.HoldsData = new(false)
+		}
 		d.roles = append(d.roles, history.Role{Name: name, Count: count, Serves: isTrue(r.Serves), HoldsData: isTrue(r.HoldsData)})
 	}
 	d.checkDependencies(m)

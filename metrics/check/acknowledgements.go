@@ -32,7 +32,7 @@ func falseAckChecker() Checker {
 // falseAck considers writes and deletes that began and ended while their node was isolated. It does not matter
 // whether the write reaches other nodes later.
 func falseAck(x *model.Model) metrics.Finding {
-	gating := x.Expectations.Guarantees.Durable
+	gating := x.StoresEachChange()
 	if !anyNeedsOthers(x.History) {
 		return NotTested(noSecondCopy)
 	}
@@ -81,7 +81,7 @@ func falseAckDegradedChecker() Checker {
 // beginning to end. A peer cannot while the node does not reach it, while it is stopped, or
 // between its kill and its return.
 func falseAckDegraded(x *model.Model) metrics.Finding {
-	gating := x.Expectations.Guarantees.Durable
+	gating := x.StoresEachChange()
 	if !anyNeedsOthers(x.History) {
 		return NotTested(noSecondCopy)
 	}

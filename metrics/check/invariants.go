@@ -45,7 +45,7 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	for _, node := range slices.Sorted(maps.Keys(unanswered)) {
 		switch {
 		case unanswered[node] == "":
-		case m.MayHaveLostData(end) || !m.OwesWork(end):
+		case m.Waives(v, end) || !m.OwesWork(end):
 			return NotTested(beyondPromise)
 		default:
 			return Inconclusive("it was never evaluated at %s after the load: %s", history.NodeName(node), unanswered[node])
@@ -57,7 +57,7 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 const beyondPromise = "the faults went beyond what the service promises to survive"
 
 func violation(m *model.Model, v history.Invariant, broken, held *history.Evaluation) metrics.Finding {
-	if m.MayHaveLostData(broken.Ended) || v.Eventually && !m.OwesWork(broken.Ended) {
+	if m.Waives(v, broken.Ended) || v.Eventually && !m.OwesWork(broken.Ended) {
 		return NotTested(beyondPromise)
 	}
 	what := fmt.Sprintf("%.200s is false", v.Condition)
@@ -144,6 +144,26 @@ func operationsAccepted(m *model.Model) metrics.Finding {
 		if failures[op.ID]++; failures[op.ID] == minAttempts {
 			f := Inconclusive("the operation %s was never acknowledged: status %d: %s", clean(op.ID, maxName), op.Code, clean(op.Error, maxKey))
 			return withOperations(f, m.History, []*history.Operation{op})
+		}
+	}
+	return refusedSinceFault(m)
+}
+
+// refusedSinceFault only reports, because the application may have its reasons: a shop may have sold out.
+func refusedSinceFault(m *model.Model) metrics.Finding {
+	wasAccepted, refusals := map[string]bool{}, map[string][]*history.Operation{}
+	for i := range m.Operations {
+		switch op := &m.Operations[i]; {
+		case op.Outcome == history.OK:
+			wasAccepted[op.ID], refusals[op.ID] = true, nil
+		case op.Code != 0 && !op.IsServerError() && wasAccepted[op.ID] && m.IsDisturbed(op):
+			refusals[op.ID] = append(refusals[op.ID], op)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(refusals)) {
+		if ops := refusals[name]; len(ops) >= 3*minAttempts {
+			f := fail(false, nil, "after a fault, the last %d operations %s were refused: status %d", len(ops), clean(name, maxName), ops[0].Code)
+			return withOperations(f, m.History, ops[:1])
 		}
 	}
 	return Pass()

@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,6 +54,19 @@ func TestOperationsAccepted(t *testing.T) {
 		h.Operations[10].Outcome = outcome
 		if f := checker("operations_accepted").Evaluate(h); f.Verdict != want {
 			t.Errorf("after %v: %+v, want %v", outcome, f, want)
+		}
+	}
+}
+
+func TestServiceThatMayForgetMustStayConsistent(t *testing.T) {
+	for condition, isExcused := range map[string]bool{".total == 8": false, ".count >= ($acked | length)": true} {
+		h := killed()
+		h.Expectations.Guarantees.Durable = false
+		h.Invariants = []history.Invariant{{Name: "total", Condition: condition, Evaluations: []history.Evaluation{{Began: time.Hour, Ended: time.Hour, Final: true}}}}
+		verdict, _ := check.Evaluate(h)
+		isListed := slices.ContainsFunc(metrics.Excuses(h), func(e metrics.Excuse) bool { return e.What == "violations of invariants" })
+		if (verdict != metrics.Fail) != isExcused || isListed != isExcused {
+			t.Errorf("%s: %v with the excuses %v", condition, verdict, metrics.Excuses(h))
 		}
 	}
 }

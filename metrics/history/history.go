@@ -146,6 +146,7 @@ type History struct {
 	FaultWindows    []FaultWindow    `json:"fault_windows"`
 	Observations    []Observation    `json:"-"`
 	Invariants      []Invariant      `json:"invariants,omitempty"`
+	Values          []Value          `json:"values,omitempty"` // of rows: the short ones, or all for the checkers of users
 	Exits           []Exit           `json:"exits"`
 	Restarts        []Restart        `json:"restarts"`
 	Stages          []StageInterval  `json:"stages"`

@@ -108,3 +108,9 @@ func (o *Operation) EffectUntil() time.Duration {
 	}
 	return o.Returned
 }
+
+// IsServerError reports whether an operation of an application surely failed for another reason than a decision, such as a lack of money.
+func (o *Operation) IsServerError() bool {
+	const firstServerError = 500
+	return o.Outcome != OK && !o.NotFound && !o.Mismatch && (o.Outcome == Unknown || o.Code >= firstServerError || o.Kind == Read && o.Code == 0)
+}

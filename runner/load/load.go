@@ -43,6 +43,8 @@ type Env struct {
 	Lost func() []int
 	// Timeout is how long Workload.Finish should at least wait for a response: the service may take so long.
 	Timeout time.Duration
+	// KeepValue offers the history a value that it has as a ContentHash. It may be nil.
+	KeepValue func(value string)
 	// Sharded means that a reading of a node has only its own keys.
 	Sharded bool
 }
@@ -66,6 +68,9 @@ type Workload struct {
 	// Recheck returns a new request of the same kind as an operation, for the same key if that is safe, or else false. It tests
 	// whether the service has recovered from a failure. Without a key, it chooses an existing one. The harness selects the node.
 	Recheck func(like history.Operation) (Request, bool)
+
+	// IDs lists the kinds of requests that each node must serve again after a fault. Recheck gets an operation with each ID.
+	IDs []string
 
 	// IsRead reports whether a planned operation only reads. With it, faults wait for changes and not for operations.
 	IsRead func(index int) bool

@@ -75,7 +75,7 @@ func (r *rows) workload() load.Workload {
 		Begin: func(c load.Call) load.Request { return r.request(r.plan.steps[c.Index]) },
 		Probe: r.probe, Recheck: r.recheck,
 		IsRead: func(index int) bool { return !r.plan.steps[index].action.isChange() },
-		WarmUp: r.warmUp, Read: (&rows{system: r.system, hasFields: r.hasFields}).read, // later cycles keep it
+		WarmUp: r.warmUp, Read: (&rows{system: r.system, hasFields: r.hasFields, env: load.Env{KeepValue: r.env.KeepValue}}).read, // later cycles keep it
 		Settled: r.settled, AwaitCatchUp: r.awaitCatchUp,
 		Namespaces: r.plan.OtherNamespaces(), Digest: r.plan.Digest(),
 	}
@@ -93,7 +93,7 @@ func (r *rows) read(ctx context.Context, n cluster.NodeConfig, namespace string)
 	contents, err := readAll(ctx, n, namespace)
 	reading := load.Reading{Pages: contents.Pages, PageSize: contents.PageSize, Rows: make([]history.Row, len(contents.Rows))}
 	for i, row := range contents.Rows {
-		reading.Rows[i] = history.Row{Key: row.Key, ID: row.ID, Hash: HashRow(row), Version: row.Version}
+		reading.Rows[i] = history.Row{Key: row.Key, ID: row.ID, Hash: r.hash(row.Value, row.Fields), Version: row.Version}
 	}
 	return reading, err
 }

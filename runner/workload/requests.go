@@ -38,9 +38,9 @@ func (r *rows) request(s step) load.Request {
 	case readAll:
 		return r.findRow(request, s)
 	case create:
-		request.Key, request.Hash = s.key, hashRow(s.value, s.fields)
+		request.Key, request.Hash = s.key, r.hash(s.value, s.fields)
 	case swap:
-		request.Expected, request.Hash = history.ContentHash(known.value), hashRow(s.value, s.fields)
+		request.Expected, request.Hash = history.ContentHash(known.value), r.hash(s.value, s.fields)
 	case update:
 		request.Hash = history.HashFields(map[string]string{s.update.Field: s.update.Value})
 	case remove:
@@ -96,7 +96,7 @@ func (r *rows) readRow(request load.Request, s step) load.Request {
 			return readResult(history.Row{})
 		}
 		found = &row
-		return readResult(history.Row{ID: row.ID, Hash: HashRow(row), Version: row.Version})
+		return readResult(history.Row{ID: row.ID, Hash: r.hash(row.Value, row.Fields), Version: row.Version})
 	}
 	request.Done = func(history.Operation) {
 		if found != nil {
@@ -129,6 +129,13 @@ func (r *rows) findRow(request load.Request, s step) load.Request {
 
 func readResult(row history.Row) load.Result {
 	return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Acknowledged, ID: row.ID, Version: row.Version}, Hash: row.Hash}
+}
+
+func (r *rows) hash(value string, fields map[string]string) string {
+	if r.env.KeepValue != nil && fields == nil {
+		r.env.KeepValue(value)
+	}
+	return hashRow(value, fields)
 }
 
 func hashRow(value string, fields map[string]string) string {

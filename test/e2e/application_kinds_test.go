@@ -15,6 +15,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 log = open(sys.argv[1], "a+", buffering=1)
 log.seek(0)
 orders = dict(json.loads(line) for line in log)
+has_restarted = bool(orders)
 class Handler(BaseHTTPRequestHandler):
     def respond(self, body, status=200):
         self.wfile.write(f"HTTP/1.0 {status} -\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
@@ -25,6 +26,7 @@ class Handler(BaseHTTPRequestHandler):
         self.respond("4711")
     def do_GET(self):
         key = self.path[1:]
+        if key == "fragile": return self.respond("", 500 if has_restarted else 200)
         self.respond(orders.get(key, ""), 200 if key in orders else 404) if key else self.respond("<blink>\x1b[2J " + " ".join(orders))
 HTTPServer.request_queue_size = 128
 HTTPServer(("", 8080), Handler).serve_forever()
@@ -55,15 +57,15 @@ func TestInvariantWithEachKindOfOperation(t *testing.T) {
 				w.putFile(t, "client.py", orderClient)
 				w.putFile(t, "app.yaml", "node: {command: 'python3 server.py "+log+"'}\ndefaults: {nodes: 1}\n"+operations+`
 invariants: {kept: {request: GET /, result: '[$acked[].key] - split(" ") == []'}}`)
-				w.writePlugin(t, "check-values", `check) jq '{verdict: "pass", numbers: {seen: [.history.operations[] | select(.data.response? == 4711)] | length}}' ;;`)
+				w.writePlugin(t, "check-values", `check) jq '{verdict: "pass", numbers: {seen: [.history | .values as $v | .operations[] | select(.data.response? == 4711 or $v[.hash])] | length}}' ;;`)
 				r := w.run(t, u, "run", "--system", "app.yaml", "--fault", "kill(node=0)", "--cycles", "1", "--plugins", "plugins", "--settle-timeout", "3s")
 				r.wantStatus(t, status)
 				record := r.records(t)[0]
 				if f := finding(t, record, "kept"); (f.Verdict == metrics.Fail) != (status == 1) {
 					t.Errorf("with the log %s: %+v", log, f)
 				}
-				if name != "rows" && finding(t, record, "values").Numbers["seen"] == 0 {
-					t.Error("the plug-in got no responses")
+				if finding(t, record, "values").Numbers["seen"] == 0 {
+					t.Error("the plug-in got no values")
 				}
 				if w.run(t, u, "check", "--plugins", "plugins", w.campaign(t)).wantStatus(t, status); status == 1 {
 					wantResponseAsText(t, r)
@@ -88,5 +90,17 @@ func wantResponseAsText(t *testing.T, r result) {
 	})
 	if err != nil || strings.Contains(pages.String(), "<blink>") || !strings.Contains(pages.String(), "&lt;blink&gt;") {
 		t.Errorf("the pages do not have the response as text: %v", err)
+	}
+}
+
+func TestOperationThatStaysBrokenFails(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, currentUser())
+	w.putFile(t, "server.py", orderServer)
+	w.putFile(t, "app.yaml", `node: {command: 'python3 server.py {{.Dir}}/log'}
+operations: {order: {request: 'PUT /{{.Key}}', body: x}, look: GET /fragile}`)
+	r := w.run(t, currentUser(), "run", "--system", "app.yaml", "--nodes", "1", "--fault", "kill(node=0)", "--cycles", "1", "--writes", "400")
+	if f := finding(t, r.records(t)[0], "recovery_time"); f.Verdict == metrics.Pass || !strings.Contains(f.Reason, "failed every operation look") {
+		t.Errorf("%+v", f)
 	}
 }

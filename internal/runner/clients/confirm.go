@@ -52,6 +52,9 @@ func (p *Probes) Confirm(ctx context.Context, since, limit time.Duration, takesS
 	}
 	for _, node := range c.servers { // an overwrite, a conditional one, and a delete
 		requests = append(requests, []history.Operation{{Node: node}, {Node: node, Expected: "any"}, {Node: node, Kind: history.Delete}}...)
+		for _, id := range p.load.config.Workload.IDs {
+			requests = append(requests, history.Operation{Node: node, ID: id})
+		}
 	}
 	for _, op := range requests {
 		if !c.recheck(ctx, op) {
@@ -172,7 +175,7 @@ func (c *confirmation) recheck(ctx context.Context, like history.Operation) bool
 		if began = min(began, op.Invoked); op.Returned-began > c.limit && try >= outage.MinTries {
 			return false
 		}
-		like.Namespace, like.Key = op.Namespace, op.Key
+		like.Namespace, like.Key, like.Outcome, like.Code = op.Namespace, op.Key, op.Outcome, op.Code
 		c.pause(ctx)
 	}
 	return true

@@ -15,7 +15,5 @@ func (c *cycle) watchAssertions() {
 
 // collectAssertions precedes the end of the nodes, so that the teardown breaks none.
 func (c *cycle) collectAssertions(ctx context.Context) {
-	if c.allReady {
-		c.history.Assertions = append(c.history.Assertions, c.deployment.assertions.Collect(context.WithoutCancel(ctx), c.Redactor)...)
-	}
+	c.history.Assertions = append(c.history.Assertions, c.deployment.assertions.Collect(context.WithoutCancel(ctx), c.Redactor)...)
 }

@@ -114,6 +114,7 @@ func (c *cycle) planLoad(configs []cluster.NodeConfig) (err error) {
 	env.Operations, env.Sharded = c.operations(), c.Sharded
 	env.Namespace, env.Rand, env.Observe = c.history.Namespace, c.stream(forValues), c.observeDuringLoad
 	env.Serving, env.Timeout = c.history.Serving(), max(c.Settings.MaxRecovery, 2*c.RequestTimeout, c.ReadTimeout)
+	env.KeepValue = c.values.keep
 	env.Lost = func() []int {
 		return slices.DeleteFunc(c.history.Serving(), func(node int) bool { return slices.Contains(c.allNodes(), node) })
 	}

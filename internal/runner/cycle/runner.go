@@ -174,6 +174,7 @@ type cycle struct {
 	clients     *clients.Load // nil before the first round
 	routing     clients.Routing
 	deployment  *deployment
+	values      *valueStore
 	nodes       lab.Cluster
 	beforeStart func(*exec.Cmd) error // sees every start of a node; may be nil
 
@@ -206,7 +207,7 @@ func (r *Runner) newCycle(number, attempt int) *cycle {
 	c := &cycle{
 		Runner: r, number: number, attempt: attempt, started: time.Now(), stopAudit: func() {},
 		history:  r.newHistory(number),
-		lastPoll: map[pollKey]history.Observation{}, deployment: newDeployment(), attached: r.newAttachment(),
+		lastPoll: map[pollKey]history.Observation{}, deployment: newDeployment(), values: r.newValueStore(), attached: r.newAttachment(),
 		routing: clients.Routing{Nodes: r.Settings.Nodes, IsStated: r.Routed},
 	}
 	c.history.Namespace = c.ownName(c.history.Namespace)
@@ -243,6 +244,7 @@ func namespace(cycle int) string { return fmt.Sprintf("chaos-c%d", cycle) }
 // result evaluates the cycle.
 func (c *cycle) result() Result {
 	info := c.info()
+	c.history.Values = c.values.all()
 	h := secret.Fields(c.Redactor, &c.history) // before the checkers, so that they judge and quote the stored history
 	verdict, findings := check.EvaluateWith(c.Checkers, h)
 	c.harnessFailed(brokenChecker(findings))

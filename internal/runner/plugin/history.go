@@ -22,6 +22,7 @@ type plainHistory struct {
 	Faults      []history.FaultWindow `json:"faults"`
 	Exits       []plainExit           `json:"exits"`
 	Restarts    []plainRestart        `json:"restarts"`
+	Values      map[string]string     `json:"values"` // by hash
 }
 
 type plainOperation struct {
@@ -79,7 +80,7 @@ func newPlainHistory(h *history.History) *plainHistory {
 	e := h.Expectations
 	p := &plainHistory{
 		Nodes: e.Nodes, Quorum: e.Quorum, Workload: e.Workload, Family: e.WorkloadFamily(), Guarantees: e.Guarantees, Interrupted: h.Interrupted,
-		Routed: e.Routed, Operations: make([]plainOperation, 0, len(h.Operations)),
+		Routed: e.Routed, Values: h.ValuesByHash(), Operations: make([]plainOperation, 0, len(h.Operations)),
 		Readings: convert(h.Observations, func(o history.Observation) plainReading {
 			rows := convert(o.Rows, func(r history.Row) plainRow { return plainRow(r) })
 			return plainReading{o.Node, o.Stage, cmp.Or(o.Namespace, h.Namespace), milliseconds(o.Began), milliseconds(o.Ended), rows, o.Error, o.Routed}

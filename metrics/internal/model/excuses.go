@@ -25,6 +25,7 @@ const (
 	crashLines     = "crash lines"
 	hinderedStarts = "hindered starts"
 	disagreements  = "disagreements"
+	violations     = "violations of invariants"
 	// ReadOnlyNodes is the kind of the nodes that clients did not write to.
 	ReadOnlyNodes = "read-only nodes"
 )
@@ -71,6 +72,11 @@ func (m *Model) Excuses() []Excuse {
 	for _, r := range m.Restarts {
 		count(hinderedStarts, m.startExcuse(r))
 	}
+	for _, v := range m.Invariants {
+		if broken, _ := v.Violation(); broken != nil {
+			count(violations, m.waiver(v, broken.Ended))
+		}
+	}
 	for _, k := range m.Checkpoints {
 		if m.promised.Convergent && !m.MustAgree(k) && !m.hasAgreed(k) {
 			count(disagreements, cmp.Or(
@@ -89,6 +95,7 @@ func (c *condition) describe() string {
 	}
 	return map[state]string{
 		impaired: "under ", stopped: "stopped by ", cutOff: "cut off by ", down: "down after ", gone: "removed by ", failing: "allowed to exit after ",
+		lossy: "may have lost data in ",
 	}[c.state] + c.fault.Fault
 }
 

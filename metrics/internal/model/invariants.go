@@ -2,18 +2,32 @@ package model
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/metrics/history"
 )
 
-// MayHaveLostData reports whether faults up to a time went beyond what the service promises to survive with its data.
-func (m *Model) MayHaveLostData(until time.Duration) bool {
-	return slices.ContainsFunc(m.Rollbacks, func(r Rollback) bool { return r.From <= until }) ||
-		m.find(down|lossy, func(c *condition) bool {
-			isBeyond := c.state == down && !m.promised.Durable || c.state == lossy && !m.promised.CatchesUp
-			return isBeyond && c.fault != nil && c.possible.From <= until && m.Roles.Of(c.node).HoldsData
-		}) != nil
+// StoresEachChange reports whether each acknowledgement promises copies. An operation of an application may store nothing, or use only
+// one of several databases. Its invariants say what it must keep.
+func (m *Model) StoresEachChange() bool {
+	return m.promised.Durable && m.Expectations.Family != history.Applications
+}
+
+// Waives reports whether faults up to a time went beyond what an invariant must survive.
+func (m *Model) Waives(v history.Invariant, until time.Duration) bool {
+	return m.waiver(v, until) != nil
+}
+
+// waiver returns a permitted loss of data. A service that is not durable may forget operations, but must stay consistent.
+func (m *Model) waiver(v history.Invariant, until time.Duration) *condition {
+	return m.find(down|lossy, func(c *condition) bool {
+		isBeyond := !m.promised.Durable && strings.Contains(v.Condition, "$acked")
+		if c.state == lossy {
+			isBeyond = !m.promised.CatchesUp || slices.ContainsFunc(m.Rollbacks, func(r Rollback) bool { return r.fault == c.fault })
+		}
+		return isBeyond && c.fault != nil && c.possible.From <= until && m.Roles.Of(c.node).HoldsData
+	})
 }
 
 // FaultsIn returns the faults that may have acted during an interval. A kill lasts until its node is back.

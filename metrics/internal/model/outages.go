@@ -46,7 +46,7 @@ func (m *Model) Outages() (waits []Wait) {
 		for _, node := range append(writers, anyNode) {
 			waits = append(waits, totalOutage(owed, node, p.From))
 		}
-		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down))
+		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down), m.stuckOperations(owed))
 		for i := earlier; i < len(waits) && len(p.down) > 0; i++ {
 			if waits[i].IsFailover = !m.promised.ManualFailover; !m.HasFullCopies() && len(p.down) == 1 {
 				waits[i].What = fmt.Sprintf("no failover for the keys of %s: %s", nameOf(p.down[0]), waits[i].What)

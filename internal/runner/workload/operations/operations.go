@@ -2,14 +2,17 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
@@ -29,6 +32,7 @@ type workload struct {
 
 	// A retry waits until the service has acknowledged a later request. In an outage, all would be used up at once.
 	waiting, due []attempt
+	rechecks     int
 }
 
 type attempt struct {
@@ -53,6 +57,7 @@ func start(env load.Env) (load.Workload, error) {
 	}
 	return load.Workload{
 		Begin: w.begin, WarmUp: w.warmUp, Finish: w.finish, Digest: fmt.Sprintf("%016x", w.seed),
+		Recheck: w.recheck, IDs: each.Map(w.all, func(o application.Operation) string { return o.Name }),
 		Probe:  func(c load.Call) load.Request { return w.request(w.draw(w.changes, w.namespace, c.Index)) },
 		IsRead: func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
 	}, nil
@@ -78,10 +83,27 @@ func (w *workload) begin(c load.Call) load.Request {
 	return w.request(a)
 }
 
+// recheck repeats an operation with a new key, until the application has accepted or refused it.
+func (w *workload) recheck(like history.Operation) (load.Request, bool) {
+	i := slices.IndexFunc(w.all, func(o application.Operation) bool { return o.Name == like.ID })
+	if i >= 0 && w.all[i].IsRead {
+		like.Kind = history.Read
+	}
+	if i < 0 || !like.IsServerError() {
+		return load.Request{}, false
+	}
+	w.rechecks++
+	return w.request(w.draw(w.all[i:i+1], w.namespace+".again", w.rechecks)), true
+}
+
 func (w *workload) request(a attempt) load.Request {
 	r := load.Request{Key: a.Key, ID: a.Name, Done: func(op history.Operation) { w.done(a, op) }}
 	r.Send = func(ctx context.Context, n cluster.NodeConfig, sent func()) load.Result {
-		return w.Perform(ctx, n, a.Call, sent)
+		result := w.Perform(ctx, n, a.Call, sent)
+		if a.isRead && result.Outcome == cluster.Unknown && result.Code < http.StatusInternalServerError { // the history would take it for a decision
+			result.Code, result.Err = 0, cmp.Or(result.Err, fmt.Errorf("status %d: %s", result.Code, result.Body))
+		}
+		return result
 	}
 	if a.isRead {
 		r.Kind, r.Route = history.Read, load.OwnNode
