@@ -1,9 +1,10 @@
-// Package agent acts on a host, over SSH or as a child process. The agent is this executable. It writes how to undo a fault before it
+// Package agent acts on a host, over SSH, in a pod or as a child process. The agent is this executable. It writes how to undo a fault before it
 // injects it, and holds a lease. If the session ends, the lease lapses or the agent is killed, the agent or its guardian heals.
 package agent
 
 import (
-	"context"
+	"cmp"
+"context"
 	"errors"
 	"fmt"
 	"io"
@@ -79,6 +80,7 @@ type Agent struct {
 	Name    string           // of the host, as the user gave it
 	Control firewall.Control // the SSH connection as the host sees it; zero on this host
 
+healCommand string
 	secrets  secret.Values
 	client   *wire.Client
 	end      context.CancelCauseFunc
@@ -100,10 +102,12 @@ type stream struct {
 type LostError struct {
 	Host, Reason string
 	Lease        time.Duration
+
+healCommand string
 }
 
 func (e *LostError) Error() string {
-	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and %s confirms that", e.Host, e.Reason, e.Lease, HealCommand(e.Host))
+	return fmt.Sprintf("host %s: %s; it heals its faults within %v, and %s confirms that", e.Host, e.Reason, e.Lease, cmp.Or(e.healCommand, HealCommand(e.Host)))
 }
 
 // HealCommand returns the command that heals a host by hand.
@@ -114,6 +118,9 @@ func HealCommand(host string) string {
 	return "chaosctl heal --hosts " + host
 }
 
+// HealCommand returns the command that heals the host of the agent by hand.
+func (a *Agent) HealCommand() string { return cmp.Or(a.healCommand, HealCommand(a.Name)) }
+
 var errClosed = errors.New("the session is closed")
 
 // begin starts the session with an agent that waits for calls.
@@ -122,10 +129,10 @@ func begin(ctx context.Context, name string, s stream, settings settings) (*Agen
 	a := &Agent{
 		Name: name, Control: settings.Control, client: wire.NewClient(session, s.in), end: end, done: session.Done(),
 		cause: func() error { return context.Cause(session) }, ended: make(chan struct{}), released: make(chan struct{}),
-		secrets: settings.secrets,
+		secrets: settings.secrets, healCommand: settings.healCommand,
 	}
 	a.close = sync.OnceValue(a.finish)
-	lose := func(reason string) { end(&LostError{name, reason, settings.Lease}) }
+	lose := func(reason string) { end(&LostError{name, reason, settings.Lease, settings.healCommand}) }
 	context.AfterFunc(session, func() {
 		defer close(a.released)
 		s.release()

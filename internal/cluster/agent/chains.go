@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/wire"
+"chaosctl/internal/sys/netspace"
 )
 
 const opTryRules wire.Op[Rehearsal, string] = "rehearse rules"
@@ -16,6 +17,7 @@ const opTryRules wire.Op[Rehearsal, string] = "rehearse rules"
 type Rehearsal struct {
 	IPv6, Queued bool
 	IsDry        bool // it changes nothing, and only finds the table
+Process ProcessID // in whose network; zero for that of the host
 }
 
 // RehearseRules installs a rule without an effect, and removes it as a guardian would. It returns the table.
@@ -34,17 +36,27 @@ func removalOf(c firewall.Chain) string { return "remove the iptables chain " + 
 
 func (s *server) firewall() firewall.Firewall { return firewall.Firewall{Start: s.start} }
 
-func (s *server) install(table string, ipv6 bool, rules func(outgoing bool) []string) (*journaledChain, error) {
+func (s *server) firewallIn(space netspace.Namespace) firewall.Firewall {
+return firewall.Firewall{Start: space.Starter(s.start)}
+}
+
+func (s *server) install(space netspace.Namespace, table string, ipv6 bool, rules func(outgoing bool) []string) (*journaledChain, error) {
 	c := firewall.NewChain(s.journal.Name(), int(s.numbers.Add(1)), table, ipv6)
-	entry, err := s.journal.Add(Undo{What: removalOf(c), Chain: &c})
+	entry, err := s.journal.Add(Undo{What: removalOf(c), Chain: &c, Network: space.ID})
 	if err != nil {
 		return nil, err
 	}
-	active, err := s.firewall().Install(c, rules)
+var active *firewall.Active
+err = space.Do(func() (err error) {
+active, err = s.firewallIn(space).Install(c, rules)
+return err
+})
 	if err != nil {
 		return nil, errors.Join(err, s.journal.Forget(entry))
 	}
+if space.ID == "" {
 	s.tables.Store(firewall.Chain{Table: table, IPv6: ipv6}, true)
+}
 	return &journaledChain{active, entry}, nil
 }
 
@@ -56,22 +68,27 @@ func (s *server) uninstall(c *journaledChain) (t tally, err error) {
 }
 
 func (s *server) rehearseRules(_ context.Context, r Rehearsal) (string, error) {
-	table := "filter"
+space, err := netspace.Of(r.Process)
+if err != nil {
+return "", err
+}
+defer space.Close()
+table, f := "filter", s.firewallIn(space)
 	if r.Queued {
-		table = s.firewall().QueueTable(r.IPv6)
+		table = f.QueueTable(r.IPv6)
 	}
 	if r.IsDry {
 		return table, nil
 	}
-	c, err := s.install(table, r.IPv6, func(bool) []string { return []string{"-j RETURN"} })
+	c, err := s.install(space, table, r.IPv6, func(bool) []string { return []string{"-j RETURN"} })
 	if err != nil {
 		return "", err
 	}
 	_, err = s.uninstall(c)
-	if err = cmp.Or(err, s.firewall().Remove(c.Chain)); err != nil {
+	if err = cmp.Or(err, f.Remove(c.Chain)); err != nil {
 		return "", fmt.Errorf("a rule could not be removed again: %w", err)
 	}
-	if err := s.firewall().CheckReadable(c.Chain); err != nil {
+	if err := f.CheckReadable(c.Chain); err != nil {
 		return "", fmt.Errorf("its rules cannot be read: %w", err)
 	}
 	return table, nil

@@ -31,6 +31,7 @@ const (
 	opAddEffect    wire.Op[effectRequest, int]                     = "add effect"
 	opEffect       wire.Op[int, tally]                             = "effect"
 	opRemoveEffect wire.Op[int, tally]                             = "remove effect"
+opUpdateEffect wire.Op[effectUpdate, wire.None] = "update effect"
 )
 
 type adoption struct {
@@ -42,6 +43,12 @@ type adoption struct {
 type effectRequest struct {
 	Effect
 	Topology
+Process ProcessID // in whose network; zero for that of the host
+}
+
+type effectUpdate struct {
+Number int
+Topology Topology
 }
 
 // Adopt names the processes of an observed node for AddEffect. It returns the service with them as its latest run.
@@ -56,11 +63,21 @@ func (a *Agent) Translations(ctx context.Context) (map[Endpoint]netip.AddrPort, 
 
 // AddEffect is Impair for the connections that adopted nodes open to others, and for the broadcasts that they receive.
 func (a *Agent) AddEffect(ctx context.Context, e Effect, t Topology) (*Impairment, error) {
-	number, err := call(ctx, a, opAddEffect, effectRequest{e, t})
+return a.AddEffectIn(ctx, ProcessID{}, e, t)
+}
+
+// AddEffectIn is AddEffect for the network of a container. It returns os.ErrProcessDone if the process has ended.
+func (a *Agent) AddEffectIn(ctx context.Context, id ProcessID, e Effect, t Topology) (*Impairment, error) {
+	number, err := call(ctx, a, opAddEffect, effectRequest{e, t, id})
 	if err != nil {
 		return nil, err
 	}
 	return &Impairment{agent: a, number: number, count: opEffect, heal: opRemoveEffect}, nil
+}
+
+// Update gives an effect in a container the new addresses of the nodes.
+func (i *Impairment) Update(ctx context.Context, t Topology) error {
+return do(ctx, i.agent, opUpdateEffect, effectUpdate{i.number, t})
 }
 
 // adopter is the state of a session for nodes that it has not started.
@@ -71,26 +88,26 @@ type adopter struct {
 	nodes   map[int]adoption
 
 	filterMu sync.Mutex // guards the fields below
-	filter   *links.Filter
-	diverted map[Endpoint]bool
-	chains   []*journaledChain
+networks map[string]*filteredNetwork // by the id of the namespace
+effects map[int]*filteredNetwork // by number
 }
 
 func (s *server) handleEffects(h wire.Handlers) {
-	a := &adopter{server: s, nodes: map[int]adoption{}, diverted: map[Endpoint]bool{}}
+	a := &adopter{server: s, nodes: map[int]adoption{}, networks: map[string]*filteredNetwork{}, effects: map[int]*filteredNetwork{}}
 	opTranslations.Handle(h, func(context.Context, wire.None) (map[Endpoint]netip.AddrPort, error) {
 		return links.Translations(), nil
 	})
 	opAdopt.Handle(h, a.adopt)
 	opAddEffect.Handle(h, a.addEffect)
 	opRemoveEffect.Handle(h, a.removeEffect)
+opUpdateEffect.Handle(h, a.updateEffect)
 	opEffect.Handle(h, func(_ context.Context, number int) (tally, error) {
 		a.filterMu.Lock()
 		defer a.filterMu.Unlock()
-		if a.filter == nil {
+		if a.effects[number] == nil {
 			return tally{}, errors.New("the rule is no longer active")
 		}
-		return tally{Packets: a.filter.Packets(number)}, nil
+		return tally{Packets: a.effects[number].filter.Packets(number)}, nil
 	})
 }
 
@@ -101,8 +118,8 @@ func (a *adopter) adopt(_ context.Context, r adoption) (Service, error) {
 	a.nodesMu.Unlock()
 	a.filterMu.Lock()
 	defer a.filterMu.Unlock()
-	if a.filter != nil {
-		a.filter.Refresh()
+	if host := a.networks[""]; host != nil {
+host.filter.Refresh()
 	}
 	return r.Service, nil
 }
@@ -112,6 +129,7 @@ func (a *adopter) processes() map[int][]ProcessID {
 	a.nodesMu.Lock()
 	nodes := maps.Clone(a.nodes)
 	a.nodesMu.Unlock()
+maps.DeleteFunc(nodes, func(_ int, r adoption) bool { return r.Service.HasOwnNetwork() })
 	found := map[int][]ProcessID{}
 	for node, r := range nodes {
 		found[node] = procs.Trees(procs.PIDsOf(slices.DeleteFunc(slices.Clone(r.Processes), func(id ProcessID) bool { return !id.Lives() })))
@@ -126,72 +144,3 @@ func (a *adopter) processes() map[int][]ProcessID {
 	return found
 }
 
-func (a *adopter) addEffect(_ context.Context, r effectRequest) (number int, err error) {
-	a.filterMu.Lock()
-	defer a.filterMu.Unlock()
-	if a.filter == nil {
-		if a.filter, err = links.Open(a.processes); err != nil {
-			return 0, err
-		}
-	}
-	number = int(a.numbers.Add(1))
-	a.filter.Add(number, r.Effect, r.Topology)
-	if err = a.divert(r.Topology, false); err == nil {
-		if ipv6Err := a.divert(r.Topology, true); r.NeedsIPv6 {
-			err = ipv6Err
-		}
-	}
-	if err != nil {
-		_, closeErr := a.remove(number)
-		return 0, errors.Join(err, closeErr)
-	}
-	return number, nil
-}
-
-// divert installs the rules that are missing for one version of IP; filterMu is held.
-func (a *adopter) divert(t Topology, ipv6 bool) error {
-	missing := slices.DeleteFunc(t.Diversions(ipv6), func(d firewall.Diversion) bool { return a.diverted[Endpoint(d)] })
-	if len(missing) == 0 {
-		return nil
-	}
-	chain, err := a.install(a.firewall().QueueTable(ipv6), ipv6, func(outgoing bool) []string {
-		return firewall.Diverting(missing, outgoing, fmt.Sprint(a.filter.Queue()))
-	})
-	if err != nil {
-		return err
-	}
-	a.chains = append(a.chains, chain)
-	for _, d := range missing {
-		a.diverted[Endpoint(d)] = true
-	}
-	return nil
-}
-
-func (a *adopter) removeEffect(_ context.Context, number int) (tally, error) {
-	a.filterMu.Lock()
-	defer a.filterMu.Unlock()
-	if a.filter == nil {
-		return tally{}, nil
-	}
-	return a.remove(number)
-}
-
-// remove closes the filter with its last effect; filterMu is held. The rules go first, so that the filter drops nothing at its end.
-func (a *adopter) remove(number int) (t tally, err error) {
-	var remaining int
-	if t.Packets, t.Leak, remaining = a.filter.Remove(number); remaining > 0 {
-		for _, chain := range a.chains {
-			_, leak := chain.Status()
-			t.Leak = cmp.Or(t.Leak, leak)
-		}
-		return t, nil
-	}
-	for clear(a.diverted); len(a.chains) > 0; a.chains = a.chains[1:] {
-		last, err := a.uninstall(a.chains[0])
-		if t.Leak = cmp.Or(t.Leak, last.Leak); err != nil {
-			return t, err
-		}
-	}
-	err, a.filter = a.filter.Close(), nil
-	return t, err
-}

@@ -40,6 +40,9 @@ func ImpairAll[H any](ctx context.Context, hosts []H, impair func(H) (*Impairmen
 	return all, nil
 }
 
+// Add adds a part. No other method may run meanwhile.
+func (all *Impairments) Add(part *Impairment) { all.parts = append(all.parts, part) }
+
 // Continue counts on from a healed impairment with the same effect, as lab.Impairment requires. That may be nil.
 func (all *Impairments) Continue(ctx context.Context, earlier *Impairments) {
 	if earlier != nil {

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"chaosctl/internal/cluster/agent/wire"
+"chaosctl/internal/sys/netspace"
 	"chaosctl/internal/sys/nfqueue"
 )
 
@@ -128,7 +129,7 @@ func (s *server) impair(_ context.Context, r Rule) (number int, err error) {
 		}
 	}
 	if err == nil {
-		i.chain, err = s.install(s.firewall().Table(r), r.IsIPv6(), func(outgoing bool) []string { return r.Lines(outgoing, s.Control, queue) })
+		i.chain, err = s.install(netspace.Namespace{}, s.firewall().Table(r), r.IsIPv6(), func(outgoing bool) []string { return r.Lines(outgoing, s.Control, queue) })
 	}
 	if err != nil {
 		return 0, errors.Join(err, i.closeQueue())

@@ -41,7 +41,10 @@ const (
 
 // Programs returns the child processes that an executable needs to be an agent.
 func Programs() []cluster.Program {
-	return []cluster.Program{{Name: agentProgram, Main: serve}, {Name: guardianProgram, Main: guard}, daemon.Launcher()}
+	return []cluster.Program{
+{Name: agentProgram, Main: serve}, {Name: guardianProgram, Main: guard}, daemon.Launcher(),
+{Name: PodProgram, Main: keepPod}, {Name: enterProgram, Main: enter},
+}
 }
 
 // settings are those of one session.
@@ -51,6 +54,7 @@ type settings struct {
 	Control firewall.Control
 
 	secrets secret.Values // not sent to the host
+healCommand string // replaces HealCommand
 }
 
 const (
@@ -115,6 +119,7 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	s.handlePrograms(h)
 	s.handleNodes(h)
 	s.handleSockets(h)
+s.handleContainers(h)
 	fmt.Fprintln(out, marker+"ready", self.Hash)
 	renew := func() { s.guardian.Load().renew() }
 	wire.Serve(ctx, in, out, h, renew)
@@ -134,10 +139,9 @@ func (s *server) begin(_ context.Context, given settings) (info Info, err error)
 	if err := os.MkdirAll(s.sessionsDir(), 0o711); err != nil {
 		return info, err
 	}
-	var stat unix.Stat_t
-	if err := unix.Stat(s.Dir, &stat); err != nil || int(stat.Uid) != os.Geteuid() || stat.Mode&0o022 != 0 { // journals hold commands
-		return info, fmt.Errorf("%s must belong to user %d, and nobody else may write to it: choose another folder with --host-dir", s.Dir, os.Geteuid())
-	}
+if err := checkOwner(s.Dir); err != nil {
+return info, err
+}
 	if s.journal, err = journal.Create(s.sessionsDir()); err != nil {
 		return info, err
 	}
@@ -156,6 +160,14 @@ func (s *server) begin(_ context.Context, given settings) (info Info, err error)
 	}
 	info.Executable, err = os.Executable()
 	return info, err
+}
+
+func checkOwner(dir string) error {
+	var stat unix.Stat_t
+	if err := unix.Stat(dir, &stat); err != nil || int(stat.Uid) != os.Geteuid() || stat.Mode&0o022 != 0 { // journals hold commands
+		return fmt.Errorf("%s must belong to user %d, and nobody else may write to it: choose another folder with --host-dir", dir, os.Geteuid())
+	}
+return nil
 }
 
 func addresses() (all []netip.Addr) {

@@ -53,7 +53,7 @@ func (s Service) Observe(ctx context.Context, start Starter) (Service, error) {
 	r.IsBound = slices.ContainsFunc(s.listeners(), func(l procs.Listener) bool { return l.Address.String() == s.Address })
 	var file unix.Stat_t
 	r.OwnsFile = unix.Stat(s.PIDFile, &file) == nil && int(file.Uid) == r.UID
-	if r.Unit == "" {
+	if r.Unit == "" && s.Container == "" {
 		r.Unit = unitOf(ctx, start, seen.ids)
 	}
 	if r.IsManaged = r.Unit != "" || hasOwnNamespace(main.PID, "pid"); r.Unit != "" {

@@ -37,6 +37,10 @@ func (s Service) Restore(ctx context.Context, ending []procs.ID, c procs.Command
 			return true, err
 		}
 		hasEnded, notReady := s.awaitReady(ctx, start)
+		if hasEnded && differed && s.Container != "" && len(ending) > 0 { // the engine may have been working on a stop
+ending = nil
+continue
+}
 		if hasEnded && differed {
 			return true, errors.New("it ended before it was ready")
 		} else if hasEnded { // another program had started it
@@ -61,7 +65,9 @@ func (s Service) Revive(ctx context.Context, ending []procs.ID, c procs.Command,
 
 // revive waits for the end of processes that were told to end, and starts the node unless something else has done so.
 func (s Service) revive(ctx context.Context, ending []procs.ID, c procs.Command, start Starter) (hasStarted bool, err error) {
-	awaitEnd(ending)
+	if awaitEnd(ending); s.Container != "" {
+return s.startContainer(ctx, c, start)
+}
 	isOff := func(seen sighting) bool { return s.hasOtherUser(seen, c) }
 	seen, missing := s.look(ctx, start)
 	isOpen := func(waited time.Duration) bool {
@@ -151,7 +157,7 @@ func (s Service) awaitReady(ctx context.Context, start Starter) (hasEnded bool, 
 			return true, nil
 		case s.Record.HasPort() && seen.listens == nowhere:
 			err = errors.New("it does not listen on its port")
-		case !s.Record.HasPort() && err == nil && !s.Record.First.Lives() && uptime()-seen.ids[0].SinceBoot() < settleTime:
+		case (!s.Record.HasPort() || s.Container != "") && err == nil && !s.Record.First.Lives() && uptime()-seen.ids[0].SinceBoot() < settleTime:
 			err = errors.New("it has only just started")
 		case err == nil:
 			if err = s.probe(ctx); err == nil {

@@ -7,7 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"slices"
+	"net/netip"
+"slices"
 	"sync"
 	"time"
 
@@ -51,6 +52,7 @@ type activeEffect struct {
 	Topology
 	packets uint64
 	passed  map[procs.Socket]packet // one of each socket that seemed to belong to no node
+	strangers map[netip.Addr]stranger // in a container
 	leak    string
 }
 
@@ -175,7 +177,7 @@ func (f *Filter) decide(p packet, owners ...int) {
 			if socket, _ := p.ends(); p.opens && owners[0] == procs.NoOwner && len(e.passed) < maxSockets {
 				e.passed[socket] = p
 			}
-		case slices.ContainsFunc(owners, func(owner int) bool { return !e.selects(p, []int{owner}) }):
+		case len(owners) > 1 && slices.ContainsFunc(owners, func(owner int) bool { return !e.selects(p, []int{owner}) }):
 			e.leak = fmt.Sprintf("a datagram to %v came from a socket that was closed at once, so its sender is unknown", p.to)
 		case e.Delay > 0:
 			e.packets++
@@ -221,7 +223,7 @@ func (f *Filter) releaseDue() {
 func (f *Filter) Add(number int, e Effect, t Topology) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.effects[number] = &activeEffect{Effect: e, Topology: t, passed: map[procs.Socket]packet{}}
+	f.effects[number] = &activeEffect{Effect: e, Topology: t, passed: map[procs.Socket]packet{}, strangers: map[netip.Addr]stranger{}}
 }
 
 // Packets returns the number of packets that an active effect has dropped or delayed.

@@ -30,6 +30,7 @@ type packet struct {
 	id           uint32
 	isOutgoing   bool
 	isUDP, opens bool // it is the first one of a connection
+	isHandshake, isEstablished bool // a reset is neither
 	from, to     netip.AddrPort
 }
 
@@ -80,10 +81,11 @@ func (p *packet) parseHeaders(ip []byte) {
 		from, to = netip.AddrFrom16([16]byte(ip[8:])), netip.AddrFrom16([16]byte(ip[24:]))
 		protocol, transport = ip[6], ip[40:]
 	}
-	const flags, syn, ack = 13, 0x02, 0x10
+	const flags, syn, rst, ack = 13, 0x02, 0x04, 0x10
 	switch {
 	case protocol == unix.IPPROTO_TCP && len(transport) > flags:
 		p.opens = transport[flags]&(syn|ack) == syn
+p.isHandshake, p.isEstablished = transport[flags]&syn != 0, transport[flags]&(syn|rst) == 0
 	case protocol == unix.IPPROTO_UDP && len(transport) >= 4:
 		p.isUDP = true
 	default:
