@@ -106,12 +106,12 @@ uninstall: ## remove what install installed
 
 # What dist builds, and where. Without VERSION, the last tag and the commit give the version.
 ARCHES  := amd64 arm64
-FORMATS := tar.gz deb rpm
+FORMATS := tar.gz deb rpm image
 DIST    := bin/dist
 VERSION :=
 
 .PHONY: dist
-dist: build $(NFPM) ## build archives, .deb and .rpm packages, and their checksums in bin/dist
+dist: build $(NFPM) ## build archives, .deb and .rpm packages, the agent's image, and their checksums in bin/dist
 	@ARCHES='$(ARCHES)' FORMATS='$(FORMATS)' DIST='$(DIST)' VERSION='$(VERSION)' NFPM='$(NFPM)' BUILD_FLAGS='$(BUILD_FLAGS)' deploy/package/build
 
 .PHONY: mutants
@@ -194,6 +194,14 @@ missing_packages = $(shell for package in $$(cat /dev/null $(1:%=examples/system
 test-systems: NEEDS += $(call missing_packages,$(RECIPES))
 test-systems: deps build ## install real services, and run each recipe in examples/systems through four faults
 	@CYCLES=$(CYCLES) examples/systems/test.sh bin/chaosctl $(addprefix examples/systems/,$(RECIPES))
+
+# The files in test/containers/parts to run.
+PARTS := $(notdir $(wildcard test/containers/parts/*))
+
+.PHONY: test-containers
+test-containers: NEEDS += etcd curl ip pgrep openssl
+test-containers: deps build ## unpack real Docker and Kubernetes, and test services on them; needs root and micromamba
+	@for part in $(PARTS); do test/containers/parts/$$part; done
 
 TRIALS := 200
 

@@ -18,14 +18,18 @@ import (
 
 // attachment describes nodes that run already.
 type attachment struct {
-	Nodes   []attachedNode `yaml:"nodes"`
-	control                // for the nodes that lack these keys
+	Nodes      []attachedNode    `yaml:"nodes"`
+	Compose    *composeSelection `yaml:"compose"`
+	Kubernetes *podSelection     `yaml:"kubernetes"`
+	control                      // for the nodes that lack these keys
 
 	Health         *step         `yaml:"health"`
 	HealthInterval time.Duration `yaml:"health_interval"`
 	HealthTimeout  time.Duration `yaml:"health_timeout"` // how long the service may stay unhealthy
 	Prefix         string        `yaml:"prefix"`         // of all keys
 	Cleanup        *step         `yaml:"cleanup"`        // removes everything under .Prefix
+
+	discovery *attach.Discovery // nil until the nodes of a selection are known
 }
 
 // attachedNode is a node that runs already.
@@ -35,18 +39,22 @@ type attachedNode struct {
 	Name    string         `yaml:"name"`
 	Ports   map[string]int `yaml:"ports"`
 	control
+
+	isForwarded bool // it has no address of its own
+	pod         *attach.Pod
 }
 
 // control says how to find, stop and start the processes of a node. Its texts are templates.
 type control struct {
-	PIDFile string `yaml:"pid_file"`
-	Unit    string `yaml:"unit"`
-	PIDs    string `yaml:"pids"`
-	Stop    string `yaml:"stop"`
-	Start   string `yaml:"start"`
-	Dir     string `yaml:"dir"`
-	User    string `yaml:"user"`
-	Log     string `yaml:"log"`
+	PIDFile   string `yaml:"pid_file"`
+	Unit      string `yaml:"unit"`
+	PIDs      string `yaml:"pids"`
+	Container string `yaml:"container"`
+	Stop      string `yaml:"stop"`
+	Start     string `yaml:"start"`
+	Dir       string `yaml:"dir"`
+	User      string `yaml:"user"`
+	Log       string `yaml:"log"`
 }
 
 const minHealthInterval = 10 * time.Millisecond
@@ -76,8 +84,8 @@ func attachedPath(index int) string { return fmt.Sprintf("attach.nodes.%d", inde
 // controlOf returns the keys of a node, completed by those for all nodes.
 func (a *attachment) controlOf(index int) control {
 	c, all := a.Nodes[index].control, a.control
-	if c.PIDFile+c.Unit+c.PIDs == "" {
-		c.PIDFile, c.Unit, c.PIDs = all.PIDFile, all.Unit, all.PIDs
+	if c.PIDFile+c.Unit+c.PIDs+c.Container == "" {
+		c.PIDFile, c.Unit, c.PIDs, c.Container = all.PIDFile, all.Unit, all.PIDs, all.Container
 	}
 	c.Stop, c.Start, c.Dir = cmp.Or(c.Stop, all.Stop), cmp.Or(c.Start, all.Start), cmp.Or(c.Dir, all.Dir)
 	c.User, c.Log = cmp.Or(c.User, all.User), cmp.Or(c.Log, all.Log)
@@ -90,9 +98,10 @@ func (d *Definition) completeAttach(m *mistakes) {
 	if a == nil {
 		return
 	}
+	d.completeSelection(m)
 	switch count := len(a.Nodes); {
 	case count == 0 || count > maxRoleNodes:
-		m.add("attach.nodes", "it must list 1 to %d nodes, each with its address", maxRoleNodes)
+		m.add("attach.nodes", "it must list 1 to %d nodes, each with its address or container; or give compose or kubernetes", maxRoleNodes)
 		a.Nodes = nil
 	case d.Roles != nil && d.roles.Size() != count:
 		m.add("attach.nodes", "it lists %d nodes, but the roles have %d: list them in the order of the roles", count, d.roles.Size())
@@ -140,6 +149,7 @@ func (m *mistakes) forbid(path, reason string) {
 func (d *Definition) completeAttachedNode(m *mistakes, index int) {
 	n, path := &d.Attach.Nodes[index], attachedPath(index)
 	section, sectionPath := d.node(index)
+	d.completeContainer(m, index)
 	host, port, err := net.SplitHostPort(n.Address)
 	if _, hasPort := m.positions[sectionPath+".port"]; err != nil && hasPort {
 		host, port = strings.Trim(n.Address, "[]"), strconv.Itoa(section.Port)
@@ -164,10 +174,13 @@ func (d *Definition) completeAttachedNode(m *mistakes, index int) {
 			m.add(path+".ports."+name, "%d must be from 1 to 65535", port)
 		}
 	}
+	if n.pod != nil {
+		return
+	}
 	c := d.Attach.controlOf(index)
-	if ways := slices.DeleteFunc([]string{c.PIDFile, c.Unit, c.PIDs}, func(text string) bool { return text == "" }); len(ways) != 1 {
-		m.add(path, "give one of pid_file, unit and pids, here or for all nodes: it finds the processes of the node")
-	} else if c.Start == "" && c.Unit == "" {
+	if ways := slices.DeleteFunc([]string{c.PIDFile, c.Unit, c.PIDs, c.Container}, func(text string) bool { return text == "" }); len(ways) != 1 {
+		m.add(path, "give one of pid_file, unit and pids, or a container, here or for all nodes: it finds the processes of the node")
+	} else if c.Start+c.Unit+c.Container == "" {
 		m.add(path+".start", "it is missing: it is the command that starts the node again, so that chaosctl never leaves it stopped")
 	}
 }
@@ -178,7 +191,9 @@ func (d *Definition) addAttached(v *variables) {
 	if n == nil {
 		return
 	}
-	v.FirstStart, v.Dir = false, ""
+	if v.FirstStart, v.Dir = false, ""; n.isForwarded {
+		shiftPorts(v)
+	}
 	dir, _ := expand(d.Attach.controlOf(v.Node).Dir, *v) // attachedNode reports mistakes
 	if v.Dir = within(d.folder, inHome(dir)); n.Host != "" {
 		v.Dir = within("/", dir)
@@ -214,11 +229,13 @@ func (d *Definition) attachedService(m *mistakes) *attach.Service {
 	a := d.Attach
 	s := &attach.Service{KeyBase: a.Prefix, HasCleanup: a.Cleanup != nil, HealthInterval: a.HealthInterval, HealthTimeout: a.HealthTimeout}
 	s.CanRemove = s.HasCleanup || d.Delete != nil
+	d.addSelection(m, s)
 	config := d.exampleNode()
 	for config.Index = range a.Nodes {
 		n := d.attachedNode(m, d.variables(config))
 		isSame := func(other attach.Node) bool {
-			return other.Host == n.Host && other.PIDFile == n.PIDFile && other.Unit == n.Unit && slices.Equal(other.PIDs, n.PIDs)
+			return other.Host == n.Host && other.PIDFile == n.PIDFile && other.Unit == n.Unit && slices.Equal(other.PIDs, n.PIDs) &&
+				other.Container == n.Container && n.Pod == nil
 		}
 		if i := slices.IndexFunc(s.Nodes, isSame); i >= 0 && len(m.all) == 0 {
 			m.add(attachedPath(config.Index), "it has the processes of node %d: give each node its own host, pid_file, unit or pids", i)
@@ -280,7 +297,12 @@ func (d *Definition) attachedNode(m *mistakes, v variables) attach.Node {
 		Name: v.Name, Host: described.Host, Address: v.Address, Dir: v.Dir, User: text("user", c.User), Log: file("log", c.Log),
 		PIDFile: file("pid_file", c.PIDFile), Unit: text("unit", c.Unit), PIDs: command("pids", c.PIDs),
 		Stop: command("stop", c.Stop), Start: command("start", c.Start), Probe: d.probeURL(v),
+		Container: text("container", c.Container), Pod: described.pod, IsForwarded: described.isForwarded,
 	}
+	if c.Container != "" && !validContainer.MatchString(n.Container) {
+		m.add(pathOf("container"), "%q must be the name of one container, as docker ps prints it", n.Container)
+	}
+	addContainerDefaults(&n)
 	if c.Unit != "" {
 		n.Stop, n.Start = orSystemctl(n.Stop, "stop", n.Unit), orSystemctl(n.Start, "start", n.Unit)
 	}

@@ -28,7 +28,7 @@ func (s *tlsSettings) texts() map[string]string {
 func (d *Definition) tlsConfig(v variables) (*tls.Config, error) {
 	s := cmp.Or(d.TLS, &tlsSettings{})
 	name := v.Name
-	if d.Attach != nil {
+	if n := d.attached(v.Node); n != nil && !n.isForwarded {
 		name = v.Host
 	}
 	name, err := expand(cmp.Or(s.ServerName, name), v)

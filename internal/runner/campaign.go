@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/search"
@@ -47,6 +48,9 @@ type Campaign struct {
 	Hosts    []string      `json:"hosts,omitempty"` // of the nodes; none for a lab of the registry
 	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts
 	Dir      string        `json:"-"`               // the campaign's own folder, an absolute path
+
+	// Discovery holds the containers or pods that the description selects under attach.
+	Discovery *attach.Discovery `json:"discovery,omitempty"`
 
 	// SecretSources are stored in the place of Secrets, which are the settings of the system that Set leaves out.
 	SecretSources secret.Sources `json:"secrets,omitempty"`

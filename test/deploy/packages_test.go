@@ -83,19 +83,19 @@ func TestPackages(t *testing.T) {
 		mustMake(t, "../..", "dist", "ARCHES="+runtime.GOARCH, "VERSION="+version, "FORMATS="+formats, "DIST="+dir)
 		return dir
 	}
-	old, current := dist("1.9.0", "deb"), dist("1.10.0", "tar.gz deb rpm")
+	old, current := dist("1.9.0", "deb"), dist("1.10.0", "tar.gz deb rpm image")
 	deb := "chaosctl_1.10.0_" + runtime.GOARCH + ".deb"
 
 	t.Run("checksums", func(t *testing.T) {
 		out := runQuietly(t, "sh", "-c", `cd "$1" && sha256sum --check SHA256SUMS`, "-", current)
-		for _, format := range []string{".tar.gz", ".deb", ".rpm"} {
+		for _, format := range []string{".tar.gz", ".deb", ".rpm", ".tar"} {
 			if !strings.Contains(out, format+": OK") {
 				t.Errorf("no checksum of the %s:\n%s", format, out)
 			}
 		}
 	})
 	t.Run("reproducible", func(t *testing.T) {
-		runQuietly(t, "cmp", filepath.Join(current, "SHA256SUMS"), filepath.Join(dist("1.10.0", "tar.gz deb rpm"), "SHA256SUMS"))
+		runQuietly(t, "cmp", filepath.Join(current, "SHA256SUMS"), filepath.Join(dist("1.10.0", "tar.gz deb rpm image"), "SHA256SUMS"))
 	})
 	t.Run("archive", func(t *testing.T) {
 		root := publicFolder(t)

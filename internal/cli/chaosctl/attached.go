@@ -115,7 +115,7 @@ func printSurvey(out io.Writer, s attach.Survey) error {
 		}
 		b.WriteString("\n")
 		line(fmt.Sprint("node ", i), "%s at %s", n.Name, n.Address)
-		line("  host", "%s", cmp.Or(n.Host, byLab, "this one"))
+		line("  host", "%s", cmp.Or(n.Host, n.Machine, byLab, "this one"))
 		line("  health", "%s", cmp.Or(n.Problem, "passes"))
 		line("  found by", "%s", foundBy(n.Node))
 		for _, p := range n.Processes {
@@ -124,7 +124,7 @@ func printSurvey(out io.Writer, s attach.Survey) error {
 		if n.Signaled {
 			line("  stop", "%s", cmp.Or(shellWords(n.Stop), "SIGTERM")+"; faults may also send SIGKILL, SIGSTOP and SIGCONT")
 		}
-		line("  start", "%s", cmp.Or(byLab, shellWords(n.Start)))
+		line("  start", "%s", cmp.Or(byLab, shellWords(n.Start), "by the kubelet"))
 		for _, rule := range n.Rules {
 			line("  rule", "%s", rule)
 		}
@@ -140,6 +140,10 @@ func foundBy(n attach.Node) string {
 	switch {
 	case n.Lab != "":
 		return "the lab " + n.Lab
+	case n.Pod != nil:
+		return fmt.Sprintf("the selector %s in the namespace %s of the context %q", n.Pod.Selector, n.Pod.Namespace, n.Pod.Context)
+	case n.Container != "":
+		return "the container " + n.Container
 	case n.PIDFile != "":
 		return "the pid file " + n.PIDFile
 	case n.Unit != "":

@@ -115,7 +115,7 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	task := checksystem.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
 		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
-		SecretSources: settings.SecretSources, Secrets: settings.Secrets,
+		SecretSources: settings.SecretSources, Secrets: settings.Secrets, Discovery: settings.Discovery,
 	}
 	if len(task.Hosts) > 0 {
 		if err := r.Labs[0].CheckNodes(task.Nodes); err != nil {

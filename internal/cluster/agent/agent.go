@@ -4,7 +4,7 @@ package agent
 
 import (
 	"cmp"
-"context"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -80,15 +80,15 @@ type Agent struct {
 	Name    string           // of the host, as the user gave it
 	Control firewall.Control // the SSH connection as the host sees it; zero on this host
 
-healCommand string
-	secrets  secret.Values
-	client   *wire.Client
-	end      context.CancelCauseFunc
-	cause    func() error
-	done     <-chan struct{}
-	ended    chan struct{} // closed when the stream has ended
-	released chan struct{} // closed when the process or the connection is gone
-	close    func() error
+	healCommand string
+	secrets     secret.Values
+	client      *wire.Client
+	end         context.CancelCauseFunc
+	cause       func() error
+	done        <-chan struct{}
+	ended       chan struct{} // closed when the stream has ended
+	released    chan struct{} // closed when the process or the connection is gone
+	close       func() error
 }
 
 // stream leads to the process of an agent.
@@ -103,7 +103,7 @@ type LostError struct {
 	Host, Reason string
 	Lease        time.Duration
 
-healCommand string
+	healCommand string
 }
 
 func (e *LostError) Error() string {

@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/wire"
-"chaosctl/internal/sys/netspace"
+	"chaosctl/internal/sys/netspace"
 )
 
 const opTryRules wire.Op[Rehearsal, string] = "rehearse rules"
@@ -16,8 +16,8 @@ const opTryRules wire.Op[Rehearsal, string] = "rehearse rules"
 // Rehearsal names a kind of rule.
 type Rehearsal struct {
 	IPv6, Queued bool
-	IsDry        bool // it changes nothing, and only finds the table
-Process ProcessID // in whose network; zero for that of the host
+	IsDry        bool      // it changes nothing, and only finds the table
+	Process      ProcessID // in whose network; zero for that of the host
 }
 
 // RehearseRules installs a rule without an effect, and removes it as a guardian would. It returns the table.
@@ -37,7 +37,7 @@ func removalOf(c firewall.Chain) string { return "remove the iptables chain " + 
 func (s *server) firewall() firewall.Firewall { return firewall.Firewall{Start: s.start} }
 
 func (s *server) firewallIn(space netspace.Namespace) firewall.Firewall {
-return firewall.Firewall{Start: space.Starter(s.start)}
+	return firewall.Firewall{Start: space.Starter(s.start)}
 }
 
 func (s *server) install(space netspace.Namespace, table string, ipv6 bool, rules func(outgoing bool) []string) (*journaledChain, error) {
@@ -46,17 +46,17 @@ func (s *server) install(space netspace.Namespace, table string, ipv6 bool, rule
 	if err != nil {
 		return nil, err
 	}
-var active *firewall.Active
-err = space.Do(func() (err error) {
-active, err = s.firewallIn(space).Install(c, rules)
-return err
-})
+	var active *firewall.Active
+	err = space.Do(func() (err error) {
+		active, err = s.firewallIn(space).Install(c, rules)
+		return err
+	})
 	if err != nil {
 		return nil, errors.Join(err, s.journal.Forget(entry))
 	}
-if space.ID == "" {
-	s.tables.Store(firewall.Chain{Table: table, IPv6: ipv6}, true)
-}
+	if space.ID == "" {
+		s.tables.Store(firewall.Chain{Table: table, IPv6: ipv6}, true)
+	}
 	return &journaledChain{active, entry}, nil
 }
 
@@ -68,12 +68,12 @@ func (s *server) uninstall(c *journaledChain) (t tally, err error) {
 }
 
 func (s *server) rehearseRules(_ context.Context, r Rehearsal) (string, error) {
-space, err := netspace.Of(r.Process)
-if err != nil {
-return "", err
-}
-defer space.Close()
-table, f := "filter", s.firewallIn(space)
+	space, err := netspace.Of(r.Process)
+	if err != nil {
+		return "", err
+	}
+	defer space.Close()
+	table, f := "filter", s.firewallIn(space)
 	if r.Queued {
 		table = f.QueueTable(r.IPv6)
 	}

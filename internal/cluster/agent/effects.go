@@ -1,16 +1,13 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 	"sync"
 
-	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/cluster/agent/links"
 	"chaosctl/internal/cluster/agent/wire"
 	"chaosctl/internal/sys/procs"
@@ -31,7 +28,7 @@ const (
 	opAddEffect    wire.Op[effectRequest, int]                     = "add effect"
 	opEffect       wire.Op[int, tally]                             = "effect"
 	opRemoveEffect wire.Op[int, tally]                             = "remove effect"
-opUpdateEffect wire.Op[effectUpdate, wire.None] = "update effect"
+	opUpdateEffect wire.Op[effectUpdate, wire.None]                = "update effect"
 )
 
 type adoption struct {
@@ -43,12 +40,12 @@ type adoption struct {
 type effectRequest struct {
 	Effect
 	Topology
-Process ProcessID // in whose network; zero for that of the host
+	Process ProcessID // in whose network; zero for that of the host
 }
 
 type effectUpdate struct {
-Number int
-Topology Topology
+	Number   int
+	Topology Topology
 }
 
 // Adopt names the processes of an observed node for AddEffect. It returns the service with them as its latest run.
@@ -63,7 +60,7 @@ func (a *Agent) Translations(ctx context.Context) (map[Endpoint]netip.AddrPort, 
 
 // AddEffect is Impair for the connections that adopted nodes open to others, and for the broadcasts that they receive.
 func (a *Agent) AddEffect(ctx context.Context, e Effect, t Topology) (*Impairment, error) {
-return a.AddEffectIn(ctx, ProcessID{}, e, t)
+	return a.AddEffectIn(ctx, ProcessID{}, e, t)
 }
 
 // AddEffectIn is AddEffect for the network of a container. It returns os.ErrProcessDone if the process has ended.
@@ -77,7 +74,7 @@ func (a *Agent) AddEffectIn(ctx context.Context, id ProcessID, e Effect, t Topol
 
 // Update gives an effect in a container the new addresses of the nodes.
 func (i *Impairment) Update(ctx context.Context, t Topology) error {
-return do(ctx, i.agent, opUpdateEffect, effectUpdate{i.number, t})
+	return do(ctx, i.agent, opUpdateEffect, effectUpdate{i.number, t})
 }
 
 // adopter is the state of a session for nodes that it has not started.
@@ -87,9 +84,9 @@ type adopter struct {
 	nodesMu sync.Mutex // guards nodes
 	nodes   map[int]adoption
 
-	filterMu sync.Mutex // guards the fields below
-networks map[string]*filteredNetwork // by the id of the namespace
-effects map[int]*filteredNetwork // by number
+	filterMu sync.Mutex                  // guards the fields below
+	networks map[string]*filteredNetwork // by the id of the namespace
+	effects  map[int]*filteredNetwork    // by number
 }
 
 func (s *server) handleEffects(h wire.Handlers) {
@@ -100,7 +97,7 @@ func (s *server) handleEffects(h wire.Handlers) {
 	opAdopt.Handle(h, a.adopt)
 	opAddEffect.Handle(h, a.addEffect)
 	opRemoveEffect.Handle(h, a.removeEffect)
-opUpdateEffect.Handle(h, a.updateEffect)
+	opUpdateEffect.Handle(h, a.updateEffect)
 	opEffect.Handle(h, func(_ context.Context, number int) (tally, error) {
 		a.filterMu.Lock()
 		defer a.filterMu.Unlock()
@@ -119,7 +116,7 @@ func (a *adopter) adopt(_ context.Context, r adoption) (Service, error) {
 	a.filterMu.Lock()
 	defer a.filterMu.Unlock()
 	if host := a.networks[""]; host != nil {
-host.filter.Refresh()
+		host.filter.Refresh()
 	}
 	return r.Service, nil
 }
@@ -129,7 +126,7 @@ func (a *adopter) processes() map[int][]ProcessID {
 	a.nodesMu.Lock()
 	nodes := maps.Clone(a.nodes)
 	a.nodesMu.Unlock()
-maps.DeleteFunc(nodes, func(_ int, r adoption) bool { return r.Service.HasOwnNetwork() })
+	maps.DeleteFunc(nodes, func(_ int, r adoption) bool { return r.Service.HasOwnNetwork() })
 	found := map[int][]ProcessID{}
 	for node, r := range nodes {
 		found[node] = procs.Trees(procs.PIDsOf(slices.DeleteFunc(slices.Clone(r.Processes), func(id ProcessID) bool { return !id.Lives() })))
@@ -143,4 +140,3 @@ maps.DeleteFunc(nodes, func(_ int, r adoption) bool { return r.Service.HasOwnNet
 	}
 	return found
 }
-

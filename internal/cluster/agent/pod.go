@@ -74,7 +74,6 @@ func InPod(ctx context.Context, machine string, o Options, command func(args ...
 	return begin(ctx, machine, stream{in: in, out: lines, release: release}, b.settings)
 }
 
-
 // enter turns into the agent, with the files of the machine: its iptables suits its kernel, and journals outlive the pod.
 func enter(_ context.Context, args []string, in io.Reader, out io.Writer) error {
 	if len(args) != 3 {

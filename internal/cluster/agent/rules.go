@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"chaosctl/internal/cluster/agent/wire"
-"chaosctl/internal/sys/netspace"
+	"chaosctl/internal/sys/netspace"
 	"chaosctl/internal/sys/nfqueue"
 )
 

@@ -42,9 +42,9 @@ const (
 // Programs returns the child processes that an executable needs to be an agent.
 func Programs() []cluster.Program {
 	return []cluster.Program{
-{Name: agentProgram, Main: serve}, {Name: guardianProgram, Main: guard}, daemon.Launcher(),
-{Name: PodProgram, Main: keepPod}, {Name: enterProgram, Main: enter},
-}
+		{Name: agentProgram, Main: serve}, {Name: guardianProgram, Main: guard}, daemon.Launcher(),
+		{Name: PodProgram, Main: keepPod}, {Name: enterProgram, Main: enter},
+	}
 }
 
 // settings are those of one session.
@@ -53,8 +53,8 @@ type settings struct {
 	Dir     string
 	Control firewall.Control
 
-	secrets secret.Values // not sent to the host
-healCommand string // replaces HealCommand
+	secrets     secret.Values // not sent to the host
+	healCommand string        // replaces HealCommand
 }
 
 const (
@@ -119,7 +119,7 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	s.handlePrograms(h)
 	s.handleNodes(h)
 	s.handleSockets(h)
-s.handleContainers(h)
+	s.handleContainers(h)
 	fmt.Fprintln(out, marker+"ready", self.Hash)
 	renew := func() { s.guardian.Load().renew() }
 	wire.Serve(ctx, in, out, h, renew)
@@ -139,9 +139,9 @@ func (s *server) begin(_ context.Context, given settings) (info Info, err error)
 	if err := os.MkdirAll(s.sessionsDir(), 0o711); err != nil {
 		return info, err
 	}
-if err := checkOwner(s.Dir); err != nil {
-return info, err
-}
+	if err := checkOwner(s.Dir); err != nil {
+		return info, err
+	}
 	if s.journal, err = journal.Create(s.sessionsDir()); err != nil {
 		return info, err
 	}
@@ -167,7 +167,7 @@ func checkOwner(dir string) error {
 	if err := unix.Stat(dir, &stat); err != nil || int(stat.Uid) != os.Geteuid() || stat.Mode&0o022 != 0 { // journals hold commands
 		return fmt.Errorf("%s must belong to user %d, and nobody else may write to it: choose another folder with --host-dir", dir, os.Geteuid())
 	}
-return nil
+	return nil
 }
 
 func addresses() (all []netip.Addr) {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -173,4 +174,41 @@ func (s *server) dial(ctx context.Context, d dialing) (int, error) {
 		return 0, err
 	}
 	return s.addSocket(conn), nil
+}
+
+// Relay passes on data, ends and resets in both directions, until both have ended or ctx has.
+func (s Socket) Relay(ctx context.Context, conn *net.TCPConn) {
+	reset := sync.OnceFunc(func() {
+		_ = conn.SetLinger(0)
+		_ = conn.Close()
+		s.Close(true)
+	})
+	defer context.AfterFunc(ctx, reset)()
+	ctx = context.WithoutCancel(ctx) // only reset closes the socket
+	var up sync.WaitGroup
+	up.Go(func() {
+		for {
+			data, err := s.Read(ctx)
+			if err == nil && len(data) == 0 {
+				_ = conn.CloseWrite() // the other direction notices an error
+				return
+			}
+			if err == nil {
+				_, err = conn.Write(data)
+			}
+			if err != nil {
+				reset()
+				return
+			}
+		}
+	})
+	for buffer, n, err := make([]byte, 64<<10), 1, error(nil); n > 0; {
+		if n, err = conn.Read(buffer); err != nil && !errors.Is(err, io.EOF) || s.Write(ctx, buffer[:n]) != nil {
+			reset()
+			break
+		}
+	}
+	up.Wait()
+	_ = conn.Close()
+	s.Close(false)
 }

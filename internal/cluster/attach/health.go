@@ -124,7 +124,7 @@ func (m *Monitor) record(began time.Time, problems []error) *UnhealthyError {
 	switch {
 	case problem == nil:
 		m.failing, m.passed = time.Time{}, began
-	case m.failing.IsZero():
+	case m.failing.IsZero(), slices.ContainsFunc(m.nodes, isPending):
 		m.failing = began
 	case began.Sub(m.failing) >= m.patience:
 		m.err = &UnhealthyError{AfterFault: m.hadFault, For: m.patience, Err: problem}

@@ -15,6 +15,11 @@ import (
 type Service struct {
 	Nodes []Node
 
+	// One of these may select the nodes. They are placeholders until Discovery is set.
+	Compose    *Compose
+	Kubernetes *Kubernetes
+	Discovery  *Discovery
+
 	KeyBase    string // the beginning of every Prefix
 	CanRemove  bool   // the description has a way to remove keys
 	HasCleanup bool   // one request removes everything under a prefix, also lists and queues
@@ -23,7 +28,7 @@ type Service struct {
 	HealthTimeout  time.Duration // how long it may stay unhealthy; 0 selects the default
 }
 
-// Node says where a node runs and how to control it. It has one of Lab, PIDFile, Unit and PIDs.
+// Node says where a node runs and how to control it. It has one of Lab, PIDFile, Unit, PIDs, Container and Pod.
 type Node struct {
 	Name    string `json:"name"`
 	Host    string `json:"host,omitempty"` // for SSH; empty for this one
@@ -35,7 +40,12 @@ type Node struct {
 	Unit    string   `json:"unit,omitempty"` // of systemd
 	PIDs    []string `json:"pids,omitempty"` // a command that prints process ids
 
+	Container   string `json:"container,omitempty"` // of Docker
+	Pod         *Pod   `json:"pod,omitempty"`
+	IsForwarded bool   `json:"forwarded,omitempty"` // clients go through the agent, and Address is only a name
+
 	Stop  []string `json:"stop,omitempty"` // empty for SIGTERM
+	Halt  []string `json:"-"`              // replaces Stop after SIGKILL, so that a restarted node gets no time; may be empty
 	Start []string `json:"start"`
 	Dir   string   `json:"dir,omitempty"` // in which commands run
 	User  string   `json:"user,omitempty"`

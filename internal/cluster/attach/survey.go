@@ -27,6 +27,7 @@ type Survey struct {
 // NodeSurvey is the part of a Survey about one node.
 type NodeSurvey struct {
 	Node
+	Machine   string    `json:"machine,omitempty"` // of a pod
 	Problem   string    `json:"problem,omitempty"` // why it is unhealthy
 	Processes []Process `json:"processes"`
 	Signaled  bool      `json:"signaled"` // faults may signal, stop and start it
@@ -44,6 +45,8 @@ type Process struct {
 type Inspector interface {
 	// OnlySurvey keeps later clusters from claiming their nodes. A survey must not lock out the run that has them.
 	OnlySurvey()
+	// Machine returns the name of the host of a node.
+	Machine(node int) string
 	// Processes returns those of a node, or why it has none.
 	Processes(ctx context.Context, node int) ([]Process, error)
 	// CheckSignals returns a *fault.UnsupportedError if a node cannot be signaled, stopped or started.
@@ -83,7 +86,9 @@ func (s *Survey) Inspect(ctx context.Context, place lab.Kind, server Server, fau
 		defer cancel()
 		_ = session.Cluster.Start(finding) // Processes says which nodes do not run
 		for i, described := range server.Attached().Nodes {
-			nodes[i].Node = described
+			if nodes[i].Node = described; described.Pod != nil {
+				nodes[i].Machine = inspector.Machine(i)
+			}
 			nodes[i].Processes, problems[i] = inspector.Processes(ctx, i)
 		}
 	}

@@ -27,6 +27,7 @@ const (
 
 // attachedCluster implements lab.Cluster.
 type attachedCluster struct {
+	lab    *attachedLab
 	nodes  []*node
 	logDir string
 	holder string // of the nodes
@@ -42,13 +43,18 @@ type attachedCluster struct {
 }
 
 func (c *attachedCluster) Nodes() []lab.Node {
-	return each.Map(c.nodes, func(n *node) lab.Node { return n })
+	return each.Map(c.nodes, func(n *node) lab.Node {
+		if n.Pod != nil {
+			return podNode{n}
+		}
+		return n
+	})
 }
 
 // Start implements lab.Cluster. It starts nothing, and waits until it has found the processes of every node.
 func (c *attachedCluster) Start(ctx context.Context) error {
 	for _, n := range c.nodes { // in order, so that one of two runs gets all
-		if err := n.agent.Claim(ctx, n.Address, c.holder); err != nil {
+		if err := n.agent().Claim(ctx, n.Address, c.holder); err != nil {
 			for _, other := range c.nodes {
 				other.missing = err
 			}
@@ -66,7 +72,7 @@ func (c *attachedCluster) Start(ctx context.Context) error {
 	var first error
 	for i, n := range c.nodes {
 		for _, other := range c.nodes[:i] {
-			if n.missing == nil && other.missing == nil && n.agent == other.agent &&
+			if n.missing == nil && other.missing == nil && n.agent() == other.agent() &&
 				slices.ContainsFunc(n.Newest().known(), func(id agent.ProcessID) bool { return slices.Contains(other.Newest().known(), id) }) {
 				n.missing = fmt.Errorf("it shares a process with node %d: make pid_file, unit or pids find only its own", other.config.Index)
 			}
@@ -102,17 +108,21 @@ func (n *node) restore(ctx context.Context) error {
 	if p.poll(ctx); n.Running() && p.sent.Load() == 0 {
 		return nil
 	}
+	if n.Pod != nil { // the kubelet keeps trying to start it, and the health probe says if that fails
+		_ = podNode{n}.AwaitLaunch(ctx) // the lab reports the error
+		return nil
+	}
 	ready, cancel := context.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
 	err := n.start(ready)
 	switch {
 	case err == nil, n.Newest() != p && n.Running(): // if it does not become ready, the health probe says so
 		return nil
-	case n.agent.Err() != nil: // its host starts it
-		return n.agent.Err()
+	case n.agent().Err() != nil: // its host starts it
+		return n.agent().Err()
 	}
 	return &fault.UnhealedError{
 		Fault: "stop", Nodes: []int{n.config.Index}, Err: err,
-		Remedy: fmt.Sprintf("start it on %s yourself, or correct the cause and run %s; its command is %q", n.agent.Name, agent.HealCommand(n.agent.Name), n.Node.Start),
+		Remedy: fmt.Sprintf("start it on %s yourself, or correct the cause and run %s; its command is %q", n.agent().Name, n.agent().HealCommand(), n.Node.Start),
 	}
 }

@@ -28,6 +28,9 @@ const programTimeout = 30 * time.Second
 
 // Program implements lab.Host.
 func (h *hosts) Program(name string) (string, error) {
+	if h.service.Kubernetes != nil { // the survey tries iptables, and no fault there runs another program
+		return name, nil
+	}
 	if !slices.ContainsFunc(h.service.Nodes, func(n attach.Node) bool { return !isLocal(n) }) {
 		return sandboxlab.Host{}.Program(name)
 	}

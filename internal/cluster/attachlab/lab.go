@@ -3,12 +3,13 @@
 package attachlab
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -17,8 +18,6 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/joined"
 )
 
@@ -28,20 +27,11 @@ func Kind(service *attach.Service, options agent.Options) lab.Kind {
 		Name: "attach", Attached: len(service.Nodes),
 		Capabilities: []lab.Capability{lab.Signals, lab.Commands, lab.Links, lab.Ports},
 		Host:         &hosts{service: service, options: options, programs: map[string]error{}},
-		Open: func(ctx context.Context, _ int) (lab.Lab, error) {
-			agents, err := connect(ctx, service, options)
-			if err != nil {
-				return nil, &lab.UnavailableError{Err: err}
-			}
-			for i, n := range service.Nodes {
-				if err := agents[i].Claim(ctx, n.Address, ""); err != nil {
-					return nil, errors.Join(&lab.UnavailableError{Err: fmt.Errorf("node %d (%s): %w", i, n.Address, err)}, agent.CloseAll(agents))
-				}
-			}
-			return newLab(service, agents), nil
-		},
+		Open:         func(ctx context.Context, _ int) (lab.Lab, error) { return open(ctx, service, options) },
 	}
-	if os.Geteuid() != 0 && slices.ContainsFunc(service.Nodes, isLocal) { // on other hosts, sudo makes the agent root
+	if service.Kubernetes != nil { // a command would run as root on a machine that other services share
+		k.Name, k.Capabilities = "attach to Kubernetes", []lab.Capability{lab.Signals, lab.Links, lab.Ports}
+	} else if os.Geteuid() != 0 && slices.ContainsFunc(service.Nodes, isLocal) { // on other hosts, sudo makes the agent root
 		k.Name, k.Capabilities = "attach without root", []lab.Capability{lab.Signals, lab.Commands}
 	}
 	return k
@@ -84,48 +74,16 @@ func connect(ctx context.Context, service *attach.Service, options agent.Options
 
 // attachedLab implements lab.Lab, lab.Remote and attach.Inspector.
 type attachedLab struct {
+	*machines
 	service   *attach.Service
-	agents    []*agent.Agent // by node
-	records   []*record      // by node
-	holder    string         // empty for a survey
+	records   []*record // by node
+	holder    string    // empty for a survey
 	rehearsal func() error
-	nodes     []*node // of the newest cluster
-
-	lost     chan struct{}
-	watchers sync.WaitGroup
+	nodes     []*node  // of the newest cluster
+	active    sync.Map // its keys are the impairments that are not healed
 
 	mu     sync.Mutex                    // guards latest
 	latest map[string]*agent.Impairments // by effect
-}
-
-func newLab(service *attach.Service, agents []*agent.Agent) *attachedLab {
-	l := &attachedLab{service: service, agents: agents, lost: make(chan struct{}), latest: map[string]*agent.Impairments{}}
-	l.records = each.Map(service.Nodes, func(n attach.Node) *record { return newRecord(n, service.Patience(0, 0)) })
-	l.holder, l.rehearsal = claim.Holder(), sync.OnceValue(func() error {
-		return joined.First(l.hosts(), func(_ int, a *agent.Agent) error {
-			_, err := a.RehearseRules(context.Background(), agent.Rehearsal{Queued: true})
-			return err
-		})
-	})
-	lose := sync.OnceFunc(func() { close(l.lost) })
-	for _, a := range agents {
-		l.watchers.Go(func() {
-			if <-a.Done(); a.Err() != nil {
-				lose()
-			}
-		})
-	}
-	return l
-}
-
-// hosts returns each agent once.
-func (l *attachedLab) hosts() (all []*agent.Agent) {
-	for _, a := range l.agents {
-		if !slices.Contains(all, a) {
-			all = append(all, a)
-		}
-	}
-	return all
 }
 
 // OnlySurvey implements attach.Inspector.
@@ -136,34 +94,38 @@ func (l *attachedLab) Limit(ctx context.Context, limit time.Duration) error {
 	return joined.First(l.hosts(), func(_ int, a *agent.Agent) error { return a.Limit(ctx, limit) })
 }
 
-// Lost implements lab.Remote.
-func (l *attachedLab) Lost() <-chan struct{} { return l.lost }
-
-// Err implements lab.Remote.
-func (l *attachedLab) Err() (err error) {
-	for _, a := range l.agents {
-		err = cmp.Or(err, a.Err())
-	}
-	return err
-}
-
 // Close does not report a lost host: Err does, and that host heals itself.
 func (l *attachedLab) Close() error {
 	defer l.watchers.Wait()
+	for _, r := range l.records {
+		if r.forwarder != nil {
+			r.forwarder.Close()
+		}
+	}
 	return joined.First(l.hosts(), func(_ int, a *agent.Agent) error {
 		if err := a.Close(); err != nil && a.Err() == nil {
+			node := max(0, slices.IndexFunc(l.records, func(r *record) bool { return r.agent() == a }))
 			return &fault.UnhealedError{
-				Fault: "stop", Nodes: []int{slices.Index(l.agents, a)}, Err: err, Remedy: "correct the cause and run " + agent.HealCommand(a.Name),
+				Fault: "stop", Nodes: []int{node}, Err: err, Remedy: "correct the cause and run " + a.HealCommand(),
 			}
 		}
 		return nil
 	})
 }
 
-func (l *attachedLab) Address(node int) string { return l.service.Nodes[node].Address }
-func (l *attachedLab) Network() lab.Network    { return network{lab: l} }
-func (l *attachedLab) Isolate(int) error       { return errors.ErrUnsupported }
-func (l *attachedLab) Rejoin(int) error        { return nil }
+func (l *attachedLab) Address(node int) string {
+	r := l.records[node]
+	if r.forwarder == nil {
+		return r.Address
+	}
+	_, text, _ := net.SplitHostPort(r.Address)
+	port, _ := strconv.Atoi(text) // the description has checked it
+	return r.forwarder.Address(port).String()
+}
+
+func (l *attachedLab) Network() lab.Network { return network{lab: l} }
+func (l *attachedLab) Isolate(int) error    { return errors.ErrUnsupported }
+func (l *attachedLab) Rejoin(int) error     { return nil }
 
 // Reaches implements lab.Lab. No packet can be sent in the name of a foreign process.
 func (l *attachedLab) Reaches(context.Context, lab.Link) (bool, error) {
@@ -175,15 +137,18 @@ func (l *attachedLab) NewCluster(server cluster.Server, configs []cluster.NodeCo
 	if attach.Of(server) == nil {
 		return nil, errors.New("this lab has only the nodes of its description, and starts no others")
 	}
-	c := &attachedCluster{logDir: logDir, holder: l.holder}
+	c := &attachedCluster{lab: l, logDir: logDir, holder: l.holder}
 	c.watching, c.stopWatching = context.WithCancel(context.Background())
 	for i, config := range configs {
 		config.HasRun = true
-		c.nodes = append(c.nodes, &node{Node: l.service.Nodes[i], record: l.records[i], cluster: c, agent: l.agents[i], server: server, config: config})
+		c.nodes = append(c.nodes, &node{record: l.records[i], cluster: c, server: server, config: config})
 	}
 	l.nodes = c.nodes
 	return c, nil
 }
+
+// Machine implements attach.Inspector.
+func (l *attachedLab) Machine(node int) string { return l.records[node].agent().Name }
 
 // Processes implements attach.Inspector.
 func (l *attachedLab) Processes(ctx context.Context, node int) ([]attach.Process, error) {
@@ -192,7 +157,7 @@ func (l *attachedLab) Processes(ctx context.Context, node int) ([]attach.Process
 	if n.missing != nil {
 		return found, n.missing
 	}
-	all, err := n.agent.Inspect(ctx, n.Newest().known()...)
+	all, err := n.agent().Inspect(ctx, n.Newest().known()...)
 	for _, p := range all {
 		found = append(found, attach.Process{PID: p.PID, Program: p.Args[0]})
 	}
@@ -202,17 +167,23 @@ func (l *attachedLab) Processes(ctx context.Context, node int) ([]attach.Process
 // CheckSignals implements attach.Inspector.
 func (l *attachedLab) CheckSignals(ctx context.Context, node int) error {
 	n := l.nodes[node]
-	if err := n.agent.Signal(ctx, 0, n.Newest().known()...); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := n.agent().Signal(ctx, 0, n.Newest().known()...); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return unsupported("run chaosctl as root, or as the user of the service", "node %d: %v", node, err)
+	}
+	if p := n.placement.Load(); p != nil && p.mustRun != nil {
+		return unsupported("use faults of the network", "node %d: %v", node, p.mustRun)
+	}
+	if n.Pod != nil {
+		return nil
 	}
 	for _, command := range [][]string{n.Stop, n.Node.Start} {
 		if len(command) > 0 {
-			if err := findProgram(ctx, n.agent, n.command(command), command[0]); err != nil {
+			if err := findProgram(ctx, n.agent(), n.command(command), command[0]); err != nil {
 				return unsupported("correct stop and start under attach", "node %d cannot be stopped and started: %v", node, err)
 			}
 		}
 	}
-	if err := n.agent.RehearseStart(ctx, n.restoring(nil)); err != nil {
+	if err := n.agent().RehearseStart(ctx, n.restoring(nil)); err != nil {
 		return unsupported("run chaosctl as root, and check user, dir and start under attach", "node %d cannot be started as it runs now: %v", node, err)
 	}
 	return nil

@@ -6,13 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/sys/joined"
 )
 
 // network implements lab.Network. Each connection is impaired on the host of the node that has opened it, in both directions.
+// Containers with their own networks have the rules there.
 type network struct {
 	lab   *attachedLab
 	ports []lab.PortRange // nil for all
@@ -45,19 +48,31 @@ func (n network) impair(ctx context.Context, e agent.Effect) (lab.Impairment, er
 	if err := cmp.Or(l.rehearsal(), l.nodes[0].cluster.disturb(ctx)); err != nil {
 		return nil, err
 	}
+	m := &impairment{lab: l, effect: e, all: &agent.Impairments{}, parts: map[site]part{}}
+	m.mu.Lock()
+	l.active.Store(m, true) // first, so that it misses no restart
 	at, err := l.locate(ctx)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = m.cover(ctx, at, false)
 	}
-	active, err := agent.ImpairAll(ctx, l.hosts(), func(a *agent.Agent) (*agent.Impairment, error) { return a.AddEffect(ctx, e, l.topology(a, at)) })
-	if err != nil {
-		return nil, err
+	if m.mu.Unlock(); err != nil {
+		return nil, errors.Join(err, m.Heal(context.WithoutCancel(ctx)))
 	}
-	active.Recheck = func(ctx context.Context) error { return l.recheck(ctx, at) }
+	m.all.Recheck = func(ctx context.Context) error { return l.recheck(ctx, at) }
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := fmt.Sprint(e)
-	active.Continue(ctx, l.latest[key])
-	l.latest[key] = active
-	return active, nil
+	m.all.Continue(ctx, l.latest[key])
+	l.latest[key] = m.all
+	return m, nil
+}
+
+// rehearse tries the rules of each host once. The machine of a container gets no rule.
+func (l *attachedLab) rehearse() error {
+	return joined.First(l.hosts(), func(_ int, a *agent.Agent) (err error) {
+		if slices.ContainsFunc(l.nodes, func(n *node) bool { return n.agent() == a && n.knownNetwork().ID == "" }) {
+			_, err = a.RehearseRules(context.Background(), agent.Rehearsal{Queued: true})
+		}
+		return err
+	})
 }

@@ -15,7 +15,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/agent"
-	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/lifecycle"
 )
 
@@ -28,11 +27,9 @@ const (
 
 // node implements lab.Node, lab.Guarded and lab.Supervised.
 type node struct {
-	attach.Node
 	*record
 	lifecycle.Runs[*process, cluster.Exit]
 	cluster *attachedCluster
-	agent   *agent.Agent
 	server  cluster.Server
 	config  cluster.NodeConfig
 	missing error // why the start of the cluster has not found it
@@ -42,8 +39,8 @@ type node struct {
 	isKeptDown bool       // by its stop command
 	stoppers   sync.WaitGroup
 
-	mu       sync.Mutex  // guards the fields below
-	reach    agent.Reach // with all sockets on which it was seen to listen
+	mu       sync.Mutex    // guards the fields below
+	network  agent.Network // with all sockets on which it was seen to listen
 	restarts []lab.Restart
 }
 
@@ -58,11 +55,11 @@ func (n *node) command(args []string) agent.Command {
 
 // adopt finds the processes of the node. They are a new run unless the node is known to run.
 func (n *node) adopt(ctx context.Context) error {
-	ids, err := n.agent.Find(ctx, *n.service.Load())
+	ids, err := n.find(ctx)
 	if err != nil {
 		return err
 	}
-	service, err := n.agent.Adopt(ctx, n.config.Index, *n.service.Load(), ids)
+	service, err := n.agent().Adopt(ctx, n.config.Index, n.source(), ids)
 	if err != nil {
 		return err
 	}
@@ -72,7 +69,11 @@ func (n *node) adopt(ctx context.Context) error {
 		return nil
 	}
 	p := &process{node: n, ids: ids, exited: make(chan struct{}), hurry: make(chan struct{}, 1)}
-	n.Add(p)
+	p.agent, p.placement, p.started = n.agent(), n.placement.Load(), time.Now().Add(-service.Record.Age())
+	isRestart := n.Newest() != nil
+	if n.Add(p); n.engine != nil {
+		n.cluster.watchers.Go(func() { n.followRun(n.cluster.watching, p, isRestart) })
+	}
 	n.cluster.watchers.Go(func() { p.watch(n.cluster.watching) })
 	return nil
 }
@@ -87,12 +88,12 @@ func (n *node) end(ctx context.Context, p *process, sig syscall.Signal, ids []ag
 	p.sent.Store(int32(sig)) //nolint:gosec // signals are small
 	usesCommand := sig == syscall.SIGTERM && n.Stop != nil
 	if !usesCommand {
-		if err := n.agent.Signal(ctx, sig, ids...); err != nil {
+		if err := p.agent.Signal(ctx, sig, ids...); err != nil {
 			return err
 		}
 	}
 	if n.Stop != nil && !n.isKeptDown {
-		if n.isKeptDown = true; usesCommand || n.service.Load().Record.Unit != "" || n.hasSupervisor.Load() {
+		if n.isKeptDown = true; usesCommand || n.service.Load().Record.Unit != "" || n.engine != nil || n.hasSupervisor.Load() {
 			n.stop(p)
 		}
 	}
@@ -155,6 +156,9 @@ func (n *node) start(ctx context.Context) error {
 
 // revive has the agent start the node, as it would without chaosctl.
 func (n *node) revive(ctx context.Context) error {
+	if n.Pod != nil {
+		return podNode{n}.revive(ctx)
+	}
 	if err := n.cluster.disturb(ctx); err != nil {
 		return err
 	}
@@ -162,7 +166,7 @@ func (n *node) revive(ctx context.Context) error {
 	defer n.control.Unlock()
 	n.isKeptDown = false
 	n.stoppers.Wait()
-	if err := n.agent.Revive(ctx, n.undo); err != nil {
+	if err := n.agent().Revive(ctx, n.undo); err != nil {
 		return err
 	}
 	n.Newest().poll(ctx)
@@ -177,7 +181,7 @@ func (n *node) Run(ctx context.Context, cmd *exec.Cmd) error {
 	if err := n.cluster.disturb(ctx); err != nil {
 		return err
 	}
-	return n.agent.Run(ctx, remote(cmd), cmd.Stdout, cmd.Stderr)
+	return n.agent().Run(ctx, remote(cmd), cmd.Stdout, cmd.Stderr)
 }
 
 // Guard implements lab.Guarded. The command may fail because there is nothing to heal, so it is tried only once.
@@ -185,7 +189,7 @@ func (n *node) Guard(ctx context.Context, what string, undo *exec.Cmd) (func(con
 	if undo.Err != nil {
 		return nil, undo.Err
 	}
-	entry, err := n.agent.Journal(ctx, agent.Undo{What: what, Command: new(remote(undo)), Once: true})
+	entry, err := n.agent().Journal(ctx, agent.Undo{What: what, Command: new(remote(undo)), Once: true})
 	return entry.Forget, err
 }
 
@@ -195,12 +199,12 @@ func remote(cmd *exec.Cmd) agent.Command {
 
 // Usage implements lab.Node. The files of the node are not looked at.
 func (n *node) Usage(ctx context.Context) (u lab.Usage) {
-	all, _ := n.agent.Inspect(ctx, n.Newest().known()...) // a node that cannot be reached uses nothing
+	all, _ := n.agent().Inspect(ctx, n.Newest().known()...) // a node that cannot be reached uses nothing
 	var pids []int
 	for _, p := range all {
 		pids, u.CPUSeconds, u.OpenFiles = append(pids, p.PID), u.CPUSeconds+p.CPUSeconds, u.OpenFiles+p.OpenFiles
 	}
-	u.RSSBytes, _ = n.agent.Memory(ctx, pids)
+	u.RSSBytes, _ = n.agent().Memory(ctx, pids)
 	return u
 }
 

@@ -24,6 +24,9 @@ const (
 // process is one run of a node. It implements lab.Process.
 type process struct {
 	node       *node
+	agent      *agent.Agent
+	placement  *placement // nil unless it is a container
+	started    time.Time
 	exited     chan struct{}
 	exit       cluster.Exit // complete once exited is closed
 	exitOnce   sync.Once
@@ -62,7 +65,7 @@ func (p *process) setKnown(ids []agent.ProcessID) {
 
 // current returns the known processes that live, and those that they have started since.
 func (p *process) current(ctx context.Context) ([]agent.ProcessID, error) {
-	living, err := p.node.agent.Inspect(ctx, p.known()...)
+	living, err := p.agent.Inspect(ctx, p.known()...)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +73,7 @@ func (p *process) current(ctx context.Context) ([]agent.ProcessID, error) {
 	for _, one := range living {
 		pids = append(pids, one.PID)
 	}
-	ids, err := p.node.agent.Trees(ctx, pids...)
+	ids, err := p.agent.Trees(ctx, pids...)
 	switch {
 	case err != nil:
 		return nil, err
@@ -110,12 +113,12 @@ func (p *process) Signal(sig syscall.Signal) error {
 	default:
 		return n.end(ctx, p, sig, ids)
 	}
-	return n.agent.Signal(ctx, sig, ids...)
+	return p.agent.Signal(ctx, sig, ids...)
 }
 
 // ThreadStates implements lab.Process.
 func (p *process) ThreadStates() (states []byte, _ error) {
-	living, err := p.node.agent.Inspect(context.Background(), p.known()...)
+	living, err := p.agent.Inspect(context.Background(), p.known()...)
 	if err == nil && len(living) == 0 {
 		err = os.ErrProcessDone
 	}
@@ -146,12 +149,18 @@ func (p *process) watch(ctx context.Context) {
 
 // poll records the end of the node if it has no process left. One that cannot be reached has not ended.
 func (p *process) poll(ctx context.Context) {
-	if living, err := p.node.agent.Inspect(ctx, p.known()...); err != nil || len(living) > 0 {
+	if living, err := p.agent.Inspect(ctx, p.known()...); err != nil || len(living) > 0 {
 		p.isOrphaned.Store(err == nil && p.sent.Load() == 0 && living[0].ID != p.node.service.Load().Record.Main)
 		return
 	}
 	p.exitOnce.Do(func() {
 		p.exit = cluster.Exit{At: time.Now(), Status: "a status that only its parent knows"}
+		if p.node.forwarder != nil {
+			p.node.forwarder.Reset()
+		}
+		if p.node.Pod != nil && p.isFrozen.Load() { // the pause has failed its liveness probe
+			p.sent.CompareAndSwap(0, int32(syscall.SIGKILL))
+		}
 		if sig := syscall.Signal(p.sent.Load()); sig != 0 {
 			p.exit.Killed, p.exit.Status = true, "signal: "+sig.String()
 		}

@@ -1,21 +1,34 @@
 package attachlab
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/cluster/forward"
 	"chaosctl/internal/sys/joined"
 )
 
 // record holds the original state of a node. It outlasts the clusters, so that every cycle restores the state before the first fault.
 type record struct {
+	attach.Node
+	host          atomic.Pointer[agent.Agent]
 	service       atomic.Pointer[agent.Service]
 	hasSupervisor atomic.Bool
+
+	// Only for a container:
+	engine    engine
+	placement atomic.Pointer[placement]
+	forwarder *forward.Forwarder // nil if clients have their own way
+	locating  sync.Mutex         // guards the time and the error of the last question to the engine
+	located   time.Time
+	unlocated error
 
 	// Guarded by the control of the node:
 	entry *agent.Entry // restores the node; nil before the first fault
@@ -23,7 +36,9 @@ type record struct {
 }
 
 func newRecord(n attach.Node, patience time.Duration) *record {
-	r, s := &record{}, agent.Service{PIDFile: n.PIDFile, Unit: n.Unit, Ports: n.Ports, Address: n.Address, Probe: n.Probe, Patience: patience, HasStop: n.Stop != nil}
+	r, s := &record{Node: n}, agent.Service{
+		PIDFile: n.PIDFile, Unit: n.Unit, Ports: n.Ports, Address: n.Address, Probe: n.Probe, Patience: patience, HasStop: n.Stop != nil,
+	}
 	if n.PIDs != nil {
 		s.PIDs = &agent.Command{Args: n.PIDs, Dir: n.Dir, Env: n.Env}
 	}
@@ -31,12 +46,19 @@ func newRecord(n attach.Node, patience time.Duration) *record {
 	return r
 }
 
+func (r *record) agent() *agent.Agent { return r.host.Load() }
+
 // observe records how the node runs, unless a fault may have changed that, and adopts its processes.
 func (n *node) observe(ctx context.Context) error {
+	if n.engine != nil {
+		if _, err := n.find(ctx); err != nil {
+			return err
+		}
+	}
 	if n.entry == nil {
-		s := *n.service.Load()
+		s := n.source()
 		s.Probe = n.Probe
-		s, err := n.agent.Observe(ctx, s)
+		s, err := n.agent().Observe(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -57,8 +79,11 @@ func (n *node) restoring(ending []agent.ProcessID) agent.Undo {
 
 // journal replaces the entry of the node; control is held. The agent applies the last one at the end of its session.
 func (n *node) journal(ctx context.Context, ending []agent.ProcessID) error {
+	if n.Pod != nil { // the kubelet restores it
+		return nil
+	}
 	undo := n.restoring(ending)
-	entry, err := n.agent.Journal(ctx, undo)
+	entry, err := n.agent().Journal(ctx, undo)
 	if err != nil {
 		return err
 	}
@@ -94,9 +119,12 @@ func (c *attachedCluster) disturb(ctx context.Context) error {
 // claimPorts holds the sockets of the node. Another description may reach it by another address or port.
 func (n *node) claimPorts(ctx context.Context, holder string) error {
 	err := n.findReach(ctx)
-	for _, l := range n.knownReach().Listeners {
+	if network := n.knownNetwork(); network.ID != "" { // other containers have the same ports
+		return cmp.Or(err, n.agent().Claim(ctx, "container "+n.source().Container, holder))
+	}
+	for _, l := range n.knownNetwork().Listeners {
 		if err == nil && !l.UDP {
-			err = n.agent.Claim(ctx, l.Address.String(), holder)
+			err = n.agent().Claim(ctx, l.Address.String(), holder)
 		}
 	}
 	return err

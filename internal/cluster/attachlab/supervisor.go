@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -42,7 +43,7 @@ func (n *node) follow(ctx context.Context) {
 		if !lifecycle.HasExited(p) && !p.isOrphaned.Load() {
 			continue
 		}
-		ids, err := n.agent.Find(ctx, *n.service.Load())
+		ids, err := n.find(ctx)
 		if err != nil {
 			absent = began
 			continue
@@ -57,7 +58,11 @@ func (n *node) follow(ctx context.Context) {
 				n.stop(p)
 			}
 		case n.adopt(ctx) == nil && n.Newest() != p:
-			next, index := n.Newest(), n.addRestart(absent)
+			next := n.Newest()
+			if n.engine != nil { // it may name a container long after its start
+				absent = next.started
+			}
+			index := n.addRestart(absent)
 			next.isForeign.Store(true)
 			n.cluster.watchers.Go(func() { n.noteReady(ctx, next, index) })
 		}
@@ -75,11 +80,15 @@ func (n *node) noteReady(ctx context.Context, p *process, restart int) {
 
 // stop begins the owner's command; control is held. A command that fails shows in a node that does not end.
 func (n *node) stop(p *process) {
+	command := n.Stop
+	if n.Halt != nil && p.sent.Load() == int32(syscall.SIGKILL) {
+		command = n.Halt
+	}
 	n.stoppers.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
 		var output bytes.Buffer
-		if err := n.agent.Run(ctx, n.command(n.Stop), &output, &output); err != nil {
+		if err := n.agent().Run(ctx, n.command(command), &output, &output); err != nil {
 			p.stopErr.Store(new(fmt.Errorf("stop: %w: %.400s", err, bytes.TrimSpace(output.Bytes()))))
 		}
 	})

@@ -3,9 +3,11 @@ package attachlab
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 
 	"chaosctl/internal/cluster/agent"
@@ -17,23 +19,32 @@ import (
 // layout says where the nodes can be reached at one time.
 type layout struct {
 	reach        []agent.Reach                       // by node
+	sites        []site                              // by node
+	processes    []agent.ProcessID                   // by node: one of a container that runs, or else zero
 	described    [][]netip.Addr                      // by node: the IP addresses of its address
 	translations []map[agent.Endpoint]netip.AddrPort // at the first node of each host
 }
 
 func (l *attachedLab) locate(ctx context.Context) (layout, error) {
 	at := layout{described: make([][]netip.Addr, len(l.nodes)), translations: make([]map[agent.Endpoint]netip.AddrPort, len(l.nodes))}
-	err := joined.Each(l.nodes, func(i int, n *node) error {
-		host, _, _ := net.SplitHostPort(n.Address) // the description has checked it
-		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-		at.described[i] = each.Map(found, func(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") })
-		if err == nil && slices.Index(l.agents, n.agent) == i {
-			at.translations[i], err = n.agent.Translations(ctx)
+	err := joined.Each(l.nodes, func(i int, n *node) (err error) {
+		if !n.IsForwarded {
+			host, _, _ := net.SplitHostPort(n.Address) // the description has checked it
+			at.described[i], err = net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+			at.described[i] = each.Map(at.described[i], func(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") })
 		}
 		return nodeError(n, cmp.Or(err, n.findReach(ctx)))
 	})
-	at.reach = each.Map(l.nodes, (*node).knownReach)
-	return at, err
+	for _, n := range l.nodes {
+		network := n.knownNetwork()
+		at.reach, at.sites, at.processes = append(at.reach, network.Reach), append(at.sites, site{n.agent(), network.ID}), append(at.processes, network.Process)
+	}
+	return at, cmp.Or(err, joined.Each(at.leaders(), func(_, node int) (err error) {
+		if !at.isIsolated(node) {
+			at.translations[node], err = at.sites[node].host.Translations(ctx)
+		}
+		return nodeError(l.nodes[node], err)
+	}))
 }
 
 // recheck returns an error if the nodes can now be reached in a way that the rules for an earlier layout do not cover.
@@ -47,6 +58,11 @@ func (l *attachedLab) recheck(ctx context.Context, before layout) error {
 			}
 		}
 	}
+	for node := range now.reach {
+		if now.isIsolated(node) && !slices.ContainsFunc(now.sites, func(s site) bool { return s.network == "" }) { // the rules have followed it
+			now.reach[node] = agent.Reach{}
+		}
+	}
 	return cmp.Or(err, agent.NewReach(before.reach, now.reach))
 }
 
@@ -56,7 +72,7 @@ func (l *attachedLab) addTranslations(t *agent.Topology, from *agent.Agent, at l
 	for host, all := range at.translations {
 		for dialed, reached := range all {
 			node, isNode := t.Endpoints[agent.Endpoint{Address: reached, UDP: dialed.UDP}]
-			if isNode && (l.agents[host] == from || l.agents[host] == l.agents[node] && !dialed.Address.Addr().IsLoopback()) {
+			if isNode && (at.sites[host].host == from || at.sites[host].host == at.sites[node].host && !dialed.Address.Addr().IsLoopback()) {
 				t.Endpoints[dialed], t.Translated[dialed] = node, reached
 			}
 		}
@@ -65,34 +81,61 @@ func (l *attachedLab) addTranslations(t *agent.Topology, from *agent.Agent, at l
 
 // findReach remembers earlier sockets, because a node may be down or starting.
 func (n *node) findReach(ctx context.Context) error {
-	addresses, err := n.agent.CurrentAddresses(ctx)
+	if n.engine != nil {
+		return n.findNetwork(ctx)
+	}
+	addresses, err := n.agent().CurrentAddresses(ctx)
 	var listeners []agent.Listener
 	if err == nil && n.Running() {
 		if pids, _ := n.Newest().PIDs(); len(pids) > 0 { // it may just have ended
-			listeners, err = n.agent.Listeners(ctx, pids...)
+			listeners, err = n.agent().Listeners(ctx, pids...)
 		}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.reach.Add(addresses, listeners)
+	n.network.Add(addresses, listeners)
 	return err
 }
 
-func (n *node) knownReach() agent.Reach {
+// findNetwork is findReach for a container.
+func (n *node) findNetwork(ctx context.Context) error {
+	p := n.Newest()
+	if p == nil {
+		return nil
+	}
+	found, err := p.agent.NetworkOf(ctx, p.known())
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.reach
+	if n.network.Process = found.Process; errors.Is(err, os.ErrProcessDone) {
+		if n.network.ID != "" { // the kernel may give its id to the network of another node
+			n.network.ID = "of " + n.Name
+		}
+		return nil
+	} else if err == nil {
+		n.network.ID = found.ID
+		n.network.Add(found.Addresses, found.Listeners)
+	}
+	return err
+}
+
+func (n *node) knownNetwork() agent.Network {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.network
 }
 
 // topology returns where the nodes on one host reach other nodes, and whose broadcasts they get.
 func (l *attachedLab) topology(from *agent.Agent, at layout) agent.Topology {
 	t := agent.Topology{Endpoints: map[agent.Endpoint]int{}, Senders: map[netip.Addr][]int{}, Receivers: map[uint16][]int{}}
 	for i, n := range l.nodes {
-		reach, isHere := at.reach[i], n.agent == from
+		reach, isHere := at.reach[i], at.sites[i] == site{host: from}
+		if at.isIsolated(i) && !l.isRoutable(i, from, at) {
+			reach = agent.Reach{}
+		}
 		own := slices.DeleteFunc(slices.Concat(reach.Addresses, at.described[i]), func(a netip.Addr) bool {
 			return !isHere && (a.IsLoopback() || slices.Contains(from.Addresses, a)) // bridges of containers have the same address everywhere
 		})
-		hasPeerHere := slices.ContainsFunc(l.nodes, func(other *node) bool { return other != n && other.agent == from })
+		hasPeerHere := slices.ContainsFunc(l.nodes, func(other *node) bool { return other != n && at.sites[other.config.Index] == site{host: from} })
 		add := func(address netip.Addr, port uint16, isUDP bool) {
 			if hasPeerHere {
 				t.Endpoints[agent.Endpoint{Address: netip.AddrPortFrom(address, port), UDP: isUDP}] = i
@@ -137,23 +180,35 @@ func (l *attachedLab) Rules(ctx context.Context, rehearse bool) ([][]string, err
 	}
 	rules := make([][]string, len(l.nodes))
 	for i, n := range l.nodes {
-		if rules[i] = []string{}; n.Running() && len(n.knownReach().Listeners) == 0 {
-			return nil, unsupported("use faults of processes, or give the container the network of its host",
+		if rules[i] = []string{}; n.Running() && !at.isIsolated(i) && len(at.reach[i].Listeners) == 0 {
+			return nil, unsupported("use faults of processes, or find a container by its name, with the key container",
 				"node %d listens on no port in the network of its host, so its packets cannot be told from others", i)
 		}
-		t := l.topology(n.agent, at)
+		first := slices.Index(at.sites, at.sites[i])
+		if first < i && at.isIsolated(i) {
+			return nil, unsupported("use faults of processes", "nodes %d and %d share the network of one container", first, i)
+		}
+		if first < i || n.engine != nil && at.processes[i].PID == 0 {
+			continue
+		}
+		t, where := l.topologyAt(i, at), ""
+		if at.isIsolated(i) {
+			where = fmt.Sprintf("nsenter --net --target %d ", at.processes[i].PID)
+		}
 		for _, program := range []string{"iptables", "ip6tables"} {
 			ipv6 := program == "ip6tables"
-			if slices.Index(l.agents, n.agent) < i || len(t.Diversions(ipv6)) == 0 {
+			if len(t.Diversions(ipv6)) == 0 {
 				continue
 			}
-			table, err := n.agent.RehearseRules(ctx, agent.Rehearsal{IPv6: ipv6, Queued: true, IsDry: !rehearse || ipv6 && !t.NeedsIPv6})
+			table, err := n.agent().RehearseRules(ctx, agent.Rehearsal{
+				IPv6: ipv6, Queued: true, IsDry: !rehearse || ipv6 && !t.NeedsIPv6, Process: at.processes[i],
+			})
 			if err != nil {
 				return nil, unsupported("use faults of processes, or repair "+program+" on that host", "%v", err)
 			}
 			for _, hook := range []string{"OUTPUT", "INPUT"} {
 				for _, rule := range firewall.Diverting(t.Diversions(ipv6), hook == "OUTPUT", "N") {
-					rules[i] = append(rules[i], fmt.Sprintf("%s -t %s -I %s %s", program, table, hook, rule))
+					rules[i] = append(rules[i], fmt.Sprintf("%s -t %s -I %s %s", where+program, table, hook, rule))
 				}
 			}
 		}

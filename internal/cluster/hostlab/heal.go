@@ -23,6 +23,11 @@ func Heal(ctx context.Context, destinations []string, o agent.Options) []Healing
 	if len(destinations) == 0 {
 		destinations, open = []string{"localhost"}, func(string) (*agent.Agent, error) { return agent.Local(ctx, o) }
 	}
+	return HealWith(ctx, destinations, open)
+}
+
+// HealWith is Heal for hosts whose agents a function starts.
+func HealWith(ctx context.Context, destinations []string, open func(string) (*agent.Agent, error)) []Healing {
 	results, agents := make([]Healing, len(destinations)), make([]*agent.Agent, len(destinations))
 	errs := make([]error, len(destinations))
 	_ = joined.First(destinations, func(i int, host string) error {

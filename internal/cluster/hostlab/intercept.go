@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/netip"
 	"slices"
@@ -145,7 +144,7 @@ func (i *interception) accept(ctx context.Context, socket agent.Socket, to netip
 		socket.Close(true)
 		return
 	}
-	relay(ctx, conn, socket)
+	socket.Relay(ctx, conn)
 }
 
 // bridge returns a connection on this host that stands for one of an agent.
@@ -155,7 +154,7 @@ func bridge(ctx context.Context, socket agent.Socket) (*net.TCPConn, error) {
 		socket.Close(true)
 		return nil, err
 	}
-	go relay(ctx, far, socket)
+	go socket.Relay(ctx, far)
 	return near, nil
 }
 
@@ -177,41 +176,4 @@ func connectedPair() (near, far *net.TCPConn, err error) {
 		}
 		_ = far.Close() // of another program
 	}
-}
-
-// relay passes on data, ends and resets in both directions, until both have ended or ctx has.
-func relay(ctx context.Context, conn *net.TCPConn, socket agent.Socket) {
-	reset := sync.OnceFunc(func() {
-		_ = conn.SetLinger(0)
-		_ = conn.Close()
-		socket.Close(true)
-	})
-	defer context.AfterFunc(ctx, reset)()
-	ctx = context.WithoutCancel(ctx) // only reset closes the socket
-	var up sync.WaitGroup
-	up.Go(func() {
-		for {
-			data, err := socket.Read(ctx)
-			if err == nil && len(data) == 0 {
-				_ = conn.CloseWrite() // the other direction notices an error
-				return
-			}
-			if err == nil {
-				_, err = conn.Write(data)
-			}
-			if err != nil {
-				reset()
-				return
-			}
-		}
-	})
-	for buffer, n, err := make([]byte, 64<<10), 1, error(nil); n > 0; {
-		if n, err = conn.Read(buffer); err != nil && !errors.Is(err, io.EOF) || socket.Write(ctx, buffer[:n]) != nil {
-			reset()
-			break
-		}
-	}
-	up.Wait()
-	_ = conn.Close()
-	socket.Close(false)
 }

@@ -39,20 +39,20 @@ func Arguments(ctx context.Context, base runner.Registry, c runner.Campaign) ([]
 	l := &commandLine{}
 	l.addSources(c)
 	l.addHosts(c)
-	d, _, err := l.Resolve(base)
+	d, _, err := l.resolve(base, discovered(c.Discovery))
 	if err == nil {
 		set(l, "nodes", &l.Nodes, c.Nodes, d.Nodes)
 		set(l, "max-recovery", &l.MaxRecovery, c.MaxRecovery, d.MaxRecovery)
-		if d, _, err = l.Resolve(base); err != nil { // the default quorum may exceed the nodes
+		if d, _, err = l.resolve(base, discovered(c.Discovery)); err != nil { // the default quorum may exceed the nodes
 			set(l, "quorum", &l.Quorum, c.Quorum, 0)
-			d, _, err = l.Resolve(base)
+			d, _, err = l.resolve(base, discovered(c.Discovery))
 		}
 	}
 	if err != nil {
 		return nil, false
 	}
 	l.addSettings(c, d)
-	p, err := New(ctx, base, l.Request)
+	p, err := newPlan(ctx, base, l.Request, discovered(c.Discovery))
 	return l.args, err == nil && sameCycles(p.Campaign, c)
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"chaosctl/cluster/postgres"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
@@ -107,7 +108,11 @@ func asInputErrors(err error) error {
 
 // New applies the defaults to a request and checks it. The error joins all mistakes.
 func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
-	c, r, err := q.Resolve(base)
+	return newPlan(ctx, base, q, catalog.Discover)
+}
+
+func newPlan(ctx context.Context, base runner.Registry, q Request, discover discoverer) (*Plan, error) {
+	c, r, err := q.resolve(base, discover)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +138,19 @@ func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
 
 // Resolve returns the settings of the request without its faults, and the registry with all that the request brings along.
 func (q Request) Resolve(base runner.Registry) (c runner.Campaign, r runner.Registry, err error) {
-	if c, r, err = q.Describe(base); err != nil {
+	return q.resolve(base, catalog.Discover)
+}
+
+// discoverer returns the containers or pods of a campaign.
+type discoverer func(runner.Campaign) (*attach.Discovery, error)
+
+// discovered returns a discoverer that asks no engine.
+func discovered(found *attach.Discovery) discoverer {
+	return func(runner.Campaign) (*attach.Discovery, error) { return found, nil }
+}
+
+func (q Request) resolve(base runner.Registry, discover discoverer) (c runner.Campaign, r runner.Registry, err error) {
+	if c, r, err = q.describe(base, discover); err != nil {
 		return c, r, err
 	}
 	service, _ := r.System(c.System) // Describe has found it
@@ -149,6 +166,10 @@ func (q Request) Resolve(base runner.Registry) (c runner.Campaign, r runner.Regi
 
 // Describe is Resolve for a command that runs no service and stores nothing. It reads no setting from its source.
 func (q Request) Describe(base runner.Registry) (c runner.Campaign, r runner.Registry, err error) {
+	return q.describe(base, discovered(nil))
+}
+
+func (q Request) describe(base runner.Registry, discover discoverer) (c runner.Campaign, r runner.Registry, err error) {
 	if err := base.Validate(); err != nil {
 		return c, r, asInputErrors(err)
 	}
@@ -166,6 +187,9 @@ func (q Request) Describe(base runner.Registry) (c runner.Campaign, r runner.Reg
 		c.NextBinary = FindProgram(q.NextProgram, "")
 	}
 	if c.Agents, err = q.AgentOptions(); err != nil {
+		return c, r, err
+	}
+	if c.Discovery, err = discover(c); err != nil {
 		return c, r, err
 	}
 	if c.Hosts = q.Hosts; len(c.Hosts) > 0 && c.Definition == "" { // the lab copies it

@@ -81,6 +81,10 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 		if d, err = d.With(c.SetWithSecrets()); err != nil {
 			return r, inField("set", err)
 		}
+		if d, err = d.WithDiscovery(c.Discovery); err != nil {
+			return r, inField("system", err)
+		}
+		r.Faults = slices.Concat(r.Faults, attachlab.Faults(d.Attached()))
 		kinds, err := d.FaultKinds(r.TakenFaultNames())
 		if err != nil {
 			return r, inField("system", err)

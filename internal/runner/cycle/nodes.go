@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -97,6 +98,11 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 	c.sampling.Wait()
 	killed := c.killedNodes()
 	c.hasRestarted, c.knownExits = len(killed) > 0, 0
+	for _, node := range killed {
+		if err := attach.AwaitLaunch(ctx, c.nodes.Nodes()[node]); err != nil {
+			return err
+		}
+	}
 	var connected, frontEnds []int
 	for _, node := range killed {
 		switch role := c.Roles.Of(node); {

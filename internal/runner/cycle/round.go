@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
@@ -190,6 +191,9 @@ func (r *round) restartAfter(ctx context.Context, f *scheduledFault, w history.F
 		r.starting.Go(func() {
 			defer returned()
 			defer booted()
+			if attach.AwaitLaunch(ctx, r.nodes.Nodes()[node]) != nil { // the lab reports it
+				return
+			}
 			defer time.AfterFunc(maxBoot, booted).Stop()
 			ready, cancel := until(ctx, r.expired, fmt.Errorf("not ready within %v after the faults", r.readyLimit()))
 			defer cancel()

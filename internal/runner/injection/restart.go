@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/metrics/history"
 )
 
@@ -40,6 +41,9 @@ func (w *witness) start(ctx context.Context, number int) error {
 		return fmt.Errorf("start node %d: the fault has not ended it", number)
 	}
 	if err := cmp.Or(w.act(), context.Cause(ctx)); err != nil {
+		return err
+	}
+	if err := attach.AwaitLaunch(context.WithoutCancel(ctx), n.member); err != nil { // a fault may limit only the start itself
 		return err
 	}
 	restart := history.Restart{

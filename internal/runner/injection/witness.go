@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -165,11 +166,25 @@ func (w *witness) guard(ctx context.Context, node int, undo *exec.Cmd) (func(con
 
 // Signal implements lab.Process.
 func (n *node) Signal(sig syscall.Signal) error {
+	return n.send(sig, func() error { return n.Process.Signal(sig) })
+}
+
+// Delete implements attach.Deleter.
+func (n *node) Delete(ctx context.Context, grace time.Duration) error {
+	pod, ok := n.Process.get().(attach.Deleter)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	return n.send(syscall.SIGTERM, func() error { return pod.Delete(ctx, grace) })
+}
+
+// send records the signal that a function causes.
+func (n *node) send(sig syscall.Signal, cause func() error) error {
 	if err := n.witness.act(); err != nil && sig != syscall.SIGCONT {
 		return err
 	}
 	before := n.witness.moment.Elapsed()
-	if err := n.Process.Signal(sig); err != nil {
+	if err := cause(); err != nil {
 		return err
 	}
 	n.witness.mu.Lock()

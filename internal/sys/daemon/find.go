@@ -21,11 +21,11 @@ type Starter = func(*exec.Cmd) error
 
 // Service describes one node on this host. It has one of PIDFile, Unit, PIDs and Container, its source. Journals store it.
 type Service struct {
-	PIDFile string         `json:"pid_file,omitempty"`
-	Unit    string         `json:"unit,omitempty"` // of systemd
-	PIDs    *procs.Command `json:"pids,omitempty"` // it prints them
-	Container string `json:"container,omitempty"` // its full id
-	Ports   []int          `json:"ports,omitempty"`
+	PIDFile   string         `json:"pid_file,omitempty"`
+	Unit      string         `json:"unit,omitempty"`      // of systemd
+	PIDs      *procs.Command `json:"pids,omitempty"`      // it prints them
+	Container string         `json:"container,omitempty"` // its full id
+	Ports     []int          `json:"ports,omitempty"`
 
 	Address  string        `json:"address,omitempty"`  // host and port, for clients
 	Probe    string        `json:"probe,omitempty"`    // a URL that responds with success once the node is ready
@@ -62,8 +62,8 @@ func (s Service) Find(ctx context.Context, start Starter) ([]procs.ID, error) {
 // look trusts a unit. Of the processes that other sources name, it takes those that serve the node's ports, or that the record identifies.
 func (s Service) look(ctx context.Context, start Starter) (seen sighting, _ error) {
 	if s.Container != "" {
-return s.lookInContainer()
-}
+		return s.lookInContainer()
+	}
 	pids, err := s.named(ctx, start)
 	named, r := treesOf(pids), s.Record
 	if s.Unit != "" && len(named) > 0 {
@@ -213,9 +213,9 @@ func (s Service) withoutPort(named []tree) ([]tree, error) {
 // Successors returns the new processes that may be the node, before they listen or have written a pid file. They must get no signal.
 func (s Service) Successors(ctx context.Context, start Starter) []procs.ID {
 	if s.Container != "" {
-seen, _ := s.lookInContainer() // then there are none
-return seen.ids
-}
+		seen, _ := s.lookInContainer() // then there are none
+		return seen.ids
+	}
 	pids, _ := s.named(ctx, start) // then only the record helps
 	return keep(slices.Concat(treesOf(append(pids, s.Record.lookalikes()...))...), s.Record.isNew)
 }

@@ -38,9 +38,9 @@ func (s Service) Restore(ctx context.Context, ending []procs.ID, c procs.Command
 		}
 		hasEnded, notReady := s.awaitReady(ctx, start)
 		if hasEnded && differed && s.Container != "" && len(ending) > 0 { // the engine may have been working on a stop
-ending = nil
-continue
-}
+			ending = nil
+			continue
+		}
 		if hasEnded && differed {
 			return true, errors.New("it ended before it was ready")
 		} else if hasEnded { // another program had started it
@@ -66,8 +66,8 @@ func (s Service) Revive(ctx context.Context, ending []procs.ID, c procs.Command,
 // revive waits for the end of processes that were told to end, and starts the node unless something else has done so.
 func (s Service) revive(ctx context.Context, ending []procs.ID, c procs.Command, start Starter) (hasStarted bool, err error) {
 	if awaitEnd(ending); s.Container != "" {
-return s.startContainer(ctx, c, start)
-}
+		return s.startContainer(ctx, c, start)
+	}
 	isOff := func(seen sighting) bool { return s.hasOtherUser(seen, c) }
 	seen, missing := s.look(ctx, start)
 	isOpen := func(waited time.Duration) bool {

@@ -39,6 +39,7 @@ type Task struct {
 	cycle.Settings
 	Binary     string             `json:"binary"`        // the program of the system, an absolute path
 	Set        map[string]string  `json:"set,omitempty"` // settings of the system
+	Discovery  *attach.Discovery  `json:"discovery,omitempty"`
 	FaultFiles []runner.FaultFile `json:"fault_files,omitempty"`
 	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
 	Attached   bool               `json:"attached,omitempty"`    // the service runs already
@@ -101,7 +102,7 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 		t.Secrets = parent.Secrets
 		r, err := extend(runner.Campaign{
 			Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary,
-			SecretSources: t.SecretSources, Secrets: t.Secrets,
+			SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery,
 		})
 		if err != nil {
 			return err

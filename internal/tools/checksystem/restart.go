@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/metrics/history"
 )
 
@@ -54,6 +55,9 @@ func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values 
 
 // restart starts a killed node as a campaign does: cut off from the others and read, unless it needs them.
 func (c *testCluster) restart(ctx context.Context, node lab.Node) error {
+	if err := attach.AwaitLaunch(ctx, node); err != nil {
+		return err
+	}
 	ready, cancel := c.ReadyContext(ctx)
 	defer cancel()
 	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData || len(cluster.Dependencies(c.server, node.Config().Index)) > 0 {

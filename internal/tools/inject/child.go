@@ -211,11 +211,12 @@ func (h *holder) noteSupervisors(w *history.FaultWindow) {
 		if !ok {
 			continue
 		}
+		_, isScheduled := n.(attach.Scheduled) // nothing can hold it down
 		for _, r := range supervised.SupervisorRestarts() {
 			if w.Facts == nil {
 				w.Facts = map[string]int64{}
 			}
-			if w.Facts["supervisor_restarts"]++; !r.Ready.IsZero() && w.MayLeaveDown() && !h.HasSteps() && slices.Contains(w.Nodes, node) {
+			if w.Facts["supervisor_restarts"]++; !isScheduled && !r.Ready.IsZero() && w.MayLeaveDown() && !h.HasSteps() && slices.Contains(w.Nodes, node) {
 				w.Effective, w.Reason = false, fmt.Sprintf("a supervisor has restarted node %d: give stop under attach to keep it down", node)
 			}
 		}

@@ -14,10 +14,10 @@ type Diversion struct {
 
 // Everything selects all packets that enter or leave a network namespace. It is only for that of a container.
 func Everything(ipv6 bool) Diversion {
-if ipv6 {
-return Diversion{Address: netip.AddrPortFrom(netip.IPv6Unspecified(), 0)}
-}
-return Diversion{Address: netip.AddrPortFrom(netip.IPv4Unspecified(), 0)}
+	if ipv6 {
+		return Diversion{Address: netip.AddrPortFrom(netip.IPv6Unspecified(), 0)}
+	}
+	return Diversion{Address: netip.AddrPortFrom(netip.IPv4Unspecified(), 0)}
 }
 
 // Diverting returns the rules that send the packets of one direction to a queue.
@@ -25,10 +25,10 @@ func Diverting(all []Diversion, outgoing bool, queue string) (rules []string) {
 	for _, d := range all {
 		var match string
 		switch address, port := d.Address.Addr(), d.Address.Port(); {
-case d == Everything(address.Is6()) && outgoing:
-match = "! -o lo"
-case d == Everything(address.Is6()):
-match = "! -i lo"
+		case d == Everything(address.Is6()) && outgoing:
+			match = "! -o lo"
+		case d == Everything(address.Is6()):
+			match = "! -i lo"
 		case d.UDP && address.IsUnspecified() == outgoing:
 			continue
 		case d.UDP && address.IsUnspecified():

@@ -14,7 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent/firewall"
 	"chaosctl/internal/sys/daemon"
-"chaosctl/internal/sys/netspace"
+	"chaosctl/internal/sys/netspace"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -26,7 +26,7 @@ type Undo struct {
 	Signal    syscall.Signal  `json:"signal,omitempty"`
 	Processes []procs.ID      `json:"processes,omitempty"` // those that have ended are left out
 	Chain     *firewall.Chain `json:"chain,omitempty"`
-	Network string `json:"network,omitempty"` // the namespace of the chain; empty for that of the host
+	Network   string          `json:"network,omitempty"` // the namespace of the chain; empty for that of the host
 	Command   *procs.Command  `json:"command,omitempty"` // must exit with 0; it always runs detached
 	Timeout   time.Duration   `json:"timeout,omitempty"` // of the command; by default one minute
 	// Service is restored after the processes have ended. The command starts it if that is needed.
@@ -46,10 +46,10 @@ func (u Undo) Apply(start func(*exec.Cmd) error) (differed bool, _ error) {
 	err := u.afterSignal(func(ctx context.Context) (err error) {
 		switch {
 		case u.Chain != nil:
-if space, exists := netspace.Find(u.Network); exists {
-defer space.Close()
-err = firewall.Firewall{Start: space.Starter(start)}.Remove(*u.Chain)
-}
+			if space, exists := netspace.Find(u.Network); exists {
+				defer space.Close()
+				err = firewall.Firewall{Start: space.Starter(start)}.Remove(*u.Chain)
+			}
 		case u.Service != nil:
 			differed, err = u.Service.Restore(ctx, u.Processes, *u.Command, start)
 		case u.Command != nil:

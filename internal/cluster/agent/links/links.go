@@ -8,7 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/netip"
-"slices"
+	"slices"
 	"sync"
 	"time"
 
@@ -50,10 +50,10 @@ type Filter struct {
 type activeEffect struct {
 	Effect
 	Topology
-	packets uint64
-	passed  map[procs.Socket]packet // one of each socket that seemed to belong to no node
+	packets   uint64
+	passed    map[procs.Socket]packet // one of each socket that seemed to belong to no node
 	strangers map[netip.Addr]stranger // in a container
-	leak    string
+	leak      string
 }
 
 type heldPacket struct {

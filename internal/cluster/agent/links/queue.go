@@ -27,11 +27,11 @@ type queue struct {
 
 // packet is a TCP segment or a datagram that waits in a queue.
 type packet struct {
-	id           uint32
-	isOutgoing   bool
-	isUDP, opens bool // it is the first one of a connection
+	id                         uint32
+	isOutgoing                 bool
+	isUDP, opens               bool // it is the first one of a connection
 	isHandshake, isEstablished bool // a reset is neither
-	from, to     netip.AddrPort
+	from, to                   netip.AddrPort
 }
 
 func openQueue() (q *queue, err error) {
@@ -85,7 +85,7 @@ func (p *packet) parseHeaders(ip []byte) {
 	switch {
 	case protocol == unix.IPPROTO_TCP && len(transport) > flags:
 		p.opens = transport[flags]&(syn|ack) == syn
-p.isHandshake, p.isEstablished = transport[flags]&syn != 0, transport[flags]&(syn|rst) == 0
+		p.isHandshake, p.isEstablished = transport[flags]&syn != 0, transport[flags]&(syn|rst) == 0
 	case protocol == unix.IPPROTO_UDP && len(transport) >= 4:
 		p.isUDP = true
 	default:

@@ -22,18 +22,18 @@ type Topology struct {
 	// A broadcast goes from any node with its source address to all nodes of this host with its port.
 	Senders   map[netip.Addr][]int
 	Receivers map[uint16][]int
-	NeedsIPv6 bool // otherwise a host that cannot filter it is accepted
-Container *Container // nil in the network of a host
+	NeedsIPv6 bool       // otherwise a host that cannot filter it is accepted
+	Container *Container // nil in the network of a host
 }
 
 // Diversions returns the packets that the filter must see, for one version of IP.
 func (t Topology) Diversions(ipv6 bool) (all []firewall.Diversion) {
 	if t.Container != nil {
-if ipv6 && !t.NeedsIPv6 {
-return nil
-}
-return []firewall.Diversion{firewall.Everything(ipv6)}
-}
+		if ipv6 && !t.NeedsIPv6 {
+			return nil
+		}
+		return []firewall.Diversion{firewall.Everything(ipv6)}
+	}
 	for e := range t.Endpoints {
 		all = append(all, firewall.Diversion(e))
 	}
@@ -51,8 +51,8 @@ func (p packet) isBroadcast() bool { return p.isUDP && !p.isOutgoing }
 // selects reports whether a packet may be on a link of the effect, given the nodes that may own its socket on this host.
 func (e *activeEffect) selects(p packet, owners []int) bool {
 	if e.Container != nil {
-return e.selectsInContainer(p)
-}
+		return e.selectsInContainer(p)
+	}
 	_, endpoint := p.ends()
 	peer, isNode := e.Endpoints[endpoint]
 	from, to, port := []int{peer}, owners, endpoint.Address.Port()

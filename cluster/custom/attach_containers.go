@@ -1,0 +1,194 @@
+package custom
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/each"
+)
+
+// composeSelection takes the nodes from a running project of Docker Compose.
+type composeSelection struct {
+	Project  string   `yaml:"project"`
+	Services []string `yaml:"services"`
+	Host     string   `yaml:"host"` // for SSH
+}
+
+// podSelection takes the nodes from Kubernetes.
+type podSelection struct {
+	Context        string   `yaml:"context"`
+	Namespace      string   `yaml:"namespace"`
+	Selector       string   `yaml:"selector"`
+	Selectors      []string `yaml:"selectors"` // one per role
+	Container      string   `yaml:"container"`
+	AgentImage     string   `yaml:"agent_image"`
+	AgentNamespace string   `yaml:"agent_namespace"`
+}
+
+var (
+	validContainer = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
+	validLabel     = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$`)
+)
+
+// placeholderNodes is the number of nodes with which a selection is checked before an engine is asked.
+const placeholderNodes = 3
+
+// selectionPath returns the key that selects the nodes, or "" if they are listed.
+func (a *attachment) selectionPath() string {
+	switch {
+	case a.Kubernetes != nil:
+		return "attach.kubernetes"
+	case a.Compose != nil:
+		return "attach.compose"
+	}
+	return ""
+}
+
+// completeSelection finds the mistakes of compose and kubernetes, and fills in placeholders for their nodes.
+func (d *Definition) completeSelection(m *mistakes) {
+	a := d.Attach
+	if a.selectionPath() == "" {
+		return
+	}
+	for _, key := range []string{"nodes", "compose", "pid_file", "unit", "pids", "container"} {
+		if "attach."+key != a.selectionPath() {
+			m.forbid("attach."+key, a.selectionPath()+" finds the nodes: remove one of the two keys")
+		}
+	}
+	if a.Kubernetes != nil {
+		for _, key := range []string{"stop", "start", "user", "dir", "log"} {
+			m.forbid("attach."+key, "the kubelet runs the pods and keeps their logs: remove this key")
+		}
+	} else if host := a.Compose.Host; host != "" && !validHost.MatchString(host) {
+		m.add("attach.compose.host", "%q must be a host as ssh takes it, such as db1; leave it out for this host", host)
+		a.Compose.Host = ""
+	}
+	var placeholders attach.Discovery
+	for i := range cmp.Or(d.roles.Size(), placeholderNodes) {
+		placeholders.Members = append(placeholders.Members, attach.Member{Name: fmt.Sprint("node", i)})
+	}
+	a.setNodes(placeholders)
+}
+
+func (a *attachment) setNodes(found attach.Discovery) {
+	a.Nodes = nil
+	for _, member := range found.Members {
+		n := attachedNode{Name: member.Name}
+		if a.Kubernetes != nil {
+			n.pod = &attach.Pod{Context: found.Context, Namespace: found.Namespace, Member: member, Container: a.Kubernetes.Container}
+		} else {
+			n.Container, n.Host = member.Name, a.Compose.Host
+		}
+		a.Nodes = append(a.Nodes, n)
+	}
+}
+
+// WithDiscovery returns the description with the nodes that its selection under attach has found. They may be nil.
+func (d *Definition) WithDiscovery(found *attach.Discovery) (*Definition, error) {
+	if found == nil || d.Attach == nil || d.Attach.selectionPath() == "" {
+		return d, nil
+	}
+	changed, a, m := *d, *d.Attach, &mistakes{source: d.source}
+	changed.Attach, a.discovery = &a, found
+	names := each.Map(found.Members, func(member attach.Member) string { return member.Name })
+	switch count := len(names); {
+	case count == 0 || count > maxRoleNodes:
+		m.add(a.selectionPath(), "it finds %d nodes, but must find 1 to %d", count, maxRoleNodes)
+	case d.Roles != nil && d.roles.Size() != count:
+		m.add(a.selectionPath(), "it finds %d nodes (%s), but the roles have %d", count, strings.Join(names, ", "), d.roles.Size())
+	case len(slices.Compact(slices.Sorted(slices.Values(names)))) < count:
+		m.add(a.selectionPath(), "it finds a node twice: %s", strings.Join(names, ", "))
+	default:
+		a.setNodes(*found)
+		for i := range a.Nodes {
+			changed.completeAttachedNode(m, i)
+		}
+	}
+	return &changed, d.redact(m.err())
+}
+
+// completeContainer names a container, and gives it a nominal address unless it has one.
+func (d *Definition) completeContainer(m *mistakes, index int) {
+	n := &d.Attach.Nodes[index]
+	if n.pod == nil && d.Attach.controlOf(index).Container == "" {
+		return
+	}
+	if n.Name == "" && validContainer.MatchString(n.Container) && n.Host == "" { // on several hosts, containers may have one name
+		n.Name = n.Container
+	}
+	if n.isForwarded = n.Address == ""; !n.isForwarded {
+		return
+	}
+	section, path := d.node(index)
+	if _, hasPort := m.positions[path+".port"]; !hasPort && d.isFirst(index) {
+		m.add(path+".port", "it is missing: it is the port in the container at which clients reach the node")
+	}
+	host := fmt.Sprintf("node%d.%.4x", index, sha256.Sum256([]byte(d.Attach.controlOf(index).Container))) // runs claim a node by its address
+	if n.pod != nil {
+		host = n.Name + "." + n.pod.Namespace
+	} else if n.Name == n.Container && validContainer.MatchString(n.Name) {
+		host = n.Name
+	}
+	n.Address = net.JoinHostPort(host, strconv.Itoa(section.Port))
+}
+
+// addSelection checks the selection of a service, and adds it.
+func (d *Definition) addSelection(m *mistakes, s *attach.Service) {
+	a := d.Attach
+	check := func(ok bool, key, format string, args ...any) {
+		if !ok {
+			m.add(a.selectionPath()+"."+key, format, args...)
+		}
+	}
+	s.Discovery = a.discovery
+	if k := a.Kubernetes; k != nil {
+		selectors := k.Selectors
+		if len(selectors) == 0 {
+			selectors = []string{k.Selector}
+		}
+		check(k.Selector == "" || len(k.Selectors) == 0, "selectors", "give selector or selectors, not both")
+		isBlank := func(text string) bool { return strings.Trim(text, ", \t\n") == "" }
+		check(!slices.ContainsFunc(selectors, isBlank), "selector", "it is missing: it names the labels of the pods, such as app=etcd")
+		for key, name := range map[string]string{"namespace": k.Namespace, "agent_namespace": k.AgentNamespace, "container": k.Container} {
+			check(validLabel.MatchString(name), key, "%q must have up to 63 small letters, digits and dashes", name)
+		}
+		found := cmp.Or(a.discovery, &attach.Discovery{Context: k.Context, Namespace: k.Namespace})
+		s.Kubernetes = &attach.Kubernetes{
+			Context: found.Context, Namespace: found.Namespace, Selectors: selectors, Container: k.Container,
+			AgentImage: k.AgentImage, AgentNamespace: k.AgentNamespace,
+		}
+	} else if c := a.Compose; c != nil {
+		check(validContainer.MatchString(c.Project), "project", "%q must be the name of a project, as docker compose ls prints it", c.Project)
+		s.Compose = &attach.Compose{Project: c.Project, Services: c.Services, Host: cmp.Or(d.attached(0), &attachedNode{}).Host}
+	}
+}
+
+// addContainerDefaults adds the commands of Docker that a node lacks.
+func addContainerDefaults(n *attach.Node) {
+	if n.IsForwarded {
+		n.Probe = "" // its host does not know the address
+	}
+	if n.Container != "" && n.Stop == nil { // the fault keeps the time, not Docker
+		n.Stop, n.Halt = []string{"docker", "stop", "-t", "90", n.Container}, []string{"docker", "stop", "-t", "0", n.Container}
+	}
+	if n.Container != "" && n.Start == nil {
+		n.Start = []string{"docker", "start", n.Container}
+	}
+}
+
+// shiftPorts replaces the ports of a container by those that are forwarded to them.
+func shiftPorts(v *variables) {
+	_, text, _ := net.SplitHostPort(v.Address)
+	port, _ := strconv.Atoi(text) // the lab or completeAttach has written it
+	for name, own := range v.Ports {
+		v.Ports[name] = attach.ShiftPort(own, port-v.Port)
+	}
+	v.Port = port
+}
