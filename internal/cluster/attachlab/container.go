@@ -39,6 +39,7 @@ type placement struct {
 
 type dockerEngine struct {
 	docker.Client
+	host *agent.Agent
 	name string
 }
 
@@ -50,7 +51,7 @@ func dockerEnv(n attach.Node) []string {
 }
 
 func (d dockerEngine) locate(ctx context.Context) (placement, error) {
-	if !d.Agent.IsRoot {
+	if !d.host.IsRoot {
 		return placement{}, errors.New("only root can act on containers: run chaosctl with sudo")
 	}
 	found, err := d.Inspect(ctx, d.name)
@@ -60,7 +61,7 @@ func (d dockerEngine) locate(ctx context.Context) (placement, error) {
 	if c := found[0]; c.Name != d.name && len(d.name) < 12 { // Docker would take db1 as the beginning of any id
 		return placement{}, fmt.Errorf("no container has the name %s", d.name)
 	}
-	p := placement{host: d.Agent, id: found[0].ID, published: found[0].PublishedPorts()}
+	p := placement{host: d.host, id: found[0].ID, published: found[0].PublishedPorts()}
 	if found[0].HostConfig.AutoRemove {
 		p.mustRun = fmt.Errorf("%s was started with --rm, so its end would remove it with its data", d.name)
 	}

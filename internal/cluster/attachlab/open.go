@@ -99,7 +99,7 @@ func (l *attachedLab) findHosts(ctx context.Context, options agent.Options) erro
 		l.add(a)
 		if r.host.Store(a); r.Container != "" {
 			r.Env = append(dockerEnv(r.Node), r.Env...)
-			r.engine = dockerEngine{docker.Client{Agent: a, Env: r.Env}, r.Container}
+			r.engine = dockerEngine{docker.Client{Agent: a, Env: r.Env}, a, r.Container}
 		}
 	}
 	return err

@@ -23,8 +23,10 @@ const commandTimeout = 30 * time.Second
 
 // Client runs docker on one host.
 type Client struct {
-	Agent *agent.Agent
-	Env   []string
+	Agent interface {
+		Run(ctx context.Context, c agent.Command, stdout, stderr io.Writer) error
+	}
+	Env []string
 }
 
 // UserEnv returns the variables with which the user chooses an engine on this host.

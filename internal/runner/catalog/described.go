@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attachlab"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
@@ -84,7 +85,6 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 		if d, err = d.WithDiscovery(c.Discovery); err != nil {
 			return r, inField("system", err)
 		}
-		r.Faults = slices.Concat(r.Faults, attachlab.Faults(d.Attached()))
 		kinds, err := d.FaultKinds(r.TakenFaultNames())
 		if err != nil {
 			return r, inField("system", err)
@@ -107,6 +107,10 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 			return r, inField("fault-file", inFile(file.Name, err))
 		}
 		r.Faults = slices.Concat(r.Faults, kinds)
+	}
+	if d != nil { // a user's fault keeps its name
+		isTaken := func(k fault.Kind) bool { return slices.Contains(r.FaultNames(), k.Spec.Name) }
+		r.Faults = slices.Concat(r.Faults, slices.DeleteFunc(attachlab.Faults(d.Attached()), isTaken))
 	}
 	return r, nil
 }
