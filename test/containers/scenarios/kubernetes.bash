@@ -57,7 +57,7 @@ engine_moves() {
 	before=$(address_of etcd-1)
 	passes etcd 2 'delete_pod(node=1)'
 	[ "$(address_of etcd-1)" != "$before" ] || fail "the pod has kept its address"
-	passes etcd 1 'partition(nodes=1,for=12s) and after 500ms delete_pod(node=1,grace=1s,down=500ms)'
+	passes etcd 1 'partition(nodes=1,for=15s) and after 4s delete_pod(node=1,grace=1s,down=500ms)'
 	start_store renamed
 	await is_healthy renamed
 	passes renamed 2 delete_pod
