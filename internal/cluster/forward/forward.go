@@ -113,7 +113,7 @@ func (f *Forwarder) reopen(ctx context.Context) {
 func (f *Forwarder) serve(ctx context.Context, port int, listener *net.TCPListener, route Route) {
 	for conn, err := listener.AcceptTCP(); err == nil; conn, err = listener.AcceptTCP() {
 		f.running.Go(func() {
-			defer conn.Close()
+			defer func() { _ = conn.Close() }()
 			if route(ctx, conn) != nil {
 				_, _ = listener.Close(), conn.SetLinger(0)
 			}
