@@ -3,6 +3,7 @@ package chaostest
 import (
 	"cmp"
 	"context"
+	"io"
 	"os"
 	"testing"
 	"time"
@@ -27,6 +28,7 @@ func CheckFaults(t *testing.T, c chaos.Campaign) {
 	}
 	settings, r, err := campaign.Request(c).Resolve(base)
 	must(t, err)
+	must(t, settings.FetchImages(t.Context(), r.Systems[0], io.Discard)) // a described system is the only one
 	if settings.System = ""; c.System != "" || c.Program != "" {
 		settings.System = c.System
 		if settings.Definition != "" || c.System == "" {
@@ -84,6 +86,7 @@ func CheckSystem(t *testing.T, c chaos.Campaign) {
 	service, err := r.System(settings.System)
 	must(t, err)
 	must(t, runner.CheckProgram(service, settings.Binary))
+	must(t, settings.FetchImages(t.Context(), service, io.Discard))
 	if _, hasRows := service.Open(system.Options{Program: settings.Binary}).(cluster.System); hasRows {
 		if !t.Run("rows", func(t *testing.T) { checkRows(t, settings) }) {
 			return
@@ -102,7 +105,7 @@ func checkRows(t *testing.T, c runner.Campaign) {
 	executable, err := os.Executable()
 	must(t, err)
 	stop, kill := limit(t)
-	task := checksystem.Task{Selection: c.Selection, Settings: c.Settings, Binary: c.Binary, Set: c.Set, FaultFiles: c.FaultFiles, Secrets: c.Secrets}
+	task := checksystem.Task{Selection: c.Selection, Settings: c.Settings, Binary: c.Binary, Set: c.Set, FaultFiles: c.FaultFiles, Secrets: c.Secrets, Images: c.Images}
 	err = checksystem.Run(kill, executable, task, stop.Done(), func(s checksystem.Step) {
 		if !s.OK {
 			t.Errorf("%s: %s", s.Name, s.Details)

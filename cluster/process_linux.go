@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -34,12 +35,13 @@ const (
 // a TCP port. A first process that exits with status 0 while the node starts may leave a daemon
 // that does not listen yet. Processes that do not keep the node alive are killed.
 type Process struct {
-	cmd      *exec.Cmd
-	hostPID  int
-	owns     func(pid int) bool
-	oomKills int // on the host, when the node started
-	exited   chan struct{}
-	exit     Exit // complete once exited is closed
+	cmd          *exec.Cmd
+	pid, hostPID atomic.Int64 // of the first process
+	container    *container   // nil for other nodes
+	owns         func(pid int) bool
+	oomKills     int // on the host, when the node started
+	exited       chan struct{}
+	exit         Exit // complete once exited is closed
 
 	mu         sync.Mutex       // guards the fields below
 	ended      bool             // no process is left
@@ -67,18 +69,24 @@ func startProcess(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd)
 			cmd.Process.Kill(), cmd.Wait())
 	}
 	pid := cmd.Process.Pid
-	p := &Process{cmd: cmd, hostPID: pid, oomKills: countOOMKills(), exited: make(chan struct{})}
+	p := &Process{cmd: cmd, container: newContainer(cmd, runtime), oomKills: countOOMKills(), exited: make(chan struct{})}
 	p.owns = func(other int) bool { return procs.InTree(pid, other) }
 	if owner, ok := runtime.(processOwner); ok {
 		p.owns = func(other int) bool { return owner.Owns(node, other) }
 	}
-	if host, ok := runtime.(hostPIDs); ok {
-		if id, err := host.HostPID(pidfd); err == nil { // it fails if the process has ended already
-			p.hostPID = id
-		}
-	}
+	host, _ := runtime.(hostPIDs)
+	p.setFirst(member{pid: pid, pidfd: pidfd}, host)
 	go p.watch(pidfd)
 	return p, nil
+}
+
+func (p *Process) setFirst(first member, host hostPIDs) {
+	p.pid.Store(int64(first.pid))
+	if p.hostPID.Store(int64(first.pid)); host != nil {
+		if id, err := host.HostPID(first.pidfd); err == nil { // it fails if the process has ended already
+			p.hostPID.Store(int64(id))
+		}
+	}
 }
 
 // watch waits for the end of the node and records it.
@@ -86,11 +94,15 @@ func (p *Process) watch(pidfd int) {
 	defer close(p.exited)
 	for unix.Waitid(unix.P_PIDFD, pidfd, nil, unix.WEXITED|unix.WNOWAIT, nil) == unix.EINTR {
 	}
+	first, isContainer := p.followContainer()
 	p.exit.At = time.Now()
 	_ = unix.Close(pidfd)
 	last, outlived := p.awaitOthers()
 	_ = p.cmd.Wait() // the state says more than the error
 	status, _ := p.cmd.ProcessState.Sys().(syscall.WaitStatus)
+	if isContainer {
+		status = p.container.reap(first)
+	}
 	if outlived {
 		p.exit.At = time.Now()
 	}
@@ -181,7 +193,7 @@ func (p *Process) findOthers(others *[]member) (alive bool, err error) {
 	p.others = nil
 	p.ended = len(*others) == 0
 	switch {
-	case p.ended, slices.Contains(p.sent, syscall.SIGKILL):
+	case p.ended, p.container != nil, slices.Contains(p.sent, syscall.SIGKILL):
 		return false, nil
 	case len(p.sent) > 0: // after SIGTERM, for example, they may still be writing their data
 		return true, nil
@@ -226,7 +238,16 @@ func (p *Process) membersLocked() ([]member, error) {
 
 // MarkReady records that the node has accepted requests. Its first process may be about to end and leave a daemon. So all
 // other processes are held from now on, to know their exit status even if they crash at once.
-func (p localRun) MarkReady(context.Context) error {
+func (p localRun) MarkReady(ctx context.Context) error {
+	if p.container != nil {
+		select {
+		case <-p.container.handedOver:
+		case <-p.exited:
+			return ErrNotRunning
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ready = true
@@ -247,10 +268,10 @@ func (p localRun) MarkReady(context.Context) error {
 }
 
 // PID returns the id of the first process, as this process sees it.
-func (p *Process) PID() int { return p.cmd.Process.Pid }
+func (p *Process) PID() int { return int(p.pid.Load()) }
 
 // HostPID returns the id of the first process on the host, or PID if the host's ids are hidden.
-func (p *Process) HostPID() int { return p.hostPID }
+func (p *Process) HostPID() int { return int(p.hostPID.Load()) }
 
 // PIDs returns the ids of every living process of the node, as this process sees them. It returns os.ErrProcessDone if none is
 // left.
@@ -292,7 +313,7 @@ func (p *Process) Signal(sig syscall.Signal) error {
 		p.sent = append(p.sent, sig)
 	}
 	for _, m := range members {
-		err = errors.Join(err, m.signal(sig))
+		err = errors.Join(err, m.signal(p.translateLocked(sig, m, len(members) == 1)))
 		if sig == syscall.SIGKILL && m.pid != p.PID() {
 			p.others = append(p.others, m)
 		} else {

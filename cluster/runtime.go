@@ -31,8 +31,6 @@ type run = lifecycle.OwnRun[Exit]
 // localRun is a run on this host. It keeps the methods that only Node needs out of the API of Process.
 type localRun struct{ *Process }
 
-func (localRun) Explain(err error) error { return err }
-
 func startRun(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd) (run, error) {
 	if remote, ok := runtime.(lifecycle.Remote[Exit]); ok {
 		err := runtime.Start(ctx, node, cmd)

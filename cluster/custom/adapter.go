@@ -15,6 +15,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/client"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/sys/container"
 )
 
 const (
@@ -80,8 +81,13 @@ func (a *adapter) CloseIdle() { a.client.CloseIdle() }
 func (a *adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 	v := a.service.variables(n)
 	node, _ := a.service.node(n.Index)
-	cmd := a.service.nodeCommand(node.Command, v)
-	cmd.Err = errors.Join(cmd.Err, writeFiles(n.Dir, node.Files, v))
+	var cmd *exec.Cmd
+	if node.Image != "" {
+		cmd = a.service.containerCommand(container.Node, node.Command, v)
+	} else {
+		cmd = a.service.nodeCommand(node.Command, v)
+	}
+	cmd.Err = errors.Join(cmd.Err, writeFiles(v.Dir, node.Files, v))
 	cmd.Err = errors.Join(cmd.Err, a.service.setUser(cmd, v))
 	return cmd
 }

@@ -29,6 +29,7 @@ const maxExampleNodes = 64
 
 // checkTemplates expands all templates but those of faults.
 func (d *Definition) checkTemplates(m *mistakes) {
+	d.checkImages(m)
 	n := d.exampleNode()
 	v := d.variables(n)
 	for name, o := range d.operations() {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
 )
 
@@ -50,6 +51,9 @@ type Definition struct {
 	tlsFolder  string             // of the description, also for the faults of another file
 	source     source             // where the keys are in the file
 	portOfNode func(node int) int // replaces Node.Port for a system that is not described; may be nil
+
+	imageFolders map[string]string // by the names of the images
+	namesFolder  bool              // a template uses .Folder, so containers see it
 }
 
 // Node says how to start a node.
@@ -68,7 +72,11 @@ type Node struct {
 	Init  []step         `yaml:"init"`  // commands before the first start of each node
 	Setup []step         `yaml:"setup"` // steps on node 0 of a new cluster, once all nodes are ready
 
-	hasNoPort bool // port: none
+	Image string `yaml:"image"` // of a container, in which the command and the steps run
+
+	hasNoPort bool           // port: none
+	container container.Spec // further settings of the image
+	hostNames []string       // under which containers find these nodes
 }
 
 // Operation is an HTTP request or a command, and the meaning of its answers.
@@ -204,7 +212,7 @@ func (d *Definition) completeNode(m *mistakes, path string, n *Node) {
 			m.add(path+"."+key, format, args...)
 		}
 	}
-	check(n.Command != "" || d.Attach != nil, "command", "it is missing: it is the command that starts a node")
+	check(n.Command != "" || n.Image != "" || d.Attach != nil, "command", "it is missing: it is the command that starts a node")
 	if _, isGiven := m.positions[path+".port"]; !isGiven {
 		n.Port = defaultPort
 	}

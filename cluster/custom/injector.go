@@ -49,6 +49,7 @@ func (i *injector) Preflight(_ context.Context, host lab.Host) error {
 		words, err := i.service.wordsOn(steps[key].Command, i.variables(i.service.exampleNode()))
 		switch {
 		case err != nil || strings.HasPrefix(words[0], exampleDir): // the folders of nodes do not exist yet
+		case len(i.service.images()) > 0: // the program may be in an image
 		case i.service.isRemote(0):
 			_, err = host.Program(words[0])
 		default:

@@ -29,6 +29,7 @@ func (d *Definition) Kind() system.Kind {
 		},
 		Port:            d.portOf,
 		Roles:           d.roles,
+		Images:          d.images(),
 		Actions:         d.actions(),
 		Settings:        d.settings(),
 		Capabilities:    []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests},
@@ -68,7 +69,7 @@ func (d *Definition) Kind() system.Kind {
 	k.ReadTimeout = d.listTimeout(k.Defaults)
 	for path, n := range d.nodes() {
 		timeout := n.ReadyTimeout
-		if timeout == 0 && len(n.steps(path)) > 0 {
+		if timeout == 0 && (len(n.steps(path)) > 0 || n.Image != "") {
 			timeout = provisionTimeout
 		}
 		k.Defaults.ReadyTimeout, k.Defaults.NeedsPeers = max(k.Defaults.ReadyTimeout, timeout), k.Defaults.NeedsPeers || n.NeedsPeers

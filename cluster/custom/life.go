@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// provisionTimeout is the default of ready_timeout for nodes with init or setup.
+	// provisionTimeout is the default of ready_timeout for nodes with an image, init or setup.
 	provisionTimeout = time.Minute
 	// setupPatience is how long a step of setup is repeated. Nodes that are ready may still have to elect a leader.
 	setupPatience = 10 * time.Second
@@ -36,7 +36,7 @@ func (a *adapter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 		return nil
 	}
 	v := a.service.variables(n)
-	if err := writeFiles(n.Dir, node.Files, v); err != nil {
+	if err := writeFiles(v.Dir, node.Files, v); err != nil {
 		return err
 	}
 	for i, s := range node.Init {
@@ -153,6 +153,9 @@ func (a *adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	if node.Ready == nil {
 		awaited = fmt.Sprint("port ", a.service.portOf(n.Index))
 	}
+	if node.Ready == nil && node.hasNoPort {
+		awaited = "its container"
+	}
 	a.report(a.service.variables(n), awaited)
 	return a.awaitReady(ctx, n)
 }
@@ -162,8 +165,13 @@ func (a *adapter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
 	if node.isReadyAtOnce() {
 		return nil
 	}
+	if node.Ready == nil && !node.hasNoPort {
+		if err := awaitPort(ctx, a.service.address(n, n.Index)); err != nil || node.Image == "" {
+			return err
+		}
+	}
 	if node.Ready == nil {
-		return awaitPort(ctx, a.service.address(n, n.Index))
+		return a.awaitHealthy(ctx, n)
 	}
 	err := cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
 		limited, cancel := withLimit(ctx, cmp.Or(node.Ready.Timeout, askTimeout))

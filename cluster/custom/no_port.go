@@ -12,7 +12,7 @@ type nodeSection interface{ section() *Node }
 
 func (n *Node) section() *Node { return n }
 
-func (n *Node) isReadyAtOnce() bool { return n.hasNoPort && n.Ready == nil }
+func (n *Node) isReadyAtOnce() bool { return n.hasNoPort && n.Ready == nil && n.Image == "" }
 
 // portWord reads a word in place of the port of a node. It reports whether it has dealt with the value.
 func (d *decoder) portWord(path string, value ast.Node, n *Node) bool {

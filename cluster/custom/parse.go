@@ -17,7 +17,7 @@ import (
 
 // Parse reads a definition. The folder is that of the file. The error joins all mistakes.
 func Parse(text, folder string) (*Definition, error) {
-	d := &Definition{folder: folder, tlsFolder: folder}
+	d := &Definition{folder: folder, tlsFolder: folder, namesFolder: strings.Contains(text, ".Folder")}
 	m, err := decodeFile(text, d, "the file describes no service: chaosctl init writes an example")
 	if m == nil {
 		return nil, err

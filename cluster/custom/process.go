@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/sys/container"
 )
 
 // command returns a command without a folder and an environment. Mistakes are in its Err.
@@ -29,6 +30,9 @@ func (d *Definition) command(text string, v variables) *exec.Cmd {
 
 // nodeCommand returns a command with the folder and the environment of a node.
 func (d *Definition) nodeCommand(text string, v variables) *exec.Cmd {
+	if d.hasImage(v.Node) {
+		return d.containerCommand(container.Step, text, v)
+	}
 	cmd := d.command(text, v)
 	if v.isRemote && len(cmd.Args) > 0 {
 		cmd.Err = nil // the program and its interpreter must be on the other host

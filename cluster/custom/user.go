@@ -21,7 +21,7 @@ import (
 // There it has the ids of node.user, but the files and rights of the user who runs chaosctl.
 func (d *Definition) setUser(cmd *exec.Cmd, v variables) error {
 	node, path := d.node(v.Node)
-	if node.User == "" {
+	if node.User == "" || node.Image != "" { // a container has its own users
 		return nil
 	}
 	if v.isRemote {

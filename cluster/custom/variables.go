@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/container"
 )
 
 // variables are the names in templates. Key and Value exist only in operations on a key.
@@ -66,7 +67,8 @@ type variables struct {
 	Offset int    // number of rows on earlier pages
 	Page   int    // from 1
 
-	isRemote bool // the node runs on another host
+	disk     string // the folder of the node; with an image, Dir lies in it
+	isRemote bool   // the node runs on another host
 
 	unescaped map[string]string // by the escaped texts; see encodeBase64
 	escape    func(string) string
@@ -80,7 +82,10 @@ func (l list) String() string { return strings.Join(l, ",") }
 func (d *Definition) variables(n cluster.NodeConfig) variables {
 	v := variables{
 		Node: n.Index, Port: d.portOf(n.Index), Dir: n.Dir, Ports: d.ports(n.Index), Vars: valuesOf(d.varsAsParams()), Folder: d.folder, FirstStart: !n.HasRun,
-		Replaced: n.Replaced, isRemote: n.Remote,
+		Replaced: n.Replaced, isRemote: n.Remote, disk: n.Dir,
+	}
+	if d.hasImage(n.Index) {
+		v.Dir = container.OwnDir(n.Dir)
 	}
 	for i := range n.Addresses {
 		v.Nodes, v.Hosts = append(v.Nodes, d.address(n, i)), append(v.Hosts, hostOf(n.Addresses[i]))

@@ -63,6 +63,8 @@ type Kind struct {
 	Open func(Options) cluster.Server
 	// Operations and Invariants name those of a described application.
 	Operations, Invariants []string
+	// Images names the container images of a described service. A campaign fetches them before it starts.
+	Images []string
 }
 
 // Options are the settings of an adapter.

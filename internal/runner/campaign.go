@@ -12,6 +12,7 @@ import (
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/search"
+	"chaosctl/internal/sys/image"
 	"chaosctl/metrics/history"
 )
 
@@ -36,6 +37,8 @@ type Campaign struct {
 	Set        map[string]string `json:"set,omitempty"`         // settings of the system that the user has changed
 	FaultFiles []FaultFile       `json:"fault_files,omitempty"`
 	Version    string            `json:"system_version,omitempty"` // as the program prints it
+	Images     []image.Pin       `json:"images,omitempty"`
+	Upgrade    ImageUpgrade      `json:"image_upgrade,omitzero"` // replaces NextBinary
 	cycle.Settings
 	FailFast bool          `json:"fail_fast"`
 	StopWhen string        `json:"stop_when,omitempty"` // see metrics.ParseSequentialTest; empty runs every cycle
@@ -56,7 +59,8 @@ type Campaign struct {
 	SecretSources secret.Sources `json:"secrets,omitempty"`
 	Secrets       secret.Values  `json:"-"`
 
-	isChecked bool // the parent process has tried the workloads, which costs as much as planning all their operations
+	copies    map[string]string // the files that a worker has received, by their paths on the coordinator
+	isChecked bool              // the parent process has tried the workloads, which costs as much as planning all their operations
 }
 
 // Selection names the system of a campaign. The zero value selects the first one of the registry.

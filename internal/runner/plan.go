@@ -100,6 +100,9 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program
 		r.Program = p.Binary
 	}
+	if p.Upgrade.To != "" {
+		r.Program, r.NextProgram = p.ImageFolders()[p.Upgrade.From], p.ImageFolders()[p.Upgrade.To]
+	}
 	if l := p.Place; l.Sandboxed || l.Machines+l.Attached > 0 || slices.Contains(l.Capabilities, lab.LocalProcesses) {
 		r.WatchStalls = usage.WatchStalls
 	}

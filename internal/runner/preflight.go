@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -24,7 +25,7 @@ func (e *BinaryError) Error() string {
 // Preflight returns every reason why this host cannot run the plan, joined: a *BinaryError, and the errors of the faults and of the
 // lab. It leaves nothing behind.
 func (p *Plan) Preflight(ctx context.Context) error {
-	errs := []error{nil, p.checkNextProgram()}
+	errs := []error{nil, p.checkNextProgram(), p.FetchImages(ctx, p.Service, io.Discard)}
 	if len(p.Hosts) == 0 || filepath.IsAbs(p.Binary) { // otherwise the lab looks for it on the hosts
 		errs[0] = CheckProgram(p.Service, p.Binary)
 	}

@@ -40,6 +40,7 @@ func ServePreflight(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 // withPaths returns the campaign with other paths for its programs and folders.
 func (c Campaign) withPaths(paths map[string]string) Campaign {
 	c.FaultFiles, c.Plugins = slices.Clone(c.FaultFiles), slices.Clone(c.Plugins)
+	c.copies = paths
 	all := []*string{&c.Binary, &c.NextBinary, &c.Folder}
 	for i := range c.FaultFiles {
 		all = append(all, &c.FaultFiles[i].Folder)

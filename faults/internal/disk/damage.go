@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"chaosctl/faults/internal/diskcalls"
+	"chaosctl/internal/sys/nodepath"
 )
 
 // recentFiles stands for the files that were written last. They hold the workload, whereas most others may never be read again.
@@ -38,7 +39,7 @@ func dataFiles(dir, pattern string) ([]string, error) {
 		}
 		relative := strings.TrimPrefix(path, filepath.Clean(dir)+"/")
 		byName, _ := filepath.Match(pattern, entry.Name()) // the pattern was checked
-		byPath, _ := filepath.Match(pattern, relative)
+		byPath, _ := filepath.Match(pattern, nodepath.InMount(relative))
 		switch changed[relative] = info.ModTime().UnixNano(); {
 		case pattern == recentFiles && logs.Contains(dir, path):
 			textLogs = append(textLogs, relative)

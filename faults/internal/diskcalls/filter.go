@@ -21,6 +21,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/internal/seccomp"
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/programs"
 )
 
@@ -50,6 +51,7 @@ type Filter struct {
 
 	mu      sync.Mutex // guards the fields below
 	logs    TextLogs
+	files   nodepath.Finder      // of the newest start
 	lastUse map[string]time.Time // by operation: when a call on the node's data last ran
 	numbers []int                // of the filtered system calls
 	rule    *activeRule          // of the active fault; nil if there is none
@@ -58,7 +60,9 @@ type Filter struct {
 }
 
 // New returns a filter for the files in a directory.
-func New(dir string) *Filter { return &Filter{dir: dir, lastUse: map[string]time.Time{}} }
+func New(dir string) *Filter {
+	return &Filter{dir: dir, files: nodepath.Finder{Dir: dir}, lastUse: map[string]time.Time{}}
+}
 
 // Include makes the filter see an operation from the next start of the node on.
 func (d *Filter) Include(operation string) {
@@ -93,6 +97,7 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	if resolved, err := filepath.EvalSymlinks(d.dir); err == nil { // as the kernel shows it
 		d.dir = resolved
 	}
+	d.files = nodepath.Finder{Dir: d.dir}
 	sockets, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return fmt.Errorf("create a socket for the node's system calls: %w", err)

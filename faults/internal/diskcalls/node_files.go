@@ -17,7 +17,7 @@ import (
 
 // failWriteBack writes the unsynced data of a file while the drive fails. The kernel then treats it as written, as after a real
 // error. That happens through the node's own open file, so that the node gets the error only once.
-func (r *activeRule) failWriteBack(call seccomp.Call) (err error) {
+func (r *activeRule) failWriteBack(call seccomp.Call, path string) (err error) {
 	fd, err := borrowFile(call)
 	if errors.Is(err, unix.ESRCH) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.EBADF) {
 		return nil // the node has ended, or has closed the file
@@ -32,7 +32,16 @@ func (r *activeRule) failWriteBack(call seccomp.Call) (err error) {
 		}
 		defer remove() //nolint:errcheck // the rule ends with a server that has failed
 	}
-	_ = unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE|unix.SYNC_FILE_RANGE_WAIT_AFTER) // it is meant to fail
+	const writeAndWait = unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
+	var system unix.Statfs_t
+	if unix.Fstatfs(fd, &system) != nil || system.Type != unix.OVERLAYFS_SUPER_MAGIC {
+		_ = unix.SyncFileRange(fd, 0, 0, writeAndWait) // it is meant to fail
+	} else if below, err := os.Open(path); err == nil { // overlayfs does not pass that call on
+		defer below.Close()
+		if unix.SyncFileRange(int(below.Fd()), 0, 0, writeAndWait) != nil {
+			_ = unix.Fdatasync(fd) // it only takes the error
+		}
+	}
 	return nil
 }
 

@@ -2,10 +2,7 @@ package diskcalls
 
 import (
 	"cmp"
-	"fmt"
-	"os"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -125,8 +122,8 @@ func (r *activeRule) takeBack() {
 func (d *Filter) decide(call seccomp.Call) (decision seccomp.Decision) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	path, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", call.PID, int32(call.Args[0])))
-	if err != nil || path != d.dir && !strings.HasPrefix(path, d.dir+"/") { // a connection, or the node's output
+	path, ok := d.files.Descriptor(call.PID, int(int32(call.Args[0])))
+	if !ok { // a connection, or the node's output
 		return decision
 	}
 	operation := operationOf(call.Number)
@@ -137,7 +134,7 @@ func (d *Filter) decide(call seccomp.Call) (decision seccomp.Decision) {
 	r := d.rule
 	applies := r != nil && r.Operation == operation
 	if applies {
-		decision = r.decide(call, isData)
+		decision = r.decide(call, path, isData)
 	}
 	if isData {
 		d.lastUse[operation] = time.Now().Add(decision.Delay)
@@ -157,7 +154,7 @@ func operationOf(number int) string {
 	return Write
 }
 
-func (r *activeRule) decide(call seccomp.Call, isData bool) seccomp.Decision {
+func (r *activeRule) decide(call seccomp.Call, path string, isData bool) seccomp.Decision {
 	if !r.isTotal() && (isData || r.First > 1 || r.Count > 0) { // the two must not count at the same time
 		r.takeBack()
 	}
@@ -168,7 +165,7 @@ func (r *activeRule) decide(call seccomp.Call, isData bool) seccomp.Decision {
 		r.hits.OnData++
 	}
 	if r.Operation == Fsync && r.Errno != 0 && r.drive != nil {
-		r.hits.Err = cmp.Or(r.hits.Err, r.failWriteBack(call))
+		r.hits.Err = cmp.Or(r.hits.Err, r.failWriteBack(call, path))
 	}
 	return seccomp.Decision{Errno: r.Errno, Delay: r.Delay, Release: r.released}
 }

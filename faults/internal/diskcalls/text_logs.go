@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"chaosctl/internal/sys/nodepath"
 )
 
 // TextLogs tells the messages of a service from its data. A text log has a name like that of one, starts with plain text, and was
@@ -52,7 +54,8 @@ func (t *TextLogs) remember(path string, isData bool) {
 // hasLogName accepts server.log, app.log.1, stderr.txt, LOG and logs/today, but not wal.log, 000003.log or log.
 func hasLogName(dir, path string) bool {
 	name := filepath.Base(path)
-	words := strings.FieldsFunc(strings.ToLower(strings.TrimPrefix(path, dir)), func(r rune) bool { return !unicode.IsLetter(r) })
+	relative := nodepath.InMount(strings.TrimLeft(strings.TrimPrefix(path, dir), "/"))
+	words := strings.FieldsFunc(strings.ToLower(relative), func(r rune) bool { return !unicode.IsLetter(r) })
 	has := func(wanted ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(wanted, word) })
 	}

@@ -17,6 +17,9 @@ import (
 func Exec(socket int, calls []uint32, path string, args, env []string) error {
 	runtime.LockOSThread() // the filter applies to this thread and to the command, which it becomes
 	listener, err := install(filter(calls))
+	if err != nil && unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == nil { // required without root, but it breaks sudo
+		listener, err = install(filter(calls))
+	}
 	if err != nil {
 		return fmt.Errorf("filter system calls: %w", err)
 	}
@@ -29,9 +32,6 @@ func Exec(socket int, calls []uint32, path string, args, env []string) error {
 }
 
 func install(program []unix.SockFilter) (listener int, err error) {
-	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil { // required without root
-		return 0, err
-	}
 	fprog := unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
 	// Without the second flag, a signal would repeat a call that waits. Linux 5.19 added it.
 	for _, flags := range []uintptr{unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, unix.SECCOMP_FILTER_FLAG_NEW_LISTENER} {

@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/nodepath"
 )
 
 // The calls on files. Each stands for several system calls.
@@ -58,17 +61,20 @@ func (t *tracer) fileCall(th *thread) *Hit {
 	if ptraceRead(unix.PTRACE_GET_SYSCALL_INFO, th.id, &info) != nil || info.op != unix.PTRACE_SYSCALL_INFO_ENTRY {
 		return nil
 	}
-	call, files := decodeCall(info.number, info.args)
+	call, arguments := decodeCall(info.number, info.args)
 	if !slices.Contains(t.calls, call) {
 		return nil
 	}
 	resolvedDir, _ := filepath.EvalSymlinks(t.task.Dir) // as the kernel shows it
-	for _, file := range files {
+	files := nodepath.Finder{Dir: cmp.Or(resolvedDir, t.task.Dir)}
+	for _, file := range arguments {
 		path := file.resolve(th.id)
-		for _, dir := range []string{t.task.Dir, resolvedDir} {
-			if name, err := filepath.Rel(dir, path); err == nil && path != "" && filepath.IsLocal(name) && matches(t.task.File, name) {
-				return &Hit{Call: call, File: name}
-			}
+		if name, ok := nodepath.Below(t.task.Dir, path); ok {
+			path = filepath.Join(files.Dir, name)
+		}
+		path, ok := files.Path(th.id, path)
+		if name, _ := nodepath.Below(files.Dir, path); ok && matches(t.task.File, name) {
+			return &Hit{Call: call, File: nodepath.InMount(name)}
 		}
 	}
 	return nil

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"chaosctl/cluster"
 	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/internal/sys/procs"
@@ -35,6 +37,10 @@ type Executable struct {
 func ExecutableOf(pid int) (Executable, error) {
 	var stat syscall.Stat_t
 	err := syscall.Stat(procPath(pid, "exe"), &stat)
+	var system unix.Statfs_t
+	if unix.Statfs(procPath(pid, "exe"), &system) == nil && system.Type == unix.OVERLAYFS_SUPER_MAGIC {
+		stat.Dev = 0 // each container of an image has another one
+	}
 	return Executable{stat.Dev, stat.Ino, stat.Mtim.Nano()}, os.NewSyscallError("stat", err)
 }
 

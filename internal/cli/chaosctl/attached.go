@@ -37,7 +37,10 @@ func (env Env) admitPlan(c *cli.Context, plan *campaign.Plan) (bool, error) {
 		return false, usageError("--%s: it is for a description with attach; chaosctl starts and removes the nodes of %s itself", flagDryRun, plan.Service.Name)
 	}
 	if server == nil {
-		err := plan.Preflight(c.Context)
+		err := env.fetchImages(c, &plan.Campaign, plan.Service)
+		if err == nil {
+			err = plan.Preflight(c.Context)
+		}
 		return err == nil, err
 	}
 	var err error

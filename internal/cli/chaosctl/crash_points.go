@@ -122,6 +122,10 @@ func (env Env) crashPoints(c *cli.Context) error {
 	if task.Point = c.Int(flagPoint); c.IsSet(flagPoint) && task.Point < 1 {
 		return usageError("--%s: %d must be at least 1", flagPoint, task.Point)
 	}
+	if err := env.fetchImages(c, &plan.Campaign, plan.Service); err != nil {
+		return err
+	}
+	task.Campaign.Images = plan.Images
 	if err := checkCrashPoints(c.Context, plan); err != nil {
 		return err
 	}

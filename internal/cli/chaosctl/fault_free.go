@@ -112,10 +112,13 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	if err := runner.CheckProgram(service, settings.Binary); err != nil && filepath.IsAbs(settings.Binary) { // otherwise the hosts have it
 		return checksystem.Task{}, err
 	}
+	if err := env.fetchImages(c, &settings, service); err != nil {
+return checksystem.Task{}, err
+}
 	task := checksystem.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
 		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
-		SecretSources: settings.SecretSources, Secrets: settings.Secrets, Discovery: settings.Discovery,
+		SecretSources: settings.SecretSources, Secrets: settings.Secrets, Images: settings.Images, Discovery: settings.Discovery,
 	}
 	if len(task.Hosts) > 0 {
 		if err := r.Labs[0].CheckNodes(task.Nodes); err != nil {

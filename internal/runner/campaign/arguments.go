@@ -105,8 +105,8 @@ func (l *commandLine) addSettings(c, d runner.Campaign) {
 	set(l, "isolation", &l.Isolation, string(c.Isolation), "")
 	set(l, "reuse", &l.Reuse, max(c.Reuse, 1), max(d.Reuse, 1))
 	set(l, "lab", &l.Lab, c.Lab, d.Lab)
-	set(l, "bin", &l.Program, c.Binary, d.Binary)
-	set(l, "bin-next", &l.NextProgram, c.NextBinary, "")
+	set(l, "bin", &l.Program, cmp.Or(c.Upgrade.From, c.Binary), d.Binary)
+	set(l, "bin-next", &l.NextProgram, cmp.Or(c.Upgrade.To, c.NextBinary), "")
 	if c.Guarantees != d.Guarantees {
 		words := cmp.Or(strings.Join(guarantee.Of(c.Guarantees), ","), "none")
 		l.Guarantees = strings.Split(words, ",")
@@ -137,6 +137,7 @@ func findFile(folder, text string) string {
 func sameCycles(a, b runner.Campaign) bool {
 	encode := func(c runner.Campaign) string {
 		c.ID, c.Version, c.Parallel, c.Checkers, c.Reuse = "", "", 0, nil, max(c.Reuse, 1)
+		c.Images = nil
 		c.Plugins, c.FaultFiles = nil, slices.Clone(c.FaultFiles) // New has found the plug-ins that it needs
 		for i := range c.FaultFiles {
 			c.FaultFiles[i].Name = ""

@@ -206,6 +206,11 @@ func (q Request) describe(base runner.Registry, discover discoverer) (c runner.C
 	if _, err := runner.SystemSettings(service, c.Set); err != nil {
 		return c, r, err
 	}
+	if c.Upgrade, err = q.imageUpgrade(service, c.Folder); err != nil {
+		return c, r, err
+	} else if c.Upgrade.To != "" {
+		c.NextBinary, q.Program = "", ""
+	}
 	c.Binary = q.findProgram(service)
 	q = q.withDefaults(service.Campaign).onHosts(service.Roles.Size() > 0, q)
 	if c.Reuse = q.Reuse; q.Reuse == 0 && slices.Contains(q.Explicit, "reuse") {

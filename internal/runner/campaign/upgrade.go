@@ -2,12 +2,16 @@ package campaign
 
 import (
 	"cmp"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/image"
 )
 
 // Two versions may disagree about one kind of request only. So between two steps of an upgrade, each node needs several of each kind.
@@ -41,4 +45,27 @@ func (q Request) withUpgradeLoad(r runner.Registry, c runner.Campaign, service s
 		}
 	}
 	return texts
+}
+
+// imageUpgrade returns the zero value unless --bin-next names an image. With roles, it may also name the program of one without.
+func (q Request) imageUpgrade(service system.Kind, folder string) (u runner.ImageUpgrade, _ error) {
+	info, err := os.Stat(q.NextProgram)
+	isProgram := err == nil && info.Mode().IsRegular() && !image.IsArchive(q.NextProgram) && len(service.Roles) > len(service.Images)
+	if q.NextProgram == "" || len(service.Images) == 0 || isProgram {
+		return u, nil
+	}
+	if u.To = q.NextProgram; err == nil || image.IsPath(u.To) {
+		u.To, _ = filepath.Abs(u.To) // the preflight reports a missing file
+	}
+	replaced := slices.DeleteFunc(slices.Clone(service.Images), func(name string) bool {
+		if q.Program != "" {
+			return name != q.Program && filepath.Join(folder, name) != FindProgram(q.Program, "")
+		}
+		return len(service.Images) > 1 && image.Repository(name) != image.Repository(u.To)
+	})
+	if len(replaced) != 1 {
+		return u, inputError("--bin-next: it is unclear which image %s replaces: name one of %s with --bin", q.NextProgram, strings.Join(service.Images, ", "))
+	}
+	u.From = replaced[0]
+	return u, nil
 }

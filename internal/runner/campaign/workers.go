@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -83,7 +84,7 @@ func (p *Plan) checkHosts(ctx context.Context) error {
 	if p.workers.Local > 0 {
 		err = p.Plan.Preflight(ctx)
 	} else {
-		err = runner.CheckProgram(p.Service, p.Binary)
+		err = errors.Join(runner.CheckProgram(p.Service, p.Binary), p.FetchImages(ctx, p.Service, io.Discard))
 	}
 	switch {
 	case err != nil:

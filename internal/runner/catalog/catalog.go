@@ -22,6 +22,7 @@ import (
 	"chaosctl/internal/runner/workload/operations"
 	"chaosctl/internal/runner/workload/queue"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/container"
 	"chaosctl/internal/tools/checksystem"
 	"chaosctl/internal/tools/conformance"
 	"chaosctl/internal/tools/crashpoints"
@@ -63,7 +64,7 @@ func Programs(r runner.Registry) []cluster.Program {
 	shards := runner.ServeShards(plan)
 	programs := slices.Concat([]cluster.Program{shards, runner.ServeVersion(), plugin.Supervisor(), checksystem.Serve(extend), inject.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	programs = append(programs, agent.Programs()...)
-	programs = append(programs, crashpoints.Serve(plan))
+	programs = append(programs, crashpoints.Serve(plan), container.Program())
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

@@ -79,7 +79,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 		if d, err = custom.Parse(c.Definition, c.Folder); err != nil {
 			return r, inField("system", err)
 		}
-		if d, err = d.With(c.SetWithSecrets()); err != nil {
+		if d, err = d.WithImages(c.ImageFolders()).With(c.SetWithSecrets()); err != nil {
 			return r, inField("set", err)
 		}
 		if d, err = d.WithDiscovery(c.Discovery); err != nil {

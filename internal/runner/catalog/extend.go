@@ -27,7 +27,7 @@ func Extend(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 	if err != nil {
 		return r, err
 	}
-	if c.NextBinary != "" {
+	if c.NextBinary != "" || c.Upgrade.To != "" {
 		r.Systems = slices.Clone(r.Systems)
 		for i, s := range r.Systems {
 			r.Systems[i].Capabilities = append(slices.Clone(s.Capabilities), system.NextProgram)

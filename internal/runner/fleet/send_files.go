@@ -18,6 +18,7 @@ import (
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/image"
 )
 
 // Limits of one folder that travels to the workers.
@@ -46,6 +47,13 @@ func listFiles(p *runner.Plan, executable string) ([]file, error) {
 	}
 	if p.NextBinary != "" {
 		programs = append(programs, p.NextBinary)
+	}
+	for _, pin := range p.Images { // so workers need neither the registry nor a login
+		layers, err := image.UserCache().Files(pin)
+		if err != nil {
+			return nil, err
+		}
+		programs = append(programs, layers...)
 	}
 	for _, f := range p.FaultFiles {
 		folders, texts = append(folders, f.Folder), texts+"\n"+f.Text

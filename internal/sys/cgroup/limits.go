@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"math"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -107,5 +108,11 @@ func (g Group) MemoryEvents() (hits, kills int64) {
 	}
 	text, _ := g.read("memory.failcnt")
 	hits, _ = strconv.ParseInt(text, 10, 64)
-	return hits, g.counter("memory.oom_control", "oom_kill")
+	_ = filepath.WalkDir(g.Dir, func(dir string, entry fs.DirEntry, err error) error { // version 1 counts a kill only in the victim's group
+		if err == nil && entry.IsDir() {
+			kills += Group{Dir: dir}.counter("memory.oom_control", "oom_kill")
+		}
+		return nil
+	})
+	return hits, kills
 }

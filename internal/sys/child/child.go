@@ -162,6 +162,7 @@ func childEnv() []string {
 		"HOME=/nonexistent",
 		"LC_ALL=C",
 		"GOTRACEBACK=all",
+		userenv.ImageCacheVariable + "=" + userenv.ImageCache(),
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"chaosctl/internal/sys/image"
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
@@ -40,6 +41,7 @@ type Task struct {
 	Binary     string             `json:"binary"`        // the program of the system, an absolute path
 	Set        map[string]string  `json:"set,omitempty"` // settings of the system
 	Discovery  *attach.Discovery  `json:"discovery,omitempty"`
+	Images []image.Pin `json:"images,omitempty"`
 	FaultFiles []runner.FaultFile `json:"fault_files,omitempty"`
 	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
 	Attached   bool               `json:"attached,omitempty"`    // the service runs already
@@ -101,7 +103,7 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
 		t.Secrets = parent.Secrets
 		r, err := extend(runner.Campaign{
-			Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary,
+			Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary, Images: t.Images,
 			SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery,
 		})
 		if err != nil {

@@ -1,0 +1,145 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/procs"
+)
+
+// container is the state of a run whose command hands over to a container: see lifecycle.HandoverVariable. The runtime has ended
+// by then, so no fault hits it, and the first process of the sandbox gets the exit status.
+type container struct {
+	dir        string
+	host       hostPIDs      // may be nil
+	handedOver chan struct{} // stays open if the command fails
+	// mounts keeps the mounts until the next start. Their end syncs the disk, which a kill must not do.
+	mounts atomic.Pointer[os.File]
+
+	// Process.mu guards these:
+	stopSignal syscall.Signal // 0 before the handover
+	replaced   syscall.Signal // the signal in whose place the first process got SIGKILL
+}
+
+// newContainer returns nil for other commands.
+func newContainer(cmd *exec.Cmd, runtime Runtime) *container {
+	for _, entry := range cmd.Env {
+		if dir, ok := strings.CutPrefix(entry, lifecycle.HandoverVariable+"="); ok {
+			host, _ := runtime.(hostPIDs)
+			return &container{dir: dir, host: host, handedOver: make(chan struct{})}
+		}
+	}
+	return nil
+}
+
+func (c *container) number(file string) int {
+	text, _ := os.ReadFile(filepath.Join(c.dir, file))
+	number, _ := strconv.Atoi(strings.TrimSpace(string(text))) // 0 is invalid, too
+	return number
+}
+
+// followContainer makes the container the first process once the command has ended, and waits for its end. The caller reaps it.
+func (p *Process) followContainer() (first member, ok bool) {
+	c := p.container
+	if c == nil {
+		return first, false
+	}
+	command, err := procs.ReadStat(p.PID())
+	if first.pid = c.number(lifecycle.StartedFile); err == nil && command.Exit == 0 {
+		first.pidfd, err = unix.PidfdOpen(first.pid, 0)
+	}
+	if err != nil || command.Exit != 0 {
+		return first, false
+	}
+	mounts, _ := os.Open(fmt.Sprintf("/proc/%d/ns/mnt", first.pid)) // it may have ended
+	c.mounts.Store(mounts)
+	p.mu.Lock()
+	p.setFirst(first, c.host)
+	if c.stopSignal = syscall.Signal(c.number(lifecycle.StopSignalFile)); slices.Contains(p.sent, syscall.SIGKILL) {
+		_ = first.signal(syscall.SIGKILL)
+	}
+	p.mu.Unlock()
+	p.dropOther(first.pid)
+	_ = os.Rename(filepath.Join(c.dir, lifecycle.StartedFile), filepath.Join(c.dir, lifecycle.RunningFile)) // else it never gets ready
+	close(c.handedOver)
+	for !awaitEnd(checkInterval, first) {
+		if procs.Namespace(first.pid, "mnt") == "" {
+			reapVisitors(first.pid)
+		}
+	}
+	os.RemoveAll(c.dir)
+	return first, true
+}
+
+// reapVisitors removes the zombies of commands that ran in a container and lost their parents outside. They keep it from ending.
+func reapVisitors(first int) {
+	namespace := procs.Namespace(first, "pid")
+	for _, pid := range procs.All() {
+		if pid != first && namespace != "" && procs.Namespace(pid, "pid") == namespace {
+			_, _ = unix.Wait4(pid, nil, unix.WNOHANG, nil) // it may be the child of another process
+		}
+	}
+}
+
+// reap returns the exit status of the first process.
+func (c *container) reap(first member) (status syscall.WaitStatus) {
+	defer first.close()
+	for {
+		if _, err := syscall.Wait4(first.pid, &status, 0, nil); !errors.Is(err, syscall.EINTR) {
+			break
+		}
+	}
+	if status.Signal() == syscall.SIGKILL && c.replaced != 0 {
+		return syscall.WaitStatus(c.replaced)
+	}
+	return status
+}
+
+// translateLocked returns the signal that a process gets when the node gets sig, or 0.
+func (p *Process) translateLocked(sig syscall.Signal, m member, isAlone bool) syscall.Signal {
+	c, isFirst := p.container, m.pid == p.PID()
+	if c == nil || c.stopSignal == 0 || !isLethal(sig) {
+		return sig
+	}
+	if sig == syscall.SIGTERM && c.stopSignal != sig {
+		if sig = c.stopSignal; !isFirst { // to its workers, the signal may mean something else
+			return 0
+		}
+		p.sent = append(p.sent, sig)
+	}
+	// The kernel drops a signal for which PID 1 has no handler. A wrapper ends with its server anyway.
+	if isFirst && sig != syscall.SIGKILL && !procs.Expects(m.pid, sig) && (isAlone || procs.ListensOnTCP(m.pid, m.pidfd)) {
+		c.replaced = sig
+		return syscall.SIGKILL
+	}
+	return sig
+}
+
+// releaseMounts ends the mounts of a container that has ended. A nil Process has none.
+func (p *Process) releaseMounts() {
+	if p != nil && p.container != nil {
+		p.container.mounts.Swap(nil).Close()
+	}
+}
+
+// Explain names the cause if a container has failed for lack of other users.
+func (p localRun) Explain(err error) error {
+	const refusal = `(?i)(chown|owner|set\w*[ug]id|(set|init)groups|set groups|switching to).*(invalid argument|not permitted)|Errno (1|22)\]`
+	exited, ok := errors.AsType[*ExitedError](err)
+	if ok && p.container != nil && procs.HasOneUser() && slices.ContainsFunc(exited.Output, regexp.MustCompile(refusal).MatchString) {
+		return fmt.Errorf("the image needs root, because it changes owners or users: run chaosctl as root, or give the node a user: %w", err)
+	}
+	return err
+}

@@ -1,0 +1,23 @@
+package chaosctl
+
+import (
+	"context"
+	"io"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/cluster/system"
+	"chaosctl/internal/runner"
+)
+
+// fetchImages pulls the images of a campaign with progress, which the preflight would do silently.
+func (env Env) fetchImages(c *cli.Context, settings *runner.Campaign, service system.Kind) error {
+	if len(service.Images) == 0 {
+		return nil
+	}
+	progress := env.Stderr
+	if c.Bool(flagQuiet) {
+		progress = io.Discard
+	}
+	return env.interruptible(c.Context, func(ctx context.Context) error { return settings.FetchImages(ctx, service, progress) })
+}

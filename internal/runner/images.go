@@ -1,0 +1,59 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/image"
+)
+
+// ImageUpgrade names the image that an upgrade replaces, and the next one.
+type ImageUpgrade struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// FetchImages unpacks the images of a system on this host, and pins those that the campaign has not pinned yet.
+func (c *Campaign) FetchImages(ctx context.Context, service system.Kind, progress io.Writer) error {
+	names := service.Images
+	if len(names) == 0 {
+		return nil
+	}
+	if len(c.Hosts) > 0 {
+		return &FieldError{Field: "hosts", Problem: "images run only in the sandbox: use workers to spread their cycles over hosts"}
+	}
+	if _, err := container.FindRuntime(); err != nil {
+		return &image.Error{Name: names[0], Err: err}
+	}
+	if c.Upgrade.To != "" && !slices.Contains(names, c.Upgrade.To) {
+		names = append(slices.Clip(names), c.Upgrade.To)
+	}
+	cache := image.UserCache()
+	cache.Progress, cache.Copies = progress, c.copies
+	pins, errs := make([]image.Pin, len(names)), make([]error, len(names))
+	for i, name := range names {
+		pins[i].Name = name
+		if known := slices.IndexFunc(c.Images, func(p image.Pin) bool { return p.Name == name }); known >= 0 {
+			pins[i] = c.Images[known]
+		}
+		pins[i], errs[i] = cache.Fetch(ctx, pins[i], c.Folder)
+	}
+	err := errors.Join(errs...)
+	if err == nil {
+		c.Images = pins
+	}
+	return err
+}
+
+// ImageFolders returns the folders of the pinned images by their names.
+func (c Campaign) ImageFolders() map[string]string {
+	folders := map[string]string{}
+	for _, pin := range c.Images {
+		folders[pin.Name] = image.UserCache().Dir(pin)
+	}
+	return folders
+}

@@ -1,0 +1,102 @@
+package container
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/runtime-spec/specs-go"
+
+	"chaosctl/internal/sys/nodepath"
+)
+
+func special(kind, target, options string) specs.Mount {
+	return specs.Mount{Type: kind, Source: kind, Destination: target, Options: strings.Split(options, ",")}
+}
+
+func bind(source, target string) specs.Mount {
+	return specs.Mount{Type: "bind", Source: source, Destination: target, Options: []string{"bind"}}
+}
+
+// mounts returns all mounts of the container, each after those above it.
+func (t Task) mounts(d *disk) ([]specs.Mount, error) {
+	all := []specs.Mount{
+		special("proc", "/proc", "nosuid,noexec,nodev"),
+		special("sysfs", "/sys", "nosuid,noexec,nodev,ro"),
+		special("tmpfs", "/dev", "nosuid,mode=755,size=65536k"),
+		special("devpts", "/dev/pts", "nosuid,noexec,newinstance,ptmxmode=0666,mode=0620"),
+		special("tmpfs", "/dev/shm", fmt.Sprint("nosuid,noexec,nodev,mode=1777,size=", cmp.Or(t.ShmSize, defaultShmSize))),
+	}
+	for name, text := range t.nameFiles() {
+		if err := os.WriteFile(filepath.Join(bundle, name), []byte(text), 0o644); err != nil {
+			return nil, err
+		}
+		all = append(all, bind(filepath.Join(bundle, name), "/etc/"+name))
+	}
+	for _, m := range t.Mounts {
+		mount, err := t.mount(d, m)
+		if err != nil {
+			return nil, fmt.Errorf("mount %s: %w", m.Target, err)
+		}
+		if m.ReadOnly {
+			mount.Options = append(mount.Options, "ro")
+		}
+		all = append(all, mount)
+	}
+	own := OwnDir(t.Disk)
+	all = append(all, bind(own, own))
+	if path := os.Getenv(assertionsVariable); path != "" {
+		file, err := os.OpenFile(path, os.O_CREATE, 0o600)
+		if err = cmp.Or(err, file.Chmod(0o666), file.Close()); err != nil {
+			return nil, err
+		}
+		all = append(all, bind(path, path))
+	}
+	slices.SortStableFunc(all, func(a, b specs.Mount) int {
+		return strings.Count(a.Destination, "/") - strings.Count(b.Destination, "/")
+	})
+	return all, cmp.Or(os.MkdirAll(own, 0o755), makeReachable(own))
+}
+
+// makeReachable lets every user pass the folders of the image above a path of the host, such as /root.
+func makeReachable(path string) error {
+	path, err := nodepath.InRoot(root, filepath.Dir(path))
+	for ; err == nil && path != root; path = filepath.Dir(path) {
+		if info, _ := os.Stat(path); info != nil && info.Mode()&0o011 != 0o011 {
+			err = os.Chmod(path, info.Mode()|0o011)
+		}
+	}
+	return err
+}
+
+func (t Task) mount(d *disk, m Mount) (specs.Mount, error) {
+	target := filepath.Join("/", m.Target)
+	name := url.PathEscape(target[1:])
+	switch m.Kind {
+	case Tmpfs:
+		return special("tmpfs", target, strings.Join(append([]string{"nosuid,noexec,nodev"}, m.Options...), ",")), nil
+	case Bind:
+		source, err := d.copyOnWrite(m.Source, "bind-"+name)
+		if !errors.Is(err, errNoSource) {
+			return bind(source, target), err
+		}
+		m.Source, m.NoCopy = "", true // Docker would create an empty folder
+	}
+	dir := d.path("volume-" + name)
+	if m.Source != "" {
+		dir = d.path("named-" + url.PathEscape(m.Source))
+	}
+	if m.Kind == SharedVolume {
+		dir = filepath.Join(filepath.Dir(d.dir), filepath.Base(dir))
+	}
+	seed, err := nodepath.InRoot(filepath.Join(t.Image, RootFolder), target)
+	if m.NoCopy {
+		seed = ""
+	}
+	return bind(dir, target), cmp.Or(err, d.createVolume(dir, seed, m.Kind == SharedVolume))
+}
