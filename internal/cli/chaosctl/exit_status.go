@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner/fleet"
 	"chaosctl/internal/runner/plugin"
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/joined"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -115,7 +116,7 @@ func classify(err error) *failure {
 		return &failure{ExitRefused, codeNoLab, err}
 	case is[*fleet.Error](err):
 		return &failure{ExitRefused, codeEngine, err}
-	case is[*runner.BinaryError](err):
+	case is[*runner.BinaryError](err), is[*image.Error](err):
 		return &failure{ExitRefused, codeNoBinary, err}
 	case is[*attach.UnhealthyError](err):
 		return &failure{ExitRefused, codeUnhealthy, err}

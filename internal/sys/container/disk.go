@@ -23,7 +23,8 @@ type disk struct {
 }
 
 func openDisk(dir string) (*disk, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	// Other users of the host must reach neither setuid programs nor folders that the container opens to all.
+	if err := cmp.Or(os.MkdirAll(dir, 0o700), os.Chmod(dir, 0o700)); err != nil {
 		return nil, err
 	}
 	dir, err := filepath.EvalSymlinks(dir)
@@ -138,10 +139,10 @@ func (d *disk) createVolume(dir, seed string, isShared bool) error {
 		return nil
 	}
 	if d.isNew = true; !hasSeed {
-		return os.Mkdir(dir, 0o755)
+		return os.MkdirAll(dir, 0o755)
 	}
 	unfinished := filepath.Join(d.dir, nodepath.Scratch, filepath.Base(dir)) // the node may be killed meanwhile
-	if err := cmp.Or(copyTree(seed, unfinished), d.syncNew()); err != nil {
+	if err := cmp.Or(os.MkdirAll(unfinished, 0o755), copyTree(seed, unfinished), d.syncNew()); err != nil {
 		return err
 	}
 	return os.Rename(unfinished, dir)

@@ -2,6 +2,7 @@ package container
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/url"
@@ -80,12 +81,22 @@ func (t Task) mount(d *disk, m Mount) (specs.Mount, error) {
 	switch m.Kind {
 	case Tmpfs:
 		return special("tmpfs", target, strings.Join(append([]string{"nosuid,noexec,nodev"}, m.Options...), ",")), nil
+	case SharedBind:
+		info, _ := os.Stat(m.Source)
+		if _, hasDisks := nodepath.Below(m.Source, t.Disk); !hasDisks && (info == nil || info.IsDir()) { // else it cannot be copied
+			dir := filepath.Join(filepath.Dir(d.dir), fmt.Sprintf("%sbind-%.8x", nodepath.MountPrefix, sha256.Sum256([]byte(m.Source))))
+			return bind(dir, target), d.createVolume(dir, m.Source, true)
+		}
+		fallthrough
 	case Bind:
 		source, err := d.copyOnWrite(m.Source, "bind-"+name)
 		if !errors.Is(err, errNoSource) {
 			return bind(source, target), err
 		}
 		m.Source, m.NoCopy = "", true // Docker would create an empty folder
+	}
+	if m.Disk != "" {
+		d = &disk{dir: m.Disk}
 	}
 	dir := d.path("volume-" + name)
 	if m.Source != "" {

@@ -42,6 +42,7 @@ const (
 	SharedVolume                  // the same for all nodes of a cluster, and on the disk of none
 	Bind                          // a folder or file of the user; changes go to the node's disk
 	Tmpfs                         // in memory, and empty at each start
+	SharedBind                    // a SharedVolume that starts as a copy of a folder of the user
 )
 
 // Mount is a file system in a container.
@@ -49,6 +50,7 @@ type Mount struct {
 	Kind     MountKind
 	Source   string // the name of a volume, which may be empty, or the absolute path of a Bind
 	Target   string
+	Disk     string // the folder of another node, if that has the Volume
 	ReadOnly bool
 	NoCopy   bool     // a volume starts empty
 	Options  []string // of a Tmpfs, such as size=1m

@@ -3,6 +3,7 @@ package container
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -81,6 +82,7 @@ func (t Task) prepare() (*specs.Spec, error) {
 	if err := d.overlay(filepath.Join(t.Image, RootFolder), "layer", root); err != nil {
 		return nil, err
 	}
+	isFirstStart := d.isNew
 	process, err := t.process()
 	if err != nil {
 		return nil, err
@@ -103,10 +105,25 @@ func (t Task) prepare() (*specs.Spec, error) {
 		}
 	case user.UID != 0:
 		err = filetree.GiveAway(OwnDir(t.Disk), &syscall.Credential{Uid: user.UID, Gid: user.GID})
+	case isFirstStart: // the entry point may drop root
+		err = openToAll(OwnDir(t.Disk))
 	}
 	return &specs.Spec{
 		Version: "1.0.0", Root: &specs.Root{Path: root, Readonly: t.ReadOnly}, Hostname: t.Hostname, Process: process, Mounts: mounts, Linux: linux,
 	}, cmp.Or(err, d.syncNew())
+}
+
+func openToAll(dir string) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+		case entry.IsDir():
+			err = os.Chmod(path, 0o777)
+		case entry.Type().IsRegular():
+			err = os.Chmod(path, 0o644)
+		}
+		return err
+	})
 }
 
 func (t Task) process() (*specs.Process, error) {
