@@ -146,7 +146,7 @@ TIMEOUT := -timeout 90m
 # End-to-end tests wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve
 # on a busy machine. Many other tests wait, too, so three packages run at a time.
 .PHONY: test
-test: NEEDS += crun nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
+test: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
 test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
 	rm -f bin/test-*.jsonl; status=0; \

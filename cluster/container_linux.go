@@ -19,7 +19,7 @@ import (
 	"chaosctl/internal/sys/procs"
 )
 
-// container is the state of a run whose command hands over to a container: see lifecycle.HandoverVariable. The runtime has ended
+// container is the state of a run whose command hands over to a container: see lifecycle.HandoverVariable. The command has ended
 // by then, so no fault hits it, and the first process of the sandbox gets the exit status.
 type container struct {
 	dir        string

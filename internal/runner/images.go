@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/image"
 )
 
@@ -25,9 +24,6 @@ func (c *Campaign) FetchImages(ctx context.Context, service system.Kind, progres
 	}
 	if len(c.Hosts) > 0 {
 		return &FieldError{Field: "hosts", Problem: "images run only in the sandbox: use workers to spread their cycles over hosts"}
-	}
-	if _, err := container.FindRuntime(); err != nil {
-		return &image.Error{Name: names[0], Err: err}
 	}
 	if c.Upgrade.To != "" && !slices.Contains(names, c.Upgrade.To) {
 		names = append(slices.Clip(names), c.Upgrade.To)

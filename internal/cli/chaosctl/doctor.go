@@ -2,14 +2,12 @@ package chaosctl
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/tools/doctor"
 	"chaosctl/reports"
 )
@@ -63,9 +61,6 @@ func (env Env) doctor(c *cli.Context) error {
 	}
 	if err := env.printSupport(results, c.String(flagOutput)); err != nil {
 		return outputError(err)
-	}
-	if _, err := container.FindRuntime(); err != nil && len(q.Hosts) == 0 { // no fault needs it
-		fmt.Fprintln(env.Stderr, "note:", err)
 	}
 	supported := 0
 	for _, r := range results {

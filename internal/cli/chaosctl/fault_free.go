@@ -113,8 +113,8 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 		return checksystem.Task{}, err
 	}
 	if err := env.fetchImages(c, &settings, service); err != nil {
-return checksystem.Task{}, err
-}
+		return checksystem.Task{}, err
+	}
 	task := checksystem.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
 		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,

@@ -106,8 +106,8 @@ func makeLike(dir, model string) error {
 
 var errNoSource = errors.New("the source does not exist")
 
-// copyOnWrite returns a path with the content of a folder or file of the user. Even a read-only mount needs it, because crun
-// creates the mount points below it.
+// copyOnWrite returns a path with the content of a folder or file of the user. Even a read-only mount needs it, because mount
+// points may be created below it.
 func (d *disk) copyOnWrite(source, name string) (string, error) {
 	info, err := os.Stat(source)
 	if errors.Is(err, os.ErrNotExist) {

@@ -11,27 +11,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/opencontainers/runtime-spec/specs-go"
-
 	"chaosctl/internal/sys/nodepath"
 )
 
-func special(kind, target, options string) specs.Mount {
-	return specs.Mount{Type: kind, Source: kind, Destination: target, Options: strings.Split(options, ",")}
-}
-
-func bind(source, target string) specs.Mount {
-	return specs.Mount{Type: "bind", Source: source, Destination: target, Options: []string{"bind"}}
-}
-
 // mounts returns all mounts of the container, each after those above it.
-func (t Task) mounts(d *disk) ([]specs.Mount, error) {
-	all := []specs.Mount{
-		special("proc", "/proc", "nosuid,noexec,nodev"),
-		special("sysfs", "/sys", "nosuid,noexec,nodev,ro"),
-		special("tmpfs", "/dev", "nosuid,mode=755,size=65536k"),
-		special("devpts", "/dev/pts", "nosuid,noexec,newinstance,ptmxmode=0666,mode=0620"),
-		special("tmpfs", "/dev/shm", fmt.Sprint("nosuid,noexec,nodev,mode=1777,size=", cmp.Or(t.ShmSize, defaultShmSize))),
+func (t Task) mounts(d *disk) ([]mountPoint, error) {
+	all := []mountPoint{
+		special("sysfs", "/sys", "ro"),
+		special("tmpfs", "/dev", "mode=755,size=65536k"),
+		special("devpts", "/dev/pts", "dev,newinstance,ptmxmode=0666,mode=0620"),
+		special("tmpfs", "/dev/shm", fmt.Sprint("mode=1777,size=", cmp.Or(t.ShmSize, defaultShmSize))),
+	}
+	for _, name := range []string{"null", "zero", "full", "random", "urandom", "tty"} {
+		all = append(all, bind("/dev/"+name, "/dev/"+name))
 	}
 	for name, text := range t.nameFiles() {
 		if err := os.WriteFile(filepath.Join(bundle, name), []byte(text), 0o644); err != nil {
@@ -44,9 +36,7 @@ func (t Task) mounts(d *disk) ([]specs.Mount, error) {
 		if err != nil {
 			return nil, fmt.Errorf("mount %s: %w", m.Target, err)
 		}
-		if m.ReadOnly {
-			mount.Options = append(mount.Options, "ro")
-		}
+		mount.isReadOnly = m.ReadOnly
 		all = append(all, mount)
 	}
 	own := OwnDir(t.Disk)
@@ -58,8 +48,8 @@ func (t Task) mounts(d *disk) ([]specs.Mount, error) {
 		}
 		all = append(all, bind(path, path))
 	}
-	slices.SortStableFunc(all, func(a, b specs.Mount) int {
-		return strings.Count(a.Destination, "/") - strings.Count(b.Destination, "/")
+	slices.SortStableFunc(all, func(a, b mountPoint) int {
+		return strings.Count(a.target, "/") - strings.Count(b.target, "/")
 	})
 	return all, cmp.Or(os.MkdirAll(own, 0o755), makeReachable(own))
 }
@@ -75,12 +65,12 @@ func makeReachable(path string) error {
 	return err
 }
 
-func (t Task) mount(d *disk, m Mount) (specs.Mount, error) {
+func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 	target := filepath.Join("/", m.Target)
 	name := url.PathEscape(target[1:])
 	switch m.Kind {
 	case Tmpfs:
-		return special("tmpfs", target, strings.Join(append([]string{"nosuid,noexec,nodev"}, m.Options...), ",")), nil
+		return special("tmpfs", target, strings.Join(m.Options, ",")), nil
 	case SharedBind:
 		info, _ := os.Stat(m.Source)
 		if _, hasDisks := nodepath.Below(m.Source, t.Disk); !hasDisks && (info == nil || info.IsDir()) { // else it cannot be copied

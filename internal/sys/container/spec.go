@@ -1,4 +1,4 @@
-// Package container runs an unpacked image with crun, in the network namespace and the cgroups of its caller. It needs a sandbox.
+// Package container runs an unpacked image in the network namespace and the cgroups of its caller. It needs a sandbox.
 package container
 
 import "time"

@@ -18,7 +18,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/procs"
 )
 
 const (
@@ -52,15 +51,6 @@ type Task struct {
 
 // OwnDir returns the folder on the disk of a node that its container sees under the same path. Servers may expect it to be empty.
 func OwnDir(disk string) string { return filepath.Join(disk, nodepath.MountPrefix+"dir") }
-
-// FindRuntime returns the path of crun.
-func FindRuntime() (string, error) {
-	path, err := procs.LookPath("crun", os.Getenv("PATH"))
-	if err != nil {
-		return "", errors.New("images need crun, which is not installed: install it, on Debian with: apt-get install crun")
-	}
-	return path, nil
-}
 
 // Command returns the command of the task. Variables that are added to its environment reach the container. The image is an
 // argument, so that an upgrade can replace it like a program.
@@ -109,12 +99,15 @@ func Program() cluster.Program {
 		if _, err := os.Stat("/run/host-proc"); err != nil || len(args) != 1 || json.Unmarshal([]byte(os.Getenv(taskVariable)), &t) != nil {
 			return errors.New("images run only in the sandbox of chaosctl")
 		}
+		runtime.LockOSThread() // namespaces and capabilities belong to a thread
+		if args[0] == firstArgument {
+			return fmt.Errorf("start the container: %w", becomeFirst())
+		}
 		t.Image = args[0]
 		t.Env = append(t.Env, slices.DeleteFunc(os.Environ(), func(entry string) bool {
 			name, _, _ := strings.Cut(entry, "=")
 			return name == "PATH" || name == taskVariable || name == lifecycle.HandoverVariable
 		})...)
-		runtime.LockOSThread() // namespaces belong to this thread, which becomes crun
 		shareOutput()
 		switch pid, isRunning := t.runningPID(); {
 		case isRunning && t.Mode >= Step:
@@ -122,7 +115,10 @@ func Program() cluster.Program {
 		case t.Mode == Probe:
 			return errNotRunning
 		}
-		return fmt.Errorf("start the container: %w", t.start())
+		if err := t.start(); err != nil {
+			return fmt.Errorf("start the container: %w", err)
+		}
+		return nil
 	}}
 }
 

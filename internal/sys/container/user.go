@@ -8,10 +8,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/opencontainers/runtime-spec/specs-go"
-
 	"chaosctl/internal/sys/nodepath"
 )
+
+type identity struct {
+	UID, GID int
+	Groups   []int
+}
 
 // accounts are the lines of /etc/passwd or /etc/group.
 type accounts [][]string
@@ -38,17 +41,17 @@ func readAccounts(root, file string) (all accounts) {
 }
 
 // find looks up a name or a number. A number needs no account.
-func (a accounts) find(name string) (id uint32, line []string, ok bool) {
+func (a accounts) find(name string) (id int, line []string, ok bool) {
 	line = []string{idField: name, homeField: ""}
 	if i := slices.IndexFunc(a, func(line []string) bool { return line[nameField] == name || line[idField] == name }); i >= 0 {
 		line = a[i]
 	}
 	number, err := strconv.ParseUint(line[idField], 10, 32)
-	return uint32(number), line, err == nil || name == "root"
+	return int(number), line, err == nil || name == "root"
 }
 
 // findUser looks up the user and the groups of a container in its own files.
-func (s Spec) findUser(root string) (user specs.User, home string, err error) {
+func (s Spec) findUser(root string) (user identity, home string, err error) {
 	name, group, _ := strings.Cut(s.User, ":")
 	uid, account, ok := readAccounts(root, "/etc/passwd").find(cmp.Or(name, "0"))
 	if !ok {
@@ -65,8 +68,8 @@ func (s Spec) findUser(root string) (user specs.User, home string, err error) {
 		if !ok {
 			return user, "", fmt.Errorf("the image has no group %q: give one from its /etc/group, or a number", name)
 		}
-		user.AdditionalGids = append(user.AdditionalGids, gid)
+		user.Groups = append(user.Groups, gid)
 	}
-	user.UID, user.GID = uid, user.AdditionalGids[0]
+	user.UID, user.GID = uid, user.Groups[0]
 	return user, cmp.Or(account[homeField], "/"), nil
 }

@@ -10,7 +10,6 @@ import (
 	"os"
 	"time"
 
-	"chaosctl/internal/sys/image"
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
@@ -24,6 +23,7 @@ import (
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/image"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -41,7 +41,7 @@ type Task struct {
 	Binary     string             `json:"binary"`        // the program of the system, an absolute path
 	Set        map[string]string  `json:"set,omitempty"` // settings of the system
 	Discovery  *attach.Discovery  `json:"discovery,omitempty"`
-	Images []image.Pin `json:"images,omitempty"`
+	Images     []image.Pin        `json:"images,omitempty"`
 	FaultFiles []runner.FaultFile `json:"fault_files,omitempty"`
 	LogDir     string             `json:"log_dir,omitempty"`     // for the output of the nodes, an absolute path
 	Attached   bool               `json:"attached,omitempty"`    // the service runs already

@@ -1,0 +1,84 @@
+package container
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/cluster"
+)
+
+// firstArgument selects becomeFirst. Only a process in the new pid namespace can mount its /proc.
+const firstArgument = "--first-process"
+
+// startFirst starts PID 1 of a container whose files are mounted. It returns once that runs its program, or has failed.
+func (p process) startFirst() (*exec.Cmd, error) {
+	ours, theirs, err := os.Pipe()
+	if err = cmp.Or(err, writeJSON(bundle+"/"+processFile, p)); err != nil {
+		return nil, err
+	}
+	defer ours.Close()
+	a := &syscall.SysProcAttr{Setsid: true, Cloneflags: unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS}
+	if p.HasOneUser && p.User.UID+p.User.GID != 0 { // that user appears under the ids that the image wants
+		a.Cloneflags |= unix.CLONE_NEWUSER
+		a.UidMappings, a.GidMappings = []syscall.SysProcIDMap{{ContainerID: p.User.UID, Size: 1}}, []syscall.SysProcIDMap{{ContainerID: p.User.GID, Size: 1}}
+		a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SETPCAP}
+	}
+	cmd := cluster.Self(programName, firstArgument)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles, cmd.SysProcAttr = os.Stdin, os.Stdout, os.Stderr, []*os.File{theirs}, a
+	if err := cmp.Or(cmd.Start(), theirs.Close()); err != nil {
+		return nil, err
+	}
+	_, err = io.Copy(io.Discard, ours)
+	return cmd, err
+}
+
+// becomeFirst replaces this process by the program of the container. It returns only if it fails.
+func becomeFirst() error {
+	const pipe = 3
+	unix.CloseOnExec(pipe)
+	var p process
+	if err := readJSON(bundle+"/"+processFile, &p); err != nil {
+		return err
+	}
+	if err := cmp.Or(os.NewSyscallError("sethostname", unix.Sethostname([]byte(p.Hostname))), changeRoot()); err != nil {
+		return err
+	}
+	path, err := p.assume()
+	if err != nil {
+		return err
+	}
+	if err = syscall.Exec(path, p.Args, p.Env); errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("the image lacks %s or its interpreter: %w", path, err)
+	}
+	return os.NewSyscallError("exec "+path, err)
+}
+
+// changeRoot leaves no mount of the host, and no way to its kernel settings.
+func changeRoot() error {
+	if err := cmp.Or(unix.Mount(root, root, "", unix.MS_BIND|unix.MS_REC, ""), special("proc", "/proc", "").attach(), unix.Chdir(root)); err != nil {
+		return err
+	}
+	if err := unix.PivotRoot(".", "."); err != nil {
+		return os.NewSyscallError("pivot_root", err)
+	}
+	return cmp.Or(unix.Unmount(".", unix.MNT_DETACH), unix.Chdir("/"), protectProc())
+}
+
+func protectProc() (err error) {
+	for path, source := range map[string]string{
+		"/proc/acpi": "", "/proc/bus": "", "/proc/fs": "", "/proc/irq": "", "/proc/scsi": "", "/proc/sys": "", "/proc/sysrq-trigger": "",
+		"/proc/kcore": os.DevNull, "/proc/keys": os.DevNull,
+	} {
+		if _, missing := os.Stat(path); missing == nil {
+			err = cmp.Or(err, unix.Mount(cmp.Or(source, path), path, "", unix.MS_BIND, ""), makeReadOnly(path))
+		}
+	}
+	return err
+}
