@@ -2,6 +2,7 @@ package links
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -21,9 +22,13 @@ type Container struct {
 // quarantine is how long a cut refuses a new address that may belong to a returning node. The caller names that node meanwhile.
 const quarantine = 2500 * time.Millisecond
 
+// maxSilence is the time without a response after which a server may be a node behind the cut, such as its Kubernetes service.
+const maxSilence = 500 * time.Millisecond
+
 // stranger is an address that belongs to no known node.
 type stranger struct {
 	trusted   time.Time // the end of its quarantine
+	responded time.Time // last on a connection that this node has opened; zero for a client
 	hasPassed bool      // with a datagram or a new connection
 }
 
@@ -54,6 +59,11 @@ func (f *Filter) Update(number int, t Topology) {
 }
 
 func (e *activeEffect) update(t Topology) {
+	if e.Container != nil && slices.ContainsFunc(t.Container.Away, func(peer int) bool { return !slices.Contains(e.Container.Away, peer) }) {
+		maps.DeleteFunc(e.strangers, func(_ netip.Addr, s stranger) bool {
+			return !s.responded.IsZero() && time.Since(s.responded) > maxSilence
+		})
+	}
 	e.Topology = t
 	for address, peer := range t.Container.Peers {
 		if e.strangers[address].hasPassed && e.cutsFrom(peer) {
@@ -105,10 +115,13 @@ func (e *activeEffect) quarantines(p packet, now time.Time) bool {
 	s, isKnown := e.strangers[p.from.Addr()]
 	switch {
 	case isKnown:
-	case len(e.strangers) >= maxSockets, isExpected && !begins: // the last packets of a node must not make its address trusted
+	case len(e.strangers) >= maxSockets, !begins && !p.isEstablished, isExpected && !begins: // the last packets of a node must not make its address trusted
 		return false
 	case isExpected:
 		s.trusted = now.Add(quarantine)
+	}
+	if (p.isEstablished || p.isHandshake && !p.opens) && !slices.Contains(e.Container.Ports, p.to.Port()) {
+		s.responded = now
 	}
 	isHeld := isExpected && begins && now.Before(s.trusted)
 	s.hasPassed = s.hasPassed || begins && !isHeld
