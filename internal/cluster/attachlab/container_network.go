@@ -108,19 +108,16 @@ type part struct {
 	isLate bool // its network is younger than the impairment
 }
 
-// cover adds the effect to the sites that lack it, and updates the others; mu is held.
+// cover adds the effect to the sites that lack it; mu is held.
 func (m *impairment) cover(ctx context.Context, at layout, isLate bool) error {
 	nodes := at.leaders()
 	added := make([]*agent.Impairment, len(nodes))
 	err := joined.First(nodes, func(i, node int) (err error) {
 		s, t := at.sites[node], m.lab.topologyAt(node, at)
-		switch p, exists := m.parts[s]; {
-		case t.Container == nil && !exists:
-			added[i], err = s.host.AddEffect(ctx, m.effect, t)
-		case t.Container == nil:
+		switch _, exists := m.parts[s]; {
 		case exists:
-			t.Container.IsNew = p.isLate
-			err = p.Update(ctx, t)
+		case t.Container == nil:
+			added[i], err = s.host.AddEffect(ctx, m.effect, t)
 		case at.processes[node].PID != 0:
 			t.Container.IsNew = isLate
 			if added[i], err = s.host.AddEffectIn(ctx, at.processes[node], m.effect, t); errors.Is(err, os.ErrProcessDone) {
@@ -138,6 +135,19 @@ func (m *impairment) cover(ctx context.Context, at layout, isLate bool) error {
 	return err
 }
 
+// update gives the containers the addresses of their peers; mu is held. That ends their quarantines, so it must follow cover.
+func (m *impairment) update(ctx context.Context, at layout) error {
+	return joined.First(at.leaders(), func(_, node int) error {
+		p, exists := m.parts[at.sites[node]]
+		if !exists || !at.isIsolated(node) {
+			return nil
+		}
+		t := m.lab.topologyAt(node, at)
+		t.Container.IsNew = p.isLate
+		return p.Update(ctx, t)
+	})
+}
+
 // moveImpairments follows the start or the end of a container.
 func (l *attachedLab) moveImpairments(ctx context.Context) {
 	for m := range l.active.Range {
@@ -153,7 +163,7 @@ func (m *impairment) move(ctx context.Context) {
 	}
 	at, err := m.lab.locate(ctx)
 	if err == nil {
-		err = m.cover(ctx, at, true)
+		err = cmp.Or(m.cover(ctx, at, true), m.update(ctx, at))
 	}
 	m.missed = cmp.Or(m.missed, err)
 }

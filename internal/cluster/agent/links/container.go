@@ -20,7 +20,7 @@ type Container struct {
 }
 
 // quarantine is how long a cut refuses a new address that may belong to a returning node. The caller names that node meanwhile.
-const quarantine = 2500 * time.Millisecond
+const quarantine = 5 * time.Second
 
 // maxSilence is the time without a response after which a server may be a node behind the cut, such as its Kubernetes service.
 const maxSilence = 500 * time.Millisecond
