@@ -29,7 +29,7 @@ engine_guards() {
 	docker kill fleeting >/dev/null
 }
 
-engine_moves() {
+scenario_moves() {
 	local before
 	before=$(address_of shop-etcd-1-1)
 	# Another container takes the address while the node is down.

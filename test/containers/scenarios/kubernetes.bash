@@ -52,7 +52,7 @@ engine_guards() {
 	PATH=$PWD/agent:$PATH passes etcd 1 'pause(for=1s)'
 }
 
-engine_moves() {
+scenario_moves() {
 	local before
 	before=$(address_of etcd-1)
 	passes etcd 2 'delete_pod(node=1)'
