@@ -2,9 +2,13 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"chaosctl/internal/sys/wait"
 )
 
 // Dependent is a Server with nodes that cannot start without others.
@@ -36,6 +40,11 @@ func (c *Cluster) startInOrder(ctx context.Context) error {
 	for i := 0; i < len(starts) && err == nil; i++ {
 		err = starts[i].setup(ctx)
 	}
+	for _, n := range c.nodes {
+		if err == nil && n.reliesOnRestart() && !n.Running() { // without a port, it was ready before it missed the others
+			err = n.startPatiently(ctx)
+		}
+	}
 	return err
 }
 
@@ -62,7 +71,7 @@ func (s *nodeStart) run(ctx context.Context, all []nodeStart) error {
 			return err
 		}
 	}
-	err := s.node.Start(ctx)
+	err := s.node.startPatiently(ctx)
 	s.isReady = err == nil
 	return err
 }
@@ -72,4 +81,22 @@ func (s *nodeStart) setup(ctx context.Context) error {
 		s.setupOnce.Do(func() { s.setupErr = s.node.setup(ctx) })
 	}
 	return s.setupErr
+}
+
+// restarter is a Server with nodes that exit until the nodes that they need are ready.
+type restarter interface{ ReliesOnRestart(node int) bool }
+
+func (n *Node) reliesOnRestart() bool {
+	r, ok := n.system.(restarter)
+	return ok && r.ReliesOnRestart(n.config.Index)
+}
+
+// startPatiently repeats the start of a node that relies on restarts, with a backoff, until ctx ends.
+func (n *Node) startPatiently(ctx context.Context) error {
+	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, 2*time.Second) {
+		err := n.Start(ctx)
+		if _, hasExited := errors.AsType[*ExitedError](err); !hasExited || !n.reliesOnRestart() || !wait.Sleep(ctx, backoff) {
+			return err
+		}
+	}
 }

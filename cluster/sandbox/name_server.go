@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -16,6 +17,7 @@ import (
 const (
 	dnsPort      = 53
 	maxQuerySize = 4096
+	maxAnswers   = 26 // fit into 512 bytes
 )
 
 // LookupFailure is the way in which the name server fails.
@@ -36,7 +38,8 @@ type nameServer struct {
 	restore func() error // the files of the resolver
 	users   int          // guarded by Network.mu
 
-	mu       sync.Mutex // guards the field below, and the counters of its elements
+	mu       sync.Mutex // guards the fields below, and the counters of failures
+	aliases  [][]string // by node
 	failures []*FailedLookups
 }
 
@@ -114,40 +117,81 @@ func (s *nameServer) answer(m *dnsmessage.Message, from netip.Addr) bool {
 	question := m.Questions[0]
 	m.Header = dnsmessage.Header{ID: m.ID, Response: true, Authoritative: true, RecursionDesired: m.RecursionDesired, RecursionAvailable: true}
 	m.Answers, m.Authorities, m.Additionals = nil, nil, nil
-	node, record := s.find(question)
-	failure := NoSuchName
-	if node >= 0 {
-		failure = s.failure(Link{From: int(from.Unmap().As4()[3]) - 1, To: node})
+	failure, works := NoSuchName, false
+	for _, node := range s.find(question.Name.String()) {
+		if failure = s.failure(Link{From: int(from.Unmap().As4()[3]) - 1, To: node}); failure != "" {
+			continue
+		}
+		works = true
+		if record := s.record(question, node); record != nil {
+			m.Answers = append(m.Answers, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: question.Name, Class: dnsmessage.ClassINET}, Body: record})
+		}
 	}
 	switch {
+	case works:
+		// As in Docker, clients that take the first address reach each replica.
+		rand.Shuffle(len(m.Answers), func(i, j int) { m.Answers[i], m.Answers[j] = m.Answers[j], m.Answers[i] })
+		m.Answers = m.Answers[:min(len(m.Answers), maxAnswers)]
 	case failure == NoAnswer:
 		return false
 	case failure == NoSuchName:
 		m.RCode = dnsmessage.RCodeNameError
-	case failure != "":
+	default:
 		m.RCode = dnsmessage.RCodeServerFailure
-	case record != nil:
-		m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: question.Name, Class: dnsmessage.ClassINET}, Body: record}}
 	}
 	return true
 }
 
-// find returns the node that a question is about, or -1, and its record of the requested type, or nil.
-func (s *nameServer) find(q dnsmessage.Question) (node int, record dnsmessage.ResourceBody) {
-	name := strings.ToLower(q.Name.String())
-	for node := range s.nodes {
-		ip, forward := address(node+1), hostName(node)+"."
-		reverse := fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa.", ip[3], ip[2], ip[1], ip[0])
-		switch {
-		case name == forward && q.Type == dnsmessage.TypeA:
-			return node, &dnsmessage.AResource{A: [4]byte(ip)}
-		case name == reverse && q.Type == dnsmessage.TypePTR:
-			return node, &dnsmessage.PTRResource{PTR: dnsmessage.MustNewName(forward)}
-		case name == forward || name == reverse:
-			return node, nil
+// ServeAliases is ServeNames with further names of each node. Several nodes may share one, and an alias such as node1 hides that name.
+func (n *Network) ServeAliases(aliases [][]string) (stop func() error, err error) {
+	if stop, err = n.ServeNames(); err != nil {
+		return nil, err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if s := n.names; s != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.aliases = aliases
+	}
+	return stop, nil
+}
+
+// find returns the nodes that a name in a question stands for.
+func (s *nameServer) find(name string) (nodes []int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	matches := func(own string) bool { return strings.EqualFold(name, own+".") }
+	for node, aliases := range s.aliases {
+		if slices.ContainsFunc(aliases, matches) {
+			nodes = append(nodes, node)
 		}
 	}
-	return -1, nil
+	for node := 0; node < s.nodes && nodes == nil; node++ {
+		if ip := address(node + 1); matches(hostName(node)) || matches(fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa", ip[3], ip[2], ip[1], ip[0])) {
+			nodes = []int{node}
+		}
+	}
+	return nodes
+}
+
+// record returns a node's record of the requested type, or nil. Its address resolves to its first alias.
+func (s *nameServer) record(q dnsmessage.Question, node int) dnsmessage.ResourceBody {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch isReverse := strings.HasSuffix(strings.ToLower(q.Name.String()), ".in-addr.arpa."); {
+	case !isReverse && q.Type == dnsmessage.TypeA:
+		return &dnsmessage.AResource{A: [4]byte(address(node + 1))}
+	case isReverse && q.Type == dnsmessage.TypePTR:
+		own := hostName(node)
+		if node < len(s.aliases) && len(s.aliases[node]) > 0 {
+			own = s.aliases[node][0]
+		}
+		if name, err := dnsmessage.NewName(own + "."); err == nil {
+			return &dnsmessage.PTRResource{PTR: name}
+		}
+	}
+	return nil
 }
 
 // failure counts and returns the failure of a lookup, or "" if it works.

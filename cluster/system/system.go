@@ -44,6 +44,9 @@ type Kind struct {
 	// Unstated lists the keys that the description of the system could add, and that may explain a failure.
 	Unstated []string
 
+	// Notes tell the user what differs from the files that describe the system.
+	Notes []string
+
 	// Isolation is the level that transactions are checked for, unless the user chooses one; empty for serializable.
 	Isolation history.Isolation
 

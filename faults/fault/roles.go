@@ -36,6 +36,17 @@ func CheckRoleName(name string) error {
 	return nil
 }
 
+// CheckServiceName is CheckRoleName for a name that the user cannot choose freely. A role named primary or peer hides that word.
+func CheckServiceName(name string) error {
+	switch {
+	case !regexp.MustCompile(`^\w[\w.-]*$`).MatchString(name) || len(name) > 63:
+		return errors.New("its name must have up to 63 letters, digits and _ . -, and not start with . or -")
+	case slices.Contains([]string{all, anyNode, minority}, name), strings.Trim(name, "0123456789") == "":
+		return fmt.Errorf("%s already selects nodes: choose another name", name)
+	}
+	return nil
+}
+
 // members returns the nodes of a role, one bit each, or 0 if there is no such role.
 func (p *Params) members(role string) (nodes uint64) {
 	for _, node := range p.roles.Members(role) {

@@ -117,7 +117,7 @@ func (p *Params) NodeSet(name string) NodeSet {
 
 func (p *Params) parseNodeSet(text string) (set NodeSet, problem string) {
 	words := []string{all, anyNode, minority, primary}
-	if slices.Contains(words, text) {
+	if slices.Contains(words, text) && p.members(text) == 0 {
 		return NodeSet{text: text}, ""
 	}
 	var names []string
@@ -187,7 +187,7 @@ func (s NodeSet) Select(t Target, excluded ...int) ([]int, error) {
 	switch {
 	case s.text == all:
 		return numbers(1<<len(t.Nodes) - 1), nil
-	case s.text == primary:
+	case s.text == primary && s.nodes == 0:
 		return []int{t.Primary}, nil
 	case s.nodes == 0 && s.text != "":
 		nodes, err := t.RandomNodes(s.Size(len(t.Nodes)), excluded...)

@@ -68,6 +68,7 @@ type Selection struct {
 	System     string `json:"system,omitempty"`            // its name
 	Definition string `json:"system_definition,omitempty"` // of a service that a file describes
 	Folder     string `json:"system_folder,omitempty"`     // of that file
+	Compose    string `json:"system_compose,omitempty"`    // the services of its Compose file, with variables resolved
 }
 
 // Plugin is a program that a campaign uses as a fault or a checker.

@@ -16,7 +16,7 @@ import (
 func validateRoles(k system.Kind) error {
 	var errs []error
 	for i, role := range k.Roles {
-		err := fault.CheckRoleName(role.Name)
+		err := fault.CheckServiceName(role.Name)
 		switch {
 		case role.Count < 1:
 			err = errors.New("it needs at least one node")

@@ -75,9 +75,12 @@ func (h *History) DiskFailed(node int) bool {
 
 // MayExit reports whether a node may end by itself at a time, because it was starved or its disk returned errors. Many databases do that
 // deliberately, because the result of a failed write is unknown. A restart after the heal ends this permission, unless the node's files
-// are damaged. The harness restarts such a node; the verdict ends the excuse sooner.
+// are damaged. The harness restarts such a node; the verdict ends the excuse sooner. ReliesOnRestartUntil gives a further reason.
 func (h *History) MayExit(node int, at time.Duration) bool {
 	return h.CorruptedAt(node) <= at || slices.ContainsFunc(h.FaultWindows, func(w FaultWindow) bool {
+		if w.InjectStarted <= at && at < h.ReliesOnRestartUntil(w, node) {
+			return true
+		}
 		return w.allowsExit() && slices.Contains(w.Nodes, node) && w.InjectStarted != Never && w.InjectStarted <= at &&
 			!slices.ContainsFunc(h.Restarts, func(r Restart) bool {
 				return r.Node == node && r.Started > max(w.InjectStarted, w.Healed) && r.Started < at

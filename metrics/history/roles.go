@@ -1,6 +1,9 @@
 package history
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Role is a group of nodes that run the same program.
 type Role struct {
@@ -8,6 +11,14 @@ type Role struct {
 	Count     int    `json:"count"`
 	Serves    bool   `json:"serves"`     // clients send requests to its nodes
 	HoldsData bool   `json:"holds_data"` // each of its nodes stores a copy of the data
+
+	Group    string `json:"group,omitempty"`    // roles of one group can replace each other, such as etcd-1 and etcd-2
+	Restarts bool   `json:"restarts,omitempty"` // its nodes may exit when they lose another role, and rely on a restart
+}
+
+// CanReplace reports whether two roles are the same, or of one group.
+func (r Role) CanReplace(other Role) bool {
+	return r.Name == other.Name || r.Group != "" && r.Group == other.Group
 }
 
 // IsFrontEnd reports whether the role answers clients from the data of other nodes.
@@ -74,11 +85,11 @@ func without(nodes, others []int) []int {
 	return slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(others, node) })
 }
 
-// MustServe reports whether the system has to accept changes while some nodes are down. With roles, that needs a node of each role,
+// MustServe reports whether the system has to accept changes while some nodes are down. With roles, that needs a node of each group,
 // enough copies, and a majority of the nodes that are no front ends.
 func (h *History) MustServe(down []int) bool {
 	for _, role := range h.Roles {
-		if len(without(h.Roles.Members(role.Name), down)) == 0 {
+		if len(without(h.Roles.filter(h.Roles.Size(), role.CanReplace), down)) == 0 {
 			return false
 		}
 	}
@@ -109,4 +120,26 @@ func (h *History) Source(node int) (source int, isKnown bool) {
 		return holding[0], true
 	}
 	return 0, false
+}
+
+// maxRestarts is the number of restarts after a fault with which a node is in a crash loop.
+const maxRestarts = 3
+
+// ReliesOnRestartUntil returns until when a node may exit because a fault has disturbed its use of other roles, or Never. It may
+// notice a broken connection much later, so only a crash loop ends this.
+func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
+	role := h.Roles.Of(node)
+	isOfOtherGroup := func(other int) bool { return !role.CanReplace(h.Roles.Of(other)) }
+	if !role.Restarts || w.InjectStarted == Never || (w.Killed || w.Restarted) && !slices.ContainsFunc(w.Nodes, isOfOtherGroup) {
+		return Never
+	}
+	restarts := 0
+	for _, r := range h.Restarts {
+		if r.Node == node && r.Signaled == 0 && r.Started > max(w.InjectStarted, w.Healed) {
+			if restarts++; restarts == maxRestarts {
+				return r.Started
+			}
+		}
+	}
+	return Unbounded
 }

@@ -61,16 +61,29 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if err != nil {
 		return nil, err
 	}
-	c := localCluster{Cluster: nodes}
+	c := localCluster{Cluster: nodes, stopNames: func() error { return nil }}
+	if named, ok := server.(aliased); ok && named.Aliases() != nil {
+		if c.stopNames, err = l.network.ServeAliases(named.Aliases()); err != nil {
+			return nil, errors.Join(err, nodes.Close(context.Background()))
+		}
+	}
 	for _, n := range nodes.Nodes() {
 		c.nodes = append(c.nodes, node{n, runtime})
 	}
 	return c, nil
 }
 
+// aliased is a cluster.Server whose nodes have further host names.
+type aliased interface{ Aliases() [][]string }
+
 type localCluster struct {
 	*cluster.Cluster
-	nodes []lab.Node
+	nodes     []lab.Node
+	stopNames func() error
+}
+
+func (c localCluster) Close(ctx context.Context) error {
+	return errors.Join(c.Cluster.Close(ctx), c.stopNames())
 }
 
 func (c localCluster) Nodes() []lab.Node { return c.nodes }

@@ -71,6 +71,8 @@ const shortCycle = time.Second
 // awaitService waits until the service answers clients again, if it has to with the nodes that run.
 func (c *cycle) awaitService(ctx context.Context, probes *clients.Probes) {
 	if c.history.MustServe(c.downNodes()) {
+		ctx, stop := c.whileServiceIsOwed(ctx)
+		defer stop()
 		healed := time.Duration(0)
 		for _, w := range c.history.FaultWindows {
 			healed = max(healed, w.Healed)

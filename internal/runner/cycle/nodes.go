@@ -55,6 +55,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return c.clusterFailed(err)
 	}
 	c.allReady = true
+	c.skipFailedStarts()
 	c.markStarts()
 	c.observeStart(ctx, ready)
 	return nil
@@ -108,7 +109,7 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 		switch role := c.Roles.Of(node); {
 		case c.needsFrontEnd(node), injection.MustJoin(c.nodes.Nodes()[node]):
 			frontEnds = append(frontEnds, node)
-		case c.Settings.NeedsPeers || !role.Serves || len(cluster.Dependencies(c.Server, node)) > 0:
+		case c.Settings.NeedsPeers || !role.Serves || role.Restarts || len(cluster.Dependencies(c.Server, node)) > 0:
 			connected = append(connected, node)
 		default:
 			if err := c.restart(ctx, node); err != nil {
@@ -208,6 +209,11 @@ func (c *cycle) killedNodes() []int {
 			if w.MayLeaveDown() && !c.isRunning(node) && !slices.Contains(nodes, node) {
 				nodes = append(nodes, node)
 			}
+		}
+	}
+	for node := range c.Roles.Size() {
+		if c.awaitsRestart(node) && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
 		}
 	}
 	// Another fault may have hit a lost node, too. Its return would bring back the writes that only it had.

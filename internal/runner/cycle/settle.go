@@ -28,6 +28,9 @@ func (c *cycle) settleSurvivors(ctx context.Context) error {
 
 // settleAll waits until all nodes agree after a restart, and then heals the faults that have lasted until now.
 func (c *cycle) settleAll(ctx context.Context) error {
+	if c.anyAwaitsRestart() {
+		return errLateExit
+	}
 	if c.hasRestarted {
 		if c.workload.AwaitCatchUp != nil {
 			c.workload.AwaitCatchUp(ctx, &c.history)

@@ -9,9 +9,9 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// AimAt adapts a new generator to the roles of a system, and returns it. Fewer than two roles change no schedule.
+// AimAt adapts a new generator to the roles of a system, and returns it. Roles that are all alike change no schedule.
 func (g *Generator) AimAt(roles history.Roles) *Generator {
-	if len(roles) < 2 {
+	if !slices.ContainsFunc(roles, func(r history.Role) bool { return !r.CanReplace(roles[0]) || r.HoldsData != roles[0].HoldsData }) {
 		return g
 	}
 	g.roles = roles

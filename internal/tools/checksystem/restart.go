@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -30,6 +32,7 @@ func (c *testCluster) checkRestart(ctx context.Context, values map[string]string
 
 // checkRestartOf kills a node and starts it on its data.
 func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values map[string]string) (string, error) {
+	c.restartExited(ctx)
 	if exits := last.Exits(); len(exits) > 0 && !last.Running() { // no other step notices the end of a worker
 		return "", fmt.Errorf("%s has ended by itself: %s", history.NodeName(last.Config().Index), exits[len(exits)-1].Status)
 	}
@@ -40,6 +43,7 @@ func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values 
 	if err := c.restart(ctx, last); err != nil {
 		return "", err
 	}
+	defer c.supervise(ctx)()
 	took := time.Since(began).Round(time.Millisecond)
 	result := "with all keys"
 	switch {
@@ -60,7 +64,7 @@ func (c *testCluster) restart(ctx context.Context, node lab.Node) error {
 	}
 	ready, cancel := c.ReadyContext(ctx)
 	defer cancel()
-	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData || len(cluster.Dependencies(c.server, node.Config().Index)) > 0 {
+	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData || role.Restarts || len(cluster.Dependencies(c.server, node.Config().Index)) > 0 {
 		return node.Start(ready)
 	}
 	if err := c.lab.Isolate(node.Config().Index); err != nil {
@@ -84,4 +88,28 @@ func (c *testCluster) awaitAnswer(ctx context.Context, n cluster.NodeConfig) err
 		_, err := c.system.ReadAll(ctx, n, c.space)
 		return err
 	})
+}
+
+// restartExited starts the nodes that have exited and rely on a restart.
+func (c *testCluster) restartExited(ctx context.Context) {
+	for i, n := range c.nodes.Nodes() {
+		if c.roles.Of(i).Restarts && !n.Running() {
+			_ = c.restart(ctx, n) // the step that needs the node reports it
+		}
+	}
+}
+
+// supervise repeats restartExited, because a node notices the loss of another one only when it uses it.
+func (c *testCluster) supervise(ctx context.Context) (stop func()) {
+	watching, cancel := context.WithCancel(ctx)
+	var group sync.WaitGroup
+	group.Go(func() {
+		for wait.Sleep(watching, 100*time.Millisecond) {
+			c.restartExited(ctx)
+		}
+	})
+	return func() {
+		cancel()
+		group.Wait()
+	}
 }

@@ -19,6 +19,11 @@ func (m *Model) findConditions() {
 			continue
 		}
 		m.addWindow(w)
+		for node := range m.Roles.Size() {
+			if until := m.ReliesOnRestartUntil(*w, node); until != history.Never {
+				m.add(condition{fault: w, possible: Interval{w.InjectStarted, until}}, failing, node)
+			}
+		}
 		for _, node := range w.Nodes {
 			m.addAftermath(w, node, slices.Contains(lost, node) && (w.Disk == history.DiskGone || w.Disk == history.DiskCorrupt))
 		}
@@ -113,6 +118,11 @@ func (m *Model) addExit(e history.Exit) {
 	} else if w := c.fault; w != nil && w.Restarted && len(w.Nodes) == 1 && m.nextExit(e.Node, w.InjectStarted) == e.At {
 		// The fault has cut the next start short, so no restart has the time of its signal.
 		m.add(condition{fault: w, possible: Interval{w.InjectStarted, e.At}}, impaired, e.Node)
+	}
+	if c.fault == nil && m.Roles.Of(e.Node).Restarts {
+		if cause := m.find(failing, func(f *condition) bool { return f.node == e.Node && f.possible.has(e.At) }); cause != nil {
+			c.fault = cause.fault
+		}
 	}
 	m.add(c, down, e.Node)
 }

@@ -61,7 +61,7 @@ const (
 	cutOff                     // it exchanges no packets with some peers
 	down                       // its process has ended, and it is not back in the cluster
 	gone                       // it never returns
-	failing                    // it lacks a working disk, memory or files, so it may exit
+	failing                    // it lacks a working disk, memory, files or another role, so it may exit
 	lossy                      // it may lack data that it had stored, and has not caught up
 
 	away = stopped | cutOff | down
