@@ -1,0 +1,94 @@
+package compose
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/xrash/smetrics"
+)
+
+// The keys of a service. Any other one could change the verdict.
+const (
+	supportedKeys = `build command configs container_name depends_on deploy domainname entrypoint env_file environment expose extra_hosts group_add
+		healthcheck hostname image links logging networks ports profiles read_only restart scale secrets shm_size stop_signal tmpfs ulimits user
+		volumes working_dir
+		build.args build.context build.dockerfile build.dockerfile_inline build.network build.no_cache build.pull build.target
+		deploy.mode deploy.replicas deploy.resources deploy.restart_policy`
+	harmlessKeys = `annotations attach cpu_shares develop dns dns_opt dns_search init label_file labels mac_address mem_reservation oom_score_adj
+		platform pull_policy pull_refresh_after stdin_open stop_grace_period tty
+		build.cache_from build.cache_to build.labels build.platforms build.provenance build.sbom build.tags
+		deploy.endpoint_mode deploy.labels deploy.placement deploy.resources.reservations deploy.rollback_config deploy.update_config`
+	// nestedKeys have keys in these lists.
+	nestedKeys = `build deploy deploy.resources`
+)
+
+func isAmong(key, list string) bool { return slices.Contains(strings.Fields(list), key) }
+
+func (l *loader) checkTopLevel(model mapping) {
+	const known = "configs include name networks secrets services version volumes"
+	for _, key := range slices.Sorted(maps.Keys(model)) {
+		if !isAmong(key, known) && !isExtension(key) && !slices.Contains(l.Ignore, key) {
+			l.refusef(key, "this key is not supported%s", suggestion(key, strings.Fields(known)))
+		}
+	}
+}
+
+// checkKeys returns the keys of a service that apply. It notes or refuses the others.
+func (l *loader) checkKeys(service string, keys mapping) []string {
+	l.filter(service, "", keys)
+	return slices.Sorted(maps.Keys(keys))
+}
+
+func (l *loader) filter(service, prefix string, keys mapping) {
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		switch path := prefix + key; {
+		case isExtension(key), keys[key] == nil:
+		case isAmong(path, harmlessKeys), slices.Contains(l.Ignore, path):
+			l.ignored[path] = append(l.ignored[path], service)
+		case isAmong(path, nestedKeys):
+			l.filter(service, path+".", section(keys, key))
+			continue
+		case isAmong(path, supportedKeys):
+			continue
+		case prefix == "" && !slices.Contains(serviceKeys(), key):
+			l.refusef("services."+service+"."+key, "unknown key%s", suggestion(key, serviceKeys()))
+		case keys[key] != false: // privileged: false is the default
+			l.unsupported(service, path, path, "it is not supported, and could change the verdict")
+		}
+		delete(keys, key)
+	}
+}
+
+// unsupported refuses a setting under a key of a service, unless the description ignores it by its name.
+func (l *loader) unsupported(service, key, name, reason string) {
+	if slices.Contains(l.Ignore, name) {
+		l.ignored[name] = append(l.ignored[name], service)
+		return
+	}
+	l.refusef("services."+service+"."+key, "%s: to run without it, list %s under compose.ignore, or %s under compose.skip", reason, name, service)
+}
+
+// serviceKeys returns all keys that Compose defines for a service.
+func serviceKeys() (keys []string) {
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[types.ServiceConfig]()) {
+		if key, _, _ := strings.Cut(field.Tag.Get("yaml"), ","); len(key) > 1 {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// suggestion ends a message with the name that an unknown one is close to.
+func suggestion(unknown string, names []string) string {
+	for distance := 1; distance <= 2 && len(unknown) < 100; distance++ {
+		for _, name := range names {
+			if smetrics.WagnerFischer(unknown, name, 1, 1, 1) == distance {
+				return ": did you mean " + name + "?"
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,242 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	"github.com/compose-spec/compose-go/v2/override"
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/go-viper/mapstructure/v2"
+
+	"chaosctl/internal/input/textfile"
+)
+
+// Options say what to load.
+type Options struct {
+	Folder   string   // of the description
+	Files    []string // later ones override earlier ones
+	Profiles []string
+	Ignore   []string          // keys and mount targets that would be refused
+	Skip     []string          // services to leave out
+	Values   map[string]string // of variables; they win over the environment and .env
+}
+
+// mapping is a part of a file before it is decoded.
+type mapping = map[string]any
+
+// loader runs the stages of compose-go. It avoids that library's package loader, whose schema validator would add 9 ms of
+// initialization to each start of chaosctl.
+type loader struct {
+	Options
+	dir      string // of the first file
+	name     string // of the project
+	dotEnv   map[string]string
+	used     map[string]bool   // variables
+	places   map[string]string // file, line and column by the path of a key
+	order    []string          // of the services
+	reads    int
+	ignored  map[string][]string // services by key
+	notes    []string
+	problems []error
+}
+
+// Load reads a project. If it can be read but not run, it comes with an error that joins all reasons.
+func Load(o Options) (p *Project, err error) {
+	defer func() { // compose-go asserts types that its schema would have checked
+		if cause := recover(); cause != nil {
+			p, err = nil, fmt.Errorf("%s: a value has the wrong type, which docker compose config finds (%v)", o.Files[0], cause)
+		}
+	}()
+	if o.Folder, err = filepath.Abs(o.Folder); err != nil {
+		return nil, err
+	}
+	l := &loader{
+		Options: o, dir: filepath.Dir(inFolder(o.Folder, o.Files[0])),
+		used: map[string]bool{}, places: map[string]string{}, ignored: map[string][]string{},
+	}
+	l.name = filepath.Base(l.dir)
+	if l.dotEnv, err = readEnv(filepath.Join(l.dir, ".env"), l.lookup); err != nil && !errors.Is(err, fs.ErrNotExist) && !isDir(filepath.Join(l.dir, ".env")) {
+		return nil, err
+	}
+	model := mapping{}
+	for _, file := range l.files() {
+		if model, err = l.merge(model, inFolder(o.Folder, file), l.dir); err != nil {
+			return nil, err
+		}
+	}
+	if model, err = override.EnforceUnicity(model); err != nil {
+		return nil, err
+	}
+	p = l.project(model)
+	return p, errors.Join(l.problems...)
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// files notes an override file, which Docker Compose adds unless the user names files.
+func (l *loader) files() []string {
+	extension := filepath.Ext(l.Files[0])
+	other := strings.TrimSuffix(l.Files[0], extension) + ".override" + extension
+	if _, err := os.Stat(inFolder(l.Folder, other)); err == nil && len(l.Files) == 1 {
+		l.notef("%s is not used: to use it, list both files under compose.files", other)
+	}
+	return l.Files
+}
+
+func readEnv(path string, lookup dotenv.LookupFn) (map[string]string, error) {
+	text, err := textfile.Read(path, maxFileSize)
+	if err != nil {
+		return nil, err
+	}
+	values, err := dotenv.UnmarshalWithLookup(text, lookup)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return values, nil
+}
+
+const projectVariable = "COMPOSE_PROJECT_NAME"
+
+// lookup returns the value of a variable, and records its use.
+func (l *loader) lookup(name string) (string, bool) {
+	l.used[name] = true
+	return l.value(name)
+}
+
+func (l *loader) value(name string) (string, bool) {
+	if value, isSet := l.Values[name]; isSet {
+		return value, true
+	}
+	if name == "PWD" { // Docker Compose usually runs in the folder of its file
+		return l.dir, true
+	}
+	if value, isSet := os.LookupEnv(name); isSet {
+		return value, true
+	}
+	value, isSet := l.dotEnv[name]
+	if !isSet && name == projectVariable {
+		return cmp.Or(strings.TrimLeft(regexp.MustCompile(`[^a-z0-9_-]`).ReplaceAllString(strings.ToLower(l.name), ""), "_-"), "compose"), true
+	}
+	return value, isSet
+}
+
+// project translates the services that are enabled.
+func (l *loader) project(model mapping) *Project {
+	p := &Project{}
+	p.Name, _ = l.value(projectVariable)
+	l.checkTopLevel(model)
+	all, configs := section(model, "services"), map[string]types.ServiceConfig{}
+	if len(all) > maxServices {
+		l.refusef("services", "a project may have %d, also with those that do not run", maxServices)
+		return nil
+	}
+	if fromEnv, _ := l.value("COMPOSE_PROFILES"); l.Profiles == nil {
+		l.Profiles = strings.Split(strings.ReplaceAll(fromEnv, " ", ""), ",")
+	}
+	for _, name := range l.Skip {
+		if all[name] == nil {
+			l.problems = append(l.problems, fmt.Errorf("skip: unknown service %q%s", name, suggestion(name, slices.Sorted(maps.Keys(all)))))
+		}
+	}
+	for _, name := range append(l.order, slices.Sorted(maps.Keys(all))...) {
+		if _, isKnown := configs[name]; isKnown || all[name] == nil {
+			continue
+		}
+		keys, c := section(all, name), types.ServiceConfig{Name: name}
+		l.decode(&c, keys, "profiles", "scale")
+		if c.HasProfile(l.Profiles) && !slices.Contains(l.Skip, name) {
+			if l.decode(&c, keys, l.checkKeys(name, keys)...); c.GetScale() != 0 {
+				p.Services = append(p.Services, l.service(c, model))
+			}
+		}
+		configs[name] = c
+	}
+	if len(p.Services) == 0 {
+		l.refusef("services", "there is none to run: add one, or enable its profile under compose.profiles")
+	}
+	l.connect(p, configs)
+	shareBuilds(p, configs)
+	for _, key := range slices.Sorted(maps.Keys(l.ignored)) {
+		l.notef("%s of %s is ignored", key, strings.Join(l.ignored[key], ", "))
+	}
+	p.Variables, p.Notes = slices.Sorted(maps.Keys(l.used)), slices.Compact(slices.Sorted(slices.Values(l.notes)))
+	return p
+}
+
+// decode sets fields of a service one by one, so that a mistake has its place.
+func (l *loader) decode(c *types.ServiceConfig, service mapping, keys ...string) {
+	for _, key := range keys {
+		if service[key] == nil {
+			continue
+		}
+		decoder, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
+			Result: c, TagName: "yaml", Squash: true, WeaklyTypedInput: true, ErrorUnused: true, DecodeHook: decodeShortForm,
+		})
+		if err == nil {
+			err = decoder.Decode(mapping{key: service[key]})
+		}
+		if err != nil {
+			l.refusef("services."+c.Name+"."+key, "%s", strings.Join(strings.Fields(cmp.Or(errors.Unwrap(err), err).Error()), " "))
+		}
+	}
+}
+
+// decodeShortForm lets the types of compose-go read their several forms. It drops the extensions of sections.
+func decodeShortForm(from, to reflect.Value) (any, error) {
+	target := reflect.New(to.Type())
+	if own, ok := target.Interface().(interface{ DecodeMapstructure(any) error }); ok && from.Type() != to.Type() {
+		if _, isCommand := own.(*types.ShellCommand); isCommand && from.Kind() != reflect.String && from.Kind() != reflect.Slice {
+			return nil, errors.New("must be a string or a list") // compose-go would drop it
+		}
+		err := own.DecodeMapstructure(from.Interface())
+		return target.Elem().Interface(), err
+	}
+	if keys, ok := from.Interface().(mapping); ok && to.Kind() == reflect.Struct {
+		maps.DeleteFunc(keys, func(key string, _ any) bool { return isExtension(key) })
+	}
+	return from.Interface(), nil
+}
+
+func isExtension(key string) bool { return strings.HasPrefix(key, "x-") }
+
+// section returns the mapping under a path of keys, or nil.
+func section(m mapping, path ...string) mapping {
+	for _, key := range path {
+		m, _ = m[key].(mapping)
+	}
+	return m
+}
+
+func (l *loader) notef(format string, args ...any) {
+	l.notes = append(l.notes, fmt.Sprintf(format, args...))
+}
+
+// refusef records a problem with a key.
+func (l *loader) refusef(path, format string, args ...any) {
+	at := path
+	for at != "" && l.places[at] == "" {
+		at = at[:max(0, strings.LastIndex(at, "."))]
+	}
+	l.problems = append(l.problems, fmt.Errorf("%s: %s: %s", cmp.Or(l.places[at], l.Files[0]), path, fmt.Sprintf(format, args...)))
+}
+
+// relative shortens a path in the folder of the description.
+func (l *loader) relative(path string) string {
+	if short, err := filepath.Rel(l.Folder, path); err == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return path
+}

@@ -1,0 +1,100 @@
+// Package compose reads a Compose file into the settings of containers. It starts nothing.
+package compose
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"chaosctl/internal/sys/container"
+)
+
+// Project is a Compose file with its variables resolved. A campaign stores it, so that later changes of files and of the environment
+// do not reach its shards, workers and replays.
+type Project struct {
+	Name      string    `json:"name"`
+	Services  []Service `json:"services"`            // in the order of the file
+	Variables []string  `json:"variables,omitempty"` // the names that the files use
+	Notes     []string  `json:"notes,omitempty"`     // about ignored keys
+}
+
+// Service is a service with at least one replica. Its paths in the folder of the description are relative, because a worker has a copy.
+type Service struct {
+	Name      string            `json:"name"`
+	Image     string            `json:"image"`
+	Build     *Build            `json:"build,omitempty"` // it makes Image
+	Replicas  int               `json:"replicas"`
+	Ports     []int             `json:"ports,omitempty"`      // of TCP, in the container
+	Aliases   []string          `json:"aliases,omitempty"`    // further host names
+	DependsOn map[string]string `json:"depends_on,omitempty"` // conditions by service
+	Restarts  bool              `json:"restarts,omitempty"`
+	Container container.Spec    `json:"container"` // all volumes have the kind Volume
+}
+
+// The conditions of depends_on.
+const (
+	Started   = "service_started"
+	healthy   = "service_healthy"
+	completed = "service_completed_successfully"
+)
+
+// Service returns a service by its name, or nil.
+func (p *Project) Service(name string) *Service {
+	if i := slices.IndexFunc(p.Services, func(s Service) bool { return s.Name == name }); i >= 0 {
+		return &p.Services[i]
+	}
+	return nil
+}
+
+// IsAwaited reports whether another service waits for the end of a service.
+func (p *Project) IsAwaited(name string) bool {
+	return slices.ContainsFunc(p.Services, func(s Service) bool { return s.DependsOn[name] == completed })
+}
+
+// HostNames returns the names of a replica, counted from 0. No other replica has the first one.
+func (p *Project) HostNames(service string, replica int) []string {
+	s, own := p.Service(service), fmt.Sprintf("%s-%s-%d", p.Name, service, replica+1)
+	if s.Replicas > 1 {
+		return append([]string{own, service}, s.Aliases...)
+	}
+	return append([]string{service, own}, s.Aliases...)
+}
+
+// Placeholder returns the text that stands for a secret var until Decode.
+func Placeholder(name string) string { return "chaosctl-secret-" + name + "-value" }
+
+// Encode returns the project as a campaign stores it.
+func (p *Project) Encode() string {
+	text, _ := json.Marshal(p) // it has only strings and numbers
+	return string(text)
+}
+
+// Decode returns a stored project with absolute paths, and with the values of secret vars.
+func Decode(text, folder string, secrets map[string]string) (*Project, error) {
+	var pairs []string
+	for name, value := range secrets {
+		quoted, _ := json.Marshal(value) // a string is always valid
+		pairs = append(pairs, Placeholder(name), string(quoted[1:len(quoted)-1]))
+	}
+	p := &Project{}
+	if err := json.Unmarshal([]byte(strings.NewReplacer(pairs...).Replace(text)), p); err != nil {
+		return nil, fmt.Errorf("the stored services are damaged: %w", err)
+	}
+	for _, s := range p.Services {
+		for i, m := range s.Container.Mounts {
+			if m.Kind == container.Bind {
+				s.Container.Mounts[i].Source = inFolder(folder, m.Source)
+			}
+		}
+	}
+	return p, nil
+}
+
+func inFolder(folder, path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(folder, path)
+}
