@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/client"
 	"chaosctl/cluster/httpclient"
@@ -37,7 +39,8 @@ type adapter struct {
 	readKey func(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error)
 	// largeList has an element while a list of more than largeList bytes is read.
 	largeList chan struct{}
-	writes    atomic.Int64 // that were sent
+	writes    atomic.Int64       // that were sent
+	jobs      singleflight.Group // of a Compose file, by their folders
 
 	mu      sync.Mutex                // guards the fields below
 	written map[string]map[string]int // by namespace, the keys and their order, for services that cannot list their keys

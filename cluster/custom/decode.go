@@ -228,7 +228,7 @@ func (d *decoder) list(path string, node ast.Node) []string {
 	sequence, isSequence := node.(*ast.SequenceNode)
 	if !isSequence {
 		example := "[200, some words]"
-		if strings.HasPrefix(path, "log.") || strings.HasSuffix(path, ".values") || strings.HasSuffix(path, ".depends_on") || strings.HasSuffix(path, ".args") || path == "defaults.faults" {
+		if strings.HasPrefix(path, "log.") || strings.HasPrefix(path, "compose.") || strings.HasSuffix(path, ".values") || strings.HasSuffix(path, ".depends_on") || strings.HasSuffix(path, ".args") || path == "defaults.faults" {
 			example = "[one, another]"
 		}
 		d.add(path, "it must be a list, such as %s, not %s", example, describe(node))

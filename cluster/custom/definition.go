@@ -35,7 +35,8 @@ type Definition struct {
 	Log      logPatterns               `yaml:"log"`
 	Faults   map[string]describedFault `yaml:"faults"`
 	Defaults campaignDefaults          `yaml:"defaults"`
-	Attach   *attachment               `yaml:"attach"` // the nodes run already
+	Attach   *attachment               `yaml:"attach"`  // the nodes run already
+	Compose  *composeSection           `yaml:"compose"` // its services are the roles
 	Traffic  traffic                   `yaml:"traffic"`
 
 	Operations map[string]*appOperation `yaml:"operations"`
@@ -76,7 +77,8 @@ type Node struct {
 
 	hasNoPort bool           // port: none
 	container container.Spec // further settings of the image
-	hostNames []string       // under which containers find these nodes
+
+	awaitsExposedPort bool // only its image knows its port
 }
 
 // Operation is an HTTP request or a command, and the meaning of its answers.
@@ -213,7 +215,7 @@ func (d *Definition) completeNode(m *mistakes, path string, n *Node) {
 		}
 	}
 	check(n.Command != "" || n.Image != "" || d.Attach != nil, "command", "it is missing: it is the command that starts a node")
-	if _, isGiven := m.positions[path+".port"]; !isGiven {
+	if _, isGiven := m.positions[path+".port"]; !isGiven && d.Compose == nil {
 		n.Port = defaultPort
 	}
 	check(isPort(n.Port) || n.hasNoPort, "port", "%d must be from 1 to 65535", n.Port)

@@ -92,7 +92,7 @@ func (d *Definition) unstated() (keys []string) {
 		keys = append(keys, "stale_reads")
 	}
 	for path := range d.nodes() {
-		if _, isStated := d.source.positions[path+".needs_peers"]; !isStated && !d.hasDependencies() {
+		if _, isStated := d.source.positions[path+".needs_peers"]; !isStated && !d.hasDependencies() && d.Compose == nil {
 			keys = append(keys, "needs_peers")
 			break
 		}

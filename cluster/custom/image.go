@@ -76,11 +76,6 @@ func (d *Definition) containerTask(n *Node, v variables) (container.Task, error)
 		}
 		t.Env = append(t.Env, name+"="+value)
 	}
-	for i, host := range v.Hosts {
-		if other, _ := d.node(i); len(other.hostNames) > 0 {
-			t.Hosts = append(t.Hosts, host+" "+strings.Join(other.hostNames, " "))
-		}
-	}
 	if d.namesFolder {
 		t.Mounts = append(slices.Clip(t.Mounts), container.Mount{Kind: container.Bind, Source: d.tlsFolder, Target: d.tlsFolder})
 	}

@@ -55,6 +55,7 @@ func (d *Definition) Kind() system.Kind {
 		k.Capabilities = append(k.Capabilities, system.ReplaceableMembers)
 	}
 	d.describeTraffic(&k)
+	d.describeCompose(&k)
 	if d.Attach != nil {
 		k.Campaign.Nodes, k.Campaign.Parallel, k.Capabilities = len(d.Attach.Nodes), 1, nil
 		k.Defaults.NeedsPeers = true // a node of its owner is not cut off to be read

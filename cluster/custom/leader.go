@@ -77,10 +77,10 @@ func (a *adapter) named(nodes []cluster.NodeConfig, text string) (int, bool) {
 	var onHost []int
 	for i, n := range nodes {
 		v := a.service.variables(n)
-		if text != "" && slices.Contains([]string{fmt.Sprint(v.Node), v.Name, v.Host, v.Address}, text) {
+		if text != "" && slices.Contains(append(a.service.aliases(n.Index), fmt.Sprint(v.Node), v.Name, v.Host, v.Address), text) {
 			return i, true
 		}
-		if host != "" && (host == v.Host || host == v.Name) {
+		if host != "" && (host == v.Host || host == v.Name || slices.Contains(a.service.aliases(n.Index), host)) {
 			onHost = append(onHost, i)
 		}
 	}

@@ -31,6 +31,9 @@ func (a *adapter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 	if err := a.awaitBackEnds(ctx, n); err != nil {
 		return err
 	}
+	if err := a.runJobsBefore(ctx, n, run); err != nil {
+		return err
+	}
 	node, path := a.service.node(n.Index)
 	if len(node.Init) == 0 || n.HasRun && hasData(n.Dir) {
 		return nil
@@ -73,6 +76,9 @@ func (a *adapter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error
 func (a *adapter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
 	if !a.service.isFirst(n.Index) {
 		return nil
+	}
+	if err := a.runRemainingJobs(ctx, n, run); err != nil {
+		return err
 	}
 	v := a.service.variables(n)
 	node, path := a.service.node(n.Index)
@@ -171,6 +177,9 @@ func (a *adapter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
 		}
 	}
 	if node.Ready == nil {
+		if err := a.awaitExposedPort(ctx, n); err != nil {
+			return err
+		}
 		return a.awaitHealthy(ctx, n)
 	}
 	err := cluster.Await(ctx, readyInterval, func(ctx context.Context) error {

@@ -16,13 +16,16 @@ import (
 )
 
 // Parse reads a definition. The folder is that of the file. The error joins all mistakes.
-func Parse(text, folder string) (*Definition, error) {
+func Parse(text, folder string) (*Definition, error) { return ParseWith(text, folder, Inputs{}) }
+
+// ParseWith is Parse with the inputs of a Compose file.
+func ParseWith(text, folder string, in Inputs) (*Definition, error) {
 	d := &Definition{folder: folder, tlsFolder: folder, namesFolder: strings.Contains(text, ".Folder")}
 	m, err := decodeFile(text, d, "the file describes no service: chaosctl init writes an example")
 	if m == nil {
 		return nil, err
 	}
-	if d.source = m.source; err == nil { // otherwise a mistyped key would also be missing
+	if d.source = m.source; err == nil && d.loadCompose(m, in) { // otherwise a mistyped key would also be missing
 		d.complete(m)
 	}
 	err = d.redact(m.err())

@@ -21,6 +21,10 @@ type role struct {
 	HoldsData *bool `yaml:"holds_data"` // by default true
 
 	DependsOn []string `yaml:"depends_on"` // roles that are ready and set up before its nodes start
+	Group     string   `yaml:"group"`      // of roles that can replace each other
+	Restarts  *bool    `yaml:"restarts"`   // its nodes may exit when they lose another role
+
+	order int // in the Compose file
 }
 
 // nodes returns the sections that describe nodes, by their paths.
@@ -68,10 +72,10 @@ func (d *Definition) completeRoles(m *mistakes) {
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(d.Roles), func(a, b string) int {
 		first, second := m.position("roles."+a), m.position("roles."+b)
-		return cmp.Or(cmp.Compare(first.line, second.line), cmp.Compare(first.column, second.column))
+		return cmp.Or(cmp.Compare(d.Roles[a].order, d.Roles[b].order), cmp.Compare(first.line, second.line), cmp.Compare(first.column, second.column))
 	}) {
 		r, count := d.Roles[name], 1
-		if err := fault.CheckRoleName(name); err != nil {
+		if err := fault.CheckRoleName(name); err != nil && d.Compose == nil {
 			m.add("roles."+name, "%w", err)
 		}
 		if r.Count != nil {
@@ -86,7 +90,9 @@ func (d *Definition) completeRoles(m *mistakes) {
 		if r.HoldsData == nil && r.hasNoPort { // no other node could use its data
 			r.HoldsData = new(false)
 		}
-		d.roles = append(d.roles, history.Role{Name: name, Count: count, Serves: isTrue(r.Serves), HoldsData: isTrue(r.HoldsData)})
+		d.roles = append(d.roles, history.Role{
+			Name: name, Count: count, Serves: isTrue(r.Serves), HoldsData: isTrue(r.HoldsData), Group: r.Group, Restarts: r.Restarts != nil && *r.Restarts,
+		})
 	}
 	d.checkDependencies(m)
 	if _, isGiven := m.positions["node"]; isGiven {

@@ -80,6 +80,7 @@ func (d *Definition) with(values map[string]string) *Definition {
 			changed.Vars[name] = p
 		}
 	}
+	changed.revealSecrets()
 	return &changed
 }
 

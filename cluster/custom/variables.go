@@ -90,6 +90,9 @@ func (d *Definition) variables(n cluster.NodeConfig) variables {
 	for i := range n.Addresses {
 		v.Nodes, v.Hosts = append(v.Nodes, d.address(n, i)), append(v.Hosts, hostOf(n.Addresses[i]))
 		v.Names = append(v.Names, cmp.Or(d.attached(i), &attachedNode{Name: fmt.Sprintf("node%d", i)}).Name)
+		if aliases := d.aliases(i); aliases != nil {
+			v.Names[i] = aliases[0]
+		}
 	}
 	others := func(all list) list { return slices.Delete(slices.Clone(all), n.Index, n.Index+1) }
 	v.Peers, v.PeerHosts, v.PeerNames = others(v.Nodes), others(v.Hosts), others(v.Names)

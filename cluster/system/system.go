@@ -2,6 +2,8 @@
 package system
 
 import (
+	"context"
+	"io"
 	"time"
 
 	"chaosctl/cluster"
@@ -68,6 +70,8 @@ type Kind struct {
 	Operations, Invariants []string
 	// Images names the container images of a described service. A campaign fetches them before it starts.
 	Images []string
+	// BuildImage is called before an image is first fetched, and builds it if it has sources. It may be nil.
+	BuildImage func(ctx context.Context, name string, progress io.Writer) error
 }
 
 // Options are the settings of an adapter.

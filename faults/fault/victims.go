@@ -78,15 +78,17 @@ func (f Fault) Aim(nodes, primaryNode int) Aim {
 		return Aim{Among: every, Count: nodes}
 	}
 	a := Aim{Param: f.nodes[0].name, Among: every, Count: 1}
+	isRole := false // a service of a Compose file may be named primary or peer
 	switch v := f.nodes[0].value.(type) {
 	case NodeChoice:
-		a.Among = slices.DeleteFunc(every, func(node int) bool { return !v.CanBe(node) || v.name == anyPeer && node == primaryNode })
+		isRole = v.role != 0
+		a.Among = slices.DeleteFunc(every, func(node int) bool { return !v.CanBe(node) || !isRole && v.name == anyPeer && node == primaryNode })
 	case NodeSet:
 		if a.Count = v.Size(nodes); v.nodes != 0 {
-			a.Among = numbers(v.nodes)
+			a.Among, isRole = numbers(v.nodes), true
 		}
 	}
-	if f.values[a.Param] == primary {
+	if f.values[a.Param] == primary && !isRole {
 		a.Among = []int{primaryNode}
 	}
 	return a

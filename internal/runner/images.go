@@ -35,6 +35,10 @@ func (c *Campaign) FetchImages(ctx context.Context, service system.Kind, progres
 		pins[i].Name = name
 		if known := slices.IndexFunc(c.Images, func(p image.Pin) bool { return p.Name == name }); known >= 0 {
 			pins[i] = c.Images[known]
+		} else if service.BuildImage != nil {
+			if err := service.BuildImage(ctx, name, progress); err != nil {
+				return &image.Error{Name: name, Err: err}
+			}
 		}
 		pins[i], errs[i] = cache.Fetch(ctx, pins[i], c.Folder)
 	}

@@ -31,6 +31,7 @@ type redaction struct {
 // storedSettings is the part of a campaign's settings that users write. All releases use these names.
 type storedSettings struct {
 	Definition string                  `json:"system_definition"`
+	Compose    string                  `json:"system_compose"`
 	Set        map[string]string       `json:"set"`
 	FaultFiles []struct{ Text string } `json:"fault_files"`
 }
@@ -60,6 +61,10 @@ func newRedaction(s storedSettings) redaction {
 			r.descriptions[text] = secret.Marker
 		}
 	}
+	if s.Compose != "" { // it has the values of .env
+		r.descriptions[s.Compose] = secret.Marker
+		found.addServices(s.Compose, s.Set)
+	}
 	var words []string
 	for _, name := range found.resolveVars() {
 		r.vars[name], words = found.varValue[name], append(words, found.varValue[name]...)
@@ -77,6 +82,28 @@ func newRedaction(s storedSettings) redaction {
 		}
 	}
 	return r
+}
+
+// addServices finds the credentials in the stored services of a Compose file, and in the values of its variables.
+func (c *credentials) addServices(stored string, set map[string]string) {
+	add := func(name, value string) {
+		if c.addText(value); credentialName.MatchString(name) {
+			c.addTemplate(value, inCredential)
+		}
+	}
+	var project struct {
+		Services []struct{ Container struct{ Env []string } }
+	}
+	_ = json.Unmarshal([]byte(stored), &project) // the text itself is never published
+	for _, s := range project.Services {
+		for _, entry := range s.Container.Env {
+			name, value, _ := strings.Cut(entry, "=")
+			add(name, value)
+		}
+	}
+	for name, value := range set {
+		add(name, value)
+	}
 }
 
 // withoutWords replaces words, but no parts of longer ones.

@@ -2,6 +2,7 @@ package chaosctl
 
 import (
 	"context"
+	"fmt"
 	"io"
 
 	"github.com/urfave/cli/v2"
@@ -14,6 +15,9 @@ import (
 func (env Env) fetchImages(c *cli.Context, settings *runner.Campaign, service system.Kind) error {
 	if len(service.Images) == 0 {
 		return nil
+	}
+	for _, note := range service.Notes {
+		fmt.Fprintln(env.Stderr, "note:", oneLine(note))
 	}
 	progress := env.Stderr
 	if c.Bool(flagQuiet) {

@@ -36,12 +36,13 @@ try it at once and then change it. With --plugin, it writes a fault plug-in inst
 
 EXAMPLES
    chaosctl init
+   chaosctl init --from compose.yaml
    chaosctl init --from client db.yaml
    chaosctl init --from http --command 'python3 kv.py {{.Port}} {{.Dir}} {{.Peers}}' kv.yaml
    chaosctl check-system kv.yaml
    chaosctl init --plugin shell freeze`,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: flagFrom, Usage: "describe a service that clients use by `PROTOCOL`: http, command, or client for a driver in Python"},
+			&cli.StringFlag{Name: flagFrom, Usage: "describe a service that clients use by `PROTOCOL`: http, command, or client for a driver in Python; or name a Compose file"},
 			&cli.StringFlag{Name: flagCommand, DefaultText: "an example store", Usage: "start a node with `COMMAND`"},
 			&cli.IntFlag{Name: flagPort, Value: defaultPort, Usage: "reach each node at `PORT`"},
 			&cli.StringFlag{Name: flagPlugin, Usage: "write a fault plug-in in `LANGUAGE`: python, shell or go"},
@@ -63,6 +64,9 @@ func (env Env) initDefinition(c *cli.Context) error {
 		if err := env.askAbout(&e); err != nil {
 			return err
 		}
+	}
+	if strings.ContainsAny(e.Protocol, "./") {
+		return env.initFromCompose(c, e)
 	}
 	if e.Protocol != custom.HTTP && e.Protocol != custom.Commands && e.Protocol != custom.Client {
 		return usageError("--%s: %q must be %s, %s or %s", flagFrom, e.Protocol, custom.HTTP, custom.Commands, custom.Client)

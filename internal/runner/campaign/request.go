@@ -174,7 +174,7 @@ func (q Request) describe(base runner.Registry, discover discoverer) (c runner.C
 		return c, r, asInputErrors(err)
 	}
 	c = runner.Campaign{First: 1, Set: q.Set, Lab: q.Lab, FailFast: q.FailFast, StopWhen: q.StopWhen, Gates: q.Gates, SeedLoss: q.SeedLoss}
-	if c.Selection, err = catalog.Select(cmp.Or(q.System, base.Systems[0].Name)); err != nil {
+	if c.Selection, err = catalog.SelectWith(cmp.Or(q.System, base.Systems[0].Name), q.Set); err != nil {
 		return c, r, asInputErrors(err)
 	}
 	if c.Selection == (runner.Selection{System: catalog.DefaultSystem}) && base.Systems[0].Name == c.System {

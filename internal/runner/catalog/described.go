@@ -76,7 +76,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 	var d *custom.Definition
 	if c.Definition != "" {
 		var err error
-		if d, err = custom.Parse(c.Definition, c.Folder); err != nil {
+		if d, err = custom.ParseWith(c.Definition, c.Folder, custom.Inputs{Set: c.Set, Services: c.Compose}); err != nil {
 			return r, inField("system", err)
 		}
 		if d, err = d.WithImages(c.ImageFolders()).With(c.SetWithSecrets()); err != nil {
@@ -122,7 +122,7 @@ func inField(flag string, err error) error {
 
 // LocateDefault names the place of a key under defaults in the description of a campaign, if it has that key.
 func LocateDefault(s runner.Selection, key string) (place string, ok bool) {
-	d, err := custom.Parse(s.Definition, s.Folder)
+	d, err := custom.ParseWith(s.Definition, s.Folder, custom.Inputs{Services: s.Compose})
 	if err != nil {
 		return "", false
 	}

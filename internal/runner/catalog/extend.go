@@ -40,7 +40,10 @@ func Extend(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 }
 
 // Select returns the selection of a system by its name, or of a service that a file describes.
-func Select(nameOrFile string) (runner.Selection, error) {
+func Select(nameOrFile string) (runner.Selection, error) { return SelectWith(nameOrFile, nil) }
+
+// SelectWith is Select with the user's settings, which a Compose file may use.
+func SelectWith(nameOrFile string, set map[string]string) (runner.Selection, error) {
 	if !strings.ContainsAny(nameOrFile, "./") {
 		return runner.Selection{System: nameOrFile}, nil
 	}
@@ -48,11 +51,11 @@ func Select(nameOrFile string) (runner.Selection, error) {
 	if err != nil {
 		return runner.Selection{}, fmt.Errorf("read the definition of the system: %w", err)
 	}
-	d, err := custom.Parse(text, folder)
+	d, err := custom.ParseWith(text, folder, custom.Inputs{Set: set})
 	if err != nil {
 		return runner.Selection{}, inFile(nameOrFile, err)
 	}
-	return runner.Selection{System: d.Name, Definition: text, Folder: folder}, nil
+	return runner.Selection{System: d.Name, Definition: text, Folder: folder, Compose: d.Services()}, nil
 }
 
 // inFile adds the name of a file to each of several errors.

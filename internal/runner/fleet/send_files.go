@@ -41,7 +41,7 @@ type file struct {
 
 // listFiles returns everything that a plan needs on another host.
 func listFiles(p *runner.Plan, executable string) ([]file, error) {
-	programs, folders, texts := []string{executable}, []string{p.Folder}, p.Definition
+	programs, folders, texts := []string{executable}, []string{p.Folder}, p.Definition+"\n"+p.Compose
 	if p.Service.Program != "" {
 		programs = append(programs, p.Binary)
 	}

@@ -85,7 +85,7 @@ func serviceKeys() (keys []string) {
 func suggestion(unknown string, names []string) string {
 	for distance := 1; distance <= 2 && len(unknown) < 100; distance++ {
 		for _, name := range names {
-			if smetrics.WagnerFischer(unknown, name, 1, 1, 1) == distance {
+			if distance <= len(name) && smetrics.WagnerFischer(unknown, name, 1, 1, 1) == distance {
 				return ": did you mean " + name + "?"
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"chaosctl/internal/cluster/compose"
+	"chaosctl/cluster/custom/internal/compose"
 	"chaosctl/internal/sys/container"
 )
 
@@ -129,7 +129,7 @@ func TestRefusals(t *testing.T) {
 		{"privileged: true", "compose.yaml:5:5: services.a.privileged: it is not supported"},
 		{"network_mode: host", "list network_mode under compose.ignore"},
 		{"deploy: {resources: {limits: {memory: 1g}}}", "services.a.deploy.resources.limits: it is not"},
-		{"enviroment: [A=1]", "did you mean environment?"},
+		{"environmnt: [A=1]", "did you mean environment?"},
 		{"healthcheck: {tset: x}", "invalid keys: tset"},
 		{"volumes: ['./docker.sock:/var/run/docker.sock']", "docker.sock is the socket of Docker"},
 		{"volumes: ['data:/data']", "the volume data must be"},

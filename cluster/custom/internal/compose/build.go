@@ -81,12 +81,14 @@ func (b *Build) Run(ctx context.Context, tag string, progress io.Writer) error {
 
 // findEngine prefers Docker, unless its daemon is down and Podman is installed.
 func findEngine(ctx context.Context) (string, error) {
-	_, noDocker := exec.LookPath("docker")
-	_, noPodman := exec.LookPath("podman")
+	has := func(program string) bool {
+		_, err := exec.LookPath(program)
+		return err == nil
+	}
 	switch {
-	case noDocker != nil && noPodman != nil:
+	case !has("docker") && !has("podman"):
 		return "", errors.New("build needs docker or podman in PATH: install one, or give the role an image")
-	case noPodman != nil || exec.CommandContext(ctx, "docker", "version").Run() == nil:
+	case !has("podman") || exec.CommandContext(ctx, "docker", "version").Run() == nil:
 		return "docker", nil
 	}
 	return "podman", nil

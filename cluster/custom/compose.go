@@ -1,0 +1,162 @@
+package custom
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"chaosctl/cluster/custom/internal/compose"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/input/secret"
+	"chaosctl/internal/sys/joined"
+)
+
+// composeSection names the Compose files whose services become roles. A text alone is one file.
+type composeSection struct {
+	Files    []string `yaml:"files"`
+	Profiles []string `yaml:"profiles"`
+	Jobs     []string `yaml:"jobs"`   // services that run once, although no other one waits for their end
+	Skip     []string `yaml:"skip"`   // services to leave out
+	Ignore   []string `yaml:"ignore"` // keys and mount targets that would be refused
+
+	stored  string
+	project *compose.Project
+}
+
+// setText implements shortForm.
+func (c *composeSection) setText(text string) { c.Files = []string{text} }
+
+func (c *composeSection) isJob(service string) bool {
+	return slices.Contains(c.Jobs, service) || c.project.IsAwaited(service)
+}
+
+// Inputs are the facts beside its text that a description with a Compose file depends on.
+type Inputs struct {
+	Set      map[string]string // values of vars, and of the file's variables
+	Services string            // from Definition.Services; the files are then not read
+}
+
+// Services returns the services of the Compose file for Inputs, without the values of secret vars. It is empty without such a file.
+func (d *Definition) Services() string { return cmp.Or(d.Compose, &composeSection{}).stored }
+
+// loadCompose turns the services into roles. It reports whether that worked, or was not needed.
+func (d *Definition) loadCompose(m *mistakes, in Inputs) bool {
+	c := d.Compose
+	if c == nil {
+		return true
+	}
+	m.forbid("attach", "compose starts new containers: remove compose or attach")
+	m.forbid("node", "the Compose file describes the nodes: move these keys under roles, to the name of a service")
+	if len(c.Files) == 0 {
+		m.add("compose.files", "it is missing: name a file, such as [compose.yaml]")
+		return false
+	}
+	var err error
+	if c.stored = in.Services; c.stored == "" {
+		c.project, err = compose.Load(compose.Options{
+			Folder: d.folder, Files: c.Files, Profiles: c.Profiles, Ignore: c.Ignore, Skip: c.Skip, Values: d.composeValues(in.Set),
+		})
+		c.stored = c.project.Encode()
+	}
+	if err == nil {
+		c.project, err = compose.Decode(c.stored, d.folder, nil)
+	}
+	if joined.Map(err, func(one error) error { m.add("compose", "%w", one); return one }) == nil {
+		d.addServices(m)
+	}
+	return len(m.all) == 0
+}
+
+// composeValues returns the values of variables in the Compose file. The var tag also sets TAG.
+func (d *Definition) composeValues(set map[string]string) map[string]string {
+	values := map[string]string{}
+	maps.Copy(values, set)
+	for _, s := range d.settings() {
+		value, isSet := set[s.Name]
+		if !isSet && !s.Secret {
+			value = d.varsAsParams()[s.Name].value() // a campaign reports a missing source
+			if read, err := (secret.Source{Name: s.Name, Env: s.Env, File: s.File}).Read(); err == nil && s.Env+s.File != "" {
+				value = read
+			}
+		}
+		if s.Secret {
+			value = compose.Placeholder(s.Name)
+		}
+		values[s.Name], values[strings.ToUpper(s.Name)] = value, value
+	}
+	return values
+}
+
+// revealSecrets gives the containers of a copied definition the values of its secret vars.
+func (d *Definition) revealSecrets() {
+	secrets := map[string]string{}
+	for name, v := range d.Vars {
+		if v.Secret && v.Default != nil {
+			secrets[name] = v.value()
+		}
+	}
+	if d.Compose == nil || len(secrets) == 0 {
+		return
+	}
+	d.Compose, d.Roles = new(*d.Compose), maps.Clone(d.Roles)
+	d.Compose.project, _ = compose.Decode(d.Compose.stored, d.folder, secrets) // Parse has decoded it
+	for name, r := range d.Roles {
+		d.Roles[name] = new(*r)
+		d.Roles[name].container = d.Compose.container(name)
+	}
+}
+
+// describeCompose adds the variables, builds and notes of the Compose file.
+func (d *Definition) describeCompose(k *system.Kind) {
+	if d.Compose == nil {
+		return
+	}
+	p := d.Compose.project
+	for _, name := range p.Variables {
+		if _, isVar := d.Vars[strings.ToLower(name)]; !isVar {
+			k.Settings = append(k.Settings, system.Setting{Name: name, Help: "a variable of the Compose file"})
+		}
+	}
+	k.Notes = slices.Concat(p.Notes, d.serviceNotes())
+	for _, s := range p.Services {
+		if d.Compose.isJob(s.Name) && !slices.Contains(k.Images, s.Image) {
+			k.Images = append(k.Images, s.Image)
+		}
+	}
+	k.BuildImage = func(ctx context.Context, name string, progress io.Writer) error {
+		i := slices.IndexFunc(p.Services, func(s compose.Service) bool { return s.Image == name && s.Build != nil })
+		if i < 0 {
+			return nil
+		}
+		if err := p.Services[i].Build.Run(ctx, name, progress); err != nil {
+			return d.redact(fmt.Errorf("service %s: %w", p.Services[i].Name, err))
+		}
+		return nil
+	}
+}
+
+// Aliases returns the host names of each node, or nil without a Compose file. The sandbox serves them by DNS.
+func (a *adapter) Aliases() (all [][]string) {
+	for node := 0; a.service.Compose != nil && node < a.service.roles.Size(); node++ {
+		all = append(all, a.service.aliases(node))
+	}
+	return all
+}
+
+func (d *Definition) aliases(node int) []string {
+	name := d.roles.Of(node).Name
+	if d.Compose == nil || name == "" {
+		return nil
+	}
+	return d.Compose.project.HostNames(name, slices.Index(d.roles.Members(name), node))
+}
+
+// ReliesOnRestart reports whether a node has a restart policy, so that a new cluster repeats its start.
+func (a *adapter) ReliesOnRestart(node int) bool {
+	c, r := a.service.Compose, a.service.roles.Of(node)
+	return r.Restarts || c != nil && c.project.Service(r.Name).Restarts
+}

@@ -1,0 +1,162 @@
+package custom
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"chaosctl/cluster/custom/internal/compose"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/history"
+)
+
+// addServices makes a role of each service that is no job. The keys under roles win over the Compose file.
+func (d *Definition) addServices(m *mistakes) {
+	c := d.Compose
+	d.Name = cmp.Or(d.Name, c.project.Name)
+	d.checkServiceNames(m)
+	services := slices.DeleteFunc(slices.Clone(c.project.Services), func(s compose.Service) bool { return c.isJob(s.Name) })
+	isOneStore := !slices.ContainsFunc(services, func(s compose.Service) bool { return family(s) != family(services[0]) })
+	stated := slices.Collect(maps.Values(d.Roles))
+	allServe := isOneStore && !slices.ContainsFunc(stated, func(r *role) bool { return r.Serves != nil && *r.Serves })
+	allHold := isOneStore && !slices.ContainsFunc(stated, func(r *role) bool { return r.HoldsData != nil && *r.HoldsData })
+	roles, nodes, serves, holds := map[string]*role{}, 0, false, false
+	for i, s := range services {
+		r := cmp.Or(d.Roles[s.Name], &role{})
+		r.Serves, r.HoldsData, r.order = cmp.Or(r.Serves, &allServe), cmp.Or(r.HoldsData, &allHold), i
+		c.fill(m, r, s)
+		roles[s.Name], nodes, serves, holds = r, nodes+s.Replicas, serves || *r.Serves, holds || *r.HoldsData
+	}
+	d.Roles = roles
+	for _, s := range services {
+		d.relate(m, s)
+	}
+	if nodes > maxRoleNodes {
+		m.add("compose", "the services have %d containers, and the limit is %d: lower replicas, or list services under compose.skip", nodes, maxRoleNodes)
+	}
+	if !serves || !holds {
+		m.add("roles", "say which services serve clients and which hold data, such as {web: {serves: true}, db: {holds_data: true}}; the services are %s",
+			strings.Join(slices.Sorted(maps.Keys(roles)), ", "))
+	}
+}
+
+func (d *Definition) checkServiceNames(m *mistakes) {
+	c := d.Compose
+	names := each.Map(c.project.Services, func(s compose.Service) string { return s.Name })
+	for _, name := range names {
+		if err := fault.CheckServiceName(name); err != nil {
+			m.add("compose", "service %q: %w", name, err)
+		}
+	}
+	for _, name := range c.Jobs {
+		if !slices.Contains(names, name) {
+			m.add("compose.jobs", "no service %q runs%s", name, suggestName(names, name))
+		}
+	}
+	for name := range d.Roles {
+		if !slices.Contains(names, name) {
+			m.add("roles."+name, "no such service runs%s", suggestName(names, name))
+		} else if c.isJob(name) {
+			m.add("roles."+name, "this service is a job, which runs once and is no node: remove it here")
+		}
+		m.forbid("roles."+name+".count", "set deploy.replicas in the Compose file")
+	}
+}
+
+// family is equal for services that differ only in their number, such as etcd-1 and etcd-2.
+func family(s compose.Service) string {
+	return s.Image + " " + regexp.MustCompile(`[-_.]?\d+$|(^|[-_.])[a-z]$`).ReplaceAllString(s.Name, "")
+}
+
+func (c *composeSection) fill(m *mistakes, r *role, s compose.Service) {
+	r.Count, r.container = &s.Replicas, c.container(s.Name)
+	r.Image = cmp.Or(r.Image, strings.ReplaceAll(s.Image, "{{", `{{"{{"}}`))
+	switch _, isGiven := m.positions["roles."+s.Name+".port"]; {
+	case isGiven:
+	case len(s.Ports) > 0:
+		r.Port = s.Ports[0]
+	case *r.Serves:
+		m.add("roles."+s.Name+".port", "it is missing: the service has neither ports nor expose, so give the port that clients connect to")
+	default:
+		r.hasNoPort, r.awaitsExposedPort = true, *r.HoldsData // a worker may share the image of a server
+	}
+}
+
+// relate sets the keys of a role that depend on other roles.
+func (d *Definition) relate(m *mistakes, s compose.Service) {
+	r, p := d.Roles[s.Name], d.Compose.project
+	var peers []string
+	for _, other := range p.Services {
+		if o := d.Roles[other.Name]; o != nil && *o.HoldsData == *r.HoldsData && *o.Serves == *r.Serves &&
+			(family(other) == family(s) || other.Image == s.Image && (*r.HoldsData || *r.Serves)) {
+			peers = append(peers, other.Name)
+		}
+	}
+	if len(peers) > 1 {
+		r.Group = cmp.Or(r.Group, peers[0])
+	}
+	if _, isGiven := m.positions["roles."+s.Name+".needs_peers"]; !isGiven {
+		r.NeedsPeers = true // a Compose file does not say that a service works alone
+	}
+	if r.DependsOn == nil {
+		// The members of a store may become ready only together.
+		r.DependsOn = slices.DeleteFunc(p.Needs(s.Name), func(other string) bool {
+			return d.Roles[other] == nil || slices.Contains(peers, other) && cmp.Or(s.DependsOn[other], compose.Started) == compose.Started
+		})
+	}
+	usesOthers := !*r.HoldsData || slices.ContainsFunc(r.DependsOn, func(other string) bool { return !slices.Contains(peers, other) })
+	r.Restarts = cmp.Or(r.Restarts, new(s.Restarts && usesOthers))
+}
+
+// container returns the settings of a service, in which mounts are shared if other containers must see their changes.
+func (c *composeSection) container(service string) container.Spec {
+	spec := c.project.Service(service).Container
+	spec.Mounts = slices.Clone(spec.Mounts)
+	for i, m := range spec.Mounts {
+		switch nodes, jobs, isWritten := c.users(m); {
+		case m.Source == "":
+		case m.Kind == container.Volume && len(nodes) != 1:
+			spec.Mounts[i].Kind = container.SharedVolume
+		case m.Kind == container.Bind && len(nodes)+jobs > 1 && isWritten:
+			spec.Mounts[i].Kind = container.SharedBind
+		}
+	}
+	return spec
+}
+
+// users returns the service of each node that mounts a source, and the number of such jobs.
+func (c *composeSection) users(m container.Mount) (nodes []string, jobs int, isWritten bool) {
+	for _, s := range c.project.Services {
+		switch i := slices.IndexFunc(s.Container.Mounts, func(own container.Mount) bool { return own.Kind == m.Kind && own.Source == m.Source }); {
+		case i < 0:
+		case c.isJob(s.Name):
+			jobs, isWritten = jobs+1, isWritten || !s.Container.Mounts[i].ReadOnly
+		default:
+			nodes = append(nodes, slices.Repeat([]string{s.Name}, min(s.Replicas, maxRoleNodes))...)
+			isWritten = isWritten || !s.Container.Mounts[i].ReadOnly
+		}
+	}
+	return nodes, jobs, isWritten
+}
+
+// serviceNotes says what a reader of the results must know about the roles.
+func (d *Definition) serviceNotes() (notes []string) {
+	for _, r := range d.roles {
+		for _, m := range d.Roles[r.Name].container.Mounts {
+			info, _ := os.Stat(m.Source)
+			if r.HoldsData && !m.ReadOnly && (m.Kind == container.SharedVolume || m.Kind == container.SharedBind && (info == nil || info.IsDir())) {
+				notes = append(notes, fmt.Sprintf("%s shares %s with other containers, so disk faults do not test the data there", r.Name, m.Target))
+			}
+		}
+		if own := history.NodeName(d.roles.Members(r.Name)[0]); regexp.MustCompile(`^node\d+$`).MatchString(r.Name) && own != r.Name {
+			notes = append(notes, fmt.Sprintf("the service %s is %s where results number the nodes", r.Name, own))
+		}
+	}
+	return notes
+}

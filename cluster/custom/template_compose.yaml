@@ -1,0 +1,30 @@
+# Try this description with: chaosctl check-system [[.File]]
+name: [[.Name]]
+compose:
+  files: [ [[- printf "%q" .Compose -]] ]
+  jobs: [ [[- .Jobs -]] ] # further services that run once and exit
+  skip: [] # services that the test does not need
+  ignore: [] # unsupported keys that do not matter to you
+
+# 1. Check these guesses. Clients use the services that serve. Each service that holds data has a copy of the same data.
+roles:
+[[- range .Roles]]
+  [[.]]
+[[- end]]
+
+# 2. Say how a client stores something and finds it again. {{.Key}} is new each time. In place of a request, give a command.
+write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
+read: {request: "GET /keys/{{.Key}}"}
+
+# Or say what clients do, and what must stay true:
+# operations:
+#   order: {request: "PUT /orders/{{.Key}}", body: '{"amount": {{random 1 9}}}', retries: 2}
+# invariants:
+#   orders_are_kept: {request: GET /orders, result: '. as $orders | all($acked[]; $orders[.key] != null)'}
+
+# 3. Say what the service promises.
+guarantees:
+  synced: true # an acknowledged write survives a power cut
+  failover: false # with true, replicas must take over from a killed one
+defaults:
+  max_recovery: 30s # until it works again after a fault
