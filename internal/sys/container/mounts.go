@@ -46,7 +46,7 @@ func (t Task) mounts(d *disk) ([]mountPoint, error) {
 		if err = cmp.Or(err, file.Chmod(0o666), file.Close()); err != nil {
 			return nil, err
 		}
-		all = append(all, bind(path, path))
+		all = append(all, bind(path, assertionsFile))
 	}
 	slices.SortStableFunc(all, func(a, b mountPoint) int {
 		return strings.Count(a.target, "/") - strings.Count(b.target, "/")

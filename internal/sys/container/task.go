@@ -25,6 +25,7 @@ const (
 	taskVariable = "CHAOSCTL_CONTAINER" // unlike arguments, it is hidden from other users
 	// assertionsVariable names a file of the host, to which the container must be able to write.
 	assertionsVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
+	assertionsFile     = "/dev/assertions.jsonl" // in the container; elsewhere, its mount point would be on the node's disk
 )
 
 // Mode says how a Task runs.
@@ -108,6 +109,9 @@ func Program() cluster.Program {
 			name, _, _ := strings.Cut(entry, "=")
 			return name == "PATH" || name == taskVariable || name == lifecycle.HandoverVariable
 		})...)
+		if os.Getenv(assertionsVariable) != "" {
+			t.Env = append(t.Env, assertionsVariable+"="+assertionsFile)
+		}
 		shareOutput()
 		switch pid, isRunning := t.runningPID(); {
 		case isRunning && t.Mode >= Step:

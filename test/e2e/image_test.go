@@ -1,0 +1,116 @@
+package e2e_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+
+	"chaosctl/metrics"
+	"chaosctl/test/gobuild"
+	"chaosctl/test/images"
+)
+
+// imageEntryPoint drops root as official images do, and checks its surroundings.
+const imageEntryPoint = `#!/bin/sh -e
+if [ "$(id -u)" = 0 ]; then
+	chown -R 999 "$DATA" "$FOLDER/mine"
+	exec setpriv --reuid 999 --regid 999 --clear-groups "$0" "$@"
+fi
+echo changed >"$FOLDER/mine"
+echo started >/dev/stdout
+test $$ = 1 -a -f /data/seed -a ! -e /dev/shm/healthy -a ! -e /etc/os-release
+: >/dev/shm/healthy
+eval "$FIRST"
+exec "$@"
+`
+
+const imageDescription = `vars: {sync: "true", data: /data, first: ""}
+node:
+  image: ./store.tar
+  user: root
+  port: 80
+  env: {SYNC: "{{.Vars.sync}}", DATA: "{{.Vars.data}}", FIRST: "{{.Vars.first}}", FOLDER: "{{.Folder}}"}
+  init: sh -c 'echo >{{.Dir}}/initialized'
+  setup: sh -c 'test -f {{.Dir}}/initialized -a -f /dev/shm/checked'
+write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
+read_all: {request: GET /keys}
+defaults: {nodes: 1, cycles: 1}
+faults:
+  freeze:
+    inject: sh -c 'test -f /data/seed && kill -STOP {{.PID}}'
+    evidence: grep -q stopped /proc/{{.PID}}/status
+    heal: sh -c 'kill -CONT {{.PID}}'
+`
+
+// imageWorkspace has the images store.tar and broken.tar, and the descriptions root.yaml and user.yaml.
+func imageWorkspace(t *testing.T, u user) workspace {
+	t.Helper()
+	w := newWorkspace(t, u)
+	in := func(name string) string { return filepath.Join(w.dir, name) }
+	image := images.Image{
+		Programs: []string{"sh", "id", "chown", "setpriv", "grep", in("store") + ":/bin/store"},
+		Files:    map[string]string{"/entry": imageEntryPoint, "/data/seed": ""}, Dirs: map[string]int{"/srv": 0},
+		Config: v1.Config{
+			Entrypoint: []string{"/entry"}, Cmd: []string{"store"}, User: "999", Volumes: map[string]struct{}{"/data": {}},
+			Healthcheck: &v1.HealthConfig{Test: []string{"CMD-SHELL", "test -f /dev/shm/healthy && : >/dev/shm/checked"}},
+		},
+	}
+	broken := image
+	broken.Config.Cmd = []string{"sh", "-c", ": >/data/rows; exec store"}
+	err := errors.Join(
+		gobuild.Programs(t.Context(), w.dir, "chaosctl/test/e2e/testdata/image/store"), image.Write(in("store.tar")), broken.Write(in("broken.tar")),
+		os.WriteFile(in("root.yaml"), []byte(imageDescription), 0o644),
+		os.WriteFile(in("user.yaml"), []byte(strings.Replace(imageDescription, "  user: root\n", "", 1)), 0o644),
+		os.WriteFile(in("mine"), []byte("mine"), 0o644), os.Chown(in("mine"), int(u), int(u)), os.Chmod(w.dir, 0o755),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+func TestImageAsRoot(t *testing.T) {
+	t.Parallel()
+	if currentUser() != 0 {
+		t.Skip("it needs root")
+	}
+	w := imageWorkspace(t, 0)
+	run := func(status int, args string) result {
+		t.Helper()
+		os.RemoveAll(filepath.Join(w.dir, "runs"))
+		r := w.run(t, 0, strings.Fields(args+" --system root.yaml")...)
+		r.wantStatus(t, status)
+		return r
+	}
+	run(0, "run --fault stop --fault freeze(for=100ms) --fault power_cut --fault crash_at(function=main.load,during=start)")
+	for _, data := range []string{"/data", "/srv"} { // a volume, and the writable layer
+		run(0, "run --fault crash_at(call=sync,file=rows) --fault disk_error(operation=write) --set data="+data)
+		r := run(1, "run --fault power_cut --settle-timeout 1s --set sync=false --set data="+data)
+		if f := finding(t, r.records(t)[0], "acked_lost"); f.Verdict != metrics.Fail {
+			t.Errorf("without fsync in %s: %+v", data, f)
+		}
+	}
+	run(0, "crash-points --writes 2")
+	run(1, "run --fault upgrade --bin-next broken.tar --settle-timeout 1s --writes 100")
+	run(3, "run --fault none --set first=missing").wantOneError(t, "exit status 127")
+	if text, _ := os.ReadFile(filepath.Join(w.dir, "mine")); string(text) != "mine" {
+		t.Errorf("the container has changed the user's file to %q", text)
+	}
+}
+
+func TestImageWithoutRoot(t *testing.T) {
+	t.Parallel()
+	u := users()[len(users())-1]
+	w := imageWorkspace(t, u)
+	w.run(t, u, "run", "--system", "root.yaml", "--fault", "kill").wantOneError(t, "needs root")
+	w.run(t, u, "run", "--system", "user.yaml", "--fault", "kill", "--fault", "freeze(for=100ms)", "--id", "x").wantStatus(t, 0)
+	os.Remove(filepath.Join(w.dir, "store.tar"))
+	w.run(t, u, "replay", "runs/x", "--fault", "kill", "--cycle", "1").wantStatus(t, 0)
+	r := w.run(t, u, "check-system", "user.yaml")
+	r.wantStatus(t, 4)
+	r.wantOneError(t, "store.tar", "no such file")
+}
