@@ -94,6 +94,7 @@ func TestImageAsRoot(t *testing.T) {
 			t.Errorf("without fsync in %s: %+v", data, f)
 		}
 	}
+	run(0, "run --fault memory_limit(limit=1MiB,for=1s) --writes 1000")
 	run(0, "crash-points --writes 2")
 	run(1, "run --fault upgrade --bin-next broken.tar --settle-timeout 1s --writes 100")
 	run(3, "run --fault none --set first=missing").wantOneError(t, "exit status 127")

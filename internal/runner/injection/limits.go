@@ -49,7 +49,7 @@ func (w *witness) readLimits() {
 func groupOf(pids []int, c cgroup.Controller) (cgroup.Group, bool) {
 	shared, _ := cgroup.Of(cgroup.Self, c)
 	for _, pid := range pids {
-		if g, err := cgroup.Of(fmt.Sprintf("/proc/%d", pid), c); err == nil {
+		if g, err := cgroup.OfNode(fmt.Sprintf("/proc/%d", pid), c); err == nil {
 			return g, g != shared
 		}
 	}

@@ -36,12 +36,27 @@ type Group struct {
 }
 
 // Of returns the group in which a controller accounts for a process, given its folder in /proc.
-func Of(process string, c Controller) (Group, error) {
+func Of(process string, c Controller) (Group, error) { return locate(process, process, c) }
+
+// OfNode is Of for a process of a node, which may have other mounts, and groups of its own below the one that Create has made.
+func OfNode(process string, c Controller) (Group, error) {
+	g, err := locate(process, Self, c)
+	own, _ := Of(Self, c)
+	for above := g; err == nil && above != own && above.Dir != g.mount; above.Dir = filepath.Dir(above.Dir) {
+		if strings.HasPrefix(filepath.Base(above.Dir), prefix) {
+			return above, nil
+		}
+	}
+	return g, err
+}
+
+// locate finds the group of a process in the mounts of a viewer.
+func locate(process, viewer string, c Controller) (Group, error) {
 	memberships, err := os.ReadFile(process + "/cgroup")
 	if err != nil {
 		return Group{}, err
 	}
-	table, err := os.ReadFile(process + "/mountinfo")
+	table, err := os.ReadFile(viewer + "/mountinfo")
 	if err != nil {
 		return Group{}, err
 	}
