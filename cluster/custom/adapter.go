@@ -65,7 +65,7 @@ func (d *Definition) newAdapter(timeout time.Duration) *adapter {
 // system returns the adapter with the methods that the service supports.
 func (a *adapter) system() cluster.System {
 	switch {
-	case a.service.Guarantees.Delivery != "":
+	case a.service.Guarantees.Delivery != "" && a.service.Queue == nil:
 		return queueAdapter{&clientAdapter{adapter: a}}
 	case a.service.Client != nil:
 		return &clientAdapter{adapter: a}

@@ -76,7 +76,7 @@ func (d *Definition) attached(index int) *attachedNode {
 
 // hasOnlyNodes reports whether the service can take faults, but no workload.
 func (d *Definition) hasOnlyNodes() bool {
-	return d.Attach != nil && d.Operations == nil && d.Write == nil && d.Client == nil && !d.readsKeys() && d.ReadAll == nil
+	return d.Attach != nil && d.Operations == nil && d.Queue == nil && d.Write == nil && d.Client == nil && !d.readsKeys() && d.ReadAll == nil
 }
 
 func attachedPath(index int) string { return fmt.Sprintf("attach.nodes.%d", index) }

@@ -33,7 +33,7 @@ func (d *Definition) completeRouting(m *mistakes) {
 	if d.routing = d.Client.Routing; d.routing != driverRouting && d.routing != directRouting {
 		m.add("client.routing", "%q must be %s or %s", d.routing, driverRouting, directRouting)
 	}
-	if *d.Client == (lastingClient{Routing: d.routing}) && (d.Write != nil || d.Operations != nil) {
+	if *d.Client == (lastingClient{Routing: d.routing}) && (d.Write != nil || d.Operations != nil || d.Queue != nil && !d.Queue.usesClient()) {
 		d.Client = nil
 	}
 }
@@ -83,7 +83,11 @@ func (a *clientAdapter) Connect(ctx context.Context, nodes []cluster.NodeConfig,
 	if err != nil {
 		return nil, err
 	}
-	for _, method := range d.methods() {
+	methods := d.methods()
+	if d.Queue.usesClient() {
+		methods = append(methods, client.LogOperations()...)
+	}
+	for _, method := range methods {
 		if !a.program.Offers(method) {
 			return nil, errors.Join(fmt.Errorf("the client has no method %q", method), a.program.Close())
 		}

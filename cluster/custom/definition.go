@@ -42,6 +42,8 @@ type Definition struct {
 	Operations map[string]*appOperation `yaml:"operations"`
 	Invariants map[string]*invariant    `yaml:"invariants"`
 
+	Queue *logSection `yaml:"queue"`
+
 	Actions map[string]*step `yaml:"actions"`
 	Leave   []step           `yaml:"leave"` // another node removes a member
 	Join    []step           `yaml:"join"`  // another node adds it again
@@ -137,6 +139,7 @@ func (d *Definition) operations() map[string]*Operation {
 	all := map[string]*Operation{
 		"write": d.Write, "read": d.Read, "read_all": d.ReadAll, "delete": d.Delete, "leader": d.Leader, "swap": d.Swap,
 	}
+	maps.Copy(all, d.Queue.operations())
 	for path, n := range d.nodes() {
 		all[path+".ready"], all[path+".form_cluster"] = n.Ready, n.FormCluster
 	}
@@ -174,7 +177,7 @@ func (d *Definition) complete(m *mistakes) {
 		d.completeNode(m, path, n)
 	}
 	d.completeAttach(m)
-	needsNoKeys := d.hasOnlyNodes() || d.Operations != nil && d.Write == nil && d.Read == nil && d.ReadAll == nil && d.Delete == nil
+	needsNoKeys := d.hasOnlyNodes() || (d.Operations != nil || d.Queue != nil) && d.Write == nil && d.Read == nil && d.ReadAll == nil && d.Delete == nil
 	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
 	check(d.readsKeys() || d.ReadAll != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
 	d.Name = cmp.Or(d.Name, "custom")

@@ -98,7 +98,7 @@ func (d *Definition) unstated() (keys []string) {
 		}
 	}
 	isCommand := func(o *Operation) bool { return o != nil && o.Command != "" }
-	if d.routing == "" && (d.Client != nil || slices.ContainsFunc([]*Operation{d.Write, d.Read, d.ReadAll, d.Delete, d.Swap}, isCommand)) {
+	if d.routing == "" && (d.Client != nil || slices.ContainsFunc([]*Operation{d.Write, d.Read, d.ReadAll, d.Delete, d.Swap, cmp.Or(d.Queue, &logSection{}).Produce}, isCommand)) {
 		keys = append(keys, "routing")
 	}
 	return keys

@@ -64,6 +64,9 @@ func (d *Definition) Kind() system.Kind {
 	if d.Write != nil && d.Write.Timeout > 0 {
 		k.Defaults.RequestTimeout = d.Write.Timeout
 	}
+	if q := d.Queue; q != nil && q.Produce != nil && q.Produce.Timeout > 0 {
+		k.Defaults.RequestTimeout = q.Produce.Timeout
+	}
 	if d.Client != nil && d.Client.Timeout > 0 {
 		k.Defaults.RequestTimeout = d.Client.Timeout
 	}

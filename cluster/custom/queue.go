@@ -25,7 +25,10 @@ const (
 func (d *Definition) checkQueue(m *mistakes) {
 	g := &d.Guarantees
 	_, hasRedelivery := m.positions["guarantees.redelivery"]
-	if g.Ordered || hasRedelivery || d.Defaults.Workload == queueWorkload {
+	if d.Queue != nil {
+		d.completeLog(m)
+	}
+	if d.Queue != nil || g.Ordered || hasRedelivery || d.Defaults.Workload == queueWorkload {
 		if isPromised, isStated := g.statement().Get(atLeastOnce); isStated && !isPromised {
 			g.Delivery = bestEffort
 		}
@@ -34,8 +37,8 @@ func (d *Definition) checkQueue(m *mistakes) {
 	if g.Delivery == "" {
 		return
 	}
-	if d.Client == nil {
-		m.add("client", "it is missing: queues need a client with enqueue, dequeue and ack")
+	if d.Client == nil && d.Queue == nil {
+		m.add("client", "it is missing: queues need a client with enqueue, dequeue and ack, or the section queue")
 	}
 	if hasRedelivery && (g.Redelivery <= 0 || g.Redelivery > maxRedelivery) {
 		m.add("guarantees.redelivery", "%v must be above 0 and at most 1h", g.Redelivery)
@@ -47,8 +50,13 @@ type queueAdapter struct{ *clientAdapter }
 
 var _ cluster.Queue = queueAdapter{}
 
-// HasOnlyQueues reports whether the connected client cannot write keys.
-func (a queueAdapter) HasOnlyQueues() bool { return !a.program.Offers("put") }
+// HasOnlyQueues reports whether the connected service has queues and cannot write keys.
+func (a *adapter) HasOnlyQueues() bool {
+	return a.service.Guarantees.Delivery != "" && a.service.Write == nil && (a.program == nil || !a.program.Offers("put"))
+}
+
+// CloseConsumers closes the idle connections, each of which may be a member of a consumer group.
+func (a queueAdapter) CloseConsumers() { a.program.CloseAllIdle() }
 
 // Declare implements cluster.Queue.
 func (a queueAdapter) Declare(ctx context.Context, n cluster.NodeConfig, queue string) cluster.WriteResult {

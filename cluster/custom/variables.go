@@ -57,6 +57,10 @@ type variables struct {
 	Values map[string]string
 	seed   uint64 // of random; 0 elsewhere
 
+	// In the section queue, where Offset is that of the last consumed record:
+	Queue, Group, Consumer string
+	Partition, Partitions  int
+
 	// In faults:
 	Params map[string]string
 	For    time.Duration
@@ -97,6 +101,9 @@ func (d *Definition) variables(n cluster.NodeConfig) variables {
 	others := func(all list) list { return slices.Delete(slices.Clone(all), n.Index, n.Index+1) }
 	v.Peers, v.PeerHosts, v.PeerNames = others(v.Nodes), others(v.Hosts), others(v.Names)
 	v.Address, v.Host, v.Name = v.Nodes[n.Index], v.Hosts[n.Index], v.Names[n.Index]
+	if d.Queue != nil {
+		v.Partitions = d.Queue.Partitions
+	}
 	d.addRoles(&v)
 	d.addAttached(&v)
 	return v
@@ -257,7 +264,7 @@ func (v variables) inJSON() variables {
 
 func (v variables) escaped(escape, escapeSetting func(string) string) variables {
 	v.unescaped, v.escape = map[string]string{}, escape
-	for _, text := range []*string{&v.Key, &v.Value, &v.Expected, &v.Next, &v.Prefix} {
+	for _, text := range []*string{&v.Key, &v.Value, &v.Expected, &v.Next, &v.Prefix, &v.Queue, &v.Group} {
 		v.unescaped[escape(*text)], *text = *text, escape(*text)
 	}
 	v.Vars, v.Params, v.Values = maps.Clone(v.Vars), maps.Clone(v.Params), maps.Clone(v.Values)

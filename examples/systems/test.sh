@@ -15,6 +15,7 @@ status=0
 
 for folder in "$@"; do
 	name=$(basename "$folder")
+	if [[ -x $folder/install ]]; then "$folder/install"; fi
 	runs=$usual
 	if [[ -f $folder/runs ]]; then runs=$(grep -vE '^\s*(#|$)' "$folder/runs"); fi
 	number=0

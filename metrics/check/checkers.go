@@ -55,6 +55,7 @@ func builtins() []Checker {
 		unexpectedMessagesChecker(),
 		repeatedMessagesChecker(),
 		reorderedMessagesChecker(),
+		offsetConflictsChecker(),
 
 		unknownWritesChecker(),
 		falseNackChecker(),

@@ -13,7 +13,7 @@ import (
 func reorderedMessagesChecker() Checker {
 	return Checker{
 		Name:       "reordered_messages",
-		Definition: "The messages of each producer are first delivered in the order in which they were acknowledged.",
+		Definition: "The messages of each producer are first delivered in the order in which they were acknowledged. A log orders each partition.",
 		Guarantee:  "ordered",
 		Family:     history.Queues,
 		Check:      withMessages(reorderedMessages),
@@ -31,6 +31,9 @@ type overtaking struct {
 // It must have been pending at some time between the enqueue and the arrival of the later message. Giving the earliest arrival
 // the dequeue that ends first excuses as many as possible.
 func reorderedMessages(c *model.Model, q queueLog) metrics.Finding {
+	if len(q.sightings) > 0 {
+		return reorderedRecords(c, q)
+	}
 	gating := c.Expectations.Guarantees.Ordered
 	overtaken, compared := overtakings(q.messages)
 	slices.SortStableFunc(overtaken, func(a, b overtaking) int { return cmp.Compare(a.early.Returned, b.early.Returned) })

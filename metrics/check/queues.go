@@ -41,63 +41,7 @@ func repeatedMessagesChecker() Checker {
 	}
 }
 
-// message is everything that happened to one message.
-type message struct {
-	text       string
-	enqueue    *history.Operation // nil if no client sent it
-	deliveries []delivery
-}
-
-type delivery struct {
-	*history.Operation
-	end history.QueueEventType
-}
-
-func (m *message) isAcked() bool { return m.enqueue != nil && m.enqueue.Outcome == history.OK }
-
-// queueLog is the analysis that the checkers of queues share.
-type queueLog struct {
-	messages   []*message           // in the order of their first operation
-	unanswered []*history.Operation // dequeues that may have taken a message
-	deliveries int
-	isDrained  bool
-	err        error
-}
-
 const notDrained = "the final drain did not prove the queue to be empty"
-
-func readQueueLog(h *history.History) (q queueLog) {
-	byText := map[string]*message{}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		event, err := history.ParseQueueEvent(op.Data)
-		if err != nil {
-			return queueLog{err: fmt.Errorf("operation %d: %w", op.Index, err)}
-		}
-		q.isDrained = op.ID == history.FinalRead && op.Kind == history.Read
-		if event.Type == history.DequeueUnknown {
-			q.unanswered = append(q.unanswered, op)
-		}
-		if event.Type != history.Enqueue && !event.IsDelivery() {
-			continue
-		}
-		m := byText[event.Message]
-		if m == nil {
-			m = &message{text: event.Message}
-			byText[m.text], q.messages = m, append(q.messages, m)
-		}
-		switch {
-		case event.IsDelivery():
-			m.deliveries = append(m.deliveries, delivery{op, event.Type})
-			q.deliveries++
-		case m.enqueue != nil:
-			return queueLog{err: fmt.Errorf("operations %d and %d enqueue the same message", m.enqueue.Index, op.Index)}
-		default:
-			m.enqueue = op
-		}
-	}
-	return q
-}
 
 func withMessages(check func(*model.Model, queueLog) metrics.Finding) func(*Cycle) metrics.Finding {
 	return func(c *Cycle) metrics.Finding {
@@ -122,7 +66,9 @@ func (v *violations) add(what string, proof ...*history.Operation) {
 	}
 	v.first = what
 	for _, op := range proof {
-		v.operations = append(v.operations, op.Index)
+		if !slices.Contains(v.operations, op.Index) {
+			v.operations = append(v.operations, op.Index)
+		}
 	}
 }
 
@@ -133,39 +79,14 @@ func (v *violations) finding(gating bool, format string, args ...any) metrics.Fi
 	return withNumber(f, "messages", v.count)
 }
 
-func lostMessages(c *model.Model, q queueLog) metrics.Finding {
-	promised := c.Expectations.Guarantees
-	gating := promised.AtLeastOnce || promised.ExactlyOnce
-	var lost violations
-	acked := 0
-	for _, m := range q.messages {
-		if !m.isAcked() || !c.Holds(m.enqueue, history.Unbounded) {
-			continue
-		}
-		acked++
-		switch {
-		case len(m.deliveries) == 0:
-			lost.add(fmt.Sprintf("%q was never delivered", m.text), m.enqueue)
-		case !slices.ContainsFunc(m.deliveries, func(d delivery) bool { return d.end != history.Abandoned }):
-			lost.add(fmt.Sprintf("%q was not delivered again, although no consumer acknowledged it", m.text), m.enqueue, m.deliveries[len(m.deliveries)-1].Operation)
-		}
-	}
-	f := withNumber(pass(gating), "messages", 0)
-	switch {
-	case !q.isDrained:
-		f = inconclusive(gating, "%s; %d acknowledged messages were not consumed", notDrained, lost.count)
-	case lost.count > 0:
-		f = withNumber(lost.finding(gating, "%d of %d acknowledged messages are lost", acked), metrics.LostNumber, lost.count)
-	case acked == 0:
-		f = inconclusive(gating, "no message was acknowledged that must still exist")
-	}
-	return withNumber(f, "acked", acked)
+// promisesDelivery reports whether the system has any guarantee of a queue. Each of them speaks of the messages that were enqueued.
+func promisesDelivery(c *model.Model) bool {
+	g := c.Expectations.Guarantees
+	return g.AtLeastOnce || g.ExactlyOnce || g.Ordered
 }
 
-// unexpectedMessages gates with any guarantee of a queue, because each of them speaks of the messages that were enqueued.
 func unexpectedMessages(c *model.Model, q queueLog) metrics.Finding {
-	g := c.Expectations.Guarantees
-	gating := g.AtLeastOnce || g.ExactlyOnce || g.Ordered
+	gating := promisesDelivery(c)
 	var unexpected violations
 	for _, m := range q.messages {
 		switch {
@@ -191,20 +112,18 @@ func repeatedMessages(c *model.Model, q queueLog) metrics.Finding {
 	var repeated violations
 	consumed, redelivered := 0, 0
 	for _, m := range q.messages {
-		redelivered += max(0, len(m.deliveries)-1)
+		for _, group := range q.groups {
+			redelivered += max(0, len(m.deliveriesTo(group))-1)
+		}
 		if slices.ContainsFunc(m.deliveries, func(d delivery) bool { return d.end == history.Consumed }) {
 			consumed++
 		}
-		for _, first := range m.deliveries {
-			again := slices.IndexFunc(m.deliveries, func(d delivery) bool {
-				isLater := d.Invoked > first.Returned || d.end == history.Consumed && d.Invoked >= first.Invoked
-				return first.end == history.Consumed && d != first && isLater && c.Holds(first.Operation, max(first.Returned, d.Returned))
-			})
-			if again >= 0 {
-				d := m.deliveries[again]
-				repeated.add(fmt.Sprintf("client %d consumed %q, and client %d got it too", first.Process, m.text, d.Process), first.Operation, d.Operation)
-				break
-			}
+		switch first, again := findRepeat(c, m); {
+		case first == nil:
+		case first.group != "":
+			repeated.add(fmt.Sprintf("group %s committed %s, and got it again", first.group, m.label()), first.Operation, again.Operation)
+		default:
+			repeated.add(fmt.Sprintf("client %d consumed %q, and client %d got it too", first.Process, m.text, again.Process), first.Operation, again.Operation)
 		}
 	}
 	f := withNumber(pass(gating), "messages", 0)
@@ -217,4 +136,17 @@ func repeatedMessages(c *model.Model, q queueLog) metrics.Finding {
 		f = inconclusive(gating, "no acknowledgement of a consumer was confirmed")
 	}
 	return withNumber(f, "redeliveries", redelivered)
+}
+
+// findRepeat returns a confirmed delivery of a message and a later one to the same group, or nil.
+func findRepeat(c *model.Model, m *message) (first, again *delivery) {
+	for i, a := range m.deliveries {
+		for j, b := range m.deliveries {
+			isLater := b.Invoked > a.Returned || b.end == history.Consumed && b.Invoked >= a.Invoked
+			if a.end == history.Consumed && i != j && a.group == b.group && isLater && c.Holds(a.Operation, max(a.Returned, b.Returned)) {
+				return &m.deliveries[i], &m.deliveries[j]
+			}
+		}
+	}
+	return nil, nil
 }

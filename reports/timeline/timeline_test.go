@@ -310,6 +310,7 @@ type queueCase struct {
 
 func queueCases() map[string]queueCase {
 	return map[string]queueCase{
+		"offset_conflicts":    {[]string{"enqueue a", "enqueue b"}, []time.Duration{10 * ms, 20 * ms}},
 		"lost_messages":       {[]string{"enqueue a", "enqueue b", "consumed a"}, []time.Duration{20 * ms}},
 		"unexpected_messages": {[]string{"enqueue a", "consumed a", "consumed b"}, []time.Duration{30 * ms}},
 		"repeated_messages":   {[]string{"enqueue a", "consumed a", "consumed a"}, []time.Duration{20 * ms, 30 * ms}},
@@ -329,6 +330,8 @@ func TestDecisiveMessages(t *testing.T) {
 			op.Process, op.Data = 0, history.QueueEvent{Type: history.QueueEventType(kind), Message: message}.String()
 			if kind != "enqueue" {
 				op.Kind = history.Read
+			} else if checker == "offset_conflicts" {
+				op.Data = strings.Replace(op.Data, "}", `,"partition":0,"offset":7}`, 1)
 			}
 		}
 		h.Operations[len(test.events)].ID = history.FinalRead

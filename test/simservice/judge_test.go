@@ -3,7 +3,9 @@ package simservice_test
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -43,6 +45,10 @@ func judge(seed uint64) result {
 		}
 	case c.IsVisible && verdict != metrics.Fail:
 		r.mistake = "a visible defect does not fail"
+	case c.IsVisible && slices.ContainsFunc(findings, func(f metrics.Finding) bool {
+		return f.Checker == simservice.LogCheckers()[c.Defect] && f.Verdict != metrics.Fail
+	}):
+		r.mistake = "a defect fails under another name"
 	case c.IsVisible:
 		if c = simservice.Extend(seed); !c.IsVisible { // it only shows in the final read, which now comes after the new faults
 			break
@@ -77,6 +83,10 @@ func TestVerdictsOfSimulatedServices(t *testing.T) {
 
 func TestVerdictsOfShardedServices(t *testing.T) {
 	judgeAll(t, *first|simservice.FirstSharded, *seeds/3, simservice.ShardedDefects())
+}
+
+func TestVerdictsOfLogs(t *testing.T) {
+	judgeAll(t, *first|simservice.FirstLog, *seeds/5, slices.Collect(maps.Keys(simservice.LogCheckers())))
 }
 
 func judgeAll(t *testing.T, first, count uint64, defects []simservice.Defect) {

@@ -28,6 +28,10 @@ func isWaiting(e *entry) bool {
 }
 
 func (s *simulation) useQueue(r *request) {
+	if s.Partitions > 0 {
+		s.useLog(r)
+		return
+	}
 	if r.Kind == history.Write {
 		r.message = &message{text: "m" + strconv.Itoa(r.Index)}
 		r.Data = event(history.Enqueue, r.message.text)
@@ -70,6 +74,10 @@ func (s *simulation) deliver(r *request, m *message) {
 
 func (s *simulation) drain() {
 	if !s.canWork() {
+		return
+	}
+	if s.Partitions > 0 {
+		s.drainLog()
 		return
 	}
 	waiting := slices.DeleteFunc(slices.Clone(s.log), func(e *entry) bool { return !isWaiting(e) })

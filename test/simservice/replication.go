@@ -40,6 +40,7 @@ type entry struct {
 	isClear       bool    // every earlier change of its key was over when it began
 	steps         []history.Step
 	message       *message
+	record        *record
 }
 
 func (s *simulation) nodesWhere(is func(n *node) bool) (nodes []int) {
@@ -97,6 +98,9 @@ func (s *simulation) store(e *entry, server, copies int) {
 	}
 	if s.HasVersions && s.Family == history.Rows && e.Kind == history.Write {
 		e.Version = 1 + s.newest(e.Key, func(earlier *entry) bool { return earlier.stored != 0 }).Version
+	}
+	if e.record != nil {
+		s.assignOffset(e)
 	}
 	s.log = append(s.log, e)
 	s.WasBehind = s.WasBehind || len(nodes) < s.Nodes

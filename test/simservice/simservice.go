@@ -24,9 +24,10 @@ type Cycle struct {
 // Design holds the choices of a service's authors.
 type Design struct {
 	history.Guarantees
-	Family        string
-	Nodes, Copies int
-	Replicas      int // the owners of a key if the rows are sharded, or 0
+	Family             string
+	Nodes, Copies      int
+	Replicas           int // the owners of a key if the rows are sharded, or 0
+	Partitions, Groups int // of a queue that is a log, or 0
 
 	HasLeader      bool
 	RelaysReads    bool // reads of one key show the state of the whole service
@@ -81,7 +82,9 @@ func newSimulation(seed uint64) *simulation {
 	s := &simulation{Rand: rand.New(rand.NewPCG(seed, 42)), now: tick}
 	suits := func(Design) bool { return true }
 	all, draw := defects(), s.drawDesign
-	if seed >= FirstSharded {
+	if seed >= FirstLog {
+		all, draw = logDefects(), func() Design { return s.partitioned(s.drawDesign()) }
+	} else if seed >= FirstSharded {
 		all = slices.DeleteFunc(all, func(d defect) bool { return !slices.Contains(ShardedDefects(), d.name) })
 		draw = func() Design { return s.shard(s.drawDesign()) }
 	}

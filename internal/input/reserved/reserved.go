@@ -11,7 +11,7 @@ import (
 const (
 	Faults    Except = "crash_at replace_member"
 	Workloads Except = "operations"
-	Checkers  Except = "operations_accepted earlier_keys version_regression version_divergence service_assertions"
+	Checkers  Except = "operations_accepted offset_conflicts earlier_keys version_regression version_divergence service_assertions"
 )
 
 // Except reserves all names except those that it lists.

@@ -93,7 +93,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues() || c.lacksKeys()) {
 			continue
 		}
-		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues {
+		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues && c.partitionedLog() == nil {
 			continue
 		}
 		c.Progress("checking " + s.name)

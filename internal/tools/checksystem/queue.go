@@ -28,6 +28,9 @@ const maxUnanswered = 3
 
 // checkQueue enqueues messages and expects each of them, also the first one, which a consumer takes without an acknowledgement.
 func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
+	if log := c.partitionedLog(); log != nil {
+		return c.checkPartitions(ctx, log)
+	}
 	q, ok := c.system.(cluster.Queue)
 	if !ok {
 		return "", nil
@@ -66,7 +69,7 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 			}
 			delete(missing, d.Message)
 		}
-		if limit := 3 * q.RedeliveryTimeout(); len(missing) > 0 && time.Since(began) > limit {
+		if limit := c.deliveryLimit(q.RedeliveryTimeout()); len(missing) > 0 && time.Since(began) > limit {
 			if len(missing) == 1 && missing[abandoned] {
 				return "", fmt.Errorf("a message without an acknowledgement did not return within %v: let close end the connection, or raise guarantees.redelivery", limit)
 			}
@@ -79,17 +82,31 @@ func (c *testCluster) checkQueue(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%d messages were consumed; one without an acknowledgement was delivered again", checkedRows), nil
 }
 
+// deliveryLimit returns how long polls may be empty. A consumer group may rebalance first.
+func (c *testCluster) deliveryLimit(redelivery time.Duration) time.Duration {
+	return max(3*redelivery, c.MaxRecovery)
+}
+
+func (c *testCluster) enqueue(ctx context.Context, node cluster.NodeConfig, message string) (result cluster.WriteResult) {
+	if log := c.partitionedLog(); log != nil {
+		_, result = log.Produce(ctx, node, c.queue(), 0, message, nil)
+	} else if q, ok := c.system.(cluster.Queue); ok {
+		result = q.Enqueue(ctx, node, c.queue(), message, nil)
+	}
+	return result
+}
+
 // awaitContents waits until all nodes show the values. A system with only queues must accept a message again.
 func (c *testCluster) awaitContents(ctx context.Context, values map[string]string) error {
 	if c.system == nil {
 		return nil
 	}
 	if c.lacksKeys() {
-		_, err := c.checkInvariants(ctx)
-		return err
+		if _, err := c.checkInvariants(ctx); err != nil || !c.hasOnlyQueues() {
+			return err
+		}
 	}
-	q, ok := c.system.(cluster.Queue)
-	if !ok || !c.hasOnlyQueues() {
+	if !c.hasOnlyQueues() {
 		_, err := c.awaitRows(ctx, values)
 		return err
 	}
@@ -100,7 +117,7 @@ func (c *testCluster) awaitContents(ctx context.Context, values map[string]strin
 		if err != nil {
 			return err
 		}
-		if err := explain(q.Enqueue(ctx, node, c.queue(), "again", nil)); err != nil {
+		if err := explain(c.enqueue(ctx, node, "again")); err != nil {
 			return fmt.Errorf("enqueue at %s: %w", history.NodeName(node.Index), err)
 		}
 		return nil

@@ -81,6 +81,11 @@ func (m *Model) Holds(change *history.Operation, at time.Duration) bool {
 	return change.Outcome == history.OK && change.Invoked > m.rolledBack(0, at)
 }
 
+// KeepsOffset reports whether a record that reached a log must still be at its offset at a time. A rollback frees offsets for reuse.
+func (m *Model) KeepsOffset(enqueue *history.Operation, at time.Duration) bool {
+	return enqueue.Invoked > m.rolledBack(0, at)
+}
+
 // IntactSince returns after which time a node must have kept all that it stored until another time, or Never if it has lost nothing.
 func (m *Model) IntactSince(node int, until time.Duration) time.Duration {
 	return m.lastAt(lossy, node, until)

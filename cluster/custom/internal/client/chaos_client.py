@@ -11,6 +11,8 @@ chaosctl puts this file on the PYTHONPATH of the client. It needs only the stand
     chaos_client.serve(Client)
 
 A client of a queue has enqueue(queue, message), dequeue(queue), which returns None or (message, receipt), and ack(receipt) instead.
+A client of a log has produce(queue, partition, message), which returns the offset, poll(queue, group), which returns a list of
+(partition, offset, message), and commit(queue, group, partition, offset).
 Operations and invariants of a description may call any other public method.
 
 Each session has one object for each node, and each object has a thread of its own. A method that returns is acknowledged. One that

@@ -104,7 +104,7 @@ func (c *Client) finish(k connection, isReusable bool) {
 func (c *Client) badValue(op string, value any) error {
 	want := map[string]string{
 		opGet: "a text or null", opList: "an object with a text for each key", opTxn: "one list of numbers for each read",
-		opDequeue: "null, or a list of the message as a text and its receipt",
+		opDequeue: "null, or a list of the message as a text and its receipt", opProduce: "the offset as a whole number, or null",
 	}
 	text, _ := json.Marshal(value) // it was JSON before
 	return c.blame(fmt.Errorf("the client answered %s with %.200q: want %s", op, text, want[op]))
@@ -122,18 +122,29 @@ func (e timeoutError) Error() string {
 }
 
 // connect returns a connection of the context's session that nobody else uses.
-func (c *Client) connect(ctx context.Context, node int) (k connection, err error) {
-	k = connection{node: node, session: harnessSession}
-	if client, ok := load.ClientOf(ctx); ok {
-		k.session = client
-	}
-	if k.process, err = c.running(ctx); err != nil {
+func (c *Client) connect(ctx context.Context, node int) (connection, error) {
+	k, err := c.unopened(ctx, node)
+	if err != nil {
 		return k, err
 	}
 	if idle, ok := c.take(k); ok {
 		return idle, nil
 	}
-	host, port, err := net.SplitHostPort(c.config.Addresses[node])
+	return c.open(ctx, k)
+}
+
+// unopened returns the process, node and session of a connection.
+func (c *Client) unopened(ctx context.Context, node int) (k connection, err error) {
+	k = connection{node: node, session: harnessSession}
+	if client, ok := load.ClientOf(ctx); ok {
+		k.session = client
+	}
+	k.process, err = c.running(ctx)
+	return k, err
+}
+
+func (c *Client) open(ctx context.Context, k connection) (connection, error) {
+	host, port, err := net.SplitHostPort(c.config.Addresses[k.node])
 	if err != nil {
 		return k, err
 	}
@@ -144,13 +155,13 @@ func (c *Client) connect(ctx context.Context, node int) (k connection, err error
 	ctx, cancel := c.withTimeout(ctx)
 	defer cancel()
 	k.id = k.process.newID()
-	a, err := k.process.exchange(ctx, request{Op: opOpen, Connection: k.id, Node: node, Args: []any{to}}, nil)
+	a, err := k.process.exchange(ctx, request{Op: opOpen, Connection: k.id, Node: k.node, Args: []any{to}}, nil)
 	if err == nil {
 		err = failure(a.result())
 	}
 	if err != nil {
 		k.close()
-		return k, fmt.Errorf("connect to node %d: %w", node, err)
+		return k, fmt.Errorf("connect to node %d: %w", k.node, err)
 	}
 	return k, nil
 }
@@ -177,6 +188,13 @@ func (c *Client) release(k connection) {
 
 // CloseIdle closes the unused connections to a node, for example because they lead to an earlier process of it.
 func (c *Client) CloseIdle(node int) { c.closeIdle(node, 0) }
+
+// CloseAllIdle closes the unused connections to all nodes.
+func (c *Client) CloseAllIdle() {
+	for node := range c.config.Addresses {
+		c.CloseIdle(node)
+	}
+}
 
 func (c *Client) closeIdle(node, keep int) {
 	c.mu.Lock()

@@ -2,9 +2,12 @@ package queue
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -22,25 +25,27 @@ const (
 // last dequeue of that round. Without the mark, the checkers are inconclusive.
 func (w *workload) drain(ctx context.Context, do func(load.Request) history.Operation) error {
 	timeout := max(w.queue.RedeliveryTimeout(), time.Millisecond)
-	ticker := time.NewTicker(timeout / pollsPerTimeout)
-	defer ticker.Stop()
+	if q, ok := w.queue.(interface{ CloseConsumers() }); ok {
+		q.CloseConsumers() // an idle member of a consumer group would keep its partitions
+	}
 	// Timers of redelivery may have started again with a restart or an election, so the wait begins now at the earliest.
 	d := drainer{workload: w, do: do, inDoubt: time.Now(), progressed: time.Now()}
-	for time.Since(d.progressed) < max(giveUpAfter*timeout, w.Timeout+missingGrace*timeout) {
-		wait := timeout
+	isOverdue := func() bool { return time.Since(d.progressed) >= drainLimit(w.Env, timeout) }
+	for ticks := time.Tick(timeout / pollsPerTimeout); len(w.Remaining()) > 0; {
+		isLast, isDue := isOverdue(), time.Since(d.inDoubt) >= timeout
 		if w.isMissing() {
-			wait *= missingGrace
+			isDue = time.Since(d.inDoubt) >= missingGrace*timeout && d.hasReachedEnd(ctx, isLast) && time.Since(d.progressed) >= timeout
 		}
-		if d.round(ctx, time.Since(d.inDoubt) >= wait) {
+		if d.round(ctx, isDue) || isLast && isOverdue() || !wait.For(ctx, ticks) {
 			break
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
 		}
 	}
 	return nil
+}
+
+// drainLimit returns how long a drain goes on without progress.
+func drainLimit(env load.Env, redelivery time.Duration) time.Duration {
+	return max(giveUpAfter*redelivery, env.Timeout+missingGrace*redelivery)
 }
 
 type drainer struct {
@@ -48,6 +53,28 @@ type drainer struct {
 	do         func(load.Request) history.Operation
 	inDoubt    time.Time // when a message was last left without a confirmed acknowledgement, or a node last failed
 	progressed time.Time // when a message of a client was last consumed for the first time
+	awaited    []string  // the acknowledged markers
+}
+
+// hasReachedEnd sends markers and reports whether they have arrived, because a group that rebalances finds a full queue empty.
+// If only some arrive, a partition may still be unassigned. Once the time for that is over, the queue has lost the others too.
+func (d *drainer) hasReachedEnd(ctx context.Context, isOverdue bool) bool {
+	if nodes := d.Remaining(); len(d.awaited) == 0 {
+		d.queue.Declare(ctx, nodes[d.markers.failed%len(nodes)], d.Namespace) // a fault may have removed the whole queue
+	}
+	for len(d.awaited) < markersAtOnce && !isOverdue {
+		message, op := d.markers.send(d.Env, d.do, d.enqueueMessage)
+		if op.Outcome != history.OK {
+			return false
+		}
+		d.awaited = append(d.awaited, message)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if isOverdue {
+		return slices.ContainsFunc(d.awaited, func(marker string) bool { return d.consumed[marker] })
+	}
+	return !slices.ContainsFunc(d.awaited, func(marker string) bool { return !d.consumed[marker] })
 }
 
 // round empties one node after the other. It reports whether that proved the queue to be empty.
@@ -79,7 +106,7 @@ func (d *drainer) round(ctx context.Context, isDue bool) (isProof bool) {
 func (d *drainer) take(ctx context.Context, n cluster.NodeConfig) (history.QueueEvent, cluster.WriteResult) {
 	before := d.consumedCount()
 	event, result := d.consume(ctx, n, false)
-	if d.consumedCount() > before && d.wasEnqueued(event.Message) {
+	if d.consumedCount() > before && d.isProgress(event.Message) {
 		d.progressed = time.Now()
 	}
 	if event.Type == history.DequeueEmpty || event.Type == history.Consumed || result.NotLeader {
@@ -98,11 +125,12 @@ func (w *workload) consumedCount() int {
 	return len(w.consumed)
 }
 
-func (w *workload) wasEnqueued(message string) bool {
+// isProgress leaves out markers without an acknowledgement, of which the drain may send any number.
+func (w *workload) isProgress(message string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	_, found := w.enqueued[message]
-	return found
+	isAcked, isSent := w.enqueued[message]
+	return isAcked || isSent && !strings.HasSuffix(message, markerSuffix)
 }
 
 // isMissing reports whether an acknowledged message has not been consumed.

@@ -5,18 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
-)
-
-// The shares of planned operations. There are more enqueues than dequeues, so that faults meet a backlog.
-const (
-	dequeueShare = 0.4
-	abandonShare = 0.05 // dequeues without an acknowledgement, which test redelivery
 )
 
 // maxMessage bounds what the history keeps of a message that no client sent.
@@ -31,8 +24,9 @@ func Kind() load.Kind {
 
 type workload struct {
 	load.Env
-	queue cluster.Queue
-	seed  uint64
+	plan
+	queue   cluster.Queue
+	markers markerSender
 
 	mu       sync.Mutex      // guards the fields below
 	enqueued map[string]bool // the messages that may be in the queue; true if the system acknowledged them
@@ -40,35 +34,30 @@ type workload struct {
 }
 
 func newWorkload(env load.Env) (load.Workload, error) {
+	if log, ok := env.Server.(cluster.Log); ok && log.LogSettings().Partitions > 0 {
+		return newLogWorkload(env, log), nil
+	}
 	queue, ok := env.Server.(cluster.Queue)
 	if !ok {
-		return load.Workload{}, errors.New("it has no queues; a description needs a client and guarantees.delivery")
+		return load.Workload{}, errors.New("it has no queues; a description needs a client and guarantees.delivery, or the section queue")
 	}
-	w := &workload{Env: env, queue: queue, seed: env.Rand.Uint64(), enqueued: map[string]bool{}, consumed: map[string]bool{}}
-	return load.Workload{
-		Begin: w.begin, Probe: w.enqueue, IsRead: func(index int) bool { return w.draw(index) < dequeueShare },
-		WarmUp: w.warmUp, Finish: w.drain, Digest: fmt.Sprintf("%016x", w.seed),
-	}, nil
-}
-
-// draw returns the number from 0 to 1 that decides what an operation does. The first one always enqueues.
-func (w *workload) draw(index int) float64 {
-	if index == 0 {
-		return 1
-	}
-	return rand.New(rand.NewPCG(w.seed, uint64(index))).Float64()
+	w := &workload{Env: env, queue: queue, plan: plan(env.Rand.Uint64()), enqueued: map[string]bool{}, consumed: map[string]bool{}}
+	return load.Workload{Begin: w.begin, Probe: w.enqueue, IsRead: w.isDequeue, WarmUp: w.warmUp, Finish: w.drain, Digest: w.digest()}, nil
 }
 
 func (w *workload) begin(call load.Call) load.Request {
-	if drawn := w.draw(call.Index); drawn < dequeueShare {
-		return w.dequeue(drawn < abandonShare)
+	if w.isDequeue(call.Index) {
+		return w.dequeue(w.abandons(call.Index))
 	}
 	return w.enqueue(call)
 }
 
 // enqueue names the queue in the message, so that a message of another queue is unexpected.
 func (w *workload) enqueue(call load.Call) load.Request {
-	message := fmt.Sprintf("%s/%d", w.Namespace, call.Index)
+	return w.enqueueMessage(fmt.Sprintf("%s/%d", w.Namespace, call.Index))
+}
+
+func (w *workload) enqueueMessage(message string) load.Request {
 	return load.Request{
 		Kind: history.Write, Data: history.QueueEvent{Type: history.Enqueue, Message: message}.String(),
 		Send: func(ctx context.Context, n cluster.NodeConfig, sent func()) load.Result {
@@ -104,23 +93,32 @@ func (w *workload) consume(ctx context.Context, n cluster.NodeConfig, abandons b
 	case !d.Found:
 		return history.QueueEvent{Type: history.DequeueEmpty}, d.WriteResult
 	}
-	event := history.QueueEvent{Type: history.Abandoned, Message: d.Message[:min(len(d.Message), maxMessage)]}
+	event := history.QueueEvent{Type: history.Abandoned, Message: truncate(d.Message)}
 	if abandons {
 		d.Abandon()
 		return event, d.WriteResult
 	}
-	switch d.Ack(ctx).Outcome {
-	case cluster.Refused:
+	if event.Type = afterAck(d.Ack(ctx)); event.Type == history.Abandoned {
 		return event, d.WriteResult
-	case cluster.Acknowledged:
-		event.Type = history.Consumed
-	default:
-		event.Type = history.MaybeConsumed
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.consumed[event.Message] = true
 	return event, d.WriteResult
+}
+
+func truncate(message string) string { return message[:min(len(message), maxMessage)] }
+
+// afterAck returns the type of a delivery whose acknowledgement had a result.
+func afterAck(r cluster.WriteResult) history.QueueEventType {
+	switch r.Outcome {
+	case cluster.Refused:
+		return history.Abandoned
+	case cluster.Acknowledged:
+		return history.Consumed
+	default:
+		return history.MaybeConsumed
+	}
 }
 
 // warmUp creates the queue of the cycle before any fault. It tries a consumer too, so that a broken one is not blamed on a fault.

@@ -37,6 +37,15 @@ type broker struct {
 	rand      *rand.Rand
 	entries   []*entry
 	hasFaults bool
+	closedAt  time.Time // of the idle consumers
+}
+
+func (b *broker) CloseConsumers() { b.closedAt = time.Now() }
+
+// isRebalancing reports whether the drain gets empty polls: until its idle consumers are closed, and long after that.
+func (b *broker) isRebalancing() bool {
+	isEarly := b.closedAt.IsZero() || time.Since(b.closedAt) < 8*redelivery
+	return !b.hasFaults && (b.defect == "rebalances" && isEarly || b.defect == "rebalances forever")
 }
 
 func (b *broker) RedeliveryTimeout() time.Duration { return redelivery }
@@ -102,7 +111,7 @@ func (b *broker) Dequeue(_ context.Context, n cluster.NodeConfig, _ string) (d c
 	}
 	var taken *entry
 	d.WriteResult = b.request(false, func() {
-		if i := slices.IndexFunc(b.entries, func(e *entry) bool { return !e.due.After(time.Now()) }); i >= 0 {
+		if i := slices.IndexFunc(b.entries, func(e *entry) bool { return !e.due.After(time.Now()) }); i >= 0 && !b.isRebalancing() {
 			taken = b.entries[i]
 			if taken.due = time.Now().Add(redelivery); b.defect == "never redelivers" {
 				taken.due = taken.due.Add(time.Hour)
@@ -124,11 +133,11 @@ func (b *broker) Dequeue(_ context.Context, n cluster.NodeConfig, _ string) (d c
 }
 
 // simulate runs the workload as the harness does. It needs the clock of synctest.
-func simulate(t *testing.T, seed uint64, defect string) *history.History {
+func simulate(t *testing.T, seed uint64, defect string, as func(*broker) cluster.Server) *history.History {
 	t.Helper()
 	b := &broker{defect: defect, rand: rand.New(rand.NewPCG(seed, 1)), hasFaults: true}
 	nodes := []cluster.NodeConfig{{Index: 0}, {Index: 1}, {Index: 2}} // the last one serves no clients
-	env := load.Env{Server: b, Nodes: nodes, Serving: []int{0, 1}, Namespace: "q", Rand: rand.New(rand.NewPCG(seed, 2))}
+	env := load.Env{Server: as(b), Nodes: nodes, Serving: []int{0, 1}, Namespace: "q", Rand: rand.New(rand.NewPCG(seed, 2))}
 	if defect == "node lost" {
 		env.Lost = func() []int { return []int{1} }
 	}
@@ -180,33 +189,42 @@ func simulate(t *testing.T, seed uint64, defect string) *history.History {
 	return h
 }
 
-// TestDefects expects each defect under its own name, and no other finding.
+type verdicts map[string]metrics.Verdict
+
 func TestDefects(t *testing.T) {
 	t.Parallel()
-	type verdicts map[string]metrics.Verdict
 	undrained := verdicts{"lost_messages": metrics.Inconclusive, "repeated_messages": metrics.Inconclusive}
-	for defect, want := range map[string]verdicts{
-		"none":             {},
-		"node lost":        {},
-		"follower":         {},
-		"drops":            {"lost_messages": metrics.Fail},
-		"never redelivers": {"lost_messages": metrics.Fail},
-		"invents":          {"unexpected_messages": metrics.Fail},
-		"copies":           {"repeated_messages": metrics.Fail},
-		"forgets acks":     {"repeated_messages": metrics.Fail},
-		"prepends":         {"reordered_messages": metrics.Fail},
-		"ignores acks":     {"lost_messages": metrics.Inconclusive, "repeated_messages": metrics.Fail},
-		"node down":        undrained,
-	} {
+	expectVerdicts(t, func(b *broker) cluster.Server { return b }, map[string]verdicts{
+		"none":               {},
+		"node lost":          {},
+		"follower":           {},
+		"drops":              {"lost_messages": metrics.Fail},
+		"never redelivers":   {"lost_messages": metrics.Fail},
+		"invents":            {"unexpected_messages": metrics.Fail},
+		"copies":             {"repeated_messages": metrics.Fail},
+		"forgets acks":       {"repeated_messages": metrics.Fail},
+		"prepends":           {"reordered_messages": metrics.Fail},
+		"ignores acks":       {"lost_messages": metrics.Inconclusive, "repeated_messages": metrics.Fail},
+		"node down":          undrained,
+		"rebalances":         {},
+		"rebalances forever": undrained,
+	})
+}
+
+// expectVerdicts expects each defect under its own name, and no other finding.
+func expectVerdicts(t *testing.T, as func(*broker) cluster.Server, defects map[string]verdicts) {
+	t.Helper()
+	_, hasOffsets := as(nil).(cluster.Log)
+	for defect, want := range defects {
 		seeds := uint64(10)
-		if len(want) == 0 {
+		if len(want) == 0 && !hasOffsets {
 			seeds = 100
 		}
 		for seed := range seeds {
 			synctest.Test(t, func(t *testing.T) {
-				h := simulate(t, seed, defect)
+				h := simulate(t, seed, defect, as)
 				for _, c := range check.All() {
-					if c.Family != history.Queues {
+					if c.Family != history.Queues || c.Name == "offset_conflicts" && !hasOffsets {
 						continue
 					}
 					verdict, isSpecial := want[c.Name]
