@@ -29,7 +29,7 @@ func openDisk(dir string) (*disk, error) {
 	}
 	dir, err := filepath.EvalSymlinks(dir)
 	var own, parent unix.Stat_t
-	if err = cmp.Or(err, unix.Stat(dir, &own), unix.Stat(filepath.Dir(dir), &parent)); err != nil {
+	if err := cmp.Or(err, unix.Stat(dir, &own), unix.Stat(filepath.Dir(dir), &parent)); err != nil {
 		return nil, err
 	}
 	d := &disk{dir: dir, canLosePower: own.Dev != parent.Dev}
@@ -68,6 +68,9 @@ func (d *disk) overlay(lower, name, target string) error {
 		if err := mount(""); err != nil {
 			return fmt.Errorf("mount an overlay of %s: %w: --out must be on a file system such as ext4, XFS or tmpfs", lower, err)
 		}
+	}
+	for _, dir := range []string{"work", "work/incompat", "work/incompat/volatile"} {
+		_ = os.Chmod(filepath.Join(work, dir), 0o700) // with their mode 0, only root could remove the folder of a killed campaign
 	}
 	if errors.Is(unix.Access(target, unix.W_OK), unix.EROFS) { // it would stay so after the fault
 		return fmt.Errorf("the disk of the node is full or failing: %w", unix.EROFS)

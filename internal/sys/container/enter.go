@@ -46,7 +46,7 @@ func join(pid int, namespaces ...string) error {
 // joinWithOwnProc joins a copy of the mounts of a container, with the /proc of the sandbox.
 func joinWithOwnProc(pid int) error {
 	proc, err := unix.OpenTree(unix.AT_FDCWD, "/proc", unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC)
-	if err = cmp.Or(err, join(pid, "mnt"), unix.Unshare(unix.CLONE_NEWNS)); err != nil {
+	if err := cmp.Or(err, join(pid, "mnt"), unix.Unshare(unix.CLONE_NEWNS)); err != nil {
 		return err
 	}
 	return cmp.Or(unix.MoveMount(proc, "", unix.AT_FDCWD, "/proc", unix.MOVE_MOUNT_F_EMPTY_PATH), protectProc())

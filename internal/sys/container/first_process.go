@@ -20,7 +20,7 @@ const firstArgument = "--first-process"
 // startFirst starts PID 1 of a container whose files are mounted. It returns once that runs its program, or has failed.
 func (p process) startFirst() (*exec.Cmd, error) {
 	ours, theirs, err := os.Pipe()
-	if err = cmp.Or(err, writeJSON(bundle+"/"+processFile, p)); err != nil {
+	if err := cmp.Or(err, writeJSON(bundle+"/"+processFile, p)); err != nil {
 		return nil, err
 	}
 	defer ours.Close()

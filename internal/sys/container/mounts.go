@@ -43,7 +43,7 @@ func (t Task) mounts(d *disk) ([]mountPoint, error) {
 	all = append(all, bind(own, own))
 	if path := os.Getenv(assertionsVariable); path != "" {
 		file, err := os.OpenFile(path, os.O_CREATE, 0o600)
-		if err = cmp.Or(err, file.Chmod(0o666), file.Close()); err != nil {
+		if err := cmp.Or(err, file.Chmod(0o666), file.Close()); err != nil {
 			return nil, err
 		}
 		all = append(all, bind(path, assertionsFile))

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 	"time"
 
@@ -117,6 +118,9 @@ func (c Cache) Fetch(ctx context.Context, p Pin, folder string) (Pin, error) {
 
 // lock waits for other processes, and removes what a killed one has left.
 func (c Cache) lock(ctx context.Context) (unlock func(), err error) {
+	if strings.HasPrefix(c.dir, "/run/") {
+		return nil, errors.New("the sandbox hides /run")
+	}
 	if err := os.MkdirAll(c.dir, 0o700); err != nil {
 		return nil, err
 	}

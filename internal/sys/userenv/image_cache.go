@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -18,7 +19,8 @@ func ImageCache() string {
 		return absolute
 	}
 	parent, err := os.UserCacheDir()
-	if err != nil || unix.Access(parent, unix.W_OK) != nil && unix.Access(filepath.Dir(parent), unix.W_OK) != nil {
+	isHidden := strings.HasPrefix(parent, "/run/") // a sandbox has its own
+	if err != nil || isHidden || unix.Access(parent, unix.W_OK) != nil && unix.Access(filepath.Dir(parent), unix.W_OK) != nil {
 		parent = os.TempDir()
 	}
 	return filepath.Join(parent, fmt.Sprint("chaosctl-images-", os.Geteuid()))
