@@ -149,6 +149,7 @@ func simulate(t *testing.T, seed uint64, defect string, as func(*broker) cluster
 		Family: history.Queues, Guarantees: history.Guarantees{ExactlyOnce: true, Ordered: true},
 	}}
 	start := time.Now()
+	var mu sync.Mutex // calls of Begin and Done never overlap
 	send := func(r load.Request, call load.Call) history.Operation {
 		node, isFixed := r.Route.Node()
 		if !isFixed {
@@ -162,6 +163,8 @@ func simulate(t *testing.T, seed uint64, defect string, as func(*broker) cluster
 			op.Data = result.Data
 		}
 		if r.Done != nil {
+			mu.Lock()
+			defer mu.Unlock()
 			r.Done(op)
 		}
 		return op
@@ -172,7 +175,10 @@ func simulate(t *testing.T, seed uint64, defect string, as func(*broker) cluster
 			time.Sleep(time.Duration(client)) // so that the seed decides who draws first
 			for i := client; i < operations; i += clients {
 				call := load.Call{Index: i, Client: client}
-				h.Operations[i] = send(w.Begin(call), call)
+				mu.Lock()
+				r := w.Begin(call)
+				mu.Unlock()
+				h.Operations[i] = send(r, call)
 			}
 		})
 	}
