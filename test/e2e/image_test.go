@@ -75,9 +75,7 @@ func imageWorkspace(t *testing.T, u user) workspace {
 
 func TestImageAsRoot(t *testing.T) {
 	t.Parallel()
-	if currentUser() != 0 {
-		t.Skip("it needs root")
-	}
+	needRoot(t)
 	w := imageWorkspace(t, 0)
 	run := func(status int, args string) result {
 		t.Helper()
