@@ -151,12 +151,15 @@ func (t *task) runShard(wanted context.Context) error {
 		return err
 	}
 	var problem error
-	death := child.Read(shard, func(text json.RawMessage) {
-		if problem == nil {
+	death := shard.Read(func(decoder *json.Decoder) error {
+		var text json.RawMessage
+		err := decoder.Decode(&text)
+		if err == nil && problem == nil {
 			if problem = t.handle(text); problem != nil {
 				t.stop()
 			}
 		}
+		return err
 	})
 	switch {
 	case problem != nil || death == nil:

@@ -126,12 +126,24 @@ func (c *Child) control(ctx context.Context, stdin io.WriteCloser, task any, o O
 
 // Events passes on the child's events until it ends. It returns an error with the last lines of
 // stderr unless the child ended normally.
-func (c *Child) Events(handle func(event.Event)) error { return Read(c, handle) }
+func (c *Child) Events(handle func(event.Event)) error {
+	return c.Read(func(decoder *json.Decoder) error {
+		var e event.Event
+		err := decoder.Decode(&e)
+		if err == nil {
+			handle(e)
+		}
+		return err
+	})
+}
 
-// Read is Events for a caller that decodes them in its own way.
-func Read[Event any](c *Child, handle func(Event)) error {
+// Read is Events for a caller that decodes each event in its own way.
+//
+// It must not be generic. Go 1.26 then disagrees between packages on whether the callback of a generic caller escapes, and the
+// linked program keeps a pointer into a stack that can move.
+func (c *Child) Read(decodeNext func(*json.Decoder) error) error {
 	defer close(c.ended)
-	err := relay(c.stdout, handle)
+	err := relay(c.stdout, decodeNext)
 	if err != nil {
 		err = errors.Join(err, c.process.Kill())
 	}
@@ -142,15 +154,13 @@ func Read[Event any](c *Child, handle func(Event)) error {
 	return err
 }
 
-func relay[Event any](stdout io.Reader, handle func(Event)) error {
+func relay(stdout io.Reader, decodeNext func(*json.Decoder) error) error {
 	for decoder := json.NewDecoder(stdout); ; {
-		var e Event
-		if err := decoder.Decode(&e); errors.Is(err, io.EOF) {
+		if err := decodeNext(decoder); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("read its events: %w", err)
 		}
-		handle(e)
 	}
 }
 
