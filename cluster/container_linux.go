@@ -10,13 +10,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/wait"
 )
 
 // container is the state of a run whose command hands over to a container: see lifecycle.HandoverVariable. The command has ended
@@ -25,8 +25,6 @@ type container struct {
 	dir        string
 	host       hostPIDs      // may be nil
 	handedOver chan struct{} // stays open if the command fails
-	// mounts keeps the mounts until the next start. Their end syncs the disk, which a kill must not do.
-	mounts atomic.Pointer[os.File]
 
 	// Process.mu guards these:
 	stopSignal syscall.Signal // 0 before the handover
@@ -63,8 +61,6 @@ func (p *Process) followContainer() (first member, ok bool) {
 	if err != nil || command.Exit != 0 {
 		return first, false
 	}
-	mounts, _ := os.Open(fmt.Sprintf("/proc/%d/ns/mnt", first.pid)) // it may have ended
-	c.mounts.Store(mounts)
 	p.mu.Lock()
 	p.setFirst(first, c.host)
 	if c.stopSignal = syscall.Signal(c.number(lifecycle.StopSignalFile)); slices.Contains(p.sent, syscall.SIGKILL) {
@@ -127,11 +123,11 @@ func (p *Process) translateLocked(sig syscall.Signal, m member, isAlone bool) sy
 	return sig
 }
 
-// releaseMounts ends the mounts of a container that has ended. A nil Process has none.
-func (p *Process) releaseMounts() {
-	if p != nil && p.container != nil {
-		p.container.mounts.Swap(nil).Close()
-	}
+var errNeedsRoot = errors.New("the image needs root, because it changes owners or users: run chaosctl as root, or give the node a user")
+
+// lacksContainer reports whether a run that has ended never got its container. A nil Process needs none.
+func (p *Process) lacksContainer() bool {
+	return p != nil && p.container != nil && !wait.IsClosed(p.container.handedOver)
 }
 
 // Explain names the cause if a container has failed for lack of other users.
@@ -139,7 +135,7 @@ func (p localRun) Explain(err error) error {
 	const refusal = `(?i)(chown|owner|set\w*[ug]id|(set|init)groups|set groups|switching to).*(invalid argument|not permitted)|Errno (1|22)\]`
 	exited, ok := errors.AsType[*ExitedError](err)
 	if ok && p.container != nil && procs.HasOneUser() && slices.ContainsFunc(exited.Output, regexp.MustCompile(refusal).MatchString) {
-		return fmt.Errorf("the image needs root, because it changes owners or users: run chaosctl as root, or give the node a user: %w", err)
+		return fmt.Errorf("%w: %w", errNeedsRoot, err)
 	}
 	return err
 }

@@ -95,7 +95,9 @@ func (n *Node) reliesOnRestart() bool {
 func (n *Node) startPatiently(ctx context.Context) error {
 	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, 2*time.Second) {
 		err := n.Start(ctx)
-		if _, hasExited := errors.AsType[*ExitedError](err); !hasExited || !n.reliesOnRestart() || !wait.Sleep(ctx, backoff) {
+		_, hasExited := errors.AsType[*ExitedError](err)
+		isPermanent := errors.Is(err, errNeedsRoot) || n.Process().lacksContainer()
+		if !hasExited || isPermanent || !n.reliesOnRestart() || !wait.Sleep(ctx, backoff) {
 			return err
 		}
 	}

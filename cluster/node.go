@@ -139,6 +139,5 @@ func (n *Node) close(ctx context.Context) error {
 	n.mu.Lock()
 	n.closed = true
 	n.mu.Unlock()
-	defer n.Process().releaseMounts()
 	return errors.Join(n.Kill(ctx), n.log.Close())
 }

@@ -37,7 +37,6 @@ func (n *Node) prepare(ctx context.Context, config NodeConfig) error {
 	if err != nil {
 		return err
 	}
-	n.Process().releaseMounts()
 	if err := os.MkdirAll(config.Dir, 0o755); err != nil {
 		return fmt.Errorf("create its data directory: %w", err)
 	}

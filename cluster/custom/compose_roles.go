@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -117,46 +116,36 @@ func (d *Definition) relate(m *mistakes, s compose.Service) {
 // container returns the settings of a service, in which mounts are shared if other containers must see their changes.
 func (c *composeSection) container(service string) container.Spec {
 	spec := c.project.Service(service).Container
-	spec.Mounts = slices.Clone(spec.Mounts)
-	for i, m := range spec.Mounts {
-		switch nodes, jobs, isWritten := c.users(m); {
-		case m.Source == "":
-		case m.Kind == container.Volume && len(nodes) != 1:
-			spec.Mounts[i].Kind = container.SharedVolume
-		case m.Kind == container.Bind && len(nodes)+jobs > 1 && isWritten:
-			spec.Mounts[i].Kind = container.SharedBind
-		}
-	}
+	spec.Mounts = c.project.Sharing(c.isJob).Mounts(service)
 	return spec
-}
-
-// users returns the service of each node that mounts a source, and the number of such jobs.
-func (c *composeSection) users(m container.Mount) (nodes []string, jobs int, isWritten bool) {
-	for _, s := range c.project.Services {
-		switch i := slices.IndexFunc(s.Container.Mounts, func(own container.Mount) bool { return own.Kind == m.Kind && own.Source == m.Source }); {
-		case i < 0:
-		case c.isJob(s.Name):
-			jobs, isWritten = jobs+1, isWritten || !s.Container.Mounts[i].ReadOnly
-		default:
-			nodes = append(nodes, slices.Repeat([]string{s.Name}, min(s.Replicas, maxRoleNodes))...)
-			isWritten = isWritten || !s.Container.Mounts[i].ReadOnly
-		}
-	}
-	return nodes, jobs, isWritten
 }
 
 // serviceNotes says what a reader of the results must know about the roles.
 func (d *Definition) serviceNotes() (notes []string) {
 	for _, r := range d.roles {
-		for _, m := range d.Roles[r.Name].container.Mounts {
-			info, _ := os.Stat(m.Source)
-			if r.HoldsData && !m.ReadOnly && (m.Kind == container.SharedVolume || m.Kind == container.SharedBind && (info == nil || info.IsDir())) {
-				notes = append(notes, fmt.Sprintf("%s shares %s with other containers, so disk faults do not test the data there", r.Name, m.Target))
-			}
+		if limit := d.diskLimit(r); limit != "" {
+			notes = append(notes, limit)
 		}
 		if own := history.NodeName(d.roles.Members(r.Name)[0]); regexp.MustCompile(`^node\d+$`).MatchString(r.Name) && own != r.Name {
 			notes = append(notes, fmt.Sprintf("the service %s is %s where results number the nodes", r.Name, own))
 		}
 	}
 	return notes
+}
+
+// DiskLimit names the data of a node that disk faults spare, or returns "".
+func (a *adapter) DiskLimit(node int) string { return a.service.diskLimit(a.service.roles.Of(node)) }
+
+func (d *Definition) diskLimit(r history.Role) string {
+	var shared []string
+	for _, m := range cmp.Or(d.Roles[r.Name], &role{}).container.Mounts {
+		if r.HoldsData && !m.ReadOnly && (m.Kind == container.SharedVolume || m.Kind == container.SharedBind) {
+			shared = append(shared, m.Target)
+		}
+	}
+	if len(shared) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s shares %s with other containers, so disk faults do not test the data there: to test it, list them under compose.skip",
+		r.Name, strings.Join(shared, ", "))
 }

@@ -65,8 +65,8 @@ func (a *adapter) runJob(ctx context.Context, name, disk string, run cluster.Run
 	t := container.Task{Spec: d.Compose.container(name), Mode: container.Once, Image: d.imageFolders[s.Image], Disk: disk}
 	var filled []string
 	for i, m := range t.Mounts {
-		if owners, _, _ := d.Compose.users(m); m.Kind == container.Volume && m.Source != "" {
-			t.Mounts[i].Disk = filepath.Join(filepath.Dir(disk), history.NodeName(d.roles.Members(owners[0])[0]))
+		if owner := d.Compose.project.Sharing(d.Compose.isJob).Owner(m); m.Kind == container.Volume && m.Source != "" {
+			t.Mounts[i].Disk = filepath.Join(filepath.Dir(disk), history.NodeName(d.roles.Members(owner)[0]))
 			filled = append(filled, t.Mounts[i].Disk)
 		}
 	}

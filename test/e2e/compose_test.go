@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"chaosctl/metrics"
@@ -28,7 +29,10 @@ func TestCompose(t *testing.T) {
 		run(t, "shop/shop-compose.yaml", "--schedule", "after 1s kill(node=db)").wantStatus(t, 0)
 	})
 	t.Run("an application may exit without its store", func(t *testing.T) {
-		run(t, "store/store.yaml", "--set", "MODE=synced", "--schedule", "after 1s power_cut(node=node0) then after 1s kill(node=my-app)").wantStatus(t, 0)
+		r := run(t, "store/store.yaml", "--set", "MODE=synced", "--schedule", "after 1s power_cut(node=node0) then after 1s kill(node=my-app)")
+		if r.wantStatus(t, 0); !strings.Contains(r.stdout, "node0 shares /shared") {
+			t.Errorf("the result does not name the volume that the power cut has spared:\n%s", r.stdout)
+		}
 		if _, err := os.Stat(filepath.Join(dir, "store/src/written")); err == nil {
 			t.Error("the application wrote to the user's folder")
 		}
@@ -40,4 +44,64 @@ func TestCompose(t *testing.T) {
 			t.Errorf("%+v", f)
 		}
 	})
+}
+
+// composeOfStore has a store whose first start fails, and which then needs a file that a job has written to the shared folder.
+const composeOfStore = `x-all: &all {image: ./store.tar, entrypoint: [sh, -ec], user: "0", volumes: [".:/app"], healthcheck: {disable: true}}
+services:
+  store:
+    <<: *all
+    restart: always
+    expose: [80]
+    environment: {DATA: /data, PASSWORD: "${PASSWORD}", API_TOKEN: "${API_TOKEN}"}
+    command:
+      - |
+        echo "$$PASSWORD $$API_TOKEN"
+        test $${#PASSWORD} = 9
+        test -e /data/tried || { : >/data/tried; exit 1; }
+        test ! -e /data/rows || grep -q seeded /app/mine
+        echo '{"antithesis_assert":{"hit":true,"assert_type":"always","message":"inside","condition":${HOLDS:-true}}}' >$$ANTITHESIS_SDK_LOCAL_OUTPUT
+        exec store
+  seed:
+    <<: *all
+    command: [grep -q mine /app/mine && echo seeded >/app/mine]
+`
+
+const descriptionOfStore = `compose: {files: [compose.yaml], jobs: [seed]}
+vars: {password: {secret: true}}
+write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
+read_all: {request: GET /keys}
+`
+
+func TestComposeWithoutRoot(t *testing.T) {
+	t.Parallel()
+	const password, token = "swordfish", "token-4711"
+	u := users()[len(users())-1]
+	w := imageWorkspace(t, u)
+	for name, text := range map[string]string{"compose.yaml": composeOfStore, "store.yaml": descriptionOfStore, ".env": "API_TOKEN=" + token} {
+		if err := os.WriteFile(filepath.Join(w.dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := func(status int, args string) result {
+		t.Helper()
+		cmd := w.command(t, u, strings.Fields(args+" --fault kill")...)
+		cmd.Env = append(cmd.Env, "CHAOSCTL_VAR_PASSWORD="+password)
+		r := w.runCommand(t, cmd)
+		r.wantStatus(t, status)
+		return r
+	}
+	r := run(1, "run --system store.yaml --cycles 1 --id broken --set HOLDS=false")
+	if f := finding(t, r.records(t)[0], "service_assertions"); f.Verdict != metrics.Fail {
+		t.Errorf("%+v", f)
+	}
+	run(0, "run --system store.yaml --cycles 1 --id x --workers 1")
+	os.Remove(filepath.Join(w.dir, "compose.yaml"))
+	run(0, "replay runs/x --cycle 1")
+	w.run(t, u, "report", "--out", "site", "runs/broken").wantStatus(t, 0)
+	for path, text := range map[string]string{"runs": password, "site": token, "mine": "seeded"} {
+		if found, _ := exec.Command("grep", "-rl", text, filepath.Join(w.dir, path)).CombinedOutput(); len(found) > 0 {
+			t.Errorf("%q is in %s", text, found)
+		}
+	}
 }

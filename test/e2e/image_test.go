@@ -52,7 +52,7 @@ func imageWorkspace(t *testing.T, u user) workspace {
 	w := newWorkspace(t, u)
 	in := func(name string) string { return filepath.Join(w.dir, name) }
 	image := images.Image{
-		Programs: []string{"sh", "id", "chown", "setpriv", "grep", in("store") + ":/bin/store"},
+		Programs: []string{"sh", "id", "chown", "setpriv", "grep", "mv", in("store") + ":/bin/store"},
 		Files:    map[string]string{"/entry": imageEntryPoint, "/data/seed": ""}, Dirs: map[string]int{"/srv": 0},
 		Config: v1.Config{
 			Entrypoint: []string{"/entry"}, Cmd: []string{"store"}, User: "999", Volumes: map[string]struct{}{"/data": {}},
@@ -112,4 +112,36 @@ func TestImageWithoutRoot(t *testing.T) {
 	r := w.run(t, u, "check-system", "user.yaml")
 	r.wantStatus(t, 4)
 	r.wantOneError(t, "store.tar", "no such file")
+}
+
+func TestImageRestarts(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	w := imageWorkspace(t, 0)
+	run := func(status int, checker string, args ...string) string {
+		t.Helper()
+		os.RemoveAll(filepath.Join(w.dir, "runs"))
+		r := w.run(t, 0, append([]string{"run", "--system", "root.yaml", "--settle-timeout", "1s"}, args...)...)
+		r.wantStatus(t, status)
+		return finding(t, r.records(t)[0], checker).Reason
+	}
+	// Only the first start writes the file. The last one ends with 42 if the power cut has removed its content.
+	const once = `first=if [ -e /data/rows ]; then test -s /data/once || exit 42; else echo x >/data/once; fi`
+	if got := run(1, "crash_recovery", "--set", once, "--schedule", "crash_loop then power_cut"); !strings.Contains(got, "exit status 42") {
+		t.Errorf("a restart has synced the disk: %s", got)
+	}
+	describe := func(keys string) {
+		text := strings.Replace(imageDescription, "  setup:", "  "+keys+"\n  #", 1)
+		if err := os.WriteFile(filepath.Join(w.dir, "root.yaml"), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	describe("setup: mv /entry /gone")
+	if got := run(1, "crash_recovery", "--fault", "kill"); !strings.Contains(got, "/entry") {
+		t.Errorf("the service has removed its own program: %s", got)
+	}
+	describe(`ready: {command: "sh -c 'test -f {{.Dir}}/../oci-volume-data/rows && rm -f {{.Folder}}/.cache/*/images/*/config.json'"}`)
+	if got := run(3, "host", "--fault", "kill"); !strings.Contains(got, "cannot start the container of node 0") {
+		t.Errorf("the host has lost the image: %s", got)
+	}
 }

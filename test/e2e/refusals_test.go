@@ -126,11 +126,14 @@ func TestDoctor(t *testing.T) {
 	t.Parallel()
 	for _, u := range users() {
 		r := chaosctl(t, u, "doctor")
-		status := 0
+		status, users := 0, "several users"
 		if u != 0 {
-			status = 3
+			status, users = 3, "one user"
 		}
 		r.wantStatus(t, status)
+		if want := "Images and Compose: yes (overlayfs, pid namespaces, " + users; !strings.Contains(r.stdout, want) {
+			t.Errorf("as %v: doctor does not say %q:\n%s", u, want, r.stdout)
+		}
 		for _, fault := range faultNames(t, currentUser()) {
 			if !strings.Contains(r.stdout, fault) {
 				t.Errorf("as %v: doctor does not list %s:\n%s", u, fault, r.stdout)

@@ -2,6 +2,7 @@ package chaosctl
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/urfave/cli/v2"
 
@@ -41,6 +42,7 @@ func (env Env) doctor(c *cli.Context) error {
 		return err
 	}
 	var results []doctor.FaultSupport
+	var images string // it is no fault, and does not change the exit status
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
 		if len(q.Hosts) > 0 { // one line says more than a table that repeats it
 			if err := env.Registry.Labs[0].Check(ctx); err != nil {
@@ -48,6 +50,9 @@ func (env Env) doctor(c *cli.Context) error {
 			}
 		}
 		results = doctor.Run(ctx, env.Executable, env.Registry, settings)
+		if len(q.Hosts) == 0 && c.String(flagOutput) != formatJSON {
+			images = "\n" + oneLine(doctor.Images(ctx, env.Executable)) + "\n"
+		}
 		return nil
 	})
 	if signal != nil {
@@ -62,6 +67,7 @@ func (env Env) doctor(c *cli.Context) error {
 	if err := env.printSupport(results, c.String(flagOutput)); err != nil {
 		return outputError(err)
 	}
+	fmt.Fprint(env.Stdout, images)
 	supported := 0
 	for _, r := range results {
 		if r.Supported {

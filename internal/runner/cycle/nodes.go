@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -270,6 +271,9 @@ func (c *cycle) downNodes() []int {
 func (c *cycle) recordExits() {
 	for i, n := range c.nodes.Nodes() {
 		c.recordSupervisors(i, n)
+		if err := container.TakeHostFailure(n.Config().Dir); err != nil {
+			c.hostFailed("cannot start the container of node %d: %v", i, err)
+		}
 		for _, e := range n.Exits()[c.deployment.exits[i]:] {
 			c.deployment.exits[i]++
 			c.history.Exits = append(c.history.Exits, history.Exit{

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -38,6 +37,14 @@ func openDisk(dir string) (*disk, error) {
 
 func (d *disk) path(name string) string { return filepath.Join(d.dir, nodepath.MountPrefix+name) }
 
+// workDir returns the folder with the disks of all nodes of the campaign.
+func (d *disk) workDir() string {
+	if i := strings.LastIndex(d.dir, "/.work/"); i >= 0 {
+		return d.dir[:i] + "/.work"
+	}
+	return filepath.Dir(d.dir)
+}
+
 // syncNew makes new folders survive a power cut, like those of a container that was created long ago.
 func (d *disk) syncNew() error {
 	if !d.isNew || !d.canLosePower {
@@ -51,33 +58,6 @@ func (d *disk) syncNew() error {
 	return os.NewSyscallError("syncfs", unix.Syncfs(int(dir.Fd())))
 }
 
-// overlay mounts a folder so that all changes go to the disk.
-func (d *disk) overlay(lower, name, target string) error {
-	upper, work := d.path(name), filepath.Join(d.dir, nodepath.Scratch, name)
-	if err := cmp.Or(d.createUpper(upper, lower), os.MkdirAll(work, 0o700), os.MkdirAll(target, 0o755)); err != nil {
-		return err
-	}
-	escape := strings.NewReplacer(`\`, `\\`, ",", `\,`, ":", `\:`).Replace
-	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,index=off", escape(lower), escape(upper), escape(work))
-	if procs.HasOneUser() {
-		options += ",userxattr"
-	}
-	mount := func(more string) error { return unix.Mount("overlay", target, "overlay", unix.MS_NODEV, options+more) }
-	// Without volatile, which Linux 5.10 added, the end of each container would sync the whole file system of the host.
-	if d.canLosePower || mount(",volatile") != nil {
-		if err := mount(""); err != nil {
-			return fmt.Errorf("mount an overlay of %s: %w: --out must be on a file system such as ext4, XFS or tmpfs", lower, err)
-		}
-	}
-	for _, dir := range []string{"work", "work/incompat", "work/incompat/volatile"} {
-		_ = os.Chmod(filepath.Join(work, dir), 0o700) // with their mode 0, only root could remove the folder of a killed campaign
-	}
-	if errors.Is(unix.Access(target, unix.W_OK), unix.EROFS) { // it would stay so after the fault
-		return fmt.Errorf("the disk of the node is full or failing: %w", unix.EROFS)
-	}
-	return nil
-}
-
 func (d *disk) createUpper(upper, lower string) error {
 	if _, err := os.Stat(upper); err == nil {
 		return nil
@@ -87,10 +67,7 @@ func (d *disk) createUpper(upper, lower string) error {
 		return err
 	}
 	// The disks of the nodes may lie in the user's folder. A whiteout hides them, because overlayfs fails where it meets itself.
-	disks, ok := nodepath.Below(lower, filepath.Dir(d.dir))
-	if above, _, found := strings.Cut(disks, "/.work/"); found {
-		disks = above + "/.work"
-	}
+	disks, ok := nodepath.Below(lower, d.workDir())
 	if !ok || disks == "." {
 		return nil
 	}
@@ -100,7 +77,10 @@ func (d *disk) createUpper(upper, lower string) error {
 // makeLike creates a folder with the owner and the mode of another one.
 func makeLike(dir, model string) error {
 	var stat unix.Stat_t
-	err := cmp.Or(unix.Stat(model, &stat), os.Mkdir(dir, 0o755))
+	if err := unix.Stat(model, &stat); err != nil {
+		return fmt.Errorf("%s: %w", model, err)
+	}
+	err := makeDirs(dir)
 	if err == nil && !procs.HasOneUser() {
 		err = os.Chown(dir, int(stat.Uid), int(stat.Gid))
 	}
@@ -135,8 +115,10 @@ func (d *disk) copyOnWrite(source, name string) (string, error) {
 func (d *disk) createVolume(dir, seed string, isShared bool) error {
 	info, _ := os.Stat(seed)
 	hasSeed := info != nil && info.IsDir()
-	if isShared {
-		return createShared(dir, seed, hasSeed)
+	if isShared && hasSeed {
+		return fillOnce(dir, func() error { return d.copyWithoutCampaigns(seed, dir) })
+	} else if isShared {
+		return makeDirs(dir)
 	}
 	if _, err := os.Stat(dir); err == nil {
 		return nil
@@ -149,31 +131,4 @@ func (d *disk) createVolume(dir, seed string, isShared bool) error {
 		return err
 	}
 	return os.Rename(unfinished, dir)
-}
-
-// createShared fills a volume in place, because a node whose image lacks the folder may have mounted it already.
-func createShared(dir, seed string, hasSeed bool) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil || !hasSeed {
-		return err
-	}
-	mark, err := os.OpenFile(dir+" seeded", os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	defer mark.Close()
-	if err := unix.Flock(int(mark.Fd()), unix.LOCK_EX); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(dir)
-	if isSeeded, _ := mark.Read([]byte{0}); err != nil || isSeeded > 0 || len(entries) > 0 {
-		return err
-	}
-	return cmp.Or(copyTree(seed, dir), mark.Truncate(1))
-}
-
-func copyTree(from, to string) error {
-	if output, err := exec.Command("cp", "-a", from+"/.", to).CombinedOutput(); err != nil {
-		return fmt.Errorf("copy the files of the image: %w: %s", err, output)
-	}
-	return nil
 }

@@ -33,9 +33,13 @@ func (p process) startFirst() (*exec.Cmd, error) {
 	cmd := cluster.Self(programName, firstArgument)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles, cmd.SysProcAttr = os.Stdin, os.Stdout, os.Stderr, []*os.File{theirs}, a
 	if err := cmp.Or(cmd.Start(), theirs.Close()); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("create its namespaces: %w", err)
 	}
-	_, err = io.Copy(io.Discard, ours)
+	failure, err := io.ReadAll(ours)
+	if len(failure) > 0 {
+		_ = cmd.Wait() // its status adds nothing
+		return nil, errors.New(string(failure))
+	}
 	return cmd, err
 }
 
@@ -43,6 +47,15 @@ func (p process) startFirst() (*exec.Cmd, error) {
 func becomeFirst() error {
 	const pipe = 3
 	unix.CloseOnExec(pipe)
+	err := execProgram()
+	if isHostFailure(err) { // startFirst reports it, because this process may have left the files of the sandbox
+		_, _ = unix.Write(pipe, []byte(err.Error()))
+		return exitStatus(1)
+	}
+	return err
+}
+
+func execProgram() error {
 	var p process
 	if err := readJSON(bundle+"/"+processFile, &p); err != nil {
 		return err
@@ -55,9 +68,9 @@ func becomeFirst() error {
 		return err
 	}
 	if err = syscall.Exec(path, p.Args, p.Env); errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("the image lacks %s or its interpreter: %w", path, err)
+		return serviceError{fmt.Errorf("the image lacks %s or its interpreter: %w", path, err)}
 	}
-	return os.NewSyscallError("exec "+path, err)
+	return serviceError{os.NewSyscallError("exec "+path, err)}
 }
 
 // changeRoot leaves no mount of the host, and no way to its kernel settings.

@@ -2,7 +2,6 @@ package container
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/url"
@@ -68,17 +67,22 @@ func makeReachable(path string) error {
 func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 	target := filepath.Join("/", m.Target)
 	name := url.PathEscape(target[1:])
+	if _, err := os.Stat(m.Source); m.Required && err != nil {
+		return mountPoint{}, fmt.Errorf("its source existed when the campaign began: %w", err)
+	}
 	switch m.Kind {
 	case Tmpfs:
 		return special("tmpfs", target, strings.Join(m.Options, ",")), nil
 	case SharedBind:
-		info, _ := os.Stat(m.Source)
-		if _, hasDisks := nodepath.Below(m.Source, t.Disk); !hasDisks && (info == nil || info.IsDir()) { // else it cannot be copied
-			dir := filepath.Join(filepath.Dir(d.dir), fmt.Sprintf("%sbind-%.8x", nodepath.MountPrefix, sha256.Sum256([]byte(m.Source))))
-			return bind(dir, target), d.createVolume(dir, m.Source, true)
-		}
-		fallthrough
+		source, err := d.sharedCopy(m)
+		return bind(source, target), err
 	case Bind:
+		if m.Within != "" {
+			var err error
+			if m.Source, err = d.sharedCopy(m); err != nil {
+				return mountPoint{}, err
+			}
+		}
 		source, err := d.copyOnWrite(m.Source, "bind-"+name)
 		if !errors.Is(err, errNoSource) {
 			return bind(source, target), err

@@ -26,7 +26,9 @@ type process struct {
 
 // assume gives this thread the folder, the limits and the rights of the process, and returns the path of its program.
 func (p process) assume() (path string, err error) {
-	err = os.Chdir(p.Dir)
+	if err := os.Chdir(p.Dir); err != nil {
+		return "", serviceError{err}
+	}
 	for _, limit := range p.Ulimits {
 		err = cmp.Or(err, limit.set())
 	}
@@ -37,7 +39,7 @@ func (p process) assume() (path string, err error) {
 		return "", err
 	}
 	if path, err = procs.LookPath(p.Args[0], userenv.Environment(p.Env).Get("PATH")); err != nil {
-		return "", fmt.Errorf("%w in the image", err)
+		return "", serviceError{fmt.Errorf("%w in the image", err)}
 	}
 	return path, nil
 }

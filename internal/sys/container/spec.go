@@ -12,6 +12,7 @@ type Spec struct {
 	Groups     []string // further ones
 	WorkingDir string
 	Hostname   string   // by default that of the node
+	Domain     string   // follows Hostname in /etc/hosts
 	Hosts      []string // further lines of /etc/hosts
 	Health     *Health  // nil keeps that of the image
 	ReadOnly   bool     // of the root file system
@@ -42,7 +43,7 @@ const (
 	SharedVolume                  // the same for all nodes of a cluster, and on the disk of none
 	Bind                          // a folder or file of the user; changes go to the node's disk
 	Tmpfs                         // in memory, and empty at each start
-	SharedBind                    // a SharedVolume that starts as a copy of a folder of the user
+	SharedBind                    // a SharedVolume that starts as a copy of a folder or file of the user
 )
 
 // Mount is a file system in a container.
@@ -50,8 +51,10 @@ type Mount struct {
 	Kind     MountKind
 	Source   string // the name of a volume, which may be empty, or the absolute path of a Bind
 	Target   string
+	Within   string // a Bind or SharedBind takes its Source from the shared copy of this path, which contains it
 	Disk     string // the folder of another node, if that has the Volume
 	ReadOnly bool
+	Required bool     // the Source of a Bind has existed, so no empty folder may replace it
 	NoCopy   bool     // a volume starts empty
 	Options  []string // of a Tmpfs, such as size=1m
 }

@@ -2,6 +2,7 @@ package container
 
 import (
 	"cmp"
+	"fmt"
 	"io/fs"
 	"net"
 	"os"
@@ -31,18 +32,18 @@ func (t Task) start() error {
 		return err
 	}
 	if err := t.applyImage(image.Config); err != nil {
-		return err
+		return serviceError{err}
 	}
 	unix.Umask(0o022)
 	if err := cmp.Or(os.MkdirAll(bundle, 0o755), unix.Unshare(unix.CLONE_NEWNS)); err != nil {
-		return err
+		return fmt.Errorf("create a mount namespace: %w", err)
 	}
 	if err := unix.Mount("tmpfs", bundle, "tmpfs", 0, "mode=755"); err != nil {
 		return os.NewSyscallError("mount", err)
 	}
 	p, err := t.prepare()
 	if err != nil {
-		return err
+		return classifyFileError(err)
 	}
 	_ = os.WriteFile("/proc/sys/net/ipv4/ip_unprivileged_port_start", []byte("0"), 0) // of the node's network, as in Docker
 	first, err := p.startFirst()
@@ -76,7 +77,9 @@ func (t Task) prepare() (p process, _ error) {
 		Args: t.Args, Env: lastValues(append([]string{"HOME=" + home}, t.Env...)), Dir: t.WorkingDir, Hostname: t.Hostname,
 		User: user, HasOneUser: procs.HasOneUser(), Ulimits: t.Ulimits,
 	}
-	switch err = cmp.Or(err, unknown); {
+	switch {
+	case err == nil && unknown != nil:
+		err = serviceError{unknown}
 	case err != nil || p.HasOneUser:
 	case user.UID != 0:
 		err = filetree.GiveAway(OwnDir(t.Disk), &syscall.Credential{Uid: uint32(user.UID), Gid: uint32(user.GID)})
@@ -104,10 +107,14 @@ func (t Task) nameFiles() map[string]string {
 	hosts, _ := os.ReadFile("/etc/hosts") // a host need not have them
 	resolver, _ := os.ReadFile("/etc/resolv.conf")
 	lines := append([]string{strings.TrimSpace(string(hosts))}, t.Hosts...)
+	names := t.Hostname
+	if t.Domain != "" {
+		names += "." + t.Domain + " " + t.Hostname
+	}
 	addresses, _ := net.InterfaceAddrs()
 	for _, address := range addresses {
 		if own, ok := address.(*net.IPNet); ok && own.IP.IsGlobalUnicast() {
-			lines = slices.Insert(lines, 0, own.IP.String()+" "+t.Hostname)
+			lines = slices.Insert(lines, 0, own.IP.String()+" "+names)
 		}
 	}
 	return map[string]string{"hosts": strings.Join(lines, "\n") + "\n", "resolv.conf": string(resolver), "hostname": t.Hostname + "\n"}

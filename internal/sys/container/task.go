@@ -120,6 +120,9 @@ func Program() cluster.Program {
 			return errNotRunning
 		}
 		if err := t.start(); err != nil {
+			if isHostFailure(err) {
+				t.recordHostFailure(err)
+			}
 			return fmt.Errorf("start the container: %w", err)
 		}
 		return nil

@@ -215,3 +215,9 @@ func TestLocalEngineComesFirst(t *testing.T) {
 	os.Remove(path) // a cached image is not saved again
 	wantFiles(t, c, Pin{Name: address + "/app"}, "a=1")
 }
+
+func TestLocalhostIsNotDockerHub(t *testing.T) {
+	if got := Repository("localhost/chaosctl-build:1"); got != "localhost/chaosctl-build" {
+		t.Errorf("a local image would be pulled from %s", got)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/moby/sys/mountinfo"
 )
@@ -137,7 +138,7 @@ func InRoot(root, path string) (string, error) {
 			continue
 		}
 		if links++; links > maxLinks {
-			return "", fmt.Errorf("%q has a loop of links", path)
+			return "", fmt.Errorf("%q has a loop of links: %w", path, syscall.ELOOP)
 		}
 		if rest = target + "/" + rest; filepath.IsAbs(target) {
 			reached = "/"

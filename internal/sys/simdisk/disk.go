@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/simdisk/drive"
 )
 
@@ -31,8 +32,9 @@ type Disk struct {
 	calling sync.Mutex // guards drive
 	drive   uint64     // of a simulated disk; each mount has a new one
 
-	mu      sync.Mutex // held while the mount changes
-	mounted bool
+	mu       sync.Mutex // held while the mount changes
+	mounted  bool
+	overlays string // the folder with those of containers on this mount
 }
 
 // IsSimulated reports whether the disk has a simulated drive.
@@ -63,7 +65,8 @@ func (d *Disk) mount(file int) error {
 		return fmt.Errorf("mount %s: %w", device.Name(), err)
 	}
 	d.mounted = true
-	return nil
+	d.overlays, err = nodepath.OverlaysOf(d.dir)
+	return err
 }
 
 // ext4 accepts the request of XFS (fs/ext4/ext4.h: EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH).
@@ -85,7 +88,7 @@ func (d *Disk) unmount() error {
 		return fmt.Errorf("unmount %s: %w", d.dir, err)
 	}
 	d.mounted = false
-	return nil
+	return nodepath.ReleaseOverlays(d.overlays)
 }
 
 func (d *Disk) onRoot(do func(fd int) error) error {

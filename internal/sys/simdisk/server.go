@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/simdisk/drive"
 )
@@ -48,7 +49,8 @@ func Program() cluster.Program {
 // detachDisks removes the copies of other disks that came with the new mount namespace.
 func detachDisks() error {
 	mounts, err := mountinfo.GetMounts(func(m *mountinfo.Info) (skip, stop bool) {
-		return m.FSType != "ext4" || !strings.Contains(m.VFSOptions, commitInterval), false
+		_, isOverlay := nodepath.Below(nodepath.Overlays, m.Mountpoint)
+		return !isOverlay && (m.FSType != "ext4" || !strings.Contains(m.VFSOptions, commitInterval)), false
 	})
 	for _, m := range mounts {
 		_ = unix.Unmount(m.Mountpoint, unix.MNT_DETACH) // if it fails, the directory is gone, and the mount with it

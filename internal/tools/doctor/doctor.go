@@ -126,7 +126,7 @@ func Programs(extend func(runner.Campaign) (runner.Registry, error)) []cluster.P
 		}
 		return ServeIdle(ctx, args[0], args[1:])
 	}}
-	return []cluster.Program{idle, child.Task(ProbeProgram, func(ctx context.Context, t Task, parent *child.Parent) error {
+	return []cluster.Program{idle, child.Task(imageProgram, probeImages), child.Task(ProbeProgram, func(ctx context.Context, t Task, parent *child.Parent) error {
 		r, err := extend(t.Campaign)
 		if err != nil {
 			return err

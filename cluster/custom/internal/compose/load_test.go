@@ -94,7 +94,7 @@ secrets: {key: {file: web.env}}
 			Mounts: []container.Mount{
 				{Source: "data", Target: "/data"}, {Kind: container.Bind, Source: "conf", Target: "/conf", ReadOnly: true}, {Target: "/cache"},
 				{Kind: container.Tmpfs, Target: "/run", Options: []string{"size=1m"}},
-				{Kind: container.Bind, Source: "web.env", Target: "/run/secrets/key", ReadOnly: true},
+				{Kind: container.Bind, Source: "web.env", Target: "/run/secrets/key", ReadOnly: true, Required: true},
 			},
 		},
 	}}, p.Services)

@@ -16,7 +16,8 @@ import (
 func (l *loader) mounts(c types.ServiceConfig, model mapping) (all []container.Mount) {
 	add := func(key string, m container.Mount, problem string) {
 		if problem == "" && m.Kind == container.Bind {
-			problem, m.Source = bindProblem(m.Source), l.relative(m.Source)
+			_, err := os.Stat(m.Source)
+			problem, m.Source, m.Required = bindProblem(m.Source), l.relative(m.Source), err == nil
 		}
 		switch {
 		case !filepath.IsAbs(m.Target):

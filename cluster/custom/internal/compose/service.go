@@ -23,7 +23,7 @@ func (l *loader) service(c types.ServiceConfig, model mapping) Service {
 		Container: container.Spec{
 			Entrypoint: c.Entrypoint, Cmd: c.Command, Env: l.environment(c), User: c.User, Groups: c.GroupAdd, WorkingDir: c.WorkingDir,
 			Hostname: c.Hostname, Hosts: l.extraHosts(c), Health: l.health(c), ReadOnly: c.ReadOnly, ShmSize: int64(c.ShmSize),
-			StopSignal: c.StopSignal, Mounts: l.mounts(c, model),
+			Domain: c.DomainName, StopSignal: c.StopSignal, Mounts: l.mounts(c, model),
 		},
 	}
 	if c.Hostname == "" && s.Replicas == 1 && !strings.Contains(c.Name, "_") { // Java refuses such a host name

@@ -11,11 +11,11 @@ services:
     command: python3 /src/store.py ${MODE:?}
     networks: {default: {aliases: [my_store]}}
     expose: [9000]
-    volumes: [./src/store.py:/src/store.py:ro, data:/data, shared:/shared]
+    volumes: [./src/store.py:/src/store.py:ro, data:/data, shared:/shared, ./made/certs:/certs]
     depends_on:
       format: {condition: service_completed_successfully}
   format:
     image: ./app.tar
-    command: [python3, -c, "import os; os.mkdir('/data/keys'); os.mkdir('/shared/formatted')"]
-    volumes: [data:/data, shared:/shared]
+    command: [python3, -c, "import os; os.mkdir('/data/keys'); os.mkdir('/shared/formatted'); os.makedirs('/made/certs/old')"]
+    volumes: [data:/data, shared:/shared, ./made:/made]
 volumes: {data: {}, shared: {}}

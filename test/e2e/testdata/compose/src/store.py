@@ -63,4 +63,6 @@ if MODE == "app":
     assert os.environ["BRACES"] == "{{.Port}}"
     assert Path("/shared/formatted").exists()
     Path("/src/written").touch()
+elif not Path("/certs/new").exists():
+    Path("/certs/old").rename("/certs/new")
 Server(("", 8000 if MODE == "app" else 9000), Handler).serve_forever()
