@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/cluster/custom/internal/compose"
 	"chaosctl/cluster/system"
@@ -159,4 +160,12 @@ func (d *Definition) aliases(node int) []string {
 func (a *adapter) ReliesOnRestart(node int) bool {
 	c, r := a.service.Compose, a.service.roles.Of(node)
 	return r.Restarts || c != nil && c.project.Service(r.Name).Restarts
+}
+
+// StopGrace returns the stop_grace_period of a node, or 0.
+func (a *adapter) StopGrace(node int) time.Duration {
+	if c := a.service.Compose; c != nil {
+		return c.project.Service(a.service.roles.Of(node).Name).StopGrace
+	}
+	return 0
 }

@@ -123,7 +123,7 @@ func (c *composeSection) container(service string) container.Spec {
 // serviceNotes says what a reader of the results must know about the roles.
 func (d *Definition) serviceNotes() (notes []string) {
 	for _, r := range d.roles {
-		if limit := d.diskLimit(r); limit != "" {
+		if limit, _ := d.diskLimit(r); limit != "" {
 			notes = append(notes, limit)
 		}
 		if own := history.NodeName(d.roles.Members(r.Name)[0]); regexp.MustCompile(`^node\d+$`).MatchString(r.Name) && own != r.Name {
@@ -134,18 +134,21 @@ func (d *Definition) serviceNotes() (notes []string) {
 }
 
 // DiskLimit names the data of a node that disk faults spare, or returns "".
-func (a *adapter) DiskLimit(node int) string { return a.service.diskLimit(a.service.roles.Of(node)) }
+func (a *adapter) DiskLimit(node int) (limit string, hasOwnVolume bool) {
+	return a.service.diskLimit(a.service.roles.Of(node))
+}
 
-func (d *Definition) diskLimit(r history.Role) string {
+func (d *Definition) diskLimit(r history.Role) (limit string, hasOwnVolume bool) {
 	var shared []string
 	for _, m := range cmp.Or(d.Roles[r.Name], &role{}).container.Mounts {
 		if r.HoldsData && !m.ReadOnly && (m.Kind == container.SharedVolume || m.Kind == container.SharedBind) {
 			shared = append(shared, m.Target)
 		}
+		hasOwnVolume = hasOwnVolume || m.Kind == container.Volume
 	}
 	if len(shared) == 0 {
-		return ""
+		return "", hasOwnVolume
 	}
 	return fmt.Sprintf("%s shares %s with other containers, so disk faults do not test the data there: to test it, list them under compose.skip",
-		r.Name, strings.Join(shared, ", "))
+		r.Name, strings.Join(shared, ", ")), hasOwnVolume
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
 )
 
@@ -74,6 +75,11 @@ func (a *adapter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error
 
 // Setup implements cluster.Provisioner. The steps run on the first node of their role.
 func (a *adapter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
+	if a.service.hasImage(n.Index) { // its entry point does the work of init
+		if err := container.SyncDisk(n.Dir); err != nil {
+			return err
+		}
+	}
 	if !a.service.isFirst(n.Index) {
 		return nil
 	}

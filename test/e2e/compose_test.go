@@ -105,3 +105,35 @@ func TestComposeWithoutRoot(t *testing.T) {
 		}
 	}
 }
+
+func TestComposeWithASidecar(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	const services = `services:
+  store: {image: ./store.tar, user: "0", entrypoint: store, expose: [80], environment: {DATA: /data}, volumes: ["data:/data"], healthcheck: {disable: true}}
+  backup:
+    image: ./store.tar
+    entrypoint: [sh, -c, "trap '' TERM; sleep 600; exit"]
+    stop_grace_period: 10ms
+    volumes: ["data:/data:ro"]
+    healthcheck: {disable: true}
+volumes: {data: {}}`
+	_, operations, _ := strings.Cut(descriptionOfStore, "true}}\n")
+	w := imageWorkspace(t, 0)
+	for name, text := range map[string]string{
+		"compose.yaml": services, "store.yaml": operations + "compose: compose.yaml\nroles: {store: {serves: true, holds_data: true}}",
+	} {
+		if err := os.WriteFile(filepath.Join(w.dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := w.run(t, 0, "run", "--system", "store.yaml", "--cycles", "1", "--schedule", "stop(node=backup) then power_cut(node=store)")
+	r.wantStatus(t, 3)
+	record := r.records(t)[0]
+	if f := finding(t, record, "fault_effect"); !strings.Contains(f.Reason, "store shares /data") {
+		t.Errorf("the power cut has spared all data: %+v", f)
+	}
+	if facts := record.FaultWindows[0].Facts; facts["shutdown_ms"] >= 10_000 {
+		t.Errorf("stop_grace_period had no effect: %v", facts)
+	}
+}

@@ -52,7 +52,7 @@ func imageWorkspace(t *testing.T, u user) workspace {
 	w := newWorkspace(t, u)
 	in := func(name string) string { return filepath.Join(w.dir, name) }
 	image := images.Image{
-		Programs: []string{"sh", "id", "chown", "setpriv", "grep", "mv", in("store") + ":/bin/store"},
+		Programs: []string{"sh", "id", "chown", "setpriv", "grep", "mv", "sleep", in("store") + ":/bin/store"},
 		Files:    map[string]string{"/entry": imageEntryPoint, "/data/seed": ""}, Dirs: map[string]int{"/srv": 0},
 		Config: v1.Config{
 			Entrypoint: []string{"/entry"}, Cmd: []string{"store"}, User: "999", Volumes: map[string]struct{}{"/data": {}},
@@ -125,11 +125,13 @@ func TestImageRestarts(t *testing.T) {
 		r.wantStatus(t, status)
 		return finding(t, r.records(t)[0], checker).Reason
 	}
-	// Only the first start writes the file. The last one ends with 42 if the power cut has removed its content.
-	const once = `first=if [ -e /data/rows ]; then test -s /data/once || exit 42; else echo x >/data/once; fi`
+	// The first start and the first restart each write a file. A power cut must keep the former, and lose the latter.
+	const once = `first=cd /data; test -e rows || echo x >installed; test -s installed
+		if [ -e once ]; then test -s once || exit 42; elif [ -e rows ]; then echo x >once; fi`
 	if got := run(1, "crash_recovery", "--set", once, "--schedule", "crash_loop then power_cut"); !strings.Contains(got, "exit status 42") {
 		t.Errorf("a restart has synced the disk: %s", got)
 	}
+	run(1, "acked_lost", "--fault", "upgrade", "--bin-next", "broken.tar", "--writes", "100", "--set", "data=/srv") // only volumes remain
 	describe := func(keys string) {
 		text := strings.Replace(imageDescription, "  setup:", "  "+keys+"\n  #", 1)
 		if err := os.WriteFile(filepath.Join(w.dir, "root.yaml"), []byte(text), 0o644); err != nil {

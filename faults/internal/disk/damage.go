@@ -43,7 +43,7 @@ func dataFiles(dir, pattern string) ([]string, error) {
 		switch changed[relative] = info.ModTime().UnixNano(); {
 		case pattern == recentFiles && logs.Contains(dir, path):
 			textLogs = append(textLogs, relative)
-		case pattern == recentFiles, byName, byPath:
+		case pattern == recentFiles, byName, byPath, nodepath.MatchesInContainer(pattern, relative):
 			paths = append(paths, relative)
 		}
 		return nil

@@ -34,6 +34,13 @@ func TestPatternsSelectFiles(t *testing.T) {
 	}
 }
 
+func TestPathInAContainerSelectsFiles(t *testing.T) {
+	dir := writeFiles(t, map[string]string{"oci-named-v/wal/1": "x", "oci-named-v/snap/1": "x"})
+	if got, err := dataFiles(dir, "/data/wal/*"); err != nil || !slices.Equal(got, []string{"oci-named-v/wal/1"}) {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestDamageHitsUsedBytes(t *testing.T) {
 	const start, record = 40 * blockSize, "a record"
 	content := slices.Concat(make([]byte, start), []byte(record), make([]byte, 1<<20))

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"syscall"
@@ -57,8 +58,13 @@ func signalParam() fault.Param {
 	return fault.Param{Name: "signal", Default: "TERM", Range: "TERM, INT, QUIT, HUP, USR1, USR2 or KILL", Help: "the signal for all processes of a node"}
 }
 
+const defaultGrace = 10 * time.Second
+
+// graceSetter is a Server whose nodes may have a grace period of their own, which replaces the default.
+type graceSetter interface{ StopGrace(node int) time.Duration }
+
 func graceParam() fault.Param {
-	return fault.DurationParam("grace", "10s", "how long a node may take to end before it gets SIGKILL")
+	return fault.DurationParam("grace", defaultGrace.String(), "how long a node may take to end before it gets SIGKILL")
 }
 
 func readShutdown(p *fault.Params) shutdown {
@@ -74,6 +80,9 @@ func readShutdown(p *fault.Params) shutdown {
 
 // end ends a node, and adds it to the evidence.
 func (s shutdown) end(ctx context.Context, t fault.Target, n fault.Node, w *history.FaultWindow) error {
+	if own, ok := t.Server.(graceSetter); ok && s.grace == defaultGrace {
+		s.grace = cmp.Or(own.StopGrace(n.Number), s.grace)
+	}
 	began := t.Elapsed()
 	forced, err := n.Shutdown(ctx, s.signal, s.grace)
 	if err != nil {

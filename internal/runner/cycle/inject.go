@@ -1,7 +1,6 @@
 package cycle
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -261,9 +260,9 @@ func (c *cycle) window(active fault.Injection, f *scheduledFault) history.FaultW
 
 // addWindow is safe for faults that are active at the same time.
 func (c *cycle) addWindow(w history.FaultWindow) {
+	c.markSparedData(&w)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w.Limit = cmp.Or(c.diskLimit(w), w.Limit)
 	c.history.FaultWindows = append(c.history.FaultWindows, w)
 }
 
@@ -279,14 +278,4 @@ func WindowID(cycle, position int) string {
 
 func (c *cycle) emitFault(t event.Type, w history.FaultWindow) {
 	c.Emit(event.Event{Type: t, Time: time.Now(), Fault: c.Schedule.Name, Cycle: c.number, FaultWindow: &w})
-}
-
-// diskLimit names the data that the loss of a disk or its power has spared, because it lies elsewhere.
-func (c *cycle) diskLimit(w history.FaultWindow) (limit string) {
-	if s, ok := c.Server.(interface{ DiskLimit(node int) string }); ok && (w.Facts[history.DisksCut] > 0 || w.Disk != history.DiskIntact) {
-		for _, node := range w.Nodes {
-			limit = cmp.Or(limit, s.DiskLimit(node))
-		}
-	}
-	return limit
 }

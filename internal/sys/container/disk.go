@@ -19,6 +19,7 @@ type disk struct {
 	dir          string
 	canLosePower bool // it is a file system of its own
 	isNew        bool
+	binds        map[string]string // the results of copyOnWrite by source, because a container may mount one twice
 }
 
 func openDisk(dir string) (*disk, error) {
@@ -27,12 +28,16 @@ func openDisk(dir string) (*disk, error) {
 		return nil, err
 	}
 	dir, err := filepath.EvalSymlinks(dir)
-	var own, parent unix.Stat_t
-	if err := cmp.Or(err, unix.Stat(dir, &own), unix.Stat(filepath.Dir(dir), &parent)); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	d := &disk{dir: dir, canLosePower: own.Dev != parent.Dev}
+	d := &disk{dir: dir, canLosePower: isMountPoint(dir), binds: map[string]string{}}
 	return d, os.RemoveAll(filepath.Join(dir, nodepath.Scratch))
+}
+
+func isMountPoint(dir string) bool {
+	var own, parent unix.Stat_t
+	return unix.Stat(dir, &own) == nil && unix.Stat(filepath.Dir(dir), &parent) == nil && own.Dev != parent.Dev
 }
 
 func (d *disk) path(name string) string { return filepath.Join(d.dir, nodepath.MountPrefix+name) }
@@ -50,7 +55,15 @@ func (d *disk) syncNew() error {
 	if !d.isNew || !d.canLosePower {
 		return nil
 	}
-	dir, err := os.Open(d.dir)
+	return SyncDisk(d.dir)
+}
+
+// SyncDisk makes the folder of a node survive a power cut, if it is on a disk that can have one.
+func SyncDisk(disk string) error {
+	if !isMountPoint(disk) {
+		return nil
+	}
+	dir, err := os.Open(disk)
 	if err != nil {
 		return err
 	}
@@ -101,10 +114,14 @@ func (d *disk) copyOnWrite(source, name string) (string, error) {
 	switch target := filepath.Join(bundle, name); {
 	case err != nil:
 		return "", err
+	case d.binds[source] != "":
+		return d.binds[source], nil
 	case info.IsDir():
+		d.binds[source] = target
 		return target, d.overlay(source, name, target)
 	case info.Mode().IsRegular():
-		return filepath.Join(target, filepath.Base(source)), d.overlay(filepath.Dir(source), name, target)
+		d.binds[source] = filepath.Join(target, filepath.Base(source))
+		return d.binds[source], d.overlay(filepath.Dir(source), name, target)
 	case source == os.DevNull:
 		return target, os.WriteFile(target, nil, 0o644)
 	}

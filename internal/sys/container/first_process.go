@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/textfile"
 )
 
 // firstArgument selects becomeFirst. Only a process in the new pid namespace can mount its /proc.
@@ -67,7 +68,11 @@ func execProgram() error {
 	if err != nil {
 		return err
 	}
-	if err = syscall.Exec(path, p.Args, p.Env); errors.Is(err, os.ErrNotExist) {
+	err = syscall.Exec(path, p.Args, p.Env)
+	if cause := textfile.CheckScript(path); cause != nil {
+		return serviceError{cause}
+	}
+	if errors.Is(err, os.ErrNotExist) {
 		return serviceError{fmt.Errorf("the image lacks %s or its interpreter: %w", path, err)}
 	}
 	return serviceError{os.NewSyscallError("exec "+path, err)}

@@ -2,6 +2,7 @@ package container
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/url"
@@ -67,8 +68,8 @@ func makeReachable(path string) error {
 func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 	target := filepath.Join("/", m.Target)
 	name := url.PathEscape(target[1:])
-	if _, err := os.Stat(m.Source); m.Required && err != nil {
-		return mountPoint{}, fmt.Errorf("its source existed when the campaign began: %w", err)
+	if err := t.checkSource(m); err != nil {
+		return mountPoint{}, err
 	}
 	switch m.Kind {
 	case Tmpfs:
@@ -87,7 +88,7 @@ func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 		if !errors.Is(err, errNoSource) {
 			return bind(source, target), err
 		}
-		m.Source, m.NoCopy = "", true // Docker would create an empty folder
+		m.Source, m.NoCopy = fmt.Sprintf("%.8x", sha256.Sum256([]byte(m.Source))), true // Docker would create an empty folder
 	}
 	if m.Disk != "" {
 		d = &disk{dir: m.Disk}
@@ -104,4 +105,20 @@ func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 		seed = ""
 	}
 	return bind(dir, target), cmp.Or(err, d.createVolume(dir, seed, m.Kind == SharedVolume))
+}
+
+// checkSource returns an error for a missing source of a bind mount, unless an empty folder can take its place.
+func (t Task) checkSource(m Mount) error {
+	_, missing := os.Stat(m.Source)
+	if missing == nil || m.Kind != Bind && m.Kind != SharedBind {
+		return nil
+	}
+	if m.Required {
+		return fmt.Errorf("its source existed when the campaign began: %w", missing)
+	}
+	target, _ := nodepath.InRoot(filepath.Join(t.Image, RootFolder), m.Target) // the mount reports a loop
+	if info, _ := os.Stat(target); info != nil && !info.IsDir() && m.Within == "" {
+		return serviceError{fmt.Errorf("its source must be a file: %w", missing)}
+	}
+	return nil
 }

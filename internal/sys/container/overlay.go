@@ -53,7 +53,7 @@ func mountOverlay(target, options string) error {
 // the files below it. With index=off the kernel allows that, and it is safe because no process uses the earlier ones.
 func (d *disk) mountPersistent(target, options string) error {
 	dir, err := nodepath.OverlaysOf(d.dir)
-	if err = cmp.Or(err, os.MkdirAll(dir, 0o700)); err != nil {
+	if err := cmp.Or(err, os.MkdirAll(dir, 0o700)); err != nil {
 		return err
 	}
 	if dir, err = os.MkdirTemp(dir, ""); err != nil {

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -108,4 +110,21 @@ func copyInto(dir string, paths ...string) error {
 		}
 	}
 	return nil
+}
+
+// WroteOnlyShared reports whether files have changed since a time in the shared mounts of a cluster, and none on the disk of a node.
+func WroteOnlyShared(disk string, since time.Time) bool {
+	hasChanged := func(dir string) (found bool) {
+		_ = filepath.Walk(dir, func(_ string, info os.FileInfo, err error) error { // running nodes remove files
+			if found = err == nil && info.Mode().IsRegular() && info.ModTime().After(since); found {
+				return filepath.SkipAll
+			}
+			return nil
+		})
+		return found
+	}
+	beside, _ := os.ReadDir(filepath.Dir(disk))
+	return !hasChanged(disk) && slices.ContainsFunc(beside, func(e os.DirEntry) bool {
+		return strings.HasPrefix(e.Name(), nodepath.MountPrefix) && hasChanged(filepath.Join(filepath.Dir(disk), e.Name()))
+	})
 }

@@ -61,6 +61,9 @@ func (t Task) start() error {
 // prepare mounts the files of the container, and returns its first process.
 func (t Task) prepare() (p process, _ error) {
 	d, err := openDisk(t.Disk)
+	if err == nil {
+		err = t.resetLayer(d.path("layer"))
+	}
 	if err != nil {
 		return p, err
 	}
@@ -106,7 +109,11 @@ func openToAll(dir string) error {
 func (t Task) nameFiles() map[string]string {
 	hosts, _ := os.ReadFile("/etc/hosts") // a host need not have them
 	resolver, _ := os.ReadFile("/etc/resolv.conf")
-	lines := append([]string{strings.TrimSpace(string(hosts))}, t.Hosts...)
+	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(string(hosts)), "\n"), func(line string) bool {
+		address, names, _ := strings.Cut(line+" ", " ")
+		return net.ParseIP(address).IsLoopback() && !strings.HasPrefix(names, "localhost ") // the host's "127.0.0.1 db" would hide a service
+	})
+	lines = append(lines, t.Hosts...)
 	names := t.Hostname
 	if t.Domain != "" {
 		names += "." + t.Domain + " " + t.Hostname

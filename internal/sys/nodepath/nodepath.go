@@ -28,6 +28,17 @@ func InMount(relative string) string {
 	return relative
 }
 
+// MatchesInContainer reports whether an absolute pattern, such as /data/*.db, ends in the path that a file has within its mount.
+func MatchesInContainer(pattern, relative string) bool {
+	path := InMount(relative)
+	for hasMore := filepath.IsAbs(pattern) && path != relative; hasMore; _, pattern, hasMore = strings.Cut(pattern, "/") {
+		if ok, _ := filepath.Match(pattern, path); ok {
+			return true
+		}
+	}
+	return false
+}
+
 // Below returns a path relative to a folder, if it is that folder or lies in it.
 func Below(dir, path string) (relative string, ok bool) {
 	relative, err := filepath.Rel(dir, path)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/internal/sys/container"
 )
@@ -30,6 +31,7 @@ type Service struct {
 	Aliases   []string          `json:"aliases,omitempty"`    // further host names
 	DependsOn map[string]string `json:"depends_on,omitempty"` // conditions by service
 	Restarts  bool              `json:"restarts,omitempty"`
+	StopGrace time.Duration     `json:"stop_grace,omitempty"`
 	Container container.Spec    `json:"container"` // all volumes have the kind Volume
 }
 

@@ -20,6 +20,7 @@ import (
 func (l *loader) service(c types.ServiceConfig, model mapping) Service {
 	s := Service{
 		Name: c.Name, Image: c.Image, Replicas: c.GetScale(), Ports: ports(c), Restarts: l.restarts(c),
+		StopGrace: time.Duration(*cmp.Or(c.StopGracePeriod, new(types.Duration))),
 		Container: container.Spec{
 			Entrypoint: c.Entrypoint, Cmd: c.Command, Env: l.environment(c), User: c.User, Groups: c.GroupAdd, WorkingDir: c.WorkingDir,
 			Hostname: c.Hostname, Hosts: l.extraHosts(c), Health: l.health(c), ReadOnly: c.ReadOnly, ShmSize: int64(c.ShmSize),
