@@ -79,6 +79,9 @@ func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 		part, next, rest = cut(rest)
 		if connector == optionsName {
 			options, err := parseOptions(optionsName + part)
+			if _, isUnknown := errors.AsType[*fault.UnknownFaultError](err); isUnknown {
+				err = s.problem(`"with" takes settings, as in with(writes=200): join faults with "and"`)
+			}
 			s.Options, errs = options, append(errs, err)
 			if next != "" {
 				errs = append(errs, s.problem("settings must come last"))

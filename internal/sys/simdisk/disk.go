@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -35,6 +36,8 @@ type Disk struct {
 	mu       sync.Mutex // held while the mount changes
 	mounted  bool
 	overlays string // the folder with those of containers on this mount
+
+	hasFailedWrites atomic.Bool // since it was mounted
 }
 
 // IsSimulated reports whether the disk has a simulated drive.
@@ -65,6 +68,7 @@ func (d *Disk) mount(file int) error {
 		return fmt.Errorf("mount %s: %w", device.Name(), err)
 	}
 	d.mounted = true
+	d.hasFailedWrites.Store(false)
 	d.overlays, err = nodepath.OverlaysOf(d.dir)
 	return err
 }
@@ -169,6 +173,9 @@ func (d *Disk) Apply(r drive.Rule) (remove func() (drive.Hits, error), err error
 	applied, err := d.call(drive.Request{Verb: drive.Apply, Rule: r})
 	return func() (drive.Hits, error) {
 		removed, err := d.call(drive.Request{Verb: drive.Remove, RuleID: applied.ID})
+		if r.Operation == drive.Write && r.Errno != 0 && removed.Hits.Affected > 0 {
+			d.hasFailedWrites.Store(true)
+		}
 		return removed.Hits, err
 	}, err
 }

@@ -207,3 +207,24 @@ func BenchmarkSyncedWrite(b *testing.B) {
 		})
 	}
 }
+
+func TestFileStaysReadableAfterAFailedAppend(t *testing.T) {
+	disk, dir := newDisk(t, true)
+	file := newLog(t, dir, 0, 0)
+	remove, err := disk.Apply(drive.Rule{Operation: drive.Write, Errno: unix.EIO})
+	must(t, err)
+	_, err = file.Write(filled(t, 4*block, 'x'))
+	if must(t, err); file.Sync() == nil {
+		t.Fatal("the sync has not failed")
+	}
+	_, err = remove()
+	must(t, err)
+	if disk.DropCaches(); len(contents(t, dir)) != 4*block {
+		t.Error("the file has lost its size")
+	}
+	_, err = file.Write(filled(t, block, 'y'))
+	must(t, errors.Join(err, file.Sync()))
+	if cutPower(t, disk, drive.Tear{}); !bytes.HasSuffix(contents(t, dir), filled(t, block, 'y')) {
+		t.Error("the synced block is lost")
+	}
+}

@@ -32,9 +32,12 @@ func (d *Disk) StartWriteBack() {
 	})
 }
 
-// DropCaches makes the next reads of the node reach the drive, except those of mapped pages.
+// DropCaches makes the next reads of the node reach the drive, except those of mapped pages. It does nothing after failed writes:
+// without their pages, ext4 may refuse to read those blocks until the next mount, which would outlast the fault.
 func (d *Disk) DropCaches() {
-	d.eachFile(func(fd int) { _ = unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED) }) // it is only advice
+	if !d.hasFailedWrites.Load() {
+		d.eachFile(func(fd int) { _ = unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED) }) // it is only advice
+	}
 }
 
 // Fill takes all free space with a file that has no name, until that is closed. It returns its size.
