@@ -50,7 +50,7 @@ func (d *Definition) completeLog(m *mistakes) {
 		return
 	}
 	// Without one of these variables, a correct service would seem to lose or invent records.
-	isNeeded := map[string]bool{"Value": true, "Offset": true, "Partition": s.Partitions > 1, "Group": s.Groups > 1, "Queue": d.Attach != nil}
+	isNeeded := map[string]bool{"Value": true, "Offset": true, "Partition": s.Partitions > 1, "Group": s.Groups > 1, "Queue": true}
 	require := func(key string, o *Operation, variables ...string) {
 		if o == nil {
 			m.add(key, "it is missing: give produce, poll and commit, or a client with these methods")

@@ -13,9 +13,9 @@ import (
 const describedLog = `node: {command: ./server}
 queue:
   partitions: 2
-  produce: {command: "sh -c 'echo 4{{.Partition}}' {{.Value}}", result: .}
+  produce: {command: "sh -c 'echo 4{{.Partition}}' {{.Value}} {{.Queue}}", result: .}
   poll: {command: "echo {{.Queue}}"}
-  commit: {command: "test {{.Partition}}-{{.Offset}} = 1-41"}
+  commit: {command: "test {{.Partition}}-{{.Offset}}-{{.Queue}} = 1-41-q"}
 `
 
 func TestMistakesInALog(t *testing.T) {
@@ -26,6 +26,7 @@ func TestMistakesInALog(t *testing.T) {
 		{"partitions: 2", "groups: 9", "from 1 to 8"},
 		{"partitions: 2", "groups: 2", "must send {{.Group}}"},
 		{"4{{.Partition}}", "4", "must send {{.Partition}}"},
+		{" {{.Queue}}", "", "must send {{.Queue}}"},
 		{".Queue", ".Queu", "Queue"},
 		{"  commit:", "  declare:", "queue.commit: it is missing"},
 	} {

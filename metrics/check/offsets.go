@@ -14,7 +14,7 @@ import (
 func offsetConflictsChecker() Checker {
 	return Checker{
 		Name:       "offset_conflicts",
-		Definition: "Producers and consumers never see two different records at one offset of a partition.",
+		Definition: "An offset of a partition never shows two different records, and a record stays at its acknowledged offset.",
 		Family:     history.Queues,
 		Check:      withMessages(offsetConflicts),
 		Decisive:   Decisive{Rank: 230},
@@ -54,8 +54,21 @@ func areComparable(c *model.Model, a, b recordSighting) bool {
 }
 
 func offsetConflicts(c *model.Model, q queueLog) metrics.Finding {
-	var conflicts violations
-	holders, isCounted := map[logPosition][]recordSighting{}, map[logRecord]bool{}
+	conflicts, _, offsets := findConflicts(c, q)
+	switch moved := movedRecords(c, q); {
+	case conflicts.count > 0:
+		return conflicts.finding(promisesDelivery(c), "%d records took the offset of another")
+	case moved.count > 0:
+		return moved.finding(promisesDelivery(c), "%d records are not at their acknowledged offset")
+	case offsets == 0:
+		return NotTested("no offset was reported")
+	}
+	return withNumber(withNumber(pass(promisesDelivery(c)), "messages", 0), "offsets", offsets)
+}
+
+// findConflicts also returns the partitions that have one, and the number of all offsets.
+func findConflicts(c *model.Model, q queueLog) (conflicts violations, partitions map[int]bool, offsets int) {
+	holders, isCounted, partitions := map[logPosition][]recordSighting{}, map[logRecord]bool{}, map[int]bool{}
 	for _, s := range q.sightings {
 		if isCounted[s.logRecord] || s.enqueue == nil {
 			continue
@@ -64,16 +77,29 @@ func offsetConflicts(c *model.Model, q queueLog) metrics.Finding {
 		others := holders[s.logPosition]
 		if i := slices.IndexFunc(others, func(other recordSighting) bool { return areComparable(c, other, s) }); i >= 0 {
 			conflicts.add(fmt.Sprintf("offset %d of partition %d held %v and %v", s.offset, s.partition, others[i], s), others[i].op, s.op)
+			partitions[s.partition] = true
 		}
 		holders[s.logPosition] = append(others, s)
 	}
-	switch {
-	case conflicts.count > 0:
-		return conflicts.finding(promisesDelivery(c), "%d records took the offset of another")
-	case len(holders) == 0:
-		return NotTested("no offset was reported")
+	return conflicts, partitions, len(holders)
+}
+
+// movedRecords finds records that polls showed only elsewhere than their acknowledgement said. A retry may add a second copy.
+func movedRecords(c *model.Model, q queueLog) (moved violations) {
+	isPolled, elsewhere := map[logRecord]bool{}, map[*message]recordSighting{}
+	for _, s := range q.sightings {
+		if s.group != "" {
+			if isPolled[s.logRecord] = true; q.hasDrained(s.group, s.message) {
+				elsewhere[s.message] = s
+			}
+		}
 	}
-	return withNumber(withNumber(pass(promisesDelivery(c)), "messages", 0), "offsets", len(holders))
+	for _, s := range q.sightings {
+		if poll, exists := elsewhere[s.message]; exists && !isPolled[s.logRecord] && !s.sent.IsMarker && c.KeepsOffset(s.enqueue, history.Unbounded) {
+			moved.add(fmt.Sprintf("group %s got %s at offset %d of partition %d", poll.group, s.label(), poll.offset, poll.partition), s.op, poll.op)
+		}
+	}
+	return moved
 }
 
 // reorderedRecords is reorderedMessages for a log, which orders each partition on its own.
@@ -81,9 +107,10 @@ func reorderedRecords(c *model.Model, q queueLog) metrics.Finding {
 	gating := c.Expectations.Guarantees.Ordered
 	var reordered violations
 	isCounted := map[*message]bool{}
-	report := func(m *message, what string, proof ...*history.Operation) {
-		if !isCounted[m] {
-			isCounted[m] = true
+	_, rewritten, _ := findConflicts(c, q) // a reused offset only looks like disorder, and offset_conflicts reports it
+	report := func(s recordSighting, what string, proof ...*history.Operation) {
+		if !isCounted[s.message] && !rewritten[s.partition] {
+			isCounted[s.message] = true
 			reordered.add(what, proof...)
 		}
 	}
@@ -98,7 +125,7 @@ func reorderedRecords(c *model.Model, q queueLog) metrics.Finding {
 	return withNumber(withNumber(pass(gating), "messages", 0), "compared", compared)
 }
 
-type disorderFunc func(overtaken *message, what string, proof ...*history.Operation)
+type disorderFunc func(overtaken recordSighting, what string, proof ...*history.Operation)
 
 // checkAppendOrder finds records that lie before an earlier, acknowledged one of their producer. Only the first copy of a message counts.
 func checkAppendOrder(c *model.Model, q queueLog, report disorderFunc) {
@@ -116,7 +143,7 @@ func checkAppendOrder(c *model.Model, q queueLog, report disorderFunc) {
 		s := lowest[m]
 		key := stream{m.enqueue.Process, s.partition}
 		if earlier, exists := last[key]; exists && s.offset < earlier.offset && areComparable(c, earlier, s) {
-			report(earlier.message, fmt.Sprintf("client %d enqueued %q before %q, but partition %d has them at offsets %d and %d",
+			report(earlier, fmt.Sprintf("client %d enqueued %q before %q, but partition %d has them at offsets %d and %d",
 				key.producer, earlier.text, s.text, s.partition, earlier.offset, s.offset), earlier.enqueue, s.enqueue, earlier.op, s.op)
 		}
 		if m.isAcked() {
@@ -141,7 +168,7 @@ func checkPollOrder(c *model.Model, q queueLog, report disorderFunc) (compared i
 		earlier := peaks[key]
 		if peak, exists := peakBefore(earlier, s); exists && areComparable(c, peak, s) {
 			if compared++; s.offset < peak.offset {
-				report(s.message, fmt.Sprintf("group %s got offset %d of partition %d (%q) before it first got offset %d (%q)",
+				report(s, fmt.Sprintf("group %s got offset %d of partition %d (%q) before it first got offset %d (%q)",
 					s.group, peak.offset, s.partition, peak.text, s.offset, s.text), peak.op, s.op)
 			}
 		}

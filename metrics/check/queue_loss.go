@@ -13,8 +13,11 @@ func lostMessages(c *model.Model, q queueLog) metrics.Finding {
 	promised := c.Expectations.Guarantees
 	gating := promised.AtLeastOnce || promised.ExactlyOnce
 	var lost, unproven violations
-	acked := 0
+	acked, all := 0, 0 // all has the markers too, like the count of the record
 	for _, m := range q.messages {
+		if m.isAcked() {
+			all++
+		}
 		if !m.isAcked() || m.sent.IsMarker || !c.Holds(m.enqueue, history.Unbounded) {
 			continue
 		}
@@ -31,7 +34,7 @@ func lostMessages(c *model.Model, q queueLog) metrics.Finding {
 	f := withNumber(pass(gating), "messages", 0)
 	switch skipped := skippedRecords(c, q); {
 	case lost.count > 0:
-		f = withNumber(lost.finding(gating, "%d of %d acknowledged messages are lost", acked), metrics.LostNumber, lost.count)
+		f = withNumber(lost.finding(gating, "%d of %d acknowledged messages are lost", all), metrics.LostNumber, lost.count)
 	case skipped.count > 0:
 		f = skipped.finding(gating, "%d records reached only some of the groups")
 	case !q.isDrained && unproven.count > 0:

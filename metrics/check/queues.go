@@ -120,6 +120,8 @@ func repeatedMessages(c *model.Model, q queueLog) metrics.Finding {
 		}
 		switch first, again := findRepeat(c, m); {
 		case first == nil:
+		case first.Operation == again.Operation:
+			repeated.add(fmt.Sprintf("group %s got %s twice in one poll", first.group, m.label()), first.Operation)
 		case first.group != "":
 			repeated.add(fmt.Sprintf("group %s committed %s, and got it again", first.group, m.label()), first.Operation, again.Operation)
 		default:

@@ -140,7 +140,7 @@ func (w *logWorkload) poll(ctx context.Context, n cluster.NodeConfig, m *member,
 	case abandons:
 		event.Type = history.Abandoned
 	default:
-		event.Type = afterAck(commit(ctx, n, m.consumer, records))
+		event.Type = afterAck(Commit(ctx, n, m.consumer, records))
 	}
 	if event.IsDelivery() {
 		for _, r := range records {
@@ -155,8 +155,8 @@ func (w *logWorkload) poll(ctx context.Context, n cluster.NodeConfig, m *member,
 	return event, result
 }
 
-// commit commits the highest offset of each partition. It is refused only if no part of it took effect.
-func commit(ctx context.Context, n cluster.NodeConfig, c cluster.Consumer, records []cluster.Record) cluster.WriteResult {
+// Commit commits the highest offset of each partition. It is refused only if no part of it took effect.
+func Commit(ctx context.Context, n cluster.NodeConfig, c cluster.Consumer, records []cluster.Record) cluster.WriteResult {
 	highest := map[int]int64{}
 	for _, r := range records {
 		highest[r.Partition] = max(highest[r.Partition], r.Offset)
@@ -213,12 +213,20 @@ func (w *logWorkload) tryConsumer(ctx context.Context, n cluster.NodeConfig, log
 	for ticks := time.Tick(w.pollInterval()); ; {
 		records, r := c.Poll(ctx, n)
 		if r.Outcome == cluster.Acknowledged && len(records) > 0 {
-			return commit(ctx, n, c, records)
+			return inStep("commit", Commit(ctx, n, c, records))
 		}
 		if r.Outcome == cluster.Unknown || time.Since(began) >= limit || !wait.For(ctx, ticks) {
-			return r
+			return inStep("poll", r)
 		}
 	}
+}
+
+// inStep names the operation of a result, which the warm-up would report as that of a write.
+func inStep(name string, r cluster.WriteResult) cluster.WriteResult {
+	if r.Body = name + ": " + r.Body; r.Err != nil {
+		r.Err = fmt.Errorf("%s: %w", name, r.Err)
+	}
+	return r
 }
 
 // pollInterval is short also for a long timeout, because a rebalance advances only while its members poll.

@@ -58,6 +58,9 @@ func (l *partitionedLog) Produce(_ context.Context, _ cluster.NodeConfig, _ stri
 	if result.Outcome != cluster.Acknowledged || l.defect == "hides offsets" {
 		return cluster.NoOffset, result
 	}
+	if l.defect == "renumbers" {
+		offset++
+	}
 	return offset, result
 }
 
@@ -127,6 +130,7 @@ func TestDefectsOfLogs(t *testing.T) {
 		"drops":              {"lost_messages": metrics.Fail},
 		"skips in one group": {"lost_messages": metrics.Fail},
 		"truncates":          {"lost_messages": metrics.Fail, "offset_conflicts": metrics.Fail},
+		"renumbers":          {"offset_conflicts": metrics.Fail},
 		"copies":             {"repeated_messages": metrics.Fail},
 		"rewinds":            {"repeated_messages": metrics.Fail},
 		"reverses":           {"reordered_messages": metrics.Fail},
