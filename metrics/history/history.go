@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// NodeName returns the name of a node in records and findings.
+// NodeName returns the identifier of a node in records and file names. People read Roles.Label.
 func NodeName(node int) string { return "node" + strconv.Itoa(node) }
 
 // Guarantees are the guarantees of a system. Other properties are checked and reported too, but do not
