@@ -38,7 +38,7 @@ type GateResult struct {
 const errorRate = "errors"
 
 func gateTimes() []string {
-	return []string{"failover", "converge", "reconnect", "write", "write_before", "write_during", "write_after"}
+	return []string{"failover", "converge", "reconnect", "write", "write_before", "write_during", "write_after", "outage"}
 }
 
 func gateQuantiles() []string { return []string{"p50", "p95", "p99", "max"} }
@@ -156,7 +156,7 @@ func (g Gate) measure(s *timeSamples) (low, high float64, measured bool) {
 		value := latencyQuantile(histogram, q)
 		return value, value, true
 	}
-	times := map[string]eventTimes{"failover": s.failover, "converge": s.converge, "reconnect": s.reconnect}[g.time]
+	times := map[string]eventTimes{"failover": s.failover, "converge": s.converge, "reconnect": s.reconnect, "outage": s.outage}[g.time]
 	lows := slices.Concat(times.known, times.atLeast)
 	highs := slices.Concat(times.known, slices.Repeat([]float64{math.Inf(1)}, len(times.atLeast)))
 	slices.Sort(lows)

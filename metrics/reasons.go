@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,10 +39,7 @@ func (p *problems) add(r Record) {
 	if len(entry.cycles) < maxListedCycles {
 		entry.cycles = append(entry.cycles, r.Cycle)
 	}
-	deciding := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
-		return !f.Gating || f.Verdict != r.Verdict || isDueToInterruption(r, f)
-	})
-	causes := CausesOf(deciding)
+	causes := CausesOf(decidingFindings(r))
 	entry.addOthers(causes.Undecided)
 	for _, c := range causes.Causes {
 		f := c.Check
@@ -91,6 +89,14 @@ func (p problems) describe(total int) []string {
 		sentences = append(sentences, text)
 	}
 	return sentences
+}
+
+// OtherReasons returns the Reasons that neither Failures nor Gates explain, such as missing records.
+func (s Summary) OtherReasons() []string {
+	ofCycles := regexp.MustCompile(`^[^:]*: \d+ of \d+ cycles [a-z ]+ \(cycles? [^)]+\): `) // from problems.describe
+	return slices.DeleteFunc(slices.Clone(s.Reasons), func(reason string) bool {
+		return len(s.Failures) > 0 && ofCycles.MatchString(reason) || len(s.Gates) > 0 && strings.HasPrefix(reason, "gate ")
+	})
 }
 
 // listCycles lists the first cycles of a total.

@@ -87,6 +87,7 @@ type Record struct {
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle
 	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
 	Excuses      []Excuse              `json:"excuses,omitzero"`
+	Outage       *Outage               `json:"outage,omitempty"` // the longest one
 
 	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
 
@@ -161,6 +162,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		QuorumTimeoutMS:  Milliseconds(info.QuorumTimeout),
 		Interrupted:      h.Interrupted,
 		Control:          h.IsControl(),
+		Outage:           LongestOutage(h),
 		Generated:        h.Expectations.Generated, Reached: info.Reached, Assertions: assertionsOf(h),
 	}
 	r.countWrites(h)

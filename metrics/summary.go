@@ -38,6 +38,9 @@ type Summary struct {
 
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all cycles
 
+	Failures      []Failure    `json:"failures,omitempty"` // the worst and clearest first
+	LongestOutage *CycleOutage `json:"longest_outage,omitempty"`
+
 	BrokenGuarantees []string `json:"broken_guarantees,omitempty"`
 	Weakness         string   `json:"weakness,omitempty"` // a guarantee that the system does not claim
 

@@ -55,6 +55,7 @@ type SummaryBuilder struct {
 	excuses    excuseCounter
 	search     searchCounter
 	assertions assertionSet
+	failures   failureCounter
 }
 
 // Add adds the record of a cycle.
@@ -68,6 +69,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.guarantees.add(r)
 	b.excuses.add(r)
 	b.search.add(r)
+	b.failures.add(r)
 	b.assertions.add(r.Assertions)
 }
 
@@ -126,7 +128,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		verdicts = append(verdicts, Inconclusive)
 	}
 	s.BrokenGuarantees = brokenGuarantees(s.Faults)
-	s.Times = times.summarize()
+	s.Times, s.LongestOutage, s.Failures = times.summarize(), times.longestOutage, b.failures.sorted()
 	s.Assertions = b.assertions.sorted()
 	s.LossClaim = losses.claim(facts.Decision)
 	s.Verdict = Merge(verdicts...)

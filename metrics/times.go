@@ -22,6 +22,9 @@ type Times struct {
 	NeverConverged  int      `json:"never_converged"` // cycles in which a node did not converge in time
 	ReconnectP50    *float64 `json:"reconnect_p50_ms"`
 	ReconnectP95    *float64 `json:"reconnect_p95_ms"`
+	OutageP50       *float64 `json:"outage_p50_ms,omitempty"` // of the longest Outage of each cycle, also an open one
+	OutageP95       *float64 `json:"outage_p95_ms,omitempty"`
+	OutageMax       *float64 `json:"outage_max_ms,omitempty"`
 
 	WriteLatency map[history.Phase]Latency `json:"write_latency"` // of all answered writes and deletes, by phase and for AllPhases
 }
@@ -31,9 +34,10 @@ const AllPhases history.Phase = "all"
 
 // timeSamples collects the times of cycles.
 type timeSamples struct {
-	failover, converge, reconnect eventTimes
-	writes                        map[history.Phase]*hdrhistogram.PackedHistogram
-	operations                    operationSamples // only gates use them, fault by fault
+	failover, converge, reconnect, outage eventTimes
+	longestOutage                         *CycleOutage
+	writes                                map[history.Phase]*hdrhistogram.PackedHistogram
+	operations                            operationSamples // only gates use them, fault by fault
 }
 
 // eventTimes are the times until an event, in milliseconds and one per cycle.
@@ -63,6 +67,7 @@ func (s *timeSamples) add(r Record) {
 	} else if took, tried := r.recoveryNumber(NoFailoverNumber); tried {
 		s.failover.atLeast = append(s.failover.atLeast, took)
 	}
+	s.addOutage(r)
 	if r.ReconnectMS != nil {
 		s.reconnect.known = append(s.reconnect.known, *r.ReconnectMS)
 	}
@@ -72,6 +77,18 @@ func (s *timeSamples) add(r Record) {
 			s.mergeWrites(AllPhases, histogram)
 		}
 	}
+}
+
+func (s *timeSamples) addOutage(r Record) {
+	switch {
+	case r.Outage == nil:
+		return
+	case r.Outage.Open:
+		s.outage.atLeast = append(s.outage.atLeast, r.Outage.MS)
+	default:
+		s.outage.known = append(s.outage.known, r.Outage.MS)
+	}
+	s.longestOutage = s.longestOutage.longer(&CycleOutage{*r.Outage, r.Group(), r.Cycle})
 }
 
 func (s *timeSamples) mergeWrites(phase history.Phase, histogram *hdrhistogram.PackedHistogram) {
@@ -88,6 +105,8 @@ func (s *timeSamples) merge(other *timeSamples) {
 	s.failover.merge(other.failover)
 	s.converge.merge(other.converge)
 	s.reconnect.merge(other.reconnect)
+	s.outage.merge(other.outage)
+	s.longestOutage = s.longestOutage.longer(other.longestOutage)
 	for phase, histogram := range other.writes {
 		s.mergeWrites(phase, histogram)
 	}
@@ -102,6 +121,9 @@ func (s *timeSamples) summarize() Times {
 	t.ConvergeP50, t.ConvergeP95 = quantiles(s.converge.known)
 	t.ConvergeMax = greatest(s.converge.known)
 	t.ReconnectP50, t.ReconnectP95 = quantiles(s.reconnect.known)
+	outages := slices.Concat(s.outage.known, s.outage.atLeast)
+	t.OutageP50, t.OutageP95 = quantiles(outages)
+	t.OutageMax = greatest(outages)
 	for phase, histogram := range s.writes {
 		quantile := func(q float64) float64 { return latencyQuantile(histogram, q) }
 		t.WriteLatency[phase] = Latency{
