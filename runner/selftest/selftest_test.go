@@ -45,13 +45,13 @@ func TestMutants(t *testing.T) {
 
 func TestDocsListMutants(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/verdicts.md")
+	page, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range selftest.Mutants() {
 		if row := "| `" + m.Name + "` | " + m.Bug + " |"; !strings.Contains(string(page), row) {
-			t.Errorf("docs/verdicts.md does not have the row %s", row)
+			t.Errorf("README.md does not have the row %s", row)
 		}
 	}
 }
