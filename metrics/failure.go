@@ -18,8 +18,9 @@ type Failure struct {
 	Cycle     int      `json:"cycle"`
 	Schedule  string   `json:"schedule"`
 	Reason    string   `json:"reason"`
+	Keys      []string `json:"keys,omitempty"`      // as in Finding
 	Key       string   `json:"key,omitempty"`       // that shows it, if the cycle has a clearer failure
-	Following []string `json:"following,omitempty"` // other checkers that failed for the same writes
+	Following []string `json:"following,omitempty"` // other checkers that failed for the same writes or guarantee
 	Points    []string `json:"points,omitempty"`    // as in FaultSummary
 }
 
@@ -53,12 +54,12 @@ func (c *failureCounter) add(r Record) {
 	for _, f := range deciding {
 		c.counts[keyOf(f)]++
 	}
-	for i, cause := range CausesOf(deciding).Causes {
+	for i, cause := range onePerGuarantee(CausesOf(deciding).Causes) {
 		f := cause.Check
 		e := failureExample{
 			Failure: Failure{
 				Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
-				Reason: f.Reason, Following: cause.Following, Points: pointsOfFailure(r),
+				Reason: f.Reason, Keys: f.Keys, Following: cause.Following, Points: pointsOfFailure(r),
 			},
 			finding: f, complexity: []int{len(r.FaultWindows), i, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
 		}
@@ -69,6 +70,19 @@ func (c *failureCounter) add(r Record) {
 			c.simplest[keyOf(f)] = e
 		}
 	}
+}
+
+// onePerGuarantee joins the causes of a cycle that break one guarantee: a single loss also shows as old values and vanished rows.
+func onePerGuarantee(all []Cause[Finding]) (distinct []Cause[Finding]) {
+	for _, c := range all {
+		i := slices.IndexFunc(distinct, func(d Cause[Finding]) bool { return d.Check.Guarantee == c.Check.Guarantee })
+		if i < 0 || c.Check.Guarantee == "" {
+			distinct = append(distinct, c)
+		} else {
+			distinct[i].Following = slices.Concat(distinct[i].Following, []string{c.Check.Checker}, c.Following)
+		}
+	}
+	return distinct
 }
 
 // sorted returns the worst and clearest failure first.

@@ -155,7 +155,7 @@ func TestSlowestCycle(t *testing.T) {
 func TestInvalidGates(t *testing.T) {
 	for text, want := range map[string]string{
 		"failover_p95":     "use NAME<DURATION",
-		"recovery_p95<2s":  "use one of failover, converge, reconnect, write, write_before, write_during, write_after with the ending _p50, _p95, _p99, _max",
+		"recovery_p95<2s":  "use one of failover, converge, reconnect, write, write_before, write_during, write_after, outage with the ending _p50, _p95, _p99, _max",
 		"failover_p90<2s":  "_p50, _p95, _p99, _max",
 		"failover<2s":      "unknown name",
 		"failover_p95<2":   "must be a duration",

@@ -87,7 +87,7 @@ type Record struct {
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle
 	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
 	Excuses      []Excuse              `json:"excuses,omitzero"`
-	Outage       *Outage               `json:"outage,omitempty"` // the longest one
+	Outage       *Outage               `json:"outage"` // the longest one; null if no write met or followed a fault
 
 	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
 

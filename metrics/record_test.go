@@ -55,7 +55,7 @@ func TestRecordOfAnEmptyHistory(t *testing.T) {
 	}
 	mayBeNull := map[string]bool{
 		"count_node0": true, "count_node1": true, "count_node2": true, "convergence_bound": true,
-		"reconnect_ms": true, "fault_coverage": true, "harness_error": true,
+		"reconnect_ms": true, "fault_coverage": true, "harness_error": true, "outage": true,
 	}
 	for key := range a {
 		switch v, ok := b[key]; {

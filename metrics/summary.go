@@ -102,8 +102,9 @@ type FaultSummary struct {
 	Probes       WriteCount            `json:"probes,omitzero"`          // writes beyond the planned ones
 	WritesByNode map[string]WriteCount `json:"writes_by_node,omitempty"` // planned ones and probes
 
-	Family  string `json:"family,omitempty"`  // of the workload; empty for rows
-	Control bool   `json:"control,omitempty"` // its cycles had no fault on purpose
+	Family  string        `json:"family,omitempty"`  // of the workload; empty for rows
+	Control bool          `json:"control,omitempty"` // its cycles had no fault on purpose
+	Roles   history.Roles `json:"-"`                 // for the names of nodes
 
 	Limits []string `json:"limits,omitempty"` // how the fault differs from the real event; sorted
 	// Points are the functions and calls at which faults hit the worst cycle, if it failed.

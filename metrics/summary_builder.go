@@ -200,6 +200,7 @@ func newFaultBuilder(fault, spec string) *faultBuilder {
 func (b *faultBuilder) add(r Record) {
 	s := &b.summary
 	s.Family, s.Control = cmp.Or(s.Family, r.Family), s.Control || r.Control
+	s.Roles = r.Roles
 	s.TotalCycles++
 	s.TotalWrites += r.Writes
 	s.TotalOK += r.OK

@@ -63,16 +63,16 @@ func (p printer) checks(s metrics.Summary) {
 	}
 }
 
-// writesByNode prints how many writes each node got and acknowledged.
+// writesByNode prints how many writes each node got and did not acknowledge.
 func (p printer) writesByNode(f metrics.FaultSummary) {
 	if f.Probes.Writes == 0 {
 		return
 	}
 	var parts []string
 	for _, node := range slices.Sorted(maps.Keys(f.WritesByNode)) {
-		parts = append(parts, fmt.Sprintf("%s %d/%d", printable(node), f.WritesByNode[node].OK, f.WritesByNode[node].Writes))
+		parts = append(parts, fmt.Sprintf("%s %d", printable(f.Roles.LabelOf(node)), f.WritesByNode[node].Writes-f.WritesByNode[node].OK))
 	}
-	p.line("      acknowledged: %s, including probes %d/%d", strings.Join(parts, ", "), f.Probes.OK, f.Probes.Writes)
+	p.line("      writes without an acknowledgement: %s", strings.Join(parts, ", "))
 }
 
 // controlRemark follows the name of a fault.

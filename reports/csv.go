@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"encoding/csv"
 	"io"
 	"strconv"
@@ -17,6 +18,7 @@ func WriteCSV(w io.Writer, records []metrics.Record) error {
 	_ = out.Write([]string{ // Error returns the first error of all calls
 		"cycle", "fault", "fault_spec", "verdict", "not_passed", "started_at", "duration_ms", "attempts", "writes", "ok", "quorum_not_met", "fail",
 		"acked", "lost", "convergence_bound", "failover_ms", "converge_ms", "reconnect_ms", "write_before_p95_ms", "write_during_p95_ms", "write_after_p95_ms",
+		"longest_outage_ms",
 	})
 	for _, r := range records {
 		_ = out.Write(csvRow(r))
@@ -51,7 +53,7 @@ func csvRow(r metrics.Record) []string {
 		latency, measured := r.LatencyByPhase[phase]
 		row = append(row, optionalDecimal(&latency.P95, measured))
 	}
-	return row
+	return append(row, optionalDecimal(&cmp.Or(r.Outage, &metrics.Outage{}).MS, r.Outage != nil))
 }
 
 func decimal(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) }

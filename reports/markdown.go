@@ -50,7 +50,7 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 		m.addRow(markdownCode(g.Gate), markdownVerdict(g.Verdict), markdownText(describeGate(g)))
 	}
 	if len(s.Faults) > 0 {
-		m.add("\n| Fault | Verdict | Cycles | Acknowledged | Lost | Bound | Failover p95 | Converge p95 | Write p99 |\n|---|---|--:|--:|--:|--:|--:|--:|--:|\n")
+		m.add("\n| Fault | Verdict | Cycles | Acknowledged | Lost | Bound | Failover p95 | Converge p95 | Write p99 | Longest outage |\n|---|---|--:|--:|--:|--:|--:|--:|--:|--:|\n")
 	}
 	for _, f := range s.Faults {
 		write := unknown
@@ -58,8 +58,8 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 			write = formatMilliseconds(&l.P99)
 		}
 		m.addRow(markdownCode(faultLabel(s, f))+controlRemark(f.Control), markdownVerdict(f.Verdict), fmt.Sprintf("%d/%d", f.TotalCycles, max(f.Planned, f.TotalCycles)),
-			fmt.Sprintf("%d/%d", f.TotalOK, f.TotalWrites), formatLost(f), formatBound(f.ConvergenceBound),
-			formatMilliseconds(f.FailoverP95), formatMilliseconds(f.ConvergeP95), write)
+			fmt.Sprint(ackedWrites(f)), formatLost(f), formatBound(f.ConvergenceBound),
+			formatMilliseconds(f.FailoverP95), formatMilliseconds(f.ConvergeP95), write, formatMilliseconds(f.OutageMax))
 	}
 	for _, f := range s.Faults {
 		m.add(markdownChecks(f))

@@ -140,6 +140,9 @@ func (m *metricsText) faults(s metrics.Summary) {
 	perFault("chaosctl_failover_seconds", "How long clients waited for an acknowledgement after a fault.", func(f metrics.FaultSummary, fault string) {
 		m.quantiles(f.FailoverP50, f.FailoverP95, f.FailoverMax, "fault", fault)
 	})
+	perFault("chaosctl_outage_seconds", "The longest time of a cycle without an acknowledged write, also during a fault.", func(f metrics.FaultSummary, fault string) {
+		m.quantiles(f.OutageP50, f.OutageP95, f.OutageMax, "fault", fault)
+	})
 	perFault("chaosctl_never_failed_over_cycles", "Cycles in which all writes after a fault failed.", func(f metrics.FaultSummary, fault string) {
 		m.sample(float64(f.NeverFailedOver), "fault", fault)
 	})

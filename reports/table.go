@@ -76,7 +76,7 @@ func printFaults(w io.Writer, s metrics.Summary) error {
 			printable(faultLabel(s, f)),
 			fmt.Sprintf("%d/%d", f.TotalCycles, max(f.Planned, f.TotalCycles)),
 			f.Verdict.String(),
-			fmt.Sprintf("%d/%d", f.TotalOK, f.TotalWrites),
+			strconv.Itoa(ackedWrites(f)),
 			formatLost(f),
 			formatBound(f.ConvergenceBound),
 		})
@@ -84,13 +84,13 @@ func printFaults(w io.Writer, s metrics.Summary) error {
 	return PrintTable(w, []string{"FAULT", "CYCLES", "VERDICT", "ACKED", "LOST", "BOUND"}, rows, 1, 3, 4, 5)
 }
 
+// ackedWrites is the one count that people see: the sum of Record.Checked.
+func ackedWrites(f metrics.FaultSummary) int { return f.Acked + f.Probes.OK }
+
 // formatLost returns the number of lost writes.
 func formatLost(f metrics.FaultSummary) string {
 	if !f.IsLossKnown() {
 		return unknown
-	}
-	if f.Lost > 0 && f.Acked+f.Probes.OK != f.TotalOK { // the column before has deletes, and no probes
-		return fmt.Sprintf("%d of %d", f.Lost, f.Acked+f.Probes.OK)
 	}
 	return strconv.Itoa(f.Lost)
 }
@@ -99,7 +99,7 @@ func formatLost(f metrics.FaultSummary) string {
 func describeLosses(faults ...metrics.FaultSummary) string {
 	lost, acked, isKnown := 0, 0, true
 	for _, f := range faults {
-		lost, acked, isKnown = lost+f.Lost, acked+f.Acked+f.Probes.OK, isKnown && f.IsLossKnown()
+		lost, acked, isKnown = lost+f.Lost, acked+ackedWrites(f), isKnown && f.IsLossKnown()
 	}
 	if slices.ContainsFunc(faults, func(f metrics.FaultSummary) bool { return !f.CountsLosses() }) {
 		return fmt.Sprintf("%d acknowledged writes", acked)

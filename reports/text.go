@@ -85,15 +85,21 @@ func (p printer) remark(prefix, text string) {
 }
 
 func (p printer) verdict(s metrics.Summary) {
-	cycles := 0
-	for _, f := range s.Faults {
-		cycles += f.TotalCycles
-	}
-	word := p.color(s.Verdict, strings.ToUpper(s.Verdict.String()))
-	p.line("%s", strings.TrimSpace(fmt.Sprintf("%s  %s  %d of %d cycles  %s",
-		word, printable(s.CampaignID), cycles, max(s.Planned, cycles), formatSeconds(s.DurationS))))
+	p.line("%s  %s", p.color(s.Verdict, strings.ToUpper(s.Verdict.String())), printable(describeExtent(s)))
 	p.remark("  service: ", s.Service.String())
 	p.remark("  ", s.DescribeBroken())
+}
+
+func describeExtent(s metrics.Summary) string {
+	cycles, _ := countCycles(s)
+	return strings.TrimRight(fmt.Sprintf("%s  %d of %d cycles  %s", s.CampaignID, cycles, max(s.Planned, cycles), formatSeconds(s.DurationS)), " ")
+}
+
+func countCycles(s metrics.Summary) (cycles, passed int) {
+	for _, f := range s.Faults {
+		cycles, passed = cycles+f.TotalCycles, passed+f.Cycles.Pass
+	}
+	return cycles, passed
 }
 
 // gaps prints which cycles are missing or have too many records.
@@ -164,10 +170,7 @@ func (p printer) nextSteps(s metrics.Summary) {
 
 // mayHaveLogs returns false if every cycle passed, which removes its logs. The campaign may still have missed a gate.
 func mayHaveLogs(s metrics.Summary) bool {
-	cycles, passed := 0, 0
-	for _, f := range s.Faults {
-		cycles, passed = cycles+f.TotalCycles, passed+f.Cycles.Pass
-	}
+	cycles, passed := countCycles(s)
 	return cycles == 0 || passed < cycles
 }
 

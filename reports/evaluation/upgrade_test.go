@@ -51,8 +51,8 @@ func TestOldCampaignsOpenWhole(t *testing.T) {
 		run, err := reports.ReadRun(dir)
 		must(t, err)
 		if diff := cmp.Diff(evaluated, run.Records, cmpopts.EquateEmpty(),
-			cmpopts.IgnoreFields(metrics.Record{}, "Findings", "ConvergeMS", "ReconnectMS"), // they are measured differently now
-			cmpopts.IgnoreFields(metrics.Record{}, "WritesByNode", "Guarantees", "Excuses"), // the release had no such fields
+			cmpopts.IgnoreFields(metrics.Record{}, "Findings", "ConvergeMS", "ReconnectMS"),           // they are measured differently now
+			cmpopts.IgnoreFields(metrics.Record{}, "WritesByNode", "Guarantees", "Excuses", "Outage"), // the release had no such fields
 			cmpopts.IgnoreFields(history.FaultWindow{}, "Stopped", "Isolated", "InjectStarted", "HealStarted"),
 			cmpopts.IgnoreFields(history.ResourceUsage{}, "At"),
 			cmp.Comparer(func(a, b time.Duration) bool { return (a - b).Abs() < time.Microsecond }), // the precision of records

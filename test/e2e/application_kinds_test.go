@@ -77,7 +77,7 @@ invariants: {kept: {request: GET /, result: '[$acked[].key] - split(" ") == []'}
 
 func wantResponseAsText(t *testing.T, r result) {
 	t.Helper()
-	if !strings.Contains(r.stdout, "<blink>") || strings.Contains(r.stdout+r.stderr, "\x1b[2J") {
+	if !says(r.stdout, "<blink>") || strings.Contains(r.stdout+r.stderr, "\x1b[2J") {
 		t.Errorf("want the response as text: %q", r.stdout+r.stderr)
 	}
 	r.run(t, currentUser(), "report", "--plugins", "plugins", "--out", "site", r.campaign(t)).wantStatus(t, 0)

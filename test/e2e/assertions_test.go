@@ -122,7 +122,7 @@ func TestServiceAssertions(t *testing.T) {
 			r := chaosctl(t, currentUser(), "run", "--system", file, "--fault", "none", "--cycles", "2", "--reuse", "2")
 			r.wantStatus(t, 0)
 			for _, want := range []string{"1 held, 0 broken; 1 of 2 Sometimes", `not covered: Sometimes "retried"`} {
-				if !strings.Contains(r.stdout+r.stderr, want) {
+				if !says(r.stdout+r.stderr, want) {
 					t.Errorf("the result lacks %s:\n%s%s", want, r.stdout, r.stderr)
 				}
 			}

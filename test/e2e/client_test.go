@@ -35,7 +35,7 @@ func TestLastingClient(t *testing.T) {
 	w := exampleClient(t, "")
 	w.run(t, currentUser(), "check-system", "kv.yaml").wantStatus(t, 0)
 	r := w.run(t, currentUser(), "bench", "kv.yaml", "--clients", "8", "--for", "200ms", "--output", "json")
-	if r.wantStatus(t, 0); !strings.Contains(r.stdout, `"failed": 0`) {
+	if r.wantStatus(t, 0); !says(r.stdout, `"failed": 0`) {
 		t.Errorf("writes failed:\n%s", r.stdout)
 	}
 	w.run(t, currentUser(), "run", "--system", "kv.yaml", "--fault", "kill_primary_mid_write", "--cycles", "1").wantStatus(t, 0)
@@ -55,7 +55,7 @@ func TestBrokenClient(t *testing.T) {
 		`answered list with "null"`:        "    def list(self, prefix): pass\n",
 	} {
 		r := exampleClient(t, methods).run(t, currentUser(), "run", "--system", "kv.yaml", "--fault", "none", "--cycles", "1", "--settle-timeout", "1s")
-		if r.wantStatus(t, 3); !strings.Contains(r.stdout+r.stderr, want) {
+		if r.wantStatus(t, 3); !says(r.stdout+r.stderr, want) {
 			t.Errorf("the output does not contain %q:\n%s%s", want, r.stdout, r.stderr)
 		}
 		logs, _ := filepath.Glob(filepath.Join(r.dir, "runs", "2*", "*", "*", "client.log"))
@@ -107,7 +107,7 @@ swap: {request: "POST /keys/{{.Key}}", body: '{"expected": "{{.Expected}}", "val
 				}
 				r := w.run(t, currentUser(), "check-system", "kv.yaml", "--set", "mode="+mode)
 				words := map[string]string{"correct": "swap changed only the expected value", "blind": "swap was acknowledged, although"}[mode]
-				if !strings.Contains(r.stdout, words) {
+				if !says(r.stdout, words) {
 					t.Errorf("check-system does not say %q:\n%s", words, r.stdout)
 				}
 			})

@@ -30,7 +30,7 @@ func TestCompose(t *testing.T) {
 	})
 	t.Run("an application may exit without its store", func(t *testing.T) {
 		r := run(t, "store/store.yaml", "--set", "MODE=synced", "--schedule", "after 1s power_cut(node=node0) then after 1s kill(node=my-app)")
-		if r.wantStatus(t, 0); !strings.Contains(r.stdout, "node0 shares /shared") {
+		if r.wantStatus(t, 0); !says(r.stdout, "node0 shares /shared") {
 			t.Errorf("the result does not name the volume that the power cut has spared:\n%s", r.stdout)
 		}
 		if _, err := os.Stat(filepath.Join(dir, "store/src/written")); err == nil {

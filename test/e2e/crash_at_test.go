@@ -13,7 +13,7 @@ func TestCrashAtACallExposesAnUnsafeReplacement(t *testing.T) {
 	r := chaosctl(t, currentUser(), "run", "--bin", program("tinyserver-unlink-first"), "--cycles", "1", "--settle-timeout", "1s",
 		"--fault", "pause(node=1,for=100ms) then crash_at(node=0,call=rename,during=start,hold=0s,wait=1m)")
 	r.wantStatus(t, 1)
-	if f := finding(t, r.records(t)[0], "crash_durability"); f.Verdict != metrics.Fail || !strings.Contains(r.stdout, "held a thread at rename of ") {
+	if f := finding(t, r.records(t)[0], "crash_durability"); f.Verdict != metrics.Fail || !says(r.stdout, "held a thread at rename of ") {
 		t.Errorf("want a loss, and the call that caused it\n%s", r.stdout)
 	}
 }

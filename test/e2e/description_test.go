@@ -21,7 +21,7 @@ func (w workspace) writeText(t *testing.T, name, text string) {
 func (r result) wantOutput(t *testing.T, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
-		if !strings.Contains(r.stdout+r.stderr, text) {
+		if !says(r.stdout+r.stderr, text) {
 			t.Errorf("the output does not contain %q:\n%s%s", text, r.stdout, r.stderr)
 		}
 	}

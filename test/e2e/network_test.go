@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -61,7 +60,7 @@ func TestFaultsThatCannotReachTheServiceDoNotPass(t *testing.T) {
 	t.Parallel()
 	wantReason := func(r result, reason string) {
 		t.Helper()
-		if r.wantStatus(t, 3); !strings.Contains(r.stdout, reason) {
+		if r.wantStatus(t, 3); !says(r.stdout, reason) {
 			t.Errorf("%q is not in\n%s", reason, r.stdout)
 		}
 	}

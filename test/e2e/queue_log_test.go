@@ -43,12 +43,12 @@ queue:
 			w.putFile(t, "log.yaml", common+test.operations)
 			expect := func(status int, text string, args ...string) {
 				t.Helper()
-				if r := w.run(t, currentUser(), args...); r.status != status || !strings.Contains(r.stdout, text) {
+				if r := w.run(t, currentUser(), args...); r.status != status || !says(r.stdout, text) {
 					t.Errorf("%v ended with %d, want %d and %q:\n%s%s", args, r.status, status, text, r.stdout, r.stderr)
 				}
 			}
 			r := w.run(t, currentUser(), "run", "--system", "log.yaml", "--set", "defect="+test.defect, "--seed", "1")
-			if r.wantStatus(t, test.status); !strings.Contains(r.stdout, test.run) {
+			if r.wantStatus(t, test.status); !says(r.stdout, test.run) {
 				t.Errorf("run does not say %q:\n%s%s", test.run, r.stdout, r.stderr)
 			}
 			if test.status == 0 {

@@ -46,7 +46,7 @@ defaults: {nodes: 1, cycles: 1, faults: [none]}
 			w.putFile(t, "client.py", string(client))
 			w.putFile(t, "queue.yaml", description)
 			r := w.run(t, currentUser(), "run", "--system", "queue.yaml", "--set", "defect="+test.defect, "--seed", "1")
-			if r.wantStatus(t, test.status); !strings.Contains(r.stdout+r.stderr, test.run) {
+			if r.wantStatus(t, test.status); !says(r.stdout+r.stderr, test.run) {
 				t.Errorf("run does not say %q:\n%s%s", test.run, r.stdout, r.stderr)
 			}
 			if test.status == 1 {
@@ -58,7 +58,7 @@ defaults: {nodes: 1, cycles: 1, faults: [none]}
 				}
 			}
 			r = w.run(t, currentUser(), "check-system", "queue.yaml", "--set", "defect="+test.defect)
-			if (r.status == 0) != (test.status == 0) || !strings.Contains(r.stdout, test.checked) {
+			if (r.status == 0) != (test.status == 0) || !says(r.stdout, test.checked) {
 				t.Errorf("check-system ended with %d, and must say %q:\n%s%s", r.status, test.checked, r.stdout, r.stderr)
 			}
 		})

@@ -25,14 +25,14 @@ func TestFailureExplainsItself(t *testing.T) {
 	}
 }
 
-// explain runs the command that the output of a failed campaign must end with.
+// explain runs the first command that the output of a failed campaign names.
 func (w workspace) explain(t *testing.T, output string) string {
 	t.Helper()
-	lines := strings.Split(strings.TrimSpace(output), "\n")
-	command, found := strings.CutPrefix(lines[len(lines)-1], "Explain    ")
-	if !found {
-		t.Fatalf("the output does not end with a command that explains the failure:\n%s", output)
+	found := regexp.MustCompile(`(?m)^ *Explain +((?:.*\\\n)*.*)$`).FindStringSubmatch(output)
+	if found == nil {
+		t.Fatalf("the output has no command that explains the failure:\n%s", output)
 	}
+	command := found[1]
 	shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 	shell.Dir, shell.Env = w.dir, []string{"PATH=" + bin + ":" + os.Getenv("PATH")}
 	shown, err := shell.CombinedOutput()
@@ -40,4 +40,9 @@ func (w workspace) explain(t *testing.T, output string) string {
 		t.Fatalf("%s: %v\n%s", command, err, shown)
 	}
 	return string(shown)
+}
+
+// says reports whether an output has a phrase, which the result of a campaign may wrap.
+func says(output, phrase string) bool {
+	return strings.Contains(output, phrase) || strings.Contains(regexp.MustCompile(`\n +`).ReplaceAllString(output, " "), phrase)
 }

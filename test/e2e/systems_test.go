@@ -53,7 +53,7 @@ func TestWeakSystemsLoseWrites(t *testing.T) {
 			r := chaosctl(t, currentUser(), "run", "--system", system, "--fault", "partition(for=3s)", "--cycles", "1", "--max-recovery", "30s", "--settle-timeout", "30s")
 			r.wantStatus(t, 1)
 			for _, want := range []string{"broken guarantees: durable", "A known weakness of the system", "acknowledged writes are on no node"} {
-				if !strings.Contains(r.stdout, want) {
+				if !says(r.stdout, want) {
 					t.Errorf("stdout does not contain %q:\n%s", want, r.stdout)
 				}
 			}
@@ -131,7 +131,7 @@ func TestFixedPrimary(t *testing.T) {
 			}
 			r := w.run(t, currentUser(), "run", "--system", "primary.yaml", "--fault", fault, "--cycles", "1", "--writes", "40")
 			r.wantStatus(t, 0)
-			if !strings.Contains(r.stdout, "PASS") {
+			if !says(r.stdout, "PASS") {
 				t.Errorf("stdout does not contain PASS:\n%s", r.stdout)
 			}
 		})

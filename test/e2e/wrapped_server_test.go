@@ -96,7 +96,7 @@ func TestServerThatDoesNotRestartFails(t *testing.T) {
 	r := chaosctl(t, currentUser(), "run", "--fault", "kill_primary_mid_write", "--cycles", "1", "--max-recovery", "1s", "--bin", wrapper)
 	r.wantStatus(t, 1)
 	for _, word := range []string{"node0", "restart", "cannot recover the log"} {
-		if !strings.Contains(r.stdout, word) {
+		if !says(r.stdout, word) {
 			t.Errorf("the report does not contain %q:\n%s", word, r.stdout)
 		}
 	}

@@ -43,7 +43,7 @@ func checkCommand(env Env) *cli.Command {
 		ArgsUsage:   "RUN...",
 		Description: checkHelp,
 		Before:      checkArguments,
-		Flags:       append(presentationFlags(formatText, formatJSON, formatJUnit)[:2], jepsenFlags()...), // without --verbose
+		Flags:       append(presentationFlags(formatText, formatJSON, formatJUnit), jepsenFlags()...),
 		Action:      env.readOnly(env.check),
 	}
 }
@@ -65,7 +65,7 @@ func (env Env) check(c *cli.Context) error {
 	if c.Bool(flagQuiet) {
 		runs = slices.DeleteFunc(runs, func(r evaluatedRun) bool { return r.Summary.Verdict == metrics.Pass })
 	}
-	if err := env.printRuns(runs, c.String(flagOutput), c.Bool(flagQuiet)); err != nil {
+	if err := env.printRuns(runs, c.String(flagOutput), c.Bool(flagVerbose)); err != nil {
 		return outputError(err)
 	}
 	return verdictFailure(metrics.Merge(verdicts...))
@@ -77,7 +77,7 @@ func limitCheckMemory(env Env) {
 	}
 }
 
-func (env Env) printRuns(runs []evaluatedRun, format string, quiet bool) error {
+func (env Env) printRuns(runs []evaluatedRun, format string, verbose bool) error {
 	if len(runs) == 0 {
 		return nil
 	}
@@ -96,7 +96,7 @@ func (env Env) printRuns(runs []evaluatedRun, format string, quiet bool) error {
 		if i > 0 {
 			text.WriteString("\n")
 		}
-		if err := env.printRun(&text, run, quiet); err != nil {
+		if err := env.printRun(&text, run, verbose); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func (env Env) printRuns(runs []evaluatedRun, format string, quiet bool) error {
 	return err
 }
 
-func (env Env) printRun(out io.Writer, run evaluatedRun, quiet bool) error {
+func (env Env) printRun(out io.Writer, run evaluatedRun, verbose bool) error {
 	cycles := 0
 	for _, f := range run.Summary.Faults {
 		cycles += f.TotalCycles
@@ -120,11 +120,8 @@ func (env Env) printRun(out io.Writer, run evaluatedRun, quiet bool) error {
 			style.StoredRuns = append(style.StoredRuns, c.String())
 		}
 	}
-	if quiet {
-		return reports.PrintFailure(out, run.Summary, style)
-	}
 	style.StoredRuns = append(style.StoredRuns, run.OtherReasons...)
-	return reports.PrintSummary(out, run.Summary, style)
+	return env.printText(out, run.Summary, run.Run, style, verbose)
 }
 
 func unreadableRun(path string, err error) error {

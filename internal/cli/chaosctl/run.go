@@ -147,7 +147,7 @@ func (env Env) runPlan(c *cli.Context, plan *campaign.Plan) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := env.printResult(result, plan.Dir, c.String(flagOutput), c.Bool(flagQuiet)); err != nil {
+	if err := env.printResult(c, result, plan.Dir); err != nil {
 		return errors.Join(outputError(err), published)
 	}
 	return errors.Join(outcome(result, signal), published)

@@ -122,6 +122,9 @@ func (env Env) showCycle(c *cli.Context, selector reports.CycleSelector, cause *
 		fmt.Fprintln(env.Stdout)
 	}
 	style := reports.TimelineStyle{Style: env.terminalStyle(), Lines: showLines, Command: env.showCommandLine(absolute(run), info.FaultSpec, info.Cycle)}
+	if h.Expectations.Generated { // its number is unique, and its schedule long
+		style.Command = fmt.Sprint(env.showRunCommand(absolute(run)), " --cycle ", info.Cycle)
+	}
 	if options.Key != "" {
 		style.Lines = 0
 	}

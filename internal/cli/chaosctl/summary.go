@@ -2,10 +2,13 @@ package chaosctl
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/runner"
 	"chaosctl/metrics"
@@ -15,9 +18,9 @@ import (
 )
 
 // printResult prints the summary of a campaign. With jsonl, the records have already been printed.
-func (env Env) printResult(result runner.Result, dir, format string, quiet bool) error {
-	s := result.Summary
-	if format == formatJSONL || quiet && s.Verdict == metrics.Pass {
+func (env Env) printResult(c *cli.Context, result runner.Result, dir string) error {
+	s, format := result.Summary, c.String(flagOutput)
+	if format == formatJSONL || c.Bool(flagQuiet) && s.Verdict == metrics.Pass {
 		return nil
 	}
 	switch format {
@@ -27,17 +30,26 @@ func (env Env) printResult(result runner.Result, dir, format string, quiet bool)
 		return reports.WriteJUnit(env.Stdout, s)
 	}
 	style := env.style(s, dir)
-	style.Dir = dir
+	style.Dir = shortPath(dir)
 	if result.StopReason != nil && result.StopReason.Code == event.Interrupted {
-		style.Resume = env.resumeCommand(dir)
+		style.Resume = env.resumeCommand(shortPath(dir))
 		if s.Verdict != metrics.Fail {
 			style.Reproduce, style.Explain = "", "" // only the interrupted cycles did not pass
 		}
 	}
-	if quiet {
-		return reports.PrintFailure(env.Stdout, s, style)
+	return env.printText(env.Stdout, s, dir, style, c.Bool(flagVerbose))
+}
+
+// printText prints one screen, or all checks and tables.
+func (env Env) printText(out io.Writer, s metrics.Summary, run string, style reports.Style, verbose bool) error {
+	if verbose {
+		return reports.PrintSummary(out, s, style)
 	}
-	return reports.PrintSummary(env.Stdout, s, style)
+	screen := env.resultStyle(s, run, style)
+	if style.Reproduce+style.Explain == "" {
+		screen.Command = nil
+	}
+	return reports.PrintResult(out, s, screen)
 }
 
 // style adapts a summary to the terminal and adds the commands that reproduce and explain a failure.

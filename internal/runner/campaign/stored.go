@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -159,16 +160,17 @@ func (p *Plan) findSchedule(text string) (int, error) {
 		return 0, inputError("the campaign has several faults: choose one of %v with --fault", p.Schedules)
 	}
 	wanted, err := schedule.Parse(p.Registry.Faults, text)
-	if err != nil {
-		return 0, err
-	}
 	former, _ := schedule.Parse(p.Registry.Faults, oldformat.Fault(text)) // an invalid one matches nothing
 	for _, meant := range []schedule.Schedule{wanted, former} {
-		if i := slices.IndexFunc(p.Schedules, func(s schedule.Schedule) bool { return s.String() == meant.String() }); i >= 0 {
+		if i := slices.IndexFunc(p.Schedules, func(s schedule.Schedule) bool { return s.String() == meant.String() }); i >= 0 && err == nil {
 			return i, nil
 		}
 	}
-	return 0, inputError("--fault: the campaign has no fault %v; it has %v", wanted, p.Schedules)
+	hasName := func(s schedule.Schedule) bool { return s.Name == text }
+	if i := slices.IndexFunc(p.Schedules, hasName); i >= 0 && !slices.ContainsFunc(p.Schedules[i+1:], hasName) {
+		return i, nil
+	}
+	return 0, cmp.Or(err, inputError("--fault: the campaign has no fault %v; it has %v", wanted, p.Schedules))
 }
 
 // recordOf returns the record of a cycle, or an empty one.

@@ -1,0 +1,154 @@
+package reports
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"chaosctl/metrics"
+	"chaosctl/reports/internal/screen"
+)
+
+// ResultStyle adds the commands of a result to a Style, whose own Reproduce and Explain are not used.
+type ResultStyle struct {
+	Style
+	// Command returns the quoted words that show or replay a cycle, or none if that is impossible. Cycle 0 stands for the campaign.
+	Command func(verb, faultSpec string, cycle int) []string
+	// Brief shortens a schedule, such as by its defaults.
+	Brief func(schedule string) string
+}
+
+// PrintResult prints a campaign of any length in 30 lines of 100 columns: the verdict, each distinct failure, what was tested and what
+// was not, and the longest outage. Only a path may be wider. PrintSummary has the details. The functions of the style may be nil.
+func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
+	if style.Command == nil {
+		style.Command = func(string, string, int) []string { return nil }
+	}
+	if style.Brief == nil {
+		style.Brief = func(schedule string) string { return schedule }
+	}
+	r := result{Summary: s, style: style}
+	detailed := 0 // failures; those with a milder verdict than the campaign are only counted
+	for detailed < min(len(s.Failures), screen.Height) && s.Failures[detailed].Verdict == s.Verdict {
+		detailed++
+	}
+	for ; ; r.isTight = true {
+		problems := slices.Concat(r.failures(detailed), r.otherProblems())
+		if len(problems) > 0 {
+			problems = append(problems, screen.Blank())
+		}
+		if text, fits := screen.Fit(slices.Concat(r.header(), problems, r.coverage(), r.footer())); fits || r.isTight && detailed == 0 {
+			_, err := io.WriteString(w, text)
+			return err
+		}
+		if r.isTight {
+			detailed--
+		}
+	}
+}
+
+type result struct {
+	metrics.Summary
+	style   ResultStyle
+	isTight bool // many failures need the lines of lesser details
+}
+
+// paragraph is screen.Text for strings that may come from the service.
+func paragraph(label string, sentences ...string) screen.Paragraph {
+	safe := make([]string, len(sentences))
+	for i, sentence := range sentences {
+		safe[i] = printable(sentence)
+	}
+	return screen.Text(label, safe...)
+}
+
+func (r result) painted(v metrics.Verdict, p screen.Paragraph) screen.Paragraph {
+	return p.Paint(func(word string) string { return r.style.Paint(v, word) })
+}
+
+func (r result) signed(v metrics.Verdict, sentences ...string) screen.Paragraph {
+	return r.painted(v, paragraph(Style{ASCII: r.style.ASCII}.Sign(v)+" ", sentences...))
+}
+
+func (r result) header() []screen.Paragraph {
+	return []screen.Paragraph{
+		r.painted(r.Verdict, paragraph(strings.ToUpper(r.Verdict.String())+"  ", describeExtent(r.Summary))),
+		paragraph("  service: ", r.Service.String()).Cut(1), paragraph("  ", r.DescribeBroken()), screen.Blank(),
+	}
+}
+
+func (r result) failures(detailed int) (all []screen.Paragraph) {
+	cycles, _ := countCycles(r.Summary)
+	count := func(f metrics.Failure) string {
+		verb := map[metrics.Verdict]string{metrics.Fail: "failed", metrics.Error: "had an error", metrics.Inconclusive: "was inconclusive"}
+		return fmt.Sprintf("%s %s in %d of %d cycles (cycle %d)", f.Checker, verb[f.Verdict], f.Cycles, cycles, f.Cycle)
+	}
+	for _, f := range r.Failures[:detailed] {
+		schedule, explain := r.style.Brief(f.Schedule), r.style.Command("show", f.Fault, f.Cycle)
+		if len(explain) > 0 && f.Key != "" && f.Key == printable(f.Key) && len(f.Key) < screen.Width/2 {
+			explain = append(explain, "--key "+ShellQuote(f.Key))
+		}
+		following := slices.DeleteFunc(slices.Clone(f.Following), func(checker string) bool {
+			return slices.ContainsFunc(r.Failures, func(other metrics.Failure) bool { return other.Checker == checker && other.Verdict == f.Verdict })
+		})
+		all = append(all,
+			r.signed(f.Verdict, count(f)+listOf(", first key ", f.Keys[:min(1, len(f.Keys))]), f.Reason, listOf("that cycle also fails ", following)),
+			paragraph("  Schedule   ", schedule, listOf("held a thread at ", f.Points)), screen.Command("  Explain    ", explain...))
+	}
+	var others []string
+	for _, f := range r.Failures[detailed:] {
+		others = append(others, count(f))
+	}
+	if len(others) > 0 {
+		all = append(all, r.signed(r.Failures[detailed].Verdict, strings.Join(others, "; ")).Keep(4))
+	}
+	return all
+}
+
+// otherProblems returns the missed gates, and the reasons that no cycle has.
+func (r result) otherProblems() (all []screen.Paragraph) {
+	if missed := r.gates(metrics.Fail); len(missed) > 0 {
+		all = append(all, r.signed(metrics.Fail, missed...), screen.Command("  Explain    ", r.style.Command("show", "", 0)...))
+	}
+	if reasons := append(r.gates(metrics.Inconclusive), r.OtherReasons()...); len(reasons) > 0 {
+		all = append(all, r.signed(metrics.Inconclusive, reasons...))
+	}
+	return all
+}
+
+func (r result) gates(v metrics.Verdict) (sentences []string) {
+	for _, g := range r.Gates {
+		if g.Verdict == v {
+			sentences = append(sentences, fmt.Sprintf("gate %s: %s", g.Gate, describeGate(g)))
+		}
+	}
+	return sentences
+}
+
+func (r result) footer() []screen.Paragraph {
+	all := []screen.Paragraph{paragraph("Stored run ", r.unlessReason(r.style.StoredRuns)...)}
+	if r.style.Dir != "" && !r.isTight {
+		all = append(all, screen.Command("Files      ", printable(r.style.Dir)))
+	}
+	if len(r.Failures) > 0 && r.Verdict != metrics.Pass && !r.isTight {
+		all = append(all, screen.Command("Reproduce  ", r.style.Command("replay", r.Failures[0].Fault, r.Failures[0].Cycle)...))
+	}
+	if r.style.Resume != "" {
+		all = append(all, screen.Command("Resume     ", r.style.Resume))
+	}
+	return all
+}
+
+// unlessReason leaves out the sentences that otherProblems has.
+func (r result) unlessReason(sentences []string) []string {
+	return slices.DeleteFunc(slices.Clone(sentences), func(s string) bool { return slices.Contains(r.Reasons, s) })
+}
+
+// listOf returns "" for an empty list.
+func listOf(title string, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return title + strings.Join(names, ", ")
+}

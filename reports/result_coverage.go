@@ -1,0 +1,134 @@
+package reports
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"chaosctl/metrics"
+	"chaosctl/reports/internal/screen"
+)
+
+// coverage says what the campaign has tested and what it has not, and how long clients waited.
+func (r result) coverage() []screen.Paragraph {
+	const indent = "           "
+	var exercised, unexercised []string
+	for _, g := range r.Guarantees {
+		if g.Exercised > 0 {
+			exercised = append(exercised, fmt.Sprintf("%s %d", g.Guarantee, g.Exercised))
+		} else {
+			unexercised = append(unexercised, g.Guarantee)
+		}
+	}
+	faults, missed := r.faults()
+	assertions := append(r.DescribeAssertions(), "")
+	untested := slices.Concat([]string{listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
+	notes := r.unlessReason(r.Notes)
+	if !r.isTight {
+		notes = append(notes, r.describeUnpromised(), r.DescribeExcused())
+	}
+	return []screen.Paragraph{
+		paragraph("Tested     ", r.describeCycles(), r.describeClaim()), paragraph(indent, faults),
+		paragraph(indent, append([]string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass)...)...),
+		paragraph("Not tested ", untested...),
+		paragraph("Outage     ", r.describeOutage()),
+		paragraph("Notes      ", notes...),
+	}
+}
+
+func (r result) describeCycles() string {
+	cycles, passed := countCycles(r.Summary)
+	text := fmt.Sprintf("%d of %d cycles passed, %s", passed, cycles, describeLosses(r.Faults...))
+	var least *float64
+	for _, f := range r.Faults {
+		if f.ConvergenceBound != nil && (least == nil || *f.ConvergenceBound < *least) {
+			least = f.ConvergenceBound
+		}
+	}
+	if least != nil {
+		text += ", bound " + formatBound(least)
+	}
+	return text
+}
+
+// describeClaim says how much a pass proves. A failure needs no statistics, unless they have ended the campaign.
+func (r result) describeClaim() string {
+	if r.Decision == "" && (r.Verdict != metrics.Pass || r.Counted == 0) {
+		return ""
+	}
+	return r.Text
+}
+
+// faults returns a sentence about those that the campaign had, and sentences about the others.
+func (r result) faults() (tested string, missed []string) {
+	var had, useless, untried []string
+	if r.Search == nil {
+		for _, f := range r.Faults {
+			if name := r.style.Brief(f.FaultSpec) + controlRemark(f.Control); f.Cycles.Pass+f.Cycles.Fail > 0 {
+				had = append(had, fmt.Sprintf("%s %d", name, f.Cycles.Pass+f.Cycles.Fail))
+			} else {
+				useless = append(useless, name)
+			}
+		}
+		return listOf("cycles by fault: ", had), []string{listOf("no cycle was conclusive: ", useless), "other faults: a run without --fault searches them"}
+	}
+	total := 0
+	for _, k := range slices.SortedStableFunc(slices.Values(r.Search.Kinds), func(a, b metrics.KindCount) int { return b.Effective - a.Effective }) {
+		switch total += k.Effective; {
+		case k.Effective > 0:
+			had = append(had, fmt.Sprintf("%s %d", k.Kind, k.Effective))
+		case k.Tried > 0:
+			useless = append(useless, k.Kind)
+		default:
+			untried = append(untried, k.Kind)
+		}
+	}
+	missed = []string{listOf("for lack of an effect: ", useless), listOf("for lack of time: ", untried)}
+	late := "no new behaviour appeared in the last quarter, so more time may add little"
+	if r.Search.Late > 0 {
+		late = fmt.Sprintf("new behaviour was still appearing: %d of %d came in the last quarter", r.Search.Late, r.Search.Behaviours)
+	}
+	return listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had), append(missed, late)
+}
+
+func (r result) limits() (all []string) {
+	for _, f := range r.Faults {
+		for _, limit := range f.Limits {
+			all = append(all, "limit: "+limit)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(all)))
+}
+
+// describeUnpromised names the checkers that failed and decided nothing.
+func (r result) describeUnpromised() string {
+	cycles := map[string]int{}
+	for _, f := range r.Faults {
+		for _, cause := range f.Causes().Causes {
+			c := cause.Check
+			if c.Gating == 0 && c.Cycles.Fail > 0 && !slices.ContainsFunc(r.Failures, func(f metrics.Failure) bool { return f.Checker == c.Checker }) {
+				cycles[c.Checker] += c.Cycles.Fail
+			}
+		}
+	}
+	var names []string
+	for _, checker := range slices.Sorted(maps.Keys(cycles)) {
+		names = append(names, fmt.Sprintf("%s failed in %d", checker, cycles[checker]))
+	}
+	return listOf("not guaranteed, for information: ", names)
+}
+
+func (r result) describeOutage() string {
+	o := r.LongestOutage
+	if o == nil {
+		return ""
+	}
+	text := fmt.Sprintf("longest %s without an acknowledged write, in cycle %d", formatMilliseconds(&o.MS), o.Cycle)
+	if r.Search == nil && len(r.Faults) > 1 {
+		text += " of " + r.style.Brief(o.Fault)
+	}
+	if o.Open {
+		text += "; it had not ended"
+	}
+	return text
+}

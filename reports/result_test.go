@@ -1,0 +1,86 @@
+package reports_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mattn/go-runewidth"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/reports"
+)
+
+func printResult(t *testing.T, s metrics.Summary, style reports.Style) string {
+	t.Helper()
+	var out strings.Builder
+	command := func(verb, _ string, cycle int) []string {
+		return []string{"chaosctl", verb, style.Dir, fmt.Sprint("--cycle ", cycle)}
+	}
+	if err := reports.PrintResult(&out, s, reports.ResultStyle{Style: style, Command: command}); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+func TestPrintResult(t *testing.T) {
+	golden(t, "result_pass.txt", []byte(printResult(t, summary(unchanged), reports.Style{Dir: "runs/v0-r1"})))
+	golden(t, "result_fail.txt", []byte(printResult(t, summary(failing), reports.Style{Dir: "runs/v0-r1"})))
+}
+
+func TestResultHasEachFailureOnceWithItsSimplestSchedule(t *testing.T) {
+	var records []metrics.Record
+	for i, faults := range []int{3, 1, 2} {
+		r := record(fmt.Sprint("fault", i), i+1)
+		r.Verdict, r.Generated, r.FaultSpec, r.FaultWindows = metrics.Fail, true, fmt.Sprint("schedule", i), make([]history.FaultWindow, faults)
+		r.Findings = []metrics.Finding{
+			{Checker: "acked_lost", Guarantee: "durable", Verdict: metrics.Fail, Gating: true, Rank: 1, Reason: "gone"},
+			{Checker: "lost_update", Guarantee: "durable", Verdict: metrics.Fail, Gating: true, Rank: 2, Reason: "older"},
+		}
+		records = append(records, r)
+	}
+	const want = `✗ acked_lost failed in 3 of 3 cycles (cycle 2)
+  gone
+  that cycle also fails lost_update
+  Schedule   schedule1
+  Explain    chaosctl show x --cycle 2
+
+`
+	for range 2 {
+		if got := printResult(t, metrics.Summarize(metrics.CampaignInfo{}, records), reports.Style{Dir: "x"}); !strings.Contains(got, want) || strings.Count(got, "gone") != 1 {
+			t.Errorf("want\n%s\nin\n%s", want, got)
+		}
+		slices.Reverse(records)
+	}
+}
+
+func TestAnyResultFitsOneScreen(t *testing.T) {
+	for seed := range uint64(150) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		text := func() string {
+			return strings.Repeat([]string{"word, ", "x", "漢字", "\x1b[2J\n", "\xff "}[random.IntN(5)], random.IntN(80))
+		}
+		var records []metrics.Record
+		for cycle := range random.IntN(20) {
+			r := record(fmt.Sprint("fault", random.IntN(40)), cycle+1)
+			r.Verdict = []metrics.Verdict{metrics.Pass, metrics.Fail, metrics.Error, metrics.Inconclusive}[random.IntN(4)]
+			r.Generated, r.FaultSpec, r.Outage = seed%2 == 0, text(), &metrics.Outage{MS: 13700}
+			r.Findings = []metrics.Finding{{Checker: fmt.Sprint("checker", cycle), Guarantee: text(), Verdict: r.Verdict, Gating: true, Reason: text(), Hint: text()}}
+			records = append(records, r)
+		}
+		gate, _ := metrics.ParseGate("outage_max<2s")
+		s := metrics.Summarize(metrics.CampaignInfo{ID: text(), Service: metrics.Service{Name: text()}, Stopped: text(), Gates: []metrics.Gate{gate}}, records)
+		got := printResult(t, s, reports.Style{Dir: strings.Repeat("d", 1+random.IntN(88)), ASCII: seed%3 == 0, Resume: "resume", StoredRuns: []string{text()}})
+		lines := strings.Split(strings.TrimSuffix(got, "\n"), "\n")
+		isWide := func(line string) bool { return new(runewidth.Condition).StringWidth(line) > 100 }
+		if len(lines) > 30 || slices.ContainsFunc(lines, isWide) || strings.Contains(got, "\x1b") {
+			t.Fatalf("seed %d: the result does not fit:\n%s", seed, got)
+		}
+		if len(s.Failures) > 0 && (!strings.Contains(got, s.Failures[0].Checker) || !strings.Contains(got, "longest 13.7s")) {
+			t.Fatalf("seed %d: the first failure or the outage is missing:\n%s", seed, got)
+		}
+	}
+}
