@@ -74,7 +74,8 @@ func writeSentinelConfig(n cluster.NodeConfig, primary int) (path string, err er
 	path = sentinelConfig(n)
 	if known, err := os.ReadFile(path); err == nil {
 		patient := strings.ReplaceAll(string(known), downAfter(failoverAfter), downAfter(patience))
-		return path, os.WriteFile(path, []byte(patient), 0o600)
+		_ = replaceFile(path, patient) // on a full or failing disk, the old one works too
+		return path, nil
 	}
 	var text strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
@@ -96,7 +97,20 @@ func writeSentinelConfig(n cluster.NodeConfig, primary int) (path string, err er
 			line("sentinel known-sentinel %s %s %s %s", groupName, address, sentinelPort, sentinelID(i))
 		}
 	}
-	return path, os.WriteFile(path, []byte(text.String()), 0o600)
+	return path, replaceFile(path, text.String())
+}
+
+// replaceFile leaves the old or the new text after a power cut. An empty configuration would look like a failure of Redis.
+func replaceFile(path, text string) error {
+	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_SYNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(text)
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
 }
 
 func sentinelID(node int) string {
