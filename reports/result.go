@@ -29,29 +29,36 @@ func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 		style.Brief = func(schedule string) string { return schedule }
 	}
 	r := result{Summary: s, style: style}
-	detailed := 0 // failures; those with a milder verdict than the campaign are only counted
-	for detailed < min(len(s.Failures), screen.Height) && s.Failures[detailed].Verdict == s.Verdict {
-		detailed++
+	for r.detailed < min(len(s.Failures), screen.Height) && s.Failures[r.detailed].Verdict == s.Verdict {
+		r.detailed++
 	}
-	for ; ; r.isTight = true {
-		problems := slices.Concat(r.failures(detailed), r.otherProblems())
+	for r.withReason = r.detailed; ; {
+		problems := slices.Concat(r.failures(), r.otherProblems())
 		if len(problems) > 0 {
 			problems = append(problems, screen.Blank())
 		}
-		if text, fits := screen.Fit(slices.Concat(r.header(), problems, r.coverage(), r.footer())); fits || r.isTight && detailed == 0 {
+		text, fits := screen.Fit(slices.Concat(r.header(), problems, r.coverage(), r.footer()))
+		switch {
+		case fits, r.isTight && r.detailed == 0:
 			_, err := io.WriteString(w, text)
 			return err
-		}
-		if r.isTight {
-			detailed--
+		case !r.isTight:
+			r.isTight = true
+		case r.withReason > 2:
+			r.withReason--
+		default:
+			r.detailed--
 		}
 	}
 }
 
+// result has the level of detail that is being tried.
 type result struct {
 	metrics.Summary
-	style   ResultStyle
-	isTight bool // many failures need the lines of lesser details
+	style      ResultStyle
+	isTight    bool // many failures need the lines of notes and paths
+	detailed   int  // failures with a schedule and a command; the others are only counted, like those with a milder verdict
+	withReason int
 }
 
 // paragraph is screen.Text for strings that may come from the service.
@@ -78,13 +85,13 @@ func (r result) header() []screen.Paragraph {
 	}
 }
 
-func (r result) failures(detailed int) (all []screen.Paragraph) {
+func (r result) failures() (all []screen.Paragraph) {
 	cycles, _ := countCycles(r.Summary)
 	count := func(f metrics.Failure) string {
 		verb := map[metrics.Verdict]string{metrics.Fail: "failed", metrics.Error: "had an error", metrics.Inconclusive: "was inconclusive"}
 		return fmt.Sprintf("%s %s in %d of %d cycles (cycle %d)", f.Checker, verb[f.Verdict], f.Cycles, cycles, f.Cycle)
 	}
-	for _, f := range r.Failures[:detailed] {
+	for i, f := range r.Failures[:r.detailed] {
 		schedule, explain := r.style.Brief(f.Schedule), r.style.Command("show", f.Fault, f.Cycle)
 		if len(explain) > 0 && f.Key != "" && f.Key == printable(f.Key) && len(f.Key) < screen.Width/2 {
 			explain = append(explain, "--key "+ShellQuote(f.Key))
@@ -92,16 +99,19 @@ func (r result) failures(detailed int) (all []screen.Paragraph) {
 		following := slices.DeleteFunc(slices.Clone(f.Following), func(checker string) bool {
 			return slices.ContainsFunc(r.Failures, func(other metrics.Failure) bool { return other.Checker == checker && other.Verdict == f.Verdict })
 		})
+		if i >= r.withReason {
+			f.Reason, following = "", nil
+		}
 		all = append(all,
 			r.signed(f.Verdict, count(f)+listOf(", first key ", f.Keys[:min(1, len(f.Keys))]), f.Reason, listOf("that cycle also fails ", following)),
 			paragraph("  Schedule   ", schedule, listOf("held a thread at ", f.Points)), screen.Command("  Explain    ", explain...))
 	}
 	var others []string
-	for _, f := range r.Failures[detailed:] {
+	for _, f := range r.Failures[r.detailed:] {
 		others = append(others, count(f))
 	}
 	if len(others) > 0 {
-		all = append(all, r.signed(r.Failures[detailed].Verdict, strings.Join(others, "; ")).Keep(4))
+		all = append(all, r.signed(r.Failures[r.detailed].Verdict, strings.Join(others, "; ")).Keep(4))
 	}
 	return all
 }
