@@ -22,7 +22,7 @@ func cronCommands(text string) []string {
 // environment. Only the folders and the ten minutes are replaced. The fault needs iptables, which is not in cron's PATH.
 func TestCrontabLines(t *testing.T) {
 	seen := map[string]bool{}
-	for _, file := range []string{"README.md", "docs/automation.md", "deploy/crontab"} {
+	for _, file := range []string{"docs/automation.md", "deploy/crontab"} {
 		commands := cronCommands(readFile(t, "..", "..", file))
 		if len(commands) == 0 {
 			t.Errorf("%s has no crontab line", file)

@@ -92,9 +92,9 @@ func describe(s metrics.Summary) string {
 	f := s.Faults[0]
 	switch s.Verdict {
 	case metrics.Pass:
-		return fmt.Sprintf("pass: %d of %d cycles", f.Cycles.Pass, f.TotalCycles)
+		return "pass"
 	case metrics.Fail:
-		return fmt.Sprintf("**fail**, broken: %s; %d of %d acknowledged writes lost", strings.Join(s.BrokenGuarantees, ", "), f.Lost, f.Acked)
+		return fmt.Sprintf("**%d fail**, %d lost", f.Cycles.Fail, f.Lost)
 	}
 	reason := ""
 	for _, c := range f.Checks {
