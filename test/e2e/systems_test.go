@@ -88,7 +88,11 @@ func TestOwnService(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, commands := block(t, string(page), "## Test your own service", "python"), block(t, string(page), "## Test your own service", "sh")
+	source, err := os.ReadFile("testdata/async_store.py")
+	if err != nil {
+		t.Fatal(err)
+	}
+	program, commands := string(source), block(t, string(page), "## Test your own service", "sh")
 	if lines := strings.Count(program, "\n"); lines > 40 {
 		t.Errorf("the example has %d lines, want at most 40", lines)
 	}
