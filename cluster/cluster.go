@@ -76,7 +76,7 @@ func (c *Cluster) Nodes() []*Node { return c.nodes }
 func (c *Cluster) Start(ctx context.Context) error {
 	for _, n := range c.nodes {
 		if n.Running() {
-			return fmt.Errorf("start the cluster: node %d: %w", n.config.Index, ErrRunning)
+			return fmt.Errorf("start the cluster: %s: %w", n.config.Label(), ErrRunning)
 		}
 	}
 	err := c.startInOrder(ctx)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/bounded"
+	"chaosctl/metrics/history"
 )
 
 // Errors of nodes.
@@ -26,10 +27,12 @@ type ExitedError struct {
 	Node   int
 	Status string   // such as "exit status 1"
 	Output []string // its first and last lines
+
+	roles history.Roles
 }
 
 func (e *ExitedError) Error() string {
-	return fmt.Sprintf("node %d ended before it was ready (%s)%s", e.Node, e.Status, excerpt(e.Output))
+	return fmt.Sprintf("%s ended before it was ready (%s)%s", NodeConfig{Index: e.Node, Roles: e.roles}.Label(), e.Status, excerpt(e.Output))
 }
 
 // NotReadyError reports that a node was killed because it was not ready in time.
@@ -37,10 +40,12 @@ type NotReadyError struct {
 	Node   int
 	Output []string // its first and last lines
 	Err    error    // why the wait ended, with the last answer of the node
+
+	roles history.Roles
 }
 
 func (e *NotReadyError) Error() string {
-	return fmt.Sprintf("node %d was not ready: %v%s", e.Node, e.Err, excerpt(e.Output))
+	return fmt.Sprintf("%s was not ready: %v%s", NodeConfig{Index: e.Node, Roles: e.roles}.Label(), e.Err, excerpt(e.Output))
 }
 
 func (e *NotReadyError) Unwrap() error { return e.Err }

@@ -60,7 +60,7 @@ func (n *Node) Start(ctx context.Context) error {
 	output := newStartTail()
 	r, err := n.launch(ctx, config, io.MultiWriter(output, n.log, wrote))
 	if err != nil {
-		return fmt.Errorf("start node %d: %w", config.Index, err)
+		return fmt.Errorf("start %s: %w", config.Label(), err)
 	}
 	err = lifecycle.While(ctx, r, func(ctx context.Context) error { return n.system.Ready(ctx, config) })
 	if err == nil && !lifecycle.HasExited(r) {
@@ -70,13 +70,13 @@ func (n *Node) Start(ctx context.Context) error {
 	}
 	if lifecycle.HasExited(r) {
 		exit, _ := r.Exit()
-		return r.Explain(&ExitedError{Node: config.Index, Status: exit.Status, Output: output.Lines()})
+		return r.Explain(&ExitedError{Node: config.Index, roles: config.Roles, Status: exit.Status, Output: output.Lines()})
 	}
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) {
 		err = fmt.Errorf("%w: %w", cause, err)
 	}
 	err = errors.Join(err, n.Kill(context.WithoutCancel(ctx)))
-	return r.Explain(&NotReadyError{Node: config.Index, Output: output.Lines(), Err: err})
+	return r.Explain(&NotReadyError{Node: config.Index, roles: config.Roles, Output: output.Lines(), Err: err})
 }
 
 // signal is a writer that gives its channel a value, unless it has one.
@@ -126,10 +126,10 @@ func (n *Node) Kill(ctx context.Context) error {
 		return nil
 	}
 	if err := r.Signal(syscall.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return fmt.Errorf("kill node %d: %w", n.config.Index, err)
+		return fmt.Errorf("kill %s: %w", n.config.Label(), err)
 	}
 	if !wait.For(ctx, r.Exited()) {
-		return fmt.Errorf("kill node %d: process %d did not end after SIGKILL: %w", n.config.Index, r.HostPID(), context.Cause(ctx))
+		return fmt.Errorf("kill %s: process %d did not end after SIGKILL: %w", n.config.Label(), r.HostPID(), context.Cause(ctx))
 	}
 	return nil
 }

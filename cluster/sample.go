@@ -22,7 +22,7 @@ type Sample struct {
 func (n *Node) Sample(ctx context.Context) (Sample, error) {
 	s, err := n.Process().sample(ctx)
 	if err != nil {
-		return Sample{}, fmt.Errorf("sample node %d: %w", n.config.Index, err)
+		return Sample{}, fmt.Errorf("sample %s: %w", n.config.Label(), err)
 	}
 	return s, nil
 }

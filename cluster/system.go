@@ -4,8 +4,11 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"os/exec"
 	"time"
+
+	"chaosctl/metrics/history"
 )
 
 // Server runs the nodes of one kind of service. A workload needs further methods to talk to them, such as those of System.
@@ -48,6 +51,15 @@ type NodeConfig struct {
 	Quorum        int           // copies per acknowledged write, including the node's own
 	QuorumTimeout time.Duration // how long a write waits for its quorum
 	Replaced      bool          // it has joined an existing cluster as a new member; only for Init, Command and Ready
+	Roles         history.Roles // of the cluster, for Label; may be nil
+}
+
+// Label names the node in messages: "db/node3", or "node 3" without roles.
+func (n NodeConfig) Label() string {
+	if len(n.Roles) == 0 {
+		return fmt.Sprintf("node %d", n.Index)
+	}
+	return n.Roles.Label(n.Index)
 }
 
 // Address returns the node's own address.

@@ -66,7 +66,11 @@ type excuseCounter struct {
 func (c *excuseCounter) add(r Record) {
 	for _, e := range r.Excuses {
 		if e.What == model.ReadOnlyNodes {
-			c.note(fmt.Sprintf("only reads were tested on %s, which %s", strings.Join(e.Nodes, ", "), e.Reason))
+			nodes := make([]string, len(e.Nodes))
+			for i, name := range e.Nodes {
+				nodes[i] = r.Roles.LabelOf(name)
+			}
+			c.note(fmt.Sprintf("only reads were tested on %s, which %s", strings.Join(nodes, ", "), e.Reason))
 			continue
 		}
 		if c.counts == nil {

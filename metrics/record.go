@@ -89,6 +89,9 @@ type Record struct {
 	Excuses      []Excuse              `json:"excuses,omitzero"`
 	Outage       *Outage               `json:"outage"` // the longest one; null if no write met or followed a fault
 
+	// Counts has the rows of every node after the first settling, with those of probes. It is nil if count_node0 to 2 say the same.
+	Counts []*int `json:"counts,omitempty"`
+
 	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
 
 	Generated bool     `json:"generated,omitempty"` // the search wrote FaultSpec; Fault is the kind of its first fault

@@ -28,22 +28,34 @@ func (r *Record) measureRows(x *model.Model) {
 	}
 }
 
-// countRows sets the row counts of the first three nodes after the first settling, over all namespaces.
+// countRows sets the row counts of the nodes after the first settling.
 func (r *Record) countRows(x *model.Model) {
-	for node, count := range []**int{&r.CountNode0, &r.CountNode1, &r.CountNode2} {
-		total, read, unread := 0, false, false
-		for _, n := range x.Namespaces() {
-			for _, o := range n.LastObservationsAt(history.AtSettleA) {
-				if o.Node == node {
-					total += plannedRows(n, o)
-					read, unread = true, unread || !o.Readable()
-				}
-			}
-		}
-		if read && !unread {
-			*count = &total
+	first := []**int{&r.CountNode0, &r.CountNode1, &r.CountNode2}
+	for node, count := range first {
+		*count = settledRows(x, node, plannedRows)
+	}
+	if x.Expectations.Nodes != len(first) || r.Probes != nil && r.Probes.Writes > 0 {
+		for node := range x.Expectations.Nodes {
+			r.Counts = append(r.Counts, settledRows(x, node, func(_ *model.Rows, o history.Observation) int { return len(o.Rows) }))
 		}
 	}
+}
+
+// settledRows counts over all namespaces. It returns nil if the node was not read in full.
+func settledRows(x *model.Model, node int, count func(*model.Rows, history.Observation) int) *int {
+	total, read, unread := 0, false, false
+	for _, n := range x.Namespaces() {
+		for _, o := range n.LastObservationsAt(history.AtSettleA) {
+			if o.Node == node {
+				total += count(n, o)
+				read, unread = true, unread || !o.Readable()
+			}
+		}
+	}
+	if !read || unread {
+		return nil
+	}
+	return &total
 }
 
 // extraUnacked counts, for each live node that was read, the keys without an acknowledged write.

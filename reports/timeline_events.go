@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,7 +25,7 @@ func duration(e timeline.Event) string {
 
 // describe returns the text of an event without its time, kind and note.
 func (p printer) describe(e timeline.Event) string {
-	nodes := strings.Join(e.Nodes, ", ")
+	nodes := nodeLabels(e, e.Nodes...)
 	ended := time.Duration(e.Until) != history.Never
 	switch e.Kind {
 	case timeline.Write, timeline.Delete, timeline.Read:
@@ -36,7 +37,7 @@ func (p printer) describe(e timeline.Event) string {
 		}
 		return fmt.Sprintf("client %d to %s: %s", *e.Client, nodes, p.answer(e))
 	case timeline.Reading:
-		return fmt.Sprintf("%s (%s)", p.contents(e.Shown), e.Stage)
+		return fmt.Sprintf("%s (%s)", p.contents(e), e.Stage)
 	case timeline.Restart:
 		if e.Detail == timeline.BySupervisor {
 			return nodes + " was restarted " + e.Detail
@@ -74,7 +75,7 @@ func (p printer) data(e timeline.Event) string {
 func (p printer) answer(e timeline.Event) string {
 	value := ""
 	if e.Value != "" || e.Kind == timeline.Read && e.Data == "" {
-		value = p.value(e.Value) + rowVersion(e.Version) + ", "
+		value = p.value(e, e.Value) + rowVersion(e.Version) + ", "
 	}
 	switch {
 	case time.Duration(e.Until) == history.Never:
@@ -93,10 +94,15 @@ func (p printer) answer(e timeline.Event) string {
 	return fmt.Sprintf("%sacknowledged after %s", value, duration(e))
 }
 
-// value shortens the hash of a value.
-func (p printer) value(hash string) string {
+// value quotes a short value. Others appear as the start of their hash, which tells them apart better than an excerpt.
+func (p printer) value(e timeline.Event, hash string) string {
 	const hashLength, digits, longest = 16, 8, 30
+	value, isKept := e.Contents[hash]
 	switch {
+	case isKept && len(value) <= history.MaxShortValue:
+		return strconv.Quote(value)
+	case isKept:
+		return fmt.Sprintf("%.*s (%d bytes)", digits, hash, len(value))
 	case hash == "":
 		return "nothing"
 	case len(hash) >= hashLength && !strings.Contains(hash, "="):
@@ -115,18 +121,18 @@ func (p printer) shorten(text string, n int) string {
 }
 
 // contents groups nodes that show the same.
-func (p printer) contents(shown []timeline.Shown) string {
+func (p printer) contents(e timeline.Event) string {
 	var contents []string
 	nodes := map[string][]string{}
-	for _, s := range shown {
-		text := p.content(s)
+	for _, s := range e.Shown {
+		text := p.content(e, s)
 		if nodes[text] == nil {
 			contents = append(contents, text)
 		}
 		nodes[text] = append(nodes[text], s.Node)
 	}
 	for i, text := range contents {
-		contents[i] = strings.Join(nodes[text], ", ") + ": " + text
+		contents[i] = nodeLabels(e, nodes[text]...) + ": " + text
 	}
 	return strings.Join(contents, "; ")
 }
@@ -140,7 +146,7 @@ func lastPart(text string) string {
 }
 
 // content describes what a node shows.
-func (p printer) content(s timeline.Shown) string {
+func (p printer) content(e timeline.Event, s timeline.Shown) string {
 	text := "nothing"
 	switch {
 	case s.Error != "":
@@ -150,7 +156,7 @@ func (p printer) content(s timeline.Shown) string {
 	case len(s.Values) > 0:
 		values := make([]string, len(s.Values))
 		for i, v := range s.Values {
-			values[i] = p.value(v) + rowVersion(s.Version)
+			values[i] = p.value(e, v) + rowVersion(s.Version)
 		}
 		text = strings.Join(values, " and ")
 	}
@@ -163,10 +169,10 @@ func (p printer) content(s timeline.Shown) string {
 // note names the node that a note is about, and its value, if other nodes show something else.
 func (p printer) note(e timeline.Event) string {
 	i := slices.IndexFunc(e.Shown, func(s timeline.Shown) bool { return s.Decisive })
-	if i < 0 || !slices.ContainsFunc(e.Shown, func(s timeline.Shown) bool { return p.content(s) != p.content(e.Shown[i]) }) {
+	if i < 0 || !slices.ContainsFunc(e.Shown, func(s timeline.Shown) bool { return p.content(e, s) != p.content(e, e.Shown[i]) }) {
 		return e.Note
 	}
-	return fmt.Sprintf("%s has %s: %s", e.Shown[i].Node, p.content(e.Shown[i]), e.Note)
+	return fmt.Sprintf("%s has %s: %s", nodeLabels(e, e.Shown[i].Node), p.content(e, e.Shown[i]), e.Note)
 }
 
 func rowVersion(version int64) string {
@@ -174,4 +180,12 @@ func rowVersion(version int64) string {
 		return ""
 	}
 	return fmt.Sprintf(" (version %d)", version)
+}
+
+func nodeLabels(e timeline.Event, nodes ...string) string {
+	labels := make([]string, len(nodes))
+	for i, node := range nodes {
+		labels[i] = cmp.Or(e.Labels[node], node)
+	}
+	return strings.Join(labels, ", ")
 }

@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/reports/timeline"
 )
 
@@ -51,7 +53,7 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 			p.line("  note on %s: %s", f.Checker, printable(f.Hint))
 		}
 	}
-	p.excuses(t.Excuses)
+	p.excuses(t.Excuses, t.Roles)
 	p.line("\n%s", timelineTitle(t))
 	more := moreKeys(t)
 	shown := allEvents(t.Events)
@@ -189,7 +191,13 @@ func (p printer) ascii(text, plain string) string {
 
 func (p printer) event(e timeline.Event) {
 	const columns, prefix = 120, 20
-	text := fmt.Sprintf("%9.3f  %-8s %s", seconds(e.At), e.Kind, p.shorten(printable(p.describe(e)), columns-prefix))
+	parts := []string{printable(p.describe(e))}
+	if len(e.Labels)+len(e.Contents) == 0 || len(e.Detail) > columns {
+		parts[0] = p.shorten(parts[0], columns-prefix)
+	} else { // labels and values must not push the outcome or a node out of the line
+		parts = splitAtSpaces(parts[0], columns-prefix)
+	}
+	text := fmt.Sprintf("%9.3f  %-8s %s", seconds(e.At), e.Kind, strings.Join(parts, "\n"+strings.Repeat(" ", prefix)))
 	if e.Data != "" {
 		text += fmt.Sprintf("\n%*s%s", prefix, "", p.data(e))
 	}
@@ -208,16 +216,33 @@ func (p printer) event(e timeline.Event) {
 	p.line("%s  %s", text, note)
 }
 
+// splitAtSpaces breaks a text into lines of a width in bytes. It keeps quoted values and long words whole.
+func splitAtSpaces(text string, width int) []string {
+	lines := []string{""}
+	for _, word := range regexp.MustCompile(`(?:"(?:\\.|[^"\\])*"|\S)+`).FindAllString(text, -1) {
+		if last := &lines[len(lines)-1]; *last == "" || len(*last)+len(word) < width {
+			*last = strings.TrimPrefix(*last+" "+word, " ")
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
+}
+
 // maxExcuses leaves room for the events.
 const maxExcuses = 6
 
-func (p printer) excuses(all []metrics.Excuse) {
+func (p printer) excuses(all []metrics.Excuse, roles history.Roles) {
 	for _, e := range all[:min(len(all), maxExcuses)] {
+		nodes := make([]string, len(e.Nodes))
+		for i, name := range e.Nodes {
+			nodes[i] = printable(roles.LabelOf(name))
+		}
 		until := "the end"
 		if e.UntilMS != nil {
 			until = fmt.Sprintf("%.3f", *e.UntilMS/1000)
 		}
-		p.line("    excused %s (%d), %.3f to %s: %s %s", e.What, e.Count, e.FromMS/1000, until, cmp.Or(strings.Join(e.Nodes, ", "), "the service"), printable(e.Reason))
+		p.line("    excused %s (%d), %.3f to %s: %s %s", e.What, e.Count, e.FromMS/1000, until, cmp.Or(strings.Join(nodes, ", "), "the service"), printable(e.Reason))
 	}
 	if len(all) > maxExcuses {
 		p.line("    %d more excuses are in --output json", len(all)-maxExcuses)

@@ -157,7 +157,7 @@ func (a *clientAdapter) ReadAll(ctx context.Context, n cluster.NodeConfig, names
 	}
 	values, err := a.program.List(ctx, n.Index, namespace+separator)
 	if err != nil {
-		return cluster.NodeContents{}, fmt.Errorf("read node %d: %w", n.Index, err)
+		return cluster.NodeContents{}, fmt.Errorf("read %s: %w", n.Label(), err)
 	}
 	contents := cluster.NodeContents{Rows: make([]cluster.Row, 0, len(values)), Pages: 1}
 	for id, value := range values {

@@ -101,7 +101,7 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 		run: func(ctx context.Context, cmd *exec.Cmd) error { return t.Run(ctx, node.Number, cmd) },
 	}
 	if on.hasExited() {
-		return nil, fmt.Errorf("node %d: %w", node.Number, fault.ErrNodeExited)
+		return nil, fmt.Errorf("%s: %w", node.Label(), fault.ErrNodeExited)
 	}
 	if pids, _ := node.Process.PIDs(); len(pids) > 0 { // a lab may not know them
 		on.variables.PID = slices.Min(pids)
@@ -155,7 +155,7 @@ func (n *nodeSteps) do(ctx context.Context, key string, s *step) error {
 	ctx, cancel := withLimit(ctx, cmp.Or(s.Timeout, stepTimeout))
 	defer cancel()
 	if err := n.adapter.step(ctx, s, n.variables, n.run); err != nil {
-		return fmt.Errorf("%s on node %d: %w", key, n.node.Number, err)
+		return fmt.Errorf("%s on %s: %w", key, n.node.Label(), err)
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (n *nodeSteps) awaitNoEvidence(ctx context.Context) error {
 			return nil
 		}
 		if err == nil {
-			return fmt.Errorf("the evidence on node %d still holds after heal", n.node.Number)
+			return fmt.Errorf("the evidence on %s still holds after heal", n.node.Label())
 		}
 		return err
 	})

@@ -44,7 +44,7 @@ func (a *adapter) findLeader(
 		defer cancel()
 		text, err := ask(ctx, n)
 		if err != nil {
-			return 0, fmt.Errorf("node %d: %w", n.Index, err)
+			return 0, fmt.Errorf("%s: %w", n.Label(), err)
 		}
 		if text == "true" {
 			return n.Index, nil
@@ -52,7 +52,7 @@ func (a *adapter) findLeader(
 		if leader, ok := a.named(nodes, text); ok {
 			return leader, nil
 		}
-		return 0, fmt.Errorf("node %d answers %.100q", n.Index, text)
+		return 0, fmt.Errorf("%s answers %.100q", n.Label(), text)
 	}
 	delay := hedgeDelay
 	if a.service.Leader == nil { // a canceled request would cost the persistent client a connection

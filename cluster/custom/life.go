@@ -63,11 +63,11 @@ func (a *adapter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error
 		if len(a.DependsOn(index)) > 0 && a.service.isDependency(roles.Of(n.Index).Name) { // it may wait for this node
 			continue
 		}
-		a.report(a.service.variables(n), history.NodeName(index))
+		a.report(a.service.variables(n), roles.Label(index))
 		other := n
 		other.Index, other.Dir = index, filepath.Join(filepath.Dir(n.Dir), history.NodeName(index))
 		if err := a.awaitReady(ctx, other); err != nil {
-			return fmt.Errorf("wait for node %d: %w", index, err)
+			return fmt.Errorf("wait for %s: %w", roles.Label(index), err)
 		}
 	}
 	return nil

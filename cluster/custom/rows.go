@@ -125,7 +125,7 @@ func (a *adapter) read(ctx context.Context, n cluster.NodeConfig, id string) (ro
 func (a *adapter) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace string) (cluster.NodeContents, error) {
 	rows, pages, err := a.readRows(ctx, n, namespace+separator)
 	if err != nil {
-		return cluster.NodeContents{}, fmt.Errorf("read node %d: %w", n.Index, err)
+		return cluster.NodeContents{}, fmt.Errorf("read %s: %w", n.Label(), err)
 	}
 	return cluster.NodeContents{Rows: rows, Pages: pages}, nil
 }

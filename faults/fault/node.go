@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/wait"
 )
@@ -49,7 +50,16 @@ func (t Target) Node(number int) Node {
 	return n
 }
 
-func (n Node) String() string { return fmt.Sprintf("node %d (pid %d)", n.Number, n.Process.PID()) }
+// Label names the node in messages, with its role if it has one.
+func (n Node) Label() string {
+	config := cluster.NodeConfig{Index: n.Number}
+	if n.Number < len(n.target.Configs) {
+		config.Roles = n.target.Configs[n.Number].Roles
+	}
+	return config.Label()
+}
+
+func (n Node) String() string { return fmt.Sprintf("%s (pid %d)", n.Label(), n.Process.PID()) }
 
 // CheckAlive returns nil if the node has a thread that has not ended.
 func (n Node) CheckAlive() error {
@@ -92,11 +102,11 @@ func (n Node) CheckStopped() (threads int, err error) {
 	states, err := n.Process.ThreadStates()
 	switch {
 	case wait.IsClosed(n.Process.Exited()):
-		return 0, fmt.Errorf("node %d ended while it was stopped: %w", n.Number, ErrNodeExited)
+		return 0, fmt.Errorf("%s ended while it was stopped: %w", n.Label(), ErrNodeExited)
 	case err != nil:
-		return 0, fmt.Errorf("cannot read the threads of node %d before it is continued: %w", n.Number, err)
+		return 0, fmt.Errorf("cannot read the threads of %s before it is continued: %w", n.Label(), err)
 	case !allStopped(states):
-		return 0, fmt.Errorf("node %d ran again before it was continued: thread states %q", n.Number, states)
+		return 0, fmt.Errorf("%s ran again before it was continued: thread states %q", n.Label(), states)
 	}
 	return len(states), nil
 }

@@ -48,7 +48,7 @@ func wrongValuesServed(n *model.Rows) metrics.Finding {
 		}
 		for _, value := range n.Rows(o) {
 			if kindOf(n, value) != possibleRow && !n.Values[value].NotFound {
-				keys[n.Values[value].Key], nodes[sourceOf(o)] = struct{}{}, struct{}{}
+				keys[n.Values[value].Key], nodes[sourceOf(n.Roles, o)] = struct{}{}, struct{}{}
 			}
 		}
 	}

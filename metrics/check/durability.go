@@ -64,7 +64,7 @@ func (c clusterRead) lost(m *model.Model, keys []string, format string, args ...
 	f := fail(m.Expectations.Guarantees.Durable, keys, format, args...)
 	switch {
 	case len(c.unread) > 0:
-		f.Verdict, f.Reason = metrics.Inconclusive, fmt.Sprintf("%s that was read, and %s was not read in full", f.Reason, nodeNames(c.unread))
+		f.Verdict, f.Reason = metrics.Inconclusive, fmt.Sprintf("%s that was read, and %s was not read in full", f.Reason, m.Roles.Labels(c.unread))
 	case m.MayHide(c.Checkpoint):
 		f.Verdict, f.Reason = metrics.Inconclusive, f.Reason+", but nodes with stale reads may store more than they show while others are away"
 	}
@@ -111,7 +111,7 @@ func underReplicated(n *model.Rows) metrics.Finding {
 		if len(end.unread) > 0 {
 			if keys := short(m.OfCopies(end.Checkpoint, readings), isRepaired, end); len(keys) > 0 {
 				return withKeys(inconclusive(gating, "%d keys have fewer than %d copies on the nodes that were read, and %s was not read in full",
-					len(keys), n.Expectations.Quorum, nodeNames(end.unread)), keys)
+					len(keys), n.Expectations.Quorum, n.Roles.Labels(end.unread)), keys)
 			}
 		}
 		return pass(gating)
@@ -151,11 +151,11 @@ func crashRecovery(m *model.Model) metrics.Finding {
 		if m.IntactSince(r.Node, r.Started) != history.Never {
 			how = "after a loss of data"
 		}
-		f = metrics.Finding{Verdict: metrics.Fail, Gating: gating, Reason: history.NodeName(r.Node) +
+		f = metrics.Finding{Verdict: metrics.Fail, Gating: gating, Reason: m.Roles.Label(r.Node) +
 			" was killed, restarted " + how + ", and did not become ready: " + r.Error}
 		switch start := m.StartTime(r); {
 		case m.Interrupted:
-			return inconclusive(gating, "the cycle was interrupted before %s was ready", history.NodeName(r.Node))
+			return inconclusive(gating, "the cycle was interrupted before %s was ready", m.Roles.Label(r.Node))
 		case m.IsStarved(start) && !slices.ContainsFunc(m.Exits, func(e history.Exit) bool { return e.At == start.Until && !e.Expected }):
 			f = starved(m, start, f)
 		default:
@@ -206,9 +206,9 @@ func crashDurability(n *model.Rows) metrics.Finding {
 		return NotTested("no node was killed and showed its intact disk after its restart")
 	case len(absent) > 0:
 		return fail(gating, unique(absent), "%d of %d writes that %s had acknowledged were not on its own disk after its restart",
-			len(absent), acked, nodeNames(slices.Compact(nodes)))
+			len(absent), acked, n.Roles.Labels(slices.Compact(nodes)))
 	case len(unread) > 0:
-		return inconclusive(gating, "%s was not read in full between its restart and its return to the cluster", nodeNames(unread))
+		return inconclusive(gating, "%s was not read in full between its restart and its return to the cluster", n.Roles.Labels(unread))
 	case acked == 0:
 		return NotTested("the killed node had acknowledged nothing")
 	}

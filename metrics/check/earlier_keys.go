@@ -33,7 +33,7 @@ func earlierKeys(m *model.Model) metrics.Finding {
 			}
 			continue
 		}
-		f = fail(true, nil, "keys of %s such as %q are lost, changed or back on %s since the end of their cycle", r.Namespace, r.Differ[0], nodeNames(r.Nodes))
+		f = fail(true, nil, "keys of %s such as %q are lost, changed or back on %s since the end of their cycle", r.Namespace, r.Differ[0], m.Roles.Labels(r.Nodes))
 		switch waited := (model.Interval{From: r.Began, Until: r.Ended}); {
 		case r.Lost > 0:
 			return withNumber(f, metrics.LostNumber, r.Lost)

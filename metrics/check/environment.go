@@ -26,7 +26,7 @@ func host(x *Cycle) metrics.Finding {
 	for _, e := range x.Exits {
 		if e.OutOfMemory {
 			problems = append(problems, fmt.Sprintf("the host ran out of memory and killed %s after %v",
-				history.NodeName(e.Node), e.At.Round(time.Millisecond)))
+				x.Roles.Label(e.Node), e.At.Round(time.Millisecond)))
 		}
 	}
 	if len(problems) > 0 {
@@ -87,12 +87,12 @@ func namespaceAssumptions(n *model.Rows) metrics.Finding {
 	notEmpty := slices.IndexFunc(start.read, func(o history.Observation) bool { return len(o.Rows) > 0 })
 	switch {
 	case len(start.unread) > 0:
-		return inconclusive(true, "%s was not read in full before the first write", nodeNames(start.unread))
+		return inconclusive(true, "%s was not read in full before the first write", n.Roles.Labels(start.unread))
 	case notEmpty >= 0:
 		return inconclusive(true, "%s had %d rows before the first write",
-			history.NodeName(start.read[notEmpty].Node), len(start.read[notEmpty].Rows))
+			n.Roles.Label(start.read[notEmpty].Node), len(start.read[notEmpty].Rows))
 	case len(end.unread) > 0:
-		return inconclusive(true, "%s was not read in full at the end", nodeNames(end.unread))
+		return inconclusive(true, "%s was not read in full at the end", n.Roles.Labels(end.unread))
 	}
 	switch n.Expectations.Workload {
 	case "mixed": // repeats the values of some fields

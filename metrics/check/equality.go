@@ -50,7 +50,7 @@ func convergenceAt(m *model.Model, c model.Checkpoint) metrics.Finding {
 		f = fail(gating, owed.MissingKeys(), "a node held %.4f of the %d acknowledged writes after the heal, at least %v is needed",
 			*least, owed.Acked, m.Expectations.Threshold)
 	case len(measured.Unread) > 0:
-		f = inconclusive(gating, "%s was alive and could not be read in full after the first settling", nodeNames(measured.Unread))
+		f = inconclusive(gating, "%s was alive and could not be read in full after the first settling", m.Roles.Labels(measured.Unread))
 	}
 	f = withNumber(f, metrics.BoundNumber, *bound)
 	return withNumber(f, "acked", measured.Acked)
@@ -81,7 +81,7 @@ func caughtUpAt(n *model.Rows, c model.Checkpoint) metrics.Finding {
 	case len(returned) == 0:
 		return NotTested("no node was away")
 	case len(settled.read) == 0:
-		return inconclusive(gating, "no node could be read after the return of %s", nodeNames(returned))
+		return inconclusive(gating, "no node could be read after the return of %s", n.Roles.Labels(returned))
 	}
 	settled.read = n.Comparable(settled.read)
 	keys, expected := differingKeys(n, settled.read), n.Expected(c, settled.read)
@@ -91,9 +91,9 @@ func caughtUpAt(n *model.Rows, c model.Checkpoint) metrics.Finding {
 	slices.SortFunc(keys, index.CompareKeys)
 	switch keys = slices.Compact(keys); {
 	case len(keys) > 0:
-		return fail(gating, keys, "%d writes did not reach all nodes after the return of %s", len(keys), nodeNames(returned))
+		return fail(gating, keys, "%d writes did not reach all nodes after the return of %s", len(keys), n.Roles.Labels(returned))
 	case len(settled.unread) > 0:
-		return inconclusive(gating, "%s could not be read in full after the return of %s", nodeNames(settled.unread), nodeNames(returned))
+		return inconclusive(gating, "%s could not be read in full after the return of %s", n.Roles.Labels(settled.unread), n.Roles.Labels(returned))
 	}
 	return pass(gating)
 }

@@ -51,11 +51,11 @@ func windowEffect(x *model.Model, w history.FaultWindow) metrics.Finding {
 	}
 	if op := x.AckWhileStopped(w); op != nil {
 		return withOperations(inconclusive(true, "%s had no effect: %s acknowledged %v %s while it was supposed to be stopped",
-			w.Fault, history.NodeName(op.Node), op.Kind, cmp.Or(op.Key, strconv.Itoa(op.Index))), x.History, []*history.Operation{op})
+			w.Fault, x.Roles.Label(op.Node), op.Kind, cmp.Or(op.Key, strconv.Itoa(op.Index))), x.History, []*history.Operation{op})
 	}
 	for _, node := range w.Nodes {
 		if w.Killed && !x.WasKilled(&w, node) {
-			return inconclusive(true, "%s had no effect: the process of %s did not end by its signal", w.Fault, history.NodeName(node))
+			return inconclusive(true, "%s had no effect: the process of %s did not end by its signal", w.Fault, x.Roles.Label(node))
 		}
 	}
 	return pass(true)

@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"strings"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -89,12 +88,4 @@ func unique(keys []string) []string {
 		}
 	}
 	return result
-}
-
-func nodeNames(nodes []int) string {
-	names := make([]string, len(nodes))
-	for i, node := range nodes {
-		names[i] = history.NodeName(node)
-	}
-	return strings.Join(names, ", ")
 }

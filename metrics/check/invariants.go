@@ -33,7 +33,7 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	unanswered, end := map[int]string{}, history.Never
 	for _, e := range v.Evaluations {
 		if e.Problem != "" {
-			return Inconclusive("it could not be evaluated at %s: %s", history.NodeName(e.Node), e.Problem)
+			return Inconclusive("it could not be evaluated at %s: %s", m.Roles.Label(e.Node), e.Problem)
 		}
 		if e.Final {
 			unanswered[e.Node], end = e.Error, e.Ended
@@ -48,7 +48,7 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 		case m.Waives(v, end) || !m.OwesWork(end):
 			return NotTested(beyondPromise)
 		default:
-			return Inconclusive("it was never evaluated at %s after the load: %s", history.NodeName(node), unanswered[node])
+			return Inconclusive("it was never evaluated at %s after the load: %s", m.Roles.Label(node), unanswered[node])
 		}
 	}
 	return Pass()
@@ -71,7 +71,7 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		waited = model.Interval{From: first.Began, Until: broken.Began}
 		when = fmt.Sprintf("%s after the load (--max-recovery)", clock(waited.Length()))
 	}
-	f := Fail(nil, "%s on %s %s; %s; the response was %.300s", what, history.NodeName(broken.Node), when, course(m, v, broken, held), broken.Detail)
+	f := Fail(nil, "%s on %s %s; %s; the response was %.300s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), broken.Detail)
 	switch {
 	case !v.Eventually:
 	case waited.Length() < cmp.Or(m.Expectations.MaxRecovery, m.Expectations.SettleLimit):
@@ -106,7 +106,7 @@ func course(m *model.Model, v history.Invariant, broken, held *history.Evaluatio
 	var names []string
 	for _, w := range faults[max(0, len(faults)-most):] {
 		kind, _, _ := strings.Cut(w.Fault, "(")
-		names = append(names, strings.TrimSuffix(kind+" of "+nodeNames(w.Nodes), " of "))
+		names = append(names, strings.TrimSuffix(kind+" of "+m.Roles.Labels(w.Nodes), " of "))
 	}
 	if len(faults) > most {
 		names = append(names, fmt.Sprintf("and %d earlier ones", len(faults)-most))

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"chaosctl/metrics"
-	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
 
@@ -24,7 +23,7 @@ func unexpectedExit(x *model.Model) metrics.Finding {
 	for _, e := range x.Exits {
 		if !e.Expected && !x.AllowsExit(e) {
 			exits = append(exits, fmt.Sprintf("the process of %s ended by itself after %v: %s",
-				history.NodeName(e.Node), e.At.Round(time.Millisecond), e.Status))
+				x.Roles.Label(e.Node), e.At.Round(time.Millisecond), e.Status))
 		}
 	}
 	if len(exits) == 0 {
@@ -53,7 +52,7 @@ func crashLog(x *model.Model) metrics.Finding {
 			continue
 		}
 		if lines++; lines <= maxCrashLines {
-			quotes = append(quotes, fmt.Sprintf("the log of %s says %q", history.NodeName(c.Node), c.Line))
+			quotes = append(quotes, fmt.Sprintf("the log of %s says %q", x.Roles.Label(c.Node), c.Line))
 		}
 	}
 	if lines == 0 {

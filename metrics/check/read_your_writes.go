@@ -31,7 +31,8 @@ func clientReads(n *model.Rows) metrics.Finding {
 	case found.Bounded == 0:
 		return NotTested("no client read a key that it had written")
 	case len(found.Stale) > 0:
-		return fail(true, unique(found.Stale), "%d of %d reads missed what their client had written before", len(found.Stale), found.Bounded)
+		return fail(true, unique(found.Stale), "%d of %d reads missed what their client had written before%s",
+			len(found.Stale), found.Bounded, staleValue(n.History, found.Example))
 	}
 	return withNumber(pass(true), "reads", found.Bounded)
 }

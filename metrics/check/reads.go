@@ -15,7 +15,8 @@ import (
 type clusterRead struct {
 	model.Checkpoint
 	read   []history.Observation // of the nodes that were read in full, ordered by node
-	unread []int                 // the other nodes of the cluster
+	roles  history.Roles
+	unread []int // the other nodes of the cluster
 }
 
 func finalReads(n *model.Rows) clusterRead {
@@ -24,7 +25,7 @@ func finalReads(n *model.Rows) clusterRead {
 
 // readsAt takes the history of one namespace.
 func readsAt(m *model.Model, h *history.History, at model.Checkpoint) clusterRead {
-	c := clusterRead{Checkpoint: at, read: slices.DeleteFunc(at.Readings(h), func(o history.Observation) bool { return !o.Readable() })}
+	c := clusterRead{Checkpoint: at, roles: m.Roles, read: slices.DeleteFunc(at.Readings(h), func(o history.Observation) bool { return !o.Readable() })}
 	for _, node := range m.Serving(m.Gone(at)...) {
 		if !slices.ContainsFunc(c.read, func(o history.Observation) bool { return o.Node == node }) {
 			c.unread = append(c.unread, node)
@@ -97,7 +98,7 @@ func isKind(kind history.OpKind) func(*history.Operation) bool {
 // requireAll makes a pass inconclusive if a node was not read.
 func (c clusterRead) requireAll(f metrics.Finding) metrics.Finding {
 	if f.Verdict == metrics.Pass && len(c.unread) > 0 {
-		return inconclusive(f.Gating, "%s could not be read in full at the end", nodeNames(c.unread))
+		return inconclusive(f.Gating, "%s could not be read in full at the end", c.roles.Labels(c.unread))
 	}
 	return f
 }

@@ -31,13 +31,13 @@ func recoveryTime(m *model.Model) metrics.Finding {
 	var restarts []model.Wait
 	for _, r := range m.Restarts {
 		if r.Ready != history.Never {
-			restarts = append(restarts, model.Wait{Interval: m.StartTime(r), What: "the restart of " + history.NodeName(r.Node), IsOver: true})
+			restarts = append(restarts, model.Wait{Interval: m.StartTime(r), What: "the restart of " + m.Roles.Label(r.Node), IsOver: true})
 		}
 	}
 	agreements, unread := m.Agreements()
 	f := pass(gating)
 	if len(unread) > 0 {
-		f = inconclusive(gating, "%s could not be read when the nodes had to agree", nodeNames(unread))
+		f = inconclusive(gating, "%s could not be read when the nodes had to agree", m.Roles.Labels(unread))
 	}
 	if limit > 0 {
 		f = judgeWaits(m, slices.Concat(restarts, agreements, m.Outages()), f)
@@ -62,8 +62,10 @@ func judgeWaits(m *model.Model, waits []model.Wait, f metrics.Finding) metrics.F
 	slices.SortStableFunc(waits, func(a, b model.Wait) int { return cmp.Compare(b.Length(), a.Length()) })
 	for _, w := range append(waits, m.Unreadable()...) {
 		f = fail(f.Gating, nil, "%s took %v, the limit is %v (--max-recovery)", w.What, w.Length().Round(time.Millisecond), limit)
-		if w.Error != "" {
-			f.Reason = fmt.Sprintf("%s was running, but could still not be read %v after the faults: %s", w.What, w.Length().Round(time.Millisecond), w.Error)
+		if from, took := w.From.Round(time.Millisecond), w.Length().Round(time.Millisecond); w.IsRelapse {
+			f.Reason = fmt.Sprintf("%s was read after the faults, but from %v on could not be read for %v: %s", w.What, from, took, w.Error)
+		} else if w.Error != "" {
+			f.Reason = fmt.Sprintf("%s was running, but could still not be read %v after the faults that ended at %v: %s", w.What, took, from, w.Error)
 		}
 		switch {
 		case m.Interrupted:

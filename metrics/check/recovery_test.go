@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -101,5 +102,22 @@ func TestTakeoverLeavesOutResponsesOnTheirWay(t *testing.T) {
 	h.Expectations.Generated, h.Operations[4] = true, acked(4, 1, 99*ms)
 	if numbers := checker("recovery_time").Evaluate(h).Numbers; numbers["outage_ms"] != 1 || numbers["takeover_ms"] != 22 {
 		t.Errorf("got %v, want an outage of 1 ms and a takeover of 22 ms", numbers)
+	}
+}
+
+func TestUnreadableTimeCountsFromTheFirstFailureAfterAReading(t *testing.T) {
+	for took, want := range map[time.Duration]string{
+		ms:              "could not be read when the nodes had to agree",
+		2 * time.Second: "node1 was read after the faults, but from 1m0s on could not be read for 2s",
+	} {
+		h := healthy()
+		h.Expectations.MaxRecovery, h.Expectations.ProbeRate = time.Second, 10
+		h.Stages = []history.StageInterval{{Name: "final", Began: time.Minute, Ended: time.Minute + took}}
+		unread(h, history.AtFinal, 1)
+		o := at(h, history.AtFinal, 1)
+		o.Began, o.Ended = time.Minute, time.Minute+took
+		if got := checker("recovery_time").Evaluate(h).Reason; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

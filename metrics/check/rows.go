@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -75,7 +76,7 @@ func corrupted(x *model.Model) metrics.Finding {
 	var damaged []string
 	for _, c := range x.Integrity {
 		if !c.OK {
-			damaged = append(damaged, fmt.Sprintf("the database file of %s failed its integrity check: %s", history.NodeName(c.Node), c.Detail))
+			damaged = append(damaged, fmt.Sprintf("the database file of %s failed its integrity check: %s", x.Roles.Label(c.Node), c.Detail))
 		}
 	}
 	if len(damaged) > 0 {
@@ -92,27 +93,34 @@ func corrupted(x *model.Model) metrics.Finding {
 
 func corruptedValues(n *model.Rows) metrics.Finding {
 	keys, nodes := map[int32]struct{}{}, map[string]struct{}{}
+	wrong := map[string]string{} // a hash of each key
 	for _, o := range allReads(n) {
 		for _, value := range n.Rows(o) {
 			if kindOf(n, value) == corruptedRow {
+				name := n.Keys[n.Values[value].Key].Name
+				wrong[name] = cmp.Or(wrong[name], n.Values[value].Hash)
 				keys[n.Values[value].Key] = struct{}{}
-				nodes[sourceOf(o)] = struct{}{}
+				nodes[sourceOf(n.Roles, o)] = struct{}{}
 			}
 		}
 	}
 	if len(keys) > 0 {
-		return fail(true, n.Names(keys), "%d keys have a value on %s that was never written",
-			len(keys), strings.Join(slices.Sorted(maps.Keys(nodes)), ", "))
+		names, example := n.Names(keys), ""
+		for i := 0; i < min(len(names), metrics.MaxKeys) && example == ""; i++ {
+			example = wrongValue(n.History, names[i], wrong[names[i]])
+		}
+		return fail(true, names, "%d keys have a value on %s that was never written%s",
+			len(keys), strings.Join(slices.Sorted(maps.Keys(nodes)), ", "), example)
 	}
 	return finalReads(n).requireAll(pass(true))
 }
 
 // sourceOf names the node that a reading shows.
-func sourceOf(o history.Observation) string {
+func sourceOf(roles history.Roles, o history.Observation) string {
 	if o.Routed {
 		return "a node that the driver chose"
 	}
-	return history.NodeName(o.Node)
+	return roles.Label(o.Node)
 }
 
 func duplicateChecker() Checker {

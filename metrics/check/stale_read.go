@@ -23,11 +23,13 @@ func staleRead(n *model.Rows) metrics.Finding {
 	g := n.Expectations.Guarantees
 	gating, found := g.Durable && !g.StaleReads, n.StaleReads(n.Model.NodeSession)
 	if len(found.Stale) == 0 && len(n.Restarts) > 0 {
-		found.Stale = n.StaleReads(n.Model.DiskSession).Stale
+		onDisk := n.StaleReads(n.Model.DiskSession)
+		found.Stale, found.Example = onDisk.Stale, onDisk.Example
 	}
 	switch {
 	case len(found.Stale) > 0:
-		return fail(gating, unique(found.Stale), "%d of %d reads missed what their node had acknowledged or shown before", len(found.Stale), max(found.Reads, len(found.Stale)))
+		return fail(gating, unique(found.Stale), "%d of %d reads missed what their node had acknowledged or shown before%s",
+			len(found.Stale), max(found.Reads, len(found.Stale)), staleValue(n.History, found.Example))
 	case found.Reads == 0:
 		return NotTested("no key was read alone")
 	}

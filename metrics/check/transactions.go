@@ -178,7 +178,7 @@ func equalLists(m *model.Model) metrics.Finding {
 		end.read = m.Comparable(end.read)
 		for _, o := range end.read {
 			if first := end.read[0]; !o.SameRows(first) {
-				return inTime(m, c, fail(gating, differentKeys(first, o), "%s and %s show different lists", sourceOf(first), sourceOf(o)))
+				return inTime(m, c, fail(gating, differentKeys(first, o), "%s and %s show different lists", sourceOf(m.Roles, first), sourceOf(m.Roles, o)))
 			}
 		}
 		return end.requireAll(pass(gating))

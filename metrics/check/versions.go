@@ -56,7 +56,7 @@ func versionDivergence(n *model.Rows, end clusterRead) metrics.Finding {
 				first[value] = copyOfRow{o.Node, row.Version}
 			} else if other.version != row.Version {
 				if keys[n.Values[value].Key] = struct{}{}; example == "" {
-					example = fmt.Sprintf("%d on %s and %d on %s", other.version, history.NodeName(other.node), row.Version, history.NodeName(o.Node))
+					example = fmt.Sprintf("%d on %s and %d on %s", other.version, n.Roles.Label(other.node), row.Version, n.Roles.Label(o.Node))
 				}
 			}
 		}

@@ -10,6 +10,8 @@ import (
 // maxPlainValue is the length up to which HashFields keeps a value as it is. A hash is longer.
 const maxPlainValue = 12
 
+const fieldHashLength = 16
+
 // HashFields returns the hash of a row with several fields, such as "priority=7 tags=5b0c9d6ef2a14c37". Short values stay
 // readable.
 func HashFields(fields map[string]string) string {
@@ -17,7 +19,7 @@ func HashFields(fields map[string]string) string {
 	for i, name := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[name]
 		if len(value) > maxPlainValue || strings.Contains(value, " ") {
-			value = ContentHash(value)[:16]
+			value = ContentHash(value)[:fieldHashLength]
 		}
 		if i > 0 {
 			text.WriteByte(' ')

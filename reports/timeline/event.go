@@ -55,6 +55,9 @@ type Event struct {
 	Operation *int   `json:"operation,omitempty"` // its index in the history
 	Data      string `json:"data,omitempty"`      // request and answer of an operation in the terms of its workload
 
+	Labels   map[string]string `json:"labels,omitempty"`   // of the Nodes that have a role, such as db/node3
+	Contents map[string]string `json:"contents,omitempty"` // the values behind the hashes in Value and Shown, if the history has them
+
 	index *int                    // of an operation
 	ends  map[time.Duration]place // when a reading of each place ended
 }

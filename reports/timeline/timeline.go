@@ -26,6 +26,7 @@ type Timeline struct {
 	Service metrics.Service  `json:"service,omitzero"`  // only known from a campaign
 	Control bool             `json:"control,omitempty"` // the cycle had no fault on purpose
 	Excuses []metrics.Excuse `json:"excuses,omitempty"`
+	Roles   history.Roles    `json:"roles,omitempty"`
 }
 
 // Options select a part of a cycle. The zero value selects the key that the clearest finding names first.
@@ -67,6 +68,7 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 		t.explainCycle(h, all, f)
 	}
 	t.keepNode(o.Node)
+	t.resolve(h)
 	return t
 }
 
@@ -150,4 +152,35 @@ func (t *Timeline) keepNode(node string) {
 		e := &t.Events[i]
 		e.Shown = slices.DeleteFunc(slices.Clone(e.Shown), func(s Shown) bool { return s.Node != node })
 	}
+}
+
+// resolve adds the labels of nodes and the values behind hashes.
+func (t *Timeline) resolve(h *history.History) {
+	t.Roles = h.Roles
+	valueOf := h.ValueFinder()
+	for i := range t.Events {
+		e := &t.Events[i]
+		for _, node := range e.Nodes {
+			if label := h.Roles.LabelOf(node); label != node {
+				e.Labels = withEntry(e.Labels, node, label)
+			}
+		}
+		hashes := []string{e.Value}
+		for _, s := range e.Shown {
+			hashes = append(hashes, s.Values...)
+		}
+		for _, hash := range hashes {
+			if value, isKept := valueOf(hash); isKept {
+				e.Contents = withEntry(e.Contents, hash, value)
+			}
+		}
+	}
+}
+
+func withEntry(m map[string]string, key, value string) map[string]string {
+	if m == nil {
+		m = map[string]string{}
+	}
+	m[key] = value
+	return m
 }

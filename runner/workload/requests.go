@@ -42,6 +42,9 @@ func (r *rows) request(s step) load.Request {
 	case swap:
 		request.Expected, request.Hash = history.ContentHash(known.value), r.hash(s.value, s.fields)
 	case update:
+		if r.env.KeepValue != nil && s.update.Field == cluster.ValueField {
+			r.env.KeepValue(s.update.Value)
+		}
 		request.Hash = history.HashFields(map[string]string{s.update.Field: s.update.Value})
 	case remove:
 		request.Kind = history.Delete
@@ -132,7 +135,7 @@ func readResult(row history.Row) load.Result {
 }
 
 func (r *rows) hash(value string, fields map[string]string) string {
-	if r.env.KeepValue != nil && fields == nil {
+	if r.env.KeepValue != nil {
 		r.env.KeepValue(value)
 	}
 	return hashRow(value, fields)

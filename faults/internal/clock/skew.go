@@ -88,7 +88,7 @@ func (s skew) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 		err = &fault.UnsupportedError{Reason: err.Error(), Remedy: "leave it out, or use a program and a kernel with a vDSO"}
 	}
 	if err != nil {
-		return nil, t.Abort(ctx, []int{n.Number}, fmt.Errorf("change the clock of node %d: %w", n.Number, err), restore)
+		return nil, t.Abort(ctx, []int{n.Number}, fmt.Errorf("change the clock of %s: %w", n.Label(), err), restore)
 	}
 	var beforeFirstAttempt sync.Once
 	return t.Active(history.FaultWindow{
@@ -136,8 +136,8 @@ func checkClockRead(ctx context.Context, t fault.Target, n fault.Node, w *histor
 	case readers > 0:
 		w.Effective = true
 	case err != nil:
-		w.Reason = fmt.Sprintf("cannot find out whether node %d has read its clock: %v", n.Number, err)
+		w.Reason = fmt.Sprintf("cannot find out whether %s has read its clock: %v", n.Label(), err)
 	default:
-		w.Reason = fmt.Sprintf("node %d has not read its clock", n.Number)
+		w.Reason = fmt.Sprintf("%s has not read its clock", n.Label())
 	}
 }

@@ -49,7 +49,7 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 		err = missError("ended for another reason")
 	}
 	if miss, ok := errors.AsType[missError](err); ok {
-		a.window.Reason = fmt.Sprintf("node %d %s", n.Number, miss)
+		a.window.Reason = fmt.Sprintf("%s %s", n.Label(), miss)
 	} else if err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func (c corrupt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 			return nil, &fault.UnhealedError{Nodes: w.Nodes, Err: fmt.Errorf("list the files of the killed node: %w", err)}
 		}
 		if len(files[node]) == 0 {
-			w.Effective, w.Reason = false, fmt.Sprintf("node %d has no data in a file that matches %s", node, c.pattern)
+			w.Effective, w.Reason = false, fmt.Sprintf("%s has no data in a file that matches %s", t.Node(node).Label(), c.pattern)
 			return t.Active(w, nil), nil
 		}
 	}
@@ -109,7 +109,7 @@ func (c corrupt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 	for _, node := range w.Nodes {
 		if err := c.damage(t.Dirs[node], files[node], t.Rand, w.Facts); err != nil {
 			// Another fault may make the disk fail. The evidence must stay, or the service is blamed for the damage so far.
-			w.Effective, w.Reason = false, fmt.Sprintf("cannot damage the files of node %d: %v", node, err)
+			w.Effective, w.Reason = false, fmt.Sprintf("cannot damage the files of %s: %v", t.Node(node).Label(), err)
 		}
 	}
 	return t.Active(w, nil), nil

@@ -84,7 +84,7 @@ func (env Env) inject(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	h := &heldFault{env: env, limit: c.Duration(flagFor), stop: make(chan struct{})}
+	h := &heldFault{env: env, labels: plan.Labels, limit: c.Duration(flagFor), stop: make(chan struct{})}
 	if len(args) > 2 {
 		h.command = exec.Command(args[2], args[3:]...)
 		h.command.Stdin, h.command.Stdout, h.command.Stderr = env.Stdin, env.Stdout, env.Stderr
@@ -111,6 +111,7 @@ func notStarted(err error) error {
 // heldFault is a run of inject.
 type heldFault struct {
 	env     Env
+	labels  func(nodes []int) string
 	command *exec.Cmd     // nil without one
 	limit   time.Duration // 0 for none
 
@@ -199,7 +200,7 @@ func (h *heldFault) begin(windows []history.FaultWindow) {
 			fmt.Fprintf(h.env.Stderr, "Running the steps of %s\n", oneLine(faultName(w)))
 			continue
 		}
-		fmt.Fprintf(h.env.Stderr, "Holding %s on nodes %v %s\n", oneLine(faultName(w)), w.Nodes, until)
+		fmt.Fprintf(h.env.Stderr, "Holding %s on %s %s\n", oneLine(faultName(w)), h.labels(w.Nodes), until)
 	}
 	if h.signal != nil || h.isAborted {
 		return
@@ -253,7 +254,7 @@ func (h *heldFault) report(c *cli.Context, r inject.Result) error {
 			effect, noEffect = ", without effect: "+w.Reason, &failure{status: ExitInconclusive}
 		}
 		if c.String(flagOutput) == formatText {
-			fmt.Fprintln(out, oneLine(fmt.Sprintf("%s was held on nodes %v for %v%s", faultName(w), w.Nodes, lasted.Round(time.Millisecond), effect)))
+			fmt.Fprintln(out, oneLine(fmt.Sprintf("%s was held on %s for %v%s", faultName(w), h.labels(w.Nodes), lasted.Round(time.Millisecond), effect)))
 		}
 	}
 	if c.String(flagOutput) == formatJSON {

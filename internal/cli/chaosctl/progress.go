@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -22,21 +23,24 @@ type progress struct {
 	campaign runner.Campaign
 	now      func() time.Time
 	verbose  bool
+	began    time.Time
 	start    func() // prints the first line
 	done     chan struct{}
 	wait     sync.WaitGroup
 
 	mu        sync.Mutex // guards the fields below
 	out       io.Writer
-	bar       *bar // nil without a terminal
-	cycles    int  // finished
-	acked     int
+	bar       *bar        // nil without a terminal
+	cycles    int         // finished
+	acked     int         // in finished cycles
+	running   map[int]int // acknowledged writes of the running cycles, by shard
 	lastPrint time.Time
 	stage     *event.Event // the last stage that started
 }
 
 func (env Env) newProgress(c runner.Campaign, quiet, verbose bool) *progress {
 	p := &progress{campaign: c, now: env.Now, verbose: verbose, out: env.Stderr, done: make(chan struct{}), lastPrint: env.Now()}
+	p.began, p.running = p.lastPrint, map[int]int{}
 	switch {
 	case quiet:
 		p.out, p.start = io.Discard, func() {}
@@ -63,13 +67,18 @@ func (p *progress) planned() int {
 	return p.campaign.Cycles * len(p.campaign.Faults)
 }
 
+// isTimed reports whether time ends the campaign, and not a number of cycles.
+func (p *progress) isTimed() bool {
+	return p.campaign.For > 0 && (p.campaign.For != runner.MaxFor || p.campaign.Cycles >= runner.MaxCycles)
+}
+
 // limit returns the number of planned cycles or the time limit.
 func (p *progress) limit() string {
-	if p.campaign.For == runner.MaxFor && p.campaign.Cycles < runner.MaxCycles {
-		return strconv.Itoa(p.campaign.Cycles)
+	if p.isTimed() {
+		return unknown + " for=" + p.campaign.For.String()
 	}
 	if p.campaign.For > 0 {
-		return p.campaign.For.String()
+		return strconv.Itoa(p.campaign.Cycles)
 	}
 	return strconv.Itoa(p.planned())
 }
@@ -111,14 +120,15 @@ func (p *progress) handle(e event.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch e.Type {
-	case event.StageStarted:
-		p.stage = &e
-		if p.verbose {
+	case event.StageStarted, event.LoadProgressed:
+		p.stage, p.running[e.Shard] = &e, e.Acked
+		if p.verbose && e.Type == event.StageStarted {
 			p.printLocked(formatStage(e))
 		}
 	case event.CycleFinished:
 		p.cycles++
-		p.acked += e.Record.Acked
+		p.acked += e.Record.Checked()
+		delete(p.running, e.Shard)
 		if p.bar == nil || e.Record.Verdict != metrics.Pass {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
 		}
@@ -130,7 +140,11 @@ func (p *progress) handle(e event.Event) {
 		p.printLocked("shard_died=" + strconv.Quote(e.Error))
 	}
 	if p.bar != nil {
-		p.bar.show(p.cycles, p.acked, p.stage)
+		acked := p.acked
+		for _, n := range p.running {
+			acked += n
+		}
+		p.bar.show(p.cycles, acked, p.stage)
 	}
 }
 
@@ -139,7 +153,7 @@ func (p *progress) countResumed(r metrics.Record) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cycles++
-	p.acked += r.Acked
+	p.acked += r.Checked()
 }
 
 // printHeartbeats prints a line whenever nothing else was printed for a while.
@@ -162,6 +176,9 @@ func (p *progress) printHeartbeat() {
 		return
 	}
 	line := fmt.Sprintf("alive=true cycles=%d/%s", p.cycles, p.limit())
+	if p.isTimed() {
+		line = fmt.Sprintf("alive=true cycles=%d elapsed=%v for=%v", p.cycles, p.now().Sub(p.began).Round(time.Second), p.campaign.For)
+	}
 	if p.stage != nil {
 		line += " " + formatStage(*p.stage)
 	}
@@ -175,12 +192,17 @@ func formatStage(e event.Event) string {
 // formatCycle describes a finished cycle in logfmt.
 func formatCycle(r metrics.Record, last string) string {
 	counts := []string{formatCount(r.CountNode0), formatCount(r.CountNode1), formatCount(r.CountNode2)}
+	if r.Counts != nil {
+		counts = each.Map(r.Counts, formatCount)
+	} else if r.Family != "" { // it has no rows
+		counts = []string{unknown}
+	}
 	converged := unknown
 	if ms, ok := r.ConvergenceTime(); ok {
 		converged = strconv.FormatFloat(ms, 'f', 0, 64)
 	}
 	line := fmt.Sprintf("cycle=%d%s fault=%s ok=%d quorum_not_met=%d fail=%d counts=%s bound=%s converge_ms=%s result=%s",
-		r.Cycle, last, r.Fault, r.OK, r.QuorumNotMet, r.Fail, strings.Join(counts, ","),
+		r.Cycle, last, r.Fault, r.Checked(), r.QuorumNotMet, r.Fail, strings.Join(counts, ","),
 		formatDecimal(r.ConvergenceBound, 3), converged, r.Verdict)
 	if r.Host != "" {
 		line += " host=" + oneLine(r.Host)

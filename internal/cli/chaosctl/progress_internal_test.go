@@ -33,7 +33,7 @@ func TestProgressWithoutTerminal(t *testing.T) {
 		n, bound, ms := 97, 0.9876, 12.6
 		p.handle(event.Event{Type: event.StageStarted, Fault: "pause", Cycle: 1, Stage: "load", Acked: 5})
 		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{
-			Cycle: 1, Fault: "pause", OK: 97, QuorumNotMet: 3, CountNode1: &n, CountNode2: &n,
+			Cycle: 1, Fault: "pause", OK: 90, Acked: 90, Probes: &metrics.WriteCount{OK: 7}, QuorumNotMet: 3, CountNode1: &n, CountNode2: &n,
 			ConvergenceBound: &bound, ConvergeMS: map[string]*float64{"node0": &ms}, Verdict: metrics.Fail,
 			Flags: []string{"lost_acked"},
 		}})
@@ -144,4 +144,24 @@ func TestControlCharactersDoNotReachTheTerminal(t *testing.T) {
 	if got := strings.Count(out.String(), `a\u001b[2J\u009b\u007fb`); got != 2 {
 		t.Errorf("got %q, want the text escaped twice", out.String())
 	}
+}
+
+func TestProgressOfATimedCampaign(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var stderr strings.Builder
+		c := campaignWith(runner.MaxCycles)
+		c.For = 5 * time.Minute
+		p := testEnv(&stderr).newProgress(c, false, false)
+		p.start()
+		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{Counts: []*int{nil, nil, new(7), new(8)}}})
+		p.handle(event.Event{Type: event.LoadProgressed, Fault: "pause", Cycle: 2, Stage: "load", Acked: 5})
+		time.Sleep(heartbeat + heartbeat/5) // in synctest's clock
+		p.close()
+		for _, want := range []string{"counts=-,-,7,8 ", "cycles=1 elapsed=30s for=5m0s cycle=2 fault=pause stage=load acked=5"} {
+			if !strings.Contains(stderr.String(), want) {
+				t.Errorf("printed %q, want %q", stderr.String(), want)
+			}
+		}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/urfave/cli/v2"
 
@@ -50,7 +51,7 @@ func showCommand(env Env) *cli.Command {
 			&cli.IntFlag{Name: flagCycle, DefaultText: "the first that failed, else the slowest after a missed gate", Usage: "show cycle `N`"},
 			&cli.StringFlag{Name: flagFault, DefaultText: "the first with such a cycle", Usage: "show a cycle of `FAULT`, which may be a schedule"},
 			&cli.StringFlag{Name: flagKey, DefaultText: "the first that a failed checker names", Usage: "show every event of `KEY`"},
-			&cli.IntFlag{Name: flagNode, Value: -1, DefaultText: "all", Usage: "show only events at node `N`"},
+			&cli.StringFlag{Name: flagNode, DefaultText: "all", Usage: "show only events at `NODE`, such as 3, db/node3 or db"},
 			outputFlag(formatText, formatJSON),
 		},
 		Before: argumentCount(1, 1, "one campaign's folder"),
@@ -102,9 +103,10 @@ func (env Env) showCycle(c *cli.Context, selector reports.CycleSelector, cause *
 		return unreadableRun(run, err)
 	}
 	options := timeline.Options{Key: c.String(flagKey), Checkers: &env.Registry.Checkers}
-	if node := c.Int(flagNode); c.IsSet(flagNode) {
-		if node < 0 || node >= h.Expectations.Nodes {
-			return usageError("--%s: %d must be from 0 to %d", flagNode, node, h.Expectations.Nodes-1)
+	if c.IsSet(flagNode) {
+		node, err := findNode(&h, c.String(flagNode))
+		if err != nil {
+			return err
 		}
 		options.Node = history.NodeName(node)
 	}
@@ -129,6 +131,32 @@ func (env Env) showCycle(c *cli.Context, selector reports.CycleSelector, cause *
 		style.Lines = 0
 	}
 	return outputError(reports.PrintTimeline(env.Stdout, t, style))
+}
+
+// findNode accepts a node's number, name or label, or a role that has one node.
+func findNode(h *history.History, text string) (int, error) {
+	size := h.Expectations.Nodes
+	if node, err := strconv.Atoi(text); err == nil {
+		if node < 0 || node >= size {
+			return 0, usageError("--%s: %d must be from 0 to %d", flagNode, node, size-1)
+		}
+		return node, nil
+	}
+	var all []int
+	for node := range size {
+		if text == history.NodeName(node) || text == h.Roles.Label(node) {
+			return node, nil
+		}
+		all = append(all, node)
+	}
+	switch members := h.Roles.Members(text); len(members) {
+	case 0:
+		return 0, usageError("--%s: the cycle has no node %q: use one of %s", flagNode, text, h.Roles.Labels(all))
+	case 1:
+		return members[0], nil
+	default:
+		return 0, usageError("--%s: %s has several nodes: use one of %s", flagNode, text, h.Roles.Labels(members))
+	}
 }
 
 // selectedCycle accepts a fault as it is stored, and in every other spelling.

@@ -50,7 +50,7 @@ func Probe(ctx context.Context, server Server, nodes []lab.Node) []error {
 }
 
 func nodeError(n cluster.NodeConfig, err error) error {
-	return fmt.Errorf("node %d (%s): %w", n.Index, n.Address(), err)
+	return fmt.Errorf("%s (%s): %w", n.Label(), n.Address(), err)
 }
 
 // Monitor probes a service until it is stopped. The service is healthy if all nodes pass the probe. During a fault, the nodes that it

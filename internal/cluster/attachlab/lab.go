@@ -193,5 +193,5 @@ func nodeError(n *node, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("node %d (%s): %w", n.config.Index, n.Address, err)
+	return fmt.Errorf("%s (%s): %w", n.config.Label(), n.Address, err)
 }

@@ -63,7 +63,7 @@ func (n *node) fetch(ctx context.Context, maxSize int64) error {
 	if err != nil {
 		m.entries = nil
 		_ = os.RemoveAll(dir) // a part of a file must not reach the host as a change
-		return fmt.Errorf("fetch the files of node %d: %w", n.config.Index, err)
+		return fmt.Errorf("fetch the files of %s: %w", n.config.Label(), err)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (n *node) push(ctx context.Context) error {
 		err = upload.Flush()
 	}
 	if err != nil {
-		return fmt.Errorf("send the files of node %d: %w", n.config.Index, err)
+		return fmt.Errorf("send the files of %s: %w", n.config.Label(), err)
 	}
 	m.entries = found
 	for path, info := range changed {

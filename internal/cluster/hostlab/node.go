@@ -72,7 +72,7 @@ func (p *process) MarkReady(ctx context.Context) error {
 
 func (p *process) Explain(err error) error {
 	if lifecycle.HasExited(p) && p.err != nil {
-		return fmt.Errorf("start node %d: %w", p.node.config.Index, p.err)
+		return fmt.Errorf("start %s: %w", p.node.config.Label(), p.err)
 	}
 	return fmt.Errorf("host %s: %w", p.node.Name, err)
 }

@@ -290,3 +290,15 @@ func (l *Load) Operations() []history.Operation {
 		return op.Invoked == history.Never
 	})
 }
+
+// Acked returns the number of acknowledged writes so far.
+func (l *Load) Acked() (count int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i := range l.operations {
+		if op := &l.operations[i]; op.Kind == history.Write && op.Outcome == history.OK {
+			count++
+		}
+	}
+	return count
+}

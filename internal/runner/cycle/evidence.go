@@ -37,7 +37,7 @@ func (c *cycle) stopNodes(ctx context.Context) error {
 	}
 	for i, n := range c.nodes.Nodes() {
 		if err := c.scanLog(i, n); err != nil {
-			return fmt.Errorf("read the log of node %d: %w", i, err)
+			return fmt.Errorf("read the log of %s: %w", c.label(i), err)
 		}
 	}
 	return nil
@@ -65,7 +65,7 @@ func (c *cycle) checkIntegrity(ctx context.Context, inspector cluster.Inspector)
 		case errors.Is(errs[i], cluster.ErrUnknownStore):
 		case errs[i] != nil && slices.Contains(c.history.CorruptedNodes(), i): // damage can cause any error
 		case errs[i] != nil:
-			c.hostFailed("cannot check the data of node %d: %v", i, errs[i])
+			c.hostFailed("cannot check the data of %s: %v", c.label(i), errs[i])
 		case len(problems[i]) > 0:
 			c.history.Integrity = append(c.history.Integrity, history.IntegrityCheck{Node: i, Detail: problems[i][0]})
 		default:
@@ -109,7 +109,7 @@ func (c *cycle) scanLog(node int, n lab.Node) error {
 			if isDiskFull(c.WorkDir) || isDiskFull(n.Config().Dir) {
 				c.hostFailed("the disk under %s is full", c.WorkDir)
 			} else if isRemoteDiskFull(n) {
-				c.hostFailed("the disk of the host of node %d is full", node)
+				c.hostFailed("the disk of the host of %s is full", c.label(node))
 			}
 		}
 		if errors.Is(err, io.EOF) {

@@ -240,7 +240,7 @@ func (r *round) nameKills() {
 		w, cause := &windows[i], ""
 		for j, other := range windows {
 			isNamed := func(node int) bool {
-				return slices.Contains(w.Nodes, node) || strings.Contains(w.Reason, fmt.Sprintf("node %d ", node))
+				return slices.Contains(w.Nodes, node) || strings.Contains(w.Reason, r.label(node)+" ")
 			}
 			if j != i && other.MayLeaveDown() && (cause == "" || j < i && slices.ContainsFunc(other.Nodes, isNamed)) {
 				cause = other.Fault

@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
 	"chaosctl/runner/load"
 )
 
@@ -28,6 +31,7 @@ func (c *cycle) runLoad(ctx context.Context, index int) error {
 		c.clients.Reset(c.firstWriter(), needsPrimary || c.Settings.ProbeRate == 0) // campaigns of releases replay as they ran
 	}
 	r.probes = c.clients.StartProbes(ctx, c.isRunning)
+	defer c.reportProgress(ctx)()
 	err := r.run(ctx)
 	if isRushed := index+1 < len(rounds) && c.Schedule.Rounds[index+1].AtOnce; err == nil && !isRushed {
 		c.awaitService(ctx, r.probes)
@@ -39,6 +43,23 @@ func (c *cycle) runLoad(ctx context.Context, index int) error {
 	c.recordUsage(ctx)
 	c.reachFiles()
 	return err
+}
+
+const progressInterval = 2 * time.Second
+
+// reportProgress emits the number of acknowledged writes until stop is called, because the history gets them only after the load.
+func (c *cycle) reportProgress(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var reporter sync.WaitGroup
+	reporter.Go(func() {
+		for wait.Sleep(ctx, progressInterval) {
+			c.Emit(event.Event{Type: event.LoadProgressed, Time: time.Now(), Fault: c.Schedule.Name, Cycle: c.number, Stage: "load", Acked: c.clients.Acked()})
+		}
+	})
+	return func() {
+		cancel()
+		reporter.Wait()
+	}
 }
 
 const (

@@ -23,7 +23,7 @@ const defaultReadyTimeout = 10 * time.Second
 
 // startNodes plans the workload, starts the nodes on empty data and waits until all are ready.
 func (c *cycle) startNodes(ctx context.Context) error {
-	configs := NodeConfigs(c.Lab, c.Settings, c.dir())
+	configs := NodeConfigs(c.Lab, c.Settings, c.dir(), c.Roles...)
 	if err := c.connect(ctx, configs); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 }
 
 // NodeConfigs returns the configurations of the nodes of a cluster, each with a data folder in dir.
-func NodeConfigs(runtime interface{ Address(node int) string }, s Settings, dir string) []cluster.NodeConfig {
+func NodeConfigs(runtime interface{ Address(node int) string }, s Settings, dir string, roles ...history.Role) []cluster.NodeConfig {
 	addresses := make([]string, s.Nodes)
 	for i := range addresses {
 		addresses[i] = runtime.Address(i)
@@ -72,10 +72,14 @@ func NodeConfigs(runtime interface{ Address(node int) string }, s Settings, dir 
 	for i := range configs {
 		configs[i] = cluster.NodeConfig{
 			Index: i, Addresses: addresses, Dir: filepath.Join(dir, history.NodeName(i)),
-			Quorum: s.Quorum, QuorumTimeout: s.QuorumTimeout,
+			Quorum: s.Quorum, QuorumTimeout: s.QuorumTimeout, Roles: roles,
 		}
 	}
 	return configs
+}
+
+func (c *cycle) label(node int) string {
+	return cluster.NodeConfig{Index: node, Roles: c.history.Roles}.Label()
 }
 
 // ReadyContext returns a context that ends when started nodes must be ready.
@@ -136,7 +140,7 @@ func (c *cycle) restart(ctx context.Context, node int) error {
 	if err := c.Lab.Isolate(node); errors.Is(err, errors.ErrUnsupported) {
 		return c.restartTogether(ctx, []int{node})
 	} else if err != nil {
-		return fmt.Errorf("cut off node %d before its restart: %w", node, err)
+		return fmt.Errorf("cut off %s before its restart: %w", c.label(node), err)
 	}
 	c.pushCleanup(func(context.Context) error { return c.Lab.Rejoin(node) })
 	restart := history.Restart{Node: node, Started: c.elapsed(), Ready: history.Never, Rejoined: history.Never}
@@ -150,7 +154,7 @@ func (c *cycle) restart(ctx context.Context, node int) error {
 	restart.Ready = c.elapsed()
 	c.observe(ctx, history.AtFirst, []int{node})
 	if err := c.Lab.Rejoin(node); err != nil {
-		return fmt.Errorf("reconnect node %d: %w", node, err)
+		return fmt.Errorf("reconnect %s: %w", c.label(node), err)
 	}
 	restart.Rejoined = c.elapsed()
 	return nil
@@ -272,7 +276,7 @@ func (c *cycle) recordExits() {
 	for i, n := range c.nodes.Nodes() {
 		c.recordSupervisors(i, n)
 		if err := container.TakeHostFailure(n.Config().Dir); err != nil {
-			c.hostFailed("cannot start the container of node %d: %v", i, err)
+			c.hostFailed("cannot start the container of %s: %v", c.label(i), err)
 		}
 		for _, e := range n.Exits()[c.deployment.exits[i]:] {
 			c.deployment.exits[i]++

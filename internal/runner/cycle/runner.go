@@ -244,7 +244,7 @@ func namespace(cycle int) string { return fmt.Sprintf("chaos-c%d", cycle) }
 // result evaluates the cycle.
 func (c *cycle) result() Result {
 	info := c.info()
-	c.history.Values = c.values.all()
+	c.history.Values = c.values.all(&c.history, c.Redactor)
 	h := secret.Fields(c.Redactor, &c.history) // before the checkers, so that they judge and quote the stored history
 	verdict, findings := check.EvaluateWith(c.Checkers, h)
 	c.harnessFailed(brokenChecker(findings))

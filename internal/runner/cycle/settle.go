@@ -72,7 +72,7 @@ func (c *cycle) readAtEnd(ctx context.Context) error {
 	if err := c.checkExits(); err != nil {
 		return err
 	}
-	if !c.isAgreed(readings) && c.hasAgreed && ctx.Err() == nil {
+	if !c.isAgreed(readings) && (c.hasAgreed || c.hasRelapsed(readings)) && ctx.Err() == nil {
 		for i := range readings {
 			readings[i].Stage = history.DuringPoll
 		}
@@ -93,7 +93,7 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 	deadline, isLate := c.elapsed()+c.Settings.SettleTimeout, false
 	recovered := c.history.UndisturbedFrom(c.elapsed()) + c.Settings.MaxRecovery
 	var last []history.Observation
-	lastChange := c.elapsed()
+	lastChange, isExtended := c.elapsed(), false
 	poll(ctx, func(try int) bool {
 		began, reread := c.elapsed(), lagging(last, nodes) // a slow reading may show the state of its beginning
 		if len(reread) == 0 || try%readAllEach == 0 || began >= deadline || c.Sharded {
@@ -101,6 +101,10 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 		}
 		last = slices.DeleteFunc(slices.Clone(last), func(o history.Observation) bool { return slices.Contains(reread, o.Node) })
 		last = append(last, c.read(ctx, history.DuringPoll, reread)...)
+		isUnreadable := slices.ContainsFunc(last, func(o history.Observation) bool { return !o.Readable() })
+		if !isExtended && isUnreadable && (stage == history.AtFinal || c.hasRelapsed(last)) { // the limit counts from this failure
+			recovered, isExtended = max(recovered, c.elapsed()+c.Settings.MaxRecovery), true
+		}
 		if c.recordPoll(last) {
 			lastChange = c.elapsed()
 		}
@@ -112,7 +116,6 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 		down := c.downNodes()
 		isDown := len(c.history.Answering(down)) < len(nodes) || c.Settings.Guarantees.ManualFailover && len(down) > 0
 		mayRecover := began <= recovered && !isDown && (state != load.Lost || !c.hasMovedOn(last, c.elapsed()-lastChange))
-		isUnreadable := slices.ContainsFunc(last, func(o history.Observation) bool { return !o.Readable() })
 		isLate = state != load.Settled && began >= deadline && (!isUnreadable || !mayRecover)
 		return state == load.Settled || isLate || stalled && !mayRecover && (state == load.Lost || isDown || c.settleTimedOut)
 	})
@@ -126,6 +129,14 @@ func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (e
 		c.history.Observations = append(c.history.Observations, o)
 	}
 	return nil
+}
+
+// hasRelapsed reports whether a reading has failed after the poll before it had succeeded.
+func (c *cycle) hasRelapsed(readings []history.Observation) bool {
+	return slices.ContainsFunc(readings, func(o history.Observation) bool {
+		before, wasPolled := c.lastPoll[pollKey{o.Node, o.Namespace}]
+		return wasPolled && before.Readable() && !o.Readable()
+	})
 }
 
 // hasMovedOn reports whether nodes that lack a change have recovered without it: they are equal, have acknowledged changes since the

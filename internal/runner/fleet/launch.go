@@ -180,7 +180,7 @@ func (c *Coordinator) passLive(r report) {
 	case l == nil:
 	case r.Event == nil:
 		c.delivered(r, l)
-	case e.Cycle >= l.next && (e.Type == event.StageStarted || isFault && e.FaultWindow != nil):
+	case e.Cycle >= l.next && (e.Type == event.StageStarted || e.Type == event.LoadProgressed || isFault && e.FaultWindow != nil):
 		l.add(e)
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/wait"
-	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )
 
@@ -63,7 +62,7 @@ func (c *testCluster) checkInvariants(ctx context.Context) (string, error) {
 				e = auditor.Evaluate(ctx, c.configs()[node], v.Name)
 			}
 			if !e.Holds {
-				return "", fmt.Errorf("%s at %s: %s", v.Name, history.NodeName(node), cmp.Or(e.Error, e.Problem, fmt.Sprintf("it is false of %.300q", e.Detail)))
+				return "", fmt.Errorf("%s at %s: %s", v.Name, c.roles.Label(node), cmp.Or(e.Error, e.Problem, fmt.Sprintf("it is false of %.300q", e.Detail)))
 			}
 		}
 	}

@@ -12,7 +12,6 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
-	"chaosctl/metrics/history"
 )
 
 // Step is the result of one step of a check.
@@ -137,7 +136,7 @@ func (c *testCluster) checkLeader(ctx context.Context) (string, error) {
 	if err == nil && leader == cluster.AnyNode {
 		return "every node accepts writes", nil
 	}
-	return history.NodeName(max(0, leader)) + " accepts writes", err
+	return c.roles.Label(max(0, leader)) + " accepts writes", err
 }
 
 // write writes the values of the first keys. It returns the id of the first key.
@@ -227,7 +226,7 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 	for _, i := range c.roles.Serving(c.Nodes) {
 		err := await(func() error {
 			rows, err := c.listRows(ctx, c.configs()[i])
-			return cmp.Or(err, compareRows(history.NodeName(i), rows, values))
+			return cmp.Or(err, compareRows(c.roles.Label(i), rows, values))
 		})
 		if err != nil {
 			return "", err
@@ -238,7 +237,7 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 
 func (c *testCluster) listRows(ctx context.Context, n cluster.NodeConfig) ([]cluster.Row, error) {
 	limit := cmp.Or(c.listTimeout, readTimeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not list its keys within %v", history.NodeName(n.Index), limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not list its keys within %v", c.roles.Label(n.Index), limit))
 	defer cancel()
 	contents, err := c.system.ReadAll(ctx, n, c.space)
 	return contents.Rows, err

@@ -157,7 +157,7 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 		return emit(Step{"attach", false, err.Error()})
 	}
 	defer release()
-	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir)), t.LogDir); err != nil {
+	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir), c.roles...), t.LogDir); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.nodes.Close(context.WithoutCancel(ctx))) }()

@@ -11,7 +11,6 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/injection"
-	"chaosctl/metrics/history"
 )
 
 // faultSteps returns a step for each fault that the doctor cannot try, because it needs the service. Only a campaign tries
@@ -70,7 +69,7 @@ func (c *testCluster) checkFault(ctx context.Context, kind fault.Kind, text stri
 		return "", errors.New(w.Reason)
 	}
 	if w.Action {
-		return "the action succeeded on " + history.NodeName(w.Nodes[0]), nil
+		return "the action succeeded on " + c.roles.Label(w.Nodes[0]), nil
 	}
-	return fmt.Sprintf("its evidence held on %s after inject, and no longer after heal", history.NodeName(w.Nodes[0])), nil
+	return fmt.Sprintf("its evidence held on %s after inject, and no longer after heal", c.roles.Label(w.Nodes[0])), nil
 }

@@ -61,7 +61,7 @@ func (c *testCluster) checkLog(n lab.Node) error {
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
 		if l := c.log.Classify(lines.Text()); l.IsCrash || l.IsDamage || l.IsDiskFull {
-			return fmt.Errorf("campaigns take this line of %s for a crash, damaged data or a full disk: %.200q", history.NodeName(n.Config().Index), lines.Text())
+			return fmt.Errorf("campaigns take this line of %s for a crash, damaged data or a full disk: %.200q", c.roles.Label(n.Config().Index), lines.Text())
 		}
 	}
 	return nil

@@ -11,7 +11,6 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/wait"
-	"chaosctl/metrics/history"
 )
 
 // queue returns the name of the queue of a check. It differs from the namespace of the keys, because a system may store both in one place.
@@ -118,7 +117,7 @@ func (c *testCluster) awaitContents(ctx context.Context, values map[string]strin
 			return err
 		}
 		if err := explain(c.enqueue(ctx, node, "again")); err != nil {
-			return fmt.Errorf("enqueue at %s: %w", history.NodeName(node.Index), err)
+			return fmt.Errorf("enqueue at %s: %w", c.roles.Label(node.Index), err)
 		}
 		return nil
 	})

@@ -12,7 +12,6 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/wait"
-	"chaosctl/metrics/history"
 )
 
 // checkRestart restarts the last node of each role.
@@ -34,7 +33,7 @@ func (c *testCluster) checkRestart(ctx context.Context, values map[string]string
 func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values map[string]string) (string, error) {
 	c.restartExited(ctx)
 	if exits := last.Exits(); len(exits) > 0 && !last.Running() { // no other step notices the end of a worker
-		return "", fmt.Errorf("%s has ended by itself: %s", history.NodeName(last.Config().Index), exits[len(exits)-1].Status)
+		return "", fmt.Errorf("%s has ended by itself: %s", c.roles.Label(last.Config().Index), exits[len(exits)-1].Status)
 	}
 	if err := last.Kill(ctx); err != nil {
 		return "", err
@@ -54,7 +53,7 @@ func (c *testCluster) checkRestartOf(ctx context.Context, last lab.Node, values 
 	case c.system == nil:
 		result = "and was found again"
 	}
-	return fmt.Sprintf("%s answered %v after its restart, %s", history.NodeName(last.Config().Index), took, result), c.awaitContents(ctx, values)
+	return fmt.Sprintf("%s answered %v after its restart, %s", c.roles.Label(last.Config().Index), took, result), c.awaitContents(ctx, values)
 }
 
 // restart starts a killed node as a campaign does: cut off from the others and read, unless it needs them.

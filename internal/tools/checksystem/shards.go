@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-
-	"chaosctl/metrics/history"
 )
 
 // compareShards expects the promised copies of each value, on any nodes, and nothing else.
@@ -30,7 +28,7 @@ func (c *testCluster) compareShards(ctx context.Context, values map[string]strin
 				copies[row.Key]++
 			}
 		}
-		if err := compareRows(history.NodeName(i), rows, own); err != nil {
+		if err := compareRows(c.roles.Label(i), rows, own); err != nil {
 			return err
 		}
 	}

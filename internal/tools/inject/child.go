@@ -54,6 +54,10 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 		if err != nil {
 			return err
 		}
+		session.Configs = slices.Clone(session.Configs) // its client reads them
+		for i := range session.Configs {
+			session.Configs[i].Roles = p.service.Roles
+		}
 		h := &holder{Plan: p, Session: session, limit: t.Limit, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
 		err = errors.Join(h.run(ctx, t.EndsAfterSteps && p.HasSteps()), session.Close(ctx))
 		if err = cmp.Or(h.lost(), err); err != nil { // a lost host explains the rest, and heals itself
@@ -217,7 +221,7 @@ func (h *holder) noteSupervisors(w *history.FaultWindow) {
 				w.Facts = map[string]int64{}
 			}
 			if w.Facts["supervisor_restarts"]++; !isScheduled && !r.Ready.IsZero() && w.MayLeaveDown() && !h.HasSteps() && slices.Contains(w.Nodes, node) {
-				w.Effective, w.Reason = false, fmt.Sprintf("a supervisor has restarted node %d: give stop under attach to keep it down", node)
+				w.Effective, w.Reason = false, fmt.Sprintf("a supervisor has restarted %s: give stop under attach to keep it down", h.Configs[node].Label())
 			}
 		}
 	}

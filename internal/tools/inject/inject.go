@@ -68,6 +68,14 @@ func (p *Plan) check() error {
 	return runner.CheckSuitable(p.schedule, p.service, p.place)
 }
 
+// Labels names nodes in messages.
+func (p *Plan) Labels(nodes []int) string {
+	if len(p.service.Roles) == 0 || len(nodes) == 0 {
+		return fmt.Sprintf("nodes %v", nodes)
+	}
+	return p.service.Roles.Labels(nodes)
+}
+
 // HasSteps reports whether the fault is a sequence, such as a rolling restart.
 func (p *Plan) HasSteps() bool {
 	return slices.ContainsFunc(p.schedule.Faults(), func(f fault.Fault) bool { return f.Spec.Steps })

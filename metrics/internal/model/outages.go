@@ -44,12 +44,12 @@ func (m *Model) Outages() (waits []Wait) {
 		}
 		writers, earlier := without(m.fixedWriters(p.Until), p.down), len(waits)
 		for _, node := range append(writers, anyNode) {
-			waits = append(waits, totalOutage(owed, node, p.From))
+			waits = append(waits, m.totalOutage(owed, node, p.From))
 		}
 		waits = slices.Concat(waits, m.partialOutages(owed, requests, p.down), m.stuckRequests(owed, writers), m.stuckConsumers(owed, p.down), m.stuckOperations(owed))
 		for i := earlier; i < len(waits) && len(p.down) > 0; i++ {
 			if waits[i].IsFailover = !m.promised.ManualFailover; !m.HasFullCopies() && len(p.down) == 1 {
-				waits[i].What = fmt.Sprintf("no failover for the keys of %s: %s", nameOf(p.down[0]), waits[i].What)
+				waits[i].What = fmt.Sprintf("no failover for the keys of %s: %s", m.nameOf(p.down[0]), waits[i].What)
 			}
 		}
 	}
@@ -82,15 +82,15 @@ func (m *Model) server(asked int) int {
 	return asked
 }
 
-func nameOf(node int) string {
+func (m *Model) nameOf(node int) string {
 	if node == anyNode {
 		return "the service"
 	}
-	return history.NodeName(node)
+	return m.Roles.Label(node)
 }
 
 // totalOutage returns the longest time in which a node acknowledged no change, although clients tried.
-func totalOutage(owed []*history.Operation, node int, from time.Duration) (longest Wait) {
+func (m *Model) totalOutage(owed []*history.Operation, node int, from time.Duration) (longest Wait) {
 	current, lastAck := Interval{From: from}, history.Never
 	var relapse *history.Operation // the first failure after lastAck
 	for _, op := range owed {
@@ -117,7 +117,7 @@ func totalOutage(owed []*history.Operation, node int, from time.Duration) (longe
 		}
 	}
 	if longest.What = "the next acknowledgement after the faults"; node != anyNode {
-		longest.What = "the next acknowledgement of " + nameOf(node)
+		longest.What = "the next acknowledgement of " + m.nameOf(node)
 	}
 	return longest
 }
@@ -149,7 +149,7 @@ func (m *Model) partialOutages(owed, all []*history.Operation, down []int) []Wai
 		rate := float64(t.Failures) / float64(t.Requests)
 		isProven := chance(t.Failures, t.Requests, failures, requests) < maxChance || failures == 0 && rate >= largePart && requests >= minBaseline
 		if rate > outage.Tolerance && (isProven || failures == 0) {
-			what := fmt.Sprintf("an outage in which %s failed %d of %d changes", nameOf(node), t.Failures, t.Requests)
+			what := fmt.Sprintf("an outage in which %s failed %d of %d changes", m.nameOf(node), t.Failures, t.Requests)
 			waits = append(waits, Wait{Interval: Interval{t.From, t.Until}, What: what, IsDoubtful: !isProven, hasTimeouts: op.Returned-op.Invoked >= minTimeout})
 		}
 	}

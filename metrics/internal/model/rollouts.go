@@ -50,7 +50,7 @@ func (m *Model) RefusedKind() (refused []*history.Operation, reason string) {
 			}
 			if refused = append(refused, failed[kind]...); reason == "" {
 				reason = fmt.Sprintf("%s refused all %d %ss after the restart of %s, although every node ran, and it acknowledged %d %ss",
-					nameOf(node), len(failed[kind]), kind, history.NodeName(r.After.Node), len(acks[other]), other)
+					m.nameOf(node), len(failed[kind]), kind, m.Roles.Label(r.After.Node), len(acks[other]), other)
 			}
 		}
 	})

@@ -45,9 +45,10 @@ func (m *Model) runningSince(node int, at time.Duration) time.Duration {
 
 // SessionReads is the result of judging the reads of single keys.
 type SessionReads struct {
-	Stale   []string // their keys
-	Reads   int      // in a session
-	Bounded int      // of those, with a floor
+	Stale   []string           // their keys
+	Reads   int                // in a session
+	Bounded int                // of those, with a floor
+	Example *history.Operation // the first stale read, if any
 }
 
 // StaleReads judges each read of one key by what its session had acknowledged or shown before.
@@ -101,7 +102,7 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 	}
 	for _, d := range missedDeletes {
 		if s, ok := sessionOf(d.Operation, d.Returned); ok && floors[subject{s, d.key, true, d.ID}].at(d.Invoked) != history.Never {
-			result = SessionReads{append(result.Stale, d.Key), result.Reads + 1, result.Bounded + 1}
+			result = SessionReads{append(result.Stale, d.Key), result.Reads + 1, result.Bounded + 1, nil}
 		}
 	}
 	for _, op := range reads {
@@ -120,7 +121,7 @@ func (r *Rows) StaleReads(sessionOf func(op *history.Operation, at time.Duration
 		if floor := floors[of].at(op.Invoked); floor > r.Model.rolledBack(s.since, op.Returned) {
 			// A value that no client wrote has no age.
 			if result.Bounded++; until < floor && (op.Hash == "" || until != history.Never) {
-				result.Stale = append(result.Stale, op.Key)
+				result.Stale, result.Example = append(result.Stale, op.Key), cmp.Or(result.Example, op)
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func (m *Model) stuckOperations(owed []*history.Operation) []Wait {
 		}
 		isInService := lastAck[c.node] != nil && lastAck[c.node].Returned > runs[c].From+limit/2 // else it may no longer lead
 		if tries[c] >= outage.MinTries && runs[c].Length() > limit && hasServed[c] && isInService {
-			what := fmt.Sprintf("an outage in which %s failed every operation %s", nameOf(c.node), c.name)
+			what := fmt.Sprintf("an outage in which %s failed every operation %s", m.nameOf(c.node), c.name)
 			return []Wait{{Interval: runs[c], What: what, hasTimeouts: op.Returned-op.Invoked >= minTimeout}}
 		}
 	}

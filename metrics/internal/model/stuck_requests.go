@@ -47,7 +47,7 @@ func (m *Model) stuckRequests(owed []*history.Operation, writers []int) []Wait {
 			isReader := op.Kind == history.Read && slices.Contains(seen.readers, node) && (len(writers) > 0 || seen.readsAnywhere)
 			isOffered := (op.Kind != history.Delete || seen.deletes) && (c.key == "" || !seen.failed[op.Kind])
 			if r.Length() > limit && r.tries >= outage.MinTries && isOffered && (isReader || lastAck[node] > r.From+limit/2) {
-				what := fmt.Sprintf("an outage in which %s failed every %v of %s", nameOf(node), op.Kind, cmp.Or(c.key, "a key"))
+				what := fmt.Sprintf("an outage in which %s failed every %v of %s", m.nameOf(node), op.Kind, cmp.Or(c.key, "a key"))
 				return []Wait{{Interval: r.Interval, What: what}}
 			}
 		}

@@ -14,6 +14,7 @@ type Wait struct {
 	Error      string // of a reading that failed; What is its node then
 	IsOver     bool   // the awaited event has happened
 	IsDoubtful bool   // the service may have been no better before the faults
+	IsRelapse  bool   // the node had been read since the faults, and the wait counts from its next failure
 	IsFailover bool   // the others had to take over from a node that was down
 
 	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
@@ -57,12 +58,31 @@ func (m *Model) Unreadable() (waits []Wait) {
 	}
 	for _, c := range append(slices.DeleteFunc(m.Earlier(), func(c Checkpoint) bool { return !m.IsComplete(c) }), m.Last(history.AtFinal)) {
 		for _, o := range c.Readings(m.History) {
-			if owed := m.owedBy(o.Node, o.Ended); !o.Readable() && owed.Length() > m.Expectations.MaxRecovery {
-				waits = append(waits, Wait{Interval: owed, What: nameOf(m.server(o.Node)), Error: o.Error})
+			if w := m.unreadableUntil(o); !o.Readable() && w.Length() > m.Expectations.MaxRecovery {
+				waits = append(waits, w)
 			}
 		}
 	}
 	return waits
+}
+
+// unreadableUntil returns the wait that ends with a failed reading.
+func (m *Model) unreadableUntil(last history.Observation) Wait {
+	owed := m.owedBy(last.Node, last.Ended)
+	w := Wait{Interval: owed, What: m.nameOf(m.server(last.Node)), Error: last.Error}
+	failsFrom := last.Began
+	for _, o := range slices.Backward(m.Observations) {
+		switch {
+		case o.Node != last.Node, o.Namespace != last.Namespace, o.Began < owed.From, o.Ended > owed.Until:
+		case o.Stage == history.AtStart, o.Stage == history.AtFirst, o.Stage == history.DuringLoad: // they are not repeated after a failure
+		case o.Readable():
+			w.From, w.IsRelapse = failsFrom, true
+			return w
+		default:
+			failsFrom = min(failsFrom, o.Began)
+		}
+	}
+	return w
 }
 
 // FirstAck returns how long clients waited for an acknowledgement after a fault had ended. After a kill, it counts from the kill,

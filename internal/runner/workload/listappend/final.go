@@ -36,7 +36,7 @@ func (w *workload) readNode(ctx context.Context, n cluster.NodeConfig, namespace
 	for steps := range slices.Chunk(w.allKeys(), keysPerRead) {
 		result := w.transact(ctx, n, cluster.Transaction{Namespace: namespace, Steps: steps, Local: true})
 		if reading.Pages++; result.Outcome != cluster.Acknowledged {
-			return reading, fmt.Errorf("read node %d: %w", n.Index, cmp.Or(result.Err, fmt.Errorf("status %d: %s", result.Code, result.Body)))
+			return reading, fmt.Errorf("read %s: %w", n.Label(), cmp.Or(result.Err, fmt.Errorf("status %d: %s", result.Code, result.Body)))
 		}
 		for i, list := range result.Lists {
 			if elements += len(list); len(list) > 0 {
