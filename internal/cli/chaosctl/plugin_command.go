@@ -1,19 +1,13 @@
 package chaosctl
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"os"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 
-	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/plugin"
-	"chaosctl/internal/tools/conformance"
-	"chaosctl/internal/tools/doctor"
 	"chaosctl/reports"
 )
 
@@ -22,12 +16,17 @@ const pluginHelp = `Usage: chaosctl plugin test [FLAGS] PATH
 A fault is injected into idle processes in a sandbox, and healed in several ways. Then it crashes at each step,
 and must leave nothing behind. A checker gets unusual histories, and must judge each. See docs/plugins.md.
 
+With --system, a fault is injected into the nodes of that system while a client writes. A checker also judges
+the history of one cycle on that system.
+
 EXAMPLES
    chaosctl plugin test ./chaosctl-fault-freeze
+   chaosctl plugin test --system shop.yaml --fault 'freeze(node=db)' ./chaosctl-fault-freeze
    chaosctl plugin test --output json plugins/chaosctl-check-quick_writes
 
 EXIT STATUS
-   0 all checks passed   1 some failed   2 usage error   4 this host has no sandbox   130, 143 interrupted`
+   0 all checks passed   1 some failed   2 usage error   3 the system does not work
+   4 refused, nothing was started   130, 143 interrupted`
 
 func pluginCommand(env Env) *cli.Command {
 	return &cli.Command{
@@ -35,9 +34,17 @@ func pluginCommand(env Env) *cli.Command {
 		Usage:       "test a plug-in program with the conformance suite",
 		ArgsUsage:   "test PATH",
 		Description: pluginHelp,
-		Flags:       []cli.Flag{outputFlag(formatText, formatJSON)},
-		Before:      argumentCount(2, 2, "the word test and the path of a plug-in"),
-		Action:      env.testPlugin,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: flagSystem, DefaultText: "idle processes", Usage: "test the plug-in on `SYSTEM`: a name from chaosctl systems, or a description"},
+			&cli.StringFlag{
+				Name: flagFault, DefaultText: "the plug-in with its defaults; " + checkerFault + " for a checker",
+				Usage: "inject `FAULT`: the plug-in with parameters, or any fault for the cycle that a checker judges",
+			},
+			&cli.StringFlag{Name: flagWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "run `WORKLOAD` on the system"},
+			setFlag(), binFlag(), nodesFlag(), outputFlag(formatText, formatJSON),
+		},
+		Before: argumentCount(2, 2, "the word test and the path of a plug-in"),
+		Action: env.testPlugin,
 	}
 }
 
@@ -73,53 +80,22 @@ func (env Env) testPlugin(c *cli.Context) error {
 	if err != nil {
 		return usageError("%w", err)
 	}
-	report := pluginReport{Plugin: p.String(), Path: p.Path, Passed: true}
-	signal, err := env.withSignals(c.Context, func(ctx context.Context) error { return env.checkPlugin(ctx, p, &report) })
+	test := &pluginTest{env: env, plugin: p, fault: c.String(flagFault), report: pluginReport{Plugin: p.String(), Path: p.Path, Passed: true}}
+	defer test.close()
+	if err := test.planCycle(c); err != nil {
+		return err
+	}
+	signal, err := env.withSignals(c.Context, test.run)
 	if signal != nil {
 		return interrupted(signal)
 	}
 	if err != nil {
 		return err
 	}
-	if err := env.printPluginReport(report, c.String(flagOutput)); err != nil || report.Passed {
+	if err := env.printPluginReport(test.report, c.String(flagOutput)); err != nil || test.report.Passed {
 		return outputError(err)
 	}
 	return &failure{status: ExitFail}
-}
-
-// checkPlugin returns an error only if this host cannot run the checks.
-func (env Env) checkPlugin(ctx context.Context, p plugin.Plugin, report *pluginReport) error {
-	p, describeErr := p.Describe(ctx)
-	settings := runner.Campaign{Plugins: []runner.Plugin{runner.Plugin(p)}}
-	r, err := catalog.WithPlugins(env.Registry, settings.Plugins)
-	if report.add("describe", cmp.Or(describeErr, err)); !report.Passed {
-		return nil
-	}
-	if p.Type == plugin.Checker {
-		for _, result := range p.TestChecker(ctx) {
-			report.add(result.Name, result.Err)
-		}
-		return nil
-	}
-	if check := r.Labs[0].Check; check != nil {
-		if err := check(ctx); err != nil {
-			return err
-		}
-	}
-	for _, result := range conformance.Fault(ctx, env.Executable, env.Registry, settings, p.Name) {
-		report.add(result.Name, result.Err)
-	}
-	if !report.Passed {
-		return nil
-	}
-	r.Faults = slices.Clone(r.Faults[len(r.Faults)-1:])
-	for _, verb := range plugin.CrashPoints() {
-		settings.Plugins[0].CrashAt = verb
-		for _, probed := range doctor.Run(ctx, env.Executable, r, settings) {
-			report.add("crash in "+verb, plugin.JudgeCrash(probed.Detail))
-		}
-	}
-	return nil
 }
 
 func (env Env) printPluginReport(r pluginReport, format string) error {

@@ -52,6 +52,18 @@ func (p Plugin) TestChecker(ctx context.Context) []Result {
 	return results
 }
 
+// TestRecorded gives a described checker the history of a real cycle. It must judge it, with any verdict.
+func (p Plugin) TestRecorded(ctx context.Context, h *history.History) error {
+	var d checkerDescription
+	if err := p.description(&d, &d.envelope, &d.Name); err != nil {
+		return err
+	}
+	if d.Family != "" && d.Family != h.Expectations.WorkloadFamily() {
+		return p.errorf("it judges only the family %s: choose such a workload with --workload", d.Family)
+	}
+	return p.testHistory(ctx, h)
+}
+
 func (p Plugin) testHistory(ctx context.Context, h *history.History) error {
 	f, err := p.judge(ctx, h)
 	if err != nil {
@@ -92,7 +104,7 @@ func sampleHistories() []sample {
 				h.Observations[i].Rows = h.Observations[i].Rows[1:]
 			}
 		})},
-		{"requests without answers", changed(func(h *history.History) {
+		{"requests without responses", changed(func(h *history.History) {
 			for i := range h.Operations {
 				h.Operations[i].Outcome, h.Operations[i].Returned, h.Operations[i].Error = history.Unknown, history.Never, "timeout"
 			}

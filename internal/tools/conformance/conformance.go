@@ -126,7 +126,7 @@ func checkFault(ctx context.Context, r runner.Registry, t task, emit func(string
 		return err
 	}
 	if b.place.Attached > 0 {
-		return errors.New("the service runs already and belongs to its owner: use chaosctl check-system")
+		return errors.New("an existing service belongs to its owner: use chaosctl check-system")
 	}
 	alone, err := schedule.Parse(r.Faults, t.Fault)
 	if err != nil {

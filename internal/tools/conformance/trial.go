@@ -120,6 +120,13 @@ func (t *trial) start(ctx context.Context) error {
 	}
 	t.push(func(context.Context) error { return os.RemoveAll(dir) })
 	t.configs = cycle.NodeConfigs(t.lab, t.settings, dir)
+	if connector, ok := t.server.(cluster.Connector); ok {
+		disconnect, err := connector.Connect(ctx, t.configs, dir)
+		if err != nil {
+			return err
+		}
+		t.push(func(context.Context) error { return disconnect() })
+	}
 	if t.nodes, err = t.lab.NewCluster(t.server, t.configs, dir); err != nil {
 		return err
 	}
