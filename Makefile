@@ -314,7 +314,7 @@ bench-scale: deps build ## measure what workers gain, and what the engine costs
 
 .PHONY: bench-client
 bench-client: NEEDS += python3 $(call missing_packages,zookeeper)
-bench-client: deps build ## compare chaosctl bench through a lasting client with the same driver in a plain loop
+bench-client: deps build ## compare chaosctl bench through a persistent client with the same driver in a plain loop
 	@python3 test/benchclient/bench.py $(BENCH)
 
 .PHONY: bench-peers
@@ -351,12 +351,13 @@ bench-bugs: deps build ## measure the time until chaosctl run finds known bugs; 
 	@exec bin/benchbugs $(BENCH_BUGS)
 
 .PHONY: generate
-generate: ## regenerate generated files
+generate: ## regenerate generated files, such as docs/reference
 	@go generate ./...
 	@go -C examples mod tidy
 
-.PHONY: pictures
-pictures: ## draw the pictures of the documentation from stored cycles
+.PHONY: charts pictures
+pictures: charts
+charts: ## draw the charts of the documentation from stored cycles
 	@go run ./reports/charts/mkpicture reports/charts/testdata/partition.hist.gz docs/timeline.svg
 
 .PHONY: clean

@@ -21,7 +21,7 @@ func AwaitOutput(ctx context.Context, n NodeConfig, interval time.Duration, chec
 }
 
 func await(ctx context.Context, interval time.Duration, now <-chan struct{}, check func(context.Context) error) error {
-	last := errors.New("no answer")
+	last := errors.New("no response")
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {

@@ -91,19 +91,19 @@ func TestParseParameterErrors(t *testing.T) {
 		"pause(for=10m1ns)":                    `fault pause: for=10m1ns is out of range: give a duration from 1ms to 10m`,
 		"pause(for=-1s)":                       `fault pause: for=-1s is out of range: give a duration from 1ms to 10m`,
 		"pause(for=500)":                       `fault pause: for=500 is not a duration without a unit, as in 500s or 500ms: give a duration from 1ms to 10m`,
-		"pause(node=64)":                       `fault pause: node=64 is not a node: give any, peer, primary, or a node number from 0 to 62`,
-		"pause(node=-1)":                       `fault pause: node=-1 is not a node: give any, peer, primary, or a node number from 0 to 62`,
-		"pause(node=peers)":                    `fault pause: node=peers is not a node: give any, peer, primary, or a node number from 0 to 62`,
-		"partition(nodes=0+0)":                 `fault partition: nodes=0+0 names a node twice: give any, minority, primary, or node numbers from 0 to 62 joined by +, such as 0 or 0+2`,
-		"partition(nodes=0+)":                  `fault partition: nodes=0+ is not a set of nodes: give any, minority, primary, or node numbers from 0 to 62 joined by +, such as 0 or 0+2`,
-		"partition(nodes=64)":                  `fault partition: nodes=64 is not a set of nodes: give any, minority, primary, or node numbers from 0 to 62 joined by +, such as 0 or 0+2`,
+		"pause(node=64)":                       `fault pause: node=64 is not a node: give any, peer, primary, or a node number`,
+		"pause(node=-1)":                       `fault pause: node=-1 is not a node: give any, peer, primary, or a node number`,
+		"pause(node=peers)":                    `fault pause: node=peers is not a node: give any, peer, primary, or a node number`,
+		"partition(nodes=0+0)":                 `fault partition: nodes=0+0 names a node twice: give any, minority, primary, or node numbers joined by +, such as 0 or 0+2`,
+		"partition(nodes=0+)":                  `fault partition: nodes=0+ is not a set of nodes: give any, minority, primary, or node numbers joined by +, such as 0 or 0+2`,
+		"partition(nodes=64)":                  `fault partition: nodes=64 is not a set of nodes: give any, minority, primary, or node numbers joined by +, such as 0 or 0+2`,
 		"partition_minority(direction=x)":      `fault partition_minority: direction=x is not accepted: give both, in or out`,
 		"kill_primary_mid_write(exact=1)":      `fault kill_primary_mid_write: exact=1 is not accepted: give true or false`,
 		"kill_primary_mid_write(Exact=true)":   `fault kill_primary_mid_write: parameter "Exact" does not exist: it takes exact`,
 		"clock_skew(offset=0s)":                `fault clock_skew: offset=0s changes nothing without drift: give a duration from -2400h to 2400h`,
 		"clock_skew(drift=1s)":                 `fault clock_skew: drift=1s is out of range: give a duration from -900ms to 900ms`,
 		"clock_skew_peer(node=1)":              `fault clock_skew_peer: parameter "node" is fixed by the name clock_skew_peer: it takes offset, drift, for`,
-		"pause(for=soon,node=somewhere,why=1)": "fault pause: parameter \"why\" does not exist: it takes node, for\nfault pause: node=somewhere is not a node: give any, peer, primary, or a node number from 0 to 62\nfault pause: for=soon is not a duration: give a duration from 1ms to 10m",
+		"pause(for=soon,node=somewhere,why=1)": "fault pause: parameter \"why\" does not exist: it takes node, for\nfault pause: node=somewhere is not a node: give any, peer, primary, or a node number\nfault pause: for=soon is not a duration: give a duration from 1ms to 10m",
 	}
 	for text, want := range tests {
 		t.Run(text, func(t *testing.T) {
@@ -125,7 +125,7 @@ func TestParameterErrorFields(t *testing.T) {
 	}
 	diff(t, faults.ParameterError{
 		Fault: "partition_minority", Parameter: "nodes", Value: "9999", Problem: "is not a set of nodes",
-		Range: "any, minority, primary, or node numbers from 0 to 62 joined by +, such as 0 or 0+2",
+		Range: "any, minority, primary, or node numbers joined by +, such as 0 or 0+2",
 	}, *got)
 }
 

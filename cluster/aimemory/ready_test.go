@@ -69,7 +69,7 @@ func TestReadyLimitsItsRequests(t *testing.T) {
 	began := time.Now()
 	err := newAdapter(t, 0).Ready(ctx, node)
 	if err == nil || !strings.Contains(err.Error(), "503 the index is broken") {
-		t.Errorf("error = %v, want the answer of the node", err)
+		t.Errorf("error = %v, want the response of the node", err)
 	}
 	if took := time.Since(began); took < 300*time.Millisecond {
 		t.Errorf("%d requests in %v", requests.Load(), took)

@@ -84,7 +84,7 @@ func readAcknowledgement(code int, content []byte, isValid func(answer) bool) cl
 		err = fmt.Errorf("it does not confirm the change: %s", httpclient.Message(content))
 	}
 	if err != nil {
-		return cluster.WriteResult{Code: code, Err: fmt.Errorf("read the answer %d: %w", code, err)}
+		return cluster.WriteResult{Code: code, Err: fmt.Errorf("read the response %d: %w", code, err)}
 	}
 	return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: code, ID: a.ID, Acks: a.Acks}
 }
@@ -94,7 +94,7 @@ func readAcknowledgement(code int, content []byte, isValid func(answer) bool) cl
 func (a *Adapter) send(
 	ctx context.Context, what, method, url string, body []byte, sent func(),
 ) (result cluster.WriteResult, content []byte) {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.timeout, fmt.Errorf("no answer within %v", a.timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, a.timeout, fmt.Errorf("no response within %v", a.timeout))
 	defer cancel()
 	answer, err := a.client.Do(ctx, httpclient.Request{
 		Method: method, URL: url, Header: map[string]string{"Content-Type": "application/json"}, Body: body, Sent: sent, MaxAnswer: maxAnswer,
@@ -104,7 +104,7 @@ func (a *Adapter) send(
 	case answer.Code == 0:
 		result.Err = fmt.Errorf("%s: %w", what, err)
 	case err != nil && answer.Code < http.StatusMultipleChoices:
-		result.Err = fmt.Errorf("read the answer %d: %w", answer.Code, err)
+		result.Err = fmt.Errorf("read the response %d: %w", answer.Code, err)
 	}
 	if answer.Unseen {
 		result.Outcome = cluster.Refused

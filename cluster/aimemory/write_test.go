@@ -190,7 +190,7 @@ func TestBrokenConnections(t *testing.T) {
 			readRequest(conn)
 			io.WriteString(conn, "220 mail\r\n")
 		}), cluster.Unknown, 1},
-		"no answer": {listen(t, func(conn *net.TCPConn) {
+		"no response": {listen(t, func(conn *net.TCPConn) {
 			readRequest(conn)
 			<-release
 		}), cluster.Unknown, 1},
@@ -199,7 +199,7 @@ func TestBrokenConnections(t *testing.T) {
 	for name, tt := range cases {
 		t.Run(name, func(t *testing.T) {
 			timeout := testTimeout
-			if name == "no answer" {
+			if name == "no response" {
 				timeout = 2 * time.Second
 			}
 			result, sent := write(t, timeout, tt.node)

@@ -136,5 +136,5 @@ func (a *adapter) ask(ctx context.Context, n cluster.NodeConfig, o *Operation) e
 func (a answer) message() string { return httpclient.Message([]byte(a.stderr + a.text)) }
 
 func (a answer) problem() error {
-	return fmt.Errorf("answer %d: %s", a.code, cmp.Or(a.message(), "no text"))
+	return fmt.Errorf("response %d: %s", a.code, cmp.Or(a.message(), "no text"))
 }

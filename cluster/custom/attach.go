@@ -112,7 +112,7 @@ func (d *Definition) completeAttach(m *mistakes) {
 	}
 	for path := range d.nodes() {
 		for _, key := range []string{"command", "init", "setup", "form_cluster", "files", "user", "depends_on"} {
-			m.forbid(path+"."+key, "the service runs already and belongs to its owner: remove this key; attach says how to stop and start its nodes")
+			m.forbid(path+"."+key, "an existing service belongs to its owner: remove this key; attach says how to stop and start its nodes")
 		}
 	}
 	for _, key := range []string{"nodes", "parallel", "reuse"} {

@@ -238,7 +238,7 @@ func (a *adapter) deleteListed(ctx context.Context, store keyStore, lister, writ
 				return nil
 			}
 			hasFailed.Store(true)
-			return fmt.Errorf("delete %s: %w", id, cmp.Or(r.Err, fmt.Errorf("answer %d: %s", r.Code, r.Body)))
+			return fmt.Errorf("delete %s: %w", id, cmp.Or(r.Err, fmt.Errorf("response %d: %s", r.Code, r.Body)))
 		})
 	}
 	return len(ids), cmp.Or(err, group.Wait())

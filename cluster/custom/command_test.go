@@ -100,7 +100,7 @@ func TestReadyNamesItsLimit(t *testing.T) {
 	system, node := open(t, "node: {command: x, ready: {command: sleep 60}}\nwrite: {request: PUT /}\nread_all: {request: GET /}\n", "10.0.0.1")
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
 	defer cancel()
-	if err := system.Ready(ctx, node); err == nil || !strings.Contains(err.Error(), "no answer within 1s") {
+	if err := system.Ready(ctx, node); err == nil || !strings.Contains(err.Error(), "no response within 1s") {
 		t.Errorf("error %v, want one with the limit", err)
 	}
 }

@@ -35,7 +35,7 @@ func (d *decoder) Visit(node ast.Node) ast.Visitor {
 		name := n.Value.GetToken().Value
 		if d.aliases[n] = d.anchors[name]; d.aliases[n] == nil {
 			at := n.GetToken().Position
-			d.addAt(position{at.Line, at.Column}, "", "unknown alias *%s: put a text that begins with * in quotes", name)
+			d.addAt(position{at.Line, at.Column}, "", "unknown alias *%s: put a string that begins with * in quotes", name)
 		}
 	}
 	return d
@@ -82,7 +82,7 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 	switch value := target.Addr().Interface().(type) {
 	case *string:
 		if !isScalar {
-			d.add(path, "it must be one text, not %s: put it in quotes", describe(node))
+			d.add(path, "it must be one string, not %s: put it in quotes", describe(node))
 		}
 		*value = text
 	case *int:
@@ -214,10 +214,10 @@ func (d *decoder) section(path string, node ast.Node, target reflect.Value) {
 // texts returns texts by their names. A missing value is an empty text.
 func (d *decoder) texts(path string, node ast.Node) map[string]string {
 	all := map[string]string{}
-	d.entries(path, node, "names with texts, such as {NAME: text}", func(path, key string, value ast.Node) {
+	d.entries(path, node, "names with strings, such as {NAME: value}", func(path, key string, value ast.Node) {
 		text, isScalar := scalar(d.resolve(value))
 		if !isScalar {
-			d.add(path, "it must be one text, not %s: put it in quotes", describe(d.resolve(value)))
+			d.add(path, "it must be one string, not %s: put it in quotes", describe(d.resolve(value)))
 		}
 		all[key] = text
 	})

@@ -182,7 +182,7 @@ func (d *Definition) faultKind(name string) fault.Kind {
 
 func (p param) accepted() string {
 	if p.Values == nil {
-		return "a text"
+		return "a string"
 	}
 	return fmt.Sprint("one of ", list(p.Values))
 }

@@ -47,7 +47,7 @@ func (d *Definition) checkImages(m *mistakes) {
 		switch name, err := d.imageName(n); {
 		case n.Image == "":
 		case d.Attach != nil:
-			m.add(path+".image", "the nodes under attach run already: remove image or attach")
+			m.add(path+".image", "attach describes an existing service: remove image or attach")
 		case err != nil:
 			m.addTemplate(path+".image", err)
 		case name == n.Image: // a var may get its value later

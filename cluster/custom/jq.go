@@ -51,7 +51,7 @@ func decodeJSON(text string) (value any, _ error) {
 	decoder.UseNumber() // a float64 would round long ids and times
 	err := decoder.Decode(&value)
 	if _, end := decoder.Token(); err != nil || !errors.Is(end, io.EOF) {
-		return nil, fmt.Errorf("the answer is no JSON: %.100q", text)
+		return nil, fmt.Errorf("the response is no JSON: %.100q", text)
 	}
 	return value, nil
 }
@@ -93,7 +93,7 @@ func findWith(text string, a answer, variables map[string]string) ([]any, error)
 		case isError && ctx.Err() != nil:
 			return nil, &cluster.LimitError{What: "the run of " + text, Limit: int(limit.Seconds()), Unit: "seconds"}
 		case isError:
-			return nil, fmt.Errorf("%s does not fit the answer %.100q: %w", text, a.text, err)
+			return nil, fmt.Errorf("%s does not fit the response %.100q: %w", text, a.text, err)
 		}
 		if results = append(results, result); len(results) > maxResults {
 			return nil, &cluster.LimitError{What: text, Limit: maxResults, Unit: "results"}

@@ -51,7 +51,7 @@ func checkShape(tokens token.Tokens) error {
 		case len(columns)+brackets > maxNesting:
 			return limitAt(t, "values are nested deeper than the limit of %d levels", maxNesting)
 		case i >= maxTokens:
-			return limitAt(t, "the file has more than the limit of %d keys, values and signs", maxTokens)
+			return limitAt(t, "the file has more than the limit of %d keys, values and other tokens", maxTokens)
 		}
 	}
 	return nil

@@ -53,8 +53,8 @@ func TestAnswerLimits(t *testing.T) {
 		}
 	})
 	for write, want := range map[string]string{
-		"request: PUT /":           "the answer is longer than the limit of 4 MiB",
-		"request: PUT /header":     "the header of the answer is longer than the limit of 1 MiB",
+		"request: PUT /":           "the response is longer than the limit of 4 MiB",
+		"request: PUT /header":     "the header of the response is longer than the limit of 1 MiB",
 		"command: 'yes'":           "the output of the command is longer than the limit of 4 MiB",
 		"command: sh -c 'yes >&2'": "the output of the command is longer than the limit of 4 MiB",
 	} {
@@ -81,9 +81,9 @@ func TestListLimits(t *testing.T) {
 		}[r.URL.Path])
 	})
 	for list, want := range map[string]string{
-		"request: GET /values":                           "the answer has more than the limit of 4194304 keys and values",
-		"request: GET /levels":                           "the answer has more than the limit of 10000 levels",
-		"request: GET /objects":                          "the answer has more than the limit of 1048576 objects and lists",
+		"request: GET /values":                           "the response has more than the limit of 4194304 keys and values",
+		"request: GET /levels":                           "the response has more than the limit of 10000 levels",
+		"request: GET /objects":                          "the response has more than the limit of 1048576 objects and lists",
 		"{request: 'GET /pages?{{.Page}}', timeout: 1m}": "the list has more than the limit of 10000 pages",
 		"request: GET /in-text":                          "<nil>",
 		"{request: GET /empty, result: '\"x\" * 100000 | until(false; ascii_downcase)'}": "limit of 3 seconds",

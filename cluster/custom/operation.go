@@ -22,7 +22,7 @@ func (o *Operation) check(add func(key, format string, args ...any)) {
 	for key, list := range map[string][]string{"ok": o.OK, "refused": o.Refused, "not_found": o.NotFound, "not_leader": o.NotLeader, "mismatch": o.Mismatch, "unknown": o.Unknown} {
 		for _, pattern := range list {
 			if kindOf(pattern) == code && !isCommand && !regexp.MustCompile(`^[1-5][0-9][0-9]$`).MatchString(pattern) {
-				add(key, "%s must be a status code from 100 to 599: numbers do not stand for words in the answer", pattern)
+				add(key, "%s must be a status code from 100 to 599: numbers do not stand for words in the response", pattern)
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func (o *Operation) value(a answer) (string, error) {
 	case err != nil:
 		return "", err
 	case len(results) == 0 || results[0] == nil:
-		return "", fmt.Errorf("%s finds nothing in the answer %.100q", o.Result, a.text)
+		return "", fmt.Errorf("%s finds nothing in the response %.100q", o.Result, a.text)
 	}
 	return toText(results[0]), nil
 }

@@ -60,7 +60,7 @@ func TestPages(t *testing.T) {
 		"cursor":              {"{request: 'GET /cursor?after={{.Next}}', result: .items, next: .next}", "", 3},
 		"link":                {"{request: GET /link, result: .items, next: .link}", "", 3},
 		"command":             {fmt.Sprintf("{command: 'curl -s \"http://%s/offset?n={{.Offset}}\"', result: .items}", address), "", 3},
-		"wrong path":          {"{request: 'GET /strict?n={{.Page}}9', result: .items}", "answer 404", 0},
+		"wrong path":          {"{request: 'GET /strict?n={{.Page}}9', result: .items}", "response 404", 0},
 		"ignored page number": {"{request: 'GET /other?n={{.Page}}', result: .items}", "key s.0 is on page 2 and on an earlier one", 0},
 		"no path":             {"{request: GET /cursor, result: .items, next: '\"x\"'}", "insert it into the request as {{.Next}}", 0},
 		"endless":             {"{request: 'GET /offset?n=30&after={{.Next}}', result: .items, next: '\"x\"'}", "the same page again: x", 0},

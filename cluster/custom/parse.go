@@ -88,9 +88,9 @@ func explainSyntax(err error) error {
 	message := syntax.GetMessage()
 	for _, usual := range []struct{ message, remedy string }{
 		{`'\t'`, "indent with spaces, not with tabs"},
-		{"flow map content", "put a text that begins with { in quotes"},
-		{"reserved character", "put the text in quotes"},
-		{"is not allowed in this context", `indent the keys of a section equally, and put a text with ": " in quotes`},
+		{"flow map content", "put a string that begins with { in quotes"},
+		{"reserved character", "put the string in quotes"},
+		{"is not allowed in this context", `indent the keys of a section equally, and put a string with ": " in quotes`},
 		{"unexpected key name", "a key ends with a colon and a space"},
 		{"non-map value", "a key ends with a colon and a space"},
 	} {

@@ -143,7 +143,7 @@ func TestPortAndTimeout(t *testing.T) {
 	if r := service.Write(t.Context(), node, cluster.Write{}); r.Outcome != cluster.Acknowledged {
 		t.Errorf("the write gives %+v", r)
 	}
-	if r := service.Delete(t.Context(), node, cluster.Deletion{}); !strings.Contains(fmt.Sprint(r.Err), "no answer within 20ms") {
+	if r := service.Delete(t.Context(), node, cluster.Deletion{}); !strings.Contains(fmt.Sprint(r.Err), "no response within 20ms") {
 		t.Errorf("the delete gives %+v", r)
 	}
 }

@@ -62,7 +62,7 @@ func (s *step) judge(got answer, err error) error {
 	}
 	found, err := find(o.Result, got)
 	if err == nil && (len(found) == 0 || found[0] == nil || found[0] == false) {
-		return &stepFailure{fmt.Sprintf("%s is not true of the answer: %s", o.Result, got.words())}
+		return &stepFailure{fmt.Sprintf("%s is not true of the response: %s", o.Result, got.words())}
 	}
 	return err
 }
@@ -80,5 +80,5 @@ func (a answer) words() string {
 }
 
 func withLimit(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("no response within %v", limit))
 }

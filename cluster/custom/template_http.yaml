@@ -22,14 +22,14 @@ node:
 write:
   request: PUT /keys/{{.Key}}
   body: "{{.Value}}"
-  # What answers mean: status codes, or words in the answer. Any other answer means that the write may have taken effect.
+  # What responses mean: status codes, or words in the response. Any other response means that the write may have taken effect.
   ok: [2xx]
   refused: [4xx]
 
 read:
   request: GET /keys/{{.Key}}
   not_found: [404]
-  # If the answer is JSON, a jq program finds the value:
+  # If the response is JSON, a jq program finds the value:
   # result: .value
 
 # An object with all values by key, or a list of objects with key and value. Remove it if there is no such request.

@@ -171,7 +171,7 @@ func (c *conn) readHeader(request *http.Request) (*http.Response, error) {
 	for {
 		response, err := http.ReadResponse(c.reader, request)
 		if err != nil && c.limited.N == 0 {
-			return nil, &bounded.LimitError{What: "the header of the answer", Limit: maxHeader}
+			return nil, &bounded.LimitError{What: "the header of the response", Limit: maxHeader}
 		}
 		if err != nil || response.StatusCode >= http.StatusOK {
 			return response, err

@@ -40,7 +40,7 @@ func dial(ctx context.Context, address string) (*connection, error) {
 	if deadline, ok := ctx.Deadline(); ok {
 		err = conn.SetDeadline(deadline)
 	}
-	return &connection{Conn: conn, reader: bufio.NewReader(&bounded.Reader{In: conn, What: "the answer", Limit: bounded.MaxPage})}, err
+	return &connection{Conn: conn, reader: bufio.NewReader(&bounded.Reader{In: conn, What: "the response", Limit: bounded.MaxPage})}, err
 }
 
 // send sends commands together.
@@ -66,7 +66,7 @@ func (c *connection) receiveAt(level int) ([]string, error) {
 	}
 	line := strings.TrimSuffix(string(raw), "\r\n")
 	if line == "" {
-		return nil, errors.New("an empty answer")
+		return nil, errors.New("an empty response")
 	}
 	kind, rest := line[0], line[1:]
 	if kind == '+' || kind == ':' {
@@ -78,15 +78,15 @@ func (c *connection) receiveAt(level int) ([]string, error) {
 	size, err := strconv.Atoi(rest)
 	switch {
 	case err != nil || kind != '$' && kind != '*':
-		return nil, fmt.Errorf("an answer of an unknown kind: %.100q", line)
+		return nil, fmt.Errorf("a response of an unknown kind: %.100q", line)
 	case size < 0:
 		return nil, errNil
 	case kind == '$' && size > bounded.MaxPage:
-		return nil, &cluster.LimitError{What: "the answer", Limit: bounded.MaxPage}
+		return nil, &cluster.LimitError{What: "the response", Limit: bounded.MaxPage}
 	case kind == '*' && size > bounded.MaxValues-c.values:
-		return nil, &cluster.LimitError{What: "the answer", Limit: bounded.MaxValues, Unit: "values"}
+		return nil, &cluster.LimitError{What: "the response", Limit: bounded.MaxValues, Unit: "values"}
 	case level > maxLevels:
-		return nil, &cluster.LimitError{What: "the answer", Limit: maxLevels, Unit: "levels"}
+		return nil, &cluster.LimitError{What: "the response", Limit: maxLevels, Unit: "levels"}
 	case kind == '$':
 		text := make([]byte, size+len("\r\n"))
 		_, err := io.ReadFull(c.reader, text)

@@ -34,12 +34,12 @@ func TestEndlessAnswers(t *testing.T) {
 		"postgres": postgres.New(postgres.Options{Timeout: time.Minute}),
 	}
 	for i, test := range []struct{ system, beginning, repeated, want string }{
-		{"ai-memory", http, mebi, "the answer is longer than the limit of 64 MiB"},
-		{"etcd", http, mebi, "the answer is longer than the limit of 64 MiB"},
-		{"etcd", "HTTP/1.1 200 OK\r\nContent-Length: 20000\r\n\r\n", "[", "the answer has more than the limit of 10000 levels"},
-		{"redis", "", "*1\r\n", "the answer has more than the limit of 16 levels"},
-		{"redis", "", "*3000000\r\n", "the answer has more than the limit of 4194304 values"},
-		{"redis", "*100\r\n", "$1048576\r\n" + mebi + "\r\n", "the answer is longer than the limit of 64 MiB"},
+		{"ai-memory", http, mebi, "the response is longer than the limit of 64 MiB"},
+		{"etcd", http, mebi, "the response is longer than the limit of 64 MiB"},
+		{"etcd", "HTTP/1.1 200 OK\r\nContent-Length: 20000\r\n\r\n", "[", "the response has more than the limit of 10000 levels"},
+		{"redis", "", "*1\r\n", "the response has more than the limit of 16 levels"},
+		{"redis", "", "*3000000\r\n", "the response has more than the limit of 4194304 values"},
+		{"redis", "*100\r\n", "$1048576\r\n" + mebi + "\r\n", "the response is longer than the limit of 64 MiB"},
 		{"nats", "PONG\r\n", "HMSG s 1 30 1048606\r\nNATS/1.0\r\nNats-Sequence: 1\r\n\r\n" + mebi + "\r\n", "the list is longer than the limit of 128 MiB"},
 		{"postgres", loggedIn + column, "D\x00\x10\x00\x0a\x00\x01\x00\x10\x00\x00" + mebi, "the list is longer than the limit of 128 MiB"},
 		{"postgres", loggedIn + column, "D\x10\x00\x00\x00", "a row is longer than the limit of 64 MiB"},

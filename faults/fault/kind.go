@@ -1,4 +1,4 @@
-// Package fault defines faults, and has the helpers that their authors need. The built-in faults use nothing else.
+// Package fault defines faults, and has the helpers that their authors need. The built-in faults implement the same interfaces.
 //
 // A Kind describes a fault and builds an Injector from parameters. The injector chooses nodes of a Target, changes them, and
 // returns Target.Active with its evidence and a function that heals. A campaign sets the times of the evidence itself, and

@@ -59,7 +59,7 @@ func TestParseCompletesAFault(t *testing.T) {
 	if f.Text != `touch(node=2,path="",times=1,for=1s)` || f.Duration != time.Second || f.Spec.ConflictKey != "touch" || !f.Spec.Coverage.Overlap {
 		t.Errorf("got %#v", f)
 	}
-	const want = "fault touch: node=2 is not in a cluster of 2: give any, peer, primary, or a node number from 0 to 62"
+	const want = "fault touch: node=2 is not in a cluster of 2: give any, peer, primary, or a node number"
 	if err := f.CheckNodes(2); err == nil || err.Error() != want || f.CheckNodes(3) != nil {
 		t.Errorf("got %v, want %s", err, want)
 	}

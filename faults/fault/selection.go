@@ -31,7 +31,7 @@ type NodeChoice struct {
 	role   uint64 // its nodes, one bit each
 }
 
-const nodeChoices = "any, peer, primary, or a node number from 0 to 62"
+const nodeChoices = "any, peer, primary, or a node number"
 
 // NodeParam declares a parameter for Params.Node.
 func NodeParam(name, value, help string) Param {
@@ -98,7 +98,7 @@ type NodeSet struct {
 	nodes uint64 // one bit each; 0 for a word
 }
 
-const nodeSets = "all, any, minority, primary, or node numbers from 0 to 62 joined by +, such as 0 or 0+2"
+const nodeSets = "all, any, minority, primary, or node numbers joined by +, such as 0 or 0+2"
 
 // NodeSetParam declares a parameter for Params.NodeSet.
 func NodeSetParam(name, value, help string) Param {

@@ -81,7 +81,7 @@ func (s *scanner) value(want string) (string, error) {
 	}
 	quoted, err := strconv.QuotedPrefix(s.text[s.offset:])
 	if err != nil {
-		return "", s.expected(`a text with a closing quote, in which \" is a quote and \\ a backslash,`)
+		return "", s.expected(`a string with a closing quote, in which \" is a quote and \\ a backslash,`)
 	}
 	s.offset += len(quoted)
 	return strconv.Unquote(quoted)

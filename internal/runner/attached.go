@@ -25,8 +25,8 @@ func (v *validation) attached(p *Plan) {
 		return
 	}
 	v.check(p.Nodes == nodes, "nodes", "%s has %d nodes under attach, not %d", p.Service.Name, nodes, p.Nodes)
-	v.check(p.Parallel <= 1, "parallel", "%s runs already, so it takes one cycle at a time", p.Service.Name)
-	v.check(p.Reuse <= 1, "reuse", "%s runs already, so all cycles use the same cluster anyway", p.Service.Name)
+	v.check(p.Parallel <= 1, "parallel", "%s is an existing service, so it takes one cycle at a time", p.Service.Name)
+	v.check(p.Reuse <= 1, "reuse", "%s is an existing service, so all cycles use the same cluster anyway", p.Service.Name)
 	if len(p.Schedules) > 0 && p.Service.Open != nil {
 		server := p.open(p.Schedules[0])
 		_, hasKeys := server.(cluster.System)

@@ -220,6 +220,6 @@ func TestPictureOfTheDocumentationIsCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(stored) != string(charts.Timeline(&h).Document()) {
-		t.Error("docs/timeline.svg is outdated: run make pictures")
+		t.Error("docs/timeline.svg is outdated: run make charts")
 	}
 }

@@ -52,7 +52,7 @@ func ParseDatabase(text string, environ []string) (Database, error) {
 
 // Check returns an error if the database cannot be reached, or if the user cannot create tables in it. It changes nothing.
 func (d Database) Check(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, connectTimeout, fmt.Errorf("no answer within %v", connectTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, connectTimeout, fmt.Errorf("no response within %v", connectTimeout))
 	defer cancel()
 	err := d.tryToCreateTables(ctx)
 	if err == nil {

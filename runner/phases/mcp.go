@@ -42,7 +42,7 @@ func parseTools(output []byte) (int, error) {
 				} `json:"result"`
 			}
 			if err := json.Unmarshal(line, &answer); err != nil {
-				return 0, fmt.Errorf("read an answer of the MCP server: %w", err)
+				return 0, fmt.Errorf("read a response of the MCP server: %w", err)
 			}
 			initialized = initialized || answer.ID == 1 && answer.Result.ProtocolVersion != ""
 			for _, tool := range answer.Result.Tools {

@@ -20,6 +20,7 @@ func parseHelp(text string) (commands, flags []string) {
 		switch {
 		case !strings.HasPrefix(line, " "):
 			section = strings.Trim(line, ":\n")
+		case strings.HasPrefix(line, strings.Repeat(" ", 12)): // it continues an explanation
 		case section == "COMMANDS" && entry.MatchString(line):
 			commands = append(commands, strings.Split(entry.FindStringSubmatch(line)[1], ", ")...)
 		case section == "FLAGS" || strings.HasSuffix(section, "OPTIONS"):

@@ -128,7 +128,7 @@ func TestComparisons(t *testing.T) {
 	t.Parallel()
 	released := decode(t, `{"rows": [{"id": 1, "note": null}], "time": 1, "tags": ["a"]}`)
 	current := decode(t, `{"rows": [{"id": "1", "new": 1}], "time": 2, "tags": []}`)
-	commands, flags := parseHelp("COMMANDS:\n   list, ls  a list\n\nFLAGS\n   --for D, -f D  as with, --other\n")
+	commands, flags := parseHelp("COMMANDS:\n   list, ls  a list\n\nFLAGS\n Common:\n   --for D, -f D  as with, --other\n                  --wrapped\n")
 	for name, test := range map[string]struct{ got, want any }{
 		"fields":      {fields(at(released, "rows")), set{"[].id": true, "[].id as float64": true, "[].note": true}},
 		"lost values": {lostValues("", released, current, "time"), []string{".rows[0].id is 1, but was 1", ".tags has 0 items, but had 1"}},

@@ -57,7 +57,7 @@ func TestBrokenDescribedFaults(t *testing.T) {
 		want   string
 	}{
 		"inject fails":   {`f: {inject: "sh -c 'echo no licence >&2; exit 7'", evidence: test -e x, heal: rm x}`, 3, "exit status 7: no licence"},
-		"inject hangs":   {`f: {inject: {command: sleep 600, timeout: 100ms}, evidence: test -e x, heal: rm x}`, 3, "no answer within 100ms"},
+		"inject hangs":   {`f: {inject: {command: sleep 600, timeout: 100ms}, evidence: test -e x, heal: rm x}`, 3, "no response within 100ms"},
 		"endless output": {`f: {inject: "yes", evidence: test -e x, heal: rm x}`, 3, "limit of 4 MiB"},
 		"no effect":      {`f: {inject: "true", evidence: {command: test -e x, timeout: 200ms}, heal: "true"}`, 3, "no effect after inject"},
 		"heal fails":     {`f: {inject: touch x, evidence: test -e x, heal: "sh -c 'echo stuck; exit 1'"}`, 5, "exit status 1: stuck"},

@@ -22,7 +22,7 @@ func HTTPError() fault.Kind {
 		fault.Param{Name: "path", Default: "/", Range: "a path that starts with /", Help: "affect only requests whose path starts with this"},
 		fault.Param{
 			Name: "delivered", Default: "false", Range: "true or false",
-			Help: "true: the node gets the request, and the error replaces its answer",
+			Help: "true: the node gets the request, and the error replaces its response",
 		})
 }
 

@@ -20,7 +20,7 @@ import (
 
 // DropAcks loses the answers to requests.
 func DropAcks() fault.Kind {
-	k := proxied("drop_acks", "deliver requests between nodes, but lose the answers", proxy.DropAcks)
+	k := proxied("drop_acks", "deliver requests between nodes, but lose the responses", proxy.DropAcks)
 	k.Variants = append(k.Variants, "direction=both", "direction=in", "direction=out")
 	k.Spec.Aliases = []string{"drop_random_acks"}
 	k.AliasParams = map[string]map[string]string{"drop_random_acks": {"node": "peer", "direction": "in"}}

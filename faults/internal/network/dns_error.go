@@ -22,7 +22,7 @@ func DNSError() fault.Kind {
 				fault.NodeSetParam("peers", "all", "the nodes whose names cannot be resolved; any is a random other node"),
 				{
 					Name: "error", Default: string(lab.ServerFailure), Range: "servfail, nxdomain or timeout",
-					Help: "servfail: a temporary error; nxdomain: the name does not exist; timeout: no answer",
+					Help: "servfail: a temporary error; nxdomain: the name does not exist; timeout: no response",
 				},
 				fault.DurationParam("for", "1s", "how long queries fail"),
 			},

@@ -56,7 +56,7 @@ func readSide(p *fault.Params) side { return side{p.NodeSet("nodes"), p.PortSet(
 func sideParam(value string) fault.Param {
 	return fault.Param{
 		Name: "nodes", Default: value,
-		Range: "any, minority, primary, or node numbers from 0 to 62 joined by +, such as 0 or 0+2",
+		Range: "any, minority, primary, or node numbers joined by +, such as 0 or 0+2",
 		Help:  "the nodes to cut off; several nodes still reach each other; any is a random node, minority are random nodes",
 	}
 }

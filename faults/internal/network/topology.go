@@ -50,7 +50,7 @@ func Bridge() fault.Kind {
 
 func membersParam() fault.Param {
 	return fault.Param{
-		Name: "nodes", Default: "all", Range: "all, or at least three node numbers from 0 to 62 joined by +, such as 0+1+2",
+		Name: "nodes", Default: "all", Range: "all, or at least three node numbers joined by +, such as 0+1+2",
 		Help: "the nodes that take part; others keep all their links",
 	}
 }

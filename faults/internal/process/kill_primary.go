@@ -22,7 +22,7 @@ func KillPrimary() fault.Kind {
 			Summary: "kill the primary (SIGKILL) while writes are in flight",
 			Params: []fault.Param{{
 				Name: "exact", Default: "false", Range: "true or false",
-				Help: "stop the primary first, read the answers it has already sent, and kill it only if at least one request is still unanswered",
+				Help: "stop the primary first, read the responses it has already sent, and kill it only if at least one request is still unanswered",
 			}},
 			ConflictKey: "process",
 			Coverage:    fault.Coverage{MidWrite: true},
@@ -89,7 +89,7 @@ func drain(ctx context.Context, requests fault.Requests) (unanswered int, err er
 	ctx, cancel := context.WithTimeoutCause(ctx, drainTimeout, fmt.Errorf("not drained within %v", drainTimeout))
 	defer cancel()
 	if unanswered, err = requests.Drain(ctx); err != nil {
-		return 0, fmt.Errorf("read the answers that have arrived: %w", err)
+		return 0, fmt.Errorf("read the responses that have arrived: %w", err)
 	}
 	if unanswered == 0 {
 		return 0, &fault.NoTargetError{Reason: "every request was answered when the primary stopped; use more concurrent requests"}

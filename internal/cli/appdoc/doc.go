@@ -1,2 +1,2 @@
-// Package appdoc writes the manual page and the shell completions of a program from its commands and flags.
+// Package appdoc writes the help, the manual page and the shell completions of a program from its commands and flags.
 package appdoc

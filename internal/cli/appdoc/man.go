@@ -6,7 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Section is a section of a manual page that explains names.
+// Section is a part of a manual page or of help that explains names.
 type Section struct {
 	Title string
 	Items []Item

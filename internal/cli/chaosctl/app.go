@@ -3,35 +3,15 @@ package chaosctl
 import (
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/cli/appdoc"
 	"chaosctl/internal/sys/buildinfo"
 )
-
-const appHelp = `chaosctl injects faults into a replicated service and checks that it keeps its guarantees.
-
-EXAMPLES
-   chaosctl run --fault kill_primary_mid_write --cycles 50
-   chaosctl run --fault 'partition(for=2s)' --fault pause --cycles 20 --parallel 4
-
-COMMANDS{{range .VisibleCommands}}
-   {{printf "%-12s" .Name}} {{.Usage}}{{end}}
-
-Run "chaosctl help COMMAND" for the flags of a command.
-`
-
-const commandHelp = `{{.Usage}}
-{{if .Description}}
-{{.Description}}
-{{end}}{{if .VisibleFlags}}
-FLAGS{{range .VisibleFlags}}
-   {{.}}{{end}}
-{{end}}`
 
 func newApp(env Env) *cli.App {
 	app := &cli.App{
 		Name:                      "chaosctl",
 		Usage:                     "inject faults into a replicated service and check its guarantees",
 		Version:                   buildinfo.Read().String(),
-		CustomAppHelpTemplate:     appHelp,
 		Reader:                    env.Stdin,
 		Writer:                    env.Stdout,
 		ErrWriter:                 env.Stderr,
@@ -63,11 +43,13 @@ func newApp(env Env) *cli.App {
 	}
 	for _, command := range app.Commands {
 		command.OnUsageError = onUsageError
-		command.CustomHelpTemplate = commandHelp
+		command.Description = appdoc.Reflow(command.Description)
+		command.CustomHelpTemplate = asTemplate(commandHelp(command))
 		command.HideHelpCommand = true
 		if command.Before == nil {
 			command.Before = noArguments
 		}
 	}
+	app.CustomAppHelpTemplate = asTemplate(appHelp(app))
 	return app
 }

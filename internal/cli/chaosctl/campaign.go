@@ -27,13 +27,13 @@ const campaignHelp = `The command decides whether a version of ai-memory can be 
    3 migration    1000 memories move from SQLite to PostgreSQL and back
    4 chaos        faults hit a cluster while clients write, as in chaosctl run
 
-The campaign passes only if every phase ran and passed.
+The release test passes only if every phase ran and passed.
 
 EXAMPLES
-   chaosctl campaign --id release-1.4 --ref v1.4.0
-   chaosctl campaign --cycles 5 --fault kill_primary_mid_write --fault pause
-   chaosctl campaign --hosts a,b,c
-   chaosctl campaign --postgres postgres://ann@localhost/empty
+   chaosctl release-test --id release-1.4 --ref v1.4.0
+   chaosctl release-test --cycles 5 --fault kill_primary_mid_write --fault pause
+   chaosctl release-test --hosts a,b,c
+   chaosctl release-test --postgres postgres://ann@localhost/empty
 
 EXIT STATUS
    0 pass   1 fail   2 usage error   3 inconclusive   4 refused, nothing was started
@@ -45,7 +45,8 @@ ENVIRONMENT
 
 func campaignCommand(env Env) *cli.Command {
 	return &cli.Command{
-		Name:        "campaign",
+		Name:        "release-test",
+		Aliases:     []string{"campaign"},
 		Usage:       "run the four phases of a release test for ai-memory",
 		Description: campaignHelp,
 		Flags: slices.Concat([]cli.Flag{
@@ -53,7 +54,7 @@ func campaignCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagPostgres, DefaultText: "start a server if PostgreSQL is installed", Usage: "migrate to the PostgreSQL database `URL`, which keeps the memories"},
 			&cli.StringSliceFlag{Name: flagFault, DefaultText: "those of ai-memory's own release test", Usage: "inject `FAULT` in phase 4; repeat the flag for more faults; all means every fault"},
 			&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, Usage: "run `N` cycles per fault"},
-		}, hostFlags(hostsOfNodes), workerFlags(), campaignFlags(runner.DefaultSettleTimeout, defaultTexts{parallel: "one per processor, or 1 on other hosts; with workers, all that they offer"}), automationFlags(), presentationFlags(formatText, formatJSON, formatJUnit)),
+		}, hostFlags(hostsOfNodes), workerFlags(), campaignFlags(runner.DefaultSettleTimeout, defaultTexts{parallel: "one per processor, or 1 on other hosts; with workers, all that they offer"}), automationFlags(), presentationFlags(printsStages+", and every check", formatText, formatJSON, formatJUnit)),
 		Action: env.campaign,
 	}
 }

@@ -34,11 +34,17 @@ func campaignFlags(settleTimeout time.Duration, texts defaultTexts) []cli.Flag {
 	}
 }
 
-func presentationFlags(formats ...string) []cli.Flag {
+// What --verbose adds to the output of a command.
+const (
+	printsStages = "print every stage of every cycle"
+	printsTables = printsStages + ", and the tables of the result"
+)
+
+func presentationFlags(verbose string, formats ...string) []cli.Flag {
 	return []cli.Flag{
 		outputFlag(formats...),
 		&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print nothing on a pass, and a short report otherwise"},
-		&cli.BoolFlag{Name: flagVerbose, DisableDefaultText: true, Usage: "print every stage of every cycle"},
+		&cli.BoolFlag{Name: flagVerbose, DisableDefaultText: true, Usage: verbose},
 	}
 }
 

@@ -24,7 +24,7 @@ const checkHelp = `Usage: chaosctl check [FLAGS] RUN...
 
 A RUN is a campaign's folder or a records file. Cycles are evaluated from their stored histories. A cycle
 without one is evaluated from its record, and passes only if the record holds all the evidence. The command
-starts no servers and changes no files. With --jepsen it judges a history of Jepsen instead.
+starts no servers and changes no files. With --jepsen it judges a Jepsen history instead.
 
 EXAMPLES
    chaosctl check runs/20261125T015025Z-7d3cded570efaad5
@@ -39,11 +39,11 @@ EXIT STATUS
 func checkCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:        "check",
-		Usage:       "evaluate stored campaigns again with the current checkers, or a history of Jepsen",
+		Usage:       "evaluate stored campaigns again with the current checkers, or a Jepsen history",
 		ArgsUsage:   "RUN...",
 		Description: checkHelp,
 		Before:      checkArguments,
-		Flags:       append(presentationFlags(formatText, formatJSON, formatJUnit), jepsenFlags()...),
+		Flags:       append(presentationFlags("print the tables of the result", formatText, formatJSON, formatJUnit), jepsenFlags()...),
 		Action:      env.readOnly(env.check),
 	}
 }

@@ -29,8 +29,8 @@ EXAMPLES
    chaosctl compare --output json runs/v1 runs/v2 | jq '.faults[].lossy'
 
 EXIT STATUS
-   0 compared   1 B fails or loses writes more often (with --fail-on-worse)   2 usage error or no such run
-   3 a run is unreadable or has no cycles   130, 143 interrupted`
+   0 compared   1 B fails or loses writes more often (with --fail-on-worse)
+   2 usage error or no such run   3 a run is unreadable or has no cycles   130, 143 interrupted`
 
 func compareCommand(env Env) *cli.Command {
 	return &cli.Command{

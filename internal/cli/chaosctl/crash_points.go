@@ -52,7 +52,8 @@ EXAMPLES
    chaosctl crash-points runs/crash-points/ID --point 17
 
 EXIT STATUS
-   0 pass   1 fail   2 usage error   3 inconclusive   4 refused, nothing was started   130, 143 interrupted`,
+   0 pass   1 fail   2 usage error   3 inconclusive   4 refused, nothing was started
+   130, 143 interrupted`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 			binFlag(), setFlag(),
@@ -104,7 +105,7 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *runner
 	q.Faults, q.Nodes, q.Quorum, q.Reuse, q.Concurrency = []string{"none"}, 1, 1, 1, c.Int(flagConcurrency)
 	q.Out = filepath.Join(q.Out, crashPointsName)
 	if _, r, err := q.Resolve(env.Registry); err == nil && r.Labs[0].Attached > 0 {
-		return t, nil, usageError("--%s: %s runs already, and its disks belong to its owner", flagSystem, q.System)
+		return t, nil, usageError("--%s: %s is an existing service, and its disks belong to its owner", flagSystem, q.System)
 	}
 	p, err := env.newPlan(c, q)
 	if err != nil {

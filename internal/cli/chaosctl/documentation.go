@@ -82,7 +82,7 @@ func (env Env) flagValues(command, flag string) []string {
 		switch command {
 		case "run":
 			return []string{formatText, formatJSON, formatJSONL, formatJUnit}
-		case "check", "campaign":
+		case "check", "release-test":
 			return []string{formatText, formatJSON, formatJUnit}
 		}
 		return []string{formatText, formatJSON}

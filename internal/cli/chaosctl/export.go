@@ -46,7 +46,7 @@ EXIT STATUS
 func exportCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:        "export",
-		Usage:       "print a stored campaign as JUnit, Markdown, Prometheus metrics, CSV or a history for Jepsen",
+		Usage:       "print a campaign as JUnit, Markdown, Prometheus metrics, CSV or a Jepsen history",
 		ArgsUsage:   "RUN",
 		Description: exportHelp,
 		Before:      argumentCount(1, 1, "one run"),

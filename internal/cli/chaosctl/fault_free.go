@@ -47,7 +47,7 @@ EXIT STATUS
    0 everything works   1 something does not   2 usage error   4 refused, nothing was started`,
 		Flags: append([]cli.Flag{
 			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), outputFlag(formatText, formatJSON),
-			&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "on a service that runs already, also restart a node and try the described faults"},
+			&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "on an existing service, also restart a node and try the described faults"},
 			&cli.StringFlag{Name: flagLogs, Value: filepath.Join(campaign.DefaultOut, "check-system"), Usage: "keep the logs of the nodes in `FOLDER`"},
 		}, hostFlags(hostsOfNodes)...),
 		Before: argumentCount(1, 1, "one system"),
@@ -60,7 +60,7 @@ func benchCommand(env Env) *cli.Command {
 		Name:      "bench",
 		Usage:     "measure the speed of a system without faults",
 		ArgsUsage: "SYSTEM",
-		Description: `Each client waits for its answer before it writes again.
+		Description: `Each client waits for its response before it writes again.
 
 EXAMPLES
    chaosctl bench etcd
@@ -197,7 +197,7 @@ func (env Env) bench(c *cli.Context) error {
 		return err
 	}
 	if task.Attached {
-		return usageError("%s runs already, and bench would overload it: use chaosctl run --fault none --rate OPS", c.Args().First())
+		return usageError("%s is an existing service, and bench would overload it: use chaosctl run --fault none --rate OPS", c.Args().First())
 	}
 	if dir := c.String(flagCampaign); dir != "" {
 		if _, err := os.Stat(dir); err != nil {

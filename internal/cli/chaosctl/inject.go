@@ -25,7 +25,7 @@ import (
 
 const injectHelp = `Usage: chaosctl inject --system FILE [FLAGS] FAULT [-- COMMAND...]
 
-The service runs already: FILE has the key attach. The fault lasts while COMMAND runs. Without a command, it lasts
+FILE describes an existing service with the key attach. The fault lasts while COMMAND runs. Without a command, it lasts
 as long as --for or its parameter for says, or else until Ctrl-C. Killed nodes stay down for that time.
 No key is written. If the service stays unhealthy, the fault is healed early and COMMAND gets SIGTERM.
 
@@ -47,7 +47,7 @@ const (
 func injectCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:        "inject",
-		Usage:       "hold one fault on a service that runs already, without a workload",
+		Usage:       "hold one fault on an existing service, without a workload",
 		ArgsUsage:   "FAULT [-- COMMAND...]",
 		Description: injectHelp,
 		Flags: slices.Concat([]cli.Flag{

@@ -35,7 +35,7 @@ func isolationFlag() cli.Flag {
 
 func jepsenFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: flagJepsen, Usage: "judge the history of Jepsen in `FILE`, in EDN or JSON, instead of runs"},
+		&cli.StringFlag{Name: flagJepsen, Usage: "judge the Jepsen history in `FILE`, in EDN or JSON, instead of runs"},
 		&cli.StringFlag{Name: flagModel, Usage: "read that history as `MODEL`: list-append, cas-register"},
 		isolationFlag(),
 		&cli.DurationFlag{Name: flagTimeout, Value: time.Minute, Usage: "call that history inconclusive after `DURATION`"},
@@ -71,7 +71,7 @@ func (env Env) checkJepsen(c *cli.Context) error {
 	case c.Duration(flagTimeout) <= 0:
 		return usageError("--%s: %v must be above 0", flagTimeout, c.Duration(flagTimeout))
 	case c.String(flagOutput) == formatJUnit:
-		return usageError("--%s: a history of Jepsen has no cycles for %s: use %s or %s", flagOutput, formatJUnit, formatText, formatJSON)
+		return usageError("--%s: a Jepsen history has no cycles for %s: use %s or %s", flagOutput, formatJUnit, formatText, formatJSON)
 	}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {

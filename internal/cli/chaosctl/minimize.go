@@ -31,8 +31,9 @@ EXAMPLES
    chaosctl minimize runs/nightly --fault 'partition(for=2s) then kill' --check acked_lost --for 20m
 
 EXIT STATUS
-   0 a failing command was found   2 usage error, or no cycle has failed   3 the failure did not happen again
-   4 refused, nothing was started   5 a fault may still be active   130, 143 interrupted`
+   0 a failing command was found   2 usage error, or no cycle has failed
+   3 the failure did not happen again   4 refused, nothing was started
+   5 a fault may still be active   130, 143 interrupted`
 
 func minimizeCommand(env Env) *cli.Command {
 	return &cli.Command{
@@ -118,7 +119,7 @@ func (env Env) findFailure(c *cli.Context) (*minimize.Failure, runner.Campaign, 
 	case limits.For == 0:
 		return nil, limits, usageError("--%s: 0s must be from 1s to %v", flagFor, runner.MaxFor)
 	case stored.Attached() != nil:
-		return nil, limits, usageError("%s ran on a service that runs already: minimize needs a new cluster for each cycle", c.Args().First())
+		return nil, limits, usageError("%s ran on an existing service: minimize needs a new cluster for each cycle", c.Args().First())
 	}
 	if _, err := runner.NewPlan(stored.Registry, limits); err != nil {
 		return nil, limits, err

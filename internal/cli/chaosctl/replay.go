@@ -29,7 +29,7 @@ func replayCommand(env Env) *cli.Command {
 			&cli.IntFlag{Name: flagCycle, DefaultText: "required", Usage: "run cycle `N`"},
 			&cli.StringFlag{Name: flagFault, Usage: "run the cycle of `FAULT`; needed if the campaign has several faults"},
 			pluginsFlag(),
-		}, append(attachFlags(), presentationFlags(formatText, formatJSON, formatJSONL)...)...),
+		}, append(attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL)...)...),
 		Before: argumentCount(1, 1, "one campaign's folder"),
 		Action: func(c *cli.Context) error {
 			stored, err := env.openPlan(c, c.Args().First())

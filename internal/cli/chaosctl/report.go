@@ -21,7 +21,8 @@ EXAMPLES
    chaosctl report --out public runs/20261125T015025Z-7d3cded570efaad5
 
 EXIT STATUS
-   0 the site is complete   2 usage error or no such campaign   3 a campaign is unreadable   130, 143 interrupted`
+   0 the site is complete   2 usage error or no such campaign   3 a campaign is unreadable
+   130, 143 interrupted`
 
 func reportCommand(env Env) *cli.Command {
 	return &cli.Command{

@@ -19,6 +19,7 @@ writes are in flight, heals it, waits until the nodes agree, and checks that the
 
 EXAMPLES
    chaosctl run
+   chaosctl run --system my-service.yaml
    chaosctl run --fault kill_primary_mid_write --cycles 50
    chaosctl run --fault all --cycles 20 --parallel 4
    chaosctl run --fault pause --cycles 2000 --stop-when 'loss<0.005@0.95'

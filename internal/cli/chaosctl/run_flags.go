@@ -74,14 +74,14 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.IntFlag{Name: flagReuse, Value: 1, DefaultText: ofSystem(1), Usage: "run up to `N` cycles on one cluster, each with keys of its own; a cycle that does not pass ends its cluster"},
 		&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "run `WORKLOAD`: " + strings.Join(env.Registry.WorkloadNames(), ", ")},
 		&cli.Float64Flag{
-			Name: flagRate, Usage: "start `OPS` operations per second, even if earlier ones have no answer yet",
-			DefaultText: ofSystem("each client waits for its answer"),
+			Name: flagRate, Usage: "start `OPS` operations per second, even if earlier ones have no response yet",
+			DefaultText: ofSystem("each client waits for its response"),
 		},
 		&cli.Float64Flag{Name: flagProbeRate, Value: runner.DefaultProbeRate, Usage: "send `N` further writes per second and node, until the service has recovered"},
 		&cli.IntFlag{Name: flagConcurrency, Value: runner.DefaultConcurrency, DefaultText: ofSystem(runner.DefaultConcurrency), Usage: "use `N` concurrent clients"},
 		&cli.StringFlag{
 			Name: flagGuarantees, DefaultText: "those of the system",
-			Usage: "check these `GUARANTEES`, such as durable,converges; none disables all. Other violations are reported but do not fail a cycle",
+			Usage: "check these `GUARANTEES`, such as durable,converges; none disables all; a key of a description, such as synced=false, changes only that one. Other violations are reported but do not fail a cycle",
 		},
 		isolationFlag(),
 		&cli.Float64Flag{Name: flagThreshold, Value: runner.DefaultThreshold, Usage: "require a convergence bound of at least `FRACTION`"},
@@ -89,9 +89,9 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.DurationFlag{Name: flagQuorumTimeout, Value: runner.DefaultQuorumTimeout, Usage: "let a write wait `DURATION` for its quorum"},
 		&cli.BoolFlag{Name: flagFailFast, DisableDefaultText: true, Usage: "stop the campaign at the first failed cycle"},
 		&cli.StringFlag{Name: flagStopWhen, Usage: "stop the campaign when a sequential `TEST` such as 'loss<0.005@0.95' has decided"},
-		&cli.StringSliceFlag{Name: flagGate, Usage: "fail unless a time stays below a limit, such as 'failover_p95<2s' or 'write_p99<500ms'; repeat the flag for more gates; see docs/automation.md for `GATE`"},
+		&cli.StringSliceFlag{Name: flagGate, Usage: "fail unless a time meets `GATE`, such as 'outage_max<5s' or 'write_p99<500ms'; outage_p50 to outage_max limit how long clients got no acknowledgement; repeat the flag for more gates; see docs/automation.md"},
 		&cli.BoolFlag{Name: flagSeedLoss, DisableDefaultText: true, Usage: "remove an acknowledged write first; the campaign is inconclusive unless this loss is reported"},
 		uiFlag(),
 		&cli.StringFlag{Name: flagResume, Usage: "continue the campaign in `FOLDER` with its own settings"},
-	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultSettleTimeout, texts), automationFlags(), presentationFlags(formatText, formatJSON, formatJSONL, formatJUnit))
+	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultSettleTimeout, texts), automationFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit))
 }

@@ -43,8 +43,9 @@ EXAMPLES
    chaosctl selftest --for 2m --output json
 
 EXIT STATUS
-   0 at least 90 % of the mutants were caught and the healthy server passed   1 otherwise   2 usage error
-   4 refused, nothing was started   5 a fault may still be active   130, 143 interrupted`
+   0 at least 90 % of the mutants were caught and the healthy server passed   1 otherwise
+   2 usage error   4 refused, nothing was started   5 a fault may still be active
+   130, 143 interrupted`
 
 func selftestCommand(env Env) *cli.Command {
 	return &cli.Command{
@@ -58,7 +59,7 @@ func selftestCommand(env Env) *cli.Command {
 			&cli.StringSliceFlag{Name: flagMutant, DefaultText: "all", Usage: "run the mutant `NAME`; repeat the flag for more"},
 			&cli.StringFlag{Name: flagMutants, DefaultText: mutation.Program + " next to chaosctl", Usage: "use the mutants in `PROGRAM`"},
 			formerCyclesFlag(),
-		}, campaignFlags(selftestSettle, defaultTexts{parallel: "one per processor"}), presentationFlags(formatText, formatJSON)),
+		}, campaignFlags(selftestSettle, defaultTexts{parallel: "one per processor"}), presentationFlags(printsStages, formatText, formatJSON)),
 		Action: env.selftest,
 	}
 }

@@ -138,7 +138,7 @@ func begin(ctx context.Context, name string, s stream, settings settings) (*Agen
 		s.release()
 	})
 	patience := callerPatience(settings.Lease)
-	silence := time.AfterFunc(patience, func() { lose(fmt.Sprintf("no answer for %v", patience)) })
+	silence := time.AfterFunc(patience, func() { lose(fmt.Sprintf("no response for %v", patience)) })
 	go func() {
 		defer close(a.ended)
 		defer silence.Stop()

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrUnconfirmed reports that the user has not yet allowed faults on a service.
-var ErrUnconfirmed = errors.New("the service runs already, and the first run on it must be confirmed")
+var ErrUnconfirmed = errors.New("the first run on an existing service must be confirmed")
 
 // Consent says whether the user allows changes to a service.
 type Consent int

@@ -30,7 +30,7 @@ func (s *service) Attached() *attach.Service { return &attach.Service{HealthInte
 
 func (s *service) Health(_ context.Context, n cluster.NodeConfig) error {
 	if slices.Contains(*s.failing.Load(), n.Index) {
-		return errors.New("no answer")
+		return errors.New("no response")
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func TestUnhealthyBeforeAFault(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		_, m := watch(t, 1)
-		const want = "the service is unhealthy, so no fault is injected: node 1 (b:1): no answer"
+		const want = "the service is unhealthy, so no fault is injected: node 1 (b:1): no response"
 		inject := func() (fault.Injection, error) { return nil, errors.New("it was injected") }
 		if _, err := m.Inject(t.Context(), fault.Fault{}, inject); err == nil || err.Error() != want {
 			t.Errorf("error %v, want %s", err, want)

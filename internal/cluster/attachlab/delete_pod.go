@@ -30,9 +30,10 @@ func Faults(service *attach.Service) []fault.Kind {
 				fault.NodeParam("node", "any", "the node whose pod is deleted"),
 				fault.DurationParam("grace", "10s", "how long the pod may take to end before it gets SIGKILL"), fault.DownParam(),
 			},
-			ConflictKey: "process",
-			Coverage:    fault.Coverage{Overlap: true},
-			Needs:       fault.Needs{Lab: []lab.Capability{lab.Signals}},
+			Requirements: []string{"an existing service on Kubernetes"},
+			ConflictKey:  "process",
+			Coverage:     fault.Coverage{Overlap: true},
+			Needs:        fault.Needs{Lab: []lab.Capability{lab.Signals}},
 		},
 		New: func(p *fault.Params) fault.Injector {
 			return deletePod{p.Node("node"), p.Duration("grace"), service.Discovery}

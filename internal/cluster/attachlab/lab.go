@@ -129,7 +129,7 @@ func (l *attachedLab) Rejoin(int) error     { return nil }
 
 // Reaches implements lab.Lab. No packet can be sent in the name of a foreign process.
 func (l *attachedLab) Reaches(context.Context, lab.Link) (bool, error) {
-	return false, errors.New("the links of a service that runs already cannot be probed")
+	return false, errors.New("the links of an existing service cannot be probed")
 }
 
 // NewCluster implements lab.Lab.

@@ -39,7 +39,7 @@ func (n network) Delay(ctx context.Context, links []lab.Link, delay, jitter time
 }
 
 func (network) Intercept(context.Context, int, func(*net.TCPConn, int, func(context.Context) (*net.TCPConn, error))) (func(context.Context) error, error) {
-	return nil, errors.New("the connections of a service that runs already cannot be intercepted")
+	return nil, errors.New("the connections of an existing service cannot be intercepted")
 }
 
 func (n network) impair(ctx context.Context, e agent.Effect) (lab.Impairment, error) {

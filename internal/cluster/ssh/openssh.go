@@ -37,7 +37,7 @@ type openSSH struct {
 }
 
 func withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %v", timeout))
+	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no response within %v", timeout))
 }
 
 func (o *openSSH) start(ctx context.Context, destination string, command Command) (s *Session, err error) {

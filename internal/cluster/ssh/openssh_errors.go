@@ -45,7 +45,7 @@ func (h *hop) diagnose(log string) error {
 	}
 	switch {
 	case has(`Connection timed out during banner exchange`):
-		return fmt.Errorf("cannot log in at %s: no answer within %v", h.address(), h.connectTimeout)
+		return fmt.Errorf("cannot log in at %s: no response within %v", h.address(), h.connectTimeout)
 	case has(`kex_exchange_identification|Connection closed by UNKNOWN`): // other messages are those of a proxy
 		return nil
 	case has(`revoked by file ([^\r\n]+)`):

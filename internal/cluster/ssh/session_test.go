@@ -91,7 +91,7 @@ func TestLogins(t *testing.T) {
 		"circle of jumps":      {config: jump + "\nHost b\n ProxyJump a", want: "leads in a circle"},
 		"proxy":                {config: "ProxyCommand sh -c \"" + seesSecret + " || exec ssh -W %h:%p ${GATEWAY:?}\"", password: "x", want: onA},
 		"proxy that prompts":   {config: "ProxyCommand ssh -oPubkeyAuthentication=no -W %h:%p $GATEWAY", password: oddPassword, want: "Permission denied"},
-		"silent proxy":         {config: "ProxyCommand sleep 600\nConnectTimeout 1", want: "no answer within 1s"},
+		"silent proxy":         {config: "ProxyCommand sleep 600\nConnectTimeout 1", want: "no response within 1s"},
 		"password":             {config: "BatchMode yes\n" + jump, key: "ca", password: oddPassword + "\r\n", want: onA},
 		"wrong password":       {key: "ca", password: "x", want: "authentication failed with DIR/ca and the password in"},
 		"forbidden password":   {config: "PreferredAuthentications publickey", key: "ca", password: oddPassword, want: "authentication failed"},

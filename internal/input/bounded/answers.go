@@ -32,7 +32,7 @@ func (l *List) Add(bytes, keys int) error {
 // CheckSize refuses an answer of more than limit bytes.
 func CheckSize(answer []byte, limit int) error {
 	if len(answer) > limit {
-		return &LimitError{What: "the answer", Limit: limit}
+		return &LimitError{What: "the response", Limit: limit}
 	}
 	return nil
 }
@@ -57,11 +57,11 @@ func CheckJSON[T string | []byte](text T) error {
 		}
 		switch {
 		case level > maxLevels:
-			return &LimitError{What: "the answer", Limit: maxLevels, Unit: "levels"}
+			return &LimitError{What: "the response", Limit: maxLevels, Unit: "levels"}
 		case values > MaxValues:
-			return &LimitError{What: "the answer", Limit: MaxValues, Unit: "keys and values"}
+			return &LimitError{What: "the response", Limit: MaxValues, Unit: "keys and values"}
 		case objects > maxObjects:
-			return &LimitError{What: "the answer", Limit: maxObjects, Unit: "objects and lists"}
+			return &LimitError{What: "the response", Limit: maxObjects, Unit: "objects and lists"}
 		}
 	}
 	return nil

@@ -27,8 +27,8 @@ func TestLine(t *testing.T) {
 }
 
 func TestReader(t *testing.T) {
-	r := &bounded.Reader{In: strings.NewReader(strings.Repeat("x", limit+3)), What: "the answer", Limit: limit}
-	if got, err := io.ReadAll(r); len(got) != limit || fmt.Sprint(err) != "the answer is longer than the limit of 1 MiB" {
+	r := &bounded.Reader{In: strings.NewReader(strings.Repeat("x", limit+3)), What: "the response", Limit: limit}
+	if got, err := io.ReadAll(r); len(got) != limit || fmt.Sprint(err) != "the response is longer than the limit of 1 MiB" {
 		t.Errorf("got %d bytes and %v", len(got), err)
 	}
 	r.Reset()

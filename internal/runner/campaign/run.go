@@ -76,7 +76,7 @@ func (p *Plan) Preflight(ctx context.Context) error {
 // Run runs the plan in a new folder, or the missing cycles of a stored one, and stores the results.
 func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err error) {
 	if p.isStored && p.Phases > 0 {
-		return result, inputError("--resume: %s is a release test, which cannot be continued: start chaosctl campaign again", p.Dir)
+		return result, inputError("--resume: %s is a release test, which cannot be continued: start chaosctl release-test again", p.Dir)
 	}
 	if err := p.Preflight(ctx); err != nil {
 		return result, err

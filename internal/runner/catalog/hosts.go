@@ -15,7 +15,7 @@ func WithHosts(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 		return r, nil
 	}
 	if place, err := r.Lab(c.Lab); err == nil && place.Attached > 0 {
-		return r, inField("hosts", fmt.Errorf("%s runs already, and its description names its hosts", c.System))
+		return r, inField("hosts", fmt.Errorf("%s is an existing service, and its description names its hosts", c.System))
 	}
 	service, _ := r.System(c.System) // the plan reports an unknown one
 	o := hostlab.Options{Hosts: c.Hosts, Agents: c.Agents, Folders: []string{c.Folder}, Port: service.Port, Secrets: c.SecretSources}

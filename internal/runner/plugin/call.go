@@ -166,10 +166,10 @@ func decode(stdout []byte, answer any) error {
 	decoder.DisallowUnknownFields()
 	err = decoder.Decode(answer)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("gave an invalid answer: the field %q cannot hold this %s", wrong.Field, wrong.Value)
+		return fmt.Errorf("gave an invalid response: the field %q cannot hold this %s", wrong.Field, wrong.Value)
 	}
 	if err != nil {
-		return fmt.Errorf("gave an invalid answer: %s", strings.TrimPrefix(err.Error(), "json: "))
+		return fmt.Errorf("gave an invalid response: %s", strings.TrimPrefix(err.Error(), "json: "))
 	}
 	return nil
 }

@@ -25,14 +25,14 @@ type Options struct {
 // optionsName starts the settings in the text of a schedule.
 const optionsName = "with"
 
-// optionsSpec describes the options like the parameters of a fault, so that they share syntax and errors.
-func optionsSpec() fault.Spec {
+// OptionsSpec describes the options like the parameters of a fault, so that they share syntax and errors.
+func OptionsSpec() fault.Spec {
 	return fault.Spec{Name: optionsName, Params: []fault.Param{
-		{Name: "nodes", Range: "a number from 1 to 32", Help: "size of the cluster"},
-		{Name: "quorum", Range: "a number from 1 to 32", Help: "copies per acknowledged write"},
-		{Name: "writes", Range: "a number from 1 to 100000", Help: "operations per cycle"},
-		{Name: "clients", Range: "a number from 1 to 1000", Help: "concurrent clients"},
-		{Name: "workload", Range: "the name of a workload", Help: "what the clients do"},
+		{Name: "nodes", Range: "a number from 1 to 32", Help: "size of the cluster, in place of --nodes; the quorum becomes a majority"},
+		{Name: "quorum", Range: "a number from 1 to 32", Help: "copies per acknowledged write, in place of --quorum"},
+		{Name: "writes", Range: "a number from 1 to 100000", Help: "operations per cycle, in place of --writes"},
+		{Name: "clients", Range: "a number from 1 to 1000", Help: "concurrent clients, in place of --concurrency"},
+		{Name: "workload", Range: "the name of a workload", Help: "what the clients do, in place of --workload"},
 		{Name: "watch", Range: "a duration up to 10m", Help: "how long the nodes are watched after they agree"},
 		{Name: "load", Range: "a duration up to 10m", Help: "how long the clients run at least in each round"},
 	}}
@@ -42,7 +42,7 @@ var workloadName = regexp.MustCompile(`^[\w+./:µ-]*$`)
 
 func parseOptions(text string) (Options, error) {
 	var o Options
-	_, err := fault.Parse([]fault.Kind{{Spec: optionsSpec(), New: func(p *fault.Params) fault.Injector {
+	_, err := fault.Parse([]fault.Kind{{Spec: OptionsSpec(), New: func(p *fault.Params) fault.Injector {
 		o = readOptions(p)
 		return noFault{}
 	}}}, text)

@@ -109,7 +109,7 @@ func (s Socket) configure(o Options) error {
 		return err
 	}
 	if len(messages) == 0 || messages[0].Header.Type != unix.NLMSG_ERROR || len(messages[0].Data) < 4 {
-		return errors.New("the kernel gave an unexpected answer")
+		return errors.New("the kernel gave an unexpected response")
 	}
 	if code := int32(binary.NativeEndian.Uint32(messages[0].Data)); code != 0 { //nolint:gosec // it is signed
 		return unix.Errno(-code) //nolint:gosec // and negative

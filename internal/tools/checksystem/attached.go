@@ -11,7 +11,7 @@ import (
 
 // notTried replaces a step that would disturb a service without the consent of the user.
 func notTried(context.Context) (string, error) {
-	return "not tried, because it disturbs a service that runs already: add --yes", nil
+	return "not tried, because it disturbs an existing service: add --yes", nil
 }
 
 // checkAttached is check for a service that runs already. It writes under a prefix of its own, and removes those keys on every way out.

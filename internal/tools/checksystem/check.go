@@ -175,7 +175,7 @@ func answerOf(r cluster.WriteResult) error {
 	if r.Err != nil {
 		return r.Err
 	}
-	return fmt.Errorf("answer %d %s", r.Code, r.Body)
+	return fmt.Errorf("response %d %s", r.Code, r.Body)
 }
 
 func (c *testCluster) checkRead(ctx context.Context, id, value string) (string, error) {
@@ -200,7 +200,7 @@ func (c *testCluster) checkRead(ctx context.Context, id, value string) (string, 
 	if strings.HasSuffix(id, checkedKey(0)) { // else the service chooses the ids, and may refuse another form
 		// With read_all, campaigns work nevertheless, so this is no failure.
 		if _, found, err := reader.Read(ctx, node, id+"-missing"); found || err != nil {
-			return fmt.Sprintf("%s. Warning: a missing key is not recognized, so campaigns may blame the service; describe its answer under read.not_found: %v",
+			return fmt.Sprintf("%s. Warning: a missing key is not recognized, so campaigns may blame the service; describe its response under read.not_found: %v",
 				works, cmp.Or(err, errors.New("it counts as a value"))), nil
 		}
 	}

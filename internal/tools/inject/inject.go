@@ -41,7 +41,7 @@ func New(r runner.Registry, c runner.Campaign) (p *Plan, err error) {
 		return nil, err
 	}
 	if p.place.Attached == 0 {
-		return nil, &runner.FieldError{Field: "system", Problem: p.service.Name + " does not run already: give a description with attach, or use chaosctl run"}
+		return nil, &runner.FieldError{Field: "system", Problem: p.service.Name + " is not an existing service: give a description with attach, or use chaosctl run"}
 	}
 	if p.schedule, err = schedule.Parse(r.FaultsFor(p.service), c.Faults[0]); err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-"""Turns a class with put, get and list into a lasting client of chaosctl.
+"""Turns a class with put, get and list into a persistent client of chaosctl.
 
 chaosctl puts this file on the PYTHONPATH of the client. It needs only the standard library.
 
@@ -171,4 +171,4 @@ class _Connection:
 def _to_json(value: object) -> str:
     if isinstance(value, (bytes, bytearray, memoryview)):
         return bytes(value).decode(errors="replace")
-    raise TypeError(f"the result must be made of texts, numbers, lists and dicts, not of {type(value).__name__}")
+    raise TypeError(f"the result must be made of strings, numbers, lists and dicts, not of {type(value).__name__}")

@@ -211,7 +211,7 @@ func TestClientThatCannotStart(t *testing.T) {
 func TestBadLines(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
-		"echo oops":                             `the client wrote "oops": an answer is a JSON object`,
+		"echo oops":                             `the client wrote "oops": a response is a JSON object`,
 		`echo '{"id":2,"outcome":"ok"}'`:        "the outcome must be acknowledged, refused or unknown",
 		`echo '{"id":99,"outcome":"refused"}'`:  "no request with this id",
 		`head -c 70000000 /dev/zero | tr \\0 x`: "a line is longer than the limit of 64 MiB",
@@ -231,7 +231,7 @@ func TestBadValuesAreBlamedOnTheClient(t *testing.T) {
 	_, err := c.List(t.Context(), 0, "forget")
 	wantWords(t, err, `answered list with "null"`)
 	_, _, err = c.Get(t.Context(), 0, "number")
-	wantWords(t, err, `answered get with "7": want a text or null`)
+	wantWords(t, err, `answered get with "7": want a string or null`)
 	wantWords(t, c.Close(), "answered list")
 }
 

@@ -103,8 +103,8 @@ func (c *Client) finish(k connection, isReusable bool) {
 
 func (c *Client) badValue(op string, value any) error {
 	want := map[string]string{
-		opGet: "a text or null", opList: "an object with a text for each key", opTxn: "one list of numbers for each read",
-		opDequeue: "null, or a list of the message as a text and its receipt", opProduce: "the offset as a whole number, or null",
+		opGet: "a string or null", opList: "an object with a string for each key", opTxn: "one list of numbers for each read",
+		opDequeue: "null, or a list of the message as a string and its receipt", opProduce: "the offset as a whole number, or null",
 	}
 	text, _ := json.Marshal(value) // it was JSON before
 	return c.blame(fmt.Errorf("the client answered %s with %.200q: want %s", op, text, want[op]))
@@ -118,7 +118,7 @@ func (c *Client) withTimeout(ctx context.Context) (context.Context, context.Canc
 type timeoutError struct{ client *Client }
 
 func (e timeoutError) Error() string {
-	return fmt.Sprintf("no answer within %v", e.client.config.Timeout)
+	return fmt.Sprintf("no response within %v", e.client.config.Timeout)
 }
 
 // connect returns a connection of the context's session that nobody else uses.

@@ -146,7 +146,7 @@ func (p *process) handleAnswer(line []byte) error {
 	defer p.mu.Unlock()
 	waiting, ok := p.pending[a.ID]
 	if !ok {
-		return badLine(line, "no request with this id waits for an answer")
+		return badLine(line, "no request with this id waits for a response")
 	}
 	delete(p.pending, a.ID)
 	waiting <- a

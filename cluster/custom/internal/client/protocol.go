@@ -101,7 +101,7 @@ func parseAnswer(line []byte) (answer, error) {
 	var a answer
 	switch err := json.Unmarshal(line, &a); {
 	case err != nil || a.ID == 0:
-		return a, badLine(line, "an answer is a JSON object with id and outcome; other output belongs on stderr")
+		return a, badLine(line, "a response is a JSON object with id and outcome; other output belongs on stderr")
 	case !slices.Contains([]string{acknowledged, refused, unknown}, a.Outcome):
 		return a, badLine(line, "the outcome must be acknowledged, refused or unknown")
 	case a.Reason != "" && (a.Outcome != refused || !slices.Contains([]string{notLeader, notFound, mismatch}, a.Reason)):
