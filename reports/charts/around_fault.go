@@ -194,7 +194,7 @@ func describeBins(bins []bin) string {
 
 func binsTable(bins []bin) Table {
 	t := Table{
-		Caption: "Writes by the time between injection and answer",
+		Caption: "Writes by the time between injection and response",
 		Columns: []string{"From", "Acknowledged", "Not acknowledged", "Median latency", "95 % quantile"},
 	}
 	for _, b := range bins {

@@ -78,12 +78,17 @@ const (
 // Document returns the picture as an SVG file with title, finding and legend.
 func (c Chart) Document() []byte {
 	var legend strings.Builder
-	x := 0.0
+	x, y := 0.0, 0
 	for _, key := range c.Legend {
-		fmt.Fprintf(&legend, `<g transform="translate(%s)">%s<text x="20" y="11">%s</text></g>`, pixels(x), key.symbol(), html.EscapeString(key.Label))
-		x += 20 + legendChar*float64(len(key.Label)) + margin
+		width := 20 + legendChar*float64(len(key.Label))
+		if x+width > documentWidth-2*margin {
+			x, y = 0, y+captionHeight
+		}
+		fmt.Fprintf(&legend, `<g transform="translate(%s %d)">%s<text x="20" y="11">%s</text></g>`, pixels(x), y, key.symbol(), html.EscapeString(key.Label))
+		x += width + margin
 	}
-	height := titleHeight + legendHeight + c.drawing.height + margin
+	top := titleHeight + legendHeight + y
+	height := float64(top) + c.drawing.height + margin
 	return fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" class="chart" width="%d" height="%s" role="img" aria-label="%s">
 <style>%s</style>
 <rect class="paper" width="100%%" height="100%%"/>
@@ -96,7 +101,7 @@ func (c Chart) Document() []byte {
 		documentWidth, pixels(height), html.EscapeString(c.Title+": "+c.Finding), Style,
 		margin, html.EscapeString(c.Title), margin, html.EscapeString(c.Finding),
 		margin, titleHeight, legend.String(),
-		margin, titleHeight+legendHeight, documentWidth-2*margin, pixels(c.drawing.height), c.drawing.elements.String())
+		margin, top, documentWidth-2*margin, pixels(c.drawing.height), c.drawing.elements.String())
 }
 
 // IsEmpty reports whether there is nothing to draw.

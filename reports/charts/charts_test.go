@@ -195,7 +195,7 @@ func TestTextContrast(t *testing.T) {
 			colours[match[1]] = match[2]
 		}
 		for _, pair := range [][2]string{
-			{"text", "paper"}, {"muted", "paper"}, {"text", "up"}, {"on-mark", "ok"}, {"on-mark", "warn"}, {"on-mark", "bad"},
+			{"text", "paper"}, {"muted", "paper"}, {"text", "up"}, {"text", "affected"}, {"on-mark", "ok"}, {"on-mark", "warn"}, {"on-mark", "bad"},
 		} {
 			if ratio := contrast(t, colours[pair[0]], colours[pair[1]]); ratio < 4.5 {
 				t.Errorf("scheme %d: %s on %s has a contrast of %.2f, less than 4.5", i, pair[0], pair[1], ratio)

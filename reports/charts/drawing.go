@@ -25,7 +25,7 @@ const (
 // Widths in pixels, by which labels are placed. Labels must fit on a phone.
 const (
 	narrowest = 320
-	charWidth = 6.6
+	charWidth = 7.2
 	padding   = 5
 )
 
@@ -56,7 +56,7 @@ func (d *drawing) text(class, align string, x, offset, y float64, text string) {
 
 // label draws a text inside a bar if it fits, and otherwise beside it.
 func (d *drawing) label(inside string, from, to, y float64, text string) {
-	width := (charWidth*float64(len([]rune(text))) + 2*padding) / narrowest
+	width := (textWidth(text) + 2*padding) / narrowest
 	switch {
 	case to-from >= width:
 		d.text(inside, alignMiddle, (from+to)/2, 0, y, text)
@@ -67,12 +67,31 @@ func (d *drawing) label(inside string, from, to, y float64, text string) {
 	}
 }
 
-// maxName is the number of characters that fit beside a short text on a phone.
-const maxName = 26
+// caption draws a text that begins at x, or as far to the left of it as a phone needs.
+func (d *drawing) caption(class string, x, y float64, text string) {
+	switch excess := textWidth(text) - (1-x)*narrowest; {
+	case excess <= 0:
+		d.text(class, alignStart, x, 0, y, text)
+	case textWidth(text) <= x*narrowest:
+		d.text(class, alignEnd, x, padding, y, text)
+	default:
+		d.text(class, alignStart, x, -excess, y, text)
+	}
+}
 
-func shorten(name string) string {
-	if runes := []rune(name); len(runes) > maxName {
-		return string(runes[:maxName-1]) + "…"
+func textWidth(text string) float64 { return charWidth * float64(len([]rune(text))) }
+
+// Numbers of characters that fit on a phone.
+const (
+	maxName  = 26 // beside a short text
+	maxLabel = 44 // on a line of their own
+)
+
+func shorten(name string) string { return shortenTo(name, maxName) }
+
+func shortenTo(name string, length int) string {
+	if runes := []rune(name); len(runes) > length {
+		return string(runes[:length-1]) + "…"
 	}
 	return name
 }

@@ -16,6 +16,7 @@ type nodeState struct {
 // Classes of node states.
 const (
 	classUp       = "up"
+	classAffected = "affected"
 	classDown     = "down"
 	classImpaired = "impaired"
 )
@@ -27,17 +28,46 @@ func nodeStates(h *history.History, node int, end time.Duration) []nodeState {
 		if !w.HasInterval() || w.Killed || !slices.Contains(w.Nodes, node) {
 			continue
 		}
-		s := nodeState{"affected", classImpaired, w.ActiveFrom, w.HealStarted}
+		s := nodeState{"affected", classAffected, w.ActiveFrom, w.HealStarted}
 		switch {
 		case slices.Contains(w.Stopped, node):
-			s.name = "stopped"
+			s.name, s.class = "stopped", classImpaired
 		case slices.Contains(w.Isolated, node):
-			s.name = "cut off"
+			s.name, s.class = "cut off", classImpaired
 		}
 		states = append(states, s)
 	}
 	slices.SortStableFunc(states, func(a, b nodeState) int { return int(a.from - b.from) })
 	return states
+}
+
+func (s nodeState) severity() int {
+	return slices.Index([]string{"affected", "cut off", "stopped", "down"}, s.name)
+}
+
+// visibleStates returns states that do not overlap: at each time, the most severe one.
+func visibleStates(states []nodeState) []nodeState {
+	var times []time.Duration
+	for _, s := range states {
+		times = append(times, s.from, s.to)
+	}
+	slices.Sort(times)
+	times = slices.Compact(times)
+	var visible []nodeState
+	for i := 1; i < len(times); i++ {
+		worst := nodeState{from: times[i-1], to: times[i]}
+		for _, s := range states {
+			if s.from <= worst.from && worst.to <= s.to && s.severity() > worst.severity() {
+				worst.name, worst.class = s.name, s.class
+			}
+		}
+		if last := len(visible) - 1; last >= 0 && visible[last].name == worst.name {
+			visible[last].to = worst.to
+		} else {
+			visible = append(visible, worst)
+		}
+	}
+	return slices.DeleteFunc(visible, func(s nodeState) bool { return s.name == "" })
 }
 
 // downStates returns the times without a process, and those in which a restarted node was still cut off.

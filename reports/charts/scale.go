@@ -23,9 +23,13 @@ const maxTicks = 5
 
 // ticks returns round times within the scale.
 func (s timeScale) ticks() []time.Duration {
-	step := time.Millisecond
+	unit, _ := s.unit()
+	if unit == time.Second { // ticks may be fractions of it
+		unit = time.Millisecond
+	}
+	step := unit
 	for factors, i := []time.Duration{2, 5, 10}, 0; (s.to-s.from)/step >= maxTicks; i++ {
-		decade := time.Millisecond
+		decade := unit
 		for range i / len(factors) {
 			decade *= 10
 		}
@@ -48,7 +52,7 @@ func (s timeScale) drawAxis(d *drawing, top, y float64, caption string) {
 			continue // its label would leave the picture
 		}
 		d.vertical("grid", x, top, y)
-		d.text("muted", alignMiddle, x, 0, y+14, formatTick(t, s.to-s.from))
+		d.text("muted", alignMiddle, x, 0, y+14, s.formatTick(t))
 	}
 	d.horizontal("axis", 0, 1, y)
 	d.text("muted", alignStart, 0, 0, y+29, caption)
@@ -56,11 +60,21 @@ func (s timeScale) drawAxis(d *drawing, top, y float64, caption string) {
 
 const axisHeight = 34
 
-func formatTick(t, span time.Duration) string {
-	if span < 2*time.Second {
-		return strconv.FormatInt(t.Milliseconds(), 10) + " ms"
+func (s timeScale) unit() (time.Duration, string) {
+	switch span := s.to - s.from; {
+	case span < 2*time.Second:
+		return time.Millisecond, "ms"
+	case span < 3*time.Minute:
+		return time.Second, "s"
+	case span < 3*time.Hour:
+		return time.Minute, "min"
 	}
-	return strconv.FormatFloat(t.Seconds(), 'f', -1, 64) + " s"
+	return time.Hour, "h"
+}
+
+func (s timeScale) formatTick(t time.Duration) string {
+	unit, name := s.unit()
+	return strconv.FormatFloat(float64(t)/float64(unit), 'f', -1, 64) + " " + name
 }
 
 // FormatDuration returns a duration with two or three digits, such as "52 ms" or "1.07 s".

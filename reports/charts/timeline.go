@@ -13,7 +13,6 @@ import (
 
 // Measures of the timeline, in pixels.
 const (
-	faultRow      = 16 // the name of a fault
 	laneName      = 15
 	laneBar       = 16
 	laneHeight    = laneName + laneBar + 6
@@ -21,28 +20,28 @@ const (
 	scatterMargin = 22
 )
 
-// Largest numbers of faults that are named, and of writes that are drawn.
-const (
-	maxFaultNames = 4
-	maxMarks      = 4000
-)
+// maxMarks is the largest number of writes that are drawn.
+const maxMarks = 4000
 
 // Timeline draws what happened in a cycle: when the service acknowledged writes, the states of its nodes, and each write.
-// Faults are shaded.
+// Each fault has a row above them.
 func Timeline(h *history.History) Chart {
 	c := Chart{Title: "Timeline", Finding: "The cycle has no operations.", Legend: []Key{
-		barKey(classUp, "service or node up"), barKey("bad", "service away"),
-		barKey(classImpaired, "node impaired"), barKey(classDown, "node down"),
+		barKey("fault", "fault"), barKey(classUp, "up"), barKey("bad", "service away"),
+		barKey(classAffected, "node affected"), barKey(classImpaired, "stopped or cut off"), barKey(classDown, "down"),
 		dotKey("ok dot", "acknowledged write"), tickKey("bad tick", "unacknowledged write"),
 	}}
 	if len(h.Operations) == 0 {
 		return c
 	}
 	d, scale := &c.drawing, workloadScale(h)
-	top := drawFaultNames(d, h, scale)
+	windows := injectedFaults(h)
+	rows := faultRows(h, windows)
+	top := float64(len(rows)*faultHeight + padding)
 	bottom := top + float64(h.Expectations.Nodes+1)*laneHeight + scatterMargin + scatterHeight
-	drawFaultWindows(d, h, scale, top, bottom)
-	scale.drawAxis(d, top, bottom, "time since the start of the cycle")
+	shadeFaults(d, windows, scale, top, bottom)
+	scale.drawAxis(d, 0, bottom, "time since the start of the cycle")
+	drawFaultRows(d, rows, scale)
 
 	states := Table{Caption: "Service, faults and nodes", Columns: []string{"What", "State", "From", "To", "Duration"}}
 	states.addFaults(h)
@@ -87,7 +86,7 @@ func workloadScale(h *history.History) timeScale {
 		s.to = max(s.to, h.Operations[i].Returned)
 	}
 	for _, w := range h.FaultWindows {
-		s.to = max(s.to, w.Healed)
+		s.to = max(s.to, w.InjectStarted, w.Healed)
 	}
 	for _, r := range h.Restarts {
 		s.to = max(s.to, r.Ready, r.Rejoined)
@@ -104,47 +103,6 @@ func returnedWrites(h *history.History) []*history.Operation {
 		}
 	}
 	return writes
-}
-
-// drawFaultNames returns the height of the names.
-func drawFaultNames(d *drawing, h *history.History, scale timeScale) float64 {
-	y := 0.0
-	for i, w := range h.FaultWindows {
-		if w.InjectStarted == history.Never {
-			continue
-		}
-		y += faultRow
-		name, _, _ := strings.Cut(w.Fault, "(")
-		if i == maxFaultNames {
-			name = fmt.Sprintf("and %d more faults", len(h.FaultWindows)-i)
-		}
-		x := scale.at(w.InjectStarted)
-		if x < 0.5 {
-			d.text("strong", alignStart, x, 0, y-4, "▾ "+name)
-		} else {
-			d.text("strong", alignEnd, x, 0, y-4, name+" ▾")
-		}
-		if i == maxFaultNames {
-			break
-		}
-	}
-	return y
-}
-
-func drawFaultWindows(d *drawing, h *history.History, scale timeScale, top, bottom float64) {
-	for _, w := range h.FaultWindows {
-		if w.InjectStarted == history.Never {
-			continue
-		}
-		end := w.Healed
-		if !w.IsHealed() {
-			end = scale.to
-		}
-		if !w.Killed {
-			d.box("window", scale.at(w.InjectStarted), scale.at(end), top, bottom-top)
-		}
-		d.vertical("inject", scale.at(w.InjectStarted), top, bottom)
-	}
 }
 
 // drawService draws the times with acknowledgements. Only gaps that are clearly longer than before the fault count as
@@ -169,23 +127,23 @@ func drawService(d *drawing, scale timeScale, gaps []gap, o outage, hasFault boo
 }
 
 func drawNode(d *drawing, scale timeScale, name string, states []nodeState, y float64) {
-	d.text("halo", alignStart, 0, 0, y+laneName-4, name)
+	d.text("halo", alignStart, 0, 0, y+laneName-4, shortenTo(name, maxLabel))
 	y += laneName
 	d.box(classUp, 0, 1, y, laneBar)
-	for _, s := range states {
+	for _, s := range visibleStates(states) {
 		from, to := scale.at(s.from), scale.at(s.to)
 		d.box(s.class, from, to, y, laneBar)
 		inside := "on-mark"
-		if s.class == classDown {
+		if s.class != classImpaired {
 			inside = "strong"
 		}
-		if (to-from)*narrowest > charWidth*float64(len(s.name)) { // the legend and the table name short ones
+		if (to-from)*narrowest > textWidth(s.name) { // the legend and the table name short ones
 			d.text(inside, alignMiddle, (from+to)/2, 0, y+laneBar-4, s.name)
 		}
 	}
 }
 
-// drawWrites draws each write at the time of its answer, by latency. It returns the number of writes that it drew.
+// drawWrites draws each write at the time of its response, by latency. It returns the number of writes that it drew.
 func drawWrites(d *drawing, scale timeScale, writes []*history.Operation, top float64) int {
 	if len(writes) == 0 {
 		return 0
@@ -232,7 +190,7 @@ func (t *Table) addFaults(h *history.History) {
 const tableRows = 12
 
 func writesTable(scale timeScale, writes []*history.Operation) Table {
-	t := Table{Caption: "Writes by the time of their answer", Columns: []string{"From", "Acknowledged", "Not acknowledged", "Median latency of acknowledged writes"}}
+	t := Table{Caption: "Writes by the time of their response", Columns: []string{"From", "Acknowledged", "Not acknowledged", "Median latency of acknowledged writes"}}
 	latencies, failed := make([][]float64, tableRows), make([]int, tableRows)
 	for _, op := range writes {
 		i := min(int(scale.at(op.Returned)*tableRows), tableRows-1)
