@@ -38,6 +38,10 @@ type SearchSummary struct {
 	Behaviours int      `json:"behaviours"`
 	Late       int      `json:"late_behaviours"` // of those, the ones that first appeared in the last quarter of the cycles
 	Files      []string `json:"file_operations"` // the first MaxKeys
+
+	// Only a summary that was built from records has these times. Each is the start of a cycle.
+	FirstSeen   []time.Time `json:"-"` // of each behaviour, in order
+	LastQuarter time.Time   `json:"-"`
 }
 
 // KindCount counts the generated faults of one kind.
@@ -112,8 +116,9 @@ func (c *searchCounter) summarize(s *Summary, offered []string) {
 		s.Search.Kinds = append(s.Search.Kinds, k)
 	}
 	slices.SortFunc(c.starts, time.Time.Compare)
+	s.Search.FirstSeen, s.Search.LastQuarter = slices.SortedFunc(maps.Values(c.first), time.Time.Compare), c.starts[len(c.starts)*3/4]
 	for _, b := range slices.Sorted(maps.Keys(c.first)) {
-		s.Search.Late += countIf(!c.first[b].Before(c.starts[len(c.starts)*3/4]))
+		s.Search.Late += countIf(!c.first[b].Before(s.Search.LastQuarter))
 		if operation, isFile := strings.CutPrefix(b, FileBehaviour); isFile && len(s.Search.Files) < MaxKeys {
 			s.Search.Files = append(s.Search.Files, operation)
 		}

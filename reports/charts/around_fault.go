@@ -54,7 +54,7 @@ func (a *AroundFault) Add(h *history.History) {
 	a.ends = append(a.ends, float64(end))
 }
 
-// Measures of the picture, in pixels.
+// Measures of the chart, in pixels.
 const (
 	shareHeight   = 60
 	latencyHeight = 110

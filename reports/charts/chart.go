@@ -1,4 +1,4 @@
-// Package charts draws the results of campaigns as SVG pictures. Each picture comes with its finding in a sentence, and with
+// Package charts draws the results of campaigns as SVG charts. Each chart comes with its finding in a sentence, and with
 // tables of its data.
 package charts
 
@@ -10,28 +10,28 @@ import (
 	"strings"
 )
 
-// Style is the style sheet of the pictures. A page needs it once.
+// Style is the style sheet of the charts. A page needs it once.
 //
 //go:embed charts.css
 var Style string
 
-// Chart is a picture with its data.
+// Chart is a drawing with its data.
 type Chart struct {
 	Title   string
-	Finding string // what the picture shows, as a sentence
+	Finding string // what the chart shows, as a sentence
 	Legend  []Key
 	Tables  []Table
 	drawing drawing
 }
 
-// Key explains a mark or a colour of a picture.
+// Key explains a mark or a colour of a chart.
 type Key struct {
 	Label string
 	class string
 	shape string // a path for a mark, or empty for a bar
 }
 
-// Table holds data of a picture.
+// Table holds data of a chart.
 type Table struct {
 	Caption string
 	Columns []string // the first column names the row
@@ -60,7 +60,7 @@ func (k Key) symbol() string {
 	return `<rect class="` + k.class + `" x="1" y="2" width="12" height="10"/>`
 }
 
-// SVG returns the picture for a page that has the Style. It takes the full width of its container.
+// SVG returns the chart for a page that has the Style. It takes the full width of its container.
 func (c Chart) SVG() template.HTML {
 	return template.HTML(`<svg class="chart" width="100%" height="` + pixels(c.drawing.height) + `" role="img" aria-label="` +
 		html.EscapeString(c.Title+": "+c.Finding) + `">` + c.drawing.elements.String() + `</svg>`)
@@ -75,7 +75,7 @@ const (
 	legendChar    = 6.5 // width of a character
 )
 
-// Document returns the picture as an SVG file with title, finding and legend.
+// Document returns the chart as an SVG file with title, finding and legend.
 func (c Chart) Document() []byte {
 	var legend strings.Builder
 	x, y := 0.0, 0

@@ -53,11 +53,11 @@ func cells(c charts.Chart) string {
 func TestTimelineShowsTheOutage(t *testing.T) {
 	t.Parallel()
 	c := charts.Timeline(outage())
-	if want := "After the fault, no write was acknowledged for 205 ms. Before it, the longest gap was 10 ms."; c.Finding != want {
+	if want := "After the fault, no write was acknowledged for 205 ms. Before it, the longest gap was 5 ms."; c.Finding != want {
 		t.Errorf("finding %q, want %q", c.Finding, want)
 	}
 	if !strings.Contains(string(c.SVG()), ">away 205 ms<") {
-		t.Error("the picture does not name the outage")
+		t.Error("the chart does not name the outage")
 	}
 	for _, want := range []string{"service|no write acknowledged|100 ms|305 ms|205 ms", "node0|stopped|101 ms|298 ms|197 ms"} {
 		if !strings.Contains(cells(c), want) {
@@ -85,7 +85,7 @@ func TestOutage(t *testing.T) {
 		"a pause between two rounds is no outage": {func(h *history.History) {
 			h.Operations = append(h.Operations[:10], h.Operations[30:]...)
 			h.Stages = []history.StageInterval{{Name: "load", Ended: 100 * ms}, {Name: "load", Began: 295 * ms, Ended: 500 * ms}}
-		}, 10 * ms, true},
+		}, 5 * ms, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -152,13 +152,13 @@ func TestConvergence(t *testing.T) {
 		}
 		h.Observations = append(h.Observations, o)
 	}
-	if got, want := charts.Convergence(h).Finding, "1 of 2 nodes showed all 29 acknowledged writes at the end."; got != want {
+	if got, want := charts.Convergence(h).Finding, "1 of 2 nodes showed all 29 required keys at the end."; got != want {
 		t.Errorf("finding %q, want %q", got, want)
 	}
 }
 
-// TestPicturesWithoutData checks that empty histories give a sentence and no picture.
-func TestPicturesWithoutData(t *testing.T) {
+// TestChartsWithoutData checks that empty histories give a sentence and no chart.
+func TestChartsWithoutData(t *testing.T) {
 	t.Parallel()
 	empty := &history.History{Expectations: history.Expectations{Nodes: 3}}
 	var around charts.AroundFault
@@ -204,7 +204,7 @@ func TestTextContrast(t *testing.T) {
 	}
 }
 
-func TestPictureOfTheDocumentationIsCurrent(t *testing.T) {
+func TestChartOfTheDocumentationIsCurrent(t *testing.T) {
 	t.Parallel()
 	file, err := os.Open(filepath.Join("testdata", "partition.hist.gz"))
 	if err != nil {

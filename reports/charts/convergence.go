@@ -26,7 +26,7 @@ func Convergence(h *history.History) Chart {
 		c.Finding = "There is nothing to compare: no write was acknowledged, or no node was read."
 		return c
 	}
-	t := Table{Caption: fmt.Sprintf("Acknowledged writes on each node, of %d", len(required)), Columns: []string{"Node", "From", "Shown", "Missing"}}
+	t := Table{Caption: fmt.Sprintf("Required keys on each node, of %d", len(required)), Columns: []string{"Node", "From", "Shown", "Missing"}}
 	d, complete, last := &c.drawing, 0, time.Duration(0)
 	serving := h.Serving()
 	bottom := float64(len(serving)) * laneHeight
@@ -34,7 +34,7 @@ func Convergence(h *history.History) Chart {
 	d.height = bottom + axisHeight
 	for lane, node := range serving {
 		y, all := float64(lane)*laneHeight, readings[node]
-		d.text("strong halo", alignStart, 0, 0, y+laneName-4, history.NodeName(node))
+		d.text("strong halo", alignStart, 0, 0, y+laneName-4, shortenTo(h.Roles.Label(node), maxLabel))
 		for i, r := range all {
 			to := scale.to
 			if i+1 < len(all) {
@@ -48,16 +48,16 @@ func Convergence(h *history.History) Chart {
 			if text := fmt.Sprintf("%d of %d", r.shown, len(required)); (scale.at(to)-scale.at(r.from))*narrowest > charWidth*float64(len(text)) {
 				d.text("on-mark", alignMiddle, (scale.at(r.from)+scale.at(to))/2, 0, y+laneName+laneBar-4, text)
 			}
-			t.Rows = append(t.Rows, []string{history.NodeName(node), FormatDuration(r.from), fmt.Sprint(r.shown), fmt.Sprint(len(required) - r.shown)})
+			t.Rows = append(t.Rows, []string{h.Roles.Label(node), FormatDuration(r.from), fmt.Sprint(r.shown), fmt.Sprint(len(required) - r.shown)})
 		}
 		if len(all) > 0 && all[len(all)-1].shown == len(required) {
 			complete++
 			last = max(last, all[len(all)-1].from)
 		}
 	}
-	c.Finding = fmt.Sprintf("%d of %d nodes showed all %d acknowledged writes at the end.", complete, len(serving), len(required))
+	c.Finding = fmt.Sprintf("%d of %d nodes showed all %d required keys at the end.", complete, len(serving), len(required))
 	if complete == len(serving) {
-		c.Finding = fmt.Sprintf("All nodes showed all %d acknowledged writes from %s on.", len(required), FormatDuration(last))
+		c.Finding = fmt.Sprintf("All nodes showed all %d required keys from %s on.", len(required), FormatDuration(last))
 	}
 	c.Tables = []Table{t}
 	return c

@@ -9,7 +9,7 @@ import (
 )
 
 // drawing collects SVG elements. Horizontal positions are fractions of the width, and vertical ones are pixels. So a
-// picture adapts to the width of its page, and its text keeps its size.
+// chart adapts to the width of its page, and its text keeps its size.
 type drawing struct {
 	elements strings.Builder
 	height   float64
@@ -62,8 +62,10 @@ func (d *drawing) label(inside string, from, to, y float64, text string) {
 		d.text(inside, alignMiddle, (from+to)/2, 0, y, text)
 	case to+width <= 1:
 		d.text("beside", alignStart, to, padding, y, text)
-	default:
+	case from >= width:
 		d.text("beside", alignEnd, from, -padding, y, text)
+	default:
+		d.text("beside", alignMiddle, (from+to)/2, 0, y, text)
 	}
 }
 
@@ -91,7 +93,8 @@ func shorten(name string) string { return shortenTo(name, maxName) }
 
 func shortenTo(name string, length int) string {
 	if runes := []rune(name); len(runes) > length {
-		return string(runes[:length-1]) + "…"
+		const tail = 7 // keeps the number of a node, and the last parameter of a fault
+		return string(runes[:length-tail-1]) + "…" + string(runes[len(runes)-tail:])
 	}
 	return name
 }

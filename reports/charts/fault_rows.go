@@ -53,7 +53,7 @@ func faultRows(h *history.History, windows []history.FaultWindow) []faultRow {
 
 // faultLabel names the nodes of a fault if they fit on a phone, and otherwise counts them.
 func faultLabel(h *history.History, kind string, w history.FaultWindow) string {
-	label := kind + ": " + nodeNames(h, w.Nodes)
+	label := kind + ": " + h.Roles.Labels(w.Nodes)
 	switch {
 	case !w.Effective:
 		return kind + " (no effect)"
@@ -63,14 +63,6 @@ func faultLabel(h *history.History, kind string, w history.FaultWindow) string {
 		return fmt.Sprintf("%s: %d nodes", kind, len(w.Nodes))
 	}
 	return shortenTo(label, maxLabel)
-}
-
-func nodeNames(h *history.History, nodes []int) string {
-	names := make([]string, len(nodes))
-	for i, node := range nodes {
-		names[i] = history.NodeName(node)
-	}
-	return strings.Join(names, ", ")
 }
 
 // faultEnd returns when the bar of a fault ends. A kill is a moment: the lane of its node shows how long the node was down.

@@ -1,102 +1,75 @@
 package charts
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
 // gap is a time in which clients wrote and no write was acknowledged.
-type gap struct {
-	from, to time.Duration
-	open     bool // no later write was acknowledged
-}
+type gap struct{ from, to time.Duration }
 
-func (g gap) length() time.Duration { return g.to - g.from }
-
-// outage compares the acknowledgements after the first fault with those before it.
+// outage places the metrics.LongestOutage of a cycle on its timeline.
 type outage struct {
-	after  gap           // the longest gap after the injection
-	before time.Duration // the longest gap that ended before it
+	gap
+	length time.Duration // without the times in which chaosctl compared nodes
+	open   bool          // no later write was acknowledged
+	before time.Duration // the longest gap that ended before the first fault
 }
 
 // isVisible reports whether the fault made clients wait clearly longer than before.
-func (o outage) isVisible() bool { return o.after.open || o.after.length() > o.before+o.before/2 }
+func (o outage) isVisible() bool { return o.open || o.length > o.before+o.before/2 }
 
 // findOutage returns false if the cycle has no effective fault or no write that ended after it.
-func findOutage(h *history.History) (outage, bool) {
-	injected, _, ok := h.FaultSpan()
-	if !ok {
+func findOutage(h *history.History, gaps []gap) (outage, bool) {
+	longest := metrics.LongestOutage(h)
+	if longest == nil {
 		return outage{}, false
 	}
-	var o outage
-	found := false
-	for _, g := range ackGaps(h) {
-		if g.to <= injected {
-			o.before = max(o.before, g.length())
-			continue
-		}
-		g.from = max(g.from, injected)
-		if !found || g.length() > o.after.length() {
-			o.after, found = g, true
+	from, length := time.Duration(longest.FromMS*float64(time.Millisecond)), time.Duration(longest.MS*float64(time.Millisecond))
+	o := outage{gap: gap{from, from + length}, length: length, open: longest.Open}
+	for _, s := range h.Stages {
+		if !hasClients(s) && s.Name != "restart" && o.from <= s.Began && s.Began < o.to {
+			o.to += s.Ended - s.Began
 		}
 	}
-	return o, found
+	injected, _, _ := h.FaultSpan()
+	for _, g := range gaps {
+		if g.to <= injected {
+			o.before = max(o.before, g.to-g.from)
+		}
+	}
+	return o, true
 }
 
-// ackGaps returns the times between acknowledgements. Pauses between the rounds of a schedule do not count.
+func hasClients(s history.StageInterval) bool {
+	return s.Name == history.LoadStage || s.Name == history.RecoverStage
+}
+
+// ackGaps returns the times from an attempt to write until the next acknowledgement. None reaches across the start of a stage.
 func ackGaps(h *history.History) []gap {
 	writes := returnedWrites(h)
-	slices.SortStableFunc(writes, func(a, b *history.Operation) int { return int(a.Returned - b.Returned) })
+	slices.SortStableFunc(writes, func(a, b *history.Operation) int { return cmp.Compare(a.Returned, b.Returned) })
 	var gaps []gap
-	for _, load := range loadStages(h) {
-		gaps = append(gaps, gapsWithin(load, writes)...)
-	}
-	return gaps
-}
-
-func loadStages(h *history.History) []history.StageInterval {
-	var stages []history.StageInterval
-	for _, s := range h.Stages {
-		if s.Name == "load" {
-			stages = append(stages, s)
-		}
-	}
-	if len(stages) == 0 {
-		stages = append(stages, history.StageInterval{Ended: history.Unbounded})
-	}
-	return stages
-}
-
-// gapsWithin returns the gaps of a stage. The writes are sorted by their end.
-func gapsWithin(stage history.StageInterval, writes []*history.Operation) []gap {
-	var gaps []gap
-	from, last := history.Never, history.Never
+	isOpen, last := false, time.Duration(0)
 	for _, op := range writes {
-		if op.Invoked < stage.Began || op.Invoked > stage.Ended {
-			continue
+		if !isOpen || slices.ContainsFunc(h.Stages, func(s history.StageInterval) bool { return last <= s.Began && s.Began <= op.Invoked }) {
+			gaps = append(gaps, gap{from: max(op.Invoked, last)})
 		}
-		if from == history.Never {
-			from = op.Invoked
-		}
-		last = op.Returned
-		if op.Outcome == history.OK {
-			gaps = append(gaps, gap{from: from, to: op.Returned})
-			from = op.Returned
-		}
-	}
-	if last > from {
-		gaps = append(gaps, gap{from: from, to: last, open: true})
+		gaps[len(gaps)-1].to = op.Returned
+		isOpen, last = op.Outcome != history.OK && !op.NotFound && !op.Mismatch, op.Returned
 	}
 	return gaps
 }
 
 // describe states in a sentence how long the service was away.
 func (o outage) describe() string {
-	length := FormatDuration(o.after.length())
+	length := FormatDuration(o.length)
 	switch {
-	case o.after.open:
+	case o.open:
 		return "After the fault, no write was acknowledged for the last " + length + " of the workload."
 	case o.before == 0:
 		return "After the fault, the longest time without an acknowledged write was " + length + "."
@@ -106,9 +79,8 @@ func (o outage) describe() string {
 	return "Writes were acknowledged throughout: the longest gap was " + length + ", and " + FormatDuration(o.before) + " before the fault."
 }
 
-// Outage returns the longest time without an acknowledged write after the first fault. It returns false if no fault had an
-// effect.
+// Outage returns the length of metrics.LongestOutage. It returns false if the cycle has none.
 func Outage(h *history.History) (time.Duration, bool) {
-	o, ok := findOutage(h)
-	return o.after.length(), ok
+	o, ok := findOutage(h, nil)
+	return o.length, ok
 }

@@ -9,7 +9,7 @@ import (
 	"chaosctl/metrics/stats"
 )
 
-// Range is a row of durations in the picture of Ranges.
+// Range is a row of durations in the chart of Ranges.
 type Range struct {
 	Name   string
 	Values []time.Duration
@@ -58,7 +58,7 @@ func Ranges(title, verb string, rows []Range) Chart {
 }
 
 func drawRanges(d *drawing, rows []Range, log logScale) {
-	const inset = 0.02 // keeps dots within the picture
+	const inset = 0.02 // keeps dots within the chart
 	at := func(t time.Duration) float64 { return inset + log.fraction(t)*(1-2*inset) }
 	bottom := float64(len(rows)*rangeRow) + 4
 	for i, decade := range log.decades() {

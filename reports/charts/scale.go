@@ -49,7 +49,7 @@ func (s timeScale) drawAxis(d *drawing, top, y float64, caption string) {
 	for _, t := range s.ticks() {
 		x := s.at(t)
 		if x < 0.04 || x > 0.96 {
-			continue // its label would leave the picture
+			continue // its label would leave the chart
 		}
 		d.vertical("grid", x, top, y)
 		d.text("muted", alignMiddle, x, 0, y+14, s.formatTick(t))

@@ -46,24 +46,26 @@ func Timeline(h *history.History) Chart {
 	states := Table{Caption: "Service, faults and nodes", Columns: []string{"What", "State", "From", "To", "Duration"}}
 	states.addFaults(h)
 	y := top
-	away, hasFault := findOutage(h)
-	drawService(d, scale, ackGaps(h), away, hasFault, y)
+	gaps := ackGaps(h)
+	away, hasFault := findOutage(h, gaps)
+	drawService(d, scale, gaps, away, hasFault, y)
 	switch {
 	case hasFault:
 		c.Finding = away.describe()
-		states.addInterval("service", "no write acknowledged", away.after.from, away.after.to)
+		states.Rows = append(states.Rows, []string{
+			"service", "no write acknowledged", FormatDuration(away.from), FormatDuration(away.to), FormatDuration(away.length),
+		})
 	case h.IsControl():
 		c.Finding = "The cycle is a control without faults."
+	case slices.ContainsFunc(windows, func(w history.FaultWindow) bool { return w.Effective }):
+		c.Finding = "No write met or followed a fault."
 	default:
 		c.Finding = "No fault had an observed effect."
 	}
 	for node := range h.Expectations.Nodes {
 		y += laneHeight
 		intervals := nodeStates(h, node, scale.to)
-		name := history.NodeName(node)
-		if role := h.Roles.Of(node).Name; role != "" {
-			name += " (" + role + ")"
-		}
+		name := h.Roles.Label(node)
 		drawNode(d, scale, name, intervals, y)
 		for _, s := range intervals {
 			states.addInterval(name, s.name, s.from, s.to)
@@ -117,13 +119,13 @@ func drawService(d *drawing, scale timeScale, gaps []gap, o outage, hasFault boo
 		return
 	}
 	for _, g := range gaps {
-		if g.from >= o.after.to && g.length() > max(o.before+o.before/2, o.after.length()/4) {
+		if length := g.to - g.from; length > max(o.before+o.before/2, o.length/4) && length <= o.length {
 			d.box("bad", scale.at(g.from), scale.at(g.to), y, laneBar)
 		}
 	}
-	from, to := scale.at(o.after.from), scale.at(o.after.to)
+	from, to := scale.at(o.from), scale.at(o.to)
 	d.box("bad", from, to, y, laneBar)
-	d.label("on-mark", from, to, y+laneBar-4, "away "+FormatDuration(o.after.length()))
+	d.label("on-mark", from, to, y+laneBar-4, "away "+FormatDuration(o.length))
 }
 
 func drawNode(d *drawing, scale timeScale, name string, states []nodeState, y float64) {

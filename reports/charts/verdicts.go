@@ -21,7 +21,7 @@ func verdictKeys() []Key {
 	return []Key{barKey("ok", "pass (low bar)"), barKey("warn", "inconclusive or error"), barKey("bad", "fail (high bar)")}
 }
 
-// drawVerdicts draws a bar for each verdict, from left to the end of the picture, and from y down to y + verdictHeight. Neighbours share
+// drawVerdicts draws a bar for each verdict, from left to the end of the chart, and from y down to y + verdictHeight. Neighbours share
 // a bar if there are too many. The bar then shows the worst of them.
 func drawVerdicts(d *drawing, verdicts []metrics.Verdict, left, y float64) (perBar int) {
 	perBar = (len(verdicts) + maxCells - 1) / maxCells
@@ -41,7 +41,7 @@ func drawVerdicts(d *drawing, verdicts []metrics.Verdict, left, y float64) (perB
 	return perBar
 }
 
-// barWidth returns the distance between bars. A few bars do not fill the picture.
+// barWidth returns the distance between bars. A few bars do not fill the chart.
 func barWidth(bars int, left float64) float64 { return min((1-left)/float64(max(bars, 1)), 0.1) }
 
 // FaultCycles holds the verdicts of a fault's cycles.
@@ -99,7 +99,7 @@ func firstFailed(verdicts []metrics.Verdict) string {
 // historyLeft leaves room for the labels of times.
 const historyLeft = 0.14
 
-// Run is a campaign in the picture of History.
+// Run is a campaign in the chart of History.
 type Run struct {
 	Name     string
 	Verdict  metrics.Verdict

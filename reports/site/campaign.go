@@ -20,7 +20,7 @@ type campaign struct {
 	ID, Slug   string
 	Dir        string // absolute
 	Verdict    metrics.Verdict
-	Reasons    []string        // why the verdict is not a pass
+	Reasons    []string        // why the verdict is not a pass, besides the failures of the summary
 	ClaimsPass bool            // according to its summary
 	Remarks    []string        // what is unusual about its files
 	Summary    metrics.Summary // of the records; without faults if there are none
@@ -30,6 +30,7 @@ type campaign struct {
 	Evaluated  int // histories
 	Skipped    int // histories that were not evaluated
 	cycles     []cycle
+	guarantees guaranteeCounter
 	histories  histories
 	judge      judge.Judge
 	redaction  redaction
@@ -56,12 +57,17 @@ func readCampaign(dir string, checkers []check.Checker) (*campaign, error) {
 	c.readJudge(checkers)
 	report, cycles := evaluation.Verify(absolute, evaluation.Options{
 		MaxHistories: maxHistories, WithoutHistograms: true, Checkers: checkers,
-		Handle: func(recorded metrics.Verdict, r metrics.Record) { c.cycles = append(c.cycles, newCycle(recorded, r)) },
+		Handle: c.add,
 	})
 	c.ID, c.Remarks, c.Summary = report.CampaignID, report.Remarks, cycles.Summary
 	c.Evaluated, c.Skipped = cycles.Histories, cycles.Skipped
 	c.Verdict, c.ClaimsPass = report.Verdict, report.Recorded != nil && *report.Recorded
-	c.Reasons = slices.Clone(c.Summary.Reasons)
+	c.Reasons = c.Summary.OtherReasons()
+	for _, g := range c.Summary.Gates {
+		if g.Verdict != metrics.Pass {
+			c.Reasons = append(c.Reasons, fmt.Sprintf("gate %s: %s", g.Gate, g.Reason))
+		}
+	}
 	for _, d := range cycles.Differences {
 		if slices.Contains([]metrics.DifferenceKind{metrics.HistoryUnreadable, metrics.RecordsUnreadable, metrics.SummaryUnreadable, metrics.CheckerMissing}, d.Kind) {
 			c.addProblem(errors.New(d.Reason))
@@ -85,6 +91,14 @@ func readCampaign(dir string, checkers []check.Checker) (*campaign, error) {
 	}
 	return c, nil
 }
+
+func (c *campaign) add(recorded metrics.Verdict, r metrics.Record) {
+	c.cycles = append(c.cycles, newCycle(recorded, r))
+	c.guarantees.add(r)
+}
+
+// Cycles returns the number of cycles.
+func (c *campaign) Cycles() int { return len(c.cycles) }
 
 // readJudge reads which checkers the campaign names. The evaluation reports damaged settings.
 func (c *campaign) readJudge(checkers []check.Checker) {

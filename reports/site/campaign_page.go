@@ -3,6 +3,7 @@ package site
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"chaosctl/metrics"
 	"chaosctl/reports/charts"
@@ -11,11 +12,32 @@ import (
 // campaignPage is the page of a campaign.
 type campaignPage struct {
 	*campaign
-	Key        *cyclePage // the cycle whose timeline introduces the campaign
+	result
 	Overview   []charts.Chart
 	Faults     []faultSection
 	Artifacts  []artifact
 	OtherFiles int // that are not on the page
+}
+
+// Notes returns the notes of the summary that are no reasons, and each limit of a fault once.
+func (p campaignPage) Notes() (notes []string) {
+	for _, note := range p.Summary.Notes {
+		if !slices.Contains(p.Summary.Reasons, note) {
+			notes = append(notes, "Note: "+p.withoutFolder(note))
+		}
+	}
+	for _, f := range p.Summary.Faults {
+		fault := f.Fault
+		if p.Summary.Search != nil { // the cycles of a group have other kinds too
+			fault = "a fault"
+		}
+		for _, limit := range f.Limits {
+			if note := "Limit of " + fault + ": " + limit; !slices.Contains(notes, note) {
+				notes = append(notes, note)
+			}
+		}
+	}
+	return notes
 }
 
 // faultSection describes a fault on the page of a campaign.
@@ -24,6 +46,9 @@ type faultSection struct {
 	Pages  []*cyclePage // notable cycles
 	Around *charts.Chart
 }
+
+// Acknowledged returns the sum of metrics.Record.Checked.
+func (f faultSection) Acknowledged() int { return acknowledged(f.FaultSummary) }
 
 // Problems returns the checks that kept the fault from passing, and others that failed.
 func (f faultSection) Problems() []metrics.CheckSummary {
@@ -55,13 +80,13 @@ const (
 
 func (w *writer) writeCampaign(c *campaign) error {
 	faults := c.byFault()
-	markNotable(faults)
+	markNotable(faults, c.markLinked())
 	p := campaignPage{campaign: c}
 	all := newOverview()
 	var cycles []*cyclePage
 	for i, f := range faults {
 		sample := c.sample(f)
-		all.add(f, sample.outages)
+		all.add(f)
 		cycles = append(cycles, sample.pages...)
 		section := faultSection{FaultSummary: c.summaryOf(f.faultID), Pages: sample.pages}
 		if around := sample.around.Chart(); i < maxAround && !around.IsEmpty() {
@@ -70,9 +95,9 @@ func (w *writer) writeCampaign(c *campaign) error {
 		p.Faults = append(p.Faults, section)
 	}
 	c.compareWithHistories(cycles)
-	p.Overview, p.Key = all.charts(), keyCycle(cycles)
+	p.Overview, p.result = all.charts(), newResult(c, cycles)
 	if c.Insights == nil {
-		c.Insights = computeInsights(c, all.longest)
+		c.Insights = computeInsights(c)
 	}
 	if err := w.writeCycles(c, cycles); err != nil {
 		return err
@@ -123,18 +148,4 @@ func (c *campaign) summaryOf(id faultID) metrics.FaultSummary {
 		}
 	}
 	return metrics.FaultSummary{Fault: id.fault, FaultSpec: id.spec}
-}
-
-// keyCycle returns the first failed cycle, or else the one with the longest outage.
-func keyCycle(pages []*cyclePage) *cyclePage {
-	var key *cyclePage
-	for _, p := range pages {
-		if p.Verdict == metrics.Fail {
-			return p
-		}
-		if key == nil || p.outage > key.outage {
-			key = p
-		}
-	}
-	return key
 }

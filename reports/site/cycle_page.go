@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -26,21 +25,20 @@ type cyclePage struct {
 	Explained      timeline.Timeline // the events explain the verdict
 	Events         []reports.EventLine
 	Witnesses      []witness
-	Pictures       []charts.Chart
+	Charts         []charts.Chart
 	Unacknowledged []operation
 	MoreOperations int
 	Previous, Next *cyclePage
 	file           string // the history
-	outage         time.Duration
 }
 
 // Causes groups the findings that did not pass.
 func (p *cyclePage) Causes() metrics.Causes[metrics.Finding] { return metrics.CausesOf(p.Findings) }
 
-// witness is an anomaly with its picture.
+// witness is an anomaly with its chart.
 type witness struct {
 	metrics.Witness
-	Picture charts.Chart
+	Chart charts.Chart
 }
 
 // operation is a write without an acknowledgement.
@@ -73,10 +71,10 @@ func newCyclePage(c *campaign, one *cycle, info history.CycleInfo, h *history.Hi
 		}
 	}
 	if h.HasRows() {
-		p.Pictures = append(p.Pictures, charts.Convergence(h))
+		p.Charts = append(p.Charts, charts.Convergence(h))
 	}
 	if !h.IsControl() {
-		p.Pictures = append(p.Pictures, charts.Outcomes(outcomesOf(record)))
+		p.Charts = append(p.Charts, charts.Outcomes(outcomesOf(record)))
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -88,7 +86,7 @@ func newCyclePage(c *campaign, one *cycle, info history.CycleInfo, h *history.Hi
 			continue
 		}
 		o := operation{
-			Key: cmp.Or(op.Key, fmt.Sprintf("operation %d", op.Index)), Node: history.NodeName(op.Node), Code: op.Code, Error: op.Error, Outcome: op.Outcome.String(),
+			Key: cmp.Or(op.Key, fmt.Sprintf("operation %d", op.Index)), Node: h.Roles.Label(op.Node), Code: op.Code, Error: op.Error, Outcome: op.Outcome.String(),
 			Began: charts.FormatDuration(op.Invoked), Latency: "never",
 		}
 		if op.Returned != history.Never {
@@ -133,5 +131,5 @@ func (p *cyclePage) Folder() string { return filepath.Base(p.Dir) }
 func (p *cyclePage) Arguments() string { return p.arguments(p.Folder()) }
 
 func (c *cycle) arguments(dir string) string {
-	return fmt.Sprintf("%s --fault %s --cycle %d", reports.ShellPath(dir), reports.ShellQuote(cmp.Or(c.Spec, c.Fault)), c.Number)
+	return fmt.Sprintf("%s --fault %s --cycle %d", reports.ShellPath(dir), reports.ShellQuote(cmp.Or(c.group.spec, c.Fault)), c.Number)
 }

@@ -23,6 +23,9 @@ type cycle struct {
 	Convergence time.Duration // until all nodes agreed
 	Notable     string        // why the cycle has a page; empty if it has none
 	outcomes    map[history.Phase]charts.OutcomeCount
+	started     time.Time
+	duration    time.Duration
+	outage      *metrics.Outage
 
 	hasRows, isControl bool
 	failures           []metrics.Finding // they stay if their checker is missing
@@ -32,6 +35,7 @@ func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
 	c := cycle{
 		Fault: strings.Clone(r.Fault), Spec: strings.Clone(r.FaultSpec), Number: r.Cycle,
 		Verdict: r.Verdict, Recorded: recorded, outcomes: outcomesOf(r), hasRows: r.Family == "", isControl: r.Control,
+		started: r.StartedAt, duration: fromMS(r.DurationMS), outage: r.Outage,
 	}
 	c.group = faultID{c.Fault, strings.Clone(r.Group())}
 	for _, f := range r.Findings {
@@ -40,9 +44,14 @@ func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
 		}
 	}
 	ms, converged := r.ConvergenceTime()
-	c.Convergence, c.Converged = time.Duration(ms*float64(time.Millisecond)), converged
+	c.Convergence, c.Converged = fromMS(ms), converged
 	return c
 }
+
+func fromMS(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
+
+// is reports whether a summary means this cycle by the FaultSpec of a group and a number.
+func (c *cycle) is(group string, number int) bool { return c.Number == number && c.group.spec == group }
 
 // Limits for the number of pages.
 const (
@@ -82,9 +91,26 @@ func (c *campaign) byFault() []faultCycles {
 	return faults
 }
 
-// markNotable selects the cycles that get a page: those that failed, and the first, the median and the slowest of each fault.
-func markNotable(faults []faultCycles) {
-	total := 0
+// markLinked gives a page to the cycles that the summary names, however many they are. It returns their number.
+func (c *campaign) markLinked() (total int) {
+	for i := range c.cycles {
+		one := &c.cycles[i]
+		var reasons []string
+		for _, f := range c.Summary.Failures {
+			if one.is(f.Fault, f.Cycle) {
+				reasons = append(reasons, "simplest for "+f.Checker)
+			}
+		}
+		if o := c.Summary.LongestOutage; o != nil && one.is(o.Fault, o.Cycle) {
+			reasons = append(reasons, "longest outage")
+		}
+		one.Notable, total = strings.Join(reasons, ", "), total+min(len(reasons), 1)
+	}
+	return total
+}
+
+// markNotable selects more cycles that get a page: those that failed, and the first, the median and the slowest of each fault.
+func markNotable(faults []faultCycles, total int) {
 	mark := func(c *cycle, reason string) {
 		switch {
 		case c.Notable != "":

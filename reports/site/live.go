@@ -35,7 +35,6 @@ type Live struct {
 	records  os.FileInfo
 	offset   int64  // in its records, after the last complete line
 	problem  string // why its records cannot be read; empty if they can
-	outages  map[faultID][]time.Duration
 	results  liveResults
 	drawn    []byte // the results as HTML; nil after a change
 }
@@ -60,20 +59,21 @@ type liveStatus struct {
 
 // liveResults is the data of the part of the page that changes with each finished cycle.
 type liveResults struct {
-	Counts   metrics.Tally
-	Overview []charts.Chart
-	Latest   *charts.Chart // the timeline of the latest cycle with a history
-	Recent   []recentCycle // newest first
+	Counts     metrics.Tally
+	Guarantees guaranteeTable
+	Overview   []charts.Chart
+	Latest     *charts.Chart // the timeline of the latest cycle with a history
+	Recent     []recentCycle // newest first
 }
 
 type recentCycle struct {
 	*cycle
-	Acked, Writes int
-	Reason        string
-	Arguments     string // of chaosctl show; empty for a pass
+	Acked     int
+	Reason    string
+	Arguments string // of chaosctl show; empty for a pass
 }
 
-// Limits for the lists of the page, and for the histories that are read when it opens.
+// Limits for the lists of the page, and for the histories that are tried for its timeline.
 const (
 	maxRecent       = 10
 	maxNewHistories = 12
@@ -141,7 +141,7 @@ func (l *Live) follow(dir string) {
 		return
 	}
 	l.campaign = &campaign{Dir: dir, ID: filepath.Base(dir)}
-	l.offset, l.outages, l.results, l.drawn = 0, map[faultID][]time.Duration{}, liveResults{}, nil
+	l.offset, l.results, l.drawn = 0, liveResults{}, nil
 }
 
 // changedAt returns when a campaign began or added a result.
@@ -191,7 +191,7 @@ func (l *Live) readRecords(file io.ReadSeeker) error {
 		l.offset += int64(len(line))
 	}
 	if first < len(l.campaign.cycles) {
-		l.readHistories(l.campaign.cycles[max(first, len(l.campaign.cycles)-maxNewHistories):])
+		l.drawLatest(l.campaign.cycles[max(first, len(l.campaign.cycles)-maxNewHistories):])
 		l.drawn = nil
 	}
 	return nil
@@ -205,10 +205,10 @@ func (l *Live) add(r metrics.Record) {
 		r = evaluation.JudgeRecord(r)
 	}
 	r = l.campaign.judge.Record(r)
-	c := newCycle(recorded, r)
-	l.campaign.cycles = append(l.campaign.cycles, c)
+	l.campaign.add(recorded, r)
+	c := l.campaign.cycles[len(l.campaign.cycles)-1]
 	l.results.Counts.Add(r.Verdict)
-	recent := recentCycle{cycle: &c, Acked: r.OK, Writes: r.OK + r.QuorumNotMet + r.Fail}
+	recent := recentCycle{cycle: &c, Acked: r.Checked()}
 	if r.Verdict != metrics.Pass {
 		recent.Arguments = c.arguments(l.campaign.Dir)
 	}
@@ -224,9 +224,9 @@ func (l *Live) add(r metrics.Record) {
 	l.results.Recent = l.results.Recent[:min(len(l.results.Recent), maxRecent)]
 }
 
-// readHistories measures outages and draws the latest cycle. Cycles without a readable history have no such pictures.
-func (l *Live) readHistories(cycles []cycle) {
-	for _, c := range cycles {
+// drawLatest draws the last of the cycles that has a readable history.
+func (l *Live) drawLatest(cycles []cycle) {
+	for _, c := range slices.Backward(cycles) {
 		if l.campaign.histories.path(c.Fault, c.Spec, c.Number) == "" {
 			continue
 		}
@@ -234,13 +234,10 @@ func (l *Live) readHistories(cycles []cycle) {
 		if err != nil {
 			continue
 		}
-		id := c.group
-		if outage, ok := charts.Outage(h); ok {
-			l.outages[id] = append(l.outages[id], outage)
-		}
 		timeline := charts.Timeline(h)
 		timeline.Title = c.Title()
 		l.results.Latest = &timeline
+		return
 	}
 }
 
@@ -258,7 +255,7 @@ func (l *Live) Status(running []RunningCycle) ([]byte, error) {
 	return l.execute("live-status", status)
 }
 
-// Results returns the pictures of the finished cycles as HTML.
+// Results returns the charts of the finished cycles as HTML.
 func (l *Live) Results() ([]byte, error) {
 	if l.drawn != nil {
 		return l.drawn, nil
@@ -266,9 +263,9 @@ func (l *Live) Results() ([]byte, error) {
 	if l.campaign != nil {
 		all := newOverview()
 		for _, f := range l.campaign.byFault() {
-			all.add(f, l.outages[f.faultID])
+			all.add(f)
 		}
-		l.results.Overview = all.charts()
+		l.results.Overview, l.results.Guarantees = all.charts(), l.campaign.guarantees.table(nil)
 	}
 	var err error
 	l.drawn, err = l.execute("live-results", l.results)

@@ -17,8 +17,8 @@ func TestPagesOfLongCampaignsAreSmall(t *testing.T) {
 	t.Parallel()
 	pages := build(t, writeLongCampaign(t, 1000))
 	index := pages["runs/example/index.html"]
-	if !strings.Contains(index, "1000 cycles with 100000 writes") {
-		t.Error("the page does not name all cycles")
+	if !strings.Contains(index, "1000 cycles with XX acknowledged writes") {
+		t.Errorf("the page does not name all cycles: %s", firstMatch(index, `\d+ cycles with .*`))
 	}
 	for path, text := range pages {
 		if filepath.Ext(path) == ".html" && len(text) > maxPage {

@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"chaosctl/metrics"
-	"chaosctl/reports/charts"
 )
 
 // computeInsights writes the texts of a campaign that nobody analysed. They only repeat its data.
-func computeInsights(c *campaign, longestOutage time.Duration) *insights {
+func computeInsights(c *campaign) *insights {
 	i := &insights{Computed: true, Headline: headline(c), WhatItTested: whatWasTested(c), WhatItProved: whatWasProved(c)}
 	switch c.Verdict {
 	case metrics.Pass:
@@ -33,31 +31,12 @@ func computeInsights(c *campaign, longestOutage time.Duration) *insights {
 		if !c.failedWithFaults() {
 			i.ForNonTechnical = "The service did not work as promised."
 		}
-		i.ForCLevel = "The campaign found a reason against a release. The failed checks below say which promise was broken."
+		i.ForCLevel = "The campaign found a reason against a release. The failed checks on this page say which promise was broken."
 	default:
 		i.ForNonTechnical = "This test does not show whether the service keeps its promises."
 		i.ForCLevel = "The campaign supports no decision about a release. It must run again."
 	}
-	if longestOutage > 0 {
-		i.ForCLevel += " In the examined cycles, writes were unavailable for at most " + charts.FormatDuration(longestOutage) + "."
-	}
 	i.Bugs = c.phaseBugs()
-	for _, f := range c.Summary.Faults {
-		for _, cause := range f.Causes().Causes {
-			check := cause.Check
-			if check.Verdict != metrics.Fail || check.Gating == 0 {
-				continue
-			}
-			impact := fmt.Sprintf("%d of %d cycles failed this check", check.Cycles.Fail, f.TotalCycles)
-			if following := cause.DescribeFollowing(); following != "" {
-				impact += "; " + following
-			}
-			i.Bugs = append(i.Bugs, bug{
-				Title:  check.Checker + " failed with " + f.Fault,
-				Impact: impact + ".", RootCause: check.Reason,
-			})
-		}
-	}
 	i.ForSME = "The checklists of the phases show what was measured."
 	if len(c.cycles) > 0 {
 		i.ForSME = "The pages of single cycles show what each node did, and mark the event that decided the verdict. `chaosctl replay` repeats a cycle."
@@ -109,10 +88,18 @@ func (c *campaign) phaseBugs() []bug {
 	return bugs
 }
 
+// acknowledged returns the sum of metrics.Record.Checked, the only count of acknowledged writes on the pages.
+func acknowledged(faults ...metrics.FaultSummary) (sum int) {
+	for _, f := range faults {
+		sum += f.Acked + f.Probes.OK
+	}
+	return sum
+}
+
 func headline(c *campaign) string {
-	lost, acked := 0, 0
+	lost, acked := 0, acknowledged(c.Summary.Faults...)
 	for _, f := range c.Summary.Faults {
-		lost, acked = lost+f.Lost, acked+f.Acked+f.Probes.OK
+		lost += f.Lost
 	}
 	switch {
 	case lost > 0:
@@ -121,7 +108,7 @@ func headline(c *campaign) string {
 		if bugs := c.phaseBugs(); len(bugs) > 0 {
 			return "The service failed in " + strings.TrimSuffix(bugs[0].Title, " failed")
 		}
-		return cmp.Or(firstFailure(c), "A phase failed")
+		return cmp.Or(firstFailure(c), "A gate or a phase failed")
 	case c.Verdict != metrics.Pass:
 		return "The evidence is not enough for a verdict"
 	case c.Summary.IsControl():
@@ -136,18 +123,15 @@ func headline(c *campaign) string {
 
 // firstFailure returns "" if no checker of a cycle failed.
 func firstFailure(c *campaign) string {
-	for _, f := range c.Summary.Faults {
-		for _, cause := range f.Causes().Causes {
-			switch check := cause.Check; {
-			case check.Gating == 0 || check.Verdict != metrics.Fail:
-			case f.Control:
-				return fmt.Sprintf("The service failed the check %s without any fault", check.Checker)
-			default:
-				return fmt.Sprintf("The service failed the check %s with the fault %s", check.Checker, f.Fault)
-			}
-		}
+	failures := c.Summary.Failures
+	if len(failures) == 0 || failures[0].Verdict != metrics.Fail {
+		return ""
 	}
-	return ""
+	text := "The service failed the check " + failures[0].Checker
+	if c.Summary.IsControl() {
+		text += " without any fault"
+	}
+	return text
 }
 
 func whatWasTested(c *campaign) string {
@@ -162,10 +146,8 @@ func whatWasTested(c *campaign) string {
 		parts = append(parts, fmt.Sprintf("%d of %d phases of a release test.", ran, len(c.Phases)))
 	}
 	if len(c.cycles) > 0 {
-		writes := 0
 		var faults []string
 		for _, f := range c.Summary.Faults {
-			writes += f.TotalWrites
 			faults = append(faults, f.Fault)
 		}
 		const most = 6
@@ -175,8 +157,10 @@ func whatWasTested(c *campaign) string {
 		}
 		if named = " and these faults: " + named; c.Summary.IsControl() {
 			named = ", as a control without faults"
+		} else if search := c.Summary.Search; search != nil {
+			named = " and generated faults, on " + count(search.Clusters, "cluster")
 		}
-		parts = append(parts, fmt.Sprintf("%d cycles with %d writes%s.", len(c.cycles), writes, named))
+		parts = append(parts, fmt.Sprintf("%s with %d acknowledged writes%s.", count(len(c.cycles), "cycle"), acknowledged(c.Summary.Faults...), named))
 	}
 	return cmp.Or(strings.Join(parts, " "), "Unknown: the campaign has no results.")
 }

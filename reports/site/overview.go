@@ -1,31 +1,31 @@
 package site
 
 import (
-	"time"
-
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports/charts"
 )
 
-// overview collects the data of the pictures that compare the faults of a campaign.
+// overview collects the data of the charts that compare the faults of a campaign.
 type overview struct {
 	verdicts     []charts.FaultCycles
 	away, agreed []charts.Range
 	outcomes     map[history.Phase]charts.OutcomeCount
-	longest      time.Duration // without an acknowledged write
 
 	hasRows, hasFaults bool
 }
 
 func newOverview() overview { return overview{outcomes: map[history.Phase]charts.OutcomeCount{}} }
 
-// add adds the cycles of a fault. The outages are those of the cycles whose histories were read.
-func (o *overview) add(f faultCycles, outages []time.Duration) {
+// add adds the cycles of a fault.
+func (o *overview) add(f faultCycles) {
 	verdicts := charts.FaultCycles{Name: f.name}
-	agreed := charts.Range{Name: f.name}
+	agreed, away := charts.Range{Name: f.name}, charts.Range{Name: f.name}
 	for _, c := range f.cycles {
 		verdicts.Verdicts = append(verdicts.Verdicts, c.Verdict)
+		if c.outage != nil {
+			away.Values = append(away.Values, fromMS(c.outage.MS))
+		}
 		if c.Converged {
 			agreed.Values = append(agreed.Values, c.Convergence)
 		} else if c.hasRows {
@@ -42,10 +42,7 @@ func (o *overview) add(f faultCycles, outages []time.Duration) {
 	}
 	o.verdicts = append(o.verdicts, verdicts)
 	o.agreed = append(o.agreed, agreed)
-	o.away = append(o.away, charts.Range{Name: f.name, Values: outages})
-	for _, outage := range outages {
-		o.longest = max(o.longest, outage)
-	}
+	o.away = append(o.away, away)
 }
 
 func (o *overview) charts() []charts.Chart {
@@ -54,7 +51,7 @@ func (o *overview) charts() []charts.Chart {
 	}
 	all := []charts.Chart{charts.Verdicts(o.verdicts)}
 	if o.hasFaults {
-		all = append(all, charts.Ranges("Time without acknowledged writes", "acknowledged no write for", o.away), charts.Outcomes(o.outcomes))
+		all = append(all, charts.Ranges("Longest outage of each cycle", "acknowledged no write for", o.away), charts.Outcomes(o.outcomes))
 	}
 	if o.hasRows {
 		all = append(all, charts.Ranges("Time until all nodes agreed", "needed", o.agreed))

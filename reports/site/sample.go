@@ -1,16 +1,13 @@
 package site
 
 import (
-	"time"
-
 	"chaosctl/reports/charts"
 )
 
 // faultSample holds the results of reading some histories of a fault. To read all of them would take too long.
 type faultSample struct {
-	pages   []*cyclePage
-	around  charts.AroundFault
-	outages []time.Duration
+	pages  []*cyclePage
+	around charts.AroundFault
 }
 
 // sample reads the histories of the notable cycles of a fault, and of others spread evenly.
@@ -27,14 +24,8 @@ func (c *campaign) sample(f faultCycles) *faultSample {
 			continue
 		}
 		s.around.Add(h)
-		outage, hasFault := charts.Outage(h)
-		if hasFault {
-			s.outages = append(s.outages, outage)
-		}
 		if one.Notable != "" {
-			p := newCyclePage(c, one, info, h)
-			p.outage = outage
-			s.pages = append(s.pages, p)
+			s.pages = append(s.pages, newCyclePage(c, one, info, h))
 		}
 	}
 	return s

@@ -35,8 +35,8 @@ func TestVerdictsOfPages(t *testing.T) {
 	}
 }
 
-// TestPicturesAnswerTheirQuestion checks the findings that the pictures state in words.
-func TestPicturesAnswerTheirQuestion(t *testing.T) {
+// TestChartsAnswerTheirQuestion checks the findings that the charts state in words.
+func TestChartsAnswerTheirQuestion(t *testing.T) {
 	t.Parallel()
 	pages := build(t, example)
 	for page, want := range map[string]string{
@@ -55,7 +55,7 @@ func TestSectionsAreInOrder(t *testing.T) {
 	pages := build(t, gate(t, nil))
 	rest := pages["runs/gate/index.html"]
 	for _, heading := range []string{
-		"Run focus", "Analysis", "What the campaign proved", "For three audiences", "Bugs and fixes", "What changes next",
+		"What was tested", "Analysis", "What the campaign proved", "For three audiences", "Bugs and fixes", "What changes next",
 		"Phase 1:", "Phase 2:", "Phase 3:", "Phase 4:", "Artifacts",
 	} {
 		_, after, found := strings.Cut(rest, heading)

@@ -72,7 +72,9 @@ func parseTemplates() (*template.Template, error) {
 		"pill":     pill,
 		"glyph":    glyph,
 		"duration": charts.FormatDuration,
-		"ms":       func(ms float64) string { return charts.FormatDuration(time.Duration(ms * float64(time.Millisecond))) },
+		"ms":       func(ms float64) string { return charts.FormatDuration(fromMS(ms)) },
+		"count":    count,
+		"join":     func(names []string) string { return strings.Join(names, ", ") },
 	}
 	parsed, err := template.New("site").Funcs(functions).ParseFS(templates, "templates/*.html")
 	if err != nil {
@@ -85,6 +87,13 @@ func parseTemplates() (*template.Template, error) {
 func prose(text string) template.HTML {
 	escaped := template.HTMLEscapeString(text)
 	return template.HTML(regexp.MustCompile("`([^`\n]+)`").ReplaceAllString(escaped, "<code>$1</code>"))
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
 }
 
 // formatTime returns a time element, or a text for unknown times.

@@ -1,0 +1,86 @@
+package site
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/metrics"
+	"chaosctl/reports"
+	"chaosctl/reports/charts"
+)
+
+// result is the beginning of the page of a campaign. It has the figures of the terminal, in the same order.
+type result struct {
+	Failures    []failure
+	Guarantees  guaranteeTable
+	Unexercised []string      // guarantees
+	Behaviour   *charts.Chart // nil unless the campaign is a search
+	OutagePage  *cyclePage    // nil if the cycle with the longest outage has no history
+}
+
+type failure struct {
+	metrics.Failure
+	Page *cyclePage // nil if its cycle has no history
+}
+
+// Command returns the command that explains a failure with a page.
+func (f failure) Command() string {
+	command := "chaosctl show " + f.Page.Arguments()
+	if f.Key != "" {
+		command += " --key " + reports.ShellQuote(f.Key)
+	}
+	return command
+}
+
+func newResult(c *campaign, pages []*cyclePage) result {
+	pageOf := func(group string, number int) *cyclePage {
+		if i := slices.IndexFunc(pages, func(p *cyclePage) bool { return p.is(group, number) }); i >= 0 {
+			return pages[i]
+		}
+		return nil
+	}
+	s := &c.Summary
+	r := result{Guarantees: c.guarantees.table(s.Search)}
+	for _, f := range s.Failures {
+		f.Reason = c.withoutFolder(f.Reason)
+		r.Failures = append(r.Failures, failure{f, pageOf(f.Fault, f.Cycle)})
+	}
+	for _, g := range s.Guarantees {
+		if g.Exercised == 0 {
+			r.Unexercised = append(r.Unexercised, g.Guarantee)
+		}
+	}
+	if s.Search != nil {
+		chart := behaviourChart(s.Search, c.cycles)
+		r.Behaviour = &chart
+	}
+	if o := s.LongestOutage; o != nil {
+		r.OutagePage = pageOf(o.Fault, o.Cycle)
+	}
+	return r
+}
+
+// behaviourChart leaves out long times without a cycle, such as the night before a campaign was resumed.
+func behaviourChart(search *metrics.SearchSummary, cycles []cycle) charts.Chart {
+	const longestPause = time.Minute
+	ordered := make([]*cycle, len(cycles))
+	for i := range cycles {
+		ordered[i] = &cycles[i]
+	}
+	slices.SortFunc(ordered, func(a, b *cycle) int { return a.started.Compare(b.started) })
+	offsets := map[int64]time.Duration{} // by the start of a cycle
+	var origin time.Time
+	var end time.Duration
+	for _, c := range ordered {
+		if c.started.Sub(origin) > end+longestPause {
+			origin = c.started.Add(-end)
+		}
+		offset := c.started.Sub(origin)
+		offsets[c.started.UnixNano()], end = offset, max(end, offset+c.duration)
+	}
+	times := make([]time.Duration, len(search.FirstSeen))
+	for i, at := range search.FirstSeen {
+		times[i] = offsets[at.UnixNano()]
+	}
+	return charts.NewBehaviour(times, offsets[search.LastQuarter.UnixNano()], end)
+}
