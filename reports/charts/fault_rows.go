@@ -13,7 +13,7 @@ import (
 // Measures of the row of a fault, in pixels.
 const (
 	faultBar    = 5
-	faultHeight = laneName + faultBar + 2
+	faultHeight = laneName + faultBar + 4
 )
 
 const (
@@ -55,6 +55,8 @@ func faultRows(h *history.History, windows []history.FaultWindow) []faultRow {
 func faultLabel(h *history.History, kind string, w history.FaultWindow) string {
 	label := kind + ": " + h.Roles.Labels(w.Nodes)
 	switch {
+	case isUnhealed(w):
+		return kind + " (not healed)"
 	case !w.Effective:
 		return kind + " (no effect)"
 	case len(w.Nodes) == 0:
@@ -68,25 +70,29 @@ func faultLabel(h *history.History, kind string, w history.FaultWindow) string {
 // faultEnd returns when the bar of a fault ends. A kill is a moment: the lane of its node shows how long the node was down.
 func faultEnd(w history.FaultWindow, scale timeScale) time.Duration {
 	switch {
-	case w.Killed, !w.IsHealed() && !w.Effective:
-		return max(w.InjectStarted, w.ActiveFrom)
-	case w.IsHealed():
+	case isUnhealed(w):
+		return scale.to
+	case w.IsHealed() && !w.Killed:
 		return w.Healed
 	}
-	return scale.to
+	return max(w.InjectStarted, w.ActiveFrom)
+}
+
+func isUnhealed(w history.FaultWindow) bool {
+	return !w.Killed && !w.IsHealed() && w.ActiveFrom != history.Never
 }
 
 func drawFaultRows(d *drawing, rows []faultRow, scale timeScale) {
 	const shortest = 0.008 // keeps a moment visible
 	for i, row := range rows {
-		y, end := float64(i*faultHeight), 0.0
+		y := float64(captionHeight + i*faultHeight)
 		for _, w := range row.windows {
 			class := "fault"
 			if !w.Effective {
 				class = "idle"
 			}
 			from := min(scale.at(w.InjectStarted), 1-shortest)
-			end = max(scale.at(faultEnd(w, scale)), from+shortest)
+			end := max(scale.at(faultEnd(w, scale)), from+shortest)
 			d.box(class, from, end, y+laneName, faultBar)
 		}
 		d.caption("halo", scale.at(row.windows[0].InjectStarted), y+laneName-4, row.label)

@@ -37,7 +37,7 @@ func (s timeScale) ticks() []time.Duration {
 	}
 	var ticks []time.Duration
 	for t := s.from.Truncate(step); t <= s.to; t += step {
-		if t >= s.from {
+		if x := s.at(t); x >= 0.04 && x <= 0.96 { // else its label would leave the chart
 			ticks = append(ticks, t)
 		}
 	}
@@ -47,15 +47,17 @@ func (s timeScale) ticks() []time.Duration {
 // drawAxis draws time labels below y, and a thin line above each.
 func (s timeScale) drawAxis(d *drawing, top, y float64, caption string) {
 	for _, t := range s.ticks() {
-		x := s.at(t)
-		if x < 0.04 || x > 0.96 {
-			continue // its label would leave the chart
-		}
-		d.vertical("grid", x, top, y)
-		d.text("muted", alignMiddle, x, 0, y+14, s.formatTick(t))
+		d.vertical("grid", s.at(t), top, y)
 	}
+	s.drawLabels(d, y+14)
 	d.horizontal("axis", 0, 1, y)
 	d.text("muted", alignStart, 0, 0, y+29, caption)
+}
+
+func (s timeScale) drawLabels(d *drawing, y float64) {
+	for _, t := range s.ticks() {
+		d.text("muted", alignMiddle, s.at(t), 0, y, s.formatTick(t))
+	}
 }
 
 const axisHeight = 34
@@ -133,9 +135,18 @@ func (s logScale) decades() []time.Duration {
 
 // drawGrid draws a line for each power of ten, with its label above.
 func (s logScale) drawGrid(d *drawing) {
+	s.drawLines(d)
+	s.drawLabels(d)
+}
+
+func (s logScale) drawLines(d *drawing) {
 	for _, duration := range s.decades() {
-		y := s.top + s.y(duration)
-		d.horizontal("grid", 0, 1, y)
-		d.text("muted halo", alignStart, 0, 0, y-3, FormatDuration(duration))
+		d.horizontal("grid", 0, 1, s.top+s.y(duration))
+	}
+}
+
+func (s logScale) drawLabels(d *drawing) {
+	for _, duration := range s.decades() {
+		d.text("muted halo", alignStart, 0, 0, s.top+s.y(duration)-3, FormatDuration(duration))
 	}
 }

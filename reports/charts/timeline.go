@@ -28,7 +28,7 @@ const maxMarks = 4000
 func Timeline(h *history.History) Chart {
 	c := Chart{Title: "Timeline", Finding: "The cycle has no operations.", Legend: []Key{
 		barKey("fault", "fault"), barKey(classUp, "up"), barKey("bad", "service away"),
-		barKey(classAffected, "node affected"), barKey(classImpaired, "stopped or cut off"), barKey(classDown, "down"),
+		barKey(classAffected, "affected"), barKey(classImpaired, "stopped or cut off"), barKey(classDown, "down"),
 		dotKey("ok dot", "acknowledged write"), tickKey("bad tick", "unacknowledged write"),
 	}}
 	if len(h.Operations) == 0 {
@@ -37,10 +37,11 @@ func Timeline(h *history.History) Chart {
 	d, scale := &c.drawing, workloadScale(h)
 	windows := injectedFaults(h)
 	rows := faultRows(h, windows)
-	top := float64(len(rows)*faultHeight + padding)
+	top := float64(captionHeight + len(rows)*faultHeight + padding)
 	bottom := top + float64(h.Expectations.Nodes+1)*laneHeight + scatterMargin + scatterHeight
 	shadeFaults(d, windows, scale, top, bottom)
-	scale.drawAxis(d, 0, bottom, "time since the start of the cycle")
+	scale.drawLabels(d, captionHeight-padding) // the axis may be a screen further down
+	scale.drawAxis(d, captionHeight, bottom, "time since the start of the cycle")
 	drawFaultRows(d, rows, scale)
 
 	states := Table{Caption: "Service, faults and nodes", Columns: []string{"What", "State", "From", "To", "Duration"}}
@@ -153,7 +154,7 @@ func drawWrites(d *drawing, scale timeScale, writes []*history.Operation, top fl
 	byLatency := func(a, b *history.Operation) int { return cmp.Compare(a.Latency(), b.Latency()) }
 	log := newLogScale(slices.MinFunc(writes, byLatency).Latency(), slices.MaxFunc(writes, byLatency).Latency(), top, scatterHeight)
 	d.text("muted halo", alignEnd, 1, 0, top-10, "latency of each write")
-	log.drawGrid(d)
+	log.drawLines(d)
 	var acked, failed strings.Builder
 	step, drawn := len(writes)/maxMarks+1, 0
 	for i := 0; i < len(writes); i += step {
@@ -168,6 +169,7 @@ func drawWrites(d *drawing, scale timeScale, writes []*history.Operation, top fl
 	}
 	d.path("ok dot", top, scatterHeight, acked.String())
 	d.path("bad tick", top, scatterHeight, failed.String()) // on top, so that rare failures stay visible
+	log.drawLabels(d)
 	return drawn
 }
 

@@ -17,7 +17,7 @@ func TestPagesOfLongCampaignsAreSmall(t *testing.T) {
 	t.Parallel()
 	pages := build(t, writeLongCampaign(t, 1000))
 	index := pages["runs/example/index.html"]
-	if !strings.Contains(index, "1000 cycles with XX acknowledged writes") {
+	if !strings.Contains(index, "1000 cycles with 85304 acknowledged writes") {
 		t.Errorf("the page does not name all cycles: %s", firstMatch(index, `\d+ cycles with .*`))
 	}
 	for path, text := range pages {

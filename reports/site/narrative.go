@@ -20,7 +20,7 @@ func computeInsights(c *campaign) *insights {
 		}
 		i.ForCLevel = "The campaign found no reason against a release."
 		if len(c.cycles) > 0 {
-			i.ForCLevel = fmt.Sprintf("The campaign found no reason against a release in %d cycles.", len(c.cycles))
+			i.ForCLevel = fmt.Sprintf("The campaign found no reason against a release in %s.", count(len(c.cycles), "cycle"))
 		}
 		if c.Summary.IsControl() {
 			i.ForNonTechnical = "The service kept the promises that were checked while nothing failed."
@@ -114,7 +114,7 @@ func headline(c *campaign) string {
 	case c.Summary.IsControl():
 		return "The control without faults passed"
 	case !c.hasRows():
-		return fmt.Sprintf("All %d cycles passed their checks", len(c.cycles))
+		return "No check failed in " + count(len(c.cycles), "cycle")
 	case acked > 0:
 		return fmt.Sprintf("All %d acknowledged writes survived", acked)
 	}

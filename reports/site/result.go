@@ -16,6 +16,7 @@ type result struct {
 	Unexercised []string      // guarantees
 	Behaviour   *charts.Chart // nil unless the campaign is a search
 	OutagePage  *cyclePage    // nil if the cycle with the longest outage has no history
+	Outages     int           // cycles whose outage is known; records of earlier releases have none
 }
 
 type failure struct {
@@ -53,6 +54,11 @@ func newResult(c *campaign, pages []*cyclePage) result {
 	if s.Search != nil {
 		chart := behaviourChart(s.Search, c.cycles)
 		r.Behaviour = &chart
+	}
+	for i := range c.cycles {
+		if c.cycles[i].outage != nil {
+			r.Outages++
+		}
 	}
 	if o := s.LongestOutage; o != nil {
 		r.OutagePage = pageOf(o.Fault, o.Cycle)
