@@ -85,8 +85,8 @@ func (t *pluginTest) runCycle(ctx context.Context) (*history.History, error) {
 		return nil, err
 	}
 	_, h, err := history.Decode(bytes.NewReader(last.History))
-	if err != nil || last.Record.Verdict == metrics.Error {
-		return nil, errors.Join(outcome(result, nil), fmt.Errorf("%s does not work even without the plug-in: try chaosctl check-system", t.plan.Service.Name))
+	if stop := stopFailure(result.StopReason, nil); stop != nil || err != nil || last.Record.Verdict == metrics.Error {
+		return nil, errors.Join(stop, fmt.Errorf("%s does not work even without the plug-in: try chaosctl check-system", t.plan.Service.Name))
 	}
 	return &h, nil
 }

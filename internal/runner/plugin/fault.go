@@ -156,7 +156,7 @@ func (p param) accepted() string {
 	case p.Type == typeDuration:
 		return fault.DurationParam("", "", "").Range
 	}
-	return "any text"
+	return "any string"
 }
 
 func (p param) read(given *fault.Params) string {

@@ -33,12 +33,14 @@ func (b *bench) checkBehaviour(ctx context.Context, emit func(string, error)) {
 		return t.checkEvidence()
 	})
 	if healed != nil {
-		emit("heal", healed)
+		emit("heal", errors.Join(healed, left))
 		return
 	}
-	if emit("effect", effect); effect != nil {
+	if effect != nil {
+		emit("effect", errors.Join(effect, left))
 		return
 	}
+	emit("effect", nil)
 	emit("heal", nil)
 	emit("second heal", secondHeal)
 	if emit("nothing is left", left); left != nil {
