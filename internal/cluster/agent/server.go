@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"sync"
@@ -92,6 +93,9 @@ func serve(ctx context.Context, _ []string, in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	// A reply to a killed caller must not end the agent, which may just have stopped a command in order to kill it. Commands would
+	// inherit signal.Ignore.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	syscall.Umask(0o022)
 	if err := errors.Join(os.Chdir("/"), os.Setenv("PATH", child.SearchPath(os.Getenv("PATH")))); err != nil {
 		return err

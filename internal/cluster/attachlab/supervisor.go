@@ -80,15 +80,16 @@ func (n *node) noteReady(ctx context.Context, p *process, restart int) {
 
 // stop begins the owner's command; control is held. A command that fails shows in a node that does not end.
 func (n *node) stop(p *process) {
-	command := n.Stop
+	command := n.command(n.Stop)
+	command.Detach = n.Halt == nil // docker stop starts nothing, so the guardian may end it
 	if n.Halt != nil && p.sent.Load() == int32(syscall.SIGKILL) {
-		command = n.Halt
+		command.Args = n.Halt
 	}
 	n.stoppers.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
 		var output bytes.Buffer
-		if err := n.agent().Run(ctx, n.command(command), &output, &output); err != nil {
+		if err := n.agent().Run(ctx, command, &output, &output); err != nil {
 			p.stopErr.Store(new(fmt.Errorf("stop: %w: %.400s", err, bytes.TrimSpace(output.Bytes()))))
 		}
 	})

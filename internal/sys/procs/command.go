@@ -154,11 +154,17 @@ func (c Command) Run(ctx context.Context, start func(*exec.Cmd) error, stdout, s
 	if err := start(cmd); err != nil {
 		return Status{}, err
 	}
-	pid := cmd.Process.Pid
-	defer context.AfterFunc(ctx, func() {
+	pid, killed := cmd.Process.Pid, make(chan struct{})
+	spare := context.AfterFunc(ctx, func() {
+		defer close(killed)
 		KillTrees(pid)
 		_ = syscall.Kill(-pid, syscall.SIGKILL) // the orphans in its group
-	})()
+	})
+	defer func() {
+		if !spare() { // a caller that exits now would leave children stopped
+			<-killed
+		}
+	}()
 	if err := cmd.Wait(); cmd.ProcessState == nil {
 		return Status{}, err
 	}
