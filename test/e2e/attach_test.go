@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -214,6 +215,15 @@ func TestAttachedEtcd(t *testing.T) {
 		aborted.end(status)
 		o.wantUntouched()
 	}
+
+	suspended := o.begin("inject", "--system", "etcd.yaml", "latency(nodes=all,delay=1ms) and kill(node=1)")
+	o.awaitFaults(1)
+	suspended.signal("STOP")
+	o.awaitHealthy()
+	suspended.signal("CONT")
+	_ = suspended.cmd.Process.Signal(syscall.SIGCONT) // nsenter stops with its child
+	suspended.end(3, "the lease lapsed")
+	o.wantUntouched()
 
 	const probe = `until curl -sf 127.0.0.1:23790/health && curl -sf 127.0.0.1:23791/health; do :; done; curl -sf 127.0.0.1:23792/health || exit 7`
 	o.begin("inject", "--system", "etcd.yaml", "partition(nodes=2)", "--", "sh", "-c", probe, "--help").end(7, "was held on nodes [2]")

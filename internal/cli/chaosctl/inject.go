@@ -231,6 +231,14 @@ func (h *heldFault) send(signal os.Signal) {
 	}
 }
 
+func (h *heldFault) describeHold(w history.FaultWindow, lasted time.Duration) string {
+	if ms, ok := w.Facts[inject.RestartFact]; ok {
+		after := time.Duration(ms) * time.Millisecond
+		return fmt.Sprintf("%s ended %s, but Kubernetes began a restart after %v of %v", faultName(w), h.labels(w.Nodes), after, lasted)
+	}
+	return fmt.Sprintf("%s was held on %s for %v", faultName(w), h.labels(w.Nodes), lasted)
+}
+
 // report prints the result. Problems of the fault or the service come before the status of the command.
 func (h *heldFault) report(c *cli.Context, r inject.Result) error {
 	type held struct {
@@ -254,7 +262,7 @@ func (h *heldFault) report(c *cli.Context, r inject.Result) error {
 			effect, noEffect = ", without effect: "+w.Reason, &failure{status: ExitInconclusive}
 		}
 		if c.String(flagOutput) == formatText {
-			fmt.Fprintln(out, oneLine(fmt.Sprintf("%s was held on %s for %v%s", faultName(w), h.labels(w.Nodes), lasted.Round(time.Millisecond), effect)))
+			fmt.Fprintln(out, oneLine(h.describeHold(w, lasted.Round(time.Millisecond))+effect))
 		}
 	}
 	if c.String(flagOutput) == formatJSON {

@@ -47,6 +47,9 @@ func renewalInterval(lease time.Duration) time.Duration  { return lease / 20 }
 func callerPatience(lease time.Duration) time.Duration   { return lease * 6 / 10 }
 func guardianPatience(lease time.Duration) time.Duration { return lease * 8 / 10 }
 
+// Patience returns the silence after which a caller must give its faults up, so that they end within the lease.
+func (o Options) Patience() time.Duration { return callerPatience(o.settings().Lease) }
+
 // Command and the types beside it are the arguments and results of an agent.
 //
 //nolint:revive // the types that they stand for have the comments

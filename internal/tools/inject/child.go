@@ -85,12 +85,13 @@ type holder struct {
 	limit  time.Duration // 0 for none
 	expire func()        // ends the faults
 
+	began    time.Time // the times of fault windows count from it
 	monitor  *attach.Monitor
 	active   []fault.Injection
 	cleanups []func(context.Context) error
 }
 
-// run holds the faults until ctx ends, or until the service has been unhealthy for too long.
+// run holds the faults until ctx ends, the lease lapses, or the service has been unhealthy for too long.
 func (h *holder) run(ctx context.Context, endsAlone bool) error {
 	patience := h.Server.Attached().Patience(h.campaign.MaxRecovery, h.campaign.ReadyTimeout)
 	ctx, end := context.WithCancelCause(ctx)
@@ -109,13 +110,21 @@ func (h *holder) run(ctx context.Context, endsAlone bool) error {
 	if remote, ok := h.Lab.(lab.Remote); ok {
 		wait.AfterFunc(holding, remote.Lost(), abort)
 	}
+	go func() {
+		if awaitLapse(holding, h.campaign.Agents.Patience(), isParentSuspended) {
+			end(errLapsed)
+		}
+	}()
 	err := h.inject(holding)
 	if err == nil && !endsAlone {
 		<-holding.Done()
 	}
 	stage := "heal"
-	if errors.Is(context.Cause(ctx), errExpired) {
+	switch cause := context.Cause(ctx); {
+	case errors.Is(cause, errExpired):
 		stage = expiredStage
+	case errors.Is(cause, errLapsed) && !errors.Is(err, errLapsed):
+		err = errors.Join(cause, err)
 	}
 	h.limitHosts(lasting, 0)
 	h.emit(event.Event{Type: event.StageStarted, Stage: stage})
@@ -151,9 +160,9 @@ func (h *holder) announce(ctx context.Context, w history.FaultWindow, isLast boo
 
 func (h *holder) inject(ctx context.Context) error {
 	harness := injection.New(h.Lab, h.Cluster, attach.Adapter(h.Server), func(step func(context.Context) error) { h.cleanups = append(h.cleanups, step) })
-	began := time.Now()
+	h.began = time.Now()
 	moment := injection.Moment{
-		Rand: rand.New(rand.NewPCG(uint64(h.campaign.Seed), 0)), Elapsed: func() time.Duration { return time.Since(began) },
+		Rand: rand.New(rand.NewPCG(uint64(h.campaign.Seed), 0)), Elapsed: func() time.Duration { return time.Since(h.began) },
 		ReadyTimeout: h.campaign.ReadyTimeout,
 	}
 	for _, f := range h.schedule.Faults() {
@@ -216,11 +225,17 @@ func (h *holder) noteSupervisors(w *history.FaultWindow) {
 			continue
 		}
 		_, isScheduled := n.(attach.Scheduled) // nothing can hold it down
+		wasEnded := w.MayLeaveDown() && !h.HasSteps() && slices.Contains(w.Nodes, node)
 		for _, r := range supervised.SupervisorRestarts() {
 			if w.Facts == nil {
 				w.Facts = map[string]int64{}
 			}
-			if w.Facts["supervisor_restarts"]++; !isScheduled && !r.Ready.IsZero() && w.MayLeaveDown() && !h.HasSteps() && slices.Contains(w.Nodes, node) {
+			w.Facts["supervisor_restarts"]++
+			switch at := r.Started.Sub(h.began); {
+			case wasEnded && isScheduled && at < w.HealStarted:
+				after := max(1, (at - w.ActiveFrom).Milliseconds())
+				w.Facts[RestartFact] = min(after, cmp.Or(w.Facts[RestartFact], after))
+			case wasEnded && !isScheduled && !r.Ready.IsZero():
 				w.Effective, w.Reason = false, fmt.Sprintf("a supervisor has restarted %s: give stop under attach to keep it down", h.Configs[node].Label())
 			}
 		}

@@ -112,6 +112,9 @@ type Options struct {
 	Healing        func()                      // is called when they end, for whatever reason
 }
 
+// RestartFact is the time after which Kubernetes has first restarted a node of a window. It is absent if they stayed down to its end.
+const RestartFact = "restarted_after_ms"
+
 // Result is the outcome of a run.
 type Result struct {
 	Windows    []history.FaultWindow
