@@ -96,7 +96,7 @@ func (d *Definition) WithDiscovery(found *attach.Discovery) (*Definition, error)
 		return d, nil
 	}
 	changed, a, m := *d, *d.Attach, &mistakes{source: d.source}
-	changed.Attach, a.discovery = &a, found
+	changed.Attach, a.discovery = &a, new(*found)
 	names := each.Map(found.Members, func(member attach.Member) string { return member.Name })
 	switch count := len(names); {
 	case count == 0 || count > maxRoleNodes:
@@ -106,12 +106,39 @@ func (d *Definition) WithDiscovery(found *attach.Discovery) (*Definition, error)
 	case len(slices.Compact(slices.Sorted(slices.Values(names)))) < count:
 		m.add(a.selectionPath(), "it finds a node twice: %s", strings.Join(names, ", "))
 	default:
-		a.setNodes(*found)
+		if d.Roles != nil {
+			a.discovery.Members = d.inRoleOrder(m, found.Members)
+		}
+		a.setNodes(*a.discovery)
 		for i := range a.Nodes {
 			changed.completeAttachedNode(m, i)
 		}
 	}
 	return &changed, d.redact(m.err())
+}
+
+// inRoleOrder gives each role the members of the service with its name. The others fill the remaining places in their order.
+func (d *Definition) inRoleOrder(m *mistakes, members []attach.Member) []attach.Member {
+	namedAs := func(node int) func(attach.Member) bool {
+		role := strings.ReplaceAll(d.roles.Of(node).Name, "-", "_")
+		return func(member attach.Member) bool { return strings.ReplaceAll(member.Service, "-", "_") == role }
+	}
+	ordered, rest, matched := make([]attach.Member, len(members)), slices.Clone(members), map[string]bool{}
+	var open []int
+	for node := range ordered {
+		if i := slices.IndexFunc(rest, namedAs(node)); i >= 0 {
+			ordered[node], matched[rest[i].Service] = rest[i], true
+			rest = slices.Delete(rest, i, i+1)
+		} else {
+			open = append(open, node)
+		}
+	}
+	for i, node := range open {
+		if ordered[node] = rest[i]; matched[rest[i].Service] && slices.ContainsFunc(members, namedAs(node)) {
+			m.add(d.Attach.selectionPath(), "%s would get the role %s: give each role the count of its service", rest[i].Name, d.roles.Of(node).Name)
+		}
+	}
+	return ordered
 }
 
 // completeContainer names a container, and gives it a nominal address unless it has one.

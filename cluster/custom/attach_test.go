@@ -19,6 +19,7 @@ import (
 	"chaosctl/cluster/custom"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/each"
 )
 
 const keyOperations = "write: {request: 'PUT /{{.Key}}'}\nread_all: {request: GET /}\n"
@@ -225,5 +226,30 @@ func TestStartKeepsAWordThatNamesAFile(t *testing.T) {
 	}
 	if got := strings.Join(d.Attached().Nodes[0].Start, " "); got != "service kv start" {
 		t.Errorf("the command is %q", got)
+	}
+}
+
+func TestAttachedServicesGetTheirRoles(t *testing.T) {
+	t.Parallel()
+	d, err := custom.Parse(keyOperations+"attach: {compose: {project: shop}}\nroles: {web: {count: 2, port: 80}, db: {port: 90}}", "/folder")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for services, want := range map[string]string{
+		"db web web":  "web-1:80 web-2:80 db-0:90",
+		"db ui ui":    "ui-1:80 ui-2:80 db-0:90",
+		"a b c":       "a-0:80 b-1:80 c-2:90",
+		"web web web": "web-0:80 web-1:80 web-2:90",
+		"db db web":   "db-1 would get the role web",
+	} {
+		var found attach.Discovery
+		for i, service := range strings.Fields(services) {
+			found.Members = append(found.Members, attach.Member{Name: fmt.Sprint(service, "-", i), Service: service})
+		}
+		selected, err := d.WithDiscovery(&found)
+		addresses := each.Map(selected.Attached().Nodes, func(n attach.Node) string { return n.Address })
+		if got := fmt.Sprint(addresses, err); !strings.Contains(got, want) || (err != nil) != strings.Contains(want, "role") {
+			t.Errorf("%s: got %s, want %s", services, got, want)
+		}
 	}
 }

@@ -18,6 +18,7 @@ func TestRefusals(t *testing.T) {
 		status int
 		words  []string
 	}{
+		"a fault for pods":     {[]string{"--fault", "delete_pod"}, 2, []string{"needs", "attach.kubernetes"}},
 		"an unknown fault":     {[]string{"--fault", "partitoin"}, 2, []string{`unknown fault "partitoin"`, "partition", "(E_UNKNOWN_FAULT)"}},
 		"an unknown parameter": {[]string{"--fault", "pause(speed=3)"}, 2, []string{`"speed"`, "(E_BAD_PARAMETER)"}},
 		"a bad parameter":      {[]string{"--fault", "pause(for=never)"}, 2, []string{"never", "(E_BAD_PARAMETER)"}},

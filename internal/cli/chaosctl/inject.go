@@ -26,7 +26,7 @@ import (
 const injectHelp = `Usage: chaosctl inject --system FILE [FLAGS] FAULT [-- COMMAND...]
 
 FILE describes an existing service with the key attach. The fault lasts while COMMAND runs. Without a command, it lasts
-as long as --for or its parameter for says, or else until Ctrl-C. Killed nodes stay down for that time.
+as long as --for or its parameter for says, or else until Ctrl-C. Killed nodes stay down, except pods.
 No key is written. If the service stays unhealthy, the fault is healed early and COMMAND gets SIGTERM.
 
 EXAMPLES

@@ -35,6 +35,7 @@ type Discovery struct {
 type Member struct {
 	Name     string `json:"name"`
 	Selector string `json:"selector,omitempty"` // that has found the pod
+	Service  string `json:"service,omitempty"`  // of Compose, or the controller of the pod
 }
 
 // Pod is a node on Kubernetes.
@@ -47,6 +48,9 @@ type Pod struct {
 
 // ShiftPort returns the local port that is forwarded to a port of a node. All ports of one node have the same distance.
 func ShiftPort(port, distance int) int { return (port + distance) & 0xffff }
+
+// DeletePod names the fault that only a service on Kubernetes has.
+const DeletePod = "delete_pod"
 
 // Deleter is the lab.Process of a pod.
 type Deleter interface {

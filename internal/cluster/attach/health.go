@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -38,10 +40,10 @@ func Probe(ctx context.Context, server Server, nodes []lab.Node) []error {
 		probes.Go(func() {
 			err := errors.New("it does not run")
 			if n.Running() {
-				err = server.Health(ctx, n.Config())
+				err = checkHealth(ctx, server, n.Config())
 			}
 			if err != nil {
-				problems[i] = nodeError(n.Config(), err)
+				problems[i] = nodeError(server, n.Config(), err)
 			}
 		})
 	}
@@ -49,8 +51,30 @@ func Probe(ctx context.Context, server Server, nodes []lab.Node) []error {
 	return problems
 }
 
-func nodeError(n cluster.NodeConfig, err error) error {
-	return fmt.Errorf("%s (%s): %w", n.Label(), n.Address(), err)
+// checkHealth is Server.Health with the shown address in its error.
+func checkHealth(ctx context.Context, server Server, n cluster.NodeConfig) error {
+	err := server.Health(ctx, n)
+	if err == nil {
+		return nil
+	}
+	if text := strings.ReplaceAll(err.Error(), n.Address(), shownAddress(server, n)); text != err.Error() {
+		return errors.New(text)
+	}
+	return err
+}
+
+// shownAddress replaces a forwarded address, which the user has never seen, by the container or pod and its own port.
+func shownAddress(server Server, n cluster.NodeConfig) string {
+	nodes := server.Attached().Nodes
+	if n.Index >= len(nodes) || !nodes[n.Index].IsForwarded {
+		return n.Address()
+	}
+	host, port, _ := net.SplitHostPort(nodes[n.Index].Address) // the description has checked it
+	return net.JoinHostPort(cmp.Or(nodes[n.Index].Container, host), port)
+}
+
+func nodeError(server Server, n cluster.NodeConfig, err error) error {
+	return fmt.Errorf("%s (%s): %w", n.Label(), shownAddress(server, n), err)
 }
 
 // Monitor probes a service until it is stopped. The service is healthy if all nodes pass the probe. During a fault, the nodes that it

@@ -120,3 +120,20 @@ func TestServiceGetsTimeToRecover(t *testing.T) {
 		})
 	}
 }
+
+type forwarded struct{ attach.Server }
+
+func (forwarded) Attached() *attach.Service {
+	return &attach.Service{Nodes: []attach.Node{{Address: "node0:80", Container: "web", IsForwarded: true}}}
+}
+
+func (forwarded) Health(_ context.Context, n cluster.NodeConfig) error {
+	return errors.New("dial " + n.Address())
+}
+
+func TestProbeNamesTheContainer(t *testing.T) {
+	want := node{}.Config().Label() + " (web:80): dial web:80"
+	if err := attach.Probe(t.Context(), forwarded{}, []lab.Node{node{}})[0]; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}

@@ -96,13 +96,13 @@ func (s *Survey) Inspect(ctx context.Context, place lab.Kind, server Server, fau
 	defer cancel()
 	unhealthy := joined.First(problems, func(i int, problem error) error {
 		if problem == nil {
-			problem = cluster.Await(probing, server.Attached().HealthInterval, func(context.Context) error { return server.Health(ctx, session.Configs[i]) })
+			problem = cluster.Await(probing, server.Attached().HealthInterval, func(context.Context) error { return checkHealth(ctx, server, session.Configs[i]) })
 		}
 		if problem == nil {
 			return nil
 		}
 		nodes[i].Problem = problem.Error()
-		return &UnhealthyError{Err: nodeError(session.Configs[i], problem)}
+		return &UnhealthyError{Err: nodeError(server, session.Configs[i], problem)}
 	})
 	s.subject = each.Map(nodes, func(n NodeSurvey) Node { return n.Node })
 	rehearse := consent == Given || consent == AsStored && s.IsConfirmed()

@@ -61,6 +61,9 @@ func (d dockerEngine) locate(ctx context.Context) (placement, error) {
 	if c := found[0]; c.Name != d.name && len(d.name) < 12 { // Docker would take db1 as the beginning of any id
 		return placement{}, fmt.Errorf("no container has the name %s", d.name)
 	}
+	if found[0].State.Paused { // its ports still accept connections, so it may pass the health check
+		return placement{}, fmt.Errorf("the container %s is paused: run docker unpause %[1]s", d.name)
+	}
 	p := placement{host: d.host, id: found[0].ID, published: found[0].PublishedPorts()}
 	if found[0].HostConfig.AutoRemove {
 		p.mustRun = fmt.Errorf("%s was started with --rm, so its end would remove it with its data", d.name)

@@ -24,7 +24,7 @@ func Faults(service *attach.Service) []fault.Kind {
 	}
 	return []fault.Kind{{
 		Spec: fault.Spec{
-			Name:    "delete_pod",
+			Name:    attach.DeletePod,
 			Summary: "delete the pod of one node; its controller replaces it, with another address",
 			Params: []fault.Param{
 				fault.NodeParam("node", "any", "the node whose pod is deleted"),

@@ -21,6 +21,8 @@ import (
 const (
 	// stopTimeout is how long a node may take to end in good order, as systemd allows by default.
 	stopTimeout = 90 * time.Second
+	// maxPodGrace leaves time for SIGKILL.
+	maxPodGrace = stopTimeout - 10*time.Second
 	// startTimeout covers the end of the former processes and the command.
 	startTimeout = 3 * time.Minute
 )
@@ -87,6 +89,9 @@ func (n *node) end(ctx context.Context, p *process, sig syscall.Signal, ids []ag
 	}
 	p.sent.Store(int32(sig)) //nolint:gosec // signals are small
 	usesCommand := sig == syscall.SIGTERM && n.Stop != nil
+	if n.engine != nil && sig != syscall.SIGKILL { // as an engine does, which exposes a shell that does not pass the signal on
+		ids = ids[:1]
+	}
 	if !usesCommand {
 		if err := p.agent.Signal(ctx, sig, ids...); err != nil {
 			return err
@@ -108,6 +113,9 @@ func (n *node) Kill(ctx context.Context) error {
 	p := n.Newest()
 	if err := p.Signal(syscall.SIGTERM); err != nil {
 		return nodeError(n, err)
+	}
+	if e, isPod := n.engine.(*podEngine); isPod { // as the kubelet does; a failure shows in a node that does not end
+		defer time.AfterFunc(min(e.pod().Grace(), maxPodGrace), func() { _ = p.Signal(syscall.SIGKILL) }).Stop()
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, stopTimeout, fmt.Errorf("it still runs %v after it was told to stop", stopTimeout))
 	defer cancel()

@@ -39,8 +39,7 @@ func discoverProject(ctx context.Context, c attach.Compose, options agent.Option
 	if err != nil {
 		return nil, err
 	}
-	names, err := docker.Client{Agent: agents[0], Env: dockerEnv(n)}.Project(ctx, c.Project, c.Services)
-	members := each.Map(names, func(name string) attach.Member { return attach.Member{Name: name} })
+	members, err := docker.Client{Agent: agents[0], Env: dockerEnv(n)}.Project(ctx, c.Project, c.Services)
 	return &attach.Discovery{Members: members}, errors.Join(err, agent.CloseAll(agents))
 }
 

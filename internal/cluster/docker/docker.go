@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"chaosctl/internal/cluster/agent"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/userenv"
 )
 
@@ -58,6 +59,7 @@ type Container struct {
 	Name  string
 	State struct {
 		Running  bool
+		Paused   bool
 		ExitCode int
 	}
 	Config          struct{ Labels map[string]string }
@@ -98,8 +100,8 @@ func (c Client) Inspect(ctx context.Context, names ...string) (all []Container, 
 
 const composeLabel = "com.docker.compose."
 
-// Project returns the names of the containers of some services, in their order. Without services, it returns all but completed jobs.
-func (c Client) Project(ctx context.Context, project string, services []string) (names []string, _ error) {
+// Project returns the containers of some services, in their order. Without services, it returns all but completed jobs.
+func (c Client) Project(ctx context.Context, project string, services []string) (members []attach.Member, _ error) {
 	ids, err := c.output(ctx, "ps", "--all", "--quiet", "--filter=label="+composeLabel+"project="+project)
 	if err != nil || len(bytes.TrimSpace(ids)) == 0 {
 		return nil, cmp.Or(err, fmt.Errorf("the Compose project %s has no container: docker compose ls lists the projects", project))
@@ -127,9 +129,11 @@ func (c Client) Project(ctx context.Context, project string, services []string) 
 		if byService[service] == nil {
 			return nil, fmt.Errorf("the Compose project %s has no container of the service %s, only of %s", project, service, strings.Join(known, ", "))
 		}
-		names = append(names, byService[service]...)
+		for _, name := range byService[service] {
+			members = append(members, attach.Member{Name: name, Service: service})
+		}
 	}
-	return names, nil
+	return members, nil
 }
 
 // FollowLog copies the output of a container until that or ctx ends. It begins some time in the past.

@@ -30,8 +30,8 @@ func TestProject(t *testing.T) {
 		engine         fakeDocker
 		services, want string
 	}{
-		{shop, "", "[api-1 db-2 db-10]"},
-		{shop, "db api", "[db-2 db-10 api-1]"},
+		{shop, "", "[{api-1  api} {db-2  db} {db-10  db}]"},
+		{shop, "db api", "[{db-2  db} {db-10  db} {api-1  api}]"},
 		{shop, "web", "only of api, db, migrate"},
 		{nil, "", "has no container"},
 		{fakeDocker{`{"Id": "1"}`}, "", "instead of the containers"}, // a short id would match other control groups

@@ -38,15 +38,16 @@ func pod(name, metadata, spec string) string {
 }
 
 func TestDiscover(t *testing.T) {
-	const owned = `, "ownerReferences": [{"kind": "StatefulSet"}]`
+	const owned = `, "generateName": "db-", "ownerReferences": [{"kind": "StatefulSet"}]`
 	for _, test := range []struct {
 		denied, want string
 		pods         []string
 	}{
-		{"none", "{staging shop [{db-2 a=b} {db-10 a=b}] }", []string{pod("db-10", owned, ""), pod("db-2", owned, ""), pod("db-3", `, "deletionTimestamp": "x"`, "")}},
+		{"none", "{staging shop [{db-2 a=b db} {db-10 a=b db}] }", []string{pod("db-10", owned, ""), pod("db-2", owned, ""), pod("db-3", `, "deletionTimestamp": "x"`, "")}},
+		{"none", "{web-57f-x a=b web}", []string{pod("web-57f-x", `, "generateName": "web-57f-", "labels": {"pod-template-hash": "57f"}`, "")}},
 		{"none", "no pod in the namespace shop", nil},
 		{"*=exec|*=log", "get pods/log in the namespace shop, to create pods/exec in the namespace chaosctl", nil},
-		{"*delete?pods", "[{db a=b}] you lack the right to delete pods", []string{pod("db", owned, "")}},
+		{"*delete?pods", "[{db a=b db}] you lack the right to delete pods", []string{pod("db", owned, "")}},
 		{"none", "no controller", []string{pod("db", "", "")}},
 		{"none", "would lose its data", []string{pod("db", owned, `, "volumes": [{"emptyDir": {}}]`)}},
 		{"none", "has the containers a, b", []string{`{"spec": {"containers": [{"name": "a"}, {"name": "b"}]}}`}},

@@ -20,14 +20,16 @@ import (
 // Pod is a part of the object of that name.
 type Pod struct {
 	Metadata struct {
-		Name, DeletionTimestamp string
-		Annotations             map[string]string
-		OwnerReferences         []struct{ Kind string }
+		Name, GenerateName, DeletionTimestamp string
+		Labels, Annotations                   map[string]string
+		OwnerReferences                       []struct{ Kind string }
 	}
 	Spec struct {
 		NodeName, RestartPolicy string
 		Containers              []struct{ Name string }
 		Volumes                 []volume
+
+		TerminationGracePeriodSeconds int
 	}
 	Status struct {
 		Phase, Message    string
@@ -76,6 +78,16 @@ func (p Pod) Container(name string) (Status, error) {
 // KeepsName reports whether the replacement of the pod has the same name.
 func (p Pod) KeepsName() bool {
 	return slices.Contains(p.Metadata.OwnerReferences, struct{ Kind string }{"StatefulSet"})
+}
+
+// Controller returns the name of its Deployment, StatefulSet or DaemonSet, or "".
+func (p Pod) Controller() string {
+	return strings.TrimSuffix(strings.TrimSuffix(p.Metadata.GenerateName, "-"), "-"+p.Metadata.Labels["pod-template-hash"])
+}
+
+// Grace returns how long the kubelet waits between SIGTERM and SIGKILL.
+func (p Pod) Grace() time.Duration {
+	return time.Duration(p.Spec.TerminationGracePeriodSeconds) * time.Second
 }
 
 func (p Pod) isLeaving() bool {
@@ -158,7 +170,8 @@ func Discover(ctx context.Context, k attach.Kubernetes) (*attach.Discovery, erro
 			if _, err := p.Container(k.Container); err != nil {
 				return nil, err
 			}
-			found.Members, undeletable = append(found.Members, attach.Member{Name: p.Metadata.Name, Selector: selector}), cmp.Or(undeletable, p.checkDeletable())
+			found.Members = append(found.Members, attach.Member{Name: p.Metadata.Name, Selector: selector, Service: p.Controller()})
+			undeletable = cmp.Or(undeletable, p.checkDeletable())
 		}
 	}
 	if undeletable != nil {

@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/each"
 )
 
@@ -130,6 +131,9 @@ func (s *Schedule) add(kinds []fault.Kind, text string) error {
 		return s.problem(err.Error())
 	}
 	f, err := fault.Parse(kinds, text)
+	if unknown, ok := errors.AsType[*fault.UnknownFaultError](err); ok && unknown.Name == attach.DeletePod {
+		return s.problem(unknown.Name + " needs a description with attach.kubernetes: use kill or stop for other nodes")
+	}
 	if err == nil {
 		last := &s.Rounds[len(s.Rounds)-1]
 		last.Faults, last.Starts = append(last.Faults, f), append(last.Starts, start)

@@ -41,6 +41,12 @@ func (g controlGroup) has(pid int) bool {
 	return slices.Contains(strings.Fields(string(text)), strconv.Itoa(pid))
 }
 
+func (g controlGroup) isFrozen() bool {
+	v1, _ := os.ReadFile(filepath.Join(g.Mount, g.Path, "freezer.state")) // a group has at most one of the two files
+	v2, _ := os.ReadFile(filepath.Join(g.Mount, g.Path, "cgroup.events"))
+	return slices.Contains([]string{"FREEZING\n", "FROZEN\n"}, string(v1)) || strings.Contains(string(v2), "frozen 1")
+}
+
 // join moves this process into the group.
 func (g controlGroup) join(mayCreate bool) error {
 	if _, err := os.Stat(controlGroup{Mount: g.Mount}.list()); err != nil || g.has(os.Getpid()) { // another healer may have other mounts

@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net"
@@ -149,5 +150,22 @@ func TestRestoreBesideAWatcher(t *testing.T) {
 			}
 			return nil
 		})
+	}
+}
+
+func TestRehearsalStaysOutOfAFrozenGroup(t *testing.T) {
+	for file, state := range map[string]string{"freezer.state": "FROZEN\n", "cgroup.events": "populated 1\nfrozen 1\n"} {
+		var service daemon.Service
+		record := fmt.Appendf(nil, `{"control_groups": [{"mount": %q, "path": "/"}]}`, filepath.Dir(writeFile(t, file, state, 0)))
+		if err := json.Unmarshal(record, &service.Record); err != nil {
+			t.Fatal(err)
+		}
+		if err := service.Rehearse(t.Context(), *shell("true"), start); err == nil || !strings.Contains(err.Error(), "is frozen") {
+			t.Errorf("%s: a process got %v, want a refusal", file, err)
+		}
+		service.Container = "db"
+		if err := service.Rehearse(t.Context(), *shell("true"), start); err != nil {
+			t.Errorf("%s: the command for a container needs its group: %v", file, err)
+		}
 	}
 }

@@ -58,6 +58,9 @@ func Launcher() cluster.Program {
 			return errors.New("give an identity, a path and its arguments")
 		}
 		for _, g := range l.ControlGroups {
+			if g.isFrozen() { // this process would hang in it, perhaps even after SIGKILL
+				return fmt.Errorf("its control group %s is frozen", g.Path)
+			}
 			_ = g.join(l.MayCreate) // a node in another group is better than none; Rehearse refuses where that is fatal
 		}
 		if syscall.Umask(l.Umask); os.Geteuid() == 0 {
@@ -70,9 +73,10 @@ func Launcher() cluster.Program {
 	}}
 }
 
-// launching returns a starter whose commands get the recorded identity. One for another user keeps that.
+// launching returns a starter whose commands get the recorded identity. One for another user keeps that. A container gets
+// its identity from its engine.
 func (s Service) launching(start Starter) Starter {
-	if s.Record == nil {
+	if s.Record == nil || s.Container != "" {
 		return start
 	}
 	return func(cmd *exec.Cmd) error {

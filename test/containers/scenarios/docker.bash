@@ -23,6 +23,9 @@ start_store() {
 engine_guards() {
 	describe missing 'nodes: [{container: missing}]'
 	expect 4 'No such container' run --yes --system missing.yaml
+	docker pause shop-etcd-2-1 >/dev/null
+	expect 4 'container shop-etcd-2-1 is paused' inject --yes --system etcd.yaml 'kill(node=0)' --for 1s
+	docker unpause shop-etcd-2-1 >/dev/null
 	start_store fleeting --rm
 	await docker exec fleeting busybox wget -q -O - http://127.0.0.1:2379/health
 	expect 4 'started with --rm' run --yes --system fleeting.yaml --fault kill
@@ -46,3 +49,10 @@ scenario_moves() {
 	expect 0 etcdserver inject --yes --system host.yaml 'partition(nodes=1)' -- curl -fsS -m 5 http://127.0.1.11:2380/version
 	docker rm --force host-{0,1,2} >/dev/null
 }
+
+start_wrapped() {
+	docker run --detach --name wrapped localhost/store:test sh -c 'member wrapped-0; exit' >/dev/null
+	describe wrapped 'nodes: [{container: wrapped}]'
+}
+
+engine_signals() { expect 0 'kill was held' inject --yes --system etcd.yaml 'kill(node=0)' --for 1s; }

@@ -9,7 +9,7 @@ kubectl config set-credentials tester --token "$(admin create token --namespace 
 kubectl config set-context tester --cluster enclosure --user tester >/dev/null
 kubectl config use-context tester >/dev/null
 
-# deploy takes a kind, a name, further keys of the spec, and the arguments of member.
+# deploy takes a kind, a name, further keys of the spec, and a command of the shell.
 deploy() {
 	admin create -f - >/dev/null <<EOF
 apiVersion: apps/v1
@@ -17,13 +17,13 @@ kind: $1
 metadata: {name: $2}
 spec: {$3, selector: {matchLabels: {app: $2}}, template: {metadata: {labels: {app: $2}}, spec: {
   enableServiceLinks: false, volumes: [{name: data, hostPath: {path: /var/lib/stores}}],
-  containers: [{name: store, image: "localhost/store:test", command: [/bin/sh, -c, "exec member $4"], env: [{name: PATH, value: /bin}],
+  containers: [{name: store, image: "localhost/store:test", command: [/bin/sh, -c, "$4"], env: [{name: PATH, value: /bin}],
     volumeMounts: [{name: data, mountPath: /data}]}]}}}
 EOF
 	describe "$2" "kubernetes: {selector: app=$2}"
 }
 
-start_store() { deploy Deployment "$1" 'replicas: 1' "$1-0"; }
+start_store() { deploy Deployment "$1" 'replicas: 1' "exec member $1-0"; }
 
 for i in 0 1 2; do
 	admin create -f - >/dev/null <<EOF
@@ -33,7 +33,7 @@ metadata: {name: etcd-$i}
 spec: {clusterIP: 10.96.0.1$i, selector: {statefulset.kubernetes.io/pod-name: etcd-$i}, ports: [{port: 2380}], publishNotReadyAddresses: true}
 EOF
 done
-deploy StatefulSet etcd 'replicas: 3, podManagementPolicy: Parallel' "\$HOSTNAME 10.96.0.10 10.96.0.11 10.96.0.12"
+deploy StatefulSet etcd 'replicas: 3, podManagementPolicy: Parallel' "exec member \$HOSTNAME 10.96.0.10 10.96.0.11 10.96.0.12"
 admin run bystander --image localhost/store:test --command -- /bin/httpd -f -p 2380 >/dev/null
 await admin wait --for=condition=Ready pod/{bystander,etcd-{0,1,2}}
 
@@ -71,4 +71,11 @@ scenario_backoff() {
 	local began=$SECONDS
 	passes single 3 kill --max-recovery 8s
 	((SECONDS - began >= 30)) || fail "the kubelet has not backed off"
+}
+
+start_wrapped() { deploy Deployment wrapped 'replicas: 1' 'member wrapped-0; exit'; }
+
+engine_signals() {
+	expect 0 'Kubernetes began a restart after' inject --yes --system etcd.yaml 'delete_pod(node=1)' -- \
+		timeout 90 sh -c 'until pgrep -f "^etcd --name etcd-1"; do sleep 0.2; done'
 }
