@@ -25,27 +25,25 @@ type LimitError = bounded.LimitError
 // ExitedError reports that a node ended before it was ready.
 type ExitedError struct {
 	Node   int
-	Status string   // such as "exit status 1"
-	Output []string // its first and last lines
-
-	roles history.Roles
+	Status string        // such as "exit status 1"
+	Output []string      // its first and last lines
+	Roles  history.Roles // of the cluster; may be nil
 }
 
 func (e *ExitedError) Error() string {
-	return fmt.Sprintf("%s ended before it was ready (%s)%s", NodeConfig{Index: e.Node, Roles: e.roles}.Label(), e.Status, excerpt(e.Output))
+	return fmt.Sprintf("%s ended before it was ready (%s)%s", NodeConfig{Index: e.Node, Roles: e.Roles}.Label(), e.Status, excerpt(e.Output))
 }
 
 // NotReadyError reports that a node was killed because it was not ready in time.
 type NotReadyError struct {
 	Node   int
-	Output []string // its first and last lines
-	Err    error    // why the wait ended, with the last answer of the node
-
-	roles history.Roles
+	Output []string      // its first and last lines
+	Err    error         // why the wait ended, with the last answer of the node
+	Roles  history.Roles // of the cluster; may be nil
 }
 
 func (e *NotReadyError) Error() string {
-	return fmt.Sprintf("%s was not ready: %v%s", NodeConfig{Index: e.Node, Roles: e.roles}.Label(), e.Err, excerpt(e.Output))
+	return fmt.Sprintf("%s was not ready: %v%s", NodeConfig{Index: e.Node, Roles: e.Roles}.Label(), e.Err, excerpt(e.Output))
 }
 
 func (e *NotReadyError) Unwrap() error { return e.Err }

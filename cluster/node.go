@@ -70,13 +70,13 @@ func (n *Node) Start(ctx context.Context) error {
 	}
 	if lifecycle.HasExited(r) {
 		exit, _ := r.Exit()
-		return r.Explain(&ExitedError{Node: config.Index, roles: config.Roles, Status: exit.Status, Output: output.Lines()})
+		return r.Explain(&ExitedError{Node: config.Index, Roles: config.Roles, Status: exit.Status, Output: output.Lines()})
 	}
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) {
 		err = fmt.Errorf("%w: %w", cause, err)
 	}
 	err = errors.Join(err, n.Kill(context.WithoutCancel(ctx)))
-	return r.Explain(&NotReadyError{Node: config.Index, roles: config.Roles, Output: output.Lines(), Err: err})
+	return r.Explain(&NotReadyError{Node: config.Index, Roles: config.Roles, Output: output.Lines(), Err: err})
 }
 
 // signal is a writer that gives its channel a value, unless it has one.

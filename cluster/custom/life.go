@@ -228,6 +228,6 @@ func awaitPort(ctx context.Context, address string) error {
 // report says what the start of a node waits for.
 func (a *adapter) report(v variables, awaited string) {
 	if a.progress != nil {
-		a.progress(v.Name + " waits for " + awaited)
+		a.progress(a.service.roles.LabelOf(v.Name) + " waits for " + awaited)
 	}
 }

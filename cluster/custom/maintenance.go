@@ -95,7 +95,7 @@ func (a *adapter) changeMembers(ctx context.Context, key string, steps []step, c
 	for i, s := range steps {
 		s.Timeout = cmp.Or(s.Timeout, memberTimeout)
 		if err := a.provision(ctx, &s, v, c.Run); err != nil {
-			return fmt.Errorf("%s on %s: %w", stepName(key, i, steps), v.Name, err)
+			return fmt.Errorf("%s on %s: %w", stepName(key, i, steps), a.service.roles.LabelOf(v.Name), err)
 		}
 	}
 	return nil

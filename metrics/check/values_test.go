@@ -26,3 +26,18 @@ func TestReasonShowsTheWrongValueAndTheRole(t *testing.T) {
 		}
 	}
 }
+
+func TestReasonShowsTheStaleValue(t *testing.T) {
+	old, current, read := acked(0, 0, 10*ms), acked(0, 0, 40*ms), acked(0, 0, 70*ms)
+	current.Index, current.Hash, read.Index, read.Kind = 1, history.ContentHash("new"), 2, history.Read
+	for want, values := range map[string][]history.Value{
+		"; at 70ms, c1-w0 still had the value written at 10ms": nil,
+		`; c1-w0 still had "old"`:                              {{Hash: old.Hash, Data: "old"}},
+	} {
+		h := healthy()
+		h.Operations, h.Values = []history.Operation{old, current, read}, values
+		if got := checker("stale_read").Evaluate(h).Reason; !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want the ending %q", got, want)
+		}
+	}
+}
