@@ -46,7 +46,7 @@ func TestDocsHaveValidDescriptions(t *testing.T) {
 func TestDocsWithABadBlockFail(t *testing.T) {
 	t.Parallel()
 	for block, want := range map[string]string{
-		"guarantes: {copies: 2}":                         "did you mean guarantees?",
+		"guarantee: {copies: 2}":                         "did you mean guarantees?",
 		"guarantees: {copis: 2}":                         "did you mean copies?",
 		"node: {command: 'kv {{.Prot}}'}":                "Prot",
 		"node: {command: kv}\nwrite: {request: PUT /}":   "read and read_all are missing",
@@ -68,7 +68,7 @@ func TestDocsWithABadBlockFail(t *testing.T) {
 // yamlBlocks returns the blocks of a page without their indentation, by the line of their fence.
 func yamlBlocks(page string) map[int]string {
 	blocks := map[int]string{}
-	for _, m := range regexp.MustCompile("(?ims)^( *)```+ *ya?ml\\b[^\n]*(\n.*?)^ *```").FindAllStringSubmatchIndex(page, -1) {
+	for _, m := range regexp.MustCompile("(?ims)^( *)```+ *ya?ml\\b[^\n]*(\n.*?\n) *```").FindAllStringSubmatchIndex(page, -1) {
 		indent, body := page[m[2]:m[3]], page[m[4]:m[5]]
 		blocks[1+strings.Count(page[:m[0]], "\n")] = strings.ReplaceAll(body, "\n"+indent, "\n")[1:]
 	}
