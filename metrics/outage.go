@@ -20,6 +20,8 @@ type CycleOutage struct {
 	Outage
 	Fault string `json:"fault"` // the FaultSpec of its FaultSummary
 	Cycle int    `json:"cycle"`
+	// Retried means that the faults of the cycle lasted longer than their parameters say: see docs/adr/0005-retried-cycles.md.
+	Retried bool `json:"retried,omitempty"`
 }
 
 // longer does not depend on the order of the records. The receiver may be nil.

@@ -88,7 +88,8 @@ func (s *timeSamples) addOutage(r Record) {
 	default:
 		s.outage.known = append(s.outage.known, r.Outage.MS)
 	}
-	s.longestOutage = s.longestOutage.longer(&CycleOutage{*r.Outage, r.Group(), r.Cycle})
+	isRetried := r.Attempts > 1 && slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool { return w.Planned > 0 })
+	s.longestOutage = s.longestOutage.longer(&CycleOutage{*r.Outage, r.Group(), r.Cycle, isRetried})
 }
 
 func (s *timeSamples) mergeWrites(phase history.Phase, histogram *hdrhistogram.PackedHistogram) {

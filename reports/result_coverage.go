@@ -65,7 +65,9 @@ func (r result) faults() (tested string, missed []string) {
 	if r.Search == nil {
 		for _, f := range r.Faults {
 			if name := r.style.Brief(f.FaultSpec) + controlRemark(f.Control); f.Cycles.Pass+f.Cycles.Fail > 0 {
-				had = append(had, fmt.Sprintf("%s %d", name, f.Cycles.Pass+f.Cycles.Fail))
+				if had = append(had, fmt.Sprintf("%s %d", name, f.Cycles.Pass+f.Cycles.Fail)); f.Cycles.Fail > 0 && len(r.Faults) > 1 {
+					had[len(had)-1] += fmt.Sprintf(" (%d failed)", f.Cycles.Fail)
+				}
 			} else {
 				useless = append(useless, name)
 			}
@@ -126,6 +128,9 @@ func (r result) describeOutage() string {
 	text := fmt.Sprintf("longest %s without an acknowledged write, in cycle %d", formatMilliseconds(&o.MS), o.Cycle)
 	if r.Search == nil && len(r.Faults) > 1 {
 		text += " of " + r.style.Brief(o.Fault)
+	}
+	if o.Retried {
+		text += ", which was retried with a longer fault because too few writes had met it"
 	}
 	if o.Open {
 		text += "; it had not ended"

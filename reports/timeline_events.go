@@ -79,7 +79,7 @@ func (p printer) answer(e timeline.Event) string {
 	}
 	switch {
 	case time.Duration(e.Until) == history.Never:
-		return value + "no answer"
+		return value + "no response"
 	case e.Outcome != history.OK.String():
 		return fmt.Sprintf("%s%s after %s: %s", value, e.Outcome, duration(e), cmp.Or(e.Detail, fmt.Sprintf("status %d", e.Code)))
 	case e.Kind == timeline.Read:

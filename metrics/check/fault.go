@@ -86,7 +86,7 @@ func faultCoverage(x *Cycle) metrics.Finding {
 		f = inconclusive(true, "no write was acknowledged")
 	case x.IsControl():
 	case want.RequireMidWrite && measured.MidWrite == 0:
-		f = inconclusive(true, "no write was in flight when the fault was injected and got no answer")
+		f = inconclusive(true, "no write was in flight when the fault was injected and got no response")
 	case measured.Contained < want.MinContained:
 		f = inconclusive(true, "%d writes began and ended during the fault, %d are needed", measured.Contained, want.MinContained)
 	case measured.Overlapping < want.MinOverlapping && countMetByKills(x.History) < want.MinOverlapping:

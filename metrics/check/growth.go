@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 // Limits of the resources that a node may need beyond its data. A healthy server stays far below them: its caches have a fixed size.
@@ -21,18 +22,18 @@ func growthChecker() Checker {
 		Name:       "growth",
 		Definition: "The memory, the files and the open files of a node do not grow much faster than its data.",
 		Guarantee:  "bounded",
-		Check:      growth,
+		Check:      modeled(growth),
 		Decisive:   Decisive{Rank: 280, Event: AtFirstFailure, Evidence: Usage},
 	}
 }
 
 // growth compares the resource usage of each process between its first and its last sample.
-func growth(x *Cycle) metrics.Finding {
+func growth(x *model.Model) metrics.Finding {
 	gating := x.Expectations.Guarantees.Bounded
 	type usage struct{ first, last history.ResourceUsage }
 	var processes []usage
 	for _, u := range x.Usage {
-		if u.RSSBytes == 0 {
+		if u.RSSBytes == 0 || x.IsUnhealed(u.At) {
 			continue
 		}
 		i := slices.IndexFunc(processes, func(p usage) bool { return p.first.PID == u.PID && p.first.Node == u.Node })
@@ -61,11 +62,11 @@ func growth(x *Cycle) metrics.Finding {
 		allowed := float64(writes * bytesPerWrite)
 		switch {
 		case moreMemory > freeMemory+allowed:
-			f = fail(gating, nil, "the memory of %s grew by %.0f MiB during %d writes", p.first.Node, moreMemory/(1<<20), writes)
+			f = fail(gating, nil, "the memory of %s grew by %.0f MiB during %d writes", x.Roles.LabelOf(p.first.Node), moreMemory/(1<<20), writes)
 		case moreDisk > freeDisk+allowed:
-			f = fail(gating, nil, "the files of %s grew by %.0f MiB during %d writes", p.first.Node, moreDisk/(1<<20), writes)
+			f = fail(gating, nil, "the files of %s grew by %.0f MiB during %d writes", x.Roles.LabelOf(p.first.Node), moreDisk/(1<<20), writes)
 		case moreFiles > freeFiles+writes/writesPerFile:
-			f = fail(gating, nil, "%s opened %d more files during %d writes", p.first.Node, moreFiles, writes)
+			f = fail(gating, nil, "%s opened %d more files during %d writes", x.Roles.LabelOf(p.first.Node), moreFiles, writes)
 		}
 	}
 	if !tested {

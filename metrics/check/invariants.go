@@ -71,7 +71,7 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		waited = model.Interval{From: first.Began, Until: broken.Began}
 		when = fmt.Sprintf("%s after the load (--max-recovery)", clock(waited.Length()))
 	}
-	f := Fail(nil, "%s on %s %s; %s; the response was %.300s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), broken.Detail)
+	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clean(broken.Detail, 300))
 	switch {
 	case !v.Eventually:
 	case waited.Length() < cmp.Or(m.Expectations.MaxRecovery, m.Expectations.SettleLimit):

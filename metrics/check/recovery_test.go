@@ -69,6 +69,10 @@ func TestGrowth(t *testing.T) {
 		"endless log":  {change: use(func(u *history.ResourceUsage) { u.DiskBytes += 300 << 20 }), want: fails()},
 		"restarted":    {change: use(func(u *history.ResourceUsage) { u.PID, u.RSSBytes = 8, 400<<20 }), want: notGating(inconclusive())},
 		"not measured": {want: notGating(inconclusive())},
+		"not healed": {want: notGating(inconclusive()), change: func(h *history.History) {
+			use(func(u *history.ResourceUsage) { u.OpenFiles += 300 })(h)
+			h.FaultWindows[0].Healed = history.Never
+		}},
 	})
 }
 

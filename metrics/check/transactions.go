@@ -151,7 +151,7 @@ func lostAppends(c *Cycle, a anomalies) metrics.Finding {
 	case !a.IsComplete:
 		return inconclusive(gating, "the time limit ended the search for anomalies")
 	case a.Unverified > 0:
-		return inconclusive(gating, "the final read of %d keys got no answer", a.Unverified)
+		return inconclusive(gating, "the final read of %d keys got no response", a.Unverified)
 	case !a.hasAppend:
 		return inconclusive(gating, "no transaction with an append has committed that must still exist")
 	}

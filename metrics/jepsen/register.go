@@ -243,7 +243,7 @@ func (n *names) explain(a *access, register string) metrics.Witness {
 	}
 	return metrics.Witness{
 		Anomaly: "not-linearizable", Count: 1,
-		Summary:      fmt.Sprintf("No order of the operations on %s up to line %d agrees with real time and explains their answers.", register, a.line),
+		Summary:      fmt.Sprintf("No order of the operations on %s up to line %d agrees with real time and explains their responses.", register, a.line),
 		Transactions: []metrics.WitnessTransaction{{Index: a.index, Client: a.client, Outcome: a.outcome.String(), Line: a.line, Steps: []string{step}}},
 	}
 }

@@ -177,6 +177,7 @@ func (env Env) checkSystem(c *cli.Context) error {
 	if failed {
 		return &failure{status: ExitFail}
 	}
+	fmt.Fprintf(env.Stderr, "All steps passed. Next: %s run --system %s\n", env.program(), oneLine(reports.ShellPath(c.Args().First())))
 	return nil
 }
 
