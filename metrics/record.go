@@ -90,7 +90,7 @@ type Record struct {
 	Outage       *Outage               `json:"outage"` // the longest one; null if no write met or followed a fault
 
 	// Counts has the rows of every node after the first settling, with those of probes. It is nil if count_node0 to 2 say the same.
-	Counts []*int `json:"counts,omitempty"`
+	Counts []*int `json:"settled_counts,omitempty"`
 
 	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
 

@@ -64,7 +64,7 @@ func (d *Definition) completeLog(m *mistakes) {
 	}
 	require("queue.produce", s.Produce, "Queue", "Partition", "Value")
 	require("queue.poll", s.Poll, "Queue", "Group")
-	require("queue.commit", s.Commit, "Queue", "Group", "Partition", "Offset")
+	require("queue.commit", s.Commit, "Group", "Partition", "Offset") // a group belongs to one log
 	if s.Poll != nil && s.Poll.NotFound == nil {
 		s.Poll.NotFound = []string{} // a 404 may also mean a wrong path
 	}

@@ -109,7 +109,7 @@ func TestOwnService(t *testing.T) {
 	if status := shell.ProcessState.ExitCode(); status != 1 {
 		t.Fatalf("exit status %d, want 1 for the failed campaign:\n%s", status, out)
 	}
-	for _, want := range []string{"ok delete", "acknowledged writes are on no node", "writes c1-w", "chaosctl show"} {
+	for _, want := range []string{"ok delete", "acknowledged writes are on no node", "first key c1-w", "chaosctl show"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("the output does not contain %q:\n%s", want, out)
 		}
