@@ -36,7 +36,8 @@ func remedy(guarantee string) string {
 	case catchesUp:
 		return "a write must be acknowledged while a node is away: let the fault last longer, as in partition(for=5s)"
 	case failover:
-		return "a write must be acknowledged while a node is down: give the service more time with --max-recovery"
+		return "a write must be acknowledged while a node is down: give the service more time with --max-recovery, " +
+			"or repeat kill(node=primary) if a supervisor restarts nodes at once"
 	case atLeastOnce, "exactly-once", "ordered":
 		return "each producer must get several messages acknowledged and delivered: use more --writes"
 	case durable, "converges":

@@ -20,7 +20,11 @@ func (r result) coverage() []screen.Paragraph {
 			unexercised = append(unexercised, g.Guarantee)
 		}
 	}
-	faults, missed := r.faults()
+	describe := r.searched
+	if r.Search == nil {
+		describe = r.named
+	}
+	faults, missed := describe()
 	assertions := append(r.DescribeAssertions(), "")
 	untested := slices.Concat([]string{listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
 	notes := r.unlessReason(r.Notes)
@@ -28,7 +32,7 @@ func (r result) coverage() []screen.Paragraph {
 		notes = append(notes, r.describeUnpromised(), r.DescribeExcused())
 	}
 	return []screen.Paragraph{
-		paragraph("Tested     ", r.describeCycles(), r.describeClaim()), paragraph(indent, faults),
+		paragraph("Tested     ", r.describeCycles(), r.describeClaim()), paragraph(indent, faults...),
 		paragraph(indent, append([]string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass)...)...),
 		paragraph("Not tested ", untested...),
 		paragraph("Outage     ", r.describeOutage()),
@@ -59,21 +63,40 @@ func (r result) describeClaim() string {
 	return r.Text
 }
 
-// faults returns a sentence about those that the campaign had, and sentences about the others.
-func (r result) faults() (tested string, missed []string) {
-	var had, useless, untried []string
-	if r.Search == nil {
-		for _, f := range r.Faults {
-			if name := r.style.Brief(f.FaultSpec) + controlRemark(f.Control); f.Cycles.Pass+f.Cycles.Fail > 0 {
-				if had = append(had, fmt.Sprintf("%s %d", name, f.Cycles.Pass+f.Cycles.Fail)); f.Cycles.Fail > 0 && len(r.Faults) > 1 {
-					had[len(had)-1] += fmt.Sprintf(" (%d failed)", f.Cycles.Fail)
-				}
-			} else {
-				useless = append(useless, name)
-			}
-		}
-		return listOf("cycles by fault: ", had), []string{listOf("no cycle was conclusive: ", useless), "other faults: a run without --fault searches them"}
+// named returns a row for each fault, those that did not pass first, and sentences about what the rows leave untested. Scripts read
+// the first four columns, which are those of PrintFaults.
+func (r result) named() (rows, missed []string) {
+	const maxRows, maxName = 8, 30
+	var passed, names, useless []string
+	width := 0
+	for _, f := range r.Faults {
+		name := r.style.Brief(faultLabel(r.Summary, f))
+		names, width = append(names, name), max(width, min(len(name), maxName))
 	}
+	for i, f := range r.Faults {
+		row := fmt.Sprintf("%-*s  %d/%d  %v  %d acknowledged%s",
+			width, names[i], f.TotalCycles, max(f.Planned, f.TotalCycles), f.Verdict, ackedWrites(f), controlRemark(f.Control))
+		switch {
+		case f.Verdict != metrics.Pass:
+			rows = append(rows, row)
+		case len(r.Faults) > maxRows:
+			passed = append(passed, names[i])
+		default:
+			passed = append(passed, row)
+		}
+		if f.Cycles.Pass+f.Cycles.Fail == 0 {
+			useless = append(useless, names[i])
+		}
+	}
+	if len(r.Faults) > maxRows {
+		passed = []string{listOf(fmt.Sprintf("%d faults passed: ", len(passed)), passed)}
+	}
+	return append(rows, passed...), []string{listOf("no cycle was conclusive: ", useless), "other faults: a run without --fault searches them"}
+}
+
+// searched returns sentences about the kinds of faults that had an effect, and about the others.
+func (r result) searched() (tested, missed []string) {
+	var had, useless, untried []string
 	total := 0
 	for _, k := range slices.SortedStableFunc(slices.Values(r.Search.Kinds), func(a, b metrics.KindCount) int { return b.Effective - a.Effective }) {
 		switch total += k.Effective; {
@@ -90,7 +113,7 @@ func (r result) faults() (tested string, missed []string) {
 	if r.Search.Late > 0 {
 		late = fmt.Sprintf("new behaviour was still appearing: %d of %d came in the last quarter", r.Search.Late, r.Search.Behaviours)
 	}
-	return listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had), append(missed, late)
+	return []string{listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had)}, append(missed, late)
 }
 
 func (r result) limits() (all []string) {
