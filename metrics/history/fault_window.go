@@ -35,6 +35,9 @@ type FaultWindow struct {
 	Held  bool              `json:"held,omitempty"`  // a tracer held a thread of those nodes, which may have paused the others
 	Point string            `json:"point,omitempty"` // where in its program the fault hit the node, such as "function main.commit"
 	Drawn map[string]string `json:"drawn,omitempty"` // parameters that repeat a choice of the fault that the seed does not determine
+
+	// Touched lists the nodes without which the rest of the cluster is free of the fault. The harness sets it. Empty means all.
+	Touched []int `json:"touched,omitempty"`
 }
 
 // DisksCut is the fact of a FaultWindow that counts the nodes that lost everything they had not synced.

@@ -165,6 +165,7 @@ type History struct {
 	Stalls          []Stall          `json:"stalls,omitempty"`      // in the order of time
 	Unstated        []string         `json:"unstated,omitempty"`    // those of stale_reads, needs_peers and routing that the description could add
 	Rereads         []Reread         `json:"rereads,omitempty"`
+	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes, and from earlier releases
 }
 
 // HasRows reports whether the workload is of the family Rows.

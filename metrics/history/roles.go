@@ -14,6 +14,7 @@ type Role struct {
 
 	Group    string `json:"group,omitempty"`    // roles of one group can replace each other, such as etcd-1 and etcd-2
 	Restarts bool   `json:"restarts,omitempty"` // its nodes may exit when they lose another role, and rely on a restart
+	Optional bool   `json:"optional,omitempty"` // the other roles promise to serve without it
 }
 
 // CanReplace reports whether two roles are the same, or of one group.

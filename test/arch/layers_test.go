@@ -50,7 +50,7 @@ func frameworkLayers() []layer {
 		{"core", packages{"internal/runner"}},
 		{"hosts", packages{"internal/cluster/agent", "internal/cluster/attach", "internal/cluster/ssh"}},
 		{"foundation", append(interfaces(), "internal/sys", "cluster/sandbox", "faults/internal/diskcalls", "faults/internal/seccomp")},
-		{"verdicts", packages{"metrics"}},
+		{"verdicts", packages{"metrics", "internal/metrics"}},
 		{"basics", basics()},
 	}
 }

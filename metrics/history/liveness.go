@@ -1,0 +1,36 @@
+package history
+
+import "time"
+
+// LivenessCheck is one test of whether the service serves its operations. The first one of a cycle precedes the faults.
+type LivenessCheck struct {
+	Began time.Duration `json:"began"`
+	Ended time.Duration `json:"ended"`
+	// Served lists the operations that some node acknowledged. Unserved lists the required ones that were tried without that.
+	Served   []string       `json:"served,omitempty"`
+	Unserved []Unserved     `json:"unserved,omitempty"`
+	Waits    []LivenessWait `json:"waits,omitempty"`
+}
+
+// Unserved is an operation that no node acknowledged.
+type Unserved struct {
+	Operation string `json:"operation"`
+	Error     string `json:"error"` // the last one
+}
+
+// LivenessWait is an operation that a LivenessCheck had to repeat.
+type LivenessWait struct {
+	Operation string `json:"operation"`
+	Key       string `json:"key,omitempty"`
+	Node      int    `json:"node"` // -1 if any node could have served it
+
+	From     time.Duration   `json:"from"`
+	Until    time.Duration   `json:"until"`
+	Attempts []time.Duration `json:"attempts"` // when each began
+	// Allowance extends the recovery limit by the operation's usual latency, a Retry-After or a redelivery timeout.
+	Allowance time.Duration `json:"allowance,omitempty"`
+
+	Served bool   `json:"served"`          // at Until; otherwise the check ended then
+	Error  string `json:"error,omitempty"` // of the last attempt that failed
+	Slow   bool   `json:"slow,omitempty"`  // that attempt may have run into a timeout
+}
