@@ -74,6 +74,11 @@ type Kind struct {
 	BuildImage func(ctx context.Context, name string, progress io.Writer) error
 }
 
+// Traits returns the fields of the same names as one value.
+func (k Kind) Traits() history.Traits {
+	return history.Traits{Routed: k.Routed, Sharded: k.Sharded}
+}
+
 // Options are the settings of an adapter.
 type Options struct {
 	Program string        // the path of Kind.Program

@@ -164,7 +164,7 @@ func CheckWorkload(k load.Kind, service system.Kind, s cycle.Settings, program s
 		addresses[i] = fmt.Sprint("127.0.0.", i+1)
 		nodes[i] = cluster.NodeConfig{Index: i, Addresses: addresses, Quorum: s.Quorum, QuorumTimeout: s.QuorumTimeout}
 	}
-	env := cycle.Env(s, service.Open(system.Options{Program: program, Timeout: time.Second, Settings: values}), nodes, 1)
+	env := cycle.Env(s, service.Open(system.Options{Program: program, Timeout: time.Second, Settings: values}), service.Traits(), nodes, 1)
 	env.Rand, env.Serving = rand.New(rand.NewPCG(0, 0)), service.Roles.Serving(s.Nodes)
 	env.Observe = func(context.Context, int, string) history.Observation { return history.Observation{} }
 	w, err := k.New(env)

@@ -69,6 +69,19 @@ type Expectations struct {
 	Sharded         bool          `json:"sharded,omitempty"`    // a node holds and lists only a part of the keys
 }
 
+// Traits say how a system is built, where that changes how it is tested or judged. They travel as one value from system.Kind to the
+// cycle, the clients, the workload and the history.
+type Traits struct {
+	Routed  bool // a driver chooses the node of a request
+	Sharded bool // a node holds and lists only its own keys
+}
+
+// SetTraits stores each trait in the field of its name.
+func (e *Expectations) SetTraits(t Traits) {
+	e.Routed = t.Routed
+	e.Sharded = t.Sharded
+}
+
 // Rows is the family of workloads that write rows under keys, and compare the rows of all nodes.
 const Rows = "rows"
 

@@ -45,8 +45,10 @@ type Env struct {
 	Timeout time.Duration
 	// KeepValue offers the history a value that it has as a ContentHash. It may be nil.
 	KeepValue func(value string)
-	// Sharded means that a reading of a node has only its own keys.
+	// Sharded means that a reading of a node has only its own keys. It repeats Traits.Sharded.
 	Sharded bool
+	// Traits are those of the system.
+	Traits history.Traits
 }
 
 // Remaining returns the nodes that serve clients and are not lost, for Workload.Finish.

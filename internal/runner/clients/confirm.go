@@ -67,7 +67,7 @@ func (p *Probes) Confirm(ctx context.Context, since, limit time.Duration, takesS
 func (c *confirmation) sendChanges(ctx context.Context, takesSample bool) bool {
 	l := c.load
 	began, sample, sampleTime := l.config.Elapsed(), outage.MinStreak, maxSampleTime
-	if l.config.Sharded {
+	if l.config.Traits.Sharded {
 		takesSample, sample, sampleTime = true, max(sample, keysPerNode*len(l.config.Nodes)), max(sampleTime, c.limit)
 	}
 	for sent := 0; ctx.Err() == nil; sent++ {
@@ -122,7 +122,7 @@ func (c *confirmation) follow() {
 		if op.Invoked < c.since || op.NotFound || op.Mismatch || !c.isRunning(op.Node) {
 			continue
 		}
-		if !isOK && (!op.Probe || l.config.Sharded) && c.acks > 0 { // a small shard fails too few changes for an outage
+		if !isOK && (!op.Probe || l.config.Traits.Sharded) && c.acks > 0 { // a small shard fails too few changes for an outage
 			c.failed = append(c.failed, *op)
 		}
 		if op.Kind == history.Read || op.Outcome == history.Refused && l.config.MayRefuse {

@@ -26,8 +26,8 @@ type Config struct {
 	Nodes   []cluster.NodeConfig
 	Primary int                  // the node that clients write to first
 	Elapsed func() time.Duration // time since the start of the cycle
-	// Sharded means that an acknowledgement says nothing about other keys.
-	Sharded bool
+	// Traits are those of the system. If it is sharded, an acknowledgement says nothing about other keys.
+	Traits history.Traits
 	// Leader returns the node that accepts changes, or cluster.AnyNode if none is known. It is nil if every node accepts them.
 	Leader func(ctx context.Context) int
 	// Serving are the nodes that answer clients; empty for all.

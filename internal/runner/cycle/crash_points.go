@@ -41,41 +41,39 @@ type CrashTest struct {
 // flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
 const flushDelay = 2 * time.Millisecond
 
-// StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node
-// accepts writes, or with its process. The caller must call Close, also after an error.
-func (r *Runner) StartCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
-	c := r.newCycle(1, 1)
-	c.ignoresAssertions = true
-	t := &CrashTest{cycle: c, disk: disk, origin: drive.Now() - c.elapsed()}
-	ctx, c.interrupt = context.WithCancelCause(ctx)
-	defer c.interrupt(nil)
+func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
+	c := t.cycle
+	c.inspector.ignoresAssertions = true
+	ctx, release := c.rec.interruptible(ctx)
+	defer release()
 	record := func() (err error) {
-		t.end, err = disk.Record()
+		t.end, err = t.disk.Record()
 		return err
 	}
 	if fromStart {
-		c.beforeStart = func(*exec.Cmd) error {
+		c.nodes.beforeStart = func(*exec.Cmd) error {
 			if t.end != nil {
 				return nil
 			}
-			return errors.Join(disk.Sync(), record()) // files that were installed before are no work of the program
+			return errors.Join(t.disk.Sync(), record()) // files that were installed before are no work of the program
 		}
 	}
 	if err := c.startNodes(ctx); err != nil {
-		return t, err
+		return err
 	}
-	if c.workload.Read == nil || c.workload.Finish != nil {
-		return t, fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows", c.Workload.Name)
+	if c.load.workload.Read == nil || c.load.workload.Finish != nil {
+		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows", c.plan.workload.Name)
 	}
 	if err := c.warmUp(ctx); err != nil {
-		return t, err
+		return err
 	}
-	if t.Ready = c.elapsed(); t.end == nil {
+	t.Ready = c.rec.elapsed()
+	if t.end == nil {
 		if err := record(); err != nil {
-			return t, err
+			return err
 		}
 	}
-	return t, context.Cause(ctx)
+	return context.Cause(ctx)
 }
 
 // Elapsed returns the time on the clock of the recording.
@@ -83,8 +81,8 @@ func (t *CrashTest) Elapsed() time.Duration { return drive.Now() - t.origin }
 
 // ActionTarget returns the node for the actions of its system.
 func (t *CrashTest) ActionTarget() system.ActionTarget {
-	n := t.cycle.nodes.Nodes()[0]
-	return system.ActionTarget{Server: t.cycle.Server, Node: n.Config(), Nodes: t.cycle.configs(), Run: n.Run}
+	n := t.cycle.nodes.node(0)
+	return system.ActionTarget{Server: t.cycle.plan.server, Node: n.Config(), Nodes: t.cycle.nodes.configs(), Run: n.Run}
 }
 
 // batchPerClient is the number of operations between two decisions to go on.
@@ -94,25 +92,26 @@ const batchPerClient = 10
 // which gets their number so far, asks for more.
 func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int) bool) error {
 	c := t.cycle
-	ctx, c.interrupt = context.WithCancelCause(ctx)
-	defer c.interrupt(nil)
+	ctx, release := c.rec.interruptible(ctx)
+	defer release()
 	speedUp, err := t.disk.Apply(drive.Rule{Operation: drive.Sync, Delay: flushDelay})
 	if err != nil {
 		return err
 	}
-	c.clients = c.newClients(ctx)
-	total, done := c.Settings.Writes, 0
+	c.load.createClients(ctx)
+	total := c.plan.settings.Writes
+	done := 0
 	runAtLeast := func(operations int) {
 		parts := max(1, total/operations)
-		c.clients.Next(parts).Run(ctx, 0)
+		c.load.clients.Next(parts).Run(ctx, 0)
 		done += (total + parts - 1) / parts
 	}
 	runAtLeast(first)
 	_, err = speedUp()
-	for done < total && ctx.Err() == nil && c.isRunning(0) && wantsMore(done) {
-		runAtLeast(batchPerClient * c.Settings.clients())
+	for done < total && ctx.Err() == nil && c.nodes.isRunning(0) && wantsMore(done) {
+		runAtLeast(batchPerClient * c.plan.settings.clients())
 	}
-	c.history.Operations = c.clients.Operations()
+	c.load.recordOperations()
 	return errors.Join(context.Cause(ctx), err)
 }
 
@@ -122,28 +121,29 @@ func (t *CrashTest) EndRecording(ctx context.Context) (err error) {
 	for i := range t.Disk.Flushes {
 		t.Disk.Flushes[i].At -= t.origin
 	}
-	if !t.cycle.isRunning(0) {
+	if !t.cycle.nodes.isRunning(0) {
 		err = errors.Join(err, errors.New("the node ended during the workload, without a fault"))
 	}
-	t.History = t.cycle.history
+	t.History = t.cycle.rec.history
 	return errors.Join(err, t.stop(ctx))
 }
 
 // stop kills the node, and moves its exits and the new lines of its log into the history.
 func (t *CrashTest) stop(ctx context.Context) error {
-	c, n := t.cycle, t.cycle.nodes.Nodes()[0]
+	c := t.cycle
+	n := c.nodes.node(0)
 	if err := n.Kill(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
-	c.recordExits()
-	return c.scanLog(0, n)
+	c.nodes.recordExits()
+	return c.logs.scan(0, n)
 }
 
 // Close removes the node.
 func (t *CrashTest) Close(ctx context.Context) error {
 	c := t.cycle
-	if c.nodes != nil {
-		c.deployment.pushCleanup(c.nodes.Close)
+	if c.nodes.exists() {
+		c.deployment.cleanup.push(c.nodes.cluster.Close)
 	}
 	return c.deployment.cleanup.run(ctx)
 }
@@ -186,7 +186,8 @@ func (t *CrashTest) CheckTornAppends(ctx context.Context, flush int, seed uint64
 		return Crash{}, err
 	}
 	torn, err := t.restart(ctx, flush, drive.Loss{})
-	if torn.TornAppends = files; err != nil || torn.Verdict != metrics.Fail || len(files) == 0 {
+	torn.TornAppends = files
+	if err != nil || torn.Verdict != metrics.Fail || len(files) == 0 {
 		return torn, err
 	}
 	if err := t.disk.Load(committed); err != nil {
@@ -210,30 +211,31 @@ func (t *CrashTest) load(flush int, tear drive.Tear) (drive.Loss, error) {
 
 // restart starts the node on the mounted disk, and judges it by the history up to a flush.
 func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Crash, error) {
-	c, at := t.cycle, t.Disk.Flushes[flush].At
-	ctx, c.interrupt = context.WithCancelCause(ctx)
-	defer c.interrupt(nil)
-	c.history = t.until(at)
-	c.started = time.Now().Add(-at - time.Millisecond) // the history goes on after the cut
-	logStart := c.deployment.logs[0]
-	if err := c.restartTogether(ctx, []int{0}); err != nil {
+	c := t.cycle
+	at := t.Disk.Flushes[flush].At
+	ctx, release := c.rec.interruptible(ctx)
+	defer release()
+	c.rec.rewind(t.until(at), at+time.Millisecond) // the history goes on after the cut
+	logStart := c.logs.scanned[0]
+	if err := c.restarter.restartTogether(ctx, []int{0}); err != nil {
 		return Crash{}, err
 	}
 	unreadable := ""
-	if c.isRunning(0) && at >= t.Ready { // before, the set-up that reads need may be missing
+	if c.nodes.isRunning(0) && at >= t.Ready { // before, the set-up that reads need may be missing
 		unreadable = t.read(ctx)
 	}
-	if inspector, ok := c.Server.(cluster.Inspector); ok && c.isRunning(0) {
-		c.checkIntegrity(ctx, inspector)
+	if store, ok := c.plan.server.(cluster.Inspector); ok && c.nodes.isRunning(0) {
+		c.inspector.checkIntegrity(ctx, store)
 	}
 	if err := errors.Join(t.stop(ctx), context.Cause(ctx)); err != nil {
 		return Crash{}, err
 	}
 	crash := t.judge(unreadable)
-	if crash.Loss = loss; crash.Verdict == metrics.Pass {
+	crash.Loss = loss
+	if crash.Verdict == metrics.Pass {
 		return crash, nil
 	}
-	log, err := c.nodes.Nodes()[0].Log()
+	log, err := c.nodes.node(0).Log()
 	if err != nil {
 		return crash, err
 	}
@@ -254,10 +256,17 @@ func (t *CrashTest) until(at time.Duration) history.History {
 			InjectStarted: at, ActiveFrom: at, HealStarted: at, Healed: at,
 		}},
 	}
-	h.Expectations.Control, h.Expectations.ProbeRate, h.Expectations.MaxRecovery = false, 0, 0
+	h.Expectations.Control = false
+	h.Expectations.ProbeRate = 0
+	h.Expectations.MaxRecovery = 0
 	for _, op := range recorded.Operations {
 		if op.Returned > at {
-			op.Returned, op.Outcome, op.NotFound, op.Mismatch, op.Code, op.ID = at, history.Unknown, false, false, 0, ""
+			op.Returned = at
+			op.Outcome = history.Unknown
+			op.NotFound = false
+			op.Mismatch = false
+			op.Code = 0
+			op.ID = ""
 			op.Sent = min(op.Sent, at)
 		}
 		if op.Invoked <= at {
@@ -271,24 +280,25 @@ func (t *CrashTest) until(at time.Duration) history.History {
 // read reads the restarted node as soon as it answers. It returns why it does not, or "".
 func (t *CrashTest) read(ctx context.Context) (problem string) {
 	c := t.cycle
-	limited, cancel := c.Settings.ReadyContext(ctx)
+	limited, cancel := c.plan.settings.ReadyContext(ctx)
 	defer cancel()
 	var readings []history.Observation
 	poll(limited, func(int) bool {
-		readings, problem = c.read(ctx, history.AtFinal, []int{0}), ""
+		readings = c.observer.read(ctx, history.AtFinal, []int{0})
+		problem = ""
 		for _, o := range readings {
 			problem = cmp.Or(problem, o.Error)
 		}
-		return problem == "" || !c.isRunning(0)
+		return problem == "" || !c.nodes.isRunning(0)
 	})
-	c.history.Observations = append(c.history.Observations, readings...)
+	c.rec.addObservations(readings...)
 	return problem
 }
 
 // judge ignores findings that lack evidence, because early crash points have no acknowledged write yet.
 func (t *CrashTest) judge(unreadable string) Crash {
-	h := &t.cycle.history
-	_, findings := check.EvaluateWith(t.cycle.Checkers, h)
+	h := &t.cycle.rec.history
+	_, findings := check.EvaluateWith(t.cycle.plan.checkers, h)
 	findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool {
 		return !f.Gating || f.Verdict != metrics.Fail && f.Verdict != metrics.Error
 	})

@@ -61,10 +61,10 @@ func TestFaultWaitsForAcknowledgement(t *testing.T) {
 	t.Parallel()
 	const writes, clients = 40, 8
 	for seed := range Seed(50) {
-		c := cycle{Runner: &Runner{Settings: Settings{
+		p := &plan{settings: Settings{
 			Writes: writes, Concurrency: clients, Seed: seed, Guarantees: history.Guarantees{ManualFailover: true},
-		}}}
-		if at := c.drawTrigger(&scheduledFault{}, writes, trigger{}); at.sent <= clients || at.sent > writes {
+		}}
+		if at := drawTrigger(p, &scheduledFault{}, writes, trigger{}); at.sent <= clients || at.sent > writes {
 			t.Errorf("seed %v: the fault starts after %d writes, want more than %d", seed, at.sent, clients)
 		}
 	}
@@ -99,22 +99,22 @@ func (unreadableStore) Integrity(context.Context, cluster.NodeConfig) ([]string,
 
 func TestUnreadableDataIsNotDamaged(t *testing.T) {
 	t.Parallel()
-	c := cycle{nodes: fakeCluster{size: 1}}
-	c.checkIntegrity(t.Context(), unreadableStore{})
-	if len(c.history.Integrity) > 0 {
-		t.Errorf("integrity %+v, want nothing about the system", c.history.Integrity)
+	c := onFakeCluster(Settings{Nodes: 1})
+	c.inspector.checkIntegrity(t.Context(), unreadableStore{})
+	if len(c.rec.history.Integrity) > 0 {
+		t.Errorf("integrity %+v, want nothing about the system", c.rec.history.Integrity)
 	}
-	if diff := cmp.Diff([]string{"cannot check the data of node 0: permission denied"}, c.history.HostErrors); diff != "" {
+	if diff := cmp.Diff([]string{"cannot check the data of node 0: permission denied"}, c.rec.history.HostErrors); diff != "" {
 		t.Errorf("problems of the host (-want +got):\n%s", diff)
 	}
 }
 
 func TestCorruptionIsNotHostError(t *testing.T) {
 	t.Parallel()
-	c := cycle{nodes: fakeCluster{size: 2}}
-	c.history.FaultWindows = []history.FaultWindow{{Nodes: []int{0}, Killed: true, Disk: history.DiskCorrupt}}
-	c.checkIntegrity(t.Context(), unreadableStore{})
-	if diff := cmp.Diff([]string{"cannot check the data of node 1: permission denied"}, c.history.HostErrors); diff != "" {
+	c := onFakeCluster(Settings{Nodes: 2})
+	c.rec.history.FaultWindows = []history.FaultWindow{{Nodes: []int{0}, Killed: true, Disk: history.DiskCorrupt}}
+	c.inspector.checkIntegrity(t.Context(), unreadableStore{})
+	if diff := cmp.Diff([]string{"cannot check the data of node 1: permission denied"}, c.rec.history.HostErrors); diff != "" {
 		t.Errorf("problems of the host (-want +got):\n%s", diff)
 	}
 }
@@ -177,6 +177,13 @@ func parse(text string) (schedule.Schedule, error) {
 		})
 	}
 	return schedule.Parse(kinds, text)
+}
+
+// onFakeCluster returns a cycle whose nodes run.
+func onFakeCluster(s Settings) *cycle {
+	d := newDeployment()
+	d.nodes.cluster = fakeCluster{size: s.Nodes}
+	return newCycle(&plan{settings: s}, d, &pastCycles{})
 }
 
 // fakeCluster is a lab.Cluster without processes.

@@ -1,14 +1,12 @@
 package cycle
 
 import (
-	"bytes"
 	"context"
-	"io"
-	"regexp"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/runner/cycle/nodelog"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/wait"
@@ -35,23 +33,29 @@ func (d detector) await(ctx context.Context) (node int, found bool) {
 	return node, found
 }
 
-func (c *cycle) newDetector(ctx context.Context, w schedule.Wait) detector {
-	nodes := c.nodes.Nodes()
+func newDetector(ctx context.Context, set *nodeSet, w schedule.Wait, isAttached bool) detector {
+	nodes := set.all()
 	runs := each.Map(nodes, countRuns)
-	hasHappened, interval := func(node int) bool { return countRuns(nodes[node]) > runs[node] }, localInterval
+	hasRestarted := func(node int) bool { return countRuns(nodes[node]) > runs[node] }
 	switch w.Event {
 	case schedule.OnLeader:
-		former := c.askLeader(ctx)
+		former := set.askLeader(ctx)
 		return detector{leaderInterval, func(ctx context.Context) (int, bool) {
-			leader := c.askLeader(ctx)
-			return leader, leader != cluster.AnyNode && (leader != former || hasHappened(leader))
+			leader := set.askLeader(ctx)
+			return leader, leader != cluster.AnyNode && (leader != former || hasRestarted(leader))
 		}}
 	case schedule.OnLog:
-		tails := each.Map(nodes, newLogTail)
-		if hasHappened = func(node int) bool { return tails[node].matches(w.Pattern) }; c.attached != nil {
+		tails := each.Map(nodes, nodelog.NewTail)
+		interval := localInterval
+		if isAttached {
 			interval = remoteInterval
 		}
+		return detectAtAnyNode(len(nodes), interval, func(node int) bool { return tails[node].Matches(w.Pattern) })
 	}
+	return detectAtAnyNode(len(nodes), localInterval, hasRestarted)
+}
+
+func detectAtAnyNode(nodes int, interval time.Duration, hasHappened func(node int) bool) detector {
 	return detector{interval, func(context.Context) (int, bool) {
 		for node := range nodes {
 			if hasHappened(node) {
@@ -65,7 +69,8 @@ func (c *cycle) newDetector(ctx context.Context, w schedule.Wait) detector {
 // countRuns returns how often a node has been started.
 func countRuns(n lab.Node) int {
 	for {
-		ended, isRunning := len(n.Exits()), n.Running()
+		ended := len(n.Exits())
+		isRunning := n.Running()
 		switch {
 		case ended != len(n.Exits()):
 		case isRunning:
@@ -74,66 +79,4 @@ func countRuns(n lab.Node) int {
 			return ended
 		}
 	}
-}
-
-// logTail reads the new lines of a node. A log that cannot be read has none.
-type logTail struct {
-	node   lab.Node
-	offset int64
-}
-
-func newLogTail(n lab.Node) *logTail {
-	size, _ := logSize(n)
-	return &logTail{n, size}
-}
-
-// maxTail bounds one reading, and so the length of a line.
-const maxTail = 1 << 20
-
-func (t *logTail) matches(pattern *regexp.Regexp) bool {
-	log, err := openLogAt(t.node, t.offset)
-	if err != nil {
-		return false
-	}
-	defer log.Close()
-	text, _ := io.ReadAll(io.LimitReader(log, maxTail))
-	if end := bytes.LastIndexByte(text, '\n'); end >= 0 || len(text) < maxTail {
-		text = text[:end+1]
-	}
-	t.offset += int64(len(text))
-	for line := range bytes.Lines(text) {
-		if pattern.Match(bytes.TrimRight(line, "\r\n")) {
-			return true
-		}
-	}
-	return false
-}
-
-func openLogAt(n lab.Node, offset int64) (io.ReadCloser, error) {
-	log, err := n.Log()
-	if err != nil {
-		return nil, err
-	}
-	if file, ok := log.(io.Seeker); ok {
-		_, err = file.Seek(offset, io.SeekStart)
-	} else {
-		_, err = io.CopyN(io.Discard, log, offset)
-	}
-	if err != nil {
-		log.Close()
-		return nil, err
-	}
-	return log, nil
-}
-
-func logSize(n lab.Node) (int64, error) {
-	log, err := n.Log()
-	if err != nil {
-		return 0, err
-	}
-	defer log.Close()
-	if file, ok := log.(io.Seeker); ok {
-		return file.Seek(0, io.SeekEnd)
-	}
-	return io.Copy(io.Discard, log)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -24,101 +25,142 @@ type Auditor interface {
 }
 
 const (
-	auditInterval = 100 * time.Millisecond
-	maxAuditPause = 2 * time.Second
+	auditInterval    = 100 * time.Millisecond
+	maxAuditPause    = 2 * time.Second
+	auditPauseFactor = 5 // a pause is so many times as long as the evaluation before it
 	// maxRemembered is the number of operations at which a cluster is replaced, because each evaluation reads them all.
 	maxRemembered = 3000
 )
 
-// beginAudit evaluates all invariants before the first operation. Those that hold always are then watched until the end of the cycle.
-func (c *cycle) beginAudit(ctx context.Context) {
-	auditor, ok := c.Server.(Auditor)
-	if !ok {
+// audit evaluates the invariants of a system during a cycle.
+type audit struct {
+	plan    *plan
+	rec     *recorder
+	nodes   *nodeSet
+	auditor Auditor // nil if the system has no invariants
+
+	cancel   context.CancelFunc // ends the watchers; nil before begin
+	watchers *sync.WaitGroup
+	isFinal  atomic.Bool
+}
+
+func newAudit(p *plan, rec *recorder, nodes *nodeSet) *audit {
+	auditor, _ := p.server.(Auditor)
+	return &audit{plan: p, rec: rec, nodes: nodes, auditor: auditor}
+}
+
+// evaluateFunc evaluates one invariant at one node, and records the result.
+type evaluateFunc func() history.Evaluation
+
+func anyInvariant(history.Invariant) bool      { return true }
+func holdsAlways(v history.Invariant) bool     { return !v.Eventually }
+func holdsEventually(v history.Invariant) bool { return v.Eventually }
+
+// begin evaluates all invariants before the first operation. Those that hold always are then watched until stop.
+func (a *audit) begin(ctx context.Context) {
+	if a.auditor == nil {
 		return
 	}
-	if c.history.Invariants = auditor.Invariants(); len(c.history.PrecededBy) == 0 {
-		auditor.Forget()
+	a.rec.history.Invariants = a.auditor.Invariants()
+	if len(a.plan.precededBy) == 0 {
+		a.auditor.Forget()
 	}
-	c.audit(ctx, nil, func(evaluate func() history.Evaluation) { evaluate() })()
-	watching, stop := context.WithCancel(ctx)
-	await := c.audit(watching, holdsAlways, func(evaluate func() history.Evaluation) {
-		for e := (history.Evaluation{Holds: true}); !e.IsBroken() && wait.Sleep(watching, pauseAfter(e)); {
+	a.startEach(ctx, anyInvariant, func(evaluate evaluateFunc) { evaluate() }).Wait()
+	watching, cancel := context.WithCancel(ctx)
+	a.cancel = cancel
+	a.watchers = a.startEach(watching, holdsAlways, func(evaluate evaluateFunc) {
+		e := history.Evaluation{Holds: true}
+		for !e.IsBroken() && wait.Sleep(watching, pauseAfter(e)) {
 			e = evaluate()
 		}
 	})
-	c.stopAudit = func() { stop(); await() }
 }
 
-func holdsAlways(v history.Invariant) bool { return !v.Eventually }
+func (a *audit) stop() {
+	if a.cancel != nil {
+		a.cancel()
+		a.watchers.Wait()
+	}
+}
 
 // pauseAfter keeps a costly invariant from becoming the main load of a node.
 func pauseAfter(e history.Evaluation) time.Duration {
 	if e.Error != "" {
 		return auditInterval
 	}
-	return min(max(auditInterval, 5*(e.Ended-e.Began)), maxAuditPause)
+	return min(max(auditInterval, auditPauseFactor*(e.Ended-e.Began)), maxAuditPause)
 }
 
-// finishAudit waits for the invariants that hold eventually. Then it evaluates the others on the final state.
-func (c *cycle) finishAudit(ctx context.Context) error {
-	if len(c.history.Invariants) == 0 {
+// finish waits for the invariants that hold eventually. Then it evaluates the others on the final state.
+func (a *audit) finish(ctx context.Context) error {
+	if len(a.rec.history.Invariants) == 0 {
 		return nil
 	}
-	until := func(isDecided func(history.Evaluation) bool) func(func() history.Evaluation) {
-		return func(evaluate func() history.Evaluation) {
-			e := evaluate()
-			deadline := e.Began + c.Settings.recoveryLimit()
-			for !isDecided(e) && e.Problem == "" && e.Began < deadline && c.checkExits() == nil && wait.Sleep(ctx, pauseAfter(e)) {
-				e = evaluate()
+	a.rec.withHistory(func(h *history.History) {
+		for _, v := range h.Invariants { // the stage runs again after a late exit
+			for i := range v.Evaluations {
+				v.Evaluations[i].Final = false
 			}
 		}
-	}
-	c.mu.Lock()
-	for _, v := range c.history.Invariants { // the stage runs again after a late exit
-		for i := range v.Evaluations {
-			v.Evaluations[i].Final = false
-		}
-	}
-	c.mu.Unlock()
-	c.isAuditFinal.Store(true)
-	c.audit(ctx, func(v history.Invariant) bool { return v.Eventually }, until(func(e history.Evaluation) bool { return e.Holds }))()
-	c.stopAudit()
-	c.audit(ctx, holdsAlways, until(func(e history.Evaluation) bool { return e.Error == "" }))()
-	return c.checkExits()
+	})
+	a.isFinal.Store(true)
+	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool { return e.Holds })
+	a.stop()
+	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" })
+	return a.nodes.checkExits()
 }
 
-// audit starts a function for each serving node and each selected invariant; nil selects all.
-func (c *cycle) audit(ctx context.Context, selects func(history.Invariant) bool, do func(evaluate func() history.Evaluation)) (await func()) {
+// evaluateUntil repeats the selected invariants at each node until they are decided, at most for the recovery limit.
+func (a *audit) evaluateUntil(ctx context.Context, selects func(history.Invariant) bool, isDecided func(history.Evaluation) bool) {
+	a.startEach(ctx, selects, func(evaluate evaluateFunc) {
+		e := evaluate()
+		deadline := e.Began + a.plan.settings.recoveryLimit()
+		isOpen := func() bool { return !isDecided(e) && e.Problem == "" && e.Began < deadline }
+		for isOpen() && a.nodes.checkExits() == nil && wait.Sleep(ctx, pauseAfter(e)) {
+			e = evaluate()
+		}
+	}).Wait()
+}
+
+// startEach starts a function for each serving node and each selected invariant.
+func (a *audit) startEach(ctx context.Context, selects func(history.Invariant) bool, do func(evaluateFunc)) *sync.WaitGroup {
 	var running sync.WaitGroup
-	for i, v := range c.Server.(Auditor).Invariants() {
-		for _, node := range c.allNodes() {
-			if (selects == nil || selects(v)) && c.isRunning(node) {
-				running.Go(func() { do(func() history.Evaluation { return c.evaluate(ctx, i, v.Name, node) }) })
+	for i, v := range a.auditor.Invariants() {
+		for _, node := range a.nodes.readable() {
+			if selects(v) && a.nodes.isRunning(node) {
+				running.Go(func() { do(func() history.Evaluation { return a.evaluate(ctx, i, v.Name, node) }) })
 			}
 		}
 	}
-	return running.Wait
+	return &running
 }
 
-func (c *cycle) evaluate(ctx context.Context, index int, name string, node int) history.Evaluation {
-	began, isFinal := c.elapsed(), c.isAuditFinal.Load()
+func (a *audit) evaluate(ctx context.Context, index int, name string, node int) history.Evaluation {
+	began := a.rec.elapsed()
+	isFinal := a.isFinal.Load()
 	e := history.Evaluation{Error: "the node does not run"}
-	if n := c.nodes.Nodes()[node]; n.Running() {
-		e = c.Server.(Auditor).Evaluate(ctx, n.Config(), name)
+	if n := a.nodes.node(node); n.Running() {
+		e = a.auditor.Evaluate(ctx, n.Config(), name)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	e.Node, e.Began, e.Ended, e.Final = node, began, c.elapsed(), isFinal
-	if v := &c.history.Invariants[index]; e.Error == "" || isFinal && ctx.Err() == nil {
-		v.Evaluations = append(v.Evaluations, e)
-		dropResponse(v.Evaluations)
-	}
+	e.Node = node
+	e.Began = began
+	e.Final = isFinal
+	a.rec.withHistory(func(h *history.History) {
+		e.Ended = a.rec.elapsed() // under the lock, so that the evaluations are in order
+		isEvidence := e.Error == "" || isFinal && ctx.Err() == nil
+		if isEvidence {
+			v := &h.Invariants[index]
+			v.Evaluations = append(v.Evaluations, e)
+			dropResponse(v.Evaluations)
+		}
+	})
 	return e
 }
 
 // dropResponse keeps only the first and the last response of a node's series of equal results.
 func dropResponse(all []history.Evaluation) {
-	last, series := all[len(all)-1], []int{}
+	last := all[len(all)-1]
+	var series []int
 	for i := len(all) - 2; i >= 0 && len(series) < 2; i-- {
 		if e := all[i]; e.Node == last.Node {
 			if e.Holds != last.Holds || e.IsBroken() != last.IsBroken() {
@@ -132,10 +174,12 @@ func dropResponse(all []history.Evaluation) {
 	}
 }
 
-// keepsInvariants reports whether the next cycle can be judged on this cluster. An excused violation would count against it.
-func (c *cycle) keepsInvariants() bool {
-	auditor, ok := c.Server.(Auditor)
-	return !ok || auditor.Remembered() < maxRemembered && !slices.ContainsFunc(c.history.Invariants, func(v history.Invariant) bool {
+// allowsReuse reports whether the next cycle can be judged on this cluster. An excused violation would count against it.
+func (a *audit) allowsReuse() bool {
+	if a.auditor == nil {
+		return true
+	}
+	return a.auditor.Remembered() < maxRemembered && !slices.ContainsFunc(a.rec.history.Invariants, func(v history.Invariant) bool {
 		broken, _ := v.Violation()
 		return broken != nil || len(v.Evaluations) == 0 || !v.Evaluations[len(v.Evaluations)-1].Holds
 	})

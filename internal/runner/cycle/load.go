@@ -15,45 +15,128 @@ import (
 	"chaosctl/runner/load"
 )
 
-// runLoad runs a part of the workload, and injects the faults of a round while requests are in flight.
-func (c *cycle) runLoad(ctx context.Context, index int) error {
-	if err := c.attached.beforeRound(ctx); err != nil {
-		return err
+// loadDriver owns the workload and its clients, and records their operations.
+type loadDriver struct {
+	plan  *plan
+	rec   *recorder
+	nodes *nodeSet
+	past  *pastCycles
+
+	workload load.Workload // zero before createWorkload
+	clients  *clients.Load // nil before createClients
+	routing  clients.Routing
+}
+
+func newLoadDriver(p *plan, rec *recorder, nodes *nodeSet, past *pastCycles) *loadDriver {
+	return &loadDriver{
+		plan: p, rec: rec, nodes: nodes, past: past,
+		routing: clients.Routing{Nodes: p.settings.Nodes, IsStated: p.traits.Routed},
 	}
-	if c.clients == nil {
-		c.clients = c.newClients(ctx)
-		c.reachFiles()
+}
+
+// connect prepares the clients of a cluster.Connector, so that no request of the workload waits for that.
+func (d *loadDriver) connect(ctx context.Context, nodes []cluster.NodeConfig, cleanup *cleanupStack) error {
+	connector, ok := d.plan.server.(cluster.Connector)
+	if !ok {
+		return nil
 	}
-	rounds := c.deployment.faults[c.Schedule.String()]
-	r := &round{cycle: c, part: c.clients.Next(len(rounds)), faults: slices.Clone(rounds[index]), isTimed: c.Schedule.IsTimed(), length: c.Schedule.Length(index)}
-	if len(c.history.Writers) > 0 {
-		needsPrimary := !c.Generated && slices.ContainsFunc(r.faults, func(f scheduledFault) bool { return f.Spec.Coverage.MidWrite })
-		c.clients.Reset(c.firstWriter(), needsPrimary || c.Settings.ProbeRate == 0) // campaigns of releases replay as they ran
+	disconnect, err := connector.Connect(ctx, nodes, d.plan.dir())
+	if err != nil {
+		return d.past.clusterFailed(err)
 	}
-	r.probes = c.clients.StartProbes(ctx, c.isRunning)
-	defer c.reportProgress(ctx)()
-	err := r.run(ctx)
-	if isRushed := index+1 < len(rounds) && c.Schedule.Rounds[index+1].AtOnce; err == nil && !isRushed {
-		c.awaitService(ctx, r.probes)
+	cleanup.push(func(context.Context) error {
+		if err := disconnect(); err != nil {
+			d.rec.hostFailed("%v", err)
+		}
+		return nil
+	})
+	return nil
+}
+
+// Env returns the description of a cycle for its workload. The caller adds Rand and Observe.
+func Env(s Settings, server cluster.Server, traits history.Traits, configs []cluster.NodeConfig, number int) load.Env {
+	return load.Env{
+		Server: server, Nodes: configs, Cycle: number, Namespace: namespace(number), Seed: s.Seed.String(),
+		Operations: s.Writes, Clients: s.clients(), Traits: traits, Sharded: traits.Sharded,
 	}
-	r.probes.Stop()
-	if c.history.Operations = c.clients.Operations(); r.isTimed {
-		c.history.Expectations.Writes = c.history.Planned()
+}
+
+// observeFunc is load.Env.Observe.
+type observeFunc func(ctx context.Context, node int, namespace string) history.Observation
+
+// createWorkload creates the workload of the cycle. That decides which namespaces are read.
+func (d *loadDriver) createWorkload(configs []cluster.NodeConfig, observe observeFunc) error {
+	env := Env(d.plan.settings, d.plan.server, d.plan.traits, configs, d.plan.number)
+	env.Operations = d.plan.operations()
+	env.Namespace = d.rec.history.Namespace
+	env.Rand = d.plan.stream(forValues)
+	env.Observe = observe
+	env.Serving = d.rec.history.Serving()
+	env.Timeout = max(d.plan.settings.MaxRecovery, 2*d.plan.requestTimeout, d.plan.readTimeout)
+	env.KeepValue = d.rec.values.Keep
+	env.Lost = func() []int {
+		return slices.DeleteFunc(d.rec.history.Serving(), func(node int) bool { return slices.Contains(d.nodes.readable(), node) })
 	}
-	c.recordUsage(ctx)
-	c.reachFiles()
-	return err
+	workload, err := d.plan.workload.New(env)
+	if err != nil {
+		return fmt.Errorf("workload %s: %w", d.plan.workload.Name, err)
+	}
+	d.workload = workload
+	d.rec.history.OtherNamespaces = workload.Namespaces
+	if d.workload.Digest != "" {
+		d.rec.decide("operations", "%s", d.workload.Digest)
+	}
+	return nil
+}
+
+// createClients follows the warm-up, which finds the nodes that accept changes.
+func (d *loadDriver) createClients(ctx context.Context) {
+	p := d.plan
+	config := clients.Config{
+		Workload:       d.workload,
+		Spread:         p.workload.Spread,
+		Operations:     p.operations(),
+		Clients:        p.settings.clients(),
+		Rate:           p.settings.Rate,
+		Nodes:          d.nodes.configs(),
+		Elapsed:        d.rec.elapsed,
+		ManualFailover: p.settings.Guarantees.ManualFailover,
+		Serving:        d.rec.history.Serving(),
+		Writers:        d.rec.history.Writers,
+		ProbeRate:      p.settings.ProbeRate,
+		Routing:        &d.routing,
+		Traits:         p.traits,
+		MayRefuse:      p.workload.Family != history.Rows && p.workload.Family != history.Queues,
+	}
+	if len(config.Writers) == 0 {
+		config.Primary = d.nodes.leader(ctx, config.Serving[0])
+		config.Leader = func(ctx context.Context) int { return d.nodes.leader(ctx, cluster.AnyNode) }
+	}
+	d.clients = clients.New(config)
+}
+
+// nextPart returns the operations of the next round. With needsPrimary, all clients begin at the primary.
+func (d *loadDriver) nextPart(needsPrimary bool) *clients.Part {
+	part := d.clients.Next(len(d.plan.schedule.Rounds))
+	if len(d.rec.history.Writers) > 0 {
+		d.clients.Reset(d.nodes.firstWriter(), needsPrimary || d.plan.settings.ProbeRate == 0) // campaigns of releases replay as they ran
+	}
+	return part
+}
+
+func (d *loadDriver) startProbes(ctx context.Context) *clients.Probes {
+	return d.clients.StartProbes(ctx, d.nodes.isRunning)
 }
 
 const progressInterval = 2 * time.Second
 
 // reportProgress emits the number of acknowledged writes until stop is called, because the history gets them only after the load.
-func (c *cycle) reportProgress(ctx context.Context) (stop func()) {
+func (d *loadDriver) reportProgress(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var reporter sync.WaitGroup
 	reporter.Go(func() {
 		for wait.Sleep(ctx, progressInterval) {
-			c.Emit(event.Event{Type: event.LoadProgressed, Time: time.Now(), Fault: c.Schedule.Name, Cycle: c.number, Stage: "load", Acked: c.clients.Acked()})
+			d.rec.emit(event.Event{Type: event.LoadProgressed, Stage: history.LoadStage, Acked: d.clients.Acked()})
 		}
 	})
 	return func() {
@@ -62,125 +145,36 @@ func (c *cycle) reportProgress(ctx context.Context) (stop func()) {
 	}
 }
 
-const (
-	timedRate   = 100         // operations per second, unless a schedule has its own number
-	timedMargin = time.Second // for restarts and events
-	maxPlanned  = 100_000
-)
+func (d *loadDriver) recordOperations() { d.rec.history.Operations = d.clients.Operations() }
 
-// operations returns the number of planned operations. In a timed schedule, that is a limit.
-func (r *Runner) operations() int {
-	s := r.Schedule
-	if !s.IsTimed() || s.Writes > 0 && r.Settings.Rate == 0 {
-		return r.Settings.Writes
-	}
-	most := 0
-	for i, round := range s.Rounds {
-		length := s.Length(i) + timedMargin
-		if r.Settings.Rate > 0 { // such clients cannot slow down
-			most = max(most, int(r.Settings.Rate*(length+r.Settings.recoveryLimit()).Seconds()))
-		} else {
-			most = max(most, int(timedRate*length.Seconds())+len(round.Faults)*clients.BurstPerClient*r.Settings.clients())
-		}
-	}
-	return min(max(most*len(s.Rounds), r.Settings.Writes), maxPlanned)
-}
-
-// shortCycle is the length up to which a sample of probes would add much to a cycle. Only the first of such cycles takes one.
-const shortCycle = time.Second
-
-// awaitService waits until the service answers clients again, if it has to with the nodes that run.
-func (c *cycle) awaitService(ctx context.Context, probes *clients.Probes) {
-	if c.history.MustServe(c.downNodes()) {
-		ctx, stop := c.whileServiceIsOwed(ctx)
-		defer stop()
-		healed := time.Duration(0)
-		for _, w := range c.history.FaultWindows {
-			healed = max(healed, w.Healed)
-		}
-		since, limit := c.history.UndisturbedFrom(c.elapsed()), c.Settings.recoveryLimit()
-		if probes.AwaitService(ctx, healed, since, limit); len(c.history.FaultWindows) > 0 {
-			probes.Confirm(ctx, since, limit, !c.hasFinishedCycle || c.elapsed() > shortCycle)
-		}
+// recordRound records the operations so far. A timed schedule knows their planned number only now.
+func (d *loadDriver) recordRound() {
+	d.recordOperations()
+	if d.plan.schedule.IsTimed() {
+		d.rec.history.Expectations.Writes = d.rec.history.Planned()
 	}
 }
 
-// probeRestarted tests whether the service accepts changes after killed nodes have returned.
-func (c *cycle) probeRestarted(ctx context.Context) error {
-	if c.hasRestarted {
-		probes := c.clients.StartProbes(ctx, c.isRunning)
-		c.awaitService(ctx, probes)
-		probes.Stop()
-		c.history.Operations = c.clients.Operations()
-	}
-	return nil
+// recordRouting records whether a driver chooses the nodes. An adapter that reports an unknown node ends the campaign.
+func (d *loadDriver) recordRouting() (err error) {
+	d.rec.history.Expectations.Routed, err = d.routing.IsRouted()
+	d.rec.harnessFailed(err)
+	return err
 }
 
-func (c *cycle) isRunning(node int) bool { return c.nodes.Nodes()[node].Running() }
-
-// firstWriter returns the primary of a system without a leader: the first node that serves, unless it is gone or accepts no changes.
-func (c *cycle) firstWriter() int {
-	return c.history.Writers[max(0, slices.IndexFunc(c.history.Writers, c.isRunning))]
-}
-
-// Env returns the description of a cycle for its workload. The caller adds Rand and Observe.
-func Env(s Settings, server cluster.Server, configs []cluster.NodeConfig, number int) load.Env {
-	return load.Env{
-		Server: server, Nodes: configs, Cycle: number, Namespace: namespace(number), Seed: s.Seed.String(),
-		Operations: s.Writes, Clients: s.clients(),
+// awaitCatchUp lets the workload wait for restarted nodes.
+func (d *loadDriver) awaitCatchUp(ctx context.Context) {
+	if d.workload.AwaitCatchUp != nil {
+		d.workload.AwaitCatchUp(ctx, &d.rec.history)
 	}
 }
 
-// planLoad creates the workload of the cycle. That decides which namespaces are read.
-func (c *cycle) planLoad(configs []cluster.NodeConfig) (err error) {
-	env := Env(c.Settings, c.Server, configs, c.number)
-	env.Operations, env.Sharded = c.operations(), c.Sharded
-	env.Namespace, env.Rand, env.Observe = c.history.Namespace, c.stream(forValues), c.observeDuringLoad
-	env.Serving, env.Timeout = c.history.Serving(), max(c.Settings.MaxRecovery, 2*c.RequestTimeout, c.ReadTimeout)
-	env.KeepValue = c.values.keep
-	env.Lost = func() []int {
-		return slices.DeleteFunc(c.history.Serving(), func(node int) bool { return slices.Contains(c.allNodes(), node) })
+// finish runs the last operations of a workload that has some.
+func (d *loadDriver) finish(ctx context.Context) error {
+	if d.workload.Finish == nil {
+		return nil
 	}
-	if c.workload, err = c.Workload.New(env); err != nil {
-		return fmt.Errorf("workload %s: %w", c.Workload.Name, err)
-	}
-	if c.history.OtherNamespaces = c.workload.Namespaces; c.workload.Digest != "" {
-		c.decide("operations", "%s", c.workload.Digest)
-	}
-	return nil
-}
-
-func (c *cycle) newClients(ctx context.Context) *clients.Load {
-	config := clients.Config{
-		Workload: c.workload, Spread: c.Workload.Spread, Operations: c.operations(), Clients: c.Settings.clients(), Rate: c.Settings.Rate,
-		Nodes: c.configs(), Elapsed: c.elapsed, ManualFailover: c.Settings.Guarantees.ManualFailover,
-		Serving: c.history.Serving(), Writers: c.history.Writers, ProbeRate: c.Settings.ProbeRate, Routing: &c.routing, Sharded: c.Sharded,
-		MayRefuse: c.Workload.Family != history.Rows && c.Workload.Family != history.Queues,
-	}
-	if len(config.Writers) == 0 {
-		config.Primary, config.Leader = c.leader(ctx, config.Serving[0]), func(ctx context.Context) int { return c.leader(ctx, cluster.AnyNode) }
-	}
-	return clients.New(config)
-}
-
-// leader returns the fallback if every node accepts writes, or no leader is known that serves clients.
-func (c *cycle) leader(ctx context.Context, fallback int) int {
-	if leader := c.askLeader(ctx); leader != cluster.AnyNode && c.Roles.Of(leader).Serves {
-		return leader
-	}
-	return fallback
-}
-
-// askLeader asks the system for its leader, and records changes.
-func (c *cycle) askLeader(ctx context.Context) int {
-	leader, err := c.Server.Leader(ctx, c.configs())
-	if err != nil || leader < 0 || leader >= c.Settings.Nodes {
-		leader = cluster.AnyNode
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if n := len(c.history.Leaders); n == 0 && leader != cluster.AnyNode || n > 0 && c.history.Leaders[n-1].Node != leader {
-		c.history.Leaders = append(c.history.Leaders, history.LeaderReport{At: c.elapsed(), Node: leader})
-	}
-	return leader
+	err := d.workload.Finish(ctx, func(r load.Request) history.Operation { return d.clients.Do(ctx, r) })
+	d.recordOperations()
+	return err
 }

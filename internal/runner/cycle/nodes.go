@@ -1,65 +1,40 @@
 package cycle
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"os/exec"
 	"path/filepath"
 	"slices"
-	"sync"
-	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/attach"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
-	"chaosctl/runner/event"
 )
 
-// defaultReadyTimeout bounds the time until started nodes accept requests.
-const defaultReadyTimeout = 10 * time.Second
+// errLateExit ends a stage that compares nodes, because one of them has exited as a fault allows. A database may notice an error of
+// its disk seconds after the fault. The stage then runs again, a few times at most, because restarts end the permission.
+var errLateExit = errors.New("a node has exited")
 
-// startNodes plans the workload, starts the nodes on empty data and waits until all are ready.
-func (c *cycle) startNodes(ctx context.Context) error {
-	configs := NodeConfigs(c.Lab, c.Settings, c.dir(), c.Roles...)
-	if err := c.connect(ctx, configs); err != nil {
-		return err
-	}
-	if err := c.planLoad(configs); err != nil {
-		return err
-	}
-	if c.nodes != nil {
-		c.resumeNodes(ctx)
-		return nil
-	}
-	nodes, err := c.Lab.NewCluster(c.Server, configs, c.dir())
-	if err != nil {
-		return err
-	}
-	if c.nodes = nodes; c.beforeStart != nil {
-		for _, n := range nodes.Nodes() {
-			n.WrapCommand(c.beforeStart)
-		}
-	}
-	c.watchAssertions()
-	if err := c.prepareFaults(ctx); err != nil {
-		return err
-	}
-	if c.attached != nil {
-		return c.attachNodes(ctx)
-	}
-	ready, cancel := c.Settings.ReadyContext(ctx)
-	defer cancel()
-	if err := nodes.Start(ready); err != nil {
-		return c.clusterFailed(err)
-	}
-	c.allReady = true
-	c.skipFailedStarts()
-	c.markStarts()
-	c.observeStart(ctx, ready)
-	return nil
+// clusterState is the part of a nodeSet that outlives a cycle.
+type clusterState struct {
+	cluster       lab.Cluster        // nil before create
+	harness       *injection.Harness // injects faults, and knows the exits that they cause
+	wasReady      bool               // every node was ready once
+	recordedExits map[int]int        // by node: how many are in the history of a cycle
+}
+
+// nodeSet owns the nodes. It knows which of them run, lead, or must return, and records their exits.
+type nodeSet struct {
+	plan *plan
+	rec  *recorder
+	past *pastCycles
+
+	*clusterState
+	beforeStart func(*exec.Cmd) error // sees every start of a node; may be nil
+	knownExits  int                   // the allowed exits that checkExits ignores
 }
 
 // NodeConfigs returns the configurations of the nodes of a cluster, each with a data folder in dir.
@@ -78,191 +53,91 @@ func NodeConfigs(runtime interface{ Address(node int) string }, s Settings, dir 
 	return configs
 }
 
-func (c *cycle) label(node int) string {
-	return cluster.NodeConfig{Index: node, Roles: c.history.Roles}.Label()
-}
+func (s *nodeSet) exists() bool { return s.cluster != nil }
 
-// ReadyContext returns a context that ends when started nodes must be ready.
-func (s Settings) ReadyContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	timeout := cmp.Or(s.ReadyTimeout, defaultReadyTimeout)
-	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (node.ready_timeout of a description)", timeout))
-}
-
-// clusterFailed handles a cluster that never worked. Before any cycle has reached its load, this
-// ends the shard, because further cycles would fail the same way.
-func (c *cycle) clusterFailed(err error) error {
-	if c.warmedUp || errors.Is(err, context.Canceled) {
+// create makes the nodes and their harness, and starts nothing. The cleanup must last as long as the cluster.
+func (s *nodeSet) create(configs []cluster.NodeConfig, cleanup *cleanupStack) error {
+	created, err := s.plan.lab.NewCluster(s.plan.server, configs, s.plan.dir())
+	if err != nil {
 		return err
 	}
-	return &event.StopReason{Code: event.NotReady, Message: err.Error()}
-}
-
-// restartKilled restarts the killed nodes on their own data, cut off from the others, reads the
-// contents of their disks, and reconnects them. Nodes that cannot be read on their own stay connected.
-func (c *cycle) restartKilled(ctx context.Context) error {
-	defer c.attached.healed()
-	c.sampling.Wait()
-	killed := c.killedNodes()
-	c.hasRestarted, c.knownExits = len(killed) > 0, 0
-	for _, node := range killed {
-		if err := attach.AwaitLaunch(ctx, c.nodes.Nodes()[node]); err != nil {
-			return err
+	s.cluster = created
+	if s.beforeStart != nil {
+		for _, n := range s.all() {
+			n.WrapCommand(s.beforeStart)
 		}
 	}
-	var connected, frontEnds []int
-	for _, node := range killed {
-		switch role := c.Roles.Of(node); {
-		case c.needsFrontEnd(node), injection.MustJoin(c.nodes.Nodes()[node]):
-			frontEnds = append(frontEnds, node)
-		case c.Settings.NeedsPeers || !role.Serves || role.Restarts || len(cluster.Dependencies(c.Server, node)) > 0:
-			connected = append(connected, node)
-		default:
-			if err := c.restart(ctx, node); err != nil {
-				return err
-			}
-		}
-	}
-	if err := c.restartTogether(ctx, connected); err != nil {
-		return err
-	}
-	return c.restartTogether(ctx, frontEnds) // they may need the others to start
-}
-
-// needsFrontEnd reports whether a node is a front end, or depends on one.
-func (c *cycle) needsFrontEnd(node int) bool {
-	isFrontEnd := func(node int) bool { return c.Roles.Of(node).IsFrontEnd() }
-	return isFrontEnd(node) || slices.ContainsFunc(cluster.Dependencies(c.Server, node), isFrontEnd)
-}
-
-// restart restarts one node. If the node does not become ready, that is a failure of the system and
-// not an error of the harness.
-func (c *cycle) restart(ctx context.Context, node int) error {
-	if err := c.Lab.Isolate(node); errors.Is(err, errors.ErrUnsupported) {
-		return c.restartTogether(ctx, []int{node})
-	} else if err != nil {
-		return fmt.Errorf("cut off %s before its restart: %w", c.label(node), err)
-	}
-	c.pushCleanup(func(context.Context) error { return c.Lab.Rejoin(node) })
-	restart := history.Restart{Node: node, Started: c.elapsed(), Ready: history.Never, Rejoined: history.Never}
-	defer func() { c.history.Restarts = append(c.history.Restarts, restart) }()
-	ready, cancel := c.Settings.ReadyContext(ctx)
-	defer cancel()
-	if err := c.nodes.Nodes()[node].Start(ready); err != nil {
-		restart.Error = err.Error()
-		return context.Cause(ctx)
-	}
-	restart.Ready = c.elapsed()
-	c.observe(ctx, history.AtFirst, []int{node})
-	if err := c.Lab.Rejoin(node); err != nil {
-		return fmt.Errorf("reconnect %s: %w", c.label(node), err)
-	}
-	restart.Rejoined = c.elapsed()
+	s.harness = injection.New(s.plan.lab, created, s.plan.server, cleanup.push)
+	s.harness.Program = s.plan.program
+	s.harness.NextProgram = s.plan.nextProgram
 	return nil
 }
 
-// restartTogether restarts nodes that need each other to become ready. Those that depend on others among them follow.
-func (c *cycle) restartTogether(ctx context.Context, nodes []int) error {
-	if len(nodes) == 0 {
-		return nil
+// start starts all nodes for the first time, and waits until they are ready.
+func (s *nodeSet) start(ready context.Context) error {
+	if err := s.cluster.Start(ready); err != nil {
+		return s.past.clusterFailed(err)
 	}
-	var first, later []int
-	for _, node := range nodes {
-		if slices.ContainsFunc(cluster.Dependencies(c.Server, node), func(other int) bool { return slices.Contains(nodes, other) }) {
-			later = append(later, node)
-		} else {
-			first = append(first, node)
+	s.wasReady = true
+	return nil
+}
+
+// skipFailedStarts leaves out the exits of nodes that were restarted until the new cluster was ready, and returns those nodes.
+func (s *nodeSet) skipFailedStarts() (retried []int) {
+	for i, n := range s.all() {
+		if exits := len(n.Exits()); exits > 0 && n.Running() {
+			s.recordedExits[i] = exits
+			retried = append(retried, i)
 		}
 	}
-	if len(first) > 0 && len(later) > 0 {
-		if err := c.restartTogether(ctx, first); err != nil {
-			return err
-		}
-		return c.restartTogether(ctx, later)
-	}
-	ready, cancel := c.Settings.ReadyContext(ctx)
-	defer cancel()
-	restarts := make([]history.Restart, len(nodes))
-	var group sync.WaitGroup
-	for i, node := range nodes {
-		group.Go(func() { restarts[i] = c.startJoined(ready, node) })
-	}
-	group.Wait()
-	c.history.Restarts = append(c.history.Restarts, restarts...)
-	return context.Cause(ctx)
+	return retried
 }
 
 // startJoined starts a node that can reach the others.
-func (c *cycle) startJoined(ready context.Context, node int) history.Restart {
-	r := history.Restart{Node: node, Started: c.elapsed(), Ready: history.Never, Rejoined: history.Never, Joined: true}
-	if err := c.nodes.Nodes()[node].Start(ready); err != nil {
+func (s *nodeSet) startJoined(ready context.Context, node int) history.Restart {
+	r := history.Restart{Node: node, Started: s.rec.elapsed(), Ready: history.Never, Rejoined: history.Never, Joined: true}
+	if err := s.node(node).Start(ready); err != nil {
 		r.Error = err.Error()
 		return r
 	}
-	r.Ready = c.elapsed()
+	r.Ready = s.rec.elapsed()
 	r.Rejoined = r.Ready
 	return r
 }
 
-// killedNodes returns the nodes that faults killed or made exit, and that must return.
-func (c *cycle) killedNodes() []int {
-	var nodes, lost []int
-	for _, w := range c.history.FaultWindows {
-		if w.Disk == history.DiskGone {
-			lost = append(lost, w.Nodes...)
-		}
-		for _, node := range w.Nodes {
-			if w.MayLeaveDown() && !c.isRunning(node) && !slices.Contains(nodes, node) {
-				nodes = append(nodes, node)
-			}
-		}
-	}
-	for node := range c.Roles.Size() {
-		if c.awaitsRestart(node) && !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
-	}
-	// Another fault may have hit a lost node, too. Its return would bring back the writes that only it had.
-	return slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(lost, node) })
+func (s *nodeSet) all() []lab.Node { return s.cluster.Nodes() }
+
+func (s *nodeSet) node(index int) lab.Node { return s.all()[index] }
+
+func (s *nodeSet) isRunning(node int) bool { return s.node(node).Running() }
+
+func (s *nodeSet) label(node int) string {
+	return cluster.NodeConfig{Index: node, Roles: s.rec.history.Roles}.Label()
 }
 
-// allowedExits counts the nodes that may exit, and that wait for their restart. A node with damaged files may stay down instead.
-func (c *cycle) allowedExits() int {
-	return len(slices.DeleteFunc(c.killedNodes(), func(node int) bool {
-		return !c.history.MayExit(node, c.elapsed()) || c.history.CorruptedAt(node) != history.Unbounded
-	}))
-}
-
-// checkExits returns errLateExit after an allowed exit that the stage does not expect.
-func (c *cycle) checkExits() error {
-	if c.allowedExits() > c.knownExits {
-		return errLateExit
-	}
-	return nil
-}
-
-// allNodes returns the nodes that the cluster still has, and that clients can read.
-func (c *cycle) allNodes() []int {
-	gone := c.history.GoneNodes()
-	for _, node := range c.history.CorruptedNodes() {
-		if !c.isRunning(node) { // it has refused its files, or is not restarted yet
-			gone = append(gone, node)
-		}
-	}
-	return slices.DeleteFunc(c.Roles.Serving(c.Settings.Nodes), func(node int) bool { return slices.Contains(gone, node) })
-}
-
-func (c *cycle) configs() []cluster.NodeConfig {
+func (s *nodeSet) configs() []cluster.NodeConfig {
 	var configs []cluster.NodeConfig
-	for _, n := range c.nodes.Nodes() {
+	for _, n := range s.all() {
 		configs = append(configs, n.Config())
 	}
 	return configs
 }
 
-func (c *cycle) downNodes() []int {
+// readable returns the nodes that the cluster still has, and that clients can read.
+func (s *nodeSet) readable() []int {
+	gone := s.rec.history.GoneNodes()
+	for _, node := range s.rec.history.CorruptedNodes() {
+		if !s.isRunning(node) { // it has refused its files, or is not restarted yet
+			gone = append(gone, node)
+		}
+	}
+	return slices.DeleteFunc(s.plan.roles.Serving(s.plan.settings.Nodes), func(node int) bool { return slices.Contains(gone, node) })
+}
+
+func (s *nodeSet) down() []int {
 	var down []int
-	gone := c.history.GoneNodes()
-	for i, n := range c.nodes.Nodes() {
+	gone := s.rec.history.GoneNodes()
+	for i, n := range s.all() {
 		if !n.Running() || slices.Contains(gone, i) {
 			down = append(down, i)
 		}
@@ -270,35 +145,138 @@ func (c *cycle) downNodes() []int {
 	return down
 }
 
+// mustServe reports whether enough nodes run. It is safe while faults do.
+func (s *nodeSet) mustServe() (must bool) {
+	s.rec.withHistory(func(h *history.History) { must = h.MustServe(s.down()) })
+	return must
+}
+
+// firstWriter returns the primary of a system without a leader: the first node that serves, unless it is gone or accepts no changes.
+func (s *nodeSet) firstWriter() int {
+	return s.rec.history.Writers[max(0, slices.IndexFunc(s.rec.history.Writers, s.isRunning))]
+}
+
+// leader returns the fallback if every node accepts writes, or no leader is known that serves clients.
+func (s *nodeSet) leader(ctx context.Context, fallback int) int {
+	leader := s.askLeader(ctx)
+	if leader != cluster.AnyNode && s.plan.roles.Of(leader).Serves {
+		return leader
+	}
+	return fallback
+}
+
+// askLeader asks the system for its leader, and records changes.
+func (s *nodeSet) askLeader(ctx context.Context) int {
+	leader, err := s.plan.server.Leader(ctx, s.configs())
+	if err != nil || leader < 0 || leader >= s.plan.settings.Nodes {
+		leader = cluster.AnyNode
+	}
+	s.rec.addLeader(leader)
+	return leader
+}
+
+// killed returns the nodes that faults killed or made exit, and that must return.
+func (s *nodeSet) killed() []int {
+	var nodes, lost []int
+	for _, w := range s.rec.history.FaultWindows {
+		if w.Disk == history.DiskGone {
+			lost = append(lost, w.Nodes...)
+		}
+		for _, node := range w.Nodes {
+			if w.MayLeaveDown() && !s.isRunning(node) && !slices.Contains(nodes, node) {
+				nodes = append(nodes, node)
+			}
+		}
+	}
+	for node := range s.plan.roles.Size() {
+		if s.awaitsRestart(node) && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	// Another fault may have hit a lost node, too. Its return would bring back the writes that only it had.
+	return slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(lost, node) })
+}
+
+// awaitsRestart reports whether a node is down that may have exited because it lost another role.
+func (s *nodeSet) awaitsRestart(node int) bool {
+	if !s.plan.roles.Of(node).Restarts || s.isRunning(node) {
+		return false
+	}
+	return slices.ContainsFunc(s.rec.history.FaultWindows, func(w history.FaultWindow) bool {
+		return s.rec.elapsed() < s.rec.history.ReliesOnRestartUntil(w, node)
+	})
+}
+
+func (s *nodeSet) anyAwaitsRestart() bool { return slices.ContainsFunc(s.killed(), s.awaitsRestart) }
+
+// allowedExits counts the nodes that may exit, and that wait for their restart. A node with damaged files may stay down instead.
+func (s *nodeSet) allowedExits() int {
+	return len(slices.DeleteFunc(s.killed(), func(node int) bool {
+		return !s.rec.history.MayExit(node, s.rec.elapsed()) || s.rec.history.CorruptedAt(node) != history.Unbounded
+	}))
+}
+
+// acceptExits makes checkExits ignore the allowed exits so far, until expectNoExits.
+func (s *nodeSet) acceptExits() { s.knownExits = s.allowedExits() }
+
+func (s *nodeSet) expectNoExits() { s.knownExits = 0 }
+
+// checkExits returns errLateExit after an allowed exit that the stage does not expect.
+func (s *nodeSet) checkExits() error {
+	if s.allowedExits() > s.knownExits {
+		return errLateExit
+	}
+	return nil
+}
+
+// hasUnexplainedExit reports whether a node has ended in this cycle, and no fault has caused or allowed that.
+func (s *nodeSet) hasUnexplainedExit() bool {
+	for i, n := range s.all() {
+		for _, e := range n.Exits()[s.recordedExits[i]:] {
+			isCaused := e.Killed || s.harness.Caused(i, e)
+			if !isCaused && !s.rec.history.MayExit(i, e.At.Sub(s.rec.started)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // recordExits records the ends of processes that no history has yet. It must run before stopNodes, which kills
 // the remaining ones.
-func (c *cycle) recordExits() {
-	for i, n := range c.nodes.Nodes() {
-		c.recordSupervisors(i, n)
+func (s *nodeSet) recordExits() {
+	for i, n := range s.all() {
+		s.recordSupervisors(i, n)
 		if err := container.TakeHostFailure(n.Config().Dir); err != nil {
-			c.hostFailed("cannot start the container of %s: %v", c.label(i), err)
+			s.rec.hostFailed("cannot start the container of %s: %v", s.label(i), err)
 		}
-		for _, e := range n.Exits()[c.deployment.exits[i]:] {
-			c.deployment.exits[i]++
-			c.history.Exits = append(c.history.Exits, history.Exit{
-				Node: i, At: max(0, e.At.Sub(c.started)), Expected: e.Killed || c.harness.Caused(i, e), Status: e.Status,
-				OutOfMemory: e.OutOfMemory && !c.harness.CausedOutOfMemory(i, e),
+		for _, e := range n.Exits()[s.recordedExits[i]:] {
+			s.recordedExits[i]++
+			s.rec.history.Exits = append(s.rec.history.Exits, history.Exit{
+				Node: i, At: max(0, e.At.Sub(s.rec.started)), Expected: e.Killed || s.harness.Caused(i, e), Status: e.Status,
+				OutOfMemory: e.OutOfMemory && !s.harness.CausedOutOfMemory(i, e),
 			})
 		}
 	}
 }
 
-// recordUsage records the resources that the nodes use, while the cycle goes on. Wait for c.sampling before a node starts or ends.
-func (c *cycle) recordUsage(ctx context.Context) {
-	c.sampling.Wait()
-	c.sampling.Go(func() {
-		for i, n := range c.nodes.Nodes() {
-			at, u := c.elapsed(), n.Usage(ctx)
-			u.CPUSeconds = max(0, u.CPUSeconds-c.usedCPU[n.Process().PID()])
-			c.usage = append(c.usage, history.ResourceUsage{
-				Node: history.NodeName(i), At: at, PID: n.Process().PID(),
-				DiskBytes: u.DiskBytes, RSSBytes: u.RSSBytes, CPUSeconds: u.CPUSeconds, OpenFiles: u.OpenFiles,
+// recordSupervisors adds the restarts of a node that other programs have made.
+func (s *nodeSet) recordSupervisors(index int, n lab.Node) {
+	supervised, ok := n.(lab.Supervised)
+	if !ok {
+		return
+	}
+	s.rec.history.Restarts = slices.DeleteFunc(s.rec.history.Restarts, func(r history.Restart) bool { return r.Node == index && r.BySupervisor })
+	for _, r := range supervised.SupervisorRestarts() {
+		ready := history.Never
+		if !r.Ready.IsZero() {
+			ready = r.Ready.Sub(s.rec.started)
+		}
+		if r.Started.After(s.rec.started) {
+			s.rec.addRestarts(history.Restart{
+				Node: index, Started: r.Started.Sub(s.rec.started), Ready: ready, Rejoined: ready, Joined: true, BySupervisor: true,
 			})
 		}
-	})
+	}
+	s.rec.sortRestarts()
 }

@@ -20,7 +20,7 @@ func TestStatedRoutingMarksEveryRequest(t *testing.T) {
 	t.Parallel()
 	for _, isRouted := range []bool{false, true} {
 		simulate(t, "kill with(workload=mixed)", func(t *testing.T, f *fixture) {
-			f.Routed = isRouted
+			f.Traits.Routed = isRouted
 			h := f.run().h
 			if h.Expectations.Routed != isRouted ||
 				slices.ContainsFunc(h.Operations, func(op history.Operation) bool { return op.Routed != isRouted }) ||

@@ -28,27 +28,46 @@ type settledRows struct {
 	read      readFunc          // of the workload that wrote them
 }
 
+// earlierRows is the part of a rereader that outlives a cycle.
+type earlierRows struct {
+	settled  []settledRows // the first one is read next
+	keptRows int           // in all of them
+}
+
+// rereader checks that a cluster still has the rows of its earlier cycles.
+type rereader struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	observer *observer
+
+	*earlierRows
+}
+
 // keepRows remembers the rows of a cycle that has passed. If its faults may have removed earlier ones, it forgets those.
-func (c *cycle) keepRows(record metrics.Record) {
-	d := c.deployment
-	if !slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool { return f.Checker == metrics.EarlierKeysCheck && f.Gating }) {
-		d.settled, d.keptRows = nil, 0
+func (re *rereader) keepRows(record metrics.Record, read readFunc) {
+	mustKeepEarlier := slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool {
+		return f.Checker == metrics.EarlierKeysCheck && f.Gating
+	})
+	if !mustKeepEarlier {
+		*re.earlierRows = earlierRows{}
 	}
-	if !c.history.HasRows() || !c.isSound(record) || d.keptRows > maxKeptRows {
+	if !re.rec.history.HasRows() || !re.plan.isSound(record) || re.keptRows > maxKeptRows {
 		return
 	}
-	for _, h := range c.history.ByNamespace() {
+	for _, h := range re.rec.history.ByNamespace() {
 		final := h.Comparable(h.LastObservationsAt(history.AtFinal))
 		if len(final) == 0 {
 			continue
 		}
-		s := settledRows{h.Namespace, hashesOf(final[0]), map[string]bool{}, c.workload.Read}
+		s := settledRows{namespace: h.Namespace, hashes: hashesOf(final[0]), uncertain: map[string]bool{}, read: read}
 		for i := range h.Operations {
 			if op := &h.Operations[i]; op.Kind != history.Read && op.Outcome == history.Unknown {
 				s.uncertain[op.Key] = true
 			}
 		}
-		d.settled, d.keptRows = append(d.settled, s), d.keptRows+len(s.hashes)
+		re.settled = append(re.settled, s)
+		re.keptRows += len(s.hashes)
 	}
 }
 
@@ -60,45 +79,62 @@ func hashesOf(o history.Observation) map[string]string {
 	return hashes
 }
 
-// rereadEarlier compares namespaces of earlier cycles. A node gets the settle limit for them, because it may catch up in any order.
-func (c *cycle) rereadEarlier(ctx context.Context) error {
-	d, began, limit := c.deployment, c.elapsed(), rereadTime
-	if len(d.settled) == 0 || len(c.allNodes()) == 0 {
+// run compares namespaces of earlier cycles. hasAgreed says whether the nodes agree on those of this cycle.
+func (re *rereader) run(ctx context.Context, hasAgreed bool) error {
+	began := re.rec.elapsed()
+	if len(re.settled) == 0 || len(re.nodes.readable()) == 0 {
 		return nil
 	}
-	if !c.hasSuccessor() || len(c.downNodes()) > 0 {
+	limit := rereadTime
+	if !re.plan.hasSuccessor() || len(re.nodes.down()) > 0 {
 		limit = lastRereadTime
 	}
-	for range d.settled {
-		var r history.Reread
-		for first, isOver := c.elapsed(), false; !isOver; {
-			isLast := c.elapsed()-first >= c.Settings.SettleTimeout || !c.hasAgreed
-			r = c.reread(ctx, d.settled[0])
-			if err := c.checkExits(); err != nil {
-				return err
-			}
-			r.Began = first
-			isOver = isLast || len(r.Nodes) == 0 && r.Error == "" || metrics.MayLoseEarlierKeys(&c.history) || !wait.Sleep(ctx, maxPollInterval)
+	for range re.settled {
+		r, err := re.awaitRows(ctx, re.settled[0], hasAgreed)
+		if err != nil {
+			return err
 		}
-		if ctx.Err() != nil || !c.hasAgreed && r.Lost == 0 { // other checkers explain nodes that differ
+		if ctx.Err() != nil || !hasAgreed && r.Lost == 0 { // other checkers explain nodes that differ
 			return context.Cause(ctx)
 		}
-		c.history.Rereads, d.settled = append(c.history.Rereads, r), append(d.settled[1:], d.settled[0])
-		if len(r.Nodes) > 0 || c.elapsed()-began > limit {
+		re.rec.history.Rereads = append(re.rec.history.Rereads, r)
+		re.settled = append(re.settled[1:], re.settled[0])
+		if len(r.Nodes) > 0 || re.rec.elapsed()-began > limit {
 			break
 		}
 	}
 	return nil
 }
 
+// awaitRows reads a namespace until it is intact. A node gets the settle limit for that, because it may catch up in any order.
+func (re *rereader) awaitRows(ctx context.Context, s settledRows, hasAgreed bool) (history.Reread, error) {
+	began := re.rec.elapsed()
+	for {
+		isLast := re.rec.elapsed()-began >= re.plan.settings.SettleTimeout || !hasAgreed
+		r := re.reread(ctx, s)
+		if err := re.nodes.checkExits(); err != nil {
+			return r, err
+		}
+		r.Began = began
+		isIntact := len(r.Nodes) == 0 && r.Error == ""
+		if isLast || isIntact || metrics.MayLoseEarlierKeys(&re.rec.history) {
+			return r, nil
+		}
+		if !wait.Sleep(ctx, maxPollInterval) {
+			return r, nil
+		}
+	}
+}
+
 // placedKeys returns the keys of a sharded service that have their copies, so that other nodes need none. A node that was not read
 // may have one.
-func (c *cycle) placedKeys(s settledRows, readings []history.Observation) map[string]bool {
-	if !c.Sharded {
+func (re *rereader) placedKeys(s settledRows, readings []history.Observation) map[string]bool {
+	if !re.plan.traits.Sharded {
 		return nil
 	}
 	var read []int
-	copies, isPlaced := map[string]int{}, map[string]bool{}
+	copies := map[string]int{}
+	isPlaced := map[string]bool{}
 	for _, o := range readings {
 		if o.Readable() {
 			read = append(read, o.Node)
@@ -109,7 +145,7 @@ func (c *cycle) placedKeys(s settledRows, readings []history.Observation) map[st
 			}
 		}
 	}
-	needed := min(c.Settings.Quorum, len(c.history.Holding())) - len(c.history.Holding(read...))
+	needed := min(re.plan.settings.Quorum, len(re.rec.history.Holding())) - len(re.rec.history.Holding(read...))
 	if len(read) == len(readings) {
 		needed = max(needed, 1)
 	}
@@ -119,18 +155,20 @@ func (c *cycle) placedKeys(s settledRows, readings []history.Observation) map[st
 	return isPlaced
 }
 
-func (c *cycle) reread(ctx context.Context, s settledRows) history.Reread {
-	nodes := c.allNodes()
+func (re *rereader) reread(ctx context.Context, s settledRows) history.Reread {
+	nodes := re.nodes.readable()
 	readings := make([]history.Observation, len(nodes))
 	var readers sync.WaitGroup
 	for i, node := range nodes {
-		readers.Go(func() { readings[i] = c.readNodeWith(ctx, s.read, history.DuringPoll, node, s.namespace) })
+		readers.Go(func() { readings[i] = re.observer.readNodeWith(ctx, s.read, history.DuringPoll, node, s.namespace) })
 	}
 	readers.Wait()
-	r, differing := history.Reread{Namespace: s.namespace, Rows: len(s.hashes), Ended: c.elapsed()}, map[string]int{}
-	isElsewhere := c.placedKeys(s, readings)
+	r := history.Reread{Namespace: s.namespace, Rows: len(s.hashes), Ended: re.rec.elapsed()}
+	differing := map[string]int{} // by key: the number of nodes
+	isElsewhere := re.placedKeys(s, readings)
 	for _, o := range readings {
-		if r.Error = cmp.Or(r.Error, o.Error); !o.Readable() {
+		r.Error = cmp.Or(r.Error, o.Error)
+		if !o.Readable() {
 			continue
 		}
 		shown := hashesOf(o)
@@ -150,7 +188,8 @@ func (c *cycle) reread(ctx context.Context, s settledRows) history.Reread {
 		if len(r.Differ) < metrics.MaxKeys {
 			r.Differ = append(r.Differ, key)
 		}
-		if r.Most = max(r.Most, differing[key]); differing[key] == len(nodes) && s.hashes[key] != "" {
+		r.Most = max(r.Most, differing[key])
+		if differing[key] == len(nodes) && s.hashes[key] != "" {
 			r.Lost++
 		}
 	}

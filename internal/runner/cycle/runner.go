@@ -1,28 +1,21 @@
 package cycle
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 	"runtime"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/runner/clients"
-	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -39,8 +32,8 @@ type Runner struct {
 	Program, NextProgram string             // as in fault.Setup
 	Log                  system.LogPatterns // of the server
 	Roles                history.Roles
-	Routed, Sharded      bool     // as in system.Kind
-	Unstated             []string // the same
+	Traits               history.Traits
+	Unstated             []string // as in system.Kind
 	Workload             load.Kind
 	Checkers             []check.Checker
 	Place                lab.Kind
@@ -69,12 +62,8 @@ type Runner struct {
 	Generated bool
 	Later     []schedule.Schedule
 
-	previous         *cycle // that has left its cluster to the next one
-	lastWriters      []int  // of the last warm-up
-	warmedUp         bool   // a cycle has reached its load
-	settleTimedOut   bool   // the nodes of a cycle did not agree in time
-	hasFinishedCycle bool
-	known            map[string]bool // see reach
+	kept *deployment // that a cycle has left to the next one
+	past pastCycles
 }
 
 // Result is the outcome of a cycle.
@@ -84,223 +73,128 @@ type Result struct {
 	StopReason *event.StopReason // why no further cycle may follow; nil if one may
 }
 
-// maxAttempts is how often a cycle is tried until its fault affects enough requests.
-const maxAttempts = 6
-
-// maxFaultFactor limits how much longer a fault lasts in a later attempt.
-const maxFaultFactor = 4
-
 // Run runs a cycle, starting with the given attempt. It repeats the cycle if its only problem is
 // that the fault affected too few requests, and returns the last attempt.
 func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	firstAttempt = r.firstAttempt(number, firstAttempt)
 	for attempt := firstAttempt; ; attempt++ {
-		result, repeat := r.attempt(ctx, number, attempt, !r.Generated && attempt-firstAttempt < maxAttempts-1)
+		mayRepeat := !r.Generated && attempt-firstAttempt < maxAttempts-1
+		result, repeat := r.attempt(ctx, number, attempt, mayRepeat)
 		if !repeat {
-			r.hasFinishedCycle = true
+			r.past.hasFinished = true
 			return result
 		}
 	}
 }
 
+// firstAttempt returns the attempt with which a cycle begins.
+func (r *Runner) firstAttempt(number, byDefault int) int {
+	if i := slices.IndexFunc(r.Replayed, func(a history.Attempt) bool { return a.Cycle == number }); i >= 0 {
+		return r.Replayed[i].Attempt
+	}
+	return byDefault
+}
+
 // attempt runs a cycle once. Whatever happens, there is a record, and everything is cleaned up or left to the next cycle.
 func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat bool) (result Result, repeat bool) {
 	runtime.GC() // now, so that the cycle reuses memory and no collection delays its clients
-	c := r.newCycle(number, attempt)
-	stages, interrupt := context.WithCancelCause(ctx)
-	defer interrupt(nil)
-	c.interrupt = interrupt
-	c.watchLab(stages)
-	c.runStages(stages)
-	_ = c.healLasting(ctx) // for their evidence, if a stage has failed; undoFaults tries again
-	if stages.Err() != nil {
-		c.history.Interrupted = true
+	c := r.begin(number, attempt)
+	isRepeated := func(record metrics.Record) bool {
+		return mayRepeat && ctx.Err() == nil && c.rec.stopReason == nil && needsAttempt(c.plan, record)
 	}
-	if stop, ok := errors.AsType[*event.StopReason](context.Cause(stages)); ok && ctx.Err() == nil {
-		c.stopReason = cmp.Or(c.stopReason, stop)
-	}
-	isRepeated := func(r metrics.Record) bool { return mayRepeat && ctx.Err() == nil && c.needsAttempt(r) }
-	c.undoFaults(ctx)
-	c.collectAssertions(ctx)
-	if c.checkLab(); c.isReusable() {
-		result = c.result()
-		if repeat = isRepeated(result.Record); c.stopReason == nil && c.handOver(result.Record, repeat) {
-			_ = os.RemoveAll(c.LogDir(c.number)) // of an earlier attempt; if they stay, they do no harm
+	stages, release := c.rec.interruptible(ctx)
+	defer release()
+	c.run(ctx, stages)
+	if c.isReusable() {
+		result = c.rec.result()
+		repeat = isRepeated(result.Record)
+		if c.rec.stopReason == nil && (repeat || c.plan.mayContinueAfter(result.Record)) {
+			r.kept = c.handOver(result.Record)
+			_ = os.RemoveAll(r.LogDir(number)) // of an earlier attempt; if they stay, they do no harm
 			return result, repeat
 		}
 	}
 	c.stopCluster(ctx)
-	c.checkLab()
-	result = c.result()
-	c.removeFiles(result.Record.Verdict)
-	if result.StopReason = c.stopReason; c.stopReason != nil && c.stopReason.Code != event.Unhealthy && result.Record.HarnessError == nil {
-		result.Record.HarnessError = &c.stopReason.Message
+	checkLab(r.Lab, c.rec)
+	result = c.rec.result()
+	c.rec.harnessFailed(r.removeFiles(c.plan, result.Record.Verdict))
+	stop := c.rec.stopReason
+	result.StopReason = stop
+	if stop != nil && stop.Code != event.Unhealthy && result.Record.HarnessError == nil {
+		result.Record.HarnessError = &stop.Message
 	}
 	return result, isRepeated(result.Record)
 }
 
-// needsAttempt reports whether another attempt may show more than this one.
-func (c *cycle) needsAttempt(r metrics.Record) bool {
-	return c.stopReason == nil && (metrics.OnlyLacksCoverage(r.Findings) || metrics.MissedAllWrites(r.Findings) || c.hasLowCoverage(r) ||
-		choseIdleLinks(r) || r.Verdict == metrics.Pass && c.wasRepeated())
+// begin returns an attempt on the cluster that the last one has left, or on a new one.
+func (r *Runner) begin(number, attempt int) *cycle {
+	d := r.kept
+	r.kept = nil
+	if d == nil {
+		d = newDeployment()
+	}
+	return newCycle(r.plan(number, attempt, d.attempts), d, &r.past)
 }
 
-// WriteTimeout is how long a client waits for an answer: longer than the longest fault can delay it.
-func WriteTimeout(s Settings, planned schedule.Schedule) time.Duration {
-	return s.QuorumTimeout + faultDuration(planned.LongestFault(), 0, maxFaultFactor) + 5*time.Second
-}
+func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
+	return &plan{
+		campaign:    r.Campaign,
+		number:      number,
+		attempt:     attempt,
+		settings:    r.Settings,
+		schedule:    r.Schedule,
+		isGenerated: r.Generated,
+		workload:    r.Workload,
+		checkers:    r.Checkers,
 
-// faultDuration is how long a fault lasts in an attempt. Later attempts last longer, because a slow
-// system may not finish a write during a short fault (docs/adr/0005). They leave enough time for a client whose request gets no
-// answer, and whose next one gets none either: only the second begins and ends during the fault.
-func faultDuration(planned, requestTimeout time.Duration, attempt int) time.Duration {
-	duration := planned * time.Duration(min(attempt, maxFaultFactor))
-	if planned > 0 && requestTimeout > 0 && attempt > 1 {
-		duration = max(duration, planned+2*requestTimeout)
+		server:         r.Server,
+		program:        r.Program,
+		nextProgram:    r.NextProgram,
+		logPatterns:    r.Log,
+		roles:          r.Roles,
+		traits:         r.Traits,
+		unstated:       r.Unstated,
+		requestTimeout: r.RequestTimeout,
+		readTimeout:    r.ReadTimeout,
+
+		place:       r.Place,
+		lab:         r.Lab,
+		workDir:     r.WorkDir,
+		redactor:    r.Redactor,
+		healSignal:  r.Heal,
+		emit:        r.Emit,
+		watchStalls: r.WatchStalls,
+
+		reuse:      r.Reuse,
+		continues:  r.Continues,
+		precededBy: slices.Clone(precededBy),
+		later:      r.Later,
+		replayed:   r.Replayed,
+		drawn:      r.Drawn,
 	}
-	return duration
-}
-
-// cycle is one attempt of one cycle.
-type cycle struct {
-	*Runner
-	number, attempt int
-
-	started     time.Time
-	history     history.History
-	leases      leases
-	reached     []string // see reach
-	workload    load.Workload
-	clients     *clients.Load // nil before the first round
-	routing     clients.Routing
-	deployment  *deployment
-	values      *valueStore
-	nodes       lab.Cluster
-	beforeStart func(*exec.Cmd) error // sees every start of a node; may be nil
-
-	ignoresAssertions bool // inside the service
-
-	harness      *injection.Harness
-	attached     *attachment // nil unless the service runs already
-	lastPoll     map[pollKey]history.Observation
-	allReady     bool // every node was ready once
-	hasRestarted bool // killed nodes were restarted in this round
-	knownExits   int  // allowedExits when settle_a began; 0 after the restart
-	hasAgreed    bool // the nodes were equal when they last settled
-	stopReason   *event.StopReason
-	interrupt    context.CancelCauseFunc // ends the stages
-
-	stopAudit    func() // see beginAudit
-	isAuditFinal atomic.Bool
-
-	sampling sync.WaitGroup // appends to usage
-	usage    []history.ResourceUsage
-	usedCPU  map[int]float64 // by process id: the seconds that belong to earlier cycles
-
-	mu        sync.Mutex // guards the fields below and the history while clients run
-	decisions []string   // every random choice, in order
-	cleanup   cleanupStack
-	lasting   []func(context.Context) error // they heal the faults that last until the nodes have settled
-}
-
-func (r *Runner) newCycle(number, attempt int) *cycle {
-	c := &cycle{
-		Runner: r, number: number, attempt: attempt, started: time.Now(), stopAudit: func() {},
-		history:  r.newHistory(number),
-		lastPoll: map[pollKey]history.Observation{}, deployment: newDeployment(), values: r.newValueStore(), attached: r.newAttachment(),
-		routing: clients.Routing{Nodes: r.Settings.Nodes, IsStated: r.Routed},
-	}
-	c.history.Namespace = c.ownName(c.history.Namespace)
-	if r.previous != nil {
-		c.takeOver(r.previous)
-		r.previous = nil
-	}
-	return c
-}
-
-func (r *Runner) newHistory(number int) history.History {
-	coverage := r.Schedule.Coverage()
-	if r.Generated { // the campaign counts which faults had an effect
-		coverage = fault.Coverage{}
-	}
-	h := history.History{Expectations: r.Settings.expectations(coverage), Namespace: namespace(number), Roles: r.Roles}
-	h.Expectations.Sharded = r.Sharded
-	h.Expectations.Control, h.Expectations.Routed, h.Expectations.Generated = r.Schedule.IsControl(), r.Routed, r.Generated
-	h.Unstated = slices.DeleteFunc(slices.Clone(r.Unstated), func(key string) bool { // a flag may state it
-		return key == "stale_reads" && r.Settings.Guarantees.StaleReads || key == "needs_peers" && r.Settings.NeedsPeers
-	})
-	if r.Workload.Family != history.Rows {
-		h.Expectations.Family = r.Workload.Family
-	}
-	if r.Workload.Family == history.Transactions {
-		h.Expectations.Isolation = cmp.Or(r.Settings.Isolation, history.Serializable)
-	}
-	h.Checkers = check.Names(r.Checkers, h.Expectations.WorkloadFamily())
-	return h
-}
-
-func namespace(cycle int) string { return fmt.Sprintf("chaos-c%d", cycle) }
-
-// result evaluates the cycle.
-func (c *cycle) result() Result {
-	info := c.info()
-	c.history.Values = c.values.all(&c.history, c.Redactor)
-	h := secret.Fields(c.Redactor, &c.history) // before the checkers, so that they judge and quote the stored history
-	verdict, findings := check.EvaluateWith(c.Checkers, h)
-	c.harnessFailed(brokenChecker(findings))
-	var encoded bytes.Buffer
-	written := make(chan error)
-	go func() { written <- history.Encode(&encoded, info, h) }()
-	result := Result{Record: metrics.NewRecord(info, h, verdict, findings)}
-	if err := <-written; err != nil {
-		c.harnessFailed(fmt.Errorf("write the history: %w", err))
-	}
-	result.History = encoded.Bytes()
-	return result
 }
 
 // removeFiles removes the nodes' data, and keeps their logs unless the cycle has passed.
-func (c *cycle) removeFiles(verdict metrics.Verdict) {
+func (r *Runner) removeFiles(p *plan, verdict metrics.Verdict) error {
+	var logErr error
 	if verdict == metrics.Pass {
-		c.harnessFailed(os.RemoveAll(c.LogDir(c.number))) // of an earlier attempt
+		logErr = os.RemoveAll(r.LogDir(p.number)) // of an earlier attempt
 	} else {
-		c.harnessFailed(KeepLogs(c.dir(), c.LogDir(c.number), c.Redactor))
+		logErr = KeepLogs(p.dir(), r.LogDir(p.number), r.Redactor)
 	}
-	c.harnessFailed(os.RemoveAll(c.dir()))
+	dataErr := os.RemoveAll(p.dir())
+	return cmp.Or(logErr, dataErr)
 }
 
-// brokenChecker returns the error of a checker that is not built in. No further cycle could pass with it.
-func brokenChecker(findings []metrics.Finding) error {
-	for _, f := range findings {
-		if f.Verdict != metrics.Error || !f.Gating {
-			continue
-		}
-		if _, isBuiltin := check.Find(nil, f.Checker); !isBuiltin {
-			return fmt.Errorf("checker %s: %s", f.Checker, f.Reason)
-		}
-	}
-	return nil
-}
-
-// info returns the part of the record that the history does not contain.
-func (c *cycle) info() history.CycleInfo {
-	info := NewInfo(c.Settings, c.Campaign, c.Schedule, c.number, c.attempt, c.started)
-	info.Duration, info.Decisions, info.Reached = c.elapsed(), c.decisions, c.reached
-	return info
-}
-
-// NewInfo returns the identity of a cycle for its record.
-func NewInfo(s Settings, campaign string, planned schedule.Schedule, number, attempt int, started time.Time) history.CycleInfo {
-	return history.CycleInfo{
-		Campaign: campaign, Cycle: number, Seed: s.Seed.String(), StartedAt: started, Attempts: attempt,
-		Fault: planned.Name, FaultSpec: planned.String(), QuorumTimeout: s.QuorumTimeout,
-	}
-}
+// HasCluster reports whether a cycle has left its cluster to the next one. That cycle must run, even if its context has ended,
+// because the last cycle of a cluster stops and inspects it.
+func (r *Runner) HasCluster() bool { return r.kept != nil }
 
 // CrashRecord returns the record of a cycle whose shard died.
 func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason string) metrics.Record {
-	h := r.newHistory(info.Cycle)
-	if h.Interrupted = interrupted; !interrupted {
+	h := r.plan(info.Cycle, info.Attempts, nil).newHistory()
+	h.Interrupted = interrupted
+	if !interrupted {
 		h.Errors = []string{reason}
 	}
 	h.Checkers = nil // others may be the reason for the death, and there is nothing to judge
@@ -308,42 +202,17 @@ func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason st
 	return metrics.NewRecord(info, &h, verdict, findings)
 }
 
-// wantContained is the number of writes during the fault that a fast system should reach.
-const wantContained = 8
-
-// hasLowCoverage reports whether a cycle passed with fewer writes during its fault than a fast
-// system reaches. The pass counts, but another attempt may show more.
-func (c *cycle) hasLowCoverage(r metrics.Record) bool {
-	return r.Verdict == metrics.Pass && !c.Schedule.IsTimed() && c.Schedule.Coverage().Contained && r.FaultCoverage != nil &&
-		r.FaultCoverage.Contained < min(wantContained, c.Settings.Concurrency)
+// CheckSeededLoss removes an acknowledged row from the files of a stopped node and reports whether
+// the checkers find the loss. The node that acknowledged the row is cut off, so that no peer can
+// restore it.
+func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
+	return checkSeededLoss(ctx, r.begin(seededLossCycle, 1))
 }
 
-// harnessFailed ends the campaign because of an error of chaosctl itself, unless it ends already.
-func (c *cycle) harnessFailed(err error) {
-	if err != nil && c.stopReason == nil {
-		c.stopReason = &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
-	}
+// StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node
+// accepts writes, or with its process. The caller must call Close, also after an error.
+func (r *Runner) StartCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
+	c := r.begin(1, 1)
+	t := &CrashTest{cycle: c, disk: disk, origin: drive.Now() - c.rec.elapsed()}
+	return t, t.start(ctx, fromStart)
 }
-
-// decide records a random choice.
-func (c *cycle) decide(name, format string, args ...any) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.decisions = append(c.decisions, name+"="+fmt.Sprintf(format, args...))
-}
-
-func (c *cycle) pushCleanup(step func(context.Context) error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.cleanup.push(step)
-}
-
-func (c *cycle) emit(e event.Event) {
-	e.Time, e.Fault, e.Cycle, e.Acked = time.Now(), c.Schedule.Name, c.number, len(c.history.Acked())
-	c.Emit(e)
-}
-
-func (c *cycle) elapsed() time.Duration { return time.Since(c.started) }
-
-// dir holds the data and logs of the cycle's nodes.
-func (c *cycle) dir() string { return WorkDir(c.WorkDir, c.number, c.Reuse) }

@@ -47,8 +47,3 @@ func (s Seed) stream(fault string, cycle, attempt int, p purpose) *rand.Rand {
 	sum := sha256.Sum256(fmt.Appendf(nil, "chaosctl/1 %v %s %d %d %s", s, fault, cycle, attempt, p))
 	return rand.New(rand.NewPCG(binary.BigEndian.Uint64(sum[:8]), binary.BigEndian.Uint64(sum[8:16])))
 }
-
-// stream returns the cycle's random stream for one purpose.
-func (c *cycle) stream(p purpose) *rand.Rand {
-	return c.Settings.Seed.stream(c.Schedule.String(), c.number, c.attempt, p)
-}

@@ -1,9 +1,13 @@
 // Package cycle runs one cycle: it starts a cluster, runs a workload, injects a fault while
 // requests are in flight, heals it, waits until the nodes agree, and reads them in full.
+//
+// The type cycle orders the stages. Its parts own the state and do the work; newCycle shows which part uses which.
 package cycle
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"time"
 
 	"chaosctl/faults/fault"
@@ -53,6 +57,15 @@ func (s Settings) clients() int { return min(s.Concurrency, s.Writes) }
 
 // recoveryLimit is how long the cycle waits for the service after a fault.
 func (s Settings) recoveryLimit() time.Duration { return cmp.Or(s.MaxRecovery, s.SettleTimeout) }
+
+// defaultReadyTimeout bounds the time until started nodes accept requests.
+const defaultReadyTimeout = 10 * time.Second
+
+// ReadyContext returns a context that ends when started nodes must be ready.
+func (s Settings) ReadyContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	timeout := cmp.Or(s.ReadyTimeout, defaultReadyTimeout)
+	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (node.ready_timeout of a description)", timeout))
+}
 
 // expectations returns the settings that the verdict of a cycle depends on.
 func (s Settings) expectations(coverage fault.Coverage) history.Expectations {

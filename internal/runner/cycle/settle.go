@@ -1,12 +1,10 @@
 package cycle
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
 
-	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -20,155 +18,179 @@ import (
 // In the first and the last case, the service also gets its recovery limit, unless it has moved on: it may still be electing a leader.
 const stallTimeout = 2 * time.Second
 
-// settleSurvivors waits until the running nodes agree.
-func (c *cycle) settleSurvivors(ctx context.Context) error {
-	c.knownExits = c.allowedExits()
-	return c.settle(ctx, history.AtSettleA, c.history.Answering(c.downNodes()))
+// settler waits until the nodes agree, and records how their contents change meanwhile.
+type settler struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	load     *loadDriver
+	observer *observer
+	lasting  *lastingFaults
+	past     *pastCycles
+
+	lastPoll  map[pollKey]history.Observation
+	hasAgreed bool // the nodes were equal when they last settled
 }
 
-// settleAll waits until all nodes agree after a restart, and then heals the faults that have lasted until now.
-func (c *cycle) settleAll(ctx context.Context) error {
-	if c.anyAwaitsRestart() {
-		return errLateExit
-	}
-	if c.hasRestarted {
-		if c.workload.AwaitCatchUp != nil {
-			c.workload.AwaitCatchUp(ctx, &c.history)
-		}
-		if err := c.settle(ctx, history.AtSettleB, c.allNodes()); err != nil {
-			return err
-		}
-	}
-	return c.healLasting(ctx)
-}
+// settling is the progress of one wait for agreement. Its times are on the clock of the history.
+type settling struct {
+	stage      history.Stage
+	nodes      []int
+	deadline   time.Duration // the end of the settle limit
+	recovered  time.Duration // the end of the recovery limit
+	isExtended bool          // a failed reading has moved recovered
 
-// finalRead finishes the workload and reads all nodes once more, for the verdict. If the schedule asks for it, it reads them again later, to find damage
-// that late retries do.
-func (c *cycle) finalRead(ctx context.Context) error {
-	if c.workload.Finish != nil {
-		err := c.workload.Finish(ctx, func(r load.Request) history.Operation { return c.clients.Do(ctx, r) })
-		if c.history.Operations = c.clients.Operations(); err != nil {
-			return cmp.Or(c.checkExits(), err)
-		}
-	}
-	err := c.readAtEnd(ctx)
-	if err == nil && c.Schedule.Watch > 0 {
-		wait.Sleep(ctx, c.Schedule.Watch)
-		err = c.readAtEnd(ctx)
-	}
-	if err == nil {
-		err = c.finishAudit(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	return c.rereadEarlier(ctx)
+	last       []history.Observation // the newest reading of each node and namespace
+	lastChange time.Duration
 }
 
 // readAtEnd reads all nodes for the verdict. If they had agreed and now differ, they settle again first: a write may take effect
 // long after its client gave up, and then needs time to reach every node.
-func (c *cycle) readAtEnd(ctx context.Context) error {
-	readings := c.read(ctx, history.AtFinal, c.allNodes())
-	if err := c.checkExits(); err != nil {
+func (s *settler) readAtEnd(ctx context.Context) error {
+	readings := s.observer.read(ctx, history.AtFinal, s.nodes.readable())
+	if err := s.nodes.checkExits(); err != nil {
 		return err
 	}
-	if !c.isAgreed(readings) && (c.hasAgreed || c.hasRelapsed(readings)) && ctx.Err() == nil {
+	if !s.isAgreed(readings) && (s.hasAgreed || s.hasRelapsed(readings)) && ctx.Err() == nil {
 		for i := range readings {
 			readings[i].Stage = history.DuringPoll
 		}
-		c.recordPoll(readings)
-		return c.settle(ctx, history.AtFinal, c.allNodes())
+		s.recordPoll(readings)
+		return s.settle(ctx, history.AtFinal, s.nodes.readable())
 	}
-	c.history.Observations = append(c.history.Observations, readings...)
+	s.rec.addObservations(readings...)
 	return nil
 }
 
 // settle reads nodes until the workload finds them settled, or until that cannot
 // happen any more. The last reading represents the stage; earlier ones are kept where they differ
 // from the one before. Nodes that cannot be read get the recovery limit, even beyond the settle limit.
-func (c *cycle) settle(ctx context.Context, stage history.Stage, nodes []int) (err error) {
-	if len(nodes) == 0 || c.workload.Read == nil {
+func (s *settler) settle(ctx context.Context, stage history.Stage, nodes []int) (err error) {
+	if len(nodes) == 0 || s.load.workload.Read == nil {
 		return nil
 	}
-	deadline, isLate := c.elapsed()+c.Settings.SettleTimeout, false
-	recovered := c.history.UndisturbedFrom(c.elapsed()) + c.Settings.MaxRecovery
-	var last []history.Observation
-	lastChange, isExtended := c.elapsed(), false
+	now := s.rec.elapsed()
+	w := &settling{
+		stage:      stage,
+		nodes:      nodes,
+		deadline:   now + s.plan.settings.SettleTimeout,
+		recovered:  s.rec.history.UndisturbedFrom(now) + s.plan.settings.MaxRecovery,
+		lastChange: now,
+	}
+	var isOver, isLate bool
 	poll(ctx, func(try int) bool {
-		began, reread := c.elapsed(), lagging(last, nodes) // a slow reading may show the state of its beginning
-		if len(reread) == 0 || try%readAllEach == 0 || began >= deadline || c.Sharded {
-			reread = nodes
-		}
-		last = slices.DeleteFunc(slices.Clone(last), func(o history.Observation) bool { return slices.Contains(reread, o.Node) })
-		last = append(last, c.read(ctx, history.DuringPoll, reread)...)
-		isUnreadable := slices.ContainsFunc(last, func(o history.Observation) bool { return !o.Readable() })
-		if !isExtended && isUnreadable && (stage == history.AtFinal || c.hasRelapsed(last)) { // the limit counts from this failure
-			recovered, isExtended = max(recovered, c.elapsed()+c.Settings.MaxRecovery), true
-		}
-		if c.recordPoll(last) {
-			lastChange = c.elapsed()
-		}
-		if err = c.checkExits(); err != nil {
+		began := s.rec.elapsed() // a slow reading may show the state of its beginning
+		readsAll := try%readAllEach == 0 || began >= w.deadline || s.plan.traits.Sharded
+		s.readAgain(ctx, w, readsAll)
+		err = s.nodes.checkExits()
+		if err != nil {
 			return true
 		}
-		state := c.state(last)
-		stalled := c.elapsed()-lastChange >= stallTimeout
-		down := c.downNodes()
-		isDown := len(c.history.Answering(down)) < len(nodes) || c.Settings.Guarantees.ManualFailover && len(down) > 0
-		mayRecover := began <= recovered && !isDown && (state != load.Lost || !c.hasMovedOn(last, c.elapsed()-lastChange))
-		isLate = state != load.Settled && began >= deadline && (!isUnreadable || !mayRecover)
-		return state == load.Settled || isLate || stalled && !mayRecover && (state == load.Lost || isDown || c.settleTimedOut)
+		isOver, isLate = s.assess(w, began)
+		return isOver
 	})
 	if err != nil {
 		return err
 	}
-	c.hasAgreed = c.isAgreed(last)
-	c.settleTimedOut = c.settleTimedOut || isLate
-	for _, o := range last {
+	s.hasAgreed = s.isAgreed(w.last)
+	if isLate {
+		s.past.hasSettleTimedOut = true
+	}
+	for _, o := range w.last {
 		o.Stage = stage
-		c.history.Observations = append(c.history.Observations, o)
+		s.rec.addObservations(o)
 	}
 	return nil
 }
 
+// readAgain replaces the readings of the nodes that lag behind, or of all.
+func (s *settler) readAgain(ctx context.Context, w *settling, readsAll bool) {
+	nodes := lagging(w.last, w.nodes)
+	if readsAll || len(nodes) == 0 {
+		nodes = w.nodes
+	}
+	w.last = slices.DeleteFunc(slices.Clone(w.last), func(o history.Observation) bool { return slices.Contains(nodes, o.Node) })
+	w.last = append(w.last, s.observer.read(ctx, history.DuringPoll, nodes)...)
+	isNewFailure := anyUnreadable(w.last) && (w.stage == history.AtFinal || s.hasRelapsed(w.last))
+	if isNewFailure && !w.isExtended { // the limit counts from this failure
+		w.recovered = max(w.recovered, s.rec.elapsed()+s.plan.settings.MaxRecovery)
+		w.isExtended = true
+	}
+	hasChanged := s.recordPoll(w.last)
+	if hasChanged {
+		w.lastChange = s.rec.elapsed()
+	}
+}
+
+// assess reports whether the wait ends with the readings that began at a time, and whether the settle limit ends it.
+func (s *settler) assess(w *settling, began time.Duration) (isOver, isLate bool) {
+	state := s.state(w.last)
+	if state == load.Settled {
+		return true, false
+	}
+	unchanged := s.rec.elapsed() - w.lastChange
+	down := s.nodes.down()
+	awaitsFailover := s.plan.settings.Guarantees.ManualFailover && len(down) > 0
+	isDown := awaitsFailover || len(s.rec.history.Answering(down)) < len(w.nodes)
+	isLostForGood := state == load.Lost && s.hasMovedOn(w.last, unchanged)
+	mayRecover := began <= w.recovered && !isDown && !isLostForGood
+	mayBecomeReadable := mayRecover && anyUnreadable(w.last)
+	if began >= w.deadline && !mayBecomeReadable {
+		return true, true
+	}
+	cannotAgree := state == load.Lost || isDown || s.past.hasSettleTimedOut
+	return cannotAgree && !mayRecover && unchanged >= stallTimeout, false
+}
+
+func anyUnreadable(readings []history.Observation) bool {
+	return slices.ContainsFunc(readings, func(o history.Observation) bool { return !o.Readable() })
+}
+
 // hasRelapsed reports whether a reading has failed after the poll before it had succeeded.
-func (c *cycle) hasRelapsed(readings []history.Observation) bool {
+func (s *settler) hasRelapsed(readings []history.Observation) bool {
 	return slices.ContainsFunc(readings, func(o history.Observation) bool {
-		before, wasPolled := c.lastPoll[pollKey{o.Node, o.Namespace}]
+		before, wasPolled := s.lastPoll[pollKey{o.Node, o.Namespace}]
 		return wasPolled && before.Readable() && !o.Readable()
 	})
 }
 
+// quietDivisor gives the part of the recovery limit for which nodes that have moved on must not change.
+const quietDivisor = 10
+
 // hasMovedOn reports whether nodes that lack a change have recovered without it: they are equal, have acknowledged changes since the
 // faults, and have not changed for a good part of the recovery limit. With stale reads, they may still have it in a log.
-func (c *cycle) hasMovedOn(readings []history.Observation, unchanged time.Duration) bool {
-	since := c.history.UndisturbedFrom(c.elapsed())
-	return unchanged >= c.Settings.MaxRecovery/10 && !c.Settings.Guarantees.StaleReads && len(c.lasting) == 0 && c.isEqual(readings) &&
-		slices.ContainsFunc(c.history.Operations, func(op history.Operation) bool {
-			return op.Kind == history.Write && op.Outcome == history.OK && op.Invoked >= since
-		})
+func (s *settler) hasMovedOn(readings []history.Observation, unchanged time.Duration) bool {
+	isQuiet := unchanged >= s.plan.settings.MaxRecovery/quietDivisor
+	mayStillArrive := s.plan.settings.Guarantees.StaleReads || s.lasting.anyActive()
+	if !isQuiet || mayStillArrive || !s.isEqual(readings) {
+		return false
+	}
+	since := s.rec.history.UndisturbedFrom(s.rec.elapsed())
+	return slices.ContainsFunc(s.rec.history.Operations, func(op history.Operation) bool {
+		return op.Kind == history.Write && op.Outcome == history.OK && op.Invoked >= since
+	})
 }
 
-func (c *cycle) state(readings []history.Observation) load.State {
+func (s *settler) state(readings []history.Observation) load.State {
 	switch {
-	case c.workload.Settled != nil:
-		return c.workload.Settled(&c.history, readings)
-	case c.isEqual(readings):
+	case s.load.workload.Settled != nil:
+		return s.load.workload.Settled(&s.rec.history, readings)
+	case s.isEqual(readings):
 		return load.Settled
 	}
 	return load.Unsettled
 }
 
 // isAgreed reports whether waiting cannot make nodes more alike.
-func (c *cycle) isAgreed(readings []history.Observation) bool {
-	if c.Sharded && c.isEqual(readings) { // holders that agree may still be too few
-		return c.state(readings) == load.Settled
+func (s *settler) isAgreed(readings []history.Observation) bool {
+	if s.plan.traits.Sharded && s.isEqual(readings) { // holders that agree may still be too few
+		return s.state(readings) == load.Settled
 	}
-	return load.Equal(readings) || c.state(readings) == load.Settled
+	return load.Equal(readings) || s.state(readings) == load.Settled
 }
 
-func (c *cycle) isEqual(readings []history.Observation) bool {
-	return load.Equal(c.history.Comparable(readings))
+func (s *settler) isEqual(readings []history.Observation) bool {
+	return load.Equal(s.rec.history.Comparable(readings))
 }
 
 // readAllEach is how often all nodes are read while some lag behind: a node may have too many rows instead.
@@ -182,10 +204,11 @@ func lagging(last []history.Observation, nodes []int) []int {
 		mostRows[o.Namespace] = max(mostRows[o.Namespace], len(o.Rows))
 	}
 	return slices.DeleteFunc(slices.Clone(nodes), func(node int) bool {
-		isRead, lacksRows := false, false
+		var isRead, lacksRows bool
 		for _, o := range last {
 			if o.Node == node {
-				isRead, lacksRows = true, lacksRows || len(o.Rows) < mostRows[o.Namespace]
+				isRead = true
+				lacksRows = lacksRows || len(o.Rows) < mostRows[o.Namespace]
 			}
 		}
 		return isRead && !lacksRows
@@ -200,15 +223,15 @@ type pollKey struct {
 
 // recordPoll keeps the readings that differ from the one before, so that a long wait needs little
 // memory. It reports whether there were any.
-func (c *cycle) recordPoll(readings []history.Observation) (changed bool) {
+func (s *settler) recordPoll(readings []history.Observation) (changed bool) {
 	for _, o := range readings {
 		key := pollKey{o.Node, o.Namespace}
-		if before, ok := c.lastPoll[key]; ok && before.SameRows(o) {
+		if before, ok := s.lastPoll[key]; ok && before.SameRows(o) {
 			continue
 		}
 		changed = true
-		c.lastPoll[key] = o
-		c.history.Observations = append(c.history.Observations, o)
+		s.lastPoll[key] = o
+		s.rec.addObservations(o)
 	}
 	return changed
 }

@@ -39,17 +39,13 @@ func TestFinalReadWaitsForCopies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
-				c := cycle{
-					deployment: newDeployment(),
-					Runner:     &Runner{Settings: Settings{Nodes: 3, SettleTimeout: 10 * time.Second}},
-					history:    history.History{Expectations: history.Expectations{Nodes: 3}},
-					workload:   load.Workload{Read: lateCopies{copied: start.Add(test.copied)}.read},
-					nodes:      fakeCluster{size: 3}, started: start, lastPoll: map[pollKey]history.Observation{}, hasAgreed: test.hasAgreed,
-				}
+				c := onFakeCluster(Settings{Nodes: 3, SettleTimeout: 10 * time.Second})
+				c.load.workload = load.Workload{Read: lateCopies{copied: start.Add(test.copied)}.read}
+				c.settler.hasAgreed = test.hasAgreed
 				if err := c.finalRead(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				final := c.history.LastObservationsAt(history.AtFinal)
+				final := c.rec.history.LastObservationsAt(history.AtFinal)
 				if len(final) != 3 || load.Equal(final) != test.wantEqual {
 					t.Errorf("the final readings are %+v, want equal ones: %v", final, test.wantEqual)
 				}

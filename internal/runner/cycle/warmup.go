@@ -24,41 +24,36 @@ const (
 	promptResponse = 500 * time.Millisecond
 )
 
-// warmupLimits returns the time for one write, which may have to connect first, and for all attempts on a node.
-func (r *Runner) warmupLimits() (write, total time.Duration) {
-	write = max(warmupWriteTimeout, 2*r.RequestTimeout)
-	return write, max(2*write, r.Settings.ReadyTimeout, r.Settings.MaxRecovery)
+// warmer proves that the service works before the load begins, and finds the nodes that accept changes.
+type warmer struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	load     *loadDriver
+	observer *observer
+	usage    *usageSampler
+	past     *pastCycles
 }
 
-// warmUp writes to a separate namespace until one write is acknowledged, and waits until the nodes
+// limits returns the time for one write, which may have to connect first, and for all attempts on a node.
+func (w *warmer) limits() (write, total time.Duration) {
+	write = max(warmupWriteTimeout, 2*w.plan.requestTimeout)
+	return write, max(2*write, w.plan.settings.ReadyTimeout, w.plan.settings.MaxRecovery)
+}
+
+// skip replaces run for a workload without a warm-up write.
+func (w *warmer) skip(ctx context.Context) {
+	w.usage.sample(ctx)
+	w.findWriters(ctx, "")
+	w.past.hasWarmedUp = true
+}
+
+// run writes to a separate namespace until one write is acknowledged, and waits until the nodes
 // show it. A system that refuses the write would refuse the whole workload, so the campaign ends
 // with the system's own message.
-func (c *cycle) warmUp(ctx context.Context) error {
-	if c.workload.WarmUp == nil {
-		c.recordUsage(ctx)
-		c.findWriters(ctx, "")
-		c.warmedUp = true
-		return nil
-	}
-	space := c.ownName(fmt.Sprintf("chaos-warmup-c%d", c.number))
-	writeTimeout, timeout := c.warmupLimits()
-	began := time.Now()
-	deadline := began.Add(timeout)
-	limited, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	var last cluster.WriteResult
-	poll(limited, func(try int) bool {
-		writeCtx, cancel := context.WithTimeout(limited, writeTimeout)
-		defer cancel()
-		node := c.nodes.Nodes()[c.leader(writeCtx, c.allNodes()[0])].Config()
-		result := c.workload.WarmUp(writeCtx, node, space, try)
-		if try > 1 && result.Outcome != cluster.Acknowledged && !time.Now().Before(deadline) {
-			return true // the limit has interrupted it, so the attempt before says more about the system
-		}
-		last = result
-		isFinal := isRefusal(last) && !last.NotLeader && try > 1 && time.Since(began) >= refusalTimeout || !c.isRunning(node.Index)
-		return last.Outcome == cluster.Acknowledged || isFinal || bounded.Exceeded(last.Err)
-	})
+func (w *warmer) run(ctx context.Context, space string) error {
+	writeTimeout, timeout := w.limits()
+	last := w.firstWrite(ctx, space, writeTimeout, timeout)
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -68,47 +63,72 @@ func (c *cycle) warmUp(ctx context.Context) error {
 		return &event.StopReason{Code: event.WriteRefused, Message: fmt.Sprintf(
 			"the system refused the warm-up write (status %d): %s", last.Code, last.Body)}
 	case last.Outcome != cluster.Acknowledged:
-		return c.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", timeout, describe(last)))
+		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", timeout, describe(last)))
 	}
-	c.recordUsage(ctx)
+	w.usage.sample(ctx)
 	var visible sync.WaitGroup
-	visible.Go(func() { c.awaitVisible(ctx, space) })
-	c.findWriters(ctx, space)
+	visible.Go(func() { w.awaitVisible(ctx, space) })
+	w.findWriters(ctx, space)
 	visible.Wait()
-	c.sampling.Wait()
-	c.warmedUp = true
+	w.usage.await()
+	w.past.hasWarmedUp = true
 	return nil
 }
 
+// firstWrite repeats a write until it is acknowledged or cannot be, and returns the last result.
+func (w *warmer) firstWrite(ctx context.Context, space string, writeTimeout, timeout time.Duration) (last cluster.WriteResult) {
+	began := time.Now()
+	deadline := began.Add(timeout)
+	limited, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	poll(limited, func(try int) bool {
+		writeCtx, cancel := context.WithTimeout(limited, writeTimeout)
+		defer cancel()
+		node := w.nodes.leader(writeCtx, w.nodes.readable()[0])
+		result := w.load.workload.WarmUp(writeCtx, w.nodes.node(node).Config(), space, try)
+		if try > 1 && result.Outcome != cluster.Acknowledged && !time.Now().Before(deadline) {
+			return true // the limit has interrupted it, so the attempt before says more about the system
+		}
+		last = result
+		keepsRefusing := isRefusal(last) && !last.NotLeader && try > 1 && time.Since(began) >= refusalTimeout
+		isHopeless := keepsRefusing || !w.nodes.isRunning(node) || bounded.Exceeded(last.Err)
+		return last.Outcome == cluster.Acknowledged || isHopeless
+	})
+	return last
+}
+
 // findWriters finds the nodes that accept changes, if clients use no leader. Others may be read-only replicas.
-func (c *cycle) findWriters(ctx context.Context, space string) {
-	if leader, err := c.Server.Leader(ctx, c.configs()); err != nil || leader != cluster.AnyNode && c.Roles.Of(leader).Serves {
+func (w *warmer) findWriters(ctx context.Context, space string) {
+	leader, err := w.plan.server.Leader(ctx, w.nodes.configs())
+	if err != nil || leader != cluster.AnyNode && w.plan.roles.Of(leader).Serves {
 		return
 	}
-	accepts := make([]bool, c.Settings.Nodes)
+	accepts := make([]bool, w.plan.settings.Nodes)
 	var nodes sync.WaitGroup
-	serving := c.allNodes()
+	serving := w.nodes.readable()
 	for _, i := range serving {
-		n := c.nodes.Nodes()[i].Config()
-		if accepts[i] = i == serving[0] || c.workload.WarmUp == nil; accepts[i] { // it had the first warm-up write
+		n := w.nodes.node(i).Config()
+		hadFirstWrite := i == serving[0]
+		if hadFirstWrite || w.load.workload.WarmUp == nil {
+			accepts[i] = true
 			continue
 		}
-		nodes.Go(func() { accepts[i] = c.acceptsWrites(ctx, n, space) })
+		nodes.Go(func() { accepts[i] = w.acceptsWrites(ctx, n, space) })
 	}
 	nodes.Wait()
 	for node, ok := range accepts {
 		if ok {
-			c.history.Writers = append(c.history.Writers, node)
+			w.rec.history.Writers = append(w.rec.history.Writers, node)
 		}
 	}
-	c.lastWriters = c.history.Writers
+	w.past.writers = w.rec.history.Writers
 }
 
 // acceptsWrites writes to a node until it acknowledges or proves to be read-only. A slow failure proves nothing: the node may still
 // be connecting to its peers.
-func (c *cycle) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space string) (accepts bool) {
-	writeTimeout, timeout := c.warmupLimits()
-	if c.lastWriters != nil && !slices.Contains(c.lastWriters, n.Index) { // an earlier cycle has waited in vain
+func (w *warmer) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space string) (accepts bool) {
+	writeTimeout, timeout := w.limits()
+	if w.past.writers != nil && !slices.Contains(w.past.writers, n.Index) { // an earlier cycle has waited in vain
 		timeout = refusalTimeout
 	}
 	retrying, cancel := context.WithTimeout(ctx, timeout)
@@ -118,12 +138,14 @@ func (c *cycle) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space s
 		limited, cancel := context.WithTimeout(ctx, writeTimeout)
 		defer cancel()
 		began := time.Now()
-		result := c.workload.WarmUp(limited, n, space, n.Index*maxWarmupTries+try)
+		result := w.load.workload.WarmUp(limited, n, space, n.Index*maxWarmupTries+try)
 		if time.Since(began) > promptResponse && (try == 1 || !isRefusal(result)) {
 			promptSince = time.Now()
 		}
 		accepts = result.Outcome == cluster.Acknowledged
-		return accepts || time.Since(promptSince) >= errorTimeout || isRefusal(result) && time.Since(promptSince) >= refusalTimeout
+		failingFor := time.Since(promptSince)
+		isReadOnly := failingFor >= errorTimeout || isRefusal(result) && failingFor >= refusalTimeout
+		return accepts || isReadOnly
 	})
 	return accepts
 }
@@ -133,21 +155,21 @@ func isRefusal(r cluster.WriteResult) bool { return r.Outcome == cluster.Refused
 
 // awaitVisible waits until every node shows the warm-up write. A node that never does is
 // no error yet: the checkers judge it after the workload.
-func (c *cycle) awaitVisible(ctx context.Context, space string) {
-	if c.workload.Read == nil {
+func (w *warmer) awaitVisible(ctx context.Context, space string) {
+	if w.load.workload.Read == nil {
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, visibilityTimeout)
 	defer cancel()
 	var nodes sync.WaitGroup
-	for _, i := range c.allNodes() {
-		n := c.nodes.Nodes()[i]
+	for _, i := range w.nodes.readable() {
+		n := w.nodes.node(i)
 		nodes.Go(func() {
 			poll(limited, func(int) bool {
-				contents, err := c.readWithinLimits(limited, c.workload.Read, n.Config(), space)
+				contents, err := w.observer.readWithinLimits(limited, w.load.workload.Read, n.Config(), space)
 				return err == nil && len(contents.Rows) > 0
 			})
-			if c.Sharded { // most nodes never get the key
+			if w.plan.traits.Sharded { // most nodes never get the key
 				cancel()
 			}
 		})
@@ -163,29 +185,4 @@ func describe(r cluster.WriteResult) string {
 		return fmt.Sprintf("status %d: %s", r.Code, r.Body)
 	}
 	return fmt.Sprintf("status %d", r.Code)
-}
-
-// Interval between two polls.
-const (
-	minPollInterval = time.Millisecond
-	maxPollInterval = 100 * time.Millisecond
-)
-
-// poll calls check at growing intervals until it returns true or ctx ends.
-func poll(ctx context.Context, check func(try int) bool) {
-	interval := minPollInterval
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for try := 1; ; try++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
-		}
-		if check(try) {
-			return
-		}
-		timer.Reset(interval)
-		interval = min(interval*3/2, maxPollInterval)
-	}
 }

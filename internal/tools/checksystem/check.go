@@ -219,7 +219,7 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 		}
 		return nil
 	}
-	if c.isSharded {
+	if c.traits.Sharded {
 		err := await(func() error { return c.compareShards(ctx, values) })
 		return fmt.Sprintf("all keys had their copies after %v", time.Since(began).Round(time.Millisecond)), err
 	}

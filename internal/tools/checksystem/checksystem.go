@@ -138,7 +138,8 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 		return fmt.Errorf("%s stores no rows: test it with chaosctl run --fault none", service.Name)
 	}
 	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.FaultsFor(service), host: r.Labs[0].Host, log: service.Log}
-	c.listTimeout, c.isSharded = service.ReadTimeout, service.Sharded
+	c.listTimeout = service.ReadTimeout
+	c.traits = service.Traits()
 	c.roles, c.space = service.Roles, checkedSpace
 	if !t.isSandboxed() { // no sandbox provides workDir
 		if c.DataDir, err = os.MkdirTemp("", "chaosctl-check"); err != nil {
@@ -189,7 +190,7 @@ type testCluster struct {
 	isHealthy bool          // such a service was so at first
 	// readsSingleKeys is as in system.Kind.
 	readsSingleKeys bool
-	isSharded       bool
+	traits          history.Traits
 	listTimeout     time.Duration // system.Kind.ReadTimeout
 	disconnect      func() error  // of a cluster.Connector
 }

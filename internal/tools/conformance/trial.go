@@ -150,7 +150,7 @@ func (t *trial) start(ctx context.Context) error {
 
 // startWrites keeps the system busy with the warm-up of its workload. It returns once a write was acknowledged.
 func (t *trial) startWrites(ctx, ready context.Context) error {
-	env := cycle.Env(t.settings, t.server, t.configs, 1)
+	env := cycle.Env(t.settings, t.server, t.service.Traits(), t.configs, 1)
 	env.Rand = rand.New(rand.NewPCG(0, 0))
 	w, err := t.workload.New(env)
 	if err != nil {

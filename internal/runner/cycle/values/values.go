@@ -1,4 +1,5 @@
-package cycle
+// Package values chooses the values that a history stores beside their hashes.
+package values
 
 import (
 	"maps"
@@ -9,7 +10,6 @@ import (
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
-	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
 )
 
@@ -21,8 +21,8 @@ const (
 	maxEvidence   = 256 << 10 // of the long values that explain wrong ones
 )
 
-// valueStore keeps the values that clients wrote and read. It is safe for concurrent use.
-type valueStore struct {
+// Store keeps the values that clients wrote and read. It is safe for concurrent use.
+type Store struct {
 	longest int
 
 	mu       sync.Mutex // guards the fields below
@@ -32,16 +32,17 @@ type valueStore struct {
 	long     map[string]bool // stay in memory, unless they explain a wrong value
 }
 
-// newValueStore keeps long values only for the checkers of users, because they double the size of a history.
-func (r *Runner) newValueStore() *valueStore {
-	s := &valueStore{longest: maxShortValue, byHash: map[string]string{}, long: map[string]bool{}}
-	if len(check.Names(r.Checkers, r.Workload.Family)) > len(check.Names(check.All(), r.Workload.Family)) {
+// NewStore keeps long values only for the checkers of users, because they double the size of a history.
+func NewStore(hasUserCheckers bool) *Store {
+	s := &Store{longest: maxShortValue, byHash: map[string]string{}, long: map[string]bool{}}
+	if hasUserCheckers {
 		s.longest = maxValue
 	}
 	return s
 }
 
-func (s *valueStore) keep(value string) {
+// Keep implements load.Env.KeepValue.
+func (s *Store) Keep(value string) {
 	if len(value) > s.longest {
 		s.keepLong(value)
 		return
@@ -50,11 +51,12 @@ func (s *valueStore) keep(value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, isKnown := s.byHash[hash]; !isKnown && s.size < maxAllValues {
-		s.byHash[hash], s.size = value, s.size+len(hash)+len(value)
+		s.byHash[hash] = value
+		s.size += len(hash) + len(value)
 	}
 }
 
-func (s *valueStore) keepLong(value string) {
+func (s *Store) keepLong(value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(value) <= maxEvidence && s.longSize < maxAllValues && !s.long[value] {
@@ -63,8 +65,8 @@ func (s *valueStore) keepLong(value string) {
 	}
 }
 
-// all ends the keeping: later cycles on the same cluster read these rows again.
-func (s *valueStore) all(h *history.History, redactor *secret.Redactor) []history.Value {
+// All returns the values for a history, and ends the keeping: later cycles on the same cluster read these rows again.
+func (s *Store) All(h *history.History, redactor *secret.Redactor) []history.Value {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	written := map[string]bool{}
@@ -76,7 +78,10 @@ func (s *valueStore) all(h *history.History, redactor *secret.Redactor) []histor
 	if len(s.long) > 0 {
 		s.addLong(wrongValueHashes(h, written))
 	}
-	if s.size, s.longSize, s.long = maxAllValues, maxAllValues, nil; len(s.byHash) == 0 {
+	s.size = maxAllValues
+	s.longSize = maxAllValues
+	s.long = nil
+	if len(s.byHash) == 0 {
 		return nil
 	}
 	return each.Map(slices.Sorted(maps.Keys(s.byHash)), func(hash string) history.Value {
@@ -89,7 +94,7 @@ func (s *valueStore) all(h *history.History, redactor *secret.Redactor) []histor
 }
 
 // addLong keeps the long values of some hashes, the first ones first.
-func (s *valueStore) addLong(hashes []string) {
+func (s *Store) addLong(hashes []string) {
 	if len(hashes) == 0 {
 		return
 	}
@@ -97,7 +102,8 @@ func (s *valueStore) addLong(hashes []string) {
 	for value := range s.long {
 		long.Values = append(long.Values, history.Value{Hash: history.ContentHash(value), Data: value})
 	}
-	valueOf, size := long.ValueFinder(), 0
+	valueOf := long.ValueFinder()
+	size := 0
 	for _, hash := range hashes {
 		if value, isKept := valueOf(hash); isKept && size < maxEvidence {
 			s.byHash[history.ContentHash(value)] = value
@@ -114,7 +120,8 @@ func wrongValueHashes(h *history.History, written map[string]bool) (hashes []str
 			if written[hash] || len(wrong) >= metrics.MaxKeys || wrong[[2]string{key, hash}] {
 				return
 			}
-			wrong[[2]string{key, hash}], hashes = true, append(hashes, hash)
+			wrong[[2]string{key, hash}] = true
+			hashes = append(hashes, hash)
 			for i := range h.Operations {
 				if op := &h.Operations[i]; op.Kind == history.Write && op.Key == key {
 					eachHash(op.Hash, func(own string) { hashes = append(hashes, own) })

@@ -1,4 +1,4 @@
-package cycle
+package values
 
 import (
 	"slices"
@@ -10,15 +10,15 @@ import (
 )
 
 func TestLongValuesAreKeptOnlyToExplainWrongOnes(t *testing.T) {
-	s := &valueStore{longest: maxShortValue, byHash: map[string]string{}, long: map[string]bool{}}
+	s := NewStore(false)
 	padding := strings.Repeat(".", maxShortValue)
-	hash := func(value string) string { s.keep(value + padding); return history.ContentHash(value + padding) }
+	hash := func(value string) string { s.Keep(value + padding); return history.ContentHash(value + padding) }
 	h := &history.History{
 		Operations:   []history.Operation{{Key: "a", Hash: hash("A")}, {Key: "b", Hash: hash("B")}},
 		Observations: []history.Observation{{Rows: []history.Row{{Key: "a", Hash: hash("A")}, {Key: "b", Hash: hash("hunter2")}}}},
 	}
 	var got []string
-	for _, v := range s.all(h, secret.NewRedactor("hunter2")) {
+	for _, v := range s.All(h, secret.NewRedactor("hunter2")) {
 		got = append(got, strings.TrimSuffix(v.Data, padding))
 	}
 	if slices.Sort(got); !slices.Equal(got, []string{"B", secret.Marker}) {

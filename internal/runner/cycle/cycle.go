@@ -1,0 +1,335 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// cycle is one attempt of one cycle. It orders the stages, and its parts do the work.
+type cycle struct {
+	plan       *plan
+	deployment *deployment
+	cleanup    *cleanupStack // of this attempt alone
+
+	rec       *recorder
+	nodes     *nodeSet
+	attached  *attachment // nil unless the service runs already
+	logs      *logScanner
+	usage     *usageSampler
+	inspector *inspector
+	load      *loadDriver
+	observer  *observer
+	warmer    *warmer
+	faults    *faultRunner
+	restarter *restarter
+	recovery  *recoveryWaiter
+	settler   *settler
+	rereader  *rereader
+	audit     *audit
+}
+
+// newCycle connects the parts. Each one uses only those before it.
+func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
+	rec := newRecorder(p, &past.behaviours)
+	nodes := &nodeSet{plan: p, rec: rec, past: past, clusterState: &d.nodes}
+	c := &cycle{plan: p, deployment: d, cleanup: &cleanupStack{}, rec: rec, nodes: nodes}
+	c.attached = newAttachment(p, rec, nodes, c.cleanup)
+	isAttached := c.attached != nil
+	c.logs = &logScanner{plan: p, rec: rec, nodes: nodes, isAttached: isAttached, logState: &d.logs}
+	c.usage = &usageSampler{rec: rec, nodes: nodes}
+	c.inspector = &inspector{plan: p, rec: rec, nodes: nodes, logs: c.logs, isAttached: isAttached, inspectedState: &d.inspected}
+	c.load = newLoadDriver(p, rec, nodes, past)
+	c.observer = &observer{plan: p, rec: rec, nodes: nodes, load: c.load}
+	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
+	c.faults = &faultRunner{plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, cleanup: c.cleanup, prepared: d.faults}
+	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup}
+	c.recovery = &recoveryWaiter{plan: p, rec: rec, nodes: nodes, past: past}
+	c.settler = &settler{
+		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
+		lastPoll: map[pollKey]history.Observation{},
+	}
+	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}
+	c.audit = newAudit(p, rec, nodes)
+	rec.history.Namespace = c.ownName(rec.history.Namespace)
+	return c
+}
+
+// ownName returns a name of a namespace that no earlier attempt of the cycle has used on this cluster.
+func (c *cycle) ownName(name string) string {
+	if c.attached != nil {
+		return c.attached.namespace(name)
+	}
+	if c.plan.isRetryOnCluster() {
+		return fmt.Sprintf("%s-a%d", name, c.plan.attempt)
+	}
+	return name
+}
+
+// stage is a step of the cycle.
+type stage struct {
+	name        string
+	run         func(context.Context) error
+	beforeRetry []stage // after errLateExit
+}
+
+// stages lists the stages of the schedule.
+func (c *cycle) stages() []stage {
+	var (
+		settleA = stage{name: "settle_a", run: c.settleSurvivors}
+		restart = stage{name: "restart", run: c.restartKilled}
+		probe   = stage{name: history.RecoverStage, run: c.probeRestarted}
+		settleB = stage{name: "settle_b", run: c.settleAll, beforeRetry: []stage{restart, probe}}
+	)
+	stages := []stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.auditAndWarmUp}}
+	for i := range c.plan.schedule.Rounds {
+		stages = append(stages, stage{name: history.LoadStage, run: func(ctx context.Context) error { return c.runLoad(ctx, i) }})
+		if c.plan.isRushed(i) {
+			stages = append(stages, restart)
+			continue
+		}
+		stages = append(stages, settleA, restart, probe, settleB)
+	}
+	settleB.beforeRetry = []stage{restart} // a final read must show every write, so no probe may follow one
+	return append(stages, stage{name: "final_read", run: c.finalRead, beforeRetry: []stage{restart, settleB}})
+}
+
+// run runs the stages and undoes the faults. The nodes keep running. The context of the stages comes from recorder.interruptible.
+func (c *cycle) run(ctx, stages context.Context) {
+	watchLab(stages, c.plan.lab, c.rec)
+	c.runStages(stages)
+	_ = c.faults.lasting.heal(ctx) // for their evidence, if a stage has failed; undoFaults tries again
+	c.rec.recordInterruption(ctx, stages)
+	c.undoFaults(ctx)
+	c.inspector.collectAssertions(ctx)
+	checkLab(c.plan.lab, c.rec)
+}
+
+// runStages runs the stages in order and stops at the first that fails.
+func (c *cycle) runStages(ctx context.Context) {
+	defer c.audit.stop()
+	stopWatching := c.rec.watchStalls()
+	defer stopWatching()
+	for pending := c.stages(); len(pending) > 0 && ctx.Err() == nil; {
+		s := pending[0]
+		err := c.rec.measure(s.name, func() error { return s.run(ctx) })
+		err = cmp.Or(c.load.recordRouting(), err)
+		checkDisk(c.plan.workDir, c.rec)
+		c.logs.mark()
+		switch {
+		case errors.Is(err, errLateExit):
+			pending = slices.Concat(s.beforeRetry, pending)
+		case err != nil:
+			c.rec.stageFailed(ctx, s.name, err)
+			return
+		default:
+			pending = pending[1:]
+		}
+	}
+}
+
+// startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.
+func (c *cycle) startNodes(ctx context.Context) error {
+	configs := NodeConfigs(c.plan.lab, c.plan.settings, c.plan.dir(), c.plan.roles...)
+	if err := c.load.connect(ctx, configs, c.cleanup); err != nil {
+		return err
+	}
+	if err := c.load.createWorkload(configs, c.observer.observeDuringLoad); err != nil {
+		return err
+	}
+	if c.nodes.exists() {
+		c.resumeNodes(ctx)
+		return nil
+	}
+	if err := c.nodes.create(configs, &c.deployment.cleanup); err != nil {
+		return err
+	}
+	c.inspector.watchAssertions()
+	if err := c.faults.prepare(ctx); err != nil {
+		return err
+	}
+	if c.attached == nil {
+		return c.launchNodes(ctx)
+	}
+	if err := c.attached.attach(ctx); err != nil {
+		return err
+	}
+	c.resumeNodes(ctx)
+	return nil
+}
+
+func (c *cycle) launchNodes(ctx context.Context) error {
+	ready, cancel := c.plan.settings.ReadyContext(ctx)
+	defer cancel()
+	if err := c.nodes.start(ready); err != nil {
+		return err
+	}
+	retried := c.nodes.skipFailedStarts()
+	c.logs.skip(retried)
+	c.logs.markStarts()
+	c.observer.observeStart(ctx, ready)
+	return nil
+}
+
+// resumeNodes replaces the start of the nodes on a cluster that runs already.
+func (c *cycle) resumeNodes(ctx context.Context) {
+	c.usage.resetCPU(ctx)
+	ready, cancel := c.plan.settings.ReadyContext(ctx)
+	defer cancel()
+	c.observer.observeStart(ctx, ready)
+}
+
+func (c *cycle) auditAndWarmUp(ctx context.Context) error {
+	c.audit.begin(ctx)
+	return c.warmUp(ctx)
+}
+
+func (c *cycle) warmUp(ctx context.Context) error {
+	if c.load.workload.WarmUp == nil {
+		c.warmer.skip(ctx)
+		return nil
+	}
+	return c.warmer.run(ctx, c.ownName(fmt.Sprintf("chaos-warmup-c%d", c.plan.number)))
+}
+
+// runLoad runs a part of the workload, and injects the faults of a round while requests are in flight.
+func (c *cycle) runLoad(ctx context.Context, index int) error {
+	if err := c.attached.beforeRound(ctx); err != nil {
+		return err
+	}
+	if index == 0 {
+		c.load.createClients(ctx)
+		c.inspector.compareFiles()
+	}
+	part := c.load.nextPart(c.faults.needsPrimary(index))
+	probes := c.load.startProbes(ctx)
+	stopReporting := c.load.reportProgress(ctx)
+	defer stopReporting()
+	err := c.faults.runRound(ctx, index, part, probes)
+	if err == nil && !c.plan.isRushed(index) {
+		c.recovery.awaitService(ctx, probes)
+	}
+	probes.Stop()
+	c.load.recordRound()
+	c.usage.sample(ctx)
+	c.inspector.compareFiles()
+	return err
+}
+
+// settleSurvivors waits until the running nodes agree.
+func (c *cycle) settleSurvivors(ctx context.Context) error {
+	c.nodes.acceptExits()
+	return c.settler.settle(ctx, history.AtSettleA, c.rec.history.Answering(c.nodes.down()))
+}
+
+func (c *cycle) restartKilled(ctx context.Context) error {
+	defer c.attached.healed()
+	c.usage.await()
+	c.nodes.expectNoExits()
+	return c.restarter.restartKilled(ctx)
+}
+
+// probeRestarted tests whether the service accepts changes after killed nodes have returned.
+func (c *cycle) probeRestarted(ctx context.Context) error {
+	if c.restarter.hasRestarted {
+		probes := c.load.startProbes(ctx)
+		c.recovery.awaitService(ctx, probes)
+		probes.Stop()
+		c.load.recordOperations()
+	}
+	return nil
+}
+
+// settleAll waits until all nodes agree after a restart, and then heals the faults that have lasted until now.
+func (c *cycle) settleAll(ctx context.Context) error {
+	if c.nodes.anyAwaitsRestart() {
+		return errLateExit
+	}
+	if c.restarter.hasRestarted {
+		c.load.awaitCatchUp(ctx)
+		if err := c.settler.settle(ctx, history.AtSettleB, c.nodes.readable()); err != nil {
+			return err
+		}
+	}
+	return c.faults.lasting.heal(ctx)
+}
+
+// finalRead finishes the workload and reads all nodes once more, for the verdict. If the schedule asks for it, it reads them again
+// later, to find damage that late retries do.
+func (c *cycle) finalRead(ctx context.Context) error {
+	if err := c.load.finish(ctx); err != nil {
+		return cmp.Or(c.nodes.checkExits(), err)
+	}
+	if err := c.settler.readAtEnd(ctx); err != nil {
+		return err
+	}
+	if c.plan.schedule.Watch > 0 {
+		wait.Sleep(ctx, c.plan.schedule.Watch)
+		if err := c.settler.readAtEnd(ctx); err != nil {
+			return err
+		}
+	}
+	if err := c.audit.finish(ctx); err != nil {
+		return err
+	}
+	return c.rereader.run(ctx, c.settler.hasAgreed)
+}
+
+// undoFaults ends everything that belongs to this cycle alone. It runs on every way out.
+func (c *cycle) undoFaults(ctx context.Context) {
+	c.usage.record()
+	c.rec.beginTeardown()
+	c.tearDown(ctx, c.cleanup)
+}
+
+// stopCluster follows undoFaults. It stops the nodes and collects the evidence that they leave.
+func (c *cycle) stopCluster(ctx context.Context) {
+	if c.nodes.exists() {
+		c.deployment.cleanup.push(c.inspector.stopNodes) // before their disks go
+	}
+	c.tearDown(ctx, &c.deployment.cleanup)
+}
+
+// tearDown runs cleanup steps as a part of the last stage.
+func (c *cycle) tearDown(ctx context.Context, steps *cleanupStack) {
+	if c.nodes.wasReady { // a node that was never ready broke no guarantee
+		c.nodes.recordExits()
+	}
+	err := steps.run(ctx)
+	c.rec.extendTeardown(err)
+}
+
+// isReusable reports whether the cycle has left its cluster as the next one needs it: complete, in agreement, and without a node
+// that may still exit because of an error of its disk.
+func (c *cycle) isReusable() bool {
+	if c.plan.reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() {
+		return false
+	}
+	if slices.ContainsFunc(c.plan.schedule.Faults(), isUpgrade) { // the next cycle needs the first program again
+		return false
+	}
+	for i, n := range c.nodes.all() {
+		if !n.Running() || c.rec.history.MayExit(i, c.rec.elapsed()) {
+			return false
+		}
+		err := c.logs.scan(i, n)
+		if err != nil || c.logs.isTooLong(i) {
+			return false // the teardown reports a log that cannot be read
+		}
+	}
+	isSettled := c.settler.hasAgreed || c.load.workload.Read == nil
+	return isSettled && c.audit.allowsReuse()
+}
+
+// handOver returns the cluster for the next attempt or cycle.
+func (c *cycle) handOver(record metrics.Record) *deployment {
+	c.deployment.attempts = append(c.deployment.attempts, history.Attempt{Cycle: c.plan.number, Attempt: c.plan.attempt})
+	c.rereader.keepRows(record, c.load.workload.Read)
+	return c.deployment
+}

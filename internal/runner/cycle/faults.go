@@ -1,0 +1,93 @@
+package cycle
+
+import (
+	"context"
+	"slices"
+
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/schedule"
+)
+
+// preparedFaults holds the faults that may run on a cluster, by schedule and round. It outlives a cycle.
+type preparedFaults map[string][][]scheduledFault
+
+// faultRunner prepares the faults and runs their rounds. It owns the state that the rounds share.
+type faultRunner struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	logs     *logScanner
+	attached *attachment
+	cleanup  *cleanupStack
+
+	prepared preparedFaults
+	leases   leases
+	lasting  lastingFaults
+}
+
+// prepare sets up the cluster for every fault of the schedules that may run on it.
+func (r *faultRunner) prepare(ctx context.Context) error {
+	var all []*scheduledFault
+	for _, s := range append([]schedule.Schedule{r.plan.schedule}, r.plan.later...) {
+		rounds := scheduleFaults(s)
+		for _, faults := range rounds {
+			for i := range faults {
+				all = append(all, &faults[i])
+			}
+		}
+		r.prepared[s.String()] = rounds
+	}
+	for _, isFirst := range []bool{true, false} { // an upgrade must see the command of a node before other faults wrap it
+		for _, f := range all {
+			if isUpgrade(f.Fault) != isFirst {
+				continue
+			}
+			prepared, err := r.nodes.harness.Prepare(ctx, f.Fault)
+			if err != nil {
+				return err
+			}
+			f.Fault = prepared
+		}
+	}
+	return nil
+}
+
+func (r *faultRunner) faultsOf(round int) []scheduledFault {
+	return r.prepared[r.plan.schedule.String()][round]
+}
+
+// needsPrimary reports whether a fault of a round must interrupt a write to the primary.
+func (r *faultRunner) needsPrimary(round int) bool {
+	isMidWrite := func(f scheduledFault) bool { return f.Spec.Coverage.MidWrite }
+	return !r.plan.isGenerated && slices.ContainsFunc(r.faultsOf(round), isMidWrite)
+}
+
+// runRound runs the faults of a round beside a part of the load.
+func (r *faultRunner) runRound(ctx context.Context, index int, part *clients.Part, probes *clients.Probes) error {
+	faults := slices.Clone(r.faultsOf(index))
+	isTimed := r.plan.schedule.IsTimed()
+	closed := make(chan struct{})
+	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes}
+	current := &round{
+		plan: r.plan, rec: r.rec, nodes: r.nodes, windows: windows, part: part, probes: probes,
+		injector: &injector{
+			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, attached: r.attached, leases: &r.leases,
+			part: part, probes: probes, faults: faults, isTimed: isTimed, closed: closed,
+		},
+		healer: &healer{
+			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, windows: windows, cleanup: r.cleanup, leases: &r.leases,
+			lasting: &r.lasting, part: part, probes: probes, expired: make(chan struct{}),
+		},
+		faults:     faults,
+		isTimed:    isTimed,
+		isAttached: r.attached != nil,
+		length:     r.plan.schedule.Length(index),
+		closed:     closed,
+		overdue:    make(chan struct{}),
+	}
+	err := current.run(ctx)
+	r.rec.addRestarts(r.nodes.harness.TakeRestarts()...)
+	r.rec.sortRestarts()
+	windows.nameKills()
+	return err
+}

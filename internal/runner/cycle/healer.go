@@ -1,0 +1,134 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+)
+
+const (
+	// maxBoot is the time after which a node that is not ready surely runs its own program.
+	maxBoot = 2 * time.Second
+	// readyWithoutQuorum bounds the wait for a restarted node while too few others run.
+	readyWithoutQuorum = time.Second
+)
+
+// healer ends the faults of a round in time, and restarts the nodes of those that have a downtime.
+type healer struct {
+	plan    *plan
+	rec     *recorder
+	nodes   *nodeSet
+	logs    *logScanner
+	windows *windowRecorder
+	cleanup *cleanupStack
+	leases  *leases
+	lasting *lastingFaults
+	part    *clients.Part
+	probes  *clients.Probes
+
+	expired  chan struct{}  // closed when restarted nodes must be ready
+	starting sync.WaitGroup // those nodes
+	mounts   sync.RWMutex   // no node starts during the heal of a disk fault, which may remount its disk
+}
+
+// keepActive keeps a fault active for its duration and heals it, unless it lasts until the nodes have settled.
+func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *scheduledFault) error {
+	window := h.windows.of(active, f)
+	h.rec.decide(string(f.purpose("nodes")), "%v", window.Nodes)
+	healNow := h.plan.healSignal.Next() // before the event, which may cause the signal
+	h.rec.emitFault(event.FaultInjected, window)
+	h.cleanup.push(active.Heal)
+	select {
+	case <-time.After(h.plan.duration(f)):
+		if f.UntilSettled {
+			h.lasting.add(func(ctx context.Context) error { return h.heal(ctx, active, f) })
+			return nil
+		}
+	case <-healNow:
+		h.rec.decide(string(f.purpose("healed")), "on request")
+	case <-ctx.Done():
+	}
+	return h.heal(ctx, active, f)
+}
+
+func (h *healer) heal(ctx context.Context, active fault.Injection, f *scheduledFault) error {
+	defer h.leases.release(f)
+	err := h.healWithoutStarts(ctx, active, f)
+	h.logs.mark()
+	window := h.windows.of(active, f)
+	h.windows.add(window)
+	if err != nil {
+		return fmt.Errorf("heal %v: %w", f, err) // the cleanup tries again
+	}
+	h.rec.emitFault(event.FaultHealed, window)
+	isDown := window.Killed || window.Restarted && !slices.ContainsFunc(window.Nodes, h.nodes.isRunning)
+	returnsInRound := f.Down > 0 && !f.UntilSettled && window.Disk != history.DiskGone
+	if isDown && returnsInRound {
+		h.restartAfter(ctx, f, window)
+	}
+	return nil
+}
+
+func (h *healer) healWithoutStarts(ctx context.Context, active fault.Injection, f *scheduledFault) error {
+	if f.Spec.ConflictKey == diskKey {
+		h.mounts.Lock()
+		defer h.mounts.Unlock()
+	}
+	return active.Heal(ctx)
+}
+
+// restartAfter starts the nodes that a fault has killed, and returns once their processes run. They become ready in the background.
+func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.FaultWindow) {
+	h.probes.Wake()
+	if !wait.Sleep(ctx, faultDuration(f.Down, 0, h.plan.attempt)) {
+		return
+	}
+	h.mounts.RLock()
+	defer h.mounts.RUnlock()
+	var launched sync.WaitGroup
+	for _, node := range w.Nodes {
+		launching, returned := context.WithCancel(ctx)
+		booted := h.leases.boot(f, node)
+		h.starting.Go(func() {
+			defer returned()
+			defer booted()
+			if err := attach.AwaitLaunch(ctx, h.nodes.node(node)); err != nil { // the lab reports it
+				return
+			}
+			defer time.AfterFunc(maxBoot, booted).Stop()
+			ready, cancel := until(ctx, h.expired, fmt.Errorf("not ready within %v after the faults", h.readyLimit()))
+			defer cancel()
+			restart := h.nodes.startJoined(ready, node)
+			restart.Signaled = w.InjectStarted
+			h.part.Rebalance()
+			h.rec.addRestarts(restart)
+		})
+		launched.Go(func() { poll(launching, func(int) bool { return h.nodes.isRunning(node) }) })
+	}
+	launched.Wait()
+}
+
+// readyLimit exceeds the recovery limit, so that the history proves a start that takes too long.
+func (h *healer) readyLimit() time.Duration {
+	return max(cmp.Or(h.plan.settings.ReadyTimeout, defaultReadyTimeout), h.plan.settings.MaxRecovery+time.Second)
+}
+
+// awaitRestarts follows the last heal. Without a quorum, a node may never be ready, and restarts with the others after the round.
+func (h *healer) awaitRestarts() {
+	limit := h.readyLimit()
+	if !h.nodes.mustServe() {
+		limit = readyWithoutQuorum
+	}
+	defer closeAfter(h.expired, limit).Stop()
+	h.starting.Wait()
+}

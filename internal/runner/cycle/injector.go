@@ -1,0 +1,147 @@
+package cycle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/injection"
+)
+
+// injector finds free nodes for the faults of a round, and injects each while requests are in flight.
+type injector struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	logs     *logScanner
+	attached *attachment
+	leases   *leases
+	part     *clients.Part
+	probes   *clients.Probes
+
+	faults  []scheduledFault // of the round
+	isTimed bool
+	closed  <-chan struct{} // ends the wait for a node
+}
+
+// inject injects a fault. A service that runs already must be healthy first.
+func (in *injector) inject(ctx context.Context, f *scheduledFault) (fault.Injection, error) {
+	return in.attached.inject(ctx, f.Fault, func() (fault.Injection, error) { return in.injectWhenFree(ctx, f) })
+}
+
+// abandon frees the nodes of a fault whose injection has failed.
+func (in *injector) abandon(f *scheduledFault) { in.leases.release(f) }
+
+// stepsTimeout bounds a fault that works in steps. The built-in ones bound each step, too.
+const stepsTimeout = 2 * time.Hour
+
+// injectSteps injects a fault that works in steps. It calls begun first, so that later faults of the round begin during its steps.
+func (in *injector) injectSteps(ctx context.Context, f *scheduledFault, begun func()) (fault.Injection, error) {
+	limited, cancel := context.WithTimeoutCause(ctx, stepsTimeout, fmt.Errorf("its steps took more than %v", stepsTimeout))
+	defer cancel()
+	p := pacer{plan: in.plan, rec: in.rec, nodes: in.nodes, part: in.part, probes: in.probes}
+	if !in.isTimed {
+		p.held = in.part.Pace()
+	}
+	defer p.Release(1)
+	begun()
+	f.pacer = p
+	return in.inject(limited, f)
+}
+
+// injectWhenFree injects a fault once its nodes are free. If it finds no target, it is tried again with the next write.
+func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (fault.Injection, error) {
+	waiting, cancel := until(ctx, in.closed, nil)
+	defer cancel()
+	moment := injection.Moment{
+		Rand:         in.plan.stream(f.purpose(forFault)),
+		Elapsed:      in.rec.elapsed,
+		Pacer:        f.pacer,
+		ReadyTimeout: in.plan.settings.ReadyTimeout,
+		Choose:       func(shuffled []int, count int) ([]int, error) { return in.leases.choose(f, shuffled, count) },
+	}
+	for {
+		moment.Primary = in.primary(ctx, f)
+		aim := f.Aim(in.plan.settings.Nodes, moment.Primary)
+		if aim.Count == 1 && len(f.preferred) == 1 && slices.Contains(aim.Among, f.preferred[0]) {
+			aim.Among = f.preferred
+		}
+		hasWaited, err := in.leases.acquire(waiting, f, aim)
+		if err != nil {
+			return nil, err
+		}
+		if hasWaited {
+			continue
+		}
+		f.avoided = in.namedByOthers(f, moment.Primary)
+		injected, err := in.injectIntoLoad(ctx, f, moment)
+		if _, isEarly := errors.AsType[*fault.NoTargetError](err); !isEarly {
+			return injected, err
+		}
+		in.abandon(f)
+		if waiting.Err() != nil {
+			return nil, err
+		}
+		if waitErr := in.part.AwaitSent(waiting, in.part.Sent()+1); waitErr != nil {
+			return nil, err
+		}
+	}
+}
+
+// leaderPatience bounds the question for the leader if the nodes of a fault do not depend on it, and its moment matters.
+const leaderPatience = 50 * time.Millisecond
+
+func (in *injector) primary(ctx context.Context, f *scheduledFault) int {
+	if len(f.start) > 0 && f.ignoresPrimary(in.plan.settings.Nodes) {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, leaderPatience)
+		defer cancel()
+	}
+	if len(in.rec.history.Writers) == 0 {
+		return in.nodes.leader(ctx, in.part.Primary())
+	}
+	if len(in.plan.roles) > 0 {
+		in.nodes.askLeader(ctx) // for the history: a node behind the front ends may lead
+	}
+	return in.nodes.firstWriter()
+}
+
+// namedByOthers returns the nodes that conflicting faults need, which are to begin together with this one.
+func (in *injector) namedByOthers(f *scheduledFault, primary int) (nodes []int) {
+	for i := range in.faults {
+		other := &in.faults[i]
+		isConflicting := other != f && other.Spec.ConflictKey == f.Spec.ConflictKey
+		if isConflicting && len(other.start) == 0 {
+			if aim := other.Aim(in.plan.settings.Nodes, primary); aim.Count == len(aim.Among) {
+				nodes = append(nodes, aim.Among...)
+			}
+		}
+	}
+	return nodes
+}
+
+// injectIntoLoad injects a fault while requests are in flight. If it lasts, and the operations may run out, some wait until it is active.
+func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m injection.Moment) (fault.Injection, error) {
+	m.Requests = in.part
+	lasts := f.Spec.Coverage.Contained || f.Duration > 0
+	if lasts && !in.isTimed && !f.Spec.Steps {
+		held := in.part.Held()
+		defer held.Release()
+		m.Requests = held
+	}
+	if !f.Spec.Coverage.MidWrite { // it must not miss its moment
+		in.logs.mark()
+	}
+	switch {
+	case !in.isTimed:
+	case len(f.preferred) > 0: // a fault that follows an event starts without delay
+		in.part.Burst(ctx, 0)
+	default:
+		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.settings.clients()))
+	}
+	return in.nodes.harness.Inject(ctx, f.WithDrawn(in.plan.drawn[in.plan.windowID(f)]), m)
+}

@@ -1,0 +1,114 @@
+package cycle
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"os/exec"
+	"time"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/runner/cycle/nodelog"
+	"chaosctl/metrics/history"
+)
+
+// maxReusedLog is the size of a node's log at which a cluster is replaced. A log that becomes much longer loses its middle, and then
+// the lines of the next cycle cannot be found.
+const maxReusedLog = nodelog.MaxStableSize / 2
+
+// maxCrashLines bounds the lines kept per node, kind and interval, so that lines which a fault excuses hide no others.
+const maxCrashLines = 5
+
+// logState is the part of a logScanner that outlives a cycle.
+type logState struct {
+	scanned map[int]int64 // bytes, by node
+	marks   nodelog.Marks
+}
+
+// logScanner finds crashes, damage and full disks in the logs of the nodes, and bounds the time of each such line.
+type logScanner struct {
+	plan       *plan
+	rec        *recorder
+	nodes      *nodeSet
+	isAttached bool
+
+	*logState
+}
+
+// skip leaves out the output of some nodes so far.
+func (s *logScanner) skip(nodes []int) {
+	for _, node := range nodes {
+		s.scanned[node], _ = nodelog.Size(s.nodes.node(node)) // the teardown reports a log that cannot be read
+	}
+}
+
+func (s *logScanner) isTooLong(node int) bool { return s.scanned[node] > maxReusedLog }
+
+// mark measures all logs, except those of an existing service: each would take a remote command.
+func (s *logScanner) mark() {
+	if s.nodes.wasReady && !s.isAttached {
+		for i, n := range s.nodes.all() {
+			s.marks.Add(i, n)
+		}
+	}
+}
+
+// markStarts measures the log of a node at each restart, also by a fault, so that no interval spans two of its runs.
+func (s *logScanner) markStarts() {
+	marks := &s.marks // the nodes must not keep this cycle in memory
+	for i, n := range s.nodes.all() {
+		n.WrapCommand(func(*exec.Cmd) error {
+			marks.Add(i, n)
+			return nil
+		})
+	}
+}
+
+// scan reads the lines that were not scanned yet.
+func (s *logScanner) scan(node int, n lab.Node) error {
+	mayGrow := n.Running()
+	file, err := nodelog.OpenAt(n, s.scanned[node])
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	scanner := system.NewLogScanner(s.plan.logPatterns)
+	found := map[history.CrashLine]int{}
+	saysDiskFull := false
+	for lines := bufio.NewReader(file); ; {
+		line, err := lines.ReadString('\n')
+		if mayGrow && errors.Is(err, io.EOF) { // the line is incomplete
+			return nil
+		}
+		s.scanned[node] += int64(len(line))
+		if s.plan.isGenerated && line != "" {
+			s.rec.reached.AddLine(line)
+		}
+		kind := scanner.Classify(line)
+		if kind.IsCrash || kind.IsDamage {
+			from, until := s.marks.Bounds(node, s.scanned[node], s.rec.started, time.Now())
+			crash := history.CrashLine{Node: node, Damage: kind.IsDamage, From: from.Sub(s.rec.started)}
+			found[crash]++
+			if found[crash] <= maxCrashLines {
+				crash.Line = line
+				crash.Until = until.Sub(s.rec.started)
+				s.rec.history.CrashLines = append(s.rec.history.CrashLines, crash)
+			}
+		}
+		if kind.IsDiskFull && !saysDiskFull {
+			saysDiskFull = true
+			if isDiskFull(s.plan.workDir) || isDiskFull(n.Config().Dir) {
+				s.rec.hostFailed("the disk under %s is full", s.plan.workDir)
+			} else if isRemoteDiskFull(n) {
+				s.rec.hostFailed("the disk of the host of %s is full", s.nodes.label(node))
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,175 @@
+package cycle
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/input/secret"
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/child"
+	"chaosctl/metrics"
+	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+	"chaosctl/runner/load"
+)
+
+// plan is the input of one attempt of one cycle. It never changes, so all parts share it. Runner explains the fields.
+type plan struct {
+	// The test.
+	campaign        string
+	number, attempt int
+	settings        Settings
+	schedule        schedule.Schedule
+	isGenerated     bool
+	workload        load.Kind
+	checkers        []check.Checker
+
+	// The system.
+	server                      cluster.Server
+	program, nextProgram        string
+	logPatterns                 system.LogPatterns
+	roles                       history.Roles
+	traits                      history.Traits
+	unstated                    []string
+	requestTimeout, readTimeout time.Duration
+
+	// The shard.
+	place       lab.Kind
+	lab         lab.Lab
+	workDir     string
+	redactor    *secret.Redactor
+	healSignal  *child.HealSignal
+	emit        func(event.Event)
+	watchStalls func(elapsed func() time.Duration) (stop func() []history.Stall)
+
+	// Other cycles and runs.
+	reuse      int
+	continues  func(cycle int) bool
+	precededBy []history.Attempt // on the same cluster
+	later      []schedule.Schedule
+	replayed   []history.Attempt
+	drawn      map[string]map[string]string
+}
+
+func (p *plan) newHistory() history.History {
+	coverage := p.schedule.Coverage()
+	if p.isGenerated { // the campaign counts which faults had an effect
+		coverage = fault.Coverage{}
+	}
+	h := history.History{
+		Expectations: p.settings.expectations(coverage),
+		Namespace:    namespace(p.number),
+		Roles:        p.roles,
+		PrecededBy:   p.precededBy,
+	}
+	h.Expectations.SetTraits(p.traits)
+	h.Expectations.Control = p.schedule.IsControl()
+	h.Expectations.Generated = p.isGenerated
+	h.Unstated = slices.DeleteFunc(slices.Clone(p.unstated), func(key string) bool { // a flag may state it
+		return key == "stale_reads" && p.settings.Guarantees.StaleReads || key == "needs_peers" && p.settings.NeedsPeers
+	})
+	if p.workload.Family != history.Rows {
+		h.Expectations.Family = p.workload.Family
+	}
+	if p.workload.Family == history.Transactions {
+		h.Expectations.Isolation = cmp.Or(p.settings.Isolation, history.Serializable)
+	}
+	h.Checkers = check.Names(p.checkers, h.Expectations.WorkloadFamily())
+	return h
+}
+
+func namespace(cycle int) string { return fmt.Sprintf("chaos-c%d", cycle) }
+
+// dir holds the data and logs of the cycle's nodes.
+func (p *plan) dir() string { return WorkDir(p.workDir, p.number, p.reuse) }
+
+// stream returns the cycle's random stream for one purpose.
+func (p *plan) stream(use purpose) *rand.Rand {
+	return p.settings.Seed.stream(p.schedule.String(), p.number, p.attempt, use)
+}
+
+const (
+	timedRate   = 100         // operations per second, unless a schedule has its own number
+	timedMargin = time.Second // for restarts and events
+	maxPlanned  = 100_000
+)
+
+// operations returns the number of planned operations. In a timed schedule, that is a limit.
+func (p *plan) operations() int {
+	s := p.schedule
+	if !s.IsTimed() || s.Writes > 0 && p.settings.Rate == 0 {
+		return p.settings.Writes
+	}
+	most := 0
+	for i, round := range s.Rounds {
+		length := s.Length(i) + timedMargin
+		if p.settings.Rate > 0 { // such clients cannot slow down
+			most = max(most, int(p.settings.Rate*(length+p.settings.recoveryLimit()).Seconds()))
+		} else {
+			most = max(most, int(timedRate*length.Seconds())+len(round.Faults)*clients.BurstPerClient*p.settings.clients())
+		}
+	}
+	return min(max(most*len(s.Rounds), p.settings.Writes), maxPlanned)
+}
+
+// duration is how long a fault lasts in this attempt.
+func (p *plan) duration(f *scheduledFault) time.Duration {
+	return faultDuration(f.Duration, p.requestTimeout, p.attempt)
+}
+
+func (p *plan) windowID(f *scheduledFault) string { return WindowID(p.number, f.position) }
+
+// isRushed reports whether the next round follows a round at once, without a wait for recovery.
+func (p *plan) isRushed(round int) bool {
+	rounds := p.schedule.Rounds
+	return round+1 < len(rounds) && rounds[round+1].AtOnce
+}
+
+// isRetryOnCluster reports whether an earlier attempt of this cycle ran on the same cluster.
+func (p *plan) isRetryOnCluster() bool {
+	return slices.ContainsFunc(p.precededBy, func(a history.Attempt) bool { return a.Cycle == p.number })
+}
+
+// wasRepeated reports whether another attempt followed this one in the run that is replayed.
+func (p *plan) wasRepeated() bool {
+	return slices.Contains(p.replayed, history.Attempt{Cycle: p.number, Attempt: p.attempt + 1})
+}
+
+// hasSuccessor reports whether another cycle may follow on the cluster.
+func (p *plan) hasSuccessor() bool {
+	cycles := 1
+	if len(p.precededBy) > 0 {
+		cycles += p.number - p.precededBy[0].Cycle
+	}
+	return cycles < p.reuse && p.continues(p.number)
+}
+
+// isSound reports whether a cycle has passed. In a timed cycle, some of the faults may have had no effect.
+func (p *plan) isSound(record metrics.Record) bool {
+	if record.Verdict == metrics.Pass {
+		return true
+	}
+	return p.schedule.IsTimed() && !slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool {
+		return f.Gating && f.Verdict != metrics.Pass && f.Checker != metrics.FaultEffectCheck
+	})
+}
+
+// mayContinueAfter reports whether the next cycle gets the cluster after a result.
+func (p *plan) mayContinueAfter(record metrics.Record) bool {
+	return p.isSound(record) && p.hasSuccessor()
+}
+
+// hasUserCheckers reports whether a checker that is not built in judges the cycle.
+func (p *plan) hasUserCheckers() bool {
+	family := p.workload.Family
+	return len(check.Names(p.checkers, family)) > len(check.Names(check.All(), family))
+}

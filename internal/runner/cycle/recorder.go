@@ -1,0 +1,258 @@
+package cycle
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/input/secret"
+	"chaosctl/internal/runner/cycle/behaviour"
+	"chaosctl/internal/runner/cycle/values"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+)
+
+// recorder owns the output of an attempt: the history and its clock, the random decisions, and the reason to stop the campaign.
+type recorder struct {
+	plan    *plan
+	started time.Time
+	values  *values.Store
+	reached *behaviour.Collector
+
+	stopReason *event.StopReason       // only the goroutine of the stages sets it; others call interrupt
+	interrupt  context.CancelCauseFunc // ends the stages
+
+	mu        sync.Mutex // guards the fields below while clients, faults or invariants run
+	history   history.History
+	decisions []string // every random choice, in order
+}
+
+func newRecorder(p *plan, known *behaviour.Known) *recorder {
+	return &recorder{
+		plan:      p,
+		started:   time.Now(),
+		values:    values.NewStore(p.hasUserCheckers()),
+		reached:   behaviour.NewCollector(known),
+		interrupt: func(error) {},
+		history:   p.newHistory(),
+	}
+}
+
+func (r *recorder) elapsed() time.Duration { return time.Since(r.started) }
+
+// rewind replaces the history, and sets the clock to a time.
+func (r *recorder) rewind(h history.History, now time.Duration) {
+	r.history = h
+	r.started = time.Now().Add(-now)
+}
+
+// withHistory calls a function under the lock.
+func (r *recorder) withHistory(use func(*history.History)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	use(&r.history)
+}
+
+func (r *recorder) addObservations(readings ...history.Observation) {
+	r.withHistory(func(h *history.History) { h.Observations = append(h.Observations, readings...) })
+}
+
+func (r *recorder) addRestarts(restarts ...history.Restart) {
+	r.withHistory(func(h *history.History) { h.Restarts = append(h.Restarts, restarts...) })
+}
+
+func (r *recorder) sortRestarts() {
+	r.withHistory(func(h *history.History) {
+		slices.SortStableFunc(h.Restarts, func(a, b history.Restart) int { return cmp.Compare(a.Started, b.Started) })
+	})
+}
+
+func (r *recorder) addWindow(w history.FaultWindow) {
+	r.withHistory(func(h *history.History) { h.FaultWindows = append(h.FaultWindows, w) })
+}
+
+// addLeader records the leader if it has changed.
+func (r *recorder) addLeader(node int) {
+	r.withHistory(func(h *history.History) {
+		former := cluster.AnyNode
+		if len(h.Leaders) > 0 {
+			former = h.Leaders[len(h.Leaders)-1].Node
+		}
+		if node != former {
+			h.Leaders = append(h.Leaders, history.LeaderReport{At: r.elapsed(), Node: node})
+		}
+	})
+}
+
+// decide records a random choice.
+func (r *recorder) decide(name, format string, args ...any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.decisions = append(r.decisions, name+"="+fmt.Sprintf(format, args...))
+}
+
+// emit sends an event with the time and the identity of the cycle.
+func (r *recorder) emit(e event.Event) {
+	e.Time = time.Now()
+	e.Fault = r.plan.schedule.Name
+	e.Cycle = r.plan.number
+	r.plan.emit(e)
+}
+
+func (r *recorder) emitFault(t event.Type, w history.FaultWindow) {
+	r.emit(event.Event{Type: t, FaultWindow: &w})
+}
+
+// watchStalls records the stalls of the host until stop is called.
+func (r *recorder) watchStalls() (stop func()) {
+	if r.plan.watchStalls == nil {
+		return func() {}
+	}
+	collect := r.plan.watchStalls(r.elapsed)
+	return func() { r.history.Stalls = collect() }
+}
+
+// measure announces a stage, runs it, and records its start and end.
+func (r *recorder) measure(name string, run func() error) error {
+	r.emit(event.Event{Type: event.StageStarted, Stage: name, Acked: len(r.history.Acked())})
+	began := r.elapsed()
+	err := run()
+	r.history.Stages = append(r.history.Stages, history.StageInterval{Name: name, Began: began, Ended: r.elapsed()})
+	return err
+}
+
+func (r *recorder) stageFailed(ctx context.Context, stage string, err error) {
+	var stop *event.StopReason
+	switch {
+	case errors.As(err, &stop):
+		r.stopReason = stop
+	case ctx.Err() == nil:
+		r.history.Errors = append(r.history.Errors, fmt.Sprintf("%s: %v", stage, err))
+	}
+}
+
+func (r *recorder) beginTeardown() {
+	r.history.Stages = append(r.history.Stages, history.StageInterval{Name: "teardown", Began: r.elapsed()})
+}
+
+// extendTeardown records the end and the result of cleanup steps.
+func (r *recorder) extendTeardown(err error) {
+	r.history.Stages[len(r.history.Stages)-1].Ended = r.elapsed()
+	if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
+		r.stopReason = &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}
+	}
+	if err != nil {
+		r.harnessFailed(err)
+		r.history.Errors = append(r.history.Errors, fmt.Sprintf("teardown: %v", err))
+	}
+}
+
+// interruptible returns a context that interrupt ends.
+func (r *recorder) interruptible(ctx context.Context) (_ context.Context, release func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	r.interrupt = cancel
+	return ctx, func() { cancel(nil) }
+}
+
+// recordInterruption records that the stages ended early, if they did. The end of the campaign needs no reason to stop.
+func (r *recorder) recordInterruption(campaign, stages context.Context) {
+	if stages.Err() == nil {
+		return
+	}
+	r.history.Interrupted = true
+	if campaign.Err() == nil {
+		r.adoptStopReason(stages)
+	}
+}
+
+// adoptStopReason ends the campaign for the reason that has ended the stages, unless it ends already.
+func (r *recorder) adoptStopReason(stages context.Context) {
+	if stop, ok := errors.AsType[*event.StopReason](context.Cause(stages)); ok {
+		r.stopReason = cmp.Or(r.stopReason, stop)
+	}
+}
+
+// harnessFailed ends the campaign because of an error of chaosctl itself, unless it ends already.
+func (r *recorder) harnessFailed(err error) {
+	if err != nil && r.stopReason == nil {
+		r.stopReason = &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
+	}
+}
+
+// hostFailed records a problem of the host, once.
+func (r *recorder) hostFailed(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(r.history.HostErrors, text) {
+		r.history.HostErrors = append(r.history.HostErrors, text)
+	}
+}
+
+// hostLost replaces all other problems of the cycle, because the loss of a host explains them.
+func (r *recorder) hostLost(err error) {
+	r.history.Errors = nil
+	r.history.HostErrors = []string{err.Error()}
+	r.stopReason = &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
+}
+
+// hasProblem reports whether the harness or the host has failed, or the cycle was interrupted.
+func (r *recorder) hasProblem() bool {
+	h := &r.history
+	return r.stopReason != nil || h.Interrupted || len(h.Errors) > 0 || len(h.HostErrors) > 0
+}
+
+// result evaluates the cycle.
+func (r *recorder) result() Result {
+	info := r.info()
+	r.history.Values = r.values.All(&r.history, r.plan.redactor)
+	h := secret.Fields(r.plan.redactor, &r.history) // before the checkers, so that they judge and quote the stored history
+	verdict, findings := check.EvaluateWith(r.plan.checkers, h)
+	r.harnessFailed(brokenChecker(findings))
+	var encoded bytes.Buffer
+	written := make(chan error)
+	go func() { written <- history.Encode(&encoded, info, h) }()
+	result := Result{Record: metrics.NewRecord(info, h, verdict, findings)}
+	if err := <-written; err != nil {
+		r.harnessFailed(fmt.Errorf("write the history: %w", err))
+	}
+	result.History = encoded.Bytes()
+	return result
+}
+
+// brokenChecker returns the error of a checker that is not built in. No further cycle could pass with it.
+func brokenChecker(findings []metrics.Finding) error {
+	for _, f := range findings {
+		if f.Verdict != metrics.Error || !f.Gating {
+			continue
+		}
+		if _, isBuiltin := check.Find(nil, f.Checker); !isBuiltin {
+			return fmt.Errorf("checker %s: %s", f.Checker, f.Reason)
+		}
+	}
+	return nil
+}
+
+// info returns the part of the record that the history does not contain.
+func (r *recorder) info() history.CycleInfo {
+	info := NewInfo(r.plan.settings, r.plan.campaign, r.plan.schedule, r.plan.number, r.plan.attempt, r.started)
+	info.Duration = r.elapsed()
+	info.Decisions = r.decisions
+	info.Reached = r.reached.All()
+	return info
+}
+
+// NewInfo returns the identity of a cycle for its record.
+func NewInfo(s Settings, campaign string, planned schedule.Schedule, number, attempt int, started time.Time) history.CycleInfo {
+	return history.CycleInfo{
+		Campaign: campaign, Cycle: number, Seed: s.Seed.String(), StartedAt: started, Attempts: attempt,
+		Fault: planned.Name, FaultSpec: planned.String(), QuorumTimeout: s.QuorumTimeout,
+	}
+}

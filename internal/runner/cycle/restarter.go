@@ -1,0 +1,127 @@
+package cycle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/metrics/history"
+)
+
+// restarter brings back the nodes that are down after a round.
+type restarter struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	observer *observer
+	cleanup  *cleanupStack
+
+	hasRestarted bool // killed nodes were restarted in this round
+}
+
+// restartKilled restarts the killed nodes on their own data, cut off from the others, reads the
+// contents of their disks, and reconnects them. Nodes that cannot be read on their own stay connected.
+func (r *restarter) restartKilled(ctx context.Context) error {
+	killed := r.nodes.killed()
+	r.hasRestarted = len(killed) > 0
+	for _, node := range killed {
+		if err := attach.AwaitLaunch(ctx, r.nodes.node(node)); err != nil {
+			return err
+		}
+	}
+	var connected, frontEnds []int
+	for _, node := range killed {
+		switch {
+		case r.needsFrontEnd(node), injection.MustJoin(r.nodes.node(node)):
+			frontEnds = append(frontEnds, node)
+		case r.needsOthers(node):
+			connected = append(connected, node)
+		default:
+			if err := r.restart(ctx, node); err != nil {
+				return err
+			}
+		}
+	}
+	if err := r.restartTogether(ctx, connected); err != nil {
+		return err
+	}
+	return r.restartTogether(ctx, frontEnds) // they may need the others to start
+}
+
+// needsOthers reports whether a node cannot be started and read on its own.
+func (r *restarter) needsOthers(node int) bool {
+	role := r.plan.roles.Of(node)
+	hasDependencies := len(cluster.Dependencies(r.plan.server, node)) > 0
+	return r.plan.settings.NeedsPeers || !role.Serves || role.Restarts || hasDependencies
+}
+
+// needsFrontEnd reports whether a node is a front end, or depends on one.
+func (r *restarter) needsFrontEnd(node int) bool {
+	isFrontEnd := func(node int) bool { return r.plan.roles.Of(node).IsFrontEnd() }
+	return isFrontEnd(node) || slices.ContainsFunc(cluster.Dependencies(r.plan.server, node), isFrontEnd)
+}
+
+// restart restarts one node. If the node does not become ready, that is a failure of the system and
+// not an error of the harness.
+func (r *restarter) restart(ctx context.Context, node int) error {
+	err := r.plan.lab.Isolate(node)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return r.restartTogether(ctx, []int{node})
+	}
+	if err != nil {
+		return fmt.Errorf("cut off %s before its restart: %w", r.nodes.label(node), err)
+	}
+	r.cleanup.push(func(context.Context) error { return r.plan.lab.Rejoin(node) })
+	restart := history.Restart{Node: node, Started: r.rec.elapsed(), Ready: history.Never, Rejoined: history.Never}
+	defer func() { r.rec.addRestarts(restart) }()
+	ready, cancel := r.plan.settings.ReadyContext(ctx)
+	defer cancel()
+	if err := r.nodes.node(node).Start(ready); err != nil {
+		restart.Error = err.Error()
+		return context.Cause(ctx)
+	}
+	restart.Ready = r.rec.elapsed()
+	r.observer.observe(ctx, history.AtFirst, []int{node})
+	if err := r.plan.lab.Rejoin(node); err != nil {
+		return fmt.Errorf("reconnect %s: %w", r.nodes.label(node), err)
+	}
+	restart.Rejoined = r.rec.elapsed()
+	return nil
+}
+
+// restartTogether restarts nodes that need each other to become ready. Those that depend on others among them follow.
+func (r *restarter) restartTogether(ctx context.Context, nodes []int) error {
+	if len(nodes) == 0 {
+		return nil
+	}
+	isRestarted := func(node int) bool { return slices.Contains(nodes, node) }
+	var first, later []int
+	for _, node := range nodes {
+		if slices.ContainsFunc(cluster.Dependencies(r.plan.server, node), isRestarted) {
+			later = append(later, node)
+		} else {
+			first = append(first, node)
+		}
+	}
+	if len(first) > 0 && len(later) > 0 {
+		if err := r.restartTogether(ctx, first); err != nil {
+			return err
+		}
+		return r.restartTogether(ctx, later)
+	}
+	ready, cancel := r.plan.settings.ReadyContext(ctx)
+	defer cancel()
+	restarts := make([]history.Restart, len(nodes))
+	var group sync.WaitGroup
+	for i, node := range nodes {
+		group.Go(func() { restarts[i] = r.nodes.startJoined(ready, node) })
+	}
+	group.Wait()
+	r.rec.addRestarts(restarts...)
+	return context.Cause(ctx)
+}

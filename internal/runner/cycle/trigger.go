@@ -1,0 +1,38 @@
+package cycle
+
+import (
+	"time"
+)
+
+// maxDelay bounds the random delay of an injection after its trigger.
+const maxDelay = 2 * time.Millisecond
+
+// trigger is the moment of an injection: a number of writes is sent, plus a small delay.
+type trigger struct {
+	sent  int
+	delay time.Duration
+}
+
+// drawTrigger draws a moment between a tenth and six tenths of the load, so that there are writes before and after the fault. A
+// fault that is active together with an earlier one begins in the first half of the load that then remains. Without automatic
+// failover, no write may be acknowledged after a kill, so every client must have sent one before, and one of them another.
+func drawTrigger(p *plan, f *scheduledFault, changes int, earlier trigger) trigger {
+	r := p.stream(f.purpose(forMoment))
+	first := max(1, changes/10)
+	if p.settings.Guarantees.ManualFailover {
+		first = max(first, min(p.settings.clients()+1, changes/2))
+	}
+	at := trigger{
+		sent:  first + r.IntN(max(1, changes/2)),
+		delay: time.Duration(r.Int64N(int64(maxDelay))),
+	}
+	switch {
+	case earlier.sent > 0:
+		at.sent = earlier.sent + r.IntN(max(1, (changes-earlier.sent)/2))
+	case f.Spec.Steps: // they share the rest of the load
+		at.sent = first
+	case f.atOnce:
+		at.sent = 1 + r.IntN(max(1, changes/10))
+	}
+	return at
+}

@@ -1,0 +1,121 @@
+package cycle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/sys/container"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+)
+
+// windowRecorder writes the fault windows of the history, also for faults that could not be injected.
+type windowRecorder struct {
+	plan  *plan
+	rec   *recorder
+	nodes *nodeSet
+}
+
+// WindowID identifies a fault by its cycle and its position in the schedule, from 0.
+func WindowID(cycle, position int) string {
+	if position == 0 {
+		return fmt.Sprintf("f-%04d", cycle)
+	}
+	return fmt.Sprintf("f-%04d-%d", cycle, position+1)
+}
+
+func (r *windowRecorder) of(active fault.Injection, f *scheduledFault) history.FaultWindow {
+	w := active.Window()
+	w.ID = r.plan.windowID(f)
+	w.Planned = r.plan.duration(f)
+	return w
+}
+
+// add is safe for faults that are active at the same time.
+func (r *windowRecorder) add(w history.FaultWindow) {
+	r.markSparedData(&w)
+	r.rec.addWindow(w)
+}
+
+// addMissed records why the fault could not be injected, for the checkers. An injection that failed
+// and could not be undone ends the campaign.
+func (r *windowRecorder) addMissed(ctx context.Context, f *scheduledFault, err error) error {
+	var unhealed *fault.UnhealedError
+	var noTarget *fault.NoTargetError
+	_, isStop := errors.AsType[*event.StopReason](err)
+	switch {
+	case errors.As(err, &unhealed):
+		return &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case r.plan.isGenerated && !isStop, errors.Is(err, clients.ErrFinished), errors.Is(err, fault.ErrNodeExited), errors.As(err, &noTarget):
+		r.add(history.FaultWindow{
+			ID: r.plan.windowID(f), Fault: f.String(), Planned: r.plan.duration(f),
+			InjectStarted: history.Never, ActiveFrom: history.Never, HealStarted: history.Never, Healed: history.Never,
+			Reason: err.Error(),
+		})
+		return nil
+	}
+	if _, isInvalid := errors.AsType[*fault.ParameterError](err); isInvalid { // every cycle would end like this
+		r.rec.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: err.Error()})
+	}
+	return fmt.Errorf("inject %v: %w", f, err)
+}
+
+// nameKills corrects the reasons of faults that found a node ended. They cannot know that another fault has done that.
+func (r *windowRecorder) nameKills() {
+	if r.nodes.hasUnexplainedExit() {
+		return
+	}
+	windows := r.rec.history.FaultWindows
+	for i := range windows {
+		w := &windows[i]
+		cause := ""
+		for j, other := range windows {
+			isNamed := func(node int) bool {
+				return slices.Contains(w.Nodes, node) || strings.Contains(w.Reason, r.nodes.label(node)+" ")
+			}
+			if j == i || !other.MayLeaveDown() {
+				continue
+			}
+			hitNodeEarlier := j < i && slices.ContainsFunc(other.Nodes, isNamed)
+			if cause == "" || hitNodeEarlier {
+				cause = other.Fault
+			}
+		}
+		if cause != "" {
+			w.Reason = strings.ReplaceAll(w.Reason, fault.ErrNodeExited.Error(), "the node was down after "+cause)
+		}
+	}
+}
+
+// volumeSharer is a Server whose nodes may keep data in volumes that disk faults spare.
+type volumeSharer interface {
+	DiskLimit(node int) (limit string, hasOwnVolume bool)
+}
+
+// markSparedData names the volumes that the loss of a disk or its power has spared. If all writes went there, a power cut had no effect.
+func (r *windowRecorder) markSparedData(w *history.FaultWindow) {
+	s, ok := r.plan.server.(volumeSharer)
+	isCut := w.Facts[history.DisksCut] > 0
+	if !ok || !isCut && w.Disk == history.DiskIntact {
+		return
+	}
+	for _, node := range w.Nodes {
+		limit, hasOwnVolume := s.DiskLimit(node)
+		if limit == "" {
+			continue
+		}
+		w.Limit = limit
+		ready := r.rec.started.Add(r.rec.history.Stages[0].Ended)
+		if isCut && !hasOwnVolume && container.WroteOnlyShared(r.nodes.node(node).Config().Dir, ready) {
+			w.Effective = false
+			w.Reason = limit
+		}
+	}
+}
