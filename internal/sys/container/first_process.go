@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -89,14 +90,28 @@ func changeRoot() error {
 	return cmp.Or(unix.Unmount(".", unix.MNT_DETACH), unix.Chdir("/"), protectProc())
 }
 
-func protectProc() (err error) {
-	for path, source := range map[string]string{
-		"/proc/acpi": "", "/proc/bus": "", "/proc/fs": "", "/proc/irq": "", "/proc/scsi": "", "/proc/sys": "", "/proc/sysrq-trigger": "",
-		"/proc/kcore": os.DevNull, "/proc/keys": os.DevNull,
-	} {
-		if _, missing := os.Stat(path); missing == nil {
-			err = cmp.Or(err, unix.Mount(cmp.Or(source, path), path, "", unix.MS_BIND, ""), makeReadOnly(path))
+// protectProc leaves only the folders of processes writable. All other entries share their content, owner and mode with the host's /proc.
+func protectProc() error {
+	entries, err := os.ReadDir("/proc")
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		isProcess := strings.Trim(entry.Name(), "0123456789") == ""
+		if isProcess || entry.Type() == os.ModeSymlink { // the links lead into the folder of a process
+			continue
+		}
+		path := "/proc/" + entry.Name()
+		source := path
+		if path == "/proc/kcore" || path == "/proc/keys" { // they show secrets of the host
+			source = os.DevNull
+		}
+		if err := unix.Mount(source, path, "", unix.MS_BIND, ""); err != nil {
+			return fmt.Errorf("mount %s: %w", path, err)
+		}
+		if err := restrict(path, unix.MS_RDONLY); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

@@ -16,7 +16,7 @@ import (
 type mountPoint struct {
 	source, target, kind, data string
 	flags                      uintptr
-	isReadOnly                 bool // once the mounts below it exist
+	restrictions               uintptr // further flags, which it gets once the mounts below it exist
 }
 
 // special returns a file system of the kernel. It is nosuid, nodev and noexec, unless the options say otherwise.
@@ -40,6 +40,11 @@ func special(kind, target, options string) mountPoint {
 
 func bind(source, target string) mountPoint {
 	return mountPoint{source: source, target: target, flags: unix.MS_BIND}
+}
+
+func (m mountPoint) restricted(flags uintptr) mountPoint {
+	m.restrictions |= flags
+	return m
 }
 
 // inRoot calls a function with the path that the links of the container lead to.
@@ -68,12 +73,12 @@ func (m mountPoint) attach() error {
 	})
 }
 
-// makeReadOnly keeps the other flags of a mount, as a user namespace must.
-func makeReadOnly(path string) error {
+// restrict adds flags to a mount. It keeps the others, as a user namespace must.
+func restrict(path string, flags uintptr) error {
 	var system unix.Statfs_t
 	err := unix.Statfs(path, &system)
-	kept := uintptr(system.Flags) & (unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC)
-	return os.NewSyscallError("make "+path+" read-only", cmp.Or(err, unix.Mount("", path, "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY|kept, "")))
+	kept := uintptr(system.Flags) & (unix.MS_RDONLY | unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC)
+	return os.NewSyscallError("remount "+path, cmp.Or(err, unix.Mount("", path, "", unix.MS_BIND|unix.MS_REMOUNT|flags|kept, "")))
 }
 
 // attachAll completes the root folder, except for the mount of /proc.
@@ -87,9 +92,12 @@ func (t Task) attachAll(all []mountPoint) error {
 	for name, target := range map[string]string{"fd": "/proc/self/fd", "stdin": "fd/0", "stdout": "fd/1", "stderr": "fd/2", "ptmx": "pts/ptmx"} {
 		err = cmp.Or(err, inRoot("/dev/"+name, func(path string) error { return os.Symlink(target, path) }))
 	}
-	for _, m := range append(all, mountPoint{target: "/", isReadOnly: t.ReadOnly}) {
-		if m.isReadOnly {
-			err = cmp.Or(err, inRoot(m.target, makeReadOnly))
+	if t.ReadOnly {
+		all = append(all, mountPoint{target: "/", restrictions: unix.MS_RDONLY})
+	}
+	for _, m := range all {
+		if m.restrictions != 0 {
+			err = cmp.Or(err, inRoot(m.target, func(path string) error { return restrict(path, m.restrictions) }))
 		}
 	}
 	return err

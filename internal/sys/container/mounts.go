@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"chaosctl/internal/sys/nodepath"
 )
 
@@ -22,8 +24,12 @@ func (t Task) mounts(d *disk) ([]mountPoint, error) {
 		special("devpts", "/dev/pts", "dev,newinstance,ptmxmode=0666,mode=0620"),
 		special("tmpfs", "/dev/shm", fmt.Sprint("mode=1777,size=", cmp.Or(t.ShmSize, defaultShmSize))),
 	}
-	for _, name := range []string{"null", "zero", "full", "random", "urandom", "tty"} {
-		all = append(all, bind("/dev/"+name, "/dev/"+name))
+	for path, number := range deviceNumbers() {
+		device, err := createDevice(path, number)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, device)
 	}
 	for name, text := range t.nameFiles() {
 		if err := os.WriteFile(filepath.Join(bundle, name), []byte(text), 0o644); err != nil {
@@ -36,7 +42,9 @@ func (t Task) mounts(d *disk) ([]mountPoint, error) {
 		if err != nil {
 			return nil, fmt.Errorf("mount %s: %w", m.Target, err)
 		}
-		mount.isReadOnly = m.ReadOnly
+		if m.ReadOnly {
+			mount = mount.restricted(unix.MS_RDONLY)
+		}
 		all = append(all, mount)
 	}
 	own := OwnDir(t.Disk)
@@ -76,7 +84,10 @@ func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 		return special("tmpfs", target, strings.Join(m.Options, ",")), nil
 	case SharedBind:
 		source, err := d.sharedCopy(m)
-		return bind(source, target), err
+		if resolveLinks(m.Source) == os.DevNull {
+			return bind(source, target), err
+		}
+		return bind(source, target).restricted(unix.MS_NODEV), err // the copy of a device node leads to the same device
 	case Bind:
 		if m.Within != "" {
 			var err error

@@ -24,9 +24,13 @@ type process struct {
 	Ulimits       []Ulimit
 }
 
-// assume gives this thread the folder, the limits and the rights of the process, and returns the path of its program.
+// assume gives this thread the streams, the folder, the limits and the rights of the process, and returns the path of its program.
 func (p process) assume() (path string, err error) {
-	if err := os.Chdir(p.Dir); err != nil {
+	err = cmp.Or(detachStream(unix.Stdin, os.O_RDONLY), detachStream(unix.Stdout, os.O_WRONLY), detachStream(unix.Stderr, os.O_WRONLY))
+	if err != nil {
+		return "", err
+	}
+	if err := changeDir(p.Dir); err != nil {
 		return "", serviceError{err}
 	}
 	for _, limit := range p.Ulimits {
@@ -40,6 +44,9 @@ func (p process) assume() (path string, err error) {
 	}
 	if path, err = procs.LookPath(p.Args[0], userenv.Environment(p.Env).Get("PATH")); err != nil {
 		return "", serviceError{fmt.Errorf("%w in the image", err)}
+	}
+	if err := checkProgram(path); err != nil {
+		return "", serviceError{err}
 	}
 	return path, nil
 }

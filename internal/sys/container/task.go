@@ -112,7 +112,9 @@ func Program() cluster.Program {
 		if os.Getenv(assertionsVariable) != "" {
 			t.Env = append(t.Env, assertionsVariable+"="+assertionsFile)
 		}
-		shareOutput()
+		if err := closeInherited(); err != nil {
+			return fmt.Errorf("close inherited files: %w", err)
+		}
 		switch pid, isRunning := t.runningPID(); {
 		case isRunning && t.Mode >= Step:
 			return fmt.Errorf("enter the container: %w", t.enter(pid))
@@ -127,15 +129,6 @@ func Program() cluster.Program {
 		}
 		return nil
 	}}
-}
-
-// shareOutput lets a process that has dropped root open /dev/stdout.
-func shareOutput() {
-	for _, out := range []*os.File{os.Stdout, os.Stderr} {
-		if info, err := out.Stat(); err == nil && info.Mode().Type() == os.ModeNamedPipe {
-			_ = out.Chmod(0o666) // few programs need it
-		}
-	}
 }
 
 func readJSON(path string, value any) error {
