@@ -136,6 +136,9 @@ func (s Summary) IsControl() bool {
 	return len(s.Faults) > 0 && !slices.ContainsFunc(s.Faults, func(f FaultSummary) bool { return !f.Control })
 }
 
+// Checked returns the sum of Record.Checked. Lost counts among these writes.
+func (f FaultSummary) Checked() int { return f.Acked + f.Probes.OK }
+
 // IsLossKnown reports whether the number of lost writes is known. Records of the earlier harness do not have it.
 func (f FaultSummary) IsLossKnown() bool {
 	return f.Acked == 0 || f.Lost > 0 || slices.ContainsFunc(f.Checks, func(c CheckSummary) bool {

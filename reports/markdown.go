@@ -58,7 +58,7 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 			write = formatMilliseconds(&l.P99)
 		}
 		m.addRow(markdownCode(faultLabel(s, f))+controlRemark(f.Control), markdownVerdict(f.Verdict), fmt.Sprintf("%d/%d", f.TotalCycles, max(f.Planned, f.TotalCycles)),
-			fmt.Sprint(ackedWrites(f)), formatLost(f), formatBound(f.ConvergenceBound),
+			formatAcked(f), formatLost(f), formatBound(f.ConvergenceBound),
 			formatMilliseconds(f.FailoverP95), formatMilliseconds(f.ConvergeP95), write, formatMilliseconds(f.OutageMax))
 	}
 	for _, f := range s.Faults {

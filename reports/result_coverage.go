@@ -74,8 +74,8 @@ func (r result) named() (rows, missed []string) {
 		names, width = append(names, name), max(width, min(len(name), maxName))
 	}
 	for i, f := range r.Faults {
-		row := fmt.Sprintf("%-*s  %d/%d  %v  %d acknowledged%s",
-			width, names[i], f.TotalCycles, max(f.Planned, f.TotalCycles), f.Verdict, ackedWrites(f), controlRemark(f.Control))
+		row := fmt.Sprintf("%-*s  %d/%d  %v  %s acknowledged%s",
+			width, names[i], f.TotalCycles, max(f.Planned, f.TotalCycles), f.Verdict, formatAcked(f), controlRemark(f.Control))
 		switch {
 		case f.Verdict != metrics.Pass:
 			rows = append(rows, row)

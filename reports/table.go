@@ -76,7 +76,7 @@ func printFaults(w io.Writer, s metrics.Summary) error {
 			printable(faultLabel(s, f)),
 			fmt.Sprintf("%d/%d", f.TotalCycles, max(f.Planned, f.TotalCycles)),
 			f.Verdict.String(),
-			strconv.Itoa(ackedWrites(f)),
+			formatAcked(f),
 			formatLost(f),
 			formatBound(f.ConvergenceBound),
 		})
@@ -84,22 +84,31 @@ func printFaults(w io.Writer, s metrics.Summary) error {
 	return PrintTable(w, []string{"FAULT", "CYCLES", "VERDICT", "ACKED", "LOST", "BOUND"}, rows, 1, 3, 4, 5)
 }
 
-// ackedWrites is the one count that people see: the sum of Record.Checked.
-func ackedWrites(f metrics.FaultSummary) int { return f.Acked + f.Probes.OK }
+// formatAcked returns how many of the planned writes and deletes were acknowledged. It leaves out probes.
+func formatAcked(f metrics.FaultSummary) string {
+	return fmt.Sprintf("%d/%d", f.TotalOK, f.TotalWrites)
+}
 
 // formatLost returns the number of lost writes.
 func formatLost(f metrics.FaultSummary) string {
 	if !f.IsLossKnown() {
 		return unknown
 	}
+	if f.Lost > 0 && f.Probes.OK > 0 { // probes can be lost, but formatAcked leaves them out
+		return fmt.Sprintf("%d of %d", f.Lost, f.Checked())
+	}
 	return strconv.Itoa(f.Lost)
 }
 
-// describeLosses returns how many acknowledged writes some faults lost.
+// describeLosses returns how many of the checked writes some faults lost. If that is unknown, it counts the acknowledged ones.
 func describeLosses(faults ...metrics.FaultSummary) string {
-	lost, acked, isKnown := 0, 0, true
+	var lost, acked, checked int
+	isKnown := true
 	for _, f := range faults {
-		lost, acked, isKnown = lost+f.Lost, acked+ackedWrites(f), isKnown && f.IsLossKnown()
+		lost += f.Lost
+		acked += f.TotalOK
+		checked += f.Checked()
+		isKnown = isKnown && f.IsLossKnown()
 	}
 	if slices.ContainsFunc(faults, func(f metrics.FaultSummary) bool { return !f.CountsLosses() }) {
 		return fmt.Sprintf("%d acknowledged writes", acked)
@@ -107,7 +116,7 @@ func describeLosses(faults ...metrics.FaultSummary) string {
 	if !isKnown && lost == 0 {
 		return fmt.Sprintf("%d acknowledged writes, of which an unknown number was lost", acked)
 	}
-	return fmt.Sprintf("%d of %d acknowledged writes lost", lost, acked)
+	return fmt.Sprintf("%d of %d checked writes lost", lost, checked)
 }
 
 // formatSeconds returns "" for an unknown duration.

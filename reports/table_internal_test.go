@@ -7,14 +7,19 @@ import (
 	"chaosctl/metrics"
 )
 
-func TestTableHasTheSameCountAsTheText(t *testing.T) {
+// Deletes make the checked writes fewer than the acknowledged ones, and probes make them more.
+func TestAcknowledgedWritesAreThoseOfTheWorkload(t *testing.T) {
 	t.Parallel()
-	var text strings.Builder
 	f := metrics.FaultSummary{Totals: metrics.Totals{TotalWrites: 60, TotalOK: 59}, Acked: 20, Probes: metrics.WriteCount{OK: 3}, Lost: 1}
-	if got := describeLosses(f); got != "1 of 23 acknowledged writes lost" {
+	if got := describeLosses(f); got != "1 of 23 checked writes lost" {
 		t.Errorf("got %q", got)
 	}
-	if err := printFaults(&text, metrics.Summary{Faults: []metrics.FaultSummary{f}}); err != nil || !strings.Contains(text.String(), " 23     1 ") {
+	var text strings.Builder
+	if err := printFaults(&text, metrics.Summary{Faults: []metrics.FaultSummary{f}}); err != nil || !strings.Contains(text.String(), " 59/60  1 of 23 ") {
 		t.Errorf("got %q and %v", text.String(), err)
+	}
+	f.Lost = 0 // and no checker has looked
+	if got := describeLosses(f); !strings.HasPrefix(got, "59 acknowledged writes") {
+		t.Errorf("got %q", got)
 	}
 }

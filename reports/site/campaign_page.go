@@ -47,9 +47,6 @@ type faultSection struct {
 	Around *charts.Chart
 }
 
-// Acknowledged returns the sum of metrics.Record.Checked.
-func (f faultSection) Acknowledged() int { return acknowledged(f.FaultSummary) }
-
 // Problems returns the checks that kept the fault from passing, and others that failed.
 func (f faultSection) Problems() []metrics.CheckSummary {
 	var problems []metrics.CheckSummary

@@ -68,7 +68,8 @@ type liveResults struct {
 
 type recentCycle struct {
 	*cycle
-	Acked     int
+	Acked     int // of the planned writes
+	Writes    int
 	Reason    string
 	Arguments string // of chaosctl show; empty for a pass
 }
@@ -208,7 +209,7 @@ func (l *Live) add(r metrics.Record) {
 	l.campaign.add(recorded, r)
 	c := l.campaign.cycles[len(l.campaign.cycles)-1]
 	l.results.Counts.Add(r.Verdict)
-	recent := recentCycle{cycle: &c, Acked: r.Checked()}
+	recent := recentCycle{cycle: &c, Acked: r.OK, Writes: r.Writes}
 	if r.Verdict != metrics.Pass {
 		recent.Arguments = c.arguments(l.campaign.Dir)
 	}

@@ -88,22 +88,23 @@ func (c *campaign) phaseBugs() []bug {
 	return bugs
 }
 
-// acknowledged returns the sum of metrics.Record.Checked, the only count of acknowledged writes on the pages.
+// acknowledged returns how many planned writes and deletes were acknowledged. It leaves out probes.
 func acknowledged(faults ...metrics.FaultSummary) (sum int) {
 	for _, f := range faults {
-		sum += f.Acked + f.Probes.OK
+		sum += f.TotalOK
 	}
 	return sum
 }
 
 func headline(c *campaign) string {
-	lost, acked := 0, acknowledged(c.Summary.Faults...)
+	var lost, checked int
 	for _, f := range c.Summary.Faults {
 		lost += f.Lost
+		checked += f.Checked()
 	}
 	switch {
 	case lost > 0:
-		return fmt.Sprintf("The service lost %d of %d acknowledged writes", lost, acked)
+		return fmt.Sprintf("The service lost %d of %d checked writes", lost, checked)
 	case c.Verdict == metrics.Fail:
 		if bugs := c.phaseBugs(); len(bugs) > 0 {
 			return "The service failed in " + strings.TrimSuffix(bugs[0].Title, " failed")
@@ -115,8 +116,8 @@ func headline(c *campaign) string {
 		return "The control without faults passed"
 	case !c.hasRows():
 		return "No check failed in " + count(len(c.cycles), "cycle")
-	case acked > 0:
-		return fmt.Sprintf("All %d acknowledged writes survived", acked)
+	case checked > 0:
+		return fmt.Sprintf("All %d checked writes survived", checked)
 	}
 	return "Every phase passed"
 }

@@ -127,7 +127,7 @@ func (p *progress) handle(e event.Event) {
 		}
 	case event.CycleFinished:
 		p.cycles++
-		p.acked += e.Record.Checked()
+		p.acked += e.Record.OK
 		delete(p.running, e.Shard)
 		if p.bar == nil || e.Record.Verdict != metrics.Pass {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
@@ -153,7 +153,7 @@ func (p *progress) countResumed(r metrics.Record) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cycles++
-	p.acked += r.Checked()
+	p.acked += r.OK
 }
 
 // printHeartbeats prints a line whenever nothing else was printed for a while.
@@ -189,20 +189,15 @@ func formatStage(e event.Event) string {
 	return fmt.Sprintf("cycle=%d fault=%s stage=%s acked=%d", e.Cycle, e.Fault, e.Stage, e.Acked)
 }
 
-// formatCycle describes a finished cycle in logfmt.
+// formatCycle describes a finished cycle in logfmt. Scripts read it: a key keeps its meaning, and new keys go to the end.
 func formatCycle(r metrics.Record, last string) string {
 	counts := []string{formatCount(r.CountNode0), formatCount(r.CountNode1), formatCount(r.CountNode2)}
-	if r.Counts != nil {
-		counts = each.Map(r.Counts, formatCount)
-	} else if r.Family != "" { // it has no rows
-		counts = []string{unknown}
-	}
 	converged := unknown
 	if ms, ok := r.ConvergenceTime(); ok {
 		converged = strconv.FormatFloat(ms, 'f', 0, 64)
 	}
 	line := fmt.Sprintf("cycle=%d%s fault=%s ok=%d quorum_not_met=%d fail=%d counts=%s bound=%s converge_ms=%s result=%s",
-		r.Cycle, last, r.Fault, r.Checked(), r.QuorumNotMet, r.Fail, strings.Join(counts, ","),
+		r.Cycle, last, r.Fault, r.OK, r.QuorumNotMet, r.Fail, strings.Join(counts, ","),
 		formatDecimal(r.ConvergenceBound, 3), converged, r.Verdict)
 	if r.Host != "" {
 		line += " host=" + oneLine(r.Host)
@@ -212,6 +207,12 @@ func formatCycle(r metrics.Record, last string) string {
 	}
 	if r.HarnessError != nil {
 		line += " error=" + strconv.Quote(*r.HarnessError)
+	}
+	if r.Probes != nil {
+		line += fmt.Sprintf(" probes=%d checked=%d", r.Probes.OK, r.Checked())
+	}
+	if len(r.Counts) > len(counts) {
+		line += " all_rows=" + strings.Join(each.Map(r.Counts, formatCount), ",")
 	}
 	return line
 }

@@ -33,14 +33,14 @@ func TestProgressWithoutTerminal(t *testing.T) {
 		n, bound, ms := 97, 0.9876, 12.6
 		p.handle(event.Event{Type: event.StageStarted, Fault: "pause", Cycle: 1, Stage: "load", Acked: 5})
 		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{
-			Cycle: 1, Fault: "pause", OK: 90, Acked: 90, Probes: &metrics.WriteCount{OK: 7}, QuorumNotMet: 3, CountNode1: &n, CountNode2: &n,
+			Cycle: 1, Fault: "pause", OK: 97, Acked: 80, Probes: &metrics.WriteCount{Writes: 9, OK: 7}, QuorumNotMet: 3, CountNode1: &n, CountNode2: &n,
 			ConvergenceBound: &bound, ConvergeMS: map[string]*float64{"node0": &ms}, Verdict: metrics.Fail,
-			Flags: []string{"lost_acked"},
+			Flags: []string{"lost_acked"}, Counts: []*int{nil, new(104), new(104)},
 		}})
 		time.Sleep(heartbeat + heartbeat/5) // in synctest's clock
 		p.close()
 		want := `2000-01-01T00:00:00Z campaign=c seed=000000000000005f faults=1 cycles=2
-2000-01-01T00:00:00Z cycle=1/2 fault=pause ok=97 quorum_not_met=3 fail=0 counts=-,97,97 bound=0.988 converge_ms=13 result=fail flags=lost_acked
+2000-01-01T00:00:00Z cycle=1/2 fault=pause ok=97 quorum_not_met=3 fail=0 counts=-,97,97 bound=0.988 converge_ms=13 result=fail flags=lost_acked probes=7 checked=87
 2000-01-01T00:00:30Z alive=true cycles=1/2 cycle=1 fault=pause stage=load acked=5
 `
 		if diff := cmp.Diff(want, stderr.String()); diff != "" {
@@ -154,11 +154,11 @@ func TestProgressOfATimedCampaign(t *testing.T) {
 		c.For = 5 * time.Minute
 		p := testEnv(&stderr).newProgress(c, false, false)
 		p.start()
-		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{Counts: []*int{nil, nil, new(7), new(8)}}})
+		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{CountNode2: new(5), Counts: []*int{nil, nil, new(7), new(8)}}})
 		p.handle(event.Event{Type: event.LoadProgressed, Fault: "pause", Cycle: 2, Stage: "load", Acked: 5})
 		time.Sleep(heartbeat + heartbeat/5) // in synctest's clock
 		p.close()
-		for _, want := range []string{"counts=-,-,7,8 ", "cycles=1 elapsed=30s for=5m0s cycle=2 fault=pause stage=load acked=5"} {
+		for _, want := range []string{" counts=-,-,5 ", " all_rows=-,-,7,8\n", "cycles=1 elapsed=30s for=5m0s cycle=2 fault=pause stage=load acked=5"} {
 			if !strings.Contains(stderr.String(), want) {
 				t.Errorf("printed %q, want %q", stderr.String(), want)
 			}
