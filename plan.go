@@ -102,7 +102,8 @@ func (p *Plan) Seed() string { return p.plan.Seed.String() }
 // LeftOut returns why some schedules of the search or of "all" do not run, or nil.
 func (p *Plan) LeftOut() error { return p.plan.LeftOut }
 
-// Warnings names the plug-ins that are ignored, or that differ from those of a stored campaign.
+// Warnings names the plug-ins that are ignored, or that differ from those of a stored campaign. It also names the parts of a
+// description that have no effect.
 func (p *Plan) Warnings() []error { return p.plan.Warnings }
 
 // Replay returns a plan that repeats one cycle of a stored campaign with the same random choices. The fault may be empty if the

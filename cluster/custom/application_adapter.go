@@ -3,20 +3,23 @@ package custom
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
 )
+
+// applicationAdapter performs the operations of an application, and evaluates its invariants.
+type applicationAdapter struct{ *session }
 
 var _ application.Server = (*adapter)(nil)
 
@@ -26,142 +29,116 @@ const (
 	maxShownResponse  = 2 << 10  // of an invariant
 )
 
-// LacksKeys reports whether the service has no way to write rows. With a persistent client, the result is valid after Connect.
-func (a *adapter) LacksKeys() bool {
-	return a.service.Write == nil && (a.service.Client == nil || a.program != nil && a.service.Operations != nil && !a.program.Offers("put"))
-}
-
 // Operations implements application.Server.
-func (a *adapter) Operations() []application.Operation {
-	return each.Map(slices.Sorted(maps.Keys(a.service.Operations)), func(name string) application.Operation {
-		o := a.service.Operations[name]
-		changes := slices.ContainsFunc(o.steps(), func(s callStep) bool { return !s.isRead() })
-		return application.Operation{Name: name, Weight: *cmp.Or(o.Weight, new(1)), Retries: o.Retries, IsRead: o.ReadOnly || !changes}
+func (a applicationAdapter) Operations() []application.Operation {
+	return each.Map(slices.Sorted(maps.Keys(a.requests.operations)), func(name string) application.Operation {
+		return a.requests.operations[name].Operation
 	})
 }
 
 // Perform implements application.Server.
-func (a *adapter) Perform(ctx context.Context, n cluster.NodeConfig, c application.Call, sent func()) (r load.Result) {
-	o, v := a.service.Operations[c.Name], a.service.variables(n)
-	v.Key, v.Value, v.Values = c.Key, fmt.Sprintf("%016x", c.Seed), map[string]string{}
-	for i, name := range slices.Sorted(maps.Keys(o.Values)) {
-		v.seed = c.Seed + 2*uint64(maxNamed+i) // it stays odd
-		if v.Values[name], r.Err = expand(o.Values[name], v); r.Err != nil {
-			r.Outcome = cluster.Refused
-			return r
-		}
+func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c application.Call, sent func()) load.Result {
+	o := a.requests.operations[c.Name]
+	v, err := a.operationVariables(n, o, c)
+	if err != nil {
+		return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Refused, Err: err}}
 	}
-	seen, hasChanged := sighting{Name: c.Name, Key: c.Key}, false
+	seen := sighting{Name: c.Name, Key: c.Key}
+	hasChanged := false
 	var entry *ledgerEntry
-	for i, s := range o.steps() {
-		v.seed = c.Seed + 2*uint64(i)
-		if seen.addStep(&s.call, v); i == 0 {
+	var result cluster.WriteResult
+	for i, step := range o.steps {
+		v.Seed = seedOf(c, i)
+		seen.addStep(step, v)
+		if i == 0 {
 			entry = a.ledger.begin(seen)
 		}
-		var got answer
-		if got, r.WriteResult = a.call(ctx, &s.call, v, a.timeout, sent); r.Outcome == cluster.Acknowledged {
-			if err := s.save(got, v.Values); err != nil {
-				r.WriteResult = cluster.WriteResult{Code: got.code, Err: err}
-			}
+		got := a.exchange(ctx, step, v, sent)
+		v = v.WithSaved(got.Saved)
+		seen.addResponse(got.Text, v)
+		result = got.Result
+		if result.Outcome == cluster.Refused && hasChanged {
+			result = partlyDone(result, i+1)
 		}
-		if seen.addResponse(got.text, v.Values); r.Outcome == cluster.Refused && hasChanged { // the earlier steps have had their effect
-			r.WriteResult = cluster.WriteResult{Code: r.Code, Mismatch: r.Code != 0 && !r.NotLeader, Err: fmt.Errorf("step %d was refused: %w", i+1, failureOf(r.WriteResult))}
-		}
-		if hasChanged = hasChanged || !s.isRead() && !o.ReadOnly; r.Outcome != cluster.Acknowledged {
+		if !got.IsOK() {
 			break
 		}
-	}
-	r.Data = seen.String()
-	a.ledger.end(entry, seen, r.Outcome)
-	return r
-}
-
-func (s *callStep) save(got answer, values map[string]string) (err error) {
-	got.text = string(asJSON(got.text))
-	for name, program := range s.Save {
-		if values[name], err = (&Operation{Result: program}).value(got); err != nil {
-			return fmt.Errorf("save.%s: %w", name, err)
+		if !step.IsRead() && !o.IsRead {
+			hasChanged = true
 		}
 	}
-	return nil
+	a.ledger.end(entry, seen, result.Outcome)
+	return load.Result{WriteResult: result, Data: seen.String()}
+}
+
+// operationVariables returns the variables of the first step.
+func (a applicationAdapter) operationVariables(n cluster.NodeConfig, o operationRequests, c application.Call) (expand.Variables, error) {
+	v := a.topology.variables(n)
+	v.Key = c.Key
+	v.Value = fmt.Sprintf("%016x", c.Seed)
+	v.Values = map[string]string{}
+	for i, name := range slices.Sorted(maps.Keys(o.values)) {
+		v.Seed = seedOf(c, maxNamed+i)
+		value, err := o.values[name].Expand(v)
+		if err != nil {
+			return v, err
+		}
+		v.Values[name] = value
+	}
+	return v, nil
+}
+
+// seedOf returns the seed for a step or a value of an operation. It stays odd, and so is never 0.
+func seedOf(c application.Call, index int) uint64 { return c.Seed + 2*uint64(index) }
+
+// partlyDone returns the outcome of an operation whose step was refused after earlier ones have had their effect.
+func partlyDone(refusal cluster.WriteResult, step int) cluster.WriteResult {
+	return cluster.WriteResult{
+		Outcome: cluster.Unknown, Code: refusal.Code, Mismatch: refusal.Code != 0 && !refusal.NotLeader,
+		Err: fmt.Errorf("step %d was refused: %w", step, failureOf(refusal)),
+	}
 }
 
 func failureOf(r cluster.WriteResult) error {
 	return cmp.Or(r.Err, fmt.Errorf("status %d: %s", r.Code, r.Body))
 }
 
-func (c *call) args(v variables) (args []string, err error) {
-	args = make([]string, len(c.Args))
-	for i := 0; i < len(args) && err == nil; i++ {
-		args[i], err = expand(c.Args[i], v)
-		v.seed *= 3 // equal templates draw different numbers
-	}
-	return args, err
-}
-
-func (a *adapter) call(ctx context.Context, c *call, v variables, timeout time.Duration, sent func()) (answer, cluster.WriteResult) {
-	if c.Method == "" {
-		return a.exchange(ctx, &c.Operation, v, timeout, sent)
-	}
-	args, err := c.args(v)
-	if err != nil {
-		return answer{}, cluster.WriteResult{Outcome: cluster.Refused, Err: err}
-	}
-	value, result := a.program.Call(ctx, v.Node, c.Method, args, sent)
-	return answer{text: string(value)}, result
-}
-
 // Invariants implements cycle.Auditor.
-func (a *adapter) Invariants() (all []history.Invariant) {
-	for _, name := range slices.Sorted(maps.Keys(a.service.Invariants)) {
-		i := a.service.Invariants[name]
-		all = append(all, history.Invariant{Name: name, Condition: strings.Join(strings.Fields(i.Result), " "), Eventually: i.When == eventually})
+func (a applicationAdapter) Invariants() (all []history.Invariant) {
+	for _, name := range slices.Sorted(maps.Keys(a.requests.invariants)) {
+		i := a.requests.invariants[name]
+		all = append(all, history.Invariant{Name: name, Condition: i.Condition(), Eventually: i.isEventual})
 	}
 	return all
 }
 
 // Evaluate implements cycle.Auditor.
-func (a *adapter) Evaluate(ctx context.Context, n cluster.NodeConfig, name string) history.Evaluation {
-	i, asked := a.service.Invariants[name], a.ledger.now()
-	got, r := a.call(ctx, &i.call, a.service.variables(n), defaultListTimeout, nil)
-	shown := cmp.Or(strings.TrimSpace(got.text), strings.TrimSpace(got.stderr), r.Body)
-	e := history.Evaluation{Detail: strings.ToValidUTF8(shown[:min(len(shown), maxShownResponse)], "")}
-	switch {
-	case bounded.Exceeded(r.Err):
-		e.Problem = r.Err.Error()
-	case i.Result == "" && r.Err == nil:
-		e.Holds = r.Outcome == cluster.Acknowledged
-	case r.Outcome != cluster.Acknowledged:
-		return history.Evaluation{Error: failureOf(r).Error()}
-	default:
-		var err error
-		if e.Holds, err = a.holds(i.Result, got, asked); err != nil {
-			e.Problem = err.Error()
-		}
+func (a applicationAdapter) Evaluate(ctx context.Context, n cluster.NodeConfig, name string) history.Evaluation {
+	r := a.requests.invariants[name].Request
+	asked := a.ledger.now()
+	got := a.do(ctx, r, request.Call{
+		Variables: a.topology.variables(n),
+		Lists:     func(condition string) (map[string]string, error) { return a.ledger.lists(condition, asked) },
+	})
+	shown := cmp.Or(strings.TrimSpace(got.Text), strings.TrimSpace(got.Stderr), got.Result.Body)
+	e := history.Evaluation{Holds: got.IsOK(), Detail: strings.ToValidUTF8(shown[:min(len(shown), maxShownResponse)], "")}
+	isBroken := request.IsFailure(got.Rejection)
+	if r.Condition() == "" { // the request itself must succeed
+		isBroken = request.IsFailure(got.Err())
 	}
-	return e
-}
-
-// holds accepts only true and false. A misspelled field gives null, which must not decide anything.
-func (a *adapter) holds(condition string, got answer, asked int) (bool, error) {
-	lists, err := a.ledger.lists(condition, asked)
-	if err != nil {
-		return false, err
+	if e.Holds || isBroken {
+		return e
 	}
-	results, err := findWith(condition, answer{text: string(asJSON(got.text))}, lists)
-	for _, result := range results {
-		if _, isBool := result.(bool); !isBool {
-			return false, fmt.Errorf("the result is %.100s, not true or false", toText(result))
-		}
+	isUndecidable := got.Rejection != nil && ctx.Err() == nil
+	if isUndecidable || bounded.Exceeded(got.Result.Err) {
+		e.Problem = got.Result.Err.Error()
+		return e
 	}
-	if err == nil && len(results) == 0 {
-		err = errors.New("there is no result: for a list that may be empty, write all(.items[]; CONDITION)")
-	}
-	return err == nil && !slices.Contains(results, false), err
+	return history.Evaluation{Error: failureOf(got.Result).Error()}
 }
 
 // Remembered implements cycle.Auditor.
-func (a *adapter) Remembered() int { return a.ledger.size() }
+func (a applicationAdapter) Remembered() int { return a.ledger.size() }
 
 // Forget implements cycle.Auditor.
-func (a *adapter) Forget() { a.ledger.clear() }
+func (a applicationAdapter) Forget() { a.ledger.clear() }

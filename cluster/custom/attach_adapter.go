@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/wait"
 )
@@ -32,24 +32,27 @@ var (
 )
 
 // Attached implements attach.Server.
-func (a *adapter) Attached() *attach.Service { return a.service.Attached() }
+func (a *adapter) Attached() *attach.Service {
+	if a.topology.attach == nil {
+		return nil
+	}
+	return attachedService(a.service, &mistakes{}) // Parse has reported them
+}
 
 // probeKey is read to probe a node. It is never written.
-func (a *adapter) probeKey() string { return a.service.Attach.Prefix + "-health" }
+func (a *adapter) probeKey() string { return a.topology.attach.Prefix + "-health" }
 
 // Health implements attach.Server.
 func (a *adapter) Health(ctx context.Context, n cluster.NodeConfig) error {
 	return a.probe(ctx, n, func(ctx context.Context) error {
-		if a.service.Read != nil {
+		if a.requests.read != nil {
 			_, _, err := a.read(ctx, n, a.probeKey())
 			return err
 		}
-		v := a.service.variables(n)
-		v.Prefix, v.Page = a.probeKey(), 1
-		got, err := a.send(ctx, a.service.ReadAll, v, nil)
-		if err == nil {
-			_, err = a.service.ReadAll.rows(got, v.Prefix)
-		}
+		v := a.topology.variables(n)
+		v.Prefix = a.probeKey()
+		v.Page = 1
+		_, err := rowsOf(ctx, a.do(ctx, a.requests.readAll, request.Call{Variables: v}), v.Prefix)
 		return err
 	})
 }
@@ -70,31 +73,22 @@ func (a *clientAdapter) Health(ctx context.Context, n cluster.NodeConfig) error 
 
 // probe sends attach.health, or else node.ready, or else a read. An open port alone says little: that of a frozen process is open too.
 func (a *adapter) probe(ctx context.Context, n cluster.NodeConfig, read func(context.Context) error) error {
-	node, _ := a.service.node(n.Index)
-	serves, s := a.service.roles.Of(n.Index).Serves, (*step)(node.Ready)
+	_, path := a.topology.node(n.Index)
+	serves := a.topology.roles.Of(n.Index).Serves
+	check := a.requests.starts[path].ready
 	if serves {
-		s = cmp.Or(a.service.Attach.Health, s)
+		check = cmp.Or(a.requests.health, check)
 	}
-	ctx, cancel := withLimit(ctx, cmp.Or(cmp.Or(s, &step{}).Timeout, attach.ProbeTimeout))
+	if check != nil {
+		return a.do(ctx, check, request.Call{Variables: a.topology.variables(n), Timeout: attach.ProbeTimeout}).Err()
+	}
+	reader := cmp.Or(a.requests.read, a.requests.readAll)
+	ctx, cancel := request.WithTimeout(ctx, attach.ProbeTimeout)
 	defer cancel()
-	switch {
-	case s != nil:
-		return a.clientStep(ctx, s, a.service.variables(n))
-	case serves && (a.service.readsKeys() || a.service.ReadAll != nil):
+	if serves && (reader != nil || a.driver != nil) {
 		return read(ctx)
 	}
 	return cluster.CheckListening(ctx, n.Address())
-}
-
-// probeURL returns the URL of a node's health check if that is a plain GET without variables, or else "".
-func (d *Definition) probeURL(v variables) string {
-	node, _ := d.node(v.Node)
-	o := cmp.Or(d.Attach.Health, (*step)(node.Ready), &step{}).operation()
-	origin, secure := d.origin(o, v)
-	if path, isGet := strings.CutPrefix(o.Request, "GET "); isGet && secure == nil && d.roles.Of(v.Node).Serves && len(o.OK) == 0 && !strings.Contains(path, "{{") {
-		return origin + strings.TrimSpace(path)
-	}
-	return ""
 }
 
 // keyStore lists and deletes the keys of a service. A function is nil if the service cannot do it.
@@ -107,14 +101,12 @@ type keyStore struct {
 // RemoveKeys implements attach.Server.
 func (a *adapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConfig, prefix string, _ ...string) error {
 	store := keyStore{leader: a.Leader, list: a.listKeys}
-	if a.service.Delete != nil {
+	if a.requests.delete != nil {
 		store.delete = a.Delete
 	}
 	err := a.removeKeys(ctx, store, nodes, prefix)
 	if err == nil {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		maps.DeleteFunc(a.written, func(namespace string, _ map[string]int) bool { return strings.HasPrefix(namespace, prefix) })
+		a.forgetKeys(prefix)
 	}
 	return err
 }
@@ -136,37 +128,13 @@ func (a *clientAdapter) RemoveKeys(ctx context.Context, nodes []cluster.NodeConf
 	return a.removeKeys(ctx, store, nodes, prefix)
 }
 
-// listKeys returns the keys of a node that begin with a prefix.
-func (a *adapter) listKeys(ctx context.Context, n cluster.NodeConfig, prefix string) (ids []string, err error) {
-	prefixes := []string{prefix}
-	if a.service.ReadAll == nil {
-		a.mu.Lock()
-		prefixes = nil
-		for namespace := range a.written {
-			if strings.HasPrefix(namespace, prefix) {
-				prefixes = append(prefixes, namespace+separator)
-			}
-		}
-		a.mu.Unlock()
-	}
-	for _, prefix := range prefixes {
-		rows, _, err := a.readRows(ctx, n, prefix)
-		if err != nil {
-			return nil, err
-		}
-		for _, row := range rows {
-			ids = append(ids, row.ID)
-		}
-	}
-	return ids, nil
-}
-
 // removeKeys deletes keys until no node lists any, or until that makes no progress.
 func (a *adapter) removeKeys(ctx context.Context, store keyStore, nodes []cluster.NodeConfig, prefix string) error {
-	if a.service.Attach.Cleanup == nil && (store.list == nil || store.delete == nil) {
+	if a.requests.cleanup == nil && (store.list == nil || store.delete == nil) {
 		return errNoRemoval
 	}
-	fewest, deadline := -1, time.Now().Add(removalPatience)
+	fewest := -1
+	deadline := time.Now().Add(removalPatience)
 	ticks := time.Tick(removalInterval)
 	for {
 		found, err := a.sweep(ctx, store, nodes, prefix)
@@ -174,7 +142,8 @@ func (a *adapter) removeKeys(ctx context.Context, store keyStore, nodes []cluste
 			return nil
 		}
 		if found > 0 && (fewest < 0 || found < fewest) {
-			fewest, deadline = found, time.Now().Add(removalPatience)
+			fewest = found
+			deadline = time.Now().Add(removalPatience)
 		}
 		if time.Now().After(deadline) {
 			return cmp.Or(err, fmt.Errorf("the nodes still list %d of them", found))
@@ -190,24 +159,25 @@ func (a *adapter) removeKeys(ctx context.Context, store keyStore, nodes []cluste
 func (a *adapter) sweep(ctx context.Context, store keyStore, nodes []cluster.NodeConfig, prefix string) (found int, err error) {
 	leader, _ := store.leader(ctx, nodes) // without one, any node may pass the request on
 	isCleaned := false
-	for _, i := range a.service.roles.Serving(len(nodes)) {
+	for _, i := range a.topology.roles.Serving(len(nodes)) {
 		writer := nodes[i]
-		if leader >= 0 && a.service.roles.Of(leader).Serves {
+		if leader >= 0 && a.topology.roles.Of(leader).Serves {
 			writer = nodes[leader]
 		}
 		var problem error
-		if cleanup := a.service.Attach.Cleanup; cleanup != nil && !isCleaned {
-			v := a.service.variables(writer)
+		if cleanup := a.requests.cleanup; cleanup != nil && !isCleaned {
+			v := a.topology.variables(writer)
 			v.Prefix = prefix
-			limited, cancel := withLimit(ctx, cmp.Or(cleanup.Timeout, removalPatience))
-			if problem = a.clientStep(limited, cleanup, v); problem != nil {
+			problem = a.do(ctx, cleanup, request.Call{Variables: v}).Err()
+			if problem != nil {
 				problem = fmt.Errorf("attach.cleanup: %w", problem)
 			}
-			cancel()
 			isCleaned = problem == nil
 		}
 		count, deleteErr := a.deleteListed(ctx, store, nodes[i], writer, prefix)
-		if found, problem = found+count, cmp.Or(problem, deleteErr); problem != nil && err == nil {
+		found = found + count
+		problem = cmp.Or(problem, deleteErr)
+		if problem != nil && err == nil {
 			err = fmt.Errorf("node %d: %w", i, problem)
 		}
 	}
@@ -219,7 +189,7 @@ func (a *adapter) deleteListed(ctx context.Context, store keyStore, lister, writ
 	if store.list == nil {
 		return 0, nil
 	}
-	limited, cancel := withLimit(ctx, max(cmp.Or(a.service.ReadAll, &Operation{}).Timeout, removalPatience))
+	limited, cancel := request.WithTimeout(ctx, max(a.requests.readAll.Spec().Timeout, removalPatience))
 	defer cancel()
 	ids, err := store.list(limited, lister, prefix)
 	if store.delete == nil {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/sys/each"
 )
@@ -52,7 +53,7 @@ func (a *attachment) selectionPath() string {
 }
 
 // completeSelection finds the mistakes of compose and kubernetes, and fills in placeholders for their nodes.
-func (d *Definition) completeSelection(m *mistakes) {
+func completeSelection(d *Definition, m *mistakes) {
 	a := d.Attach
 	if a.selectionPath() == "" {
 		return
@@ -90,11 +91,8 @@ func (a *attachment) setNodes(found attach.Discovery) {
 	}
 }
 
-// WithDiscovery returns the description with the nodes that its selection under attach has found. They may be nil.
-func (d *Definition) WithDiscovery(found *attach.Discovery) (*Definition, error) {
-	if found == nil || d.Attach == nil || d.Attach.selectionPath() == "" {
-		return d, nil
-	}
+// withMembers returns a copy of a description whose nodes are the members that its selection has found.
+func withMembers(d *Definition, found *attach.Discovery) (*Definition, error) {
 	changed, a, m := *d, *d.Attach, &mistakes{source: d.source}
 	changed.Attach, a.discovery = &a, new(*found)
 	names := each.Map(found.Members, func(member attach.Member) string { return member.Name })
@@ -107,18 +105,19 @@ func (d *Definition) WithDiscovery(found *attach.Discovery) (*Definition, error)
 		m.add(a.selectionPath(), "it finds a node twice: %s", strings.Join(names, ", "))
 	default:
 		if d.Roles != nil {
-			a.discovery.Members = d.inRoleOrder(m, found.Members)
+			a.discovery.Members = inRoleOrder(d, m, found.Members)
 		}
 		a.setNodes(*a.discovery)
+		t := newTopology(d)
 		for i := range a.Nodes {
-			changed.completeAttachedNode(m, i)
+			completeAttachedNode(&changed, t, m, i)
 		}
 	}
 	return &changed, d.redact(m.err())
 }
 
 // inRoleOrder gives each role the members of the service with its name. The others fill the remaining places in their order.
-func (d *Definition) inRoleOrder(m *mistakes, members []attach.Member) []attach.Member {
+func inRoleOrder(d *Definition, m *mistakes, members []attach.Member) []attach.Member {
 	namedAs := func(node int) func(attach.Member) bool {
 		role := strings.ReplaceAll(d.roles.Of(node).Name, "-", "_")
 		return func(member attach.Member) bool { return strings.ReplaceAll(member.Service, "-", "_") == role }
@@ -142,7 +141,7 @@ func (d *Definition) inRoleOrder(m *mistakes, members []attach.Member) []attach.
 }
 
 // completeContainer names a container, and gives it a nominal address unless it has one.
-func (d *Definition) completeContainer(m *mistakes, index int) {
+func completeContainer(d *Definition, t *topology, m *mistakes, index int) {
 	n := &d.Attach.Nodes[index]
 	if n.pod == nil && d.Attach.controlOf(index).Container == "" {
 		return
@@ -153,8 +152,8 @@ func (d *Definition) completeContainer(m *mistakes, index int) {
 	if n.isForwarded = n.Address == ""; !n.isForwarded {
 		return
 	}
-	section, path := d.node(index)
-	if _, hasPort := m.positions[path+".port"]; !hasPort && d.isFirst(index) {
+	section, path := t.node(index)
+	if _, hasPort := m.positions[path+".port"]; !hasPort && t.isFirst(index) {
 		m.add(path+".port", "it is missing: it is the port in the container at which clients reach the node")
 	}
 	host := fmt.Sprintf("node%d.%.4x", index, sha256.Sum256([]byte(d.Attach.controlOf(index).Container))) // runs claim a node by its address
@@ -164,37 +163,6 @@ func (d *Definition) completeContainer(m *mistakes, index int) {
 		host = n.Name
 	}
 	n.Address = net.JoinHostPort(host, strconv.Itoa(section.Port))
-}
-
-// addSelection checks the selection of a service, and adds it.
-func (d *Definition) addSelection(m *mistakes, s *attach.Service) {
-	a := d.Attach
-	check := func(ok bool, key, format string, args ...any) {
-		if !ok {
-			m.add(a.selectionPath()+"."+key, format, args...)
-		}
-	}
-	s.Discovery = a.discovery
-	if k := a.Kubernetes; k != nil {
-		selectors := k.Selectors
-		if len(selectors) == 0 {
-			selectors = []string{k.Selector}
-		}
-		check(k.Selector == "" || len(k.Selectors) == 0, "selectors", "give selector or selectors, not both")
-		isBlank := func(text string) bool { return strings.Trim(text, ", \t\n") == "" }
-		check(!slices.ContainsFunc(selectors, isBlank), "selector", "it is missing: it names the labels of the pods, such as app=etcd")
-		for key, name := range map[string]string{"namespace": k.Namespace, "agent_namespace": k.AgentNamespace, "container": k.Container} {
-			check(validLabel.MatchString(name), key, "%q must have up to 63 small letters, digits and dashes", name)
-		}
-		found := cmp.Or(a.discovery, &attach.Discovery{Context: k.Context, Namespace: k.Namespace})
-		s.Kubernetes = &attach.Kubernetes{
-			Context: found.Context, Namespace: found.Namespace, Selectors: selectors, Container: k.Container,
-			AgentImage: k.AgentImage, AgentNamespace: k.AgentNamespace,
-		}
-	} else if c := a.Compose; c != nil {
-		check(validContainer.MatchString(c.Project), "project", "%q must be the name of a project, as docker compose ls prints it", c.Project)
-		s.Compose = &attach.Compose{Project: c.Project, Services: c.Services, Host: cmp.Or(d.attached(0), &attachedNode{}).Host}
-	}
 }
 
 // addContainerDefaults adds the commands of Docker that a node lacks.
@@ -211,7 +179,7 @@ func addContainerDefaults(n *attach.Node) {
 }
 
 // shiftPorts replaces the ports of a container by those that are forwarded to them.
-func shiftPorts(v *variables) {
+func shiftPorts(v *expand.Variables) {
 	_, text, _ := net.SplitHostPort(v.Address)
 	port, _ := strconv.Atoi(text) // the lab or completeAttach has written it
 	for name, own := range v.Ports {

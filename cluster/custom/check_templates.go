@@ -1,72 +1,79 @@
 package custom
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
+	"slices"
 
-	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/internal/sys/image"
 )
 
 // exampleDir is the folder of the node with which templates are tried.
 const exampleDir = "/node-folder"
 
-func (d *Definition) exampleNode() cluster.NodeConfig {
-	n := cluster.NodeConfig{Dir: exampleDir}
-	if d.attached(0) != nil {
-		for _, attached := range d.Attach.Nodes {
-			n.Addresses = append(n.Addresses, attached.Address)
-		}
-		return n
-	}
-	for i := range cmp.Or(d.roles.Size(), min(max(3, d.Defaults.Nodes), maxExampleNodes)) {
-		n.Addresses = append(n.Addresses, fmt.Sprintf("10.0.0.%d", i+1))
-	}
-	return n
-}
-
 const maxExampleNodes = 64
 
-// checkTemplates expands all templates but those of faults.
-func (d *Definition) checkTemplates(m *mistakes) {
-	d.checkImages(m)
-	n := d.exampleNode()
-	v := d.variables(n)
-	for name, o := range d.operations() {
-		if o != nil {
-			m.checkOperationTemplates(name, o, v)
-		}
+// checkTemplates expands the templates of nodes and of requests for keys and queues.
+func checkTemplates(s *service, m *mistakes) {
+	t := s.topology
+	r := s.requests
+	checkImages(s, m)
+	n := t.exampleNode()
+	v := t.variables(n)
+	checkSteps(m, v, present(r.write, r.delete, r.swap, r.read, r.readAll, r.leader))
+	checkSteps(m, v, present(r.declare, r.produce, r.poll, r.commit, r.health, r.cleanup))
+	for _, start := range r.starts {
+		checkSteps(m, v, present(start.formCluster, start.ready))
 	}
-	for key, text := range cmp.Or(d.TLS, &tlsSettings{}).texts() {
+	for key, text := range s.tls.settings.texts() {
 		m.checkText("tls."+key, text, v)
 	}
-	if d.Client != nil && d.Client.Command != "" {
-		_, err := words(d.Client.Command, v)
+	if s.driver != nil && s.driver.Command != "" {
+		_, err := expand.Words(s.driver.Command, v)
 		m.addTemplate("client.command", err)
 	}
-	if d.Attach != nil {
-		d.attachedService(m)
+	if t.attach != nil {
+		attachedService(s, m)
 	}
-	for n.Index = range max(2, d.roles.Size()) { // conditions on .Node and .FirstStart take both branches
-		if n.Index < len(n.Addresses) {
-			n.HasRun = !d.isFirst(n.Index)
-			if len(d.Join) > 0 {
-				v := d.variables(n)
-				v.Replaced = true
-				d.checkStart(m, v)
-			}
-			d.checkStart(m, d.variables(n))
+	for n.Index = range min(max(2, t.roles.Size()), len(n.Addresses)) { // conditions on .Node and .FirstStart take both branches
+		n.HasRun = !t.isFirst(n.Index)
+		v := t.variables(n)
+		checkStart(s, m, v)
+		if len(r.join) > 0 {
+			v.Replaced = true
+			checkStart(s, m, v)
 		}
-		if n.HasRun = true; d.roles.Of(n.Index).Count == 1 {
-			d.checkStart(m, d.variables(n))
+		if t.roles.Of(n.Index).Count == 1 {
+			n.HasRun = true
+			checkStart(s, m, t.variables(n))
 		}
 	}
 }
 
-func (d *Definition) checkStart(m *mistakes, v variables) {
-	node, path := d.node(v.Node)
+// exampleValue stands for a value that is known only in a campaign. Arithmetic needs a number.
+const exampleValue = "1"
+
+// checkSteps expands the templates of requests, each with the values that those before it save.
+func checkSteps(m *mistakes, v expand.Variables, steps []*request.Request) {
+	for _, r := range steps {
+		findings := request.CheckTemplates(r, v)
+		if r.Place() == request.Init || r.Place() == request.Setup { // a command may be meant for other nodes
+			findings = slices.DeleteFunc(findings, func(f request.Finding) bool { return errors.Is(f.Err, expand.ErrBlank) })
+		}
+		m.addFindings(findings)
+		saved := map[string]any{}
+		for name := range r.Spec().Save {
+			saved[name] = exampleValue
+		}
+		v = v.WithSaved(saved)
+	}
+}
+
+func checkStart(s *service, m *mistakes, v expand.Variables) {
+	node, path := s.topology.node(v.Node)
 	if node.Command != "" {
-		_, err := words(node.Command, v)
+		_, err := expand.Words(node.Command, v)
 		m.addTemplate(path+".command", err)
 	}
 	for name, text := range node.Env {
@@ -75,35 +82,20 @@ func (d *Definition) checkStart(m *mistakes, v variables) {
 	for name, text := range node.Files {
 		m.checkText(path+".files."+name, text, v)
 	}
-	for name, s := range node.steps(path) {
-		if _, err := words(s.Command, v); s.Command == "" || !errors.Is(err, errBlank) {
-			m.checkOperationTemplates(name, s.operation(), v)
+	checkSteps(m, v, s.requests.starts[path].init)
+	checkSteps(m, v, s.requests.starts[path].setup)
+}
+
+func checkImages(s *service, m *mistakes) {
+	for path, n := range s.topology.sections {
+		switch name, err := s.launcher.imageName(n); {
+		case n.Image == "":
+		case s.topology.attach != nil:
+			m.add(path+".image", "attach describes an existing service: remove image or attach")
+		case err != nil:
+			m.addTemplate(path+".image", err)
+		case name == n.Image: // a var may get its value later
+			m.addTemplate(path+".image", image.CheckName(name))
 		}
-	}
-}
-
-func (m *mistakes) checkOperationTemplates(name string, o *Operation, v variables) {
-	m.checkText(name+".request", o.Request, v)
-	m.checkText(name+".body", o.Body, v)
-	for header, text := range o.Headers {
-		m.checkText(name+".headers."+header, text, v)
-	}
-	if o.Command != "" {
-		_, err := words(o.Command, v)
-		m.addTemplate(name+".command", err)
-	}
-}
-
-func (m *mistakes) checkText(key, text string, v variables) {
-	_, err := expand(text, v)
-	m.addTemplate(key, err)
-}
-
-// addTemplate adds the error of a template, unless it is nil.
-func (m *mistakes) addTemplate(key string, err error) {
-	if inText, ok := errors.AsType[*templateError](err); ok {
-		m.addInText(key, inText.line, err)
-	} else if err != nil {
-		m.add(key, "%w", err)
 	}
 }

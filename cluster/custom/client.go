@@ -26,11 +26,12 @@ const (
 )
 
 // completeRouting checks client.routing. A client with only this key describes the operations, and is no program.
-func (d *Definition) completeRouting(m *mistakes) {
+func completeRouting(d *Definition, m *mistakes) {
 	if _, isGiven := m.positions["client.routing"]; !isGiven || d.Client == nil {
 		return
 	}
-	if d.routing = d.Client.Routing; d.routing != driverRouting && d.routing != directRouting {
+	d.routing = d.Client.Routing
+	if d.routing != driverRouting && d.routing != directRouting {
 		m.add("client.routing", "%q must be %s or %s", d.routing, driverRouting, directRouting)
 	}
 	if *d.Client == (lastingClient{Routing: d.routing}) && (d.Write != nil || d.Operations != nil || d.Queue != nil && !d.Queue.usesClient()) {
@@ -39,7 +40,7 @@ func (d *Definition) completeRouting(m *mistakes) {
 }
 
 // checkClient finds the mistakes in client, except in its template.
-func (d *Definition) checkClient(m *mistakes) {
+func checkClient(d *Definition, m *mistakes) {
 	if d.Client == nil {
 		return
 	}
@@ -67,24 +68,24 @@ var (
 
 // Connect implements cluster.Connector.
 func (a *clientAdapter) Connect(ctx context.Context, nodes []cluster.NodeConfig, dir string) (func() error, error) {
-	d := a.service
-	addresses, v := d.variables(nodes[0]).Nodes, d.clientVariables(nodes)
-	command, err := d.words(d.Client.Command, v)
+	addresses := a.topology.variables(nodes[0]).Nodes
+	v := a.topology.clientVariables(nodes)
+	command, err := a.launcher.words(a.driver.Command, v)
 	if err == nil {
-		err = d.command(d.Client.Command, v).Err
+		err = a.launcher.command(a.driver.Command, v).Err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("client.command: %w", err)
 	}
 	a.program, err = client.Start(ctx, client.Config{
-		Command: command, Dir: d.folder, Addresses: addresses, WorkDir: dir, Timeout: cmp.Or(d.Client.Timeout, a.timeout),
+		Command: command, Dir: a.launcher.folder, Addresses: addresses, WorkDir: dir, Timeout: cmp.Or(a.driver.Timeout, a.timeout),
 		Node: func(name string) (int, bool) { return a.named(nodes, name) },
 	})
 	if err != nil {
 		return nil, err
 	}
-	methods := d.methods()
-	if d.Queue.usesClient() {
+	methods := a.requests.methods()
+	if a.log.usesClient() {
 		methods = append(methods, client.LogOperations()...)
 	}
 	for _, method := range methods {
@@ -102,17 +103,17 @@ func (a *clientAdapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	if err := a.adapter.Ready(ctx, n); err != nil {
 		return err
 	}
-	if !a.program.Offers("ready") || !a.service.roles.Of(n.Index).Serves {
+	if !a.program.Offers("ready") || !a.topology.roles.Of(n.Index).Serves {
 		return nil
 	}
-	a.report(a.service.variables(n), "ready of the client")
+	a.report(a.topology.variables(n), "ready of the client")
 	// A driver needs much more work for an attempt than a request does.
 	return cluster.Await(ctx, setupInterval, func(ctx context.Context) error { return a.program.Ready(ctx, n.Index) })
 }
 
 // Leader implements cluster.System.
 func (a *clientAdapter) Leader(ctx context.Context, nodes []cluster.NodeConfig) (int, error) {
-	if a.service.Leader != nil || !a.program.Offers("leader") {
+	if a.requests.leader != nil || !a.program.Offers("leader") {
 		return a.adapter.Leader(ctx, nodes)
 	}
 	return a.findLeader(ctx, nodes, askTimeout, func(ctx context.Context, n cluster.NodeConfig) (string, error) {

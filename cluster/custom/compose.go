@@ -1,14 +1,12 @@
 package custom
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"chaosctl/cluster/custom/internal/compose"
 	"chaosctl/cluster/system"
@@ -41,11 +39,8 @@ type Inputs struct {
 	Services string            // from Definition.Services; the files are then not read
 }
 
-// Services returns the services of the Compose file for Inputs, without the values of secret vars. It is empty without such a file.
-func (d *Definition) Services() string { return cmp.Or(d.Compose, &composeSection{}).stored }
-
 // loadCompose turns the services into roles. It reports whether that worked, or was not needed.
-func (d *Definition) loadCompose(m *mistakes, in Inputs) bool {
+func loadCompose(d *Definition, m *mistakes, in Inputs) bool {
 	c := d.Compose
 	if c == nil {
 		return true
@@ -59,7 +54,7 @@ func (d *Definition) loadCompose(m *mistakes, in Inputs) bool {
 	var err error
 	if c.stored = in.Services; c.stored == "" {
 		c.project, err = compose.Load(compose.Options{
-			Folder: d.folder, Files: c.Files, Profiles: c.Profiles, Ignore: c.Ignore, Skip: c.Skip, Values: d.composeValues(in.Set),
+			Folder: d.folder, Files: c.Files, Profiles: c.Profiles, Ignore: c.Ignore, Skip: c.Skip, Values: composeValues(d, in.Set),
 		})
 		c.stored = c.project.Encode()
 	}
@@ -67,19 +62,19 @@ func (d *Definition) loadCompose(m *mistakes, in Inputs) bool {
 		c.project, err = compose.Decode(c.stored, d.folder, nil)
 	}
 	if joined.Map(err, func(one error) error { m.add("compose", "%w", one); return one }) == nil {
-		d.addServices(m)
+		addServices(d, m)
 	}
 	return len(m.all) == 0
 }
 
 // composeValues returns the values of variables in the Compose file. The var tag also sets TAG.
-func (d *Definition) composeValues(set map[string]string) map[string]string {
+func composeValues(d *Definition, set map[string]string) map[string]string {
 	values := map[string]string{}
 	maps.Copy(values, set)
-	for _, s := range d.settings() {
+	for _, s := range settingsOf(d) {
 		value, isSet := set[s.Name]
 		if !isSet && !s.Secret {
-			value = d.varsAsParams()[s.Name].value() // a campaign reports a missing source
+			value = varsAsParams(d)[s.Name].value() // a campaign reports a missing source
 			if read, err := (secret.Source{Name: s.Name, Env: s.Env, File: s.File}).Read(); err == nil && s.Env+s.File != "" {
 				value = read
 			}
@@ -93,7 +88,7 @@ func (d *Definition) composeValues(set map[string]string) map[string]string {
 }
 
 // revealSecrets gives the containers of a copied definition the values of its secret vars.
-func (d *Definition) revealSecrets() {
+func revealSecrets(d *Definition) {
 	secrets := map[string]string{}
 	for name, v := range d.Vars {
 		if v.Secret && v.Default != nil {
@@ -112,7 +107,7 @@ func (d *Definition) revealSecrets() {
 }
 
 // describeCompose adds the variables, builds and notes of the Compose file.
-func (d *Definition) describeCompose(k *system.Kind) {
+func describeCompose(d *Definition, t *topology, k *system.Kind) {
 	if d.Compose == nil {
 		return
 	}
@@ -122,7 +117,7 @@ func (d *Definition) describeCompose(k *system.Kind) {
 			k.Settings = append(k.Settings, system.Setting{Name: name, Help: "a variable of the Compose file"})
 		}
 	}
-	k.Notes = slices.Concat(p.Notes, d.serviceNotes())
+	k.Notes = slices.Concat(p.Notes, serviceNotes(t))
 	for _, s := range p.Services {
 		if d.Compose.isJob(s.Name) && !slices.Contains(k.Images, s.Image) {
 			k.Images = append(k.Images, s.Image)
@@ -138,34 +133,4 @@ func (d *Definition) describeCompose(k *system.Kind) {
 		}
 		return nil
 	}
-}
-
-// Aliases returns the host names of each node, or nil without a Compose file. The sandbox serves them by DNS.
-func (a *adapter) Aliases() (all [][]string) {
-	for node := 0; a.service.Compose != nil && node < a.service.roles.Size(); node++ {
-		all = append(all, a.service.aliases(node))
-	}
-	return all
-}
-
-func (d *Definition) aliases(node int) []string {
-	name := d.roles.Of(node).Name
-	if d.Compose == nil || name == "" {
-		return nil
-	}
-	return d.Compose.project.HostNames(name, slices.Index(d.roles.Members(name), node))
-}
-
-// ReliesOnRestart reports whether a node has a restart policy, so that a new cluster repeats its start.
-func (a *adapter) ReliesOnRestart(node int) bool {
-	c, r := a.service.Compose, a.service.roles.Of(node)
-	return r.Restarts || c != nil && c.project.Service(r.Name).Restarts
-}
-
-// StopGrace returns the stop_grace_period of a node, or 0.
-func (a *adapter) StopGrace(node int) time.Duration {
-	if c := a.service.Compose; c != nil {
-		return c.project.Service(a.service.roles.Of(node).Name).StopGrace
-	}
-	return 0
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/custom/internal/compose"
+	"chaosctl/cluster/custom/internal/suggest"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/each"
@@ -16,10 +17,10 @@ import (
 )
 
 // addServices makes a role of each service that is no job. The keys under roles win over the Compose file.
-func (d *Definition) addServices(m *mistakes) {
+func addServices(d *Definition, m *mistakes) {
 	c := d.Compose
 	d.Name = cmp.Or(d.Name, c.project.Name)
-	d.checkServiceNames(m)
+	checkServiceNames(d, m)
 	services := slices.DeleteFunc(slices.Clone(c.project.Services), func(s compose.Service) bool { return c.isJob(s.Name) })
 	isOneStore := !slices.ContainsFunc(services, func(s compose.Service) bool { return family(s) != family(services[0]) })
 	stated := slices.Collect(maps.Values(d.Roles))
@@ -34,7 +35,7 @@ func (d *Definition) addServices(m *mistakes) {
 	}
 	d.Roles = roles
 	for _, s := range services {
-		d.relate(m, s)
+		relateRole(d, m, s)
 	}
 	if nodes > maxRoleNodes {
 		m.add("compose", "the services have %d containers, and the limit is %d: lower replicas, or list services under compose.skip", nodes, maxRoleNodes)
@@ -45,7 +46,7 @@ func (d *Definition) addServices(m *mistakes) {
 	}
 }
 
-func (d *Definition) checkServiceNames(m *mistakes) {
+func checkServiceNames(d *Definition, m *mistakes) {
 	c := d.Compose
 	names := each.Map(c.project.Services, func(s compose.Service) string { return s.Name })
 	for _, name := range names {
@@ -55,12 +56,12 @@ func (d *Definition) checkServiceNames(m *mistakes) {
 	}
 	for _, name := range c.Jobs {
 		if !slices.Contains(names, name) {
-			m.add("compose.jobs", "no service %q runs%s", name, suggestName(names, name))
+			m.add("compose.jobs", "no service %q runs%s", name, suggest.Declared(names, name))
 		}
 	}
 	for name := range d.Roles {
 		if !slices.Contains(names, name) {
-			m.add("roles."+name, "no such service runs%s", suggestName(names, name))
+			m.add("roles."+name, "no such service runs%s", suggest.Declared(names, name))
 		} else if c.isJob(name) {
 			m.add("roles."+name, "this service is a job, which runs once and is no node: remove it here")
 		}
@@ -87,8 +88,8 @@ func (c *composeSection) fill(m *mistakes, r *role, s compose.Service) {
 	}
 }
 
-// relate sets the keys of a role that depend on other roles.
-func (d *Definition) relate(m *mistakes, s compose.Service) {
+// relateRole sets the keys of a role that depend on other roles.
+func relateRole(d *Definition, m *mistakes, s compose.Service) {
 	r, p := d.Roles[s.Name], d.Compose.project
 	var peers []string
 	for _, other := range p.Services {
@@ -121,34 +122,14 @@ func (c *composeSection) container(service string) container.Spec {
 }
 
 // serviceNotes says what a reader of the results must know about the roles.
-func (d *Definition) serviceNotes() (notes []string) {
-	for _, r := range d.roles {
-		if limit, _ := d.diskLimit(r); limit != "" {
+func serviceNotes(t *topology) (notes []string) {
+	for _, r := range t.roles {
+		if limit, _ := t.diskLimit(r); limit != "" {
 			notes = append(notes, limit)
 		}
-		if own := history.NodeName(d.roles.Members(r.Name)[0]); regexp.MustCompile(`^node\d+$`).MatchString(r.Name) && own != r.Name {
+		if own := history.NodeName(t.roles.Members(r.Name)[0]); regexp.MustCompile(`^node\d+$`).MatchString(r.Name) && own != r.Name {
 			notes = append(notes, fmt.Sprintf("the service %s is %s where results number the nodes", r.Name, own))
 		}
 	}
 	return notes
-}
-
-// DiskLimit names the data of a node that disk faults spare, or returns "".
-func (a *adapter) DiskLimit(node int) (limit string, hasOwnVolume bool) {
-	return a.service.diskLimit(a.service.roles.Of(node))
-}
-
-func (d *Definition) diskLimit(r history.Role) (limit string, hasOwnVolume bool) {
-	var shared []string
-	for _, m := range cmp.Or(d.Roles[r.Name], &role{}).container.Mounts {
-		if r.HoldsData && !m.ReadOnly && (m.Kind == container.SharedVolume || m.Kind == container.SharedBind) {
-			shared = append(shared, m.Target)
-		}
-		hasOwnVolume = hasOwnVolume || m.Kind == container.Volume
-	}
-	if len(shared) == 0 {
-		return "", hasOwnVolume
-	}
-	return fmt.Sprintf("%s shares %s with other containers, so disk faults do not test the data there: to test it, list them under compose.skip",
-		r.Name, strings.Join(shared, ", ")), hasOwnVolume
 }

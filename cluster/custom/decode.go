@@ -10,6 +10,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+
+	"chaosctl/cluster/custom/internal/suggest"
 )
 
 // decoder fills a definition. Unlike the YAML package, it keeps texts such as 0644 and 1.10 as they are written, and explains mistakes
@@ -114,7 +116,7 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 		*value = number
 	case *Guarantees:
 		d.guarantees(path, node, value)
-	case *[]step:
+	case *[]Operation:
 		*value = d.steps(path, node)
 	case *[]callStep:
 		*value = d.callSteps(path, node)
@@ -151,12 +153,12 @@ func (d *decoder) named(path string, node ast.Node, target reflect.Value) {
 }
 
 // steps returns one step, or a list of them.
-func (d *decoder) steps(path string, node ast.Node) []step {
+func (d *decoder) steps(path string, node ast.Node) []Operation {
 	elements := []ast.Node{node}
 	if sequence, isSequence := node.(*ast.SequenceNode); isSequence {
 		elements = sequence.Values
 	}
-	all := make([]step, len(elements))
+	all := make([]Operation, len(elements))
 	for i, element := range elements {
 		name := stepName(path, i, all)
 		if name != path {
@@ -203,9 +205,12 @@ func (d *decoder) section(path string, node ast.Node, target reflect.Value) {
 			d.decode(path, value, field)
 			return
 		}
-		hint := suggest(keys, key)
+		hint := suggest.Nearest(keys, key)
 		if node, exists := fields["node"]; exists && node.Kind() == reflect.Struct && slices.Contains(keysOf(node.Type()), key) {
 			hint = "indent it under node"
+		}
+		if _, isRequest := fields["request"]; isRequest && key == "retries" {
+			hint = "only a whole operation under operations has it; checked changes such as write are sent once"
 		}
 		d.addAt(d.position(path), "", "unknown key %q: %s", key, hint)
 	})

@@ -4,17 +4,22 @@ package custom
 import (
 	"cmp"
 	"maps"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/internal/input/reserved"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
 )
 
-// Definition describes a replicated key-value service. Texts with {{.Name}} are templates: see variables.
+// Definition describes a replicated key-value service. Texts with {{.Name}} are templates.
 type Definition struct {
 	Name       string     `yaml:"name"`
 	Node       Node       `yaml:"node"`
@@ -44,9 +49,9 @@ type Definition struct {
 
 	Queue *logSection `yaml:"queue"`
 
-	Actions map[string]*step `yaml:"actions"`
-	Leave   []step           `yaml:"leave"` // another node removes a member
-	Join    []step           `yaml:"join"`  // another node adds it again
+	Actions map[string]*Operation `yaml:"actions"`
+	Leave   []Operation           `yaml:"leave"` // another node removes a member
+	Join    []Operation           `yaml:"join"`  // another node adds it again
 
 	roles      history.Roles      // Roles in the order of their nodes
 	routing    string             // Client.Routing
@@ -72,8 +77,8 @@ type Node struct {
 
 	Ports map[string]int `yaml:"ports"` // further ports by name
 	User  string         `yaml:"user"`  // of the command, init and setup
-	Init  []step         `yaml:"init"`  // commands before the first start of each node
-	Setup []step         `yaml:"setup"` // steps on node 0 of a new cluster, once all nodes are ready
+	Init  []Operation    `yaml:"init"`  // commands before the first start of each node
+	Setup []Operation    `yaml:"setup"` // steps on node 0 of a new cluster, once all nodes are ready
 
 	Image string `yaml:"image"` // of a container, in which the command and the steps run
 
@@ -83,29 +88,12 @@ type Node struct {
 	awaitsExposedPort bool // only its image knows its port
 }
 
-// Operation is an HTTP request or a command, and the meaning of its answers.
-type Operation struct {
-	Request string            `yaml:"request"` // method and path, such as PUT /keys/{{.Key}}
-	Headers map[string]string `yaml:"headers"`
-	Body    string            `yaml:"body"`
-	Command string            `yaml:"command"`
+// Operation is an HTTP request, a command or a method of the persistent client, and the meaning of its responses. It has a field for
+// each key in docs/reference/requests.md, such as Request, Headers, Body, Command, Timeout, OK, NotFound, Expect and Result.
+type Operation request.Spec
 
-	Port    string        `yaml:"port"` // of the request: a name from node.ports, or a number
-	TLS     *bool         `yaml:"tls"`  // whether the request uses HTTPS; by default, if the definition has tls
-	Timeout time.Duration `yaml:"timeout"`
-
-	// Answers: status codes or exit codes such as 200 or 2xx, or words in the answer. An answer that no list has is unknown.
-	OK        []string `yaml:"ok"`
-	Refused   []string `yaml:"refused"`    // it had no effect
-	NotFound  []string `yaml:"not_found"`  // there is no such key
-	NotLeader []string `yaml:"not_leader"` // another node accepts changes; clients ask for the leader
-	Mismatch  []string `yaml:"mismatch"`   // of swap: the key has another value
-	Unknown   []string `yaml:"unknown"`    // it may have taken effect
-
-	Result  string `yaml:"result"`  // a jq program that finds the result in a JSON answer
-	Next    string `yaml:"next"`    // of read_all: a jq program that finds the next page, for {{.Next}} or as a path
-	Version string `yaml:"version"` // a jq program that finds the version of a row: in the answer, or in each row of read_all
-}
+// setText implements shortForm.
+func (o *Operation) setText(text string) { *o = Operation(request.FromText(text)) }
 
 // Guarantees says what the service promises. Campaigns check it.
 type Guarantees struct {
@@ -134,130 +122,104 @@ const (
 
 const defaultPort = 8080
 
-// operations returns the operations of a definition by the names of their keys.
-func (d *Definition) operations() map[string]*Operation {
-	all := map[string]*Operation{
-		"write": d.Write, "read": d.Read, "read_all": d.ReadAll, "delete": d.Delete, "leader": d.Leader, "swap": d.Swap,
+// Kind returns the described service for a registry.
+func (d *Definition) Kind() system.Kind { return kindOf(d) }
+
+// Open returns an adapter for the service. The timeout limits the wait for the answer to a change.
+func (d *Definition) Open(timeout time.Duration) cluster.System {
+	return withCapabilities(newAdapter(compile(d), timeout))
+}
+
+// FaultKinds returns the described faults for a registry. Names that are taken are mistakes.
+func (d *Definition) FaultKinds(taken []string) ([]fault.Kind, error) {
+	m := &mistakes{source: d.source}
+	s := compile(d)
+	var kinds []fault.Kind
+	for _, name := range slices.Sorted(maps.Keys(d.Faults)) {
+		if slices.Contains(taken, name) {
+			m.add("faults."+name, "another fault has this name: rename yours, such as to my_%s", name)
+		}
+		kinds = append(kinds, faultKind(s, name, d.Faults[name]))
 	}
-	maps.Copy(all, d.Queue.operations())
-	for path, n := range d.nodes() {
-		all[path+".ready"], all[path+".form_cluster"] = n.Ready, n.FormCluster
+	for name := range d.Actions {
+		if _, isFault := d.Faults[name]; isFault || slices.Contains(taken, name) || reserved.Faults.GivesWay(name) {
+			m.add("actions."+name, "a fault has this name: rename the action, such as to my_%s", name)
+		}
 	}
-	if d.Attach != nil {
-		all["attach.health"], all["attach.cleanup"] = d.Attach.Health.operation(), d.Attach.Cleanup.operation()
+	return kinds, m.err()
+}
+
+// Attached returns the service if it runs already, or else nil.
+func (d *Definition) Attached() *attach.Service {
+	if d.Attach == nil {
+		return nil
 	}
-	return all
+	return attachedService(compile(d), &mistakes{source: d.source})
+}
+
+// Services returns the services of the Compose file for Inputs, without the values of secret vars. It is empty without such a file.
+func (d *Definition) Services() string { return cmp.Or(d.Compose, &composeSection{}).stored }
+
+// Locate returns the line and column of a key such as defaults.writes, as mistakes have them, if the file has that key.
+func (d *Definition) Locate(key string) (place string, ok bool) {
+	at, ok := d.source.positions[key]
+	return at.String(), ok
+}
+
+// With returns the definition with other values of its vars, and the mistakes that these cause in templates. It ignores other names.
+func (d *Definition) With(values map[string]string) (*Definition, error) {
+	changed, m := d.with(values), &mistakes{source: d.source}
+	checkTemplates(compile(changed), m)
+	err := changed.redact(m.err())
+	return changed, err
+}
+
+func (d *Definition) with(values map[string]string) *Definition {
+	changed := *d
+	changed.Vars = maps.Clone(d.Vars)
+	for name, p := range d.Vars {
+		if value, isSet := values[name]; isSet {
+			p.Default = &value
+			changed.Vars[name] = p
+		}
+	}
+	revealSecrets(&changed)
+	return &changed
+}
+
+// WithImages returns the definition with the folders of its unpacked images, by the names in Kind.Images.
+func (d *Definition) WithImages(folders map[string]string) *Definition {
+	changed := *d
+	changed.imageFolders = folders
+	return &changed
+}
+
+// WithDiscovery returns the description with the nodes that its selection under attach has found. They may be nil.
+func (d *Definition) WithDiscovery(found *attach.Discovery) (*Definition, error) {
+	if found == nil || d.Attach == nil || d.Attach.selectionPath() == "" {
+		return d, nil
+	}
+	return withMembers(d, found)
 }
 
 // readsKeys reports whether clients can read one key.
 func (d *Definition) readsKeys() bool { return d.Read != nil || d.Client != nil }
 
-// steps returns the steps of init and setup by their paths, given that of the node.
-func (n *Node) steps(path string) map[string]*step {
-	all := map[string]*step{}
-	for key, steps := range map[string][]step{path + ".init": n.Init, path + ".setup": n.Setup} {
-		for i := range steps {
-			all[stepName(key, i, steps)] = &steps[i]
-		}
-	}
-	return all
+// hasOnlyNodes reports whether the service can take faults, but no workload.
+func (d *Definition) hasOnlyNodes() bool {
+	return d.Attach != nil && d.Operations == nil && d.Queue == nil && d.Write == nil && d.Client == nil && !d.readsKeys() && d.ReadAll == nil
 }
 
-// complete sets defaults and finds the mistakes in a definition.
-func (d *Definition) complete(m *mistakes) {
-	check := func(ok bool, key, format string, args ...any) {
-		if !ok {
-			m.add(key, format, args...)
+// redact removes the values of secret vars from an error.
+func (d *Definition) redact(err error) error {
+	if err == nil {
+		return nil
+	}
+	values := secret.Values{}
+	for name, v := range d.Vars {
+		if v.Secret {
+			values[name] = v.value()
 		}
 	}
-	d.completePlacement(m)
-	d.completeRouting(m)
-	d.completeRoles(m)
-	for path, n := range d.nodes() {
-		d.completeNode(m, path, n)
-	}
-	d.completeAttach(m)
-	needsNoKeys := d.hasOnlyNodes() || (d.Operations != nil || d.Queue != nil) && d.Write == nil && d.Read == nil && d.ReadAll == nil && d.Delete == nil
-	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
-	check(d.readsKeys() || d.ReadAll != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
-	d.Name = cmp.Or(d.Name, "custom")
-	if _, err := words(d.Version, variables{}); d.Version != "" && err != nil {
-		m.add("version", "%w", err)
-	}
-	g := &d.Guarantees
-	if g.Consistency == "" {
-		g.Consistency = Eventual
-	}
-	check(g.Consistency != Linearizable || d.readsKeys(), "guarantees.consistency", "linearizable needs read, which reads one key")
-	_, hasCopies := m.positions["guarantees.copies"]
-	check(g.Copies > 0 || !hasCopies, "guarantees.copies", "%d must be at least 1", g.Copies)
-	if d.ReadAll != nil && d.ReadAll.NotFound == nil {
-		d.ReadAll.NotFound = []string{} // a 404 may also mean a wrong path, and then all keys would seem lost
-	}
-	for name, o := range d.operations() {
-		if o != nil {
-			d.checkOperation(m, name, o)
-		}
-	}
-	check(g.statement().Isolation == "" || d.Client != nil, "guarantees.isolation", "transactions need a client with txn")
-	d.checkClient(m)
-	d.checkSwap(m)
-	d.checkApplication(m)
-	d.checkQueue(m)
-	d.checkSettings(m)
-	d.checkTemplates(m)
-	d.checkFaults(m)
-	d.checkMaintenance(m)
-}
-
-// completeNode is complete for node or for a role.
-func (d *Definition) completeNode(m *mistakes, path string, n *Node) {
-	check := func(ok bool, key, format string, args ...any) {
-		if !ok {
-			m.add(path+"."+key, format, args...)
-		}
-	}
-	check(n.Command != "" || n.Image != "" || d.Attach != nil, "command", "it is missing: it is the command that starts a node")
-	if _, isGiven := m.positions[path+".port"]; !isGiven && d.Compose == nil {
-		n.Port = defaultPort
-	}
-	check(isPort(n.Port) || n.hasNoPort, "port", "%d must be from 1 to 65535", n.Port)
-	d.checkWithoutPort(m, path, n)
-	for name, port := range n.Ports {
-		checkIdentifier(m, path+".ports."+name, name)
-		check(isPort(port), "ports."+name, "%d must be from 1 to 65535", port)
-	}
-	check(n.ReadyTimeout >= 0, "ready_timeout", "%v must not be negative", n.ReadyTimeout)
-	for name := range n.Files {
-		check(filepath.IsLocal(name) && filepath.Clean(name) != ".", "files."+name, "it must be a path in the data folder of the node, without .. or / at its beginning")
-	}
-	for name, s := range n.steps(path) {
-		d.checkOperation(m, name, s.operation())
-		if s.Request != "" && strings.HasPrefix(name, path+".init") {
-			m.add(name, "the node does not run yet: give a command, or send the request in setup")
-		}
-	}
-}
-
-// checkOperation finds the mistakes in an operation, except in its templates.
-func (d *Definition) checkOperation(m *mistakes, name string, o *Operation) {
-	o.check(func(key, format string, args ...any) { m.add(name+"."+key, format, args...) })
-	if o.Next != "" && o != d.ReadAll {
-		m.add(name+".next", "only read_all has pages")
-	}
-	if o.Version != "" && !slices.Contains([]*Operation{d.Write, d.Swap, d.Read, d.ReadAll}, o) {
-		m.add(name+".version", "only write, swap, read and read_all return versions")
-	}
-	if _, isGiven := m.positions[name+".timeout"]; isGiven && o.Timeout <= 0 {
-		m.add(name+".timeout", "%v must be above 0", o.Timeout)
-	}
-	_, isPort := port(d.ports(0), o.Port)
-	switch {
-	case o.Command != "" && (o.Port != "" || o.TLS != nil):
-		m.add(name, "port and tls are for requests: in a command, write the port as {{.Ports.NAME}}")
-	case o.Port != "" && !isPort:
-		m.add(name+".port", "%q is neither a number from 1 to 65535 nor a name in node.ports%s", o.Port, suggestName(slices.Collect(maps.Keys(d.ports(0))), o.Port))
-	case o.Request != "" && o.Port == "" && d.Node.Port == 0 && d.portOfNode == nil && d.Node.Command == "" && d.Roles == nil:
-		m.add(name+".port", "it is missing: chaosctl knows no port on which this system answers HTTP requests")
-	}
+	return values.Redactor().Error(err)
 }

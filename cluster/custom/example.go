@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+
+	"chaosctl/cluster/custom/internal/request"
 )
 
 // Protocols of Example.
@@ -18,8 +20,8 @@ const (
 )
 
 var (
-	//go:embed schema.json
-	schema []byte
+	//go:embed schema_sections.json
+	schemaSections []byte
 	//go:embed template_http.yaml
 	httpTemplate string
 	//go:embed template_command.yaml
@@ -82,4 +84,10 @@ func (e Example) clientCommand() string {
 }
 
 // Schema returns the JSON schema of definitions.
-func Schema() []byte { return schema }
+func Schema() []byte {
+	schema, err := request.CompleteSchema(schemaSections)
+	if err != nil {
+		panic(err) // its inputs are part of the program
+	}
+	return schema
+}

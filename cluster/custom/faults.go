@@ -8,18 +8,18 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/input/reserved"
 )
 
 // describedFault is a fault that consists of three steps.
 type describedFault struct {
 	Summary  string           `yaml:"summary"`
 	Params   map[string]param `yaml:"params"`
-	Inject   *step            `yaml:"inject"`
-	Evidence *step            `yaml:"evidence"` // succeeds while the fault is active
-	Heal     *step            `yaml:"heal"`
+	Inject   *Operation       `yaml:"inject"`
+	Evidence *Operation       `yaml:"evidence"` // succeeds while the fault is active
+	Heal     *Operation       `yaml:"heal"`
 }
 
 // param is a parameter of a fault, or one of the vars of a definition.
@@ -79,40 +79,32 @@ func ParseFaults(text, folder string, service *Definition, port func(node int) i
 		return nil, err
 	}
 	d := *cmp.Or(service, &Definition{portOfNode: port})
-	d.Faults, d.folder, d.source = file.Faults, folder, m.source
-	taken, d.Actions = slices.AppendSeq(slices.Clip(taken), maps.Keys(d.Actions)), nil
+	d.Faults = file.Faults
+	d.folder = folder
+	d.source = m.source
+	taken = slices.AppendSeq(slices.Clip(taken), maps.Keys(d.Actions))
+	d.Actions = nil
 	if len(d.Faults) == 0 {
 		m.add("faults", "give at least one fault, with inject, evidence and heal")
 	}
-	if d.checkFaults(m); len(m.all) > 0 {
+	s := compile(&d)
+	for _, f := range s.requests.faults {
+		for _, r := range f.all() {
+			checkRequest(s, m, r)
+		}
+	}
+	checkFaults(&d, s, m)
+	if len(m.all) > 0 {
 		return nil, d.redact(m.err())
 	}
 	return d.FaultKinds(taken)
 }
 
-// FaultKinds returns the described faults for a registry. Names that are taken are mistakes.
-func (d *Definition) FaultKinds(taken []string) ([]fault.Kind, error) {
-	m := &mistakes{source: d.source}
-	var kinds []fault.Kind
-	for _, name := range slices.Sorted(maps.Keys(d.Faults)) {
-		if slices.Contains(taken, name) {
-			m.add("faults."+name, "another fault has this name: rename yours, such as to my_%s", name)
-		}
-		kinds = append(kinds, d.faultKind(name))
-	}
-	for name := range d.Actions {
-		if _, isFault := d.Faults[name]; isFault || slices.Contains(taken, name) || reserved.Faults.GivesWay(name) {
-			m.add("actions."+name, "a fault has this name: rename the action, such as to my_%s", name)
-		}
-	}
-	return kinds, m.err()
+func (f describedFault) steps() map[string]*Operation {
+	return map[string]*Operation{"inject": f.Inject, "evidence": f.Evidence, "heal": f.Heal}
 }
 
-func (f describedFault) steps() map[string]*step {
-	return map[string]*step{"inject": f.Inject, "evidence": f.Evidence, "heal": f.Heal}
-}
-
-func (d *Definition) checkFaults(m *mistakes) {
+func checkFaults(d *Definition, s *service, m *mistakes) {
 	purposes := map[string]string{"inject": "starts the fault", "evidence": "succeeds only while the fault is active", "heal": "ends the fault"}
 	for name, f := range d.Faults {
 		path := "faults." + name
@@ -123,18 +115,17 @@ func (d *Definition) checkFaults(m *mistakes) {
 				m.forbid(path+".params."+own+"."+key, "only vars have this key")
 			}
 		}
-		if err := d.faultKind(name).Validate(); err != nil && len(m.all) == before {
+		if err := faultKind(s, name, f).Validate(); err != nil && len(m.all) == before {
 			m.add(path, "%w", err)
 		}
-		v := d.variables(d.exampleNode())
-		v.Params, v.For = f.defaults(), time.Second
-		for key, s := range f.steps() {
-			if s == nil {
+		v := s.topology.variables(s.topology.exampleNode())
+		v.Params = f.defaults()
+		v.For = time.Second
+		checkSteps(m, v, s.requests.faults[name].all())
+		for key, step := range f.steps() {
+			if step == nil {
 				m.add(path+"."+key, "it is missing: it is the command or request that %s", purposes[key])
-				continue
 			}
-			d.checkOperation(m, path+"."+key, s.operation())
-			m.checkOperationTemplates(path+"."+key, s.operation(), v)
 		}
 		if f.Heal != nil && f.Heal.Timeout > fault.HealTimeout {
 			m.add(path+".heal.timeout", "%v must be at most %v, in which every fault has to heal", f.Heal.Timeout, fault.HealTimeout)
@@ -149,8 +140,8 @@ func (f describedFault) defaults() map[string]string {
 	return values
 }
 
-func (d *Definition) faultKind(name string) fault.Kind {
-	f := d.Faults[name]
+func faultKind(s *service, name string, f describedFault) fault.Kind {
+	steps := s.requests.faults[name]
 	defaults := f.defaults()
 	spec := fault.Spec{
 		Name: name, Summary: cmp.Or(f.Summary, "described by a file"), Needs: fault.Needs{Service: true},
@@ -163,16 +154,17 @@ func (d *Definition) faultKind(name string) fault.Kind {
 	for _, name := range own {
 		spec.Params = append(spec.Params, fault.Param{Name: name, Default: defaults[name], Range: f.Params[name].accepted(), Help: f.Params[name].Help})
 	}
-	for _, s := range f.steps() {
-		if s != nil && s.Command != "" {
+	for _, r := range steps.all() {
+		if r.Spec().Command != "" {
 			spec.Needs.Lab = []lab.Capability{lab.Commands}
 		}
 	}
 	return fault.Kind{Spec: spec, New: func(p *fault.Params) fault.Injector {
-		i := &injector{describedFault: f, service: d, node: p.Node("node"), duration: p.Duration("for")}
+		i := &injector{steps: steps, service: s, node: p.Node("node"), duration: p.Duration("for")}
 		i.values = map[string]string{"node": p.Text("node"), "for": p.Text("for")}
 		for _, name := range own {
-			if i.values[name] = p.Text(name); f.Params[name].Values != nil {
+			i.values[name] = p.Text(name)
+			if f.Params[name].Values != nil {
 				p.Choice(name, f.Params[name].Values...)
 			}
 		}
@@ -184,5 +176,5 @@ func (p param) accepted() string {
 	if p.Values == nil {
 		return "a string"
 	}
-	return fmt.Sprint("one of ", list(p.Values))
+	return fmt.Sprint("one of ", expand.List(p.Values))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"chaosctl/cluster/custom/internal/suggest"
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/metrics/history"
 )
@@ -38,7 +39,7 @@ func (d *decoder) guarantees(path string, node ast.Node, g *Guarantees) {
 			}
 		default:
 			keys := slices.Concat([]string{"copies", "redelivery"}, guarantee.Words(), guarantee.Choices())
-			d.addAt(d.position(path), "", "unknown key %q: %s", key, strings.ReplaceAll(suggest(keys, key), "-", "_"))
+			d.addAt(d.position(path), "", "unknown key %q: %s", key, strings.ReplaceAll(suggest.Nearest(keys, key), "-", "_"))
 		}
 	})
 	g.stated = &guarantee.Statement{}
@@ -86,13 +87,13 @@ func (g *Guarantees) promised() history.Guarantees {
 	return p
 }
 
-// unstated returns the missing keys that could explain a failure. A key that is false is stated.
-func (d *Definition) unstated() (keys []string) {
+// unstatedKeys returns the missing keys that could explain a failure. A key that is false is stated.
+func unstatedKeys(d *Definition, t *topology) (keys []string) {
 	if _, isStated := d.Guarantees.statement().Get("stale-reads"); !isStated {
 		keys = append(keys, "stale_reads")
 	}
-	for path := range d.nodes() {
-		if _, isStated := d.source.positions[path+".needs_peers"]; !isStated && !d.hasDependencies() && d.Compose == nil {
+	for path := range sectionsOf(d) {
+		if _, isStated := d.source.positions[path+".needs_peers"]; !isStated && !t.hasDependencies() && d.Compose == nil {
 			keys = append(keys, "needs_peers")
 			break
 		}

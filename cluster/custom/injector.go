@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os/exec"
 	"slices"
 	"strings"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/textfile"
@@ -19,44 +20,41 @@ import (
 	"chaosctl/metrics/history"
 )
 
-const (
-	stepTimeout      = 5 * time.Second // of a step of a fault, by default
-	evidenceInterval = 50 * time.Millisecond
-)
+const evidenceInterval = 50 * time.Millisecond
 
 // injector is a described fault with its parameters.
 type injector struct {
-	describedFault
-	service  *Definition
+	steps    faultRequests
+	service  *service
 	node     fault.NodeChoice
 	duration time.Duration
 	values   map[string]string // of the parameters
 }
 
-func (i *injector) variables(n cluster.NodeConfig) variables {
-	v := i.service.variables(n)
-	v.Params, v.For = i.values, i.duration
+func (i *injector) variables(n cluster.NodeConfig) expand.Variables {
+	v := i.service.topology.variables(n)
+	v.Params = i.values
+	v.For = i.duration
 	return v
 }
 
 // Preflight implements fault.Preflighter. A fault whose program for healing is missing must not be injected.
 func (i *injector) Preflight(_ context.Context, host lab.Host) error {
-	steps := i.steps()
-	for _, key := range slices.Sorted(maps.Keys(steps)) {
-		if steps[key].Command == "" {
+	for _, r := range i.steps.all() {
+		if r.Spec().Command == "" {
 			continue
 		}
-		words, err := i.service.wordsOn(steps[key].Command, i.variables(i.service.exampleNode()))
+		words, err := i.service.launcher.wordsOn(r.Spec().Command, i.variables(i.service.topology.exampleNode()))
 		switch {
 		case err != nil || strings.HasPrefix(words[0], exampleDir): // the folders of nodes do not exist yet
-		case len(i.service.images()) > 0: // the program may be in an image
-		case i.service.isRemote(0):
+		case len(i.service.launcher.images()) > 0: // the program may be in an image
+		case i.service.topology.isRemote(0):
 			_, err = host.Program(words[0])
 		default:
 			err = checkProgram(host, words[0])
 		}
 		if err != nil {
-			return &fault.UnsupportedError{Reason: fmt.Sprintf("%s: %v", key, err), Remedy: "correct the step, or install its program"}
+			return &fault.UnsupportedError{Reason: fmt.Sprintf("%s: %v", r.Place(), err), Remedy: "correct the step, or install its program"}
 		}
 	}
 	return nil
@@ -67,10 +65,10 @@ func (i *injector) Steps(n cluster.NodeConfig) (texts []string) {
 	if !i.node.CanBe(n.Index) {
 		return nil
 	}
-	for _, key := range []string{"inject", "evidence", "heal"} {
-		s := i.steps()[key]
-		text, _ := expand(s.Request+s.Command, i.variables(n)) // Parse has checked it
-		texts = append(texts, key+": "+text)
+	for _, r := range i.steps.all() {
+		s := r.Spec()
+		text, _ := expand.Text(s.Request+s.Command, i.variables(n)) // Parse has checked it
+		texts = append(texts, string(r.Place())+": "+text)
 	}
 	return texts
 }
@@ -97,7 +95,7 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 		return nil, errors.New("the target has no configurations of its nodes")
 	}
 	on := &nodeSteps{
-		describedFault: i.describedFault, adapter: i.service.newAdapter(0), node: node, variables: i.variables(t.Configs[node.Number]),
+		steps: i.steps, session: newSession(i.service, 0), node: node, variables: i.variables(t.Configs[node.Number]),
 		run: func(ctx context.Context, cmd *exec.Cmd) error { return t.Run(ctx, node.Number, cmd) },
 	}
 	if on.hasExited() {
@@ -107,12 +105,12 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 		on.variables.PID = slices.Min(pids)
 	}
 	w := history.FaultWindow{Nodes: []int{node.Number}}
-	if t.Guard != nil && on.Heal.Command != "" {
-		if on.forget, err = t.Guard(ctx, node.Number, i.service.nodeCommand(on.Heal.Command, on.variables)); err != nil {
+	if t.Guard != nil && i.steps.heal.Spec().Command != "" {
+		if on.forget, err = t.Guard(ctx, node.Number, i.service.launcher.nodeCommand(i.steps.heal.Spec().Command, on.variables)); err != nil {
 			return nil, err
 		}
 	}
-	if err := on.do(ctx, "inject", on.Inject); err != nil {
+	if err := on.do(ctx, i.steps.inject); err != nil {
 		if on.hasExited() {
 			err = fmt.Errorf("%w: %w", err, fault.ErrNodeExited)
 		}
@@ -121,9 +119,11 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	began := time.Now()
 	heal := on.heal
 	if err := on.awaitEvidence(ctx); err != nil {
-		w.Reason, heal = "no effect after inject: "+err.Error(), on.healUnproven
+		w.Reason = "no effect after inject: " + err.Error()
+		heal = on.healUnproven
 	} else {
-		w.Effective, w.Facts = true, map[string]int64{"evidence_after_ms": time.Since(began).Milliseconds()}
+		w.Effective = true
+		w.Facts = map[string]int64{"evidence_after_ms": time.Since(began).Milliseconds()}
 	}
 	return t.Active(w, func(ctx context.Context, w *history.FaultWindow) error { return on.release(ctx, heal(ctx, w)) }), nil
 }
@@ -138,10 +138,10 @@ func (n *nodeSteps) release(ctx context.Context, healErr error) error {
 
 // nodeSteps runs the steps of a fault on one node.
 type nodeSteps struct {
-	describedFault
-	adapter   *adapter
+	steps     faultRequests
+	session   *session
 	node      fault.Node
-	variables variables
+	variables expand.Variables
 	run       cluster.RunFunc
 	forget    func(context.Context) error // nil unless the host holds the heal command
 }
@@ -150,12 +150,10 @@ func (n *nodeSteps) hasExited() bool {
 	return wait.IsClosed(n.node.Process.Exited())
 }
 
-func (n *nodeSteps) do(ctx context.Context, key string, s *step) error {
-	defer n.adapter.CloseIdle()
-	ctx, cancel := withLimit(ctx, cmp.Or(s.Timeout, stepTimeout))
-	defer cancel()
-	if err := n.adapter.step(ctx, s, n.variables, n.run); err != nil {
-		return fmt.Errorf("%s on %s: %w", key, n.node.Label(), err)
+func (n *nodeSteps) do(ctx context.Context, r *request.Request) error {
+	defer n.session.CloseIdle()
+	if err := n.session.do(ctx, r, request.Call{Variables: n.variables, Run: n.run}).Err(); err != nil {
+		return fmt.Errorf("%s on %s: %w", r.Place(), n.node.Label(), err)
 	}
 	return nil
 }
@@ -174,17 +172,18 @@ func repeat(ctx context.Context, attempt func(context.Context) error) (last erro
 
 // awaitEvidence repeats the evidence until it holds, because a service may need a moment to react.
 func (n *nodeSteps) awaitEvidence(ctx context.Context) error {
-	ctx, cancel := withLimit(ctx, cmp.Or(n.Evidence.Timeout, stepTimeout))
+	ctx, cancel := request.WithTimeout(ctx, n.steps.evidence.Timeout())
 	defer cancel()
-	return repeat(ctx, func(ctx context.Context) error { return n.do(ctx, "evidence", n.Evidence) })
+	return repeat(ctx, func(ctx context.Context) error { return n.do(ctx, n.steps.evidence) })
 }
 
 // awaitNoEvidence repeats the evidence until it fails. Evidence that gives no answer proves nothing, unless it is a request to a
 // node that has ended.
 func (n *nodeSteps) awaitNoEvidence(ctx context.Context) error {
 	return repeat(ctx, func(ctx context.Context) error {
-		err := n.do(ctx, "evidence", n.Evidence)
-		if _, hasFailed := errors.AsType[*stepFailure](err); hasFailed || err != nil && n.Evidence.Request != "" && n.hasExited() {
+		err := n.do(ctx, n.steps.evidence)
+		isUnanswered := err != nil && n.steps.evidence.Spec().Request != ""
+		if request.IsFailure(err) || isUnanswered && n.hasExited() {
 			return nil
 		}
 		if err == nil {
@@ -195,7 +194,7 @@ func (n *nodeSteps) awaitNoEvidence(ctx context.Context) error {
 }
 
 func (n *nodeSteps) heal(ctx context.Context, _ *history.FaultWindow) error {
-	err := n.do(ctx, "heal", n.Heal)
+	err := n.do(ctx, n.steps.heal)
 	if err == nil {
 		return n.awaitNoEvidence(ctx)
 	}
@@ -207,7 +206,7 @@ func (n *nodeSteps) heal(ctx context.Context, _ *history.FaultWindow) error {
 
 // healUnproven heals a fault whose evidence never held. The step may fail because there is nothing to heal.
 func (n *nodeSteps) healUnproven(ctx context.Context, _ *history.FaultWindow) error {
-	if n.do(ctx, "heal", n.Heal) != nil {
+	if n.do(ctx, n.steps.heal) != nil {
 		return n.awaitNoEvidence(ctx)
 	}
 	return nil
@@ -215,7 +214,7 @@ func (n *nodeSteps) healUnproven(ctx context.Context, _ *history.FaultWindow) er
 
 // undo heals what a failed inject may have begun. Only the evidence decides, because heal may find nothing to do.
 func (n *nodeSteps) undo(ctx context.Context) error {
-	healErr := n.do(ctx, "heal", n.Heal)
+	healErr := n.do(ctx, n.steps.heal)
 	if err := n.awaitNoEvidence(ctx); err != nil {
 		return cmp.Or(healErr, err)
 	}

@@ -1,25 +1,27 @@
 package custom
 
 import (
-	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/runner/load/application"
 )
 
-// Kind returns the described service for a registry.
-func (d *Definition) Kind() system.Kind {
-	g, c := d.Guarantees, d.Defaults
+// kindOf returns the described service for a registry.
+func kindOf(d *Definition) system.Kind {
+	g := d.Guarantees
+	c := d.Defaults
+	s := compile(d)
+	limits := timeLimitsOf(s, c.MaxRecovery)
 	k := system.Kind{
 		Name: d.Name, Summary: "described by a file",
 		Defaults: system.Defaults{
-			Copies: d.copies(), RequestTimeout: system.FailoverTimeout,
+			Copies: copiesOf(d), RequestTimeout: limits.longest, ReadyTimeout: limits.start,
 			Workload: c.Workload, MaxRecovery: c.MaxRecovery, SettleLimit: c.SettleTimeout,
 			Guarantees: g.promised(),
 		},
@@ -27,25 +29,26 @@ func (d *Definition) Kind() system.Kind {
 			Nodes: c.Nodes, Writes: c.Writes, Concurrency: c.Concurrency, Rate: c.Rate, Faults: c.Faults, Cycles: c.Cycles, Parallel: c.Parallel,
 			Reuse: c.Reuse,
 		},
-		Port:            d.portOf,
+		ReadTimeout:     limits.list,
+		Port:            s.topology.portOf,
 		Roles:           d.roles,
-		Images:          d.images(),
-		Actions:         d.actions(),
-		Settings:        d.settings(),
+		Images:          s.launcher.images(),
+		Actions:         actionsOf(s),
+		Settings:        settingsOf(d),
 		Capabilities:    []system.Capability{system.RejoinsAfterDataLoss, system.DelayableMessages, system.SeparateRequests},
-		Log:             d.logPatterns(),
+		Log:             logPatternsOf(d),
 		ReadsSingleKeys: d.ReadAll == nil && d.Client == nil,
 		Routed:          d.routing == driverRouting,
 		Sharded:         d.Placement == sharded,
-		Unstated:        d.unstated(),
+		Unstated:        unstatedKeys(d, s.topology),
 		Isolation:       g.statement().Isolation,
 		Open: func(o system.Options) cluster.Server {
-			a := d.with(o.Settings).newAdapter(o.Timeout)
+			a := newAdapter(compile(d.with(o.Settings)), limits.inheritedFrom(o.Timeout))
 			a.progress = o.Progress
 			if d.hasOnlyNodes() {
 				return struct{ attach.Server }{a}
 			}
-			return a.system()
+			return withCapabilities(a)
 		},
 	}
 	if rejoins, _ := g.statement().Get(guarantee.Rejoins); !rejoins {
@@ -54,29 +57,17 @@ func (d *Definition) Kind() system.Kind {
 	if len(d.Join) > 0 {
 		k.Capabilities = append(k.Capabilities, system.ReplaceableMembers)
 	}
-	d.describeTraffic(&k)
-	d.describeCompose(&k)
+	describeTraffic(d, s.topology, &k)
+	describeCompose(d, s.topology, &k)
 	if d.Attach != nil {
-		k.Campaign.Nodes, k.Campaign.Parallel, k.Capabilities = len(d.Attach.Nodes), 1, nil
+		k.Campaign.Nodes = len(d.Attach.Nodes)
+		k.Campaign.Parallel = 1
+		k.Capabilities = nil
 		k.Defaults.NeedsPeers = true // a node of its owner is not cut off to be read
 	}
-	k.VersionCommand, _ = d.words(d.Version, variables{}) // none if it is empty; Parse has checked it
-	if d.Write != nil && d.Write.Timeout > 0 {
-		k.Defaults.RequestTimeout = d.Write.Timeout
-	}
-	if q := d.Queue; q != nil && q.Produce != nil && q.Produce.Timeout > 0 {
-		k.Defaults.RequestTimeout = q.Produce.Timeout
-	}
-	if d.Client != nil && d.Client.Timeout > 0 {
-		k.Defaults.RequestTimeout = d.Client.Timeout
-	}
-	k.ReadTimeout = d.listTimeout(k.Defaults)
-	for path, n := range d.nodes() {
-		timeout := n.ReadyTimeout
-		if timeout == 0 && (len(n.steps(path)) > 0 || n.Image != "") {
-			timeout = provisionTimeout
-		}
-		k.Defaults.ReadyTimeout, k.Defaults.NeedsPeers = max(k.Defaults.ReadyTimeout, timeout), k.Defaults.NeedsPeers || n.NeedsPeers
+	k.VersionCommand, _ = s.launcher.words(d.Version, expand.Variables{}) // none if it is empty; Parse has checked it
+	for _, n := range s.topology.sections {
+		k.Defaults.NeedsPeers = k.Defaults.NeedsPeers || n.NeedsPeers
 	}
 	if c.Workload == "" && d.readsKeys() && (g.ReadYourWrites || g.Consistency == Linearizable) {
 		k.Defaults.Workload = "mixed" // it reads single keys
@@ -88,32 +79,21 @@ func (d *Definition) Kind() system.Kind {
 		k.Defaults.Workload = queueWorkload
 	}
 	k.Invariants = slices.Sorted(maps.Keys(d.Invariants))
-	if k.Operations = slices.Sorted(maps.Keys(d.Operations)); c.Workload == "" && d.Operations != nil {
+	k.Operations = slices.Sorted(maps.Keys(d.Operations))
+	if c.Workload == "" && d.Operations != nil {
 		k.Defaults.Workload = application.Workload
 	}
 	return k
 }
 
-// defaultListTimeout is the time for a list in a description that states no longer limits.
-const defaultListTimeout = 10 * time.Second
-
-// listTimeout returns the time for one full read of a node, or 0 for the default.
-func (d *Definition) listTimeout(limits system.Defaults) time.Duration {
-	if d.ReadAll != nil && d.ReadAll.Timeout > 0 {
-		return d.ReadAll.Timeout
-	}
-	if longest := max(limits.RequestTimeout, limits.MaxRecovery, cmp.Or(d.Read, &Operation{}).Timeout); longest > defaultListTimeout {
-		return longest
-	}
-	return 0
-}
-
 // isTrue returns the value of a setting that is true by default.
 func isTrue(setting *bool) bool { return setting == nil || *setting }
 
-// logPatterns adds the patterns of the description to those for any program.
-func (d *Definition) logPatterns() system.LogPatterns {
+// logPatternsOf adds the patterns of the description to those for any program.
+func logPatternsOf(d *Definition) system.LogPatterns {
 	p := system.CommonLogPatterns()
-	p.Crash, p.Damage, p.DiskFull = slices.Concat(p.Crash, d.Log.Crash), slices.Concat(p.Damage, d.Log.Damage), slices.Concat(p.DiskFull, d.Log.DiskFull)
+	p.Crash = slices.Concat(p.Crash, d.Log.Crash)
+	p.Damage = slices.Concat(p.Damage, d.Log.Damage)
+	p.DiskFull = slices.Concat(p.DiskFull, d.Log.DiskFull)
 	return p
 }

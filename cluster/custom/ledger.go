@@ -2,11 +2,15 @@ package custom
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/jq"
+	"chaosctl/cluster/custom/internal/request"
 )
 
 // sighting is an operation as invariants and checker plug-ins get it. It has the request of the first step, and the last response.
@@ -27,48 +31,36 @@ type seenStep struct {
 	Response json.RawMessage `json:"response,omitempty"`
 }
 
-// asJSON returns a text that is no JSON as a string.
-func asJSON(text string) json.RawMessage {
-	if json.Valid([]byte(text)) {
-		return json.RawMessage(text)
+func (s *sighting) addStep(r *request.Request, v expand.Variables) {
+	s.addValues(v)
+	line, body, args := r.Preview(v)
+	next := seenStep{Request: line, Args: args}
+	if body != "" {
+		next.Body = jq.AsJSON(body)
 	}
-	quoted, _ := json.Marshal(strings.TrimSuffix(text, "\n")) // a string is always valid
-	return quoted
-}
-
-// addStep ignores mistakes in templates, which the call reports.
-func (s *sighting) addStep(c *call, v variables) {
-	var next seenStep
-	next.Request, _ = expand(c.Request, v)
-	if next.Args, _ = c.args(v); c.Command != "" {
-		next.Args, _ = words(c.Command, v)
-	}
-	if s.addValues(v.Values); c.hasJSONBody() {
-		v = v.inJSON()
-	}
-	if body, _ := expand(c.Body, v); body != "" {
-		next.Body = asJSON(body)
-	}
-	if s.Steps = append(s.Steps, next); len(s.Steps) == 1 {
+	s.Steps = append(s.Steps, next)
+	if len(s.Steps) == 1 {
 		s.seenStep = next
 	}
 }
 
-func (s *sighting) addResponse(text string, values map[string]string) {
-	s.addValues(values)
-	if s.Response = nil; len(text) > maxStoredResponse {
+func (s *sighting) addResponse(text string, v expand.Variables) {
+	s.addValues(v)
+	s.Response = nil
+	if len(text) > maxStoredResponse {
 		s.IsCut = true
 	} else if text != "" {
-		s.Response = asJSON(text)
+		s.Response = jq.AsJSON(text)
 	}
 	s.Steps[len(s.Steps)-1].Response = s.Response
 }
 
-func (s *sighting) addValues(values map[string]string) {
+func (s *sighting) addValues(v expand.Variables) {
 	s.Values = map[string]json.RawMessage{}
-	for name, value := range values {
-		s.Values[name] = asJSON(value)
+	for name, value := range v.Values {
+		s.Values[name] = jq.AsJSON(value)
 	}
+	maps.Copy(s.Values, v.Saved) // unlike the output of a template, they have a type
 }
 
 func (s *sighting) String() string {
@@ -79,15 +71,6 @@ func (s *sighting) String() string {
 	text, _ := json.Marshal(short) // all its parts are valid
 	return string(text)
 }
-
-// The lists of operations that invariants get.
-const (
-	ackedList   = "$acked"
-	refusedList = "$refused"
-	unknownList = "$unknown"
-)
-
-func ledgerVariables() []string { return []string{ackedList, refusedList, unknownList} }
 
 // ledger remembers what clients have sent to a cluster. It is safe for concurrent use.
 type ledger struct {
@@ -107,10 +90,10 @@ type ledgerEntry struct {
 	ackedAt, endedAt int    // 0 for never
 }
 
-func (d *Definition) newLedger() *ledger {
+func newLedger(invariants map[string]invariantRequest) *ledger {
 	l := &ledger{byID: map[[3]string]*ledgerEntry{}}
-	for _, i := range d.Invariants {
-		l.isUsed = l.isUsed || slices.ContainsFunc(ledgerVariables(), func(name string) bool { return strings.Contains(i.Result, name) })
+	for _, i := range invariants {
+		l.isUsed = l.isUsed || slices.ContainsFunc(request.Lists(), func(name string) bool { return strings.Contains(i.Condition(), name) })
 	}
 	return l
 }
@@ -138,11 +121,14 @@ func (l *ledger) end(e *ledgerEntry, s sighting, outcome cluster.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.clock++
-	if e.endedAt = l.clock; outcome == cluster.Refused {
+	e.endedAt = l.clock
+	if outcome == cluster.Refused {
 		e.unrefused--
 	}
 	if e.ackedAt == 0 {
-		if e.text, l.hasCut = s.String(), l.hasCut || s.IsCut; outcome == cluster.Acknowledged {
+		e.text = s.String()
+		l.hasCut = l.hasCut || s.IsCut
+		if outcome == cluster.Acknowledged {
 			e.ackedAt = l.clock
 		}
 	}
@@ -171,17 +157,18 @@ func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
 	if l.hasCut && strings.Contains(condition, "response") {
 		return nil, &cluster.LimitError{What: "the response to an operation", Limit: maxStoredResponse}
 	}
-	items, lists := map[string][]string{}, map[string]string{}
+	items := map[string][]string{}
+	lists := map[string]string{}
 	for _, e := range l.entries {
-		name := unknownList
+		name := request.UnknownList
 		if e.ackedAt > 0 && e.ackedAt <= asked {
-			name = ackedList
+			name = request.AckedList
 		} else if e.unrefused == 0 && e.endedAt <= asked {
-			name = refusedList
+			name = request.RefusedList
 		}
 		items[name] = append(items[name], e.text)
 	}
-	for _, name := range ledgerVariables() {
+	for _, name := range request.Lists() {
 		if strings.Contains(condition, name) {
 			lists[name] = "[" + strings.Join(items[name], ",") + "]"
 		}
@@ -198,6 +185,7 @@ func (l *ledger) size() int {
 func (l *ledger) clear() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entries, l.hasCut = nil, false
+	l.entries = nil
+	l.hasCut = false
 	clear(l.byID)
 }

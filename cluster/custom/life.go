@@ -1,25 +1,23 @@
 package custom
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
+	"net"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/procs"
 	"chaosctl/metrics/history"
 )
 
 const (
-	// provisionTimeout is the default of ready_timeout for nodes with an image, init or setup.
-	provisionTimeout = time.Minute
 	// setupPatience is how long a step of setup is repeated. Nodes that are ready may still have to elect a leader.
 	setupPatience = 10 * time.Second
 	setupInterval = 200 * time.Millisecond
@@ -27,46 +25,69 @@ const (
 
 var _ cluster.Provisioner = (*adapter)(nil)
 
+// starter starts nodes, and waits until they are ready.
+type starter struct {
+	*session
+
+	jobs *jobRunner
+}
+
+// Command implements cluster.System.
+func (s starter) Command(n cluster.NodeConfig) *exec.Cmd {
+	v := s.topology.variables(n)
+	node, _ := s.topology.node(n.Index)
+	var cmd *exec.Cmd
+	if node.Image != "" {
+		cmd = s.launcher.containerCommand(container.Node, node.Command, v)
+	} else {
+		cmd = s.launcher.nodeCommand(node.Command, v)
+	}
+	cmd.Err = errors.Join(cmd.Err, writeFiles(v.Dir, node.Files, v))
+	cmd.Err = errors.Join(cmd.Err, s.launcher.setUser(cmd, v))
+	return cmd
+}
+
 // Init implements cluster.Provisioner. A node that has lost its disk is initialized again.
-func (a *adapter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
-	if err := a.awaitBackEnds(ctx, n); err != nil {
+func (s starter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
+	if err := s.awaitBackEnds(ctx, n); err != nil {
 		return err
 	}
-	if err := a.runJobsBefore(ctx, n, run); err != nil {
+	if err := s.jobs.runJobsBefore(ctx, n, run); err != nil {
 		return err
 	}
-	node, path := a.service.node(n.Index)
-	if len(node.Init) == 0 || n.HasRun && hasData(n.Dir) {
+	node, path := s.topology.node(n.Index)
+	steps := s.requests.starts[path].init
+	if len(steps) == 0 || n.HasRun && hasData(n.Dir) {
 		return nil
 	}
-	v := a.service.variables(n)
+	v := s.topology.variables(n)
 	if err := writeFiles(v.Dir, node.Files, v); err != nil {
 		return err
 	}
-	for i, s := range node.Init {
-		name := stepName(path+".init", i, node.Init)
-		a.report(v, name)
-		if err := a.provision(ctx, &s, v, run); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+	for _, r := range steps {
+		s.report(v, r.Path())
+		if err := s.provision(ctx, r, &v, run); err != nil {
+			return fmt.Errorf("%s: %w", r.Path(), err)
 		}
 	}
 	return syncFiles(n.Dir)
 }
 
 // awaitBackEnds delays the first start of a front end until the nodes that hold data are ready. Applications often exit without them.
-func (a *adapter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error {
-	roles := a.service.roles
+func (s starter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error {
+	roles := s.topology.roles
 	if n.HasRun || !roles.Of(n.Index).IsFrontEnd() {
 		return nil
 	}
 	for _, index := range roles.Holding(roles.Size()) {
-		if len(a.DependsOn(index)) > 0 && a.service.isDependency(roles.Of(n.Index).Name) { // it may wait for this node
+		if len(s.topology.dependencies(roles.Of(index).Name)) > 0 && s.topology.isDependency(roles.Of(n.Index).Name) { // it may wait for this node
 			continue
 		}
-		a.report(a.service.variables(n), roles.Label(index))
+		s.report(s.topology.variables(n), roles.Label(index))
 		other := n
-		other.Index, other.Dir = index, filepath.Join(filepath.Dir(n.Dir), history.NodeName(index))
-		if err := a.awaitReady(ctx, other); err != nil {
+		other.Index = index
+		other.Dir = filepath.Join(filepath.Dir(n.Dir), history.NodeName(index))
+		if err := s.awaitReady(ctx, other); err != nil {
 			return fmt.Errorf("wait for %s: %w", roles.Label(index), err)
 		}
 	}
@@ -74,87 +95,42 @@ func (a *adapter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error
 }
 
 // Setup implements cluster.Provisioner. The steps run on the first node of their role.
-func (a *adapter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
-	if a.service.hasImage(n.Index) { // its entry point does the work of init
+func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
+	if s.topology.hasImage(n.Index) { // its entry point does the work of init
 		if err := container.SyncDisk(n.Dir); err != nil {
 			return err
 		}
 	}
-	if !a.service.isFirst(n.Index) {
+	if !s.topology.isFirst(n.Index) {
 		return nil
 	}
-	if err := a.runRemainingJobs(ctx, n, run); err != nil {
+	if err := s.jobs.runRemainingJobs(ctx, n, run); err != nil {
 		return err
 	}
-	v := a.service.variables(n)
-	node, path := a.service.node(n.Index)
-	for i, s := range node.Setup {
-		name := stepName(path+".setup", i, node.Setup)
-		a.report(v, name)
+	v := s.topology.variables(n)
+	_, path := s.topology.node(n.Index)
+	for _, r := range s.requests.starts[path].setup {
+		s.report(v, r.Path())
 		patient, cancel := context.WithTimeout(ctx, setupPatience)
 		var last error
 		err := cluster.Await(patient, setupInterval, func(context.Context) error {
-			last = a.provision(ctx, &s, v, run) // an attempt may outlast the patience
+			last = s.provision(ctx, r, &v, run) // an attempt may outlast the patience
 			return last
 		})
-		if cancel(); err != nil {
-			return fmt.Errorf("%s: %w", name, last)
+		cancel()
+		if err != nil {
+			return fmt.Errorf("%s: %w", r.Path(), last)
 		}
 	}
 	return nil
 }
 
-func stepName(key string, i int, all []step) string {
-	if len(all) == 1 {
-		return key
-	}
-	return fmt.Sprintf("%s.%d", key, i+1)
-}
-
-// provision runs a step as the user of the node. A command that is blank for this node is left out.
-func (a *adapter) provision(ctx context.Context, s *step, v variables, run cluster.RunFunc) error {
-	if s.Timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = withLimit(ctx, s.Timeout)
-		defer cancel()
-	}
-	err := a.step(ctx, s, v, func(ctx context.Context, cmd *exec.Cmd) error {
-		if err := a.service.setUser(cmd, v); err != nil {
-			return err
-		}
-		return run(ctx, cmd)
-	})
-	if errors.Is(err, errBlank) {
-		return nil
-	}
-	return err
-}
-
-func hasData(dir string) bool {
-	entries, _ := os.ReadDir(dir) // a missing folder has none
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
-}
-
-// syncFiles makes a folder survive a power cut, like that of a service that was installed long ago.
-func syncFiles(dir string) error {
-	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.IsDir() && !entry.Type().IsRegular() {
-			return err
-		}
-		file, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		return errors.Join(file.Sync(), file.Close())
-	})
-}
-
 // Ready implements cluster.System.
-func (a *adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
-	a.client.CloseIdle() // connections to an earlier process of the node
-	node, path := a.service.node(n.Index)
-	if node.FormCluster != nil && a.service.isFirst(n.Index) && !n.HasRun {
-		if err := a.formCluster(ctx, n); err != nil {
+func (s starter) Ready(ctx context.Context, n cluster.NodeConfig) error {
+	s.CloseIdle() // connections to an earlier process of the node
+	node, path := s.topology.node(n.Index)
+	if node.FormCluster != nil && s.topology.isFirst(n.Index) && !n.HasRun {
+		if err := s.formCluster(ctx, n); err != nil {
 			return fmt.Errorf("form the cluster: %w", err)
 		}
 	}
@@ -163,35 +139,33 @@ func (a *adapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	}
 	awaited := path + ".ready"
 	if node.Ready == nil {
-		awaited = fmt.Sprint("port ", a.service.portOf(n.Index))
+		awaited = fmt.Sprint("port ", s.topology.portOf(n.Index))
 	}
 	if node.Ready == nil && node.hasNoPort {
 		awaited = "its container"
 	}
-	a.report(a.service.variables(n), awaited)
-	return a.awaitReady(ctx, n)
+	s.report(s.topology.variables(n), awaited)
+	return s.awaitReady(ctx, n)
 }
 
-func (a *adapter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
-	node, path := a.service.node(n.Index)
+func (s starter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
+	node, path := s.topology.node(n.Index)
 	if node.isReadyAtOnce() {
 		return nil
 	}
 	if node.Ready == nil && !node.hasNoPort {
-		if err := awaitPort(ctx, a.service.address(n, n.Index)); err != nil || node.Image == "" {
+		if err := awaitPort(ctx, s.topology.address(n, n.Index)); err != nil || node.Image == "" {
 			return err
 		}
 	}
 	if node.Ready == nil {
-		if err := a.awaitExposedPort(ctx, n); err != nil {
+		if err := s.awaitExposedPort(ctx, n); err != nil {
 			return err
 		}
-		return a.awaitHealthy(ctx, n)
+		return s.awaitHealthy(ctx, n)
 	}
 	err := cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
-		limited, cancel := withLimit(ctx, cmp.Or(node.Ready.Timeout, askTimeout))
-		defer cancel()
-		return a.ask(limited, n, node.Ready)
+		return s.ask(ctx, s.requests.starts[path].ready, n).Err()
 	})
 	if err != nil {
 		return fmt.Errorf("%s.ready: %w", path, err)
@@ -200,17 +174,19 @@ func (a *adapter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
 }
 
 // formCluster connects the nodes of a new cluster, or of one of its roles. It does not wait for ready, which may need the cluster.
-func (a *adapter) formCluster(ctx context.Context, n cluster.NodeConfig) error {
-	v := a.service.variables(n)
-	node, path := a.service.node(n.Index)
-	a.report(v, "the ports of all nodes")
-	for _, address := range append(list{v.Address}, v.Peers...) {
+func (s starter) formCluster(ctx context.Context, n cluster.NodeConfig) error {
+	v := s.topology.variables(n)
+	_, path := s.topology.node(n.Index)
+	s.report(v, "the ports of all nodes")
+	for _, address := range append(expand.List{v.Address}, v.Peers...) {
 		if err := awaitPort(ctx, address); err != nil {
 			return fmt.Errorf("wait until all ports are open: %w", err)
 		}
 	}
-	a.report(v, path+".form_cluster")
-	err := cluster.Await(ctx, readyInterval, func(ctx context.Context) error { return a.ask(ctx, n, node.FormCluster) })
+	s.report(v, path+".form_cluster")
+	err := cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
+		return s.ask(ctx, s.requests.starts[path].formCluster, n).Err()
+	})
 	if err != nil {
 		return fmt.Errorf("%s.form_cluster: %w", path, err)
 	}
@@ -219,15 +195,62 @@ func (a *adapter) formCluster(ctx context.Context, n cluster.NodeConfig) error {
 
 func awaitPort(ctx context.Context, address string) error {
 	return cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
-		limited, cancel := withLimit(ctx, askTimeout)
+		limited, cancel := request.WithTimeout(ctx, askTimeout)
 		defer cancel()
 		return cluster.CheckListening(limited, address)
 	})
 }
 
-// report says what the start of a node waits for.
-func (a *adapter) report(v variables, awaited string) {
-	if a.progress != nil {
-		a.progress(a.service.roles.LabelOf(v.Name) + " waits for " + awaited)
+// awaitExposedPort waits until a node listens on one of the ports that its image exposes. Compose files rarely repeat those of a database.
+func (s starter) awaitExposedPort(ctx context.Context, n cluster.NodeConfig) error {
+	node, path := s.topology.node(n.Index)
+	if !node.awaitsExposedPort {
+		return nil
 	}
+	name, _ := s.launcher.imageName(node) // Parse has checked it
+	ports, err := container.ExposedPorts(s.launcher.imageFolders[name])
+	if err != nil || len(ports) == 0 {
+		return err
+	}
+	return cluster.Await(ctx, readyInterval, func(ctx context.Context) error {
+		limited, cancel := request.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		for _, port := range ports {
+			if cluster.CheckListening(limited, net.JoinHostPort(expand.HostOf(n.Address()), port)) == nil {
+				return nil
+			}
+		}
+		return fmt.Errorf("no port of the image is open (%v): if the service uses another one, set %s.port", expand.List(ports), path)
+	})
+}
+
+// awaitHealthy waits until the container of a node runs and passes its health check.
+func (s starter) awaitHealthy(ctx context.Context, n cluster.NodeConfig) error {
+	return cluster.Await(ctx, healthInterval, func(ctx context.Context) error {
+		t := container.Task{Mode: container.Probe, Disk: n.Dir}
+		health, err := t.HealthCheck()
+		t.Args = health.Test
+		if err != nil || len(t.Args) == 0 {
+			return err
+		}
+		ctx, cancel := request.WithTimeout(ctx, health.Timeout)
+		defer cancel()
+		if err := request.RunCommand(ctx, t.Command(), runProbe); err != nil {
+			return fmt.Errorf("the health check of the image: %w", err)
+		}
+		return nil
+	})
+}
+
+// healthInterval replaces the interval of a health check, which would count as the time that a node needs to start.
+const healthInterval = 50 * time.Millisecond
+
+// runProbe is a cluster.RunFunc for a command that enters the node by itself, and whose output is no part of the node's log.
+func runProbe(ctx context.Context, cmd *exec.Cmd) error {
+	cmd.WaitDelay = askTimeout
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, func() { procs.KillTrees(cmd.Process.Pid) })()
+	return cmd.Wait()
 }

@@ -14,10 +14,7 @@ const (
 	maxTokens    = 20_000
 	maxNesting   = 32
 	maxKeyLength = 512
-	// maxExpanded bounds the bytes of a file in which aliases are replaced, and those of an expanded template.
-	maxExpanded = 4 << 20
-	maxBuilt    = 128 << 20 // bytes that all function calls of a template return
-	maxSteps    = 1 << 20   // of a template: each text, value and round of a loop
+	maxExpanded  = 4 << 20 // bytes of a file in which aliases are replaced
 )
 
 // checkShape refuses a file with too many or too deeply nested values.

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
 )
 
 // position is the place of a key in the file.
@@ -24,6 +27,12 @@ type source struct {
 	positions map[string]position
 	// blocks has the lines before the texts in which line breaks are kept, by the paths of their keys.
 	blocks map[string]int
+}
+
+// has reports whether the file has a key.
+func (s source) has(path string) bool {
+	_, exists := s.positions[path]
+	return exists
 }
 
 // mistakes collects the errors of a definition.
@@ -67,7 +76,9 @@ func (m *mistakes) position(path string) position {
 }
 
 // err returns all mistakes in the order of the file, joined, or nil.
-func (m *mistakes) err() error {
+func (m *mistakes) err() error { return errors.Join(m.sorted()...) }
+
+func (m *mistakes) sorted() []error {
 	slices.SortStableFunc(m.all, func(a, b mistake) int {
 		return cmp.Or(cmp.Compare(a.line, b.line), cmp.Compare(a.column, b.column), cmp.Compare(a.text, b.text))
 	})
@@ -79,5 +90,35 @@ func (m *mistakes) err() error {
 		}
 		errs = append(errs, fmt.Errorf("%v: %s", one.position, one.text))
 	}
-	return errors.Join(errs...)
+	return errs
+}
+
+// forbid adds a mistake if the file has a key.
+func (m *mistakes) forbid(path, reason string) {
+	if m.has(path) {
+		m.add(path, "%s", reason)
+	}
+}
+
+func (m *mistakes) checkText(key, text string, v expand.Variables) {
+	_, err := expand.Text(text, v)
+	m.addTemplate(key, err)
+}
+
+// addTemplate adds the error of a template, unless it is nil.
+func (m *mistakes) addTemplate(key string, err error) {
+	if inText, ok := errors.AsType[*expand.Error](err); ok {
+		m.addInText(key, inText.Line, err)
+	} else if err != nil {
+		m.add(key, "%w", err)
+	}
+}
+
+// addFindings adds the mistakes of a request. Warnings reports the rest.
+func (m *mistakes) addFindings(findings []request.Finding) {
+	for _, f := range findings {
+		if !f.IsWarning {
+			m.addTemplate(f.Path, f.Err)
+		}
+	}
 }

@@ -30,7 +30,7 @@ func (d *decoder) portWord(path string, value ast.Node, n *Node) bool {
 }
 
 // checkWithoutPort finds the keys that contradict port: none.
-func (d *Definition) checkWithoutPort(m *mistakes, path string, n *Node) {
+func checkWithoutPort(d *Definition, m *mistakes, path string, n *Node) {
 	switch r := d.Roles[strings.TrimPrefix(path, "roles.")]; {
 	case !n.hasNoPort:
 		return
@@ -41,8 +41,8 @@ func (d *Definition) checkWithoutPort(m *mistakes, path string, n *Node) {
 	}
 	m.forbid(path+".form_cluster", "it waits for the port of the role, which has none: use setup")
 	operations := map[string]*Operation{path + ".ready": n.Ready}
-	for name, s := range n.steps(path) {
-		operations[name] = s.operation()
+	for i := range n.Setup {
+		operations[stepName(path+".setup", i, n.Setup)] = &n.Setup[i]
 	}
 	for name, o := range operations {
 		if o != nil && o.Request != "" && o.Port == "" {

@@ -20,7 +20,7 @@ func TestCheckPages(t *testing.T) {
 		{1005, 6, 4 * time.Second, 0, "<nil>"},
 		{9999, 0, 4 * time.Second, time.Minute, "<nil>"},
 	} {
-		a := (&Definition{ReadAll: &Operation{Timeout: test.timeout}}).newAdapter(0)
+		a := newPager(newSession(compile(&Definition{ReadAll: &Operation{Timeout: test.timeout}}), 0))
 		a.writes.Store(int64(test.writes))
 		if err := a.checkPages(test.pages, test.taken); !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("%+v: error %v", test, err)

@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
-	"github.com/xrash/smetrics"
 )
 
 // Parse reads a definition. The folder is that of the file. The error joins all mistakes.
@@ -25,8 +23,8 @@ func ParseWith(text, folder string, in Inputs) (*Definition, error) {
 	if m == nil {
 		return nil, err
 	}
-	if d.source = m.source; err == nil && d.loadCompose(m, in) { // otherwise a mistyped key would also be missing
-		d.complete(m)
+	if d.source = m.source; err == nil && loadCompose(d, m, in) { // otherwise a mistyped key would also be missing
+		complete(d, m)
 	}
 	err = d.redact(m.err())
 	return d, err
@@ -106,27 +104,6 @@ func explainSyntax(err error) error {
 		return fmt.Errorf("line %d, column %d: %s", token.Position.Line, token.Position.Column, message)
 	}
 	return errors.New(message)
-}
-
-// suggest says which of some names to write instead of an unknown one.
-func suggest(names []string, unknown string) string {
-	unknown = unknown[:min(len(unknown), maxKeyLength)] // comparing takes long
-	distance := func(name string) int {
-		return smetrics.WagnerFischer(strings.ToLower(unknown), strings.ToLower(name), 1, 1, 1)
-	}
-	nearest := slices.MinFunc(names, func(a, b string) int { return distance(a) - distance(b) })
-	if distance(nearest) <= max(1, len(unknown)/2) {
-		return fmt.Sprintf("did you mean %s?", nearest)
-	}
-	return "use " + strings.Join(names, ", ")
-}
-
-// suggestName is suggest as the end of a message, for names that the user has declared.
-func suggestName(names []string, unknown string) string {
-	if len(names) == 0 {
-		return ""
-	}
-	return ": " + suggest(slices.Sorted(slices.Values(names)), unknown)
 }
 
 // keysOf returns the keys of a section.

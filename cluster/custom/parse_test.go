@@ -64,7 +64,7 @@ read_all: {request: GET /}
 		{"needs_peers: 1", "", "line 3, column 3: node.needs_peers: 1 must be true or false"},
 		{"env: [A=b]", "", "line 3, column 3: node.env: it must have names with strings, such as {NAME: value}, not be a list"},
 		{"env: {A: {b: c}}", "", "line 3, column 9: node.env.A: it must be one string, not a mapping with keys: put it in quotes"},
-		{"ready: GET /", "", "line 3, column 3: node.ready: it must have keys such as request and headers"},
+		{"ready: [GET /]", "", "line 3, column 3: node.ready: it must have keys such as request and headers"},
 		{"ready:", "", "line 3, column 3: node.ready: it has no value"},
 		{"files: {../evil: x}", "", "line 3, column 11: node.files.../evil: it must be a path in the data folder"},
 		{"files: {/tmp/evil: x}", "", "line 3, column 11: node.files./tmp/evil: it must be a path in the data folder"},

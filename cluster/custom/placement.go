@@ -1,5 +1,7 @@
 package custom
 
+import "chaosctl/cluster/custom/internal/suggest"
+
 // Values of Definition.Placement.
 const (
 	replicated = "replicated"
@@ -7,7 +9,7 @@ const (
 )
 
 // completePlacement also sets the default of copies, because no shard has a majority of all nodes.
-func (d *Definition) completePlacement(m *mistakes) {
+func completePlacement(d *Definition, m *mistakes) {
 	switch d.Placement {
 	case "", replicated:
 	case sharded:
@@ -15,6 +17,6 @@ func (d *Definition) completePlacement(m *mistakes) {
 			d.Guarantees.Copies = 1
 		}
 	default:
-		m.add("placement", "unknown placement %q: %s", d.Placement, suggest([]string{replicated, sharded}, d.Placement))
+		m.add("placement", "unknown placement %q: %s", d.Placement, suggest.Nearest([]string{replicated, sharded}, d.Placement))
 	}
 }

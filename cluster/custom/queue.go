@@ -22,11 +22,11 @@ const (
 )
 
 // checkQueue sets the defaults of a service with queues, and finds the mistakes about them.
-func (d *Definition) checkQueue(m *mistakes) {
+func checkQueue(d *Definition, m *mistakes) {
 	g := &d.Guarantees
 	_, hasRedelivery := m.positions["guarantees.redelivery"]
 	if d.Queue != nil {
-		d.completeLog(m)
+		completeLog(d, m)
 	}
 	if d.Queue != nil || g.Ordered || hasRedelivery || d.Defaults.Workload == queueWorkload {
 		if isPromised, isStated := g.statement().Get(atLeastOnce); isStated && !isPromised {
@@ -50,11 +50,6 @@ type queueAdapter struct{ *clientAdapter }
 
 var _ cluster.Queue = queueAdapter{}
 
-// HasOnlyQueues reports whether the connected service has queues and cannot write keys.
-func (a *adapter) HasOnlyQueues() bool {
-	return a.service.Guarantees.Delivery != "" && a.service.Write == nil && (a.program == nil || !a.program.Offers("put"))
-}
-
 // CloseConsumers closes the idle connections, each of which may be a member of a consumer group.
 func (a queueAdapter) CloseConsumers() { a.program.CloseAllIdle() }
 
@@ -75,5 +70,5 @@ func (a queueAdapter) Dequeue(ctx context.Context, n cluster.NodeConfig, queue s
 
 // RedeliveryTimeout implements cluster.Queue.
 func (a queueAdapter) RedeliveryTimeout() time.Duration {
-	return cmp.Or(a.service.Guarantees.Redelivery, defaultRedelivery)
+	return a.redelivery
 }

@@ -18,21 +18,13 @@ const (
 	maxRecords    = 100_000 // of one poll
 )
 
-// operations returns the operations by their paths. The section may be nil.
-func (s *logSection) operations() map[string]*Operation {
-	if s == nil {
-		return nil
-	}
-	return map[string]*Operation{"queue.declare": s.Declare, "queue.produce": s.Produce, "queue.poll": s.Poll, "queue.commit": s.Commit}
-}
-
 // usesClient reports whether there is a log whose operations are methods of the persistent client.
 func (s *logSection) usesClient() bool {
 	return s != nil && s.Declare == nil && s.Produce == nil && s.Poll == nil && s.Commit == nil
 }
 
 // completeLog sets the defaults of a log, and finds the mistakes in its section.
-func (d *Definition) completeLog(m *mistakes) {
+func completeLog(d *Definition, m *mistakes) {
 	s := d.Queue
 	count := func(key string, value *int, limit int) {
 		if _, isGiven := m.positions[key]; !isGiven {
@@ -49,22 +41,11 @@ func (d *Definition) completeLog(m *mistakes) {
 	if s.usesClient() && d.Client != nil {
 		return
 	}
-	// Without one of these variables, a correct service would seem to lose or invent records.
-	isNeeded := map[string]bool{"Value": true, "Offset": true, "Partition": s.Partitions > 1, "Group": s.Groups > 1, "Queue": true}
-	require := func(key string, o *Operation, variables ...string) {
+	for key, o := range map[string]*Operation{"queue.produce": s.Produce, "queue.poll": s.Poll, "queue.commit": s.Commit} {
 		if o == nil {
 			m.add(key, "it is missing: give produce, poll and commit, or a client with these methods")
-			return
-		}
-		for _, name := range variables {
-			if isNeeded[name] && !o.uses(name) {
-				m.add(key, "it must send {{.%s}}", name)
-			}
 		}
 	}
-	require("queue.produce", s.Produce, "Queue", "Partition", "Value")
-	require("queue.poll", s.Poll, "Queue", "Group")
-	require("queue.commit", s.Commit, "Group", "Partition", "Offset") // a group belongs to one log
 	if s.Poll != nil && s.Poll.NotFound == nil {
 		s.Poll.NotFound = []string{} // a 404 may also mean a wrong path
 	}

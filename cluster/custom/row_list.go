@@ -1,7 +1,7 @@
 package custom
 
 import (
-	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -9,23 +9,17 @@ import (
 	"strings"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/jq"
+	"chaosctl/cluster/custom/internal/request"
 )
 
-// rows returns the rows in an answer to read_all. Those whose keys lack the prefix are someone else's, and may have any form.
-func (o *Operation) rows(a answer, prefix string) ([]cluster.Row, error) {
-	switch o.meaning(a) {
-	case notFound:
+// rowsOf returns the rows in a response to read_all: an object with the values by their keys, or a list of objects with the fields key
+// and value. Rows whose keys lack the prefix are someone else's, and may have any form.
+func rowsOf(ctx context.Context, got request.Response, prefix string) ([]cluster.Row, error) {
+	if got.Result.NotFound {
 		return nil, nil
-	case done:
-		return o.parseRows(a, prefix)
-	default:
-		return nil, a.problem()
 	}
-}
-
-// parseRows reads an object with the values by their keys, or a list of objects with the fields key and value.
-func (o *Operation) parseRows(a answer, prefix string) ([]cluster.Row, error) {
-	results, err := find(cmp.Or(o.Result, "."), a)
+	results, err := got.Values(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -34,12 +28,12 @@ func (o *Operation) parseRows(a answer, prefix string) ([]cluster.Row, error) {
 	for _, result := range results {
 		elements, isList := result.([]any)
 		if object, isObject := result.(map[string]any); isObject && (!isRow(object) || slices.ContainsFunc(slices.Collect(maps.Keys(object)), isOwn)) {
-			if o.Version != "" && len(object) > 0 {
+			if got.HasVersions() && len(object) > 0 {
 				return nil, errors.New("with version, read_all must find objects with key, value and the version")
 			}
 			rows = slices.Grow(rows, len(object))
 			for key, value := range object {
-				rows = append(rows, cluster.Row{ID: key, Value: toText(value)})
+				rows = append(rows, cluster.Row{ID: key, Value: jq.Text(value)})
 			}
 			continue
 		}
@@ -52,9 +46,9 @@ func (o *Operation) parseRows(a answer, prefix string) ([]cluster.Row, error) {
 				text, _ := json.Marshal(element)
 				return nil, errors.New("read_all must find an object with all values by key, or objects with key and value, not " + string(text[:min(len(text), 100)]))
 			}
-			row := cluster.Row{ID: toText(object["key"]), Value: toText(object["value"])}
+			row := cluster.Row{ID: jq.Text(object["key"]), Value: jq.Text(object["value"])}
 			if isOwn(row.ID) {
-				if row.Version, err = o.rowVersion(object); err != nil {
+				if row.Version, err = got.Version(ctx, object); err != nil {
 					return nil, err
 				}
 			}

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
-	"time"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/request"
 )
 
 // separator ends the namespace in a key of the service, which has no namespaces.
@@ -18,145 +20,124 @@ const separator = "."
 // concurrentReads is the number of keys that are read at once.
 const concurrentReads = 16
 
+// rowStore writes and reads the keys of a service.
+type rowStore struct {
+	*session
+
+	pager *pager
+	// readKey reads one key, for services that cannot list their keys.
+	readKey func(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error)
+
+	mu      sync.Mutex                // guards written
+	written map[string]map[string]int // by namespace, the keys and their order, for services that cannot list their keys
+}
+
+func newRowStore(s *session) *rowStore {
+	store := &rowStore{session: s, pager: newPager(s), written: map[string]map[string]int{}}
+	store.readKey = store.read
+	return store
+}
+
 // Write implements cluster.System. It sends the request once.
-func (a *adapter) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Write) cluster.WriteResult {
-	if a.service.Write == nil {
+func (s *rowStore) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Write) cluster.WriteResult {
+	if s.requests.write == nil {
 		return cluster.WriteResult{Outcome: cluster.Refused, Code: -1, Body: "the definition has no write"}
 	}
-	if a.service.ReadAll == nil {
-		a.remember(w)
+	if s.requests.readAll == nil {
+		s.remember(w)
 	}
-	a.writes.Add(1)
+	s.pager.writes.Add(1)
 	id := w.Namespace + separator + w.Key
-	v := a.service.variables(n)
-	v.Key, v.Value = id, w.Value
-	result := a.ledger.record("write", id, w.Value, func() cluster.WriteResult { return a.change(ctx, a.service.Write, v, w.Sent) })
+	v := s.topology.variables(n)
+	v.Key = id
+	v.Value = w.Value
+	result := s.ledger.record("write", id, w.Value, func() cluster.WriteResult { return s.change(ctx, s.requests.write, v, w.Sent) })
 	result.ID = id
 	return result
 }
 
 // remember notes the key of a write for readWritten.
-func (a *adapter) remember(w cluster.Write) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.written[w.Namespace] == nil {
-		a.written[w.Namespace] = map[string]int{}
+func (s *rowStore) remember(w cluster.Write) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.written[w.Namespace] == nil {
+		s.written[w.Namespace] = map[string]int{}
 	}
-	keys := a.written[w.Namespace]
+	keys := s.written[w.Namespace]
 	if _, isKnown := keys[w.Key]; !isKnown {
 		keys[w.Key] = len(keys)
 	}
 }
 
 // Delete implements cluster.System. It sends the request once.
-func (a *adapter) Delete(ctx context.Context, n cluster.NodeConfig, d cluster.Deletion) cluster.WriteResult {
-	if a.service.Delete == nil {
+func (s *rowStore) Delete(ctx context.Context, n cluster.NodeConfig, d cluster.Deletion) cluster.WriteResult {
+	if s.requests.delete == nil {
 		return cluster.WriteResult{Outcome: cluster.Refused, Code: -1, Body: "the definition has no delete"}
 	}
-	v := a.service.variables(n)
+	v := s.topology.variables(n)
 	v.Key = d.ID
-	return a.ledger.record("delete", d.ID, "", func() cluster.WriteResult { return a.change(ctx, a.service.Delete, v, d.Sent) })
-}
-
-func (a *adapter) change(ctx context.Context, o *Operation, v variables, sent func()) cluster.WriteResult {
-	_, result := a.exchange(ctx, o, v, a.timeout, sent)
-	return result
-}
-
-func (a *adapter) exchange(ctx context.Context, o *Operation, v variables, timeout time.Duration, sent func()) (answer, cluster.WriteResult) {
-	ctx, cancel := withLimit(ctx, cmp.Or(o.Timeout, timeout))
-	defer cancel()
-	got, err := a.send(ctx, o, v, sent)
-	return got, o.outcome(got, err)
-}
-
-func (o *Operation) outcome(answer answer, err error) cluster.WriteResult {
-	result := cluster.WriteResult{Code: answer.code, Body: answer.message(), Err: err}
-	if err != nil {
-		if answer.unseen {
-			result.Outcome = cluster.Refused
-		}
-		return result
-	}
-	switch o.meaning(answer) {
-	case notLeader:
-		result.Outcome, result.NotLeader = cluster.Refused, true
-	case mismatch:
-		result.Outcome, result.Mismatch = cluster.Refused, true
-	case notFound:
-		result.Outcome, result.NotFound = cluster.Refused, true
-	case refused:
-		result.Outcome = cluster.Refused
-	case done:
-		version, _ := o.version(answer) // the write is acknowledged even without one
-		return cluster.WriteResult{Outcome: cluster.Acknowledged, Code: answer.code, Version: version}
-	case unknown:
-	}
-	return result
+	return s.ledger.record("delete", d.ID, "", func() cluster.WriteResult { return s.change(ctx, s.requests.delete, v, d.Sent) })
 }
 
 // Read implements cluster.RowReader.
 func (a readingAdapter) Read(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error) {
-	ctx, cancel := withLimit(ctx, cmp.Or(a.service.Read.Timeout, a.timeout))
+	ctx, cancel := request.WithTimeout(ctx, cmp.Or(a.requests.read.Timeout(), a.timeout))
 	defer cancel()
 	return a.read(ctx, n, id)
 }
 
-func (a *adapter) read(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error) {
-	v, o := a.service.variables(n), a.service.Read
+func (s *rowStore) read(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error) {
+	v := s.topology.variables(n)
 	v.Key = id
-	answer, err := a.send(ctx, o, v, nil)
-	if err != nil {
-		return row, false, err
-	}
-	switch o.meaning(answer) {
-	case notFound:
+	got := s.do(ctx, s.requests.read, request.Call{Variables: v})
+	if got.Result.NotFound {
 		return row, false, nil
-	case done:
-		value, err := o.value(answer)
-		version, versionErr := o.version(answer)
-		return cluster.Row{ID: id, Value: value, Version: version}, true, cmp.Or(err, versionErr)
-	default:
-		return row, false, answer.problem()
 	}
+	if !got.IsOK() {
+		return row, false, got.Err()
+	}
+	value, err := got.Value(ctx)
+	version, versionErr := got.Version(ctx, got.Text)
+	return cluster.Row{ID: id, Value: value, Version: version}, true, cmp.Or(err, versionErr)
 }
 
 // ReadAll implements cluster.System. If the service cannot list its keys, it reads each key that was written.
-func (a *adapter) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace string) (cluster.NodeContents, error) {
-	rows, pages, err := a.readRows(ctx, n, namespace+separator)
+func (s *rowStore) ReadAll(ctx context.Context, n cluster.NodeConfig, namespace string) (cluster.NodeContents, error) {
+	rows, pages, err := s.readRows(ctx, n, namespace+separator)
 	if err != nil {
 		return cluster.NodeContents{}, fmt.Errorf("read %s: %w", n.Label(), err)
 	}
 	return cluster.NodeContents{Rows: rows, Pages: pages}, nil
 }
 
-func (a *adapter) readRows(ctx context.Context, n cluster.NodeConfig, prefix string) (rows []cluster.Row, pages int, err error) {
-	if a.service.ReadAll == nil {
-		rows, err = a.readWritten(ctx, n, prefix)
+func (s *rowStore) readRows(ctx context.Context, n cluster.NodeConfig, prefix string) (rows []cluster.Row, pages int, err error) {
+	if s.requests.readAll == nil {
+		rows, err = s.readWritten(ctx, n, prefix)
 		return rows, 1, err
 	}
-	return a.readPages(ctx, n, prefix)
+	return s.pager.readPages(ctx, n, prefix)
 }
 
 // readWritten reads each key that was written, several at once. As for read_all, only ctx limits the time.
-func (a *adapter) readWritten(ctx context.Context, n cluster.NodeConfig, prefix string) ([]cluster.Row, error) {
-	a.mu.Lock()
-	written := a.written[strings.TrimSuffix(prefix, separator)]
+func (s *rowStore) readWritten(ctx context.Context, n cluster.NodeConfig, prefix string) ([]cluster.Row, error) {
+	s.mu.Lock()
+	written := s.written[strings.TrimSuffix(prefix, separator)]
 	keys := make([]string, len(written))
 	for key, i := range written {
 		keys[i] = key
 	}
-	a.mu.Unlock()
+	s.mu.Unlock()
 	found := make([]*cluster.Row, len(keys))
 	group, limited := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentReads)
 	for i, key := range keys {
 		group.Go(func() error {
-			row, exists, err := a.readKey(limited, n, prefix+key)
+			row, exists, err := s.readKey(limited, n, prefix+key)
 			if err != nil {
 				return fmt.Errorf("key %s: %w", key, err)
 			}
-			if row.Key = key; exists {
+			row.Key = key
+			if exists {
 				found[i] = &row
 			}
 			return nil
@@ -170,4 +151,36 @@ func (a *adapter) readWritten(ctx context.Context, n cluster.NodeConfig, prefix 
 		}
 	}
 	return rows, err
+}
+
+// listKeys returns the keys of a node that begin with a prefix.
+func (s *rowStore) listKeys(ctx context.Context, n cluster.NodeConfig, prefix string) (ids []string, err error) {
+	prefixes := []string{prefix}
+	if s.requests.readAll == nil {
+		s.mu.Lock()
+		prefixes = nil
+		for namespace := range s.written {
+			if strings.HasPrefix(namespace, prefix) {
+				prefixes = append(prefixes, namespace+separator)
+			}
+		}
+		s.mu.Unlock()
+	}
+	for _, prefix := range prefixes {
+		rows, _, err := s.readRows(ctx, n, prefix)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			ids = append(ids, row.ID)
+		}
+	}
+	return ids, nil
+}
+
+// forgetKeys drops the written keys of the namespaces with a prefix.
+func (s *rowStore) forgetKeys(prefix string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.written, func(namespace string, _ map[string]int) bool { return strings.HasPrefix(namespace, prefix) })
 }

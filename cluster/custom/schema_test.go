@@ -11,6 +11,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"chaosctl/cluster/custom"
+	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/cluster/guarantee"
 )
 
@@ -18,9 +19,6 @@ import (
 func schemaKeys(t *testing.T, root, schema map[string]any, prefix string, keys map[string]bool) {
 	t.Helper()
 	all, _ := schema["allOf"].([]any)
-	if then, ok := schema["then"].(map[string]any); ok && then["$ref"] != nil { // a section for which a text may stand
-		all = append(all, then)
-	}
 	for _, part := range all {
 		schemaKeys(t, root, part.(map[string]any), prefix, keys)
 	}
@@ -41,6 +39,15 @@ func schemaKeys(t *testing.T, root, schema map[string]any, prefix string, keys m
 func typeKeys(t reflect.Type, prefix string, keys map[string]bool) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
+	}
+	if t == reflect.TypeFor[custom.Operation]() {
+		path := strings.Split(prefix, ".")
+		for _, k := range request.Keys() {
+			if k.IsIn(request.Place(path[len(path)-2])) {
+				keys[prefix+k.Name] = true
+			}
+		}
+		return
 	}
 	if t.Kind() != reflect.Struct {
 		return
@@ -164,7 +171,18 @@ REST
 		{"files: {/a: x}", "", readAll, false},
 		{"files: {.: x}", "", readAll, false},
 		{"files: {'': x}", "", readAll, false},
-		{"ready: GET /", "", readAll, false},
+		{"ready: GET /", "", readAll, true},
+		{"ready: [GET /]", "", readAll, false},
+		{"setup: [{request: GET /, save: {a: .a}}, 'echo {{.Values.a}}']", "", readAll, true},
+		{"init: {request: GET /}", "", readAll, false},
+		{"", "expect: .ok", readAll, true},
+		{"", "expect: ''", readAll, false},
+		{"", "retries: 1", readAll, false},
+		{"", "save: {a: .a}", readAll, false},
+		{"", "next: .a", readAll, false},
+		{"", "", readAll + "\noperations: {a: PUT /, b: [GET /], c: {steps: [PUT /], retries: 1}}", true},
+		{"", "", readAll + "\noperations: {a: {steps: [{request: PUT /, retries: 1}]}}", false},
+		{"", "", readAll + "\ninvariants: {a: {request: GET /, expect: .ok, when: always}}", true},
 		{"ready: {request: get /}", "", readAll, false},
 		{"ready: {request: GET}", "", readAll, false},
 		{"", "body: 5", readAll, true},

@@ -1,9 +1,7 @@
 package custom
 
 import (
-	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -31,8 +29,8 @@ type campaignDefaults struct {
 }
 
 // checkSettings finds the mistakes in vars, tls, log and defaults.
-func (d *Definition) checkSettings(m *mistakes) {
-	d.checkVars(m)
+func checkSettings(d *Definition, m *mistakes) {
+	checkVars(d, m)
 	if d.TLS != nil && (d.TLS.CertFile == "") != (d.TLS.KeyFile == "") {
 		m.add("tls", "give both cert_file and key_file, or neither")
 	}
@@ -53,39 +51,3 @@ func (d *Definition) checkSettings(m *mistakes) {
 }
 
 func isPort(port int) bool { return port > 0 && port < 1<<16 }
-
-// port returns the port that a name from node.ports or a number stands for.
-func port(named map[string]int, text string) (int, bool) {
-	if port, isNamed := named[text]; isNamed {
-		return port, true
-	}
-	port, err := strconv.Atoi(text)
-	return port, err == nil && isPort(port)
-}
-
-// With returns the definition with other values of its vars, and the mistakes that these cause in templates. It ignores other names.
-func (d *Definition) With(values map[string]string) (*Definition, error) {
-	changed, m := d.with(values), &mistakes{source: d.source}
-	changed.checkTemplates(m)
-	err := changed.redact(m.err())
-	return changed, err
-}
-
-func (d *Definition) with(values map[string]string) *Definition {
-	changed := *d
-	changed.Vars = maps.Clone(d.Vars)
-	for name, p := range d.Vars {
-		if value, isSet := values[name]; isSet {
-			p.Default = &value
-			changed.Vars[name] = p
-		}
-	}
-	changed.revealSecrets()
-	return &changed
-}
-
-// Locate returns the line and column of a key such as defaults.writes, as mistakes have them, if the file has that key.
-func (d *Definition) Locate(key string) (place string, ok bool) {
-	at, ok := d.source.positions[key]
-	return at.String(), ok
-}

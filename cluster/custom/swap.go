@@ -13,28 +13,23 @@ var _ cluster.Swapper = swappingAdapter{}
 
 // Swap implements cluster.Swapper. It sends the request once.
 func (a swappingAdapter) Swap(ctx context.Context, n cluster.NodeConfig, s cluster.Swap) cluster.WriteResult {
-	v := a.service.variables(n)
-	v.Key, v.Expected, v.Value = s.ID, s.Expected, s.Value
-	result := a.ledger.record("write", s.ID, s.Value, func() cluster.WriteResult { return a.change(ctx, a.service.Swap, v, s.Sent) })
-	result.Mismatch, result.NotFound = result.Mismatch || result.NotFound, false
+	v := a.topology.variables(n)
+	v.Key = s.ID
+	v.Expected = s.Expected
+	v.Value = s.Value
+	result := a.ledger.record("write", s.ID, s.Value, func() cluster.WriteResult { return a.change(ctx, a.requests.swap, v, s.Sent) })
+	result.Mismatch = result.Mismatch || result.NotFound
+	result.NotFound = false
 	return result
 }
 
 // checkSwap finds the mistakes about compare-and-set.
-func (d *Definition) checkSwap(m *mistakes) {
-	for name, o := range d.operations() {
-		if o != nil && o != d.Swap && o.Mismatch != nil {
-			m.add(name+".mismatch", "only swap compares values")
-		}
-	}
+func checkSwap(d *Definition, m *mistakes) {
 	if d.Swap == nil || d.Client != nil {
 		return
 	}
 	if d.Read == nil {
 		m.add("swap", "it needs read, from which clients learn the value to expect")
-	}
-	if !d.Swap.uses("Expected") {
-		m.add("swap", "it must send {{.Expected}}, the value that the key must have")
 	}
 	switch {
 	case d.Swap.Mismatch != nil:

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/input/userpath"
 )
@@ -24,20 +25,27 @@ func (s *tlsSettings) texts() map[string]string {
 	return map[string]string{"ca_file": s.CAFile, "cert_file": s.CertFile, "key_file": s.KeyFile, "server_name": s.ServerName}
 }
 
-// tlsConfig reads the files for each new connection, because init may write them.
-func (d *Definition) tlsConfig(v variables) (*tls.Config, error) {
-	s := cmp.Or(d.TLS, &tlsSettings{})
+// tlsFiles finds the certificates of a description.
+type tlsFiles struct {
+	settings tlsSettings
+	folder   string
+	topology *topology
+}
+
+// config reads the files for each new connection, because init may write them.
+func (f tlsFiles) config(v expand.Variables) (*tls.Config, error) {
+	s := f.settings
 	name := v.Name
-	if n := d.attached(v.Node); n != nil && !n.isForwarded {
+	if n := f.topology.attached(v.Node); n != nil && !n.isForwarded {
 		name = v.Host
 	}
-	name, err := expand(cmp.Or(s.ServerName, name), v)
+	name, err := expand.Text(cmp.Or(s.ServerName, name), v)
 	if err != nil {
 		return nil, err
 	}
 	config := &tls.Config{ServerName: name, MinVersion: tls.VersionTLS12}
 	if s.CAFile != "" {
-		text, err := d.readPEM(s.CAFile, v)
+		text, err := f.readPEM(s.CAFile, v)
 		if config.RootCAs = x509.NewCertPool(); err == nil && !config.RootCAs.AppendCertsFromPEM(text) {
 			err = fmt.Errorf("%s has no certificate in the PEM format", s.CAFile)
 		}
@@ -46,8 +54,8 @@ func (d *Definition) tlsConfig(v variables) (*tls.Config, error) {
 		}
 	}
 	if s.CertFile != "" {
-		cert, certErr := d.readPEM(s.CertFile, v)
-		key, keyErr := d.readPEM(s.KeyFile, v)
+		cert, certErr := f.readPEM(s.CertFile, v)
+		key, keyErr := f.readPEM(s.KeyFile, v)
 		pair, err := tls.X509KeyPair(cert, key)
 		if err = cmp.Or(errors.Join(certErr, keyErr), err); err != nil {
 			return nil, fmt.Errorf("tls.cert_file and tls.key_file: %w", err)
@@ -57,8 +65,8 @@ func (d *Definition) tlsConfig(v variables) (*tls.Config, error) {
 	return config, nil
 }
 
-func (d *Definition) readPEM(template string, v variables) ([]byte, error) {
-	path, err := expand(template, v)
+func (f tlsFiles) readPEM(template string, v expand.Variables) ([]byte, error) {
+	path, err := expand.Text(template, v)
 	if err == nil {
 		path, err = userpath.Expand(path)
 	}
@@ -66,7 +74,7 @@ func (d *Definition) readPEM(template string, v variables) ([]byte, error) {
 		return nil, err
 	}
 	if !filepath.IsAbs(path) {
-		path = filepath.Join(cmp.Or(d.tlsFolder, d.folder), path)
+		path = filepath.Join(f.folder, path)
 	}
 	text, err := textfile.Read(path, MaxFileSize)
 	return []byte(text), err

@@ -9,7 +9,7 @@ type traffic struct {
 }
 
 // describeTraffic adds what faults of the network need to know.
-func (d *Definition) describeTraffic(k *system.Kind) {
+func describeTraffic(d *Definition, t *topology, k *system.Kind) {
 	add := func(c system.Capability, has *bool) {
 		if isTrue(has) {
 			k.Capabilities = append(k.Capabilities, c)
@@ -22,11 +22,11 @@ func (d *Definition) describeTraffic(k *system.Kind) {
 	add(system.ResolvesNames, d.Traffic.Names)
 	k.NamedPorts = map[string][]int{}
 	var all []map[string]int
-	for _, n := range d.nodes() {
+	for _, n := range sectionsOf(d) {
 		all = append(all, n.Ports)
 	}
-	for i := 0; d.attached(i) != nil; i++ {
-		all = append(all, d.attached(i).Ports)
+	for i := 0; t.attached(i) != nil; i++ {
+		all = append(all, t.attached(i).Ports)
 	}
 	for _, ports := range all {
 		for name, port := range ports {

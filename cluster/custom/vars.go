@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"chaosctl/cluster/system"
-	"chaosctl/internal/input/secret"
 )
 
 func (p param) isRequired() bool {
@@ -16,7 +15,7 @@ func (p param) isRequired() bool {
 }
 
 // varsAsParams gives each var that has no value yet an example, so that templates can be checked without its source.
-func (d *Definition) varsAsParams() map[string]param {
+func varsAsParams(d *Definition) map[string]param {
 	params := map[string]param{}
 	for name, v := range d.Vars {
 		if v.isRequired() {
@@ -31,8 +30,8 @@ func (d *Definition) varsAsParams() map[string]param {
 
 var environmentName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-func (d *Definition) checkVars(m *mistakes) {
-	params := d.varsAsParams()
+func checkVars(d *Definition, m *mistakes) {
+	params := varsAsParams(d)
 	for name, v := range d.Vars {
 		if v.Secret && (v.Default != nil || v.Values != nil) {
 			m.add("vars."+name, "a secret cannot have default or values, because campaigns store the description: give env or file")
@@ -45,8 +44,8 @@ func (d *Definition) checkVars(m *mistakes) {
 	checkParams(m, "vars", params)
 }
 
-// settings returns the vars for --set.
-func (d *Definition) settings() (all []system.Setting) {
+// settingsOf returns the vars for --set.
+func settingsOf(d *Definition) (all []system.Setting) {
 	for _, name := range slices.Sorted(maps.Keys(d.Vars)) {
 		v := d.Vars[name]
 		s := system.Setting{Name: name, Values: v.Values, Help: v.Help, Secret: v.Secret, Required: v.isRequired(), Env: v.Env, File: v.File}
@@ -59,18 +58,4 @@ func (d *Definition) settings() (all []system.Setting) {
 		all = append(all, s)
 	}
 	return all
-}
-
-// redact removes the values of secret vars from an error.
-func (d *Definition) redact(err error) error {
-	if err == nil {
-		return nil
-	}
-	values := secret.Values{}
-	for name, v := range d.Vars {
-		if v.Secret {
-			values[name] = v.value()
-		}
-	}
-	return values.Redactor().Error(err)
 }

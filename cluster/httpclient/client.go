@@ -11,6 +11,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"chaosctl/internal/input/bounded"
@@ -57,6 +58,8 @@ type Answer struct {
 	Code   int    // 0 if there was no answer
 	Body   []byte // at most Request.MaxAnswer bytes
 	Unseen bool   // the server has not seen the request and never will
+
+	Header http.Header // nil if there was no answer
 }
 
 // Do sends a request. An error with a Code means that only a part of the answer arrived.
@@ -70,6 +73,12 @@ func (c *Client) Do(ctx context.Context, r Request) (Answer, error) {
 	}
 	for name, value := range r.Header {
 		request.Header.Set(name, value)
+	}
+	if host := strings.TrimSpace(request.Header.Get("Host")); host != "" { // net/http ignores it among the headers
+		if parsed, err := url.Parse("//" + host); err != nil || parsed.Host != host {
+			return Answer{Unseen: true}, fmt.Errorf("the header Host is %.100q: it must be a host name, with or without a port", host)
+		}
+		request.Host = host
 	}
 	var text bytes.Buffer
 	if err := request.Write(&text); err != nil {
@@ -142,7 +151,7 @@ func (c *conn) read(request *http.Request, readBody func(io.Reader) ([]byte, err
 		_, end := response.Body.Read(make([]byte, 1))
 		isDone = errors.Is(end, io.EOF)
 	}
-	return Answer{Code: response.StatusCode, Body: body}, isDone, err
+	return Answer{Code: response.StatusCode, Body: body, Header: response.Header}, isDone, err
 }
 
 func (c *Client) readBody(ctx context.Context, body io.Reader, limit int64) ([]byte, error) {

@@ -18,6 +18,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/tools/checksystem"
 	"chaosctl/metrics"
 	"chaosctl/reports"
@@ -97,6 +98,7 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	if err != nil {
 		return checksystem.Task{}, err
 	}
+	env.warn(catalog.Warnings(settings))
 	service, _ := r.System(settings.System)                  // Resolve has found it
 	if settings.Definition != "" && takesWorkload(service) { // a campaign finds the mistakes in its defaults
 		if len(service.Campaign.Faults) == 0 {

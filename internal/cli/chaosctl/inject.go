@@ -16,6 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/inject"
 	"chaosctl/metrics"
@@ -79,6 +80,7 @@ func (env Env) inject(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	env.warn(catalog.Warnings(settings))
 	settings.Faults = args[:1]
 	plan, err := inject.New(r, settings)
 	if err != nil {

@@ -2,6 +2,7 @@ package chaosctl
 
 import (
 	"cmp"
+	"io"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
 )
 
 const (
@@ -42,6 +44,7 @@ func (env Env) describedFaults(system string, faultFiles []string) (runner.Regis
 		return env.Registry, nil
 	}
 	c, r, err := campaign.Request{System: system, FaultFiles: faultFiles, Quorum: 1}.Describe(env.Registry)
+	env.warn(catalog.Warnings(c))
 	service, _ := r.System(c.System) // Describe has reported an unknown one
 	r.Faults = r.FaultsFor(service)
 	r.Labs = env.Registry.Labs // the doctor tries faults on idle processes, never on a service that runs already
@@ -59,7 +62,9 @@ func (env Env) withFaultsOfArguments() Env {
 		}
 		values[name] = append(values[name], value)
 	}
-	if r, err := env.describedFaults(cmp.Or(values["--"+flagSystem]...), values["--"+flagFaultFile]); err == nil {
+	silent := env
+	silent.Stderr = io.Discard // a warning would garble the command line
+	if r, err := silent.describedFaults(cmp.Or(values["--"+flagSystem]...), values["--"+flagFaultFile]); err == nil {
 		env.Registry.Faults = r.Faults
 	}
 	return env

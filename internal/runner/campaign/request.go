@@ -122,6 +122,7 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	if p.Warnings, err = q.addPlugins(ctx, &r, &c); err != nil {
 		return nil, err
 	}
+	p.Warnings = append(p.Warnings, catalog.Warnings(c)...)
 	if c.Faults, p.LeftOut = q.schedules(ctx, r, &c); len(c.Faults) == 0 && p.LeftOut != nil {
 		return nil, p.LeftOut
 	}

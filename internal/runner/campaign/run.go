@@ -24,7 +24,7 @@ import (
 type Plan struct {
 	*runner.Plan
 	LeftOut  error   // why some schedules of the general mix do not run; nil if all do
-	Warnings []error // about plug-ins that are ignored or have changed
+	Warnings []error // about plug-ins that are ignored or have changed, and ignored parts of a description
 	Phases   int     // of a release test, whose last phase is the campaign
 
 	Survey    attach.Survey  // of a service that runs already, after Preflight

@@ -51,6 +51,7 @@ func Open(r runner.Registry, dir string, plugins ...string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	warnings = append(warnings, catalog.Warnings(stored.Campaign)...)
 	return &Plan{Plan: plan, Warnings: warnings, Phases: stored.Phases, startedAt: stored.StartedAt, isStored: true, workers: stored.Workers}, nil
 }
 

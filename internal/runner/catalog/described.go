@@ -129,3 +129,16 @@ func LocateDefault(s runner.Selection, key string) (place string, ok bool) {
 	place, ok = d.Locate("defaults." + key)
 	return fmt.Sprintf("%s: defaults.%s", place, key), ok
 }
+
+// Warnings returns the parts of a campaign's description and fault files that have no effect.
+func Warnings(c runner.Campaign) (all []error) {
+	for _, warning := range custom.Warnings(c.Definition) {
+		all = append(all, fmt.Errorf("the description: %w", warning))
+	}
+	for _, file := range c.FaultFiles {
+		for _, warning := range custom.Warnings(file.Text) {
+			all = append(all, inFile(file.Name, warning))
+		}
+	}
+	return all
+}

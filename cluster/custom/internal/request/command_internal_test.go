@@ -1,4 +1,4 @@
-package custom
+package request
 
 import (
 	"os/exec"

@@ -1,4 +1,4 @@
-package custom
+package expand
 
 import (
 	"fmt"
@@ -10,6 +10,13 @@ import (
 	"chaosctl/cluster"
 )
 
+// Limits of a template.
+const (
+	MaxSize  = 4 << 20   // bytes of its output
+	maxBuilt = 128 << 20 // bytes that all function calls return
+	maxSteps = 1 << 20   // each text, value and round of a loop
+)
+
 // expansion collects the output of a template, and ends one that prints or loops too much.
 type expansion struct {
 	text  strings.Builder
@@ -17,21 +24,50 @@ type expansion struct {
 	built int // bytes that functions have returned
 
 	random *rand.Rand // nil outside the operations of an application
+
+	structures map[string][]byte // see Variables
+	quotes     jsonQuotes
 }
 
 func (e *expansion) Write(text []byte) (int, error) {
-	if e.steps++; e.steps > maxSteps {
+	e.steps++
+	if e.steps > maxSteps {
 		return 0, &cluster.LimitError{What: "the template", Limit: maxSteps, Unit: "steps"}
 	}
 	if err := checkExpanded(e.text.Len() + len(text)); err != nil {
 		return 0, err
 	}
-	return e.text.Write(text)
+	if len(e.structures) == 0 {
+		return e.text.Write(text)
+	}
+	printed := text
+	if structure, isSaved := e.structures[string(text)]; isSaved && !e.quotes.isOpen {
+		printed = structure
+	}
+	e.quotes.scan(printed)
+	e.text.Write(printed)
+	return len(text), nil
+}
+
+// jsonQuotes tracks whether a JSON text ends inside a string.
+type jsonQuotes struct{ isOpen, isEscaped bool }
+
+func (q *jsonQuotes) scan(text []byte) {
+	for _, c := range text {
+		switch {
+		case q.isEscaped:
+			q.isEscaped = false
+		case c == '\\':
+			q.isEscaped = true
+		case c == '"':
+			q.isOpen = !q.isOpen
+		}
+	}
 }
 
 func checkExpanded(size int) error {
-	if size > maxExpanded {
-		return &cluster.LimitError{What: "the expanded template", Limit: maxExpanded}
+	if size > MaxSize {
+		return &cluster.LimitError{What: "the expanded template", Limit: MaxSize}
 	}
 	return nil
 }
@@ -43,7 +79,8 @@ func (e *expansion) build(estimate int, result func() string) (string, error) {
 		return "", err
 	}
 	text := result()
-	if e.built += len(text); e.built > maxBuilt {
+	e.built += len(text)
+	if e.built > maxBuilt {
 		return "", &cluster.LimitError{What: "the output of the template's functions", Limit: maxBuilt}
 	}
 	return text, checkExpanded(len(text))
@@ -51,10 +88,11 @@ func (e *expansion) build(estimate int, result func() string) (string, error) {
 
 // printedSize estimates the bytes that the operands of a format take. A format can repeat and pad each of them.
 func printedSize(format string, operands []any) (size int) {
-	meters, width := make([]any, len(operands)), 0
+	meters := make([]any, len(operands))
+	width := 0
 	for i, operand := range operands {
 		if n, isInt := operand.(int); isInt {
-			width = max(width, min(max(n, -n), maxExpanded))
+			width = max(width, min(max(n, -n), MaxSize))
 		}
 		meters[i] = meter{operand, &size}
 	}
@@ -70,7 +108,7 @@ type meter struct {
 
 // Format implements fmt.Formatter.
 func (m meter) Format(state fmt.State, verb rune) {
-	if *m.sum <= maxExpanded {
+	if *m.sum <= MaxSize {
 		*m.sum += len(fmt.Sprintf(fmt.FormatString(state, verb), m.operand))
 	}
 }

@@ -1,4 +1,4 @@
-package custom
+package expand
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 const functionNames = "add, sub, mul, div, mod, join, withPort, base64, random, and those of Go's templates"
 
 // functions returns the functions of templates. It replaces each of Go's that can return more than it gets.
-func (e *expansion) functions(v variables) template.FuncMap {
+func (e *expansion) functions(v Variables) template.FuncMap {
 	bounded := func(convert func(...any) string) any {
 		return func(all ...any) (string, error) {
 			return e.build(printedSize(strings.Repeat("%v", len(all)), all), func() string { return convert(all...) })
@@ -35,7 +35,7 @@ func (e *expansion) functions(v variables) template.FuncMap {
 		"printf": func(format string, all ...any) (string, error) {
 			return e.build(printedSize(format, all), func() string { return fmt.Sprintf(format, all...) })
 		},
-		"join": func(separator string, all list) (string, error) {
+		"join": func(separator string, all List) (string, error) {
 			return e.build(len(separator)*(len(all)-1), func() string { return strings.Join(all, separator) })
 		},
 		"base64": func(texts ...string) (string, error) {
@@ -45,10 +45,10 @@ func (e *expansion) functions(v variables) template.FuncMap {
 			}
 			return e.build(size, func() string { return v.encodeBase64(texts...) })
 		},
-		"withPort": func(port any, hosts list) (addresses list, err error) {
+		"withPort": func(port any, hosts List) (addresses List, err error) {
 			_, err = e.build(len(fmt.Sprint(port))*len(hosts), func() string {
 				for _, host := range hosts {
-					addresses = append(addresses, net.JoinHostPort(hostOf(host), fmt.Sprint(port)))
+					addresses = append(addresses, net.JoinHostPort(HostOf(host), fmt.Sprint(port)))
 				}
 				return addresses.String()
 			})
@@ -71,7 +71,7 @@ func (e *expansion) draw(least, most any) (int64, error) {
 }
 
 // encodeBase64 joins texts and encodes them. It undoes the escaping of variables, which is meant for the result.
-func (v variables) encodeBase64(texts ...string) string {
+func (v Variables) encodeBase64(texts ...string) string {
 	var joined []byte
 	for _, text := range texts {
 		joined = append(joined, cmp.Or(v.unescaped[text], text)...)
@@ -103,8 +103,8 @@ func arithmetic(combine func(a, b int) int, divides bool) func(first, second any
 	}
 }
 
-// hostOf returns an address without its port, if it has one.
-func hostOf(address string) string {
+// HostOf returns an address without its port, if it has one.
+func HostOf(address string) string {
 	if host, _, err := net.SplitHostPort(address); err == nil {
 		return host
 	}

@@ -1,23 +1,21 @@
-package custom
+package expand
 
 import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
-	"strings"
 	"text/template"
 	"text/template/parse"
 
 	"github.com/mattn/go-shellwords"
 )
 
-var errBlank = errors.New("the command is blank")
+// ErrBlank is the error of a command without words.
+var ErrBlank = errors.New("the command is blank")
 
-// words expands a command and splits it into words as a shell does, but what an action such as {{.Value}} prints stays in one word.
-func words(command string, v variables) ([]string, error) {
+// Words expands a command and splits it into words as a shell does, but what an action such as {{.Value}} prints stays in one word.
+func Words(command string, v Variables) ([]string, error) {
 	t, err := parseTemplate(command)
 	if err != nil {
 		return nil, err
@@ -35,7 +33,7 @@ func words(command string, v variables) ([]string, error) {
 	case parser.Position >= 0:
 		return nil, fmt.Errorf("commands run without a shell: quote %q, or use sh -c '…'", reveal(string([]rune(text)[parser.Position:])))
 	case len(split) == 0:
-		return nil, errBlank
+		return nil, ErrBlank
 	}
 	for i := range split {
 		split[i] = reveal(split[i])
@@ -70,26 +68,4 @@ func printWith(nodes *parse.ListNode, function string) {
 			printWith(branch.ElseList, function)
 		}
 	}
-}
-
-// words returns the words of a command for a node. Those that name a file in the folder of the definition, or one under ~/, become absolute
-// paths, because nodes run in their own folders.
-func (d *Definition) words(command string, v variables) ([]string, error) {
-	all, err := words(command, v)
-	for i, word := range all {
-		path := filepath.Join(d.folder, word)
-		if isInHome(all, i) && !v.isRemote {
-			path = inHome(word)
-		}
-		if info, err := os.Stat(path); err == nil && !filepath.IsAbs(word) && info.Mode().IsRegular() {
-			all[i] = path
-		}
-	}
-	return all, err
-}
-
-// isInHome reports whether a word of a command is a path under ~/. The script of a shell is not: that expands it for its own user.
-func isInHome(words []string, i int) bool {
-	const beforeScript = `(^|[ /])((ba|da|z|k)?sh|su|runuser)( \S+)* -[a-z]*c$`
-	return strings.HasPrefix(words[i], "~/") && !regexp.MustCompile(beforeScript).MatchString(strings.Join(words[:i], " "))
 }

@@ -1,0 +1,163 @@
+package request
+
+import (
+	"reflect"
+	"slices"
+	"time"
+)
+
+// Spec is a request as a description writes it. Each field has a row in Keys.
+type Spec struct {
+	Request string            `yaml:"request"` // method and path, such as PUT /keys/{{.Key}}
+	Headers map[string]string `yaml:"headers"`
+	Body    string            `yaml:"body"`
+	Command string            `yaml:"command"`
+
+	Port    string        `yaml:"port"` // of the request: a name from node.ports, or a number
+	TLS     *bool         `yaml:"tls"`  // whether the request uses HTTPS; by default, if the definition has tls
+	Timeout time.Duration `yaml:"timeout"`
+
+	// Answers: status codes or exit codes such as 200 or 2xx, or words in the answer. An answer that no list has is unknown.
+	OK        []string `yaml:"ok"`
+	Refused   []string `yaml:"refused"`    // it had no effect
+	NotFound  []string `yaml:"not_found"`  // there is no such key
+	NotLeader []string `yaml:"not_leader"` // another node accepts changes; clients ask for the leader
+	Mismatch  []string `yaml:"mismatch"`   // of swap: the key has another value
+	Unknown   []string `yaml:"unknown"`    // it may have taken effect
+
+	Result  string `yaml:"result"`  // a jq program that finds the result in a JSON answer
+	Next    string `yaml:"next"`    // of read_all: a jq program that finds the next page, for {{.Next}} or as a path
+	Version string `yaml:"version"` // a jq program that finds the version of a row: in the answer, or in each row of read_all
+
+	Method string            `yaml:"method"` // of the persistent client
+	Args   []string          `yaml:"args"`   // of the method
+	Expect string            `yaml:"expect"` // a jq program that must be true of an ok response
+	Save   map[string]string `yaml:"save"`   // jq programs that find values for later steps
+}
+
+// The forms of a request, by the keys that select them.
+const (
+	httpForm    = "request"
+	commandForm = "command"
+	methodForm  = "method"
+)
+
+func (s Spec) form() string {
+	switch {
+	case s.Method != "":
+		return methodForm
+	case s.Command != "":
+		return commandForm
+	}
+	return httpForm
+}
+
+// has reports whether a key has a value.
+func (s Spec) has(key string) bool {
+	for field, value := range reflect.ValueOf(s).Fields() {
+		if field.Tag.Get("yaml") == key {
+			return !value.IsZero()
+		}
+	}
+	return false
+}
+
+// Key is a row of the table that drives validation, the JSON schema and the reference.
+type Key struct {
+	Name, Help string
+	Schema     string // of its value, in JSON
+
+	Only, Except []Place // without either, every place has the key
+	elsewhere    string  // the mistake in any other place
+
+	Forms     []string // in which it has an effect; nil for all
+	inCommand string   // the mistake in a command
+	onlyWarns bool     // releases accepted it in a command
+}
+
+// IsIn reports whether a place has the key.
+func (k Key) IsIn(p Place) bool {
+	return (k.Only == nil || slices.Contains(k.Only, p)) && !slices.Contains(k.Except, p)
+}
+
+// Schemas of values. YAML reads some strings as numbers or booleans.
+const (
+	textSchema     = `{"type": ["string", "number", "boolean"]}`
+	filledSchema   = `{"type": ["string", "number", "boolean"], "pattern": "\\S"}`
+	patternsSchema = `{"type": "array", "items": {"type": ["string", "number", "boolean"], "maximum": 599}}`
+)
+
+// Keys returns all keys of a request.
+func Keys() []Key {
+	const (
+		notRunning = "the node does not run yet: give a command, or send the request in setup"
+		noPort     = "port and tls are for requests: in a command, write the port as {{.Ports.NAME}}"
+		noMethod   = "only operations and invariants call methods of the client: for HTTP, write request: POST /path"
+	)
+	onlyHTTP := []string{httpForm}
+	withStatus := []string{httpForm, commandForm}
+	application := []Place{Operation, Invariant}
+	return []Key{
+		{
+			Name: "request", Help: "HTTP method and path, such as `PUT /keys/{{.Key}}`", Schema: `{"type": "string", "pattern": "^[A-Z]+ /"}`,
+			Except: []Place{Init}, elsewhere: notRunning,
+			Forms: onlyHTTP, inCommand: "give either a request or a command",
+		},
+		{Name: "command", Help: "command to run, without a shell", Schema: filledSchema, Forms: []string{commandForm}},
+		{
+			Name: "method", Help: "method of the persistent client", Schema: `{"type": "string"}`,
+			Only: application, elsewhere: noMethod, Forms: []string{methodForm},
+		},
+		{
+			Name: "args", Help: "strings that the method gets", Schema: `{"type": "array", "items": ` + textSchema + `}`,
+			Only: application, elsewhere: noMethod, Forms: []string{methodForm},
+		},
+		{
+			Name: "headers", Help: "HTTP headers, including `Host`",
+			Schema: `{"type": "object", "additionalProperties": {"type": ["string", "number", "boolean", "null"]}}`,
+			Forms:  onlyHTTP, inCommand: "a command gets no headers: pass them as arguments", onlyWarns: true,
+		},
+		{
+			Name: "body", Help: "HTTP body; variables are escaped in JSON and in forms", Schema: textSchema,
+			Forms: onlyHTTP, inCommand: "a command gets no body: pass it as an argument", onlyWarns: true,
+		},
+		{
+			Name: "port", Help: "a name from `node.ports`, or a number", Schema: `{"type": ["string", "integer"], "minimum": 1, "maximum": 65535}`,
+			Except: []Place{Init}, elsewhere: noPort, Forms: onlyHTTP, inCommand: noPort,
+		},
+		{
+			Name: "tls", Help: "whether to use HTTPS; by default, if the description has `tls`", Schema: `{"type": "boolean"}`,
+			Except: []Place{Init}, elsewhere: noPort, Forms: onlyHTTP, inCommand: noPort,
+		},
+		{
+			Name: "timeout", Help: "how long to wait for the response, such as `5s`",
+			Schema: `{"type": "string", "pattern": "^([0-9]*\\.?[0-9]+(ns|us|ms|s|m|h))+$"}`, Forms: withStatus,
+		},
+		{Name: "ok", Help: "codes such as `200` or `2xx`, or words, that mean success", Schema: patternsSchema, Forms: withStatus},
+		{Name: "refused", Help: "codes or words of a request that had no effect", Schema: patternsSchema, Forms: withStatus},
+		{Name: "not_found", Help: "codes or words for a missing key", Schema: patternsSchema, Forms: withStatus},
+		{Name: "not_leader", Help: "codes or words of a node that accepts no changes", Schema: patternsSchema, Forms: withStatus},
+		{
+			Name: "mismatch", Help: "codes or words for a key with another value", Schema: patternsSchema, Forms: withStatus,
+			Only:      []Place{Swap, Operation, Invariant, Init, Setup, Inject, Evidence, Heal, Action, Leave, Join},
+			elsewhere: "only swap compares values",
+		},
+		{Name: "unknown", Help: "codes or words of a request that may have taken effect", Schema: patternsSchema, Forms: withStatus},
+		{Name: "expect", Help: "jq program that must be true of an `ok` response", Schema: filledSchema},
+		{
+			Name: "save", Help: "jq programs that find `{{.Values.NAME}}` for later steps",
+			Schema:    `{"type": "object", "additionalProperties": ` + textSchema + `}`,
+			Only:      []Place{Operation, Init, Setup, Leave, Join},
+			elsewhere: "no later step could use the values: only operations, init, setup, leave and join have steps",
+		},
+		{Name: "result", Help: "jq program that finds the value that a place needs; elsewhere like `expect`", Schema: textSchema},
+		{
+			Name: "next", Help: "jq program that finds the next page, for `{{.Next}}` or as a path", Schema: textSchema,
+			Only: []Place{ReadAll}, elsewhere: "only read_all has pages", Forms: withStatus,
+		},
+		{
+			Name: "version", Help: "jq program that finds the version of a row", Schema: textSchema,
+			Only: []Place{Write, Swap, Read, ReadAll}, elsewhere: "only write, swap, read and read_all return versions", Forms: withStatus,
+		},
+	}
+}

@@ -1,0 +1,125 @@
+package request
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/internal/input/bounded"
+)
+
+// Place is a key of a description that holds requests.
+type Place string
+
+// The places.
+const (
+	Init        Place = "init"
+	FormCluster Place = "form_cluster"
+	Ready       Place = "ready"
+	Setup       Place = "setup"
+	Write       Place = "write"
+	Delete      Place = "delete"
+	Swap        Place = "swap"
+	Read        Place = "read"
+	ReadAll     Place = "read_all"
+	Leader      Place = "leader"
+	Declare     Place = "declare"
+	Produce     Place = "produce"
+	Poll        Place = "poll"
+	Commit      Place = "commit"
+	Operation   Place = "operations"
+	Invariant   Place = "invariants"
+	Inject      Place = "inject"
+	Evidence    Place = "evidence"
+	Heal        Place = "heal"
+	Action      Place = "actions"
+	Leave       Place = "leave"
+	Join        Place = "join"
+	Health      Place = "health"
+	Cleanup     Place = "cleanup"
+)
+
+// The lists of operations that the conditions of an invariant get.
+const (
+	AckedList   = "$acked"
+	RefusedList = "$refused"
+	UnknownList = "$unknown"
+)
+
+// Lists returns the names of these lists.
+func Lists() []string { return []string{AckedList, RefusedList, UnknownList} }
+
+// Rules are the properties of a place.
+type Rules struct {
+	Place     Place
+	Finds     string        // the value that result extracts; if it is empty, result means expect
+	Variables []string      // of templates, beside those that every place has
+	Timeout   time.Duration // the default; with 0, the caller decides
+	OnNode    bool          // a command runs where the node runs, instead of where the clients run
+
+	category    category
+	isRead      bool // it may be sent again if the server has just closed an idle connection
+	maxResponse int  // in bytes; 0 for bounded.MaxAnswer
+}
+
+// category groups the places whose conditions and errors are treated alike.
+type category int
+
+const (
+	// In a plain place, releases ignored a result that extracts nothing.
+	plain category = iota
+	// In a step, only the first output of result counts. Errors quote the end of the output.
+	step
+	// In an operation, every program must compile.
+	operation
+	// In an invariant, conditions must compile too. They get the Lists, and must be true or false.
+	invariant
+)
+
+// Places returns the rules of all places.
+func Places() []Rules {
+	const (
+		askTimeout    = time.Second     // the node may be cut off
+		memberTimeout = 3 * time.Second // another node is asked after it
+		faultTimeout  = 5 * time.Second
+		bulkTimeout   = 10 * time.Second // for all data of a node
+	)
+	ofFault := []string{"Params", "For", "PID"}
+	ofMember := []string{"Member", "Values"}
+	return []Rules{
+		{Place: Init, Variables: []string{"Values"}, OnNode: true, category: step},
+		{Place: FormCluster},
+		{Place: Ready, Timeout: askTimeout},
+		{Place: Setup, Variables: []string{"Values"}, OnNode: true, category: step},
+		{Place: Write, Variables: []string{"Key", "Value"}},
+		{Place: Delete, Variables: []string{"Key"}},
+		{Place: Swap, Variables: []string{"Key", "Value", "Expected"}},
+		{Place: Read, Finds: "the value", Variables: []string{"Key"}, isRead: true},
+		{Place: ReadAll, Finds: "the rows", Variables: []string{"Prefix", "Page", "Offset", "Next"}, isRead: true, maxResponse: bounded.MaxPage},
+		{Place: Leader, Finds: "the leader", Timeout: askTimeout},
+		{Place: Declare, Variables: []string{"Queue"}},
+		{Place: Produce, Finds: "the offset", Variables: []string{"Queue", "Partition", "Value"}},
+		{Place: Poll, Finds: "the records", Variables: []string{"Queue", "Group", "Consumer"}},
+		{Place: Commit, Variables: []string{"Queue", "Group", "Consumer", "Partition", "Offset"}},
+		{Place: Operation, Variables: []string{"Key", "Value", "Values"}, category: operation},
+		{Place: Invariant, Timeout: bulkTimeout, category: invariant},
+		{Place: Inject, Variables: ofFault, Timeout: faultTimeout, OnNode: true, category: step},
+		{Place: Evidence, Variables: ofFault, Timeout: faultTimeout, OnNode: true, category: step},
+		{Place: Heal, Variables: ofFault, Timeout: faultTimeout, OnNode: true, category: step},
+		{Place: Action, OnNode: true, category: step},
+		{Place: Leave, Variables: ofMember, Timeout: memberTimeout, OnNode: true, category: step},
+		{Place: Join, Variables: ofMember, Timeout: memberTimeout, OnNode: true, category: step},
+		{Place: Health, category: step},
+		{Place: Cleanup, Variables: []string{"Prefix"}, Timeout: bulkTimeout, category: step},
+	}
+}
+
+func rulesOf(p Place) Rules {
+	all := Places()
+	return all[slices.IndexFunc(all, func(r Rules) bool { return r.Place == p })]
+}
+
+// lacks reports whether only other places have a variable.
+func (r Rules) lacks(variable string) bool {
+	has := func(other Rules) bool { return slices.Contains(other.Variables, variable) }
+	return !has(r) && slices.ContainsFunc(Places(), has)
+}

@@ -1,0 +1,251 @@
+// Package request compiles, sends and judges every HTTP request, command and method of a description.
+package request
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/jq"
+	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/each"
+)
+
+//go:generate go run ./mkreference ../../../../docs/reference/requests.md
+
+// Request is a compiled request. It is immutable.
+type Request struct {
+	path  string
+	rules Rules
+	spec  Spec
+
+	http      httpTemplate
+	args      []expand.Template
+	variables map[string][]string // that the templates use, by their keys
+
+	classifier classifier
+	conditions []condition
+	save       map[string]*jq.Program
+	programs   map[string]*jq.Program // all of them, by their keys
+}
+
+// Defaults are the settings of a description for all its requests.
+type Defaults struct {
+	TLS bool
+}
+
+// Compile compiles the request at a path such as node.setup.2. Check finds its mistakes; without that, Do returns them.
+func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
+	r := &Request{
+		path: path, rules: rulesOf(place), spec: spec,
+		http: compileHTTP(spec, defaults), args: each.Map(spec.Args, expand.Parse), variables: map[string][]string{},
+		classifier: newClassifier(spec), save: map[string]*jq.Program{}, programs: map[string]*jq.Program{},
+	}
+	for key, text := range templatesOf(spec) {
+		r.variables[key] = expand.Used(text)
+	}
+	var lists []string
+	if r.rules.category == invariant {
+		lists = Lists()
+	}
+	for key, text := range map[string]string{"expect": spec.Expect, "result": spec.Result, "next": spec.Next, "version": spec.Version} {
+		if text != "" {
+			r.programs[key] = jq.Compile(text, lists...)
+		}
+	}
+	for name, text := range spec.Save {
+		r.save[name] = jq.Compile(text)
+		r.programs["save."+name] = r.save[name]
+	}
+	r.conditions = conditionsOf(r.rules, r.programs["expect"], r.programs["result"])
+	return r
+}
+
+// templatesOf returns all templates by their keys.
+func templatesOf(spec Spec) map[string]string {
+	all := map[string]string{"request": spec.Request, "body": spec.Body, "command": spec.Command}
+	for name, text := range spec.Headers {
+		all["headers."+name] = text
+	}
+	for i, text := range spec.Args {
+		all[fmt.Sprint("args.", i+1)] = text
+	}
+	return all
+}
+
+// Path returns the key of the request in its file.
+func (r *Request) Path() string { return r.path }
+
+// Place returns the place of the request.
+func (r *Request) Place() Place { return r.rules.Place }
+
+// Spec returns the keys as they are written. A nil request has none.
+func (r *Request) Spec() Spec {
+	if r == nil {
+		return Spec{}
+	}
+	return r.spec
+}
+
+// Timeout returns the timeout of the request, or else that of its place, or else 0.
+func (r *Request) Timeout() time.Duration { return cmp.Or(r.spec.Timeout, r.rules.Timeout) }
+
+// IsRead reports whether the HTTP method says that the request changes nothing.
+func (r *Request) IsRead() bool {
+	return strings.HasPrefix(r.spec.Request, "GET ") || strings.HasPrefix(r.spec.Request, "HEAD ")
+}
+
+// Uses reports whether a template contains one of some variables.
+func (r *Request) Uses(variables ...string) bool {
+	for _, used := range r.variables {
+		if slices.ContainsFunc(variables, func(name string) bool { return slices.Contains(used, name) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Condition returns what a response must meet, as one line of jq, or "".
+func (r *Request) Condition() string {
+	texts := each.Map(r.conditions, func(c condition) string { return strings.Join(strings.Fields(c.program.String()), " ") })
+	if len(texts) > 1 {
+		return "(" + strings.Join(texts, ") and (") + ")"
+	}
+	return strings.Join(texts, "")
+}
+
+// Transport connects requests to a cluster.
+type Transport struct {
+	HTTP *httpclient.Client
+	TLS  func(expand.Variables) (*tls.Config, error)
+	// ClientCommand and NodeCommand expand a command. Mistakes are in its Err.
+	ClientCommand, NodeCommand func(text string, v expand.Variables) *exec.Cmd
+	// Method calls the persistent client, which has a timeout of its own.
+	Method func(ctx context.Context, node int, name string, args []string, sent func()) (json.RawMessage, cluster.WriteResult)
+}
+
+// Call is the input of one attempt.
+type Call struct {
+	Variables expand.Variables
+	Timeout   time.Duration   // replaces the default of the place, unless it is 0
+	Sent      func()          // may be nil
+	Run       cluster.RunFunc // runs commands in places that are OnNode
+	// Lists returns the lists that a condition of an invariant uses, as JSON. It is called after the response. It may be nil.
+	Lists func(condition string) (map[string]string, error)
+}
+
+// Do expands the request and sends it once. It classifies the response, checks the conditions, and captures the values.
+func (r *Request) Do(ctx context.Context, t Transport, c Call) Response {
+	got := r.send(ctx, t, c)
+	got.request = r
+	if !got.IsOK() {
+		return got
+	}
+	got.Saved, got.Rejection = r.inspect(ctx, got, c)
+	if got.Rejection != nil {
+		got.Result = cluster.WriteResult{Outcome: cluster.Unknown, Code: got.Code, Err: got.Rejection}
+	}
+	return got
+}
+
+func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
+	if r.spec.form() == methodForm {
+		return r.callMethod(ctx, t, c)
+	}
+	if timeout := cmp.Or(r.spec.Timeout, c.Timeout, r.rules.Timeout); timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	limit := cmp.Or(r.rules.maxResponse, bounded.MaxAnswer)
+	var got Response
+	var err error
+	switch {
+	case r.spec.form() == httpForm:
+		got, err = sendHTTP(ctx, r, t, c, limit)
+	case r.rules.OnNode:
+		got, err = capture(ctx, t.NodeCommand(r.spec.Command, c.Variables), limit, c.Run)
+	default:
+		got, err = capture(ctx, t.ClientCommand(r.spec.Command, c.Variables), limit, runAsClient(c.Sent))
+	}
+	got.Result = r.classifier.outcome(got, err)
+	return got
+}
+
+func (r *Request) callMethod(ctx context.Context, t Transport, c Call) Response {
+	args, err := r.expandArgs(c.Variables)
+	if err != nil {
+		return Response{Result: cluster.WriteResult{Outcome: cluster.Refused, Err: err}}
+	}
+	value, result := t.Method(ctx, c.Variables.Node, r.spec.Method, args, c.Sent)
+	return Response{Text: string(value), Result: result}
+}
+
+func (r *Request) expandArgs(v expand.Variables) (args []string, _ error) {
+	for _, arg := range r.args {
+		text, err := arg.Expand(v)
+		if err != nil {
+			return nil, err
+		}
+		args = append(args, text)
+		v.Seed *= 3 // equal templates draw different numbers
+	}
+	return args, nil
+}
+
+// inspect checks the conditions on an ok response, and returns the values to save.
+func (r *Request) inspect(ctx context.Context, got Response, c Call) (map[string]any, error) {
+	for _, condition := range r.conditions {
+		if err := condition.check(ctx, got, c); err != nil {
+			return nil, err
+		}
+	}
+	saved := map[string]any{}
+	for name, program := range r.save {
+		value, err := program.First(ctx, got.asJSON())
+		if err != nil {
+			return nil, fmt.Errorf("save.%s: %w", name, err)
+		}
+		saved[name] = value
+	}
+	return saved, nil
+}
+
+// Preview returns the request for a history, without the escapes of URLs. It ignores mistakes in templates, which Do reports.
+func (r *Request) Preview(v expand.Variables) (line, body string, args []string) {
+	line, _ = r.http.line.Expand(v)
+	if r.spec.form() == commandForm {
+		args, _ = expand.Words(r.spec.Command, v)
+	} else {
+		args, _ = r.expandArgs(v)
+	}
+	if r.http.hasJSONBody {
+		v = v.InJSON()
+	}
+	body, _ = r.http.body.Expand(v)
+	return line, body, args
+}
+
+// PlainURL returns the URL of a GET that needs no variables, TLS, host name or list of ok responses. Otherwise it returns "".
+func (r *Request) PlainURL(v expand.Variables) string {
+	path, isGet := strings.CutPrefix(r.spec.Request, "GET ")
+	_, hasHost := r.http.headers["Host"]
+	if !isGet || strings.Contains(path, "{{") || r.http.usesTLS || hasHost || len(r.spec.OK) > 0 {
+		return ""
+	}
+	return r.http.origin(v) + strings.TrimSpace(path)
+}
+
+// WithTimeout returns a context whose error names the time without a response.
+func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("no response within %v", limit))
+}

@@ -1,0 +1,151 @@
+package request
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/jq"
+	"chaosctl/cluster/httpclient"
+)
+
+// Response is the judged response to a request.
+type Response struct {
+	Code   int         // status or exit code
+	Header http.Header // nil unless an HTTP response has arrived
+	Text   string      // the body, stdout, or the value of a method
+	Stderr string
+
+	Result cluster.WriteResult // the outcome
+	Saved  map[string]any
+	// Rejection says why an ok response missed a condition, or lacks a value to save. The outcome is then unknown.
+	Rejection error
+
+	request  *Request
+	isUnseen bool // the service has not seen the request
+}
+
+// Failure is the error of a complete response that is not ok, or of which a condition is false.
+type Failure struct{ text string }
+
+func (f *Failure) Error() string { return f.text }
+
+// IsFailure reports whether an error is a *Failure. After other errors, the state of the service is not known.
+func IsFailure(err error) bool {
+	var failure *Failure
+	return errors.As(err, &failure)
+}
+
+// IsOK reports whether the request has succeeded.
+func (r Response) IsOK() bool { return r.Result.Outcome == cluster.Acknowledged }
+
+// Err returns why the request has not succeeded, or nil.
+func (r Response) Err() error {
+	isStep := r.request.rules.category == step
+	switch err := r.Result.Err; {
+	case r.IsOK():
+		return nil
+	case r.Rejection != nil:
+		return r.Rejection
+	case err != nil && isStep && r.tail() != "":
+		return fmt.Errorf("%w: %s", err, r.tail())
+	case err != nil:
+		return err
+	case !isStep:
+		return &Failure{fmt.Sprintf("response %d: %s", r.Result.Code, cmp.Or(r.Result.Body, "no text"))}
+	case r.request.spec.form() == commandForm:
+		return &Failure{fmt.Sprintf("exit status %d: %s", r.Code, cmp.Or(r.tail(), "no output"))}
+	}
+	return &Failure{fmt.Sprintf("status %d: %s", r.Code, cmp.Or(r.tail(), "no output"))}
+}
+
+// Value returns the first output of result, or else the whole response.
+func (r Response) Value(ctx context.Context) (string, error) {
+	if err := r.Err(); err != nil {
+		return "", err
+	}
+	program := r.request.programs["result"]
+	if program == nil {
+		return strings.TrimSuffix(r.Text, "\n"), nil
+	}
+	value, err := program.First(ctx, r.Text)
+	if err != nil {
+		return "", err
+	}
+	return jq.Text(value), nil
+}
+
+// Values returns all outputs of result, or else the response as the only one.
+func (r Response) Values(ctx context.Context) ([]any, error) {
+	if err := r.Err(); err != nil {
+		return nil, err
+	}
+	if program := r.request.programs["result"]; program != nil {
+		return program.Run(ctx, r.Text, nil)
+	}
+	value, err := jq.Decode(r.Text)
+	return []any{value}, err
+}
+
+// NextPage returns the output of next. Without next, numbered pages end with an empty one.
+func (r Response) NextPage(ctx context.Context, hasItems bool) (next string, hasMore bool, err error) {
+	program := r.request.programs["next"]
+	if program == nil {
+		return "", hasItems && r.request.Uses("Page", "Offset"), nil
+	}
+	if !r.IsOK() {
+		return "", false, nil
+	}
+	found, err := program.Run(ctx, r.Text, nil)
+	if err != nil || len(found) == 0 || jq.IsFalse(found[0]) {
+		return "", false, err
+	}
+	next = jq.Text(found[0])
+	return next, next != "", nil
+}
+
+// HasVersions reports whether the request says how to find the version of a row.
+func (r Response) HasVersions() bool { return r.request.programs["version"] != nil }
+
+// Version returns the version of a row, which is the Text or an element of the Values. Without versions, it returns 0.
+func (r Response) Version(ctx context.Context, row any) (int64, error) {
+	if !r.HasVersions() {
+		return 0, nil
+	}
+	program := r.request.programs["version"]
+	text := jq.Text(row)
+	found, err := program.Run(ctx, text, nil)
+	if err != nil {
+		return 0, err
+	}
+	if len(found) == 1 {
+		if version, err := strconv.ParseInt(jq.Text(found[0]), 10, 64); err == nil && version >= 0 {
+			return version, nil
+		}
+	}
+	return 0, fmt.Errorf("version: %s must find one whole number from 0 to 2^63-1 in %.100q", program, text)
+}
+
+// asJSON returns the input of conditions and of save. A response that is no JSON becomes a string.
+func (r Response) asJSON() string { return string(jq.AsJSON(r.Text)) }
+
+// head returns the beginning of the response, after what a command has written to stderr.
+func (r Response) head() string { return httpclient.Message([]byte(r.Stderr + r.Text)) }
+
+// maxTail is the number of bytes of a response that an error quotes.
+const maxTail = 400
+
+// tail returns the end of a response as one line. Programs say last why they fail.
+func (r Response) tail() string {
+	text := cmp.Or(strings.TrimSpace(r.Stderr), strings.TrimSpace(r.Text))
+	if len(text) > maxTail {
+		text = "..." + text[len(text)-maxTail:]
+	}
+	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, ""), func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
+}

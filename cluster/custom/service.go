@@ -1,0 +1,45 @@
+package custom
+
+import (
+	"cmp"
+	"time"
+)
+
+// service is a compiled Definition. It is immutable, and adapters use nothing else of the description.
+type service struct {
+	topology *topology
+	launcher *launcher
+	requests *requests
+	tls      tlsFiles
+
+	driver   *lastingClient // nil without a persistent client
+	isRouted bool           // the driver chooses the node of a request
+
+	hasQueues  bool
+	log        *logSection // nil unless the queues are a log
+	redelivery time.Duration
+}
+
+// compile accepts a definition with mistakes, which the parts report when they are checked or used.
+func compile(d *Definition) *service {
+	t := newTopology(d)
+	return &service{
+		topology:   t,
+		launcher:   newLauncher(d, t),
+		requests:   compileRequests(d),
+		tls:        tlsFiles{settings: *cmp.Or(d.TLS, &tlsSettings{}), folder: cmp.Or(d.tlsFolder, d.folder), topology: t},
+		driver:     copyOf(d.Client),
+		isRouted:   d.routing == driverRouting,
+		hasQueues:  d.Guarantees.Delivery != "",
+		log:        copyOf(d.Queue),
+		redelivery: cmp.Or(d.Guarantees.Redelivery, defaultRedelivery),
+	}
+}
+
+// copyOf returns a shallow copy of an optional section.
+func copyOf[T any](section *T) *T {
+	if section == nil {
+		return nil
+	}
+	return new(*section)
+}

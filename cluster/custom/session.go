@@ -1,0 +1,103 @@
+package custom
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os/exec"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/client"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/cluster/httpclient"
+)
+
+// session holds the connections to a cluster, which all parts of an adapter share. It is safe for concurrent use.
+type session struct {
+	*service
+
+	timeout   time.Duration // of a client's request that has none of its own
+	transport request.Transport
+	program   *client.Client // the persistent client of the current cluster; nil without one
+	ledger    *ledger
+	progress  func(string) // gets what the start of a node waits for; may be nil
+}
+
+func newSession(compiled *service, timeout time.Duration) *session {
+	s := &session{service: compiled, timeout: timeout, ledger: newLedger(compiled.requests.invariants)}
+	s.transport = request.Transport{
+		HTTP: httpclient.New(), TLS: s.tls.config,
+		ClientCommand: s.launcher.clientCommand, NodeCommand: s.launcher.nodeCommand, Method: s.callMethod,
+	}
+	return s
+}
+
+func (s *session) callMethod(ctx context.Context, node int, name string, args []string, sent func()) (json.RawMessage, cluster.WriteResult) {
+	if s.program == nil {
+		return nil, cluster.WriteResult{Outcome: cluster.Refused, Err: fmt.Errorf("the method %s needs a running persistent client", name)}
+	}
+	return s.program.Call(ctx, node, name, args, sent)
+}
+
+// CloseIdle closes the connections that are not in use.
+func (s *session) CloseIdle() { s.transport.HTTP.CloseIdle() }
+
+// do sends a request once.
+func (s *session) do(ctx context.Context, r *request.Request, c request.Call) request.Response {
+	return r.Do(ctx, s.transport, c)
+}
+
+// ask is do for a request that needs only the variables of its node.
+func (s *session) ask(ctx context.Context, r *request.Request, n cluster.NodeConfig) request.Response {
+	return s.do(ctx, r, request.Call{Variables: s.topology.variables(n)})
+}
+
+// exchange is do for a client of the workload.
+func (s *session) exchange(ctx context.Context, r *request.Request, v expand.Variables, sent func()) request.Response {
+	return s.do(ctx, r, request.Call{Variables: v, Timeout: s.timeout, Sent: sent})
+}
+
+// change is exchange for a request of which only the outcome and the version matter.
+func (s *session) change(ctx context.Context, r *request.Request, v expand.Variables, sent func()) cluster.WriteResult {
+	got := s.exchange(ctx, r, v, sent)
+	if got.IsOK() {
+		got.Result.Version, _ = got.Version(ctx, got.Text) // the change is acknowledged even without one
+	}
+	return got.Result
+}
+
+// provision runs a step as the user of the node, and adds the saved values to v. A command that is blank for this node is left out.
+func (s *session) provision(ctx context.Context, r *request.Request, v *expand.Variables, run cluster.RunFunc) error {
+	runAsUser := func(ctx context.Context, cmd *exec.Cmd) error {
+		if err := s.launcher.setUser(cmd, *v); err != nil {
+			return err
+		}
+		return run(ctx, cmd)
+	}
+	got := s.do(ctx, r, request.Call{Variables: *v, Run: runAsUser})
+	if errors.Is(got.Err(), expand.ErrBlank) {
+		return nil
+	}
+	*v = v.WithSaved(got.Saved)
+	return got.Err()
+}
+
+// report says what the start of a node waits for.
+func (s *session) report(v expand.Variables, awaited string) {
+	if s.progress != nil {
+		s.progress(s.topology.roles.LabelOf(v.Name) + " waits for " + awaited)
+	}
+}
+
+// LacksKeys reports whether the service has no way to write rows. With a persistent client, the result is valid after Connect.
+func (s *session) LacksKeys() bool {
+	return s.requests.write == nil && (s.driver == nil || s.program != nil && len(s.requests.operations) > 0 && !s.program.Offers("put"))
+}
+
+// HasOnlyQueues reports whether the connected service has queues and cannot write keys.
+func (s *session) HasOnlyQueues() bool {
+	return s.hasQueues && s.requests.write == nil && (s.program == nil || !s.program.Offers("put"))
+}
