@@ -214,5 +214,6 @@ func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
 func (r *Runner) StartCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
 	c := r.begin(1, 1)
 	t := &CrashTest{cycle: c, disk: disk, origin: drive.Now() - c.rec.elapsed()}
-	return t, t.start(ctx, fromStart)
+	err := t.start(ctx, fromStart)
+	return t, err
 }
