@@ -127,7 +127,7 @@ func (p *progress) handle(e event.Event) {
 		}
 	case event.CycleFinished:
 		p.cycles++
-		p.acked += e.Record.OK
+		p.acked += e.Record.Acked
 		delete(p.running, e.Shard)
 		if p.bar == nil || e.Record.Verdict != metrics.Pass {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
@@ -153,7 +153,7 @@ func (p *progress) countResumed(r metrics.Record) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cycles++
-	p.acked += r.OK
+	p.acked += r.Acked
 }
 
 // printHeartbeats prints a line whenever nothing else was printed for a while.
