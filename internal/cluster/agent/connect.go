@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -63,6 +64,11 @@ func Local(ctx context.Context, o Options) (*Agent, error) {
 		return nil, errors.New("start the agent: this executable does not have it")
 	}
 	return begin(ctx, "localhost", s, o.settings())
+}
+
+// Over begins a session with an agent that already serves the other end of a connection. The end of the session closes that.
+func Over(ctx context.Context, host string, conn io.ReadWriteCloser, o Options) (*Agent, error) {
+	return begin(ctx, host, stream{in: conn, out: conn, release: func() { _ = conn.Close() }}, o.settings())
 }
 
 // Remote logs in to a host, copies this executable unless the host has it, and starts it as root.

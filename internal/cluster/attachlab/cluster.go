@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"chaosctl/cluster"
@@ -82,7 +81,7 @@ func (c *attachedCluster) Start(ctx context.Context) error {
 	return first
 }
 
-// Close implements lab.Cluster. It leaves every node running, or returns a *fault.UnhealedError.
+// Close implements lab.Cluster. It leaves every node running, or returns an error: a *fault.UnhealedError if one does not start.
 func (c *attachedCluster) Close(ctx context.Context) error {
 	c.closeOnce.Do(func() {
 		ctx := context.WithoutCancel(ctx)
@@ -102,10 +101,10 @@ func (n *node) restore(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
-	if p.isFrozen.Load() {
-		_ = p.Signal(syscall.SIGCONT) // otherwise it has ended, or the agent does it
+	if err := cmp.Or(p.thaw(), p.poll(ctx)); err != nil && p.agent.Err() == nil { // a lost host heals itself
+		return nodeError(n, fmt.Errorf("it may be frozen or down until its agent ends: %w", err))
 	}
-	if p.poll(ctx); n.Running() && p.sent.Load() == 0 {
+	if n.Running() && p.sent.Load() == 0 {
 		return nil
 	}
 	if n.Pod != nil { // the kubelet keeps trying to start it, and the health probe says if that fails

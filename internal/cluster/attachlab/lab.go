@@ -27,7 +27,7 @@ func Kind(service *attach.Service, options agent.Options) lab.Kind {
 		Name: "attach", Attached: len(service.Nodes),
 		Capabilities: []lab.Capability{lab.Signals, lab.Commands, lab.Links, lab.Ports},
 		Host:         &hosts{service: service, options: options, programs: map[string]error{}},
-		Open:         func(ctx context.Context, _ int) (lab.Lab, error) { return open(ctx, service, options) },
+		Open:         func(ctx context.Context, _ int) (lab.Lab, error) { return open(ctx, service, options, connect) },
 	}
 	if service.Kubernetes != nil { // a command would run as root on a machine that other services share
 		k.Name, k.Capabilities = "attach to Kubernetes", []lab.Capability{lab.Signals, lab.Links, lab.Ports}
@@ -39,7 +39,10 @@ func Kind(service *attach.Service, options agent.Options) lab.Kind {
 
 func isLocal(n attach.Node) bool { return n.Host == "" }
 
-// connect returns the agent of each node. Nodes on one host share one.
+// connector returns the agent of each node.
+type connector func(context.Context, *attach.Service, agent.Options) ([]*agent.Agent, error)
+
+// connect is the connector for real hosts. Nodes on one host share an agent.
 func connect(ctx context.Context, service *attach.Service, options agent.Options) ([]*agent.Agent, error) {
 	var names []string
 	for _, n := range service.Nodes {

@@ -22,10 +22,11 @@ const (
 
 // nodeLog reads what a node logs while chaosctl is attached: from its file, from the journal of its unit, or from its engine.
 type nodeLog struct {
-	mark   string // the size of the file or the time of the host; empty if there is no log
-	final  []byte // at the end of the cluster
-	ended  bool
-	stream logStream // of a container
+	mark    string // the size of the file or the time of the host; empty if there is no log
+	final   []byte // at the end of the cluster
+	failure error  // of that last reading; an empty log in its place would hide a crash
+	ended   bool
+	stream  logStream // of a container
 }
 
 // logStream keeps the last bytes of a log. It is safe for concurrent use.
@@ -72,7 +73,7 @@ func (l *nodeLog) begin(ctx context.Context, n *node) (err error) {
 func (l *nodeLog) read(ctx context.Context, n *node) ([]byte, error) {
 	switch {
 	case l.ended:
-		return l.final, nil
+		return l.final, l.failure
 	case l.mark == "":
 		return l.stream.bytes(), nil
 	case n.Node.Log == "": // a host may keep no journal
@@ -87,7 +88,10 @@ func (l *nodeLog) end(ctx context.Context, n *node, dir string) error {
 	if l.mark == "" && n.engine == nil || dir == "" {
 		return nil
 	}
-	l.final, _ = l.read(ctx, n) // the lab reports a host that is lost
+	l.final, l.failure = l.read(ctx, n)
+	if n.agent().Err() != nil { // the lab reports a host that is lost
+		l.failure = nil
+	}
 	l.ended = true
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -120,7 +120,8 @@ func (n *node) Kill(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, stopTimeout, fmt.Errorf("it still runs %v after it was told to stop", stopTimeout))
 	defer cancel()
 	err := cluster.Await(ctx, findInterval, func(ctx context.Context) error {
-		if p.poll(ctx); lifecycle.HasExited(p) || p.stopErr.Load() != nil {
+		_ = p.poll(ctx) // the next one may work
+		if lifecycle.HasExited(p) || p.stopErr.Load() != nil || p.agent.Err() != nil {
 			return nil
 		}
 		return cluster.ErrRunning
@@ -128,10 +129,12 @@ func (n *node) Kill(ctx context.Context) error {
 	switch failure := p.stopErr.Load(); {
 	case err != nil:
 		return nodeError(n, context.Cause(ctx))
-	case failure != nil && !lifecycle.HasExited(p):
+	case lifecycle.HasExited(p):
+		return nil
+	case failure != nil:
 		return nodeError(n, *failure)
 	}
-	return nil
+	return nodeError(n, p.agent.Err())
 }
 
 // Start implements lab.Node. It never kills a node that is not ready.
@@ -151,7 +154,10 @@ func (n *node) start(ctx context.Context) error {
 	}
 	p := n.Newest()
 	err := lifecycle.While(ctx, p, func(ctx context.Context) error { return n.server.Ready(ctx, n.config) })
-	switch p.poll(lasting); {
+	if err := p.poll(lasting); err != nil {
+		return err
+	}
+	switch {
 	case lifecycle.HasExited(p):
 		return errors.New("it ended before it was ready")
 	case err != nil:
@@ -177,7 +183,9 @@ func (n *node) revive(ctx context.Context) error {
 	if err := n.agent().Revive(ctx, n.undo); err != nil {
 		return err
 	}
-	n.Newest().poll(ctx)
+	if err := n.Newest().poll(ctx); err != nil { // the new processes would count as the former run
+		return err
+	}
 	return n.adopt(ctx)
 }
 

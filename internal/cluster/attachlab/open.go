@@ -60,11 +60,11 @@ func Hosts(ctx context.Context, service *attach.Service, o agent.Options) (names
 }
 
 // open starts the agents, and checks that no other run has the nodes.
-func open(ctx context.Context, service *attach.Service, options agent.Options) (lab.Lab, error) {
+func open(ctx context.Context, service *attach.Service, options agent.Options, connect connector) (lab.Lab, error) {
 	l := &attachedLab{machines: newMachines(), service: service, holder: claim.Holder(), latest: map[string]*agent.Impairments{}}
 	l.rehearsal = sync.OnceValue(l.rehearse)
 	l.records = each.Map(service.Nodes, func(n attach.Node) *record { return newRecord(n, service.Patience(0, 0)) })
-	err := l.findHosts(ctx, options)
+	err := l.findHosts(ctx, options, connect)
 	if err == nil {
 		err = joined.First(l.records, func(i int, r *record) error {
 			if err := r.open(ctx); err != nil {
@@ -80,7 +80,7 @@ func open(ctx context.Context, service *attach.Service, options agent.Options) (
 }
 
 // findHosts gives each record its agent, or an engine that finds it.
-func (l *attachedLab) findHosts(ctx context.Context, options agent.Options) error {
+func (l *attachedLab) findHosts(ctx context.Context, options agent.Options, connect connector) error {
 	s := l.service
 	if (s.Kubernetes != nil || s.Compose != nil) && s.Discovery == nil {
 		return errors.New("this command cannot select containers or pods: use chaosctl run, inject or check-system")

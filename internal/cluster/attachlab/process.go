@@ -2,6 +2,7 @@ package attachlab
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"sync"
@@ -90,6 +91,18 @@ func (p *process) PIDs() ([]int, error) {
 	return procs.PIDsOf(ids), err
 }
 
+// listeners returns none if the processes have just ended.
+func (p *process) listeners(ctx context.Context) ([]agent.Listener, error) {
+	ids, err := p.current(ctx)
+	switch {
+	case errors.Is(err, os.ErrProcessDone):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return p.agent.Listeners(ctx, procs.PIDsOf(ids)...)
+}
+
 // Signal implements lab.Process.
 func (p *process) Signal(sig syscall.Signal) error {
 	ctx, n := context.Background(), p.node
@@ -108,12 +121,29 @@ func (p *process) Signal(sig syscall.Signal) error {
 	}()
 	switch sig {
 	case 0:
-	case syscall.SIGSTOP, syscall.SIGCONT:
-		p.isFrozen.Store(sig == syscall.SIGSTOP)
+	case syscall.SIGSTOP:
+		p.isFrozen.Store(true) // even a call that fails may freeze some processes
+	case syscall.SIGCONT:
+		if err := p.agent.Signal(ctx, sig, ids...); err != nil {
+			return err
+		}
+		p.isFrozen.Store(false)
+		return nil
 	default:
 		return n.end(ctx, p, sig, ids)
 	}
 	return p.agent.Signal(ctx, sig, ids...)
+}
+
+// thaw continues the processes if they are frozen and have not ended.
+func (p *process) thaw() error {
+	if !p.isFrozen.Load() {
+		return nil
+	}
+	if err := p.Signal(syscall.SIGCONT); !errors.Is(err, os.ErrProcessDone) {
+		return err
+	}
+	return nil
 }
 
 // ThreadStates implements lab.Process.
@@ -136,7 +166,7 @@ func (p *process) watch(ctx context.Context) {
 		timer.Reset(interval)
 		select {
 		case <-timer.C:
-			p.poll(ctx)
+			_ = p.poll(ctx) // the next one may work
 		case <-p.hurry:
 			interval = minWatchInterval
 		case <-p.exited:
@@ -148,10 +178,10 @@ func (p *process) watch(ctx context.Context) {
 }
 
 // poll records the end of the node if it has no process left. One that cannot be reached has not ended.
-func (p *process) poll(ctx context.Context) {
+func (p *process) poll(ctx context.Context) error {
 	if living, err := p.agent.Inspect(ctx, p.known()...); err != nil || len(living) > 0 {
 		p.isOrphaned.Store(err == nil && p.sent.Load() == 0 && living[0].ID != p.node.service.Load().Record.Main)
-		return
+		return err
 	}
 	p.exitOnce.Do(func() {
 		p.exit = cluster.Exit{At: time.Now(), Status: "a status that only its parent knows"}
@@ -166,4 +196,5 @@ func (p *process) poll(ctx context.Context) {
 		}
 		close(p.exited)
 	})
+	return nil
 }

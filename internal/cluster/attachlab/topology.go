@@ -87,9 +87,7 @@ func (n *node) findReach(ctx context.Context) error {
 	addresses, err := n.agent().CurrentAddresses(ctx)
 	var listeners []agent.Listener
 	if err == nil && n.Running() {
-		if pids, _ := n.Newest().PIDs(); len(pids) > 0 { // it may just have ended
-			listeners, err = n.agent().Listeners(ctx, pids...)
-		}
+		listeners, err = n.Newest().listeners(ctx)
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
