@@ -5,9 +5,6 @@ package arch_test
 func largeTypes() map[string]typeSize {
 	return map[string]typeSize{
 		"cluster/aimemory.Adapter":                     {files: 6},
-		"cluster/custom.Definition":                    {methods: 98, files: 32},
-		"cluster/custom.Operation":                     {files: 7},
-		"cluster/custom.adapter":                       {methods: 69, files: 17},
 		"cluster/custom/internal/compose.loader":       {files: 7},
 		"cluster/sandbox.Network":                      {files: 8},
 		"faults/fault.Fault":                           {files: 6},
