@@ -175,7 +175,7 @@ func (a *adapter) sweep(ctx context.Context, store keyStore, nodes []cluster.Nod
 			isCleaned = problem == nil
 		}
 		count, deleteErr := a.deleteListed(ctx, store, nodes[i], writer, prefix)
-		found = found + count
+		found += count
 		problem = cmp.Or(problem, deleteErr)
 		if problem != nil && err == nil {
 			err = fmt.Errorf("node %d: %w", i, problem)
