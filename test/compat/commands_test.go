@@ -14,15 +14,20 @@ func parseHelp(text string) (commands, flags []string) {
 	var (
 		entry   = regexp.MustCompile(`^   ((?:[\w-]+, )*[\w-]+) `)
 		flag    = regexp.MustCompile(`(?:^|, )(--?\w[\w-]*)`)
+		alias   = regexp.MustCompile(`\(alias: ([\w-]+)\)`)
 		section string
 	)
 	for line := range strings.Lines(text) {
 		switch {
+		case line == "\n": // it may separate groups within a section
 		case !strings.HasPrefix(line, " "):
 			section = strings.Trim(line, ":\n")
 		case strings.HasPrefix(line, strings.Repeat(" ", 12)): // it continues an explanation
 		case section == "COMMANDS" && entry.MatchString(line):
 			commands = append(commands, strings.Split(entry.FindStringSubmatch(line)[1], ", ")...)
+			if match := alias.FindStringSubmatch(line); match != nil {
+				commands = append(commands, match[1])
+			}
 		case section == "FLAGS" || strings.HasSuffix(section, "OPTIONS"):
 			names, _, _ := strings.Cut(strings.TrimSpace(line), "  ")
 			for _, match := range flag.FindAllStringSubmatch(names, -1) {
@@ -31,6 +36,28 @@ func parseHelp(text string) (commands, flags []string) {
 		}
 	}
 	return commands, flags
+}
+
+// A command that parseHelp misses would silently turn off the checks that need it.
+func TestParseGroupedHelp(t *testing.T) {
+	t.Parallel()
+	commands, flags := parseHelp(`COMMANDS
+ First:
+   run           run a campaign
+
+ Second:
+   release-test  run four phases (alias: campaign)
+
+FLAGS
+ First:
+   --quiet, -q  print less
+
+ Second:
+   --seed SEED  choose
+`)
+	if got, want := fmt.Sprint(commands, flags), "[run release-test campaign] [--quiet -q --seed]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }
 
 func (p programs) hasCommand(t *testing.T, program, command string) bool {

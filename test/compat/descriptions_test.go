@@ -34,7 +34,9 @@ const faultFile = `faults:
 func checkRecipes(t *testing.T, old, current programs) {
 	dir := t.TempDir()
 	for _, file := range append(glob(t, old.source, "examples/systems/*/*.yaml"), glob(t, old.source, "examples/attach/*.yaml")...) {
-		current.output(t, dir, 0, "chaosctl", "plan", "--system", file)
+		if filepath.Base(file) != "compose.yaml" { // a description beside it names it
+			current.output(t, dir, 0, "chaosctl", "plan", "--system", file)
+		}
 	}
 	writeFile(t, filepath.Join(dir, "faults.yaml"), faultFile)
 	const schedule = "mark(node=db) then kill(node=app)"

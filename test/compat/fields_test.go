@@ -2,8 +2,10 @@ package compat_test
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -67,6 +69,29 @@ func checkMemoryCommandFields(t *testing.T, old, current programs) {
 	})
 }
 
+// wasRefused reports whether the releases refused a key of a request in this place, although their schemas list it everywhere.
+// No working description has such a key, so the schema may omit it.
+func wasRefused(path string) bool {
+	names := strings.Split(path, ".")
+	key := names[len(names)-1]
+	isIn := func(places string) bool { return slices.Contains(strings.Fields(places), names[len(names)-2]) }
+	const (
+		steps  = "init setup actions inject evidence heal join leave"
+		others = "ready form_cluster health cleanup leader delete declare produce poll commit"
+	)
+	switch key {
+	case "version":
+		return isIn(steps) || isIn(others)
+	case "next":
+		return isIn(steps) || isIn(others) || isIn("write read swap")
+	case "mismatch":
+		return isIn(others) || isIn("write read read_all")
+	case "request", "port", "tls":
+		return isIn("init")
+	}
+	return false
+}
+
 // checkChaosctlFields lets both versions read the same campaigns, so that chance cannot decide which fields appear.
 func checkChaosctlFields(t *testing.T, old, current programs) {
 	good, bad := t.TempDir(), t.TempDir()
@@ -96,6 +121,7 @@ func checkChaosctlFields(t *testing.T, old, current programs) {
 		schema := decode(t, p.output(t, good, 0, "chaosctl", "systems", "--schema"))
 		seen["descriptions"] = set{}
 		addProperties(seen["descriptions"], "", schema, schema)
+		maps.DeleteFunc(seen["descriptions"], func(path string, _ bool) bool { return wasRefused(path) })
 		return seen
 	})
 

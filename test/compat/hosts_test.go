@@ -61,30 +61,47 @@ func checkAttach(t *testing.T, old, current programs) {
 	sshhosts.Await(t, patience, s.Hosts[0].CheckClean)
 }
 
-// checkJournals kills everything of the release that could heal a host. The faults leave each kind of entry in the journal.
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// abandon injects faults, and kills everything of the release that could heal them.
+func (s attachedService) abandon(t *testing.T, old programs, faults string) {
+	t.Helper()
+	old.host = s.Client
+	host := s.Hosts[0]
+	active := filepath.Join(t.TempDir(), "active")
+	inject := old.start(t, s.dir, "chaosctl", "inject", "--system", "service.yaml", "--ssh-config", s.Config, "--lease", "10m", "--yes", faults,
+		"--", "sh", "-c", "touch "+active+" && exec tail --pid $PPID -f /dev/null >/dev/null 2>&1")
+	waitFor(t, faults, func() bool { return exists(active) || inject.hasEnded() })
+	healers := strings.Join(host.PIDs("^/var/lib/chaosctl-host/"), " ")
+	host.Run("kill -STOP " + healers + " && kill -KILL " + healers) // each would heal when the other ends
+	inject.stop(t, syscall.SIGKILL)
+	if !host.HasSession() {
+		t.Fatalf("%s: the release has left no journal", faults)
+	}
+}
+
+func (s attachedService) heal(t *testing.T, current programs) {
+	t.Helper()
+	current.host = s.Client
+	current.output(t, s.dir, 0, "chaosctl", "heal", "--hosts", s.Hosts[0].Name, "--ssh-config", s.Config, "--lease", "2m")
+	sshhosts.Await(t, patience, s.Hosts[0].CheckClean)
+}
+
+// checkJournals heals what the release has abandoned. The faults leave each kind of entry in the journal.
 func checkJournals(t *testing.T, old, current programs) {
 	s := startService(t, old)
-	old.host, current.host = s.Client, s.Client
-	host := s.Hosts[0]
-	exists := func(name string) bool {
-		_, err := os.Stat(filepath.Join(s.dir, name))
-		return err == nil
-	}
-	for i, faults := range []string{"pause(node=2) and partition(nodes=2) and mark(node=0)", "kill(node=1)"} {
-		active := fmt.Sprint("active", i)
-		inject := old.start(t, s.dir, "chaosctl", "inject", "--system", "service.yaml", "--ssh-config", s.Config, "--lease", "10m", "--yes", faults,
-			"--", "sh", "-c", "touch "+active+" && exec tail --pid $PPID -f /dev/null >/dev/null 2>&1")
-		waitFor(t, faults, func() bool { return exists(active) || inject.hasEnded() })
-		healers := strings.Join(host.PIDs("^/var/lib/chaosctl-host/"), " ")
-		host.Run("kill -STOP " + healers + " && kill -KILL " + healers) // each would heal when the other ends
-		inject.stop(t, syscall.SIGKILL)
-		if !host.HasSession() || !exists("marked") && len(host.PIDs("chaosctl example-stor[e]")) == 3 {
+	mark := filepath.Join(s.dir, "marked")
+	for _, faults := range []string{"pause(node=2) and partition(nodes=2) and mark(node=0)", "kill(node=1)"} {
+		s.abandon(t, old, faults)
+		if !exists(mark) && len(s.Hosts[0].PIDs("chaosctl example-stor[e]")) == 3 {
 			t.Fatalf("%s: the release has left nothing to heal", faults)
 		}
-
-		current.output(t, s.dir, 0, "chaosctl", "heal", "--hosts", host.Name, "--ssh-config", s.Config, "--lease", "2m")
-		sshhosts.Await(t, patience, host.CheckClean)
-		if s.waitForNodes(t); exists("marked") {
+		s.heal(t, current)
+		s.waitForNodes(t)
+		if exists(mark) {
 			t.Errorf("%s: the described fault is still active", faults)
 		}
 	}

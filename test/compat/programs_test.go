@@ -60,6 +60,9 @@ func buildPrograms(t *testing.T, source string) programs {
 	return p
 }
 
+// imageCache is the folder for images in the working directory.
+const imageCache = "image-cache"
+
 // command prepares a program in a working directory, without the settings of the user.
 func (p programs) command(ctx context.Context, dir, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(p.bin, program), args...)
@@ -70,7 +73,8 @@ func (p programs) command(ctx context.Context, dir, program string, args ...stri
 	cmd.Dir = dir
 	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "AI_MEMORY_") || strings.HasPrefix(variable, "GITHUB_") || strings.HasPrefix(variable, "CHAOSCTL_")
-	}), "AI_MEMORY_NO_CONFIG=1", "AI_MEMORY_AGENT_ID=ann", "CHAOSCTL_ENGINE_PASSWORD="+enginePassword, "XDG_STATE_HOME="+dir)
+	}), "AI_MEMORY_NO_CONFIG=1", "AI_MEMORY_AGENT_ID=ann", "CHAOSCTL_ENGINE_PASSWORD="+enginePassword, "XDG_STATE_HOME="+dir,
+		"CHAOSCTL_IMAGE_CACHE="+filepath.Join(dir, imageCache))
 	return cmd
 }
 

@@ -8,13 +8,15 @@ func releases() []release {
 		{commit: "b1b88a4", early: true},
 		{commit: "b5d19777"},
 		{commit: "fcdceb1c"},
+		{commit: "353e685b", hasImages: true},
 	}
 }
 
 // release is a commit on which users rely.
 type release struct {
-	commit string
-	early  bool // it precedes the promise about Go names, JSON fields and metrics
+	commit    string
+	early     bool // it precedes the promise about Go names, JSON fields and metrics
+	hasImages bool // and all else that came with them: the search, applications, Compose files and attached containers
 }
 
 // TestReleases lets the programs of each release write and print, and gives the results to the programs of this tree.
@@ -63,6 +65,13 @@ func TestReleases(t *testing.T) {
 			run("attach", isExtensible, checkAttach)
 			run("journals", isExtensible, checkJournals)
 			run("workers", isExtensible, checkWorkers)
+			run("progress", r.commit == "fcdceb1c", checkProgress) // the lines of 353e685b disagree with its records
+
+			run("search", r.hasImages, checkSearch)
+			run("application", r.hasImages, checkApplication)
+			run("compose", r.hasImages, checkCompose)
+			run("image_cache", r.hasImages, checkImageCache)
+			run("container_journals", r.hasImages, checkContainerJournals)
 		})
 	}
 }
