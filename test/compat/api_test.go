@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -120,7 +121,7 @@ func adopt(p *types.Package, name string, object types.Object) {
 func incompatibleChanges(released, current *types.Package) []string {
 	var messages []string
 	for _, change := range apidiff.Changes(released, current).Changes {
-		if !change.Compatible {
+		if !change.Compatible && !isHiddenPromotion(change.Message, current) {
 			messages = append(messages, change.Message)
 		}
 	}
@@ -129,6 +130,27 @@ func incompatibleChanges(released, current *types.Package) []string {
 		messages[i] = strings.ReplaceAll(message, exportedMark, "")
 	}
 	return messages
+}
+
+// isHiddenPromotion reports whether a message is about a field that has moved into an embedded struct, in a type that users cannot
+// name. That breaks only struct literals, which need the name.
+func isHiddenPromotion(message string, current *types.Package) bool {
+	match := regexp.MustCompile(`^(\S+)\.(\w+): removed$`).FindStringSubmatch(message)
+	if match == nil {
+		return false
+	}
+	scope := current.Scope()
+	owner := scope.Lookup(match[1])
+	if owner == nil {
+		return false
+	}
+	hasPublicName := slices.ContainsFunc(scope.Names(), func(name string) bool {
+		other, isType := scope.Lookup(name).(*types.TypeName)
+		return isType && other.Exported() && types.Identical(other.Type(), owner.Type())
+	})
+	member, _, _ := types.LookupFieldOrMethod(owner.Type(), false, current, match[2])
+	_, isField := member.(*types.Var)
+	return isField && !hasPublicName
 }
 
 // changedJSONNames compares field tags, which apidiff ignores. It covers fields that a short campaign leaves out of its records.
@@ -202,6 +224,22 @@ func TestGoAPIChanges(t *testing.T) {
 				t.Errorf("changes %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestGoAPIFieldMovesIntoEmbeddedStruct(t *testing.T) {
+	t.Parallel()
+	load := func(text string) *types.Package {
+		dir := t.TempDir()
+		writeFile(t, filepath.Join(dir, "go.mod"), "module chaosctl\ngo 1.26\n")
+		writeFile(t, filepath.Join(dir, "a/p.go"), "package a; var V hidden; type inner struct{ Moved int }; "+text)
+		return loadAPI(t, dir)
+	}
+	released := load("type hidden struct{ Moved, Gone int }; type Public struct{ Moved int }")
+	got := incompatibleChanges(released, load("type hidden struct{ inner }; type Public struct{ inner }"))
+	slices.Sort(got)
+	if want := []string{"a.Public.Moved: removed", "a.hidden.Gone: removed"}; !slices.Equal(got, want) {
+		t.Errorf("changes %q, want %q", got, want)
 	}
 }
 
