@@ -122,7 +122,7 @@ func (n *node) Kill(ctx context.Context) error {
 	err := cluster.Await(ctx, findInterval, func(ctx context.Context) error {
 		_ = p.poll(ctx) // the next one may work
 		if lifecycle.HasExited(p) || p.stopErr.Load() != nil || p.agent.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // it ends the wait, and Kill returns the error below
 		}
 		return cluster.ErrRunning
 	})
