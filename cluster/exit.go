@@ -2,10 +2,7 @@ package cluster
 
 import (
 	"fmt"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 )
@@ -56,17 +53,4 @@ func isLethal(sig syscall.Signal) bool {
 func endedBySIGKILL(status syscall.WaitStatus) bool {
 	return status.Signaled() && status.Signal() == syscall.SIGKILL ||
 		status.ExitStatus() == 128+int(syscall.SIGKILL)
-}
-
-// vmstat counts the processes that the kernel killed for lack of memory, on the whole host and in
-// every cgroup. Every user may read it.
-var vmstat = "/proc/vmstat"
-
-// countOOMKills returns 0 if the kernel does not count them.
-func countOOMKills() int {
-	content, _ := os.ReadFile(vmstat)
-	_, after, _ := strings.Cut(string(content), "\noom_kill ")
-	count, _, _ := strings.Cut(after, "\n")
-	kills, _ := strconv.Atoi(count)
-	return kills
 }

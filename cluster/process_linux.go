@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
@@ -39,7 +40,6 @@ type Process struct {
 	pid, hostPID atomic.Int64 // of the first process
 	container    *container   // nil for other nodes
 	owns         func(pid int) bool
-	oomKills     int // on the host, when the node started
 	exited       chan struct{}
 	exit         Exit // complete once exited is closed
 
@@ -49,6 +49,7 @@ type Process struct {
 	ready      bool             // the node has accepted requests
 	sent       []syscall.Signal // signals that can end a process
 	others     []member         // found since the watcher's last check, which awaits their end
+	oom        *cgroup.OOMWatch
 }
 
 // startProcess starts the command in a process group of its own. It is killed when the thread that
@@ -69,7 +70,7 @@ func startProcess(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd)
 			cmd.Process.Kill(), cmd.Wait())
 	}
 	pid := cmd.Process.Pid
-	p := &Process{cmd: cmd, container: newContainer(cmd, runtime), oomKills: countOOMKills(), exited: make(chan struct{})}
+	p := &Process{cmd: cmd, container: newContainer(cmd, runtime), oom: cgroup.WatchOOM("/proc"), exited: make(chan struct{})}
 	p.owns = func(other int) bool { return procs.InTree(pid, other) }
 	if owner, ok := runtime.(processOwner); ok {
 		p.owns = func(other int) bool { return owner.Owns(node, other) }
@@ -111,7 +112,13 @@ func (p *Process) watch(pidfd int) {
 	}
 	p.exit.Status = describe(status)
 	p.exit.Killed = explains(p.sent, status)
-	p.exit.OutOfMemory = !p.exit.Killed && endedBySIGKILL(status) && countOOMKills() > p.oomKills
+	p.exit.OutOfMemory = !p.exit.Killed && endedBySIGKILL(status) && p.sawOOMKill()
+}
+
+func (p *Process) sawOOMKill() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.oom.HasKilled()
 }
 
 // awaitOthers waits until every process of the node has ended. It returns the exit status of those that outlived the first
@@ -255,6 +262,8 @@ func (p localRun) MarkReady(ctx context.Context) error {
 		p.firstEnded = true // the watcher may not have noticed yet
 	}
 	members, _ := p.membersLocked() // the watcher reports errors
+	// Until now, a wrapper could still move the node into another cgroup.
+	p.oom.Narrow(each.Map(members, func(m member) int { return m.pid }))
 	for _, m := range members {
 		if m.pid == p.PID() {
 			m.close()

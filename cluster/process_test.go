@@ -97,25 +97,6 @@ func TestExitCause(t *testing.T) {
 	}
 }
 
-func TestOutOfMemory(t *testing.T) {
-	for kills, want := range map[string]bool{"1": false, "2": true} {
-		counts := cluster.SetVMStat(t, "nr_free_pages 7\noom_kill 1\n")
-		c := newCluster(t, modeServe)
-		must(t, c.Start)
-		p := c.Nodes()[0].Process()
-		if err := os.WriteFile(counts, []byte("nr_free_pages 7\noom_kill "+kills+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if err := syscall.Kill(p.PID(), syscall.SIGKILL); err != nil {
-			t.Fatal(err)
-		}
-		<-p.Exited()
-		if exit, _ := p.Exit(); exit.OutOfMemory != want || exit.Killed {
-			t.Errorf("oom_kill rose from 1 to %s: exit = %+v, want out of memory %v", kills, exit, want)
-		}
-	}
-}
-
 func TestKernelCountsOOMKills(t *testing.T) {
 	content, err := os.ReadFile("/proc/vmstat")
 	if err != nil || !strings.Contains(string(content), "\noom_kill ") {
