@@ -19,7 +19,7 @@ func TestAdapter(t *testing.T) {
 			t.Parallel()
 			replicates := systemtest.ReplicatesAsynchronously
 			if synchronous {
-				replicates = systemtest.Replicates
+				replicates = systemtest.ReplicatesBetweenFailovers // WAIT does not bind Sentinel
 			}
 			replicates(t, redis.New(redis.Options{Program: "redis-server", Timeout: 10 * time.Second, Synchronous: synchronous}), 2)
 		})

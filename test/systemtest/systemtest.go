@@ -29,11 +29,12 @@ func (loopback) Start(_ context.Context, _ int, cmd *exec.Cmd) error { return cm
 func (l loopback) Address(node int) string                           { return l.network + strconv.Itoa(node+1) }
 
 type runningCluster struct {
-	system     cluster.System
-	cluster    *cluster.Cluster
-	configs    []cluster.NodeConfig
-	mayLose    bool // acknowledged changes
-	lastChange func(cluster.NodeConfig) cluster.WriteResult
+	system      cluster.System
+	cluster     *cluster.Cluster
+	configs     []cluster.NodeConfig
+	lastChange  func(cluster.NodeConfig) cluster.WriteResult
+	changedAt   int         // the node that acknowledged lastChange
+	mayHaveLost func() bool // reports whether the system is allowed to have lost lastChange
 }
 
 // Replicates starts a cluster, writes to it, kills its leader, and expects that the others go on and the killed node catches up.
@@ -47,7 +48,16 @@ func Replicates(t *testing.T, system cluster.System, quorum int) {
 func ReplicatesAsynchronously(t *testing.T, system cluster.System, quorum int) {
 	t.Helper()
 	c := start(t, system, quorum)
-	c.mayLose = true
+	c.mayHaveLost = func() bool { return true }
+	replicates(t, c)
+}
+
+// ReplicatesBetweenFailovers is Replicates for a system that waits for a quorum, but may elect a leader outside it. A busy machine
+// causes such failovers without a fault. A change is made again only if the node that acknowledged it is no longer the leader.
+func ReplicatesBetweenFailovers(t *testing.T, system cluster.System, quorum int) {
+	t.Helper()
+	c := start(t, system, quorum)
+	c.mayHaveLost = func() bool { return c.leader(t) != c.changedAt }
 	replicates(t, c)
 }
 
@@ -79,7 +89,7 @@ func start(t *testing.T, system cluster.System, quorum int) *runningCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &runningCluster{system: system}
+	c := &runningCluster{system: system, mayHaveLost: func() bool { return false }}
 	for i := range nodes {
 		c.configs = append(c.configs, cluster.NodeConfig{Index: i, Dir: filepath.Join(dir, strconv.Itoa(i)), Quorum: quorum, QuorumTimeout: 5 * time.Second})
 	}
@@ -88,12 +98,15 @@ func start(t *testing.T, system cluster.System, quorum int) *runningCluster {
 			c.configs[i].Addresses = append(c.configs[i].Addresses, runtime.Address(node))
 		}
 	}
-	if c.cluster, err = cluster.New(system, runtime, c.configs, cluster.Options{}); err != nil {
+	if c.cluster, err = cluster.New(system, runtime, c.configs, cluster.Options{LogDir: filepath.Join(dir, "logs")}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		if err := c.cluster.Close(context.Background()); err != nil {
 			t.Error(err)
+		}
+		if t.Failed() {
+			c.printLogs(t)
 		}
 		if s, ok := system.(interface{ CloseIdle() }); ok {
 			s.CloseIdle()
@@ -108,6 +121,14 @@ func start(t *testing.T, system cluster.System, quorum int) *runningCluster {
 		t.Fatal(err)
 	}
 	return c
+}
+
+func (c *runningCluster) printLogs(t *testing.T) {
+	t.Helper()
+	for i, n := range c.cluster.Nodes() {
+		log, _ := os.ReadFile(n.LogFile()) // a node that never started has none
+		t.Logf("log of node %d:\n%s", i, log)
+	}
 }
 
 // await repeats a check until it returns "".
@@ -142,18 +163,22 @@ func (c *runningCluster) leader(t *testing.T) (leader int) {
 	return leader
 }
 
-// change repeats a change, on one node after the other, until it is acknowledged.
+// change repeats a change, on one node after the other, until it is acknowledged. A deletion may instead find that an earlier
+// attempt with an unknown outcome has worked.
 func (c *runningCluster) change(t *testing.T, what string, do func(cluster.NodeConfig) cluster.WriteResult) (r cluster.WriteResult) {
 	t.Helper()
 	c.lastChange = do
 	next := 0
+	mayHaveWorked := false
 	await(t, what, func() string {
-		r = do(c.configs[next%nodes])
+		c.changedAt = next % nodes
 		next++
-		if r.Outcome != cluster.Acknowledged {
-			return fmt.Sprintf("%+v", r)
+		r = do(c.configs[c.changedAt])
+		if r.Outcome == cluster.Acknowledged || r.NotFound && mayHaveWorked {
+			return ""
 		}
-		return ""
+		mayHaveWorked = mayHaveWorked || r.Outcome != cluster.Refused
+		return fmt.Sprintf("%+v", r)
 	})
 	return r
 }
@@ -172,9 +197,11 @@ const lossTimeout = 5 * time.Second
 func (c *runningCluster) awaitRows(t *testing.T, keys ...string) {
 	t.Helper()
 	changed := time.Now()
+	mayBeLost := false
 	for _, n := range c.configs {
 		await(t, fmt.Sprintf("rows of node %d", n.Index), func() string {
-			if c.mayLose && time.Since(changed) > lossTimeout {
+			mayBeLost = mayBeLost || c.mayHaveLost()
+			if mayBeLost && time.Since(changed) > lossTimeout {
 				for _, n := range c.configs {
 					c.lastChange(n) // the rows show whether it worked
 				}
