@@ -134,8 +134,8 @@ export GORACE := atexit_sleep_ms=0
 # processes. The first two have the NATS server, which it would compile for minutes.
 SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history metrics/internal/edn reports/site \
 	server/internal/chatexport server/internal/fulltext server/internal/merge server/internal/replication/simulation test/arch test/contract \
-	test/simservice
-END_TO_END := test/e2e test/deploy
+	test/simservice test/benchpeers faults/internal/vdso
+END_TO_END := test/e2e test/deploy test/compat
 
 # lint includes go vet, which go test would run again for each set of flags.
 NO_VET := -vet=off
@@ -143,36 +143,69 @@ NO_VET := -vet=off
 # The limit only ends a package that hangs. A busy machine needs several times as long as an idle one.
 TIMEOUT := -timeout 90m
 
-# End-to-end tests wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve
-# on a busy machine. Many other tests wait, too, so three packages run at a time.
+# LONG is test/long-tests.txt as one pattern. test gives it to -skip and test-long to -run, so every test is in one of them.
+LONG = "$$(sed -nE '/^Test/ s,[^/]+,^(&)$$,gp' test/long-tests.txt | paste -sd '|')"
+
+CORES = $(shell nproc)
+
+packages_except = go list ./... | grep -vxF $(addprefix -e chaosctl/,$(1))
+
+# go_test takes the format of the output. It writes the log bin/TARGET.jsonl, which .ci/run reads.
+go_test = $(GOTESTSUM) --format $(1) --jsonfile bin/$@.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT)
+
+# Stages run one after the other, also after a failure.
+STAGES := --no-print-directory --keep-going --jobs 1
+
+test test-long test-unit test-e2e test-race test-sweeps: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 \
+	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
+
 .PHONY: test
-test: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
-test: deps build $(GOTESTSUM) ## run linters and all tests, including privileged and end-to-end tests
-	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test: gcc is missing: testing without the race detector"; }; \
-	rm -f bin/test-*.jsonl; status=0; \
-	others="$$(go list ./... | grep -vxF $(addprefix -e chaosctl/,$(SEQUENTIAL) $(END_TO_END) test/compat))"; \
-	$(GOTESTSUM) --format pkgname --jsonfile bin/test-unit.jsonl -- $$race -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 $(TIMEOUT) $$others || status=$$?; \
-	CGO_ENABLED=0 $(GOTESTSUM) --format pkgname --jsonfile bin/test-sequential.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 3 $(TIMEOUT) $(addprefix ./,$(SEQUENTIAL)) || status=$$?; \
-	nice -n 5 $(MAKE) --no-print-directory -k $(NFPM) lint vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
-	CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-e2e.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -p 1 -parallel 4 $(TIMEOUT) $(addprefix ./,$(END_TO_END)) || status=$$?; \
-	$(MAKE) --no-print-directory test-examples || status=$$?; \
-	$(MAKE) --no-print-directory compat || status=$$?; \
-	$(MAKE) --no-print-directory test-sdk || status=$$?; \
-	$(MAKE) --no-print-directory test-site || status=$$?; \
-	wait $$background || status=$$?; cat bin/test-background.txt; \
-	$(MAKE) --no-print-directory fuzz || status=$$?; \
+test: deps ## run the linters, the unit tests, and each real part once
+	@$(MAKE) $(STAGES) lint test-unit test-e2e test-examples test-sdk test-site
+
+# Tests often wait for a server, so one more than there are cores keeps the machine busy.
+.PHONY: test-unit
+test-unit: deps build $(GOTESTSUM)
+	@packages="$$($(call packages_except,$(END_TO_END)))"; \
+	CGO_ENABLED=0 $(call go_test,pkgname) -p $$(($(CORES) + 1)) -parallel 2 -skip $(LONG) $$packages
+
+.PHONY: test-e2e
+test-e2e: deps build $(GOTESTSUM)
+	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel $$(($(CORES) + 1)) -skip $(LONG) $(addprefix ./,$(END_TO_END))
+
+# The sweeps wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve on a
+# busy machine.
+.PHONY: test-long
+test-long: deps $(GOTESTSUM) ## run what test leaves out: long sweeps, older releases, the race detector and the fuzzers
+	@status=0; \
+	nice -n 5 $(MAKE) $(STAGES) vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
+	$(MAKE) $(STAGES) test-sweeps || status=$$?; \
+	wait $$background || status=$$?; \
+	cat bin/test-background.txt; \
+	$(MAKE) $(STAGES) test-race fuzz || status=$$?; \
 	exit $$status
 
+.PHONY: test-sweeps
+test-sweeps: deps build $(GOTESTSUM) $(NFPM)
+	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel 4 -run $(LONG) $(addprefix ./,$(END_TO_END) $(SEQUENTIAL))
+
+# test-race has all packages that test-sweeps lacks, and includes their long tests.
+.PHONY: test-race
+test-race: deps build $(GOTESTSUM) ## run the tests of concurrent code with the race detector
+	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test-race: gcc is missing: testing without the race detector"; }; \
+	packages="$$($(call packages_except,$(END_TO_END) $(SEQUENTIAL)))"; \
+	$(call go_test,pkgname) $$race -p $$(($(CORES) + 1)) -parallel 2 $$packages
+
 # test-quick leaves out these packages and those below them. Their tests run whole campaigns, servers of others, or long searches.
-SLOW := $(END_TO_END) internal/sys/daemon internal/cluster/agent internal/cluster/ssh test/sshhosts chaostest internal/tools/conformance test/compat test/contract test/benchpeers test/postgres \
+SLOW := $(END_TO_END) internal/sys/daemon internal/cluster/agent internal/cluster/ssh test/sshhosts chaostest internal/tools/conformance test/contract test/benchpeers test/postgres \
 	cluster/etcd cluster/nats cluster/postgres cluster/redis runner/doctor runner/phases runner/selftest \
 	server/mutant server/internal/replication/simulation server/internal/store/postgres
 QUICK = $(shell go list ./... | grep -vE $(foreach package,$(SLOW),-e '^chaosctl/$(package)(/|$$)'))
 
 .PHONY: test-quick
 test-quick: NEEDS += gcc python3 elvish fish zsh initdb curl
-test-quick: deps $(GOTESTSUM) ## run the tests that are fast, without linters and the race detector
-	@CGO_ENABLED=0 $(GOTESTSUM) --format pkgname -- $(BUILD_FLAGS) -p 4 $(TIMEOUT) $(QUICK)
+test-quick: deps $(GOTESTSUM) ## run the tests that are fast, without linters
+	@CGO_ENABLED=0 $(GOTESTSUM) --format pkgname -- $(BUILD_FLAGS) -p 4 $(TIMEOUT) -skip $(LONG) $(QUICK)
 
 # Flags of go test, such as COMPAT='-run TestGoAPI'.
 COMPAT :=
@@ -239,7 +272,7 @@ SIMULATE := -seeds 25000
 simulate: ## replicate between simulated nodes with random faults
 	@CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./server/internal/replication/simulation -run 'TestHistories$$' -count 1 -v -timeout 24h $(SIMULATE)
 
-# make test judges the first 5,000 of these services.
+# make test-long judges the first 5,000 of these services.
 JUDGE := -seeds 200000
 
 .PHONY: test-judge

@@ -189,7 +189,8 @@ func TestThePrintedCommandRepeatsOneSubtest(t *testing.T) {
 		t.Fatalf("want a command for each of 3 subtests:\n%s", output)
 	}
 	cmd := exec.Command("sh", "-c", commands[1][1])
-	cmd.Dir, cmd.Env = "/", append(os.Environ(), "CGO_ENABLED=0") // as in make build, whose packages Go has compiled
+	cmd.Dir = "/"
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-vet=off") // as in make test, whose packages Go has compiled
 	output, _ = failedRun(t, "fail", cmd)
 	if again := repeat.FindAllStringSubmatch(output, -1); len(again) != 1 || again[0][1] != commands[1][1] {
 		t.Errorf("%s did not run the same subtest with the same seed:\n%s", commands[1][1], output)

@@ -35,10 +35,10 @@ func build(t *testing.T, name string, command ...string) string {
 	switch name {
 	case "go":
 		cmd.Env = append(cmd.Env, "CGO_ENABLED=0")
-		cmd.Args = append(cmd.Args, "./testdata/goclock")
+		cmd.Args = append(cmd.Args, "-trimpath", "./testdata/goclock") // as in make build, whose packages Go has compiled
 	case "cgo":
 		cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
-		cmd.Args = append(cmd.Args, "./testdata/cgoclock")
+		cmd.Args = append(cmd.Args, "-trimpath", "./testdata/cgoclock")
 	}
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", name, err, output)

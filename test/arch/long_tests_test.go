@@ -1,0 +1,33 @@
+package arch_test
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestLongTestsAreUnambiguous checks the list of "make test-long". It applies to all packages, so a test with the name of a long one
+// would leave "make test" unnoticed.
+func TestLongTestsAreUnambiguous(t *testing.T) {
+	t.Parallel()
+	declaration := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
+	packagesOf := map[string][]string{}
+	for _, p := range listPackages(t) {
+		for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
+			for _, match := range declaration.FindAllStringSubmatch(readFile(t, filepath.Join(p.Dir, file)), -1) {
+				packagesOf[match[1]] = append(packagesOf[match[1]], p.path())
+			}
+		}
+	}
+	for line := range strings.SplitSeq(readFile(t, "../long-tests.txt"), "\n") {
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		name, _, _ := strings.Cut(line, "/")
+		if packages := packagesOf[name]; len(packages) != 1 {
+			t.Errorf("test/long-tests.txt names %q, which is in the packages %q: want exactly one", name, packages)
+		}
+	}
+}
