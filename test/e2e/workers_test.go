@@ -159,9 +159,12 @@ func TestWorkersGetTheirFiles(t *testing.T) {
 	access := []string{"--engine", e.url(), "--engine-ca", "engine.pem"}
 	w.writePlugin(t, "check-mine", `check) . "$(dirname "$0")/module.sh" ;;`)
 	w.writeText(t, "plugins/module.sh", `echo '{"verdict":"fail","reason":"as planned"}'`)
+	const fillDisk = `case $PWD in */small/*) cat /dev/zero >>../../../../../filler;; esac; true`
 	w.writeText(t, "plugins/inject.sh", `touch marker; head -c 5000000 /dev/zero >../large.log # so that the result is an object of two parts
-case $PWD in */small/*) cat /dev/zero >../../../../../filler;; esac; true`)
-	w.writeText(t, "plugins/faults.yaml", "faults:\n  mark: {inject: sh inject.sh, evidence: test -e marker, heal: rm marker}")
+`+fillDisk)
+	w.writeText(t, "plugins/heal.sh", "rm marker\n"+fillDisk) // the nodes may have freed some space
+	// If the injection timed out before the disk is full, its error would be a result of the first worker.
+	w.writeText(t, "plugins/faults.yaml", "faults:\n  mark: {inject: {command: sh inject.sh, timeout: 30s}, evidence: test -e marker, heal: sh heal.sh}")
 	if err := os.Link(program("ai-memory"), filepath.Join(w.dir, "plugins", "server")); err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +192,7 @@ case $PWD in */small/*) cat /dev/zero >../../../../../filler;; esac; true`)
 	for _, record := range records {
 		logs, _ := filepath.Glob(filepath.Join(w.campaign(t), "logs", fmt.Sprint("mark-c", record.Cycle), "*.log"))
 		if f := finding(t, record, "mine"); record.Host != "good" || f.Reason != "as planned" || len(logs) != 4 || len(records) != 2 {
-			t.Errorf("cycle %d of %d ran on %q, with %+v and the logs %q", record.Cycle, len(records), record.Host, f, logs)
+			t.Errorf("cycle %d of %d ran on %q, with %+v and the logs %q", record.Cycle, len(records), record.Host, record.Findings, logs)
 		}
 	}
 	stored, err := os.ReadFile(filepath.Join(w.campaign(t), "campaign.json"))
