@@ -134,7 +134,7 @@ export GORACE := atexit_sleep_ms=0
 # processes. The first two have the NATS server, which it would compile for minutes.
 SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history metrics/internal/edn reports/site \
 	server/internal/chatexport server/internal/fulltext server/internal/merge server/internal/replication/simulation test/arch test/contract \
-	test/simservice test/benchpeers faults/internal/vdso
+	test/simservice test/benchpeers faults/internal/vdso internal/tools/conformance
 END_TO_END := test/e2e test/deploy test/compat
 
 # lint includes go vet, which go test would run again for each set of flags.

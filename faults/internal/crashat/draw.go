@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -24,14 +23,22 @@ const (
 	rareRatio = 3
 	// A draw arms one in 32 to 128 of the rare functions. Rare code runs in bursts, and with all it would always be hit at its start.
 	minSpacing, spacings = 32, 3
-	// storageWeight is how much likelier a function with a storageWord is chosen.
+	// storageWeight is how much likelier a function with a storage word is chosen.
 	storageWeight = 10
 )
 
-// storageWord matches the usual words for changing stored state, where authors put failpoints by hand. Most other functions parse,
+// hasStorageWord looks for the usual words for changing stored state, where authors put failpoints by hand. Most other functions parse,
 // count or send, and a crash there is no better than one at a random moment.
-var storageWord = regexp.MustCompile(`appl[yi]|commit|persist|save|flush|sync|put|insert|delete|remove|rename|truncat|rotat|rewrit|` +
-	`snapshot|checkpoint|compact|defrag|vacuum|merge|purge|restor|recover|replay`)
+//
+// It runs for thousands of functions within the time limit of the first injection, where a regular expression is too slow.
+func hasStorageWord(function string) bool {
+	words := []string{
+		"apply", "appli", "commit", "persist", "save", "flush", "sync", "put", "insert", "delete", "remove", "rename", "truncat", "rotat",
+		"rewrit", "snapshot", "checkpoint", "compact", "defrag", "vacuum", "merge", "purge", "restor", "recover", "replay",
+	}
+	name := strings.ToLower(path.Base(function))
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
+}
 
 // profile records which functions of a program ran and were held. It is safe for concurrent use.
 type profile struct {
@@ -46,7 +53,8 @@ type profile struct {
 func newProfile(own symbols.Table) *profile {
 	p := &profile{functions: addresses(own), weights: map[uint64]int{}, runs: map[uint64]int{}, tries: map[uint64]int{}}
 	for _, f := range own {
-		if p.weights[f.Address] = 1; storageWord.MatchString(strings.ToLower(path.Base(f.Name))) {
+		p.weights[f.Address] = 1
+		if hasStorageWord(f.Name) {
 			p.weights[f.Address] = storageWeight
 		}
 	}

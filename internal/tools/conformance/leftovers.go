@@ -6,15 +6,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/procs"
 )
 
-// exitTimeout is how long a process may take to end after its fault.
-const exitTimeout = time.Second
+// leftoverTimeout is how long processes may take to end after a fault, and links to work again. Real leftovers stay for ever, so a
+// shorter limit would only blame a fault for a busy host.
+const leftoverTimeout = fault.HealTimeout
 
 // checkHealthy checks that the nodes run and answer, unless the evidence explains their end. The harness has already looked for
 // stopped ones.
@@ -53,7 +54,7 @@ func (b *bench) checkLinks(ctx context.Context) error {
 	if !slices.Contains(b.place.Capabilities, lab.Links) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, leftoverTimeout)
 	defer cancel()
 	for from := range b.settings.Nodes {
 		for to := range b.settings.Nodes {
@@ -82,7 +83,7 @@ func (b *bench) processes() []procs.ID {
 // checkProcesses returns an error if a process has outlived its cluster.
 func (b *bench) checkProcesses(ctx context.Context, before []procs.ID) error {
 	var stray error
-	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, leftoverTimeout)
 	defer cancel()
 	_ = cluster.Await(ctx, pollInterval, func(context.Context) error {
 		stray = nil
