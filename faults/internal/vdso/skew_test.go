@@ -49,6 +49,7 @@ func build(t *testing.T, name string, command ...string) string {
 func start(t *testing.T, path string, args ...string) program {
 	t.Helper()
 	p := program{cmd: exec.Command(path, args...)}
+	p.cmd.Stderr = os.Stderr // for the report of a crash
 	input, err := p.cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +91,11 @@ func (p program) stopped(t *testing.T, do func() error) {
 	t.Helper()
 	for try := 1; ; try++ {
 		p.cmd.Process.Signal(syscall.SIGSTOP)
-		for !p.allThreadsStopped(t) {
+		for deadline := time.Now().Add(30 * time.Second); !p.allThreadsStopped(t); time.Sleep(100 * time.Microsecond) {
+			if time.Now().After(deadline) {
+				stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+				t.Fatalf("the program does not stop, or has crashed: %s", stat)
+			}
 		}
 		err := do()
 		p.cmd.Process.Signal(syscall.SIGCONT)
