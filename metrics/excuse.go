@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -56,6 +57,9 @@ func AwaitsCopies(h *history.History, readings []history.Observation) bool {
 
 // MayLoseEarlierKeys reports whether a cycle may remove rows of those before it on its cluster.
 func MayLoseEarlierKeys(h *history.History) bool { return model.New(h).MayLoseEarlierKeys() }
+
+// ExcusedUntil returns the time up to which faults permit the loss of operations, or 0. It is Unbounded while such a loss goes on.
+func ExcusedUntil(h *history.History) time.Duration { return model.New(h).ExcusedUntil() }
 
 // excuseCounter sums up the excuses and hints of records.
 type excuseCounter struct {

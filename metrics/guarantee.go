@@ -10,7 +10,7 @@ const durable = "durable"
 // releasedGuarantee returns the guarantee of a finding in a record from before Finding.Guarantee. New checkers do not belong here.
 func releasedGuarantee(checker string) string {
 	switch checker {
-	case AckedLostCheck, "under_replicated", "crash_recovery", "crash_durability", "lost_update", "monotonic_reads", "stale_read",
+	case AckedLostCheck, "under_replicated", "crash_durability", "lost_update", "monotonic_reads", "stale_read",
 		"false_ack", "false_ack_degraded":
 		return durable
 	case ConvergenceCheck, "divergence", "resurrected", "late_replication":

@@ -98,6 +98,8 @@ type Record struct {
 	Reached   []string `json:"reached,omitempty"`   // as in history.CycleInfo
 
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all nodes
+
+	StarvedRepeats int `json:"starved_repeats,omitempty"` // as in history.CycleInfo
 }
 
 // WriteCount counts writes and deletes.
@@ -167,6 +169,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		Control:          h.IsControl(),
 		Outage:           LongestOutage(h),
 		Generated:        h.Expectations.Generated, Reached: info.Reached, Assertions: assertionsOf(h),
+		StarvedRepeats: info.StarvedRepeats,
 	}
 	r.countWrites(h)
 	if h.HasRows() {

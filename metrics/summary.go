@@ -38,6 +38,8 @@ type Summary struct {
 
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all cycles
 
+	StarvedRepeats int `json:"starved_repeats,omitempty"` // of all cycles
+
 	Failures      []Failure    `json:"failures,omitempty"` // the worst and clearest first
 	LongestOutage *CycleOutage `json:"longest_outage,omitempty"`
 

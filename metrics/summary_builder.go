@@ -56,6 +56,7 @@ type SummaryBuilder struct {
 	search     searchCounter
 	assertions assertionSet
 	failures   failureCounter
+	repeats    repeatCounter
 }
 
 // Add adds the record of a cycle.
@@ -70,6 +71,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.excuses.add(r)
 	b.search.add(r)
 	b.failures.add(r)
+	b.repeats.add(r)
 	b.assertions.add(r.Assertions)
 }
 
@@ -135,6 +137,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.search.summarize(&s, facts.Offered)
 	b.guarantees.summarize(&s)
 	b.excuses.summarize(&s)
+	b.repeats.summarize(&s)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {
 		s.Reasons = append(s.Reasons, missingRecords(records, facts.Planned))

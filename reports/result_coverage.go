@@ -109,7 +109,10 @@ func (r result) searched() (tested, missed []string) {
 		}
 	}
 	missed = []string{listOf("for lack of an effect: ", useless), listOf("for lack of time: ", untried)}
-	late := "no new behaviour appeared in the last quarter, so more time may add little"
+	late := "no new behaviour appeared in the last quarter"
+	if len(untried) == 0 {
+		late += ", so more time may add little"
+	}
 	if r.Search.Late > 0 {
 		late = fmt.Sprintf("new behaviour was still appearing: %d of %d came in the last quarter", r.Search.Late, r.Search.Behaviours)
 	}

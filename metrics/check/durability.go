@@ -130,15 +130,16 @@ func crashRecoveryChecker() Checker {
 	return Checker{
 		Name:       "crash_recovery",
 		Definition: "Every killed node becomes ready after its restart, unless a fault hinders it or has damaged its files.",
-		Guarantee:  "durable",
 		Check:      modeled(crashRecovery),
 		Decisive:   Decisive{Rank: 80, Event: AtFirstFailure, Note: "did not become ready"},
 	}
 }
 
-// crashRecovery gates if the system guarantees durability or catching up: both need the node.
+// crashRecovery gates whatever is promised about data, except in histories from before the liveness check. Only a node that ends in
+// its start breaks durable: one that is still starting may have all its data.
 func crashRecovery(m *model.Model) metrics.Finding {
-	gating := m.Expectations.Guarantees.Durable || m.Expectations.Guarantees.CatchesUp
+	g := m.Expectations.Guarantees
+	gating := g.Durable || g.CatchesUp || len(m.Liveness) > 0
 	if len(m.Restarts) == 0 {
 		return NotTested("no node was restarted")
 	}
@@ -153,10 +154,15 @@ func crashRecovery(m *model.Model) metrics.Finding {
 		}
 		f = metrics.Finding{Verdict: metrics.Fail, Gating: gating, Reason: m.Roles.Label(r.Node) +
 			" was killed, restarted " + how + ", and did not become ready: " + r.Error}
-		switch start := m.StartTime(r); {
+		start := m.StartTime(r)
+		hasExited := slices.ContainsFunc(m.Exits, func(e history.Exit) bool { return e.At == start.Until && !e.Expected })
+		if hasExited && g.Durable && m.Roles.Of(r.Node).HoldsData {
+			f.Guarantee = "durable"
+		}
+		switch {
 		case m.Interrupted:
 			return inconclusive(gating, "the cycle was interrupted before %s was ready", m.Roles.Label(r.Node))
-		case m.IsStarved(start) && !slices.ContainsFunc(m.Exits, func(e history.Exit) bool { return e.At == start.Until && !e.Expected }):
+		case m.IsStarved(start) && !hasExited:
 			f = starved(m, start, f)
 		default:
 			return f

@@ -27,28 +27,35 @@ func invariantChecker(v history.Invariant) Checker {
 }
 
 func invariant(m *model.Model, v history.Invariant) metrics.Finding {
-	if broken, held := v.Violation(); broken != nil {
+	binding := v
+	binding.Evaluations = slices.DeleteFunc(slices.Clone(v.Evaluations), func(e history.Evaluation) bool { return e.IsBroken() && m.Waives(v, e) })
+	if broken, held := binding.Violation(); broken != nil {
 		return violation(m, v, broken, held)
 	}
-	unanswered, end := map[int]string{}, history.Never
+	if waived, _ := v.Violation(); waived != nil && (waived.Final || m.Waives(v, v.Evaluations[len(v.Evaluations)-1])) {
+		return NotTested(beyondPromise)
+	}
+	final := map[int]history.Evaluation{} // the last one of each node
+	end := history.Never
 	for _, e := range v.Evaluations {
 		if e.Problem != "" {
 			return Inconclusive("it could not be evaluated at %s: %s", m.Roles.Label(e.Node), e.Problem)
 		}
 		if e.Final {
-			unanswered[e.Node], end = e.Error, e.Ended
+			final[e.Node] = e
+			end = e.Ended
 		}
 	}
 	if end == history.Never {
 		return Inconclusive("it was never evaluated after the load")
 	}
-	for _, node := range slices.Sorted(maps.Keys(unanswered)) {
+	for _, node := range slices.Sorted(maps.Keys(final)) {
 		switch {
-		case unanswered[node] == "":
-		case m.Waives(v, end) || !m.OwesWork(end):
+		case final[node].Error == "":
+		case m.Waives(v, final[node]) || !m.OwesWork(end):
 			return NotTested(beyondPromise)
 		default:
-			return Inconclusive("it was never evaluated at %s after the load: %s", m.Roles.Label(node), unanswered[node])
+			return Inconclusive("it was never evaluated at %s after the load: %s", m.Roles.Label(node), final[node].Error)
 		}
 	}
 	return Pass()
@@ -57,7 +64,7 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 const beyondPromise = "the faults went beyond what the service promises to survive"
 
 func violation(m *model.Model, v history.Invariant, broken, held *history.Evaluation) metrics.Finding {
-	if m.Waives(v, broken.Ended) || v.Eventually && !m.OwesWork(broken.Ended) {
+	if v.Eventually && !m.OwesWork(broken.Ended) {
 		return NotTested(beyondPromise)
 	}
 	what := fmt.Sprintf("%.200s is false", v.Condition)

@@ -77,7 +77,7 @@ func starved(m *model.Model, i model.Interval, f metrics.Finding) metrics.Findin
 	f.Verdict = metrics.Inconclusive
 	f.Reason = fmt.Sprintf("the host was starved, and the cycle waited for a CPU for %v of %v (use an idle host, or a lower --parallel): %s",
 		m.Delay(i).Round(time.Millisecond), i.Length().Round(time.Millisecond), f.Reason)
-	return f
+	return withNumber(f, metrics.StarvedNumber, metrics.Milliseconds(m.Delay(i)))
 }
 
 // keysWith returns the keys with one of some results, in order.

@@ -27,6 +27,9 @@ type Evaluation struct {
 	Detail  string        `json:"response,omitempty"` // its beginning; empty within a series of equal results
 	Error   string        `json:"error,omitempty"`    // why there was no successful response
 	Problem string        `json:"problem,omitempty"`  // why the condition could not be applied to one
+
+	// Excused is the time of the last permitted loss, or 0. The operations that had begun by then were in $unknown instead of $acked.
+	Excused time.Duration `json:"excused,omitempty"`
 }
 
 // IsBroken reports whether a response has contradicted the invariant.

@@ -16,6 +16,8 @@ type CycleInfo struct {
 	Decisions     []string      `json:"decisions"` // every random choice as name=value, in order
 	// Reached lists the log templates and file operations that the search saw, unless earlier cycles of the shard had them.
 	Reached []string `json:"reached,omitempty"`
+	// StarvedRepeats counts the earlier runs of the cycle that were discarded because the host starved them.
+	StarvedRepeats int `json:"starved_repeats,omitempty"`
 }
 
 // Attempt identifies one attempt of a cycle. Both numbers count from 1.

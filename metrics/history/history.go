@@ -30,6 +30,8 @@ type Guarantees struct {
 	StaleReads bool `json:"stale_reads,omitempty"`
 	// DetectsCorruption: a node whose files are damaged repairs them or stops serving, and never shows wrong data.
 	DetectsCorruption bool `json:"detects_corruption,omitempty"`
+	// RejoinsAfterDataLoss is set if the user has stated that a node with an empty or older disk returns without an operator.
+	RejoinsAfterDataLoss bool `json:"rejoins_after_data_loss,omitempty"`
 
 	AtLeastOnce bool `json:"at_least_once,omitempty"` // a queue delivers each acknowledged message until a consumer acknowledges it
 	ExactlyOnce bool `json:"exactly_once,omitempty"`  // the same, and never after that

@@ -74,7 +74,7 @@ func (m *Model) Excuses() []Excuse {
 	}
 	for _, v := range m.Invariants {
 		if broken, _ := v.Violation(); broken != nil {
-			count(violations, m.waiver(v, broken.Ended))
+			count(violations, m.waiver(v, *broken))
 		}
 	}
 	for _, k := range m.Checkpoints {

@@ -14,19 +14,59 @@ func (m *Model) StoresEachChange() bool {
 	return m.promised.Durable && m.Expectations.Family != history.Applications
 }
 
-// Waives reports whether faults up to a time went beyond what an invariant must survive.
-func (m *Model) Waives(v history.Invariant, until time.Duration) bool {
-	return m.waiver(v, until) != nil
+// ReadsBack reports whether an invariant compares the service with the acknowledged operations.
+func ReadsBack(v history.Invariant) bool { return strings.Contains(v.Condition, "$acked") }
+
+// ExcusedUntil returns the time up to which operations may have lost their effect in a permitted loss, or 0. It is Unbounded while
+// such a loss goes on.
+func (m *Model) ExcusedUntil() (until time.Duration) {
+	for i := range m.conditions {
+		until = max(until, m.forgetsUntil(&m.conditions[i]))
+	}
+	return until
 }
 
-// waiver returns a permitted loss of data. A service that is not durable may forget operations, but must stay consistent.
-func (m *Model) waiver(v history.Invariant, until time.Duration) *condition {
+// forgetsUntil returns the time up to which a condition permits the loss of operations, or Never.
+func (m *Model) forgetsUntil(c *condition) time.Duration {
+	if c.fault == nil || !m.Roles.Of(c.node).HoldsData {
+		return history.Never
+	}
+	isRollback := slices.ContainsFunc(m.Rollbacks, func(r Rollback) bool { return r.fault == c.fault })
+	switch {
+	case c.state == lossy && (isRollback || !m.promised.CatchesUp):
+		return c.at
+	case c.state != down || m.promised.Durable:
+		return history.Never
+	case c.fault.Disk == history.DiskGone:
+		return c.at
+	}
+	return c.possible.Until // the others may acknowledge operations that the node would have stored
+}
+
+// Waives reports whether a permitted loss explains why an evaluation did not hold.
+func (m *Model) Waives(v history.Invariant, e history.Evaluation) bool { return m.waiver(v, e) != nil }
+
+// waiver returns a permitted loss that an evaluation could not take into account. A service that may forget operations must stay
+// consistent, so any other evaluation counts.
+func (m *Model) waiver(v history.Invariant, e history.Evaluation) *condition {
 	return m.find(down|lossy, func(c *condition) bool {
-		isBeyond := !m.promised.Durable && strings.Contains(v.Condition, "$acked")
-		if c.state == lossy {
-			isBeyond = !m.promised.CatchesUp || slices.ContainsFunc(m.Rollbacks, func(r Rollback) bool { return r.fault == c.fault })
+		until := m.forgetsUntil(c)
+		if until == history.Never || c.possible.From > e.Ended {
+			return false
 		}
-		return isBeyond && c.fault != nil && c.possible.From <= until && m.Roles.Of(c.node).HoldsData
+		isUnaware := e.Excused < min(until, e.Began)
+		if ReadsBack(v) {
+			return isUnaware
+		}
+		return c.state == lossy && (isUnaware || mayLackSetup(v, e, c))
+	})
+}
+
+// mayLackSetup reports whether an invariant has not held since the loss of a whole disk. That also removes the data of the setup, which
+// no list of operations can excuse.
+func mayLackSetup(v history.Invariant, e history.Evaluation, loss *condition) bool {
+	return loss.fault.Disk != history.DiskIntact && !slices.ContainsFunc(v.Evaluations, func(earlier history.Evaluation) bool {
+		return earlier.Holds && earlier.Node == e.Node && earlier.Began > loss.at && earlier.Ended <= e.Began
 	})
 }
 

@@ -1,0 +1,42 @@
+package check_test
+
+import (
+	"testing"
+	"time"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
+)
+
+func TestInvariantsAreJudgedAfterAPermittedLoss(t *testing.T) {
+	h := killed()
+	h.Expectations.Guarantees.Unsynced = true
+	h.Expectations.Quorum = 1
+	h.FaultWindows[0].Facts = map[string]int64{history.DisksCut: 1}
+	unaware := history.Evaluation{Began: time.Minute, Ended: time.Minute}
+	broken := history.Evaluation{Began: time.Hour, Ended: time.Hour, Final: true, Excused: metrics.ExcusedUntil(h)}
+	held := broken
+	held.Holds = true
+	for _, condition := range []string{".total == 8", "length >= ($acked | length)"} {
+		for want, last := range map[metrics.Verdict]history.Evaluation{metrics.Pass: held, metrics.Fail: broken} {
+			h.Invariants = []history.Invariant{{Name: "kept", Condition: condition, Evaluations: []history.Evaluation{unaware, last}}}
+			_, findings := check.Evaluate(h)
+			if f := findings[len(findings)-1]; f.Verdict != want || !f.Gating {
+				t.Errorf("%s: %+v, want %v", condition, f, want)
+			}
+		}
+	}
+}
+
+func TestNodeMustReturnWhateverIsPromised(t *testing.T) {
+	for _, promised := range []history.Guarantees{{}, {Durable: true}} {
+		h := killed()
+		h.Expectations.Guarantees = promised
+		h.Liveness = []history.LivenessCheck{{}}
+		h.Restarts[0].Ready = history.Never
+		if f := checker("crash_recovery").Evaluate(h); f.Verdict != metrics.Fail || !f.Gating || f.Guarantee != "" {
+			t.Errorf("%+v: got %+v, want a failure that names no guarantee", promised, f)
+		}
+	}
+}
