@@ -28,7 +28,9 @@ type searchSource struct {
 func newSearchSource(p *Plan) *searchSource {
 	return &searchSource{
 		plan: p, number: p.First, finished: map[int]bool{},
-		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules).AimAt(p.Service.Roles),
+		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules).
+			AimAt(p.Service.Roles).
+			Expect(p.Guarantees, p.MaxRecovery, p.Service.Roles),
 	}
 }
 
@@ -40,7 +42,7 @@ func (s *searchSource) next() (Shard, bool) {
 	for end := p.First + p.Cycles; s.number < end && time.Now().Before(s.deadline); {
 		texts := p.Search.Replayed
 		if texts == nil {
-			texts = s.generator.Cluster(s.clusters, s.failover())
+			texts = s.generator.Schedules(s.clusters, s.failover(), time.Until(s.deadline))
 		}
 		shard := p.shard(s.clusters, 0, s.number)
 		shard.Label, shard.Until, shard.Generated = searchLabel, s.deadline, map[int]string{}

@@ -29,6 +29,8 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		Elastic: isLocal && place.Sandboxed && q.Parallel == 0,
 		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !service.ReadsSingleKeys,
 		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
+
+		TestsPromises: true,
 	}
 	if isOwn && c.Reuse == 0 {
 		c.Reuse = search.MaxCycles

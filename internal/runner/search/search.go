@@ -22,6 +22,9 @@ type Settings struct {
 	Elastic   bool     `json:"elastic,omitempty"`   // more clusters run while processors are idle
 	Gentle    bool     `json:"gentle,omitempty"`    // each cycle has one fault, on one node
 	Replayed  []string `json:"replayed,omitempty"`  // the schedules of one cluster, in place of new ones
+
+	// TestsPromises adds the cycles of Generator.Expect. Campaigns of earlier releases resume without them.
+	TestsPromises bool `json:"tests_promises,omitempty"`
 }
 
 const (
@@ -81,6 +84,7 @@ type Generator struct {
 	all           []fault.Kind
 	common, deck  []*kind
 	roles         history.Roles // nil if all nodes are alike
+	promises      promises
 }
 
 // New returns a generator that draws from some offers, of which there must be at least one.
