@@ -88,11 +88,20 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 	if c.attached != nil {
 		steps = append(c.attachSteps(), steps[1:]...)
 	}
-	for _, s := range slices.Concat(steps, c.faultSteps(values)) {
+	// These come last: the others need a working client, and may rely on the first node to lead.
+	last := []step{
+		{"client", func(ctx context.Context) (string, error) { return c.checkClientRestart(ctx, values) }},
+		{"failover", func(ctx context.Context) (string, error) { return c.checkFailover(ctx, values) }},
+	}
+	hasFailed := false
+	for _, s := range slices.Concat(steps, c.faultSteps(values), last) {
 		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues() || c.lacksKeys()) {
 			continue
 		}
 		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues && c.partitionedLog() == nil {
+			continue
+		}
+		if hasFailed && (s.name == "client" || s.name == "failover") { // they would blame the wrong cause
 			continue
 		}
 		c.Progress("checking " + s.name)
@@ -106,6 +115,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		result := Step{s.name, err == nil, details}
 		if err != nil {
 			result.Details = err.Error()
+			hasFailed = true
 		}
 		if err := emit(result); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -61,7 +62,7 @@ func (c *testCluster) restart(ctx context.Context, node lab.Node) error {
 	if err := attach.AwaitLaunch(ctx, node); err != nil {
 		return err
 	}
-	ready, cancel := c.ReadyContext(ctx)
+	ready, cancel := c.RestartContext(ctx)
 	defer cancel()
 	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData || role.Restarts || len(cluster.Dependencies(c.server, node.Config().Index)) > 0 {
 		return node.Start(ready)
@@ -90,21 +91,21 @@ func (c *testCluster) awaitAnswer(ctx context.Context, n cluster.NodeConfig) err
 }
 
 // restartExited starts the nodes that have exited and rely on a restart.
-func (c *testCluster) restartExited(ctx context.Context) {
+func (c *testCluster) restartExited(ctx context.Context, except ...int) {
 	for i, n := range c.nodes.Nodes() {
-		if c.roles.Of(i).Restarts && !n.Running() {
+		if c.roles.Of(i).Restarts && !n.Running() && !slices.Contains(except, i) {
 			_ = c.restart(ctx, n) // the step that needs the node reports it
 		}
 	}
 }
 
 // supervise repeats restartExited, because a node notices the loss of another one only when it uses it.
-func (c *testCluster) supervise(ctx context.Context) (stop func()) {
+func (c *testCluster) supervise(ctx context.Context, except ...int) (stop func()) {
 	watching, cancel := context.WithCancel(ctx)
 	var group sync.WaitGroup
 	group.Go(func() {
 		for wait.Sleep(watching, 100*time.Millisecond) {
-			c.restartExited(ctx)
+			c.restartExited(ctx, except...)
 		}
 	})
 	return func() {

@@ -1,0 +1,65 @@
+package checksystem
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/test/fakelab"
+)
+
+// connectedStore has a persistent client.
+type connectedStore struct {
+	*fakelab.Store
+	hasFixedLeader, losesToken bool
+	starts                     int // of the client
+}
+
+func (s *connectedStore) Connect(context.Context, []cluster.NodeConfig, string) (func() error, error) {
+	s.starts++
+	return func() error { return nil }, nil
+}
+
+func (s *connectedStore) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Write) cluster.WriteResult {
+	if s.hasFixedLeader && n.Index != 0 || s.losesToken && s.starts > 1 {
+		return cluster.WriteResult{Outcome: cluster.Refused, Code: 403}
+	}
+	return s.Store.Write(ctx, n, w)
+}
+
+func TestFailoverAndClientRestartAreTried(t *testing.T) {
+	for name, test := range map[string]struct {
+		store    connectedStore
+		isManual bool
+		last     Step
+	}{
+		"correct":        {connectedStore{}, false, Step{"failover", true, "after the kill of node0"}},
+		"a fixed leader": {connectedStore{hasFixedLeader: true}, false, Step{"failover", false, "response 403"}},
+		"no promise":     {connectedStore{hasFixedLeader: true}, true, Step{"client", true, "restart"}},
+		"a lost token":   {connectedStore{losesToken: true}, false, Step{"client", false, "response 403"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &test.store
+			s.Store = &fakelab.Store{Lab: fakelab.New(), HasLeader: true}
+			kind := s.Kind()
+			kind.Open = func(system.Options) cluster.Server { return s }
+			task := Task{Settings: cycle.Settings{Nodes: 3, Quorum: 2, SettleTimeout: time.Second}, DataDir: t.TempDir(), Progress: func(string) {}}
+			task.Guarantees.ManualFailover = test.isManual
+			var got Step
+			err := task.run(t.Context(), runner.Registry{Systems: []system.Kind{kind}, Labs: []lab.Kind{s.Lab.Kind()}}, func(result any) error {
+				got = result.(Step)
+				return nil
+			})
+			if err != nil || got.Name != test.last.Name || got.OK != test.last.OK || !strings.Contains(got.Details, test.last.Details) {
+				t.Errorf("%s: got %+v and %v, want %+v", name, got, err, test.last)
+			}
+		})
+	}
+}
