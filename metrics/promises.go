@@ -63,7 +63,7 @@ func remedy(guarantee string) string {
 
 // exercises returns how a cycle tested each guarantee that its system promises.
 func exercises(m *model.Model, findings []Finding) map[string]Exercise {
-	e := evidence{m, findings}
+	e := evidence{model.Events{Model: m}, findings}
 	all := map[string]Exercise{}
 	for _, f := range findings { // invariants and the checkers of users name further guarantees
 		if _, isKnown := m.Expectations.Guarantees.Has(f.Guarantee); !isKnown && f.Guarantee != "" {
@@ -84,7 +84,7 @@ func exercises(m *model.Model, findings []Finding) map[string]Exercise {
 
 // evidence is a cycle with its findings.
 type evidence struct {
-	model    *model.Model
+	model    model.Events
 	findings []Finding
 }
 

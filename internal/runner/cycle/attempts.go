@@ -13,6 +13,9 @@ import (
 // maxAttempts is how often a cycle is tried until its fault affects enough requests.
 const maxAttempts = 6
 
+// maxStarvedRepeats is how often a cycle runs again because the host has starved it.
+const maxStarvedRepeats = 2
+
 // maxFaultFactor limits how much longer a fault lasts in a later attempt.
 const maxFaultFactor = 4
 

@@ -280,7 +280,7 @@ func (t *CrashTest) until(at time.Duration) history.History {
 // read reads the restarted node as soon as it answers. It returns why it does not, or "".
 func (t *CrashTest) read(ctx context.Context) (problem string) {
 	c := t.cycle
-	limited, cancel := c.plan.settings.ReadyContext(ctx)
+	limited, cancel := c.plan.settings.RestartContext(ctx)
 	defer cancel()
 	var readings []history.Observation
 	poll(limited, func(int) bool {

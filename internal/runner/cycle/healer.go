@@ -1,7 +1,6 @@
 package cycle
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -106,7 +105,7 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 				return
 			}
 			defer time.AfterFunc(maxBoot, booted).Stop()
-			ready, cancel := until(ctx, h.expired, fmt.Errorf("not ready within %v after the faults", h.readyLimit()))
+			ready, cancel := until(ctx, h.expired, fmt.Errorf("not ready within %v after the faults", h.plan.settings.RestartLimit()))
 			defer cancel()
 			restart := h.nodes.startJoined(ready, node)
 			restart.Signaled = w.InjectStarted
@@ -118,14 +117,9 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 	launched.Wait()
 }
 
-// readyLimit exceeds the recovery limit, so that the history proves a start that takes too long.
-func (h *healer) readyLimit() time.Duration {
-	return max(cmp.Or(h.plan.settings.ReadyTimeout, defaultReadyTimeout), h.plan.settings.MaxRecovery+time.Second)
-}
-
 // awaitRestarts follows the last heal. Without a quorum, a node may never be ready, and restarts with the others after the round.
 func (h *healer) awaitRestarts() {
-	limit := h.readyLimit()
+	limit := h.plan.settings.RestartLimit()
 	if !h.nodes.mustServe() {
 		limit = readyWithoutQuorum
 	}

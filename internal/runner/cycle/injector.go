@@ -61,7 +61,7 @@ func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (faul
 		Rand:         in.plan.stream(f.purpose(forFault)),
 		Elapsed:      in.rec.elapsed,
 		Pacer:        f.pacer,
-		ReadyTimeout: in.plan.settings.ReadyTimeout,
+		ReadyTimeout: in.plan.settings.RestartLimit(),
 		Choose:       func(shuffled []int, count int) ([]int, error) { return in.leases.choose(f, shuffled, count) },
 	}
 	for {

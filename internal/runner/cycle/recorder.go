@@ -29,6 +29,8 @@ type recorder struct {
 	values  *values.Store
 	reached *behaviour.Collector
 
+	starvedRepeats int // of the cycle, before this run
+
 	stopReason *event.StopReason       // only the goroutine of the stages sets it; others call interrupt
 	interrupt  context.CancelCauseFunc // ends the stages
 
@@ -244,6 +246,7 @@ func brokenChecker(findings []metrics.Finding) error {
 func (r *recorder) info() history.CycleInfo {
 	info := NewInfo(r.plan.settings, r.plan.campaign, r.plan.schedule, r.plan.number, r.plan.attempt, r.started)
 	info.Duration = r.elapsed()
+	info.StarvedRepeats = r.starvedRepeats
 	info.Decisions = r.decisions
 	info.Reached = r.reached.All()
 	return info

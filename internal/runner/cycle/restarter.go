@@ -79,7 +79,7 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 	r.cleanup.push(func(context.Context) error { return r.plan.lab.Rejoin(node) })
 	restart := history.Restart{Node: node, Started: r.rec.elapsed(), Ready: history.Never, Rejoined: history.Never}
 	defer func() { r.rec.addRestarts(restart) }()
-	ready, cancel := r.plan.settings.ReadyContext(ctx)
+	ready, cancel := r.plan.settings.RestartContext(ctx)
 	defer cancel()
 	if err := r.nodes.node(node).Start(ready); err != nil {
 		restart.Error = err.Error()
@@ -114,7 +114,7 @@ func (r *restarter) restartTogether(ctx context.Context, nodes []int) error {
 		}
 		return r.restartTogether(ctx, later)
 	}
-	ready, cancel := r.plan.settings.ReadyContext(ctx)
+	ready, cancel := r.plan.settings.RestartContext(ctx)
 	defer cancel()
 	restarts := make([]history.Restart, len(nodes))
 	var group sync.WaitGroup

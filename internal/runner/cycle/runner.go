@@ -74,13 +74,21 @@ type Result struct {
 }
 
 // Run runs a cycle, starting with the given attempt. It repeats the cycle if its only problem is
-// that the fault affected too few requests, and returns the last attempt.
+// that the fault affected too few requests, or that the host starved it. It returns the last result.
 func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	firstAttempt = r.firstAttempt(number, firstAttempt)
-	for attempt := firstAttempt; ; attempt++ {
+	attempt := firstAttempt
+	starvedRepeats := 0
+	for {
 		mayRepeat := !r.Generated && attempt-firstAttempt < maxAttempts-1
-		result, repeat := r.attempt(ctx, number, attempt, mayRepeat)
-		if !repeat {
+		result, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
+		isStarved := ctx.Err() == nil && result.StopReason == nil && metrics.IsOnlyStarved(result.Record.Findings)
+		switch {
+		case repeat:
+			attempt++
+		case isStarved && starvedRepeats < maxStarvedRepeats: // the same attempt has the same choices and durations
+			starvedRepeats++
+		default:
 			r.past.hasFinished = true
 			return result
 		}
@@ -96,9 +104,10 @@ func (r *Runner) firstAttempt(number, byDefault int) int {
 }
 
 // attempt runs a cycle once. Whatever happens, there is a record, and everything is cleaned up or left to the next cycle.
-func (r *Runner) attempt(ctx context.Context, number, attempt int, mayRepeat bool) (result Result, repeat bool) {
+func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats int, mayRepeat bool) (result Result, repeat bool) {
 	runtime.GC() // now, so that the cycle reuses memory and no collection delays its clients
 	c := r.begin(number, attempt)
+	c.rec.starvedRepeats = starvedRepeats
 	isRepeated := func(record metrics.Record) bool {
 		return mayRepeat && ctx.Err() == nil && c.rec.stopReason == nil && needsAttempt(c.plan, record)
 	}

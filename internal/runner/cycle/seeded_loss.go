@@ -103,7 +103,7 @@ func removeRow(ctx context.Context, c *cycle, store cluster.Inspector, key strin
 		return err
 	}
 	c.cleanup.push(func(context.Context) error { return c.plan.lab.Rejoin(0) })
-	ready, cancel := c.plan.settings.ReadyContext(ctx)
+	ready, cancel := c.plan.settings.RestartContext(ctx)
 	defer cancel()
 	if err := node.Start(ready); err != nil {
 		return err

@@ -67,6 +67,18 @@ func (s Settings) ReadyContext(ctx context.Context) (context.Context, context.Ca
 	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v (node.ready_timeout of a description)", timeout))
 }
 
+// RestartLimit bounds the start of a node after a fault. It exceeds the recovery limit, so that the history proves a start that takes
+// too long.
+func (s Settings) RestartLimit() time.Duration {
+	return max(cmp.Or(s.ReadyTimeout, defaultReadyTimeout), s.MaxRecovery+time.Second)
+}
+
+// RestartContext returns a context that ends when restarted nodes must be ready.
+func (s Settings) RestartContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := s.RestartLimit()
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("not ready within %v (--max-recovery, or node.ready_timeout of a description)", limit))
+}
+
 // expectations returns the settings that the verdict of a cycle depends on.
 func (s Settings) expectations(coverage fault.Coverage) history.Expectations {
 	e := history.Expectations{

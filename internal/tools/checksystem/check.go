@@ -89,10 +89,8 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		steps = append(c.attachSteps(), steps[1:]...)
 	}
 	// These come last: the others need a working client, and may rely on the first node to lead.
-	last := []step{
-		{"client", func(ctx context.Context) (string, error) { return c.checkClientRestart(ctx, values) }},
-		{"failover", func(ctx context.Context) (string, error) { return c.checkFailover(ctx, values) }},
-	}
+	takeover := takeoverCheck{c, values}
+	last := []step{{"client", takeover.checkClientRestart}, {"failover", takeover.checkFailover}}
 	hasFailed := false
 	for _, s := range slices.Concat(steps, c.faultSteps(values), last) {
 		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues() || c.lacksKeys()) {

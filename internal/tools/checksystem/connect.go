@@ -3,7 +3,6 @@ package checksystem
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	"chaosctl/cluster"
 )
@@ -23,28 +22,4 @@ func (c *testCluster) closeClients() error {
 		return nil
 	}
 	return c.disconnect()
-}
-
-// checkClientRestart replaces a persistent client, as each cycle on a reused cluster does. The new one lacks the memory of the first.
-func (c *testCluster) checkClientRestart(ctx context.Context, values map[string]string) (string, error) {
-	if c.attached != nil || c.disconnect == nil {
-		return "", nil
-	}
-	err := c.closeClients()
-	c.disconnect = nil
-	if err != nil {
-		return "", err
-	}
-	if err := c.connect(ctx); err != nil {
-		return "", fmt.Errorf("the client did not start again: %w", err)
-	}
-	defer c.supervise(ctx)()
-	err = c.awaitChange(ctx, values)
-	if err == nil {
-		err = c.awaitContents(ctx, values)
-	}
-	if err != nil {
-		return "", fmt.Errorf("after a restart of the client, %w; it must keep state such as a token in a file", err)
-	}
-	return "it worked after its own restart", nil
 }

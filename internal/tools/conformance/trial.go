@@ -196,7 +196,7 @@ func (t *trial) inject(ctx context.Context) (err error) {
 	f.Injector = t.spy
 	start := time.Now()
 	moment := injection.Moment{
-		Primary: t.primary, Requests: doctor.OneRequest{}, ReadyTimeout: t.settings.ReadyTimeout, Elapsed: func() time.Duration { return time.Since(start) },
+		Primary: t.primary, Requests: doctor.OneRequest{}, ReadyTimeout: t.settings.RestartLimit(), Elapsed: func() time.Duration { return time.Since(start) },
 	}
 	for ticks := time.Tick(pollInterval); ; <-ticks {
 		began := time.Now()

@@ -163,7 +163,7 @@ func (h *holder) inject(ctx context.Context) error {
 	h.began = time.Now()
 	moment := injection.Moment{
 		Rand: rand.New(rand.NewPCG(uint64(h.campaign.Seed), 0)), Elapsed: func() time.Duration { return time.Since(h.began) },
-		ReadyTimeout: h.campaign.ReadyTimeout,
+		ReadyTimeout: h.campaign.RestartLimit(),
 	}
 	for _, f := range h.schedule.Faults() {
 		if len(h.active) == 0 { // a later probe would wait for a paused node

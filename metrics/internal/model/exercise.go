@@ -9,9 +9,12 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// Events finds the events of a cycle that put a promise to the test.
+type Events struct{ *Model }
+
 // Failover reports whether a change began and was acknowledged while a node was down that the others had to replace, and whether
 // the service had to accept one then.
-func (m *Model) Failover() (isTested, wasPossible bool) {
+func (m Events) Failover() (isTested, wasPossible bool) {
 	for _, c := range m.conditions {
 		isKill := c.state == down && c.proven.Length() > 0 && c.fault != nil && c.fault.Killed
 		if !isKill || m.Roles.Of(c.node).Optional || !m.leads(c.node, c.possible.From) {
@@ -28,7 +31,7 @@ func (m *Model) Failover() (isTested, wasPossible bool) {
 }
 
 // isAwaited reports whether acknowledgements depend on a node or its replacement. They say nothing about a background worker.
-func (m *Model) isAwaited(node int) bool {
+func (m Events) isAwaited(node int) bool {
 	role := m.Roles.Of(node)
 	hasLed := slices.ContainsFunc(m.Leaders, func(l history.LeaderReport) bool { return l.Node == node })
 	return role.Serves || role.HoldsData && len(m.Holding()) > 1 || hasLed
@@ -36,7 +39,7 @@ func (m *Model) isAwaited(node int) bool {
 
 // promisesFailover reports whether the service must go on without some nodes. Releases without the liveness check demanded a majority
 // even of a pair, and their campaigns keep their verdicts.
-func (m *Model) promisesFailover(dead []int) bool {
+func (m Events) promisesFailover(dead []int) bool {
 	if len(m.Liveness) == 0 {
 		return m.MustServe(dead)
 	}
@@ -44,7 +47,7 @@ func (m *Model) promisesFailover(dead []int) bool {
 }
 
 // CanSpareLeader reports whether the service must go on without any one node that holds data.
-func (m *Model) CanSpareLeader() bool {
+func (m Events) CanSpareLeader() bool {
 	return !slices.ContainsFunc(m.Holding(), func(node int) bool { return !m.promisesFailover([]int{node}) })
 }
 
@@ -75,7 +78,7 @@ func (m *Model) leads(node int, at time.Duration) bool {
 
 // CatchUp reports whether a node that returned had missed an acknowledged change, and whether clients got no acknowledgement at
 // all while one was away, although enough others remained.
-func (m *Model) CatchUp() (isTested, wasPossible bool) {
+func (m Events) CatchUp() (isTested, wasPossible bool) {
 	for _, c := range m.conditions {
 		if c.fault == nil || !c.fault.Effective || c.possible.Until == history.Unbounded || len(m.Holding()) < 2 || !m.Roles.Of(c.node).HoldsData {
 			continue
@@ -110,9 +113,9 @@ func (r *Rows) hasReturnedBehind() bool {
 }
 
 // CrashedWithData reports whether a fault ended a node that holds data, after the acknowledgement of a change that had to survive that.
-func (m *Model) CrashedWithData() bool { return m.find(down, m.endangersData) != nil }
+func (m Events) CrashedWithData() bool { return m.find(down, m.endangersData) != nil }
 
-func (m *Model) endangersData(c *condition) bool {
+func (m Events) endangersData(c *condition) bool {
 	if !c.isEffective() || !m.Roles.Of(c.node).HoldsData {
 		return false
 	}
@@ -126,7 +129,7 @@ func PromisesSync(g history.Guarantees) bool {
 
 // PowerCut reports whether a missing fsync would have shown, and whether acknowledged changes met a power cut at all. The peers of a node
 // repair its loss, unless they lose power too, or it is read before it hears from them.
-func (m *Model) PowerCut() (isVisible, hasHappened bool) {
+func (m Events) PowerCut() (isVisible, hasHappened bool) {
 	for i := range m.conditions {
 		if c := &m.conditions[i]; c.state == down && c.isPowerCut() && m.endangersData(c) {
 			hasHappened = true
@@ -138,7 +141,7 @@ func (m *Model) PowerCut() (isVisible, hasHappened bool) {
 
 func (c *condition) isPowerCut() bool { return c.isEffective() && c.fault.Facts[history.DisksCut] > 0 }
 
-func (m *Model) cutsAllCopies(c *condition) bool {
+func (m Events) cutsAllCopies(c *condition) bool {
 	cut := m.nodes(down, func(other *condition) bool { return other.isPowerCut() && other.possible.has(c.at) })
 	spared := m.Holding(cut...)
 	switch {
@@ -151,7 +154,7 @@ func (m *Model) cutsAllCopies(c *condition) bool {
 }
 
 // showsOwnChanges reports whether a crashed node had acknowledged a change itself, and was read alone after its restart.
-func (m *Model) showsOwnChanges(c *condition) bool {
+func (m Events) showsOwnChanges(c *condition) bool {
 	wasRead := m.HasRows() && slices.ContainsFunc(m.ObservationsAt(history.AtFirst), func(o history.Observation) bool {
 		return o.Node == c.node && c.possible.meets(o.Began-1, o.Began) && o.Readable() && m.ShowsDisk(o)
 	})
@@ -159,12 +162,12 @@ func (m *Model) showsOwnChanges(c *condition) bool {
 }
 
 // ShowsTwoCopies reports whether clients can see different copies of a key.
-func (m *Model) ShowsTwoCopies() bool {
+func (m Events) ShowsTwoCopies() bool {
 	return len(m.Holding()) > 1 && len(m.Serving()) > 1 && (m.HasFullCopies() || m.copies() > 1)
 }
 
 // RestartedWithoutData reports whether a node was started on an empty or older disk.
-func (m *Model) RestartedWithoutData() bool {
+func (m Events) RestartedWithoutData() bool {
 	return m.find(lossy, func(c *condition) bool {
 		isReplaced := c.fault.Disk == history.DiskEmpty || c.fault.Disk == history.DiskReverted
 		return isReplaced && c.isEffective() && m.nextRestart(c.node, c.possible.From) != nil
@@ -172,7 +175,7 @@ func (m *Model) RestartedWithoutData() bool {
 }
 
 // UpdatedFields reports whether clients changed different fields of one row, each with an acknowledged update.
-func (m *Model) UpdatedFields() bool {
+func (m Events) UpdatedFields() bool {
 	updated := map[string]string{} // the last field by key
 	for i := range m.Operations {
 		op := &m.Operations[i]

@@ -15,8 +15,39 @@ import (
 	"chaosctl/runner/load/application"
 )
 
+// takeoverCheck tests that the service goes on with a new client, and without a node that it promises to replace.
+type takeoverCheck struct {
+	*testCluster
+
+	values map[string]string // that the nodes show
+}
+
+// checkClientRestart replaces a persistent client, as each cycle on a reused cluster does. The new one lacks the memory of the first.
+func (c takeoverCheck) checkClientRestart(ctx context.Context) (string, error) {
+	if c.attached != nil || c.disconnect == nil {
+		return "", nil
+	}
+	err := c.closeClients()
+	c.disconnect = nil
+	if err != nil {
+		return "", err
+	}
+	if err := c.connect(ctx); err != nil {
+		return "", fmt.Errorf("the client did not start again: %w", err)
+	}
+	defer c.supervise(ctx)()
+	err = c.awaitChange(ctx)
+	if err == nil {
+		err = c.awaitContents(ctx, c.values)
+	}
+	if err != nil {
+		return "", fmt.Errorf("after a restart of the client, %w; it must keep state such as a token in a file", err)
+	}
+	return "it worked after its own restart", nil
+}
+
 // checkFailover kills nodes that the service promises to replace, one at a time.
-func (c *testCluster) checkFailover(ctx context.Context, values map[string]string) (string, error) {
+func (c takeoverCheck) checkFailover(ctx context.Context) (string, error) {
 	if c.attached != nil || c.Guarantees.ManualFailover {
 		return "", nil
 	}
@@ -27,7 +58,7 @@ func (c *testCluster) checkFailover(ctx context.Context, values map[string]strin
 	}
 	var all []string
 	for _, node := range c.replaceable(leader) {
-		details, err := c.checkFailoverOf(ctx, node, node == leader, values)
+		details, err := c.checkFailoverOf(ctx, node, node == leader)
 		if err != nil {
 			return "", err
 		}
@@ -37,7 +68,7 @@ func (c *testCluster) checkFailover(ctx context.Context, values map[string]strin
 }
 
 // replaceable returns the leader, and the first node of each other group that clients depend on, if the service can spare them.
-func (c *testCluster) replaceable(leader int) []int {
+func (c takeoverCheck) replaceable(leader int) []int {
 	var nodes []int
 	if leader != cluster.AnyNode {
 		nodes = append(nodes, leader)
@@ -53,14 +84,14 @@ func (c *testCluster) replaceable(leader int) []int {
 	return slices.DeleteFunc(nodes, func(node int) bool { return !owed.Survives(h, []int{node}) })
 }
 
-func (c *testCluster) checkFailoverOf(ctx context.Context, victim int, isLeader bool, values map[string]string) (string, error) {
+func (c takeoverCheck) checkFailoverOf(ctx context.Context, victim int, isLeader bool) (string, error) {
 	node := c.nodes.Nodes()[victim]
 	if err := node.Kill(ctx); err != nil {
 		return "", err
 	}
 	began := time.Now()
 	stop := c.supervise(ctx, victim)
-	err := c.awaitChange(ctx, values)
+	err := c.awaitChange(ctx)
 	stop()
 	if err != nil {
 		return "", fmt.Errorf("after the kill of %s, %w; if no node takes over, say failover: false", c.roles.Label(victim), err)
@@ -80,7 +111,7 @@ func (c *testCluster) checkFailoverOf(ctx context.Context, victim int, isLeader 
 }
 
 // awaitChange waits until any running node acknowledges a change. Each node has its own client, because requests may hang in an election.
-func (c *testCluster) awaitChange(ctx context.Context, values map[string]string) error {
+func (c takeoverCheck) awaitChange(ctx context.Context) error {
 	limit := max(c.SettleTimeout, c.MaxRecovery)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -91,7 +122,7 @@ func (c *testCluster) awaitChange(ctx context.Context, values map[string]string)
 			results <- cluster.Await(ctx, leaderInterval, func(ctx context.Context) error {
 				attempt, cancel := context.WithTimeout(ctx, limit/2)
 				defer cancel()
-				if err := c.change(attempt, c.configs()[node], values); err != nil {
+				if err := c.change(attempt, c.configs()[node]); err != nil {
 					return fmt.Errorf("at %s, %w", c.roles.Label(node), err)
 				}
 				return nil
@@ -114,7 +145,7 @@ func (c *testCluster) awaitChange(ctx context.Context, values map[string]string)
 }
 
 // change sends a change to a node. A write repeats the value of its key, so that its outcome does not matter to later steps.
-func (c *testCluster) change(ctx context.Context, node cluster.NodeConfig, values map[string]string) error {
+func (c takeoverCheck) change(ctx context.Context, node cluster.NodeConfig) error {
 	if c.hasOnlyQueues() {
 		return explain(c.enqueue(ctx, node, "again"))
 	}
@@ -122,11 +153,11 @@ func (c *testCluster) change(ctx context.Context, node cluster.NodeConfig, value
 		return c.performAny(ctx, app, node)
 	}
 	key := checkedKey(checkedRows - 1)
-	return explain(c.system.Write(ctx, node, cluster.Write{Namespace: c.space, Key: key, Value: values[key]}))
+	return explain(c.system.Write(ctx, node, cluster.Write{Namespace: c.space, Key: key, Value: c.values[key]}))
 }
 
 // performAny tries operations until one is acknowledged. Reads count only if the application has nothing else.
-func (c *testCluster) performAny(ctx context.Context, app application.Server, node cluster.NodeConfig) (err error) {
+func (c takeoverCheck) performAny(ctx context.Context, app application.Server, node cluster.NodeConfig) (err error) {
 	operations := slices.DeleteFunc(app.Operations(), func(o application.Operation) bool { return o.IsRead })
 	if len(operations) == 0 {
 		operations = app.Operations()
