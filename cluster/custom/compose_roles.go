@@ -29,7 +29,9 @@ func addServices(d *Definition, m *mistakes) {
 	roles, nodes, serves, holds := map[string]*role{}, 0, false, false
 	for i, s := range services {
 		r := cmp.Or(d.Roles[s.Name], &role{})
-		r.Serves, r.HoldsData, r.order = cmp.Or(r.Serves, &allServe), cmp.Or(r.HoldsData, &allHold), i
+		r.Serves = cmp.Or(r.Serves, &allServe)
+		r.HoldsData = cmp.Or(r.HoldsData, new(allHold && !r.Optional))
+		r.order = i
 		c.fill(m, r, s)
 		roles[s.Name], nodes, serves, holds = r, nodes+s.Replicas, serves || *r.Serves, holds || *r.HoldsData
 	}

@@ -113,3 +113,24 @@ func TestComposeMistakes(t *testing.T) {
 		}
 	}
 }
+
+func TestOptionalRole(t *testing.T) {
+	t.Parallel()
+	_, validate := openSchema(t)
+	dir := composeFolder(t, "services: {web: {image: app, expose: [80]}, cache: {image: redis, expose: [6379]}}")
+	for _, text := range []string{
+		composedKeys + "roles: {web: {serves: true, holds_data: true}, cache: {optional: true}}",
+		"operations: {order: PUT /}\nroles: {web: {serves: true, command: sleep 1}, cache: {command: sleep 1, serves: false, optional: true}}",
+	} {
+		if err := validate(text); err != nil {
+			t.Error(err)
+		}
+		if got := describedKind(t, text, dir).Roles.Of(1); got != (history.Role{Name: "cache", Count: 1, Optional: true}) {
+			t.Errorf("%s: the cache is %+v", text, got)
+		}
+		_, err := custom.Parse(strings.Replace(text, "serves: true", "serves: true, optional: true", 1), dir)
+		if err == nil || !strings.Contains(err.Error(), "every role that serves clients is optional") {
+			t.Errorf("%s: an optional front end gives %v", text, err)
+		}
+	}
+}

@@ -22,6 +22,7 @@ type role struct {
 	DependsOn []string `yaml:"depends_on"` // roles that are ready and set up before its nodes start
 	Group     string   `yaml:"group"`      // of roles that can replace each other
 	Restarts  *bool    `yaml:"restarts"`   // its nodes may exit when they lose another role
+	Optional  bool     `yaml:"optional"`   // the other roles promise to serve without it
 
 	order int // in the Compose file
 }
@@ -60,11 +61,12 @@ func completeRoles(d *Definition, m *mistakes) {
 			m.add("roles."+name, "all roles together may have %d nodes: lower a count", maxRoleNodes)
 			continue
 		}
-		if r.HoldsData == nil && r.hasNoPort { // no other node could use its data
+		if r.HoldsData == nil && (r.hasNoPort || r.Optional) { // no other node could rely on its data
 			r.HoldsData = new(false)
 		}
 		d.roles = append(d.roles, history.Role{
 			Name: name, Count: count, Serves: isTrue(r.Serves), HoldsData: isTrue(r.HoldsData), Group: r.Group, Restarts: r.Restarts != nil && *r.Restarts,
+			Optional: r.Optional,
 		})
 	}
 	checkDependencies(d, m)
@@ -79,6 +81,8 @@ func completeRoles(d *Definition, m *mistakes) {
 		m.add("roles", "it is empty: name a role and give it a command, such as db: {command: ./server}")
 	case len(d.roles.Serving(d.roles.Size())) == 0:
 		m.add("roles", "no role serves clients: remove serves: false from the role that write and read go to")
+	case !slices.ContainsFunc(d.roles, func(r history.Role) bool { return r.Serves && !r.Optional }):
+		m.add("roles", "every role that serves clients is optional: remove optional: true from one of them")
 	case holding == 0:
 		m.add("roles", "no role holds data: remove holds_data: false from the role that stores it")
 	case d.Guarantees.Copies > holding:
