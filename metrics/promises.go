@@ -122,7 +122,13 @@ func (e evidence) readBack() Exercise {
 	if hasInvariant || e.judged(atLeastOnce) == Exercised {
 		return Exercised
 	}
-	return e.judged(durable)
+	// The checkers of false acknowledgements judge all families, and read nothing.
+	e.findings = slices.DeleteFunc(slices.Clone(e.findings), func(f Finding) bool {
+		return f.Checker == "false_ack" || f.Checker == "false_ack_degraded"
+	})
+	result := e.judged(durable)
+	hasLossChecker := e.model.HasRows() || e.model.Expectations.Family == history.Transactions
+	return exercise(result == Exercised, result == Missed && hasLossChecker)
 }
 
 func (e evidence) readAfterCrash(string) Exercise {

@@ -81,7 +81,8 @@ func TestDurableApplicationNeedsAnInvariantAboutItsOperations(t *testing.T) {
 		h := afterKill(200 * time.Millisecond)
 		h.Expectations.Family = history.Applications
 		h.Invariants = []history.Invariant{{Name: "kept", Condition: condition}}
-		if got := metrics.NewRecord(cycleInfo(), h, metrics.Pass, []metrics.Finding{upheld("kept")}).Guarantees["durable"]; got != want {
+		findings := []metrics.Finding{upheld("kept"), {Checker: "false_ack", Guarantee: "durable", Verdict: metrics.Inconclusive}}
+		if got := metrics.NewRecord(cycleInfo(), h, metrics.Pass, findings).Guarantees["durable"]; got != want {
 			t.Errorf("%s: durable is %q, want %q", condition, got, want)
 		}
 	}
