@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
@@ -136,6 +137,9 @@ func (a applicationAdapter) Evaluate(ctx context.Context, n cluster.NodeConfig, 
 	}
 	return history.Evaluation{Error: failureOf(got.Result).Error()}
 }
+
+// Excuse implements cycle.Auditor.
+func (a applicationAdapter) Excuse(until time.Time) { a.ledger.excuse(until) }
 
 // Remembered implements cycle.Auditor.
 func (a applicationAdapter) Remembered() int { return a.ledger.size() }

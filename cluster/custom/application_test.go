@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"chaosctl/cluster/custom"
 	"chaosctl/internal/runner/cycle"
@@ -41,6 +42,26 @@ invariants:
 		if e := system.(cycle.Auditor).Evaluate(t.Context(), node, name); e.Holds != holds || e.IsBroken() != (name == "broken") {
 			t.Errorf("%s: %+v", name, e)
 		}
+	}
+}
+
+func TestPermittedLossExcusesOnlyEarlierOperations(t *testing.T) {
+	t.Parallel()
+	system, node := open(t, `node: {command: sleep 1}
+operations: {order: "PUT /{{.Key}}"}
+invariants:
+  lists: {request: GET /, result: '[$acked, $unknown | map(.key)] == [["after"], ["before"]]'}
+`, serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
+	order := func(key string) {
+		system.(application.Server).Perform(t.Context(), node, application.Call{Name: "order", Key: key, Seed: 1}, func() {})
+	}
+	order("before")
+	loss := time.Now()
+	order("after")
+	auditor := system.(cycle.Auditor)
+	auditor.Excuse(loss)
+	if e := auditor.Evaluate(t.Context(), node, "lists"); !e.Holds {
+		t.Errorf("got %+v", e)
 	}
 }
 

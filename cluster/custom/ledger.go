@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
@@ -81,13 +82,15 @@ type ledger struct {
 	entries []*ledgerEntry
 	byID    map[[3]string]*ledgerEntry
 	hasCut  bool
+	excused time.Time // operations that began up to then may have been lost
 }
 
 // ledgerEntry joins the attempts of an operation.
 type ledgerEntry struct {
-	text             string // of its sighting
-	unrefused        int    // attempts, also those in flight
-	ackedAt, endedAt int    // 0 for never
+	text             string    // of its sighting
+	unrefused        int       // attempts, also those in flight
+	ackedAt, endedAt int       // 0 for never
+	began            time.Time // of the first attempt
 }
 
 func newLedger(invariants map[string]invariantRequest) *ledger {
@@ -107,7 +110,7 @@ func (l *ledger) begin(s sighting) *ledgerEntry {
 	defer l.mu.Unlock()
 	id := [...]string{s.Name, s.Key, s.Value}
 	if l.byID[id] == nil {
-		l.byID[id] = &ledgerEntry{text: s.String()}
+		l.byID[id] = &ledgerEntry{text: s.String(), began: time.Now()}
 		l.entries = append(l.entries, l.byID[id])
 	}
 	l.byID[id].unrefused++
@@ -161,7 +164,7 @@ func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
 	lists := map[string]string{}
 	for _, e := range l.entries {
 		name := request.UnknownList
-		if e.ackedAt > 0 && e.ackedAt <= asked {
+		if e.ackedAt > 0 && e.ackedAt <= asked && e.began.After(l.excused) {
 			name = request.AckedList
 		} else if e.unrefused == 0 && e.endedAt <= asked {
 			name = request.RefusedList
@@ -174,6 +177,15 @@ func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
 		}
 	}
 	return lists, nil
+}
+
+// excuse moves the acknowledged operations that began up to a time to the unknown ones.
+func (l *ledger) excuse(until time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if until.After(l.excused) {
+		l.excused = until
+	}
 }
 
 func (l *ledger) size() int {

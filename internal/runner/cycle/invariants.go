@@ -18,6 +18,8 @@ type Auditor interface {
 	Invariants() []history.Invariant
 	// Evaluate checks one at a node. The caller adds the node and the times.
 	Evaluate(ctx context.Context, n cluster.NodeConfig, invariant string) history.Evaluation
+	// Excuse makes the outcome of the acknowledged operations unknown that began up to a time, because a fault may have undone them.
+	Excuse(until time.Time)
 	// Remembered returns the number of operations that invariants get.
 	Remembered() int
 	// Forget prepares for a cluster without data of the campaign.
@@ -69,8 +71,8 @@ func (a *audit) begin(ctx context.Context) {
 	watching, cancel := context.WithCancel(ctx)
 	a.cancel = cancel
 	a.watchers = a.startEach(watching, holdsAlways, func(evaluate evaluateFunc) {
-		e := history.Evaluation{Holds: true}
-		for !e.IsBroken() && wait.Sleep(watching, pauseAfter(e)) {
+		var e history.Evaluation // a violation does not end the watch, because a permitted loss may explain it
+		for wait.Sleep(watching, pauseAfter(e)) {
 			e = evaluate()
 		}
 	})
@@ -103,6 +105,7 @@ func (a *audit) finish(ctx context.Context) error {
 			}
 		}
 	})
+	a.rec.updateExcused()
 	a.isFinal.Store(true)
 	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool { return e.Holds })
 	a.stop()
@@ -138,6 +141,10 @@ func (a *audit) startEach(ctx context.Context, selects func(history.Invariant) b
 func (a *audit) evaluate(ctx context.Context, index int, name string, node int) history.Evaluation {
 	began := a.rec.elapsed()
 	isFinal := a.isFinal.Load()
+	excused := min(time.Duration(a.rec.excusedUntil.Load()), began)
+	if excused > 0 {
+		a.auditor.Excuse(a.rec.started.Add(excused))
+	}
 	e := history.Evaluation{Error: "the node does not run"}
 	if n := a.nodes.node(node); n.Running() {
 		e = a.auditor.Evaluate(ctx, n.Config(), name)
@@ -145,6 +152,7 @@ func (a *audit) evaluate(ctx context.Context, index int, name string, node int) 
 	e.Node = node
 	e.Began = began
 	e.Final = isFinal
+	e.Excused = excused
 	a.rec.withHistory(func(h *history.History) {
 		e.Ended = a.rec.elapsed() // under the lock, so that the evaluations are in order
 		isEvidence := e.Error == "" || isFinal && ctx.Err() == nil
@@ -163,7 +171,8 @@ func dropResponse(all []history.Evaluation) {
 	var series []int
 	for i := len(all) - 2; i >= 0 && len(series) < 2; i-- {
 		if e := all[i]; e.Node == last.Node {
-			if e.Holds != last.Holds || e.IsBroken() != last.IsBroken() {
+			isNewViolation := e.IsBroken() && e.Excused != last.Excused
+			if e.Holds != last.Holds || e.IsBroken() != last.IsBroken() || isNewViolation {
 				return
 			}
 			series = append(series, i)

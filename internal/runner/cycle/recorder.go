@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -29,7 +30,8 @@ type recorder struct {
 	values  *values.Store
 	reached *behaviour.Collector
 
-	starvedRepeats int // of the cycle, before this run
+	starvedRepeats int          // of the cycle, before this run
+	excusedUntil   atomic.Int64 // a time.Duration: see updateExcused
 
 	stopReason *event.StopReason       // only the goroutine of the stages sets it; others call interrupt
 	interrupt  context.CancelCauseFunc // ends the stages
@@ -71,6 +73,7 @@ func (r *recorder) addObservations(readings ...history.Observation) {
 
 func (r *recorder) addRestarts(restarts ...history.Restart) {
 	r.withHistory(func(h *history.History) { h.Restarts = append(h.Restarts, restarts...) })
+	r.updateExcused()
 }
 
 func (r *recorder) sortRestarts() {
@@ -81,6 +84,21 @@ func (r *recorder) sortRestarts() {
 
 func (r *recorder) addWindow(w history.FaultWindow) {
 	r.withHistory(func(h *history.History) { h.FaultWindows = append(h.FaultWindows, w) })
+	r.updateExcused()
+}
+
+// updateExcused derives up to when the faults so far permit the loss of operations. Only invariants need that during the cycle.
+func (r *recorder) updateExcused() {
+	r.withHistory(func(h *history.History) {
+		if len(h.Invariants) == 0 {
+			return
+		}
+		states := history.History{ // without the operations, which the lock does not guard
+			Expectations: h.Expectations, Roles: h.Roles, Stages: h.Stages, Observations: h.Observations,
+			FaultWindows: h.FaultWindows, Exits: h.Exits, Restarts: h.Restarts,
+		}
+		r.excusedUntil.Store(int64(metrics.ExcusedUntil(&states)))
+	})
 }
 
 // addLeader records the leader if it has changed.
