@@ -146,7 +146,7 @@ func TestEachGuaranteeHasItsOwnWord(t *testing.T) {
 	t.Parallel()
 	for _, name := range guarantee.Words() {
 		want := []string{name}
-		if name == "synced" || name == "failover" || name == guarantee.Rejoins { // they set no field
+		if name == "synced" || name == "failover" { // they set no field
 			want = nil
 		}
 		c, _, err := request{Guarantees: []string{name}}.Resolve(registry())

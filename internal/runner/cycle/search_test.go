@@ -99,6 +99,10 @@ func TestOutageOnAHostThatWasAlwaysTooSlow(t *testing.T) {
 			var hasFault atomic.Bool
 			var writes atomic.Int64
 			f.on(event.FaultInjected, func(event.Event) { hasFault.Store(true) })
+			f.lab.OnStart = func(context.Context, *fakelab.Node) error { // a starved cycle is repeated on a new cluster
+				hasFault.Store(false)
+				return nil
+			}
 			f.store.OnWrite = func(ctx context.Context, _ *fakelab.Node, _ cluster.Write) *cluster.WriteResult {
 				if !hasFault.Load() && (!wasSlow || writes.Add(1)%2 == 1) {
 					return nil
