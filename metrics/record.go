@@ -81,9 +81,10 @@ type Record struct {
 	Control bool   `json:"control,omitempty"` // the cycle had no fault on purpose
 	Sharded bool   `json:"sharded,omitempty"` // the count of a node covers only its own rows
 
-	Probes       *WriteCount           `json:"probes,omitempty"`     // writes beyond the planned ones; nil if clients sent none
-	WritesByNode map[string]WriteCount `json:"writes_by_node"`       // planned ones and probes
-	Guarantees   map[string]Exercise   `json:"guarantees"`           // the promised ones
+	Probes       *WriteCount           `json:"probes,omitempty"` // writes beyond the planned ones; nil if clients sent none
+	WritesByNode map[string]WriteCount `json:"writes_by_node"`   // planned ones and probes
+	Guarantees   map[string]Exercise   `json:"guarantees"`       // the promised ones
+	Liveness     *Liveness             `json:"liveness,omitempty"`
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle
 	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
 	Excuses      []Excuse              `json:"excuses,omitzero"`
@@ -172,6 +173,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		StarvedRepeats: info.StarvedRepeats,
 	}
 	r.countWrites(h)
+	r.Liveness = livenessOf(h)
 	if h.HasRows() {
 		r.measureRows(x)
 	} else {

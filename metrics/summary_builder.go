@@ -52,6 +52,7 @@ func Summarize(facts CampaignInfo, records []Record) Summary {
 type SummaryBuilder struct {
 	faults     []*faultBuilder // in the order of their first records
 	guarantees guaranteeCounter
+	served     operationCoverage
 	excuses    excuseCounter
 	search     searchCounter
 	assertions assertionSet
@@ -68,6 +69,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	}
 	b.faults[i].add(r)
 	b.guarantees.add(r)
+	b.served.add(r)
 	b.excuses.add(r)
 	b.search.add(r)
 	b.failures.add(r)
@@ -135,6 +137,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	s.LossClaim = losses.claim(facts.Decision)
 	s.Verdict = Merge(verdicts...)
 	b.search.summarize(&s, facts.Offered)
+	b.served.summarize(&s)
 	b.guarantees.summarize(&s)
 	b.excuses.summarize(&s)
 	b.repeats.summarize(&s)

@@ -97,6 +97,19 @@ func (s *session) LacksKeys() bool {
 	return s.requests.write == nil && (s.driver == nil || s.program != nil && len(s.requests.operations) > 0 && !s.program.Offers("put"))
 }
 
+// Offers reports whether the connected service has the optional operation read or delete.
+func (s *session) Offers(operation string) bool {
+	switch {
+	case operation == "read" && s.program != nil:
+		return s.program.Offers("get")
+	case operation == "read":
+		return s.requests.read != nil
+	case s.program != nil:
+		return s.program.Offers(operation)
+	}
+	return s.requests.delete != nil
+}
+
 // HasOnlyQueues reports whether the connected service has queues and cannot write keys.
 func (s *session) HasOnlyQueues() bool {
 	return s.hasQueues && s.requests.write == nil && (s.program == nil || !s.program.Offers("put"))

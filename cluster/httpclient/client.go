@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/throttle"
 )
 
 // connectTimeout bounds one attempt to connect, which takes microseconds on a working host.
@@ -141,6 +142,7 @@ func (c *conn) read(request *http.Request, readBody func(io.Reader) ([]byte, err
 		return Answer{}, false, err
 	}
 	defer response.Body.Close()
+	throttle.Observe(request.Context(), response.StatusCode, response.Header)
 	defer func() {
 		if !isDone {
 			c.Close() // first, because closing the body would read an endless answer to its end

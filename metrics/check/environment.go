@@ -122,7 +122,7 @@ func repeatedWrites(n *model.Rows, sameValue bool) []string {
 			continue
 		}
 		write := history.KeyValue{Key: op.Key}
-		if sameValue {
+		if sameValue || op.Probe { // the liveness check retries the key of a failed probe
 			write.Hash = op.Hash
 		}
 		if seen[write] {

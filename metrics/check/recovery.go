@@ -14,7 +14,7 @@ import (
 func recoveryTimeChecker() Checker {
 	return Checker{
 		Name:       "recovery_time",
-		Definition: "After each fault, a restarted node is ready, nodes agree, and clients are served on all keys within the recovery limit.",
+		Definition: "Nodes that owe service serve every operation, a restarted node is ready, and nodes agree within the recovery limit.",
 		Check:      modeled(recoveryTime),
 		Decisive:   Decisive{Rank: 290, Event: AtFirstFailure, Evidence: Answers},
 	}
@@ -24,8 +24,9 @@ func recoveryTimeChecker() Checker {
 // clients are served.
 func recoveryTime(m *model.Model) metrics.Finding {
 	limit, g := m.Expectations.MaxRecovery, m.Expectations.Guarantees
-	gating := limit > 0 && (g.Durable || g.CatchesUp)
-	if !m.HasEffect() {
+	isChecked := len(m.Liveness) > 0 // releases judged less, and their campaigns keep their verdicts
+	gating := limit > 0 && (isChecked || g.Durable || g.CatchesUp)
+	if !isChecked && !m.HasEffect() {
 		return NotTested("no fault had an effect")
 	}
 	var restarts []model.Wait
@@ -39,11 +40,11 @@ func recoveryTime(m *model.Model) metrics.Finding {
 	if len(unread) > 0 {
 		f = inconclusive(gating, "%s could not be read when the nodes had to agree", m.Roles.Labels(unread))
 	}
-	if limit > 0 {
-		f = judgeWaits(m, slices.Concat(restarts, agreements, m.Outages()), f)
+	if u := model.OnlyDeclined(m); u != nil {
+		f = inconclusive(gating, "the application declined every operation after the faults, such as %s: %s", clean(u.Operation, maxName), clean(u.Error, maxError))
 	}
-	if refused, reason := m.RefusedKind(); len(refused) > 0 {
-		f = withOperations(fail(gating, nil, "%s", reason), m.History, refused)
+	if limit > 0 {
+		f = judgeWaits(m, slices.Concat(restarts, agreements, model.Outages(m)), f)
 	}
 	f = withNumber(f, "restart_ms", longest(restarts))
 	if len(unread) == 0 {
@@ -55,25 +56,18 @@ func recoveryTime(m *model.Model) metrics.Finding {
 	return withOutage(m, f)
 }
 
-// judgeWaits returns the finding about the longest wait beyond the limit that has no other explanation, or else f.
+// judgeWaits returns the finding about the first wait beyond the limit that has no other explanation, or else f.
 func judgeWaits(m *model.Model, waits []model.Wait, f metrics.Finding) metrics.Finding {
 	limit := m.Expectations.MaxRecovery
-	waits = slices.DeleteFunc(waits, func(w model.Wait) bool { return w.Length() <= limit })
-	slices.SortStableFunc(waits, func(a, b model.Wait) int { return cmp.Compare(b.Length(), a.Length()) })
+	waits = slices.DeleteFunc(waits, func(w model.Wait) bool { return w.Length()-w.Allowance <= limit })
+	slices.SortStableFunc(waits, func(a, b model.Wait) int { return cmp.Or(precedence(a)-precedence(b), cmp.Compare(a.From, b.From)) })
 	for _, w := range append(waits, m.Unreadable()...) {
-		f = fail(f.Gating, nil, "%s took %v, the limit is %v (--max-recovery)", w.What, w.Length().Round(time.Millisecond), limit)
-		if from, took := w.From.Round(time.Millisecond), w.Length().Round(time.Millisecond); w.IsRelapse {
-			f.Reason = fmt.Sprintf("%s was read after the faults, but from %v on could not be read for %v: %s", w.What, from, took, w.Error)
-		} else if w.Error != "" {
-			f.Reason = fmt.Sprintf("%s was running, but could still not be read %v after the faults that ended at %v: %s", w.What, took, from, w.Error)
-		}
+		f = fail(f.Gating, nil, "%s", describeWait(w, limit))
 		switch {
 		case m.Interrupted:
 			return inconclusive(f.Gating, "the cycle was interrupted")
 		case m.IsDueToHost(w, limit):
 			f = starved(m, w.Interval, f)
-		case w.IsDoubtful:
-			f = inconclusive(f.Gating, "%s, but too few changes came before the faults to compare with: use more --writes", f.Reason)
 		case w.IsFailover && f.Gating:
 			f.Guarantee = "failover"
 			return f
@@ -82,6 +76,35 @@ func judgeWaits(m *model.Model, waits []model.Wait, f metrics.Finding) metrics.F
 		}
 	}
 	return f
+}
+
+// precedence puts the outages of a whole cluster first. If there is one, the failover is not the cause of the others.
+func precedence(w model.Wait) int {
+	if w.IsOperation && !w.IsFailover {
+		return 0
+	}
+	return 1
+}
+
+// maxError is the length of a service's message in a finding.
+const maxError = 300
+
+func describeWait(w model.Wait, limit time.Duration) string {
+	from := clock(w.From)
+	length := clock(w.Length())
+	switch {
+	case w.IsOperation && w.IsOver:
+		return fmt.Sprintf("%s for %s, the limit is %v (--max-recovery): %s", w.What, length, limit, clean(w.Error, maxError))
+	case w.IsOperation:
+		return fmt.Sprintf("%s within %v (--max-recovery), and still not after %s: %s", w.What, limit, length, clean(w.Error, maxError))
+	case w.IsRelapse:
+		return fmt.Sprintf("%s was read after the faults, but from %s on could not be read for %s: %s", w.What, from, length, w.Error)
+	case w.Error != "":
+		return fmt.Sprintf("%s was running, but could still not be read %s after the faults that ended at %s: %s", w.What, length, from, w.Error)
+	case !w.IsOver:
+		return fmt.Sprintf("%s had not come after %s, the limit is %v (--max-recovery)", w.What, length, limit)
+	}
+	return fmt.Sprintf("%s took %s, the limit is %v (--max-recovery)", w.What, length, limit)
 }
 
 func longest(waits []model.Wait) (ms float64) {

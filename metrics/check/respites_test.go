@@ -22,26 +22,18 @@ func rolled(h *history.History) {
 }
 
 func TestServiceBetweenTheStepsOfARollingRestart(t *testing.T) {
-	// Node 0 acknowledges 30 writes, and refuses four deletes.
-	deletes := func(change func(h *history.History, writes, deletes []history.Operation)) func(*history.History) {
+	// The liveness check finds that node 0 fails deletes from its restart until a time.
+	deletes := func(until time.Duration, change func(*history.History, *history.LivenessWait)) func(*history.History) {
 		return func(h *history.History) {
 			rolled(h)
-			first := len(h.Operations)
-			for i := range 34 {
-				addProbe(h, 0, time.Duration(1100+50*i)*ms, history.OK)
-				if op := &h.Operations[first+i]; i >= 30 {
-					op.Kind, op.Key, op.Outcome, op.Code = history.Delete, "deleted", history.Unknown, 503
-				}
+			w := history.LivenessWait{Operation: "delete", From: 1000 * ms, Until: until}
+			for at := w.From; at < until; at += 100 * ms {
+				w.Attempts = append(w.Attempts, at)
 			}
-			addProbe(h, 1, 700*ms, history.OK)
-			h.Operations[first+34].Kind = history.Delete
-			change(h, h.Operations[first:first+30], h.Operations[first+30:first+34])
-		}
-	}
-	type operations = []history.Operation
-	take := func(all operations, d time.Duration) {
-		for i := range all {
-			all[i].Returned = all[i].Invoked + d
+			if change != nil {
+				change(h, &w)
+			}
+			h.Liveness = []history.LivenessCheck{{Waits: []history.LivenessWait{w}}}
 		}
 	}
 	refusesUntil := func(at time.Duration) func(*history.History) {
@@ -51,24 +43,17 @@ func TestServiceBetweenTheStepsOfARollingRestart(t *testing.T) {
 			addProbe(h, 0, at+50*ms, history.OK)
 		}
 	}
-	refused := fails("deleted")
 	checkCases(t, "recovery_time", map[string]testCase{
-		"recovers in time":         {change: refusesUntil(1500 * ms), want: passes()},
-		"recovers late":            {change: refusesUntil(4000 * ms), want: fails()},
-		"refuses all deletes":      {change: deletes(func(*history.History, operations, operations) {}), want: refused},
-		"deletes time out":         {change: deletes(func(_ *history.History, _, d operations) { take(d, 200*ms) }), want: refused},
-		"a slow node":              {change: deletes(func(_ *history.History, w, d operations) { take(w, 120*ms); take(d, 200*ms) }), want: passes()},
-		"a slow node that refuses": {change: deletes(func(_ *history.History, w, d operations) { take(w, 120*ms); take(d[1:], 200*ms) }), want: refused},
-		"no node can delete":       {change: deletes(func(h *history.History, _, _ operations) { h.Operations = h.Operations[:len(h.Operations)-1] }), want: passes()},
-		"one delete works":         {change: deletes(func(_ *history.History, _, d operations) { d[3].Outcome = history.OK }), want: passes()},
-		"rows are not found":       {change: deletes(func(_ *history.History, _, d operations) { d[0].NotFound, d[1].NotFound = true, true }), want: passes()},
-		"writes fail, too": {change: deletes(func(h *history.History, w, _ operations) {
-			h.Expectations.MaxRecovery = 2 * time.Second // longer than they fail
-			for i := 1; i < len(w); i += 3 {
-				w[i].Outcome = history.Unknown
-			}
-		}), want: passes()},
-		"another fault is active": {change: deletes(func(h *history.History, _, _ operations) {
+		"recovers in time":     {change: refusesUntil(1500 * ms), want: passes()},
+		"recovers late":        {change: refusesUntil(4000 * ms), want: fails()},
+		"refuses all deletes":  {change: deletes(3000*ms, nil), want: fails()},
+		"deletes work in time": {change: deletes(1900*ms, nil), want: passes()},
+		"a slow node":          {change: deletes(2500*ms, func(_ *history.History, w *history.LivenessWait) { w.Allowance = time.Second }), want: passes()},
+		"too few attempts":     {change: deletes(3000*ms, func(_ *history.History, w *history.LivenessWait) { w.Attempts = w.Attempts[:2] }), want: passes()},
+		"a starved host": {change: deletes(3000*ms, func(h *history.History, _ *history.LivenessWait) {
+			h.Stalls = []history.Stall{{From: 1000 * ms, Until: 3000 * ms, Delay: 1200 * ms}}
+		}), want: inconclusive()},
+		"another fault is active": {change: deletes(3000*ms, func(h *history.History, _ *history.LivenessWait) {
 			h.FaultWindows = append(h.FaultWindows, history.FaultWindow{InjectStarted: 2000 * ms, ActiveFrom: 2000 * ms, HealStarted: 3000 * ms, Healed: 3000 * ms})
 		}), want: passes()},
 	})

@@ -89,6 +89,7 @@ func without(nodes, others []int) []int {
 // MustServe reports whether the system has to accept changes while some nodes are down. With roles, that needs a node of each group,
 // enough copies, and a majority of the nodes that are no front ends.
 func (h *History) MustServe(down []int) bool {
+	down = slices.DeleteFunc(slices.Clone(down), func(node int) bool { return h.Roles.Of(node).Optional })
 	for _, role := range h.Roles {
 		if len(without(h.Roles.filter(h.Roles.Size(), role.CanReplace), down)) == 0 {
 			return false

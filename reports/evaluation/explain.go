@@ -20,7 +20,7 @@ func Explain(path string, info history.CycleInfo, h *history.History, o timeline
 	j, _ := judge.New(run, checkers)
 	j.Require(h.Checkers)
 	var stored []metrics.Finding
-	if len(j.Missing()) > 0 {
+	if len(j.Missing()) > 0 || len(h.Liveness) == 0 {
 		for r, err := range reports.Records(path) {
 			if err == nil && idOf(r) == (cycleID{info.Fault, info.FaultSpec, info.Cycle}) {
 				stored = r.Findings

@@ -76,6 +76,27 @@ func processes(h *history.History) []Event {
 	return events
 }
 
+// livenessWaits returns the operations that the liveness checks had to repeat.
+func livenessWaits(h *history.History) []Event {
+	var events []Event
+	for _, check := range h.Liveness {
+		for _, w := range check.Waits {
+			e := moment(Outage, w.From)
+			if w.Node >= 0 {
+				e = moment(Outage, w.From, w.Node)
+			}
+			result := "not served"
+			if w.Served {
+				result = "served"
+			}
+			e.Until = Offset(w.Until)
+			e.Detail = fmt.Sprintf("%s %s after %d attempts: %s", strings.TrimSpace(w.Operation+" "+w.Key), result, len(w.Attempts), w.Error)
+			events = append(events, e)
+		}
+	}
+	return events
+}
+
 // stages returns the stages of the cycle with the number of operations that ended in each, by outcome.
 func stages(h *history.History) []Event {
 	var events []Event

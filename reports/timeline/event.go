@@ -25,6 +25,7 @@ const (
 	Rejoin  Kind = "rejoin"  // a restarted node could reach the others again
 	Stage   Kind = "stage"   // a stage of the cycle
 	Audit   Kind = "audit"   // an invariant was evaluated
+	Outage  Kind = "outage"  // the liveness check had to repeat an operation
 	Usage   Kind = "usage"   // the resource usage of a node was measured
 	Log     Kind = "log"     // a node's log has a line about a crash
 	File    Kind = "file"    // a node's database file is damaged

@@ -90,7 +90,7 @@ func (t *Timeline) explainCycle(h *history.History, all checkers, f *metrics.Fin
 		case check.Usage:
 			more = usage(h)
 		case check.Answers:
-			more = operationsEndingAt(h, m.at)
+			more = slices.Concat(livenessWaits(h), operationsEndingAt(h, m.at))
 		}
 	}
 	observations := h.Observations

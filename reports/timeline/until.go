@@ -30,6 +30,10 @@ func until(h *history.History, at time.Duration, event check.Event) *history.His
 	past.Stages = before(h.Stages, at, func(s history.StageInterval) time.Duration { return s.Ended })
 	past.Usage = before(h.Usage, at, func(u history.ResourceUsage) time.Duration { return u.At })
 	past.Restarts = before(h.Restarts, at, restarted)
+	past.Liveness = slices.Clone(h.Liveness)
+	for i, c := range past.Liveness {
+		past.Liveness[i].Waits = before(c.Waits, at, func(w history.LivenessWait) time.Duration { return w.Until })
+	}
 	return &past
 }
 
@@ -60,6 +64,9 @@ func ends(h *history.History, event check.Event) []time.Duration {
 		}
 		for _, u := range h.Usage {
 			all = append(all, u.At)
+		}
+		for _, w := range livenessWaits(h) {
+			all = append(all, time.Duration(w.Until))
 		}
 		for _, r := range h.Restarts {
 			all = append(all, restarted(r))

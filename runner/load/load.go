@@ -67,6 +67,10 @@ type Workload struct {
 	// harness selects their node. Without this function, Begin gets those calls too, with an index of Env.Operations or more.
 	Probe func(Call) Request
 
+	// Liveness returns what the service must serve in one liveness check. It is called as Begin is. Without it, the check uses Probe,
+	// Recheck and IDs.
+	Liveness func(Check) Checklist
+
 	// Recheck returns a new request of the same kind as an operation, for the same key if that is safe, or else false. It tests
 	// whether the service has recovered from a failure. Without a key, it chooses an existing one. The harness selects the node.
 	Recheck func(like history.Operation) (Request, bool)

@@ -44,14 +44,13 @@ func (w Workload) start(env load.Env) (load.Workload, error) {
 
 // rows is the state of the workload in one cycle.
 type rows struct {
-	plan       Plan
-	hasFields  bool
-	system     cluster.System
-	env        load.Env
-	prober     *planner
-	known      map[rowKey]knownRow // the rows whose write was acknowledged and that no client deleted
-	created    []rowKey            // the keys that known has had, in order
-	hasChanged [readRow]bool       // the system has acknowledged this action on an existing row
+	plan      Plan
+	hasFields bool
+	system    cluster.System
+	env       load.Env
+	prober    *planner
+	known     map[rowKey]knownRow // the rows whose write was acknowledged and that no client deleted
+	created   []rowKey            // the keys that known has had, in order
 
 	isLost    bool // see settled
 	checkedAt time.Duration
@@ -71,9 +70,10 @@ func newRows(plan Plan, system cluster.System, env load.Env) *rows {
 }
 
 func (r *rows) workload() load.Workload {
+	checks := newRowChecks(r)
 	return load.Workload{
 		Begin: func(c load.Call) load.Request { return r.request(r.plan.steps[c.Index]) },
-		Probe: r.probe, Recheck: r.recheck,
+		Probe: r.probe, Liveness: checks.checklist, Recheck: checks.reread,
 		IsRead: func(index int) bool { return !r.plan.steps[index].action.isChange() },
 		WarmUp: r.warmUp, Read: (&rows{system: r.system, hasFields: r.hasFields, env: load.Env{KeepValue: r.env.KeepValue}}).read, // later cycles keep it
 		Settled: r.settled, AwaitCatchUp: r.awaitCatchUp,

@@ -12,9 +12,12 @@ import (
 
 // probe returns the request for a new row.
 func (r *rows) probe(c load.Call) load.Request {
-	key := fmt.Sprint(r.prober.probePrefix(), c.Index-len(r.plan.steps))
+	return r.writeProbe(fmt.Sprint(r.prober.probePrefix(), c.Index-len(r.plan.steps)), false)
+}
+
+func (r *rows) writeProbe(key string, replaces bool) load.Request {
 	if r.hasFields {
-		return r.request(r.prober.row(key, false))
+		return r.request(r.prober.row(key, replaces))
 	}
 	return r.request(r.prober.write(key))
 }
@@ -76,13 +79,9 @@ func (r *rows) remember(s step, op history.Operation) {
 	key := rowKey{s.namespace, op.Key}
 	switch {
 	case op.Kind == history.Write && op.Outcome == history.OK:
-		if r.known[key].id != "" {
-			r.hasChanged[s.action] = true
-		}
 		r.known[key], r.created = knownRow{op.ID, s.value}, append(r.created, key)
 	case op.Kind == history.Delete && op.Outcome != history.Refused && r.known[key].id == op.ID:
 		delete(r.known, key)
-		r.hasChanged[remove] = r.hasChanged[remove] || op.Outcome == history.OK
 	}
 }
 

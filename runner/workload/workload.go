@@ -114,6 +114,10 @@ func (p Plan) HasFields() bool {
 	return slices.ContainsFunc(p.steps, func(s step) bool { return s.fields != nil })
 }
 
+func (p Plan) has(a action) bool {
+	return slices.ContainsFunc(p.steps, func(s step) bool { return s.action == a })
+}
+
 // OtherNamespaces lists the namespaces that the plan uses besides its own.
 func (p Plan) OtherNamespaces() []string {
 	var others []string

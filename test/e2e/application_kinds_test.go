@@ -101,7 +101,7 @@ func TestOperationThatStaysBrokenFails(t *testing.T) {
 operations: {order: {request: 'PUT /{{.Key}}', body: x}, look: GET /fragile}`)
 	r := w.run(t, currentUser(), "run", "--system", "app.yaml", "--nodes", "1", "--fault", "kill(node=0)", "--cycles", "1", "--writes", "400",
 		"--max-recovery", "8s")
-	if f := finding(t, r.records(t)[0], "recovery_time"); f.Verdict == metrics.Pass || !strings.Contains(f.Reason, "failed every operation look") {
+	if f := finding(t, r.records(t)[0], "recovery_time"); f.Verdict == metrics.Pass || !strings.Contains(f.Reason, "did not serve look") {
 		t.Errorf("%+v", f)
 	}
 }

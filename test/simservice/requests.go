@@ -157,7 +157,9 @@ func (s *simulation) stayBroken() {
 	default:
 		return
 	}
+	wait := history.LivenessWait{Operation: kind.String(), Key: key, Node: target, From: s.now}
 	for until := s.now + length; s.now < until; {
+		wait.Attempts = append(wait.Attempts, s.now)
 		probe := s.begin(history.Write, true)
 		probe.isBlocked = blocks(probe)
 		if s.send(probe); kind == history.Write && key == "" {
@@ -172,6 +174,11 @@ func (s *simulation) stayBroken() {
 		stuck := s.begin(kind, true)
 		s.turn, stuck.Node, stuck.Key, stuck.isBlocked = turn, target, key, true
 		s.send(stuck)
+	}
+	// Only a liveness check shows a partial outage. The other histories are like those of releases without one.
+	if isPartial := kind != history.Write || key != "" || s.bug == locksShard; isPartial {
+		wait.Until = s.now
+		s.h.Liveness = append(s.h.Liveness, history.LivenessCheck{Began: wait.From, Ended: s.now, Waits: []history.LivenessWait{wait}})
 	}
 	s.reveal(true)
 }

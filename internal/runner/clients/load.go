@@ -26,8 +26,6 @@ type Config struct {
 	Nodes   []cluster.NodeConfig
 	Primary int                  // the node that clients write to first
 	Elapsed func() time.Duration // time since the start of the cycle
-	// Traits are those of the system. If it is sharded, an acknowledgement says nothing about other keys.
-	Traits history.Traits
 	// Leader returns the node that accepts changes, or cluster.AnyNode if none is known. It is nil if every node accepts them.
 	Leader func(ctx context.Context) int
 	// Serving are the nodes that answer clients; empty for all.
@@ -40,8 +38,6 @@ type Config struct {
 	ManualFailover bool
 	// Routing may be nil.
 	Routing *Routing
-	// MayRefuse is set if a healthy service may refuse a change, such as a transaction with a conflict.
-	MayRefuse bool
 }
 
 // Load runs a workload.
@@ -49,6 +45,8 @@ type Load struct {
 	config    Config
 	lastProbe []time.Time  // by node
 	searching atomic.Int64 // clients in awaitRetry
+	gate      gate         // of all clients
+	probeGate gate
 
 	mu           sync.Mutex // guards the fields below
 	primary      int        // the node that clients write to
@@ -179,6 +177,7 @@ type request struct {
 
 // perform runs one operation once. An operation with an unknown outcome is never repeated.
 func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct{}) {
+	l.gate.await(ctx)
 	l.mu.Lock()
 	r := l.begin(call, l.config.Workload.Begin(call))
 	l.mu.Unlock()

@@ -18,13 +18,11 @@ type Probes struct {
 	wake      []chan struct{} // one for each client
 	stop      chan struct{}
 	clients   sync.WaitGroup
-	triedFrom map[int]time.Duration // by client's node: when its last finished probe began; guarded by load.mu
-	isAwaited bool                  // AwaitService was called; guarded by load.mu
 }
 
 // StartProbes starts the clients. Each sends its first probe after one interval, or at Wake. Without a rate, there are none.
 func (l *Load) StartProbes(ctx context.Context, isRunning func(node int) bool) *Probes {
-	p := &Probes{load: l, isRunning: isRunning, stop: make(chan struct{}), triedFrom: map[int]time.Duration{}}
+	p := &Probes{load: l, isRunning: isRunning, stop: make(chan struct{})}
 	if l.config.ProbeRate == 0 {
 		return p
 	}
@@ -80,7 +78,7 @@ func (p *Probes) run(ctx context.Context, home int, wake <-chan struct{}) {
 		l.mu.Lock()
 		isProbed := p.isProbed(node)
 		l.mu.Unlock()
-		if !isProbed {
+		if !isProbed || l.gate.isClosed() || l.probeGate.isClosed() {
 			node = home
 			continue
 		}
@@ -89,26 +87,15 @@ func (p *Probes) run(ctx context.Context, home int, wake <-chan struct{}) {
 		if node = home; op.Outcome == history.OK { // it may have found the leader
 			node = op.Node
 		}
-		l.mu.Lock()
-		p.triedFrom[home] = op.Invoked
-		l.mu.Unlock()
 	}
 }
 
 // isProbed reports whether a node gets probes now. One that refused the warm-up may only have been slow, or may take over. So it gets
-// them while it acknowledges them, or no writer does. The caller holds load.mu.
+// them while it acknowledges them, or no writer runs. The caller holds load.mu.
 func (p *Probes) isProbed(node int) bool {
 	l := p.load
-	serves := func(node int) bool {
-		return p.isRunning(node) && (!p.isAwaited || l.servedFrom[node] != history.Never)
-	}
-	return p.isRunning(node) && (slices.Contains(l.writers(), node) || !slices.ContainsFunc(l.writers(), serves) ||
+	return p.isRunning(node) && (slices.Contains(l.writers(), node) || !slices.ContainsFunc(l.writers(), p.isRunning) ||
 		l.servedFrom[node] != history.Never)
-}
-
-// hasNewWriter reports whether a node that refused the warm-up accepts changes now. The caller holds mu.
-func (l *Load) hasNewWriter() bool {
-	return slices.ContainsFunc(l.serving(), func(node int) bool { return l.servedFrom[node] != history.Never && !slices.Contains(l.writers(), node) })
 }
 
 // probeClient returns the first number that no client of planned operations has.
@@ -143,53 +130,25 @@ func (l *Load) addCall(client int) load.Call {
 // Do runs an operation beyond the planned ones, and returns it. Calls that overlap get different clients.
 func (l *Load) Do(ctx context.Context, begun load.Request) history.Operation {
 	l.mu.Lock()
+	client := l.takeClient()
+	r := l.begin(l.addCall(client), begun)
+	l.mu.Unlock()
+	defer l.releaseClient(client)
+	return l.send(load.WithClient(ctx, client), r)
+}
+
+// takeClient returns a client without an operation in progress. The caller holds mu.
+func (l *Load) takeClient() int {
 	client := l.probeClient() + len(l.config.Nodes)
 	for l.isBusy[client] {
 		client++
 	}
 	l.isBusy[client] = true
-	r := l.begin(l.addCall(client), begun)
-	l.mu.Unlock()
-	op := l.send(load.WithClient(ctx, client), r)
+	return client
+}
+
+func (l *Load) releaseClient(client int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.isBusy, client)
-	return op
-}
-
-// AwaitService waits until the service has acknowledged a change that began at since or later. Without a leader, each running
-// writer must also have acknowledged its last change, and that must have begun after the faults were healed. It gives up once
-// probes have failed for longer than the limit, but not before each node has had one that began at since or later.
-func (p *Probes) AwaitService(ctx context.Context, healed, since, limit time.Duration) {
-	if p.interval == 0 {
-		return
-	}
-	l := p.load
-	l.mu.Lock()
-	p.isAwaited = true
-	l.mu.Unlock()
-	late, isLate := time.After(limit+2*p.interval), false
-	tick := time.NewTicker(p.interval) // a node may end meanwhile
-	defer tick.Stop()
-	for {
-		l.mu.Lock()
-		isServing, changed := slices.Max(l.servedFrom) >= since, l.changed
-		for _, node := range l.config.Writers {
-			isServing = isServing && (l.servedFrom[node] >= healed || !p.isRunning(node) || l.isRouted() || l.hasNewWriter())
-		}
-		givesUp := isLate && !slices.ContainsFunc(l.serving(), func(node int) bool { return p.triedFrom[node] < since && p.isProbed(node) })
-		l.mu.Unlock()
-		if isServing || givesUp {
-			return
-		}
-		p.Wake()
-		select {
-		case <-changed:
-		case <-tick.C:
-		case <-late:
-			isLate = true
-		case <-ctx.Done():
-			return
-		}
-	}
 }

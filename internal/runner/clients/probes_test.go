@@ -83,36 +83,21 @@ func TestReplicasAreProbedWhileNoWriterRuns(t *testing.T) {
 	}
 }
 
-func TestProbesLastUntilEveryNodeServes(t *testing.T) {
-	const limit = 5 * time.Second
-	for name, test := range map[string]struct {
-		refusesFor time.Duration
-		isRunning  bool // node 2
-		want       time.Duration
-	}{
-		"at once":        {0, true, 0},
-		"late":           {time.Second, true, time.Second},
-		"never":          {time.Hour, true, limit + 100*time.Millisecond},
-		"a node is down": {time.Hour, false, 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				start, l := time.Now(), leaderless(test.refusesFor)
-				part := l.Next(1)
-				probes := l.StartProbes(t.Context(), func(node int) bool { return node != 2 || test.isRunning })
-				probes.AwaitService(t.Context(), 0, 0, limit)
-				probes.Stop()
-				if took := time.Since(start); took != test.want {
-					t.Errorf("the probes took %v, want %v", took, test.want)
-				}
-				paced := int(test.want.Seconds()*20) + 1
-				if got := countByNode(l.Operations(), true); got[0] < max(1, paced-1) || got[0] > paced || (got[2] > 0) != test.isRunning {
-					t.Errorf("probes by node %v, want about %d on each running one", got, paced)
-				}
-				if part.Sent() != 0 || l.Unanswered() != 0 {
-					t.Errorf("faults see %d sent and %d unanswered probes, want none", part.Sent(), l.Unanswered())
-				}
-			})
-		})
-	}
+func TestProbesKeepTheirRateUnlessHeld(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := leaderless(time.Hour)
+		part := l.Next(1)
+		probes := l.StartProbes(t.Context(), func(node int) bool { return node != 1 })
+		time.Sleep(time.Second + time.Millisecond)
+		release := Direct{l}.HoldProbes()
+		time.Sleep(time.Second)
+		release()
+		probes.Stop()
+		if got := countByNode(l.Operations(), true); got != [3]int{20, 0, 20} {
+			t.Errorf("probes by node %v, want 20 on each running one", got)
+		}
+		if part.Sent() != 0 || l.Unanswered() != 0 {
+			t.Errorf("faults see %d sent and %d unanswered probes, want none", part.Sent(), l.Unanswered())
+		}
+	})
 }

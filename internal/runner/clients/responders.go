@@ -79,3 +79,8 @@ func (l *Load) attributed() []history.Operation {
 	}
 	return all
 }
+
+func (l *Load) isRouted() bool {
+	isRouted, _ := l.config.Routing.IsRouted() // the cycle reports the error
+	return isRouted
+}

@@ -109,7 +109,7 @@ func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, r
 		p.mu.Lock()
 		r, ok := p.config.Workload.Recheck(history.Operation{Kind: history.Read, Namespace: p.newest.Namespace, Key: p.newest.Key})
 		p.mu.Unlock()
-		if r.Route = load.To(node); ok && len(open) < maxOpenReads {
+		if r.Route = load.To(node); ok && len(open) < maxOpenReads && !p.gate.isClosed() {
 			open <- struct{}{}
 			reads.Go(func() { p.Do(ctx, r); <-open })
 		}

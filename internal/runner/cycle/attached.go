@@ -46,7 +46,9 @@ func newAttachment(p *plan, rec *recorder, nodes *nodeSet, cleanup *cleanupStack
 // namespace moves a namespace under the prefix of the campaign.
 func (a *attachment) namespace(name string) string {
 	name = a.prefix + strings.TrimPrefix(name, "chaos-") + "-" + a.suffix
-	a.spaces = append(a.spaces, name)
+	if !slices.Contains(a.spaces, name) {
+		a.spaces = append(a.spaces, name)
+	}
 	return name
 }
 

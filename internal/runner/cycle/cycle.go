@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -27,9 +28,9 @@ type cycle struct {
 	load      *loadDriver
 	observer  *observer
 	warmer    *warmer
+	liveness  *livenessChecker
 	faults    *faultRunner
 	restarter *restarter
-	recovery  *recoveryWaiter
 	settler   *settler
 	rereader  *rereader
 	audit     *audit
@@ -48,9 +49,13 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.load = newLoadDriver(p, rec, nodes, past)
 	c.observer = &observer{plan: p, rec: rec, nodes: nodes, load: c.load}
 	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
-	c.faults = &faultRunner{plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, cleanup: c.cleanup, prepared: d.faults}
+	duty := &dutyTracker{rec: rec, nodes: nodes, touched: map[string][]int{}}
+	c.liveness = &livenessChecker{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
+	c.faults = &faultRunner{
+		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
+		prepared: d.faults,
+	}
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup}
-	c.recovery = &recoveryWaiter{plan: p, rec: rec, nodes: nodes, past: past}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
 		lastPoll: map[pollKey]history.Observation{},
@@ -84,10 +89,10 @@ func (c *cycle) stages() []stage {
 	var (
 		settleA = stage{name: "settle_a", run: c.settleSurvivors}
 		restart = stage{name: "restart", run: c.restartKilled}
-		probe   = stage{name: history.RecoverStage, run: c.probeRestarted}
+		probe   = stage{name: history.RecoverStage, run: c.checkRestarted}
 		settleB = stage{name: "settle_b", run: c.settleAll, beforeRetry: []stage{restart, probe}}
 	)
-	stages := []stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.auditAndWarmUp}}
+	stages := []stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}
 	for i := range c.plan.schedule.Rounds {
 		stages = append(stages, stage{name: history.LoadStage, run: func(ctx context.Context) error { return c.runLoad(ctx, i) }})
 		if c.plan.isRushed(i) {
@@ -95,6 +100,9 @@ func (c *cycle) stages() []stage {
 			continue
 		}
 		stages = append(stages, settleA, restart, probe, settleB)
+	}
+	if slices.ContainsFunc(c.plan.schedule.Faults(), func(f fault.Fault) bool { return f.UntilSettled }) {
+		stages = append(stages, stage{name: history.RecoverStage, run: c.checkLiveness}) // settle_b has only just healed it
 	}
 	settleB.beforeRetry = []stage{restart} // a final read must show every write, so no probe may follow one
 	return append(stages, stage{name: "final_read", run: c.finalRead, beforeRetry: []stage{restart, settleB}})
@@ -185,9 +193,19 @@ func (c *cycle) resumeNodes(ctx context.Context) {
 	c.observer.observeStart(ctx, ready)
 }
 
-func (c *cycle) auditAndWarmUp(ctx context.Context) error {
+// prepareLoad learns how the service behaves without a fault.
+func (c *cycle) prepareLoad(ctx context.Context) error {
 	c.audit.begin(ctx)
-	return c.warmUp(ctx)
+	if err := c.warmUp(ctx); err != nil {
+		return err
+	}
+	c.load.createClients(ctx)
+	c.liveness.start(ctx, c.warmUpNamespace())
+	return nil
+}
+
+func (c *cycle) warmUpNamespace() string {
+	return c.ownName(fmt.Sprintf("chaos-warmup-c%d", c.plan.number))
 }
 
 func (c *cycle) warmUp(ctx context.Context) error {
@@ -195,7 +213,7 @@ func (c *cycle) warmUp(ctx context.Context) error {
 		c.warmer.skip(ctx)
 		return nil
 	}
-	return c.warmer.run(ctx, c.ownName(fmt.Sprintf("chaos-warmup-c%d", c.plan.number)))
+	return c.warmer.run(ctx, c.warmUpNamespace())
 }
 
 // runLoad runs a part of the workload, and injects the faults of a round while requests are in flight.
@@ -204,18 +222,19 @@ func (c *cycle) runLoad(ctx context.Context, index int) error {
 		return err
 	}
 	if index == 0 {
-		c.load.createClients(ctx)
 		c.inspector.compareFiles()
 	}
 	part := c.load.nextPart(c.faults.needsPrimary(index))
 	probes := c.load.startProbes(ctx)
 	stopReporting := c.load.reportProgress(ctx)
 	defer stopReporting()
+	stopChecks := c.liveness.watch(ctx)
 	err := c.faults.runRound(ctx, index, part, probes)
 	if err == nil && !c.plan.isRushed(index) {
-		c.recovery.awaitService(ctx, probes)
+		c.liveness.await(ctx)
 	}
 	probes.Stop()
+	stopChecks()
 	c.load.recordRound()
 	c.usage.sample(ctx)
 	c.inspector.compareFiles()
@@ -235,14 +254,19 @@ func (c *cycle) restartKilled(ctx context.Context) error {
 	return c.restarter.restartKilled(ctx)
 }
 
-// probeRestarted tests whether the service accepts changes after killed nodes have returned.
-func (c *cycle) probeRestarted(ctx context.Context) error {
-	if c.restarter.hasRestarted {
-		probes := c.load.startProbes(ctx)
-		c.recovery.awaitService(ctx, probes)
-		probes.Stop()
-		c.load.recordOperations()
+func (c *cycle) checkRestarted(ctx context.Context) error {
+	if !c.restarter.hasRestarted {
+		return nil
 	}
+	return c.checkLiveness(ctx)
+}
+
+// checkLiveness waits until the service serves, while no planned operation runs.
+func (c *cycle) checkLiveness(ctx context.Context) error {
+	stopChecks := c.liveness.watch(ctx)
+	c.liveness.await(ctx)
+	stopChecks()
+	c.load.recordOperations()
 	return nil
 }
 
@@ -278,7 +302,11 @@ func (c *cycle) finalRead(ctx context.Context) error {
 	if err := c.audit.finish(ctx); err != nil {
 		return err
 	}
-	return c.rereader.run(ctx, c.settler.hasAgreed)
+	if err := c.rereader.run(ctx, c.settler.hasAgreed); err != nil {
+		return err
+	}
+	c.liveness.finish(ctx)
+	return nil
 }
 
 // undoFaults ends everything that belongs to this cycle alone. It runs on every way out.
@@ -330,6 +358,6 @@ func (c *cycle) isReusable() bool {
 // handOver returns the cluster for the next attempt or cycle.
 func (c *cycle) handOver(record metrics.Record) *deployment {
 	c.deployment.attempts = append(c.deployment.attempts, history.Attempt{Cycle: c.plan.number, Attempt: c.plan.attempt})
-	c.rereader.keepRows(record, c.load.workload.Read)
+	c.rereader.keepRows(record, c.load.workload.Read, c.liveness.retried)
 	return c.deployment
 }

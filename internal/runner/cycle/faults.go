@@ -18,6 +18,8 @@ type faultRunner struct {
 	nodes    *nodeSet
 	logs     *logScanner
 	attached *attachment
+	duty     *dutyTracker
+	liveness *livenessChecker
 	cleanup  *cleanupStack
 
 	prepared preparedFaults
@@ -72,11 +74,11 @@ func (r *faultRunner) runRound(ctx context.Context, index int, part *clients.Par
 		plan: r.plan, rec: r.rec, nodes: r.nodes, windows: windows, part: part, probes: probes,
 		injector: &injector{
 			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, attached: r.attached, leases: &r.leases,
-			part: part, probes: probes, faults: faults, isTimed: isTimed, closed: closed,
+			part: part, liveness: r.liveness, faults: faults, isTimed: isTimed, closed: closed,
 		},
 		healer: &healer{
 			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, windows: windows, cleanup: r.cleanup, leases: &r.leases,
-			lasting: &r.lasting, part: part, probes: probes, expired: make(chan struct{}),
+			lasting: &r.lasting, duty: r.duty, part: part, probes: probes, expired: make(chan struct{}),
 		},
 		faults:     faults,
 		isTimed:    isTimed,

@@ -32,6 +32,7 @@ type healer struct {
 	cleanup *cleanupStack
 	leases  *leases
 	lasting *lastingFaults
+	duty    *dutyTracker
 	part    *clients.Part
 	probes  *clients.Probes
 
@@ -47,6 +48,7 @@ func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *sche
 	healNow := h.plan.healSignal.Next() // before the event, which may cause the signal
 	h.rec.emitFault(event.FaultInjected, window)
 	h.cleanup.push(active.Heal)
+	h.duty.faultBegan(window)
 	select {
 	case <-time.After(h.plan.duration(f)):
 		if f.UntilSettled {
@@ -66,6 +68,7 @@ func (h *healer) heal(ctx context.Context, active fault.Injection, f *scheduledF
 	h.logs.mark()
 	window := h.windows.of(active, f)
 	h.windows.add(window)
+	h.duty.faultEnded(window)
 	if err != nil {
 		return fmt.Errorf("heal %v: %w", f, err) // the cleanup tries again
 	}
@@ -98,7 +101,9 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 	for _, node := range w.Nodes {
 		launching, returned := context.WithCancel(ctx)
 		booted := h.leases.boot(f, node)
+		started := h.duty.startBegan(node)
 		h.starting.Go(func() {
+			defer started()
 			defer returned()
 			defer booted()
 			if err := attach.AwaitLaunch(ctx, h.nodes.node(node)); err != nil { // the lab reports it

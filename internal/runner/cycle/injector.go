@@ -21,7 +21,7 @@ type injector struct {
 	attached *attachment
 	leases   *leases
 	part     *clients.Part
-	probes   *clients.Probes
+	liveness *livenessChecker
 
 	faults  []scheduledFault // of the round
 	isTimed bool
@@ -43,7 +43,7 @@ const stepsTimeout = 2 * time.Hour
 func (in *injector) injectSteps(ctx context.Context, f *scheduledFault, begun func()) (fault.Injection, error) {
 	limited, cancel := context.WithTimeoutCause(ctx, stepsTimeout, fmt.Errorf("its steps took more than %v", stepsTimeout))
 	defer cancel()
-	p := pacer{plan: in.plan, rec: in.rec, nodes: in.nodes, part: in.part, probes: in.probes}
+	p := pacer{plan: in.plan, part: in.part, liveness: in.liveness}
 	if !in.isTimed {
 		p.held = in.part.Pace()
 	}

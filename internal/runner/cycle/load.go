@@ -105,8 +105,6 @@ func (d *loadDriver) createClients(ctx context.Context) {
 		Writers:        d.rec.history.Writers,
 		ProbeRate:      p.settings.ProbeRate,
 		Routing:        &d.routing,
-		Traits:         p.traits,
-		MayRefuse:      p.workload.Family != history.Rows && p.workload.Family != history.Queues,
 	}
 	if len(config.Writers) == 0 {
 		config.Primary = d.nodes.leader(ctx, config.Serving[0])

@@ -171,7 +171,9 @@ func (s *nodeSet) askLeader(ctx context.Context) int {
 	if err != nil || leader < 0 || leader >= s.plan.settings.Nodes {
 		leader = cluster.AnyNode
 	}
-	s.rec.addLeader(leader)
+	if !errors.Is(ctx.Err(), context.Canceled) { // else the system had no time to name one
+		s.rec.addLeader(leader)
+	}
 	return leader
 }
 

@@ -8,12 +8,10 @@ import (
 
 // pacer implements fault.Pacer.
 type pacer struct {
-	plan   *plan
-	rec    *recorder
-	nodes  *nodeSet
-	part   *clients.Part
-	probes *clients.Probes
-	held   *clients.Pacer // nil in a timed round, whose clients never wait
+	plan     *plan
+	part     *clients.Part
+	liveness *livenessChecker
+	held     *clients.Pacer // nil in a timed round, whose clients never wait
 }
 
 // Release implements fault.Pacer.
@@ -34,9 +32,6 @@ func (p pacer) AwaitReleased(ctx context.Context) {
 
 // AwaitService implements fault.Pacer.
 func (p pacer) AwaitService(ctx context.Context) {
-	now := p.rec.elapsed()
-	if p.nodes.mustServe() {
-		p.probes.AwaitService(ctx, now, now, p.plan.settings.recoveryLimit())
-	}
+	p.liveness.await(ctx)
 	p.part.Rebalance()
 }

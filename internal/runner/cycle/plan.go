@@ -165,7 +165,8 @@ func (p *plan) isSound(record metrics.Record) bool {
 
 // mayContinueAfter reports whether the next cycle gets the cluster after a result.
 func (p *plan) mayContinueAfter(record metrics.Record) bool {
-	return p.isSound(record) && p.hasSuccessor()
+	isExhausted := record.Liveness != nil && len(record.Liveness.Declined) > 0 // such as a shop that has sold out
+	return !isExhausted && p.isSound(record) && p.hasSuccessor()
 }
 
 // hasUserCheckers reports whether a checker that is not built in judges the cycle.

@@ -56,10 +56,14 @@ func TestOneAcknowledgementIsNoRecovery(t *testing.T) {
 	}
 }
 
-func TestFailuresFromBeforeTheFaultAreNoOutage(t *testing.T) {
+func TestKeysThatFailWithoutAFaultAreAnOutage(t *testing.T) {
 	simulate(t, "kill(node=1) with(writes=400)", func(_ *testing.T, f *fixture) {
 		f.failWrites(func(_ int, key string) bool { return isInShard(key, 5) && !strings.HasPrefix(key, "warmup") })
-		f.run().want(metrics.Pass, "recovery_time")
+		o := f.run()
+		o.wantOutage("status 503")
+		if got := o.finding("recovery_time"); got.Guarantee == "failover" {
+			f.t.Errorf("the failover is blamed: %+v", got)
+		}
 	})
 }
 
@@ -80,7 +84,7 @@ func TestReadsMustRecover(t *testing.T) {
 	simulate(t, "kill(node=1) with(workload=mixed)", func(t *testing.T, f *fixture) {
 		f.Server = brokenReads{f.store, f.hasRestarted()}
 		o := f.run()
-		if o.want(metrics.Fail, "recovery_time"); !strings.Contains(o.finding("recovery_time").Reason, "node1 failed every read") {
+		if o.want(metrics.Fail, "recovery_time"); !strings.Contains(o.finding("recovery_time").Reason, "node1 did not serve read") {
 			t.Errorf("the reason is %q", o.finding("recovery_time").Reason)
 		}
 	})

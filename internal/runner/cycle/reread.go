@@ -45,7 +45,8 @@ type rereader struct {
 }
 
 // keepRows remembers the rows of a cycle that has passed. If its faults may have removed earlier ones, it forgets those.
-func (re *rereader) keepRows(record metrics.Record, read readFunc) {
+// The liveness check has changed the keys of the retried operations since the final read.
+func (re *rereader) keepRows(record metrics.Record, read readFunc, retried []history.Operation) {
 	mustKeepEarlier := slices.ContainsFunc(record.Findings, func(f metrics.Finding) bool {
 		return f.Checker == metrics.EarlierKeysCheck && f.Gating
 	})
@@ -63,6 +64,11 @@ func (re *rereader) keepRows(record metrics.Record, read readFunc) {
 		s := settledRows{namespace: h.Namespace, hashes: hashesOf(final[0]), uncertain: map[string]bool{}, read: read}
 		for i := range h.Operations {
 			if op := &h.Operations[i]; op.Kind != history.Read && op.Outcome == history.Unknown {
+				s.uncertain[op.Key] = true
+			}
+		}
+		for _, op := range retried {
+			if op.Kind != history.Read {
 				s.uncertain[op.Key] = true
 			}
 		}

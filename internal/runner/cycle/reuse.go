@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"chaosctl/internal/runner/cycle/behaviour"
+	"chaosctl/internal/runner/liveness"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -38,6 +39,7 @@ type pastCycles struct {
 	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
 	hasFinished       bool  // a cycle has its result
 	behaviours        behaviour.Known
+	served            map[string]liveness.Known // by workload and number of nodes
 }
 
 // clusterFailed handles a cluster that never worked. Before any cycle has reached its load, this

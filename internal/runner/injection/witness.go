@@ -39,6 +39,7 @@ type witness struct {
 	revoked     bool
 	leak        error                // the first of its impairments
 	impairments map[*impairment]bool // that are not healed
+	links       []lab.Link           // of all impairments so far
 }
 
 // node is the lab.Process that a fault gets.
@@ -272,6 +273,7 @@ func (n network) impair(links []lab.Link, isCut bool, start func([]lab.Link) (la
 	n.witness.mu.Lock()
 	defer n.witness.mu.Unlock()
 	n.witness.impairments[i] = true
+	n.witness.links = append(n.witness.links, links...)
 	return i, nil
 }
 

@@ -55,8 +55,9 @@ func (m *Model) Excuses() []Excuse {
 		}
 		all[i].Count++
 	}
+	duties := findDuties(m)
 	for i := range m.Operations {
-		if op := &m.Operations[i]; !isServed(op) && !m.owedBy(op.Node, op.Returned).has(op.Invoked) {
+		if op := &m.Operations[i]; !isServed(op) && !wasOwed(duties, op) {
 			overlaps := func(c *condition) bool { return op.Overlaps(c.possible.From, c.possible.Until) }
 			count(failedRequests, cmp.Or(m.find(down, overlaps), m.find(impaired, overlaps)))
 		}

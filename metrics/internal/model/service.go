@@ -72,18 +72,6 @@ func (m *Model) firstFault() time.Duration {
 	return first
 }
 
-// fixedWriters returns the nodes that must each accept changes up to a time. There are none if drivers choose the node, or if another
-// node has taken over: then the system has a leader, although it names none.
-func (m *Model) fixedWriters(until time.Duration) []int {
-	first := m.firstFault()
-	if m.Expectations.Routed || slices.ContainsFunc(m.Operations, func(op history.Operation) bool {
-		return op.Probe && op.Kind != history.Read && op.Outcome == history.OK && op.ContainedIn(first, until) && !slices.Contains(m.Writers, op.Node)
-	}) {
-		return nil
-	}
-	return m.Writers
-}
-
 // Delay returns for how long other work on the host kept the cycle waiting during an interval.
 func (m *Model) Delay(i Interval) (delay time.Duration) {
 	for _, s := range m.Stalls {

@@ -10,12 +10,13 @@ import (
 // Wait is an interval in which clients or the harness waited for the service.
 type Wait struct {
 	Interval
-	What       string
-	Error      string // of a reading that failed; What is its node then
-	IsOver     bool   // the awaited event has happened
-	IsDoubtful bool   // the service may have been no better before the faults
-	IsRelapse  bool   // the node had been read since the faults, and the wait counts from its next failure
-	IsFailover bool   // the others had to take over from a node that was down
+	What        string
+	Allowance   time.Duration // beyond the limit
+	Error       string        // the last one of an operation, or that of a reading; What is the reading's node then
+	IsOver      bool          // the awaited event has happened
+	IsOperation bool          // of the liveness check; What says who did not serve it
+	IsRelapse   bool          // the node had been read since the faults, and the wait counts from its next failure
+	IsFailover  bool          // the others had to take over from a node that was down
 
 	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
 }
@@ -24,6 +25,10 @@ type Wait struct {
 func (m *Model) IsDueToHost(w Wait, limit time.Duration) bool {
 	if m.Delay(w.Interval) > w.Length()/10 && m.timedOutBefore(m.firstFault()) { // the delays of processes that wait for each other add up
 		return true
+	}
+	if w.IsOperation {
+		hadTooLittle := w.Length()-w.Allowance-m.Delay(w.Interval) <= limit
+		return hadTooLittle || w.hasTimeouts && m.Delay(w.Interval) > w.Length()/10
 	}
 	if w.IsOver {
 		return w.Length()-m.Delay(w.Interval) <= limit
@@ -99,7 +104,10 @@ func (m *Model) FirstAck(w history.FaultWindow) Wait {
 		return op.Kind != history.Read && op.Returned > w.Healed && op.Returned < until && !m.IsRecoveryProbe(op)
 	}
 	for i := range m.Operations {
-		if op := &m.Operations[i]; op.Outcome == history.OK && counts(op) {
+		op := &m.Operations[i]
+		// A response that was on its way shows no failover. Stored campaigns keep the numbers that their gates have judged.
+		wasOnItsWay := w.Killed && op.Invoked < w.Healed && len(m.Liveness) > 0
+		if op.Outcome == history.OK && counts(op) && !wasOnItsWay {
 			wait.Interval, wait.IsOver, until = Interval{max(op.Invoked, w.Healed), op.Returned}, true, op.Returned
 		}
 	}
@@ -111,8 +119,8 @@ func (m *Model) FirstAck(w history.FaultWindow) Wait {
 	return wait
 }
 
-// Takeover returns the time from a crash until the service acknowledged a write that was sent after it. Unlike FirstAck, it leaves out
-// the responses that were on their way. It returns 0 unless the crash is the only fault, and the write came before the restart.
+// Takeover returns the time from a crash until the service acknowledged a write that was sent after it. It returns 0 unless
+// the crash is the only fault, and the write came before the restart.
 func (m *Model) Takeover() (took time.Duration) {
 	if len(m.FaultWindows) != 1 || !m.FaultWindows[0].Killed || !m.FaultWindows[0].IsHealed() {
 		return 0
@@ -133,4 +141,49 @@ func (m *Model) Takeover() (took time.Duration) {
 		}
 	}
 	return took
+}
+
+const (
+	minTimeout = 200 * time.Millisecond // the default quorum timeout; a faster response is no timeout
+	largePart  = 0.2
+)
+
+// timedOutBefore reports whether a large part of the planned changes failed slowly before a time, as on a host that is too busy.
+func (m *Model) timedOutBefore(until time.Duration) bool {
+	var changes, timeouts float64
+	for i := range m.Operations {
+		if op := &m.Operations[i]; !op.Probe && m.isJudged(op) && op.ContainedIn(0, until) {
+			if changes++; op.Outcome == history.Unknown && op.Latency() >= minTimeout {
+				timeouts++
+			}
+		}
+	}
+	return timeouts > largePart*changes
+}
+
+// isServed counts an answer about the data, such as "no such row", as service.
+func isServed(op *history.Operation) bool {
+	return op.Outcome == history.OK || op.NotFound || op.Mismatch
+}
+
+// server returns the node to which the outcome of a request is due.
+func (m *Model) server(asked int) int {
+	if m.Expectations.Routed {
+		return anyNode
+	}
+	return asked
+}
+
+func (m *Model) nameOf(node int) string {
+	if node == anyNode {
+		return "the service"
+	}
+	return m.Roles.Label(node)
+}
+
+// isJudged reports whether an operation is a change that a healthy service acknowledges. It may refuse a transaction, or an operation
+// of an unknown family, for reasons of its own.
+func (m *Model) isJudged(op *history.Operation) bool {
+	mayRefuse := !m.HasRows() && m.Expectations.Family != history.Queues
+	return op.Kind != history.Read && !op.NotFound && !op.Mismatch && (op.Outcome != history.Refused || !mayRefuse)
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
@@ -26,13 +25,13 @@ func Kind() load.Kind {
 type workload struct {
 	application.Server
 
+	nodes        []cluster.NodeConfig
 	namespace    string
 	seed         uint64
 	all, changes []application.Operation
 
 	// A retry waits until the service has acknowledged a later request. In an outage, all would be used up at once.
 	waiting, due []attempt
-	rechecks     int
 }
 
 type attempt struct {
@@ -48,7 +47,7 @@ func start(env load.Env) (load.Workload, error) {
 	if !ok || len(app.Operations()) == 0 {
 		return load.Workload{}, errors.New("the system has no operations")
 	}
-	w := &workload{Server: app, namespace: env.Namespace, seed: env.Rand.Uint64(), all: app.Operations()}
+	w := &workload{Server: app, nodes: env.Nodes, namespace: env.Namespace, seed: env.Rand.Uint64(), all: app.Operations()}
 	if w.changes = slices.DeleteFunc(slices.Clone(w.all), func(o application.Operation) bool { return o.IsRead }); len(w.changes) == 0 {
 		for i := range w.all { // faults and recovery are measured by changes
 			w.all[i].IsRead = false
@@ -57,9 +56,9 @@ func start(env load.Env) (load.Workload, error) {
 	}
 	return load.Workload{
 		Begin: w.begin, WarmUp: w.warmUp, Finish: w.finish, Digest: fmt.Sprintf("%016x", w.seed),
-		Recheck: w.recheck, IDs: each.Map(w.all, func(o application.Operation) string { return o.Name }),
-		Probe:  func(c load.Call) load.Request { return w.request(w.draw(w.changes, w.namespace, c.Index)) },
-		IsRead: func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
+		Liveness: func(check load.Check) load.Checklist { return newChecklist(w, check) },
+		Probe:    func(c load.Call) load.Request { return w.request(w.draw(w.changes, w.namespace, c.Index)) },
+		IsRead:   func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
 	}, nil
 }
 
@@ -81,19 +80,6 @@ func (w *workload) begin(c load.Call) load.Request {
 		a, w.due = w.due[0], w.due[1:]
 	}
 	return w.request(a)
-}
-
-// recheck repeats an operation with a new key, until the application has accepted or refused it.
-func (w *workload) recheck(like history.Operation) (load.Request, bool) {
-	i := slices.IndexFunc(w.all, func(o application.Operation) bool { return o.Name == like.ID })
-	if i >= 0 && w.all[i].IsRead {
-		like.Kind = history.Read
-	}
-	if i < 0 || !like.IsServerError() {
-		return load.Request{}, false
-	}
-	w.rechecks++
-	return w.request(w.draw(w.all[i:i+1], w.namespace+".again", w.rechecks)), true
 }
 
 func (w *workload) request(a attempt) load.Request {

@@ -105,7 +105,8 @@ func (d *drainer) round(ctx context.Context, isDue bool) (isProof bool) {
 // take consumes one message, and records progress and doubt.
 func (d *drainer) take(ctx context.Context, n cluster.NodeConfig) (history.QueueEvent, cluster.WriteResult) {
 	before := d.consumedCount()
-	event, result := d.consume(ctx, n, false)
+	taken := d.consume(ctx, n, false)
+	event, result := taken.event, taken.fetch
 	if d.consumedCount() > before && d.isProgress(event.Message) {
 		d.progressed = time.Now()
 	}

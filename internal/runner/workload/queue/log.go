@@ -36,6 +36,7 @@ type group struct {
 	name     string
 	consumed map[string]bool   // or perhaps consumed
 	missing  []map[string]bool // by partition: acknowledged, and not consumed
+	commits  []int             // by partition: records with a confirmed commit
 }
 
 type member struct {
@@ -49,7 +50,7 @@ func newLogWorkload(env load.Env, log cluster.Log) load.Workload {
 	w.Redelivery = max(w.Redelivery, time.Millisecond)
 	w.serving = load.Env{Nodes: env.Nodes, Serving: env.Serving}.Remaining()
 	for i := range max(w.Groups, 1) {
-		g := &group{name: fmt.Sprintf("%s-g%d", env.Namespace, i), consumed: map[string]bool{}}
+		g := &group{name: fmt.Sprintf("%s-g%d", env.Namespace, i), consumed: map[string]bool{}, commits: make([]int, w.Partitions)}
 		for range w.Partitions {
 			g.missing = append(g.missing, map[string]bool{})
 		}
@@ -58,7 +59,10 @@ func newLogWorkload(env load.Env, log cluster.Log) load.Workload {
 	for i := range membersPerGroup * len(w.groups) {
 		w.idle = append(w.idle, &member{group: w.groups[i%len(w.groups)], turn: i})
 	}
-	return load.Workload{Begin: w.begin, Probe: w.enqueue, IsRead: w.isDequeue, WarmUp: w.warmUp, Finish: w.drain, Digest: w.digest()}
+	return load.Workload{
+		Begin: w.begin, Probe: w.enqueue, IsRead: w.isDequeue, WarmUp: w.warmUp, Finish: w.drain, Digest: w.digest(),
+		Liveness: func(check load.Check) load.Checklist { return logChecklist(w, check) },
+	}
 }
 
 // begin enqueues in place of a poll while all members are busy, so that a consumer that hangs does not block the producers.
@@ -66,25 +70,32 @@ func (w *logWorkload) begin(call load.Call) load.Request {
 	if !w.isDequeue(call.Index) || len(w.idle) == 0 {
 		return w.enqueue(call)
 	}
-	m := w.idle[0]
-	w.idle = w.idle[1:]
-	var event history.LogEvent
+	return w.borrow(w.idle[0], w.abandons(call.Index), func(batch) {})
+}
+
+// borrow returns a poll of an idle member.
+func (w *logWorkload) borrow(m *member, abandons bool, done func(batch)) load.Request {
+	w.idle = slices.DeleteFunc(w.idle, func(other *member) bool { return other == m })
+	var polled batch
 	r := m.request(w.serving)
-	r.Send = func(ctx context.Context, n cluster.NodeConfig, _ func()) (result load.Result) {
-		event, result.WriteResult = w.poll(ctx, n, m, w.abandons(call.Index))
-		result.Data = event.String()
-		return result
+	r.Send = func(ctx context.Context, n cluster.NodeConfig, _ func()) load.Result {
+		polled = w.poll(ctx, n, m, abandons)
+		return load.Result{WriteResult: polled.fetch, Data: polled.event.String()}
 	}
 	r.Done = func(history.Operation) {
-		m.group.record(event)
+		m.group.record(polled.event)
 		w.idle = append(w.idle, m)
+		done(polled)
 	}
 	return r
 }
 
 func (w *logWorkload) enqueue(call load.Call) load.Request {
+	return w.enqueueTo(call, rand.New(rand.NewPCG(^uint64(w.plan), uint64(call.Index))).IntN(w.Partitions))
+}
+
+func (w *logWorkload) enqueueTo(call load.Call, partition int) load.Request {
 	message := fmt.Sprintf("%s/%d", w.Namespace, call.Index)
-	partition := rand.New(rand.NewPCG(^uint64(w.plan), uint64(call.Index))).IntN(w.Partitions)
 	r := w.produce(partition, message, false)
 	r.Done = func(op history.Operation) {
 		for _, g := range w.groups {
@@ -123,12 +134,19 @@ func (m *member) close() {
 	}
 }
 
-// poll fetches records and commits them. The result is that of the fetch.
-func (w *logWorkload) poll(ctx context.Context, n cluster.NodeConfig, m *member, abandons bool) (history.LogEvent, cluster.WriteResult) {
+// batch is a poll with its commit, if there was one.
+type batch struct {
+	event         history.LogEvent
+	fetch, commit cluster.WriteResult
+}
+
+// poll fetches records and commits them.
+func (w *logWorkload) poll(ctx context.Context, n cluster.NodeConfig, m *member, abandons bool) batch {
 	if m.consumer == nil {
 		m.consumer = w.log.NewConsumer(w.Namespace, m.group.name)
 	}
 	event := history.LogEvent{Group: m.group.name}
+	var commit cluster.WriteResult
 	records, result := m.consumer.Poll(ctx, n)
 	switch {
 	case result.Outcome == cluster.Refused:
@@ -140,7 +158,8 @@ func (w *logWorkload) poll(ctx context.Context, n cluster.NodeConfig, m *member,
 	case abandons:
 		event.Type = history.Abandoned
 	default:
-		event.Type = afterAck(Commit(ctx, n, m.consumer, records))
+		commit = Commit(ctx, n, m.consumer, records)
+		event.Type = afterAck(commit)
 	}
 	if event.IsDelivery() {
 		for _, r := range records {
@@ -152,7 +171,7 @@ func (w *logWorkload) poll(ctx context.Context, n cluster.NodeConfig, m *member,
 			m.close() // its next commit would cover the records that it has skipped
 		}
 	}
-	return event, result
+	return batch{event, result, commit}
 }
 
 // Commit commits the highest offset of each partition. It is refused only if no part of it took effect.
@@ -179,6 +198,9 @@ func (g *group) record(poll history.LogEvent) (wasMissing bool) {
 	}
 	for _, r := range poll.Records {
 		g.consumed[r.Message] = true
+		if poll.Type == history.Consumed && r.Partition >= 0 && r.Partition < len(g.commits) {
+			g.commits[r.Partition]++
+		}
 		for _, missing := range g.missing {
 			wasMissing = wasMissing || missing[r.Message]
 			delete(missing, r.Message)

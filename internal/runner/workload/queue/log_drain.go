@@ -83,7 +83,8 @@ func (d *logDrainer) empty(ctx context.Context, m *member, nodes []cluster.NodeC
 	for i := 0; i < maxPolls && hasMore && !isComplete && ctx.Err() == nil; i++ {
 		r := m.request(nodes)
 		r.Send = func(ctx context.Context, n cluster.NodeConfig, _ func()) load.Result {
-			event, result := d.poll(ctx, n, m, false)
+			polled := d.poll(ctx, n, m, false)
+			event, result := polled.event, polled.fetch
 			d.record(m.group, event)
 			event.Drained = d.drained(m.group)
 			hasMore = event.Type == history.Consumed && time.Since(began) < d.pollInterval()/time.Duration(len(d.idle))

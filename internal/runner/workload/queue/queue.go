@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
@@ -25,8 +26,9 @@ func Kind() load.Kind {
 type workload struct {
 	load.Env
 	plan
-	queue   cluster.Queue
-	markers markerSender
+	queue     cluster.Queue
+	markers   markerSender
+	confirmed atomic.Int64 // acknowledgements of consumers
 
 	mu       sync.Mutex      // guards the fields below
 	enqueued map[string]bool // the messages that may be in the queue; true if the system acknowledged them
@@ -42,7 +44,10 @@ func newWorkload(env load.Env) (load.Workload, error) {
 		return load.Workload{}, errors.New("it has no queues; a description needs a client and guarantees.delivery, or the section queue")
 	}
 	w := &workload{Env: env, queue: queue, plan: plan(env.Rand.Uint64()), enqueued: map[string]bool{}, consumed: map[string]bool{}}
-	return load.Workload{Begin: w.begin, Probe: w.enqueue, IsRead: w.isDequeue, WarmUp: w.warmUp, Finish: w.drain, Digest: w.digest()}, nil
+	return load.Workload{
+		Begin: w.begin, Probe: w.enqueue, IsRead: w.isDequeue, WarmUp: w.warmUp, Finish: w.drain, Digest: w.digest(),
+		Liveness: func(check load.Check) load.Checklist { return queueChecklist(w, check) },
+	}, nil
 }
 
 func (w *workload) begin(call load.Call) load.Request {
@@ -76,35 +81,45 @@ func (w *workload) dequeue(abandons bool) load.Request {
 	return load.Request{
 		Kind: history.Read, Data: history.QueueEvent{Type: history.DequeueUnknown}.String(),
 		Send: func(ctx context.Context, n cluster.NodeConfig, _ func()) load.Result {
-			event, result := w.consume(ctx, n, abandons)
-			return load.Result{WriteResult: result, Data: event.String()}
+			d := w.consume(ctx, n, abandons)
+			return load.Result{WriteResult: d.fetch, Data: d.event.String()}
 		},
 	}
 }
 
-// consume dequeues one message and acknowledges it. The result is that of the dequeue.
-func (w *workload) consume(ctx context.Context, n cluster.NodeConfig, abandons bool) (history.QueueEvent, cluster.WriteResult) {
-	d := w.queue.Dequeue(ctx, n, w.Namespace)
+// delivery is a dequeue with its acknowledgement, if there was one.
+type delivery struct {
+	event      history.QueueEvent
+	fetch, ack cluster.WriteResult
+}
+
+// consume dequeues one message and acknowledges it.
+func (w *workload) consume(ctx context.Context, n cluster.NodeConfig, abandons bool) delivery {
+	got := w.queue.Dequeue(ctx, n, w.Namespace)
+	d := delivery{fetch: got.WriteResult}
 	switch {
-	case d.Outcome == cluster.Refused:
-		return history.QueueEvent{Type: history.DequeueRefused}, d.WriteResult
-	case d.Outcome != cluster.Acknowledged:
-		return history.QueueEvent{Type: history.DequeueUnknown}, d.WriteResult
-	case !d.Found:
-		return history.QueueEvent{Type: history.DequeueEmpty}, d.WriteResult
+	case got.Outcome == cluster.Refused:
+		d.event.Type = history.DequeueRefused
+	case got.Outcome != cluster.Acknowledged:
+		d.event.Type = history.DequeueUnknown
+	case !got.Found:
+		d.event.Type = history.DequeueEmpty
+	case abandons:
+		got.Abandon()
+		d.event = history.QueueEvent{Type: history.Abandoned, Message: truncate(got.Message)}
+	default:
+		d.ack = got.Ack(ctx)
+		d.event = history.QueueEvent{Type: afterAck(d.ack), Message: truncate(got.Message)}
 	}
-	event := history.QueueEvent{Type: history.Abandoned, Message: truncate(d.Message)}
-	if abandons {
-		d.Abandon()
-		return event, d.WriteResult
+	if d.event.Type == history.Consumed {
+		w.confirmed.Add(1)
 	}
-	if event.Type = afterAck(d.Ack(ctx)); event.Type == history.Abandoned {
-		return event, d.WriteResult
+	if d.event.Type == history.Consumed || d.event.Type == history.MaybeConsumed {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.consumed[d.event.Message] = true
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.consumed[event.Message] = true
-	return event, d.WriteResult
+	return d
 }
 
 func truncate(message string) string { return message[:min(len(message), maxMessage)] }
@@ -131,7 +146,12 @@ func (w *workload) warmUp(ctx context.Context, n cluster.NodeConfig, namespace s
 	if r := w.queue.Enqueue(ctx, n, namespace, fmt.Sprintf("%s/%d", namespace, try), nil); r.Outcome != cluster.Acknowledged {
 		return r
 	}
-	d := w.queue.Dequeue(ctx, n, namespace)
+	return w.tryConsumer(ctx, n, namespace)
+}
+
+// tryConsumer consumes a message outside the history. It accepts an empty queue.
+func (w *workload) tryConsumer(ctx context.Context, n cluster.NodeConfig, queue string) cluster.WriteResult {
+	d := w.queue.Dequeue(ctx, n, queue)
 	if d.Outcome == cluster.Acknowledged && d.Found {
 		return d.Ack(ctx)
 	}

@@ -1,0 +1,77 @@
+package cycle
+
+import (
+	"slices"
+	"sync"
+
+	"chaosctl/internal/metrics/owed"
+	"chaosctl/metrics/history"
+)
+
+// dutyTracker knows which nodes owe service while faults run. It is safe for concurrent use.
+type dutyTracker struct {
+	rec   *recorder
+	nodes *nodeSet
+
+	mu       sync.Mutex       // guards the fields below
+	touched  map[string][]int // by the ID of an active fault, as in FaultWindow
+	starting []int
+}
+
+func (d *dutyTracker) faultBegan(w history.FaultWindow) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !w.Killed && !w.Restarted {
+		d.touched[w.ID] = w.Touched
+	}
+}
+
+func (d *dutyTracker) faultEnded(w history.FaultWindow) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.touched, w.ID)
+}
+
+func (d *dutyTracker) hasActiveFault() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.touched) > 0
+}
+
+// startBegan keeps a node absent until ended is called, although its process runs.
+func (d *dutyTracker) startBegan(node int) (ended func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.starting = append(d.starting, node)
+	return func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		i := slices.Index(d.starting, node)
+		d.starting = slices.Delete(d.starting, i, i+1)
+	}
+}
+
+// owing takes every touched node for absent, because only the heal proves whether a fault has silenced it. The judge knows that, and
+// drops the evidence that a slow leader excuses.
+func (d *dutyTracker) owing() []int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	absent := slices.Clone(d.starting)
+	for _, touched := range d.touched {
+		if len(touched) == 0 {
+			return nil
+		}
+		absent = append(absent, touched...)
+	}
+	return d.owingWithout(absent)
+}
+
+// survivors returns the nodes that would owe service if no fault were active.
+func (d *dutyTracker) survivors() []int { return d.owingWithout(nil) }
+
+func (d *dutyTracker) owingWithout(absent []int) (nodes []int) {
+	d.rec.withHistory(func(h *history.History) {
+		nodes = owed.Nodes(h, owed.State{Absent: slices.Concat(absent, d.nodes.down(), h.CorruptedNodes())})
+	})
+	return nodes
+}

@@ -1,0 +1,157 @@
+package cycle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/liveness"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// shortCycle is the length up to which a sample of requests would add much to a cycle. Only the first of such cycles takes one
+// without a failure that calls for it.
+const shortCycle = time.Second
+
+// livenessChecker connects the liveness checks to a cycle. Without probes, as in the replay of an early release, it does nothing.
+type livenessChecker struct {
+	plan       *plan
+	rec        *recorder
+	nodes      *nodeSet
+	load       *loadDriver
+	observer   *observer
+	duty       *dutyTracker
+	past       *pastCycles
+	isAttached bool
+
+	monitor *liveness.Monitor   // nil before start
+	retried []history.Operation // after the final read
+}
+
+// start follows the warm-up, whose namespace it uses.
+func (l *livenessChecker) start(ctx context.Context, namespace string) {
+	s := l.plan.settings
+	if s.ProbeRate == 0 {
+		return
+	}
+	config := liveness.Config{
+		Clients:     clients.Direct{Load: l.load.clients},
+		Workload:    l.load.workload,
+		Namespace:   namespace,
+		Nodes:       l.nodes.configs(),
+		Serving:     l.rec.history.Serving(),
+		Writers:     l.rec.history.Writers,
+		Traits:      l.plan.traits,
+		Invariants:  l.invariants(),
+		Limit:       s.recoveryLimit(),
+		IsJudged:    s.MaxRecovery > 0,
+		Interval:    time.Duration(float64(time.Second) / s.ProbeRate),
+		IsPaced:     s.Rate > 0,
+		Elapsed:     l.rec.elapsed,
+		Owing:       l.duty.owing,
+		Survivors:   l.duty.survivors,
+		TakesSample: func() bool { return !l.past.hasFinished || l.rec.elapsed() > shortCycle },
+		Record:      l.record,
+		Known:       l.known(),
+	}
+	if !l.isAttached { // its monitor asks for its health all the time
+		config.Ready = l.ready
+	}
+	if l.load.workload.Read != nil {
+		config.List = func(ctx context.Context, node int) error {
+			return errorOf(l.observer.readNode(ctx, history.DuringLoad, node, namespace).Error)
+		}
+	}
+	l.monitor = liveness.Start(ctx, config)
+}
+
+// known returns what earlier cycles of the same shape have learned. Only a new cluster adds to that.
+func (l *livenessChecker) known() liveness.Known {
+	shape := fmt.Sprint(l.plan.workload.Name, " ", l.plan.settings.Nodes)
+	if l.past.served == nil {
+		l.past.served = map[string]liveness.Known{}
+	}
+	if l.past.served[shape] == nil {
+		l.past.served[shape] = liveness.Known{}
+	}
+	if len(l.plan.precededBy) > 0 {
+		return maps.Clone(l.past.served[shape])
+	}
+	return l.past.served[shape]
+}
+
+func (l *livenessChecker) record(check history.LivenessCheck) {
+	l.rec.withHistory(func(h *history.History) { h.Liveness = append(h.Liveness, check) })
+}
+
+func (l *livenessChecker) ready(ctx context.Context, node int) error {
+	config := l.nodes.node(node).Config()
+	config.HasRun = true
+	return l.plan.server.Ready(ctx, config)
+}
+
+// invariants returns a step for the request of each invariant. The audit judges the responses.
+func (l *livenessChecker) invariants() []load.Step {
+	auditor, ok := l.plan.server.(Auditor)
+	if !ok {
+		return nil
+	}
+	var steps []load.Step
+	for _, v := range auditor.Invariants() {
+		steps = append(steps, load.Step{
+			Operation: "the invariant " + v.Name, IsRead: true, IsPatient: true,
+			Try: func(ctx context.Context, node int) load.Attempt {
+				return liveness.FromError(errorOf(auditor.Evaluate(ctx, l.nodes.node(node).Config(), v.Name).Error))
+			},
+		})
+	}
+	return steps
+}
+
+func errorOf(text string) error {
+	if text == "" {
+		return nil
+	}
+	return errors.New(text)
+}
+
+// watch checks the service in the background until stop is called.
+func (l *livenessChecker) watch(ctx context.Context) (stop func()) {
+	if l.monitor == nil {
+		return func() {}
+	}
+	stopChecks := l.monitor.Watch(ctx)
+	ctx, cancel := context.WithCancel(ctx)
+	var asking sync.WaitGroup
+	asking.Go(func() {
+		for wait.Sleep(ctx, l.plan.settings.recoveryLimit()/4) {
+			if l.duty.hasActiveFault() { // a slow node excuses the others once it leads
+				l.nodes.askLeader(ctx)
+			}
+		}
+	})
+	return func() {
+		stopChecks()
+		cancel()
+		asking.Wait()
+	}
+}
+
+// await waits until the service serves, if it has to. Call it during watch.
+func (l *livenessChecker) await(ctx context.Context) {
+	if l.monitor != nil {
+		l.monitor.Await(ctx)
+	}
+}
+
+func (l *livenessChecker) finish(ctx context.Context) {
+	if l.monitor != nil {
+		l.retried = l.monitor.Finish(ctx)
+	}
+}

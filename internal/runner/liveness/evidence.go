@@ -1,0 +1,84 @@
+package liveness
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// evidence collects the results of one check. It is safe for concurrent use.
+type evidence struct {
+	began time.Duration
+
+	mu          sync.Mutex // guards the fields below
+	isServed    map[string]bool
+	problems    map[string]string // of required operations
+	waits       []history.LivenessWait
+	servedAt    time.Duration
+	hasRelapsed bool
+}
+
+func newEvidence(began time.Duration) *evidence {
+	return &evidence{began: began, isServed: map[string]bool{}, problems: map[string]string{}}
+}
+
+// addResult takes the last attempt of a step.
+func (e *evidence) addResult(step load.Step, r result) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch {
+	case r.outcome == served:
+		e.isServed[step.Operation] = true
+		e.servedAt = max(e.servedAt, r.ended)
+	case r.outcome == skipped || !step.IsRequired:
+	case r.outcome != redirected || e.problems[step.Operation] == "":
+		e.problems[step.Operation] = r.problem
+	}
+}
+
+func (e *evidence) addWait(w history.LivenessWait) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.waits = append(e.waits, w)
+}
+
+// addRelapse notes a failure at a node that had served an earlier step.
+func (e *evidence) addRelapse() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.hasRelapsed = true
+}
+
+func (e *evidence) hasRelapse() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.hasRelapsed
+}
+
+func (e *evidence) lastSuccess() time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.servedAt
+}
+
+func (e *evidence) hasOpenWait() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.ContainsFunc(e.waits, func(w history.LivenessWait) bool { return !w.Served })
+}
+
+func (e *evidence) finish(now time.Duration) history.LivenessCheck {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	check := history.LivenessCheck{Began: e.began, Ended: now, Served: slices.Sorted(maps.Keys(e.isServed)), Waits: e.waits}
+	for _, operation := range slices.Sorted(maps.Keys(e.problems)) {
+		if !e.isServed[operation] {
+			check.Unserved = append(check.Unserved, history.Unserved{Operation: operation, Error: e.problems[operation]})
+		}
+	}
+	return check
+}

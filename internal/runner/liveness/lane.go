@@ -1,0 +1,69 @@
+package liveness
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/runner/load"
+)
+
+// lane takes the steps of one node in order, or those that any node may serve.
+type lane struct {
+	check *check
+	node  int
+	// from is the start of the limit, which the steps share. It advances while the service works, so that slow steps do not add up.
+	from       time.Duration
+	lastServer int // or cluster.AnyNode
+}
+
+func newLane(c *check, node int) *lane {
+	return &lane{check: c, node: node, from: c.from, lastServer: cluster.AnyNode}
+}
+
+// run stops at the first step that is not served.
+func (l *lane) run(ctx context.Context, steps []load.Step) {
+	config := l.check.config
+	for _, step := range steps {
+		if ctx.Err() != nil {
+			return
+		}
+		began := config.Elapsed()
+		t := newTrial(l.check, task{step, l.node}, l.from, l.candidates(step))
+		last, isServed := t.run(ctx)
+		if t.hasFailed && l.lastServer != cluster.AnyNode {
+			l.check.evidence.addRelapse()
+		}
+		if !isServed {
+			return
+		}
+		if last.outcome != skipped {
+			l.lastServer = last.node
+		}
+		if config.IsPaced && last.outcome != skipped {
+			wait.Sleep(ctx, config.Interval)
+		}
+		if len(t.wait.Attempts) < owed.MinAttempts {
+			l.from += config.Elapsed() - began
+			continue
+		}
+		spent := min(t.wait.Until, last.began) - t.wait.From - t.wait.Allowance
+		l.from = config.Elapsed() - max(0, spent)
+	}
+}
+
+// candidates returns the nodes to try in turn, the most promising one first.
+func (l *lane) candidates(step load.Step) []int {
+	if l.node != cluster.AnyNode {
+		return []int{l.node}
+	}
+	nodes := l.check.servers()
+	first := slices.Index(nodes, l.lastServer)
+	if first < 0 {
+		first = max(0, slices.IndexFunc(nodes, func(node int) bool { return l.check.baseline.hasServed(step, node) }))
+	}
+	return slices.Concat(nodes[first:], nodes[:first])
+}

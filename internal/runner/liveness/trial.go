@@ -1,0 +1,196 @@
+package liveness
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/metrics/owed"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// minTimeout is the default quorum timeout. A faster failure is no timeout.
+const minTimeout = 200 * time.Millisecond
+
+// trial repeats one step until it is served, or has had its time. A new attempt does not wait for one that hangs.
+type trial struct {
+	check *check
+	step  load.Step
+	nodes []int // to try in turn
+	wait  history.LivenessWait
+
+	hasFailed   bool
+	refusals    int
+	retryAfter  time.Duration // the longest so far
+	releaseLoad func()        // nil unless the other clients wait
+}
+
+func newTrial(c *check, t task, from time.Duration, nodes []int) *trial {
+	return &trial{check: c, step: t.Step, nodes: nodes, wait: history.LivenessWait{
+		Operation: t.Operation, Key: t.Key, Node: t.node, From: from, Until: from,
+		Allowance: t.Allowance + c.baseline.latency(t.Step), Error: "no response",
+	}}
+}
+
+// run returns the attempt that has ended the trial, or false if there was none.
+func (t *trial) run(ctx context.Context) (last result, isServed bool) {
+	last, t.wait.Served = t.repeat(ctx)
+	if t.releaseLoad != nil {
+		t.releaseLoad()
+	}
+	if !t.step.IsPatient {
+		t.wait.Until = t.check.config.Elapsed()
+	}
+	if t.wait.Served {
+		t.check.evidence.addResult(t.step, last)
+	}
+	if len(t.wait.Attempts) >= owed.MinAttempts && last.outcome != skipped {
+		t.check.evidence.addWait(t.wait)
+	}
+	return last, t.wait.Served
+}
+
+func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make(chan result)
+	next := t.launch(ctx, results)
+	for {
+		select {
+		case <-ctx.Done():
+			return result{}, false
+		case <-next:
+			if t.hasHadItsTime() {
+				return result{}, false
+			}
+			next = t.launch(ctx, results)
+		case r := <-results:
+			if ctx.Err() != nil {
+				return result{}, false
+			}
+			if t.hasLostToOthers(r) {
+				r.outcome = skipped
+			}
+			if r.isFinal() {
+				return r, true
+			}
+			t.addFailure(r)
+			if r.began >= t.lastLaunch() {
+				next = time.After(t.pauseAfter(r))
+			}
+		}
+	}
+}
+
+// launch starts an attempt, and returns a channel that fires when the next one must start although this one hangs.
+func (t *trial) launch(ctx context.Context, results chan<- result) <-chan time.Time {
+	config := t.check.config
+	node := t.nodes[len(t.wait.Attempts)%len(t.nodes)]
+	t.wait.Attempts = append(t.wait.Attempts, config.Elapsed())
+	t.check.requests.Go(func() {
+		select {
+		case results <- attempt(ctx, config, t.step, node):
+		case <-ctx.Done():
+		}
+	})
+	if t.step.IsPatient {
+		return nil
+	}
+	return time.After(t.untilLimit(max(config.Limit/5, t.check.baseline.latency(t.step))))
+}
+
+func (t *trial) lastLaunch() time.Duration { return t.wait.Attempts[len(t.wait.Attempts)-1] }
+
+// untilLimit shortens a pause, so that a service that recovers just in time gets an attempt.
+func (t *trial) untilLimit(pause time.Duration) time.Duration {
+	left := t.wait.From + t.check.config.Limit + t.step.Allowance - t.check.config.Elapsed()
+	if left <= 0 {
+		return pause
+	}
+	return min(pause, left)
+}
+
+func (t *trial) pauseAfter(r result) time.Duration {
+	config := t.check.config
+	switch {
+	case r.outcome == throttled:
+		return max(r.retryAfter, min(config.Limit/5, time.Duration(t.refusals)*config.Interval))
+	case len(t.wait.Attempts)%len(t.nodes) != 0: // another node is next
+		return 0
+	case t.step.IsPatient:
+		return min(config.Limit/10, time.Duration(len(t.wait.Attempts))*config.Interval)
+	}
+	return t.untilLimit(min(config.Limit/5, config.Interval))
+}
+
+func (t *trial) hasHadItsTime() bool {
+	until := t.check.config.Elapsed()
+	if t.step.IsPatient {
+		until = t.wait.Until
+	}
+	first, _ := slices.BinarySearch(t.wait.Attempts, t.wait.From)
+	hasTriedEnough := len(t.wait.Attempts[first:]) >= max(owed.MinAttempts, len(t.nodes))
+	return hasTriedEnough && until-t.wait.From-t.wait.Allowance >= t.check.patience
+}
+
+// hasLostToOthers reports whether a node refuses the check while it serves the workload, as a rate limit does. The check after the
+// load has no such competition.
+func (t *trial) hasLostToOthers(r result) bool {
+	isRefusal := r.outcome == refused || r.outcome == throttled
+	if !isRefusal || t.check.view.Occasion != load.DuringLoad || t.isOverdue(r.began) {
+		return false
+	}
+	return slices.ContainsFunc(t.check.config.Clients.Ended(t.wait.Attempts[0]), func(op history.Operation) bool {
+		return op.Node == r.node && op.Kind != history.Read && op.Outcome == history.OK && op.Invoked >= t.wait.From
+	})
+}
+
+func (t *trial) isOverdue(at time.Duration) bool {
+	return at-t.wait.From-t.wait.Allowance > t.check.config.Limit
+}
+
+func (t *trial) addFailure(r result) {
+	isByDesign := r.outcome == redirected || !t.step.IsRead && isReplica(t.check.config, r.node)
+	if !isByDesign || !t.hasFailed {
+		t.wait.Error = r.problem
+		t.wait.Slow = t.step.IsPatient && r.ended-r.began >= minTimeout
+		if t.wait.Node == cluster.AnyNode {
+			t.wait.Error = t.check.config.Nodes[r.node].Roles.Label(r.node) + ": " + r.problem
+		}
+	}
+	t.hasFailed = t.hasFailed || !isByDesign
+	t.wait.Until = max(t.wait.Until, r.began)
+	switch {
+	case r.outcome == redirected && t.wait.Node != cluster.AnyNode: // clients would look for the leader too
+		t.wait.Node = cluster.AnyNode
+		t.nodes = t.check.servers()
+	case r.outcome == throttled, r.outcome == refused && !isByDesign:
+		t.yieldToLimiter(r)
+	}
+}
+
+// yieldToLimiter keeps the harness from using up the allowance that the step waits for. The other clients pause, and the limit counts
+// from the last success of the check.
+func (t *trial) yieldToLimiter(r result) {
+	t.refusals++
+	if success := t.check.evidence.lastSuccess(); !t.isOverdue(success) {
+		t.wait.From = max(t.wait.From, success)
+	}
+	if t.isOverdue(r.began) {
+		return
+	}
+	if r.retryAfter > t.retryAfter {
+		t.wait.Allowance += r.retryAfter - t.retryAfter
+		t.retryAfter = r.retryAfter
+	}
+	// A node without a leader refuses too, and the workload must go on to expose the writes that an election loses.
+	mayHold := t.check.view.Occasion != load.DuringLoad || r.outcome == throttled && t.refusals > 1
+	if mayHold && t.releaseLoad == nil {
+		t.releaseLoad = t.check.config.Clients.HoldAll()
+		if r.outcome == throttled {
+			t.wait.From = r.ended
+		}
+	}
+}

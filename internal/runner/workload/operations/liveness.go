@@ -1,0 +1,75 @@
+package operations
+
+import (
+	"context"
+	"net/http"
+	"sync/atomic"
+
+	"chaosctl/cluster"
+	"chaosctl/runner/load"
+	"chaosctl/runner/load/application"
+)
+
+const (
+	// maxDeclined bounds the tries for the first acknowledgement of a check. Random values may be declined most of the time.
+	maxDeclined = 30
+	// firstTrial is beyond the index of any operation of the history, so that the random values differ.
+	firstTrial = 1 << 30
+)
+
+// checker tries the operations in one liveness check.
+type checker struct {
+	workload        *workload
+	check           load.Check
+	trials          atomic.Int64 // before the load
+	declined        atomic.Int64
+	hasAcknowledged atomic.Bool
+}
+
+func newChecklist(w *workload, check load.Check) load.Checklist {
+	c := &checker{workload: w, check: check}
+	var changes, reads []load.Step
+	for _, o := range w.all {
+		step := load.Step{Operation: o.Name, IsRead: o.IsRead, IsRequired: true, IsSampled: true}
+		step.Try = func(ctx context.Context, node int) load.Attempt { return c.try(ctx, o, node) }
+		switch {
+		case o.Weight == 0:
+		case o.IsRead:
+			reads = append(reads, step)
+		default:
+			changes = append(changes, step)
+		}
+	}
+	return load.Checklist{Steps: append(changes, reads...)}
+}
+
+func (c *checker) try(ctx context.Context, o application.Operation, node int) load.Attempt {
+	for {
+		a := c.send(ctx, o, node)
+		if a.Outcome == cluster.Acknowledged {
+			c.hasAcknowledged.Store(true)
+		}
+		a.IsDeclined = isDecision(a.WriteResult)
+		if !a.IsDeclined || c.hasAcknowledged.Load() || c.declined.Add(1) > maxDeclined {
+			return a
+		}
+	}
+}
+
+func (c *checker) send(ctx context.Context, o application.Operation, node int) load.Attempt {
+	w := c.workload
+	only := []application.Operation{o}
+	if c.check.Occasion == load.BeforeLoad {
+		call := w.draw(only, c.check.Namespace, firstTrial+int(c.trials.Add(1))).Call
+		return load.Attempt{WriteResult: w.Perform(ctx, w.nodes[node], call, func() {}).WriteResult}
+	}
+	return c.check.Do(ctx, node, func(call load.Call) (load.Request, bool) {
+		return w.request(w.draw(only, w.namespace, call.Index)), true
+	})
+}
+
+// isDecision reports whether the application has refused an operation for a reason of its own.
+func isDecision(r cluster.WriteResult) bool {
+	isRefusal := r.Outcome == cluster.Refused || r.Mismatch
+	return isRefusal && !r.NotLeader && r.Code != 0 && r.Code < http.StatusInternalServerError && r.Code != http.StatusTooManyRequests
+}

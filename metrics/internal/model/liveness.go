@@ -1,0 +1,144 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/owed"
+	"chaosctl/metrics/history"
+)
+
+// duty is an interval in which the same nodes owed service.
+type duty struct {
+	Interval
+	nodes []int
+}
+
+// findDuties joins the periods in which the same nodes owed service. The recovery limit starts anew with each duty.
+func findDuties(m *Model) []duty {
+	var duties []duty
+	for _, p := range m.periods {
+		nodes := owing(m, p)
+		if last := len(duties) - 1; last >= 0 && slices.Equal(duties[last].nodes, nodes) {
+			duties[last].Until = p.Until
+		} else {
+			duties = append(duties, duty{p.Interval, nodes})
+		}
+	}
+	return duties
+}
+
+func wasOwed(duties []duty, op *history.Operation) bool {
+	return slices.ContainsFunc(duties, func(d duty) bool { return d.has(op.Invoked) && d.has(op.Returned) && slices.Contains(d.nodes, op.Node) })
+}
+
+func owing(m *Model, p period) []int {
+	s := owed.State{Absent: slices.Clone(p.down), Leaders: leadersDuring(m.Leaders, p.Interval)}
+	for _, node := range m.CorruptedNodes() {
+		if m.CorruptedAt(node) <= p.From { // it may stop serving for good
+			s.Absent = append(s.Absent, node)
+		}
+	}
+	for _, c := range m.conditions {
+		switch {
+		case c.state != impaired || !c.possible.has(p.From):
+		case c.fault == nil || len(c.fault.Touched) == 0:
+			return nil
+		default:
+			s.Degraded = append(s.Degraded, c.fault.Touched...)
+			s.Absent = append(s.Absent, silenced(m, c.fault)...)
+		}
+	}
+	return owed.Nodes(m.History, s)
+}
+
+// silenced returns the touched nodes of a fault from which no untouched one has heard anything.
+func silenced(m *Model, w *history.FaultWindow) []int {
+	untouched := without(history.Roles(nil).Serving(m.Expectations.Nodes), w.Touched)
+	return slices.DeleteFunc(slices.Clone(w.Touched), func(node int) bool {
+		isCutOff := slices.Contains(w.Isolated, node) || len(without(untouched, w.Unreachable(node))) == 0
+		return !isCutOff && !slices.Contains(w.Stopped, node)
+	})
+}
+
+// leadersDuring returns the nodes that were named as the leader of an interval, or nil if the system named none for a part of it.
+func leadersDuring(reports []history.LeaderReport, i Interval) []int {
+	leaders := []int{anyNode}
+	for _, r := range reports {
+		if r.At <= i.From {
+			leaders[0] = r.Node
+		} else if r.At < i.Until {
+			leaders = append(leaders, r.Node)
+		}
+	}
+	if slices.Contains(leaders, anyNode) {
+		return nil
+	}
+	return leaders
+}
+
+// Outages returns the waits for operations that the service owed.
+func Outages(m *Model) []Wait {
+	if len(m.Liveness) == 0 {
+		return uncheckedOutages(m)
+	}
+	var waits []Wait
+	duties := findDuties(m)
+	for _, check := range m.Liveness {
+		for _, w := range check.Waits {
+			for _, d := range duties {
+				if wait, isOwed := owedPart(m, w, d); isOwed {
+					waits = append(waits, wait)
+				}
+			}
+		}
+	}
+	return waits
+}
+
+// responseShare is the part of the limit that an attempt at its very end gets for the response.
+const responseShare = 20
+
+// owedPart returns the part of a wait that falls into a duty of its node, if enough attempts began in it.
+func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
+	part := d.within(Interval{w.From, w.Until})
+	attempts := slices.DeleteFunc(slices.Clone(w.Attempts), func(at time.Duration) bool { return at < part.From || at > part.Until })
+	isOwed := slices.Contains(d.nodes, w.Node) || w.Node == anyNode && len(d.nodes) > 0
+	if !isOwed || len(attempts) < owed.MinAttempts {
+		return Wait{}, false
+	}
+	wait := Wait{
+		Interval: part, What: m.nameOf(w.Node) + " did not serve " + w.Operation, Error: w.Error,
+		Allowance:   w.Allowance + m.Expectations.MaxRecovery/responseShare,
+		IsOver:      w.Served && part.Until == w.Until,
+		IsOperation: true,
+		hasTimeouts: w.Slow,
+	}
+	if w.Key != "" {
+		wait.What += " of " + w.Key
+	}
+	touched := without(history.Roles(nil).Serving(m.Expectations.Nodes), d.nodes)
+	wait.IsFailover = slices.ContainsFunc(touched, func(node int) bool { return !m.Roles.Of(node).Optional })
+	if wait.IsFailover {
+		wait.What = fmt.Sprintf("no failover from %s: %s", m.Roles.Labels(touched), wait.What)
+	} else if len(touched) > 0 {
+		wait.What = fmt.Sprintf("without the optional %s, %s", m.Roles.Labels(touched), wait.What)
+	}
+	return wait, true
+}
+
+// OnlyDeclined returns one of the operations of an application that has declined all of them since its last fault, or nil.
+func OnlyDeclined(m *Model) *history.Unserved {
+	since := m.UndisturbedFrom(history.Unbounded)
+	isServed := func(op history.Operation) bool { return op.Outcome == history.OK && op.Returned >= since }
+	if slices.ContainsFunc(m.Operations, isServed) {
+		return nil
+	}
+	for _, check := range m.Liveness {
+		if check.Began >= since && len(check.Unserved) > 0 {
+			return &check.Unserved[0]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package load
+
+import (
+	"context"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics/history"
+)
+
+// Occasion says when a liveness check runs.
+type Occasion uint8
+
+// The occasions.
+const (
+	BeforeLoad Occasion = iota // to learn which node serves what; its requests should stay out of the history
+	DuringLoad                 // beside the clients
+	AfterLoad                  // the cycle waits for it: after a round, after restarts, and between the steps of a fault
+	AfterRead                  // after the final read, when no change can hide a loss; only Checklist.Retry is used
+)
+
+// Check describes one liveness check to a workload.
+type Check struct {
+	Occasion  Occasion
+	Namespace string // that of the warm-up, which no checker judges
+	// Probe sends Workload.Probe to a node, or Workload.WarmUp before the load.
+	Probe func(ctx context.Context, node int) Attempt
+	// Do sends a request to a node and adds it to the history. It calls next as it calls Workload.Begin. With false, it skips the attempt.
+	Do func(ctx context.Context, node int, next func(Call) (Request, bool)) Attempt
+}
+
+// Checklist lists what a service must serve in one liveness check.
+type Checklist struct {
+	Steps []Step // each node takes them in order
+	// Retry returns a step for the key of an operation that has failed, or false. It is called as Workload.Begin is, and may be nil.
+	Retry func(failed history.Operation) (Step, bool)
+}
+
+// Step is an operation that the liveness check repeats until it succeeds.
+type Step struct {
+	Operation string // the nodes that served a step of this name before the load owe it afterwards
+	Key       string // for messages; may be empty
+	// Try makes one attempt. Attempts may overlap.
+	Try func(ctx context.Context, node int) Attempt
+	// Allowance extends the recovery limit.
+	Allowance time.Duration
+
+	MayMiss    bool // NotFound and Mismatch count as service
+	IsRead     bool // read-only replicas may serve it
+	IsProven   bool // by the warm-up, so it is owed in any case
+	IsRequired bool // a campaign in which it never succeeds is inconclusive
+	IsSampled  bool // it can be repeated at will, to measure the share that fails
+	IsPatient  bool // it may take longer than the recovery limit, so only an attempt that has ended counts
+	IsShared   bool // one node is enough
+	IsSetup    bool // later checks need its effect, so it runs before the load even if earlier cycles have shown who serves it
+}
+
+// Attempt is the result of Step.Try.
+type Attempt struct {
+	cluster.WriteResult
+	IsSkipped  bool // there was nothing to try
+	IsDeclined bool // an application has refused it for a reason of its own, such as an empty stock
+}

@@ -1,0 +1,146 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// The names of operations in the liveness check.
+const (
+	writeName     = "write"
+	readName      = "read"
+	overwriteName = "overwrite"
+	deleteName    = "delete"
+)
+
+// rowChecks builds the checklists of the family. Only new rows enter the history. All other changes hit spare rows, because a change
+// of a workload's row could hide its loss.
+type rowChecks struct {
+	rows  *rows
+	spare *spareRows
+}
+
+func newRowChecks(r *rows) *rowChecks {
+	return &rowChecks{rows: r, spare: &spareRows{system: r.system, nodes: r.env.Nodes, byNode: map[int]spareRow{}}}
+}
+
+func (c *rowChecks) checklist(check load.Check) load.Checklist {
+	renew := load.Step{Operation: writeName, IsProven: true, IsSetup: true, Try: func(ctx context.Context, node int) load.Attempt {
+		return c.spare.create(ctx, node, check.Namespace)
+	}}
+	steps := []load.Step{{Operation: writeName, Try: check.Probe, IsProven: true, IsSampled: true}}
+	if check.Occasion == load.BeforeLoad {
+		steps = []load.Step{renew}
+	}
+	if c.rows.prober.CanRead && c.offers(readName) {
+		steps = append(steps, load.Step{Operation: readName, Try: c.readOld(), IsRead: true, IsSampled: true, IsRequired: c.requires(readRow)})
+	}
+	steps = append(steps, load.Step{Operation: overwriteName, Try: c.spare.overwrite, IsSampled: true})
+	if c.rows.prober.CanSwap {
+		steps = append(steps, load.Step{Operation: "swap", Try: c.spare.swap, MayMiss: true, IsRequired: c.requires(swap)})
+	}
+	if c.rows.hasFields {
+		steps = append(steps, load.Step{Operation: "update", Try: c.spare.update, MayMiss: true, IsRequired: c.requires(update)})
+	}
+	if c.offers(deleteName) {
+		steps = append(steps, load.Step{Operation: deleteName, Try: c.spare.delete, MayMiss: true, IsRequired: c.requires(remove)}, renew)
+	}
+	return load.Checklist{Steps: steps, Retry: func(failed history.Operation) (load.Step, bool) { return c.retry(check, failed) }}
+}
+
+// described is an adapter that knows which operations its description has.
+type described interface{ Offers(operation string) bool }
+
+func (c *rowChecks) offers(operation string) bool {
+	system, isDescribed := c.rows.system.(described)
+	return !isDescribed || system.Offers(operation)
+}
+
+// requires spares an adapter in Go the methods that its workload never calls. They may be stubs.
+func (c *rowChecks) requires(a action) bool {
+	_, isDescribed := c.rows.system.(described)
+	return isDescribed || c.rows.plan.has(a)
+}
+
+// readOld reads the workload's rows, or a spare row while there is none. A node stays with a row until it has served it.
+func (c *rowChecks) readOld() func(context.Context, int) load.Attempt {
+	var ids []string
+	for _, key := range c.rows.created {
+		if id := c.rows.known[key].id; id != "" {
+			ids = append(ids, id)
+		}
+	}
+	const stride = 7919 // a prime, so that a sample spreads over old and new rows
+	served := make([]atomic.Int64, len(c.rows.env.Nodes))
+	return func(ctx context.Context, node int) load.Attempt {
+		if len(ids) == 0 {
+			return c.spare.with(node, func(row spareRow) cluster.WriteResult { return c.read(ctx, node, row.id) })
+		}
+		result := c.read(ctx, node, ids[(node+stride*int(served[node].Load()))%len(ids)])
+		if result.Outcome == cluster.Acknowledged {
+			served[node].Add(1)
+		}
+		return load.Attempt{WriteResult: result}
+	}
+}
+
+func (c *rowChecks) read(ctx context.Context, node int, id string) cluster.WriteResult {
+	if _, _, err := c.rows.system.(cluster.RowReader).Read(ctx, c.rows.env.Nodes[node], id); err != nil {
+		return cluster.WriteResult{Err: fmt.Errorf("%s: %w", id, err)}
+	}
+	return cluster.WriteResult{Outcome: cluster.Acknowledged}
+}
+
+// retry changes the key of a planned operation only after the final read. That of a failed probe has no acknowledged value to hide.
+func (c *rowChecks) retry(check load.Check, failed history.Operation) (load.Step, bool) {
+	r := c.rows
+	step := load.Step{Operation: overwriteName, Key: failed.Key}
+	switch {
+	case failed.Kind == history.Read:
+		step.Operation = readName
+		step.IsRead = true
+		step.Try = func(ctx context.Context, node int) load.Attempt {
+			return load.Attempt{WriteResult: c.read(ctx, node, failed.ID)}
+		}
+		return step, r.prober.CanRead && failed.ID != ""
+	case check.Occasion != load.AfterRead:
+		step.Try = func(ctx context.Context, node int) load.Attempt {
+			return check.Do(ctx, node, func(load.Call) (load.Request, bool) { return r.writeProbe(failed.Key, true), true })
+		}
+		return step, strings.HasPrefix(failed.Key, r.prober.probePrefix())
+	case failed.Kind == history.Delete:
+		step.Operation = deleteName
+		step.MayMiss = true
+		step.Try = func(ctx context.Context, node int) load.Attempt {
+			return load.Attempt{WriteResult: r.system.Delete(ctx, r.env.Nodes[node], cluster.Deletion{ID: failed.ID, Sent: func() {}})}
+		}
+	default:
+		key := rowKey{cmp.Or(failed.Namespace, r.plan.Namespace), failed.Key}
+		step.Try = func(ctx context.Context, node int) load.Attempt {
+			return load.Attempt{WriteResult: c.spare.write(ctx, node, &spareRow{rowKey: key})}
+		}
+	}
+	return step, true
+}
+
+// reread is Workload.Recheck. It serves the clients that keep reading the newest row.
+func (c *rowChecks) reread(like history.Operation) (load.Request, bool) {
+	r := c.rows
+	r.created = slices.DeleteFunc(r.created, func(k rowKey) bool { return r.known[k].id == "" })
+	if like.Kind != history.Read || len(r.created) == 0 || !r.plan.has(readRow) {
+		return load.Request{}, false
+	}
+	key := rowKey{cmp.Or(like.Namespace, r.plan.Namespace), like.Key}
+	if r.known[key].id == "" {
+		key = r.created[r.prober.Rand.IntN(len(r.created))]
+	}
+	return r.request(step{action: readRow, namespace: key.namespace, target: key.key}), true
+}
