@@ -23,6 +23,8 @@ const (
 type Check struct {
 	Occasion  Occasion
 	Namespace string // that of the warm-up, which no checker judges
+	// IsBrief is set in repetitions of a very short cycle. They may leave out operations that neither a description nor the workload has.
+	IsBrief bool
 	// Probe sends Workload.Probe to a node, or Workload.WarmUp before the load.
 	Probe func(ctx context.Context, node int) Attempt
 	// Do sends a request to a node and adds it to the history. It calls next as it calls Workload.Begin. With false, it skips the attempt.

@@ -37,6 +37,10 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 		return c.spare.create(ctx, node, check.Namespace)
 	}}
 	steps := []load.Step{{Operation: writeName, Try: check.Probe, IsProven: true, IsSampled: true}}
+	_, isDescribed := c.rows.system.(described)
+	if check.IsBrief && !isDescribed && c.rows.prober.Workload == Default {
+		return load.Checklist{Steps: steps}
+	}
 	if check.Occasion == load.BeforeLoad {
 		steps = []load.Step{renew}
 	}

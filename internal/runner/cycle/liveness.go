@@ -52,6 +52,7 @@ func (l *livenessChecker) start(ctx context.Context, namespace string) {
 		Limit:       s.recoveryLimit(),
 		IsJudged:    s.MaxRecovery > 0,
 		Interval:    time.Duration(float64(time.Second) / s.ProbeRate),
+		IsBrief:     l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
 		IsPaced:     s.Rate > 0,
 		Elapsed:     l.rec.elapsed,
 		Owing:       l.duty.owing,
@@ -154,4 +155,5 @@ func (l *livenessChecker) finish(ctx context.Context) {
 	if l.monitor != nil {
 		l.retried = l.monitor.Finish(ctx)
 	}
+	l.past.wasShort = l.rec.elapsed() <= shortCycle
 }

@@ -38,6 +38,7 @@ type pastCycles struct {
 	hasWarmedUp       bool  // a cycle has reached its load
 	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
 	hasFinished       bool  // a cycle has its result
+	wasShort          bool  // the last attempt took at most shortCycle
 	behaviours        behaviour.Known
 	served            map[string]liveness.Known // by workload and number of nodes
 }

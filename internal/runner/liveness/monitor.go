@@ -32,6 +32,7 @@ type Config struct {
 	Limit    time.Duration // for a recovery
 	IsJudged bool          // otherwise the checks only wait for writes, so that the cycle can go on
 	Interval time.Duration // between two attempts at one node
+	IsBrief  bool          // as in load.Check
 	IsPaced  bool          // the interval also follows a success
 
 	Elapsed func() time.Duration

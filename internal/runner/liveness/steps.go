@@ -25,7 +25,7 @@ const (
 // newView returns a check as the workload sees it. Requests of the history end only with the cycle, because an abandoned one would
 // have an unknown outcome.
 func newView(cycle context.Context, c *Config, occasion load.Occasion) load.Check {
-	view := load.Check{Occasion: occasion, Namespace: c.Namespace}
+	view := load.Check{Occasion: occasion, Namespace: c.Namespace, IsBrief: c.IsBrief}
 	view.Do = func(ctx context.Context, node int, next func(load.Call) (load.Request, bool)) load.Attempt {
 		if ctx.Err() != nil {
 			return FromError(ctx.Err())
