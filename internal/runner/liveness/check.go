@@ -41,7 +41,8 @@ func (c *check) tryAll(ctx context.Context) {
 	if c.view.Occasion == load.AfterLoad {
 		c.probeReplicas(ctx)
 	}
-	if c.needsSample() && !c.await(ctx, samples(c.config, tasks)) {
+	isSuspect := c.hasRelapse()
+	if (isSuspect || c.wantsSample()) && !c.await(ctx, samples(c.config, tasks, isSuspect)) {
 		return
 	}
 	c.retry(ctx, list, unresolved(c.sinceRecovery()))
@@ -125,12 +126,17 @@ func (c *check) probeReplicas(ctx context.Context) {
 // servers returns the nodes that owe service and answer clients.
 func (c *check) servers() []int { return intersect(c.config.Serving, c.period.owing) }
 
-func (c *check) needsSample() bool {
+func (c *check) wantsSample() bool {
 	isAwaited := c.view.Occasion == load.AfterLoad
 	if c.config.Traits.Sharded && (isAwaited || c.period.checkedAt == history.Never) {
 		return true
 	}
-	if isAwaited && c.config.TakesSample() || c.evidence.hasRelapse() {
+	return isAwaited && c.config.TakesSample()
+}
+
+// hasRelapse reports whether a node has failed a request after it had served one in this period.
+func (c *check) hasRelapse() bool {
+	if c.evidence.hasRelapse() {
 		return true
 	}
 	return slices.ContainsFunc(c.sinceRecovery(), func(op history.Operation) bool { return op.IsServerError() })

@@ -25,15 +25,15 @@ const (
 	keysPerShard = 10          // such a sample misses a shard once in 22,000 times
 )
 
-// samples returns a task for the sample of each operation and node.
-func samples(c *Config, tasks []task) []task {
+// samples returns a task for the sample of each operation and node. isSuspect says that a request has failed since the recovery.
+func samples(c *Config, tasks []task, isSuspect bool) []task {
 	tasks = slices.DeleteFunc(slices.Clone(tasks), func(t task) bool { return !t.IsSampled })
 	nodesOf := map[string]int{}
 	for _, t := range tasks {
 		nodesOf[t.Operation]++
 	}
 	for i, t := range tasks {
-		s := &sample{config: c, step: t.Step, isShared: t.node == cluster.AnyNode}
+		s := &sample{config: c, step: t.Step, isShared: t.node == cluster.AnyNode, isSuspect: isSuspect}
 		s.cleanSize = max(minCleanSize, sampleSize/len(tasks))
 		s.cleanTime = maxCleanTime / time.Duration(len(nodesOf))
 		if c.Traits.Sharded {
@@ -51,19 +51,20 @@ type sample struct {
 	config    *Config
 	step      load.Step
 	isShared  bool
+	isSuspect bool
 	cleanSize int
 	cleanTime time.Duration
 	hasFailed bool // in any attempt
 }
 
-// take fails if too many requests do. Refusals do not count, and one that says to slow down ends the sample.
+// take fails if too many requests do. Refusals do not count.
 func (s *sample) take(ctx context.Context, node int) load.Attempt {
 	began := s.config.Elapsed()
 	var sent, failures int
 	var problem string
 	var isServed bool
 	for failures <= maxFailures && !s.isComplete(sent, s.config.Elapsed()-began) && ctx.Err() == nil {
-		r := attempt(ctx, s.config, s.step, node)
+		r := s.send(ctx, node)
 		sent++
 		isWrongNode := r.outcome == redirected || r.outcome == refused && s.isShared && isReplica(s.config, node)
 		switch {
@@ -91,9 +92,21 @@ func (s *sample) take(ctx context.Context, node int) load.Attempt {
 	return FromError(nil)
 }
 
+// send waits for a rate limit only if requests have failed. Otherwise the sample is not worth the time.
+func (s *sample) send(ctx context.Context, node int) result {
+	deadline := s.config.Elapsed() + s.config.Limit
+	for {
+		r := attempt(ctx, s.config, s.step, node)
+		mayWait := (s.isSuspect || s.hasFailed) && r.began < deadline
+		if r.outcome != throttled || !mayWait || !wait.Sleep(ctx, max(r.retryAfter, s.config.Interval)) {
+			return r
+		}
+	}
+}
+
 func (s *sample) isComplete(sent int, took time.Duration) bool {
 	if !s.hasFailed {
-		return sent >= s.cleanSize || took >= s.cleanTime
+		return sent >= s.cleanSize || took >= s.cleanTime && !s.isSuspect
 	}
 	return sent >= max(sampleSize, s.cleanSize)
 }

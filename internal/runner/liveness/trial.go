@@ -21,7 +21,8 @@ type trial struct {
 	nodes []int // to try in turn
 	wait  history.LivenessWait
 
-	hasFailed   bool
+	hasProblem  bool // other than that of a node that does not lead
+	hasFailed   bool // other than by a refusal
 	refusals    int
 	retryAfter  time.Duration // the longest so far
 	releaseLoad func()        // nil unless the other clients wait
@@ -153,14 +154,15 @@ func (t *trial) isOverdue(at time.Duration) bool {
 
 func (t *trial) addFailure(r result) {
 	isByDesign := r.outcome == redirected || !t.step.IsRead && isReplica(t.check.config, r.node)
-	if !isByDesign || !t.hasFailed {
+	if !isByDesign || !t.hasProblem {
 		t.wait.Error = r.problem
 		t.wait.Slow = t.step.IsPatient && r.ended-r.began >= minTimeout
 		if t.wait.Node == cluster.AnyNode {
 			t.wait.Error = t.check.config.Nodes[r.node].Roles.Label(r.node) + ": " + r.problem
 		}
 	}
-	t.hasFailed = t.hasFailed || !isByDesign
+	t.hasProblem = t.hasProblem || !isByDesign
+	t.hasFailed = t.hasFailed || !isByDesign && r.outcome == failed
 	t.wait.Until = max(t.wait.Until, r.began)
 	switch {
 	case r.outcome == redirected && t.wait.Node != cluster.AnyNode: // clients would look for the leader too
