@@ -1,0 +1,157 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Exit statuses of chaosctl.
+const (
+	passed       = 0
+	failed       = 1
+	inconclusive = 3
+)
+
+// truth sums up the records of all nodes.
+type truth struct {
+	outage time.Duration // the longest one that the defect caused
+	habits map[habit]bool
+	tested map[string]bool // for each promise, whether an event occurred that could have broken it
+}
+
+// result is the exit status of a campaign, and the record of its cycle.
+type result struct {
+	status     int
+	Guarantees map[string]string
+	Findings   []finding
+}
+
+type finding struct {
+	Checker, Verdict, Reason string
+	Gating                   bool
+}
+
+func promises() []string { return []string{"durable", "synced", "converges", "failover"} }
+
+func readLines[T any](path string) ([]T, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	var values []T
+	for line := range bytes.Lines(wholeLines(text)) {
+		var value T
+		if err := json.Unmarshal(line, &value); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		values = append(values, value)
+	}
+	return values, nil
+}
+
+func readTruth(s shape, dir string) (truth, error) {
+	t := truth{habits: map[habit]bool{}, tested: map[string]bool{}}
+	for node := range s.roles {
+		events, err := readLines[event](recordPath(dir, node))
+		if err != nil {
+			return t, err
+		}
+		for _, e := range events {
+			t.add(s, node, e)
+		}
+	}
+	return t, nil
+}
+
+func (t *truth) add(s shape, node int, e event) {
+	t.outage = max(t.outage, e.Outage)
+	if e.Habit != "" {
+		t.habits[e.Habit] = true
+	}
+	// The rows of a replica can also be read back from its peers.
+	if e.ReadBack || e.Restarted && s.topology == replicated {
+		t.tested["durable"] = true
+	}
+	if e.LostPower {
+		t.tested["synced"] = true
+	}
+	if e.Copied {
+		t.tested["converges"] = true
+	}
+	// A restart can be too quick for the heartbeats of the others.
+	wasReplaced := e.Restarted && s.roles[node].serves() && (node == 0 || !s.hasLeader)
+	brokeFailover := e.Outage > 0 && s.fault.role.serves()
+	if e.TookOver || wasReplaced || brokeFailover {
+		t.tested["failover"] = true
+	}
+}
+
+func (t truth) mustFail() bool { return t.outage >= clearOutage }
+func (t truth) mustPass() bool { return t.outage <= recoveryLimit/3 }
+
+// contradictions lists the statements of a result that the records refute.
+func (t truth) contradictions(r result) []string {
+	var found []string
+	switch {
+	case r.status == passed && t.mustFail():
+		found = append(found, fmt.Sprintf("false pass: the service recorded an outage of %s", t.outage))
+	case r.status == failed && t.mustPass():
+		found = append(found, "false failure: the service recorded no outage")
+	case r.status != passed && r.status != failed && r.status != inconclusive:
+		found = append(found, fmt.Sprintf("exit status %d is no verdict", r.status))
+	}
+	for _, f := range r.Findings {
+		if f.Gating && f.Verdict == "fail" && f.Checker != "recovery_time" {
+			found = append(found, fmt.Sprintf("false finding: %s failed, but only availability can be broken", f.Checker))
+		}
+	}
+	for _, promise := range promises() {
+		if r.Guarantees[promise] == "exercised" && !t.tested[promise] {
+			found = append(found, fmt.Sprintf("false claim: the service recorded no event that tests %s", promise))
+		}
+	}
+	return found
+}
+
+// unlisted returns a message for each promise of a shape that the result lists neither as tested nor as untested.
+func (r result) unlisted(s shape) []string {
+	isPromised := map[string]bool{"durable": s.kind != queue, "synced": s.isSynced, "converges": s.kind == store, "failover": s.hasFailover}
+	var found []string
+	for _, promise := range promises() {
+		if isPromised[promise] && r.Guarantees[promise] == "" {
+			found = append(found, "unlisted promise: "+promise)
+		}
+	}
+	return found
+}
+
+func (r result) reasons() []string {
+	var reasons []string
+	for _, f := range r.Findings {
+		if f.Gating && f.Verdict != "pass" {
+			reasons = append(reasons, fmt.Sprintf("%s (%s): %s", f.Checker, f.Verdict, f.Reason))
+		}
+	}
+	return reasons
+}
+
+func TestRecordsRefuteWrongResults(t *testing.T) {
+	broken := truth{outage: clearOutage}
+	lostWrite := finding{Checker: "acked_lost", Verdict: "fail", Gating: true}
+	for want, found := range map[string][]string{
+		"false pass":    broken.contradictions(result{status: passed}),
+		"false failure": truth{}.contradictions(result{status: failed}),
+		"exit status 2": truth{}.contradictions(result{status: 2}),
+		"false finding": broken.contradictions(result{status: failed, Findings: []finding{lostWrite}}),
+		"false claim":   truth{}.contradictions(result{Guarantees: map[string]string{"synced": "exercised"}}),
+	} {
+		if len(found) != 1 || !strings.HasPrefix(found[0], want) {
+			t.Errorf("contradictions %q, want only %q", found, want)
+		}
+	}
+}
