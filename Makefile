@@ -135,7 +135,7 @@ export GORACE := atexit_sleep_ms=0
 SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history metrics/internal/edn reports/site \
 	server/internal/chatexport server/internal/fulltext server/internal/merge server/internal/replication/simulation test/arch test/contract \
 	test/simservice test/benchpeers faults/internal/vdso internal/tools/conformance
-END_TO_END := test/e2e test/deploy test/compat
+END_TO_END := test/e2e test/deploy test/compat test/drawnservice
 
 # lint includes go vet, which go test would run again for each set of flags.
 NO_VET := -vet=off
@@ -278,6 +278,13 @@ JUDGE := -seeds 200000
 .PHONY: test-judge
 test-judge: ## compare the verdicts of 200,000 simulated services with the truth
 	@GOGC=800 CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./test/simservice -count 1 -v -timeout 24h $(JUDGE)
+
+# make test runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
+LIVENESS := -seeds 150
+
+.PHONY: test-liveness
+test-liveness: deps ## compare the verdicts on 150 real services, drawn from seeds, with their own records
+	@CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./test/drawnservice -count 1 -v $(TIMEOUT) $(LIVENESS)
 
 # Fuzz longer with: make fuzz FUZZTIME=10m. Minimizing is limited, because it can take a minute per input.
 # Go's fuzzer sometimes reports the end of its time as a failure (context deadline exceeded), so that case is retried.

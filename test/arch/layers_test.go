@@ -116,7 +116,7 @@ func restrictions() []restriction {
 			only:   append(basics(), inServer("/service", "/memory", "/jsontext", "/access", "/openapi", "/chatexport")...),
 			reason: "features reach the store through the service",
 		},
-		{of: packages{"test/tinyserver"}, reason: "it is an independent implementation"},
+		{of: packages{"test/tinyserver", "test/drawnservice"}, reason: "it is an independent implementation"},
 		{of: packages{"test/simservice"}, only: packages{"metrics/history"}, reason: "it must share no mistake with the checkers"},
 	}
 }
