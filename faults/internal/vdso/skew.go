@@ -232,9 +232,16 @@ func (m image) checkIdle(pid int, entries []int) error {
 		if err != nil {
 			return fmt.Errorf("read the program counter of thread %s: %w", thread.Name(), err)
 		}
-		for _, entry := range entries {
-			if into := counter - m.address - int64(entry); into > 0 && into < jumpSize {
-				return ErrBusy
+		stackPointer, _ := strconv.ParseInt(fields[len(fields)-2], 0, 64) // with 0, no stack is found
+		resumed, err := resumeAddresses(pid, thread.Name(), stackPointer)
+		if err != nil {
+			return err
+		}
+		for _, address := range append(resumed, counter) {
+			for _, entry := range entries {
+				if into := address - m.address - int64(entry); into > 0 && into < jumpSize {
+					return ErrBusy
+				}
 			}
 		}
 	}

@@ -226,3 +226,18 @@ func TestManyChangesDoNotCrashTheProcess(t *testing.T) {
 		})
 	}
 }
+
+func TestAThreadInASignalHandlerMayBeInTheWay(t *testing.T) {
+	cmd := exec.Command(build(t, "interrupted", "gcc", "testdata/interrupted.c"))
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer cmd.Wait()
+	defer cmd.Process.Kill()
+	if _, err := syscall.Wait4(cmd.Process.Pid, nil, syscall.WUNTRACED, nil); err != nil {
+		t.Fatal(err)
+	}
+	if err := vdso.Apply([]int{cmd.Process.Pid}, vdso.Skew{Offset: time.Hour}); !errors.Is(err, vdso.ErrBusy) {
+		t.Errorf("got %v, want ErrBusy", err)
+	}
+}
