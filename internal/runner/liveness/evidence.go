@@ -18,7 +18,7 @@ type evidence struct {
 	isServed    map[string]bool
 	problems    map[string]string // of required operations
 	waits       []history.LivenessWait
-	servedAt    time.Duration
+	servedAt    []time.Duration
 	hasRelapsed bool
 }
 
@@ -33,7 +33,7 @@ func (e *evidence) addResult(step load.Step, r result) {
 	switch {
 	case r.outcome == served:
 		e.isServed[step.Operation] = true
-		e.servedAt = max(e.servedAt, r.ended)
+		e.servedAt = append(e.servedAt, r.ended)
 	case r.outcome == skipped || !step.IsRequired:
 	case r.outcome != redirected || e.problems[step.Operation] == "":
 		e.problems[step.Operation] = r.problem
@@ -59,10 +59,10 @@ func (e *evidence) hasRelapse() bool {
 	return e.hasRelapsed
 }
 
-func (e *evidence) lastSuccess() time.Duration {
+func (e *evidence) successes() []time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.servedAt
+	return slices.Clone(e.servedAt)
 }
 
 func (e *evidence) hasOpenWait() bool {

@@ -23,6 +23,7 @@ type trial struct {
 
 	hasProblem  bool // other than that of a node that does not lead
 	hasFailed   bool // other than by a refusal
+	isRefused   bool // the last failure was a refusal
 	refusals    int
 	retryAfter  time.Duration // the longest so far
 	releaseLoad func()        // nil unless the other clients wait
@@ -63,6 +64,7 @@ func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
 		case <-ctx.Done():
 			return result{}, false
 		case <-next:
+			t.renew()
 			if t.hasHadItsTime() {
 				return result{}, false
 			}
@@ -164,6 +166,7 @@ func (t *trial) addFailure(r result) {
 	t.hasProblem = t.hasProblem || !isByDesign
 	t.hasFailed = t.hasFailed || !isByDesign && r.outcome == failed
 	t.wait.Until = max(t.wait.Until, r.began)
+	t.isRefused = t.isRefused && isByDesign
 	switch {
 	case r.outcome == redirected && t.wait.Node != cluster.AnyNode: // clients would look for the leader too
 		t.wait.Node = cluster.AnyNode
@@ -173,13 +176,11 @@ func (t *trial) addFailure(r result) {
 	}
 }
 
-// yieldToLimiter keeps the harness from using up the allowance that the step waits for. The other clients pause, and the limit counts
-// from the last success of the check.
+// yieldToLimiter keeps the harness from using up the allowance that the step waits for: the other clients pause.
 func (t *trial) yieldToLimiter(r result) {
 	t.refusals++
-	if success := t.check.evidence.lastSuccess(); !t.isOverdue(success) {
-		t.wait.From = max(t.wait.From, success)
-	}
+	t.isRefused = true
+	t.renew()
 	if t.isOverdue(r.began) {
 		return
 	}
@@ -193,6 +194,18 @@ func (t *trial) yieldToLimiter(r result) {
 		t.releaseLoad = t.check.config.Clients.HoldAll()
 		if r.outcome == throttled {
 			t.wait.From = r.ended
+		}
+	}
+}
+
+// renew restarts the limit of a refused step with each success of the check, which may have taken its allowance.
+func (t *trial) renew() {
+	if !t.isRefused {
+		return
+	}
+	for _, success := range t.check.evidence.successes() {
+		if !t.isOverdue(success) {
+			t.wait.From = max(t.wait.From, success)
 		}
 	}
 }
