@@ -145,8 +145,13 @@ func (t *trial) hasLostToOthers(r result) bool {
 	if !isRefusal || t.check.view.Occasion != load.DuringLoad || t.isOverdue(r.began) {
 		return false
 	}
+	return t.hasServedOthers(r.node)
+}
+
+// hasServedOthers reports whether one of some nodes has acknowledged a change of the history during the trial.
+func (t *trial) hasServedOthers(nodes ...int) bool {
 	return slices.ContainsFunc(t.check.config.Clients.Ended(t.wait.Attempts[0]), func(op history.Operation) bool {
-		return op.Node == r.node && op.Kind != history.Read && op.Outcome == history.OK && op.Invoked >= t.wait.From
+		return slices.Contains(nodes, op.Node) && op.Kind != history.Read && op.Outcome == history.OK && op.Invoked >= t.wait.From
 	})
 }
 
@@ -188,8 +193,9 @@ func (t *trial) yieldToLimiter(r result) {
 		t.wait.Allowance += r.retryAfter - t.retryAfter
 		t.retryAfter = r.retryAfter
 	}
-	// A node without a leader refuses too, and the workload must go on to expose the writes that an election loses.
-	mayHold := t.check.view.Occasion != load.DuringLoad || r.outcome == throttled && t.refusals > 1
+	// A cluster without a leader refuses too, and the workload must go on to expose the writes that an election loses.
+	mayBeLimiter := r.outcome == throttled || t.hasServedOthers(t.check.period.owing...)
+	mayHold := t.check.view.Occasion != load.DuringLoad || mayBeLimiter && t.refusals > 1
 	if mayHold && t.releaseLoad == nil {
 		t.releaseLoad = t.check.config.Clients.HoldAll()
 		if r.outcome == throttled {
