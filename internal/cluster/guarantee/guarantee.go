@@ -77,6 +77,17 @@ func Of(g history.Guarantees) []string {
 	return names
 }
 
+// Flag returns the value of --guarantees that selects exactly these guarantees.
+func Flag(g history.Guarantees) string {
+	switch g {
+	case history.Guarantees{ManualFailover: true}:
+		return "none"
+	case history.Guarantees{}:
+		return "failover"
+	}
+	return strings.Join(Of(g), ",")
+}
+
 // Normalize returns a key with hyphens in place of underscores.
 func Normalize(key string) string { return strings.ReplaceAll(key, "_", "-") }
 
@@ -164,7 +175,7 @@ func (s *Statement) Apply(defaults history.Guarantees) history.Guarantees {
 func Parse(elements []string) (*Statement, error) {
 	s := &Statement{}
 	if slices.Equal(elements, []string{"none"}) {
-		return s, nil
+		elements = []string{"manual-failover"}
 	}
 	for _, element := range elements {
 		key, value, hasValue := strings.Cut(strings.TrimSpace(element), "=")

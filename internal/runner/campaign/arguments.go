@@ -108,7 +108,7 @@ func (l *commandLine) addSettings(c, d runner.Campaign) {
 	set(l, "bin", &l.Program, cmp.Or(c.Upgrade.From, c.Binary), d.Binary)
 	set(l, "bin-next", &l.NextProgram, cmp.Or(c.Upgrade.To, c.NextBinary), "")
 	if c.Guarantees != d.Guarantees {
-		words := cmp.Or(strings.Join(guarantee.Of(c.Guarantees), ","), "none")
+		words := guarantee.Flag(c.Guarantees)
 		l.Guarantees = strings.Split(words, ",")
 		l.add("guarantees", words)
 	}

@@ -39,7 +39,7 @@ func TestFaultThatNeedsAPromise(t *testing.T) {
 func TestGuaranteesFlag(t *testing.T) {
 	t.Parallel()
 	for flag, want := range map[string]string{
-		"none":                                "[]",
+		"none":                                "[manual-failover]",
 		"durable,stale_reads,synced,failover": "[durable stale-reads]",
 		"converges=false,synced=false":        "[durable catches-up unsynced]",
 		"durable,consistency=linearizable":    "[durable linearizable]",
