@@ -19,6 +19,7 @@ create)
 inspect) echo "[{\"Id\": \"$id\", \"Name\": \"/$name\"}]" ;;
 start)
 	grep -q . "$group/cgroup.procs" && exit
+	# shellcheck disable=SC2016 # the inner shell expands them
 	setsid -f env -i PATH="$PATH" sh -ec 'echo $$ >"$0"; exec "$@"' "$group/cgroup.procs" ip netns exec "$name" \
 		@BIN@/chaosctl example-store "$(address 0):8080" "$name" "$(address 1):8080,$(address 2):8080" </dev/null >>"$name.log" 2>&1
 	until grep -q . "$group/cgroup.procs"; do sleep 0.01; done
