@@ -41,7 +41,7 @@ func recoveryTime(m *model.Model) metrics.Finding {
 		f = inconclusive(gating, "%s could not be read when the nodes had to agree", m.Roles.Labels(unread))
 	}
 	if u := model.OnlyDeclined(m); u != nil {
-		f = inconclusive(gating, "the application declined every operation after the faults, such as %s: %s", clean(u.Operation, maxName), clean(u.Error, maxError))
+		f = inconclusive(gating, "the application declined every change after the faults, such as %s: %s", clean(u.Operation, maxName), clean(u.Error, maxError))
 	}
 	if limit > 0 {
 		f = judgeWaits(m, slices.Concat(restarts, agreements, model.Outages(m)), f)

@@ -3,10 +3,8 @@ package workload
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
@@ -45,7 +43,7 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 		steps = []load.Step{renew}
 	}
 	if c.rows.prober.CanRead && c.offers(readName) {
-		steps = append(steps, load.Step{Operation: readName, Try: c.readOld(), IsRead: true, IsSampled: true, IsRequired: c.requires(readRow)})
+		steps = append(steps, load.Step{Operation: readName, Try: newOldRows(c.rows, c.spare).read, IsRead: true, IsSampled: true, IsRequired: c.requires(readRow)})
 	}
 	steps = append(steps, load.Step{Operation: overwriteName, Try: c.spare.overwrite, IsSampled: true})
 	if c.rows.prober.CanSwap {
@@ -74,35 +72,6 @@ func (c *rowChecks) requires(a action) bool {
 	return isDescribed || c.rows.plan.has(a)
 }
 
-// readOld reads the workload's rows, or a spare row while there is none. A node stays with a row until it has served it.
-func (c *rowChecks) readOld() func(context.Context, int) load.Attempt {
-	var ids []string
-	for _, key := range c.rows.created {
-		if id := c.rows.known[key].id; id != "" {
-			ids = append(ids, id)
-		}
-	}
-	const stride = 7919 // a prime, so that a sample spreads over old and new rows
-	served := make([]atomic.Int64, len(c.rows.env.Nodes))
-	return func(ctx context.Context, node int) load.Attempt {
-		if len(ids) == 0 {
-			return c.spare.with(node, func(row spareRow) cluster.WriteResult { return c.read(ctx, node, row.id) })
-		}
-		result := c.read(ctx, node, ids[(node+stride*int(served[node].Load()))%len(ids)])
-		if result.Outcome == cluster.Acknowledged {
-			served[node].Add(1)
-		}
-		return load.Attempt{WriteResult: result}
-	}
-}
-
-func (c *rowChecks) read(ctx context.Context, node int, id string) cluster.WriteResult {
-	if _, _, err := c.rows.system.(cluster.RowReader).Read(ctx, c.rows.env.Nodes[node], id); err != nil {
-		return cluster.WriteResult{Err: fmt.Errorf("%s: %w", id, err)}
-	}
-	return cluster.WriteResult{Outcome: cluster.Acknowledged}
-}
-
 // retry changes the key of a planned operation only after the final read. That of a failed probe has no acknowledged value to hide.
 func (c *rowChecks) retry(check load.Check, failed history.Operation) (load.Step, bool) {
 	r := c.rows
@@ -112,7 +81,8 @@ func (c *rowChecks) retry(check load.Check, failed history.Operation) (load.Step
 		step.Operation = readName
 		step.IsRead = true
 		step.Try = func(ctx context.Context, node int) load.Attempt {
-			return load.Attempt{WriteResult: c.read(ctx, node, failed.ID)}
+			_, err := readOne(ctx, r, node, failed.ID)
+			return load.Attempt{WriteResult: resultOf(err)}
 		}
 		return step, r.prober.CanRead && failed.ID != ""
 	case check.Occasion != load.AfterRead:

@@ -251,3 +251,21 @@ func TestNotFoundIsNoResponseToAWrite(t *testing.T) {
 		f.run().wantOutage("status 404")
 	})
 }
+
+// blindReads finds no single key.
+type blindReads struct {
+	*fakelab.Store
+	isBroken *atomic.Bool
+}
+
+func (b blindReads) Read(ctx context.Context, n cluster.NodeConfig, id string) (cluster.Row, bool, error) {
+	row, found, err := b.Store.Read(ctx, n, id)
+	return row, found && !b.isBroken.Load(), err
+}
+
+func TestAListedRowMustBeFound(t *testing.T) {
+	simulate(t, "kill(node=1)", func(_ *testing.T, f *fixture) {
+		f.Server = blindReads{f.store, f.hasRestarted()}
+		f.run().wantOutage("did not serve read", "although the node lists it")
+	})
+}

@@ -54,6 +54,8 @@ func attempt(ctx context.Context, c *Config, step load.Step, node int) result {
 	case isThrottled || a.Code == http.StatusTooManyRequests:
 		r.outcome = throttled
 		r.retryAfter = retryAfter
+	case a.Code == http.StatusRequestTimeout:
+		r.outcome = failed
 	case a.NotLeader:
 		r.outcome = redirected
 	case a.IsDeclined && (step.IsRead || !isReplica(c, node)): // a replica declines every change

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -128,11 +129,22 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 	return wait, true
 }
 
-// OnlyDeclined returns one of the operations of an application that has declined all of them since its last fault, or nil.
+// OnlyDeclined returns one of the operations of an application that has declined all changes since its last fault, or nil. A
+// shop that has sold out still serves if it serves reads. One that no longer knows the client or the path does not.
 func OnlyDeclined(m *Model) *history.Unserved {
 	since := m.UndisturbedFrom(history.Unbounded)
-	isServed := func(op history.Operation) bool { return op.Outcome == history.OK && op.Returned >= since }
-	if slices.ContainsFunc(m.Operations, isServed) {
+	var hasChanged, hasRead, isLockedOut bool
+	for i := range m.Operations {
+		switch op := &m.Operations[i]; {
+		case op.Returned < since:
+		case op.Outcome == history.OK:
+			hasChanged = hasChanged || op.Kind != history.Read
+			hasRead = hasRead || op.Kind == history.Read
+		case op.Kind != history.Read:
+			isLockedOut = isLockedOut || op.Code == http.StatusUnauthorized || op.Code == http.StatusNotFound
+		}
+	}
+	if hasChanged || hasRead && !isLockedOut {
 		return nil
 	}
 	for _, check := range m.Liveness {

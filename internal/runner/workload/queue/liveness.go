@@ -3,6 +3,8 @@ package queue
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"chaosctl/cluster"
@@ -17,12 +19,14 @@ type queueChecker struct {
 	workload  *workload
 	check     load.Check
 	confirmed int64 // when the check began
+	begun     int64 // the same
+	closeOnce sync.Once
 	mayBeFull atomic.Bool
 	turns     atomic.Int64
 }
 
 func queueChecklist(w *workload, check load.Check) load.Checklist {
-	c := &queueChecker{workload: w, check: check, confirmed: w.confirmed.Load()}
+	c := &queueChecker{workload: w, check: check, confirmed: w.confirmed.Load(), begun: w.begun.Load()}
 	enqueue := load.Step{Operation: "enqueue", Try: c.enqueue, IsProven: true, IsSampled: true}
 	dequeue := load.Step{Operation: "dequeue", Try: c.dequeue, IsProven: true, IsRead: true, Allowance: w.queue.RedeliveryTimeout()}
 	if check.Occasion == load.BeforeLoad {
@@ -45,12 +49,16 @@ func (c *queueChecker) enqueue(ctx context.Context, node int) load.Attempt {
 	return a
 }
 
-// dequeue succeeds with a message whose acknowledgement is confirmed. Another consumer may take the message, or own its partition.
-// So an empty queue counts too, if some message has made its way during the check.
+// dequeue succeeds with a message whose acknowledgement is confirmed. The workload's consumers may take every message. So beside
+// them, an empty queue counts too, if some message has made its way during the check.
 func (c *queueChecker) dequeue(ctx context.Context, node int) load.Attempt {
 	event, a := c.take(ctx, node)
-	if event != history.DequeueEmpty || c.workload.confirmed.Load() > c.confirmed {
+	hasRivals := c.check.Occasion == load.DuringLoad || c.workload.begun.Load() > c.begun
+	if event != history.DequeueEmpty || hasRivals && c.workload.confirmed.Load() > c.confirmed {
 		return a
+	}
+	if q, ok := c.workload.queue.(interface{ CloseConsumers() }); ok && !hasRivals {
+		c.closeOnce.Do(q.CloseConsumers) // an idle member of a consumer group would keep its partitions
 	}
 	nodes := load.Env{Nodes: c.workload.Nodes, Serving: c.workload.Serving}.Remaining()
 	if c.check.Probe(ctx, node).Outcome != cluster.Acknowledged {
@@ -76,6 +84,17 @@ func (c *queueChecker) take(ctx context.Context, node int) (history.QueueEventTy
 	return d.event.Type, a
 }
 
+// dequeueWarmUp finds out whether a node delivers at all. A standby may always find the queue empty.
 func (c *queueChecker) dequeueWarmUp(ctx context.Context, node int) load.Attempt {
-	return load.Attempt{WriteResult: c.workload.tryConsumer(ctx, c.workload.Nodes[node], c.check.Namespace)}
+	w := c.workload
+	queue := c.check.Namespace
+	w.queue.Enqueue(ctx, w.Nodes[node], queue, fmt.Sprintf("%s/liveness-%d", queue, c.turns.Add(1)), nil)
+	d := w.queue.Dequeue(ctx, w.Nodes[node], queue)
+	switch {
+	case d.Outcome != cluster.Acknowledged:
+		return load.Attempt{WriteResult: d.WriteResult}
+	case !d.Found:
+		return load.Attempt{WriteResult: cluster.WriteResult{Err: errNotDelivered}}
+	}
+	return load.Attempt{WriteResult: d.Ack(ctx)}
 }

@@ -28,6 +28,7 @@ type workload struct {
 	plan
 	queue     cluster.Queue
 	markers   markerSender
+	begun     atomic.Int64 // planned operations
 	confirmed atomic.Int64 // acknowledgements of consumers
 
 	mu       sync.Mutex      // guards the fields below
@@ -51,6 +52,7 @@ func newWorkload(env load.Env) (load.Workload, error) {
 }
 
 func (w *workload) begin(call load.Call) load.Request {
+	w.begun.Add(1)
 	if w.isDequeue(call.Index) {
 		return w.dequeue(w.abandons(call.Index))
 	}
@@ -146,12 +148,7 @@ func (w *workload) warmUp(ctx context.Context, n cluster.NodeConfig, namespace s
 	if r := w.queue.Enqueue(ctx, n, namespace, fmt.Sprintf("%s/%d", namespace, try), nil); r.Outcome != cluster.Acknowledged {
 		return r
 	}
-	return w.tryConsumer(ctx, n, namespace)
-}
-
-// tryConsumer consumes a message outside the history. It accepts an empty queue.
-func (w *workload) tryConsumer(ctx context.Context, n cluster.NodeConfig, queue string) cluster.WriteResult {
-	d := w.queue.Dequeue(ctx, n, queue)
+	d := w.queue.Dequeue(ctx, n, namespace)
 	if d.Outcome == cluster.Acknowledged && d.Found {
 		return d.Ack(ctx)
 	}
