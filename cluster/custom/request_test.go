@@ -74,6 +74,7 @@ func TestIgnoredPartsGetAWarning(t *testing.T) {
 		"delete: {command: x, not_found: [404]}":                    "404 is ignored",
 		"delete: {request: DELETE /, result: undefined}":            "delete.result: it is ignored",
 		"delete: {request: DELETE /, headers: {content-length: 1}}": "content-length: it is ignored",
+		"actions: {a: {command: x, timeout: 9s}}":                   "schedule it as a(for=9s)",
 		"delete: DELETE /{{.Value}}":                                "{{.Value}} has no value under delete",
 		"invariants: {i: {request: 'GET /{{.Page}}', result: .a}}":  "{{.Page}} has no value under invariants",
 		"operations: {a: PUT /, b: {request: GET /, retries: 1}}":   "operations.b.retries: it is ignored",

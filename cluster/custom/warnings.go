@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/faults/fault"
 )
 
 // Warnings returns the parts of a description or fault file that are accepted but have no effect, each with its line and column.
@@ -32,7 +33,24 @@ func Warnings(text string) []error {
 	warnOfUnusedValues(m, r.leave)
 	warnOfUnusedValues(m, r.join)
 	warnOfUnusedRetries(m, r.operations)
+	warnOfTimeoutsBeyondTheHeal(m, r.faults, r.actions)
 	return m.sorted()
+}
+
+// actionGrace is how long the runner waits for the first result of an action, beyond its parameter for.
+const actionGrace = 3 * time.Second
+
+func warnOfTimeoutsBeyondTheHeal(m *mistakes, faults map[string]faultRequests, actions map[string]*request.Request) {
+	for _, f := range faults {
+		if f.evidence.Spec().Timeout > fault.HealTimeout {
+			m.add(f.evidence.Path()+".timeout", "after the heal it is cut to %v, in which every fault has to heal", fault.HealTimeout)
+		}
+	}
+	for name, action := range actions {
+		if timeout := action.Spec().Timeout; timeout > actionGrace {
+			m.add(action.Path()+".timeout", "an action is stopped %v after its planned end: schedule it as %s(for=%v)", actionGrace, name, timeout)
+		}
+	}
 }
 
 func warnOfCutTimeouts(m *mistakes, start startRequests, limit time.Duration) {

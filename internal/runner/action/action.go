@@ -71,7 +71,7 @@ func (i injector) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 		Run: func(ctx context.Context, cmd *exec.Cmd) error { return t.Run(ctx, n.Number, cmd) },
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	r := &runs{cancel: cancel, hasResult: make(chan struct{}), done: make(chan struct{}), lastErr: errors.New("it has not finished in time")}
+	r := &runs{cancel: cancel, hasResult: make(chan struct{}), done: make(chan struct{}), lastErr: errors.New("it has not finished in time: give it more with its parameter for")}
 	go func() {
 		defer close(r.done)
 		for more := true; more; more = i.repeats && wait.Sleep(ctx, cmp.Or(i.action.Interval, defaultInterval)) {

@@ -39,7 +39,7 @@ func TestWindows(t *testing.T) {
 		{"a", func(context.Context) error { close(exited); return errors.New("reset") }, 0, ""},
 		{"a(for=1s)", func(context.Context) error { return errors.New("refused") }, 0, "refused"},
 		{"a", func(context.Context) error { panic("bug") }, 0, "it panicked: bug"},
-		{"a", func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, 0, "it has not finished in time"},
+		{"a", func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, 0, "it has not finished in time: give it more with its parameter for"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			exited = make(chan struct{})
