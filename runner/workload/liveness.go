@@ -43,33 +43,28 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 		steps = []load.Step{renew}
 	}
 	if c.rows.prober.CanRead && c.offers(readName) {
-		steps = append(steps, load.Step{Operation: readName, Try: newOldRows(c.rows, c.spare).read, IsRead: true, IsSampled: true, IsRequired: c.requires(readRow)})
+		steps = append(steps, load.Step{Operation: readName, Try: newOldRows(c.rows, c.spare).read, IsRead: true, IsSampled: true, IsRequired: isDescribed})
 	}
 	steps = append(steps, load.Step{Operation: overwriteName, Try: c.spare.overwrite, IsSampled: true})
 	if c.rows.prober.CanSwap {
-		steps = append(steps, load.Step{Operation: "swap", Try: c.spare.swap, MayMiss: true, IsRequired: c.requires(swap)})
+		steps = append(steps, load.Step{Operation: "swap", Try: c.spare.swap, MayMiss: true, IsRequired: isDescribed})
 	}
 	if c.rows.hasFields {
-		steps = append(steps, load.Step{Operation: "update", Try: c.spare.update, MayMiss: true, IsRequired: c.requires(update)})
+		steps = append(steps, load.Step{Operation: "update", Try: c.spare.update, MayMiss: true, IsRequired: isDescribed})
 	}
 	if c.offers(deleteName) {
-		steps = append(steps, load.Step{Operation: deleteName, Try: c.spare.delete, MayMiss: true, IsRequired: c.requires(remove)}, renew)
+		steps = append(steps, load.Step{Operation: deleteName, Try: c.spare.delete, MayMiss: true, IsRequired: isDescribed}, renew)
 	}
 	return load.Checklist{Steps: steps, Retry: func(failed history.Operation) (load.Step, bool) { return c.retry(check, failed) }}
 }
 
-// described is an adapter that knows which operations its description has.
+// described is an adapter that knows which operations its description has. Only those are required, because the methods of
+// an adapter in Go may be stubs.
 type described interface{ Offers(operation string) bool }
 
 func (c *rowChecks) offers(operation string) bool {
 	system, isDescribed := c.rows.system.(described)
 	return !isDescribed || system.Offers(operation)
-}
-
-// requires spares an adapter in Go the methods that its workload never calls. They may be stubs.
-func (c *rowChecks) requires(a action) bool {
-	_, isDescribed := c.rows.system.(described)
-	return isDescribed || c.rows.plan.has(a)
 }
 
 // retry changes the key of a planned operation only after the final read. That of a failed probe has no acknowledged value to hide.

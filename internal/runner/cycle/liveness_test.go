@@ -87,13 +87,22 @@ func (b brokenDeletes) Delete(ctx context.Context, n cluster.NodeConfig, d clust
 	return b.Store.Delete(ctx, n, d)
 }
 
+// describedDeletes claims to offer its broken operation.
+type describedDeletes struct{ brokenDeletes }
+
+func (describedDeletes) Offers(string) bool { return true }
+
 func TestAnOperationThatNeverWorks(t *testing.T) {
-	for workload, want := range map[string]metrics.Verdict{"inserts": metrics.Pass, "deletes": metrics.Inconclusive} {
-		simulate(t, "kill(node=1) with(workload="+workload+")", func(t *testing.T, f *fixture) {
-			f.Server = brokenDeletes{f.store, func() bool { return true }}
+	for isDescribed, want := range map[bool]metrics.Verdict{false: metrics.Pass, true: metrics.Inconclusive} {
+		simulate(t, "kill(node=1)", func(t *testing.T, f *fixture) {
+			broken := brokenDeletes{f.store, func() bool { return true }}
+			f.Server = broken
+			if isDescribed {
+				f.Server = describedDeletes{broken}
+			}
 			s := metrics.Summarize(metrics.CampaignInfo{Planned: 1}, []metrics.Record{f.run().Record})
 			if s.Verdict != want {
-				t.Errorf("%s: the campaign is %v, want %v: %q", workload, s.Verdict, want, s.Reasons)
+				t.Errorf("described %v: the campaign is %v, want %v: %q", isDescribed, s.Verdict, want, s.Reasons)
 			}
 		})
 	}
