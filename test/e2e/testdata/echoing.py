@@ -12,6 +12,7 @@ LOGIN = os.environ["LOGIN"]
 BASIC = "Basic " + base64.b64encode(LOGIN.encode()).decode()
 ECHO = " ".join([LOGIN, quote(LOGIN), json.dumps(LOGIN), shlex.quote(LOGIN), BASIC])
 rows = {}
+failed = set()
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -19,7 +20,8 @@ class Handler(BaseHTTPRequestHandler):
         value = self.rfile.read(int(self.headers["Content-Length"])).decode()
         if self.headers["Authorization"] != BASIC or LOGIN.count("Zq9") != 3:
             return self.answer(401, "wrong login")
-        if self.path.endswith("w7"):
+        if self.path.endswith("w7") and self.path not in failed:
+            failed.add(self.path)
             print("panic:", ECHO, flush=True)
             return self.answer(500, ECHO)
         rows[self.path[1:]] = value
