@@ -90,6 +90,6 @@ func (r *faultRunner) runRound(ctx context.Context, index int, part *clients.Par
 	err := current.run(ctx)
 	r.rec.addRestarts(r.nodes.harness.TakeRestarts()...)
 	r.rec.sortRestarts()
-	windows.nameKills()
+	r.rec.withHistory(windows.nameKills) // the liveness check still reads the windows
 	return err
 }

@@ -68,11 +68,11 @@ func (r *windowRecorder) addMissed(ctx context.Context, f *scheduledFault, err e
 }
 
 // nameKills corrects the reasons of faults that found a node ended. They cannot know that another fault has done that.
-func (r *windowRecorder) nameKills() {
+func (r *windowRecorder) nameKills(h *history.History) {
 	if r.nodes.hasUnexplainedExit() {
 		return
 	}
-	windows := r.rec.history.FaultWindows
+	windows := h.FaultWindows
 	for i := range windows {
 		w := &windows[i]
 		cause := ""
