@@ -72,7 +72,7 @@ func newRows(plan Plan, system cluster.System, env load.Env) *rows {
 func (r *rows) workload() load.Workload {
 	checks := newRowChecks(r)
 	return load.Workload{
-		Begin: func(c load.Call) load.Request { return r.request(r.plan.steps[c.Index]) },
+		Begin: newOwnReads(r).begin,
 		Probe: r.probe, Liveness: checks.checklist, Recheck: checks.reread,
 		IsRead: func(index int) bool { return !r.plan.steps[index].action.isChange() },
 		WarmUp: r.warmUp, Read: (&rows{system: r.system, hasFields: r.hasFields, env: load.Env{KeepValue: r.env.KeepValue}}).read, // later cycles keep it
