@@ -209,7 +209,7 @@ func checkUpgradeCampaign(t *testing.T, old, current programs) {
 // checkRefusedDeletes finds a known defect: a node of b5d19777 cannot delete while its peers run b1b88a4.
 func checkRefusedDeletes(t *testing.T, broken, current programs) {
 	first := buildPrograms(t, checkOut(t, releases()[0].commit))
-	if out := upgradeCampaign(t, current, first, broken, failed, "1s", "5s"); !strings.Contains(out, "deletes after the restart of") {
+	if out := upgradeCampaign(t, current, first, broken, failed, "1s", "5s"); !strings.Contains(out, "did not serve delete") {
 		t.Errorf("the refused deletes are not reported:\n%s", out)
 	}
 }

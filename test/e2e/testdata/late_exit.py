@@ -25,12 +25,13 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         global lists_left
-        if lists_left == 0:
+        is_comparison = "warmup" not in self.path  # the liveness check lists the warm-up's keys
+        if is_comparison and lists_left == 0:
             if LOSES:
                 for row in SHARED.iterdir():
                     row.unlink()
             os._exit(1)
-        if lists_left:
+        if is_comparison and lists_left:
             lists_left -= 1
         self.answer({row.name: os.readlink(row) for row in SHARED.iterdir()})
 

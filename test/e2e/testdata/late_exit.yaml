@@ -4,6 +4,6 @@ node:
   ready_timeout: 60s
   init: find {{.Vars.shared}} -ignore_readdir_race -type l -delete # the rows of an earlier attempt
 write: {request: "PUT /{{.Key}}", body: "{{.Value}}"}
-read_all: {request: GET /}
+read_all: {request: "GET /{{.Prefix}}"}
 guarantees: {copies: 1, failover: true}
 defaults: {writes: 60, cycles: 1, max_recovery: 30s}
