@@ -110,6 +110,9 @@ func (s *session) Offers(operation string) bool {
 	return s.requests.delete != nil
 }
 
+// HasLedger reports whether an invariant compares the data with the changes that clients have sent.
+func (s *session) HasLedger() bool { return s.ledger.isUsed }
+
 // HasOnlyQueues reports whether the connected service has queues and cannot write keys.
 func (s *session) HasOnlyQueues() bool {
 	return s.hasQueues && s.requests.write == nil && (s.program == nil || !s.program.Offers("put"))

@@ -35,7 +35,7 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 		return c.spare.create(ctx, node, check.Namespace)
 	}}
 	steps := []load.Step{{Operation: writeName, Try: check.Probe, IsProven: true, IsSampled: true}}
-	_, isDescribed := c.rows.system.(described)
+	system, isDescribed := c.rows.system.(described)
 	if check.IsBrief && !isDescribed && c.rows.prober.Workload == Default {
 		return load.Checklist{Steps: steps}
 	}
@@ -43,16 +43,22 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 		steps = []load.Step{renew}
 	}
 	if c.rows.prober.CanRead && c.offers(readName) {
-		steps = append(steps, load.Step{Operation: readName, Try: newOldRows(c.rows, c.spare).read, IsRead: true, IsSampled: true, IsRequired: isDescribed})
+		old := newOldRows(c.rows, c.spare)
+		old.mustFind = check.Occasion == load.BeforeLoad && !isDescribed
+		steps = append(steps, load.Step{Operation: readName, Try: old.read, IsRead: true, IsSampled: true, IsRequired: isDescribed})
 	}
-	steps = append(steps, load.Step{Operation: overwriteName, Try: c.spare.overwrite, IsSampled: true})
-	if c.rows.prober.CanSwap {
+	// An invariant may rely on the workload: under inserts, every acknowledged write is still there.
+	mayChangeAll := !isDescribed || !system.HasLedger()
+	if mayChangeAll || c.rows.plan.overwrites() {
+		steps = append(steps, load.Step{Operation: overwriteName, Try: c.spare.overwrite, IsSampled: true})
+	}
+	if c.rows.prober.CanSwap && (mayChangeAll || c.rows.plan.has(swap)) {
 		steps = append(steps, load.Step{Operation: "swap", Try: c.spare.swap, MayMiss: true, IsRequired: isDescribed})
 	}
 	if c.rows.hasFields {
 		steps = append(steps, load.Step{Operation: "update", Try: c.spare.update, MayMiss: true, IsRequired: isDescribed})
 	}
-	if c.offers(deleteName) {
+	if c.offers(deleteName) && (mayChangeAll || c.rows.plan.has(remove)) {
 		steps = append(steps, load.Step{Operation: deleteName, Try: c.spare.delete, MayMiss: true, IsRequired: isDescribed}, renew)
 	}
 	return load.Checklist{Steps: steps, Retry: func(failed history.Operation) (load.Step, bool) { return c.retry(check, failed) }}
@@ -60,7 +66,10 @@ func (c *rowChecks) checklist(check load.Check) load.Checklist {
 
 // described is an adapter that knows which operations its description has. Only those are required, because the methods of
 // an adapter in Go may be stubs.
-type described interface{ Offers(operation string) bool }
+type described interface {
+	Offers(operation string) bool
+	HasLedger() bool
+}
 
 func (c *rowChecks) offers(operation string) bool {
 	system, isDescribed := c.rows.system.(described)

@@ -18,6 +18,8 @@ type oldRows struct {
 	ids    []string
 	served []atomic.Int64 // by node
 	mayLag []atomic.Bool  // by node: it may really lack rows
+
+	mustFind bool // a spare row: a server without a route for reads responds with "not found" too
 }
 
 func newOldRows(r *rows, spare *spareRows) *oldRows {
@@ -36,7 +38,10 @@ func newOldRows(r *rows, spare *spareRows) *oldRows {
 func (o *oldRows) read(ctx context.Context, node int) load.Attempt {
 	if len(o.ids) == 0 {
 		return o.spare.with(node, func(row spareRow) cluster.WriteResult {
-			_, err := readOne(ctx, o.rows, node, row.id)
+			isFound, err := readOne(ctx, o.rows, node, row.id)
+			if err == nil && !isFound && o.mustFind {
+				err = fmt.Errorf("%s: not found", row.id)
+			}
 			return resultOf(err)
 		})
 	}

@@ -118,6 +118,21 @@ func (p Plan) has(a action) bool {
 	return slices.ContainsFunc(p.steps, func(s step) bool { return s.action == a })
 }
 
+// overwrites reports whether the plan writes a key more than once.
+func (p Plan) overwrites() bool {
+	written := map[rowKey]bool{}
+	for _, s := range p.steps {
+		key := rowKey{s.namespace, s.key}
+		if s.action == create {
+			if written[key] {
+				return true
+			}
+			written[key] = true
+		}
+	}
+	return false
+}
+
 // OtherNamespaces lists the namespaces that the plan uses besides its own.
 func (p Plan) OtherNamespaces() []string {
 	var others []string

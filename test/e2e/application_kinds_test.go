@@ -24,8 +24,12 @@ class Handler(BaseHTTPRequestHandler):
         orders[key] = self.rfile.read(int(self.headers["Content-Length"])).decode()
         log.write(json.dumps([key, orders[key]]) + "\n")
         self.respond("4711")
+    def do_DELETE(self):
+        orders.pop(self.path[1:], None)
+        self.respond("")
     def do_GET(self):
         key = self.path[1:]
+        if key == "all": return self.respond(json.dumps(orders))
         if key == "fragile": return self.respond("", 500 if has_restarted else 200)
         self.respond(orders.get(key, ""), 200 if key in orders else 404) if key else self.respond("<blink>\x1b[2J " + " ".join(orders))
 HTTPServer.request_queue_size = 128
@@ -73,6 +77,21 @@ invariants: {kept: {request: GET /, result: '[$acked[].key] - split(" ") == []'}
 			}
 		})
 	}
+}
+
+// The liveness check must not overwrite or delete what an invariant expects of inserts.
+func TestInvariantMayRelyOnTheWorkload(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, currentUser())
+	w.putFile(t, "server.py", orderServer)
+	w.putFile(t, "store.yaml", `
+node: {command: 'python3 server.py {{.Dir}}/log'}
+defaults: {nodes: 1, workload: inserts, max_recovery: 1m}
+write: {request: 'PUT /{{.Key}}', body: '{{.Value}}'}
+delete: {request: 'DELETE /{{.Key}}'}
+read_all: {request: GET /all}
+invariants: {kept: {request: GET /all, result: '. as $rows | all($acked[]; $rows[.key] == .value)'}}`)
+	w.run(t, currentUser(), "run", "--system", "store.yaml", "--fault", "kill(node=0)", "--cycles", "1").wantStatus(t, 0)
 }
 
 func wantResponseAsText(t *testing.T, r result) {

@@ -91,6 +91,7 @@ func (b brokenDeletes) Delete(ctx context.Context, n cluster.NodeConfig, d clust
 type describedDeletes struct{ brokenDeletes }
 
 func (describedDeletes) Offers(string) bool { return true }
+func (describedDeletes) HasLedger() bool    { return false }
 
 func TestAnOperationThatNeverWorks(t *testing.T) {
 	for isDescribed, want := range map[bool]metrics.Verdict{false: metrics.Pass, true: metrics.Inconclusive} {
@@ -276,5 +277,14 @@ func TestAListedRowMustBeFound(t *testing.T) {
 	simulate(t, "kill(node=1)", func(_ *testing.T, f *fixture) {
 		f.Server = blindReads{f.store, f.hasRestarted()}
 		f.run().wantOutage("did not serve read", "although the node lists it")
+	})
+}
+
+func TestAServerNeedNotReadSingleRows(t *testing.T) {
+	simulate(t, "kill(node=1)", func(_ *testing.T, f *fixture) {
+		var always atomic.Bool
+		always.Store(true)
+		f.Server = blindReads{f.store, &always}
+		f.run().want(metrics.Pass)
 	})
 }
