@@ -19,7 +19,9 @@ type oldRows struct {
 	served []atomic.Int64 // by node
 	mayLag []atomic.Bool  // by node: it may really lack rows
 
-	mustFind bool // a spare row: a server without a route for reads responds with "not found" too
+	// mustFind makes a missing spare row a failure. A server without a route for single rows always responds with "not found",
+	// and would otherwise owe reads after the faults.
+	mustFind bool
 }
 
 func newOldRows(r *rows, spare *spareRows) *oldRows {
