@@ -245,7 +245,10 @@ func tryRequest(t *testing.T, rules request.Rules, keys map[string]string) obser
 	if keys["timeout"] != "" { // such attempts never reach the tracer
 		defer time.AfterFunc(200*time.Millisecond, cancel).Stop()
 	} else if keys["method"] == "" {
-		keys["timeout"] = actionGrace.String() // the default of some places is too short for a busy host
+		keys["timeout"] = "5s" // the default of some places is too short for a busy host
+		if rules.Place == request.Action {
+			keys["timeout"] = actionGrace.String() // a longer one gets a warning
+		}
 	}
 	text := describeRequest(rules, keys, otherPort)
 	d, err := Parse(text, folder)
