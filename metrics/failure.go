@@ -8,6 +8,10 @@ import (
 
 // Failure is one reason for which cycles did not pass, over all faults of a campaign.
 type Failure struct {
+	Title      string    `json:"title,omitempty"`
+	Signature  Signature `json:"signature,omitempty"`
+	Reproducer string    `json:"reproducer,omitempty"` // the path of its file
+
 	Checker   string  `json:"checker"`
 	Verdict   Verdict `json:"verdict"`
 	Guarantee string  `json:"guarantee,omitempty"`
