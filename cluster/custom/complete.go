@@ -45,6 +45,7 @@ func complete(d *Definition, m *mistakes) {
 	checkSwap(d, m)
 	checkSettings(d, m)
 	checkQueue(d, m)
+	checkRegressions(d, m)
 
 	s := compile(d)
 	for _, r := range s.requests.all {

@@ -53,6 +53,8 @@ type Definition struct {
 	Leave   []Operation           `yaml:"leave"` // another node removes a member
 	Join    []Operation           `yaml:"join"`  // another node adds it again
 
+	Regressions string `yaml:"regressions"` // a folder with reproducers
+
 	roles      history.Roles      // Roles in the order of their nodes
 	routing    string             // Client.Routing
 	folder     string             // of the file; commands run there

@@ -42,6 +42,7 @@ func kindOf(d *Definition) system.Kind {
 		Sharded:         d.Placement == sharded,
 		Unstated:        unstatedKeys(d, s.topology),
 		Isolation:       g.statement().Isolation,
+		Regressions:     regressionsOf(d),
 		Open: func(o system.Options) cluster.Server {
 			a := newAdapter(compile(d.with(o.Settings)), limits.inheritedFrom(o.Timeout))
 			a.progress = o.Progress

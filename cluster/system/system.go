@@ -72,6 +72,9 @@ type Kind struct {
 	Images []string
 	// BuildImage is called before an image is first fetched, and builds it if it has sources. It may be nil.
 	BuildImage func(ctx context.Context, name string, progress io.Writer) error
+
+	// Regressions is the absolute path of a folder with reproducers, which a search runs first. It may be empty.
+	Regressions string
 }
 
 // Traits returns the fields of the same names as one value.

@@ -13,6 +13,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/search"
 	"chaosctl/internal/sys/image"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -51,6 +52,9 @@ type Campaign struct {
 	Hosts    []string      `json:"hosts,omitempty"` // of the nodes; none for a lab of the registry
 	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts
 	Dir      string        `json:"-"`               // the campaign's own folder, an absolute path
+
+	// Known are the failures that neither fail nor stop the campaign, from its description and its request.
+	Known []metrics.KnownFailure `json:"known,omitempty"`
 
 	// Discovery holds the containers or pods that the description selects under attach.
 	Discovery *attach.Discovery `json:"discovery,omitempty"`
