@@ -58,10 +58,10 @@ func falseAck(x *model.Model) metrics.Finding {
 	case tested == 0:
 		return NotTested("no write began and ended at an isolated node")
 	case len(acked) > 0:
-		f := fail(gating, nil, "%d of %d writes were acknowledged by a node that was cut off from all others", len(acked), tested)
+		f := fail(gating, nil, "%d of %d checked writes were acknowledged by a node that was cut off from all others", len(acked), tested)
 		return withOperations(f, x.History, acked)
 	case len(unproven) > 0:
-		f := inconclusive(gating, "%d writes were acknowledged by a node whose isolation is not proven", len(unproven))
+		f := inconclusive(gating, "%d checked writes were acknowledged by a node whose isolation is not proven", len(unproven))
 		return withOperations(f, x.History, unproven)
 	}
 	return withNumber(pass(gating), "tested", tested)
@@ -106,10 +106,10 @@ func falseAckDegraded(x *model.Model) metrics.Finding {
 	case len(acked) > 0 && x.ClockDisorder() != "":
 		return withOperations(inconclusive(gating, "times are out of order: %s", x.ClockDisorder()), x.History, acked)
 	case len(acked) > 0 && len(x.Roles) > 0:
-		f := fail(gating, nil, "%d of %d writes were acknowledged while too few of the nodes that hold data could store them", len(acked), tested)
+		f := fail(gating, nil, "%d of %d checked writes were acknowledged while too few of the nodes that hold data could store them", len(acked), tested)
 		return withOperations(f, x.History, acked)
 	case len(acked) > 0:
-		f := fail(gating, nil, "%d of %d writes were acknowledged while fewer than %d peers could store them",
+		f := fail(gating, nil, "%d of %d checked writes were acknowledged while fewer than %d peers could store them",
 			len(acked), tested, x.Expectations.Quorum-1)
 		return withOperations(f, x.History, acked)
 	}

@@ -50,9 +50,9 @@ func ackedLost(n *model.Rows, end clusterRead) metrics.Finding {
 	}
 	switch {
 	case len(absent) > 0 && end.Stage != history.AtFinal:
-		return end.lost(n.Model, unique(absent), "%d acknowledged writes were on no node", len(absent))
+		return end.lost(n.Model, unique(absent), counted(n.History, "%d", "acknowledged writes were on no node"), len(absent))
 	case len(absent) > 0:
-		return end.lost(n.Model, unique(absent), "%d of %d acknowledged writes are on no node", len(absent), len(required))
+		return end.lost(n.Model, unique(absent), counted(n.History, "%d of %d", "acknowledged writes are on no node"), len(absent), len(required))
 	case n.HasLostAllCopies() && len(n.RolledBack()) > 0:
 		return lostAllCopies(n.History)
 	}
@@ -211,7 +211,7 @@ func crashDurability(n *model.Rows) metrics.Finding {
 	case len(nodes) == 0:
 		return NotTested("no node was killed and showed its intact disk after its restart")
 	case len(absent) > 0:
-		return fail(gating, unique(absent), "%d of %d writes that %s had acknowledged were not on its own disk after its restart",
+		return fail(gating, unique(absent), counted(n.History, "%[1]d of %[2]d", "writes that %[3]s had acknowledged were not on its own disk after its restart"),
 			len(absent), acked, n.Roles.Labels(slices.Compact(nodes)))
 	case len(unread) > 0:
 		return inconclusive(gating, "%s was not read in full between its restart and its return to the cluster", n.Roles.Labels(unread))

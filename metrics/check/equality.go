@@ -47,7 +47,7 @@ func convergenceAt(m *model.Model, c model.Checkpoint) metrics.Finding {
 	f := pass(gating)
 	switch least := owed.UpperBound(); {
 	case least != nil && *least < m.Expectations.Threshold:
-		f = fail(gating, owed.MissingKeys(), "a node held %.4f of the %d acknowledged writes after the heal, at least %v is needed",
+		f = fail(gating, owed.MissingKeys(), "a node held %.4f of the %d checked writes after the heal, at least %v is needed",
 			*least, owed.Acked, m.Expectations.Threshold)
 	case len(measured.Unread) > 0:
 		f = inconclusive(gating, "%s was alive and could not be read in full after the first settling", m.Roles.Labels(measured.Unread))

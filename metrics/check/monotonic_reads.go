@@ -31,9 +31,9 @@ func monotonicReads(n *model.Rows) metrics.Finding {
 	}
 	switch {
 	case len(whileAlive) > 0:
-		return fail(gating, n.Names(whileAlive), "%d acknowledged writes disappeared from a node that had shown them, or an older value replaced them", len(whileAlive))
+		return fail(gating, n.Names(whileAlive), counted(n.History, "%d", "acknowledged writes disappeared from a node that had shown them, or an older value replaced them"), len(whileAlive))
 	case len(acrossKills) > 0:
-		return fail(false, n.Names(acrossKills), "%d acknowledged writes that a node had shown were not on it after it was killed", len(acrossKills))
+		return fail(false, n.Names(acrossKills), counted(n.History, "%d", "acknowledged writes that a node had shown were not on it after it was killed"), len(acrossKills))
 	case compared == 0, len(n.Required) == 0:
 		return NotTested("no node was read twice after a write was acknowledged")
 	}

@@ -34,11 +34,11 @@ func lostMessages(c *model.Model, q queueLog) metrics.Finding {
 	f := withNumber(pass(gating), "messages", 0)
 	switch skipped := skippedRecords(c, q); {
 	case lost.count > 0:
-		f = withNumber(lost.finding(gating, "%d of %d acknowledged messages are lost", all), metrics.LostNumber, lost.count)
+		f = withNumber(lost.finding(gating, counted(c.History, "%d of %d", "acknowledged messages are lost"), all), metrics.LostNumber, lost.count)
 	case skipped.count > 0:
 		f = skipped.finding(gating, "%d records reached only some of the groups")
 	case !q.isDrained && unproven.count > 0:
-		f = inconclusive(gating, "%s; %d acknowledged messages were not consumed; %s; if consumers need longer, raise guarantees.redelivery",
+		f = inconclusive(gating, "%s; %d checked messages were not consumed; %s; if consumers need longer, raise guarantees.redelivery",
 			notDrained, unproven.count, unproven.first)
 	case !q.isDrained:
 		f = inconclusive(gating, notDrained)
