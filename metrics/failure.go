@@ -24,12 +24,13 @@ type Failure struct {
 	Reason    string   `json:"reason"`
 	Keys      []string `json:"keys,omitempty"`      // as in Finding
 	Key       string   `json:"key,omitempty"`       // that shows it, if the cycle has a clearer failure
-	Following []string `json:"following,omitempty"` // other checkers that failed for the same writes or guarantee
+	Following []string `json:"following,omitempty"` // the checkers of its consequences
 	Points    []string `json:"points,omitempty"`    // as in FaultSummary
 }
 
 type failureKey struct {
-	checker, guarantee string
+	signature          Signature // of a failure
+	checker, guarantee string    // of a milder verdict
 	verdict            Verdict
 }
 
@@ -53,46 +54,54 @@ func (c *failureCounter) add(r Record) {
 	if c.counts == nil {
 		c.counts, c.simplest = map[failureKey]int{}, map[failureKey]failureExample{}
 	}
-	keyOf := func(f Finding) failureKey { return failureKey{f.Checker, f.Guarantee, f.Verdict} }
 	deciding := decidingFindings(r)
+	for i, s := range r.Failures() {
+		key := failureKey{signature: s.Signature, verdict: Fail}
+		c.counts[key]++
+		c.keepSimplest(key, newFailureExample(r, findingOf(deciding, s.Checker), s, i))
+	}
+	if r.Verdict == Fail {
+		return
+	}
+	keyOf := func(f Finding) failureKey {
+		return failureKey{checker: f.Checker, guarantee: f.Guarantee, verdict: f.Verdict}
+	}
 	for _, f := range deciding {
 		c.counts[keyOf(f)]++
 	}
-	for i, cause := range onePerGuarantee(CausesOf(deciding).Causes) {
-		f := cause.Check
-		e := failureExample{
-			Failure: Failure{
-				Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
-				Reason: f.Reason, Keys: f.Keys, Following: cause.Following, Points: pointsOfFailure(r),
-			},
-			finding: f, complexity: []int{len(r.FaultWindows), i, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
-		}
-		if i > 0 && len(f.Keys) > 0 {
-			e.Key = f.Keys[0]
-		}
-		if known, exists := c.simplest[keyOf(f)]; !exists || cmp.Or(slices.Compare(e.complexity, known.complexity), cmp.Compare(e.Fault, known.Fault)) < 0 {
-			c.simplest[keyOf(f)] = e
-		}
+	for i, cause := range CausesOf(deciding).Causes {
+		c.keepSimplest(keyOf(cause.Check), newFailureExample(r, cause.Check, Symptom{}, i))
 	}
 }
 
-// onePerGuarantee joins the causes of a cycle that break one guarantee: a single loss also shows as old values and vanished rows.
-func onePerGuarantee(all []Cause[Finding]) (distinct []Cause[Finding]) {
-	for _, c := range all {
-		i := slices.IndexFunc(distinct, func(d Cause[Finding]) bool { return d.Check.Guarantee == c.Check.Guarantee })
-		if i < 0 || c.Check.Guarantee == "" {
-			distinct = append(distinct, c)
-		} else {
-			distinct[i].Following = slices.Concat(distinct[i].Following, []string{c.Check.Checker}, c.Following)
-		}
+// newFailureExample takes the position of a cause among those of its cycle. Only a failure has a symptom.
+func newFailureExample(r Record, f Finding, s Symptom, position int) failureExample {
+	e := failureExample{
+		Failure: Failure{
+			Title: s.Title, Signature: s.Signature,
+			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
+			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
+		},
+		finding: f, complexity: []int{len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
 	}
-	return distinct
+	if position > 0 && len(f.Keys) > 0 {
+		e.Key = f.Keys[0]
+	}
+	return e
+}
+
+func (c *failureCounter) keepSimplest(key failureKey, e failureExample) {
+	known, exists := c.simplest[key]
+	if !exists || cmp.Or(slices.Compare(e.complexity, known.complexity), cmp.Compare(e.Fault, known.Fault)) < 0 {
+		c.simplest[key] = e
+	}
 }
 
 // sorted returns the worst and clearest failure first.
 func (c *failureCounter) sorted() (all []Failure) {
 	for _, key := range slices.SortedFunc(maps.Keys(c.simplest), func(a, b failureKey) int {
-		return cmp.Or(compareCauses(c.simplest[a].finding, c.simplest[b].finding), cmp.Compare(a.checker, b.checker), cmp.Compare(a.guarantee, b.guarantee))
+		return cmp.Or(compareCauses(c.simplest[a].finding, c.simplest[b].finding), cmp.Compare(a.checker, b.checker),
+			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.signature, b.signature))
 	}) {
 		f := c.simplest[key].Failure
 		f.Cycles = c.counts[key]

@@ -20,6 +20,8 @@ type Finding struct {
 	Operations []int  `json:"operations,omitempty"` // indexes of the first MaxKeys operations that decide it
 	Hint       string `json:"hint,omitempty"`       // a statement that the description lacks, and that would explain the finding
 
+	SeenMS float64 `json:"seen_ms,omitempty"` // as in Symptom, if the checker knows it
+
 	Witnesses []Witness `json:"witnesses,omitempty"` // one per kind of anomaly, the gravest first
 }
 

@@ -101,6 +101,8 @@ type Record struct {
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all nodes
 
 	StarvedRepeats int `json:"starved_repeats,omitempty"` // as in history.CycleInfo
+
+	Symptoms []Symptom `json:"failures,omitzero"` // as stored; Failures also serves records without them
 }
 
 // WriteCount counts writes and deletes.
@@ -151,7 +153,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		FaultWindows: append([]history.FaultWindow{}, h.FaultWindows...),
 
 		Verdict: verdict, Findings: append([]Finding{}, findings...),
-		LostAcked: append([]string{}, lost...),
+		LostAcked: append([]string{}, lost...), Symptoms: []Symptom{},
 
 		SettleLimitMS:    Milliseconds(h.Expectations.SettleLimit),
 		ConvergeMS:       map[string]*float64{},
@@ -191,6 +193,9 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 		r.HarnessError = &text
 	}
 	r.Flags, r.Guarantees, r.Excuses = flags(x, &r), exercises(x, findings), excuses(x)
+	if verdict == Fail {
+		r.Symptoms = symptomsOf(model.New(h.WithoutDamage()), decidingFindings(r))
+	}
 	return r
 }
 

@@ -1,10 +1,32 @@
 package metrics
 
-// Signature identifies a failure across seeds, nodes, hosts and builds.
+import (
+	"slices"
+	"strings"
+
+	"chaosctl/metrics/internal/model"
+)
+
+// Signature identifies a failure across seeds, nodes, hosts and builds. It is one line, such as "data loss" or
+// "crash: panic: bad record (in wal.Open)".
 type Signature string
 
-// Matches reports whether two signatures belong to one failure.
-func (s Signature) Matches(other Signature) bool { return s == other }
+// framePrefix begins the function at the end of a signature.
+const framePrefix = " (in "
+
+// Matches reports whether two signatures belong to one failure. They must be equal, except that one may lack the function of a
+// crash, as in records of earlier releases.
+func (s Signature) Matches(other Signature) bool {
+	return s == other || s.withoutFrame() == other || s == other.withoutFrame()
+}
+
+func (s Signature) withoutFrame() Signature {
+	text := string(s)
+	if i := strings.LastIndex(text, framePrefix); i >= 0 && strings.HasSuffix(text, ")") {
+		return s[:i]
+	}
+	return s
+}
 
 // Symptom is the earliest sign of one failure in a cycle.
 type Symptom struct {
@@ -12,6 +34,7 @@ type Symptom struct {
 	Title     string    `json:"title"`
 	Message   string    `json:"message,omitempty"`   // of the service, if the signature has one
 	Checker   string    `json:"checker"`             // that saw it
+	Reason    string    `json:"reason,omitempty"`    // replaces that of the checker, which may speak of several failures
 	Following []string  `json:"following,omitempty"` // the checkers of its consequences
 
 	// SeenMS is the time in the cycle by which the failure had certainly happened, so that no later fault caused it. 0 is unknown.
@@ -23,10 +46,108 @@ func (r Record) Failures() []Symptom {
 	if r.Verdict != Fail {
 		return nil
 	}
-	var all []Symptom
-	for _, cause := range onePerGuarantee(CausesOf(decidingFindings(r)).Causes) {
-		f := cause.Check
-		all = append(all, Symptom{Signature: Signature(f.Checker), Title: f.Reason, Checker: f.Checker, Following: cause.Following})
+	deciding := decidingFindings(r)
+	var all symptoms
+	for _, s := range r.Symptoms {
+		if hasFailed(deciding, s.Checker) {
+			all.add(s)
+		}
 	}
-	return all
+	all.addFindings(deciding, r.FaultWindows)
+	return all.sorted(deciding)
+}
+
+// symptomsOf derives the failures of a cycle from its history, and the findings that failed it.
+func symptomsOf(m *model.Model, deciding []Finding) []Symptom {
+	var all symptoms
+	all.addCrashes(m, deciding)
+	if hasFailed(deciding, RecoveryTimeCheck) {
+		all.addOutages(m)
+	}
+	all.addFindings(deciding, m.FaultWindows)
+	return all.sorted(deciding)
+}
+
+// symptomKind is the part of a failure's names that does not come from the service.
+type symptomKind struct{ signature, title string }
+
+// symptom takes a normalized message, which may be empty.
+func (k symptomKind) symptom(checker, text string) Symptom {
+	s := Symptom{Signature: Signature(k.signature), Title: k.title, Message: text, Checker: checker}
+	if text != "" {
+		s.extend(": " + text)
+	}
+	return s
+}
+
+func (s *Symptom) extend(detail string) {
+	s.Signature += Signature(detail)
+	s.Title += detail
+}
+
+func (s Symptom) covers(checker string) bool {
+	return s.Checker == checker || slices.Contains(s.Following, checker)
+}
+
+func (s *Symptom) addFollowing(checkers ...string) {
+	for _, checker := range checkers {
+		if !s.covers(checker) {
+			s.Following = append(slices.Clip(s.Following), checker)
+		}
+	}
+}
+
+// absorb lists another symptom as a consequence.
+func (s *Symptom) absorb(other Symptom) {
+	s.addFollowing(other.Checker)
+	s.addFollowing(other.Following...)
+}
+
+// symptoms has each signature once.
+type symptoms []Symptom
+
+func (all *symptoms) add(s Symptom) {
+	same := all.find(func(other Symptom) bool { return other.Signature == s.Signature })
+	if same == nil {
+		*all = append(*all, s)
+		return
+	}
+	same.absorb(s)
+	if s.SeenMS > 0 && (same.SeenMS == 0 || s.SeenMS < same.SeenMS) {
+		same.SeenMS = s.SeenMS
+	}
+}
+
+// addUnder lists a symptom under the first one that explains it, or else adds it.
+func (all *symptoms) addUnder(s Symptom, explains func(Symptom) bool) {
+	if cause := all.find(explains); cause != nil && cause.Signature != s.Signature {
+		cause.absorb(s)
+		return
+	}
+	all.add(s)
+}
+
+func (all *symptoms) find(matches func(Symptom) bool) *Symptom {
+	if i := slices.IndexFunc(*all, matches); i >= 0 {
+		return &(*all)[i]
+	}
+	return nil
+}
+
+func (all *symptoms) sorted(deciding []Finding) []Symptom {
+	return slices.SortedStableFunc(slices.Values(*all), func(a, b Symptom) int {
+		return compareCauses(findingOf(deciding, a.Checker), findingOf(deciding, b.Checker))
+	})
+}
+
+// findingOf returns the zero value if a checker has no finding.
+func findingOf(findings []Finding, checker string) Finding {
+	if i := slices.IndexFunc(findings, func(f Finding) bool { return f.Checker == checker }); i >= 0 {
+		return findings[i]
+	}
+	return Finding{}
+}
+
+func hasFailed(deciding []Finding, checker string) bool {
+	return slices.ContainsFunc(deciding, func(f Finding) bool { return f.Checker == checker })
 }

@@ -148,12 +148,7 @@ func crashRecovery(m *model.Model) metrics.Finding {
 		if r.Ready != history.Never || m.AllowsFailedStart(r) {
 			continue
 		}
-		how := "on its own data"
-		if m.IntactSince(r.Node, r.Started) != history.Never {
-			how = "after a loss of data"
-		}
-		f = metrics.Finding{Verdict: metrics.Fail, Gating: gating, Reason: m.Roles.Label(r.Node) +
-			" was killed, restarted " + how + ", and did not become ready: " + r.Error}
+		f = metrics.Finding{Verdict: metrics.Fail, Gating: gating, Reason: model.DescribeFailedStart(m, r)}
 		start := m.StartTime(r)
 		hasExited := slices.ContainsFunc(m.Exits, func(e history.Exit) bool { return e.At == start.Until && !e.Expected })
 		if hasExited && g.Durable && m.Roles.Of(r.Node).HoldsData {

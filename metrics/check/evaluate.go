@@ -29,6 +29,9 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	for i, name := range names {
 		if j := position(e.known, name); j >= 0 {
 			findings[i] = e.run(e.known[j])
+			if j < len(e.builtins) {
+				findings[i].SeenMS = seenAt(e.known[j], e.cycle.History, findings[i])
+			}
 		} else {
 			findings[i] = e.finish(Missing(name))
 		}
@@ -40,7 +43,7 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	return metrics.MergeFindings(findings), findings
 }
 
-// Evaluate returns the finding that EvaluateWith gets from this checker, without a hint, and runs no other one.
+// Evaluate returns the finding that EvaluateWith gets from this checker, without a hint or the earliest SeenMS, and runs no other one.
 func (c Checker) Evaluate(h *history.History) metrics.Finding {
 	e := newEvaluator(h, c)
 	return e.run(e.known[len(e.builtins)])

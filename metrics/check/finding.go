@@ -78,7 +78,9 @@ func withNumber[N int | float64](f metrics.Finding, name string, value N) metric
 // counted returns the format of a reason that counts writes, such as "%d of %d acknowledged writes are lost". Records call only planned
 // writes acknowledged, so a count that may include probes stands apart.
 func counted(h *history.History, count, statement string) string {
-	isAckedProbe := func(op history.Operation) bool { return op.Probe && op.Kind != history.Read && op.Outcome == history.OK }
+	isAckedProbe := func(op history.Operation) bool {
+		return op.Probe && op.Kind != history.Read && op.Outcome == history.OK
+	}
 	if slices.ContainsFunc(h.Operations, isAckedProbe) {
 		return statement + " (" + count + " checked, with probes)"
 	}

@@ -79,6 +79,7 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		when = fmt.Sprintf("%s after the load (--max-recovery)", clock(waited.Length()))
 	}
 	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clean(broken.Detail, 300))
+	f.SeenMS = metrics.Milliseconds(broken.Ended)
 	switch {
 	case !v.Eventually:
 	case waited.Length() < cmp.Or(m.Expectations.MaxRecovery, m.Expectations.SettleLimit):

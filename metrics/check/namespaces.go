@@ -47,7 +47,7 @@ func forAll(
 			findings[i] = check(n)
 		}
 		top := slices.MaxFunc(findings, func(a, b metrics.Finding) int { return importance(a) - importance(b) })
-		merged := metrics.Finding{Verdict: top.Verdict, Gating: top.Gating, Guarantee: top.Guarantee}
+		merged := metrics.Finding{Verdict: top.Verdict, Gating: top.Gating, Guarantee: top.Guarantee, SeenMS: top.SeenMS}
 		var reasons []string
 		for i, f := range findings {
 			if importance(f) != importance(merged) {

@@ -3,7 +3,6 @@ package check
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/internal/model"
@@ -22,8 +21,7 @@ func unexpectedExit(x *model.Model) metrics.Finding {
 	var exits []string
 	for _, e := range x.Exits {
 		if !e.Expected && !x.AllowsExit(e) {
-			exits = append(exits, fmt.Sprintf("the process of %s ended by itself after %v: %s",
-				x.Roles.Label(e.Node), e.At.Round(time.Millisecond), e.Status))
+			exits = append(exits, model.DescribeExit(x, e))
 		}
 	}
 	if len(exits) == 0 {

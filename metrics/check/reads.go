@@ -38,13 +38,19 @@ func readsAt(m *model.Model, h *history.History, at model.Checkpoint) clusterRea
 func atCheckpoints(m *model.Model, last model.Checkpoint, counts func(model.Checkpoint) bool, check func(model.Checkpoint) metrics.Finding) metrics.Finding {
 	f := check(last)
 	for _, c := range m.Earlier() {
-		if isViolation(f) || !counts(c) {
+		if !counts(c) {
 			continue
 		}
-		if earlier := check(c); isViolation(earlier) {
+		earlier := check(c)
+		if !isViolation(earlier) {
+			continue
+		}
+		if !isViolation(f) {
 			f = earlier
 			f.Reason = fmt.Sprintf("%s after %v, before the next fault", strings.TrimSuffix(f.Reason, " at the end"), c.At.Round(time.Millisecond))
 		}
+		f.SeenMS = metrics.Milliseconds(c.At)
+		break
 	}
 	return f
 }

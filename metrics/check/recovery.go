@@ -3,11 +3,9 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"chaosctl/metrics"
-	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
 
@@ -29,12 +27,6 @@ func recoveryTime(m *model.Model) metrics.Finding {
 	if !isChecked && !m.HasEffect() {
 		return NotTested("no fault had an effect")
 	}
-	var restarts []model.Wait
-	for _, r := range m.Restarts {
-		if r.Ready != history.Never {
-			restarts = append(restarts, model.Wait{Interval: m.StartTime(r), What: "the restart of " + m.Roles.Label(r.Node), IsOver: true})
-		}
-	}
 	agreements, unread := m.Agreements()
 	f := pass(gating)
 	if len(unread) > 0 {
@@ -44,9 +36,9 @@ func recoveryTime(m *model.Model) metrics.Finding {
 		f = inconclusive(gating, "the application declined every change after the faults, such as %s: %s", clean(u.Operation, maxName), clean(u.Error, maxError))
 	}
 	if limit > 0 {
-		f = judgeWaits(m, slices.Concat(restarts, agreements, model.Outages(m)), f)
+		f = judgeWaits(m, f)
 	}
-	f = withNumber(f, "restart_ms", longest(restarts))
+	f = withNumber(f, "restart_ms", longest(model.RestartWaits(m)))
 	if len(unread) == 0 {
 		f = withNumber(f, "agreement_ms", longest(agreements))
 	}
@@ -57,11 +49,9 @@ func recoveryTime(m *model.Model) metrics.Finding {
 }
 
 // judgeWaits returns the finding about the first wait beyond the limit that has no other explanation, or else f.
-func judgeWaits(m *model.Model, waits []model.Wait, f metrics.Finding) metrics.Finding {
+func judgeWaits(m *model.Model, f metrics.Finding) metrics.Finding {
 	limit := m.Expectations.MaxRecovery
-	waits = slices.DeleteFunc(waits, func(w model.Wait) bool { return w.Length()-w.Allowance <= limit })
-	slices.SortStableFunc(waits, func(a, b model.Wait) int { return cmp.Or(precedence(a)-precedence(b), cmp.Compare(a.From, b.From)) })
-	for _, w := range append(waits, m.Unreadable()...) {
+	for _, w := range model.Overdue(m) {
 		f = fail(f.Gating, nil, "%s", describeWait(w, limit))
 		switch {
 		case m.Interrupted:
@@ -76,14 +66,6 @@ func judgeWaits(m *model.Model, waits []model.Wait, f metrics.Finding) metrics.F
 		}
 	}
 	return f
-}
-
-// precedence puts the outages of a whole cluster first. If there is one, the failover is not the cause of the others.
-func precedence(w model.Wait) int {
-	if w.IsOperation && !w.IsFailover {
-		return 0
-	}
-	return 1
 }
 
 // maxError is the length of a service's message in a finding.

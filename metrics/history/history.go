@@ -97,6 +97,10 @@ type Exit struct {
 	Expected    bool          `json:"expected"`                // a signal from the harness ended it
 	OutOfMemory bool          `json:"out_of_memory,omitempty"` // the kernel killed it because the host had no memory left
 	Status      string        `json:"status"`                  // such as "signal: killed"
+
+	// Of a process that ended by itself or never became ready, if its last output says why:
+	Message string `json:"message,omitempty"`
+	Frame   string `json:"frame,omitempty"` // the innermost function of the program itself
 }
 
 // Restart is the restart of a killed node on its own data. The node stays cut off from the others
@@ -129,6 +133,10 @@ type CrashLine struct {
 	// The node wrote the line between these times. Both are 0 if that is unknown.
 	From  time.Duration `json:"from,omitempty"`
 	Until time.Duration `json:"until,omitempty"`
+
+	// As in Exit, from the lines around it. Only the first crash line between From and Until has them.
+	Message string `json:"message,omitempty"`
+	Frame   string `json:"frame,omitempty"`
 }
 
 // LeaderReport is the answer of a system that was asked for its leader.

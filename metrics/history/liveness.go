@@ -33,4 +33,6 @@ type LivenessWait struct {
 	Served bool   `json:"served"`          // at Until; otherwise the check ended then
 	Error  string `json:"error,omitempty"` // of the last attempt that failed
 	Slow   bool   `json:"slow,omitempty"`  // that attempt was a sample or a long read, and may have met timeouts
+
+	Problem string `json:"problem,omitempty"` // the commonest error with a message of the service
 }

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/metrics/message"
 	"chaosctl/internal/runner/cycle/nodelog"
 	"chaosctl/metrics/history"
 )
@@ -59,7 +62,7 @@ func (s *logScanner) markStarts() {
 	marks := &s.marks // the nodes must not keep this cycle in memory
 	for i, n := range s.nodes.all() {
 		n.WrapCommand(func(*exec.Cmd) error {
-			marks.Add(i, n)
+			marks.AddStart(i, n)
 			return nil
 		})
 	}
@@ -67,6 +70,15 @@ func (s *logScanner) markStarts() {
 
 // scan reads the lines that were not scanned yet.
 func (s *logScanner) scan(node int, n lab.Node) error {
+	begin := s.scanned[node]
+	if err := s.classifyLines(node, n); err != nil {
+		return err
+	}
+	s.explainExits(node, n, begin)
+	return nil
+}
+
+func (s *logScanner) classifyLines(node int, n lab.Node) error {
 	mayGrow := n.Running()
 	file, err := nodelog.OpenAt(n, s.scanned[node])
 	if err != nil {
@@ -90,7 +102,10 @@ func (s *logScanner) scan(node int, n lab.Node) error {
 			from, until := s.marks.Bounds(node, s.scanned[node], s.rec.started, time.Now())
 			crash := history.CrashLine{Node: node, Damage: kind.IsDamage, From: from.Sub(s.rec.started)}
 			found[crash]++
-			if found[crash] <= maxCrashLines {
+			if count := found[crash]; count <= maxCrashLines {
+				if count == 1 {
+					crash.Message, crash.Frame = s.explainLine(n, s.scanned[node]-int64(len(line)))
+				}
 				crash.Line = line
 				crash.Until = until.Sub(s.rec.started)
 				s.rec.history.CrashLines = append(s.rec.history.CrashLines, crash)
@@ -111,4 +126,50 @@ func (s *logScanner) scan(node int, n lab.Node) error {
 			return err
 		}
 	}
+}
+
+// maxExcerpt is the number of bytes, before or after a crash, in which its message and its stack are sought.
+const maxExcerpt = 32 << 10
+
+// explainLine returns the crash that the line at an offset reports.
+func (s *logScanner) explainLine(n lab.Node, offset int64) (text, frame string) {
+	before := s.excerpt(n, max(0, offset-maxExcerpt), offset)
+	after := s.excerpt(n, offset, offset+maxExcerpt)
+	crash := message.At(slices.Concat(before, after), len(before))
+	return crash.Message, crash.Frame
+}
+
+// explainExits adds their last output since an offset to the processes that ended by themselves, or never became ready.
+func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
+	h := &s.rec.history
+	for i := range h.Exits {
+		e := &h.Exits[i]
+		if e.Node != node || e.Message != "" || e.Expected && !endsFailedStart(h, *e) {
+			continue
+		}
+		begin, end := s.marks.Run(node, s.rec.started.Add(e.At), since, s.scanned[node])
+		crash := message.Last(s.excerpt(n, max(begin, end-maxExcerpt), end))
+		e.Message, e.Frame = crash.Message, crash.Frame
+	}
+}
+
+func endsFailedStart(h *history.History, e history.Exit) bool {
+	for _, r := range slices.Backward(h.Restarts) {
+		if r.Node == e.Node && r.Started <= e.At {
+			return r.Ready == history.Never
+		}
+	}
+	return false
+}
+
+// excerpt returns at least one line, which is empty if the log cannot be read: a message decides no verdict.
+func (s *logScanner) excerpt(n lab.Node, begin, end int64) []string {
+	log, err := nodelog.OpenAt(n, begin)
+	if err != nil {
+		return []string{""}
+	}
+	defer log.Close()
+	text, _ := io.ReadAll(io.LimitReader(log, end-begin))
+	redacted := s.plan.redactor.Text(string(text)) // a secret that is cut would not be found later
+	return strings.Split(strings.TrimSuffix(redacted, "\n"), "\n")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/metrics/message"
 	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -16,10 +17,11 @@ const minTimeout = 200 * time.Millisecond
 
 // trial repeats one step until it is served, or has had its time. A new attempt does not wait for one that hangs.
 type trial struct {
-	check *check
-	step  load.Step
-	nodes []int // to try in turn
-	wait  history.LivenessWait
+	errors message.Tally
+	check  *check
+	step   load.Step
+	nodes  []int // to try in turn
+	wait   history.LivenessWait
 
 	hasProblem  bool // other than that of a node that does not lead
 	hasFailed   bool // other than by a refusal
@@ -163,6 +165,8 @@ func (t *trial) addFailure(r result) {
 	isByDesign := r.outcome == redirected || !t.step.IsRead && isReplica(t.check.config, r.node)
 	if !isByDesign || !t.hasProblem {
 		t.wait.Error = r.problem
+		t.errors.Add(r.problem)
+		t.wait.Problem = t.errors.Commonest()
 		t.wait.Slow = t.step.IsPatient && r.ended-r.began >= minTimeout
 		if t.wait.Node == cluster.AnyNode {
 			t.wait.Error = t.check.config.Nodes[r.node].Roles.Label(r.node) + ": " + r.problem

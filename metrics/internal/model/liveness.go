@@ -110,7 +110,7 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		return Wait{}, false
 	}
 	wait := Wait{
-		Interval: part, What: m.nameOf(w.Node) + " did not serve " + w.Operation, Error: w.Error,
+		Interval: part, What: m.nameOf(w.Node) + " did not serve " + w.Operation, Error: w.Error, Commonest: w.Problem,
 		Allowance:   w.Allowance + m.Expectations.MaxRecovery/responseShare,
 		IsOver:      w.Served && part.Until == w.Until,
 		IsOperation: true,

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -148,4 +149,22 @@ func (m *Model) obstacle(r history.Restart, at time.Duration, ignoresHung bool) 
 		return last
 	}
 	return own
+}
+
+// DescribeExit says that a process ended by itself.
+func DescribeExit(m *Model, e history.Exit) string {
+	text := fmt.Sprintf("the process of %s ended by itself after %v: %s", m.Roles.Label(e.Node), e.At.Round(time.Millisecond), e.Status)
+	if e.Message != "" {
+		text += fmt.Sprintf("; its log says %q", e.Message)
+	}
+	return text
+}
+
+// DescribeFailedStart says that a node did not become ready.
+func DescribeFailedStart(m *Model, r history.Restart) string {
+	how := "on its own data"
+	if m.IntactSince(r.Node, r.Started) != history.Never {
+		how = "after a loss of data"
+	}
+	return fmt.Sprintf("%s was killed, restarted %s, and did not become ready: %s", m.Roles.Label(r.Node), how, r.Error)
 }

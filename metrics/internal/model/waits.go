@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,12 +14,41 @@ type Wait struct {
 	What        string
 	Allowance   time.Duration // beyond the limit
 	Error       string        // the last one of an operation, or that of a reading; What is the reading's node then
-	IsOver      bool          // the awaited event has happened
-	IsOperation bool          // of the liveness check; What says who did not serve it
-	IsRelapse   bool          // the node had been read since the faults, and the wait counts from its next failure
-	IsFailover  bool          // the others had to take over from a node that was down
+	Commonest   string        // of the errors of an operation; may be empty
+	IsRestart   bool
+	IsOver      bool // the awaited event has happened
+	IsOperation bool // of the liveness check; What says who did not serve it
+	IsRelapse   bool // the node had been read since the faults, and the wait counts from its next failure
+	IsFailover  bool // the others had to take over from a node that was down
 
 	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
+}
+
+// RestartWaits returns how long each restart took that succeeded.
+func RestartWaits(m *Model) (waits []Wait) {
+	for _, r := range m.Restarts {
+		if r.Ready != history.Never {
+			waits = append(waits, Wait{Interval: m.StartTime(r), What: "the restart of " + m.Roles.Label(r.Node), IsOver: true, IsRestart: true})
+		}
+	}
+	return waits
+}
+
+// Overdue returns the waits beyond the recovery limit, the likeliest cause of the others first.
+func Overdue(m *Model) []Wait {
+	agreements, _ := m.Agreements()
+	waits := slices.Concat(RestartWaits(m), agreements, Outages(m))
+	waits = slices.DeleteFunc(waits, func(w Wait) bool { return w.Length()-w.Allowance <= m.Expectations.MaxRecovery })
+	slices.SortStableFunc(waits, func(a, b Wait) int { return cmp.Or(precedence(a)-precedence(b), cmp.Compare(a.From, b.From)) })
+	return append(waits, m.Unreadable()...)
+}
+
+// precedence puts the outages of a whole cluster first. If there is one, the failover is not the cause of the others.
+func precedence(w Wait) int {
+	if w.IsOperation && !w.IsFailover {
+		return 0
+	}
+	return 1
 }
 
 // IsDueToHost reports whether a starved host explains why a wait exceeded a limit.

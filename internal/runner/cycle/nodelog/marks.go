@@ -20,11 +20,17 @@ type logMark struct {
 	node          int
 	size          int64
 	before, after time.Time // the measurement
+	isStart       bool
 }
 
 // Add measures a log. If it cannot, the bounds of its lines are wider.
-func (m *Marks) Add(node int, n lab.Node) {
-	mark := logMark{node: node, before: time.Now()}
+func (m *Marks) Add(node int, n lab.Node) { m.add(logMark{node: node}, n) }
+
+// AddStart is Add just before a node starts.
+func (m *Marks) AddStart(node int, n lab.Node) { m.add(logMark{node: node, isStart: true}, n) }
+
+func (m *Marks) add(mark logMark, n lab.Node) {
+	mark.before = time.Now()
 	var err error
 	mark.size, err = Size(n)
 	m.mu.Lock()
@@ -49,4 +55,20 @@ func (m *Marks) Bounds(node int, offset int64, from, until time.Time) (time.Time
 		}
 	}
 	return from, until
+}
+
+// Run narrows a range of offsets to the output of the process that ran at a time.
+func (m *Marks) Run(node int, at time.Time, begin, end int64) (int64, int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, mark := range m.marks {
+		switch {
+		case mark.node != node || !mark.isStart || mark.size > MaxStableSize:
+		case mark.before.After(at):
+			return begin, min(end, mark.size)
+		default:
+			begin = max(begin, mark.size)
+		}
+	}
+	return begin, end
 }

@@ -1,0 +1,84 @@
+// Package message finds what a service said about its failure, in a log or a response, and removes what differs between runs.
+package message
+
+import (
+	"path"
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+// Limits in bytes.
+const (
+	maxInput      = 4 << 10
+	maxNormalized = 200
+)
+
+// placeholder stands for anything that varies. There is only one, because a random id may look like a number.
+const placeholder = "*"
+
+var (
+	colour = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
+	quoted = regexp.MustCompile(`(?:\bb|\B)(?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")`)
+	// varying matches URLs, addresses, source lines, records, dates, amounts, and ids that may lack a digit.
+	varying = regexp.MustCompile(`\b[a-z][a-z0-9+]*://[^\s"']*[^\s"':,.)]|\[[0-9a-f]*:[0-9a-f:]+\]|[\w./@-]+(?::\d+)+\b|\{["'](?:.*\}|.*)|` +
+		`\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:\d+[ /])?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[ /]+\d+|` +
+		`\b\d[\d.]* (?:[nµm]?s|[kKMG]?i?B|bytes?|seconds?|minutes?)\b|\b[a-f]{8,}\b|\b[A-F]{8,}\b|\btmp\w{6,}`)
+	namedID  = regexp.MustCompile(`(?i)((?:\b|_)(?:id|key|host|node|session|token)=)[^\s,;)]+`)
+	filePath = regexp.MustCompile(`(?:\B|[\w.-]+/[\w.-]+)(?:/[\pL\w.@+*~%=-]+)+/?`)
+	word     = regexp.MustCompile(`[-+]?[\pL\w*]+(?:[-+.][\pL\w*]+)*`)
+	// term matches the words whose digits are part of a name.
+	term      = regexp.MustCompile(`^(?i:v[1-3]|utf-?(?:8|16)|crc(?:32c?|64)|sha-?(?:1|256)|md5|base64|u?int(?:8|16|32|64)|sqlite3|ipv[46])$|^[\w.]+(?:Error|Exception)$`)
+	extension = regexp.MustCompile(`\.[a-z]{2,8}$`)
+	repeated  = regexp.MustCompile(`\*(?:[ ,:/'"]*\*)+`)
+)
+
+// Normalize returns a message as one short line without numbers, times, addresses, ids, keys and folders. It returns "" if no word remains.
+func Normalize(text string) string {
+	text = quoted.ReplaceAllStringFunc(OneLine(text), withoutData)
+	text = varying.ReplaceAllString(text, placeholder)
+	text = namedID.ReplaceAllString(text, "${1}"+placeholder)
+	text = filePath.ReplaceAllStringFunc(text, path.Base)
+	text = word.ReplaceAllStringFunc(text, withoutDigits)
+	text = repeated.ReplaceAllString(text, placeholder)
+	if !strings.ContainsFunc(text, unicode.IsLetter) {
+		return ""
+	}
+	return Shorten(strings.TrimRight(text, " .:"))
+}
+
+// withoutData replaces a quotation of stored bytes, such as a torn record, and keeps one of a name.
+func withoutData(quotation string) string {
+	if quotation[0] == 'b' || len(quotation) <= len(`"x"`) || strings.ContainsAny(quotation, `{[\`) {
+		return placeholder
+	}
+	return quotation
+}
+
+func withoutDigits(w string) string {
+	if !strings.ContainsAny(w, "0123456789"+placeholder) || term.MatchString(w) {
+		return w
+	}
+	return placeholder + extension.FindString(w)
+}
+
+// OneLine returns the start of a text without colours and control characters.
+func OneLine(text string) string {
+	text = strings.ToValidUTF8(text[:min(len(text), maxInput)], " ")
+	isGap := func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
+	return strings.Join(strings.FieldsFunc(colour.ReplaceAllString(text, ""), isGap), " ")
+}
+
+// Shorten leaves out the middle of a long line, because a chain of errors ends with its cause. It cuts between words, so that
+// a page can still find a credential.
+func Shorten(line string) string {
+	if len(line) <= maxNormalized {
+		return line
+	}
+	head := line[:maxNormalized/2]
+	if end := strings.LastIndexByte(head, ' '); end > 0 {
+		head = head[:end]
+	}
+	_, tail, _ := strings.Cut(line[len(line)-maxNormalized/2:], " ")
+	return strings.TrimSpace(strings.ToValidUTF8(head, "") + " ... " + tail)
+}

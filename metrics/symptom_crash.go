@@ -1,0 +1,209 @@
+package metrics
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/metrics/message"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// The checkers of processes.
+const (
+	assertionsCheck     = "service_assertions"
+	crashLogCheck       = "crash_log"
+	crashRecoveryCheck  = "crash_recovery"
+	unexpectedExitCheck = "unexpected_exit"
+)
+
+// crash is the evidence against one run of a node, from its start to its exit.
+type crash struct {
+	message.Crash
+	node, run int
+	checkers  []string      // the clearest first
+	reason    string        // of the first checker
+	at        time.Duration // it had happened by then; 0 is unknown
+	status    string        // of a process that ended by itself
+
+	isDamage   bool
+	isAtStart  bool // it never became ready
+	needsPeers bool // in that start
+}
+
+func (c *crash) isHang() bool { return c.isAtStart && len(c.checkers) == 1 && c.status == "" }
+
+// mayLackPeers reports whether the absence of another node can explain the crash.
+func (c *crash) mayLackPeers() bool {
+	if c.isHang() {
+		return c.needsPeers
+	}
+	return c.checkers[0] != crashLogCheck && message.IsAboutPeers(c.Message)
+}
+
+// symptom gives a crash the same signature whether or not the node was ready, because that may be a race.
+func (c *crash) symptom() Symptom {
+	k := symptomKind{"crash", "A node crashes"}
+	text := message.Normalize(c.Message)
+	switch {
+	case c.isDamage:
+		k = symptomKind{"damaged data", "A node reports damaged data"}
+	case c.isHang():
+		k = symptomKind{"never ready", "A restarted node never becomes ready"}
+	case c.isAtStart:
+		k.title = "A node cannot restart"
+	}
+	s := k.symptom(c.checkers[0], text)
+	s.Reason = c.reason
+	s.SeenMS = Milliseconds(c.at)
+	s.addFollowing(c.checkers...)
+	switch {
+	case text != "" && c.Frame != "":
+		s.extend(framePrefix + message.Shorten(message.OneLine(c.Frame)) + ")")
+	case text == "" && c.status != "":
+		s.extend(": no message, " + message.OneLine(strings.TrimSuffix(c.status, " (core dumped)")))
+	}
+	return s
+}
+
+// crashes has at most one entry for each run of a node.
+type crashes []*crash
+
+// add notes the evidence of a checker against the run of a node at a time.
+func (all *crashes) add(m *model.Model, node int, during time.Duration, checker, reason string) *crash {
+	run := 0
+	for _, r := range m.Restarts {
+		run += countIf(r.Node == node && r.Started <= during)
+	}
+	i := slices.IndexFunc(*all, func(c *crash) bool { return c.node == node && c.run == run })
+	if i < 0 {
+		i = len(*all)
+		*all = append(*all, &crash{node: node, run: run, reason: reason})
+	}
+	c := (*all)[i]
+	c.checkers = append(c.checkers, checker)
+	return c
+}
+
+func (all *crashes) addLines(m *model.Model) {
+	for _, l := range m.CrashLines {
+		if m.AllowsCrashLine(l) {
+			continue
+		}
+		during := l.From
+		if i := slices.IndexFunc(m.Exits, func(e history.Exit) bool { return e.Node == l.Node && !e.Expected }); i >= 0 && during == 0 {
+			during = min(m.Exits[i].At, cmp.Or(l.Until, history.Unbounded)) // the line may have no time
+		}
+		reason := fmt.Sprintf("the log of %s says %q", m.Roles.Label(l.Node), message.OneLine(l.Line))
+		if c := all.add(m, l.Node, during, crashLogCheck, reason); c.Message == "" {
+			c.Crash = cmp.Or(message.Crash{Message: l.Message, Frame: l.Frame}, message.At([]string{l.Line}, 0))
+			c.isDamage = l.Damage
+			c.at = l.Until
+		}
+	}
+}
+
+func (all *crashes) addFailedStarts(m *model.Model) {
+	for _, r := range m.Restarts {
+		if r.Ready != history.Never || m.AllowsFailedStart(r) {
+			continue
+		}
+		c := all.add(m, r.Node, r.Started, crashRecoveryCheck, model.DescribeFailedStart(m, r))
+		c.isAtStart = true
+		c.needsPeers = r.Joined
+		ended := m.StartTime(r).Until
+		if i := slices.IndexFunc(m.Exits, func(e history.Exit) bool { return e.Node == r.Node && e.At == ended }); i >= 0 {
+			c.endWith(m.Exits[i])
+		}
+		c.Crash = cmp.Or(c.Crash, message.OfFailedStart(r.Error))
+	}
+}
+
+func (all *crashes) addExits(m *model.Model) {
+	for _, e := range m.Exits {
+		if !e.Expected && !m.AllowsExit(e) {
+			all.add(m, e.Node, e.At, unexpectedExitCheck, model.DescribeExit(m, e)).endWith(e)
+		}
+	}
+}
+
+func (c *crash) endWith(e history.Exit) {
+	c.Crash = cmp.Or(c.Crash, message.Crash{Message: e.Message, Frame: e.Frame})
+	c.at = min(e.At, cmp.Or(c.at, e.At))
+	if !e.Expected {
+		c.status = e.Status
+	}
+}
+
+// crashesOf returns the crashes in the order in which one may explain another.
+func crashesOf(m *model.Model, deciding []Finding) crashes {
+	var all crashes
+	if hasFailed(deciding, crashLogCheck) {
+		all.addLines(m)
+	}
+	if hasFailed(deciding, crashRecoveryCheck) {
+		all.addFailedStarts(m)
+	}
+	if hasFailed(deciding, unexpectedExitCheck) {
+		all.addExits(m)
+	}
+	innocence := func(c *crash) int {
+		if !c.mayLackPeers() {
+			return 0
+		}
+		return 1 + countIf(c.Message == "" || message.IsAboutPeers(c.Message))
+	}
+	slices.SortStableFunc(all, func(a, b *crash) int { return cmp.Or(innocence(a)-innocence(b), cmp.Compare(a.at, b.at)) })
+	return all
+}
+
+// giveUpMS is how far apart nodes may end that have waited for each other.
+const giveUpMS = 1000
+
+// addCrashes adds the broken assertions, the crashes and the failed starts.
+func (all *symptoms) addCrashes(m *model.Model, deciding []Finding) {
+	var asserted map[int][]Signature
+	if hasFailed(deciding, assertionsCheck) {
+		asserted = all.addAssertions(m)
+	}
+	for _, c := range crashesOf(m, deciding) {
+		s := c.symptom()
+		all.addUnder(s, func(cause Symptom) bool {
+			if slices.Contains(asserted[c.node], cause.Signature) && (s.Message == "" || strings.Contains(s.Message, cause.Message)) {
+				return true
+			}
+			return c.mayLackPeers() && isNodeDown(cause) && (s.SeenMS == 0 || cause.SeenMS <= s.SeenMS+giveUpMS)
+		})
+	}
+}
+
+// addAssertions returns the signatures by node.
+func (all *symptoms) addAssertions(m *model.Model) map[int][]Signature {
+	asserted := map[int][]Signature{}
+	for _, n := range m.Assertions {
+		for _, a := range n.Reported {
+			if !a.Broken {
+				continue
+			}
+			s := assertionSymptom(a.Message)
+			if len(*all) > 0 { // the reason of the checker begins with the first one
+				s.Reason = m.Roles.Label(n.Node) + " broke " + message.OneLine(a.String())
+			}
+			all.add(s)
+			asserted[n.Node] = append(asserted[n.Node], s.Signature)
+		}
+	}
+	return asserted
+}
+
+// assertionSymptom keeps the numbers in the name of an assertion, which is a constant.
+func assertionSymptom(name string) Symptom {
+	return symptomKind{"assertion", "An assertion is broken"}.symptom(assertionsCheck, message.Shorten(message.OneLine(name)))
+}
+
+func isNodeDown(s Symptom) bool { return s.covers(unexpectedExitCheck) || s.covers(crashRecoveryCheck) }
+
+func isCrash(s Symptom) bool { return isNodeDown(s) || s.covers(crashLogCheck) }

@@ -1,0 +1,126 @@
+package metrics
+
+import (
+	"slices"
+
+	"chaosctl/internal/metrics/message"
+	"chaosctl/metrics/history"
+)
+
+// The signatures that several checkers share, or that other failures can explain.
+const (
+	dataLoss      = "data loss"
+	staleRead     = "stale read"
+	divergence    = "divergence"
+	resurrection  = "deleted data returns"
+	slowAgreement = "slow agreement"
+)
+
+// symptomKindOf names the failure of a checker that has no message of the service.
+func symptomKindOf(f Finding) symptomKind {
+	checker := f.Checker
+	if checker == EarlierKeysCheck && f.Guarantee != durable && f.Guarantee != "" {
+		checker = ConvergenceCheck
+	}
+	switch checker {
+	case AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, "lost_update":
+		return symptomKind{dataLoss, "Acknowledged writes are lost"}
+	case LostMessagesCheck:
+		return symptomKind{dataLoss, "Acknowledged messages are lost"}
+	case "crash_durability", "monotonic_reads":
+		return symptomKind{dataLoss, "A node loses acknowledged writes"}
+	case "under_replicated", "false_ack", "false_ack_degraded":
+		return symptomKind{dataLoss, "Acknowledged writes have too few copies"}
+	case "stale_read", "read_your_writes", "version_regression":
+		return symptomKind{staleRead, "Reads miss acknowledged writes"}
+	case "linearizable":
+		return symptomKind{staleRead, "Operations are not linearizable"}
+	case ConvergenceCheck, CatchesUpCheck, "divergence", "late_replication", "version_divergence", "equal_lists":
+		return symptomKind{divergence, "The nodes do not converge"}
+	case "resurrected":
+		return symptomKind{resurrection, "Deleted keys return"}
+	case "corrupted":
+		return symptomKind{"corrupted data", "A node has corrupted data"}
+	case "corruption_served":
+		return symptomKind{"corruption served", "A node serves data from damaged files"}
+	case "phantom", "unexpected_messages":
+		return symptomKind{"phantom data", "Data appears that was refused or never written"}
+	case "duplicate":
+		return symptomKind{"duplicate keys", "A key exists twice"}
+	case "namespace_leak":
+		return symptomKind{"namespace leak", "Rows appear in another namespace"}
+	case "isolation":
+		return symptomKind{"isolation anomaly", "Transactions break their isolation level"}
+	case "repeated_messages":
+		return symptomKind{"repeated messages", "Consumed messages are delivered again"}
+	case "reordered_messages":
+		return symptomKind{"reordered messages", "Messages are delivered out of order"}
+	case "offset_conflicts":
+		return symptomKind{"offset conflict", "Records do not stay at their offsets"}
+	case "growth":
+		return symptomKind{"resource leak", "A node's resource usage grows faster than its data"}
+	}
+	name := message.OneLine(checker)
+	if _, isInvariant := f.Numbers["evaluations"]; isInvariant && f.Guarantee == checker {
+		return symptomKind{"invariant: " + name, "The invariant " + name + " is broken"}
+	}
+	return symptomKind{"check: " + name, "The check " + name + " fails"}
+}
+
+// addFindings adds the findings that no symptom covers yet.
+func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindow) {
+	deciding = slices.SortedStableFunc(slices.Values(deciding), compareCauses)
+	var found []Symptom
+	for _, f := range deciding {
+		if all.find(func(s Symptom) bool { return s.covers(f.Checker) }) != nil {
+			continue
+		}
+		s := symptomOfFinding(f, deciding)
+		if s.Signature == staleRead && followsRestart(f, faults) { // a later write may have replaced the lost one
+			s.Signature = dataLoss
+		}
+		found = append(found, s)
+	}
+	// Causes come first, even if their rank is higher.
+	slices.SortStableFunc(found, func(a, b Symptom) int { return countIf(mayFollowLoss(a)) - countIf(mayFollowLoss(b)) })
+	for _, s := range found {
+		all.addUnder(s, func(cause Symptom) bool { return explains(cause, s, deciding) })
+		if provesLoss(s.Checker) && s.Signature == dataLoss {
+			all.find(func(loss Symptom) bool { return loss.Signature == dataLoss }).Title = s.Title
+		}
+	}
+}
+
+func followsRestart(f Finding, faults []history.FaultWindow) bool {
+	return slices.ContainsFunc(faults, func(w history.FaultWindow) bool {
+		return w.Effective && (w.Killed || w.Restarted) && (f.SeenMS == 0 || Milliseconds(w.InjectStarted) < f.SeenMS)
+	})
+}
+
+// provesLoss reports whether a checker fails only for data that no node has.
+func provesLoss(checker string) bool {
+	return slices.Contains([]string{AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, LostMessagesCheck, "lost_update"}, checker)
+}
+
+// mayFollowLoss reports whether lost writes and deletes are enough to cause a symptom.
+func mayFollowLoss(s Symptom) bool {
+	return slices.Contains([]Signature{staleRead, divergence, resurrection, slowAgreement}, s.Signature) ||
+		s.Checker == "isolation" || s.Checker == "offset_conflicts"
+}
+
+// explains reports whether a symptom is a consequence of another. Only a failure of data explains one of data.
+func explains(cause, s Symptom, deciding []Finding) bool {
+	keys := findingOf(deciding, s.Checker).Keys
+	sharesKeys := slices.ContainsFunc(deciding, func(f Finding) bool {
+		return cause.covers(f.Checker) && slices.ContainsFunc(f.Keys, func(key string) bool { return slices.Contains(keys, key) })
+	})
+	switch {
+	case s.Signature == slowAgreement:
+		return isCrash(cause) || cause.Checker != assertionsCheck
+	case s.Checker == RecoveryTimeCheck, isCrash(s):
+		return isCrash(cause)
+	case mayFollowLoss(s):
+		return cause.Signature == dataLoss || sharesKeys
+	}
+	return s.Signature == dataLoss && !provesLoss(s.Checker) && sharesKeys // a wrong value is also a missing copy
+}
