@@ -28,6 +28,8 @@ type Campaign struct {
 	Schedule string   `json:"schedule,omitempty"` // of the cycle that caught it
 	Failed   []string `json:"failed"`             // all checkers that failed
 	Stopped  string   `json:"stopped,omitempty"`  // why the campaign ended early
+
+	Signatures []metrics.Signature `json:"signatures,omitempty"` // of all its failures
 }
 
 // EvaluateCampaign evaluates the cycles of a campaign.
@@ -38,6 +40,9 @@ func EvaluateCampaign(m Mutant, records []metrics.Record) Campaign {
 			if f.Gating && f.Verdict == metrics.Fail && !slices.Contains(c.Failed, f.Checker) {
 				c.Failed = append(c.Failed, f.Checker)
 			}
+		}
+		for _, s := range r.Failures() {
+			c.Signatures = union(c.Signatures, s.Signature)
 		}
 		if !c.Caught {
 			c.Cycles++
@@ -58,6 +63,8 @@ type Detection struct {
 	// MedianCycles and MedianSeconds are those until the mutant was caught, or nil if half of the campaigns missed it.
 	MedianCycles  *float64 `json:"median_cycles"`
 	MedianSeconds *float64 `json:"median_seconds"`
+
+	Signatures []metrics.Signature `json:"signatures,omitempty"` // of all campaigns
 }
 
 // NewDetection summarizes the campaigns against a mutant.
@@ -65,6 +72,7 @@ func NewDetection(m Mutant, campaigns []Campaign) Detection {
 	d := Detection{Mutant: m.Name, Kind: m.Kind, Campaigns: campaigns}
 	var cycles, seconds []float64
 	for _, c := range campaigns {
+		d.Signatures = union(d.Signatures, c.Signatures...)
 		if c.Caught {
 			d.Caught++
 			cycles, seconds = append(cycles, float64(c.Cycles)), append(seconds, c.Seconds)
@@ -148,11 +156,14 @@ type Result struct {
 	Caught  int         `json:"caught"` // mutants that more than half of their campaigns caught
 	Mutants []Detection `json:"mutants"`
 	Healthy Control     `json:"healthy"`
+
+	Identity Identity `json:"identity"`
 }
 
-// Evaluate sets Caught and Passed. 90 % of the mutants must be caught, and the healthy server must pass a campaign of all planned
+// Evaluate sets Identity, Caught and Passed. 90 % of the mutants must be caught, and the healthy server must pass a campaign of all planned
 // cycles.
 func (r *Result) Evaluate(mutants, healthyCycles int) {
+	r.Identity = identityOf(r.Mutants)
 	r.Caught = 0
 	for _, d := range r.Mutants {
 		if d.MedianCycles != nil {

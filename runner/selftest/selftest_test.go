@@ -72,13 +72,14 @@ func TestEvaluateCampaign(t *testing.T) {
 		record(metrics.Pass, finding("corrupted", metrics.Fail, false)),                                                   // not gating
 		record(metrics.Inconclusive, finding("corrupted", metrics.Inconclusive, true), finding("x", metrics.Error, true)), // no failure
 	}
-	want := selftest.Campaign{Cycles: 3, Failed: []string{"acked_lost"}}
+	want := selftest.Campaign{Cycles: 3, Failed: []string{"acked_lost"}, Signatures: []metrics.Signature{"data loss"}}
 	if diff := cmp.Diff(want, selftest.EvaluateCampaign(m, missed)); diff != "" {
 		t.Errorf("a missed mutant (-want +got):\n%s", diff)
 	}
 	caught := record(metrics.Fail, finding("corrupted", metrics.Fail, true), finding("acked_lost", metrics.Fail, true))
 	caught.FaultSpec = "kill"
-	want = selftest.Campaign{Caught: true, Cycles: 4, Schedule: "kill", Failed: []string{"acked_lost", "corrupted"}}
+	want = selftest.Campaign{Caught: true, Cycles: 4, Schedule: "kill", Failed: []string{"acked_lost", "corrupted"},
+		Signatures: []metrics.Signature{"corrupted data", "data loss"}}
 	if diff := cmp.Diff(want, selftest.EvaluateCampaign(m, append(missed, caught, record(metrics.Pass)))); diff != "" {
 		t.Errorf("a caught mutant (-want +got):\n%s", diff)
 	}

@@ -29,9 +29,22 @@ func (t selftestRun) print(result selftest.Result, stopReason *event.StopReason)
 		return err
 	}
 	fmt.Fprintln(t.Stdout)
+	t.printSignatures(result)
 	t.printProblems(result)
 	_, err := fmt.Fprintf(t.Stdout, "%s\nResult  %s\n", t.conclusion(result, stopReason), filepath.Join(t.Base.Dir, mutation.File))
 	return err
+}
+
+// printSignatures prints whether one bug is one failure.
+func (t selftestRun) printSignatures(result selftest.Result) {
+	if result.Identity.MedianSignatures == nil {
+		return
+	}
+	fmt.Fprintf(t.Stdout, "signatures per mutant: median %s; %d of %d mutants share one with another\n",
+		formatDecimal(result.Identity.MedianSignatures, -1), result.Identity.Sharing, len(result.Mutants))
+	for _, d := range result.Mutants {
+		fmt.Fprintf(t.Stdout, "  %s: %d %q\n", d.Mutant, len(d.Signatures), d.Signatures)
+	}
 }
 
 // printProblems prints why the self-test did not pass.

@@ -48,10 +48,10 @@ func At(lines []string, i int) Crash {
 }
 
 var (
-	problem = regexp.MustCompile(`(?i)error|exception|fatal|panic|fail|cannot|can't|could not|unable|denied|invalid|corrupt|no such|not found`)
+	problem = regexp.MustCompile(`(?i)error|exception|fatal|panic|fail|cannot|can't|could not|unable|denied|invalid|corrupt|no such|\bnot\b|unclean|refusing`)
 	// routine matches the lines of a start or an end, unless they name a problem.
-	routine = regexp.MustCompile(`(?i)\b(?:listening|serving|starting|started|ready to|loaded)\b|^ready\b|` +
-		`^(?:\S+ ){0,3}(?:exiting|shutting down|shut down|shutdown|stopping|stopped|aborted|aborting|bye|goodbye)(?: \S+){0,3}\W*$`)
+	routine = regexp.MustCompile(`(?i)^(?:\S+ ){0,2}(?:listening|serving|starting|started|ready to|loaded)\b|^ready\b|` +
+		`^(?:\S+ ){0,2}(?:exiting|shutting down|shut down|shutdown|stopping|stopped|aborted|aborting|bye|goodbye)(?: \S+){0,3}\W*$`)
 	// noise matches access logs, clients that went away, and the trimmings of runtimes.
 	noise = regexp.MustCompile(`HTTP/\d\.\d"|^(?:GET|PUT|POST|DELETE) /\S*(?: \d+)?$|^(?:BrokenPipe|ConnectionReset)Error|^Traceback \(|` +
 		`^Exception occurred during|^During handling of|^exit status \d|^Node\.js v|^(?i:hint|usage):`)

@@ -25,7 +25,7 @@ var (
 		`\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:\d+[ /])?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[ /]+\d+|` +
 		`\b\d[\d.]* (?:[nµm]?s|[kKMG]?i?B|bytes?|seconds?|minutes?)\b|\b[a-f]{8,}\b|\b[A-F]{8,}\b|\btmp\w{6,}`)
 	namedID  = regexp.MustCompile(`(?i)((?:\b|_)(?:id|key|host|node|session|token)=)[^\s,;)]+`)
-	filePath = regexp.MustCompile(`(?:\B|[\w.-]+/[\w.-]+)(?:/[\pL\w.@+*~%=-]+)+/?`)
+	filePath = regexp.MustCompile(`(?:<|\B|[\w.-]+/[\w.-]+)(?:/[\pL\w.@+*~%=-]+)+/?`)
 	word     = regexp.MustCompile(`[-+]?[\pL\w*]+(?:[-+.][\pL\w*]+)*`)
 	// term matches the words whose digits are part of a name.
 	term      = regexp.MustCompile(`^(?i:v[1-3]|utf-?(?:8|16)|crc(?:32c?|64)|sha-?(?:1|256)|md5|base64|u?int(?:8|16|32|64)|sqlite3|ipv[46])$|^[\w.]+(?:Error|Exception)$`)
@@ -38,7 +38,7 @@ func Normalize(text string) string {
 	text = quoted.ReplaceAllStringFunc(OneLine(text), withoutData)
 	text = varying.ReplaceAllString(text, placeholder)
 	text = namedID.ReplaceAllString(text, "${1}"+placeholder)
-	text = filePath.ReplaceAllStringFunc(text, path.Base)
+	text = filePath.ReplaceAllStringFunc(text, withoutFolder)
 	text = word.ReplaceAllStringFunc(text, withoutDigits)
 	text = repeated.ReplaceAllString(text, placeholder)
 	if !strings.ContainsFunc(text, unicode.IsLetter) {
@@ -53,6 +53,14 @@ func withoutData(quotation string) string {
 		return placeholder
 	}
 	return quotation
+}
+
+// withoutFolder keeps the name of a file, which may be all that tells two bugs apart.
+func withoutFolder(file string) string {
+	if isEndTag := file[0] == '<' && strings.Count(file, "/") == 1; isEndTag {
+		return file
+	}
+	return path.Base(file)
 }
 
 func withoutDigits(w string) string {

@@ -1,0 +1,81 @@
+package message_test
+
+import (
+	"strings"
+	"testing"
+
+	"chaosctl/internal/metrics/message"
+)
+
+func TestNormalizeRemovesWhatVaries(t *testing.T) {
+	for want, texts := range map[string][]string{
+		"LOCK is held by process *":    {"/tmp/a/node0/LOCK is held by process 17", "/data/LOCK is held by process 40211\n"},
+		"cannot open *.wal: bad crc32": {"cannot open /a/0001-00af.wal: bad crc32", "cannot open 7.wal: bad crc32"},
+		"dial *: timeout after *":      {"dial 10.0.0.1:80: timeout after 1.5s", "dial [::1]:80: timeout after 20 ms", "dial http://db/x: timeout after 3µs"},
+		"request * failed at *":        {"request 0b9f6c1e-aaaa-4bcd failed at 2026-01-02T03:04:05Z", "request deadbeef failed at Mon Jan 5 10:00:00 2026"},
+		"KeyError: '*'":                {"KeyError: 'c1-w7'", "KeyError: 'c22-p3'"},
+		"KeyError: 'term'":             {"\x1b[31mKeyError:\x1b[0m 'term'"},
+		"can't parse *":                {`can't parse b'ab\x00'`, `can't parse '{"key": "c'`, `can't parse {"ke`, `can't parse ''`},
+		"no i/o for [*] trace_id=*":    {"no i/o for [1, 2, 3] trace_id=xyz", "no i/o for [-4] trace_id=q"},
+		"<b>v3</b> backend is missing": {"<b>v3</b> backend is missing."},
+		"":                             {"", "500", "\xff {}"},
+	} {
+		for _, text := range texts {
+			if got := message.Normalize(text); got != want {
+				t.Errorf("%q: got %q, want %q", text, got, want)
+			}
+		}
+	}
+	if got := message.Normalize(strings.Repeat("wrapped: ", 100) + "the cause"); len(got) > 210 || !strings.HasSuffix(got, "the cause") {
+		t.Errorf("a long message became %q", got)
+	}
+}
+
+func TestLastFindsTheMessageAndTheOwnFrame(t *testing.T) {
+	for _, c := range []struct{ log, text, frame string }{
+		{"panic: no snapshot [recovered]\n\tpanic: nil\n\ngoroutine 1 [running]:\npanic({0x1, 0x2})\n\t/go/panic.go:8 +0x2\n" +
+			"go.uber.org/zap.(*Logger).Panic(0xc)\n\t/z.go:2\nexample.org/db/wal.(*Log).Open.func1(...)\n\t/w.go:3\nmain.main()", "panic: no snapshot", "wal.Log.Open"},
+		{"Traceback (most recent call last):\n  File \"/s.py\", line 9, in <module>\n    load()\n  File \"/s.py\", line 3, in load\n    x\n" +
+			"  File \"/usr/lib/python3.11/json/decoder.py\", line 3, in decode\n    y\nValueError: torn", "ValueError: torn", "load"},
+		{"thread 'main' panicked at src/wal.rs:4:5:\nbad magic\nnote: run with RUST_BACKTRACE=1", "panic: bad magic", "wal.rs"},
+		{"thread 'w' panicked at 'bad magic', src/wal.rs:4:5", "panic: bad magic", "wal.rs"},
+		{"Exception in thread \"main\" java.io.IOException: gap\n\tat java.base/java.io.File.x(File.java:1)\n\tat db.Log.open(Log.java:2)",
+			"java.io.IOException: gap", "db.Log.open"},
+		{"db: wal.c:12: replay: Assertion `n > 0' failed.\nAborted (core dumped)", "Assertion `n > 0' failed", "replay"},
+		{`{"level":"fatal","ts":1,"msg":"cannot open","error":"gap"}` + "\n" + `{"level":"info","msg":"closed"}`, "cannot open: gap", ""},
+		{`time=10:00 level=error msg="cannot open" err=gap node=a`, "cannot open: gap", ""},
+		{"2026-01-02 03:04:05,678 [77] ERROR the index is stale\nrun the repair tool\nshutting down", "the index is stale", ""},
+		{"error: connection refused\n2026/01/02 03:04:05 main.go:7: the index is stale", "the index is stale", ""},
+		{"WARNING: cannot raise the limit\nthe journal was not shut down cleanly", "the journal was not shut down cleanly", ""},
+		{"listening on :80\n::1 - - \"PUT /k HTTP/1.1\" 200 -\nINFO flushed", "", ""},
+	} {
+		if got := message.Last(strings.Split(c.log, "\n")); got.Message != c.text || got.Frame != c.frame {
+			t.Errorf("got %q, want %q in %q", got, c.text, c.frame)
+		}
+	}
+}
+
+func TestOfResponseKeepsOnlyTheWordsOfTheService(t *testing.T) {
+	for problem, want := range map[string]string{
+		"db/node1: 9 of 20 requests in a row failed: status 500: sealed": "sealed",
+		`list: status 503: {"error":{"message":"sealed","trace":"xy"}}`:  "sealed",
+		`status 500: "unexpected EOF"`:                                   "unexpected EOF",
+		"node2: READONLY replica":                                        "READONLY replica",
+		"node2: status 500":                                              "",
+		"dial tcp 10.0.0.1:80: connect: connection refused":              "",
+	} {
+		if got, _ := message.OfResponse(problem); got != want {
+			t.Errorf("%q: got %q, want %q", problem, got, want)
+		}
+	}
+}
+
+func TestTallyFindsTheCommonestMessage(t *testing.T) {
+	var tally message.Tally
+	for _, problem := range []string{"EOF", "EOF", "EOF", "status 500: table 1 is sealed", "status 500: table 2 is sealed", "status 503: busy"} {
+		tally.Add(problem)
+	}
+	if got := tally.Commonest(); !strings.HasSuffix(got, "is sealed") {
+		t.Errorf("got %q", got)
+	}
+}
