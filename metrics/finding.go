@@ -87,6 +87,22 @@ func HasHostError(findings []Finding) bool {
 	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Checker == HostCheck && f.Verdict == Error })
 }
 
+// Failures returns the distinct failures of a cycle, the clearest first. It returns none unless the cycle failed.
+func (r Record) Failures() []Symptom {
+	if r.Verdict != Fail {
+		return nil
+	}
+	deciding := decidingFindings(r)
+	var all symptoms
+	for _, s := range r.Symptoms {
+		if hasFailed(deciding, s.Checker) {
+			all.add(s)
+		}
+	}
+	all.addFindings(deciding, r.FaultWindows)
+	return all.sorted(deciding)
+}
+
 // Lost returns the number of acknowledged writes that were proven lost.
 func (r Record) Lost() int {
 	_, n := lostWrites(r.Findings)

@@ -41,22 +41,6 @@ type Symptom struct {
 	SeenMS float64 `json:"seen_ms,omitempty"`
 }
 
-// Failures returns the distinct failures of a cycle, the clearest first. It returns none unless the cycle failed.
-func (r Record) Failures() []Symptom {
-	if r.Verdict != Fail {
-		return nil
-	}
-	deciding := decidingFindings(r)
-	var all symptoms
-	for _, s := range r.Symptoms {
-		if hasFailed(deciding, s.Checker) {
-			all.add(s)
-		}
-	}
-	all.addFindings(deciding, r.FaultWindows)
-	return all.sorted(deciding)
-}
-
 // symptomsOf derives the failures of a cycle from its history, and the findings that failed it.
 func symptomsOf(m *model.Model, deciding []Finding) []Symptom {
 	var all symptoms

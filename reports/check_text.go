@@ -14,7 +14,7 @@ import (
 func (p printer) checks(s metrics.Summary) {
 	p.line("\nCHECKS")
 	for _, f := range s.Faults {
-		if s.Search != nil && f.Verdict == metrics.Pass { // the table has it
+		if s.Search != nil && f.Verdict == metrics.Pass || isOnlyFirstFault(s, f) { // the table has it
 			continue
 		}
 		writes := describeLosses(f)

@@ -56,7 +56,8 @@ type (
 )
 
 // WriteJUnit writes a test suite per fault, with a test case for each check that decided a verdict. Each campaign has one
-// more suite, with its gates. Inconclusive results are errors, so that a file without failures and errors proves a pass.
+// more suite, with its gates and the failures of a search.
+// Inconclusive results are errors, so that a file without failures and errors proves a pass.
 func WriteJUnit(w io.Writer, summaries ...metrics.Summary) error {
 	var file junitFile
 	for _, s := range summaries {
@@ -79,6 +80,11 @@ func WriteJUnit(w io.Writer, summaries ...metrics.Summary) error {
 func campaignSuite(s metrics.Summary) junitSuite {
 	suite := newSuite(s, s.CampaignID, s.DurationS)
 	suite.class = "chaosctl.campaign" // the same in each run, so that CI systems can show the history of a test
+	for _, f := range titledFailures(s) {
+		if s.Search != nil {
+			suite.addFailure(printable(f.Title), s, f)
+		}
+	}
 	explained := metrics.Pass
 	for _, f := range s.Faults {
 		explained = metrics.Merge(explained, f.Verdict)
@@ -109,8 +115,13 @@ func faultSuite(s metrics.Summary, f metrics.FaultSummary) junitSuite {
 	if f.Control {
 		suite.Properties = append(suite.Properties, junitProperty{"control", "true"})
 	}
+	covered := suite.addFailuresOf(s, f)
 	explained := metrics.Pass
 	for _, c := range f.Checks {
+		if c.GatingVerdict == metrics.Fail && (isOnlyFirstFault(s, f) || slices.Contains(covered, c.Checker)) {
+			explained = metrics.Fail
+			continue
+		}
 		if c.Gating == 0 {
 			continue
 		}
@@ -157,6 +168,27 @@ func (suite *junitSuite) add(name string, verdict metrics.Verdict, message, text
 		suite.Errors++
 	}
 	suite.Cases = append(suite.Cases, c)
+}
+
+func (suite *junitSuite) addFailure(name string, s metrics.Summary, f metrics.Failure) {
+	suite.add(name, metrics.Fail, printable(f.Title), strings.Join(failureLines(s, f, Style{}), "\n"))
+}
+
+// addFailuresOf adds the failures whose example has a named fault, and returns the checkers that they cover. A case has the name
+// of its checker, as it does when it passes.
+func (suite *junitSuite) addFailuresOf(s metrics.Summary, fault metrics.FaultSummary) (covered []string) {
+	for _, f := range titledFailures(s) {
+		if s.Search != nil || f.Fault != fault.FaultSpec || fault.Verdict != metrics.Fail {
+			continue
+		}
+		name := f.Checker
+		if slices.Contains(covered, name) {
+			name += ": " + printable(string(f.Signature))
+		}
+		suite.addFailure(name, s, f)
+		covered = slices.Concat(covered, []string{f.Checker}, f.Following)
+	}
+	return covered
 }
 
 // addCompleteness adds a test case that does not pass if the others do not explain the verdict, for example because

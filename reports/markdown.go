@@ -21,10 +21,13 @@ const maxMarkdownText = 2000
 func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error {
 	m := markdown{limit: limit}
 	m.add(markdownHeader(s))
+	for _, f := range titledFailures(s) {
+		m.add(markdownFailure(s, f, style))
+	}
 	if broken := s.DescribeBroken(); broken != "" {
 		m.add("- " + markdownText(broken) + "\n")
 	}
-	for _, reason := range s.Reasons {
+	for _, reason := range reasonsBesideFailures(s) {
 		m.add("- " + markdownText(reason) + "\n")
 	}
 	for _, note := range append(slices.Concat(s.Notes, s.Search.Describe(), s.DescribeAssertions()), s.DescribeExercised(), s.DescribeExcused()) {
@@ -37,7 +40,7 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 			m.add("- " + markdownText("limit of "+f.Fault+": "+limit) + "\n")
 		}
 	}
-	if style.Reproduce != "" {
+	if style.Reproduce != "" && !startsWithReproducer(s) {
 		m.add("\nReproduce: " + markdownCode(style.Reproduce) + "\n")
 	}
 	if style.Explain != "" {
@@ -62,7 +65,9 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 			formatMilliseconds(f.FailoverP95), formatMilliseconds(f.ConvergeP95), write, formatMilliseconds(f.OutageMax))
 	}
 	for _, f := range s.Faults {
-		m.add(markdownChecks(f))
+		if !isOnlyFirstFault(s, f) {
+			m.add(markdownChecks(f))
+		}
 	}
 	if m.omitted > 0 {
 		m.text.WriteString(omittedNote)

@@ -86,29 +86,28 @@ func (r result) header() []screen.Paragraph {
 }
 
 func (r result) failures() (all []screen.Paragraph) {
-	cycles, _ := countCycles(r.Summary)
-	count := func(f metrics.Failure) string {
-		verb := map[metrics.Verdict]string{metrics.Fail: "failed", metrics.Error: "had an error", metrics.Inconclusive: "was inconclusive"}
-		return fmt.Sprintf("%s %s in %d of %d cycles (cycle %d)", f.Checker, verb[f.Verdict], f.Cycles, cycles, f.Cycle)
-	}
 	for i, f := range r.Failures[:r.detailed] {
 		schedule, explain := r.style.Brief(f.Schedule), r.style.Command("show", f.Fault, f.Cycle)
 		if len(explain) > 0 && f.Key != "" && f.Key == printable(f.Key) && len(f.Key) < screen.Width/2 {
 			explain = append(explain, "--key "+ShellQuote(f.Key))
 		}
-		following := slices.DeleteFunc(slices.Clone(f.Following), func(checker string) bool {
-			return slices.ContainsFunc(r.Failures, func(other metrics.Failure) bool { return other.Checker == checker && other.Verdict == f.Verdict })
-		})
+		count := describeCount(r.Summary, f) + listOf(", first key ", f.Keys[:min(1, len(f.Keys))])
+		details := []string{f.Reason, describeConsequences(f.Following)}
 		if i >= r.withReason {
-			f.Reason, following = "", nil
+			details = nil
+		}
+		if f.Title == "" {
+			all = append(all, r.signed(f.Verdict, append([]string{count}, details...)...))
+		} else {
+			all = append(all, r.signed(f.Verdict, f.Title), paragraph("  ", append([]string{count}, details...)...))
 		}
 		all = append(all,
-			r.signed(f.Verdict, count(f)+listOf(", first key ", f.Keys[:min(1, len(f.Keys))]), f.Reason, listOf("that cycle also fails ", following)),
-			paragraph("  Schedule   ", schedule, listOf("held a thread at ", f.Points)), screen.Command("  Explain    ", explain...))
+			paragraph("  Schedule   ", schedule, listOf("held a thread at ", f.Points)), screen.Command("  Explain    ", explain...),
+			screen.Command("  Reproduce  ", replayCommand(f, r.style.Style)...))
 	}
 	var others []string
 	for _, f := range r.Failures[r.detailed:] {
-		others = append(others, count(f))
+		others = append(others, strings.TrimPrefix(f.Title+": "+describeCount(r.Summary, f), ": "))
 	}
 	if len(others) > 0 {
 		all = append(all, r.signed(r.Failures[r.detailed].Verdict, strings.Join(others, "; ")).Keep(4))
@@ -141,7 +140,7 @@ func (r result) footer() []screen.Paragraph {
 	if r.style.Dir != "" && !r.isTight {
 		all = append(all, screen.Command("Files      ", printable(r.style.Dir)))
 	}
-	if len(r.Failures) > 0 && r.Verdict != metrics.Pass && !r.isTight {
+	if len(r.Failures) > 0 && r.Verdict != metrics.Pass && !r.isTight && !startsWithReproducer(r.Summary) {
 		all = append(all, screen.Command("Reproduce  ", r.style.Command("replay", r.Failures[0].Fault, r.Failures[0].Cycle)...))
 	}
 	if r.style.Resume != "" {

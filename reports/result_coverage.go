@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/screen"
@@ -55,10 +56,17 @@ func (r result) describeCycles() string {
 	return text
 }
 
+// maxUsefulBound is the largest fraction of lossy cycles that is worth ruling out. It takes 29 cycles.
+const maxUsefulBound = 0.1
+
 // describeClaim says how much a pass proves. A failure needs no statistics, unless they have ended the campaign.
 func (r result) describeClaim() string {
 	if r.Decision == "" && (r.Verdict != metrics.Pass || r.Counted == 0) {
 		return ""
+	}
+	if r.Upper != nil && *r.Upper > maxUsefulBound {
+		count, _, _ := strings.Cut(r.Text, "; ")
+		return count
 	}
 	return r.Text
 }
@@ -109,9 +117,9 @@ func (r result) searched() (tested, missed []string) {
 		}
 	}
 	missed = []string{listOf("for lack of an effect: ", useless), listOf("for lack of time: ", untried)}
-	late := "no new behaviour appeared in the last quarter"
-	if len(untried) == 0 {
-		late += ", so more time may add little"
+	late := ""
+	if len(untried)+len(useless) == 0 {
+		late = "no new behaviour appeared in the last quarter, so more time may add little"
 	}
 	if r.Search.Late > 0 {
 		late = fmt.Sprintf("new behaviour was still appearing: %d of %d came in the last quarter", r.Search.Late, r.Search.Behaviours)

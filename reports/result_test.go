@@ -42,9 +42,10 @@ func TestResultHasEachFailureOnceWithItsSimplestSchedule(t *testing.T) {
 		}
 		records = append(records, r)
 	}
-	const want = `✗ acked_lost failed in 3 of 3 cycles (cycle 2)
+	const want = `✗ Acknowledged writes are lost
+  acked_lost failed in 3 of 3 cycles (cycle 2)
   gone
-  that cycle also fails lost_update
+  consequences: lost_update
   Schedule   schedule1
   Explain    chaosctl show x --cycle 2
 

@@ -20,6 +20,7 @@ type Style struct {
 	Explain    string   // the command that shows what happened in the worst cycle; may be empty
 	Resume     string   // the command that continues the campaign; may be empty
 	StoredRuns []string // remarks on how a stored run was evaluated
+	Program    string   // in the command that replays a reproducer; empty means chaosctl
 }
 
 // PrintSummary prints the verdict, the result of every check, a table of faults, and where to look
@@ -28,11 +29,15 @@ func PrintSummary(w io.Writer, s metrics.Summary, style Style) error {
 	var out bytes.Buffer
 	p := printer{&out, style}
 	p.verdict(s)
+	printFailures(p, s)
 	p.checks(s)
 	p.gates(s)
 	p.gaps(s)
 	p.storedRuns()
 	p.line("")
+	if s.Search != nil {
+		p.line("A generated cycle counts for its first fault, which need not be the cause of a failure.")
+	}
 	if err := printFaults(&out, s); err != nil {
 		return err
 	}
@@ -51,6 +56,7 @@ func PrintFailure(w io.Writer, s metrics.Summary, style Style) error {
 	var out bytes.Buffer
 	p := printer{&out, style}
 	p.verdict(s)
+	printFailures(p, s)
 	p.reasons(s)
 	p.storedRuns()
 	p.nextSteps(s)
@@ -121,21 +127,14 @@ func (p printer) gaps(s metrics.Summary) {
 	}
 }
 
-// reasons prints why the verdict is not a pass, and the writes that prove it.
+// reasons prints why the verdict is not a pass, apart from its failures.
 func (p printer) reasons(s metrics.Summary) {
-	if len(s.Reasons) > 0 {
+	reasons := reasonsBesideFailures(s)
+	if len(reasons) > 0 {
 		p.line("\nREASONS")
 	}
-	for _, reason := range s.Reasons {
+	for _, reason := range reasons {
 		p.line("  %s", printable(reason))
-	}
-	for _, f := range s.Faults {
-		for _, cause := range f.Causes().Causes {
-			if c := cause.Check; c.Gating > 0 && len(c.ExampleKeys) > 0 {
-				p.line("  %s, %s:", printable(f.Fault), printable(c.Checker))
-				p.writes(c)
-			}
-		}
 	}
 }
 
@@ -157,7 +156,7 @@ func (p printer) nextSteps(s metrics.Summary) {
 			p.line("Logs       %s", filepath.Join(p.style.Dir, "logs"))
 		}
 	}
-	if p.style.Reproduce != "" {
+	if p.style.Reproduce != "" && !startsWithReproducer(s) {
 		p.line("Reproduce  %s", p.style.Reproduce)
 	}
 	if p.style.Resume != "" {

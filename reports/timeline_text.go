@@ -35,7 +35,12 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 		service = " against " + printable(t.Service.String())
 	}
 	p.line("      %s%s%s", printable(t.Schedule), controlRemark(t.Control), service)
-	causes := metrics.CausesOf(t.Findings)
+	for _, f := range t.Failures {
+		p.remark("  "+p.sign(metrics.Fail)+" ", f.Title)
+		p.remark("      ", f.Checker+": "+f.Reason)
+		p.remark("      ", describeConsequences(f.Following))
+	}
+	causes := t.OtherCauses()
 	for _, cause := range causes.Causes {
 		if f := cause.Check; f.Gating {
 			p.line("  %s %s: %s", p.sign(f.Verdict), f.Checker, printable(f.Reason))

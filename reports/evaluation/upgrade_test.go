@@ -53,6 +53,7 @@ func TestOldCampaignsOpenWhole(t *testing.T) {
 		if diff := cmp.Diff(evaluated, run.Records, cmpopts.EquateEmpty(),
 			cmpopts.IgnoreFields(metrics.Record{}, "Findings", "ConvergeMS", "ReconnectMS"),           // they are measured differently now
 			cmpopts.IgnoreFields(metrics.Record{}, "WritesByNode", "Guarantees", "Excuses", "Outage"), // the release had no such fields
+			cmpopts.IgnoreFields(metrics.Record{}, "Symptoms"),                                        // Failures derives them
 			cmpopts.IgnoreFields(history.FaultWindow{}, "Stopped", "Isolated", "InjectStarted", "HealStarted"),
 			cmpopts.IgnoreFields(history.ResourceUsage{}, "At"),
 			cmp.Comparer(func(a, b time.Duration) bool { return (a - b).Abs() < time.Microsecond }), // the precision of records
@@ -60,6 +61,9 @@ func TestOldCampaignsOpenWhole(t *testing.T) {
 			t.Errorf("%s (-history +record):\n%s", name, diff)
 		}
 		for i, r := range run.Records {
+			if diff := cmp.Diff(evaluated[i].Failures(), r.Failures()); diff != "" {
+				t.Errorf("failures of %s (-history +record):\n%s", name, diff)
+			}
 			wantSameFindings(t, r, evaluated[i])
 		}
 	}

@@ -32,9 +32,6 @@ type cyclePage struct {
 	file           string // the history
 }
 
-// Causes groups the findings that did not pass.
-func (p *cyclePage) Causes() metrics.Causes[metrics.Finding] { return metrics.CausesOf(p.Findings) }
-
 // witness is an anomaly with its chart.
 type witness struct {
 	metrics.Witness

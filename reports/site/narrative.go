@@ -128,9 +128,9 @@ func firstFailure(c *campaign) string {
 	if len(failures) == 0 || failures[0].Verdict != metrics.Fail {
 		return ""
 	}
-	text := "The service failed the check " + failures[0].Checker
+	text := failures[0].Title
 	if c.Summary.IsControl() {
-		text += " without any fault"
+		text += ", without any fault"
 	}
 	return text
 }

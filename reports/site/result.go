@@ -33,6 +33,9 @@ func (f failure) Command() string {
 	return command
 }
 
+// ReplayCommand returns the command that replays the reproducer of a failure.
+func (f failure) ReplayCommand() string { return "chaosctl replay " + reports.ShellPath(f.Reproducer) }
+
 func newResult(c *campaign, pages []*cyclePage) result {
 	pageOf := func(group string, number int) *cyclePage {
 		if i := slices.IndexFunc(pages, func(p *cyclePage) bool { return p.is(group, number) }); i >= 0 {

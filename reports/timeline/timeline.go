@@ -27,6 +27,32 @@ type Timeline struct {
 	Control bool             `json:"control,omitempty"` // the cycle had no fault on purpose
 	Excuses []metrics.Excuse `json:"excuses,omitempty"`
 	Roles   history.Roles    `json:"roles,omitempty"`
+
+	Failures []metrics.Symptom `json:"failures,omitempty"` // each with its Reason
+}
+
+// OtherCauses groups the findings that belong to none of the Failures.
+func (t Timeline) OtherCauses() metrics.Causes[metrics.Finding] {
+	causes := metrics.CausesOf(t.Findings)
+	causes.Causes = slices.DeleteFunc(causes.Causes, func(c metrics.Cause[metrics.Finding]) bool {
+		return len(t.Failures) > 0 && c.Check.Gating && c.Check.Verdict == metrics.Fail
+	})
+	return causes
+}
+
+func failuresOf(h *history.History, verdict metrics.Verdict, findings []metrics.Finding) []metrics.Symptom {
+	if verdict != metrics.Fail {
+		return nil
+	}
+	failures := metrics.NewRecordWithoutHistograms(history.CycleInfo{}, h, verdict, findings).Failures()
+	for i, s := range failures {
+		for _, f := range findings {
+			if f.Checker == s.Checker && s.Reason == "" {
+				failures[i].Reason = f.Reason
+			}
+		}
+	}
+	return failures
 }
 
 // Options select a part of a cycle. The zero value selects the key that the clearest finding names first.
@@ -55,6 +81,7 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 	t := Timeline{
 		Campaign: info.Campaign, Cycle: info.Cycle, Schedule: info.FaultSpec, Seed: info.Seed, Verdict: verdict,
 		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{}, Excuses: metrics.Excuses(h),
+		Failures: failuresOf(h, verdict, findings),
 	}
 	f := all.clearest(t.Findings)
 	if f != nil && t.Key == "" && len(f.Keys) > 0 && len(f.Operations) == 0 {

@@ -93,8 +93,9 @@ func absolute(path string) string {
 
 func (env Env) terminalStyle() reports.Style {
 	return reports.Style{
-		Color: env.StdoutTTY && env.Getenv("NO_COLOR") == "" && env.Getenv("TERM") != "dumb",
-		ASCII: !env.hasUnicode(),
+		Color:   env.StdoutTTY && env.Getenv("NO_COLOR") == "" && env.Getenv("TERM") != "dumb",
+		ASCII:   !env.hasUnicode(),
+		Program: env.program(),
 	}
 }
 
