@@ -48,6 +48,9 @@ type Campaign struct {
 	Gates    []string // limits for times, such as "failover_p95<2s"
 	SeedLoss bool     // first check that the checkers find a lost write
 
+	Known   []string // paths of files with known failures, besides those of the description
+	Without []string // kinds of faults that the search leaves out
+
 	Workers       int           // on this host; without Engine they need package natsengine, or an installed chaosctl
 	Engine        string        // the URL of NATS servers whose workers run the cycles, such as "tls://ci@nats.example.com:4222"
 	EngineCA      string        // the path of the certificate authorities for Engine; by default those of this host

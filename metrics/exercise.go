@@ -37,6 +37,7 @@ type GuaranteeSummary struct {
 type guaranteeCount struct {
 	GuaranteeSummary
 	isRequired bool // a cycle with probes has missed it. Earlier releases had none, and their campaigns keep their verdict.
+	isBlocked  bool // a cycle with only known failures would have exercised it
 }
 
 // guaranteeCounter summarizes the exercises of records.
@@ -46,19 +47,24 @@ func (c *guaranteeCounter) add(r Record) {
 	if *c == nil {
 		*c = guaranteeCounter{}
 	}
-	for name, exercise := range r.Guarantees {
+	isKnown := HasOnlyKnownFailures(r)
+	for name, result := range r.Guarantees {
 		if (*c)[name] == nil {
 			(*c)[name] = &guaranteeCount{GuaranteeSummary: GuaranteeSummary{Guarantee: name}}
 		}
 		g := (*c)[name]
-		g.Exercised += countIf(exercise == Exercised && !r.isIdle())
-		g.Missed += countIf(exercise == Missed)
-		g.isRequired = g.isRequired || exercise == Missed && r.Probes != nil
+		if isKnown && result == Exercised { // the known failure may hide any other
+			g.isBlocked = true
+			result = exercise(false, remedy(name) != "")
+		}
+		g.Exercised += countIf(result == Exercised && !r.isIdle())
+		g.Missed += countIf(result == Missed)
+		g.isRequired = g.isRequired || result == Missed && r.Probes != nil
 	}
 }
 
 // summarize adds the guarantees to a summary whose verdict is complete otherwise.
-func (c guaranteeCounter) summarize(s *Summary) {
+func (c guaranteeCounter) summarize(s *Summary, waived []string) {
 	isPass := s.Verdict == Pass // else there are better reasons
 	for _, name := range slices.Sorted(maps.Keys(c)) {
 		g := c[name]
@@ -66,11 +72,18 @@ func (c guaranteeCounter) summarize(s *Summary) {
 		if g.Exercised > 0 || g.Missed == 0 || !isPass {
 			continue
 		}
-		text := fmt.Sprintf("no cycle exercised the guarantee %s: %s", name, remedy(name))
-		if s.Search != nil && (name == catchesUp || name == failover) {
-			text = fmt.Sprintf("no cycle exercised the guarantee %s: give the search more time with --for", name)
+		isWaived := slices.Contains(waived, name)
+		why := remedy(name)
+		switch {
+		case isWaived:
+			why = "--without leaves out the faults that test it"
+		case g.isBlocked:
+			why = "the cycles that reached it ended in known failures, and such a cycle tests no promise"
+		case s.Search != nil && (name == catchesUp || name == failover):
+			why = "give the search more time with --for"
 		}
-		if g.isRequired {
+		text := fmt.Sprintf("no cycle exercised the guarantee %s: %s", name, why)
+		if g.isRequired && !isWaived {
 			s.Verdict, s.Reasons = Inconclusive, append(s.Reasons, text)
 		}
 		s.Notes = append(s.Notes, text)

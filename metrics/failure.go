@@ -12,6 +12,10 @@ type Failure struct {
 	Signature  Signature `json:"signature,omitempty"`
 	Reproducer string    `json:"reproducer,omitempty"` // the path of its file
 
+	Known   bool           `json:"known,omitempty"`
+	Note    string         `json:"note,omitempty"`          // of a known failure
+	Entries []KnownFailure `json:"known_entries,omitempty"` // that would make a new failure known
+
 	Checker   string  `json:"checker"`
 	Verdict   Verdict `json:"verdict"`
 	Guarantee string  `json:"guarantee,omitempty"`

@@ -15,7 +15,7 @@ const ClaimConfidence = 0.95
 // cycle, because the writes of one cycle share a fault and are not independent.
 //
 // A cycle counts if acked_lost passed or failed and no gating finding is inconclusive or an error. A cycle that
-// lost a write always counts.
+// lost a write always counts, unless it has only known failures.
 type LossClaim struct {
 	Text              string     `json:"text"`
 	Confidence        float64    `json:"confidence"`
@@ -67,6 +67,9 @@ const (
 
 // lossResultOf returns the result of a record, and why it does not count.
 func lossResultOf(r Record) (result lossResult, reason string) {
+	if HasOnlyKnownFailures(r) {
+		return uncounted, "known failure"
+	}
 	if _, lost := lostWrites(r.Findings); lost > 0 || len(r.LostAcked) > 0 {
 		return lossy, ""
 	}

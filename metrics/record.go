@@ -93,6 +93,9 @@ type Record struct {
 	// Counts has the rows of every node after the first settling, with those of probes. It is nil if count_node0 to 2 say the same.
 	Counts []*int `json:"settled_counts,omitempty"`
 
+	// Known has the campaign's entries that match a failure of the cycle. They do not change its verdict.
+	Known []KnownFailure `json:"known,omitempty"`
+
 	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
 
 	Generated bool     `json:"generated,omitempty"` // the search wrote FaultSpec; Fault is the kind of its first fault

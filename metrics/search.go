@@ -33,7 +33,8 @@ func (r Record) isIdle() bool {
 // SearchSummary says what the generated schedules of a campaign have reached.
 type SearchSummary struct {
 	Clusters int         `json:"clusters"`
-	Kinds    []KindCount `json:"kinds"` // all that suit the system, by name
+	Kinds    []KindCount `json:"kinds"`             // all that suit the system, by name
+	Without  []string    `json:"without,omitempty"` // the kinds that the user has left out
 	// Behaviours counts distinct log templates, file operations and outcomes.
 	Behaviours int      `json:"behaviours"`
 	Late       int      `json:"late_behaviours"` // of those, the ones that first appeared in the last quarter of the cycles
@@ -101,13 +102,13 @@ func (c *searchCounter) addWindow(w history.FaultWindow) {
 	c.kinds[kindOf(w.Fault)] = k
 }
 
-func (c *searchCounter) summarize(s *Summary, offered []string) {
+func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 	if len(c.starts) == 0 {
 		return
 	}
-	s.Search = &SearchSummary{Clusters: c.clusters, Behaviours: len(c.first), Kinds: []KindCount{}, Files: []string{}}
+	s.Search = &SearchSummary{Clusters: c.clusters, Behaviours: len(c.first), Kinds: []KindCount{}, Files: []string{}, Without: facts.Without}
 	names := slices.Collect(maps.Keys(c.kinds))
-	for _, text := range offered {
+	for _, text := range facts.Offered {
 		names = append(names, kindOf(text))
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
@@ -155,6 +156,7 @@ func (s *SearchSummary) Describe() []string {
 	list("reached file operations", s.Files)
 	list("not reached, for lack of an effect", useless)
 	list("not reached, for lack of time", untried)
+	list("left out with --without", s.Without)
 	if s.Late == 0 {
 		return append(lines, fmt.Sprintf("no new behaviour appeared in the last quarter, after %d log templates, file operations and outcomes", s.Behaviours))
 	}

@@ -40,8 +40,9 @@ type Summary struct {
 
 	StarvedRepeats int `json:"starved_repeats,omitempty"` // of all cycles
 
-	Failures      []Failure    `json:"failures,omitempty"` // the worst and clearest first
-	LongestOutage *CycleOutage `json:"longest_outage,omitempty"`
+	Failures      []Failure      `json:"failures,omitempty"` // the worst and clearest first, and known ones last
+	Known         []KnownSummary `json:"known,omitempty"`
+	LongestOutage *CycleOutage   `json:"longest_outage,omitempty"`
 
 	BrokenGuarantees []string `json:"broken_guarantees,omitempty"`
 	Weakness         string   `json:"weakness,omitempty"` // a guarantee that the system does not claim
@@ -87,6 +88,9 @@ type FaultSummary struct {
 	Acked     int     `json:"acked"`
 	Lost      int     `json:"lost"` // acknowledged writes that are on no node
 
+	KnownCycles int `json:"known_cycles,omitempty"` // of the failed cycles, those with only known failures; Checks and Times omit them
+	KnownLost   int `json:"known_lost,omitempty"`   // of Lost, the writes of those cycles
+
 	ConvergenceBound *float64 `json:"convergence_bound"` // the least one of all cycles; null if none is known
 	MidWrite         int      `json:"mid_write"`         // cycles in which the fault caught a write in flight
 	MinContained     *int     `json:"min_contained"`     // the fewest writes of a cycle that began and ended during the fault
@@ -128,6 +132,13 @@ func (f FaultSummary) MarshalJSON() ([]byte, error) {
 		Lost        *int     `json:"lost"`
 		LegacyBound *float64 `json:"legacy_convergence_bound"`
 	}{fields: fields(f), Lost: lost})
+}
+
+// Deciding returns Cycles without those that have only known failures.
+func (f FaultSummary) Deciding() Tally {
+	cycles := f.Cycles
+	cycles.Fail -= f.KnownCycles
+	return cycles
 }
 
 // CountsLosses reports whether the workload has a checker that counts lost writes.

@@ -114,10 +114,13 @@ func (m *metricsText) faults(s metrics.Summary) {
 			sample(f, faultLabel(s, f))
 		}
 	}
-	perFault("chaosctl_cycles", "Cycles of the last campaign by verdict.", func(f metrics.FaultSummary, fault string) {
+	perFault("chaosctl_cycles", "Cycles of the last campaign by verdict, without those that have only known failures.", func(f metrics.FaultSummary, fault string) {
 		for _, v := range verdicts() {
-			m.sample(float64(f.Cycles.Count(v)), "fault", fault, "verdict", v.String())
+			m.sample(float64(f.Deciding().Count(v)), "fault", fault, "verdict", v.String())
 		}
+	})
+	perFault("chaosctl_known_failure_cycles", "Cycles of the last campaign that have only known failures.", func(f metrics.FaultSummary, fault string) {
+		m.sample(float64(f.KnownCycles), "fault", fault)
 	})
 	perFault("chaosctl_writes", "Writes of the last campaign by outcome.", func(f metrics.FaultSummary, fault string) {
 		m.sample(float64(f.TotalOK), "fault", fault, "outcome", "ok")
@@ -127,9 +130,9 @@ func (m *metricsText) faults(s metrics.Summary) {
 	perFault("chaosctl_acked_writes", "Acknowledged writes that must still exist at the end of their cycle.", func(f metrics.FaultSummary, fault string) {
 		m.sample(float64(f.Acked), "fault", fault)
 	})
-	perFault("chaosctl_lost_writes", "Acknowledged writes that are on no node at the end of their cycle.", func(f metrics.FaultSummary, fault string) {
+	perFault("chaosctl_lost_writes", "Acknowledged writes that are on no node at the end of their cycle, without known failures.", func(f metrics.FaultSummary, fault string) {
 		if f.IsLossKnown() {
-			m.sample(float64(f.Lost), "fault", fault)
+			m.sample(float64(f.Lost-f.KnownLost), "fault", fault)
 		} else {
 			m.sample(math.NaN(), "fault", fault)
 		}

@@ -40,7 +40,7 @@ func ReadCycle(run string, s CycleSelector) (history.CycleInfo, history.History,
 			candidates = append(candidates, r)
 		}
 	}
-	slices.SortStableFunc(candidates, func(a, b metrics.Record) int { return urgency(b.Verdict) - urgency(a.Verdict) })
+	slices.SortStableFunc(candidates, func(a, b metrics.Record) int { return urgency(b) - urgency(a) })
 	for _, r := range candidates {
 		exact := CycleSelector{r.Cycle, []string{r.FaultSpec}}
 		if info, h, err := findHistory(files, exact); !errors.Is(err, ErrNoCycle) {
@@ -54,14 +54,16 @@ func ReadCycle(run string, s CycleSelector) (history.CycleInfo, history.History,
 	return info, h, err
 }
 
-func urgency(v metrics.Verdict) int {
-	switch v {
-	case metrics.Fail:
-		return 2
-	case metrics.Pass:
+func urgency(r metrics.Record) int {
+	switch {
+	case r.Verdict == metrics.Pass:
 		return 0
+	case metrics.HasOnlyKnownFailures(r):
+		return 1
+	case r.Verdict == metrics.Fail:
+		return 3
 	}
-	return 1
+	return 2
 }
 
 // findHistory reads only the files whose name has the cycle.

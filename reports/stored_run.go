@@ -110,7 +110,10 @@ type storedConfig struct {
 	Gates    []string `json:"gates"`
 	Search   *struct {
 		Replayed []string `json:"replayed"`
+		Without  []string `json:"without"`
+		Waived   []string `json:"waived"`
 	} `json:"search"`
+	Known []metrics.KnownFailure `json:"known"`
 }
 
 // readFacts reads the settings from the summary, or from CampaignFile if there is no summary yet.
@@ -155,7 +158,10 @@ func (r *StoredRun) readFacts() error {
 	}
 	if config.Search != nil && config.Search.Replayed == nil {
 		r.Facts.Offered = config.Faults
+		r.Facts.Without = config.Search.Without
+		r.Facts.Waived = config.Search.Waived
 	}
+	r.Facts.Known = config.Known
 	if config.For > 0 {
 		r.Facts.Planned = 0
 	}

@@ -72,6 +72,10 @@ func (d *decoder) count(path string, node ast.Node) bool {
 // decode sets a part of the definition to the value of a key.
 func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 	node = d.resolve(node)
+	if list, isKnown := target.Addr().Interface().(*knownList); isKnown {
+		*list = decodeKnown(d, path, node)
+		return
+	}
 	if node.Type() == ast.NullType {
 		d.add(path, "it has no value: give it one, or remove the key")
 		return
@@ -233,7 +237,7 @@ func (d *decoder) list(path string, node ast.Node) []string {
 	sequence, isSequence := node.(*ast.SequenceNode)
 	if !isSequence {
 		example := "[200, some words]"
-		if strings.HasPrefix(path, "log.") || strings.HasPrefix(path, "compose.") || strings.HasSuffix(path, ".values") || strings.HasSuffix(path, ".depends_on") || strings.HasSuffix(path, ".args") || path == "defaults.faults" {
+		if strings.HasPrefix(path, "log.") || strings.HasPrefix(path, "compose.") || strings.HasSuffix(path, ".values") || strings.HasSuffix(path, ".depends_on") || strings.HasSuffix(path, ".args") || strings.HasSuffix(path, ".faults") {
 			example = "[one, another]"
 		}
 		d.add(path, "it must be a list, such as %s, not %s", example, describe(node))

@@ -53,7 +53,8 @@ type Definition struct {
 	Leave   []Operation           `yaml:"leave"` // another node removes a member
 	Join    []Operation           `yaml:"join"`  // another node adds it again
 
-	Regressions string `yaml:"regressions"` // a folder with reproducers
+	Regressions string    `yaml:"regressions"` // a folder with reproducers
+	Known       knownList `yaml:"known"`
 
 	roles      history.Roles      // Roles in the order of their nodes
 	routing    string             // Client.Routing

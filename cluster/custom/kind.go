@@ -43,6 +43,7 @@ func kindOf(d *Definition) system.Kind {
 		Unstated:        unstatedKeys(d, s.topology),
 		Isolation:       g.statement().Isolation,
 		Regressions:     regressionsOf(d),
+		Known:           d.Known,
 		Open: func(o system.Options) cluster.Server {
 			a := newAdapter(compile(d.with(o.Settings)), limits.inheritedFrom(o.Timeout))
 			a.progress = o.Progress

@@ -75,6 +75,15 @@ type Kind struct {
 
 	// Regressions is the absolute path of a folder with reproducers, which a search runs first. It may be empty.
 	Regressions string
+	// Known lists the failures that neither fail nor stop a campaign.
+	Known []KnownFailure
+}
+
+// KnownFailure is an entry that the result of a campaign has printed. metrics.KnownFailure describes the fields.
+type KnownFailure struct {
+	Signature string
+	Note      string
+	Faults    []string
 }
 
 // Traits returns the fields of the same names as one value.

@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/gcpace"
+	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
 
@@ -136,6 +137,7 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 			s.advance(r, number)
 		}
 		result := r.Run(ctx, number, s.Campaign.firstAttempt())
+		result.Record.Known = metrics.MatchKnown(s.Campaign.Known, result.Record)
 		r.Emit(event.Event{Type: event.CycleFinished, Fault: r.Schedule.Name, Cycle: number, Record: &result.Record, History: result.History})
 		if result.StopReason != nil {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: result.StopReason})

@@ -267,7 +267,7 @@ func (r *run) handle(d delivery) error {
 }
 
 func (r *run) failFast(record metrics.Record) {
-	if r.plan.FailFast && record.Verdict == metrics.Fail {
+	if r.plan.FailFast && record.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(record) {
 		r.end(&event.StopReason{Code: event.FailedFast, Message: fmt.Sprintf("cycle %d failed", record.Cycle)})
 	}
 }

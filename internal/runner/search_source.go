@@ -14,11 +14,11 @@ const searchLabel = "search"
 
 // searchSource gives each shard the generated schedules of one cluster, until the deadline or the planned number of cycles.
 type searchSource struct {
-	plan      *Plan
-	generator *search.Generator
-	deadline  time.Time
+	plan     *Plan
+	deadline time.Time
 
 	mu        sync.Mutex // guards the fields below
+	generator *search.Generator
 	finished  map[int]bool
 	clusters  int // that were generated
 	number    int // of the first cycle of the next one
@@ -26,12 +26,16 @@ type searchSource struct {
 }
 
 func newSearchSource(p *Plan) *searchSource {
-	return &searchSource{
+	s := &searchSource{
 		plan: p, number: p.First, finished: map[int]bool{},
 		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules).
 			AimAt(p.Service.Roles).
 			Expect(p.Guarantees, p.MaxRecovery, p.Service.Roles),
 	}
+	for _, k := range p.Known {
+		s.generator.Suspect(k.Faults)
+	}
+	return s
 }
 
 // next leaves out the cycles that a resumed campaign has finished.
@@ -83,6 +87,7 @@ func (s *searchSource) add(r metrics.Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.finished[r.Cycle] = true
+	s.generator.Observe(metrics.KnownTriggers(r))
 	for _, f := range r.Findings {
 		if ms, isKnown := f.Numbers[metrics.TakeoverNumber]; isKnown && r.Guarantees["failover"] == metrics.Exercised {
 			s.failovers = append(s.failovers, time.Millisecond+time.Duration(ms*float64(time.Millisecond)))

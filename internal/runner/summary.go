@@ -20,6 +20,7 @@ func (r *run) summary() metrics.Summary {
 		Config:     r.plan.Campaign,
 		Weakness:   r.plan.Service.Weakness,
 		SeededLoss: r.seededLoss,
+		Known:      r.plan.Known,
 	}
 	facts.Gates, _ = r.plan.gates() // NewPlan accepted them
 	switch {
@@ -38,6 +39,8 @@ func (r *run) summary() metrics.Summary {
 	}
 	if r.plan.Search != nil && r.plan.Search.Replayed == nil {
 		facts.Offered = r.plan.Faults
+		facts.Without = r.plan.Search.Without
+		facts.Waived = r.plan.Search.Waived
 	}
 	summary := r.records.Summary(facts)
 	summary.WrittenBy = buildinfo.Writer()

@@ -15,9 +15,12 @@ func (e *evaluator) add(recorded metrics.Verdict, r metrics.Record) {
 	if err := e.stored.CheckOrigin(r); err != nil {
 		e.addDifference(metrics.EvidenceDiffers, r, "%v", err)
 	}
+	r.Known = metrics.MatchKnown(e.stored.Facts.Known, r)
 	e.cycles++
 	e.summary.Add(r)
-	if e.stored.Test != nil {
+	if e.stored.Test != nil && len(r.Known) > 0 {
+		e.losses = append(e.losses, r) // the test needs its symptoms too
+	} else if e.stored.Test != nil {
 		e.losses = append(e.losses, metrics.Record{
 			Fault: r.Fault, FaultSpec: r.FaultSpec, Cycle: r.Cycle, Verdict: r.Verdict, Acked: r.Acked, LostAcked: r.LostAcked, Findings: r.Findings,
 			PrecededBy: r.PrecededBy,

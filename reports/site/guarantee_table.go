@@ -41,7 +41,7 @@ func (c *guaranteeCounter) kind(name string) *kindCount {
 
 func (c *guaranteeCounter) add(r metrics.Record) {
 	kinds, broken := c.effectiveKinds(r), brokenIn(r)
-	isJudged := r.Verdict == metrics.Pass || r.Verdict == metrics.Fail
+	isJudged := r.Verdict == metrics.Pass || r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r)
 	for _, kind := range kinds {
 		k := c.kind(kind)
 		if k.cycles++; r.Guarantees == nil {

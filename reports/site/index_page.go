@@ -14,6 +14,7 @@ type indexPage struct {
 	Campaigns []indexRow // newest first
 	Counts    metrics.Tally
 	History   charts.Chart
+	Failures  []*trackedFailure
 }
 
 type indexRow struct {
@@ -25,6 +26,8 @@ type indexRow struct {
 	Skipped                 int // histories that were not evaluated
 	Phases                  []phase
 	recovery                time.Duration
+	failures                []metrics.Failure
+	known                   []metrics.KnownSummary
 }
 
 // Time returns when the campaign ended, or began.
@@ -39,6 +42,7 @@ func newIndexRow(c *campaign) indexRow {
 	r := indexRow{
 		ID: c.ID, Slug: c.Slug, Ref: c.Summary.AIMemoryGitRef, Verdict: c.Verdict, Cycles: len(c.cycles), Skipped: c.Skipped, Phases: c.Phases,
 		StartedAt: c.Summary.StartedAt, CompletedAt: c.Summary.CompletedAt, Headline: headline(c), Service: c.Summary.Service,
+		failures: c.Summary.Failures, known: c.Summary.Known,
 	}
 	if c.Insights != nil {
 		r.Headline = cmp.Or(c.Insights.Headline, r.Headline)
@@ -60,5 +64,6 @@ func (w *writer) writeIndex(index *indexPage) error {
 	if len(runs) > 1 {
 		index.History = charts.History(runs)
 	}
+	index.Failures = trackFailures(index.Campaigns)
 	return w.writePage("index.html", "index.html", page{Title: "Campaigns", Data: index})
 }

@@ -76,6 +76,8 @@ func request(c *cli.Context) campaign.Request {
 		MaxRecovery: given(c, flagMaxRecovery, c.Duration),
 		FailFast:    c.Bool(flagFailFast), StopWhen: c.String(flagStopWhen), Gates: c.StringSlice(flagGate), SeedLoss: c.Bool(flagSeedLoss),
 		Plugins: pluginDirs(c), Out: c.String(flagOut), ID: c.String(flagID), Explicit: c.LocalFlagNames(),
+		Known:     c.StringSlice(flagKnown),
+		Without:   c.StringSlice(flagWithout),
 		Isolation: c.String(flagIsolation),
 		ProbeRate: given(c, flagProbeRate, c.Float64),
 	}

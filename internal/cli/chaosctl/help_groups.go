@@ -33,9 +33,9 @@ func flagGroups() []group {
 			"ref postgres point check key node claim confidence lossy cycle-time like seeds healthy-cycles mutant " +
 			"from command port plugin format listen schema jepsen model timeout"},
 		{"System under test", "set nodes quorum quorum-timeout bin bin-next mutants reuse lab"},
-		{"Faults and plug-ins", "schedule include-start whole-appends fault-file plugins"},
+		{"Faults and plug-ins", "schedule without include-start whole-appends fault-file plugins"},
 		{"Workload", "workload writes concurrency clients rate probe-rate"},
-		{"Verdict", "guarantees isolation gate max-recovery settle-timeout threshold fail-fast fail-on-worse stop-when seed-loss"},
+		{"Verdict", "guarantees isolation known gate max-recovery settle-timeout threshold fail-fast fail-on-worse stop-when seed-loss"},
 		{"Output", "verbose quiet output out id keep logs campaign metrics-textfile help"},
 		{"Existing services", "dry-run yes"},
 		{"Hosts over SSH", "hosts ssh-config ssh-key known-hosts lease host-dir"},

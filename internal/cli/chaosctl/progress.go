@@ -214,5 +214,8 @@ func formatCycle(r metrics.Record, last string) string {
 	if len(r.Counts) > len(counts) {
 		line += " all_rows=" + strings.Join(each.Map(r.Counts, formatCount), ",")
 	}
+	if metrics.HasOnlyKnownFailures(r) {
+		line += " known=true"
+	}
 	return line
 }

@@ -46,7 +46,7 @@ func readRunFailure(run string) (*runFailure, error) {
 	}
 	f.removeCycles(summary)
 	if worst := worstFault(summary); worst != nil {
-		f.worstCycle = worst.Cycles.Worst()
+		f.worstCycle = worst.Deciding().Worst()
 	}
 	if f.Verdict == metrics.Pass || len(f.Parts)+len(f.Gates) == 0 && (f.worstCycle != metrics.Pass || len(stored.Records) == 0) {
 		f = nil

@@ -75,7 +75,7 @@ func (env Env) style(s metrics.Summary, dir string) reports.Style {
 func isExplainedByCycle(s metrics.Summary, worst *metrics.FaultSummary, dir string) bool {
 	isReleaseGate := exists(filepath.Join(dir, reports.PhaseFile(phases.ChaosPhase, "")))
 	isMissed := func(g metrics.GateResult) bool { return g.Verdict == metrics.Fail }
-	return !isReleaseGate && worst != nil && worst.Cycles.Fail > 0 && !slices.ContainsFunc(s.Gates, isMissed)
+	return !isReleaseGate && worst != nil && worst.Deciding().Fail > 0 && !slices.ContainsFunc(s.Gates, isMissed)
 }
 
 func exists(path string) bool {
@@ -125,7 +125,7 @@ func (env Env) program() string {
 func worstFault(s metrics.Summary) *metrics.FaultSummary {
 	var worst *metrics.FaultSummary
 	for i, f := range s.Faults {
-		if f.WorstCycle > 0 && (worst == nil || metrics.Merge(worst.Cycles.Worst(), f.Cycles.Worst()) != worst.Cycles.Worst()) {
+		if f.WorstCycle > 0 && (worst == nil || metrics.Merge(worst.Deciding().Worst(), f.Deciding().Worst()) != worst.Deciding().Worst()) {
 			worst = &s.Faults[i]
 		}
 	}

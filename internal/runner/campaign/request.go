@@ -64,6 +64,9 @@ type Request struct {
 	Gates    []string
 	SeedLoss bool
 
+	Known   []string
+	Without []string
+
 	Workers       int
 	Engine        string
 	EngineCA      string
@@ -122,8 +125,20 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	if p.Warnings, err = q.addPlugins(ctx, &r, &c); err != nil {
 		return nil, err
 	}
-	p.Warnings = append(p.Warnings, catalog.Warnings(c)...)
-	if c.Faults, p.LeftOut = q.schedules(ctx, r, &c); len(c.Faults) == 0 && p.LeftOut != nil {
+	known, unmatchable, err := knownFailures(r, service, q.Known)
+	if err != nil {
+		return nil, err
+	}
+	c.Known = known
+	p.Warnings = slices.Concat(p.Warnings, catalog.Warnings(c), unmatchable)
+	if q.Without, err = kindsWithout(r.FaultsFor(service), q.Without, q.isSearch(r)); err != nil {
+		return nil, err
+	}
+	c.Faults, p.LeftOut = q.schedules(ctx, r, &c)
+	if c.Search != nil && len(q.Without) > 0 && !hasFault(r.FaultsFor(service), c.Faults) {
+		return nil, errNothingToSearch()
+	}
+	if len(c.Faults) == 0 && p.LeftOut != nil {
 		return nil, p.LeftOut
 	}
 	c.Faults = q.withUpgradeLoad(r, c, service)

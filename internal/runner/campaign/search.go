@@ -31,6 +31,8 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
 
 		TestsPromises: true,
+		Without:       q.Without,
+		Waived:        search.Waived(q.Without),
 	}
 	if isOwn && c.Reuse == 0 {
 		c.Reuse = search.MaxCycles
@@ -51,11 +53,14 @@ func offers(ctx context.Context, r runner.Registry, c runner.Campaign, service s
 	kinds := r.FaultsFor(service)
 	seen := map[string]bool{}
 	for _, k := range kinds {
+		if slices.Contains(c.Search.Without, k.Spec.Name) {
+			continue
+		}
 		variants := slices.DeleteFunc(search.Offers(k), func(text string) bool {
 			f, err := fault.Parse(kinds, text)
 			isRepeated := err == nil && seen[f.String()]
 			seen[f.String()] = true
-			return isRepeated
+			return isRepeated || needsAny(text, c.Search.Without)
 		})
 		supported, reason := r.Supported(ctx, variants, c.Settings, service, place)
 		needsPeers := slices.Contains(k.Spec.Needs.Lab, lab.Links) || slices.Contains(k.Spec.Needs.Lab, lab.Connections)

@@ -37,6 +37,22 @@ func ReadFaultFiles(paths []string) (files []runner.FaultFile, err error) {
 	return files, nil
 }
 
+// ReadKnownFiles reads the files of --known.
+func ReadKnownFiles(paths []string) (all []system.KnownFailure, err error) {
+	for _, path := range paths {
+		text, _, err := readDescription(path)
+		if err != nil {
+			return nil, inField("known", err)
+		}
+		entries, err := custom.ParseKnown(text)
+		if err != nil {
+			return nil, inField("known", inFile(path, err))
+		}
+		all = append(all, entries...)
+	}
+	return all, nil
+}
+
 func readDescription(path string) (text, folder string, err error) {
 	if path, err = userpath.Expand(path); err != nil {
 		return "", "", err

@@ -214,7 +214,7 @@ func (c *Coordinator) Count(r metrics.Record, isRevised bool) {
 	if !isRevised {
 		c.state.Finished++
 	}
-	if r.Verdict == metrics.Fail {
+	if r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r) {
 		c.state.Failed++
 	}
 }

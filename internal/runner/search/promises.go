@@ -43,6 +43,17 @@ func (g *Generator) Expect(guarantees history.Guarantees, maxRecovery time.Durat
 	return g
 }
 
+// Waived returns the promises that no cycle tests on purpose if some kinds are left out.
+func Waived(without []string) (names []string) {
+	if !slices.Contains(without, "kill") {
+		return nil
+	}
+	if slices.Contains(without, "pause") && slices.Contains(without, "partition") {
+		names = append(names, "catches-up")
+	}
+	return append(names, "failover")
+}
+
 // sparedTargets returns a node of each optional role first. If the service can spare any other node, a follower and the leader follow.
 // Otherwise a node of each role that has a replacement does.
 func sparedTargets(cluster *history.History) []string {

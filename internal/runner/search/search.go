@@ -25,6 +25,9 @@ type Settings struct {
 
 	// TestsPromises adds the cycles of Generator.Expect. Campaigns of earlier releases resume without them.
 	TestsPromises bool `json:"tests_promises,omitempty"`
+
+	Without []string `json:"without,omitempty"` // the kinds that the user has left out
+	Waived  []string `json:"waived,omitempty"`  // the promises that the search need not test without them
 }
 
 const (
@@ -74,9 +77,10 @@ func withParams(text, params string) string {
 type kind struct {
 	fault.Kind
 	offers []schedule.Schedule // of one fault each
+	experience
 }
 
-// Generator writes schedules. They depend only on its arguments.
+// Generator writes schedules. They depend only on its arguments, and on the known failures that it hears of.
 type Generator struct {
 	settings      Settings
 	seed          uint64
@@ -144,6 +148,8 @@ func (g *Generator) swarm(number int, failover time.Duration) []string {
 	if isDealt := number*dealtKinds >= len(g.deck); (isDealt && number > 1 || number%3 == 2) && !g.settings.Gentle {
 		texts = make([]string, max(len(texts), pick(random, MaxCycles/3, MaxCycles/2, MaxCycles)))
 	}
+	narrowed, kinds := g.avoiding(number, kinds) // only now, because the number of schedules must not depend on results
+	faults = g.agenda(kinds)
 	for i := range texts {
 		focus := faults[i%len(faults)]
 		remover := slices.IndexFunc(kinds, removesNodes)
@@ -152,7 +158,7 @@ func (g *Generator) swarm(number int, failover time.Duration) []string {
 			focus = kinds[remover]
 		}
 		d := &draft{
-			Generator: g, Rand: rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16+uint64(i+1))),
+			Generator: narrowed, Rand: rand.New(rand.NewPCG(g.seed, uint64(number+1)<<16+uint64(i+1))),
 			kinds: kinds, size: nodes, unit: unitOf(failover), scale: min(1, float64(1+number+i)/6),
 			turn: turns[focus], isAbsence: isAbsence, restartsPeers: number%2 == 0,
 		}

@@ -1,0 +1,51 @@
+package campaign
+
+import (
+	"slices"
+	"strings"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+)
+
+// kindsWithout returns the sorted kinds that the names of --without stand for.
+func kindsWithout(kinds []fault.Kind, names []string, isSearch bool) ([]string, error) {
+	if len(names) > 0 && !isSearch {
+		return nil, inputError("--without applies only to the search, but --fault, --schedule, defaults.faults or the program names the faults: " +
+			"remove the fault there")
+	}
+	var without []string
+	for _, name := range names {
+		if name == AllFaults {
+			return nil, errNothingToSearch()
+		}
+		if name == "" || strings.ContainsAny(name, "(, ") {
+			return nil, inputError("--without: %q must be the name of one kind, such as power_cut; repeat the flag for more", name)
+		}
+		f, err := fault.Parse(kinds, name)
+		if err != nil {
+			return nil, inputError("--without: %w", err)
+		}
+		without = append(without, f.Spec.Name)
+	}
+	slices.Sort(without)
+	return slices.Compact(without), nil
+}
+
+func errNothingToSearch() error {
+	return inputError("--without leaves no fault for the search: keep one, or run the control with --fault none")
+}
+
+// needsAny reports whether a variant is of one of some kinds, or is written to end in one.
+func needsAny(variant string, kinds []string) bool {
+	return slices.ContainsFunc(metrics.KindsIn(variant), func(kind string) bool { return slices.Contains(kinds, kind) })
+}
+
+// hasFault reports whether some offers are more than actions.
+func hasFault(kinds []fault.Kind, offers []string) bool {
+	return slices.ContainsFunc(offers, func(text string) bool {
+		s, _ := schedule.Parse(kinds, text) // it is supported
+		return slices.ContainsFunc(s.Faults(), func(f fault.Fault) bool { return !f.Spec.Action })
+	})
+}

@@ -1,0 +1,129 @@
+package metrics
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// KnownSummary says how often a known failure appeared in a campaign.
+type KnownSummary struct {
+	KnownFailure
+	Cycles int `json:"cycles"`
+	// Mismatch says why the entry did not match a new failure that has its signature.
+	Mismatch string `json:"mismatch,omitempty"`
+}
+
+// knownCounter counts known failures, and collects the entries that would accept the new ones. The order of records does not matter.
+type knownCounter struct {
+	seen    []KnownSummary
+	excused int // cycles with only known failures
+	passed  int // cycles that tested something
+	// causes has the smallest sets of kinds that preceded each new failure. One with a message of the service has only the empty set.
+	causes map[Signature][][]string
+}
+
+func (c *knownCounter) add(r Record) {
+	c.excused += countIf(HasOnlyKnownFailures(r))
+	c.passed += countIf(r.Verdict == Pass && !r.isIdle())
+	for _, k := range r.Known {
+		c.countOf(k).Cycles++
+	}
+	if c.causes == nil {
+		c.causes = map[Signature][][]string{}
+	}
+	for _, s := range r.Failures() {
+		if _, isKnown := knownAs(r, s); isKnown {
+			continue
+		}
+		var kinds []string
+		if s.Message == "" {
+			kinds = kindsBefore(r, s)
+		}
+		c.causes[s.Signature] = withSmallest(c.causes[s.Signature], kinds)
+	}
+}
+
+func (c *knownCounter) countOf(k KnownFailure) *KnownSummary {
+	i := slices.IndexFunc(c.seen, func(other KnownSummary) bool { return other.equals(k) })
+	if i < 0 {
+		i = len(c.seen)
+		c.seen = append(c.seen, KnownSummary{KnownFailure: k})
+	}
+	return &c.seen[i]
+}
+
+// withSmallest adds a set to a list in which none includes another.
+func withSmallest(sets [][]string, set []string) [][]string {
+	if slices.ContainsFunc(sets, func(other []string) bool { return includes(set, other) }) {
+		return sets
+	}
+	sets = slices.DeleteFunc(sets, func(other []string) bool { return includes(other, set) })
+	return append(sets, set)
+}
+
+// entriesFor returns entries that match all cycles of a new failure. One suffices if those cycles have kinds of fault in common.
+func (c *knownCounter) entriesFor(f Failure) (entries []KnownFailure) {
+	var sets [][]string
+	for _, signature := range slices.Sorted(maps.Keys(c.causes)) {
+		for _, set := range c.causes[signature] {
+			if f.Signature.Matches(signature) {
+				sets = withSmallest(sets, set)
+			}
+		}
+	}
+	if len(sets) == 0 {
+		return nil
+	}
+	common := sets[0]
+	for _, set := range sets {
+		common = intersection(common, set)
+	}
+	if len(common) > 0 {
+		sets = [][]string{common}
+	}
+	slices.SortFunc(sets, slices.Compare)
+	for _, set := range sets[:min(len(sets), MaxKeys)] {
+		entries = append(entries, KnownFailure{Signature: f.Signature, Note: f.Title, Faults: set})
+	}
+	return entries
+}
+
+// mismatch returns KnownSummary.Mismatch.
+func (c *knownCounter) mismatch(k KnownFailure) string {
+	switch {
+	case !slices.ContainsFunc(slices.Collect(maps.Keys(c.causes)), k.Signature.Matches):
+		return ""
+	case len(k.Faults) == 0:
+		return "its signature has no message of the service, so the entry must name its faults"
+	}
+	return fmt.Sprintf("its signature also came without the faults of the entry (%s), which counts as new", strings.Join(k.Faults, ", "))
+}
+
+func (c *knownCounter) summarize(s *Summary, entries []KnownFailure) {
+	for i, f := range s.Failures {
+		if f.Verdict == Fail && !f.Known {
+			s.Failures[i].Entries = c.entriesFor(f)
+		}
+	}
+	for _, k := range entries {
+		s.Known = append(s.Known, KnownSummary{KnownFailure: k, Cycles: c.countOf(k).Cycles, Mismatch: c.mismatch(k)})
+	}
+	if c.excused == 0 {
+		return
+	}
+	if s.Counted > 0 {
+		s.Text += "; cycles with known failures do not count"
+	}
+	if c.passed > 0 || s.Verdict != Pass {
+		return
+	}
+	const reason = "no promise was tested: every cycle with an effective fault ended in a known failure; run other faults as well"
+	s.Verdict = Inconclusive
+	s.Reasons = append(s.Reasons, reason)
+	s.Notes = append(s.Notes, reason)
+	for i := range s.Faults {
+		s.Faults[i].Verdict = Inconclusive
+	}
+}

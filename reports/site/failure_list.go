@@ -1,0 +1,82 @@
+package site
+
+import (
+	"cmp"
+	"slices"
+
+	"chaosctl/metrics"
+)
+
+// trackedFailure is one failure of a service across campaigns.
+type trackedFailure struct {
+	metrics.Failure // as last seen
+	First, Last     *indexRow
+	Campaigns       int
+	TotalCycles     int
+	Absences        int // campaigns of its service since the last one with it
+}
+
+// trackFailures takes campaigns with the newest first. It returns the new failures first, and among them the most recent.
+func trackFailures(campaigns []indexRow) (all []*trackedFailure) {
+	for i := range slices.Backward(campaigns) {
+		row := &campaigns[i]
+		for _, f := range row.failures {
+			if f.Verdict != metrics.Fail {
+				continue
+			}
+			at := slices.IndexFunc(all, func(t *trackedFailure) bool { return t.concerns(row) && t.Signature.Matches(f.Signature) })
+			if at < 0 {
+				at = len(all)
+				all = append(all, &trackedFailure{First: row})
+			}
+			all[at].seenIn(row, f)
+		}
+		for _, t := range all {
+			if t.Last != row && t.concerns(row) {
+				t.absentFrom(row)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *trackedFailure) int {
+		return cmp.Or(cmp.Compare(b.Status(), a.Status()), b.Last.Time().Compare(a.Last.Time()))
+	})
+	return all
+}
+
+// Status returns "new" or "known".
+func (t *trackedFailure) Status() string {
+	if t.Known {
+		return "known"
+	}
+	return "new"
+}
+
+// concerns keeps services apart, whose losses have equal signatures.
+func (t *trackedFailure) concerns(row *indexRow) bool {
+	return t.First.Service.Name == row.Service.Name
+}
+
+// seenIn keeps the first failure of a campaign. So a signature is new if its entry has matched only some cycles.
+func (t *trackedFailure) seenIn(row *indexRow, f metrics.Failure) {
+	t.TotalCycles += f.Cycles
+	if t.Last != row {
+		t.Failure = f
+		t.Last = row
+		t.Campaigns++
+		t.Absences = 0
+	}
+}
+
+// absentFrom also notices that the user has accepted the failure since.
+func (t *trackedFailure) absentFrom(row *indexRow) {
+	t.Absences++
+	for _, k := range row.known {
+		isPasted := func(entry metrics.KnownFailure) bool {
+			return entry.Signature.Matches(k.Signature) && slices.Equal(entry.Faults, k.Faults)
+		}
+		if slices.ContainsFunc(t.Entries, isPasted) {
+			t.Known = true
+			t.Note = k.Note
+		}
+	}
+}
