@@ -150,6 +150,9 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 	h.hasRecord = true
 	if h.isEvaluated {
 		r := e.judge.Restore(h.record, stored.Findings)
+		if keepsExercises(stored, r) {
+			r.Guarantees = stored.Guarantees
+		}
 		lacksChecker := len(e.judge.Missing()) > 0 && r.Verdict == metrics.Inconclusive // one difference says that for all cycles
 		if !lacksChecker {
 			e.addChanges(stored, r)
@@ -166,6 +169,12 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 		e.addDifference(metrics.EvidenceDiffers, stored, "the record and the history belong to different campaigns")
 	}
 	return e.judge.Record(JudgeRecord(stored))
+}
+
+// keepsExercises reports whether a record decides which promises its cycle has tested. Releases without liveness checks had other rules
+// for that, and chose their faults by them. Today's rules could change the verdict of a campaign although no cycle changes its own.
+func keepsExercises(stored, evaluated metrics.Record) bool {
+	return evaluated.Liveness == nil && stored.Guarantees != nil && stored.Verdict == evaluated.Verdict
 }
 
 // evaluateRecord evaluates a cycle that has no history.
