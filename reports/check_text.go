@@ -21,8 +21,8 @@ func (p printer) checks(s metrics.Summary) {
 		if f.Family == "" {
 			writes += ", bound " + formatBound(f.ConvergenceBound)
 		}
-		p.line("  %s %s%s: %d of %d cycles passed, %s",
-			p.sign(f.Verdict), printable(f.FaultSpec), controlRemark(f.Control), f.Cycles.Pass, max(f.Planned, f.TotalCycles), writes)
+		p.line("  %s %s%s: %d of %d cycles passed%s, %s",
+			p.sign(f.Verdict), printable(f.FaultSpec), controlRemark(f.Control), f.Cycles.Pass, max(f.Planned, f.TotalCycles), knownRemark(f.KnownCycles), writes)
 		causes := f.Causes()
 		for _, c := range causes.Causes {
 			p.check(c.Check, f.TotalCycles)

@@ -27,6 +27,7 @@ type (
 		Tests      int             `xml:"tests,attr"`
 		Failures   int             `xml:"failures,attr"`
 		Errors     int             `xml:"errors,attr"`
+		Skipped    int             `xml:"skipped,attr,omitempty"`
 		Time       string          `xml:"time,attr"`
 		Properties []junitProperty `xml:"properties>property"`
 		Cases      []junitCase     `xml:"testcase"`
@@ -45,6 +46,7 @@ type (
 		Time    string        `xml:"time,attr"`
 		Failure *junitProblem `xml:"failure"`
 		Error   *junitProblem `xml:"error"`
+		Skip    *junitSkip    `xml:"skipped"`
 
 		verdict metrics.Verdict
 	}
@@ -93,6 +95,7 @@ func campaignSuite(s metrics.Summary) junitSuite {
 		explained = metrics.Merge(explained, g.Verdict)
 		suite.add(g.Gate, g.Verdict, describeGate(g), "")
 	}
+	addKnownCases(&suite, s)
 	reasons := s.Reasons
 	if others := otherReasons(s); len(others) > 0 {
 		reasons, explained = others, metrics.Pass

@@ -46,6 +46,7 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 	if style.Explain != "" {
 		m.add("\nExplain: " + markdownCode(style.Explain) + "\n")
 	}
+	addKnownMarkdown(&m, s)
 	if len(s.Gates) > 0 {
 		m.add("\n| Gate | Verdict | Measured |\n|---|---|---|\n")
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/reports/internal/known"
 	"chaosctl/reports/internal/screen"
 )
 
@@ -28,7 +29,9 @@ func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 	if style.Brief == nil {
 		style.Brief = func(schedule string) string { return schedule }
 	}
-	r := result{Summary: s, style: style}
+	aboutKnown := newKnownResult(s)
+	s.Failures, _ = known.Split(s.Failures)
+	r := result{Summary: s, style: style, known: aboutKnown}
 	for r.detailed < min(len(s.Failures), screen.Height) && s.Failures[r.detailed].Verdict == s.Verdict {
 		r.detailed++
 	}
@@ -44,6 +47,8 @@ func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 			return err
 		case !r.isTight:
 			r.isTight = true
+		case !r.known.isShort:
+			r.known.isShort = true
 		case r.withReason > 2:
 			r.withReason--
 		default:
@@ -56,6 +61,7 @@ func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 type result struct {
 	metrics.Summary
 	style      ResultStyle
+	known      knownResult
 	isTight    bool // many failures need the lines of notes and paths
 	detailed   int  // failures with a schedule and a command; the others are only counted, like those with a milder verdict
 	withReason int
@@ -146,7 +152,7 @@ func (r result) footer() []screen.Paragraph {
 	if r.style.Resume != "" {
 		all = append(all, screen.Command("Resume     ", r.style.Resume))
 	}
-	return all
+	return append(all, r.known.toPaste())
 }
 
 // unlessReason leaves out the sentences that otherProblems has.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/reports/internal/known"
 	"chaosctl/reports/internal/screen"
 )
 
@@ -27,12 +28,17 @@ func (r result) coverage() []screen.Paragraph {
 	}
 	faults, missed := describe()
 	assertions := append(r.DescribeAssertions(), "")
-	untested := slices.Concat([]string{listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
+	var without []string
+	if r.Search != nil {
+		without = r.Search.Without
+	}
+	untested := slices.Concat([]string{listOf("left out with --without: ", without), listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
 	notes := r.unlessReason(r.Notes)
 	if !r.isTight {
 		notes = append(notes, r.describeUnpromised(), r.DescribeExcused())
 	}
 	return []screen.Paragraph{
+		r.known.seen(),
 		paragraph("Tested     ", r.describeCycles(), r.describeClaim()), paragraph(indent, faults...),
 		paragraph(indent, append([]string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass)...)...),
 		paragraph("Not tested ", untested...),
@@ -43,7 +49,7 @@ func (r result) coverage() []screen.Paragraph {
 
 func (r result) describeCycles() string {
 	cycles, passed := countCycles(r.Summary)
-	text := fmt.Sprintf("%d of %d cycles passed, %s", passed, cycles, describeLosses(r.Faults...))
+	text := fmt.Sprintf("%d of %d cycles passed%s, %s", passed, cycles, knownRemark(known.Cycles(r.Summary)), describeLosses(r.Faults...))
 	var least *float64
 	for _, f := range r.Faults {
 		if f.ConvergenceBound != nil && (least == nil || *f.ConvergenceBound < *least) {
@@ -83,7 +89,7 @@ func (r result) named() (rows, missed []string) {
 	}
 	for i, f := range r.Faults {
 		row := fmt.Sprintf("%-*s  %d/%d  %v  %s acknowledged%s",
-			width, names[i], f.TotalCycles, max(f.Planned, f.TotalCycles), f.Verdict, formatAcked(f), controlRemark(f.Control))
+			width, names[i], f.TotalCycles, max(f.Planned, f.TotalCycles), f.Verdict, formatAcked(f), controlRemark(f.Control)+knownRemark(f.KnownCycles))
 		switch {
 		case f.Verdict != metrics.Pass:
 			rows = append(rows, row)
@@ -92,7 +98,7 @@ func (r result) named() (rows, missed []string) {
 		default:
 			passed = append(passed, row)
 		}
-		if f.Cycles.Pass+f.Cycles.Fail == 0 {
+		if f.Cycles.Pass+f.Deciding().Fail == 0 {
 			useless = append(useless, names[i])
 		}
 	}

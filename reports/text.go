@@ -33,6 +33,7 @@ func PrintSummary(w io.Writer, s metrics.Summary, style Style) error {
 	p.checks(s)
 	p.gates(s)
 	p.gaps(s)
+	printKnown(p, s)
 	p.storedRuns()
 	p.line("")
 	if s.Search != nil {

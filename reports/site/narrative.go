@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/reports/internal/known"
 )
 
 // computeInsights writes the texts of a campaign that nobody analysed. They only repeat its data.
@@ -22,7 +23,10 @@ func computeInsights(c *campaign) *insights {
 		if len(c.cycles) > 0 {
 			i.ForCLevel = fmt.Sprintf("The campaign found no reason against a release in %s.", count(len(c.cycles), "cycle"))
 		}
-		if c.Summary.IsControl() {
+		if known.Cycles(c.Summary) > 0 {
+			i.ForNonTechnical = "The service failed only in ways that were known already."
+			i.ForCLevel = "The campaign found no new reason against a release. The known failures on this page remain."
+		} else if c.Summary.IsControl() {
 			i.ForNonTechnical = "The service kept the promises that were checked while nothing failed."
 			i.ForCLevel = "The campaign is a control without faults. It does not show how the service copes with them."
 		}
@@ -97,13 +101,14 @@ func acknowledged(faults ...metrics.FaultSummary) (sum int) {
 }
 
 func headline(c *campaign) string {
-	var lost, checked int
+	var lost, knownLost, checked int
 	for _, f := range c.Summary.Faults {
 		lost += f.Lost
+		knownLost += f.KnownLost
 		checked += f.Checked()
 	}
 	switch {
-	case lost > 0:
+	case lost > knownLost:
 		return fmt.Sprintf("The service lost %d of %d checked writes", lost, checked)
 	case c.Verdict == metrics.Fail:
 		if bugs := c.phaseBugs(); len(bugs) > 0 {
@@ -112,6 +117,8 @@ func headline(c *campaign) string {
 		return cmp.Or(firstFailure(c), "A gate or a phase failed")
 	case c.Verdict != metrics.Pass:
 		return "The evidence is not enough for a verdict"
+	case known.Cycles(c.Summary) > 0:
+		return "No new failure, and known ones in " + count(known.Cycles(c.Summary), "cycle")
 	case c.Summary.IsControl():
 		return "The control without faults passed"
 	case !c.hasRows():
@@ -125,7 +132,7 @@ func headline(c *campaign) string {
 // firstFailure returns "" if no checker of a cycle failed.
 func firstFailure(c *campaign) string {
 	failures := c.Summary.Failures
-	if len(failures) == 0 || failures[0].Verdict != metrics.Fail {
+	if len(failures) == 0 || failures[0].Verdict != metrics.Fail || failures[0].Known {
 		return ""
 	}
 	text := failures[0].Title

@@ -7,11 +7,15 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/charts"
+	"chaosctl/reports/internal/known"
 )
 
 // result is the beginning of the page of a campaign. It has the figures of the terminal, in the same order.
 type result struct {
 	Failures    []failure
+	Known       []failure
+	Unmatched   []string // sentences about entries of known failures
+	Entries     []string // lines that make the failures known
 	Guarantees  guaranteeTable
 	Unexercised []string      // guarantees
 	Behaviour   *charts.Chart // nil unless the campaign is a search
@@ -44,10 +48,15 @@ func newResult(c *campaign, pages []*cyclePage) result {
 		return nil
 	}
 	s := &c.Summary
-	r := result{Guarantees: c.guarantees.table(s.Search)}
+	r := result{Guarantees: c.guarantees.table(s.Search), Unmatched: known.Unmatched(*s), Entries: known.Entries(s.Failures)}
 	for _, f := range s.Failures {
 		f.Reason = c.withoutFolder(f.Reason)
-		r.Failures = append(r.Failures, failure{f, pageOf(f.Fault, f.Cycle)})
+		linked := failure{f, pageOf(f.Fault, f.Cycle)}
+		if f.Known {
+			r.Known = append(r.Known, linked)
+		} else {
+			r.Failures = append(r.Failures, linked)
+		}
 	}
 	for _, g := range s.Guarantees {
 		if g.Exercised == 0 {

@@ -25,6 +25,9 @@ type Paragraph struct {
 // Blank returns an empty line.
 func Blank() Paragraph { return Paragraph{[]string{""}, 1} }
 
+// Verbatim returns lines that are neither wrapped nor cut.
+func Verbatim(lines ...string) Paragraph { return Paragraph{lines, len(lines)} }
+
 // Text wraps sentences without control characters, each on a new line, and indents them by the label. It leaves out empty ones.
 func Text(label string, sentences ...string) Paragraph {
 	p, indent := Paragraph{least: 1}, strings.Repeat(" ", width(label))

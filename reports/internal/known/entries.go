@@ -1,0 +1,78 @@
+package known
+
+import (
+	"strconv"
+	"strings"
+
+	"chaosctl/metrics"
+	"chaosctl/reports/internal/screen"
+)
+
+// Entries returns the lines of YAML that make the new failures known, or none. They have no control characters, and fit the width of
+// a screen. An entry gets its title as a note if it still takes one line then.
+func Entries(failures []metrics.Failure) []string {
+	var lines []string
+	for _, f := range failures {
+		for _, k := range f.Entries {
+			lines = append(lines, entry(k)...)
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return append([]string{"# To accept a failure for now, paste its entry into the description, or into a file for --known.", "known:"}, lines...)
+}
+
+// entry relies on YAML having all escapes of Go.
+func entry(k metrics.KnownFailure) []string {
+	fields := "signature: " + strconv.Quote(string(k.Signature))
+	if len(k.Faults) > 0 {
+		fields += ", faults: " + list(k.Faults)
+	}
+	for _, note := range []string{", note: " + strconv.Quote(k.Note), ""} {
+		if line := "  - {" + fields + note + "}"; len(line) <= screen.Width {
+			return []string{line}
+		}
+	}
+	lines := folded("  - signature: ", string(k.Signature))
+	if len(k.Faults) > 0 {
+		lines = append(lines, "    faults: "+list(k.Faults))
+	}
+	return lines
+}
+
+func list(kinds []string) string {
+	words := make([]string, len(kinds))
+	for i, kind := range kinds {
+		words[i] = kind
+		if kind == "" || strings.Trim(kind, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" { // of a damaged record
+			words[i] = strconv.Quote(kind)
+		}
+	}
+	return "[" + strings.Join(words, ", ") + "]"
+}
+
+// folded quotes a string after a key. A backslash at the end of a line continues it, preferably between words.
+func folded(key, text string) (lines []string) {
+	const indent = "      "
+	line := key + `"`
+	makeRoom := func(length int) {
+		if len(line)+length >= screen.Width {
+			lines = append(lines, line+`\`)
+			line = indent
+		}
+	}
+	for word := range strings.SplitAfterSeq(text, " ") {
+		makeRoom(min(len(word), screen.Width/2))
+		for _, r := range word {
+			quoted := strconv.Quote(string(r))
+			escaped := quoted[1 : len(quoted)-1]
+			makeRoom(len(escaped))
+			if r == ' ' && line == indent { // it would count as indentation
+				escaped = `\u0020`
+			}
+			line += escaped
+		}
+	}
+	return append(lines, line+`"`)
+}

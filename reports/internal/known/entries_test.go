@@ -1,0 +1,36 @@
+package known_test
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"unicode"
+
+	"chaosctl/cluster/custom"
+	"chaosctl/metrics"
+	"chaosctl/reports/internal/known"
+)
+
+func TestPrintedEntriesAreReadBack(t *testing.T) {
+	t.Parallel()
+	pieces := []string{"word", " ", "  ", ": ", " #", `"`, "'", `\`, "}", "{{.A}}", "[", ",", "\n", "\t", "\x1b[2J", "\x7f", "漢", "\u00a0", "\u202e", "😀", "- ", "---"}
+	for seed := range uint64(500) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var middle strings.Builder
+		for range random.IntN(1 + int(seed)/4) {
+			middle.WriteString(pieces[random.IntN(len(pieces))])
+		}
+		text := "a" + middle.String() + "z"
+		k := metrics.KnownFailure{Signature: metrics.Signature(text), Note: text, Faults: []string{"kill", "pause"}[:seed%3]}
+		lines := known.Entries([]metrics.Failure{{Entries: []metrics.KnownFailure{k, k}}})
+		file := strings.Join(lines, "\n")
+		if slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 || strings.ContainsFunc(line, unicode.IsControl) }) {
+			t.Fatalf("a terminal cannot show %q", file)
+		}
+		got, err := custom.ParseKnown(file)
+		if err != nil || len(got) != 2 || got[0].Signature != text || !slices.Equal(got[0].Faults, k.Faults) {
+			t.Fatalf("%s\nreads as %q, want %q: %v", file, got, text, err)
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package reports
+
+import (
+	"fmt"
+	"strings"
+
+	"chaosctl/metrics"
+	"chaosctl/reports/internal/known"
+	"chaosctl/reports/internal/screen"
+)
+
+// maxEntryLines is the part of a screen that the lines to paste may take.
+const maxEntryLines = 12
+
+// knownResult is the part of a result about known failures.
+type knownResult struct {
+	sentences []string
+	entries   []string // lines to paste
+	isShort   bool     // the screen has no room for them
+}
+
+func newKnownResult(s metrics.Summary) knownResult {
+	entries := known.Entries(s.Failures)
+	return knownResult{sentences: known.Describe(s), entries: entries, isShort: len(entries) > maxEntryLines}
+}
+
+func (k knownResult) seen() screen.Paragraph { return paragraph("Known      ", k.sentences...) }
+
+func (k knownResult) toPaste() screen.Paragraph {
+	if k.isShort && len(k.entries) > 0 {
+		return paragraph("Accept     ", "chaosctl check --verbose prints the lines that make these failures known")
+	}
+	return screen.Verbatim(k.entries...)
+}
+
+// knownRemark follows a number of cycles.
+func knownRemark(cycles int) string {
+	if cycles == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", %d had only known failures", cycles)
+}
+
+func printKnown(p printer, s metrics.Summary) {
+	k := newKnownResult(s)
+	if len(k.sentences) > 0 {
+		p.line("\nKNOWN FAILURES")
+	}
+	for _, sentence := range k.sentences {
+		p.remark("  ", sentence)
+	}
+	if len(k.entries) > 0 {
+		p.line("\n%s", strings.Join(k.entries, "\n"))
+	}
+}
+
+func addKnownMarkdown(m *markdown, s metrics.Summary) {
+	k := newKnownResult(s)
+	if len(k.sentences) > 0 {
+		m.add("\nKnown failures:\n\n")
+	}
+	for _, sentence := range k.sentences {
+		m.add("- " + markdownText(sentence) + "\n")
+	}
+	if len(k.entries) > 0 {
+		// Only signatures and notes can have these characters. Escaped, they stay text even for a reader that knows no code blocks.
+		escaper := strings.NewReplacer("<", `\u003c`, "`", `\u0060`)
+		m.add("\n```yaml\n" + escaper.Replace(strings.Join(k.entries, "\n")) + "\n```\n")
+	}
+}
+
+// junitSkip marks a test case that neither passed nor failed.
+type junitSkip struct {
+	Message string `xml:"message,attr"`
+}
+
+// addKnownCases adds a skipped test case for each known failure, as test frameworks do for expected failures.
+func addKnownCases(suite *junitSuite, s metrics.Summary) {
+	sentences := known.Describe(s)
+	_, failures := known.Split(s.Failures)
+	for i, f := range failures {
+		suite.add("known: "+printable(string(f.Signature)), metrics.Pass, "", "")
+		suite.Cases[len(suite.Cases)-1].Skip = &junitSkip{printable(sentences[i])}
+		suite.Skipped++
+	}
+	for _, sentence := range known.Unmatched(s) {
+		suite.Out += "a known failure " + printable(sentence) + "\n"
+	}
+}
