@@ -36,6 +36,7 @@ type failureKey struct {
 	signature          Signature // of a failure
 	checker, guarantee string    // of a milder verdict
 	verdict            Verdict
+	isKnown            bool
 }
 
 // failureExample is a cycle in which a finding was a cause, and did not follow from another one.
@@ -60,9 +61,13 @@ func (c *failureCounter) add(r Record) {
 	}
 	deciding := decidingFindings(r)
 	for i, s := range r.Failures() {
-		key := failureKey{signature: s.Signature, verdict: Fail}
+		entry, isKnown := knownAs(r, s)
+		key := failureKey{signature: s.Signature, verdict: Fail, isKnown: isKnown}
+		example := newFailureExample(r, findingOf(deciding, s.Checker), s, i)
+		example.Known = isKnown
+		example.Note = entry.Note
 		c.counts[key]++
-		c.keepSimplest(key, newFailureExample(r, findingOf(deciding, s.Checker), s, i))
+		c.keepSimplest(key, example)
 	}
 	if r.Verdict == Fail {
 		return
@@ -101,10 +106,11 @@ func (c *failureCounter) keepSimplest(key failureKey, e failureExample) {
 	}
 }
 
-// sorted returns the worst and clearest failure first.
+// sorted returns the worst and clearest failure first, and the known ones last.
 func (c *failureCounter) sorted() (all []Failure) {
 	for _, key := range slices.SortedFunc(maps.Keys(c.simplest), func(a, b failureKey) int {
-		return cmp.Or(compareCauses(c.simplest[a].finding, c.simplest[b].finding), cmp.Compare(a.checker, b.checker),
+		return cmp.Or(countIf(a.isKnown)-countIf(b.isKnown),
+			compareCauses(c.simplest[a].finding, c.simplest[b].finding), cmp.Compare(a.checker, b.checker),
 			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.signature, b.signature))
 	}) {
 		f := c.simplest[key].Failure

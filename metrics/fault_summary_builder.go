@@ -187,18 +187,6 @@ func orZero(count *int) int {
 	return *count
 }
 
-// ConvergenceTime returns how many milliseconds the slowest node took to converge. It returns false if a node never
-// did.
-func (r Record) ConvergenceTime() (ms float64, converged bool) {
-	for _, took := range r.ConvergeMS {
-		if took == nil {
-			return 0, false
-		}
-		ms = max(ms, *took)
-	}
-	return ms, len(r.ConvergeMS) > 0
-}
-
 // lesser returns the lesser of two numbers, either of which may be unknown.
 func lesser[N int | float64](a, b *N) *N {
 	if b == nil || a != nil && *a <= *b {

@@ -126,6 +126,18 @@ func (r Record) Checked() int {
 	return r.Acked + r.Probes.OK
 }
 
+// ConvergenceTime returns how many milliseconds the slowest node took to converge. It returns false if a node never
+// did.
+func (r Record) ConvergenceTime() (ms float64, converged bool) {
+	for _, took := range r.ConvergeMS {
+		if took == nil {
+			return 0, false
+		}
+		ms = max(ms, *took)
+	}
+	return ms, len(r.ConvergeMS) > 0
+}
+
 // NodeCount is the number of rows of a node at the end of the cycle.
 type NodeCount struct {
 	Node     string  `json:"node"`

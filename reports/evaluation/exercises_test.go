@@ -31,6 +31,7 @@ func TestEarlierReleasesDecideWhatTheyExercised(t *testing.T) {
 		h.Liveness = nil
 		h.Expectations.ProbeRate = 20
 		h.Expectations.Generated = test.isSearch
+		h.Expectations.Guarantees.CatchesUp = false
 		var encoded bytes.Buffer
 		must(t, history.Encode(&encoded, info, &h))
 		must(t, os.WriteFile(historyPath(dir, 1), encoded.Bytes(), 0o644))

@@ -1,0 +1,111 @@
+package metrics_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// cycleWith returns a cycle with one fault per second, and with symptoms after 2.5 s. Only the signature "crash" has a message.
+func cycleWith(faults string, signatures ...string) metrics.Record {
+	r := metrics.Record{
+		Fault: faults, FaultSpec: faults, Verdict: metrics.Pass, Acked: 1, Probes: &metrics.WriteCount{}, Outage: &metrics.Outage{MS: 1},
+		Guarantees: map[string]metrics.Exercise{"durable": metrics.Exercised},
+	}
+	if faults == "pause" {
+		r.Guarantees["durable"] = metrics.Untested
+	}
+	for i, fault := range strings.Fields(faults) {
+		name, isIdle := strings.CutPrefix(fault, "idle-")
+		r.FaultWindows = append(r.FaultWindows, history.FaultWindow{Fault: name, Effective: !isIdle, InjectStarted: time.Duration(i+1) * time.Second})
+	}
+	for _, name := range signatures {
+		s := metrics.Symptom{Signature: metrics.Signature(name), Checker: name, SeenMS: 2500}
+		if name == "crash" {
+			s.Message = "panic"
+		}
+		r.Verdict = metrics.Fail
+		r.Outage.MS = 9000
+		r.LostAcked = []string{"key"}
+		r.Symptoms = append(r.Symptoms, s)
+		r.Findings = append(r.Findings, metrics.Finding{Checker: name, Guarantee: "durable", Verdict: metrics.Fail, Gating: true})
+	}
+	return r
+}
+
+func summarizeKnown(facts metrics.CampaignInfo, records []metrics.Record) metrics.Summary {
+	for i := range records {
+		records[i].Cycle = i + 1
+		records[i].Known = metrics.MatchKnown(facts.Known, records[i])
+	}
+	return metrics.Summarize(facts, records)
+}
+
+func TestKnownFailures(t *testing.T) {
+	t.Parallel()
+	type cycles = []metrics.Record
+	entries := []metrics.KnownFailure{{Signature: "loss", Faults: []string{"power_cut"}}, {Signature: "crash"}, {Signature: "stale"}}
+	passed := cycleWith("kill")
+	lost := cycleWith("power_cut", "loss")
+	for name, test := range map[string]struct {
+		cycles cycles
+		want   string // the verdict, the failures, and the cycles that exercised the promise
+	}{
+		"known loss":            {cycles{lost, passed}, "pass known-loss 1"},
+		"a fault ends in it":    {cycles{cycleWith("crash_at(end=power_cut)", "loss"), passed}, "pass known-loss 1"},
+		"message":               {cycles{cycleWith("kill", "crash"), passed}, "pass known-crash 1"},
+		"nothing else":          {cycles{cycleWith("pause", "crash")}, "inconclusive known-crash 0"},
+		"the promise is hidden": {cycles{lost, cycleWith("pause")}, "inconclusive known-loss 0"},
+		"another fault":         {cycles{lost, cycleWith("kill", "loss")}, "fail loss known-loss 1"},
+		"no effect":             {cycles{cycleWith("kill idle-power_cut", "loss")}, "fail loss 1"},
+		"after the symptom":     {cycles{cycleWith("kill pause power_cut", "loss")}, "fail loss 1"},
+		"entry without faults":  {cycles{cycleWith("kill", "stale")}, "fail stale 1"},
+		"known and new":         {cycles{cycleWith("kill", "crash", "loss")}, "fail loss known-crash 1"},
+	} {
+		s := summarizeKnown(metrics.CampaignInfo{Known: entries}, test.cycles)
+		words := []string{s.Verdict.String()}
+		for _, f := range s.Failures {
+			words = append(words, map[bool]string{true: "known-"}[f.Known]+string(f.Signature))
+		}
+		if got := fmt.Sprint(strings.Join(words, " "), " ", s.Guarantees[0].Exercised); got != test.want {
+			t.Errorf("%s: %s, want %s: %q", name, got, test.want, s.Reasons)
+		}
+		if strings.Contains(s.Known[2].Mismatch, "must name its faults") != (name == "entry without faults") {
+			t.Errorf("%s: %+v", name, s.Known)
+		}
+	}
+}
+
+func TestOfferedEntriesAcceptTheirCampaign(t *testing.T) {
+	t.Parallel()
+	records := []metrics.Record{
+		cycleWith("kill pause", "loss"), cycleWith("latency kill", "loss"), cycleWith("kill", "crash"),
+		cycleWith("pause kill", "stale"), cycleWith("pause", "stale"), cycleWith("", "stale"), cycleWith("kill"),
+	}
+	gate, _ := metrics.ParseGate("outage_max<1s")
+	facts := metrics.CampaignInfo{Gates: []metrics.Gate{gate}}
+	for _, f := range summarizeKnown(facts, records).Failures {
+		facts.Known = append(facts.Known, f.Entries...)
+	}
+	diff(t, "[{crash  []} {loss  [kill]} {stale  [none]} {stale  [pause]}]", fmt.Sprint(facts.Known))
+	if s := summarizeKnown(facts, records); s.Verdict != metrics.Pass || len(s.BrokenGuarantees) > 0 || s.Known[1].Cycles != 2 {
+		t.Errorf("%v: %q, broken %v, known %v", s.Verdict, s.Reasons, s.BrokenGuarantees, s.Known)
+	}
+	test, _ := metrics.ParseSequentialTest("loss<0.005@0.95")
+	diff(t, metrics.Continue, test.Evaluate(records).Decision)
+}
+
+func TestWaivedPromiseIsOnlyNoted(t *testing.T) {
+	t.Parallel()
+	r := cycleWith("pause")
+	r.Generated = true
+	r.Guarantees["failover"] = metrics.Missed
+	s := metrics.Summarize(metrics.CampaignInfo{Without: []string{"kill"}, Waived: []string{"failover"}}, []metrics.Record{r})
+	diff(t, metrics.Pass, s.Verdict)
+	diff(t, []string{"no cycle exercised the guarantee failover: --without leaves out the faults that test it"}, s.Notes)
+	diff(t, []string{"kill"}, s.Search.Without)
+}
