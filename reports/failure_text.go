@@ -11,7 +11,7 @@ import (
 
 // titledFailures returns the failures that fail a campaign. Summaries of earlier releases have no titles.
 func titledFailures(s metrics.Summary) []metrics.Failure {
-	return slices.DeleteFunc(slices.Clone(s.Failures), func(f metrics.Failure) bool { return f.Title == "" })
+	return slices.DeleteFunc(slices.Clone(s.Failures), func(f metrics.Failure) bool { return f.Title == "" || f.Known })
 }
 
 // reasonsBesideFailures leaves out the reasons that repeat the failures under the names of faults.

@@ -24,7 +24,14 @@ func newKnownResult(s metrics.Summary) knownResult {
 	return knownResult{sentences: known.Describe(s), entries: entries, isShort: len(entries) > maxEntryLines}
 }
 
-func (k knownResult) seen() screen.Paragraph { return paragraph("Known      ", k.sentences...) }
+func (k knownResult) seen() screen.Paragraph {
+	const keptLines = 5 // unless new failures need them
+	p := paragraph("Known      ", k.sentences...)
+	if k.isShort {
+		return p
+	}
+	return p.Keep(keptLines)
+}
 
 func (k knownResult) toPaste() screen.Paragraph {
 	if k.isShort && len(k.entries) > 0 {
