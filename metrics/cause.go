@@ -40,12 +40,11 @@ func groupByCause[T any](checks []T, finding func(T) Finding, inSameCycles func(
 	var g Causes[T]
 	for _, check := range checks {
 		f := finding(check)
-		sharesKeys := func(c Cause[T]) bool {
+		isCause := func(c Cause[T]) bool {
 			lead := finding(c.Check)
-			return lead.Verdict == Fail && inSameCycles(c.Check, check) &&
-				slices.ContainsFunc(lead.Keys, func(key string) bool { return slices.Contains(f.Keys, key) })
+			return lead.Verdict == Fail && inSameCycles(c.Check, check) && sharesKeys(lead, f)
 		}
-		switch i := slices.IndexFunc(g.Causes, sharesKeys); {
+		switch i := slices.IndexFunc(g.Causes, isCause); {
 		case f.Verdict == Pass, f.Verdict == Inconclusive && !f.Gating:
 		case f.Verdict == Inconclusive && len(g.Causes) > 0:
 			g.Undecided = append(g.Undecided, f.Checker)

@@ -76,7 +76,12 @@ func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindo
 			continue
 		}
 		s := symptomOfFinding(f, deciding)
-		if s.Signature == staleRead && followsRestart(f, faults) { // a later write may have replaced the lost one
+		switch differences := findingOf(deciding, "divergence"); {
+		case s.Signature != staleRead && s.Signature != resurrection:
+		case sharesKeys(f, differences) || len(differences.Keys) == MaxKeys: // the workload decides how a missed change shows
+			s.Signature = divergence
+			s.Title = symptomKindOf(differences).title
+		case s.Signature == staleRead && followsRestart(f, faults): // a later write may have replaced the lost one
 			s.Signature = dataLoss
 		}
 		found = append(found, s)
@@ -85,8 +90,9 @@ func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindo
 	slices.SortStableFunc(found, func(a, b Symptom) int { return countIf(mayFollowLoss(a)) - countIf(mayFollowLoss(b)) })
 	for _, s := range found {
 		all.addUnder(s, func(cause Symptom) bool { return explains(cause, s, deciding) })
-		if provesLoss(s.Checker) && s.Signature == dataLoss {
-			all.find(func(loss Symptom) bool { return loss.Signature == dataLoss }).Title = s.Title
+		loss := all.find(func(other Symptom) bool { return other.Signature == dataLoss })
+		if loss != nil && s.Signature == dataLoss && provesLoss(s.Checker) {
+			loss.Title = s.Title
 		}
 	}
 }
@@ -110,17 +116,30 @@ func mayFollowLoss(s Symptom) bool {
 
 // explains reports whether a symptom is a consequence of another. Only a failure of data explains one of data.
 func explains(cause, s Symptom, deciding []Finding) bool {
-	keys := findingOf(deciding, s.Checker).Keys
-	sharesKeys := slices.ContainsFunc(deciding, func(f Finding) bool {
-		return cause.covers(f.Checker) && slices.ContainsFunc(f.Keys, func(key string) bool { return slices.Contains(keys, key) })
-	})
+	f := findingOf(deciding, s.Checker)
+	isOfSameKeys := slices.ContainsFunc(deciding, func(other Finding) bool { return cause.covers(other.Checker) && sharesKeys(f, other) })
 	switch {
 	case s.Signature == slowAgreement:
 		return isCrash(cause) || cause.Checker != assertionsCheck
 	case s.Checker == RecoveryTimeCheck, isCrash(s):
 		return isCrash(cause)
 	case mayFollowLoss(s):
-		return cause.Signature == dataLoss || sharesKeys
+		return cause.Signature == dataLoss || isOfSameKeys
+	case s.Checker == "phantom":
+		return cause.Checker == "namespace_leak" && isOfSameKeys
+	case s.Signature != dataLoss || cause.Checker != "corrupted":
+		return false
+	case provesLoss(s.Checker):
+		return hasAllKeysOf(findingOf(deciding, cause.Checker), f)
 	}
-	return s.Signature == dataLoss && !provesLoss(s.Checker) && sharesKeys // a wrong value is also a missing copy
+	return isOfSameKeys // a wrong value is also a missing copy
+}
+
+func sharesKeys(a, b Finding) bool {
+	return slices.ContainsFunc(a.Keys, func(key string) bool { return slices.Contains(b.Keys, key) })
+}
+
+func hasAllKeysOf(whole, part Finding) bool {
+	isMissing := func(key string) bool { return !slices.Contains(whole.Keys, key) }
+	return len(part.Keys) > 0 && part.Numbers["keys"] <= whole.Numbers["keys"] && !slices.ContainsFunc(part.Keys, isMissing)
 }

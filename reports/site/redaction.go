@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/metrics/message"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )
@@ -73,6 +74,9 @@ func newRedaction(s storedSettings) redaction {
 	for _, value := range slices.Compact(found.values) {
 		if words = append(words, value); len(value) >= minSearched {
 			r.values = append(r.values, value)
+		}
+		if inTitle := message.Normalize(value); inTitle != value && len(inTitle) >= minSearched {
+			r.values = append(r.values, inTitle)
 		}
 	}
 	r.redactor = secret.NewPageRedactor(r.values...)

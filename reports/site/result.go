@@ -1,6 +1,7 @@
 package site
 
 import (
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -51,6 +52,9 @@ func newResult(c *campaign, pages []*cyclePage) result {
 	r := result{Guarantees: c.guarantees.table(s.Search), Unmatched: known.Unmatched(*s), Entries: known.Entries(s.Failures)}
 	for _, f := range s.Failures {
 		f.Reason = c.withoutFolder(f.Reason)
+		if inside, err := filepath.Rel(c.Dir, f.Reproducer); err == nil && f.Reproducer != "" && filepath.IsLocal(inside) {
+			f.Reproducer = filepath.Join(filepath.Base(c.Dir), inside)
+		}
 		linked := failure{f, pageOf(f.Fault, f.Cycle)}
 		if f.Known {
 			r.Known = append(r.Known, linked)

@@ -44,3 +44,24 @@ func TestResultComesFirstAndNamesEachFailureOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestATitleStaysTextAndHasNoPartOfACredential(t *testing.T) {
+	t.Parallel()
+	c := storeOwn(t, check.Pass(), func(h *history.History) {
+		h.CrashLines = []history.CrashLine{{Line: "panic: <img> refuses sesame!4711"}}
+	})
+	summary := strings.Replace(readFiles(t, c.dir)[reports.SummaryFile], `"config": {`, `"config": {"set": {"token": "sesame!4711"},`, 1)
+	must(t, os.WriteFile(filepath.Join(c.dir, reports.SummaryFile), []byte(summary), 0o644))
+	out := t.TempDir()
+	_, err := site.BuildWith(c.checkers, out, []string{c.dir})
+	must(t, err)
+	files := readFiles(t, out)
+	for path, text := range files {
+		if strings.Contains(text, "sesame") || strings.HasSuffix(path, ".html") && strings.Contains(text, "<img>") {
+			t.Errorf("%s has the credential or the tag", path)
+		}
+	}
+	if want := "A node crashes: panic: &lt;img&gt; refuses [redacted]</h3>"; !strings.Contains(files[examplePage], want) {
+		t.Errorf("the page lacks %q", want)
+	}
+}

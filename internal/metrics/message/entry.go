@@ -3,7 +3,6 @@ package message
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -16,17 +15,17 @@ type entry struct {
 
 var (
 	// jsonField also reads nested objects, and one whose end is cut off.
-	jsonField   = regexp.MustCompile(`"@?(\w+)"\s*:\s*"((?:[^"\\]|\\.)*)`)
-	logfmtField = regexp.MustCompile(`(?:^| )(\w+)=(?:"((?:[^"\\]|\\.)*)|(\S*))`)
+	jsonField   = pattern(`"@?(\w+)"\s*:\s*"((?:[^"\\]|\\.)*)`)
+	logfmtField = pattern(`(?:^| )(\w+)=(?:"((?:[^"\\]|\\.)*)|(\S*))`)
 	// stamp matches times, process ids and source lines before a message.
-	stamp = regexp.MustCompile(`^(?:(?:[\[(]?[IWEF]?\d[\d:.,/TZ+-]{3,}[A-Z]?[\])]?:?|\[[^\]]*\d[^\]]*\]:?|(?:[A-Z][a-z]{2} ){1,2}\d+|\d+:[A-Z]|` +
+	stamp = pattern(`^(?:(?:[\[(]?[IWEF]?\d[\d:.,/TZ+-]{3,}[A-Z]?[\])]?:?|\[[^\]]*\d[^\]]*\]:?|(?:[A-Z][a-z]{2} ){1,2}\d+|\d+:[A-Z]|` +
 		`\d+ [A-Z][a-z]{2} \d{4}|(?:\d+ )?\S+\.\w+:\d+[:\]]?|UTC|[-|#]) )+`)
-	levelWord = regexp.MustCompile(`^(?:\[?(TRACE|DEBUG|INFO|NOTICE|LOG|WARN|WARNING|ERROR|CRITICAL|FATAL)\b[\]:]?|` +
+	levelWord = pattern(`^(?:\[?(TRACE|DEBUG|INFO|NOTICE|LOG|WARN|WARNING|ERROR|CRITICAL|FATAL)\b[\]:]?|` +
 		`\[?(?i:(debug|info|note|warn|warning))[\]:]|([DINWEC]) \|) ?`)
 )
 
 func parseEntry(line string) entry {
-	line = stamp.ReplaceAllString(OneLine(line), "")
+	line = stamp().ReplaceAllString(OneLine(line), "")
 	fields := fieldsOf(line)
 	var parts []string
 	for _, name := range []string{"msg", "message", "event", "title", "error", "err", "detail", "reason"} {
@@ -38,8 +37,8 @@ func parseEntry(line string) entry {
 		level := cmp.Or(fields["level"], fields["lvl"], fields["severity"], fields["levelname"])
 		return entry{level: strings.ToLower(level), text: OneLine(strings.Join(parts, ": "))}
 	}
-	if m := levelWord.FindStringSubmatch(line); m != nil {
-		return entry{level: strings.ToLower(m[1] + m[2] + m[3]), text: stamp.ReplaceAllString(line[len(m[0]):], "")}
+	if m := levelWord().FindStringSubmatch(line); m != nil {
+		return entry{level: strings.ToLower(m[1] + m[2] + m[3]), text: stamp().ReplaceAllString(line[len(m[0]):], "")}
 	}
 	if strings.HasPrefix(line, `{"`) { // Normalize would take it for stored data
 		line = strings.NewReplacer("{", "", "}", "", "[", "", "]", "", `"`, "").Replace(line)
@@ -52,12 +51,12 @@ func fieldsOf(line string) map[string]string {
 	syntax := jsonField
 	if !strings.HasPrefix(line, "{") {
 		syntax = logfmtField
-		if first := syntax.FindStringIndex(line); first == nil || first[0] > 0 {
+		if first := syntax().FindStringIndex(line); first == nil || first[0] > 0 {
 			return nil
 		}
 	}
 	fields := map[string]string{}
-	for _, m := range syntax.FindAllStringSubmatch(line, -1) {
+	for _, m := range syntax().FindAllStringSubmatch(line, -1) {
 		name := strings.ToLower(m[1])
 		value := strings.Join(m[2:], "")
 		_ = json.Unmarshal([]byte(`"`+value+`"`), &value) // an unknown escape stays as it is

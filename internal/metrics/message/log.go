@@ -1,7 +1,6 @@
 package message
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -14,11 +13,11 @@ type Crash struct {
 }
 
 var (
-	panicLine  = regexp.MustCompile(`^panic: |^fatal error: |panicked at |^terminate called `)
-	rustPanic  = regexp.MustCompile(`panicked at (?:'(.*)', )?(?:\S*/)?(\S+\.rs):\d+`)
-	javaThread = regexp.MustCompile(`^Exception in thread "[^"]*" |^Caused by: `)
-	cAssertion = regexp.MustCompile(`:\d+: (?:[^(]* )?([\w:~]+)(?:\(.*\)[ \w]*)?: (Assertion .* failed)`)
-	recovered  = regexp.MustCompile(` \[recovered[^\]]*\]$`)
+	panicLine  = pattern(`^panic: |^fatal error: |panicked at |^terminate called `)
+	rustPanic  = pattern(`panicked at (?:'(.*)', )?(?:\S*/)?(\S+\.rs):\d+`)
+	javaThread = pattern(`^Exception in thread "[^"]*" |^Caused by: `)
+	cAssertion = pattern(`:\d+: (?:[^(]* )?([\w:~]+)(?:\(.*\)[ \w]*)?: (Assertion .* failed)`)
+	recovered  = pattern(` \[recovered[^\]]*\]$`)
 )
 
 // At returns the crash that one line of a log reports. The lines around it may hold its stack.
@@ -28,19 +27,19 @@ func At(lines []string, i int) Crash {
 	if i+1 < len(lines) {
 		next = OneLine(lines[i+1])
 	}
-	if m := rustPanic.FindStringSubmatch(text); m != nil {
+	if m := rustPanic().FindStringSubmatch(text); m != nil {
 		if m[1] != "" { // before Rust 1.73
 			next = m[1]
 		}
 		return Crash{Message: "panic: " + next, Frame: m[2]}
 	}
-	if m := cAssertion.FindStringSubmatch(text); m != nil {
+	if m := cAssertion().FindStringSubmatch(text); m != nil {
 		return Crash{Message: m[2], Frame: m[1]}
 	}
 	if what, isException := strings.CutPrefix(next, "what(): "); isException {
 		text += ": " + what
 	}
-	text = recovered.ReplaceAllString(javaThread.ReplaceAllString(text, ""), "")
+	text = recovered().ReplaceAllString(javaThread().ReplaceAllString(text, ""), "")
 	if frame := frameBefore(lines[:i]); frame != "" {
 		return Crash{Message: text, Frame: frame}
 	}
@@ -48,19 +47,19 @@ func At(lines []string, i int) Crash {
 }
 
 var (
-	problem = regexp.MustCompile(`(?i)error|exception|fatal|panic|fail|cannot|can't|could not|unable|denied|invalid|corrupt|no such|\bnot\b|unclean|refusing`)
+	problem = pattern(`(?i)error|exception|fatal|panic|fail|cannot|can't|could not|unable|denied|invalid|corrupt|no such|\bnot\b|unclean|refusing`)
 	// routine matches the lines of a start or an end, unless they name a problem.
-	routine = regexp.MustCompile(`(?i)^(?:\S+ ){0,2}(?:listening|serving|starting|started|ready to|loaded)\b|^ready\b|` +
+	routine = pattern(`(?i)^(?:\S+ ){0,2}(?:listening|serving|starting|started|ready to|loaded)\b|^ready\b|` +
 		`^(?:\S+ ){0,2}(?:exiting|shutting down|shut down|shutdown|stopping|stopped|aborted|aborting|bye|goodbye)(?: \S+){0,3}\W*$`)
 	// noise matches access logs, clients that went away, and the trimmings of runtimes.
-	noise = regexp.MustCompile(`HTTP/\d\.\d"|^(?:GET|PUT|POST|DELETE) /\S*(?: \d+)?$|^(?:BrokenPipe|ConnectionReset)Error|^Traceback \(|` +
+	noise = pattern(`HTTP/\d\.\d"|^(?:GET|PUT|POST|DELETE) /\S*(?: \d+)?$|^(?:BrokenPipe|ConnectionReset)Error|^Traceback \(|` +
 		`^Exception occurred during|^During handling of|^exit status \d|^Node\.js v|^(?i:hint|usage):`)
-	peers = regexp.MustCompile(`(?i)quorum|majority|no leader|connection (?:refused|reset)|unreachable|no route to|` +
+	peers = pattern(`(?i)quorum|majority|no leader|connection (?:refused|reset)|unreachable|no route to|` +
 		`(?:reach|connect(?:ion)? to|wait(?:ing)? for|lost|no) (?:\w+ ){0,2}(?:peer|leader|primary|member|cluster)|publish (?:error|local member)`)
 )
 
 // IsAboutPeers reports whether a message says that a node misses other nodes.
-func IsAboutPeers(text string) bool { return peers.MatchString(text) }
+func IsAboutPeers(text string) bool { return peers().MatchString(text) }
 
 const (
 	lastEntries = 10 // earlier lines have nothing to do with the end of a process
@@ -69,7 +68,7 @@ const (
 
 // Last returns why a process ended or hangs, from the end of its output. It is empty if the output does not say.
 func Last(lines []string) Crash {
-	if i := slices.IndexFunc(lines, panicLine.MatchString); i >= 0 {
+	if i := slices.IndexFunc(lines, panicLine().MatchString); i >= 0 {
 		return At(lines, i)
 	}
 	var last Crash
@@ -94,11 +93,11 @@ func Last(lines []string) Crash {
 
 func (e entry) isTelling() bool {
 	isMinor := slices.Contains([]string{"trace", "debug", "info", "notice", "note", "log", "warn", "warning", "d", "i", "n", "w"}, e.level)
-	return !isMinor && !noise.MatchString(e.text) && (e.isProblem() || !routine.MatchString(e.text))
+	return !isMinor && !noise().MatchString(e.text) && (e.isProblem() || !routine().MatchString(e.text))
 }
 
 // isProblem is for entries whose level is not minor.
-func (e entry) isProblem() bool { return e.level != "" || problem.MatchString(e.text) }
+func (e entry) isProblem() bool { return e.level != "" || problem().MatchString(e.text) }
 
 func isIndented(line string) bool {
 	return strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t")

@@ -13,6 +13,7 @@ func TestNormalizeRemovesWhatVaries(t *testing.T) {
 		"cannot open *.wal: bad crc32": {"cannot open /a/0001-00af.wal: bad crc32", "cannot open 7.wal: bad crc32"},
 		"dial *: timeout after *":      {"dial 10.0.0.1:80: timeout after 1.5s", "dial [::1]:80: timeout after 20 ms", "dial http://db/x: timeout after 3µs"},
 		"request * failed at *":        {"request 0b9f6c1e-aaaa-4bcd failed at 2026-01-02T03:04:05Z", "request deadbeef failed at Mon Jan 5 10:00:00 2026"},
+		"meta: invalid JSON":           {"meta: Expecting ':' delimiter: line 1 column 5 (char 4)", "meta: Extra data: line 2 column 1 (char 9)"},
 		"KeyError: '*'":                {"KeyError: 'c1-w7'", "KeyError: 'c22-p3'"},
 		"KeyError: 'term'":             {"\x1b[31mKeyError:\x1b[0m 'term'"},
 		"can't parse *":                {`can't parse b'ab\x00'`, `can't parse '{"key": "c'`, `can't parse {"ke`, `can't parse ''`},
@@ -61,6 +62,7 @@ func TestOfResponseKeepsOnlyTheWordsOfTheService(t *testing.T) {
 		`list: status 503: {"error":{"message":"sealed","trace":"xy"}}`:  "sealed",
 		`status 500: "unexpected EOF"`:                                   "unexpected EOF",
 		"node2: READONLY replica":                                        "READONLY replica",
+		"response 500: sealed":                                           "sealed",
 		"node2: status 500":                                              "",
 		"dial tcp 10.0.0.1:80: connect: connection refused":              "",
 	} {

@@ -3,7 +3,6 @@ package message
 
 import (
 	"path"
-	"regexp"
 	"strings"
 	"unicode"
 )
@@ -18,29 +17,33 @@ const (
 const placeholder = "*"
 
 var (
-	colour = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
-	quoted = regexp.MustCompile(`(?:\bb|\B)(?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")`)
+	colour = pattern(`\x1b\[[0-9;]*[A-Za-z]`)
+	quoted = pattern(`(?:\bb|\B)(?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")`)
+	// tornJSON matches the errors of Python and Go whose words depend on the byte at which a file ends.
+	tornJSON = pattern(`(?:Expecting|Unterminated|Extra data|Invalid (?:control|\\)).{0,50}?: line \d+ column \d+ \(char \d+\)|` +
+		`unexpected end of JSON input|invalid character '.{1,6}' (?:looking for|after|in) [a-z -]+(?::value pair)?`)
 	// varying matches URLs, addresses, source lines, records, dates, amounts, and ids that may lack a digit.
-	varying = regexp.MustCompile(`\b[a-z][a-z0-9+]*://[^\s"']*[^\s"':,.)]|\[[0-9a-f]*:[0-9a-f:]+\]|[\w./@-]+(?::\d+)+\b|\{["'](?:.*\}|.*)|` +
+	varying = pattern(`\b[a-z][a-z0-9+]*://[^\s"']*[^\s"':,.)]|\[[0-9a-f]*:[0-9a-f:]+\]|[\w./@-]+(?::\d+)+\b|\{["'](?:.*\}|.*)|` +
 		`\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:\d+[ /])?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[ /]+\d+|` +
 		`\b\d[\d.]* (?:[nµm]?s|[kKMG]?i?B|bytes?|seconds?|minutes?)\b|\b[a-f]{8,}\b|\b[A-F]{8,}\b|\btmp\w{6,}`)
-	namedID  = regexp.MustCompile(`(?i)((?:\b|_)(?:id|key|host|node|session|token)=)[^\s,;)]+`)
-	filePath = regexp.MustCompile(`(?:<|\B|[\w.-]+/[\w.-]+)(?:/[\pL\w.@+*~%=-]+)+/?`)
-	word     = regexp.MustCompile(`[-+]?[\pL\w*]+(?:[-+.][\pL\w*]+)*`)
+	namedID  = pattern(`(?i)((?:\b|_)(?:id|key|host|node|session|token)=)[^\s,;)]+`)
+	filePath = pattern(`(?:<|\B|[\w.-]+/[\w.-]+)(?:/[\pL\w.@+*~%=-]+)+/?`)
+	word     = pattern(`[-+]?[\pL\w*]+(?:[-+.][\pL\w*]+)*`)
 	// term matches the words whose digits are part of a name.
-	term      = regexp.MustCompile(`^(?i:v[1-3]|utf-?(?:8|16)|crc(?:32c?|64)|sha-?(?:1|256)|md5|base64|u?int(?:8|16|32|64)|sqlite3|ipv[46])$|^[\w.]+(?:Error|Exception)$`)
-	extension = regexp.MustCompile(`\.[a-z]{2,8}$`)
-	repeated  = regexp.MustCompile(`\*(?:[ ,:/'"]*\*)+`)
+	term      = pattern(`^(?i:v[1-3]|utf-?(?:8|16)|crc(?:32c?|64)|sha-?(?:1|256)|md5|base64|u?int(?:8|16|32|64)|sqlite3|ipv[46])$|^[\w.]+(?:Error|Exception)$`)
+	extension = pattern(`\.[a-z]{2,8}$`)
+	repeated  = pattern(`\*(?:[ ,:/'"]*\*)+`)
 )
 
 // Normalize returns a message as one short line without numbers, times, addresses, ids, keys and folders. It returns "" if no word remains.
 func Normalize(text string) string {
-	text = quoted.ReplaceAllStringFunc(OneLine(text), withoutData)
-	text = varying.ReplaceAllString(text, placeholder)
-	text = namedID.ReplaceAllString(text, "${1}"+placeholder)
-	text = filePath.ReplaceAllStringFunc(text, withoutFolder)
-	text = word.ReplaceAllStringFunc(text, withoutDigits)
-	text = repeated.ReplaceAllString(text, placeholder)
+	text = tornJSON().ReplaceAllString(OneLine(text), "invalid JSON")
+	text = quoted().ReplaceAllStringFunc(text, withoutData)
+	text = varying().ReplaceAllString(text, placeholder)
+	text = namedID().ReplaceAllString(text, "${1}"+placeholder)
+	text = filePath().ReplaceAllStringFunc(text, withoutFolder)
+	text = word().ReplaceAllStringFunc(text, withoutDigits)
+	text = repeated().ReplaceAllString(text, placeholder)
 	if !strings.ContainsFunc(text, unicode.IsLetter) {
 		return ""
 	}
@@ -64,17 +67,17 @@ func withoutFolder(file string) string {
 }
 
 func withoutDigits(w string) string {
-	if !strings.ContainsAny(w, "0123456789"+placeholder) || term.MatchString(w) {
+	if !strings.ContainsAny(w, "0123456789"+placeholder) || term().MatchString(w) {
 		return w
 	}
-	return placeholder + extension.FindString(w)
+	return placeholder + extension().FindString(w)
 }
 
 // OneLine returns the start of a text without colours and control characters.
 func OneLine(text string) string {
 	text = strings.ToValidUTF8(text[:min(len(text), maxInput)], " ")
 	isGap := func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
-	return strings.Join(strings.FieldsFunc(colour.ReplaceAllString(text, ""), isGap), " ")
+	return strings.Join(strings.FieldsFunc(colour().ReplaceAllString(text, ""), isGap), " ")
 }
 
 // Shorten leaves out the middle of a long line, because a chain of errors ends with its cause. It cuts between words, so that

@@ -1,31 +1,30 @@
 package message
 
 import (
-	"regexp"
 	"strings"
 )
 
 var (
 	// status matches what a client puts before the body of a response.
-	status = regexp.MustCompile(`^.*?\b(?:status|HTTP) \d+(?: [A-Z][A-Za-z ]*)?(?:: |$)`)
-	sample = regexp.MustCompile(`^(?:\S*\d(?: \([^)]*\))?: )?(?:\d+ of \d+ requests in a row failed: )?`)
+	status = pattern(`^.*?\b(?:status|response|HTTP) \d+(?: [A-Z][A-Za-z ]*)?(?:: |$)`)
+	sample = pattern(`^(?:\S*\d(?: \([^)]*\))?: )?(?:\d+ of \d+ requests in a row failed: )?`)
 	// transport matches the errors of a client that got no response.
-	transport = regexp.MustCompile(`(?i)no (?:response|answer|acknowledgement)|deadline exceeded|context canceled|i/o timeout|Client\.Timeout|` +
+	transport = pattern(`(?i)no (?:response|answer|acknowledgement)|deadline exceeded|context canceled|i/o timeout|Client\.Timeout|` +
 		`connection (?:refused|reset|closed)|broken pipe|\bEOF$|no route to host|closed (?:network|idle) connection`)
-	htmlPage = regexp.MustCompile(`(?i)^<(?:!doctype|html)`)
-	htmlTag  = regexp.MustCompile(`(?i)<style.*?</style>|<[^>]*>?`)
+	htmlPage = pattern(`(?i)^<(?:!doctype|html)`)
+	htmlTag  = pattern(`(?i)<style.*?</style>|<[^>]*>?`)
 )
 
 // OfResponse returns the words of the service in the error of a request, and whether the service responded at all.
 func OfResponse(problem string) (text string, hasResponded bool) {
-	problem = sample.ReplaceAllString(OneLine(problem), "")
-	prefix := status.FindString(problem)
-	if prefix == "" && (problem == "" || transport.MatchString(problem)) {
+	problem = sample().ReplaceAllString(OneLine(problem), "")
+	prefix := status().FindString(problem)
+	if prefix == "" && (problem == "" || transport().MatchString(problem)) {
 		return "", false
 	}
 	body := problem[len(prefix):]
-	if htmlPage.MatchString(body) {
-		body = htmlTag.ReplaceAllString(body, " ")
+	if htmlPage().MatchString(body) {
+		body = htmlTag().ReplaceAllString(body, " ")
 	}
 	if strings.HasPrefix(body, `"`) {
 		body = strings.ReplaceAll(strings.Trim(body, `"`), `\"`, `"`)

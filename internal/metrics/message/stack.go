@@ -2,35 +2,34 @@ package message
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 )
 
 var (
-	pythonFrame   = regexp.MustCompile(`^\s+File "(.*)", line \d+,? in <?(\w+)`)
-	pythonLibrary = regexp.MustCompile(`^<frozen|/lib(?:64)?/python[\d.]+/`)
+	pythonFrame   = pattern(`^\s+File "(.*)", line \d+,? in <?(\w+)`)
+	pythonLibrary = pattern(`^<frozen|/lib(?:64)?/python[\d.]+/`)
 	// otherFrame matches a frame of Go, of Java or JavaScript, and of a C debugger or sanitizer.
-	otherFrame = regexp.MustCompile(`^(?:[\w.~%-]+/)*([\w%-]+\.\S+)\([^()]*\)$|^\s+at (?:\S+/)?([\w.$<>]+) ?\(|^\s*#\d+ +0x\w+ in ([\w:~]+)`)
+	otherFrame = pattern(`^(?:[\w.~%-]+/)*([\w%-]+\.\S+)\([^()]*\)$|^\s+at (?:\S+/)?([\w.$<>]+) ?\(|^\s*#\d+ +0x\w+ in ([\w:~]+)`)
 	// library matches the functions of runtimes and loggers, through which unrelated crashes pass.
-	library = regexp.MustCompile(`^(?:runtime|debug|sync|maps|slices|strings|bytes|binary|reflect|syscall|log|slog|zap|zapcore|logrus|zerolog|` +
+	library = pattern(`^(?:runtime|debug|sync|maps|slices|strings|bytes|binary|reflect|syscall|log|slog|zap|zapcore|logrus|zerolog|` +
 		`klog|glog|capnslog|java|javax|jdk|sun|kotlin|scala)\.|^(?:__|std::|abort$|raise$)|\.(?:Panic|Fatal)(?:f|ln)?$`)
 	// generated matches the parts of a name that the compiler numbers.
-	generated = regexp.MustCompile(`\.(?:func|gowrap|deferwrap)\d[\d.]*|\$\d+|\[\.\.\.\]|[(*)]`)
+	generated = pattern(`\.(?:func|gowrap|deferwrap)\d[\d.]*|\$\d+|\[\.\.\.\]|[(*)]`)
 )
 
 // frameBefore returns the innermost own function of the Python traceback that some lines end with.
 func frameBefore(lines []string) string {
 	installed := "" // the program itself may be an installed package
 	for _, line := range slices.Backward(lines) {
-		m := pythonFrame.FindStringSubmatch(line)
+		m := pythonFrame().FindStringSubmatch(line)
 		switch {
 		case !isIndented(line):
 			return installed
 		case m == nil:
 		case strings.Contains(m[1], "-packages/"):
 			installed = cmp.Or(installed, m[2])
-		case pythonLibrary.MatchString(m[1]):
+		case pythonLibrary().MatchString(m[1]):
 		case m[2] == "module":
 			return cmp.Or(installed, m[2])
 		default:
@@ -48,15 +47,15 @@ func frameAfter(lines []string) string {
 	gap := 0
 	for _, line := range lines {
 		gap++
-		if gap > maxStackGap || panicLine.MatchString(line) {
+		if gap > maxStackGap || panicLine().MatchString(line) {
 			break
 		}
-		m := otherFrame.FindStringSubmatch(strings.TrimRight(line, "\r"))
+		m := otherFrame().FindStringSubmatch(strings.TrimRight(line, "\r"))
 		if m == nil {
 			continue
 		}
-		if name := m[1] + m[2] + m[3]; !library.MatchString(name) {
-			return generated.ReplaceAllString(name, "")
+		if name := m[1] + m[2] + m[3]; !library().MatchString(name) {
+			return generated().ReplaceAllString(name, "")
 		}
 		gap = 0
 	}
