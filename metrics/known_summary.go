@@ -63,6 +63,10 @@ func withSmallest(sets [][]string, set []string) [][]string {
 	return append(sets, set)
 }
 
+// minAgreeing is the number of different sets of kinds whose common part counts as the cause. Two may share an innocent kind by
+// chance, and an entry with only that one would hide new failures.
+const minAgreeing = 3
+
 // entriesFor returns entries that match all cycles of a new failure. One suffices if those cycles have kinds of fault in common.
 func (c *knownCounter) entriesFor(f Failure) (entries []KnownFailure) {
 	var sets [][]string
@@ -80,7 +84,7 @@ func (c *knownCounter) entriesFor(f Failure) (entries []KnownFailure) {
 	for _, set := range sets {
 		common = intersection(common, set)
 	}
-	if len(common) > 0 {
+	if len(common) > 0 && len(sets) >= minAgreeing {
 		sets = [][]string{common}
 	}
 	slices.SortFunc(sets, slices.Compare)

@@ -83,7 +83,7 @@ func TestKnownFailures(t *testing.T) {
 func TestOfferedEntriesAcceptTheirCampaign(t *testing.T) {
 	t.Parallel()
 	records := []metrics.Record{
-		cycleWith("kill pause", "loss"), cycleWith("latency kill", "loss"), cycleWith("kill", "crash"),
+		cycleWith("kill pause", "loss"), cycleWith("latency kill", "loss"), cycleWith("kill stop", "loss"), cycleWith("kill", "crash"),
 		cycleWith("pause kill", "stale"), cycleWith("pause", "stale"), cycleWith("", "stale"), cycleWith("kill"),
 	}
 	gate, _ := metrics.ParseGate("outage_max<1s")
@@ -92,7 +92,7 @@ func TestOfferedEntriesAcceptTheirCampaign(t *testing.T) {
 		facts.Known = append(facts.Known, f.Entries...)
 	}
 	diff(t, "[{crash  []} {loss  [kill]} {stale  [none]} {stale  [pause]}]", fmt.Sprint(facts.Known))
-	if s := summarizeKnown(facts, records); s.Verdict != metrics.Pass || len(s.BrokenGuarantees) > 0 || s.Known[1].Cycles != 2 {
+	if s := summarizeKnown(facts, records); s.Verdict != metrics.Pass || len(s.BrokenGuarantees) > 0 || s.Known[1].Cycles != 3 {
 		t.Errorf("%v: %q, broken %v, known %v", s.Verdict, s.Reasons, s.BrokenGuarantees, s.Known)
 	}
 	test, _ := metrics.ParseSequentialTest("loss<0.005@0.95")

@@ -14,6 +14,8 @@ type trackedFailure struct {
 	Campaigns       int
 	TotalCycles     int
 	Absences        int // campaigns of its service since the last one with it
+	// hasEntry keeps a loss that some campaign accepts apart from one that has the same signature, but other faults.
+	hasEntry bool
 }
 
 // trackFailures takes campaigns with the newest first. It returns the new failures first, and among them the most recent.
@@ -24,10 +26,16 @@ func trackFailures(campaigns []indexRow) (all []*trackedFailure) {
 			if f.Verdict != metrics.Fail {
 				continue
 			}
-			at := slices.IndexFunc(all, func(t *trackedFailure) bool { return t.concerns(row) && t.Signature.Matches(f.Signature) })
+			hasEntry := f.Known || slices.ContainsFunc(campaigns, func(other indexRow) bool {
+				_, isAccepted := acceptedBy(other.known, f)
+				return isAccepted && other.Service.Name == row.Service.Name
+			})
+			at := slices.IndexFunc(all, func(t *trackedFailure) bool {
+				return t.concerns(row) && t.hasEntry == hasEntry && t.Signature.Matches(f.Signature)
+			})
 			if at < 0 {
 				at = len(all)
-				all = append(all, &trackedFailure{First: row})
+				all = append(all, &trackedFailure{First: row, hasEntry: hasEntry})
 			}
 			all[at].seenIn(row, f)
 		}
@@ -70,13 +78,24 @@ func (t *trackedFailure) seenIn(row *indexRow, f metrics.Failure) {
 // absentFrom also notices that the user has accepted the failure since.
 func (t *trackedFailure) absentFrom(row *indexRow) {
 	t.Absences++
-	for _, k := range row.known {
-		isPasted := func(entry metrics.KnownFailure) bool {
-			return entry.Signature.Matches(k.Signature) && slices.Equal(entry.Faults, k.Faults)
-		}
-		if slices.ContainsFunc(t.Entries, isPasted) {
-			t.Known = true
-			t.Note = k.Note
-		}
+	if note, isAccepted := acceptedBy(row.known, t.Failure); isAccepted {
+		t.Known = true
+		t.Note = note
 	}
+}
+
+// acceptedBy reports whether some entries would have matched all cycles of a new failure.
+func acceptedBy(entries []metrics.KnownSummary, f metrics.Failure) (note string, isAccepted bool) {
+	for _, offered := range f.Entries {
+		i := slices.IndexFunc(entries, func(k metrics.KnownSummary) bool {
+			lacksFaults := len(k.Faults) == 0 && len(offered.Faults) > 0
+			needsOthers := slices.ContainsFunc(k.Faults, func(kind string) bool { return !slices.Contains(offered.Faults, kind) })
+			return k.Signature.Matches(offered.Signature) && !lacksFaults && !needsOthers
+		})
+		if i < 0 {
+			return "", false
+		}
+		note = entries[i].Note
+	}
+	return note, len(f.Entries) > 0
 }
