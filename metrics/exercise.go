@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"chaosctl/metrics/history"
 )
 
 // Exercise says whether a cycle tested a guarantee.
@@ -54,13 +56,22 @@ func (c *guaranteeCounter) add(r Record) {
 		}
 		g := (*c)[name]
 		if isKnown && result == Exercised { // the known failure may hide any other
-			g.isBlocked = true
-			result = exercise(false, remedy(name) != "")
+			result = exercise(false, remedy(name) != "" && hadEvent(r, name))
+			g.isBlocked = g.isBlocked || result == Missed
 		}
 		g.Exercised += countIf(result == Exercised && !r.isIdle())
 		g.Missed += countIf(result == Missed)
 		g.isRequired = g.isRequired || result == Missed && r.Probes != nil
 	}
+}
+
+// hadEvent reports whether a failed cycle would certainly have exercised a promise had it passed. A broken promise always counts as
+// exercised, even if no passing cycle can test it: a loss also breaks converges on a single node.
+func hadEvent(r Record, name string) bool {
+	if name == durable {
+		return slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool { return w.Effective && w.Killed })
+	}
+	return !evidence{findings: r.Findings}.isBroken(name)
 }
 
 // summarize adds the guarantees to a summary whose verdict is complete otherwise.

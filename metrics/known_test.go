@@ -21,7 +21,9 @@ func cycleWith(faults string, signatures ...string) metrics.Record {
 	}
 	for i, fault := range strings.Fields(faults) {
 		name, isIdle := strings.CutPrefix(fault, "idle-")
-		r.FaultWindows = append(r.FaultWindows, history.FaultWindow{Fault: name, Effective: !isIdle, InjectStarted: time.Duration(i+1) * time.Second})
+		r.FaultWindows = append(r.FaultWindows, history.FaultWindow{
+			Fault: name, Effective: !isIdle, Killed: name == "power_cut", InjectStarted: time.Duration(i+1) * time.Second,
+		})
 	}
 	for _, name := range signatures {
 		s := metrics.Symptom{Signature: metrics.Signature(name), Checker: name, SeenMS: 2500}
@@ -51,6 +53,9 @@ func TestKnownFailures(t *testing.T) {
 	entries := []metrics.KnownFailure{{Signature: "loss", Faults: []string{"power_cut"}}, {Signature: "crash"}, {Signature: "stale"}}
 	passed := cycleWith("kill")
 	lost := cycleWith("power_cut", "loss")
+	unordered := cycleWith("power_cut", "loss") // it breaks a promise that no passing cycle tests
+	unordered.Findings[0].Guarantee = "ordered"
+	unordered.Guarantees["ordered"] = metrics.Exercised
 	for name, test := range map[string]struct {
 		cycles cycles
 		want   string // the verdict, the failures, and the cycles that exercised the promise
@@ -60,6 +65,8 @@ func TestKnownFailures(t *testing.T) {
 		"message":               {cycles{cycleWith("kill", "crash"), passed}, "pass known-crash 1"},
 		"nothing else":          {cycles{cycleWith("pause", "crash")}, "inconclusive known-crash 0"},
 		"the promise is hidden": {cycles{lost, cycleWith("pause")}, "inconclusive known-loss 0"},
+		"no crash was planned":  {cycles{cycleWith("latency", "crash"), cycleWith("pause")}, "pass known-crash 0"},
+		"a consequence":         {cycles{unordered, passed}, "pass known-loss 1"},
 		"another fault":         {cycles{lost, cycleWith("kill", "loss")}, "fail loss known-loss 1"},
 		"no effect":             {cycles{cycleWith("kill idle-power_cut", "loss")}, "fail loss 1"},
 		"after the symptom":     {cycles{cycleWith("kill pause power_cut", "loss")}, "fail loss 1"},
