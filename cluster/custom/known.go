@@ -10,6 +10,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"chaosctl/cluster/system"
+
+	"chaosctl/internal/input/yamlfile"
 )
 
 // Limits of one list of known failures.
@@ -29,7 +31,7 @@ type knownList []system.KnownFailure
 
 // ParseKnown reads a file with known failures: a list, with or without the key known. It may be empty, as after the last fix.
 func ParseKnown(text string) ([]system.KnownFailure, error) {
-	root, err := parseYAML(text)
+	root, err := yamlfile.Parse(text, "list of known failures")
 	if err != nil || root == nil {
 		return nil, err
 	}

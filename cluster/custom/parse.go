@@ -2,16 +2,19 @@ package custom
 
 import (
 	"errors"
-	"fmt"
 	"reflect"
-	"regexp"
 	"strings"
 
-	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
-	"github.com/goccy/go-yaml/parser"
+
+	"chaosctl/internal/input/yamlfile"
 )
+
+// MaxFileSize is the size in bytes of the largest description or fault file.
+const MaxFileSize = yamlfile.MaxSize
+
+// maxExpanded is the size in bytes of a file in which aliases are replaced.
+const maxExpanded = 4 << 20
 
 // Parse reads a definition. The folder is that of the file. The error joins all mistakes.
 func Parse(text, folder string) (*Definition, error) { return ParseWith(text, folder, Inputs{}) }
@@ -32,7 +35,7 @@ func ParseWith(text, folder string, in Inputs) (*Definition, error) {
 
 // decodeFile fills a struct from the text of a file. It returns no mistakes if the text is no YAML.
 func decodeFile(text string, target any, ifEmpty string) (*mistakes, error) {
-	root, err := parseYAML(text)
+	root, err := yamlfile.Parse(text, "service")
 	if err != nil {
 		return nil, err
 	}
@@ -47,63 +50,6 @@ func decodeFile(text string, target any, ifEmpty string) (*mistakes, error) {
 	}
 	err = m.err()
 	return m, err
-}
-
-// parseYAML returns the content of a file with one YAML document, or nil if it is empty.
-func parseYAML(text string) (ast.Node, error) {
-	if len(text) > MaxFileSize {
-		return nil, fmt.Errorf("line 1, column 1: the file has more than the limit of %d bytes", MaxFileSize)
-	}
-	tokens := lexer.Tokenize(strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n"))
-	if err := checkShape(tokens); err != nil {
-		return nil, err
-	}
-	file, err := parser.Parse(tokens, 0)
-	if before, _, found := strings.Cut(text, "\u00a0"); err != nil && found { // text from a web page
-		return nil, fmt.Errorf("%w; line %d has a no-break space, which is no space in YAML", explainSyntax(err), 1+strings.Count(before, "\n"))
-	} else if err != nil {
-		return nil, explainSyntax(err)
-	}
-	var root ast.Node
-	for _, document := range file.Docs {
-		switch {
-		case document.Body == nil || document.Body.Type() == ast.DirectiveType:
-		case root != nil:
-			return nil, fmt.Errorf("line %d, column 1: a file describes one service: remove this second document", document.Body.GetToken().Position.Line)
-		default:
-			root = document.Body
-		}
-	}
-	return root, nil
-}
-
-// explainSyntax returns a syntax error with its position and, if it has a usual reason, what to do.
-func explainSyntax(err error) error {
-	var syntax yaml.Error
-	if !errors.As(err, &syntax) {
-		return err
-	}
-	message := syntax.GetMessage()
-	for _, usual := range []struct{ message, remedy string }{
-		{`'\t'`, "indent with spaces, not with tabs"},
-		{"flow map content", "put a string that begins with { in quotes"},
-		{"reserved character", "put the string in quotes"},
-		{"is not allowed in this context", `indent the keys of a section equally, and put a string with ": " in quotes`},
-		{"unexpected key name", "a key ends with a colon and a space"},
-		{"non-map value", "a key ends with a colon and a space"},
-	} {
-		if strings.Contains(strings.ReplaceAll(message, "\t", `\t`), usual.message) {
-			message = usual.remedy + " (" + message + ")"
-			break
-		}
-	}
-	if m := regexp.MustCompile(`mapping key (".*") already defined at \[(\d+):`).FindStringSubmatch(message); m != nil {
-		message = fmt.Sprintf("the key %s is already in line %s: remove one of them", m[1], m[2])
-	}
-	if token := syntax.GetToken(); token != nil {
-		return fmt.Errorf("line %d, column %d: %s", token.Position.Line, token.Position.Column, message)
-	}
-	return errors.New(message)
 }
 
 // keysOf returns the keys of a section.

@@ -1,4 +1,4 @@
-package custom
+package yamlfile
 
 import (
 	"fmt"
@@ -6,15 +6,14 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// MaxFileSize is the size in bytes of the largest description or fault file.
-const MaxFileSize = 1 << 20
+// MaxSize is the size in bytes of the largest file.
+const MaxSize = 1 << 20
 
 // Limits of a file. The parser needs memory for the whole path of every value, so they are checked before it runs.
 const (
 	maxTokens    = 20_000
 	maxNesting   = 32
 	maxKeyLength = 512
-	maxExpanded  = 4 << 20 // bytes of a file in which aliases are replaced
 )
 
 // checkShape refuses a file with too many or too deeply nested values.
