@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -135,6 +136,24 @@ func callsOf(name string) []string {
 		return []string{tracer.Sync, tracer.Rename, tracer.Unlink, tracer.Truncate}
 	}
 	return []string{name}
+}
+
+// OtherSteps returns the parameters for each other call on the file, and on files that are named after it, such as a temporary copy.
+// A replay tries them if a fix has removed the call.
+func (c crashAt) OtherSteps() []map[string]string {
+	if c.call == "" {
+		return nil
+	}
+	dir, name := path.Split(c.file)
+	stem, _, _ := strings.Cut(strings.TrimLeft(name, ".*"), ".")
+	files := dir + strings.ReplaceAll("*"+stem+"*", "**", "*")
+	var steps []map[string]string
+	for _, call := range callsOf(anyCall) {
+		if call != c.call || files != c.file || c.n > 1 {
+			steps = append(steps, map[string]string{"call": call, "file": files, "n": "1"})
+		}
+	}
+	return steps
 }
 
 // Preflight implements fault.Preflighter.

@@ -112,6 +112,10 @@ func (p *plan) record(hit tracer.Hit) (point string, drawn map[string]string) {
 		point, drawn = "function "+importDirs.ReplaceAllString(p.functions[i].Name, "$2"), map[string]string{"function": p.functions[i].Name}
 	}
 	if p.draw == nil {
+		isFirstCall := p.drawn == nil && p.task.Calls != nil && p.task.Skip == 0
+		if isFirstCall { // the user's parameters may fit several calls and files
+			return point, drawn
+		}
 		return point, p.drawn
 	}
 	p.draw.profile.addTry(hit.Function)
