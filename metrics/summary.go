@@ -44,6 +44,10 @@ type Summary struct {
 	Known         []KnownSummary `json:"known,omitempty"`
 	LongestOutage *CycleOutage   `json:"longest_outage,omitempty"`
 
+	Program     string       `json:"program,omitempty"` // that a replay ran, for people
+	Replay      *Repetition  `json:"replay,omitempty"`  // nil unless the campaign replays a failure
+	Regressions []Repetition `json:"regressions,omitempty"`
+
 	BrokenGuarantees []string `json:"broken_guarantees,omitempty"`
 	Weakness         string   `json:"weakness,omitempty"` // a guarantee that the system does not claim
 

@@ -28,6 +28,12 @@ type CampaignInfo struct {
 	Without    []string // the kinds that the user has left out of it
 	Waived     []string // the promises that it need not test without them
 	Known      []KnownFailure
+
+	// As in Summary:
+	Program     string
+	Replay      *Repetition
+	Regressions []Repetition
+	Reproduced  []Failure // of the stored summary, with their reproducers
 }
 
 // duration returns 0 if it is unknown.
@@ -146,6 +152,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.guarantees.summarize(&s, facts.Waived)
 	b.excuses.summarize(&s)
 	b.repeats.summarize(&s)
+	s.addRepetitions(facts)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {
 		s.Reasons = append(s.Reasons, missingRecords(records, facts.Planned))

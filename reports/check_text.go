@@ -54,7 +54,7 @@ func (p printer) checks(s metrics.Summary) {
 	if excused := s.DescribeExcused(); excused != "" {
 		p.line("  %s", printable(excused))
 	}
-	for _, note := range s.Notes {
+	for _, note := range append(s.DescribeRepetitions(), s.Notes...) {
 		if slices.Contains(s.Reasons, note) {
 			p.line("  %s %s", p.sign(metrics.Inconclusive), printable(note))
 		} else {

@@ -11,6 +11,8 @@ import (
 	"chaosctl/reports/internal/screen"
 )
 
+const maxReplayedLines = 8
+
 // coverage says what the campaign has tested and what it has not, and how long clients waited.
 func (r result) coverage() []screen.Paragraph {
 	const indent = "           "
@@ -38,6 +40,7 @@ func (r result) coverage() []screen.Paragraph {
 		notes = append(notes, r.describeUnpromised(), r.DescribeExcused())
 	}
 	return []screen.Paragraph{
+		paragraph("Replayed   ", r.DescribeRepetitions()...).Keep(maxReplayedLines),
 		r.known.seen(),
 		paragraph("Tested     ", r.describeCycles(), r.describeClaim()), paragraph(indent, faults...),
 		paragraph(indent, append([]string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass)...)...),

@@ -148,6 +148,10 @@ func (r *StoredRun) readFacts() error {
 	r.Facts.Ref, r.Facts.Stopped, r.Facts.SeededLoss = string(s.Ref), s.Stopped, s.SeededLoss
 	r.Facts.StartedAt, r.Facts.EndedAt = s.StartedAt.Time, s.CompletedAt.Time
 	r.Facts.Duration = time.Duration(s.DurationS * float64(time.Second))
+	r.Facts.Program = string(s.Program)
+	r.Facts.Replay = s.Replay
+	r.Facts.Regressions = s.Regressions
+	r.Facts.Reproduced = s.reproduced(r.Path)
 	if config.SeedLoss && s.SeededLoss == nil {
 		r.Facts.SeededLoss = &metrics.SeededLoss{Reason: "the run has no result for it"}
 	}

@@ -2,6 +2,8 @@ package reports
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"time"
 
 	"chaosctl/metrics"
@@ -21,6 +23,31 @@ type storedSummary struct {
 	SeededLoss *metrics.SeededLoss `json:"seeded_loss"`
 	Stopped    string              `json:"stopped"`
 	Config     json.RawMessage     `json:"config"`
+
+	Program     storedText           `json:"program"`
+	Replay      *metrics.Repetition  `json:"replay"`
+	Regressions []metrics.Repetition `json:"regressions"`
+	Failures    json.RawMessage      `json:"failures"`
+}
+
+// ReproducersFolder holds the reproducers of a campaign.
+const ReproducersFolder = "reproducers"
+
+// reproduced returns the failures whose reproducers still exist. The campaign may have moved since it named them.
+func (s storedSummary) reproduced(run string) (found []metrics.Failure) {
+	var failures []metrics.Failure
+	_ = json.Unmarshal(s.Failures, &failures) // people may have used the key for something else
+	for _, f := range failures {
+		inRun, _ := filepath.Abs(filepath.Join(run, ReproducersFolder, filepath.Base(f.Reproducer)))
+		for _, path := range []string{inRun, f.Reproducer} {
+			if info, err := os.Stat(path); err == nil && !info.IsDir() {
+				f.Reproducer = path
+				found = append(found, f)
+				break
+			}
+		}
+	}
+	return found
 }
 
 // storedText is a string or a number. Other values are unknown.

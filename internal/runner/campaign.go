@@ -11,6 +11,7 @@ import (
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/search"
 	"chaosctl/internal/sys/image"
 	"chaosctl/metrics"
@@ -32,6 +33,10 @@ type Campaign struct {
 	Drawn map[string]map[string]string `json:"drawn,omitempty"`
 	// Search is set if the schedules are generated. Faults then lists the variants that they are made of.
 	Search *search.Settings `json:"search,omitempty"`
+	// Repeat is set if the campaign only looks for one failure again. It then decides which cycles run.
+	Repeat *repeat.Task `json:"repeat,omitempty"`
+	// Regressions are the failures that a search looks for first.
+	Regressions []repeat.Task `json:"regressions,omitempty"`
 	Selection
 	Binary     string            `json:"binary"`                // the program of the system, an absolute path
 	NextBinary string            `json:"binary_next,omitempty"` // the program to upgrade to, an absolute path

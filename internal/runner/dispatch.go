@@ -26,7 +26,7 @@ func (r *run) dispatch(ctx context.Context) {
 	ended := make(chan struct{})
 	for running, admitted := 0, 0; ; {
 		limit := max(r.capacity(), admitted)
-		if s, isSearch := r.source.(*searchSource); isSearch && r.pool == nil && r.plan.Search.Elastic && s.isMeasuring() {
+		if s, isSearch := r.source.(measuringSource); isSearch && r.pool == nil && r.plan.Search.Elastic && s.isMeasuring() {
 			limit = min(limit, search.UnmeasuredClusters)
 		}
 		for ; running < limit && !r.stopping() && ctx.Err() == nil; running++ {

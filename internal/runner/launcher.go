@@ -143,6 +143,9 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: result.StopReason})
 			return
 		}
+		if s.EndsAtFailure && result.Record.Verdict == metrics.Fail {
+			break
+		}
 	}
 	if ctx.Err() != nil {
 		r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted, Message: context.Cause(ctx).Error()}})
@@ -153,6 +156,7 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 func (s Shard) advance(r *cycle.Runner, number int) {
 	next := s.plan.runner(s.scheduleOf(number))
 	r.Schedule, r.Settings, r.Workload, r.Later = next.Schedule, next.Settings, next.Workload, nil
+	r.Patient = s.IsTry && number == s.Last
 	for later := number + 1; !r.HasCluster() && later <= min(s.Last, number+r.Reuse-1); later++ {
 		r.Later = append(r.Later, s.scheduleOf(later))
 	}

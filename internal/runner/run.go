@@ -29,7 +29,13 @@ type Options struct {
 	StartedAt time.Time
 	// Stored returns all records that Handle has stored so far. A Pool needs it, because a cycle can get a second result.
 	Stored iter.Seq2[metrics.Record, error]
+	// Reduce may be nil. It needs a time limit.
+	Reduce Reducer
 }
+
+// Reducer works on a failed cycle after its record is stored, and takes the place of a cluster meanwhile. It returns by the deadline,
+// or when stop is closed. A reason ends the campaign.
+type Reducer func(ctx context.Context, failed metrics.Record, deadline time.Time, stop <-chan struct{}) *event.StopReason
 
 // Result is the outcome of a campaign.
 type Result struct {
@@ -62,11 +68,12 @@ func Run(ctx context.Context, p *Plan, o Options) (_ Result, err error) {
 
 // run is a campaign in progress. Unless noted, only the collecting goroutine uses its fields.
 type run struct {
-	plan    *Plan
-	options Options
-	started time.Time
-	source  source
-	pool    Pool // nil without workers
+	plan     *Plan
+	options  Options
+	started  time.Time
+	source   source
+	deadline *time.Time // of the source; nil without a time limit
+	pool     Pool       // nil without workers
 
 	stop     chan struct{} // closed when no further cycle may begin
 	events   chan delivery
@@ -90,13 +97,10 @@ func newRun(p *Plan, o Options) (*run, error) {
 		r.started = time.Now()
 	}
 	finished, spent := map[cycleID]bool{}, timeSpent{}
-	fixed, adaptive := &fixedSource{}, newAdaptiveSource(p, time.Now().Add(p.For))
-	deadline := &adaptive.deadline
-	if r.source = fixed; p.Search != nil {
-		generated := newSearchSource(p)
-		r.source, deadline = generated, &generated.deadline
-	} else if p.For > 0 {
-		r.source = adaptive
+	fixed := &fixedSource{}
+	r.source = fixed
+	if p.For > 0 {
+		r.source, r.deadline = newTimedSource(p)
 	}
 	if o.Finished != nil {
 		for record, err := range o.Finished {
@@ -113,7 +117,7 @@ func newRun(p *Plan, o Options) (*run, error) {
 	}
 	switch {
 	case p.For > 0:
-		*deadline = time.Now().Add(p.For - spent.total(p.Parallel))
+		*r.deadline = time.Now().Add(p.For - spent.total(p.Parallel))
 	case r.pool != nil:
 		r.source = newPoolSource(p, r.pool, finished)
 	default:
@@ -161,21 +165,32 @@ type delivery struct {
 // runShard runs the cycles of a shard. After a death, or a cluster that did not start, the remaining
 // cycles run in a new sandbox.
 func (r *run) runShard(ctx context.Context, s Shard) {
+	s.EndsAtFailure = r.options.Reduce != nil && r.pool == nil
 	for s.First <= s.Last && (s.First == s.Campaign.First || s.continues(s.First-1)) && !r.stopping() && ctx.Err() == nil {
-		next, err := r.launch(ctx, s)
+		next, failed, err := r.launch(ctx, s)
 		if err != nil {
 			r.events <- delivery{err: err}
 			return
 		}
+		r.reduce(ctx, failed)
 		s.First = next
 	}
 }
 
-// launch runs a shard once and returns the number of its next cycle.
-func (r *run) launch(ctx context.Context, s Shard) (next int, err error) {
+func (r *run) reduce(ctx context.Context, failed []metrics.Record) {
+	for _, record := range failed {
+		r.events <- delivery{isBarrier: true} // the record is stored
+		if reason := r.options.Reduce(ctx, record, *r.deadline, r.stop); reason != nil {
+			r.events <- delivery{Event: event.Event{Type: event.ShardStopped, Time: time.Now(), StopReason: reason}}
+		}
+	}
+}
+
+// launch runs a shard once. It returns the number of its next cycle, and the failed ones for Options.Reduce.
+func (r *run) launch(ctx context.Context, s Shard) (next int, failed []metrics.Record, err error) {
 	events, err := r.options.Launcher.Launch(ctx, s, r.stop)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	started, next, death := time.Now(), s.First, event.Event{}
 	for e := range events {
@@ -186,6 +201,9 @@ func (r *run) launch(ctx context.Context, s Shard) (next int, err error) {
 			}
 		case event.CycleFinished:
 			next = max(next, e.Cycle+1)
+			if e.Record.Verdict == metrics.Fail && r.options.Reduce != nil {
+				failed = append(failed, *e.Record)
+			}
 		case event.ShardStopped:
 			if e.StopReason.Code == event.NotReady && r.warmedUp.Load() {
 				continue // other clusters work: this was one bad cycle
@@ -200,7 +218,7 @@ func (r *run) launch(ctx context.Context, s Shard) (next int, err error) {
 		r.reportCrashedCycle(ctx, s, next, started, death)
 		next++
 	}
-	return next, s.removeWork()
+	return next, failed, s.removeWork()
 }
 
 // reportCrashedCycle writes a record for the cycle in which a shard died. If ctx has ended, the
@@ -277,6 +295,9 @@ func (r *run) add(record metrics.Record) {
 	r.finished++
 	r.source.add(record)
 	r.summarize(record)
+	if s, isRepeat := r.source.(*repeatSource); isRepeat && s.hasFailed() {
+		r.end(&event.StopReason{Code: event.EnoughEvidence, Message: fmt.Sprintf("cycle %d failed", record.Cycle)})
+	}
 }
 
 func (r *run) summarize(record metrics.Record) {

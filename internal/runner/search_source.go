@@ -21,13 +21,14 @@ type searchSource struct {
 	generator *search.Generator
 	finished  map[int]bool
 	clusters  int // that were generated
+	first     int // the number of its first cycle
 	number    int // of the first cycle of the next one
 	failovers []time.Duration
 }
 
 func newSearchSource(p *Plan) *searchSource {
 	s := &searchSource{
-		plan: p, number: p.First, finished: map[int]bool{},
+		plan: p, first: p.First, number: p.First, finished: map[int]bool{},
 		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules).
 			AimAt(p.Service.Roles).
 			Expect(p.Guarantees, p.MaxRecovery, p.Service.Roles),
@@ -36,6 +37,16 @@ func newSearchSource(p *Plan) *searchSource {
 		s.generator.Suspect(k.Faults)
 	}
 	return s
+}
+
+// beginAt leaves the numbers before one to other cycles. It has no effect once the search has begun.
+func (s *searchSource) beginAt(number int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.clusters == 0 {
+		s.first = number
+		s.number = number
+	}
 }
 
 // next leaves out the cycles that a resumed campaign has finished.
@@ -48,19 +59,15 @@ func (s *searchSource) next() (Shard, bool) {
 		if texts == nil {
 			texts = s.generator.Schedules(s.clusters, s.failover(), time.Until(s.deadline))
 		}
-		shard := p.shard(s.clusters, 0, s.number)
-		shard.Label, shard.Until, shard.Generated = searchLabel, s.deadline, map[int]string{}
-		for _, text := range texts[:min(len(texts), end-s.number)] {
-			if shard.Last, shard.Generated[s.number] = s.number, text; s.finished[s.number] {
+		shard := p.shard(s.clusters, 0, s.number).withGenerated(texts[:min(len(texts), end-s.number)])
+		shard.Until = s.deadline
+		for ; s.number <= shard.Last; s.number++ {
+			if s.finished[s.number] {
 				shard.First = s.number + 1
 			}
-			s.number++
 		}
-		if s.clusters++; shard.First <= shard.Last {
-			for number := range shard.Generated {
-				shard.Janitors = append(shard.Janitors, shard.scheduleOf(number).Janitors()...)
-			}
-			shard.Janitors = slices.Compact(slices.Sorted(slices.Values(shard.Janitors)))
+		s.clusters++
+		if shard.First <= shard.Last {
 			return shard, true
 		}
 	}
@@ -71,7 +78,7 @@ func (s *searchSource) next() (Shard, bool) {
 func (s *searchSource) isMeasuring() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !s.finished[s.plan.First] && s.clusters <= search.UnmeasuredClusters
+	return !s.finished[s.first] && s.clusters <= search.UnmeasuredClusters
 }
 
 // failover returns the median time, or 0 before the first measurement.

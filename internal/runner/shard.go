@@ -31,6 +31,10 @@ type Shard struct {
 	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
 	// Generated replaces Fault in a search. It has the schedule of each cycle, and all need the same number of nodes.
 	Generated map[int]string `json:"generated,omitempty"`
+	// IsTry means that the last cycle repeats a failure, so that its faults wait for their events and nodes as named ones do.
+	IsTry bool `json:"try,omitempty"`
+	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.
+	EndsAtFailure bool `json:"ends_at_failure,omitempty"`
 
 	plan *Plan
 }
@@ -38,6 +42,7 @@ type Shard struct {
 // shard returns a shard with one cycle of a schedule.
 func (p *Plan) shard(index, scheduleIndex, number int) Shard {
 	campaign := p.Campaign
+	campaign.Repeat, campaign.Regressions = nil, nil // they may be large, and only the parent needs them
 	if campaign.Isolation != "" && p.runner(p.Schedules[scheduleIndex]).Workload.Family != history.Transactions {
 		campaign.Isolation = "" // it is meant for another schedule
 	}
@@ -45,6 +50,20 @@ func (p *Plan) shard(index, scheduleIndex, number int) Shard {
 		Campaign: campaign, Dir: p.Dir, Index: index, Fault: p.Faults[scheduleIndex], Label: p.label(scheduleIndex),
 		First: number, Last: number, Janitors: p.Schedules[scheduleIndex].Janitors(), plan: p,
 	}
+}
+
+// withGenerated returns the shard with one cycle for each schedule, from its first one.
+func (s Shard) withGenerated(texts []string) Shard {
+	s.Label = searchLabel
+	s.Last = s.First + len(texts) - 1
+	s.Generated = map[int]string{}
+	for i, text := range texts {
+		s.Generated[s.First+i] = text
+		s.Janitors = append(s.Janitors, s.scheduleOf(s.First+i).Janitors()...)
+	}
+	slices.Sort(s.Janitors)
+	s.Janitors = slices.Compact(s.Janitors)
+	return s
 }
 
 // continues reports whether another cycle follows the given one.

@@ -19,6 +19,29 @@ type source interface {
 	incompleteness() string
 }
 
+// measuringSource is a source that needs few clusters while it measures the service.
+type measuringSource interface{ isMeasuring() bool }
+
+// repeatingSource is a source that looks for earlier failures, and adds what it has found to the summary.
+type repeatingSource interface{ describe(*metrics.CampaignInfo) }
+
+// newTimedSource returns the source of a campaign with a time limit, and its deadline. The caller sets that before the first shard.
+func newTimedSource(p *Plan) (source, *time.Time) {
+	switch {
+	case p.Repeat != nil:
+		s := newRepeatSource(p)
+		return s, &s.deadline
+	case p.Search == nil:
+		s := newAdaptiveSource(p, time.Time{})
+		return s, &s.deadline
+	}
+	s := newSearchSource(p)
+	if len(p.Regressions) > 0 {
+		return newRegressionSource(p, s), &s.deadline
+	}
+	return s, &s.deadline
+}
+
 // fixedSource runs a given list of shards.
 type fixedSource struct {
 	mu     sync.Mutex

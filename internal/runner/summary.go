@@ -42,6 +42,9 @@ func (r *run) summary() metrics.Summary {
 		facts.Without = r.plan.Search.Without
 		facts.Waived = r.plan.Search.Waived
 	}
+	if s, repeats := r.source.(repeatingSource); repeats {
+		s.describe(&facts)
+	}
 	summary := r.records.Summary(facts)
 	summary.WrittenBy = buildinfo.Writer()
 	return summary

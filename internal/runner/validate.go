@@ -48,6 +48,7 @@ func (v *validation) settings(p *Plan) {
 	v.inRange("cycles", c.Cycles, MaxCycles)
 	v.check(c.For == 0 || c.For >= time.Second && c.For <= MaxFor, "for", "%v must be from 1s to %v", c.For, MaxFor)
 	v.check(c.Search == nil || c.For > 0, "for", "a search needs a time limit")
+	v.check(c.Repeat == nil || c.For > 0, "for", "a replay needs a time limit")
 	v.inRange("writes", c.Writes, maxWrites)
 	v.inRange("concurrency", c.Concurrency, MaxConcurrency)
 	v.inRange("parallel", c.Parallel, maxParallel)

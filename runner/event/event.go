@@ -30,6 +30,7 @@ const (
 	ShardDied         Type = "shard_died"          // without a StopReason; Error says how
 	CycleRevised      Type = "cycle_revised"       // a cycle ran on two workers, and the failed Record replaces the earlier one
 	WorkersChanged    Type = "workers_changed"     // Message says how
+	TrialFinished     Type = "trial_finished"      // a search has tried a smaller case of the failed Cycle; Message says which
 )
 
 // Event is one event of a campaign. Fields that do not belong to its type are empty.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"runtime"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -20,14 +19,16 @@ import (
 
 const flagFailedCheck = "check"
 
-const minimizeHelp = `Usage: chaosctl minimize [FLAGS] FOLDER
+const minimizeHelp = `Usage: chaosctl minimize [FLAGS] REPRODUCER|FOLDER
 
-The command takes the first failed cycle of a campaign. It runs it again with fewer faults and rounds, shorter
-faults, and fewer writes, clients and nodes, and keeps each change after which the same check fails. It prints
-the smallest command that it has found, and how often that fails.
+The command takes a reproducer, or that of the first failure of a campaign. It runs it with fewer faults and
+rounds, shorter faults, and fewer writes, clients and nodes, and keeps each change after which the failure has
+the same signature. It then makes a rare failure more likely, measures how often it happens, and updates the
+reproducer.
 
 EXAMPLES
    chaosctl minimize runs/nightly
+   chaosctl minimize regressions/lost-writes.yaml --bin ./old-server
    chaosctl minimize runs/nightly --fault 'partition(for=2s) then kill' --check acked_lost --for 20m
 
 EXIT STATUS
@@ -38,21 +39,21 @@ EXIT STATUS
 func minimizeCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:        "minimize",
-		Usage:       "shrink a failed cycle to the smallest command that fails the same check",
+		Usage:       "shrink a failure to a small reproducer that fails reliably",
 		ArgsUsage:   "RUN",
 		Description: minimizeHelp,
-		Flags: []cli.Flag{
+		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: flagFault, DefaultText: "the first that failed", Usage: "shrink a cycle of `FAULT`"},
 			&cli.IntFlag{Name: flagCycle, DefaultText: "the first that failed", Usage: "shrink cycle `N`"},
 			&cli.StringFlag{Name: flagFailedCheck, DefaultText: "the one that says most about the cause", Usage: "keep the failure of `CHECKER`"},
-			&cli.DurationFlag{Name: flagFor, Value: 5 * time.Minute, Usage: "end after `DURATION` with the smallest command so far"},
-			&cli.IntFlag{Name: flagCycles, Value: 10, Usage: "measure how often the result fails in `N` cycles, or more if it rarely does"},
+			&cli.DurationFlag{Name: flagFor, Value: campaign.DefaultMinimizeFor, Usage: "end after `DURATION` with the smallest command so far"},
+			&cli.IntFlag{Name: flagCycles, Value: campaign.DefaultMinimizeCycles, Usage: "measure how often the result fails in `N` cycles, or more if it rarely does"},
 			&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: "one per processor, or 1 on other hosts", Usage: "run `N` cycles at a time, each in its own sandbox"},
-			pluginsFlag(), outputFlag(formatText, formatJSON),
+			outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
 			&cli.BoolFlag{Name: flagVerbose, DisableDefaultText: true, Usage: "print every stage of every cycle"},
-		},
-		Before: argumentCount(1, 1, "one campaign's folder"),
+		}, replacementFlags()...),
+		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: env.minimize,
 	}
 }
@@ -60,7 +61,7 @@ func minimizeCommand(env Env) *cli.Command {
 // minimized is the result of chaosctl minimize.
 type minimized struct {
 	Schema string `json:"schema"`
-	minimize.Result
+	campaign.Minimized
 	Command string `json:"command,omitempty"`
 }
 
@@ -74,15 +75,15 @@ func (env Env) minimize(c *cli.Context) error {
 		p.out = env.Stderr
 	}
 	ctx, interruption := env.handleSignals(c.Context, p)
-	p.println(fmt.Sprintf("minimize=%s check=%s limit=%v", limits.ID, f.Check, limits.For))
+	p.println(fmt.Sprintf("minimize=%s check=%s limit=%v", limits.ID, f.Check(), limits.For))
 	p.wait.Go(p.printHeartbeats)
-	result, err := f.Run(ctx, minimize.Options{
+	result, err := f.Minimize(ctx, campaign.MinimizeOptions{
 		Limit: limits.For, Cycles: limits.Cycles, Parallel: limits.Parallel, Stop: interruption.stop, Handle: p.count,
-		Tried: func(t minimize.Trial) { p.println(fmt.Sprintf("failed=%d/%d %v", t.Failed, t.Cycles, t.Case)) },
+		Tried: func(t minimize.Trial) { p.println(t.String()) },
 	})
 	signal := interruption.close()
 	p.close()
-	m := minimized{Schema: metrics.Schema, Result: result}
+	m := minimized{Schema: metrics.Schema, Minimized: result}
 	if err == nil && m.Smallest != nil {
 		m.Command = env.repeatCommand(c, result)
 	}
@@ -104,12 +105,13 @@ func (env Env) minimize(c *cli.Context) error {
 	return errors.Join(err, stopFailure(result.StopReason, signal))
 }
 
-// findFailure also returns the stored campaign with the limits of the search.
-func (env Env) findFailure(c *cli.Context) (*minimize.Failure, runner.Campaign, error) {
-	stored, err := env.openPlan(c, c.Args().First())
+// findFailure also returns the settings of its campaign with the limits of the search.
+func (env Env) findFailure(c *cli.Context) (*campaign.Failure, runner.Campaign, error) {
+	f, err := env.openFailure(c)
 	if err != nil {
 		return nil, runner.Campaign{}, err
 	}
+	stored := f.Plan
 	limits := stored.Campaign
 	limits.For, limits.Cycles, limits.Parallel = c.Duration(flagFor), c.Int(flagCycles), c.Int(flagParallel)
 	if len(stored.Hosts) > 0 && !c.IsSet(flagParallel) {
@@ -121,25 +123,47 @@ func (env Env) findFailure(c *cli.Context) (*minimize.Failure, runner.Campaign, 
 	case stored.Attached() != nil:
 		return nil, limits, usageError("%s ran on an existing service: minimize needs a new cluster for each cycle", c.Args().First())
 	}
-	if _, err := runner.NewPlan(stored.Registry, limits); err != nil {
-		return nil, limits, err
-	}
-	selection := minimize.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle), Check: c.String(flagFailedCheck)}
-	f, err := minimize.Find(stored, selection)
-	if err != nil && selection != (minimize.Selection{}) {
-		err = fmt.Errorf("%w that matches --%s, --%s and --%s", err, flagFault, flagCycle, flagFailedCheck)
-	}
-	if err != nil {
-		return nil, limits, &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w", c.Args().First(), err)}
-	}
-	return f, limits, nil
+	_, err = runner.NewPlan(stored.Registry, limits)
+	return f, limits, err
 }
 
-// repeatCommand returns a replay if no flags lead to the same settings.
-func (env Env) repeatCommand(c *cli.Context, r minimize.Result) string {
+func (env Env) openFailure(c *cli.Context) (*campaign.Failure, error) {
+	if isFile(c.Args().First()) {
+		f, err := env.openReproducer(c)
+		if err == nil {
+			env.warn(f.Plan.Warnings)
+		}
+		return f, err
+	}
+	for _, flag := range []string{flagSystem, flagBin, flagBinNext, flagSet, flagFaultFile, flagOut} {
+		if c.IsSet(flag) {
+			return nil, usageError("--%s needs a reproducer: give one from the campaign's folder %s", flag, reports.ReproducersFolder)
+		}
+	}
+	stored, err := env.openPlan(c, c.Args().First())
+	if err != nil {
+		return nil, err
+	}
+	selection := campaign.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle), Check: c.String(flagFailedCheck)}
+	f, err := stored.FindFailure(selection)
+	if !errors.Is(err, campaign.ErrNoFailure) {
+		return f, err
+	}
+	if selection != (campaign.Selection{}) {
+		err = fmt.Errorf("%w that matches --%s, --%s and --%s", err, flagFault, flagCycle, flagFailedCheck)
+	}
+	return nil, &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w", c.Args().First(), err)}
+}
+
+func (env Env) replayCommandLine(path string) string {
+	return env.program() + " replay " + reports.ShellPath(shortPath(path))
+}
+
+// repeatCommand returns a replay if no flags lead to the same cycles.
+func (env Env) repeatCommand(c *cli.Context, r campaign.Minimized) string {
 	args, ok := campaign.Arguments(c.Context, env.Registry, r.Repeat)
-	if !ok {
-		return fmt.Sprintf("%s replay %s --cycle %d", env.program(), reports.ShellPath(r.Folder), r.Cycle)
+	if !ok || len(r.Smallest.Before) > 0 {
+		return env.replayCommandLine(r.Reproducer)
 	}
 	for i, arg := range args {
 		args[i] = reports.ShellQuote(arg)
@@ -151,9 +175,13 @@ func (env Env) describeMinimized(m minimized) string {
 	var text strings.Builder
 	line := func(format string, args ...any) { text.WriteString(oneLine(fmt.Sprintf(format, args...)) + "\n") }
 	describe := func(label string, t minimize.Trial) {
-		line("%-10s %s", label, t.Schedule)
+		line("%-10s %s", label, t.Schedule().Brief())
+		if len(t.Before) > 0 {
+			line("%-10s other cycles before it on its cluster: %d", "", len(t.Before))
+		}
 		line("%-10s nodes %d, writes %d, clients %d: %s failed in %d of %d cycles", "", t.Nodes, t.Writes, t.Clients, m.Check, t.Failed, t.Cycles)
 	}
+	line("Failure    %s", m.Title)
 	describe("Original", m.Original)
 	if m.Smallest == nil {
 		line("The failure did not happen again. If the program has not changed, it is rare: allow more time with --%s.", flagFor)
@@ -166,5 +194,6 @@ func (env Env) describeMinimized(m minimized) string {
 	line("")
 	line("Reproduce  %s", m.Command)
 	line("Explain    %s --cycle %d", env.showRunCommand(m.Folder), m.Cycle)
+	line("Test a fix %s", env.replayCommandLine(m.Reproducer))
 	return text.String()
 }

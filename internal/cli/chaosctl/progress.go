@@ -136,6 +136,8 @@ func (p *progress) handle(e event.Event) {
 		p.printLocked(formatCycle(*e.Record, p.lastCycle()) + " revised=true")
 	case event.WorkersChanged:
 		p.printLocked("workers=" + strconv.Quote(e.Message))
+	case event.TrialFinished:
+		p.printLocked(fmt.Sprintf("minimizing=%d %s", e.Cycle, e.Message))
 	case event.ShardDied:
 		p.printLocked("shard_died=" + strconv.Quote(e.Error))
 	}

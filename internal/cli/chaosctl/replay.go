@@ -1,46 +1,112 @@
 package chaosctl
 
 import (
+	"os"
+	"path/filepath"
+	"slices"
+
 	"github.com/urfave/cli/v2"
+
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/reproducer"
 )
 
 const flagCycle = "cycle"
 
-const replayHelp = `Usage: chaosctl replay [FLAGS] FOLDER
+const replayHelp = `Usage: chaosctl replay [FLAGS] REPRODUCER|FOLDER
 
-The cycle makes the same random choices, because they depend only on the campaign's seed, the fault, the
-cycle and the attempt. Timing still varies: a kill may interrupt another write. After --reuse, the cycles
-before it on its cluster run first.
+The command repeats a failed cycle until it fails again, or until so many cycles have passed that the chance
+of luck is below 1 %. Only cycles whose faults had an effect count.
+
+With the folder of a campaign, the first cycle makes the same random choices as the stored one, after the
+cycles before it on its cluster. A cycle that had passed runs once, and so does any on an existing service.
 
 EXAMPLES
-   chaosctl replay runs/20261125T031500Z-5f3a --cycle 7
+   chaosctl replay regressions/lost-writes.yaml
+   chaosctl replay regressions/lost-writes.yaml --bin ./fixed-server
+   chaosctl replay runs/nightly --cycle 7 --system my-service.yaml
    chaosctl replay runs/nightly --fault 'partition(for=2s)' --cycle 12
 
 EXIT STATUS
-   as of run: 1 means that the cycle failed again`
+   0 fixed, or the cycle passed again   1 a cycle failed   2 usage error   3 no failure, but no proof of a fix
+   4 refused, nothing was started   5 a fault may still be active   130, 143 interrupted`
 
 func replayCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:        "replay",
-		Usage:       "run one cycle of a stored campaign again with the same random choices",
+		Usage:       "repeat a reproducer or a stored cycle, and say whether its failure is fixed",
 		ArgsUsage:   "RUN",
 		Description: replayHelp,
-		Flags: append([]cli.Flag{
-			&cli.IntFlag{Name: flagCycle, DefaultText: "required", Usage: "run cycle `N`"},
+		Flags: slices.Concat([]cli.Flag{
+			&cli.IntFlag{Name: flagCycle, DefaultText: "the first that failed", Usage: "run cycle `N` of the campaign"},
 			&cli.StringFlag{Name: flagFault, Usage: "run the cycle of `FAULT`; needed if the campaign has several faults"},
-			pluginsFlag(),
-		}, append(attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL)...)...),
-		Before: argumentCount(1, 1, "one campaign's folder"),
+			&cli.IntFlag{Name: flagCycles, DefaultText: "as often as needed", Usage: "repeat the cycle at most `N` times"},
+			&cli.DurationFlag{Name: flagFor, DefaultText: "10m without a number of cycles", Usage: "start no cycle after `DURATION`"},
+			&cli.IntFlag{Name: flagParallel, DefaultText: "as when it failed", Usage: "run `N` cycles at a time, each in its own sandbox"},
+		}, replacementFlags(), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
+		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: func(c *cli.Context) error {
-			stored, err := env.openPlan(c, c.Args().First())
+			plan, err := env.planReplay(c)
 			if err != nil {
 				return err
 			}
-			plan, err := stored.Replay(c.String(flagFault), c.Int(flagCycle))
-			if err != nil {
-				return err
-			}
+			env.warn(plan.Warnings)
 			return env.runPlan(c, plan)
 		},
+	}
+}
+
+// replacementFlags replace parts of a reproducer or a stored campaign.
+func replacementFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: flagSystem, Usage: "test `SYSTEM`, such as a changed description, in place of the one that failed"},
+		&cli.StringFlag{Name: flagBin, Usage: "run `PROGRAM` in place of the one that failed"},
+		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade change to `PROGRAM`"},
+		setFlag(), faultFileFlag(), pluginsFlag(),
+		&cli.StringFlag{Name: flagOut, DefaultText: "the campaign's folder, else " + campaign.DefaultOut, Usage: "store the cycles below `FOLDER`"},
+	}
+}
+
+func (env Env) planReplay(c *cli.Context) (*campaign.Plan, error) {
+	if isFile(c.Args().First()) {
+		f, err := env.openReproducer(c)
+		if err != nil {
+			return nil, err
+		}
+		return f.Replay(replacements(c))
+	}
+	if c.IsSet(flagCycle) && c.Int(flagCycle) == 0 {
+		return nil, usageError("--%s: 0 must be at least 1", flagCycle)
+	}
+	stored, err := env.openPlan(c, c.Args().First())
+	if err != nil {
+		return nil, err
+	}
+	return campaign.ReplayCampaign(env.Registry, stored, campaign.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle)}, replacements(c))
+}
+
+// isFile takes a missing path for a file if it is named like a reproducer.
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	if err != nil {
+		return filepath.Ext(path) == reproducer.Extension
+	}
+	return !info.IsDir()
+}
+
+func (env Env) openReproducer(c *cli.Context) (*campaign.Failure, error) {
+	for _, flag := range []string{flagCycle, flagFault, flagFailedCheck} {
+		if c.IsSet(flag) {
+			return nil, usageError("--%s selects a failure of a campaign, but a reproducer has only one", flag)
+		}
+	}
+	return campaign.OpenReproducer(c.Context, env.Registry, c.Args().First(), replacements(c))
+}
+
+func replacements(c *cli.Context) campaign.Request {
+	return campaign.Request{
+		System: c.String(flagSystem), Program: c.String(flagBin), NextProgram: c.String(flagBinNext), Set: systemSettings(c),
+		FaultFiles: c.StringSlice(flagFaultFile), Plugins: pluginDirs(c), Out: c.String(flagOut),
+		Cycles: c.Int(flagCycles), For: c.Duration(flagFor), Parallel: c.Int(flagParallel), Explicit: c.LocalFlagNames(),
 	}
 }

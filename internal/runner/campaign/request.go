@@ -146,6 +146,12 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 		return nil, given.locate(c.Selection, err)
 	}
 	p.NameCheckers()
+	if c.Definition != "" {
+		p.systemFile = filepath.Base(q.System)
+	}
+	if err := addRegressions(ctx, p); err != nil {
+		return nil, err
+	}
 	if err := p.UseWorkers(given); err != nil {
 		return nil, err
 	}

@@ -31,6 +31,9 @@ type Plan struct {
 	Consent   attach.Consent // for the survey
 	Confirmed bool           // the user allows faults on such a service
 
+	systemFile string // the name of the description within Folder; empty if it is unknown
+	replayed   replayed
+
 	workers  workers
 	endpoint *fleet.Endpoint // of workers.Engine, with its secrets
 
@@ -93,6 +96,10 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 	if result, err = p.runCycles(ctx, o, isResumed); err != nil {
 		return result, err
 	}
+	result.Summary.Program = p.replayed.program
+	if isTrial := p.Repeat != nil && p.Repeat.IsMeasurement; !isTrial {
+		addReproducers(p, &result.Summary)
+	}
 	if err := reports.WriteSummary(p.Dir, result.Summary); err != nil {
 		return result, &StoreError{err}
 	}
@@ -120,7 +127,9 @@ func (p *Plan) Begin() (lock *Lock, err error) {
 			return nil, err
 		}
 		p.startedAt, p.isStored = time.Now(), true
-		err = reports.WriteCampaign(p.Dir, storedCampaign{Campaign: p.Campaign, StartedAt: p.startedAt, Phases: p.Phases, Workers: p.workers})
+		err = reports.WriteCampaign(p.Dir, storedCampaign{
+			Campaign: p.Campaign, StartedAt: p.startedAt, Phases: p.Phases, Workers: p.workers, SystemFile: p.systemFile,
+		})
 	}
 	if err != nil {
 		return nil, errors.Join(&FolderError{Err: err}, lock.Release())
@@ -156,6 +165,7 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 	options := runner.Options{
 		Launcher: runner.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, Heal: o.Heal},
 		Stop:     o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir),
+		Reduce: newReducer(p, handle),
 	}
 	if isResumed {
 		options.Finished = p.finished(o.Resumed)

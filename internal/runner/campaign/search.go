@@ -102,5 +102,6 @@ func (p *Plan) replaySearch(cycle int) (runner.Campaign, error) {
 		c.Search.Replayed = append(c.Search.Replayed, texts[number])
 	}
 	c.Cycles, c.Drawn = len(c.Search.Replayed), drawnIn(p.Dir, "", c.First, cycle)
+	c.Reuse = max(c.Reuse, c.Cycles) // the try of a reproducer has its own number
 	return c, nil
 }

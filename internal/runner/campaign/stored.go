@@ -28,6 +28,8 @@ type storedCampaign struct {
 	StartedAt time.Time `json:"started_at"`
 	Phases    int       `json:"phases,omitempty"` // of a release gate, whose last phase is the campaign
 	Workers   workers   `json:"workers,omitzero"`
+
+	SystemFile string `json:"system_file,omitempty"`
 }
 
 // Open returns the plan of a stored campaign. Running it resumes the campaign. Its plug-ins must be unchanged, or be in one of
@@ -52,7 +54,10 @@ func Open(r runner.Registry, dir string, plugins ...string) (*Plan, error) {
 		return nil, err
 	}
 	warnings = append(warnings, catalog.Warnings(stored.Campaign)...)
-	return &Plan{Plan: plan, Warnings: warnings, Phases: stored.Phases, startedAt: stored.StartedAt, isStored: true, workers: stored.Workers}, nil
+	return &Plan{
+		Plan: plan, Warnings: warnings, Phases: stored.Phases,
+		startedAt: stored.StartedAt, isStored: true, workers: stored.Workers, systemFile: stored.SystemFile,
+	}, nil
 }
 
 func readCampaign(dir string) (storedCampaign, error) {
@@ -95,6 +100,9 @@ func (s *storedCampaign) decode(settings []byte) error {
 	return nil
 }
 
+// folderTime is the layout of times in the names of replays and trials.
+const folderTime = "20060102T150405.000Z"
+
 // Replay returns a plan that repeats one cycle of a stored campaign after those before it on its cluster, in a folder within its
 // own. The fault may be empty if the campaign has only one, or is a search.
 func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
@@ -106,17 +114,18 @@ func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 		return nil, err
 	}
 	c.SeedLoss, c.StopWhen, c.Gates = false, "", nil
-	c.ID = fmt.Sprintf("%s-replay-c%d-%s", p.ID, cycle, time.Now().UTC().Format("20060102T150405.000Z"))
-	c.Dir = filepath.Join(p.Dir, "replays", c.ID) // not beside the campaigns, of which the last one is monitored
+	c.Repeat, c.Regressions = nil, nil
+	c.ID = fmt.Sprintf("%s-replay-c%d-%s", p.ID, cycle, time.Now().UTC().Format(folderTime))
+	c.Dir = filepath.Join(p.Dir, replaysFolder, c.ID)
 	plan, err := runner.NewPlan(p.Registry, c)
 	if err != nil {
 		return nil, err
 	}
-	return &Plan{Plan: plan}, nil
+	return &Plan{Plan: plan, systemFile: p.systemFile}, nil
 }
 
 func (p *Plan) replaySettings(fault string, cycle int) (runner.Campaign, error) {
-	if p.Search != nil {
+	if isTry := p.Repeat != nil && cycle >= p.First+p.Repeat.Opening; isTry || p.Search != nil {
 		return p.replaySearch(cycle)
 	}
 	i, err := p.findSchedule(fault)

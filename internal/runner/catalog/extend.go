@@ -58,6 +58,22 @@ func SelectWith(nameOrFile string, set map[string]string) (runner.Selection, err
 	return runner.Selection{System: d.Name, Definition: text, Folder: folder, Compose: d.Services()}, nil
 }
 
+// VarsOf returns the names of the settings in a description. It returns false for a built-in system and for an invalid file.
+func VarsOf(nameOrFile string, set map[string]string) (names []string, isDescribed bool) {
+	s, err := SelectWith(nameOrFile, set)
+	if err != nil || s.Definition == "" {
+		return nil, false
+	}
+	d, err := custom.ParseWith(s.Definition, s.Folder, custom.Inputs{Set: set, Services: s.Compose})
+	if err != nil {
+		return nil, false
+	}
+	for _, setting := range d.Kind().Settings {
+		names = append(names, setting.Name)
+	}
+	return names, true
+}
+
 // inFile adds the name of a file to each of several errors.
 func inFile(name string, err error) error {
 	return joined.Map(err, func(err error) error { return fmt.Errorf("%s: %w", name, err) })

@@ -30,6 +30,7 @@ type plan struct {
 	settings        Settings
 	schedule        schedule.Schedule
 	isGenerated     bool
+	isHurried       bool // a fault that must wait for its moment is left out
 	workload        load.Kind
 	checkers        []check.Checker
 

@@ -69,7 +69,7 @@ func (r *round) runFaults(ctx context.Context) error {
 		r.awaitFirstAcks(ctx)
 		patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.settings.recoveryLimit()
 		limit := injectTimeout
-		if r.plan.isGenerated { // the next cycle makes better use of the time
+		if r.plan.isHurried { // the next cycle makes better use of the time
 			patience = r.length
 			limit = r.plan.settings.recoveryLimit()
 		}

@@ -61,6 +61,8 @@ type Runner struct {
 	// schedules that may follow on the same cluster.
 	Generated bool
 	Later     []schedule.Schedule
+	// Patient makes generated faults wait for their moment as long as named ones.
+	Patient bool
 
 	kept *deployment // that a cycle has left to the next one
 	past pastCycles
@@ -153,6 +155,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		settings:    r.Settings,
 		schedule:    r.Schedule,
 		isGenerated: r.Generated,
+		isHurried:   r.Generated && !r.Patient,
 		workload:    r.Workload,
 		checkers:    r.Checkers,
 

@@ -1,205 +1,135 @@
-// Package minimize shrinks a failed cycle of a stored campaign. It runs campaigns with fewer faults, shorter ones, and fewer writes,
-// clients and nodes, and keeps each that fails the same check.
+// Package minimize turns a case that has failed into a small one that fails reliably. It removes faults, shrinks the rest, makes the
+// failure more likely, and measures the result. Its caller runs the cycles.
 package minimize
 
 import (
 	"cmp"
-	"context"
 	"errors"
-	"fmt"
-	"math"
-	"os"
-	"path/filepath"
 	"slices"
-	"time"
 
-	"chaosctl/internal/runner"
-	"chaosctl/internal/runner/campaign"
-	"chaosctl/internal/runner/schedule"
-	"chaosctl/metrics"
-	"chaosctl/reports"
-	"chaosctl/runner/event"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/reproducer"
 )
 
-// Folder holds the results, within the folder of the campaign.
-const Folder = "minimized"
+// ErrEnded reports that the time of a trial is over, or that the user has interrupted it.
+var ErrEnded = errors.New("the trial has ended early")
 
-// searchShare is the part of the time limit for the search. The rest is for measuring its result.
-const searchShare = 0.8
+// Limits of the cycles with which one case is tried.
+const (
+	briefTries = 2
+	minTries   = 5
+	maxTries   = 200
+)
 
-// ErrNoFailure means that a campaign has no cycle that could be minimized.
-var ErrNoFailure = errors.New("no failed cycle")
+// Each stage ends at a share of the whole time, so that the later ones get their turn.
+const (
+	removalEnd   = 0.8 // of the first, brief pass
+	shrinkingEnd = 0.65
+	tuningEnd    = 0.75
+	end          = 1.0
+)
 
-// Selection chooses a failure of a campaign. Its zero value chooses the most telling check of the first failed cycle.
-type Selection struct {
-	Fault string // a name or a schedule
-	Cycle int
-	Check string
-}
-
-// Failure is a cycle of a stored campaign that has failed a check.
-type Failure struct {
-	Stored   *campaign.Plan
-	Check    string
-	cycle    int
-	reuse    int
-	schedule schedule.Schedule
-	drawn    map[int]map[string]string // by the faults of the cycle, by position
-	original Trial                     // with all stored cycles of the schedule
-}
-
-// Find returns a failure of a stored campaign.
-func Find(stored *campaign.Plan, s Selection) (*Failure, error) {
-	if parsed, err := schedule.Parse(stored.Registry.Faults, s.Fault); err == nil && stored.Search == nil &&
-		slices.ContainsFunc(stored.Schedules, func(other schedule.Schedule) bool { return other.String() == parsed.String() }) {
-		s.Fault = parsed.String()
-	}
-	for r, err := range reports.Records(stored.Dir) {
-		if err != nil {
-			return nil, fmt.Errorf("%w before the records end: %w", ErrNoFailure, err)
-		}
-		known, reuse := stored.Schedules, stored.Reuse
-		if r.Generated { // repeating it on one cluster replaces the cycles before it
-			generated, _ := schedule.Parse(stored.Registry.Faults, r.FaultSpec) // an invalid one matches nothing
-			known, reuse = []schedule.Schedule{generated}, len(r.PrecededBy)+1
-		}
-		i := slices.IndexFunc(known, func(other schedule.Schedule) bool { return other.String() == r.FaultSpec })
-		check := failedCheck(r, s.Check)
-		if i >= 0 && check != "" && cmp.Or(s.Cycle, r.Cycle) == r.Cycle && slices.Contains([]string{"", r.Fault, r.FaultSpec}, s.Fault) {
-			f := &Failure{Stored: stored, Check: check, cycle: r.Cycle, reuse: reuse, schedule: known[i]}
-			f.countStored()
-			if f.keepDrawn(r); r.Generated {
-				err = f.keepInjected(r)
-			}
-			return f, err
-		}
-	}
-	return nil, ErrNoFailure
-}
-
-func (f *Failure) countStored() {
-	f.original.Case = newCase(f.schedule, f.Stored.Settings)
-	for r, err := range reports.Records(f.Stored.Dir) {
-		if err == nil && r.FaultSpec == f.schedule.String() { // after SIGKILL, the last line may be incomplete
-			f.original.count(r, f.Check)
-		}
-	}
-}
-
-// count adds a cycle, unless it was interrupted before it failed.
-func (t *Trial) count(r metrics.Record, check string) {
-	if failedCheck(r, check) != "" {
-		t.Failed++
-	} else if r.Interrupted {
-		return
-	}
-	t.Cycles++
-	if !r.Interrupted && slices.ContainsFunc(r.Findings, func(f metrics.Finding) bool {
-		return f.Verdict == metrics.Inconclusive && (f.Checker == metrics.FaultEffectCheck || f.Checker == metrics.FaultCoverageCheck)
-	}) {
-		t.missed++
-	}
-}
-
-// failedCheck returns the wanted check if it has failed the cycle, or else "". If wanted is empty, it returns the one that says most
-// about the cause.
-func failedCheck(r metrics.Record, wanted string) string {
-	failed := slices.DeleteFunc(slices.Clone(r.Findings), func(f metrics.Finding) bool {
-		return !f.Gating || f.Verdict != metrics.Fail || cmp.Or(wanted, f.Checker) != f.Checker
-	})
-	if len(failed) == 0 || r.Verdict != metrics.Fail {
-		return ""
-	}
-	return slices.MinFunc(failed, func(a, b metrics.Finding) int {
-		return cmp.Compare(cmp.Or(a.Rank, math.MaxInt), cmp.Or(b.Rank, math.MaxInt))
-	}).Checker
+// Limits bound one trial.
+type Limits struct {
+	Cycles   int
+	Failures int     // the trial ends once so many cycles have failed, or cannot any more; 0 runs all cycles
+	Until    float64 // the share of the whole time at which it returns ErrEnded
 }
 
 // Options connect a search to its caller.
 type Options struct {
-	Limit    time.Duration // of the whole search
-	Cycles   int           // with which the result is measured
-	Parallel int
-	Handle   func(event.Event)
-	Tried    func(Trial)
-	Stop     <-chan struct{} // closed to end the search in good order
+	Kinds  []fault.Kind
+	Cycles int // with which the result is measured
+	// Try counts the cycles of a case that show the failure. It runs none of a case that is invalid.
+	Try func(reproducer.Case, Limits) (Trial, error)
 }
 
 // Result is the outcome of a search.
 type Result struct {
-	Check    string `json:"check"`
-	Original Trial  `json:"original"` // its cycles include those of the stored campaign
-	Smallest *Trial `json:"smallest"` // nil if the failure did not happen again
-	Complete bool   `json:"complete"` // every smaller case was tried
-	Trials   int    `json:"trials"`
-	Folder   string `json:"folder,omitempty"` // of a campaign in which the smallest case has failed
-	Cycle    int    `json:"cycle,omitempty"`  // the first one that failed there
-
-	// Repeat holds the settings of a campaign that very likely fails in the same way.
-	Repeat runner.Campaign `json:"-"`
-	// StopReason is set if a trial has ended the search, such as by a fault that it could not heal.
-	StopReason *event.StopReason `json:"-"`
+	Smallest *Trial // nil if the failure did not happen again
+	Complete bool   // no stage ran out of time
 }
 
-// Run shrinks the failure. It stores one campaign of the smallest case in Folder.
-func (f *Failure) Run(ctx context.Context, o Options) (result Result, err error) {
-	began := time.Now()
-	r := &trialRunner{
-		Failure: f, Options: o, deadline: began.Add(time.Duration(searchShare * float64(o.Limit))), failed: map[string]evidence{},
-		dir: filepath.Join(f.Stored.Dir, Folder, began.UTC().Format("20060102T150405.000Z")),
-	}
-	defer func() { err = errors.Join(err, r.removeExcept(result.Folder)) }()
-	result = Result{Check: f.Check, Original: f.original}
-	again, err := r.reproduce(ctx)
-	result.Original.add(again)
-	if again.Failed > 0 {
-		s := search{steps: []Trial{result.Original}, try: func(c Case, cycles, failures int) (Trial, error) { return r.try(ctx, c, cycles, failures) }}
-		if err == nil {
-			err = s.run()
-		}
-		result.Complete, r.deadline = err == nil, began.Add(o.Limit)
-		if err == nil || errors.Is(err, errEnded) {
-			err = r.measure(ctx, s.steps, &result)
-		}
-	}
-	if result.Trials, result.StopReason = r.trials, r.stopReason; errors.Is(err, errEnded) {
-		err = nil
-	}
-	return result, err
+// search improves a case step by step. Every step has shown the failure.
+type search struct {
+	Options
+	steps    []Trial        // the last one is the best
+	rejected map[string]int // by case: the cycles that it was given
+	mustHit  bool           // of the cases that are tried from now on
+	isCut    bool           // a stage ran out of time
+
+	reliableSteps int // the number of steps before the numbers of a reliable case began to shrink, or 0
 }
 
-// measure runs the smallest case anew, because the search has chosen it for its failures. If it no longer fails or is too small, the
-// step before takes its place. Without time for that, the counts are those of the search.
-func (r *trialRunner) measure(ctx context.Context, steps []Trial, result *Result) (err error) {
-	var smallest Trial
-	for _, smallest = range slices.Backward(steps) {
-		var measured Trial
-		cycles := min(max(r.Cycles, smallest.cyclesToFail(1)), max(r.Cycles, maxTries))
-		measured, err = r.try(ctx, smallest.Case, cycles, 0)
-		if measured.mustHit = smallest.mustHit; err == nil && measured.Failed > 0 && !measured.isTooSmall() {
-			smallest = measured
-			break
-		}
-		if smallest.add(measured); err != nil {
-			break
-		}
+// Run starts from the first of some cases that fails again. Their counts are those of earlier cycles, if they had any.
+func Run(starts []Trial, o Options) (Result, error) {
+	s := &search{Options: o, rejected: map[string]int{}}
+	if err := s.stage(s.reproduce(starts)); err != nil || len(s.steps) == 0 {
+		return Result{}, err
 	}
-	e := r.failed[smallest.String()]
-	result.Smallest, result.Folder, result.Cycle, result.Repeat = &smallest, e.campaign.Dir, e.cycle, e.campaign
-	result.Repeat.First, result.Repeat.Cycles, result.Repeat.FailFast = 1, max(e.cycle, smallest.cyclesToFail(1)), true
+	if err := s.stage(s.shrink()); err != nil {
+		return Result{}, err
+	}
+	best, err := s.strengthen()
+	err = s.stage(err)
+	return Result{Smallest: &best, Complete: !s.isCut}, err
+}
+
+// stage takes the error of a stage. The end of its time is none.
+func (s *search) stage(err error) error {
+	if errors.Is(err, ErrEnded) {
+		s.isCut = true
+		return nil
+	}
 	return err
 }
 
-// removeExcept removes the campaigns of all trials but one.
-func (r *trialRunner) removeExcept(kept string) error {
-	var errs []error
-	for _, e := range r.failed {
-		if e.campaign.Dir != kept {
-			errs = append(errs, os.RemoveAll(e.campaign.Dir))
+func (s *search) best() Trial { return s.steps[len(s.steps)-1] }
+
+// reproduce gives all cases the same effort, and doubles it until one fails. Most failures do not need the cycles before them, so each
+// case runs without those first. It gives up once luck no longer explains the passes.
+func (s *search) reproduce(starts []Trial) error {
+	const rareRate = 0.05 // of a failure that was seen only once
+	var cases []Trial
+	limit := 0
+	for _, start := range starts {
+		limit = max(limit, int(confirmations/cmp.Or(start.leastRate(), rareRate)))
+		for _, t := range []Trial{{Case: withBefore(start.Case, nil)}, start} {
+			if i := slices.IndexFunc(cases, func(other Trial) bool { return other.Key() == t.Key() }); i >= 0 {
+				cases[i] = cases[i].Plus(t)
+			} else {
+				cases = append(cases, t)
+			}
 		}
 	}
-	if kept == "" && r.stopReason == nil {
-		errs = append(errs, os.RemoveAll(r.dir))
+	spent := 0
+	for effort := 2 * briefTries; spent < min(max(limit, 2*minTries), maxTries); effort *= 2 {
+		spent += effort
+		for i, c := range cases {
+			t, err := s.Try(c.Case, Limits{Cycles: max(1, effort/(1+len(c.Before))), Failures: 1, Until: end})
+			cases[i] = c.Plus(t)
+			if t.Failed > 0 {
+				s.steps = []Trial{cases[i]}
+			}
+			if t.Failed > 0 || err != nil {
+				return err
+			}
+		}
 	}
-	return errors.Join(errs...)
+	return nil
+}
+
+// accept makes a case the next step if it fails often enough.
+func (s *search) accept(c reproducer.Case, l Limits) (bool, error) {
+	if s.rejected[c.Key()] >= l.Cycles {
+		return false, nil
+	}
+	t, err := s.Try(c, l)
+	t.mustHit = s.mustHit
+	if t.Failed < l.Failures || t.isTooSmall() {
+		s.rejected[c.Key()] = l.Cycles
+		return false, err
+	}
+	s.steps = append(s.steps, t)
+	return true, err
 }

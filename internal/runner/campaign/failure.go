@@ -1,0 +1,195 @@
+package campaign
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"chaosctl/internal/runner/repeat"
+	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/tools/minimize"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/reports"
+)
+
+// ErrNoFailure means that a campaign has no such failed cycle.
+var ErrNoFailure = errors.New("no failed cycle")
+
+// Failure is one failure of a system, with the best known way to make it happen again.
+type Failure struct {
+	Plan     *Plan // has the system and its settings
+	File     reproducer.File
+	Best     minimize.Trial // as in the file
+	Original minimize.Trial // the whole schedule that has failed
+
+	record metrics.Record // empty if the failure comes from a file
+	isNew  bool           // no known failure of its campaign covers it
+	check  string         // a checker that must fail in each trial, too
+}
+
+// Selection chooses a failure of a campaign. Its zero value chooses the clearest one of the first cycle that failed anew.
+type Selection struct {
+	Fault string // a name or a schedule
+	Cycle int
+	Check string
+}
+
+// FindFailure returns a failure of a stored campaign. It has the campaign's reproducer, unless the selection is about another cycle:
+// two causes of a loss may share a signature.
+func (p *Plan) FindFailure(s Selection) (*Failure, error) {
+	record, symptom, err := p.selectSymptom(s)
+	if err != nil {
+		return nil, err
+	}
+	f, err := newFailure(p, record, symptom)
+	if err != nil {
+		return nil, err
+	}
+	f.check = s.Check
+	stored, err := reproducer.Read(f.File.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	}
+	if err != nil {
+		return nil, &InputError{err}
+	}
+	if stored.FoundIn == f.File.FoundIn || s == (Selection{}) {
+		err = f.adopt(stored)
+	}
+	return f, err
+}
+
+func (p *Plan) selectSymptom(s Selection) (found metrics.Record, symptom metrics.Symptom, err error) {
+	spec := s.Fault
+	if parsed, err := schedule.Parse(p.Registry.Faults, s.Fault); err == nil && p.Search == nil {
+		spec = parsed.String()
+	}
+	isPlanned := slices.ContainsFunc(p.Schedules, func(planned schedule.Schedule) bool { return planned.String() == spec })
+	for r, err := range reports.Records(p.Dir) {
+		if err != nil {
+			break // after SIGKILL, the last line may be incomplete
+		}
+		hasFault := s.Fault == "" || r.FaultSpec == spec || r.Fault == s.Fault && (!isPlanned || r.Generated)
+		if !hasFault || cmp.Or(s.Cycle, r.Cycle) != r.Cycle {
+			continue
+		}
+		for _, candidate := range r.Failures() {
+			switch {
+			case !hasCheck(candidate, s.Check):
+			case !isKnown(r, candidate):
+				return r, candidate, nil
+			case found.Cycle == 0:
+				found, symptom = r, candidate
+			}
+		}
+	}
+	if found.Cycle == 0 {
+		err = ErrNoFailure
+	}
+	return found, symptom, err
+}
+
+// hasCheck reports whether a checker, if one is named, saw a failure or one of its consequences.
+func hasCheck(s metrics.Symptom, checker string) bool {
+	return checker == "" || s.Checker == checker || slices.Contains(s.Following, checker)
+}
+
+func isKnown(r metrics.Record, s metrics.Symptom) bool {
+	return slices.ContainsFunc(r.Known, func(k metrics.KnownFailure) bool { return k.Signature.Matches(s.Signature) })
+}
+
+// newFailure derives a case from the stored evidence, without any trial.
+func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) {
+	kinds := p.Registry.Faults
+	failed := reproducer.Cycle{Record: r, Leaders: leadersOf(p.Dir, r), SeenMS: s.SeenMS}
+	planned, err := failed.Planned(kinds, p.Settings)
+	if err != nil {
+		return nil, err
+	}
+	f := &Failure{Plan: p, record: r, isNew: !isKnown(r, s), Original: minimize.Trial{Case: planned}}
+	for other, err := range reports.Records(p.Dir) {
+		if err != nil {
+			break // the campaign may be writing the last line
+		}
+		if other.FaultSpec == r.FaultSpec {
+			f.Original = f.Original.Plus(countStored(other, s.Signature))
+		}
+		if !precedes(other, r) {
+			continue
+		}
+		earlier := reproducer.Cycle{Record: other}
+		c, err := earlier.Planned(kinds, p.Settings)
+		if err != nil {
+			return nil, err
+		}
+		f.Original.Before = append(f.Original.Before, earlier.Observed(kinds, c))
+	}
+	f.File = reproducer.File{
+		Path:  reproducerPath(p.Dir, r, s),
+		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r),
+	}
+	f.File.System = describeSystem(p, p.Version, f.File)
+	observed := f.Original
+	observed.Case = failed.Observed(kinds, f.Original.Case)
+	f.setBest(observed)
+	return f, nil
+}
+
+func countStored(r metrics.Record, signature metrics.Signature) minimize.Trial {
+	if _, isSame := repeat.Find(r, signature); isSame {
+		return minimize.Trial{Failed: 1, Cycles: 1}
+	}
+	if r.Interrupted {
+		return minimize.Trial{}
+	}
+	return minimize.Trial{Cycles: 1}
+}
+
+// precedes reports whether a cycle ran before another one on its cluster.
+func precedes(earlier, r metrics.Record) bool {
+	isSameSeries := r.Generated || earlier.FaultSpec == r.FaultSpec
+	return isSameSeries && earlier.Cycle != r.Cycle &&
+		slices.ContainsFunc(r.PrecededBy, func(a history.Attempt) bool { return a.Cycle == earlier.Cycle })
+}
+
+// leadersOf returns none unless "primary" means the leader for this system.
+func leadersOf(dir string, r metrics.Record) []history.LeaderReport {
+	_, h, err := reports.ReadCycle(dir, reports.CycleSelector{Cycle: r.Cycle, Faults: []string{r.FaultSpec}})
+	if err != nil || len(h.Writers) > 0 {
+		return nil
+	}
+	return h.Leaders
+}
+
+// origin names a cycle for people, and tells it from all others of its campaign.
+func origin(p *Plan, r metrics.Record) string {
+	text := fmt.Sprintf("campaign %s, cycle %d", p.ID, r.Cycle)
+	if !r.Generated && len(p.Schedules) > 1 {
+		text += fmt.Sprintf(" of schedule %d", 1+slices.IndexFunc(p.Schedules, func(s schedule.Schedule) bool { return s.String() == r.FaultSpec }))
+	}
+	return text
+}
+
+// setBest puts a case and its rate into the file, which it does not write.
+func (f *Failure) setBest(t minimize.Trial) {
+	settings := t.Settings(f.Plan.Settings)
+	texts := t.Texts(settings)
+	f.Best = t
+	f.File.Settings = describeSettings(f.Plan, settings)
+	f.File.Before = texts[:len(t.Before)]
+	f.File.Schedule = texts[len(t.Before)]
+	f.File.Failed = t.Failed
+	f.File.Cycles = t.Cycles
+}
+
+// adopt takes the case and the rate from a file.
+func (f *Failure) adopt(file reproducer.File) error {
+	c, err := caseOf(file, f.Plan.Plan)
+	f.File = file
+	f.Best = minimize.Trial{Case: c, Failed: file.Failed, Cycles: file.Cycles}
+	return err
+}

@@ -1,0 +1,50 @@
+package repeat
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// Find returns the failure of a cycle that has a signature.
+func Find(r metrics.Record, signature metrics.Signature) (metrics.Symptom, bool) {
+	for _, s := range r.Failures() {
+		if s.Signature.Matches(signature) {
+			return s, true
+		}
+	}
+	return metrics.Symptom{}, false
+}
+
+// MissingEffect names a fault of a cycle that had no effect, or returns "". Of a repeated fault, one injection suffices.
+func MissingEffect(r metrics.Record) string {
+	for _, w := range r.FaultWindows {
+		hadEffect := slices.ContainsFunc(r.FaultWindows, func(other history.FaultWindow) bool {
+			return other.Fault == w.Fault && other.Effective
+		})
+		if !hadEffect {
+			return fmt.Sprintf("%s had no effect: %s", w.Fault, cmp.Or(w.Reason, "none was observed"))
+		}
+	}
+	return ""
+}
+
+// objection says why a cycle without the failure proves nothing although its faults had an effect, or returns "".
+func (t Task) objection(r metrics.Record) string {
+	if r.Verdict != metrics.Pass {
+		for _, f := range r.Findings {
+			if f.Gating && f.Verdict == r.Verdict {
+				return f.Checker + ": " + f.Reason
+			}
+		}
+		return "the verdict was " + string(r.Verdict)
+	}
+	wasJudged := slices.ContainsFunc(r.Findings, func(f metrics.Finding) bool { return f.Checker == t.Checker })
+	if t.Checker != "" && !wasJudged {
+		return fmt.Sprintf("the checker %s, which saw the failure, did not run", t.Checker)
+	}
+	return ""
+}

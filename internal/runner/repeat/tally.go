@@ -1,0 +1,185 @@
+package repeat
+
+import (
+	"fmt"
+	"slices"
+
+	"chaosctl/metrics"
+)
+
+const (
+	// minPatience is the least number of cycles that prove nothing, after which a schedule without any pass is given up.
+	minPatience = 5
+	// substitutePatience is that number for a substitute. Most programs have only some of the steps.
+	substitutePatience = 2
+)
+
+// variant counts the tries of the schedule, or of a substitute.
+type variant struct {
+	schedule string
+	patience int
+
+	started, passed, ignored int
+}
+
+func (v *variant) isGivenUp() bool { return v.passed == 0 && v.ignored >= v.patience }
+
+// Tally counts the cycles of a task. It is not safe for concurrent use.
+type Tally struct {
+	task     Task
+	variants []*variant // the schedule comes first
+
+	same, others  int    // failures
+	otherTitle    string // of the last other failure
+	missingEffect string // in the last cycle of the schedule that lacked one
+	objection     string // against the last cycle that proved nothing for another reason
+}
+
+// NewTally returns a tally without cycles.
+func NewTally(task Task) *Tally {
+	// A rare failure may be rare because its fault seldom has an effect.
+	cyclesPerFailure := max(1, task.Rate.Cycles/max(1, task.Rate.Failed))
+	t := &Tally{task: task, variants: []*variant{{schedule: task.Schedule, patience: minPatience * cyclesPerFailure}}}
+	for _, text := range task.Substitutes {
+		t.variants = append(t.variants, &variant{schedule: text, patience: substitutePatience})
+	}
+	return t
+}
+
+// Tries returns the number of tries that have begun.
+func (t *Tally) Tries() (tries int) {
+	for _, v := range t.variants {
+		tries += max(v.started, v.passed+v.ignored) // a resumed campaign has not started its records
+	}
+	return max(tries, t.same+t.others)
+}
+
+// HasFailed reports whether a failure has decided the task.
+func (t *Tally) HasFailed() bool { return t.same+t.others > 0 && !t.task.IsMeasurement }
+
+// live returns the variants that must pass.
+func (t *Tally) live() []*variant {
+	if t.task.IsMeasurement || !t.variants[0].isGivenUp() {
+		return t.variants[:1]
+	}
+	if t.missingEffect == "" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(t.variants), (*variant).isGivenUp)
+}
+
+// open returns the variants that need more passes.
+func (t *Tally) open() []*variant {
+	needed := t.task.Needed()
+	return slices.DeleteFunc(slices.Clone(t.live()), func(v *variant) bool { return v.passed >= needed })
+}
+
+// Next begins a try, and returns the schedules of its cluster. It returns none if no further try is needed or allowed.
+func (t *Tally) Next() []string {
+	open := t.open()
+	isAtLimit := t.task.MaxTries > 0 && t.Tries() >= t.task.MaxTries
+	if len(open) == 0 || isAtLimit || t.HasFailed() || t.task.Skipped != nil {
+		return nil
+	}
+	v := slices.MinFunc(open, func(a, b *variant) int { return a.started - b.started })
+	v.started++
+	return append(slices.Clone(t.task.Before), v.schedule)
+}
+
+// Has reports whether a cycle has one of the schedules of the task.
+func (t *Tally) Has(r metrics.Record) bool {
+	return t.variantOf(r) != nil || slices.Contains(t.task.Before, r.FaultSpec)
+}
+
+func (t *Tally) variantOf(r metrics.Record) *variant {
+	for _, v := range t.variants {
+		if v.schedule == r.FaultSpec {
+			return v
+		}
+	}
+	return nil
+}
+
+// Add counts a cycle. A known failure of another kind neither fails the task nor proves anything.
+func (t *Tally) Add(r metrics.Record) {
+	v := t.variantOf(r)
+	if len(r.PrecededBy) < len(t.task.Before) { // the cluster lacks its state
+		v = nil
+	}
+	t.add(v, r)
+}
+
+// AddOpening counts a cycle of the opening, whose last one stands for the schedule.
+func (t *Tally) AddOpening(r metrics.Record, isLast bool) {
+	if isLast {
+		t.variants[0].started++
+		t.add(t.variants[0], r)
+	} else {
+		t.add(nil, r)
+	}
+}
+
+// add takes no variant for a cycle that only prepares its cluster.
+func (t *Tally) add(v *variant, r metrics.Record) {
+	_, isSame := Find(r, t.task.Signature)
+	missingEffect := MissingEffect(r)
+	switch {
+	case isSame:
+		t.same++
+	case r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r):
+		t.others++
+		for _, s := range slices.Backward(r.Failures()) {
+			t.otherTitle = s.Title
+		}
+	case v == nil, r.Interrupted:
+	case missingEffect != "":
+		v.ignored++
+		if v == t.variants[0] {
+			t.missingEffect = missingEffect
+		}
+	case t.task.objection(r) != "":
+		v.ignored++
+		t.objection = t.task.objection(r)
+	default:
+		v.passed++
+	}
+}
+
+// Result says what the cycles so far prove. After an early end they prove no fix, because a cycle that was cut short may have been
+// about to fail.
+func (t *Tally) Result(hasEndedEarly bool) metrics.Repetition {
+	r := metrics.Repetition{Reproducer: t.task.Name, Signature: t.task.Signature, Failed: t.same, Needed: t.task.Needed()}
+	for _, v := range t.variants {
+		r.Passed += v.passed
+		r.Ignored += v.ignored
+	}
+	r.Needed *= max(1, len(t.live()))
+	r.Outcome, r.Reason = t.judge(r, hasEndedEarly)
+	return r
+}
+
+func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurrence, string) {
+	cycles := r.Passed + r.Ignored + t.same + t.others
+	earlier := fmt.Sprintf("it had failed in %d of %d", t.task.Rate.Failed, t.task.Rate.Cycles)
+	switch {
+	case t.task.Skipped != nil:
+		return t.task.Skipped.Outcome, t.task.Skipped.Reason
+	case t.same > 0:
+		return metrics.SameFailure, fmt.Sprintf("the same failure happened again, in %d of %d cycles", t.same, cycles)
+	case t.others > 0:
+		return metrics.OtherFailure, "a different failure happened: " + t.otherTitle
+	case cycles == 0:
+		return metrics.NotRun, "not run: no cycle of its schedule ended within the limits"
+	case r.Passed == 0 && t.objection == "":
+		return metrics.Stale, "stale: " + t.missingEffect
+	case r.Passed == 0:
+		return metrics.Unproven, "no cycle was conclusive: " + t.objection
+	case t.task.IsUnchanged:
+		return metrics.Unproven, fmt.Sprintf("the failure did not recur in %d cycles, but nothing has changed that could have fixed it", cycles)
+	case len(t.open()) > 0 || hasEndedEarly:
+		return metrics.Unproven, fmt.Sprintf("%d cycles passed, which may be luck: %s, so a fix needs %d", r.Passed, earlier, r.Needed)
+	case t.variants[0].isGivenUp():
+		return metrics.Fixed, fmt.Sprintf("fixed: the step that was hit is gone, and %d cycles passed at the other steps on its file; %s", r.Passed, earlier)
+	}
+	return metrics.Fixed, fmt.Sprintf("fixed: %d cycles passed; %s, so the chance of luck is below 1 %%", r.Passed, earlier)
+}

@@ -1,0 +1,65 @@
+// Package repeat decides how often a failed cycle runs again, and what the results prove. Replays, regression tests and the trials of
+// minimize all use it.
+package repeat
+
+import (
+	"math"
+
+	"chaosctl/metrics"
+	"chaosctl/metrics/stats"
+)
+
+// Task is a failure to look for. Each try gets a new cluster. Schedules have all their parameters, as in records.
+type Task struct {
+	Name      string            `json:"name,omitempty"` // of the reproducer
+	Signature metrics.Signature `json:"signature"`
+	Checker   string            `json:"checker,omitempty"` // a cycle that it did not judge proves nothing
+
+	Before   []string `json:"before,omitempty"` // the cycles that bring a cluster into the needed state
+	Schedule string   `json:"schedule"`
+	// Substitutes aim at other steps of the program. They run if the schedule has no effect.
+	Substitutes []string `json:"substitutes,omitempty"`
+
+	Rate      Rate `json:"rate"`
+	MinPasses int  `json:"min_passes,omitempty"` // even if the rate needs fewer
+	MaxTries  int  `json:"max_tries,omitempty"`  // 0 for no limit
+
+	// Opening is the number of stored cycles that a replay runs as its first try, with their own schedules and random choices.
+	Opening int `json:"opening,omitempty"`
+	// IsUnchanged means that the system is the one that has failed, so that no number of passes shows a fix.
+	IsUnchanged bool `json:"unchanged,omitempty"`
+	// IsMeasurement means that no result ends the task before MaxTries.
+	IsMeasurement bool `json:"measurement,omitempty"`
+	// Skipped is the result of a task that cannot run.
+	Skipped *metrics.Repetition `json:"skipped,omitempty"`
+}
+
+// Rate says how often a schedule has failed.
+type Rate struct {
+	Failed int `json:"failed"`
+	Cycles int `json:"cycles"`
+}
+
+const (
+	// luck is the highest probability with which a failure that is still there may pass all cycles.
+	luck = 0.01
+	// confidence belongs to the lower bound of a rate.
+	confidence = 0.95
+
+	// MinReplayPasses guards a replay against a rate that is lower on this host than where it was measured.
+	MinReplayPasses = 10
+)
+
+// passesForFix returns the number of passes in a row that makes luck unlikely. The rate must have a failure.
+func (r Rate) passesForFix() int {
+	least := stats.LowerBound(r.Failed, r.Cycles, confidence)
+	return int(math.Log(luck)/math.Log1p(-least)) + 1
+}
+
+// Needed returns the number of passes that show a fix.
+func (t Task) Needed() int {
+	if t.Rate.Failed == 0 {
+		return math.MaxInt32
+	}
+	return max(t.MinPasses, t.Rate.passesForFix())
+}

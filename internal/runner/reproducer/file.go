@@ -1,0 +1,92 @@
+package reproducer
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"chaosctl/internal/runner/repeat"
+	"chaosctl/metrics"
+)
+
+// version is that of the format. Later releases must read every earlier one.
+const version = 1
+
+// File is the content of a reproducer. docs/fixing.md describes it. Keys without omitempty are required.
+type File struct {
+	Version   int               `yaml:"reproducer"`
+	Title     string            `yaml:"title,omitempty"`
+	Signature metrics.Signature `yaml:"signature"`
+	Checker   string            `yaml:"checker,omitempty"`
+	FoundIn   string            `yaml:"found_in,omitempty"`
+
+	System   System   `yaml:"system"`
+	Settings Settings `yaml:"settings,omitempty"`
+	Before   []string `yaml:"before,omitempty"`
+	Schedule string   `yaml:"schedule"`
+
+	// They come last, so that a file that was cut off is invalid.
+	Cycles int `yaml:"cycles"`
+	Failed int `yaml:"failed"`
+
+	Path      string              `yaml:"-"` // absolute
+	positions map[string]position // by the path of a key, such as system.name
+}
+
+// System names the service and its files.
+type System struct {
+	Name        string      `yaml:"name"`
+	Version     string      `yaml:"version,omitempty"` // that has failed
+	Description Reference   `yaml:"description,omitempty"`
+	Program     Reference   `yaml:"program,omitempty"` // unless it is the default one
+	NextProgram Reference   `yaml:"next_program,omitempty"`
+	NextImage   string      `yaml:"next_image,omitempty"`
+	FaultFiles  []Reference `yaml:"fault_files,omitempty"`
+
+	Set      map[string]string `yaml:"set,omitempty"`
+	SetPaths map[string]string `yaml:"set_paths,omitempty"` // relative to the description
+	Withheld []string          `yaml:"withheld,omitempty"`  // settings whose values do not belong into the file
+}
+
+// Settings are those of the flags with these names. Missing ones have the defaults of the system.
+type Settings struct {
+	Nodes         int            `yaml:"nodes,omitempty"`
+	Quorum        int            `yaml:"quorum,omitempty"`
+	Workload      string         `yaml:"workload,omitempty"`
+	Writes        int            `yaml:"writes,omitempty"`
+	Concurrency   int            `yaml:"concurrency,omitempty"`
+	Rate          *float64       `yaml:"rate,omitempty"`
+	ProbeRate     float64        `yaml:"probe_rate,omitempty"`
+	Threshold     float64        `yaml:"threshold,omitempty"`
+	QuorumTimeout time.Duration  `yaml:"quorum_timeout,omitempty"`
+	SettleTimeout time.Duration  `yaml:"settle_timeout,omitempty"`
+	MaxRecovery   *time.Duration `yaml:"max_recovery,omitempty"`
+	Guarantees    string         `yaml:"guarantees,omitempty"`
+	Isolation     string         `yaml:"isolation,omitempty"`
+	Lab           string         `yaml:"lab,omitempty"`
+	Parallel      int            `yaml:"parallel,omitempty"`
+}
+
+// Rate returns how often the schedule has failed.
+func (f File) Rate() repeat.Rate { return repeat.Rate{Failed: f.Failed, Cycles: f.Cycles} }
+
+// Extension ends the name of a reproducer.
+const Extension = ".yaml"
+
+var word = regexp.MustCompile(`[a-z0-9]+`)
+
+// Name returns the name of the file for a signature: its first words, and a hash that tells similar ones apart.
+func Name(signature metrics.Signature) string {
+	const maxWords = 24 // bytes, so that a command with the path fits on a line
+	name := ""
+	for _, w := range word.FindAllString(strings.ToLower(string(signature)), -1) {
+		if len(name)+len(w) > maxWords {
+			break
+		}
+		name += w + "-"
+	}
+	sum := sha256.Sum256([]byte(signature))
+	return fmt.Sprintf("%s%x%s", name, sum[:3], Extension)
+}

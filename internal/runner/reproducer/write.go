@@ -1,0 +1,58 @@
+package reproducer
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"chaosctl/metrics"
+)
+
+const header = "# To see whether this failure is fixed, run: chaosctl replay FILE\n"
+
+// Write replaces the file at Path atomically.
+func (f File) Write() error {
+	f.Version = version
+	text, err := yaml.MarshalWithOptions(f, yaml.IndentSequence(true),
+		yaml.CustomMarshaler(quote[string]), yaml.CustomMarshaler(quote[metrics.Signature]))
+	if err == nil {
+		err = replace(f.Path, header+string(text))
+	}
+	if err != nil {
+		return fmt.Errorf("write the reproducer %s: %w", f.Path, err)
+	}
+	return nil
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z][\w./-]*$`)
+
+// quote writes a string on one line and without control characters, whatever the service has put into it.
+func quote[T ~string](value T) ([]byte, error) {
+	text := strings.ToValidUTF8(string(value), "\ufffd")
+	if plainWord.MatchString(text) {
+		return yaml.Marshal(text) // it knows words such as null
+	}
+	return []byte(strconv.Quote(text)), nil
+}
+
+func replace(path, text string) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(filepath.Dir(path), ".writing-*")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name()) // unless it is renamed
+	_, err = file.WriteString(text)
+	if err := errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
+}

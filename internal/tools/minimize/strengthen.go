@@ -1,0 +1,138 @@
+package minimize
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/reproducer"
+)
+
+const (
+	// reliableRate is the rate from which a case needs no strengthening.
+	reliableRate = 0.8
+	// tuningTries is the length of a trial that compares a stronger case with the best one.
+	tuningTries = 6
+	// growth multiplies the durations and the load of a stronger case.
+	growth = 3
+	// maxRepeated bounds the faults of a schedule that repeats itself, so that it stays readable.
+	maxRepeated = 12
+	maxRepeats  = 6
+)
+
+// strengthen returns a measured case that fails as reliably as the time allows.
+func (s *search) strengthen() (Trial, error) {
+	if s.best().rate() >= reliableRate || s.reliableSteps > 0 {
+		if err := s.measure(); err != nil || s.best().rate() >= reliableRate {
+			return s.best(), err
+		}
+	}
+	s.reliableSteps = 0
+	if err := s.stage(s.tune()); err != nil {
+		return s.best(), err
+	}
+	best := s.best()
+	times := min(int(confirmations/best.leastRate()), maxRepeats, maxRepeated/max(1, len(best.Faults())))
+	if best.rate() < reliableRate && times > 1 {
+		t, err := s.Try(repeated(best.Case, times), Limits{Cycles: s.Cycles, Until: end})
+		// The rate of the best case may be flattered by its choice, whereas a repetition hardly ever fails less often.
+		if t.leastRate() > best.leastRate() || t.Failed > 1 && t.rate() > best.leastRate() {
+			return t, err
+		}
+		if err != nil {
+			return best, err
+		}
+	}
+	err := s.measure()
+	return s.best(), err
+}
+
+// measure runs the best case anew, because the search has chosen it for its failures. If it no longer fails, is too small, or has
+// become unreliable by shrinking, the step before takes its place. Without time for that, the counts of the search remain in its rate.
+func (s *search) measure() error {
+	for {
+		best := &s.steps[len(s.steps)-1]
+		t, err := s.Try(best.Case, Limits{Cycles: max(s.Cycles, min(best.CyclesToFail(1), maxTries)), Until: end})
+		t.mustHit = best.mustHit
+		isWeakened := s.reliableSteps > 0 && len(s.steps) > s.reliableSteps && t.rate() < reliableRate
+		if err == nil && t.Failed > 0 && !t.isTooSmall() && !isWeakened {
+			*best = t
+			return nil
+		}
+		*best = best.Plus(t)
+		if err != nil || len(s.steps) == 1 {
+			return err
+		}
+		s.steps = s.steps[:len(s.steps)-1]
+	}
+}
+
+// tune keeps each change after which the case fails clearly more often.
+func (s *search) tune() error {
+	changes := []func(reproducer.Case) reproducer.Case{s.heldLonger, underMoreLoad, s.aimedAt("primary")}
+	for node := range s.best().Nodes {
+		changes = append(changes, s.aimedAt(strconv.Itoa(node)))
+	}
+	for _, change := range changes {
+		best := s.best()
+		stronger := change(best.Case)
+		if best.rate() >= reliableRate || stronger.Key() == best.Key() {
+			continue
+		}
+		failures := min(tuningTries, int(best.probability()*tuningTries)+confirmations)
+		if _, err := s.accept(stronger, Limits{Cycles: tuningTries, Failures: failures, Until: tuningEnd}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holdParam matches the parameters besides "for" that keep a node or a thread away.
+var holdParam = regexp.MustCompile(`[(,](down|hold)=([^,)]+)`)
+
+func (s *search) heldLonger(c reproducer.Case) reproducer.Case {
+	return c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+		params := map[string]string{}
+		for _, match := range holdParam.FindAllStringSubmatch(f.String(), -1) {
+			if duration, err := time.ParseDuration(match[2]); err == nil {
+				params[match[1]] = (growth * duration).String()
+			}
+		}
+		f.Duration *= growth
+		return reproducer.WithParams(s.Kinds, f, params)
+	})
+}
+
+func underMoreLoad(c reproducer.Case) reproducer.Case {
+	const busyRate, busyClients = 600, 16 // operations per second, and clients that reach them
+	c.Writes *= growth
+	if s := c.Schedule(); s.IsTimed() {
+		c.Writes = max(c.Writes, busyRate*len(s.Rounds)*(1+int(s.Length(0).Seconds())))
+	}
+	c.Clients = min(max(c.Clients, busyClients), c.Writes)
+	return c
+}
+
+// aimedAt returns a change that lets all faults on single nodes hit the same one.
+func (s *search) aimedAt(target string) func(reproducer.Case) reproducer.Case {
+	return func(c reproducer.Case) reproducer.Case {
+		return c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+			if aim := f.Aim(c.Nodes, 0); aim.Param != "" && aim.Count == 1 && c.Nodes > 1 {
+				return reproducer.WithParams(s.Kinds, f, map[string]string{aim.Param: target})
+			}
+			return f
+		})
+	}
+}
+
+// repeated returns a case that runs its rounds several times, each with as much load as before.
+func repeated(c reproducer.Case, times int) reproducer.Case {
+	if len(c.Rounds) == 0 {
+		c.Load *= time.Duration(times)
+	}
+	c.Rounds = slices.Repeat(c.Rounds, times)
+	c.Writes *= times
+	return c.Clone()
+}

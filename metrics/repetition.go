@@ -1,0 +1,89 @@
+package metrics
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Recurrence says whether a failure happened again.
+type Recurrence string
+
+// The values of Recurrence.
+const (
+	SameFailure  Recurrence = "same_failure"
+	OtherFailure Recurrence = "other_failure"
+	Fixed        Recurrence = "fixed"    // so many cycles passed that luck is unlikely
+	Unproven     Recurrence = "unproven" // no cycle failed, which may be luck
+	Stale        Recurrence = "stale"    // the faults have no effect any more
+	NotRun       Recurrence = "not_run"
+)
+
+// Repetition is the result of repeating a failed cycle, in a replay or as a regression test.
+type Repetition struct {
+	Reproducer string     `json:"reproducer,omitempty"` // the name of its file
+	Signature  Signature  `json:"signature"`
+	Outcome    Recurrence `json:"outcome"`
+	Reason     string     `json:"reason"`  // for people
+	Failed     int        `json:"failed"`  // cycles with that signature
+	Passed     int        `json:"passed"`  // cycles in which every fault had an effect
+	Ignored    int        `json:"ignored"` // cycles that prove nothing
+	Needed     int        `json:"needed"`  // passes that make luck unlikely
+}
+
+// addRepetitions completes a summary. A replay only asks whether one failure is fixed, so the answer is its verdict.
+func (s *Summary) addRepetitions(facts CampaignInfo) {
+	s.Replay = facts.Replay
+	s.Regressions = facts.Regressions
+	s.Program = facts.Program
+	for i, f := range s.Failures {
+		for _, stored := range facts.Reproduced {
+			if stored.Signature == f.Signature && stored.Known == f.Known {
+				s.Failures[i].Reproducer = stored.Reproducer
+			}
+		}
+	}
+	if s.Replay == nil {
+		return
+	}
+	s.Search = nil
+	if s.Verdict == Fail {
+		return
+	}
+	s.Notes = nil // they are about promises that a whole campaign should test
+	if s.Replay.Outcome == Fixed {
+		s.Verdict = Pass
+		s.Reasons = []string{}
+		return
+	}
+	s.Verdict = Merge(s.Verdict, Inconclusive)
+	s.Reasons = []string{s.Replay.Reason}
+	if s.Stopped != "" {
+		s.Reasons = append(s.Reasons, "the replay ended early: "+s.Stopped)
+	}
+}
+
+// DescribeRepetitions returns sentences about a replay, or about the regression tests of a search.
+func (s Summary) DescribeRepetitions() []string {
+	var lines []string
+	if s.Replay != nil && !slices.Contains(s.Reasons, s.Replay.Reason) {
+		lines = append(lines, s.Replay.Reason)
+	}
+	if s.Program != "" {
+		lines = append(lines, "ran "+s.Program)
+	}
+	return append(lines, s.describeRegressions()...)
+}
+
+// describeRegressions counts those that passed, and names each other one.
+func (s Summary) describeRegressions() []string {
+	var lines []string
+	for _, r := range s.Regressions {
+		if r.Outcome != Fixed && (r.Outcome != Unproven || r.Passed == 0) {
+			lines = append(lines, "regression "+r.Reproducer+": "+r.Reason)
+		}
+	}
+	if passed := len(s.Regressions) - len(lines); passed > 0 {
+		lines = slices.Insert(lines, 0, fmt.Sprintf("%d of %d regression tests passed", passed, len(s.Regressions)))
+	}
+	return lines
+}
