@@ -39,6 +39,9 @@ func registry() chaos.Registry {
 			Name: name, Defaults: system.Defaults{Workload: "pass"}, Open: func(system.Options) cluster.Server { return server },
 		})
 	}
+	r.Systems = append(r.Systems, system.Kind{
+		Name: "repaired", Regressions: "testdata/regressions", Open: func(system.Options) cluster.Server { return doctor.IdleSystem{} },
+	})
 	findings := map[string]metrics.Finding{"pass": check.Pass(), "fail": check.FailAt([]int{3}, "as planned"), "unsure": check.Inconclusive("no idea")}
 	for name, finding := range findings {
 		r.Checkers = append(r.Checkers, check.Checker{
@@ -107,6 +110,9 @@ func TestScenario(t *testing.T) {
 		return
 	case "system":
 		chaostest.CheckSystem(t, chaos.Campaign{System: "forgetful"})
+		return
+	case "regressions":
+		chaostest.Regressions(t, chaos.Campaign{System: "repaired"})
 		return
 	case "deadline":
 		c.Cycles = 100_000
@@ -177,6 +183,18 @@ func TestFailuresExplainThemselves(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestRegressionsAreSubtests(t *testing.T) {
+	t.Parallel()
+	cmd := scenarioCommand(t, "5m")
+	cmd.Args = append(cmd.Args, "-test.v")
+	output, _ := failedRun(t, "regressions", cmd)
+	for _, want := range []string{"PASS: TestScenario/fixed", "FAIL: TestScenario/back", "SKIP: TestScenario/stale", "the same failure"} {
+		if !strings.Contains(output, want) {
+			t.Errorf("want %q in:\n%s", want, output)
+		}
 	}
 }
 

@@ -19,10 +19,11 @@ import (
 // Run runs a campaign, and ends the test unless it passes. The message has the decisive event, and the command that repeats the test.
 //
 // The campaign gets a new folder in Campaign.Out, or in the temporary directory. The folder is removed after the test, unless
-// the test has failed.
+// the test has failed. Each regression test of a search becomes a subtest.
 func Run(tb testing.TB, c chaos.Campaign) chaos.Result {
 	tb.Helper()
 	result := run(tb, c)
+	reportRegressions(tb, result.Summary)
 	if result.Summary.Verdict != metrics.Pass {
 		tb.Fatalf("the verdict is %s\n%s", result.Summary.Verdict, explain(result))
 	}
@@ -58,25 +59,20 @@ func run(tb testing.TB, c chaos.Campaign) chaos.Result {
 	tb.Helper()
 	p := mustHaveMain(tb)
 	stop, kill := limit(tb)
-	if c.Out != "" {
-		must(tb, os.MkdirAll(c.Out, 0o755))
-	}
-	out, err := os.MkdirTemp(c.Out, "chaostest-") // with a lock of its own
-	must(tb, err)
 	var plan *chaos.Plan
-	tb.Cleanup(func() {
+	out := newOut(tb, c.Out, func() bool {
 		tb.Helper()
-		if tb.Failed() && plan != nil {
-			if _, err := os.Stat(plan.Dir()); err == nil {
-				tb.Logf("Campaign   %s\nRepeat     %s", plan.Dir(), p.repeatCommand(tb.Name(), plan.Seed()))
-				return
-			}
+		if plan == nil {
+			return false
 		}
-		must(tb, os.RemoveAll(out))
+		_, err := os.Stat(plan.Dir())
+		if err == nil {
+			tb.Logf("Campaign   %s\nRepeat     %s", plan.Dir(), p.repeatCommand(tb.Name(), plan.Seed()))
+		}
+		return err == nil
 	})
-	must(tb, os.Chmod(out, 0o755)) // a node may run as another user
 	c.Out, c.Seed = out, cmp.Or(c.Seed, os.Getenv(seedVariable))
-	plan, err = p.registry.Plan(kill, c)
+	plan, err := p.registry.Plan(kill, c)
 	must(tb, err)
 	if err := plan.LeftOut(); err != nil {
 		tb.Logf("some schedules are left out: %v", err)
@@ -90,6 +86,24 @@ func run(tb testing.TB, c chaos.Campaign) chaos.Result {
 	}
 	must(tb, err)
 	return result
+}
+
+// newOut returns a new output folder, which has a lock of its own. It stays only after a failed test, if it has evidence.
+func newOut(tb testing.TB, parent string, hasEvidence func() bool) string {
+	tb.Helper()
+	if parent != "" {
+		must(tb, os.MkdirAll(parent, 0o755))
+	}
+	out, err := os.MkdirTemp(parent, "chaostest-")
+	must(tb, err)
+	tb.Cleanup(func() {
+		tb.Helper()
+		if !tb.Failed() || !hasEvidence() {
+			must(tb, os.RemoveAll(out))
+		}
+	})
+	must(tb, os.Chmod(out, 0o755)) // a node may run as another user
+	return out
 }
 
 // timelineLines is the length of a timeline, as in chaosctl show.
