@@ -34,8 +34,10 @@ type campaign struct {
 	out  string
 	args []string
 
-	offset         int64             // in the report
-	seen           map[string]string // by bug: when
+	offset         int64                     // in the report
+	seen           map[string]string         // by bug: when
+	records        map[string]metrics.Record // by bug: its first cycle
+	dir            string                    // the folder of the campaign
 	cycles, failed int
 	took           time.Duration
 }
@@ -49,6 +51,7 @@ func (c *campaign) prepare(o options) (err error) {
 		return err
 	}
 	c.seen, c.args = map[string]string{}, []string{"run", "--system", c.system, "--seed", strconv.Itoa(c.seed), "--out", c.out}
+	c.records = map[string]metrics.Record{}
 	if c.isSingleNode {
 		c.args = append(c.args, "--nodes", "1")
 	}
@@ -100,6 +103,7 @@ func (c *campaign) follow() error {
 		return err
 	}
 	defer file.Close()
+	c.dir = filepath.Dir(file.Name())
 	text, err := io.ReadAll(io.NewSectionReader(file, c.offset, math.MaxInt32))
 	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
 		var r metrics.Record
@@ -113,6 +117,7 @@ func (c *campaign) follow() error {
 		for _, b := range c.bugs {
 			if c.seen[b.name] == "" && b.shows(cycle(r)) {
 				c.seen[b.name] = fmt.Sprintf("**after %v**, in cycle %d", c.took.Round(time.Second), r.Cycle)
+				c.records[b.name] = r
 			}
 		}
 	}

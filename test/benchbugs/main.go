@@ -20,7 +20,8 @@ type options struct {
 	bugs                    *regexp.Regexp
 	seeds, firstSeed        int
 	limit, total            time.Duration
-	hasControls             bool
+	minimizeLimit           time.Duration
+	hasControls, hasLoop    bool
 }
 
 func main() {
@@ -34,6 +35,8 @@ func main() {
 	flag.DurationVar(&o.limit, "for", 10*time.Minute, "longest `DURATION` of one campaign")
 	flag.DurationVar(&o.total, "total", 90*time.Minute, "longest `DURATION` of all campaigns and builds")
 	flag.BoolVar(&o.hasControls, "controls", true, "check that fixed versions lack the symptoms")
+	flag.BoolVar(&o.hasLoop, "loop", false, "then minimize each bug, and replay its reproducer with the broken and the fixed version")
+	flag.DurationVar(&o.minimizeLimit, "minimize", 5*time.Minute, "longest `DURATION` of minimize for one bug")
 	flag.Parse()
 	if err := o.run(); err != nil {
 		fmt.Fprintln(os.Stderr, "benchbugs:", err)
@@ -101,6 +104,27 @@ func (o options) run() error {
 	for _, b := range bugs() {
 		if b.isRequired && o.bugs.MatchString(b.name) && 3*found[b.name] < 2*o.seeds {
 			errs = append(errs, fmt.Errorf("%s: found with only %d of %d seeds", b.name, found[b.name], o.seeds))
+		}
+	}
+	if o.hasLoop {
+		errs = append(errs, o.runLoops(all))
+	}
+	return errors.Join(errs...)
+}
+
+// runLoops takes the first campaign that has found each bug with a fixed version.
+func (o options) runLoops(all []*campaign) error {
+	var errs []error
+	fmt.Println("\n" + loopHeader)
+	for _, b := range bugs() {
+		i := slices.IndexFunc(all, func(c *campaign) bool { return c.target == b.target && c.seen[b.name] != "" })
+		if i < 0 || b.fixed == "" {
+			continue
+		}
+		row, err := o.runLoop(b, all[i])
+		errs = append(errs, err)
+		if row != "" {
+			fmt.Println(row)
 		}
 	}
 	return errors.Join(errs...)
