@@ -49,7 +49,7 @@ func runTutorialStep(t *testing.T, w workspace, command, shown string) {
 	}
 	number := regexp.MustCompile(`\d[\w.µ]*`)
 	got := number.ReplaceAllString(string(out), "N")
-	for _, line := range regexp.MustCompile(`(?m)^ *(PASS|FAIL|EVENTS|Tested|Schedule|\d+ of|service:|broken|✓|✗|◀).*`).FindAllString(shown, -1) {
+	for _, line := range regexp.MustCompile(`(?m)^ *(PASS|FAIL|EVENTS|Replayed|Tested|Schedule|\d+ of|service:|broken|✓|✗|◀).*`).FindAllString(shown, -1) {
 		// The first key may belong to a planned write or to a probe.
 		line, _, _ = strings.Cut(line, " c1-")
 		if !strings.Contains(got, number.ReplaceAllString(line, "N")) {
