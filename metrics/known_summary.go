@@ -118,7 +118,7 @@ func (c *knownCounter) summarize(s *Summary, entries []KnownFailure) {
 		return
 	}
 	if s.Counted > 0 {
-		s.Text += "; cycles with known failures do not count"
+		s.Text = "apart from known failures, " + s.Text
 	}
 	if c.passed > 0 || s.Verdict != Pass {
 		return
