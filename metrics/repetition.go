@@ -1,10 +1,5 @@
 package metrics
 
-import (
-	"fmt"
-	"slices"
-)
-
 // Recurrence says whether a failure happened again.
 type Recurrence string
 
@@ -31,7 +26,7 @@ type Repetition struct {
 }
 
 // addRepetitions completes a summary. A replay only asks whether one failure is fixed, so the answer is its verdict.
-func (s *Summary) addRepetitions(facts CampaignInfo) {
+func addRepetitions(s *Summary, facts CampaignInfo) {
 	s.Replay = facts.Replay
 	s.Regressions = facts.Regressions
 	s.Program = facts.Program
@@ -60,30 +55,4 @@ func (s *Summary) addRepetitions(facts CampaignInfo) {
 	if s.Stopped != "" {
 		s.Reasons = append(s.Reasons, "the replay ended early: "+s.Stopped)
 	}
-}
-
-// DescribeRepetitions returns sentences about a replay, or about the regression tests of a search.
-func (s Summary) DescribeRepetitions() []string {
-	var lines []string
-	if s.Replay != nil && !slices.Contains(s.Reasons, s.Replay.Reason) {
-		lines = append(lines, s.Replay.Reason)
-	}
-	if s.Program != "" {
-		lines = append(lines, "ran "+s.Program)
-	}
-	return append(lines, s.describeRegressions()...)
-}
-
-// describeRegressions counts those that passed, and names each other one.
-func (s Summary) describeRegressions() []string {
-	var lines []string
-	for _, r := range s.Regressions {
-		if r.Outcome != Fixed && (r.Outcome != Unproven || r.Passed == 0) {
-			lines = append(lines, "regression "+r.Reproducer+": "+r.Reason)
-		}
-	}
-	if passed := len(s.Regressions) - len(lines); passed > 0 {
-		lines = slices.Insert(lines, 0, fmt.Sprintf("%d of %d regression tests passed", passed, len(s.Regressions)))
-	}
-	return lines
 }

@@ -152,7 +152,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.guarantees.summarize(&s, facts.Waived)
 	b.excuses.summarize(&s)
 	b.repeats.summarize(&s)
-	s.addRepetitions(facts)
+	addRepetitions(&s, facts)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {
 		s.Reasons = append(s.Reasons, missingRecords(records, facts.Planned))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/reports/internal/repetition"
 )
 
 // checks prints per fault its numbers, its evidence, and every check that did not pass.
@@ -54,7 +55,7 @@ func (p printer) checks(s metrics.Summary) {
 	if excused := s.DescribeExcused(); excused != "" {
 		p.line("  %s", printable(excused))
 	}
-	for _, note := range append(s.DescribeRepetitions(), s.Notes...) {
+	for _, note := range append(repetition.Describe(s), s.Notes...) {
 		if slices.Contains(s.Reasons, note) {
 			p.line("  %s %s", p.sign(metrics.Inconclusive), printable(note))
 		} else {

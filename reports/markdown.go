@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/reports/internal/repetition"
 )
 
 // MaxMarkdown is the size in bytes of a summary that GitHub Actions accepts, with a reserve: it ignores files over 1 MiB.
@@ -30,7 +31,7 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 	for _, reason := range reasonsBesideFailures(s) {
 		m.add("- " + markdownText(reason) + "\n")
 	}
-	for _, note := range append(slices.Concat(s.DescribeRepetitions(), s.Notes, s.Search.Describe(), s.DescribeAssertions()), s.DescribeExercised(), s.DescribeExcused()) {
+	for _, note := range append(slices.Concat(repetition.Describe(s), s.Notes, s.Search.Describe(), s.DescribeAssertions()), s.DescribeExercised(), s.DescribeExcused()) {
 		if note != "" && !slices.Contains(s.Reasons, note) {
 			m.add("- " + markdownText(note) + "\n")
 		}

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
+	"chaosctl/reports/internal/repetition"
 	"chaosctl/reports/internal/screen"
 )
 
@@ -40,7 +41,7 @@ func (r result) coverage() []screen.Paragraph {
 		notes = append(notes, r.describeUnpromised(), r.DescribeExcused())
 	}
 	return []screen.Paragraph{
-		paragraph("Replayed   ", r.DescribeRepetitions()...).Keep(maxReplayedLines),
+		paragraph("Replayed   ", repetition.Describe(r.Summary)...).Keep(maxReplayedLines),
 		r.known.seen(),
 		paragraph("Tested     ", r.describeCycles(), r.describeClaim()), paragraph(indent, faults...),
 		paragraph(indent, append([]string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass)...)...),

@@ -38,7 +38,7 @@ func (s *regressionSource) next() (Shard, bool) {
 	defer s.mu.Unlock()
 	s.isRunning = true
 	if texts := s.nextTry(); texts != nil {
-		shard := s.plan.tryShard(MaxCycles+s.number, s.number, texts, s.search.deadline) // the search counts its shards from 0
+		shard := tryShard(s.plan, MaxCycles+s.number, s.number, texts, s.search.deadline) // the search counts its shards from 0
 		s.number = shard.Last + 1
 		return shard, true
 	}

@@ -11,7 +11,7 @@ import (
 
 // tryShard returns a shard that runs some schedules on one new cluster. They count as generated, so that a fault without effect is
 // recorded, and neither repeats its cycle nor ends the campaign.
-func (p *Plan) tryShard(index, first int, texts []string, deadline time.Time) Shard {
+func tryShard(p *Plan, index, first int, texts []string, deadline time.Time) Shard {
 	s := p.shard(index, 0, first).withGenerated(texts)
 	s.Until = deadline
 	s.IsTry = true
@@ -54,7 +54,7 @@ func (s *repeatSource) next() (Shard, bool) {
 	if texts == nil {
 		return Shard{}, false
 	}
-	shard := s.plan.tryShard(s.number, s.number, texts, s.deadline)
+	shard := tryShard(s.plan, s.number, s.number, texts, s.deadline)
 	s.number = shard.Last + 1
 	return shard, true
 }

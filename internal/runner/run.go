@@ -80,7 +80,7 @@ type run struct {
 	warmedUp atomic.Bool // a cycle of any shard has reached its load
 
 	finished   int              // cycles with a record
-	hasFailed  map[cycleID]bool // has an entry for each of them
+	hasFailed  map[cycleID]bool // anew; it has an entry for each of them
 	records    metrics.SummaryBuilder
 	seededLoss *metrics.SeededLoss
 	test       *metrics.SequentialTestRun // nil without --stop-when
@@ -301,7 +301,7 @@ func (r *run) add(record metrics.Record) {
 }
 
 func (r *run) summarize(record metrics.Record) {
-	r.hasFailed[idOf(record)] = record.Verdict == metrics.Fail
+	r.hasFailed[idOf(record)] = record.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(record)
 	r.records.Add(record)
 	if r.test == nil {
 		return

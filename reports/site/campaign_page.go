@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/reports/charts"
+	"chaosctl/reports/internal/repetition"
 )
 
 // campaignPage is the page of a campaign.
@@ -21,7 +22,7 @@ type campaignPage struct {
 
 // Notes returns the notes of the summary that are no reasons, and each limit of a fault once.
 func (p campaignPage) Notes() (notes []string) {
-	for _, note := range append(p.Summary.DescribeRepetitions(), p.Summary.Notes...) {
+	for _, note := range append(repetition.Describe(p.Summary), p.Summary.Notes...) {
 		if !slices.Contains(p.Summary.Reasons, note) {
 			notes = append(notes, "Note: "+p.withoutFolder(note))
 		}

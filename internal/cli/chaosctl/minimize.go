@@ -107,7 +107,7 @@ func (env Env) minimize(c *cli.Context) error {
 
 // findFailure also returns the settings of its campaign with the limits of the search.
 func (env Env) findFailure(c *cli.Context) (*campaign.Failure, runner.Campaign, error) {
-	f, err := env.openFailure(c)
+	f, err := openFailure(env, c)
 	if err != nil {
 		return nil, runner.Campaign{}, err
 	}
@@ -127,9 +127,9 @@ func (env Env) findFailure(c *cli.Context) (*campaign.Failure, runner.Campaign, 
 	return f, limits, err
 }
 
-func (env Env) openFailure(c *cli.Context) (*campaign.Failure, error) {
+func openFailure(env Env, c *cli.Context) (*campaign.Failure, error) {
 	if isFile(c.Args().First()) {
-		f, err := env.openReproducer(c)
+		f, err := openReproducer(env, c)
 		if err == nil {
 			env.warn(f.Plan.Warnings)
 		}
@@ -145,7 +145,7 @@ func (env Env) openFailure(c *cli.Context) (*campaign.Failure, error) {
 		return nil, err
 	}
 	selection := campaign.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle), Check: c.String(flagFailedCheck)}
-	f, err := stored.FindFailure(selection)
+	f, err := campaign.FindFailure(stored, selection)
 	if !errors.Is(err, campaign.ErrNoFailure) {
 		return f, err
 	}
@@ -155,7 +155,7 @@ func (env Env) openFailure(c *cli.Context) (*campaign.Failure, error) {
 	return nil, &failure{ExitUsage, codeNoRun, fmt.Errorf("%s has %w", c.Args().First(), err)}
 }
 
-func (env Env) replayCommandLine(path string) string {
+func replayCommandLine(env Env, path string) string {
 	return env.program() + " replay " + reports.ShellPath(shortPath(path))
 }
 
@@ -163,7 +163,7 @@ func (env Env) replayCommandLine(path string) string {
 func (env Env) repeatCommand(c *cli.Context, r campaign.Minimized) string {
 	args, ok := campaign.Arguments(c.Context, env.Registry, r.Repeat)
 	if !ok || len(r.Smallest.Before) > 0 {
-		return env.replayCommandLine(r.Reproducer)
+		return replayCommandLine(env, r.Reproducer)
 	}
 	for i, arg := range args {
 		args[i] = reports.ShellQuote(arg)
@@ -194,6 +194,6 @@ func (env Env) describeMinimized(m minimized) string {
 	line("")
 	line("Reproduce  %s", m.Command)
 	line("Explain    %s --cycle %d", env.showRunCommand(m.Folder), m.Cycle)
-	line("Test a fix %s", env.replayCommandLine(m.Reproducer))
+	line("Test a fix %s", replayCommandLine(env, m.Reproducer))
 	return text.String()
 }

@@ -46,7 +46,7 @@ func replayCommand(env Env) *cli.Command {
 		}, replacementFlags(), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
 		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: func(c *cli.Context) error {
-			plan, err := env.planReplay(c)
+			plan, err := planReplay(env, c)
 			if err != nil {
 				return err
 			}
@@ -67,9 +67,9 @@ func replacementFlags() []cli.Flag {
 	}
 }
 
-func (env Env) planReplay(c *cli.Context) (*campaign.Plan, error) {
+func planReplay(env Env, c *cli.Context) (*campaign.Plan, error) {
 	if isFile(c.Args().First()) {
-		f, err := env.openReproducer(c)
+		f, err := openReproducer(env, c)
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +94,7 @@ func isFile(path string) bool {
 	return !info.IsDir()
 }
 
-func (env Env) openReproducer(c *cli.Context) (*campaign.Failure, error) {
+func openReproducer(env Env, c *cli.Context) (*campaign.Failure, error) {
 	for _, flag := range []string{flagCycle, flagFault, flagFailedCheck} {
 		if c.IsSet(flag) {
 			return nil, usageError("--%s selects a failure of a campaign, but a reproducer has only one", flag)

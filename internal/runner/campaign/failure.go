@@ -40,8 +40,8 @@ type Selection struct {
 
 // FindFailure returns a failure of a stored campaign. It has the campaign's reproducer, unless the selection is about another cycle:
 // two causes of a loss may share a signature.
-func (p *Plan) FindFailure(s Selection) (*Failure, error) {
-	record, symptom, err := p.selectSymptom(s)
+func FindFailure(p *Plan, s Selection) (*Failure, error) {
+	record, symptom, err := selectSymptom(p, s)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (p *Plan) FindFailure(s Selection) (*Failure, error) {
 	return f, err
 }
 
-func (p *Plan) selectSymptom(s Selection) (found metrics.Record, symptom metrics.Symptom, err error) {
+func selectSymptom(p *Plan, s Selection) (found metrics.Record, symptom metrics.Symptom, err error) {
 	spec := s.Fault
 	if parsed, err := schedule.Parse(p.Registry.Faults, s.Fault); err == nil && p.Search == nil {
 		spec = parsed.String()

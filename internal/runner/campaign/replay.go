@@ -81,7 +81,7 @@ func failureToReplay(stored *Plan, s Selection) (*Failure, Selection, error) {
 		}
 		exact.Fault = stored.Schedules[i].String()
 	}
-	f, err := stored.FindFailure(exact)
+	f, err := FindFailure(stored, exact)
 	switch {
 	case errors.Is(err, ErrNoFailure) && s.Cycle == 0:
 		return nil, s, inputError("--cycle: no cycle has failed, so name the one to replay")

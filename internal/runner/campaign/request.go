@@ -9,14 +9,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"time"
 
-	"chaosctl/cluster/postgres"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
@@ -378,26 +376,4 @@ func (q Request) schedules(ctx context.Context, r runner.Registry, c *runner.Cam
 		texts = append(texts, all...)
 	}
 	return texts, leftOut
-}
-
-// FindProgram returns the absolute path of a program, or of the default one if it is empty. Preflight reports programs that do
-// not exist.
-func FindProgram(program, byDefault string) string {
-	if program == "" {
-		executable, _ := os.Executable() // without it, Run fails anyway
-		sibling := filepath.Join(filepath.Dir(executable), byDefault)
-		if _, err := os.Stat(sibling); err == nil {
-			return sibling
-		}
-		program = byDefault
-	}
-	if !strings.ContainsRune(program, filepath.Separator) {
-		if found, err := postgres.Find(program); err == nil { // Debian keeps PostgreSQL out of the PATH
-			program = found
-		}
-	}
-	if absolute, err := filepath.Abs(program); err == nil {
-		return absolute
-	}
-	return program
 }
