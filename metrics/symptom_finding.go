@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"slices"
+	"strings"
 
 	"chaosctl/internal/metrics/message"
 	"chaosctl/metrics/history"
@@ -19,7 +20,9 @@ const (
 // symptomKindOf names the failure of a checker that has no message of the service.
 func symptomKindOf(f Finding) symptomKind {
 	checker := f.Checker
-	if checker == EarlierKeysCheck && f.Guarantee != durable && f.Guarantee != "" {
+	hasOtherRows := checker == EarlierKeysCheck && f.Guarantee != durable && f.Guarantee != ""
+	hasOtherIDs := checker == "duplicate" && !strings.Contains(f.Reason, "on one node") // stored findings differ only in their reason
+	if hasOtherRows || hasOtherIDs {
 		checker = ConvergenceCheck
 	}
 	switch checker {

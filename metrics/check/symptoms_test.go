@@ -61,6 +61,7 @@ func TestFailuresOfACycle(t *testing.T) {
 		}
 	}
 	corrupts := func(h *history.History) { at(h, history.AtFinal, 2).Rows[3].Hash = history.ContentHash("garbage") }
+	renumbers := func(h *history.History) { at(h, history.AtFinal, 2).Rows[3].ID = "other" }
 	asserts := func(h *history.History) {
 		h.Assertions = []history.NodeAssertions{{Node: 1, Reported: []history.Assertion{{Message: "1 leader", Broken: true}, {Message: "sorted", Broken: true}}}}
 	}
@@ -76,6 +77,7 @@ func TestFailuresOfACycle(t *testing.T) {
 		"a loss on one disk":       {[]change{loses(history.AtFirst, 0)}, []metrics.Signature{"data loss"}},
 		"a loss and a crash":       {[]change{loses(history.AtFinal, 0, 1, 2), exits(1, "gap")}, []metrics.Signature{"crash: gap", "data loss"}},
 		"a loss and a wrong value": {[]change{loses(history.AtFinal, 0, 1, 2), corrupts}, []metrics.Signature{"corrupted data", "data loss"}},
+		"ids that differ":          {[]change{renumbers}, []metrics.Signature{"divergence"}},
 		"an outage":                {[]change{refuses("status 500: table 3 is sealed")}, []metrics.Signature{"outage: table * is sealed"}},
 		"a hang":                   {[]change{refuses("context deadline exceeded")}, []metrics.Signature{"outage: no response"}},
 		"an outage after a crash":  {[]change{refuses("status 500: sealed"), exits(1, "gap")}, []metrics.Signature{"crash: gap"}},

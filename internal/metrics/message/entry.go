@@ -51,7 +51,7 @@ func fieldsOf(line string) map[string]string {
 	syntax := jsonField
 	if !strings.HasPrefix(line, "{") {
 		syntax = logfmtField
-		if first := syntax().FindStringIndex(line); first == nil || first[0] > 0 {
+		if first := syntax().FindStringIndex(line); len(first) == 0 || first[0] > 0 {
 			return nil
 		}
 	}
