@@ -20,7 +20,20 @@ const noFault = "none"
 
 func (k KnownFailure) matches(r Record, s Symptom) bool {
 	isSpecific := s.Message != "" || len(k.Faults) > 0
-	return isSpecific && k.Signature.Matches(s.Signature) && includes(kindsBefore(r, s), k.Faults)
+	return isSpecific && k.Signature.Matches(s.Signature) && includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
+}
+
+// namesLastRound reports whether the entry has a fault of the round in which a symptom appeared. Earlier rounds have settled without
+// it, so their faults alone do not explain it.
+func (k KnownFailure) namesLastRound(r Record, s Symptom) bool {
+	last, named := 0, 0
+	for _, w := range effectsBefore(r, s) {
+		last = max(last, w.Settlings)
+		if len(intersection(k.Faults, KindsIn(w.Fault))) > 0 {
+			named = max(named, w.Settlings)
+		}
+	}
+	return named == last || len(k.Faults) == 0 || s.SeenMS == 0
 }
 
 func (k KnownFailure) equals(other KnownFailure) bool {

@@ -56,6 +56,8 @@ func TestKnownFailures(t *testing.T) {
 	unordered := cycleWith("power_cut", "loss") // it breaks a promise that no passing cycle tests
 	unordered.Findings[0].Guarantee = "ordered"
 	unordered.Guarantees["ordered"] = metrics.Exercised
+	later := cycleWith("power_cut kill", "loss")
+	later.FaultWindows[1].Settlings = 1
 	for name, test := range map[string]struct {
 		cycles cycles
 		want   string // the verdict, the failures, and the cycles that exercised the promise
@@ -68,6 +70,7 @@ func TestKnownFailures(t *testing.T) {
 		"no crash was planned":  {cycles{cycleWith("latency", "crash"), cycleWith("pause")}, "pass known-crash 0"},
 		"a consequence":         {cycles{unordered, passed}, "pass known-loss 1"},
 		"another fault":         {cycles{lost, cycleWith("kill", "loss")}, "fail loss known-loss 1"},
+		"in a later round":      {cycles{later}, "fail loss 1"},
 		"no effect":             {cycles{cycleWith("kill idle-power_cut", "loss")}, "fail loss 1"},
 		"after the symptom":     {cycles{cycleWith("kill pause power_cut", "loss")}, "fail loss 1"},
 		"entry without faults":  {cycles{cycleWith("kill", "stale")}, "fail stale 1"},

@@ -24,6 +24,7 @@ const (
 type crash struct {
 	message.Crash
 	node, run int
+	role      string        // empty if all nodes are alike
 	checkers  []string      // the clearest first
 	reason    string        // of the first checker
 	at        time.Duration // it had happened by then; 0 is unknown
@@ -66,6 +67,9 @@ func (c *crash) symptom() Symptom {
 	case text == "" && c.status != "":
 		s.extend(": no message, " + message.OneLine(strings.TrimSuffix(c.status, " (core dumped)")))
 	}
+	if text == "" && c.role != "" { // nothing else tells the programs apart
+		s.extend(", role " + message.OneLine(c.role))
+	}
 	return s
 }
 
@@ -81,7 +85,7 @@ func (all *crashes) add(m *model.Model, node int, during time.Duration, checker,
 	i := slices.IndexFunc(*all, func(c *crash) bool { return c.node == node && c.run == run })
 	if i < 0 {
 		i = len(*all)
-		*all = append(*all, &crash{node: node, run: run, reason: reason})
+		*all = append(*all, &crash{node: node, run: run, role: m.Roles.Of(node).Name, reason: reason})
 	}
 	c := (*all)[i]
 	c.checkers = append(c.checkers, checker)

@@ -84,6 +84,9 @@ func (all *symptoms) addFindings(deciding []Finding, faults []history.FaultWindo
 		case sharesKeys(f, differences) || len(differences.Keys) == MaxKeys: // the workload decides how a missed change shows
 			s.Signature = divergence
 			s.Title = symptomKindOf(differences).title
+		case followsRestart(f, faults) && hasFailed(deciding, "version_divergence"): // the restarted node counts versions differently
+			s.Signature = divergence
+			s.Title = symptomKindOf(findingOf(deciding, "version_divergence")).title
 		case s.Signature == staleRead && followsRestart(f, faults): // a later write may have replaced the lost one
 			s.Signature = dataLoss
 		}

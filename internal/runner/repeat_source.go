@@ -21,7 +21,8 @@ func tryShard(p *Plan, index, first int, texts []string, deadline time.Time) Sha
 	return s
 }
 
-// repeatSource runs the tries of Campaign.Repeat.
+// repeatSource runs the tries of Campaign.Repeat. Those that have begun run to their end even if the answer is known, because a part
+// of a history can give a failure another signature.
 type repeatSource struct {
 	plan     *Plan
 	deadline time.Time
@@ -80,12 +81,6 @@ func (s *repeatSource) add(r metrics.Record) {
 	}
 	s.isOpening = r.Cycle < s.openingEnd
 	s.tally.AddOpening(r, !s.isOpening)
-}
-
-func (s *repeatSource) hasFailed() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.tally.HasFailed()
 }
 
 func (s *repeatSource) describe(facts *metrics.CampaignInfo) {

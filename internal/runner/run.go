@@ -295,9 +295,6 @@ func (r *run) add(record metrics.Record) {
 	r.finished++
 	r.source.add(record)
 	r.summarize(record)
-	if s, isRepeat := r.source.(*repeatSource); isRepeat && s.hasFailed() {
-		r.end(&event.StopReason{Code: event.EnoughEvidence, Message: fmt.Sprintf("cycle %d failed", record.Cycle)})
-	}
 }
 
 func (r *run) summarize(record metrics.Record) {

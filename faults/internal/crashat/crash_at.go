@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -138,20 +139,30 @@ func callsOf(name string) []string {
 	return []string{name}
 }
 
-// OtherSteps returns the parameters for each other call on the file, and on files that are named after it, such as a temporary copy.
-// A replay tries them if a fix has removed the call.
-func (c crashAt) OtherSteps() []map[string]string {
+// maxOccurrences is how many calls of one kind OtherSteps expects in one update of a file, such as two renames around a backup.
+const maxOccurrences = 3
+
+// OtherSteps returns, for each call, the parameters for its occurrences on the file and on those that are named after it, such as a
+// temporary copy. A replay tries them if a fix has removed the step that was hit. A Go function may have moved to another package.
+func (c crashAt) OtherSteps() [][]map[string]string {
+	if _, name, hasPackage := strings.Cut(path.Base(c.function), "."); hasPackage && strings.Contains(c.function, "/") {
+		return [][]map[string]string{{{"function": name}}}
+	}
 	if c.call == "" {
 		return nil
 	}
 	dir, name := path.Split(c.file)
 	stem, _, _ := strings.Cut(strings.TrimLeft(name, ".*"), ".")
 	files := dir + strings.ReplaceAll("*"+stem+"*", "**", "*")
-	var steps []map[string]string
+	var steps [][]map[string]string
 	for _, call := range callsOf(anyCall) {
-		if call != c.call || files != c.file || c.n > 1 {
-			steps = append(steps, map[string]string{"call": call, "file": files, "n": "1"})
+		var occurrences []map[string]string
+		for n := 1; n <= maxOccurrences; n++ {
+			if call != c.call || files != c.file || n != c.n {
+				occurrences = append(occurrences, map[string]string{"call": call, "file": files, "n": strconv.Itoa(n)})
+			}
 		}
+		steps = append(steps, occurrences)
 	}
 	return steps
 }

@@ -101,13 +101,16 @@ func (p *plan) findFunction(c crashAt, pids []int) error {
 // variablePart matches the sequence numbers in the name of a file, and the characters that have a meaning in patterns.
 var variablePart = regexp.MustCompile(`([0-9][0-9a-fA-F]*|[*?[\\])+`)
 
+// temporaryName matches the random letters that mkstemp and its relatives put after "tmp".
+var temporaryName = regexp.MustCompile(`(tmp[.-]?)\w{6,}`)
+
 // importDirs matches the import path of a Go function, which would fill a line of a timeline. The second group begins with its package.
 var importDirs = regexp.MustCompile(`^([\w.~-]+/)+?([\w.~-]+/v\d+\.|[\w%~-]+\.[^/]*$)`)
 
 // record describes a hit, and returns the parameters that repeat it.
 func (p *plan) record(hit tracer.Hit) (point string, drawn map[string]string) {
 	point = hit.Call + " of " + hit.File
-	drawn = map[string]string{"call": hit.Call, "file": variablePart.ReplaceAllString(hit.File, "*")}
+	drawn = map[string]string{"call": hit.Call, "file": variablePart.ReplaceAllString(temporaryName.ReplaceAllString(hit.File, "$1*"), "*")}
 	if i := slices.IndexFunc(p.functions, func(f symbols.Function) bool { return f.Address == hit.Function }); i >= 0 {
 		point, drawn = "function "+importDirs.ReplaceAllString(p.functions[i].Name, "$2"), map[string]string{"function": p.functions[i].Name}
 	}

@@ -105,16 +105,14 @@ func isKnown(r metrics.Record, s metrics.Symptom) bool {
 // newFailure derives a case from the stored evidence, without any trial.
 func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) {
 	kinds := p.Registry.Faults
-	failed := reproducer.Cycle{Record: r, Leaders: leadersOf(p.Dir, r), SeenMS: s.SeenMS}
-	planned, err := failed.Planned(kinds, p.Settings)
-	if err != nil {
-		return nil, err
-	}
-	f := &Failure{Plan: p, record: r, isNew: !isKnown(r, s), Original: minimize.Trial{Case: planned}}
+	failed := reproducer.Cycle{Record: r, Leaders: leadersOf(p.Dir, r), SeenMS: s.SeenMS, FileHits: map[string]int{}}
+	f := &Failure{Plan: p, record: r, isNew: !isKnown(r, s)}
+	var before []reproducer.Case
 	for other, err := range reports.Records(p.Dir) {
 		if err != nil {
 			break // the campaign may be writing the last line
 		}
+		reproducer.CountFileHits(failed.FileHits, other)
 		if other.FaultSpec == r.FaultSpec {
 			f.Original = f.Original.Plus(countStored(other, s.Signature))
 		}
@@ -126,8 +124,14 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 		if err != nil {
 			return nil, err
 		}
-		f.Original.Before = append(f.Original.Before, earlier.Observed(kinds, c))
+		before = append(before, earlier.Observed(kinds, c))
 	}
+	planned, err := failed.Planned(kinds, p.Settings)
+	if err != nil {
+		return nil, err
+	}
+	planned.Before = before
+	f.Original.Case = planned
 	f.File = reproducer.File{
 		Path:  reproducerPath(p.Dir, r, s),
 		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r),

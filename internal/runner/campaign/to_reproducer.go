@@ -49,9 +49,9 @@ func descriptionPath(p *Plan) string {
 
 var (
 	// Users do not declare all their secrets.
-	credentialName = regexp.MustCompile(`(?i)passw|secret|token|credential|(api|access|private)_?key`)
-	credentialURL  = regexp.MustCompile(`://[^/\s]*@`)
-	rootedPath     = regexp.MustCompile(`(?:^|[^\w.~-])(/[\w.-]+)`)
+	credentialName  = regexp.MustCompile(`(?i)passw|secret|token|credential|(api|access|private)_?key|(\b|_)(pwd?|pass|auth)(\b|_)`)
+	credentialValue = regexp.MustCompile(`(?i)(pass\w*|pwd|secret|token|key|auth\w*|bearer)["']?[ =:]+\S|:\S+@`)
+	rootedPath      = regexp.MustCompile(`(?:^|[^\w.~-]|\B-\w)(/[\w.-]+)`)
 )
 
 func describeSet(p *Plan, s *reproducer.System) {
@@ -63,7 +63,7 @@ func describeSet(p *Plan, s *reproducer.System) {
 		isOnePath := err == nil && hasHostPath(value) && !strings.ContainsAny(value, " ,:")
 		switch {
 		case comesFromSource(p.Service, name, value):
-		case credentialName.MatchString(name + value), credentialURL.MatchString(value):
+		case credentialName.MatchString(name), credentialValue.MatchString(value):
 			s.Withheld = append(s.Withheld, name)
 		case isOnePath:
 			s.SetPaths[name] = relative

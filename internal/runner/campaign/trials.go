@@ -118,7 +118,7 @@ func (r *trialRunner) run(ctx context.Context, plan *Plan, c reproducer.Case, l 
 		if ev.Type == event.CycleFinished {
 			r.count(&t, &e, *ev.Record)
 		}
-		if l.Failures > 0 && (t.Failed >= l.Failures || t.Failed+l.Cycles-t.Cycles < l.Failures) {
+		if l.IsDecided(t) {
 			end()
 		}
 		r.Handle(ev)

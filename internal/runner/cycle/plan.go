@@ -129,6 +129,18 @@ func (p *plan) duration(f *scheduledFault) time.Duration {
 
 func (p *plan) windowID(f *scheduledFault) string { return WindowID(p.number, f.position) }
 
+// settlingsBefore counts the rounds before that of a fault after which the nodes had to agree.
+func (p *plan) settlingsBefore(f *scheduledFault) (settlings int) {
+	faults := 0
+	for i, round := range p.schedule.Rounds {
+		faults += len(round.Faults)
+		if faults <= f.position && !p.isRushed(i) {
+			settlings++
+		}
+	}
+	return settlings
+}
+
 // isRushed reports whether the next round follows a round at once, without a wait for recovery.
 func (p *plan) isRushed(round int) bool {
 	rounds := p.schedule.Rounds

@@ -33,6 +33,7 @@ func (r *windowRecorder) of(active fault.Injection, f *scheduledFault) history.F
 	w := active.Window()
 	w.ID = r.plan.windowID(f)
 	w.Planned = r.plan.duration(f)
+	w.Settlings = r.plan.settlingsBefore(f)
 	return w
 }
 

@@ -42,9 +42,17 @@ func (t Task) objection(r metrics.Record) string {
 		}
 		return "the verdict was " + string(r.Verdict)
 	}
-	wasJudged := slices.ContainsFunc(r.Findings, func(f metrics.Finding) bool { return f.Checker == t.Checker })
-	if t.Checker != "" && !wasJudged {
+	if t.Checker == "" {
+		return ""
+	}
+	i := slices.IndexFunc(r.Findings, func(f metrics.Finding) bool { return f.Checker == t.Checker })
+	if i < 0 {
 		return fmt.Sprintf("the checker %s, which saw the failure, did not run", t.Checker)
+	}
+	f := r.Findings[i]
+	isUnpromised := f.Guarantee != "" && r.Guarantees[f.Guarantee] == ""
+	if !f.Gating && (f.Verdict == metrics.Fail || isUnpromised) {
+		return fmt.Sprintf("the checker %s, which saw the failure, no longer decides the verdict: the system promises less", t.Checker)
 	}
 	return ""
 }

@@ -12,12 +12,15 @@ const (
 	minPatience = 5
 	// substitutePatience is that number for a substitute. Most programs have only some of the steps.
 	substitutePatience = 2
+	// minSubstitutePasses gives each schedule of a group its chance.
+	minSubstitutePasses = 4
 )
 
-// variant counts the tries of the schedule, or of a substitute.
+// variant counts the tries of the schedule, or of a group of substitutes.
 type variant struct {
-	schedule string
-	patience int
+	schedules []string // that take turns
+	patience  int
+	needed    int // passes
 
 	started, passed, ignored int
 }
@@ -39,9 +42,12 @@ type Tally struct {
 func NewTally(task Task) *Tally {
 	// A rare failure may be rare because its fault seldom has an effect.
 	cyclesPerFailure := max(1, task.Rate.Cycles/max(1, task.Rate.Failed))
-	t := &Tally{task: task, variants: []*variant{{schedule: task.Schedule, patience: minPatience * cyclesPerFailure}}}
-	for _, text := range task.Substitutes {
-		t.variants = append(t.variants, &variant{schedule: text, patience: substitutePatience})
+	own := &variant{schedules: []string{task.Schedule}, patience: minPatience * cyclesPerFailure, needed: task.Needed()}
+	t := &Tally{task: task, variants: []*variant{own}}
+	for _, group := range task.Substitutes {
+		t.variants = append(t.variants, &variant{
+			schedules: group, patience: substitutePatience, needed: max(own.needed, minSubstitutePasses*len(group)),
+		})
 	}
 	return t
 }
@@ -54,8 +60,8 @@ func (t *Tally) Tries() (tries int) {
 	return max(tries, t.same+t.others)
 }
 
-// HasFailed reports whether a failure has decided the task.
-func (t *Tally) HasFailed() bool { return t.same+t.others > 0 && !t.task.IsMeasurement }
+// hasFailed reports whether a failure has decided the task.
+func (t *Tally) hasFailed() bool { return t.same+t.others > 0 && !t.task.IsMeasurement }
 
 // live returns the variants that must pass.
 func (t *Tally) live() []*variant {
@@ -70,20 +76,20 @@ func (t *Tally) live() []*variant {
 
 // open returns the variants that need more passes.
 func (t *Tally) open() []*variant {
-	needed := t.task.Needed()
-	return slices.DeleteFunc(slices.Clone(t.live()), func(v *variant) bool { return v.passed >= needed })
+	return slices.DeleteFunc(slices.Clone(t.live()), func(v *variant) bool { return v.passed >= v.needed })
 }
 
 // Next begins a try, and returns the schedules of its cluster. It returns none if no further try is needed or allowed.
 func (t *Tally) Next() []string {
 	open := t.open()
 	isAtLimit := t.task.MaxTries > 0 && t.Tries() >= t.task.MaxTries
-	if len(open) == 0 || isAtLimit || t.HasFailed() || t.task.Skipped != nil {
+	if len(open) == 0 || isAtLimit || t.hasFailed() || t.task.Skipped != nil {
 		return nil
 	}
 	v := slices.MinFunc(open, func(a, b *variant) int { return a.started - b.started })
+	schedule := v.schedules[v.started%len(v.schedules)]
 	v.started++
-	return append(slices.Clone(t.task.Before), v.schedule)
+	return append(slices.Clone(t.task.Before), schedule)
 }
 
 // Has reports whether a cycle has one of the schedules of the task.
@@ -93,7 +99,7 @@ func (t *Tally) Has(r metrics.Record) bool {
 
 func (t *Tally) variantOf(r metrics.Record) *variant {
 	for _, v := range t.variants {
-		if v.schedule == r.FaultSpec {
+		if slices.Contains(v.schedules, r.FaultSpec) {
 			return v
 		}
 	}
@@ -148,12 +154,14 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 // Result says what the cycles so far prove. After an early end they prove no fix, because a cycle that was cut short may have been
 // about to fail.
 func (t *Tally) Result(hasEndedEarly bool) metrics.Repetition {
-	r := metrics.Repetition{Reproducer: t.task.Name, Signature: t.task.Signature, Failed: t.same, Needed: t.task.Needed()}
+	r := metrics.Repetition{Reproducer: t.task.Name, Signature: t.task.Signature, Failed: t.same}
 	for _, v := range t.variants {
 		r.Passed += v.passed
 		r.Ignored += v.ignored
 	}
-	r.Needed *= max(1, len(t.live()))
+	for _, v := range t.live() {
+		r.Needed += v.needed
+	}
 	r.Outcome, r.Reason = t.judge(r, hasEndedEarly)
 	return r
 }
@@ -179,7 +187,7 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 	case len(t.open()) > 0 || hasEndedEarly:
 		return metrics.Unproven, fmt.Sprintf("%d cycles passed, which may be luck: %s, so a fix needs %d", r.Passed, earlier, r.Needed)
 	case t.variants[0].isGivenUp():
-		return metrics.Fixed, fmt.Sprintf("fixed: the step that was hit is gone, and %d cycles passed at the other steps on its file; %s", r.Passed, earlier)
+		return metrics.Fixed, fmt.Sprintf("fixed: the step that was hit is gone, and %d cycles passed at the other steps that replace it; %s", r.Passed, earlier)
 	}
 	return metrics.Fixed, fmt.Sprintf("fixed: %d cycles passed; %s, so the chance of luck is below 1 %%", r.Passed, earlier)
 }

@@ -2,6 +2,7 @@ package repeat_test
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"chaosctl/internal/runner/repeat"
@@ -71,8 +72,8 @@ func TestAnUnfixedBugRarelyPasses(t *testing.T) {
 
 func TestOutcomes(t *testing.T) {
 	correct := func(*metrics.Record) {}
-	onlyRenames := func(r *metrics.Record) { r.FaultWindows[0].Effective = r.FaultSpec == "rename" }
-	withSteps := func(t *repeat.Task) { t.Substitutes = []string{"sync", "rename"} }
+	onlyRenames := func(r *metrics.Record) { r.FaultWindows[0].Effective = strings.HasSuffix(r.FaultSpec, "rename") }
+	withSteps := func(t *repeat.Task) { t.Substitutes = [][]string{{"sync"}, {"rename", "second rename"}} }
 	for name, test := range map[string]struct {
 		change  func(*repeat.Task)
 		service func(*metrics.Record)
@@ -89,12 +90,15 @@ func TestOutcomes(t *testing.T) {
 		"inconclusive":                {nil, func(r *metrics.Record) { r.Verdict = metrics.Inconclusive }, metrics.Unproven, 0},
 		"the checker is gone":         {nil, func(r *metrics.Record) { r.Findings = nil }, metrics.Unproven, 0},
 		"another step passes":         {withSteps, onlyRenames, metrics.Fixed, 10},
+		"the promise is gone": {nil, func(r *metrics.Record) {
+			r.Findings[0] = metrics.Finding{Checker: metrics.AckedLostCheck, Verdict: metrics.Fail}
+		}, metrics.Unproven, 0},
 		"the bug has moved": {withSteps, func(r *metrics.Record) {
 			onlyRenames(r)
-			if r.FaultSpec == "rename" {
+			if r.FaultSpec == "second rename" {
 				fail(r, loss)
 			}
-		}, metrics.SameFailure, 0},
+		}, metrics.SameFailure, 1},
 	} {
 		task := task(10, 10)
 		if test.change != nil {

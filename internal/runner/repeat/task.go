@@ -17,8 +17,8 @@ type Task struct {
 
 	Before   []string `json:"before,omitempty"` // the cycles that bring a cluster into the needed state
 	Schedule string   `json:"schedule"`
-	// Substitutes aim at other steps of the program. They run if the schedule has no effect.
-	Substitutes []string `json:"substitutes,omitempty"`
+	// Substitutes aim at other steps of the program. They run if the schedule has no effect. Those of one group take turns.
+	Substitutes [][]string `json:"substitutes,omitempty"`
 
 	Rate      Rate `json:"rate"`
 	MinPasses int  `json:"min_passes,omitempty"` // even if the rate needs fewer

@@ -3,6 +3,7 @@
 package reproducer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/each"
 )
 
 // Case is a schedule with the settings that decide the size of its cycles. Cases share their slices, so change a Clone.
@@ -133,30 +135,30 @@ func unless[T comparable](value, byDefault T) (zero T) {
 
 // Task returns a task with the schedules of the case, for a campaign with some faults and settings.
 func (c Case) Task(kinds []fault.Kind, campaign cycle.Settings) (repeat.Task, error) {
-	texts := c.Texts(campaign)
-	own := len(c.Before)
-	for _, other := range c.substitutes() {
-		texts = append(texts, other.Texts(campaign)[own])
-	}
-	for i, text := range texts {
+	var firstErr error
+	complete := func(text string) string {
 		parsed, err := schedule.Parse(kinds, text)
-		if err != nil {
-			return repeat.Task{}, err
-		}
-		texts[i] = parsed.String()
+		firstErr = cmp.Or(firstErr, err)
+		return parsed.String()
 	}
-	return repeat.Task{Before: texts[:own:own], Schedule: texts[own], Substitutes: texts[own+1:]}, nil
+	last := len(c.Before)
+	ownText := func(one Case) string { return complete(one.Texts(campaign)[last]) }
+	task := repeat.Task{Before: each.Map(c.Texts(campaign)[:last], complete), Schedule: ownText(c)}
+	for _, group := range c.substitutes() {
+		task.Substitutes = append(task.Substitutes, each.Map(group, ownText))
+	}
+	return task, firstErr
 }
 
 // stepper is an injector that aims at one step of a program, which a fix may remove.
 type stepper interface {
-	// OtherSteps returns the parameters that aim at each other step on the same file.
-	OtherSteps() []map[string]string
+	// OtherSteps returns the parameters that aim at the other steps on the same file, grouped by their kind.
+	OtherSteps() [][]map[string]string
 }
 
 // substitutes returns the cases in which one fault, with its repetitions, aims at another step.
-func (c Case) substitutes() []Case {
-	var cases []Case
+func (c Case) substitutes() [][]Case {
+	var groups [][]Case
 	seen := map[string]bool{}
 	for _, aimed := range c.Faults() {
 		s, hasSteps := aimed.Injector.(stepper)
@@ -164,16 +166,19 @@ func (c Case) substitutes() []Case {
 			continue
 		}
 		seen[aimed.Brief()] = true
-		for _, params := range s.OtherSteps() {
-			cases = append(cases, c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+		aimAt := func(step map[string]string) Case {
+			return c.Replacing(func(_ int, f fault.Fault) fault.Fault {
 				if f.Brief() == aimed.Brief() {
-					return f.WithDrawn(params)
+					return f.WithDrawn(step)
 				}
 				return f
-			}))
+			})
+		}
+		for _, steps := range s.OtherSteps() {
+			groups = append(groups, each.Map(steps, aimAt))
 		}
 	}
-	return cases
+	return groups
 }
 
 // WithParams returns a fault with other values of some parameters. It returns the fault itself if that refuses them.

@@ -18,9 +18,10 @@ import (
 
 // Cycle is the evidence of a stored cycle.
 type Cycle struct {
-	Record  metrics.Record
-	Leaders []history.LeaderReport // none if the system has no leader, or if the history is gone
-	SeenMS  float64                // as in metrics.Symptom
+	Record   metrics.Record
+	Leaders  []history.LeaderReport // none if the system has no leader, or if the history is gone
+	SeenMS   float64                // as in metrics.Symptom
+	FileHits map[string]int         // how often the faults of the campaign have hit each file; see CountFileHits
 }
 
 // Planned returns the case of the whole schedule, with the choices that the seed does not determine.
@@ -32,8 +33,29 @@ func (y Cycle) Planned(kinds []fault.Kind, campaign cycle.Settings) (Case, error
 	return NewCase(s, campaign).Replacing(func(position int, f fault.Fault) fault.Fault {
 		w := y.window(position)
 		f.Duration = max(f.Duration, w.Planned) // a later attempt holds it longer
-		return WithParams(kinds, f, w.Drawn)
+		return WithParams(kinds, f, y.repeatable(f, w.Drawn))
 	}), nil
+}
+
+// fileParam is the parameter in which a fault records the file that it has hit.
+const fileParam = "file"
+
+// CountFileHits adds the files of a cycle to Cycle.FileHits.
+func CountFileHits(hits map[string]int, r metrics.Record) {
+	for _, w := range r.FaultWindows {
+		hits[w.Drawn[fileParam]]++
+	}
+}
+
+// repeatable leaves out a file that was hit only once, because its name may be random. A fault that was aimed at no step keeps it,
+// because it would hardly find that step again.
+func (y Cycle) repeatable(f fault.Fault, drawn map[string]string) map[string]string {
+	s, hasSteps := f.Injector.(stepper)
+	if wasAimed := hasSteps && s.OtherSteps() != nil; wasAimed && y.FileHits[drawn[fileParam]] < 2 {
+		drawn = maps.Clone(drawn)
+		delete(drawn, fileParam)
+	}
+	return drawn
 }
 
 // Observed turns the planned case into what happened. It has the faults that can have caused the failure, in the order in which they

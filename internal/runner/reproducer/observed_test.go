@@ -1,6 +1,7 @@
 package reproducer_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,6 +35,7 @@ func TestObserved(t *testing.T) {
 		{"kill", []history.FaultWindow{hit(1, 1)}, "kill(node=peer)"},
 		{"pause then kill", []history.FaultWindow{hit(1, 1), hit(1, 2)}, "pause(node=1) then kill(node=1)"},
 		{"crash_at", []history.FaultWindow{drawn}, "crash_at(node=primary,call=rename,file=state)"},
+		{"crash_at(call=any,file=s*)", []history.FaultWindow{drawn}, `crash_at(node=primary,call=rename,file="s*")`},
 		{"after 1s kill and after 2s pause", []history.FaultWindow{hit(0, 5), hit(1, 2)}, "after 2s pause(node=1) and after 5s kill(node=0)"},
 		{"after 12s kill", []history.FaultWindow{hit(0, 12)}, "none with(load=12s)"},
 	} {
@@ -57,7 +59,7 @@ func TestTaskHasTheSizeAndTheOtherSteps(t *testing.T) {
 		t.Fatal(err)
 	}
 	task, err := reproducer.NewCase(s, settings()).Task(faults.Builtin(), settings())
-	if err != nil || task.Schedule != s.String() || !strings.Contains(strings.Join(task.Substitutes, " "), `call=rename,file="db/*state*"`) {
+	if err != nil || task.Schedule != s.String() || !strings.Contains(strings.Join(slices.Concat(task.Substitutes...), " "), `call=rename,file="db/*state*"`) {
 		t.Errorf("got %+v, %v", task, err)
 	}
 }

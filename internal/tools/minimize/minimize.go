@@ -33,7 +33,17 @@ const (
 type Limits struct {
 	Cycles   int
 	Failures int     // the trial ends once so many cycles have failed, or cannot any more; 0 runs all cycles
+	Passes   int     // the trial ends once so many cycles have not failed; 0 for no limit
 	Until    float64 // the share of the whole time at which it returns ErrEnded
+}
+
+// IsDecided reports whether a trial needs no further cycle.
+func (l Limits) IsDecided(t Trial) bool {
+	passes := t.Cycles - t.Failed
+	if l.Passes > 0 && passes >= l.Passes {
+		return true
+	}
+	return l.Failures > 0 && (t.Failed >= l.Failures || l.Cycles-passes < l.Failures)
 }
 
 // Options connect a search to its caller.

@@ -43,7 +43,7 @@ func simulate(t *testing.T, seed uint64, trials int, probability func(Case) floa
 		if c.Clients == 2 && c.Writes == 200 {
 			trial.Missed = 1
 		}
-		for ; trial.Cycles < l.Cycles && (l.Failures == 0 || trial.Failed < l.Failures); trial.Cycles++ {
+		for ; trial.Cycles < l.Cycles && !l.IsDecided(trial); trial.Cycles++ {
 			if random.Float64() < probability(c) {
 				trial.Failed++
 			}

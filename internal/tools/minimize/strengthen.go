@@ -1,6 +1,7 @@
 package minimize
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,12 +25,9 @@ const (
 
 // strengthen returns a measured case that fails as reliably as the time allows.
 func (s *search) strengthen() (Trial, error) {
-	if s.best().rate() >= reliableRate || s.reliableSteps > 0 {
-		if err := s.measure(); err != nil || s.best().rate() >= reliableRate {
-			return s.best(), err
-		}
+	if isReliable, err := s.measureIfReliable(); err != nil || isReliable {
+		return s.best(), err
 	}
-	s.reliableSteps = 0
 	if err := s.stage(s.tune()); err != nil {
 		return s.best(), err
 	}
@@ -45,28 +43,51 @@ func (s *search) strengthen() (Trial, error) {
 			return best, err
 		}
 	}
-	err := s.measure()
+	err := s.measureRare()
 	return s.best(), err
 }
 
-// measure runs the best case anew, because the search has chosen it for its failures. If it no longer fails, is too small, or has
-// become unreliable by shrinking, the step before takes its place. Without time for that, the counts of the search remain in its rate.
-func (s *search) measure() error {
+// measureIfReliable measures a case that seems reliable, but only until it turns out not to be. If smaller numbers have made it
+// unreliable or too small, the step before takes its place.
+func (s *search) measureIfReliable() (bool, error) {
 	for {
-		best := &s.steps[len(s.steps)-1]
-		t, err := s.Try(best.Case, Limits{Cycles: max(s.Cycles, min(best.CyclesToFail(1), maxTries)), Until: end})
-		t.mustHit = best.mustHit
-		isWeakened := s.reliableSteps > 0 && len(s.steps) > s.reliableSteps && t.rate() < reliableRate
-		if err == nil && t.Failed > 0 && !t.isTooSmall() && !isWeakened {
-			*best = t
-			return nil
+		if s.best().rate() >= reliableRate {
+			tolerated := s.Cycles - int(math.Ceil(reliableRate*float64(s.Cycles)))
+			isMeasured, err := s.measure(Limits{Cycles: s.Cycles, Passes: tolerated + 1, Until: end})
+			if err != nil || isMeasured {
+				return isMeasured, err
+			}
 		}
-		*best = best.Plus(t)
-		if err != nil || len(s.steps) == 1 {
+		if s.reliableSteps == 0 || len(s.steps) == s.reliableSteps {
+			return false, nil
+		}
+		s.steps = s.steps[:len(s.steps)-1]
+	}
+}
+
+// measureRare measures the best case. If it no longer fails or is too small, the step before takes its place.
+func (s *search) measureRare() error {
+	for {
+		isMeasured, err := s.measure(Limits{Cycles: max(s.Cycles, min(s.best().CyclesToFail(1), maxTries)), Until: end})
+		if err != nil || isMeasured || len(s.steps) == 1 {
 			return err
 		}
 		s.steps = s.steps[:len(s.steps)-1]
 	}
+}
+
+// measure runs the best case anew, because the search has chosen it for its failures. Unless the trial is complete and has the
+// failure, the counts of the search remain a part of the rate.
+func (s *search) measure(l Limits) (bool, error) {
+	best := &s.steps[len(s.steps)-1]
+	t, err := s.Try(best.Case, l)
+	t.mustHit = best.mustHit
+	if err != nil || t.Failed == 0 || t.isTooSmall() || l.IsDecided(t) {
+		*best = best.Plus(t)
+		return false, err
+	}
+	*best = t
+	return true, nil
 }
 
 // tune keeps each change after which the case fails clearly more often.
