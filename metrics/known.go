@@ -33,7 +33,7 @@ func (k KnownFailure) namesLastRound(r Record, s Symptom) bool {
 			named = max(named, w.Settlings)
 		}
 	}
-	return named == last || len(k.Faults) == 0 || s.SeenMS == 0
+	return named == last || len(k.Faults) == 0
 }
 
 func (k KnownFailure) equals(other KnownFailure) bool {
