@@ -26,9 +26,10 @@ type Failure struct {
 	Best     minimize.Trial // as in the file
 	Original minimize.Trial // the whole schedule that has failed
 
-	record metrics.Record // empty if the failure comes from a file
-	isNew  bool           // no known failure of its campaign covers it
-	check  string         // a checker that must fail in each trial, too
+	injected minimize.Trial // the original without the faults that never began, in case that Best has lost the failure
+	record   metrics.Record // empty if the failure comes from a file
+	isNew    bool           // no known failure of its campaign covers it
+	check    string         // a checker that must fail in each trial, too
 }
 
 // Selection chooses a failure of a campaign. Its zero value chooses the clearest one of the first cycle that failed anew.
@@ -132,6 +133,8 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 	}
 	planned.Before = before
 	f.Original.Case = planned
+	f.injected = f.Original
+	f.injected.Case = failed.Injected(planned)
 	f.File = reproducer.File{
 		Path:  reproducerPath(p.Dir, r, s),
 		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r),

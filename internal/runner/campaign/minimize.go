@@ -57,8 +57,8 @@ func (f *Failure) Minimize(ctx context.Context, o MinimizeOptions) (m Minimized,
 	r := newTrialRunner(f, o, filepath.Join(f.Plan.Dir, minimizedFolder, time.Now().UTC().Format(folderTime)))
 	defer func() { err = errors.Join(err, r.removeExcept(m.Folder)) }()
 	starts := []minimize.Trial{f.Best}
-	if f.Original.Key() != f.Best.Key() {
-		starts = append(starts, f.Original)
+	if f.injected.Cycles > 0 && f.injected.Key() != f.Best.Key() {
+		starts = append(starts, f.injected)
 	}
 	result, err := minimize.Run(starts, minimize.Options{Kinds: f.Plan.Registry.Faults, Cycles: o.Cycles, Try: r.tryWithin(ctx)})
 	m = Minimized{

@@ -55,6 +55,9 @@ type Options struct {
 
 	Stop <-chan struct{} // closed to end the campaign in good order
 	Heal *child.HealSignal
+
+	// SkipsTrials makes a search spend no time on its reproducers.
+	SkipsTrials bool
 }
 
 // Preflight returns every reason why this host cannot run the plan. If there is none, it finds out the version of the system.
@@ -165,7 +168,9 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 	options := runner.Options{
 		Launcher: runner.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, Heal: o.Heal},
 		Stop:     o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir),
-		Reduce: newReducer(p, handle),
+	}
+	if !o.SkipsTrials {
+		options.Reduce = newReducer(p, handle)
 	}
 	if isResumed {
 		options.Finished = p.finished(o.Resumed)

@@ -58,6 +58,13 @@ func (y Cycle) repeatable(f fault.Fault, drawn map[string]string) map[string]str
 	return drawn
 }
 
+// Injected returns the planned case without the faults that never began. A try would wait long for their events.
+func (y Cycle) Injected(planned Case) Case {
+	c := planned.Keeping(func(position int) bool { return y.window(position).InjectStarted != history.Never })
+	keepLoad(&c, planned)
+	return c
+}
+
 // Observed turns the planned case into what happened. It has the faults that can have caused the failure, in the order in which they
 // began, and aimed at the nodes that they hit.
 func (y Cycle) Observed(kinds []fault.Kind, planned Case) Case {

@@ -164,7 +164,7 @@ func endsSelftest(s *event.StopReason) bool {
 func (t Test) runCampaign(
 	ctx context.Context, plan *campaign.Plan, o Options, stop <-chan struct{}, handle func(metrics.Record),
 ) (records []metrics.Record, result runner.Result, err error) {
-	result, err = plan.Run(ctx, campaign.Options{Stop: stop, Handle: func(e event.Event) error {
+	result, err = plan.Run(ctx, campaign.Options{SkipsTrials: true, Stop: stop, Handle: func(e event.Event) error {
 		if e.Type == event.CycleFinished {
 			records = append(records, *e.Record)
 			handle(*e.Record)
