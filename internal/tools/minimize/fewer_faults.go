@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/reproducer"
 )
 
@@ -17,7 +18,7 @@ const (
 // fewerFaults returns cases with a part of the faults or of the earlier cycles, the most promising first.
 func fewerFaults(c reproducer.Case) []reproducer.Case {
 	faults := c.Faults()
-	cases := fewerCyclesBefore(c)
+	cases := append(fewerCyclesBefore(c), inPieces(c)...)
 	add := func(fewer reproducer.Case) {
 		if n := len(fewer.Faults()); n > 0 && n < len(faults) {
 			cases = append(cases, fewer)
@@ -41,6 +42,24 @@ func fewerFaults(c reproducer.Case) []reproducer.Case {
 		cases = append(cases, c.Keeping(func(position int) bool { return position != i }))
 	}
 	return cases
+}
+
+// inPieces cuts a long fault into several short ones, which take less time and have more of the changes at which most bugs strike. It
+// returns no case unless a short schedule has such a fault.
+func inPieces(c reproducer.Case) []reproducer.Case {
+	const (
+		longFault = 20 * time.Second
+		piece     = 4 * time.Second // longer than most elections
+		pieces    = 4
+	)
+	if c.Schedule().LongestFault() < longFault || len(c.Faults())*pieces > maxRepeated {
+		return nil
+	}
+	short := c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+		f.Duration = min(f.Duration, piece)
+		return f
+	})
+	return []reproducer.Case{repeated(short, pieces)}
 }
 
 func fewerCyclesBefore(c reproducer.Case) []reproducer.Case {

@@ -112,6 +112,9 @@ func (s *search) reproduce(starts []Trial) error {
 			}
 		}
 	}
+	for _, c := range inPieces(cases[0].Case) {
+		cases = slices.Insert(cases, 1, Trial{Case: c})
+	}
 	spent := 0
 	for effort := 2 * briefTries; spent < min(max(limit, 2*minTries), maxTries); effort *= 2 {
 		spent += effort

@@ -168,6 +168,20 @@ func TestRareFailureBecomesLikely(t *testing.T) {
 	}
 }
 
+func TestRareFailureLosesItsLongFault(t *testing.T) {
+	perFault := func(c Case) float64 { return 1 - math.Pow(0.8, float64(len(c.Faults()))) }
+	short := 0
+	for seed := range uint64(20) {
+		got, err := Run([]Trial{{Case: parse(t, "pause(for=46s)")}}, simulate(t, seed, 1000, perFault))
+		if err == nil && got.Smallest != nil && got.Smallest.Schedule().LongestFault() < 20*time.Second {
+			short++
+		}
+	}
+	if short < 15 {
+		t.Errorf("only %d of 20 results are short", short)
+	}
+}
+
 func TestShrinkingKeepsACaseReliable(t *testing.T) {
 	for seed := range uint64(20) {
 		got, err := Run([]Trial{{Case: parse(t, "kill")}}, simulate(t, seed, 1000, func(c Case) float64 {
