@@ -152,12 +152,13 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 	}
 }
 
-// advance gives a runner the generated schedule of a cycle.
+// advance gives a runner the generated schedule of a cycle. It needs the later ones even if it has a cluster, because a cycle that the
+// host has starved runs again on a new one.
 func (s Shard) advance(r *cycle.Runner, number int) {
 	next := s.plan.runner(s.scheduleOf(number))
 	r.Schedule, r.Settings, r.Workload, r.Later = next.Schedule, next.Settings, next.Workload, nil
 	r.Patient = s.IsTry && number == s.Last
-	for later := number + 1; !r.HasCluster() && later <= min(s.Last, number+r.Reuse-1); later++ {
+	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {
 		r.Later = append(r.Later, s.scheduleOf(later))
 	}
 }

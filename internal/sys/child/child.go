@@ -171,7 +171,7 @@ func childEnv() []string {
 		"PATH=" + SearchPath(os.Getenv("PATH")),
 		"HOME=/nonexistent",
 		"LC_ALL=C",
-		"GOTRACEBACK=all",
+		"GOTRACEBACK=single", // the stacks of other goroutines would push a panic out of the last lines
 		userenv.ImageCacheVariable + "=" + userenv.ImageCache(),
 	}
 }

@@ -1,0 +1,52 @@
+package runner
+
+import (
+	"testing"
+	"time"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/search"
+	"chaosctl/internal/sys/each"
+	"chaosctl/runner/event"
+	"chaosctl/runner/workload"
+	"chaosctl/test/fakelab"
+)
+
+// A starved cycle starts a new cluster, which must be prepared for the faults of the cycles after it.
+func TestEachCycleKnowsTheLaterSchedules(t *testing.T) {
+	store := &fakelab.Store{Lab: fakelab.New()}
+	p, err := NewPlan(
+		Registry{
+			Faults: faults.Builtin(), Systems: []system.Kind{store.Kind()}, Labs: []lab.Kind{store.Lab.Kind()},
+			Workloads: each.Map(workload.All(), workload.Workload.Kind),
+		},
+		Campaign{
+			ID: "x", Dir: t.TempDir(), Faults: []string{"kill"}, First: 1, Cycles: 3, For: time.Hour, Parallel: 1, Reuse: 3, Search: &search.Settings{},
+			Settings: cycle.Settings{
+				Nodes: 3, Quorum: 2, Writes: 10, Concurrency: 1, Workload: "inserts", Threshold: 1, QuorumTimeout: time.Second, SettleTimeout: time.Minute,
+			},
+		})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := p.shard(0, 0, 1).withGenerated([]string{"none", "none", "none"})
+	r := p.FirstRunner()
+	if r.Lab, err = p.Place.Open(t.Context(), p.Nodes); err != nil {
+		t.Fatal(err)
+	}
+	r.WorkDir = s.workDir()
+	r.LogDir = s.logDir
+	isChecked := false
+	r.Emit = func(e event.Event) {
+		if e.Type == event.CycleFinished && e.Cycle == 2 {
+			isChecked = len(e.Record.PrecededBy) == 1 && len(r.Later) == 1
+		}
+	}
+	s.run(t.Context(), r)
+	if err := r.Lab.Close(); err != nil || !isChecked {
+		t.Errorf("the second cycle of a cluster does not know the third: %v", err)
+	}
+}
