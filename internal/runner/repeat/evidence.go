@@ -19,11 +19,22 @@ func Find(r metrics.Record, signature metrics.Signature) (metrics.Symptom, bool)
 	return metrics.Symptom{}, false
 }
 
+// HadEffect also accepts an action that began, and could not finish because a fault hit its node meanwhile. That may be the very bug.
+func HadEffect(r metrics.Record, w history.FaultWindow) bool {
+	if w.Effective || !w.Action || w.InjectStarted == history.Never || len(w.Nodes) == 0 {
+		return w.Effective
+	}
+	return slices.ContainsFunc(r.FaultWindows, func(other history.FaultWindow) bool {
+		isMeanwhile := w.InjectStarted <= other.InjectStarted && other.InjectStarted <= w.Healed
+		return other.Effective && isMeanwhile && slices.Contains(other.Nodes, w.Nodes[0])
+	})
+}
+
 // MissingEffect names a fault of a cycle that had no effect, or returns "". Of a repeated fault, one injection suffices.
 func MissingEffect(r metrics.Record) string {
 	for _, w := range r.FaultWindows {
 		hadEffect := slices.ContainsFunc(r.FaultWindows, func(other history.FaultWindow) bool {
-			return other.Fault == w.Fault && other.Effective
+			return other.Fault == w.Fault && HadEffect(r, other)
 		})
 		if !hadEffect {
 			return fmt.Sprintf("%s had no effect: %s", w.Fault, cmp.Or(w.Reason, "none was observed"))

@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
@@ -107,7 +108,7 @@ func (y Cycle) window(position int) history.FaultWindow {
 // isPossibleCause keeps a fault that has ended a node, even if the failure has kept it from proving its effect.
 func (y Cycle) isPossibleCause(w history.FaultWindow) bool {
 	isTooLate := y.SeenMS > 0 && metrics.Milliseconds(w.InjectStarted) > y.SeenMS
-	hasActed := w.Effective || w.Killed || w.Restarted
+	hasActed := repeat.HadEffect(y.Record, w) || w.Killed || w.Restarted
 	return w.InjectStarted != history.Never && hasActed && !isTooLate
 }
 

@@ -26,6 +26,7 @@ func hit(node int, seconds time.Duration) history.FaultWindow {
 func TestObserved(t *testing.T) {
 	drawn := hit(2, 1)
 	drawn.Drawn = map[string]string{"call": "rename", "file": "state"}
+	heldAction := history.FaultWindow{Action: true, Nodes: []int{1}, InjectStarted: time.Second, Healed: 3 * time.Second}
 	for _, test := range []struct {
 		planned string
 		windows []history.FaultWindow
@@ -34,6 +35,7 @@ func TestObserved(t *testing.T) {
 		{"latency then kill(node=2) then pause", []history.FaultWindow{{}, hit(2, 2), hit(0, 11)}, "kill(node=primary)"},
 		{"kill", []history.FaultWindow{hit(1, 1)}, "kill(node=peer)"},
 		{"pause then kill", []history.FaultWindow{hit(1, 1), hit(1, 2)}, "pause(node=1) then kill(node=1)"},
+		{"latency and kill", []history.FaultWindow{heldAction, hit(1, 2)}, "latency(nodes=1) and kill(node=1)"},
 		{"crash_at", []history.FaultWindow{drawn}, "crash_at(node=primary,call=rename,file=state)"},
 		{"crash_at(call=any,file=s*)", []history.FaultWindow{drawn}, `crash_at(node=primary,call=rename,file="s*")`},
 		{"after 1s kill and after 2s pause", []history.FaultWindow{hit(0, 5), hit(1, 2)}, "after 2s pause(node=1) and after 5s kill(node=0)"},
