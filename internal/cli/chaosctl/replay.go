@@ -28,8 +28,9 @@ EXAMPLES
    chaosctl replay runs/nightly --fault 'partition(for=2s)' --cycle 12
 
 EXIT STATUS
-   0 fixed, or the cycle passed again   1 a cycle failed   2 usage error   3 no failure, but no proof of a fix
-   4 refused, nothing was started   5 a fault may still be active   130, 143 interrupted`
+   0 fixed, or the cycle passed again   1 a cycle failed   2 usage error
+   3 no failure, but no proof of a fix   4 refused, nothing was started
+   5 a fault may still be active   130, 143 interrupted`
 
 func replayCommand(env Env) *cli.Command {
 	return &cli.Command{
