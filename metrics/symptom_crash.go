@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/message"
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )

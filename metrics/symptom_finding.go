@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/metrics/message"
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 )
 

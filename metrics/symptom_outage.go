@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/metrics/message"
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/internal/model"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"chaosctl/internal/metrics/message"
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/internal/model"
 )
 

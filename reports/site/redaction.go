@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/input/secret"
-	"chaosctl/internal/metrics/message"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )

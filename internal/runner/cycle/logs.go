@@ -11,7 +11,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/metrics/message"
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/runner/cycle/nodelog"
 	"chaosctl/metrics/history"
 )

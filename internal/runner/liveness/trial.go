@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/metrics/message"
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"chaosctl/internal/metrics/message"
+	"chaosctl/internal/input/message"
 )
 
 func TestNormalizeRemovesWhatVaries(t *testing.T) {
