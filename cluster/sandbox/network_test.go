@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -86,8 +87,8 @@ func TestOwns(t *testing.T) {
 		}
 		defer tool.Wait()
 		defer tool.Process.Kill()
-		server := nodeCommand()
-		server.SysProcAttr.Setpgid = true
+		server := exec.CommandContext(t.Context(), "sleep", "60") // a second real one would end, because its port is taken
+		server.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		if err := n.Start(t.Context(), 0, server); err != nil {
 			t.Fatal(err)
 		}

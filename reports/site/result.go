@@ -54,6 +54,8 @@ func newResult(c *campaign, pages []*cyclePage) result {
 		f.Reason = c.withoutFolder(f.Reason)
 		if inside, err := filepath.Rel(c.Dir, f.Reproducer); err == nil && f.Reproducer != "" && filepath.IsLocal(inside) {
 			f.Reproducer = filepath.Join(filepath.Base(c.Dir), inside)
+		} else if filepath.IsAbs(f.Reproducer) { // a regression test; pages have no paths of the host
+			f.Reproducer = filepath.Join(filepath.Base(filepath.Dir(f.Reproducer)), filepath.Base(f.Reproducer))
 		}
 		linked := failure{f, pageOf(f.Fault, f.Cycle)}
 		if f.Known {

@@ -34,7 +34,7 @@ queue:
 	}{
 		"requests":  {requests, "none", 0, "ordered 1", 1},
 		"client":    {client, "none", 0, "ordered 1", 3},
-		"truncates": {requests, "truncates", 1, "took the offset of another", 0},
+		"truncates": {requests, "truncates", 1, "consequences: offset_conflicts", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -55,6 +55,9 @@ queue:
 				expect(0, "delivered again", "check-system", "log.yaml")
 				expect(test.badPollStatus, "want records such as", "check-system", "log.yaml", "--set", "defect=no-offsets")
 				return
+			}
+			if f := finding(t, r.records(t)[0], "offset_conflicts"); !strings.Contains(f.Reason, "took the offset of another") {
+				t.Errorf("got %+v", f)
 			}
 			expect(1, "offset_conflicts", "check", r.campaign(t))
 			if shown := w.run(t, currentUser(), "show", r.campaign(t)); !strings.Contains(shown.stdout, "was never delivered to group") {
