@@ -27,7 +27,8 @@ type spareRows struct {
 type spareRow struct {
 	rowKey
 	knownRow
-	owner int
+	owner        int
+	mayBeDeleted bool // by a delete that has failed
 }
 
 func (s *spareRows) newName() string { return fmt.Sprint("liveness-", s.names.Add(1)) }
@@ -65,16 +66,37 @@ func (s *spareRows) update(ctx context.Context, node int) load.Attempt {
 	})
 }
 
+// delete takes a new row if a failed delete has removed the old one. Its absence does not show that a delete can succeed.
 func (s *spareRows) delete(ctx context.Context, node int) load.Attempt {
 	return s.with(node, func(row spareRow) cluster.WriteResult {
-		result := s.system.Delete(ctx, s.nodes[node], cluster.Deletion{ID: row.id, Sent: func() {}})
-		if result.Outcome == cluster.Acknowledged || result.NotFound {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			delete(s.byNode, row.owner)
+		result := s.deleteRow(ctx, node, row)
+		if !result.NotFound || !row.mayBeDeleted {
+			return result
 		}
-		return result
+		fresh := spareRow{rowKey: rowKey{row.namespace, s.newName()}, owner: row.owner}
+		if written := s.write(ctx, node, &fresh); written.Outcome != cluster.Acknowledged {
+			return written
+		}
+		return s.deleteRow(ctx, node, fresh)
 	})
+}
+
+func (s *spareRows) deleteRow(ctx context.Context, node int, row spareRow) cluster.WriteResult {
+	s.markDeleted(row) // before the request, because the next attempt does not wait for one that hangs
+	result := s.system.Delete(ctx, s.nodes[node], cluster.Deletion{ID: row.id, Sent: func() {}})
+	if result.Outcome == cluster.Acknowledged || result.NotFound && !row.mayBeDeleted {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.byNode, row.owner)
+	}
+	return result
+}
+
+func (s *spareRows) markDeleted(row spareRow) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	row.mayBeDeleted = true
+	s.byNode[row.owner] = row
 }
 
 // write gives a row a new value.
