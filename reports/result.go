@@ -91,6 +91,8 @@ func (r result) header() []screen.Paragraph {
 	}
 }
 
+const firstEvidenceLines = 5
+
 func (r result) failures() (all []screen.Paragraph) {
 	for i, f := range r.Failures[:r.detailed] {
 		schedule, explain := r.style.Brief(f.Schedule), r.style.Command("show", f.Fault, f.Cycle)
@@ -105,7 +107,11 @@ func (r result) failures() (all []screen.Paragraph) {
 		if f.Title == "" {
 			all = append(all, r.signed(f.Verdict, append([]string{count}, details...)...))
 		} else {
-			all = append(all, r.signed(f.Verdict, f.Title), paragraph("  ", append([]string{count}, details...)...))
+			evidence := paragraph("  ", append([]string{count}, details...)...)
+			if i == 0 && !r.known.isShort { // notes and the lines to paste give way first
+				evidence = evidence.Keep(firstEvidenceLines)
+			}
+			all = append(all, r.signed(f.Verdict, f.Title), evidence)
 		}
 		all = append(all,
 			paragraph("  Schedule   ", schedule, listOf("held a thread at ", f.Points)), screen.Command("  Explain    ", explain...),
