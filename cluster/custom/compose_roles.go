@@ -29,6 +29,7 @@ func addServices(d *Definition, m *mistakes) {
 	roles, nodes, serves, holds := map[string]*role{}, 0, false, false
 	for i, s := range services {
 		r := cmp.Or(d.Roles[s.Name], &role{})
+		r.completeExternal(m, s.Name)
 		r.Serves = cmp.Or(r.Serves, &allServe)
 		r.HoldsData = cmp.Or(r.HoldsData, new(allHold && !r.Optional))
 		r.order = i
@@ -95,7 +96,7 @@ func relateRole(d *Definition, m *mistakes, s compose.Service) {
 	r, p := d.Roles[s.Name], d.Compose.project
 	var peers []string
 	for _, other := range p.Services {
-		if o := d.Roles[other.Name]; o != nil && *o.HoldsData == *r.HoldsData && *o.Serves == *r.Serves &&
+		if o := d.Roles[other.Name]; o != nil && o.External == r.External && *o.HoldsData == *r.HoldsData && *o.Serves == *r.Serves &&
 			(family(other) == family(s) || other.Image == s.Image && (*r.HoldsData || *r.Serves)) {
 			peers = append(peers, other.Name)
 		}

@@ -23,8 +23,22 @@ type role struct {
 	Group     string   `yaml:"group"`      // of roles that can replace each other
 	Restarts  *bool    `yaml:"restarts"`   // its nodes may exit when they lose another role
 	Optional  bool     `yaml:"optional"`   // the other roles promise to serve without it
+	External  bool     `yaml:"external"`   // it stands for a third party
 
 	order int // in the Compose file
+}
+
+// completeExternal sets the keys that external implies.
+func (r *role) completeExternal(m *mistakes, name string) {
+	if !r.External {
+		return
+	}
+	for key, setting := range map[string]**bool{"serves": &r.Serves, "holds_data": &r.HoldsData, "restarts": &r.Restarts} {
+		if *setting != nil && **setting {
+			m.add("roles."+name+"."+key, "an external role is no part of the service: remove %s or external", key)
+		}
+		*setting = new(false)
+	}
 }
 
 // sectionsOf returns the sections that describe nodes, by their paths.
@@ -61,12 +75,13 @@ func completeRoles(d *Definition, m *mistakes) {
 			m.add("roles."+name, "all roles together may have %d nodes: lower a count", maxRoleNodes)
 			continue
 		}
+		r.completeExternal(m, name)
 		if r.HoldsData == nil && (r.hasNoPort || r.Optional) { // no other node could rely on its data
 			r.HoldsData = new(false)
 		}
 		d.roles = append(d.roles, history.Role{
 			Name: name, Count: count, Serves: isTrue(r.Serves), HoldsData: isTrue(r.HoldsData), Group: r.Group, Restarts: r.Restarts != nil && *r.Restarts,
-			Optional: r.Optional,
+			Optional: r.Optional, External: r.External,
 		})
 	}
 	checkDependencies(d, m)

@@ -27,6 +27,7 @@ type Fault struct {
 	values map[string]string // of the parameters, as in Text
 	drawn  map[string]string // see WithDrawn
 	nodes  []nodeParam
+	spared uint64 // the nodes that it must not hit, one bit each
 }
 
 // nodeParam is a parameter that selects nodes.

@@ -35,7 +35,7 @@ func (k Kind) build(c call) (Fault, error) {
 	}
 	p := newParams(c, k.Spec, k.AliasParams[c.name])
 	p.roles, p.ports = k.roles, k.ports
-	f := Fault{Name: c.name, Spec: k.Spec, Injector: k.New(p), Down: p.down()}
+	f := Fault{Name: c.name, Spec: k.Spec, Injector: k.New(p), Down: p.down(), spared: p.spared()}
 	_, lasts := k.Spec.param(durationName)
 	if _, isRead := p.durations[durationName]; lasts && !isRead {
 		p.Duration(durationName)

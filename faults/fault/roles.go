@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
@@ -65,4 +66,28 @@ func (p *Params) suggestRole(text string, words ...string) string {
 		return fmt.Sprintf(" or a role (did you mean %s? The roles are %s)", similar[0], strings.Join(names, ", "))
 	}
 	return fmt.Sprintf(" or a role (the roles are %s)", strings.Join(names, ", "))
+}
+
+// ActsOnLinks reports whether a fault changes only the traffic between nodes. No other fault may hit an external role.
+func (s Spec) ActsOnLinks() bool {
+	needs := func(c lab.Capability) bool { return slices.Contains(s.Needs.Lab, c) }
+	return slices.ContainsFunc([]lab.Capability{lab.Links, lab.Connections, lab.Bandwidth, lab.Names}, needs) && !needs(lab.Signals)
+}
+
+// spared returns the nodes that the fault must not hit, one bit each.
+func (p *Params) spared() (nodes uint64) {
+	for _, role := range p.roles {
+		if role.External && !p.spec.ActsOnLinks() {
+			nodes |= p.members(role.Name)
+		}
+	}
+	return nodes
+}
+
+// rejectSpared refuses a parameter that names a node which the fault must not hit.
+func (p *Params) rejectSpared(name string, named uint64) {
+	if hit := numbers(named & p.spared()); len(hit) > 0 {
+		problem := fmt.Sprintf("selects the external role %s, which gets only faults on its links, such as partition", p.roles.Of(hit[0]).Name)
+		p.reject(name, problem, "another node")
+	}
 }

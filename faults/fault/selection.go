@@ -29,6 +29,7 @@ type NodeChoice struct {
 	name   string // of the word or role; empty for a number
 	number int
 	role   uint64 // its nodes, one bit each
+	spared uint64 // the nodes that a word never stands for
 }
 
 const nodeChoices = "any, peer, primary, or a node number"
@@ -41,9 +42,11 @@ func NodeParam(name, value, help string) Param {
 // Node reads a node number, or any, peer, primary or a role. Clusters without that node are refused.
 func (p *Params) Node(name string) NodeChoice {
 	text, words := p.Text(name), []string{anyNode, anyPeer, primary}
-	choice := NodeChoice{name: text, role: p.members(text)}
+	choice := NodeChoice{name: text, role: p.members(text), spared: p.spared()}
+	p.rejectSpared(name, choice.role)
 	if number, ok := parseNode(text); ok {
 		choice = NodeChoice{number: number}
+		p.rejectSpared(name, 1<<number)
 	} else if choice.role == 0 && !slices.Contains(words, text) {
 		p.reject(name, "is not a node"+p.suggestRole(text, words...), nodeChoices)
 	}
@@ -59,11 +62,14 @@ func (c NodeChoice) CanBe(node int) bool {
 	if c.role != 0 {
 		return c.role&(1<<node) != 0
 	}
-	return c.name != "" || c.number == node
+	if c.name != "" {
+		return c.spared&(1<<node) == 0
+	}
+	return c.number == node
 }
 
 func (c NodeChoice) problem(nodes int) string {
-	if c.number < nodes && (c.name != anyPeer || nodes > 1) {
+	if c.number < nodes && (c.name != anyPeer || nodes-bits.OnesCount64(c.spared) > 1) {
 		return ""
 	}
 	return fmt.Sprintf("is not in a cluster of %d", nodes)
@@ -94,8 +100,9 @@ func (c NodeChoice) Select(t Target) (Node, error) {
 
 // NodeSet is several nodes: numbers and roles, or a word that stands for nodes that are chosen when the fault is injected.
 type NodeSet struct {
-	text  string // as String prints it
-	nodes uint64 // one bit each; 0 for a word
+	text   string // as String prints it
+	nodes  uint64 // one bit each; 0 for a word
+	spared uint64 // the nodes that a word never stands for
 }
 
 const nodeSets = "all, any, minority, primary, or node numbers joined by +, such as 0 or 0+2"
@@ -111,6 +118,7 @@ func (p *Params) NodeSet(name string) NodeSet {
 	if problem != "" {
 		p.reject(name, problem, nodeSets)
 	}
+	p.rejectSpared(name, set.nodes)
 	p.canonical[name], p.nodes = set.String(), append(p.nodes, nodeParam{name, nodeSets, set})
 	return set
 }
@@ -118,7 +126,7 @@ func (p *Params) NodeSet(name string) NodeSet {
 func (p *Params) parseNodeSet(text string) (set NodeSet, problem string) {
 	words := []string{all, anyNode, minority, primary}
 	if slices.Contains(words, text) && p.members(text) == 0 {
-		return NodeSet{text: text}, ""
+		return NodeSet{text: text, spared: p.spared()}, ""
 	}
 	var names []string
 	var numbered uint64
@@ -154,6 +162,7 @@ func (s NodeSet) Size(nodes int) int {
 	if s.nodes != 0 {
 		return bits.OnesCount64(s.nodes)
 	}
+	nodes -= bits.OnesCount64(s.spared)
 	switch s.text {
 	case primary, anyNode:
 		return 1
@@ -186,7 +195,7 @@ func (s NodeSet) problem(nodes int) string {
 func (s NodeSet) Select(t Target, excluded ...int) ([]int, error) {
 	switch {
 	case s.text == all:
-		return numbers(1<<len(t.Nodes) - 1), nil
+		return numbers((1<<len(t.Nodes) - 1) &^ s.spared), nil
 	case s.text == primary && s.nodes == 0:
 		return []int{t.Primary}, nil
 	case s.nodes == 0 && s.text != "":
@@ -208,11 +217,12 @@ func numbers(set uint64) []int {
 	return nodes
 }
 
-// RandomNodes chooses among the nodes that still run, and that no conflicting fault holds.
+// RandomNodes chooses among the nodes that still run, and that no conflicting fault holds. Only faults on links get external ones.
 func (t Target) RandomNodes(count int, excluded ...int) ([]int, error) {
 	if t.Rand == nil {
 		return nil, errors.New("the target has no source of random choices")
 	}
+	excluded = slices.Concat(excluded, numbers(t.fault.spared))
 	running := slices.DeleteFunc(t.Running(), func(node int) bool { return slices.Contains(excluded, node) })
 	if len(running) < count {
 		return nil, fmt.Errorf("choose %d of %d running nodes: %w", count, len(running), ErrNodeExited)

@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -22,7 +23,7 @@ func NodesParam(name, value, help string) Param {
 func (p *Params) Nodes(name string) Nodes {
 	switch text := p.Text(name); {
 	case text == majority && p.members(text) == 0:
-		set := NodeSet{text: majority}
+		set := NodeSet{text: majority, spared: p.spared()}
 		p.nodes = append(p.nodes, nodeParam{name, nodeSets, set})
 		return Nodes{set: set}
 	case text == all || text == minority || strings.Contains(text, "+"):
@@ -42,7 +43,7 @@ func (n Nodes) String() string {
 // CanBe reports whether Select may return a node.
 func (n Nodes) CanBe(node int) bool {
 	if n.set.text != "" {
-		return n.set.nodes == 0 || n.set.nodes&(1<<node) != 0
+		return cmp.Or(n.set.nodes, ^n.set.spared)&(1<<node) != 0
 	}
 	return n.one.CanBe(node)
 }
@@ -70,12 +71,12 @@ type Aim struct {
 
 // Aim returns the nodes of the first parameter that selects some. A fault without one may hit all, unless it must interrupt a write.
 func (f Fault) Aim(nodes, primaryNode int) Aim {
-	every := numbers(1<<nodes - 1)
+	every := numbers((1<<nodes - 1) &^ f.spared)
 	if len(f.nodes) == 0 {
 		if f.Spec.Coverage.MidWrite {
 			return Aim{Among: []int{primaryNode}, Count: 1}
 		}
-		return Aim{Among: every, Count: nodes}
+		return Aim{Among: every, Count: len(every)}
 	}
 	a := Aim{Param: f.nodes[0].name, Among: every, Count: 1}
 	isRole := false // a service of a Compose file may be named primary or peer

@@ -64,6 +64,9 @@ func assumptionsChecker() Checker {
 }
 
 func assumptions(x *Cycle) metrics.Finding {
+	if exit := model.ExternalExit(x.History); exit != nil {
+		return inconclusive(true, "an external role must keep running, but %s", model.DescribeExit(Shared(x, model.New), *exit))
+	}
 	disorder := x.ClockDisorder()
 	switch {
 	case x.Expectations.Nodes < 1:

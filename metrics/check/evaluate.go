@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 // Evaluate is EvaluateWith for the built-in checkers.
@@ -63,12 +64,12 @@ func position(checkers []Checker, name string) int {
 
 // evaluator runs checkers on one history. Built-in checkers share nothing with the others.
 type evaluator struct {
-	builtins     []Checker
-	known        []Checker // the built-in ones, and then the others
-	cycle        *Cycle    // of the built-in checkers
-	whole        *Cycle    // also has what damaged files excuse
-	foreignMemo  *memo
-	hasHostError bool
+	builtins    []Checker
+	known       []Checker // the built-in ones, and then the others
+	cycle       *Cycle    // of the built-in checkers
+	whole       *Cycle    // also has what damaged files excuse
+	foreignMemo *memo
+	onlyGating  string // the checker whose finding makes all others unreliable, if there is one
 }
 
 func newEvaluator(h *history.History, others ...Checker) *evaluator {
@@ -77,8 +78,18 @@ func newEvaluator(h *history.History, others ...Checker) *evaluator {
 	return &evaluator{
 		builtins: known[:len(known)-len(others)], known: known,
 		cycle: cycle, whole: &Cycle{History: h}, foreignMemo: newMemo(func() *history.History { return deepCopy(cycle.History) }),
-		hasHostError: host(cycle).Verdict == metrics.Error,
+		onlyGating: onlyGating(cycle),
 	}
+}
+
+func onlyGating(cycle *Cycle) string {
+	switch {
+	case host(cycle).Verdict == metrics.Error:
+		return metrics.HostCheck
+	case model.ExternalExit(cycle.History) != nil:
+		return metrics.AssumptionsCheck
+	}
+	return ""
 }
 
 func (e *evaluator) run(c Checker) metrics.Finding {
@@ -107,8 +118,8 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 }
 
 func (e *evaluator) finish(f metrics.Finding) metrics.Finding {
-	if e.hasHostError {
-		f.Gating = f.Checker == metrics.HostCheck
+	if e.onlyGating != "" {
+		f.Gating = f.Checker == e.onlyGating
 	}
 	return f
 }

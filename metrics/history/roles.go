@@ -15,6 +15,7 @@ type Role struct {
 	Group    string `json:"group,omitempty"`    // roles of one group can replace each other, such as etcd-1 and etcd-2
 	Restarts bool   `json:"restarts,omitempty"` // its nodes may exit when they lose another role, and rely on a restart
 	Optional bool   `json:"optional,omitempty"` // the other roles promise to serve without it
+	External bool   `json:"external,omitempty"` // it stands for a third party: only its links get faults, and it is not judged
 }
 
 // CanReplace reports whether two roles are the same, or of one group.
@@ -24,6 +25,9 @@ func (r Role) CanReplace(other Role) bool {
 
 // IsFrontEnd reports whether the role answers clients from the data of other nodes.
 func (r Role) IsFrontEnd() bool { return r.Serves && !r.HoldsData }
+
+// IsBackEnd reports whether the nodes of the role count for a majority.
+func (r Role) IsBackEnd() bool { return !r.IsFrontEnd() && !r.External }
 
 // Roles divides the nodes of a cluster, in the order of their numbers. Without roles, every node serves and holds data.
 type Roles []Role
@@ -99,7 +103,7 @@ func (h *History) MustServe(down []int) bool {
 		return false
 	}
 	e := h.Expectations
-	backEnds := h.Roles.filter(e.Nodes, func(role Role) bool { return !role.IsFrontEnd() })
+	backEnds := h.Roles.filter(e.Nodes, Role.IsBackEnd)
 	majority := len(backEnds)/2 + 1
 	return len(down) == 0 || !e.Guarantees.ManualFailover && len(h.Holding(down...)) >= e.Quorum && len(without(backEnds, down)) >= majority
 }

@@ -70,7 +70,8 @@ func (r rollout) selectRunning(t fault.Target) ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
-	running, err := t.RandomNodes(len(t.Running()))
+	isExternal := func(node int) bool { return node < len(t.Configs) && t.Configs[node].Roles.Of(node).External }
+	running, err := t.RandomNodes(len(slices.DeleteFunc(t.Running(), isExternal)))
 	if running = slices.DeleteFunc(running, func(node int) bool { return !slices.Contains(selected, node) }); err == nil && len(running) == 0 {
 		err = fault.ErrNodeExited
 	}

@@ -76,7 +76,7 @@ func Survives(h *history.History, dead []int) bool {
 	if h.Expectations.Sharded && data.dead > 1 { // any two may belong to one shard
 		return false
 	}
-	backEnds := count(func(r history.Role) bool { return !r.IsFrontEnd() })
+	backEnds := count(history.Role.IsBackEnd)
 	return data.keeps(max(1, h.Expectations.Quorum)) && data.canElect() && backEnds.canElect()
 }
 

@@ -55,7 +55,8 @@ func (b *baseline) learn(ctx context.Context, c *check) {
 
 func (b *baseline) allNodes(step load.Step) []int {
 	if step.Operation == readyOperation {
-		return history.Roles(nil).Serving(len(b.config.Nodes))
+		all := history.Roles(nil).Serving(len(b.config.Nodes))
+		return slices.DeleteFunc(all, func(node int) bool { return b.config.Nodes[node].Roles.Of(node).External })
 	}
 	return b.config.Serving
 }

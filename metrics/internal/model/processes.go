@@ -11,7 +11,9 @@ import (
 
 // AllowsExit reports whether a node may end by itself at a time. Many databases do that deliberately, if the result of a write is
 // unknown, or if they find no peers at their start.
-func (m *Model) AllowsExit(e history.Exit) bool { return m.exitExcuse(e) != nil }
+func (m *Model) AllowsExit(e history.Exit) bool {
+	return m.Roles.Of(e.Node).External || m.exitExcuse(e) != nil
+}
 
 func (m *Model) exitExcuse(e history.Exit) *condition {
 	for _, r := range m.Restarts {
@@ -24,8 +26,20 @@ func (m *Model) exitExcuse(e history.Exit) *condition {
 	return m.find(failing, func(c *condition) bool { return c.node == e.Node && c.possible.has(e.At) })
 }
 
+// ExternalExit returns the exit of a node that stands for a third party, or nil. The service is not to blame for anything after it.
+func ExternalExit(h *history.History) *history.Exit {
+	for i, e := range h.Exits {
+		if !e.Expected && h.Roles.Of(e.Node).External {
+			return &h.Exits[i]
+		}
+	}
+	return nil
+}
+
 // AllowsCrashLine reports whether a node may have written a line while it was allowed to exit. Damaged data has no such excuse.
-func (m *Model) AllowsCrashLine(l history.CrashLine) bool { return m.crashLineExcuse(l) != nil }
+func (m *Model) AllowsCrashLine(l history.CrashLine) bool {
+	return m.Roles.Of(l.Node).External || m.crashLineExcuse(l) != nil
+}
 
 func (m *Model) crashLineExcuse(l history.CrashLine) *condition {
 	if l.Damage || len(m.Checkers) == 0 && oldformat.ReportsDamage(l.Line) {
