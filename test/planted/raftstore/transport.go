@@ -1,0 +1,115 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"planted/internal/bug"
+	"planted/internal/disk"
+)
+
+const (
+	batchBytes = 16 << 10
+	// timePerByte lets a large message pass a slow link.
+	timePerByte = 100 * time.Microsecond
+)
+
+var (
+	dialer    = &net.Dialer{Timeout: 2 * time.Second}
+	transport = &http.Transport{DialContext: dialer.DialContext, MaxIdleConnsPerHost: 8, MaxConnsPerHost: 64}
+)
+
+func (n *node) send(messages []pb.Message) {
+	for _, message := range messages {
+		if message.Type == pb.MsgSnap {
+			go n.sendSnapshot(message)
+			continue
+		}
+		select {
+		case n.outboxes[message.To] <- message:
+		default: // Raft repeats what is lost.
+		}
+	}
+}
+
+func (n *node) sendSnapshot(message pb.Message) {
+	status := raft.SnapshotFinish
+	if err := n.post(message.To, "/raft/snapshot", []pb.Message{message}); err != nil {
+		log.Printf("send snapshot: %v", err)
+		if bug.Is("snapshot_failure_unreported") {
+			return
+		}
+		status = raft.SnapshotFailure
+	}
+	n.tasks <- func() { n.raft.ReportSnapshot(message.To, status) }
+}
+
+func (n *node) deliver(peer uint64) {
+	outbox := n.outboxes[peer]
+	for message := range outbox {
+		batch := []pb.Message{message}
+		size := message.Size()
+		for len(outbox) > 0 && size < batchBytes {
+			next := <-outbox
+			batch = append(batch, next)
+			size += next.Size()
+		}
+		if err := n.post(peer, "/raft/messages", batch); err != nil {
+			for range len(outbox) {
+				<-outbox
+			}
+			n.tasks <- func() { n.raft.ReportUnreachable(peer) }
+		}
+	}
+}
+
+func (n *node) post(peer uint64, path string, messages []pb.Message) error {
+	var body []byte
+	for _, message := range messages {
+		data, err := message.Marshal()
+		if err != nil {
+			return err
+		}
+		body = append(body, disk.Frame(data)...)
+	}
+	timeout := min(time.Second+time.Duration(len(body))*timePerByte, 7*time.Second)
+	client := http.Client{Transport: transport, Timeout: timeout}
+	response, err := client.Post("http://"+n.addresses[peer-1]+path, "application/octet-stream", bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("member %d responded %s", peer, response.Status)
+	}
+	return nil
+}
+
+func (n *node) receive(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	records, _ := disk.Records(body)
+	for _, record := range records {
+		var message pb.Message
+		if err := message.Unmarshal(record); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		n.tasks <- func() {
+			if err := n.raft.Step(message); err != nil {
+				log.Printf("drop message: %v", err)
+			}
+		}
+	}
+}
