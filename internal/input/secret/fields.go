@@ -10,9 +10,9 @@ func Fields[T any](r *Redactor, value T) T { return redactValue(walker{Redactor:
 func AllFields[T any](r *Redactor, value T) T { return redactValue(walker{r, true}, value) }
 
 func redactValue[T any](w walker, value T) T {
-	if w.Redactor != nil {
+	if !w.isEmpty() {
 		v := reflect.ValueOf(&value).Elem()
-		redacted, _ := w.walk(v, &w.text)
+		redacted, _ := w.walk(v, w.Text)
 		v.Set(redacted)
 	}
 	return value
@@ -23,22 +23,22 @@ type walker struct {
 	redactsAll bool
 }
 
-// matcherOf returns nil for a field that stays as it is.
-func (w walker) matcherOf(field string) *matcher {
+// replacerOf returns nil for a field that stays as it is.
+func (w walker) replacerOf(field string) func(string) string {
 	switch field {
 	case "Error", "Errors", "HostErrors", "HarnessError", "Reason", "Problem", "Message", "Detail", "Details", "Line":
-		return &w.text
+		return w.Text
 	case "Key", "Keys", "Differ", "ID", "Hash", "Expected", "Data": // checkers compare them
-		return &w.data
+		return w.data.replace
 	}
 	if w.redactsAll {
-		return &w.text
+		return w.Text
 	}
 	return nil
 }
 
 // walk copies only the parts of a value that change.
-func (w walker) walk(v reflect.Value, m *matcher) (result reflect.Value, isChanged bool) {
+func (w walker) walk(v reflect.Value, replace func(string) string) (result reflect.Value, isChanged bool) {
 	result = v
 	edit := func() reflect.Value {
 		if !isChanged {
@@ -48,30 +48,30 @@ func (w walker) walk(v reflect.Value, m *matcher) (result reflect.Value, isChang
 	}
 	switch v.Kind() {
 	case reflect.String:
-		if m == nil {
+		if replace == nil {
 			break
 		}
-		if text := m.replace(v.String()); text != v.String() {
+		if text := replace(v.String()); text != v.String() {
 			edit().SetString(text)
 		}
 	case reflect.Interface:
-		if part, ok := w.walk(v.Elem(), m); ok {
+		if part, ok := w.walk(v.Elem(), replace); ok {
 			edit().Set(part)
 		}
 	case reflect.Pointer:
-		if part, ok := w.walk(v.Elem(), m); ok {
+		if part, ok := w.walk(v.Elem(), replace); ok {
 			edit().Set(part.Addr())
 		}
 	case reflect.Slice:
 		for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
-			if part, ok := w.walk(v.Index(i), m); ok {
+			if part, ok := w.walk(v.Index(i), replace); ok {
 				edit().Index(i).Set(part)
 			}
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if field := v.Type().Field(i); field.IsExported() {
-				if part, ok := w.walk(v.Field(i), w.matcherOf(field.Name)); ok {
+				if part, ok := w.walk(v.Field(i), w.replacerOf(field.Name)); ok {
 					edit().Field(i).Set(part)
 				}
 			}

@@ -19,7 +19,12 @@ const (
 )
 
 // Redactor replaces secrets and their encoded forms by Marker. A nil Redactor changes nothing. It is safe for concurrent use.
-type Redactor struct{ text, data matcher }
+type Redactor struct {
+	text, data matcher
+	learned    *learnedSet // nil unless it comes from Learning
+}
+
+func (r *Redactor) isEmpty() bool { return r == nil || len(r.text.parts) == 0 && r.learned.isEmpty() }
 
 // NewRedactor returns nil if there are no values.
 func NewRedactor(values ...string) *Redactor { return newRedactor(values, shortPart) }
@@ -31,7 +36,7 @@ func newRedactor(values []string, part int) *Redactor {
 	if len(values) == 0 {
 		return nil
 	}
-	r := &Redactor{matcher{parts: map[string]bool{}}, matcher{parts: map[string]bool{}}}
+	r := &Redactor{text: matcher{parts: map[string]bool{}}, data: matcher{parts: map[string]bool{}}}
 	for _, value := range values {
 		for _, form := range encodedForms(value) {
 			if r.text.add(form, part); len(form) >= minForData {
@@ -44,10 +49,10 @@ func newRedactor(values []string, part int) *Redactor {
 
 // Text returns free text without secrets. It must not be applied to JSON or other syntax: see Fields.
 func (r *Redactor) Text(text string) string {
-	if r == nil {
+	if r.isEmpty() {
 		return text
 	}
-	return r.text.replace(text)
+	return r.LearnedText(r.text.replace(text))
 }
 
 // Error returns an error of the same kind whose message has no secret.
@@ -75,7 +80,7 @@ func (e *redactedError) Unwrap() error { return e.cause }
 
 // File redacts a log of bounded size in place.
 func (r *Redactor) File(path string) error {
-	if r == nil {
+	if r.isEmpty() {
 		return nil
 	}
 	content, err := os.ReadFile(path)

@@ -27,7 +27,7 @@ var errStopped = errors.New("the shard was asked to stop")
 type Parent struct {
 	Heal     HealSignal
 	Secrets  secret.Values
-	Redactor *secret.Redactor // of Secrets, for the files that the task writes
+	Redactor *secret.Redactor // of Secrets and those that it learns, for the files that the task writes
 
 	mu  sync.Mutex // guards the fields below
 	out *json.Encoder
@@ -66,7 +66,7 @@ func Serve[Task any](ctx context.Context, in io.Reader, out io.Writer, run func(
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	parent := &Parent{Secrets: secrets, Redactor: secrets.Redactor(), out: json.NewEncoder(out)}
+	parent := &Parent{Secrets: secrets, Redactor: secrets.Redactor().Learning(), out: json.NewEncoder(out)}
 	go func() { // ends with in, at the latest with the process
 		for request := ""; input.Decode(&request) == nil; {
 			if request == healRequest {

@@ -1,0 +1,96 @@
+package secret
+
+import (
+	"slices"
+	"sync"
+)
+
+const (
+	// minLearned is the length below which a value, such as a user's number or a language, would also match ordinary text.
+	minLearned = 6
+	// maxLearnedParts bounds one generation of a learnedSet. Some services change a cookie with every response.
+	maxLearnedParts = 1 << 18
+)
+
+// learnedSet holds the secrets that a service has handed out. When it is full, it drops those that were not used for the longest.
+type learnedSet struct {
+	mu              sync.RWMutex    // guards the fields below
+	values          map[string]bool // of current
+	current, former *matcher        // may be nil
+}
+
+// Learner is an adapter that gets secrets from its service, such as session cookies.
+type Learner interface {
+	// ReportSecretsTo must precede the first request.
+	ReportSecretsTo(r *Redactor)
+}
+
+// Learning returns a redactor with the same secrets, to which Learn can add.
+func (r *Redactor) Learning() *Redactor {
+	learning := &Redactor{}
+	if r != nil {
+		*learning = *r
+	}
+	learning.learned = &learnedSet{}
+	return learning
+}
+
+// LearnFrom has an adapter report its secrets, if it is a Learner.
+func (r *Redactor) LearnFrom(adapter any) {
+	if l, ok := adapter.(Learner); ok && r != nil && r.learned != nil {
+		l.ReportSecretsTo(r)
+	}
+}
+
+// Learn adds a secret to a redactor from Learning. Call it at each use of the secret. Fields that checkers compare keep it, because
+// a cookie may repeat a key.
+func (r *Redactor) Learn(value string) {
+	if len(value) < minLearned {
+		return
+	}
+	s := r.learned
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.values[value] {
+		return
+	}
+	if s.current == nil || len(s.current.parts) > maxLearnedParts {
+		s.former = s.current
+		s.current = &matcher{parts: map[string]bool{}}
+		s.values = map[string]bool{}
+	}
+	s.values[value] = true
+	value = value[:min(len(value), MaxSize)]
+	forms := slices.Concat([]string{value}, escaped(value), inBase64(value))
+	for _, form := range slices.Compact(slices.Sorted(slices.Values(forms))) {
+		for ; len(form) > longPart; form = form[min(shortPart, len(form)-longPart):] { // overlapping parts cover it with few entries
+			s.current.add(form[:longPart], longPart)
+		}
+		s.current.add(form, longPart)
+	}
+}
+
+// LearnedText is Text for only the secrets from Learn.
+func (r *Redactor) LearnedText(text string) string {
+	s := r.learned
+	if s == nil {
+		return text
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, m := range []*matcher{s.current, s.former} {
+		if m != nil {
+			text = m.replace(text)
+		}
+	}
+	return text
+}
+
+func (s *learnedSet) isEmpty() bool {
+	if s == nil {
+		return true
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.current == nil
+}
