@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -28,6 +29,9 @@ func Dependencies(s Server, node int) []int {
 // startInOrder starts each node after its dependencies. A node of a new cluster is set up when another one needs it, or else at the end.
 func (c *Cluster) startInOrder(ctx context.Context) error {
 	isNew := c.nodes[0].runs.Newest() == nil
+	if hooks, ok := c.nodes[0].system.(lifecycle.Hooks[NodeConfig, RunFunc]); ok && isNew {
+		hooks.BeginCluster()
+	}
 	starts := make([]nodeStart, len(c.nodes))
 	for i, n := range c.nodes {
 		starts[i] = nodeStart{node: n, ended: make(chan struct{}), needsSetup: isNew}

@@ -62,7 +62,7 @@ func (n *Node) Start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", config.Label(), err)
 	}
-	err = lifecycle.While(ctx, r, func(ctx context.Context) error { return n.system.Ready(ctx, config) })
+	err = lifecycle.While(ctx, r, func(ctx context.Context) error { return lifecycle.CompleteStart(ctx, n.system, config, RunFunc(n.run)) })
 	if err == nil && !lifecycle.HasExited(r) {
 		if err = r.MarkReady(ctx); err == nil {
 			return nil

@@ -75,6 +75,8 @@ func exercises(m *model.Model, findings []Finding) map[string]Exercise {
 		case !p.isPromised:
 		case e.isBroken(p.name):
 			all[p.name] = Exercised
+		case m.Expectations.Family == history.Drivers: // no setting would make their requests visible
+			all[p.name] = exercise(p.test(e, p.name) == Exercised, false)
 		default:
 			all[p.name] = p.test(e, p.name)
 		}
@@ -105,7 +107,8 @@ func (e evidence) judged(name string) Exercise {
 		if f.Guarantee != name {
 			continue
 		}
-		if f.Gating && (f.Verdict == Pass || f.Verdict == Fail) {
+		hasPassedWhenOwed := f.isOfDriver() && f.Verdict == Fail && !f.Gating
+		if f.Gating && (f.Verdict == Pass || f.Verdict == Fail) || hasPassedWhenOwed {
 			return Exercised
 		}
 		isBeyondPromise := !f.Gating && (name == converges || f.Verdict == Fail)

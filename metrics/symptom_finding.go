@@ -67,7 +67,15 @@ func symptomKindOf(f Finding) symptomKind {
 	if _, isInvariant := f.Numbers["evaluations"]; isInvariant && f.Guarantee == checker {
 		return symptomKind{"invariant: " + name, "The invariant " + name + " is broken"}
 	}
+	if f.isOfDriver() {
+		return symptomKind{"driver: " + name, "The driver " + name + " fails"}
+	}
 	return symptomKind{"check: " + name, "The check " + name + " fails"}
+}
+
+func (f Finding) isOfDriver() bool {
+	_, hasRuns := f.Numbers["driver_runs"]
+	return hasRuns && f.Guarantee == f.Checker
 }
 
 // addFindings adds the findings that no symptom covers yet.

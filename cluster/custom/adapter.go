@@ -21,19 +21,24 @@ type adapter struct {
 	leaderFinder
 	maintainer
 	applicationAdapter
+	auditor
+	driverRunner
 	logAdapter
 }
 
 func newAdapter(compiled *service, timeout time.Duration) *adapter {
 	s := newSession(compiled, timeout)
+	rows := newRowStore(s)
 	return &adapter{
 		session:            s,
-		rowStore:           newRowStore(s),
+		rowStore:           rows,
 		nodeFacts:          nodeFacts{s},
 		starter:            starter{session: s, jobs: &jobRunner{session: s}},
 		leaderFinder:       leaderFinder{s},
 		maintainer:         maintainer{s},
-		applicationAdapter: applicationAdapter{s},
+		applicationAdapter: applicationAdapter{s, &rows.pager.writes},
+		auditor:            auditor{s, rows.pager},
+		driverRunner:       driverRunner{s},
 		logAdapter:         logAdapter{s},
 	}
 }

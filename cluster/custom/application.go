@@ -3,6 +3,7 @@ package custom
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -33,7 +34,9 @@ type appOperation struct {
 type invariant struct {
 	Operation
 
-	When string `yaml:"when"`
+	When     string   `yaml:"when"`
+	Each     string   `yaml:"each"`      // it is sent for each acknowledged operation of this name
+	UndoneBy nameList `yaml:"undone_by"` // operations that remove what Each has made
 }
 
 const (
@@ -66,34 +69,84 @@ func (d *decoder) callSteps(path string, node ast.Node) []callStep {
 
 // checkApplication finds the mistakes in operations and invariants.
 func checkApplication(d *Definition, s *service, m *mistakes) {
-	for key, count := range map[string]int{"operations": len(d.Operations), "invariants": len(d.Invariants)} {
+	for key, count := range map[string]int{"operations": len(d.Operations), "invariants": len(d.Invariants), "drivers": len(d.Drivers)} {
 		if count == 0 || count > maxNamed {
 			m.forbid(key, fmt.Sprintf("it must have 1 to %d entries", maxNamed))
 		}
 	}
-	v := s.topology.variables(s.topology.exampleNode())
+	v := exampleClientVariables(s)
 	for name, o := range d.Operations {
 		checkIdentifier(m, "operations."+name, name)
 		checkAppOperation(s, m, name, o, v)
 	}
 	for name, i := range d.Invariants {
-		r := s.requests.invariants[name].Request
-		path := r.Path()
-		checkIdentifier(m, path, name)
-		if slices.Contains(guarantee.Words(), name) {
-			m.add(path, "a guarantee has this name: choose another one")
-		} else if _, isBuiltin := check.Find(nil, name); isBuiltin {
-			m.add(path, "a checker has this name: choose another one, such as my_%s", name)
+		checkVerdictName(m, "invariants."+name, name)
+		checkWhen(m, "invariants."+name, i.When)
+		checkInvariant(s, m, s.requests.invariants[name], v)
+		if i.Each != "" && i.When == always {
+			m.add("invariants."+name+".when", "each reads the operations back after the load: remove when")
 		}
-		if whens := []string{always, eventually}; !slices.Contains(whens, cmp.Or(i.When, always)) {
-			m.add(path+".when", "%q must be always or eventually%s", i.When, suggest.Declared(whens, i.When))
-		} else if r.Condition() == "" && i.When != eventually {
-			m.add(path+".result", "it is missing: it is the jq program that must be true, such as .total == 100")
+	}
+}
+
+// checkVerdictName checks a name under which a cycle can fail.
+func checkVerdictName(m *mistakes, path, name string) {
+	checkIdentifier(m, path, name)
+	if slices.Contains(guarantee.Words(), name) {
+		m.add(path, "a guarantee has this name: choose another one")
+	} else if _, isBuiltin := check.Find(nil, name); isBuiltin {
+		m.add(path, "a checker has this name: choose another one, such as my_%s", name)
+	}
+}
+
+func checkWhen(m *mistakes, path, when string) {
+	if whens := []string{always, eventually}; !slices.Contains(whens, cmp.Or(when, always)) {
+		m.add(path+".when", "%q must be always or eventually%s", when, suggest.Declared(whens, when))
+	}
+}
+
+func checkInvariant(s *service, m *mistakes, i invariantRequest, v expand.Variables) {
+	path := i.Path()
+	if i.Condition() == "" && !i.isEventual {
+		m.add(path+".result", "it is missing: it is the jq program that must be true, such as .total == 100")
+	}
+	if m.has(path + ".each") {
+		checkEach(s, m, i, v)
+		return
+	}
+	m.forbid(path+".undone_by", "it needs each, which names the operation to read back")
+	if i.Spec().Method == "" && i.Uses("Key", "Value") { // in args, it gets a warning
+		m.add(path, "an invariant has no {{.Key}}: use $acked in its result, or add each: OPERATION")
+	}
+	if i.NeedsOperation() {
+		m.add(path, "%s needs each, which names the operation to read back", request.OperationVariable)
+	}
+	m.addFindings(request.CheckTemplates(i.Request, v))
+}
+
+func checkEach(s *service, m *mistakes, i invariantRequest, v expand.Variables) {
+	find := func(key, name string) (operationRequests, bool) {
+		o, exists := s.requests.operations[name]
+		if !exists {
+			hint := suggest.Declared(slices.Collect(maps.Keys(s.requests.operations)), name)
+			m.add(i.Path()+"."+key, "there is no operation %q%s", name, cmp.Or(hint, ": describe it under operations"))
 		}
-		if i.Method == "" && r.Uses("Key", "Value") { // in args, it gets a warning
-			m.add(path, "an invariant has no {{.Key}}: use $acked in its result")
+		return o, exists
+	}
+	o, exists := find("each", i.each)
+	if !exists {
+		return
+	}
+	m.addFindings(request.CheckTemplates(i.Request, withExamples(v, o.valueNames())))
+	if !i.Uses("Key", "Value", "Values") && !i.NeedsOperation() {
+		m.add(i.Path(), "it is the same for each operation: use {{.Key}} or {{.Values.NAME}} in the request")
+	}
+	for _, name := range i.undoneBy {
+		if undoing, exists := find("undone_by", name); name == i.each {
+			m.add(i.Path()+".undone_by", "%s would undo itself: name another operation", name)
+		} else if exists && len(sharedNames(o, undoing)) == 0 {
+			m.add(i.Path()+".undone_by", "nothing says which %s a %s undoes: let both save a value of one name, such as id, or let %[2]s save key", i.each, name)
 		}
-		m.addFindings(request.CheckTemplates(r, v))
 	}
 }
 
@@ -109,13 +162,13 @@ func checkAppOperation(s *service, m *mistakes, name string, o *appOperation, v 
 		m.add(path, "with steps, the keys of a request belong into each step")
 	}
 	v.Seed = 1
-	values := map[string]string{}
+	beforeLogin := exampleVariables(s)
+	beforeLogin.Seed = 1
 	for name, text := range o.Values {
 		checkIdentifier(m, path+".values."+name, name)
-		m.checkText(path+".values."+name, text, v)
-		values[name] = exampleValue
+		m.addTemplate(path+".values."+name, request.CheckText(text, beforeLogin))
 	}
-	v.Values = values
+	v = withExamples(v, slices.Collect(maps.Keys(o.Values)))
 	steps := s.requests.operations[name].steps
 	checkSteps(m, v, steps)
 	if s.topology.attach == nil {
@@ -134,7 +187,7 @@ func checkAppOperation(s *service, m *mistakes, name string, o *appOperation, v 
 // copiesOf returns 0 for a majority. The roles of an application hold different data, so they are no copies of each other.
 func copiesOf(d *Definition) int {
 	holding := d.roles.Holding(d.roles.Size())
-	if d.Operations != nil && len(holding) > 0 && d.roles.Of(holding[0]) != d.roles.Of(holding[len(holding)-1]) {
+	if (d.Operations != nil || d.hasOnlyDrivers()) && len(holding) > 0 && d.roles.Of(holding[0]) != d.roles.Of(holding[len(holding)-1]) {
 		return cmp.Or(d.Guarantees.Copies, 1)
 	}
 	return d.Guarantees.Copies

@@ -3,24 +3,28 @@ package custom
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
-	"time"
+	"sync/atomic"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/jq"
+	"chaosctl/cluster/custom/internal/login"
 	"chaosctl/cluster/custom/internal/request"
-	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/sys/each"
-	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 	"chaosctl/runner/load/application"
 )
 
-// applicationAdapter performs the operations of an application, and evaluates its invariants.
-type applicationAdapter struct{ *session }
+// applicationAdapter performs the operations of an application.
+type applicationAdapter struct {
+	*session
+
+	attempts *atomic.Int64 // each may explain a page of a list
+}
 
 var _ application.Server = (*adapter)(nil)
 
@@ -37,56 +41,133 @@ func (a applicationAdapter) Operations() []application.Operation {
 	})
 }
 
-// Perform implements application.Server.
-func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c application.Call, sent func()) load.Result {
-	o := a.requests.operations[c.Name]
-	v, err := a.operationVariables(n, o, c)
-	if err != nil {
-		return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Refused, Err: err}}
+// progress is the state of an operation, which its retries continue. Its maps are replaced and never changed, so copies stay valid.
+type progress struct {
+	seen       sighting
+	step       int               // the next one to send
+	value      string            // {{.Value}}
+	drawn      map[string]string // the results of the templates under values
+	saved      map[string]any
+	hasChanged bool          // a step that changes something has succeeded
+	owner      *login.Client // that began it
+	fork       *login.Client // its session at the first failure; nil before
+}
+
+// addTo returns the variables of a node with those of the operation.
+func (p *progress) addTo(v expand.Variables) expand.Variables {
+	v = v.WithSaved(nil) // for maps of its own
+	v.Key = p.seen.Key
+	v.Value = p.value
+	for name, text := range p.drawn {
+		v.Values[name] = text
+		delete(v.Saved, name)
 	}
-	seen := sighting{Name: c.Name, Key: c.Key}
-	hasChanged := false
-	var entry *ledgerEntry
-	var result cluster.WriteResult
-	for i, step := range o.steps {
-		v.Seed = seedOf(c, i)
-		seen.addStep(step, v)
-		if i == 0 {
-			entry = a.ledger.begin(seen)
+	return v.WithSaved(p.saved)
+}
+
+// save adds values from a response.
+func (p *progress) save(found map[string]any) {
+	saved := map[string]any{}
+	maps.Copy(saved, p.saved)
+	maps.Copy(saved, found)
+	p.saved = saved
+	p.seen.Values = map[string]json.RawMessage{}
+	for name, text := range p.drawn {
+		p.seen.Values[name] = jq.AsJSON(text)
+	}
+	for name, value := range saved { // unlike the output of a template, they have a type
+		p.seen.Values[name] = jq.Encode(value)
+	}
+}
+
+// Perform implements application.Server. A retry continues at the step that has failed, with the values and cookies so far.
+func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c application.Call, sent func()) load.Result {
+	a.attempts.Add(1)
+	o := a.requests.operations[c.Name]
+	client, release := a.state.pool().Lease(load.ClientOf(ctx))
+	defer release()
+	p := a.ledger.resume(c)
+	if p == nil {
+		var err error
+		p, err = a.beginOperation(n, c, client)
+		if err != nil {
+			return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Refused, Err: err}}
 		}
-		got := a.exchange(ctx, step, v, sent)
-		v = v.WithSaved(got.Saved)
-		seen.addResponse(got.Text, v)
+	}
+	result := a.performSteps(ctx, n, c, p, sent)
+	data := string(jq.AsJSON(a.redactor.LearnedText(p.seen.String())))
+	isUnknown := result.Outcome == cluster.Unknown
+	if o.Retries > 0 && result.Outcome != cluster.Acknowledged && (isUnknown || p.fork != nil) {
+		p.fork = cmp.Or(p.fork, client.Fork(n.Index))
+		p.seen.Attempts = append(slices.Clip(p.seen.Attempts), p.seen.Steps[p.step])
+		a.ledger.suspend(c, p, isUnknown && !o.isRecognizable(p.step))
+	}
+	return load.Result{WriteResult: result, Data: data}
+}
+
+// isRecognizable reports whether a service can tell the repetition of a step from a new operation, or need not.
+func (o operationRequests) isRecognizable(step int) bool {
+	r := o.steps[step]
+	return r.IsRead() || r.Uses("Key", "Value") || usesValues(r, o.valueNames())
+}
+
+// beginOperation expands the values of an operation.
+func (a applicationAdapter) beginOperation(n cluster.NodeConfig, c application.Call, client *login.Client) (*progress, error) {
+	templates := a.requests.operations[c.Name].values
+	p := &progress{seen: sighting{Name: c.Name, Key: c.Key}, value: fmt.Sprintf("%016x", c.Seed), drawn: map[string]string{}, owner: client}
+	for i, name := range slices.Sorted(maps.Keys(templates)) {
+		v := request.WithClient(p.addTo(a.variables(n)), client.Number())
+		v.Seed = seedOf(c, maxNamed+i)
+		value, err := templates[name].Expand(v)
+		if err != nil {
+			return nil, err
+		}
+		p.drawn[name] = value
+	}
+	p.save(nil)
+	return p, nil
+}
+
+// performSteps sends the remaining steps until one fails.
+func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConfig, c application.Call, p *progress, sent func()) (result cluster.WriteResult) {
+	o := a.requests.operations[c.Name]
+	var entry *ledgerEntry
+	var reached []int
+	// An invariant may see the effect of a step before its response, so the entry must show it first.
+	announce := func(v expand.Variables) {
+		p.seen.setStep(p.step, o.steps[p.step], v)
+		if entry == nil {
+			entry = a.ledger.begin(p.seen)
+		}
+		a.ledger.update(entry, p)
+		reached = append(reached, v.Node)
+	}
+	from := sender{session: a.session, client: cmp.Or(p.fork, p.owner), beforeSend: announce}
+	for ; p.step < len(o.steps); p.step++ {
+		step := o.steps[p.step]
+		v := p.addTo(a.variables(n))
+		v.Seed = seedOf(c, p.step)
+		got := from.do(ctx, step, request.Call{Variables: v, Timeout: a.timeout, Sent: sent})
+		if len(p.seen.Steps) == p.step { // the login has failed
+			announce(request.WithClient(v, from.client.Number()))
+		}
+		p.save(got.Saved)
+		p.seen.addResponse(got.Text)
 		result = got.Result
-		if result.Outcome == cluster.Refused && hasChanged {
-			result = partlyDone(result, i+1)
+		if result.Outcome == cluster.Refused && p.hasChanged {
+			result = partlyDone(result, p.step+1)
 		}
 		if !got.IsOK() {
 			break
 		}
-		if !step.IsRead() && !o.IsRead {
-			hasChanged = true
-		}
+		p.hasChanged = p.hasChanged || !step.IsRead() && !o.IsRead
 	}
-	a.ledger.end(entry, seen, result.Outcome)
-	return load.Result{WriteResult: result, Data: seen.String()}
-}
-
-// operationVariables returns the variables of the first step.
-func (a applicationAdapter) operationVariables(n cluster.NodeConfig, o operationRequests, c application.Call) (expand.Variables, error) {
-	v := a.topology.variables(n)
-	v.Key = c.Key
-	v.Value = fmt.Sprintf("%016x", c.Seed)
-	v.Values = map[string]string{}
-	for i, name := range slices.Sorted(maps.Keys(o.values)) {
-		v.Seed = seedOf(c, maxNamed+i)
-		value, err := o.values[name].Expand(v)
-		if err != nil {
-			return v, err
-		}
-		v.Values[name] = value
+	a.ledger.update(entry, p)
+	a.ledger.end(entry, p.seen, result.Outcome)
+	if result.Outcome == cluster.Acknowledged && !slices.Contains(reached, n.Index) {
+		load.AnsweredBy(ctx, reached[len(reached)-1])
 	}
-	return v, nil
+	return result
 }
 
 // seedOf returns the seed for a step or a value of an operation. It stays odd, and so is never 0.
@@ -103,46 +184,3 @@ func partlyDone(refusal cluster.WriteResult, step int) cluster.WriteResult {
 func failureOf(r cluster.WriteResult) error {
 	return cmp.Or(r.Err, fmt.Errorf("status %d: %s", r.Code, r.Body))
 }
-
-// Invariants implements cycle.Auditor.
-func (a applicationAdapter) Invariants() (all []history.Invariant) {
-	for _, name := range slices.Sorted(maps.Keys(a.requests.invariants)) {
-		i := a.requests.invariants[name]
-		all = append(all, history.Invariant{Name: name, Condition: i.Condition(), Eventually: i.isEventual})
-	}
-	return all
-}
-
-// Evaluate implements cycle.Auditor.
-func (a applicationAdapter) Evaluate(ctx context.Context, n cluster.NodeConfig, name string) history.Evaluation {
-	r := a.requests.invariants[name].Request
-	asked := a.ledger.now()
-	got := a.do(ctx, r, request.Call{
-		Variables: a.topology.variables(n),
-		Lists:     func(condition string) (map[string]string, error) { return a.ledger.lists(condition, asked) },
-	})
-	shown := cmp.Or(strings.TrimSpace(got.Text), strings.TrimSpace(got.Stderr), got.Result.Body)
-	e := history.Evaluation{Holds: got.IsOK(), Detail: strings.ToValidUTF8(shown[:min(len(shown), maxShownResponse)], "")}
-	isBroken := request.IsFailure(got.Rejection)
-	if r.Condition() == "" { // the request itself must succeed
-		isBroken = request.IsFailure(got.Err())
-	}
-	if e.Holds || isBroken {
-		return e
-	}
-	isUndecidable := got.Rejection != nil && ctx.Err() == nil
-	if isUndecidable || bounded.Exceeded(got.Result.Err) {
-		e.Problem = got.Result.Err.Error()
-		return e
-	}
-	return history.Evaluation{Error: failureOf(got.Result).Error()}
-}
-
-// Excuse implements cycle.Auditor.
-func (a applicationAdapter) Excuse(until time.Time) { a.ledger.excuse(until) }
-
-// Remembered implements cycle.Auditor.
-func (a applicationAdapter) Remembered() int { return a.ledger.size() }
-
-// Forget implements cycle.Auditor.
-func (a applicationAdapter) Forget() { a.ledger.clear() }

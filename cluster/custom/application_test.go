@@ -75,6 +75,17 @@ func TestMistakesInApplications(t *testing.T) {
 		"invariants: {i: {request: GET /, result: .a, when: later}}": "eventually",
 		"invariants: {i: {request: GET /, result: $aked}}":           "$acked",
 		"invariants: {durable: {request: GET /, result: .a}}":        "a guarantee has this name",
+		"  b: {request: PUT /, at: mail}":                            "has no roles",
+		"invariants: {i: {each: aa, request: 'GET /{{.Key}}'}}":      "did you mean a?",
+		"invariants: {i: {each: a, request: GET /}}":                 "the same for each operation",
+		"invariants: {i: {request: GET /, result: $operation.a}}":    "needs each",
+		"invariants: {i: {request: GET /, undone_by: a}}":            "needs each",
+		"invariants: {i: {request: GET /, itms: .a}}":                "did you mean items?",
+		"drivers: {d: {command: x, when: allways}}":                  "did you mean always?",
+		"drivers: {growth: x}":                                       "a checker has this name",
+		"login: {request: POST /, save: {t: $header.a}}":             "did you mean $headers?",
+		"headers: {A: '{{.Values.token}}'}":                          "token",
+		"headers: {A B: c}":                                          "no name of a header",
 		"invariants: {growth: {request: GET /, result: .a}}":         "a checker has this name",
 	} {
 		_, err := custom.Parse("node: {command: sleep 1}\noperations:\n  a: PUT /\n"+text, t.TempDir())

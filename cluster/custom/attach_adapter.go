@@ -49,7 +49,7 @@ func (a *adapter) Health(ctx context.Context, n cluster.NodeConfig) error {
 			_, _, err := a.read(ctx, n, a.probeKey())
 			return err
 		}
-		v := a.topology.variables(n)
+		v := a.variables(n)
 		v.Prefix = a.probeKey()
 		v.Page = 1
 		_, err := rowsOf(ctx, a.do(ctx, a.requests.readAll, request.Call{Variables: v}), v.Prefix)
@@ -80,7 +80,7 @@ func (a *adapter) probe(ctx context.Context, n cluster.NodeConfig, read func(con
 		check = cmp.Or(a.requests.health, check)
 	}
 	if check != nil {
-		return a.do(ctx, check, request.Call{Variables: a.topology.variables(n), Timeout: attach.ProbeTimeout}).Err()
+		return a.do(ctx, check, request.Call{Variables: a.variables(n), Timeout: attach.ProbeTimeout}).Err()
 	}
 	reader := cmp.Or(a.requests.read, a.requests.readAll)
 	ctx, cancel := request.WithTimeout(ctx, attach.ProbeTimeout)
@@ -166,7 +166,7 @@ func (a *adapter) sweep(ctx context.Context, store keyStore, nodes []cluster.Nod
 		}
 		var problem error
 		if cleanup := a.requests.cleanup; cleanup != nil && !isCleaned {
-			v := a.topology.variables(writer)
+			v := a.variables(writer)
 			v.Prefix = prefix
 			problem = a.do(ctx, cleanup, request.Call{Variables: v}).Err()
 			if problem != nil {

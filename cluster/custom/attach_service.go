@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/cluster/attach"
 )
 
@@ -103,7 +104,35 @@ func expandAttachedNode(s *service, m *mistakes, v expand.Variables) attach.Node
 	maps.Copy(own, described.Ports)
 	n.Ports = slices.Compact(slices.Sorted(maps.Values(own)))
 	n.Env, _ = s.launcher.environment(v) // checkStart reports mistakes
+	n.Commands = commandsOf(s, v)
 	return n
+}
+
+// commandsOf returns the steps of after_start and the drivers that may reach a node. No prefix of keys confines what they do, so
+// they are a part of the consent.
+func commandsOf(s *service, v expand.Variables) (texts []string) {
+	_, path := s.topology.node(v.Node)
+	all := slices.Clone(s.requests.starts[path].afterStart)
+	for _, name := range slices.Sorted(maps.Keys(s.requests.drivers)) {
+		if s.topology.roles.Of(v.Node).Serves {
+			all = append(all, s.requests.drivers[name].Request)
+		}
+	}
+	for _, name := range savedNames(slices.Concat(all, s.requests.login)) {
+		v = v.WithSaved(map[string]any{name: "<" + name + ">"})
+	}
+	for _, r := range all {
+		spec := r.Spec()
+		key := r.Path()
+		target := request.WithClient(v, 0)
+		if members := s.topology.roles.Members(spec.At); len(members) > 0 {
+			key += " at " + spec.At
+			target = s.topology.aimAt(target, members[0])
+		}
+		text, _ := request.ParseTemplate(spec.Request + spec.Command + " " + spec.Body).Expand(target) // Parse has checked it
+		texts = append(texts, key+": "+strings.TrimSpace(text))
+	}
+	return texts
 }
 
 // addSelection checks the selection of a service, and adds it.

@@ -4,8 +4,12 @@ import (
 	"maps"
 	"slices"
 
+	"golang.org/x/net/http/httpguts"
+
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/cluster/custom/internal/suggest"
+	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/history"
 )
 
 // checkRequest finds the mistakes in a request, except in its templates.
@@ -21,6 +25,43 @@ func checkRequest(s *service, m *mistakes, r *request.Request) {
 	}
 	if spec.Request != "" {
 		checkPort(s.topology, m, r)
+	}
+	if m.has(r.Path() + ".at") {
+		checkAt(s.topology, m, r)
+	}
+}
+
+func checkAt(t *topology, m *mistakes, r *request.Request) {
+	spec := r.Spec()
+	names := each.Map(t.roles, func(role history.Role) string { return role.Name })
+	section, _ := t.section(spec.At)
+	switch {
+	case len(names) == 0:
+		m.add(r.Path()+".at", "it names a role, but the description has no roles: remove it, or describe the nodes under roles")
+	case !slices.Contains(names, spec.At):
+		m.add(r.Path()+".at", "there is no role %q%s", spec.At, suggest.Declared(names, spec.At))
+	case section.hasNoPort && spec.Request != "" && spec.Port == "":
+		m.add(r.Path()+".at", "the role %s has no port: give the role or the request one", spec.At)
+	}
+}
+
+// checkSessions finds the mistakes in login and headers.
+func checkSessions(d *Definition, s *service, m *mistakes) {
+	v := exampleVariables(s)
+	checkSteps(m, v, s.requests.login)
+	ofCluster := s.requests.clusterValueNames()
+	for _, r := range s.requests.login {
+		for name := range r.Spec().Save {
+			if slices.Contains(ofCluster, name) {
+				m.add(r.Path()+".save."+name, "setup saves a value of this name too: choose another one, such as my_%s", name)
+			}
+		}
+	}
+	for name, text := range d.Headers {
+		if !httpguts.ValidHeaderFieldName(name) {
+			m.add("headers."+name, "%q is no name of a header: use letters, digits and -, as in X-Api-Key", name)
+		}
+		m.addTemplate("headers."+name, request.CheckText(text, withExamples(v, savedNames(s.requests.login))))
 	}
 }
 

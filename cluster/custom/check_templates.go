@@ -21,10 +21,11 @@ func checkTemplates(s *service, m *mistakes) {
 	checkImages(s, m)
 	n := t.exampleNode()
 	v := t.variables(n)
-	checkSteps(m, v, present(r.write, r.delete, r.swap, r.read, r.readAll, r.leader))
-	checkSteps(m, v, present(r.declare, r.produce, r.poll, r.commit, r.health, r.cleanup))
+	checkSteps(m, exampleClientVariables(s), present(r.write, r.delete, r.swap, r.read, r.readAll, r.leader))
+	checkSteps(m, exampleClientVariables(s), present(r.declare, r.produce, r.poll, r.commit, r.health, r.cleanup))
 	for _, start := range r.starts {
-		checkSteps(m, v, present(start.formCluster, start.ready))
+		checkSteps(m, v, present(start.formCluster))
+		checkSteps(m, exampleVariables(s), present(start.ready))
 	}
 	for key, text := range s.tls.settings.texts() {
 		m.checkText("tls."+key, text, v)
@@ -54,24 +55,41 @@ func checkTemplates(s *service, m *mistakes) {
 // exampleValue stands for a value that is known only in a campaign. Arithmetic needs a number.
 const exampleValue = "1"
 
+func withExamples(v expand.Variables, names []string) expand.Variables {
+	saved := map[string]any{}
+	for _, name := range names {
+		saved[name] = exampleValue
+	}
+	return v.WithSaved(saved)
+}
+
+// exampleVariables returns the variables of a node in a cluster that is set up.
+func exampleVariables(s *service) expand.Variables {
+	return withExamples(s.topology.variables(s.topology.exampleNode()), s.requests.clusterValueNames())
+}
+
+// exampleClientVariables adds the values of a client that has logged in.
+func exampleClientVariables(s *service) expand.Variables {
+	return withExamples(exampleVariables(s), savedNames(s.requests.login))
+}
+
 // checkSteps expands the templates of requests, each with the values that those before it save.
 func checkSteps(m *mistakes, v expand.Variables, steps []*request.Request) {
 	for _, r := range steps {
 		findings := request.CheckTemplates(r, v)
-		if r.Place() == request.Init || r.Place() == request.Setup { // a command may be meant for other nodes
+		if slices.Contains([]request.Place{request.Init, request.Setup, request.AfterStart}, r.Place()) { // a command may be meant for other nodes
 			findings = slices.DeleteFunc(findings, func(f request.Finding) bool { return errors.Is(f.Err, expand.ErrBlank) })
 		}
 		m.addFindings(findings)
-		saved := map[string]any{}
-		for name := range r.Spec().Save {
-			saved[name] = exampleValue
-		}
-		v = v.WithSaved(saved)
+		v = withExamples(v, savedNames(present(r)))
 	}
 }
 
 func checkStart(s *service, m *mistakes, v expand.Variables) {
 	node, path := s.topology.node(v.Node)
+	for role := range s.topology.dependencies(v.Role) { // they are set up before the node starts
+		v = withExamples(v, savedNames(s.requests.starts["roles."+role].setup))
+	}
 	if node.Command != "" {
 		_, err := expand.Words(node.Command, v)
 		m.addTemplate(path+".command", err)
@@ -83,7 +101,13 @@ func checkStart(s *service, m *mistakes, v expand.Variables) {
 		m.checkText(path+".files."+name, text, v)
 	}
 	checkSteps(m, v, s.requests.starts[path].init)
+	for earlier := range v.Node {
+		if _, other := s.topology.node(earlier); other != path && !s.topology.isDependency(v.Role) {
+			v = withExamples(v, savedNames(s.requests.starts[other].setup))
+		}
+	}
 	checkSteps(m, v, s.requests.starts[path].setup)
+	checkSteps(m, withExamples(v, s.requests.clusterValueNames()), s.requests.starts[path].afterStart)
 }
 
 func checkImages(s *service, m *mistakes) {

@@ -103,7 +103,7 @@ func (a *clientAdapter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	if err := a.adapter.Ready(ctx, n); err != nil {
 		return err
 	}
-	if !a.program.Offers("ready") || !a.topology.roles.Of(n.Index).Serves {
+	if !a.program.Offers("ready") || !a.topology.roles.Of(n.Index).Serves || a.awaitsSetup(n) {
 		return nil
 	}
 	a.report(a.topology.variables(n), "ready of the client")

@@ -22,7 +22,7 @@ func complete(d *Definition, m *mistakes) {
 	}
 	completeAttach(d, m)
 	hasKeys := cmp.Or(d.Write, d.Read, d.ReadAll, d.Delete) != nil
-	hasOtherLoad := d.Operations != nil || d.Queue != nil
+	hasOtherLoad := d.isApplication() || d.Queue != nil
 	needsNoKeys := d.hasOnlyNodes() || hasOtherLoad && !hasKeys
 	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
 	check(d.readsKeys() || d.ReadAll != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
@@ -54,6 +54,8 @@ func complete(d *Definition, m *mistakes) {
 	checkRequiredVariables(s, m)
 	checkTemplates(s, m)
 	checkApplication(d, s, m)
+	checkDrivers(d, s, m)
+	checkSessions(d, s, m)
 	checkFaults(d, s, m)
 	checkMaintenance(s, m)
 }

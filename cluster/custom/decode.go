@@ -26,6 +26,9 @@ type decoder struct {
 // shortForm is a section for which a text alone may stand.
 type shortForm interface{ setText(string) }
 
+// nameList is a list for which one name alone may stand.
+type nameList []string
+
 // Visit implements ast.Visitor. It collects the anchors, which come before their aliases.
 func (d *decoder) Visit(node ast.Node) ast.Visitor {
 	switch n := node.(type) {
@@ -110,6 +113,11 @@ func (d *decoder) decode(path string, node ast.Node, target reflect.Value) {
 		*value = duration
 	case *[]string:
 		*value = d.list(path, node)
+	case *nameList:
+		*value = nameList{text}
+		if !isScalar {
+			*value = d.list(path, node)
+		}
 	case *map[string]string:
 		*value = d.texts(path, node)
 	case *float64:

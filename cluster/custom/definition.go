@@ -46,6 +46,10 @@ type Definition struct {
 
 	Operations map[string]*appOperation `yaml:"operations"`
 	Invariants map[string]*invariant    `yaml:"invariants"`
+	Drivers    map[string]*testDriver   `yaml:"drivers"`
+
+	Login   []Operation       `yaml:"login"`   // steps of each client before its first request
+	Headers map[string]string `yaml:"headers"` // of all requests to roles that serve
 
 	Queue *logSection `yaml:"queue"`
 
@@ -84,6 +88,8 @@ type Node struct {
 	Setup []Operation    `yaml:"setup"` // steps on node 0 of a new cluster, once all nodes are ready
 
 	Image string `yaml:"image"` // of a container, in which the command and the steps run
+
+	AfterStart []Operation `yaml:"after_start"` // steps after each start of each node, before ready
 
 	hasNoPort bool           // port: none
 	container container.Spec // further settings of the image
@@ -208,9 +214,12 @@ func (d *Definition) WithDiscovery(found *attach.Discovery) (*Definition, error)
 // readsKeys reports whether clients can read one key.
 func (d *Definition) readsKeys() bool { return d.Read != nil || d.Client != nil }
 
+// isApplication reports whether the description brings its own load.
+func (d *Definition) isApplication() bool { return d.Operations != nil || d.Drivers != nil }
+
 // hasOnlyNodes reports whether the service can take faults, but no workload.
 func (d *Definition) hasOnlyNodes() bool {
-	return d.Attach != nil && d.Operations == nil && d.Queue == nil && d.Write == nil && d.Client == nil && !d.readsKeys() && d.ReadAll == nil
+	return d.Attach != nil && !d.isApplication() && d.Queue == nil && d.Write == nil && d.Client == nil && !d.readsKeys() && d.ReadAll == nil
 }
 
 // redact removes the values of secret vars from an error.

@@ -118,7 +118,7 @@ func checkFaults(d *Definition, s *service, m *mistakes) {
 		if err := faultKind(s, name, f).Validate(); err != nil && len(m.all) == before {
 			m.add(path, "%w", err)
 		}
-		v := s.topology.variables(s.topology.exampleNode())
+		v := exampleVariables(s)
 		v.Params = f.defaults()
 		v.For = time.Second
 		checkSteps(m, v, s.requests.faults[name].all())

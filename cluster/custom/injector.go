@@ -44,7 +44,8 @@ func (i *injector) Preflight(_ context.Context, host lab.Host) error {
 		if r.Spec().Command == "" {
 			continue
 		}
-		words, err := i.service.launcher.wordsOn(r.Spec().Command, i.variables(i.service.topology.exampleNode()))
+		v := withExamples(i.variables(i.service.topology.exampleNode()), i.service.requests.clusterValueNames())
+		words, err := i.service.launcher.wordsOn(r.Spec().Command, v)
 		switch {
 		case err != nil || strings.HasPrefix(words[0], exampleDir): // the folders of nodes do not exist yet
 		case len(i.service.launcher.images()) > 0: // the program may be in an image
@@ -97,6 +98,10 @@ func (i *injector) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	on := &nodeSteps{
 		steps: i.steps, session: newSession(i.service, 0), node: node, variables: i.variables(t.Configs[node.Number]),
 		run: func(ctx context.Context, cmd *exec.Cmd) error { return t.Run(ctx, node.Number, cmd) },
+	}
+	if adapter, ok := t.Server.(interface{ shareWith(other *session) }); ok {
+		adapter.shareWith(on.session)
+		on.variables = on.session.state.addValues(on.variables)
 	}
 	if on.hasExited() {
 		return nil, fmt.Errorf("%s: %w", node.Label(), fault.ErrNodeExited)

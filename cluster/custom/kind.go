@@ -9,8 +9,17 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/cluster/guarantee"
+	"chaosctl/internal/input/secret"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )
+
+// nodesOnly hides the methods of an adapter that workloads look for.
+type nodesOnly struct {
+	attach.Server
+	startHooks
+	secret.Learner
+}
 
 // kindOf returns the described service for a registry.
 func kindOf(d *Definition) system.Kind {
@@ -48,7 +57,7 @@ func kindOf(d *Definition) system.Kind {
 			a := newAdapter(compile(d.with(o.Settings)), limits.inheritedFrom(o.Timeout))
 			a.progress = o.Progress
 			if d.hasOnlyNodes() {
-				return struct{ attach.Server }{a}
+				return nodesOnly{a, a, a}
 			}
 			return withCapabilities(a)
 		},
@@ -84,6 +93,10 @@ func kindOf(d *Definition) system.Kind {
 	k.Operations = slices.Sorted(maps.Keys(d.Operations))
 	if c.Workload == "" && d.Operations != nil {
 		k.Defaults.Workload = application.Workload
+	}
+	k.Drivers = slices.Sorted(maps.Keys(d.Drivers))
+	if c.Workload == "" && d.hasOnlyDrivers() {
+		k.Defaults.Workload = history.Drivers
 	}
 	return k
 }

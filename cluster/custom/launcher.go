@@ -40,6 +40,9 @@ func newLauncher(d *Definition, t *topology) *launcher {
 func (l *launcher) words(command string, v expand.Variables) ([]string, error) {
 	all, err := expand.Words(command, v)
 	for i, word := range all {
+		if isSaved(v, word) { // a response must not name a file
+			continue
+		}
 		path := filepath.Join(l.folder, word)
 		if isInHome(all, i) && !v.IsRemote {
 			path = inHome(word)
@@ -49,6 +52,15 @@ func (l *launcher) words(command string, v expand.Variables) ([]string, error) {
 		}
 	}
 	return all, err
+}
+
+func isSaved(v expand.Variables, word string) bool {
+	for name := range v.Saved {
+		if v.Values[name] == word {
+			return true
+		}
+	}
+	return word == v.Next
 }
 
 // wordsOn returns the words of a command that runs on the host of a node. Another host lacks the files beside the description.
@@ -208,7 +220,7 @@ func (l *launcher) isReachable(v expand.Variables) bool {
 	node, _ := l.topology.node(v.Node)
 	folders := []string{filepath.Dir(v.Dir), l.folder}
 	commands := []string{node.Command}
-	for _, s := range slices.Concat(node.Init, node.Setup) {
+	for _, s := range slices.Concat(node.Init, node.Setup, node.AfterStart) {
 		commands = append(commands, s.Command)
 	}
 	for _, text := range commands {

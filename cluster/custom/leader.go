@@ -72,7 +72,7 @@ func (f leaderFinder) named(nodes []cluster.NodeConfig, text string) (int, bool)
 	host, _, _ := net.SplitHostPort(text) // without a port it is empty
 	var onHost []int
 	for i, n := range nodes {
-		v := f.topology.variables(n)
+		v := f.variables(n)
 		if text != "" && slices.Contains(append(f.topology.aliases(n.Index), fmt.Sprint(v.Node), v.Name, v.Host, v.Address), text) {
 			return i, true
 		}

@@ -2,7 +2,6 @@ package custom
 
 import (
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/jq"
 	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/runner/load/application"
 )
 
 // sighting is an operation as invariants and checker plug-ins get it. It has the request of the first step, and the last response.
@@ -23,6 +23,8 @@ type sighting struct {
 	Values map[string]json.RawMessage `json:"values,omitempty"`
 	Steps  []seenStep                 `json:"steps,omitempty"`
 	IsCut  bool                       `json:"response_too_long,omitempty"`
+	// Attempts has the steps that failed and were sent again, with their responses.
+	Attempts []seenStep `json:"attempts,omitempty"`
 }
 
 type seenStep struct {
@@ -32,21 +34,20 @@ type seenStep struct {
 	Response json.RawMessage `json:"response,omitempty"`
 }
 
-func (s *sighting) addStep(r *request.Request, v expand.Variables) {
-	s.addValues(v)
+// setStep records the request of a step, in place of an earlier attempt.
+func (s *sighting) setStep(index int, r *request.Request, v expand.Variables) {
 	line, body, args := r.Preview(v)
 	next := seenStep{Request: line, Args: args}
 	if body != "" {
 		next.Body = jq.AsJSON(body)
 	}
-	s.Steps = append(s.Steps, next)
+	s.Steps = append(slices.Clip(s.Steps[:index]), next)
 	if len(s.Steps) == 1 {
 		s.seenStep = next
 	}
 }
 
-func (s *sighting) addResponse(text string, v expand.Variables) {
-	s.addValues(v)
+func (s *sighting) addResponse(text string) {
 	s.Response = nil
 	if len(text) > maxStoredResponse {
 		s.IsCut = true
@@ -54,14 +55,6 @@ func (s *sighting) addResponse(text string, v expand.Variables) {
 		s.Response = jq.AsJSON(text)
 	}
 	s.Steps[len(s.Steps)-1].Response = s.Response
-}
-
-func (s *sighting) addValues(v expand.Variables) {
-	s.Values = map[string]json.RawMessage{}
-	for name, value := range v.Values {
-		s.Values[name] = jq.AsJSON(value)
-	}
-	maps.Copy(s.Values, v.Saved) // unlike the output of a template, they have a type
 }
 
 func (s *sighting) String() string {
@@ -77,28 +70,36 @@ func (s *sighting) String() string {
 type ledger struct {
 	isUsed bool // by an invariant
 
-	mu      sync.Mutex // guards the fields below
-	clock   int        // counts the ends of attempts
-	entries []*ledgerEntry
-	byID    map[[3]string]*ledgerEntry
-	hasCut  bool
-	excused time.Time // operations that began up to then may have been lost
+	mu         sync.Mutex // guards the fields below
+	clock      int        // counts the ends of attempts
+	entries    []*ledgerEntry
+	byID       map[[3]string]*ledgerEntry
+	unfinished map[application.Call]*progress // operations that a retry may continue
+	hasCut     bool
+	excused    time.Time // operations that began up to then may have been lost
 }
 
 // ledgerEntry joins the attempts of an operation.
 type ledgerEntry struct {
-	text             string    // of its sighting
-	unrefused        int       // attempts, also those in flight
-	ackedAt, endedAt int       // 0 for never
+	text             string // of its sighting
+	unrefused        int    // attempts, also those in flight
+	ackedAt, endedAt int    // 0 for never
+	beganAt          int
 	began            time.Time // of the first attempt
+	name             string
+	progress         progress // of an operation of an application, as far as text shows it
 }
 
 func newLedger(invariants map[string]invariantRequest) *ledger {
-	l := &ledger{byID: map[[3]string]*ledgerEntry{}}
+	l := &ledger{byID: map[[3]string]*ledgerEntry{}, unfinished: map[application.Call]*progress{}}
 	for _, i := range invariants {
-		l.isUsed = l.isUsed || slices.ContainsFunc(request.Lists(), func(name string) bool { return strings.Contains(i.Condition(), name) })
+		l.isUsed = l.isUsed || usesLists(i.Condition()) || i.each != ""
 	}
 	return l
+}
+
+func usesLists(condition string) bool {
+	return slices.ContainsFunc(request.Lists(), func(name string) bool { return strings.Contains(condition, name) })
 }
 
 // begin precedes each attempt.
@@ -110,11 +111,43 @@ func (l *ledger) begin(s sighting) *ledgerEntry {
 	defer l.mu.Unlock()
 	id := [...]string{s.Name, s.Key, s.Value}
 	if l.byID[id] == nil {
-		l.byID[id] = &ledgerEntry{text: s.String(), began: time.Now()}
+		l.byID[id] = &ledgerEntry{text: s.String(), began: time.Now(), beganAt: l.clock, name: s.Name}
 		l.entries = append(l.entries, l.byID[id])
 	}
 	l.byID[id].unrefused++
 	return l.byID[id]
+}
+
+// update shows the steps and values of an operation in flight.
+func (l *ledger) update(e *ledgerEntry, p *progress) {
+	if e == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if e.ackedAt == 0 {
+		e.text = p.seen.String()
+		e.progress = *p
+	}
+}
+
+// suspend keeps an operation for its retry. With isSeparate, the attempt so far keeps its entry, and the retry gets another one.
+func (l *ledger) suspend(c application.Call, p *progress, isSeparate bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.unfinished[c] = p
+	if isSeparate {
+		delete(l.byID, [...]string{c.Name, c.Key, ""})
+	}
+}
+
+// resume returns a suspended operation, or nil.
+func (l *ledger) resume(c application.Call) *progress {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	p := l.unfinished[c]
+	delete(l.unfinished, c)
+	return p
 }
 
 func (l *ledger) end(e *ledgerEntry, s sighting, outcome cluster.Outcome) {
@@ -162,13 +195,11 @@ func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
 	}
 	items := map[string][]string{}
 	lists := map[string]string{}
+	if !usesLists(condition) {
+		return lists, nil
+	}
 	for _, e := range l.entries {
-		name := request.UnknownList
-		if e.ackedAt > 0 && e.ackedAt <= asked && e.began.After(l.excused) {
-			name = request.AckedList
-		} else if e.unrefused == 0 && e.endedAt <= asked {
-			name = request.RefusedList
-		}
+		name := l.listOf(e, asked)
 		items[name] = append(items[name], e.text)
 	}
 	for _, name := range request.Lists() {
@@ -177,6 +208,29 @@ func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
 		}
 	}
 	return lists, nil
+}
+
+// listOf returns the list that has an entry, for a request that was sent at a time. The caller holds mu.
+func (l *ledger) listOf(e *ledgerEntry, asked int) string {
+	switch {
+	case e.ackedAt > 0 && e.ackedAt <= asked && e.began.After(l.excused):
+		return request.AckedList
+	case e.unrefused == 0 && e.endedAt <= asked:
+		return request.RefusedList
+	}
+	return request.UnknownList
+}
+
+// find returns copies of the entries of an operation that are in some lists.
+func (l *ledger) find(name string, lists ...string) (found []ledgerEntry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.entries {
+		if e.name == name && slices.Contains(lists, l.listOf(e, l.clock)) {
+			found = append(found, *e)
+		}
+	}
+	return found
 }
 
 // excuse moves the acknowledged operations that began up to a time to the unknown ones.
@@ -200,4 +254,5 @@ func (l *ledger) clear() {
 	l.entries = nil
 	l.hasCut = false
 	clear(l.byID)
+	clear(l.unfinished)
 }

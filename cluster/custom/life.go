@@ -34,7 +34,7 @@ type starter struct {
 
 // Command implements cluster.System.
 func (s starter) Command(n cluster.NodeConfig) *exec.Cmd {
-	v := s.topology.variables(n)
+	v := s.variables(n)
 	node, _ := s.topology.node(n.Index)
 	var cmd *exec.Cmd
 	if node.Image != "" {
@@ -60,7 +60,7 @@ func (s starter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.Run
 	if len(steps) == 0 || n.HasRun && hasData(n.Dir) {
 		return nil
 	}
-	v := s.topology.variables(n)
+	v := s.variables(n)
 	if err := writeFiles(v.Dir, node.Files, v); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (s starter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error 
 		if len(s.topology.dependencies(roles.Of(index).Name)) > 0 && s.topology.isDependency(roles.Of(n.Index).Name) { // it may wait for this node
 			continue
 		}
-		s.report(s.topology.variables(n), roles.Label(index))
+		s.report(s.variables(n), roles.Label(index))
 		other := n
 		other.Index = index
 		other.Dir = filepath.Join(filepath.Dir(n.Dir), history.NodeName(index))
@@ -101,13 +101,16 @@ func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 			return err
 		}
 	}
+	if err := s.resumeStarts(ctx); err != nil {
+		return err
+	}
 	if !s.topology.isFirst(n.Index) {
 		return nil
 	}
 	if err := s.jobs.runRemainingJobs(ctx, n, run); err != nil {
 		return err
 	}
-	v := s.topology.variables(n)
+	v := s.variables(n)
 	_, path := s.topology.node(n.Index)
 	for _, r := range s.requests.starts[path].setup {
 		s.report(v, r.Path())
@@ -120,6 +123,9 @@ func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 		cancel()
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.Path(), last)
+		}
+		if err := s.resumeStarts(ctx); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -144,7 +150,7 @@ func (s starter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	if node.Ready == nil && node.hasNoPort {
 		awaited = "its container"
 	}
-	s.report(s.topology.variables(n), awaited)
+	s.report(s.variables(n), awaited)
 	return s.awaitReady(ctx, n)
 }
 
@@ -152,6 +158,9 @@ func (s starter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
 	node, path := s.topology.node(n.Index)
 	if node.isReadyAtOnce() {
 		return nil
+	}
+	if s.awaitsSetup(n) {
+		return s.awaitOwnPort(ctx, n)
 	}
 	if node.Ready == nil && !node.hasNoPort {
 		if err := awaitPort(ctx, s.topology.address(n, n.Index)); err != nil || node.Image == "" {
@@ -175,7 +184,7 @@ func (s starter) awaitReady(ctx context.Context, n cluster.NodeConfig) error {
 
 // formCluster connects the nodes of a new cluster, or of one of its roles. It does not wait for ready, which may need the cluster.
 func (s starter) formCluster(ctx context.Context, n cluster.NodeConfig) error {
-	v := s.topology.variables(n)
+	v := s.variables(n)
 	_, path := s.topology.node(n.Index)
 	s.report(v, "the ports of all nodes")
 	for _, address := range append(expand.List{v.Address}, v.Peers...) {

@@ -18,7 +18,7 @@ import (
 // checkMaintenance finds the mistakes in actions, leave and join.
 func checkMaintenance(s *service, m *mistakes) {
 	r := s.requests
-	v := s.topology.variables(s.topology.exampleNode())
+	v := exampleVariables(s)
 	for name, action := range r.actions {
 		named := fault.Kind{Spec: fault.Spec{Name: name}, New: func(*fault.Params) fault.Injector { return &injector{} }}
 		if err := named.Validate(); err != nil {
@@ -65,7 +65,7 @@ type maintainer struct{ *session }
 var _ cluster.Membership = (*adapter)(nil)
 
 func (m maintainer) act(ctx context.Context, r *request.Request, t system.ActionTarget) error {
-	v := m.topology.variables(t.Node)
+	v := m.variables(t.Node)
 	return m.provision(ctx, r, &v, t.Run)
 }
 
@@ -83,8 +83,8 @@ func (m maintainer) changeMembers(ctx context.Context, steps []*request.Request,
 	if !m.topology.roles.Of(c.Member.Index).HoldsData { // it is no member
 		return nil
 	}
-	v := m.topology.variables(c.Via)
-	of := m.topology.variables(c.Member)
+	v := m.variables(c.Via)
+	of := m.variables(c.Member)
 	v.Member = expand.Member{Node: of.Node, Name: of.Name, Host: of.Host, Address: of.Address}
 	for _, r := range steps {
 		if err := m.provision(ctx, r, &v, c.Run); err != nil {

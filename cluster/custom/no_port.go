@@ -44,8 +44,11 @@ func checkWithoutPort(d *Definition, m *mistakes, path string, n *Node) {
 	for i := range n.Setup {
 		operations[stepName(path+".setup", i, n.Setup)] = &n.Setup[i]
 	}
+	for i := range n.AfterStart {
+		operations[stepName(path+".after_start", i, n.AfterStart)] = &n.AfterStart[i]
+	}
 	for name, o := range operations {
-		if o != nil && o.Request != "" && o.Port == "" {
+		if o != nil && o.Request != "" && o.Port == "" && o.At == "" {
 			m.add(name, "the role has no port for this request: give a command, or give the request a port")
 		}
 	}

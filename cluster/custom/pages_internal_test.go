@@ -22,7 +22,7 @@ func TestCheckPages(t *testing.T) {
 	} {
 		a := newPager(newSession(compile(&Definition{ReadAll: &Operation{Timeout: test.timeout}}), 0))
 		a.writes.Store(int64(test.writes))
-		if err := a.checkPages(test.pages, test.taken); !strings.Contains(fmt.Sprint(err), test.want) {
+		if err := a.checkPages(a.requests.readAll, test.pages, test.taken); !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("%+v: error %v", test, err)
 		}
 	}

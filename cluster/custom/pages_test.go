@@ -85,7 +85,7 @@ func TestPages(t *testing.T) {
 func TestOnlyReadAllHasPages(t *testing.T) {
 	t.Parallel()
 	_, err := custom.Parse("node: {command: x}\nwrite: {request: PUT /}\nread: {request: GET /, next: .x}", ".")
-	if err == nil || !strings.Contains(err.Error(), "only read_all has pages") {
+	if err == nil || !strings.Contains(err.Error(), "only read_all and invariants have pages") {
 		t.Errorf("error %v", err)
 	}
 }

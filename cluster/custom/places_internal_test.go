@@ -23,6 +23,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/login"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/sys/each"
@@ -42,12 +43,14 @@ func samples() map[string]sample {
 	inEveryResponse := sample{"[e]", true}
 	return map[string]sample{
 		"request":    {value: "GET /4711?VARIABLES"},
-		"command":    {value: `sh -c "cat $0" {{.Folder}}/response 4711 VARIABLES`},
+		"command":    {value: `sh -c "cat $0" {{.Folder}}/response 4711 {{.Role}} VARIABLES`},
 		"method":     {value: "m4711"},
 		"args":       {value: "[4711]"},
 		"headers":    {value: "{Host: h4711.test}"},
 		"body":       {value: marker},
 		"port":       {value: "other"},
+		"at":         {value: "r4711"},
+		"items":      {".misspelled", true},
 		"save":       {value: "{x: .id}"},
 		"version":    {value: ".id"},
 		"tls":        {"true", true},
@@ -101,6 +104,9 @@ func testKeys(t *testing.T, rules request.Rules, form string) {
 		keys[k.Name] = s.value
 		got := tryRequest(t, rules, keys)
 		isAllowed := k.IsIn(rules.Place) && (k.Forms == nil || slices.Contains(k.Forms, form))
+		if k.Name == "at" && form == "command" && rules.OnNode {
+			isAllowed = false
+		}
 		switch {
 		case !isAllowed:
 			if !strings.Contains(got.report, k.Name) {
@@ -116,7 +122,7 @@ func testKeys(t *testing.T, rules request.Rules, form string) {
 
 // variablesOf returns a template with the variables of a place, some of which it requires.
 func variablesOf(rules request.Rules) string {
-	if rules.Place == request.ReadAll {
+	if rules.Place == request.ReadAll || rules.Place == request.Invariant {
 		return "" // they would ask for pages
 	}
 	return strings.Join(each.Map(rules.Variables, func(name string) string { return "{{." + name + "}}" }), "")
@@ -141,6 +147,7 @@ queue: {declare: <declare>, produce: <produce>, poll: <poll>, commit: <commit>}
 operations: {o: [<operations>, LATER]}
 invariants: {i: {when: eventually, <<: <invariants>}}
 faults: {f: {inject: <inject>, evidence: <evidence>, heal: <heal>}}
+drivers: {d: <drivers>}
 actions: {a: <actions>}
 leave: [<leave>, LATER]
 join: [<join>, LATER]
@@ -153,6 +160,15 @@ join: [<join>, LATER]
 	default:
 		text += "write: <write>\ndelete: <delete>\nswap: <swap>\nread: <read>\nread_all: <read_all>"
 	}
+	if rules.Place == request.AfterStart {
+		text = strings.Replace(text, "ready:", "after_start: [<after_start>, LATER], ready:", 1)
+	}
+	if rules.Place == request.Login {
+		text += "\nlogin: [<login>, LATER]"
+	}
+	if keys["at"] != "" {
+		text = withSecondRole(text)
+	}
 	replacements := []string{
 		"<" + string(rules.Place) + ">", "{" + strings.Join(pairs, ", ") + "}", "PORT", otherPort, "LATER", `'true {{index .Values "x"}}'`,
 	}
@@ -161,6 +177,14 @@ join: [<join>, LATER]
 		replacements = append(replacements, "<"+string(other.Place)+">", "{command: 'true other "+variablesOf(other)+"'}")
 	}
 	return strings.NewReplacer(replacements...).Replace(text)
+}
+
+// withSecondRole adds a role on the other port.
+func withSecondRole(text string) string {
+	if strings.HasPrefix(text, "attach") {
+		return strings.Replace(text, "}}],", "}}, {address: '127.0.0.2:PORT', unit: v}],", 1) + "\nroles: {main: {}, r4711: {serves: false}}"
+	}
+	return strings.NewReplacer("node: {", "roles: {main: {", "<form_cluster>}", "<form_cluster>}, r4711: {command: x, external: true}}").Replace(text)
 }
 
 // observation is all that a user could notice of a request.
@@ -259,6 +283,9 @@ func tryRequest(t *testing.T, rules request.Rules, keys map[string]string) obser
 	defer a.CloseIdle()
 	trace.watch(&a.transport, response)
 	n := cluster.NodeConfig{Addresses: []string{server.Listener.Addr().String()}, Dir: folder}
+	if keys["at"] != "" {
+		n.Addresses = append(n.Addresses, other.Listener.Addr().String())
+	}
 	succeeded := usesOf(ctx, a, n, trace)[rules.Place]()
 	return observation{succeeded: succeeded, trace: trace.String()}
 }
@@ -279,16 +306,25 @@ func usesOf(ctx context.Context, a *adapter, n cluster.NodeConfig, trace *tracer
 		request.FormCluster: func() bool { return a.formCluster(ctx, n) == nil },
 		request.Ready:       func() bool { return a.Ready(ctx, n) == nil },
 		request.Setup:       func() bool { return a.Setup(ctx, n, run) == nil },
-		request.Write:       func() bool { return isAcked(a.Write(ctx, n, cluster.Write{})) },
-		request.Delete:      func() bool { return isAcked(a.Delete(ctx, n, cluster.Deletion{})) },
-		request.Swap:        func() bool { return isAcked(withCapabilities(a).(cluster.Swapper).Swap(ctx, n, cluster.Swap{})) },
-		request.Declare:     func() bool { return isAcked(a.DeclareLog(ctx, n, "q")) },
-		request.Commit:      func() bool { return isAcked(consumer.Commit(ctx, n, 0, 0)) },
-		request.Operation:   func() bool { return isAcked(a.Perform(ctx, n, application.Call{Name: "o", Seed: 1}, nil).WriteResult) },
-		request.Invariant:   func() bool { return a.Evaluate(ctx, n, "i").Holds },
-		request.Inject:      func() bool { return onNode.do(ctx, onNode.steps.inject) == nil },
-		request.Evidence:    func() bool { return onNode.awaitEvidence(ctx) == nil },
-		request.Heal:        func() bool { return onNode.do(ctx, onNode.steps.heal) == nil },
+		request.AfterStart: func() bool {
+			n.HasRun = true
+			return a.AfterStart(ctx, n, run) == nil
+		},
+		request.Login: func() bool {
+			from := sender{session: a.session, client: a.state.pool().Reader}
+			return from.logIn(ctx, a.variables(n), &login.Credentials{Cookies: &request.Jar{}, Values: map[string]any{}}) == nil
+		},
+		request.Driver:    func() bool { return a.RunDriver(ctx, n, "d").Passed },
+		request.Write:     func() bool { return isAcked(a.Write(ctx, n, cluster.Write{})) },
+		request.Delete:    func() bool { return isAcked(a.Delete(ctx, n, cluster.Deletion{})) },
+		request.Swap:      func() bool { return isAcked(withCapabilities(a).(cluster.Swapper).Swap(ctx, n, cluster.Swap{})) },
+		request.Declare:   func() bool { return isAcked(a.DeclareLog(ctx, n, "q")) },
+		request.Commit:    func() bool { return isAcked(consumer.Commit(ctx, n, 0, 0)) },
+		request.Operation: func() bool { return isAcked(a.Perform(ctx, n, application.Call{Name: "o", Seed: 1}, nil).WriteResult) },
+		request.Invariant: func() bool { return a.Evaluate(ctx, n, "i").Holds },
+		request.Inject:    func() bool { return onNode.do(ctx, onNode.steps.inject) == nil },
+		request.Evidence:  func() bool { return onNode.awaitEvidence(ctx) == nil },
+		request.Heal:      func() bool { return onNode.do(ctx, onNode.steps.heal) == nil },
 		request.Action: func() bool {
 			return actionsOf(a.service)[0].Run(ctx, system.ActionTarget{Server: a, Node: n, Run: run}) == nil
 		},

@@ -27,7 +27,7 @@ func (a logAdapter) LogSettings() cluster.LogSettings {
 }
 
 func (a logAdapter) logVariables(n cluster.NodeConfig, log string) expand.Variables {
-	v := a.topology.variables(n)
+	v := a.variables(n)
 	v.Queue = log
 	return v
 }

@@ -69,16 +69,17 @@ invariants:
 func TestIgnoredPartsGetAWarning(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"delete: {command: x, body: b}":                             "line 4, column 22: delete.body: it is ignored",
-		"delete: {command: x, headers: {A: b}}":                     "delete.headers: it is ignored",
-		"delete: {command: x, not_found: [404]}":                    "404 is ignored",
-		"delete: {request: DELETE /, result: undefined}":            "delete.result: it is ignored",
-		"delete: {request: DELETE /, headers: {content-length: 1}}": "content-length: it is ignored",
-		"actions: {a: {command: x, timeout: 9s}}":                   "schedule it as a(for=9s)",
-		"delete: DELETE /{{.Value}}":                                "{{.Value}} has no value under delete",
-		"invariants: {i: {request: 'GET /{{.Page}}', result: .a}}":  "{{.Page}} has no value under invariants",
-		"operations: {a: PUT /, b: {request: GET /, retries: 1}}":   "operations.b.retries: it is ignored",
-		"leave: {command: x, save: {a: .a}}\njoin: x":               "leave.save: no later step",
+		"delete: {command: x, body: b}":                              "line 4, column 22: delete.body: it is ignored",
+		"delete: {command: x, headers: {A: b}}":                      "delete.headers: it is ignored",
+		"delete: {command: x, not_found: [404]}":                     "404 is ignored",
+		"delete: {request: DELETE /, result: undefined}":             "delete.result: it is ignored",
+		"delete: {request: DELETE /, headers: {content-length: 1}}":  "content-length: it is ignored",
+		"actions: {a: {command: x, timeout: 9s}}":                    "schedule it as a(for=9s)",
+		"delete: DELETE /{{.Value}}":                                 "{{.Value}} has no value under delete",
+		"invariants: {i: {request: 'GET /{{.Prefix}}', result: .a}}": "{{.Prefix}} has no value under invariants",
+		"invariants: {i: {request: 'GET /{{.Page}}', when: always}}": "pages are no snapshot",
+		"operations: {a: PUT /, b: {request: GET /, retries: 1}}":    "operations.b.retries: it is ignored",
+		"leave: {command: x, save: {a: .a}}\njoin: x":                "leave.save: no later step",
 	} {
 		_, err := custom.Parse(valid+text, ".")
 		warnings := custom.Warnings(valid + text)

@@ -3,6 +3,7 @@ package custom
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"chaosctl/cluster/custom/internal/expand"
@@ -17,23 +18,24 @@ type requests struct {
 	write, delete, swap, read, readAll, leader *request.Request
 	declare, produce, poll, commit             *request.Request
 	health, cleanup                            *request.Request
-	leave, join                                []*request.Request
+	leave, join, login                         []*request.Request
 
 	starts     map[string]startRequests // by the paths of the nodes' sections
 	actions    map[string]*request.Request
 	faults     map[string]faultRequests
 	operations map[string]operationRequests
 	invariants map[string]invariantRequest
+	drivers    map[string]driverRequest
 }
 
 // startRequests bring up a node.
 type startRequests struct {
-	init, setup        []*request.Request
-	formCluster, ready *request.Request
+	init, setup, afterStart []*request.Request
+	formCluster, ready      *request.Request
 }
 
 func (s startRequests) all() []*request.Request {
-	return slices.Concat(s.init, present(s.formCluster, s.ready), s.setup)
+	return slices.Concat(s.init, present(s.formCluster, s.ready), s.afterStart, s.setup)
 }
 
 type faultRequests struct{ inject, evidence, heal *request.Request }
@@ -52,6 +54,35 @@ type invariantRequest struct {
 	*request.Request
 
 	isEventual bool
+	each       string // the operation that it reads back; may be empty
+	undoneBy   []string
+}
+
+type driverRequest struct {
+	*request.Request
+
+	when string
+}
+
+// savedNames returns the names of the values that some steps save.
+func savedNames(steps []*request.Request) (names []string) {
+	for _, r := range steps {
+		names = slices.AppendSeq(names, maps.Keys(r.Spec().Save))
+	}
+	return names
+}
+
+// valueNames returns the names of the operation's own values.
+func (o operationRequests) valueNames() []string {
+	return slices.AppendSeq(savedNames(o.steps), maps.Keys(o.values))
+}
+
+// clusterValueNames returns the names of the values that last for a cluster.
+func (r *requests) clusterValueNames() (names []string) {
+	for _, start := range r.starts {
+		names = append(names, savedNames(start.setup)...)
+	}
+	return names
 }
 
 // present leaves out the requests that are nil.
@@ -61,7 +92,7 @@ func present(all ...*request.Request) []*request.Request {
 
 // compileRequests gives each request of a description its place.
 func compileRequests(d *Definition) *requests {
-	c := &requestCompiler{defaults: request.Defaults{TLS: d.TLS != nil}}
+	c := &requestCompiler{defaults: request.Defaults{TLS: d.TLS != nil, Headers: d.Headers}}
 	queue := cmp.Or(d.Queue, &logSection{})
 	attached := cmp.Or(d.Attach, &attachment{})
 	r := &requests{
@@ -73,6 +104,7 @@ func compileRequests(d *Definition) *requests {
 		leader:  c.one(request.Leader, "leader", d.Leader),
 		leave:   c.list(request.Leave, "leave", d.Leave),
 		join:    c.list(request.Join, "join", d.Join),
+		login:   c.list(request.Login, "login", d.Login),
 		declare: c.one(request.Declare, "queue.declare", queue.Declare),
 		produce: c.one(request.Produce, "queue.produce", queue.Produce),
 		poll:    c.one(request.Poll, "queue.poll", queue.Poll),
@@ -85,6 +117,7 @@ func compileRequests(d *Definition) *requests {
 		faults:     map[string]faultRequests{},
 		operations: map[string]operationRequests{},
 		invariants: map[string]invariantRequest{},
+		drivers:    map[string]driverRequest{},
 	}
 	for path, n := range sectionsOf(d) {
 		r.starts[path] = startRequests{
@@ -92,6 +125,7 @@ func compileRequests(d *Definition) *requests {
 			formCluster: c.one(request.FormCluster, path+".form_cluster", n.FormCluster),
 			ready:       c.one(request.Ready, path+".ready", n.Ready),
 			setup:       c.list(request.Setup, path+".setup", n.Setup),
+			afterStart:  c.list(request.AfterStart, path+".after_start", n.AfterStart),
 		}
 	}
 	for name, action := range d.Actions {
@@ -108,7 +142,12 @@ func compileRequests(d *Definition) *requests {
 		r.operations[name] = c.operation(name, o)
 	}
 	for name, i := range d.Invariants {
-		r.invariants[name] = invariantRequest{c.one(request.Invariant, "invariants."+name, &i.Operation), i.When == eventually}
+		one := c.one(request.Invariant, "invariants."+name, &i.Operation)
+		isSnapshot := i.Each == "" && !one.HasPages()
+		r.invariants[name] = invariantRequest{Request: one, isEventual: i.When == eventually || !isSnapshot, each: i.Each, undoneBy: i.UndoneBy}
+	}
+	for name, driver := range d.Drivers {
+		r.drivers[name] = driverRequest{c.one(request.Driver, "drivers."+name, &driver.Operation), driver.When}
 	}
 	r.all = c.compiled
 	return r
@@ -156,7 +195,7 @@ func (c *requestCompiler) operation(name string, o *appOperation) operationReque
 		compiled.steps = append(compiled.steps, c.one(request.Operation, fmt.Sprint(path, ".steps.", i+1), &s.Operation))
 	}
 	for name, text := range o.Values {
-		compiled.values[name] = expand.Parse(text)
+		compiled.values[name] = request.ParseTemplate(text)
 	}
 	changes := slices.ContainsFunc(compiled.steps, func(r *request.Request) bool { return !r.IsRead() })
 	compiled.Operation = application.Operation{Name: name, Weight: *cmp.Or(o.Weight, new(1)), Retries: o.Retries, IsRead: o.ReadOnly || !changes}

@@ -48,7 +48,7 @@ func (s *rowStore) Write(ctx context.Context, n cluster.NodeConfig, w cluster.Wr
 	}
 	s.pager.writes.Add(1)
 	id := w.Namespace + separator + w.Key
-	v := s.topology.variables(n)
+	v := s.variables(n)
 	v.Key = id
 	v.Value = w.Value
 	result := s.ledger.record("write", id, w.Value, func() cluster.WriteResult { return s.change(ctx, s.requests.write, v, w.Sent) })
@@ -74,7 +74,7 @@ func (s *rowStore) Delete(ctx context.Context, n cluster.NodeConfig, d cluster.D
 	if s.requests.delete == nil {
 		return cluster.WriteResult{Outcome: cluster.Refused, Code: -1, Body: "the definition has no delete"}
 	}
-	v := s.topology.variables(n)
+	v := s.variables(n)
 	v.Key = d.ID
 	return s.ledger.record("delete", d.ID, "", func() cluster.WriteResult { return s.change(ctx, s.requests.delete, v, d.Sent) })
 }
@@ -87,7 +87,7 @@ func (a readingAdapter) Read(ctx context.Context, n cluster.NodeConfig, id strin
 }
 
 func (s *rowStore) read(ctx context.Context, n cluster.NodeConfig, id string) (row cluster.Row, found bool, err error) {
-	v := s.topology.variables(n)
+	v := s.variables(n)
 	v.Key = id
 	got := s.do(ctx, s.requests.read, request.Call{Variables: v})
 	if got.Result.NotFound {

@@ -13,6 +13,8 @@ import (
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/input/secret"
+	"chaosctl/runner/load"
 )
 
 // session holds the connections to a cluster, which all parts of an adapter share. It is safe for concurrent use.
@@ -23,11 +25,14 @@ type session struct {
 	transport request.Transport
 	program   *client.Client // the persistent client of the current cluster; nil without one
 	ledger    *ledger
-	progress  func(string) // gets what the start of a node waits for; may be nil
+	state     *clusterState
+	redactor  *secret.Redactor // learns cookies and the values of login
+	progress  func(string)     // gets what the start of a node waits for; may be nil
 }
 
 func newSession(compiled *service, timeout time.Duration) *session {
-	s := &session{service: compiled, timeout: timeout, ledger: newLedger(compiled.requests.invariants)}
+	s := &session{service: compiled, timeout: timeout, ledger: newLedger(compiled.requests.invariants), state: newClusterState()}
+	s.redactor = secret.NewRedactor().Learning()
 	s.transport = request.Transport{
 		HTTP: httpclient.New(), TLS: s.tls.config,
 		ClientCommand: s.launcher.clientCommand, NodeCommand: s.launcher.nodeCommand, Method: s.callMethod,
@@ -45,14 +50,38 @@ func (s *session) callMethod(ctx context.Context, node int, name string, args []
 // CloseIdle closes the connections that are not in use.
 func (s *session) CloseIdle() { s.transport.HTTP.CloseIdle() }
 
-// do sends a request once.
+// ReportSecretsTo implements secret.Learner.
+func (s *session) ReportSecretsTo(r *secret.Redactor) { s.redactor = r }
+
+// shareWith gives another session, such as that of a fault file, the values and the clients of this one.
+func (s *session) shareWith(other *session) {
+	other.state = s.state
+	other.redactor = s.redactor
+}
+
+// variables returns those of a node, with the values that setup has saved.
+func (s *session) variables(n cluster.NodeConfig) expand.Variables {
+	return s.state.addValues(s.topology.variables(n))
+}
+
+// do sends a request as the client of the context, or else as the harness.
 func (s *session) do(ctx context.Context, r *request.Request, c request.Call) request.Response {
-	return r.Do(ctx, s.transport, c)
+	pool := s.state.pool()
+	from := sender{session: s, client: pool.Reader}
+	switch number, isOfWorkload := load.ClientOf(ctx); {
+	case !r.IsClient():
+		from.client = pool.Operator
+	case isOfWorkload:
+		leased, release := pool.Lease(number, true)
+		defer release()
+		from.client = leased
+	}
+	return from.do(ctx, r, c)
 }
 
 // ask is do for a request that needs only the variables of its node.
 func (s *session) ask(ctx context.Context, r *request.Request, n cluster.NodeConfig) request.Response {
-	return s.do(ctx, r, request.Call{Variables: s.topology.variables(n)})
+	return s.do(ctx, r, request.Call{Variables: s.variables(n)})
 }
 
 // exchange is do for a client of the workload.
@@ -82,6 +111,9 @@ func (s *session) provision(ctx context.Context, r *request.Request, v *expand.V
 		return nil
 	}
 	*v = v.WithSaved(got.Saved)
+	if r.Place() == request.Setup {
+		s.state.save(got.Saved)
+	}
 	return got.Err()
 }
 

@@ -13,7 +13,7 @@ var _ cluster.Swapper = swappingAdapter{}
 
 // Swap implements cluster.Swapper. It sends the request once.
 func (a swappingAdapter) Swap(ctx context.Context, n cluster.NodeConfig, s cluster.Swap) cluster.WriteResult {
-	v := a.topology.variables(n)
+	v := a.variables(n)
 	v.Key = s.ID
 	v.Expected = s.Expected
 	v.Value = s.Value

@@ -68,7 +68,7 @@ func startTimeout(n *Node, start startRequests) time.Duration {
 	switch {
 	case n.ReadyTimeout > 0:
 		return n.ReadyTimeout
-	case len(start.init) > 0 || len(start.setup) > 0 || n.Image != "":
+	case len(start.init)+len(start.setup)+len(start.afterStart) > 0 || n.Image != "":
 		return max(needed, provisionTimeout)
 	case needed > defaultStartTimeout:
 		return needed

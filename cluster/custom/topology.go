@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
 )
@@ -282,4 +284,51 @@ func (t *topology) clientVariables(nodes []cluster.NodeConfig) expand.Variables 
 		*all = kept
 	}
 	return v
+}
+
+// aimAt returns the variables of a request with the identity and the ports of another node.
+func (t *topology) aimAt(v expand.Variables, node int) expand.Variables {
+	if node == v.Node || node >= len(v.Nodes) {
+		return v
+	}
+	dir := filepath.Join(filepath.Dir(v.Disk), history.NodeName(node))
+	other := t.variables(cluster.NodeConfig{Index: node, Addresses: v.Nodes, Dir: dir})
+	v.Node = node
+	v.Name = other.Name
+	v.Role = other.Role
+	v.RoleNode = other.RoleNode
+	v.Dir = other.Dir
+	v.Address = other.Address
+	v.Host = other.Host
+	v.Port = other.Port
+	v.Ports = other.Ports
+	return v
+}
+
+// servingNode returns the variables of a node if it serves clients, or else those of the first one that does.
+func (t *topology) servingNode(v expand.Variables) expand.Variables {
+	if t.roles.Of(v.Node).Serves {
+		return v
+	}
+	return t.aimAt(v, t.roles.Serving(t.roles.Size())[0])
+}
+
+// reach calls send for the node of a call. If at names another role, it tries the nodes of that role until one gets the request.
+func (t *topology) reach(r *request.Request, c request.Call, send func(request.Call) request.Response) (got request.Response) {
+	own := c.Variables
+	nodes := []int{own.Node}
+	if at := r.Spec().At; at != "" && at != own.Role {
+		nodes = t.roles.Members(at)
+	}
+	for i := range nodes {
+		c.Variables = t.aimAt(own, nodes[(own.Node+i)%len(nodes)])
+		if role := t.roles.Of(c.Variables.Node); !role.Serves {
+			c.Site = role.Name
+		}
+		got = send(c)
+		if got.WasSent() {
+			break
+		}
+	}
+	return got
 }

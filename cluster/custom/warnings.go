@@ -3,6 +3,7 @@ package custom
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/custom/internal/request"
@@ -28,7 +29,18 @@ func Warnings(text string) []error {
 	for path, n := range sectionsOf(d) {
 		warnOfCutTimeouts(m, r.starts[path], n.ReadyTimeout)
 		warnOfUnusedValues(m, r.starts[path].init)
-		warnOfUnusedValues(m, r.starts[path].setup)
+		warnOfUnusedValues(m, r.starts[path].afterStart)
+		if !strings.Contains(text, ".Values") { // any template may use those of setup
+			warnOfUnusedValues(m, r.starts[path].setup)
+		}
+	}
+	for name, i := range r.invariants {
+		if i.HasPages() && d.Invariants[name].When == always {
+			m.add(i.Path()+".when", "it is ignored, because pages are no snapshot and are judged after the load: remove it")
+		}
+		if i.each == "" && i.Spec().Method != "" && i.Uses("Key", "Value") {
+			m.add(i.Path()+".args", "{{.Key}} and {{.Value}} have no value without each, so they are always empty: remove them")
+		}
 	}
 	warnOfUnusedValues(m, r.leave)
 	warnOfUnusedValues(m, r.join)

@@ -77,6 +77,8 @@ type Kind struct {
 	Regressions string
 	// Known lists the failures that neither fail nor stop a campaign.
 	Known []KnownFailure
+	// Drivers names the commands that test a described application.
+	Drivers []string
 }
 
 // KnownFailure is an entry that the result of a campaign has printed. metrics.KnownFailure describes the fields.

@@ -80,3 +80,24 @@ func TestMistakesWithRoles(t *testing.T) {
 		}
 	}
 }
+
+func TestExternalRoleGetsOnlyFaultsOnLinks(t *testing.T) {
+	t.Parallel()
+	kinds := fault.WithRoles(selectingKinds(), history.Roles{{Name: "mail", Count: 1, External: true}, {Name: "web", Count: 2}})
+	for need, want := range map[lab.Capability][]int{lab.Signals: {1, 2}, lab.Links: {0, 1, 2}} {
+		kinds[0].Spec.Needs.Lab = []lab.Capability{need}
+		for _, text := range []string{"select(node=mail)", "select(node=0)", "select(nodes=mail+web)"} {
+			if _, err := fault.Parse(kinds, text); (err == nil) != (need == lab.Links) {
+				t.Errorf("%s to %s: error %v", text, need, err)
+			}
+		}
+		f, err := fault.Parse(kinds, "select")
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, _ := f.Injector.(selection).nodes.Select(fault.Target{Nodes: make([]lab.Process, 3)})
+		if among := f.Aim(3, 1).Among; !slices.Equal(among, want) || !slices.Equal(all, want) {
+			t.Errorf("to %s: any is one of %v, and all are %v", need, among, all)
+		}
+	}
+}

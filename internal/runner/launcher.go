@@ -81,6 +81,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 		}
 		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(longest), s.workDir(), s.logDir, &parent.Heal
 		r.Redactor = parent.Redactor
+		r.Redactor.LearnFrom(r.Server)
 		r.Emit = func(e event.Event) {
 			e.Shard, e.Label = s.Index, s.Label
 			_ = parent.Emit(e) // the task returns the error

@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/runner/action"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
 
@@ -158,7 +159,7 @@ func (r Registry) Validate() error {
 	for _, k := range r.Workloads {
 		isJudged := slices.ContainsFunc(r.Checkers, func(c check.Checker) bool { return c.Family == k.Family })
 		require(k.Name != "" && k.New != nil && k.Family != "", "workload %q: it needs Name, Family and New", k.Name)
-		require(isJudged, "workload %q: no checker judges its family %q", k.Name, k.Family)
+		require(isJudged || k.Family == history.Drivers, "workload %q: no checker judges its family %q", k.Name, k.Family)
 	}
 	for _, k := range r.Labs {
 		require(k.Name != "" && k.Open != nil && k.Host != nil, "lab %q: it needs Name, Host and Open", k.Name)

@@ -88,6 +88,9 @@ func (v *validation) invariants(r Registry, service system.Kind) {
 	for _, name := range service.Invariants {
 		v.check(!slices.Contains(taken, name), "system", "the invariant %s has the name of a checker: choose another one", name)
 	}
+	for _, name := range service.Drivers {
+		v.check(!slices.Contains(taken, name), "system", "the driver %s has the name of a checker: choose another one", name)
+	}
 }
 
 func (v *validation) gates(c Campaign, service system.Kind) {
@@ -149,7 +152,8 @@ func (v *validation) workloads(p *Plan) {
 			checked[name] = true
 			isRows := p.runner(s).Workload.Family == history.Rows
 			v.check(isRows || p.StopWhen == "", "stop-when", "it counts lost rows, which the workload %s does not have", name)
-			v.check(isRows || !p.SeedLoss, "seed-loss", "it removes a row, which the workload %s does not have", name)
+			hasOperations := p.runner(s).Workload.Family == history.Applications
+			v.check(isRows || hasOperations || !p.SeedLoss, "seed-loss", "it removes a row, which the workload %s does not have", name)
 		}
 	}
 	hasTransactions := slices.ContainsFunc(p.Schedules, func(s schedule.Schedule) bool { return p.runner(s).Workload.Family == history.Transactions })
@@ -169,7 +173,7 @@ func CheckWorkload(k load.Kind, service system.Kind, s cycle.Settings, program s
 	env.Rand, env.Serving = rand.New(rand.NewPCG(0, 0)), service.Roles.Serving(s.Nodes)
 	env.Observe = func(context.Context, int, string) history.Observation { return history.Observation{} }
 	w, err := k.New(env)
-	if err == nil && w.Begin == nil {
+	if err == nil && w.Begin == nil && k.Family != history.Drivers {
 		err = errors.New("it has no function Begin")
 	}
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 func Evaluate(h *history.History) (metrics.Verdict, []metrics.Finding) { return EvaluateWith(All(), h) }
 
 // EvaluateWith returns the verdict of a cycle and all findings. It runs the built-in checkers of the history's family, and then
-// the others that h.Checkers names, and the invariants. The list cannot remove or replace a built-in checker. A checker that it lacks gives an
+// the others that h.Checkers names, the invariants and the drivers.
+// The list cannot remove or replace a built-in checker. A checker that it lacks gives an
 // inconclusive finding. After a problem of the host the verdict is an error, and the other findings do not count.
 func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []metrics.Finding) {
 	e := newEvaluator(h, checkers...)
@@ -39,6 +40,9 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	}
 	for _, v := range h.Invariants {
 		findings = append(findings, e.run(invariantChecker(v)))
+	}
+	for _, d := range h.Drivers {
+		findings = append(findings, e.finish(judgeDriver(Shared(e.cycle, model.New), d)))
 	}
 	addHints(h, findings)
 	return metrics.MergeFindings(findings), findings

@@ -79,6 +79,9 @@ func faultCoverageChecker() Checker {
 
 // faultCoverage compares metrics.MeasureFaultCoverage with the expectations.
 func faultCoverage(x *Cycle) metrics.Finding {
+	if x.Expectations.Family == history.Drivers {
+		return NotTested("chaosctl does not see the requests of drivers")
+	}
 	measured, want, acked := metrics.MeasureFaultCoverage(x.History), x.Expectations, countAcked(x.Operations)
 	f := pass(true)
 	switch {

@@ -51,6 +51,8 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	}
 	for _, node := range slices.Sorted(maps.Keys(final)) {
 		switch {
+		case final[node].Holds && v.Each != "" && final[node].Checked == 0:
+			return NotTested("no operation " + v.Each + " was acknowledged that must still exist")
 		case final[node].Error == "":
 		case m.Waives(v, final[node]) || !m.OwesWork(end):
 			return NotTested(beyondPromise)
@@ -79,6 +81,9 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		when = fmt.Sprintf("%s after the load (--max-recovery)", clock(waited.Length()))
 	}
 	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clean(broken.Detail, 300))
+	if broken.Missing != nil {
+		f = missingOperations(m, v, broken, when)
+	}
 	f.SeenMS = metrics.Milliseconds(broken.Ended)
 	switch {
 	case !v.Eventually:
@@ -88,6 +93,20 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		return starved(m, waited, f)
 	}
 	return f
+}
+
+// missingOperations names the operations that an invariant with each has not found.
+func missingOperations(m *model.Model, v history.Invariant, broken *history.Evaluation, when string) metrics.Finding {
+	const most = 5
+	keys := broken.Missing.Keys
+	named := strings.Join(keys[:min(len(keys), most)], ", ")
+	if more := broken.Missing.Count - most; more > 0 {
+		named += fmt.Sprintf(" and %d more", more)
+	}
+	f := Fail(keys, "%d of %d acknowledged operations %s are missing or wrong on %s %s: %s; faults: %s; the first response was %s",
+		broken.Missing.Count, broken.Checked, v.Each, m.Roles.Label(broken.Node), when, named,
+		nameFaults(m, m.FaultsIn(model.Interval{Until: broken.Ended})), clean(broken.Detail, maxError))
+	return withNumber(f, "keys", broken.Missing.Count)
 }
 
 // course says when an invariant last held, and which faults followed.
@@ -110,6 +129,11 @@ func course(m *model.Model, v history.Invariant, broken, held *history.Evaluatio
 	if len(faults) == 0 {
 		faults, label = m.FaultsIn(model.Interval{Until: broken.Ended}), "no fault since then, but before"
 	}
+	return fmt.Sprintf("%s; %s: %s", text, label, nameFaults(m, faults))
+}
+
+// nameFaults lists the last few faults with their nodes.
+func nameFaults(m *model.Model, faults []*history.FaultWindow) string {
 	const most = 6
 	var names []string
 	for _, w := range faults[max(0, len(faults)-most):] {
@@ -119,7 +143,7 @@ func course(m *model.Model, v history.Invariant, broken, held *history.Evaluatio
 	if len(faults) > most {
 		names = append(names, fmt.Sprintf("and %d earlier ones", len(faults)-most))
 	}
-	return fmt.Sprintf("%s; %s: %s", text, label, strings.Join(names, ", "))
+	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
 func clock(d time.Duration) string { return d.Round(time.Millisecond).String() }

@@ -15,6 +15,15 @@ type Invariant struct {
 	Condition   string       `json:"condition"`            // a jq program; empty if the request only has to succeed
 	Eventually  bool         `json:"eventually,omitempty"` // otherwise it holds on every successful response
 	Evaluations []Evaluation `json:"evaluations"`          // in the order of their ends
+
+	Each string `json:"each,omitempty"` // the operation that it reads back, with one request for each acknowledged one
+	At   string `json:"at,omitempty"`   // the role that it asks; empty for those that serve
+}
+
+// Missing describes the operations that an Invariant could not read back.
+type Missing struct {
+	Count int      `json:"count"`
+	Keys  []string `json:"keys"` // of the first ones
 }
 
 // Evaluation is one check of an Invariant at one node.
@@ -30,6 +39,10 @@ type Evaluation struct {
 
 	// Excused is the time of the last permitted loss, or 0. The operations that had begun by then were in $unknown instead of $acked.
 	Excused time.Duration `json:"excused,omitempty"`
+
+	// Of an invariant with Each, whose Detail is the response for the first missing operation:
+	Checked int      `json:"checked,omitempty"`
+	Missing *Missing `json:"missing,omitempty"`
 }
 
 // IsBroken reports whether a response has contradicted the invariant.

@@ -169,6 +169,7 @@ type History struct {
 	FaultWindows    []FaultWindow    `json:"fault_windows"`
 	Observations    []Observation    `json:"-"`
 	Invariants      []Invariant      `json:"invariants,omitempty"`
+	Drivers         []Driver         `json:"drivers,omitempty"`
 	Values          []Value          `json:"values,omitempty"` // of rows: the short ones, or all for the checkers of users
 	Exits           []Exit           `json:"exits"`
 	Restarts        []Restart        `json:"restarts"`

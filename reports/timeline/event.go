@@ -24,7 +24,7 @@ const (
 	Restart Kind = "restart" // a node was started again, until it accepted requests
 	Rejoin  Kind = "rejoin"  // a restarted node could reach the others again
 	Stage   Kind = "stage"   // a stage of the cycle
-	Audit   Kind = "audit"   // an invariant was evaluated
+	Audit   Kind = "audit"   // an invariant was evaluated, or a driver ran
 	Outage  Kind = "outage"  // the liveness check had to repeat an operation
 	Usage   Kind = "usage"   // the resource usage of a node was measured
 	Log     Kind = "log"     // a node's log has a line about a crash

@@ -25,5 +25,20 @@ func audits(h *history.History, f metrics.Finding) (events []Event) {
 		}
 		events = append(events, event(broken, " is broken", cmp.Or(v.Condition, "success")+" is required"))
 	}
-	return events
+	return append(events, failedRuns(h, f)...)
+}
+
+// failedRuns returns the run of a driver that a finding is about, with the end of its output.
+func failedRuns(h *history.History, f metrics.Finding) []Event {
+	for _, d := range h.Drivers {
+		for _, r := range d.Runs {
+			if d.Name == f.Checker && !r.Passed && (f.SeenMS == 0 || f.SeenMS == metrics.Milliseconds(r.Ended)) {
+				return []Event{{
+					At: Offset(r.Began), Until: Offset(r.Ended), Kind: Audit, Nodes: names([]int{r.Node}),
+					Detail: "the driver " + d.Name + " fails", Data: r.Detail, Decisive: true, Note: cmp.Or(r.Error, r.Problem),
+				}}
+			}
+		}
+	}
+	return nil
 }

@@ -128,6 +128,9 @@ func printSurvey(out io.Writer, s attach.Survey) error {
 			line("  stop", "%s", cmp.Or(shellWords(n.Stop), "SIGTERM")+"; faults may also send SIGKILL, SIGSTOP and SIGCONT")
 		}
 		line("  start", "%s", cmp.Or(byLab, shellWords(n.Start), "by the kubelet"))
+		for _, command := range n.Commands {
+			line("  runs", "%s", command)
+		}
 		for _, rule := range n.Rules {
 			line("  rule", "%s", rule)
 		}

@@ -52,6 +52,8 @@ type Node struct {
 	Env   []string `json:"-"` // it may have secrets
 	Probe string   `json:"-"` // the URL of its health check, if a host can send that alone
 	Log   string   `json:"log,omitempty"`
+
+	Commands []string `json:"commands,omitempty"` // of after_start and drivers, each after its key
 }
 
 // Server is the adapter of a Service.

@@ -153,7 +153,7 @@ func (n *node) start(ctx context.Context) error {
 		return err
 	}
 	p := n.Newest()
-	err := lifecycle.While(ctx, p, func(ctx context.Context) error { return n.server.Ready(ctx, n.config) })
+	err := lifecycle.While(ctx, p, n.completeStart)
 	if err := p.poll(lasting); err != nil {
 		return err
 	}
@@ -166,6 +166,10 @@ func (n *node) start(ctx context.Context) error {
 	n.control.Lock()
 	defer n.control.Unlock()
 	return cmp.Or(n.adopt(lasting), n.journal(lasting, nil)) // it may have started more processes
+}
+
+func (n *node) completeStart(ctx context.Context) error {
+	return lifecycle.CompleteStart(ctx, n.server, n.config, cluster.RunFunc(n.Run))
 }
 
 // revive has the agent start the node, as it would without chaosctl.

@@ -71,7 +71,7 @@ func (n *node) follow(ctx context.Context) {
 }
 
 func (n *node) noteReady(ctx context.Context, p *process, restart int) {
-	if lifecycle.While(ctx, p, func(ctx context.Context) error { return n.server.Ready(ctx, n.config) }) == nil {
+	if lifecycle.While(ctx, p, n.completeStart) == nil {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.restarts[restart].Ready = time.Now()

@@ -10,7 +10,7 @@ import (
 // The names that were built in later. TestNewBuiltinsGiveWay in the package catalog finds a missing one.
 const (
 	Faults    Except = "crash_at replace_member"
-	Workloads Except = "operations"
+	Workloads Except = "operations drivers"
 	Checkers  Except = "operations_accepted offset_conflicts earlier_keys version_regression version_divergence service_assertions"
 )
 

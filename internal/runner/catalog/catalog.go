@@ -53,7 +53,7 @@ func Builtin() runner.Registry {
 	for _, w := range workload.All() {
 		r.Workloads = append(r.Workloads, w.Kind())
 	}
-	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind(), operations.Kind())
+	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind(), operations.Kind(), operations.DriversKind())
 	return r
 }
 

@@ -34,6 +34,7 @@ type cycle struct {
 	settler   *settler
 	rereader  *rereader
 	audit     *audit
+	drivers   *driverSet
 }
 
 // newCycle connects the parts. Each one uses only those before it.
@@ -62,6 +63,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	}
 	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}
 	c.audit = newAudit(p, rec, nodes)
+	c.drivers = newDriverSet(p, rec, nodes, duty, past)
 	rec.history.Namespace = c.ownName(rec.history.Namespace)
 	return c
 }
@@ -122,6 +124,7 @@ func (c *cycle) run(ctx, stages context.Context) {
 // runStages runs the stages in order and stops at the first that fails.
 func (c *cycle) runStages(ctx context.Context) {
 	defer c.audit.stop()
+	defer c.drivers.stop()
 	stopWatching := c.rec.watchStalls()
 	defer stopWatching()
 	for pending := c.stages(); len(pending) > 0 && ctx.Err() == nil; {
@@ -201,6 +204,7 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 	}
 	c.load.createClients(ctx)
 	c.liveness.start(ctx, c.warmUpNamespace())
+	c.drivers.begin(ctx)
 	return nil
 }
 
@@ -224,6 +228,7 @@ func (c *cycle) runLoad(ctx context.Context, index int) error {
 	if index == 0 {
 		c.inspector.compareFiles()
 	}
+	c.drivers.start(ctx)
 	part := c.load.nextPart(c.faults.needsPrimary(index))
 	probes := c.load.startProbes(ctx)
 	stopReporting := c.load.reportProgress(ctx)
@@ -231,6 +236,7 @@ func (c *cycle) runLoad(ctx context.Context, index int) error {
 	stopChecks := c.liveness.watch(ctx)
 	err := c.faults.runRound(ctx, index, part, probes)
 	if err == nil && !c.plan.isRushed(index) {
+		c.drivers.keepLoading(ctx)
 		c.liveness.await(ctx)
 	}
 	probes.Stop()
@@ -289,6 +295,9 @@ func (c *cycle) settleAll(ctx context.Context) error {
 func (c *cycle) finalRead(ctx context.Context) error {
 	if err := c.load.finish(ctx); err != nil {
 		return cmp.Or(c.nodes.checkExits(), err)
+	}
+	if err := c.drivers.finish(ctx); err != nil {
+		return err
 	}
 	if err := c.settler.readAtEnd(ctx); err != nil {
 		return err

@@ -67,7 +67,7 @@ func (r *faultRunner) needsPrimary(round int) bool {
 // runRound runs the faults of a round beside a part of the load.
 func (r *faultRunner) runRound(ctx context.Context, index int, part *clients.Part, probes *clients.Probes) error {
 	faults := slices.Clone(r.faultsOf(index))
-	isTimed := r.plan.schedule.IsTimed()
+	isTimed := r.plan.schedule.IsTimed() || !r.plan.hasOperations()
 	closed := make(chan struct{})
 	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes}
 	current := &round{

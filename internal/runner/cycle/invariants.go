@@ -54,11 +54,11 @@ func newAudit(p *plan, rec *recorder, nodes *nodeSet) *audit {
 // evaluateFunc evaluates one invariant at one node, and records the result.
 type evaluateFunc func() history.Evaluation
 
-func anyInvariant(history.Invariant) bool      { return true }
+func needsNoLoad(v history.Invariant) bool     { return v.Each == "" }
 func holdsAlways(v history.Invariant) bool     { return !v.Eventually }
 func holdsEventually(v history.Invariant) bool { return v.Eventually }
 
-// begin evaluates all invariants before the first operation. Those that hold always are then watched until stop.
+// begin evaluates the invariants before the first operation. Those that hold always are then watched until stop.
 func (a *audit) begin(ctx context.Context) {
 	if a.auditor == nil {
 		return
@@ -67,7 +67,7 @@ func (a *audit) begin(ctx context.Context) {
 	if len(a.plan.precededBy) == 0 {
 		a.auditor.Forget()
 	}
-	a.startEach(ctx, anyInvariant, func(evaluate evaluateFunc) { evaluate() }).Wait()
+	a.startEach(ctx, needsNoLoad, func(evaluate evaluateFunc) { evaluate() }).Wait()
 	watching, cancel := context.WithCancel(ctx)
 	a.cancel = cancel
 	a.watchers = a.startEach(watching, holdsAlways, func(evaluate evaluateFunc) {
@@ -125,11 +125,15 @@ func (a *audit) evaluateUntil(ctx context.Context, selects func(history.Invarian
 	}).Wait()
 }
 
-// startEach starts a function for each serving node and each selected invariant.
+// startEach starts a function for each selected invariant and each node that it asks.
 func (a *audit) startEach(ctx context.Context, selects func(history.Invariant) bool, do func(evaluateFunc)) *sync.WaitGroup {
 	var running sync.WaitGroup
 	for i, v := range a.auditor.Invariants() {
-		for _, node := range a.nodes.readable() {
+		nodes := a.nodes.readable()
+		if v.At != "" {
+			nodes = a.plan.roles.Members(v.At)
+		}
+		for _, node := range nodes {
 			if selects(v) && a.nodes.isRunning(node) {
 				running.Go(func() { do(func() history.Evaluation { return a.evaluate(ctx, i, v.Name, node) }) })
 			}

@@ -105,6 +105,9 @@ func (l *livenessChecker) invariants() []load.Step {
 	}
 	var steps []load.Step
 	for _, v := range auditor.Invariants() {
+		if v.Each != "" || v.At != "" { // it is no single request to the node that owes service
+			continue
+		}
 		steps = append(steps, load.Step{
 			Operation: "the invariant " + v.Name, IsRead: true, IsPatient: true,
 			Try: func(ctx context.Context, node int) load.Attempt {

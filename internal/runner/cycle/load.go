@@ -106,6 +106,9 @@ func (d *loadDriver) createClients(ctx context.Context) {
 		ProbeRate:      p.settings.ProbeRate,
 		Routing:        &d.routing,
 	}
+	if !p.hasOperations() {
+		config.ProbeRate = 0
+	}
 	if len(config.Writers) == 0 {
 		config.Primary = d.nodes.leader(ctx, config.Serving[0])
 		config.Leader = func(ctx context.Context) int { return d.nodes.leader(ctx, cluster.AnyNode) }

@@ -72,6 +72,9 @@ func (p *plan) newHistory() history.History {
 		Roles:        p.roles,
 		PrecededBy:   p.precededBy,
 	}
+	if !p.hasOperations() {
+		h.Expectations.Writes = 0
+	}
 	h.Expectations.SetTraits(p.traits)
 	h.Expectations.Control = p.schedule.IsControl()
 	h.Expectations.Generated = p.isGenerated
@@ -104,8 +107,14 @@ const (
 	maxPlanned  = 100_000
 )
 
+// hasOperations is false if drivers send all requests.
+func (p *plan) hasOperations() bool { return p.workload.Family != history.Drivers }
+
 // operations returns the number of planned operations. In a timed schedule, that is a limit.
 func (p *plan) operations() int {
+	if !p.hasOperations() {
+		return 0
+	}
 	s := p.schedule
 	if !s.IsTimed() || s.Writes > 0 && p.settings.Rate == 0 {
 		return p.settings.Writes

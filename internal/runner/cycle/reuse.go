@@ -3,6 +3,7 @@ package cycle
 import (
 	"context"
 	"errors"
+	"time"
 
 	"chaosctl/internal/runner/cycle/behaviour"
 	"chaosctl/internal/runner/liveness"
@@ -41,6 +42,8 @@ type pastCycles struct {
 	wasShort          bool  // the last attempt took at most shortCycle
 	behaviours        behaviour.Known
 	served            map[string]liveness.Known // by workload and number of nodes
+
+	driverMargin time.Duration // for which drivers run before and after the faults of a round
 }
 
 // clusterFailed handles a cluster that never worked. Before any cycle has reached its load, this

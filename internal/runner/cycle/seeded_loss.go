@@ -17,6 +17,9 @@ import (
 const seededLossCycle = 0
 
 func checkSeededLoss(ctx context.Context, c *cycle) metrics.SeededLoss {
+	if c.plan.workload.Family == history.Applications {
+		return checkLostOperations(ctx, c)
+	}
 	e := &c.rec.history.Expectations
 	e.RequireMidWrite = false
 	e.MinContained = 0

@@ -56,6 +56,9 @@ func probe(ctx context.Context, w load.Workload, view load.Check, node int) (las
 	if next == nil {
 		next = w.Begin
 	}
+	if next == nil { // drivers send all requests
+		return load.Attempt{IsSkipped: true}
+	}
 	for range maxReads {
 		var r load.Request
 		last = view.Do(ctx, node, func(call load.Call) (load.Request, bool) {

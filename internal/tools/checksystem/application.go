@@ -56,10 +56,17 @@ func (c *testCluster) checkInvariants(ctx context.Context) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, max(c.SettleTimeout, c.MaxRecovery))
 	defer cancel()
 	for _, v := range auditor.Invariants() {
-		for _, node := range c.roles.Serving(c.Nodes) {
+		nodes := c.roles.Serving(c.Nodes)
+		if v.At != "" {
+			nodes = c.roles.Members(v.At)
+		}
+		for _, node := range nodes {
 			e := auditor.Evaluate(ctx, c.configs()[node], v.Name)
 			for (e.Error != "" || e.IsBroken() && v.Eventually) && wait.Sleep(limited, leaderInterval) {
 				e = auditor.Evaluate(ctx, c.configs()[node], v.Name)
+			}
+			if e.Missing != nil {
+				return "", fmt.Errorf("%s at %s: the operation %s is missing or wrong: %.300q", v.Name, c.roles.Label(node), e.Missing.Keys[0], e.Detail)
 			}
 			if !e.Holds {
 				return "", fmt.Errorf("%s at %s: %s", v.Name, c.roles.Label(node), cmp.Or(e.Error, e.Problem, fmt.Sprintf("it is false of %.300q", e.Detail)))

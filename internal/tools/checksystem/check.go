@@ -80,6 +80,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		}},
 		{"queue", c.checkQueue},
 		{"operations", c.checkOperations},
+		{"drivers", func(ctx context.Context) (string, error) { return checkDrivers(ctx, c) }},
 		{"invariants", c.checkInvariants},
 		{"restart", c.disturbing(func(ctx context.Context) (string, error) { return c.checkRestart(ctx, values) })},
 		{"delete", func(ctx context.Context) (string, error) { return c.checkDelete(ctx, id, values) }},

@@ -55,8 +55,9 @@ type Task struct {
 	Clients       []int             `json:"clients,omitempty"`  // of a benchmark; empty for a check
 	Time          time.Duration     `json:"time,omitempty"`     // of the measurement with each number of clients
 
-	SecretSources secret.Sources `json:"secrets,omitempty"` // as in runner.Campaign
-	Secrets       secret.Values  `json:"-"`
+	SecretSources secret.Sources   `json:"secrets,omitempty"` // as in runner.Campaign
+	Secrets       secret.Values    `json:"-"`
+	redactor      *secret.Redactor // nil outside the child
 }
 
 const (
@@ -102,6 +103,7 @@ func (t Task) isSandboxed() bool { return !t.Attached && len(t.Hosts) == 0 }
 func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Program {
 	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
 		t.Secrets = parent.Secrets
+		t.redactor = parent.Redactor
 		r, err := extend(runner.Campaign{
 			Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary, Images: t.Images,
 			SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery,
@@ -133,6 +135,7 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 		return err
 	}
 	server := service.Open(system.Options{Program: t.Binary, Timeout: changeTimeout, Settings: settings, Progress: t.Progress})
+	t.redactor.LearnFrom(server)
 	rows, ok := server.(cluster.System)
 	if !ok && !t.Attached {
 		return fmt.Errorf("%s stores no rows: test it with chaosctl run --fault none", service.Name)

@@ -2,6 +2,7 @@ package checksystem
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -41,7 +42,7 @@ func (t Task) logFiles() []string {
 
 // redactLogs runs in the child and in its parent, because either may be killed.
 func (t Task) redactLogs() (err error) {
-	redactor := t.Secrets.Redactor()
+	redactor := cmp.Or(t.redactor, t.Secrets.Redactor())
 	for _, path := range t.logFiles() {
 		if problem := redactor.File(path); !errors.Is(problem, fs.ErrNotExist) {
 			err = errors.Join(err, problem)

@@ -162,6 +162,9 @@ func (c takeoverCheck) performAny(ctx context.Context, app application.Server, n
 	if len(operations) == 0 {
 		operations = app.Operations()
 	}
+	if len(operations) == 0 {
+		return runDrivers(ctx, c.server, node, false)
+	}
 	for _, o := range operations {
 		seed := rand.Uint32()
 		call := application.Call{Name: o.Name, Key: fmt.Sprintf("%s-%s.%d", c.space, o.Name, seed), Seed: uint64(seed)<<16 | 1}

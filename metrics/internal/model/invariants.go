@@ -15,7 +15,9 @@ func (m *Model) StoresEachChange() bool {
 }
 
 // ReadsBack reports whether an invariant compares the service with the acknowledged operations.
-func ReadsBack(v history.Invariant) bool { return strings.Contains(v.Condition, "$acked") }
+func ReadsBack(v history.Invariant) bool {
+	return v.Each != "" || strings.Contains(v.Condition, "$acked")
+}
 
 // ExcusedUntil returns the time up to which operations may have lost their effect in a permitted loss, or 0. It is Unbounded while
 // such a loss goes on.

@@ -39,7 +39,9 @@ func Check(r *Request, isWritten func(path string) bool) []Finding {
 
 // CheckTemplates expands all templates, and returns their mistakes.
 func CheckTemplates(r *Request, v expand.Variables) (findings []Finding) {
+	v = WithClient(v, 0)
 	for key, text := range templatesOf(r.spec) {
+		text = resolveClient(text)
 		var err error
 		if key == "command" && text != "" {
 			_, err = expand.Words(text, v)
@@ -51,6 +53,12 @@ func CheckTemplates(r *Request, v expand.Variables) (findings []Finding) {
 		}
 	}
 	return findings
+}
+
+// CheckText is CheckTemplates for a text that becomes a part of requests.
+func CheckText(text string, v expand.Variables) error {
+	_, err := ParseTemplate(text).Expand(WithClient(v, 0))
+	return err
 }
 
 func (c *checker) refuse(key, format string, args ...any) {
@@ -89,7 +97,7 @@ func (c *checker) checkKeys() {
 }
 
 var (
-	requestLine = regexp.MustCompile(`^[A-Z]+ /`)
+	requestLine = regexp.MustCompile(`^[A-Z]+ (?:/|\{\{ *\.Values\.(\w+) *\}\})`)
 	statusCode  = regexp.MustCompile(`^[1-5][0-9][0-9]$`)
 )
 
@@ -108,6 +116,9 @@ func (c *checker) checkValues() {
 		c.refuse("request", "give either a request or a command")
 	case !requestLine.MatchString(c.spec.Request):
 		c.refuse("request", "%q must be a method and a path, such as GET /health", c.spec.Request)
+	}
+	if c.spec.At != "" && c.rules.OnNode && c.spec.form() == commandForm {
+		c.refuse("at", "this command runs on its own node: remove at, and give it {{.Roles.%s.Address}}", c.spec.At)
 	}
 	if c.isWritten(c.path+".timeout") && c.spec.Timeout <= 0 {
 		c.refuse("timeout", "%v must be above 0", c.spec.Timeout)

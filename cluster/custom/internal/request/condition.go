@@ -42,7 +42,7 @@ func (c condition) check(ctx context.Context, got Response, call Call) (err erro
 			return err
 		}
 	}
-	outputs, err := c.program.Run(ctx, got.asJSON(), lists)
+	outputs, err := got.run(ctx, c.program, got.asJSON(), lists)
 	if err == nil && c.isStrict {
 		err = checkBooleans(outputs)
 	}
@@ -69,4 +69,12 @@ func checkBooleans(outputs []any) error {
 		}
 	}
 	return nil
+}
+
+// NeedsOperation reports whether a condition uses OperationVariable, without binding that name itself.
+func (r *Request) NeedsOperation() bool {
+	others := append(Lists(), headersVariable, statusVariable)
+	return slices.ContainsFunc(r.conditions, func(c condition) bool {
+		return c.program.Err() == nil && jq.Compile(c.program.String(), others...).HasUndefinedName()
+	})
 }

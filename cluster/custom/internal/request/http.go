@@ -23,20 +23,27 @@ const contentType = "Content-Type"
 type httpTemplate struct {
 	line, body           expand.Template
 	headers              map[string]expand.Template // by their canonical names
+	common               map[string]expand.Template // those of the description that the request does not replace
+	linkValue            string                     // the name of the value with which the path begins, if any
 	port                 string
 	usesTLS, hasJSONBody bool
 }
 
 func compileHTTP(spec Spec, defaults Defaults) httpTemplate {
 	h := httpTemplate{
-		line: expand.Parse(spec.Request), body: expand.Parse(spec.Body), headers: map[string]expand.Template{},
+		line: ParseTemplate(spec.Request), body: ParseTemplate(spec.Body),
+		headers: map[string]expand.Template{}, common: map[string]expand.Template{},
 		port: spec.Port, usesTLS: *cmp.Or(spec.TLS, &defaults.TLS), hasJSONBody: looksLikeJSON(spec.Body),
 	}
-	if h.hasJSONBody {
-		h.headers[contentType] = expand.Parse("application/json")
+	if match := requestLine.FindStringSubmatch(spec.Request); match != nil {
+		h.linkValue = match[1]
+	}
+	for name, text := range defaults.Headers {
+		h.common[http.CanonicalHeaderKey(name)] = ParseTemplate(text)
 	}
 	for name, text := range spec.Headers {
-		h.headers[http.CanonicalHeaderKey(name)] = expand.Parse(text)
+		h.headers[http.CanonicalHeaderKey(name)] = ParseTemplate(text)
+		delete(h.common, http.CanonicalHeaderKey(name))
 	}
 	return h
 }
@@ -48,8 +55,9 @@ func looksLikeJSON(body string) bool {
 }
 
 // build expands the request. A link, unless it is empty, replaces the path.
-func (h httpTemplate) build(v expand.Variables, link string) (built httpclient.Request, _ error) {
-	line, err := h.line.Expand(v.InURL())
+func (h httpTemplate) build(c Call, link string) (built httpclient.Request, _ error) {
+	v := c.Variables
+	line, err := h.expandLine(v)
 	if err != nil {
 		return built, err
 	}
@@ -57,12 +65,21 @@ func (h httpTemplate) build(v expand.Variables, link string) (built httpclient.R
 	if link != "" {
 		path, err = pathOf(link)
 		if err != nil {
-			return built, fmt.Errorf("next finds %.100q: %w", link, err)
+			return built, fmt.Errorf("next finds %.100q: %w: insert it into the request as {{.Next}}", link, err)
 		}
 	}
 	built.Method = method
 	built.URL = h.origin(v) + strings.ReplaceAll(strings.TrimSpace(path), " ", "%20") // net/http escapes them only before the query
 	built.Header = map[string]string{}
+	if h.hasJSONBody {
+		built.Header[contentType] = "application/json"
+	}
+	for name, header := range h.common {
+		// A header is left out until the login or the setup has saved its values.
+		if text, err := header.Expand(v); err == nil && c.Site == "" {
+			built.Header[name] = text
+		}
+	}
 	for name, header := range h.headers {
 		built.Header[name], err = header.Expand(v)
 		if err != nil {
@@ -78,6 +95,24 @@ func (h httpTemplate) build(v expand.Variables, link string) (built httpclient.R
 	body, err := h.body.Expand(v)
 	built.Body = []byte(body)
 	return built, err
+}
+
+// expandLine returns the method and the path. A saved value may span several segments of the path, but cannot leave its place.
+func (h httpTemplate) expandLine(v expand.Variables) (string, error) {
+	escaped := v.InURL()
+	for name := range v.Saved {
+		if strings.Contains("/"+v.Values[name]+"/", "/../") {
+			escaped.Values[name] = strings.NewReplacer("/", "%2F", ".", "%2E").Replace(escaped.Values[name])
+		}
+	}
+	if link, isSaved := v.Values[h.linkValue]; isSaved {
+		path, err := pathOf(link)
+		if err != nil {
+			return "", fmt.Errorf("the value %s is %.100q: %w", h.linkValue, link, err)
+		}
+		escaped.Values[h.linkValue] = path
+	}
+	return h.line.Expand(escaped)
 }
 
 // origin returns the beginning of the URL.
@@ -99,7 +134,7 @@ func pathOf(link string) (string, error) {
 		return "", err
 	}
 	if !strings.HasPrefix(u.Path, "/") {
-		return "", errors.New("it is neither a path nor a URL: insert it into the request as {{.Next}}")
+		return "", errors.New("it is neither a path nor a URL")
 	}
 	return u.RequestURI(), nil
 }
@@ -118,7 +153,7 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	if link != "" && r.Uses("Next", "Page", "Offset") { // the request selects its page itself
 		link = ""
 	}
-	built, err := r.http.build(c.Variables, link)
+	built, err := r.http.build(c, link)
 	if err != nil {
 		return Response{isUnseen: true}, err
 	}
@@ -128,7 +163,11 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	if r.http.usesTLS {
 		built.TLS = func() (*tls.Config, error) { return t.TLS(c.Variables) }
 	}
+	path, _, _ := strings.Cut(strings.TrimPrefix(built.URL, r.http.origin(c.Variables)), "?")
+	jar := cmp.Or(c.Cookies, &Jar{})
+	jar.addTo(built.Header, c.Site, path)
 	got, err := t.HTTP.Do(ctx, built)
+	jar.store(c.Site, path, got.Header)
 	if got.Code >= http.StatusMultipleChoices { // the status suffices
 		err = nil
 	} else if err := bounded.CheckSize(got.Body, limit); err != nil {

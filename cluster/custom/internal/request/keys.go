@@ -26,13 +26,16 @@ type Spec struct {
 	Unknown   []string `yaml:"unknown"`    // it may have taken effect
 
 	Result  string `yaml:"result"`  // a jq program that finds the result in a JSON answer
-	Next    string `yaml:"next"`    // of read_all: a jq program that finds the next page, for {{.Next}} or as a path
+	Next    string `yaml:"next"`    // a jq program that finds the next page, for {{.Next}} or as a path
 	Version string `yaml:"version"` // a jq program that finds the version of a row: in the answer, or in each row of read_all
 
 	Method string            `yaml:"method"` // of the persistent client
 	Args   []string          `yaml:"args"`   // of the method
 	Expect string            `yaml:"expect"` // a jq program that must be true of an ok response
 	Save   map[string]string `yaml:"save"`   // jq programs that find values for later steps
+
+	At    string `yaml:"at"`    // the role that gets the request
+	Items string `yaml:"items"` // of an invariant: a jq program that finds the elements of a page
 }
 
 // The forms of a request, by the keys that select them.
@@ -99,7 +102,8 @@ func Keys() []Key {
 	application := []Place{Operation, Invariant}
 	return []Key{
 		{
-			Name: "request", Help: "HTTP method and path, such as `PUT /keys/{{.Key}}`", Schema: `{"type": "string", "pattern": "^[A-Z]+ /"}`,
+			Name: "request", Help: "HTTP method and path, such as `PUT /keys/{{.Key}}`",
+			Schema: `{"type": "string", "pattern": "^[A-Z]+ (/|\\{\\{ *\\.Values\\.)"}`,
 			Except: []Place{Init}, elsewhere: notRunning,
 			Forms: onlyHTTP, inCommand: "give either a request or a command",
 		},
@@ -120,6 +124,10 @@ func Keys() []Key {
 		{
 			Name: "body", Help: "HTTP body; variables are escaped in JSON and in forms", Schema: textSchema,
 			Forms: onlyHTTP, inCommand: "a command gets no body: pass it as an argument", onlyWarns: true,
+		},
+		{
+			Name: "at", Help: "the role that gets the request, at its own port", Schema: `{"type": "string"}`,
+			Except: []Place{Init}, elsewhere: "the nodes do not run yet: send the request in setup", Forms: withStatus,
 		},
 		{
 			Name: "port", Help: "a name from `node.ports`, or a number", Schema: `{"type": ["string", "integer"], "minimum": 1, "maximum": 65535}`,
@@ -147,13 +155,17 @@ func Keys() []Key {
 		{
 			Name: "save", Help: "jq programs that find `{{.Values.NAME}}` for later steps",
 			Schema:    `{"type": "object", "additionalProperties": ` + textSchema + `}`,
-			Only:      []Place{Operation, Init, Setup, Leave, Join},
-			elsewhere: "no later step could use the values: only operations, init, setup, leave and join have steps",
+			Only:      []Place{Operation, Init, Setup, AfterStart, Login, Leave, Join},
+			elsewhere: "no later step could use the values: only operations, init, setup, after_start, login, leave and join have steps",
 		},
 		{Name: "result", Help: "jq program that finds the value that a place needs; elsewhere like `expect`", Schema: textSchema},
 		{
 			Name: "next", Help: "jq program that finds the next page, for `{{.Next}}` or as a path", Schema: textSchema,
-			Only: []Place{ReadAll}, elsewhere: "only read_all has pages", Forms: withStatus,
+			Only: []Place{ReadAll, Invariant}, elsewhere: "only read_all and invariants have pages", Forms: withStatus,
+		},
+		{
+			Name: "items", Help: "jq program that finds the elements of a page; `result` gets those of all pages", Schema: filledSchema,
+			Only: []Place{Invariant}, elsewhere: "only invariants join items: in read_all, result finds the rows",
 		},
 		{
 			Name: "version", Help: "jq program that finds the version of a row", Schema: textSchema,

@@ -16,6 +16,8 @@ const (
 	FormCluster Place = "form_cluster"
 	Ready       Place = "ready"
 	Setup       Place = "setup"
+	AfterStart  Place = "after_start"
+	Login       Place = "login"
 	Write       Place = "write"
 	Delete      Place = "delete"
 	Swap        Place = "swap"
@@ -28,6 +30,7 @@ const (
 	Commit      Place = "commit"
 	Operation   Place = "operations"
 	Invariant   Place = "invariants"
+	Driver      Place = "drivers"
 	Inject      Place = "inject"
 	Evidence    Place = "evidence"
 	Heal        Place = "heal"
@@ -45,6 +48,9 @@ const (
 	UnknownList = "$unknown"
 )
 
+// OperationVariable is the entry of the lists that an invariant with each reads back.
+const OperationVariable = "$operation"
+
 // Lists returns the names of these lists.
 func Lists() []string { return []string{AckedList, RefusedList, UnknownList} }
 
@@ -55,9 +61,11 @@ type Rules struct {
 	Variables []string      // of templates, beside those that every place has
 	Timeout   time.Duration // the default; with 0, the caller decides
 	OnNode    bool          // a command runs where the node runs, instead of where the clients run
+	IsClient  bool          // it logs in before its first request; other places do so after a 401
 
 	category    category
 	isRead      bool // it may be sent again if the server has just closed an idle connection
+	keepsEnd    bool // a command may print without end, and only the end is kept
 	maxResponse int  // in bytes; 0 for bounded.MaxAnswer
 }
 
@@ -81,27 +89,32 @@ func Places() []Rules {
 		askTimeout    = time.Second     // the node may be cut off
 		memberTimeout = 3 * time.Second // another node is asked after it
 		faultTimeout  = 5 * time.Second
+		loginTimeout  = 5 * time.Second // hashing a password is slow by design
+		driverTimeout = time.Minute
 		bulkTimeout   = 10 * time.Second // for all data of a node
 	)
 	ofFault := []string{"Params", "For", "PID"}
-	ofMember := []string{"Member", "Values"}
+	ofMember := []string{"Member"}
 	return []Rules{
-		{Place: Init, Variables: []string{"Values"}, OnNode: true, category: step},
+		{Place: Init, OnNode: true, category: step},
 		{Place: FormCluster},
 		{Place: Ready, Timeout: askTimeout},
-		{Place: Setup, Variables: []string{"Values"}, OnNode: true, category: step},
-		{Place: Write, Variables: []string{"Key", "Value"}},
-		{Place: Delete, Variables: []string{"Key"}},
-		{Place: Swap, Variables: []string{"Key", "Value", "Expected"}},
-		{Place: Read, Finds: "the value", Variables: []string{"Key"}, isRead: true},
-		{Place: ReadAll, Finds: "the rows", Variables: []string{"Prefix", "Page", "Offset", "Next"}, isRead: true, maxResponse: bounded.MaxPage},
+		{Place: Setup, OnNode: true, category: step},
+		{Place: AfterStart, OnNode: true, category: step},
+		{Place: Login, Timeout: loginTimeout, category: operation},
+		{Place: Write, IsClient: true, Variables: []string{"Key", "Value"}},
+		{Place: Delete, IsClient: true, Variables: []string{"Key"}},
+		{Place: Swap, IsClient: true, Variables: []string{"Key", "Value", "Expected"}},
+		{Place: Read, IsClient: true, Finds: "the value", Variables: []string{"Key"}, isRead: true},
+		{Place: ReadAll, IsClient: true, Finds: "the rows", Variables: []string{"Prefix", "Page", "Offset", "Next"}, isRead: true, maxResponse: bounded.MaxPage},
 		{Place: Leader, Finds: "the leader", Timeout: askTimeout},
-		{Place: Declare, Variables: []string{"Queue"}},
-		{Place: Produce, Finds: "the offset", Variables: []string{"Queue", "Partition", "Value"}},
-		{Place: Poll, Finds: "the records", Variables: []string{"Queue", "Group", "Consumer"}},
-		{Place: Commit, Variables: []string{"Queue", "Group", "Consumer", "Partition", "Offset"}},
-		{Place: Operation, Variables: []string{"Key", "Value", "Values"}, category: operation},
-		{Place: Invariant, Timeout: bulkTimeout, category: invariant},
+		{Place: Declare, IsClient: true, Variables: []string{"Queue"}},
+		{Place: Produce, IsClient: true, Finds: "the offset", Variables: []string{"Queue", "Partition", "Value"}},
+		{Place: Poll, IsClient: true, Finds: "the records", Variables: []string{"Queue", "Group", "Consumer"}},
+		{Place: Commit, IsClient: true, Variables: []string{"Queue", "Group", "Consumer", "Partition", "Offset"}},
+		{Place: Operation, IsClient: true, Variables: []string{"Key", "Value"}, category: operation},
+		{Place: Invariant, IsClient: true, Variables: []string{"Key", "Value", "Page", "Offset", "Next"}, Timeout: bulkTimeout, category: invariant},
+		{Place: Driver, IsClient: true, Timeout: driverTimeout, category: step, keepsEnd: true},
 		{Place: Inject, Variables: ofFault, Timeout: faultTimeout, OnNode: true, category: step},
 		{Place: Evidence, Variables: ofFault, Timeout: faultTimeout, OnNode: true, category: step},
 		{Place: Heal, Variables: ofFault, Timeout: faultTimeout, OnNode: true, category: step},
@@ -109,7 +122,7 @@ func Places() []Rules {
 		{Place: Leave, Variables: ofMember, Timeout: memberTimeout, OnNode: true, category: step},
 		{Place: Join, Variables: ofMember, Timeout: memberTimeout, OnNode: true, category: step},
 		{Place: Health, category: step},
-		{Place: Cleanup, Variables: []string{"Prefix"}, Timeout: bulkTimeout, category: step},
+		{Place: Cleanup, IsClient: true, Variables: []string{"Prefix"}, Timeout: bulkTimeout, category: step},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -29,6 +30,7 @@ type Request struct {
 	spec  Spec
 
 	http      httpTemplate
+	command   string
 	args      []expand.Template
 	variables map[string][]string // that the templates use, by their keys
 
@@ -40,30 +42,41 @@ type Request struct {
 
 // Defaults are the settings of a description for all its requests.
 type Defaults struct {
-	TLS bool
+	TLS     bool
+	Headers map[string]string
 }
 
 // Compile compiles the request at a path such as node.setup.2. Check finds its mistakes; without that, Do returns them.
 func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
+	judged := spec
+	if place == Login && spec.form() == httpForm && spec.OK == nil {
+		judged.OK = []string{"2xx", "302", "303"} // a form redirects after the login
+	}
 	r := &Request{
-		path: path, rules: rulesOf(place), spec: spec,
-		http: compileHTTP(spec, defaults), args: each.Map(spec.Args, expand.Parse), variables: map[string][]string{},
-		classifier: newClassifier(spec), save: map[string]*jq.Program{}, programs: map[string]*jq.Program{},
+		path: path, rules: rulesOf(place), spec: spec, command: resolveClient(spec.Command),
+		http: compileHTTP(spec, defaults), args: each.Map(spec.Args, ParseTemplate), variables: map[string][]string{},
+		classifier: newClassifier(judged), save: map[string]*jq.Program{}, programs: map[string]*jq.Program{},
 	}
 	for key, text := range templatesOf(spec) {
 		r.variables[key] = expand.Used(text)
 	}
-	var lists []string
+	ofResponse := []string{headersVariable, statusVariable}
+	ofCondition := ofResponse
 	if r.rules.category == invariant {
-		lists = Lists()
+		ofCondition = slices.Concat(ofResponse, Lists(), []string{OperationVariable})
 	}
-	for key, text := range map[string]string{"expect": spec.Expect, "result": spec.Result, "next": spec.Next, "version": spec.Version} {
+	for key, text := range map[string]string{"expect": spec.Expect, "result": spec.Result} {
 		if text != "" {
-			r.programs[key] = jq.Compile(text, lists...)
+			r.programs[key] = jq.Compile(text, ofCondition...)
+		}
+	}
+	for key, text := range map[string]string{"next": spec.Next, "items": spec.Items, "version": spec.Version} {
+		if text != "" {
+			r.programs[key] = jq.Compile(text, ofResponse...)
 		}
 	}
 	for name, text := range spec.Save {
-		r.save[name] = jq.Compile(text)
+		r.save[name] = jq.Compile(text, ofResponse...)
 		r.programs["save."+name] = r.save[name]
 	}
 	r.conditions = conditionsOf(r.rules, r.programs["expect"], r.programs["result"])
@@ -114,6 +127,17 @@ func (r *Request) Uses(variables ...string) bool {
 	return false
 }
 
+// IsClient reports whether the request belongs to a client, which logs in first.
+func (r *Request) IsClient() bool { return r.rules.IsClient }
+
+// HasPages reports whether the request asks for one page of a list.
+func (r *Request) HasPages() bool { return r.spec.Next != "" || r.Uses("Page", "Offset") }
+
+// JoinsItems reports whether the conditions apply to the items of all pages. Do then leaves them to JudgeItems.
+func (r *Request) JoinsItems() bool {
+	return r.rules.category == invariant && (r.HasPages() || r.spec.Items != "")
+}
+
 // Condition returns what a response must meet, as one line of jq, or "".
 func (r *Request) Condition() string {
 	texts := each.Map(r.conditions, func(c condition) string { return strings.Join(strings.Fields(c.program.String()), " ") })
@@ -139,6 +163,9 @@ type Call struct {
 	Timeout   time.Duration   // replaces the default of the place, unless it is 0
 	Sent      func()          // may be nil
 	Run       cluster.RunFunc // runs commands in places that are OnNode
+	Cookies   *Jar            // may be nil
+	// Site is empty for the service itself. Any other site, such as a third party, has its own cookies and gets no common headers.
+	Site string
 	// Lists returns the lists that a condition of an invariant uses, as JSON. It is called after the response. It may be nil.
 	Lists func(condition string) (map[string]string, error)
 }
@@ -147,9 +174,25 @@ type Call struct {
 func (r *Request) Do(ctx context.Context, t Transport, c Call) Response {
 	got := r.send(ctx, t, c)
 	got.request = r
-	if !got.IsOK() {
+	if !got.IsOK() || r.JoinsItems() {
 		return got
 	}
+	return r.judge(ctx, got, c)
+}
+
+// JudgeItems checks the conditions on the items of all pages, as if the first page had them as one array.
+func (r *Request) JudgeItems(ctx context.Context, first Response, items []any, c Call) Response {
+	first.Text = string(jq.Encode(items))
+	return r.judge(ctx, first, c)
+}
+
+// Unsent returns the response to a request that an earlier one has kept from being sent. The code is that of a refusal, or 0.
+func (r *Request) Unsent(code int, reason string) Response {
+	result := cluster.WriteResult{Outcome: cluster.Refused, Code: code, Body: reason, Err: errors.New(reason)}
+	return Response{Result: result, request: r, isUnseen: true}
+}
+
+func (r *Request) judge(ctx context.Context, got Response, c Call) Response {
 	got.Saved, got.Rejection = r.inspect(ctx, got, c)
 	if got.Rejection != nil {
 		got.Result = cluster.WriteResult{Outcome: cluster.Unknown, Code: got.Code, Err: got.Rejection}
@@ -173,9 +216,11 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 	case r.spec.form() == httpForm:
 		got, err = sendHTTP(ctx, r, t, c, limit)
 	case r.rules.OnNode:
-		got, err = capture(ctx, t.NodeCommand(r.spec.Command, c.Variables), limit, c.Run)
+		got, err = capture(ctx, t.NodeCommand(r.command, c.Variables), limit, c.Run)
+	case r.rules.keepsEnd:
+		got, err = captureEnd(ctx, t.ClientCommand(r.command, c.Variables))
 	default:
-		got, err = capture(ctx, t.ClientCommand(r.spec.Command, c.Variables), limit, runAsClient(c.Sent))
+		got, err = capture(ctx, t.ClientCommand(r.command, c.Variables), limit, runAsClient(c.Sent))
 	}
 	got.Result = r.classifier.outcome(got, err)
 	return got
@@ -211,7 +256,7 @@ func (r *Request) inspect(ctx context.Context, got Response, c Call) (map[string
 	}
 	saved := map[string]any{}
 	for name, program := range r.save {
-		value, err := program.First(ctx, got.asJSON())
+		value, err := got.first(ctx, program, got.asJSON())
 		if err != nil {
 			return nil, fmt.Errorf("save.%s: %w", name, err)
 		}
@@ -224,7 +269,7 @@ func (r *Request) inspect(ctx context.Context, got Response, c Call) (map[string
 func (r *Request) Preview(v expand.Variables) (line, body string, args []string) {
 	line, _ = r.http.line.Expand(v)
 	if r.spec.form() == commandForm {
-		args, _ = expand.Words(r.spec.Command, v)
+		args, _ = expand.Words(r.command, v)
 	} else {
 		args, _ = r.expandArgs(v)
 	}
@@ -239,7 +284,8 @@ func (r *Request) Preview(v expand.Variables) (line, body string, args []string)
 func (r *Request) PlainURL(v expand.Variables) string {
 	path, isGet := strings.CutPrefix(r.spec.Request, "GET ")
 	_, hasHost := r.http.headers["Host"]
-	if !isGet || strings.Contains(path, "{{") || r.http.usesTLS || hasHost || len(r.spec.OK) > 0 {
+	needsSession := r.spec.At != "" || len(r.http.common) > 0
+	if !isGet || needsSession || strings.Contains(path, "{{") || r.http.usesTLS || hasHost || len(r.spec.OK) > 0 {
 		return ""
 	}
 	return r.http.origin(v) + strings.TrimSpace(path)

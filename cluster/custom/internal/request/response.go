@@ -74,7 +74,7 @@ func (r Response) Value(ctx context.Context) (string, error) {
 	if program == nil {
 		return strings.TrimSuffix(r.Text, "\n"), nil
 	}
-	value, err := program.First(ctx, r.Text)
+	value, err := r.first(ctx, program, r.Text)
 	if err != nil {
 		return "", err
 	}
@@ -87,10 +87,38 @@ func (r Response) Values(ctx context.Context) ([]any, error) {
 		return nil, err
 	}
 	if program := r.request.programs["result"]; program != nil {
-		return program.Run(ctx, r.Text, nil)
+		return r.run(ctx, program, r.Text, nil)
 	}
 	value, err := jq.Decode(r.Text)
 	return []any{value}, err
+}
+
+// WasSent reports whether the service may have seen the request.
+func (r Response) WasSent() bool { return !r.isUnseen }
+
+// Items returns the elements of a page: the outputs of items, or else the response. An array stands for its elements.
+func (r Response) Items(ctx context.Context, isFirstPage bool) (items []any, _ error) {
+	program := r.request.programs["items"]
+	if program == nil {
+		page, err := jq.Decode(cmp.Or(strings.TrimSpace(r.Text), "null"))
+		elements, isArray := page.([]any)
+		if err == nil && !isArray && page != nil {
+			err = fmt.Errorf("the page %.100q is no array: say where its elements are, as in items: .orders", r.Text)
+		}
+		return elements, err
+	}
+	outputs, err := r.run(ctx, program, r.asJSON(), nil)
+	for _, output := range outputs {
+		switch elements, isArray := output.([]any); {
+		case isArray:
+			items = append(items, elements...)
+		case output != nil:
+			items = append(items, output)
+		case isFirstPage: // a misspelled field must not pass for an empty list
+			return nil, fmt.Errorf("items finds null in %.100q: if that means an empty list, write %s // []", r.Text, program)
+		}
+	}
+	return items, err
 }
 
 // NextPage returns the output of next. Without next, numbered pages end with an empty one.
@@ -102,11 +130,14 @@ func (r Response) NextPage(ctx context.Context, hasItems bool) (next string, has
 	if !r.IsOK() {
 		return "", false, nil
 	}
-	found, err := program.Run(ctx, r.Text, nil)
+	found, err := r.run(ctx, program, r.Text, nil)
 	if err != nil || len(found) == 0 || jq.IsFalse(found[0]) {
 		return "", false, err
 	}
 	next = jq.Text(found[0])
+	if next == strings.Join(r.Header.Values("Link"), ", ") {
+		next = nextLink(next)
+	}
 	return next, next != "", nil
 }
 
@@ -120,7 +151,7 @@ func (r Response) Version(ctx context.Context, row any) (int64, error) {
 	}
 	program := r.request.programs["version"]
 	text := jq.Text(row)
-	found, err := program.Run(ctx, text, nil)
+	found, err := r.run(ctx, program, text, nil)
 	if err != nil {
 		return 0, err
 	}

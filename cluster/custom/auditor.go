@@ -1,0 +1,104 @@
+package custom
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/internal/input/bounded"
+	"chaosctl/metrics/history"
+)
+
+// auditor evaluates the invariants of an application.
+type auditor struct {
+	*session
+
+	lists *pager
+}
+
+// Invariants implements cycle.Auditor.
+func (a auditor) Invariants() (all []history.Invariant) {
+	for _, name := range slices.Sorted(maps.Keys(a.requests.invariants)) {
+		i := a.requests.invariants[name]
+		all = append(all, history.Invariant{Name: name, Condition: i.Condition(), Eventually: i.isEventual, Each: i.each, At: i.Spec().At})
+	}
+	return all
+}
+
+// Evaluate implements cycle.Auditor.
+func (a auditor) Evaluate(ctx context.Context, n cluster.NodeConfig, name string) history.Evaluation {
+	i := a.requests.invariants[name]
+	if i.each != "" {
+		return a.readBack(ctx, n, i)
+	}
+	asked := a.ledger.now()
+	got := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, request.Call{
+		Variables: a.variables(n),
+		Lists:     func(condition string) (map[string]string, error) { return a.ledger.lists(condition, asked) },
+	})
+	return a.evaluationOf(ctx, got, i.Condition() == "")
+}
+
+// fetch returns the judged response to an invariant's request. That of a list has the items of all pages.
+func (a auditor) fetch(ctx context.Context, from sender, r *request.Request, c request.Call) request.Response {
+	if !r.JoinsItems() {
+		return from.do(ctx, r, c)
+	}
+	var first, last request.Response
+	items := []any{}
+	send := func(ctx context.Context, r *request.Request, c request.Call) request.Response {
+		last = from.do(ctx, r, c)
+		return last
+	}
+	take := func(got request.Response, page int) (int, error) {
+		if !got.IsOK() {
+			return 0, got.Err()
+		}
+		if page == 1 {
+			first = got
+		}
+		found, err := got.Items(ctx, page == 1)
+		items = append(items, found...)
+		return len(found), err
+	}
+	_, err := a.lists.walk(ctx, listing{request: r, send: send, take: take}, c.Variables)
+	switch {
+	case err == nil:
+		return r.JudgeItems(ctx, first, items, c)
+	case last.IsOK(): // the service has responded, but its pages make no list
+		last.Rejection = err
+		last.Result = cluster.WriteResult{Outcome: cluster.Unknown, Code: last.Code, Err: err}
+	}
+	return last
+}
+
+// evaluationOf says what a response means for an invariant. With mustSucceed, an error status breaks it too.
+func (a auditor) evaluationOf(ctx context.Context, got request.Response, mustSucceed bool) history.Evaluation {
+	shown := cmp.Or(strings.TrimSpace(got.Text), strings.TrimSpace(got.Stderr), got.Result.Body)
+	shown = a.redactor.LearnedText(shown[:min(len(shown), 2*maxShownResponse)]) // a secret that is cut would not be found later
+	e := history.Evaluation{Holds: got.IsOK(), Detail: strings.ToValidUTF8(shown[:min(len(shown), maxShownResponse)], "")}
+	isBroken := request.IsFailure(got.Rejection) || mustSucceed && request.IsFailure(got.Err())
+	if e.Holds || isBroken {
+		return e
+	}
+	isUndecidable := got.Rejection != nil && ctx.Err() == nil
+	if isUndecidable || bounded.Exceeded(got.Result.Err) {
+		e.Problem = got.Result.Err.Error()
+		return e
+	}
+	return history.Evaluation{Error: failureOf(got.Result).Error()}
+}
+
+// Excuse implements cycle.Auditor.
+func (a auditor) Excuse(until time.Time) { a.ledger.excuse(until) }
+
+// Remembered implements cycle.Auditor.
+func (a auditor) Remembered() int { return a.ledger.size() }
+
+// Forget implements cycle.Auditor.
+func (a auditor) Forget() { a.ledger.clear() }

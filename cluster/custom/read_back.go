@@ -1,0 +1,170 @@
+package custom
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/request"
+	"chaosctl/metrics/history"
+)
+
+// concurrentReadBacks is low, because development servers accept few connections at a time.
+const concurrentReadBacks = 4
+
+// maxMissingKeys is the number of operations that an evaluation names.
+const maxMissingKeys = 20
+
+// readBack evaluates an invariant with each. It sends one request for each acknowledged operation that no other one has undone.
+func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest) history.Evaluation {
+	entries, mayLack := a.expected(i)
+	results := make([]*history.Evaluation, len(entries))
+	var isUndecided atomic.Bool // a node that does not respond would cost a timeout for every operation
+	var group errgroup.Group
+	group.SetLimit(concurrentReadBacks)
+	for index := range entries {
+		group.Go(func() error {
+			if isUndecided.Load() {
+				return nil
+			}
+			e := a.readBackOne(ctx, n, i, &entries[index])
+			results[index] = &e
+			if !e.Holds && !e.IsBroken() {
+				isUndecided.Store(true)
+			}
+			return nil
+		})
+	}
+	_ = group.Wait() // the results have the errors
+	return sumUp(entries, results, mayLack)
+}
+
+// sumUp joins the evaluations of single operations. Those that were not sent are nil.
+func sumUp(entries []ledgerEntry, results []*history.Evaluation, mayLack int) history.Evaluation {
+	sum := history.Evaluation{Checked: len(entries)}
+	var undecided *history.Evaluation
+	var keys []string
+	for index, e := range results {
+		switch {
+		case e == nil || e.Holds:
+		case !e.IsBroken():
+			undecided = e
+		default:
+			if len(keys) == 0 {
+				sum.Detail = e.Detail
+			}
+			keys = append(keys, entries[index].progress.seen.Key)
+		}
+	}
+	switch {
+	case len(keys) > mayLack:
+		sum.Missing = &history.Missing{Count: len(keys), Keys: keys[:min(len(keys), maxMissingKeys)]}
+		return sum
+	case undecided != nil:
+		return *undecided
+	}
+	return history.Evaluation{Holds: true, Checked: len(entries)}
+}
+
+// readBackOne asks as the client that has sent the operation, because others may not see its data.
+func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invariantRequest, entry *ledgerEntry) history.Evaluation {
+	asked := a.ledger.now()
+	call := request.Call{Variables: entry.progress.addTo(a.variables(n))}
+	call.Lists = func(condition string) (map[string]string, error) {
+		lists, err := a.ledger.lists(condition, asked)
+		if err == nil {
+			lists[request.OperationVariable] = entry.text
+		}
+		return lists, err
+	}
+	var got request.Response
+	patient, cancel := context.WithTimeout(ctx, i.Timeout())
+	defer cancel()
+	_ = cluster.Await(patient, setupInterval, func(context.Context) error { // got has the error
+		got = a.fetch(ctx, sender{session: a.session, client: entry.progress.owner}, i.Request, call)
+		if got.Code == http.StatusTooManyRequests {
+			return got.Err()
+		}
+		return nil
+	})
+	if ctx.Err() != nil {
+		return history.Evaluation{Error: context.Cause(ctx).Error()}
+	}
+	isAboutData := got.Code != http.StatusUnauthorized && got.Code != http.StatusTooManyRequests
+	e := a.evaluationOf(ctx, got, isAboutData)
+	if e.IsBroken() && got.Rejection == nil {
+		e.Detail = strings.TrimSuffix(fmt.Sprintf("status %d: %s", got.Code, e.Detail), ": ")
+	}
+	return e
+}
+
+// expected returns the operations that must be readable. mayLack counts the undoing operations that have lost the response which
+// names their target.
+func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack int) {
+	entries = a.ledger.find(i.each, request.AckedList)
+	for _, name := range i.undoneBy {
+		undoing := a.requests.operations[name]
+		names := sharedNames(a.requests.operations[i.each], undoing)
+		undoneAt := map[string]int{}
+		for _, e := range a.ledger.find(name, request.AckedList, request.UnknownList) {
+			if !e.mayHaveChanged(undoing) {
+				continue
+			}
+			target, isKnown := identify(e.progress.addTo(expand.Variables{}).Values, names)
+			switch {
+			case !isKnown:
+				mayLack++
+			case e.ackedAt == 0: // it may take effect at any time
+				undoneAt[target] = a.ledger.now() + 1
+			default:
+				undoneAt[target] = max(undoneAt[target], e.endedAt)
+			}
+		}
+		entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool {
+			values := e.progress.addTo(expand.Variables{}).Values
+			if _, hasOwn := values[keyValue]; !hasOwn {
+				values[keyValue] = e.progress.seen.Key
+			}
+			target, _ := identify(values, names) // an acknowledged operation has all its values
+			return undoneAt[target] > e.beganAt  // a later operation may get the id of an undone one
+		})
+	}
+	return entries, mayLack
+}
+
+// mayHaveChanged reports whether an operation has got as far as a step that is no read.
+func (e *ledgerEntry) mayHaveChanged(o operationRequests) bool {
+	return e.ackedAt > 0 || slices.ContainsFunc(o.steps[:len(e.progress.seen.Steps)], func(r *request.Request) bool { return !r.IsRead() })
+}
+
+// keyValue is the name under which an undoing operation can save the {{.Key}} of its target.
+const keyValue = "key"
+
+// sharedNames returns the names of the values by which one operation says which other one it undoes.
+func sharedNames(done, undoing operationRequests) []string {
+	names := undoing.valueNames()
+	if slices.Contains(names, keyValue) {
+		return []string{keyValue}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(done.valueNames(), name) })
+}
+
+// identify joins some values, and reports whether all of them exist.
+func identify(values map[string]string, names []string) (string, bool) {
+	var parts []string
+	for _, name := range names {
+		value, exists := values[name]
+		if !exists {
+			return "", false
+		}
+		parts = append(parts, value)
+	}
+	return fmt.Sprintf("%q", parts), true
+}

@@ -1,0 +1,155 @@
+package custom
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/cluster/custom/internal/jq"
+	"chaosctl/cluster/custom/internal/login"
+	"chaosctl/cluster/custom/internal/request"
+)
+
+// maxRenewals bounds the credentials that one request tries, while other requests of its client keep logging in.
+const maxRenewals = 3
+
+// sender sends the requests of one client: to the right role, with its cookies, and after its login.
+type sender struct {
+	session *session
+	client  *login.Client
+	// beforeSend gets the complete variables of a request. It may be nil.
+	beforeSend func(expand.Variables)
+}
+
+// do sends a request. It repeats only one that had no effect, because its node was not reached or demanded a login.
+func (s sender) do(ctx context.Context, r *request.Request, c request.Call) request.Response {
+	return s.session.topology.reach(r, c, func(c request.Call) request.Response { return s.doLoggedIn(ctx, r, c) })
+}
+
+func (s sender) doLoggedIn(ctx context.Context, r *request.Request, c request.Call) request.Response {
+	steps := s.session.requests.login
+	home := s.session.topology.servingNode(c.Variables)
+	isAtService := len(steps) > 0 && r.Spec().Request != "" && c.Site == ""
+	credentials := s.client.At(home.Node)
+	mustRenew := !credentials.IsLoggedIn && (isAtService && r.IsClient() || usesValues(r, savedNames(steps)))
+	for renewals := 0; ; renewals++ {
+		isNew := false
+		if mustRenew {
+			var err error
+			isNew, err = s.client.Renew(ctx, home.Node, credentials, func(fresh *login.Credentials) error { return s.logIn(ctx, home, fresh) })
+			if err != nil {
+				return r.Unsent(refusalCode(err), err.Error())
+			}
+			credentials = s.client.At(home.Node)
+		}
+		got := s.send(ctx, r, c, credentials)
+		mustRenew = isAtService && demandsLogin(got, steps)
+		if !mustRenew || isNew || renewals == maxRenewals {
+			return got
+		}
+	}
+}
+
+func usesValues(r *request.Request, names []string) bool { return r.Uses("Values") && r.Uses(names...) }
+
+// send sends a request once.
+func (s sender) send(ctx context.Context, r *request.Request, c request.Call, credentials *login.Credentials) request.Response {
+	c.Cookies = credentials.Cookies
+	if len(credentials.Values) > 0 {
+		values := maps.Clone(credentials.Values)
+		for name := range c.Variables.Values { // those of an operation win
+			delete(values, name)
+		}
+		c.Variables = c.Variables.WithSaved(values)
+	}
+	if r.IsClient() || credentials.IsLoggedIn || r.Uses("Client") {
+		c.Variables = request.WithClient(c.Variables, s.client.Number())
+	}
+	if s.beforeSend != nil && r.Place() != request.Login {
+		s.beforeSend(c.Variables)
+	}
+	got := r.Do(ctx, s.session.transport, c)
+	s.reportSecrets(credentials)
+	return got
+}
+
+func (s sender) reportSecrets(credentials *login.Credentials) {
+	for _, value := range credentials.Values {
+		s.session.redactor.Learn(jq.Text(value))
+	}
+	for _, value := range credentials.Cookies.Values() {
+		s.session.redactor.Learn(value)
+		if decoded, err := url.PathUnescape(value); err == nil { // as the service logs it
+			s.session.redactor.Learn(decoded)
+		}
+	}
+}
+
+// logIn runs the steps of login, and fills in the credentials.
+func (s sender) logIn(ctx context.Context, v expand.Variables, fresh *login.Credentials) error {
+	v.Values = nil // those of the operation that needs the login
+	v.Saved = nil
+	v.Next = ""
+	v = s.session.state.addValues(v)
+	for _, r := range s.session.requests.login {
+		got := s.session.topology.reach(r, request.Call{Variables: v}, func(c request.Call) request.Response {
+			c.Site = "" // an identity provider issues the cookies of the service
+			return s.send(ctx, r, c, fresh)
+		})
+		if !got.IsOK() {
+			return &loginError{r.Path(), got}
+		}
+		maps.Copy(fresh.Values, got.Saved)
+		s.reportSecrets(fresh)
+	}
+	return nil
+}
+
+// loginError is a step of login that has failed.
+type loginError struct {
+	path string
+	got  request.Response
+}
+
+func (e *loginError) Error() string {
+	if e.got.Rejection == nil {
+		return fmt.Sprintf("%s: %v", e.path, e.got.Err())
+	}
+	// The response may have a token that save has not found, so it is not quoted.
+	text := fmt.Sprintf("%s: save or expect does not fit the response with status %d", e.path, e.got.Code)
+	body, _ := jq.Decode(e.got.Text) // other responses have no fields
+	if object, isObject := body.(map[string]any); isObject {
+		text += fmt.Sprintf(", whose fields are %.200s", strings.Join(slices.Sorted(maps.Keys(object)), ", "))
+	}
+	return text
+}
+
+// refusalCode returns the status with which the service has refused a login, or 0.
+func refusalCode(err error) int {
+	if e, ok := errors.AsType[*loginError](err); ok && e.got.Result.Outcome == cluster.Refused {
+		return e.got.Code
+	}
+	return 0
+}
+
+// demandsLogin reports whether a response is a refusal with status 401, or a redirect to a page of the login.
+func demandsLogin(got request.Response, steps []*request.Request) bool {
+	if got.Code != http.StatusFound && got.Code != http.StatusSeeOther {
+		return got.Code == http.StatusUnauthorized && got.Result.Outcome == cluster.Refused
+	}
+	target, err := url.Parse(got.Header.Get("Location"))
+	if err != nil || target.Path == "/" { // forms also lead there after a success
+		return false
+	}
+	return slices.ContainsFunc(steps, func(r *request.Request) bool {
+		line, _, _ := strings.Cut(r.Spec().Request, "?")
+		return line == "POST "+target.Path
+	})
+}
