@@ -6,9 +6,9 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/faults/internal/resource"
-	"chaosctl/faults/internal/tracer"
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/tracer"
 )
 
 // Coverage is defined in package fault.

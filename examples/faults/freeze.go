@@ -24,7 +24,9 @@ func Freeze() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.Signals}},
 		},
-		New: func(p *fault.Params) fault.Injector { return freeze{p.Node("node")} },
+		Weight:  fault.Common,
+		Tactics: []fault.Tactic{{Target: fault.OnAbsence}, {Target: fault.OnLease}},
+		New:     func(p *fault.Params) fault.Injector { return freeze{p.Node("node")} },
 	}
 }
 

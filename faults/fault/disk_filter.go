@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/faults/internal/diskcalls"
+	"chaosctl/internal/sys/diskcalls"
 )
 
 // DiskOperation is a group of system calls on the files of a node.

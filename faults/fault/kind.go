@@ -31,6 +31,9 @@ type Kind struct {
 	// Variants are parameters that the search draws from, such as "torn=true", or "" for the defaults. A repeated one is drawn more
 	// often. The search adds the nodes, "for" and "down", unless a variant has them.
 	Variants []string
+	// Weight and Tactics tell the search how often to draw the kind, and which targets it suits.
+	Weight  Weight
+	Tactics []Tactic
 
 	roles history.Roles    // of the system; see WithRoles
 	ports map[string][]int // of the system; see WithPorts
@@ -128,6 +131,9 @@ func (k Kind) Validate() error {
 		if _, err := Parse([]Kind{k}, name); err != nil {
 			return fmt.Errorf("invalid defaults: %w", err)
 		}
+	}
+	if err := k.checkTactics(); err != nil {
+		return fmt.Errorf("fault %q: %w", k.Spec.Name, err)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func frameworkLayers() []layer {
 		{"built-ins", packages{"faults", "cluster", "runner/workload", "internal/runner/workload", "internal/runner/plugin", "internal/cluster"}},
 		{"core", packages{"internal/runner"}},
 		{"hosts", packages{"internal/cluster/agent", "internal/cluster/attach", "internal/cluster/ssh"}},
-		{"foundation", append(interfaces(), "internal/sys", "cluster/sandbox", "faults/internal/diskcalls", "faults/internal/seccomp")},
+		{"foundation", append(interfaces(), "internal/sys", "cluster/sandbox")},
 		{"verdicts", packages{"metrics", "internal/metrics"}},
 		{"basics", basics()},
 	}

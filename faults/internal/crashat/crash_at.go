@@ -13,8 +13,8 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/tracer"
 	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/tracer"
 )
 
 // Values of parameters.
@@ -25,6 +25,10 @@ const (
 	anyCall     = "any"
 	autoWait    = "auto"
 	anyFile     = "*"
+
+	duringLoad    = "load"
+	duringStart   = "start"
+	duringCatchUp = "catch-up"
 )
 
 // Limits of parameters. A hold during a start counts towards the time in which the node must be ready.
@@ -33,6 +37,7 @@ const (
 	maxHold      = time.Minute
 	maxStartHold = time.Second
 	maxName      = 1000
+	maxAway      = 10 * time.Minute
 )
 
 // Default waits. A start makes thousands of system calls, and each stops for the tracer.
@@ -51,12 +56,21 @@ func Kind() fault.Kind {
 			Params: []fault.Param{
 				fault.NodeParam("node", "any", "the node to crash"),
 				{Name: "function", Range: "a name or its end, up to 1000 bytes", Help: "the function; without it and a call, one that runs is drawn"},
-				{Name: "call", Range: "sync, rename, unlink, truncate or any", Help: "the call on a file in the node's directory"},
+				{
+					Name: "call", Range: "open, write, sync, rename, unlink, truncate, any or send",
+					Help: "the call on a file in the node's directory; send is a message while the file is not synced",
+				},
+				{Name: "when", Default: "before", Range: "before or after", Help: "whether the thread is held before or after the call"},
 				{Name: "file", Default: anyFile, Range: "a pattern such as *.wal or snap/*", Help: "the files on which the call counts"},
 				{Name: "n", Default: "1", Range: "a number from 1 to 1000000", Help: "which entry of the function or which call is held"},
 				{Name: "hold", Default: "300ms", Range: "a duration from 0s to 1m", Help: "how long the other threads run on"},
 				{Name: "end", Default: endKill, Range: "kill, power_cut or resume", Help: "how the hold ends"},
-				{Name: "during", Default: "load", Range: "load or start", Help: "start restarts the node, and catches it before it is ready"},
+				{Name: "torn", Default: "false", Range: "true, false or appends", Help: "as for power_cut, with end=power_cut"},
+				{
+					Name: "during", Default: duringLoad, Range: "load, start or catch-up",
+					Help: "start restarts the node, and catches it before it is ready; catch-up catches it after its first message",
+				},
+				{Name: "away", Default: "0s", Range: "a duration from 0s to 10m", Help: "how long the node is down before that restart"},
 				{Name: "wait", Default: autoWait, Range: "auto, or a duration from 1ms to 10m", Help: "how long to wait for it; auto is 2s, or 6s for a start"},
 				fault.DownParam(),
 			},
@@ -71,7 +85,21 @@ func Kind() fault.Kind {
 			"hold=0s", "hold=20ms", "hold=600ms", "hold=1.2s", "hold=1s,end=resume", "end=power_cut",
 			"call=sync,n=2,hold=20ms", "call=rename,hold=20ms,wait=1s", "call=unlink,hold=20ms,wait=1s", "during=start,hold=0s",
 		}),
-		New: func(p *fault.Params) fault.Injector { return parse(p, state) },
+		Weight:  fault.Heavy,
+		Tactics: tactics(),
+		New:     func(p *fault.Params) fault.Injector { return parse(p, state) },
+	}
+}
+
+// tactics begin with the kill after a step, because a power cut often undoes the step. During a hold, other threads may acknowledge
+// what the held one has yet to store.
+func tactics() []fault.Tactic {
+	return []fault.Tactic{
+		{Target: fault.OnStep, Params: "call=any,when=after", Variants: []string{"hold=0s", "hold=150ms"}},
+		{Target: fault.OnStep, Params: "call=any,end=power_cut", Variants: []string{"hold=150ms,torn=appends", "hold=150ms", "hold=0s,torn=true"}},
+		{Target: fault.OnStep, Params: "call=any,when=after,end=power_cut", Variants: []string{"hold=50ms", "hold=0s,torn=appends", "hold=0s"}},
+		{Target: fault.OnStep, Params: "call=any", Variants: []string{"hold=300ms", "hold=0s"}},
+		{Target: fault.OnUnsyncedSend, Params: "call=send,when=after,end=power_cut", Variants: []string{"hold=0s", "hold=0s", "hold=50ms"}},
 	}
 }
 
@@ -87,7 +115,10 @@ type crashAt struct {
 	n                    int
 	hold, wait           time.Duration
 	end                  string
-	isAtStart            bool
+	torn                 string
+	isAfter              bool
+	during               string
+	away                 time.Duration
 	shared               *shared
 
 	// By node, once prepared:
@@ -97,16 +128,18 @@ type crashAt struct {
 
 func parse(p *fault.Params, state *shared) crashAt {
 	c := crashAt{
-		node: p.Node("node"), function: p.Text("function"), call: p.Choice("call", append(callsOf(anyCall), anyCall, "")...), file: p.Text("file"),
+		node: p.Node("node"), function: p.Text("function"), call: p.Choice("call", append(callsOf(anyCall), anyCall, tracer.Send, "")...),
+		file: p.Text("file"), isAfter: p.Choice("when", "before", "after") == "after",
 		n: p.Number("n", 1, maxHits), hold: p.DurationWithin("hold", 0, maxHold), wait: loadWait,
-		end: p.Choice("end", endKill, endPowerCut, endResume), isAtStart: p.Choice("during", "load", "start") == "start", shared: state,
+		end: p.Choice("end", endKill, endPowerCut, endResume), torn: p.Choice("torn", "true", "false", "appends"),
+		during: p.Choice("during", duringLoad, duringStart, duringCatchUp), away: p.DurationWithin("away", 0, maxAway), shared: state,
 	}
 	if p.Text("wait") != autoWait {
 		c.wait = p.Duration("wait")
-	} else if c.isAtStart {
+	} else if c.restartsNode() {
 		c.wait = startWait
 	}
-	for _, name := range []string{"function", "call", "file", "n", "during", "wait"} {
+	for _, name := range []string{"function", "call", "when", "file", "n", "torn", "during", "away", "wait"} {
 		p.OmitDefault(name)
 	}
 	_, badPattern := path.Match(c.file, "")
@@ -120,8 +153,12 @@ func parse(p *fault.Params, state *shared) crashAt {
 		{path.IsAbs(c.file), "file", "is not relative to the node's directory"},
 		{c.file != anyFile && c.call == "", "file", "needs the parameter call"},
 		{c.n > 1 && c.isBlind(), "n", "needs the parameter function or call"},
-		{c.isAtStart && c.end == endResume, "end", "cannot be combined with during=start"},
-		{c.isAtStart && c.hold > maxStartHold, "hold", fmt.Sprintf("is longer than the %v that during=start allows", maxStartHold)},
+		{c.restartsNode() && c.end == endResume, "end", "cannot be combined with during=" + c.during},
+		{c.isAfter && c.call == "", "when", "needs the parameter call"},
+		{c.during == duringCatchUp && c.function != "", "function", "cannot be combined with during=catch-up"},
+		{c.away > 0 && !c.restartsNode(), "away", "needs during=start or during=catch-up"},
+		{c.isTorn() && (c.end != endPowerCut || c.restartsNode()), "torn", "needs end=power_cut and during=load"},
+		{c.restartsNode() && c.hold > maxStartHold, "hold", fmt.Sprintf("is longer than the %v that during=%s allows", maxStartHold, c.during)},
 	} {
 		if rule.isBroken {
 			p.Reject(rule.parameter, rule.problem)
@@ -132,9 +169,25 @@ func parse(p *fault.Params, state *shared) crashAt {
 
 func (c crashAt) isBlind() bool { return c.function == "" && c.call == "" }
 
+func (c crashAt) restartsNode() bool { return c.during == duringStart || c.during == duringCatchUp }
+
+func (c crashAt) isTorn() bool { return c.torn == "true" || c.torn == "appends" }
+
+// NeedsData reports whether the fault tests nothing on a node without files. The search asks for it.
+func (c crashAt) NeedsData() bool { return c.call != "" || c.end == endPowerCut }
+
+// Soften implements fault.Softener.
+func (c crashAt) Soften() (param, value string, milder fault.Injector) {
+	if !c.isTorn() {
+		return "", "", nil
+	}
+	c.torn = strconv.FormatBool(c.torn == "appends")
+	return "torn", c.torn, c
+}
+
 func callsOf(name string) []string {
 	if name == anyCall {
-		return []string{tracer.Sync, tracer.Rename, tracer.Unlink, tracer.Truncate}
+		return []string{tracer.Open, tracer.Write, tracer.Sync, tracer.Rename, tracer.Unlink, tracer.Truncate}
 	}
 	return []string{name}
 }
@@ -185,6 +238,9 @@ func (c crashAt) Preflight(_ context.Context, host lab.Host) error {
 	if err == nil {
 		err = host.OpenDevice(simdisk.ControlDevice)
 	}
+	if err == nil && c.isTorn() {
+		err = host.OpenDevice(simdisk.FUSEDevice)
+	}
 	if err != nil {
 		return &fault.UnsupportedError{
 			Reason: fmt.Sprintf("end=power_cut needs root, loop devices and %s: %v", simdisk.MkfsProgram, err),
@@ -196,7 +252,7 @@ func (c crashAt) Preflight(_ context.Context, host lab.Host) error {
 
 // Prepare implements fault.Preparer.
 func (c crashAt) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	if c.isAtStart {
+	if c.restartsNode() {
 		c.gates, err = gatesOf(s)
 	}
 	if err == nil && c.end == endPowerCut {

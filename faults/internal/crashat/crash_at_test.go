@@ -10,13 +10,16 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/symbols"
+	"chaosctl/internal/sys/symbols"
 )
 
 func TestParameters(t *testing.T) {
 	problems := map[string]string{
 		"function=f,call=sync":    "cannot be combined",
-		"call=write":              "is not accepted",
+		"when=after":              "needs the parameter call",
+		"away=1s":                 "needs during=start",
+		"call=sync,torn=true":     "needs end=power_cut",
+		"call=read":               "is not accepted",
 		`call=sync,file="["`:      "is not a pattern",
 		"call=sync,file=/a":       "is not relative",
 		"file=*.wal":              "needs the parameter call",

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/faults/internal/symbols"
-	"chaosctl/faults/internal/tracer"
+	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/sys/tracer"
 )
 
 const (

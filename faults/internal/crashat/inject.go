@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/tracer"
+	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -29,7 +29,7 @@ type attempt struct {
 
 // Inject returns once the hold has ended, or the wait.
 func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
-	if c.isAtStart && c.gates == nil || c.end == endPowerCut && c.disks == nil {
+	if c.restartsNode() && c.gates == nil || c.end == endPowerCut && c.disks == nil {
 		return nil, errors.New("it was not prepared before the nodes started")
 	}
 	n, err := c.node.Select(t)
@@ -39,7 +39,7 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 	a := &attempt{crashAt: c, target: t, victim: n}
 	a.window = history.FaultWindow{Nodes: []int{n.Number}, Facts: map[string]int64{"pid": int64(n.Process.PID())}}
 	run := a.catchRunning
-	if c.isAtStart {
+	if c.restartsNode() {
 		run = a.catchStarting
 	}
 	if a.plan, err = c.newPlan(t, n); err == nil {
@@ -79,9 +79,12 @@ func (a *attempt) catchRunning(ctx context.Context) (err error) {
 		return err
 	}
 	var end history.FaultWindow
-	if a.end == endPowerCut {
-		end, err = a.target.CutPower(ctx, a.disks, false, a.victim.Number)
-	} else {
+	switch {
+	case a.torn == "appends":
+		end, err = a.target.CutPowerInAppends(ctx, a.disks, a.victim.Number)
+	case a.end == endPowerCut:
+		end, err = a.target.CutPower(ctx, a.disks, a.isTorn(), a.victim.Number)
+	default:
 		end, err = a.target.Kill(ctx, a.victim.Number)
 	}
 	if err == nil {

@@ -10,10 +10,9 @@ import (
 	"strconv"
 
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/symbols"
-	"chaosctl/faults/internal/tracer"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/sys/tracer"
 )
 
 // plan says where one injection holds a thread.
@@ -36,11 +35,14 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 	if err != nil {
 		return plan{}, err
 	}
-	p := plan{task: tracer.Task{Dir: n.Dir, Processes: identify(pids)}}
+	p := plan{task: tracer.Task{Dir: n.Dir, Processes: tracer.Identify(pids)}}
 	if c.isBlind() {
 		c, p.drawn = c.withEarlyChoice(t)
 	}
 	p.task.File, p.task.Skip = c.file, c.n-1
+	p.task.HoldsAfter = c.isAfter
+	p.task.AwaitsSend = c.during == duringCatchUp
+	p.task.StopsOthers = c.call != "" && c.hold == 0 && c.end != endResume
 	switch {
 	case c.call != "":
 		p.goal, p.task.Calls = fmt.Sprintf("call %s on %s", c.call, c.file), callsOf(c.call)
@@ -60,7 +62,7 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 // withEarlyChoice sets the place of a blind fault if that needs no profile: during a start, and in a replay.
 func (c crashAt) withEarlyChoice(t fault.Target) (_ crashAt, drawn map[string]string) {
 	switch {
-	case c.isAtStart:
+	case c.restartsNode():
 		c.call, c.n = anyCall, 1+t.Rand.IntN(1+t.Rand.IntN(maxStartCalls))
 		return c, map[string]string{"call": c.call, "n": strconv.Itoa(c.n)}
 	case t.Drawn("function") != "":
@@ -98,19 +100,19 @@ func (p *plan) findFunction(c crashAt, pids []int) error {
 	return &fault.ParameterError{Parameter: "function", Problem: problem.Error()}
 }
 
-// variablePart matches the sequence numbers in the name of a file, and the characters that have a meaning in patterns.
-var variablePart = regexp.MustCompile(`([0-9][0-9a-fA-F]*|[*?[\\])+`)
-
-// temporaryName matches the random letters that mkstemp and its relatives put after "tmp".
-var temporaryName = regexp.MustCompile(`(tmp[.-]?)\w{6,}`)
-
 // importDirs matches the import path of a Go function, which would fill a line of a timeline. The second group begins with its package.
 var importDirs = regexp.MustCompile(`^([\w.~-]+/)+?([\w.~-]+/v\d+\.|[\w%~-]+\.[^/]*$)`)
 
 // record describes a hit, and returns the parameters that repeat it.
 func (p *plan) record(hit tracer.Hit) (point string, drawn map[string]string) {
 	point = hit.Call + " of " + hit.File
-	drawn = map[string]string{"call": hit.Call, "file": variablePart.ReplaceAllString(temporaryName.ReplaceAllString(hit.File, "$1*"), "*")}
+	if hit.Call == tracer.Send {
+		point = "send with unsynced " + hit.File
+	}
+	if p.task.HoldsAfter {
+		point = "end of " + point
+	}
+	drawn = map[string]string{"call": hit.Call, "file": tracer.Pattern(hit.File)}
 	if i := slices.IndexFunc(p.functions, func(f symbols.Function) bool { return f.Address == hit.Function }); i >= 0 {
 		point, drawn = "function "+importDirs.ReplaceAllString(p.functions[i].Name, "$2"), map[string]string{"function": p.functions[i].Name}
 	}
@@ -127,13 +129,4 @@ func (p *plan) record(hit tracer.Hit) (point string, drawn map[string]string) {
 
 func addresses(functions symbols.Table) []uint64 {
 	return slices.Compact(each.Map(functions, func(f symbols.Function) uint64 { return f.Address }))
-}
-
-func identify(pids []int) (ids []procs.ID) {
-	for _, pid := range pids {
-		if id, ok := procs.Identify(pid); ok {
-			ids = append(ids, id)
-		}
-	}
-	return ids
 }

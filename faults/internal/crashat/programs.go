@@ -4,15 +4,14 @@ import (
 	"fmt"
 	"iter"
 	"os"
-	"regexp"
 	"runtime"
 	"sync"
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/faults/internal/symbols"
-	"chaosctl/faults/internal/tracer"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/sys/tracer"
 )
 
 // program is an executable of a node.
@@ -22,9 +21,6 @@ type program struct {
 	err        error // why it has no symbols; it completes a sentence about a function
 	profile    *profile
 }
-
-// interpreter matches executables whose functions say nothing about the program that they run.
-var interpreter = regexp.MustCompile(`/(python|pypy|java|node|nodejs|deno|bun|ruby|perl|php|beam\.smp|dotnet|mono|lua|luajit|(ba|da|z)?sh|busybox)[-\d.]*$`)
 
 // programCache keeps symbols and profiles, so that later injections and clusters build on the earlier ones.
 type programCache struct {
@@ -73,7 +69,7 @@ func (c *programCache) load(pid int) *program {
 	if p.all, err = symbols.Read(link); err != nil {
 		p.err = fmt.Errorf("cannot be looked up (%w)", err)
 	}
-	if path, _ := os.Readlink(link); !interpreter.MatchString(path) && runtime.GOARCH == "amd64" {
+	if path, _ := os.Readlink(link); !symbols.IsInterpreter(path) && runtime.GOARCH == "amd64" {
 		p.own = p.all.Filter(func(f symbols.Function) bool { return f.IsOwn && len(f.Name) <= maxName })
 	}
 	if after, _ := tracer.ExecutableOf(pid); after != executable {

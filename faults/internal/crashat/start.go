@@ -10,7 +10,8 @@ import (
 	"syscall"
 
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/tracer"
+	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -45,6 +46,7 @@ func (a *attempt) catchStarting(ctx context.Context) error {
 		return err
 	}
 	a.window.Restarted = true
+	wait.Sleep(ctx, a.away)
 	a.gates[a.victim.Number].Store(gate)
 	defer a.gates[a.victim.Number].Store(nil)
 	switch err := a.traceStart(ctx, gate); {
@@ -65,7 +67,9 @@ func (a *attempt) traceStart(ctx context.Context, gate *tracer.Gate) (err error)
 		if err := a.victim.Start(starting); err != nil {
 			endStart(missError(fmt.Sprintf("did not start: %v", err)))
 		}
-		endStart(missError("was ready before it reached " + a.plan.goal))
+		if a.during == duringStart {
+			endStart(missError("was ready before it reached " + a.plan.goal))
+		}
 	})
 	killUnlessReady := func() {
 		endStart(errors.New("the start is cut short"))
@@ -76,7 +80,7 @@ func (a *attempt) traceStart(ctx context.Context, gate *tracer.Gate) (err error)
 	if !ok {
 		return context.Cause(starting)
 	}
-	a.plan.task.Processes = identify([]int{pid})
+	a.plan.task.Processes = tracer.Identify([]int{pid})
 	session, err := tracer.Start(ctx, a.plan.task)
 	if err != nil {
 		return err

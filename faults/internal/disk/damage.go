@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/faults/internal/diskcalls"
+	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/nodepath"
 )
 

@@ -25,7 +25,8 @@ func Lose() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       dataLossNeeds(),
 		},
-		New: func(p *fault.Params) fault.Injector { return lose{node: p.Node("node")} },
+		Tactics: []fault.Tactic{{Target: fault.OnRejoin}},
+		New:     func(p *fault.Params) fault.Injector { return lose{node: p.Node("node")} },
 	}
 }
 

@@ -27,6 +27,10 @@ func Error() fault.Kind {
 		"", "count=1", "nth=3,count=1", "operation=write", "operation=write,count=1", "operation=read", "node=all",
 		"node=all,count=1", "node=all,operation=write",
 	}
+	k.Tactics = []fault.Tactic{
+		{Target: fault.OnDisk, Variants: []string{"node=all", "node=all,count=1", ""}},
+		{Target: fault.OnDisk, Params: "operation=write", Variants: []string{"node=all,count=1", "", "node=all"}},
+	}
 	return k
 }
 
@@ -37,6 +41,7 @@ func Full() fault.Kind {
 			return fault.DiskRule{Operation: fault.Write, Errno: syscall.ENOSPC}
 		})
 	k.Variants = []string{"", "", "nth=2,count=1"}
+	k.Tactics = []fault.Tactic{{Target: fault.OnDisk, Variants: []string{"", "nth=2,count=1"}}}
 	return k
 }
 

@@ -37,6 +37,8 @@ func PowerCut() fault.Kind {
 		},
 		Programs: []cluster.Program{fault.DiskProgram()},
 		Variants: []string{"", "", "torn=true", "torn=appends"},
+		Weight:   fault.Common,
+		Tactics:  []fault.Tactic{{Target: fault.OnSync}},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("torn")
 			tearsAppends := p.Text("torn") == "appends"

@@ -15,6 +15,10 @@ var methodSyntax = regexp.MustCompile(`^[A-Za-z-]{1,32}$`)
 func HTTPError() fault.Kind {
 	k := proxied("http_error", "answer a share of the HTTP requests between nodes with an error", proxy.HTTPError, system.HTTPBetweenNodes)
 	k.Variants = []string{"", "delivered=true", "percent=100", "status=504,delivered=true"}
+	k.Tactics = []fault.Tactic{
+		{Target: fault.OnHTTPLink, Params: "delivered=true", Variants: []string{"status=504", "status=500,percent=100", "status=502,percent=20"}},
+		{Target: fault.OnHTTPLink, Variants: []string{"", "percent=100", "status=500"}},
+	}
 	return withParams(inBothDirections(k), readFailure,
 		fault.Param{Name: "status", Default: "503", Range: "a number from 400 to 599", Help: "the status code of the error"},
 		fault.Param{Name: "percent", Default: "50", Range: "a number above 0 and up to 100", Help: "how many of the matching requests fail"},

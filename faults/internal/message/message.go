@@ -10,6 +10,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
+	"slices"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
@@ -24,14 +25,16 @@ func DropAcks() fault.Kind {
 	k.Variants = append(k.Variants, "direction=both", "direction=in", "direction=out")
 	k.Spec.Aliases = []string{"drop_random_acks"}
 	k.AliasParams = map[string]map[string]string{"drop_random_acks": {"node": "peer", "direction": "in"}}
-	return k
+	k.Tactics = []fault.Tactic{{Target: fault.OnLink}, {Target: fault.OnTimeout, Params: "until=timeout"}}
+	return withUntil(k)
 }
 
 // DelayRequests holds requests back.
 func DelayRequests() fault.Kind {
 	k := proxied("delay_requests", "deliver requests between nodes late", proxy.DelayRequests, system.DelayableMessages)
 	k.Variants = append(k.Variants, "direction=both,delay=50ms", "direction=both,delay=1s")
-	return withParams(k, func(p *fault.Params, s *proxy.Settings) { s.Delay = p.Duration("delay") },
+	k.Tactics = []fault.Tactic{{Target: fault.OnTimeout, Params: "delay=10m,until=timeout"}}
+	return withParams(withUntil(k), func(p *fault.Params, s *proxy.Settings) { s.Delay = p.Duration("delay") },
 		fault.DurationParam("delay", "200ms", "how long each message waits"))
 }
 
@@ -39,6 +42,7 @@ func DelayRequests() fault.Kind {
 func ResetConnections() fault.Kind {
 	k := proxied("reset_connections", "reset the TCP connections between a node and the others, again and again", proxy.ResetConnections)
 	k.Variants = []string{"", "interval=30ms", "interval=500ms"}
+	k.Tactics = []fault.Tactic{{Target: fault.OnLink, Variants: []string{"interval=30ms", ""}}}
 	return withParams(inBothDirections(k), func(p *fault.Params, s *proxy.Settings) { s.Interval = p.Duration("interval") },
 		fault.DurationParam("interval", "100ms", "the time between two resets of the connections between two nodes"))
 }
@@ -86,6 +90,7 @@ func proxied(name, summary string, kind proxy.Kind, needs ...system.Capability) 
 				},
 				fault.DurationParam("for", "500ms", "how long the fault lasts"),
 				fault.PortSetParam("port", "affect only connections to these ports"),
+				fault.NodeSetParam("peers", "all", "the nodes at the other end"),
 			},
 			Requirements: []string{"the program iptables", "a network namespace for each node"},
 			ConflictKey:  "messages",
@@ -94,8 +99,10 @@ func proxied(name, summary string, kind proxy.Kind, needs ...system.Capability) 
 		},
 		Variants: []string{"direction=both"}, // in many services, only one side opens connections
 		New: func(p *fault.Params) fault.Injector {
+			p.OmitDefault("peers")
 			return disturbance{
 				settings: proxy.Settings{Kind: kind}, node: p.Node("node"), direction: p.Choice("direction", "in", "out", "both"), ports: p.PortSet("port"),
+				peers: p.NodeSet("peers"),
 			}
 		},
 	}
@@ -106,6 +113,10 @@ type disturbance struct {
 	node      fault.NodeChoice
 	direction string
 	ports     fault.PortSet
+	peers     fault.NodeSet
+
+	endsAtTimeout bool  // of a caller
+	peerNodes     []int // once injected
 
 	interception // once prepared
 }
@@ -165,6 +176,10 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	if err != nil {
 		return nil, err
 	}
+	d.peerNodes, err = d.peers.Select(t, n.Number)
+	if err != nil {
+		return nil, err
+	}
 	links := d.links(t, n.Number)
 	before, err := countDatagrams(ctx, d.network)
 	if err != nil {
@@ -173,7 +188,7 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	d.settings.Links, d.settings.Rand = links, rand.New(rand.NewPCG(t.Rand.Uint64(), t.Rand.Uint64()))
 	earlier := d.proxy.Messages(links)
 	active := d.proxy.Inject(d.settings)
-	return t.Active(history.FaultWindow{
+	injected := t.Active(history.FaultWindow{
 		Nodes:  []int{n.Number},
 		Facts:  map[string]int64{"links": int64(len(links))},
 		Reason: "messages are counted after the heal",
@@ -193,7 +208,11 @@ func (d disturbance) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 		}
 		traffic{after.since(before, links), after.since(d.atStart, links), d.proxy.Messages(links)}.judge(w)
 		return nil
-	}), nil
+	})
+	if d.endsAtTimeout {
+		return stall{injected, active}, nil
+	}
+	return injected, nil
 }
 
 // isIdleChoice reports whether the links have never carried a message, unlike those of another node that could have been drawn.
@@ -209,7 +228,13 @@ func (d disturbance) isIdleChoice(t fault.Target, links map[proxy.Link]bool) boo
 func (d disturbance) links(t fault.Target, node int) map[proxy.Link]bool {
 	links := map[proxy.Link]bool{}
 	for _, l := range t.Links([]int{node}, d.direction) {
-		links[proxy.Link(l)] = true
+		peer := l.From
+		if peer == node {
+			peer = l.To
+		}
+		if slices.Contains(d.peerNodes, peer) {
+			links[proxy.Link(l)] = true
+		}
 	}
 	return links
 }

@@ -25,6 +25,7 @@ func Latency() fault.Kind {
 			ConflictKey: "latency",
 		}),
 		Variants: []string{"", "delay=100ms,jitter=50ms", "delay=300ms", "delay=100ms,peers=any", "nodes=all,delay=30ms,jitter=20ms"},
+		Tactics:  []fault.Tactic{{Target: fault.OnLink, Variants: []string{"delay=100ms,jitter=50ms", "delay=300ms"}}},
 		New: func(p *fault.Params) fault.Injector {
 			slow, delay, jitter := readBadLinks(p, "delayed"), p.Duration("delay"), p.DurationWithin("jitter", 0, 10*time.Minute)
 			if jitter > delay {

@@ -38,6 +38,8 @@ func Partition() fault.Kind {
 			ConflictKey: "network",
 		}),
 		Variants: []string{"", "", "", "", "direction=in", "direction=out", "peers=any"},
+		Weight:   fault.Common,
+		Tactics:  []fault.Tactic{{Target: fault.OnAbsence}},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("peers")
 			return partition{readSide(p), p.NodeSet("peers"), p.Choice("direction", "both", "in", "out")}

@@ -19,7 +19,9 @@ func Kill() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.Signals}},
 		},
-		New: func(p *fault.Params) fault.Injector { return kill{p.Nodes("node")} },
+		Weight:  fault.Common,
+		Tactics: []fault.Tactic{{Target: fault.OnRestart}, {Target: fault.OnAbsence}, {Target: fault.OnRole}},
+		New:     func(p *fault.Params) fault.Injector { return kill{p.Nodes("node")} },
 	}
 }
 

@@ -26,7 +26,8 @@ func Stop() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.Signals}},
 		},
-		New: func(p *fault.Params) fault.Injector { return stop{p.Node("node"), readShutdown(p)} },
+		Tactics: []fault.Tactic{{Target: fault.OnRole}},
+		New:     func(p *fault.Params) fault.Injector { return stop{p.Node("node"), readShutdown(p)} },
 	}
 }
 

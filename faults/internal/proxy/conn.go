@@ -94,12 +94,15 @@ func (c *conn) lockedReset() {
 
 func (c *conn) receiveRequests() {
 	defer close(c.requests)
+	var lastRequest time.Time
+	defer func() { c.requestsEnded(lastRequest) }()
 	buffer := make([]byte, bufferSize)
 	for {
 		n, err := c.client.Read(buffer)
 		if n > 0 {
+			lastRequest = time.Now()
 			select {
-			case c.requests <- chunk{bytes.Clone(buffer[:n]), time.Now()}:
+			case c.requests <- chunk{bytes.Clone(buffer[:n]), lastRequest}:
 			case <-c.ended:
 				return
 			}
@@ -111,6 +114,24 @@ func (c *conn) receiveRequests() {
 			c.wasReset = true
 			c.clientReset()
 			return
+		}
+	}
+}
+
+// shortestTimeout tells a caller that gives up from one that closes its side of the connection right after its request.
+const shortestTimeout = 20 * time.Millisecond
+
+// requestsEnded notifies the faults that have kept the client waiting.
+func (c *conn) requestsEnded(lastRequest time.Time) {
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	if time.Since(lastRequest) < shortestTimeout {
+		return
+	}
+	for _, f := range c.proxy.faultsOn(c.link) {
+		isHeld := f.Kind == DelayRequests && lastRequest.After(f.began) && time.Since(lastRequest) < f.Delay
+		if isHeld || f.Kind == DropAcks && c.droppedBy == f {
+			f.callerGaveUp()
 		}
 	}
 }

@@ -48,6 +48,7 @@ const (
 	RequestsHeldInVain  = "requests_not_overtaken"
 	RequestsFailed      = "requests_failed"
 	RequestsSpared      = "requests_spared"
+	CallersGaveUp       = "callers_gave_up"
 )
 
 // Settings describe a fault.
@@ -66,6 +67,7 @@ type Fault struct {
 	proxy      *Proxy
 	began      time.Time
 	healed     chan struct{}
+	abandoned  chan struct{}  // see Abandoned
 	deliveries sync.WaitGroup // messages that the fault holds; added with the proxy's lock
 
 	// Guarded by Proxy.mu:
@@ -81,7 +83,7 @@ func (p *Proxy) Inject(s Settings) *Fault {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := &Fault{
-		Settings: s, proxy: p, began: time.Now(), healed: make(chan struct{}), facts: map[string]int64{},
+		Settings: s, proxy: p, began: time.Now(), healed: make(chan struct{}), abandoned: make(chan struct{}), facts: map[string]int64{},
 		held: map[Link]chan struct{}{}, reconnected: map[Link]chan struct{}{}, resetDue: map[Link]bool{},
 	}
 	p.faults = append(p.faults, f)
@@ -127,6 +129,20 @@ func (f *Fault) Heal(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// reactionTime lets a caller act on its timeout while the fault still lasts.
+const reactionTime = 200 * time.Millisecond
+
+// Abandoned is closed shortly after a client has closed a connection on which it was waiting for a response.
+func (f *Fault) Abandoned() <-chan struct{} { return f.abandoned }
+
+// callerGaveUp must be called with the lock of the proxy.
+func (f *Fault) callerGaveUp() {
+	f.facts[CallersGaveUp]++
+	if f.facts[CallersGaveUp] == 1 {
+		time.AfterFunc(reactionTime, func() { close(f.abandoned) })
+	}
 }
 
 // Facts returns the effects of the fault so far.

@@ -11,8 +11,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )

@@ -18,8 +18,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/diskcalls"
 	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/sys/diskcalls"
 )
 
 // The programs of the faults with cgroups.

@@ -10,6 +10,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -55,6 +56,7 @@ func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *sche
 			h.lasting.add(func(ctx context.Context) error { return h.heal(ctx, active, f) })
 			return nil
 		}
+	case <-injection.Done(active):
 	case <-healNow:
 		h.rec.decide(string(f.purpose("healed")), "on request")
 	case <-ctx.Done():

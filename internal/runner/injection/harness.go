@@ -72,6 +72,13 @@ func (h *Harness) Prepare(ctx context.Context, f fault.Fault) (fault.Fault, erro
 	return prepared, nil
 }
 
+// SyncDisks makes all files of the nodes survive a power cut.
+func (h *Harness) SyncDisks() {
+	for node := range h.cluster.Nodes() {
+		h.shared.SyncDisk(node)
+	}
+}
+
 // Inject injects a prepared fault. It returns an *fault.UnhealedError if the fault fails and may have left something behind.
 func (h *Harness) Inject(ctx context.Context, f fault.Fault, m Moment) (fault.Injection, error) {
 	w := h.newWitness(f, m)

@@ -85,6 +85,17 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	i.window = w
 }
 
+// Done returns a channel that is closed if a fault needs no more of its time. It is nil for most faults.
+func Done(active fault.Injection) <-chan struct{} {
+	if i, ok := active.(*injection); ok {
+		active = i.foreign
+	}
+	if early, ok := active.(interface{ Done() <-chan struct{} }); ok {
+		return early.Done()
+	}
+	return nil
+}
+
 // Window implements fault.Injection.
 func (i *injection) Window() history.FaultWindow {
 	i.mu.Lock()

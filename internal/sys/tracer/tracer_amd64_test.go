@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,10 +16,10 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster"
-	"chaosctl/faults/internal/symbols"
-	"chaosctl/faults/internal/tracer"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/symbols"
+	"chaosctl/internal/sys/tracer"
 )
 
 func TestMain(m *testing.M) {
@@ -205,4 +206,58 @@ func TestPauseAndExitStatusPassThrough(t *testing.T) {
 		t.Errorf("got %+v, want the end of the tracer", e)
 	}
 	must(t, s.Close())
+}
+
+func TestKillInARewriteLeavesItsSteps(t *testing.T) {
+	for _, test := range []struct {
+		call    string
+		isAfter bool
+		left    string
+	}{
+		{tracer.Open, false, "old"},
+		{tracer.Open, true, ""},
+		{tracer.Write, false, ""},
+		{tracer.Write, true, "a"},
+		{tracer.Send, true, "ab"}, // the first message follows a sync
+	} {
+		p := start(t)
+		path := filepath.Join(p.cmd.Dir, "state7")
+		must(t, os.WriteFile(path, []byte("old"), 0o600))
+		s := p.trace(tracer.Task{File: "*", HoldsAfter: test.isAfter, StopsOthers: true, Points: tracer.Points{Calls: []string{test.call}}})
+		fmt.Fprint(p.in, "r")
+		p.hit(s)
+		p.cmd.Process.Kill()
+		p.cmd.Wait()
+		if left, _ := os.ReadFile(path); string(left) != test.left {
+			t.Errorf("%+v: the file has %q", test, left)
+		}
+		must(t, s.Close())
+	}
+}
+
+func TestStoppedThreadsGoOnAfterClose(t *testing.T) {
+	p := start(t)
+	p.do("c")
+	s := p.trace(tracer.Task{File: "*", StopsOthers: true, Points: tracer.Points{Calls: []string{tracer.Write}}})
+	fmt.Fprint(p.in, "r")
+	p.hit(s)
+	must(t, s.Close())
+	p.wantNormalEnd()
+}
+
+func TestStepsAreReported(t *testing.T) {
+	p := start(t)
+	s := p.trace(tracer.Task{ReportsSteps: true})
+	p.do("r")
+	p.wantNormalEnd()
+	got := map[string]int{}
+	for e := range s.Until(t.Context()) {
+		for _, step := range e.Steps {
+			got[fmt.Sprint(step.Call, " ", step.File, " ", step.HasSent)] += step.Count
+		}
+	}
+	want := map[string]int{"open state* false": 1, "write state* false": 1, "sync state* false": 1, "write state* true": 2, "send state* true": 1}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v", got)
+	}
 }

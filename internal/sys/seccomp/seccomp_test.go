@@ -13,7 +13,7 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 
-	"chaosctl/faults/internal/seccomp"
+	"chaosctl/internal/sys/seccomp"
 )
 
 // roleEnv makes the test binary replace itself by a filtered process, which then syncs a file.

@@ -1,5 +1,5 @@
-// Package tracer holds a thread of a running program at the entry of a function, or before a system call on a file. It uses
-// ptrace(2) from a process of its own, because the parent of a node would mistake the stops of a tracee for its end.
+// Package tracer holds a thread of a running program at the entry of a function, or at a system call on a file. It can also
+// list those calls. It uses ptrace(2) from a process of its own, because the parent of a node would mistake the stops of a tracee for its end.
 package tracer
 
 import (
@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"strings"
 	"sync"
@@ -16,8 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/faults/internal/diskcalls"
+	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/programs"
 )
 
 const tracerProgram = "trace-node"
@@ -26,6 +28,9 @@ const tracerProgram = "trace-node"
 func Programs() []cluster.Program {
 	return []cluster.Program{{Name: tracerProgram, Main: serve}, {Name: gateProgram, Main: awaitTracer}}
 }
+
+// IsAvailable reports whether this executable has the Programs.
+func IsAvailable(ctx context.Context) bool { return programs.Has(ctx, tracerProgram) }
 
 // Executable identifies the file of a program.
 type Executable struct {
@@ -54,6 +59,36 @@ type Task struct {
 	File       string     // a pattern of path.Match for their name, or their path in Dir
 	Skip       int        // how many hits pass before a thread is held
 	Points
+
+	HoldsAfter   bool // a call is a hit once it has succeeded, and not before it begins
+	AwaitsSend   bool // calls count only once the processes have sent something over the network
+	StopsOthers  bool // after a hit, the other threads stop at their next system call
+	ReportsSteps bool // the caller must then read all events
+}
+
+// ReportInterval is the time that one event with steps covers.
+const ReportInterval = 100 * time.Millisecond
+
+// Step is a call on files with similar names.
+type Step struct {
+	Call, File string
+	HasSent    bool // the processes had sent something over the network by then
+}
+
+// StepCount says how often a step has happened.
+type StepCount struct {
+	Step
+	Count int
+}
+
+// Identify returns those of some processes that still run.
+func Identify(pids []int) (ids []procs.ID) {
+	for _, pid := range pids {
+		if id, ok := procs.Identify(pid); ok {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // MaxCounted is the number of debug registers, and so the limit of Points.Hold in a task that skips hits.
@@ -68,10 +103,11 @@ type Points struct {
 
 // Event is a report of the tracer. It has one field.
 type Event struct {
-	Armed   bool   `json:",omitempty"` // the points of the task are in place
-	Ran     uint64 `json:",omitempty"` // a watched function
-	Hit     *Hit   `json:",omitempty"` // a thread is held until Close, and the others run untraced
-	Refusal string `json:",omitempty"` // why the processes cannot be traced
+	Armed   bool        `json:",omitempty"` // the points of the task are in place
+	Ran     uint64      `json:",omitempty"` // a watched function
+	Hit     *Hit        `json:",omitempty"` // a thread is held until Close
+	Refusal string      `json:",omitempty"` // why the processes cannot be traced
+	Steps   []StepCount `json:",omitempty"`
 }
 
 // Hit is the place at which a thread is held.
@@ -132,6 +168,29 @@ func finish(stdin io.Closer, ended <-chan error, stderr *cluster.Tail) error {
 	case <-time.After(detachTimeout):
 	}
 	return nil
+}
+
+// Until returns the events until ctx ends. It then closes the session, and returns the last ones.
+func (s *Session) Until(ctx context.Context) iter.Seq[Event] {
+	return func(yield func(Event) bool) {
+		closed := make(chan struct{})
+		defer context.AfterFunc(ctx, func() {
+			_ = s.Close() // the caller asks again
+			close(closed)
+		})()
+		for {
+			select {
+			case e, isOpen := <-s.Events:
+				if !isOpen || !yield(e) {
+					return
+				}
+			case <-closed:
+				if len(s.Events) == 0 { // the tracer may still wait for a thread
+					return
+				}
+			}
+		}
+	}
 }
 
 // Add adds functions and calls that are a hit. A task that skips hits cannot get more functions.

@@ -19,10 +19,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/faults/internal/seccomp"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/programs"
+	"chaosctl/internal/sys/seccomp"
 )
 
 // Operations on a disk.

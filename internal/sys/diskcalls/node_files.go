@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/faults/internal/seccomp"
+	"chaosctl/internal/sys/seccomp"
 	"chaosctl/internal/sys/simdisk/drive"
 )
 

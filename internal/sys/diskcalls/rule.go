@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"chaosctl/faults/internal/seccomp"
+	"chaosctl/internal/sys/seccomp"
 	"chaosctl/internal/sys/simdisk/drive"
 )
 

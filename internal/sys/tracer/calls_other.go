@@ -7,4 +7,6 @@ const (
 	sysRename = 1<<32 + iota
 	sysUnlink
 	sysRmdir
+	sysOpen
+	sysCreate
 )

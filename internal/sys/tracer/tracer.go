@@ -33,10 +33,11 @@ type tracer struct {
 	processes map[int]*process
 	seized    chan struct{} // wakes awaitStops
 	code      breakpoints
-	calls     []string
+	steps     *stepFinder
 	hits      int
 	held      *thread
-	err       error // the first one
+	parked    []stop // that came after the hit, with Task.StopsOthers
+	err       error  // the first one
 }
 
 // stop is a result of wait4(2).
@@ -67,12 +68,17 @@ func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
 	requests, stops := make(chan Points), make(chan stop, backlog)
 	go decodeAll(input, requests)
 	go awaitStops(stops, t.seized)
+	t.steps = newStepFinder(&t.task)
+	defer t.reportSteps()
 	t.add(t.task.Points)
+	reports := time.Tick(ReportInterval)
 	prune := time.Tick(pruneInterval)
 	for t.attach(); len(t.threads) > 0; t.attach() {
 		select {
 		case s := <-stops:
 			t.handle(s)
+		case <-reports:
+			t.reportSteps()
 		case <-prune:
 			t.prune()
 		case points, isOpen := <-requests:
@@ -81,12 +87,27 @@ func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
 				continue
 			}
 			requests = nil
-			if t.disarm(); t.held != nil {
-				t.detach(t.held, 0)
-			}
+			t.release()
 		}
 	}
 	return t.err
+}
+
+// release lets all threads go on.
+func (t *tracer) release() {
+	t.disarm()
+	if t.held != nil {
+		t.detach(t.held, 0)
+	}
+	for _, s := range t.parked {
+		t.handle(s)
+	}
+}
+
+func (t *tracer) reportSteps() {
+	if steps := t.steps.report(); len(steps) > 0 {
+		t.emit(Event{Steps: steps})
+	}
 }
 
 // awaitStops runs until the process ends. The parent of a tracee still gets its exit status afterwards.
@@ -119,10 +140,11 @@ func (t *tracer) refuse(format string, args ...any) {
 }
 
 func (t *tracer) add(points Points) {
-	if len(t.calls) == 0 && len(points.Calls) > 0 {
+	if !t.steps.isActive() && len(points.Calls) > 0 {
 		t.interruptAll() // to resume them with stops at system calls
 	}
-	if t.calls = append(t.calls, points.Calls...); t.task.Skip > 0 {
+	t.steps.calls = append(t.steps.calls, points.Calls...)
+	if t.task.Skip > 0 {
 		points.Hold = nil // debug registers count them
 	}
 	t.insertEverywhere(t.code.add(points))
@@ -157,6 +179,10 @@ func (t *tracer) handle(s stop) {
 		t.forget(s.thread)
 		return
 	}
+	if t.held != nil && t.phase == armed {
+		t.parked = append(t.parked, s)
+		return
+	}
 	event, sig := int(s.status>>16), s.status.StopSignal()
 	if event == unix.PTRACE_EVENT_EXEC { // the thread has taken the id of its process, and has new memory
 		former, _ := unix.PtraceGetEventMsg(s.thread)
@@ -183,7 +209,7 @@ func (t *tracer) handle(s stop) {
 		child, _ := unix.PtraceGetEventMsg(th.id)
 		t.adopt(int(child))
 	case sig == syscallTrap:
-		hit = t.fileCall(th)
+		hit = t.steps.handle(th)
 	case sig == unix.SIGTRAP:
 		hit, deliver = t.trap(th)
 	default:
@@ -193,7 +219,9 @@ func (t *tracer) handle(s stop) {
 		if t.hits++; t.hits > t.task.Skip {
 			t.held, hit.Thread = th, th.id
 			t.emit(Event{Hit: hit})
-			t.disarm()
+			if !t.task.StopsOthers {
+				t.disarm()
+			}
 			return
 		}
 	}
@@ -204,7 +232,7 @@ func (t *tracer) resume(th *thread, sig unix.Signal) {
 	switch {
 	case t.phase == detaching && !readStatus(th.id).hasPendingTrap: // else it has just hit a breakpoint, and stops again at once
 		t.detach(th, sig)
-	case len(t.calls) > 0:
+	case t.steps.isActive():
 		t.check(unix.PtraceSyscall(th.id, int(sig)))
 	default:
 		t.check(unix.PtraceCont(th.id, int(sig)))

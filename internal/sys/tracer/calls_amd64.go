@@ -4,6 +4,8 @@ import "golang.org/x/sys/unix"
 
 // System calls that newer architectures lack.
 const (
+	sysOpen   = unix.SYS_OPEN
+	sysCreate = unix.SYS_CREAT //nolint:misspell // a name of Unix
 	sysRename = unix.SYS_RENAME
 	sysUnlink = unix.SYS_UNLINK
 	sysRmdir  = unix.SYS_RMDIR

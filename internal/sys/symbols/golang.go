@@ -2,6 +2,7 @@ package symbols
 
 import (
 	"bytes"
+	"cmp"
 	"debug/buildinfo"
 	"debug/elf"
 	"debug/gosym"
@@ -21,17 +22,21 @@ const (
 // A main module with fewer functions than this only starts a server that it imports.
 const minOwnFunctions = 50
 
-// goFunctions reads the table that Go keeps for stack traces.
+// goFunctions reads the table that Go keeps for stack traces. The build information is optional: its reader fails once a packager has
+// reordered the program headers.
 func (m image) goFunctions() (table Table, isGo bool) {
 	info, err := buildinfo.Read(bytes.NewReader(m.data))
-	if err != nil {
-		return nil, false
-	}
 	lines := m.lineTable()
 	if lines == nil {
-		return nil, true
+		return nil, err == nil
 	}
-	owners := map[string]bool{"main": true, organisation(info.Path): true}
+	var mainPath string
+	if err == nil {
+		mainPath = info.Path
+	} else {
+		mainPath = m.mainPath()
+	}
+	owners := map[string]bool{"main": true, organisation(cmp.Or(mainPath, "main")): true}
 	isOwn := func(f gosym.Func) bool {
 		if name := packageOf(f.Name); !owners[organisation(name)] || strings.Contains(name, "/vendor/") {
 			return false
@@ -50,6 +55,15 @@ func (m image) goFunctions() (table Table, isGo bool) {
 		table = append(table, Function{f.Name, f.Entry, isOwn(f)})
 	}
 	return table, true
+}
+
+// mainPath returns the import path of the main package from the text of the build information, or "".
+func (m image) mainPath() string {
+	const start = "\xd6\x18\xe6path\t" // the end of the marker that cmd/go puts before the text, and its first key
+	const maxPath = 500
+	_, rest, _ := bytes.Cut(m.data, []byte(start))
+	line, _, _ := bytes.Cut(rest[:min(len(rest), maxPath)], []byte("\n"))
+	return string(line)
 }
 
 // packageOf returns the import path in the name of a function. For old programs, package gosym rejects all that begin with "go.".

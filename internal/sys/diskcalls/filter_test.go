@@ -9,7 +9,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/faults/internal/seccomp"
+	"chaosctl/internal/sys/seccomp"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -14,7 +14,7 @@ func TestReadsStrippedGo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := Table{{"chaosctl/faults/internal/symbols.Read", uint64(reflect.ValueOf(Read).Pointer()), true}}
+	want := Table{{"chaosctl/internal/sys/symbols.Read", uint64(reflect.ValueOf(Read).Pointer()), true}}
 	if got, err := table.Find("symbols.Read"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}

@@ -17,6 +17,7 @@ type thread struct {
 	id         int
 	process    *process // nil until its first stop
 	isCounting bool     // its debug registers are set
+	call       fileCall // that it has entered
 }
 
 const options = unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK | unix.PTRACE_O_TRACEVFORK | unix.PTRACE_O_TRACEEXEC | unix.PTRACE_O_TRACESYSGOOD

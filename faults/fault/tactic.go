@@ -1,0 +1,76 @@
+package fault
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Weight says how often the random schedules of the search use a kind.
+type Weight int
+
+// The weights.
+const (
+	Occasional Weight = iota // the clusters get such kinds in turn
+	Common                   // most clusters get it, because it is behind many known bugs
+	Heavy                    // it also gets every third cycle there, because it draws from hundreds of places
+)
+
+// Tactic is a way in which the search uses a kind on each target of one type.
+type Tactic struct {
+	Target TargetType `json:"target"`
+	// Params are valid parameters of the kind, such as "when=after", or "" for the defaults.
+	Params string `json:"params,omitempty"`
+	// Variants are further parameters. Successive tries on one target take them in turn.
+	Variants []string `json:"variants,omitempty"`
+}
+
+// TargetType is a type of place where a service can break. The search sets the first parameter that selects nodes, and those that are
+// named below if the kind accepts them.
+type TargetType string
+
+// The targets that come from the profile of a service.
+const (
+	OnStep         TargetType = "step"          // a step on a file: call, file, n, during, away, wait, down
+	OnUnsyncedSend TargetType = "unsynced-send" // a message while a file is not synced: the same parameters
+	OnLink         TargetType = "link"          // the TCP connections from one role to another: peers, direction, for
+	OnHTTPLink     TargetType = "http-link"     // a link with HTTP/1 requests: the same parameters
+	OnTimeout      TargetType = "timeout"       // a link, for longer than its caller waits: the same parameters
+)
+
+// The targets that come from the description of a service.
+const (
+	OnRole  TargetType = "role"  // a node of each role: for
+	OnDisk  TargetType = "disk"  // a node of each role with data, which crashes afterwards: for
+	OnLease TargetType = "lease" // a node of each role, for longer than the recovery limit: for
+)
+
+// The targets that test promises.
+const (
+	OnRestart TargetType = "restart" // the kind ends nodes, which keep their data: down
+	OnSync    TargetType = "sync"    // it also removes what they have not synced: down
+	OnAbsence TargetType = "absence" // it keeps a node from the others: for or down
+	OnRejoin  TargetType = "rejoin"  // it removes the data of one node
+)
+
+func targetTypes() []TargetType {
+	return []TargetType{OnStep, OnUnsyncedSend, OnLink, OnHTTPLink, OnTimeout, OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin}
+}
+
+func (k Kind) checkTactics() error {
+	if k.Weight < Occasional || k.Weight > Heavy {
+		return fmt.Errorf("the weight %d is not from %d to %d", k.Weight, Occasional, Heavy)
+	}
+	for _, t := range k.Tactics {
+		if !slices.Contains(targetTypes(), t.Target) {
+			return fmt.Errorf("the target %q is not one of %v", t.Target, targetTypes())
+		}
+		for _, variant := range append([]string{""}, t.Variants...) {
+			params := strings.Trim(t.Params+","+variant, ",")
+			if _, err := Parse([]Kind{k}, k.Spec.Name+"("+params+")"); err != nil {
+				return fmt.Errorf("the tactic for the target %s: %w", t.Target, err)
+			}
+		}
+	}
+	return nil
+}
