@@ -39,6 +39,8 @@ type Options struct {
 	Workload string
 	Watch    time.Duration // how long the nodes are watched after they agree
 	Load     time.Duration // how long the clients run at least in each round
+	// CrashPoints is the time in which the cycle records one node, and repeats its power cut at the flushes of that recording.
+	CrashPoints time.Duration
 }
 
 // String returns the options in the syntax of a schedule, or "" if there are none.

@@ -80,7 +80,8 @@ func (c guaranteeCounter) summarize(s *Summary, waived []string) {
 	for _, name := range slices.Sorted(maps.Keys(c)) {
 		g := c[name]
 		s.Guarantees = append(s.Guarantees, g.GuaranteeSummary)
-		if g.Exercised > 0 || g.Missed == 0 || !isPass {
+		isSkipped := s.Search.hasSkipped(name)
+		if g.Exercised > 0 || g.Missed == 0 && !isSkipped || !isPass {
 			continue
 		}
 		isWaived := slices.Contains(waived, name)
@@ -90,11 +91,13 @@ func (c guaranteeCounter) summarize(s *Summary, waived []string) {
 			why = "--without leaves out the faults that test it"
 		case g.isBlocked:
 			why = "the cycles that reached it ended in known failures, and such a cycle tests no promise"
+		case isSkipped:
+			why = "give the search more time with --for, or more --cycles"
 		case s.Search != nil && (name == catchesUp || name == failover):
 			why = "give the search more time with --for"
 		}
 		text := fmt.Sprintf("no cycle exercised the guarantee %s: %s", name, why)
-		if g.isRequired && !isWaived {
+		if (g.isRequired || isSkipped) && !isWaived {
 			s.Verdict, s.Reasons = Inconclusive, append(s.Reasons, text)
 		}
 		s.Notes = append(s.Notes, text)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -100,6 +101,9 @@ type Record struct {
 
 	Generated bool     `json:"generated,omitempty"` // the search wrote FaultSpec; Fault is the kind of its first fault
 	Reached   []string `json:"reached,omitempty"`   // as in history.CycleInfo
+
+	Profile *profile.Profile `json:"profile,omitempty"` // if the search has observed the service in this cycle
+	Targets profile.Targets  `json:"targets,omitzero"`
 
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all nodes
 

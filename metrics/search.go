@@ -40,6 +40,8 @@ type SearchSummary struct {
 	Late       int      `json:"late_behaviours"` // of those, the ones that first appeared in the last quarter of the cycles
 	Files      []string `json:"file_operations"` // the first MaxKeys
 
+	Targets *TargetSummary `json:"targets,omitempty"`
+
 	// Only a summary that was built from records has these times. Each is the start of a cycle.
 	FirstSeen   []time.Time `json:"-"` // of each behaviour, in order
 	LastQuarter time.Time   `json:"-"`
@@ -61,6 +63,7 @@ type searchCounter struct {
 	starts   []time.Time
 	clusters int
 	tested   int // cycles that are not idle
+	targets  targetCounter
 	kinds    map[string]KindCount
 	first    map[string]time.Time // by behaviour: the start of its first cycle
 }
@@ -77,7 +80,10 @@ func (c *searchCounter) add(r Record) {
 	if c.kinds == nil {
 		c.kinds, c.first = map[string]KindCount{}, map[string]time.Time{}
 	}
-	c.starts, c.clusters, c.tested = append(c.starts, r.StartedAt), c.clusters+countIf(len(r.PrecededBy) == 0), c.tested+countIf(!r.isIdle())
+	c.starts = append(c.starts, r.StartedAt)
+	c.clusters += countIf(len(r.PrecededBy) == 0)
+	c.tested += countIf(!r.isIdle() && !r.Control)
+	c.targets.add(r)
 	for _, w := range r.FaultWindows {
 		c.addWindow(w)
 	}
@@ -107,6 +113,7 @@ func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 		return
 	}
 	s.Search = &SearchSummary{Clusters: c.clusters, Behaviours: len(c.first), Kinds: []KindCount{}, Files: []string{}, Without: facts.Without}
+	s.Search.Targets = c.targets.summary()
 	names := slices.Collect(maps.Keys(c.kinds))
 	for _, text := range facts.Offered {
 		names = append(names, kindOf(text))
@@ -153,6 +160,12 @@ func (s *SearchSummary) Describe() []string {
 		}
 	}
 	list(fmt.Sprintf("%d injections had an effect, on %d clusters", total, s.Clusters), reached)
+	if s.Targets != nil {
+		if s.Targets.Seen > 0 {
+			lines = append(lines, s.Targets.String())
+		}
+		lines = append(lines, s.Targets.Gaps...)
+	}
 	list("reached file operations", s.Files)
 	list("not reached, for lack of an effect", useless)
 	list("not reached, for lack of time", untried)

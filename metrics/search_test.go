@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -59,5 +60,25 @@ func TestSequentialTestCountsClusters(t *testing.T) {
 	test := metrics.SequentialTest{Rate: 0.2, GoodRate: 0.02, Confidence: 0.95}
 	if r := test.Evaluate(generatedCycles(40, true)); r.Counted != 4 || r.Decision != metrics.Continue {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestSearchThatSkipsThePromisedCycleIsInconclusive(t *testing.T) {
+	const promise = "promise synced"
+	for name, test := range map[string]struct {
+		targets profile.Targets
+		verdict metrics.Verdict
+		text    string
+	}{
+		"skipped":   {profile.Targets{Seen: []string{promise, "a"}, Tried: []string{"a"}}, metrics.Inconclusive, "2 targets seen, 1 tried"},
+		"tried":     {profile.Targets{Seen: []string{promise, "a"}, Tried: []string{promise}}, metrics.Pass, "2 targets seen, 1 tried"},
+		"ruled out": {profile.Targets{Seen: []string{"a"}}, metrics.Pass, "1 targets seen, 0 tried"},
+	} {
+		records := generatedCycles(2, true)
+		records[0].Guarantees = map[string]metrics.Exercise{"synced": metrics.Untested}
+		records[1].Targets = test.targets
+		if s := metrics.Summarize(metrics.CampaignInfo{}, records); s.Verdict != test.verdict || s.Search.Targets.String() != test.text {
+			t.Errorf("%s: %v with %v", name, s.Verdict, s.Search.Targets)
+		}
 	}
 }

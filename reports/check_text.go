@@ -46,7 +46,7 @@ func (p printer) checks(s metrics.Summary) {
 	if len(s.Faults) > 1 || s.Search != nil {
 		p.line("  all faults: %s", s.Text)
 	}
-	for _, line := range append(s.Search.Describe(), s.DescribeAssertions()...) {
+	for _, line := range slices.Concat(s.Search.Describe(), untriedTargets(s.Search), s.DescribeAssertions()) {
 		p.line("  %s", printable(line))
 	}
 	if exercised := s.DescribeExercised(); exercised != "" {
@@ -174,4 +174,14 @@ func listCycles(numbers []int) string {
 		words[i] = strconv.Itoa(n)
 	}
 	return "cycles " + strings.Join(words, ", ")
+}
+
+func untriedTargets(s *metrics.SearchSummary) (lines []string) {
+	if s == nil || s.Targets == nil {
+		return nil
+	}
+	for _, name := range s.Targets.Untried {
+		lines = append(lines, "target not tried: "+name)
+	}
+	return lines
 }

@@ -134,7 +134,13 @@ func (r result) searched() (tested, missed []string) {
 	if r.Search.Late > 0 {
 		late = fmt.Sprintf("new behaviour was still appearing: %d of %d came in the last quarter", r.Search.Late, r.Search.Behaviours)
 	}
-	return []string{listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had)}, append(missed, late)
+	if targets := r.Search.Targets; targets != nil {
+		missed = slices.Concat(targets.Gaps, missed)
+		if len(targets.Untried) > 0 && r.Search.Late == 0 {
+			late = "some targets, which --verbose lists"
+		}
+	}
+	return []string{listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had), r.Search.Targets.String()}, append(missed, late)
 }
 
 func (r result) limits() (all []string) {

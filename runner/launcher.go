@@ -10,6 +10,7 @@ import (
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/programs"
+	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/event"
 )
@@ -35,7 +36,7 @@ func (l SandboxLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct
 // stops in good order at the end of in or ctx.
 func ServeShard(ctx context.Context, in io.Reader, out io.Writer) error {
 	plan := func(c runner.Campaign) (*runner.Plan, error) { return catalog.Plan(catalog.Builtin(), c) }
-	return runner.ServeShards(plan).Main(programs.With(ctx, faults.FilterCommand), nil, in, out)
+	return runner.ServeShards(plan, crashpoints.RunCycle).Main(programs.With(ctx, faults.FilterCommand), nil, in, out)
 }
 
 // Child is a chaosctl process in its own sandbox that reads its task from stdin and writes events

@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/each"
 )
 
 // describedFault is a fault that consists of three steps.
@@ -20,6 +21,9 @@ type describedFault struct {
 	Inject   *Operation       `yaml:"inject"`
 	Evidence *Operation       `yaml:"evidence"` // succeeds while the fault is active
 	Heal     *Operation       `yaml:"heal"`
+
+	Weight  int      `yaml:"weight"`
+	Targets []string `yaml:"targets"`
 }
 
 // param is a parameter of a fault, or one of the vars of a definition.
@@ -159,7 +163,8 @@ func faultKind(s *service, name string, f describedFault) fault.Kind {
 			spec.Needs.Lab = []lab.Capability{lab.Commands}
 		}
 	}
-	return fault.Kind{Spec: spec, New: func(p *fault.Params) fault.Injector {
+	tactics := each.Map(f.Targets, func(target string) fault.Tactic { return fault.Tactic{Target: fault.TargetType(target)} })
+	return fault.Kind{Spec: spec, Weight: fault.Weight(f.Weight), Tactics: tactics, New: func(p *fault.Params) fault.Injector {
 		i := &injector{steps: steps, service: s, node: p.Node("node"), duration: p.Duration("for")}
 		i.values = map[string]string{"node": p.Text("node"), "for": p.Text("for")}
 		for _, name := range own {

@@ -27,7 +27,7 @@ func (r *run) dispatch(ctx context.Context) {
 	for running, admitted := 0, 0; ; {
 		limit := max(r.capacity(), admitted)
 		if s, isSearch := r.source.(measuringSource); isSearch && r.pool == nil && r.plan.Search.Elastic && s.isMeasuring() {
-			limit = min(limit, search.UnmeasuredClusters)
+			limit = min(limit, search.OpeningClusters)
 		}
 		for ; running < limit && !r.stopping() && ctx.Err() == nil; running++ {
 			s, ok := r.source.next()

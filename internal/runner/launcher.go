@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -52,8 +53,11 @@ func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}
 	return events, nil
 }
 
+// CrashPointRunner runs a cycle whose schedule has crash points.
+type CrashPointRunner func(ctx context.Context, p *Plan, r *cycle.Runner, number int) cycle.Result
+
 // ServeShards returns the child process that runs a shard. It plans the campaign again, with the same function as its parent.
-func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
+func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPointRunner) cluster.Program {
 	return child.Task(ShardProgram, func(ctx context.Context, s Shard, parent *child.Parent) (err error) {
 		gcpace.Budget{Bytes: 96 << 20, MaxPercent: 800}.Apply() // collections take processor time from the nodes
 		s.Campaign = s.Campaign.withPaths(s.Paths)
@@ -89,7 +93,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 		if !s.plan.Place.Sandboxed {
 			r.Emit = withoutBlocking(r.Emit)
 		}
-		s.run(ctx, r)
+		s.run(ctx, r, runCrashPoints)
 		err = r.Lab.Close()
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
@@ -126,7 +130,7 @@ func withoutBlocking(emit func(event.Event)) func(event.Event) {
 	}
 }
 
-func (s Shard) run(ctx context.Context, r *cycle.Runner) {
+func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPointRunner) {
 	if s.SeedLoss {
 		loss := r.CheckSeededLoss(ctx)
 		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
@@ -137,8 +141,12 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 		if s.Generated != nil {
 			s.advance(r, number)
 		}
-		result := r.Run(ctx, number, s.Campaign.firstAttempt())
-		result.Record.Known = metrics.MatchKnown(s.Campaign.Known, result.Record)
+		var result cycle.Result
+		if r.Schedule.CrashPoints > 0 {
+			result = runCrashPoints(ctx, s.plan, r, number)
+		} else {
+			result = r.Run(ctx, number, s.Campaign.firstAttempt())
+		}
 		r.Emit(event.Event{Type: event.CycleFinished, Fault: r.Schedule.Name, Cycle: number, Record: &result.Record, History: result.History})
 		if result.StopReason != nil {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: result.StopReason})
@@ -158,6 +166,7 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner) {
 func (s Shard) advance(r *cycle.Runner, number int) {
 	next := s.plan.runner(s.scheduleOf(number))
 	r.Schedule, r.Settings, r.Workload, r.Later = next.Schedule, next.Settings, next.Workload, nil
+	r.Profiled = slices.Contains(s.Profiled, number)
 	r.Patient = s.IsTry && number == s.Last
 	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {
 		r.Later = append(r.Later, s.scheduleOf(later))

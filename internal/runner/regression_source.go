@@ -86,6 +86,9 @@ func (s *regressionSource) add(r metrics.Record) {
 	}
 }
 
+// learn implements learningSource.
+func (s *regressionSource) learn(r *metrics.Record) { s.search.learn(r) }
+
 // isMeasuring implements measuringSource.
 func (s *regressionSource) isMeasuring() bool { return s.search.isMeasuring() }
 

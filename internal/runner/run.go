@@ -80,7 +80,7 @@ type run struct {
 	warmedUp atomic.Bool // a cycle of any shard has reached its load
 
 	finished   int              // cycles with a record
-	hasFailed  map[cycleID]bool // anew; it has an entry for each of them
+	hasFailed  map[cycleID]bool // for each of them: whether it has a failure that is not known
 	records    metrics.SummaryBuilder
 	seededLoss *metrics.SeededLoss
 	test       *metrics.SequentialTestRun // nil without --stop-when
@@ -177,17 +177,17 @@ func (r *run) runShard(ctx context.Context, s Shard) {
 	}
 }
 
-func (r *run) reduce(ctx context.Context, failed []metrics.Record) {
+func (r *run) reduce(ctx context.Context, failed []*metrics.Record) {
 	for _, record := range failed {
-		r.events <- delivery{isBarrier: true} // the record is stored
-		if reason := r.options.Reduce(ctx, record, *r.deadline, r.stop); reason != nil {
+		r.events <- delivery{isBarrier: true} // the record is complete and stored
+		if reason := r.options.Reduce(ctx, *record, *r.deadline, r.stop); reason != nil {
 			r.events <- delivery{Event: event.Event{Type: event.ShardStopped, Time: time.Now(), StopReason: reason}}
 		}
 	}
 }
 
 // launch runs a shard once. It returns the number of its next cycle, and the failed ones for Options.Reduce.
-func (r *run) launch(ctx context.Context, s Shard) (next int, failed []metrics.Record, err error) {
+func (r *run) launch(ctx context.Context, s Shard) (next int, failed []*metrics.Record, err error) {
 	events, err := r.options.Launcher.Launch(ctx, s, r.stop)
 	if err != nil {
 		return 0, nil, err
@@ -202,7 +202,7 @@ func (r *run) launch(ctx context.Context, s Shard) (next int, failed []metrics.R
 		case event.CycleFinished:
 			next = max(next, e.Cycle+1)
 			if e.Record.Verdict == metrics.Fail && r.options.Reduce != nil {
-				failed = append(failed, *e.Record)
+				failed = append(failed, e.Record)
 			}
 		case event.ShardStopped:
 			if e.StopReason.Code == event.NotReady && r.warmedUp.Load() {
@@ -270,9 +270,13 @@ func (r *run) handle(d delivery) error {
 	}
 	if d.Record != nil {
 		d.Record.WrittenBy = buildinfo.Writer()
+		d.Record.Known = metrics.MatchKnown(r.plan.Known, *d.Record)
 	}
 	if d.Type == event.CycleFinished && r.hasRecord(*d.Record) {
 		return r.revise(d.Event)
+	}
+	if s, learns := r.source.(learningSource); learns && d.Type == event.CycleFinished {
+		s.learn(d.Record)
 	}
 	if err := r.options.Handle(d.Event); err != nil {
 		return err

@@ -1,11 +1,12 @@
 package runner
 
 import (
-	"slices"
 	"sync"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/search"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 )
 
@@ -19,86 +20,132 @@ type searchSource struct {
 
 	mu        sync.Mutex // guards the fields below
 	generator *search.Generator
-	finished  map[int]bool
-	clusters  int // that were generated
-	first     int // the number of its first cycle
-	number    int // of the first cycle of the next one
-	failovers []time.Duration
+	resumed   map[int]metrics.Record // by cycle, until the generator has reached that number again
+	open      map[int]search.Cycle   // that have no record yet
+	queue     []Shard
+	shards    int // so far
+	first     int // the number of the first cycle
+	number    int // of the next generated one
 }
 
 func newSearchSource(p *Plan) *searchSource {
-	s := &searchSource{
-		plan: p, first: p.First, number: p.First, finished: map[int]bool{},
-		generator: search.New(*p.Search, uint64(p.Seed), p.Nodes, p.Quorum, p.Registry.Faults, p.Schedules).
-			AimAt(p.Service.Roles).
-			Expect(p.Guarantees, p.MaxRecovery, p.Service.Roles),
-	}
-	for _, k := range p.Known {
-		s.generator.Suspect(k.Faults)
-	}
+	s := &searchSource{plan: p, first: p.First, number: p.First, resumed: map[int]metrics.Record{}, open: map[int]search.Cycle{}}
+	s.generator = search.New(search.Config{
+		Settings: *p.Search, Seed: uint64(p.Seed), For: p.For,
+		Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
+		Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
+		Kinds: p.Registry.Faults, Offers: p.Schedules,
+	})
 	return s
 }
 
-// beginAt leaves the numbers before one to other cycles. It has no effect once the search has begun.
+// beginAt sets the number of the first cycle, because regression tests have used the lower ones. It has no effect once the search has begun.
 func (s *searchSource) beginAt(number int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.clusters == 0 {
+	if !s.hasBegun() {
 		s.first = number
 		s.number = number
 	}
 }
 
-// next leaves out the cycles that a resumed campaign has finished.
+func (s *searchSource) hasBegun() bool { return s.number > s.first }
+
 func (s *searchSource) next() (Shard, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p := s.plan
-	for end := p.First + p.Cycles; s.number < end && time.Now().Before(s.deadline); {
-		texts := p.Search.Replayed
-		if texts == nil {
-			texts = s.generator.Schedules(s.clusters, s.failover(), time.Until(s.deadline))
-		}
-		shard := p.shard(s.clusters, 0, s.number).withGenerated(texts[:min(len(texts), end-s.number)])
-		shard.Until = s.deadline
-		for ; s.number <= shard.Last; s.number++ {
-			if s.finished[s.number] {
-				shard.First = s.number + 1
-			}
-		}
-		s.clusters++
-		if shard.First <= shard.Last {
-			return shard, true
-		}
+	if !time.Now().Before(s.deadline) {
+		return Shard{}, false
 	}
-	return Shard{}, false
+	for len(s.queue) == 0 {
+		cycles := s.nextCluster()
+		if len(cycles) == 0 {
+			return Shard{}, false
+		}
+		s.enqueue(cycles)
+	}
+	shard := s.queue[0]
+	s.queue = s.queue[1:]
+	return shard, true
 }
 
-// isMeasuring reports whether the cycle that times the failover has yet to end.
+func (s *searchSource) nextCluster() []search.Cycle {
+	left := s.plan.First + s.plan.Cycles - s.number
+	if left <= 0 {
+		return nil
+	}
+	cycles := each.Map(s.plan.Search.Replayed, func(text string) search.Cycle { return search.Cycle{Schedule: text} })
+	if len(cycles) == 0 {
+		cycles = s.generator.Next(time.Until(s.deadline))
+	}
+	return cycles[:min(len(cycles), left)]
+}
+
+// enqueue numbers the cycles of a cluster. A resumed campaign generates its clusters again, and runs only the numbers without a record.
+// The generator gets the other records at their turn, so that it goes on as if there had been no interruption.
+func (s *searchSource) enqueue(cycles []search.Cycle) {
+	var unfinished []search.Cycle
+	for _, c := range cycles {
+		if record, isFinished := s.resumed[s.number]; isFinished {
+			s.addShard(unfinished)
+			unfinished = nil
+			s.generator.Learn(c, record)
+			delete(s.resumed, s.number)
+		} else {
+			unfinished = append(unfinished, c)
+		}
+		s.number++
+	}
+	s.addShard(unfinished)
+}
+
+// addShard queues the cycles just before the current number.
+func (s *searchSource) addShard(cycles []search.Cycle) {
+	if len(cycles) == 0 {
+		return
+	}
+	texts := each.Map(cycles, func(c search.Cycle) string { return c.Schedule })
+	shard := s.plan.shard(s.shards, 0, s.number-len(cycles)).withGenerated(texts)
+	shard.Until = s.deadline
+	for i, c := range cycles {
+		s.open[shard.First+i] = c
+		if c.IsProfiled {
+			shard.Profiled = append(shard.Profiled, shard.First+i)
+		}
+	}
+	s.shards++
+	s.queue = append(s.queue, shard)
+}
+
+// isMeasuring reports whether the first cycle has yet to end. Later clusters need its profile and its failover time.
 func (s *searchSource) isMeasuring() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !s.finished[s.first] && s.clusters <= search.UnmeasuredClusters
+	_, isOpen := s.open[s.first]
+	return (isOpen || !s.hasBegun()) && s.shards <= search.OpeningClusters
 }
 
-// failover returns the median time, or 0 before the first measurement.
-func (s *searchSource) failover() time.Duration {
-	if len(s.failovers) == 0 {
-		return 0
+// learn implements learningSource.
+func (s *searchSource) learn(r *metrics.Record) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c, isOpen := s.open[r.Cycle]
+	if !isOpen {
+		return
 	}
-	slices.Sort(s.failovers)
-	return s.failovers[(len(s.failovers)-1)/2]
+	delete(s.open, r.Cycle)
+	r.Targets = profile.Targets{Tried: s.generator.Learn(c, *r)}
+	if !r.Interrupted { // --resume drops such a record
+		r.Targets.Seen = s.generator.TakeNewTargets()
+	}
 }
 
+// add keeps the records of an earlier run: those of a resumed campaign, and the late results of its workers.
 func (s *searchSource) add(r metrics.Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.finished[r.Cycle] = true
-	s.generator.Observe(metrics.KnownTriggers(r))
-	for _, f := range r.Findings {
-		if ms, isKnown := f.Numbers[metrics.TakeoverNumber]; isKnown && r.Guarantees["failover"] == metrics.Exercised {
-			s.failovers = append(s.failovers, time.Millisecond+time.Duration(ms*float64(time.Millisecond)))
-		}
+	if r.Cycle >= s.number {
+		s.resumed[r.Cycle] = search.Essentials(r)
 	}
 }
 

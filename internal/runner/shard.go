@@ -31,6 +31,7 @@ type Shard struct {
 	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
 	// Generated replaces Fault in a search. It has the schedule of each cycle, and all need the same number of nodes.
 	Generated map[int]string `json:"generated,omitempty"`
+	Profiled  []int          `json:"profiled,omitempty"` // the generated cycles that record a profile
 	// IsTry means that the last cycle repeats a failure, so that its faults wait for their events and nodes as named ones do.
 	IsTry bool `json:"try,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.

@@ -45,7 +45,7 @@ func TestEachCycleKnowsTheLaterSchedules(t *testing.T) {
 			isChecked = len(e.Record.PrecededBy) == 1 && len(r.Later) == 1
 		}
 	}
-	s.run(t.Context(), r)
+	s.run(t.Context(), r, nil)
 	if err := r.Lab.Close(); err != nil || !isChecked {
 		t.Errorf("the second cycle of a cluster does not know the third: %v", err)
 	}

@@ -22,6 +22,9 @@ type source interface {
 // measuringSource is a source that needs few clusters while it measures the service.
 type measuringSource interface{ isMeasuring() bool }
 
+// learningSource is a source that adds its targets to each new record, before that is stored.
+type learningSource interface{ learn(*metrics.Record) }
+
 // repeatingSource is a source that looks for earlier failures, and adds what it has found to the summary.
 type repeatingSource interface{ describe(*metrics.CampaignInfo) }
 

@@ -358,6 +358,7 @@ func (q Request) schedules(ctx context.Context, r runner.Registry, c *runner.Cam
 	}
 	if q.isSearch(r) {
 		q.planSearch(r, c, service, place)
+		q.planTargets(ctx, r, *c, service, place)
 		return offers(ctx, r, *c, service, place)
 	}
 	if len(q.Faults) == 0 {

@@ -12,6 +12,8 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/search"
+	"chaosctl/internal/tools/crashpoints"
+	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )
 
@@ -32,7 +34,7 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 
 		TestsPromises: true,
 		Without:       q.Without,
-		Waived:        search.Waived(q.Without),
+		Waived:        search.Waived(r.FaultsFor(service), q.Without),
 	}
 	if isOwn && c.Reuse == 0 {
 		c.Reuse = search.MaxCycles
@@ -45,6 +47,30 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		if i := slices.Index(r.WorkloadNames(), name); i >= 0 && runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.SetWithSecrets()) == nil {
 			c.Search.Workloads = append(c.Search.Workloads, name)
 		}
+	}
+}
+
+// planTargets lists the tactics and the crash points that suit a campaign.
+func (q Request) planTargets(ctx context.Context, r runner.Registry, c runner.Campaign, service system.Kind, place lab.Kind) {
+	if c.Search.Gentle {
+		return
+	}
+	isLeftOut := func(text string) bool { return needsAny(text, q.Without) }
+	var tactics []string
+	for _, k := range r.FaultsFor(service) {
+		for _, t := range k.Tactics {
+			tactics = append(tactics, slices.DeleteFunc(search.TacticOffers(k, t), isLeftOut)...)
+		}
+	}
+	// The profile shows which links carry HTTP.
+	service.Unconfirmed = slices.DeleteFunc(slices.Clone(service.Unconfirmed), func(c system.Capability) bool { return c == system.HTTPBetweenNodes })
+	c.Search.Tactics, _ = r.Supported(ctx, slices.Compact(slices.Sorted(slices.Values(tactics))), c.Settings, service, place) // offers reports the reasons
+
+	workload := slices.Index(r.WorkloadNames(), c.Workload)
+	hasRows := workload >= 0 && r.Workloads[workload].Family == history.Rows
+	mayHaveOneNode := c.Nodes == 1 || len(service.Roles) == 0 && !service.Sharded && !slices.Contains(q.Explicit, "nodes")
+	if hasRows && mayHaveOneNode {
+		c.Search.CrashPoints, _ = r.Supported(ctx, slices.DeleteFunc(crashpoints.Faults(), isLeftOut), c.Settings, service, place)
 	}
 }
 

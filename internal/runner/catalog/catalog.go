@@ -61,7 +61,7 @@ func Builtin() runner.Registry {
 func Programs(r runner.Registry) []cluster.Program {
 	extend := func(c runner.Campaign) (runner.Registry, error) { return Extend(r, c) }
 	plan := func(c runner.Campaign) (*runner.Plan, error) { return Plan(r, c) }
-	shards := runner.ServeShards(plan)
+	shards := runner.ServeShards(plan, crashpoints.RunCycle)
 	programs := slices.Concat([]cluster.Program{shards, runner.ServeVersion(), plugin.Supervisor(), checksystem.Serve(extend), inject.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	programs = append(programs, agent.Programs()...)
 	programs = append(programs, crashpoints.Serve(plan), container.Program())

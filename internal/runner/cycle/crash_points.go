@@ -64,6 +64,11 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 	if c.load.workload.Read == nil || c.load.workload.Finish != nil {
 		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows", c.plan.workload.Name)
 	}
+	if !fromStart {
+		if err := t.disk.Sync(); err != nil {
+			return err
+		}
+	}
 	if err := c.warmUp(ctx); err != nil {
 		return err
 	}
@@ -158,6 +163,12 @@ type Crash struct {
 
 	TornAppends     []string // the files
 	NeedsTornAppend bool     // the point fails, and passes with whole appends
+
+	// The caller of Runner.CrashResult sets these.
+	Point   string
+	Checked int // points, with this one
+
+	history history.History
 }
 
 // Check cuts the power just before a flush ends, restarts the node, and judges what it has.
@@ -273,6 +284,7 @@ func (t *CrashTest) until(at time.Duration) history.History {
 			h.Operations = append(h.Operations, op)
 		}
 	}
+	h.Expectations.Writes = h.Planned()
 	h.Observations = slices.DeleteFunc(slices.Clone(recorded.Observations), func(o history.Observation) bool { return o.Ended > at })
 	return h
 }
@@ -311,7 +323,7 @@ func (t *CrashTest) judge(unreadable string) Crash {
 		}}
 	}
 	slices.SortStableFunc(findings, func(a, b metrics.Finding) int { return cmp.Compare(importance(a), importance(b)) })
-	crash := Crash{Verdict: metrics.MergeFindings(findings), Findings: findings}
+	crash := Crash{Verdict: metrics.MergeFindings(findings), Findings: findings, history: *h}
 	if len(findings) == 0 {
 		crash.Verdict = metrics.Pass
 	}

@@ -9,7 +9,6 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/wait"
-	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -25,6 +24,7 @@ type cycle struct {
 	logs      *logScanner
 	usage     *usageSampler
 	inspector *inspector
+	profile   *profileRecorder
 	load      *loadDriver
 	observer  *observer
 	warmer    *warmer
@@ -47,6 +47,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.logs = &logScanner{plan: p, rec: rec, nodes: nodes, isAttached: isAttached, logState: &d.logs}
 	c.usage = &usageSampler{rec: rec, nodes: nodes}
 	c.inspector = &inspector{plan: p, rec: rec, nodes: nodes, logs: c.logs, isAttached: isAttached, inspectedState: &d.inspected}
+	c.profile = &profileRecorder{plan: p, rec: rec, nodes: nodes, profiledState: &d.profiled}
 	c.load = newLoadDriver(p, rec, nodes, past)
 	c.observer = &observer{plan: p, rec: rec, nodes: nodes, load: c.load}
 	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
@@ -114,6 +115,7 @@ func (c *cycle) stages() []stage {
 func (c *cycle) run(ctx, stages context.Context) {
 	watchLab(stages, c.plan.lab, c.rec)
 	c.runStages(stages)
+	c.profile.finish()
 	_ = c.faults.lasting.heal(ctx) // for their evidence, if a stage has failed; undoFaults tries again
 	c.rec.recordInterruption(ctx, stages)
 	c.undoFaults(ctx)
@@ -128,6 +130,9 @@ func (c *cycle) runStages(ctx context.Context) {
 	stopWatching := c.rec.watchStalls()
 	defer stopWatching()
 	for pending := c.stages(); len(pending) > 0 && ctx.Err() == nil; {
+		if pending[0].name == history.LoadStage && c.skipsLaterRounds() {
+			pending = pending[len(pending)-1:]
+		}
 		s := pending[0]
 		err := c.rec.measure(s.name, func() error { return s.run(ctx) })
 		err = cmp.Or(c.load.recordRouting(), err)
@@ -145,6 +150,15 @@ func (c *cycle) runStages(ctx context.Context) {
 	}
 }
 
+// skipsLaterRounds reports whether a round of the search has left the service broken. Further rounds would only wait for their limits.
+func (c *cycle) skipsLaterRounds() bool {
+	if !c.plan.isHurried || len(c.rec.history.FaultWindows) == 0 {
+		return false
+	}
+	isUnsettled := c.load.workload.Read != nil && !c.settler.hasAgreed
+	return isUnsettled || len(c.nodes.down()) > 0 || c.liveness.hasTimedOut()
+}
+
 // startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.
 func (c *cycle) startNodes(ctx context.Context) error {
 	configs := NodeConfigs(c.plan.lab, c.plan.settings, c.plan.dir(), c.plan.roles...)
@@ -155,6 +169,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return err
 	}
 	if c.nodes.exists() {
+		c.profile.watchLinks()
 		c.resumeNodes(ctx)
 		return nil
 	}
@@ -166,6 +181,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return err
 	}
 	if c.attached == nil {
+		c.profile.watchLinks()
 		return c.launchNodes(ctx)
 	}
 	if err := c.attached.attach(ctx); err != nil {
@@ -185,6 +201,7 @@ func (c *cycle) launchNodes(ctx context.Context) error {
 	c.logs.skip(retried)
 	c.logs.markStarts()
 	c.observer.observeStart(ctx, ready)
+	c.nodes.harness.SyncDisks() // the files of the first start and of the setup count as installed
 	return nil
 }
 
@@ -205,6 +222,7 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 	c.load.createClients(ctx)
 	c.liveness.start(ctx, c.warmUpNamespace())
 	c.drivers.begin(ctx)
+	c.profile.watchSteps(ctx)
 	return nil
 }
 
@@ -249,6 +267,9 @@ func (c *cycle) runLoad(ctx context.Context, index int) error {
 
 // settleSurvivors waits until the running nodes agree.
 func (c *cycle) settleSurvivors(ctx context.Context) error {
+	if len(c.nodes.down()) == 0 {
+		c.profile.finish()
+	}
 	c.nodes.acceptExits()
 	return c.settler.settle(ctx, history.AtSettleA, c.rec.history.Answering(c.nodes.down()))
 }
@@ -281,6 +302,7 @@ func (c *cycle) settleAll(ctx context.Context) error {
 	if c.nodes.anyAwaitsRestart() {
 		return errLateExit
 	}
+	c.profile.finish()
 	if c.restarter.hasRestarted {
 		c.load.awaitCatchUp(ctx)
 		if err := c.settler.settle(ctx, history.AtSettleB, c.nodes.readable()); err != nil {
@@ -316,57 +338,4 @@ func (c *cycle) finalRead(ctx context.Context) error {
 	}
 	c.liveness.finish(ctx)
 	return nil
-}
-
-// undoFaults ends everything that belongs to this cycle alone. It runs on every way out.
-func (c *cycle) undoFaults(ctx context.Context) {
-	c.usage.record()
-	c.rec.beginTeardown()
-	c.tearDown(ctx, c.cleanup)
-}
-
-// stopCluster follows undoFaults. It stops the nodes and collects the evidence that they leave.
-func (c *cycle) stopCluster(ctx context.Context) {
-	if c.nodes.exists() {
-		c.deployment.cleanup.push(c.inspector.stopNodes) // before their disks go
-	}
-	c.tearDown(ctx, &c.deployment.cleanup)
-}
-
-// tearDown runs cleanup steps as a part of the last stage.
-func (c *cycle) tearDown(ctx context.Context, steps *cleanupStack) {
-	if c.nodes.wasReady { // a node that was never ready broke no guarantee
-		c.nodes.recordExits()
-	}
-	err := steps.run(ctx)
-	c.rec.extendTeardown(err)
-}
-
-// isReusable reports whether the cycle has left its cluster as the next one needs it: complete, in agreement, and without a node
-// that may still exit because of an error of its disk.
-func (c *cycle) isReusable() bool {
-	if c.plan.reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() {
-		return false
-	}
-	if slices.ContainsFunc(c.plan.schedule.Faults(), isUpgrade) { // the next cycle needs the first program again
-		return false
-	}
-	for i, n := range c.nodes.all() {
-		if !n.Running() || c.rec.history.MayExit(i, c.rec.elapsed()) {
-			return false
-		}
-		err := c.logs.scan(i, n)
-		if err != nil || c.logs.isTooLong(i) {
-			return false // the teardown reports a log that cannot be read
-		}
-	}
-	isSettled := c.settler.hasAgreed || c.load.workload.Read == nil
-	return isSettled && c.audit.allowsReuse()
-}
-
-// handOver returns the cluster for the next attempt or cycle.
-func (c *cycle) handOver(record metrics.Record) *deployment {
-	c.deployment.attempts = append(c.deployment.attempts, history.Attempt{Cycle: c.plan.number, Attempt: c.plan.attempt})
-	c.rereader.keepRows(record, c.load.workload.Read, c.liveness.retried)
-	return c.deployment
 }

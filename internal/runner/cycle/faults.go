@@ -29,6 +29,9 @@ type faultRunner struct {
 
 // prepare sets up the cluster for every fault of the schedules that may run on it.
 func (r *faultRunner) prepare(ctx context.Context) error {
+	if r.plan.schedule.CrashPoints > 0 { // a CrashTest brings its own disk
+		return nil
+	}
 	var all []*scheduledFault
 	for _, s := range append([]schedule.Schedule{r.plan.schedule}, r.plan.later...) {
 		rounds := scheduleFaults(s)

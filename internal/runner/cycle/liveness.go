@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -152,6 +153,14 @@ func (l *livenessChecker) await(ctx context.Context) {
 	if l.monitor != nil {
 		l.monitor.Await(ctx)
 	}
+}
+
+// hasTimedOut reports whether a check has waited in vain for the whole limit. No check may be running.
+func (l *livenessChecker) hasTimedOut() bool {
+	isInVain := func(w history.LivenessWait) bool {
+		return !w.Served && w.Until-w.From >= l.plan.settings.recoveryLimit()
+	}
+	return slices.ContainsFunc(l.rec.history.Liveness, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
 }
 
 func (l *livenessChecker) finish(ctx context.Context) {

@@ -31,6 +31,7 @@ type plan struct {
 	schedule        schedule.Schedule
 	isGenerated     bool
 	isHurried       bool // a fault that must wait for its moment is left out
+	isProfiled      bool
 	workload        load.Kind
 	checkers        []check.Checker
 
@@ -63,7 +64,8 @@ type plan struct {
 
 func (p *plan) newHistory() history.History {
 	coverage := p.schedule.Coverage()
-	if p.isGenerated { // the campaign counts which faults had an effect
+	// A search counts which faults had an effect. Crash points follow flushes, and not requests.
+	if p.isGenerated || p.schedule.CrashPoints > 0 {
 		coverage = fault.Coverage{}
 	}
 	h := history.History{

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle/behaviour"
 	"chaosctl/internal/runner/cycle/values"
 	"chaosctl/internal/runner/schedule"
@@ -29,6 +30,7 @@ type recorder struct {
 	started time.Time
 	values  *values.Store
 	reached *behaviour.Collector
+	profile *profile.Profile // nil unless the cycle has recorded one
 
 	starvedRepeats int          // of the cycle, before this run
 	excusedUntil   atomic.Int64 // a time.Duration: see updateExcused
@@ -243,6 +245,7 @@ func (r *recorder) result() Result {
 	if err := <-written; err != nil {
 		r.harnessFailed(fmt.Errorf("write the history: %w", err))
 	}
+	result.Record.Profile = r.profile
 	result.History = encoded.Bytes()
 	return result
 }

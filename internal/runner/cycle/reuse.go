@@ -19,6 +19,7 @@ type deployment struct {
 	faults    preparedFaults // of faultRunner
 	rows      earlierRows    // of rereader
 	inspected inspectedState // of inspector
+	profiled  profiledState  // of profileRecorder
 
 	attempts []history.Attempt // that have ended on the cluster, in order
 	cleanup  cleanupStack      // runs once all nodes have ended

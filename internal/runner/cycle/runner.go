@@ -63,6 +63,8 @@ type Runner struct {
 	Later     []schedule.Schedule
 	// Patient makes generated faults wait for their moment as long as named ones.
 	Patient bool
+	// Profiled makes the next cycle record a profile of the service.
+	Profiled bool
 
 	kept *deployment // that a cycle has left to the next one
 	past pastCycles
@@ -134,6 +136,12 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	if stop != nil && stop.Code != event.Unhealthy && result.Record.HarnessError == nil {
 		result.Record.HarnessError = &stop.Message
 	}
+	if stop == nil && ctx.Err() == nil && c.profile.mayHaveCaused(result.Record) {
+		r.Profiled = false
+		result, repeat = r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
+		result.Record.Profile = c.profile.withoutRestarts()
+		return result, repeat
+	}
 	return result, isRepeated(result.Record)
 }
 
@@ -156,6 +164,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		schedule:    r.Schedule,
 		isGenerated: r.Generated,
 		isHurried:   r.Generated && !r.Patient,
+		isProfiled:  r.Profiled,
 		workload:    r.Workload,
 		checkers:    r.Checkers,
 
@@ -223,8 +232,8 @@ func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
 
 // StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node
 // accepts writes, or with its process. The caller must call Close, also after an error.
-func (r *Runner) StartCrashTest(ctx context.Context, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
-	c := r.begin(1, 1)
+func (r *Runner) StartCrashTest(ctx context.Context, number int, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
+	c := r.begin(number, 1)
 	t := &CrashTest{cycle: c, disk: disk, origin: drive.Now() - c.rec.elapsed()}
 	err := t.start(ctx, fromStart)
 	return t, err

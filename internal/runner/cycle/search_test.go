@@ -14,6 +14,7 @@ import (
 	"chaosctl/faults"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/runner/search"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -35,9 +36,9 @@ func parseAll(t *testing.T, texts ...string) (schedules []schedule.Schedule) {
 
 func TestGeneratedSchedulesPass(t *testing.T) {
 	offers := parseAll(t, "kill", "kill_primary_mid_write", "stop", "pause", "partition", "flapping", "latency", "lose_disk", "lose_nodes", "rolling_restart", "crash_loop")
-	generator := search.New(search.Settings{}, 1, 3, 2, faults.Builtin(), offers)
+	generator := search.New(search.Config{Settings: search.Settings{}, Seed: 1, Nodes: 3, Quorum: 2, Kinds: faults.Builtin(), Offers: offers})
 	for number := range *clusters {
-		schedules := parseAll(t, generator.Cluster(number, time.Millisecond)...)
+		schedules := parseAll(t, each.Map(generator.Next(time.Hour), func(c search.Cycle) string { return c.Schedule })...)
 		t.Run(fmt.Sprint(number), func(t *testing.T) {
 			simulate(t, "none with(workload=mixed)", func(t *testing.T, f *fixture) {
 				if f.store.HasLeader = number%2 == 1; f.store.HasLeader {

@@ -22,6 +22,9 @@ type faultDescription struct {
 	Summary string   `json:"summary"`
 	Params  []param  `json:"params"`
 	Needs   []string `json:"needs"` // programs
+
+	Weight  fault.Weight   `json:"weight"`
+	Tactics []fault.Tactic `json:"tactics"`
 }
 
 type param struct {
@@ -91,7 +94,7 @@ func (p Plugin) Kind() (fault.Kind, error) {
 	for _, one := range d.Params {
 		spec.Params = append(spec.Params, fault.Param{Name: one.Name, Default: string(one.Default), Range: one.accepted(), Help: shorten(one.Help, maxQuote)})
 	}
-	kind := fault.Kind{Spec: spec, New: func(given *fault.Params) fault.Injector {
+	kind := fault.Kind{Spec: spec, Weight: d.Weight, Tactics: d.Tactics, New: func(given *fault.Params) fault.Injector {
 		i := injector{plugin: p, node: given.Node(paramNode)}
 		i.params = map[string]string{paramNode: i.node.String(), paramFor: given.Duration(paramFor).String()}
 		for _, one := range d.Params {

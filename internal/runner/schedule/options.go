@@ -20,6 +20,8 @@ type Options struct {
 	Workload string
 	Watch    time.Duration // how long the nodes are watched after they agree
 	Load     time.Duration // how long the clients run at least in each round
+	// CrashPoints is the time in which the cycle records one node, and repeats its power cut at the flushes of that recording.
+	CrashPoints time.Duration
 }
 
 // optionsName starts the settings in the text of a schedule.
@@ -35,6 +37,7 @@ func OptionsSpec() fault.Spec {
 		{Name: "workload", Range: "the name of a workload", Help: "what the clients do, in place of --workload"},
 		{Name: "watch", Range: "a duration up to 10m", Help: "how long the nodes are watched after they agree"},
 		{Name: "load", Range: "a duration up to 10m", Help: "how long the clients run at least in each round"},
+		{Name: "crash_points", Range: "a duration up to 10m", Help: "record one node, and repeat its power_cut at the flushes for this long"},
 	}}
 }
 
@@ -69,6 +72,9 @@ func readOptions(p *fault.Params) Options {
 	if p.Text("load") != "" {
 		o.Load = p.Duration("load")
 	}
+	if p.Text("crash_points") != "" {
+		o.CrashPoints = p.Duration("crash_points")
+	}
 	return o
 }
 
@@ -94,8 +100,21 @@ func (o Options) String() string {
 	add("workload", o.Workload, o.Workload != "")
 	add("watch", o.Watch, o.Watch > 0)
 	add("load", o.Load, o.Load > 0)
+	add("crash_points", o.CrashPoints, o.CrashPoints > 0)
 	if len(set) == 0 {
 		return ""
 	}
 	return optionsName + "(" + strings.Join(set, ",") + ")"
+}
+
+// CrashPointFault is the only fault of a schedule with Options.CrashPoints.
+const CrashPointFault = "power_cut"
+
+func (s Schedule) checkCrashPoints(nodes int) error {
+	faults := s.Faults()
+	isPlainCut := len(faults) == 1 && faults[0].Spec.Name == CrashPointFault && !s.IsTimed()
+	if s.CrashPoints > 0 && (!isPlainCut || nodes != 1) {
+		return s.problem("crash_points needs one node and one power cut without times, as in power_cut(torn=true) with(nodes=1,crash_points=30s)")
+	}
+	return nil
 }

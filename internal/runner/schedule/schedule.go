@@ -195,7 +195,7 @@ func (s Schedule) Faults() []fault.Fault {
 func (s Schedule) CheckNodes(nodes int) error {
 	err := errors.Join(each.Map(s.Faults(), func(f fault.Fault) error { return f.CheckNodes(nodes) })...)
 	if err == nil && nodes > 0 && nodes < anySize {
-		err = s.checkConflicts(nodes)
+		err = cmp.Or(s.checkCrashPoints(nodes), s.checkConflicts(nodes))
 	}
 	return err
 }

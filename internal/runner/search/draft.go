@@ -16,15 +16,14 @@ import (
 
 const (
 	maxPerStream = 8
-	// New requests must follow those that hang in a short election. Otherwise their timeout would count as the failover time.
-	measuringLoad = 1200 * time.Millisecond
+	usualClients = 16
 	// Words with which services announce their rare work.
 	rareWork = `on log "(?i)snapshot|compact|checkpoint|defrag|rotat|rewrit|truncat|recover|catch"`
 )
 
 // draft is a schedule that is being written. Its faults form one timed round.
 type draft struct {
-	*Generator
+	*service
 	*rand.Rand
 	kinds []*kind       // of the cluster
 	size  int           // of the cluster
@@ -63,9 +62,9 @@ func (d *draft) write(focus *kind, measures bool) string {
 		}
 	}
 	if d.settings.Heavy {
-		d.options.Clients = 16
+		d.options.Clients = usualClients
 	}
-	kill := d.find("kill")
+	kill := d.plain(fault.OnRestart)
 	switch own := focus.offers[0]; {
 	case measures && kill != nil:
 		d.add(kill, 100*time.Millisecond, "primary", 0)
@@ -77,7 +76,7 @@ func (d *draft) write(focus *kind, measures bool) string {
 		d.add(focus, d.between(0.1, 0.5), pick(d.Rand, "primary", "peer"), d.between(0.5, 4))
 	case d.isAbsence:
 		d.absence(focus)
-	case isDeep(focus) && d.IntN(3) > 0:
+	case isHeavy(focus) && d.IntN(3) > 0:
 		d.sweep(focus)
 	case d.scale > 0.3 && d.size > 2 && removesNodes(focus) && d.IntN(4) == 0:
 		d.shiftQuorum(focus)
@@ -112,7 +111,7 @@ func (d *draft) storm(focus *kind) {
 		crash = pick(d.Rand, d.crash(), nil)
 	}
 	if crash != nil && !d.leavesDown {
-		d.add(crash, d.length()+d.between(0.01, 1), pick(d.Rand, "primary", "all", d.target(crash)), 0)
+		d.add(crash, d.length()+d.speed.restart()+d.between(0.01, 1), pick(d.Rand, "primary", "all", d.target(crash)), 0)
 	}
 	if d.settings.Heavy && d.IntN(8) == 0 {
 		d.intensify(600, 16)
@@ -130,7 +129,7 @@ func (d *draft) sweep(focus *kind) {
 		if len(actions) > 0 && d.IntN(2) == 0 {
 			d.add(pick(d.Rand, actions...), at, node, time.Second)
 		}
-		at = e.end() + d.between(0.7, 1.4)
+		at = e.end() + d.speed.restart() + d.between(0.7, 1.4)
 	}
 }
 
@@ -138,7 +137,7 @@ func (d *draft) sweep(focus *kind) {
 // returns, so that they must serve it from their disks. A crash may follow while it catches up.
 func (d *draft) absence(focus *kind) {
 	long := min(time.Minute, max(d.unit, time.Second)*time.Duration(3+d.IntN(int(1+7*d.scale))))
-	target, restart := pick(d.Rand, "primary", "peer"), d.find("kill")
+	target, restart := pick(d.Rand, "primary", "peer"), d.plain(fault.OnRestart)
 	restartsPeers := restart != nil && d.size > 1 && d.restartsPeers
 	if restartsPeers {
 		target = strconv.Itoa(d.victim)
@@ -187,7 +186,7 @@ func nodeSet(nodes []int) string {
 
 // intensify raises the limit of the load. The time still ends it.
 func (d *draft) intensify(perSecond float64, clients int) {
-	d.options.Writes, d.options.Clients = min(20_000, int(perSecond*(d.length().Seconds()+1))/100*100), clients
+	d.options.Writes, d.options.Clients = min(maxWrites, int(perSecond*(d.length().Seconds()+1))/100*100), clients
 }
 
 // stream adds faults of one kind, one after the other.
@@ -214,6 +213,9 @@ func (d *draft) stream(k *kind, at, length time.Duration) {
 		e := d.add(k, at, d.target(k), duration)
 		d.entries[len(d.entries)-1].event = event
 		at = e.end() + time.Duration((0.5+d.Float64())*float64(d.gap))
+		if restarts(k) {
+			at += d.speed.restart()
+		}
 	}
 }
 
@@ -252,43 +254,40 @@ func (d *draft) target(k *kind) string {
 	return pick(d.Rand, "all", "all", "minority")
 }
 
-// add adds a fault, with those of the wishes that it accepts. The duration is that of "down" or else of "for"; 0 keeps the default.
+// add adds a variant of a kind. Unless the variant sets them, it gets the target and the duration; 0 keeps the default.
 func (d *draft) add(k *kind, at time.Duration, target string, duration time.Duration) entry {
 	offer := pick(d.Rand, k.offers...)
-	text, f := schedule.Parts(offer.Text)[0], offer.Faults()[0]
-	set := func(name string, value any) bool {
-		longer := withParams(text, fmt.Sprintf("%s=%v", name, value))
-		parsed, err := fault.Parse(d.all, longer)
-		if err != nil || parsed.CheckNodes(d.size) != nil || parsed.DisksLost(d.quorum) > f.DisksLost(d.quorum) {
-			return false
-		}
-		text, f = longer, parsed
-		return true
-	}
+	f := offer.Faults()[0]
+	stated := func(param string) string { return valueOf(schedule.Parts(offer.Text)[0], param) }
 	switch aim := f.Aim(d.size, 0); {
 	case aim.Param == "":
-	case d.roles != nil && needsData(f, text):
-		var own string
-		if text, own = withoutParam(text, aim.Param); !set(aim.Param, d.holders(cmp.Or(own, target))) {
-			set(aim.Param, d.holders("any"))
-		}
-	case aim.Count >= d.size && d.IntN(2) != 0:
-	case !set(aim.Param, target):
-		set(aim.Param, "any")
+	case d.roles != nil && needsData(f):
+		f, _ = d.set(f, aim.Param, d.holders("any")) // in case it accepts only one node
+		f, _ = d.set(f, aim.Param, d.holders(cmp.Or(stated(aim.Param), target)))
+	case stated(aim.Param) != "", aim.Count >= d.size && d.IntN(2) != 0:
+	case d.roles != nil && f.Spec.ActsOnLinks():
+		f = d.withPartner(d.aimed(f, target), target)
 	default:
-		if partner := d.partner(target); partner != "" && !set("peers", partner) && aim.Param == "from" {
-			set("to", partner)
-		}
+		f = d.aimed(f, target)
 	}
-	switch {
-	case duration == 0:
-	case restarts(k):
-		set("down", duration)
-	default:
-		set("for", duration)
+	if duration > 0 && stated("for")+stated("down") == "" {
+		f = d.lasting(f, k, duration)
 	}
+	return d.put(f, at)
+}
+
+func (d *draft) put(f fault.Fault, at time.Duration) entry {
 	d.entries = append(d.entries, entry{Fault: f, at: at.Round(time.Millisecond)})
 	return d.entries[len(d.entries)-1]
+}
+
+// addActions runs each action of the system on a node.
+func (d *draft) addActions(at time.Duration, node string) {
+	for _, k := range d.common {
+		if k.Spec.Action {
+			d.add(k, at, node, time.Second)
+		}
+	}
 }
 
 // crash returns one of the cluster's kinds that kill nodes, or nil.
@@ -298,13 +297,6 @@ func (d *draft) crash() *kind {
 	}
 	return nil
 }
-
-func restarts(k *kind) bool { return slices.Contains(k.Spec.Params, fault.DownParam()) }
-
-// removesNodes reports whether a kind takes nodes out of the cluster at a chosen time.
-func removesNodes(k *kind) bool { return isCommon(k) && !isDeep(k) && !k.Spec.Action }
-
-func lasts(k *kind) bool { return k.offers[0].LongestFault() > 0 }
 
 // between draws a multiple of the unit. Each order of magnitude is equally likely.
 func (d *draft) between(low, high float64) time.Duration {
@@ -320,6 +312,9 @@ func (d *draft) length() (length time.Duration) {
 
 // String keeps the first fault in its place, because it names the cycle, and sorts the others by time.
 func (d *draft) String() string {
+	if len(d.entries) == 0 {
+		return schedule.Schedule{Rounds: []schedule.Round{{}}, Options: d.options}.String()
+	}
 	slices.SortStableFunc(d.entries[1:], func(a, b entry) int { return cmp.Compare(a.at, b.at) })
 	var parts []string
 	for _, e := range d.entries {

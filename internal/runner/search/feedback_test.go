@@ -6,35 +6,35 @@ import (
 	"time"
 
 	"chaosctl/internal/runner/search"
+	"chaosctl/metrics"
 )
 
 func TestTriggersOfKnownFailuresGetFewerCycles(t *testing.T) {
 	t.Parallel()
 	const trigger = "partition"
-	observe := func(g *search.Generator, cycles int, isTrigger bool) {
-		for range cycles {
-			g.Observe(map[string]bool{trigger: isTrigger, "pause": false})
-		}
-	}
 	for name, test := range map[string]struct {
-		tell      func(*search.Generator)
-		low, high int // percent of the usual number
+		isNamed, isTrigger bool
+		cycles             int
+		low, high          int // percent of the usual number
 	}{
-		"observed": {func(g *search.Generator) { observe(g, 2, true) }, 1, 40},
-		"named":    {func(g *search.Generator) { g.Suspect([]string{trigger}) }, 1, 40},
-		"innocent": {func(g *search.Generator) { observe(g, 2, false) }, 100, 100},
-		"fixed": {func(g *search.Generator) {
-			g.Suspect([]string{trigger})
-			observe(g, 100, false)
-		}, 80, 100},
+		"observed": {false, true, 2, 1, 40},
+		"named":    {true, false, 0, 1, 40},
+		"innocent": {false, false, 2, 100, 100},
+		"fixed":    {true, false, 100, 80, 100},
 	} {
-		plain, _ := generator(t, search.Settings{}, 7, 3)
-		told, _ := generator(t, search.Settings{}, 7, 3)
-		test.tell(told)
+		c := config(t, search.Settings{}, 7, 3, nil)
+		plain := search.New(c)
+		if test.isNamed {
+			c.Known = []metrics.KnownFailure{{Faults: []string{trigger}}}
+		}
+		told := search.New(c)
+		for range test.cycles {
+			told.AddTriggers(map[string]bool{trigger: test.isTrigger, "pause": false})
+		}
 		var usual, got int
 		for number := range 40 {
-			before := plain.Cluster(number, time.Second)
-			after := told.Cluster(number, time.Second)
+			before := plain.Swarm(number, time.Second)
+			after := told.Swarm(number, time.Second)
 			if len(before) != len(after) {
 				t.Fatalf("%s: cluster %d has %d cycles, but a resumed campaign expects %d", name, number, len(after), len(before))
 			}

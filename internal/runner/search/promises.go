@@ -1,57 +1,54 @@
 package search
 
 import (
-	"math/rand/v2"
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/owed"
-	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics/history"
 )
 
 const (
-	// leadTime lets the service acknowledge writes before the only fault of a cycle.
-	leadTime = 500 * time.Millisecond
-	// heldPerCluster is the average time that a cluster spends in held faults: about a tenth of its life.
-	heldPerCluster = 4 * time.Second
 	// The remaining time of the search must be so many times as long as a held fault.
 	firstHoldFactor, laterHoldFactor = 3, 6
 )
 
-// promises holds what the generator needs for the cycles that test a promise on purpose. Short random faults would rarely do that.
+// promises writes the cycles that test a promise on purpose. Short random faults would rarely do that.
 type promises struct {
-	isSynced bool
-	hold     time.Duration // of a fault during which the liveness check can fail
-	spared   []string      // the targets without which service is owed
+	*service
+	first, later []Cycle       // of the two clusters of the opening
+	hold         time.Duration // of a fault during which the liveness check can fail
+	spared       []string      // the targets without which service is owed
 }
 
-// Expect adapts a new generator to the promises of a system, and returns it.
-func (g *Generator) Expect(guarantees history.Guarantees, maxRecovery time.Duration, roles history.Roles) *Generator {
-	if !g.settings.TestsPromises || g.settings.Gentle {
-		return g
-	}
-	g.promises.isSynced = guarantees.Durable && !guarantees.Unsynced
-	if maxRecovery > 0 {
-		g.promises.hold = maxRecovery*3/2 + time.Second
-		g.promises.spared = sparedTargets(&history.History{
-			Expectations: history.Expectations{Nodes: g.nodes, Quorum: g.quorum, Guarantees: guarantees},
-			Roles:        roles,
+func (p *promises) plan(guarantees history.Guarantees) {
+	p.planOpening(guarantees)
+	if p.maxRecovery > 0 {
+		p.hold = p.maxRecovery*3/2 + time.Second
+		p.spared = sparedTargets(&history.History{
+			Expectations: history.Expectations{Nodes: p.nodes, Quorum: p.quorum, Guarantees: guarantees},
+			Roles:        p.cluster.roles,
 		})
 	}
-	return g
 }
 
 // Waived returns the promises that no cycle tests on purpose if some kinds are left out.
-func Waived(without []string) (names []string) {
-	if !slices.Contains(without, "kill") {
-		return nil
+func Waived(kinds []fault.Kind, without []string) (names []string) {
+	isLeftOut := func(target fault.TargetType) bool {
+		return len(without) > 0 && !slices.ContainsFunc(kinds, func(k fault.Kind) bool {
+			return (&kind{Kind: k}).suits(target) && !slices.Contains(without, k.Spec.Name)
+		})
 	}
-	if slices.Contains(without, "pause") && slices.Contains(without, "partition") {
+	if isLeftOut(fault.OnAbsence) {
 		names = append(names, "catches-up")
 	}
-	return append(names, "failover")
+	if isLeftOut(fault.OnRestart) {
+		names = append(names, "failover")
+	}
+	return names
 }
 
 // sparedTargets returns a node of each optional role first. If the service can spare any other node, a follower and the leader follow.
@@ -77,63 +74,47 @@ func sparedTargets(cluster *history.History) []string {
 	return append(optional, replaceable...)
 }
 
-// Schedules returns those of Cluster, and those that test a promise. The remaining time of the search may shorten a held fault. It never
-// changes the number of schedules, on which a resumed campaign relies.
-func (g *Generator) Schedules(number int, failover, remaining time.Duration) []string {
-	texts := g.Cluster(number, failover)
-	first, _ := schedule.Parse(g.all, texts[0]) // the draft has checked its parts
-	size := max(g.nodes, first.Nodes)
-	if number == 0 { // its first cycle measures the failover, for which other clusters wait
-		if cut := g.findPlain("power_cut"); cut != nil && g.promises.isSynced {
-			texts = append(texts, g.single(cut, size, "all", 0))
-		}
-		return append(texts, g.held(0, size, remaining/firstHoldFactor)...)
+// heldCluster writes the held faults after that of the opening.
+func (p *promises) heldCluster(turn int) ([]Cycle, time.Duration) {
+	if p.hold > p.remaining/laterHoldFactor {
+		return nil, 0
 	}
-	interval := 1 + int(g.promises.hold/heldPerCluster)
-	if (number-1)%interval != 0 {
-		return texts
-	}
-	turn := 1 + (number-1)/interval
-	return append(g.held(turn, size, remaining/laterHoldFactor), texts...)
+	return p.held(1+turn, p.hold), p.hold
 }
 
-// held returns a schedule that keeps one node away for longer than the recovery limit, or none if no service is owed then. The turns
-// go through all targets with one kind, and then with the next. A pause comes first, because requests to its node hang.
-func (g *Generator) held(turn, size int, budget time.Duration) []string {
-	kinds := slices.DeleteFunc([]*kind{g.findPlain("pause"), g.findPlain("partition"), g.findPlain("kill")}, func(k *kind) bool { return k == nil })
-	targets := g.promises.spared
-	if len(kinds) == 0 || len(targets) == 0 {
+// held returns a cycle that keeps one node away for longer than the recovery limit, or none if no service is owed then. If that exceeds
+// the budget, the fault is short. The turns go through all targets with one kind, and then with the next.
+func (p *promises) held(turn int, budget time.Duration) []Cycle {
+	kinds := p.suiting(fault.OnAbsence)
+	if len(kinds) == 0 || len(p.spared) == 0 {
 		return nil
 	}
-	duration := g.promises.hold
+	slices.SortStableFunc(kinds, func(a, b *kind) int { return cmp.Compare(absenceRank(a), absenceRank(b)) })
+	duration := p.hold
 	if duration > budget {
 		duration = leadTime
 	}
-	k := kinds[turn/len(targets)%len(kinds)]
-	return []string{g.single(k, size, targets[turn%len(targets)], duration)}
+	k := kinds[turn/len(p.spared)%len(kinds)]
+	victim := p.spared[turn%len(p.spared)]
+	if node, err := strconv.Atoi(victim); err == nil && p.cluster.roles.Of(node).External {
+		k = p.separator()
+	}
+	if k == nil {
+		return nil
+	}
+	d := p.plainDraft()
+	d.options.Clients = 0
+	d.put(d.lasting(d.aimed(k.first(), victim), k, duration), leadTime)
+	return []Cycle{{Schedule: d.String()}}
 }
 
-// findPlain returns a common kind without its variants, such as one-way partitions, or nil.
-func (g *Generator) findPlain(name string) *kind {
-	if k := g.find(name); k != nil {
-		for _, offer := range k.offers {
-			if offer.Text == name {
-				return &kind{Kind: k.Kind, offers: []schedule.Schedule{offer}}
-			}
-		}
+// absenceRank puts first the kinds that are hardest to notice: a paused node accepts requests, and an ended one refuses them at once.
+func absenceRank(k *kind) int {
+	switch {
+	case restarts(k):
+		return 2
+	case k.Spec.ActsOnLinks():
+		return 1
 	}
-	return nil
-}
-
-// single returns a schedule with one fault under the most general workload.
-func (g *Generator) single(k *kind, size int, target string, duration time.Duration) string {
-	d := &draft{Generator: g, Rand: rand.New(rand.NewPCG(g.seed, 1)), size: size}
-	if size != g.nodes {
-		d.options.Nodes = size
-	}
-	if len(g.settings.Workloads) > 0 {
-		d.options.Workload = g.settings.Workloads[0]
-	}
-	d.add(k, leadTime, target, duration)
-	return d.String()
+	return 0
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/internal/runner/search"
+	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
 
@@ -28,15 +29,17 @@ func TestFaultsAreHeldWhileServiceIsOwed(t *testing.T) {
 		"an existing service": {search.Settings{TestsPromises: true, Gentle: true}, false, nil, time.Hour, nil},
 		"an earlier release":  {search.Settings{}, false, nil, time.Hour, nil},
 	} {
-		g, _ := generator(t, test.settings, 1, 3)
-		g.AimAt(test.roles).Expect(history.Guarantees{ManualFailover: test.isManual}, 5*time.Second, test.roles)
+		c := config(t, test.settings, 1, 3, test.roles)
+		c.Guarantees.ManualFailover = test.isManual
+		c.MaxRecovery = 5 * time.Second
+		g := search.New(c)
 		var held []string
-		for number := range 10 {
-			texts := g.Schedules(number, 0, test.remaining)
-			if len(texts) != len(g.Schedules(number, 0, 0)) {
-				t.Errorf("%s: the remaining time changes the number of cycles of cluster %d", name, number)
+		for range 20 {
+			for _, next := range g.Next(test.remaining) {
+				if strings.HasSuffix(next.Schedule, "=8.5s)") && len(held) < 4 {
+					held = append(held, next.Schedule)
+				}
 			}
-			held = append(held, slices.DeleteFunc(texts, func(text string) bool { return !strings.HasSuffix(text, "=8.5s)") })...)
 		}
 		if !slices.EqualFunc(held, test.want, strings.Contains) {
 			t.Errorf("%s: the held faults are %q, want %q", name, held, test.want)
@@ -46,8 +49,9 @@ func TestFaultsAreHeldWhileServiceIsOwed(t *testing.T) {
 
 func TestSearchOpensWithAPowerCutIfSyncedIsPromised(t *testing.T) {
 	for _, isSynced := range []bool{true, false} {
-		g, _ := generator(t, search.Settings{TestsPromises: true}, 1, 3)
-		first := g.Expect(history.Guarantees{Durable: true, Unsynced: !isSynced}, 0, nil).Schedules(0, 0, time.Minute)
+		c := config(t, search.Settings{TestsPromises: true}, 1, 3, nil)
+		c.Guarantees = history.Guarantees{Durable: true, Unsynced: !isSynced}
+		first := each.Map(search.New(c).Next(time.Minute), func(c search.Cycle) string { return c.Schedule })
 		if slices.Contains(first, "after 500ms power_cut(node=all)") != isSynced {
 			t.Errorf("synced is %v, and the first cluster runs %q", isSynced, first)
 		}

@@ -10,8 +10,10 @@ import (
 
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/runner/search"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -20,11 +22,11 @@ func TestSearchAimsAtRoles(t *testing.T) {
 	for _, databases := range []int{1, 3} {
 		roles := history.Roles{{Name: "web", Count: 2, Serves: true}, {Name: "worker", Count: 1}, {Name: "db", Count: databases, HoldsData: true}}
 		kinds, size := fault.WithRoles(faults.Builtin(), roles), roles.Size()
-		_, offers := generator(t, search.Settings{}, 1, size)
-		g := search.New(search.Settings{}, 1, size, size/2+1, kinds, offers).AimAt(roles)
+		g := search.New(config(t, search.Settings{TestsPromises: true}, 1, size, roles))
+		g.Learn(search.Cycle{}, metrics.Record{Profile: &profile.Profile{Links: []profile.Link{{From: "web", To: "db"}, {From: "worker", To: "db"}}}})
 		var all strings.Builder
 		for number := range 18 {
-			for _, text := range g.Cluster(number, time.Second) {
+			for _, text := range g.Swarm(number, time.Second) {
 				s, err := schedule.Parse(kinds, text)
 				if err = errors.Join(err, s.CheckNodes(size)); err != nil {
 					t.Fatalf("%s: %v", text, err)

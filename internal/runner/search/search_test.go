@@ -12,29 +12,51 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/runner/search"
+	"chaosctl/metrics/history"
 )
 
-func generator(t *testing.T, s search.Settings, seed uint64, nodes int) (g *search.Generator, offers []schedule.Schedule) {
-	kinds, quorum := faults.Builtin(), nodes/2+1
-	for _, k := range kinds {
-		for _, text := range slices.Compact(slices.Sorted(slices.Values(search.Offers(k)))) {
-			offer, err := schedule.Parse(kinds, text)
+func config(t *testing.T, s search.Settings, seed uint64, nodes int, roles history.Roles) search.Config {
+	return withOffers(t, search.Config{
+		Settings: s, Seed: seed, For: time.Hour, Nodes: nodes, Quorum: nodes/2 + 1, Roles: roles, Kinds: fault.WithRoles(faults.Builtin(), roles),
+	})
+}
+
+func withOffers(t *testing.T, c search.Config) search.Config {
+	suiting := func(texts []string) (all []schedule.Schedule) {
+		for _, text := range slices.Compact(slices.Sorted(slices.Values(texts))) {
+			offer, err := schedule.Parse(c.Kinds, text)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if offer.CheckNodes(nodes) == nil && offer.CheckQuorum(quorum) == nil {
-				offers = append(offers, offer)
+			if offer.CheckNodes(c.Nodes) == nil && offer.CheckQuorum(c.Quorum) == nil {
+				all = append(all, offer)
+			}
+		}
+		return all
+	}
+	c.Offers = nil
+	c.Tactics = nil
+	for _, k := range c.Kinds {
+		c.Offers = append(c.Offers, suiting(search.Offers(k))...)
+		for _, tactic := range k.Tactics {
+			for _, offer := range suiting(search.TacticOffers(k, tactic)) {
+				c.Tactics = append(c.Tactics, offer.Text)
 			}
 		}
 	}
-	return search.New(s, seed, nodes, quorum, kinds, offers), offers
+	return c
+}
+
+func generator(t *testing.T, s search.Settings, seed uint64, nodes int) (*search.Generator, []schedule.Schedule) {
+	c := config(t, s, seed, nodes, nil)
+	return search.New(c), c.Offers
 }
 
 func generate(t *testing.T, s search.Settings, seed uint64, nodes int, failover time.Duration) (all, offers []schedule.Schedule) {
 	kinds, quorum := faults.Builtin(), nodes/2+1
 	g, offers := generator(t, s, seed, nodes)
 	for number := range 12 {
-		for _, text := range g.Cluster(number, failover) {
+		for _, text := range g.Swarm(number, failover) {
 			parsed, err := schedule.Parse(kinds, text)
 			if err = errors.Join(err, parsed.CheckNodes(nodes), parsed.CheckQuorum(quorum)); err != nil || parsed.Nodes != 0 {
 				t.Fatalf("%s on %d nodes: %v", text, nodes, err)
@@ -111,7 +133,7 @@ func TestNoCommonKindFillsOrMissesThreeClusters(t *testing.T) {
 		g, _ := generator(t, search.Settings{}, seed, 3)
 		clusters := 0
 		for number := range 3 {
-			if strings.Contains(strings.Join(g.Cluster(1+number, 0), " "), " power_cut") {
+			if strings.Contains(strings.Join(g.Swarm(number, 0), " "), " power_cut") {
 				clusters++
 			}
 		}
@@ -134,16 +156,10 @@ func TestLeaderAndFollowerLoseTheirDisks(t *testing.T) {
 	}
 }
 
-func TestOnlyLaterClustersUseTheFailoverTime(t *testing.T) {
+func TestFirstCycleTimesTheFailover(t *testing.T) {
 	g, _ := generator(t, search.Settings{}, 1, 3)
-	if first := g.Cluster(0, 0); len(first) != 1 || !strings.Contains(first[0], "kill(node=primary)") {
-		t.Errorf("the first cluster runs %q", first)
-	}
-	for number := range 4 {
-		fast, slow := g.Cluster(number, time.Second), g.Cluster(number, 5*time.Second)
-		if slices.Equal(fast, slow) != (number < search.UnmeasuredClusters) || len(fast) != len(slow) {
-			t.Errorf("cluster %d runs %q, and %q with a slow failover", number, fast, slow)
-		}
+	if first := g.Next(time.Hour); len(first) != 1 || !strings.Contains(first[0].Schedule, "kill(node=primary)") {
+		t.Errorf("the first cluster runs %+v", first)
 	}
 }
 
@@ -161,8 +177,8 @@ func TestNodeCrashesWhileTheQuorumShifts(t *testing.T) {
 func TestClustersEndWithAnAbsenceUnderFullLoad(t *testing.T) {
 	g, _ := generator(t, search.Settings{Heavy: true}, 1, 3)
 	restartsPeers := false
-	for number := 1; number < 7; number++ {
-		texts := g.Cluster(number, 0)
+	for number := range 6 {
+		texts := g.Swarm(number, 0)
 		last, err := schedule.Parse(faults.Builtin(), texts[len(texts)-1])
 		if err != nil {
 			t.Fatal(err)

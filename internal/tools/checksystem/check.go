@@ -91,7 +91,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 	}
 	// These come last: the others need a working client, and may rely on the first node to lead.
 	takeover := takeoverCheck{c, values}
-	last := []step{{"client", takeover.checkClientRestart}, {"failover", takeover.checkFailover}}
+	last := []step{{"client", takeover.checkClientRestart}, {"failover", takeover.checkFailover}, {"profile", profileCheck{c}.run}}
 	hasFailed := false
 	for _, s := range slices.Concat(steps, c.faultSteps(values), last) {
 		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues() || c.lacksKeys()) {
@@ -100,7 +100,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues && c.partitionedLog() == nil {
 			continue
 		}
-		if hasFailed && (s.name == "client" || s.name == "failover") { // they would blame the wrong cause
+		if hasFailed && slices.Contains([]string{"client", "failover", "profile"}, s.name) { // they would blame the wrong cause
 			continue
 		}
 		c.Progress("checking " + s.name)

@@ -20,6 +20,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/each"
@@ -142,6 +143,7 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	}
 	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.FaultsFor(service), host: r.Labs[0].Host, log: service.Log}
 	c.listTimeout = service.ReadTimeout
+	c.untraceable = profiler.Obstacle(r.Labs[0])
 	c.traits = service.Traits()
 	c.roles, c.space = service.Roles, checkedSpace
 	if !t.isSandboxed() { // no sandbox provides workDir
@@ -179,18 +181,19 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 // testCluster is a cluster without faults.
 type testCluster struct {
 	Task
-	system    cluster.System // nil for a service that runs already and takes no workload
-	server    cluster.Server
-	nodes     lab.Cluster
-	lab       lab.Lab
-	host      lab.Host
-	harness   *injection.Harness
-	faults    []fault.Kind
-	log       system.LogPatterns
-	roles     history.Roles
-	space     string        // the namespace of a check
-	attached  attach.Server // nil unless the service runs already
-	isHealthy bool          // such a service was so at first
+	system      cluster.System // nil for a service that runs already and takes no workload
+	server      cluster.Server
+	nodes       lab.Cluster
+	lab         lab.Lab
+	host        lab.Host
+	harness     *injection.Harness
+	faults      []fault.Kind
+	log         system.LogPatterns
+	roles       history.Roles
+	space       string        // the namespace of a check
+	attached    attach.Server // nil unless the service runs already
+	isHealthy   bool          // such a service was so at first
+	untraceable string        // why the nodes have no profile, or ""
 	// readsSingleKeys is as in system.Kind.
 	readsSingleKeys bool
 	traits          history.Traits

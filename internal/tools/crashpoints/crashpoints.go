@@ -91,7 +91,36 @@ func serve(ctx context.Context, t Task, plan *runner.Plan, parent *child.Parent)
 	}
 	defer func() { err = errors.Join(err, r.Lab.Close()) }()
 	r.WorkDir, r.Emit = workDir, func(event.Event) {}
-	dir := filepath.Join(cycle.WorkDir(workDir, 1, 1), history.NodeName(0))
+	r.Settings.Writes = t.plannedWrites(plan.Service)
+	var recorded recording
+	if t.IsRepeat {
+		if recorded, err = readRecording(t.Dir); err != nil {
+			return err
+		}
+	}
+	return withCrashTest(ctx, r, 1, t.IncludeStart, func(test *cycle.CrashTest, disk *simdisk.Disk, dir string) (err error) {
+		if t.IsRepeat { // the adapter learns the keys
+			err = test.Run(ctx, t.Campaign.Writes, func(done int) bool { return done < len(recorded.History.Operations) })
+			err = errors.Join(err, test.EndRecording(ctx))
+			test.Recording = recorded.Recording
+		} else {
+			recorded, err = (&recorder{task: t, test: test, disk: disk, actions: plan.Service.Actions}).record(ctx, dir)
+		}
+		if err == nil && !t.IsRepeat && t.KeepsRecording() {
+			err = writeRecording(t.Dir, recorded)
+		}
+		if err != nil {
+			return err
+		}
+		return checkPoints(ctx, t, test, recorded, parent)
+	})
+}
+
+// withCrashTest starts the node of a cycle on a simulated disk, and removes both after a function.
+func withCrashTest(
+	ctx context.Context, r *cycle.Runner, number int, includeStart bool, use func(test *cycle.CrashTest, disk *simdisk.Disk, dir string) error,
+) (err error) {
+	dir := filepath.Join(cycle.WorkDir(r.WorkDir, number, r.Reuse), history.NodeName(0))
 	if err := errors.Join(simdisk.CheckSimulation(ctx), os.MkdirAll(dir, 0o755)); err != nil {
 		return err
 	}
@@ -105,29 +134,12 @@ func serve(ctx context.Context, t Task, plan *runner.Plan, parent *child.Parent)
 		return err
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
-	var recorded recording
-	if r.Settings.Writes = t.plannedWrites(plan.Service); t.IsRepeat {
-		if recorded, err = readRecording(t.Dir); err != nil {
-			return err
-		}
-	}
-	test, err := r.StartCrashTest(ctx, disk, t.IncludeStart)
+	test, err := r.StartCrashTest(ctx, number, disk, includeStart)
 	defer func() { err = errors.Join(err, test.Close(ctx)) }()
-	switch {
-	case err != nil:
-	case t.IsRepeat: // the adapter learns the keys
-		err = test.Run(ctx, t.Campaign.Writes, func(done int) bool { return done < len(recorded.History.Operations) })
-		err = errors.Join(err, test.EndRecording(ctx))
-		test.Recording = recorded.Recording
-	default:
-		if recorded, err = (&recorder{task: t, test: test, disk: disk, actions: plan.Service.Actions}).record(ctx, dir); err == nil && t.KeepsRecording() {
-			err = writeRecording(t.Dir, recorded)
-		}
-	}
 	if err != nil {
 		return err
 	}
-	return checkPoints(ctx, t, test, recorded, parent)
+	return use(test, disk, dir)
 }
 
 func checkPoints(ctx context.Context, t Task, test *cycle.CrashTest, recorded recording, parent *child.Parent) error {

@@ -19,6 +19,8 @@ def save():
         file.flush()
         if BUG == "unlinks":
             os.fsync(file.fileno())
+    if BUG == "backs_up" and os.path.exists(path):
+        os.rename(path, path + ".old")
     os.rename(path + ".tmp", path)
 
 

@@ -1,0 +1,74 @@
+// Package profile describes what a service does while it works: its steps on files, its connections and its speed.
+package profile
+
+// Limits of the profile of a cycle, and of that of a search.
+const (
+	MaxSteps = 500
+	MaxLinks = 200
+)
+
+// Profile is the observed behaviour of a service. Roles are empty strings in a system without them.
+type Profile struct {
+	Steps           []Step           `json:"steps,omitempty"`
+	Links           []Link           `json:"links,omitempty"`
+	RestartMS       map[string]int64 `json:"restart_ms,omitempty"` // the fastest restart, by role
+	WritesPerSecond int              `json:"writes_per_second,omitempty"`
+	// Gaps say what could not be observed, and why.
+	Gaps []string `json:"gaps,omitempty"`
+}
+
+// Phase is the situation of a node.
+type Phase string
+
+// The phases.
+const (
+	Load     Phase = "load"
+	Failover Phase = "failover" // another node has ended
+	Start    Phase = "start"    // on old data, until the node first sends something
+	CatchUp  Phase = "catch-up" // after that
+)
+
+// Place is a call on files with similar names.
+type Place struct {
+	Role  string `json:"role,omitempty"`
+	Phase Phase  `json:"phase"`
+	Call  string `json:"call"`
+	File  string `json:"file"` // a pattern
+}
+
+// Step says how often the nodes of a role have passed a place.
+type Step struct {
+	Place
+	Count      int   `json:"count"`
+	IntervalMS int64 `json:"interval_ms"` // the mean time between its bursts, on the node with the most
+}
+
+// Link is the traffic that one role begins with another, or with itself.
+type Link struct {
+	From     string   `json:"from,omitempty"`
+	To       string   `json:"to,omitempty"`
+	Port     int      `json:"port,omitempty"` // 0 for UDP
+	Protocol Protocol `json:"protocol"`
+}
+
+// Protocol is the protocol of a link.
+type Protocol string
+
+// The protocols.
+const (
+	HTTP Protocol = "http" // HTTP/1 without TLS
+	TCP  Protocol = "tcp"
+	UDP  Protocol = "udp"
+)
+
+// Targets names the places where the search means to break a service.
+type Targets struct {
+	Seen  []string `json:"seen,omitempty"`  // for the first time
+	Tried []string `json:"tried,omitempty"` // by a fault that had an effect
+}
+
+// PromisePrefix begins the name of a target that tests a guarantee. The word of the guarantee follows.
+const PromisePrefix = "promise "
+
+// FullGap is the gap of a profile that has reached a limit.
+const FullGap = "no complete profile: it has reached its limit of steps or links"

@@ -1,0 +1,71 @@
+package cycle
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"chaosctl/internal/input/secret"
+	"chaosctl/metrics"
+	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
+)
+
+// CrashResult turns a crash point into the result of a cycle, and removes the cycle's files. The error says why the test ended early.
+func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, crash Crash, err error) Result {
+	p := r.plan(number, 1, nil)
+	info := NewInfo(r.Settings, r.Campaign, r.Schedule, number, 1, began)
+	info.Duration = time.Since(began)
+	var result Result
+	switch {
+	case crash.Checked > 0 && (err == nil || crash.Verdict == metrics.Fail):
+		result, err = crash.result(p, info)
+	case ctx.Err() == nil && p.isGenerated: // for example, the service needs several nodes
+		result.Record = idleRecord(p, info, fmt.Sprintf("no crash point could be tested: %v", err))
+		err = nil
+	default:
+		result.Record = r.CrashRecord(info, ctx.Err() != nil, p.redactor.Text(fmt.Sprint(err)))
+		err = nil
+	}
+	if err := errors.Join(err, r.removeFiles(p, result.Record.Verdict)); err != nil {
+		result.StopReason = &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
+	}
+	return result
+}
+
+func (c Crash) result(p *plan, info history.CycleInfo) (Result, error) {
+	window := &c.history.FaultWindows[0]
+	window.ID = WindowID(p.number, 0)
+	window.Fault = p.schedule.Faults()[0].String()
+	window.Point = c.Point
+	window.Facts["crash_points_checked"] = int64(c.Checked)
+	if c.NeedsTornAppend {
+		window.Limit = "the failure needs a torn append, as ext4 can leave with data=writeback"
+	}
+	h := secret.Fields(p.redactor, &c.history)
+	verdict, findings := check.EvaluateWith(p.checkers, h)
+	if c.Verdict == metrics.Fail && verdict != metrics.Fail { // see CrashTest.judge
+		verdict = metrics.Fail
+		unreadable := c.Findings[0]
+		unreadable.Reason = p.redactor.Text(unreadable.Reason)
+		findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool { return f.Checker == unreadable.Checker })
+		findings = append(findings, unreadable)
+	}
+	var encoded bytes.Buffer
+	err := history.Encode(&encoded, info, h)
+	return Result{Record: metrics.NewRecord(info, h, verdict, findings), History: encoded.Bytes()}, err
+}
+
+// idleRecord is the record of a generated cycle whose fault had no effect. Its pass does not count.
+func idleRecord(p *plan, info history.CycleInfo, reason string) metrics.Record {
+	h := p.newHistory()
+	h.Expectations.Writes = 0
+	finding := metrics.Finding{Checker: metrics.FaultEffectCheck, Verdict: metrics.Inconclusive, Reason: p.redactor.Text(reason)}
+	record := metrics.NewRecord(info, &h, metrics.Pass, []metrics.Finding{finding})
+	clear(record.Guarantees)
+	return record
+}

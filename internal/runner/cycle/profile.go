@@ -1,0 +1,122 @@
+package cycle
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/profiler"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// profiledState is the part of a profileRecorder that outlives a cycle.
+type profiledState struct {
+	profiler *profiler.Profiler // nil until a cycle of the cluster records a profile
+}
+
+// profileRecorder records the profile of the service, in the cycles for which the search asks.
+type profileRecorder struct {
+	plan  *plan
+	rec   *recorder
+	nodes *nodeSet
+
+	*profiledState
+}
+
+func (p *profileRecorder) isActive() bool {
+	return p.plan.isProfiled && p.nodes.exists() && profiler.Obstacle(p.plan.place) == ""
+}
+
+// watchLinks precedes the start of the nodes, which then open their connections.
+func (p *profileRecorder) watchLinks() {
+	if !p.isActive() {
+		return
+	}
+	if p.profiler == nil {
+		p.profiler = profiler.New(p.nodes.all())
+	}
+	p.profiler.WatchLinks()
+}
+
+// watchSteps follows the warm-up, because no fault can reach the steps that only a new node takes.
+func (p *profileRecorder) watchSteps(ctx context.Context) {
+	if p.isActive() {
+		p.profiler.WatchSteps(ctx)
+	}
+}
+
+// finish runs on every way out, and before all nodes must agree, which tracing would slow down.
+func (p *profileRecorder) finish() {
+	if !p.plan.isProfiled || p.rec.profile != nil {
+		return
+	}
+	var seen profile.Profile
+	if p.profiler != nil {
+		seen = p.profiler.Stop()
+	}
+	if obstacle := profiler.Obstacle(p.plan.place); obstacle != "" {
+		seen.Gaps = []string{obstacle}
+	}
+	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return p.plan.redactor.Text(s.File) != s.File })
+	p.rec.withHistory(func(h *history.History) {
+		seen.RestartMS = fastestRestarts(h)
+		seen.WritesPerSecond = throughput(h)
+	})
+	p.rec.profile = &seen
+}
+
+func fastestRestarts(h *history.History) map[string]int64 {
+	fastest := map[string]int64{}
+	for _, r := range h.Restarts {
+		role := h.Roles.Of(r.Node).Name
+		took := (r.Ready - r.Started).Milliseconds()
+		if before, isKnown := fastest[role]; r.Ready != history.Never && (!isKnown || took < before) {
+			fastest[role] = took
+		}
+	}
+	return fastest
+}
+
+func throughput(h *history.History) int {
+	var load time.Duration
+	for _, s := range h.Stages {
+		if s.Name == history.LoadStage {
+			load += s.Ended - s.Began
+		}
+	}
+	if load == 0 {
+		return 0
+	}
+	return int(float64(len(h.Acked())) / load.Seconds())
+}
+
+// mayHaveCaused reports whether tracing may explain the failure of a cycle. It slows down each system call, so only a cycle without it
+// can blame the service for being late.
+func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
+	isOther := func(s metrics.Symptom) bool {
+		return s.Checker != metrics.RecoveryTimeCheck && s.Checker != "crash_recovery"
+	}
+	if !p.isActive() || r.Verdict != metrics.Fail || slices.ContainsFunc(r.Failures(), isOther) {
+		return false
+	}
+	slow := p.plan.settings.recoveryLimit() / 2
+	for _, check := range p.rec.history.Liveness {
+		if slices.ContainsFunc(check.Waits, func(w history.LivenessWait) bool { return w.Served && w.Until-w.From > slow }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool {
+		return r.Ready-r.Started > slow || strings.Contains(r.Error, "not ready within")
+	})
+}
+
+// withoutRestarts returns the profile without the steps that only a traced start can reach.
+func (p *profileRecorder) withoutRestarts() *profile.Profile {
+	seen := *p.rec.profile
+	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return s.Phase == profile.Start || s.Phase == profile.CatchUp })
+	seen.Gaps = append(seen.Gaps, "no profile of starts: a traced node recovered too slowly, so its cycle ran again without tracing")
+	return &seen
+}

@@ -1,0 +1,89 @@
+package search
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+)
+
+const (
+	maxWrites     = 20_000 // per cycle
+	fillPerSecond = 1000
+	firstFill     = 4 * time.Second
+	longestFill   = time.Minute
+	// No fill and no cycle with crash points takes more than this part of the search.
+	fillTimeShare = 5
+)
+
+func fillWrites(length time.Duration) int { return min(maxWrites, fillPerSecond*int(length.Seconds())) }
+
+// absenceOf returns how long a node stays away during a fill, so that it needs more than the log of its peers.
+func absenceOf(fill time.Duration) time.Duration { return min(fill*3/4, 10*time.Second) }
+
+// growing returns a length that triples with each turn.
+func (c *coverage) growing(first time.Duration, turn int) time.Duration {
+	length := first
+	for range turn {
+		length = min(3*length, longestFill)
+	}
+	return max(time.Second, min(length, (c.limit/fillTimeShare).Round(time.Second)))
+}
+
+// fill writes a cluster that is observed under full load and without faults, until it rotates logs, compacts or takes snapshots. Its
+// nodes then start on that data, and one catches up from far behind. Until such work appears, longer fills follow quickly.
+func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
+	if !c.isTraced || turn > 1 && len(c.targets.steps) == 0 {
+		return nil, 0
+	}
+	length := c.growing(firstFill, turn)
+	loaded := func(d *draft, load time.Duration) Cycle {
+		d.options.Load = load
+		if c.settings.Heavy {
+			d.options.Writes = fillWrites(load)
+		}
+		return Cycle{Schedule: d.String(), IsProfiled: true, fill: length}
+	}
+	restart := c.plain(fault.OnRestart)
+	d := c.plainDraft()
+	if restart != nil {
+		d.put(d.aimed(restart.first(), "all"), length)
+	}
+	d.addActions(length/2, "any")
+	cycles := []Cycle{loaded(d, length)}
+	for _, role := range c.cluster.ownRoles() {
+		if members := c.cluster.members(role); restart != nil && len(members) > 1 && c.cluster.holdsData(role) {
+			d := c.plainDraft()
+			away := absenceOf(length)
+			d.put(d.with(d.aimed(restart.first(), strconv.Itoa(members[len(members)-1])), params{"down": away}), firstFaultAt)
+			cycles = append(cycles, loaded(d, away*3/2+c.speed.recovery()))
+		}
+	}
+	cost := c.costOf(cycles)
+	hasRareWork := slices.ContainsFunc(c.targets.in(rareSteps), func(t *target) bool { return t.place.step.Phase == profile.Load })
+	if !hasRareWork && turn < 3 {
+		cost /= 3
+	}
+	return cycles, cost
+}
+
+// crashPoints writes a cycle that records one node, and restarts it on what a power cut in each flush would have left. It gives up if
+// the service cannot be tested in that way.
+func (c *coverage) crashPoints(turn int) ([]Cycle, time.Duration) {
+	const first = 15 * time.Second
+	targets := c.targets.in(flushes)
+	if len(targets) == 0 || turn > 0 && !targets[0].hasHit || targets[0].endsInKnown {
+		return nil, 0
+	}
+	t := targets[0]
+	options := c.plainDraft().options
+	options.Clients = 0
+	options.CrashPoints = c.growing(first, turn)
+	if c.nodes > 1 {
+		options.Nodes = 1
+	}
+	text := c.settings.CrashPoints[turn%len(c.settings.CrashPoints)] + " " + options.String()
+	return []Cycle{{Schedule: text, targets: map[int]*target{0: t}}}, options.CrashPoints
+}

@@ -1,0 +1,139 @@
+package search
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/each"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// Cycle is a generated cycle.
+type Cycle struct {
+	Schedule   string
+	IsProfiled bool // its record is to have a profile
+
+	targets map[int]*target // by the position of their fault
+	fill    time.Duration   // how long it runs under full load, if it is there to find rare work
+}
+
+// strategy is one way to write the cycles of a cluster.
+type strategy struct {
+	share float64 // of the time, in percent
+	// write returns no cycles if it has nothing to do. The turn counts its earlier clusters.
+	write func(turn int) (cycles []Cycle, cost time.Duration)
+	turn  int
+	due   float64 // its costs so far, divided by its share (stride scheduling)
+}
+
+// newStrategies lists the strategies in the order of their first turns.
+func (g *Generator) newStrategies() []*strategy {
+	random := &strategy{share: 35, write: g.randomCluster}
+	if !g.isThorough() {
+		return []*strategy{random}
+	}
+	covering := func(group targetGroup) func(int) ([]Cycle, time.Duration) {
+		return func(turn int) ([]Cycle, time.Duration) { return g.coverage.cover(group, turn) }
+	}
+	return []*strategy{
+		{share: 20, write: covering(usualSteps)},
+		{share: 10, write: covering(links)},
+		{share: 5, write: g.coverage.fill},
+		{share: 10, write: covering(nodes)},
+		{share: 20, write: covering(rareSteps)},
+		random,
+		{share: 5, write: g.coverage.crashPoints},
+		{share: 7, write: g.promises.heldCluster},
+	}
+}
+
+// Next returns the cycles of another cluster. After the opening, it takes the strategy that is furthest behind its share. It counts
+// planned times, because measured ones would make the schedules depend on the host.
+func (g *Generator) Next(remaining time.Duration) []Cycle {
+	g.remaining = remaining
+	for g.opened < OpeningClusters {
+		g.opened++
+		if cycles := g.promises.opening(g.opened - 1); len(cycles) > 0 {
+			return cycles
+		}
+	}
+	waiting := slices.SortedStableFunc(slices.Values(g.strategies), func(a, b *strategy) int { return cmp.Compare(a.due, b.due) })
+	for i, s := range waiting {
+		cycles, cost := s.write(s.turn)
+		if len(cycles) == 0 {
+			continue
+		}
+		for _, idle := range waiting[:i] { // they save up no time
+			idle.due = s.due
+		}
+		s.turn++
+		s.due += cost.Seconds() / s.share
+		return cycles
+	}
+	return nil
+}
+
+func (g *Generator) randomCluster(turn int) ([]Cycle, time.Duration) {
+	cycles := each.Map(g.swarm(turn), func(text string) Cycle { return Cycle{Schedule: text} })
+	return cycles, g.costOf(cycles)
+}
+
+// Learn takes the record of a cycle into account, and returns the names of the targets that it has tried.
+func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
+	g.addTriggers(metrics.KnownTriggers(r))
+	g.speed.add(r)
+	if r.Profile != nil && g.isThorough() {
+		g.coverage.addProfile(*r.Profile, c.fill)
+	}
+	for _, position := range slices.Sorted(maps.Keys(c.targets)) {
+		t := c.targets[position]
+		window := windowAt(r, position)
+		switch {
+		case window == nil && position > 0 && r.Verdict == metrics.Fail: // an earlier round has ended the cycle
+			t.tries--
+		case window != nil && window.Effective:
+			tried = append(tried, t.name)
+			t.hasHit = true
+			t.endsInKnown = len(r.Known) > 0 && isLastTarget(c, r, position)
+		}
+	}
+	return tried
+}
+
+// isLastTarget reports whether a cycle has reached no target after that at a position.
+func isLastTarget(c Cycle, r metrics.Record, position int) bool {
+	for later := range c.targets {
+		if later > position && windowAt(r, later) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// windowAt returns the window of a fault of the schedule, or nil if the cycle has not reached it.
+func windowAt(r metrics.Record, position int) *history.FaultWindow {
+	for i, w := range r.FaultWindows {
+		if w.ID == cycle.WindowID(r.Cycle, position) {
+			return &r.FaultWindows[i]
+		}
+	}
+	return nil
+}
+
+// Essentials returns the fields of a record that Learn needs, so that many can wait in memory.
+func Essentials(r metrics.Record) metrics.Record {
+	if r.Verdict == metrics.Fail {
+		return r
+	}
+	return metrics.Record{
+		Cycle: r.Cycle, Verdict: r.Verdict, FaultWindows: r.FaultWindows, Guarantees: r.Guarantees, Profile: r.Profile,
+		Findings: slices.DeleteFunc(slices.Clone(r.Findings), func(f metrics.Finding) bool { return f.Checker != metrics.RecoveryTimeCheck }),
+	}
+}
+
+// TakeNewTargets returns the names of the targets that have appeared since its last call.
+func (g *Generator) TakeNewTargets() []string { return g.targets.takeNew() }

@@ -1,0 +1,86 @@
+package search
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/each"
+)
+
+// params are values for parameters of a fault.
+type params map[string]any
+
+// set returns a fault with another value of a parameter. It returns the fault itself and false if that does not suit the cluster.
+func (d *draft) set(f fault.Fault, name string, value any) (fault.Fault, bool) {
+	if !slices.ContainsFunc(f.Spec.Params, func(p fault.Param) bool { return p.Name == name }) {
+		return f, false
+	}
+	changed := f.WithDrawn(map[string]string{name: fmt.Sprint(value)})
+	if duration, ok := value.(time.Duration); ok && name == "for" {
+		changed.Duration = duration
+	}
+	parsed, err := fault.Parse(d.all, changed.Brief())
+	if err != nil || parsed.CheckNodes(d.size) != nil || parsed.DisksLost(d.quorum) > f.DisksLost(d.quorum) {
+		return f, false
+	}
+	return parsed, true
+}
+
+// with returns a fault with those of some values that it accepts.
+func (d *draft) with(f fault.Fault, values params) fault.Fault {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		f, _ = d.set(f, name, values[name])
+	}
+	return f
+}
+
+// aimed returns a fault that hits some nodes, or any node if it does not accept them.
+func (d *draft) aimed(f fault.Fault, target string) fault.Fault {
+	param := f.Aim(d.size, 0).Param
+	if changed, isAccepted := d.set(f, param, target); isAccepted {
+		return changed
+	}
+	return d.with(f, params{param: "any"})
+}
+
+// lasting returns a fault with a duration, which is its downtime if its kind ends nodes.
+func (d *draft) lasting(f fault.Fault, k *kind, duration time.Duration) fault.Fault {
+	if restarts(k) {
+		return d.with(f, params{"down": duration})
+	}
+	return d.with(f, params{"for": duration})
+}
+
+// withVariants returns the text of a fault with each of some further parameters, or alone if there are none.
+func withVariants(text string, variants []string) []string {
+	if len(variants) == 0 {
+		return []string{text}
+	}
+	return each.Map(variants, func(variant string) string { return withParams(text, variant) })
+}
+
+// withParams adds parameters to the text of a fault.
+func withParams(text, params string) string {
+	switch open, hasParams := strings.CutSuffix(text, ")"); {
+	case params == "":
+		return text
+	case hasParams:
+		return open + "," + params + ")"
+	}
+	return text + "(" + params + ")"
+}
+
+// valueOf returns the value of a parameter in the text of a variant, or "".
+func valueOf(text, name string) string {
+	_, all, _ := strings.Cut(strings.TrimSuffix(text, ")"), "(")
+	for param := range strings.SplitSeq(all, ",") {
+		if value, isNamed := strings.CutPrefix(param, name+"="); isNamed {
+			return value
+		}
+	}
+	return ""
+}

@@ -1,0 +1,41 @@
+package e2e_test
+
+import (
+	"strings"
+	"testing"
+
+	"chaosctl/internal/runner/reproducer"
+)
+
+// The bug needs a crash between two calls on files.
+func TestSearchCrashesAtTheStepsThatItHasSeen(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "backs_up")
+	s := p.ask(1, "run", "--system", "store.yaml", "--cycles", "4", "--parallel", "1", "--seed", "1", "--fail-fast")
+	records := p.records(t)
+	failed := records[len(records)-1]
+	if !strings.Contains(failed.FaultSpec, "call=rename") && failed.Cycle > 1 || s.Search.Targets.Seen < 16 || s.Failures[0].Reproducer == "" {
+		t.Errorf("%s failed, with %+v", failed.FaultSpec, s.Search.Targets)
+	}
+}
+
+func TestFailedCrashPointHasAReproducer(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	p := newProject(t, "none")
+	p.save("store.yaml", strings.Replace(snapshotsDescription, "synced: false", "synced: true", 1))
+	s := p.ask(1, "run", "--system", "store.yaml", "--fault", "power_cut with(crash_points=1s)", "--cycles", "1")
+	file, err := reproducer.Read(s.Failures[0].Reproducer)
+	if err != nil || !strings.Contains(file.Schedule, "crash_points=1s") || s.Failures[0].Signature != "data loss" {
+		t.Fatalf("got %+v, %v", file, err)
+	}
+	p.ask(1, "replay", file.Path)
+}
+
+func TestPassedCrashPointsCanBeVerified(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	r := chaosctl(t, currentUser(), "run", "--fault", "power_cut(torn=appends) with(nodes=1,crash_points=1s)", "--cycles", "1")
+	r.wantStatus(t, 0)
+	r.run(t, currentUser(), "verify", r.campaign(t)).wantStatus(t, 0)
+}
