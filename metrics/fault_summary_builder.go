@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"chaosctl/metrics/history"
 )
 
 // faultBuilder summarizes the records of one fault.
@@ -163,7 +165,7 @@ func (b *faultBuilder) build(decision string, toleratesUncovered bool) (FaultSum
 	if len(s.DuplicateCycles) > 0 {
 		reasons = append(reasons, "several records for "+listCycles(s.DuplicateCycles, len(s.DuplicateCycles)))
 	}
-	if s.Acked+s.Probes.OK == 0 && s.TotalCycles > s.KnownCycles {
+	if s.Acked+s.Probes.OK == 0 && s.TotalCycles > s.KnownCycles && s.Family != history.Drivers {
 		reasons = append(reasons, "no write was acknowledged")
 	}
 	if len(reasons) > 0 {

@@ -38,7 +38,7 @@ func flags(x *model.Model, r *Record) []string {
 		{FlagLostAcked, len(r.LostAcked) > 0},
 		{FlagRowsMissing, rows.tooFew},
 		{FlagRowsExtra, rows.tooMany},
-		{FlagZeroAcked, r.Checked() == 0},
+		{FlagZeroAcked, r.Checked() == 0 && x.Expectations.Family != history.Drivers},
 		{FlagPageFull, rows.pageFull},
 		{FlagCountError, rows.unread},
 		{FlagFaultNoEffect, !x.IsControl() && !slices.ContainsFunc(x.FaultWindows, func(w history.FaultWindow) bool {

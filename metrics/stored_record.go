@@ -52,8 +52,9 @@ func missingEvidence(r Record) []string {
 	} else {
 		isControl, hasRows := r.Control && len(r.FaultWindows) == 0, r.Family == ""
 		for _, required := range []string{HostCheck, HarnessCheck, AssumptionsCheck, FaultEffectCheck, FaultCoverageCheck} {
+			isUntestable := isControl && required == FaultEffectCheck || r.Family == history.Drivers && required == FaultCoverageCheck
 			problems.addIf(!slices.ContainsFunc(r.Findings, func(f Finding) bool {
-				return f.Checker == required && (f.Gating && f.Verdict == Pass || isControl && required == FaultEffectCheck)
+				return f.Checker == required && (f.Gating && f.Verdict == Pass || isUntestable)
 			}), "%s did not pass", required)
 		}
 		problems.addIf(lossChecker(r.Family) != "" && !slices.ContainsFunc(r.Findings, func(f Finding) bool {
@@ -65,7 +66,7 @@ func missingEvidence(r Record) []string {
 			"a fault had no effect or was not healed")
 		problems.addIf(hasRows && r.ConvergenceBound == nil, "the convergence bound is unknown")
 	}
-	problems.addIf(r.Acked <= 0, "no write was acknowledged")
+	problems.addIf(r.Acked <= 0 && r.Family != history.Drivers, "no write was acknowledged")
 	problems.addIf(r.Acked != r.OK, "acked is %d and ok is %d", r.Acked, r.OK)
 	problems.addIf(r.Writes != r.OK+r.QuorumNotMet+r.Fail, "writes is %d, which is not the sum of ok (%d), quorum_not_met (%d) and fail (%d)",
 		r.Writes, r.OK, r.QuorumNotMet, r.Fail)

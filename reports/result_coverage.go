@@ -37,6 +37,9 @@ func (r result) coverage() []screen.Paragraph {
 	}
 	untested := slices.Concat([]string{listOf("left out with --without: ", without), listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
 	notes := r.unlessReason(r.Notes)
+	if loss := r.SeededLoss; loss != nil && loss.Reported {
+		notes = append(notes, listOf("the seeded loss was noticed by ", loss.Checkers))
+	}
 	if !r.isTight {
 		notes = append(notes, r.describeUnpromised(), r.DescribeExcused())
 	}

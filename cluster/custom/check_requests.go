@@ -48,7 +48,9 @@ func checkAt(t *topology, m *mistakes, r *request.Request) {
 // checkSessions finds the mistakes in login and headers.
 func checkSessions(d *Definition, s *service, m *mistakes) {
 	v := exampleVariables(s)
-	checkSteps(m, v, s.requests.login)
+	drawing := v
+	drawing.Seed = 1
+	checkSteps(m, drawing, s.requests.login)
 	ofCluster := s.requests.clusterValueNames()
 	for _, r := range s.requests.login {
 		for name := range r.Spec().Save {

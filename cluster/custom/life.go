@@ -114,7 +114,7 @@ func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 	_, path := s.topology.node(n.Index)
 	for _, r := range s.requests.starts[path].setup {
 		s.report(v, r.Path())
-		patient, cancel := context.WithTimeout(ctx, setupPatience)
+		patient, cancel := context.WithTimeout(ctx, max(setupPatience, r.Timeout()))
 		var last error
 		err := cluster.Await(patient, setupInterval, func(context.Context) error {
 			last = s.provision(ctx, r, &v, run) // an attempt may outlast the patience

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"slices"
@@ -97,6 +98,7 @@ func (s sender) logIn(ctx context.Context, v expand.Variables, fresh *login.Cred
 	v.Values = nil // those of the operation that needs the login
 	v.Saved = nil
 	v.Next = ""
+	v.Seed = rand.Uint64() | 1 // not from the campaign: a nonce or the name of a token must differ in each login
 	v = s.session.state.addValues(v)
 	for _, r := range s.session.requests.login {
 		got := s.session.topology.reach(r, request.Call{Variables: v}, func(c request.Call) request.Response {

@@ -32,8 +32,12 @@ func growth(x *model.Model) metrics.Finding {
 	gating := x.Expectations.Guarantees.Bounded
 	type usage struct{ first, last history.ResourceUsage }
 	var processes []usage
+	isExternal := map[string]bool{}
+	for node := range x.Roles.Size() {
+		isExternal[history.NodeName(node)] = x.Roles.Of(node).External
+	}
 	for _, u := range x.Usage {
-		if u.RSSBytes == 0 || x.IsUnhealed(u.At) {
+		if u.RSSBytes == 0 || x.IsUnhealed(u.At) || isExternal[u.Node] {
 			continue
 		}
 		i := slices.IndexFunc(processes, func(p usage) bool { return p.first.PID == u.PID && p.first.Node == u.Node })

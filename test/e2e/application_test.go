@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"strings"
 	"testing"
 
 	"chaosctl/metrics"
@@ -23,5 +24,31 @@ func TestShopKeepsItsInvariantsButNotAGate(t *testing.T) {
 		if f := finding(t, record, name); f.Verdict != metrics.Pass || !f.Gating {
 			t.Errorf("%s: %+v", name, f)
 		}
+	}
+}
+
+func TestApplicationBehindALogin(t *testing.T) {
+	t.Parallel()
+	args := []string{"run", "--system", absolute(t, "testdata/notes.yaml"), "--fault", "kill", "--cycles", "1"}
+	chaosctl(t, currentUser(), append(args, "--seed-loss")...).wantStatus(t, 0)
+	r := chaosctl(t, currentUser(), append(args, "--set", "bug=forgets")...)
+	r.wantStatus(t, 1)
+	if f := finding(t, r.records(t)[0], "kept"); len(f.Keys) == 0 || !strings.Contains(f.Reason, "status 404: hello sid=[redacted]") {
+		t.Errorf("want the missing keys, and a response without its cookie: %+v", f)
+	}
+}
+
+func TestDriversReplaceOperations(t *testing.T) {
+	t.Parallel()
+	args := []string{"run", "--system", absolute(t, "testdata/notes_driven.yaml"), "--fault", "kill", "--cycles", "1"}
+	r := chaosctl(t, currentUser(), args...)
+	r.wantStatus(t, 0)
+	if tested := r.records(t)[0].Guarantees; tested["reader"] != metrics.Exercised || tested["durable"] != metrics.Untested {
+		t.Errorf("want a claim about the driver, and none about data: %v", tested)
+	}
+	r = chaosctl(t, currentUser(), append(args, "--set", "bug=forgets")...)
+	r.wantStatus(t, 1)
+	if f := finding(t, r.records(t)[0], "reader"); !strings.Contains(f.Reason, "exit status 22: curl") {
+		t.Errorf("want the output of the driver: %+v", f)
 	}
 }

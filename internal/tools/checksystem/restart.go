@@ -15,11 +15,12 @@ import (
 	"chaosctl/internal/sys/wait"
 )
 
-// checkRestart restarts the last node of each role.
+// checkRestart restarts the last node of each role of the service.
 func (c *testCluster) checkRestart(ctx context.Context, values map[string]string) (string, error) {
 	var all []string
 	for i, n := range c.nodes.Nodes() {
-		if i == c.Nodes-1 || c.roles.Of(i) != c.roles.Of(i+1) {
+		isLast := i == c.Nodes-1 || c.roles.Of(i) != c.roles.Of(i+1)
+		if isLast && !c.roles.Of(i).External {
 			details, err := c.checkRestartOf(ctx, n, values)
 			if err != nil {
 				return "", err
