@@ -80,6 +80,9 @@ func faultCoverageChecker() Checker {
 // faultCoverage compares metrics.MeasureFaultCoverage with the expectations.
 func faultCoverage(x *Cycle) metrics.Finding {
 	if x.Expectations.Family == history.Drivers {
+		if x.Expectations.RequireMidWrite {
+			return inconclusive(true, "the fault must interrupt a write, but chaosctl does not see those of drivers: use kill, or add operations")
+		}
 		return NotTested("chaosctl does not see the requests of drivers")
 	}
 	measured, want, acked := metrics.MeasureFaultCoverage(x.History), x.Expectations, countAcked(x.Operations)

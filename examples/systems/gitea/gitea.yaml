@@ -26,9 +26,7 @@ node:
     - "{{.Vars.gitea}} -c {{.Dir}}/app.ini admin user create --admin --username chaos --password chaos-test --email chaos@example.test"
   command: "{{.Vars.gitea}} -c {{.Dir}}/app.ini web"
   ready: GET /api/healthz
-  setup:
-    - {request: POST /api/v1/user/repos, body: '{"name": "demo", "auto_init": true}', save: {repo: .full_name}}
-    - sync --file-system . # the installation is not under test
+  setup: {request: POST /api/v1/user/repos, body: '{"name": "demo", "auto_init": true}', save: {repo: .full_name}}
 
 login:
   request: POST /api/v1/users/chaos/tokens

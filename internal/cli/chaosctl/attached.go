@@ -129,7 +129,7 @@ func printSurvey(out io.Writer, s attach.Survey) error {
 		}
 		line("  start", "%s", cmp.Or(byLab, shellWords(n.Start), "by the kubelet"))
 		for _, command := range n.Commands {
-			line("  runs", "%s", command)
+			line("  runs", "%s (it may change any data)", command)
 		}
 		for _, rule := range n.Rules {
 			line("  rule", "%s", rule)
