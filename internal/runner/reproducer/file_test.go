@@ -107,3 +107,26 @@ func TestReferenceSurvivesAMove(t *testing.T) {
 		t.Errorf("beside a copy: got %q", path)
 	}
 }
+
+func TestLocateIgnoresTheCopyOfAnotherUserInAPublicFolder(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("only root can give a file to another user")
+	}
+	const nobody = 65534
+	public := t.TempDir()
+	if err := os.Chmod(public, 0o777); err != nil {
+		t.Fatal(err)
+	}
+	description := write(t, filepath.Join(public, "copied.yaml"), "name: kv")
+	file := reproducer.File{Path: filepath.Join(public, "own/r.yaml")}
+	r := file.Refer(description)
+	if path, _ := file.Locate(r); path != description {
+		t.Errorf("an own file: got %q", path)
+	}
+	if err := os.Chown(description, nobody, nobody); err != nil {
+		t.Fatal(err)
+	}
+	if path, isFound := file.Locate(r); isFound {
+		t.Errorf("found %s", path)
+	}
+}

@@ -57,8 +57,7 @@ func (f File) Locate(r Reference) (path string, isFound bool) {
 	for rest, hasMore := r.Path, true; hasMore; _, rest, hasMore = strings.Cut(rest, "/") {
 		for _, folder := range folders {
 			path := filepath.Join(folder, rest)
-			hash := Hash(path)
-			if hash != "" && (hash == r.SHA256 || !mayBePlanted(folder, rest)) {
+			if !mayBePlanted(folder, rest) && Hash(path) != "" {
 				return path, true
 			}
 		}
@@ -76,6 +75,7 @@ func ancestors(folder string) []string {
 }
 
 // mayBePlanted reports whether a path passes through an entry that another user has made in a public folder such as /tmp.
+// A matching hash does not make such a file safe, because a description runs the scripts beside it.
 func mayBePlanted(folder, path string) bool {
 	for name := range strings.SplitSeq(path, "/") {
 		parent, parentErr := os.Stat(folder)
