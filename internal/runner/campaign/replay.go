@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/repeat"
@@ -154,7 +155,11 @@ func describeProgram(p *Plan) string {
 		text = p.Binary
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Set)) {
-		text += fmt.Sprintf(" --set %s=%s", name, p.Set[name])
+		value := p.Set[name]
+		if looksLikeCredential(name, value) {
+			value = secret.Marker
+		}
+		text += fmt.Sprintf(" --set %s=%s", name, value)
 	}
 	return text
 }

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"chaosctl/internal/runner"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -29,5 +30,16 @@ func TestReplayUsesTheAttemptOfTheSameFault(t *testing.T) {
 		if got := max(recordOf(dir, faults[i], 1).Attempts, 1); got != want {
 			t.Errorf("%v: attempt %d, want %d", faults[i], got, want)
 		}
+	}
+}
+
+func TestReplayMasksCredentials(t *testing.T) {
+	t.Parallel()
+	p := &Plan{Plan: &runner.Plan{}}
+	p.Service.Name = "kv"
+	p.Set = map[string]string{"bug": "none", "dsn": "app:x@tcp(db)/app", "password": "x"}
+	const want = "kv --set bug=none --set dsn=[redacted] --set password=[redacted]"
+	if got := describeProgram(p); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

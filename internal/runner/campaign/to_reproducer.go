@@ -54,6 +54,10 @@ var (
 	rootedPath      = regexp.MustCompile(`(?:^|[^\w.~-]|\B-\w)(/[\w.-]+)`)
 )
 
+func looksLikeCredential(name, value string) bool {
+	return credentialName.MatchString(name) || credentialValue.MatchString(value)
+}
+
 func describeSet(p *Plan, s *reproducer.System) {
 	s.Set = map[string]string{}
 	s.SetPaths = map[string]string{}
@@ -63,7 +67,7 @@ func describeSet(p *Plan, s *reproducer.System) {
 		isOnePath := err == nil && hasHostPath(value) && !strings.ContainsAny(value, " ,:")
 		switch {
 		case comesFromSource(p.Service, name, value):
-		case credentialName.MatchString(name), credentialValue.MatchString(value):
+		case looksLikeCredential(name, value):
 			s.Withheld = append(s.Withheld, name)
 		case isOnePath:
 			s.SetPaths[name] = relative
