@@ -27,7 +27,7 @@ const (
 	MaxFor         = 7 * 24 * time.Hour
 	MaxNodes       = 32
 	MaxReuse       = 1_000
-	maxWrites      = 100_000
+	maxWrites      = schedule.MaxWrites
 	MaxConcurrency = 1_000
 	maxParallel    = 256
 	maxProbeRate   = 1_000

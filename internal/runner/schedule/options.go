@@ -24,6 +24,9 @@ type Options struct {
 	CrashPoints time.Duration
 }
 
+// MaxWrites is the limit of operations per cycle.
+const MaxWrites = 100_000
+
 // optionsName starts the settings in the text of a schedule.
 const optionsName = "with"
 
@@ -60,7 +63,7 @@ func readOptions(p *fault.Params) Options {
 		return p.Number(name, 1, limit)
 	}
 	o := Options{
-		Nodes: number("nodes", 32), Quorum: number("quorum", 32), Writes: number("writes", 100_000), Clients: number("clients", 1000),
+		Nodes: number("nodes", 32), Quorum: number("quorum", 32), Writes: number("writes", MaxWrites), Clients: number("clients", 1000),
 		Workload: p.Text("workload"),
 	}
 	if !workloadName.MatchString(o.Workload) {

@@ -17,6 +17,9 @@ const (
 
 // fewerFaults returns cases with a part of the faults or of the earlier cycles, the most promising first.
 func fewerFaults(c reproducer.Case) []reproducer.Case {
+	if c.CrashPoints > 0 { // they need exactly one power cut
+		return fewerCyclesBefore(c)
+	}
 	faults := c.Faults()
 	cases := append(fewerCyclesBefore(c), inPieces(c)...)
 	add := func(fewer reproducer.Case) {

@@ -210,3 +210,34 @@ func TestFixedFailureHasNoResult(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
+
+func TestStrongerCasesKeepTheLimitOfWrites(t *testing.T) {
+	large := parse(t, "kill with(writes=60000)")
+	for _, c := range []Case{repeated(large, 2), underMoreLoad(large), underMoreLoad(parse(t, "kill with(load=5m)"))} {
+		if _, err := c.Task(faults.Builtin(), cycle.Settings{}); err != nil || c.Writes != schedule.MaxWrites {
+			t.Errorf("got %v, %v", c, err)
+		}
+	}
+}
+
+func TestCrashPointsKeepTheirOnePowerCut(t *testing.T) {
+	original := parse(t, "power_cut(torn=true) with(nodes=1,crash_points=10s)")
+	for _, rate := range []float64{0.2, 1} {
+		probability := func(c Case) float64 {
+			if err := c.Schedule().CheckNodes(c.Nodes); err != nil || c.CrashPoints == 0 {
+				t.Fatalf("tried %v: %v", c, err)
+			}
+			return rate
+		}
+		s := search{
+			Options: simulate(t, 1, 1000, probability), rejected: map[string]int{},
+			steps: []Trial{{Case: original, Failed: int(20 * rate), Cycles: 20}},
+		}
+		if err := s.shrink(); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.strengthen(); err != nil || got.Failed == 0 {
+			t.Errorf("at a rate of %v: got %v, %v", rate, got, err)
+		}
+	}
+}

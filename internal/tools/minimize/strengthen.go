@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/runner/schedule"
 )
 
 const (
@@ -33,7 +34,8 @@ func (s *search) strengthen() (Trial, error) {
 	}
 	best := s.best()
 	times := min(int(confirmations/best.leastRate()), maxRepeats, maxRepeated/max(1, len(best.Faults())))
-	if best.rate() < reliableRate && times > 1 {
+	canRepeat := times > 1 && best.CrashPoints == 0 // crash points need exactly one power cut
+	if best.rate() < reliableRate && canRepeat {
 		t, err := s.Try(repeated(best.Case, times), Limits{Cycles: s.Cycles, Until: end})
 		// The rate of the best case may be flattered by its choice, whereas a repetition hardly ever fails less often.
 		if t.leastRate() > best.leastRate() || t.Failed > 1 && t.rate() > best.leastRate() {
@@ -132,6 +134,7 @@ func underMoreLoad(c reproducer.Case) reproducer.Case {
 	if s := c.Schedule(); s.IsTimed() {
 		c.Writes = max(c.Writes, busyRate*len(s.Rounds)*(1+int(s.Length(0).Seconds())))
 	}
+	c.Writes = min(c.Writes, schedule.MaxWrites)
 	c.Clients = min(max(c.Clients, busyClients), c.Writes)
 	return c
 }
@@ -148,12 +151,12 @@ func (s *search) aimedAt(target string) func(reproducer.Case) reproducer.Case {
 	}
 }
 
-// repeated returns a case that runs its rounds several times, each with as much load as before.
+// repeated returns a case that runs its rounds several times, each with as much load as before, up to the limit of writes.
 func repeated(c reproducer.Case, times int) reproducer.Case {
 	if len(c.Rounds) == 0 {
 		c.Load *= time.Duration(times)
 	}
 	c.Rounds = slices.Repeat(c.Rounds, times)
-	c.Writes *= times
+	c.Writes = min(c.Writes*times, schedule.MaxWrites)
 	return c.Clone()
 }
