@@ -30,7 +30,8 @@ func newFaultBuilder(fault, spec string) *faultBuilder {
 
 func (b *faultBuilder) add(r Record) {
 	s := &b.summary
-	s.Family, s.Control = cmp.Or(s.Family, r.Family), s.Control || r.Control
+	s.Family = cmp.Or(s.Family, r.Family)
+	s.Control = s.Control || r.Control
 	s.Roles = r.Roles
 	s.TotalCycles++
 	s.TotalWrites += r.Writes
@@ -87,7 +88,9 @@ func (b *faultBuilder) judge(r Record) {
 			b.severe.add(r)
 		}
 		if s.WorstCycle == 0 || r.Verdict.rank() > b.worstVerdict.rank() || r.Verdict == b.worstVerdict && lost > b.worstLost {
-			s.WorstCycle, b.worstVerdict, b.worstLost = r.Cycle, r.Verdict, lost
+			s.WorstCycle = r.Cycle
+			b.worstVerdict = r.Verdict
+			b.worstLost = lost
 			s.Points = pointsOfFailure(r)
 		}
 	}
@@ -139,7 +142,9 @@ func (s *FaultSummary) addFinding(cycle int, f Finding) {
 		c.ExampleKeys = append(c.ExampleKeys, f.Keys[:min(len(f.Keys), MaxKeys-len(c.ExampleKeys))]...)
 	}
 	if f.Verdict.rank() > c.Verdict.rank() {
-		c.Verdict, c.ExampleCycles, c.Reason = f.Verdict, []int{}, f.Reason
+		c.Verdict = f.Verdict
+		c.ExampleCycles = []int{}
+		c.Reason = f.Reason
 	}
 	if f.Verdict != Pass && f.Verdict == c.Verdict && len(c.ExampleCycles) < MaxKeys {
 		c.ExampleCycles = append(c.ExampleCycles, cycle)
@@ -148,16 +153,20 @@ func (s *FaultSummary) addFinding(cycle int, f Finding) {
 
 // build returns the summary and the reasons why it is not a pass.
 func (b *faultBuilder) build(decision string, toleratesUncovered bool) (FaultSummary, []string) {
-	s, cycles, problems := b.summary, b.summary.Deciding(), b.problems
+	s := b.summary
+	cycles := b.summary.Deciding()
+	problems := b.problems
 	cycles.Pass += s.KnownCycles // they are no objection; knownCounter demands a true pass of the whole campaign
 	if toleratesUncovered && s.Uncovered < s.TotalCycles {
 		cycles.Inconclusive -= s.Uncovered
 		problems = b.severe
 	}
-	s.Checks, s.DuplicateCycles = slices.Clone(s.Checks), slices.Clone(s.DuplicateCycles)
+	s.Checks = slices.Clone(s.Checks)
+	s.DuplicateCycles = slices.Clone(s.DuplicateCycles)
 	s.WritesByNode = maps.Clone(s.WritesByNode)
 	slices.Sort(s.DuplicateCycles)
-	s.Verdict, s.DurationS = cycles.Worst(), math.Round(1000*s.DurationS)/1000
+	s.Verdict = cycles.Worst()
+	s.DurationS = math.Round(1000*s.DurationS) / 1000
 	reasons := problems.describe(s.TotalCycles)
 	if s.TotalCycles < s.Planned {
 		reasons = append(reasons, missingRecords(s.TotalCycles, s.Planned))

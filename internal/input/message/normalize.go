@@ -13,8 +13,8 @@ const (
 	maxNormalized = 200
 )
 
-// placeholder stands for anything that varies. There is only one, because a random id may look like a number.
-const placeholder = "*"
+// wildcard stands for anything that varies. There is only one, because a random id may look like a number.
+const wildcard = "*"
 
 var (
 	colour = pattern(`\x1b\[[0-9;]*[A-Za-z]`)
@@ -39,11 +39,11 @@ var (
 func Normalize(text string) string {
 	text = tornJSON().ReplaceAllString(OneLine(text), "invalid JSON")
 	text = quoted().ReplaceAllStringFunc(text, withoutData)
-	text = varying().ReplaceAllString(text, placeholder)
-	text = namedID().ReplaceAllString(text, "${1}"+placeholder)
+	text = varying().ReplaceAllString(text, wildcard)
+	text = namedID().ReplaceAllString(text, "${1}"+wildcard)
 	text = filePath().ReplaceAllStringFunc(text, withoutFolder)
 	text = word().ReplaceAllStringFunc(text, withoutDigits)
-	text = repeated().ReplaceAllString(text, placeholder)
+	text = repeated().ReplaceAllString(text, wildcard)
 	if !strings.ContainsFunc(text, unicode.IsLetter) {
 		return ""
 	}
@@ -53,7 +53,7 @@ func Normalize(text string) string {
 // withoutData replaces a quotation of stored bytes, such as a torn record, and keeps one of a name.
 func withoutData(quotation string) string {
 	if quotation[0] == 'b' || len(quotation) <= len(`"x"`) || strings.ContainsAny(quotation, `{[\`) {
-		return placeholder
+		return wildcard
 	}
 	return quotation
 }
@@ -67,10 +67,10 @@ func withoutFolder(file string) string {
 }
 
 func withoutDigits(w string) string {
-	if !strings.ContainsAny(w, "0123456789"+placeholder) || term().MatchString(w) {
+	if !strings.ContainsAny(w, "0123456789"+wildcard) || term().MatchString(w) {
 		return w
 	}
-	return placeholder + extension().FindString(w)
+	return wildcard + extension().FindString(w)
 }
 
 // OneLine returns the start of a text without colours and control characters.

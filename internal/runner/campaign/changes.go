@@ -81,7 +81,7 @@ func replaceSystem(base runner.Registry, stored *Plan, c *runner.Campaign, user 
 	return nil
 }
 
-// checkProgramFlag refuses a program that would not run, so that nobody takes the result for one about it.
+// checkProgramFlag rejects --bin if the system would ignore it. Otherwise the user would believe that the given program was tested.
 func checkProgramFlag(p *runner.Plan, user Request) error {
 	if user.Program != "" && p.Service.Program == "" && cmp.Or(p.NextBinary, p.Upgrade.To) == "" {
 		return inputError("--bin: %s names its program itself: change it with --set or --system", p.Service.Name)

@@ -51,9 +51,9 @@ func (r *trialRunner) tryWithin(ctx context.Context) func(reproducer.Case, minim
 		if r.hasEnded(deadline) {
 			return minimize.Trial{Case: c}, minimize.ErrEnded
 		}
-		plan, err := r.plan(c, l.Cycles)
-		if err != nil {
-			return minimize.Trial{Case: c}, nil //nolint:nilerr // the system or a fault needs a larger case
+		plan, isValid := r.plan(c, l.Cycles)
+		if !isValid {
+			return minimize.Trial{Case: c}, nil
 		}
 		r.trials++
 		t, err := r.run(ctx, plan, c, l, deadline)
@@ -65,12 +65,15 @@ func (r *trialRunner) tryWithin(ctx context.Context) func(reproducer.Case, minim
 	}
 }
 
+func (r *trialRunner) isAborted() bool { return r.stopReason != nil }
+
 func (r *trialRunner) hasEnded(deadline time.Time) bool {
-	return wait.IsClosed(r.Stop) || r.stopReason != nil || !time.Now().Before(deadline)
+	return wait.IsClosed(r.Stop) || r.isAborted() || !time.Now().Before(deadline)
 }
 
-// plan gives each trial its own seed, so that a case that is tried again gets other random choices.
-func (r *trialRunner) plan(c reproducer.Case, cycles int) (*Plan, error) {
+// plan gives each trial its own seed, so that a case that is tried again gets other random choices. A case is invalid if the
+// system or a fault needs a larger one.
+func (r *trialRunner) plan(c reproducer.Case, cycles int) (_ *Plan, isValid bool) {
 	source := r.failure.Plan
 	settings := withoutCourse(source.Campaign)
 	settings.ID = fmt.Sprintf("trial-%d", r.trials+1)
@@ -84,13 +87,13 @@ func (r *trialRunner) plan(c reproducer.Case, cycles int) (*Plan, error) {
 	}
 	plan, err := runner.NewPlan(source.Registry, settings)
 	if err != nil {
-		return nil, err
+		return nil, false
 	}
 	task, err := taskOf(reproducer.File{Signature: r.failure.File.Signature}, c, plan)
 	task.IsMeasurement = true
 	task.MaxTries = cycles
 	plan.Repeat = &task
-	return &Plan{Plan: plan, systemFile: source.systemFile, isChecked: source.isChecked}, err
+	return &Plan{Plan: plan, systemFile: source.systemFile, isChecked: source.isChecked}, err == nil
 }
 
 // withoutCourse returns a campaign without the settings that decide which cycles it runs, and when it ends.
@@ -100,10 +103,15 @@ func withoutCourse(c runner.Campaign) runner.Campaign {
 	c.For = runner.MaxFor
 	c.Reuse = 1
 	c.Attempt = 0
-	c.FailFast, c.SeedLoss = false, false
+	c.FailFast = false
+	c.SeedLoss = false
 	c.StopWhen = ""
 	c.Gates = nil
-	c.Search, c.Repeat, c.Regressions, c.Replayed, c.Drawn = nil, nil, nil, nil, nil
+	c.Search = nil
+	c.Repeat = nil
+	c.Regressions = nil
+	c.Replayed = nil
+	c.Drawn = nil
 	return c
 }
 
@@ -167,7 +175,8 @@ func (r *trialRunner) find(record metrics.Record) (metrics.Symptom, bool) {
 
 // hasMissed reports whether a cycle would prove nothing without its failure.
 func hasMissed(c reproducer.Case, r metrics.Record) bool {
-	need, got := c.Schedule().Coverage(), r.FaultCoverage
+	need := c.Schedule().Coverage()
+	got := r.FaultCoverage
 	lacksCoverage := got != nil && need.Contained && got.Contained == 0
 	return lacksCoverage || r.Checked() == 0 || repeat.MissingEffect(r) != ""
 }
@@ -179,8 +188,8 @@ func (r *trialRunner) keepEvidence(c reproducer.Case, e evidence) error {
 		superfluous = r.failed[c.Key()].campaign.Dir
 		r.failed[c.Key()] = e
 	}
-	if superfluous == "" || r.stopReason != nil {
-		return nil //nolint:nilerr // the result has the reason
+	if superfluous == "" || r.isAborted() {
+		return nil
 	}
 	if err := os.RemoveAll(superfluous); err != nil {
 		return fmt.Errorf("remove a trial: %w", err)
@@ -196,7 +205,7 @@ func (r *trialRunner) removeExcept(kept string) error {
 			errs = append(errs, os.RemoveAll(e.campaign.Dir))
 		}
 	}
-	if kept == "" && r.stopReason == nil {
+	if kept == "" && !r.isAborted() {
 		errs = append(errs, os.RemoveAll(r.dir))
 	}
 	return errors.Join(errs...)
