@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"sort"
 	"strings"
 
 	"chaosctl/faults/fault"
@@ -31,10 +32,14 @@ func OpenReproducer(ctx context.Context, base runner.Registry, path string, user
 	if files.err != nil {
 		return nil, &InputError{files.err}
 	}
-	q.Faults = distinct(append([]string{file.Schedule}, file.Before...))
-	p, err := New(ctx, base, q)
+	planWith := func(before []string) (*Plan, error) {
+		q.Faults = distinct(append([]string{file.Schedule}, before...))
+		return New(ctx, base, q)
+	}
+	p, err := planWith(file.Before)
 	if err != nil {
-		return nil, joined.Map(err, func(one error) error { return locateInReproducer(file, user, one) })
+		key, cause := firstInvalidSchedule(file.Before, planWith, err)
+		return nil, joined.Map(cause, func(one error) error { return locateInReproducer(file, user, key, one) })
 	}
 	if user.System == "" && p.Service.Name != file.System.Name {
 		return nil, inputError("%s describes %s, but the reproducer is about %s: name its description with --system", q.System, p.Service.Name, file.System.Name)
@@ -48,6 +53,23 @@ func OpenReproducer(ctx context.Context, base runner.Registry, path string, user
 	err = f.adopt(file)
 	f.Original = f.Best
 	return f, err
+}
+
+// firstInvalidSchedule returns the key of the first schedule with which planning fails, and that error. It bisects, because the
+// error of the whole plan does not name its schedule.
+func firstInvalidSchedule(before []string, planWith func(before []string) (*Plan, error), wholeErr error) (key string, cause error) {
+	cause = wholeErr
+	length := sort.Search(len(before), func(length int) bool {
+		_, err := planWith(before[:length])
+		if err != nil {
+			cause = err
+		}
+		return err != nil
+	})
+	if length == 0 {
+		return "schedule", cause
+	}
+	return fmt.Sprintf("before[%d]", length-1), cause
 }
 
 // homeOf returns the folder that holds the replays and trials of a reproducer: its campaign, or else the output folder.
@@ -168,17 +190,17 @@ func dropRemovedVars(system string, set map[string]string) (warnings []error) {
 }
 
 // locateInReproducer gives an error about a setting of a reproducer its line and column.
-func locateInReproducer(file reproducer.File, user Request, err error) error {
+func locateInReproducer(file reproducer.File, user Request, scheduleKey string, err error) error {
 	flag, problem, _ := strings.Cut(err.Error(), ": ")
 	flag, isFlag := strings.CutPrefix(flag, "--")
 	key := "settings." + strings.ReplaceAll(flag, "-", "_")
 	switch {
 	case is[*fault.UnknownFaultError](err), is[*fault.SyntaxError](err), is[*fault.ParameterError](err), is[*fault.ScheduleError](err):
-		return file.ErrorAt("schedule", err)
+		return file.ErrorAt(scheduleKey, err)
 	case !isFlag && user.System == "" && file.System.Description.Path == "" && is[*InputError](err):
 		return &InputError{file.ErrorAt("system.name", err)}
 	case flag == "fault":
-		key = "schedule"
+		key = scheduleKey
 	case flag == "set" && len(user.Set) == 0:
 		key = "system.set"
 	}
