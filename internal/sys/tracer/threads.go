@@ -28,6 +28,15 @@ func (t *tracer) attach() {
 	if t.phase != attaching || t.hasNewThreads() {
 		return
 	}
+	t.waiter.reapDuring(t.seizeAll)
+	if t.phase == attaching && !t.hasNewThreads() {
+		t.phase = armed
+		t.insertEverywhere(t.code.wanted())
+		t.emit(Event{Armed: true})
+	}
+}
+
+func (t *tracer) seizeAll() {
 	for _, p := range t.task.Processes {
 		entries, _ := os.ReadDir(procPath(p.PID, "task")) // it may have ended
 		if !p.Lives() {
@@ -38,11 +47,6 @@ func (t *tracer) attach() {
 				t.seize(id)
 			}
 		}
-	}
-	if t.phase == attaching && !t.hasNewThreads() {
-		t.phase = armed
-		t.insertEverywhere(t.code.wanted())
-		t.emit(Event{Armed: true})
 	}
 }
 
@@ -60,10 +64,6 @@ func (t *tracer) seize(id int) {
 	if err == nil {
 		t.threads[id] = &thread{id: id}
 		t.check(unix.PtraceInterrupt(id))
-		select {
-		case t.seized <- struct{}{}:
-		default:
-		}
 		return
 	}
 	switch s := readStatus(id); {

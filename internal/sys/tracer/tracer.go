@@ -31,19 +31,13 @@ type tracer struct {
 	phase     phase
 	threads   map[int]*thread
 	processes map[int]*process
-	seized    chan struct{} // wakes awaitStops
+	waiter    *waiter
 	code      breakpoints
 	steps     *stepFinder
 	hits      int
 	held      *thread
 	parked    []stop // that came after the hit, with Task.StopsOthers
 	err       error  // the first one
-}
-
-// stop is a result of wait4(2).
-type stop struct {
-	thread int
-	status unix.WaitStatus
 }
 
 // pruneInterval is the time between two searches for threads that have ended without a report.
@@ -56,41 +50,49 @@ func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
 	}
 	runtime.LockOSThread()
 	signal.Ignore(unix.SIGPIPE, unix.SIGCHLD) // it must detach without a reader, and needs no signal for each stop
+	w, err := newWaiter()
+	if err != nil {
+		return err
+	}
 	t := &tracer{
-		events: json.NewEncoder(out), threads: map[int]*thread{}, processes: map[int]*process{}, seized: make(chan struct{}, 1),
+		events: json.NewEncoder(out), threads: map[int]*thread{}, processes: map[int]*process{}, waiter: w,
 		code: breakpoints{original: map[uint64]byte{}, holds: map[uint64]bool{}, watches: map[uint64]bool{}},
 	}
 	input := json.NewDecoder(in)
 	if err := input.Decode(&t.task); err != nil {
 		return fmt.Errorf("read the task: %w", err)
 	}
-	const backlog = 4096 // an attach waits for an exec, which waits until the other threads of its process are reaped
-	requests, stops := make(chan Points), make(chan stop, backlog)
+	requests := make(chan Points)
 	go decodeAll(input, requests)
-	go awaitStops(stops, t.seized)
+	go t.submitJobs(requests)
 	t.steps = newStepFinder(&t.task)
 	defer t.reportSteps()
 	t.add(t.task.Points)
+	for t.attach(); len(t.threads) > 0; t.attach() {
+		w.dispatch(t.handle)
+	}
+	return t.err
+}
+
+// submitJobs passes requests and periodic work to the tracing thread, until the process ends.
+func (t *tracer) submitJobs(requests <-chan Points) {
 	reports := time.Tick(ReportInterval)
 	prune := time.Tick(pruneInterval)
-	for t.attach(); len(t.threads) > 0; t.attach() {
+	for {
 		select {
-		case s := <-stops:
-			t.handle(s)
 		case <-reports:
-			t.reportSteps()
+			t.waiter.submit(t.reportSteps)
 		case <-prune:
-			t.prune()
+			t.waiter.submit(t.prune)
 		case points, isOpen := <-requests:
 			if isOpen {
-				t.add(points)
+				t.waiter.submit(func() { t.add(points) })
 				continue
 			}
 			requests = nil
-			t.release()
+			t.waiter.submit(t.release)
 		}
 	}
-	return t.err
 }
 
 // release lets all threads go on.
@@ -107,18 +109,6 @@ func (t *tracer) release() {
 func (t *tracer) reportSteps() {
 	if steps := t.steps.report(); len(steps) > 0 {
 		t.emit(Event{Steps: steps})
-	}
-}
-
-// awaitStops runs until the process ends. The parent of a tracee still gets its exit status afterwards.
-func awaitStops(stops chan<- stop, seized <-chan struct{}) {
-	for {
-		var status unix.WaitStatus
-		if id, err := unix.Wait4(-1, &status, unix.WALL, nil); err == nil {
-			stops <- stop{id, status}
-		} else if !errors.Is(err, unix.EINTR) {
-			<-seized
-		}
 	}
 }
 
