@@ -8,15 +8,20 @@ import (
 	"regexp"
 	"strings"
 	"text/template"
+	"text/template/parse"
 
 	"chaosctl/cluster"
 )
+
+const rejectMissingKeys = "missingkey=error"
 
 // Template is a parsed text. It is safe for concurrent use.
 type Template struct {
 	text   string
 	parsed *template.Template // nil for a text without actions
 	err    error
+
+	isPlain bool // it calls no function, so all expansions can share it
 }
 
 // Parse parses a text. Expand returns its mistakes.
@@ -24,6 +29,7 @@ func Parse(text string) Template {
 	t := Template{text: text}
 	if strings.Contains(text, "{{") {
 		t.parsed, t.err = parseTemplate(text)
+		t.isPlain = t.err == nil && !callsFunction(text)
 	}
 	return t
 }
@@ -36,11 +42,30 @@ func (t Template) Expand(v Variables) (string, error) {
 	if t.parsed == nil {
 		return t.text, nil
 	}
+	if t.isPlain {
+		out := &expansion{structures: v.structures}
+		return out.run(t.parsed, v)
+	}
 	own, err := t.parsed.Clone() // its functions count the work of one expansion
 	if err != nil {
 		return "", err
 	}
 	return execute(own, v)
+}
+
+// execute binds the functions of an unshared template to a new expansion, and runs it.
+func execute(own *template.Template, v Variables) (string, error) {
+	out := &expansion{structures: v.structures}
+	if v.Seed != 0 { // the same template draws the same numbers in a retry
+		out.random = rand.New(rand.NewPCG(v.Seed, uint64(crc32.ChecksumIEEE([]byte(own.Root.String())))))
+	}
+	return out.run(own.Funcs(out.functions(v)).Option(rejectMissingKeys), v)
+}
+
+// callsFunction reports whether a valid template calls a function. A parser that knows no functions rejects it then.
+func callsFunction(text string) bool {
+	_, err := parse.Parse("", text, "", "")
+	return err != nil
 }
 
 // Text parses and expands a text.
@@ -62,7 +87,7 @@ func Used(text string) (names []string) {
 }
 
 func parseTemplate(text string) (*template.Template, error) {
-	t, err := template.New("").Funcs(new(expansion).functions(Variables{})).Parse(text)
+	t, err := template.New("").Option(rejectMissingKeys).Funcs(new(expansion).functions(Variables{})).Parse(text)
 	if err != nil {
 		return nil, newError(err, Variables{})
 	}
@@ -72,16 +97,12 @@ func parseTemplate(text string) (*template.Template, error) {
 	return t, nil
 }
 
-func execute(t *template.Template, v Variables) (string, error) {
-	out := &expansion{structures: v.structures}
-	if v.Seed != 0 { // the same template draws the same numbers in a retry
-		out.random = rand.New(rand.NewPCG(v.Seed, uint64(crc32.ChecksumIEEE([]byte(t.Root.String())))))
-	}
-	err := t.Funcs(out.functions(v)).Option("missingkey=error").Execute(out, v.Fields)
+func (e *expansion) run(t *template.Template, v Variables) (string, error) {
+	err := t.Execute(e, v.Fields)
 	if tooLarge, ok := errors.AsType[*cluster.LimitError](err); ok {
 		return "", tooLarge
 	} else if err != nil {
 		return "", newError(err, v)
 	}
-	return out.text.String(), nil
+	return e.text.String(), nil
 }
