@@ -36,11 +36,10 @@ func OwnStat() (Stat, error) { return readStat("/proc/self") }
 func dirOf(pid int) string { return "/proc/" + strconv.Itoa(pid) }
 
 func readStat(dir string) (s Stat, _ error) {
-	content, err := os.ReadFile(dir + "/stat")
+	text, err := ReadFile(dir + "/stat")
 	if err != nil {
 		return s, err
 	}
-	text := string(content)
 	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:]) // after the second one, a name that may contain anything
 	if len(fields) < 50 {
 		return s, fmt.Errorf("read %s/stat: unexpected content %q", dir, text)

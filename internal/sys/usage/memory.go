@@ -6,6 +6,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/sys/procs"
 )
 
 // smallProcess is the RSS below which a single process counts as it is. Reading its PSS walks all its page tables, for little gain.
@@ -28,8 +30,8 @@ func Memory(pids []int) (bytes uint64) {
 
 // read returns "" for a file of a process that has ended, or one that this kernel lacks.
 func read(format string, args ...any) string {
-	text, _ := os.ReadFile(fmt.Sprintf(format, args...))
-	return string(text)
+	text, _ := procs.ReadFile(fmt.Sprintf(format, args...))
+	return text
 }
 
 // field returns 0 for a missing number.
