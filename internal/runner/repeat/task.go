@@ -53,7 +53,11 @@ const (
 // passesForFix returns the number of passes in a row that makes luck unlikely. The rate must have a failure.
 func (r Rate) passesForFix() int {
 	least := stats.LowerBound(r.Failed, r.Cycles, confidence)
-	return int(math.Log(luck)/math.Log1p(-least)) + 1
+	passes, err := stats.CyclesNeeded(1-least, 1-luck, 0)
+	if err != nil { // the failure is too rare for any campaign
+		return stats.MaxPlannedCycles
+	}
+	return passes
 }
 
 // Needed returns the number of passes that show a fix.
