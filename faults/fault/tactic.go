@@ -23,6 +23,8 @@ type Tactic struct {
 	Params string `json:"params,omitempty"`
 	// Variants are further parameters. Successive tries on one target take them in turn.
 	Variants []string `json:"variants,omitempty"`
+	// BestAt names the calls at whose steps the tactic comes before others, such as "rename".
+	BestAt []string `json:"best_at,omitempty"`
 }
 
 // TargetType is a type of place where a service can break. The search sets the first parameter that selects nodes, and those that are

@@ -91,15 +91,27 @@ func Kind() fault.Kind {
 	}
 }
 
-// tactics begin with the kill after a step, because a power cut often undoes the step. During a hold, other threads may acknowledge
-// what the held one has yet to store.
+// tactics follow from what a crash leaves. After a kill, that changes with each step but a sync. After a power cut, it changes with each
+// sync, and a rename shows whether one is missing. During a hold, other threads may acknowledge what the held one has yet to store.
 func tactics() []fault.Tactic {
 	return []fault.Tactic{
-		{Target: fault.OnStep, Params: "call=any,when=after", Variants: []string{"hold=0s", "hold=150ms"}},
-		{Target: fault.OnStep, Params: "call=any,end=power_cut", Variants: []string{"hold=150ms,torn=appends", "hold=150ms", "hold=0s,torn=true"}},
-		{Target: fault.OnStep, Params: "call=any,when=after,end=power_cut", Variants: []string{"hold=50ms", "hold=0s,torn=appends", "hold=0s"}},
+		{
+			Target: fault.OnStep, Params: "call=any,when=after", Variants: []string{"hold=0s", "hold=150ms"},
+			BestAt: []string{tracer.Open, tracer.Write, tracer.Rename, tracer.Unlink, tracer.Truncate},
+		},
+		{
+			Target: fault.OnStep, Params: "call=any,end=power_cut", Variants: []string{"hold=150ms,torn=appends", "hold=150ms", "hold=0s,torn=true"},
+			BestAt: []string{tracer.Sync},
+		},
+		{
+			Target: fault.OnStep, Params: "call=any,when=after,end=power_cut", Variants: []string{"hold=50ms", "hold=0s,torn=appends", "hold=0s"},
+			BestAt: []string{tracer.Sync, tracer.Rename},
+		},
 		{Target: fault.OnStep, Params: "call=any", Variants: []string{"hold=300ms", "hold=0s"}},
-		{Target: fault.OnUnsyncedSend, Params: "call=send,when=after,end=power_cut", Variants: []string{"hold=0s", "hold=0s", "hold=50ms"}},
+		{
+			Target: fault.OnUnsyncedSend, Params: "call=send,when=after,end=power_cut", Variants: []string{"hold=0s", "hold=0s", "hold=50ms"},
+			BestAt: []string{tracer.Send},
+		},
 	}
 }
 

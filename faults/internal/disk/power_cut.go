@@ -38,7 +38,7 @@ func PowerCut() fault.Kind {
 		Programs: []cluster.Program{fault.DiskProgram()},
 		Variants: []string{"", "", "torn=true", "torn=appends"},
 		Weight:   fault.Common,
-		Tactics:  []fault.Tactic{{Target: fault.OnSync}},
+		Tactics:  []fault.Tactic{{Target: fault.OnSync}, {Target: fault.OnRole, Variants: []string{"node=all,torn=appends", "node=all"}}},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("torn")
 			tearsAppends := p.Text("torn") == "appends"

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/tracer"
 )
 
 const (
@@ -48,8 +49,8 @@ func (c *coverage) cover(group targetGroup, turn int) (cycles []Cycle, cost time
 	return cycles, time.Duration(float64(cost) * math.Sqrt(float64(1+passes)))
 }
 
-// leastTried returns the targets of a cycle. Every place gets a try before any gets its second one. After its first try, each target
-// gets about the same time, so that quick ones are repeated more often.
+// leastTried returns the targets of a cycle. Each target gets about the same time, so that quick ones are repeated more often.
+// Among untried ones, every place gets a try before any gets its second one.
 func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 	lots := map[*place]int{}
 	for _, t := range targets {
@@ -57,7 +58,7 @@ func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 	}
 	spent := map[*target]time.Duration{}
 	for _, t := range targets {
-		spent[t] = time.Duration(t.tries) * c.costOfTry(t)
+		spent[t] = time.Duration((float64(t.tries) + c.handicap(t)) * float64(c.costOfTry(t)))
 		if t.endsInKnown {
 			spent[t] = time.Duration(float64(spent[t]) / leastShare)
 		}
@@ -82,6 +83,42 @@ func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 	return batch
 }
 
+// handicap lets a target wait if others probably leave the same state. It counts as a part of a try.
+func (c *coverage) handicap(t *target) (tries float64) {
+	const (
+		secondChoice = 0.5
+		sameCode     = 0.4
+		sameFiles    = 0.1
+	)
+	step := t.place.step
+	if step.Call == "" {
+		return 0
+	}
+	underLoad := func(call string) *place {
+		return c.targets.steps[profile.Place{Role: step.Role, Phase: profile.Load, Call: call, File: step.File}]
+	}
+	tries = secondChoice * float64(t.place.misses) // the step may need more than its round provides
+	if !slices.Contains(t.tactic.bestAt, step.Call) {
+		tries += secondChoice
+	}
+	isRepeated := step.Phase != profile.Load && step.Phase != profile.Start && underLoad(step.Call) != nil
+	inFailover := step.Place
+	inFailover.Phase = profile.Failover
+	needsElection := step.Phase == profile.CatchUp && c.targets.steps[inFailover] != nil
+	isSyncedLater := step.Call == tracer.Send && underLoad(tracer.Sync) != nil && underLoad(tracer.Rename) != nil
+	switch {
+	case isRepeated && step.Phase == profile.CatchUp && c.isReplicated(step.Role) && step.Call != tracer.Write && step.Call != tracer.Send:
+		tries += sameFiles // a snapshot from a peer takes the same steps as the node's own, in other code
+	case isRepeated, isSyncedLater, needsElection:
+		tries += sameCode
+	}
+	return tries
+}
+
+func (c *coverage) isReplicated(role string) bool {
+	return c.cluster.holdsData(role) && len(c.cluster.members(role)) > 1
+}
+
 // costOfTry estimates how long the round of a target takes.
 func (c *coverage) costOfTry(t *target) time.Duration {
 	cost := c.speed.recovery() + checkTime
@@ -90,8 +127,8 @@ func (c *coverage) costOfTry(t *target) time.Duration {
 		return cost + c.longFault(t)
 	case t.tactic.target == fault.OnTimeout: // most callers give up sooner
 		return cost + c.longFault(t)/3
-	case t.place.group == rareSteps && t.place.step.Phase == profile.CatchUp:
-		return cost + absenceOf(t.place.fill)
+	case t.place.step.Phase == profile.CatchUp:
+		return cost + c.absenceFor(t.place)
 	case t.place.group == rareSteps && t.place.step.Phase == profile.Load:
 		return cost + waitFor(t.place.step)/3
 	}
@@ -117,4 +154,18 @@ func (c *coverage) longFault(t *target) time.Duration {
 // waitFor returns how long a fault waits for a step.
 func waitFor(step profile.Step) time.Duration {
 	return roundUp(2 * time.Duration(step.IntervalMS) * time.Millisecond)
+}
+
+// absenceFor returns how long a node is away before it catches up. A replica must fall far behind.
+func (c *coverage) absenceFor(p *place) time.Duration {
+	if !c.isReplicated(p.role) {
+		return firstFaultAt
+	}
+	return absenceOf(max(p.fill, firstFill))
+}
+
+// isFrequent reports whether a fault can expect a step at once.
+func isFrequent(step profile.Step) bool {
+	const leastCount = 20
+	return step.Count >= leastCount && step.IntervalMS < time.Second.Milliseconds()
 }

@@ -76,9 +76,13 @@ func (c *coverCycle) victimOf(role string) int {
 	return members[c.victim%len(members)]
 }
 
-// nodeOf returns the victim of a role. Every other try takes the leader instead, which runs other code.
+// nodeOf returns the victim of a role. Half of the tries take the leader instead, which runs other code.
 func (c *coverCycle) nodeOf(t *target) string {
-	if c.cluster.hasPrimary(t.place.role) && c.IntN(2) == 0 {
+	takesLeader := t.tries%2 == 1
+	if t.place.group == usualSteps { // each would cost an election
+		takesLeader = c.IntN(2) == 0
+	}
+	if c.cluster.hasPrimary(t.place.role) && takesLeader {
 		return "primary"
 	}
 	return strconv.Itoa(c.victimOf(t.place.role))
@@ -88,6 +92,14 @@ func (c *coverCycle) nodeOf(t *target) string {
 func (c *coverCycle) wantWrites(writes int) {
 	if c.settings.Heavy {
 		c.options.Writes = max(c.options.Writes, writes)
+	}
+}
+
+// wantFullLoad keeps the clients busy for some time of each round.
+func (c *coverCycle) wantFullLoad(length time.Duration) {
+	if writes := fillWrites(length); writes > 0 && c.settings.Heavy {
+		c.wantWrites(writes)
+		c.options.Clients = busyClients
 	}
 }
 
@@ -114,16 +126,22 @@ func (c *coverCycle) onNode(t *target, f fault.Fault) {
 	d := c.round
 	node := c.nodeOf(t)
 	duration := d.between(0.3, 1)
+	down := briefDown
+	if c.roles != nil && t.tries%2 == 1 { // its callers use up their retries
+		down = d.between(2, 3)
+	}
 	switch {
 	case t.tactic.target == fault.OnLease:
 		duration = c.longFault(t)
 		c.wantWrites(longRoundWrites)
+	case f.Spec.ActsOnLinks(): // until another node has taken over
+		duration = d.between(2, 3)
 	case f.Aim(c.nodes, 0).Count > 1:
 		node = nodeSet(c.cluster.members(t.place.role))
 	case t.tactic.target == fault.OnDisk: // the crash must find the same node
 		node = strconv.Itoa(c.victimOf(t.place.role))
 	}
-	e := d.put(d.with(d.aimed(f, node), params{"for": duration, "down": briefDown}), firstFaultAt+d.between(0.05, 0.4))
+	e := d.put(d.with(d.aimed(f, node), params{"for": duration, "down": down}), firstFaultAt+d.between(0.05, 0.4))
 	if crash := cmp.Or(c.plain(fault.OnSync), c.plain(fault.OnRestart)); crash != nil && t.tactic.target == fault.OnDisk {
 		d.put(d.aimed(crash.first(), node), e.end()+d.between(0.02, 0.3))
 	}
@@ -134,10 +152,10 @@ func (c *coverCycle) onStep(t *target, f fault.Fault, isLast bool) {
 	step := t.place.step
 	victim := c.victimOf(step.Role)
 	f = c.atStep(t, f)
-	isQuick := t.place.group == usualSteps && step.Phase == profile.Load
+	isQuick := t.place.group == usualSteps && step.Phase == profile.Load && isFrequent(step)
 	isSend := t.tactic.target == fault.OnUnsyncedSend
 	// The first tries of the usual steps stay short, so that all get one soon.
-	isExposed := c.canExpose(step.Role) && (isLast && (t.place.group == rareSteps || t.place.tries > 1) || isSend && isQuick)
+	isExposed := c.canExpose(step.Role) && (isLast && (t.place.group == rareSteps || t.place.tries > 1) && c.IntN(2) == 0 || isSend && isQuick)
 	if isExposed && isQuick {
 		const crashTime = 400 * time.Millisecond
 		at := d.put(d.with(d.aimed(f, strconv.Itoa(victim)), params{"down": crashTime}), 2*d.unit).at
@@ -168,7 +186,8 @@ func (c *coverCycle) atStep(t *target, f fault.Fault) fault.Fault {
 		wait = 3 * d.unit
 	}
 	if step.Phase == profile.CatchUp {
-		away := max(absenceOf(t.place.fill), d.unit/4)
+		away := c.absenceFor(t.place)
+		c.wantFullLoad(away)
 		f = d.with(f, params{"away": away})
 		wait += away // the peers may back off for that long
 	}
@@ -207,9 +226,12 @@ func (c *coverCycle) crashAlone(t *target, f fault.Fault) {
 		d.put(d.with(d.aimed(restart.first(), other), params{"down": d.unit}), at+firstFaultAt)
 	}
 	if t.place.group != rareSteps {
+		if step.Phase == profile.Load && !isFrequent(step) {
+			c.wantFullLoad(time.Second)
+		}
 		return
 	}
-	c.wantWrites(fillWrites(max(t.place.fill, waitFor(step))))
+	c.wantFullLoad(max(t.place.fill, waitFor(step)))
 	if !c.settings.Heavy { // the clients slow down after the planned length of a round
 		c.options.Load = max(c.options.Load, waitFor(step)/2)
 	}

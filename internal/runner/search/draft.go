@@ -17,6 +17,7 @@ import (
 const (
 	maxPerStream = 8
 	usualClients = 16
+	busyClients  = 32
 	// Words with which services announce their rare work.
 	rareWork = `on log "(?i)snapshot|compact|checkpoint|defrag|rotat|rewrit|truncat|recover|catch"`
 )
@@ -156,7 +157,7 @@ func (d *draft) absence(focus *kind) {
 		d.add(crash, e.end()+d.between(0.01, 1), d.target(crash), d.between(0.01, 0.5))
 	}
 	if d.settings.Heavy && (d.isAbsence || d.IntN(4) > 0) {
-		d.intensify(2500, 32)
+		d.intensify(2500, busyClients)
 	}
 }
 

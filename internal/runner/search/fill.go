@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/tracer"
 )
 
 const (
@@ -43,6 +44,7 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 		d.options.Load = load
 		if c.settings.Heavy {
 			d.options.Writes = fillWrites(load)
+			d.options.Clients = busyClients
 		}
 		return Cycle{Schedule: d.String(), IsProfiled: true, fill: length}
 	}
@@ -54,7 +56,7 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 	d.addActions(length/2, "any")
 	cycles := []Cycle{loaded(d, length)}
 	for _, role := range c.cluster.ownRoles() {
-		if members := c.cluster.members(role); restart != nil && len(members) > 1 && c.cluster.holdsData(role) {
+		if members := c.cluster.members(role); restart != nil && c.isReplicated(role) {
 			d := c.plainDraft()
 			away := absenceOf(length)
 			d.put(d.with(d.aimed(restart.first(), strconv.Itoa(members[len(members)-1])), params{"down": away}), firstFaultAt)
@@ -62,7 +64,9 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 		}
 	}
 	cost := c.costOf(cycles)
-	hasRareWork := slices.ContainsFunc(c.targets.in(rareSteps), func(t *target) bool { return t.place.step.Phase == profile.Load })
+	hasRareWork := slices.ContainsFunc(c.targets.all, func(t *target) bool {
+		return t.place.step.Phase == profile.Load && t.place.step.Call != tracer.Send && !isFrequent(t.place.step)
+	})
 	if !hasRareWork && turn < 3 {
 		cost /= 3
 	}

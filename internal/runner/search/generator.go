@@ -23,7 +23,7 @@ type Cycle struct {
 
 // strategy is one way to write the cycles of a cluster.
 type strategy struct {
-	share float64 // of the time, in percent
+	share float64 // of the time, relative to the others
 	// write returns no cycles if it has nothing to do. The turn counts its earlier clusters.
 	write func(turn int) (cycles []Cycle, cost time.Duration)
 	turn  int
@@ -40,10 +40,10 @@ func (g *Generator) newStrategies() []*strategy {
 		return func(turn int) ([]Cycle, time.Duration) { return g.coverage.cover(group, turn) }
 	}
 	return []*strategy{
-		{share: 20, write: covering(usualSteps)},
+		{share: 35, write: covering(usualSteps)},
 		{share: 10, write: covering(links)},
 		{share: 5, write: g.coverage.fill},
-		{share: 10, write: covering(nodes)},
+		{share: 15, write: covering(nodes)},
 		{share: 20, write: covering(rareSteps)},
 		random,
 		{share: 5, write: g.coverage.crashPoints},
@@ -99,6 +99,9 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 			tried = append(tried, t.name)
 			t.hasHit = true
 			t.endsInKnown = len(r.Known) > 0 && isLastTarget(c, r, position)
+			t.place.misses = 0
+		case window != nil:
+			t.place.misses++
 		}
 	}
 	return tried

@@ -64,7 +64,11 @@ func (p *promises) promiseCycle(promise string, k *kind, victims string) []Cycle
 		return nil
 	}
 	d := p.plainDraft()
-	d.put(d.aimed(k.first(), victims), leadTime)
+	at := leadTime
+	if k.suits(fault.OnRestart) { // the profile needs one longer look at the undisturbed service
+		at += measuringLoad
+	}
+	d.put(d.aimed(k.first(), victims), at)
 	c := Cycle{Schedule: d.String(), IsProfiled: k.suits(fault.OnRestart) || k.suits(fault.OnSync)}
 	if promise != "" {
 		c.targets = map[int]*target{0: p.targets.add(profile.PromisePrefix+promise, &place{group: promised}, nil)}

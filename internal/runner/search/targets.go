@@ -29,13 +29,15 @@ type tactic struct {
 	name     string
 	target   fault.TargetType
 	variants []fault.Fault
+	bestAt   []string
 }
 
 // place is a step, a link or a role. Each tactic that suits it makes a target.
 type place struct {
-	group targetGroup
-	rank  int // a lower one gets its first try sooner
-	tries int // of all its targets
+	group  targetGroup
+	rank   int // a lower one gets its first try sooner
+	tries  int // of all its targets
+	misses int // tries in a row that did not reach it
 
 	role   string
 	caller string        // of a link
@@ -88,7 +90,7 @@ func TacticOffers(k fault.Kind, t fault.Tactic) []string {
 func supportedTactics(kinds []fault.Kind, supported []string) (all []*tactic) {
 	for _, k := range kinds {
 		for _, declared := range k.Tactics {
-			t := &tactic{name: withParams(k.Spec.Name, declared.Params), target: declared.Target}
+			t := &tactic{name: withParams(k.Spec.Name, declared.Params), target: declared.Target, bestAt: declared.BestAt}
 			for _, text := range TacticOffers(k, declared) {
 				if f, err := fault.Parse(kinds, text); err == nil && slices.Contains(supported, text) {
 					t.variants = append(t.variants, f)
@@ -113,7 +115,8 @@ type coverage struct {
 func (c *coverage) addPlace(name string, p *place, types ...fault.TargetType) {
 	for _, wanted := range types {
 		for _, t := range c.tactics {
-			if t.target == wanted {
+			lacksData := wanted == fault.OnRole && needsData(t.variants[0]) && !c.cluster.holdsData(p.role)
+			if t.target == wanted && !lacksData {
 				c.targets.add(name+": "+t.name, p, t)
 			}
 		}
@@ -165,8 +168,6 @@ func (c *coverage) addStep(step profile.Step, fill time.Duration) {
 	p := &place{group: usualSteps, role: step.Role, step: step, fill: fill, rank: stepRank(step)}
 	if fill > 0 {
 		p.group = rareSteps
-	} else if isUnderLoad && step.Phase == profile.CatchUp { // it is probably the same code
-		p.tries = 2
 	}
 	c.targets.steps[step.Place] = p
 	if step.Call == tracer.Send {
