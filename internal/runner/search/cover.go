@@ -2,7 +2,6 @@ package search
 
 import (
 	"cmp"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -30,14 +29,15 @@ func (c *coverage) cover(group targetGroup, turn int) (cycles []Cycle, cost time
 	if len(targets) == 0 {
 		return nil, 0
 	}
-	passes := slices.MinFunc(targets, func(a, b *target) int { return cmp.Compare(a.tries, b.tries) }).tries
+	tries := map[*target]int{} // on this cluster
 	budget := max(coverTime, coverRecoveries*c.speed.recovery())
 	for cost < budget && len(cycles) < MaxCycles {
 		batch := c.leastTried(random, targets)
-		if turn == 0 && batch[0].tries > 0 { // the first tries of other groups come before any second one
+		if tries[batch[0]] > turn { // a small group must not keep the others from their first tries
 			break
 		}
 		for _, t := range batch {
+			tries[t]++
 			t.tries++
 			t.place.tries++
 		}
@@ -46,7 +46,8 @@ func (c *coverage) cover(group targetGroup, turn int) (cycles []Cycle, cost time
 		cost += w.cost
 	}
 	// Each pass over all targets makes another one less promising.
-	return cycles, time.Duration(float64(cost) * math.Sqrt(float64(1+passes)))
+	passes := slices.MinFunc(targets, func(a, b *target) int { return cmp.Compare(a.tries, b.tries) }).tries
+	return cycles, cost * time.Duration(1+passes)
 }
 
 // leastTried returns the targets of a cycle. Each target gets about the same time, so that quick ones are repeated more often.
@@ -75,7 +76,7 @@ func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 		if need(t, sorted[0]) > 0 || len(batch) == maxRounds || cost > coverTime {
 			break
 		}
-		if t.tactic == sorted[0].tactic {
+		if t.tactic == sorted[0].tactic && (t.place.group != nodes || t.place.rank == sorted[0].place.rank) {
 			batch = append(batch, t)
 			cost += c.costOfTry(t)
 		}
@@ -105,7 +106,7 @@ func (c *coverage) handicap(t *target) (tries float64) {
 	inFailover := step.Place
 	inFailover.Phase = profile.Failover
 	needsElection := step.Phase == profile.CatchUp && c.targets.steps[inFailover] != nil
-	isSyncedLater := step.Call == tracer.Send && underLoad(tracer.Sync) != nil && underLoad(tracer.Rename) != nil
+	isSyncedLater := step.Call == tracer.Send && underLoad(tracer.Sync) != nil && !isFrequent(step)
 	switch {
 	case isRepeated && step.Phase == profile.CatchUp && c.isReplicated(step.Role) && step.Call != tracer.Write && step.Call != tracer.Send:
 		tries += sameFiles // a snapshot from a peer takes the same steps as the node's own, in other code

@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -45,6 +46,7 @@ func (g *Generator) newStrategies() []*strategy {
 		{share: 5, write: g.coverage.fill},
 		{share: 15, write: covering(nodes)},
 		{share: 20, write: covering(rareSteps)},
+		{share: 20, write: g.sweepCluster},
 		random,
 		{share: 5, write: g.coverage.crashPoints},
 		{share: 7, write: g.promises.heldCluster},
@@ -82,10 +84,33 @@ func (g *Generator) randomCluster(turn int) ([]Cycle, time.Duration) {
 	return cycles, g.costOf(cycles)
 }
 
+// sweepCluster repeats a kind that draws its own places in the program, such as the functions between two steps on files. After the
+// first turn, it goes on only if such a place was a function.
+func (g *Generator) sweepCluster(turn int) ([]Cycle, time.Duration) {
+	const maxSweeps = 4
+	heavy := slices.DeleteFunc(slices.Clone(g.common), func(k *kind) bool { return !isHeavy(k) })
+	if len(heavy) == 0 || turn > 0 && !g.hasFunctions {
+		return nil, 0
+	}
+	random := rand.New(rand.NewPCG(g.seed, 1<<62+uint64(turn)))
+	cycles := make([]Cycle, min(1+turn, maxSweeps))
+	for i := range cycles {
+		d := g.plainDraft()
+		d.Rand = random
+		d.kinds = g.common
+		d.unit = unitOf(g.speed.failover())
+		d.scale = 1
+		d.sweep(heavy[turn%len(heavy)])
+		cycles[i].Schedule = d.String()
+	}
+	return cycles, g.costOf(cycles)
+}
+
 // Learn takes the record of a cycle into account, and returns the names of the targets that it has tried.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.addTriggers(metrics.KnownTriggers(r))
 	g.speed.add(r)
+	g.hasFunctions = g.hasFunctions || slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool { return w.Drawn["function"] != "" })
 	if r.Profile != nil && g.isThorough() {
 		g.coverage.addProfile(*r.Profile, c.fill)
 	}

@@ -59,10 +59,11 @@ type Config struct {
 // Generator writes schedules. They depend only on its Config, on the remaining time, and on the profiles and failures that it learns.
 type Generator struct {
 	*service
-	opened     int // clusters of the opening
-	strategies []*strategy
-	promises   *promises
-	coverage   *coverage
+	opened       int  // clusters of the opening
+	hasFunctions bool // a fault has drawn one
+	strategies   []*strategy
+	promises     *promises
+	coverage     *coverage
 }
 
 // service holds what all strategies know about the system and its faults.

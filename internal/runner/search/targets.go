@@ -29,6 +29,7 @@ type tactic struct {
 	name     string
 	target   fault.TargetType
 	variants []fault.Fault
+	weight   fault.Weight
 	bestAt   []string
 }
 
@@ -90,7 +91,7 @@ func TacticOffers(k fault.Kind, t fault.Tactic) []string {
 func supportedTactics(kinds []fault.Kind, supported []string) (all []*tactic) {
 	for _, k := range kinds {
 		for _, declared := range k.Tactics {
-			t := &tactic{name: withParams(k.Spec.Name, declared.Params), target: declared.Target, bestAt: declared.BestAt}
+			t := &tactic{name: withParams(k.Spec.Name, declared.Params), target: declared.Target, weight: k.Weight, bestAt: declared.BestAt}
 			for _, text := range TacticOffers(k, declared) {
 				if f, err := fault.Parse(kinds, text); err == nil && slices.Contains(supported, text) {
 					t.variants = append(t.variants, f)
@@ -115,8 +116,7 @@ type coverage struct {
 func (c *coverage) addPlace(name string, p *place, types ...fault.TargetType) {
 	for _, wanted := range types {
 		for _, t := range c.tactics {
-			lacksData := wanted == fault.OnRole && needsData(t.variants[0]) && !c.cluster.holdsData(p.role)
-			if t.target == wanted && !lacksData {
+			if t.target == wanted {
 				c.targets.add(name+": "+t.name, p, t)
 			}
 		}
@@ -130,15 +130,38 @@ func (c *coverage) plan() {
 		c.targets.add("crash points of one node", &place{group: flushes}, nil)
 	}
 	for _, role := range c.cluster.ownRoles() {
-		p := &place{group: nodes, role: role}
-		c.addPlace(label(role), p, fault.OnRole)
-		if c.nodes > 1 {
-			c.addPlace("leases of "+label(role), p, fault.OnLease)
-		}
-		if c.cluster.holdsData(role) {
-			c.addPlace("disk of "+label(role), p, fault.OnDisk)
+		for _, t := range c.tactics {
+			if name, rank := c.roleTarget(role, t); name != "" {
+				c.targets.add(name+": "+t.name, &place{group: nodes, role: role, rank: rank}, t)
+			}
 		}
 	}
+}
+
+// The ranks of the targets on roles.
+const (
+	likeliest = iota
+	likely
+	possible
+)
+
+// roleTarget returns the name of the place at which a tactic hits a role, or "" if it does not suit.
+func (c *coverage) roleTarget(role string, t *tactic) (name string, rank int) {
+	holdsData := c.cluster.holdsData(role)
+	isWorker := !holdsData && !c.cluster.roles.Of(c.cluster.members(role)[0]).Serves
+	switch f := t.variants[0]; {
+	case t.target == fault.OnLease && isWorker:
+		return "leases of " + label(role), likeliest
+	case t.target == fault.OnLease && c.nodes > 1:
+		return "leases of " + label(role), possible
+	case t.target == fault.OnDisk && holdsData:
+		return "disk of " + label(role), likely
+	case t.target != fault.OnRole, needsData(f) && !holdsData:
+		return "", 0
+	case t.weight == fault.Occasional, f.Spec.ActsOnLinks() && !c.isReplicated(role): // its links have their own targets
+		return label(role), possible
+	}
+	return label(role), likeliest
 }
 
 func label(role string) string { return cmp.Or(role, "node") }
@@ -166,7 +189,11 @@ func (c *coverage) addStep(step profile.Step, fill time.Duration) {
 		return
 	}
 	p := &place{group: usualSteps, role: step.Role, step: step, fill: fill, rank: stepRank(step)}
-	if fill > 0 {
+	written := underLoad
+	written.Call = tracer.Write
+	usual := c.targets.steps[written]
+	isCoincidence := step.Call == tracer.Send && usual != nil && usual.group == usualSteps // more load only makes it likelier
+	if fill > 0 && !isCoincidence {
 		p.group = rareSteps
 	}
 	c.targets.steps[step.Place] = p
