@@ -131,6 +131,9 @@ func (d *draft) sweep(focus *kind) {
 			d.add(pick(d.Rand, actions...), at, node, time.Second)
 		}
 		at = e.end() + d.speed.restart() + d.between(0.7, 1.4)
+		if at > 2*maxPerStream*d.unit { // the restarts are slow
+			break
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -11,10 +12,11 @@ import (
 )
 
 const (
-	maxWrites     = 20_000 // per cycle
-	fillPerSecond = 1000
-	firstFill     = 4 * time.Second
-	longestFill   = time.Minute
+	maxWrites      = 20_000 // per cycle
+	fillPerSecond  = 1000
+	usualThreshold = 1000 // writes between two snapshots of a service
+	firstFill      = 4 * time.Second
+	longestFill    = time.Minute
 	// No fill and no cycle with crash points takes more than this part of the search.
 	fillTimeShare = 5
 )
@@ -40,6 +42,11 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 		return nil, 0
 	}
 	length := c.growing(firstFill, turn)
+	var cycles []Cycle
+	if turn > 0 && !c.hasSeenRareWork() && c.speed.throughput*int(longestFill.Seconds()) < usualThreshold {
+		cycles = c.untracedFill()
+		length = c.growing(firstFill, 0)
+	}
 	loaded := func(d *draft, load time.Duration) Cycle {
 		d.options.Load = load
 		if c.settings.Heavy {
@@ -54,7 +61,7 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 		d.put(d.aimed(restart.first(), "all"), length)
 	}
 	d.addActions(length/2, "any")
-	cycles := []Cycle{loaded(d, length)}
+	cycles = append(cycles, loaded(d, length))
 	for _, role := range c.cluster.ownRoles() {
 		if members := c.cluster.members(role); restart != nil && c.isReplicated(role) {
 			d := c.plainDraft()
@@ -64,13 +71,32 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 		}
 	}
 	cost := c.costOf(cycles)
-	hasRareWork := slices.ContainsFunc(c.targets.all, func(t *target) bool {
-		return t.place.step.Phase == profile.Load && t.place.step.Call != tracer.Send && !isFrequent(t.place.step)
-	})
-	if !hasRareWork && turn < 3 {
+	if !c.hasSeenRareWork() && turn < 3 {
 		cost /= 3
 	}
 	return cycles, cost
+}
+
+func (c *coverage) hasSeenRareWork() bool {
+	return slices.ContainsFunc(c.targets.all, func(t *target) bool {
+		return t.place.step.Phase == profile.Load && t.place.step.Call != tracer.Send && !isFrequent(t.place.step)
+	})
+}
+
+// untracedFill is for a service that is too slow to reach its rare work while it is traced. Power cuts show what that work has not synced.
+func (c *coverage) untracedFill() []Cycle {
+	const crashes = 3
+	crash := cmp.Or(c.plain(fault.OnSync), c.plain(fault.OnRestart))
+	if crash == nil {
+		return nil
+	}
+	length := c.growing(longestFill, 0) / 2
+	d := c.plainDraft()
+	d.put(d.aimed(crash.first(), d.holders("all")), length)
+	if c.settings.Heavy {
+		d.options.Writes = fillWrites(length)
+	}
+	return slices.Repeat([]Cycle{{Schedule: d.String()}}, crashes)
 }
 
 // crashPoints writes a cycle that records one node, and restarts it on what a power cut in each flush would have left. It gives up if

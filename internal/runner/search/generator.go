@@ -154,11 +154,11 @@ func windowAt(r metrics.Record, position int) *history.FaultWindow {
 
 // Essentials returns the fields of a record that Learn needs, so that many can wait in memory.
 func Essentials(r metrics.Record) metrics.Record {
-	if r.Verdict == metrics.Fail {
+	if r.Verdict == metrics.Fail || r.Profile != nil {
 		return r
 	}
 	return metrics.Record{
-		Cycle: r.Cycle, Verdict: r.Verdict, FaultWindows: r.FaultWindows, Guarantees: r.Guarantees, Profile: r.Profile,
+		Cycle: r.Cycle, Verdict: r.Verdict, FaultWindows: r.FaultWindows, Guarantees: r.Guarantees,
 		Findings: slices.DeleteFunc(slices.Clone(r.Findings), func(f metrics.Finding) bool { return f.Checker != metrics.RecoveryTimeCheck }),
 	}
 }

@@ -11,8 +11,10 @@ import (
 
 // speed holds the measured times of a service. Its results are rounded coarsely, so that noise rarely changes the schedules of a seed.
 type speed struct {
-	failovers []time.Duration
-	restarts  map[string]time.Duration // the fastest one, by role
+	failovers  []time.Duration
+	restarts   map[string]time.Duration // the fastest one, by role
+	start      time.Duration            // the fastest one of a whole cluster
+	throughput int                      // the most writes per second of a traced cycle
 }
 
 func (s *speed) add(r metrics.Record) {
@@ -24,6 +26,11 @@ func (s *speed) add(r metrics.Record) {
 	if r.Profile == nil {
 		return
 	}
+	if len(r.PrecededBy) == 0 {
+		took := time.Duration(r.StagesMS["start"] * float64(time.Millisecond))
+		s.start = min(took, cmp.Or(s.start, took))
+	}
+	s.throughput = max(s.throughput, r.Profile.WritesPerSecond)
 	for role, ms := range r.Profile.RestartMS {
 		took := time.Duration(ms) * time.Millisecond
 		s.restarts[role] = min(took, cmp.Or(s.restarts[role], took))
@@ -45,6 +52,7 @@ func (s *speed) restart() time.Duration {
 	for _, took := range s.restarts {
 		slowest = max(slowest, took)
 	}
+	slowest = min(slowest, s.start) // tracing has slowed down the restarts, but not the first start
 	if slowest < time.Second {
 		return 0
 	}
