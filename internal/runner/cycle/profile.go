@@ -41,11 +41,17 @@ func (p *profileRecorder) watchLinks() {
 	p.profiler.WatchLinks()
 }
 
-// watchSteps follows the warm-up, because no fault can reach the steps that only a new node takes.
+// watchSteps follows the warm-up, because no fault can reach the steps that only a new node takes. Short cycles trace the leader. Those
+// with a long load trace a follower, which slows the clients down less.
 func (p *profileRecorder) watchSteps(ctx context.Context) {
-	if p.isActive() {
-		p.profiler.WatchSteps(ctx)
+	if !p.isActive() {
+		return
 	}
+	node := max(0, p.nodes.askLeader(ctx))
+	if p.plan.schedule.Load > 0 {
+		node = (node + 1) % p.plan.settings.Nodes
+	}
+	p.profiler.WatchSteps(ctx, node)
 }
 
 // finish runs on every way out, and before all nodes must agree, which tracing would slow down.

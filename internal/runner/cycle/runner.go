@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/simdisk"
@@ -83,9 +84,13 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	firstAttempt = r.firstAttempt(number, firstAttempt)
 	attempt := firstAttempt
 	starvedRepeats := 0
+	var seen *profile.Profile
 	for {
 		mayRepeat := !r.Generated && attempt-firstAttempt < maxAttempts-1
 		result, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
+		seen = cmp.Or(seen, result.Record.Profile)
+		result.Record.Profile = seen
+		r.Profiled = false // a starved cycle has a better chance without tracing
 		isStarved := ctx.Err() == nil && result.StopReason == nil && metrics.IsOnlyStarved(result.Record.Findings)
 		switch {
 		case repeat:

@@ -48,13 +48,14 @@ func (p *Profiler) WatchLinks() {
 	}
 }
 
-// WatchSteps traces the running nodes, and each of their further starts. It returns once the tracers are in place.
-func (p *Profiler) WatchSteps(ctx context.Context) {
+// WatchSteps traces one running node of each role, and the next start of each role. More would only slow the service down. It takes the
+// nodes in their order, from a given one, and returns once the tracers are in place.
+func (p *Profiler) WatchSteps(ctx context.Context, first int) {
 	if !tracer.IsAvailable(ctx) {
 		p.gaps = append(p.gaps, "no profile of files: this program lacks the built-in faults, and so the tracer")
 		return
 	}
-	p.active.Store(startStepWatch(ctx, p.nodes))
+	p.active.Store(startStepWatch(ctx, slices.Concat(p.nodes[first:], p.nodes[:first])))
 }
 
 // Stop ends a period, and returns its steps, links and gaps.

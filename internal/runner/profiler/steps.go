@@ -13,12 +13,13 @@ import (
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
 )
 
 // armTimeout bounds the wait for a tracer. A node goes on without it afterwards.
 const armTimeout = 5 * time.Second
 
-// stepWatch has a tracer for each run of each node.
+// stepWatch has the tracers of one period.
 type stepWatch struct {
 	cancel func()
 	spawn  func(task func(context.Context))
@@ -26,9 +27,10 @@ type stepWatch struct {
 
 	hasLostNode atomic.Bool
 
-	mu    sync.Mutex // guards the fields below
-	steps map[profile.Place]profile.Step
-	gaps  []string
+	mu                 sync.Mutex // guards the fields below
+	steps              map[profile.Place]profile.Step
+	gaps               []string
+	running, restarted history.Roles // those with a traced node
 }
 
 func startStepWatch(ctx context.Context, nodes []lab.Node) *stepWatch {
@@ -37,8 +39,11 @@ func startStepWatch(ctx context.Context, nodes []lab.Node) *stepWatch {
 	w.spawn = func(task func(context.Context)) { w.runs.Go(func() { task(ctx) }) }
 	var armed sync.WaitGroup
 	for _, n := range nodes {
-		pids, _ := n.Process().PIDs() // a node that has ended has none
 		wait.AfterFunc(ctx, n.Process().Exited(), func() { w.hasLostNode.Store(true) })
+		if !n.Running() || !w.claim(&w.running, n) {
+			continue
+		}
+		pids, _ := n.Process().PIDs() // it has none if it has just ended
 		armed.Add(1)
 		w.spawn(func(ctx context.Context) { w.trace(ctx, n, pids, sync.OnceFunc(armed.Done), w.phaseOfSurvivor) })
 	}
@@ -46,8 +51,23 @@ func startStepWatch(ctx context.Context, nodes []lab.Node) *stepWatch {
 	return w
 }
 
+// claim reports whether a node is the first of its kind in a list of roles, and adds its role. Third parties are never traced.
+func (w *stepWatch) claim(traced *history.Roles, n lab.Node) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	role := n.Config().Roles.Of(n.Config().Index)
+	if role.External || slices.ContainsFunc(*traced, role.CanReplace) {
+		return false
+	}
+	*traced = append(*traced, role)
+	return true
+}
+
 // traceStart delays a command until its tracer is ready.
 func (w *stepWatch) traceStart(n lab.Node, cmd *exec.Cmd) error {
+	if !w.claim(&w.restarted, n) {
+		return nil
+	}
 	gate, err := tracer.NewGate()
 	if err != nil {
 		return err

@@ -192,9 +192,9 @@ func (c *coverCycle) atStep(t *target, f fault.Fault) fault.Fault {
 		wait += away // the peers may back off for that long
 	}
 	n := 1
-	isRepeated := step.Count > maxOccurrence*len(c.cluster.members(step.Role))
+	isRepeated := step.Count > 1
 	if isRepeated && t.place.tries > 1 && (wait <= 2*time.Second || step.Call == tracer.Write || step.Call == tracer.Send) {
-		n += c.IntN(maxOccurrence)
+		n += c.IntN(min(step.Count, maxOccurrence))
 	}
 	return d.with(f, params{"call": step.Call, "file": step.File, "n": n, "wait": wait})
 }

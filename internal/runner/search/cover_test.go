@@ -141,7 +141,7 @@ func TestEachFrequentStepIsTriedBeforeAnyIsRepeated(t *testing.T) {
 func TestServiceDependsOnTheNodeThatLostPower(t *testing.T) {
 	text := store().run(t, thorough(t, 1, 3, nil), 5).text()
 	m := regexp.MustCompile(`crash_at\(node=(\d),call=send\S+ and after 0s partition\(nodes=(\d),\S+ and after \S+ partition\(nodes=(\d),`).FindStringSubmatch(text)
-	if m == nil || m[1] == m[2] || m[2] == m[3] || m[1] == m[3] {
+	if len(m) < 4 || m[1] == m[2] || m[2] == m[3] || m[1] == m[3] {
 		t.Errorf("got %q in\n%s", m, text)
 	}
 }

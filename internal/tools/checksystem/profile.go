@@ -32,12 +32,12 @@ func (c profileCheck) run(ctx context.Context) (string, error) {
 	}
 	p := profiler.New(c.nodes.Nodes())
 	p.WatchLinks()
-	p.WatchSteps(ctx)
+	p.WatchSteps(ctx, 0)
 	c.work(ctx)
 	seen := p.Stop()
 	parts := seen.Gaps
 	for i, n := range c.nodes.Nodes() {
-		if role := c.roles.Of(i); i == 0 || role != c.roles.Of(i-1) {
+		if role := c.roles.Of(i); !role.External && (i == 0 || !role.CanReplace(c.roles.Of(i-1))) {
 			parts = append(parts, describeRole(role.Name, n, seen))
 		}
 	}
