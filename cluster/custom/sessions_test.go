@@ -114,7 +114,8 @@ invariants:
 				fmt.Fprint(w, carts)
 			} else if r.Method == http.MethodPost && !isRetry[r.URL.Path] {
 				isRetry[r.URL.Path] = true
-				http.Error(w, "late", http.StatusGatewayTimeout)
+				w.WriteHeader(http.StatusGatewayTimeout)
+				fmt.Fprint(w, "late")
 			}
 		})
 	app.perform(0, "buy", "a")

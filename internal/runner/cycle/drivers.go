@@ -194,9 +194,10 @@ func (s *driverSet) target(ctx context.Context, turn int) int {
 			nodes = fit
 		}
 	}
-	node := nodes[turn%len(nodes)]
-	if len(s.rec.history.Writers) == 0 {
-		return s.nodes.leader(ctx, node)
+	if len(s.rec.history.Writers) == 0 { // nodeSet.leader would change the history while other stages read it
+		if leader, err := s.plan.server.Leader(ctx, s.nodes.configs()); err == nil && slices.Contains(nodes, leader) {
+			return leader
+		}
 	}
-	return node
+	return nodes[turn%len(nodes)]
 }
