@@ -39,3 +39,24 @@ func TestPassedCrashPointsCanBeVerified(t *testing.T) {
 	r.wantStatus(t, 0)
 	r.run(t, currentUser(), "verify", r.campaign(t)).wantStatus(t, 0)
 }
+
+// The wrapper traces its command, as strace does.
+func TestSearchDoesWithoutTheProfileOfATracedNode(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "none")
+	p.save("trace.py", `import ctypes, os, sys
+TRACEME, CONT = 0, 7
+ptrace = ctypes.CDLL(None).ptrace
+child = os.fork()
+if child == 0:
+    assert ptrace(TRACEME, 0, None, None) == 0
+    os.execv(sys.executable, [sys.executable, "-S"] + sys.argv[1:])
+while os.WIFSTOPPED(os.waitpid(child, 0)[1]):
+    ptrace(CONT, child, None, None)
+`)
+	p.save("store.yaml", strings.Replace(snapshotsDescription, "store.py", "trace.py store.py", 1))
+	s := p.ask(0, "run", "--system", "store.yaml", "--cycles", "1")
+	if gaps := s.Search.Targets.Gaps; len(gaps) != 1 || !strings.Contains(gaps[0], "another tracer") {
+		t.Errorf("got the gaps %q", gaps)
+	}
+}

@@ -35,6 +35,9 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 	if err != nil {
 		return plan{}, err
 	}
+	if tracer.TraceEachOther(pids) { // tracing its start would make that fail
+		return plan{}, missError("cannot be traced: it has another tracer")
+	}
 	p := plan{task: tracer.Task{Dir: n.Dir, Processes: tracer.Identify(pids)}}
 	if c.isBlind() {
 		c, p.drawn = c.withEarlyChoice(t)

@@ -25,7 +25,7 @@ func Lose() fault.Kind {
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       dataLossNeeds(),
 		},
-		Tactics: []fault.Tactic{{Target: fault.OnRejoin}},
+		Tactics: []fault.Tactic{{Target: fault.OnRejoin}, {Target: fault.OnRole}},
 		New:     func(p *fault.Params) fault.Injector { return lose{node: p.Node("node")} },
 	}
 }

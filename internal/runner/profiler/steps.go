@@ -108,10 +108,11 @@ func (w *stepWatch) trace(ctx context.Context, n lab.Node, pids []int, proceed f
 	}
 	run := runSteps{role: config.Roles.Of(config.Index).Name, phaseOf: phaseOf, began: time.Now(), seen: map[profile.Place]sightings{}}
 	for e := range session.Until(ctx) {
-		proceed()
 		if e.Refusal != "" {
 			w.addGap("a node cannot be traced: " + e.Refusal)
+			w.claim(&w.restarted, n) // its own tracer, such as strace, would fail at a traced start
 		}
+		proceed()
 		run.add(e.Steps)
 	}
 	if err := session.Close(); err != nil {

@@ -33,7 +33,7 @@ type strategy struct {
 
 // newStrategies lists the strategies in the order of their first turns.
 func (g *Generator) newStrategies() []*strategy {
-	random := &strategy{share: 35, write: g.randomCluster}
+	random := &strategy{share: 50, write: g.randomCluster}
 	if !g.isThorough() {
 		return []*strategy{random}
 	}
@@ -45,6 +45,7 @@ func (g *Generator) newStrategies() []*strategy {
 		{share: 10, write: covering(links)},
 		{share: 5, write: g.coverage.fill},
 		{share: 15, write: covering(nodes)},
+		{share: 1, write: g.promises.largeMinority},
 		{share: 20, write: covering(rareSteps)},
 		{share: 20, write: g.sweepCluster},
 		random,

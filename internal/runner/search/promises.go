@@ -74,6 +74,20 @@ func sparedTargets(cluster *history.History) []string {
 	return append(optional, replaceable...)
 }
 
+// largeMinority cuts off several nodes that must not form a quorum. The default cluster is too small for that.
+func (p *promises) largeMinority(turn int) ([]Cycle, time.Duration) {
+	cut := p.separator()
+	if turn > 0 || cut == nil || !p.settings.Resizes || p.nodes >= LargeCluster {
+		return nil, 0
+	}
+	d := p.plainDraft()
+	d.size = LargeCluster
+	d.options.Nodes = LargeCluster
+	length := 4 * max(time.Second, unitOf(p.speed.failover()))
+	d.put(d.lasting(d.aimed(cut.first(), "minority"), cut, length), leadTime)
+	return []Cycle{{Schedule: d.String()}}, length
+}
+
 // heldCluster writes the held faults after that of the opening.
 func (p *promises) heldCluster(turn int) ([]Cycle, time.Duration) {
 	if p.hold > p.remaining/laterHoldFactor {

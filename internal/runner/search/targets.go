@@ -158,6 +158,8 @@ func (c *coverage) roleTarget(role string, t *tactic) (name string, rank int) {
 		return "disk of " + label(role), likely
 	case t.target != fault.OnRole, needsData(f) && !holdsData:
 		return "", 0
+	case f.DisksLost(c.quorum) > 0:
+		return label(role), likely
 	case t.weight == fault.Occasional, f.Spec.ActsOnLinks() && !c.isReplicated(role): // its links have their own targets
 		return label(role), possible
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -59,4 +60,9 @@ func pidInProc(child int) (pid int, err error) {
 	_, value, _ := strings.Cut(string(info), "\nPid:")
 	_, err = fmt.Sscan(value, &pid)
 	return pid, err
+}
+
+// TraceEachOther reports whether one of some processes traces another, as strace does with its command.
+func TraceEachOther(pids []int) bool {
+	return slices.ContainsFunc(pids, func(pid int) bool { return slices.Contains(pids, readStatus(pid).tracer) })
 }
