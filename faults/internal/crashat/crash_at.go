@@ -62,13 +62,14 @@ func Kind() fault.Kind {
 				},
 				{Name: "when", Default: "before", Range: "before or after", Help: "whether the thread is held before or after the call"},
 				{Name: "file", Default: anyFile, Range: "a pattern such as *.wal or snap/*", Help: "the files on which the call counts"},
+				{Name: "wildcard", Default: "any", Range: "any or id", Help: "id: file is a pattern of the profile, whose * stands only for a number or an id"},
 				{Name: "n", Default: "1", Range: "a number from 1 to 1000000", Help: "which entry of the function or which call is held"},
 				{Name: "hold", Default: "300ms", Range: "a duration from 0s to 1m", Help: "how long the other threads run on"},
 				{Name: "end", Default: endKill, Range: "kill, power_cut or resume", Help: "how the hold ends"},
 				{Name: "torn", Default: "false", Range: "true, false or appends", Help: "as for power_cut, with end=power_cut"},
 				{
 					Name: "during", Default: duringLoad, Range: "load, start or catch-up",
-					Help: "start restarts the node, and catches it before it is ready; catch-up catches it after its first message",
+					Help: "start restarts the node, and catches it before it is ready or sends a message; catch-up catches it after that message",
 				},
 				{Name: "away", Default: "0s", Range: "a duration from 0s to 10m", Help: "how long the node is down before that restart"},
 				{Name: "wait", Default: autoWait, Range: "auto, or a duration from 1ms to 10m", Help: "how long to wait for it; auto is 2s, or 6s for a start"},
@@ -128,6 +129,7 @@ type crashAt struct {
 	hold, wait           time.Duration
 	end                  string
 	torn                 string
+	isExactFile          bool
 	isAfter              bool
 	during               string
 	away                 time.Duration
@@ -141,7 +143,7 @@ type crashAt struct {
 func parse(p *fault.Params, state *shared) crashAt {
 	c := crashAt{
 		node: p.Node("node"), function: p.Text("function"), call: p.Choice("call", append(callsOf(anyCall), anyCall, tracer.Send, "")...),
-		file: p.Text("file"), isAfter: p.Choice("when", "before", "after") == "after",
+		file: p.Text("file"), isExactFile: p.Choice("wildcard", "any", "id") == "id", isAfter: p.Choice("when", "before", "after") == "after",
 		n: p.Number("n", 1, maxHits), hold: p.DurationWithin("hold", 0, maxHold), wait: loadWait,
 		end: p.Choice("end", endKill, endPowerCut, endResume), torn: p.Choice("torn", "true", "false", "appends"),
 		during: p.Choice("during", duringLoad, duringStart, duringCatchUp), away: p.DurationWithin("away", 0, maxAway), shared: state,
@@ -151,7 +153,7 @@ func parse(p *fault.Params, state *shared) crashAt {
 	} else if c.restartsNode() {
 		c.wait = startWait
 	}
-	for _, name := range []string{"function", "call", "when", "file", "n", "torn", "during", "away", "wait"} {
+	for _, name := range []string{"function", "call", "when", "file", "wildcard", "n", "torn", "during", "away", "wait"} {
 		p.OmitDefault(name)
 	}
 	_, badPattern := path.Match(c.file, "")
@@ -224,7 +226,7 @@ func (c crashAt) OtherSteps() [][]map[string]string {
 		var occurrences []map[string]string
 		for n := 1; n <= maxOccurrences; n++ {
 			if call != c.call || files != c.file || n != c.n {
-				occurrences = append(occurrences, map[string]string{"call": call, "file": files, "n": strconv.Itoa(n)})
+				occurrences = append(occurrences, map[string]string{"call": call, "file": files, "wildcard": "any", "n": strconv.Itoa(n)})
 			}
 		}
 		steps = append(steps, occurrences)

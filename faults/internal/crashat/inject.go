@@ -25,6 +25,7 @@ type attempt struct {
 	victim fault.Node
 	plan   plan
 	window history.FaultWindow
+	sent   chan struct{} // closed at tracer.Event.Sent
 }
 
 // Inject returns once the hold has ended, or the wait.
@@ -36,7 +37,7 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 	if err != nil {
 		return nil, err
 	}
-	a := &attempt{crashAt: c, target: t, victim: n}
+	a := &attempt{crashAt: c, target: t, victim: n, sent: make(chan struct{})}
 	a.window = history.FaultWindow{Nodes: []int{n.Number}, Facts: map[string]int64{"pid": int64(n.Process.PID())}}
 	run := a.catchRunning
 	if c.restartsNode() {
@@ -122,6 +123,8 @@ func (a *attempt) awaitHit(ctx context.Context, session *tracer.Session, onArmed
 				if pace = time.Tick(min(paceInterval, a.wait/paceSteps)); a.plan.draw != nil {
 					next = time.After(a.plan.draw.watchTime)
 				}
+			case e.Sent:
+				close(a.sent)
 			case e.Hit != nil:
 				a.window.Point, a.window.Drawn = a.plan.record(*e.Hit)
 				a.window.Facts["waited_ms"] = (a.target.Elapsed() - began).Milliseconds()

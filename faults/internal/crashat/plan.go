@@ -43,6 +43,8 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 		c, p.drawn = c.withEarlyChoice(t)
 	}
 	p.task.File, p.task.Skip = c.file, c.n-1
+	p.task.IsExact = c.isExactFile
+	p.task.ReportsSend = c.during == duringStart && c.call != ""
 	p.task.HoldsAfter = c.isAfter
 	p.task.AwaitsSend = c.during == duringCatchUp
 	p.task.StopsOthers = c.call != "" && c.hold == 0 && c.end != endResume

@@ -67,6 +67,9 @@ func (a *attempt) traceStart(ctx context.Context, gate *tracer.Gate) (err error)
 		if err := a.victim.Start(starting); err != nil {
 			endStart(missError(fmt.Sprintf("did not start: %v", err)))
 		}
+		if a.plan.task.ReportsSend { // a node may open its port before it reads its data
+			wait.For(starting, a.sent)
+		}
 		if a.during == duringStart {
 			endStart(missError("was ready before it reached " + a.plan.goal))
 		}

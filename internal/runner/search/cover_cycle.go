@@ -196,6 +196,9 @@ func (c *coverCycle) atStep(t *target, f fault.Fault) fault.Fault {
 	if isRepeated && t.place.tries > 1 && (wait <= 2*time.Second || step.Call == tracer.Write || step.Call == tracer.Send) {
 		n += c.IntN(min(step.Count, maxOccurrence))
 	}
+	if strings.Contains(step.File, "*") {
+		f = d.with(f, params{"wildcard": "id"})
+	}
 	return d.with(f, params{"call": step.Call, "file": step.File, "n": n, "wait": wait})
 }
 

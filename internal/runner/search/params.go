@@ -84,3 +84,9 @@ func valueOf(text, name string) string {
 	}
 	return ""
 }
+
+// withoutCall removes the call from the text of a tactic, because the name of a step has the real one.
+func withoutCall(text string) string {
+	call := "call=" + valueOf(text, "call")
+	return strings.NewReplacer("("+call+")", "", "("+call+",", "(").Replace(text)
+}

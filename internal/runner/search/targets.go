@@ -117,7 +117,7 @@ func (c *coverage) addPlace(name string, p *place, types ...fault.TargetType) {
 	for _, wanted := range types {
 		for _, t := range c.tactics {
 			if t.target == wanted {
-				c.targets.add(name+": "+t.name, p, t)
+				c.targets.add(name+": "+withoutCall(t.name), p, t)
 			}
 		}
 	}

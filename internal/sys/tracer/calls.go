@@ -145,6 +145,15 @@ func (f fileArgument) isNetworkSocket(thread int) bool {
 	return err == nil && (strings.Contains(name, "TCP") || strings.Contains(name, "UDP"))
 }
 
+// syncsWrites reports whether the descriptor was opened with O_SYNC or O_DSYNC.
+func (f fileArgument) syncsWrites(thread int) bool {
+	info, _ := os.ReadFile(procPath(thread, "fdinfo/"+strconv.Itoa(int(f.descriptor)))) // it may be closed
+	_, rest, _ := strings.Cut(string(info), "flags:\t")
+	octal, _, _ := strings.Cut(rest, "\n")
+	flags, err := strconv.ParseUint(octal, 8, 32)
+	return err == nil && flags&unix.O_DSYNC != 0
+}
+
 func readString(thread int, address uint64) string {
 	memory, err := os.Open(procPath(thread, "mem"))
 	if err != nil {

@@ -15,7 +15,7 @@ const (
 var (
 	// temporaryName matches the random letters that mkstemp and its relatives put after "tmp".
 	temporaryName = regexp.MustCompile(`(tmp[.-]?)\w{6,}`)
-	token         = regexp.MustCompile(`[A-Za-z0-9]+|[^._-]`)
+	token         = regexp.MustCompile(`[A-Za-z0-9]+|[^._\pL-]`)
 	hexadecimal   = regexp.MustCompile(`^[0-9a-fA-F]+$`)
 	numberedWord  = regexp.MustCompile(`^([A-Za-z][a-z]*|[A-Z]+|[a-z]{3,}(?:[A-Z][a-z]{2,})+)([0-9]*)$`)
 	wildcards     = regexp.MustCompile(`\*([._-]*\*)+`)
@@ -33,7 +33,7 @@ func Pattern(file string) string {
 		element = token.ReplaceAllStringFunc(temporaryName.ReplaceAllString(element, "$1*"), tokenPattern)
 		element = wildcards.ReplaceAllString(element, "*")
 		if len(element) > maxElementLength {
-			element = strings.TrimSuffix(element[:maxElementLength], "*") + "*"
+			element = strings.TrimSuffix(strings.ToValidUTF8(element[:maxElementLength], ""), "*") + "*"
 		}
 		elements[i] = element
 	}

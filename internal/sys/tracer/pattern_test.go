@@ -15,7 +15,8 @@ func TestPatternFitsTheFilesOfOtherRuns(t *testing.T) {
 		"db/tmp*":           {"db/tmpk_x9qz2a", "db/tmpabcxyzqq"},
 		"currentEpoch.tmp":  {"currentEpoch.tmp"},
 		"MANIFEST-*":        {"MANIFEST-000005"},
-		"x*y":               {"x\x1b[\"y", "x ü\ny"},
+		"x*y":               {"x\x1b[\"y", "x \xff\ny"},
+		"状态.*":              {"状态.1"},
 		".":                 {"."},
 	} {
 		for _, file := range files {

@@ -60,6 +60,8 @@ type Task struct {
 	Skip       int        // how many hits pass before a thread is held
 	Points
 
+	IsExact      bool // File must be the Pattern of the name
+	ReportsSend  bool // see Event.Sent
 	HoldsAfter   bool // a call is a hit once it has succeeded, and not before it begins
 	AwaitsSend   bool // calls count only once the processes have sent something over the network
 	StopsOthers  bool // after a hit, the other threads stop at their next system call
@@ -104,6 +106,7 @@ type Points struct {
 // Event is a report of the tracer. It has one field.
 type Event struct {
 	Armed   bool        `json:",omitempty"` // the points of the task are in place
+	Sent    bool        `json:",omitempty"` // the processes have sent something over the network, for the first time
 	Ran     uint64      `json:",omitempty"` // a watched function
 	Hit     *Hit        `json:",omitempty"` // a thread is held until Close
 	Refusal string      `json:",omitempty"` // why the processes cannot be traced
@@ -146,7 +149,7 @@ func Start(ctx context.Context, task Task) (*Session, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the tracer: %w", err)
 	}
-	const otherEvents = 3
+	const otherEvents = 4
 	events, ended := make(chan Event, len(task.Watch)+otherEvents), make(chan error, 1) // room for all, so that the tracer never waits
 	go func() {
 		decodeAll(json.NewDecoder(stdout), events)

@@ -18,8 +18,9 @@ const (
 
 // fileCall is a call that a thread has entered.
 type fileCall struct {
-	name  string
-	paths []string // in the node's directory
+	name     string
+	paths    []string // in the node's directory
+	isSynced bool     // it is a write that syncs itself
 }
 
 // stepFinder turns the system calls of a node into its steps on files.
@@ -68,18 +69,21 @@ func (s *stepFinder) handle(th *thread) *Hit {
 
 func (s *stepFinder) decode(thread int, info syscallInfo) fileCall {
 	name, arguments := decodeCall(info.number, info.args)
-	needsAll := s.task.ReportsSteps || s.task.AwaitsSend && !s.hasSent || slices.Contains(s.calls, Send)
+	needsAll := s.task.ReportsSteps || (s.task.AwaitsSend || s.task.ReportsSend) && !s.hasSent || slices.Contains(s.calls, Send)
 	if !needsAll && name != Sync && !slices.Contains(s.calls, name) { // a sync tells data from a text log
 		return fileCall{}
 	}
 	if needsAll && name == Write && arguments[0].isNetworkSocket(thread) {
-		return fileCall{Send, slices.Sorted(maps.Keys(s.unsynced))}
+		return fileCall{name: Send, paths: slices.Sorted(maps.Keys(s.unsynced))}
 	}
 	call := fileCall{name: name}
 	for _, argument := range arguments {
 		if path, ok := s.files.find(thread, argument); ok {
 			call.paths = append(call.paths, path)
 		}
+	}
+	if needsAll && name == Write && len(call.paths) > 0 && s.unsynced[call.paths[0]] == "" {
+		call.isSynced = arguments[0].syncsWrites(thread)
 	}
 	return call
 }
@@ -91,7 +95,8 @@ func (s *stepFinder) match(call fileCall) *Hit {
 	for _, path := range call.paths {
 		name, _ := nodepath.Below(s.files.Dir, path)
 		isLogLine := s.task.File == "*" && (call.name == Write || call.name == Send) && s.logs.Contains(s.files.Dir, path)
-		if matches(s.task.File, name) && !isLogLine {
+		isOtherName := func() bool { return s.task.IsExact && Pattern(nodepath.InMount(name)) != s.task.File }
+		if matches(s.task.File, name) && !isLogLine && !isOtherName() {
 			return &Hit{Call: call.name, File: nodepath.InMount(name)}
 		}
 	}
@@ -114,7 +119,9 @@ func (s *stepFinder) record(call fileCall) {
 	s.count(call.name, path)
 	switch call.name {
 	case Write:
-		s.markUnsynced(path, Write)
+		if !call.isSynced {
+			s.markUnsynced(path, Write)
+		}
 	case Unlink:
 		delete(s.unsynced, path)
 	case Rename:

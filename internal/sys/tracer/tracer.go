@@ -199,7 +199,7 @@ func (t *tracer) handle(s stop) {
 		child, _ := unix.PtraceGetEventMsg(th.id)
 		t.adopt(int(child))
 	case sig == syscallTrap:
-		hit = t.steps.handle(th)
+		hit = t.systemCall(th)
 	case sig == unix.SIGTRAP:
 		hit, deliver = t.trap(th)
 	default:
@@ -216,6 +216,15 @@ func (t *tracer) handle(s stop) {
 		}
 	}
 	t.resume(th, deliver)
+}
+
+func (t *tracer) systemCall(th *thread) *Hit {
+	hadSent := t.steps.hasSent
+	hit := t.steps.handle(th)
+	if t.task.ReportsSend && t.steps.hasSent && !hadSent {
+		t.emit(Event{Sent: true})
+	}
+	return hit
 }
 
 func (t *tracer) resume(th *thread, sig unix.Signal) {

@@ -261,3 +261,15 @@ func TestStepsAreReported(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestExactPatternSkipsOtherNames(t *testing.T) {
+	for pattern, wantsHit := range map[string]bool{"state*": true, "*": false} {
+		p := start(t)
+		s := p.trace(tracer.Task{File: pattern, IsExact: true, ReportsSend: true, Points: tracer.Points{Calls: []string{tracer.Open}}})
+		fmt.Fprint(p.in, "r")
+		if e := <-s.Events; (e.Hit != nil) != wantsHit || e.Sent == wantsHit {
+			t.Errorf("%s: got %+v", pattern, e)
+		}
+		must(t, s.Close())
+	}
+}
