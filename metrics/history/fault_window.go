@@ -46,6 +46,9 @@ type FaultWindow struct {
 // DisksCut is the fact of a FaultWindow that counts the nodes that lost everything they had not synced.
 const DisksCut = "disks_cut"
 
+// TracedMS is the fact that says for how long a node was traced before its hold, or after its restart.
+const TracedMS = "traced_ms"
+
 // DiskState describes the contents of a killed node's disk.
 type DiskState string
 

@@ -109,6 +109,9 @@ func (a *attempt) awaitHit(ctx context.Context, session *tracer.Session, onArmed
 	var next, pace <-chan time.Time
 	limit, miss := time.After(armTimeout), missError("could not be traced in time")
 	began, released := a.target.Elapsed(), 0
+	if len(a.plan.task.Calls) > 0 {
+		defer func() { a.window.Facts[history.TracedMS] = (a.target.Elapsed() - began).Milliseconds() }()
+	}
 	for {
 		select {
 		case e, isOpen := <-session.Events:

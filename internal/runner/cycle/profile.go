@@ -100,29 +100,21 @@ func throughput(h *history.History) int {
 }
 
 // mayHaveCaused reports whether tracing may explain the failure of a cycle. It slows down each system call, so only a cycle without it
-// can blame the service for being late.
+// can blame the service for missing a limit of time.
 func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
+	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return strings.Contains(r.Error, "not ready within") })
 	isOther := func(s metrics.Symptom) bool {
-		return s.Checker != metrics.RecoveryTimeCheck && s.Checker != "crash_recovery"
+		isLate := s.Checker == metrics.RecoveryTimeCheck || s.Checker == "crash_recovery" && startedLate
+		isDriver := slices.ContainsFunc(p.rec.history.Drivers, func(d history.Driver) bool { return d.Name == s.Checker }) // it has its own limits
+		return !isLate && !isDriver
 	}
-	if !p.isActive() || r.Verdict != metrics.Fail || slices.ContainsFunc(r.Failures(), isOther) {
-		return false
-	}
-	slow := p.plan.settings.recoveryLimit() / 2
-	for _, check := range p.rec.history.Liveness {
-		if slices.ContainsFunc(check.Waits, func(w history.LivenessWait) bool { return w.Served && w.Until-w.From > slow }) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool {
-		return r.Ready-r.Started > slow || strings.Contains(r.Error, "not ready within")
-	})
+	return p.isActive() && r.Verdict == metrics.Fail && !slices.ContainsFunc(r.Failures(), isOther)
 }
 
 // withoutRestarts returns the profile without the steps that only a traced start can reach.
 func (p *profileRecorder) withoutRestarts() *profile.Profile {
 	seen := *p.rec.profile
 	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return s.Phase == profile.Start || s.Phase == profile.CatchUp })
-	seen.Gaps = append(seen.Gaps, "no profile of starts: a traced node recovered too slowly, so its cycle ran again without tracing")
+	seen.Gaps = append(seen.Gaps, "no complete profile: a traced cycle missed a time limit, so it ran again without tracing")
 	return &seen
 }

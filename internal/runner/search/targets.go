@@ -184,7 +184,8 @@ func (c *coverage) addStep(step profile.Step, fill time.Duration) {
 	underLoad := step.Place
 	underLoad.Phase = profile.Load
 	isUnderLoad := c.targets.steps[underLoad] != nil
-	if step.Phase == profile.Failover && (isUnderLoad || len(c.cluster.members(step.Role)) < 2) {
+	// During a fill, the load is the likelier cause.
+	if step.Phase == profile.Failover && (isUnderLoad || fill > 0 || len(c.cluster.members(step.Role)) < 2) {
 		step.Phase = profile.Load
 	}
 	if c.targets.steps[step.Place] != nil || len(c.targets.steps) == profile.MaxSteps || !slices.Contains(c.cluster.ownRoles(), step.Role) {

@@ -40,6 +40,18 @@ func (m *Model) add(c condition, s state, nodes ...int) {
 	}
 }
 
+// tracedInterval returns the time in which a fault slowed down each system call of its node, while it waited for one of them.
+func tracedInterval(w *history.FaultWindow) Interval {
+	length := time.Duration(w.Facts[history.TracedMS]) * time.Millisecond
+	switch {
+	case w.Held:
+		return Interval{max(0, w.InjectStarted-length), w.InjectStarted}
+	case w.Restarted && w.IsHealed():
+		return Interval{max(w.InjectStarted, w.Healed-length), w.Healed}
+	}
+	return Interval{}
+}
+
 // addWindow adds the conditions that end with the heal.
 func (m *Model) addWindow(w *history.FaultWindow) {
 	c := condition{fault: w, possible: Interval{w.InjectStarted, orUnbounded(w.Healed)}}
@@ -52,6 +64,9 @@ func (m *Model) addWindow(w *history.FaultWindow) {
 		m.add(c, impaired, anyNode)
 	default:
 		m.add(c, impaired, w.Nodes...)
+	}
+	if traced := tracedInterval(w); traced.Length() > 0 {
+		m.add(condition{fault: w, possible: traced}, impaired, w.Nodes...)
 	}
 	m.add(c, stopped, w.Stopped...)
 	if w.Held { // the other threads may have waited for the held one, but nothing proves it

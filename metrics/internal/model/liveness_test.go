@@ -25,18 +25,22 @@ func TestDuties(t *testing.T) {
 	type windows = []history.FaultWindow
 	separated := slowed(2, 10, 20)
 	separated.Groups = [][]int{{0, 1}, {2}}
+	traced := slowed(2, 3*time.Millisecond, 4*time.Millisecond)
+	traced.Held = true
+	traced.Facts = map[string]int64{history.TracedMS: 2}
 	unplaced := paused(2, 10, 20)
 	unplaced.Touched = nil
 	for name, test := range map[string]struct {
 		h    history.History
 		want string // the start of each duty, and its nodes
 	}{
-		"a control":        {history.History{}, "0[0 1 2]"},
-		"a pause":          {history.History{FaultWindows: windows{paused(2, 10, 20)}}, "0[0 1 2] 10[0 1] 20[0 1 2]"},
-		"a partition":      {history.History{FaultWindows: windows{separated}}, "0[0 1 2] 10[0 1] 20[0 1 2]"},
-		"an unknown reach": {history.History{FaultWindows: windows{unplaced}}, "0[0 1 2] 10[] 20[0 1 2]"},
-		"two pauses":       {history.History{FaultWindows: windows{paused(2, 10, 30), paused(1, 20, 40)}}, "0[0 1 2] 10[0 1] 20[] 30[0 2] 40[0 1 2]"},
-		"no leader named":  {history.History{FaultWindows: windows{slowed(2, 10, 20)}}, "0[0 1 2] 10[] 20[0 1 2]"},
+		"a control":         {history.History{}, "0[0 1 2]"},
+		"a pause":           {history.History{FaultWindows: windows{paused(2, 10, 20)}}, "0[0 1 2] 10[0 1] 20[0 1 2]"},
+		"a partition":       {history.History{FaultWindows: windows{separated}}, "0[0 1 2] 10[0 1] 20[0 1 2]"},
+		"an unknown reach":  {history.History{FaultWindows: windows{unplaced}}, "0[0 1 2] 10[] 20[0 1 2]"},
+		"two pauses":        {history.History{FaultWindows: windows{paused(2, 10, 30), paused(1, 20, 40)}}, "0[0 1 2] 10[0 1] 20[] 30[0 2] 40[0 1 2]"},
+		"a wait for a call": {history.History{FaultWindows: windows{traced}}, "0[0 1 2] 1000000[] 4000000[0 1 2]"},
+		"no leader named":   {history.History{FaultWindows: windows{slowed(2, 10, 20)}}, "0[0 1 2] 10[] 20[0 1 2]"},
 		"a slow follower": {
 			history.History{FaultWindows: windows{slowed(2, 10, 20)}, Leaders: []history.LeaderReport{{At: 5}}},
 			"0[0 1 2] 10[0 1] 20[0 1 2]",
