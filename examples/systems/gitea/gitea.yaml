@@ -36,12 +36,12 @@ login:
 headers: {Authorization: "token {{.Values.token}}"}
 
 operations:
-  issue: {request: "POST /api/v1/repos/{{.Values.repo}}/issues", body: '{"title": "{{.Key}}"}', timeout: 10s}
+  issue: {request: "POST /api/v1/repos/{{.Values.repo}}/issues", body: '{"title": "{{.Key}}"}', timeout: 1m}
   branch:
     request: POST /api/v1/repos/{{.Values.repo}}/branches
     body: '{"new_branch_name": "{{.Key}}"}'
     save: {commit: .commit.id}
-    timeout: 10s
+    timeout: 1m # each branch starts several programs
 
 invariants:
   issues_are_kept:
@@ -52,4 +52,4 @@ invariants:
     request: GET /api/v1/repos/{{.Values.repo}}/branches/{{.Key}}
     result: .commit.id == $operation.values.commit
 
-defaults: {nodes: 1, writes: 30, concurrency: 3, max_recovery: 20s}
+defaults: {nodes: 1, writes: 30, concurrency: 3, max_recovery: 1m}
