@@ -67,7 +67,8 @@ func (s suite) checkString(t *testing.T) {
 	}
 	for _, p := range s.fault.Spec().Params {
 		// Stored campaigns and their seeds have the text without these.
-		if s.fault.Spec().Name == "partition" && p.Name == "peers" || p.Name == "port" || p.Name == "until" || p.Name == "torn" || p.Name == "down" {
+		hasLatePeers := s.fault.Spec().Name == "partition" || s.fault.Spec().ConflictKey == "messages"
+		if hasLatePeers && p.Name == "peers" || p.Name == "port" || p.Name == "until" || p.Name == "torn" || p.Name == "down" {
 			if strings.Contains(text, p.Name+"="+p.Default) {
 				t.Errorf("%q has the default of %s", text, p.Name)
 			}

@@ -40,7 +40,7 @@ func newLauncher(d *Definition, t *topology) *launcher {
 func (l *launcher) words(command string, v expand.Variables) ([]string, error) {
 	all, err := expand.Words(command, v)
 	for i, word := range all {
-		if isSaved(v, word) { // a response must not name a file
+		if v.IsFromResponse(word) { // a response must not name a file
 			continue
 		}
 		path := filepath.Join(l.folder, word)
@@ -52,15 +52,6 @@ func (l *launcher) words(command string, v expand.Variables) ([]string, error) {
 		}
 	}
 	return all, err
-}
-
-func isSaved(v expand.Variables, word string) bool {
-	for name := range v.Saved {
-		if v.Values[name] == word {
-			return true
-		}
-	}
-	return word == v.Next
 }
 
 // wordsOn returns the words of a command that runs on the host of a node. Another host lacks the files beside the description.

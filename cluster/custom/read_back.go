@@ -24,7 +24,7 @@ const maxMissingKeys = 20
 
 // readBack evaluates an invariant with each. It sends one request for each acknowledged operation that no other one has undone.
 func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest) history.Evaluation {
-	entries, mayLack := a.expected(i)
+	entries, mayLack, doubt := a.expected(i)
 	results := make([]*history.Evaluation, len(entries))
 	var isUndecided atomic.Bool // a node that does not respond would cost a timeout for every operation
 	var group errgroup.Group
@@ -43,7 +43,11 @@ func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariant
 		})
 	}
 	_ = group.Wait() // the results have the errors
-	return sumUp(entries, results, mayLack)
+	sum := sumUp(entries, results, mayLack)
+	if sum.Holds && doubt != "" {
+		return history.Evaluation{Problem: doubt}
+	}
+	return sum
 }
 
 // sumUp joins the evaluations of single operations. Those that were not sent are nil.
@@ -106,18 +110,24 @@ func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invari
 }
 
 // expected returns the operations that must be readable. mayLack counts the undoing operations that have lost the response which
-// names their target.
-func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack int) {
+// names their target. The doubt says why an operation that is left out may have been lost instead.
+func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack int, doubt string) {
 	entries = a.ledger.find(i.each, request.AckedList)
 	for _, name := range i.undoneBy {
 		undoing := a.requests.operations[name]
 		names := sharedNames(a.requests.operations[i.each], undoing)
 		undoneAt := map[string]int{}
+		unmatched := map[string]int{} // undoing attempts, by target
+		isChosenByService := !slices.ContainsFunc(names, func(name string) bool {
+			_, isDrawn := a.requests.operations[i.each].values[name]
+			return isDrawn
+		})
 		for _, e := range a.ledger.find(name, request.AckedList, request.UnknownList) {
 			if !e.mayHaveChanged(undoing) {
 				continue
 			}
 			target, isKnown := identify(e.progress.addTo(expand.Variables{}).Values, names)
+			unmatched[target] += 1 + len(e.progress.seen.Attempts)
 			switch {
 			case !isKnown:
 				mayLack++
@@ -133,10 +143,18 @@ func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack in
 				values[keyValue] = e.progress.seen.Key
 			}
 			target, _ := identify(values, names) // an acknowledged operation has all its values
-			return undoneAt[target] > e.beganAt  // a later operation may get the id of an undone one
+			if undoneAt[target] <= e.beganAt {   // a later operation may get the id of an undone one
+				return false
+			}
+			unmatched[target]--
+			if unmatched[target]+mayLack < 0 && isChosenByService {
+				doubt = fmt.Sprintf("more operations %s have the same %s than %s has undone, so one may be lost: let %[3]s save key, or a unique id",
+					i.each, strings.Join(names, " and "), name)
+			}
+			return true
 		})
 	}
-	return entries, mayLack
+	return entries, mayLack, doubt
 }
 
 // mayHaveChanged reports whether an operation has got as far as a step that is no read.

@@ -53,6 +53,22 @@ invariants:
 	}
 }
 
+func TestOneCancellationExcusesOneSavedID(t *testing.T) {
+	t.Parallel()
+	app := openApp(t, `
+operations:
+  order: {request: "POST /?{{.Key}}", save: {id: .}}
+  cancel: {request: DELETE /, save: {id: .}}
+invariants:
+  kept: {each: order, undone_by: cancel, request: "GET /?{{.Values.id}}"}`, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, 1) })
+	app.perform(0, "order", "lost")
+	app.perform(0, "order", "cancelled")
+	app.perform(0, "cancel", "c")
+	if e := app.evaluate("kept"); e.Holds || !strings.Contains(e.Problem, "the same id") {
+		t.Errorf("got %+v", e)
+	}
+}
+
 func TestInvariantsFollowPages(t *testing.T) {
 	t.Parallel()
 	app := openApp(t, `

@@ -51,7 +51,9 @@ func (s sender) doLoggedIn(ctx context.Context, r *request.Request, c request.Ca
 			credentials = s.client.At(home.Node)
 		}
 		got := s.send(ctx, r, c, credentials)
-		mustRenew = isAtService && demandsLogin(got, steps)
+		// Some services refuse an expired session with 403, which an invariant must not take for missing data.
+		mayHaveExpired := r.Place() == request.Invariant && got.Code == http.StatusForbidden
+		mustRenew = isAtService && (mayHaveExpired || demandsLogin(got, steps))
 		if !mustRenew || isNew || renewals == maxRenewals {
 			return got
 		}
@@ -152,6 +154,6 @@ func demandsLogin(got request.Response, steps []*request.Request) bool {
 	}
 	return slices.ContainsFunc(steps, func(r *request.Request) bool {
 		line, _, _ := strings.Cut(r.Spec().Request, "?")
-		return line == "POST "+target.Path
+		return strings.TrimSuffix(line, "/") == "POST "+strings.TrimSuffix(target.Path, "/")
 	})
 }

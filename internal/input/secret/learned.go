@@ -61,6 +61,7 @@ func (r *Redactor) Learn(value string) {
 	}
 	s.values[value] = true
 	value = value[:min(len(value), MaxSize)]
+	s.current.add(value[:min(len(value), longPart)], shortPart) // a message that is cut may end with its start
 	forms := slices.Concat([]string{value}, escaped(value), inBase64(value))
 	for _, form := range slices.Compact(slices.Sorted(slices.Values(forms))) {
 		for ; len(form) > longPart; form = form[min(shortPart, len(form)-longPart):] { // overlapping parts cover it with few entries

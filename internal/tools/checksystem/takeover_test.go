@@ -54,7 +54,9 @@ func TestFailoverAndClientRestartAreTried(t *testing.T) {
 			task.Guarantees.ManualFailover = test.isManual
 			var got Step
 			err := task.run(t.Context(), runner.Registry{Systems: []system.Kind{kind}, Labs: []lab.Kind{s.Lab.Kind()}}, func(result any) error {
-				got = result.(Step)
+				if step := result.(Step); step.Name != "profile" {
+					got = step
+				}
 				return nil
 			})
 			if err != nil || got.Name != test.last.Name || got.OK != test.last.OK || !strings.Contains(got.Details, test.last.Details) {

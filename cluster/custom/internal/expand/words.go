@@ -36,7 +36,11 @@ func Words(command string, v Variables) ([]string, error) {
 		return nil, ErrBlank
 	}
 	for i := range split {
-		split[i] = reveal(split[i])
+		if isScript(split[:i]) {
+			split[i] = revealInScript(split[i], v)
+		} else {
+			split[i] = reveal(split[i])
+		}
 	}
 	return split, nil
 }
