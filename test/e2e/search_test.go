@@ -32,6 +32,18 @@ func TestFailedCrashPointHasAReproducer(t *testing.T) {
 	p.ask(1, "replay", file.Path)
 }
 
+func TestUnreadableCrashPointIsAnOutage(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	p := newProject(t, "unreadable")
+	p.save("store.yaml", strings.Replace(snapshotsDescription, "ready_timeout: 60s", "ready_timeout: 8s, setup: PUT /installed", 1))
+	s := p.ask(1, "run", "--system", "store.yaml", "--fault", "power_cut with(crash_points=1s)", "--cycles", "1", "--max-recovery", "2s")
+	if got := string(s.Failures[0].Signature); !strings.HasPrefix(got, "outage") {
+		t.Errorf("got the signature %q", got)
+	}
+	p.run(t, currentUser(), "check", p.campaign(t)).wantStatus(t, 1)
+}
+
 func TestPassedCrashPointsCanBeVerified(t *testing.T) {
 	t.Parallel()
 	needRoot(t)

@@ -36,6 +36,7 @@ type CrashTest struct {
 	origin    time.Duration                   // of the history, on the clock of the drive
 	lengths   simdisk.Lengths                 // of the files before the flush lengthsAt; nil if none are known
 	lengthsAt int
+	reading   history.LivenessWait // of the last restarted node
 }
 
 // flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
@@ -243,6 +244,9 @@ func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Cr
 	}
 	crash := t.judge(unreadable)
 	crash.Loss = loss
+	if unreadable != "" {
+		crash.addOutage(t.reading, c.plan.settings.recoveryLimit())
+	}
 	if crash.Verdict == metrics.Pass {
 		return crash, nil
 	}
@@ -292,10 +296,13 @@ func (t *CrashTest) until(at time.Duration) history.History {
 // read reads the restarted node as soon as it answers. It returns why it does not, or "".
 func (t *CrashTest) read(ctx context.Context) (problem string) {
 	c := t.cycle
-	limited, cancel := c.plan.settings.RestartContext(ctx)
+	limit := c.plan.settings.RestartLimit()
+	limited, cancel := context.WithTimeout(ctx, limit+limit/10) // an outage must outlast the allowance of the checkers
 	defer cancel()
 	var readings []history.Observation
+	t.reading = history.LivenessWait{Operation: "read_all", From: c.rec.elapsed()}
 	poll(limited, func(int) bool {
+		t.reading.Attempts = append(t.reading.Attempts, c.rec.elapsed())
 		readings = c.observer.read(ctx, history.AtFinal, []int{0})
 		problem = ""
 		for _, o := range readings {
@@ -303,6 +310,8 @@ func (t *CrashTest) read(ctx context.Context) (problem string) {
 		}
 		return problem == "" || !c.nodes.isRunning(0)
 	})
+	t.reading.Until = c.rec.elapsed()
+	t.reading.Error = problem
 	c.rec.addObservations(readings...)
 	return problem
 }

@@ -37,7 +37,13 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 	return result
 }
 
-func (c Crash) result(p *plan, info history.CycleInfo) (Result, error) {
+// addOutage records in the history that the node could not be read, so that the checkers of a cycle find it too.
+func (c *Crash) addOutage(w history.LivenessWait, limit time.Duration) {
+	c.history.Liveness = []history.LivenessCheck{{Began: w.From, Ended: w.Until, Waits: []history.LivenessWait{w}}}
+	c.history.Expectations.MaxRecovery = limit
+}
+
+func (c *Crash) result(p *plan, info history.CycleInfo) (Result, error) {
 	window := &c.history.FaultWindows[0]
 	window.ID = WindowID(p.number, 0)
 	window.Fault = p.schedule.Faults()[0].String()

@@ -285,6 +285,8 @@ func (c *cycle) checkRestarted(ctx context.Context) error {
 	if !c.restarter.hasRestarted {
 		return nil
 	}
+	stop := c.profile.limitCatchUp()
+	defer stop()
 	return c.checkLiveness(ctx)
 }
 

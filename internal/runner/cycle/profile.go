@@ -54,6 +54,15 @@ func (p *profileRecorder) watchSteps(ctx context.Context) {
 	p.profiler.WatchSteps(ctx, node)
 }
 
+// limitCatchUp ends the tracing soon after a restart, unless stop is called first. The checks that follow would take many times as long.
+func (p *profileRecorder) limitCatchUp() (stop func() bool) {
+	const catchUpTime = 1500 * time.Millisecond
+	if !p.isActive() {
+		return func() bool { return false }
+	}
+	return time.AfterFunc(catchUpTime, p.profiler.Detach).Stop
+}
+
 // finish runs on every way out, and before all nodes must agree, which tracing would slow down.
 func (p *profileRecorder) finish() {
 	if !p.plan.isProfiled || p.rec.profile != nil {

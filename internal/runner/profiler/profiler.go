@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/wait"
 )
 
 // Profiler observes one cluster, for one or more periods.
@@ -27,7 +28,7 @@ func New(nodes []lab.Node) *Profiler {
 	p := &Profiler{nodes: nodes}
 	for _, n := range nodes {
 		n.WrapCommand(func(cmd *exec.Cmd) error {
-			if w := p.active.Load(); w != nil {
+			if w := p.active.Load(); w != nil && !wait.IsClosed(w.ended) {
 				return w.traceStart(n, cmd)
 			}
 			return nil
@@ -56,6 +57,13 @@ func (p *Profiler) WatchSteps(ctx context.Context, first int) {
 		return
 	}
 	p.active.Store(startStepWatch(ctx, slices.Concat(p.nodes[first:], p.nodes[:first])))
+}
+
+// Detach lets the nodes go on untraced until Stop. No node may be starting meanwhile.
+func (p *Profiler) Detach() {
+	if w := p.active.Load(); w != nil {
+		w.cancel()
+	}
 }
 
 // Stop ends a period, and returns its steps, links and gaps.

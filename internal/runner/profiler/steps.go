@@ -22,6 +22,7 @@ const armTimeout = 5 * time.Second
 // stepWatch has the tracers of one period.
 type stepWatch struct {
 	cancel func()
+	ended  <-chan struct{} // closed by cancel
 	spawn  func(task func(context.Context))
 	runs   sync.WaitGroup
 
@@ -35,7 +36,7 @@ type stepWatch struct {
 
 func startStepWatch(ctx context.Context, nodes []lab.Node) *stepWatch {
 	ctx, cancel := context.WithCancel(ctx)
-	w := &stepWatch{cancel: cancel, steps: map[profile.Place]profile.Step{}}
+	w := &stepWatch{cancel: cancel, ended: ctx.Done(), steps: map[profile.Place]profile.Step{}}
 	w.spawn = func(task func(context.Context)) { w.runs.Go(func() { task(ctx) }) }
 	var armed sync.WaitGroup
 	for _, n := range nodes {

@@ -67,7 +67,7 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 			d := c.plainDraft()
 			away := absenceOf(length)
 			d.put(d.with(d.aimed(restart.first(), strconv.Itoa(members[len(members)-1])), params{"down": away}), firstFaultAt)
-			cycles = append(cycles, loaded(d, away*3/2+c.speed.recovery()))
+			cycles = append(cycles, loaded(d, away*3/2+c.speed.recovery()), c.catchUpFromDisks(restart, members, 2*away))
 		}
 	}
 	cost := c.costOf(cycles)
@@ -75,6 +75,23 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 		cost /= 3
 	}
 	return cycles, cost
+}
+
+// catchUpFromDisks keeps the last of some replicas away under full load. Its peers restart before it returns, and so must send what it
+// has missed from their disks.
+func (c *coverage) catchUpFromDisks(restart *kind, members []int, away time.Duration) Cycle {
+	const newRows = "inserts"
+	last := len(members) - 1
+	d := c.plainDraft()
+	d.put(d.lasting(d.aimed(restart.first(), nodeSet(members[last:])), restart, away), firstFaultAt)
+	d.put(d.lasting(d.aimed(restart.first(), nodeSet(members[:last])), restart, briefDown), away-firstFaultAt)
+	if slices.Contains(c.settings.Workloads, newRows) {
+		d.options.Workload = newRows
+	}
+	if c.settings.Heavy {
+		d.intensify(fillPerSecond, busyClients)
+	}
+	return Cycle{Schedule: d.String()}
 }
 
 func (c *coverage) hasSeenRareWork() bool {

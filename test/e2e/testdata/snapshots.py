@@ -5,6 +5,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 BUG = "forgets"
 port, path = int(sys.argv[1]), sys.argv[2] + "/state.json"
 rows = {}
+is_unreadable = BUG == "unreadable" and os.path.exists(path)
 if os.path.exists(path) and BUG != "forgets":
     if BUG == "refuses":
         sys.exit("fatal: the state is locked")
@@ -34,7 +35,7 @@ class Handler(BaseHTTPRequestHandler):
         self.respond(json.dumps(rows))
 
     def respond(self, text):
-        self.send_response(200)
+        self.send_response(500 if is_unreadable else 200)
         self.send_header("Content-Length", len(text))
         self.end_headers()
         self.wfile.write(text.encode())
