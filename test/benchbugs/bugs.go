@@ -47,7 +47,9 @@ func bugs() []bug {
 		}},
 		{"nats#7567", target{"nats", "2.12.1", false}, "", false, func(c cycle) bool { return c.fails("divergence") && c.has(cutsPower) }},
 		{"zookeeper#2332", target{system: "examples/systems/zookeeper/zookeeper.yaml"}, "", false, func(c cycle) bool {
-			return c.failsWith("crash_log|crash_recovery", "EOFException|Unable to load database")
+			// A reason has only the ends of the log, which may lack the exception.
+			leavesEmptyLog := func(w history.FaultWindow) bool { return strings.HasPrefix(w.Point, "end of open of version-2/log.") }
+			return c.failsWith("crash_log|crash_recovery", "EOFException|Unable to load database") || c.fails("crash_recovery") && c.has(leavesEmptyLog)
 		}},
 	}
 }

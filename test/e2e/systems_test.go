@@ -28,7 +28,7 @@ func TestBuiltinSystems(t *testing.T) {
 			}
 			r := chaosctl(t, currentUser(), "check-system", s.Name)
 			r.wantStatus(t, 0)
-			steps := 9
+			steps := 10
 			if s.Name == "nats" { // it also has queues
 				steps++
 			}
