@@ -116,7 +116,7 @@ func (a applicationAdapter) beginOperation(n cluster.NodeConfig, c application.C
 	templates := a.requests.operations[c.Name].values
 	p := &progress{seen: sighting{Name: c.Name, Key: c.Key}, value: fmt.Sprintf("%016x", c.Seed), drawn: map[string]string{}, owner: client}
 	for i, name := range slices.Sorted(maps.Keys(templates)) {
-		v := request.WithClient(p.addTo(a.variables(n)), client.Number())
+		v := p.addTo(a.variables(n)).WithClient(client.Number())
 		v.Seed = seedOf(c, maxNamed+i)
 		value, err := templates[name].Expand(v)
 		if err != nil {
@@ -149,7 +149,7 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 		v.Seed = seedOf(c, p.step)
 		got := from.do(ctx, step, request.Call{Variables: v, Timeout: a.timeout, Sent: sent})
 		if len(p.seen.Steps) == p.step { // the login has failed
-			announce(request.WithClient(v, from.client.Number()))
+			announce(v.WithClient(from.client.Number()))
 		}
 		p.save(got.Saved)
 		p.seen.addResponse(got.Text)

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"chaosctl/cluster/custom/internal/expand"
-	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/cluster/attach"
 )
 
@@ -124,12 +123,12 @@ func commandsOf(s *service, v expand.Variables) (texts []string) {
 	for _, r := range all {
 		spec := r.Spec()
 		key := r.Path()
-		target := request.WithClient(v, 0)
+		target := v.WithClient(0)
 		if members := s.topology.roles.Members(spec.At); len(members) > 0 {
 			key += " at " + spec.At
 			target = s.topology.aimAt(target, members[0])
 		}
-		text, _ := request.ParseTemplate(spec.Request + spec.Command + " " + spec.Body).Expand(target) // Parse has checked it
+		text, _ := expand.Parse(spec.Request + spec.Command + " " + spec.Body).Expand(target) // Parse has checked it
 		texts = append(texts, key+": "+strings.TrimSpace(text))
 	}
 	return texts

@@ -10,7 +10,7 @@ import (
 	"chaosctl/cluster/custom/internal/login"
 )
 
-// clusterState holds what lasts as long as one cluster. It is safe for concurrent use.
+// clusterState holds the values and sessions of one cluster. It is safe for concurrent use.
 type clusterState struct {
 	mu        sync.Mutex     // guards the fields below
 	values    map[string]any // that setup has saved

@@ -195,7 +195,7 @@ func (c *requestCompiler) operation(name string, o *appOperation) operationReque
 		compiled.steps = append(compiled.steps, c.one(request.Operation, fmt.Sprint(path, ".steps.", i+1), &s.Operation))
 	}
 	for name, text := range o.Values {
-		compiled.values[name] = request.ParseTemplate(text)
+		compiled.values[name] = expand.Parse(text)
 	}
 	changes := slices.ContainsFunc(compiled.steps, func(r *request.Request) bool { return !r.IsRead() })
 	compiled.Operation = application.Operation{Name: name, Weight: *cmp.Or(o.Weight, new(1)), Retries: o.Retries, IsRead: o.ReadOnly || !changes}

@@ -73,7 +73,7 @@ func (s sender) send(ctx context.Context, r *request.Request, c request.Call, cr
 		c.Variables = c.Variables.WithSaved(values)
 	}
 	if r.IsClient() || credentials.IsLoggedIn || r.Uses("Client") {
-		c.Variables = request.WithClient(c.Variables, s.client.Number())
+		c.Variables = c.Variables.WithClient(s.client.Number())
 	}
 	if s.beforeSend != nil && r.Place() != request.Login {
 		s.beforeSend(c.Variables)

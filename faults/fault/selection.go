@@ -72,7 +72,7 @@ func (c NodeChoice) problem(nodes int) string {
 	if c.number < nodes && (c.name != anyPeer || nodes-bits.OnesCount64(c.spared) > 1) {
 		return ""
 	}
-	if c.spared != 0 {
+	if c.spared != 0 && c.name == anyPeer {
 		return "selects no node, because all but the primary are external"
 	}
 	return fmt.Sprintf("is not in a cluster of %d", nodes)

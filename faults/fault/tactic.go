@@ -13,7 +13,7 @@ type Weight int
 const (
 	Occasional Weight = iota // the clusters get such kinds in turn
 	Common                   // most clusters get it, because it is behind many known bugs
-	Heavy                    // it also gets every third cycle there, because it draws from hundreds of places
+	Intensive                // it also gets every third cycle there, because it draws from hundreds of places
 )
 
 // Tactic is a way in which the search uses a kind on each target of one type.
@@ -60,8 +60,8 @@ func targetTypes() []TargetType {
 }
 
 func (k Kind) checkTactics() error {
-	if k.Weight < Occasional || k.Weight > Heavy {
-		return fmt.Errorf("the weight %d is not from %d to %d", k.Weight, Occasional, Heavy)
+	if k.Weight < Occasional || k.Weight > Intensive {
+		return fmt.Errorf("the weight %d is not from %d to %d", k.Weight, Occasional, Intensive)
 	}
 	for _, t := range k.Tactics {
 		if !slices.Contains(targetTypes(), t.Target) {

@@ -19,6 +19,16 @@ func TestSearchCrashesAtTheStepsThatItHasSeen(t *testing.T) {
 	}
 }
 
+// A repeat without tracing would pass, and hide the outage.
+func TestOutageThatOutlastsTheTracingFails(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "fails_once")
+	s := p.ask(1, "run", "--system", "store.yaml", "--cycles", "1", "--max-recovery", "4s")
+	if got := string(s.Failures[0].Signature); !strings.HasPrefix(got, "outage") {
+		t.Errorf("got the signature %q", got)
+	}
+}
+
 func TestFailedCrashPointHasAReproducer(t *testing.T) {
 	t.Parallel()
 	needRoot(t)

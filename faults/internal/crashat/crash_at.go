@@ -86,14 +86,14 @@ func Kind() fault.Kind {
 			"hold=0s", "hold=20ms", "hold=600ms", "hold=1.2s", "hold=1s,end=resume", "end=power_cut",
 			"call=sync,n=2,hold=20ms", "call=rename,hold=20ms,wait=1s", "call=unlink,hold=20ms,wait=1s", "during=start,hold=0s",
 		}),
-		Weight:  fault.Heavy,
+		Weight:  fault.Intensive,
 		Tactics: tactics(),
 		New:     func(p *fault.Params) fault.Injector { return parse(p, state) },
 	}
 }
 
-// tactics follow from what a crash leaves. After a kill, that changes with each step but a sync. After a power cut, it changes with each
-// sync, and a rename shows whether one is missing. During a hold, other threads may acknowledge what the held one has yet to store.
+// tactics prefer the crashes that leave new contents in the files. For a kill, every step but a sync does that. For a power cut, a sync
+// does, and a rename reveals a missing sync. A hold lets other threads acknowledge data that the held one has not stored yet.
 func tactics() []fault.Tactic {
 	return []fault.Tactic{
 		{

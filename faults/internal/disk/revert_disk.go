@@ -3,11 +3,10 @@ package disk
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics/history"
 )
 
@@ -68,7 +67,7 @@ func (r revert) Inject(ctx context.Context, t fault.Target) (fault.Injection, er
 	defer os.RemoveAll(snapshot)
 	// A copy of a stopped node is as consistent as the data after a kill.
 	err = r.shared.WithWorkingDisk(n.Number, func() error { // first, because a thread that waits for a slow disk cannot stop
-		return n.WhileStopped(ctx, func() error { return copyDir(ctx, n.Dir, snapshot) })
+		return n.WhileStopped(ctx, func() error { return filetree.Copy(ctx, n.Dir, snapshot) })
 	})
 	if err != nil {
 		return nil, err
@@ -76,14 +75,5 @@ func (r revert) Inject(ctx context.Context, t fault.Target) (fault.Injection, er
 	if _, err := t.AwaitAcked(ctx, r.writes); err != nil {
 		return nil, err
 	}
-	return replaceDisk(ctx, t, r.shared, n, history.DiskReverted, func() error { return copyDir(context.WithoutCancel(ctx), snapshot, n.Dir) })
-}
-
-// copyDir copies everything in a directory into another one, with owners, permissions and times.
-func copyDir(ctx context.Context, from, to string) error {
-	output, err := exec.CommandContext(ctx, "cp", "-a", from+"/.", to).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("copy %s: %w: %s", from, err, output)
-	}
-	return nil
+	return replaceDisk(ctx, t, r.shared, n, history.DiskReverted, func() error { return filetree.Copy(context.WithoutCancel(ctx), snapshot, n.Dir) })
 }

@@ -118,7 +118,7 @@ func (c *conn) receiveRequests() {
 	}
 }
 
-// shortestTimeout tells a caller that gives up from one that closes its side of the connection right after its request.
+// shortestTimeout distinguishes a caller that gives up from one that closes its side of the connection right after its request.
 const shortestTimeout = 20 * time.Millisecond
 
 // requestsEnded notifies the faults that have kept the client waiting.

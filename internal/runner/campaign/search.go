@@ -13,6 +13,7 @@ import (
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/search"
 	"chaosctl/internal/tools/crashpoints"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )
@@ -102,7 +103,9 @@ func offers(ctx context.Context, r runner.Registry, c runner.Campaign, service s
 		case c.Search.Resizes:
 			supported, _ = r.Supported(ctx, []string{fmt.Sprintf("%s with(nodes=%d)", k.Spec.Name, search.LargeCluster)}, c.Settings, service, place)
 		}
-		if texts = append(texts, supported...); len(supported) == 0 {
+		texts = append(texts, supported...)
+		hasTactic := slices.ContainsFunc(c.Search.Tactics, func(text string) bool { return metrics.KindsIn(text)[0] == k.Spec.Name })
+		if len(supported) == 0 && !hasTactic {
 			leftOut = errors.Join(leftOut, reason)
 		}
 	}

@@ -166,8 +166,9 @@ type Crash struct {
 	NeedsTornAppend bool     // the point fails, and passes with whole appends
 
 	// The caller of Runner.CrashResult sets these.
-	Point   string
-	Checked int // points, with this one
+	HasStarted bool // the node has served on its own
+	Point      string
+	Checked    int // points, with this one
 
 	history history.History
 }

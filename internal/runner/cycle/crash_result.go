@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -24,8 +25,8 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 	switch {
 	case crash.Checked > 0 && (err == nil || crash.Verdict == metrics.Fail):
 		result, err = crash.result(p, info)
-	case ctx.Err() == nil && p.isGenerated: // for example, the service needs several nodes
-		result.Record = idleRecord(p, info, fmt.Sprintf("no crash point could be tested: %v", err))
+	case ctx.Err() == nil && p.isGenerated && !crash.HasStarted: // for example, the service needs several nodes
+		result.Record = idleRecord(p, info, fmt.Sprintf("no crash points, because one node alone did not serve: %.200v", err))
 		err = nil
 	default:
 		result.Record = r.CrashRecord(info, ctx.Err() != nil, p.redactor.Text(fmt.Sprint(err)))
@@ -73,5 +74,6 @@ func idleRecord(p *plan, info history.CycleInfo, reason string) metrics.Record {
 	finding := metrics.Finding{Checker: metrics.FaultEffectCheck, Verdict: metrics.Inconclusive, Reason: p.redactor.Text(reason)}
 	record := metrics.NewRecord(info, &h, metrics.Pass, []metrics.Finding{finding})
 	clear(record.Guarantees)
+	record.Profile = &profile.Profile{Gaps: []string{finding.Reason}}
 	return record
 }

@@ -156,7 +156,7 @@ func (c *cycle) skipsLaterRounds() bool {
 		return false
 	}
 	isUnsettled := c.load.workload.Read != nil && !c.settler.hasAgreed
-	return isUnsettled || len(c.nodes.down()) > 0 || c.liveness.hasTimedOut()
+	return isUnsettled || len(c.nodes.down()) > 0 || hasTimedOut(c.rec.history.Liveness, 0, c.plan.settings.recoveryLimit())
 }
 
 // startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.

@@ -54,9 +54,9 @@ func newAudit(p *plan, rec *recorder, nodes *nodeSet) *audit {
 // evaluateFunc evaluates one invariant at one node, and records the result.
 type evaluateFunc func() history.Evaluation
 
-func needsNoLoad(v history.Invariant) bool     { return v.Each == "" }
-func holdsAlways(v history.Invariant) bool     { return !v.Eventually }
-func holdsEventually(v history.Invariant) bool { return v.Eventually }
+func appliesBeforeLoad(v history.Invariant) bool { return v.Each == "" }
+func holdsAlways(v history.Invariant) bool       { return !v.Eventually }
+func holdsEventually(v history.Invariant) bool   { return v.Eventually }
 
 // begin evaluates the invariants before the first operation. Those that hold always are then watched until stop.
 func (a *audit) begin(ctx context.Context) {
@@ -67,7 +67,7 @@ func (a *audit) begin(ctx context.Context) {
 	if len(a.plan.precededBy) == 0 {
 		a.auditor.Forget()
 	}
-	a.startEach(ctx, needsNoLoad, func(evaluate evaluateFunc) { evaluate() }).Wait()
+	a.startEach(ctx, appliesBeforeLoad, func(evaluate evaluateFunc) { evaluate() }).Wait()
 	watching, cancel := context.WithCancel(ctx)
 	a.cancel = cancel
 	a.watchers = a.startEach(watching, holdsAlways, func(evaluate evaluateFunc) {

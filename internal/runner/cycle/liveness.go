@@ -155,12 +155,10 @@ func (l *livenessChecker) await(ctx context.Context) {
 	}
 }
 
-// hasTimedOut reports whether a check has waited in vain for the whole limit. No check may be running.
-func (l *livenessChecker) hasTimedOut() bool {
-	isInVain := func(w history.LivenessWait) bool {
-		return !w.Served && w.Until-w.From >= l.plan.settings.recoveryLimit()
-	}
-	return slices.ContainsFunc(l.rec.history.Liveness, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
+// hasTimedOut reports whether a check has waited in vain for a whole limit, after some time of the cycle.
+func hasTimedOut(checks []history.LivenessCheck, since, limit time.Duration) bool {
+	isInVain := func(w history.LivenessWait) bool { return !w.Served && w.Until-max(w.From, since) >= limit }
+	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
 }
 
 func (l *livenessChecker) finish(ctx context.Context) {

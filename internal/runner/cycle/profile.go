@@ -1,6 +1,7 @@
 package cycle
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -24,6 +25,7 @@ type profileRecorder struct {
 	nodes *nodeSet
 
 	*profiledState
+	tracedUntil time.Duration // 0 while that is open
 }
 
 func (p *profileRecorder) isActive() bool {
@@ -60,6 +62,7 @@ func (p *profileRecorder) limitCatchUp() (stop func() bool) {
 	if !p.isActive() {
 		return func() bool { return false }
 	}
+	p.tracedUntil = cmp.Or(p.tracedUntil, p.rec.elapsed()+catchUpTime)
 	return time.AfterFunc(catchUpTime, p.profiler.Detach).Stop
 }
 
@@ -108,9 +111,12 @@ func throughput(h *history.History) int {
 	return int(float64(len(h.Acked())) / load.Seconds())
 }
 
-// mayHaveCaused reports whether tracing may explain the failure of a cycle. It slows down each system call, so only a cycle without it
-// can blame the service for missing a limit of time.
+// mayHaveCaused reports whether tracing may explain the failure of a cycle. It slows down each system call, so a missed limit of time
+// counts only if the service has had all of that time untraced.
 func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
+	if p.tracedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.tracedUntil, p.plan.settings.recoveryLimit()) {
+		return false
+	}
 	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return strings.Contains(r.Error, "not ready within") })
 	isOther := func(s metrics.Symptom) bool {
 		isLate := s.Checker == metrics.RecoveryTimeCheck || s.Checker == "crash_recovery" && startedLate

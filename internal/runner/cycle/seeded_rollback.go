@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -51,7 +51,7 @@ func loseOperations(ctx context.Context, c *cycle) (key string, _ error) {
 	if err := c.startNodes(ctx); err != nil {
 		return "", err
 	}
-	if err := whileStopped(ctx, c, copyFiles); err != nil {
+	if err := whileStopped(ctx, c, filetree.Copy); err != nil {
 		return "", err
 	}
 	c.audit.begin(ctx)
@@ -107,14 +107,6 @@ func whileStopped(ctx context.Context, c *cycle, change func(ctx context.Context
 	return err
 }
 
-// copyFiles keeps owners, holes and the special files of a container's layers.
-func copyFiles(ctx context.Context, from, to string) error {
-	if output, err := exec.CommandContext(ctx, "cp", "-a", from+"/.", to).CombinedOutput(); err != nil {
-		return fmt.Errorf("copy the files of a node: %w: %.200s", err, output)
-	}
-	return nil
-}
-
 // restoreFiles keeps the folder itself, which may be a mount point.
 func restoreFiles(ctx context.Context, dir, backup string) error {
 	entries, err := os.ReadDir(dir)
@@ -124,5 +116,5 @@ func restoreFiles(ctx context.Context, dir, backup string) error {
 	if err != nil {
 		return err
 	}
-	return copyFiles(ctx, backup, dir)
+	return filetree.Copy(ctx, backup, dir)
 }

@@ -59,7 +59,7 @@ func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 	}
 	spent := map[*target]time.Duration{}
 	for _, t := range targets {
-		spent[t] = time.Duration((float64(t.tries) + c.handicap(t)) * float64(c.costOfTry(t)))
+		spent[t] = time.Duration((float64(t.tries) + c.penalty(t)) * float64(c.costOfTry(t)))
 		if t.endsInKnown {
 			spent[t] = time.Duration(float64(spent[t]) / leastShare)
 		}
@@ -76,7 +76,7 @@ func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 		if need(t, sorted[0]) > 0 || len(batch) == maxRounds || cost > coverTime {
 			break
 		}
-		if t.tactic == sorted[0].tactic && (t.place.group != nodes || t.place.rank == sorted[0].place.rank) {
+		if t.tactic == sorted[0].tactic && (t.place.group != roleTargets || t.place.rank == sorted[0].place.rank) {
 			batch = append(batch, t)
 			cost += c.costOfTry(t)
 		}
@@ -84,8 +84,8 @@ func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 	return batch
 }
 
-// handicap lets a target wait if others probably leave the same state. It counts as a part of a try.
-func (c *coverage) handicap(t *target) (tries float64) {
+// penalty lets a target wait if others probably leave the same state. It counts as a part of a try.
+func (c *coverage) penalty(t *target) (tries float64) {
 	const (
 		secondChoice = 0.5
 		sameCode     = 0.4
@@ -106,7 +106,7 @@ func (c *coverage) handicap(t *target) (tries float64) {
 	inFailover := step.Place
 	inFailover.Phase = profile.Failover
 	needsElection := step.Phase == profile.CatchUp && c.targets.steps[inFailover] != nil
-	isSyncedLater := step.Call == tracer.Send && underLoad(tracer.Sync) != nil && !isFrequent(step)
+	isSyncedLater := step.Call == tracer.Send && underLoad(tracer.Sync) != nil && !isFrequentStep(step)
 	switch {
 	case isRepeated && step.Phase == profile.CatchUp && c.isReplicated(step.Role) && step.Call != tracer.Write && step.Call != tracer.Send:
 		tries += sameFiles // a snapshot from a peer takes the same steps as the node's own, in other code
@@ -165,8 +165,8 @@ func (c *coverage) absenceFor(p *place) time.Duration {
 	return absenceOf(max(p.fill, firstFill))
 }
 
-// isFrequent reports whether a fault can expect a step at once.
-func isFrequent(step profile.Step) bool {
+// isFrequentStep reports whether a fault can expect a step at once.
+func isFrequentStep(step profile.Step) bool {
 	const leastCount = 20
 	return step.Count >= leastCount && step.IntervalMS < time.Second.Milliseconds()
 }

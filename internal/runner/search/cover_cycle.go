@@ -48,9 +48,9 @@ func (c *coverCycle) write(targets []*target) Cycle {
 		c.beginRound()
 		f := t.tactic.variants[(t.tries-1)%len(t.tactic.variants)]
 		switch t.place.group {
-		case links:
+		case linkTargets:
 			c.onLink(t, f)
-		case nodes:
+		case roleTargets:
 			c.onNode(t, f)
 		default:
 			c.onStep(t, f, i == len(targets)-1)
@@ -63,7 +63,7 @@ func (c *coverCycle) write(targets []*target) Cycle {
 }
 
 func (c *coverCycle) beginRound() {
-	c.round = &draft{service: c.service, Rand: c.Rand, size: c.nodes, unit: unitOf(c.speed.failover())}
+	c.round = &draft{state: c.state, Rand: c.Rand, size: c.nodes, unit: unitOf(c.speed.failover())}
 }
 
 func (c *coverCycle) endRound() {
@@ -79,7 +79,7 @@ func (c *coverCycle) victimOf(role string) int {
 // nodeOf returns the victim of a role. Half of the tries take the leader instead, which runs other code.
 func (c *coverCycle) nodeOf(t *target) string {
 	takesLeader := t.tries%2 == 1
-	if t.place.group == usualSteps { // each would cost an election
+	if t.place.group == usualSteps { // if all first tries took it, each would wait for an election
 		takesLeader = c.IntN(2) == 0
 	}
 	if c.cluster.hasPrimary(t.place.role) && takesLeader {
@@ -142,7 +142,7 @@ func (c *coverCycle) onNode(t *target, f fault.Fault) {
 		node = strconv.Itoa(c.victimOf(t.place.role))
 	}
 	e := d.put(d.with(d.aimed(f, node), params{"for": duration, "down": down}), firstFaultAt+d.between(0.05, 0.4))
-	if crash := cmp.Or(c.plain(fault.OnSync), c.plain(fault.OnRestart)); crash != nil && t.tactic.target == fault.OnDisk {
+	if crash := cmp.Or(c.kindFor(fault.OnSync), c.kindFor(fault.OnRestart)); crash != nil && t.tactic.target == fault.OnDisk {
 		d.put(d.aimed(crash.first(), node), e.end()+d.between(0.02, 0.3))
 	}
 }
@@ -152,21 +152,22 @@ func (c *coverCycle) onStep(t *target, f fault.Fault, isLast bool) {
 	step := t.place.step
 	victim := c.victimOf(step.Role)
 	f = c.atStep(t, f)
-	isQuick := t.place.group == usualSteps && step.Phase == profile.Load && isFrequent(step)
+	isQuick := t.place.group == usualSteps && step.Phase == profile.Load && isFrequentStep(step)
 	isSend := t.tactic.target == fault.OnUnsyncedSend
 	// The first tries of the usual steps stay short, so that all get one soon.
-	isExposed := c.canExpose(step.Role) && (isLast && (t.place.group == rareSteps || t.place.tries > 1) && c.IntN(2) == 0 || isSend && isQuick)
-	if isExposed && isQuick {
+	mayTakeLong := isLast && (t.place.group == rareSteps || t.place.tries > 1)
+	dependsOnVictim := c.canDependOnVictim(step.Role) && (mayTakeLong && c.IntN(2) == 0 || isSend && isQuick)
+	if dependsOnVictim && isQuick {
 		const crashTime = 400 * time.Millisecond
 		at := d.put(d.with(d.aimed(f, strconv.Itoa(victim)), params{"down": crashTime}), 2*d.unit).at
-		c.expose(step.Role, at+crashTime)
+		c.dependOnVictim(step.Role, at+crashTime)
 		return
 	}
-	c.crashAlone(t, f)
-	if isExposed {
+	c.addCrash(t, f)
+	if dependsOnVictim {
 		c.endRound()
 		c.beginRound()
-		c.expose(step.Role, 2*d.unit)
+		c.dependOnVictim(step.Role, 2*d.unit)
 	}
 }
 
@@ -192,8 +193,8 @@ func (c *coverCycle) atStep(t *target, f fault.Fault) fault.Fault {
 		wait += away // the peers may back off for that long
 	}
 	n := 1
-	isRepeated := step.Count > 1
-	if isRepeated && t.place.tries > 1 && (wait <= 2*time.Second || step.Call == tracer.Write || step.Call == tracer.Send) {
+	recursSoon := wait <= 2*time.Second || step.Call == tracer.Write || step.Call == tracer.Send // these come in bursts
+	if step.Count > 1 && t.place.tries > 1 && recursSoon {
 		n += c.IntN(min(step.Count, maxOccurrence))
 	}
 	if strings.Contains(step.File, "*") {
@@ -202,8 +203,8 @@ func (c *coverCycle) atStep(t *target, f fault.Fault) fault.Fault {
 	return d.with(f, params{"call": step.Call, "file": step.File, "n": n, "wait": wait})
 }
 
-// crashAlone adds the crash at a step, and what makes the node take that step.
-func (c *coverCycle) crashAlone(t *target, f fault.Fault) {
+// addCrash adds the crash at a step, and the load or the other fault that leads to it.
+func (c *coverCycle) addCrash(t *target, f fault.Fault) {
 	d := c.round
 	step := t.place.step
 	node := strconv.Itoa(c.victimOf(step.Role))
@@ -220,7 +221,7 @@ func (c *coverCycle) crashAlone(t *target, f fault.Fault) {
 		f = d.with(f, params{"down": briefDown})
 	}
 	d.put(d.aimed(f, node), at)
-	if restart := c.plain(fault.OnRestart); restart != nil && step.Phase == profile.Failover {
+	if restart := c.kindFor(fault.OnRestart); restart != nil && step.Phase == profile.Failover {
 		members := c.cluster.members(step.Role)
 		other := strconv.Itoa(members[(c.victim+1)%len(members)])
 		if node == "peer" {
@@ -229,7 +230,7 @@ func (c *coverCycle) crashAlone(t *target, f fault.Fault) {
 		d.put(d.with(d.aimed(restart.first(), other), params{"down": d.unit}), at+firstFaultAt)
 	}
 	if t.place.group != rareSteps {
-		if step.Phase == profile.Load && !isFrequent(step) {
+		if step.Phase == profile.Load && !isFrequentStep(step) {
 			c.wantFullLoad(time.Second)
 		}
 		return
@@ -243,13 +244,13 @@ func (c *coverCycle) crashAlone(t *target, f fault.Fault) {
 	}
 }
 
-func (c *coverCycle) canExpose(role string) bool {
+func (c *coverCycle) canDependOnVictim(role string) bool {
 	return c.separator() != nil && c.cluster.holdsData(role) && len(c.cluster.members(role)) > 2
 }
 
-// expose makes the service depend on the victim's copy. A minority falls behind until the shift. Then the other peers are cut off, so
+// dependOnVictim makes the service depend on the victim's copy. A minority falls behind until the shift. Then the other peers are cut off, so
 // that only the victim has the newest writes, and must lead.
-func (c *coverCycle) expose(role string, shift time.Duration) {
+func (c *coverCycle) dependOnVictim(role string, shift time.Duration) {
 	d := c.round
 	peers := slices.DeleteFunc(c.cluster.members(role), func(node int) bool { return node == c.victimOf(role) })
 	shuffle(c.Rand, peers)

@@ -24,7 +24,7 @@ const (
 
 // draft is a schedule that is being written. Its faults form one timed round.
 type draft struct {
-	*service
+	*state
 	*rand.Rand
 	kinds []*kind       // of the cluster
 	size  int           // of the cluster
@@ -65,7 +65,7 @@ func (d *draft) write(focus *kind, measures bool) string {
 	if d.settings.Heavy {
 		d.options.Clients = usualClients
 	}
-	kill := d.plain(fault.OnRestart)
+	kill := d.kindFor(fault.OnRestart)
 	switch own := focus.offers[0]; {
 	case measures && kill != nil:
 		d.add(kill, 100*time.Millisecond, "primary", 0)
@@ -77,7 +77,7 @@ func (d *draft) write(focus *kind, measures bool) string {
 		d.add(focus, d.between(0.1, 0.5), pick(d.Rand, "primary", "peer"), d.between(0.5, 4))
 	case d.isAbsence:
 		d.absence(focus)
-	case isHeavy(focus) && d.IntN(3) > 0:
+	case isIntensive(focus) && d.IntN(3) > 0:
 		d.sweep(focus)
 	case d.scale > 0.3 && d.size > 2 && removesNodes(focus) && d.IntN(4) == 0:
 		d.shiftQuorum(focus)
@@ -141,7 +141,7 @@ func (d *draft) sweep(focus *kind) {
 // returns, so that they must serve it from their disks. A crash may follow while it catches up.
 func (d *draft) absence(focus *kind) {
 	long := min(time.Minute, max(d.unit, time.Second)*time.Duration(3+d.IntN(int(1+7*d.scale))))
-	target, restart := pick(d.Rand, "primary", "peer"), d.plain(fault.OnRestart)
+	target, restart := pick(d.Rand, "primary", "peer"), d.kindFor(fault.OnRestart)
 	restartsPeers := restart != nil && d.size > 1 && d.restartsPeers
 	if restartsPeers {
 		target = strconv.Itoa(d.victim)
@@ -190,7 +190,8 @@ func nodeSet(nodes []int) string {
 
 // intensify raises the limit of the load. The time still ends it.
 func (d *draft) intensify(perSecond float64, clients int) {
-	d.options.Writes, d.options.Clients = min(maxWrites, int(perSecond*(d.length().Seconds()+1))/100*100), clients
+	d.options.Writes = min(maxWrites, int(perSecond*(d.length().Seconds()+1))/100*100)
+	d.options.Clients = clients
 }
 
 // stream adds faults of one kind, one after the other.

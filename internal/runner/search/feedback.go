@@ -21,7 +21,7 @@ type triggerCount struct {
 }
 
 // addTriggers counts the kinds that had an effect in a cycle. The value is true for one that may have caused a known failure.
-func (s *service) addTriggers(triggers map[string]bool) {
+func (s *state) addTriggers(triggers map[string]bool) {
 	for _, k := range slices.Concat(s.common, s.deck) {
 		isTrigger, hadEffect := triggers[k.Spec.Name]
 		if hadEffect {
@@ -42,8 +42,8 @@ func (e triggerCount) share() float64 {
 	return max(leastShare, 1-knownCost*float64(e.triggers)/float64(e.cycles+1))
 }
 
-// avoiding returns the service and the kinds of a cluster, mostly without those that trigger known failures.
-func (s *service) avoiding(number int, kinds []*kind) (*service, []*kind) {
+// avoiding returns the state and the kinds of a cluster, mostly without those that trigger known failures.
+func (s *state) avoiding(number int, kinds []*kind) (*state, []*kind) {
 	random := rand.New(rand.NewPCG(s.seed, uint64(number+1)<<16+math.MaxUint16-1))
 	avoided := map[*kind]bool{}
 	for _, k := range slices.Concat(s.common, s.deck) {

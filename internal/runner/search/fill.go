@@ -55,7 +55,7 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 		}
 		return Cycle{Schedule: d.String(), IsProfiled: true, fill: length}
 	}
-	restart := c.plain(fault.OnRestart)
+	restart := c.kindFor(fault.OnRestart)
 	d := c.plainDraft()
 	if restart != nil {
 		d.put(d.aimed(restart.first(), "all"), length)
@@ -96,14 +96,14 @@ func (c *coverage) catchUpFromDisks(restart *kind, members []int, away time.Dura
 
 func (c *coverage) hasSeenRareWork() bool {
 	return slices.ContainsFunc(c.targets.all, func(t *target) bool {
-		return t.place.step.Phase == profile.Load && t.place.step.Call != tracer.Send && !isFrequent(t.place.step)
+		return t.place.step.Phase == profile.Load && t.place.step.Call != tracer.Send && !isFrequentStep(t.place.step)
 	})
 }
 
 // untracedFill is for a service that is too slow to reach its rare work while it is traced. Power cuts show what that work has not synced.
 func (c *coverage) untracedFill() []Cycle {
 	const crashes = 3
-	crash := cmp.Or(c.plain(fault.OnSync), c.plain(fault.OnRestart))
+	crash := cmp.Or(c.kindFor(fault.OnSync), c.kindFor(fault.OnRestart))
 	if crash == nil {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (c *coverage) untracedFill() []Cycle {
 // the service cannot be tested in that way.
 func (c *coverage) crashPoints(turn int) ([]Cycle, time.Duration) {
 	const first = 15 * time.Second
-	targets := c.targets.in(flushes)
+	targets := c.targets.in(crashPointTargets)
 	if len(targets) == 0 || turn > 0 && !targets[0].hasHit || targets[0].endsInKnown {
 		return nil, 0
 	}

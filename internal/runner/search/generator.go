@@ -42,9 +42,9 @@ func (g *Generator) newStrategies() []*strategy {
 	}
 	return []*strategy{
 		{share: 35, write: covering(usualSteps)},
-		{share: 10, write: covering(links)},
+		{share: 10, write: covering(linkTargets)},
 		{share: 5, write: g.coverage.fill},
-		{share: 15, write: covering(nodes)},
+		{share: 15, write: covering(roleTargets)},
 		{share: 1, write: g.promises.largeMinority},
 		{share: 20, write: covering(rareSteps)},
 		{share: 20, write: g.sweepCluster},
@@ -89,8 +89,8 @@ func (g *Generator) randomCluster(turn int) ([]Cycle, time.Duration) {
 // first turn, it goes on only if such a place was a function.
 func (g *Generator) sweepCluster(turn int) ([]Cycle, time.Duration) {
 	const maxSweeps = 4
-	heavy := slices.DeleteFunc(slices.Clone(g.common), func(k *kind) bool { return !isHeavy(k) })
-	if len(heavy) == 0 || turn > 0 && !g.hasFunctions {
+	intensive := slices.DeleteFunc(slices.Clone(g.common), func(k *kind) bool { return !isIntensive(k) })
+	if len(intensive) == 0 || turn > 0 && !g.hasFunctions {
 		return nil, 0
 	}
 	random := rand.New(rand.NewPCG(g.seed, 1<<62+uint64(turn)))
@@ -101,7 +101,7 @@ func (g *Generator) sweepCluster(turn int) ([]Cycle, time.Duration) {
 		d.kinds = g.common
 		d.unit = unitOf(g.speed.failover())
 		d.scale = 1
-		d.sweep(heavy[turn%len(heavy)])
+		d.sweep(intensive[turn%len(intensive)])
 		cycles[i].Schedule = d.String()
 	}
 	return cycles, g.costOf(cycles)

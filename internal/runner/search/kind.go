@@ -44,7 +44,7 @@ func (k *kind) suits(target fault.TargetType) bool {
 // isCommon reports whether most clusters get a kind.
 func isCommon(k *kind) bool { return k.Spec.Action || k.Weight >= fault.Common }
 
-func isHeavy(k *kind) bool { return k.Weight == fault.Heavy }
+func isIntensive(k *kind) bool { return k.Weight == fault.Intensive }
 
 func restarts(k *kind) bool { return slices.Contains(k.Spec.Params, fault.DownParam()) }
 
@@ -54,20 +54,20 @@ func removesNodes(k *kind) bool { return k.suits(fault.OnAbsence) || k.suits(fau
 func lasts(k *kind) bool { return k.offers[0].LongestFault() > 0 }
 
 // suiting returns the kinds for a type of target, the common ones first.
-func (s *service) suiting(target fault.TargetType) []*kind {
+func (s *state) suiting(target fault.TargetType) []*kind {
 	return slices.DeleteFunc(slices.Concat(s.common, s.deck), func(k *kind) bool { return !k.suits(target) })
 }
 
-// plain returns the first kind for a type of target, or nil.
-func (s *service) plain(target fault.TargetType) *kind { return cmp.Or(s.suiting(target)...) }
+// kindFor returns the first kind for a type of target, or nil.
+func (s *state) kindFor(target fault.TargetType) *kind { return cmp.Or(s.suiting(target)...) }
 
 // separator returns a kind that cuts nodes off from the others and lets them run, or nil.
-func (s *service) separator() *kind {
+func (s *state) separator() *kind {
 	return cmp.Or(slices.DeleteFunc(s.suiting(fault.OnAbsence), func(k *kind) bool { return !k.Spec.ActsOnLinks() })...)
 }
 
 // isFrequent reports whether most clusters get a kind. Between roles, slow and broken connections cause the timeouts and retries
 // that applications get wrong.
-func (s *service) isFrequent(k *kind) bool {
+func (s *state) isFrequent(k *kind) bool {
 	return isCommon(k) || s.roles != nil && k.suits(fault.OnLink)
 }

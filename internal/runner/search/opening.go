@@ -26,7 +26,7 @@ func (p *promises) opening(cluster int) []Cycle {
 	}
 	d := p.plainDraft()
 	d.options.Load = leadTime + measuringLoad
-	if restart := p.plain(fault.OnRestart); restart != nil {
+	if restart := p.kindFor(fault.OnRestart); restart != nil {
 		d.put(d.aimed(restart.first(), "primary"), leadTime)
 	} else if !p.isThorough() {
 		return nil
@@ -42,14 +42,14 @@ func (p *promises) planOpening(given history.Guarantees) {
 		if given.Durable {
 			durable = "durable"
 		}
-		p.later = p.promiseCycle(durable, p.plain(fault.OnRestart), "all")
+		p.later = p.promiseCycle(durable, p.kindFor(fault.OnRestart), "all")
 	}
 	if given.Durable && !given.Unsynced {
-		p.first = p.promiseCycle("synced", p.plain(fault.OnSync), holders)
+		p.first = p.promiseCycle("synced", p.kindFor(fault.OnSync), holders)
 	}
 	holder := p.plainDraft().holders("any")
 	if given.RejoinsAfterDataLoss {
-		p.later = append(p.later, p.promiseCycle("rejoins-after-data-loss", p.plain(fault.OnRejoin), holder)...)
+		p.later = append(p.later, p.promiseCycle("rejoins-after-data-loss", p.kindFor(fault.OnRejoin), holder)...)
 	}
 	for _, k := range slices.Concat(p.common, p.deck) {
 		if promise := k.Spec.Needs.Promise; promise != "" { // it is offered only to a system that gives the promise
@@ -71,7 +71,7 @@ func (p *promises) promiseCycle(promise string, k *kind, victims string) []Cycle
 	d.put(d.aimed(k.first(), victims), at)
 	c := Cycle{Schedule: d.String(), IsProfiled: k.suits(fault.OnRestart) || k.suits(fault.OnSync)}
 	if promise != "" {
-		c.targets = map[int]*target{0: p.targets.add(profile.PromisePrefix+promise, &place{group: promised}, nil)}
+		c.targets = map[int]*target{0: p.targets.add(profile.PromisePrefix+promise, &place{group: promiseTargets}, nil)}
 	}
 	return []Cycle{c}
 }

@@ -18,7 +18,7 @@ const (
 
 // promises writes the cycles that test a promise on purpose. Short random faults would rarely do that.
 type promises struct {
-	*service
+	*state
 	first, later []Cycle       // of the two clusters of the opening
 	hold         time.Duration // of a fault during which the liveness check can fail
 	spared       []string      // the targets without which service is owed

@@ -58,7 +58,7 @@ type Config struct {
 
 // Generator writes schedules. They depend only on its Config, on the remaining time, and on the profiles and failures that it learns.
 type Generator struct {
-	*service
+	*state
 	opened       int  // clusters of the opening
 	hasFunctions bool // a fault has drawn one
 	strategies   []*strategy
@@ -66,8 +66,8 @@ type Generator struct {
 	coverage     *coverage
 }
 
-// service holds what all strategies know about the system and its faults.
-type service struct {
+// state is shared by all strategies: the campaign, its faults, and the facts that the cycles have shown.
+type state struct {
 	settings         Settings
 	seed             uint64
 	limit, remaining time.Duration
@@ -85,8 +85,8 @@ type service struct {
 
 // New returns a generator.
 func New(c Config) *Generator {
-	s := newService(c)
-	g := &Generator{service: s, promises: &promises{service: s}, coverage: &coverage{service: s}}
+	s := newState(c)
+	g := &Generator{state: s, promises: &promises{state: s}, coverage: &coverage{state: s}}
 	if s.isThorough() {
 		g.promises.plan(c.Guarantees)
 		g.coverage.plan()
@@ -95,8 +95,8 @@ func New(c Config) *Generator {
 	return g
 }
 
-func newService(c Config) *service {
-	s := &service{
+func newState(c Config) *state {
+	s := &state{
 		settings: c.Settings, seed: c.Seed, limit: c.For,
 		nodes: c.Nodes, quorum: c.Quorum, cluster: layout{c.Roles, c.Nodes}, maxRecovery: c.MaxRecovery,
 		all:     c.Kinds,
@@ -120,11 +120,11 @@ func newService(c Config) *service {
 }
 
 // isThorough reports whether the search does more than to draw faults at random.
-func (s *service) isThorough() bool { return s.settings.TestsPromises && !s.settings.Gentle }
+func (s *state) isThorough() bool { return s.settings.TestsPromises && !s.settings.Gentle }
 
 // plainDraft returns a draft with the most general workload.
-func (s *service) plainDraft() *draft {
-	d := &draft{service: s, Rand: rand.New(rand.NewPCG(s.seed, 1)), size: s.nodes}
+func (s *state) plainDraft() *draft {
+	d := &draft{state: s, Rand: rand.New(rand.NewPCG(s.seed, 1)), size: s.nodes}
 	if len(s.settings.Workloads) > 0 {
 		d.options.Workload = s.settings.Workloads[0]
 	}

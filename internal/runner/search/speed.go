@@ -26,7 +26,7 @@ func (s *speed) add(r metrics.Record) {
 	if r.Profile == nil {
 		return
 	}
-	if len(r.PrecededBy) == 0 {
+	if len(r.PrecededBy) == 0 && r.StagesMS["start"] > 0 {
 		took := time.Duration(r.StagesMS["start"] * float64(time.Millisecond))
 		s.start = min(took, cmp.Or(s.start, took))
 	}
@@ -85,7 +85,7 @@ func unitOf(failover time.Duration) time.Duration {
 }
 
 // costOf estimates how long some cycles of one round take.
-func (s *service) costOf(cycles []Cycle) (cost time.Duration) {
+func (s *state) costOf(cycles []Cycle) (cost time.Duration) {
 	for _, c := range cycles {
 		if parsed, err := schedule.Parse(s.all, c.Schedule); err == nil { // else its shard reports the error
 			cost += parsed.Length(0) + s.speed.recovery() + checkTime

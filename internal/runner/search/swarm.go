@@ -13,7 +13,7 @@ const (
 
 // swarm returns random schedules of a subset of the kinds (swarm testing: Groce et al., 2012), because a bug often needs one fault many
 // times, and is hidden by another. The first ones are few and small, so that a shallow bug gets a simple schedule.
-func (s *service) swarm(number int) []string {
+func (s *state) swarm(number int) []string {
 	random := rand.New(rand.NewPCG(s.seed, uint64(number+1)<<16))
 	kinds := s.subset(random, number)
 	nodes := s.nodes
@@ -31,7 +31,7 @@ func (s *service) swarm(number int) []string {
 	if isDealt := number*dealtKinds >= len(s.deck); (isDealt && number > 1 || number%3 == 2) && !s.settings.Gentle {
 		texts = make([]string, max(len(texts), pick(random, MaxCycles/3, MaxCycles/2, MaxCycles)))
 	}
-	narrowed, kinds := s.avoiding(number, kinds)
+	narrowed, kinds := s.avoiding(number, kinds) // the other kinds take over the cycles of the avoided ones
 	faults = s.agenda(kinds)
 	for i := range texts {
 		focus := faults[i%len(faults)]
@@ -41,7 +41,7 @@ func (s *service) swarm(number int) []string {
 			focus = kinds[remover]
 		}
 		d := &draft{
-			service: narrowed, Rand: rand.New(rand.NewPCG(s.seed, uint64(number+1)<<16+uint64(i+1))),
+			state: narrowed, Rand: rand.New(rand.NewPCG(s.seed, uint64(number+1)<<16+uint64(i+1))),
 			kinds: kinds, size: nodes, unit: unitOf(s.speed.failover()), scale: min(1, float64(1+number+i)/6),
 			turn: turns[focus], isAbsence: isAbsence, restartsPeers: number%2 == 0,
 		}
@@ -52,12 +52,12 @@ func (s *service) swarm(number int) []string {
 }
 
 // subset deals the rare kinds in turn, so that each gets its cluster soon. Each group of clusters has every common kind, and,
-// unless that is heavy, a cluster without it. With independent draws, a kind that always fails could hide all other bugs.
-func (s *service) subset(random *rand.Rand, number int) (kinds []*kind) {
+// unless that is intensive, a cluster without it. With independent draws, a kind that always fails could hide all other bugs.
+func (s *state) subset(random *rand.Rand, number int) (kinds []*kind) {
 	group := rand.New(rand.NewPCG(s.seed, uint64(number/groupSize)<<16+math.MaxUint16))
 	for _, k := range s.common {
 		clusters := pick(group, 1, 2, 2, 2)
-		if isHeavy(k) {
+		if isIntensive(k) {
 			clusters = pick(group, 2, groupSize)
 		}
 		if group.Perm(groupSize)[number%groupSize] < clusters {
@@ -75,7 +75,7 @@ func (s *service) subset(random *rand.Rand, number int) (kinds []*kind) {
 }
 
 // agenda returns the first kind of each cycle of a cluster. A long-lived cluster repeats the list.
-func (s *service) agenda(kinds []*kind) (faults []*kind) {
+func (s *state) agenda(kinds []*kind) (faults []*kind) {
 	for _, k := range kinds {
 		switch {
 		case s.losesDisks(k): // a cycle has only one such fault, so the leader and a follower each need their own
@@ -87,15 +87,15 @@ func (s *service) agenda(kinds []*kind) (faults []*kind) {
 	if len(faults) == 0 {
 		return kinds
 	}
-	if heavy := slices.IndexFunc(faults, isHeavy); heavy >= 0 { // about every third cycle
-		for k, i := faults[heavy], 3; i <= len(faults); i += 4 {
+	if intensive := slices.IndexFunc(faults, isIntensive); intensive >= 0 { // about every third cycle
+		for k, i := faults[intensive], 3; i <= len(faults); i += 4 {
 			faults = slices.Insert(faults, i, k)
 		}
 	}
 	return faults
 }
 
-func (s *service) losesDisks(k *kind) bool { return k.offers[0].Faults()[0].DisksLost(s.quorum) > 0 }
+func (s *state) losesDisks(k *kind) bool { return k.offers[0].Faults()[0].DisksLost(s.quorum) > 0 }
 
 func shuffle[T any](r *rand.Rand, list []T) {
 	r.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })

@@ -16,12 +16,12 @@ import (
 type targetGroup int
 
 const (
-	promised   targetGroup = iota
-	usualSteps             // that a short cycle shows
-	rareSteps              // that need much data, or an action
-	links
-	nodes
-	flushes
+	promiseTargets targetGroup = iota
+	usualSteps                 // that a short cycle shows
+	rareSteps                  // that need much data, or an action
+	linkTargets
+	roleTargets
+	crashPointTargets
 )
 
 // tactic is a fault.Tactic with those of its variants that the campaign supports.
@@ -107,7 +107,7 @@ func supportedTactics(kinds []fault.Kind, supported []string) (all []*tactic) {
 
 // coverage finds the targets of a service, and writes the clusters that try them.
 type coverage struct {
-	*service
+	*state
 	tactics  []*tactic
 	isTraced bool
 }
@@ -127,12 +127,12 @@ func (c *coverage) addPlace(name string, p *place, types ...fault.TargetType) {
 func (c *coverage) plan() {
 	c.tactics = supportedTactics(c.all, c.settings.Tactics)
 	if len(c.settings.CrashPoints) > 0 {
-		c.targets.add("crash points of one node", &place{group: flushes}, nil)
+		c.targets.add("crash points of one node", &place{group: crashPointTargets}, nil)
 	}
 	for _, role := range c.cluster.ownRoles() {
 		for _, t := range c.tactics {
 			if name, rank := c.roleTarget(role, t); name != "" {
-				c.targets.add(name+": "+t.name, &place{group: nodes, role: role, rank: rank}, t)
+				c.targets.add(name+": "+t.name, &place{group: roleTargets, role: role, rank: rank}, t)
 			}
 		}
 	}
@@ -225,7 +225,7 @@ func (c *coverage) addLink(seen profile.Link) {
 	}
 	c.targets.links = append(c.targets.links, link)
 	name := fmt.Sprintf("link from %s to %s", label(link.From), label(link.To))
-	p := &place{group: links, role: link.To, caller: link.From}
+	p := &place{group: linkTargets, role: link.To, caller: link.From}
 	if link.Protocol == profile.HTTP {
 		c.addPlace(name, p, fault.OnHTTPLink)
 	}

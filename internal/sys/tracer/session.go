@@ -68,8 +68,8 @@ type Task struct {
 	ReportsSteps bool // the caller must then read all events
 }
 
-// ReportInterval is the time that one event with steps covers.
-const ReportInterval = 100 * time.Millisecond
+// reportInterval is the time that one event with steps covers.
+const reportInterval = 100 * time.Millisecond
 
 // Step is a call on files with similar names.
 type Step struct {

@@ -76,7 +76,7 @@ func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
 
 // submitJobs passes requests and periodic work to the tracing thread, until the process ends.
 func (t *tracer) submitJobs(requests <-chan Points) {
-	reports := time.Tick(ReportInterval)
+	reports := time.Tick(reportInterval)
 	prune := time.Tick(pruneInterval)
 	for {
 		select {

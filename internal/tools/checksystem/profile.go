@@ -51,7 +51,10 @@ func (c profileCheck) work(ctx context.Context) {
 		_, _ = c.write(ctx, valuesOf("a profiled value"))
 	}
 	if app, ok := c.server.(application.Server); ok {
-		node, _ := c.primary(ctx)
+		node, err := c.primary(ctx)
+		if err != nil {
+			return
+		}
 		for i, o := range app.Operations() {
 			app.Perform(ctx, node, application.Call{Name: o.Name, Key: fmt.Sprintf("%s-profile.%d", c.space, i), Seed: 1}, func() {})
 		}

@@ -34,7 +34,9 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	own := *r
 	own.Settings.Writes = t.plannedWrites(plan.Service)
 	var crash cycle.Crash
+	hasStarted := false
 	err := withCrashTest(ctx, &own, number, false, func(test *cycle.CrashTest, disk *simdisk.Disk, dir string) error {
+		hasStarted = true
 		recorded, err := (&recorder{task: t, test: test, disk: disk, actions: plan.Service.Actions}).record(ctx, dir)
 		if err != nil {
 			return err
@@ -43,6 +45,7 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 		crash, err = t.checkUntil(ctx, test, points, time.Now().Add(r.Schedule.CrashPoints-t.For))
 		return err
 	})
+	crash.HasStarted = hasStarted
 	return own.CrashResult(ctx, number, began, crash, err)
 }
 

@@ -6,6 +6,9 @@ BUG = "forgets"
 port, path = int(sys.argv[1]), sys.argv[2] + "/state.json"
 rows = {}
 is_unreadable = BUG == "unreadable" and os.path.exists(path)
+if BUG == "fails_once" and os.path.exists(path) and not os.path.exists(__file__ + ".failed"):
+    open(__file__ + ".failed", "w").close()
+    is_unreadable = True
 if os.path.exists(path) and BUG != "forgets":
     if BUG == "refuses":
         sys.exit("fatal: the state is locked")

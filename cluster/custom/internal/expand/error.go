@@ -54,7 +54,7 @@ func newError(err error, v Variables) error {
 
 // suggestVariable says what to write instead of an unknown variable.
 func (v Variables) suggestVariable(unknown string) string {
-	names := fieldsOf[Fields]()
+	names := append(fieldsOf[Fields](), ".Client")
 	for section, declared := range v.declared() {
 		if slices.Contains(declared, strings.ToLower(unknown)) {
 			return fmt.Sprintf("did you mean .%s.%s?", section, strings.ToLower(unknown))

@@ -2,8 +2,10 @@ package expand
 
 import (
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -70,6 +72,22 @@ type Fields struct {
 	Next   string // what next found in the page before
 	Offset int    // number of rows on earlier pages
 	Page   int    // from 1
+
+	client string
+}
+
+// Client is {{.Client}}. It is a method, so that a template outside a request gets an error and no empty string.
+func (f Fields) Client() (string, error) {
+	if f.client == "" {
+		return "", errors.New("only requests have a client")
+	}
+	return f.client, nil
+}
+
+// WithClient returns the variables with the number of a client.
+func (v Variables) WithClient(number int) Variables {
+	v.client = strconv.Itoa(number)
+	return v
 }
 
 // List prints as a list with commas. A template can also range over it.

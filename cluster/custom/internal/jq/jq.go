@@ -4,7 +4,10 @@ package jq
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -40,14 +43,17 @@ func (r *countedRun) Done() <-chan struct{} {
 }
 
 // Decode returns the value of a JSON text.
-func Decode(text string) (any, error) {
+func Decode(text string) (value any, _ error) {
 	if err := bounded.CheckJSON(text); err != nil {
 		return nil, err
 	}
-	if value, ok := parseJSON(text); ok {
-		return value, nil
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber() // a float64 would round long ids and times
+	err := decoder.Decode(&value)
+	if _, end := decoder.Token(); err != nil || !errors.Is(end, io.EOF) {
+		return nil, fmt.Errorf("the response is no JSON: %.100q", text)
 	}
-	return nil, fmt.Errorf("the response is no JSON: %.100q", text)
+	return value, nil
 }
 
 // Program is a compiled program. It is safe for concurrent use.

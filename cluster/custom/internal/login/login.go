@@ -119,7 +119,7 @@ func (p *Pool) add() *Client {
 	return newClient(number, &Credentials{Cookies: &request.Jar{}})
 }
 
-// Lease returns the session of a client of the workload. Any other caller gets one that nobody else uses until release is called.
+// Lease returns the session of a client of the workload. Any other caller gets exclusive use of one until release is called.
 func (p *Pool) Lease(client int, isOfWorkload bool) (_ *Client, release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

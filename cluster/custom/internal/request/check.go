@@ -39,9 +39,8 @@ func Check(r *Request, isWritten func(path string) bool) []Finding {
 
 // CheckTemplates expands all templates, and returns their mistakes.
 func CheckTemplates(r *Request, v expand.Variables) (findings []Finding) {
-	v = WithClient(v, 0)
+	v = v.WithClient(0)
 	for key, text := range templatesOf(r.spec) {
-		text = resolveClient(text)
 		var err error
 		if key == "command" && text != "" {
 			_, err = expand.Words(text, v)
@@ -57,7 +56,7 @@ func CheckTemplates(r *Request, v expand.Variables) (findings []Finding) {
 
 // CheckText is CheckTemplates for a text that becomes a part of requests.
 func CheckText(text string, v expand.Variables) error {
-	_, err := ParseTemplate(text).Expand(WithClient(v, 0))
+	_, err := expand.Parse(text).Expand(v.WithClient(0))
 	return err
 }
 

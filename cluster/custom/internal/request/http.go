@@ -31,7 +31,7 @@ type httpTemplate struct {
 
 func compileHTTP(spec Spec, defaults Defaults) httpTemplate {
 	h := httpTemplate{
-		line: ParseTemplate(spec.Request), body: ParseTemplate(spec.Body),
+		line: expand.Parse(spec.Request), body: expand.Parse(spec.Body),
 		headers: map[string]expand.Template{}, common: map[string]expand.Template{},
 		port: spec.Port, usesTLS: *cmp.Or(spec.TLS, &defaults.TLS), hasJSONBody: looksLikeJSON(spec.Body),
 	}
@@ -39,10 +39,10 @@ func compileHTTP(spec Spec, defaults Defaults) httpTemplate {
 		h.linkValue = match[1]
 	}
 	for name, text := range defaults.Headers {
-		h.common[http.CanonicalHeaderKey(name)] = ParseTemplate(text)
+		h.common[http.CanonicalHeaderKey(name)] = expand.Parse(text)
 	}
 	for name, text := range spec.Headers {
-		h.headers[http.CanonicalHeaderKey(name)] = ParseTemplate(text)
+		h.headers[http.CanonicalHeaderKey(name)] = expand.Parse(text)
 		delete(h.common, http.CanonicalHeaderKey(name))
 	}
 	return h

@@ -30,7 +30,6 @@ type Request struct {
 	spec  Spec
 
 	http      httpTemplate
-	command   string
 	args      []expand.Template
 	variables map[string][]string // that the templates use, by their keys
 
@@ -53,8 +52,8 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 		judged.OK = []string{"2xx", "302", "303"} // a form redirects after the login
 	}
 	r := &Request{
-		path: path, rules: rulesOf(place), spec: spec, command: resolveClient(spec.Command),
-		http: compileHTTP(spec, defaults), args: each.Map(spec.Args, ParseTemplate), variables: map[string][]string{},
+		path: path, rules: rulesOf(place), spec: spec,
+		http: compileHTTP(spec, defaults), args: each.Map(spec.Args, expand.Parse), variables: map[string][]string{},
 		classifier: newClassifier(judged), save: map[string]*jq.Program{}, programs: map[string]*jq.Program{},
 	}
 	for key, text := range templatesOf(spec) {
@@ -216,11 +215,11 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 	case r.spec.form() == httpForm:
 		got, err = sendHTTP(ctx, r, t, c, limit)
 	case r.rules.OnNode:
-		got, err = capture(ctx, t.NodeCommand(r.command, c.Variables), limit, c.Run)
+		got, err = capture(ctx, t.NodeCommand(r.spec.Command, c.Variables), limit, c.Run)
 	case r.rules.keepsEnd:
-		got, err = captureEnd(ctx, t.ClientCommand(r.command, c.Variables))
+		got, err = captureEnd(ctx, t.ClientCommand(r.spec.Command, c.Variables))
 	default:
-		got, err = capture(ctx, t.ClientCommand(r.command, c.Variables), limit, runAsClient(c.Sent))
+		got, err = capture(ctx, t.ClientCommand(r.spec.Command, c.Variables), limit, runAsClient(c.Sent))
 	}
 	got.Result = r.classifier.outcome(got, err)
 	return got
@@ -269,7 +268,7 @@ func (r *Request) inspect(ctx context.Context, got Response, c Call) (map[string
 func (r *Request) Preview(v expand.Variables) (line, body string, args []string) {
 	line, _ = r.http.line.Expand(v)
 	if r.spec.form() == commandForm {
-		args, _ = expand.Words(r.command, v)
+		args, _ = expand.Words(r.spec.Command, v)
 	} else {
 		args, _ = r.expandArgs(v)
 	}
