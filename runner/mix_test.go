@@ -10,7 +10,7 @@ import (
 
 func TestMixIsValidForEachSystem(t *testing.T) {
 	for _, s := range systems.Builtin() {
-		err := campaign(func(c *runner.Campaign) {
+		err := campaign(t, func(c *runner.Campaign) {
 			c.System, c.Quorum = s.Name, cmp.Or(s.Defaults.Copies, runner.DefaultQuorum)
 			c.Faults, _ = runner.Mix(t.Context(), s)
 		}).Validate()

@@ -32,7 +32,8 @@ func parse(texts ...string) []faults.Schedule {
 }
 
 // campaign returns a valid campaign.
-func campaign(change func(*runner.Campaign)) runner.Campaign {
+func campaign(t *testing.T, change func(*runner.Campaign)) runner.Campaign {
+	t.Helper()
 	c := runner.Campaign{
 		ID: "test", Faults: parse("kill_primary_mid_write"), First: 1, Cycles: 4, Parallel: 1, Binary: "/bin/true",
 		Settings: cycle.Settings{
@@ -40,7 +41,7 @@ func campaign(change func(*runner.Campaign)) runner.Campaign {
 			QuorumTimeout: runner.DefaultQuorumTimeout, SettleTimeout: runner.DefaultSettleTimeout,
 			Threshold: runner.DefaultThreshold,
 		},
-		Dir: "/tmp/none",
+		Dir: t.TempDir(),
 	}
 	if change != nil {
 		change(&c)
@@ -122,7 +123,7 @@ func TestRunSplitsCyclesIntoShards(t *testing.T) {
 		{120, 1, []string{"pause 1-50", "pause 51-100", "pause 101-120"}},
 	} {
 		launcher, records := &fakeLauncher{script: passAll}, &recorder{}
-		c := campaign(func(c *runner.Campaign) {
+		c := campaign(t, func(c *runner.Campaign) {
 			c.Faults, c.Cycles, c.Parallel = parse("pause"), test.cycles, test.parallel
 		})
 		result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
@@ -152,7 +153,7 @@ func TestRunReplacesDeadShard(t *testing.T) {
 		emit(event.Event{Type: event.StageStarted, Stage: "load", Cycle: 2})
 		emit(event.Event{Type: event.ShardDied, Error: "the shard died: signal: killed"})
 	}
-	result, err := runner.Run(t.Context(), campaign(nil), runner.Options{Launcher: launcher, Handle: records.handle})
+	result, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +176,7 @@ func TestRunReplacesDeadShard(t *testing.T) {
 func TestRunReplacesShardThatEndsEarly(t *testing.T) {
 	launcher, records := &fakeLauncher{}, &recorder{}
 	launcher.script = func(context.Context, runner.Shard, <-chan struct{}, func(event.Event)) {}
-	if _, err := runner.Run(t.Context(), campaign(nil), runner.Options{Launcher: launcher, Handle: records.handle}); err != nil {
+	if _, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle}); err != nil {
 		t.Fatal(err)
 	}
 	if len(records.lines) != 4 || len(launcher.launched) != 4 {
@@ -189,7 +190,7 @@ func TestRunStopsWithItsShard(t *testing.T) {
 		emit(record(s, s.First, metrics.Inconclusive))
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.WriteRefused, Message: "no"}})
 	}
-	c := campaign(func(c *runner.Campaign) { c.Faults = parse("pause", "partition") })
+	c := campaign(t, func(c *runner.Campaign) { c.Faults = parse("pause", "partition") })
 	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +213,7 @@ func TestRunInterrupted(t *testing.T) {
 		emit(event.Event{Type: event.CycleFinished, Cycle: 2, Record: &metrics.Record{Cycle: 2, Fault: s.Fault.Name, Interrupted: true}})
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted}})
 	}
-	result, err := runner.Run(t.Context(), campaign(nil), runner.Options{Launcher: launcher, Handle: records.handle, Stop: stop})
+	result, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: records.handle, Stop: stop})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +232,7 @@ func TestRunWithCanceledContext(t *testing.T) {
 		cancel()
 		<-ctx.Done()
 	}
-	if _, err := runner.Run(ctx, campaign(nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, context.Canceled) {
+	if _, err := runner.Run(ctx, campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }
@@ -243,7 +244,7 @@ func TestRunFailsFast(t *testing.T) {
 		<-stop
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted}})
 	}
-	c := campaign(func(c *runner.Campaign) { c.FailFast = true })
+	c := campaign(t, func(c *runner.Campaign) { c.FailFast = true })
 	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
@@ -256,7 +257,7 @@ func TestRunFailsFast(t *testing.T) {
 func TestRunReturnsHandlerError(t *testing.T) {
 	full := errors.New("no space left")
 	launcher := &fakeLauncher{script: passAll}
-	_, err := runner.Run(t.Context(), campaign(nil), runner.Options{Launcher: launcher, Handle: (&recorder{err: full}).handle})
+	_, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{err: full}).handle})
 	if !errors.Is(err, full) {
 		t.Errorf("got %v, want %v", err, full)
 	}
@@ -265,7 +266,7 @@ func TestRunReturnsHandlerError(t *testing.T) {
 func TestRunReturnsLauncherError(t *testing.T) {
 	refused := errors.New("fork refused")
 	launcher := &fakeLauncher{script: passAll, err: refused}
-	if _, err := runner.Run(t.Context(), campaign(nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, refused) {
+	if _, err := runner.Run(t.Context(), campaign(t, nil), runner.Options{Launcher: launcher, Handle: (&recorder{}).handle}); !errors.Is(err, refused) {
 		t.Errorf("got %v, want %v", err, refused)
 	}
 }
@@ -281,7 +282,7 @@ func TestRunReportsUnprovenHeal(t *testing.T) {
 		}
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.NotReady}})
 	}
-	c := campaign(func(c *runner.Campaign) { c.Parallel = 2 })
+	c := campaign(t, func(c *runner.Campaign) { c.Parallel = 2 })
 	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
@@ -302,7 +303,7 @@ func TestRunInterruptedWhileSeedingLoss(t *testing.T) {
 		<-stopShard
 		emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted}})
 	}}
-	c := campaign(func(c *runner.Campaign) { c.SeedLoss = true })
+	c := campaign(t, func(c *runner.Campaign) { c.SeedLoss = true })
 	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: (&recorder{}).handle, Stop: stop})
 	if err != nil {
 		t.Fatal(err)
@@ -324,7 +325,7 @@ func TestRunContinuesAfterOneClusterFailsToStart(t *testing.T) {
 		emit(event.Event{Type: event.StageStarted, Stage: "load", Cycle: s.First})
 		passAll(ctx, s, nil, emit)
 	}
-	c := campaign(func(c *runner.Campaign) { c.Cycles, c.Parallel = 4, 1 })
+	c := campaign(t, func(c *runner.Campaign) { c.Cycles, c.Parallel = 4, 1 })
 	finished := []metrics.Record{{Cycle: 2, FaultSpec: c.Faults[0].String(), Verdict: metrics.Pass}}
 	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle, Finished: recordSeq(finished)})
 	if err != nil || result.StopReason != nil {
@@ -348,7 +349,7 @@ func TestKilledRunMarksCyclesAsInterrupted(t *testing.T) {
 		emit(event.Event{Type: event.ShardDied, Error: "signal: killed"})
 	}
 	interrupted := map[int]bool{}
-	_, err := runner.Run(ctx, campaign(nil), runner.Options{Launcher: launcher, Handle: func(e event.Event) error {
+	_, err := runner.Run(ctx, campaign(t, nil), runner.Options{Launcher: launcher, Handle: func(e event.Event) error {
 		if e.Type == event.CycleFinished {
 			interrupted[e.Cycle] = e.Record.Interrupted
 		}
@@ -375,7 +376,7 @@ func TestRunFailFastDropsInterruptedCycles(t *testing.T) {
 		interrupted.Record.Interrupted = true
 		emit(interrupted)
 	}
-	c := campaign(func(c *runner.Campaign) { c.FailFast, c.Cycles, c.Parallel = true, 2, 2 })
+	c := campaign(t, func(c *runner.Campaign) { c.FailFast, c.Cycles, c.Parallel = true, 2, 2 })
 	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
@@ -414,7 +415,7 @@ func TestRunMemory(t *testing.T) {
 		}
 		return nil
 	}
-	c := campaign(func(c *runner.Campaign) { c.Cycles = cycles })
+	c := campaign(t, func(c *runner.Campaign) { c.Cycles = cycles })
 	if _, err := runner.Run(t.Context(), c, runner.Options{Launcher: launcher, Handle: handle}); err != nil {
 		t.Fatal(err)
 	}

@@ -48,7 +48,7 @@ func withStopWhen(c *runner.Campaign) { c.Cycles, c.StopWhen = 50, "loss<0.5@0.9
 func TestStopWhenEndsCampaign(t *testing.T) {
 	records := &recorder{}
 	l := &fakeLauncher{script: runUntilStopped(metrics.Inconclusive)}
-	result, err := runner.Run(t.Context(), campaign(withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
+	result, err := runner.Run(t.Context(), campaign(t, withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestStopWhenEndsCampaign(t *testing.T) {
 func TestStopWhenKeepsLossOfInterruptedCycle(t *testing.T) {
 	records := &recorder{}
 	l := &fakeLauncher{script: runUntilStopped(metrics.Fail)}
-	result, err := runner.Run(t.Context(), campaign(withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
+	result, err := runner.Run(t.Context(), campaign(t, withStopWhen), runner.Options{Launcher: l, Handle: records.handle})
 	if err != nil || result.Summary.Verdict != metrics.Fail {
 		t.Errorf("%v, %v", result.Summary.Verdict, err)
 	}
@@ -82,7 +82,7 @@ func TestStopWhenWithoutDecision(t *testing.T) {
 			emit(countedCycle(s, cycle, cycle == 2))
 		}
 	}}
-	c := campaign(func(c *runner.Campaign) { c.StopWhen = "loss<0.5@0.9" })
+	c := campaign(t, func(c *runner.Campaign) { c.StopWhen = "loss<0.5@0.9" })
 	result, err := runner.Run(t.Context(), c, runner.Options{Launcher: l, Handle: (&recorder{}).handle})
 	if err != nil || result.StopReason != nil || result.Summary.Planned != 4 || result.Summary.Verdict != metrics.Fail {
 		t.Fatalf("%+v, %v", result, err)
@@ -93,7 +93,7 @@ func TestStopWhenWithoutDecision(t *testing.T) {
 }
 
 func TestStopWhenCountsFinishedCycles(t *testing.T) {
-	c := campaign(withStopWhen)
+	c := campaign(t, withStopWhen)
 	var finished []metrics.Record
 	for cycle := range 10 {
 		finished = append(finished, *countedCycle(runner.Shard{Fault: c.Faults[0]}, cycle+1, false).Record)
@@ -111,11 +111,11 @@ func TestValidateStopWhen(t *testing.T) {
 		func(c *runner.Campaign) { c.StopWhen, c.Faults = "loss<0.1@0.9", parse("pause", "partition") },
 	} {
 		var invalid *runner.FieldError
-		if err := campaign(change).Validate(); !errors.As(err, &invalid) || invalid.Field != "stop-when" {
+		if err := campaign(t, change).Validate(); !errors.As(err, &invalid) || invalid.Field != "stop-when" {
 			t.Errorf("got %v", err)
 		}
 	}
-	if err := campaign(withStopWhen).Validate(); err != nil {
+	if err := campaign(t, withStopWhen).Validate(); err != nil {
 		t.Error(err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestValidateReturnsEveryError(t *testing.T) {
-	if err := campaign(nil).Validate(); err != nil {
+	if err := campaign(t, nil).Validate(); err != nil {
 		t.Fatalf("a valid campaign: %v", err)
 	}
 	for field, change := range map[string]func(*runner.Campaign){
@@ -31,13 +31,13 @@ func TestValidateReturnsEveryError(t *testing.T) {
 		"out":            func(c *runner.Campaign) { c.Dir = "runs/x" },
 		"fault":          func(c *runner.Campaign) { c.Faults = nil },
 	} {
-		err := campaign(change).Validate()
+		err := campaign(t, change).Validate()
 		var invalid *runner.FieldError
 		if !errors.As(err, &invalid) || invalid.Field != field {
 			t.Errorf("%s: got %v", field, err)
 		}
 	}
-	err := campaign(func(c *runner.Campaign) {
+	err := campaign(t, func(c *runner.Campaign) {
 		c.Cycles, c.Faults = 0, parse("pause(node=7)", "partition", "partition(for=500ms)")
 	}).Validate()
 	var parameter *faults.ParameterError
