@@ -167,7 +167,7 @@ func (l *loader) project(model mapping) *Project {
 	if len(p.Services) == 0 {
 		l.refusef("services", "there is none to run: add one, or enable its profile under compose.profiles")
 	}
-	l.connect(p, configs)
+	l.connect(p, configs, section(model, "networks"))
 	shareBuilds(p, configs)
 	for _, key := range slices.Sorted(maps.Keys(l.ignored)) {
 		l.notef("%s of %s is ignored", key, strings.Join(l.ignored[key], ", "))

@@ -86,8 +86,13 @@ secrets: {key: {file: web.env}}
 	equal(t, []compose.Service{{
 		Name: "web", Image: "app:1", Replicas: 2, Ports: []int{8080, 81, 9000}, Restarts: true, DependsOn: map[string]string{"my_db": "service_healthy"},
 		Container: container.Spec{Cmd: []string{"serve", "{{.Port}} $HOME"}, Env: []string{"A=env set", "B=1", "DAY=2020-01-02", "FROM_ENV=env", "N=1"}},
+		Aliases:   []string{"web.myshop_default"}, Networks: []string{"myshop_default"}, Published: []int{8080, 81},
 	}, {
-		Name: "my_db", Image: "./db.tar", Replicas: 1, Aliases: []string{"linked", "pg", "pg1", "store"},
+		Name: "my_db", Image: "./db.tar", Replicas: 1, Networks: []string{"myshop_back", "myshop_default"},
+		Aliases: []string{
+			"linked", "pg", "pg1", "store", "my_db.myshop_back", "pg.myshop_back", "pg1.myshop_back", "store.myshop_back",
+			"my_db.myshop_default", "pg.myshop_default", "pg1.myshop_default",
+		},
 		Container: container.Spec{
 			Hostname: "pg1", User: "999", ShmSize: 1 << 20, Ulimits: []container.Ulimit{{Name: "memlock", Soft: -1, Hard: -1}, {Name: "nofile", Soft: 2, Hard: 3}},
 			Health: &container.Health{Test: []string{"CMD-SHELL", "pg_isready"}, Timeout: 3 * time.Second},
@@ -98,7 +103,7 @@ secrets: {key: {file: web.env}}
 			},
 		},
 	}}, p.Services)
-	equal(t, []string{"myshop-web-2", "web"}, p.HostNames("web", 1))
+	equal(t, []string{"myshop-web-2", "web", "myshop-web-2.myshop_default", "web.myshop_default"}, p.HostNames("web", 1))
 	equal(t, []string{
 		"deploy.resources.reservations of web is ignored", "labels of web is ignored",
 		"the variable UNSET_VAR is not set, so it is empty: give it with --set, the environment or .env",
@@ -122,6 +127,13 @@ services:
 	a, b := p.Service("a"), p.Service("b")
 	equal(t, []any{3, []int{2}, "", []string{"A=3", "B=2"}, "own"}, []any{len(p.Services), a.Ports, a.Container.User, a.Container.Env, a.Container.Mounts[0].Source})
 	equal(t, []any{[]int{1}, "me", []string{"A=1", "B=2"}, "sub/conf"}, []any{b.Ports, b.Container.User, b.Container.Env, b.Container.Mounts[0].Source})
+}
+
+func TestNetworksWithOwnNames(t *testing.T) {
+	p := load(t, compose.Options{}, `
+services: {a: {image: x, networks: [default, old, outer]}}
+networks: {default: {name: main}, old: {external: {name: legacy}}, outer: {external: true}}`)
+	equal(t, []string{"a.main", "a.legacy", "a.outer"}, p.Service("a").Aliases)
 }
 
 func TestRefusals(t *testing.T) {

@@ -2,6 +2,7 @@ package compose
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,11 +11,13 @@ import (
 )
 
 // connect sets the dependencies and the host names of the services. The configs include those that do not run.
-func (l *loader) connect(p *Project, configs map[string]types.ServiceConfig) {
+func (l *loader) connect(p *Project, configs map[string]types.ServiceConfig, declared mapping) {
 	for i := range p.Services {
 		s := &p.Services[i]
 		c := configs[s.Name]
 		l.addAliases(s, c)
+		joinNetworks(s, c, p.Name, declared)
+		s.Published = publishedPorts(c)
 		needs := types.DependsOnConfig{}
 		for _, link := range c.Links {
 			name, alias, hasAlias := strings.Cut(link, ":")
@@ -80,10 +83,61 @@ func (l *loader) addAliases(s *Service, c types.ServiceConfig) {
 		}
 	}
 	for _, name := range names {
-		if name != "" && name != s.Name && !slices.Contains(s.Aliases, name) {
-			s.Aliases = append(s.Aliases, name)
+		s.addAlias(name)
+	}
+}
+
+func (s *Service) addAlias(name string) {
+	if name != "" && name != s.Name && !slices.Contains(s.Aliases, name) {
+		s.Aliases = append(s.Aliases, name)
+	}
+}
+
+// joinNetworks adds NAME.NETWORK for each name that a service has in a network, because Docker resolves both forms.
+func joinNetworks(s *Service, c types.ServiceConfig, project string, declared mapping) {
+	for _, key := range networks(c) {
+		network := networkName(project, key, section(declared, key))
+		s.Networks = append(s.Networks, network)
+		names := []string{c.Name, c.ContainerName, c.Hostname}
+		if settings := c.Networks[key]; settings != nil {
+			names = append(names, settings.Aliases...)
+		}
+		for _, name := range names {
+			if name != "" {
+				s.addAlias(name + "." + network)
+			}
 		}
 	}
+}
+
+// networkName returns the name that Docker gives to the network under a key.
+func networkName(project, key string, settings mapping) string {
+	if name, _ := settings["name"].(string); name != "" {
+		return name
+	}
+	if settings["external"] == true {
+		return key
+	}
+	return project + "_" + key
+}
+
+// HostNames returns the names of a replica, counted from 0. No other replica has the first one.
+func (p *Project) HostNames(service string, replica int) []string {
+	s := p.Service(service)
+	own := fmt.Sprintf("%s-%s-%d", p.Name, service, replica+1)
+	names := []string{service, own}
+	if s.Replicas > 1 {
+		names = []string{own, service}
+	}
+	for _, network := range s.Networks {
+		names = append(names, own+"."+network)
+	}
+	return append(names, s.Aliases...)
+}
+
+func publishedPorts(c types.ServiceConfig) []int {
+	c.Expose = nil
+	return ports(c)
 }
 
 func networks(c types.ServiceConfig) []string {

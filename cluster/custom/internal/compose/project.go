@@ -33,6 +33,9 @@ type Service struct {
 	Restarts  bool              `json:"restarts,omitempty"`
 	StopGrace time.Duration     `json:"stop_grace,omitempty"`
 	Container container.Spec    `json:"container"` // all volumes have the kind Volume
+
+	Networks  []string `json:"networks,omitempty"` // their names in Docker, such as shop_default
+	Published []int    `json:"-"`                  // the Ports that Docker would publish on the host
 }
 
 // The conditions of depends_on.
@@ -53,15 +56,6 @@ func (p *Project) Service(name string) *Service {
 // IsAwaited reports whether another service waits for the end of a service.
 func (p *Project) IsAwaited(name string) bool {
 	return slices.ContainsFunc(p.Services, func(s Service) bool { return s.DependsOn[name] == completed })
-}
-
-// HostNames returns the names of a replica, counted from 0. No other replica has the first one.
-func (p *Project) HostNames(service string, replica int) []string {
-	s, own := p.Service(service), fmt.Sprintf("%s-%s-%d", p.Name, service, replica+1)
-	if s.Replicas > 1 {
-		return append([]string{own, service}, s.Aliases...)
-	}
-	return append([]string{service, own}, s.Aliases...)
 }
 
 // Placeholder returns the text that stands for a secret var until Decode.
