@@ -17,6 +17,8 @@ type member struct {
 	pid, pidfd int
 	isServer   bool // it has listened on a TCP port
 	hadParent  bool // it was found while the first process ran, so its parent may have waited for it
+
+	orphanStatus *syscall.WaitStatus // set if reapOrphans has reaped it
 }
 
 // findMembers returns the processes that belong to a node according to owns.
@@ -112,9 +114,31 @@ func killAll(members []member) {
 	}
 }
 
+// reapOrphans reaps the known processes that end as orphans while the first process runs, and keeps their status. Their pidfds
+// reserve them, so procs.ReapOrphans does not.
+func (p *Process) reapOrphans() {
+	if p.container != nil { // its PID 1 inherits the orphans
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i, m := range p.others {
+		if !awaitEnd(0, m) {
+			continue
+		}
+		status, inherited := m.reap()
+		if inherited {
+			p.others[i].orphanStatus = &status
+		}
+	}
+}
+
 // reap returns the exit status of a process that has ended, or SIGKILL if its parent has removed it already. It removes the
 // zombie if this process has inherited it, and reports whether it has.
 func (m member) reap() (status syscall.WaitStatus, inherited bool) {
+	if m.orphanStatus != nil {
+		return *m.orphanStatus, true
+	}
 	stat, err := procs.ReadStat(m.pid)
 	inherited = unix.Waitid(unix.P_PIDFD, m.pidfd, nil, unix.WEXITED|unix.WNOHANG, nil) == nil
 	if err != nil || !stat.HasEnded() {

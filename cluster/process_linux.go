@@ -93,8 +93,10 @@ func (p *Process) setFirst(first member, host hostPIDs) {
 // watch waits for the end of the node and records it.
 func (p *Process) watch(pidfd int) {
 	defer close(p.exited)
+	stopReaping := procs.OnZombies(p.reapOrphans)
 	for unix.Waitid(unix.P_PIDFD, pidfd, nil, unix.WEXITED|unix.WNOWAIT, nil) == unix.EINTR {
 	}
+	stopReaping()
 	first, isContainer := p.followContainer()
 	p.exit.At = time.Now()
 	_ = unix.Close(pidfd)

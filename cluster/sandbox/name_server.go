@@ -5,20 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/vishvananda/netlink"
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-const (
-	dnsPort      = 53
-	maxQuerySize = 4096
-	maxAnswers   = 26 // fit into 512 bytes
-)
+const maxAnswers = 26 // fit into 512 bytes
 
 // LookupFailure is the way in which the name server fails.
 type LookupFailure string
@@ -32,11 +28,10 @@ const (
 
 // nameServer answers the DNS queries of nodes and clients for the names of the nodes. It knows the asking node by its address.
 type nameServer struct {
-	nodes   int
-	conn    *net.UDPConn
-	serving sync.WaitGroup
-	restore func() error // the files of the resolver
-	users   int          // guarded by Network.mu
+	nodes         int
+	stopListening func() error
+	restore       func() error // the files of the resolver
+	users         int          // guarded by Network.mu
 
 	mu       sync.Mutex // guards the fields below, and the counters of failures
 	aliases  [][]string // by node
@@ -52,7 +47,7 @@ func (n *Network) ServeNames() (stop func() error, err error) {
 		return nil, errClosed
 	}
 	if n.names == nil {
-		if n.names, err = startNameServer(len(n.nodes)); err != nil {
+		if n.names, err = startNameServer(n.nodes); err != nil {
 			return nil, fmt.Errorf("start a name server: %w", err)
 		}
 	}
@@ -70,16 +65,17 @@ func (n *Network) ServeNames() (stop func() error, err error) {
 	}), nil
 }
 
-func startNameServer(nodes int) (*nameServer, error) {
-	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: address(hubHost), Port: dnsPort})
-	if err != nil {
+func startNameServer(nodes []*node) (s *nameServer, err error) {
+	if err := errors.Join(routeLoopbackAddresses(), changeResolverRoutes(nodes, (*netlink.Handle).RouteReplace)); err != nil {
 		return nil, err
 	}
-	s := &nameServer{nodes: nodes, conn: conn}
-	if s.restore, err = resolveByDNS(address(hubHost)); err != nil {
-		return nil, errors.Join(err, conn.Close())
+	s = &nameServer{nodes: len(nodes)}
+	if s.stopListening, err = responder(s.respond).listen(); err != nil {
+		return nil, err
 	}
-	s.serving.Go(s.serve)
+	if s.restore, err = resolveByDNS(resolverAddress()); err != nil {
+		return nil, errors.Join(err, s.stopListening())
+	}
 	return s, nil
 }
 
@@ -90,25 +86,24 @@ func (n *Network) stopNameServer() error {
 		return nil
 	}
 	n.names = nil
-	defer s.serving.Wait()
-	return errors.Join(s.restore(), s.conn.Close())
+	return errors.Join(s.restore(), s.stopListening(), changeResolverRoutes(n.nodes, (*netlink.Handle).RouteDel))
 }
 
-func (s *nameServer) serve() {
-	buffer := make([]byte, maxQuerySize)
-	for {
-		size, from, err := s.conn.ReadFromUDPAddrPort(buffer)
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		var m dnsmessage.Message
-		if err != nil || m.Unpack(buffer[:size]) != nil || m.Response || len(m.Questions) != 1 || !s.answer(&m, from.Addr()) {
-			continue
-		}
-		if answer, err := m.Pack(); err == nil {
-			_, _ = s.conn.WriteToUDPAddrPort(answer, from) // the resolver asks again
-		}
+// respond is a responder.
+func (s *nameServer) respond(query []byte, from netip.Addr) []byte {
+	var m dnsmessage.Message
+	if err := m.Unpack(query); err != nil || m.Response || len(m.Questions) != 1 {
+		return nil
 	}
+	if from.IsLoopback() { // a client
+		from, _ = netip.AddrFromSlice(address(hubHost))
+	}
+	hasAnswer := s.answer(&m, from)
+	if !hasAnswer {
+		return nil
+	}
+	response, _ := m.Pack() // nil if it fails
+	return response
 }
 
 // answer turns a query into its answer. It returns false if there is none. Records live for 0 seconds, so that only services that

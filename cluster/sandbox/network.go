@@ -12,6 +12,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/procs"
 )
 
 // maxNodes is the number of host addresses, without the address of the clients.
@@ -38,9 +40,10 @@ func subnet(host int) *netlink.Addr {
 // A bridge in the sandbox's namespace joins them; clients run there. A Network implements
 // cluster.Runtime and is safe for concurrent use.
 type Network struct {
-	nodes   []*node
-	hub     *netlink.Handle // to the sandbox's namespace
-	spawner *spawner
+	nodes       []*node
+	hub         *netlink.Handle // to the sandbox's namespace
+	spawner     *spawner
+	stopReaping func()
 
 	mu       sync.Mutex  // guards the fields below
 	iptables *firewall   // nil before the first impairment
@@ -62,7 +65,7 @@ type node struct {
 }
 
 // Build creates the network of a sandbox, with 1 to 253 nodes. Call Enter first. It returns an
-// *UnavailableError if the host does not allow it.
+// *UnavailableError if the host does not allow it. Until Close, this process reaps the orphans of the sandbox.
 func Build(nodes int) (*Network, error) {
 	if nodes < 1 || nodes > maxNodes {
 		return nil, fmt.Errorf("build a network of %d nodes: the number must be from 1 to %d", nodes, maxNodes)
@@ -74,7 +77,7 @@ func Build(nodes int) (*Network, error) {
 	if err != nil {
 		return nil, explainStep(setUpNetwork, err, readSysctl)
 	}
-	n := &Network{spawner: spawner}
+	n := &Network{spawner: spawner, stopReaping: procs.ReapOrphans()}
 	if err := n.build(nodes); err != nil {
 		return nil, errors.Join(explainStep(setUpNetwork, err, readSysctl), n.Close())
 	}
@@ -189,7 +192,7 @@ func (m *node) create(name string) (err error) {
 	if err := unix.Sethostname([]byte(name)); err != nil {
 		return fmt.Errorf("set the host name: %w", err)
 	}
-	return errors.Join(setLoopbackUp(), limitIPv6ToLoopback(), checkSources())
+	return errors.Join(setLoopbackUp(), limitIPv6ToLoopback(), checkSources(), routeLoopbackAddresses())
 }
 
 // addGroupRoutes lets a node send multicasts and broadcasts to 255.255.255.255. A default route would do that too, but then
@@ -303,6 +306,7 @@ func (n *Network) Close() error {
 	}
 	n.closed = true
 	n.spawner.close()
+	n.stopReaping()
 	errs := []error{n.iptables.closeQueues(), n.stopNameServer()}
 	for _, node := range n.nodes {
 		if node.handle != nil {

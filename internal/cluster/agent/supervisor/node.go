@@ -32,10 +32,11 @@ type Options struct {
 // Node is safe for concurrent use, but has one run at a time.
 type Node struct {
 	*cluster.Node
-	options Options
-	cluster *cluster.Cluster
-	spawner *procs.Thread
-	owns    func(pid int) bool
+	options     Options
+	cluster     *cluster.Cluster
+	stopReaping func()
+	spawner     *procs.Thread
+	owns        func(pid int) bool
 
 	mu  sync.Mutex // guards run
 	run run
@@ -62,6 +63,7 @@ func New(o Options) (*Node, error) {
 		return nil, err
 	}
 	n.Node, n.spawner = n.cluster.Nodes()[0], procs.NewThread(func() { nameNodes(o) }, cluster.ErrClosed)
+	n.stopReaping = procs.ReapOrphans()
 	return n, nil
 }
 
@@ -132,6 +134,7 @@ func (n *Node) Listeners() []procs.Listener {
 
 // Remove kills all processes, also those that commands have left, and removes the folder.
 func (n *Node) Remove(ctx context.Context) error {
+	defer n.stopReaping()
 	defer n.spawner.Close()
 	return errors.Join(n.cluster.Close(ctx), n.options.CommandMark.Kill(), os.RemoveAll(n.options.Dir))
 }
