@@ -5,7 +5,7 @@ package arch_test
 func largeTypes() map[string]typeSize {
 	return map[string]typeSize{
 		"cluster/aimemory.Adapter":                     {files: 6},
-		"cluster/custom/internal/compose.loader":       {files: 7},
+		"cluster/custom/internal/compose.loader":       {files: 6},
 		"cluster/sandbox.Network":                      {files: 8},
 		"faults/fault.Fault":                           {files: 6},
 		"faults/fault.Target":                          {files: 9},

@@ -1,21 +1,15 @@
 package compose
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/interpolation"
 	"github.com/compose-spec/compose-go/v2/override"
 	"github.com/compose-spec/compose-go/v2/paths"
-	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/transform"
-	"github.com/compose-spec/compose-go/v2/tree"
-	"go.yaml.in/yaml/v4"
 
 	"chaosctl/internal/input/textfile"
 )
@@ -23,159 +17,182 @@ import (
 const (
 	maxFileSize = 1 << 20
 	maxServices = 200
-	maxReads    = 200 // by include and extends; it also ends their cycles
+	maxMerges   = 200 // of documents and of extended services; it also ends the cycles of include and extends
 )
 
-// file is one Compose file in the long syntax, with absolute paths.
-type file struct {
-	path, dir string
-	model     mapping
-	services  []string   // in their order
-	replaced  [][]string // the paths of keys with !reset or !override
-	places    map[string]string
+// merger turns files into one model. It runs the stages of compose-go in the order of that library's package loader, whose
+// initialization would slow every start of a container. TestAgreesWithComposeGo compares the two.
+type merger struct {
+	relative func(path string) string // for messages
+	places   map[string]string        // file, line and column by the path of a key
+	order    []string                 // of the services
+	merges   int
 }
 
-// merge returns a model with a file applied to it. The paths in the file are relative to dir.
-func (l *loader) merge(model mapping, path, dir string) (mapping, error) {
-	f, err := l.read(path, dir)
+// read returns the documents of files, in their order.
+func (m *merger) read(dir string, files ...string) ([]*document, error) {
+	var all []*document
+	for _, file := range files {
+		if strings.Contains(file, "://") || strings.HasPrefix(file, "git@") {
+			return nil, fmt.Errorf("%s: remote files are not supported: download it, and give its path", file)
+		}
+		path := inFolder(dir, paths.ExpandUser(file))
+		text, err := textfile.Read(path, maxFileSize)
+		if err != nil {
+			return nil, err
+		}
+		name := m.relative(path)
+		documents, err := parseDocuments(name, text)
+		if err != nil {
+			return nil, errorAt(name, err)
+		}
+		if err := m.count(name, len(documents)); err != nil {
+			return nil, err
+		}
+		all = append(all, documents...)
+	}
+	return all, nil
+}
+
+func (m *merger) count(file string, merges int) error {
+	m.merges += merges
+	if m.merges > maxMerges {
+		return fmt.Errorf("%s: include and extends form a cycle, or they and YAML documents are used more than %d times", file, maxMerges)
+	}
+	return nil
+}
+
+// merge returns the model of the main project or of an included one, in the long syntax and with absolute paths.
+func (m *merger) merge(documents []*document, s scope) (mapping, error) {
+	model := mapping{}
+	for _, d := range documents {
+		if err := m.expand(d, s); err != nil {
+			return nil, err
+		}
+		var err error
+		model, err = overlay(model, d, s.dir)
+		if err != nil {
+			return nil, err
+		}
+	}
+	model, err := transform.SetDefaultValues(model)
 	if err != nil {
-		return nil, err
+		return nil, errorAt(documents[0].file, err)
 	}
-	maps.Copy(l.places, f.places)
-	includes, _ := f.model["include"].([]any)
-	for _, entry := range includes {
-		keys, _ := entry.(mapping)
-		other, isText := keys["path"].(string)
-		if !isText || len(keys) > 1 {
-			return nil, fmt.Errorf("%s: include: only the path of one file is supported", f.places["include"])
-		}
-		other = inFolder(dir, other)
-		if model, err = l.merge(model, other, filepath.Dir(other)); err != nil {
-			return nil, err
-		}
-	}
-	l.order = append(l.order, f.services...)
-	services := section(f.model, "services")
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		if services[name], err = l.extend(f, name); err != nil {
-			return nil, err
-		}
-	}
-	f.clearReplaced(model)
-	return override.Merge(model, f.model)
+	return model, paths.ResolveRelativePaths(model, s.dir, nil) // the default context of a build is relative
 }
 
-func (f *file) clearReplaced(model mapping) {
-	for _, path := range f.replaced {
-		delete(section(model, path[:len(path)-1]...), path[len(path)-1])
+// expand resolves the variables, include and extends of a document.
+func (m *merger) expand(d *document, s scope) error {
+	if err := s.interpolate(d); err != nil {
+		return err
 	}
+	if err := m.include(d, s); err != nil {
+		return err
+	}
+	maps.Copy(m.places, d.places)
+	m.order = append(m.order, d.services...)
+	for _, name := range slices.Sorted(maps.Keys(section(d.model, "services"))) {
+		if err := m.extend(d, name, s); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// extend returns a service with the keys of the one that it extends.
-func (l *loader) extend(f *file, name string) (mapping, error) {
-	service := section(f.model, "services", name)
-	if service == nil {
-		return nil, fmt.Errorf("%s: services.%s: it must exist, with keys such as image", l.relative(f.path), name)
+// overlay applies a document to a model. The long syntax comes second, because its defaults must not override earlier values.
+func overlay(model mapping, d *document, dir string) (mapping, error) {
+	d.clearReplaced(model)
+	model, err := override.Merge(model, d.model)
+	if err == nil {
+		model, err = transform.Canonical(model, false)
+	}
+	if err == nil {
+		err = paths.ResolveRelativePaths(model, dir, nil)
+	}
+	if err == nil {
+		model, err = override.EnforceUnicity(model)
+	}
+	return model, errorAt(d.file, err)
+}
+
+// extend gives a service the keys of the one that it extends.
+func (m *merger) extend(d *document, name string, s scope) error {
+	services := section(d.model, "services")
+	service := section(services, name)
+	if service["extends"] == nil {
+		return nil
 	}
 	extends := section(service, "extends")
-	if delete(service, "extends"); extends == nil {
-		return service, nil
+	if extends == nil {
+		extends = mapping{"service": service["extends"]}
 	}
-	path, dir := f.path, f.dir
-	if other, isGiven := extends["file"].(string); isGiven {
-		path, dir = other, filepath.Dir(other)
+	source := d
+	var err error
+	if file, isGiven := extends["file"].(string); isGiven {
+		source, err = m.readBase(file, s)
+	} else {
+		err = m.count(d.file, 1)
 	}
-	source, err := l.read(path, dir) // again, because merging changes the base
 	if err != nil {
-		return nil, err
-	}
-	base, err := l.extend(source, fmt.Sprint(extends["service"]))
-	if err != nil {
-		return nil, err
-	}
-	f.clearReplaced(mapping{"services": mapping{name: base}})
-	return override.ExtendService(base, service)
-}
-
-func (l *loader) read(path, dir string) (*file, error) {
-	if l.reads++; l.reads > maxReads {
-		return nil, fmt.Errorf("%s: include and extends form a cycle, or are used more than %d times", l.relative(path), maxReads)
-	}
-	text, err := textfile.Read(path, maxFileSize)
-	if err != nil {
-		return nil, err
-	}
-	f := &file{path: path, dir: dir, places: map[string]string{}}
-	if err := l.parse(f, text); err != nil {
-		return nil, fmt.Errorf("%s: %s", l.relative(path), strings.Join(strings.Fields(err.Error()), " "))
-	}
-	return f, nil
-}
-
-func (l *loader) parse(f *file, text string) (err error) {
-	var document yaml.Node
-	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
 		return err
 	}
-	if len(document.Content) == 0 || document.Content[0].Kind != yaml.MappingNode {
-		return errors.New("it is no Compose file: it needs the key services")
-	}
-	f.scan(l.relative(f.path), nil, document.Content[0])
-	if err := document.Decode(&f.model); err != nil {
+	baseName := fmt.Sprint(extends["service"])
+	if err := m.extend(source, baseName, s); err != nil {
 		return err
 	}
-	if name, isGiven := f.model["name"].(string); isGiven && f.dir == l.dir {
-		l.name, _ = l.substitute(name, l.lookup) // the next step reports a mistake
+	base, exists := deepCopy(section(source.model, "services")[baseName]).(mapping)
+	if !exists {
+		return fmt.Errorf("%s: services.%s: it must exist, with keys such as image", source.file, baseName)
 	}
-	number := func(text string) (any, error) { return strconv.Atoi(text) }
-	f.model, err = interpolation.Interpolate(f.model, interpolation.Options{
-		LookupValue: l.lookup, Substitute: l.substitute,
-		TypeCastMapping: map[tree.Path]interpolation.Cast{"services.*.ulimits.*": number, "services.*.ulimits.*.*": number},
-	})
+	delete(service, "extends")
+	d.clearReplaced(mapping{"services": mapping{name: base}})
+	services[name], err = override.ExtendService(base, service)
+	return errorAt(d.file, err)
+}
+
+// readBase returns a file that extends names as one document. It has its own folder, but no variables of its own.
+func (m *merger) readBase(file string, s scope) (*document, error) {
+	documents, err := m.read(s.dir, file)
+	if err != nil {
+		return nil, err
+	}
+	base := &document{file: documents[0].file, model: mapping{}}
+	for _, d := range documents {
+		if err := s.interpolate(d); err != nil {
+			return nil, err
+		}
+		base.replaced = append(base.replaced, d.replaced...)
+		base.model, err = overlay(base.model, d, filepath.Dir(s.path(file)))
+		if err != nil {
+			return nil, err
+		}
+	}
+	return base, nil
+}
+
+func deepCopy(value any) any {
+	switch original := value.(type) {
+	case mapping:
+		copied := make(mapping, len(original))
+		for key, element := range original {
+			copied[key] = deepCopy(element)
+		}
+		return copied
+	case []any:
+		copied := make([]any, len(original))
+		for i, element := range original {
+			copied[i] = deepCopy(element)
+		}
+		return copied
+	}
+	return value
+}
+
+// errorAt puts a library's error on one line, after its place. It returns nil for nil.
+func errorAt(place string, err error) error {
 	if err == nil {
-		f.model, err = transform.Canonical(f.model, false)
+		return nil
 	}
-	if err != nil {
-		return err
-	}
-	return paths.ResolveRelativePaths(f.model, f.dir, nil)
-}
-
-// substitute notes the variables without a value, which compose-go would log.
-func (l *loader) substitute(text string, lookup template.Mapping) (string, error) {
-	return template.SubstituteWithOptions(text, func(name string) (string, bool) {
-		value, isSet := lookup(name)
-		if !isSet && (strings.Contains(text, "${"+name+"}") || strings.Contains(text, "$"+name)) {
-			l.notef("the variable %s is not set, so it is empty: give it with --set, the environment or .env", name)
-		}
-		return value, isSet
-	}, template.WithoutLogging)
-}
-
-// scan records the places and the order of keys, and takes out the tags of Compose.
-func (f *file) scan(name string, path []string, node *yaml.Node) {
-	const maxDepth = 6
-	if node.Kind != yaml.MappingNode || len(path) == maxDepth {
-		return
-	}
-	var kept []*yaml.Node
-	for entry := range slices.Chunk(node.Content, 2) {
-		key, value, own := entry[0], entry[1], append(slices.Clone(path), entry[0].Value)
-		f.places[strings.Join(own, ".")] = fmt.Sprintf("%s:%d:%d", name, key.Line, key.Column)
-		if len(path) == 1 && path[0] == "services" {
-			f.services = append(f.services, key.Value)
-		}
-		switch value.Tag {
-		case "!reset":
-			f.replaced = append(f.replaced, own)
-			continue
-		case "!override":
-			f.replaced, value.Tag = append(f.replaced, own), ""
-		case "!!timestamp":
-			value.Tag = "!!str"
-		}
-		f.scan(name, own, value)
-		kept = append(kept, entry...)
-	}
-	node.Content = kept
+	return fmt.Errorf("%s: %s", place, strings.Join(strings.Fields(err.Error()), " "))
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -13,12 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/dotenv"
-	"github.com/compose-spec/compose-go/v2/override"
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/go-viper/mapstructure/v2"
-
-	"chaosctl/internal/input/textfile"
 )
 
 // Options say what to load.
@@ -34,17 +29,15 @@ type Options struct {
 // mapping is a part of a file before it is decoded.
 type mapping = map[string]any
 
-// loader runs the stages of compose-go. It avoids that library's package loader, whose schema validator would add 9 ms of
-// initialization to each start of chaosctl.
+// loader translates the merged model into a Project, and collects its notes and problems.
 type loader struct {
 	Options
 	dir      string // of the first file
 	name     string // of the project
 	dotEnv   map[string]string
-	used     map[string]bool   // variables
-	places   map[string]string // file, line and column by the path of a key
-	order    []string          // of the services
-	reads    int
+	used     map[string]bool     // variables
+	places   map[string]string   // file, line and column by the path of a key
+	order    []string            // of the services
 	ignored  map[string][]string // services by key
 	notes    []string
 	problems []error
@@ -64,26 +57,37 @@ func Load(o Options) (p *Project, err error) {
 		Options: o, dir: filepath.Dir(inFolder(o.Folder, o.Files[0])),
 		used: map[string]bool{}, places: map[string]string{}, ignored: map[string][]string{},
 	}
-	l.name = filepath.Base(l.dir)
-	if l.dotEnv, err = readEnv(filepath.Join(l.dir, ".env"), l.lookup); err != nil && !errors.Is(err, fs.ErrNotExist) && !isDir(filepath.Join(l.dir, ".env")) {
-		return nil, err
-	}
-	model := mapping{}
-	for _, file := range l.files() {
-		if model, err = l.merge(model, inFolder(o.Folder, file), l.dir); err != nil {
-			return nil, err
-		}
-	}
-	if model, err = override.EnforceUnicity(model); err != nil {
+	model, err := l.readModel()
+	if err != nil {
 		return nil, err
 	}
 	p = l.project(model)
 	return p, errors.Join(l.problems...)
 }
 
-func isDir(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
+// readModel merges the files. It finds the name of the project first, because each file can use that as a variable.
+func (l *loader) readModel() (model mapping, err error) {
+	l.name = filepath.Base(l.dir)
+	for _, file := range defaultEnvFiles(l.dir) {
+		l.dotEnv, err = readEnv(file, l.lookup)
+		if err != nil {
+			return nil, err
+		}
+	}
+	m := &merger{relative: l.relative, places: l.places}
+	documents, err := m.read(l.Folder, l.files()...)
+	if err != nil {
+		return nil, err
+	}
+	s := scope{dir: l.dir, lookup: l.lookup, notef: l.notef}
+	for _, d := range documents {
+		name, _ := d.model["name"].(string)
+		name, _ = s.substitute(name, s.lookup) // merge reports a mistake
+		l.name = cmp.Or(name, l.name)
+	}
+	model, err = m.merge(documents, s)
+	l.order = m.order
+	return model, err
 }
 
 // files notes an override file, which Docker Compose adds unless the user names files.
@@ -94,18 +98,6 @@ func (l *loader) files() []string {
 		l.notef("%s is not used: to use it, list both files under compose.files", other)
 	}
 	return l.Files
-}
-
-func readEnv(path string, lookup dotenv.LookupFn) (map[string]string, error) {
-	text, err := textfile.Read(path, maxFileSize)
-	if err != nil {
-		return nil, err
-	}
-	values, err := dotenv.UnmarshalWithLookup(text, lookup)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return values, nil
 }
 
 const projectVariable = "COMPOSE_PROJECT_NAME"
@@ -152,7 +144,9 @@ func (l *loader) project(model mapping) *Project {
 		}
 	}
 	for _, name := range append(l.order, slices.Sorted(maps.Keys(all))...) {
-		if _, isKnown := configs[name]; isKnown || all[name] == nil {
+		_, isKnown := configs[name]
+		_, exists := all[name] // a later file can reset a service
+		if isKnown || !exists {
 			continue
 		}
 		keys, c := section(all, name), types.ServiceConfig{Name: name}
@@ -182,16 +176,21 @@ func (l *loader) decode(c *types.ServiceConfig, service mapping, keys ...string)
 		if service[key] == nil {
 			continue
 		}
-		decoder, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
-			Result: c, TagName: "yaml", Squash: true, WeaklyTypedInput: true, ErrorUnused: true, DecodeHook: decodeShortForm,
-		})
-		if err == nil {
-			err = decoder.Decode(mapping{key: service[key]})
-		}
-		if err != nil {
-			l.refusef("services."+c.Name+"."+key, "%s", strings.Join(strings.Fields(cmp.Or(errors.Unwrap(err), err).Error()), " "))
+		if err := decodeValue(mapping{key: service[key]}, c); err != nil {
+			l.refusef("services."+c.Name+"."+key, "%s", strings.Join(strings.Fields(err.Error()), " "))
 		}
 	}
+}
+
+// decodeValue stores a part of a model in a type of compose-go.
+func decodeValue(value, target any) error {
+	decoder, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
+		Result: target, TagName: "yaml", Squash: true, WeaklyTypedInput: true, ErrorUnused: true, DecodeHook: decodeShortForm,
+	})
+	if err == nil {
+		err = decoder.Decode(value)
+	}
+	return cmp.Or(errors.Unwrap(err), err)
 }
 
 // decodeShortForm lets the types of compose-go read their several forms. It drops the extensions of sections.
@@ -206,6 +205,9 @@ func decodeShortForm(from, to reflect.Value) (any, error) {
 	}
 	if keys, ok := from.Interface().(mapping); ok && to.Kind() == reflect.Struct {
 		maps.DeleteFunc(keys, func(key string, _ any) bool { return isExtension(key) })
+	}
+	if from.Kind() == reflect.String && to.Kind() == reflect.Bool {
+		return toBoolean(from.String()), nil
 	}
 	return from.Interface(), nil
 }
