@@ -2,7 +2,7 @@
 name: [[.Name]]
 compose:
   files: [ [[- printf "%q" .Compose -]] ]
-  jobs: [ [[- .Jobs -]] ] # further services that run once and exit
+  jobs: [ [[- .Jobs -]] ] # further services that run once and exit[[if .Jobs]]; guessed because their names say so, and they have no port[[end]]
   skip: [] # services that the test does not need
   ignore: [] # unsupported keys that do not matter to you
 
