@@ -10,6 +10,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/sys/privatetmp"
 )
 
 // Kind returns the lab for a registry.
@@ -28,7 +29,11 @@ func Kind() lab.Kind {
 			if err != nil {
 				return nil, err
 			}
-			return New(built), nil
+			tmp, err := privatetmp.Mount()
+			if err != nil {
+				return nil, errors.Join(err, built.Close())
+			}
+			return sandboxLab{built, tmp}, nil
 		},
 	}
 }
@@ -45,15 +50,18 @@ func ProbeProgram() cluster.Program {
 }
 
 // New returns the lab of a sandbox's network.
-func New(built *sandbox.Network) lab.Lab { return sandboxLab{built} }
+func New(built *sandbox.Network) lab.Lab { return sandboxLab{network: built} }
 
-type sandboxLab struct{ network *sandbox.Network }
+type sandboxLab struct {
+	network *sandbox.Network
+	tmp     *privatetmp.Dir // nil if the clusters use the /tmp of the host
+}
 
 func (l sandboxLab) Address(node int) string { return l.network.Address(node) }
 func (l sandboxLab) Network() lab.Network    { return network{l.network, l.network.Traffic().Stacking()} }
 func (l sandboxLab) Isolate(node int) error  { return l.network.Isolate(node) }
 func (l sandboxLab) Rejoin(node int) error   { return l.network.Rejoin(node) }
-func (l sandboxLab) Close() error            { return l.network.Close() }
+func (l sandboxLab) Close() error            { return errors.Join(l.network.Close(), l.tmp.Close()) }
 
 func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
 	runtime := NewRuntime(l.network, len(configs))
@@ -61,7 +69,7 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if err != nil {
 		return nil, err
 	}
-	c := localCluster{Cluster: nodes, stopNames: func() error { return nil }}
+	c := localCluster{Cluster: nodes, tmp: l.tmp, stopNames: func() error { return nil }}
 	if named, ok := server.(aliased); ok && named.Aliases() != nil {
 		if c.stopNames, err = l.network.ServeAliases(named.Aliases()); err != nil {
 			return nil, errors.Join(err, nodes.Close(context.Background()))
@@ -79,11 +87,12 @@ type aliased interface{ Aliases() [][]string }
 type localCluster struct {
 	*cluster.Cluster
 	nodes     []lab.Node
+	tmp       *privatetmp.Dir
 	stopNames func() error
 }
 
 func (c localCluster) Close(ctx context.Context) error {
-	return errors.Join(c.Cluster.Close(ctx), c.stopNames())
+	return errors.Join(c.Cluster.Close(ctx), c.stopNames(), c.tmp.Reset())
 }
 
 func (c localCluster) Nodes() []lab.Node { return c.nodes }

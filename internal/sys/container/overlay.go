@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -21,7 +22,7 @@ func (d *disk) overlay(lower, name, target string) error {
 		return err
 	}
 	escape := strings.NewReplacer(`\`, `\\`, ",", `\,`, ":", `\:`).Replace
-	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,index=off", escape(lower), escape(upper), escape(work))
+	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,index=off", escape(privatetmp.OnHost(lower)), escape(upper), escape(work))
 	if procs.HasOneUser() {
 		options += ",userxattr"
 	} else if target != root { // Docker can rename the folders of a bind mount, but not those of an image

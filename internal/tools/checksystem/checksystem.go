@@ -25,6 +25,7 @@ import (
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/image"
+	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -163,7 +164,8 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 		return emit(Step{"attach", false, err.Error()})
 	}
 	defer release()
-	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir), c.roles...), t.LogDir); err != nil {
+	c.LogDir = privatetmp.OnHost(t.LogDir)
+	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir), c.roles...), c.LogDir); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.nodes.Close(context.WithoutCancel(ctx))) }()

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/metrics/history"
 )
 
@@ -33,9 +34,10 @@ func (t Task) logFiles() []string {
 	if t.LogDir == "" {
 		return nil
 	}
-	paths := []string{filepath.Join(t.LogDir, "client.log")}
+	dir := privatetmp.OnHost(t.LogDir)
+	paths := []string{filepath.Join(dir, "client.log")}
 	for node := range t.Nodes {
-		paths = append(paths, filepath.Join(t.LogDir, history.NodeName(node)+".log"))
+		paths = append(paths, filepath.Join(dir, history.NodeName(node)+".log"))
 	}
 	return paths
 }
