@@ -49,7 +49,7 @@ deps: ## install missing Debian packages as root, otherwise list them
 		if [ $$program = python3-psycopg2 ]; then /usr/bin/python3 -c 'import psycopg2' 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \
 	done; \
-	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
+	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ newuidmap/ uidmap/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
 	if [ -z "$$missing" ]; then exit 0; fi; \
 	if [ "$$(id -u)" = 0 ] && type -P apt-get >/dev/null; then \
 		echo "deps: installing$$packages"; \
@@ -157,7 +157,7 @@ go_test = $(GOTESTSUM) --format $(1) --jsonfile bin/$@.jsonl -- -count 1 $(NO_VE
 STAGES := --no-print-directory --keep-going --jobs 1
 
 test test-long test-unit test-e2e test-race test-sweeps: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 \
-	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium
+	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium newuidmap
 
 .PHONY: test
 test: deps ## run the linters, the unit tests, and each real part once

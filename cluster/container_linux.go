@@ -123,7 +123,7 @@ func (p *Process) translateLocked(sig syscall.Signal, m member, isAlone bool) sy
 	return sig
 }
 
-var errNeedsRoot = errors.New("the image needs root, because it changes owners or users: run chaosctl as root, or give the node a user")
+var errNeedsRoot = errors.New("the image needs root or subordinate ids, because it changes owners or users: see chaosctl doctor, or give the node a user")
 
 // lacksContainer reports whether a run that has ended never got its container. A nil Process needs none.
 func (p *Process) lacksContainer() bool {

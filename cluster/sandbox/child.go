@@ -26,9 +26,11 @@ type Child struct {
 // Start starts the command as the first process of a new sandbox. The command must call Enter, and
 // the caller must call Wait. Without the rights of root, Start creates a user namespace, too. It
 // returns an *UnavailableError if the host does not allow a sandbox.
+//
+// If the command asks for a user namespace and ambient capabilities, the caller maps its ids, as with newuidmap(1).
 func Start(cmd *exec.Cmd) (*Child, error) {
 	privileged := isPrivileged()
-	cmd.SysProcAttr = childAttributes(privileged)
+	cmd.SysProcAttr = childAttributes(cmd.SysProcAttr, privileged)
 	cmd.Env = append(cmd.Environ(), parentEnv+"="+strconv.Itoa(os.Getpid()))
 	c := &Child{cmd: cmd, release: make(chan struct{}), done: make(chan struct{})}
 	started := make(chan error)
@@ -51,13 +53,16 @@ func Start(cmd *exec.Cmd) (*Child, error) {
 	return c, nil
 }
 
-func childAttributes(privileged bool) *syscall.SysProcAttr {
+func childAttributes(given *syscall.SysProcAttr, privileged bool) *syscall.SysProcAttr {
 	a := &syscall.SysProcAttr{
 		Cloneflags: unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET | unix.CLONE_NEWUTS,
 		Setsid:     true,
 		Pdeathsig:  syscall.SIGKILL,
 	}
-	if !privileged { // in a user namespace, root could not use the host's devices and mounts
+	if given != nil && given.Cloneflags&unix.CLONE_NEWUSER != 0 && len(given.AmbientCaps) > 0 {
+		a.Cloneflags |= unix.CLONE_NEWUSER
+		a.AmbientCaps = given.AmbientCaps
+	} else if !privileged { // in a user namespace, root could not use the host's devices and mounts
 		a.Cloneflags |= unix.CLONE_NEWUSER
 		a.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Geteuid(), Size: 1}}
 		a.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getegid(), Size: 1}}

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/internal/sys/image"
+	"chaosctl/internal/sys/subid"
 )
 
 // ImageUpgrade names the image that an upgrade replaces, and the next one.
@@ -49,11 +50,22 @@ func (c *Campaign) FetchImages(ctx context.Context, service system.Kind, progres
 	return err
 }
 
+// ImageNotes says what the containers of this host cannot test.
+func (c Campaign) ImageNotes() []string {
+	if len(c.Images) == 0 {
+		return nil
+	}
+	if _, err := subid.Find(); err != nil {
+		return []string{"containers on this host have one user, who owns all files, so permissions are untested: " + err.Error()}
+	}
+	return nil
+}
+
 // ImageFolders returns the folders of the pinned images by their names.
 func (c Campaign) ImageFolders() map[string]string {
 	folders := map[string]string{}
-	for _, pin := range c.Images {
-		folders[pin.Name] = image.UserCache().Dir(pin)
+	for i, dir := range image.Dirs(c.Images) {
+		folders[c.Images[i].Name] = dir
 	}
 	return folders
 }

@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/gcpace"
+	"chaosctl/internal/sys/image"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -39,6 +40,8 @@ type ChildLauncher struct {
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
 	o.Secrets, o.Unredacted = s.Campaign.Secrets, []string{s.workDir()}
+	o.Images = image.Dirs(s.Campaign.Images)
+	o.DataDir = s.workDir()
 	running, err := child.Start(ctx, o, s)
 	if err != nil {
 		return nil, fmt.Errorf("start shard %d: %w", s.Index, err)

@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/subid"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -155,4 +156,4 @@ func (s Shard) keepLogs(number int) error {
 }
 
 // RemoveWork removes the data that the nodes of a killed campaign left in its folder.
-func RemoveWork(campaignDir string) error { return os.RemoveAll(workRoot(campaignDir)) }
+func RemoveWork(campaignDir string) error { return subid.RemoveAll(workRoot(campaignDir)) }

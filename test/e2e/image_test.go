@@ -106,7 +106,11 @@ func TestImageWithoutRoot(t *testing.T) {
 	u := users()[len(users())-1]
 	w := imageWorkspace(t, u)
 	w.run(t, u, "run", "--system", "root.yaml", "--fault", "kill").wantOneError(t, "needs root")
-	w.run(t, u, "run", "--system", "user.yaml", "--fault", "kill", "--fault", "freeze(for=100ms)", "--id", "x").wantStatus(t, 0)
+	passed := w.run(t, u, "run", "--system", "user.yaml", "--fault", "kill", "--fault", "freeze(for=100ms)", "--id", "x")
+	passed.wantStatus(t, 0)
+	if !strings.Contains(passed.stdout, "one user") {
+		t.Errorf("the result does not name the limit:\n%s", passed.stdout)
+	}
 	os.Remove(filepath.Join(w.dir, "store.tar"))
 	w.run(t, u, "replay", "runs/x", "--fault", "kill", "--cycle", "1").wantStatus(t, 0)
 	r := w.run(t, u, "check-system", "user.yaml")

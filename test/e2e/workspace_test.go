@@ -103,6 +103,7 @@ func (w workspace) command(t *testing.T, u user, args ...string) *exec.Cmd {
 	cmd.Dir = w.dir
 	// The shim of a version manager may need a second for each start of Python.
 	cmd.Env = []string{"PATH=/usr/bin:" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp}
+	cmd.Env = append(cmd.Env, "CHAOSCTL_SUBORDINATE_IDS=none") // whether the user has some depends on the host
 	if int(u) != os.Getuid() {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(u), Gid: uint32(u)}}
 	}

@@ -100,6 +100,7 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 		return result, err
 	}
 	result.Summary.Program = p.replayed.program
+	result.Summary.Notes = append(result.Summary.Notes, p.ImageNotes()...)
 	if isTrial := p.Repeat != nil && p.Repeat.IsMeasurement; !isTrial {
 		addReproducers(p, &result.Summary)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"chaosctl/internal/runner"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -84,6 +85,9 @@ func (t *task) locate(dir string) error {
 	if err == nil {
 		err = json.Unmarshal(t.campaignSettings()["reuse"], &t.shard.Campaign.Reuse)
 	}
+	if pins, ok := t.campaignSettings()["images"]; ok && err == nil {
+		err = json.Unmarshal(pins, &t.shard.Campaign.Images)
+	}
 	a, clockOffset := t.latest()
 	if t.shard.Dir, t.shard.First = dir, max(t.shard.First, a.Open[t.job.Number]); !t.shard.Until.IsZero() {
 		t.shard.Until = t.shard.Until.Add(clockOffset)
@@ -144,6 +148,8 @@ func (t *task) runShard(wanted context.Context) error {
 	t.store.broadcast(t.store.subject("live"), t.report(nil))
 	options := child.Options{Program: runner.ShardProgram, Sandboxed: true, Stop: wanted.Done(), Heal: &t.heal, Janitors: t.shard.Janitors}
 	options.Unredacted = []string{t.shard.Dir}
+	options.Images = image.Dirs(t.shard.Campaign.Images)
+	options.DataDir = t.shard.Dir
 	shard, err := t.start(t.alive, options, t.job.Shard.with(map[string]any{
 		"campaign": t.campaignSettings(), "dir": t.shard.Dir, "first": t.shard.First, "until": t.shard.Until, "paths": t.paths,
 	}))

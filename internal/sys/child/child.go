@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/sys/subid"
 	"chaosctl/internal/sys/userenv"
 	"chaosctl/runner/event"
 )
@@ -32,6 +33,9 @@ type Options struct {
 	Secrets    secret.Values   // the child gets them beside its task; its events and errors are redacted
 	// Unredacted are absolute paths at which a sandbox may leave Secrets. They are removed if this process is killed.
 	Unredacted []string
+	// Images are the folders of the images that a sandbox runs, and DataDir has the disks of its nodes: see subid.Loan.
+	Images  []string
+	DataDir string
 }
 
 // Child is a running task.
@@ -65,7 +69,7 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 		return nil, err
 	}
 	if o.Sandboxed {
-		c.process, err = sandbox.Start(cmd)
+		c.process, err = startSandbox(cmd, o)
 	} else { // it ends with its stdin, and so gets the time to heal its faults
 		cmd.Env, cmd.SysProcAttr = append(cmd.Env, loginEnv()...), &syscall.SysProcAttr{Setsid: true}
 		c.process, err = plainProcess{cmd}, userenv.Start(cmd)
@@ -73,18 +77,36 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	if err != nil {
 		return nil, err
 	}
+	go c.control(ctx, stdin, task, o)
+	return c, nil
+}
+
+// startSandbox also starts the janitor. The sandbox has no task yet, so there is nothing to remove before that.
+func startSandbox(cmd *exec.Cmd, o Options) (process, error) {
+	ids := o.mapping()
+	ids.Prepare(cmd)
+	box, err := sandbox.Start(cmd)
+	if err != nil {
+		return nil, err
+	}
 	if len(o.Secrets) == 0 {
 		o.Unredacted = nil
 	}
-	if box, ok := c.process.(*sandbox.Child); ok && len(o.Janitors)+len(o.Unredacted) > 0 { // before the task, so that there is nothing to remove yet
-		cleanUp, err := startJanitor(o.Executable, box.PID(), o.Janitors, o.Unredacted)
-		if err != nil {
-			return nil, errors.Join(err, box.Kill(), box.Wait())
-		}
-		c.process = &cleanedProcess{box, cleanUp}
+	if len(o.Janitors)+len(o.Unredacted) == 0 && ids.IsZero() {
+		return box, nil
 	}
-	go c.control(ctx, stdin, task, o)
-	return c, nil
+	var started process = box
+	cleanUp, err := startJanitor(o, box.PID(), ids)
+	if cleanUp != nil {
+		started = &cleanedProcess{box, cleanUp}
+	}
+	if err == nil {
+		err = ids.Apply(box.PID())
+	}
+	if err != nil {
+		return nil, errors.Join(err, started.Kill(), started.Wait())
+	}
+	return started, nil
 }
 
 // cleanedProcess has ended only once its janitors have.
@@ -179,7 +201,7 @@ func childEnv() []string {
 // loginEnv returns what the commands of a child need to act as the user. The child itself has all variables from package userenv.
 func loginEnv() []string {
 	env := []string{"CHAOSCTL_USER_HOME=" + cmp.Or(os.Getenv("CHAOSCTL_USER_HOME"), os.Getenv("HOME"))}
-	for _, name := range []string{"USER", "SSH_AUTH_SOCK"} {
+	for _, name := range []string{"USER", "SSH_AUTH_SOCK", subid.Variable} {
 		if value, isSet := os.LookupEnv(name); isSet {
 			env = append(env, name+"="+value)
 		}

@@ -23,7 +23,7 @@ func (d *disk) overlay(lower, name, target string) error {
 	}
 	escape := strings.NewReplacer(`\`, `\\`, ",", `\,`, ":", `\:`).Replace
 	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,index=off", escape(privatetmp.OnHost(lower)), escape(upper), escape(work))
-	if procs.HasOneUser() {
+	if procs.InUserNamespace() {
 		options += ",userxattr"
 	} else if target != root { // Docker can rename the folders of a bind mount, but not those of an image
 		options += ",redirect_dir=on"

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -20,6 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/subid"
 	"chaosctl/internal/sys/userenv"
 )
 
@@ -43,15 +46,30 @@ type Cache struct {
 
 	dir   string
 	limit budget
+	ids   subid.Mapping // of the sandboxes that use its images
 }
 
 // UserCache returns the cache of the user.
 func UserCache() Cache {
-	return Cache{Progress: io.Discard, dir: userenv.ImageCache(), limit: budget{maxBytes, maxEntries}}
+	ids, _ := subid.Find() // without them, all files belong to the user
+	return Cache{Progress: io.Discard, dir: userenv.ImageCache(), limit: budget{maxBytes, maxEntries}, ids: ids}
 }
 
 // Dir returns the folder of an unpacked image, for a container.Task.
-func (c Cache) Dir(p Pin) string { return filepath.Join(c.dir, "images", p.ID.Hex) }
+func (c Cache) Dir(p Pin) string {
+	if c.ids.IsZero() {
+		return filepath.Join(c.dir, "images", p.ID.Hex)
+	}
+	return filepath.Join(c.dir, "images-"+c.ids.String(), p.ID.Hex)
+}
+
+// Dirs returns the folders of some images in the cache of the user.
+func Dirs(pins []Pin) []string {
+	if len(pins) == 0 { // UserCache may start processes
+		return nil
+	}
+	return each.Map(pins, UserCache().Dir)
+}
 
 func (c Cache) blob(digest v1.Hash) string { return filepath.Join(c.dir, "blobs", digest.Hex) }
 func (c Cache) unfinished(name string) string {
@@ -78,6 +96,12 @@ func (c Cache) Files(p Pin) ([]string, error) {
 	return paths, nil
 }
 
+// hasBlobs reports whether an image needs no source, as when it was unpacked for other ids.
+func (c Cache) hasBlobs(p Pin) bool {
+	paths, err := c.Files(p)
+	return err == nil && !slices.ContainsFunc(paths, func(path string) bool { return !exists(path) })
+}
+
 func (c Cache) config(id v1.Hash) (*v1.ConfigFile, error) {
 	text, err := os.ReadFile(c.blob(id))
 	if err != nil {
@@ -98,7 +122,7 @@ func (c Cache) Fetch(ctx context.Context, p Pin, folder string) (Pin, error) {
 		return p, nil
 	}
 	var source v1.Image
-	if c.copyOf(p.ID) == "" {
+	if c.copyOf(p.ID) == "" && !c.hasBlobs(p) {
 		wanted := p.ID
 		if source, err = c.find(ctx, &p, folder); err == nil && source != nil {
 			p.ID, err = source.ConfigName()
@@ -201,7 +225,12 @@ func (c Cache) add(ctx context.Context, p Pin, source v1.Image) error {
 			return fmt.Errorf("%s: %w", which, err)
 		}
 	}
-	if err := errors.Join(os.Link(c.blob(p.ID), filepath.Join(dir, container.ConfigFile)), syncAll(dir), os.RemoveAll(c.Dir(p))); err != nil {
+	if !c.ids.IsZero() {
+		if err := tree.owners.Store(dir); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(os.Link(c.blob(p.ID), filepath.Join(dir, container.ConfigFile)), syncAll(dir), subid.RemoveAll(c.Dir(p))); err != nil {
 		return err
 	}
 	return os.Rename(dir, c.Dir(p))

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/sys/subid"
 )
 
 // Names with which a layer removes files of earlier layers.
@@ -31,11 +32,12 @@ type unpacker struct {
 	root       string
 	left       budget
 	skipsLinks bool
+	owners     subid.Owners
 	written    map[string]bool // by the current layer, with their parents; its whiteouts spare them
 }
 
 func newUnpacker(root string, limit budget) (*unpacker, error) {
-	return &unpacker{root: root, left: limit}, makeDirs(root)
+	return &unpacker{root: root, left: limit, owners: subid.Owners{}}, makeDirs(root)
 }
 
 // makeDirs is os.MkdirAll without the umask.
@@ -112,9 +114,9 @@ func (u *unpacker) add(h *tar.Header, content io.Reader) error {
 		u.written[above] = true
 	}
 	if info, err := os.Lstat(path); err == nil && info.IsDir() && h.Typeflag == tar.TypeDir {
-		return setAttributes(path, h)
+		return u.setAttributes(path, h)
 	}
-	if err := cmp.Or(makeDirs(parent), os.RemoveAll(path)); err != nil {
+	if err := cmp.Or(makeDirs(parent), u.remove(path)); err != nil {
 		return err
 	}
 	return u.create(path, h, content)
@@ -137,6 +139,9 @@ func (u *unpacker) create(path string, h *tar.Header, content io.Reader) (err er
 		if err != nil {
 			return err
 		}
+		if owner, ok := u.owners[target]; ok { // a later layer may remove the target
+			u.owners[path] = owner
+		}
 		return os.Link(target, path)
 	default: // a device would be one of the host
 		return nil
@@ -144,7 +149,7 @@ func (u *unpacker) create(path string, h *tar.Header, content io.Reader) (err er
 	if err != nil {
 		return err
 	}
-	return setAttributes(path, h)
+	return u.setAttributes(path, h)
 }
 
 func writeFile(path string, content io.Reader) error {
@@ -157,30 +162,41 @@ func writeFile(path string, content io.Reader) error {
 }
 
 // setAttributes gives all files to the user, unless that is root.
-func setAttributes(path string, h *tar.Header) error {
-	mode := h.FileInfo().Mode()
-	if os.Geteuid() == 0 {
-		if err := os.Lchown(path, h.Uid, h.Gid); err != nil && !errors.Is(err, unix.EINVAL) { // a user namespace may lack the ids
-			return err
+func (u *unpacker) setAttributes(path string, h *tar.Header) error {
+	info, err := os.Lstat(path) // the mode in a header may claim another type
+	if err != nil {
+		return err
+	}
+	mode := info.Mode().Type() | h.FileInfo().Mode()&^os.ModeType
+	owner := subid.Owner{UID: h.Uid, GID: h.Gid, Mode: mode, Capabilities: h.PAXRecords["SCHILY.xattr."+subid.CapabilitiesAttribute]}
+	if os.Geteuid() != 0 {
+		u.owners[path] = owner
+		const unchanged = -1
+		owner = subid.Owner{UID: unchanged, GID: unchanged, Mode: mode}
+		if mode.IsDir() {
+			owner.Mode |= 0o700
 		}
-	} else if h.Typeflag == tar.TypeDir {
-		mode |= 0o700
 	}
-	if h.Typeflag == tar.TypeSymlink {
+	if err := owner.Apply(path); err != nil || h.Typeflag == tar.TypeSymlink {
+		return err
+	}
+	return os.Chtimes(path, h.ModTime, h.ModTime)
+}
+
+// remove also drops the owners below a path, because a link may take its place.
+func (u *unpacker) remove(root string) error {
+	_ = filepath.WalkDir(root, func(path string, _ os.DirEntry, _ error) error { // RemoveAll reports errors
+		delete(u.owners, path)
 		return nil
-	}
-	const capabilities = "security.capability"
-	if value, ok := h.PAXRecords["SCHILY.xattr."+capabilities]; ok {
-		_ = unix.Lsetxattr(path, capabilities, []byte(value), 0) // only root may
-	}
-	return cmp.Or(os.Chmod(path, mode), os.Chtimes(path, h.ModTime, h.ModTime))
+	})
+	return os.RemoveAll(root)
 }
 
 func (u *unpacker) removeOlder(path string) error {
 	if u.written[path] {
 		return u.removeOlderIn(path)
 	}
-	return os.RemoveAll(path)
+	return u.remove(path)
 }
 
 func (u *unpacker) removeOlderIn(dir string) error {

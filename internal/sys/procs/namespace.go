@@ -7,11 +7,18 @@ import (
 	"syscall"
 )
 
-// HasOneUser reports whether this process is in a user namespace with a single id, as in a sandbox without root.
+// HasOneUser reports whether this process is in a user namespace with a single id, as in a sandbox without root or subordinate ids.
 func HasOneUser() bool {
 	text, _ := os.ReadFile("/proc/self/uid_map") // without it, there are no user namespaces
 	fields := strings.Fields(string(text))
 	return len(fields) == 3 && fields[2] == "1"
+}
+
+// InUserNamespace reports whether this process lacks some ids of the host, and so the rights of its root.
+func InUserNamespace() bool {
+	const allIDs = "4294967295"
+	text, err := os.ReadFile("/proc/self/uid_map")
+	return err == nil && !strings.Contains(string(text), allIDs)
 }
 
 // Namespace identifies a namespace of a process, such as pid. It is empty once the process has left it.

@@ -75,6 +75,7 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 	t.WantsProgress = t.Progress != nil
 	running, err := child.Start(ctx, child.Options{
 		Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets, Unredacted: t.logFiles(),
+		Images: image.Dirs(t.Images), DataDir: t.DataDir,
 	}, t)
 	if err != nil {
 		return err

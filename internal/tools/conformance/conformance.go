@@ -17,6 +17,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/image"
 	"chaosctl/runner/event"
 )
 
@@ -54,7 +55,7 @@ func Fault(ctx context.Context, executable string, base runner.Registry, c runne
 	if err != nil {
 		return []Result{{setUp, err}}
 	}
-	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed, Secrets: c.Secrets}
+	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed, Secrets: c.Secrets, Images: image.Dirs(c.Images)}
 	name, _, _ := strings.Cut(text, "(")                         // only the child knows the roles that parameters may name
 	if s, err := schedule.Parse(base.Faults, name); err == nil { // the child reports a mistake
 		o.Janitors = s.Janitors()

@@ -8,7 +8,7 @@ import (
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/procs"
-	"chaosctl/metrics/history"
+	"chaosctl/internal/sys/subid"
 	"chaosctl/runner/event"
 )
 
@@ -28,18 +28,20 @@ func Images(ctx context.Context, executable string) string {
 		reason, _ := explain(err)
 		return "Images and Compose: no (" + reason + "). They need overlayfs and pid namespaces, but no crun or daemon."
 	}
-	return "Images and Compose: yes (overlayfs, pid namespaces, " + result.FaultWindow.Reason + "). They need no crun or daemon."
+	users := "several users"
+	if _, err := subid.Find(); err != nil {
+		users = "one user; for images that change users, " + err.Error()
+	} else if procs.HasOneUser() {
+		users = "one user, like the user namespace in which chaosctl runs"
+	}
+	return "Images and Compose: yes (overlayfs, pid namespaces, " + users + "). They need no crun or daemon."
 }
 
 func probeImages(_ context.Context, _ struct{}, parent *child.Parent) error {
 	if err := sandbox.Enter(); err != nil {
 		return err
 	}
-	users := "several users"
-	if procs.HasOneUser() {
-		users = "one user: an image that changes users needs root"
-	}
-	result := event.Event{Type: event.FaultProbed, FaultWindow: &history.FaultWindow{Reason: users}}
+	result := event.Event{Type: event.FaultProbed}
 	if err := container.CheckHost(probeDir); err != nil {
 		result.Error = err.Error()
 	}
