@@ -49,7 +49,8 @@ func TestImageWithSubordinateIDs(t *testing.T) {
 		t.Errorf("notes: %s", notes)
 	}
 
-	killed := command("--fault pause(for=30s) --id killed")
+	killed := command("--fault freeze(for=10s) --cycles 6 --parallel 1 --id killed")
+	killed.Stderr = t.Output()
 	if err := killed.Start(); err != nil {
 		t.Fatal(err)
 	}

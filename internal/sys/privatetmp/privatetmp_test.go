@@ -8,11 +8,14 @@ import (
 	"os/exec"
 	"testing"
 
+	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/sys/privatetmp"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func must(t *testing.T, err error) {
 	t.Helper()
