@@ -1,0 +1,138 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/test/containers/plan"
+)
+
+// progress is what the observer knows of one service.
+type progress struct {
+	plan.Service
+	address     string
+	starts      int
+	checks      int
+	lastCheck   time.Time // in this start
+	isHealthy   bool
+	isCompleted bool
+}
+
+// registry receives the calls of the probes. Each probe waits for the reply before it acts, so the order of the calls is causal.
+type registry struct {
+	begun chan struct{}
+	begin sync.Once
+
+	mu       sync.Mutex // guards the fields below
+	services map[string]*progress
+	facts    plan.Report
+}
+
+func newRegistry(services []plan.Service) *registry {
+	r := &registry{begun: make(chan struct{}), services: map[string]*progress{}, facts: plan.Report{}}
+	for _, s := range services {
+		r.services[s.Name] = &progress{Service: s}
+	}
+	return r
+}
+
+func (r *registry) progress(service string) progress {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return *r.services[service]
+}
+
+func (r *registry) record(service, key string, value any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.facts[service+"/"+key] = fmt.Sprint(value)
+}
+
+// Begin says that the engine has started the project.
+func (r *registry) Begin(bool, *bool) error { //nolint:unparam // net/rpc needs the error
+	r.begin.Do(func() { close(r.begun) })
+	return nil
+}
+
+// Record adds observations to the report.
+func (r *registry) Record(m Message, _ *bool) error { //nolint:unparam // net/rpc needs the error
+	for key, value := range m.Facts {
+		r.record(m.Service, key, value)
+	}
+	return nil
+}
+
+// Arrival announces a start of a container.
+type Arrival struct{ Service, Address string }
+
+// Assignment is the reply to an Arrival or to a health check.
+type Assignment struct {
+	Service      plan.Service
+	Fails, Hangs bool
+}
+
+// Start counts a start. For the first one, it records whether the conditions of depends_on hold.
+// A container has started before its probe can say so, which leaves service_started without such a record.
+func (r *registry) Start(a Arrival, reply *Assignment) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[a.Service]
+	s.address = a.Address
+	s.lastCheck = time.Time{}
+	s.starts++
+	*reply = Assignment{Service: s.Service, Fails: s.starts <= s.FailedStarts}
+	if s.starts > 1 {
+		return nil
+	}
+	for name, condition := range s.DependsOn {
+		switch condition {
+		case plan.Healthy:
+			r.facts[s.Name+"/waited for the health of "+name] = fmt.Sprint(r.services[name].isHealthy)
+		case plan.Completed:
+			r.facts[s.Name+"/waited for the end of "+name] = fmt.Sprint(r.services[name].isCompleted)
+		}
+	}
+	return nil
+}
+
+// Check decides a health check. A busy host can only lengthen the time between two checks, so only a short one is recorded.
+func (r *registry) Check(service string, reply *Assignment) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[service]
+	if s.starts == 1 && !r.hasBegun() && time.Since(s.lastCheck) < s.CheckInterval/2 {
+		r.facts[service+"/checked before the interval"] = "true"
+	}
+	s.lastCheck = time.Now()
+	s.checks++
+	reply.Hangs = s.FirstCheckHangs && s.checks == 1
+	reply.Fails = reply.Hangs || s.IsBroken || s.checks <= s.FailedChecks || !s.IsJob && r.isWaiting(s)
+	s.isHealthy = s.isHealthy || !reply.Fails
+	return nil
+}
+
+func (r *registry) hasBegun() bool {
+	select {
+	case <-r.begun:
+		return true
+	default:
+		return false
+	}
+}
+
+// Complete replies whether a job may end.
+func (r *registry) Complete(service string, mayEnd *bool) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[service]
+	s.isCompleted = !r.isWaiting(s)
+	*mayEnd = s.isCompleted
+	return nil
+}
+
+// isWaiting needs mu.
+func (r *registry) isWaiting(s *progress) bool {
+	return slices.ContainsFunc(s.Awaits, func(name string) bool { return r.services[name].starts == 0 })
+}
