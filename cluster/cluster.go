@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync/atomic"
 
 	"chaosctl/internal/sys/joined"
 	"chaosctl/internal/sys/nodelog"
+	"chaosctl/metrics/history"
 )
 
 // Options are the optional settings of a cluster.
@@ -19,6 +22,11 @@ type Options struct {
 // Cluster is a set of nodes of one system. It is safe for concurrent use.
 type Cluster struct {
 	nodes []*Node
+	units []*Node // the nodes, and then the jobs
+	gate  launchGate
+
+	isClosed  atomic.Bool
+	closePlan func(context.Context) error // may be nil
 }
 
 // New returns a cluster whose nodes are not started. It creates LogDir; the caller removes it and
@@ -38,34 +46,57 @@ func NewFor(system Server, runtime Runtime, configs []NodeConfig, options Option
 		}
 	}
 	c := &Cluster{}
-	for i, config := range configs {
-		n, err := newNode(system, runtime, i, config, options)
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("create a cluster: node %d: %w", i, err), c.Close(context.Background()))
-		}
-		n.cluster, c.nodes = c, append(c.nodes, n)
+	if err := c.build(system, runtime, slices.Clone(configs), options); err != nil {
+		return nil, errors.Join(fmt.Errorf("create a cluster: %w", err), c.Close(context.Background()))
 	}
 	return c, nil
 }
 
-func newNode(system Server, runtime Runtime, position int, config NodeConfig, options Options) (*Node, error) {
-	if config.Index != position {
-		return nil, fmt.Errorf("its index is %d, not its position", config.Index)
+func (c *Cluster) build(system Server, runtime Runtime, configs []NodeConfig, options Options) (err error) {
+	for i, config := range configs {
+		if config.Index != i {
+			return fmt.Errorf("node %d: its index is %d, not its position", i, config.Index)
+		}
+		if configs[i].Dir, err = filepath.Abs(config.Dir); err != nil { // the node changes its working directory
+			return fmt.Errorf("node %d: %w", i, err)
+		}
 	}
-	dir, err := filepath.Abs(config.Dir) // the node changes its working directory
+	plan, err := planOf(system, configs)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	config.Dir = dir
-	path := ""
-	if options.LogDir != "" {
-		path = filepath.Join(options.LogDir, fmt.Sprintf("node%d.log", position))
+	c.closePlan = plan.Close
+	for i, unit := range plan.Units {
+		n := &Node{system: system, runtime: runtime, cluster: c, unit: unit, started: make(chan struct{})}
+		n.supervisor = &supervisor{node: n, policy: unit.Policy}
+		name := history.NodeName(i)
+		if unit.Job == nil {
+			n.config = configs[i]
+		} else {
+			name = "job-" + unit.Job.Name
+			n.config = NodeConfig{Index: i, Dir: unit.Job.Dir}
+			n.job = &job{Job: *unit.Job, node: n}
+			n.system = n.job
+		}
+		if n.log, err = options.openLog(name); err != nil {
+			return fmt.Errorf("node %d: %w", i, err)
+		}
+		c.units = append(c.units, n)
 	}
-	log, err := nodelog.Open(path)
-	if err != nil {
-		return nil, err
+	c.nodes = slices.Clip(c.units[:len(configs)])
+	if owner, ok := runtime.(controlOwner); ok {
+		for i, n := range c.nodes {
+			owner.SetControls(i, n.controls())
+		}
 	}
-	return &Node{config: config, system: system, runtime: runtime, log: log}, nil
+	return nil
+}
+
+func (o Options) openLog(name string) (*nodelog.Log, error) {
+	if o.LogDir == "" {
+		return nodelog.Open("")
+	}
+	return nodelog.Open(filepath.Join(o.LogDir, name+".log"))
 }
 
 // Nodes returns the nodes by index.
@@ -84,11 +115,15 @@ func (c *Cluster) Start(ctx context.Context) error {
 		return nil
 	}
 	ctx = context.WithoutCancel(ctx)
-	return errors.Join(err, joined.Each(c.nodes, func(_ int, n *Node) error { return n.Kill(ctx) }))
+	return errors.Join(err, joined.Each(c.units, func(_ int, n *Node) error { return n.Kill(ctx) }))
 }
 
 // Close kills all nodes, which cannot be started again, and closes their logs. It can be called
 // again.
 func (c *Cluster) Close(ctx context.Context) error {
-	return joined.Each(c.nodes, func(_ int, n *Node) error { return n.close(ctx) })
+	err := joined.Each(c.units, func(_ int, n *Node) error { return n.close(ctx) })
+	if c.closePlan != nil && !c.isClosed.Swap(true) { // the next cluster may use the same folders
+		err = errors.Join(err, c.closePlan(ctx))
+	}
+	return err
 }

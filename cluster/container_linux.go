@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/wait"
@@ -26,9 +28,8 @@ type container struct {
 	host       hostPIDs      // may be nil
 	handedOver chan struct{} // stays open if the command fails
 
-	// Process.mu guards these:
-	stopSignal syscall.Signal // 0 before the handover
-	replaced   syscall.Signal // the signal in whose place the first process got SIGKILL
+	memory     cgroup.LimitWatch // only the watcher uses it
+	stopSignal syscall.Signal    // 0 before the handover; Process.mu guards it
 }
 
 // newContainer returns nil for other commands.
@@ -68,6 +69,8 @@ func (p *Process) followContainer() (first member, ok bool) {
 	}
 	p.mu.Unlock()
 	p.dropOther(first.pid)
+	text, _ := os.ReadFile(filepath.Join(c.dir, lifecycle.MemoryFile))
+	_ = json.Unmarshal(text, &c.memory)                                                                     // without it, the container has no limit
 	_ = os.Rename(filepath.Join(c.dir, lifecycle.StartedFile), filepath.Join(c.dir, lifecycle.RunningFile)) // else it never gets ready
 	close(c.handedOver)
 	for !awaitEnd(checkInterval, first) {
@@ -97,30 +100,53 @@ func (c *container) reap(first member) (status syscall.WaitStatus) {
 			break
 		}
 	}
-	if status.Signal() == syscall.SIGKILL && c.replaced != 0 {
-		return syscall.WaitStatus(c.replaced)
-	}
 	return status
 }
 
-// translateLocked returns the signal that a process gets when the node gets sig, or 0.
-func (p *Process) translateLocked(sig syscall.Signal, m member, isAlone bool) syscall.Signal {
-	c, isFirst := p.container, m.pid == p.PID()
-	if c == nil || c.stopSignal == 0 || !isLethal(sig) {
+// blameOwnLimit makes a crash of an exit at the memory limit of the container, for which the host is not to blame. c may be nil.
+func (c *container) blameOwnLimit(exit *Exit) {
+	if c != nil && exit.OutOfMemory && c.memory.HasKilled() {
+		exit.OutOfMemory = false
+		exit.Status += " at its memory limit"
+	}
+}
+
+// translateLocked returns the signal that a process gets when the node gets sig, or 0. As under Docker, a request to end goes to PID 1
+// alone, and the kernel drops it if that has no handler.
+func (p *Process) translateLocked(sig syscall.Signal, m member) syscall.Signal {
+	c := p.container
+	switch {
+	case c == nil || c.stopSignal == 0 || !isLethal(sig) || sig == syscall.SIGKILL:
 		return sig
-	}
-	if sig == syscall.SIGTERM && c.stopSignal != sig {
-		if sig = c.stopSignal; !isFirst { // to its workers, the signal may mean something else
-			return 0
-		}
-		p.sent = append(p.sent, sig)
-	}
-	// The kernel drops a signal for which PID 1 has no handler. A wrapper ends with its server anyway.
-	if isFirst && sig != syscall.SIGKILL && !procs.Expects(m.pid, sig) && (isAlone || procs.ListensOnTCP(m.pid, m.pidfd)) {
-		c.replaced = sig
-		return syscall.SIGKILL
+	case m.pid != p.PID():
+		return 0
+	case sig == syscall.SIGTERM:
+		p.sent = append(p.sent, c.stopSignal)
+		return c.stopSignal
 	}
 	return sig
+}
+
+// gotSIGKILL reports whether the run was to be killed. A nil Process was not.
+func (p *Process) gotSIGKILL() bool {
+	if p == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Contains(p.sent, syscall.SIGKILL)
+}
+
+// awaitContainer reports whether the run gets a container before it ends.
+func (p *Process) awaitContainer() bool {
+	if p == nil || p.container == nil {
+		return false
+	}
+	select {
+	case <-p.container.handedOver:
+	case <-p.exited:
+	}
+	return !p.lacksContainer()
 }
 
 var errNeedsRoot = errors.New("the image needs root or subordinate ids, because it changes owners or users: see chaosctl doctor, or give the node a user")

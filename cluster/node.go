@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -24,6 +24,15 @@ type Node struct {
 	runs    lifecycle.Runs[run, Exit]
 	cluster *Cluster
 
+	unit        lifecycle.Unit
+	supervisor  *supervisor
+	job         *job          // nil for a member of the cluster
+	started     chan struct{} // closed once its program has run
+	startedOnce sync.Once
+
+	isRedeployed   atomic.Bool // its starts follow the jobs that it needs
+	endsDeployment atomic.Bool // the other jobs follow its next start
+
 	replacement atomic.Int32               // the next step
 	membership  atomic.Pointer[Membership] // nil before the first replacement
 
@@ -38,10 +47,7 @@ func (n *Node) Config() NodeConfig { return n.config }
 func (n *Node) LogFile() string { return n.log.Path() }
 
 // Process returns the newest run of the node, which may have ended, or nil before the first start.
-func (n *Node) Process() *Process {
-	local, _ := n.runs.Newest().(localRun)
-	return local.Process
-}
+func (n *Node) Process() *Process { return processOf(n.runs.Newest()) }
 
 // Running reports whether a process of the node is left.
 func (n *Node) Running() bool { return n.runs.Running() }
@@ -53,74 +59,37 @@ func (n *Node) Exits() []Exit { return n.runs.Exits() }
 // returns an *ExitedError if the node ends first. If ctx ends first, it kills the node and returns a
 // *NotReadyError.
 func (n *Node) Start(ctx context.Context) error {
-	config := n.config
-	wrote := make(signal, 1)
-	config.HasRun, config.Wrote = n.runs.Newest() != nil, wrote
-	config.Replaced = n.replacement.Load() != original
-	output := newStartTail()
-	r, err := n.launch(ctx, config, io.MultiWriter(output, n.log, wrote))
-	if err != nil {
-		return fmt.Errorf("start %s: %w", config.Label(), err)
-	}
-	err = lifecycle.While(ctx, r, func(ctx context.Context) error { return lifecycle.CompleteStart(ctx, n.system, config, RunFunc(n.run)) })
-	if err == nil && !lifecycle.HasExited(r) {
-		if err = r.MarkReady(ctx); err == nil {
-			return nil
+	if n.isRedeployed.Load() {
+		if err := n.completeNeededJobs(ctx); err != nil {
+			return err
 		}
 	}
-	if lifecycle.HasExited(r) {
-		exit, _ := r.Exit()
-		return r.Explain(&ExitedError{Node: config.Index, Roles: config.Roles, Status: exit.Status, Output: output.Lines()})
+	if err := n.supervisor.start(ctx, false); err != nil || !n.endsDeployment.Swap(false) {
+		return err
 	}
-	if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) {
-		err = fmt.Errorf("%w: %w", cause, err)
-	}
-	err = errors.Join(err, n.Kill(context.WithoutCancel(ctx)))
-	return r.Explain(&NotReadyError{Node: config.Index, Roles: config.Roles, Output: output.Lines(), Err: err})
-}
-
-// signal is a writer that gives its channel a value, unless it has one.
-type signal chan struct{}
-
-func (s signal) Write(text []byte) (int, error) {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-	return len(text), nil
-}
-
-func (n *Node) checkCanStartLocked() error {
-	switch {
-	case n.closed:
-		return ErrClosed
-	case n.Running():
-		return ErrRunning
+	if err := n.cluster.completeOtherJobs(ctx); err != nil {
+		return errors.Join(err, n.Kill(context.WithoutCancel(ctx)))
 	}
 	return nil
 }
 
-func (n *Node) launch(ctx context.Context, config NodeConfig, output io.Writer) (run, error) {
-	if err := n.prepare(ctx, config); err != nil {
-		return nil, err
+func (n *Node) controls() lifecycle.Controls {
+	controls := lifecycle.ControlsOf(nil)
+	controls.Redeploy = n.redeploy
+	controls.Guests = slices.DeleteFunc(slices.Clone(n.unit.Guests), func(unit int) bool { return n.cluster.units[unit].job != nil })
+	if n.unit.Policy.Lasts() {
+		controls.Supervisor = n.supervisor
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if err := n.checkCanStartLocked(); err != nil {
-		return nil, err
+	if n.hasGatedDisk() {
+		controls.Vacate = n.vacate
 	}
-	cmd := n.system.Command(config)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = config.Dir, output, output
-	r, err := startRun(ctx, n.runtime, config.Index, cmd)
-	if err == nil {
-		n.runs.Add(r)
-	}
-	return r, err
+	return controls
 }
 
 // Kill sends SIGKILL to every process of the node and returns once all have ended. It does nothing
 // if the node does not run.
 func (n *Node) Kill(ctx context.Context) error {
+	n.supervisor.release()
 	r := n.runs.Newest()
 	if r == nil || lifecycle.HasExited(r) {
 		return nil

@@ -115,6 +115,7 @@ func (p *Process) watch(pidfd int) {
 	p.exit.Status = describe(status)
 	p.exit.Killed = explains(p.sent, status)
 	p.exit.OutOfMemory = !p.exit.Killed && endedBySIGKILL(status) && p.sawOOMKill()
+	p.container.blameOwnLimit(&p.exit)
 }
 
 func (p *Process) sawOOMKill() bool {
@@ -324,7 +325,7 @@ func (p *Process) Signal(sig syscall.Signal) error {
 		p.sent = append(p.sent, sig)
 	}
 	for _, m := range members {
-		err = errors.Join(err, m.signal(p.translateLocked(sig, m, len(members) == 1)))
+		err = errors.Join(err, m.signal(p.translateLocked(sig, m)))
 		if sig == syscall.SIGKILL && m.pid != p.PID() {
 			p.others = append(p.others, m)
 		} else {

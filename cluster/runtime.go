@@ -26,10 +26,21 @@ type hostPIDs interface {
 	HostPID(pidfd int) (int, error)
 }
 
+// controlOwner is a Runtime that offers the controls of nodes to cycles and faults.
+type controlOwner interface {
+	SetControls(node int, controls lifecycle.Controls)
+}
+
 type run = lifecycle.OwnRun[Exit]
 
 // localRun is a run on this host. It keeps the methods that only Node needs out of the API of Process.
 type localRun struct{ *Process }
+
+// processOf returns nil unless there is a run on this host.
+func processOf(r run) *Process {
+	local, _ := r.(localRun)
+	return local.Process
+}
 
 func startRun(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd) (run, error) {
 	if remote, ok := runtime.(lifecycle.Remote[Exit]); ok {

@@ -33,7 +33,7 @@ func newAdapter(compiled *service, timeout time.Duration) *adapter {
 		session:            s,
 		rowStore:           rows,
 		nodeFacts:          nodeFacts{s},
-		starter:            starter{session: s, jobs: &jobRunner{session: s}},
+		starter:            starter{session: s, containers: &containerStates{byDisk: map[string]*containerState{}}},
 		leaderFinder:       leaderFinder{s},
 		maintainer:         maintainer{s},
 		applicationAdapter: applicationAdapter{s, &rows.pager.writes},

@@ -22,8 +22,10 @@ type composeSection struct {
 	Skip     []string `yaml:"skip"`   // services to leave out
 	Ignore   []string `yaml:"ignore"` // keys and mount targets that would be refused
 
-	stored  string
-	project *compose.Project
+	stored    string
+	project   *compose.Project
+	instances []compose.Instance // the nodes by their indexes, and then the jobs
+	storage   *compose.Storage
 }
 
 // setText implements shortForm.
@@ -100,6 +102,7 @@ func revealSecrets(d *Definition) {
 	}
 	d.Compose, d.Roles = new(*d.Compose), maps.Clone(d.Roles)
 	d.Compose.project, _ = compose.Decode(d.Compose.stored, d.folder, secrets) // Parse has decoded it
+	d.Compose.storage = d.Compose.project.PlanStorage(d.Compose.instances)
 	for name, r := range d.Roles {
 		d.Roles[name] = new(*r)
 		d.Roles[name].container = d.Compose.container(name)

@@ -42,6 +42,8 @@ func addServices(d *Definition, m *mistakes) {
 	}
 	if nodes > maxRoleNodes {
 		m.add("compose", "the services have %d containers, and the limit is %d: lower replicas, or list services under compose.skip", nodes, maxRoleNodes)
+	} else {
+		c.planStorage(roles)
 	}
 	if !serves || !holds {
 		m.add("roles", "say which services serve clients and which hold data, such as {web: {serves: true}, db: {holds_data: true}}; the services are %s",
@@ -78,7 +80,7 @@ func family(s compose.Service) string {
 }
 
 func (c *composeSection) fill(m *mistakes, r *role, s compose.Service) {
-	r.Count, r.container = &s.Replicas, c.container(s.Name)
+	r.Count = &s.Replicas
 	r.Image = cmp.Or(r.Image, strings.ReplaceAll(s.Image, "{{", `{{"{{"}}`))
 	switch _, isGiven := m.positions["roles."+s.Name+".port"]; {
 	case isGiven:
@@ -107,7 +109,8 @@ func relateRole(d *Definition, m *mistakes, s compose.Service) {
 	if _, isGiven := m.positions["roles."+s.Name+".needs_peers"]; !isGiven {
 		r.NeedsPeers = true // a Compose file does not say that a service works alone
 	}
-	if r.DependsOn == nil {
+	r.statesDependencies = r.DependsOn != nil
+	if !r.statesDependencies {
 		// The members of a store may become ready only together.
 		r.DependsOn = slices.DeleteFunc(p.Needs(s.Name), func(other string) bool {
 			return d.Roles[other] == nil || slices.Contains(peers, other) && cmp.Or(s.DependsOn[other], compose.Started) == compose.Started
@@ -117,22 +120,49 @@ func relateRole(d *Definition, m *mistakes, s compose.Service) {
 	r.Restarts = cmp.Or(r.Restarts, new(s.Restarts && usesOthers))
 }
 
-// container returns the settings of a service, in which mounts are shared if other containers must see their changes.
+// planStorage lists the containers, and gives the roles their mounts.
+func (c *composeSection) planStorage(roles map[string]*role) {
+	var jobs []compose.Instance
+	for _, s := range c.project.Services {
+		if c.isJob(s.Name) {
+			jobs = append(jobs, compose.Instance{Service: s.Name, Disk: "job-" + s.Name, IsJob: true})
+			continue
+		}
+		for range s.Replicas {
+			disk := history.NodeName(len(c.instances))
+			c.instances = append(c.instances, compose.Instance{Service: s.Name, Disk: disk, HoldsData: *roles[s.Name].HoldsData})
+		}
+	}
+	c.instances = append(c.instances, jobs...)
+	c.storage = c.project.PlanStorage(c.instances)
+	for name, r := range roles {
+		r.container = c.container(name)
+	}
+}
+
+// container returns the settings of a service, with its planned mounts.
 func (c *composeSection) container(service string) container.Spec {
 	spec := c.project.Service(service).Container
-	spec.Mounts = c.project.Sharing(c.isJob).Mounts(service)
+	spec.Mounts = c.storage.Mounts(service)
 	return spec
 }
 
 // serviceNotes says what a reader of the results must know about the roles.
 func serviceNotes(t *topology) (notes []string) {
 	for _, r := range t.roles {
-		if limit, _ := t.diskLimit(r); limit != "" {
-			notes = append(notes, limit)
+		members := t.roles.Members(r.Name)
+		if spared := t.compose.storage.Spared(members[0], members[:1]); r.HoldsData && len(spared) > 0 {
+			notes = append(notes, describeSpared(r.Name, spared))
 		}
 		if own := history.NodeName(t.roles.Members(r.Name)[0]); regexp.MustCompile(`^node\d+$`).MatchString(r.Name) && own != r.Name {
 			notes = append(notes, fmt.Sprintf("the service %s is %s where results number the nodes", r.Name, own))
 		}
 	}
 	return notes
+}
+
+func describeSpared(service string, mounts []container.Mount) string {
+	targets := each.Map(mounts, func(m container.Mount) string { return m.Target })
+	return fmt.Sprintf("%s shares %s with other writers, so faults of its disk do not test the data there: give each writer its own volume, or mount it read-only",
+		service, strings.Join(targets, ", "))
 }

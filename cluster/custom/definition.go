@@ -91,8 +91,9 @@ type Node struct {
 
 	AfterStart []Operation `yaml:"after_start"` // steps after each start of each node, before ready
 
-	hasNoPort bool           // port: none
-	container container.Spec // further settings of the image
+	hasNoPort          bool           // port: none
+	container          container.Spec // further settings of the image
+	statesDependencies bool           // depends_on of the description replaces that of the Compose file
 
 	awaitsExposedPort bool // only its image knows its port
 }

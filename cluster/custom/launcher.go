@@ -85,7 +85,7 @@ func (l *launcher) clientCommand(text string, v expand.Variables) *exec.Cmd {
 // nodeCommand returns a command with the folder and the environment of a node.
 func (l *launcher) nodeCommand(text string, v expand.Variables) *exec.Cmd {
 	if l.topology.hasImage(v.Node) {
-		return l.containerCommand(container.Step, text, v)
+		return l.containerCommand(container.Step, text, v, nil)
 	}
 	cmd := l.command(text, v)
 	if v.IsRemote && len(cmd.Args) > 0 {
@@ -131,10 +131,26 @@ func (l *launcher) images() []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
+// withSeedFolders replaces the services in the seeds of volumes by the folders of their images. Those lack the first slash, or an
+// upgrade would take each for the program of this container.
+func (l *launcher) withSeedFolders(spec container.Spec) container.Spec {
+	spec.Mounts = slices.Clone(spec.Mounts)
+	for i, m := range spec.Mounts {
+		spec.Mounts[i].Seeds = slices.Clone(m.Seeds)
+		for j, seed := range m.Seeds {
+			section, _ := l.topology.section(seed.Image)
+			name, _ := l.imageName(section) // Parse has checked it; a job has none
+			name = cmp.Or(name, l.topology.compose.project.Service(seed.Image).Image)
+			spec.Mounts[i].Seeds[j].Image = strings.TrimPrefix(l.imageFolders[name], "/")
+		}
+	}
+	return spec
+}
+
 // containerTask returns the container of a node.
 func (l *launcher) containerTask(n *Node, v expand.Variables) (container.Task, error) {
 	name, _ := l.imageName(n) // Parse has checked it
-	t := container.Task{Spec: n.container, Image: l.imageFolders[name], Disk: v.Disk}
+	t := container.Task{Spec: l.withSeedFolders(n.container), Image: l.imageFolders[name], Disk: v.Disk}
 	if t.Image == "" {
 		return t, fmt.Errorf("the image %q was not fetched: give the file of the description as the system of a campaign", name)
 	}
@@ -155,7 +171,7 @@ func (l *launcher) containerTask(n *Node, v expand.Variables) (container.Task, e
 }
 
 // containerCommand returns the command that starts the container of a node, or that runs a step in it.
-func (l *launcher) containerCommand(mode container.Mode, text string, v expand.Variables) *exec.Cmd {
+func (l *launcher) containerCommand(mode container.Mode, text string, v expand.Variables, cgroups container.Cgroups) *exec.Cmd {
 	n, _ := l.topology.node(v.Node)
 	t, err := l.containerTask(n, v)
 	if err == nil && text != "" {
@@ -165,6 +181,7 @@ func (l *launcher) containerCommand(mode container.Mode, text string, v expand.V
 		return &exec.Cmd{Err: err}
 	}
 	t.Mode = mode
+	t.Cgroups = cgroups
 	if mode == container.Step && strings.Contains(text, ".PID") {
 		t.Mode = container.Outer
 	}

@@ -13,7 +13,6 @@ import (
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/internal/sys/container"
-	"chaosctl/internal/sys/procs"
 	"chaosctl/metrics/history"
 )
 
@@ -29,7 +28,7 @@ var _ cluster.Provisioner = (*adapter)(nil)
 type starter struct {
 	*session
 
-	jobs *jobRunner
+	containers *containerStates
 }
 
 // Command implements cluster.System.
@@ -38,7 +37,7 @@ func (s starter) Command(n cluster.NodeConfig) *exec.Cmd {
 	node, _ := s.topology.node(n.Index)
 	var cmd *exec.Cmd
 	if node.Image != "" {
-		cmd = s.launcher.containerCommand(container.Node, node.Command, v)
+		cmd = s.launcher.containerCommand(container.Node, node.Command, v, s.containers.on(n.Dir).cgroups)
 	} else {
 		cmd = s.launcher.nodeCommand(node.Command, v)
 	}
@@ -50,9 +49,6 @@ func (s starter) Command(n cluster.NodeConfig) *exec.Cmd {
 // Init implements cluster.Provisioner. A node that has lost its disk is initialized again.
 func (s starter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.RunFunc) error {
 	if err := s.awaitBackEnds(ctx, n); err != nil {
-		return err
-	}
-	if err := s.jobs.runJobsBefore(ctx, n, run); err != nil {
 		return err
 	}
 	node, path := s.topology.node(n.Index)
@@ -76,7 +72,7 @@ func (s starter) Init(ctx context.Context, n cluster.NodeConfig, run cluster.Run
 // awaitBackEnds delays the first start of a front end until the nodes that hold data are ready. Applications often exit without them.
 func (s starter) awaitBackEnds(ctx context.Context, n cluster.NodeConfig) error {
 	roles := s.topology.roles
-	if n.HasRun || !roles.Of(n.Index).IsFrontEnd() {
+	if n.HasRun || !roles.Of(n.Index).IsFrontEnd() || s.topology.compose != nil { // the graph of a Compose file has its own order
 		return nil
 	}
 	for _, index := range roles.Holding(roles.Size()) {
@@ -106,9 +102,6 @@ func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 	}
 	if !s.topology.isFirst(n.Index) {
 		return nil
-	}
-	if err := s.jobs.runRemainingJobs(ctx, n, run); err != nil {
-		return err
 	}
 	v := s.variables(n)
 	_, path := s.topology.node(n.Index)
@@ -231,35 +224,4 @@ func (s starter) awaitExposedPort(ctx context.Context, n cluster.NodeConfig) err
 		}
 		return fmt.Errorf("no port of the image is open (%v): if the service uses another one, set %s.port", expand.List(ports), path)
 	})
-}
-
-// awaitHealthy waits until the container of a node runs and passes its health check.
-func (s starter) awaitHealthy(ctx context.Context, n cluster.NodeConfig) error {
-	return cluster.Await(ctx, healthInterval, func(ctx context.Context) error {
-		t := container.Task{Mode: container.Probe, Disk: n.Dir}
-		health, err := t.HealthCheck()
-		t.Args = health.Test
-		if err != nil || len(t.Args) == 0 {
-			return err
-		}
-		ctx, cancel := request.WithTimeout(ctx, health.Timeout)
-		defer cancel()
-		if err := request.RunCommand(ctx, t.Command(), runProbe); err != nil {
-			return fmt.Errorf("the health check of the image: %w", err)
-		}
-		return nil
-	})
-}
-
-// healthInterval replaces the interval of a health check, which would count as the time that a node needs to start.
-const healthInterval = 50 * time.Millisecond
-
-// runProbe is a cluster.RunFunc for a command that enters the node by itself, and whose output is no part of the node's log.
-func runProbe(ctx context.Context, cmd *exec.Cmd) error {
-	cmd.WaitDelay = askTimeout
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	defer context.AfterFunc(ctx, func() { procs.KillTrees(cmd.Process.Pid) })()
-	return cmd.Wait()
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/container"
 )
 
 // nodeFacts tells labs and cycles what they must know about each node.
@@ -22,19 +23,20 @@ func (f nodeFacts) DependsOn(node int) (nodes []int) {
 	return nodes
 }
 
-// Aliases returns the host names of each node, or nil without a Compose file. The sandbox serves them by DNS.
+// Aliases returns the host names of each node and then of each job, or nil without a Compose file. The sandbox serves them by DNS.
 func (f nodeFacts) Aliases() (all [][]string) {
-	for node := 0; f.topology.compose != nil && node < f.topology.roles.Size(); node++ {
-		all = append(all, f.topology.aliases(node))
+	c := f.topology.compose
+	if c == nil {
+		return nil
+	}
+	for i, instance := range c.instances {
+		if instance.IsJob {
+			all = append(all, c.project.HostNames(instance.Service, 0))
+		} else {
+			all = append(all, f.topology.aliases(i))
+		}
 	}
 	return all
-}
-
-// ReliesOnRestart reports whether a node has a restart policy, so that a new cluster repeats its start.
-func (f nodeFacts) ReliesOnRestart(node int) bool {
-	c := f.topology.compose
-	r := f.topology.roles.Of(node)
-	return r.Restarts || c != nil && c.project.Service(r.Name).Restarts
 }
 
 // StopGrace returns the stop_grace_period of a node, or 0.
@@ -45,7 +47,16 @@ func (f nodeFacts) StopGrace(node int) time.Duration {
 	return 0
 }
 
-// DiskLimit names the data of a node that disk faults spare, or returns "".
-func (f nodeFacts) DiskLimit(node int) (limit string, hasOwnVolume bool) {
-	return f.topology.diskLimit(f.topology.roles.Of(node))
+// SparedData names the mounts of a node that a fault of some disks has spared, or returns "". It reports whether they were written to
+// since a time.
+func (f nodeFacts) SparedData(n cluster.NodeConfig, hit []int, since time.Time) (limit string, hasChanged bool) {
+	if f.topology.compose == nil {
+		return "", false
+	}
+	spared := f.topology.compose.storage.Spared(n.Index, hit)
+	if len(spared) == 0 {
+		return "", false
+	}
+	hasChanged = slices.ContainsFunc(spared, func(m container.Mount) bool { return m.HasChanged(n.Dir, since) })
+	return describeSpared(f.topology.roles.Of(n.Index).Name, spared), hasChanged
 }

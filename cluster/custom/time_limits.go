@@ -12,7 +12,8 @@ import (
 const (
 	defaultListTimeout  = 10 * time.Second
 	defaultStartTimeout = 10 * time.Second
-	provisionTimeout    = time.Minute // for the start of a node with an image, init or setup
+	provisionTimeout    = time.Minute      // for the start of a node with an image, init or setup
+	maxDerivedStart     = 10 * time.Minute // from the timings of health checks, some of which retry for hours
 )
 
 // timeLimits are the limits of a campaign that follow from the timeouts of requests.
@@ -37,8 +38,13 @@ func timeLimitsOf(s *service, maxRecovery time.Duration) (l timeLimits) {
 	if needed := max(l.longest, maxRecovery); l.list == 0 && needed > defaultListTimeout {
 		l.list = needed
 	}
+	isStated := false
 	for path, n := range s.topology.sections {
 		l.start = max(l.start, startTimeout(n, r.starts[path]))
+		isStated = isStated || n.ReadyTimeout > 0
+	}
+	if c := s.topology.compose; c != nil && !isStated {
+		l.start = max(l.start, min(c.project.StartTime(), maxDerivedStart))
 	}
 	return l
 }

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
@@ -163,22 +162,6 @@ func (t *topology) hasDependencies() bool {
 // isDependency reports whether any role depends on a role.
 func (t *topology) isDependency(name string) bool {
 	return slices.ContainsFunc(t.roles, func(r history.Role) bool { return slices.Contains(t.dependsOn[r.Name], name) })
-}
-
-func (t *topology) diskLimit(r history.Role) (limit string, hasOwnVolume bool) {
-	var shared []string
-	section, _ := t.section(r.Name)
-	for _, m := range section.container.Mounts {
-		if r.HoldsData && !m.ReadOnly && (m.Kind == container.SharedVolume || m.Kind == container.SharedBind) {
-			shared = append(shared, m.Target)
-		}
-		hasOwnVolume = hasOwnVolume || m.Kind == container.Volume
-	}
-	if len(shared) == 0 {
-		return "", hasOwnVolume
-	}
-	return fmt.Sprintf("%s shares %s with other containers, so disk faults do not test the data there: to test it, list them under compose.skip",
-		r.Name, strings.Join(shared, ", ")), hasOwnVolume
 }
 
 func (t *topology) exampleNode() cluster.NodeConfig {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
@@ -194,7 +195,14 @@ func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn b
 		thaw()
 		return history.FaultWindow{}, err
 	}
-	w, err := t.kill(ctx, nodes, thaw)
+	w, err := t.kill(ctx, nodes, func(killed []int) {
+		for _, node := range killed { // before the thaw, which would confirm their writes
+			awaitEnds, release := lifecycle.ControlsOf(t.Nodes[node]).Vacate()
+			defer awaitEnds() //nolint:gocritic // they can end only after the thaw
+			undo = append(undo, release)
+		}
+		thaw()
+	})
 	if err != nil {
 		return w, err
 	}
@@ -264,6 +272,9 @@ func (d *Disk) Remount(ctx context.Context, n Node) error {
 	if _, err := n.Kill(ctx); err != nil && !errors.Is(err, ErrNodeExited) {
 		return err
 	}
+	awaitEnds, release := lifecycle.ControlsOf(n.Process).Vacate()
+	defer release()
+	awaitEnds()
 	if _, err := d.disk.Freeze(0, drive.Tear{}); err != nil {
 		return err
 	}

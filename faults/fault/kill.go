@@ -15,11 +15,11 @@ import (
 // Kill kills nodes at the same time and returns the evidence once they have ended. It leaves out nodes that it could not
 // kill, for example because they crashed on their own just before, unless it killed none.
 func (t Target) Kill(ctx context.Context, nodes ...int) (history.FaultWindow, error) {
-	return t.kill(ctx, nodes, func() {})
+	return t.kill(ctx, nodes, func([]int) {})
 }
 
 // kill calls a function between the last signal and the ends of the nodes.
-func (t Target) kill(ctx context.Context, nodes []int, signalled func()) (history.FaultWindow, error) {
+func (t Target) kill(ctx context.Context, nodes []int, signalled func(nodes []int)) (history.FaultWindow, error) {
 	if len(nodes) == 0 {
 		return history.FaultWindow{}, ErrNodeExited
 	}
@@ -31,6 +31,7 @@ func (t Target) kill(ctx context.Context, nodes []int, signalled func()) (histor
 	errs[0] = t.Node(nodes[0]).CheckAlive()
 	checks.Wait()                                   // so that all nodes end at the same time
 	first := max(0, slices.Index(nodes, t.Primary)) // before it can answer more requests
+	var reached []int
 	for k := range nodes {
 		i := (first + k) % len(nodes)
 		if errs[i] != nil {
@@ -38,10 +39,11 @@ func (t Target) kill(ctx context.Context, nodes []int, signalled func()) (histor
 		}
 		n := t.Node(nodes[i])
 		if windows[i], errs[i] = n.sendKill(ctx); errs[i] == nil {
+			reached = append(reached, n.Number)
 			ends.Go(func() { errs[i] = n.awaitExit(ctx) })
 		}
 	}
-	signalled()
+	signalled(reached)
 	ends.Wait()
 	err := errors.Join(errs...)
 	killed := slices.Index(errs, nil)

@@ -41,6 +41,10 @@ type FaultWindow struct {
 
 	// Touched lists the nodes without which the rest of the cluster is free of the fault. The harness sets it. Empty means all.
 	Touched []int `json:"touched,omitempty"`
+
+	// Guests lists the other nodes that mount a part of the disks that the fault has hit. They get their errors, and end when they lose
+	// power or data. The harness sets it.
+	Guests []int `json:"guests,omitempty"`
 }
 
 // DisksCut is the fact of a FaultWindow that counts the nodes that lost everything they had not synced.
@@ -90,7 +94,8 @@ func (h *History) MayExit(node int, at time.Duration) bool {
 		if w.InjectStarted <= at && at < h.ReliesOnRestartUntil(w, node) {
 			return true
 		}
-		return w.allowsExit() && slices.Contains(w.Nodes, node) && w.InjectStarted != Never && w.InjectStarted <= at &&
+		isHit := slices.Contains(w.Nodes, node) || slices.Contains(w.Guests, node)
+		return w.allowsExit() && isHit && w.InjectStarted != Never && w.InjectStarted <= at &&
 			!slices.ContainsFunc(h.Restarts, func(r Restart) bool {
 				return r.Node == node && r.Started > max(w.InjectStarted, w.Healed) && r.Started < at
 			})

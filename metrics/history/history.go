@@ -98,6 +98,10 @@ type Exit struct {
 	OutOfMemory bool          `json:"out_of_memory,omitempty"` // the kernel killed it because the host had no memory left
 	Status      string        `json:"status"`                  // such as "signal: killed"
 
+	// Of a node with a restart policy that ended by itself:
+	Supervised bool `json:"supervised,omitempty"` // the policy restarts it
+	LeftDown   bool `json:"left_down,omitempty"`  // the policy does not
+
 	// Of a process that ended by itself or never became ready, if its last output says why:
 	Message string `json:"message,omitempty"`
 	Frame   string `json:"frame,omitempty"` // the innermost function of the program itself

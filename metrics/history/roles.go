@@ -141,11 +141,16 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 	}
 	restarts := 0
 	for _, r := range h.Restarts {
-		if r.Node == node && r.Signaled == 0 && r.Started > max(w.InjectStarted, w.Healed) {
+		if r.Node == node && r.Signaled == 0 && !h.followsPolicy(r) && r.Started > max(w.InjectStarted, w.Healed) {
 			if restarts++; restarts == maxRestarts {
 				return r.Started
 			}
 		}
 	}
 	return Unbounded
+}
+
+// followsPolicy reports whether a restart policy has made a restart. It does that at once, while the other roles may still be away.
+func (h *History) followsPolicy(r Restart) bool {
+	return r.BySupervisor && slices.ContainsFunc(h.Exits, func(e Exit) bool { return e.Node == r.Node && e.Supervised })
 }

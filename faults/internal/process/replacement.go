@@ -1,6 +1,7 @@
 package process
 
 import (
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -66,4 +67,16 @@ func (r replacement) apply(words []string) []string {
 		}
 	}
 	return words
+}
+
+// wordsOf returns the path, the arguments and the environment of a command.
+func wordsOf(cmd *exec.Cmd) []string { return slices.Concat([]string{cmd.Path}, cmd.Args[1:], cmd.Env) }
+
+func (r replacement) change(cmd *exec.Cmd) {
+	after := r.apply(wordsOf(cmd))
+	if after[0] != cmd.Path {
+		cmd.Path, cmd.Args[0] = after[0], after[0]
+	}
+	copy(cmd.Args[1:], after[1:])
+	copy(cmd.Env, after[len(cmd.Args):])
 }

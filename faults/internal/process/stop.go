@@ -56,7 +56,7 @@ type shutdown struct {
 }
 
 func signalParam() fault.Param {
-	return fault.Param{Name: "signal", Default: "TERM", Range: "TERM, INT, QUIT, HUP, USR1, USR2 or KILL", Help: "the signal for all processes of a node"}
+	return fault.Param{Name: "signal", Default: "TERM", Range: "TERM, INT, QUIT, HUP, USR1, USR2 or KILL", Help: "the signal for all processes of a node, or for PID 1 of a container"}
 }
 
 const defaultGrace = 10 * time.Second

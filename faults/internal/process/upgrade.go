@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // Upgrade is a rolling restart after which nodes run the next program, on the data of the first one.
@@ -59,17 +60,13 @@ func (c *commands) change(node int, cmd *exec.Cmd) {
 	if len(cmd.Args) == 0 { // its start reports the mistake
 		return
 	}
-	before := slices.Concat([]string{cmd.Path}, cmd.Args[1:], cmd.Env)
+	before := wordsOf(cmd)
 	if c.words[node] == nil {
 		c.words[node] = before
 	}
 	if r := c.replaced[node]; r.old != "" {
-		after := r.apply(before)
-		if c.started[node] = r.matches(before); after[0] != before[0] {
-			cmd.Path, cmd.Args[0] = after[0], after[0]
-		}
-		copy(cmd.Args[1:], after[1:])
-		copy(cmd.Env, after[len(cmd.Args):])
+		c.started[node] = r.matches(before)
+		r.change(cmd)
 	}
 }
 
@@ -88,6 +85,7 @@ func (u upgrade) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 		return nil, err
 	}
 	w, err := u.run(ctx, t, nodes, func(node int) {
+		lifecycle.ControlsOf(t.Nodes[node]).Redeploy(r.change, node == nodes[len(nodes)-1])
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.replaced[node] = r

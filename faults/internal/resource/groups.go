@@ -3,7 +3,6 @@ package resource
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -22,18 +21,14 @@ import (
 	"chaosctl/internal/sys/diskcalls"
 )
 
-// The programs of the faults with cgroups.
-const (
-	enterProgram = "enter-cgroup"
-	sweepProgram = "remove-cgroups"
-)
+const enterProgram = "enter-cgroup"
 
 func cgroupPrograms() []cluster.Program {
-	return []cluster.Program{{Name: enterProgram, Main: enter}, {Name: sweepProgram, Main: sweep}}
+	return []cluster.Program{{Name: enterProgram, Main: enter}, {Name: cgroup.SweepProgram, Main: sweep}}
 }
 
 func cgroupNeeds(more ...lab.Capability) fault.Needs {
-	return fault.Needs{Lab: append(more, lab.LocalProcesses), Janitor: sweepProgram}
+	return fault.Needs{Lab: append(more, lab.LocalProcesses), Janitor: cgroup.SweepProgram}
 }
 
 func checkCgroups(host lab.Host, c cgroup.Controller) error {
@@ -84,7 +79,7 @@ func prepareGroups(ctx context.Context, s fault.Setup, choice fault.NodeChoice, 
 }
 
 func createGroup(ctx context.Context, s fault.Setup, n fault.NodeSetup, parent cgroup.Group) (*nodeGroup, error) {
-	owned, err := parent.Create(groupName(n.Dir))
+	owned, err := parent.Create(cgroup.NameOfNode(n.Dir))
 	if err != nil {
 		return nil, err
 	}
@@ -104,13 +99,6 @@ func createGroup(ctx context.Context, s fault.Setup, n fault.NodeSetup, parent c
 		return cmd.Err
 	})
 	return group, nil
-}
-
-// groupName is the same for all faults of a node, because in version 2 a process is in only one group. Process ids and folders repeat
-// in other sandboxes.
-func groupName(dir string) string {
-	namespace, _ := os.Readlink("/proc/self/ns/pid") // without it, there are no others
-	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, namespace, os.Getpid(), dir)))
 }
 
 // enter joins a cgroup and becomes the node. It inherits the open file, because the user of the node may not be able to open it.
@@ -134,7 +122,7 @@ func sweep(ctx context.Context, _ []string, _ io.Reader, _ io.Writer) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), fault.HealTimeout)
 	defer cancel()
 	var errs []error
-	for _, c := range []cgroup.Controller{cgroup.CPU, cgroup.Memory} {
+	for _, c := range []cgroup.Controller{cgroup.CPU, cgroup.Memory, cgroup.PIDs} {
 		if parent, err := cgroup.Parent(cgroup.Self, c); err == nil { // else no fault has created any
 			errs = append(errs, parent.Sweep(ctx))
 		}

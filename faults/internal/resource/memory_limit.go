@@ -119,9 +119,16 @@ func (m memoryLimit) Inject(ctx context.Context, t fault.Target) (fault.Injectio
 	if err != nil {
 		return nil, fmt.Errorf("read the memory of %v: %w", n, err)
 	}
-	wanted := m.bytes + use*m.percent/100
+	own := group.Limit(cgroup.Memory) // a container may have one
+	wanted := min(m.bytes+use*m.percent/100, own)
 	hitsBefore, killsBefore := group.MemoryEvents()
-	lift := func(context.Context) error { return group.Lift(cgroup.Memory) }
+	lift := func(context.Context) error {
+		if own == cgroup.Unlimited {
+			return group.Lift(cgroup.Memory)
+		}
+		_, err := group.LimitMemory(own)
+		return err
+	}
 	limit, err := group.LimitMemory(wanted)
 	if err != nil {
 		return nil, t.Abort(ctx, []int{n.Number}, fmt.Errorf("limit the memory of %v: %w", n, err), lift)

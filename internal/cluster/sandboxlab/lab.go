@@ -6,10 +6,12 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"sync"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/privatetmp"
 )
 
@@ -64,14 +66,21 @@ func (l sandboxLab) Rejoin(node int) error   { return l.network.Rejoin(node) }
 func (l sandboxLab) Close() error            { return errors.Join(l.network.Close(), l.tmp.Close()) }
 
 func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
-	runtime := NewRuntime(l.network, len(configs))
+	var aliases [][]string
+	if named, ok := server.(aliased); ok {
+		aliases = named.Aliases()
+	}
+	if err := l.network.Grow(len(aliases)); err != nil {
+		return nil, err
+	}
+	runtime := NewRuntime(l.network, max(len(configs), len(aliases)))
 	nodes, err := cluster.NewFor(server, runtime, configs, cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
 	}
 	c := localCluster{Cluster: nodes, tmp: l.tmp, stopNames: func() error { return nil }}
-	if named, ok := server.(aliased); ok && named.Aliases() != nil {
-		if c.stopNames, err = l.network.ServeAliases(named.Aliases()); err != nil {
+	if aliases != nil {
+		if c.stopNames, err = l.network.ServeAliases(aliases); err != nil {
 			return nil, errors.Join(err, nodes.Close(context.Background()))
 		}
 	}
@@ -81,7 +90,7 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	return c, nil
 }
 
-// aliased is a cluster.Server whose nodes have further host names.
+// aliased is a cluster.Server whose nodes have further host names. Those of its jobs follow.
 type aliased interface{ Aliases() [][]string }
 
 type localCluster struct {
@@ -100,22 +109,33 @@ func (c localCluster) Nodes() []lab.Node { return c.nodes }
 // Runtime is a cluster.Runtime that changes the commands of nodes before it starts them.
 type Runtime struct {
 	*sandbox.Network
+	controls map[int]lifecycle.Controls
+
+	mu      sync.Mutex                // a supervisor may start a node at any time
 	changes [][]func(*exec.Cmd) error // by node
 }
 
 // NewRuntime returns the runtime of a cluster.
 func NewRuntime(built *sandbox.Network, nodes int) *Runtime {
-	return &Runtime{built, make([][]func(*exec.Cmd) error, nodes)}
+	return &Runtime{Network: built, controls: map[int]lifecycle.Controls{}, changes: make([][]func(*exec.Cmd) error, nodes)}
 }
+
+// SetControls receives the controls of a node from its cluster.
+func (r *Runtime) SetControls(node int, controls lifecycle.Controls) { r.controls[node] = controls }
 
 // WrapCommand adds a function that changes the command of every start of a node. Call it before the first start.
 func (r *Runtime) WrapCommand(node int, change func(*exec.Cmd) error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.changes[node] = append(r.changes[node], change)
 }
 
 // Start implements cluster.Runtime.
 func (r *Runtime) Start(ctx context.Context, node int, cmd *exec.Cmd) error {
-	for _, change := range r.changes[node] {
+	r.mu.Lock()
+	changes := r.changes[node]
+	r.mu.Unlock()
+	for _, change := range changes {
 		if err := change(cmd); err != nil {
 			return err
 		}

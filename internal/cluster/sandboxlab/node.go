@@ -10,7 +10,9 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -25,6 +27,17 @@ func (n node) WrapCommand(change func(*exec.Cmd) error) {
 }
 func (n node) Process() lab.Process        { return Process{n.Node.Process()} }
 func (n node) Log() (io.ReadCloser, error) { return os.Open(n.LogFile()) }
+
+// Controls serves lifecycle.ControlsOf.
+func (n node) Controls() lifecycle.Controls { return n.runtime.controls[n.Config().Index] }
+
+// SupervisorRestarts implements lab.Supervised.
+func (n node) SupervisorRestarts() []lab.Restart {
+	if s := n.Controls().Supervisor; s != nil {
+		return each.Map(s.Restarts(), func(r lifecycle.Restart) lab.Restart { return lab.Restart(r) })
+	}
+	return nil
+}
 
 // Process is a lab.Process with the process id of the host.
 type Process struct{ *cluster.Process }

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/clients"
@@ -40,6 +42,9 @@ type healer struct {
 	expired  chan struct{}  // closed when restarted nodes must be ready
 	starting sync.WaitGroup // those nodes
 	mounts   sync.RWMutex   // no node starts during the heal of a disk fault, which may remount its disk
+
+	waitingGuests atomic.Int32 // that follow those nodes
+	guests        sync.Mutex   // two faults may bring back the same guest
 }
 
 // keepActive keeps a fault active for its duration and heals it, unless it lasts until the nodes have settled.
@@ -84,7 +89,7 @@ func (h *healer) heal(ctx context.Context, active fault.Injection, f *scheduledF
 }
 
 func (h *healer) healWithoutStarts(ctx context.Context, active fault.Injection, f *scheduledFault) error {
-	if f.Spec.ConflictKey == diskKey {
+	if f.Spec.ConflictKey == injection.DiskKey {
 		h.mounts.Lock()
 		defer h.mounts.Unlock()
 	}
@@ -97,14 +102,33 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 	if !wait.Sleep(ctx, faultDuration(f.Down, 0, h.plan.attempt)) {
 		return
 	}
+	owners := h.launch(ctx, f, w, w.Nodes)
+	for _, guest := range w.Guests {
+		h.waitingGuests.Add(1)
+		h.starting.Go(func() {
+			defer h.waitingGuests.Add(-1)
+			if h.plan.roles.Of(guest).IsFrontEnd() || len(cluster.Dependencies(h.plan.server, guest)) > 0 {
+				owners.Wait()
+			}
+			h.guests.Lock()
+			defer h.guests.Unlock()
+			if !h.nodes.isRunning(guest) && h.leases.isFree(f, guest) && !wait.IsClosed(h.expired) { // else it returns after the round
+				h.launch(ctx, f, w, []int{guest})
+			}
+		})
+	}
+}
+
+// launch returns once the processes of some nodes run. The result waits for the ends of their starts.
+func (h *healer) launch(ctx context.Context, f *scheduledFault, w history.FaultWindow, nodes []int) *sync.WaitGroup {
 	h.mounts.RLock()
 	defer h.mounts.RUnlock()
-	var launched sync.WaitGroup
-	for _, node := range w.Nodes {
+	var launched, starts sync.WaitGroup
+	for _, node := range nodes {
 		launching, returned := context.WithCancel(ctx)
 		booted := h.leases.boot(f, node)
 		started := h.duty.startBegan(node)
-		h.starting.Go(func() {
+		starts.Go(func() {
 			defer started()
 			defer returned()
 			defer booted()
@@ -121,13 +145,15 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 		})
 		launched.Go(func() { poll(launching, func(int) bool { return h.nodes.isRunning(node) }) })
 	}
+	h.starting.Go(starts.Wait)
 	launched.Wait()
+	return &starts
 }
 
 // awaitRestarts follows the last heal. Without a quorum, a node may never be ready, and restarts with the others after the round.
 func (h *healer) awaitRestarts() {
 	limit := h.plan.settings.RestartLimit()
-	if !h.nodes.mustServe() {
+	if !h.nodes.mustServe() && h.waitingGuests.Load() == 0 {
 		limit = readyWithoutQuorum
 	}
 	defer closeAfter(h.expired, limit).Stop()

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -36,6 +37,12 @@ func (l *leases) holder(f *scheduledFault, node int) *scheduledFault {
 		}
 	}
 	return nil
+}
+
+func (l *leases) isFree(f *scheduledFault, node int) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.holder(f, node) == nil
 }
 
 // acquire waits until enough nodes are free for a fault, and takes them unless the fault has a choice. It reports whether it waited,
@@ -110,13 +117,10 @@ func (l *leases) boot(f *scheduledFault, node int) (release func()) {
 	return func() { l.remove(func(one lease) bool { return one == lease{f, node, true} }) }
 }
 
-// diskKey is the conflict key of faults that make the operations on a disk fail or wait.
-const diskKey = "disk"
-
 // changesProcess leaves out disk faults, which act through a filter that is there from the start.
 func changesProcess(f *scheduledFault) bool {
 	needs := f.Spec.Needs.Lab
-	return f.Spec.ConflictKey != diskKey && (slices.Contains(needs, lab.LocalProcesses) || slices.Contains(needs, lab.Programs))
+	return f.Spec.ConflictKey != injection.DiskKey && (slices.Contains(needs, lab.LocalProcesses) || slices.Contains(needs, lab.Programs))
 }
 
 func (l *leases) remove(matches func(lease) bool) {

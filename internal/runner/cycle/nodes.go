@@ -6,11 +6,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/metrics/history"
 )
 
@@ -23,6 +25,7 @@ type clusterState struct {
 	cluster       lab.Cluster        // nil before create
 	harness       *injection.Harness // injects faults, and knows the exits that they cause
 	wasReady      bool               // every node was ready once
+	upSince       time.Time          // zero for an existing service
 	recordedExits map[int]int        // by node: how many are in the history of a cycle
 }
 
@@ -79,13 +82,14 @@ func (s *nodeSet) start(ready context.Context) error {
 		return s.past.clusterFailed(err)
 	}
 	s.wasReady = true
+	s.upSince = time.Now()
 	return nil
 }
 
 // skipFailedStarts leaves out the exits of nodes that were restarted until the new cluster was ready, and returns those nodes.
 func (s *nodeSet) skipFailedStarts() (retried []int) {
 	for i, n := range s.all() {
-		if exits := len(n.Exits()); exits > 0 && n.Running() {
+		if exits := len(n.Exits()); exits > 0 && s.isRunning(i) {
 			s.recordedExits[i] = exits
 			retried = append(retried, i)
 		}
@@ -109,7 +113,17 @@ func (s *nodeSet) all() []lab.Node { return s.cluster.Nodes() }
 
 func (s *nodeSet) node(index int) lab.Node { return s.all()[index] }
 
-func (s *nodeSet) isRunning(node int) bool { return s.node(node).Running() }
+// isRunning includes a node that its restart policy brings back.
+func (s *nodeSet) isRunning(node int) bool { return s.node(node).Running() || s.isRestarting(node) }
+
+// supervisor returns nil for a node without a restart policy.
+func (s *nodeSet) supervisor(node int) lifecycle.Supervisor {
+	return lifecycle.ControlsOf(s.node(node)).Supervisor
+}
+
+func (s *nodeSet) isRestarting(node int) bool {
+	return s.supervisor(node) != nil && s.supervisor(node).IsRestarting()
+}
 
 func (s *nodeSet) label(node int) string {
 	return cluster.NodeConfig{Index: node, Roles: s.rec.history.Roles}.Label()
@@ -137,8 +151,8 @@ func (s *nodeSet) readable() []int {
 func (s *nodeSet) down() []int {
 	var down []int
 	gone := s.rec.history.GoneNodes()
-	for i, n := range s.all() {
-		if !n.Running() || slices.Contains(gone, i) {
+	for i := range s.all() {
+		if !s.isRunning(i) || slices.Contains(gone, i) {
 			down = append(down, i)
 		}
 	}
@@ -184,7 +198,7 @@ func (s *nodeSet) killed() []int {
 		if w.Disk == history.DiskGone {
 			lost = append(lost, w.Nodes...)
 		}
-		for _, node := range w.Nodes {
+		for _, node := range slices.Concat(w.Nodes, w.Guests) {
 			if w.MayLeaveDown() && !s.isRunning(node) && !slices.Contains(nodes, node) {
 				nodes = append(nodes, node)
 			}
@@ -201,7 +215,7 @@ func (s *nodeSet) killed() []int {
 
 // awaitsRestart reports whether a node is down that may have exited because it lost another role.
 func (s *nodeSet) awaitsRestart(node int) bool {
-	if !s.plan.roles.Of(node).Restarts || s.isRunning(node) {
+	if !s.plan.roles.Of(node).Restarts || s.isRunning(node) || s.supervisor(node) != nil {
 		return false
 	}
 	return slices.ContainsFunc(s.rec.history.FaultWindows, func(w history.FaultWindow) bool {
@@ -253,11 +267,16 @@ func (s *nodeSet) recordExits() {
 			s.rec.hostFailed("cannot start the container of %s: %v", s.label(i), err)
 		}
 		for _, e := range n.Exits()[s.recordedExits[i]:] {
-			s.recordedExits[i]++
-			s.rec.history.Exits = append(s.rec.history.Exits, history.Exit{
+			exit := history.Exit{
 				Node: i, At: max(0, e.At.Sub(s.rec.started)), Expected: e.Killed || s.harness.Caused(i, e), Status: e.Status,
 				OutOfMemory: e.OutOfMemory && !s.harness.CausedOutOfMemory(i, e),
-			})
+			}
+			if supervisor := s.supervisor(i); supervisor != nil && !exit.Expected {
+				exit.Supervised = supervisor.Covers(s.recordedExits[i])
+				exit.LeftDown = !exit.Supervised
+			}
+			s.recordedExits[i]++
+			s.rec.history.Exits = append(s.rec.history.Exits, exit)
 		}
 	}
 }
@@ -274,7 +293,7 @@ func (s *nodeSet) recordSupervisors(index int, n lab.Node) {
 		if !r.Ready.IsZero() {
 			ready = r.Ready.Sub(s.rec.started)
 		}
-		if r.Started.After(s.rec.started) {
+		if r.Started.After(s.rec.started) && r.Started.After(s.upSince) {
 			s.rec.addRestarts(history.Restart{
 				Node: index, Started: r.Started.Sub(s.rec.started), Ready: ready, Rejoined: ready, Joined: true, BySupervisor: true,
 			})

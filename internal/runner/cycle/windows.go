@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/clients"
-	"chaosctl/internal/sys/container"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -40,6 +41,11 @@ func (r *windowRecorder) of(active fault.Injection, f *scheduledFault) history.F
 // add is safe for faults that are active at the same time.
 func (r *windowRecorder) add(w history.FaultWindow) {
 	r.markSparedData(&w)
+	for _, node := range w.Nodes {
+		if supervisor := r.nodes.supervisor(node); supervisor != nil && w.Disk == history.DiskCorrupt {
+			supervisor.Disable() // a node may refuse damaged files, which no restart changes
+		}
+	}
 	r.rec.addWindow(w)
 }
 
@@ -97,10 +103,10 @@ func (r *windowRecorder) nameKills(h *history.History) {
 
 // volumeSharer is a Server whose nodes may keep data in volumes that disk faults spare.
 type volumeSharer interface {
-	DiskLimit(node int) (limit string, hasOwnVolume bool)
+	SparedData(n cluster.NodeConfig, hit []int, since time.Time) (limit string, hasChanged bool)
 }
 
-// markSparedData names the volumes that the loss of a disk or its power has spared. If all writes went there, a power cut had no effect.
+// markSparedData names the volumes that the loss of a disk or its power has spared. If any write went there, a power cut proves nothing.
 func (r *windowRecorder) markSparedData(w *history.FaultWindow) {
 	s, ok := r.plan.server.(volumeSharer)
 	isCut := w.Facts[history.DisksCut] > 0
@@ -108,13 +114,12 @@ func (r *windowRecorder) markSparedData(w *history.FaultWindow) {
 		return
 	}
 	for _, node := range w.Nodes {
-		limit, hasOwnVolume := s.DiskLimit(node)
+		limit, hasChanged := s.SparedData(r.nodes.node(node).Config(), w.Nodes, r.nodes.upSince)
 		if limit == "" {
 			continue
 		}
 		w.Limit = limit
-		ready := r.rec.started.Add(r.rec.history.Stages[0].Ended)
-		if isCut && !hasOwnVolume && container.WroteOnlyShared(r.nodes.node(node).Config().Dir, ready) {
+		if isCut && hasChanged {
 			w.Effective = false
 			w.Reason = limit
 		}

@@ -14,7 +14,7 @@ func touched(w history.FaultWindow, links []lab.Link, roles history.Roles) []int
 	if w.Killed || w.Restarted || w.Action {
 		return nil
 	}
-	nodes := slices.Concat(w.Stopped, cover(links, roles))
+	nodes := slices.Concat(w.Stopped, w.Guests, cover(links, roles))
 	if len(links) == 0 || w.DiskFailed || w.Starved {
 		nodes = append(nodes, w.Nodes...)
 	}

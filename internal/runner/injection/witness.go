@@ -40,6 +40,7 @@ type witness struct {
 	leak        error                // the first of its impairments
 	impairments map[*impairment]bool // that are not healed
 	links       []lab.Link           // of all impairments so far
+	vacating    []func()             // the steps of endVacating
 }
 
 // node is the lab.Process that a fault gets.
@@ -91,6 +92,7 @@ func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 
 // inject calls the code of the fault.
 func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
+	defer w.endVacating()
 	m := w.moment
 	t := fault.Target{Primary: m.Primary, Requests: m.Requests, Rand: m.Rand, Elapsed: m.Elapsed, Server: w.harness.server, Run: w.run}
 	if _, ok := w.nodes[0].member.(lab.Guarded); ok {
@@ -167,7 +169,11 @@ func (w *witness) guard(ctx context.Context, node int, undo *exec.Cmd) (func(con
 
 // Signal implements lab.Process.
 func (n *node) Signal(sig syscall.Signal) error {
-	return n.send(sig, func() error { return n.Process.Signal(sig) })
+	err := n.send(sig, func() error { return n.Process.Signal(sig) })
+	if err == nil && sig == syscall.SIGKILL && n.witness.losesDisks && len(n.Controls().Guests) > 0 {
+		n.vacate()
+	}
+	return err
 }
 
 // Delete implements attach.Deleter.

@@ -23,6 +23,7 @@ type Controller string
 const (
 	CPU    Controller = "cpu"
 	Memory Controller = "memory"
+	PIDs   Controller = "pids"
 )
 
 // Self is the folder of this process for Of and Parent.
@@ -92,7 +93,7 @@ func hasWord(list string, c Controller) bool {
 // Parent returns the group below which a process can create groups with a controller.
 //
 // In version 1 that is its own, so that its limits still hold. In version 2, a group with processes cannot pass controllers on,
-// so it is the nearest one above that does. A process is in only one group there, so one with both controllers is preferred.
+// so it is the nearest one above that does. A process is in only one group there, so one with more controllers is preferred.
 func Parent(process string, c Controller) (Group, error) {
 	own, err := Of(process, c)
 	if err != nil {
@@ -102,7 +103,7 @@ func Parent(process string, c Controller) (Group, error) {
 		return own, own.checkWritable()
 	}
 	problem := fmt.Errorf("no cgroup from %s upwards passes the %s controller on", own.Dir, c)
-	for _, wanted := range [][]Controller{{CPU, Memory}, {c}} {
+	for _, wanted := range [][]Controller{{CPU, Memory, PIDs}, {CPU, Memory, c}, {Memory, c}, {c}} {
 		for g := own; ; g.Dir = filepath.Dir(g.Dir) {
 			enabled, _ := g.read("cgroup.subtree_control") // one that cannot be read is of no use
 			if !slices.ContainsFunc(wanted, func(c Controller) bool { return !hasWord(enabled, c) }) {

@@ -60,6 +60,11 @@ func (o *Owned) LimitCPU(quota time.Duration) error {
 	return o.write(o.pick("cpu.cfs_quota_us", "cpu.max"), strconv.FormatInt(quota.Microseconds(), 10))
 }
 
+// LimitPIDs limits the number of processes and threads.
+func (o *Owned) LimitPIDs(count int64) error {
+	return o.write("pids.max", strconv.FormatInt(count, 10))
+}
+
 // Lift removes the limit of a controller.
 func (o *Owned) Lift(c Controller) error {
 	if c == CPU {

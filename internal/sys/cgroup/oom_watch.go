@@ -84,3 +84,24 @@ func (g Group) oomCounter() (_ oomCounter, ok bool) {
 		}
 	}
 }
+
+// LimitWatch holds the MemoryEvents that a group had at some time. The zero value watches nothing.
+type LimitWatch struct {
+	Group       Group
+	Hits, Kills int64
+}
+
+// WatchLimit begins to watch the memory limit of the group.
+func (g Group) WatchLimit() LimitWatch {
+	w := LimitWatch{Group: g}
+	if g.Dir != "" {
+		w.Hits, w.Kills = g.MemoryEvents()
+	}
+	return w
+}
+
+// HasKilled reports whether the group has since reached its own limit, and lost a process.
+func (w LimitWatch) HasKilled() bool {
+	now := w.Group.WatchLimit()
+	return now.Hits > w.Hits && now.Kills > w.Kills
+}

@@ -2,6 +2,7 @@ package cgroup
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,6 +25,16 @@ const (
 type Owned struct {
 	Group
 	lock *os.File
+}
+
+// SweepProgram names the janitor that removes the groups of sandboxes that have ended without doing that.
+const SweepProgram = "remove-cgroups"
+
+// NameOfNode is the same for all limits of the node with a folder, because in version 2 a process is in only one group. Process ids and
+// folders repeat in other sandboxes.
+func NameOfNode(dir string) string {
+	namespace, _ := os.Readlink("/proc/self/ns/pid") // without it, there are no others
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, namespace, os.Getpid(), dir)))
 }
 
 // Create makes a group below this one, or shares the one that has the name.
@@ -58,8 +69,8 @@ func lockDir(dir string, how int) (*os.File, error) {
 }
 
 // OpenEntry returns a file with which a process moves itself into the group, by writing "0".
-func (o *Owned) OpenEntry() (*os.File, error) {
-	return os.OpenFile(filepath.Join(o.Dir, processList), os.O_WRONLY, 0)
+func (g Group) OpenEntry() (*os.File, error) {
+	return os.OpenFile(filepath.Join(g.Dir, processList), os.O_WRONLY, 0)
 }
 
 // Add moves a process into the group.

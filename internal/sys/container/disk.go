@@ -2,7 +2,6 @@ package container
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,6 +18,7 @@ type disk struct {
 	dir          string
 	canLosePower bool // it is a file system of its own
 	isNew        bool
+	isShared     bool              // other containers use the folders that are mounted through this value
 	binds        map[string]string // the results of copyOnWrite by source, because a container may mount one twice
 }
 
@@ -31,8 +31,7 @@ func openDisk(dir string) (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &disk{dir: dir, canLosePower: isMountPoint(dir), binds: map[string]string{}}
-	return d, os.RemoveAll(filepath.Join(dir, nodepath.Scratch))
+	return &disk{dir: dir, canLosePower: isMountPoint(dir), binds: map[string]string{}}, nil
 }
 
 func isMountPoint(dir string) bool {
@@ -100,52 +99,14 @@ func makeLike(dir, model string) error {
 	return cmp.Or(err, unix.Chmod(dir, stat.Mode&0o7777))
 }
 
-var errNoSource = errors.New("the source does not exist")
-
-// copyOnWrite returns a path with the content of a folder or file of the user. Even a read-only mount needs it, because mount
-// points may be created below it.
-func (d *disk) copyOnWrite(source, name string) (string, error) {
-	info, err := os.Stat(source)
-	if errors.Is(err, os.ErrNotExist) {
-		return "", errNoSource
-	} else if err == nil {
-		source, err = filepath.EvalSymlinks(source)
+// scratchFolder returns a new folder. The next start of the disk's container removes it, unless other containers may still use it.
+func (d *disk) scratchFolder() (string, error) {
+	parent := filepath.Join(d.dir, nodepath.Scratch)
+	if d.isShared {
+		parent += "-shared"
 	}
-	switch target := filepath.Join(bundle, name); {
-	case err != nil:
+	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return "", err
-	case d.binds[source] != "":
-		return d.binds[source], nil
-	case info.IsDir():
-		d.binds[source] = target
-		return target, d.overlay(source, name, target)
-	case info.Mode().IsRegular():
-		d.binds[source] = filepath.Join(target, filepath.Base(source))
-		return d.binds[source], d.overlay(filepath.Dir(source), name, target)
-	case source == os.DevNull:
-		return target, os.WriteFile(target, nil, 0o644)
 	}
-	return "", fmt.Errorf("%s is neither a folder nor a file", source)
-}
-
-// createVolume gives a new volume the files and the owner of a folder of the image, if that exists.
-func (d *disk) createVolume(dir, seed string, isShared bool) error {
-	info, _ := os.Stat(seed)
-	hasSeed := info != nil && info.IsDir()
-	if isShared && hasSeed {
-		return fillOnce(dir, func() error { return d.copyWithoutCampaigns(seed, dir) })
-	} else if isShared {
-		return makeDirs(dir)
-	}
-	if _, err := os.Stat(dir); err == nil {
-		return nil
-	}
-	if d.isNew = true; !hasSeed {
-		return os.MkdirAll(dir, 0o755)
-	}
-	unfinished := filepath.Join(d.dir, nodepath.Scratch, filepath.Base(dir)) // the node may be killed meanwhile
-	if err := cmp.Or(os.MkdirAll(unfinished, 0o755), copyTree(seed, unfinished), d.syncNew()); err != nil {
-		return err
-	}
-	return os.Rename(unfinished, dir)
+	return os.MkdirTemp(parent, "")
 }

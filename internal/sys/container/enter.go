@@ -22,6 +22,7 @@ func (t Task) enter(pid int) error {
 		return err
 	}
 	p.Args, p.Env = t.Args, lastValues(append(p.Env, assertionsVariable+"=")) // an SDK in the command would truncate the node's file
+	p.HasTerminal = false
 	path, err := p.assume()
 	cmd := &exec.Cmd{Path: path, Err: err, Args: p.Args, Env: p.Env, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	if err := cmd.Start(); err != nil {

@@ -19,6 +19,9 @@ import (
 // firstArgument selects becomeFirst. Only a process in the new pid namespace can mount its /proc.
 const firstArgument = "--first-process"
 
+// failurePipe is the descriptor on which the first process reports a failure of the host.
+const failurePipe = 3
+
 // startFirst starts PID 1 of a container whose files are mounted. It returns once that runs its program, or has failed.
 func (p process) startFirst() (*exec.Cmd, error) {
 	ours, theirs, err := os.Pipe()
@@ -33,7 +36,14 @@ func (p process) startFirst() (*exec.Cmd, error) {
 		a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SETPCAP}
 	}
 	cmd := cluster.Self(programName, firstArgument)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles, cmd.SysProcAttr = os.Stdin, os.Stdout, os.Stderr, []*os.File{theirs}, a
+	if p.HasInit {
+		cmd = cluster.Self(programName, initArgument)
+	}
+	cmd.ExtraFiles = []*os.File{theirs}
+	cmd.SysProcAttr = a
+	if err := p.connect(cmd); err != nil {
+		return nil, err
+	}
 	if err := cmp.Or(cmd.Start(), theirs.Close()); err != nil {
 		return nil, fmt.Errorf("create its namespaces: %w", err)
 	}
@@ -47,11 +57,10 @@ func (p process) startFirst() (*exec.Cmd, error) {
 
 // becomeFirst replaces this process by the program of the container. It returns only if it fails.
 func becomeFirst() error {
-	const pipe = 3
-	unix.CloseOnExec(pipe)
+	unix.CloseOnExec(failurePipe)
 	err := execProgram()
 	if isHostFailure(err) { // startFirst reports it, because this process may have left the files of the sandbox
-		_, _ = unix.Write(pipe, []byte(err.Error()))
+		_, _ = unix.Write(failurePipe, []byte(err.Error()))
 		return exitStatus(1)
 	}
 	return err
@@ -62,7 +71,12 @@ func execProgram() error {
 	if err := readJSON(bundle+"/"+processFile, &p); err != nil {
 		return err
 	}
-	if err := cmp.Or(os.NewSyscallError("sethostname", unix.Sethostname([]byte(p.Hostname))), changeRoot()); err != nil {
+	enterCgroups, err := p.Cgroups.open()
+	if err != nil {
+		return err
+	}
+	_ = special("mqueue", "/dev/mqueue", "").attach() // it needs the new IPC namespace, and a kernel may lack it
+	if err := cmp.Or(os.NewSyscallError("sethostname", unix.Sethostname([]byte(p.Hostname))), changeRoot(), enterCgroups()); err != nil {
 		return err
 	}
 	path, err := p.assume()

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -23,9 +22,8 @@ const (
 
 // Defaults of Docker.
 const (
-	defaultPath          = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-	defaultHealthTimeout = 30 * time.Second
-	defaultShmSize       = 64 << 20
+	defaultPath    = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+	defaultShmSize = 64 << 20
 )
 
 // imageConfig holds the defaults of an image.
@@ -56,6 +54,9 @@ func (t *Task) applyImage(c imageConfig) error {
 	t.Hostname, t.User = cmp.Or(t.Hostname, ofNode), cmp.Or(t.User, c.User)
 	t.WorkingDir, t.StopSignal = filepath.Join("/", cmp.Or(t.WorkingDir, c.WorkingDir)), cmp.Or(t.StopSignal, c.StopSignal, "TERM")
 	t.Env = slices.Concat([]string{"PATH=" + defaultPath, "HOSTNAME=" + t.Hostname, "PYTHONUNBUFFERED=1"}, c.Env, t.Env)
+	if t.Terminal {
+		t.Env = slices.Insert(t.Env, 0, "TERM=xterm")
+	}
 	for _, target := range slices.Sorted(maps.Keys(c.Volumes)) {
 		if !slices.ContainsFunc(t.Mounts, func(m Mount) bool { return filepath.Join("/", m.Target) == filepath.Join("/", target) }) {
 			t.Mounts = append(t.Mounts, Mount{Target: target})
@@ -67,7 +68,12 @@ func (t *Task) applyImage(c imageConfig) error {
 
 // healthCheck returns a check whose Test is a command, or empty.
 func (c imageConfig) healthCheck(h Health) *Health {
-	if h.Timeout = cmp.Or(h.Timeout, c.Healthcheck.Timeout, defaultHealthTimeout); len(h.Test) == 0 {
+	h.Timeout = cmp.Or(h.Timeout, c.Healthcheck.Timeout, defaultHealthTimeout)
+	h.Interval = cmp.Or(h.Interval, c.Healthcheck.Interval, defaultHealthInterval)
+	h.StartPeriod = cmp.Or(h.StartPeriod, c.Healthcheck.StartPeriod)
+	h.StartInterval = cmp.Or(h.StartInterval, c.Healthcheck.StartInterval)
+	h.Retries = cmp.Or(h.Retries, c.Healthcheck.Retries)
+	if len(h.Test) == 0 {
 		h.Test = c.Healthcheck.Test
 	}
 	if len(c.Shell) == 0 {
@@ -84,12 +90,14 @@ func (c imageConfig) healthCheck(h Health) *Health {
 	return &h
 }
 
-// lastValues keeps the last entry of each variable.
+// lastValues keeps the last entry of each variable. A name without a value removes it.
 func lastValues(env []string) []string {
 	byName := map[string]string{}
 	for _, entry := range env {
 		if name, _, ok := strings.Cut(entry, "="); ok {
 			byName[name] = entry
+		} else {
+			delete(byName, name)
 		}
 	}
 	return slices.Sorted(maps.Values(byName))

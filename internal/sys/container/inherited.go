@@ -31,15 +31,18 @@ func closeInherited() error {
 	return nil
 }
 
-// detachStream prepares a standard stream for the container, whose root folder this thread must have. An anonymous pipe stays, and the
-// container's /dev/null replaces the host's. Any other file is an error.
-func detachStream(fd, accessMode int) error {
+// detachStream prepares a standard stream for the container, whose root folder this thread must have. An anonymous pipe and its own
+// terminal stay, and its /dev/null replaces the host's. Any other file is an error.
+func detachStream(fd, accessMode int, hasTerminal bool) error {
 	var system unix.Statfs_t
 	if err := unix.Fstatfs(fd, &system); err != nil {
 		return os.NewSyscallError("fstatfs", err)
 	}
 	if system.Type == unix.PIPEFS_MAGIC {
 		_ = unix.Fchmod(fd, 0o666) // only a program that drops root and then opens /dev/stdout needs it
+		return nil
+	}
+	if hasTerminal && system.Type == unix.DEVPTS_SUPER_MAGIC {
 		return nil
 	}
 	if !isNullDevice(fd) {
@@ -87,7 +90,7 @@ func checkProgram(path string) error {
 // isThisExecutable also follows links as text, because /proc/self does not exist for a process outside the pid namespace.
 func isThisExecutable(path string) bool {
 	absolute, _ := filepath.Abs(path) // changeDir has checked the working directory
-	if strings.HasPrefix(resolveLinks(absolute), "/proc/") {
+	if strings.HasPrefix(ResolveLinks(absolute), "/proc/") {
 		return true
 	}
 	own, _ := os.Stat("/proc/self/exe")

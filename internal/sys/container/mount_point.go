@@ -102,3 +102,9 @@ func (t Task) attachAll(all []mountPoint) error {
 	}
 	return err
 }
+
+// addDockerFiles adds the files that Docker puts into each container. Entry points look for them, and few need them.
+func addDockerFiles() {
+	_ = inRoot("/.dockerenv", func(path string) error { return unix.Mknod(path, unix.S_IFREG|0o755, 0) })
+	_ = inRoot("/etc", func(dir string) error { return cmp.Or(makeDirs(dir), os.Symlink("/proc/mounts", dir+"/mtab")) })
+}

@@ -2,10 +2,7 @@ package container
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/sys/procs"
 )
 
 // mounts returns all mounts of the container, each after those above it.
@@ -24,6 +22,7 @@ func (t Task) mounts(d *disk) ([]mountPoint, error) {
 		special("devpts", "/dev/pts", "dev,newinstance,ptmxmode=0666,mode=0620"),
 		special("tmpfs", "/dev/shm", fmt.Sprint("mode=1777,size=", cmp.Or(t.ShmSize, defaultShmSize))),
 	}
+	all = append(all, t.Cgroups.mounts()...)
 	for path, number := range deviceNumbers() {
 		device, err := createDevice(path, number)
 		if err != nil {
@@ -75,60 +74,40 @@ func makeReachable(path string) error {
 
 func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 	target := filepath.Join("/", m.Target)
-	name := url.PathEscape(target[1:])
-	if err := t.checkSource(m); err != nil {
-		return mountPoint{}, err
-	}
 	switch m.Kind {
 	case Tmpfs:
 		return special("tmpfs", target, strings.Join(m.Options, ",")), nil
-	case SharedBind:
-		source, err := d.sharedCopy(m)
-		if resolveLinks(m.Source) == os.DevNull {
-			return bind(source, target), err
+	case Inline:
+		source := filepath.Join(bundle, "inline-"+shortHash(target))
+		return bind(source, target), m.File.write(source)
+	default:
+		if err := t.checkSource(m); err != nil {
+			return mountPoint{}, err
 		}
-		return bind(source, target).restricted(unix.MS_NODEV), err // the copy of a device node leads to the same device
-	case Bind:
-		if m.Within != "" {
-			var err error
-			if m.Source, err = d.sharedCopy(m); err != nil {
-				return mountPoint{}, err
-			}
-		}
-		source, err := d.copyOnWrite(m.Source, "bind-"+name)
-		if !errors.Is(err, errNoSource) {
-			return bind(source, target), err
-		}
-		m.Source, m.NoCopy = fmt.Sprintf("%.8x", sha256.Sum256([]byte(m.Source))), true // Docker would create an empty folder
+		source, err := t.provide(d, m)
+		return bind(source, target), err
 	}
-	if m.Disk != "" {
-		d = &disk{dir: m.Disk}
+}
+
+func (f File) write(path string) error {
+	err := os.WriteFile(path, []byte(f.Content), 0o600)
+	if err == nil && !procs.HasOneUser() {
+		err = os.Chown(path, f.UID, f.GID)
 	}
-	dir := d.path("volume-" + name)
-	if m.Source != "" {
-		dir = d.path("named-" + url.PathEscape(m.Source))
-	}
-	if m.Kind == SharedVolume {
-		dir = filepath.Join(filepath.Dir(d.dir), filepath.Base(dir))
-	}
-	seed, err := nodepath.InRoot(filepath.Join(t.Image, RootFolder), target)
-	if m.NoCopy {
-		seed = ""
-	}
-	return bind(dir, target), cmp.Or(err, d.createVolume(dir, seed, m.Kind == SharedVolume))
+	return cmp.Or(err, os.Chmod(path, os.FileMode(f.Mode).Perm()))
 }
 
 // checkSource returns an error for a missing source of a bind mount, unless an empty folder can take its place.
 func (t Task) checkSource(m Mount) error {
-	_, missing := os.Stat(m.Source)
-	if missing == nil || m.Kind != Bind && m.Kind != SharedBind {
+	_, missing := os.Stat(filepath.Join(m.Source, m.Path))
+	if missing == nil || m.Kind != Bind {
 		return nil
 	}
 	if m.Required {
 		return fmt.Errorf("its source existed when the campaign began: %w", missing)
 	}
 	target, _ := nodepath.InRoot(filepath.Join(t.Image, RootFolder), m.Target) // the mount reports a loop
-	if info, _ := os.Stat(target); info != nil && !info.IsDir() && m.Within == "" {
+	if info, _ := os.Stat(target); info != nil && !info.IsDir() && m.Path == "" {
 		return serviceError{fmt.Errorf("its source must be a file: %w", missing)}
 	}
 	return nil

@@ -22,13 +22,20 @@ type process struct {
 	User          identity
 	HasOneUser    bool // the ids cannot change
 	Ulimits       []Ulimit
+	Cgroups       Cgroups
+
+	DroppedCapabilities []string
+	NoNewPrivileges     bool
+
+	HasInit, HasOpenInput, HasTerminal bool
 }
 
 // assume gives this thread the streams, the folder, the limits and the rights of the process, and returns the path of its program.
 func (p process) assume() (path string, err error) {
-	err = cmp.Or(detachStream(unix.Stdin, os.O_RDONLY), detachStream(unix.Stdout, os.O_WRONLY), detachStream(unix.Stderr, os.O_WRONLY))
-	if err != nil {
-		return "", err
+	for fd, accessMode := range []int{os.O_RDONLY, os.O_WRONLY, os.O_WRONLY} {
+		if err := detachStream(fd, accessMode, p.HasTerminal); err != nil {
+			return "", err
+		}
 	}
 	if err := changeDir(p.Dir); err != nil {
 		return "", serviceError{err}
@@ -36,7 +43,10 @@ func (p process) assume() (path string, err error) {
 	for _, limit := range p.Ulimits {
 		err = cmp.Or(err, limit.set())
 	}
-	if err = cmp.Or(err, dropCapabilities()); err == nil && !p.HasOneUser {
+	if p.NoNewPrivileges {
+		err = cmp.Or(err, os.NewSyscallError("prctl", unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)))
+	}
+	if err = cmp.Or(err, dropCapabilities(p.DroppedCapabilities)); err == nil && !p.HasOneUser {
 		err = os.NewSyscallError("change the user", cmp.Or(syscall.Setgroups(p.User.Groups), syscall.Setgid(p.User.GID), syscall.Setuid(p.User.UID)))
 	}
 	if err != nil {
@@ -49,23 +59,6 @@ func (p process) assume() (path string, err error) {
 		return "", serviceError{err}
 	}
 	return path, nil
-}
-
-// dropCapabilities leaves the next program those of Docker without MKNOD, because no cgroup keeps it from the devices of the host.
-func dropCapabilities() error {
-	kept := []uintptr{
-		unix.CAP_CHOWN, unix.CAP_DAC_OVERRIDE, unix.CAP_FSETID, unix.CAP_FOWNER, unix.CAP_NET_RAW, unix.CAP_SETGID, unix.CAP_SETUID,
-		unix.CAP_SETFCAP, unix.CAP_SETPCAP, unix.CAP_NET_BIND_SERVICE, unix.CAP_SYS_CHROOT, unix.CAP_KILL, unix.CAP_AUDIT_WRITE,
-	}
-	header, sets := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, [2]unix.CapUserData{}
-	err := unix.Capget(&header, &sets[0])
-	for number := range uintptr(64) {
-		if isSet, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, number, 0, 0, 0); isSet == 1 && !slices.Contains(kept, number) {
-			err = cmp.Or(err, unix.Prctl(unix.PR_CAPBSET_DROP, number, 0, 0, 0))
-		}
-	}
-	sets[0].Inheritable, sets[1].Inheritable = 0, 0 // and so the ambient ones
-	return os.NewSyscallError("drop capabilities", cmp.Or(err, unix.Capset(&header, &sets[0])))
 }
 
 // set keeps the hard limit of this process if that cannot be raised.
@@ -91,13 +84,19 @@ type exitStatus int
 func (s exitStatus) Error() string    { return fmt.Sprint("exit status ", int(s)) }
 func (s exitStatus) ChildStatus() int { return int(s) }
 
-// follow waits for a command. Like a shell, it reports a signal as 128 plus its number.
+// follow waits for a command, and returns its exitStatus.
 func follow(cmd *exec.Cmd) error {
 	if err := cmd.Wait(); cmd.ProcessState == nil {
 		return err
 	}
-	if status, _ := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
+	status, _ := cmd.ProcessState.Sys().(syscall.WaitStatus)
+	return statusOf(status)
+}
+
+// statusOf reports a signal as 128 plus its number, like a shell.
+func statusOf(status syscall.WaitStatus) exitStatus {
+	if status.Signaled() {
 		return exitStatus(128 + status.Signal())
 	}
-	return exitStatus(cmd.ProcessState.ExitCode())
+	return exitStatus(status.ExitStatus())
 }

@@ -13,15 +13,17 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/procs"
 )
 
 const (
 	processFile = "process.json"
 	// bundle is a tmpfs that only one start sees.
-	bundle = "/run/containers/bundle"
+	bundle = stateFolder + "/bundle"
 	root   = bundle + "/" + RootFolder
 )
 
@@ -46,6 +48,7 @@ func (t Task) start() error {
 		return classifyFileError(err)
 	}
 	_ = os.WriteFile("/proc/sys/net/ipv4/ip_unprivileged_port_start", []byte("0"), 0) // of the node's network, as in Docker
+	memory := t.Cgroups[cgroup.Memory].WatchLimit()
 	first, err := p.startFirst()
 	if err != nil {
 		return err
@@ -55,6 +58,7 @@ func (t Task) start() error {
 	}
 	signal, err := parseSignal(t.StopSignal)
 	return cmp.Or(err, makeDirs(t.state("")), writeJSON(t.state(lifecycle.StopSignalFile), signal),
+		writeJSON(t.state(lifecycle.MemoryFile), memory),
 		writeJSON(t.state(healthFile), t.Health), writeJSON(t.state(processFile), p), writeJSON(t.state(lifecycle.StartedFile), first.Process.Pid))
 }
 
@@ -62,7 +66,7 @@ func (t Task) start() error {
 func (t Task) prepare() (p process, _ error) {
 	d, err := openDisk(t.Disk)
 	if err == nil {
-		err = t.resetLayer(d.path("layer"))
+		err = cmp.Or(os.RemoveAll(filepath.Join(d.dir, nodepath.Scratch)), t.resetLayer(d.path("layer")))
 	}
 	if err != nil {
 		return p, err
@@ -70,6 +74,7 @@ func (t Task) prepare() (p process, _ error) {
 	if err := d.overlay(filepath.Join(t.Image, RootFolder), "layer", root); err != nil {
 		return p, err
 	}
+	addDockerFiles()
 	isFirstStart := d.isNew
 	mounts, err := t.mounts(d)
 	if err == nil {
@@ -79,6 +84,12 @@ func (t Task) prepare() (p process, _ error) {
 	p = process{
 		Args: t.Args, Env: lastValues(append([]string{"HOME=" + home}, t.Env...)), Dir: t.WorkingDir, Hostname: t.Hostname,
 		User: user, HasOneUser: procs.HasOneUser(), Ulimits: t.Ulimits,
+		DroppedCapabilities: t.DroppedCapabilities, NoNewPrivileges: t.NoNewPrivileges, Cgroups: t.Cgroups,
+	}
+	if t.Mode == Node { // a step has its own streams
+		p.HasInit = t.Init
+		p.HasOpenInput = t.OpenInput
+		p.HasTerminal = t.Terminal
 	}
 	switch {
 	case err == nil && unknown != nil:

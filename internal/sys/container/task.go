@@ -2,7 +2,6 @@ package container
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,6 +21,7 @@ import (
 
 const (
 	programName  = "run-container"
+	stateFolder  = "/run/containers"
 	taskVariable = "CHAOSCTL_CONTAINER" // unlike arguments, it is hidden from other users
 	// assertionsVariable names a file of the host, to which the container must be able to write.
 	assertionsVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
@@ -48,6 +48,8 @@ type Task struct {
 	Args  []string // replace the entry point and its arguments
 	Image string   `json:"-"` // the folder of an unpacked image
 	Disk  string   // the folder of the node
+
+	Cgroups Cgroups // from Limits.Enforce
 }
 
 // OwnDir returns the folder on the disk of a node that its container sees under the same path. Servers may expect it to be empty.
@@ -70,7 +72,7 @@ func (t Task) Command() *exec.Cmd {
 
 // state returns a path for the newest container of a node. /run ends with the sandbox.
 func (t Task) state(name string) string {
-	return filepath.Join(fmt.Sprintf("/run/containers/%.8x", sha256.Sum256([]byte(t.Disk))), name)
+	return filepath.Join(stateFolder, shortHash(t.Disk), name)
 }
 
 func (t Task) runningPID() (pid int, ok bool) {
@@ -81,18 +83,6 @@ func (t Task) runningPID() (pid int, ok bool) {
 
 var errNotRunning = errors.New("the container does not run")
 
-// healthFile has the health check of a running container, whose image an upgrade may have replaced.
-const healthFile = "health.json"
-
-// HealthCheck returns the health check of the running container. Its Test is a command, or empty.
-func (t Task) HealthCheck() (h Health, err error) {
-	if _, ok := t.runningPID(); !ok {
-		return h, errNotRunning
-	}
-	err = readJSON(t.state(healthFile), &h)
-	return h, err
-}
-
 // Program returns the program of Task.Command.
 func Program() cluster.Program {
 	return cluster.Program{Name: programName, Main: func(_ context.Context, args []string, _ io.Reader, _ io.Writer) error {
@@ -101,8 +91,11 @@ func Program() cluster.Program {
 			return errors.New("images run only in the sandbox of chaosctl")
 		}
 		runtime.LockOSThread() // namespaces and capabilities belong to a thread
-		if args[0] == firstArgument {
+		switch args[0] {
+		case firstArgument:
 			return fmt.Errorf("start the container: %w", becomeFirst())
+		case initArgument:
+			return fmt.Errorf("start the container: %w", runInit())
 		}
 		t.Image = args[0]
 		t.Env = append(t.Env, slices.DeleteFunc(os.Environ(), func(entry string) bool {

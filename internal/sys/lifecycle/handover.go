@@ -10,3 +10,6 @@ const (
 	StopSignalFile = "stop-signal" // the signal that replaces SIGTERM, from the command
 	RunningFile    = "running"     // the pid of the container from the handover to its end
 )
+
+// MemoryFile in that folder has a cgroup.LimitWatch as JSON, from the command.
+const MemoryFile = "memory.json"

@@ -2,9 +2,7 @@ package procs
 
 import (
 	"os"
-	"strconv"
 	"strings"
-	"syscall"
 )
 
 // HasOneUser reports whether this process is in a user namespace with a single id, as in a sandbox without root or subordinate ids.
@@ -25,16 +23,4 @@ func InUserNamespace() bool {
 func Namespace(pid int, kind string) string {
 	name, _ := os.Readlink(dirOf(pid) + "/ns/" + kind)
 	return name
-}
-
-// Expects reports whether a process catches, ignores or blocks a signal.
-func Expects(pid int, sig syscall.Signal) bool {
-	text, _ := os.ReadFile(dirOf(pid) + "/status") // it may have ended
-	for line := range strings.Lines(string(text)) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":\t")
-		if mask, _ := strconv.ParseUint(value, 16, 64); mask&(1<<(sig-1)) != 0 && (name == "SigCgt" || name == "SigIgn" || name == "SigBlk") {
-			return true
-		}
-	}
-	return false
 }

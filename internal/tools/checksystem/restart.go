@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -94,7 +95,11 @@ func (c *testCluster) awaitAnswer(ctx context.Context, n cluster.NodeConfig) err
 // restartExited starts the nodes that have exited and rely on a restart.
 func (c *testCluster) restartExited(ctx context.Context, except ...int) {
 	for i, n := range c.nodes.Nodes() {
-		if c.roles.Of(i).Restarts && !n.Running() && !slices.Contains(except, i) {
+		returns := c.roles.Of(i).Restarts && !n.Running()
+		if supervisor := lifecycle.ControlsOf(n).Supervisor; supervisor != nil {
+			returns = supervisor.IsRestarting()
+		}
+		if returns && !slices.Contains(except, i) {
 			_ = c.restart(ctx, n) // the step that needs the node reports it
 		}
 	}

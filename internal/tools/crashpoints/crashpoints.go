@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
@@ -43,7 +44,10 @@ type Task struct {
 // Run checks the points of a task in a sandbox. It passes each to a function, with the number of all.
 func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}, handle func(p Point, total int)) (Report, error) {
 	report := Report{Seed: t.Campaign.Seed.String(), Dir: t.Dir, Points: []Point{}}
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: program, Sandboxed: true, Stop: stop, Secrets: t.Campaign.Secrets}, t)
+	running, err := child.Start(ctx, child.Options{
+		Executable: executable, Program: program, Sandboxed: true, Stop: stop, Secrets: t.Campaign.Secrets,
+		Janitors: container.Janitors(len(t.Campaign.Images)),
+	}, t)
 	if err != nil {
 		return report, err
 	}

@@ -21,11 +21,17 @@ func (m *Model) findConditions() {
 		m.addWindow(w)
 		for node := range m.Roles.Size() {
 			if until := m.ReliesOnRestartUntil(*w, node); until != history.Never {
-				m.add(condition{fault: w, possible: Interval{w.InjectStarted, until}}, failing, node)
+				until = min(until, m.crashLoopAfter(w, node))
+				m.add(condition{fault: w, possible: Interval{w.InjectStarted, until}, needsRestart: true}, failing, node)
 			}
 		}
 		for _, node := range w.Nodes {
 			m.addAftermath(w, node, slices.Contains(lost, node) && (w.Disk == history.DiskGone || w.Disk == history.DiskCorrupt))
+		}
+		for _, node := range w.Guests {
+			if w.DiskFailed {
+				m.add(condition{fault: w, possible: Interval{w.InjectStarted, m.recoveredAfter(node, orUnbounded(w.Healed))}}, failing, node)
+			}
 		}
 	}
 	for _, e := range m.Exits {
@@ -63,7 +69,7 @@ func (m *Model) addWindow(w *history.FaultWindow) {
 	case len(w.Nodes) == 0:
 		m.add(c, impaired, anyNode)
 	default:
-		m.add(c, impaired, w.Nodes...)
+		m.add(c, impaired, slices.Concat(w.Nodes, w.Guests)...)
 	}
 	if traced := tracedInterval(w); traced.Length() > 0 {
 		m.add(condition{fault: w, possible: traced}, impaired, w.Nodes...)
@@ -116,12 +122,13 @@ func (m *Model) addAftermath(w *history.FaultWindow, node int, isLost bool) {
 
 // addExit adds the end of a process, unless a kill stands for it.
 func (m *Model) addExit(e history.Exit) {
-	if m.find(down, func(c *condition) bool { return c.node == e.Node && c.possible.has(e.At) }) != nil {
+	if m.find(down, func(c *condition) bool { return c.node == e.Node && c.possible.has(e.At) && !c.isSupervised }) != nil {
 		return
 	}
-	c := condition{at: e.At, possible: Interval{e.At, m.returnedAfter(e.Node, e.At)}}
+	c := condition{at: e.At, possible: Interval{e.At, m.returnedAfter(e.Node, e.At)}, isSupervised: e.Supervised}
 	for i, w := range m.FaultWindows {
-		if !w.Killed && w.MayLeaveDown() && slices.Contains(w.Nodes, e.Node) && w.InjectStarted <= e.At {
+		isHit := !w.Killed && slices.Contains(w.Nodes, e.Node) || slices.Contains(w.Guests, e.Node)
+		if isHit && w.MayLeaveDown() && w.InjectStarted <= e.At {
 			c.fault = &m.FaultWindows[i]
 		}
 	}

@@ -91,6 +91,9 @@ func (m *Model) Excuses() []Excuse {
 }
 
 func (c *condition) describe() string {
+	if c.isSupervised {
+		return "restarted by its policy"
+	}
 	if c.fault == nil {
 		return "down after an exit"
 	}

@@ -76,6 +76,9 @@ type condition struct {
 	at       time.Duration        // of down and lossy: the latest time at which the process or the data was there
 	peers    []int                // of cutOff
 	fault    *history.FaultWindow // the cause; nil if the node ended by itself
+
+	isSupervised bool // of down: a restart policy brings the node back, so it owes service all the time
+	needsRestart bool // of failing: the exit is allowed only because the node returns
 }
 
 // nodes returns the nodes with a condition that matches, in order.

@@ -16,6 +16,9 @@ func (m *Model) AllowsExit(e history.Exit) bool {
 }
 
 func (m *Model) exitExcuse(e history.Exit) *condition {
+	if isRecycling(e) {
+		return m.find(down, func(c *condition) bool { return c.node == e.Node && c.possible.has(e.At) })
+	}
 	for _, r := range m.Restarts {
 		if r.Node == e.Node && r.Ready == history.Never && m.nextExit(r.Node, r.Started) == e.At && !slices.Contains(m.Unstated, needsPeers) {
 			if _, c := m.startsFrom(r, e.At); c != nil && c.state != impaired {
@@ -23,7 +26,9 @@ func (m *Model) exitExcuse(e history.Exit) *condition {
 			}
 		}
 	}
-	return m.find(failing, func(c *condition) bool { return c.node == e.Node && c.possible.has(e.At) })
+	return m.find(failing, func(c *condition) bool {
+		return c.node == e.Node && c.possible.has(e.At) && (!c.needsRestart || !e.LeftDown)
+	})
 }
 
 // ExternalExit returns the exit of a node that stands for a third party, or nil. The service is not to blame for anything after it.
@@ -134,7 +139,8 @@ func (m *Model) isSignaled(node int, exit time.Duration) bool {
 func (m *Model) killAt(node int, exit time.Duration) *condition {
 	for i, w := range m.FaultWindows {
 		during := Interval{w.InjectStarted, orUnbounded(w.Healed)}
-		if (w.Killed || w.Restarted) && slices.Contains(w.Nodes, node) && during.meets(exit-1, exit) && m.isSignaled(node, exit) {
+		isHit := (w.Killed || w.Restarted) && slices.Contains(w.Nodes, node) || slices.Contains(w.Guests, node)
+		if isHit && during.meets(exit-1, exit) && m.isSignaled(node, exit) {
 			return &condition{state: down, node: node, possible: during, fault: &m.FaultWindows[i]}
 		}
 	}
@@ -168,6 +174,9 @@ func (m *Model) obstacle(r history.Restart, at time.Duration, ignoresHung bool) 
 // DescribeExit says that a process ended by itself.
 func DescribeExit(m *Model, e history.Exit) string {
 	text := fmt.Sprintf("the process of %s ended by itself after %v: %s", m.Roles.Label(e.Node), e.At.Round(time.Millisecond), e.Status)
+	if e.LeftDown {
+		text += ", and its restart policy leaves it down"
+	}
 	if e.Message != "" {
 		text += fmt.Sprintf("; its log says %q", e.Message)
 	}

@@ -18,7 +18,7 @@ type period struct {
 func (m *Model) findPeriods() {
 	moments := []time.Duration{0, history.Unbounded}
 	for _, c := range m.conditions {
-		if c.state&(impaired|away) != 0 {
+		if c.state&(impaired|away) != 0 && !c.isSupervised {
 			moments = append(moments, c.possible.From, c.possible.Until)
 		}
 	}
@@ -30,7 +30,8 @@ func (m *Model) findPeriods() {
 	slices.Sort(moments)
 	moments = slices.Compact(moments)
 	for i, from := range moments[:len(moments)-1] {
-		p := period{Interval: Interval{from, moments[i+1]}, down: m.possibly(down, from)}
+		p := period{Interval: Interval{from, moments[i+1]}}
+		p.down = m.nodes(down, func(c *condition) bool { return c.possible.has(from) && !c.isSupervised })
 		p.mustServe = m.MustServe(p.down) && len(m.possibly(impaired|stopped|cutOff, from)) == 0
 		m.periods = append(m.periods, p)
 	}

@@ -14,15 +14,15 @@ import (
 const (
 	supportedKeys = `build command configs container_name depends_on deploy domainname entrypoint env_file environment expose extra_hosts group_add
 		healthcheck hostname image links logging networks ports profiles read_only restart scale secrets shm_size stop_signal tmpfs ulimits user
-		stop_grace_period volumes working_dir
+		stop_grace_period volumes working_dir cap_add cap_drop init mem_limit pids_limit security_opt stdin_open tty
 		build.args build.context build.dockerfile build.dockerfile_inline build.network build.no_cache build.pull build.target
-		deploy.mode deploy.replicas deploy.resources deploy.restart_policy`
-	harmlessKeys = `annotations attach cpu_shares develop dns dns_opt dns_search init label_file labels mac_address mem_reservation oom_score_adj
-		platform pull_policy pull_refresh_after stdin_open tty
+		deploy.mode deploy.replicas deploy.resources deploy.restart_policy deploy.resources.limits.memory deploy.resources.limits.pids`
+	harmlessKeys = `annotations attach cpu_shares develop dns dns_opt dns_search label_file labels mac_address mem_reservation oom_score_adj
+		platform pull_policy pull_refresh_after mem_swappiness memswap_limit
 		build.cache_from build.cache_to build.labels build.platforms build.provenance build.sbom build.tags
 		deploy.endpoint_mode deploy.labels deploy.placement deploy.resources.reservations deploy.rollback_config deploy.update_config`
 	// nestedKeys have keys in these lists.
-	nestedKeys = `build deploy deploy.resources`
+	nestedKeys = `build deploy deploy.resources deploy.resources.limits`
 )
 
 func isAmong(key, list string) bool { return slices.Contains(strings.Fields(list), key) }

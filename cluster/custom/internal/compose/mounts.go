@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
@@ -36,13 +37,15 @@ func (l *loader) mounts(c types.ServiceConfig, model mapping) (all []container.M
 		target, options, _ := strings.Cut(text, ":")
 		add("tmpfs", container.Mount{Kind: container.Tmpfs, Target: target, Options: strings.FieldsFunc(options, func(r rune) bool { return r == ',' })}, "")
 	}
+	inlineSize := 0
 	addFile := func(key, folder string, f types.FileReferenceConfig) {
-		source, isFile := section(model, key, f.Source)["file"].(string)
-		problem := ""
-		if _, err := os.Stat(source); !isFile || err != nil {
-			problem = f.Source + " needs a file that exists; content, environment and external are not supported"
+		m, problem := l.fileMount(f, section(model, key, f.Source))
+		m.Target = inFolder(folder, cmp.Or(f.Target, f.Source))
+		inlineSize += len(m.File.Content)
+		if m.Kind == container.Inline && inlineSize > maxInlineSize {
+			problem = fmt.Sprintf("the inline files of a service may have %d KiB: move %s into a file", maxInlineSize>>10, f.Source)
 		}
-		add(key, container.Mount{Kind: container.Bind, Source: source, Target: inFolder(folder, cmp.Or(f.Target, f.Source)), ReadOnly: true}, problem)
+		add(key, m, problem)
 	}
 	for _, f := range c.Configs {
 		addFile("configs", "/", types.FileReferenceConfig(f))
@@ -51,6 +54,33 @@ func (l *loader) mounts(c types.ServiceConfig, model mapping) (all []container.M
 		addFile("secrets", "/run/secrets", types.FileReferenceConfig(f))
 	}
 	return all
+}
+
+// maxInlineSize leaves the settings of a container room in one environment variable.
+const maxInlineSize = 64 << 10
+
+// fileMount translates a config or a secret, given its declaration.
+func (l *loader) fileMount(f types.FileReferenceConfig, declared mapping) (m container.Mount, problem string) {
+	if source, isFile := declared["file"].(string); isFile {
+		if _, err := os.Stat(source); err != nil {
+			problem = f.Source + " needs a file that exists"
+		}
+		return container.Mount{Kind: container.Bind, Source: source, ReadOnly: true}, problem
+	}
+	content, isGiven := declared["content"].(string)
+	if variable, ok := declared["environment"].(string); ok {
+		content, isGiven = l.lookup(variable)
+	}
+	if !isGiven {
+		return m, f.Source + " needs file, content, or environment with a variable that is set; external is not supported"
+	}
+	uid, uidErr := strconv.Atoi(cmp.Or(f.UID, "0"))
+	gid, gidErr := strconv.Atoi(cmp.Or(f.GID, "0"))
+	if uidErr != nil || gidErr != nil {
+		return m, "uid and gid of " + f.Source + " must be numbers"
+	}
+	mode := *cmp.Or(f.Mode, new(types.FileMode(0o444)))
+	return container.Mount{Kind: container.Inline, File: container.File{Content: content, Mode: uint32(mode), UID: uid, GID: gid}}, ""
 }
 
 // volume translates an element of volumes, given the declared ones.
@@ -68,12 +98,11 @@ func (l *loader) volume(v types.ServiceVolumeConfig, declared mapping) (m contai
 		}
 	case types.VolumeTypeVolume:
 		options, keys := cmp.Or(v.Volume, &types.ServiceVolumeVolume{}), section(declared, v.Source)
-		m.NoCopy = options.NoCopy
+		m.Path = options.Subpath
+		m.NoCopy = options.NoCopy || m.Path != ""
 		switch _, isDeclared := declared[v.Source]; {
 		case v.Source != "" && (!isDeclared || strings.Contains(v.Source, "/") || !filepath.IsLocal(v.Source)):
 			problem = "the volume " + v.Source + " must be a name under the top-level key volumes"
-		case options.Subpath != "":
-			problem = "subpath is not supported"
 		case keys["driver_opts"] != nil || keys["driver"] != nil && keys["driver"] != "local":
 			problem = "driver and driver_opts of the volume " + v.Source + " are not supported"
 		case keys["external"] == true:

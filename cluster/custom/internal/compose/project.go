@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // Project is a Compose file with its variables resolved. A campaign stores it, so that later changes of files and of the environment
@@ -23,16 +24,17 @@ type Project struct {
 
 // Service is a service with at least one replica. Its paths in the folder of the description are relative, because a worker has a copy.
 type Service struct {
-	Name      string            `json:"name"`
-	Image     string            `json:"image"`
-	Build     *Build            `json:"build,omitempty"` // it makes Image
-	Replicas  int               `json:"replicas"`
-	Ports     []int             `json:"ports,omitempty"`      // of TCP, in the container
-	Aliases   []string          `json:"aliases,omitempty"`    // further host names
-	DependsOn map[string]string `json:"depends_on,omitempty"` // conditions by service
-	Restarts  bool              `json:"restarts,omitempty"`
-	StopGrace time.Duration     `json:"stop_grace,omitempty"`
-	Container container.Spec    `json:"container"` // all volumes have the kind Volume
+	Name      string                  `json:"name"`
+	Image     string                  `json:"image"`
+	Build     *Build                  `json:"build,omitempty"` // it makes Image
+	Replicas  int                     `json:"replicas"`
+	Ports     []int                   `json:"ports,omitempty"`      // of TCP, in the container
+	Aliases   []string                `json:"aliases,omitempty"`    // further host names
+	DependsOn map[string]string       `json:"depends_on,omitempty"` // conditions by service
+	Restarts  bool                    `json:"restarts,omitempty"`
+	Policy    lifecycle.RestartPolicy `json:"restart_policy,omitzero"`
+	StopGrace time.Duration           `json:"stop_grace,omitempty"`
+	Container container.Spec          `json:"container"` // its mounts are not planned yet
 
 	Networks  []string `json:"networks,omitempty"` // their names in Docker, such as shop_default
 	Published []int    `json:"-"`                  // the Ports that Docker would publish on the host
@@ -56,6 +58,38 @@ func (p *Project) Service(name string) *Service {
 // IsAwaited reports whether another service waits for the end of a service.
 func (p *Project) IsAwaited(name string) bool {
 	return slices.ContainsFunc(p.Services, func(s Service) bool { return s.DependsOn[name] == completed })
+}
+
+// IsAwaitedAsHealthy reports whether another service waits for the health check of a service.
+func (p *Project) IsAwaitedAsHealthy(name string) bool {
+	return slices.ContainsFunc(p.Services, func(s Service) bool { return s.DependsOn[name] == healthy })
+}
+
+// Awaits returns the event of a dependency that the service waits for.
+func (s *Service) Awaits(other string) lifecycle.Event {
+	return map[string]lifecycle.Event{Started: lifecycle.Started, healthy: lifecycle.Healthy, completed: lifecycle.Ready}[s.DependsOn[other]]
+}
+
+// RestartPolicy also serves stored projects that say only whether there is one.
+func (s *Service) RestartPolicy() lifecycle.RestartPolicy {
+	if s.Restarts && s.Policy.Condition == "" {
+		return lifecycle.RestartPolicy{Condition: lifecycle.Always}
+	}
+	return s.Policy
+}
+
+// StartTime returns the longest time that the stated timings of health checks allow a service and its dependencies.
+func (p *Project) StartTime() (longest time.Duration) {
+	for _, s := range p.Services {
+		var total time.Duration
+		for _, name := range append(p.Needs(s.Name), s.Name) {
+			if h := p.Service(name).Container.Health; h != nil && (h.StartPeriod > 0 || h.Interval > 0 || h.Retries > 0) {
+				total += h.Patience()
+			}
+		}
+		longest = max(longest, total)
+	}
+	return longest
 }
 
 // Placeholder returns the text that stands for a secret var until Decode.

@@ -3,6 +3,7 @@ package compose
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"net/netip"
@@ -14,19 +15,23 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // service translates all of a service that does not depend on others.
 func (l *loader) service(c types.ServiceConfig, model mapping) Service {
 	s := Service{
-		Name: c.Name, Image: c.Image, Replicas: c.GetScale(), Ports: ports(c), Restarts: l.restarts(c),
-		StopGrace: time.Duration(*cmp.Or(c.StopGracePeriod, new(types.Duration))),
+		Name: c.Name, Image: c.Image, Replicas: c.GetScale(), Ports: ports(c), Policy: l.restartPolicy(c),
+		StopGrace: stopGrace(c),
 		Container: container.Spec{
 			Entrypoint: c.Entrypoint, Cmd: c.Command, Env: l.environment(c), User: c.User, Groups: c.GroupAdd, WorkingDir: c.WorkingDir,
 			Hostname: c.Hostname, Hosts: l.extraHosts(c), Health: l.health(c), ReadOnly: c.ReadOnly, ShmSize: int64(c.ShmSize),
 			Domain: c.DomainName, StopSignal: c.StopSignal, Mounts: l.mounts(c, model),
+			Init: c.Init != nil && *c.Init, OpenInput: c.StdinOpen, Terminal: c.Tty,
+			DroppedCapabilities: l.droppedCapabilities(c), NoNewPrivileges: l.hasNoNewPrivileges(c), Limits: l.limits(c),
 		},
 	}
+	s.Restarts = s.Policy.Condition != ""
 	if c.Hostname == "" && s.Replicas == 1 && !strings.Contains(c.Name, "_") { // Java refuses such a host name
 		s.Container.Hostname = c.Name
 	}
@@ -67,16 +72,38 @@ func ports(c types.ServiceConfig) (all []int) {
 	return all
 }
 
-func (l *loader) restarts(c types.ServiceConfig) bool {
-	if c.Deploy != nil && c.Deploy.RestartPolicy != nil {
-		return c.Deploy.RestartPolicy.Condition != "none"
+func duration(d *types.Duration) time.Duration { return time.Duration(*cmp.Or(d, new(types.Duration))) }
+
+// stopGrace returns 0 only for the default.
+func stopGrace(c types.ServiceConfig) time.Duration {
+	if c.StopGracePeriod == nil {
+		return 0
 	}
-	policy, _, _ := strings.Cut(cmp.Or(c.Restart, "no"), ":")
-	if !isAmong(policy, "no always on-failure unless-stopped") {
-		l.refusef("services."+c.Name+".restart", "it must be no, always, on-failure or unless-stopped")
-	}
-	return policy != "no"
+	return max(duration(c.StopGracePeriod), time.Nanosecond)
 }
+
+func (l *loader) restartPolicy(c types.ServiceConfig) lifecycle.RestartPolicy {
+	key := "restart"
+	condition, count, _ := strings.Cut(c.Restart, ":")
+	if c.Deploy != nil && c.Deploy.RestartPolicy != nil {
+		key = "deploy.restart_policy"
+		condition = cmp.Or(c.Deploy.RestartPolicy.Condition, "any")
+		count = fmt.Sprint(*cmp.Or(c.Deploy.RestartPolicy.MaxAttempts, new(uint64)))
+	}
+	limit, err := strconv.Atoi(cmp.Or(count, "0"))
+	switch {
+	case isAmong(condition, "always unless-stopped any"):
+		return lifecycle.RestartPolicy{Condition: lifecycle.Always}
+	case condition == "on-failure" && err == nil && limit >= 0:
+		return lifecycle.RestartPolicy{Condition: lifecycle.OnFailure, Limit: limit}
+	case !isAmong(cmp.Or(condition, "no"), "no none"):
+		l.refusef("services."+c.Name+"."+key, "it must be no, always, on-failure, on-failure:NUMBER or unless-stopped")
+	}
+	return lifecycle.RestartPolicy{}
+}
+
+// maxRetries keeps the time of all retries from overflowing.
+const maxRetries = 10_000
 
 func (l *loader) health(c types.ServiceConfig) *container.Health {
 	switch h := c.HealthCheck; {
@@ -88,7 +115,11 @@ func (l *loader) health(c types.ServiceConfig) *container.Health {
 		l.refusef("services."+c.Name+".healthcheck.test", "a list must start with CMD, CMD-SHELL or NONE")
 		return nil
 	default:
-		return &container.Health{Test: h.Test, Timeout: time.Duration(*cmp.Or(h.Timeout, new(types.Duration)))}
+		return &container.Health{
+			Test: h.Test, Timeout: duration(h.Timeout), Interval: duration(h.Interval),
+			StartPeriod: duration(h.StartPeriod), StartInterval: duration(h.StartInterval),
+			Retries: int(min(*cmp.Or(h.Retries, new(uint64)), maxRetries)),
+		}
 	}
 }
 
@@ -110,18 +141,34 @@ func (l *loader) environment(c types.ServiceConfig) []string {
 		}
 		maps.Copy(all, values)
 	}
-	maps.Copy(all, c.Environment.Resolve(l.lookup).ToMapping())
-	return all.Values()
+	var unset []string
+	for name, value := range c.Environment.Resolve(l.lookup) {
+		if value != nil {
+			all[name] = *value
+		} else if _, isInFile := all[name]; !isInFile {
+			unset = append(unset, name)
+		}
+	}
+	slices.Sort(unset)
+	return append(all.Values(), unset...)
 }
+
+// gateway is the address of the clients in the sandbox, which stand in for the host.
+const gateway = "198.18.0.254"
 
 func (l *loader) extraHosts(c types.ServiceConfig) (lines []string) {
 	for _, name := range slices.Sorted(maps.Keys(c.ExtraHosts)) {
 		for _, text := range c.ExtraHosts[name] {
-			if address, err := netip.ParseAddr(text); err == nil && (address.IsLoopback() || address.IsUnspecified()) {
-				lines = append(lines, text+" "+name)
-			} else {
-				l.unsupported(c.Name, "extra_hosts", "extra_hosts", name+" is out of reach, because nodes reach only each other")
+			if text == "host-gateway" {
+				text = gateway
 			}
+			address, err := netip.ParseAddr(text)
+			if err != nil {
+				l.refusef("services."+c.Name+".extra_hosts", "%q is no IP address", text)
+			} else if !address.IsLoopback() && !address.IsUnspecified() {
+				l.notef("%s in extra_hosts resolves, but is out of reach: nodes reach only each other", name)
+			}
+			lines = append(lines, text+" "+name)
 		}
 	}
 	return lines

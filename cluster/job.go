@@ -1,0 +1,132 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"sync"
+
+	"chaosctl/internal/sys/lifecycle"
+)
+
+// job runs once per deployment. It is the Server of a Node that is never ready, and that nobody outside the cluster sees.
+type job struct {
+	lifecycle.Job
+	node *Node
+
+	mu          sync.Mutex // held while it runs
+	isCompleted bool
+	change      func(*exec.Cmd) // of the newest deployment; nil in the first one
+}
+
+// Command implements Server.
+func (j *job) Command(NodeConfig) *exec.Cmd {
+	cmd := j.Job.Command()
+	if j.change != nil {
+		j.change(cmd)
+	}
+	return cmd
+}
+
+// Ready implements Server.
+func (*job) Ready(ctx context.Context, _ NodeConfig) error {
+	<-ctx.Done()
+	return context.Cause(ctx)
+}
+
+// Leader implements Server.
+func (*job) Leader(context.Context, []NodeConfig) (int, error) { return AnyNode, nil }
+
+// complete runs the job, unless it has succeeded in this deployment.
+func (j *job) complete(ctx context.Context) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.isCompleted {
+		return nil
+	}
+	err := j.node.supervisor.start(ctx, true)
+	if exited, ok := errors.AsType[*ExitedError](err); ok && exited.Status == cleanExit {
+		j.isCompleted = true
+		return nil
+	}
+	return jobError{j.Name, err}
+}
+
+// jobError words the error of a node for a job.
+type jobError struct {
+	name string
+	err  error
+}
+
+func (e jobError) Unwrap() error { return e.err }
+
+func (e jobError) Error() string {
+	text := e.err.Error()
+	if exited, ok := errors.AsType[*ExitedError](e.err); ok {
+		text = exited.Status + excerpt(exited.Output)
+	} else if late, ok := errors.AsType[*NotReadyError](e.err); ok {
+		text = fmt.Sprintf("it has not ended: %v%s", late.Err, excerpt(late.Output))
+	}
+	if errors.Is(e.err, errNeedsRoot) {
+		text = errNeedsRoot.Error() + ": " + text
+	}
+	return "the job " + e.name + ": " + text
+}
+
+// redeploy is Controls.Redeploy. A cluster has one upgrade, also if several faults make it.
+func (n *Node) redeploy(change func(*exec.Cmd), isLast bool) {
+	for _, other := range n.cluster.units[len(n.cluster.nodes):] {
+		other.job.redeploy(change)
+	}
+	n.endsDeployment.Store(isLast)
+	n.isRedeployed.Store(true)
+}
+
+func (j *job) redeploy(change func(*exec.Cmd)) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.change == nil {
+		j.change = change
+		j.isCompleted = false
+	}
+}
+
+// completeNeededJobs completes the jobs whose end a unit awaits, each after its own.
+func (n *Node) completeNeededJobs(ctx context.Context) error {
+	for _, e := range n.unit.Needs {
+		other := n.cluster.units[e.Unit]
+		if other.job == nil || e.Event < lifecycle.Ready {
+			continue
+		}
+		if err := other.completeNeededJobs(ctx); err != nil {
+			return err
+		}
+		if err := other.job.complete(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// completeOtherJobs ends a deployment. Docker ignores the result of a job that nothing awaits, and many fail if their work is done
+// already. So only the failure of a new version counts.
+func (c *Cluster) completeOtherJobs(ctx context.Context) error {
+	for _, n := range c.units[len(c.nodes):] {
+		err := n.completeNeededJobs(ctx)
+		if err == nil {
+			err = n.job.complete(ctx)
+		}
+		if err != nil && n.job.hasNewVersion() {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j *job) hasNewVersion() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return !slices.Equal(j.Job.Command().Args, j.Command(NodeConfig{}).Args)
+}

@@ -1,0 +1,67 @@
+package lifecycle
+
+import (
+	"context"
+	"os/exec"
+)
+
+// Planner is an adapter that describes how its cluster starts and restarts. C is cluster.NodeConfig.
+type Planner[C any] interface {
+	// PlanCluster precedes the first start.
+	PlanCluster(nodes []C) (Plan, error)
+}
+
+// Plan is the graph of starts of one cluster.
+type Plan struct {
+	Units []Unit                      // the nodes by their indexes, and then the jobs
+	Close func(context.Context) error // follows the end of all units; may be nil
+}
+
+// Unit is a node or a job. Its functions may be nil.
+type Unit struct {
+	Job *Job // nil for a node
+
+	// Needs must have happened before its first start.
+	Needs []Edge
+	// Prefers only get a head start, because they may wait for this unit. If it fails before them, it starts once more after them.
+	Prefers []Edge
+
+	Policy RestartPolicy
+	Guests []int // the other units that mount a part of its disk
+
+	AwaitHealthy func(context.Context) error
+	Watch        func(context.Context) // accompanies each run
+	DiskIdle     func()                // precedes a start on its disk while neither it nor a guest runs
+}
+
+// Job is a command that runs to its end, with an address of its own.
+type Job struct {
+	Name    string
+	Dir     string
+	Command func() *exec.Cmd
+}
+
+// Edge waits for an event of a unit.
+type Edge struct {
+	Unit  int
+	Event Event
+}
+
+// EdgesTo returns the edges that wait for one event of some units.
+func EdgesTo(units []int, event Event) (edges []Edge) {
+	for _, unit := range units {
+		edges = append(edges, Edge{Unit: unit, Event: event})
+	}
+	return edges
+}
+
+// Event is a step in the first start of a unit. Each one implies those before it.
+type Event int
+
+// The events of a unit.
+const (
+	Started Event = iota
+	Healthy
+	Ready // a node accepts requests, or a job has completed
+	SetUp
+)
