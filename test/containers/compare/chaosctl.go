@@ -75,25 +75,37 @@ func awaitReport(ctx context.Context, dir string) plan.Report {
 
 func (p project) description() mapping {
 	jobs := []string{}
+	roles := map[string]mapping{plan.Observer: {"serves": true, "holds_data": true}}
 	for _, s := range p.services {
 		if s.IsJob && !p.isAwaited(s, plan.Completed) {
 			jobs = append(jobs, s.Name)
 		}
+		if !s.IsJob {
+			roles[s.Name] = mapping{}
+		}
+	}
+	if p.cannotStart { // chaosctl awaits an unhealthy dependency for this long
+		for _, role := range roles {
+			role["ready_timeout"] = "15s"
+		}
 	}
 	return mapping{
 		"compose":    mapping{"files": []string{"compose.yaml"}, "jobs": jobs},
-		"roles":      mapping{plan.Observer: mapping{"serves": true, "holds_data": true}},
+		"roles":      roles,
 		"operations": mapping{"ping": mapping{"request": "PUT /", "timeout": "30s"}},
-		"actions":    mapping{"begin": mapping{"command": "/probe begin", "timeout": "30s"}},
+		"actions":    mapping{"begin": "POST " + plan.BeginPath},
 	}
 }
 
 func (p project) schedule() string {
-	steps := []string{"begin(node=" + plan.Observer + ")"}
+	const begin = "begin(node=" + plan.Observer + ")"
+	steps := []string{begin}
 	for _, s := range p.services {
 		if s.Fault != "" {
 			steps = append(steps, fmt.Sprintf("on log %q %s(node=%s,down=200ms)", plan.FaultLine+s.Name, s.Fault, s.Name))
 		}
 	}
-	return fmt.Sprintf("%s with(load=%s)", strings.Join(steps, " and "), runTimeout)
+	// This step keeps the round open. At its end, a campaign would give up on slow starts, and restart the nodes that are down.
+	steps = append(steps, fmt.Sprintf("after %s %s", runTimeout, begin))
+	return strings.Join(steps, " and ")
 }

@@ -60,7 +60,8 @@ func (g *generator) drawMounts(s *service) {
 		s.Files = append(s.Files, "/etc/given")
 	}
 	s.keys["volumes"] = volumes
-	if g.maybe(6, s, "tmpfs", "/fast", "/fast:mode=770,uid=1000") {
+	// After a restart, the mode of a tmpfs is a known difference, which must not decide the writes.
+	if s.FailedStarts == 0 && g.maybe(6, s, "tmpfs", "/fast", "/fast:mode=770,uid=1000") {
 		s.Folders = append(s.Folders, "/fast")
 	}
 	g.maybe(7, s, "read_only", true)

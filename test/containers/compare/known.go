@@ -14,6 +14,8 @@ func knownDifferences() []knownDifference {
 		{"Devices", `Cap(Eff|Bnd) mknod.*: Docker "true", chaosctl "false"`},
 		{"Added variables", `variable (PYTHONUNBUFFERED|ANTITHESIS_SDK_LOCAL_OUTPUT).*: Docker "\(absent\)", chaosctl ".+"`},
 		{"Stopped services", `resolves while it is down: Docker "false", chaosctl "true"`},
+		{"Early checks", `checked before the interval: Docker "\(absent\)", chaosctl "true"`},
+		{"Mode of a tmpfs", `file /fast at the end: Docker "\d+:0 755 .+", chaosctl "(1000:0 770|0:0 1777) .+"`},
 		{"Host name", `host name.*: Docker "the id of the container", chaosctl "[a-d]"`},
 		{"Reverse lookups", `reverse lookup .*: Docker "p\d.+", chaosctl "[a-d]\."`},
 	}

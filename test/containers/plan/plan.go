@@ -9,6 +9,9 @@ const Observer = "observer"
 // Port is the port on which the probes call each other.
 const Port = "7000"
 
+// BeginPath takes the HTTP request that tells the observer that the engine has started the project.
+const BeginPath = "/begin"
+
 // The observer prints lines with these prefixes.
 const (
 	FaultLine  = "inject the fault of " // and a service; it is repeated until the service has started again

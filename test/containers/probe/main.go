@@ -34,7 +34,7 @@ func run(part, argument string) error {
 	case "observer":
 		return runObserver(argument)
 	case "begin":
-		return call("127.0.0.1", "Begin", true, nil)
+		return sendBegin()
 	case "service":
 		return runService(argument)
 	case "check":

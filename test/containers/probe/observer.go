@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"chaosctl/test/containers/plan"
@@ -30,8 +31,26 @@ func runObserver(text string) error {
 		return err
 	}
 	go o.printReport()
-	// A campaign needs a service that acknowledges its requests.
-	return http.ListenAndServe(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	begin := sync.OnceFunc(func() { close(o.begun) })
+	// Any other request is acknowledged too, because a campaign needs a workload.
+	return http.ListenAndServe(":8080", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == plan.BeginPath {
+			begin()
+		}
+	}))
+}
+
+// sendBegin runs in the container of the observer.
+func sendBegin() (err error) {
+	await(func() bool {
+		var response *http.Response
+		response, err = http.Post("http://127.0.0.1:8080"+plan.BeginPath, "", nil) //nolint:noctx // the comparison has a time limit
+		if err == nil {
+			response.Body.Close()
+		}
+		return err == nil
+	})
+	return err
 }
 
 func (o observer) printReport() {

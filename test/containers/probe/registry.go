@@ -23,7 +23,6 @@ type progress struct {
 // registry receives the calls of the probes. Each probe waits for the reply before it acts, so the order of the calls is causal.
 type registry struct {
 	begun chan struct{}
-	begin sync.Once
 
 	mu       sync.Mutex // guards the fields below
 	services map[string]*progress
@@ -48,12 +47,6 @@ func (r *registry) record(service, key string, value any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.facts[service+"/"+key] = fmt.Sprint(value)
-}
-
-// Begin says that the engine has started the project.
-func (r *registry) Begin(bool, *bool) error { //nolint:unparam // net/rpc needs the error
-	r.begin.Do(func() { close(r.begun) })
-	return nil
 }
 
 // Record adds observations to the report.
@@ -103,7 +96,11 @@ func (r *registry) Check(service string, reply *Assignment) error {
 	defer r.mu.Unlock()
 	s := r.services[service]
 	if s.starts == 1 && !r.hasBegun() && time.Since(s.lastCheck) < s.CheckInterval/2 {
-		r.facts[service+"/checked before the interval"] = "true"
+		key := "/checked before the interval"
+		if s.isHealthy && !s.FirstCheckHangs { // a short timeout can void a check that has passed
+			key += " although healthy"
+		}
+		r.facts[service+key] = "true"
 	}
 	s.lastCheck = time.Now()
 	s.checks++
