@@ -49,6 +49,14 @@ func TestImageWithSubordinateIDs(t *testing.T) {
 		t.Errorf("notes: %s", notes)
 	}
 
+	// With the id of the user, the entry point can write to the user's mounted file.
+	ownID := strings.Replace(imageDescription, "user: root", `user: "65534"`, 1)
+	if err := os.WriteFile(filepath.Join(w.dir, "user.yaml"), []byte(ownID), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	w.runCommand(t, w.withSubordinateIDs(t, "run", "--system", "user.yaml", "--fault", "none", "--set", "data=/tmp",
+		"--set", "first=: >/dev/shm/checked")).wantStatus(t, 0)
+
 	killed := command("--fault freeze(for=10s) --cycles 6 --parallel 1 --id killed")
 	killed.Stderr = t.Output()
 	if err := killed.Start(); err != nil {

@@ -56,6 +56,13 @@ func Find() (m Mapping, _ error) {
 	return m, nil
 }
 
+// IsHostUser reports whether an id is the one that root of this user namespace has on the host.
+func IsHostUser(id int) bool {
+	text, _ := os.ReadFile("/proc/self/uid_map") // without it, there are no user namespaces
+	fields := strings.Fields(string(text))
+	return len(fields) > 1 && fields[0] == "0" && fields[1] == strconv.Itoa(id)
+}
+
 // ownRange returns the largest range that a file in the format of subuid(5) gives to the user.
 func ownRange(path string) (largest idRange) {
 	id := strconv.Itoa(os.Geteuid())
