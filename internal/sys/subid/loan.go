@@ -48,7 +48,7 @@ type lentImage struct {
 
 func (i *lentImage) lend() error {
 	turn := flock.New(filepath.Join(i.dir, lendLock))
-	defer turn.Close()
+	defer turn.Close() //nolint:errcheck // nothing is written
 	if err := cmp.Or(i.use.RLock(), turn.Lock()); err != nil {
 		return err
 	}
