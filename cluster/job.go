@@ -75,15 +75,7 @@ func (e jobError) Error() string {
 	return "the job " + e.name + ": " + text
 }
 
-// redeploy is Controls.Redeploy. A cluster has one upgrade, also if several faults make it.
-func (n *Node) redeploy(change func(*exec.Cmd), isLast bool) {
-	for _, other := range n.cluster.units[len(n.cluster.nodes):] {
-		other.job.redeploy(change)
-	}
-	n.endsDeployment.Store(isLast)
-	n.isRedeployed.Store(true)
-}
-
+// redeploy has the job run again. A cluster has one upgrade, also if several faults make it.
 func (j *job) redeploy(change func(*exec.Cmd)) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -91,38 +83,6 @@ func (j *job) redeploy(change func(*exec.Cmd)) {
 		j.change = change
 		j.isCompleted = false
 	}
-}
-
-// completeNeededJobs completes the jobs whose end a unit awaits, each after its own.
-func (n *Node) completeNeededJobs(ctx context.Context) error {
-	for _, e := range n.unit.Needs {
-		other := n.cluster.units[e.Unit]
-		if other.job == nil || e.Event < lifecycle.Ready {
-			continue
-		}
-		if err := other.completeNeededJobs(ctx); err != nil {
-			return err
-		}
-		if err := other.job.complete(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// completeOtherJobs ends a deployment. Docker ignores the result of a job that nothing awaits, and many fail if their work is done
-// already. So only the failure of a new version counts.
-func (c *Cluster) completeOtherJobs(ctx context.Context) error {
-	for _, n := range c.units[len(c.nodes):] {
-		err := n.completeNeededJobs(ctx)
-		if err == nil {
-			err = n.job.complete(ctx)
-		}
-		if err != nil && n.job.hasNewVersion() {
-			return err
-		}
-	}
-	return nil
 }
 
 func (j *job) hasNewVersion() bool {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"chaosctl/internal/sys/lifecycle"
 )
@@ -35,11 +34,8 @@ func (n *Node) launch(ctx context.Context, record func(launchedRun)) error {
 }
 
 func (n *Node) startCommand(ctx context.Context, config NodeConfig, output io.Writer, record func(run)) error {
-	if slices.ContainsFunc(n.cluster.nodes, (*Node).hasGatedDisk) {
-		n.cluster.gate.launching.Lock()
-		defer n.cluster.gate.launching.Unlock()
-		n.announceIdleDisks()
-	}
+	leave := n.cluster.gate.enter(n)
+	defer leave()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err := n.checkCanStartLocked(); err != nil {

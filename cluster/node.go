@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -30,8 +31,7 @@ type Node struct {
 	started     chan struct{} // closed once its program has run
 	startedOnce sync.Once
 
-	isRedeployed   atomic.Bool // its starts follow the jobs that it needs
-	endsDeployment atomic.Bool // the other jobs follow its next start
+	deployment atomic.Pointer[deployment] // nil before its upgrade
 
 	replacement atomic.Int32               // the next step
 	membership  atomic.Pointer[Membership] // nil before the first replacement
@@ -59,15 +59,14 @@ func (n *Node) Exits() []Exit { return n.runs.Exits() }
 // returns an *ExitedError if the node ends first. If ctx ends first, it kills the node and returns a
 // *NotReadyError.
 func (n *Node) Start(ctx context.Context) error {
-	if n.isRedeployed.Load() {
-		if err := n.completeNeededJobs(ctx); err != nil {
-			return err
-		}
-	}
-	if err := n.supervisor.start(ctx, false); err != nil || !n.endsDeployment.Swap(false) {
+	upgrade := n.deployment.Load()
+	if err := upgrade.completeJobsBefore(ctx, n); err != nil {
 		return err
 	}
-	if err := n.cluster.completeOtherJobs(ctx); err != nil {
+	if err := n.supervisor.start(ctx, false); err != nil {
+		return err
+	}
+	if err := upgrade.finish(ctx); err != nil {
 		return errors.Join(err, n.Kill(context.WithoutCancel(ctx)))
 	}
 	return nil
@@ -75,13 +74,15 @@ func (n *Node) Start(ctx context.Context) error {
 
 func (n *Node) controls() lifecycle.Controls {
 	controls := lifecycle.ControlsOf(nil)
-	controls.Redeploy = n.redeploy
+	controls.Redeploy = func(change func(*exec.Cmd), isLast bool) {
+		n.deployment.Store(newDeployment(n.cluster, change, isLast))
+	}
 	controls.Guests = slices.DeleteFunc(slices.Clone(n.unit.Guests), func(unit int) bool { return n.cluster.units[unit].job != nil })
 	if n.unit.Policy.Lasts() {
 		controls.Supervisor = n.supervisor
 	}
-	if n.hasGatedDisk() {
-		controls.Vacate = n.vacate
+	if hasGatedDisk(n) {
+		controls.Vacate = func() (func(), func()) { return n.cluster.gate.vacate(n) }
 	}
 	return controls
 }

@@ -82,14 +82,14 @@ func (g *startGraph) run(ctx context.Context, s *unitStart) error {
 	if s.wasEarly && ctx.Err() != nil {
 		return nil
 	}
-	err := s.node.bringUp(ctx)
+	err := s.bringUp(ctx)
 	if _, hasExited := errors.AsType[*ExitedError](err); hasExited && s.wasEarly {
 		if !g.await(ctx, unit.Prefers) {
 			g.stranded.CompareAndSwap(nil, &err)
 			return nil
 		}
 		s.wasEarly = false
-		err = s.node.bringUp(ctx)
+		err = s.bringUp(ctx)
 	}
 	if err == nil {
 		close(s.ready)
@@ -136,7 +136,7 @@ func (g *startGraph) finish(ctx context.Context, nodes []*unitStart) error {
 		if s.node.Running() || !mayReturn {
 			continue
 		}
-		if err := s.node.bringUp(ctx); err != nil {
+		if err := s.bringUp(ctx); err != nil {
 			return err
 		}
 	}
@@ -144,9 +144,9 @@ func (g *startGraph) finish(ctx context.Context, nodes []*unitStart) error {
 }
 
 // bringUp makes a node ready or completes a job, with as many restarts as its policy allows.
-func (n *Node) bringUp(ctx context.Context) error {
-	if n.job != nil {
-		return n.job.complete(ctx)
+func (s *unitStart) bringUp(ctx context.Context) error {
+	if s.node.job != nil {
+		return s.node.job.complete(ctx)
 	}
-	return n.supervisor.start(ctx, true)
+	return s.node.supervisor.start(ctx, true)
 }

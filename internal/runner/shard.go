@@ -10,7 +10,6 @@ import (
 
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -51,8 +50,7 @@ func (p *Plan) shard(index, scheduleIndex, number int) Shard {
 	}
 	return Shard{
 		Campaign: campaign, Dir: p.Dir, Index: index, Fault: p.Faults[scheduleIndex], Label: p.label(scheduleIndex),
-		First: number, Last: number, plan: p,
-		Janitors: append(p.Schedules[scheduleIndex].Janitors(), container.Janitors(len(p.Images))...),
+		First: number, Last: number, Janitors: p.Schedules[scheduleIndex].Janitors(), plan: p,
 	}
 }
 

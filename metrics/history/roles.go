@@ -141,7 +141,7 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 	}
 	restarts := 0
 	for _, r := range h.Restarts {
-		if r.Node == node && r.Signaled == 0 && !h.followsPolicy(r) && r.Started > max(w.InjectStarted, w.Healed) {
+		if r.Node == node && r.Signaled == 0 && !r.followsPolicy(h.Exits) && r.Started > max(w.InjectStarted, w.Healed) {
 			if restarts++; restarts == maxRestarts {
 				return r.Started
 			}
@@ -151,6 +151,6 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 }
 
 // followsPolicy reports whether a restart policy has made a restart. It does that at once, while the other roles may still be away.
-func (h *History) followsPolicy(r Restart) bool {
-	return r.BySupervisor && slices.ContainsFunc(h.Exits, func(e Exit) bool { return e.Node == r.Node && e.Supervised })
+func (r Restart) followsPolicy(exits []Exit) bool {
+	return r.BySupervisor && slices.ContainsFunc(exits, func(e Exit) bool { return e.Node == r.Node && e.Supervised })
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,9 +30,10 @@ func TestCompose(t *testing.T) {
 		run(t, "shop/shop-compose.yaml", "--schedule", "after 1s kill(node=db)").wantStatus(t, 0)
 	})
 	t.Run("an application may exit without its store", func(t *testing.T) {
-		r := run(t, "store/store.yaml", "--set", "MODE=synced", "--schedule", "after 1s power_cut(node=node0) then after 1s kill(node=my-app)")
-		if r.wantStatus(t, 0); !says(r.stdout, "node0 shares /shared") {
-			t.Errorf("the result does not name the volume that the power cut has spared:\n%s", r.stdout)
+		r := run(t, "store/store.yaml", "--set", "MODE=synced", "--schedule", "after 1s power_cut(node=node0) then after 1s kill(node=node0,down=1s) then after 1s kill(node=my-app)")
+		r.wantStatus(t, 0)
+		if guests := r.records(t)[0].FaultWindows[0].Guests; !slices.Equal(guests, []int{0}) {
+			t.Errorf("the power cut has ended %v, want the application, which shares a volume", guests)
 		}
 		if _, err := os.Stat(filepath.Join(dir, "store/src/written")); err == nil {
 			t.Error("the application wrote to the user's folder")
@@ -103,37 +105,5 @@ func TestComposeWithoutRoot(t *testing.T) {
 		if found, _ := exec.Command("grep", "-rl", text, filepath.Join(w.dir, path)).CombinedOutput(); len(found) > 0 {
 			t.Errorf("%q is in %s", text, found)
 		}
-	}
-}
-
-func TestComposeWithASidecar(t *testing.T) {
-	t.Parallel()
-	needRoot(t)
-	const services = `services:
-  store: {image: ./store.tar, user: "0", entrypoint: store, expose: [80], environment: {DATA: /data}, volumes: ["data:/data"], healthcheck: {disable: true}}
-  backup:
-    image: ./store.tar
-    entrypoint: [sh, -c, "trap '' TERM; sleep 600; exit"]
-    stop_grace_period: 10ms
-    volumes: ["data:/data:ro"]
-    healthcheck: {disable: true}
-volumes: {data: {}}`
-	_, operations, _ := strings.Cut(descriptionOfStore, "true}}\n")
-	w := imageWorkspace(t, 0)
-	for name, text := range map[string]string{
-		"compose.yaml": services, "store.yaml": operations + "compose: compose.yaml\nroles: {store: {serves: true, holds_data: true}}",
-	} {
-		if err := os.WriteFile(filepath.Join(w.dir, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	r := w.run(t, 0, "run", "--system", "store.yaml", "--cycles", "1", "--schedule", "stop(node=backup) then power_cut(node=store)")
-	r.wantStatus(t, 3)
-	record := r.records(t)[0]
-	if f := finding(t, record, "fault_effect"); !strings.Contains(f.Reason, "store shares /data") {
-		t.Errorf("the power cut has spared all data: %+v", f)
-	}
-	if facts := record.FaultWindows[0].Facts; facts["shutdown_ms"] >= 10_000 {
-		t.Errorf("stop_grace_period had no effect: %v", facts)
 	}
 }

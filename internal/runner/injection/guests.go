@@ -2,6 +2,7 @@ package injection
 
 import (
 	"slices"
+	"sync"
 
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/metrics/history"
@@ -10,30 +11,34 @@ import (
 // DiskKey is the ConflictKey of the faults that disturb a disk while its node runs.
 const DiskKey = "disk"
 
-// Controls serves lifecycle.ControlsOf.
-func (n *node) Controls() lifecycle.Controls { return lifecycle.ControlsOf(n.member) }
-
-// vacate ends the other users of a disk that the fault may change, now that it has killed the node.
-func (n *node) vacate() {
-	awaitEnds, release := n.Controls().Vacate()
-	n.witness.mu.Lock()
-	defer n.witness.mu.Unlock()
-	n.witness.vacating = append(n.witness.vacating, awaitEnds, release)
+// vacancies keep the other users of disks down, from the kill of their nodes until a fault is done with them. It is safe for
+// concurrent use.
+type vacancies struct {
+	mu    sync.Mutex
+	steps []func() // of end
 }
 
-// endVacating lets nodes start again, once the fault is done with their disks.
-func (w *witness) endVacating() {
-	w.mu.Lock()
-	steps := w.vacating
-	w.vacating = nil
-	w.mu.Unlock()
-	for _, step := range steps {
+func (v *vacancies) add(controls lifecycle.Controls) {
+	if len(controls.Guests) == 0 {
+		return
+	}
+	awaitEnds, release := controls.Vacate()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.steps = append(v.steps, awaitEnds, release)
+}
+
+func (v *vacancies) end() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, step := range v.steps {
 		step()
 	}
+	v.steps = nil
 }
 
-// guests returns FaultWindow.Guests.
-func (w *witness) guests(window history.FaultWindow) (guests []int) {
+// guestsOf returns FaultWindow.Guests.
+func guestsOf(w *witness, window history.FaultWindow) (guests []int) {
 	if !w.losesDisks && w.fault.Spec.ConflictKey != DiskKey && !window.DiskFailed && window.Facts[history.DisksCut] == 0 {
 		return nil
 	}

@@ -118,7 +118,7 @@ func (h *Harness) witnesses() []*witness {
 // release forgets a fault that has left nothing behind.
 func (h *Harness) release(w *witness) {
 	w.revoke()
-	w.endVacating()
+	w.vacancies.end()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.open = slices.DeleteFunc(h.open, func(other *witness) bool { return other == w })

@@ -79,7 +79,7 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	i.witness.mu.Lock()
 	links := slices.Clone(i.witness.links)
 	i.witness.mu.Unlock()
-	w.Guests = i.witness.guests(w)
+	w.Guests = guestsOf(i.witness, w)
 	w.Touched = touched(w, links, i.witness.nodes[0].member.Config().Roles)
 	i.mu.Lock()
 	defer i.mu.Unlock()

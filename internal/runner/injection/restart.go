@@ -35,7 +35,7 @@ func (w *witness) start(ctx context.Context, number int) error {
 	if number < 0 || number >= len(w.nodes) {
 		return fmt.Errorf("node %d is not in a cluster of %d", number, len(w.nodes))
 	}
-	w.endVacating()
+	w.vacancies.end()
 	n := w.nodes[number]
 	before, exits := n.received(), n.member.Exits()
 	if !n.ran || !before.sent || !n.hasEnded() || len(exits) == 0 {

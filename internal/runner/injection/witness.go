@@ -16,6 +16,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -32,6 +33,7 @@ type witness struct {
 	startedAt  time.Time
 	disksLost  int  // that the fault has declared
 	losesDisks bool // it is a fault.DiskLoser
+	vacancies  vacancies
 
 	mu          sync.Mutex // guards the fields below, and the signals of the nodes
 	acted       bool       // the fault has used its target to change something
@@ -40,7 +42,6 @@ type witness struct {
 	leak        error                // the first of its impairments
 	impairments map[*impairment]bool // that are not healed
 	links       []lab.Link           // of all impairments so far
-	vacating    []func()             // the steps of endVacating
 }
 
 // node is the lab.Process that a fault gets.
@@ -92,7 +93,7 @@ func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 
 // inject calls the code of the fault.
 func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
-	defer w.endVacating()
+	defer w.vacancies.end()
 	m := w.moment
 	t := fault.Target{Primary: m.Primary, Requests: m.Requests, Rand: m.Rand, Elapsed: m.Elapsed, Server: w.harness.server, Run: w.run}
 	if _, ok := w.nodes[0].member.(lab.Guarded); ok {
@@ -170,11 +171,14 @@ func (w *witness) guard(ctx context.Context, node int, undo *exec.Cmd) (func(con
 // Signal implements lab.Process.
 func (n *node) Signal(sig syscall.Signal) error {
 	err := n.send(sig, func() error { return n.Process.Signal(sig) })
-	if err == nil && sig == syscall.SIGKILL && n.witness.losesDisks && len(n.Controls().Guests) > 0 {
-		n.vacate()
+	if err == nil && sig == syscall.SIGKILL && n.witness.losesDisks {
+		n.witness.vacancies.add(n.Controls())
 	}
 	return err
 }
+
+// Controls serves lifecycle.ControlsOf.
+func (n *node) Controls() lifecycle.Controls { return lifecycle.ControlsOf(n.member) }
 
 // Delete implements attach.Deleter.
 func (n *node) Delete(ctx context.Context, grace time.Duration) error {

@@ -11,12 +11,14 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/internal/sys/userenv"
 	"chaosctl/runner/event"
@@ -88,6 +90,9 @@ func startSandbox(cmd *exec.Cmd, o Options) (process, error) {
 	box, err := sandbox.Start(cmd)
 	if err != nil {
 		return nil, err
+	}
+	if len(o.Images) > 0 { // containers may have limits
+		o.Janitors = append(slices.Clip(o.Janitors), cgroup.SweepProgram)
 	}
 	if len(o.Secrets) == 0 {
 		o.Unredacted = nil

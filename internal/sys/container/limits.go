@@ -102,11 +102,3 @@ func (c Cgroups) open() (enter func() error, err error) {
 		return nil
 	}, nil
 }
-
-// Janitors returns the programs that clean up after a sandbox with a number of images.
-func Janitors(images int) []string {
-	if images == 0 {
-		return nil
-	}
-	return []string{cgroup.SweepProgram}
-}

@@ -84,7 +84,7 @@ func (t Task) mount(d *disk, m Mount) (mountPoint, error) {
 		if err := t.checkSource(m); err != nil {
 			return mountPoint{}, err
 		}
-		source, err := t.provide(d, m)
+		source, err := m.provide(d, t.Image)
 		return bind(source, target), err
 	}
 }

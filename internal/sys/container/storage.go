@@ -36,7 +36,7 @@ func shortHash(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]
 func (m Mount) homeBeside(disk string) string { return filepath.Join(filepath.Dir(disk), m.Home) }
 
 // provide returns the path with the files of a Volume or a Bind. It creates them on first use.
-func (t Task) provide(own *disk, m Mount) (string, error) {
+func (m Mount) provide(own *disk, image string) (string, error) {
 	home := own
 	if m.Home != "" {
 		var err error
@@ -51,7 +51,7 @@ func (t Task) provide(own *disk, m Mount) (string, error) {
 		home.isShared = true
 		home.binds = own.binds
 	}
-	path, err := t.provideWhole(home, m)
+	path, err := m.provideWhole(home, image)
 	if err == nil && m.Path != "" {
 		path, err = home.subpath(path, m.Path)
 	}
@@ -61,13 +61,13 @@ func (t Task) provide(own *disk, m Mount) (string, error) {
 	return path, err
 }
 
-func (t Task) provideWhole(home *disk, m Mount) (string, error) {
+func (m Mount) provideWhole(home *disk, image string) (string, error) {
 	if m.Kind == Bind {
 		return home.copyOnWrite(m.Source, m.folderName())
 	}
 	seeds := m.Seeds
 	if seeds == nil && !m.NoCopy {
-		seeds = []Seed{{Image: t.Image, Path: m.Target}}
+		seeds = []Seed{{Image: image, Path: m.Target}}
 	}
 	dir := home.path(m.folderName())
 	return dir, home.createVolume(dir, seeds)

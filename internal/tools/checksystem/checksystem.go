@@ -23,7 +23,6 @@ import (
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/claim"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/privatetmp"
@@ -77,7 +76,6 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 	running, err := child.Start(ctx, child.Options{
 		Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets, Unredacted: t.logFiles(),
 		Images: image.Dirs(t.Images), DataDir: t.DataDir,
-		Janitors: container.Janitors(len(t.Images)),
 	}, t)
 	if err != nil {
 		return err

@@ -17,7 +17,6 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/image"
 	"chaosctl/runner/event"
 )
@@ -59,7 +58,7 @@ func Fault(ctx context.Context, executable string, base runner.Registry, c runne
 	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed, Secrets: c.Secrets, Images: image.Dirs(c.Images)}
 	name, _, _ := strings.Cut(text, "(")                         // only the child knows the roles that parameters may name
 	if s, err := schedule.Parse(base.Faults, name); err == nil { // the child reports a mistake
-		o.Janitors = append(s.Janitors(), container.Janitors(len(c.Images))...)
+		o.Janitors = s.Janitors()
 	}
 	running, err := child.Start(ctx, o, task{text, c})
 	if err != nil {

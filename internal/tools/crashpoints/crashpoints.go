@@ -15,7 +15,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/child"
-	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
@@ -46,7 +46,7 @@ func Run(ctx context.Context, executable string, t Task, stop <-chan struct{}, h
 	report := Report{Seed: t.Campaign.Seed.String(), Dir: t.Dir, Points: []Point{}}
 	running, err := child.Start(ctx, child.Options{
 		Executable: executable, Program: program, Sandboxed: true, Stop: stop, Secrets: t.Campaign.Secrets,
-		Janitors: container.Janitors(len(t.Campaign.Images)),
+		Images: image.Dirs(t.Campaign.Images),
 	}, t)
 	if err != nil {
 		return report, err

@@ -22,6 +22,7 @@ const (
 	lostWrites     = "lost writes"
 	changesAtRisk  = "changes at risk"
 	exits          = "exits"
+	cleanExits     = "clean exits under a restart policy"
 	crashLines     = "crash lines"
 	hinderedStarts = "hindered starts"
 	disagreements  = "disagreements"
@@ -63,7 +64,9 @@ func (m *Model) Excuses() []Excuse {
 		}
 	}
 	for _, e := range m.Exits {
-		if !e.Expected {
+		if isRecycling(e) {
+			count(cleanExits, m.exitExcuse(e))
+		} else if !e.Expected {
 			count(exits, m.exitExcuse(e))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/custom/internal/compose"
 	"chaosctl/internal/sys/container"
+	"chaosctl/internal/sys/lifecycle"
 )
 
 // folder writes pairs of names and texts.
@@ -85,7 +86,8 @@ secrets: {key: {file: web.env}}
 `, ".env", "TAG=1\nFROM_ENV=file\n", "web.env", "A=lost\nB=${TAG}\r\n")
 	equal(t, []compose.Service{{
 		Name: "web", Image: "app:1", Replicas: 2, Ports: []int{8080, 81, 9000}, Restarts: true, DependsOn: map[string]string{"my_db": "service_healthy"},
-		Container: container.Spec{Cmd: []string{"serve", "{{.Port}} $HOME"}, Env: []string{"A=env set", "B=1", "DAY=2020-01-02", "FROM_ENV=env", "N=1"}},
+		Container: container.Spec{Cmd: []string{"serve", "{{.Port}} $HOME"}, Env: []string{"A=env set", "B=1", "DAY=2020-01-02", "FROM_ENV=env", "N=1", "UNSET_TOO"}},
+		Policy:    lifecycle.RestartPolicy{Condition: lifecycle.OnFailure, Limit: 3},
 		Aliases:   []string{"web.myshop_default"}, Networks: []string{"myshop_default"}, Published: []int{8080, 81},
 	}, {
 		Name: "my_db", Image: "./db.tar", Replicas: 1, Networks: []string{"myshop_back", "myshop_default"},
@@ -95,7 +97,7 @@ secrets: {key: {file: web.env}}
 		},
 		Container: container.Spec{
 			Hostname: "pg1", User: "999", ShmSize: 1 << 20, Ulimits: []container.Ulimit{{Name: "memlock", Soft: -1, Hard: -1}, {Name: "nofile", Soft: 2, Hard: 3}},
-			Health: &container.Health{Test: []string{"CMD-SHELL", "pg_isready"}, Timeout: 3 * time.Second},
+			Health: &container.Health{Test: []string{"CMD-SHELL", "pg_isready"}, Timeout: 3 * time.Second, Retries: 5},
 			Mounts: []container.Mount{
 				{Source: "data", Target: "/data"}, {Kind: container.Bind, Source: "conf", Target: "/conf", ReadOnly: true}, {Target: "/cache"},
 				{Kind: container.Tmpfs, Target: "/run", Options: []string{"size=1m"}},
@@ -140,7 +142,12 @@ func TestRefusals(t *testing.T) {
 	for _, c := range [][2]string{
 		{"privileged: true", "compose.yaml:5:5: services.a.privileged: it is not supported"},
 		{"network_mode: host", "list network_mode under compose.ignore"},
-		{"deploy: {resources: {limits: {memory: 1g}}}", "services.a.deploy.resources.limits: it is not"},
+		{"deploy: {resources: {limits: {cpus: 1}}}", "services.a.deploy.resources.limits.cpus: it is not"},
+		{"cap_add: [CHOWN, cap_sys_admin]", "SYS_ADMIN could give the container rights on the host: to run without it, list cap_add under compose.ignore, or a under"},
+		{"security_opt: ['seccomp=unconfined']", `"seccomp=unconfined" is not supported`},
+		{"mem_limit: 512", "add a unit"},
+		{"restart: on-failure:often", "on-failure:NUMBER"},
+		{"extra_hosts: ['a=b']", `"b" is no IP address`},
 		{"environmnt: [A=1]", "did you mean environment?"},
 		{"healthcheck: {tset: x}", "invalid keys: tset"},
 		{"volumes: ['./docker.sock:/var/run/docker.sock']", "docker.sock is the socket of Docker"},

@@ -20,6 +20,7 @@ import (
 
 // service translates all of a service that does not depend on others.
 func (l *loader) service(c types.ServiceConfig, model mapping) Service {
+	confined := confinement{&c, l}
 	s := Service{
 		Name: c.Name, Image: c.Image, Replicas: c.GetScale(), Ports: ports(c), Policy: l.restartPolicy(c),
 		StopGrace: stopGrace(c),
@@ -28,7 +29,7 @@ func (l *loader) service(c types.ServiceConfig, model mapping) Service {
 			Hostname: c.Hostname, Hosts: l.extraHosts(c), Health: l.health(c), ReadOnly: c.ReadOnly, ShmSize: int64(c.ShmSize),
 			Domain: c.DomainName, StopSignal: c.StopSignal, Mounts: l.mounts(c, model),
 			Init: c.Init != nil && *c.Init, OpenInput: c.StdinOpen, Terminal: c.Tty,
-			DroppedCapabilities: l.droppedCapabilities(c), NoNewPrivileges: l.hasNoNewPrivileges(c), Limits: l.limits(c),
+			DroppedCapabilities: confined.droppedCapabilities(), NoNewPrivileges: confined.hasNoNewPrivileges(), Limits: confined.limits(),
 		},
 	}
 	s.Restarts = s.Policy.Condition != ""

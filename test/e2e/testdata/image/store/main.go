@@ -1,4 +1,5 @@
 // Command store is a key-value store of one node, for an image. It keeps its data in $DATA, and syncs it unless $SYNC is false.
+// It exits cleanly instead of serving more than $EXIT_AFTER writes.
 package main
 
 import (
@@ -7,7 +8,9 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"strconv"
 	"sync"
+	"syscall"
 )
 
 func check(err error) {
@@ -31,6 +34,7 @@ func main() {
 	file, err := os.OpenFile(os.Getenv("DATA")+"/rows", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	check(err)
 	rows := load(file)
+	writes := 0
 	var mu sync.Mutex
 	http.HandleFunc("PUT /keys/{key}", func(_ http.ResponseWriter, r *http.Request) {
 		value, err := io.ReadAll(r.Body)
@@ -39,6 +43,10 @@ func main() {
 		}
 		mu.Lock()
 		defer mu.Unlock()
+		if strconv.Itoa(writes) == os.Getenv("EXIT_AFTER") {
+			syscall.Exit(0)
+		}
+		writes++
 		check(json.NewEncoder(file).Encode(map[string]string{r.PathValue("key"): string(value)}))
 		if rows[r.PathValue("key")] = string(value); os.Getenv("SYNC") != "false" {
 			check(file.Sync())

@@ -32,7 +32,7 @@ func (g *launchGate) hold() (release func()) {
 }
 
 // diskUsers returns the node itself, and the units that mount a part of its disk.
-func (n *Node) diskUsers() []*Node {
+func diskUsers(n *Node) []*Node {
 	users := []*Node{n}
 	for _, guest := range n.unit.Guests {
 		users = append(users, n.cluster.units[guest])
@@ -41,13 +41,13 @@ func (n *Node) diskUsers() []*Node {
 }
 
 // hasGatedDisk reports whether a container may use the disk of the node although a fault has found the node down.
-func (n *Node) hasGatedDisk() bool { return n.unit.Policy.Lasts() || len(n.unit.Guests) > 0 }
+func hasGatedDisk(n *Node) bool { return n.unit.Policy.Lasts() || len(n.unit.Guests) > 0 }
 
 // vacate is Controls.Vacate.
-func (n *Node) vacate() (awaitEnds, release func()) {
-	release = n.cluster.gate.hold()
+func (g *launchGate) vacate(n *Node) (awaitEnds, release func()) {
+	release = g.hold()
 	var killed []run
-	for _, user := range n.diskUsers() {
+	for _, user := range diskUsers(n) {
 		if r := user.runs.Newest(); r != nil {
 			_ = r.Signal(syscall.SIGKILL) // it may have ended
 			killed = append(killed, r)
@@ -60,12 +60,17 @@ func (n *Node) vacate() (awaitEnds, release func()) {
 	}, release
 }
 
-// announceIdleDisks precedes the launch of a unit.
-func (n *Node) announceIdleDisks() {
+// enter precedes the launch of a unit.
+func (g *launchGate) enter(n *Node) (leave func()) {
+	if !slices.ContainsFunc(n.cluster.nodes, hasGatedDisk) { // nodes on other hosts must not wait for each other
+		return func() {}
+	}
+	g.launching.Lock()
 	for _, owner := range n.cluster.nodes {
-		users := owner.diskUsers()
+		users := diskUsers(owner)
 		if owner.unit.DiskIdle != nil && slices.Contains(users, n) && !slices.ContainsFunc(users, (*Node).Running) {
 			owner.unit.DiskIdle()
 		}
 	}
+	return g.launching.Unlock
 }
