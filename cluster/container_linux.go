@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -27,6 +28,7 @@ type container struct {
 	dir        string
 	host       hostPIDs      // may be nil
 	handedOver chan struct{} // stays open if the command fails
+	initPID    atomic.Int64  // 0 unless chaosctl is its PID 1
 
 	memory     cgroup.LimitWatch // only the watcher uses it
 	stopSignal syscall.Signal    // 0 before the handover; Process.mu guards it
@@ -64,8 +66,10 @@ func (p *Process) followContainer() (first member, ok bool) {
 	}
 	p.mu.Lock()
 	p.setFirst(first, c.host)
-	if c.stopSignal = syscall.Signal(c.number(lifecycle.StopSignalFile)); slices.Contains(p.sent, syscall.SIGKILL) {
-		_ = first.signal(syscall.SIGKILL)
+	c.stopSignal = syscall.Signal(c.number(lifecycle.StopSignalFile))
+	c.initPID.Store(int64(c.number(lifecycle.InitFile)))
+	for _, early := range p.sent {
+		_ = first.signal(p.translateLocked(early, first)) // it may have ended
 	}
 	p.mu.Unlock()
 	p.dropOther(first.pid)
@@ -103,6 +107,9 @@ func (c *container) reap(first member) (status syscall.WaitStatus) {
 	return status
 }
 
+// isInit reports whether a process is the init of chaosctl, which faults and profiles must not take for the service. c may be nil.
+func (c *container) isInit(pid int) bool { return c != nil && c.initPID.Load() == int64(pid) }
+
 // blameOwnLimit makes a crash of an exit at the memory limit of the container, for which the host is not to blame. c may be nil.
 func (c *container) blameOwnLimit(exit *Exit) {
 	if c != nil && exit.OutOfMemory && c.memory.HasKilled() {
@@ -116,9 +123,9 @@ func (c *container) blameOwnLimit(exit *Exit) {
 func (p *Process) translateLocked(sig syscall.Signal, m member) syscall.Signal {
 	c := p.container
 	switch {
-	case c == nil || c.stopSignal == 0 || !isLethal(sig) || sig == syscall.SIGKILL:
+	case c == nil || !isLethal(sig) || sig == syscall.SIGKILL:
 		return sig
-	case m.pid != p.PID():
+	case m.pid != p.PID() || c.stopSignal == 0: // the handover repeats an early signal
 		return 0
 	case sig == syscall.SIGTERM:
 		p.sent = append(p.sent, c.stopSignal)

@@ -293,7 +293,11 @@ func (p *Process) PIDs() ([]int, error) {
 		return nil, err
 	}
 	defer closeAll(members)
-	return each.Map(members, func(m member) int { return m.pid }), nil
+	pids := slices.DeleteFunc(each.Map(members, func(m member) int { return m.pid }), p.container.isInit)
+	if len(pids) == 0 {
+		return nil, os.ErrProcessDone
+	}
+	return pids, nil
 }
 
 // Exited is closed once no process of the node is left and its output has been read.

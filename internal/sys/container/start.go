@@ -56,10 +56,23 @@ func (t Task) start() error {
 	if t.Mode != Node {
 		return follow(first)
 	}
+	return t.handOver(p, first.Process.Pid, memory)
+}
+
+// handOver describes a running container to the sandbox, and to commands that enter it.
+func (t Task) handOver(p process, pid int, memory cgroup.LimitWatch) error {
 	signal, err := parseSignal(t.StopSignal)
-	return cmp.Or(err, makeDirs(t.state("")), writeJSON(t.state(lifecycle.StopSignalFile), signal),
-		writeJSON(t.state(lifecycle.MemoryFile), memory),
-		writeJSON(t.state(healthFile), t.Health), writeJSON(t.state(processFile), p), writeJSON(t.state(lifecycle.StartedFile), first.Process.Pid))
+	files := map[string]any{
+		lifecycle.StartedFile: pid, lifecycle.StopSignalFile: signal, lifecycle.MemoryFile: memory, healthFile: t.Health, processFile: p,
+	}
+	if p.HasInit {
+		files[lifecycle.InitFile] = pid
+	}
+	err = cmp.Or(err, makeDirs(t.state("")))
+	for name, value := range files {
+		err = cmp.Or(err, writeJSON(t.state(name), value))
+	}
+	return err
 }
 
 // prepare mounts the files of the container, and returns its first process.

@@ -8,6 +8,7 @@ const HandoverVariable = "CHAOSCTL_HANDOVER"
 const (
 	StartedFile    = "started"     // the pid of the container, from the command
 	StopSignalFile = "stop-signal" // the signal that replaces SIGTERM, from the command
+	InitFile       = "init"        // its pid again if that is the init of chaosctl, from the command
 	RunningFile    = "running"     // the pid of the container from the handover to its end
 )
 

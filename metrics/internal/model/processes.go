@@ -27,7 +27,7 @@ func (m *Model) exitExcuse(e history.Exit) *condition {
 		}
 	}
 	return m.find(failing, func(c *condition) bool {
-		return c.node == e.Node && c.possible.has(e.At) && (!c.needsRestart || !e.LeftDown)
+		return c.node == e.Node && c.possible.has(e.At) && c.suitsPolicy(e)
 	})
 }
 

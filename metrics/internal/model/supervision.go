@@ -38,3 +38,12 @@ func (m *Model) crashLoopAfter(w *history.FaultWindow, node int) time.Duration {
 	}
 	return crashes[crashLoop-1].At
 }
+
+// suitsPolicy reports whether a condition can excuse an exit, given what the restart policy of its node did.
+func (c *condition) suitsPolicy(e history.Exit) bool {
+	if !c.needsRestart {
+		return true
+	}
+	isAfterAction := e.Supervised && c.fault.Action // a policy does not say that a node may crash during maintenance
+	return !e.LeftDown && !isAfterAction
+}
