@@ -12,11 +12,11 @@ import (
 
 // restoreBindOwner gives the mounted files of an ordinary user to a container that runs with that user's id, as with `user: "1000"`.
 // Under Docker it owns them, but a sandbox with subordinate ids shows them as root's. Only the copies on the disk change.
-func (t Task) restoreBindOwner(d *disk, user identity) {
+func restoreBindOwner(d *disk, mounts []Mount, user identity) {
 	if !subid.IsHostUser(user.UID) {
 		return
 	}
-	for _, m := range t.Mounts {
+	for _, m := range mounts {
 		whole := d.binds[ResolveLinks(m.Source)]
 		if m.Kind != Bind || whole == "" {
 			continue

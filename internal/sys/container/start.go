@@ -109,7 +109,7 @@ func (t Task) prepare() (p process, _ error) {
 		err = serviceError{unknown}
 	case err != nil || p.HasOneUser:
 	case user.UID != 0:
-		t.restoreBindOwner(d, user)
+		restoreBindOwner(d, t.Mounts, user)
 		err = filetree.GiveAway(OwnDir(t.Disk), &syscall.Credential{Uid: uint32(user.UID), Gid: uint32(user.GID)})
 	case isFirstStart: // the entry point may drop root
 		err = openToAll(OwnDir(t.Disk))
