@@ -115,15 +115,21 @@ func (r idRange) apply(program string, pid, own int) error {
 
 // run runs a command as root of a user namespace with the mapping.
 func (m Mapping) run(args ...string) error {
-	cmd := exec.Command("/bin/sh", append([]string{"-c", `read -r _; exec "$@"`, "sh"}, args...)...)
+	cmd := exec.Command("/bin/sh", append([]string{"-c", `echo; read -r _; exec "$@"`, "sh"}, args...)...)
 	m.Prepare(cmd)
 	gate, err := cmd.StdinPipe()
+	if err != nil {
+		return err
+	}
+	started, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
 	}
 	if err := cmd.Start(); err != nil {
 		return err
 	}
+	// A shell whose ids change while it starts takes itself for a setuid program, and changes its user.
+	_, _ = started.Read(make([]byte, 1)) // Wait reports an early end
 	return cmp.Or(m.Apply(cmd.Process.Pid), gate.Close(), cmd.Wait())
 }
 
