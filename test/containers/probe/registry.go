@@ -15,7 +15,7 @@ type progress struct {
 	address     string
 	starts      int
 	checks      int
-	lastCheck   time.Time // in this start
+	lastCheck   time.Time
 	isHealthy   bool
 	isCompleted bool
 }
@@ -73,7 +73,6 @@ func (r *registry) Start(a Arrival, reply *Assignment) error {
 	defer r.mu.Unlock()
 	s := r.services[a.Service]
 	s.address = a.Address
-	s.lastCheck = time.Time{}
 	s.starts++
 	*reply = Assignment{Service: s.Service, Fails: s.starts <= s.FailedStarts}
 	if s.starts > 1 {
@@ -95,9 +94,11 @@ func (r *registry) Check(service string, reply *Assignment) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.services[service]
-	if s.starts == 1 && !r.hasBegun() && time.Since(s.lastCheck) < s.CheckInterval/2 {
+	// A check that has missed a short timeout can arrive together with the next one, and so can one of an earlier start.
+	isInSequence := !s.FirstCheckHangs && s.FailedStarts == 0 && !r.hasBegun()
+	if isInSequence && time.Since(s.lastCheck) < s.CheckInterval/2 {
 		key := "/checked before the interval"
-		if s.isHealthy && !s.FirstCheckHangs { // a short timeout can void a check that has passed
+		if s.isHealthy {
 			key += " although healthy"
 		}
 		r.facts[service+key] = "true"
