@@ -32,7 +32,7 @@ func TestUsersComeFromTheImage(t *testing.T) {
 	for name, want := range map[string]string{
 		"": "0 [0 9] / ", "db": "70 [71 9 5] /db", "70:ssl": "70 [5 9] /db", "1000": "1000 [0 9] / ", "nobody": "no user", "db:x": "no group",
 	} {
-		user, home, err := Spec{User: name, Groups: []string{"9"}}.findUser(dir)
+		user, home, err := Spec{User: name, Groups: []string{"9", "9"}}.findUser(dir)
 		if got := fmt.Sprintln(user.UID, user.Groups, home, err); !strings.Contains(got, want) {
 			t.Errorf("%q: got %s, want %s", name, got, want)
 		}
