@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,9 +54,14 @@ func (s *supervisor) start(ctx context.Context, isPatient bool) (err error) {
 	} else if a, err = s.launch(ctx, &attempt{}); err != nil {
 		return err
 	}
+	var earlier *ExitedError
 	for {
 		err := s.awaitReady(ctx, a, true)
 		exited, hasExited := errors.AsType[*ExitedError](err)
+		if late, ok := errors.AsType[*NotReadyError](err); ok && earlier != nil { // the time has run out in a crash loop
+			late.Output = slices.Concat(earlier.Output, late.Output)
+		}
+		earlier = exited
 		if !hasExited || !a.isRepeated() || errors.Is(err, errNeedsRoot) {
 			return err
 		}

@@ -17,6 +17,9 @@ func unexpectedExitChecker() Checker {
 	}
 }
 
+// maxExits is the number of exits that a finding describes. A restart policy can add one each second.
+const maxExits = 9
+
 func unexpectedExit(x *model.Model) metrics.Finding {
 	var exits []string
 	for _, e := range x.Exits {
@@ -27,7 +30,11 @@ func unexpectedExit(x *model.Model) metrics.Finding {
 	if len(exits) == 0 {
 		return pass(true)
 	}
-	return withNumber(metrics.Finding{Verdict: metrics.Fail, Gating: true, Reason: strings.Join(exits, "; ")}, "exits", len(exits))
+	reason := strings.Join(exits[:min(len(exits), maxExits)], "; ")
+	if len(exits) > maxExits {
+		reason += fmt.Sprintf("; and %d more", len(exits)-maxExits)
+	}
+	return withNumber(metrics.Finding{Verdict: metrics.Fail, Gating: true, Reason: reason}, "exits", len(exits))
 }
 
 // maxCrashLines is the number of log lines that a finding quotes.
