@@ -68,6 +68,11 @@ func composeCases() map[string]composeCase {
 			script: "if again; then export EXIT_AFTER=0; fi", keys: "restart: always",
 			schedule: "kill", flags: "--max-recovery 3s", status: 1, says: "recovery_time",
 		},
+		"a fault excuses no crash loop": {
+			script: "if again; then : >/data/restarted; fi", schedule: "kill(node=store,down=100ms)", status: 1, says: "exit status 9",
+			others: `worker: {<<: *all, restart: always, volumes: ["data:/d:ro"], command: ["until test -e /d/restarted; do sleep 0.01; done; sleep 0.2; exit 9"]}`,
+			flags:  "--rate 50",
+		},
 		"a crash is a finding":           {script: "EXIT_AFTER=60 store; exit 7", keys: "restart: always", status: 1, says: "exit status 7"},
 		"on-failure ignores status 0":    {script: "export EXIT_AFTER=60", keys: "restart: on-failure", status: 1, says: "leaves it down"},
 		"the own limit is no host error": {script: "x=x; while again; do x=$x$x; done", keys: "mem_limit: 64m", schedule: "kill", status: 1, says: "at its memory limit"},

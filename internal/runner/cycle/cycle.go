@@ -305,6 +305,7 @@ func (c *cycle) settleAll(ctx context.Context) error {
 		return errLateExit
 	}
 	c.profile.finish()
+	c.restarter.awaitStable(ctx)
 	if c.restarter.hasRestarted {
 		c.load.awaitCatchUp(ctx)
 		if err := c.settler.settle(ctx, history.AtSettleB, c.nodes.readable()); err != nil {

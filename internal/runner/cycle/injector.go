@@ -77,6 +77,7 @@ func (in *injector) injectWhenFree(ctx context.Context, f *scheduledFault) (faul
 		if hasWaited {
 			continue
 		}
+		in.awaitTarget(waiting, f, aim)
 		f.avoided = in.namedByOthers(f, moment.Primary)
 		injected, err := in.injectIntoLoad(ctx, f, moment)
 		if _, isEarly := errors.AsType[*fault.NoTargetError](err); !isEarly {

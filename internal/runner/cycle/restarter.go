@@ -56,27 +56,6 @@ func (r *restarter) restartKilled(ctx context.Context) error {
 	return r.awaitSupervisors(ctx)
 }
 
-// awaitSupervisors gives the nodes that their policy is restarting the time of any restart. It records those that miss it.
-func (r *restarter) awaitSupervisors(ctx context.Context) error {
-	ready, cancel := r.plan.settings.RestartContext(ctx)
-	defer cancel()
-	var group sync.WaitGroup
-	for node := range r.nodes.all() {
-		if !r.nodes.isRestarting(node) {
-			continue
-		}
-		r.hasRestarted = true
-		group.Go(func() {
-			if restart := r.nodes.startJoined(ready, node); restart.Error != "" {
-				_ = r.nodes.node(node).Kill(ctx) // it ends the crash loop; the teardown tries again
-				r.rec.addRestarts(restart)
-			}
-		})
-	}
-	group.Wait()
-	return context.Cause(ctx)
-}
-
 // needsOthers reports whether a node cannot be started and read on its own.
 func (r *restarter) needsOthers(node int) bool {
 	role := r.plan.roles.Of(node)

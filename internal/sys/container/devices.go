@@ -27,7 +27,7 @@ func createDevice(path string, number uint64) (mountPoint, error) {
 	own := filepath.Join(bundle, "device-"+filepath.Base(path))
 	err := unix.Mknod(own, unix.S_IFCHR, int(number))
 	if errors.Is(err, unix.EPERM) {
-		return bind(path, path).restricted(unix.MS_RDONLY), nil
+		return bind(path, path).readOnly(), nil
 	}
 	if err != nil {
 		return mountPoint{}, fmt.Errorf("create %s: %w", path, err)

@@ -123,7 +123,7 @@ func protectProc() error {
 		if err := unix.Mount(source, path, "", unix.MS_BIND, ""); err != nil {
 			return fmt.Errorf("mount %s: %w", path, err)
 		}
-		if err := restrict(path, unix.MS_RDONLY); err != nil {
+		if err := makeReadOnly(path); err != nil {
 			return err
 		}
 	}

@@ -65,15 +65,15 @@ func (c Cgroups) mounts() (all []mountPoint) {
 		return nil
 	}
 	if unified := cmp.Or(c[cgroup.Memory], c[cgroup.PIDs]); unified.IsV2 {
-		return []mountPoint{bind(unified.Dir, cgroupMount).restricted(unix.MS_RDONLY)}
+		return []mountPoint{bind(unified.Dir, cgroupMount).readOnly()}
 	}
 	for _, controller := range []cgroup.Controller{cgroup.Memory, cgroup.PIDs, cgroup.CPU, "cpuacct", "cpuset"} {
 		inherited, _ := cgroup.Of(cgroup.Self, controller) // a host need not have all
 		if group := cmp.Or(c[controller], inherited); group.Dir != "" && !group.IsV2 {
-			all = append(all, bind(group.Dir, filepath.Join(cgroupMount, string(controller))).restricted(unix.MS_RDONLY))
+			all = append(all, bind(group.Dir, filepath.Join(cgroupMount, string(controller))).readOnly())
 		}
 	}
-	return slices.Insert(all, 0, special("tmpfs", cgroupMount, "mode=755").restricted(unix.MS_RDONLY))
+	return slices.Insert(all, 0, special("tmpfs", cgroupMount, "mode=755").readOnly())
 }
 
 // open returns a function that moves this process into the groups, also from another root folder. Call that as late as possible,

@@ -16,7 +16,7 @@ import (
 type mountPoint struct {
 	source, target, kind, data string
 	flags                      uintptr
-	restrictions               uintptr // further flags, which it gets once the mounts below it exist
+	isReadOnly                 bool // once the mounts below it exist
 }
 
 // special returns a file system of the kernel. It is nosuid, nodev and noexec, unless the options say otherwise.
@@ -42,8 +42,8 @@ func bind(source, target string) mountPoint {
 	return mountPoint{source: source, target: target, flags: unix.MS_BIND}
 }
 
-func (m mountPoint) restricted(flags uintptr) mountPoint {
-	m.restrictions |= flags
+func (m mountPoint) readOnly() mountPoint {
+	m.isReadOnly = true
 	return m
 }
 
@@ -73,12 +73,12 @@ func (m mountPoint) attach() error {
 	})
 }
 
-// restrict adds flags to a mount. It keeps the others, as a user namespace must.
-func restrict(path string, flags uintptr) error {
+// makeReadOnly keeps the other flags of a mount, as a user namespace must.
+func makeReadOnly(path string) error {
 	var system unix.Statfs_t
 	err := unix.Statfs(path, &system)
 	kept := uintptr(system.Flags) & (unix.MS_RDONLY | unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC)
-	return os.NewSyscallError("remount "+path, cmp.Or(err, unix.Mount("", path, "", unix.MS_BIND|unix.MS_REMOUNT|flags|kept, "")))
+	return os.NewSyscallError("remount "+path, cmp.Or(err, unix.Mount("", path, "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY|kept, "")))
 }
 
 // attachAll completes the root folder, except for the mount of /proc.
@@ -93,11 +93,11 @@ func (t Task) attachAll(all []mountPoint) error {
 		err = cmp.Or(err, inRoot("/dev/"+name, func(path string) error { return os.Symlink(target, path) }))
 	}
 	if t.ReadOnly {
-		all = append(all, mountPoint{target: "/", restrictions: unix.MS_RDONLY})
+		all = append(all, mountPoint{target: "/", isReadOnly: true})
 	}
 	for _, m := range all {
-		if m.restrictions != 0 {
-			err = cmp.Or(err, inRoot(m.target, func(path string) error { return restrict(path, m.restrictions) }))
+		if m.isReadOnly {
+			err = cmp.Or(err, inRoot(m.target, makeReadOnly))
 		}
 	}
 	return err

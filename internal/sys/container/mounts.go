@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/procs"
 )
@@ -42,7 +40,7 @@ func (t Task) mounts(d *disk) ([]mountPoint, error) {
 			return nil, fmt.Errorf("mount %s: %w", m.Target, err)
 		}
 		if m.ReadOnly {
-			mount = mount.restricted(unix.MS_RDONLY)
+			mount = mount.readOnly()
 		}
 		all = append(all, mount)
 	}
