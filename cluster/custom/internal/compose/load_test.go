@@ -117,6 +117,11 @@ secrets: {key: {file: web.env}}
 	equal(t, "/worker/conf", moved.Services[1].Container.Mounts[1].Source)
 }
 
+func TestRawEnvFile(t *testing.T) {
+	p := load(t, compose.Options{}, "services: {a: {image: x, env_file: [{path: a.env, format: raw}]}}", "a.env", "# B=1\n\nA='$x' # y\r\n")
+	equal(t, []string{"A='$x' # y"}, p.Service("a").Container.Env)
+}
+
 func TestSeveralFiles(t *testing.T) {
 	p := load(t, compose.Options{Files: []string{"test.yaml"}, Profiles: []string{"more"}, Ignore: []string{"mem_limit"}, Skip: []string{"ui"}}, `
 include: [sub/db.yaml]

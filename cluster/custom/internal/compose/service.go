@@ -12,8 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/lifecycle"
 )
@@ -128,10 +130,13 @@ func (l *loader) health(c types.ServiceConfig) *container.Health {
 func (l *loader) environment(c types.ServiceConfig) []string {
 	all := types.Mapping{}
 	for _, file := range c.EnvFiles {
-		if file.Format != "" {
-			l.unsupported(c.Name, "env_file", "format", "format is not supported")
+		read := readEnv
+		if file.Format == "raw" && !slices.Contains(l.Ignore, "format") {
+			read = readRawEnv
+		} else if file.Format != "" {
+			l.unsupported(c.Name, "env_file", "format", "the only format is raw")
 		}
-		values, err := readEnv(file.Path, func(name string) (string, bool) {
+		values, err := read(file.Path, func(name string) (string, bool) {
 			if value, isSet := l.lookup(name); isSet {
 				return value, true
 			}
@@ -152,6 +157,25 @@ func (l *loader) environment(c types.ServiceConfig) []string {
 	}
 	slices.Sort(unset)
 	return append(all.Values(), unset...)
+}
+
+// readRawEnv keeps the quotes and dollar signs of values.
+func readRawEnv(path string, lookup dotenv.LookupFn) (map[string]string, error) {
+	text, err := textfile.Read(path, maxFileSize)
+	values := map[string]string{}
+	for line := range strings.Lines(text) {
+		name, value, hasValue := strings.Cut(strings.TrimRight(strings.TrimLeft(line, " \t"), "\r\n"), "=")
+		if name == "" || strings.HasPrefix(name, "#") {
+			continue
+		}
+		if !hasValue {
+			value, hasValue = lookup(name)
+		}
+		if hasValue {
+			values[name] = value
+		}
+	}
+	return values, err
 }
 
 // gateway is the address of the clients in the sandbox, which stand in for the host.
