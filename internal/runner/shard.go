@@ -37,6 +37,8 @@ type Shard struct {
 	IsTry bool `json:"try,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.
 	EndsAtFailure bool `json:"ends_at_failure,omitempty"`
+	// OffersIDs tells PreflightProgram that the worker can give sandboxes subordinate ids.
+	OffersIDs bool `json:"offers_ids,omitempty"`
 
 	plan *Plan
 }

@@ -11,6 +11,8 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/subid"
+	"chaosctl/runner/event"
 )
 
 // PreflightProgram is the name of the child process that checks the host of a worker. Its task is a Shard without cycles.
@@ -19,6 +21,9 @@ const PreflightProgram = "preflight"
 // ServePreflight returns the child process that fails if its host cannot run a campaign.
 func ServePreflight(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 	return child.Task(PreflightProgram, func(ctx context.Context, s Shard, parent *child.Parent) error {
+		if err := agreeOnIDs(s, parent); err != nil {
+			return err
+		}
 		c := s.Campaign.withPaths(s.Paths)
 		c.Dir, c.Secrets = s.Dir, parent.Secrets
 		p, err := newPlan(c)
@@ -35,6 +40,17 @@ func ServePreflight(newPlan func(Campaign) (*Plan, error)) cluster.Program {
 		}
 		return nil
 	})
+}
+
+// AcceptsIDs is the event with which PreflightProgram responds to Shard.OffersIDs.
+const AcceptsIDs event.Type = "accepts_ids"
+
+// agreeOnIDs leaves containers one user unless both sides know subordinate ids. A worker may be of another release than this program.
+func agreeOnIDs(s Shard, parent *child.Parent) error {
+	if !s.OffersIDs {
+		return os.Setenv(subid.Variable, "none")
+	}
+	return parent.Emit(event.Event{Type: AcceptsIDs})
 }
 
 // withPaths returns the campaign with other paths for its programs and folders.

@@ -38,6 +38,7 @@ type session struct {
 	settings   object
 	secrets    secret.Values
 	executable string
+	acceptsIDs bool // it knows subordinate ids
 	paths      map[string]string
 	queue      jetstream.Consumer
 
@@ -151,6 +152,7 @@ func (s *session) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	if s.executable = m.Executable; s.worker.Session != "" || len(m.Files) == 0 {
+		s.acceptsIDs = true
 		return nil // the coordinator has checked this host
 	}
 	if s.paths, err = s.store.fetch(ctx, m.Files, s.dir, s.worker.executable); err != nil {
@@ -175,11 +177,12 @@ func (s *session) readSecrets(campaign []byte) (secret.Values, error) {
 }
 
 func (s *session) checkHost(ctx context.Context) error {
-	check, err := s.start(ctx, child.Options{Program: runner.PreflightProgram}, map[string]any{"campaign": s.settings, "dir": s.dir, "paths": s.paths})
+	task := map[string]any{"campaign": s.settings, "dir": s.dir, "paths": s.paths, "offers_ids": true}
+	check, err := s.start(ctx, child.Options{Program: runner.PreflightProgram}, task)
 	if err != nil {
 		return err
 	}
-	if err := check.Events(func(event.Event) {}); err != nil {
+	if err := check.Events(func(e event.Event) { s.acceptsIDs = s.acceptsIDs || e.Type == runner.AcceptsIDs }); err != nil {
 		if _, reason, ok := strings.Cut(err.Error(), "error: "); ok {
 			return errors.New(reason)
 		}

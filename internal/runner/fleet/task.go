@@ -148,8 +148,10 @@ func (t *task) runShard(wanted context.Context) error {
 	t.store.broadcast(t.store.subject("live"), t.report(nil))
 	options := child.Options{Program: runner.ShardProgram, Sandboxed: true, Stop: wanted.Done(), Heal: &t.heal, Janitors: t.shard.Janitors}
 	options.Unredacted = []string{t.shard.Dir}
-	options.Images = image.Dirs(t.shard.Campaign.Images)
-	options.DataDir = t.shard.Dir
+	if t.acceptsIDs {
+		options.Images = image.Dirs(t.shard.Campaign.Images)
+		options.DataDir = t.shard.Dir
+	}
 	shard, err := t.start(t.alive, options, t.job.Shard.with(map[string]any{
 		"campaign": t.campaignSettings(), "dir": t.shard.Dir, "first": t.shard.First, "until": t.shard.Until, "paths": t.paths,
 	}))
