@@ -11,7 +11,7 @@ import (
 // deployment runs the jobs again around the start of one upgraded node. A nil deployment does nothing.
 type deployment struct {
 	cluster *Cluster
-	isLast  atomic.Bool // the other jobs follow the next start of the node
+	isLast  atomic.Bool // the other jobs follow each start of the node, until they have succeeded
 }
 
 func newDeployment(c *Cluster, change func(*exec.Cmd), isLast bool) *deployment {
@@ -25,19 +25,33 @@ func newDeployment(c *Cluster, change func(*exec.Cmd), isLast bool) *deployment 
 
 func (d *deployment) jobs() []*Node { return d.cluster.units[len(d.cluster.nodes):] }
 
-// completeJobsBefore completes the jobs whose end a unit awaits, each after its own.
+// completeJobsBefore completes the jobs that a unit awaits.
 func (d *deployment) completeJobsBefore(ctx context.Context, n *Node) error {
 	if d == nil {
 		return nil
 	}
-	for _, e := range n.unit.Needs {
-		if other := d.cluster.units[e.Unit]; other.job != nil && e.Event >= lifecycle.Ready {
-			if err := d.complete(ctx, other); err != nil {
-				return err
-			}
+	for _, j := range d.awaitedJobs(n, map[*Node]bool{}) {
+		if err := j.complete(ctx); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// awaitedJobs returns the jobs whose end a unit or one of its dependencies awaits, each after its own.
+func (d *deployment) awaitedJobs(n *Node, seen map[*Node]bool) (jobs []*job) {
+	if seen[n] {
+		return nil
+	}
+	seen[n] = true
+	for _, e := range n.unit.Needs {
+		other := d.cluster.units[e.Unit]
+		jobs = append(jobs, d.awaitedJobs(other, seen)...)
+		if other.job != nil && e.Event >= lifecycle.Ready {
+			jobs = append(jobs, other.job)
+		}
+	}
+	return jobs
 }
 
 func (d *deployment) complete(ctx context.Context, n *Node) error {
@@ -50,7 +64,7 @@ func (d *deployment) complete(ctx context.Context, n *Node) error {
 // finish runs the remaining jobs after the last node. Docker ignores the result of a job that nothing awaits, and many fail if their
 // work is done already. So only the failure of a new version counts.
 func (d *deployment) finish(ctx context.Context) error {
-	if d == nil || !d.isLast.Swap(false) {
+	if d == nil || !d.isLast.Load() {
 		return nil
 	}
 	for _, n := range d.jobs() {
@@ -58,5 +72,6 @@ func (d *deployment) finish(ctx context.Context) error {
 			return err
 		}
 	}
+	d.isLast.Store(false)
 	return nil
 }

@@ -47,7 +47,7 @@ func (j *job) complete(ctx context.Context) error {
 		return nil
 	}
 	err := j.node.supervisor.start(ctx, true)
-	if exited, ok := errors.AsType[*ExitedError](err); ok && exited.Status == cleanExit {
+	if exited, ok := errors.AsType[*ExitedError](err); ok && (exited.Status == cleanExit || j.IsOptional) {
 		j.isCompleted = true
 		return nil
 	}

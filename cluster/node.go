@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/nodelog"
 	"chaosctl/internal/sys/wait"
@@ -78,6 +79,7 @@ func (n *Node) controls() lifecycle.Controls {
 		n.deployment.Store(newDeployment(n.cluster, change, isLast))
 	}
 	controls.Guests = slices.DeleteFunc(slices.Clone(n.unit.Guests), func(unit int) bool { return n.cluster.units[unit].job != nil })
+	controls.Jobs = each.Map(n.cluster.units[len(n.cluster.nodes):], func(other *Node) *lifecycle.Job { return other.unit.Job })
 	if n.unit.Policy.Lasts() {
 		controls.Supervisor = n.supervisor
 	}

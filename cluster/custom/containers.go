@@ -77,14 +77,15 @@ func (s starter) awaitHealthy(ctx context.Context, n cluster.NodeConfig) error {
 	state := s.containers.on(n.Dir)
 	role := s.topology.roles.Of(n.Index)
 	c := s.topology.compose
-	if c == nil || c.project.IsAwaitedAsHealthy(role.Name) || state.wasHealthy.Load() && !role.Serves {
+	isRequired := c == nil || c.project.IsAwaitedAsHealthy(role.Name) && !c.project.MayFail(role.Name)
+	if isRequired || state.wasHealthy.Load() && !role.Serves {
 		return state.health.Await(ctx)
 	}
 	if err := state.health.AwaitRunning(ctx); err != nil || state.wasChecked.Load() {
 		return err
 	}
 	patience := sidePatience
-	if deadline, ok := ctx.Deadline(); ok && (role.Serves || role.HoldsData) {
+	if deadline, ok := ctx.Deadline(); ok && (role.Serves || role.HoldsData || c.project.MayFail(role.Name)) {
 		patience = time.Until(deadline) / 2 // the rest of the cluster needs time, too
 	}
 	limited, cancel := context.WithTimeout(ctx, patience)

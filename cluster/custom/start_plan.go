@@ -63,7 +63,10 @@ func (s starter) planProject(dir string) (plan lifecycle.Plan, err error) {
 			DiskIdle:     func() { container.RenewShared(disk) },
 		}
 		if instance.IsJob {
-			unit.Job = &lifecycle.Job{Name: service.Name, Dir: disk, Command: func() *exec.Cmd { return s.jobCommand(service, disk) }}
+			unit.Job = &lifecycle.Job{
+				Name: service.Name, Dir: disk, IsOptional: c.project.MayFail(service.Name),
+				Command: func() *exec.Cmd { return s.jobCommand(service, disk) },
+			}
 		}
 		plan.Units = append(plan.Units, unit)
 	}

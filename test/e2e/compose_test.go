@@ -54,6 +54,7 @@ services:
   store:
     <<: *all
     restart: always
+    init: true
     expose: [80]
     environment: {DATA: /data, PASSWORD: "${PASSWORD}", API_TOKEN: "${API_TOKEN}"}
     command:

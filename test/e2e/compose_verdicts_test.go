@@ -84,10 +84,17 @@ func composeCases() map[string]composeCase {
 			keys: awaits, others: `migrate: {<<: *store, command: ["test ! -e /data/rows"]}`,
 			schedule: "upgrade", flags: upgrade, status: 1, says: "the job migrate",
 		},
+		"an upgrade repeats an indirect job first": {
+			script: "if again; then test -e /data/migrated; fi", keys: "depends_on: [api]", schedule: "upgrade(nodes=store)", flags: upgrade,
+			others: `migrate: {<<: *store, command: ["test ! -e /data/rows || : >/data/migrated"]}` + "\n  api: {<<: *all, command: [exec sleep 600], " + awaits + "}",
+		},
+		"an optional job may fail": {
+			keys: "depends_on: {extra: {condition: service_completed_successfully, required: false}}", others: "extra: {<<: *all, command: [exit 1]}",
+		},
 		"settings reach the container": {
 			script: `set -x; test $PPID = 1; test -t 0; grep hello /greeting; grep '192.0.2.1 far' /etc/hosts; test -e /.dockerenv
 				grep 'CapEff:.0*1$' /proc/self/status; grep 'NoNewPrivs:.1' /proc/self/status; grep -rqx 99 --include pids.max /sys/fs/cgroup
-				if grep -q . /proc/1/exe; then exit 1; fi; set +x`,
+				echo >/proc/1/fd/1; test /proc/1/root -ef / -a /proc/1/cwd -ef /; chown 0 /proc/1/exe 2>&1 | grep Read-only; set +x`,
 			keys: `tty: true, cap_drop: [ALL], cap_add: [CHOWN], security_opt: ["no-new-privileges:true"], pids_limit: 99, configs: [greeting], ` +
 				`extra_hosts: ["far=192.0.2.1"]`,
 			schedule: "stop",

@@ -80,9 +80,15 @@ func (u upgrade) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 	if err != nil {
 		return nil, err
 	}
-	r, nodes, err := c.choose(nodes)
-	if err != nil {
+	r, users, err := c.choose(nodes)
+	isOnlyForJobs := err != nil && c.isOfJob(t)
+	switch {
+	case isOnlyForJobs: // the nodes restart around the jobs
+		r = replacement{old: c.program, next: c.next}
+	case err != nil:
 		return nil, err
+	default:
+		nodes = users
 	}
 	w, err := u.run(ctx, t, nodes, func(node int) {
 		lifecycle.ControlsOf(t.Nodes[node]).Redeploy(r.change, node == nodes[len(nodes)-1])
@@ -100,10 +106,16 @@ func (u upgrade) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 			w.Facts["upgraded"]++
 		}
 	}
-	if w.Facts["upgraded"] == 0 {
+	startsLater := w.Facts["interrupted"] > 0 // with the next program, once its jobs have succeeded
+	if w.Facts["upgraded"] == 0 && !startsLater && !isOnlyForJobs {
 		w.Effective, w.Reason = false, "no node was started with "+c.next
 	}
 	return t.Active(w, nil), nil
+}
+
+// isOfJob reports whether a job of the cluster runs the program.
+func (c *commands) isOfJob(t fault.Target) bool {
+	return slices.ContainsFunc(lifecycle.ControlsOf(t.Nodes[0]).Jobs, func(j *lifecycle.Job) bool { return slices.Contains(j.Command().Args, c.program) })
 }
 
 // choose finds the program that the next one replaces, and returns those of the nodes that run it.

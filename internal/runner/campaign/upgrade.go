@@ -59,7 +59,8 @@ func (q Request) imageUpgrade(service system.Kind, folder string) (u runner.Imag
 	}
 	replaced := slices.DeleteFunc(slices.Clone(service.Images), func(name string) bool {
 		if q.Program != "" {
-			return name != q.Program && filepath.Join(folder, name) != FindProgram(q.Program, "")
+			path := FindProgram(q.Program, "")
+			return name != q.Program && name != path && filepath.Join(folder, name) != path
 		}
 		return len(service.Images) > 1 && image.Repository(name) != image.Repository(u.To)
 	})

@@ -37,7 +37,7 @@ func (p process) startFirst() (*exec.Cmd, error) {
 	}
 	cmd := cluster.Self(programName, firstArgument)
 	if p.HasInit {
-		cmd = cluster.Self(programName, initArgument)
+		cmd = initCommand()
 	}
 	cmd.ExtraFiles = []*os.File{theirs}
 	cmd.SysProcAttr = a
@@ -70,6 +70,11 @@ func execProgram() error {
 	var p process
 	if err := readJSON(bundle+"/"+processFile, &p); err != nil {
 		return err
+	}
+	if p.HasInit {
+		if err := awaitInit(); err != nil {
+			return err
+		}
 	}
 	enterCgroups, err := p.Cgroups.open()
 	if err != nil {

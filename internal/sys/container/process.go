@@ -46,8 +46,8 @@ func (p process) assume() (path string, err error) {
 	if p.NoNewPrivileges {
 		err = cmp.Or(err, os.NewSyscallError("prctl", unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)))
 	}
-	if err = cmp.Or(err, dropCapabilities(p.DroppedCapabilities)); err == nil && !p.HasOneUser {
-		err = os.NewSyscallError("change the user", cmp.Or(syscall.Setgroups(p.User.Groups), syscall.Setgid(p.User.GID), syscall.Setuid(p.User.UID)))
+	if err = cmp.Or(err, dropCapabilities(p.DroppedCapabilities)); err == nil {
+		err = p.changeUser()
 	}
 	if err != nil {
 		return "", err
@@ -59,6 +59,13 @@ func (p process) assume() (path string, err error) {
 		return "", serviceError{err}
 	}
 	return path, nil
+}
+
+func (p process) changeUser() error {
+	if p.HasOneUser {
+		return nil
+	}
+	return os.NewSyscallError("change the user", cmp.Or(syscall.Setgroups(p.User.Groups), syscall.Setgid(p.User.GID), syscall.Setuid(p.User.UID)))
 }
 
 // set keeps the hard limit of this process if that cannot be raised.

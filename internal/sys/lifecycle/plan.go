@@ -36,9 +36,10 @@ type Unit struct {
 
 // Job is a command that runs to its end, with an address of its own.
 type Job struct {
-	Name    string
-	Dir     string
-	Command func() *exec.Cmd
+	Name       string
+	Dir        string
+	Command    func() *exec.Cmd
+	IsOptional bool // a failure completes it too
 }
 
 // Edge waits for an event of a unit.

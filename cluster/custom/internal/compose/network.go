@@ -34,6 +34,9 @@ func (l *loader) connect(p *Project, configs map[string]types.ServiceConfig, dec
 				l.refusef(path, "the condition %q must be %s, %s or %s", need.Condition, Started, healthy, completed)
 			case p.Service(name) != nil:
 				s.DependsOn[name] = need.Condition
+				if !need.Required {
+					s.Optional = append(s.Optional, name)
+				}
 			case !need.Required || slices.Contains(l.Skip, name):
 			case !exists:
 				l.refusef(path, "unknown service %q%s", name, suggestion(name, slices.Sorted(maps.Keys(configs))))

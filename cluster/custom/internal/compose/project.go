@@ -31,6 +31,7 @@ type Service struct {
 	Ports     []int                   `json:"ports,omitempty"`      // of TCP, in the container
 	Aliases   []string                `json:"aliases,omitempty"`    // further host names
 	DependsOn map[string]string       `json:"depends_on,omitempty"` // conditions by service
+	Optional  []string                `json:"optional,omitempty"`   // the dependencies that may fail
 	Restarts  bool                    `json:"restarts,omitempty"`
 	Policy    lifecycle.RestartPolicy `json:"restart_policy,omitzero"`
 	StopGrace time.Duration           `json:"stop_grace,omitempty"`
@@ -63,6 +64,21 @@ func (p *Project) IsAwaited(name string) bool {
 // IsAwaitedAsHealthy reports whether another service waits for the health check of a service.
 func (p *Project) IsAwaitedAsHealthy(name string) bool {
 	return slices.ContainsFunc(p.Services, func(s Service) bool { return s.DependsOn[name] == healthy })
+}
+
+// MayFail reports whether services wait for the health or the end of a service, but none requires it.
+func (p *Project) MayFail(name string) bool {
+	isAwaited := false
+	for _, s := range p.Services {
+		if s.Awaits(name) == lifecycle.Started {
+			continue
+		}
+		if !slices.Contains(s.Optional, name) {
+			return false
+		}
+		isAwaited = true
+	}
+	return isAwaited
 }
 
 // Awaits returns the event of a dependency that the service waits for.
