@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/sys/lifecycle"
 )
 
@@ -72,7 +73,7 @@ func (e jobError) Error() string {
 	if errors.Is(e.err, errNeedsRoot) {
 		text = errNeedsRoot.Error() + ": " + text
 	}
-	return "the job " + e.name + ": " + text
+	return message.JobFailure + e.name + ": " + text
 }
 
 // redeploy has the job run again. A cluster has one upgrade, also if several faults make it.

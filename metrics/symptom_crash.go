@@ -118,6 +118,10 @@ func (all *crashes) addFailedStarts(m *model.Model) {
 		c := all.add(m, r.Node, r.Started, crashRecoveryCheck, model.DescribeFailedStart(m, r))
 		c.isAtStart = true
 		c.needsPeers = r.Joined
+		if strings.HasPrefix(r.Error, message.JobFailure) { // the log of the node says nothing about it
+			c.Message = r.Error
+			continue
+		}
 		ended := m.StartTime(r).Until
 		if i := slices.IndexFunc(m.Exits, func(e history.Exit) bool { return e.Node == r.Node && e.At == ended }); i >= 0 {
 			c.endWith(m.Exits[i])

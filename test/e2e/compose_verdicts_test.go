@@ -82,7 +82,7 @@ func composeCases() map[string]composeCase {
 		},
 		"a failed migration fails an upgrade": {
 			keys: awaits, others: `migrate: {<<: *store, command: ["test ! -e /data/rows"]}`,
-			schedule: "upgrade", flags: upgrade, status: 1, says: "the job migrate",
+			schedule: "upgrade", flags: upgrade, status: 1, says: "never becomes ready: the job migrate",
 		},
 		"an upgrade repeats an indirect job first": {
 			script: "if again; then test -e /data/migrated; fi", keys: "depends_on: [api]", schedule: "upgrade(nodes=store)", flags: upgrade,

@@ -35,6 +35,9 @@ func OfResponse(problem string) (text string, hasResponded bool) {
 	return parseEntry(body).text, true
 }
 
+// JobFailure begins the error of a start that a job has prevented.
+const JobFailure = "the job "
+
 // OfFailedStart returns the output of a node that the error of its start quotes.
 func OfFailedStart(problem string) Crash {
 	_, ended, _ := strings.Cut(problem, " ended before it was ready (")
