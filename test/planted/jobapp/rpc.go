@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -51,7 +52,7 @@ func (c *client) call(method, path string, in, out any) error {
 			return err
 		}
 	}
-	request, err := http.NewRequest(method, "http://"+c.address+path, &body)
+	request, err := http.NewRequestWithContext(context.Background(), method, "http://"+c.address+path, &body)
 	if err != nil {
 		return err
 	}

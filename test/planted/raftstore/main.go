@@ -82,7 +82,7 @@ func (n *node) leaderIndex() (uint64, error) {
 		return 0, errors.New("no leader")
 	}
 	client := http.Client{Transport: transport, Timeout: 2 * time.Second}
-	response, err := client.Head("http://" + n.addresses[leader-1] + "/keys/any")
+	response, err := request(&client, http.MethodHead, "http://"+n.addresses[leader-1]+"/keys/any", nil)
 	if err != nil {
 		return 0, err
 	}

@@ -67,7 +67,10 @@ func openNode(id uint64, addresses []string, dir string) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n, n.advance()
+	if err := n.advance(); err != nil {
+		return nil, err
+	}
+	return n, nil
 }
 
 // run returns only after an error of the storage.

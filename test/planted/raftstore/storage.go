@@ -42,7 +42,10 @@ func openStorage(dir string, voters []uint64) (*storage, error) {
 			return nil, err
 		}
 	}
-	return s, s.SetHardState(s.hard)
+	if err := s.SetHardState(s.hard); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 func (s *storage) path(name string) string { return filepath.Join(s.dir, name) }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"log"
@@ -82,7 +83,7 @@ func (n *node) post(peer uint64, path string, messages []pb.Message) error {
 	}
 	timeout := min(time.Second+time.Duration(len(body))*timePerByte, 7*time.Second)
 	client := http.Client{Transport: transport, Timeout: timeout}
-	response, err := client.Post("http://"+n.addresses[peer-1]+path, "application/octet-stream", bytes.NewReader(body))
+	response, err := request(&client, http.MethodPost, "http://"+n.addresses[peer-1]+path, body)
 	if err != nil {
 		return err
 	}
@@ -112,4 +113,13 @@ func (n *node) receive(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}
+}
+
+// request needs no context, because the client has a timeout.
+func request(client *http.Client, method, url string, body []byte) (*http.Response, error) {
+	r, err := http.NewRequestWithContext(context.Background(), method, url, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	return client.Do(r)
 }
