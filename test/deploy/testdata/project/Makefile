@@ -1,0 +1,2 @@
+check:
+	test -e store.py
