@@ -1,6 +1,7 @@
 package deploy_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,21 +30,40 @@ func TestCrontabLines(t *testing.T) {
 		}
 		for _, command := range commands {
 			if !seen[command] {
-				t.Run(file, func(t *testing.T) { runAsCron(t, command) })
+				t.Run(file, func(t *testing.T) { checkNightlyJob(t, command) })
 			}
 			seen[command] = true
 		}
 	}
 }
 
-// TestTimer runs the commands of the service that the installed timer starts.
+// TestTimer runs the commands of the service that the installed timer starts. env -S splits words in place of systemd.
 func TestTimer(t *testing.T) {
 	var commands []string
 	unit := readFile(t, prefix, "lib/systemd/system/chaosctl.service")
-	for _, match := range regexp.MustCompile(`(?m)^ExecStart(?:Pre)?=(.+)$`).FindAllStringSubmatch(unit, -1) {
-		commands = append(commands, match[1])
+	for _, match := range regexp.MustCompile(`(?m)^EnvironmentFile=-(.+)$`).FindAllStringSubmatch(unit, -1) {
+		commands = append(commands, fmt.Sprintf("if [ -e %s ]; then . %[1]s; fi", match[1]))
 	}
-	runAsCron(t, strings.Join(commands, " && "))
+	for _, match := range regexp.MustCompile(`(?m)^ExecStart(?:Pre)?=(.+)$`).FindAllStringSubmatch(unit, -1) {
+		commands = append(commands, `env -S "`+match[1]+`"`)
+	}
+	checkNightlyJob(t, strings.Join(commands, " && "))
+}
+
+// checkNightlyJob runs a job without the user's file of flags, and with one.
+func checkNightlyJob(t *testing.T, command string) {
+	t.Helper()
+	runAsCron(t, t.TempDir(), command)
+
+	home := t.TempDir()
+	const flags = `CHAOSCTL_FLAGS="--id mine --gate write_p50<1h --gate 'write_max < 2h'"`
+	if err := os.WriteFile(filepath.Join(home, "flags"), []byte(flags), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	runAsCron(t, home, command)
+	if stored := readFile(t, home, "chaosctl/mine/campaign.json"); !strings.Contains(stored, "write_p50") || !strings.Contains(stored, "write_max") {
+		t.Errorf("the campaign lacks the user's gates:\n%s", stored)
+	}
 }
 
 // wantMetricsOfAlerts checks that a file has every metric that the alerts read. The shipped jobs have no gate.
@@ -61,10 +81,10 @@ func wantMetricsOfAlerts(t *testing.T, file string) {
 	}
 }
 
-func runAsCron(t *testing.T, command string) {
+func runAsCron(t *testing.T, home, command string) {
 	t.Helper()
-	home := t.TempDir()
-	short := strings.NewReplacer("/usr/local/", prefix+"/", "/var/lib/", home+"/", "--for 10m", "--fault partition --cycles 1").Replace(command)
+	short := strings.NewReplacer("/usr/local/", prefix+"/", "/var/lib/", home+"/", "/etc/default/chaosctl", home+"/flags",
+		"--for 10m", "--fault partition --cycles 1").Replace(command)
 	if short == command || !strings.Contains(short, "--cycles 1") {
 		t.Fatalf("cannot shorten %q", command)
 	}
