@@ -1,4 +1,4 @@
-// Command mkreference writes the pages of docs/reference from the commands and faults of chaosctl.
+// Command mkreference writes the pages of docs/reference from the commands, faults and error codes of chaosctl.
 package main
 
 import (
@@ -25,5 +25,5 @@ func main() {
 // pages returns the content of each file by its name.
 func pages() map[string]string {
 	r := catalog.Builtin()
-	return map[string]string{"commands.md": commandsPage(r), "faults.md": faultsPage(r)}
+	return map[string]string{"commands.md": commandsPage(r), "faults.md": faultsPage(r), "errors.md": errorsPage()}
 }
