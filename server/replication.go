@@ -40,8 +40,16 @@ func (c Config) newDriver(database store.Store, interceptors Interceptors, crede
 	}, database, d.start)
 	if len(peers) > 0 {
 		c.Logger.Info(fmt.Sprintf("federation enabled: W=%d over %d peer(s), timeout %dms", d.Needed(), len(peers), c.QuorumTimeout.Milliseconds()))
+		c.warnOfMinorityQuorum(len(peers) + 1)
 	}
 	return d, nil
+}
+
+func (c Config) warnOfMinorityQuorum(nodes int) {
+	if majority := nodes/2 + 1; c.QuorumWrites < majority {
+		c.Logger.Warn(fmt.Sprintf("the write quorum of %d is below a majority of the %d nodes, so acknowledged updates can be lost: use --quorum-writes %d",
+			c.QuorumWrites, nodes, majority))
+	}
 }
 
 func (d clusterDriver) hasPeers() bool { return len(d.peers) > 0 }

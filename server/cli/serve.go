@@ -44,7 +44,7 @@ func serveCommand() *cli.Command {
 				Name: "mtls-allowlist", Usage: "accept only client certificates whose SHA-256 fingerprints are in `FILE`, one per line",
 			},
 
-			countFlag("quorum-writes", "acknowledge a write when `W` nodes hold it, this one included; 0 turns replication off", 0),
+			countFlag("quorum-writes", "acknowledge a write when `W` nodes hold it, this one included; use a majority, such as 2 of 3; 0 turns replication off", 0),
 			&cli.StringFlag{Name: "quorum-peers", Usage: "base `URLS` of the other nodes, separated by commas"},
 			countFlag("quorum-timeout-ms", "wait up to `MILLISECONDS` for other nodes to hold a write", server.DefaultQuorumTimeout.Milliseconds()),
 			&cli.StringFlag{Name: "quorum-client-cert", Usage: "present the PEM certificate in `FILE` to peers"},
