@@ -5,11 +5,18 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 )
+
+// sourceVersion is the number of this release, or that of the next one with "-dev". deploy/package/build reads this line.
+const sourceVersion = "0.5.0-dev"
+
+// untagged begins the version that Go makes up for a repository without tags.
+const untagged = "v0.0.0-"
 
 // Info identifies a build.
 type Info struct {
-	Version  string `json:"version"`  // of the module; devel for a build from a working copy
+	Version  string `json:"version"`  // of the source, unless the main module has a tag
 	Revision string `json:"revision"` // of the source, with "+dirty" if files were changed; may be empty
 	Time     string `json:"time"`     // of the revision, as in RFC 3339; may be empty
 	Go       string `json:"go"`       // version of the Go toolchain
@@ -26,8 +33,8 @@ func Read() Info {
 }
 
 func from(build *debug.BuildInfo) Info {
-	info := Info{Version: "devel", Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	if v := build.Main.Version; v != "" && v != "(devel)" {
+	info := Info{Version: sourceVersion, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	if v := build.Main.Version; v != "" && v != "(devel)" && !strings.HasPrefix(v, untagged) {
 		info.Version = v
 	}
 	dirty := ""

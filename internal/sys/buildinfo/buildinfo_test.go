@@ -16,18 +16,21 @@ func TestFromBuild(t *testing.T) {
 		"a release": {
 			debug.BuildInfo{Main: debug.Module{Version: "v1.2.3"}}, "v1.2.3 (",
 		},
+		"a clone without tags": {
+			debug.BuildInfo{Main: debug.Module{Version: "v0.0.0-20260101000000-0123456789ab"}}, sourceVersion + " (",
+		},
 		"a working copy": {
 			debug.BuildInfo{
 				Main:     debug.Module{Version: "(devel)"},
 				Settings: []debug.BuildSetting{setting("vcs.revision", "abc"), setting("vcs.modified", "true")},
 			},
-			"devel abc+dirty (",
+			sourceVersion + " abc+dirty (",
 		},
 		"a clean working copy": {
 			debug.BuildInfo{Settings: []debug.BuildSetting{setting("vcs.modified", "false"), setting("vcs.revision", "abc")}},
-			"devel abc (",
+			sourceVersion + " abc (",
 		},
-		"no information": {debug.BuildInfo{}, "devel ("},
+		"no information": {debug.BuildInfo{}, sourceVersion + " ("},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
