@@ -10,9 +10,11 @@ import (
 
 	chaos "chaosctl"
 	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/tools/checksystem"
 	"chaosctl/internal/tools/conformance"
 )
@@ -28,6 +30,9 @@ func CheckFaults(t *testing.T, c chaos.Campaign) {
 	}
 	settings, r, err := campaign.Request(c).Resolve(base)
 	must(t, err)
+	if chooseLab(t, r, &settings).SharesHost {
+		base.Labs = r.Labs
+	}
 	must(t, settings.FetchImages(t.Context(), r.Systems[0], io.Discard)) // a described system is the only one
 	if settings.System = ""; c.System != "" || c.Program != "" {
 		settings.System = c.System
@@ -83,12 +88,13 @@ func CheckSystem(t *testing.T, c chaos.Campaign) {
 	q.QuorumTimeout = cmp.Or(q.QuorumTimeout, quorumTimeout)
 	settings, r, err := q.Resolve(runner.Registry(mustHaveMain(t).registry))
 	must(t, err)
+	place := chooseLab(t, r, &settings)
 	service, err := r.System(settings.System)
 	must(t, err)
 	must(t, runner.CheckProgram(service, settings.Binary))
 	must(t, settings.FetchImages(t.Context(), service, io.Discard))
 	if _, hasRows := service.Open(system.Options{Program: settings.Binary}).(cluster.System); hasRows {
-		if !t.Run("rows", func(t *testing.T) { checkRows(t, settings) }) {
+		if !t.Run("rows", func(t *testing.T) { checkRows(t, settings, place) }) {
 			return
 		}
 	}
@@ -100,16 +106,31 @@ func CheckSystem(t *testing.T, c chaos.Campaign) {
 	}
 }
 
-func checkRows(t *testing.T, c runner.Campaign) {
+func checkRows(t *testing.T, c runner.Campaign, place lab.Kind) {
 	t.Helper()
 	executable, err := os.Executable()
 	must(t, err)
 	stop, kill := limit(t)
 	task := checksystem.Task{Selection: c.Selection, Settings: c.Settings, Binary: c.Binary, Set: c.Set, FaultFiles: c.FaultFiles, Secrets: c.Secrets, Images: c.Images}
+	if place.SharesHost {
+		task.Lab = c.Lab
+		task.SharesHost = true
+	}
 	err = checksystem.Run(kill, executable, task, stop.Done(), func(s checksystem.Step) {
 		if !s.OK {
 			t.Errorf("%s: %s", s.Name, s.Details)
 		}
 	})
 	must(t, cmp.Or(context.Cause(stop), err))
+}
+
+// chooseLab gives the settings the lab that a campaign would have.
+func chooseLab(t *testing.T, r runner.Registry, settings *runner.Campaign) lab.Kind {
+	t.Helper()
+	for _, warning := range catalog.ChooseLab(t.Context(), r, settings) {
+		t.Logf("warning: %v", warning)
+	}
+	place, err := r.Lab(settings.Lab)
+	must(t, err)
+	return place
 }

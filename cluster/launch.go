@@ -79,7 +79,14 @@ func (n *Node) checkCanStartLocked() error {
 // awaitReady returns an *ExitedError or a *NotReadyError unless a run becomes ready. It can kill a run that is late.
 func (n *Node) awaitReady(ctx context.Context, launched launchedRun, kills bool) error {
 	r, config := launched.run, launched.config
-	err := lifecycle.While(ctx, r, func(ctx context.Context) error { return lifecycle.CompleteStart(ctx, n.system, config, RunFunc(n.run)) })
+	err := lifecycle.While(ctx, r, func(ctx context.Context) error {
+		if owner, ok := n.runtime.(portOwner); ok {
+			if err := owner.AwaitOwnPort(ctx, config); err != nil {
+				return err
+			}
+		}
+		return lifecycle.CompleteStart(ctx, n.system, config, RunFunc(n.run))
+	})
 	if err == nil && !lifecycle.HasExited(r) {
 		if err = r.MarkReady(ctx); err == nil {
 			return nil

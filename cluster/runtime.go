@@ -26,6 +26,11 @@ type hostPIDs interface {
 	HostPID(pidfd int) (int, error)
 }
 
+// portOwner is a Runtime in whose network another program may have the port of a node.
+type portOwner interface {
+	AwaitOwnPort(ctx context.Context, n NodeConfig) error
+}
+
 // controlOwner is a Runtime that offers the controls of nodes to cycles and faults.
 type controlOwner interface {
 	SetControls(node int, controls lifecycle.Controls)

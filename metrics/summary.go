@@ -17,6 +17,7 @@ type Summary struct {
 	OverallPass    bool      `json:"overall_pass"`
 
 	Service    Service        `json:"service,omitzero"`
+	Lab        string         `json:"lab,omitempty"` // where the nodes ran, such as sandbox or plain
 	Schema     string         `json:"schema"`
 	WrittenBy  string         `json:"written_by,omitempty"` // the build that ran the campaign
 	StartedAt  time.Time      `json:"started_at"`

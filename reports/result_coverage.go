@@ -36,7 +36,14 @@ func (r result) coverage() []screen.Paragraph {
 		without = r.Search.Without
 	}
 	untested := slices.Concat([]string{listOf("left out with --without: ", without), listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
-	notes := r.unlessReason(r.Notes)
+	var notes []string
+	for _, note := range r.unlessReason(r.Notes) {
+		if rest, isOfLab := strings.CutPrefix(note, "not tested in "); isOfLab {
+			untested = slices.Insert(untested, 0, "in "+rest)
+		} else {
+			notes = append(notes, note)
+		}
+	}
 	if loss := r.SeededLoss; loss != nil && loss.Reported {
 		notes = append(notes, listOf("the seeded loss was noticed by ", loss.Checkers))
 	}

@@ -68,6 +68,7 @@ type Definition struct {
 	portOfNode func(node int) int // replaces Node.Port for a system that is not described; may be nil
 
 	imageFolders map[string]string // by the names of the images
+	text         string            // of the file
 	namesFolder  bool              // a template uses .Folder, so containers see it
 }
 

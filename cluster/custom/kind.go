@@ -40,6 +40,7 @@ func kindOf(d *Definition) system.Kind {
 		},
 		ReadTimeout:     limits.list,
 		Port:            s.topology.portOf,
+		Binding:         func(node int) (system.Binding, error) { return bindingOf(d, s, node) },
 		Roles:           d.roles,
 		Images:          s.launcher.images(),
 		Actions:         actionsOf(s),

@@ -138,7 +138,7 @@ func (s starter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	}
 	awaited := path + ".ready"
 	if node.Ready == nil {
-		awaited = fmt.Sprint("port ", s.topology.portOf(n.Index))
+		awaited = fmt.Sprint("port ", s.topology.portAt(n.Index, n.Address()))
 	}
 	if node.Ready == nil && node.hasNoPort {
 		awaited = "its container"

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -102,6 +103,14 @@ func (t *topology) portOf(node int) int {
 	return n.Port
 }
 
+// portAt is portOf, unless the lab has chosen a port for a node that it starts.
+func (t *topology) portAt(node int, address string) int {
+	if chosen, err := netip.ParseAddrPort(address); err == nil && t.attach == nil {
+		return int(chosen.Port())
+	}
+	return t.portOf(node)
+}
+
 // address returns the host and port of a node.
 func (t *topology) address(n cluster.NodeConfig, node int) string {
 	if _, _, err := net.SplitHostPort(n.Addresses[node]); err == nil {
@@ -182,7 +191,7 @@ func (t *topology) exampleNode() cluster.NodeConfig {
 func (t *topology) variables(n cluster.NodeConfig) expand.Variables {
 	v := expand.Variables{Fields: t.common, IsRemote: n.Remote, Disk: n.Dir}
 	v.Node = n.Index
-	v.Port = t.portOf(n.Index)
+	v.Port = t.portAt(n.Index, n.Address())
 	v.Ports = t.ports(n.Index)
 	v.Dir = n.Dir
 	v.FirstStart = !n.HasRun
@@ -223,7 +232,7 @@ func (t *topology) addRoles(v *expand.Variables) {
 		section, _ := t.section(role.Name)
 		r := expand.Role{
 			Nodes: v.Nodes[first:end], Hosts: v.Hosts[first:end], Names: v.Names[first:end],
-			Address: v.Nodes[first], Host: v.Hosts[first], Name: v.Names[first], Port: t.portOf(first), Ports: section.Ports,
+			Address: v.Nodes[first], Host: v.Hosts[first], Name: v.Names[first], Port: t.portAt(first, v.Nodes[first]), Ports: section.Ports,
 		}
 		v.Roles[role.Name] = r
 		if role.Name == v.Role {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/portguard"
 )
 
 // maxIdleConnections is the number of connections kept open to each node.
@@ -72,7 +74,7 @@ func (p *pool) get(ctx context.Context, u *url.URL, config func() (*tls.Config, 
 		c.Close()
 	}
 	dialer := net.Dialer{Timeout: connectTimeout, KeepAlive: -1} // requests have their own time limits
-	opened, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)))
+	opened, err := portguard.Dial(ctx, &dialer, net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)))
 	if err != nil {
 		return nil, err
 	}

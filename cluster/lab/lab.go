@@ -31,6 +31,9 @@ type Kind struct {
 	Check func(ctx context.Context) error
 	// Open returns a lab for clusters of one size. It runs in the process that runs the cycles.
 	Open func(ctx context.Context, nodes int) (Lab, error)
+	// SharesHost is set if the nodes are ordinary processes on the network of this host, in place of a sandbox. All that the process
+	// which calls Open starts is then killed after its end.
+	SharesHost bool
 }
 
 // Capability is something that a lab lets faults do.

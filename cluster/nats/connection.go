@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/portguard"
 )
 
 // inbox begins the subjects of answers. The rest is random for each connection: subscriptions reach the whole cluster, and
@@ -37,7 +38,7 @@ type message struct {
 
 func dial(ctx context.Context, address string) (*connection, error) {
 	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+	conn, err := portguard.Dial(ctx, &dialer, address)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,9 @@ func Kind() system.Kind {
 	return system.Kind{
 		Name: "nats", Summary: "NATS JetStream, a stream with three replicas", Program: "nats-server", Package: "nats-server",
 		Weakness: "JetStream acknowledges a write before it is synced to a disk, so a power cut on most nodes can lose it.",
+		Binding: func(int) (system.Binding, error) {
+			return system.Binding{Port: 4222, OtherPorts: []int{6222}}, nil
+		},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{
 				Durable: true, Convergent: true, CatchesUp: true, Bounded: true, StaleReads: true, AtLeastOnce: true, Ordered: true,

@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/portguard"
 )
 
 // serverError is an error that the server answered. It has not run the command.
@@ -33,7 +34,7 @@ type connection struct {
 
 func dial(ctx context.Context, address string) (*connection, error) {
 	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+	conn, err := portguard.Dial(ctx, &dialer, address)
 	if err != nil {
 		return nil, err
 	}

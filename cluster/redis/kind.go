@@ -13,6 +13,9 @@ func Kind(synchronous bool) system.Kind {
 	k := system.Kind{
 		Name: "redis-wait", Summary: "Redis with Sentinel, WAIT 1 and appendfsync always", Program: "redis-server", Package: "redis-server",
 		Weakness: "WAIT does not bind Sentinel, so a failover to a replica that lacks an acknowledged write can lose it.",
+		Binding: func(int) (system.Binding, error) {
+			return system.Binding{Port: 6379, OtherPorts: []int{26379}}, nil
+		},
 		Defaults: system.Defaults{
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true, Bounded: true},
 			// A sentinel rests for 30 s after a pause or a jump of its clock (TILT mode), and waits 8 s before it makes a former

@@ -79,6 +79,9 @@ type Kind struct {
 	Known []KnownFailure
 	// Drivers names the commands that test a described application.
 	Drivers []string
+
+	// Binding says how a node listens, or why it cannot run without a sandbox. It may be nil if each node listens only at its address.
+	Binding func(node int) (Binding, error)
 }
 
 // KnownFailure is an entry that the result of a campaign has printed. metrics.KnownFailure describes the fields.

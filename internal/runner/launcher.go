@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/gcpace"
 	"chaosctl/internal/sys/image"
+	"chaosctl/internal/sys/portguard"
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
 )
@@ -33,6 +34,7 @@ const ShardProgram = "shard"
 type ChildLauncher struct {
 	Executable string
 	Sandboxed  bool              // as in lab.Kind
+	SharesHost bool              // as in lab.Kind
 	Heal       *child.HealSignal // heals the active faults of all shards; may be nil
 }
 
@@ -40,6 +42,7 @@ type ChildLauncher struct {
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
 	o.Secrets, o.Unredacted = s.Campaign.Secrets, []string{s.workDir()}
+	o.Marked = l.SharesHost
 	o.Images = image.Dirs(s.Campaign.Images)
 	o.DataDir = s.workDir()
 	running, err := child.Start(ctx, o, s)
@@ -96,7 +99,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		if !s.plan.Place.Sandboxed {
 			r.Emit = withoutBlocking(r.Emit)
 		}
-		s.run(ctx, r, runCrashPoints)
+		s.run(portguard.With(ctx, r.Lab), r, runCrashPoints)
 		err = r.Lab.Close()
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})

@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 )
@@ -24,7 +25,13 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 			}
 		}
 		for _, need := range f.Spec.Needs.Lab {
-			if !slices.Contains(place.Capabilities, need) {
+			switch {
+			case slices.Contains(place.Capabilities, need):
+			case place.SharesHost: // the host is the obstacle, and no mistake of the user
+				return &fault.UnsupportedError{
+					Fault: f.Spec.Name, Reason: fmt.Sprintf("the %s lab cannot %s", place.Name, need), Remedy: "it needs a sandbox: see chaosctl doctor",
+				}
+			default:
 				return fmt.Errorf("%s does not suit the lab %s: it cannot %s", f.Spec.Name, place.Name, need)
 			}
 		}

@@ -31,6 +31,7 @@ type Plan struct {
 // of the campaign.
 func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	service, serviceErr := r.System(c.System)
+	place, placeErr := r.Lab(c.Lab)
 	r.Faults = r.FaultsFor(service)
 	p := &Plan{Campaign: c, Registry: r}
 	v := validation{}
@@ -42,14 +43,16 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 	}
 	if c.Search != nil {
 		for _, text := range c.Search.Replayed {
-			_, err := schedule.Parse(r.Faults, text)
+			s, err := schedule.Parse(r.Faults, text)
+			if err == nil && place.SharesHost { // the search may have had a sandbox
+				err = CheckSuitable(s, service, place)
+			}
 			v.errs = append(v.errs, err)
 		}
 	}
 	v.settings(p)
 	v.errs = append(v.errs, CheckRoles(service, c.Settings))
 	v.check(serviceErr == nil, "system", "%v", serviceErr)
-	place, placeErr := r.Lab(c.Lab)
 	v.check(placeErr == nil, "lab", "%v", placeErr)
 	p.Service, p.Place = service, place
 	if serviceErr == nil {

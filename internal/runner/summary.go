@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"fmt"
 	"time"
 
 	"chaosctl/internal/sys/buildinfo"
@@ -47,7 +48,24 @@ func (r *run) summary() metrics.Summary {
 	}
 	summary := r.records.Summary(facts)
 	summary.WrittenBy = buildinfo.Writer()
+	summary.Lab = r.plan.Place.Name
+	summary.Notes = append(summary.Notes, untestedIn(r.plan)...)
 	return summary
+}
+
+// IsolatedChecker names the checker that needs lab.Lab.Isolate.
+const IsolatedChecker = "crash_durability"
+
+// untestedIn returns notes about what only a sandbox can test.
+func untestedIn(p *Plan) []string {
+	if !p.Place.SharesHost {
+		return nil
+	}
+	note := fmt.Sprintf("not tested in the %s lab: faults of the network, power cuts", p.Place.Name)
+	if p.Nodes > 1 {
+		note += ", and " + IsolatedChecker + ", which reads a restarted node in isolation"
+	}
+	return []string{note}
 }
 
 // sequentialTest returns the test that can end the campaign early, or nil.

@@ -14,6 +14,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
@@ -120,7 +121,10 @@ func (v *validation) faults(p *Plan, isResolved bool) {
 	v.check(len(p.Faults) > 0, "fault", "give at least one fault: %s", strings.Join(p.Registry.FaultNames(), ", "))
 	for i, s := range p.Schedules {
 		settings := p.With(s.Options)
-		if err := CheckSuitable(s, p.Service, p.Place); err != nil && isResolved {
+		err := CheckSuitable(s, p.Service, p.Place)
+		if _, isRefused := errors.AsType[*fault.UnsupportedError](err); isRefused {
+			v.errs = append(v.errs, err)
+		} else if err != nil && isResolved {
 			v.check(false, "fault", "%v", err)
 		}
 		if err := checkRoom(p.Place, settings.Nodes); err != nil && (i == 0 || s.Nodes > 0) {

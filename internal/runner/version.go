@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"os"
 	"os/exec"
 	"strings"
 	"time"
@@ -21,7 +22,7 @@ const (
 	maxVersion     = 100 // bytes
 )
 
-// AskVersion sets the version of the system, if its program prints one. The program runs in a sandbox, because it may be a script
+// AskVersion sets the version of the system, if its program prints one. The program ends with a child process, because it may be a script
 // that ignores its arguments and starts a server.
 func (p *Plan) AskVersion(ctx context.Context, executable string) {
 	command := p.Service.VersionCommand
@@ -33,7 +34,8 @@ func (p *Plan) AskVersion(ctx context.Context, executable string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
-	running, err := child.Start(ctx, child.Options{Executable: executable, Program: versionProgram, Sandboxed: true}, command)
+	o := child.Options{Executable: executable, Program: versionProgram, Sandboxed: !p.Place.SharesHost, Marked: p.Place.SharesHost}
+	running, err := child.Start(ctx, o, command)
 	if err != nil {
 		return
 	}
@@ -43,11 +45,14 @@ func (p *Plan) AskVersion(ctx context.Context, executable string) {
 // ServeVersion returns the child process of AskVersion.
 func ServeVersion() cluster.Program {
 	return child.Task(versionProgram, func(ctx context.Context, command []string, parent *child.Parent) error {
-		if err := sandbox.Enter(); err != nil {
-			return err
-		}
 		cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-		cmd.Dir = "/run" // it ends with the sandbox
+		cmd.Dir = os.TempDir() // the janitor of a marked child removes it
+		if isSandboxed := os.Getpid() == 1; isSandboxed {
+			if err := sandbox.Enter(); err != nil {
+				return err
+			}
+			cmd.Dir = "/run" // it ends with the sandbox
+		}
 		output, err := cmd.StdoutPipe()
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 
 // Preparation sets up a cluster for faults before its nodes start.
 type Preparation struct {
+	network *sandbox.Network
 	configs []cluster.NodeConfig
 	runtime *sandboxlab.Runtime
 	cleanup func(step func(context.Context) error)
@@ -21,7 +22,7 @@ type Preparation struct {
 
 // NewPreparation starts the preparation of a cluster. The function cleanup adds a step that runs once all nodes have ended.
 func NewPreparation(network *sandbox.Network, configs []cluster.NodeConfig, cleanup func(step func(context.Context) error)) *Preparation {
-	return &Preparation{configs: configs, runtime: sandboxlab.NewRuntime(network, len(configs)), cleanup: cleanup}
+	return &Preparation{network: network, configs: configs, runtime: sandboxlab.NewRuntime(network, len(configs)), cleanup: cleanup}
 }
 
 // Runtime returns the runtime for the nodes.
@@ -29,7 +30,7 @@ func (p *Preparation) Runtime() cluster.Runtime { return p.runtime }
 
 // Prepare sets up the cluster for a fault and returns the fault for this cluster.
 func (p *Preparation) Prepare(ctx context.Context, f faults.Fault) (faults.Fault, error) {
-	setup := faults.Setup{Network: sandboxlab.New(p.runtime.Network).Network(), Cleanup: p.cleanup, Shared: &p.shared}
+	setup := faults.Setup{Network: sandboxlab.New(p.network).Network(), Cleanup: p.cleanup, Shared: &p.shared}
 	for i, config := range p.configs {
 		setup.Nodes = append(setup.Nodes, faults.NodeSetup{
 			Dir:         config.Dir,

@@ -77,4 +77,5 @@ const (
 	FailedFast     StopCode = "failed_fast"     // --fail-fast, and a cycle failed
 	Interrupted    StopCode = "interrupted"     // by a signal
 	EnoughEvidence StopCode = "enough_evidence" // --stop-when has decided
+	PortConflict   StopCode = "port_conflict"   // the nodes cannot share the network of the host
 )

@@ -107,7 +107,7 @@ func TestWithoutNamespaces(t *testing.T) {
 		t.Skip("only root can limit the namespaces of others")
 	}
 	w := newWorkspace(t, nobody)
-	cmd := w.command(t, 0, "run", "--fault", "pause", "--cycles", "1")
+	cmd := w.command(t, 0, "run", "--lab", "sandbox", "--fault", "pause", "--cycles", "1")
 	script := `echo 0 >/proc/sys/user/max_user_namespaces && exec setpriv --reuid 65534 --regid 65534 --clear-groups "$0" "$@"`
 	wrapped := exec.CommandContext(t.Context(), "bash", append([]string{"-c", script}, cmd.Args...)...)
 	wrapped.Dir, wrapped.Env = cmd.Dir, cmd.Env

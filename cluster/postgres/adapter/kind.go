@@ -2,6 +2,7 @@ package adapter
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 	"time"
@@ -18,6 +19,9 @@ const sandboxTemplate = "/run/chaosctl-postgres"
 func Kind(synchronous bool) system.Kind {
 	k := system.Kind{
 		Name: "postgres-sync", Summary: "PostgreSQL with synchronous streaming replication", Program: "postgres", Package: "postgresql",
+		Binding: func(int) (system.Binding, error) {
+			return system.Binding{}, errors.New("its nodes let every user of this host in as a superuser, without a password")
+		},
 		Defaults: system.Defaults{
 			// Each connection has a process of its own, so more clients need more memory.
 			Guarantees: history.Guarantees{Durable: true, Convergent: true, CatchesUp: true},

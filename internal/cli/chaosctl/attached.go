@@ -36,6 +36,11 @@ func (env Env) admitPlan(c *cli.Context, plan *campaign.Plan) (bool, error) {
 	if server == nil && c.Bool(flagDryRun) {
 		return false, usageError("--%s: it is for a description with attach; chaosctl starts and removes the nodes of %s itself", flagDryRun, plan.Service.Name)
 	}
+	if plan.Place.SharesHost { // before an image is fetched in vain
+		if err := plan.Place.Check(c.Context); err != nil {
+			return false, err
+		}
+	}
 	if server == nil {
 		err := env.fetchImages(c, &plan.Campaign, plan.Service)
 		if err == nil {

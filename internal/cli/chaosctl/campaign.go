@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/tools/releasetest"
 	"chaosctl/runner/phases"
@@ -62,6 +63,9 @@ func campaignCommand(env Env) *cli.Command {
 func (env Env) campaign(c *cli.Context) error {
 	g, err := env.newGate(c)
 	if err != nil {
+		return err
+	}
+	if err := campaign.RequireSandbox(c.Context, g.Plan.Plan, "release-test"); err != nil {
 		return err
 	}
 	if err := env.checkRemote(c.Context, g.Plan); err != nil {

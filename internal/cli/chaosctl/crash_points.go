@@ -169,6 +169,9 @@ func (env Env) crashPoints(c *cli.Context) error {
 
 // checkCrashPoints returns why the plan or the host does not suit.
 func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
+	if err := campaign.RequireSandbox(ctx, plan, crashPointsName); err != nil {
+		return err
+	}
 	if !plan.Place.Sandboxed {
 		return usageError("%s needs a node of its own on this host, and %s runs elsewhere", crashPointsName, plan.Service.Name)
 	}

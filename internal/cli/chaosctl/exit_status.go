@@ -191,6 +191,8 @@ func stopFailure(s *event.StopReason, signal os.Signal) error {
 		return &failure{ExitInconclusive, codeWriteRefused, err}
 	case event.Unhealthy:
 		return &failure{ExitInconclusive, codeUnhealthy, err}
+	case event.PortConflict:
+		return &failure{ExitRefused, codeNoLab, err}
 	case event.NotReady:
 		return &failure{ExitInconclusive, codeNotReady, err}
 	}

@@ -47,7 +47,7 @@ EXAMPLES
 EXIT STATUS
    0 everything works   1 something does not   2 usage error   4 refused, nothing was started`,
 		Flags: append([]cli.Flag{
-			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), outputFlag(formatText, formatJSON),
+			nodesFlag(), binFlag(), setFlag(), faultFileFlag(), labFlag(env), outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagYes, DisableDefaultText: true, Usage: "on an existing service, also restart a node and try the described faults"},
 			&cli.StringFlag{Name: flagLogs, Value: filepath.Join(campaign.DefaultOut, "check-system"), Usage: "keep the logs of the nodes in `FOLDER`"},
 		}, hostFlags(hostsOfNodes)...),
@@ -71,7 +71,7 @@ EXAMPLES
 			&cli.IntSliceFlag{Name: flagClients, Value: cli.NewIntSlice(1, 8, 64), Usage: "measure with `N` clients; repeat the flag for more numbers"},
 			&cli.DurationFlag{Name: flagFor, Value: 3 * time.Second, Usage: "measure each number of clients for `DURATION`"},
 			&cli.PathFlag{Name: flagCampaign, Usage: "store the result in the `FOLDER` of a campaign, so that its report shows it"},
-			nodesFlag(), binFlag(), setFlag(), outputFlag(formatText, formatJSON),
+			nodesFlag(), binFlag(), setFlag(), labFlag(env), outputFlag(formatText, formatJSON),
 		},
 		Before: argumentCount(1, 1, "one system"),
 		Action: env.bench,
@@ -90,7 +90,7 @@ func binFlag() cli.Flag {
 func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	q := campaign.Request{
 		System: c.Args().First(), Program: c.String(flagBin), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile),
-		Nodes: given(c, flagNodes, c.Int), QuorumTimeout: faultFreeQuorumTimeout,
+		Nodes: given(c, flagNodes, c.Int), QuorumTimeout: faultFreeQuorumTimeout, Lab: c.String(flagLab),
 	}
 	q = withHosts(c, q)
 	q.Explicit = slices.DeleteFunc(q.Explicit, func(flag string) bool { return flag != flagNodes && flag != flagLease })
@@ -99,11 +99,17 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 		return checksystem.Task{}, err
 	}
 	env.warn(catalog.Warnings(settings))
+	env.warn(catalog.ChooseLab(c.Context, r, &settings))
+	place, err := r.Lab(settings.Lab)
+	if err != nil {
+		return checksystem.Task{}, usageError("--%s: %w", flagLab, err)
+	}
 	service, _ := r.System(settings.System)                  // Resolve has found it
 	if settings.Definition != "" && takesWorkload(service) { // a campaign finds the mistakes in its defaults
 		if len(service.Campaign.Faults) == 0 {
 			q.Faults = []string{"none"}
 		}
+		q.Lab = r.Labs[0].Name // a default fault that the plain lab lacks is no mistake
 		if _, err := campaign.New(c.Context, env.Registry, q); err != nil {
 			return checksystem.Task{}, err
 		}
@@ -114,23 +120,29 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	if err := runner.CheckProgram(service, settings.Binary); err != nil && filepath.IsAbs(settings.Binary) { // otherwise the hosts have it
 		return checksystem.Task{}, err
 	}
+	if place.SharesHost { // before an image is fetched in vain
+		if err := place.Check(c.Context); err != nil {
+			return checksystem.Task{}, err
+		}
+	}
 	if err := env.fetchImages(c, &settings, service); err != nil {
 		return checksystem.Task{}, err
 	}
 	task := checksystem.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
-		Attached: r.Labs[0].Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
+		Lab: settings.Lab, SharesHost: place.SharesHost,
+		Attached: place.Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
 		SecretSources: settings.SecretSources, Secrets: settings.Secrets, Images: settings.Images, Discovery: settings.Discovery,
 	}
 	if len(task.Hosts) > 0 {
-		if err := r.Labs[0].CheckNodes(task.Nodes); err != nil {
+		if err := place.CheckNodes(task.Nodes); err != nil {
 			return task, usageError("--%s: %w", flagHosts, err)
 		}
-		return task, env.interruptible(c.Context, r.Labs[0].Check)
+		return task, env.interruptible(c.Context, place.Check)
 	}
-	if nodes := r.Labs[0].Attached; task.Attached && task.Nodes != nodes {
+	if nodes := place.Attached; task.Attached && task.Nodes != nodes {
 		return task, usageError("--%s: %s has %d nodes under attach", flagNodes, service.Name, nodes)
-	} else if task.Attached {
+	} else if task.Attached || task.SharesHost {
 		return task, nil
 	}
 	return task, sandbox.Available(c.Context)

@@ -52,7 +52,7 @@ func minimizeCommand(env Env) *cli.Command {
 			outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
 			&cli.BoolFlag{Name: flagVerbose, DisableDefaultText: true, Usage: "print every stage of every cycle"},
-		}, replacementFlags()...),
+		}, replacementFlags(env)...),
 		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: env.minimize,
 	}
@@ -140,7 +140,7 @@ func openFailure(env Env, c *cli.Context) (*campaign.Failure, error) {
 			return nil, usageError("--%s needs a reproducer: give one from the campaign's folder %s", flag, reports.ReproducersFolder)
 		}
 	}
-	stored, err := env.openPlan(c, c.Args().First())
+	stored, err := openToRepeat(env, c)
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func replayCommand(env Env) *cli.Command {
 			&cli.IntFlag{Name: flagCycles, DefaultText: "as often as needed", Usage: "repeat the cycle at most `N` times"},
 			&cli.DurationFlag{Name: flagFor, DefaultText: "10m without a number of cycles", Usage: "start no cycle after `DURATION`"},
 			&cli.IntFlag{Name: flagParallel, DefaultText: "as when it failed", Usage: "run `N` cycles at a time, each in its own sandbox"},
-		}, replacementFlags(), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
+		}, replacementFlags(env), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
 		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: func(c *cli.Context) error {
 			plan, err := planReplay(env, c)
@@ -58,12 +58,12 @@ func replayCommand(env Env) *cli.Command {
 }
 
 // replacementFlags replace parts of a reproducer or a stored campaign.
-func replacementFlags() []cli.Flag {
+func replacementFlags(env Env) []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: flagSystem, Usage: "test `SYSTEM`, such as a changed description, in place of the one that failed"},
 		&cli.StringFlag{Name: flagBin, Usage: "run `PROGRAM` in place of the one that failed"},
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade change to `PROGRAM`"},
-		setFlag(), faultFileFlag(), pluginsFlag(),
+		setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env),
 		&cli.StringFlag{Name: flagOut, DefaultText: "the campaign's folder, else " + campaign.DefaultOut, Usage: "store the cycles below `FOLDER`"},
 	}
 }
@@ -79,11 +79,22 @@ func planReplay(env Env, c *cli.Context) (*campaign.Plan, error) {
 	if c.IsSet(flagCycle) && c.Int(flagCycle) == 0 {
 		return nil, usageError("--%s: 0 must be at least 1", flagCycle)
 	}
-	stored, err := env.openPlan(c, c.Args().First())
+	stored, err := openToRepeat(env, c)
 	if err != nil {
 		return nil, err
 	}
 	return campaign.ReplayCampaign(env.Registry, stored, campaign.Selection{Fault: c.String(flagFault), Cycle: c.Int(flagCycle)}, replacements(c))
+}
+
+// openToRepeat returns the stored campaign of the first argument, in a lab that this host has.
+func openToRepeat(env Env, c *cli.Context) (*campaign.Plan, error) {
+	stored, err := env.openPlan(c, c.Args().First())
+	if err != nil {
+		return nil, err
+	}
+	warnings, err := campaign.ChooseLab(c.Context, stored, c.String(flagLab))
+	env.warn(warnings)
+	return stored, err
 }
 
 // isFile takes a missing path for a file if it is named like a reproducer.
@@ -107,7 +118,7 @@ func openReproducer(env Env, c *cli.Context) (*campaign.Failure, error) {
 func replacements(c *cli.Context) campaign.Request {
 	return campaign.Request{
 		System: c.String(flagSystem), Program: c.String(flagBin), NextProgram: c.String(flagBinNext), Set: systemSettings(c),
-		FaultFiles: c.StringSlice(flagFaultFile), Plugins: pluginDirs(c), Out: c.String(flagOut),
+		FaultFiles: c.StringSlice(flagFaultFile), Plugins: pluginDirs(c), Out: c.String(flagOut), Lab: c.String(flagLab),
 		Cycles: c.Int(flagCycles), For: c.Duration(flagFor), Parallel: c.Int(flagParallel), Explicit: c.LocalFlagNames(),
 	}
 }

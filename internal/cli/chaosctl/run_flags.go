@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 )
@@ -69,7 +70,7 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 		faultFileFlag(), setFlag(),
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade replace the server by `PROGRAM`, node by node"},
-		&cli.StringFlag{Name: flagLab, DefaultText: env.Registry.Labs[0].Name, Hidden: len(env.Registry.Labs) == 1, Usage: "run the nodes in `LAB`"},
+		labFlag(env),
 		nodesFlag(),
 		&cli.IntFlag{Name: flagQuorum, DefaultText: ofSystem("a majority"), Usage: "acknowledge a write when `W` nodes hold it"},
 		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, DefaultText: ofSystem(runner.DefaultCycles) + "; no limit with a time limit or the search", Usage: "run `N` cycles per fault, or in all if there is a time limit"},
@@ -98,4 +99,12 @@ func (env Env) runFlags() []cli.Flag {
 		uiFlag(),
 		&cli.StringFlag{Name: flagResume, Usage: "continue the campaign in `FOLDER` with its own settings"},
 	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultSettleTimeout, texts), automationFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit))
+}
+
+func labFlag(env Env) cli.Flag {
+	byDefault := env.Registry.Labs[0].Name
+	if byDefault == sandboxlab.Name {
+		byDefault += ", or plain where the host forbids namespaces"
+	}
+	return &cli.StringFlag{Name: flagLab, DefaultText: byDefault, Usage: "run the nodes in `LAB`, or refuse to run"}
 }

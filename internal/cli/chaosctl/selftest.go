@@ -141,5 +141,5 @@ func (t selftestRun) preflight(ctx context.Context) error {
 		missing = &failure{ExitRefused, codeNoBinary, fmt.Errorf(
 			"cannot run the mutants %s: it is not a program; build it with make mutants or use another --%s", t.Program, flagMutants)}
 	}
-	return errors.Join(missing, t.Healthy.Preflight(ctx))
+	return errors.Join(missing, campaign.RequireSandbox(ctx, t.Healthy.Plan, "selftest"), t.Healthy.Preflight(ctx))
 }

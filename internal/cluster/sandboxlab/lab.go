@@ -7,22 +7,27 @@ import (
 	"io"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/privatetmp"
 )
 
+// Name is the name of the lab.
+const Name = "sandbox"
+
 // Kind returns the lab for a registry.
 func Kind() lab.Kind {
 	return lab.Kind{
-		Name:         "sandbox",
+		Name:         Name,
 		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses, lab.Ports, lab.Bandwidth, lab.Names},
 		Host:         Host{},
 		Sandboxed:    true,
-		Check:        sandbox.Available,
+		Check:        checkUntilAvailable(),
 		Open: func(_ context.Context, nodes int) (lab.Lab, error) {
 			if err := sandbox.Enter(); err != nil {
 				return nil, err
@@ -37,6 +42,19 @@ func Kind() lab.Kind {
 			}
 			return sandboxLab{built, tmp}, nil
 		},
+	}
+}
+
+// checkUntilAvailable returns sandbox.Available, but remembers a success. Both the choice of a lab and the preflight ask.
+func checkUntilAvailable() func(context.Context) error {
+	var isAvailable atomic.Bool
+	return func(ctx context.Context) error {
+		if isAvailable.Load() {
+			return nil
+		}
+		err := sandbox.Available(ctx)
+		isAvailable.Store(err == nil)
+		return err
 	}
 }
 
@@ -78,14 +96,11 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if err != nil {
 		return nil, err
 	}
-	c := localCluster{Cluster: nodes, tmp: l.tmp, stopNames: func() error { return nil }}
+	c := localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), tmp: l.tmp, stopNames: func() error { return nil }}
 	if aliases != nil {
 		if c.stopNames, err = l.network.ServeAliases(aliases); err != nil {
 			return nil, errors.Join(err, nodes.Close(context.Background()))
 		}
-	}
-	for _, n := range nodes.Nodes() {
-		c.nodes = append(c.nodes, node{n, runtime})
 	}
 	return c, nil
 }
@@ -106,9 +121,16 @@ func (c localCluster) Close(ctx context.Context) error {
 
 func (c localCluster) Nodes() []lab.Node { return c.nodes }
 
+// Machine starts processes on this host, and knows their nodes. A *sandbox.Network is one.
+type Machine interface {
+	cluster.Runtime
+	Owns(node, pid int) bool
+	HostPID(pidfd int) (int, error)
+}
+
 // Runtime is a cluster.Runtime that changes the commands of nodes before it starts them.
 type Runtime struct {
-	*sandbox.Network
+	Machine
 	controls map[int]lifecycle.Controls
 
 	mu      sync.Mutex                // a supervisor may start a node at any time
@@ -116,8 +138,13 @@ type Runtime struct {
 }
 
 // NewRuntime returns the runtime of a cluster.
-func NewRuntime(built *sandbox.Network, nodes int) *Runtime {
-	return &Runtime{Network: built, controls: map[int]lifecycle.Controls{}, changes: make([][]func(*exec.Cmd) error, nodes)}
+func NewRuntime(machine Machine, nodes int) *Runtime {
+	return &Runtime{Machine: machine, controls: map[int]lifecycle.Controls{}, changes: make([][]func(*exec.Cmd) error, nodes)}
+}
+
+// Nodes returns the nodes of the runtime's cluster for a lab.
+func (r *Runtime) Nodes(c *cluster.Cluster) []lab.Node {
+	return each.Map(c.Nodes(), func(n *cluster.Node) lab.Node { return node{n, r} })
 }
 
 // SetControls receives the controls of a node from its cluster.
@@ -140,5 +167,5 @@ func (r *Runtime) Start(ctx context.Context, node int, cmd *exec.Cmd) error {
 			return err
 		}
 	}
-	return r.Network.Start(ctx, node, cmd)
+	return r.Machine.Start(ctx, node, cmd)
 }

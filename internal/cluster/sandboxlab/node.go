@@ -60,7 +60,7 @@ func (n node) Run(ctx context.Context, cmd *exec.Cmd) error {
 // Run leaves the command in the process group of this process. Otherwise it would count as a process of the node.
 func (r *Runtime) Run(ctx context.Context, node int, cmd *exec.Cmd) error {
 	cmd.WaitDelay = outputGrace
-	if err := r.Network.Start(ctx, node, cmd); err != nil {
+	if err := r.Machine.Start(ctx, node, cmd); err != nil {
 		return err
 	}
 	defer context.AfterFunc(ctx, func() { procs.KillTrees(cmd.Process.Pid) })()

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/joined"
@@ -31,6 +32,9 @@ func (q Request) locate(s runner.Selection, err error) error {
 }
 
 func (q Request) locateOne(s runner.Selection, err error) error {
+	if is[*fault.UnsupportedError](err) { // the description has no mistake
+		return err
+	}
 	key, problem := "faults", err.Error()
 	if field, ok := errors.AsType[*runner.FieldError](err); ok && field.Field != "fault" {
 		key, problem = strings.ReplaceAll(field.Field, "-", "_"), field.Problem

@@ -127,6 +127,7 @@ func (l *locator) request(user Request) Request {
 	s := l.file.System
 	q := requestOf(l.file.Settings)
 	q.Plugins = user.Plugins
+	q.Lab = cmp.Or(user.Lab, q.Lab)
 	q.Out = user.Out
 	q.Seed = user.Seed
 	q.System = cmp.Or(l.find(user.System, s.Description, "description", "system"), s.Name)

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/repeat"
@@ -68,6 +70,9 @@ func regressionTask(ctx context.Context, file reproducer.File, p *runner.Plan) (
 		c.Quorum = p.Quorum
 	}
 	task, err := taskOf(file, c, p)
+	if is[*fault.UnsupportedError](err) || is[*lab.UnavailableError](err) {
+		return skipped(metrics.NotRun, "not run: "+err.Error())
+	}
 	if err != nil {
 		return skipped(metrics.Stale, "stale: "+err.Error())
 	}
@@ -95,5 +100,5 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	named.Faults = distinct(append([]string{task.Schedule}, task.Before...))
 	named.StopWhen = ""
 	_, err = runner.NewPlan(p.Registry, named)
-	return task, err
+	return task, cmp.Or(err, checkObservable(p, file.Checker, c.Nodes))
 }

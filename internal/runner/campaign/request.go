@@ -129,6 +129,9 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	}
 	c.Known = known
 	p.Warnings = slices.Concat(p.Warnings, catalog.Warnings(c), unmatchable)
+	if q.Workers == 0 && q.Engine == "" { // workers have only sandboxes
+		p.Warnings = append(p.Warnings, catalog.ChooseLab(ctx, r, &c)...)
+	}
 	if q.Without, err = kindsWithout(r.FaultsFor(service), q.Without, q.isSearch(r)); err != nil {
 		return nil, err
 	}

@@ -66,6 +66,9 @@ func (p *Plan) Preflight(ctx context.Context) error {
 		return nil
 	}
 	err := p.checkHosts(ctx)
+	if err == nil && p.SeedLoss {
+		err = RequireSandbox(ctx, p.Plan, "--seed-loss")
+	}
 	if err == nil {
 		err = p.inspect(ctx)
 	}
@@ -167,7 +170,7 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 		return err
 	}
 	options := runner.Options{
-		Launcher: runner.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, Heal: o.Heal},
+		Launcher: runner.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, SharesHost: p.Place.SharesHost, Heal: o.Heal},
 		Stop:     o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir),
 	}
 	if !o.SkipsTrials {

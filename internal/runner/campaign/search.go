@@ -29,7 +29,7 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 	isLocal := isOwn && place.Machines == 0 && len(c.Hosts) == 0
 	c.Search = &search.Settings{
 		Gentle:  !isOwn,
-		Elastic: isLocal && place.Sandboxed && q.Parallel == 0,
+		Elastic: isLocal && (place.Sandboxed || place.SharesHost) && q.Parallel == 0,
 		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !service.ReadsSingleKeys,
 		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
 

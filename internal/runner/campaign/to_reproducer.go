@@ -124,7 +124,7 @@ func describeSettings(p *Plan, s cycle.Settings) reproducer.Settings {
 	if s.Guarantees != d.Guarantees {
 		described.Guarantees = guarantee.Flag(s.Guarantees)
 	}
-	if len(p.Hosts) == 0 {
+	if len(p.Hosts) == 0 && !p.Place.SharesHost { // another host may have a sandbox
 		described.Lab = p.Lab
 	}
 	return described

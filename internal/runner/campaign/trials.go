@@ -139,7 +139,7 @@ func (r *trialRunner) run(ctx context.Context, plan *Plan, c reproducer.Case, l 
 	r.Tried(t)
 	if stop := result.StopReason; stop != nil && stop.Code != event.Interrupted {
 		doesNotStart := r.trials == 1 && t.Failed == 0
-		if doesNotStart || stop.Code == event.HealUnproven || stop.Code == event.HarnessFailed {
+		if doesNotStart || stop.Code == event.HealUnproven || stop.Code == event.PortConflict || stop.Code == event.HarnessFailed {
 			r.stopReason = stop
 		}
 	}

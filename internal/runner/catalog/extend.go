@@ -36,7 +36,7 @@ func Extend(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 	if r, err = WithHosts(r, c); err != nil {
 		return r, err
 	}
-	return WithPlugins(r, c.Plugins)
+	return WithPlugins(withPlainLab(r, c), c.Plugins)
 }
 
 // Select returns the selection of a system by its name, or of a service that a file describes.

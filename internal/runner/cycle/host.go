@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/portguard"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/event"
 )
@@ -24,8 +25,16 @@ func watchLab(stages context.Context, l lab.Lab, rec *recorder) {
 		return
 	}
 	wait.AfterFunc(stages, remote.Lost(), func() {
-		rec.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: remote.Err().Error()})
+		rec.interrupt(lossReason(remote.Err()))
 	})
+}
+
+// lossReason returns the reason to stop after the loss of a lab.
+func lossReason(err error) *event.StopReason {
+	if _, isConflict := errors.AsType[*portguard.ConflictError](err); isConflict {
+		return &event.StopReason{Code: event.PortConflict, Message: err.Error()}
+	}
+	return &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
 }
 
 // checkLab records the loss of a host. That host heals itself.

@@ -222,7 +222,7 @@ func (r *recorder) hostFailed(format string, args ...any) {
 func (r *recorder) hostLost(err error) {
 	r.history.Errors = nil
 	r.history.HostErrors = []string{err.Error()}
-	r.stopReason = &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
+	r.stopReason = lossReason(err)
 }
 
 // hasProblem reports whether the harness or the host has failed, or the cycle was interrupted.

@@ -29,6 +29,7 @@ type Options struct {
 	Executable string
 	Program    string          // the name of a cluster.Program that calls Serve
 	Sandboxed  bool            // it is the first process of a sandbox
+	Marked     bool            // without a sandbox, a janitor ends all that it has started, and removes its TMPDIR
 	Stop       <-chan struct{} // closed to end it in good order
 	Heal       *HealSignal     // may be nil
 	Janitors   []string        // names of programs that run after the end of the sandbox, even if this process is killed
@@ -70,9 +71,15 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	if c.stdout, err = cmd.StdoutPipe(); err != nil {
 		return nil, err
 	}
-	if o.Sandboxed {
+	if len(o.Secrets) == 0 {
+		o.Unredacted = nil
+	}
+	switch {
+	case o.Sandboxed:
 		c.process, err = startSandbox(cmd, o)
-	} else { // it ends with its stdin, and so gets the time to heal its faults
+	case o.Marked:
+		c.process, err = startMarked(cmd, o)
+	default: // it ends with its stdin, and so gets the time to heal its faults
 		cmd.Env, cmd.SysProcAttr = append(cmd.Env, loginEnv()...), &syscall.SysProcAttr{Setsid: true}
 		c.process, err = plainProcess{cmd}, userenv.Start(cmd)
 	}
@@ -93,9 +100,6 @@ func startSandbox(cmd *exec.Cmd, o Options) (process, error) {
 	}
 	if len(o.Images) > 0 { // containers may have limits
 		o.Janitors = append(slices.Clip(o.Janitors), cgroup.SweepProgram)
-	}
-	if len(o.Secrets) == 0 {
-		o.Unredacted = nil
 	}
 	if len(o.Janitors)+len(o.Unredacted) == 0 && ids.IsZero() {
 		return box, nil

@@ -95,7 +95,7 @@ func Janitor(programs []cluster.Program) cluster.Program {
 				break
 			}
 		}
-		errs := []error{endLoan(), removeOrphaned(names, lifeline)}
+		errs := []error{removeMarked(names), endLoan(), removeOrphaned(names, lifeline)}
 		for _, name := range names {
 			for _, p := range programs {
 				if p.Name == name {

@@ -33,6 +33,23 @@ func (m Mark) Member(number int) Mark { return m.family() | Mark(number)&(1<<mem
 
 func (m Mark) family() Mark { return m >> memberBits << memberBits }
 
+// OwnMark returns the mark of this process. It differs while a Starter starts another one.
+func OwnMark() Mark { return markOf(os.Getpid()) }
+
+// Apply marks a running process, and the children that it starts from now on.
+func (m Mark) Apply(pid int) error {
+	if err := unix.Prlimit(pid, unix.RLIMIT_LOCKS, &unix.Rlimit{Cur: uint64(m), Max: unix.RLIM_INFINITY}, nil); err != nil {
+		return fmt.Errorf("mark a process, which needs ulimit -Hx unlimited: %w", err)
+	}
+	return nil
+}
+
+// IsOn reports whether a process has the mark.
+func (m Mark) IsOn(pid int) bool { return markOf(pid) == m }
+
+// InFamily reports whether a process has any mark of the family.
+func (m Mark) InFamily(pid int) bool { return markOf(pid).family() == m.family() }
+
 // Starter starts marked processes. A process must start all its children with one Starter, because they inherit its own limit.
 type Starter struct{ mu sync.Mutex }
 
@@ -44,8 +61,8 @@ func (s *Starter) Start(cmd *exec.Cmd, m Mark) error {
 	if err := unix.Getrlimit(unix.RLIMIT_LOCKS, &own); err != nil || m == Unmarked {
 		return cmd.Start()
 	}
-	if err := unix.Setrlimit(unix.RLIMIT_LOCKS, &unix.Rlimit{Cur: uint64(m), Max: unix.RLIM_INFINITY}); err != nil {
-		return fmt.Errorf("mark a process, which needs ulimit -Hx unlimited: %w", err)
+	if err := m.Apply(os.Getpid()); err != nil {
+		return err
 	}
 	return errors.Join(cmd.Start(), unix.Setrlimit(unix.RLIMIT_LOCKS, &own))
 }
@@ -86,11 +103,11 @@ const killTimeout = 5 * time.Second
 
 // Kill ends the processes with this mark and their descendants.
 func (m Mark) Kill() error {
-	_, err := KillAll(killTimeout, func(pid int) bool { return markOf(pid) == m })
+	_, err := KillAll(killTimeout, m.IsOn)
 	return err
 }
 
 // KillFamily is Kill for all marks of the family. It returns the number of processes.
 func (m Mark) KillFamily() (int, error) {
-	return KillAll(killTimeout, func(pid int) bool { return markOf(pid).family() == m.family() })
+	return KillAll(killTimeout, m.InFamily)
 }

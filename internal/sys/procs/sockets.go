@@ -35,7 +35,32 @@ const ownDir = "/proc/thread-self"
 
 // Listeners returns all of this host.
 func Listeners() []Listener {
-	return slices.Concat(tcpListeners(unix.AF_INET, "tcp"), tcpListeners(unix.AF_INET6, "tcp6"), readListeners(ownDir, "udp"), readListeners(ownDir, "udp6"))
+	return slices.Concat(TCPListeners(), readListeners(ownDir, "udp"), readListeners(ownDir, "udp6"))
+}
+
+// TCPListeners is Listeners without UDP, and much faster.
+func TCPListeners() []Listener {
+	return slices.Concat(tcpListeners(unix.AF_INET, "tcp"), tcpListeners(unix.AF_INET6, "tcp6"))
+}
+
+// Holders returns a process for each listener that one of the matching processes has open.
+func Holders(listeners []Listener, matches func(pid int) bool) map[Listener]int {
+	if len(listeners) == 0 {
+		return nil
+	}
+	holders := map[Listener]int{}
+	for _, pid := range All() {
+		if !matches(pid) {
+			continue
+		}
+		own := socketsOf(pid)
+		for _, l := range listeners {
+			if own[l.inode] != nil {
+				holders[l] = pid
+			}
+		}
+	}
+	return holders
 }
 
 // tcpListeners asks sock_diag(7) if the kernel has it. The table in /proc takes milliseconds, even without connections.

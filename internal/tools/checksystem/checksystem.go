@@ -25,6 +25,7 @@ import (
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/image"
+	"chaosctl/internal/sys/portguard"
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -50,6 +51,8 @@ type Task struct {
 	MayDisturb bool               `json:"may_disturb,omitempty"` // a node of such a service may be restarted, and get faults
 	Hosts      []string           `json:"hosts,omitempty"`       // of the nodes, in place of a sandbox
 	Agents     agent.Options      `json:"agents,omitzero"`       // for those, or the hosts of such a service
+	Lab        string             `json:"lab,omitempty"`         // as in runner.Campaign
+	SharesHost bool               `json:"shares_host,omitempty"` // as in lab.Kind
 	// Progress gets a line about what the task waits for. It may be nil.
 	Progress      func(line string) `json:"-"`
 	WantsProgress bool              `json:"progress,omitempty"` // set by Run
@@ -75,7 +78,7 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 	t.WantsProgress = t.Progress != nil
 	running, err := child.Start(ctx, child.Options{
 		Executable: executable, Program: Program, Sandboxed: t.isSandboxed(), Stop: stop, Secrets: t.Secrets, Unredacted: t.logFiles(),
-		Images: image.Dirs(t.Images), DataDir: t.DataDir,
+		Images: image.Dirs(t.Images), DataDir: t.DataDir, Marked: t.SharesHost,
 	}, t)
 	if err != nil {
 		return err
@@ -100,7 +103,7 @@ func Run[Result any](ctx context.Context, executable string, t Task, stop <-chan
 	return errors.Join(err, invalid, t.redactLogs())
 }
 
-func (t Task) isSandboxed() bool { return !t.Attached && len(t.Hosts) == 0 }
+func (t Task) isSandboxed() bool { return !t.Attached && !t.SharesHost && len(t.Hosts) == 0 }
 
 // Serve returns the child process that runs a task. The function returns the registry of a campaign.
 func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Program {
@@ -121,6 +124,9 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 		}
 		err = t.run(ctx, r, func(result any) error { return parent.EmitStep(event.StepFinished, result) })
 		_ = t.redactLogs() // the parent tries again, and reports the error
+		if conflict, ok := errors.AsType[*portguard.ConflictError](err); ok {
+			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.PortConflict, Message: conflict.Error()}})
+		}
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok && t.Attached {
 			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
 		}
@@ -130,6 +136,10 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 
 func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) (err error) {
 	service, err := r.System(t.System)
+	if err != nil {
+		return err
+	}
+	place, err := r.Lab(t.Lab)
 	if err != nil {
 		return err
 	}
@@ -143,9 +153,9 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	if !ok && !t.Attached {
 		return fmt.Errorf("%s stores no rows: test it with chaosctl run --fault none", service.Name)
 	}
-	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.FaultsFor(service), host: r.Labs[0].Host, log: service.Log}
+	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.FaultsFor(service), host: place.Host, log: service.Log}
 	c.listTimeout = service.ReadTimeout
-	c.untraceable = profiler.Obstacle(r.Labs[0])
+	c.untraceable = profiler.Obstacle(place)
 	c.traits = service.Traits()
 	c.roles, c.space = service.Roles, checkedSpace
 	if !t.isSandboxed() { // no sandbox provides workDir
@@ -154,13 +164,15 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(c.DataDir)) }()
 	}
-	if c.lab, err = r.Labs[0].Open(ctx, t.Nodes); err != nil && t.Attached {
+	if c.lab, err = place.Open(ctx, t.Nodes); err != nil && t.Attached {
 		return emit(Step{"attach", false, err.Error()})
 	} else if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.lab.Close()) }()
-	release, err := attach.Hold(ctx, c.lab, r.Labs[0].Attached, claim.Holder())
+	ctx = portguard.With(ctx, c.lab)
+	defer func() { err = cmp.Or(portguard.Check(ctx), err) }()
+	release, err := attach.Hold(ctx, c.lab, place.Attached, claim.Holder())
 	if err != nil {
 		return emit(Step{"attach", false, err.Error()})
 	}
@@ -175,7 +187,7 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	if len(t.Clients) > 0 {
 		return c.measure(ctx, emit)
 	}
-	if attached := attach.For(r.Labs[0], server); attached != nil {
+	if attached := attach.For(place, server); attached != nil {
 		return c.checkAttached(ctx, attached, emit)
 	}
 	return c.check(ctx, emit)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/injection"
@@ -19,6 +20,9 @@ func (c *testCluster) faultSteps(values map[string]string) (steps []step) {
 	for _, kind := range c.faults {
 		if kind.Spec.Needs.Service && c.canTry(kind) {
 			steps = append(steps, step{"fault " + kind.Spec.Name, c.disturbing(func(ctx context.Context) (string, error) {
+				if c.SharesHost && slices.Contains(kind.Spec.Needs.Lab, lab.Commands) {
+					return "not tested: its commands need a sandbox", nil
+				}
 				details, err := c.checkFault(ctx, kind, kind.Spec.Name)
 				if err != nil && kind.Spec.Action { // only the leader may accept it
 					details, err = c.checkFault(ctx, kind, kind.Spec.Name+"(node=primary)")

@@ -69,7 +69,9 @@ func (c *testCluster) restart(ctx context.Context, node lab.Node) error {
 	if role := c.roles.Of(node.Config().Index); c.NeedsPeers || !role.Serves || !role.HoldsData || role.Restarts || len(cluster.Dependencies(c.server, node.Config().Index)) > 0 {
 		return node.Start(ready)
 	}
-	if err := c.lab.Isolate(node.Config().Index); err != nil {
+	if err := c.lab.Isolate(node.Config().Index); errors.Is(err, errors.ErrUnsupported) {
+		return node.Start(ready)
+	} else if err != nil {
 		return err
 	}
 	err := node.Start(ready)

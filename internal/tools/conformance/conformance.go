@@ -56,6 +56,7 @@ func Fault(ctx context.Context, executable string, base runner.Registry, c runne
 		return []Result{{setUp, err}}
 	}
 	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed, Secrets: c.Secrets, Images: image.Dirs(c.Images)}
+	o.Marked = place.SharesHost
 	name, _, _ := strings.Cut(text, "(")                         // only the child knows the roles that parameters may name
 	if s, err := schedule.Parse(base.Faults, name); err == nil { // the child reports a mistake
 		o.Janitors = s.Janitors()

@@ -21,6 +21,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/sys/portguard"
 )
 
 // outputDelay bounds the wait for the last output of an ended client, whose children may keep its pipes open.
@@ -182,6 +183,9 @@ func (p *process) hangLimit() time.Duration { return 2 * p.timeout }
 
 // exchange sends a request and waits for its answer.
 func (p *process) exchange(ctx context.Context, r request, sent func()) (answer, error) {
+	if err := portguard.Check(ctx); err != nil {
+		return answer{}, err
+	}
 	r.ID = p.newID()
 	waiting := make(chan answer, 1)
 	p.mu.Lock()

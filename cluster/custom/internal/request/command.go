@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/sys/portguard"
 )
 
 // pipeDelay is how long the children of a command that has ended may keep its output open.
@@ -32,6 +33,9 @@ func capture(ctx context.Context, cmd *exec.Cmd, limit int, run cluster.RunFunc)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	if cmd.Err != nil {
 		return Response{isUnseen: true}, cmd.Err
+	}
+	if err := portguard.Check(ctx); err != nil {
+		return Response{isUnseen: true}, err
 	}
 	err := run(ctx, cmd)
 	if ctx.Err() != nil {

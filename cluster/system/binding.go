@@ -1,0 +1,14 @@
+package system
+
+// Binding says how a node listens for TCP connections. A lab needs it if all nodes share the network of one host. The zero value is a
+// node that listens only at its own address, on ports that are not known in advance.
+type Binding struct {
+	Port       int   // for clients, unless the lab chooses another one
+	OtherPorts []int // that the node always uses
+	// LocalhostPorts are ports of localhost that the commands of the adapter may connect to. No other program may listen there.
+	LocalhostPorts []int
+
+	TakesPort   bool // the adapter accepts cluster.NodeConfig.Addresses with ports, which replace Port
+	IgnoresHost bool // the node is not told its address, so it needs TakesPort
+	HasNoPort   bool // clients do not connect to the node
+}

@@ -1,0 +1,122 @@
+package plainlab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+
+	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/claim"
+	"chaosctl/internal/sys/procs"
+)
+
+// Each node of all campaigns on a host has a slot: a loopback address and a few ports. The ports are below the ephemeral ones, so that
+// no outgoing connection takes one while its node is down.
+const (
+	slots              = 1000
+	portsPerSlot       = 10 // a service may derive further ports from its first one
+	firstPort          = 20000
+	firstEphemeralPort = 32768
+	slotsPerSubnet     = 250
+)
+
+func localhost() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
+
+// endpoint says where a node listens.
+type endpoint struct {
+	system.Binding
+	slot int
+}
+
+func (e endpoint) host() netip.Addr {
+	if e.IgnoresHost { // this also reaches a server that listens on localhost only
+		return localhost()
+	}
+	return netip.AddrFrom4([4]byte{127, 77, byte(e.slot / slotsPerSubnet), byte(e.slot%slotsPerSubnet + 1)})
+}
+
+func (e endpoint) at(port int) netip.AddrPort { return netip.AddrPortFrom(e.host(), uint16(port)) }
+
+func (e endpoint) slotPort() int { return firstPort + e.slot*portsPerSlot }
+
+func (e endpoint) isInSlot(l procs.Listener) bool {
+	offset := int(l.Address.Port()) - e.slotPort()
+	return 0 <= offset && offset < portsPerSlot
+}
+
+// port returns the port for clients, or 0 if it is unknown.
+func (e endpoint) port() int {
+	if e.TakesPort {
+		return e.slotPort()
+	}
+	return e.Port
+}
+
+// String returns an element of cluster.NodeConfig.Addresses.
+func (e endpoint) String() string {
+	if e.TakesPort {
+		return e.at(e.port()).String()
+	}
+	return e.host().String()
+}
+
+// destinations returns the addresses to which requests for the node may go.
+func (e endpoint) destinations() []netip.AddrPort {
+	all := []netip.AddrPort{e.at(e.port())}
+	for _, port := range e.OtherPorts {
+		all = append(all, e.at(port))
+	}
+	for _, port := range e.LocalhostPorts {
+		all = append(all, netip.AddrPortFrom(localhost(), uint16(port)), netip.AddrPortFrom(netip.IPv6Loopback(), uint16(port)))
+	}
+	return all
+}
+
+// allows reports whether a listener of the node leaves room for the other nodes of this host.
+func (e endpoint) allows(l procs.Listener) bool {
+	port := int(l.Address.Port())
+	hasOwnAddress := !e.IgnoresHost && l.Address.Addr() == e.host()
+	isRandom := port >= firstEphemeralPort && port != e.Port && !slices.Contains(e.OtherPorts, port)
+	return hasOwnAddress || e.isInSlot(l) || isRandom
+}
+
+// accepts reports whether a listener gets the connections to an address.
+func accepts(l procs.Listener, to netip.AddrPort) bool {
+	bound := l.Address.Addr()
+	return l.Address.Port() == to.Port() && (bound.IsUnspecified() || bound == to.Addr().Unmap())
+}
+
+func claimEndpoints(ctx context.Context, claims *claim.Set, service system.Kind, nodes int) ([]endpoint, error) {
+	listeners := procs.TCPListeners()
+	var claimed []endpoint
+	for _, slot := range rand.Perm(slots) {
+		if len(claimed) == nodes {
+			return claimed, nil
+		}
+		binding, err := bindingOf(service, len(claimed))
+		if err != nil {
+			return nil, err
+		}
+		e := endpoint{binding, slot}
+		if slices.ContainsFunc(listeners, e.isInSlot) {
+			continue
+		}
+		if err := claims.Take(ctx, fmt.Sprint("plain lab, slot ", slot), claim.Holder()); err == nil {
+			claimed = append(claimed, e)
+		}
+	}
+	return nil, errors.New("no loopback ports are free: run fewer cycles at a time")
+}
+
+func bindingOf(service system.Kind, node int) (system.Binding, error) {
+	switch {
+	case service.Binding != nil:
+		return service.Binding(node)
+	case service.Port != nil:
+		return system.Binding{Port: service.Port(node)}, nil
+	}
+	return system.Binding{}, nil
+}

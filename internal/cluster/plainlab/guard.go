@@ -1,0 +1,169 @@
+package plainlab
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/wait"
+)
+
+const (
+	pollInterval = 5 * time.Millisecond
+	// ownerPatience bounds the wait for a listener without a visible owner to close. That of a killed node has none for a moment.
+	ownerPatience = 2 * time.Second
+)
+
+// The owners of a listener that are no nodes.
+const (
+	otherProgram = -1
+	client       = -2
+)
+
+// guard knows who listens on the ports of the nodes. After a conflict, the lab is lost. It implements portguard.Guard and lab.Remote.
+type guard struct {
+	endpoints []endpoint
+	family    procs.Mark
+	lost      chan struct{}
+	conflict  error // set before lost is closed
+
+	mu           sync.Mutex // guards the fields below
+	destinations []netip.AddrPort
+	owners       map[procs.Listener]int // of all listeners of the host at the last check
+}
+
+func newGuard(endpoints []endpoint, family procs.Mark) *guard {
+	g := &guard{endpoints: endpoints, family: family, lost: make(chan struct{})}
+	for _, e := range endpoints {
+		g.destinations = append(g.destinations, e.destinations()...)
+	}
+	return g
+}
+
+func (g *guard) Lost() <-chan struct{} { return g.lost }
+
+func (g *guard) Err() error {
+	if !wait.IsClosed(g.lost) {
+		return nil
+	}
+	return g.conflict
+}
+
+func (g *guard) CheckPorts(further ...netip.AddrPort) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.conflict != nil {
+		return g.conflict
+	}
+	g.updateOwners()
+	if reason := g.findConflict(slices.Concat(g.destinations, further)); reason != "" {
+		g.conflict = &portguard.ConflictError{Reason: reason}
+		close(g.lost)
+	}
+	return g.conflict
+}
+
+// updateOwners reads the descriptors of processes only if a listener is new.
+func (g *guard) updateOwners() {
+	owners := map[procs.Listener]int{}
+	var added []procs.Listener
+	for _, l := range procs.TCPListeners() {
+		owner, isKnown := g.owners[l]
+		if !isKnown {
+			owner = otherProgram
+			added = append(added, l)
+		}
+		owners[l] = owner
+	}
+	g.owners = owners
+	for l, pid := range procs.Holders(added, g.family.InFamily) {
+		g.owners[l] = g.nodeOf(pid)
+	}
+}
+
+func (g *guard) nodeOf(pid int) int {
+	for node := range g.endpoints {
+		if markOf(g.family, node).IsOn(pid) {
+			return node
+		}
+	}
+	return client
+}
+
+func (g *guard) findConflict(destinations []netip.AddrPort) string {
+	for l, owner := range g.owners {
+		getsRequests := slices.ContainsFunc(destinations, func(to netip.AddrPort) bool { return accepts(l, to) })
+		if owner == otherProgram && getsRequests {
+			if name := g.identify(l); name != "" {
+				return fmt.Sprintf("%s listens on %v, and could get the requests for a node: stop it, or give the nodes another port", name, l.Address)
+			}
+		}
+		if owner >= 0 && !g.endpoints[owner].allows(l) {
+			return fmt.Sprintf("node %d listens on %v, so it cannot share the network of this host with other nodes: "+
+				"let it listen on {{.Host}} or {{.Port}} only, or use a sandbox", owner, l.Address)
+		}
+	}
+	return ""
+}
+
+// identify names the other program that has a listener. It returns "" if the listener closes, or belongs to the lab after all, as when
+// a daemon has forked during the search.
+func (g *guard) identify(l procs.Listener) (name string) {
+	ctx, cancel := context.WithTimeout(context.Background(), ownerPatience)
+	defer cancel()
+	for slices.Contains(procs.TCPListeners(), l) {
+		pid, isHeld := procs.Holders([]procs.Listener{l}, g.family.InFamily)[l]
+		if isHeld {
+			g.owners[l] = g.nodeOf(pid)
+			return ""
+		}
+		pid, isHeld = procs.Holders([]procs.Listener{l}, func(pid int) bool { return !g.family.InFamily(pid) })[l]
+		if isHeld {
+			return fmt.Sprintf("another program (process %d)", pid)
+		}
+		if !wait.Sleep(ctx, pollInterval) {
+			return "a program that this user cannot inspect"
+		}
+	}
+	return ""
+}
+
+// AwaitOwnPort waits until a process of a node listens on its port. cluster.Node calls it at each start, before the first request.
+func (g *guard) AwaitOwnPort(ctx context.Context, n cluster.NodeConfig) error {
+	e := g.endpoints[n.Index]
+	if e.HasNoPort {
+		return g.CheckPorts()
+	}
+	err := cluster.AwaitOutput(ctx, n, pollInterval, func(context.Context) error {
+		if g.CheckPorts() == nil && !g.adoptPort(n.Index) {
+			return fmt.Errorf("no process of the node listens on %v", e.at(e.port()))
+		}
+		return nil
+	})
+	return cmp.Or(g.CheckPorts(), err) // a conflict explains why a node has exited
+}
+
+// adoptPort reports whether a node listens on its port. If that is unknown, any port at its address counts, and is guarded from now on.
+func (g *guard) adoptPort(node int) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	e := g.endpoints[node]
+	for l, owner := range g.owners {
+		to := e.at(cmp.Or(e.port(), int(l.Address.Port())))
+		if owner != node || !accepts(l, to) {
+			continue
+		}
+		if !slices.Contains(g.destinations, to) {
+			g.destinations = append(g.destinations, to)
+		}
+		return true
+	}
+	return false
+}

@@ -1,0 +1,55 @@
+// Package plainlab is the lab for hosts that forbid namespaces. Its nodes are ordinary processes on the loopback interface.
+package plainlab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/cluster/sandboxlab"
+	"chaosctl/internal/sys/claim"
+	"chaosctl/internal/sys/procs"
+)
+
+// Name is the name of the lab.
+const Name = "plain"
+
+// Kind returns the lab for a system and its usual number of nodes.
+//
+// It lacks lab.Commands: the commands of a user's fault, such as tc or pkill, would hit the host.
+func Kind(service system.Kind, size int) lab.Kind {
+	return lab.Kind{
+		Name:         Name,
+		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.LocalFiles, lab.LocalProcesses},
+		Host:         host{},
+		SharesHost:   true,
+		Check:        func(ctx context.Context) error { return check(ctx, service, size) },
+		Open:         func(ctx context.Context, nodes int) (lab.Lab, error) { return open(ctx, service, nodes) },
+	}
+}
+
+func check(ctx context.Context, service system.Kind, nodes int) error {
+	var claims claim.Set
+	defer claims.Release()
+	endpoints, err := claimEndpoints(ctx, &claims, service, nodes)
+	if err == nil {
+		err = newGuard(endpoints, procs.NewFamily()).CheckPorts()
+	}
+	if err != nil {
+		return unavailable(service, err)
+	}
+	return nil
+}
+
+func unavailable(service system.Kind, err error) error {
+	return &lab.UnavailableError{Err: fmt.Errorf("%s cannot run without a sandbox: %w", service.Name, err)}
+}
+
+type host struct{ sandboxlab.Host }
+
+// OpenDevice implements lab.Host. It also refuses root, because the mount of a simulated disk would outlive chaosctl.
+func (host) OpenDevice(string) error {
+	return errors.New("the plain lab mounts no disks, which needs a sandbox")
+}
