@@ -49,16 +49,15 @@ deps: ## install missing Debian packages as root, otherwise list them
 		if [ $$program = python3-psycopg2 ]; then /usr/bin/python3 -c 'import psycopg2' 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \
 	done; \
-	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ newuidmap/ uidmap/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/' <<<"$$missing")"; \
+	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ newuidmap/ uidmap/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/; s/ linux.uml/ user-mode-linux/; s/ mke2fs/ e2fsprogs/' <<<"$$missing")"; \
 	if [ -z "$$missing" ]; then exit 0; fi; \
-	if [ "$$(id -u)" = 0 ] && type -P apt-get >/dev/null; then \
+	if [ "$$(id -u)" = 0 ] && [ -w /usr/sbin ] && type -P apt-get >/dev/null; then \
 		echo "deps: installing$$packages"; \
 		policy=/usr/sbin/policy-rc.d; \
 		if [ ! -e $$policy ]; then trap "rm $$policy" EXIT; printf '#!/bin/sh\nexit 101\n' >$$policy; chmod +x $$policy; fi; \
-		apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends $$packages >/dev/null; \
-	else \
-		echo "deps: missing$$missing: install them with: sudo apt-get install$$packages"; \
-	fi
+		apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends $$packages >/dev/null && exit 0; \
+	fi; \
+	echo "deps: missing$$missing: install them with: sudo apt-get install$$packages"
 
 # The tag removes the document generator of urfave/cli, which would slow down each start by 0.4 ms. Tests use the same flags where
 # they can, also in test/gobuild, so that Go compiles each package once.
@@ -134,7 +133,7 @@ export GORACE := atexit_sleep_ms=0
 # processes. The first two have the NATS server, which it would compile for minutes.
 SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/history metrics/internal/edn reports/site \
 	server/internal/chatexport server/internal/fulltext server/internal/merge server/internal/replication/simulation test/arch test/contract \
-	test/simservice test/benchpeers faults/internal/vdso internal/tools/conformance
+	test/simservice test/benchpeers internal/sys/vdso internal/tools/conformance
 END_TO_END := test/e2e test/deploy test/compat test/drawnservice
 
 # lint includes go vet, which go test would run again for each set of flags.
@@ -151,7 +150,7 @@ CORES = $(shell nproc)
 packages_except = go list ./... | grep -vxF $(addprefix -e chaosctl/,$(1))
 
 # go_test takes the format of the output. It writes the log bin/TARGET.jsonl, which .ci/run reads.
-go_test = $(GOTESTSUM) --format $(1) --jsonfile bin/$@.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT)
+go_test = $(GOTESTSUM) --format $(1) --hide-summary skipped --jsonfile bin/$@.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT)
 
 # Stages run one after the other, also after a failure.
 STAGES := --no-print-directory --keep-going --jobs 1
@@ -161,7 +160,11 @@ test test-long test-unit test-e2e test-race test-sweeps: NEEDS += nft sshd sudo 
 
 .PHONY: test
 test: deps ## run the linters, the unit tests, and each real part once
-	@$(MAKE) $(STAGES) lint test-unit test-e2e test-examples test-sdk test-site
+	@$(MAKE) $(STAGES) lint test-unit test-e2e test-examples test-sdk test-site count-skips
+
+.PHONY: count-skips
+count-skips:
+	@.ci/count-skips bin/test-{unit,e2e,examples}.jsonl
 
 # Tests often wait for a server, so one more than there are cores keeps the machine busy.
 .PHONY: test-unit
@@ -235,6 +238,14 @@ PARTS := $(notdir $(wildcard test/containers/parts/*))
 test-containers: NEEDS += etcd curl ip pgrep openssl
 test-containers: deps build ## unpack real Docker and Kubernetes, and test services on them; needs root and micromamba
 	@for part in $(PARTS); do test/containers/parts/$$part; done
+
+# A regular expression for the trials of test/kernel/trials to run, such as KERNEL='^root .*partition'.
+KERNEL :=
+
+.PHONY: test-kernel
+test-kernel: NEEDS := mmdebstrap linux.uml mke2fs
+test-kernel: deps build ## boot Debian's kernel with systemd and cgroups v2, and try each mechanism in it; needs root
+	@test/kernel/run '$(KERNEL)'
 
 TRIALS := 200
 

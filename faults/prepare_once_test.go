@@ -2,13 +2,13 @@ package faults_test
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"testing"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults"
 	"chaosctl/faults/fault"
+	"chaosctl/test/needs"
 )
 
 type countingNetwork struct {
@@ -23,7 +23,7 @@ func (n countingNetwork) Intercept(context.Context, int, interceptFunc) (func(co
 
 func TestLaterFaultsOfAFamilyInstallNothing(t *testing.T) {
 	families := [][]string{{"drop_acks", "reorder", "http_error"}, {"slow_disk", "disk_error", "disk_full"}}
-	if os.Geteuid() == 0 {
+	if needs.IsRoot() {
 		families = append(families, []string{"cpu_pressure", "cpu_pressure(node=0)"})
 	}
 	for _, family := range families {

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/cluster/sandbox"
+	"chaosctl/test/needs"
 )
 
 // attemptEnv identifies the processes of one attempt.
@@ -179,7 +180,7 @@ func hostState(t *testing.T) map[string]string {
 		t.Fatal(err)
 	}
 	state["mounts"] = string(mounts)
-	if os.Geteuid() == 0 {
+	if needs.IsRoot() {
 		rules, err := exec.CommandContext(t.Context(), "iptables", "-S").CombinedOutput()
 		if err != nil {
 			t.Fatalf("list rules: %v: %s", err, rules)

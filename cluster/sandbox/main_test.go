@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/sandbox"
+	"chaosctl/test/needs"
 )
 
 // Variables that give the test binary another role. Their value is "1", or the name of the test for
@@ -60,6 +61,7 @@ func inside(t *testing.T, test func(t *testing.T)) {
 		test(t)
 		return
 	}
+	needs.Namespaces(t)
 	var output bytes.Buffer
 	cmd := exec.Command("/proc/self/exe", "-test.v", "-test.timeout=1m", "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), insideEnv+"="+t.Name(), quickExit)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/sandbox"
+	"chaosctl/test/needs"
 )
 
 func TestNetworkConnectsAllNodes(t *testing.T) {
@@ -176,7 +177,7 @@ func TestAvailable(t *testing.T) {
 }
 
 func TestAvailableWithMaskedProc(t *testing.T) {
-	if os.Geteuid() != 0 {
+	if !needs.IsRoot() {
 		t.Skip("only root can mask a part of /proc so that an ordinary user cannot unmask it")
 	}
 	inside(t, func(t *testing.T) {
@@ -189,7 +190,7 @@ func TestAvailableWithMaskedProc(t *testing.T) {
 
 // TestAvailableAtTheLimit lowers a limit that applies to its own user namespace only.
 func TestAvailableAtTheLimit(t *testing.T) {
-	if os.Geteuid() == 0 && os.Getenv(insideEnv) == "" {
+	if needs.IsRoot() && os.Getenv(insideEnv) == "" {
 		runAsNobody(t, nil, t.Name())
 		return
 	}
@@ -206,7 +207,7 @@ func TestAvailableAtTheLimit(t *testing.T) {
 }
 
 func TestAsOrdinaryUser(t *testing.T) {
-	if os.Geteuid() != 0 {
+	if !needs.IsRoot() {
 		return // these tests already run as one
 	}
 	runAsNobody(t, nil, "TestAvailable", "TestNetworkConnectsAllNodes", "TestHostPID", "TestOwns", "TestIntercept",

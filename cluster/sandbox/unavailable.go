@@ -52,6 +52,10 @@ func explainStart(err error, privileged bool, read sysctlReader) error {
 		u.Err = err
 		return u
 	}
+	if u := restrictedByAppArmor(read); u != nil && !privileged && errors.Is(err, unix.EACCES) { // it denies the exec in the namespace
+		u.Err = err
+		return u
+	}
 	switch {
 	case limited:
 		return &UnavailableError{

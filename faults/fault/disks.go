@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -16,6 +17,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
@@ -103,12 +105,25 @@ type Disk struct {
 func DiskProgram() cluster.Program { return simdisk.Program() }
 
 // CheckSimulatedDisks returns why Disks cannot have simulated drives on this host, or nil.
-func CheckSimulatedDisks(ctx context.Context) error { return simdisk.CheckSimulation(ctx) }
+func CheckSimulatedDisks(ctx context.Context) error {
+	return cmp.Or(checkMountsArePrivate(), simdisk.CheckSimulation(ctx))
+}
+
+// checkMountsArePrivate fails in the plain lab, where a mount would outlive chaosctl.
+func checkMountsArePrivate() error {
+	if _, isMarked := procs.OwnFamily(); isMarked && os.Getpid() != 1 {
+		return errors.New("only a sandbox can mount disks")
+	}
+	return nil
+}
 
 // Disks gives each wanted node a disk of its own, and returns the disks by node. That needs root, loop devices, mkfs.ext4,
 // lab.LocalFiles, and DiskProgram among the Programs of the Kind. Without simulated drives, the disks have no write cache.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
 	if s.Shared.pool == nil {
+		if err := checkMountsArePrivate(); err != nil {
+			return nil, err
+		}
 		pool, err := simdisk.NewPool(ctx)
 		if err != nil {
 			return nil, err

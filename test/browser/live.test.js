@@ -17,7 +17,7 @@ test('the live page follows a campaign, reconnects and heals', { timeout: 300_00
   const dir = await mkdtemp(path.join(tmpdir(), 'chaosctl-live-'));
   t.after(() => rm(dir, { recursive: true, force: true }));
   // The second fault lasts longer than the test may, so that only the button can end it.
-  const flags = ['--fault', 'partition', '--fault', 'pause(for=10m)', '--max-recovery', '1m'];
+  const flags = ['--fault', 'kill', '--fault', 'pause(for=10m)', '--max-recovery', '1m'];
   const campaign = spawn(process.env.CHAOSCTL, ['run', '--ui', ...flags, '--cycles', '1', '--out', dir], { stdio: ['ignore', 'ignore', 'pipe'] });
   const exit = once(campaign, 'exit');
   t.after(async () => {
@@ -34,7 +34,7 @@ test('the live page follows a campaign, reconnects and heals', { timeout: 300_00
   await page.goto(proxy.url);
 
   await page.getByText('pause(').waitFor();
-  await page.getByRole('img', { name: /^partition, cycle 1/ }).waitFor();
+  await page.getByRole('img', { name: /^kill, cycle 1/ }).waitFor();
 
   proxy.disconnect();
   await page.getByText('The connection is lost.').waitFor();

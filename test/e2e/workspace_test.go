@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 // nobody is the id of an ordinary user.
@@ -36,7 +37,7 @@ func (u user) String() string {
 
 // users returns root and an ordinary user if the tests run as root, else only the current user.
 func users() []user {
-	if os.Getuid() == 0 {
+	if needs.IsRoot() {
 		return []user{0, nobody}
 	}
 	return []user{user(os.Getuid())}
@@ -47,7 +48,14 @@ func currentUser() user { return user(os.Getuid()) }
 // workspace is the working directory of one test. Its temporary folder must be empty after each command.
 type workspace struct{ dir, tmp string }
 
+// newWorkspace is for a test that needs a sandbox.
 func newWorkspace(t *testing.T, u user) workspace {
+	t.Helper()
+	needs.Namespaces(t)
+	return newWorkspaceOnAnyHost(t, u)
+}
+
+func newWorkspaceOnAnyHost(t *testing.T, u user) workspace {
 	t.Helper()
 	dir, err := os.MkdirTemp(bin, "run-")
 	if err != nil {
@@ -59,7 +67,7 @@ func newWorkspace(t *testing.T, u user) workspace {
 		t.Fatal(err)
 	}
 	for _, path := range []string{dir, w.tmp} {
-		if err := os.Chown(path, int(u), int(u)); err != nil {
+		if err := os.Chown(path, int(u), int(u)); err != nil && u != currentUser() { // its group may have another number
 			t.Fatal(err)
 		}
 	}

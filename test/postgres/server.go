@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/postgres"
 	"chaosctl/test/freeport"
+	"chaosctl/test/needs"
 )
 
 // Server is a PostgreSQL server on a port of 127.0.0.1 and on a Unix socket in its directory.
@@ -25,6 +26,7 @@ type Server struct {
 // Start starts a server with an empty cluster. It ends with the test.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
+	needs.Namespaces(tb)
 	dir, err := os.MkdirTemp("", "pg") // a short path, because it is part of a socket's address
 	if err != nil {
 		tb.Fatal(err)

@@ -19,6 +19,8 @@ import (
 
 	"github.com/vishvananda/netns"
 	"golang.org/x/crypto/ssh"
+
+	"chaosctl/test/needs"
 )
 
 // Every host accepts the key of the bed and Password for root and for these users.
@@ -57,6 +59,7 @@ type Host struct {
 // New returns running hosts. Their addresses are in a range for benchmarks (RFC 2544).
 func New(t testing.TB, hosts int) *Bed {
 	t.Helper()
+	needs.Root(t)
 	b := &Bed{t: t}
 	var err error
 	b.dir, err = os.MkdirTemp("", "sshhosts")

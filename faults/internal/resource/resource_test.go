@@ -1,7 +1,6 @@
 package resource
 
 import (
-	"os"
 	"os/exec"
 	"syscall"
 	"testing"
@@ -9,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/test/needs"
 )
 
 func TestParseLimit(t *testing.T) {
@@ -36,7 +36,7 @@ func TestFileLimitOfAForkIsRestored(t *testing.T) {
 	node := &processes{}
 	start := func() int {
 		cmd := exec.Command("sleep", "1000")
-		if os.Geteuid() == 0 {
+		if needs.IsRoot() {
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 		}
 		if err := cmd.Start(); err != nil {

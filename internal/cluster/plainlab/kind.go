@@ -11,6 +11,7 @@ import (
 	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/simdisk"
 )
 
 // Name is the name of the lab.
@@ -49,7 +50,10 @@ func unavailable(service system.Kind, err error) error {
 
 type host struct{ sandboxlab.Host }
 
-// OpenDevice implements lab.Host. It also refuses root, because the mount of a simulated disk would outlive chaosctl.
-func (host) OpenDevice(string) error {
-	return errors.New("the plain lab mounts no disks, which needs a sandbox")
+// OpenDevice implements lab.Host. It refuses loop devices even to root, because a mount would outlive chaosctl.
+func (h host) OpenDevice(path string) error {
+	if path == simdisk.ControlDevice {
+		return errors.New("only a sandbox can mount disks")
+	}
+	return h.Host.OpenDevice(path)
 }

@@ -31,8 +31,8 @@ type plainLab struct {
 }
 
 func open(ctx context.Context, service system.Kind, nodes int) (lab.Lab, error) {
-	family := procs.OwnMark()
-	if family == procs.Unmarked {
+	family, isMarked := procs.OwnFamily()
+	if !isMarked {
 		return nil, errors.New("open the plain lab: no janitor would end the nodes of this process")
 	}
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil { // for the exit status of daemons

@@ -1,10 +1,11 @@
 package cycle
 
 import (
-	"os"
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/test/needs"
 )
 
 func TestOnlyAFailedWriteShowsAFullDisk(t *testing.T) {
@@ -12,7 +13,7 @@ func TestOnlyAFailedWriteShowsAFullDisk(t *testing.T) {
 	if isDiskFull(dir) {
 		t.Error("a disk with free space counts as full")
 	}
-	if os.Geteuid() != 0 {
+	if !needs.IsRoot() {
 		return // only root can mount a small disk
 	}
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=64k"); err != nil {

@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 )
 
 type window = history.FaultWindow
@@ -52,7 +53,7 @@ func TestClaimsOfBuiltinsHold(t *testing.T) {
 		"latency(nodes=1)":                   "[1]",
 		"disk_error(node=1)":                 "[1] disk_failed",
 	}
-	if os.Geteuid() == 0 { // loop devices need root
+	if needs.IsRoot() { // loop devices need root
 		tests["power_cut(node=all)"] = "[0 1 2] killed disks_cut"
 	}
 	for text, want := range tests {

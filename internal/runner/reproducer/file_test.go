@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 // firstVersion must stay readable.
@@ -109,7 +110,7 @@ func TestReferenceSurvivesAMove(t *testing.T) {
 }
 
 func TestLocateIgnoresTheCopyOfAnotherUserInAPublicFolder(t *testing.T) {
-	if os.Getuid() != 0 {
+	if !needs.IsRoot() {
 		t.Skip("only root can give a file to another user")
 	}
 	const nobody = 65534

@@ -33,8 +33,11 @@ func (m Mark) Member(number int) Mark { return m.family() | Mark(number)&(1<<mem
 
 func (m Mark) family() Mark { return m >> memberBits << memberBits }
 
-// OwnMark returns the mark of this process. It differs while a Starter starts another one.
-func OwnMark() Mark { return markOf(os.Getpid()) }
+// OwnFamily returns the family of this process, or false if it has no mark.
+func OwnFamily() (Mark, bool) {
+	m := markOf(os.Getpid())
+	return m.family(), m>>62 == 1 // see NewFamily
+}
 
 // Apply marks a running process, and the children that it starts from now on.
 func (m Mark) Apply(pid int) error {

@@ -18,6 +18,7 @@ import (
 	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/test/needs"
 )
 
 // writerEnv makes the test binary a writer. It contains a directory and a number of writes.
@@ -68,7 +69,7 @@ func write(dir string, count int) error {
 
 func newDisk(t testing.TB, isSimulated bool) (*simdisk.Disk, string) {
 	t.Helper()
-	if _, err := os.Stat(simdisk.ControlDevice); os.Geteuid() != 0 || err != nil {
+	if _, err := os.Stat(simdisk.ControlDevice); !needs.IsRoot() || err != nil {
 		t.Skipf("needs root and loop devices: %v", err)
 	}
 	dir := filepath.Join(t.TempDir(), "data")

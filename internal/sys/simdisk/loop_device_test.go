@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/test/needs"
 )
 
 // TestDiskWithoutDeviceFile mounts a disk as in a container, whose /dev does not get the files of new devices.
 func TestDiskWithoutDeviceFile(t *testing.T) {
-	if os.Geteuid() != 0 {
+	if !needs.IsRoot() {
 		return // only root can use loop devices
 	}
 	memory, err := format(t.Context())

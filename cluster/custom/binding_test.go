@@ -1,0 +1,55 @@
+package custom_test
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"chaosctl/cluster/custom"
+	"chaosctl/cluster/system"
+)
+
+func bindingOfNode(t *testing.T, keys string) (system.Binding, error) {
+	t.Helper()
+	d, err := custom.Parse("name: kv\nnode: {port: 7000, "+keys+"} # {{.Hosts}} on 7000\n"+
+		"write: {request: 'PUT /{{.Key}}', body: '{{.Value}}'}\nread_all: {request: GET /}\n", t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d.Kind().Binding(0)
+}
+
+func TestBinding(t *testing.T) {
+	t.Parallel()
+	for keys, want := range map[string]system.Binding{
+		"command: 'true {{.Port}} {{.Peers}}'":               {TakesPort: true, IgnoresHost: true},
+		"command: 'true', env: {LISTEN: '{{.Address}}'}":     {TakesPort: true},
+		"command: 'true {{.Host}}'":                          {},
+		"command: 'true {{.Address}} {{.PeerHosts}}'":        {},
+		"command: 'true {{.Address}} --advertise 7000'":      {},
+		"command: 'true {{.Address}}', ports: {raft: 7001}":  {TakesPort: true, OtherPorts: []int{7001}},
+		"command: 'true {{.Address}}', ready: {command: ls}": {TakesPort: true, LocalhostPorts: []int{7000}},
+	} {
+		want.Port = 7000
+		if got, err := bindingOfNode(t, keys); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v, %v; want %+v", keys, got, err, want)
+		}
+	}
+}
+
+func TestBindingRefusals(t *testing.T) {
+	t.Parallel()
+	for keys, want := range map[string]string{
+		"command: 'true'":                                    "gets no {{.Port}}",
+		"command: 'true {{.Port}} {{.PeerHosts}}'":           "the same port",
+		"command: 'true {{.Port}}', ports: {raft: 7001}":     "node.ports",
+		"command: 'true {{.Address}} localhost:5432'":        "localhost:5432",
+		"command: 'true {{.Host}} {{.Names | withPort 71}}'": "host names",
+		"command: 'true {{.Address}}', user: '4711'":         "node.user",
+		"image: redis": "images",
+	} {
+		if _, err := bindingOfNode(t, keys); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v; want %q", keys, err, want)
+		}
+	}
+}

@@ -1,0 +1,57 @@
+package plainlab
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/portguard"
+	"chaosctl/internal/sys/procs"
+)
+
+func startOtherServer(t *testing.T) netip.AddrPort {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	return netip.MustParseAddrPort(l.Addr().String())
+}
+
+func TestCheckRefusesOnlyAServerThatCouldGetRequests(t *testing.T) {
+	t.Parallel()
+	other := startOtherServer(t)
+	binding := system.Binding{Port: int(other.Port())}
+	place := Kind(system.Kind{Binding: func(int) (system.Binding, error) { return binding, nil }}, 3)
+	if err := place.Check(t.Context()); err != nil {
+		t.Errorf("with the same port at other addresses: %v", err)
+	}
+	binding.LocalhostPorts = []int{binding.Port}
+	err := place.Check(t.Context())
+	if _, ok := errors.AsType[*lab.UnavailableError](err); !ok || !strings.Contains(err.Error(), other.String()) {
+		t.Errorf("with commands that connect to localhost: %v", err)
+	}
+}
+
+func TestDialRefusesAnotherServerOnAnUndeclaredPort(t *testing.T) {
+	t.Parallel()
+	g := newGuard(nil, procs.NewFamily())
+	_, err := portguard.Dial(portguard.With(t.Context(), g), &net.Dialer{}, startOtherServer(t).String())
+	if _, ok := errors.AsType[*portguard.ConflictError](err); !ok || g.Err() == nil {
+		t.Errorf("Dial: %v, and the lab has the error %v; want conflicts", err, g.Err())
+	}
+}
+
+func TestAccepts(t *testing.T) {
+	t.Parallel()
+	for bound, want := range map[string]bool{"0.0.0.0:80": true, "[::]:80": true, "127.77.0.1:80": true, "127.0.0.1:80": false, "0.0.0.0:81": false} {
+		if got := accepts(procs.Listener{Address: netip.MustParseAddrPort(bound)}, netip.MustParseAddrPort("127.77.0.1:80")); got != want {
+			t.Errorf("%s: %v, want %v", bound, got, want)
+		}
+	}
+}

@@ -1,0 +1,34 @@
+"""A store whose nodes share one folder. Arguments: the host, the port, and a habit."""
+
+import json
+import os
+import sys
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_PUT(self) -> None:
+        value = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        os.write(log, json.dumps([self.path[1:], value]).encode() + b"\n")
+        self.respond("")
+
+    def do_GET(self) -> None:
+        with open("../rows") as rows:
+            self.respond(json.dumps(dict(json.loads(line) for line in rows if line.endswith("\n"))))
+
+    def respond(self, text: str) -> None:
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(text.encode())
+
+
+host, port, habit = sys.argv[1:4]
+if habit == "daemon":
+    if os.fork():
+        os._exit(0)
+    os.setsid()
+    if os.fork():
+        os._exit(0)
+log = os.open("../rows", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+ThreadingHTTPServer.request_queue_size = 128
+ThreadingHTTPServer((host, int(port)), Handler).serve_forever()

@@ -1,0 +1,37 @@
+// Package needs skips the tests that a host forbids. It asks unshare(1), so that a bug in chaosctl cannot skip its own tests.
+// make test counts the skipped tests by their reasons.
+package needs
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"testing"
+)
+
+func canUnshare(flags ...string) bool {
+	args := append(flags, "--net", "--pid", "--fork", "--mount-proc", "true")
+	return exec.CommandContext(context.Background(), "unshare", args...).Run() == nil
+}
+
+// IsRoot reports whether this process has the rights of root. In an ordinary container, it has only the id.
+func IsRoot() bool { return os.Geteuid() == 0 && canUnshare() }
+
+// HasNamespaces reports whether the host allows a sandbox.
+func HasNamespaces() bool { return IsRoot() || canUnshare("--map-root-user") }
+
+// Root skips a test unless IsRoot.
+func Root(tb testing.TB) {
+	tb.Helper()
+	if !IsRoot() {
+		tb.Skip("needs root with its capabilities")
+	}
+}
+
+// Namespaces skips a test unless HasNamespaces.
+func Namespaces(tb testing.TB) {
+	tb.Helper()
+	if !HasNamespaces() {
+		tb.Skip("needs namespaces, which this host forbids")
+	}
+}
