@@ -7,11 +7,15 @@ import (
 	"strings"
 	"testing"
 
+	"go.uber.org/goleak"
+
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/sys/portguard"
 	"chaosctl/internal/sys/procs"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func startOtherServer(t *testing.T) netip.AddrPort {
 	t.Helper()
