@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	chaos "chaosctl"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
@@ -72,7 +73,7 @@ func run(tb testing.TB, c chaos.Campaign) chaos.Result {
 		return err == nil
 	})
 	c.Out, c.Seed = out, cmp.Or(c.Seed, os.Getenv(seedVariable))
-	plan, err := p.registry.Plan(kill, c)
+	plan, err := p.registry.Plan(feature.AllowProbes(kill), c)
 	must(tb, err)
 	if err := plan.LeftOut(); err != nil {
 		tb.Logf("some schedules are left out: %v", err)

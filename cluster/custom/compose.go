@@ -126,6 +126,7 @@ func describeCompose(d *Definition, t *topology, k *system.Kind) {
 			k.Images = append(k.Images, s.Image)
 		}
 	}
+	k.Preflight = p.CheckLimits
 	k.BuildImage = func(ctx context.Context, name string, progress io.Writer) error {
 		i := slices.IndexFunc(p.Services, func(s compose.Service) bool { return s.Image == name && s.Build != nil })
 		if i < 0 {

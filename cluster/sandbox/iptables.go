@@ -5,13 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/coreos/go-iptables/iptables"
 )
 
 // In the namespace of a node, the hook of a table always jumps to baseChain, and baseChain jumps to one
@@ -43,8 +39,8 @@ func rulesChain(chain string) string { return chain + "-RULES" }
 
 // firewall runs iptables and keeps track of the chains in all namespaces.
 type firewall struct {
-	program *iptables.IPTables
-	restore string // the path of iptables-restore
+	backend
+	hasRules bool // the backend cannot change any more
 
 	hasBase map[tableOfNode]bool // tables with baseChain
 	sets    map[string]*linkSet  // by links and rule
@@ -56,17 +52,12 @@ type tableOfNode struct {
 }
 
 func newFirewall() (*firewall, error) {
-	path, err := exec.LookPath("iptables")
+	b, err := findBackend("iptables")
 	if err != nil {
-		return nil, fmt.Errorf("find the program iptables (on Debian: apt-get install iptables): %w", err)
-	}
-	program, err := iptables.New(iptables.Timeout(lockTimeout))
-	if err != nil {
-		return nil, fmt.Errorf("run iptables: %w", err)
+		return nil, err
 	}
 	return &firewall{
-		program: program,
-		restore: filepath.Join(filepath.Dir(path), "iptables-restore"),
+		backend: b,
 		hasBase: make(map[tableOfNode]bool),
 		sets:    make(map[string]*linkSet),
 	}, nil
@@ -149,12 +140,15 @@ func (f *firewall) install(s *linkSwitch, matches []string, rule string) error {
 
 // load adds rules in the format of iptables-restore, in the namespace of the calling thread.
 func (f *firewall) load(rules *bytes.Buffer) error {
-	cmd := exec.Command(f.restore, "--noflush", "--wait", strconv.Itoa(lockTimeout))
-	cmd.Stdin = rules
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("run %s: %w: %s", f.restore, err, bytes.TrimSpace(output))
+	err := f.restore(rules.String())
+	if err != nil && !f.hasRules {
+		if other, ok := f.fallback(); ok {
+			f.backend = other
+			err = f.restore(rules.String())
+		}
 	}
-	return nil
+	f.hasRules = f.hasRules || err == nil
+	return err
 }
 
 func (f *firewall) setTarget(s *linkSwitch, target string) error {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
 	"chaosctl/metrics/history"
 )
 
@@ -72,6 +73,8 @@ type Kind struct {
 	Images []string
 	// BuildImage is called before an image is first fetched, and builds it if it has sources. It may be nil.
 	BuildImage func(ctx context.Context, name string, progress io.Writer) error
+	// Preflight returns an error if the nodes cannot run on a host. A campaign calls it before its first cycle. It may be nil.
+	Preflight func(ctx context.Context, host lab.Host) error
 
 	// Regressions is the absolute path of a folder with reproducers, which a search runs first. It may be empty.
 	Regressions string

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/feature"
 )
 
 // Fault is a kind of fault with its parameters. Parse returns one, but the exported fields are enough.
@@ -93,6 +94,9 @@ func (f Fault) Preflight(ctx context.Context, host lab.Host) error {
 			return &UnsupportedError{Fault: f.kind(), Reason: fmt.Sprintf("%s is not installed: %v", program, err), Remedy: howToInstall(program)}
 		}
 	}
+	if err := feature.Require(ctx, host, feature.Behind(f.Spec.Needs.Lab)...); err != nil {
+		return f.named(err)
+	}
 	if p, ok := f.Injector.(Preflighter); ok {
 		return f.named(p.Preflight(ctx, host))
 	}
@@ -169,6 +173,9 @@ func (f Fault) Inject(ctx context.Context, t Target) (Injection, error) {
 func (f Fault) named(err error) error {
 	if err == nil {
 		return nil
+	}
+	if missing, ok := errors.AsType[*feature.MissingError](err); ok {
+		return &UnsupportedError{Fault: f.kind(), Reason: missing.Reason(), Remedy: missing.Remedy}
 	}
 	if e, ok := errors.AsType[*UnhealedError](err); ok {
 		e.Fault = cmp.Or(e.Fault, f.kind())

@@ -8,7 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/feature"
 )
 
 // BinaryError reports that the server under test cannot be run.
@@ -25,6 +27,7 @@ func (e *BinaryError) Error() string {
 // Preflight returns every reason why this host cannot run the plan, joined: a *BinaryError, and the errors of the faults and of the
 // lab. It leaves nothing behind.
 func (p *Plan) Preflight(ctx context.Context) error {
+	ctx = feature.AllowProbes(ctx) // a program that runs a plan serves child processes
 	errs := []error{nil, p.checkNextProgram(), p.FetchImages(ctx, p.Service, io.Discard)}
 	if len(p.Hosts) == 0 || filepath.IsAbs(p.Binary) { // otherwise the lab looks for it on the hosts
 		errs[0] = CheckProgram(p.Service, p.Binary)
@@ -32,10 +35,25 @@ func (p *Plan) Preflight(ctx context.Context) error {
 	for _, s := range p.Schedules {
 		errs = append(errs, s.Preflight(ctx, p.Place.Host))
 	}
+	errs = append(errs, p.checkService(ctx))
 	if p.Place.Check != nil {
 		errs = append(errs, p.Place.Check(ctx))
 	}
 	return errors.Join(errs...)
+}
+
+// checkService returns a *lab.UnavailableError if the host lacks something that the nodes need, whatever the faults are.
+func (p *Plan) checkService(ctx context.Context) (err error) {
+	if len(p.Service.Images) > 0 {
+		err = feature.Require(ctx, p.Place.Host, feature.Containers)
+	}
+	if err == nil && p.Service.Preflight != nil {
+		err = p.Service.Preflight(ctx, p.Place.Host)
+	}
+	if err != nil {
+		return &lab.UnavailableError{Err: err}
+	}
+	return nil
 }
 
 // checkNextProgram accepts any file for a described service, whose command may pass it to an interpreter.

@@ -30,7 +30,7 @@ func Run(ctx context.Context, executable string) []FaultSupport {
 	for i := range r.Faults {
 		r.Faults[i].Spec.Needs.Janitor = "" // the executable may know only the commands above
 	}
-	return doctor.Run(ctx, executable, r, runner.Campaign{})
+	return doctor.Run(ctx, r, runner.Campaign{}, doctor.Options{Executable: executable})
 }
 
 // ServeProbe runs in the sandbox process. It reads a fault from in, injects it into idle processes,

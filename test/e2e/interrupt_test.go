@@ -233,6 +233,9 @@ func TestInterruptReading(t *testing.T) {
 			}
 			defer writer.Close()
 			r.wantPromptEnd(t, syscall.SIGINT, 130)
+			if text := r.stdout.String(); text != "" {
+				t.Errorf("it printed %q", text)
+			}
 		})
 	}
 }
@@ -260,7 +263,4 @@ func (r *process) wantPromptEnd(t *testing.T, signal syscall.Signal, status int)
 		t.Errorf("exit status %d, want %d\n%s", got, status, r.stderr.String())
 	}
 	wantPrompt(t, "stopping", began)
-	if text := r.stdout.String(); text != "" {
-		t.Errorf("it printed %q", text)
-	}
 }

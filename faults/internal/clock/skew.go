@@ -11,8 +11,9 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/vdso"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/vdso"
 	"chaosctl/metrics/history"
 )
 
@@ -64,14 +65,14 @@ type skew struct {
 }
 
 // Preflight implements fault.Preflighter.
-func (skew) Preflight(_ context.Context, host lab.Host) error {
+func (skew) Preflight(ctx context.Context, host lab.Host) error {
 	if arch := host.Architecture(); arch != "amd64" {
 		return &fault.UnsupportedError{
 			Reason: fmt.Sprintf("the clock of a single process can be changed on amd64 only, and this host is %s", arch),
 			Remedy: "run it on an x86-64 host",
 		}
 	}
-	return nil
+	return feature.Require(ctx, host, feature.ChangeClock)
 }
 
 // Inject changes the clock in all processes of the node. Whether they have read it is known after Heal, which also reaches the
@@ -89,8 +90,9 @@ func (s skew) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 		return err
 	}
 	processes, err := change(ctx, t, n, task{Action: apply, Offset: s.offset, Drift: s.drift})
-	if errors.Is(err, vdso.ErrUnsupported) {
-		err = &fault.UnsupportedError{Reason: err.Error(), Remedy: "leave it out, or use a program and a kernel with a vDSO"}
+	_, isUnhealed := errors.AsType[*fault.UnhealedError](err)
+	if errors.Is(err, vdso.ErrUnsupported) && !isUnhealed { // no clock has changed, and restore would fail for the same reason
+		return nil, &fault.UnsupportedError{Reason: err.Error(), Remedy: "leave it out, or use a program and a kernel with a vDSO"}
 	}
 	if err != nil {
 		return nil, t.Abort(ctx, []int{n.Number}, fmt.Errorf("change the clock of %s: %w", n.Label(), err), restore)

@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/tracer"
 )
@@ -235,7 +236,7 @@ func (c crashAt) OtherSteps() [][]map[string]string {
 }
 
 // Preflight implements fault.Preflighter.
-func (c crashAt) Preflight(_ context.Context, host lab.Host) error {
+func (c crashAt) Preflight(ctx context.Context, host lab.Host) error {
 	if arch := host.Architecture(); c.function != "" && arch != "amd64" {
 		return &fault.UnsupportedError{Reason: "functions can be traced on amd64 only, and this host is " + arch, Remedy: "give a call instead"}
 	}
@@ -244,6 +245,9 @@ func (c crashAt) Preflight(_ context.Context, host lab.Host) error {
 			Reason: fmt.Sprintf("this host forbids tracing: %v", err),
 			Remedy: "check kernel.yama.ptrace_scope, start a container with --cap-add SYS_PTRACE, and do not trace chaosctl itself",
 		}
+	}
+	if err := feature.Require(ctx, host, feature.TraceCalls); err != nil {
+		return err
 	}
 	if c.end != endPowerCut {
 		return nil
@@ -261,7 +265,7 @@ func (c crashAt) Preflight(_ context.Context, host lab.Host) error {
 			Remedy: "run as root; start a container with --privileged",
 		}
 	}
-	return nil
+	return feature.Require(ctx, host, feature.MountDisks)
 }
 
 // Prepare implements fault.Preparer.

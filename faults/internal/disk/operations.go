@@ -13,6 +13,8 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/feature"
+	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics/history"
 )
 
@@ -106,6 +108,15 @@ type filtered struct {
 // filterLimit says what the filter cannot do without a simulated drive.
 const filterLimit = "without root and FUSE, disk faults only filter system calls: they miss mmap, O_DSYNC, AIO and io_uring, " +
 	"a failed sync loses no data, and a full disk reports free space"
+
+// Preflight implements fault.Preflighter.
+func (filtered) Preflight(ctx context.Context, host lab.Host) error {
+	needs := []feature.Feature{feature.FilterCalls}
+	if simdisk.CheckAccess() == nil { // Prepare then adds disks
+		needs = append(needs, feature.MountDisks)
+	}
+	return feature.Require(ctx, host, needs...)
+}
 
 // Prepare makes the disk operations of each node that may be affected wait for a decision.
 func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {

@@ -9,6 +9,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics/history"
 )
@@ -69,7 +70,7 @@ func (p powerCut) Soften() (param, value string, milder fault.Injector) {
 }
 
 // Preflight implements fault.Preflighter.
-func (p powerCut) Preflight(_ context.Context, host lab.Host) error {
+func (p powerCut) Preflight(ctx context.Context, host lab.Host) error {
 	needs, err := "root and loop devices", host.OpenDevice(simdisk.ControlDevice)
 	if err == nil && p.torn {
 		needs, err = "FUSE for torn writes", host.OpenDevice(simdisk.FUSEDevice)
@@ -80,7 +81,7 @@ func (p powerCut) Preflight(_ context.Context, host lab.Host) error {
 			Remedy: "run as root; start a container with --privileged",
 		}
 	}
-	return nil
+	return feature.Require(ctx, host, feature.MountDisks)
 }
 
 // Prepare gives each node that may lose power a disk of its own.

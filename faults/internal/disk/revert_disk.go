@@ -5,7 +5,9 @@ import (
 	"errors"
 	"os"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics/history"
 )
@@ -40,6 +42,11 @@ type revert struct {
 	node   fault.NodeChoice
 	writes int           // acknowledged by the cluster between the copy and the kill
 	shared *fault.Shared // nil unless prepared
+}
+
+// Preflight implements fault.Preflighter.
+func (revert) Preflight(ctx context.Context, host lab.Host) error {
+	return feature.Require(ctx, host, feature.CopyFiles)
 }
 
 // Prepare finds the disks of other faults.

@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/feature"
 )
 
 // Latency delays every packet between nodes.
@@ -31,6 +32,7 @@ func Latency() fault.Kind {
 			if jitter > delay {
 				p.Reject("jitter", "is longer than the delay")
 			}
+			slow.needs = []feature.Feature{feature.DelayPackets}
 			slow.start = func(ctx context.Context, n lab.Network, links []lab.Link) (lab.Impairment, error) {
 				return n.Delay(ctx, links, delay, jitter)
 			}

@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/feature"
 )
 
 // PacketLoss drops random packets between nodes.
@@ -25,6 +26,7 @@ func PacketLoss() fault.Kind {
 		Variants: []string{"", "percent=5", "percent=30"},
 		New: func(p *fault.Params) fault.Injector {
 			loss, percent := readBadLinks(p, "dropped"), p.Percent("percent")
+			loss.needs = []feature.Feature{feature.LosePackets}
 			loss.start = func(ctx context.Context, n lab.Network, links []lab.Link) (lab.Impairment, error) {
 				return n.Lose(ctx, links, percent/100)
 			}

@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/feature"
 )
 
 // pairs changes the links from each of some nodes to each of others.
@@ -16,7 +17,8 @@ type pairs struct {
 	ports        fault.PortSet
 	bothWays     bool
 	untilSettled bool
-	action       string // what happens to the packets
+	action       string            // what happens to the packets
+	needs        []feature.Feature // besides those behind lab.Links
 	start        func(context.Context, lab.Network, []lab.Link) (lab.Impairment, error)
 }
 
@@ -38,6 +40,11 @@ func readBadLinks(p *fault.Params, action string) pairs {
 	p.OmitDefault("until")
 	bad.bothWays, bad.action, bad.untilSettled = true, action, p.Choice("until", "for", "settled") == "settled"
 	return bad
+}
+
+// Preflight implements fault.Preflighter.
+func (p pairs) Preflight(ctx context.Context, host lab.Host) error {
+	return feature.Require(ctx, host, p.needs...)
 }
 
 // LastsUntilSettled implements fault.Outlaster.

@@ -13,6 +13,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -51,8 +52,8 @@ type cpuPressure struct {
 }
 
 // Preflight implements fault.Preflighter.
-func (cpuPressure) Preflight(_ context.Context, host lab.Host) error {
-	return checkCgroups(host, cgroup.CPU)
+func (cpuPressure) Preflight(ctx context.Context, host lab.Host) error {
+	return checkCgroups(ctx, host, cgroup.CPU, feature.LimitCPU)
 }
 
 // Prepare implements fault.Preparer.

@@ -19,6 +19,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/feature"
 )
 
 const enterProgram = "enter-cgroup"
@@ -31,23 +32,15 @@ func cgroupNeeds(more ...lab.Capability) fault.Needs {
 	return fault.Needs{Lab: append(more, lab.LocalProcesses), Janitor: cgroup.SweepProgram}
 }
 
-func checkCgroups(host lab.Host, c cgroup.Controller) error {
+func checkCgroups(ctx context.Context, host lab.Host, c cgroup.Controller, limit feature.Feature) error {
 	parent, err := cgroup.Parent(cgroup.Self, c)
 	if err == nil {
 		err = host.OpenDevice(parent.Dir + "/cgroup.procs")
 	}
 	if err != nil {
-		return &fault.UnsupportedError{Reason: err.Error(), Remedy: cgroupRemedy()}
+		return &fault.UnsupportedError{Reason: err.Error(), Remedy: cgroup.Remedy()}
 	}
-	return nil
-}
-
-// cgroupRemedy suggests Delegate, because systemd turns the cpu controller on only while a unit asks for it.
-func cgroupRemedy() string {
-	if os.Geteuid() == 0 {
-		return "with systemd, run: systemd-run --scope -p Delegate=yes chaosctl ...; in a container, give it a writable cgroup"
-	}
-	return "run as root, or with cgroup v2 in a session of systemd, as with: systemd-run --user --scope -p Delegate=yes chaosctl ..."
+	return feature.Require(ctx, host, limit)
 }
 
 // nodeGroup is the cgroup of a node. Its limits also hold for later runs.

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/cgroup"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -93,8 +94,8 @@ type memoryLimit struct {
 }
 
 // Preflight implements fault.Preflighter.
-func (memoryLimit) Preflight(_ context.Context, host lab.Host) error {
-	return checkCgroups(host, cgroup.Memory)
+func (memoryLimit) Preflight(ctx context.Context, host lab.Host) error {
+	return checkCgroups(ctx, host, cgroup.Memory, feature.LimitMemory)
 }
 
 // Prepare implements fault.Preparer.

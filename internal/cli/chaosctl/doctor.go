@@ -1,6 +1,7 @@
 package chaosctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -10,14 +11,14 @@ import (
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/tools/doctor"
-	"chaosctl/reports"
 )
 
 func doctorCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
 		Usage: "find out which faults this host can inject",
-		Description: `Each fault is injected into idle processes in a sandbox, or on the given hosts.
+		Description: `Each fault is injected into idle processes in a sandbox, or on the given hosts. After an
+interrupt, the results so far are printed.
 
 EXAMPLES
    chaosctl doctor
@@ -26,12 +27,17 @@ EXAMPLES
 
 EXIT STATUS
    0 all faults are supported   3 some are not   4 none is   130, 143 interrupted`,
-		Flags:  append(hostFlags("try the faults on `HOSTS` over SSH, such as a,b,admin@c:2222"), outputFlag(formatText, formatJSON)),
+		Flags: append(hostFlags("try the faults on `HOSTS` over SSH, such as a,b,admin@c:2222"),
+			&cli.DurationFlag{Name: flagTimeout, Value: doctor.DefaultTimeout, Usage: "give up on a fault after `DURATION`"},
+			outputFlag(formatText, formatJSON)),
 		Action: env.doctor,
 	}
 }
 
 func (env Env) doctor(c *cli.Context) error {
+	if c.Duration(flagTimeout) <= 0 {
+		return usageError("--%s: %v must be above 0", flagTimeout, c.Duration(flagTimeout))
+	}
 	q := withHosts(c, campaign.Request{})
 	agents, err := q.AgentOptions()
 	if err != nil {
@@ -41,33 +47,52 @@ func (env Env) doctor(c *cli.Context) error {
 	if env.Registry, err = catalog.WithHosts(env.Registry, settings); err != nil {
 		return err
 	}
-	var results []doctor.FaultSupport
-	var images string // it is no fault, and does not change the exit status
-	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
-		if len(q.Hosts) > 0 { // one line says more than a table that repeats it
-			if err := env.Registry.Labs[0].Check(ctx); err != nil {
-				return err
-			}
-		}
-		results = doctor.Run(ctx, env.Executable, env.Registry, settings)
-		if len(q.Hosts) == 0 && c.String(flagOutput) != formatJSON {
-			images = "\n" + oneLine(doctor.Images(ctx, env.Executable)) + "\n"
-		}
-		return nil
+	var found diagnosis
+	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
+		found, err = env.diagnose(ctx, c, settings)
+		return err
 	})
+	if len(found.faults) > 0 {
+		if err := found.print(env.Stdout, c.String(flagOutput)); err != nil {
+			return outputError(err)
+		}
+	}
 	if signal != nil {
 		return interrupted(signal)
 	}
-	if err != nil {
-		return err
+	return cmp.Or(err, supportStatus(found.faults))
+}
+
+// diagnose shows its progress. If ctx ends, it returns what it has found so far.
+func (env Env) diagnose(ctx context.Context, c *cli.Context, settings runner.Campaign) (found diagnosis, err error) {
+	place := env.Registry.Labs[0]
+	isRemote := len(settings.Hosts) > 0
+	if isRemote { // one line says more than a table that repeats it
+		if err := place.Check(ctx); err != nil {
+			return found, err
+		}
 	}
+	found.faults = doctor.Run(ctx, env.Registry, settings, doctor.Options{
+		Executable: env.Executable,
+		Timeout:    c.Duration(flagTimeout),
+		Begin: func(number int, fault string) {
+			fmt.Fprintf(env.Stderr, "[%d/%d] trying %s\n", number, len(env.Registry.Faults), fault)
+		},
+	})
 	for _, broken := range env.brokenFaults() {
-		results = append(results, doctor.FaultSupport{Fault: broken.Plugin.Name, Detail: broken.Error(), Remedy: "run chaosctl plugin test on it"})
+		found.faults = append(found.faults, doctor.FaultSupport{Fault: broken.Plugin.Name, Detail: broken.Error(), Remedy: "run chaosctl plugin test on it"})
 	}
-	if err := env.printSupport(results, c.String(flagOutput)); err != nil {
-		return outputError(err)
+	if isRemote || c.String(flagOutput) == formatJSON {
+		return found, nil
 	}
-	fmt.Fprint(env.Stdout, images)
+	images := doctor.Images(ctx, place)
+	if ctx.Err() == nil {
+		found.notes = append(found.notes, images)
+	}
+	return found, nil
+}
+
+func supportStatus(results []doctor.FaultSupport) error {
 	supported := 0
 	for _, r := range results {
 		if r.Supported {
@@ -81,19 +106,4 @@ func (env Env) doctor(c *cli.Context) error {
 		return &failure{status: ExitRefused}
 	}
 	return &failure{status: ExitInconclusive}
-}
-
-func (env Env) printSupport(results []doctor.FaultSupport, format string) error {
-	if format == formatJSON {
-		return printJSON(env.Stdout, results)
-	}
-	var rows [][]string
-	for _, r := range results {
-		supported := "no"
-		if r.Supported {
-			supported = "yes"
-		}
-		rows = append(rows, []string{r.Fault, supported, orDash(r.Detail), orDash(r.Remedy)})
-	}
-	return reports.PrintTable(env.Stdout, []string{"FAULT", "SUPPORTED", "DETAILS", "REMEDY"}, rows)
 }

@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/tools/releasetest"
 )
 
@@ -34,7 +35,7 @@ func Execute(r runner.Registry) int {
 	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, child.StopSignals()...)
-	return Main(context.Background(), Env{
+	return Main(feature.AllowProbes(context.Background()), Env{
 		Registry:   r,
 		Args:       os.Args,
 		Stdin:      os.Stdin,

@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/cluster/hostprobe"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/privatetmp"
@@ -25,7 +26,7 @@ func Kind() lab.Kind {
 	return lab.Kind{
 		Name:         Name,
 		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses, lab.Ports, lab.Bandwidth, lab.Names},
-		Host:         Host{},
+		Host:         hostprobe.InSandbox(Host{}),
 		Sandboxed:    true,
 		Check:        checkUntilAvailable(),
 		Open: func(_ context.Context, nodes int) (lab.Lab, error) {

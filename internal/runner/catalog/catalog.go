@@ -15,6 +15,7 @@ import (
 	"chaosctl/faults"
 	"chaosctl/internal/cluster/agent"
 	"chaosctl/internal/cluster/examplestore"
+	"chaosctl/internal/cluster/hostprobe"
 	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/plugin"
@@ -64,6 +65,7 @@ func Programs(r runner.Registry) []cluster.Program {
 	shards := runner.ServeShards(plan, crashpoints.RunCycle)
 	programs := slices.Concat([]cluster.Program{shards, runner.ServeVersion(), plugin.Supervisor(), checksystem.Serve(extend), inject.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	programs = append(programs, agent.Programs()...)
+	programs = append(programs, hostprobe.Programs()...)
 	programs = append(programs, crashpoints.Serve(plan), container.Program())
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)

@@ -119,6 +119,14 @@ func Parent(process string, c Controller) (Group, error) {
 	return Group{}, problem
 }
 
+// Remedy says how to get a Parent. It suggests Delegate, because systemd turns the cpu controller on only while a unit asks for it.
+func Remedy() string {
+	if os.Geteuid() == 0 {
+		return "with systemd, run: systemd-run --scope -p Delegate=yes chaosctl ...; in a container, give it a writable cgroup"
+	}
+	return "run as root, or with cgroup v2 in a session of systemd, as with: systemd-run --user --scope -p Delegate=yes chaosctl ..."
+}
+
 func (g Group) checkWritable() error {
 	if err := errors.Join(unix.Access(g.Dir, unix.W_OK), unix.Access(filepath.Join(g.Dir, processList), unix.W_OK)); err != nil {
 		reason, _, _ := strings.Cut(err.Error(), "\n")

@@ -22,6 +22,17 @@ import (
 
 // CheckSimulation returns an error if this process cannot simulate drives.
 func CheckSimulation(ctx context.Context) error {
+	if err := CheckAccess(); err != nil {
+		return err
+	}
+	if !programs.Has(ctx, programName) {
+		return fmt.Errorf("this executable does not run the command %s", programName)
+	}
+	return nil
+}
+
+// CheckAccess returns an error if this user lacks a right, a device or a program that simulated drives need.
+func CheckAccess() error {
 	if users, err := os.ReadFile("/proc/self/uid_map"); os.Geteuid() != 0 || err == nil && !strings.Contains(string(users), "4294967295") {
 		return errors.New("the user is not root")
 	}
@@ -34,9 +45,6 @@ func CheckSimulation(ctx context.Context) error {
 	}
 	if _, err := exec.LookPath(MkfsProgram); err != nil {
 		return fmt.Errorf("%s is not installed", MkfsProgram)
-	}
-	if !programs.Has(ctx, programName) {
-		return fmt.Errorf("this executable does not run the command %s", programName)
 	}
 	return nil
 }

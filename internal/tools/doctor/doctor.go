@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
@@ -47,31 +48,74 @@ func (t *Task) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, (*fields)(t))
 }
 
-// Run probes every fault of a registry, which the campaign has extended.
-func Run(ctx context.Context, executable string, r runner.Registry, c runner.Campaign) []FaultSupport {
-	place, unavailable := r.Lab(c.Lab)
-	if unavailable == nil && place.Check != nil {
-		unavailable = place.Check(ctx)
+// Options say how Run works.
+type Options struct {
+	Executable string
+	Timeout    time.Duration // for each fault; DefaultTimeout if zero
+	// Begin is called before each fault is tried, with its number from 1. It may be nil.
+	Begin func(number int, fault string)
+}
+
+// DefaultTimeout ends the probe of a fault that hangs.
+const DefaultTimeout = time.Minute
+
+// Run probes every fault of a registry, which the campaign has extended. If ctx ends, it returns the results that are complete.
+func Run(ctx context.Context, r runner.Registry, c runner.Campaign, o Options) []FaultSupport {
+	e := examination{executable: o.Executable, timeout: cmp.Or(o.Timeout, DefaultTimeout), campaign: c}
+	e.place, e.unavailable = r.Lab(c.Lab)
+	if e.unavailable == nil && e.place.Check != nil {
+		e.unavailable = e.place.Check(ctx)
 	}
 	var all []FaultSupport
-	for _, kind := range r.Faults {
+	for i, kind := range r.Faults {
+		if o.Begin != nil {
+			o.Begin(i+1, kind.Spec.Name)
+		}
+		support := e.examine(ctx, kind)
 		if ctx.Err() != nil {
-			return all
-		}
-		support := FaultSupport{Fault: kind.Spec.Name}
-		err := preflight(ctx, kind, place)
-		if err = cmp.Or(err, unavailable); err == nil && kind.Spec.Needs.Service {
-			support.Detail = "its programs are installed; it needs the service, so chaosctl check-system or a campaign tries it"
-		} else if err == nil {
-			o := child.Options{Executable: executable, Program: ProbeProgram, Sandboxed: place.Sandboxed, Janitors: strings.Fields(kind.Spec.Needs.Janitor)}
-			support.Detail, err = probe(ctx, o, Task{kind.Spec.Name, c})
-		}
-		if support.Supported = err == nil; err != nil {
-			support.Detail, support.Remedy = explain(err)
+			break
 		}
 		all = append(all, support)
 	}
 	return all
+}
+
+// examination tries faults in one lab.
+type examination struct {
+	executable  string
+	timeout     time.Duration
+	campaign    runner.Campaign
+	place       lab.Kind
+	unavailable error // why the lab cannot be used
+}
+
+func (e examination) examine(ctx context.Context, kind fault.Kind) FaultSupport {
+	ctx, cancel := context.WithTimeout(ctx, e.timeout)
+	defer cancel()
+	detail, err := e.try(ctx, kind)
+	support := FaultSupport{Fault: kind.Spec.Name, Supported: err == nil, Detail: detail}
+	switch {
+	case err == nil:
+	case ctx.Err() != nil:
+		support.Detail = fmt.Sprintf("no result within %v", e.timeout)
+		support.Remedy = "on a slow or busy host, raise --timeout"
+	default:
+		support.Detail, support.Remedy = explain(err)
+	}
+	return support
+}
+
+// try begins with the checks of a campaign, so that both refuse a fault for the same reason.
+func (e examination) try(ctx context.Context, kind fault.Kind) (detail string, err error) {
+	if err := cmp.Or(preflight(ctx, kind, e.place), e.unavailable); err != nil {
+		return "", err
+	}
+	needs := kind.Spec.Needs
+	if needs.Service {
+		return "its programs are installed; it needs the service, so chaosctl check-system or a campaign tries it", nil
+	}
+	o := child.Options{Executable: e.executable, Program: ProbeProgram, Sandboxed: e.place.Sandboxed, Janitors: strings.Fields(needs.Janitor)}
+	return probe(ctx, o, Task{kind.Spec.Name, e.campaign})
 }
 
 func preflight(ctx context.Context, kind fault.Kind, place lab.Kind) error {
@@ -126,7 +170,7 @@ func Programs(extend func(runner.Campaign) (runner.Registry, error)) []cluster.P
 		}
 		return ServeIdle(ctx, args[0], args[1:])
 	}}
-	return []cluster.Program{idle, child.Task(imageProgram, probeImages), child.Task(ProbeProgram, func(ctx context.Context, t Task, parent *child.Parent) error {
+	return []cluster.Program{idle, child.Task(ProbeProgram, func(ctx context.Context, t Task, parent *child.Parent) error {
 		r, err := extend(t.Campaign)
 		if err != nil {
 			return err

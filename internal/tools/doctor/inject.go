@@ -19,9 +19,10 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// How long a fault lasts. On a slow host, the nodes may do nothing within the short time.
 const (
-	startTimeout  = 10 * time.Second
-	faultDuration = 250 * time.Millisecond
+	shortFault = 250 * time.Millisecond
+	longFault  = 4 * time.Second
 )
 
 // probeDir is on a file system of the sandbox, so that it ends with the sandbox.
@@ -45,14 +46,20 @@ func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab, size int, dir
 	if cleanup = append(cleanup, nodes.Close); err != nil {
 		return w, err
 	}
-	starting, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	if err := nodes.Start(starting); err != nil {
+	if err := nodes.Start(ctx); err != nil { // Run limits the whole probe
 		return w, err
 	}
 	if err := WriteData(nodes); err != nil {
 		return w, err
 	}
+	w, err = injectFor(ctx, harness, f, shortFault)
+	if err == nil && !w.Effective && !w.Killed && w.IsHealed() {
+		return injectFor(ctx, harness, f, longFault)
+	}
+	return w, err
+}
+
+func injectFor(ctx context.Context, harness *injection.Harness, f fault.Fault, duration time.Duration) (w history.FaultWindow, err error) {
 	start := time.Now()
 	active, err := harness.Inject(ctx, f, injection.Moment{
 		Requests: OneRequest{}, Rand: rand.New(rand.NewPCG(0, 0)), Elapsed: func() time.Duration { return time.Since(start) },
@@ -60,13 +67,16 @@ func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab, size int, dir
 	if err != nil {
 		return w, err
 	}
-	wait.Sleep(ctx, faultDuration)
+	wait.Sleep(ctx, duration)
 	err = active.Heal(ctx)
 	return active.Window(), err
 }
 
 // NextIdleProgram returns a program to which idle nodes can be upgraded: this executable under another name.
 func NextIdleProgram() string { return fmt.Sprintf("/proc/%d/exe", os.Getpid()) }
+
+// Proved begins the detail of a fault that has worked. Its facts follow.
+const Proved = "injected and healed"
 
 // evidence returns the facts of a probe, or an error if the fault had no effect or was not healed.
 func evidence(w history.FaultWindow) (string, error) {
@@ -80,7 +90,7 @@ func evidence(w history.FaultWindow) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("injected and healed: %s", facts), nil
+	return fmt.Sprintf("%s: %s", Proved, facts), nil
 }
 
 // OneRequest is a fault.Requests with one request in flight.

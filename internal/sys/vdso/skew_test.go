@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/faults/internal/vdso"
+	"chaosctl/internal/sys/vdso"
 )
 
 // program is a running test program that prints its clock.
