@@ -65,6 +65,9 @@ func remedy(guarantee string) string {
 func exercises(m *model.Model, findings []Finding) map[string]Exercise {
 	e := evidence{model.Events{Model: m}, findings}
 	all := map[string]Exercise{}
+	for _, name := range m.OtherWorkloads {
+		all[name] = Untested
+	}
 	for _, f := range findings { // invariants and the checkers of users name further guarantees
 		if _, isKnown := m.Expectations.Guarantees.Has(f.Guarantee); !isKnown && f.Guarantee != "" {
 			all[f.Guarantee] = e.judged(f.Guarantee)

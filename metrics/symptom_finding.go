@@ -15,6 +15,7 @@ const (
 	divergence    = "divergence"
 	resurrection  = "deleted data returns"
 	slowAgreement = "slow agreement"
+	brokenLease   = "broken lease"
 )
 
 // symptomKindOf names the failure of a checker that has no message of the service.
@@ -60,6 +61,26 @@ func symptomKindOf(f Finding) symptomKind {
 		return symptomKind{"reordered messages", "Messages are delivered out of order"}
 	case "offset_conflicts":
 		return symptomKind{"offset conflict", "Records do not stay at their offsets"}
+	case "watch_phantoms":
+		return symptomKind{"phantom event", "A watch delivers a change that was refused or never sent"}
+	case "watch_repeats":
+		return symptomKind{"repeated event", "A watch repeats events"}
+	case "watch_agreement":
+		return symptomKind{"conflicting events", "Watchers disagree about the positions of changes"}
+	case "watch_order":
+		return symptomKind{"reordered events", "A watch delivers events out of order"}
+	case "watch_progress":
+		return symptomKind{"early progress mark", "A progress mark overtakes events"}
+	case "watch_gaps":
+		return symptomKind{"missed event", "A watch skips events"}
+	case "lock_exclusion":
+		return symptomKind{brokenLease, "A lock has two holders"}
+	case "lock_renewal": // chance decides whether the owner or its successor notices first
+		return symptomKind{brokenLease, "A lease is revoked although it was renewed in time"}
+	case "lock_tokens":
+		return symptomKind{"stale fencing token", "Fencing tokens do not grow"}
+	case "lock_expiry":
+		return symptomKind{"stuck lock", "An abandoned lock does not become free"}
 	case "growth":
 		return symptomKind{"resource leak", "A node's resource usage grows faster than its data"}
 	}
@@ -139,6 +160,8 @@ func explains(cause, s Symptom, deciding []Finding) bool {
 		return isCrash(cause)
 	case mayFollowLoss(s):
 		return cause.Signature == dataLoss || isOfSameKeys
+	case f.Guarantee == "watch": // one wrong event also breaks the later rules: it takes the place of another one, for example
+		return findingOf(deciding, cause.Checker).Guarantee == f.Guarantee
 	case s.Checker == "phantom":
 		return cause.Checker == "namespace_leak" && isOfSameKeys
 	case s.Signature != dataLoss || cause.Checker != "corrupted":

@@ -24,10 +24,11 @@ func Kind() system.Kind {
 			// A member that starts announces itself through the log. If a snapshot skips that entry, it tries again after 6 s.
 			ReadyTimeout: 20 * time.Second, MaxRecovery: 20 * time.Second,
 		},
-		Capabilities: []system.Capability{system.ReplaceableMembers},
-		Settings:     settings(),
-		Actions:      actions(),
-		Log:          system.LogPatterns{Crash: system.GoCrashes()},
+		Capabilities:   []system.Capability{system.ReplaceableMembers},
+		OtherWorkloads: []string{"watch", "lock"},
+		Settings:       settings(),
+		Actions:        actions(),
+		Log:            system.LogPatterns{Crash: system.GoCrashes()},
 		Open: func(o system.Options) cluster.Server {
 			a := New(Options{Program: o.Program, Timeout: o.Timeout})
 			a.thresholds = &thresholds{o.Settings, sync.OnceValue(func() string { return variablePrefix(o.Program) })}

@@ -35,6 +35,9 @@ type thresholds struct {
 
 // apply uses variables for the settings that only some versions have: etcd ignores unknown variables, but no unknown flags.
 func (t *thresholds) apply(cmd *exec.Cmd) {
+	if t.prefix != nil { // by default, a watch gets a progress mark every ten minutes
+		cmd.Env = append(cmd.Env, t.prefix()+"WATCH_PROGRESS_NOTIFY_INTERVAL=200ms")
+	}
 	for _, s := range settings() {
 		switch value := t.values[s.Name]; {
 		case value == "" || value == "0":

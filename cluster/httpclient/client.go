@@ -52,6 +52,8 @@ type Request struct {
 	IsRead bool
 	// TLS returns the settings of a new connection to an https URL. Without it, such URLs are refused.
 	TLS func() (*tls.Config, error)
+	// Stream, unless it is nil, reads the body of a response with a status of 2xx while it arrives. Do returns its error.
+	Stream func(code int, header http.Header, body io.Reader) error
 }
 
 // Answer is the answer to a request. Without one, it says whether the server may have seen the request.
@@ -92,7 +94,13 @@ func (c *Client) Do(ctx context.Context, r Request) (Answer, error) {
 	if err == nil && r.Sent != nil {
 		r.Sent()
 	}
-	answer, isDone, readErr := conn.read(request, func(body io.Reader) ([]byte, error) { return c.readBody(ctx, body, r.MaxAnswer) }) // a server may answer before it has read everything
+	// A server may answer before it has read everything.
+	answer, isDone, readErr := conn.read(request, func(response *http.Response) ([]byte, error) {
+		if r.Stream != nil && response.StatusCode < http.StatusMultipleChoices {
+			return nil, r.Stream(response.StatusCode, response.Header, response.Body)
+		}
+		return c.readBody(ctx, response.Body, r.MaxAnswer)
+	})
 	if conn.release() && isDone && err == nil {
 		c.idle.put(request.URL.Host, conn)
 	} else {
@@ -136,7 +144,7 @@ func withCause(ctx context.Context, err error) error {
 }
 
 // read reads the answer to a request. It reports whether the connection is ready for another one.
-func (c *conn) read(request *http.Request, readBody func(io.Reader) ([]byte, error)) (answer Answer, isDone bool, err error) {
+func (c *conn) read(request *http.Request, readBody func(*http.Response) ([]byte, error)) (answer Answer, isDone bool, err error) {
 	response, err := c.readHeader(request)
 	if err != nil {
 		return Answer{}, false, err
@@ -148,7 +156,7 @@ func (c *conn) read(request *http.Request, readBody func(io.Reader) ([]byte, err
 			c.Close() // first, because closing the body would read an endless answer to its end
 		}
 	}()
-	body, err := readBody(response.Body)
+	body, err := readBody(response)
 	if err == nil && !response.Close {
 		_, end := response.Body.Read(make([]byte, 1))
 		isDone = errors.Is(end, io.EOF)

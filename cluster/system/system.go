@@ -85,6 +85,10 @@ type Kind struct {
 
 	// Binding says how a node listens, or why it cannot run without a sandbox. It may be nil if each node listens only at its address.
 	Binding func(node int) (Binding, error)
+
+	// OtherWorkloads names workloads besides the default one, such as watch and lock. The system promises the guarantee of the same name
+	// as each, so a search runs them too.
+	OtherWorkloads []string
 }
 
 // KnownFailure is an entry that the result of a campaign has printed. metrics.KnownFailure describes the fields.

@@ -53,10 +53,11 @@ const (
 	OnSync    TargetType = "sync"    // it also removes what they have not synced: down
 	OnAbsence TargetType = "absence" // it keeps a node from the others: for or down
 	OnRejoin  TargetType = "rejoin"  // it removes the data of one node
+	OnStall   TargetType = "stall"   // it keeps the leader from its work, until leases have run out: for
 )
 
 func targetTypes() []TargetType {
-	return []TargetType{OnStep, OnUnsyncedSend, OnLink, OnHTTPLink, OnTimeout, OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin}
+	return []TargetType{OnStep, OnUnsyncedSend, OnLink, OnHTTPLink, OnTimeout, OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin, OnStall}
 }
 
 func (k Kind) checkTactics() error {

@@ -97,7 +97,8 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
 		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
 		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn, NextProgram: p.NextBinary,
-		Traits: p.Service.Traits(), Unstated: p.Service.Unstated, Generated: p.Search != nil, Place: p.Place,
+		Traits: p.Service.Traits(), Unstated: p.Service.Unstated, OtherWorkloads: p.Service.OtherWorkloads,
+		Generated: p.Search != nil, Place: p.Place,
 	}
 	r.Settings.Isolation = cmp.Or(r.Settings.Isolation, p.Service.Isolation)
 	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program

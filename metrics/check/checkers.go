@@ -1,5 +1,7 @@
 package check
 
+import "slices"
+
 // All returns every built-in checker in the order of their findings: first those that decide whether the cycle can
 // be judged at all, then the system's guarantees, then measurements.
 func All() []Checker {
@@ -11,7 +13,7 @@ func All() []Checker {
 }
 
 func builtins() []Checker {
-	return []Checker{
+	guarantees := []Checker{
 		hostChecker(),
 		harnessChecker(),
 		assumptionsChecker(),
@@ -56,10 +58,12 @@ func builtins() []Checker {
 		repeatedMessagesChecker(),
 		reorderedMessagesChecker(),
 		offsetConflictsChecker(),
-
+	}
+	measurements := []Checker{
 		unknownWritesChecker(),
 		falseNackChecker(),
 		availabilityChecker(),
 		allowedAnomaliesChecker(),
 	}
+	return slices.Concat(guarantees, watchCheckers(), lockCheckers(), measurements)
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -19,6 +20,13 @@ func Fail(keys []string, format string, args ...any) metrics.Finding {
 // FailAt is Fail with the indexes of the operations that prove it. They are the decisive events.
 func FailAt(operations []int, format string, args ...any) metrics.Finding {
 	return metrics.Finding{Verdict: metrics.Fail, Gating: true, Reason: fmt.Sprintf(format, args...), Operations: operations}
+}
+
+// failSeenAt is FailAt for a failure that was certain at a known time.
+func failSeenAt(at time.Duration, operations []int, reason string) metrics.Finding {
+	f := FailAt(operations, "%s", reason)
+	f.SeenMS = metrics.Milliseconds(at)
+	return f
 }
 
 // Inconclusive returns the finding of a cycle whose evidence is not enough. The cycle cannot pass.

@@ -53,6 +53,15 @@ const DisksCut = "disks_cut"
 // TracedMS is the fact that says for how long a node was traced before its hold, or after its restart.
 const TracedMS = "traced_ms"
 
+// The facts of a fault that has changed the wall clock of its nodes.
+const (
+	ClockOffsetUS = "offset_us"
+	ClockDriftUS  = "drift_us_per_s"
+)
+
+// RequestsDuplicated is the fact that counts the requests between nodes that a fault has delivered twice.
+const RequestsDuplicated = "requests_duplicated"
+
 // DiskState describes the contents of a killed node's disk.
 type DiskState string
 
@@ -110,7 +119,7 @@ func (h *History) AckWhileStopped(w FaultWindow) *Operation {
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.Outcome == OK && !op.Routed && slices.Contains(w.Stopped, op.Node) && op.ContainedIn(w.ActiveFrom, w.HealStarted) {
+		if op.Outcome == OK && !op.Routed && op.ID != Pushed && slices.Contains(w.Stopped, op.Node) && op.ContainedIn(w.ActiveFrom, w.HealStarted) {
 			return op
 		}
 	}

@@ -186,12 +186,13 @@ type History struct {
 	Errors          []string         `json:"errors,omitempty"`      // errors of the harness itself
 	Interrupted     bool             `json:"interrupted,omitempty"` // the cycle was ended early
 	Roles           Roles            `json:"roles,omitempty"`
-	Writers         []int            `json:"writers,omitempty"`     // the nodes that accept changes; empty if the system has a leader
-	PrecededBy      []Attempt        `json:"preceded_by,omitempty"` // what ran on the same cluster before, in order
-	Checkers        []string         `json:"checkers,omitempty"`    // that judge the cycle; empty means the built-in ones
-	Leaders         []LeaderReport   `json:"leaders,omitempty"`     // in the order of time
-	Stalls          []Stall          `json:"stalls,omitempty"`      // in the order of time
-	Unstated        []string         `json:"unstated,omitempty"`    // those of stale_reads, needs_peers and routing that the description could add
+	Writers         []int            `json:"writers,omitempty"`         // the nodes that accept changes; empty if the system has a leader
+	PrecededBy      []Attempt        `json:"preceded_by,omitempty"`     // what ran on the same cluster before, in order
+	Checkers        []string         `json:"checkers,omitempty"`        // that judge the cycle; empty means the built-in ones
+	Leaders         []LeaderReport   `json:"leaders,omitempty"`         // in the order of time
+	Stalls          []Stall          `json:"stalls,omitempty"`          // in the order of time
+	Unstated        []string         `json:"unstated,omitempty"`        // those of stale_reads, needs_peers and routing that the description could add
+	OtherWorkloads  []string         `json:"other_workloads,omitempty"` // as in system.Kind
 	Rereads         []Reread         `json:"rereads,omitempty"`
 	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes, and from earlier releases
 }

@@ -41,6 +41,8 @@ type Env struct {
 	Observe func(ctx context.Context, node int, namespace string) history.Observation
 	// Lost returns the nodes that faults have removed for good. Only Workload.Finish may call it. It may be nil.
 	Lost func() []int
+	// MayHaveLostData reports whether a fault so far may have removed data that a node had stored. It may be nil.
+	MayHaveLostData func() bool
 	// Timeout is how long Workload.Finish should at least wait for a response: the service may take so long.
 	Timeout time.Duration
 	// KeepValue offers the history a value that it has as a ContentHash. It may be nil.
@@ -99,6 +101,10 @@ type Workload struct {
 	// Finish runs the last operations after all nodes have settled, such as the draining of a queue. The function do sends one
 	// request and adds it to the history. If a node exits meanwhile, as a fault may allow, Finish runs again after its restart.
 	Finish func(ctx context.Context, do func(Request) history.Operation) error
+
+	// Background runs clients that keep their own pace, such as watchers. It starts after the warm-up, and must return when ctx ends,
+	// which is after Finish. The function do is as in Finish, and safe for concurrent use.
+	Background func(ctx context.Context, do func(Request) history.Operation)
 
 	// Digest identifies the planned operations, to compare two runs of one seed.
 	Digest string

@@ -104,7 +104,7 @@ func (s skew) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 		Limit:  timedWaitLimit,
 		Facts: map[string]int64{
 			"pid": int64(n.Process.PID()), "processes": int64(processes),
-			"offset_us": s.offset.Microseconds(), "drift_us_per_s": s.drift.Microseconds(),
+			history.ClockOffsetUS: s.offset.Microseconds(), history.ClockDriftUS: s.drift.Microseconds(),
 		},
 	}, func(ctx context.Context, w *history.FaultWindow) error {
 		beforeFirstAttempt.Do(func() { checkClockRead(ctx, t, n, w) })

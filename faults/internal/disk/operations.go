@@ -55,6 +55,7 @@ func Slow() fault.Kind {
 		},
 		operationParam(), fault.DurationParam("delay", "50ms", "how long each operation waits"))
 	k.Variants = []string{"", "delay=100ms", "delay=500ms", "delay=2s", "operation=write,delay=100ms"}
+	k.Tactics = []fault.Tactic{{Target: fault.OnStall, Params: "delay=5s"}}
 	return k
 }
 

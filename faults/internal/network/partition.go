@@ -39,7 +39,7 @@ func Partition() fault.Kind {
 		}),
 		Variants: []string{"", "", "", "", "direction=in", "direction=out", "peers=any"},
 		Weight:   fault.Common,
-		Tactics:  []fault.Tactic{{Target: fault.OnAbsence}, {Target: fault.OnRole}},
+		Tactics:  []fault.Tactic{{Target: fault.OnAbsence}, {Target: fault.OnRole}, {Target: fault.OnStall}},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("peers")
 			return partition{readSide(p), p.NodeSet("peers"), p.Choice("direction", "both", "in", "out")}

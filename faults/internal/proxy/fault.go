@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"chaosctl/metrics/history"
 )
 
 // Kind is the effect of a Fault on messages. A message is an HTTP/1 request. On other connections, which are called
@@ -42,7 +44,7 @@ const (
 	AnswersDropped      = "answer_bytes_dropped"
 	ConnectionsReset    = "connections_reset"
 	MessagesDelayed     = "messages_delayed"
-	RequestsDuplicated  = "requests_duplicated"
+	RequestsDuplicated  = history.RequestsDuplicated
 	MessagesReordered   = "messages_reordered"
 	LateMessagesRefused = "late_messages_refused"
 	RequestsHeldInVain  = "requests_not_overtaken"

@@ -40,12 +40,21 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 	if isOwn && c.Reuse == 0 {
 		c.Reuse = search.MaxCycles
 	}
+	suits := func(name string) bool {
+		i := slices.Index(r.WorkloadNames(), name)
+		return i >= 0 && runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.SetWithSecrets()) == nil
+	}
+	for _, name := range service.OtherWorkloads {
+		if q.Workload == "" && suits(name) {
+			c.Search.OtherWorkloads = append(c.Search.OtherWorkloads, name)
+		}
+	}
 	const mixed = "mixed"
 	if own := service.Defaults.Workload; q.Workload != "" || own != "" && own != mixed {
 		return
 	}
 	for _, name := range []string{mixed, mixed, mixed, mixed, mixed, "inserts", "deletes", "namespaces"} {
-		if i := slices.Index(r.WorkloadNames(), name); i >= 0 && runner.CheckWorkload(r.Workloads[i], service, c.Settings, c.Binary, c.SetWithSecrets()) == nil {
+		if suits(name) {
 			c.Search.Workloads = append(c.Search.Workloads, name)
 		}
 	}

@@ -20,8 +20,10 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/plugin"
 	"chaosctl/internal/runner/workload/listappend"
+	"chaosctl/internal/runner/workload/lock"
 	"chaosctl/internal/runner/workload/operations"
 	"chaosctl/internal/runner/workload/queue"
+	"chaosctl/internal/runner/workload/watch"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/tools/checksystem"
@@ -54,7 +56,7 @@ func Builtin() runner.Registry {
 	for _, w := range workload.All() {
 		r.Workloads = append(r.Workloads, w.Kind())
 	}
-	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind(), operations.Kind(), operations.DriversKind())
+	r.Workloads = append(r.Workloads, listappend.Kind(), queue.Kind(), operations.Kind(), operations.DriversKind(), watch.Kind(), lock.Kind())
 	return r
 }
 

@@ -127,6 +127,7 @@ func (c *cycle) run(ctx, stages context.Context) {
 func (c *cycle) runStages(ctx context.Context) {
 	defer c.audit.stop()
 	defer c.drivers.stop()
+	defer func() { c.load.stopBackground() }()
 	stopWatching := c.rec.watchStalls()
 	defer stopWatching()
 	for pending := c.stages(); len(pending) > 0 && ctx.Err() == nil; {
@@ -220,6 +221,7 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 		return err
 	}
 	c.load.createClients(ctx)
+	c.load.startBackground(ctx)
 	c.liveness.start(ctx, c.warmUpNamespace())
 	c.drivers.begin(ctx)
 	c.profile.watchSteps(ctx)

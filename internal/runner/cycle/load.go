@@ -25,11 +25,13 @@ type loadDriver struct {
 	workload load.Workload // zero before createWorkload
 	clients  *clients.Load // nil before createClients
 	routing  clients.Routing
+
+	stopBackground func() // also records the operations
 }
 
 func newLoadDriver(p *plan, rec *recorder, nodes *nodeSet, past *pastCycles) *loadDriver {
 	return &loadDriver{
-		plan: p, rec: rec, nodes: nodes, past: past,
+		plan: p, rec: rec, nodes: nodes, past: past, stopBackground: func() {},
 		routing: clients.Routing{Nodes: p.settings.Nodes, IsStated: p.traits.Routed},
 	}
 }
@@ -74,6 +76,7 @@ func (d *loadDriver) createWorkload(configs []cluster.NodeConfig, observe observ
 	env.Serving = d.rec.history.Serving()
 	env.Timeout = max(d.plan.settings.MaxRecovery, 2*d.plan.requestTimeout, d.plan.readTimeout)
 	env.KeepValue = d.rec.values.Keep
+	env.MayHaveLostData = d.mayHaveLostData
 	env.Lost = func() []int {
 		return slices.DeleteFunc(d.rec.history.Serving(), func(node int) bool { return slices.Contains(d.nodes.readable(), node) })
 	}
@@ -87,6 +90,17 @@ func (d *loadDriver) createWorkload(configs []cluster.NodeConfig, observe observ
 		d.rec.decide("operations", "%s", d.workload.Digest)
 	}
 	return nil
+}
+
+// mayHaveLostData errs towards true. Only the judge knows whether enough copies were left.
+func (d *loadDriver) mayHaveLostData() (mayHave bool) {
+	promised := d.plan.settings.Guarantees
+	d.rec.withHistory(func(h *history.History) {
+		mayHave = !promised.Durable && len(h.Exits) > 0 || slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool {
+			return w.Disk != history.DiskIntact || promised.Unsynced && w.Facts[history.DisksCut] > 0 || !promised.Durable && w.MayLeaveDown()
+		})
+	})
+	return mayHave
 }
 
 // createClients follows the warm-up, which finds the nodes that accept changes.
@@ -114,6 +128,23 @@ func (d *loadDriver) createClients(ctx context.Context) {
 		config.Leader = func(ctx context.Context) int { return d.nodes.leader(ctx, cluster.AnyNode) }
 	}
 	d.clients = clients.New(config)
+}
+
+// startBackground starts the clients of Workload.Background.
+func (d *loadDriver) startBackground(ctx context.Context) {
+	if d.workload.Background == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		d.workload.Background(ctx, func(r load.Request) history.Operation { return d.clients.Do(ctx, r) })
+	})
+	d.stopBackground = func() {
+		cancel()
+		running.Wait()
+		d.recordOperations()
+	}
 }
 
 // nextPart returns the operations of the next round. With needsPrimary, all clients begin at the primary.

@@ -41,6 +41,7 @@ type plan struct {
 	logPatterns                 system.LogPatterns
 	roles                       history.Roles
 	traits                      history.Traits
+	otherWorkloads              []string
 	unstated                    []string
 	requestTimeout, readTimeout time.Duration
 
@@ -73,6 +74,8 @@ func (p *plan) newHistory() history.History {
 		Namespace:    namespace(p.number),
 		Roles:        p.roles,
 		PrecededBy:   p.precededBy,
+
+		OtherWorkloads: p.otherWorkloads,
 	}
 	if !p.hasOperations() {
 		h.Expectations.Writes = 0

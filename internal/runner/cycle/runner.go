@@ -34,6 +34,7 @@ type Runner struct {
 	Log                  system.LogPatterns // of the server
 	Roles                history.Roles
 	Traits               history.Traits
+	OtherWorkloads       []string // as in system.Kind
 	Unstated             []string // as in system.Kind
 	Workload             load.Kind
 	Checkers             []check.Checker
@@ -179,6 +180,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		logPatterns:    r.Log,
 		roles:          r.Roles,
 		traits:         r.Traits,
+		otherWorkloads: r.OtherWorkloads,
 		unstated:       r.Unstated,
 		requestTimeout: r.RequestTimeout,
 		readTimeout:    r.ReadTimeout,

@@ -34,13 +34,16 @@ type strategy struct {
 // newStrategies lists the strategies in the order of their first turns.
 func (g *Generator) newStrategies() []*strategy {
 	random := &strategy{share: 50, write: g.randomCluster}
+	others := each.Map(g.settings.OtherWorkloads, func(name string) *strategy {
+		return &strategy{share: 25, write: func(turn int) ([]Cycle, time.Duration) { return g.promises.with(name).workloadCluster(turn) }}
+	})
 	if !g.isThorough() {
-		return []*strategy{random}
+		return append([]*strategy{random}, others...)
 	}
 	covering := func(group targetGroup) func(int) ([]Cycle, time.Duration) {
 		return func(turn int) ([]Cycle, time.Duration) { return g.coverage.cover(group, turn) }
 	}
-	return []*strategy{
+	return append([]*strategy{
 		{share: 35, write: covering(usualSteps)},
 		{share: 10, write: covering(linkTargets)},
 		{share: 5, write: g.coverage.fill},
@@ -51,7 +54,7 @@ func (g *Generator) newStrategies() []*strategy {
 		random,
 		{share: 5, write: g.coverage.crashPoints},
 		{share: 7, write: g.promises.heldCluster},
-	}
+	}, others...)
 }
 
 // Next returns the cycles of another cluster. After the opening, it takes the strategy that is furthest behind its share. It counts

@@ -47,6 +47,9 @@ func (p *promises) planOpening(given history.Guarantees) {
 	if given.Durable && !given.Unsynced {
 		p.first = p.promiseCycle("synced", p.kindFor(fault.OnSync), holders)
 	}
+	for _, name := range p.settings.OtherWorkloads {
+		p.first = append(p.first, p.workloadOpening(name)...)
+	}
 	holder := p.plainDraft().holders("any")
 	if given.RejoinsAfterDataLoss {
 		p.later = append(p.later, p.promiseCycle("rejoins-after-data-loss", p.kindFor(fault.OnRejoin), holder)...)

@@ -26,6 +26,8 @@ type Settings struct {
 	// TestsPromises is false for the campaigns of earlier releases, which resume with random schedules alone.
 	TestsPromises bool `json:"tests_promises,omitempty"`
 
+	OtherWorkloads []string `json:"other_workloads,omitempty"` // those of the system, which get clusters of their own
+
 	Tactics     []string `json:"tactics,omitempty"`      // those of TacticOffers that the campaign supports
 	CrashPoints []string `json:"crash_points,omitempty"` // the faults for cycles with crash points; none if they do not suit
 

@@ -88,6 +88,7 @@ func (m *Model) Excuses() []Excuse {
 				m.find(impaired|down, func(c *condition) bool { return c.possible.From <= k.At })))
 		}
 	}
+	all = append(all, coordinationExcuses(m)...)
 	all = slices.DeleteFunc(append(append(all, m.excusedLosses()...), m.readOnlyNodes()), func(e Excuse) bool { return e.Count == 0 })
 	slices.SortStableFunc(all, func(a, b Excuse) int { return cmp.Compare(a.From, b.From) })
 	return all

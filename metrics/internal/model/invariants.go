@@ -9,9 +9,9 @@ import (
 )
 
 // StoresEachChange reports whether each acknowledgement promises copies. An operation of an application may store nothing, or use only
-// one of several databases. Its invariants say what it must keep.
+// one of several databases. Its invariants say what it must keep. A leader may renew leases in its memory.
 func (m *Model) StoresEachChange() bool {
-	return m.promised.Durable && m.Expectations.Family != history.Applications
+	return m.promised.Durable && m.Expectations.Family != history.Applications && m.Expectations.Family != history.Locks
 }
 
 // ReadsBack reports whether an invariant compares the service with the acknowledged operations.
