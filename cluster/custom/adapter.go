@@ -24,6 +24,8 @@ type adapter struct {
 	auditor
 	driverRunner
 	logAdapter
+	feedAdapter
+	lockAdapter
 }
 
 func newAdapter(compiled *service, timeout time.Duration) *adapter {
@@ -40,6 +42,8 @@ func newAdapter(compiled *service, timeout time.Duration) *adapter {
 		auditor:            auditor{s, rows.pager},
 		driverRunner:       driverRunner{s},
 		logAdapter:         logAdapter{s},
+		feedAdapter:        feedAdapter{s},
+		lockAdapter:        lockAdapter{s},
 	}
 }
 

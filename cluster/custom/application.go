@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/custom/internal/suggest"
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/metrics/check"
+	"chaosctl/metrics/history"
 )
 
 // callStep is an element of steps. Released programs name its field.
@@ -92,9 +93,11 @@ func checkApplication(d *Definition, s *service, m *mistakes) {
 // checkVerdictName checks a name under which a cycle can fail.
 func checkVerdictName(m *mistakes, path, name string) {
 	checkIdentifier(m, path, name)
+	builtin, isBuiltin := check.Find(nil, name)
+	isNewerThanInvariants := builtin.Family == history.Watches || builtin.Family == history.Locks // descriptions may have its name already
 	if slices.Contains(guarantee.Words(), name) {
 		m.add(path, "a guarantee has this name: choose another one")
-	} else if _, isBuiltin := check.Find(nil, name); isBuiltin {
+	} else if isBuiltin && !isNewerThanInvariants {
 		m.add(path, "a checker has this name: choose another one, such as my_%s", name)
 	}
 }

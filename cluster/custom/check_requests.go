@@ -99,6 +99,10 @@ func checkRequiredVariables(s *service, m *mistakes) {
 		require("Key", ", so that it changes only keys of the campaign", r.write, r.delete, r.swap)
 		require("Prefix", ", so that it removes only keys of the campaign", r.cleanup)
 	}
+	require("Position", ", after which the events begin", r.events)
+	if len(r.acquire) > 0 {
+		require("Key", ", the name of the lock", r.acquire[len(r.acquire)-1])
+	}
 	if s.log == nil {
 		return
 	}

@@ -23,6 +23,8 @@ func checkTemplates(s *service, m *mistakes) {
 	v := t.variables(n)
 	checkSteps(m, exampleClientVariables(s), present(r.write, r.delete, r.swap, r.read, r.readAll, r.leader))
 	checkSteps(m, exampleClientVariables(s), present(r.declare, r.produce, r.poll, r.commit, r.health, r.cleanup))
+	checkSteps(m, exampleClientVariables(s), present(r.events, r.position))
+	checkSteps(m, exampleClientVariables(s), slices.Concat(r.acquire, present(r.renew, r.release)))
 	for _, start := range r.starts {
 		checkSteps(m, v, present(start.formCluster))
 		checkSteps(m, exampleVariables(s), present(start.ready))

@@ -34,7 +34,7 @@ func completeRouting(d *Definition, m *mistakes) {
 	if d.routing != driverRouting && d.routing != directRouting {
 		m.add("client.routing", "%q must be %s or %s", d.routing, driverRouting, directRouting)
 	}
-	if *d.Client == (lastingClient{Routing: d.routing}) && (d.Write != nil || d.Operations != nil || d.Queue != nil && !d.Queue.usesClient()) {
+	if *d.Client == (lastingClient{Routing: d.routing}) && (d.Write != nil || d.Operations != nil || d.Lock != nil && d.Lock.Acquire != nil || d.Queue != nil && !d.Queue.usesClient()) {
 		d.Client = nil
 	}
 }

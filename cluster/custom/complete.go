@@ -22,10 +22,10 @@ func complete(d *Definition, m *mistakes) {
 	}
 	completeAttach(d, m)
 	hasKeys := cmp.Or(d.Write, d.Read, d.ReadAll, d.Delete) != nil
-	hasOtherLoad := d.isApplication() || d.Queue != nil
+	hasOtherLoad := d.isApplication() || d.Queue != nil || d.Lock != nil
 	needsNoKeys := d.hasOnlyNodes() || hasOtherLoad && !hasKeys
 	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
-	check(d.readsKeys() || d.ReadAll != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
+	check(d.readsKeys() || d.ReadAll != nil || d.Watch != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
 	d.Name = cmp.Or(d.Name, "custom")
 	if _, err := expand.Words(d.Version, expand.Variables{}); d.Version != "" && err != nil {
 		m.add("version", "%w", err)
@@ -45,6 +45,8 @@ func complete(d *Definition, m *mistakes) {
 	checkSwap(d, m)
 	checkSettings(d, m)
 	checkQueue(d, m)
+	completeWatch(d, m)
+	completeLock(d, m)
 	checkRegressions(d, m)
 
 	s := compile(d)

@@ -51,7 +51,9 @@ type Definition struct {
 	Login   []Operation       `yaml:"login"`   // steps of each client before its first request
 	Headers map[string]string `yaml:"headers"` // of all requests to roles that serve
 
-	Queue *logSection `yaml:"queue"`
+	Queue *logSection   `yaml:"queue"`
+	Watch *watchSection `yaml:"watch"`
+	Lock  *lockSection  `yaml:"lock"`
 
 	Actions map[string]*Operation `yaml:"actions"`
 	Leave   []Operation           `yaml:"leave"` // another node removes a member
@@ -221,7 +223,7 @@ func (d *Definition) isApplication() bool { return d.Operations != nil || d.Driv
 
 // hasOnlyNodes reports whether the service can take faults, but no workload.
 func (d *Definition) hasOnlyNodes() bool {
-	return d.Attach != nil && !d.isApplication() && d.Queue == nil && d.Write == nil && d.Client == nil && !d.readsKeys() && d.ReadAll == nil
+	return d.Attach != nil && !d.isApplication() && d.Queue == nil && d.Lock == nil && d.Write == nil && d.Client == nil && !d.readsKeys() && d.ReadAll == nil
 }
 
 // redact removes the values of secret vars from an error.

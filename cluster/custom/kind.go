@@ -99,7 +99,23 @@ func kindOf(d *Definition) system.Kind {
 	if c.Workload == "" && d.hasOnlyDrivers() {
 		k.Defaults.Workload = history.Drivers
 	}
+	addOtherWorkloads(d, &k)
 	return k
+}
+
+// addOtherWorkloads adds those of the sections watch and lock. The first one is the default unless the description shows another load.
+func addOtherWorkloads(d *Definition, k *system.Kind) {
+	var names []string
+	if d.Watch != nil {
+		names = append(names, "watch")
+	}
+	if d.Lock != nil {
+		names = append(names, "lock")
+	}
+	if len(names) > 0 && k.Defaults.Workload == "" && d.Read == nil && d.ReadAll == nil {
+		k.Defaults.Workload = names[0]
+	}
+	k.OtherWorkloads = names
 }
 
 // isTrue returns the value of a setting that is true by default.

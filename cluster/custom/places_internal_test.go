@@ -27,6 +27,7 @@ import (
 	"chaosctl/cluster/custom/internal/request"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/load/application"
 )
 
@@ -45,7 +46,7 @@ func samples() map[string]sample {
 		"request":    {value: "GET /4711?VARIABLES"},
 		"command":    {value: `sh -c "cat $0" {{.Folder}}/response 4711 {{.Role}} VARIABLES`},
 		"method":     {value: "m4711"},
-		"args":       {value: "[4711]"},
+		"args":       {value: "[4711, 'VARIABLES']"},
 		"headers":    {value: "{Host: h4711.test}"},
 		"body":       {value: marker},
 		"port":       {value: "other"},
@@ -63,6 +64,7 @@ func samples() map[string]sample {
 		"not_found":  inEveryResponse,
 		"not_leader": inEveryResponse,
 		"mismatch":   inEveryResponse,
+		"too_old":    inEveryResponse,
 		"unknown":    inEveryResponse,
 	}
 }
@@ -134,8 +136,13 @@ func describeRequest(rules request.Rules, keys map[string]string, otherPort stri
 	if rules.Place == request.Swap && keys["mismatch"] == "" {
 		pairs = append(pairs, "mismatch: [123]") // a command has no default
 	}
+	if keys["method"] != "" && keys["args"] == "" && (rules.Place == request.Events || rules.Place == request.Acquire) {
+		pairs = append(pairs, "args: ['"+variablesOf(rules)+"']") // they are required
+	}
 	for key, value := range keys {
-		if strings.Contains(value, "VARIABLES") {
+		if key == "args" {
+			value = strings.ReplaceAll(value, "VARIABLES", variablesOf(rules))
+		} else if strings.Contains(value, "VARIABLES") {
 			value = "'" + strings.ReplaceAll(value, "VARIABLES", variablesOf(rules)) + "'"
 		}
 		pairs = append(pairs, key+": "+value)
@@ -151,6 +158,8 @@ drivers: {d: <drivers>}
 actions: {a: <actions>}
 leave: [<leave>, LATER]
 join: [<join>, LATER]
+watch: {events: <events>, position: <position>}
+lock: {ttl: 1s, acquire: <acquire>, renew: <renew>, release: <release>}
 `
 	switch {
 	case rules.Place == request.Health || rules.Place == request.Cleanup:
@@ -162,6 +171,9 @@ join: [<join>, LATER]
 	}
 	if rules.Place == request.AfterStart {
 		text = strings.Replace(text, "ready:", "after_start: [<after_start>, LATER], ready:", 1)
+	}
+	if rules.Place == request.Acquire {
+		text = strings.Replace(text, "<renew>", "LATER", 1)
 	}
 	if rules.Place == request.Login {
 		text += "\nlogin: [<login>, LATER]"
@@ -248,8 +260,9 @@ func (r *tracer) watch(t *request.Transport, response string) {
 }
 
 func tryRequest(t *testing.T, rules request.Rules, keys map[string]string) observation {
-	response := `{"id": 4711, "key": "s.k", "value": "v", "partition": 0, "offset": 0, "message": "m"}`
-	if rules.Place == request.Leader {
+	response := `{"id": 4711, "key": "s.k", "value": "v", "partition": 0, "offset": 0, "message": "m", "position": 1}`
+	isOfLock := slices.Contains([]request.Place{request.Acquire, request.Renew, request.Release}, rules.Place)
+	if rules.Place == request.Leader || isOfLock && keys["method"] != "" && keys["save"] == "" {
 		response = "true"
 	}
 	folder := t.TempDir()
@@ -266,6 +279,9 @@ func tryRequest(t *testing.T, rules request.Rules, keys map[string]string) obser
 
 	_, otherPort, _ := net.SplitHostPort(other.Listener.Addr().String())
 	keys = maps.Clone(keys)
+	if rules.Place == request.Position && keys["result"] == "" {
+		keys["result"] = ".position"
+	}
 	if keys["timeout"] != "" { // such attempts never reach the tracer
 		defer time.AfterFunc(200*time.Millisecond, cancel).Stop()
 	} else if keys["method"] == "" {
@@ -353,6 +369,24 @@ func usesOf(ctx context.Context, a *adapter, n cluster.NodeConfig, trace *tracer
 			_, result := a.Produce(ctx, n, "q", 0, "m", nil)
 			return isAcked(result)
 		},
+		request.Events: func() bool {
+			events := 0
+			err := a.Watch(ctx, n, cluster.Watch{Namespace: "s", Deliver: func(history.WatchEvent) error {
+				events++
+				return nil
+			}})
+			return events == 1 && err == nil
+		},
+		request.Position: func() bool {
+			position, err := a.Position(ctx, n)
+			return position == 1 && err == nil
+		},
+		request.Acquire: func() bool {
+			lease := &cluster.Lease{}
+			return a.Acquire(ctx, n, lease, nil).Outcome == cluster.Acknowledged && isAcked(a.Renew(ctx, n, lease, nil))
+		},
+		request.Renew:   func() bool { return isAcked(a.Renew(ctx, n, &cluster.Lease{}, nil)) },
+		request.Release: func() bool { return isAcked(a.Release(ctx, n, &cluster.Lease{}, nil)) },
 		request.Poll: func() bool {
 			records, result := consumer.Poll(ctx, n)
 			return len(records) == 1 && isAcked(result)

@@ -18,7 +18,8 @@ type requests struct {
 	write, delete, swap, read, readAll, leader *request.Request
 	declare, produce, poll, commit             *request.Request
 	health, cleanup                            *request.Request
-	leave, join, login                         []*request.Request
+	events, position, renew, release           *request.Request
+	leave, join, login, acquire                []*request.Request
 
 	starts     map[string]startRequests // by the paths of the nodes' sections
 	actions    map[string]*request.Request
@@ -94,6 +95,8 @@ func present(all ...*request.Request) []*request.Request {
 func compileRequests(d *Definition) *requests {
 	c := &requestCompiler{defaults: request.Defaults{TLS: d.TLS != nil, Headers: d.Headers}}
 	queue := cmp.Or(d.Queue, &logSection{})
+	watch := cmp.Or(d.Watch, &watchSection{})
+	lock := cmp.Or(d.Lock, &lockSection{})
 	attached := cmp.Or(d.Attach, &attachment{})
 	r := &requests{
 		write:   c.one(request.Write, "write", d.Write),
@@ -111,6 +114,12 @@ func compileRequests(d *Definition) *requests {
 		commit:  c.one(request.Commit, "queue.commit", queue.Commit),
 		health:  c.one(request.Health, "attach.health", attached.Health),
 		cleanup: c.one(request.Cleanup, "attach.cleanup", attached.Cleanup),
+
+		events:   c.one(request.Events, "watch.events", watch.Events),
+		position: c.one(request.Position, "watch.position", watch.Position),
+		acquire:  c.list(request.Acquire, "lock.acquire", lock.Acquire),
+		renew:    c.one(request.Renew, "lock.renew", lock.Renew),
+		release:  c.one(request.Release, "lock.release", lock.Release),
 
 		starts:     map[string]startRequests{},
 		actions:    map[string]*request.Request{},

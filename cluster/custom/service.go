@@ -18,6 +18,9 @@ type service struct {
 	hasQueues  bool
 	log        *logSection // nil unless the queues are a log
 	redelivery time.Duration
+
+	mayRepeatEvents bool
+	lockTTL         time.Duration // 0 without locks
 }
 
 // compile accepts a definition with mistakes, which the parts report when they are checked or used.
@@ -33,6 +36,9 @@ func compile(d *Definition) *service {
 		hasQueues:  d.Guarantees.Delivery != "",
 		log:        copyOf(d.Queue),
 		redelivery: cmp.Or(d.Guarantees.Redelivery, defaultRedelivery),
+
+		mayRepeatEvents: d.Watch != nil && d.Watch.Delivery == atLeastOnce,
+		lockTTL:         cmp.Or(d.Lock, &lockSection{}).TTL,
 	}
 }
 

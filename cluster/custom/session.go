@@ -124,9 +124,18 @@ func (s *session) report(v expand.Variables, awaited string) {
 	}
 }
 
-// LacksKeys reports whether the service has no way to write rows. With a persistent client, the result is valid after Connect.
+// LacksKeys reports whether the service has no way to write and read rows. With a persistent client, the result is valid after Connect.
 func (s *session) LacksKeys() bool {
-	return s.requests.write == nil && (s.driver == nil || s.program != nil && len(s.requests.operations) > 0 && !s.program.Offers("put"))
+	r := s.requests
+	switch {
+	case s.driver == nil:
+		return r.write == nil || r.events != nil && r.read == nil && r.readAll == nil
+	case s.program == nil:
+		return false
+	case r.events != nil:
+		return !s.program.Offers("get") && !s.program.Offers("list")
+	}
+	return len(r.operations)+len(r.acquire) > 0 && !s.program.Offers("put")
 }
 
 // Offers reports whether the connected service has the optional operation read or delete.

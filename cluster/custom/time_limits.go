@@ -28,9 +28,10 @@ func timeLimitsOf(s *service, maxRecovery time.Duration) (l timeLimits) {
 	r := s.requests
 	l.stated = cmp.Or(cmp.Or(s.driver, &lastingClient{}).Timeout, r.produce.Spec().Timeout, r.write.Spec().Timeout)
 	l.longest = l.inherited()
-	for _, one := range present(r.write, r.delete, r.swap, r.read, r.leader, r.declare, r.produce, r.poll, r.commit) {
+	for _, one := range present(r.write, r.delete, r.swap, r.read, r.leader, r.declare, r.produce, r.poll, r.commit, r.position, r.renew, r.release) {
 		l.longest = max(l.longest, one.Spec().Timeout)
 	}
+	l.longest = max(l.longest, totalTimeout(r.acquire, l.inherited()))
 	for _, o := range r.operations {
 		l.longest = max(l.longest, totalTimeout(o.steps, l.inherited()))
 	}

@@ -86,8 +86,8 @@ type Kind struct {
 	// Binding says how a node listens, or why it cannot run without a sandbox. It may be nil if each node listens only at its address.
 	Binding func(node int) (Binding, error)
 
-	// OtherWorkloads names workloads besides the default one, such as watch and lock. The system promises the guarantee of the same name
-	// as each, so a search runs them too.
+	// OtherWorkloads names workloads such as watch and lock, whose guarantee of the same name the system promises. A search runs them
+	// besides the default one.
 	OtherWorkloads []string
 }
 

@@ -81,8 +81,15 @@ func NewPlan(r Registry, c Campaign) (*Plan, error) {
 // NameCheckers makes the plan's campaign name all checkers of the registry that judge its workloads.
 func (p *Plan) NameCheckers() {
 	p.Checkers = nil
+	var workloads []string
 	for _, s := range p.Schedules {
-		workload, _ := p.Registry.workload(p.With(s.Options).Workload) // NewPlan has found it
+		workloads = append(workloads, p.With(s.Options).Workload)
+	}
+	if p.Search != nil {
+		workloads = append(workloads, p.Search.OtherWorkloads...)
+	}
+	for _, used := range workloads {
+		workload, _ := p.Registry.workload(used) // the planning has found it
 		for _, name := range check.Names(p.Registry.Checkers, workload.Family) {
 			if !slices.Contains(p.Checkers, name) {
 				p.Checkers = append(p.Checkers, name)

@@ -23,7 +23,9 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 		names = append(names, e.builtins[position(All(), assertionsCheck)].Name)
 	}
 	for _, name := range h.Checkers {
-		if !slices.Contains(names, name) {
+		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == name })
+		hasGivenWay := isInvariant && slices.Contains(names, builtinPrefix+name)
+		if !slices.Contains(names, name) && !hasGivenWay {
 			names = append(names, name)
 		}
 	}
@@ -77,7 +79,11 @@ type evaluator struct {
 }
 
 func newEvaluator(h *history.History, others ...Checker) *evaluator {
-	known := givingWay(append(All(), others...), h.Checkers)
+	inUse := slices.Clone(h.Checkers)
+	for _, v := range h.Invariants { // a built-in checker gives way to an invariant too
+		inUse = append(inUse, builtinPrefix+v.Name)
+	}
+	known := givingWay(append(All(), others...), inUse)
 	cycle := &Cycle{History: h.WithoutDamage()}
 	return &evaluator{
 		builtins: known[:len(known)-len(others)], known: known,

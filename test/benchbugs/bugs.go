@@ -35,7 +35,16 @@ func bugs() []bug {
 		// 3.5.1 has it, too, but there the bug above also shifts revisions.
 		{"etcd#14685", target{"etcd", "3.5.5", false}, etcd, true, func(c cycle) bool { return c.fails("version_divergence") && c.crashedIn("defragment") }},
 		{"nats#4710", target{"nats", "2.9.10", false}, nats, true, func(c cycle) bool { return c.fails("divergence") && !c.has(harmsDisk) }},
+		// Each has the newest version with the bug, so that the others do not cause its symptom.
+		{"etcd#15220", target{"etcd", "3.5.7", false}, etcd, true, func(c cycle) bool { return c.fails("watch_progress") }},
+		{"etcd#18089", target{"etcd", "3.5.15", false}, etcd, true, func(c cycle) bool {
+			return c.failsWith("watch_gaps", "never got the delete") && c.has(named("compact"))
+		}},
+		{"etcd#15247", target{"etcd", "3.5.12", false}, etcd, true, func(c cycle) bool {
+			return c.fails("lock_renewal|lock_exclusion") && c.has(named("slow_disk"))
+		}},
 
+		{"etcd#15271", target{"etcd", "3.5.7", false}, etcd, false, func(c cycle) bool { return c.failsWith("watch_repeats", "a second time") }},
 		{"etcd#17780", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
 			return c.fails("version_.*") && !c.fails("divergence") && c.has(named("compact")) && !c.has(named("defragment")) // #14685 may strike just after it
 		}},

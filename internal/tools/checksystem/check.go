@@ -79,6 +79,8 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 			return details, err
 		}},
 		{"queue", c.checkQueue},
+		{"watch", coordinationCheck{c}.checkWatch},
+		{"lock", coordinationCheck{c}.checkLock},
 		{"operations", c.checkOperations},
 		{"drivers", func(ctx context.Context) (string, error) { return checkDrivers(ctx, c) }},
 		{"invariants", c.checkInvariants},

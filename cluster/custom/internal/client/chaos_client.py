@@ -13,6 +13,8 @@ chaosctl puts this file on the PYTHONPATH of the client. It needs only the stand
 A client of a queue has enqueue(queue, message), dequeue(queue), which returns None or (message, receipt), and ack(receipt) instead.
 A client of a log has produce(queue, partition, message), which returns the offset, poll(queue, group), which returns a list of
 (partition, offset, message), and commit(queue, group, partition, offset).
+The section watch calls watch(prefix, position), which returns a list of events. The section lock calls acquire(lock, owner, ttl_ms),
+renew(lock, owner, ttl_ms) and release(lock, owner), which return False if they are denied. All their arguments are strings.
 Operations and invariants of a description may call any other public method.
 
 Each session has one object for each node, and each object has a thread of its own. A method that returns is acknowledged. One that

@@ -63,6 +63,13 @@ type Fields struct {
 	Queue, Group, Consumer string
 	Partition, Partitions  int
 
+	Position int // in watch.events: the last one that the watcher has
+
+	// In the section lock, where Key is the lock:
+	Owner string
+	TTL   time.Duration
+	Token int
+
 	// In faults:
 	Params map[string]string
 	For    time.Duration

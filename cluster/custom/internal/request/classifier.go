@@ -33,7 +33,7 @@ type classifier struct {
 	success string        // the code that usually means success
 }
 
-func newClassifier(s Spec) classifier {
+func newClassifier(s Spec, mismatches []string) classifier {
 	c := classifier{success: "2xx"}
 	defaults := map[meaning]string{notFound: "404", refused: "4xx", done: c.success}
 	if s.form() == commandForm {
@@ -42,12 +42,15 @@ func newClassifier(s Spec) classifier {
 	}
 	// Failures come before success, because a service may say 200 and then name an error.
 	own := []patternList{
-		{"unknown", unknown, s.Unknown}, {"not_leader", notLeader, s.NotLeader}, {"mismatch", mismatch, s.Mismatch},
+		{"unknown", unknown, s.Unknown}, {"not_leader", notLeader, s.NotLeader}, {"mismatch", mismatch, s.Mismatch}, {"too_old", mismatch, s.TooOld},
 		{"not_found", notFound, s.NotFound}, {"refused", refused, s.Refused}, {"ok", done, s.OK},
 	}
 	for _, list := range own {
 		list.patterns = slices.Clone(list.patterns)
 		c.lists = append(c.lists, list)
+	}
+	if s.form() == httpForm && s.Mismatch == nil && s.TooOld == nil {
+		c.lists = append(c.lists, patternList{"mismatch", mismatch, mismatches})
 	}
 	for _, list := range own {
 		if pattern, hasDefault := defaults[list.meaning]; hasDefault && list.patterns == nil {

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -166,6 +167,17 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	path, _, _ := strings.Cut(strings.TrimPrefix(built.URL, r.http.origin(c.Variables)), "?")
 	jar := cmp.Or(c.Cookies, &Jar{})
 	jar.addTo(built.Header, c.Site, path)
+	hasMessages := false
+	if c.Each != nil {
+		built.Stream = func(code int, header http.Header, body io.Reader) error {
+			return split(header, body, func(message string) error {
+				hasMessages = true
+				one := Response{Code: code, Header: header, Text: message, request: r}
+				one.Result = r.classifier.outcome(one, nil)
+				return r.passOn(ctx, one, c)
+			})
+		}
+	}
 	got, err := t.HTTP.Do(ctx, built)
 	jar.store(c.Site, path, got.Header)
 	if got.Code >= http.StatusMultipleChoices { // the status suffices
@@ -173,5 +185,5 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	} else if err := bounded.CheckSize(got.Body, limit); err != nil {
 		return Response{Code: got.Code, Header: got.Header}, err
 	}
-	return Response{Code: got.Code, Header: got.Header, Text: string(got.Body), isUnseen: got.Unseen}, err
+	return Response{Code: got.Code, Header: got.Header, Text: string(got.Body), isUnseen: got.Unseen, hasMessages: hasMessages}, err
 }

@@ -36,6 +36,8 @@ type Spec struct {
 
 	At    string `yaml:"at"`    // the role that gets the request
 	Items string `yaml:"items"` // of an invariant: a jq program that finds the elements of a page
+
+	TooOld []string `yaml:"too_old"` // of watch.events: the responses for a position whose events are discarded
 }
 
 // The forms of a request, by the keys that select them.
@@ -95,11 +97,11 @@ func Keys() []Key {
 	const (
 		notRunning = "the node does not run yet: give a command, or send the request in setup"
 		noPort     = "port and tls are for requests: in a command, write the port as {{.Ports.NAME}}"
-		noMethod   = "only operations and invariants call methods of the client: for HTTP, write request: POST /path"
+		noMethod   = "only operations, invariants, watch and lock call methods of the client: for HTTP, write request: POST /path"
 	)
 	onlyHTTP := []string{httpForm}
 	withStatus := []string{httpForm, commandForm}
-	application := []Place{Operation, Invariant}
+	withMethods := []Place{Events, Position, Acquire, Renew, Release, Operation, Invariant}
 	return []Key{
 		{
 			Name: "request", Help: "HTTP method and path, such as `PUT /keys/{{.Key}}`",
@@ -110,11 +112,11 @@ func Keys() []Key {
 		{Name: "command", Help: "command to run, without a shell", Schema: filledSchema, Forms: []string{commandForm}},
 		{
 			Name: "method", Help: "method of the persistent client", Schema: `{"type": "string"}`,
-			Only: application, elsewhere: noMethod, Forms: []string{methodForm},
+			Only: withMethods, elsewhere: noMethod, Forms: []string{methodForm},
 		},
 		{
 			Name: "args", Help: "strings that the method gets", Schema: `{"type": "array", "items": ` + textSchema + `}`,
-			Only: application, elsewhere: noMethod, Forms: []string{methodForm},
+			Only: withMethods, elsewhere: noMethod, Forms: []string{methodForm},
 		},
 		{
 			Name: "headers", Help: "HTTP headers, including `Host`",
@@ -146,17 +148,21 @@ func Keys() []Key {
 		{Name: "not_found", Help: "codes or words for a missing key", Schema: patternsSchema, Forms: withStatus},
 		{Name: "not_leader", Help: "codes or words of a node that accepts no changes", Schema: patternsSchema, Forms: withStatus},
 		{
-			Name: "mismatch", Help: "codes or words for a key with another value", Schema: patternsSchema, Forms: withStatus,
-			Only:      []Place{Swap, Operation, Invariant, Init, Setup, Inject, Evidence, Heal, Action, Leave, Join},
+			Name: "mismatch", Help: "codes or words for a key with another value, or a lock with another owner", Schema: patternsSchema, Forms: withStatus,
+			Only:      []Place{Swap, Acquire, Renew, Release, Operation, Invariant, Init, Setup, Inject, Evidence, Heal, Action, Leave, Join},
 			elsewhere: "only swap compares values",
+		},
+		{
+			Name: "too_old", Help: "codes or words for a position whose events are discarded", Schema: patternsSchema, Forms: withStatus,
+			Only: []Place{Events}, elsewhere: "only watch.events asks for a position",
 		},
 		{Name: "unknown", Help: "codes or words of a request that may have taken effect", Schema: patternsSchema, Forms: withStatus},
 		{Name: "expect", Help: "jq program that must be true of an `ok` response", Schema: filledSchema},
 		{
 			Name: "save", Help: "jq programs that find `{{.Values.NAME}}` for later steps",
 			Schema:    `{"type": "object", "additionalProperties": ` + textSchema + `}`,
-			Only:      []Place{Operation, Init, Setup, AfterStart, Login, Leave, Join},
-			elsewhere: "no later step could use the values: only operations, init, setup, after_start, login, leave and join have steps",
+			Only:      []Place{Operation, Init, Setup, AfterStart, Login, Acquire, Leave, Join},
+			elsewhere: "no later step could use the values: only operations, init, setup, after_start, login, acquire, leave and join have steps",
 		},
 		{Name: "result", Help: "jq program that finds the value that a place needs; elsewhere like `expect`", Schema: textSchema},
 		{

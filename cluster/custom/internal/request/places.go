@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/stream"
 )
 
 // Place is a key of a description that holds requests.
@@ -28,6 +29,11 @@ const (
 	Produce     Place = "produce"
 	Poll        Place = "poll"
 	Commit      Place = "commit"
+	Events      Place = "events"
+	Position    Place = "position"
+	Acquire     Place = "acquire"
+	Renew       Place = "renew"
+	Release     Place = "release"
 	Operation   Place = "operations"
 	Invariant   Place = "invariants"
 	Driver      Place = "drivers"
@@ -64,9 +70,10 @@ type Rules struct {
 	IsClient  bool          // it logs in before its first request; other places do so after a 401
 
 	category    category
-	isRead      bool // it may be sent again if the server has just closed an idle connection
-	keepsEnd    bool // a command may print without end, and only the end is kept
-	maxResponse int  // in bytes; 0 for bounded.MaxAnswer
+	isRead      bool     // it may be sent again if the server has just closed an idle connection
+	keepsEnd    bool     // a command may print without end, and only the end is kept
+	maxResponse int      // in bytes; 0 for bounded.MaxAnswer
+	mismatches  []string // the statuses that stand in for mismatch or too_old
 }
 
 // category groups the places whose conditions and errors are treated alike.
@@ -95,6 +102,8 @@ func Places() []Rules {
 	)
 	ofFault := []string{"Params", "For", "PID"}
 	ofMember := []string{"Member"}
+	ofLease := []string{"Key", "Owner", "TTL", "Token"}
+	notHeld := []string{"404", "409", "410", "423"}
 	return []Rules{
 		{Place: Init, OnNode: true, category: step},
 		{Place: FormCluster},
@@ -112,6 +121,17 @@ func Places() []Rules {
 		{Place: Produce, IsClient: true, Finds: "the offset", Variables: []string{"Queue", "Partition", "Value"}},
 		{Place: Poll, IsClient: true, Finds: "the records", Variables: []string{"Queue", "Group", "Consumer"}},
 		{Place: Commit, IsClient: true, Variables: []string{"Queue", "Group", "Consumer", "Partition", "Offset"}},
+		{
+			Place: Events, IsClient: true, Finds: "the events", Variables: []string{"Prefix", "Position"}, category: operation,
+			isRead: true, maxResponse: stream.MaxMessage, mismatches: []string{"410"},
+		},
+		{Place: Position, IsClient: true, Finds: "the position", category: operation, isRead: true},
+		{
+			Place: Acquire, IsClient: true, Finds: "the fencing token", Variables: []string{"Key", "Owner", "TTL"}, category: operation,
+			mismatches: []string{"409", "423"},
+		},
+		{Place: Renew, IsClient: true, Finds: "true or false", Variables: ofLease, category: operation, mismatches: notHeld},
+		{Place: Release, IsClient: true, Finds: "true or false", Variables: ofLease, category: operation, mismatches: notHeld},
 		{Place: Operation, IsClient: true, Variables: []string{"Key", "Value"}, category: operation},
 		{Place: Invariant, IsClient: true, Variables: []string{"Key", "Value", "Page", "Offset", "Next"}, Timeout: bulkTimeout, category: invariant},
 		{Place: Driver, IsClient: true, Timeout: driverTimeout, category: step, keepsEnd: true},

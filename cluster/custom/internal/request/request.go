@@ -54,7 +54,7 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 	r := &Request{
 		path: path, rules: rulesOf(place), spec: spec,
 		http: compileHTTP(spec, defaults), args: each.Map(spec.Args, expand.Parse), variables: map[string][]string{},
-		classifier: newClassifier(judged), save: map[string]*jq.Program{}, programs: map[string]*jq.Program{},
+		classifier: newClassifier(judged, rulesOf(place).mismatches), save: map[string]*jq.Program{}, programs: map[string]*jq.Program{},
 	}
 	for key, text := range templatesOf(spec) {
 		r.variables[key] = expand.Used(text)
@@ -167,6 +167,8 @@ type Call struct {
 	Site string
 	// Lists returns the lists that a condition of an invariant uses, as JSON. It is called after the response. It may be nil.
 	Lists func(condition string) (map[string]string, error)
+	// Each, unless it is nil, gets each message of the response as a judged Response of its own. Its error ends the request.
+	Each func(Response) error
 }
 
 // Do expands the request and sends it once. It classifies the response, checks the conditions, and captures the values.
@@ -175,6 +177,9 @@ func (r *Request) Do(ctx context.Context, t Transport, c Call) Response {
 	got.request = r
 	if !got.IsOK() || r.JoinsItems() {
 		return got
+	}
+	if c.Each != nil {
+		return r.splitRest(ctx, got, c)
 	}
 	return r.judge(ctx, got, c)
 }
@@ -222,6 +227,9 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 		got, err = capture(ctx, t.ClientCommand(r.spec.Command, c.Variables), limit, runAsClient(c.Sent))
 	}
 	got.Result = r.classifier.outcome(got, err)
+	if got.hasMessages && err == nil { // each of them was classified
+		got.Result = cluster.WriteResult{Outcome: cluster.Acknowledged, Code: got.Code}
+	}
 	return got
 }
 

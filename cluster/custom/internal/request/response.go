@@ -27,8 +27,9 @@ type Response struct {
 	// Rejection says why an ok response missed a condition, or lacks a value to save. The outcome is then unknown.
 	Rejection error
 
-	request  *Request
-	isUnseen bool // the service has not seen the request
+	request     *Request
+	hasMessages bool // Call.Each has got the body
+	isUnseen    bool // the service has not seen the request
 }
 
 // Failure is the error of a complete response that is not ok, or of which a condition is false.
@@ -70,6 +71,11 @@ func (r Response) Value(ctx context.Context) (string, error) {
 	if err := r.Err(); err != nil {
 		return "", err
 	}
+	return r.Found(ctx)
+}
+
+// Found is Value for a response that may have been rejected.
+func (r Response) Found(ctx context.Context) (string, error) {
 	program := r.request.programs["result"]
 	if program == nil {
 		return strings.TrimSuffix(r.Text, "\n"), nil

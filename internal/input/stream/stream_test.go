@@ -1,0 +1,58 @@
+package stream
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"chaosctl/internal/input/bounded"
+)
+
+func TestEvents(t *testing.T) {
+	t.Parallel()
+	const text = "\ufeffid: 1\ndata: a\ndata:b\n\n: comment\n\nevent: ping\n\ndata: c\n\nevent: put\nid: 2\ndata\n\ndata: cut off\n"
+	want := []Event{{"1", "message", "a\nb"}, {"1", "message", "c"}, {"2", "put", ""}}
+	for _, end := range []string{"\n", "\r", "\r\n"} {
+		for _, wrap := range []func(io.Reader) io.Reader{iotest.OneByteReader, iotest.DataErrReader} {
+			var got []Event
+			err := Events(wrap(strings.NewReader(strings.ReplaceAll(text, "\n", end))), func(e Event) error {
+				got = append(got, e)
+				return nil
+			})
+			if err != nil || !slices.Equal(got, want) {
+				t.Errorf("lines that end in %q: got %q, %v", end, got, err)
+			}
+		}
+	}
+}
+
+func TestJSON(t *testing.T) {
+	t.Parallel()
+	for rest, want := range map[string]error{"\n\n": nil, `{"cut`: io.ErrUnexpectedEOF, "<html>": ErrSyntax} {
+		var got []string
+		err := JSON(strings.NewReader("{}\r\n\n[\n1]"+rest), func(message []byte) error {
+			got = append(got, string(message))
+			return nil
+		})
+		if !errors.Is(err, want) || !slices.Equal(got, []string{"{}", "[\n1]"}) {
+			t.Errorf("before %q: got %q, %v", rest, got, err)
+		}
+	}
+}
+
+func TestEndlessMessages(t *testing.T) {
+	t.Parallel()
+	endless := func(part string) io.Reader { return strings.NewReader(strings.Repeat(part, MaxMessage/len(part)+2)) }
+	if err := JSON(endless(" "), nil); !bounded.Exceeded(err) {
+		t.Errorf("JSON: %v", err)
+	}
+	long := strings.Repeat("x", 1000)
+	for _, part := range []string{long, "data: " + long + "\n", ": " + long + "\n\n"} {
+		if err := Events(endless(part), nil); !bounded.Exceeded(err) {
+			t.Errorf("%.10q: %v", part, err)
+		}
+	}
+}
