@@ -92,7 +92,7 @@ func TestEachRuleOfWatchesAndLocksHasABrokenService(t *testing.T) {
 				t.Fatalf("want one failure of %s, got %+v", test.checker, failures)
 			}
 			r.wantOutput(t, "chaosctl replay")
-			r.run(t, currentUser(), "show", r.campaign(t)).wantOutput(t, failures[0].Title, "◀")
+			r.run(t, currentUser(), "show", r.campaign(t)).wantOutput(t, failures[0].Title, "<==")
 		})
 	}
 }
