@@ -3,6 +3,7 @@ package check
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"chaosctl/metrics"
@@ -54,7 +55,8 @@ func analyzeWatches(h *history.History) *watchAnalysis {
 	return a
 }
 
-func (a *watchAnalysis) readChanges() (changes []feed.Change) {
+func (a *watchAnalysis) readChanges() []feed.Change {
+	changes := make([]feed.Change, 0, len(a.model.Operations))
 	for i := range a.model.Operations {
 		op := &a.model.Operations[i]
 		if op.Kind == history.Read {
@@ -81,7 +83,7 @@ func (a *watchAnalysis) readSubscriptions() (all []feed.Subscription, _ error) {
 		if op.Kind != history.Read || op.Outcome != history.OK || op.Returned >= a.until {
 			continue
 		}
-		var batch history.WatchBatch
+		batch := history.WatchBatch{Events: make([]history.WatchEvent, 0, strings.Count(op.Data, "{"))} // growing would double the memory
 		if err := json.Unmarshal([]byte(op.Data), &batch); err != nil {
 			return nil, fmt.Errorf("operation %d: %.80q is no batch of events: %w", op.Index, op.Data, err)
 		}

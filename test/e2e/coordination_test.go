@@ -45,7 +45,7 @@ func TestCorrectWatchesAndLocksPass(t *testing.T) {
 		"lines":         {coordinator(t, "none", "default: sse", "default: lines"), "watch", "pause(node=0,for=1s)"},
 		"sse":           {coordinator(t, "short_retention"), "watch", briefCrash},
 		"at least once": {coordinator(t, "repeats", "watch:", "watch:\n  delivery: at-least-once"), "watch", briefCrash},
-		"lost disk":     {coordinator(t, "none"), "watch", "after 1s lose_disk(node=0)"},
+		"not durable":   {coordinator(t, "forgets_all", "watch:", "guarantees: {durable: false}\nwatch:"), "watch", "after 2s kill(node=0)"},
 		"lock":          {coordinator(t, "none"), "lock", briefCrash},
 		"client watch":  {withClient, "watch", briefCrash},
 		"client lock":   {withClient, "lock", briefCrash},
@@ -101,7 +101,7 @@ func TestUnreadableStreamIsAnError(t *testing.T) {
 	t.Parallel()
 	for bug, want := range map[string]string{"malformed": "<html>oops", "endless_message": "limit of 16 MiB"} {
 		r := runOnce(t, coordinator(t, bug), "watch", "kill", "--set", "feed=lines")
-		r.wantStatus(t, 4)
+		r.wantStatus(t, 3)
 		if !strings.Contains(r.stderr, want) {
 			t.Errorf("%s: the error lacks %q:\n%s", bug, want, r.stderr)
 		}

@@ -21,6 +21,11 @@ type Change struct {
 	Invoked, Returned time.Duration
 	Outcome           history.Outcome
 	MayRepeat         bool // it may be in the log, and be delivered, more than once
+
+	// Check keeps its notes here, because maps would take most of its time and memory.
+	first       *entry  // the one with the lowest position
+	deliveredBy *replay // the last one that has looked at it
+	deliveredIn int     // the operation of that one's first delivery
 }
 
 // Batch holds events that were received by a time.
@@ -72,7 +77,7 @@ type Result struct {
 	Events, Marks int
 }
 
-// Check returns the violations of a history. It takes O(n log n) time for n events and changes.
+// Check returns the violations of a history. It takes O(n log n) time for n events and changes, and can use them only once.
 func Check(h History) Result {
 	r := &Result{Violations: map[Rule]Violation{}}
 	l := newLog(h, r)

@@ -2,7 +2,6 @@ package feed
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 
@@ -22,11 +21,10 @@ type log struct {
 	changes    []*Change
 	byIdentity map[identity]*Change
 	byPosition map[int64]*entry
-	byChange   map[*Change]*entry
 }
 
 func newLog(h History, r *Result) *log {
-	l := &log{result: r, byIdentity: map[identity]*Change{}, byPosition: map[int64]*entry{}, byChange: map[*Change]*entry{}}
+	l := &log{result: r, byIdentity: make(map[identity]*Change, len(h.Changes)), byPosition: make(map[int64]*entry, len(h.Changes))}
 	for i := range h.Changes {
 		c := &h.Changes[i]
 		l.changes = append(l.changes, c)
@@ -40,8 +38,11 @@ func newLog(h History, r *Result) *log {
 
 // place adds an entry, unless it contradicts another one.
 func (l *log) place(c *Change, position int64, by source) {
+	known := c.first
+	if known != nil && known.position == position {
+		return
+	}
 	occupant := l.byPosition[position]
-	known := l.byChange[c]
 	switch {
 	case occupant != nil && occupant.change == c:
 	case occupant != nil:
@@ -52,7 +53,7 @@ func (l *log) place(c *Change, position int64, by source) {
 		e := &entry{c, position, by}
 		l.byPosition[position] = e
 		if known == nil || position < known.position {
-			l.byChange[c] = e
+			c.first = e
 		}
 	}
 }
@@ -66,8 +67,14 @@ func (l *log) disagree(later, earlier entry) {
 }
 
 // sorted returns the first entry of each change, by position.
-func (l *log) sorted() []*entry {
-	return slices.SortedFunc(maps.Values(l.byChange), func(a, b *entry) int { return cmp.Compare(a.position, b.position) })
+func (l *log) sorted() (entries []*entry) {
+	for _, c := range l.changes {
+		if c.first != nil {
+			entries = append(entries, c.first)
+		}
+	}
+	slices.SortFunc(entries, func(a, b *entry) int { return cmp.Compare(a.position, b.position) })
+	return entries
 }
 
 // missingChange was acknowledged, and has no known position. It lies between two positions.
@@ -95,7 +102,7 @@ func (l *log) checkRealTime(start int64) []missingChange {
 				highest = byEnd[0]
 			}
 		}
-		switch e := l.byChange[c]; {
+		switch e := c.first; {
 		case e == nil && c.Outcome == history.OK:
 			next, _ := slices.BinarySearchFunc(byStart, c, func(other, c *Change) int { return cmp.Compare(other.Invoked, c.Returned+1) })
 			missing = append(missing, missingChange{c, highest.position, lowest[next]})
@@ -118,7 +125,7 @@ func (l *log) lowestPositions(changes []*Change) []int64 {
 	lowest[len(changes)] = endOfLog
 	for i, c := range slices.Backward(changes) {
 		lowest[i] = lowest[i+1]
-		if e := l.byChange[c]; e != nil {
+		if e := c.first; e != nil {
 			lowest[i] = min(lowest[i], e.position)
 		}
 	}

@@ -13,28 +13,23 @@ type replay struct {
 	Subscription
 	result *Result
 
-	delivered   map[*Change]int // the operation of the first delivery
-	event, mark step            // the highest ones so far
-	steps       []step          // with which it has advanced
+	delivered   []*Change
+	event, mark step // the highest ones so far
 }
 
 // step is an event or a progress mark.
 type step struct {
 	position int64
 	batch    *Batch
-	isMark   bool
 }
 
 func replaySubscription(s Subscription, l *log, result *Result) *replay {
-	r := &replay{Subscription: s, result: result, delivered: map[*Change]int{}}
+	r := &replay{Subscription: s, result: result}
 	for i := range s.Batches {
 		for _, e := range s.Batches[i].Events {
-			next := step{e.Position, &s.Batches[i], e.Key == ""}
-			if next.position > r.reach() {
-				r.steps = append(r.steps, next)
-			}
+			next := step{e.Position, &s.Batches[i]}
 			highest := &r.event
-			if next.isMark {
+			if e.Key == "" {
 				highest = &r.mark
 				result.Marks++
 			} else {
@@ -67,7 +62,7 @@ func (r *replay) checkEvent(e history.WatchEvent, by source, l *log) {
 		r.result.report(rule, by, other, "%v got %v at position %d%s", by, identityOf(e), e.Position, problem)
 	}
 	c := l.byIdentity[identityOf(e)]
-	first, isRepeat := r.delivered[c]
+	isRepeat := c != nil && c.deliveredBy == r
 	switch {
 	case c == nil || c.Invoked > by.at:
 		report(NoPhantoms, by.operation, ", which no client had sent")
@@ -77,7 +72,7 @@ func (r *replay) checkEvent(e history.WatchEvent, by source, l *log) {
 		return
 	case c.MayRepeat && (isRepeat || e.Position <= r.After):
 	case isRepeat:
-		report(NoRepeats, first, " a second time")
+		report(NoRepeats, c.deliveredIn, " a second time")
 		return
 	case e.Position <= r.After:
 		report(NoRepeats, r.Batches[0].Operation, fmt.Sprint(", although it had asked for the events after ", r.After))
@@ -87,13 +82,18 @@ func (r *replay) checkEvent(e history.WatchEvent, by source, l *log) {
 		report(Progress, r.mark.batch.Operation, fmt.Sprint(" after a progress mark at ", r.mark.position))
 	}
 	if !isRepeat {
-		r.delivered[c] = by.operation
+		r.delivered = append(r.delivered, c)
+		c.deliveredBy = r
+		c.deliveredIn = by.operation
 	}
 	l.place(c, e.Position, by)
 }
 
 // checkGaps finds the first entry that the subscription has passed without delivering it.
 func (r *replay) checkGaps(entries []*entry) {
+	for _, c := range r.delivered {
+		c.deliveredBy = r
+	}
 	first, isAtStart := slices.BinarySearchFunc(entries, r.After, func(e *entry, after int64) int { return cmp.Compare(e.position, after) })
 	if isAtStart {
 		first++
@@ -103,29 +103,35 @@ func (r *replay) checkGaps(entries []*entry) {
 			return
 		}
 		isDue := e.position <= r.reach() || e.change.Outcome == history.OK
-		if _, isDelivered := r.delivered[e.change]; isDue && !isDelivered {
+		if isDue && e.change.deliveredBy != r {
 			r.reportGap(e.change, e.position, fmt.Sprint("has position ", e.position))
 			return
 		}
 	}
 }
 
-// reportGap blames the step with which the subscription has reached a position.
-func (r *replay) reportGap(c *Change, position int64, proof string) {
-	batch := &r.Batches[len(r.Batches)-1]
-	instead := "it waited in vain at the end"
-	i, _ := slices.BinarySearchFunc(r.steps, position, func(s step, position int64) int { return cmp.Compare(s.position, position) })
-	if i < len(r.steps) {
-		batch = r.steps[i].batch
-		instead = fmt.Sprint("it went on with the event at ", r.steps[i].position)
-		if r.steps[i].isMark {
-			instead = fmt.Sprint("it went on with a progress mark at ", r.steps[i].position)
+// stepTo returns how the subscription has first reached a position.
+func (r *replay) stepTo(position int64) (_ *Batch, description string) {
+	for i, b := range r.Batches {
+		for _, e := range b.Events {
+			switch {
+			case e.Position < position:
+			case e.Key == "":
+				return &r.Batches[i], fmt.Sprint("it went on with a progress mark at ", e.Position)
+			default:
+				return &r.Batches[i], fmt.Sprint("it went on with the event at ", e.Position)
+			}
 		}
 	}
+	return &r.Batches[len(r.Batches)-1], "it waited in vain at the end"
+}
+
+func (r *replay) reportGap(c *Change, position int64, proof string) {
+	batch, instead := r.stepTo(position)
 	r.result.report(NoGaps, r.sourceOf(batch), c.Operation, "watcher %d never got %v, which %s: %s", r.Watcher, c, proof, instead)
 }
 
-// checkMissing reports the changes for which no place is left, because the subscriptions together have passed all of them.
+// checkMissing reports the first change for which no place is left, because the subscriptions together have passed all of them.
 func checkMissing(missing []missingChange, replays []*replay) {
 	// A span is a subscription that reaches further than all that start before it. From is the start of the unbroken range that it extends.
 	type span struct {
@@ -145,6 +151,7 @@ func checkMissing(missing []missingChange, replays []*replay) {
 		i, _ := slices.BinarySearchFunc(spans, c.before, func(s span, position int64) int { return cmp.Compare(s.reachOfAcked(), position) })
 		if i < len(spans) && spans[i].from <= c.after {
 			spans[i].reportGap(c.Change, c.before, "was acknowledged")
+			return
 		}
 	}
 }

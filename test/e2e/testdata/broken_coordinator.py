@@ -15,6 +15,8 @@ connections = itertools.count()
 class Store(service.Store):
     def __init__(self):
         super().__init__()
+        if BUG == "forgets_all":
+            self.db.execute("DELETE FROM changes")
         if BUG == "forgets_tokens":
             self.db.execute("UPDATE locks SET token = 0")
 
