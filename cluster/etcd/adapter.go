@@ -35,8 +35,11 @@ type Options struct {
 	Timeout time.Duration // for the answer to a change
 }
 
-// Adapter implements cluster.Swapper. It is safe for concurrent use.
+// Adapter implements cluster.Swapper, cluster.Feed and cluster.Locker. It is safe for concurrent use.
 type Adapter struct {
+	feed
+	locker
+
 	options    Options
 	client     *httpclient.Client
 	thresholds *thresholds
@@ -46,7 +49,10 @@ var _ cluster.Swapper = (*Adapter)(nil)
 
 // New returns an adapter with its own connections.
 func New(o Options) *Adapter {
-	return &Adapter{options: o, client: httpclient.New(), thresholds: &thresholds{}}
+	a := &Adapter{options: o, client: httpclient.New(), thresholds: &thresholds{}}
+	a.feed = feed{a}
+	a.locker = locker{a}
+	return a
 }
 
 // CloseIdle closes the connections that are not in use.

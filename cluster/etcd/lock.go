@@ -14,10 +14,13 @@ import (
 // leaseTTL outlasts an election, so that leases survive a failover.
 const leaseTTL = 2 * time.Second
 
+// locker is the part of an Adapter that sends the requests for locks.
+type locker struct{ adapter *Adapter }
+
 var _ cluster.Locker = (*Adapter)(nil)
 
 // LockSettings implements cluster.Locker.
-func (*Adapter) LockSettings() cluster.LockSettings {
+func (locker) LockSettings() cluster.LockSettings {
 	return cluster.LockSettings{TTL: leaseTTL, CanRenew: true, CanRelease: true}
 }
 
@@ -26,24 +29,24 @@ func denied(reason string) cluster.WriteResult {
 }
 
 // Acquire implements cluster.Locker. It looks at the lock first, so that waiting clients leave no leases behind.
-func (a *Adapter) Acquire(ctx context.Context, n cluster.NodeConfig, l *cluster.Lease, sent func()) cluster.WriteResult {
+func (s locker) Acquire(ctx context.Context, n cluster.NodeConfig, l *cluster.Lease, sent func()) cluster.WriteResult {
 	key := []byte(fullKey(l.Namespace, l.Lock))
 	var found rangeAnswer
-	if result := a.change(ctx, n, rangePath, rangeRequest{Key: key}, sent, &found); result.Outcome != cluster.Acknowledged {
+	if result := s.adapter.change(ctx, n, rangePath, rangeRequest{Key: key}, sent, &found); result.Outcome != cluster.Acknowledged {
 		return result
 	}
 	if len(found.KVs) > 0 {
 		return denied("the lock is taken")
 	}
 	var granted struct{ ID string }
-	if result := a.change(ctx, n, "/v3/lease/grant", map[string]any{"TTL": leaseTTL.Seconds()}, nil, &granted); result.Outcome != cluster.Acknowledged {
+	if result := s.adapter.change(ctx, n, "/v3/lease/grant", map[string]any{"TTL": leaseTTL.Seconds()}, nil, &granted); result.Outcome != cluster.Acknowledged {
 		return result
 	}
 	var created struct {
 		Header    header
 		Succeeded bool
 	}
-	result := a.change(ctx, n, "/v3/kv/txn", map[string]any{
+	result := s.adapter.change(ctx, n, "/v3/kv/txn", map[string]any{
 		"compare": []any{map[string]any{"key": key, "target": "CREATE", "result": "EQUAL", "create_revision": 0}},
 		"success": []any{map[string]any{"request_put": map[string]any{"key": key, "value": []byte(l.Owner), "lease": granted.ID}}},
 	}, nil, &created)
@@ -59,13 +62,13 @@ func (a *Adapter) Acquire(ctx context.Context, n cluster.NodeConfig, l *cluster.
 }
 
 // Renew implements cluster.Locker. It then reads the lock, because a renewal bypasses the log, where a revocation may be waiting.
-func (a *Adapter) Renew(ctx context.Context, n cluster.NodeConfig, l *cluster.Lease, sent func()) cluster.WriteResult {
+func (s locker) Renew(ctx context.Context, n cluster.NodeConfig, l *cluster.Lease, sent func()) cluster.WriteResult {
 	var renewed struct {
 		Result *struct {
 			TTL int64 `json:"TTL,string"`
 		}
 	}
-	switch result := a.change(ctx, n, "/v3/lease/keepalive", map[string]any{"ID": l.Handle}, sent, &renewed); {
+	switch result := s.adapter.change(ctx, n, "/v3/lease/keepalive", map[string]any{"ID": l.Handle}, sent, &renewed); {
 	case result.Outcome != cluster.Acknowledged:
 		return result
 	case renewed.Result == nil:
@@ -73,7 +76,7 @@ func (a *Adapter) Renew(ctx context.Context, n cluster.NodeConfig, l *cluster.Le
 	case renewed.Result.TTL <= 0:
 		return denied("the lease does not exist")
 	}
-	row, _, err := a.Read(ctx, n, fullKey(l.Namespace, l.Lock))
+	row, _, err := s.adapter.Read(ctx, n, fullKey(l.Namespace, l.Lock))
 	switch {
 	case err != nil:
 		return cluster.WriteResult{Err: err}
@@ -84,8 +87,8 @@ func (a *Adapter) Renew(ctx context.Context, n cluster.NodeConfig, l *cluster.Le
 }
 
 // Release implements cluster.Locker.
-func (a *Adapter) Release(ctx context.Context, n cluster.NodeConfig, l *cluster.Lease, sent func()) cluster.WriteResult {
-	result := a.change(ctx, n, "/v3/lease/revoke", map[string]any{"ID": l.Handle}, sent, &struct{}{})
+func (s locker) Release(ctx context.Context, n cluster.NodeConfig, l *cluster.Lease, sent func()) cluster.WriteResult {
+	result := s.adapter.change(ctx, n, "/v3/lease/revoke", map[string]any{"ID": l.Handle}, sent, &struct{}{})
 	if result.Code == http.StatusNotFound {
 		return denied("the lease does not exist")
 	}

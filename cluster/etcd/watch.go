@@ -16,21 +16,24 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// feed is the part of an Adapter that watches keys.
+type feed struct{ adapter *Adapter }
+
 var _ cluster.Feed = (*Adapter)(nil)
 
 // FeedSettings implements cluster.Feed. Positions are revisions.
-func (*Adapter) FeedSettings() cluster.FeedSettings {
+func (feed) FeedSettings() cluster.FeedSettings {
 	return cluster.FeedSettings{IsOffered: true, HasDeletes: true, HasVersions: true}
 }
 
 // Position implements cluster.Feed.
-func (a *Adapter) Position(ctx context.Context, n cluster.NodeConfig) (int64, error) {
-	s, err := a.status(ctx, n)
-	return s.Header.Revision, err
+func (s feed) Position(ctx context.Context, n cluster.NodeConfig) (int64, error) {
+	current, err := s.adapter.status(ctx, n)
+	return current.Header.Revision, err
 }
 
 // Watch implements cluster.Feed. It asks for a progress mark at once, while the watch may still be catching up, and for regular ones.
-func (a *Adapter) Watch(ctx context.Context, n cluster.NodeConfig, w cluster.Watch) error {
+func (s feed) Watch(ctx context.Context, n cluster.NodeConfig, w cluster.Watch) error {
 	create, err := json.Marshal(map[string]any{
 		"key": []byte(fullKey(w.Namespace, "")), "range_end": append([]byte(w.Namespace), separator+1),
 		"start_revision": w.After + 1, "progress_notify": true,
@@ -38,7 +41,7 @@ func (a *Adapter) Watch(ctx context.Context, n cluster.NodeConfig, w cluster.Wat
 	if err != nil {
 		return err
 	}
-	answer, err := a.client.Do(ctx, httpclient.Request{
+	answer, err := s.adapter.client.Do(ctx, httpclient.Request{
 		Method: http.MethodPost, URL: url(n.Address(), clientPort) + "/v3/watch", MaxAnswer: bounded.MaxAnswer, IsRead: true,
 		Body: fmt.Appendf(nil, `{"create_request":%s}{"progress_request":{}}`, create),
 		Stream: func(_ int, _ http.Header, body io.Reader) error {

@@ -7,10 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"go.uber.org/goleak"
+
 	"chaosctl/cluster"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // endlessFeed sends progress marks as fast as it can.
 type endlessFeed struct{ cluster.System }
