@@ -45,7 +45,7 @@ func (s feed) Watch(ctx context.Context, n cluster.NodeConfig, w cluster.Watch) 
 		Method: http.MethodPost, URL: url(n.Address(), clientPort) + "/v3/watch", MaxAnswer: bounded.MaxAnswer, IsRead: true,
 		Body: fmt.Appendf(nil, `{"create_request":%s}{"progress_request":{}}`, create),
 		Stream: func(_ int, _ http.Header, body io.Reader) error {
-			return stream.JSON(body, func(message []byte) error { return deliver(message, w) })
+			return stream.JSON(body, (&watchStream{Watch: w}).deliver)
 		},
 	})
 	switch {
@@ -70,8 +70,14 @@ type watchResponse struct {
 	}
 }
 
+// watchStream reads the messages of one watch.
+type watchStream struct {
+	cluster.Watch
+	isCreated bool // a progress mark is for the whole stream, and says nothing about a watch that etcd has not confirmed yet
+}
+
 // deliver passes on the events of one message.
-func deliver(message []byte, w cluster.Watch) error {
+func (w *watchStream) deliver(message []byte) error {
 	var envelope struct{ Result *watchResponse }
 	if err := bounded.DecodeJSON(message, &envelope); err != nil {
 		return fmt.Errorf("%w: %w", cluster.ErrMalformed, err)
@@ -82,7 +88,9 @@ func deliver(message []byte, w cluster.Watch) error {
 		return &cluster.TooOldError{ResumeAfter: r.CompactRevision - 1}
 	case r == nil || r.Canceled:
 		return fmt.Errorf("the watch has ended: %s", httpclient.Message(message))
-	case len(r.Events) == 0 && !r.Created:
+	case r.Created:
+		w.isCreated = true
+	case len(r.Events) == 0 && w.isCreated:
 		return w.Deliver(history.WatchEvent{Position: r.Header.Revision})
 	}
 	for _, e := range r.Events {

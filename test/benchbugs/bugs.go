@@ -41,7 +41,8 @@ func bugs() []bug {
 			return c.failsWith("watch_gaps", "never got the delete") && c.has(named("compact"))
 		}},
 		{"etcd#15247", target{"etcd", "3.5.12", false}, etcd, true, func(c cycle) bool {
-			return c.fails("lock_renewal|lock_exclusion") && c.has(named("slow_disk"))
+			stops := func(w history.FaultWindow) bool { return len(w.Stopped) > 0 || w.Held } // the newest version has that variant too
+			return c.fails("lock_renewal|lock_exclusion") && c.has(named("slow_disk")) && !c.has(stops)
 		}},
 
 		{"etcd#15271", target{"etcd", "3.5.7", false}, etcd, false, func(c cycle) bool { return c.failsWith("watch_repeats", "a second time") }},
