@@ -113,7 +113,7 @@ const filterLimit = "without root and FUSE, disk faults only filter system calls
 // Preflight implements fault.Preflighter.
 func (filtered) Preflight(ctx context.Context, host lab.Host) error {
 	needs := []feature.Feature{feature.FilterCalls}
-	if simdisk.CheckAccess() == nil { // Prepare then adds disks
+	if simdisk.CheckAccess() == nil && host.OpenDevice(simdisk.ControlDevice) == nil { // Prepare then adds disks
 		needs = append(needs, feature.MountDisks)
 	}
 	return feature.Require(ctx, host, needs...)

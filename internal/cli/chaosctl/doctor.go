@@ -17,8 +17,8 @@ func doctorCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
 		Usage: "find out which faults this host can inject",
-		Description: `Each fault is injected into idle processes in a sandbox, or on the given hosts. After an
-interrupt, the results so far are printed.
+		Description: `Each fault is injected into idle processes in the lab that a campaign would get, or on the given
+hosts. After an interrupt, the results so far are printed.
 
 EXAMPLES
    chaosctl doctor
@@ -43,10 +43,11 @@ func (env Env) doctor(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	settings := runner.Campaign{Plugins: env.plugins.Usable, Hosts: q.Hosts, Agents: agents}
-	if env.Registry, err = catalog.WithHosts(env.Registry, settings); err != nil {
+	settings := runner.Campaign{Hosts: q.Hosts, Agents: agents}
+	if env.Registry, err = catalog.Extend(env.Registry, settings); err != nil {
 		return err
 	}
+	settings.Plugins = env.plugins.Usable // for the child processes; this registry has them already
 	var found diagnosis
 	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
 		found, err = env.diagnose(ctx, c, settings)
@@ -65,7 +66,13 @@ func (env Env) doctor(c *cli.Context) error {
 
 // diagnose shows its progress. If ctx ends, it returns what it has found so far.
 func (env Env) diagnose(ctx context.Context, c *cli.Context, settings runner.Campaign) (found diagnosis, err error) {
-	place := env.Registry.Labs[0]
+	for _, warning := range catalog.ChooseLab(ctx, env.Registry, &settings) {
+		found.notes = append(found.notes, "Warning: "+warning.Error())
+	}
+	place, err := env.Registry.Lab(settings.Lab)
+	if err != nil {
+		return found, err
+	}
 	isRemote := len(settings.Hosts) > 0
 	if isRemote { // one line says more than a table that repeats it
 		if err := place.Check(ctx); err != nil {

@@ -76,7 +76,10 @@ func (h *Host) Prove(ctx context.Context, f feature.Feature) error {
 func (h *Host) run(ctx context.Context, f feature.Feature, p probe) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, h.timeout, fmt.Errorf("no result within %v", h.timeout))
 	defer cancel()
-	o := child.Options{Executable: "/proc/self/exe", Program: probeProgram, Sandboxed: h.isSandboxed, Janitors: p.janitors}
+	o := child.Options{
+		Executable: "/proc/self/exe", Program: probeProgram, Janitors: p.janitors,
+		Sandboxed: h.isSandboxed, Marked: !h.isSandboxed,
+	}
 	running, err := child.Start(ctx, o, task{Feature: f, IsSandboxed: h.isSandboxed})
 	if lacksSandbox(err) {
 		return nil

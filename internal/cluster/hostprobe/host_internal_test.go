@@ -14,18 +14,15 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/sandbox"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/tracer"
+	"chaosctl/test/needs"
 )
 
 func TestMain(m *testing.M) {
-	if sandbox.IsProbe(os.Args) {
-		os.Exit(sandbox.Probe(os.Stdout))
-	}
 	helpers := []cluster.Program{fault.FilterProgram(), fault.DiskProgram(), container.Program(), child.Janitor(nil)}
 	if status, isChild := child.Dispatch(slices.Concat(Programs(), tracer.Programs(), helpers), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
 		os.Exit(status)
@@ -35,9 +32,7 @@ func TestMain(m *testing.M) {
 
 func sandboxedHost(t *testing.T) *Host {
 	t.Helper()
-	if err := sandbox.Available(t.Context()); err != nil {
-		t.Skip(err)
-	}
+	needs.Namespaces(t)
 	return InSandbox(nil)
 }
 
@@ -61,8 +56,9 @@ func wantMissing(t *testing.T, err error, cause string) {
 
 // TestRootHasEveryFeature expects as much of this host as the tests of the faults do.
 func TestRootHasEveryFeature(t *testing.T) {
-	if os.Geteuid() != 0 || runtime.GOARCH != "amd64" {
-		t.Skip("only root on amd64 has every feature")
+	needs.Root(t)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("needs amd64")
 	}
 	h := sandboxedHost(t)
 	for f := range probes() {

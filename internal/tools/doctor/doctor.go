@@ -66,6 +66,13 @@ func Run(ctx context.Context, r runner.Registry, c runner.Campaign, o Options) [
 	if e.unavailable == nil && e.place.Check != nil {
 		e.unavailable = e.place.Check(ctx)
 	}
+	e.labRemedy = "use another lab"
+	if e.place.SharesHost {
+		if err := sandbox.Available(ctx); err != nil {
+			_, remedy := explain(err)
+			e.labRemedy = "it needs a sandbox: " + remedy
+		}
+	}
 	var all []FaultSupport
 	for i, kind := range r.Faults {
 		if o.Begin != nil {
@@ -86,7 +93,8 @@ type examination struct {
 	timeout     time.Duration
 	campaign    runner.Campaign
 	place       lab.Kind
-	unavailable error // why the lab cannot be used
+	unavailable error  // why the lab cannot be used
+	labRemedy   string // for a capability that the lab lacks
 }
 
 func (e examination) examine(ctx context.Context, kind fault.Kind) FaultSupport {
@@ -107,25 +115,29 @@ func (e examination) examine(ctx context.Context, kind fault.Kind) FaultSupport 
 
 // try begins with the checks of a campaign, so that both refuse a fault for the same reason.
 func (e examination) try(ctx context.Context, kind fault.Kind) (detail string, err error) {
-	if err := cmp.Or(preflight(ctx, kind, e.place), e.unavailable); err != nil {
+	if err := cmp.Or(e.preflight(ctx, kind), e.unavailable); err != nil {
 		return "", err
 	}
 	needs := kind.Spec.Needs
 	if needs.Service {
 		return "its programs are installed; it needs the service, so chaosctl check-system or a campaign tries it", nil
 	}
-	o := child.Options{Executable: e.executable, Program: ProbeProgram, Sandboxed: e.place.Sandboxed, Janitors: strings.Fields(needs.Janitor)}
+	o := child.Options{
+		Executable: e.executable, Program: ProbeProgram, Janitors: strings.Fields(needs.Janitor),
+		Sandboxed: e.place.Sandboxed, Marked: e.place.SharesHost,
+	}
 	return probe(ctx, o, Task{kind.Spec.Name, e.campaign})
 }
 
-func preflight(ctx context.Context, kind fault.Kind, place lab.Kind) error {
+func (e examination) preflight(ctx context.Context, kind fault.Kind) error {
+	place := e.place
 	f, err := fault.Parse([]fault.Kind{kind}, kind.Spec.Name)
 	if err != nil || place.Host == nil {
 		return err
 	}
 	for _, need := range f.Spec.Needs.Lab {
 		if !slices.Contains(place.Capabilities, need) {
-			return &fault.UnsupportedError{Fault: f.Name, Reason: fmt.Sprintf("the lab %s cannot %s", place.Name, need), Remedy: "use another lab"}
+			return &fault.UnsupportedError{Fault: f.Name, Reason: fmt.Sprintf("the lab %s cannot %s", place.Name, need), Remedy: e.labRemedy}
 		}
 	}
 	return f.Preflight(ctx, place.Host)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"chaosctl/cluster"
@@ -23,11 +24,30 @@ import (
 // IdleProgram is the name of the child process that calls ServeIdle.
 const IdleProgram = "idle-node"
 
+const idlePort = 19077
+
+// Time limits, in steps. A request may take longer than the message faults hold it.
 const (
-	idlePort     = 19077
-	dialInterval = 10 * time.Millisecond
-	dialTimeout  = 20 * time.Millisecond
+	dialSteps    = 2
+	requestSteps = 30
 )
+
+// measureStep returns the time between two operations of an idle node. It is longer where system calls are emulated, because the nodes
+// would take all CPU time there. The fastest call counts, so a busy host keeps the usual step.
+func measureStep() time.Duration {
+	const (
+		usualStep    = 10 * time.Millisecond
+		callsPerStep = 20_000
+		samples      = 20
+	)
+	fastest := time.Second
+	for range samples {
+		began := time.Now()
+		syscall.Getppid()
+		fastest = min(fastest, time.Since(began))
+	}
+	return min(max(usualStep, callsPerStep*fastest), time.Second)
+}
 
 // IdleSystem is a cluster.Server whose nodes only send requests to each other.
 type IdleSystem struct {
@@ -58,8 +78,11 @@ func (s IdleSystem) Command(n cluster.NodeConfig) *exec.Cmd {
 	return cluster.Self(IdleProgram, args...)
 }
 
-// idleAddress adds the port of a node. On other hosts, nodes may share an address.
+// idleAddress adds the port of a node, unless the lab has chosen one. On other hosts, nodes may share an address.
 func idleAddress(n cluster.NodeConfig, node int, host string) string {
+	if _, _, err := net.SplitHostPort(host); err == nil {
+		return host
+	}
 	port := idlePort
 	if n.Remote {
 		port += node
@@ -69,15 +92,13 @@ func idleAddress(n cluster.NodeConfig, node int, host string) string {
 
 // Ready implements cluster.Server.
 func (IdleSystem) Ready(ctx context.Context, n cluster.NodeConfig) error {
-	return cluster.Await(ctx, dialInterval, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	step := measureStep()
+	return cluster.Await(ctx, step, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, dialSteps*step)
 		defer cancel()
 		return cluster.CheckListening(ctx, idleAddress(n, n.Index, n.Address()))
 	})
 }
-
-// requestTimeout is longer than the message faults hold a request.
-const requestTimeout = 300 * time.Millisecond
 
 // ServeIdle answers requests, keeps sending them to its peers, and keeps writing to a file in its working directory, so that
 // every fault has something to affect. It returns when ctx ends.
@@ -87,18 +108,19 @@ func ServeIdle(ctx context.Context, listen string, peers []string) error {
 	if err != nil {
 		return err
 	}
-	go keepWriting(ctx) // ends with ctx
+	step := measureStep()
+	go keepWriting(ctx, step) // ends with ctx
 	server := http.Server{ReadHeaderTimeout: time.Minute}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}
+	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: dialSteps * step}).DialContext}
 	transport.DisableKeepAlives = slices.ContainsFunc(peers, hasHostName)
 	defer transport.CloseIdleConnections()
-	client := &http.Client{Transport: transport, Timeout: requestTimeout}
+	client := &http.Client{Transport: transport, Timeout: requestSteps * step}
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	for _, peer := range peers {
 		for range 2 { // so that one request can overtake another
-			clients.Go(func() { sendRequests(ctx, client, "http://"+peer) })
+			clients.Go(func() { sendRequests(ctx, client, "http://"+peer, step) })
 		}
 	}
 	if err := server.Serve(listener); ctx.Err() == nil {
@@ -112,8 +134,8 @@ func hasHostName(address string) bool {
 	return err != nil
 }
 
-func sendRequests(ctx context.Context, client *http.Client, url string) {
-	ticks := time.Tick(dialInterval)
+func sendRequests(ctx context.Context, client *http.Client, url string, step time.Duration) {
+	ticks := time.Tick(step)
 	for ctx.Err() == nil {
 		_ = sendRequest(ctx, client, url) // a fault makes it fail
 		wait.For(ctx, ticks)
@@ -132,13 +154,13 @@ func sendRequest(ctx context.Context, client *http.Client, url string) error {
 	return response.Body.Close()
 }
 
-func keepWriting(ctx context.Context) {
+func keepWriting(ctx context.Context, step time.Duration) {
 	for ctx.Err() == nil {
 		if file, err := os.Create("idle"); err == nil {
 			_, _ = file.WriteString("idle")
 			_ = file.Sync() // a disk fault makes it fail
 			_ = file.Close()
 		}
-		wait.Sleep(ctx, dialInterval)
+		wait.Sleep(ctx, step)
 	}
 }
