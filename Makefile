@@ -5,6 +5,8 @@ GOTESTSUM_VERSION     := v1.13.0
 NFPM_VERSION          := v2.48.0
 RUFF_VERSION          := 0.17.8
 MYPY_VERSION          := 2.5.0
+ACTIONLINT_VERSION    := v1.7.12
+JSONSCHEMA_VERSION    := 0.39.0
 
 SHELL       := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
@@ -16,7 +18,8 @@ GOLANGCI_LINT := $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION)/golangci-lint
 GOVULNCHECK   := $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION)/govulncheck
 GOTESTSUM     := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
 NFPM          := $(TOOLS)/nfpm-$(NFPM_VERSION)/nfpm
-PYTHON_TOOLS  := $(TOOLS)/ruff-$(RUFF_VERSION)-mypy-$(MYPY_VERSION)/bin
+ACTIONLINT    := $(TOOLS)/actionlint-$(ACTIONLINT_VERSION)/actionlint
+PYTHON_TOOLS  := $(TOOLS)/ruff-$(RUFF_VERSION)-mypy-$(MYPY_VERSION)-jsonschema-$(JSONSCHEMA_VERSION)/bin
 
 # Programs that targets need besides Go, git and make. Unless deps says otherwise, their Debian packages have the same names.
 NEEDS := iptables jq
@@ -103,7 +106,7 @@ uninstall: ## remove what install installed
 	@rm -f $(foreach file,$(INSTALLED),"$(DESTDIR)$(PREFIX)/$(file)")
 	@rmdir "$(DESTDIR)$(PREFIX)"/share/{,doc/}chaosctl 2>/dev/null || true
 
-# What dist builds, and where. Without VERSION, the last tag and the commit give the version.
+# What dist builds, and where. Without VERSION, the source and the commit give the version.
 ARCHES  := amd64 arm64
 FORMATS := tar.gz deb rpm image
 DIST    := bin/dist
@@ -333,8 +336,9 @@ lint: lint-scripts $(GOLANGCI_LINT) ## check formatting and run the linters, whi
 
 .PHONY: lint-scripts
 lint-scripts: NEEDS := python3 python3-venv shellcheck
-lint-scripts: deps $(PYTHON_TOOLS)/mypy ## check Python and shell with ruff, mypy and shellcheck
+lint-scripts: deps $(PYTHON_TOOLS)/mypy $(ACTIONLINT) ## check Python, shell and the jobs for CI services
 	@PATH="$(abspath $(PYTHON_TOOLS)):$$PATH" .ci/lint-scripts
+	@PATH="$(abspath $(PYTHON_TOOLS)):$(abspath $(dir $(ACTIONLINT))):$$PATH" test/deploy/lint-jobs
 
 # govulncheck exits with 3 if it finds a vulnerability, and with other codes if it cannot read its database.
 .PHONY: vuln
@@ -428,9 +432,12 @@ $(GOVULNCHECK):
 $(GOTESTSUM):
 	@$(call install_tool,gotest.tools/gotestsum@$(GOTESTSUM_VERSION))
 
+$(ACTIONLINT):
+	@$(call install_tool,github.com/rhysd/actionlint/cmd/actionlint@$(ACTIONLINT_VERSION))
+
 $(NFPM):
 	@$(call install_tool,github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION))
 
 $(PYTHON_TOOLS)/mypy: | deps
 	@python3 -m venv --clear $(dir $(PYTHON_TOOLS))
-	@$(PYTHON_TOOLS)/pip install --quiet --disable-pip-version-check ruff==$(RUFF_VERSION) mypy==$(MYPY_VERSION)
+	@$(PYTHON_TOOLS)/pip install --quiet --disable-pip-version-check ruff==$(RUFF_VERSION) mypy==$(MYPY_VERSION) check-jsonschema==$(JSONSCHEMA_VERSION)
