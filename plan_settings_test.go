@@ -34,7 +34,7 @@ func TestMixNamesPorts(t *testing.T) {
 	t.Parallel()
 	r := chaos.Builtin()
 	r.Mix = []string{"partition(port=peer)"}
-	if _, err := r.Plan(t.Context(), chaos.Campaign{System: "etcd"}); err != nil {
+	if _, err := r.Plan(t.Context(), chaos.Campaign{System: "etcd", Lab: "sandbox"}); err != nil {
 		t.Error(err)
 	}
 }

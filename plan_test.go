@@ -59,7 +59,7 @@ func TestPlanNamesMistakes(t *testing.T) {
 		"lose_disk does not suit etcd: an operator has to": {campaign: chaos.Campaign{System: "etcd", Faults: []string{"lose_disk"}}},
 		"partition does not suit the lab sandbox: it cannot drop and delay packets": {
 			change:   func(r *chaos.Registry) { r.Labs[0].Capabilities = []lab.Capability{lab.Signals} },
-			campaign: chaos.Campaign{Faults: []string{"kill", "partition"}},
+			campaign: chaos.Campaign{Lab: "sandbox", Faults: []string{"kill", "partition"}},
 		},
 		"--cycles: 0 must be from 1": {campaign: chaos.Campaign{Faults: []string{"kill"}, Explicit: []string{"cycles"}}},
 	} {

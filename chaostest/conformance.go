@@ -62,8 +62,7 @@ func CheckLab(tb testing.TB, c chaos.Campaign) {
 	tb.Helper()
 	settings, r, err := campaign.Request(c).Resolve(runner.Registry(mustHaveMain(tb).registry))
 	must(tb, err)
-	place, err := r.Lab(settings.Lab)
-	if must(tb, err); place.Attached > 0 && !c.Confirmed {
+	if place := chooseLab(tb, r, &settings); place.Attached > 0 && !c.Confirmed {
 		tb.Fatal("chaostest: CheckLab kills a node of an existing service: set Campaign.Confirmed")
 	}
 	executable, err := os.Executable()
@@ -125,12 +124,12 @@ func checkRows(t *testing.T, c runner.Campaign, place lab.Kind) {
 }
 
 // chooseLab gives the settings the lab that a campaign would have.
-func chooseLab(t *testing.T, r runner.Registry, settings *runner.Campaign) lab.Kind {
-	t.Helper()
-	for _, warning := range catalog.ChooseLab(t.Context(), r, settings) {
-		t.Logf("warning: %v", warning)
+func chooseLab(tb testing.TB, r runner.Registry, settings *runner.Campaign) lab.Kind {
+	tb.Helper()
+	for _, warning := range catalog.ChooseLab(tb.Context(), r, settings) {
+		tb.Logf("warning: %v", warning)
 	}
 	place, err := r.Lab(settings.Lab)
-	must(t, err)
+	must(tb, err)
 	return place
 }

@@ -18,6 +18,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/test/needs"
 )
 
 // sandboxEnv is set to the name of the test that runs inside a sandbox.
@@ -35,6 +36,7 @@ func inSandbox(t *testing.T, test func(t *testing.T, network *sandbox.Network)) 
 		test(t, network)
 		return
 	}
+	needs.Namespaces(t)
 	var output bytes.Buffer
 	cmd := exec.Command("/proc/self/exe", "-test.v", "-test.timeout=5m", "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), sandboxEnv+"="+t.Name())

@@ -1,13 +1,13 @@
 package faults_test
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"chaosctl/faults"
+	"chaosctl/test/needs"
 )
 
 func TestConformanceInMemory(t *testing.T) {
@@ -76,8 +76,8 @@ func TestConformanceOnProcesses(t *testing.T) {
 		"slow_disk(delay=1m)",
 	} {
 		t.Run(text, func(t *testing.T) {
-			if strings.HasPrefix(text, "power_cut") && os.Geteuid() != 0 {
-				t.Skip("needs root")
+			if strings.HasPrefix(text, "power_cut") {
+				needs.Root(t)
 			}
 			checkConformance(t, text, startNodes)
 		})

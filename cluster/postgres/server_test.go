@@ -10,6 +10,7 @@ import (
 	"go.uber.org/goleak"
 
 	"chaosctl/cluster/postgres"
+	"chaosctl/test/needs"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -38,6 +39,7 @@ func connect(ctx context.Context, s *postgres.Server) error {
 
 func TestServer(t *testing.T) {
 	t.Parallel()
+	needs.Namespaces(t)
 	dir := newCluster(t)
 	for range 2 { // the second server finds the files of a killed one
 		s, err := postgres.Start(t.Context(), dir)
@@ -56,6 +58,7 @@ func TestServer(t *testing.T) {
 
 func TestStartExplainsAFailure(t *testing.T) {
 	t.Parallel()
+	needs.Namespaces(t)
 	if _, err := postgres.Start(t.Context(), newCluster(t), "no_such_setting=1"); err == nil || !strings.Contains(err.Error(), "no_such_setting") {
 		t.Errorf("error %v, want one that names the setting", err)
 	}

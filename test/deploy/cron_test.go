@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // cronCommands returns the commands of all crontab lines in a text. In /etc/cron.d, they follow the name of a user.
@@ -22,6 +24,7 @@ func cronCommands(text string) []string {
 // TestCrontabLines runs the lines from the documentation as cron does: with sh, in the home folder, and with hardly any
 // environment. Only the folders and the ten minutes are replaced. The fault needs iptables, which is not in cron's PATH.
 func TestCrontabLines(t *testing.T) {
+	needs.Namespaces(t)
 	seen := map[string]bool{}
 	for _, file := range []string{"docs/automation.md", "deploy/crontab"} {
 		commands := cronCommands(readFile(t, "..", "..", file))
@@ -39,6 +42,7 @@ func TestCrontabLines(t *testing.T) {
 
 // TestTimer runs the commands of the service that the installed timer starts. env -S splits words in place of systemd.
 func TestTimer(t *testing.T) {
+	needs.Namespaces(t)
 	var commands []string
 	unit := readFile(t, prefix, "lib/systemd/system/chaosctl.service")
 	for _, match := range regexp.MustCompile(`(?m)^EnvironmentFile=-(.+)$`).FindAllStringSubmatch(unit, -1) {

@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/cluster/postgres"
 	"chaosctl/cluster/postgres/adapter"
+	"chaosctl/test/needs"
 	"chaosctl/test/systemtest"
 )
 
@@ -28,6 +29,7 @@ func TestMain(m *testing.M) {
 
 func TestAdapter(t *testing.T) {
 	t.Parallel()
+	needs.Namespaces(t)
 	program, err := postgres.Find("postgres")
 	if err != nil {
 		t.Fatal(err)

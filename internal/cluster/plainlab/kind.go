@@ -8,6 +8,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/cluster/hostprobe"
 	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/sys/claim"
 	"chaosctl/internal/sys/procs"
@@ -24,7 +25,7 @@ func Kind(service system.Kind, size int) lab.Kind {
 	return lab.Kind{
 		Name:         Name,
 		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.LocalFiles, lab.LocalProcesses},
-		Host:         host{},
+		Host:         hostprobe.WithoutSandbox(host{}),
 		SharesHost:   true,
 		Check:        func(ctx context.Context) error { return check(ctx, service, size) },
 		Open:         func(ctx context.Context, nodes int) (lab.Lab, error) { return open(ctx, service, nodes) },

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"syscall"
 
+	"chaosctl/internal/sys/portguard"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -16,6 +17,9 @@ const maxEnd = 64 << 10
 func captureEnd(ctx context.Context, cmd *exec.Cmd) (Response, error) {
 	if cmd.Err != nil {
 		return Response{isUnseen: true}, cmd.Err
+	}
+	if err := portguard.Check(ctx); err != nil {
+		return Response{isUnseen: true}, err
 	}
 	out := &outputEnd{}
 	cmd.Stdout = out

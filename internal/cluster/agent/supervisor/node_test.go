@@ -14,12 +14,14 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/agent/supervisor"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestADaemonBelongsToItsNode(t *testing.T) {
+	needs.Root(t)
 	family, dir := procs.NewFamily(), filepath.Join(t.TempDir(), "node")
 	n, err := supervisor.New(supervisor.Options{
 		Index: 1, Dir: dir, Addresses: []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr("127.0.0.2")},
