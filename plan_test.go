@@ -30,7 +30,7 @@ func TestGeneralMixIsValid(t *testing.T) {
 	t.Parallel()
 	r := chaos.Builtin()
 	r.Systems[0].Capabilities = append(r.Systems[0].Capabilities, system.ResolvesNames) // so that every schedule suits it
-	if _, err := r.Plan(t.Context(), chaos.Campaign{Faults: r.Mix, NextProgram: os.Args[0]}); err != nil {
+	if _, err := r.Plan(t.Context(), chaos.Campaign{Lab: "sandbox", Faults: r.Mix, NextProgram: os.Args[0]}); err != nil {
 		t.Error(err)
 	}
 }

@@ -3,6 +3,7 @@ package chaostest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"testing"
@@ -11,10 +12,12 @@ import (
 	chaos "chaosctl"
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/cluster/sandbox"
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/tools/checksystem"
 	"chaosctl/internal/tools/conformance"
 )
@@ -57,7 +60,8 @@ func CheckFaults(t *testing.T, c chaos.Campaign) {
 
 // CheckLab runs the conformance suite for the campaign's lab, with the nodes of its system. The lab must start, pause, kill and restart
 // nodes, run commands and cut links, as far as it claims to. Close must end the nodes, or leave them all running if they are attached.
-// An attached lab needs Campaign.Confirmed, because a node is killed.
+// An attached lab needs Campaign.Confirmed, because a node is killed. A lab that builds on the sandbox is skipped where the host
+// forbids one.
 func CheckLab(tb testing.TB, c chaos.Campaign) {
 	tb.Helper()
 	settings, r, err := campaign.Request(c).Resolve(runner.Registry(mustHaveMain(tb).registry))
@@ -70,6 +74,9 @@ func CheckLab(tb testing.TB, c chaos.Campaign) {
 	_, ctx := limit(tb)
 	settings.System = cmp.Or(settings.System, r.Systems[0].Name)
 	for _, result := range conformance.Lab(ctx, executable, r, settings) {
+		if _, isForbidden := errors.AsType[*sandbox.UnavailableError](result.Err); isForbidden {
+			tb.Skip(result.Err)
+		}
 		if result.Err != nil {
 			tb.Errorf("%s: %v", result.Name, result.Err)
 		}
@@ -126,7 +133,7 @@ func checkRows(t *testing.T, c runner.Campaign, place lab.Kind) {
 // chooseLab gives the settings the lab that a campaign would have.
 func chooseLab(tb testing.TB, r runner.Registry, settings *runner.Campaign) lab.Kind {
 	tb.Helper()
-	for _, warning := range catalog.ChooseLab(tb.Context(), r, settings) {
+	for _, warning := range catalog.ChooseLab(feature.AllowProbes(tb.Context()), r, settings) {
 		tb.Logf("warning: %v", warning)
 	}
 	place, err := r.Lab(settings.Lab)

@@ -9,6 +9,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/sys/feature"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -41,7 +42,7 @@ func replay(t *testing.T, registry runner.Registry, path string, q campaign.Requ
 	t.Helper()
 	stop, kill := limit(t)
 	q.Out = newOut(t, q.Out, func() bool { return true })
-	f, err := campaign.OpenReproducer(kill, registry, path, q)
+	f, err := campaign.OpenReproducer(feature.AllowProbes(kill), registry, path, q)
 	must(t, err)
 	plan, err := f.Replay(q)
 	must(t, err)

@@ -7,6 +7,7 @@ import (
 
 	"chaosctl"
 	"chaosctl/chaostest"
+	"chaosctl/cluster/sandbox"
 
 	"example.com/mychaos"
 )
@@ -22,6 +23,9 @@ func TestCounterConforms(t *testing.T) {
 }
 
 func TestCounter(t *testing.T) {
+	if err := sandbox.Available(t.Context()); err != nil {
+		t.Skip(err)
+	}
 	chaostest.Run(t, chaos.Campaign{System: "counter", Faults: []string{"fd_limit then kill", "partition"}, Cycles: 2, MaxRecovery: time.Minute})
 }
 

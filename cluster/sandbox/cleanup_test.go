@@ -71,6 +71,7 @@ func loop() error {
 }
 
 func TestEverythingEndsWithTheTool(t *testing.T) {
+	needs.Namespaces(t)
 	const (
 		attempts      = 20
 		timeout       = 20 * time.Second

@@ -163,6 +163,9 @@ func TestEnterOutsideASandbox(t *testing.T) {
 }
 
 func TestAvailable(t *testing.T) {
+	if os.Getenv(wantEnv) == "" {
+		needs.Namespaces(t)
+	}
 	started := time.Now()
 	err := sandbox.Available(t.Context())
 	t.Logf("probed in %v", time.Since(started))

@@ -38,6 +38,10 @@ func TestUnavailableReasons(t *testing.T) {
 			sandbox.ExplainStep(sandbox.MakeMountsPrivate, unix.EACCES, sysctls{"kernel/apparmor_restrict_unprivileged_userns": "1"}.read),
 			"sysctl -w kernel.apparmor_restrict_unprivileged_userns=0",
 		},
+		"exec denied by AppArmor": {
+			sandbox.ExplainStart(&os.PathError{Err: unix.EACCES}, false, sysctls{"kernel/apparmor_restrict_unprivileged_userns": "1"}.read),
+			"sysctl -w kernel.apparmor_restrict_unprivileged_userns=0",
+		},
 		"system call filter": {sandbox.ExplainStart(denied, true, usual.read), "--privileged"},
 		"limit":              {sandbox.ExplainStart(&os.PathError{Err: unix.ENOSPC}, false, usual.read), "limit of namespaces"},
 		"no namespaces":      {sandbox.ExplainStart(&os.PathError{Err: unix.EINVAL}, false, usual.read), "CONFIG_USER_NS"},

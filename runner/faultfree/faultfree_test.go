@@ -17,6 +17,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/runner/cycle"
 	"chaosctl/runner/faultfree"
+	"chaosctl/test/needs"
 )
 
 // storeCommand has the test binary run a node of the example store.
@@ -43,6 +44,7 @@ func runChild(ctx context.Context) error {
 // newTask returns a task for the example store, whose definition the function changes.
 func newTask(t *testing.T, change func(definition string) string) faultfree.Task {
 	t.Helper()
+	needs.Namespaces(t)
 	text, err := custom.Example{
 		Protocol: custom.HTTP, File: "x.yaml", Name: "x", Port: 8080, HasHealth: true,
 		Command: os.Args[0] + " " + storeCommand + " {{.Address}} {{.Dir}} {{.Peers}}",

@@ -13,6 +13,7 @@ import (
 	"zombiezen.com/go/sqlite/sqlitex"
 
 	"chaosctl/server"
+	"chaosctl/test/needs"
 )
 
 // withoutPrivileges has root respect the permissions of files, by a user namespace that has none of their groups.
@@ -25,6 +26,7 @@ func withoutPrivileges(cmd *exec.Cmd) {
 // TestMigrateReadOnlyFile copies from a file that cannot be changed, in a folder that cannot, and not into it.
 func TestMigrateReadOnlyFile(t *testing.T) {
 	t.Parallel()
+	needs.Namespaces(t)
 	t.Run("newest schema", func(t *testing.T) { testMigrateReadOnlyFile(t, "") })
 	t.Run("schema 18", func(t *testing.T) {
 		testMigrateReadOnlyFile(t, `DROP TABLE undo_log; ALTER TABLE records DROP COLUMN details; ALTER TABLE node DROP COLUMN joined;
@@ -76,6 +78,7 @@ func chmod(t *testing.T, path string, mode os.FileMode) {
 // TestMigrateToFullDisk copies into an existing file on a disk that is too small. The file stays as it was.
 func TestMigrateToFullDisk(t *testing.T) {
 	t.Parallel()
+	needs.Namespaces(t)
 	d, small := newTestDir(t), newTestDir(t)
 	small.store(t, "one")
 	memories := make([]map[string]any, 200)

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"chaosctl/test/gobuild"
+	"chaosctl/test/needs"
 )
 
 // runMain is the environment variable that makes the test binary behave as benchpeers.
@@ -165,7 +166,10 @@ func testScenarios(t *testing.T, server string) {
 	}
 	for name, measure := range scenarios() {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()                       // they mostly wait for servers to become idle
+			t.Parallel() // they mostly wait for servers to become idle
+			if name == "migrate" {
+				needs.Namespaces(t)
+			}
 			dir, remove, err := newDataDir("") // PostgreSQL runs as another user, who cannot enter t.TempDir
 			if err != nil {
 				t.Fatal(err)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // Exit status of chaosctl.
@@ -55,6 +57,7 @@ func (p programs) recordFailure(t *testing.T, dir string) {
 }
 
 func checkPassedCampaign(t *testing.T, old, current programs) {
+	needs.Namespaces(t)
 	dir := t.TempDir()
 	old.record(t, dir, passed, "run", "--fault", "kill_primary_mid_write", "--fault", "partition(nodes=2,for=2s)", "--workload", "mixed")
 	checkFolder(t, old, current, dir, passed)

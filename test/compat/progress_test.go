@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // checkProgress requires that the line of a cycle begins with the keys of the release, and that both versions print the same fields
 // of the record under them.
 func checkProgress(t *testing.T, old, current programs) {
+	needs.Namespaces(t)
 	for _, flags := range []string{"--fault kill_primary_mid_write", "--fault kill(node=2) --workload deletes --nodes 5 --quorum 3"} {
 		oldKeys := progressKeys(t, old, flags)
 		keys := progressKeys(t, current, flags)

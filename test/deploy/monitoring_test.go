@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"chaosctl/test/freeport"
+	"chaosctl/test/needs"
 )
 
 // TestAlerts lets promtool check the alert rules and run their unit tests.
@@ -73,6 +74,7 @@ func TestShippedJobsWriteMetrics(t *testing.T) {
 
 // TestDashboardHasData scrapes the metrics of a campaign with a real Prometheus and runs each query of the dashboard.
 func TestDashboardHasData(t *testing.T) {
+	needs.Namespaces(t)
 	file := filepath.Join(t.TempDir(), "chaosctl.prom")
 	// A failover time needs writes after the partition. With the default number, none may be left.
 	runQuietly(t, filepath.Join(prefix, "bin", "chaosctl"), "run", "--fault", "partition", "--cycles", "2", "--writes", "1000", "--seed", "1",

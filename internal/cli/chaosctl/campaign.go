@@ -107,15 +107,15 @@ func (env Env) newGate(c *cli.Context) (releasetest.Gate, error) {
 		q.Parallel = 0 // as many as the workers offer
 	}
 	g := releasetest.Gate{Executable: env.Executable, Ref: c.String(flagRef)}
-	if g.Plan, err = env.newPlan(c, q); err != nil {
-		return releasetest.Gate{}, err
-	}
 	if c.IsSet(flagPostgres) {
 		database, err := phases.ParseDatabase(c.String(flagPostgres), os.Environ())
 		if err != nil {
 			return releasetest.Gate{}, usageError("--%s: %w", flagPostgres, err)
 		}
 		g.Database = &database
+	}
+	if g.Plan, err = env.newPlan(c, q); err != nil {
+		return releasetest.Gate{}, err
 	}
 	return g, nil
 }

@@ -11,6 +11,8 @@ import (
 	"chaosctl/internal/cluster/plainlab"
 	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/sys/feature"
+	"chaosctl/internal/sys/procs"
 )
 
 // withPlainLab adds the plain lab for the system of a campaign to a registry that has the sandbox. A user's lab keeps its name.
@@ -30,8 +32,7 @@ func ChooseLab(ctx context.Context, r runner.Registry, c *runner.Campaign) (warn
 	if plain, _ := r.Lab(plainlab.Name); !plain.SharesHost {
 		return nil
 	}
-	// A program that plans a campaign before it serves its child processes would start probes without end.
-	if first := r.Labs[0]; c.Lab == "" && first.Name == sandboxlab.Name && first.Check != nil && !sandbox.IsProbe(os.Args) {
+	if first := r.Labs[0]; c.Lab == "" && first.Name == sandboxlab.Name && first.Check != nil && shouldProbe(ctx) {
 		if missing, ok := errors.AsType[*sandbox.UnavailableError](first.Check(ctx)); ok {
 			c.Lab = plainlab.Name
 			warnings = append(warnings,
@@ -43,4 +44,10 @@ func ChooseLab(ctx context.Context, r runner.Registry, c *runner.Campaign) (warn
 		warnings = append(warnings, fmt.Errorf("%s runs on the host's network: it can reach other programs and hosts, and they may reach it", c.System))
 	}
 	return warnings
+}
+
+// shouldProbe reports whether to try a sandbox. That starts this executable again, which a program that only plans campaigns does not
+// expect. So without consent, the host must first have refused a namespace.
+func shouldProbe(ctx context.Context) bool {
+	return feature.AllowsProbes(ctx) || !sandbox.IsProbe(os.Args) && !procs.CanUnshare()
 }

@@ -17,6 +17,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/daemon"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/test/needs"
 	"chaosctl/test/sshhosts"
 )
 
@@ -110,6 +111,7 @@ func TestRevive(t *testing.T) {
 
 // TestRestoreBesideAWatcher has a source that also names an unrelated process while the node is down.
 func TestRestoreBesideAWatcher(t *testing.T) {
+	needs.Root(t)
 	const listen = `/usr/bin/python3 -c 'import socket, time; s = socket.create_server(("%s", %d)); time.sleep(600)'`
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil || free.Close() != nil {

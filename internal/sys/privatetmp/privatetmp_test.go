@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster/sandbox"
 	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/test/needs"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -33,6 +34,7 @@ func inSandbox(t *testing.T, test func()) {
 		test()
 		return
 	}
+	needs.Namespaces(t)
 	var output bytes.Buffer
 	cmd := exec.Command("/proc/self/exe", "-test.timeout=2m", "-test.run=^"+t.Name()+"$")
 	cmd.Stdout, cmd.Stderr = &output, &output

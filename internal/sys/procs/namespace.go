@@ -1,8 +1,10 @@
 package procs
 
 import (
+	"errors"
 	"os"
 	"strings"
+	"syscall"
 )
 
 // HasOneUser reports whether this process is in a user namespace with a single id, as in a sandbox without root or subordinate ids.
@@ -23,4 +25,15 @@ func InUserNamespace() bool {
 func Namespace(pid int, kind string) string {
 	name, _ := os.Readlink(dirOf(pid) + "/ns/" + kind)
 	return name
+}
+
+// CanUnshare reports whether a child can have namespaces, and change its mounts there. It runs no program: only a child that has
+// done both finds that its program is missing.
+func CanUnshare() bool {
+	a := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}
+	if os.Geteuid() != 0 {
+		a.Cloneflags |= syscall.CLONE_NEWUSER
+	}
+	_, err := syscall.ForkExec("/proc/self/missing", []string{"missing"}, &syscall.ProcAttr{Sys: a})
+	return errors.Is(err, syscall.ENOENT)
 }

@@ -18,6 +18,7 @@ import (
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/tools/conformance"
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 )
 
 func TestMain(m *testing.M) {
@@ -115,6 +116,7 @@ func check(t *testing.T, text string) []conformance.Result {
 
 func TestCorrectFaultsPass(t *testing.T) {
 	t.Parallel()
+	needs.Namespaces(t)
 	for _, text := range []string{
 		"broken", "pause", "kill", "partition", "lose_disk", "drop_acks", "disk_error", "bandwidth", "dns_error",
 		"crash_at(hold=10ms)",
@@ -132,6 +134,7 @@ func TestCorrectFaultsPass(t *testing.T) {
 
 func TestEachCheckHasAFaultThatFailsIt(t *testing.T) {
 	t.Parallel()
+	needs.Namespaces(t)
 	for _, test := range []struct{ fault, check, message string }{
 		{"unknown_name", "set-up", "unknown fault"},
 		{"undocumented", "spec", "summary"},

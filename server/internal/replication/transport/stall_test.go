@@ -10,12 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/server/internal/replication"
+	"chaosctl/test/needs"
 )
 
 // TestStalledConnectionIsReplaced loses all packets of the open connections, while new ones work. That is how the end of a
 // partition looks until the kernel repeats a packet.
 func TestStalledConnectionIsReplaced(t *testing.T) {
 	t.Parallel()
+	needs.Root(t) // some kernels let only root filter a TCP socket
 	nodes := newNodes(t, 2, 2)
 	for _, n := range nodes {
 		n.options.Timeout, n.options.Tuning = 20*time.Second, replication.DefaultTuning()
