@@ -127,14 +127,14 @@ func TestPlainLabSparesTheServerThatTakesAPort(t *testing.T) {
 	t.Parallel()
 	w := newPlainStore(t, 8080, "127.0.0.1 {{.Port}} none")
 	p := w.startCommand(t, w.confined(t, "run", "--system", "store.yaml", "--nodes", "1", "--fault", "kill(node=0,down=1m)", "--cycles", "1"))
-	var own []procs.Listener
-	await(t, "the node listens", func() bool {
-		own = procs.ListenersOf(w.processes())
-		return len(own) > 0
+	var address []byte
+	await(t, "the node has listened", func() bool {
+		address, _ = os.ReadFile(filepath.Join(w.dir, "address"))
+		return len(address) > 0
 	})
 	var server net.Listener
 	await(t, "the node is down", func() bool {
-		server, _ = new(net.ListenConfig).Listen(t.Context(), "tcp", own[0].Address.String())
+		server, _ = new(net.ListenConfig).Listen(t.Context(), "tcp", string(address))
 		return server != nil
 	})
 	received := make(chan string, 1)
@@ -149,7 +149,7 @@ func TestPlainLabSparesTheServerThatTakesAPort(t *testing.T) {
 	r := p.result(t)
 	server.Close()
 	r.wantStatus(t, 4)
-	r.wantOneError(t, "listens on "+own[0].Address.String())
+	r.wantOneError(t, "listens on "+string(address))
 	if text := <-received; text != "" {
 		t.Errorf("the other server has received %q", text)
 	}

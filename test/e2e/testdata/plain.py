@@ -31,4 +31,7 @@ if habit == "daemon":
         os._exit(0)
 log = os.open("../rows", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
 ThreadingHTTPServer.request_queue_size = 128
-ThreadingHTTPServer((host, int(port)), Handler).serve_forever()
+server = ThreadingHTTPServer((host, int(port)), Handler)
+with open(os.path.join(os.path.dirname(__file__), "address"), "w") as address:
+    address.write(f"{host}:{port}")
+server.serve_forever()
