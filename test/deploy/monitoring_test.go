@@ -66,7 +66,7 @@ func TestDashboardShowsTheLastCampaign(t *testing.T) {
 // TestShippedJobsWriteMetrics checks that the alerts and the dashboard get data.
 func TestShippedJobsWriteMetrics(t *testing.T) {
 	for _, file := range []string{"crontab", "systemd/chaosctl.service"} {
-		if !strings.Contains(readFile(t, "../../deploy", file), " --metrics-textfile /var/lib/prometheus/node-exporter/chaosctl.prom\n") {
+		if !strings.Contains(readFile(t, "../../deploy", file), " --metrics-textfile /var/lib/prometheus/node-exporter/chaosctl.prom $CHAOSCTL_FLAGS") {
 			t.Errorf("%s writes no metrics", file)
 		}
 	}
