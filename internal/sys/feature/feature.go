@@ -70,11 +70,14 @@ func AllowProbes(ctx context.Context) context.Context {
 	return context.WithValue(ctx, allowedKey{}, true)
 }
 
+// AllowsProbes reports whether a context comes from AllowProbes.
+func AllowsProbes(ctx context.Context) bool { return ctx.Value(allowedKey{}) != nil }
+
 // Require returns a *MissingError for the first feature that a host lacks. It returns nil if the host is no Prover, or if the context
 // allows no probes.
 func Require(ctx context.Context, host lab.Host, features ...Feature) error {
 	prover, ok := host.(Prover)
-	if !ok || ctx.Value(allowedKey{}) == nil {
+	if !ok || !AllowsProbes(ctx) {
 		return nil
 	}
 	for _, f := range features {
