@@ -296,6 +296,9 @@ func TestEveryCheckerHasADecisiveEvent(t *testing.T) {
 	t.Parallel()
 	neverGate := []string{"unknown_writes", "false_nack", "availability", "allowed_anomalies"}
 	for _, c := range check.All() {
+		if coordinationCases()[c.Name].events != nil {
+			continue
+		}
 		if _, tested := cases()[c.Name]; !tested && queueCases()[c.Name].events == nil && c.Name != "lost_appends" && !slices.Contains(neverGate, c.Name) {
 			t.Errorf("%s has no case: define its decisive event", c.Name)
 		}

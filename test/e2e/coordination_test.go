@@ -102,10 +102,20 @@ func TestUnreadableStreamIsAnError(t *testing.T) {
 	for bug, want := range map[string]string{"malformed": "<html>oops", "endless_message": "limit of 16 MiB"} {
 		r := runOnce(t, coordinator(t, bug), "watch", "kill", "--set", "feed=lines")
 		r.wantStatus(t, 3)
+		if got := r.records(t)[0].Verdict; got != metrics.Error {
+			t.Errorf("%s: the verdict of the cycle is %v", bug, got)
+		}
 		if !strings.Contains(r.stderr, want) {
 			t.Errorf("%s: the error lacks %q:\n%s", bug, want, r.stderr)
 		}
 	}
+}
+
+func TestReleaseWithoutEffectIsNoPass(t *testing.T) {
+	t.Parallel()
+	r := runOnce(t, coordinator(t, "ignores_release", "ttl: 1s", "ttl: 2s"), "lock", "none")
+	r.wantStatus(t, 3)
+	r.wantOutput(t, `the operation "release" never succeeded`)
 }
 
 func TestCheckSystemTriesWatchesAndLocks(t *testing.T) {

@@ -2,6 +2,7 @@ package cycle
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -208,5 +209,8 @@ func (d *loadDriver) finish(ctx context.Context) error {
 	}
 	err := d.workload.Finish(ctx, func(r load.Request) history.Operation { return d.clients.Do(ctx, r) })
 	d.recordOperations()
+	if stop, endsCampaign := errors.AsType[*event.StopReason](err); endsCampaign { // the rest of the history must not pass
+		d.rec.history.Errors = append(d.rec.history.Errors, stop.Message)
+	}
 	return err
 }

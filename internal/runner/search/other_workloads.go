@@ -2,7 +2,6 @@ package search
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"chaosctl/faults/fault"
@@ -13,7 +12,7 @@ import (
 const (
 	maxOtherCycles = 6 // of a random cluster
 	stallUnits     = 6 // a failover, and then a few seconds for leases to expire
-	actionUnits    = 3
+	actionRuns     = 12
 )
 
 // with returns a copy that writes its cycles for another workload.
@@ -63,11 +62,15 @@ func (p *promises) sessionCycles(turn int) (cycles []Cycle) {
 			cycles = append(cycles, Cycle{Schedule: d.String()})
 		}
 	}
-	add(func(d *draft) {
-		for _, k := range slices.DeleteFunc(slices.Clone(p.common), func(k *kind) bool { return !k.Spec.Action }) {
-			d.add(k, d.length()+leadTime, "any", actionUnits*d.unit)
+	for _, k := range p.common {
+		if k.Spec.Action {
+			add(func(d *draft) {
+				for range actionRuns { // clients need the pauses to resume from the state that each run leaves
+					d.add(k, d.length()+leadTime, "any", 0)
+				}
+			})
 		}
-	})
+	}
 	for _, t := range supportedTactics(p.all, p.settings.Tactics) {
 		if t.target == fault.OnStall {
 			add(func(d *draft) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/wait"
@@ -101,6 +102,7 @@ func (c coordinationCheck) checkLock(ctx context.Context) (string, error) {
 	can := locker.LockSettings()
 	first := &cluster.Lease{Namespace: c.space + "-lock", Lock: "lock", Owner: "first"}
 	second := &cluster.Lease{Namespace: first.Namespace, Lock: first.Lock, Owner: "second"}
+	began := time.Now()
 	for _, s := range []struct {
 		name      string
 		isOffered bool
@@ -117,7 +119,10 @@ func (c coordinationCheck) checkLock(ctx context.Context) (string, error) {
 		if !s.isOffered {
 			continue
 		}
-		if err := s.explain(s.send(ctx, node, s.lease, func() {})); err != nil {
+		switch err := s.explain(s.send(ctx, node, s.lease, func() {})); {
+		case err != nil && time.Since(began) > can.TTL:
+			return "", fmt.Errorf("%s: %w; the lease of %v may have run out meanwhile: let the TTL exceed the latency", s.name, err, can.TTL)
+		case err != nil:
 			return "", fmt.Errorf("%s: %w", s.name, err)
 		}
 	}

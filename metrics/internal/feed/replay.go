@@ -71,6 +71,9 @@ func (r *replay) checkEvent(e history.WatchEvent, by source, l *log) {
 		report(NoPhantoms, c.Operation, ", which was refused")
 		return
 	case c.MayRepeat && (isRepeat || e.Position <= r.After):
+	case isRepeat && c.first != nil && c.first.position != e.Position:
+		report(NoRepeats, c.deliveredIn, fmt.Sprint(" a second time: it is also at position ", c.first.position))
+		return
 	case isRepeat:
 		report(NoRepeats, c.deliveredIn, " a second time")
 		return

@@ -49,6 +49,8 @@ class Store(service.Store):
         return super().renew(name, owner, ttl)
 
     def expire(self, name, owner, at):
+        if BUG == "ignores_release" and at == 0:
+            return True
         if BUG == "ignores_owner":
             (owner,) = self.db.execute("SELECT owner FROM locks WHERE name = ?", (name,)).fetchone()
         return super().expire(name, owner, at)

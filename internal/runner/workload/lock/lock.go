@@ -82,37 +82,6 @@ func (w *workload) warmUp(ctx context.Context, n cluster.NodeConfig, namespace s
 	return w.request(history.Acquire, w.uncontested(namespace, 0)).Send(ctx, n, func() {}).WriteResult
 }
 
-// checklist demands each kind of request, on a lock of its own.
-func (w *workload) checklist(c load.Check) load.Checklist {
-	namespace := w.Namespace
-	send := func(ctx context.Context, node int, r load.Request) load.Attempt {
-		return c.Do(ctx, node, func(load.Call) (load.Request, bool) { return r, true })
-	}
-	if c.Occasion == load.BeforeLoad {
-		namespace = c.Namespace
-		send = func(ctx context.Context, node int, r load.Request) load.Attempt {
-			return load.Attempt{WriteResult: r.Send(ctx, w.Nodes[node], func() {}).WriteResult}
-		}
-	}
-	afterAcquire := func(t history.LockEventType) load.Step {
-		return load.Step{Operation: string(t), IsRequired: true, Try: func(ctx context.Context, node int) load.Attempt {
-			l := w.uncontested(namespace, 0)
-			if acquired := send(ctx, node, w.request(history.Acquire, l)); acquired.Outcome != cluster.Acknowledged {
-				return acquired
-			}
-			return send(ctx, node, w.request(t, l))
-		}}
-	}
-	steps := []load.Step{{Operation: string(history.Acquire), Try: c.Probe, IsProven: true, IsSampled: true}}
-	if w.CanRenew {
-		steps = append(steps, afterAcquire(history.Renew))
-	}
-	if w.CanRelease {
-		steps = append(steps, afterAcquire(history.Release))
-	}
-	return load.Checklist{Steps: steps}
-}
-
 // requests makes leases and their requests. It is safe for concurrent use.
 type requests struct {
 	load.Env
