@@ -88,28 +88,6 @@ func newRedaction(s storedSettings) redaction {
 	return r
 }
 
-// addServices finds the credentials in the stored services of a Compose file, and in the values of its variables.
-func (c *credentials) addServices(stored string, set map[string]string) {
-	add := func(name, value string) {
-		if c.addText(value); credentialName.MatchString(name) {
-			c.addTemplate(value, inCredential)
-		}
-	}
-	var project struct {
-		Services []struct{ Container struct{ Env []string } }
-	}
-	_ = json.Unmarshal([]byte(stored), &project) // the text itself is never published
-	for _, s := range project.Services {
-		for _, entry := range s.Container.Env {
-			name, value, _ := strings.Cut(entry, "=")
-			add(name, value)
-		}
-	}
-	for name, value := range set {
-		add(name, value)
-	}
-}
-
 // withoutWords replaces words, but no parts of longer ones.
 func withoutWords(text string, words []string) string {
 	for _, word := range slices.Sorted(slices.Values(words)) {

@@ -83,3 +83,37 @@ func TestRedactionKeepsSyntax(t *testing.T) {
 		}
 	}
 }
+
+func TestCredentialsOfComposeAreLeftOutOfLogs(t *testing.T) {
+	t.Parallel()
+	for container, want := range map[string]string{
+		`{"Mounts": [{"Target": "/x", "File": {"Content": "swordfish\n", "IsSecret": true}}]}`:      "[redacted]",
+		`{"Mounts": [{"Target": "/x", "File": {"Content": "first\nswordfish", "IsSecret": true}}]}`: "[redacted]",
+		`{"Mounts": [{"Target": "/db_password", "File": {"Content": "swordfish"}}]}`:                "[redacted]",
+		`{"Mounts": [{"Target": "/x", "File": {"Content": "a = 1\npassword = 'swordfish'"}}]}`:      "[redacted]",
+		`{"Mounts": [{"Target": "/x", "File": {"Content": "name: swordfish"}}]}`:                    "swordfish",
+		`{"Cmd": ["serve", "postgres://ann:swordfish@db"]}`:                                         "[redacted]",
+		`{"Entrypoint": ["serve", "--password=swordfish"]}`:                                         "[redacted]",
+		`{"Env": ["DB_PASSWORD=swordfish"]}`:                                                        "[redacted]",
+	} {
+		r := newRedaction(storedSettings{Compose: `{"Services": [{"Container": ` + container + `}]}`})
+		log, err := r.file("node0.log", strings.NewReader("swordfish"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := io.ReadAll(log); string(got) != want {
+			t.Errorf("%s: got %s, want %s", container, got, want)
+		}
+	}
+}
+
+func TestShortComposeSecretIsLeftOutOfSettings(t *testing.T) {
+	t.Parallel()
+	_, published := publishedSettings(t, storedSettings{
+		Compose: `{"Services": [{"Container": {"Mounts": [{"File": {"Content": "zq7", "IsSecret": true}}]}}]}`,
+		Set:     map[string]string{"PIN": "zq7"},
+	})
+	if strings.Contains(published, "zq7") {
+		t.Errorf("the site has %s", published)
+	}
+}

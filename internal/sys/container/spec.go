@@ -80,4 +80,5 @@ type File struct {
 	Content  string
 	Mode     uint32
 	UID, GID int
+	IsSecret bool `json:",omitempty"` // so a published report leaves the Content out
 }

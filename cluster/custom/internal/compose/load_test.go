@@ -122,6 +122,15 @@ func TestRawEnvFile(t *testing.T) {
 	equal(t, []string{"A='$x' # y"}, p.Service("a").Container.Env)
 }
 
+// TestInlineSecretsAreMarked checks the stored field that reports/site reads.
+func TestInlineSecretsAreMarked(t *testing.T) {
+	for key, isSecret := range map[string]bool{"secrets": true, "configs": false} {
+		text := "services: {a: {image: x, " + key + ": [x]}}\n" + key + ": {x: {environment: PIN}}"
+		p := load(t, compose.Options{Values: map[string]string{"PIN": "4711"}}, text)
+		equal(t, isSecret, strings.Contains(p.Encode(), `"IsSecret":true`))
+	}
+}
+
 func TestSeveralFiles(t *testing.T) {
 	p := load(t, compose.Options{Files: []string{"test.yaml"}, Profiles: []string{"more"}, Ignore: []string{"mem_limit"}, Skip: []string{"ui"}}, `
 include: [sub/db.yaml]

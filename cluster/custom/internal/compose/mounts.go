@@ -41,6 +41,7 @@ func (l *loader) mounts(c types.ServiceConfig, model mapping) (all []container.M
 	addFile := func(key, folder string, f types.FileReferenceConfig) {
 		m, problem := l.fileMount(f, section(model, key, f.Source))
 		m.Target = inFolder(folder, cmp.Or(f.Target, f.Source))
+		m.File.IsSecret = m.Kind == container.Inline && key == "secrets"
 		inlineSize += len(m.File.Content)
 		if m.Kind == container.Inline && inlineSize > maxInlineSize {
 			problem = fmt.Sprintf("the inline files of a service may have %d KiB: move %s into a file", maxInlineSize>>10, f.Source)
