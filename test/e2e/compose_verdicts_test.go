@@ -18,6 +18,7 @@ type composeCase struct {
 	flags        string
 	status       int
 	says         string
+	factsBelow   map[string]int64 // of the first fault
 }
 
 func (c composeCase) files(image string) map[string]string {
@@ -61,6 +62,7 @@ func composeCases() map[string]composeCase {
 		"a stop reaches only PID 1": {
 			script: `trap : TERM; (trap ': >/data/signaled' TERM; sleep 600 || :) & test ! -e /data/signaled; store`,
 			keys:   "init: false", schedule: "stop", says: "did not end within the grace period",
+			factsBelow: map[string]int64{"shutdown_ms": 10_000}, // the default that stop_grace_period replaces
 		},
 		"a server may recycle itself":    {script: "export EXIT_AFTER=60", keys: "restart: always", flags: "--rate 100", says: "clean exits under a restart policy"},
 		"a restart may end cleanly once": {script: "if again && test ! -e /clean; then : >/clean; exit; fi", keys: "restart: always", schedule: "kill"},
@@ -121,6 +123,12 @@ func TestComposeVerdicts(t *testing.T) {
 			r.wantStatus(t, c.status)
 			if !says(r.stdout, c.says) {
 				t.Errorf("the result lacks %q:\n%s", c.says, r.stdout)
+			}
+			for fact, limit := range c.factsBelow {
+				facts := r.records(t)[0].FaultWindows[0].Facts
+				if value, exists := facts[fact]; !exists || value >= limit {
+					t.Errorf("want %s below %d, got %v", fact, limit, facts)
+				}
 			}
 		})
 	}
