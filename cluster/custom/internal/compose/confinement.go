@@ -27,10 +27,12 @@ func (c confinement) droppedCapabilities() []string {
 	for _, name := range added {
 		if !slices.Contains(container.Capabilities(), name) {
 			c.loader.unsupported(c.Name, "cap_add", "cap_add", name+" could give the container rights on the host")
+			break
 		}
 	}
+	dropsAll := slices.Contains(dropped, "ALL") && !slices.Contains(added, "ALL")
 	return slices.DeleteFunc(container.Capabilities(), func(name string) bool {
-		return slices.Contains(added, name) || !slices.Contains(dropped, name) && !slices.Contains(dropped, "ALL")
+		return slices.Contains(added, name) || !slices.Contains(dropped, name) && !dropsAll
 	})
 }
 

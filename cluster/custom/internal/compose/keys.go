@@ -46,6 +46,8 @@ func (l *loader) filter(service, prefix string, keys mapping) {
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		switch path := prefix + key; {
 		case isExtension(key), keys[key] == nil:
+		case path == "cap_add": // droppedCapabilities ignores only the capabilities that it would refuse
+			continue
 		case isAmong(path, harmlessKeys), slices.Contains(l.Ignore, path):
 			l.ignored[path] = append(l.ignored[path], service)
 		case isAmong(path, nestedKeys):
