@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"chaosctl/internal/input/message"
+	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/lifecycle"
 )
 
@@ -48,7 +49,7 @@ func (j *job) complete(ctx context.Context) error {
 		return nil
 	}
 	err := j.node.supervisor.start(ctx, true)
-	if exited, ok := errors.AsType[*ExitedError](err); ok && (exited.Status == cleanExit || j.IsOptional) {
+	if exited, ok := errors.AsType[*ExitedError](err); ok && (exited.Status == owed.CleanExit || j.IsOptional) {
 		j.isCompleted = true
 		return nil
 	}

@@ -14,19 +14,18 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/sandboxnet"
 )
 
 // maxNodes is the number of host addresses, without the address of the clients.
 const maxNodes = 253
 
-// Addresses are in 198.18.0.0/24, which is reserved for benchmarks (RFC 2544). Node n has host number
-// n+1. Clients are at hubHost.
 const (
 	prefixBits = 24
-	hubHost    = 254
+	hubHost    = sandboxnet.ClientHost
 )
 
-func address(host int) net.IP { return net.IPv4(198, 18, 0, byte(host)).To4() }
+func address(host int) net.IP { return sandboxnet.Address(host) }
 
 func hardwareAddress(host int) net.HardwareAddr {
 	return append(net.HardwareAddr{0x02, 0x00}, address(host)...)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/gofrs/flock"
 	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/nodepath"
@@ -43,8 +44,9 @@ func (m Mount) provide(own *disk, image string) (string, error) {
 		if home, err = openDisk(m.homeBeside(own.dir)); err != nil {
 			return "", err
 		}
-		lock, err := lockShared(home.path(m.folderName()))
-		if err != nil {
+		// Two containers must not create the same folder at once.
+		lock := flock.New(filepath.Join(stateFolder, shortHash(home.path(m.folderName()))+".lock"))
+		if err := lock.Lock(); err != nil {
 			return "", err
 		}
 		defer lock.Close()
@@ -71,18 +73,6 @@ func (m Mount) provideWhole(home *disk, image string) (string, error) {
 	}
 	dir := home.path(m.folderName())
 	return dir, home.createVolume(dir, seeds)
-}
-
-// lockShared keeps two containers from creating the same folder, until the file is closed.
-func lockShared(folder string) (*os.File, error) {
-	lock, err := os.Create(filepath.Join(stateFolder, shortHash(folder)+".lock"))
-	if err != nil {
-		return nil, err
-	}
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
-		return nil, errors.Join(err, lock.Close())
-	}
-	return lock, nil
 }
 
 // subpath returns a path in a folder, from which no link leads out. Like Docker, it creates a missing one as a folder.

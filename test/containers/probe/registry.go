@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/wait"
 	"chaosctl/test/containers/plan"
 )
 
@@ -95,7 +96,7 @@ func (r *registry) Check(service string, reply *Assignment) error {
 	defer r.mu.Unlock()
 	s := r.services[service]
 	// A check that has missed a short timeout can arrive together with the next one, and so can one of an earlier start.
-	isInSequence := !s.FirstCheckHangs && s.FailedStarts == 0 && !r.hasBegun()
+	isInSequence := !s.FirstCheckHangs && s.FailedStarts == 0 && !wait.IsClosed(r.begun)
 	if isInSequence && time.Since(s.lastCheck) < s.CheckInterval/2 {
 		key := "/checked before the interval"
 		if s.isHealthy {
@@ -109,15 +110,6 @@ func (r *registry) Check(service string, reply *Assignment) error {
 	reply.Fails = reply.Hangs || s.IsBroken || s.checks <= s.FailedChecks || !s.IsJob && r.isWaiting(s)
 	s.isHealthy = s.isHealthy || !reply.Fails
 	return nil
-}
-
-func (r *registry) hasBegun() bool {
-	select {
-	case <-r.begun:
-		return true
-	default:
-		return false
-	}
 }
 
 // Complete replies whether a job may end.

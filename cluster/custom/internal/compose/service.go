@@ -18,6 +18,7 @@ import (
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/sys/container"
 	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/sandboxnet"
 )
 
 // service translates all of a service that does not depend on others.
@@ -178,14 +179,11 @@ func readRawEnv(path string, lookup dotenv.LookupFn) (map[string]string, error) 
 	return values, err
 }
 
-// gateway is the address of the clients in the sandbox, which stand in for the host.
-const gateway = "198.18.0.254"
-
 func (l *loader) extraHosts(c types.ServiceConfig) (lines []string) {
 	for _, name := range slices.Sorted(maps.Keys(c.ExtraHosts)) {
 		for _, text := range c.ExtraHosts[name] {
 			if text == "host-gateway" {
-				text = gateway
+				text = sandboxnet.Address(sandboxnet.ClientHost).String() // the clients stand in for the host
 			}
 			address, err := netip.ParseAddr(text)
 			if err != nil {
