@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 )
@@ -83,7 +84,7 @@ func (g *startGraph) run(ctx context.Context, s *unitStart) error {
 		return nil
 	}
 	err := s.bringUp(ctx)
-	if _, hasExited := errors.AsType[*ExitedError](err); hasExited && s.wasEarly {
+	if _, hasExited := errors.AsType[*ExitedError](err); hasExited && s.getsSecondStart() {
 		if !g.await(ctx, unit.Prefers) {
 			g.stranded.CompareAndSwap(nil, &err)
 			return nil
@@ -95,6 +96,15 @@ func (g *startGraph) run(ctx context.Context, s *unitStart) error {
 		close(s.ready)
 	}
 	return err
+}
+
+// getsSecondStart reports whether a unit may have exited only because it started early. Docker would have started it later, so that
+// counts against no restart limit. Under on-failure, however, status 0 says that the unit is done.
+func (s *unitStart) getsSecondStart() bool {
+	last := s.node.supervisor.newest()
+	exit, _ := last.run.Exit()
+	isDone := last.policy.Condition == lifecycle.OnFailure && exit.Status == owed.CleanExit
+	return s.wasEarly && !isDone
 }
 
 // await reports whether some events happen before ctx ends.
@@ -132,7 +142,7 @@ func (g *startGraph) finish(ctx context.Context, nodes []*unitStart) error {
 		}
 	}
 	for _, s := range nodes {
-		mayReturn := s.wasEarly || s.node.supervisor.newest().isRepeated()
+		mayReturn := s.getsSecondStart() || s.node.supervisor.newest().isRepeated()
 		if s.node.Running() || !mayReturn {
 			continue
 		}
