@@ -48,6 +48,9 @@ func (j *job) complete(ctx context.Context) error {
 	if j.isCompleted {
 		return nil
 	}
+	if j.OnStart != nil {
+		j.OnStart()
+	}
 	err := j.node.supervisor.start(ctx, true)
 	if exited, ok := errors.AsType[*ExitedError](err); ok && (exited.Status == owed.CleanExit || j.IsOptional) {
 		j.isCompleted = true

@@ -85,6 +85,8 @@ func TestSupervisorRestartsOnlyUnrequestedExits(t *testing.T) {
 func TestJobsRunOncePerDeployment(t *testing.T) {
 	dir := t.TempDir()
 	job := &lifecycle.Job{Name: "migrate", Dir: dir, Command: func() *exec.Cmd { return exec.Command("mkdir", "schema") }}
+	starts := 0
+	job.OnStart = func() { starts++ }
 	s := &scripted{script: "test -d schema && serve", units: []lifecycle.Unit{{Needs: lifecycle.EdgesTo([]int{1}, lifecycle.Ready)}, {Job: job}}}
 	c, n := s.create(t, dir)
 	must(t, c.Start)
@@ -94,6 +96,9 @@ func TestJobsRunOncePerDeployment(t *testing.T) {
 	s.controls.Redeploy(func(*exec.Cmd) {}, true)
 	if err := n.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "the job migrate: exit status 1: mkdir") {
 		t.Errorf("got %v, want the failure of the repeated job", err)
+	}
+	if starts != 2 {
+		t.Errorf("%d starts of the job were announced, want 2", starts)
 	}
 }
 

@@ -66,6 +66,7 @@ func (s starter) planProject(dir string) (plan lifecycle.Plan, err error) {
 			unit.Job = &lifecycle.Job{
 				Name: service.Name, Dir: disk, IsOptional: c.project.MayFail(service.Name),
 				Command: func() *exec.Cmd { return s.jobCommand(service, disk) },
+				OnStart: func() { s.announceJob(service.Name) },
 			}
 		}
 		plan.Units = append(plan.Units, unit)
@@ -73,10 +74,13 @@ func (s starter) planProject(dir string) (plan lifecycle.Plan, err error) {
 	return plan, nil
 }
 
-func (s starter) jobCommand(service *compose.Service, disk string) *exec.Cmd {
+func (s starter) announceJob(name string) {
 	if s.progress != nil {
-		s.progress("the cluster waits for the job " + service.Name)
+		s.progress("the cluster waits for the job " + name)
 	}
+}
+
+func (s starter) jobCommand(service *compose.Service, disk string) *exec.Cmd {
 	t := container.Task{
 		Spec:    s.launcher.withSeedFolders(s.topology.compose.container(service.Name)),
 		Image:   s.launcher.imageFolders[service.Image],

@@ -39,7 +39,8 @@ type Job struct {
 	Name       string
 	Dir        string
 	Command    func() *exec.Cmd
-	IsOptional bool // a failure completes it too
+	OnStart    func() // called before it runs; may be nil
+	IsOptional bool   // a failure completes it too
 }
 
 // Edge waits for an event of a unit.
