@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"chaosctl/test/freeport"
@@ -117,6 +118,7 @@ func checkPages(t *testing.T, old, current programs) {
 			s.text(t, "GET", path, "")
 		}
 		metrics = append(metrics, metricNames(s.text(t, "GET", "/metrics", "")))
+		s.stop(t, syscall.SIGTERM) // the SIGKILL at the end of the test would leave its pages in /tmp
 	}
 	requireAll(t, "chaosctl serve, /metrics", metrics[0], metrics[1])
 }
