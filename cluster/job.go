@@ -13,7 +13,8 @@ import (
 	"chaosctl/internal/sys/lifecycle"
 )
 
-// job runs once per deployment. It is the Server of a Node that is never ready, and that nobody outside the cluster sees.
+// job runs once per deployment. It is the Server of a Node that is never ready. Cluster.Nodes omits that node, so no
+// client or fault selects it.
 type job struct {
 	lifecycle.Job
 	node *Node

@@ -41,8 +41,8 @@ func (a *attempt) isCovered() bool {
 // isRepeated also respects a kill that came too late to cause the exit, because its fault may be changing the disk.
 func (a *attempt) isRepeated() bool { return a.isCovered() && !processOf(a.run).gotSIGKILL() }
 
-// start returns once the node is ready, and takes over a restart that is under way. A crash ends the wait unless it is patient, but
-// the policy applies all the same.
+// start returns once the node is ready, and takes over a restart that is under way. With isPatient, it waits through the restarts
+// that the policy allows. Otherwise it returns the first crash as an error, and those restarts happen in the background.
 func (s *supervisor) start(ctx context.Context, isPatient bool) (err error) {
 	wasFollowing := s.release()
 	defer s.follow()

@@ -26,7 +26,8 @@ func Capabilities() []string { return slices.Sorted(maps.Values(defaultCapabilit
 func dropCapabilities(except []string) error {
 	kept := defaultCapabilities()
 	maps.DeleteFunc(kept, func(_ uintptr, name string) bool { return slices.Contains(except, name) })
-	header, sets := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, [2]unix.CapUserData{}
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	var sets [2]unix.CapUserData
 	err := unix.Capget(&header, &sets[0])
 	for number := range uintptr(64) {
 		if isSet, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, number, 0, 0, 0); isSet == 1 && kept[number] == "" {

@@ -54,7 +54,9 @@ func runInit() error {
 		return err
 	}
 	cmd := cluster.Self(programName, firstArgument)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.ExtraFiles = []*os.File{failures, gate}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Foreground: p.HasTerminal}
 	if err := cmp.Or(os.Chdir("/"), cmd.Start()); err != nil {

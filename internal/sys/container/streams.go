@@ -12,14 +12,18 @@ import (
 
 // connect gives the first process its standard streams. The files stay open until this process ends.
 func (p process) connect(cmd *exec.Cmd) (err error) {
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	switch {
 	case p.HasTerminal:
 		terminal, err := p.openTerminal()
 		if err != nil {
 			return fmt.Errorf("create its terminal: %w", err)
 		}
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, terminal
+		cmd.Stdin = terminal
+		cmd.Stdout = terminal
+		cmd.Stderr = terminal
 		cmd.SysProcAttr.Setctty = true
 	case p.HasOpenInput:
 		cmd.Stdin, err = endlessInput()

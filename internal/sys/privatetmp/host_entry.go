@@ -55,7 +55,8 @@ func (d *Dir) importNew(minAge time.Duration) error {
 }
 
 func (e *hostEntry) create() (err error) {
-	source, path := hostPath(e.name), privatePath(e.name)
+	source := hostPath(e.name)
+	path := privatePath(e.name)
 	switch e.original.Mode().Type() {
 	case os.ModeSymlink:
 		if source, err = os.Readlink(source); err == nil {

@@ -10,7 +10,7 @@ import (
 	"chaosctl/test/containers/plan"
 )
 
-// progress is what the observer knows of one service.
+// progress records the starts, health checks and completion that the probe of one service has reported.
 type progress struct {
 	plan.Service
 	address     string
