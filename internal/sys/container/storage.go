@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
-	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/procs"
