@@ -96,6 +96,11 @@ func campaignSuite(s metrics.Summary) junitSuite {
 		suite.add(g.Gate, g.Verdict, describeGate(g), "")
 	}
 	addKnownCases(&suite, s)
+	for _, note := range s.Notes {
+		if strings.HasPrefix(note, untestedInLab) {
+			suite.addSkipped("sandbox", note)
+		}
+	}
 	reasons := s.Reasons
 	if others := otherReasons(s); len(others) > 0 {
 		reasons, explained = others, metrics.Pass

@@ -81,14 +81,18 @@ type junitSkip struct {
 	Message string `xml:"message,attr"`
 }
 
+func (suite *junitSuite) addSkipped(name, reason string) {
+	suite.add(printable(name), metrics.Pass, "", "")
+	suite.Cases[len(suite.Cases)-1].Skip = &junitSkip{printable(reason)}
+	suite.Skipped++
+}
+
 // addKnownCases adds a skipped test case for each known failure, as test frameworks do for expected failures.
 func addKnownCases(suite *junitSuite, s metrics.Summary) {
 	sentences := known.Describe(s)
 	_, failures := known.Split(s.Failures)
 	for i, f := range failures {
-		suite.add("known: "+printable(string(f.Signature)), metrics.Pass, "", "")
-		suite.Cases[len(suite.Cases)-1].Skip = &junitSkip{printable(sentences[i])}
-		suite.Skipped++
+		suite.addSkipped("known: "+string(f.Signature), sentences[i])
 	}
 	for _, sentence := range known.Unmatched(s) {
 		suite.Out += "a known failure " + printable(sentence) + "\n"

@@ -12,6 +12,9 @@ import (
 	"chaosctl/reports/internal/screen"
 )
 
+// untestedInLab begins the note about the checks that the lab of a campaign does not allow.
+const untestedInLab = "not tested in "
+
 const maxReplayedLines = 8
 
 // coverage says what the campaign has tested and what it has not, and how long clients waited.
@@ -38,7 +41,7 @@ func (r result) coverage() []screen.Paragraph {
 	untested := slices.Concat([]string{listOf("left out with --without: ", without), listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
 	var notes []string
 	for _, note := range r.unlessReason(r.Notes) {
-		if rest, isOfLab := strings.CutPrefix(note, "not tested in "); isOfLab {
+		if rest, isOfLab := strings.CutPrefix(note, untestedInLab); isOfLab {
 			untested = slices.Insert(untested, 0, "in "+rest)
 		} else {
 			notes = append(notes, note)

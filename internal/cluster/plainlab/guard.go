@@ -129,7 +129,7 @@ func (g *guard) identify(l procs.Listener) (name string) {
 			return fmt.Sprintf("another program (process %d)", pid)
 		}
 		if !wait.Sleep(ctx, pollInterval) {
-			return "a program that this user cannot inspect"
+			return "a program that this user cannot inspect (a node that is setuid or not dumpable needs a sandbox)"
 		}
 	}
 	return ""
