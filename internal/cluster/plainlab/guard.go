@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -19,6 +20,8 @@ const (
 	pollInterval = 5 * time.Millisecond
 	// ownerPatience bounds the wait for a listener without a visible owner to close. That of a killed node has none for a moment.
 	ownerPatience = 2 * time.Second
+	// ownerSearches are enough while no process of the lab is ending. A single one may miss a daemon that forks.
+	ownerSearches = 3
 )
 
 // The owners of a listener that are no nodes.
@@ -64,8 +67,7 @@ func (g *guard) CheckPorts(further ...netip.AddrPort) error {
 	}
 	g.updateOwners()
 	if reason := g.findConflict(slices.Concat(g.destinations, further)); reason != "" {
-		g.conflict = &portguard.ConflictError{Reason: reason}
-		close(g.lost)
+		g.lose(reason)
 	}
 	return g.conflict
 }
@@ -106,8 +108,7 @@ func (g *guard) findConflict(destinations []netip.AddrPort) string {
 			}
 		}
 		if owner >= 0 && !g.endpoints[owner].allows(l) {
-			return fmt.Sprintf("node %d listens on %v, so it cannot share the network of this host with other nodes: "+
-				"let it listen on {{.Host}} or {{.Port}} only, or use a sandbox", owner, l.Address)
+			return cannotShare(owner, l)
 		}
 	}
 	return ""
@@ -118,7 +119,10 @@ func (g *guard) findConflict(destinations []netip.AddrPort) string {
 func (g *guard) identify(l procs.Listener) (name string) {
 	ctx, cancel := context.WithTimeout(context.Background(), ownerPatience)
 	defer cancel()
-	for slices.Contains(procs.TCPListeners(), l) {
+	for searches := 0; slices.Contains(procs.TCPListeners(), l); {
+		if searches == ownerSearches || ctx.Err() != nil {
+			return "a program that this user cannot inspect (a node that is setuid or not dumpable needs a sandbox)"
+		}
 		pid, isHeld := procs.Holders([]procs.Listener{l}, g.family.InFamily)[l]
 		if isHeld {
 			g.owners[l] = g.nodeOf(pid)
@@ -128,11 +132,45 @@ func (g *guard) identify(l procs.Listener) (name string) {
 		if isHeld {
 			return fmt.Sprintf("another program (process %d)", pid)
 		}
-		if !wait.Sleep(ctx, pollInterval) {
-			return "a program that this user cannot inspect (a node that is setuid or not dumpable needs a sandbox)"
+		if !slices.ContainsFunc(procs.All(), g.isEnding) {
+			searches++
 		}
+		wait.Sleep(ctx, pollInterval)
 	}
 	return ""
+}
+
+// isEnding reports whether a process of the lab is exiting. It gives up its executable before its sockets.
+func (g *guard) isEnding(pid int) bool {
+	if !g.family.InFamily(pid) {
+		return false
+	}
+	_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
+	return err != nil
+}
+
+// checkUDP refuses a fixed UDP port, which another campaign could take while the node is down. It is too slow for each request.
+func (g *guard) checkUDP(node int) {
+	fixed := slices.DeleteFunc(procs.Listeners(), func(l procs.Listener) bool { return !l.UDP || g.endpoints[node].allows(l) })
+	held := procs.Holders(fixed, markOf(g.family, node).IsOn)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for l := range held {
+		g.lose(cannotShare(node, l))
+	}
+}
+
+// lose records the first conflict. The caller holds mu.
+func (g *guard) lose(reason string) {
+	if g.conflict == nil {
+		g.conflict = &portguard.ConflictError{Reason: reason}
+		close(g.lost)
+	}
+}
+
+func cannotShare(node int, l procs.Listener) string {
+	return fmt.Sprintf("node %d listens on %v, so it cannot share the network of this host with other nodes: "+
+		"let it listen on {{.Host}} or {{.Port}} only, or use a sandbox", node, l.Address)
 }
 
 // AwaitOwnPort waits until a process of a node listens on its port. cluster.Node calls it at each start, before the first request.
@@ -147,6 +185,7 @@ func (g *guard) AwaitOwnPort(ctx context.Context, n cluster.NodeConfig) error {
 		}
 		return nil
 	})
+	g.checkUDP(n.Index)
 	return cmp.Or(g.CheckPorts(), err) // a conflict explains why a node has exited
 }
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -48,6 +50,36 @@ func TestDialRefusesAnotherServerOnAnUndeclaredPort(t *testing.T) {
 	_, err := portguard.Dial(portguard.With(t.Context(), g), &net.Dialer{}, startOtherServer(t).String())
 	if _, ok := errors.AsType[*portguard.ConflictError](err); !ok || g.Err() == nil {
 		t.Errorf("Dial: %v, and the lab has the error %v; want conflicts", err, g.Err())
+	}
+}
+
+func TestFixedUDPPortIsAConflict(t *testing.T) {
+	t.Parallel()
+	socket, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(localhost(), 0)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
+	file, err := socket.File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	node := exec.Command("sleep", "600")
+	node.ExtraFiles = []*os.File{file}
+	if err := node.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer node.Wait()
+	defer node.Process.Kill()
+	g := newGuard([]endpoint{{Binding: system.Binding{Port: socket.LocalAddr().(*net.UDPAddr).Port}}}, procs.NewFamily())
+	g.checkUDP(0)
+	if err := errors.Join(g.Err(), markOf(g.family, 0).Apply(node.Process.Pid)); err != nil {
+		t.Fatalf("while another program has the port: %v", err)
+	}
+	g.checkUDP(0)
+	if g.Err() == nil {
+		t.Error("a node may keep a fixed port on localhost")
 	}
 }
 
