@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"chaosctl/internal/input/message"
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/lifecycle"
 )
 
@@ -53,7 +52,7 @@ func (j *job) complete(ctx context.Context) error {
 		j.OnStart()
 	}
 	err := j.node.supervisor.start(ctx, true)
-	if exited, ok := errors.AsType[*ExitedError](err); ok && (exited.Status == owed.CleanExit || j.IsOptional) {
+	if exited, ok := errors.AsType[*ExitedError](err); ok && (exited.Status == cleanExit || j.IsOptional) {
 		j.isCompleted = true
 		return nil
 	}

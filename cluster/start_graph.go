@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 )
@@ -103,7 +102,7 @@ func (g *startGraph) run(ctx context.Context, s *unitStart) error {
 func (s *unitStart) getsSecondStart() bool {
 	last := s.node.supervisor.newest()
 	exit, _ := last.run.Exit()
-	isDone := last.policy.Condition == lifecycle.OnFailure && exit.Status == owed.CleanExit
+	isDone := last.policy.Condition == lifecycle.OnFailure && exit.Status == cleanExit
 	return s.wasEarly && !isDone
 }
 

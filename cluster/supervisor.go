@@ -7,10 +7,12 @@ import (
 	"sync"
 	"time"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/wait"
 )
+
+// cleanExit is the Status of an exit that is no failure.
+const cleanExit = "exit status 0"
 
 // supervisor starts a node, and starts it again as its policy says. Like Docker, it leaves a node down that was killed or stopped
 // on request. It implements lifecycle.Supervisor.
@@ -35,7 +37,7 @@ type attempt struct {
 // isCovered reports whether the run has ended in a way that the policy covers.
 func (a *attempt) isCovered() bool {
 	exit, hasEnded := a.run.Exit()
-	return hasEnded && !exit.Killed && !processOf(a.run).lacksContainer() && a.policy.Covers(exit.Status != owed.CleanExit, a.restarts)
+	return hasEnded && !exit.Killed && !processOf(a.run).lacksContainer() && a.policy.Covers(exit.Status != cleanExit, a.restarts)
 }
 
 // isRepeated also respects a kill that came too late to cause the exit, because its fault may be changing the disk.
@@ -63,7 +65,7 @@ func (s *supervisor) start(ctx context.Context, isPatient bool) (err error) {
 		if !hasExited || !a.isRepeated() || errors.Is(err, errNeedsRoot) {
 			return err
 		}
-		if !isPatient && (exited.Status != owed.CleanExit || a.policy.Condition == lifecycle.UntilUp) {
+		if !isPatient && (exited.Status != cleanExit || a.policy.Condition == lifecycle.UntilUp) {
 			return err
 		}
 		next, launchErr := s.restart(ctx, a)
