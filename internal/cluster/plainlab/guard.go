@@ -20,7 +20,7 @@ const (
 	pollInterval = 5 * time.Millisecond
 	// ownerPatience bounds the wait for a listener without a visible owner to close. That of a killed node has none for a moment.
 	ownerPatience = 2 * time.Second
-	// ownerSearches are enough while no process of the lab is ending. A single one may miss a daemon that forks.
+	// ownerSearches are enough while no process of a node is ending. A single one may miss a daemon that forks.
 	ownerSearches = 3
 )
 
@@ -140,9 +140,9 @@ func (g *guard) identify(l procs.Listener) (name string) {
 	return ""
 }
 
-// isEnding reports whether a process of the lab is exiting. It gives up its executable before its sockets.
+// isEnding reports whether a process of a node is exiting. It gives up its executable before its sockets.
 func (g *guard) isEnding(pid int) bool {
-	if !g.family.InFamily(pid) {
+	if g.nodeOf(pid) == client {
 		return false
 	}
 	_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
