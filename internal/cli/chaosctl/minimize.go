@@ -184,7 +184,7 @@ func (env Env) describeMinimized(m minimized) string {
 	line("Failure    %s", m.Title)
 	describe("Original", m.Original)
 	if m.Smallest == nil {
-		line("The failure did not happen again. If the program has not changed, it is rare: allow more time with --%s.", flagFor)
+		line("The failure did not happen again. If the program has not changed, it is rare, or its cycles take long: allow more time with --%s.", flagFor)
 		return text.String()
 	}
 	describe("Smallest", *m.Smallest)
