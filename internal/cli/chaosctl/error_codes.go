@@ -43,7 +43,7 @@ func HostErrors() []ErrorHelp {
 		Remedy: "Run as root, or allow user namespaces. Start a container with `--privileged`.",
 	}, {
 		Code: codeNoLab, Statuses: []int{ExitRefused},
-		Cause:  "The lab cannot run or reach the nodes. For example, the login to a [host](../hosts.md) failed.",
+		Cause:  "The lab cannot run or reach the nodes. For example, the login to a [host](../hosts.md) failed. Without a sandbox, the service may be unable to share the network, or its port may be taken.",
 		Remedy: "Correct what the message names. `chaosctl doctor --hosts a,b,c` tries remote hosts without your service.",
 	}, {
 		Code: codeNoBinary, Statuses: []int{ExitRefused},
