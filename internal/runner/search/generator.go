@@ -43,7 +43,7 @@ func (g *Generator) newStrategies() []*strategy {
 	covering := func(group targetGroup) func(int) ([]Cycle, time.Duration) {
 		return func(turn int) ([]Cycle, time.Duration) { return g.coverage.cover(group, turn) }
 	}
-	return append([]*strategy{
+	usual := []*strategy{
 		{share: 35, write: covering(usualSteps)},
 		{share: 10, write: covering(linkTargets)},
 		{share: 5, write: g.coverage.fill},
@@ -54,7 +54,8 @@ func (g *Generator) newStrategies() []*strategy {
 		random,
 		{share: 5, write: g.coverage.crashPoints},
 		{share: 7, write: g.promises.heldCluster},
-	}, others...)
+	}
+	return slices.Insert(usual, 1, others...) // early, because no other strategy tests their promises
 }
 
 // Next returns the cycles of another cluster. After the opening, it takes the strategy that is furthest behind its share. It counts

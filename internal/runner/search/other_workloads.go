@@ -49,8 +49,7 @@ func (p *promises) workloadCluster(turn int) ([]Cycle, time.Duration) {
 	return cycles, p.costOf(cycles)
 }
 
-// sessionCycles runs the maintenance, stalls the leader in each way, and keeps a node away for long. The order is random, because a
-// failure ends the cluster.
+// sessionCycles stalls the leader in each way, runs the maintenance, and keeps a node away for long.
 func (p *promises) sessionCycles(turn int) (cycles []Cycle) {
 	random := rand.New(rand.NewPCG(p.seed, 1<<61+uint64(turn)))
 	add := func(write func(*draft)) {
@@ -62,20 +61,20 @@ func (p *promises) sessionCycles(turn int) (cycles []Cycle) {
 			cycles = append(cycles, Cycle{Schedule: d.String()})
 		}
 	}
+	for _, t := range supportedTactics(p.all, p.settings.Tactics) {
+		if t.target == fault.OnStall {
+			add(func(d *draft) {
+				stall := d.aimed(t.variants[turn%len(t.variants)], "primary")
+				d.put(d.with(stall, params{"for": stallUnits * d.unit}), d.between(0.5, 2))
+			})
+		}
+	}
 	for _, k := range p.common {
 		if k.Spec.Action {
 			add(func(d *draft) {
 				for range actionRuns { // clients need the pauses to resume from the state that each run leaves
 					d.add(k, d.length()+leadTime, "any", 0)
 				}
-			})
-		}
-	}
-	for _, t := range supportedTactics(p.all, p.settings.Tactics) {
-		if t.target == fault.OnStall {
-			add(func(d *draft) {
-				stall := d.aimed(t.variants[turn%len(t.variants)], "primary")
-				d.put(d.with(stall, params{"for": stallUnits * d.unit}), d.between(0.5, 2))
 			})
 		}
 	}
@@ -86,7 +85,6 @@ func (p *promises) sessionCycles(turn int) (cycles []Cycle) {
 			d.absence(cut)
 		})
 	}
-	shuffle(random, cycles)
 	if turn > 0 {
 		held, _ := p.heldCluster(turn - 1)
 		cycles = append(cycles, held...)
