@@ -48,7 +48,7 @@ func (m Mount) provide(own *disk, image string) (string, error) {
 		if err := lock.Lock(); err != nil {
 			return "", err
 		}
-		defer lock.Close()
+		defer func() { _ = lock.Close() }() // the exec that follows would release it too
 		home.isShared = true
 		home.binds = own.binds
 	}
