@@ -46,6 +46,7 @@ func bugs() []bug {
 		}},
 
 		{"etcd#15271", target{"etcd", "3.5.7", false}, etcd, false, func(c cycle) bool { return c.failsWith("watch_repeats", "a second time") }},
+		{"etcd#20221", target{"etcd", "3.5.15", false}, etcd, false, func(c cycle) bool { return c.fails("watch_repeats") }},
 		{"etcd#17780", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
 			return c.fails("version_.*") && !c.fails("divergence") && c.has(named("compact")) && !c.has(named("defragment")) // #14685 may strike just after it
 		}},

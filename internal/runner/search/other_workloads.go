@@ -12,7 +12,7 @@ import (
 const (
 	maxOtherCycles = 6 // of a random cluster
 	stallUnits     = 6 // a failover, and then a few seconds for leases to expire
-	actionRuns     = 12
+	actionRuns     = 20
 )
 
 // with returns a copy that writes its cycles for another workload.

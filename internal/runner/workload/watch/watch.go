@@ -61,7 +61,8 @@ func newWorkload(env load.Env) (load.Workload, error) {
 	}
 	seed := env.Rand.Uint64()
 	w := &workload{shared: &shared{Env: env, feed: feed, changes: newChanges(feed, env.Namespace, seed), finishing: make(chan struct{})}}
-	habits := append(make([]habit, len(env.Serving)), habit{roams: true}, habit{roams: true, ignoresMarks: true}, habit{roams: true, isSlow: true})
+	roaming := []habit{{roams: true}, {roams: true, ignoresMarks: true}, {roams: true, isSlow: true}, {roams: true, rewinds: true}}
+	habits := append(make([]habit, len(env.Serving)), roaming...)
 	for number, h := range habits {
 		w.watchers = append(w.watchers, &watcher{
 			shared: w.shared, habit: h, number: number, home: env.Serving[number%len(env.Serving)],

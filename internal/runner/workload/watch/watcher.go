@@ -21,6 +21,7 @@ const (
 	// A roaming watcher leaves its node after a random time or number of events, up to these.
 	maxStay        = time.Second
 	maxEventsAtOne = 60
+	rewindInterval = 200 * time.Millisecond
 	maxPause       = time.Second // of a slow watcher
 
 	// A watcher accepts so many events and marks, and further ones for each change.
@@ -38,6 +39,7 @@ var (
 type habit struct {
 	roams        bool // it keeps resuming on a random node
 	isSlow       bool // it stops reading for a while, and pauses before it resumes
+	rewinds      bool // it keeps starting again at the oldest event that the service still has
 	ignoresMarks bool // it resumes after its last event, and so gets the events that a mark has overtaken
 }
 
@@ -51,6 +53,7 @@ type watcher struct {
 	random   *rand.Rand
 	recorder *recorder
 	received int
+	origin   int64 // its position before it received anything
 
 	mu         sync.Mutex // guards the fields below
 	state      state
@@ -111,6 +114,7 @@ func (w *watcher) run(ctx context.Context, do func(load.Request) history.Operati
 		}
 		if w.roams && (!isTooOld || err != nil) {
 			w.pause(ctx)
+			w.rewind(ctx)
 			node = w.Serving[w.random.IntN(len(w.Serving))]
 		}
 	}
@@ -158,6 +162,9 @@ func (w *watcher) connect(ctx context.Context, node int) error {
 }
 
 func (w *watcher) receive(node int, e history.WatchEvent) error {
+	if w.received == 0 {
+		w.origin = w.current().position
+	}
 	w.received++
 	if limit := baseEvents + eventsPerChange*w.changes.count(); w.received > limit {
 		return &bounded.LimitError{What: "it", Limit: limit, Unit: "events"}
@@ -231,5 +238,11 @@ func (w *watcher) pause(ctx context.Context) {
 		limited, cancel := context.WithTimeout(ctx, time.Duration(w.random.Int64N(int64(maxPause))))
 		defer cancel()
 		wait.For(limited, w.finishing)
+	}
+}
+
+func (w *watcher) rewind(ctx context.Context) {
+	if w.rewinds && w.received > 0 && !wait.IsClosed(w.finishing) && wait.Sleep(ctx, rewindInterval) {
+		w.subscribe(w.origin)
 	}
 }
