@@ -28,14 +28,17 @@ func TestBuiltinSystems(t *testing.T) {
 			}
 			r := chaosctl(t, currentUser(), "check-system", s.Name)
 			r.wantStatus(t, 0)
-			steps := 10
-			if s.Name == "nats" { // it also has queues
-				steps++
-			}
-			if strings.Count("\n"+r.stdout, "\nok ") != steps {
-				t.Errorf("want %d steps:\n%s", steps, r.stdout)
-			}
 			family, _, _ := strings.Cut(s.Name, "-")
+			const commonSteps = 10
+			ownSteps := map[string][]string{"etcd": {"watch", "lock"}, "nats": {"queue"}, "redis": {"lock"}}[family]
+			if want := commonSteps + len(ownSteps); strings.Count("\n"+r.stdout, "\nok ") != want {
+				t.Errorf("want %d steps:\n%s", want, r.stdout)
+			}
+			for _, step := range ownSteps {
+				if !strings.Contains(r.stdout, "\nok "+step+" ") {
+					t.Errorf("the step %s is missing:\n%s", step, r.stdout)
+				}
+			}
 			actions := map[string]string{
 				"ai": "gc", "etcd": "compact then move_leader(for=2s)", "nats": "step_down", "postgres": "checkpoint and vacuum and switch_wal", "redis": "rewrite_aof and save",
 			}
