@@ -56,6 +56,7 @@ func TestReplayRepeatsWhatLedToAFailure(t *testing.T) {
 			t.Errorf("cycle %d: %v", record.Cycle, record.Findings)
 		}
 	}
+	r.run(t, currentUser(), "show", r.campaign(t)).wantOutput(t, "has run since cycle 1", "cycle 2: none", "/logs/none-c3")
 	replay := r.run(t, currentUser(), "replay", "--cycle", "3", "--output", "jsonl", r.campaign(t))
 	replay.wantStatus(t, 1)
 	if got := firstCycles(decodeRecords(t, bufio.NewReader(strings.NewReader(replay.stdout)))); !slices.Equal(got, []int{1, 1, 1}) {

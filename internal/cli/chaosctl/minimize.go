@@ -179,6 +179,9 @@ func (env Env) describeMinimized(m minimized) string {
 		if len(t.Before) > 0 {
 			line("%-10s other cycles before it on its cluster: %d", "", len(t.Before))
 		}
+		for _, earlier := range t.Before[max(0, len(t.Before)-maxEarlierCycles):] {
+			line("%-10s   %s", "", earlier.Schedule().Brief())
+		}
 		line("%-10s nodes %d, writes %d, clients %d: %s failed in %d of %d cycles", "", t.Nodes, t.Writes, t.Clients, m.Check, t.Failed, t.Cycles)
 	}
 	line("Failure    %s", m.Title)

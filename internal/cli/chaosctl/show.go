@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -12,6 +13,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
@@ -123,14 +125,24 @@ func (env Env) showCycle(c *cli.Context, selector reports.CycleSelector, cause *
 		}
 		fmt.Fprintln(env.Stdout)
 	}
-	style := reports.TimelineStyle{Style: env.terminalStyle(), Lines: showLines, Command: env.showCommandLine(absolute(run), info.FaultSpec, info.Cycle)}
+	var footer []string
+	if t.Verdict != metrics.Pass {
+		footer = contextLines(run, info, &h)
+	}
+	style := reports.TimelineStyle{
+		Style: env.terminalStyle(), Lines: showLines - len(footer), Command: env.showCommandLine(absolute(run), info.FaultSpec, info.Cycle),
+	}
 	if h.Expectations.Generated { // its number is unique, and its schedule long
 		style.Command = fmt.Sprint(env.showRunCommand(absolute(run)), " --cycle ", info.Cycle)
 	}
 	if options.Key != "" {
 		style.Lines = 0
 	}
-	return outputError(reports.PrintTimeline(env.Stdout, t, style))
+	err = reports.PrintTimeline(env.Stdout, t, style)
+	if err == nil && len(footer) > 0 {
+		_, err = fmt.Fprintln(env.Stdout, strings.Join(footer, "\n"))
+	}
+	return outputError(err)
 }
 
 // findNode accepts a node's number, name or label, or a role that has one node.

@@ -91,7 +91,12 @@ func (c Case) Faults() []fault.Fault { return c.Schedule().Faults() }
 func (c Case) String() string {
 	text := fmt.Sprintf("schedule=%q nodes=%d writes=%d clients=%d", c.Schedule().Brief(), c.Nodes, c.Writes, c.Clients)
 	if len(c.Before) > 0 {
-		text += fmt.Sprintf(" cycles_before=%d", len(c.Before))
+		faults := 0
+		for _, earlier := range c.Before {
+			faults += len(earlier.Faults())
+		}
+		last := c.Before[len(c.Before)-1].Schedule().Brief()
+		text += fmt.Sprintf(" cycles_before=%d faults_before=%d last_before=%q", len(c.Before), faults, last)
 	}
 	return text
 }
