@@ -14,7 +14,7 @@ type Feed interface {
 	// FeedSettings describes the feed.
 	FeedSettings() FeedSettings
 	// Watch delivers events from one response or stream. It returns nil if that ends in good order, a *TooOldError if the node has
-	// discarded the events, and an error that wraps ErrMalformed if it cannot understand them.
+	// discarded the events, and an error that wraps ErrLeaderOnly or ErrMalformed where those apply.
 	Watch(ctx context.Context, n NodeConfig, w Watch) error
 	// Position returns the position of the last change, or errors.ErrUnsupported.
 	Position(ctx context.Context, n NodeConfig) (int64, error)
@@ -44,6 +44,9 @@ type TooOldError struct {
 }
 
 func (*TooOldError) Error() string { return "the position is too old" }
+
+// ErrLeaderOnly marks the refusal of a node that leaves watches to the leader.
+var ErrLeaderOnly = errors.New("only the leader serves watches")
 
 // ErrMalformed marks a response that an adapter cannot understand. It ends the campaign, because the adapter may be at fault.
 var ErrMalformed = errors.New("malformed response")

@@ -80,7 +80,9 @@ func watchError(got request.Response) error {
 	switch {
 	case got.Result.Mismatch:
 		return &cluster.TooOldError{}
-	case errors.Is(err, stream.ErrSyntax):
+	case got.Result.NotLeader:
+		return fmt.Errorf("%w: %w", cluster.ErrLeaderOnly, err)
+	case errors.Is(err, stream.ErrSyntax), errors.Is(err, stream.ErrEncoding):
 		return malformedEvents(err)
 	}
 	return err

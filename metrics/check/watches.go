@@ -118,7 +118,7 @@ func (a *watchAnalysis) finding(rule feed.Rule) metrics.Finding {
 	case isBroken:
 		return failSeenAt(v.At, v.Operations, v.Reason)
 	case a.Events == 0 && rule == feed.NoGaps && a.until == history.Unbounded:
-		return Inconclusive("no watcher got an event")
+		return Inconclusive("no watcher got an event%s", a.lastError())
 	case a.Events == 0:
 		return NotTested("no watcher got an event that is checked")
 	case rule == feed.NoGaps && a.starved.Length() > 0:
@@ -129,4 +129,14 @@ func (a *watchAnalysis) finding(rule feed.Rule) metrics.Finding {
 		return NotTested("no watcher got a progress mark")
 	}
 	return withNumber(Pass(), "events", a.Events)
+}
+
+// lastError returns why the liveness check could not watch, as the end of a reason. It may be empty.
+func (a *watchAnalysis) lastError() (suffix string) {
+	for _, liveness := range a.model.Liveness {
+		for _, u := range liveness.Unserved {
+			suffix = ": " + clean(u.Error, maxError)
+		}
+	}
+	return suffix
 }

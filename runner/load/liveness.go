@@ -55,6 +55,10 @@ type Step struct {
 	IsPatient  bool // it may take longer than the recovery limit, so only an attempt that has ended counts
 	IsShared   bool // one node is enough
 	IsSetup    bool // later checks need its effect, so it runs before the load even if earlier cycles have shown who serves it
+
+	// IsOwedByWriters says that each node which accepts changes owes it, unless that node responds with NotLeader. So a node that fails
+	// it from the start is not taken for a replica.
+	IsOwedByWriters bool
 }
 
 // Attempt is the result of Step.Try.

@@ -17,7 +17,9 @@ func coordinator(t *testing.T, bug string, pairs ...string) string {
 	t.Helper()
 	dir := t.TempDir()
 	replacer := strings.NewReplacer(append(pairs, "service.py {{.Host}} {{.Port}}", "broken_coordinator.py {{.Host}} {{.Port}} "+bug)...)
-	for _, path := range []string{coordinatorRecipe + "coordinator.yaml", coordinatorRecipe + "service.py", "testdata/broken_coordinator.py"} {
+	for _, path := range []string{
+		coordinatorRecipe + "coordinator.yaml", coordinatorRecipe + "service.py", "testdata/broken_coordinator.py", "testdata/coordinator_proxy.py",
+	} {
 		text, err := os.ReadFile(path)
 		if err == nil {
 			err = os.WriteFile(filepath.Join(dir, filepath.Base(path)), []byte(replacer.Replace(string(text))), 0o600)
@@ -95,6 +97,42 @@ func TestEachRuleOfWatchesAndLocksHasABrokenService(t *testing.T) {
 			r.run(t, currentUser(), "show", r.campaign(t)).wantOutput(t, failures[0].Title, "<==")
 		})
 	}
+}
+
+// One of three nodes differs from its first start on.
+func TestWritersOweWatchesAndLocks(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		bug, workload string
+		status        int
+		says          string
+	}{
+		{"/poll=500", "watch", 1, "node2 did not serve watch"},
+		{"/poll=404", "watch", 1, "node2 did not serve watch"},
+		{"/renew=500", "lock", 1, "node2 did not serve renew"},
+		{"/release=200", "lock", 1, "node2 did not serve release"},
+		{"/poll=421", "watch", 0, "PASS"},
+		{"/poll=503+/put=503+/delete=503", "watch", 0, "PASS"},
+		{"gzip", "watch", 0, "PASS"},
+	} {
+		t.Run(strings.ReplaceAll(test.bug, "/", ""), func(t *testing.T) {
+			t.Parallel()
+			system := coordinator(t, "",
+				"service.py {{.Host}} {{.Port}}", "coordinator_proxy.py {{.Host}} {{.Port}} {{.Node}} {{index .Nodes 0}} "+test.bug,
+				"default: sse", "default: poll", "  events:", "  events:\n    not_leader: [421]", "ttl: 1s", "ttl: 2s",
+				"defaults: {nodes: 1}", "defaults: {nodes: 3}\nguarantees: {copies: 1}")
+			r := runOnce(t, system, test.workload, "none", "--max-recovery", "4s")
+			r.wantStatus(t, test.status)
+			r.wantOutput(t, test.says)
+		})
+	}
+}
+
+func TestFeedThatNeverWorksNamesItsError(t *testing.T) {
+	t.Parallel()
+	r := runOnce(t, coordinator(t, "none", "GET /{{.Vars.feed}}", "GET /typo"), "watch", "none")
+	r.wantStatus(t, 3)
+	r.wantOutput(t, "no such path")
 }
 
 func TestUnreadableStreamIsAnError(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,13 +21,30 @@ const MaxMessage = 16 << 20
 // ErrSyntax marks a stream that is wrong, and not merely cut off.
 var ErrSyntax = errors.New("the stream is neither JSON nor of the type text/event-stream")
 
-func limit(in io.Reader) *bounded.Reader {
-	return &bounded.Reader{In: in, What: "a message", Limit: MaxMessage}
+// ErrEncoding marks a stream that cannot be decompressed.
+var ErrEncoding = errors.New("the Content-Encoding must be gzip or none")
+
+// Decode returns the content of a body with a Content-Encoding. It waits for the first bytes of a compressed one.
+func Decode(body io.Reader, encoding string) (io.Reader, error) {
+	switch strings.ToLower(encoding) {
+	case "", "identity":
+		return body, nil
+	case "gzip", "x-gzip":
+		content, err := gzip.NewReader(body)
+		switch {
+		case errors.Is(err, io.EOF): // the body is empty
+			return body, nil
+		case errors.Is(err, gzip.ErrHeader):
+			return nil, fmt.Errorf("%w: %w", ErrEncoding, err)
+		}
+		return content, err
+	}
+	return nil, fmt.Errorf("%w, not %.40q", ErrEncoding, encoding)
 }
 
 // JSON passes on each value of a sequence, such as JSON lines or a single document. It returns the first error of handle.
 func JSON(in io.Reader, handle func(message []byte) error) error {
-	limited := limit(in)
+	limited := &bounded.Reader{In: in, What: "a message", Limit: MaxMessage}
 	decoder := json.NewDecoder(limited)
 	for {
 		var message json.RawMessage
@@ -54,7 +72,7 @@ type Event struct {
 
 // Events passes on each server-sent event that has data, as the HTML standard defines them. It returns the first error of handle.
 func Events(in io.Reader, handle func(Event) error) error {
-	limited := limit(in)
+	limited := &bounded.Reader{In: in, What: "an event with the comments before it", Limit: MaxMessage}
 	lines := bufio.NewScanner(limited)
 	lines.Buffer(nil, 2*MaxMessage) // the limit of the reader has the better error
 	lines.Split(splitLines())

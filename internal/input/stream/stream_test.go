@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"bytes"
+	"compress/gzip"
 	"errors"
 	"io"
 	"slices"
@@ -54,5 +56,35 @@ func TestEndlessMessages(t *testing.T) {
 		if err := Events(endless(part), nil); !bounded.Exceeded(err) {
 			t.Errorf("%.10q: %v", part, err)
 		}
+	}
+}
+
+func TestDecodePassesOnEachFlush(t *testing.T) {
+	t.Parallel()
+	var compressed bytes.Buffer
+	writer := gzip.NewWriter(&compressed)
+	if _, err := io.WriteString(writer, "data: a\n\n"); err != nil || writer.Flush() != nil {
+		t.Fatal("cannot compress", err)
+	}
+	errWaits := errors.New("the reader waits for more")
+	errGot := errors.New("the event has arrived")
+	content, err := Decode(io.MultiReader(&compressed, iotest.ErrReader(errWaits)), "gzip")
+	if err == nil {
+		err = Events(content, func(Event) error { return errGot })
+	}
+	if !errors.Is(err, errGot) {
+		t.Error(err)
+	}
+}
+
+func TestDecodeNamesAWrongEncoding(t *testing.T) {
+	t.Parallel()
+	for _, encoding := range []string{"br", "gzip"} {
+		if _, err := Decode(strings.NewReader(`{"not": "compressed"}`), encoding); !errors.Is(err, ErrEncoding) {
+			t.Errorf("%s: %v", encoding, err)
+		}
+	}
+	if _, err := Decode(strings.NewReader(""), "gzip"); err != nil {
+		t.Errorf("an empty body: %v", err)
 	}
 }

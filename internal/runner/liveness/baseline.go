@@ -43,9 +43,9 @@ func (b *baseline) learn(ctx context.Context, c *check) {
 			b.servers[name] = b.allNodes(step)
 			b.latencies[name] = latency
 		case step.IsRead:
-			b.learnStep(ctx, c, step, b.allNodes(step))
+			b.addWriters(step, writers, b.learnStep(ctx, c, step, b.allNodes(step)))
 		default:
-			b.learnStep(ctx, c, step, writers)
+			b.addWriters(step, writers, b.learnStep(ctx, c, step, writers))
 			if step.IsProven && len(b.config.Writers) == 0 && len(b.servers[name]) > 0 {
 				writers = b.servers[name] // the others would cost their attempts for each change
 			}
@@ -61,7 +61,8 @@ func (b *baseline) allNodes(step load.Step) []int {
 	return b.config.Serving
 }
 
-func (b *baseline) learnStep(ctx context.Context, c *check, step load.Step, nodes []int) {
+// learnStep returns the last attempt at each node.
+func (b *baseline) learnStep(ctx context.Context, c *check, step load.Step, nodes []int) []result {
 	results := make([]result, len(nodes))
 	var running sync.WaitGroup
 	for i, node := range nodes {
@@ -83,6 +84,22 @@ func (b *baseline) learnStep(ctx context.Context, c *check, step load.Step, node
 	if acknowledged == len(b.allNodes(step)) {
 		b.config.Known[name] = b.latencies[name]
 	}
+	return results
+}
+
+// addWriters makes the writers that have failed a step owe it. If no node has served it, its description may be wrong instead.
+func (b *baseline) addWriters(step load.Step, writers []int, results []result) {
+	name := step.Operation
+	if !step.IsOwedByWriters || len(b.servers[name]) == 0 {
+		return
+	}
+	for _, r := range results {
+		hasFailed := !r.isFinal() && r.outcome != redirected
+		if hasFailed && slices.Contains(writers, r.node) {
+			b.servers[name] = append(b.servers[name], r.node)
+		}
+	}
+	slices.Sort(b.servers[name])
 }
 
 // ask returns the last attempt of a step at a node.

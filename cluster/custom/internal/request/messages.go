@@ -15,6 +15,10 @@ import (
 
 // split passes on the messages of a body as JSON. The response to a long poll is a stream of one message.
 func split(header http.Header, body io.Reader, handle func(message string) error) error {
+	body, err := stream.Decode(body, header.Get("Content-Encoding"))
+	if err != nil {
+		return err
+	}
 	if mediaType, _, _ := mime.ParseMediaType(header.Get(contentType)); mediaType != "text/event-stream" {
 		return stream.JSON(body, func(message []byte) error { return handle(string(message)) })
 	}

@@ -19,10 +19,10 @@ func (w *workload) checklist(c load.Check) load.Checklist {
 	p := prober{w.requests, c}
 	steps := []load.Step{{Operation: string(history.Acquire), Try: c.Probe, IsProven: true, IsSampled: true}}
 	if w.CanRenew {
-		steps = append(steps, load.Step{Operation: string(history.Renew), Try: p.renew, IsRequired: true})
+		steps = append(steps, load.Step{Operation: string(history.Renew), Try: p.renew, IsRequired: true, IsOwedByWriters: true})
 	}
 	if w.CanRelease {
-		steps = append(steps, load.Step{Operation: string(history.Release), Try: p.release, IsRequired: true})
+		steps = append(steps, load.Step{Operation: string(history.Release), Try: p.release, IsRequired: true, IsOwedByWriters: true})
 	}
 	return load.Checklist{Steps: steps}
 }

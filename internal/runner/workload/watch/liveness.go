@@ -33,7 +33,7 @@ func (w *workload) checklist(c load.Check) load.Checklist {
 	}
 	return load.Checklist{Steps: []load.Step{
 		{Operation: "write", Try: c.Probe, IsProven: true, IsSampled: true},
-		{Operation: "watch", Try: try, IsRead: true, IsRequired: true},
+		{Operation: "watch", Try: try, IsRead: true, IsRequired: true, IsOwedByWriters: true},
 	}}
 }
 

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -70,7 +71,7 @@ func (r *recorder) write() {
 // resultOf returns the result of a request that has only an error to show.
 func resultOf(err error) cluster.WriteResult {
 	if err != nil {
-		return cluster.WriteResult{Err: err}
+		return cluster.WriteResult{Err: err, NotLeader: errors.Is(err, cluster.ErrLeaderOnly)}
 	}
 	return cluster.WriteResult{Outcome: cluster.Acknowledged}
 }
