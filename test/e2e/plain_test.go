@@ -155,6 +155,34 @@ func TestPlainLabSparesTheServerThatTakesAPort(t *testing.T) {
 	}
 }
 
+func TestPlainLabDoesNotBlameANodeForATakenPort(t *testing.T) {
+	t.Parallel()
+	server, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	_, port, _ := net.SplitHostPort(server.Addr().String())
+	w := newPlainStore(t, 8080, "127.0.0.1 {{.Port}} "+port)
+	r := w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--nodes", "1", "--fault", "kill", "--cycles", "1"))
+	r.wantStatus(t, 4)
+	r.wantOneError(t, "Address already in use")
+	if strings.Contains(r.stdout, "FAIL") {
+		t.Errorf("the service is blamed:\n%s", r.stdout)
+	}
+}
+
+func TestPlainLabNeedsItsMarks(t *testing.T) {
+	t.Parallel()
+	w := newWorkspaceOnAnyHost(t, currentUser())
+	cmd := w.command(t, currentUser(), "run", "--lab", "plain", "--fault", "kill")
+	cmd.Args = append([]string{"prlimit", "--locks=1000"}, cmd.Args...)
+	cmd.Path, cmd.Err = exec.LookPath("prlimit")
+	r := w.runCommand(t, cmd)
+	r.wantStatus(t, 4)
+	r.wantOneError(t, "ulimit -Hx is 1000")
+}
+
 // TestPlainLabEndsWithChaosctl kills chaosctl or its process group while a daemon is paused.
 func TestPlainLabEndsWithChaosctl(t *testing.T) {
 	t.Parallel()

@@ -33,6 +33,9 @@ func Kind(service system.Kind, size int) lab.Kind {
 }
 
 func check(ctx context.Context, service system.Kind, nodes int) error {
+	if err := procs.CheckMarks(); err != nil {
+		return unavailable(service, err)
+	}
 	var claims claim.Set
 	defer claims.Release()
 	endpoints, err := claimEndpoints(ctx, &claims, service, nodes)

@@ -148,8 +148,12 @@ func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
 			continue
 		}
 		begin, end := s.marks.Run(node, s.rec.started.Add(e.At), since, s.scanned[node])
-		crash := message.Last(s.excerpt(n, max(begin, end-maxExcerpt), end))
+		output := s.excerpt(n, max(begin, end-maxExcerpt), end)
+		crash := message.Last(output)
 		e.Message, e.Frame = crash.Message, crash.Frame
+		if s.plan.place.SharesHost {
+			checkTakenPort(s.nodes.label(node), output, s.rec)
+		}
 	}
 }
 

@@ -53,6 +53,7 @@ func (w *warmer) skip(ctx context.Context) {
 // with the system's own message.
 func (w *warmer) run(ctx context.Context, space string) error {
 	writeTimeout, timeout := w.limits()
+	began := time.Now()
 	last := w.firstWrite(ctx, space, writeTimeout, timeout)
 	switch {
 	case ctx.Err() != nil:
@@ -62,6 +63,8 @@ func (w *warmer) run(ctx context.Context, space string) error {
 	case isRefusal(last):
 		return &event.StopReason{Code: event.WriteRefused, Message: fmt.Sprintf(
 			"the system refused the warm-up write (status %d): %s", last.Code, last.Body)}
+	case last.Outcome != cluster.Acknowledged && time.Since(began) < timeout:
+		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged before its node exited: %s", describe(last)))
 	case last.Outcome != cluster.Acknowledged:
 		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", timeout, describe(last)))
 	}

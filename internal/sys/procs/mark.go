@@ -39,6 +39,18 @@ func OwnFamily() (Mark, bool) {
 	return m.family(), m>>62 == 1 // see NewFamily
 }
 
+// CheckMarks returns an error if this process cannot mark others.
+func CheckMarks() error {
+	var own unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_LOCKS, &own); err != nil {
+		return fmt.Errorf("read the limit of file locks: %w", err)
+	}
+	if own.Max != unix.RLIM_INFINITY {
+		return fmt.Errorf("its processes cannot be marked, because ulimit -Hx is %d: make that unlimited", own.Max)
+	}
+	return nil
+}
+
 // Apply marks a running process, and the children that it starts from now on.
 func (m Mark) Apply(pid int) error {
 	if err := unix.Prlimit(pid, unix.RLIMIT_LOCKS, &unix.Rlimit{Cur: uint64(m), Max: unix.RLIM_INFINITY}, nil); err != nil {

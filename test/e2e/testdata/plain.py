@@ -34,4 +34,8 @@ ThreadingHTTPServer.request_queue_size = 128
 server = ThreadingHTTPServer((host, int(port)), Handler)
 with open(os.path.join(os.path.dirname(__file__), "address"), "w") as address:
     address.write(f"{host}:{port}")
+if habit.isdigit():  # a second port, which it opens after its first write
+    while os.fstat(log).st_size == 0:
+        server.handle_request()
+    ThreadingHTTPServer(("127.0.0.1", int(habit)), Handler)
 server.serve_forever()
