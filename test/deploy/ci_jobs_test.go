@@ -72,6 +72,7 @@ func newScriptRunner(t *testing.T) *ciRunner {
 func TestCIScript(t *testing.T) {
 	t.Parallel()
 	const addUnproven = `sed 's/"kill"/"pause(node=0)"/' regressions/loss.yaml >regressions/pause.yml; CHAOS_FLAGS='--cycles 1' `
+	const addRefused = `sed 's/"kill"/"power_cut"/' regressions/loss.yaml >regressions/cut.yaml; CHAOS_FLAGS='--lab plain' `
 	for name, test := range map[string]struct {
 		script string
 		status int
@@ -85,6 +86,7 @@ func TestCIScript(t *testing.T) {
 		"earlier results": {"mkdir chaos-results; job", 2, "chaos-results exists"},
 		"no reproducers":  {"rm regressions/*; job", 0, "has no reproducers"},
 		"an unproven fix": {"CHAOS_FLAGS='--cycles 1 --set database=db' job", 3, "INCONCLUSIVE"},
+		"a refused file":  {addRefused + "job", 1, "needs a sandbox"},
 		"a failure stays": {addUnproven + "job", 1, "2 campaigns"},
 	} {
 		t.Run(name, func(t *testing.T) {
