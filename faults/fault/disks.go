@@ -251,6 +251,7 @@ func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn b
 		w.Facts["cached_sectors_lost"], w.Facts["cached_sectors_kept"] = int64(loss.Lost), int64(loss.Kept)
 	} else {
 		w.Limit = "the disks had no write cache, which needs " + simdisk.FUSEDevice + ": writes with O_DIRECT survive without a flush"
+		w.Facts[history.Weakened] = 1
 	}
 	return w, nil
 }

@@ -50,6 +50,12 @@ type FaultWindow struct {
 // DisksCut is the fact of a FaultWindow that counts the nodes that lost everything they had not synced.
 const DisksCut = "disks_cut"
 
+// BytesFilled is the fact that counts the free space which a fault has taken. A node can see that without a failed write.
+const BytesFilled = "bytes_filled"
+
+// Weakened is a fact of 1 if the host lacks something for the full effect of a fault. The Limit of the window says what.
+const Weakened = "weakened"
+
 // TracedMS is the fact that says for how long a node was traced before its hold, or after its restart.
 const TracedMS = "traced_ms"
 

@@ -152,6 +152,7 @@ func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 	}
 	if f.disks == nil {
 		w.Limit = filterLimit
+		w.Facts[history.Weakened] = 1
 	}
 	fillers, err := f.fill(nodes, w.Facts)
 	if err != nil {
@@ -180,7 +181,7 @@ func (f filtered) fill(nodes []int, facts map[string]int64) (fillers []io.Closer
 			return fillers, err
 		}
 		fillers = append(fillers, filler)
-		facts["bytes_filled"] += bytes
+		facts[history.BytesFilled] += bytes
 	}
 	return fillers, nil
 }

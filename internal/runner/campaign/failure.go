@@ -137,7 +137,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 	f.injected.Case = failed.Injected(planned)
 	f.File = reproducer.File{
 		Path:  reproducerPath(p.Dir, r, s),
-		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r),
+		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r), Weakened: repeat.Weakening(r) != "",
 	}
 	f.File.System = describeSystem(p, p.Version, f.File)
 	observed := f.Original

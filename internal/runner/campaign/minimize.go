@@ -77,6 +77,7 @@ func (f *Failure) Minimize(ctx context.Context, o MinimizeOptions) (m Minimized,
 	m.Reproducer = f.File.Path
 	f.setBest(*m.Smallest)
 	f.File.Checker = e.checker
+	f.File.Weakened = e.isWeakened
 	f.File.System = describeSystem(f.Plan, e.campaign.Version, f.File) // the rate belongs to the system that ran
 	f.File.Settings.Parallel = unless(o.Parallel, 1)
 	return m, f.File.Write()

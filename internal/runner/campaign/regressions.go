@@ -96,6 +96,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	task.Signature = file.Signature
 	task.Checker = file.Checker
 	task.Rate = file.Rate()
+	task.AcceptsWeakened = file.Weakened
 	named := p.Campaign
 	named.Faults = distinct(append([]string{task.Schedule}, task.Before...))
 	named.StopWhen = ""

@@ -35,6 +35,8 @@ type evidence struct {
 	campaign runner.Campaign
 	cycle    int // the first one that failed, or 0
 	checker  string
+
+	isWeakened bool // as in reproducer.File
 }
 
 func newTrialRunner(f *Failure, o MinimizeOptions, dir string) *trialRunner {
@@ -164,6 +166,7 @@ func (r *trialRunner) count(t *minimize.Trial, e *evidence, record metrics.Recor
 	if isSame && e.cycle == 0 {
 		e.cycle = record.Cycle
 		e.checker = symptom.Checker
+		e.isWeakened = repeat.Weakening(record) != ""
 	}
 }
 

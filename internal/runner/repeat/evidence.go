@@ -43,6 +43,16 @@ func MissingEffect(r metrics.Record) string {
 	return ""
 }
 
+// Weakening says how the host has weakened a fault of a cycle, or returns "".
+func Weakening(r metrics.Record) string {
+	for _, w := range r.FaultWindows {
+		if w.Facts[history.Weakened] > 0 {
+			return cmp.Or(w.Limit, w.Fault)
+		}
+	}
+	return ""
+}
+
 // objection says why a cycle without the failure proves nothing although its faults had an effect, or returns "".
 func (t Task) objection(r metrics.Record) string {
 	if r.Verdict != metrics.Pass {
@@ -52,6 +62,9 @@ func (t Task) objection(r metrics.Record) string {
 			}
 		}
 		return "the verdict was " + string(r.Verdict)
+	}
+	if how := Weakening(r); how != "" && !t.AcceptsWeakened {
+		return "its faults are weaker here than where it failed: " + how
 	}
 	if t.Checker == "" {
 		return ""

@@ -112,3 +112,18 @@ func TestOutcomes(t *testing.T) {
 		t.Errorf("after an interruption: got %+v", got)
 	}
 }
+
+func TestWeakerFaultsProveNoFix(t *testing.T) {
+	weaken := func(r *metrics.Record) {
+		r.FaultWindows[0].Facts = map[string]int64{history.Weakened: 1}
+		r.FaultWindows[0].Limit = "a full disk reports free space"
+	}
+	failure := task(10, 10)
+	if got := replay(failure, weaken).Result(false); got.Outcome != metrics.Unproven || !strings.Contains(got.Reason, "reports free space") {
+		t.Errorf("it had failed with the full fault: %+v", got)
+	}
+	failure.AcceptsWeakened = true
+	if got := replay(failure, weaken).Result(false); got.Outcome != metrics.Fixed {
+		t.Errorf("it had failed with the weak fault: %+v", got)
+	}
+}

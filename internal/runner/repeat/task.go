@@ -24,6 +24,8 @@ type Task struct {
 	MinPasses int  `json:"min_passes,omitempty"` // even if the rate needs fewer
 	MaxTries  int  `json:"max_tries,omitempty"`  // 0 for no limit
 
+	// AcceptsWeakened means that the failure needs no more than the faults of a host without privileges.
+	AcceptsWeakened bool `json:"accepts_weakened,omitempty"`
 	// Opening is the number of stored cycles that a replay runs as its first try, with their own schedules and random choices.
 	Opening int `json:"opening,omitempty"`
 	// IsUnchanged means that the system is the one that has failed, so that no number of passes shows a fix.

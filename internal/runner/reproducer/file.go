@@ -26,6 +26,8 @@ type File struct {
 	Settings Settings `yaml:"settings,omitempty"`
 	Before   []string `yaml:"before,omitempty"`
 	Schedule string   `yaml:"schedule"`
+	// Weakened says that it has also failed on a host that weakens its faults, so passes on such a host count.
+	Weakened bool `yaml:"weakened,omitempty"`
 
 	// They come last, so that a file that was cut off is invalid.
 	Cycles int `yaml:"cycles"`

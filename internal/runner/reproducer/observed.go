@@ -105,10 +105,10 @@ func (y Cycle) window(position int) history.FaultWindow {
 	return history.FaultWindow{InjectStarted: history.Never}
 }
 
-// isPossibleCause keeps a fault that has ended a node, even if the failure has kept it from proving its effect.
+// isPossibleCause keeps a fault that has ended a node or filled its disk, even if the failure has kept it from proving its effect.
 func (y Cycle) isPossibleCause(w history.FaultWindow) bool {
 	isTooLate := y.SeenMS > 0 && metrics.Milliseconds(w.InjectStarted) > y.SeenMS
-	hasActed := repeat.HadEffect(y.Record, w) || w.Killed || w.Restarted
+	hasActed := repeat.HadEffect(y.Record, w) || w.Killed || w.Restarted || w.Facts[history.BytesFilled] > 0
 	return w.InjectStarted != history.Never && hasActed && !isTooLate
 }
 
