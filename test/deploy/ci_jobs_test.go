@@ -86,7 +86,7 @@ func TestCIScript(t *testing.T) {
 		"earlier results": {"mkdir chaos-results; job", 2, "chaos-results exists"},
 		"no reproducers":  {"rm regressions/*; job", 0, "has no reproducers"},
 		"an unproven fix": {"CHAOS_FLAGS='--cycles 1 --set database=db' job", 3, "INCONCLUSIVE"},
-		"a refused file":  {addRefused + "job", 1, "needs a sandbox"},
+		"a refused file":  {addRefused + "job", 1, "E_FAULT_UNSUPPORTED"},
 		"a failure stays": {addUnproven + "job", 1, "2 campaigns"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -30,12 +30,10 @@ if habit == "daemon":
     if os.fork():
         os._exit(0)
 log = os.open("../rows", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+if habit.isdigit() and os.fstat(log).st_size > 0:  # a second port, which it opens after a restart
+    ThreadingHTTPServer(("127.0.0.1", int(habit)), Handler)
 ThreadingHTTPServer.request_queue_size = 128
 server = ThreadingHTTPServer((host, int(port)), Handler)
 with open(os.path.join(os.path.dirname(__file__), "address"), "w") as address:
     address.write(f"{host}:{port}")
-if habit.isdigit():  # a second port, which it opens after its first write
-    while os.fstat(log).st_size == 0:
-        server.handle_request()
-    ThreadingHTTPServer(("127.0.0.1", int(habit)), Handler)
 server.serve_forever()
