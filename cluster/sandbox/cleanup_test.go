@@ -180,7 +180,12 @@ func hostState(t *testing.T) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	state["mounts"] = string(mounts)
+	// The tests of other packages run meanwhile, and mount disks in their t.TempDir. A sandbox mounts nothing in such a folder.
+	for line := range strings.Lines(string(mounts)) {
+		if !strings.Contains(line, "/Test") {
+			state["mounts"] += line
+		}
+	}
 	if needs.IsRoot() {
 		rules, err := exec.CommandContext(t.Context(), "iptables", "-S").CombinedOutput()
 		if err != nil {
