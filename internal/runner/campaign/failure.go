@@ -109,6 +109,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 	failed := reproducer.Cycle{Record: r, Leaders: leadersOf(p.Dir, r), SeenMS: s.SeenMS, FileHits: map[string]int{}}
 	f := &Failure{Plan: p, record: r, isNew: !isKnown(r, s)}
 	var before []reproducer.Case
+	isWeakened := repeat.Weakening(r) != ""
 	for other, err := range reports.Records(p.Dir) {
 		if err != nil {
 			break // the campaign may be writing the last line
@@ -120,6 +121,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 		if !precedes(other, r) {
 			continue
 		}
+		isWeakened = isWeakened || repeat.Weakening(other) != ""
 		earlier := reproducer.Cycle{Record: other}
 		c, err := earlier.Planned(kinds, p.Settings)
 		if err != nil {
@@ -137,7 +139,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 	f.injected.Case = failed.Injected(planned)
 	f.File = reproducer.File{
 		Path:  reproducerPath(p.Dir, r, s),
-		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r), Weakened: repeat.Weakening(r) != "",
+		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r), Weakened: isWeakened,
 	}
 	f.File.System = describeSystem(p, p.Version, f.File)
 	observed := f.Original

@@ -150,6 +150,7 @@ func (r *trialRunner) run(ctx context.Context, plan *Plan, c reproducer.Case, l 
 
 // count adds a cycle that has ended a try: the last one of its cluster, or one that has failed before that.
 func (r *trialRunner) count(t *minimize.Trial, e *evidence, record metrics.Record) {
+	e.isWeakened = e.isWeakened || repeat.Weakening(record) != ""
 	isLeftOver := len(record.PrecededBy) != (record.Cycle-1)%(1+len(t.Before)) // an earlier cycle has ended its cluster
 	isLast := len(record.PrecededBy) == len(t.Before)
 	symptom, isSame := r.find(record)
@@ -166,7 +167,6 @@ func (r *trialRunner) count(t *minimize.Trial, e *evidence, record metrics.Recor
 	if isSame && e.cycle == 0 {
 		e.cycle = record.Cycle
 		e.checker = symptom.Checker
-		e.isWeakened = repeat.Weakening(record) != ""
 	}
 }
 

@@ -63,9 +63,6 @@ func (t Task) objection(r metrics.Record) string {
 		}
 		return "the verdict was " + string(r.Verdict)
 	}
-	if how := Weakening(r); how != "" && !t.AcceptsWeakened {
-		return "its faults are weaker here than where it failed: " + how
-	}
 	if t.Checker == "" {
 		return ""
 	}

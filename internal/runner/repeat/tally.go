@@ -1,6 +1,7 @@
 package repeat
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -36,6 +37,7 @@ type Tally struct {
 	otherTitle    string // of the last other failure
 	missingEffect string // in the last cycle of the schedule that lacked one
 	objection     string // against the last cycle that proved nothing for another reason
+	weakening     string // of any fault so far, also in a cycle that only prepares its cluster
 }
 
 // NewTally returns a tally without cycles.
@@ -129,6 +131,7 @@ func (t *Tally) AddOpening(r metrics.Record, isLast bool) {
 func (t *Tally) add(v *variant, r metrics.Record) {
 	_, isSame := Find(r, t.task.Signature)
 	missingEffect := MissingEffect(r)
+	t.weakening = cmp.Or(t.weakening, Weakening(r))
 	switch {
 	case isSame:
 		t.same++
@@ -146,6 +149,9 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 	case t.task.objection(r) != "":
 		v.ignored++
 		t.objection = t.task.objection(r)
+	case t.weakening != "" && !t.task.AcceptsWeakened:
+		v.ignored++
+		t.objection = "its faults are weaker here than where it failed: " + t.weakening
 	default:
 		v.passed++
 	}

@@ -127,3 +127,16 @@ func TestWeakerFaultsProveNoFix(t *testing.T) {
 		t.Errorf("it had failed with the weak fault: %+v", got)
 	}
 }
+
+func TestWeakerFaultOfAnEarlierCycleProvesNoFix(t *testing.T) {
+	failure := task(10, 10)
+	failure.Before = []string{"disk_full"}
+	tally := replay(failure, func(r *metrics.Record) {
+		if r.FaultSpec == "disk_full" {
+			r.FaultWindows[0].Facts = map[string]int64{history.Weakened: 1}
+		}
+	})
+	if got := tally.Result(false); got.Outcome != metrics.Unproven {
+		t.Errorf("got %+v", got)
+	}
+}
