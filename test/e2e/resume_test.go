@@ -32,7 +32,10 @@ func TestResumeAtAnyMoment(t *testing.T) {
 		_ = r.cmd.Process.Signal(signal) // it may have ended already
 		r.wait(t)
 		dir := filepath.Join(w.dir, "runs", "x")
-		w.run(t, currentUser(), "run", "--resume", dir).wantStatus(t, 0)
+		resumed := w.run(t, currentUser(), "run", "--resume", dir)
+		if resumed.status != 0 { // the summary comes last, because a CI log may keep only the end
+			t.Fatalf("stderr:\n%s\ntrial %d, %v after %v: exit status %d, want 0\n%s", resumed.stderr, trial, signal, moment, resumed.status, resumed.stdout)
+		}
 		text, err := os.ReadFile(filepath.Join(dir, "chaos-report.jsonl"))
 		if err != nil {
 			t.Fatal(err)

@@ -81,6 +81,9 @@ type Result struct {
 
 // Run runs a cycle, starting with the given attempt. It repeats the cycle if its only problem is
 // that the fault affected too few requests, or that the host starved it. It returns the last result.
+//
+// The end of ctx cancels no repeat: the repeat begins, and is interrupted. Otherwise a result that was about to be replaced would
+// count as final, and a resumed campaign would keep it.
 func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	firstAttempt = r.firstAttempt(number, firstAttempt)
 	attempt := firstAttempt
@@ -92,7 +95,7 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 		seen = cmp.Or(seen, result.Record.Profile)
 		result.Record.Profile = seen
 		r.Profiled = false // a starved cycle has a better chance without tracing
-		isStarved := ctx.Err() == nil && result.StopReason == nil && metrics.IsOnlyStarved(result.Record.Findings)
+		isStarved := !result.Record.Interrupted && result.StopReason == nil && metrics.IsOnlyStarved(result.Record.Findings)
 		switch {
 		case repeat:
 			attempt++
@@ -119,7 +122,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	c := r.begin(number, attempt)
 	c.rec.starvedRepeats = starvedRepeats
 	isRepeated := func(record metrics.Record) bool {
-		return mayRepeat && ctx.Err() == nil && c.rec.stopReason == nil && needsAttempt(c.plan, record)
+		return mayRepeat && !record.Interrupted && c.rec.stopReason == nil && needsAttempt(c.plan, record)
 	}
 	stages, release := c.rec.interruptible(ctx)
 	defer release()
@@ -142,7 +145,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	if stop != nil && stop.Code != event.Unhealthy && result.Record.HarnessError == nil {
 		result.Record.HarnessError = &stop.Message
 	}
-	if stop == nil && ctx.Err() == nil && c.profile.mayHaveCaused(result.Record) {
+	if stop == nil && c.profile.mayHaveCaused(result.Record) {
 		r.Profiled = false
 		result, repeat = r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
 		result.Record.Profile = c.profile.withoutRestarts()
