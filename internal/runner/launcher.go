@@ -84,10 +84,8 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 			}
 		}
 		r.Lab, err = s.plan.Place.Open(ctx, r.Settings.Nodes)
-		if _, isGone := errors.AsType[*lab.UnavailableError](err); isGone && ctx.Err() == nil { // further shards would fail the same way
-			return parent.Emit(event.Event{Type: event.ShardStopped, Shard: s.Index, StopReason: &event.StopReason{Code: event.HarnessFailed, Message: err.Error()}})
-		} else if err != nil {
-			return err
+		if err != nil {
+			return s.reportOpenError(ctx, parent, err)
 		}
 		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(longest), s.workDir(), s.logDir, &parent.Heal
 		r.Redactor = parent.Redactor
@@ -107,6 +105,21 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		}
 		return err
 	})
+}
+
+// reportOpenError ends a shard whose lab did not open. An error that it returns becomes the record of the first cycle.
+func (s Shard) reportOpenError(ctx context.Context, parent *child.Parent, err error) error {
+	_, isGone := errors.AsType[*lab.UnavailableError](err)
+	var reason event.StopReason
+	switch {
+	case ctx.Err() != nil: // a resumed campaign would keep that record
+		reason = event.StopReason{Code: event.Interrupted, Message: context.Cause(ctx).Error()}
+	case isGone: // further shards would fail the same way
+		reason = event.StopReason{Code: event.HarnessFailed, Message: err.Error()}
+	default:
+		return err
+	}
+	return parent.Emit(event.Event{Type: event.ShardStopped, Shard: s.Index, StopReason: &reason})
 }
 
 // emitPatience is how long a cycle waits for its parent to take an event.

@@ -1,6 +1,9 @@
 package runner
 
 import (
+	"bytes"
+	"context"
+	"encoding/json"
 	"testing"
 	"time"
 
@@ -48,5 +51,40 @@ func TestEachCycleKnowsTheLaterSchedules(t *testing.T) {
 	s.run(t.Context(), r, nil)
 	if err := r.Lab.Close(); err != nil || !isChecked {
 		t.Errorf("the second cycle of a cluster does not know the third: %v", err)
+	}
+}
+
+// A shard that returns an error has died, and its first cycle then gets a record that a resumed campaign keeps.
+func TestShardStopsWhileItsLabOpens(t *testing.T) {
+	store := &fakelab.Store{Lab: fakelab.New()}
+	slow := store.Lab.Kind()
+	slow.Open = func(ctx context.Context, _ int) (lab.Lab, error) {
+		<-ctx.Done()
+		return nil, &lab.UnavailableError{Err: ctx.Err()}
+	}
+	registry := Registry{
+		Faults: faults.Builtin(), Systems: []system.Kind{store.Kind()}, Labs: []lab.Kind{slow},
+		Workloads: each.Map(workload.All(), workload.Workload.Kind),
+	}
+	newPlan := func(c Campaign) (*Plan, error) { return NewPlan(registry, c) }
+	p, err := newPlan(Campaign{
+		ID: "x", Dir: t.TempDir(), Faults: []string{"kill"}, First: 1, Cycles: 1, Parallel: 1,
+		Settings: cycle.Settings{
+			Nodes: 3, Quorum: 2, Writes: 10, Concurrency: 1, Workload: "inserts", Threshold: 1, QuorumTimeout: time.Second, SettleTimeout: time.Minute,
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var in, out bytes.Buffer
+	if err := json.NewEncoder(&in).Encode(p.shard(0, 0, 1)); err != nil {
+		t.Fatal(err)
+	}
+	if err := ServeShards(newPlan, nil).Main(t.Context(), nil, &in, &out); err != nil { // the end of its input stops it
+		t.Fatalf("the shard died: %v", err)
+	}
+	var e event.Event
+	if err := json.Unmarshal(out.Bytes(), &e); err != nil || e.StopReason == nil || e.StopReason.Code != event.Interrupted {
+		t.Errorf("events: %s (%v), want one that reports the interruption", &out, err)
 	}
 }
