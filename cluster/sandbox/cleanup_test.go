@@ -8,12 +8,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/sandbox"
 	"chaosctl/test/needs"
@@ -78,6 +80,9 @@ func TestEverythingEndsWithTheTool(t *testing.T) {
 		startTimeout  = time.Minute
 		toolProcesses = 5 // the tool, the sandbox and three nodes
 	)
+	if needs.IsRoot() {
+		isolateMounts(t)
+	}
 	before := hostState(t)
 	var slowest time.Duration
 	mostProcesses := 0
@@ -176,16 +181,7 @@ func hostState(t *testing.T) map[string]string {
 		t.Fatal(err)
 	}
 	state["interfaces"] = strings.Join(interfaces, "\n")
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil {
-		t.Fatal(err)
-	}
-	// The tests of other packages run meanwhile, and mount disks in their t.TempDir. A sandbox mounts nothing in such a folder.
-	for line := range strings.Lines(string(mounts)) {
-		if !strings.Contains(line, "/Test") {
-			state["mounts"] += line
-		}
-	}
+	state["mounts"] = readMounts(t)
 	if needs.IsRoot() {
 		rules, err := exec.CommandContext(t.Context(), "iptables", "-S").CombinedOutput()
 		if err != nil {
@@ -194,4 +190,36 @@ func hostState(t *testing.T) map[string]string {
 		state["rules"] = string(rules)
 	}
 	return state
+}
+
+func readMounts(t *testing.T) string {
+	t.Helper()
+	mounts, err := os.ReadFile("/proc/thread-self/mountinfo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(mounts)
+}
+
+// isolateMounts gives the test its own mount namespace, because the tests of other packages mount disks meanwhile. The mounts are
+// shared, as under systemd, so that they would show each mount that leaves a sandbox.
+func isolateMounts(t *testing.T) {
+	t.Helper()
+	runtime.LockOSThread() // the thread ends with the test
+	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+		t.Fatal(err)
+	}
+	// The copy of another test's mount would vanish with its t.TempDir.
+	for line := range strings.Lines(readMounts(t)) {
+		point := strings.Fields(line)[4]
+		if strings.HasPrefix(point, filepath.Join(os.TempDir(), "Test")) {
+			_ = unix.Unmount(point, unix.MNT_DETACH) // it may have vanished already
+		}
+	}
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SHARED, ""); err != nil {
+		t.Fatal(err)
+	}
 }
