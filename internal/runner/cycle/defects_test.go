@@ -155,6 +155,22 @@ func TestStoreThatNeverAcknowledgesIsInconclusive(t *testing.T) {
 	})
 }
 
+func TestExitDuringTheWarmUpIsNoTimeout(t *testing.T) {
+	simulate(t, "pause", func(t *testing.T, f *fixture) {
+		f.store.OnWrite = func(_ context.Context, n *fakelab.Node, _ cluster.Write) *cluster.WriteResult {
+			n.Exit(cluster.Exit{Status: "exit status 1"})
+			return &cluster.WriteResult{Outcome: cluster.Unknown, Err: errors.New("connection reset")}
+		}
+		o := f.run()
+		if s := o.StopReason; s == nil || s.Code != event.NotReady || !strings.Contains(s.Message, "before its node exited") {
+			t.Errorf("stop reason %#v, want one that names the exit", s)
+		}
+		if o.duration() > time.Second {
+			t.Errorf("it took %v to report it, want at most 1s", o.duration())
+		}
+	})
+}
+
 func TestSlowWarmUpDoesNotEndACampaign(t *testing.T) {
 	simulate(t, "pause", func(_ *testing.T, f *fixture) {
 		var isWarm [3]atomic.Bool
