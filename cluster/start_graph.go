@@ -83,7 +83,7 @@ func (g *startGraph) run(ctx context.Context, s *unitStart) error {
 		return nil
 	}
 	err := s.bringUp(ctx)
-	if _, hasExited := errors.AsType[*ExitedError](err); hasExited && s.getsSecondStart() {
+	if s.isOwnExit(err) && s.getsSecondStart() {
 		if !g.await(ctx, unit.Prefers) {
 			g.stranded.CompareAndSwap(nil, &err)
 			return nil
@@ -95,6 +95,13 @@ func (g *startGraph) run(ctx context.Context, s *unitStart) error {
 		close(s.ready)
 	}
 	return err
+}
+
+// isOwnExit reports whether an error is the exit of this unit. The exit of another one cancels the start, and is then the cause of
+// this unit's error, perhaps before its first launch.
+func (s *unitStart) isOwnExit(err error) bool {
+	exited, hasExited := errors.AsType[*ExitedError](err)
+	return hasExited && exited.Node == s.node.config.Index
 }
 
 // getsSecondStart reports whether a unit may have exited only because it started early. Docker would have started it later, so that

@@ -1,11 +1,14 @@
 package cluster_test
 
 import (
+	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/sys/lifecycle"
 )
 
@@ -44,5 +47,32 @@ func TestEarlyExitUnderOnFailure(t *testing.T) {
 				t.Errorf("running: %t, want %t; the start returned %v", n.Running(), test.returns, err)
 			}
 		})
+	}
+}
+
+// slowInit is a system whose second node is still preparing its directory when its start is cancelled.
+type slowInit struct{ *scripted }
+
+func (slowInit) Init(ctx context.Context, n cluster.NodeConfig, _ cluster.RunFunc) error {
+	if n.Index == 0 {
+		return nil
+	}
+	<-ctx.Done()
+	return context.Cause(ctx)
+}
+
+func (slowInit) Setup(context.Context, cluster.NodeConfig, cluster.RunFunc) error { return nil }
+
+func TestExitBeforeAnotherNodeIsLaunched(t *testing.T) {
+	t.Parallel()
+	s := &scripted{script: "exit 3", units: []lifecycle.Unit{{}, {}}}
+	c, err := cluster.NewFor(slowInit{s}, s, []cluster.NodeConfig{{Dir: t.TempDir()}, {Index: 1, Dir: t.TempDir()}}, cluster.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer must(t, c.Close)
+	err = c.Start(t.Context())
+	if exited, ok := errors.AsType[*cluster.ExitedError](err); !ok || exited.Node != 0 {
+		t.Errorf("error = %v, want the exit of node0", err)
 	}
 }
