@@ -213,6 +213,7 @@ func TestAsOrdinaryUser(t *testing.T) {
 	if !needs.IsRoot() {
 		return // these tests already run as one
 	}
+	isolateMounts(t) // an ordinary user cannot
 	runAsNobody(t, nil, "TestAvailable", "TestNetworkConnectsAllNodes", "TestHostPID", "TestOwns", "TestIntercept",
 		"TestIsolatedNodeReachesOnlyClients", "TestCutOneNode", "TestCutOneDirection", "TestCutsAreIndependent",
 		"TestHostNames", "TestLoopbackAddresses", "TestDatagramsAreDroppedAtTheReceiver",
