@@ -128,6 +128,18 @@ func TestWritersOweWatchesAndLocks(t *testing.T) {
 	}
 }
 
+// The watcher that stays connected gets every event.
+func TestFeedMustServeWatchersThatFellBehind(t *testing.T) {
+	t.Parallel()
+	for _, bug := range []string{"backlog_hangs", "backlog_ends"} {
+		r := runOnce(t, coordinator(t, bug), "watch", "none", "--max-recovery", "4s")
+		r.wantStatus(t, 1)
+		if f := finding(t, r.records(t)[0], "recovery_time"); !strings.Contains(f.Reason, "earlier changes") {
+			t.Errorf("%s: %+v", bug, f)
+		}
+	}
+}
+
 func TestFeedThatNeverWorksNamesItsError(t *testing.T) {
 	t.Parallel()
 	r := runOnce(t, coordinator(t, "none", "GET /{{.Vars.feed}}", "GET /typo"), "watch", "none")

@@ -60,6 +60,12 @@ class Handler(service.Handler):
     def follow(self, after):
         if BUG == "silent" and HAS_RESTARTED:
             time.sleep(3600)
+        with self.store.changed:
+            is_behind = after < self.store.head() - 50
+        if BUG == "backlog_hangs" and is_behind:
+            time.sleep(3600)
+        if BUG == "backlog_ends" and is_behind:
+            return []
         if BUG == "malformed":
             self.wfile.write(b"<html>oops</html>\n")
         if BUG == "endless_message":

@@ -20,7 +20,10 @@ const (
 	briefWait    = time.Second            // for an event whose absence proves nothing
 )
 
-var errSilent = errors.New("the watch stays silent")
+var (
+	errSilent  = errors.New("the watch stays silent")
+	errLagging = errors.New("the watch lags behind the changes")
+)
 
 // checklist demands an event of each node's own watcher. A new watch would hide that the old one has fallen silent.
 func (w *workload) checklist(c load.Check) load.Checklist {
@@ -31,10 +34,15 @@ func (w *workload) checklist(c load.Check) load.Checklist {
 		}
 		return w.awaitEvent(ctx, c, w.resident(node), earlier)
 	}
-	return load.Checklist{Steps: []load.Step{
+	steps := []load.Step{
 		{Operation: "write", Try: c.Probe, IsProven: true, IsSampled: true},
 		{Operation: "watch", Try: try, IsRead: true, IsRequired: true, IsOwedByWriters: true},
-	}}
+	}
+	if c.Occasion == load.AfterLoad {
+		resume := func(ctx context.Context, node int) load.Attempt { return w.tryResuming(ctx, c, node) }
+		steps = append(steps, load.Step{Operation: "watch", Key: "earlier changes", Try: resume, IsRead: true})
+	}
+	return load.Checklist{Steps: steps}
 }
 
 // tryNewWatch finds out whether a node accepts watches. One that does and then stays silent owes them too.
@@ -74,6 +82,9 @@ func (w *workload) awaitEvent(ctx context.Context, c load.Check, one *watcher, e
 	}
 	if now.failures > before.failures && now.lastErr != nil {
 		return load.Attempt{WriteResult: resultOf(now.lastErr)}
+	}
+	if now.newest > before.newest {
+		return load.Attempt{WriteResult: resultOf(errLagging)}
 	}
 	return load.Attempt{WriteResult: resultOf(errSilent)}
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/input/bounded"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -36,6 +37,12 @@ type shared struct {
 }
 
 func (s *shared) fail(err error) { s.problem.CompareAndSwap(nil, &err) }
+
+func (s *shared) failIfUnreadable(node int, err error) {
+	if errors.Is(err, cluster.ErrMalformed) || bounded.Exceeded(err) {
+		s.fail(fmt.Errorf("the watch of %s: %w", s.Nodes[node].Label(), err))
+	}
+}
 
 func (s *shared) err() error {
 	if problem := s.problem.Load(); problem != nil {

@@ -63,6 +63,7 @@ type watcher struct {
 // state is the progress of a watcher.
 type state struct {
 	position      int64 // after which it resumes
+	lastEvent     int64 // the position of the last delivered change
 	newest        int   // the highest number of a delivered change
 	subscriptions int
 	failures      int
@@ -182,7 +183,12 @@ func (w *watcher) receive(node int, e history.WatchEvent) error {
 	if number == 0 && e.Key != "" { // a wrong event is for the checkers, and is no silence
 		number = w.changes.count()
 	}
-	w.update(func(s *state) { s.newest = max(s.newest, number) })
+	w.update(func(s *state) {
+		s.newest = max(s.newest, number)
+		if e.Key != "" {
+			s.lastEvent = e.Position
+		}
+	})
 	return nil
 }
 
@@ -223,9 +229,7 @@ func (w *watcher) noteError(node int, err error) {
 	if err == nil {
 		return
 	}
-	if errors.Is(err, cluster.ErrMalformed) || bounded.Exceeded(err) {
-		w.fail(fmt.Errorf("the watch of %s: %w", w.Nodes[node].Label(), err))
-	}
+	w.failIfUnreadable(node, err)
 	w.update(func(s *state) {
 		s.failures++
 		s.lastErr = err
