@@ -59,8 +59,13 @@ func (f *fakeLocker) Acquire(_ context.Context, _ cluster.NodeConfig, l *cluster
 }
 
 func (f *fakeLocker) Renew(_ context.Context, _ cluster.NodeConfig, l *cluster.Lease, _ func()) cluster.WriteResult {
-	if f.bug == "renewal ignored" {
+	switch f.bug {
+	case "renewal ignored":
 		return f.set(f.isOwner(l), l, time.Until(f.expires[l.Lock]))
+	case "short renewal":
+		return f.set(f.isOwner(l), l, ttl/2)
+	case "endless renewal":
+		return f.set(f.isOwner(l), l, 100*ttl)
 	}
 	return f.set(f.isOwner(l) || f.bug == "anyone renews", l, ttl)
 }
@@ -70,9 +75,9 @@ func (f *fakeLocker) Release(_ context.Context, _ cluster.NodeConfig, l *cluster
 }
 
 // shortestCycle finishes the workload as soon as it has started.
-func shortestCycle(t *testing.T, bug string) *history.History {
+func shortestCycle(t *testing.T, bug string, seed uint64) *history.History {
 	locker := &fakeLocker{bug: bug, owners: map[string]string{}, expires: map[string]time.Time{}}
-	w, err := Kind().New(load.Env{Server: locker, Nodes: []cluster.NodeConfig{{}}, Rand: rand.New(rand.NewPCG(1, 1)), Timeout: time.Second})
+	w, err := Kind().New(load.Env{Server: locker, Nodes: []cluster.NodeConfig{{}}, Rand: rand.New(rand.NewPCG(seed, 1)), Timeout: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,12 +117,16 @@ func TestShortestCycleExposesBugsOfLeases(t *testing.T) {
 		{"anyone renews", "lock_exclusion", metrics.Fail},
 		{"anyone releases", "lock_exclusion", metrics.Fail},
 		{"renewal ignored", "lock_renewal", metrics.Fail},
+		{"short renewal", "lock_exclusion", metrics.Fail},
+		{"endless renewal", "lock_expiry", metrics.Fail},
 		{"denial extends", "lock_expiry", metrics.Fail},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			checker, _ := check.Find(nil, test.checker)
-			if f := checker.Evaluate(shortestCycle(t, test.bug)); f.Verdict != test.want {
-				t.Errorf("%s: %+v", test.bug, f)
+			for seed := range uint64(10) {
+				if f := checker.Evaluate(shortestCycle(t, test.bug, seed)); f.Verdict != test.want {
+					t.Errorf("%s, seed %d: %+v", test.bug, seed, f)
+				}
 			}
 		})
 	}

@@ -29,6 +29,7 @@ func contests() []contest {
 		{"job", (*worker).work},
 		{"abandoned", (*worker).crash},
 		{"stalled", (*worker).stall},
+		{"renewed", (*worker).renewAndCrash},
 	}
 }
 
@@ -163,9 +164,12 @@ func (w *worker) work(ctx context.Context, l *lease) {
 	w.lead(ctx, l)
 }
 
-// crash abandons its lease, sometimes after a renewal.
-func (w *worker) crash(_ context.Context, l *lease) {
-	if w.CanRenew && w.random.IntN(2) == 0 {
+// crash abandons its lease.
+func (*worker) crash(context.Context, *lease) {}
+
+// renewAndCrash shows how long a renewal lasts, which the next renewal would hide.
+func (w *worker) renewAndCrash(_ context.Context, l *lease) {
+	if w.CanRenew {
 		w.send(history.Renew, l)
 	}
 }
