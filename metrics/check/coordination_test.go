@@ -3,6 +3,8 @@ package check_test
 import (
 	"fmt"
 	"runtime"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,6 +104,26 @@ func TestExcusesOfWatchesAndLocksHaveBounds(t *testing.T) {
 		if f := checker.Evaluate(&test.script.History); (f.Verdict == metrics.Fail) != test.fails || f.Verdict == metrics.Error {
 			t.Errorf("%s: %+v", name, f)
 		}
+	}
+}
+
+func TestTwoHoldersCiteTheReleaseOfAFormerOwner(t *testing.T) {
+	t.Parallel()
+	release := history.Operation{Data: history.LockEvent{Type: history.Release, Owner: "0"}.String(), Outcome: history.OK}
+	s := newScript(history.Locks).acquire(0, 1).acquire(2100, 2).add(2200, release).acquire(2300, 3).add(2400, release)
+	checker, _ := check.Find(nil, "lock_exclusion")
+	if f := checker.Evaluate(&s.History); !slices.Equal(f.Operations, []int{3, 1, 2}) {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestUnavailableLockNamesItsStatus(t *testing.T) {
+	t.Parallel()
+	acquire := history.LockEvent{Type: history.Acquire, Owner: "last", TTLMS: 2000}.String()
+	s := newScript(history.Locks).acquire(0, 1).add(4000, history.Operation{ID: history.FinalRead, Data: acquire, Outcome: history.Unknown, Code: 500})
+	checker, _ := check.Find(nil, "lock_expiry")
+	if f := checker.Evaluate(&s.History); f.Verdict != metrics.Inconclusive || !strings.HasSuffix(f.Reason, ": status 500") {
+		t.Errorf("%+v", f)
 	}
 }
 

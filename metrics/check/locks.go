@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -74,7 +75,8 @@ func (a *lockAnalysis) finding(rule lease.Rule, untested string) metrics.Finding
 		return failSeenAt(v.At, v.Operations, v.Reason)
 	case rule == lease.Expiry && !hasWrongClock && a.unavailableLock() != nil:
 		op := a.unavailableLock()
-		return Inconclusive("the lock %.60q could not be acquired at the end: %s", op.Key, clean(op.Error, maxError))
+		problem := cmp.Or(clean(op.Error, maxError), fmt.Sprint("status ", op.Code))
+		return Inconclusive("the lock %.60q could not be acquired at the end: %s", op.Key, problem)
 	case a.Tests[rule] > 0:
 		return withNumber(Pass(), "tested", a.Tests[rule])
 	case rule == lease.Exclusion && !hasExcuse:

@@ -56,6 +56,8 @@ type Violation struct {
 	Reason     string
 	Operations []int // the decisive one first
 	At         time.Duration
+
+	contradicted Request
 }
 
 // Result is the outcome of Check.
@@ -81,7 +83,24 @@ func Check(requests []Request, conditions Conditions, recovery time.Duration) Re
 		l.checkTokens()
 		l.checkExpiry(recovery)
 	}
+	for _, rule := range []Rule{Exclusion, Renewal} {
+		if v, isBroken := result.Violations[rule]; isBroken {
+			v.Operations = append(v.Operations, foreignReleases(byLock[v.contradicted.Key], v.contradicted, v.At)...)
+			result.Violations[rule] = v
+		}
+	}
 	return result
+}
+
+// foreignReleases returns the acknowledged releases of other owners between a grant and the loss of its lease, which they may have caused.
+func foreignReleases(requests []Request, grant Request, lost time.Duration) (operations []int) {
+	for _, r := range requests {
+		isForeignRelease := r.Type == history.Release && r.Outcome == history.OK && r.Owner != grant.Owner
+		if isForeignRelease && r.Overlaps(grant.Invoked, lost) {
+			operations = append(operations, r.Index)
+		}
+	}
+	return operations
 }
 
 // report keeps the earliest violation of each rule.
@@ -93,5 +112,7 @@ func (r Result) report(rule Rule, decisive, contradicted Request, format string,
 		Reason:     fmt.Sprintf("the lock %.60q ", decisive.Key) + fmt.Sprintf(format, args...),
 		Operations: slices.Compact([]int{decisive.Index, contradicted.Index}),
 		At:         decisive.Returned,
+
+		contradicted: contradicted,
 	}
 }
