@@ -242,7 +242,7 @@ test-containers: NEEDS += etcd curl ip pgrep openssl
 test-containers: deps build ## unpack real Docker and Kubernetes, and test services on them; needs root and micromamba
 	@for part in $(PARTS); do test/containers/parts/$$part; done
 
-# A regular expression for the trials of test/kernel/trials to run, such as KERNEL='^root .*partition'.
+# A regular expression for the trials of test/kernel/guest/trials to run, such as KERNEL='^root .*partition'.
 KERNEL :=
 
 .PHONY: test-kernel
