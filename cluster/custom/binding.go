@@ -18,7 +18,7 @@ import (
 // that they really open.
 type bindings struct {
 	*service
-	text          string // of the description, without comments
+	text          string // of the description, without comments and with the values of its vars
 	resolvesNames bool
 }
 
@@ -26,13 +26,22 @@ type bindings struct {
 func bindingOf(d *Definition, s *service, node int) (system.Binding, error) {
 	b := bindings{
 		service:       s,
-		text:          regexp.MustCompile(`(?m)(^|\s)#.*$`).ReplaceAllString(d.text, ""),
+		text:          withVars(regexp.MustCompile(`(?m)(^|\s)#.*$`).ReplaceAllString(d.text, ""), s.topology.common.Vars),
 		resolvesNames: d.Traffic.Names != nil && *d.Traffic.Names,
 	}
 	if err := b.checkService(); err != nil {
-		return system.Binding{}, err
+		return system.Binding{}, d.redact(err)
 	}
 	return b.of(node)
+}
+
+// withVars replaces each action that only prints a var. It appends the values too, because other actions may use them.
+func withVars(text string, vars map[string]string) string {
+	for _, name := range slices.Sorted(maps.Keys(vars)) {
+		action := regexp.MustCompile(`\{\{[- ]*\$?\.Vars\.` + regexp.QuoteMeta(name) + `[- ]*\}\}`)
+		text = action.ReplaceAllLiteralString(text, vars[name]) + "\n" + vars[name]
+	}
+	return text
 }
 
 // usesVariable reports whether a template has one of some variables, such as Host|Address, and not just a field of that name.
@@ -48,7 +57,7 @@ func (b bindings) checkService() error {
 	if b.resolvesNames || regexp.MustCompile(nameAsHost).MatchString(b.text) {
 		return errors.New("the host names of its nodes do not resolve on the network of this host: use {{.Address}} and {{.Peers}}")
 	}
-	if address := regexp.MustCompile(`(localhost|127\.0\.0\.1|\[::1\]):[1-9]\d*`).FindString(b.text); address != "" {
+	if address := regexp.MustCompile(`(localhost|\b127(\.\d+){3}|\[::1\]):[1-9]\d*`).FindString(b.text); address != "" {
 		return fmt.Errorf("on the network of this host, %s may be another program: use {{.Host}} in the description", address)
 	}
 	return nil
@@ -65,6 +74,7 @@ func (b bindings) of(node int) (system.Binding, error) {
 	if slices.ContainsFunc(b.requests.all, func(r *request.Request) bool { return r.Spec().Request == "" }) {
 		binding.LocalhostPorts = append([]int{n.Port}, binding.OtherPorts...) // tools such as redis-cli connect there by default
 	}
+	binding.LocalhostPorts = append(binding.LocalhostPorts, b.foreignPorts()...)
 	if n.hasNoPort {
 		return binding, nil
 	}
@@ -82,6 +92,24 @@ func (b bindings) of(node int) (system.Binding, error) {
 		return binding, fmt.Errorf("%s: the nodes cannot share the network of this host, because %s: let each node listen on {{.Host}}", path, whyFixed)
 	}
 	return binding, nil
+}
+
+// foreignPorts returns the ports that the description names without an address, as in "-p 6379" or "DB_PORT: 5432", and that no node has.
+// A mistaken match is harmless unless a program listens there.
+func (b bindings) foreignPorts() (ports []int) {
+	var own []int
+	for node := range max(1, b.topology.roles.Size()) {
+		own = append(own, b.topology.portOf(node))
+		own = slices.AppendSeq(own, maps.Values(b.topology.ports(node)))
+	}
+	const numberAsPort = `(?i)(?:port|\s-p|localhost|127\.0\.0\.1\b)["' =:,]*([1-9]\d{1,4})\b`
+	for _, match := range regexp.MustCompile(numberAsPort).FindAllStringSubmatch(b.text, -1) {
+		port, err := strconv.ParseUint(match[1], 10, 16)
+		if err == nil && !slices.Contains(own, int(port)) {
+			ports = append(ports, int(port))
+		}
+	}
+	return ports
 }
 
 // startTemplates returns all that can tell a node where to listen.

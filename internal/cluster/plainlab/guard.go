@@ -104,7 +104,7 @@ func (g *guard) findConflict(destinations []netip.AddrPort) string {
 		getsRequests := slices.ContainsFunc(destinations, func(to netip.AddrPort) bool { return accepts(l, to) })
 		if owner == otherProgram && getsRequests {
 			if name := g.identify(l); name != "" {
-				return fmt.Sprintf("%s listens on %v, and could get the requests for a node: stop it, or give the nodes another port", name, l.Address)
+				return fmt.Sprintf("%s listens on %v, and could get the requests of the campaign: stop it, or describe another port", name, l.Address)
 			}
 		}
 		if owner >= 0 && !g.endpoints[owner].allows(l) {

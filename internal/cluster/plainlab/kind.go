@@ -57,7 +57,7 @@ type host struct{ sandboxlab.Host }
 // OpenDevice implements lab.Host. It refuses loop devices even to root, because a mount would outlive chaosctl.
 func (h host) OpenDevice(path string) error {
 	if path == simdisk.ControlDevice {
-		return errors.New("only a sandbox can mount disks")
+		return errors.New("only a sandbox can mount disks, and this is the plain lab")
 	}
 	return h.Host.OpenDevice(path)
 }
