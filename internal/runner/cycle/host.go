@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -45,16 +46,24 @@ func checkLab(l lab.Lab, rec *recorder) {
 }
 
 // checkTakenPort records a conflict if the last output of a node that has exited says that its port was taken. The guard of the lab
-// cannot see that: the node never got the port, and a fixed one above 32767 looks like a random one.
-func checkTakenPort(node string, output []string, rec *recorder) {
+// cannot see that: the node never got the port, and a fixed one above 32767 looks like a random one. A node that has survived the
+// message in its earlier output has exited for another reason.
+func checkTakenPort(node string, earlier, output []string, rec *recorder) {
+	if slices.ContainsFunc(earlier, saysPortIsTaken) {
+		return
+	}
 	const lastLines = 50 // a stack trace may follow the message
 	for _, line := range output[max(0, len(output)-lastLines):] {
-		if strings.Contains(line, "EADDRINUSE") || strings.Contains(strings.ToLower(line), "address already in use") {
+		if saysPortIsTaken(line) {
 			rec.hostLost(&portguard.ConflictError{Reason: fmt.Sprintf("%s has exited with %.200q. Another program or node on this host may "+
-				"have its port: let it listen on {{.Host}} or {{.Port}} only, or use a sandbox", node, strings.TrimSpace(line))})
+				"have its port: let it listen on {{.Host}} or {{.Port}} only and with SO_REUSEADDR, or use a sandbox", node, strings.TrimSpace(line))})
 			return
 		}
 	}
+}
+
+func saysPortIsTaken(line string) bool {
+	return strings.Contains(line, "EADDRINUSE") || strings.Contains(strings.ToLower(line), "address already in use")
 }
 
 // minFreeBytes is the free space below which a disk counts as full: a server can no longer write a

@@ -152,7 +152,8 @@ func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
 		crash := message.Last(output)
 		e.Message, e.Frame = crash.Message, crash.Frame
 		if s.plan.place.SharesHost {
-			checkTakenPort(s.nodes.label(node), output, s.rec)
+			firstStart := s.excerpt(n, 0, min(begin, maxExcerpt))
+			checkTakenPort(s.nodes.label(node), firstStart, output, s.rec)
 		}
 	}
 }
