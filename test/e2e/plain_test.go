@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"chaosctl/internal/sys/procs"
+	"chaosctl/metrics"
 	"chaosctl/test/freeport"
 	"chaosctl/test/needs"
 )
@@ -169,6 +170,24 @@ func TestPlainLabDoesNotBlameANodeForATakenPort(t *testing.T) {
 	r.wantOneError(t, "Address already in use")
 	if strings.Contains(r.stdout, "FAIL") {
 		t.Errorf("the service is blamed:\n%s", r.stdout)
+	}
+}
+
+func TestPlainLabBlamesANodeThatHasSurvivedATakenPort(t *testing.T) {
+	t.Parallel()
+	w := newPlainStore(t, 8080, "127.0.0.1 {{.Port}} cannot_restart")
+	r := w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--nodes", "1", "--fault", "kill", "--cycles", "1"))
+	r.wantStatus(t, 1)
+	r.wantOutput(t, "A node cannot restart")
+}
+
+func TestPlainSearchRunsOneClusterOfADescribedService(t *testing.T) {
+	t.Parallel()
+	w := newPlainStore(t, 8080, "127.0.0.1 {{.Port}} locks")
+	r := w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--nodes", "1", "--cycles", "2", "--seed", "1"))
+	records := r.records(t)
+	if len(records) != 2 || slices.ContainsFunc(records, func(record metrics.Record) bool { return record.Verdict != metrics.Pass }) {
+		t.Errorf("want 2 cycles that pass:\n%s%s", r.stderr, r.stdout)
 	}
 }
 

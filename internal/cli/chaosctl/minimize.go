@@ -114,7 +114,8 @@ func (env Env) findFailure(c *cli.Context) (*campaign.Failure, runner.Campaign, 
 	stored := f.Plan
 	limits := stored.Campaign
 	limits.For, limits.Cycles, limits.Parallel = c.Duration(flagFor), c.Int(flagCycles), c.Int(flagParallel)
-	if len(stored.Hosts) > 0 && !c.IsSet(flagParallel) {
+	runsOneCluster := len(stored.Hosts) > 0 || campaign.ClustersMayCollide(stored.Plan)
+	if runsOneCluster && !c.IsSet(flagParallel) {
 		limits.Parallel = 1
 	}
 	switch {

@@ -21,6 +21,21 @@ func RequireSandbox(ctx context.Context, p *runner.Plan, what string) error {
 	return fmt.Errorf("%s needs a sandbox: %w", what, cmp.Or(sandbox.Available(ctx), chosen))
 }
 
+// ClustersMayCollide reports whether two clusters of a plan could make each other fail. Without a sandbox, they would share any fixed
+// path of a described service, such as a lock file or a Unix socket.
+func ClustersMayCollide(p *runner.Plan) bool { return p.Place.SharesHost && p.Definition != "" }
+
+// avoidCollisions lets such a plan run one cluster at a time.
+func avoidCollisions(p *runner.Plan) {
+	if !ClustersMayCollide(p) {
+		return
+	}
+	p.Parallel = 1
+	if p.Search != nil {
+		p.Search.Elastic = false
+	}
+}
+
 // ChooseLab prepares a stored campaign for replays and trials on this host, which may lack the sandbox that the campaign had. The name
 // of the user's lab may be empty.
 func ChooseLab(ctx context.Context, stored *Plan, name string) (warnings []error, err error) {

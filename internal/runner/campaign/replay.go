@@ -130,7 +130,9 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	if user.For == 0 && user.Cycles > 0 {
 		p.For = runner.MaxFor
 	}
-	p.Parallel = or(user, "parallel", user.Parallel, f.Plan.Parallel)
+	p.Parallel = f.Plan.Parallel
+	avoidCollisions(p.Plan)
+	p.Parallel = or(user, "parallel", user.Parallel, p.Parallel)
 	p.Cycles = or(user, "cycles", user.Cycles, 1)
 	p.Repeat = &task
 	if _, err := runner.NewPlan(p.Registry, p.Campaign); err != nil {

@@ -146,6 +146,9 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	if p.Plan, err = runner.NewPlan(r, c); err != nil {
 		return nil, given.locate(c.Selection, err)
 	}
+	if q.Parallel == 0 {
+		avoidCollisions(p.Plan)
+	}
 	p.NameCheckers()
 	if c.Definition != "" {
 		p.systemFile = filepath.Base(q.System)

@@ -1,5 +1,6 @@
 """A store whose nodes share one folder. Arguments: the host, the port, and a habit."""
 
+import fcntl
 import json
 import os
 import sys
@@ -32,6 +33,12 @@ if habit == "daemon":
 log = os.open("../rows", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
 if habit.isdigit() and os.fstat(log).st_size > 0:  # a second port, which it opens after a restart
     ThreadingHTTPServer(("127.0.0.1", int(habit)), Handler)
+if habit == "locks":
+    fcntl.flock(os.open(__file__, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
+if habit == "cannot_restart":
+    print("no metrics: address already in use", flush=True)
+    if os.fstat(log).st_size > 0:
+        sys.exit("the log is unreadable")
 ThreadingHTTPServer.request_queue_size = 128
 server = ThreadingHTTPServer((host, int(port)), Handler)
 with open(os.path.join(os.path.dirname(__file__), "address"), "w") as address:
