@@ -35,7 +35,7 @@ func bindingOf(d *Definition, s *service, node int) (system.Binding, error) {
 	return b.of(node)
 }
 
-// withVars replaces each action that only prints a var. It appends the values too, because other actions may use them.
+// withVars replaces each {{.Vars.NAME}} by its value. It appends the values too, because a template may pass them to functions.
 func withVars(text string, vars map[string]string) string {
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
 		action := regexp.MustCompile(`\{\{[- ]*\$?\.Vars\.` + regexp.QuoteMeta(name) + `[- ]*\}\}`)

@@ -25,7 +25,7 @@ func RequireSandbox(ctx context.Context, p *runner.Plan, what string) error {
 // path of a described service, such as a lock file or a Unix socket.
 func ClustersMayCollide(p *runner.Plan) bool { return p.Place.SharesHost && p.Definition != "" }
 
-// avoidCollisions lets such a plan run one cluster at a time.
+// avoidCollisions limits a plan to one cluster at a time if its clusters may collide.
 func avoidCollisions(p *runner.Plan) {
 	if !ClustersMayCollide(p) {
 		return

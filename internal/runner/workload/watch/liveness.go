@@ -40,6 +40,7 @@ func (w *workload) checklist(c load.Check) load.Checklist {
 	}
 	if c.Occasion == load.AfterLoad {
 		resume := func(ctx context.Context, node int) load.Attempt { return w.tryResuming(ctx, c, node) }
+		// It shares the name of the step above, so that the same nodes owe it.
 		steps = append(steps, load.Step{Operation: "watch", Key: "earlier changes", Try: resume, IsRead: true})
 	}
 	return load.Checklist{Steps: steps}
