@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 
@@ -13,6 +14,9 @@ import (
 type connection struct {
 	*sqlite.Conn
 	prepared map[string]*statement // by query
+
+	isWriting  bool  // between beginWrite and endWrite
+	rolledBack error // why SQLite has ended that transaction by itself
 }
 
 // statement is a prepared statement. Its parameters keep their values between calls.
@@ -54,6 +58,7 @@ func run(c *connection, query string, row func(*sqlite.Stmt) error, args ...any)
 
 // A call is one execution of a cached statement. It gets its parameters in several steps. Errors are returned by run.
 type call struct {
+	conn  *connection
 	query string
 	stmt  *statement
 	bound int
@@ -62,7 +67,7 @@ type call struct {
 
 func (c *connection) call(query string) call {
 	stmt, err := c.statement(query)
-	return call{query: query, stmt: stmt, err: err}
+	return call{conn: c, query: query, stmt: stmt, err: err}
 }
 
 // bind sets the next parameters.
@@ -79,8 +84,8 @@ func (c *call) bind(args ...any) {
 
 func (c *call) run(row func(*sqlite.Stmt) error) (err error) {
 	stmt := c.stmt
-	if c.err != nil {
-		return c.err
+	if err := cmp.Or(c.conn.rolledBack, c.err); err != nil {
+		return err
 	}
 	if stmt.BindParamCount() != c.bound {
 		return fmt.Errorf("%d parameters for %q", c.bound, c.query)
@@ -90,6 +95,7 @@ func (c *call) run(row func(*sqlite.Stmt) error) (err error) {
 		if resetErr := stmt.Reset(); err == nil {
 			err = resetErr
 		}
+		c.conn.noticeRollback(err)
 	}()
 	for {
 		more, err := stmt.Step()
@@ -111,6 +117,7 @@ func (c *connection) statement(query string) (*statement, error) {
 	}
 	stmt, err := c.Prepare(query)
 	if err != nil {
+		c.noticeRollback(err) // it may have read the schema
 		return nil, err
 	}
 	c.prepared[query] = &statement{stmt, make([]shortText, stmt.BindParamCount()+1)}

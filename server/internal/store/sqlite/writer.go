@@ -139,17 +139,10 @@ func (w *writer) loop() {
 // transact syncs every transaction, also one that could be repeated after a crash. A later sync that fails would make the kernel
 // forget unsynced frames, and recovery reads the log only up to such a gap.
 func (w *writer) transact(do func(*tx) error) (err error) {
-	if err := run(w.conn, "BEGIN IMMEDIATE", nil); err != nil {
-		return fmt.Errorf("starting a transaction: %w", err)
+	if err := w.conn.beginWrite(); err != nil {
+		return err
 	}
-	defer func() {
-		if err == nil || w.conn.AutocommitEnabled() {
-			return
-		}
-		if rollbackErr := run(w.conn, "ROLLBACK", nil); rollbackErr != nil {
-			err = errors.Join(err, rollbackErr)
-		}
-	}()
+	defer func() { err = w.conn.endWrite(err) }()
 	if err := w.checkExternalWrites(); err != nil {
 		return err
 	}
@@ -160,6 +153,9 @@ func (w *writer) transact(do func(*tx) error) (err error) {
 	}()
 	if err := do(t); err != nil {
 		return err
+	}
+	if w.conn.rolledBack != nil { // the error of one job has undone the others, too
+		return w.conn.rolledBack
 	}
 	t.prepared()
 	if err := t.commit(); err != nil {
