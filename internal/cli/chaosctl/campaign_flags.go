@@ -25,7 +25,7 @@ func campaignFlags(settleTimeout time.Duration, texts defaultTexts) []cli.Flag {
 	return []cli.Flag{
 		binFlag(),
 		&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: texts.writes, Usage: "send `N` writes per cycle"},
-		&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: texts.parallel, Usage: "run `N` cycles at a time, each in its own sandbox"},
+		&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: texts.parallel, Usage: "run `N` cycles at a time, each on its own cluster"},
 		&cli.DurationFlag{Name: flagSettleTimeout, Value: settleTimeout, DefaultText: texts.settleTimeout, Usage: "let the nodes take `DURATION` to agree"},
 		&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
 		&cli.StringFlag{Name: flagOut, Value: campaign.DefaultOut, Usage: "store campaigns in `FOLDER`, which only one chaosctl can use at a time"},

@@ -48,7 +48,7 @@ func minimizeCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagFailedCheck, DefaultText: "the one that says most about the cause", Usage: "keep the failure of `CHECKER`"},
 			&cli.DurationFlag{Name: flagFor, Value: campaign.DefaultMinimizeFor, Usage: "end after `DURATION` with the smallest command so far"},
 			&cli.IntFlag{Name: flagCycles, Value: campaign.DefaultMinimizeCycles, Usage: "measure how often the result fails in `N` cycles, or more if it rarely does"},
-			&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: "one per processor, or 1 on other hosts", Usage: "run `N` cycles at a time, each in its own sandbox"},
+			&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: "one per processor; 1 on other hosts, or for a described service in the plain lab", Usage: "run `N` cycles at a time, each on its own cluster"},
 			outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
 			&cli.BoolFlag{Name: flagVerbose, DisableDefaultText: true, Usage: "print every stage of every cycle"},

@@ -43,7 +43,7 @@ func replayCommand(env Env) *cli.Command {
 			&cli.StringFlag{Name: flagFault, Usage: "run the cycle of `FAULT`; needed if the campaign has several faults"},
 			&cli.IntFlag{Name: flagCycles, DefaultText: "as often as needed", Usage: "repeat the cycle at most `N` times"},
 			&cli.DurationFlag{Name: flagFor, DefaultText: "10m without a number of cycles", Usage: "start no cycle after `DURATION`"},
-			&cli.IntFlag{Name: flagParallel, DefaultText: "as when it failed", Usage: "run `N` cycles at a time, each in its own sandbox"},
+			&cli.IntFlag{Name: flagParallel, DefaultText: "as when it failed; 1 for a described service in the plain lab", Usage: "run `N` cycles at a time, each on its own cluster"},
 		}, replacementFlags(env), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
 		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: func(c *cli.Context) error {

@@ -60,7 +60,7 @@ const (
 func (env Env) runFlags() []cli.Flag {
 	texts := defaultTexts{
 		writes:        ofSystem(runner.DefaultWrites) + "; more for upgrade and the search",
-		parallel:      ofSystem("one per processor for the search, and more while processors are idle; 1 with a fault or on other hosts; with workers, all that they offer"),
+		parallel:      ofSystem("one per processor for the search, and more while processors are idle; 1 with a fault, on other hosts, or for a described service in the plain lab; with workers, all that they offer"),
 		settleTimeout: ofSystem(runner.DefaultSettleTimeout) + "; at least the limit for recovery",
 	}
 	return slices.Concat([]cli.Flag{
