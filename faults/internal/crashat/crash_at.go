@@ -262,7 +262,7 @@ func (c crashAt) Preflight(ctx context.Context, host lab.Host) error {
 	if err != nil {
 		return &fault.UnsupportedError{
 			Reason: fmt.Sprintf("end=power_cut needs root, loop devices and %s: %v", simdisk.MkfsProgram, err),
-			Remedy: "run as root; start a container with --privileged",
+			Remedy: "run as root, without --lab plain; start a container with --privileged",
 		}
 	}
 	return feature.Require(ctx, host, feature.MountDisks)

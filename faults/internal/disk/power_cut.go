@@ -78,7 +78,7 @@ func (p powerCut) Preflight(ctx context.Context, host lab.Host) error {
 	if err != nil {
 		return &fault.UnsupportedError{
 			Reason: fmt.Sprintf("it needs %s: %v", needs, err),
-			Remedy: "run as root; start a container with --privileged",
+			Remedy: "run as root, without --lab plain; start a container with --privileged",
 		}
 	}
 	return feature.Require(ctx, host, feature.MountDisks)
