@@ -44,7 +44,7 @@ func failReads(t *testing.T, fails func(number int64) bool, do func()) bool {
 	pread := func(tls *libc.TLS, fd int32, buffer uintptr, size libc.Tsize_t, offset libc.Toff_t) libc.Tssize_t {
 		if fails(reads.Add(1)) {
 			hit.Store(true)
-			fd = -1
+			fd = -1 // the kernel refuses it
 		}
 		return cmemory.Method[preadFunc](&original)(tls, fd, buffer, size, offset)
 	}
@@ -124,6 +124,23 @@ func TestFailedReadsLeaveNoPartOfAWrite(t *testing.T) { //nolint:paralleltest //
 	}
 }
 
+// TestFailedReadsStoreNoWrongTotals lets each read of the indexing fail in turn. The next attempt must store an intact index.
+func TestFailedReadsStoreNoWrongTotals(t *testing.T) { //nolint:paralleltest // the reads of all databases fail
+	for nth, hit := int64(1), true; hit; nth++ {
+		synctest.Test(t, func(t *testing.T) {
+			s := storeBefore(t, []edit{{number: 1, before: "apple"}})
+			createIn(t, s, 2, "two", "banana")
+			shareTransaction(t, s, nil) // empties the page cache
+			fails := func(number int64) bool { return number == nth }
+			hit = failReads(t, fails, func() { _ = s.awaitIndex(t.Context()) })
+			if nth == 1 && !hit {
+				t.Fatal("no read failed")
+			}
+			expectIntact(t, s)
+		})
+	}
+}
+
 // TestFailedReadsAreNoDamage also hits searches, the indexing, and the recovery from earlier errors.
 func TestFailedReadsAreNoDamage(t *testing.T) { //nolint:paralleltest // the reads of all databases fail
 	for seed := range uint64(8) {
@@ -134,11 +151,14 @@ func TestFailedReadsAreNoDamage(t *testing.T) { //nolint:paralleltest // the rea
 			rarity := 5 + random.IntN(60)
 			fails := func(int64) bool { return random.IntN(rarity) == 0 }
 			var errs []error
-			failReads(t, fails, func() {
+			hit := failReads(t, fails, func() {
 				for round := range 20 {
 					errs = append(errs, editAndSearch(t, s, edits, fmt.Sprint("round ", round))...)
 				}
 			})
+			if !hit {
+				t.Errorf("seed %d: no read failed", seed)
+			}
 			for _, err := range errs {
 				if err != nil && strings.Contains(err.Error(), "malformed") {
 					t.Errorf("seed %d: %v", seed, err)

@@ -38,8 +38,6 @@ func (s *Store) readIfMissing(ctx context.Context, find func(*connection) (bool,
 			switch {
 			case ctx.Err() != nil || errors.Is(err, store.ErrClosed):
 				return err
-			case err != nil && conn.AutocommitEnabled(): // SQLite has rolled the read back, so the view of readBoth could outlive it
-				return err
 			case err != nil:
 				return readBoth(conn, do)
 			}

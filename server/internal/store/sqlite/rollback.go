@@ -7,7 +7,7 @@ import (
 )
 
 // After an I/O error or with a full disk, SQLite may roll a transaction back by itself, even if the statement only read. It would then
-// commit each further statement alone. So a connection refuses them until endWrite, as PostgreSQL does.
+// commit each further statement alone. So call.run refuses them until endWrite.
 
 // reloadSchema also makes FTS5 drop what it has cached. After a failed read of its totals, it would go on with zeros: it would store
 // wrong totals with the next insertion, and report a damaged database with the next deletion. The statement needs no I/O.
@@ -24,7 +24,8 @@ func (c *connection) beginWrite() error {
 	return nil
 }
 
-// noticeRollback takes the result of a statement, and keeps it if the statement has ended the transaction.
+// noticeRollback takes the result of a statement, and keeps it if the statement has ended the transaction. A COMMIT counts too, which
+// is harmless: only endWrite follows it.
 func (c *connection) noticeRollback(result error) {
 	if c.isWriting && c.rolledBack == nil && c.AutocommitEnabled() {
 		c.rolledBack = cmp.Or(result, errRolledBack)
