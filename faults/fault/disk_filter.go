@@ -36,6 +36,7 @@ type DiskRule struct {
 	Count     int           // how many are affected; 0 for all
 	Errno     syscall.Errno // with which they fail; 0 if they succeed
 	Delay     time.Duration // how long they wait, at most until the rule is removed
+	CallsOnly bool          // the simulated drive is not affected
 }
 
 // DiskFilter returns the filter of a node, which from now on also sees an operation. That needs lab.LocalProcesses, and
@@ -68,7 +69,7 @@ func (f *DiskFilter) Apply(r DiskRule) (remove func() (DiskHits, error)) {
 		f.failingRules.Add(1)
 	}
 	var under diskcalls.Drive
-	if d := f.disk(); d != nil && d.disk.IsSimulated() {
+	if d := f.disk(); d != nil && d.disk.IsSimulated() && !r.CallsOnly {
 		if under = d.disk; r.Operation == Read {
 			d.disk.DropCaches()
 		}

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -46,6 +47,24 @@ func TestCorruptFileCountsItsDisks(t *testing.T) {
 		f, err := fault.Parse([]fault.Kind{Corrupt()}, "corrupt_file(node="+node+")")
 		if err != nil || f.DisksLost(3) != want {
 			t.Errorf("%s: %d of three copies are lost, want %d; %v", node, f.DisksLost(3), want, err)
+		}
+	}
+}
+
+func TestKernelIsTriedUntilThereIsAResult(t *testing.T) {
+	tries := 0
+	proof := kernelProof{try: func(ctx context.Context, _ string) (bool, error) {
+		tries++
+		return false, ctx.Err()
+	}}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := proof.holds(ended, ""); err == nil {
+		t.Error("an interrupted proof has a result")
+	}
+	for range 2 {
+		if holds, err := proof.holds(t.Context(), ""); holds || err != nil || tries != 2 {
+			t.Errorf("got %v, %v after %d tries", holds, err, tries)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
@@ -73,6 +74,7 @@ const maxOperations = 100_000
 // filtering returns a fault that applies a rule to the disk of one node. The function reads the rule from the parameters.
 func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, params ...fault.Param) fault.Kind {
 	numbers := fmt.Sprint("a number from 1 to ", maxOperations)
+	proof := &kernelProof{try: simdisk.KeepsSyncsAfterErrors}
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name: name, Summary: summary,
@@ -87,7 +89,7 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 		},
 		Programs: []cluster.Program{fault.FilterProgram(), fault.DiskProgram()},
 		New: func(p *fault.Params) fault.Injector {
-			f := filtered{targetNodes: readTargetNodes(p), rule: read(p)}
+			f := filtered{targetNodes: readTargetNodes(p), rule: read(p), proof: proof}
 			f.rule.First = p.Number("nth", 1, maxOperations)
 			if p.Text("count") != "all" {
 				f.rule.Count = p.Number("count", 1, maxOperations)
@@ -99,7 +101,8 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 
 type filtered struct {
 	targetNodes
-	rule fault.DiskRule
+	rule  fault.DiskRule
+	proof *kernelProof
 
 	// Once prepared:
 	filters []*fault.DiskFilter // by node
@@ -109,6 +112,17 @@ type filtered struct {
 // filterLimit says what the filter cannot do without a simulated drive.
 const filterLimit = "without root and FUSE, disk faults only filter system calls: they miss mmap, O_DSYNC, AIO and io_uring, " +
 	"a failed sync loses no data, and a full disk reports free space"
+
+// limit says why the prepared fault is weaker than it can be, or is empty.
+func (f filtered) limit() string {
+	switch {
+	case f.disks == nil:
+		return filterLimit
+	case f.rule.CallsOnly:
+		return kernelLimit
+	}
+	return ""
+}
 
 // Preflight implements fault.Preflighter.
 func (filtered) Preflight(ctx context.Context, host lab.Host) error {
@@ -125,6 +139,13 @@ func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector,
 		if f.disks, err = s.Disks(ctx, f.canBe); err != nil {
 			return nil, err
 		}
+	}
+	if failsWrites := f.rule.Errno != 0 && f.rule.Operation != fault.Read; failsWrites && f.disks != nil {
+		isSound, err := f.proof.holds(ctx, filepath.Dir(s.Nodes[0].Dir))
+		if err != nil {
+			return nil, err
+		}
+		f.rule.CallsOnly = !isSound
 	}
 	f.filters = make([]*fault.DiskFilter, len(s.Nodes))
 	for node := range s.Nodes {
@@ -146,12 +167,11 @@ func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 		return nil, err
 	}
 	w := history.FaultWindow{
-		Nodes: nodes, DiskFailed: f.rule.Errno != 0,
+		Nodes: nodes, DiskFailed: f.rule.Errno != 0, Limit: f.limit(),
 		Facts:  map[string]int64{"pid": int64(t.Nodes[nodes[0]].PID())},
 		Reason: "affected operations are counted after the heal",
 	}
-	if f.disks == nil {
-		w.Limit = filterLimit
+	if w.Limit != "" {
 		w.Facts[history.Weakened] = 1
 	}
 	fillers, err := f.fill(nodes, w.Facts)

@@ -16,9 +16,13 @@ import (
 
 // mountOptions keep the kernel from writing data before the node syncs it: ext4 would commit every 5 s, and write
 // a file that replaces another one. The journal keeps the order of data and metadata, as on every ext4.
+//
+// Without dioread_lock, ext4 marks new blocks as unwritten until their write-back succeeds. Some kernels keep that mark after a failed
+// write-back, and then lose data that is later written to the same block and synced. With it, a new block whose write fails
+// keeps its old contents, so discard erases those of deleted files.
 const (
 	commitInterval = "commit=3600"
-	mountOptions   = commitInterval + ",noauto_da_alloc,noinit_itable,data=ordered,errors=remount-ro"
+	mountOptions   = commitInterval + ",noauto_da_alloc,noinit_itable,data=ordered,dioread_lock,discard,errors=remount-ro"
 )
 
 // ErrPlain reports that a disk has no simulated drive.

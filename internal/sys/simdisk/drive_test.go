@@ -3,6 +3,7 @@ package simdisk_test
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/programs"
+	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 )
 
@@ -226,5 +229,59 @@ func TestFileStaysReadableAfterAFailedAppend(t *testing.T) {
 	must(t, errors.Join(err, file.Sync()))
 	if cutPower(t, disk, drive.Tear{}); !bytes.HasSuffix(contents(t, dir), filled(t, block, 'y')) {
 		t.Error("the synced block is lost")
+	}
+}
+
+func TestProofOfThisKernelHoldsAndLeavesNothing(t *testing.T) {
+	_, parent := newDisk(t, true)
+	keeps, err := simdisk.KeepsSyncsAfterErrors(programs.With(t.Context(), simdisk.Program().Name), parent)
+	must(t, err)
+	left, err := os.ReadDir(parent)
+	if !keeps || err != nil || len(left) > 0 {
+		t.Errorf("got %v, and the files %v, %v", keeps, left, err)
+	}
+}
+
+// With dioread_lock, a block belongs to a file even if its first write fails.
+func TestFailedWriteExposesNoDeletedData(t *testing.T) {
+	disk, dir := newDisk(t, true)
+	for _, blocks := range []int{1, 3, 16, 64, 600} {
+		old := filepath.Join(dir, "log")
+		must(t, errors.Join(os.WriteFile(old, filled(t, blocks*block, 'o'), 0o600), disk.Sync()))
+		must(t, errors.Join(os.Remove(old), disk.Sync()))
+		awaitDiscard(t, disk, filled(t, block, 'o'))
+		cutPower(t, disk, drive.Tear{}) // a new mount allocates from the start again
+		file := newLog(t, dir, 0, 0)
+		remove, err := disk.Apply(drive.Rule{Operation: drive.Write, Errno: unix.EIO})
+		must(t, err)
+		_, err = file.Write(filled(t, blocks*block, 'x'))
+		must(t, err)
+		if file.Sync() == nil {
+			t.Fatal("the sync has not failed")
+		}
+		_, err = remove()
+		must(t, errors.Join(err, file.Sync()))
+		cutPower(t, disk, drive.Tear{})
+		if exposed := bytes.Count(contents(t, dir), []byte("o")); exposed > 0 {
+			t.Errorf("a file of %d blocks has %d bytes of a deleted one", blocks, exposed)
+		}
+	}
+}
+
+// awaitDiscard waits until no block of the drive has some content.
+func awaitDiscard(t *testing.T, disk *simdisk.Disk, content []byte) {
+	t.Helper()
+	deadline := time.Now().Add(time.Minute)
+	for range time.Tick(time.Millisecond) {
+		end, err := disk.Record()
+		must(t, err)
+		recording, err := end()
+		must(t, err)
+		if !slices.ContainsFunc(slices.Collect(maps.Values(recording.Start)), func(b []byte) bool { return bytes.Equal(b, content) }) {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatal("the blocks of a deleted file stay on the drive")
+		}
 	}
 }

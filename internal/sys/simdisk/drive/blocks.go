@@ -107,6 +107,7 @@ func (t Tear) apply(l Layout, stored, cached Blocks) (loss Loss) {
 // Flush is a request to empty the cache.
 type Flush struct {
 	At     time.Duration // on the clock of Now, before the drive answered
+	Erased []int64       // the blocks that have become zeros since the flush before
 	Cached Blocks
 }
 
@@ -121,8 +122,13 @@ type Recording struct {
 func (r Recording) Cut(flush int, t Tear) (Blocks, Loss) {
 	stored := Blocks{}
 	maps.Copy(stored, r.Start)
-	for _, f := range r.Flushes[:flush] {
-		maps.Copy(stored, f.Cached)
+	for i, f := range r.Flushes[:flush+1] {
+		for _, number := range f.Erased {
+			delete(stored, number)
+		}
+		if i < flush {
+			maps.Copy(stored, f.Cached)
+		}
 	}
 	return stored, t.apply(r.Layout, stored, r.Flushes[flush].Cached)
 }

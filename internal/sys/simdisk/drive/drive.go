@@ -28,7 +28,8 @@ type drive struct {
 	armed     chan struct{} // if not nil, the next flush freezes the drive, and closes it
 	thawed    chan struct{} // if not nil, the drive is frozen: requests wait until it is closed
 	recording *Recording
-	recorded  int // blocks
+	recorded  int     // blocks
+	erased    []int64 // since the last recorded flush
 }
 
 func newDrive(l Layout, stored Blocks) *drive {
@@ -94,6 +95,20 @@ func (d *drive) write(offset int64, data []byte) syscall.Errno {
 	return 0
 }
 
+// erase fills blocks with zeros. It bypasses the cache and the rule, because ext4 discards in the background, and no node waits for that.
+func (d *drive) erase(first, count int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.awaitThaw()
+	for number := first; number < first+count; number++ {
+		if d.recording != nil && len(d.stored[number]) > 0 {
+			d.erased = append(d.erased, number)
+		}
+		delete(d.stored, number)
+		delete(d.cached, number)
+	}
+}
+
 func (d *drive) flush() syscall.Errno {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -146,10 +161,11 @@ func (d *drive) writeBack() {
 	maps.Copy(d.stored, d.cached)
 	if d.recording != nil {
 		if d.recorded += len(d.cached); d.recorded <= maxRecorded {
-			d.recording.Flushes = append(d.recording.Flushes, Flush{At: Now(), Cached: d.cached})
+			d.recording.Flushes = append(d.recording.Flushes, Flush{At: Now(), Erased: d.erased, Cached: d.cached})
 		}
 	}
 	d.cached = Blocks{}
+	d.erased = nil
 }
 
 // suspend changes the number of callers for which the rule must not apply.
@@ -245,6 +261,7 @@ func (d *drive) endRecording() (Recording, error) {
 	case d.recorded > maxRecorded:
 		return Recording{}, fmt.Errorf("the node wrote more than the %d MiB that a recording holds", maxRecorded*BlockSize>>20)
 	}
-	r.Flushes = append(r.Flushes, Flush{At: Now(), Cached: maps.Clone(d.cached)})
+	r.Flushes = append(r.Flushes, Flush{At: Now(), Erased: d.erased, Cached: maps.Clone(d.cached)})
+	d.erased = nil
 	return *r, nil
 }

@@ -93,9 +93,13 @@ func (f *fileSystem) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (ui
 	return uint32(len(data)), f.with(in.NodeId, func(d *drive) syscall.Errno { return d.write(int64(in.Offset), data) })
 }
 
-// Fallocate is how a loop device writes zeros.
+// Fallocate is how a loop device discards blocks and writes zeros.
 func (f *fileSystem) Fallocate(_ <-chan struct{}, in *fuse.FallocateIn) fuse.Status {
 	return f.with(in.NodeId, func(d *drive) (errno syscall.Errno) {
+		if in.Offset%BlockSize == 0 && in.Length%BlockSize == 0 {
+			d.erase(int64(in.Offset/BlockSize), int64(in.Length/BlockSize))
+			return 0
+		}
 		zeros := make([]byte, min(in.Length, MaxRequest))
 		for done := uint64(0); done < in.Length && errno == 0; done += MaxRequest {
 			errno = d.write(int64(in.Offset+done), zeros[:min(in.Length-done, MaxRequest)])
