@@ -57,7 +57,7 @@ func (m member) close() { _ = unix.Close(m.pidfd) }
 
 // signal sends a signal. It is no error if the process has ended.
 func (m member) signal(sig syscall.Signal) error {
-	if err := unix.PidfdSendSignal(m.pidfd, sig, nil, 0); !errors.Is(err, unix.ESRCH) {
+	if err := procs.SendSignal(m.pid, m.pidfd, sig); !errors.Is(err, unix.ESRCH) {
 		return err
 	}
 	return nil

@@ -85,7 +85,7 @@ func (n Node) Stop(ctx context.Context) (threads int, err error) {
 	var detector stopDetector
 	err = awaitStates(bounded, n.Process, func(states []byte) bool {
 		if !allStopped(states) {
-			// A process that was forked during the first signal has missed it.
+			// A process that was forked during the first signal has missed it, and so have threads whose tracer has stopped since.
 			_ = n.Process.Signal(syscall.SIGSTOP)
 		}
 		return detector.allStoppedTwice(states)

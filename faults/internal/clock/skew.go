@@ -12,7 +12,6 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/feature"
-	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/vdso"
 	"chaosctl/metrics/history"
 )
@@ -81,9 +80,6 @@ func (s skew) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 	n, err := s.node.Select(t)
 	if err != nil {
 		return nil, err
-	}
-	if pids, _ := n.Process.PIDs(); tracer.TraceEachOther(pids) { // the heal could fail to stop its threads
-		return t.Active(history.FaultWindow{Nodes: []int{n.Number}, Reason: n.Label() + " runs under a tracer"}, nil), nil
 	}
 	restore := func(ctx context.Context) error {
 		_, err := change(ctx, t, n, task{Action: remove})

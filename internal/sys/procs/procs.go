@@ -125,7 +125,7 @@ func (id ID) Signal(sig syscall.Signal) error {
 		if !id.Lives() {
 			return os.ErrProcessDone
 		}
-		err = unix.PidfdSendSignal(pidfd, sig, nil, 0)
+		err = SendSignal(id.PID, pidfd, sig)
 	}
 	if errors.Is(err, unix.ESRCH) {
 		return os.ErrProcessDone
