@@ -58,7 +58,7 @@ func Kind() fault.Kind {
 				fault.NodeParam("node", "any", "the node to crash"),
 				{Name: "function", Range: "a name or its end, up to 1000 bytes", Help: "the function; without it and a call, one that runs is drawn"},
 				{
-					Name: "call", Range: "open, write, sync, rename, unlink, truncate, any or send",
+					Name: "call", Range: "open, write, sync, rename, unlink, truncate, several such as sync+rename, any or send",
 					Help: "the call on a file in the node's directory; send is a message while the file is not synced",
 				},
 				{Name: "when", Default: "before", Range: "before or after", Help: "whether the thread is held before or after the call"},
@@ -143,7 +143,7 @@ type crashAt struct {
 
 func parse(p *fault.Params, state *shared) crashAt {
 	c := crashAt{
-		node: p.Node("node"), function: p.Text("function"), call: p.Choice("call", append(callsOf(anyCall), anyCall, tracer.Send, "")...),
+		node: p.Node("node"), function: p.Text("function"), call: readCall(p),
 		file: p.Text("file"), isExactFile: p.Choice("wildcard", "any", "id") == "id", isAfter: p.Choice("when", "before", "after") == "after",
 		n: p.Number("n", 1, maxHits), hold: p.DurationWithin("hold", 0, maxHold), wait: loadWait,
 		end: p.Choice("end", endKill, endPowerCut, endResume), torn: p.Choice("torn", "true", "false", "appends"),
@@ -204,7 +204,16 @@ func callsOf(name string) []string {
 	if name == anyCall {
 		return []string{tracer.Open, tracer.Write, tracer.Sync, tracer.Rename, tracer.Unlink, tracer.Truncate}
 	}
-	return []string{name}
+	return strings.Split(name, "+")
+}
+
+func readCall(p *fault.Params) string {
+	text := p.Text("call")
+	isUnknown := func(call string) bool { return !slices.Contains(callsOf(anyCall), call) }
+	if !slices.ContainsFunc(callsOf(text), isUnknown) {
+		return text
+	}
+	return p.Choice("call", append(callsOf(anyCall), anyCall, tracer.Send, "")...)
 }
 
 // maxOccurrences is how many calls of one kind OtherSteps expects in one update of a file, such as two renames around a backup.

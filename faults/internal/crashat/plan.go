@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/oldformat"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/internal/sys/tracer"
@@ -41,6 +42,10 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 	p := plan{task: tracer.Task{Dir: n.Dir, Processes: tracer.Identify(pids)}}
 	if c.isBlind() {
 		c, p.drawn = c.withEarlyChoice(t)
+	}
+	if c.call == anyCall && t.Drawn("call") == oldformat.AnyCall { // a replay of a cycle that 0.4.0 has stored
+		c.call = oldformat.AnyCall
+		p.drawn = map[string]string{"call": c.call, "n": strconv.Itoa(c.n)}
 	}
 	p.task.File, p.task.Skip = c.file, c.n-1
 	p.task.IsExact = c.isExactFile

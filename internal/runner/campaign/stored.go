@@ -153,6 +153,7 @@ func drawnIn(dir, fault string, first, last int) map[string]map[string]string {
 			break // after SIGKILL, the last line may be incomplete
 		}
 		for _, w := range r.FaultWindows {
+			w.Drawn = oldformat.Drawn(r.WrittenBy, w.Fault, w.Drawn)
 			if w.Drawn != nil && first <= r.Cycle && r.Cycle <= last && (r.Generated || r.FaultSpec == fault) {
 				drawn[w.ID] = w.Drawn
 			}
