@@ -21,6 +21,10 @@ const (
 // symptomKindOf names the failure of a checker that has no message of the service.
 func symptomKindOf(f Finding) symptomKind {
 	checker := f.Checker
+	name := message.OneLine(checker)
+	if _, isInvariant := f.Numbers["evaluations"]; isInvariant && f.Guarantee == checker { // it may have the name of a newer checker
+		return symptomKind{"invariant: " + name, "The invariant " + name + " is broken"}
+	}
 	hasOtherRows := checker == EarlierKeysCheck && f.Guarantee != durable && f.Guarantee != ""
 	hasOtherIDs := checker == "duplicate" && !strings.Contains(f.Reason, "on one node") // stored findings differ only in their reason
 	if hasOtherRows || hasOtherIDs {
@@ -83,10 +87,6 @@ func symptomKindOf(f Finding) symptomKind {
 		return symptomKind{"stuck lock", "An abandoned lock does not become free"}
 	case "growth":
 		return symptomKind{"resource leak", "A node's resource usage grows faster than its data"}
-	}
-	name := message.OneLine(checker)
-	if _, isInvariant := f.Numbers["evaluations"]; isInvariant && f.Guarantee == checker {
-		return symptomKind{"invariant: " + name, "The invariant " + name + " is broken"}
 	}
 	if f.isOfDriver() {
 		return symptomKind{"driver: " + name, "The driver " + name + " fails"}

@@ -87,7 +87,8 @@ type validation struct{ errs []error }
 func (v *validation) invariants(r Registry, service system.Kind) {
 	taken := append(r.checkerNames(), metrics.StoredRecordCheck)
 	for _, name := range service.Invariants {
-		v.check(!slices.Contains(taken, name), "system", "the invariant %s has the name of a checker: choose another one", name)
+		isFree := name != metrics.StoredRecordCheck && !slices.Contains(r.TakenCheckerNames(), name)
+		v.check(isFree, "system", "the invariant %s has the name of a checker: choose another one", name)
 	}
 	for _, name := range service.Drivers {
 		v.check(!slices.Contains(taken, name), "system", "the driver %s has the name of a checker: choose another one", name)
