@@ -60,6 +60,7 @@ func startProcess(ctx context.Context, runtime Runtime, node int, cmd *exec.Cmd)
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setpgid: true, Pdeathsig: syscall.SIGKILL, PidFD: &pidfd,
 		Credential: user.Credential, Cloneflags: user.Cloneflags & syscall.CLONE_NEWUSER, UidMappings: user.UidMappings, GidMappings: user.GidMappings,
+		GidMappingsEnableSetgroups: user.GidMappingsEnableSetgroups,
 	}
 	cmd.WaitDelay = outputGrace
 	if err := runtime.Start(ctx, node, cmd); err != nil {

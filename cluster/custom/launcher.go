@@ -11,12 +11,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/sys/container"
-	"chaosctl/internal/sys/filetree"
 )
 
 // launcher builds the commands of nodes, steps and clients. It is immutable.
@@ -186,58 +184,6 @@ func (l *launcher) containerCommand(mode container.Mode, text string, v expand.V
 		t.Mode = container.Outer
 	}
 	return t.Command()
-}
-
-// setUser has a command run as node.user, who gets the folder of the node.
-//
-// Where that is impossible, because chaosctl is not root or the folders are closed to others, the command runs in a user namespace.
-// There it has the ids of node.user, but the files and rights of the user who runs chaosctl.
-func (l *launcher) setUser(cmd *exec.Cmd, v expand.Variables) error {
-	node, path := l.topology.node(v.Node)
-	if node.User == "" || node.Image != "" { // a container has its own users
-		return nil
-	}
-	if v.IsRemote {
-		cmd.Env = append([]string{"USER=" + node.User}, cmd.Env...)
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{}}
-		return nil
-	}
-	account, ids, err := findUser(node.User)
-	if err != nil {
-		return fmt.Errorf("%s.user: %w", path, err)
-	}
-	if int(ids.Uid) == os.Geteuid() {
-		return nil
-	}
-	cmd.Env = append([]string{"USER=" + account, "LOGNAME=" + account}, cmd.Env...)
-	if os.Geteuid() == 0 && l.isReachable(v) && filetree.GiveAway(v.Dir, ids) == nil {
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: ids}
-		return nil
-	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{
-		Cloneflags:  syscall.CLONE_NEWUSER,
-		UidMappings: []syscall.SysProcIDMap{{ContainerID: int(ids.Uid), HostID: os.Geteuid(), Size: 1}},
-		GidMappings: []syscall.SysProcIDMap{{ContainerID: int(ids.Gid), HostID: os.Getegid(), Size: 1}},
-	}
-	return nil
-}
-
-// isReachable reports whether every user can reach the folder of a node, the definition and its programs. All commands of a node get
-// the same answer, because they share files.
-func (l *launcher) isReachable(v expand.Variables) bool {
-	node, _ := l.topology.node(v.Node)
-	folders := []string{filepath.Dir(v.Dir), l.folder}
-	commands := []string{node.Command}
-	for _, s := range slices.Concat(node.Init, node.Setup, node.AfterStart) {
-		commands = append(commands, s.Command)
-	}
-	for _, text := range commands {
-		path := l.command(text, v).Path
-		if target, err := filepath.EvalSymlinks(path); err == nil && !strings.HasPrefix(path, v.Dir) {
-			folders = append(folders, filepath.Dir(path), filepath.Dir(target))
-		}
-	}
-	return !slices.ContainsFunc(folders, func(dir string) bool { return !isOpenToAll(dir) })
 }
 
 // isInHome reports whether a word of a command is a path under ~/. The script of a shell is not: that expands it for its own user.

@@ -4,10 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
+
+	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/internal/sys/runas"
 )
 
 // findUser looks up a name or a number. A number needs no account.
@@ -33,15 +39,45 @@ func findUser(name string) (account string, ids *syscall.Credential, err error) 
 	return found.Username, ids, errors.Join(uidErr, gidErr)
 }
 
-// isOpenToAll reports whether every user can enter a folder.
-func isOpenToAll(dir string) bool {
-	for {
-		if info, err := os.Stat(dir); err != nil || info.Mode()&0o001 == 0 {
-			return false
-		}
-		if dir == filepath.Dir(dir) {
-			return true
-		}
-		dir = filepath.Dir(dir)
+// setUser has a command run as node.user, who gets the folder of the node.
+func (l *launcher) setUser(cmd *exec.Cmd, v expand.Variables) error {
+	node, path := l.topology.node(v.Node)
+	if node.User == "" || node.Image != "" { // a container has its own users
+		return nil
 	}
+	if v.IsRemote {
+		cmd.Env = append([]string{"USER=" + node.User}, cmd.Env...)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{}}
+		return nil
+	}
+	account, ids, err := findUser(node.User)
+	if err != nil {
+		return fmt.Errorf("%s.user: %w", path, err)
+	}
+	if int(ids.Uid) == os.Geteuid() {
+		return nil
+	}
+	cmd.Env = append([]string{"USER=" + account, "LOGNAME=" + account}, cmd.Env...)
+	cmd.SysProcAttr, err = runas.User(ids, l.foldersOf(v))
+	if err != nil {
+		return fmt.Errorf("%s.user: %w", path, err)
+	}
+	return nil
+}
+
+// foldersOf returns the folders that the commands of a node use. They all get the same ones, because they share files.
+func (l *launcher) foldersOf(v expand.Variables) runas.Folders {
+	node, _ := l.topology.node(v.Node)
+	folders := runas.Folders{Data: v.Dir, Optional: []string{l.folder}}
+	commands := []string{node.Command}
+	for _, s := range slices.Concat(node.Init, node.Setup, node.AfterStart) {
+		commands = append(commands, s.Command)
+	}
+	for _, text := range commands {
+		path := l.command(text, v).Path
+		if target, err := filepath.EvalSymlinks(path); err == nil && path != "" && !strings.HasPrefix(path, v.Dir) {
+			folders.Needed = append(folders.Needed, filepath.Dir(path), filepath.Dir(target))
+		}
+	}
+	return folders
 }

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/runas"
 )
 
 // Command returns a command for a program of PostgreSQL that owns a data directory. PostgreSQL refuses to run as root, so root
@@ -33,11 +34,12 @@ func Command(ctx context.Context, dir, program string, args ...string) (*exec.Cm
 	if err != nil {
 		return nil, err
 	}
+	ids := &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 	if allowsUserNamespaces() { // in which root has another id, but can still reach its own folders
-		mapUser(cmd, uid, gid)
-		return cmd, nil
+		cmd.SysProcAttr, err = runas.Imitation(ids, runas.Folders{Data: dir, Needed: []string{filepath.Dir(path)}})
+		return cmd, err
 	}
-	cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+	cmd.SysProcAttr.Credential = ids
 	return cmd, os.Chown(dir, uid, gid)
 }
 

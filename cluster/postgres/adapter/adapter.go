@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/postgres"
 	"chaosctl/cluster/postgres/member"
+	"chaosctl/internal/sys/filetree"
 )
 
 // MemberCommand is the hidden command of this executable that calls ServeMember.
@@ -98,7 +98,7 @@ func (a *Adapter) fill(n cluster.NodeConfig) error {
 			return fmt.Errorf("create an empty database: %w", errors.Join(err, os.RemoveAll(a.options.Template)))
 		}
 	}
-	if err := postgres.Run(context.Background(), n.Dir, "cp", "-R", filepath.Join(a.options.Template, "data"), n.Dir); err != nil {
+	if err := filetree.Copy(context.Background(), filepath.Join(a.options.Template, "data"), filepath.Join(n.Dir, "data")); err != nil {
 		return err
 	}
 	return syncFileSystem(n.Dir)

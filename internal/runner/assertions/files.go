@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/runas"
 )
 
 // fileSystem reaches the files on the host of a node.
@@ -41,7 +42,7 @@ func (localFiles) prepare(cmd *exec.Cmd, path string) error {
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		return err
 	}
-	return os.Lchown(path, int(cmd.SysProcAttr.Credential.Uid), -1)
+	return os.Lchown(path, runas.HostUID(cmd.SysProcAttr), -1)
 }
 
 func (localFiles) sizes(_ context.Context, paths []string) ([]int64, error) {
