@@ -82,6 +82,9 @@ func (c *excuseCounter) add(r Record) {
 		}
 		c.counts[e.What] += e.Count
 	}
+	for _, text := range r.Notes {
+		c.note(text)
+	}
 	for _, f := range r.Findings {
 		if f.Hint != "" {
 			c.note(fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, f.Hint))

@@ -86,6 +86,7 @@ type Record struct {
 	WritesByNode map[string]WriteCount `json:"writes_by_node"`   // planned ones and probes
 	Guarantees   map[string]Exercise   `json:"guarantees"`       // the promised ones
 	Liveness     *Liveness             `json:"liveness,omitempty"`
+	Notes        []string              `json:"notes,omitempty"`      // about the way in which the cycle ran, for the summary
 	WrittenBy    string                `json:"written_by,omitempty"` // the build that ran the cycle
 	Host         string                `json:"host,omitempty"`       // of the worker that ran the cycle; empty without workers
 	Excuses      []Excuse              `json:"excuses,omitzero"`

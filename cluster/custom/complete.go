@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"chaosctl/cluster/custom/internal/expand"
+	"chaosctl/internal/sys/privatetmp"
 )
 
 // complete sets defaults and finds the mistakes in a definition.
@@ -26,6 +27,7 @@ func complete(d *Definition, m *mistakes) {
 	needsNoKeys := d.hasOnlyNodes() || hasOtherLoad && !hasKeys
 	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
 	check(d.readsKeys() || d.ReadAll != nil || d.Watch != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
+	check(d.Tmp == "" || d.Tmp == privatetmp.Private || d.Tmp == privatetmp.Host, "tmp", "%q must be private or host", d.Tmp)
 	d.Name = cmp.Or(d.Name, "custom")
 	if _, err := expand.Words(d.Version, expand.Variables{}); d.Version != "" && err != nil {
 		m.add("version", "%w", err)

@@ -30,6 +30,7 @@ type Definition struct {
 	Leader     *Operation `yaml:"leader"`
 	Guarantees Guarantees `yaml:"guarantees"`
 	Placement  string     `yaml:"placement"` // replicated, which is the default, or sharded
+	Tmp        string     `yaml:"tmp"`       // private or host; by default, private until a rename fails because of that
 
 	Roles    map[string]*role          `yaml:"roles"`   // replaces Node
 	Version  string                    `yaml:"version"` // a command that prints it

@@ -23,6 +23,9 @@ func (f nodeFacts) DependsOn(node int) (nodes []int) {
 	return nodes
 }
 
+// TmpChoice returns the key tmp, for privatetmp.ChoiceOf.
+func (f nodeFacts) TmpChoice() string { return f.topology.tmp }
+
 // Aliases returns the host names of each node and then of each job, or nil without a Compose file. The sandbox serves them by DNS.
 func (f nodeFacts) Aliases() (all [][]string) {
 	c := f.topology.compose

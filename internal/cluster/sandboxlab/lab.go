@@ -84,7 +84,15 @@ func (l sandboxLab) Isolate(node int) error  { return l.network.Isolate(node) }
 func (l sandboxLab) Rejoin(node int) error   { return l.network.Rejoin(node) }
 func (l sandboxLab) Close() error            { return errors.Join(l.network.Close(), l.tmp.Close()) }
 
+// Tmp returns the /tmp of the clusters.
+func (l sandboxLab) Tmp() *privatetmp.Dir { return l.tmp }
+
 func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConfig, logDir string) (lab.Cluster, error) {
+	if privatetmp.ChoiceOf(server) == privatetmp.Host {
+		if err := l.tmp.Share(); err != nil {
+			return nil, err
+		}
+	}
 	var aliases [][]string
 	if named, ok := server.(aliased); ok {
 		aliases = named.Aliases()

@@ -27,6 +27,8 @@ const maxCrashLines = 5
 type logState struct {
 	scanned map[int]int64 // bytes, by node
 	marks   nodelog.Marks
+
+	saysCrossDevice bool // a line has reported a rename between mounts
 }
 
 // logScanner finds crashes, damage and full disks in the logs of the nodes, and bounds the time of each such line.
@@ -97,6 +99,7 @@ func (s *logScanner) classifyLines(node int, n lab.Node) error {
 		if s.plan.isGenerated && line != "" {
 			s.rec.reached.AddLine(line)
 		}
+		s.saysCrossDevice = s.saysCrossDevice || saysCrossDevice(line)
 		kind := scanner.Classify(line)
 		if kind.IsCrash || kind.IsDamage {
 			from, until := s.marks.Bounds(node, s.scanned[node], s.rec.started, time.Now())

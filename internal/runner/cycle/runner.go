@@ -136,6 +136,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 			return result, repeat
 		}
 	}
+	tmp := blockingTmp(c.plan, c.nodes) // while the nodes have their disks
 	c.stopCluster(ctx)
 	checkLab(r.Lab, c.rec)
 	result = c.rec.result()
@@ -144,6 +145,16 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	result.StopReason = stop
 	if stop != nil && stop.Code != event.Unhealthy && result.Record.HarnessError == nil {
 		result.Record.HarnessError = &stop.Message
+	}
+	if tmp != nil && result.Record.Verdict != metrics.Pass && !result.Record.Interrupted {
+		if needsHostTmp(result.Record, c.logs.saysCrossDevice) && tmp.Share() == nil {
+			result, repeat = r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
+			result.Record.Notes = append(result.Record.Notes, tmpShared)
+			return result, repeat
+		}
+		if tmp.WasUsed() || c.logs.saysCrossDevice {
+			result.Record.Notes = append(result.Record.Notes, tmpHint)
+		}
 	}
 	if stop == nil && c.profile.mayHaveCaused(result.Record) {
 		r.Profiled = false

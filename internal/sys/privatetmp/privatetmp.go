@@ -34,9 +34,13 @@ type Dir struct {
 	stopMirror func()
 	mirroring  sync.WaitGroup
 
-	mu       sync.Mutex // guards the maps, whose keys are the names of entries
+	mu       sync.Mutex // guards the fields below; the keys of the maps are the names of entries
 	imports  map[string]hostEntry
 	exported map[string]bool // by mirror, for the current cluster
+	modified time.Time       // of the folder, after this package last changed it
+	isUsed   bool            // the current cluster has added or removed an entry
+	wasUsed  bool            // the cluster before it has
+	isShared bool            // Share has uncovered the /tmp of the host
 }
 
 // Mount covers /tmp in the mount namespace of a sandbox. It returns nil if the host has no /tmp that can be listed.
@@ -58,6 +62,7 @@ func Mount() (*Dir, error) {
 	if err := d.importNew(0); err != nil {
 		return nil, err
 	}
+	d.ignoreChanges()
 	ctx, cancel := context.WithCancel(context.Background())
 	d.stopMirror = cancel
 	d.mirroring.Go(func() {
@@ -82,6 +87,8 @@ func OnHost(dir string) string {
 func (d *Dir) mirror() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.noteUse()
+	defer d.ignoreChanges()
 	onHost := names(hostDir)
 	for name, entry := range d.imports {
 		if !onHost[name] && !entry.isCurrent() && entry.isIntact() {
@@ -107,6 +114,13 @@ func (d *Dir) Reset() (err error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.isShared {
+		return nil
+	}
+	d.noteUse()
+	defer d.ignoreChanges()
+	d.wasUsed = d.isUsed
+	d.isUsed = false
 	for name, entry := range d.imports {
 		if !entry.isIntact() {
 			entry.writeBack()

@@ -1,0 +1,46 @@
+package cycle
+
+import (
+	"slices"
+	"strings"
+
+	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/metrics"
+)
+
+// The notes about a private /tmp, from which no file can be renamed into a data folder.
+const (
+	tmpHint   = "if the service renames or links files between /tmp and its folder, add \"tmp: host\" to its description"
+	tmpShared = "a cycle met a cross-device link, and ran again with the host's /tmp: " +
+		"add \"tmp: host\" to the description to save that time, or \"tmp: private\" to prevent it"
+)
+
+// tmpOwner is a lab that gives each cluster its own /tmp.
+type tmpOwner interface{ Tmp() *privatetmp.Dir }
+
+// blockingTmp returns the /tmp of a running cluster if a rename fails only because that is private, and the service has made no choice.
+func blockingTmp(p *plan, nodes *nodeSet) *privatetmp.Dir {
+	owner, ok := p.lab.(tmpOwner)
+	if !ok || !nodes.exists() || privatetmp.ChoiceOf(p.server) != "" {
+		return nil
+	}
+	for _, n := range nodes.configs() {
+		if owner.Tmp().BlocksRenamesTo(n.Dir) {
+			return owner.Tmp()
+		}
+	}
+	return nil
+}
+
+// saysCrossDevice reports whether a text has the message or the name of EXDEV.
+func saysCrossDevice(text string) bool {
+	return strings.Contains(text, "ross-device link") || strings.Contains(text, "EXDEV")
+}
+
+// needsHostTmp reports whether a refused rename has kept a cycle from passing. A line of a log discards no failure, because the
+// service may have copied the file instead.
+func needsHostTmp(r metrics.Record, isLogged bool) bool {
+	isQuoted := slices.ContainsFunc(r.Findings, func(f metrics.Finding) bool { return f.Verdict == r.Verdict && saysCrossDevice(f.Reason) })
+	hasEndedCampaign := r.HarnessError != nil && saysCrossDevice(*r.HarnessError)
+	return isQuoted || hasEndedCampaign || isLogged && r.Verdict != metrics.Fail
+}

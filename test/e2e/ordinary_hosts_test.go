@@ -1,0 +1,93 @@
+package e2e_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// edit replaces a text in a file of the project.
+func (p project) edit(name, from, to string) {
+	p.t.Helper()
+	text := string(fileContent(p.t, filepath.Join(p.dir, name)))
+	if !strings.Contains(text, from) {
+		p.t.Fatalf("%s lacks %q", name, from)
+	}
+	p.save(name, strings.Replace(text, from, to, 1))
+}
+
+func TestRenameFromTmp(t *testing.T) {
+	t.Parallel()
+	const upload = `upload = "/tmp/chaosctl-upload-" + os.urandom(8).hex()
+open(upload, "w").close()
+try:
+    os.rename(upload, path + ".upload")
+except OSError as error:
+    os.unlink(upload)
+    sys.exit(MESSAGE)
+rows = {}`
+	for name, c := range map[string]struct {
+		message, key string
+		status       int
+		wantNote     string
+	}{
+		"reported": {message: "str(error)", wantNote: "ran again with the host's /tmp"},
+		"silent":   {message: "1", status: 3, wantNote: `add "tmp: host"`},
+		"host":     {message: "1", key: "tmp: host\n"},
+		"private":  {message: "str(error)", key: "tmp: private\n", status: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, "none")
+			p.edit("store.py", "rows = {}", strings.Replace(upload, "MESSAGE", c.message, 1))
+			p.save("store.yaml", snapshotsDescription+c.key)
+			s := p.ask(c.status, "run", "--system", "store.yaml", "--fault", "kill", "--cycles", "2", "--parallel", "1")
+			notes := strings.Join(s.Notes, "\n")
+			if !strings.Contains(notes, c.wantNote) || c.wantNote == "" && strings.Contains(notes, "/tmp") {
+				t.Errorf("got the notes %q, want %q", notes, c.wantNote)
+			}
+		})
+	}
+}
+
+func TestUsersBelowAPrivateHome(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	const owner = 1001
+	for system, fault := range map[string]string{"store.yaml": "disk_error(operation=write,count=1) then kill", "postgres-sync": "kill"} {
+		t.Run(system, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, "none")
+			p.edit("store.yaml", "node: {", "node: {user: nobody, ")
+			p.edit("store.py", "rows = {}", "assert os.getuid() == 65534\nrows = {}")
+			if err := errors.Join(os.Chown(p.dir, owner, owner), os.Chown(filepath.Join(p.dir, "store.py"), owner, owner)); err != nil {
+				t.Fatal(err)
+			}
+			p.ask(0, "run", "--system", system, "--fault", fault, "--cycles", "1")
+		})
+	}
+}
+
+// The threads that sleep get no signal while their tracer is stopped.
+func TestClockOfANodeUnderStrace(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "none")
+	p.edit("store.yaml", "python3", "strace -f -o /dev/null python3")
+	p.edit("store.py", "rows = {}", `import threading, time
+for _ in range(8):
+    threading.Thread(target=time.sleep, args=[1000], daemon=True).start()
+rows = {}`)
+	p.ask(0, "run", "--system", "store.yaml", "--fault", "clock_skew(for=200ms)", "--cycles", "3")
+}
+
+func TestInvariantWithTheNameOfANewerChecker(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "none")
+	p.save("store.yaml", snapshotsDescription+"invariants: {lock_expiry: {request: GET /, result: length < 20}}\n")
+	s := p.ask(1, "run", "--system", "store.yaml", "--fault", "kill", "--cycles", "1")
+	if len(s.Failures) != 1 || s.Failures[0].Signature != "invariant: lock_expiry" {
+		t.Errorf("got the failures %+v", s.Failures)
+	}
+}
