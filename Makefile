@@ -401,10 +401,14 @@ systems: deps build ## test all built-in systems, and print the table of docs/tr
 	@go build -o bin/systemtable ./test/systemtable
 	@exec bin/systemtable $(SYSTEMS)
 
+.PHONY: bench-search
+bench-search: deps build ## compare the search with that of other builds in five minutes; BENCH=-full measures the time to bugs
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
+	@exec bin/benchsearch $(BENCH)
+
 .PHONY: bench-bugs
-bench-bugs: deps build ## measure the time until chaosctl run finds known bugs; BENCH_BUGS=-h lists the flags
-	@go build -o bin/benchbugs ./test/benchbugs
-	@exec bin/benchbugs $(BENCH_BUGS)
+bench-bugs: BENCH = -full -builds bin/chaosctl -bugs '^public/' -seeds 3 -for 10m -controls $(BENCH_BUGS)
+bench-bugs: bench-search ## check that the search finds the public bugs, and not their symptoms in fixed versions
 
 .PHONY: generate
 generate: ## regenerate generated files, such as docs/reference

@@ -1,11 +1,8 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,6 +11,7 @@ import (
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
+	"chaosctl/reports"
 )
 
 // The demands on a reproducer.
@@ -29,17 +27,31 @@ const loopHeader = "| bug | different faults | failed cycles | failed replays | 
 type loop struct {
 	options
 	bug
-	log *os.File
+	found result
+}
+
+// runLoops takes the first find of each bug that has a fixed version.
+func runLoops(o options, selected []bug, results []result) error {
+	var errs []error
+	fmt.Println("\n" + loopHeader)
+	for _, b := range selected {
+		i := slices.IndexFunc(results, func(r result) bool { return r.isOf(b) && r.isFound() })
+		if i < 0 || b.fixed == "" {
+			continue
+		}
+		row, err := runLoop(o, b, results[i])
+		errs = append(errs, err)
+		if row != "" {
+			fmt.Println(row)
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // runLoop returns a row of the table, also if the reproducer misses a demand.
-func (o options) runLoop(b bug, c *campaign) (row string, err error) {
-	l := loop{options: o, bug: b}
-	if l.log, err = os.OpenFile(c.out+".log", os.O_WRONLY|os.O_APPEND, 0); err != nil {
-		return "", err
-	}
-	defer l.log.Close()
-	file, err := l.minimize(c)
+func runLoop(o options, b bug, found result) (row string, err error) {
+	l := loop{options: o, bug: b, found: found}
+	file, err := l.minimize()
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", b.name, err)
 	}
@@ -60,9 +72,17 @@ func (o options) runLoop(b bug, c *campaign) (row string, err error) {
 		b.name, faults, file.Failed, file.Cycles, failed, replays, slowest.Round(time.Second), b.fixed, fixed.Outcome, fixed.Passed, file.Path), err
 }
 
-func (l loop) minimize(c *campaign) (reproducer.File, error) {
-	record := c.records[l.name]
-	args := []string{"minimize", c.dir, "--cycle", strconv.Itoa(record.Cycle), "--for", l.minimizeLimit.String()}
+func (l loop) minimize() (reproducer.File, error) {
+	var record metrics.Record
+	for r, err := range reports.Records(l.found.campaignDir()) {
+		if err != nil {
+			return reproducer.File{}, err
+		}
+		if r.Cycle == l.found.Cycle {
+			record = r
+		}
+	}
+	args := []string{"minimize", l.found.campaignDir(), "--cycle", strconv.Itoa(record.Cycle), "--for", l.minimizeLimit.String()}
 	for _, f := range record.Findings { // the cycle may show another bug, too
 		if l.shows(cycle{Findings: []metrics.Finding{f}, FaultWindows: record.FaultWindows}) && len(record.Failures()) > 1 {
 			args = append(args, "--check", f.Checker)
@@ -70,7 +90,7 @@ func (l loop) minimize(c *campaign) (reproducer.File, error) {
 		}
 	}
 	var result struct{ Reproducer string }
-	if err := l.ask(&result, args...); err != nil {
+	if err := ask(l.found.log(), &result, args...); err != nil {
 		return reproducer.File{}, err
 	}
 	if result.Reproducer == "" {
@@ -82,7 +102,7 @@ func (l loop) minimize(c *campaign) (reproducer.File, error) {
 func (l loop) replayBroken(path string) (failed int, slowest time.Duration, err error) {
 	for range replays {
 		began := time.Now()
-		r, err := l.replay(path)
+		r, err := replay(l.found.log(), path)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -95,31 +115,11 @@ func (l loop) replayBroken(path string) (failed int, slowest time.Duration, err 
 }
 
 func (l loop) replayFixed(path string) (metrics.Repetition, error) {
-	program, err := build(l.programs, l.system, l.fixed)
+	program, err := buildSystem(l.programs, l.system, l.fixed)
 	if err != nil {
 		return metrics.Repetition{}, err
 	}
-	return l.replay(path, "--bin", program)
-}
-
-func (l loop) replay(args ...string) (metrics.Repetition, error) {
-	var result struct{ Replay metrics.Repetition }
-	err := l.ask(&result, append([]string{"replay", "--for", replayLimit.String()}, args...)...)
-	if err == nil && result.Replay.Outcome == "" {
-		err = fmt.Errorf("chaosctl replay has no result: see %s", l.log.Name())
-	}
-	return result.Replay, err
-}
-
-// ask runs chaosctl and decodes its result. Its exit status only repeats that.
-func (l loop) ask(result any, args ...string) error {
-	cmd := exec.Command(l.chaosctl, append(args, "--output", "json")...)
-	cmd.Stderr = l.log
-	out, status := cmd.Output()
-	if err := json.Unmarshal(out, result); err != nil {
-		return errors.Join(fmt.Errorf("chaosctl %s has no result: see %s", args[0], l.log.Name()), status)
-	}
-	return nil
+	return replay(l.found.log(), path, "--bin", program)
 }
 
 // faultAtEnd matches a fault with its parameters after its start. The options of a schedule have no name in schedule.Parts.

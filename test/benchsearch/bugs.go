@@ -14,50 +14,69 @@ type target struct {
 	system       string
 	version      string // empty for the program that a description names
 	isSingleNode bool
+	planted      string // the bug of a service in test/planted, or noBug; empty for other systems
 }
 
-// bug is a known bug in a published version.
+// bug is a known bug in a published version, or a planted one.
 type bug struct {
 	name string
 	target
-	fixed      string // a version without it; empty if there is none to build
-	isRequired bool
-	shows      func(cycle) bool
+	fixed string // a version without it; empty if there is none to build
+	set   string
+	shows func(cycle) bool
 }
 
-func bugs() []bug {
-	const etcd, nats = "3.7.5", "2.15.3"
+// The sets of published bugs. The search is expected to find those of the first.
+const (
+	publicSet = "public"
+	rareSet   = "rare"
+)
+
+const newestEtcd = "3.7.5"
+
+func publishedBugs() []bug {
+	const etcd, nats = newestEtcd, "2.15.3"
 	return []bug{
-		{"etcd#14370", target{"etcd", "3.5.1", true}, etcd, true, func(c cycle) bool { return c.fails("acked_lost|lost_update") }},
-		{"etcd#13766", target{"etcd", "3.5.1", false}, etcd, true, func(c cycle) bool {
+		{"etcd#14370", target{system: "etcd", version: "3.5.1", isSingleNode: true}, etcd, publicSet, func(c cycle) bool {
+			return c.fails("acked_lost|lost_update")
+		}},
+		{"etcd#13766", target{system: "etcd", version: "3.5.1"}, etcd, publicSet, func(c cycle) bool {
 			return c.fails("divergence") && c.has(history.FaultWindow.MayLeaveDown) && !c.crashedIn("defragment")
 		}},
 		// 3.5.1 has it, too, but there the bug above also shifts revisions.
-		{"etcd#14685", target{"etcd", "3.5.5", false}, etcd, true, func(c cycle) bool { return c.fails("version_divergence") && c.crashedIn("defragment") }},
-		{"nats#4710", target{"nats", "2.9.10", false}, nats, true, func(c cycle) bool { return c.fails("divergence") && !c.has(harmsDisk) }},
+		{"etcd#14685", target{system: "etcd", version: "3.5.5"}, etcd, publicSet, func(c cycle) bool {
+			return c.fails("version_divergence") && c.crashedIn("defragment")
+		}},
+		{"nats#4710", target{system: "nats", version: "2.9.10"}, nats, publicSet, func(c cycle) bool {
+			return c.fails("divergence") && !c.has(harmsDisk)
+		}},
 		// Each has the newest version with the bug, so that the others do not cause its symptom.
-		{"etcd#15220", target{"etcd", "3.5.7", false}, etcd, true, func(c cycle) bool { return c.fails("watch_progress") }},
-		{"etcd#18089", target{"etcd", "3.5.15", false}, etcd, true, func(c cycle) bool {
+		{"etcd#15220", target{system: "etcd", version: "3.5.7"}, etcd, publicSet, func(c cycle) bool { return c.fails("watch_progress") }},
+		{"etcd#18089", target{system: "etcd", version: "3.5.15"}, etcd, publicSet, func(c cycle) bool {
 			return c.failsWith("watch_gaps", "never got the delete") && c.has(named("compact"))
 		}},
-		{"etcd#15247", target{"etcd", "3.5.12", false}, etcd, true, func(c cycle) bool {
+		{"etcd#15247", target{system: "etcd", version: "3.5.12"}, etcd, publicSet, func(c cycle) bool {
 			stops := func(w history.FaultWindow) bool { return len(w.Stopped) > 0 || w.Held } // the newest version has that variant too
 			return c.fails("lock_renewal|lock_exclusion") && c.has(named("slow_disk")) && !c.has(stops)
 		}},
 
-		{"etcd#15271", target{"etcd", "3.5.7", false}, etcd, false, func(c cycle) bool { return c.failsWith("watch_repeats", "a second time") }},
-		{"etcd#20221", target{"etcd", "3.5.15", false}, etcd, false, func(c cycle) bool { return c.fails("watch_repeats") }},
-		{"etcd#17780", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
+		{"etcd#15271", target{system: "etcd", version: "3.5.7"}, etcd, rareSet, func(c cycle) bool {
+			return c.failsWith("watch_repeats", "a second time")
+		}},
+		{"etcd#20221", target{system: "etcd", version: "3.5.15"}, etcd, rareSet, func(c cycle) bool { return c.fails("watch_repeats") }},
+		{"etcd#17780", target{system: "etcd", version: "3.5.5"}, etcd, rareSet, func(c cycle) bool {
 			return c.fails("version_.*") && !c.fails("divergence") && c.has(named("compact")) && !c.has(named("defragment")) // #14685 may strike just after it
 		}},
-		{"etcd#20271", target{"etcd", "3.5.5", false}, etcd, false, func(c cycle) bool {
+		{"etcd#20271", target{system: "etcd", version: "3.5.5"}, etcd, rareSet, func(c cycle) bool {
 			return c.failsWith("crash_log|crash_recovery", "snapshot|page|database") && c.has(named("defragment")) && !c.has(cutsPower)
 		}},
-		{"nats#6888", target{"nats", "2.10.22", false}, nats, false, func(c cycle) bool {
+		{"nats#6888", target{system: "nats", version: "2.10.22"}, nats, rareSet, func(c cycle) bool {
 			return (c.fails("acked_lost") || c.failsWith(".*", "stream not found")) && c.has(history.FaultWindow.MayLeaveDown) && !c.has(harmsDisk)
 		}},
-		{"nats#7567", target{"nats", "2.12.1", false}, "", false, func(c cycle) bool { return c.fails("divergence") && c.has(cutsPower) }},
-		{"zookeeper#2332", target{system: "examples/systems/zookeeper/zookeeper.yaml"}, "", false, func(c cycle) bool {
+		{"nats#7567", target{system: "nats", version: "2.12.1"}, "", rareSet, func(c cycle) bool {
+			return c.fails("divergence") && c.has(cutsPower)
+		}},
+		{"zookeeper#2332", target{system: "examples/systems/zookeeper/zookeeper.yaml"}, "", rareSet, func(c cycle) bool {
 			// A reason has only the ends of the log, which may lack the exception.
 			leavesEmptyLog := func(w history.FaultWindow) bool { return strings.HasPrefix(w.Point, "end of open of version-2/log.") }
 			return c.failsWith("crash_log|crash_recovery", "EOFException|Unable to load database") || c.fails("crash_recovery") && c.has(leavesEmptyLog)

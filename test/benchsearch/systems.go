@@ -27,15 +27,15 @@ func main() { etcdmain.Main(os.Args) }
 	}
 }
 
-// build builds an unmodified version of a system from its Go module, unless that was done before.
-func build(folder, system, version string) (program string, err error) {
+// buildSystem builds an unmodified version of a system from its Go module, unless that was done before.
+func buildSystem(folder, system, version string) (program string, err error) {
 	if program, err = filepath.Abs(filepath.Join(folder, system+"-"+version)); err != nil {
 		return "", err
 	}
 	if _, err := os.Stat(program); err == nil {
 		return program, nil
 	}
-	dir, err := os.MkdirTemp("", "benchbugs")
+	dir, err := os.MkdirTemp("", "benchsearch")
 	if err != nil {
 		return "", err
 	}

@@ -1,0 +1,191 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"chaosctl/metrics"
+)
+
+// The default limits of a search for bugs.
+const (
+	plantedLimit   = 3 * time.Minute
+	publishedLimit = 5 * time.Minute
+)
+
+const (
+	findHeader  = "| bug | version | seed | build | seconds | CPU-seconds | result | evidence |\n|---|---|---|---|---|---|---|---|"
+	scoreHeader = "| build | found | in one minute | in three minutes | seconds | CPU-seconds | ratio of seconds |\n|---|---|---|---|---|---|---|"
+)
+
+// bugSearch is the search for all bugs that share a target.
+type bugSearch struct {
+	target
+	seed int
+	bugs []bug
+}
+
+// planSearches returns the searches of each build. Those of fixed versions come last.
+func planSearches(o options, selected []bug) (all []bugSearch) {
+	add := func(b bug, t target, seed int) {
+		i := slices.IndexFunc(all, func(s bugSearch) bool { return s.target == t && s.seed == seed })
+		if i < 0 {
+			i = len(all)
+			all = append(all, bugSearch{target: t, seed: seed})
+		}
+		all[i].bugs = append(all[i].bugs, b)
+	}
+	for i := range o.seeds {
+		for _, b := range selected {
+			add(b, b.target, o.firstSeed+i)
+		}
+	}
+	for _, b := range selected {
+		if o.hasControls && b.fixed != "" {
+			add(b, target{system: b.system, version: b.fixed, isSingleNode: b.isSingleNode}, o.firstSeed)
+		}
+	}
+	return all
+}
+
+// compareFinds is the full form.
+func compareFinds(ctx context.Context, o options, builds []build) error {
+	planted, err := plantedBugs(plantedFolder)
+	if err != nil {
+		return err
+	}
+	selected := slices.DeleteFunc(append(planted, publishedBugs()...), func(b bug) bool { return !o.bugs.MatchString(b.set + "/" + b.name) })
+	if len(selected) == 0 {
+		return fmt.Errorf("-bugs: %q matches no bug", o.bugs)
+	}
+	kept, err := openResults(o.out)
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	results := make([][]result, len(builds))
+	isComplete := true
+	fmt.Println(findHeader)
+	for _, s := range planSearches(o, selected) {
+		if o.total > 0 && time.Since(began) > o.total {
+			fmt.Fprintln(os.Stderr, "-total is over: run the command again to go on")
+			isComplete = false
+			break
+		}
+		for i, b := range builds {
+			more, err := s.results(ctx, o, b, kept)
+			if err != nil {
+				return err
+			}
+			printFinds(b, more)
+			results[i] = append(results[i], more...)
+		}
+	}
+	printScores(builds, selected, results)
+	ofLastBuild := results[len(builds)-1]
+	if o.hasControls && isComplete {
+		err = checkControls(o, selected, ofLastBuild)
+	}
+	if o.hasLoop {
+		err = errors.Join(err, runLoops(o, selected, ofLastBuild))
+	}
+	return err
+}
+
+// results runs the search, unless all its results are kept.
+func (s bugSearch) results(ctx context.Context, o options, b build, kept *resultFile) ([]result, error) {
+	c := &campaign{target: s.target, build: b, seed: s.seed, limit: cmp.Or(o.limit, publishedLimit)}
+	if s.planted != "" {
+		c.limit = cmp.Or(o.limit, plantedLimit)
+	}
+	var earlier, results []result
+	for _, wanted := range s.bugs {
+		t := trial{Build: b.id, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel}
+		results = append(results, result{trial: t})
+		if r, isKept := kept.byTrial[t]; isKept && !o.repeats {
+			earlier = append(earlier, r)
+		}
+	}
+	if len(earlier) == len(s.bugs) {
+		return earlier, nil
+	}
+	err := c.run(ctx, o, func(failed metrics.Record) bool {
+		for i, wanted := range s.bugs {
+			if results[i].Cycle == 0 && wanted.shows(cycle(failed)) {
+				results[i].Cycle = failed.Cycle
+				results[i].cost = c.spent
+			}
+		}
+		return !slices.ContainsFunc(results, func(r result) bool { return r.Cycle == 0 })
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i := range results {
+		r := &results[i]
+		r.Evidence = c.out
+		if r.Cycle == 0 {
+			r.cost = c.spent
+		} else if s.planted != "" {
+			r.Objection, err = askTwin(*r)
+		}
+		if err := cmp.Or(ctx.Err(), err); err != nil {
+			return nil, err
+		}
+		if err := kept.add(*r); err != nil {
+			return nil, err
+		}
+	}
+	return results, nil
+}
+
+func printFinds(b build, results []result) {
+	for _, r := range results {
+		outcome := cmp.Or(r.Objection, "missed")
+		if r.isFound() {
+			outcome = fmt.Sprint("**found** in cycle ", r.Cycle)
+		}
+		fmt.Printf("| %s | %s | %d | %s | %.0f | %.0f | %s | %s |\n",
+			r.Bug, cmp.Or(r.Version, "-"), r.Seed, b.name, r.Seconds, r.CPUSeconds, outcome, r.Evidence)
+	}
+}
+
+func printScores(builds []build, selected []bug, results [][]result) {
+	fmt.Println("\n" + scoreHeader)
+	scores := make([]score, len(builds))
+	for i, b := range builds {
+		s := &scores[i]
+		for _, r := range results[i] {
+			if slices.ContainsFunc(selected, r.isOf) {
+				s.add(r)
+			}
+		}
+		fmt.Printf("| %s | %d of %d | %d | %d | %.0f | %.0f | %s |\n",
+			b.name, s.found, s.trials, s.inOneMinute, s.inThreeMinutes, s.Seconds, s.CPUSeconds, quotient(s.Seconds, scores[0].Seconds, 2))
+	}
+}
+
+func checkControls(o options, selected []bug, results []result) error {
+	var errs []error
+	for _, b := range selected {
+		found := 0
+		for _, r := range results {
+			switch {
+			case r.Bug != b.name || !r.isFound():
+			case r.isOf(b):
+				found++
+			default:
+				errs = append(errs, fmt.Errorf("%s: the fixed version %s has its symptom", b.name, r.Version))
+			}
+		}
+		if b.set == publicSet && 3*found < 2*o.seeds {
+			errs = append(errs, fmt.Errorf("%s: found with only %d of %d seeds", b.name, found, o.seeds))
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,78 @@
+// Command benchsearch compares the searches of several builds of chaosctl: their pace on correct services, or their time to bugs of
+// which they are told nothing. It runs in the root of the project.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// newestRelease is the default peer.
+const newestRelease = "36205301"
+
+type options struct {
+	builds, services     string
+	out, programs        string
+	bugs                 *regexp.Regexp
+	seeds, firstSeed     int
+	parallel             int
+	limit, total         time.Duration
+	minimizeLimit        time.Duration
+	isFull, repeats      bool
+	hasControls, hasLoop bool
+}
+
+func main() {
+	o := options{bugs: new(regexp.Regexp)}
+	flag.StringVar(&o.builds, "builds", newestRelease+","+currentBuild, "`LIST` of commits or paths of chaosctl; ratios refer to the first")
+	flag.StringVar(&o.services, "services", "raftstore,jobapp", "`LIST` of correct services for the quick form: raftstore, jobapp or etcd")
+	flag.StringVar(&o.out, "out", "runs/bench-search", "`FOLDER` for the evidence and the kept results")
+	flag.StringVar(&o.programs, "programs", "bin/bugs", "`FOLDER` with programs such as etcd-3.5.1; missing ones are built")
+	flag.IntVar(&o.seeds, "seeds", 1, "`NUMBER` of seeds")
+	flag.IntVar(&o.firstSeed, "first", 1, "first `SEED`")
+	flag.IntVar(&o.parallel, "parallel", 0, "`NUMBER` of clusters at once; 0 leaves that to chaosctl")
+	flag.DurationVar(&o.limit, "for", 0, "longest `DURATION` of one search (default 70s; with -full, 3m for a planted bug and else 5m)")
+	flag.BoolVar(&o.isFull, "full", false, "measure the time to each bug")
+	flag.TextVar(o.bugs, "bugs", regexp.MustCompile("^(tuning|held-out|public)/"), "look for the bugs whose SET/NAME matches `REGEXP`")
+	flag.DurationVar(&o.total, "total", 0, "begin no search for bugs after `DURATION`; the next run goes on from there")
+	flag.BoolVar(&o.repeats, "again", false, "measure again instead of using kept results")
+	flag.BoolVar(&o.hasControls, "controls", false, "fail if a fixed version has a symptom, or a public bug shows with under two of three seeds")
+	flag.BoolVar(&o.hasLoop, "loop", false, "then minimize each bug, and replay its reproducer with the broken and the fixed version")
+	flag.DurationVar(&o.minimizeLimit, "minimize", 5*time.Minute, "longest `DURATION` of minimize for one bug")
+	flag.Parse()
+	if err := run(o); err != nil {
+		fmt.Fprintln(os.Stderr, "benchsearch:", err)
+		os.Exit(1)
+	}
+}
+
+func run(o options) error {
+	if o.seeds < 1 || o.limit < 0 || o.parallel < 0 || flag.NArg() > 0 {
+		return errors.New("give only flags; -seeds must be at least 1, and -for and -parallel must not be negative")
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	var builds []build
+	for name := range strings.SplitSeq(o.builds, ",") {
+		b, err := findBuild(o.programs, name)
+		if err != nil {
+			return err
+		}
+		builds = append(builds, b)
+	}
+	if err := errors.Join(os.MkdirAll(o.out, 0o755), installPlanted(o.programs)); err != nil {
+		return err
+	}
+	if o.isFull {
+		return compareFinds(ctx, o, builds)
+	}
+	return comparePaces(ctx, o, builds)
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// trial holds all settings on which the time to a bug depends.
+type trial struct {
+	Build    string        `json:"build"`
+	Bug      string        `json:"bug"`
+	Version  string        `json:"version,omitempty"`
+	Seed     int           `json:"seed"`
+	Limit    time.Duration `json:"limit"`
+	Parallel int           `json:"parallel,omitempty"`
+}
+
+// result has the cost until the symptom, or that of the whole search.
+type result struct {
+	trial
+	cost
+	Cycle     int    `json:"cycle,omitempty"`     // the first one with the symptom
+	Objection string `json:"objection,omitempty"` // why the symptom does not count
+	Evidence  string `json:"evidence"`
+}
+
+func (r result) isFound() bool       { return r.Cycle > 0 && r.Objection == "" }
+func (r result) log() string         { return r.Evidence + ".log" }
+func (r result) campaignDir() string { return filepath.Join(r.Evidence, campaignID) }
+
+// isOf reports whether the search was for a bug, in a version that has it.
+func (r result) isOf(b bug) bool { return r.Bug == b.name && r.Version == b.version }
+
+// resultFile keeps results between runs. Of two lines for one trial, the later one counts.
+type resultFile struct {
+	path    string
+	byTrial map[trial]result
+}
+
+func openResults(folder string) (*resultFile, error) {
+	f := &resultFile{path: filepath.Join(folder, "results.jsonl"), byTrial: map[trial]result{}}
+	text, err := os.ReadFile(f.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	}
+	for line := range bytes.Lines(text) {
+		var r result
+		if err := json.Unmarshal(line, &r); err != nil {
+			return nil, fmt.Errorf("%s: remove the line %.80q: %w", f.path, line, err)
+		}
+		f.byTrial[r.trial] = r
+	}
+	return f, err
+}
+
+func (f *resultFile) add(r result) error {
+	f.byTrial[r.trial] = r
+	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	return errors.Join(json.NewEncoder(file).Encode(r), file.Close())
+}
+
+// score sums up the results of one build.
+type score struct {
+	cost
+	trials, found, inOneMinute, inThreeMinutes int
+}
+
+// add counts a miss with its whole limit, also if a false alarm has ended it early.
+func (s *score) add(r result) {
+	s.trials++
+	if !r.isFound() {
+		s.Seconds += r.Limit.Seconds()
+		s.CPUSeconds += r.CPUSeconds / r.Seconds * r.Limit.Seconds()
+		return
+	}
+	s.found++
+	s.Seconds += r.Seconds
+	s.CPUSeconds += r.CPUSeconds
+	if r.Seconds <= time.Minute.Seconds() {
+		s.inOneMinute++
+	}
+	if r.Seconds <= 3*time.Minute.Seconds() {
+		s.inThreeMinutes++
+	}
+}
