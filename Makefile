@@ -139,13 +139,26 @@ SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/histo
 	test/simservice test/benchpeers internal/sys/vdso internal/tools/conformance
 END_TO_END := test/e2e test/deploy test/compat test/drawnservice
 
+# The tests of these packages, and of those below them, need servers of others, a C compiler or optional parts of the kernel, or they
+# run whole campaigns. test leaves them to test-long.
+INTEGRATION := chaostest cluster/etcd cluster/nats cluster/postgres cluster/redis cluster/sandbox \
+	internal/cluster/agent internal/cluster/hostprobe internal/cluster/ssh internal/sys/daemon internal/sys/tracer internal/sys/vdso \
+	internal/tools/conformance runner/doctor runner/phases runner/selftest \
+	server/mutant server/internal/migrate server/internal/replication/simulation server/internal/store/postgres \
+	test/benchpeers test/contract test/postgres test/sshhosts
+
+# The tests of test/e2e that test runs.
+SMOKE := TestFailureExplainsItself TestReproducerOutlivesItsCampaign TestCrashPointsNameTheFirstLoss TestApplicationBehindALogin \
+	TestPlainDescribedService TestInterrupt
+SMOKE_PATTERN = "$$(printf '^%s$$\n' $(SMOKE) | paste -sd '|')"
+
 # lint includes go vet, which go test would run again for each set of flags.
 NO_VET := -vet=off
 
 # The limit only ends a package that hangs. A busy machine needs several times as long as an idle one.
 TIMEOUT := -timeout 90m
 
-# LONG is test/long-tests.txt as one pattern. test gives it to -skip and test-long to -run, so every test is in one of them.
+# LONG is test/long-tests.txt as one pattern. The targets that skip it leave those tests to test-sweeps and test-race.
 LONG = "$$(sed -nE '/^Test/ s,[^/]+,^(&)$$,gp' test/long-tests.txt | paste -sd '|')"
 
 CORES = $(shell nproc)
@@ -158,32 +171,41 @@ go_test = $(GOTESTSUM) --format $(1) --hide-summary skipped --jsonfile bin/$@.js
 # Stages run one after the other, also after a failure.
 STAGES := --no-print-directory --keep-going --jobs 1
 
-test test-long test-unit test-e2e test-race test-sweeps: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 \
+test test-unit test-smoke: NEEDS += ip pgrep python3 curl mke2fs
+test-long test-e2e test-race test-sweeps: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 strace mke2fs \
 	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium newuidmap
 
 .PHONY: test
-test: deps ## run the linters, the unit tests, and each real part once
-	@$(MAKE) $(STAGES) lint test-unit test-e2e test-examples test-sdk test-site count-skips
+test: deps ## run the unit tests, and a short set on real processes
+	@$(MAKE) $(STAGES) test-unit test-smoke count-skips
 
 .PHONY: count-skips
 count-skips:
-	@.ci/count-skips bin/test-{unit,e2e,examples}.jsonl
+	@.ci/count-skips bin/test-{unit,smoke}.jsonl
 
 # Tests often wait for a server, so one more than there are cores keeps the machine busy.
-.PHONY: test-unit
-test-unit: deps build $(GOTESTSUM)
-	@packages="$$($(call packages_except,$(END_TO_END)))"; \
+.PHONY: test-unit test-quick
+test-quick: test-unit
+test-unit: deps build $(GOTESTSUM) ## run only the unit tests
+	@packages="$$(go list ./... | grep -vE $(foreach package,$(END_TO_END) $(INTEGRATION),-e '^chaosctl/$(package)(/|$$)'))"; \
 	CGO_ENABLED=0 $(call go_test,pkgname) -p $$(($(CORES) + 1)) -parallel 2 -skip $(LONG) $$packages
 
+.PHONY: test-smoke
+test-smoke: deps build $(GOTESTSUM)
+	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 1)) -run $(SMOKE_PATTERN) ./test/e2e
+
+# test-race has the other packages of INTEGRATION.
 .PHONY: test-e2e
-test-e2e: deps build $(GOTESTSUM)
-	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel $$(($(CORES) + 1)) -skip $(LONG) $(addprefix ./,$(END_TO_END))
+test-e2e: deps build $(GOTESTSUM) ## run each real part once
+	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel $$(($(CORES) + 1)) -skip $(LONG)'|'$(SMOKE_PATTERN) \
+		$(addprefix ./,$(END_TO_END) $(filter $(INTEGRATION) $(addsuffix /%,$(INTEGRATION)),$(SEQUENTIAL)))
 
 # The sweeps wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve on a
 # busy machine.
 .PHONY: test-long
-test-long: deps $(GOTESTSUM) ## run what test leaves out: long sweeps, older releases, the race detector and the fuzzers
+test-long: deps $(GOTESTSUM) ## run what test leaves out: linters, real servers, a browser, sweeps, releases, the race detector, fuzzers
 	@status=0; \
+	$(MAKE) $(STAGES) lint test-e2e test-examples test-sdk test-site || status=$$?; \
 	nice -n 5 $(MAKE) $(STAGES) vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
 	$(MAKE) $(STAGES) test-sweeps || status=$$?; \
 	wait $$background || status=$$?; \
@@ -201,17 +223,6 @@ test-race: deps build $(GOTESTSUM) ## run the tests of concurrent code with the 
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test-race: gcc is missing: testing without the race detector"; }; \
 	packages="$$($(call packages_except,$(END_TO_END) $(SEQUENTIAL)))"; \
 	$(call go_test,pkgname) $$race -p $$(($(CORES) + 1)) -parallel 2 $$packages
-
-# test-quick leaves out these packages and those below them. Their tests run whole campaigns, servers of others, or long searches.
-SLOW := $(END_TO_END) internal/sys/daemon internal/cluster/agent internal/cluster/ssh test/sshhosts chaostest internal/tools/conformance test/contract test/benchpeers test/postgres \
-	cluster/etcd cluster/nats cluster/postgres cluster/redis runner/doctor runner/phases runner/selftest \
-	server/mutant server/internal/replication/simulation server/internal/store/postgres
-QUICK = $(shell go list ./... | grep -vE $(foreach package,$(SLOW),-e '^chaosctl/$(package)(/|$$)'))
-
-.PHONY: test-quick
-test-quick: NEEDS += gcc python3 elvish fish zsh initdb curl
-test-quick: deps $(GOTESTSUM) ## run the tests that are fast, without linters
-	@CGO_ENABLED=0 $(GOTESTSUM) --format pkgname -- $(BUILD_FLAGS) -p 4 $(TIMEOUT) -skip $(LONG) $(QUICK)
 
 # Flags of go test, such as COMPAT='-run TestGoAPI'.
 COMPAT :=
@@ -293,7 +304,7 @@ JUDGE := -seeds 200000
 test-judge: ## compare the verdicts of 200,000 simulated services with the truth
 	@GOGC=800 CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./test/simservice -count 1 -v -timeout 24h $(JUDGE)
 
-# make test runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
+# make test-long runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
 LIVENESS := -seeds 150
 
 .PHONY: test-liveness

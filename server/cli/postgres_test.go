@@ -9,7 +9,7 @@ import (
 )
 
 // TestPostgres runs commands on a PostgreSQL database. None may print its password.
-func TestPostgres(t *testing.T) {
+func TestCommandsOnPostgres(t *testing.T) {
 	t.Parallel()
 	const password = "s3cret" // which the server does not check
 	server := postgres.Start(t)

@@ -10,13 +10,12 @@ import (
 
 	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 )
 
 func needRoot(t *testing.T) {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("simulated disks need root")
-	}
+	needs.Disks(t)
 }
 
 // TestDiskFaults shows each disk fault a store that is broken in the matching way, and a correct one.

@@ -35,3 +35,16 @@ func Namespaces(tb testing.TB) {
 		tb.Skip("needs namespaces, which this host forbids")
 	}
 }
+
+// Disks skips a test unless root can open the devices behind a simulated disk. Some kernels are built without them.
+func Disks(tb testing.TB) {
+	tb.Helper()
+	Root(tb)
+	for _, path := range []string{"/dev/loop-control", "/dev/fuse"} {
+		device, err := os.OpenFile(path, os.O_RDWR, 0)
+		if err != nil {
+			tb.Skip("needs " + path)
+		}
+		device.Close()
+	}
+}

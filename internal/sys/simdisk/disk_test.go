@@ -69,9 +69,7 @@ func write(dir string, count int) error {
 
 func newDisk(t testing.TB, isSimulated bool) (*simdisk.Disk, string) {
 	t.Helper()
-	if _, err := os.Stat(simdisk.ControlDevice); !needs.IsRoot() || err != nil {
-		t.Skip("needs root and loop devices")
-	}
+	needs.Disks(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	must(t, os.Mkdir(dir, 0o755))
 	ctx := t.Context()

@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/test/needs"
 )
 
 const block = drive.BlockSize
@@ -94,6 +95,7 @@ func TestKernelForgetsAFailedWrite(t *testing.T) {
 
 // A service that writes its data again after a failed sync is correct, also where the file had no blocks before.
 func TestWriteThatIsRepeatedAfterAnErrorSurvives(t *testing.T) {
+	needSoundKernel(t)
 	for name, reserved := range map[string]int64{"append": 0, "fallocate": 8 * block} {
 		t.Run(name, func(t *testing.T) {
 			disk, dir := newDisk(t, true)
@@ -212,6 +214,7 @@ func BenchmarkSyncedWrite(b *testing.B) {
 }
 
 func TestFileStaysReadableAfterAFailedAppend(t *testing.T) {
+	needSoundKernel(t)
 	disk, dir := newDisk(t, true)
 	file := newLog(t, dir, 0, 0)
 	remove, err := disk.Apply(drive.Rule{Operation: drive.Write, Errno: unix.EIO})
@@ -232,18 +235,21 @@ func TestFileStaysReadableAfterAFailedAppend(t *testing.T) {
 	}
 }
 
-func TestProofOfThisKernelHoldsAndLeavesNothing(t *testing.T) {
-	_, parent := newDisk(t, true)
+// needSoundKernel skips a test on a kernel whose drives chaosctl does not fail. CI accepts no skipped test.
+func needSoundKernel(t *testing.T) {
+	t.Helper()
+	needs.Disks(t)
+	parent := t.TempDir()
 	keeps, err := simdisk.KeepsSyncsAfterErrors(programs.With(t.Context(), simdisk.Program().Name), parent)
-	must(t, err)
-	left, err := os.ReadDir(parent)
-	if !keeps || err != nil || len(left) > 0 {
-		t.Errorf("got %v, and the files %v, %v", keeps, left, err)
+	must(t, errors.Join(err, os.Remove(parent))) // the proof must leave it empty
+	if !keeps {
+		t.Skip("needs a kernel that keeps synced data after an error")
 	}
 }
 
 // With dioread_lock, a block belongs to a file even if its first write fails.
 func TestFailedWriteExposesNoDeletedData(t *testing.T) {
+	needSoundKernel(t)
 	disk, dir := newDisk(t, true)
 	for _, blocks := range []int{1, 3, 16, 64, 600} {
 		old := filepath.Join(dir, "log")
