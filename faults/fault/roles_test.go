@@ -101,3 +101,24 @@ func TestExternalRoleGetsOnlyFaultsOnLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultPeerIsTheOnlyNodeOfAClusterOfOne(t *testing.T) {
+	kinds := selectingKinds()
+	if f, err := fault.Parse(kinds, "select(node=peer)"); err != nil || f.CheckNodes(1) == nil {
+		t.Errorf("a peer that is no default must be refused: %v", err)
+	}
+	kinds[0].Spec.Params[0].Default = "peer"
+	for _, text := range []string{"select", "select(node=peer)"} {
+		f, err := fault.Parse(kinds, text)
+		if err != nil || f.String() != "select(node=peer)" {
+			t.Fatalf("%v, %v", f, err)
+		}
+		for size, want := range map[int]int{1: 0, 2: 1} {
+			target := fault.Target{Nodes: slices.Repeat([]lab.Process{runningProcess{}}, size), Rand: rand.New(rand.NewPCG(1, 1))}
+			n, err := f.Injector.(selection).node.Select(target)
+			if aim := f.Aim(size, 0); err != nil || f.CheckNodes(size) != nil || n.Number != want || !slices.Equal(aim.Among, []int{want}) {
+				t.Errorf("%s in a cluster of %d: node %d, aim %v, %v", text, size, n.Number, aim, err)
+			}
+		}
+	}
+}

@@ -30,6 +30,9 @@ type NodeChoice struct {
 	number int
 	role   uint64 // its nodes, one bit each
 	spared uint64 // the nodes that a word never stands for
+
+	// isDefault is set if the parameter has its default, even a written one: a stored schedule spells out every parameter.
+	isDefault bool
 }
 
 const nodeChoices = "any, peer, primary, or a node number"
@@ -42,7 +45,8 @@ func NodeParam(name, value, help string) Param {
 // Node reads a node number, or any, peer, primary or a role. Clusters without that node are refused.
 func (p *Params) Node(name string) NodeChoice {
 	text, words := p.Text(name), []string{anyNode, anyPeer, primary}
-	choice := NodeChoice{name: text, role: p.members(text), spared: p.spared()}
+	param, _ := p.spec.param(name) // Text has reported a missing one
+	choice := NodeChoice{name: text, role: p.members(text), spared: p.spared(), isDefault: text == param.Default}
 	p.rejectSpared(name, choice.role)
 	if number, ok := parseNode(text); ok {
 		choice = NodeChoice{number: number}
@@ -68,7 +72,16 @@ func (c NodeChoice) CanBe(node int) bool {
 	return c.number == node
 }
 
+// inCluster returns the choice for a cluster of this size. The default peer stands for the only node, if there is no other.
+func (c NodeChoice) inCluster(nodes int) NodeChoice {
+	if c.isDefault && c.name == anyPeer && nodes-bits.OnesCount64(c.spared) == 1 {
+		c.name = anyNode
+	}
+	return c
+}
+
 func (c NodeChoice) problem(nodes int) string {
+	c = c.inCluster(nodes)
 	if c.number < nodes && (c.name != anyPeer || nodes-bits.OnesCount64(c.spared) > 1) {
 		return ""
 	}
@@ -80,6 +93,7 @@ func (c NodeChoice) problem(nodes int) string {
 
 // Select returns the node. A random one, also that of a role, is among those that still run.
 func (c NodeChoice) Select(t Target) (Node, error) {
+	c = c.inCluster(len(t.Nodes))
 	nodes := []int{c.number}
 	var err error
 	switch {

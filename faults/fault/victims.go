@@ -82,6 +82,7 @@ func (f Fault) Aim(nodes, primaryNode int) Aim {
 	isRole := false // a service of a Compose file may be named primary or peer
 	switch v := f.nodes[0].value.(type) {
 	case NodeChoice:
+		v = v.inCluster(nodes)
 		isRole = v.role != 0
 		a.Among = slices.DeleteFunc(every, func(node int) bool { return !v.CanBe(node) || !isRole && v.name == anyPeer && node == primaryNode })
 	case NodeSet:
