@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/unreadable"
 )
 
 // Await repeats a check until it succeeds. When ctx ends, it returns the error of the last complete check.
@@ -26,7 +26,7 @@ func await(ctx context.Context, interval time.Duration, now <-chan struct{}, che
 	defer ticker.Stop()
 	for {
 		err := check(ctx)
-		if err == nil || bounded.Exceeded(err) {
+		if err == nil || unreadable.Is(err) {
 			return err
 		}
 		if !hasEnded(ctx) { // otherwise the check was only interrupted

@@ -152,7 +152,7 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 			announce(v.WithClient(from.client.Number()))
 		}
 		p.save(got.Saved)
-		p.seen.addResponse(got.Text)
+		p.seen.addResponse(got)
 		result = got.Result
 		if result.Outcome == cluster.Refused && p.hasChanged {
 			result = partlyDone(result, p.step+1)

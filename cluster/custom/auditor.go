@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/request"
-	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/unreadable"
 	"chaosctl/metrics/history"
 )
 
@@ -37,17 +37,23 @@ func (a auditor) Evaluate(ctx context.Context, n cluster.NodeConfig, name string
 		return a.readBack(ctx, n, i)
 	}
 	asked := a.ledger.now()
-	got := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, request.Call{
+	got, size := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, request.Call{
 		Variables: a.variables(n),
 		Lists:     func(condition string) (map[string]string, error) { return a.ledger.lists(condition, asked) },
 	})
-	return a.evaluationOf(ctx, got, i.Condition() == "")
+	e := a.evaluationOf(ctx, got, i.Condition() == "")
+	e.Pages = size.pages
+	e.Items = size.items
+	return e
 }
 
+// listSize is zero unless a list was read to its end.
+type listSize struct{ pages, items int }
+
 // fetch returns the judged response to an invariant's request. That of a list has the items of all pages.
-func (a auditor) fetch(ctx context.Context, from sender, r *request.Request, c request.Call) request.Response {
+func (a auditor) fetch(ctx context.Context, from sender, r *request.Request, c request.Call) (request.Response, listSize) {
 	if !r.JoinsItems() {
-		return from.do(ctx, r, c)
+		return from.do(ctx, r, c), listSize{}
 	}
 	var first, last request.Response
 	items := []any{}
@@ -66,15 +72,15 @@ func (a auditor) fetch(ctx context.Context, from sender, r *request.Request, c r
 		items = append(items, found...)
 		return len(found), err
 	}
-	_, err := a.lists.walk(ctx, listing{request: r, send: send, take: take}, c.Variables)
+	pages, err := a.lists.walk(ctx, listing{request: r, send: send, take: take}, c.Variables)
 	switch {
 	case err == nil:
-		return r.JudgeItems(ctx, first, items, c)
+		return r.JudgeItems(ctx, first, items, c), listSize{pages, len(items)}
 	case last.IsOK(): // the service has responded, but its pages make no list
 		last.Rejection = err
 		last.Result = cluster.WriteResult{Outcome: cluster.Unknown, Code: last.Code, Err: err}
 	}
-	return last
+	return last, listSize{}
 }
 
 // evaluationOf says what a response means for an invariant. With mustSucceed, an error status breaks it too.
@@ -87,7 +93,7 @@ func (a auditor) evaluationOf(ctx context.Context, got request.Response, mustSuc
 		return e
 	}
 	isUndecidable := got.Rejection != nil && ctx.Err() == nil
-	if isUndecidable || bounded.Exceeded(got.Result.Err) {
+	if isUndecidable || unreadable.Is(got.Result.Err) {
 		e.Problem = got.Result.Err.Error()
 		return e
 	}

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -25,6 +26,8 @@ type sighting struct {
 	IsCut  bool                       `json:"response_too_long,omitempty"`
 	// Attempts has the steps that failed and were sent again, with their responses.
 	Attempts []seenStep `json:"attempts,omitempty"`
+
+	responseErr error // why a response is left out
 }
 
 type seenStep struct {
@@ -47,10 +50,13 @@ func (s *sighting) setStep(index int, r *request.Request, v expand.Variables) {
 	}
 }
 
-func (s *sighting) addResponse(text string) {
+func (s *sighting) addResponse(got request.Response) {
+	text := got.Text
+	s.responseErr = cmp.Or(s.responseErr, got.BodyErr)
 	s.Response = nil
 	if len(text) > maxStoredResponse {
 		s.IsCut = true
+		s.responseErr = &cluster.LimitError{What: "the response to an operation", Limit: maxStoredResponse, Unit: "bytes"}
 	} else if text != "" {
 		s.Response = jq.AsJSON(text)
 	}
@@ -70,13 +76,13 @@ func (s *sighting) String() string {
 type ledger struct {
 	isUsed bool // by an invariant
 
-	mu         sync.Mutex // guards the fields below
-	clock      int        // counts the ends of attempts
-	entries    []*ledgerEntry
-	byID       map[[3]string]*ledgerEntry
-	unfinished map[application.Call]*progress // operations that a retry may continue
-	hasCut     bool
-	excused    time.Time // operations that began up to then may have been lost
+	mu          sync.Mutex // guards the fields below
+	clock       int        // counts the ends of attempts
+	entries     []*ledgerEntry
+	byID        map[[3]string]*ledgerEntry
+	unfinished  map[application.Call]*progress // operations that a retry may continue
+	responseErr error                          // of the first sighting that has one
+	excused     time.Time                      // operations that began up to then may have been lost
 }
 
 // ledgerEntry joins the attempts of an operation.
@@ -163,7 +169,7 @@ func (l *ledger) end(e *ledgerEntry, s sighting, outcome cluster.Outcome) {
 	}
 	if e.ackedAt == 0 {
 		e.text = s.String()
-		l.hasCut = l.hasCut || s.IsCut
+		l.responseErr = cmp.Or(l.responseErr, s.responseErr)
 		if outcome == cluster.Acknowledged {
 			e.ackedAt = l.clock
 		}
@@ -190,8 +196,8 @@ func (l *ledger) now() int {
 func (l *ledger) lists(condition string, asked int) (map[string]string, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.hasCut && strings.Contains(condition, "response") {
-		return nil, &cluster.LimitError{What: "the response to an operation", Limit: maxStoredResponse}
+	if l.responseErr != nil && strings.Contains(condition, "response") {
+		return nil, l.responseErr
 	}
 	items := map[string][]string{}
 	lists := map[string]string{}
@@ -252,7 +258,7 @@ func (l *ledger) clear() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = nil
-	l.hasCut = false
+	l.responseErr = nil
 	clear(l.byID)
 	clear(l.unfinished)
 }

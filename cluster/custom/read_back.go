@@ -92,7 +92,7 @@ func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invari
 	patient, cancel := context.WithTimeout(ctx, i.Timeout())
 	defer cancel()
 	_ = cluster.Await(patient, setupInterval, func(context.Context) error { // got has the error
-		got = a.fetch(ctx, sender{session: a.session, client: entry.progress.owner}, i.Request, call)
+		got, _ = a.fetch(ctx, sender{session: a.session, client: entry.progress.owner}, i.Request, call)
 		if got.Code == http.StatusTooManyRequests {
 			return got.Err()
 		}

@@ -93,7 +93,7 @@ func present(all ...*request.Request) []*request.Request {
 
 // compileRequests gives each request of a description its place.
 func compileRequests(d *Definition) *requests {
-	c := &requestCompiler{defaults: request.Defaults{TLS: d.TLS != nil, Headers: d.Headers}}
+	c := &requestCompiler{defaults: request.Defaults{TLS: d.TLS != nil, Headers: d.Headers, LinkValues: map[string]bool{}}}
 	queue := cmp.Or(d.Queue, &logSection{})
 	watch := cmp.Or(d.Watch, &watchSection{})
 	lock := cmp.Or(d.Lock, &lockSection{})
@@ -183,6 +183,7 @@ func (c *requestCompiler) one(place request.Place, path string, o *Operation) *r
 		return nil
 	}
 	r := request.Compile(place, path, request.Spec(*o), c.defaults)
+	c.defaults.LinkValues[r.LinkValue()] = true
 	c.compiled = append(c.compiled, r)
 	return r
 }

@@ -148,7 +148,7 @@ func demandsLogin(got request.Response, steps []*request.Request) bool {
 	if got.Code != http.StatusFound && got.Code != http.StatusSeeOther {
 		return got.Code == http.StatusUnauthorized && got.Result.Outcome == cluster.Refused
 	}
-	target, err := url.Parse(got.Header.Get("Location"))
+	target, err := url.Parse(got.Resolve(got.Header.Get("Location")))
 	if err != nil || target.Path == "/" { // forms also lead there after a success
 		return false
 	}

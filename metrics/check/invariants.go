@@ -21,9 +21,19 @@ func invariantChecker(v history.Invariant) Checker {
 	return Checker{
 		Name: v.Name, Definition: "The invariant of the description holds.", Guarantee: v.Name, Decisive: Decisive{Rank: invariantRank},
 		Check: modeled(func(m *model.Model) metrics.Finding {
-			return withNumber(invariant(m, v), "evaluations", len(v.Evaluations))
+			return withListSize(withNumber(invariant(m, v), "evaluations", len(v.Evaluations)), v)
 		}),
 	}
+}
+
+// withListSize adds the size of the last list that an invariant saw. It shows a description that misses pages.
+func withListSize(f metrics.Finding, v history.Invariant) metrics.Finding {
+	for _, e := range slices.Backward(v.Evaluations) {
+		if e.Pages > 0 {
+			return withNumber(withNumber(f, "pages", e.Pages), "items", e.Items)
+		}
+	}
+	return f
 }
 
 func invariant(m *model.Model, v history.Invariant) metrics.Finding {
@@ -81,6 +91,9 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 		when = fmt.Sprintf("%s after the load (--max-recovery)", clock(waited.Length()))
 	}
 	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clean(broken.Detail, 300))
+	if broken.Pages > 0 {
+		f.Reason += fmt.Sprintf(" (pages: %d, items: %d)", broken.Pages, broken.Items)
+	}
 	if broken.Missing != nil {
 		f = missingOperations(m, v, broken, when)
 	}

@@ -43,6 +43,10 @@ type Evaluation struct {
 	// Of an invariant with Each, whose Detail is the response for the first missing operation:
 	Checked int      `json:"checked,omitempty"`
 	Missing *Missing `json:"missing,omitempty"`
+
+	// Of an invariant that joins the items of pages:
+	Pages int `json:"pages,omitempty"`
+	Items int `json:"items,omitempty"`
 }
 
 // IsBroken reports whether a response has contradicted the invariant.

@@ -1,6 +1,9 @@
 package bounded
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"strings"
+)
 
 // Limits of what services, their clients and commands answer. They are the same for every system.
 const (
@@ -63,6 +66,17 @@ func CheckJSON[T string | []byte](text T) error {
 		case objects > maxObjects:
 			return &LimitError{What: "the response", Limit: maxObjects, Unit: "objects and lists"}
 		}
+	}
+	return nil
+}
+
+// CheckDepth refuses a text that is valid JSON until it is nested too deeply. encoding/json reports that as a syntax error.
+func CheckDepth(text string) error {
+	if len(text) <= maxLevels {
+		return nil
+	}
+	if err := json.Unmarshal([]byte(text), new(json.RawMessage)); err != nil && strings.HasSuffix(err.Error(), "exceeded max depth") {
+		return &LimitError{What: "the response", Limit: maxLevels, Unit: "levels"}
 	}
 	return nil
 }

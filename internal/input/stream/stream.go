@@ -5,7 +5,6 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,27 +20,6 @@ const MaxMessage = 16 << 20
 // ErrSyntax marks a stream that is wrong, and not merely cut off.
 var ErrSyntax = errors.New("the stream is neither JSON nor of the type text/event-stream")
 
-// ErrEncoding marks a stream that cannot be decompressed.
-var ErrEncoding = errors.New("the Content-Encoding must be gzip or none")
-
-// Decode returns the content of a body with a Content-Encoding. It waits for the first bytes of a compressed one.
-func Decode(body io.Reader, encoding string) (io.Reader, error) {
-	switch strings.ToLower(encoding) {
-	case "", "identity":
-		return body, nil
-	case "gzip", "x-gzip":
-		content, err := gzip.NewReader(body)
-		switch {
-		case errors.Is(err, io.EOF): // the body is empty
-			return body, nil
-		case errors.Is(err, gzip.ErrHeader):
-			return nil, fmt.Errorf("%w: %w", ErrEncoding, err)
-		}
-		return content, err
-	}
-	return nil, fmt.Errorf("%w, not %.40q", ErrEncoding, encoding)
-}
-
 // JSON passes on each value of a sequence, such as JSON lines or a single document. It returns the first error of handle.
 func JSON(in io.Reader, handle func(message []byte) error) error {
 	limited := &bounded.Reader{In: in, What: "a message", Limit: MaxMessage}
@@ -52,7 +30,7 @@ func JSON(in io.Reader, handle func(message []byte) error) error {
 		switch _, isWrong := errors.AsType[*json.SyntaxError](err); {
 		case isWrong:
 			rest, _ := io.ReadAll(decoder.Buffered()) // it is in memory
-			return fmt.Errorf("%w: %.100q", ErrSyntax, bytes.TrimSpace(rest))
+			return cmp.Or(bounded.CheckDepth(string(rest)), fmt.Errorf("%w: %.100q", ErrSyntax, bytes.TrimSpace(rest)))
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:

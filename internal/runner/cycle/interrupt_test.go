@@ -6,9 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/internal/input/unreadable"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
 	"chaosctl/test/fakelab"
 )
 
@@ -70,4 +72,19 @@ func TestInterruptionKeepsOnlyFinalResults(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestUnreadableResponseIsNoFailureOfTheService(t *testing.T) {
+	simulate(t, "kill(node=0)", func(_ *testing.T, f *fixture) {
+		f.lab.OnStart = func(ctx context.Context, n *fakelab.Node) error {
+			if len(n.Exits()) == 0 {
+				return nil
+			}
+			unreadable.Report(ctx, unreadable.Err)
+			return unreadable.Err
+		}
+		o := f.run()
+		o.want(metrics.Inconclusive)
+		o.wantStop(event.HarnessFailed, "cannot read")
+	})
 }

@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/unreadable"
 	"chaosctl/metrics/history"
-	"chaosctl/runner/event"
 	"chaosctl/runner/load"
 )
 
@@ -108,8 +107,8 @@ func (ob *observer) readNodeWith(ctx context.Context, read readFunc, stage histo
 // readWithinLimits reads a node. An answer beyond a limit ends the campaign: the limit is that of the harness, and no verdict can rest on it.
 func (ob *observer) readWithinLimits(ctx context.Context, read readFunc, n cluster.NodeConfig, space string) (load.Reading, error) {
 	reading, err := read(ctx, n, space)
-	if bounded.Exceeded(err) {
-		ob.rec.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: err.Error()})
+	if unreadable.Is(err) {
+		ob.rec.stopAtUnreadable(err)
 	}
 	return reading, err
 }

@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/input/unreadable"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle/behaviour"
 	"chaosctl/internal/runner/cycle/values"
@@ -179,11 +180,16 @@ func (r *recorder) extendTeardown(err error) {
 	}
 }
 
-// interruptible returns a context that interrupt ends.
+// interruptible returns a context that interrupt ends, and so does an unreadable response.
 func (r *recorder) interruptible(ctx context.Context) (_ context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	r.interrupt = cancel
-	return ctx, func() { cancel(nil) }
+	return unreadable.WithHandler(ctx, r.stopAtUnreadable), func() { cancel(nil) }
+}
+
+// stopAtUnreadable ends the campaign at once, before the failed request can count against the service.
+func (r *recorder) stopAtUnreadable(err error) {
+	r.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: r.plan.redactor.Text(err.Error())})
 }
 
 // recordInterruption records that the stages ended early, if they did. The end of the campaign needs no reason to stop.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/unreadable"
 	"chaosctl/runner/event"
 )
 
@@ -56,10 +56,10 @@ func (w *warmer) run(ctx context.Context, space string) error {
 	began := time.Now()
 	last := w.firstWrite(ctx, space, writeTimeout, timeout)
 	switch {
+	case unreadable.Is(last.Err):
+		return &event.StopReason{Code: event.HarnessFailed, Message: "the warm-up write: " + last.Err.Error()}
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case bounded.Exceeded(last.Err):
-		return &event.StopReason{Code: event.HarnessFailed, Message: "the warm-up write: " + last.Err.Error()}
 	case isRefusal(last):
 		return &event.StopReason{Code: event.WriteRefused, Message: fmt.Sprintf(
 			"the system refused the warm-up write (status %d): %s", last.Code, last.Body)}
@@ -94,7 +94,7 @@ func (w *warmer) firstWrite(ctx context.Context, space string, writeTimeout, tim
 		}
 		last = result
 		keepsRefusing := isRefusal(last) && !last.NotLeader && try > 1 && time.Since(began) >= refusalTimeout
-		isHopeless := keepsRefusing || !w.nodes.isRunning(node) || bounded.Exceeded(last.Err)
+		isHopeless := keepsRefusing || !w.nodes.isRunning(node) || unreadable.Is(last.Err)
 		return last.Outcome == cluster.Acknowledged || isHopeless
 	})
 	return last

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/wait"
@@ -55,6 +56,7 @@ func (c *testCluster) checkInvariants(ctx context.Context) (string, error) {
 	}
 	limited, cancel := context.WithTimeout(ctx, max(c.SettleTimeout, c.MaxRecovery))
 	defer cancel()
+	details := []string{"each invariant held on every node that serves"}
 	for _, v := range auditor.Invariants() {
 		nodes := c.roles.Serving(c.Nodes)
 		if v.At != "" {
@@ -71,7 +73,10 @@ func (c *testCluster) checkInvariants(ctx context.Context) (string, error) {
 			if !e.Holds {
 				return "", fmt.Errorf("%s at %s: %s", v.Name, c.roles.Label(node), cmp.Or(e.Error, e.Problem, fmt.Sprintf("it is false of %.300q", e.Detail)))
 			}
+			if e.Pages > 0 && node == nodes[0] {
+				details = append(details, fmt.Sprintf("%s saw pages: %d, items: %d", v.Name, e.Pages, e.Items))
+			}
 		}
 	}
-	return "each invariant held on every node that serves", nil
+	return strings.Join(details, "; "), nil
 }

@@ -8,10 +8,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/unreadable"
 )
 
 // Step is the result of one step of a check.
@@ -37,6 +38,16 @@ type step struct {
 	run  func(context.Context) (string, error)
 }
 
+// runReadable fails a step after a response that would end a campaign, even if the step tolerates failed requests.
+func (s step) runReadable(ctx context.Context) (string, error) {
+	var first atomic.Pointer[error]
+	details, err := s.run(unreadable.WithHandler(ctx, func(err error) { first.CompareAndSwap(nil, &err) }))
+	if reported := first.Load(); reported != nil && !unreadable.Is(err) {
+		return "", *reported
+	}
+	return details, err
+}
+
 // check starts the cluster once and tries everything that a campaign needs. After an error, it skips the steps that would fail for the
 // same reason.
 func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
@@ -57,7 +68,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		}},
 		{"read", func(ctx context.Context) (string, error) { return c.checkRead(ctx, id, values[checkedKey(0)]) }},
 		{"read_all", func(ctx context.Context) (string, error) {
-			if bounded.Exceeded(emptyErr) {
+			if unreadable.Is(emptyErr) {
 				return "", emptyErr
 			}
 			details, err := c.checkList(ctx, values)
@@ -106,7 +117,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 			continue
 		}
 		c.Progress("checking " + s.name)
-		details, err := s.run(ctx)
+		details, err := s.runReadable(ctx)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/unreadable"
 )
 
 const (
@@ -33,7 +33,7 @@ func (e *missingRows) Error() string {
 // checkEmpty reads nodes without keys, which a service may answer in another way.
 func (c *testCluster) checkEmpty(ctx context.Context) error {
 	_, err := c.awaitRows(ctx, nil)
-	if err == nil || bounded.Exceeded(err) {
+	if err == nil || unreadable.Is(err) {
 		return err
 	}
 	return fmt.Errorf(`without any keys, %w: describe this answer in read_all, such as not_found: [404], or [""] if it has no text`, err)

@@ -77,6 +77,12 @@ func (c classifier) meaning(a Response) meaning {
 	return unknown
 }
 
+// hasWords reports whether the meaning of a response may depend on its text.
+func (c classifier) hasWords() bool {
+	isWord := func(pattern string) bool { return kindOf(pattern) == inText }
+	return slices.ContainsFunc(c.lists, func(list patternList) bool { return slices.ContainsFunc(list.patterns, isWord) })
+}
+
 // outcome returns the effect of a request, given its response or the reason why it has none.
 func (c classifier) outcome(got Response, err error) cluster.WriteResult {
 	m := unknown

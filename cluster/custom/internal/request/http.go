@@ -4,18 +4,17 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/stream"
 )
 
 const contentType = "Content-Type"
@@ -66,7 +65,7 @@ func (h httpTemplate) build(c Call, link string) (built httpclient.Request, _ er
 	if link != "" {
 		path, err = pathOf(link)
 		if err != nil {
-			return built, fmt.Errorf("next finds %.100q: %w: insert it into the request as {{.Next}}", link, err)
+			return built, fmt.Errorf("next: %w: if it is a cursor, insert it into the request as {{.Next}}", err)
 		}
 	}
 	built.Method = method
@@ -109,7 +108,7 @@ func (h httpTemplate) expandLine(v expand.Variables) (string, error) {
 	if link, isSaved := v.Values[h.linkValue]; isSaved {
 		path, err := pathOf(link)
 		if err != nil {
-			return "", fmt.Errorf("the value %s is %.100q: %w", h.linkValue, link, err)
+			return "", fmt.Errorf("the value %s: %w", h.linkValue, err)
 		}
 		escaped.Values[h.linkValue] = path
 	}
@@ -128,18 +127,6 @@ func (h httpTemplate) origin(v expand.Variables) string {
 	return "http://" + address
 }
 
-// pathOf drops the host of a link, so that a response cannot lead requests away from the node.
-func pathOf(link string) (string, error) {
-	u, err := url.Parse(link)
-	if err != nil {
-		return "", err
-	}
-	if !strings.HasPrefix(u.Path, "/") {
-		return "", errors.New("it is neither a path nor a URL")
-	}
-	return u.RequestURI(), nil
-}
-
 // Port returns the port that a name from node.ports or a number stands for.
 func Port(named map[string]int, text string) (int, bool) {
 	if port, isNamed := named[text]; isNamed {
@@ -151,7 +138,7 @@ func Port(named map[string]int, text string) (int, bool) {
 
 func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (Response, error) {
 	link := c.Variables.Next
-	if link != "" && r.Uses("Next", "Page", "Offset") { // the request selects its page itself
+	if link != "" && r.selectsPage() {
 		link = ""
 	}
 	built, err := r.http.build(c, link)
@@ -170,7 +157,11 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	hasMessages := false
 	if c.Each != nil {
 		built.Stream = func(code int, header http.Header, body io.Reader) error {
-			return split(header, body, func(message string) error {
+			text, err := stream.Decode(body, encodingOf(header))
+			if err != nil {
+				return err
+			}
+			return split(header, text, func(message string) error {
 				hasMessages = true
 				one := Response{Code: code, Header: header, Text: message, request: r}
 				one.Result = r.classifier.outcome(one, nil)
@@ -185,5 +176,5 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	} else if err := bounded.CheckSize(got.Body, limit); err != nil {
 		return Response{Code: got.Code, Header: got.Header}, err
 	}
-	return Response{Code: got.Code, Header: got.Header, Text: string(got.Body), isUnseen: got.Unseen, hasMessages: hasMessages}, err
+	return Response{Code: got.Code, Header: got.Header, Text: string(got.Body), url: built.URL, isUnseen: got.Unseen, hasMessages: hasMessages}, err
 }

@@ -10,19 +10,19 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/jq"
+	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/stream"
 )
 
 // split passes on the messages of a body as JSON. The response to a long poll is a stream of one message.
 func split(header http.Header, body io.Reader, handle func(message string) error) error {
-	body, err := stream.Decode(body, header.Get("Content-Encoding"))
-	if err != nil {
-		return err
-	}
 	if mediaType, _, _ := mime.ParseMediaType(header.Get(contentType)); mediaType != "text/event-stream" {
 		return stream.JSON(body, func(message []byte) error { return handle(string(message)) })
 	}
 	return stream.Events(body, func(e stream.Event) error {
+		if err := bounded.CheckDepth(e.Data); err != nil {
+			return err
+		}
 		message, err := json.Marshal(map[string]any{"id": e.ID, "event": e.Type, "data": jq.AsJSON(e.Data)})
 		if err != nil {
 			return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -13,8 +12,8 @@ import (
 
 // The variables that every jq program gets beside the body of a response.
 const (
-	headersVariable = "$headers" // by their names in lower case
-	statusVariable  = "$status"  // or the exit code
+	headersVariable = "$headers"
+	statusVariable  = "$status" // or the exit code
 )
 
 // run returns the outputs of a program. It gets the status and the headers, and further variables as JSON.
@@ -22,37 +21,42 @@ func (r Response) run(ctx context.Context, program *jq.Program, input string, fu
 	variables := map[string]string{statusVariable: strconv.Itoa(r.Code)}
 	maps.Copy(variables, further)
 	if strings.Contains(program.String(), headersVariable) {
-		headers := map[string]any{}
-		for name, values := range r.Header {
-			headers[strings.ToLower(name)] = strings.Join(values, ", ")
-		}
-		variables[headersVariable] = string(jq.Encode(headers))
+		variables[headersVariable] = string(jq.Encode(r.headersFor(program.String())))
 	}
-	return program.Run(ctx, input, variables)
+	outputs, err := program.Run(ctx, input, variables)
+	r.request.reportUnreadable(ctx, err)
+	return outputs, err
 }
 
 // first returns the first output of a program, which must not be null.
 func (r Response) first(ctx context.Context, program *jq.Program, input string) (any, error) {
 	text := program.String()
 	if !strings.Contains(text, headersVariable) && !strings.Contains(text, statusVariable) {
-		return program.First(ctx, input)
+		output, err := program.First(ctx, input)
+		r.request.reportUnreadable(ctx, err)
+		return output, err
 	}
 	outputs, err := r.run(ctx, program, r.asJSON(), nil)
 	if err != nil {
 		return nil, err
 	}
 	if len(outputs) == 0 || outputs[0] == nil {
-		return nil, fmt.Errorf("%s finds nothing in the response with status %d; the names of headers are in lower case", text, r.Code)
+		return nil, fmt.Errorf("%s finds nothing in the response with status %d", text, r.Code)
 	}
 	return outputs[0], nil
 }
 
-var linkToNext = regexp.MustCompile(`(?i)<([^>]*)>[^<]*;\s*rel="?(?:[\w ]+ )?next\b`)
-
-// nextLink returns the URL of the next page in a header Link (RFC 8288), or "".
-func nextLink(header string) string {
-	if match := linkToNext.FindStringSubmatch(header); match != nil {
-		return match[1]
+// headersFor returns the headers by their names in lower case, and also as a program spells them. jq has no objects that ignore case.
+func (r Response) headersFor(program string) map[string]any {
+	headers := map[string]any{}
+	for name, values := range r.Header {
+		value := strings.Join(values, ", ")
+		headers[strings.ToLower(name)] = value
+		for end := len(name); end <= len(program); end++ {
+			if spelling := program[end-len(name) : end]; strings.EqualFold(spelling, name) {
+				headers[spelling] = value
+			}
+		}
 	}
-	return ""
+	return headers
 }

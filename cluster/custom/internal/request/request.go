@@ -37,12 +37,15 @@ type Request struct {
 	conditions []condition
 	save       map[string]*jq.Program
 	programs   map[string]*jq.Program // all of them, by their keys
+	linkValues map[string]bool        // see Defaults
 }
 
 // Defaults are the settings of a description for all its requests.
 type Defaults struct {
 	TLS     bool
 	Headers map[string]string
+	// LinkValues has the LinkValue of every request. It must be complete before the first one is sent.
+	LinkValues map[string]bool
 }
 
 // Compile compiles the request at a path such as node.setup.2. Check finds its mistakes; without that, Do returns them.
@@ -52,7 +55,7 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 		judged.OK = []string{"2xx", "302", "303"} // a form redirects after the login
 	}
 	r := &Request{
-		path: path, rules: rulesOf(place), spec: spec,
+		path: path, rules: rulesOf(place), spec: spec, linkValues: defaults.LinkValues,
 		http: compileHTTP(spec, defaults), args: each.Map(spec.Args, expand.Parse), variables: map[string][]string{},
 		classifier: newClassifier(judged, rulesOf(place).mismatches), save: map[string]*jq.Program{}, programs: map[string]*jq.Program{},
 	}
@@ -132,6 +135,9 @@ func (r *Request) IsClient() bool { return r.rules.IsClient }
 // HasPages reports whether the request asks for one page of a list.
 func (r *Request) HasPages() bool { return r.spec.Next != "" || r.Uses("Page", "Offset") }
 
+// selectsPage reports whether a template selects the page. Otherwise the output of next replaces the path.
+func (r *Request) selectsPage() bool { return r.Uses("Next", "Page", "Offset") }
+
 // JoinsItems reports whether the conditions apply to the items of all pages. Do then leaves them to JudgeItems.
 func (r *Request) JoinsItems() bool {
 	return r.rules.category == invariant && (r.HasPages() || r.spec.Items != "")
@@ -175,6 +181,7 @@ type Call struct {
 func (r *Request) Do(ctx context.Context, t Transport, c Call) Response {
 	got := r.send(ctx, t, c)
 	got.request = r
+	r.reportUnreadable(ctx, got.Result.Err)
 	if !got.IsOK() || r.JoinsItems() {
 		return got
 	}
@@ -226,6 +233,9 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 	default:
 		got, err = capture(ctx, t.ClientCommand(r.spec.Command, c.Variables), limit, runAsClient(c.Sent))
 	}
+	if err == nil {
+		got, err = r.decode(got, limit)
+	}
 	got.Result = r.classifier.outcome(got, err)
 	if got.hasMessages && err == nil { // each of them was classified
 		got.Result = cluster.WriteResult{Outcome: cluster.Acknowledged, Code: got.Code}
@@ -267,7 +277,7 @@ func (r *Request) inspect(ctx context.Context, got Response, c Call) (map[string
 		if err != nil {
 			return nil, fmt.Errorf("save.%s: %w", name, err)
 		}
-		saved[name] = value
+		saved[name] = got.resolveSaved(name, value)
 	}
 	return saved, nil
 }

@@ -13,6 +13,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/custom/internal/jq"
 	"chaosctl/cluster/httpclient"
+	"chaosctl/internal/input/bounded"
 )
 
 // Response is the judged response to a request.
@@ -21,6 +22,8 @@ type Response struct {
 	Header http.Header // nil unless an HTTP response has arrived
 	Text   string      // the body, stdout, or the value of a method
 	Stderr string
+	// BodyErr says why chaosctl cannot read the body. Text is then empty. The response is still ok if its status suffices.
+	BodyErr error
 
 	Result cluster.WriteResult // the outcome
 	Saved  map[string]any
@@ -28,8 +31,9 @@ type Response struct {
 	Rejection error
 
 	request     *Request
-	hasMessages bool // Call.Each has got the body
-	isUnseen    bool // the service has not seen the request
+	url         string // of an HTTP request
+	hasMessages bool   // Call.Each has got the body
+	isUnseen    bool   // the service has not seen the request
 }
 
 // Failure is the error of a complete response that is not ok, or of which a condition is false.
@@ -96,6 +100,7 @@ func (r Response) Values(ctx context.Context) ([]any, error) {
 		return r.run(ctx, program, r.Text, nil)
 	}
 	value, err := jq.Decode(r.Text)
+	r.request.reportUnreadable(ctx, err)
 	return []any{value}, err
 }
 
@@ -141,10 +146,14 @@ func (r Response) NextPage(ctx context.Context, hasItems bool) (next string, has
 		return "", false, err
 	}
 	next = jq.Text(found[0])
-	if next == strings.Join(r.Header.Values("Link"), ", ") {
-		next = nextLink(next)
+	if next == r.linkHeader() {
+		next, err = nextLink(next)
+		r.request.reportUnreadable(ctx, err)
 	}
-	return next, next != "", nil
+	if !r.request.selectsPage() && r.isLink(next) {
+		next = r.Resolve(next)
+	}
+	return next, next != "", err
 }
 
 // HasVersions reports whether the request says how to find the version of a row.
@@ -170,7 +179,13 @@ func (r Response) Version(ctx context.Context, row any) (int64, error) {
 }
 
 // asJSON returns the input of conditions and of save. A response that is no JSON becomes a string.
-func (r Response) asJSON() string { return string(jq.AsJSON(r.Text)) }
+func (r Response) asJSON() string {
+	input := string(jq.AsJSON(r.Text))
+	if input != r.Text && bounded.CheckDepth(r.Text) != nil {
+		return r.Text // so that the program fails with the limit
+	}
+	return input
+}
 
 // head returns the beginning of the response, after what a command has written to stderr.
 func (r Response) head() string { return httpclient.Message([]byte(r.Stderr + r.Text)) }

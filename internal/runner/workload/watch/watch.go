@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/input/bounded"
+	"chaosctl/internal/input/unreadable"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
 )
@@ -39,7 +39,7 @@ type shared struct {
 func (s *shared) fail(err error) { s.problem.CompareAndSwap(nil, &err) }
 
 func (s *shared) failIfUnreadable(node int, err error) {
-	if errors.Is(err, cluster.ErrMalformed) || bounded.Exceeded(err) {
+	if errors.Is(err, cluster.ErrMalformed) || unreadable.Is(err) {
 		s.fail(fmt.Errorf("the watch of %s: %w", s.Nodes[node].Label(), err))
 	}
 }
