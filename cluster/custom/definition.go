@@ -51,6 +51,7 @@ type Definition struct {
 
 	Login   []Operation       `yaml:"login"`   // steps of each client before its first request
 	Headers map[string]string `yaml:"headers"` // of all requests to roles that serve
+	Cookies *bool             `yaml:"cookies"` // whether clients return them; by default, unless the service objects
 
 	Queue *logSection   `yaml:"queue"`
 	Watch *watchSection `yaml:"watch"`

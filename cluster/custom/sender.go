@@ -29,7 +29,7 @@ type sender struct {
 	beforeSend func(expand.Variables)
 }
 
-// do sends a request. It repeats only one that had no effect, because its node was not reached or demanded a login.
+// do sends a request. It repeats only a login, or one that had no effect: its node was not reached, or refused the credentials.
 func (s sender) do(ctx context.Context, r *request.Request, c request.Call) request.Response {
 	return s.session.topology.reach(r, c, func(c request.Call) request.Response { return s.doLoggedIn(ctx, r, c) })
 }
@@ -50,7 +50,7 @@ func (s sender) doLoggedIn(ctx context.Context, r *request.Request, c request.Ca
 			}
 			credentials = s.client.At(home.Node)
 		}
-		got := s.send(ctx, r, c, credentials)
+		got := s.sendWithFallback(ctx, r, c, credentials)
 		// Some services refuse an expired session with 403, which an invariant must not take for missing data.
 		mayHaveExpired := r.Place() == request.Invariant && got.Code == http.StatusForbidden
 		mustRenew = isAtService && (mayHaveExpired || demandsLogin(got, steps))
@@ -62,9 +62,31 @@ func (s sender) doLoggedIn(ctx context.Context, r *request.Request, c request.Ca
 
 func usesValues(r *request.Request, names []string) bool { return r.Uses("Values") && r.Uses(names...) }
 
+// sendWithFallback repeats a request without cookies if the service objects to them. See cookiePolicy.
+func (s sender) sendWithFallback(ctx context.Context, r *request.Request, c request.Call, credentials *login.Credentials) request.Response {
+	got := s.send(ctx, r, c, credentials)
+	if !got.HadCookies || !s.session.cookies.isUnstated {
+		return got
+	}
+	s.session.hasGuessedCookies.Store(true)
+	if !s.session.cookies.isObjection(r, got) {
+		return got
+	}
+	anonymous := &login.Credentials{Cookies: &request.Jar{}}
+	again := s.send(ctx, r, c, anonymous)
+	switch {
+	case again.IsOK():
+		credentials.Cookies.Merge(anonymous.Cookies)
+	case isDenial(again), again.Result.Outcome == cluster.Refused && got.Result.Outcome == cluster.Unknown:
+		return got // the cookies were needed, or the first attempt may have had an effect
+	}
+	return again
+}
+
 // send sends a request once.
 func (s sender) send(ctx context.Context, r *request.Request, c request.Call, credentials *login.Credentials) request.Response {
 	c.Cookies = credentials.Cookies
+	c.OmitsCookies = s.session.cookies.isOff
 	if len(credentials.Values) > 0 {
 		values := maps.Clone(credentials.Values)
 		for name := range c.Variables.Values { // those of an operation win

@@ -10,6 +10,7 @@ type service struct {
 	topology *topology
 	launcher *launcher
 	requests *requests
+	cookies  cookiePolicy
 	tls      tlsFiles
 
 	driver   *lastingClient // nil without a persistent client
@@ -26,10 +27,12 @@ type service struct {
 // compile accepts a definition with mistakes, which the parts report when they are checked or used.
 func compile(d *Definition) *service {
 	t := newTopology(d)
+	compiled := compileRequests(d)
 	return &service{
 		topology:   t,
 		launcher:   newLauncher(d, t),
-		requests:   compileRequests(d),
+		requests:   compiled,
+		cookies:    newCookiePolicy(d, compiled.operations),
 		tls:        tlsFiles{settings: *cmp.Or(d.TLS, &tlsSettings{}), folder: cmp.Or(d.tlsFolder, d.folder), topology: t},
 		driver:     copyOf(d.Client),
 		isRouted:   d.routing == driverRouting,

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -28,6 +29,8 @@ type session struct {
 	state     *clusterState
 	redactor  *secret.Redactor // learns cookies and the values of login
 	progress  func(string)     // gets what the start of a node waits for; may be nil
+
+	hasGuessedCookies atomic.Bool // a request had cookies that the description does not ask for
 }
 
 func newSession(compiled *service, timeout time.Duration) *session {
@@ -45,6 +48,14 @@ func (s *session) callMethod(ctx context.Context, node int, name string, args []
 		return nil, cluster.WriteResult{Outcome: cluster.Refused, Err: fmt.Errorf("the method %s needs a running persistent client", name)}
 	}
 	return s.program.Call(ctx, node, name, args, sent)
+}
+
+// Advice is for cycle.AdviceOf. A cookie can change a response in ways that no status shows.
+func (s *session) Advice() string {
+	if !s.hasGuessedCookies.Load() {
+		return ""
+	}
+	return "if your clients return no cookies, add cookies: false to the description; otherwise, cookies: true ends this note"
 }
 
 // CloseIdle closes the connections that are not in use.

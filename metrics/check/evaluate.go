@@ -47,6 +47,7 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 		findings = append(findings, e.finish(judgeDriver(Shared(e.cycle, model.New), d)))
 	}
 	addHints(h, findings)
+	addAdvice(h, findings)
 	return metrics.MergeFindings(findings), findings
 }
 

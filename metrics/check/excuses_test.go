@@ -119,3 +119,19 @@ func TestReadsMustFindWhatTheirNodeHas(t *testing.T) {
 		})},
 	})
 }
+
+func TestAdviceIsAHintOfFailuresOnly(t *testing.T) {
+	h := healthy()
+	h.Advice = "add cookies: false"
+	for _, want := range []string{"", h.Advice} {
+		_, findings := check.Evaluate(h)
+		hints := ""
+		for _, f := range findings {
+			hints += f.Hint
+		}
+		if hints != want {
+			t.Errorf("hints %q, want %q", hints, want)
+		}
+		loseWrite(h)
+	}
+}

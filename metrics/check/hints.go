@@ -37,3 +37,18 @@ func addHints(h *history.History, findings []metrics.Finding) {
 		}
 	}
 }
+
+// addAdvice makes the advice of the adapter the hint of one finding that has decided against the cycle.
+func addAdvice(h *history.History, findings []metrics.Finding) {
+	verdict := metrics.MergeFindings(findings)
+	if h.Advice == "" || h.Interrupted || verdict == metrics.Pass {
+		return
+	}
+	unrelated := []string{metrics.HostCheck, metrics.FaultEffectCheck, metrics.FaultCoverageCheck}
+	for i, f := range findings {
+		if f.Gating && f.Verdict == verdict && !slices.Contains(unrelated, f.Checker) {
+			findings[i].Hint = strings.TrimPrefix(f.Hint+"; "+clean(h.Advice, maxError), "; ")
+			return
+		}
+	}
+}

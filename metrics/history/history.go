@@ -192,6 +192,7 @@ type History struct {
 	Leaders         []LeaderReport   `json:"leaders,omitempty"`         // in the order of time
 	Stalls          []Stall          `json:"stalls,omitempty"`          // in the order of time
 	Unstated        []string         `json:"unstated,omitempty"`        // those of stale_reads, needs_peers and routing that the description could add
+	Advice          string           `json:"advice,omitempty"`          // of the adapter, about another key that may explain a failure
 	OtherWorkloads  []string         `json:"other_workloads,omitempty"` // as in system.Kind
 	Rereads         []Reread         `json:"rereads,omitempty"`
 	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes, and from earlier releases

@@ -146,13 +146,13 @@ func LocateDefault(s runner.Selection, key string) (place string, ok bool) {
 	return fmt.Sprintf("%s: defaults.%s", place, key), ok
 }
 
-// Warnings returns the parts of a campaign's description and fault files that have no effect.
+// Warnings returns the parts of a campaign's description and fault files that have no effect, or a surprising one.
 func Warnings(c runner.Campaign) (all []error) {
-	for _, warning := range custom.Warnings(c.Definition) {
+	for _, warning := range append(custom.Warnings(c.Definition), custom.PathWarnings(c.Definition, c.Folder, c.Set)...) {
 		all = append(all, fmt.Errorf("the description: %w", warning))
 	}
 	for _, file := range c.FaultFiles {
-		for _, warning := range custom.Warnings(file.Text) {
+		for _, warning := range append(custom.Warnings(file.Text), custom.PathWarnings(file.Text, file.Folder, c.Set)...) {
 			all = append(all, inFile(file.Name, warning))
 		}
 	}

@@ -158,6 +158,9 @@ func (r *recorder) stageFailed(ctx context.Context, stage string, err error) {
 	var stop *event.StopReason
 	switch {
 	case errors.As(err, &stop):
+		if stop.Code != event.HarnessFailed {
+			stop.Message = WithAdvice(stop.Message, r.plan.server)
+		}
 		r.stopReason = stop
 	case ctx.Err() == nil:
 		r.history.Errors = append(r.history.Errors, fmt.Sprintf("%s: %v", stage, err))
@@ -240,6 +243,7 @@ func (r *recorder) hasProblem() bool {
 // result evaluates the cycle.
 func (r *recorder) result() Result {
 	info := r.info()
+	r.history.Advice = AdviceOf(r.plan.server)
 	r.history.Values = r.values.All(&r.history, r.plan.redactor)
 	h := secret.Fields(r.plan.redactor, &r.history) // before the checkers, so that they judge and quote the stored history
 	verdict, findings := check.EvaluateWith(r.plan.checkers, h)

@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
+	"chaosctl/internal/runner/cycle"
 )
 
 // Step is the result of one step of a check.
@@ -126,7 +127,7 @@ func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
 		}
 		result := Step{s.name, err == nil, details}
 		if err != nil {
-			result.Details = err.Error()
+			result.Details = cycle.WithAdvice(err.Error(), c.server)
 			hasFailed = true
 		}
 		if err := emit(result); err != nil {

@@ -35,6 +35,13 @@ func (j *Jar) Values() (values []string) {
 	return values
 }
 
+// Merge takes the cookies of another jar.
+func (j *Jar) Merge(other *Jar) {
+	for _, c := range other.Clone().cookies {
+		j.put(c)
+	}
+}
+
 // store takes the cookies of a response.
 func (j *Jar) store(site, requestPath string, header http.Header) {
 	for _, line := range header.Values("Set-Cookie") {

@@ -153,7 +153,10 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	}
 	path, _, _ := strings.Cut(strings.TrimPrefix(built.URL, r.http.origin(c.Variables)), "?")
 	jar := cmp.Or(c.Cookies, &Jar{})
-	jar.addTo(built.Header, c.Site, path)
+	stated := built.Header["Cookie"]
+	if !c.OmitsCookies {
+		jar.addTo(built.Header, c.Site, path)
+	}
 	hasMessages := false
 	if c.Each != nil {
 		built.Stream = func(code int, header http.Header, body io.Reader) error {
@@ -176,5 +179,8 @@ func sendHTTP(ctx context.Context, r *Request, t Transport, c Call, limit int) (
 	} else if err := bounded.CheckSize(got.Body, limit); err != nil {
 		return Response{Code: got.Code, Header: got.Header}, err
 	}
-	return Response{Code: got.Code, Header: got.Header, Text: string(got.Body), url: built.URL, isUnseen: got.Unseen, hasMessages: hasMessages}, err
+	return Response{
+		Code: got.Code, Header: got.Header, Text: string(got.Body), HadCookies: got.Code != 0 && built.Header["Cookie"] != stated,
+		url: built.URL, isUnseen: got.Unseen, hasMessages: hasMessages,
+	}, err
 }

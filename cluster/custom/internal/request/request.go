@@ -132,6 +132,9 @@ func (r *Request) Uses(variables ...string) bool {
 // IsClient reports whether the request belongs to a client, which logs in first.
 func (r *Request) IsClient() bool { return r.rules.IsClient }
 
+// RunsOnNode reports whether a command runs where the node runs.
+func (r *Request) RunsOnNode() bool { return r.rules.OnNode }
+
 // HasPages reports whether the request asks for one page of a list.
 func (r *Request) HasPages() bool { return r.spec.Next != "" || r.Uses("Page", "Offset") }
 
@@ -169,6 +172,8 @@ type Call struct {
 	Sent      func()          // may be nil
 	Run       cluster.RunFunc // runs commands in places that are OnNode
 	Cookies   *Jar            // may be nil
+	// OmitsCookies sends none. The jar still gets those of the response, so that they can be redacted.
+	OmitsCookies bool
 	// Site is empty for the service itself. Any other site, such as a third party, has its own cookies and gets no common headers.
 	Site string
 	// Lists returns the lists that a condition of an invariant uses, as JSON. It is called after the response. It may be nil.

@@ -24,6 +24,8 @@ type Response struct {
 	Stderr string
 	// BodyErr says why chaosctl cannot read the body. Text is then empty. The response is still ok if its status suffices.
 	BodyErr error
+	// HadCookies is set if the service has responded to a request with cookies from the jar.
+	HadCookies bool
 
 	Result cluster.WriteResult // the outcome
 	Saved  map[string]any
