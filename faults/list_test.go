@@ -60,7 +60,7 @@ func TestCheckNodes(t *testing.T) {
 		"partition(nodes=minority)":               {3, 64},
 		"partition_bridge":                        {3, 64},
 		"partition_ring(nodes=0+1+3)":             {4, 64},
-		"pause":                                   {2, 64},
+		"pause":                                   {1, 64},
 		"pause(node=2)":                           {3, 64},
 		"pause(node=primary)":                     {1, 64},
 		"power_cut(node=all)":                     {1, 64},

@@ -132,6 +132,6 @@ func TestAdviceIsAHintOfFailuresOnly(t *testing.T) {
 		if hints != want {
 			t.Errorf("hints %q, want %q", hints, want)
 		}
-		loseWrite(h)
+		lose(h, history.AtFinal, all, key(1))
 	}
 }

@@ -84,7 +84,7 @@ func TestUnreadableResponseIsNoFailureOfTheService(t *testing.T) {
 			return unreadable.Err
 		}
 		o := f.run()
-		o.want(metrics.Inconclusive)
+		o.want(metrics.Error)
 		o.wantStop(event.HarnessFailed, "cannot read")
 	})
 }

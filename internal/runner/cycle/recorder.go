@@ -192,8 +192,13 @@ func (r *recorder) interruptible(ctx context.Context) (_ context.Context, releas
 
 // stopAtUnreadable ends the campaign at once, before the failed request can count against the service.
 func (r *recorder) stopAtUnreadable(err error) {
-	r.interrupt(&event.StopReason{Code: event.HarnessFailed, Message: r.plan.redactor.Text(err.Error())})
+	r.interrupt(unreadableStop{&event.StopReason{Code: event.HarnessFailed, Message: r.plan.redactor.Text(err.Error())}})
 }
+
+// unreadableStop is an interruption that also counts as an error of the harness in the history.
+type unreadableStop struct{ *event.StopReason }
+
+func (s unreadableStop) Unwrap() error { return s.StopReason }
 
 // recordInterruption records that the stages ended early, if they did. The end of the campaign needs no reason to stop.
 func (r *recorder) recordInterruption(campaign, stages context.Context) {
@@ -201,6 +206,12 @@ func (r *recorder) recordInterruption(campaign, stages context.Context) {
 		return
 	}
 	r.history.Interrupted = true
+	if stop, ok := errors.AsType[unreadableStop](context.Cause(stages)); ok {
+		r.history.Errors = append(r.history.Errors, stop.Message)
+		if r.stopReason != nil && r.stopReason.Code == event.NotReady { // the node may well be ready
+			r.stopReason = stop.StopReason
+		}
+	}
 	if campaign.Err() == nil {
 		r.adoptStopReason(stages)
 	}
@@ -243,7 +254,9 @@ func (r *recorder) hasProblem() bool {
 // result evaluates the cycle.
 func (r *recorder) result() Result {
 	info := r.info()
-	r.history.Advice = AdviceOf(r.plan.server)
+	if r.stopReason == nil { // otherwise its message has the advice
+		r.history.Advice = AdviceOf(r.plan.server)
+	}
 	r.history.Values = r.values.All(&r.history, r.plan.redactor)
 	h := secret.Fields(r.plan.redactor, &r.history) // before the checkers, so that they judge and quote the stored history
 	verdict, findings := check.EvaluateWith(r.plan.checkers, h)
