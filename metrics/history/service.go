@@ -8,7 +8,7 @@ import (
 // Stages of a cycle in which clients run.
 const (
 	LoadStage    = "load"    // the planned operations and the faults, and probes until the service has recovered
-	RecoverStage = "recover" // probes after killed nodes have returned
+	RecoverStage = "recover" // probes after killed nodes have returned, or after the nodes have settled
 )
 
 // HasProbes reports whether clients stayed active until the service had recovered. Only then does a cycle show that it did not.

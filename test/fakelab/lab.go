@@ -21,6 +21,8 @@ import (
 type Lab struct {
 	// OnStart runs before a started node is ready. It may wait, and an error ends the node.
 	OnStart func(ctx context.Context, n *Node) error
+	// OnSample returns the resource usage of a running node.
+	OnSample func() cluster.Sample
 
 	lost    chan struct{}
 	packets atomic.Uint64

@@ -44,7 +44,10 @@ func (*Node) WrapCommand(func(*exec.Cmd) error) {}
 func (*Node) Run(context.Context, *exec.Cmd) error { return errors.ErrUnsupported }
 
 // Usage implements lab.Node.
-func (*Node) Usage(context.Context) lab.Usage {
+func (n *Node) Usage(context.Context) lab.Usage {
+	if n.lab.OnSample != nil && n.Running() {
+		return lab.Usage{Sample: n.lab.OnSample()}
+	}
 	return lab.Usage{Sample: cluster.Sample{RSSBytes: 1 << 20, OpenFiles: 8}, DiskBytes: 4096}
 }
 

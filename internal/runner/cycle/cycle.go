@@ -32,6 +32,7 @@ type cycle struct {
 	faults    *faultRunner
 	restarter *restarter
 	settler   *settler
+	leaks     *leakChecker
 	rereader  *rereader
 	audit     *audit
 	drivers   *driverSet
@@ -62,10 +63,12 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
 		lastPoll: map[pollKey]history.Observation{},
 	}
+	c.leaks = &leakChecker{rec: rec, nodes: nodes, load: c.load, usage: c.usage, settler: c.settler}
 	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}
 	c.audit = newAudit(p, rec, nodes)
 	c.drivers = newDriverSet(p, rec, nodes, duty, past)
 	rec.history.Namespace = c.ownName(rec.history.Namespace)
+	rec.history.EarlierPeaks = d.peaks
 	return c
 }
 
@@ -84,7 +87,8 @@ func (c *cycle) ownName(name string) string {
 type stage struct {
 	name        string
 	run         func(context.Context) error
-	beforeRetry []stage // after errLateExit
+	beforeRetry []stage     // after errLateExit
+	isNeeded    func() bool // nil if it always runs
 }
 
 // stages lists the stages of the schedule.
@@ -94,6 +98,7 @@ func (c *cycle) stages() []stage {
 		restart = stage{name: "restart", run: c.restartKilled}
 		probe   = stage{name: history.RecoverStage, run: c.checkRestarted}
 		settleB = stage{name: "settle_b", run: c.settleAll, beforeRetry: []stage{restart, probe}}
+		leaks   = stage{name: history.RecoverStage, run: c.leaks.run, isNeeded: c.leaks.isNeeded}
 	)
 	stages := []stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}
 	for i := range c.plan.schedule.Rounds {
@@ -102,7 +107,7 @@ func (c *cycle) stages() []stage {
 			stages = append(stages, restart)
 			continue
 		}
-		stages = append(stages, settleA, restart, probe, settleB)
+		stages = append(stages, settleA, restart, probe, settleB, leaks)
 	}
 	if slices.ContainsFunc(c.plan.schedule.Faults(), func(f fault.Fault) bool { return f.UntilSettled }) {
 		stages = append(stages, stage{name: history.RecoverStage, run: c.checkLiveness}) // settle_b has only just healed it
@@ -135,6 +140,10 @@ func (c *cycle) runStages(ctx context.Context) {
 			pending = pending[len(pending)-1:]
 		}
 		s := pending[0]
+		if s.isNeeded != nil && !s.isNeeded() {
+			pending = pending[1:]
+			continue
+		}
 		err := c.rec.measure(s.name, func() error { return s.run(ctx) })
 		err = cmp.Or(c.load.recordRouting(), err)
 		checkDisk(c.plan.workDir, c.rec)

@@ -21,6 +21,8 @@ type deployment struct {
 	inspected inspectedState // of inspector
 	profiled  profiledState  // of profileRecorder
 
+	peaks map[string][]history.ResourceUsage // as History.EarlierPeaks
+
 	attempts []history.Attempt // that have ended on the cluster, in order
 	cleanup  cleanupStack      // runs once all nodes have ended
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"chaosctl/internal/metrics/growth"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -57,6 +58,7 @@ func (c *cycle) isReusable() bool {
 // handOver returns the cluster for the next attempt or cycle.
 func (c *cycle) handOver(record metrics.Record) *deployment {
 	c.deployment.attempts = append(c.deployment.attempts, history.Attempt{Cycle: c.plan.number, Attempt: c.plan.attempt})
+	c.deployment.peaks = growth.Peaks(&c.rec.history)
 	c.rereader.keepRows(record, c.load.workload.Read, c.liveness.retried)
 	return c.deployment
 }

@@ -41,6 +41,17 @@ func (s *usageSampler) sample(ctx context.Context) {
 	})
 }
 
+// sampleRepetition measures all nodes after a repetition of the load, and waits for that.
+func (s *usageSampler) sampleRepetition(ctx context.Context) {
+	s.await()
+	first := len(s.samples)
+	s.sample(ctx)
+	s.await()
+	for i := first; i < len(s.samples); i++ {
+		s.samples[i].Repeated = ctx.Err() == nil // an interrupted repetition proves nothing
+	}
+}
+
 func (s *usageSampler) await() { s.sampling.Wait() }
 
 // record puts all samples into the history.

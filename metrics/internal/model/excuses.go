@@ -27,6 +27,7 @@ const (
 	hinderedStarts = "hindered starts"
 	disagreements  = "disagreements"
 	violations     = "violations of invariants"
+	rises          = "rises of resource usage"
 	// ReadOnlyNodes is the kind of the nodes that clients did not write to.
 	ReadOnlyNodes = "read-only nodes"
 )
@@ -88,7 +89,7 @@ func (m *Model) Excuses() []Excuse {
 				m.find(impaired|down, func(c *condition) bool { return c.possible.From <= k.At })))
 		}
 	}
-	all = append(all, coordinationExcuses(m)...)
+	all = slices.Concat(all, coordinationExcuses(m), growthExcuses(m))
 	all = slices.DeleteFunc(append(append(all, m.excusedLosses()...), m.readOnlyNodes()), func(e Excuse) bool { return e.Count == 0 })
 	slices.SortStableFunc(all, func(a, b Excuse) int { return cmp.Compare(a.From, b.From) })
 	return all

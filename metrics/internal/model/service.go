@@ -85,10 +85,3 @@ func (m *Model) Delay(i Interval) (delay time.Duration) {
 
 // IsStarved reports whether the host explains a wait that the harness gave up: the service had less than half of the time.
 func (m *Model) IsStarved(i Interval) bool { return m.Delay(i) > i.Length()/2 }
-
-// IsUnhealed reports whether a fault had begun by a time that chaosctl then failed to heal. Requests may pile up behind it on any node.
-func (m *Model) IsUnhealed(at time.Duration) bool {
-	return slices.ContainsFunc(m.FaultWindows, func(w history.FaultWindow) bool {
-		return !w.Killed && !w.IsHealed() && w.ActiveFrom != history.Never && w.ActiveFrom <= at
-	})
-}

@@ -55,7 +55,7 @@ func start(env load.Env) (load.Workload, error) {
 		w.changes = w.all
 	}
 	return load.Workload{
-		Begin: w.begin, WarmUp: w.warmUp, Finish: w.finish, Digest: fmt.Sprintf("%016x", w.seed),
+		Begin: w.begin, WarmUp: w.warmUp, Recheck: w.reread, Finish: w.finish, Digest: fmt.Sprintf("%016x", w.seed),
 		Liveness: func(check load.Check) load.Checklist { return newChecklist(w, check) },
 		Probe:    func(c load.Call) load.Request { return w.request(w.draw(w.changes, w.namespace, c.Index)) },
 		IsRead:   func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
@@ -80,6 +80,15 @@ func (w *workload) begin(c load.Call) load.Request {
 		a, w.due = w.due[0], w.due[1:]
 	}
 	return w.request(a)
+}
+
+// reread is Workload.Recheck. Only an operation that reads is safe to send again.
+func (w *workload) reread(like history.Operation) (load.Request, bool) {
+	if like.Kind != history.Read || like.ID == "" {
+		return load.Request{}, false
+	}
+	a := w.draw(w.all, w.namespace, like.Index)
+	return w.request(a), a.isRead
 }
 
 func (w *workload) request(a attempt) load.Request {

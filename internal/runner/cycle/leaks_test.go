@@ -1,0 +1,76 @@
+package cycle_test
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics"
+	"chaosctl/runner/event"
+	"chaosctl/test/fakelab"
+)
+
+// use derives the resource usage of all nodes from the numbers of writes and of healed faults.
+func (f *fixture) use(usage func(writes, faults int) (mebibytes, files int)) {
+	var writes, faults atomic.Int64
+	f.Settings.Guarantees.Bounded = true
+	f.on(event.FaultHealed, func(event.Event) { faults.Add(1) })
+	f.store.OnWrite = func(context.Context, *fakelab.Node, cluster.Write) *cluster.WriteResult {
+		writes.Add(1)
+		return nil
+	}
+	f.lab.OnSample = func() cluster.Sample {
+		mebibytes, files := usage(int(writes.Load()), int(faults.Load()))
+		return cluster.Sample{RSSBytes: uint64(1+mebibytes) << 20, OpenFiles: files}
+	}
+}
+
+func TestOnlyGrowthThatGoesOnFails(t *testing.T) {
+	for name, test := range map[string]struct {
+		usage func(writes, faults int) (mebibytes, files int)
+		want  metrics.Verdict
+	}{
+		"leaked files":       {func(writes, _ int) (int, int) { return 0, 4 * writes }, metrics.Fail},
+		"leaked memory":      {func(writes, _ int) (int, int) { return 2 * writes, 0 }, metrics.Fail},
+		"full pool":          {func(writes, _ int) (int, int) { return 0, min(10*writes, 600) }, metrics.Pass},
+		"pool that is later": {func(writes, _ int) (int, int) { return 0, min(4*writes, 700) }, metrics.Pass},
+	} {
+		for _, schedule := range []string{"none", "pause(for=20s)", "kill", "partition then kill", "kill with(workload=mixed,writes=200)"} {
+			t.Run(name+"/"+schedule, func(t *testing.T) {
+				simulate(t, schedule, func(_ *testing.T, f *fixture) {
+					f.use(test.usage)
+					f.run().want(test.want, "growth")
+				})
+			})
+		}
+	}
+}
+
+func TestBacklogIsExcused(t *testing.T) {
+	simulate(t, "pause(for=20s)", func(t *testing.T, f *fixture) {
+		f.use(func(_, faults int) (int, int) { return 300 * min(faults, 1), 0 })
+		o := f.run()
+		o.want(metrics.Pass, "growth")
+		if !slices.ContainsFunc(o.Record.Excuses, func(e metrics.Excuse) bool {
+			return e.What == "rises of resource usage" && slices.Equal(e.Nodes, []string{"node1"}) && e.UntilMS != nil
+		}) {
+			t.Errorf("excuses %+v", o.Record.Excuses)
+		}
+	})
+}
+
+func TestLeakInEachFaultFails(t *testing.T) {
+	perFault := func(_, faults int) (int, int) { return 0, 400 * faults }
+	simulate(t, "pause then pause then pause", func(_ *testing.T, f *fixture) {
+		f.use(perFault)
+		f.run().want(metrics.Fail, "growth")
+	})
+	simulate(t, "pause", func(_ *testing.T, f *fixture) {
+		f.use(perFault)
+		all := f.runReusing(3, 1, 1, 1)
+		all[1].want(metrics.Pass, "growth")
+		all[2].want(metrics.Fail, "growth")
+	})
+}

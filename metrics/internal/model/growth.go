@@ -1,0 +1,27 @@
+package model
+
+import "chaosctl/internal/metrics/growth"
+
+// Leaks returns the rises of resource usage that have no excuse.
+func Leaks(m *Model) (leaks []growth.Rise) {
+	for _, r := range growth.Rises(m.History) {
+		if r.State == growth.Leak {
+			leaks = append(leaks, r)
+		}
+	}
+	return leaks
+}
+
+// growthExcuses returns the other rises, such as a pool that has filled or the backlog of a fault.
+func growthExcuses(m *Model) (all []Excuse) {
+	reasons := map[growth.State]string{
+		growth.Ended:     "stopped growing when the load was repeated",
+		growth.Undecided: "grew once, and the load could not be repeated",
+	}
+	for _, r := range growth.Rises(m.History) {
+		if reason, isExcused := reasons[r.State]; isExcused && m.promised.Bounded {
+			all = append(all, Excuse{Interval: Interval{r.From.At, r.Until.At}, What: rises, Count: 1, Nodes: []int{r.Node}, Reason: reason})
+		}
+	}
+	return all
+}
