@@ -30,6 +30,11 @@ inputs:
 runs:
   using: composite
   steps:
+    # setup-go sets GOTOOLCHAIN=local for the rest of the job, which would break the build of a service that needs a newer Go.
+    - name: Save GOTOOLCHAIN
+      shell: bash
+      run: echo "GOTOOLCHAIN=${GOTOOLCHAIN:-}" >"$RUNNER_TEMP/chaosctl-toolchain"
+
     - uses: actions/setup-go@v6
       with:
         go-version-file: ${{ github.action_path }}/go.mod
@@ -38,6 +43,7 @@ runs:
     - name: Install chaosctl
       shell: bash
       run: |
+        cat "$RUNNER_TEMP/chaosctl-toolchain" >>"$GITHUB_ENV" # for later steps; Go ignores an empty value
         make -C "$GITHUB_ACTION_PATH" install PREFIX="$RUNNER_TEMP/chaosctl"
         echo "$RUNNER_TEMP/chaosctl/bin" >>"$GITHUB_PATH"
 

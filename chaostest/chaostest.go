@@ -19,6 +19,7 @@ import (
 
 	"chaosctl"
 	"chaosctl/cluster"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/runner"
 )
 
@@ -87,6 +88,6 @@ func must(tb testing.TB, err error) {
 	if _, ok := errors.AsType[*runner.BinaryError](err); ok {
 		tb.Fatalf("chaostest: %v\nIn a test, put the program in the PATH, or set Campaign.Program, for example to the result of chaostest.Build.", err)
 	} else if err != nil {
-		tb.Fatalf("chaostest: %v", err)
+		tb.Fatalf("chaostest: %s", termtext.EscapeCI(err.Error()))
 	}
 }

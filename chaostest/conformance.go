@@ -14,6 +14,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
@@ -51,7 +52,7 @@ func CheckFaults(t *testing.T, c chaos.Campaign) {
 			_, ctx := limit(t)
 			for _, result := range conformance.Fault(ctx, executable, base, settings, text) {
 				if result.Err != nil {
-					t.Errorf("%s: %v", result.Name, result.Err)
+					t.Errorf("%s: %s", result.Name, termtext.EscapeCI(result.Err.Error()))
 				}
 			}
 		})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	chaos "chaosctl"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/reproducer"
@@ -54,7 +55,7 @@ func replay(t *testing.T, registry runner.Registry, path string, q campaign.Requ
 		t.Skip(r.Reason)
 	default:
 		details := explain(chaos.Result{Summary: result.Summary, StopReason: result.StopReason, Dir: plan.Dir})
-		t.Fatalf("%s\n%s\nRepeat     chaosctl replay %s", r.Reason, details, reports.ShellQuote(path))
+		t.Fatalf("%s\n%s\nRepeat     chaosctl replay %s", termtext.EscapeCI(r.Reason), details, reports.ShellQuote(path))
 	}
 }
 
@@ -69,7 +70,7 @@ func reportRegressions(tb testing.TB, s metrics.Summary) {
 		t.Run(subtestName(r.Reproducer), func(t *testing.T) {
 			switch hasFailed := r.Outcome == metrics.SameFailure || r.Outcome == metrics.OtherFailure; {
 			case hasFailed && s.Verdict == metrics.Fail:
-				t.Error(r.Reason)
+				t.Error(termtext.EscapeCI(r.Reason))
 			case hasFailed, r.Passed == 0:
 				t.Skip(r.Reason)
 			}

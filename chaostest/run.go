@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	chaos "chaosctl"
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/metrics"
 	"chaosctl/reports"
@@ -120,7 +121,7 @@ func explain(result chaos.Result) string {
 		fmt.Fprintln(&text, r.Message)
 	}
 	if !slices.ContainsFunc(result.Summary.Faults, func(f metrics.FaultSummary) bool { return f.WorstCycle > 0 }) {
-		return text.String()
+		return termtext.EscapeCI(text.String())
 	}
 	info, h, err := reports.ReadCycle(result.Dir, reports.CycleSelector{})
 	if err == nil {
@@ -132,5 +133,5 @@ func explain(result chaos.Result) string {
 	if err != nil {
 		fmt.Fprintln(&text, "cannot show the cycle:", err)
 	}
-	return text.String()
+	return termtext.EscapeCI(text.String())
 }

@@ -75,7 +75,8 @@ func WriteJUnit(w io.Writer, summaries ...metrics.Summary) error {
 	if err != nil {
 		return fmt.Errorf("format a JUnit file: %w", err)
 	}
-	_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, text)
+	// CI runners take "##[" for a command. With a character reference, the text need not change on its way to stdout.
+	_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, strings.ReplaceAll(string(text), "##", "#&#35;"))
 	return err
 }
 

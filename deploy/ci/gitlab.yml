@@ -9,7 +9,9 @@
     CHAOS_COMMIT: main
   before_script:
     - tool=$(mktemp -d)
-    - git clone --quiet -- "$CHAOS_REPOSITORY" "$tool"
+    # The token opens a private copy, and goes only to this GitLab.
+    - login="$CI_SERVER_PROTOCOL://gitlab-ci-token:$CI_JOB_TOKEN@${CI_SERVER_URL#*://}"
+    - git -c "url.$login/.insteadOf=${CI_SERVER_URL:-none}/" clone --quiet -- "$CHAOS_REPOSITORY" "$tool"
     - git -C "$tool" checkout --quiet "$CHAOS_COMMIT" --
     - make -C "$tool" deps build
     - export PATH="$tool/bin:$PATH"

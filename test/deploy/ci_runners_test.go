@@ -109,6 +109,7 @@ func (r *ciRunner) action(t *testing.T, inputs map[string]string) {
 	r.env["GITHUB_ACTION_PATH"] = r.repository
 	r.env["RUNNER_TEMP"] = t.TempDir()
 	r.env["GITHUB_PATH"] = filepath.Join(t.TempDir(), "path")
+	r.env["GITHUB_ENV"] = filepath.Join(r.env["RUNNER_TEMP"], "env")
 	for _, step := range action.Runs.Steps {
 		if strings.Contains(step.Run, "${{") {
 			t.Errorf("the value of an expression would run as code in:\n%s", step.Run)
@@ -122,6 +123,9 @@ func (r *ciRunner) action(t *testing.T, inputs map[string]string) {
 		if strings.HasPrefix(step.Uses, "actions/upload-artifact@") && step.If == "always()" {
 			r.artifacts = strings.Split(strings.TrimSpace(expand(step.With["path"])), "\n")
 		}
+	}
+	if left := readFile(t, r.env["RUNNER_TEMP"], "env"); left != "GOTOOLCHAIN="+os.Getenv("GOTOOLCHAIN")+"\n" {
+		t.Errorf("the action must restore GOTOOLCHAIN after setup-go, but sets %q", left)
 	}
 }
 

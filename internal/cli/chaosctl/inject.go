@@ -15,6 +15,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/wait"
@@ -89,7 +90,9 @@ func (env Env) inject(c *cli.Context) error {
 	h := &heldFault{env: env, labels: plan.Labels, limit: c.Duration(flagFor), stop: make(chan struct{})}
 	if len(args) > 2 {
 		h.command = exec.Command(args[2], args[3:]...)
-		h.command.Stdin, h.command.Stdout, h.command.Stderr = env.Stdin, env.Stdout, env.Stderr
+		h.command.Stdin = env.Stdin
+		h.command.Stdout = termtext.Unguarded(env.Stdout)
+		h.command.Stderr = termtext.Unguarded(env.Stderr)
 		if _, err := exec.LookPath(h.command.Path); err != nil {
 			return notStarted(err)
 		}

@@ -41,6 +41,9 @@ func Main(ctx context.Context, env Env) int {
 	if len(env.Args) > 2 && env.Args[1] == appdoc.CompleteCommand {
 		return exitStatus(failures(outputError(appdoc.PrintCompletions(env.Stdout, newApp(env), env.Args[2:], env.withFaultsOfArguments().flagValues))))
 	}
+	// Always, because sudo and containers drop the variables that reveal a CI runner.
+	env.Stdout = &termtext.CIWriter{To: env.Stdout}
+	env.Stderr = &termtext.CIWriter{To: env.Stderr}
 	app := newApp(env)
 	args, _ := argorder.FlagsFirst(app, env.Args)
 	if len(args) > 2 && slices.ContainsFunc(ownArguments(args), isHelpFlag) {
