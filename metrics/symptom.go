@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/message"
+	"chaosctl/internal/input/secret"
 	"chaosctl/metrics/internal/model"
 )
 
@@ -15,9 +17,15 @@ type Signature string
 const framePrefix = " (in "
 
 // Matches reports whether two signatures belong to one failure. They must be equal, except that one may lack the function of a
-// crash, as in records of earlier releases.
+// crash, as in records of earlier releases. A redacted credential equals the wildcard that stands for one that was not detected.
 func (s Signature) Matches(other Signature) bool {
+	s = s.withoutMarkers()
+	other = other.withoutMarkers()
 	return s == other || s.withoutFrame() == other || s == other.withoutFrame()
+}
+
+func (s Signature) withoutMarkers() Signature {
+	return Signature(message.AsWildcard(string(s), secret.Marker))
 }
 
 func (s Signature) withoutFrame() Signature {

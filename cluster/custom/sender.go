@@ -102,6 +102,7 @@ func (s sender) send(ctx context.Context, r *request.Request, c request.Call, cr
 	}
 	got := r.Do(ctx, s.session.transport, c)
 	s.reportSecrets(credentials)
+	learnCredentials(s.session.redactor, r, got)
 	return got
 }
 

@@ -27,7 +27,7 @@ type session struct {
 	program   *client.Client // the persistent client of the current cluster; nil without one
 	ledger    *ledger
 	state     *clusterState
-	redactor  *secret.Redactor // learns cookies and the values of login
+	redactor  *secret.Redactor // learns the credentials that the service hands out
 	progress  func(string)     // gets what the start of a node waits for; may be nil
 
 	hasGuessedCookies atomic.Bool // a request had cookies that the description does not ask for

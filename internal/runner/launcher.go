@@ -68,6 +68,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		gcpace.Budget{Bytes: 96 << 20, MaxPercent: 800}.Apply() // collections take processor time from the nodes
 		s.Campaign = s.Campaign.withPaths(s.Paths)
 		s.Campaign.Secrets = parent.Secrets
+		parent.Redactor.LearnDetected(s.Campaign.Credentials())
 		s.Campaign.Dir, s.Campaign.Faults, s.Campaign.isChecked = s.Dir, []string{s.Fault}, true
 		// A shard that a program has built needs no numbers for the whole campaign.
 		s.Campaign.First, s.Campaign.Cycles, s.Campaign.Parallel = max(s.Campaign.First, 1), max(s.Campaign.Cycles, 1), max(s.Campaign.Parallel, 1)

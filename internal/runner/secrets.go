@@ -11,6 +11,22 @@ import (
 // SetWithSecrets returns the settings of the system that differ from their defaults. They must not be stored.
 func (c Campaign) SetWithSecrets() map[string]string { return c.Secrets.With(c.Set) }
 
+// Credentials returns those that the settings have without declaring them as secrets.
+func (c Campaign) Credentials() secret.Credentials {
+	descriptions := []string{c.Definition}
+	for _, file := range c.FaultFiles {
+		descriptions = append(descriptions, file.Text)
+	}
+	return secret.Detect(secret.Settings{Descriptions: descriptions, Compose: c.Compose, Set: c.Set})
+}
+
+// Redactor removes the secrets and the credentials of the settings. Only a child process knows those that the service hands out.
+func (c Campaign) Redactor() *secret.Redactor {
+	r := c.Secrets.Redactor().Learning()
+	r.LearnDetected(c.Credentials())
+	return r
+}
+
 // ReadSources reads the settings that come from the environment or a file, and moves the secret ones from Set to Secrets.
 func (c *Campaign) ReadSources(service system.Kind) error {
 	var errs []error

@@ -154,7 +154,7 @@ func (s Shard) crashRecord(number int, started time.Time, interrupted bool, reas
 
 // keepLogs keeps the node logs of a cycle whose shard died.
 func (s Shard) keepLogs(number int) error {
-	return cycle.KeepLogs(cycle.WorkDir(s.workDir(), number, s.Campaign.Reuse), s.logDir(number), s.Campaign.Secrets.Redactor())
+	return cycle.KeepLogs(cycle.WorkDir(s.workDir(), number, s.Campaign.Reuse), s.logDir(number), s.Campaign.Redactor())
 }
 
 // RemoveWork removes the data that the nodes of a killed campaign left in its folder.

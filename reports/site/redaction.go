@@ -17,9 +17,6 @@ import (
 	"chaosctl/reports"
 )
 
-// minSearched is the length in bytes below which a credential is only left out of the settings. Elsewhere it may be a word or a number.
-const minSearched = 6
-
 // redaction leaves the credentials of a campaign out of its pages and artifacts. Verdicts come from the original files. The zero value
 // changes nothing.
 type redaction struct {
@@ -48,34 +45,29 @@ func readRedaction(dir string) redaction {
 
 func newRedaction(s storedSettings) redaction {
 	r := redaction{descriptions: map[string]string{}, vars: map[string][]string{}}
-	found := &credentials{varValue: map[string][]string{}, varUse: map[string]varUse{}}
 	texts := []string{s.Definition}
 	for _, file := range s.FaultFiles {
 		texts = append(texts, file.Text)
 	}
-	for name, value := range s.Set {
-		found.addText(value)
-		found.varValue[name] = []string{value}
-	}
-	for _, text := range texts {
-		if text != "" && !found.addDescription(text) {
-			r.descriptions[text] = secret.Marker
-		}
+	found := secret.Detect(secret.Settings{Descriptions: texts, Compose: s.Compose, Set: s.Set})
+	for _, text := range found.Unreadable {
+		r.descriptions[text] = secret.Marker
 	}
 	if s.Compose != "" { // it has the values of .env
 		r.descriptions[s.Compose] = secret.Marker
-		found.addServices(s.Compose, s.Set)
 	}
-	var words []string
-	for _, name := range found.resolveVars() {
-		r.vars[name], words = found.varValue[name], append(words, found.varValue[name]...)
+	words := slices.Clone(found.Values)
+	for _, vars := range []map[string][]string{found.Vars, found.HeaderVars} {
+		for name, values := range vars {
+			r.vars[name] = append(r.vars[name], values...)
+			words = append(words, values...)
+		}
 	}
-	slices.Sort(found.values)
-	for _, value := range slices.Compact(found.values) {
-		if words = append(words, value); len(value) >= minSearched {
+	for _, value := range found.Values {
+		if len(value) >= secret.MinSearched {
 			r.values = append(r.values, value)
 		}
-		if inTitle := message.Normalize(value); inTitle != value && len(inTitle) >= minSearched {
+		if inTitle := message.Normalize(value); inTitle != value && len(inTitle) >= secret.MinSearched {
 			r.values = append(r.values, inTitle)
 		}
 	}

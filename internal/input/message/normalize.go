@@ -50,6 +50,14 @@ func Normalize(text string) string {
 	return Shorten(strings.TrimRight(text, " .:"))
 }
 
+// AsWildcard returns a normalized message as if Normalize had also taken a placeholder for an id.
+func AsWildcard(normalized, placeholder string) string {
+	if !strings.Contains(normalized, placeholder) {
+		return normalized
+	}
+	return repeated().ReplaceAllString(strings.ReplaceAll(normalized, placeholder, wildcard), wildcard)
+}
+
 // withoutData replaces a quotation of stored bytes, such as a torn record, and keeps one of a name.
 func withoutData(quotation string) string {
 	if quotation[0] == 'b' || len(quotation) <= len(`"x"`) || strings.ContainsAny(quotation, `{[\`) {

@@ -5,18 +5,16 @@ import (
 	"sync"
 )
 
-const (
-	// minLearned is the length below which a value, such as a user's number or a language, would also match ordinary text.
-	minLearned = 6
-	// maxLearnedParts bounds one generation of a learnedSet. Some services change a cookie with every response.
-	maxLearnedParts = 1 << 18
-)
+// maxLearnedParts bounds one generation of a learnedSet. Some services change a cookie with every response.
+const maxLearnedParts = 1 << 18
 
 // learnedSet holds the secrets that a service has handed out. When it is full, it drops those that were not used for the longest.
 type learnedSet struct {
 	mu              sync.RWMutex    // guards the fields below
 	values          map[string]bool // of current
 	current, former *matcher        // may be nil
+	detected        *matcher        // of the settings, and never dropped; may be nil
+	savedUse        map[string]varUse
 }
 
 // Learner is an adapter that gets secrets from its service, such as session cookies.
@@ -45,7 +43,7 @@ func (r *Redactor) LearnFrom(adapter any) {
 // Learn adds a secret to a redactor from Learning. Call it at each use of the secret. Fields that checkers compare keep it, because
 // a cookie may repeat a key.
 func (r *Redactor) Learn(value string) {
-	if len(value) < minLearned {
+	if len(value) < MinSearched {
 		return
 	}
 	s := r.learned
@@ -71,7 +69,20 @@ func (r *Redactor) Learn(value string) {
 	}
 }
 
-// LearnedText is Text for only the secrets from Learn.
+// LearnDetected adds the credentials of the settings to a redactor from Learning. They are guesses, so it leaves out ordinary words
+// and short parts, which would garble messages. As with Learn, fields that checkers compare keep them.
+func (r *Redactor) LearnDetected(found Credentials) {
+	s := r.learned
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.savedUse = found.savedUse
+	values := slices.DeleteFunc(slices.Clone(found.Values), func(value string) bool { return !isDistinctive(value) })
+	if len(values) > 0 {
+		s.detected = &NewPageRedactor(values...).text
+	}
+}
+
+// LearnedText is Text without the declared secrets.
 func (r *Redactor) LearnedText(text string) string {
 	s := r.learned
 	if s == nil {
@@ -79,7 +90,7 @@ func (r *Redactor) LearnedText(text string) string {
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	for _, m := range []*matcher{s.current, s.former} {
+	for _, m := range []*matcher{s.current, s.former, s.detected} {
 		if m != nil {
 			text = m.replace(text)
 		}
@@ -93,5 +104,5 @@ func (s *learnedSet) isEmpty() bool {
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.current == nil
+	return s.current == nil && s.detected == nil
 }

@@ -1,4 +1,4 @@
-// Package secret reads secrets from their sources, and removes them from text.
+// Package secret reads secrets from their sources, detects undeclared credentials, and removes both from text.
 package secret
 
 import (

@@ -156,9 +156,10 @@ func describeProgram(p *Plan) string {
 	} else if p.Service.Program != "" {
 		text = p.Binary
 	}
+	credentials := p.Credentials()
 	for _, name := range slices.Sorted(maps.Keys(p.Set)) {
 		value := p.Set[name]
-		if looksLikeCredential(name, value) {
+		if credentials.InVar(name, value) {
 			value = secret.Marker
 		}
 		text += fmt.Sprintf(" --set %s=%s", name, value)

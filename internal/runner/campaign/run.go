@@ -72,7 +72,7 @@ func (p *Plan) Preflight(ctx context.Context) error {
 	if err == nil {
 		err = p.inspect(ctx)
 	}
-	redactor := p.Secrets.Redactor()
+	redactor := p.Redactor()
 	p.Survey.Nodes, err = secret.AllFields(redactor, p.Survey.Nodes), redactor.Error(err)
 	if p.isChecked = err == nil; p.isChecked && !p.isStored {
 		if executable, err := os.Executable(); err == nil {

@@ -47,27 +47,19 @@ func descriptionPath(p *Plan) string {
 	return cmp.Or(findFile(p.Folder, p.Definition), filepath.Join(p.Folder, p.System+".yaml"))
 }
 
-var (
-	// Users do not declare all their secrets.
-	credentialName  = regexp.MustCompile(`(?i)passw|secret|token|credential|(api|access|private)_?key|(\b|_)(pwd?|pass|auth)(\b|_)`)
-	credentialValue = regexp.MustCompile(`(?i)(pass\w*|pwd|secret|token|key|auth\w*|bearer)["']?[ =:]+\S|:\S+@`)
-	rootedPath      = regexp.MustCompile(`(?:^|[^\w.~-]|\B-\w)(/[\w.-]+)`)
-)
-
-func looksLikeCredential(name, value string) bool {
-	return credentialName.MatchString(name) || credentialValue.MatchString(value)
-}
+var rootedPath = regexp.MustCompile(`(?:^|[^\w.~-]|\B-\w)(/[\w.-]+)`)
 
 func describeSet(p *Plan, s *reproducer.System) {
 	s.Set = map[string]string{}
 	s.SetPaths = map[string]string{}
+	credentials := p.Credentials()
 	for _, name := range slices.Sorted(maps.Keys(p.Set)) {
 		value := p.Set[name]
 		relative, err := filepath.Rel(p.Folder, value)
 		isOnePath := err == nil && hasHostPath(value) && !strings.ContainsAny(value, " ,:")
 		switch {
 		case comesFromSource(p.Service, name, value):
-		case looksLikeCredential(name, value):
+		case credentials.InVar(name, value):
 			s.Withheld = append(s.Withheld, name)
 		case isOnePath:
 			s.SetPaths[name] = relative

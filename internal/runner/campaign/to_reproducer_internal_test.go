@@ -13,6 +13,7 @@ func TestReproducerWithholdsCredentialsAndHostPaths(t *testing.T) {
 	harmless := map[string]string{"bug": "token-lost", "prefix": "/api/v1", "bypass": "true", "script": "lib/tmp/a.py"}
 	withheld := map[string]string{
 		"pw": "x", "db_password": "x", "dsn": "app:x@tcp(db)/app", "url": "https://x@db", "flags": "--requirepass x",
+		"jwt": "x", "cookie": "x", "session": "x", "passphrase": "x",
 		"header": "Bearer x", "include": "-I/tmp/app", "command": "python3 /tmp/app.py",
 	}
 	c := runner.Campaign{Set: map[string]string{"program": "/tmp/app/bin/server"}, Selection: runner.Selection{Folder: "/tmp/app"}}

@@ -110,10 +110,12 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 	return child.Task(Program, func(ctx context.Context, t Task, parent *child.Parent) error {
 		t.Secrets = parent.Secrets
 		t.redactor = parent.Redactor
-		r, err := extend(runner.Campaign{
+		settings := runner.Campaign{
 			Selection: t.Selection, Set: t.Set, FaultFiles: t.FaultFiles, Agents: t.Agents, Hosts: t.Hosts, Binary: t.Binary, Images: t.Images,
 			SecretSources: t.SecretSources, Secrets: t.Secrets, Discovery: t.Discovery,
-		})
+		}
+		t.redactor.LearnDetected(settings.Credentials())
+		r, err := extend(settings)
 		if err != nil {
 			return err
 		}

@@ -90,6 +90,7 @@ func Serve(newPlan func(runner.Campaign) (*runner.Plan, error)) cluster.Program 
 
 func serve(ctx context.Context, t Task, plan *runner.Plan, parent *child.Parent) (err error) {
 	r := plan.FirstRunner()
+	parent.Redactor.LearnDetected(plan.Credentials())
 	parent.Redactor.LearnFrom(r.Server)
 	if r.Lab, err = plan.Place.Open(ctx, 1); err != nil {
 		return err

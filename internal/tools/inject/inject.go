@@ -91,7 +91,7 @@ func (p *Plan) Duration() time.Duration {
 
 // Survey returns what the faults may touch, or why they cannot be injected. With an *attach.UnhealthyError, it returns both.
 func (p *Plan) Survey(ctx context.Context, consent attach.Consent) (s attach.Survey, err error) {
-	redactor := p.campaign.Secrets.Redactor()
+	redactor := p.campaign.Redactor()
 	defer func() { s.Nodes, err = secret.AllFields(redactor, s.Nodes), redactor.Error(err) }()
 	if err := p.schedule.Preflight(ctx, p.place.Host); err != nil {
 		return s, err

@@ -1,4 +1,4 @@
-package site
+package secret
 
 import (
 	"encoding/base64"
@@ -13,49 +13,27 @@ import (
 	"github.com/goccy/go-yaml/parser"
 )
 
-const (
-	credentialWord = `(?:auth(?:orization|entication)?|token|secret|pass(?:w(?:or)?d|phrase)?|pwd?|credentials?|cookie|session(?:[-_]?id)?|sig(?:nature)?|jwt|` +
-		`(?:api|app|access|auth|secret|private)[-_]?key)`
-	action = `\{\{.*?\}\}`
-)
+const action = `\{\{.*?\}\}`
 
 var (
-	credentialName = regexp.MustCompile(`(?i)` + credentialWord + `$`)
-	publicHeader   = regexp.MustCompile(`(?i)^(accept.*|content-.*|cache-control|connection|host|if-.*|prefer|user-agent)$`)
+	publicHeader   = regexp.MustCompile(`(?i)^(accept.*|content-.*|cache-control|connection|host|idempotency-key|if-.*|origin|prefer|referer|user-agent)$`)
 	urlUser        = regexp.MustCompile(`://((?:` + action + `|[^\s/"])+)@`)
 	urlParameter   = regexp.MustCompile(`(?i)[?&][\w.-]*` + credentialWord + `=((?:` + action + `|[^\s&#"'])+)`)
 	keyParameter   = regexp.MustCompile(`(?i)[?&][\w.-]*key=([^\s&#"'{]+)`) // a credential, or the key of a row
 	urlText        = regexp.MustCompile(`(?:^[A-Z]+ /|://)(?:` + action + `|\S)+`)
 	curlUser       = regexp.MustCompile(`\s(?:-u ?|--user[ =])["']?(?:` + action + `|[^\s:])*:((?:` + action + `|[^\s"'])+)`)
 	curlHeader     = regexp.MustCompile(`\s(?:-H ?|--header[ =])(?:\\?["']([\w-]+):((?:` + action + `|[^"'\\\n])+)|([\w-]+):(\S+))`)
-	commentEntry   = regexp.MustCompile(`(?i)` + credentialWord + `: *["']?(?:bearer |basic )?([^\s"'{},]+)`)
 	templateAction = regexp.MustCompile(action)
-	varReference   = regexp.MustCompile(`\.(?:Vars|Params)(?:\.| +")(\w+)"?`)
+	varReference   = regexp.MustCompile(`\.(Vars|Params|Values|Saved)(?:\.| +")(\w+)"?`)
 	stringLiteral  = regexp.MustCompile("\"[^\"]*\"|`[^`]*`")
 	authScheme     = regexp.MustCompile(`(?i)^(bearer|basic|token|apikey|digest)(\s+|$)`)
-)
-
-// credentials are the values in the settings of a campaign that look like credentials, but are not marked as secret.
-type credentials struct {
-	values   []string
-	varValue map[string][]string // defaults and those of --set
-	varUse   map[string]varUse
-}
-
-// varUse says how likely a var holds a credential, judging by where it is used.
-type varUse int
-
-const (
-	inURL varUse = iota + 1
-	inHeader
-	inCredential
 )
 
 // maxParseCost bounds tokens times bytes, because the parser copies the path of each key.
 const maxParseCost = 1 << 28
 
 // addDescription reports whether it could read a description or a fault file.
-func (c *credentials) addDescription(text string) bool {
+func (d *detector) addDescription(text string) bool {
 	tokens := lexer.Tokenize(strings.ReplaceAll(text, "\r\n", "\n"))
 	if len(tokens)*len(text) > maxParseCost {
 		return false
@@ -66,12 +44,9 @@ func (c *credentials) addDescription(text string) bool {
 	}
 	for line := range strings.Lines(text) {
 		_, comment, _ := strings.Cut(line, "#")
-		c.addText(comment)
-		for _, m := range commentEntry.FindAllStringSubmatch(comment, -1) {
-			c.addTemplate(m[1], inHeader)
-		}
+		d.addText(comment)
 	}
-	w := descriptionWalker{c, map[string]ast.Node{}, map[aliasUse]bool{}}
+	w := descriptionWalker{d, map[string]ast.Node{}, map[aliasUse]bool{}}
 	for _, document := range file.Docs {
 		w.walk(document.Body, "", "")
 	}
@@ -79,7 +54,7 @@ func (c *credentials) addDescription(text string) bool {
 }
 
 type descriptionWalker struct {
-	*credentials
+	*detector
 	anchors map[string]ast.Node
 	seen    map[aliasUse]bool // so that aliases of aliases take no exponential time
 }
@@ -125,52 +100,61 @@ func (w descriptionWalker) walk(node ast.Node, parent, key string) {
 			w.varValue[key] = append(w.varValue[key], text)
 		case parent == "headers":
 			w.addHeader(key, text)
-		case parent == "env" && credentialName.MatchString(key):
+		case parent == "env" && isCredentialName(key):
 			w.addTemplate(text, inCredential)
+		case parent == "env" && relatedName.MatchString(key):
+			w.addTemplate(text, inHeader)
 		}
 	}
 }
 
-// addText finds URLs, and the headers and logins in commands such as curl.
-func (c *credentials) addText(text string) {
+// addText finds URLs, assignments, and the headers and logins in commands such as curl.
+func (d *detector) addText(text string) {
 	for _, m := range urlUser.FindAllStringSubmatch(text, -1) {
 		user, password, hasPassword := strings.Cut(m[1], ":")
-		if c.addTemplate(user, inHeader); !hasPassword && !slices.Contains([]string{"postgres", "default", "root"}, user) {
+		if d.addTemplate(user, inHeader); !hasPassword && !slices.Contains([]string{"postgres", "default", "root"}, user) {
 			password = user // a token
 		}
-		c.addTemplate(password, inCredential)
+		d.addTemplate(password, inCredential)
 	}
 	for _, m := range slices.Concat(urlParameter.FindAllStringSubmatch(text, -1), curlUser.FindAllStringSubmatch(text, -1)) {
-		c.addTemplate(m[1], inCredential)
+		d.addTemplate(m[1], inCredential)
+	}
+	for _, value := range namedCredentials(text) {
+		d.addTemplate(value, inAssignment)
 	}
 	for _, m := range keyParameter.FindAllStringSubmatch(text, -1) {
-		c.addTemplate(m[1], inURL)
+		d.addTemplate(m[1], inURL)
 	}
 	for _, m := range curlHeader.FindAllStringSubmatch(text, -1) {
-		c.addHeader(m[1]+m[3], m[2]+m[4])
+		d.addHeader(m[1]+m[3], m[2]+m[4])
 	}
 	for _, address := range urlText.FindAllString(text, -1) {
-		c.addVars(address, inURL)
+		d.addVars(address, inURL)
 	}
 }
 
-func (c *credentials) addHeader(name, value string) {
-	if credentialName.MatchString(name) {
-		c.addTemplate(value, inCredential)
-	} else if !publicHeader.MatchString(name) {
-		c.addTemplate(value, inHeader)
+func (d *detector) addHeader(name, value string) {
+	if isCredentialName(name) {
+		d.addTemplate(value, inCredential)
+	} else if !publicHeader.MatchString(name) && !idName.MatchString(name) {
+		d.addTemplate(value, inHeader)
 	}
 }
 
-func (c *credentials) addVars(text string, use varUse) {
+func (d *detector) addVars(text string, use varUse) {
 	for _, m := range varReference.FindAllStringSubmatch(text, -1) {
-		c.varUse[m[1]] = max(c.varUse[m[1]], use)
+		uses := d.varUse
+		if m[1] == "Values" || m[1] == "Saved" {
+			uses = d.savedUse
+		}
+		uses[m[2]] = max(uses[m[2]], use)
 	}
 }
 
 // addTemplate adds the vars and the constant parts of a template.
-func (c *credentials) addTemplate(text string, use varUse) {
-	c.addVars(text, use)
+func (d *detector) addTemplate(text string, use varUse) {
+	d.addVars(text, use)
 	parts := templateAction.Split(text, -1)
 	for _, code := range templateAction.FindAllString(text, -1) {
 		for _, quoted := range stringLiteral.FindAllString(varReference.ReplaceAllString(code, ""), -1) {
@@ -178,52 +162,28 @@ func (c *credentials) addTemplate(text string, use varUse) {
 		}
 	}
 	for _, part := range parts {
-		if use == inCredential || looksRandom(part) {
-			c.addValue(part)
+		if use == inCredential || use == inAssignment && isDistinctive(part) || looksRandom(part) {
+			d.addValue(part)
 		}
 	}
 }
 
 // addValue adds a credential, and the parts of it that a service may print alone.
-func (c *credentials) addValue(value string) {
+func (d *detector) addValue(value string) {
 	value = authScheme.ReplaceAllString(strings.TrimSpace(value), "")
 	if !strings.ContainsFunc(value, unicode.IsLetter) && !strings.ContainsFunc(value, unicode.IsDigit) {
 		return
 	}
-	c.values = append(c.values, value)
+	d.values = append(d.values, value)
 	if decoded, err := url.PathUnescape(value); err == nil {
-		c.values = append(c.values, decoded)
+		d.values = append(d.values, decoded)
 	}
 	if login, err := base64.StdEncoding.DecodeString(value); err == nil {
 		value = string(login)
 	}
 	for pair := range strings.SplitSeq(value, ";") { // NAME:PASSWORD, or cookies
-		if i := strings.IndexAny(pair, ":="); i >= 0 && len(pair)-i > minSearched {
-			c.values = append(c.values, pair[i+1:])
+		if i := strings.IndexAny(pair, ":="); i >= 0 && len(pair)-i > MinSearched {
+			d.values = append(d.values, pair[i+1:])
 		}
 	}
-}
-
-// resolveVars adds the values of the vars that hold credentials. It returns the names of the vars that the site leaves out.
-func (c *credentials) resolveVars() (hidden []string) {
-	for name, values := range c.varValue {
-		use := c.varUse[name]
-		isCredential := use == inCredential || credentialName.MatchString(name) || use != 0 && slices.ContainsFunc(values, looksRandom)
-		if isCredential || use == inHeader {
-			hidden = append(hidden, name)
-		}
-		for _, value := range values {
-			if isCredential {
-				c.addValue(value)
-			}
-		}
-	}
-	return hidden
-}
-
-// looksRandom distinguishes a token from a setting such as "2", "quorum" or "read-committed".
-func looksRandom(text string) bool {
-	const short, long = 8, 16
-	return len(text) >= long || len(text) >= short && strings.ContainsFunc(text, unicode.IsLetter) &&
-		(strings.ContainsFunc(text, unicode.IsDigit) || strings.ToLower(text) != text && strings.ToUpper(text) != text)
 }

@@ -1,4 +1,4 @@
-package site
+package secret
 
 import (
 	"encoding/json"
@@ -23,47 +23,48 @@ type storedMount struct {
 }
 
 // addServices finds the credentials in the stored services of a Compose file, and in the values of its variables.
-func (c *credentials) addServices(stored string, set map[string]string) {
+func (d *detector) addServices(stored string, set map[string]string) {
 	var project struct {
 		Services []struct{ Container storedContainer }
 	}
 	_ = json.Unmarshal([]byte(stored), &project) // the text itself is never published
 	for _, s := range project.Services {
 		for _, entry := range slices.Concat(s.Container.Env, s.Container.Entrypoint, s.Container.Cmd) {
-			c.addAssignment(entry)
+			d.addAssignment(entry)
 		}
+		d.addText(strings.Join(s.Container.Cmd, " ")) // a flag and its value may be two words
 		for _, m := range s.Container.Mounts {
-			c.addInlineFile(m, set)
+			d.addInlineFile(m, set)
 		}
 	}
 	for name, value := range set {
-		c.addAssignment(name + "=" + value)
+		d.addAssignment(name + "=" + value)
 	}
 }
 
 // addAssignment reads NAME=VALUE and NAME: VALUE, and finds the logins in any other text.
-func (c *credentials) addAssignment(text string) {
-	c.addText(text)
+func (d *detector) addAssignment(text string) {
+	d.addText(text)
 	end := strings.IndexAny(text, "=:")
-	if end >= 0 && credentialName.MatchString(unquote(text[:end])) {
-		c.addTemplate(unquote(text[end+1:]), inCredential)
+	if end >= 0 && isCredentialName(unquote(text[:end])) {
+		d.addTemplate(unquote(text[end+1:]), inCredential)
 	}
 }
 
 func unquote(text string) string { return strings.Trim(strings.TrimSpace(text), `"',`) }
 
 // addInlineFile adds the lines of a secret one by one, because a log may put a prefix before each.
-func (c *credentials) addInlineFile(m storedMount, set map[string]string) {
-	isSecret := m.File.IsSecret || credentialName.MatchString(path.Base(m.Target))
+func (d *detector) addInlineFile(m storedMount, set map[string]string) {
+	isSecret := m.File.IsSecret || isCredentialName(path.Base(m.Target))
 	for line := range strings.Lines(m.File.Content) {
-		c.addAssignment(line)
+		d.addAssignment(line)
 		if isSecret {
-			c.addValue(line)
+			d.addValue(line)
 		}
 	}
 	for name, value := range set {
 		if isSecret && value == m.File.Content {
-			c.varUse[name] = inCredential
+			d.varUse[name] = inCredential
 		}
 	}
 }

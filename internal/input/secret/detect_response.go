@@ -1,0 +1,43 @@
+package secret
+
+import "regexp"
+
+// maxScanned is the number of bytes of a response that are searched for credentials.
+const maxScanned = 64 << 10
+
+// longWord matches what could be a token, after its name if it has one.
+var longWord = regexp.MustCompile(`(?:([\w-]+)["']?\s*[:=]\s*["']?)?([\w+/~-][\w.+/~-]{10,}[\w+/~-]=*)`)
+
+// LearnSaved learns a value that a request has saved, if it is a credential. The source is the jq program that found it.
+func (r *Redactor) LearnSaved(name, source, value string) {
+	r.learned.mu.RLock()
+	use := r.learned.savedUse[name]
+	r.learned.mu.RUnlock()
+	if use == inURL || use == inHeader && idName.MatchString(source) { // ids look random too
+		use = 0
+	}
+	if use == inCredential || isDistinctive(value) && (isCredential(name, value, use) || isCredentialName(source)) {
+		r.Learn(value)
+	}
+}
+
+// LearnNamed learns what a response calls credentials, such as a refresh token that nothing saves.
+func (r *Redactor) LearnNamed(response string) {
+	for _, value := range namedCredentials(response[:min(len(response), maxScanned)]) {
+		if isDistinctive(value) && (hasMixedCharacters(value) || looksRandom(value)) {
+			r.Learn(value)
+		}
+	}
+}
+
+// generated matches a digit between letters, or repeated changes of case. Names and the codes of errors rarely have either.
+var generated = regexp.MustCompile(`[a-zA-Z]\d+[a-zA-Z]|\d[a-zA-Z]+\d{3}|(?:[a-z][A-Z]{2}.*){2}`)
+
+// LearnUnnamed learns all generated words of a response, except ids. It is for one that should have a token, but not where expected.
+func (r *Redactor) LearnUnnamed(response string) {
+	for _, m := range longWord.FindAllStringSubmatch(response[:min(len(response), maxScanned)], -1) {
+		if name, value := m[1], m[2]; !idName.MatchString(name) && isDistinctive(value) && generated.MatchString(value) {
+			r.Learn(value)
+		}
+	}
+}
