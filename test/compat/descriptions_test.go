@@ -47,3 +47,34 @@ func checkRecipes(t *testing.T, old, current programs) {
 		current.output(t, dir, passed, "chaosctl", command, folder, "--fault", schedule, "--cycle", "1")
 	}
 }
+
+// checkStoredCycle lets the release pass one cycle. This tree must read it, and pass it again in the same lab.
+func checkStoredCycle(t *testing.T, old, current programs, dir string, flags ...string) {
+	t.Helper()
+	old.record(t, dir, passed, append([]string{"run", "--writes", "20"}, flags...)...)
+	checkFolder(t, old, current, dir, passed)
+	stored := pick(t, decode(t, readFile(t, filepath.Join(dir, folder, "campaign-summary.json"))), "lab")
+	replayed := decode(t, current.output(t, dir, passed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "json"))
+	for _, lost := range lostValues("replay", stored, replayed) {
+		t.Error(lost)
+	}
+}
+
+// checkNotes returns the check of a description from describeNotes. The kill ends all sessions.
+func checkNotes(description string) func(t *testing.T, old, current programs) {
+	return func(t *testing.T, old, current programs) {
+		checkStoredCycle(t, old, current, describeNotes(t, old), "--system", description, "--fault", "kill(node=web)")
+	}
+}
+
+// checkCoordinator returns the check of a workload of the release's recipe with watches and locks.
+func checkCoordinator(workload string) func(t *testing.T, old, current programs) {
+	return func(t *testing.T, old, current programs) {
+		recipe := filepath.Join(old.source, "examples/systems/coordinator/coordinator.yaml")
+		checkStoredCycle(t, old, current, t.TempDir(), "--system", recipe, "--workload", workload, "--fault", "none")
+	}
+}
+
+func checkPlainLab(t *testing.T, old, current programs) {
+	checkStoredCycle(t, old, current, t.TempDir(), "--lab", "plain", "--fault", "kill(node=2)")
+}

@@ -9,6 +9,7 @@ func releases() []release {
 		{commit: "b5d19777"},
 		{commit: "fcdceb1c"},
 		{commit: "353e685b", hasImages: true},
+		{commit: "36205301", hasImages: true, hasReproducers: true},
 	}
 }
 
@@ -17,6 +18,8 @@ type release struct {
 	commit    string
 	early     bool // it precedes the promise about Go names, JSON fields and metrics
 	hasImages bool // and all else that came with them: the search, applications, Compose files and attached containers
+	// hasReproducers also stands for known failures, profiles, logins, drivers, watches, locks and the plain lab.
+	hasReproducers bool
 }
 
 // TestReleases lets the programs of each release write and print, and gives the results to the programs of this tree.
@@ -72,6 +75,14 @@ func TestReleases(t *testing.T) {
 			run("compose", r.hasImages, checkCompose)
 			run("image_cache", r.hasImages, checkImageCache)
 			run("container_journals", r.hasImages, checkContainerJournals)
+
+			run("reproducers", r.hasReproducers, checkReproducers)
+			run("profile", r.hasReproducers, checkProfile)
+			run("login", r.hasReproducers, checkNotes("notes.yaml"))
+			run("drivers", r.hasReproducers, checkNotes("notes_driven.yaml"))
+			run("watches", r.hasReproducers, checkCoordinator("watch"))
+			run("locks", r.hasReproducers, checkCoordinator("lock"))
+			run("plain_lab", r.hasReproducers, checkPlainLab)
 		})
 	}
 }

@@ -2,9 +2,13 @@ package compat_test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // checkSearch opens a short search, and replays one of its schedules. So few cycles need not exercise every guarantee.
@@ -26,5 +30,28 @@ func checkSearch(t *testing.T, old, current programs) {
 	line, _, _ = strings.Cut(replay.stdout, "\n")
 	for _, lost := range lostValues("replay", stored, decode(t, line)) {
 		t.Error(lost)
+	}
+}
+
+// checkProfile interrupts a search once it has stored a profile, from which this tree must then take its targets.
+func checkProfile(t *testing.T, old, current programs) {
+	needs.Namespaces(t)
+	dir := t.TempDir()
+	search := old.start(t, dir, "chaosctl", old.campaign(t, dir, "run", "--cycles", "3", "--parallel", "1", "--nodes", "3", "--writes", "100")...)
+	waitFor(t, "a record with a profile", func() bool {
+		records, _ := os.ReadFile(filepath.Join(dir, folder, recordsFile))
+		return strings.Contains(string(records), `"profile":`) || search.hasEnded()
+	})
+	search.stop(t, syscall.SIGINT)
+	targets := func(p programs) any {
+		checked := decode(t, p.run(t, dir, "chaosctl", "check", "--output", "json", folder).stdout)
+		return at(checked, 0, "summary", "search", "targets", "seen")
+	}
+	if stored, read := targets(old), targets(current); stored == nil || read != stored {
+		t.Errorf("the release sees %v targets, and this tree %v", stored, read)
+	}
+	checkResume(t, current, dir, 3, passed, inconclusive)
+	if seen := targets(current); seen == nil || fmt.Sprint(seen) == "0" {
+		t.Errorf("the resumed search has %v targets", seen)
 	}
 }
