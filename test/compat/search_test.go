@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"chaosctl/metrics"
 	"chaosctl/test/needs"
 )
 
@@ -43,15 +45,18 @@ func checkProfile(t *testing.T, old, current programs) {
 		return strings.Contains(string(records), `"profile":`) || search.hasEnded()
 	})
 	search.stop(t, syscall.SIGINT)
-	targets := func(p programs) any {
-		checked := decode(t, p.run(t, dir, "chaosctl", "check", "--output", "json", folder).stdout)
-		return at(checked, 0, "summary", "search", "targets", "seen")
+	line, _, _ := strings.Cut(readFile(t, filepath.Join(dir, folder, recordsFile)), "\n")
+	var record metrics.Record
+	if err := json.Unmarshal([]byte(line), &record); err != nil {
+		t.Fatal(err)
 	}
-	if stored, read := targets(old), targets(current); stored == nil || read != stored {
-		t.Errorf("the release sees %v targets, and this tree %v", stored, read)
+	read, _ := json.Marshal(record)
+	for _, lost := range lostValues("record", pick(t, decode(t, line), "profile"), decode(t, string(read))) {
+		t.Error(lost)
 	}
 	checkResume(t, current, dir, 3, passed, inconclusive)
-	if seen := targets(current); seen == nil || fmt.Sprint(seen) == "0" {
+	summary := decode(t, readFile(t, filepath.Join(dir, folder, "campaign-summary.json")))
+	if seen := at(summary, "search", "targets", "seen"); seen == nil || fmt.Sprint(seen) == "0" {
 		t.Errorf("the resumed search has %v targets", seen)
 	}
 }
