@@ -61,6 +61,23 @@ func TestGrowth(t *testing.T) {
 			h.Usage = []history.ResourceUsage{first, last}
 		}
 	}
+	repeated := func(hasErrors bool) func(*history.History) {
+		return func(h *history.History) {
+			use(func(u *history.ResourceUsage) { u.OpenFiles += 1000 })(h)
+			h.Expectations.RepeatsLoad = true
+			u := h.Usage[1]
+			u.Repeated = true
+			for range 2 {
+				probe := history.Operation{Index: len(h.Operations), Probe: true, Outcome: history.OK, Invoked: u.At, Returned: u.At + ms}
+				if hasErrors {
+					probe.Outcome = history.Unknown
+				}
+				u.At += 2 * ms
+				h.Operations = append(h.Operations, probe)
+				h.Usage = append(h.Usage, u)
+			}
+		}
+	}
 	checkCases(t, "growth", map[string]testCase{
 		"constant":     {change: use(func(*history.ResourceUsage) {}), want: passes()},
 		"a cache":      {change: use(func(u *history.ResourceUsage) { u.RSSBytes += 100 << 20 }), want: passes()},
@@ -69,6 +86,8 @@ func TestGrowth(t *testing.T) {
 		"endless log":  {change: use(func(u *history.ResourceUsage) { u.DiskBytes += 300 << 20 }), want: fails()},
 		"restarted":    {change: use(func(u *history.ResourceUsage) { u.PID, u.RSSBytes = 8, 400<<20 }), want: notGating(inconclusive())},
 		"not measured": {want: notGating(inconclusive())},
+		"pool":         {change: repeated(false), want: passes()},
+		"at its limit": {change: repeated(true), want: fails()},
 		"not healed": {want: notGating(inconclusive()), change: func(h *history.History) {
 			use(func(u *history.ResourceUsage) { u.OpenFiles += 300 })(h)
 			h.FaultWindows[0].Healed = history.Never
