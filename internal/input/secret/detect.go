@@ -43,7 +43,7 @@ func Detect(s Settings) Credentials {
 	for name, values := range d.varValue {
 		for _, value := range values {
 			switch use := d.varUse[name]; {
-			case plainSetting.MatchString(value) && use != inCredential:
+			case isPlainSetting(name, value) && use != inCredential:
 			case isCredential(name, value, use):
 				d.addValue(value)
 				found.Vars[name] = append(found.Vars[name], value)

@@ -27,6 +27,7 @@ func TestVarsWithCredentials(t *testing.T) {
 		{"x", token, `node: {command: "db --requirepass {{.Vars.x}}"}`, true, true},
 		{"dsn", "postgres://ann:" + token + "@db", "", true, true},
 		{"password", "postgres", "", true, false},
+		{"password", "123", "", true, false},
 		{"token_ttl", "30s", "", false, false},
 		{"auth", "off", "", false, false},
 		{"level", "quorum", `headers: {X-Consistency: "{{.Vars.level}}"}`, false, false},

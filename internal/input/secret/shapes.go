@@ -18,7 +18,8 @@ var (
 
 	// embeddedCredential matches values such as "--requirepass x" and "app:x@tcp(db)".
 	embeddedCredential = regexp.MustCompile(`(?i)(pass\w*|pwd|secret|token|key|auth\w*|bearer)["']?[ =:]+\S|:\S+@`)
-	plainSetting       = regexp.MustCompile(`(?i)^(|true|false|on|off|yes|no|none|\d{1,3}|[\d.]+(ms|s|m|h))$`)
+	switchValue        = regexp.MustCompile(`(?i)^(|true|false|on|off|yes|no|none|0|1)$`)
+	quantity           = regexp.MustCompile(`^(\d{1,5}|[\d.]+(ms|s|m|h))$`)
 	ordinaryText       = regexp.MustCompile(`^([A-Z]?[a-z]{1,11}|\d{1,7}|\.?/[a-z\d._/-]*)$`)
 
 	// assignment matches name=value, "name": "value" and --name value.
@@ -30,6 +31,11 @@ var (
 
 func isCredentialName(name string) bool {
 	return credentialName.MatchString(name) && !harmlessName.MatchString(name)
+}
+
+// isPlainSetting is true of auth=off and token_ttl=3600, but not of password=1234.
+func isPlainSetting(name, value string) bool {
+	return switchValue.MatchString(value) || quantity.MatchString(value) && !isCredentialName(name)
 }
 
 // isDistinctive reports whether a value is unlikely to occur by chance. The password "postgres" is also a word in many messages.
