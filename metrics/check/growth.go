@@ -1,6 +1,8 @@
 package check
 
 import (
+	"slices"
+
 	"chaosctl/internal/metrics/growth"
 	"chaosctl/metrics"
 	"chaosctl/metrics/internal/model"
@@ -31,6 +33,9 @@ func boundedGrowth(x *model.Model) metrics.Finding {
 		return NotTested("no node was measured before and after a write")
 	}
 	f := pass(gating)
+	if slices.ContainsFunc(growth.Rises(x.History), func(r growth.Rise) bool { return r.State == growth.Undecided }) {
+		f = NotTested("a node's usage rose, and the load could not be repeated to see whether that goes on")
+	}
 	named := -1
 	for _, leak := range model.Leaks(x) {
 		if leak.Node != named { // stored findings name the first resource of the last node

@@ -64,7 +64,7 @@ func TestGrowth(t *testing.T) {
 	repeated := func(hasErrors bool) func(*history.History) {
 		return func(h *history.History) {
 			use(func(u *history.ResourceUsage) { u.OpenFiles += 1000 })(h)
-			h.Expectations.RepeatsLoad = true
+			h.RepeatsLoad = true
 			u := h.Usage[1]
 			u.Repeated = true
 			for range 2 {
@@ -88,6 +88,10 @@ func TestGrowth(t *testing.T) {
 		"not measured": {want: notGating(inconclusive())},
 		"pool":         {change: repeated(false), want: passes()},
 		"at its limit": {change: repeated(true), want: fails()},
+		"not repeated": {want: notGating(inconclusive()), change: func(h *history.History) {
+			use(func(u *history.ResourceUsage) { u.OpenFiles += 300 })(h)
+			h.RepeatsLoad = true
+		}},
 		"not healed": {want: notGating(inconclusive()), change: func(h *history.History) {
 			use(func(u *history.ResourceUsage) { u.OpenFiles += 300 })(h)
 			h.FaultWindows[0].Healed = history.Never

@@ -69,8 +69,6 @@ type Expectations struct {
 	Routed          bool          `json:"routed,omitempty"`     // drivers choose the nodes, so no single node owes an answer
 	Generated       bool          `json:"generated,omitempty"`  // the search wrote the schedule, so a fault may find no target
 	Sharded         bool          `json:"sharded,omitempty"`    // a node holds and lists only a part of the keys
-	// RepeatsLoad is set if the cycle repeats its load after a rise of resource usage. Otherwise each rise counts as a leak.
-	RepeatsLoad bool `json:"repeats_load,omitempty"`
 }
 
 // Traits say how a system is built, where that changes how it is tested or judged. They travel as one value from system.Kind to the
@@ -198,6 +196,8 @@ type History struct {
 	OtherWorkloads  []string         `json:"other_workloads,omitempty"` // as in system.Kind
 	Rereads         []Reread         `json:"rereads,omitempty"`
 	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes, and from earlier releases
+	// RepeatsLoad is set if the cycle repeats its load after a rise of resource usage. Otherwise each rise counts as a leak.
+	RepeatsLoad bool `json:"repeats_load,omitempty"`
 	// EarlierPeaks holds, by resource, the samples at which rises ended in earlier cycles on the same cluster.
 	EarlierPeaks map[string][]ResourceUsage `json:"earlier_peaks,omitempty"`
 }

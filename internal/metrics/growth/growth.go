@@ -70,7 +70,7 @@ func risesOf(h *history.History, p Process, resource Resource) (all []Rise) {
 	if open == nil {
 		return all
 	}
-	if !h.Expectations.RepeatsLoad { // the allowance is the only evidence, as in the histories of releases up to 0.5.0
+	if !h.RepeatsLoad { // the allowance is the only evidence, as in the histories of releases up to 0.5.0
 		open.State = Leak
 	}
 	return append(all, *open)

@@ -23,7 +23,7 @@ type leakChecker struct {
 // isNeeded reports whether a rise awaits its decision. Nodes that do not agree may still be working off a backlog.
 func (l *leakChecker) isNeeded() bool {
 	isSettled := l.settler.hasAgreed || l.load.workload.Read == nil
-	return l.rec.history.Expectations.RepeatsLoad && isSettled && l.undecided() != nil
+	return l.rec.history.RepeatsLoad && isSettled && l.undecided() != nil
 }
 
 // undecided returns the slowest rise of a running process, which needs the most load. It returns nil once a leak is proven.

@@ -83,7 +83,7 @@ func (p *plan) newHistory() history.History {
 	h.Expectations.SetTraits(p.traits)
 	h.Expectations.Control = p.schedule.IsControl()
 	h.Expectations.Generated = p.isGenerated
-	h.Expectations.RepeatsLoad = h.Expectations.HasProbes() && p.settings.Guarantees.Bounded
+	h.RepeatsLoad = h.Expectations.HasProbes() && p.settings.Guarantees.Bounded
 	h.Unstated = slices.DeleteFunc(slices.Clone(p.unstated), func(key string) bool { // a flag may state it
 		return key == "stale_reads" && p.settings.Guarantees.StaleReads || key == "needs_peers" && p.settings.NeedsPeers
 	})
