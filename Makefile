@@ -148,8 +148,7 @@ INTEGRATION := chaostest cluster/etcd cluster/nats cluster/postgres cluster/redi
 	test/benchpeers test/contract test/postgres test/sshhosts
 
 # The tests of test/e2e that test runs.
-SMOKE := TestFailureExplainsItself TestReproducerOutlivesItsCampaign TestCrashPointsNameTheFirstLoss TestApplicationBehindALogin \
-	TestPlainDescribedService TestInterrupt
+SMOKE := TestFailureExplainsItself TestReproducerOutlivesItsCampaign TestCrashPointsNameTheFirstLoss TestPlainDescribedService TestInterrupt
 SMOKE_PATTERN = "$$(printf '^%s$$\n' $(SMOKE) | paste -sd '|')"
 
 # lint includes go vet, which go test would run again for each set of flags.

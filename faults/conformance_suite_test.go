@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"os"
 	"os/exec"
 	"slices"
 	"syscall"
@@ -128,7 +129,8 @@ func checkHealthy(t *testing.T, probe probeFunc, dead []int) {
 	t.Helper()
 	err := probe(t.Context(), dead)
 	// A fault that is left delays every probe, a busy machine only some.
-	for start := time.Now(); errors.Is(err, context.DeadlineExceeded) && time.Since(start) < 20*time.Second; {
+	isLate := func() bool { return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) }
+	for start := time.Now(); isLate() && time.Since(start) < 20*time.Second; {
 		err = probe(t.Context(), dead)
 	}
 	if err != nil {
