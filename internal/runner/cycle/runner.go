@@ -146,15 +146,13 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	if stop != nil && stop.Code != event.Unhealthy && result.Record.HarnessError == nil {
 		result.Record.HarnessError = &stop.Message
 	}
-	if tmp != nil && result.Record.Verdict != metrics.Pass && !result.Record.Interrupted {
-		if needsHostTmp(result.Record, c.logs.saysCrossDevice) && tmp.Share() == nil {
+	if result.Record.Verdict != metrics.Pass && !result.Record.Interrupted {
+		if tmp != nil && needsHostTmp(result.Record, c.logs.saysCrossDevice) && tmp.Share() == nil {
 			result, repeat = r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
 			result.Record.Notes = append(result.Record.Notes, tmpShared)
 			return result, repeat
 		}
-		if tmp.WasUsed() || c.logs.saysCrossDevice {
-			result.Record.Notes = append(result.Record.Notes, tmpHint)
-		}
+		result.Record.Notes = tmpNotes(tmp, c.logs.saysCrossDevice)
 	}
 	if stop == nil && c.profile.mayHaveCaused(result.Record) {
 		r.Profiled = false

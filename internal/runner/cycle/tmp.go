@@ -13,6 +13,7 @@ const (
 	tmpHint   = "if the service renames or links files between /tmp and its folder, add \"tmp: host\" to its description"
 	tmpShared = "a cycle met a cross-device link, and ran again with the host's /tmp: " +
 		"add \"tmp: host\" to the description to save that time, or \"tmp: private\" to prevent it"
+	tmpOtherDisk = "a node reported a cross-device link: disk faults put its folder on a disk of its own, so let it create files in $TMPDIR"
 )
 
 // tmpOwner is a lab that gives each cluster its own /tmp.
@@ -43,4 +44,15 @@ func needsHostTmp(r metrics.Record, isLogged bool) bool {
 	isQuoted := slices.ContainsFunc(r.Findings, func(f metrics.Finding) bool { return f.Verdict == r.Verdict && saysCrossDevice(f.Reason) })
 	hasEndedCampaign := r.HarnessError != nil && saysCrossDevice(*r.HarnessError)
 	return isQuoted || hasEndedCampaign || isLogged && r.Verdict != metrics.Fail
+}
+
+// tmpNotes names the remedy for a cycle that did not pass, if a refused rename may be its cause. The argument tmp is from blockingTmp.
+func tmpNotes(tmp *privatetmp.Dir, isLogged bool) []string {
+	switch {
+	case tmp != nil && (isLogged || tmp.WasUsed()):
+		return []string{tmpHint}
+	case isLogged:
+		return []string{tmpOtherDisk}
+	}
+	return nil
 }
