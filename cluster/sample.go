@@ -7,15 +7,17 @@ import (
 	"os"
 
 	"github.com/shirou/gopsutil/v3/process"
+	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/usage"
 )
 
 // Sample is the resource usage of a node, summed over its living processes.
 type Sample struct {
-	RSSBytes   uint64  // resident memory; memory that processes share counts once
-	CPUSeconds float64 // user and system time
-	OpenFiles  int     // file descriptors
+	RSSBytes    uint64  // resident memory; memory that processes share counts once
+	CPUSeconds  float64 // user and system time
+	OpenFiles   int     // file descriptors
+	AtFileLimit bool    // a process has used nine tenths of the file descriptors that it may have
 }
 
 // Sample measures the node's resource usage. It returns ErrNotRunning if the node does not run.
@@ -51,6 +53,7 @@ func (p *Process) sample(ctx context.Context) (Sample, error) {
 		}
 		sum.CPUSeconds += s.CPUSeconds
 		sum.OpenFiles += s.OpenFiles
+		sum.AtFileLimit = sum.AtFileLimit || s.AtFileLimit
 		measured = append(measured, m.pid)
 	}
 	if len(measured) == 0 {
@@ -70,5 +73,7 @@ func (m member) sample(ctx context.Context) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	return Sample{CPUSeconds: times.User + times.System, OpenFiles: int(files)}, nil
+	var limit unix.Rlimit
+	isKnown := unix.Prlimit(m.pid, unix.RLIMIT_NOFILE, nil, &limit) == nil
+	return Sample{CPUSeconds: times.User + times.System, OpenFiles: int(files), AtFileLimit: isKnown && uint64(files) >= limit.Cur-limit.Cur/10}, nil
 }

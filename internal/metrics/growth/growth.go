@@ -31,6 +31,9 @@ type Rise struct {
 // Share returns the part of the load of a rise that suffices to use up the allowance twice. More could exhaust the host.
 func (r Rise) Share() float64 { return min(1, 2*r.Resource.free/r.surplus()) }
 
+// NeedsLastConfirmation reports whether one more repetition can make the rise a leak.
+func (r Rise) NeedsLastConfirmation() bool { return r.confirmed == Confirmations-1 }
+
 // Rises returns those of all processes, in the order of the nodes.
 func Rises(h *history.History) (all []Rise) {
 	for _, p := range Processes(h) {
@@ -78,7 +81,8 @@ func risesOf(h *history.History, p Process, resource Resource) (all []Rise) {
 
 // goesOn reports whether a repetition of the load has continued the rise at half its pace, or has used half an allowance.
 func (r Rise) goesOn(h *history.History, repetition Change) bool {
-	if r.Resource.hasLimit && repetition.hasErrors && len(h.GoneNodes()) == 0 {
+	isExhausted := repetition.Until.AtFileLimit || repetition.hasErrors && len(h.GoneNodes()) == 0
+	if r.Resource.hasLimit && isExhausted {
 		return true
 	}
 	expected := r.surplus() * float64(repetition.Writes) / float64(r.Writes)

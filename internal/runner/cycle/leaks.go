@@ -6,10 +6,14 @@ import (
 
 	"chaosctl/internal/metrics/growth"
 	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/sys/wait"
 )
 
 // maxRepetition bounds the length of one repetition of the load.
 const maxRepetition = 10 * time.Second
+
+// releaseTime lets a service free what it keeps only for a while, such as idle connections, before that counts as a leak.
+const releaseTime = 5 * time.Second
 
 // leakChecker repeats the load on the settled cluster, to learn whether a rise of resource usage goes on.
 type leakChecker struct {
@@ -55,6 +59,9 @@ func (l *leakChecker) run(ctx context.Context) error {
 		}
 		repetition.Run(ctx, l.load.clients)
 		l.load.recordOperations()
+		if r.NeedsLastConfirmation() {
+			wait.Sleep(ctx, releaseTime)
+		}
 		l.usage.sampleRepetition(ctx)
 	}
 	return nil

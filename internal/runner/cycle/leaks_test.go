@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/metrics"
@@ -72,5 +73,31 @@ func TestLeakInEachFaultFails(t *testing.T) {
 		all := f.runReusing(3, 1, 1, 1)
 		all[1].want(metrics.Pass, "growth")
 		all[2].want(metrics.Fail, "growth")
+	})
+}
+
+func TestLeakThatEndsAtTheFileLimitFails(t *testing.T) {
+	simulate(t, "none", func(_ *testing.T, f *fixture) {
+		f.use(func(writes, _ int) (int, int) { return 0, min(10*writes, 600) })
+		sample := f.lab.OnSample
+		f.lab.OnSample = func() cluster.Sample {
+			s := sample()
+			s.AtFileLimit = s.OpenFiles == 600
+			return s
+		}
+		f.run().want(metrics.Fail, "growth")
+	})
+}
+
+func TestFilesThatAreClosedAfterAWhilePass(t *testing.T) {
+	simulate(t, "none", func(_ *testing.T, f *fixture) {
+		firstExpiry := time.Now().Add(4 * time.Second)
+		f.use(func(writes, _ int) (int, int) {
+			if time.Now().After(firstExpiry) {
+				return 0, 0
+			}
+			return 0, 4 * writes
+		})
+		f.run().want(metrics.Pass, "growth")
 	})
 }

@@ -35,7 +35,7 @@ func (s *usageSampler) sample(ctx context.Context) {
 			u.CPUSeconds = max(0, u.CPUSeconds-s.usedCPU[n.Process().PID()])
 			s.samples = append(s.samples, history.ResourceUsage{
 				Node: history.NodeName(i), At: at, PID: n.Process().PID(),
-				DiskBytes: u.DiskBytes, RSSBytes: u.RSSBytes, CPUSeconds: u.CPUSeconds, OpenFiles: u.OpenFiles,
+				DiskBytes: u.DiskBytes, RSSBytes: u.RSSBytes, CPUSeconds: u.CPUSeconds, OpenFiles: u.OpenFiles, AtFileLimit: u.AtFileLimit,
 			})
 		}
 	})
