@@ -1,8 +1,11 @@
 package metrics_test
 
 import (
+	"fmt"
 	"testing"
 
+	"chaosctl/internal/input/message"
+	"chaosctl/internal/input/secret"
 	"chaosctl/metrics"
 )
 
@@ -15,6 +18,16 @@ func TestRedactionKeepsStoredSignatures(t *testing.T) {
 	} {
 		if stored.Matches(found) != want || found.Matches(stored) != want {
 			t.Errorf("%q: want %v", found, want)
+		}
+	}
+}
+
+func TestRedactionKeepsSignaturesWithWordsAndQuotes(t *testing.T) {
+	for format, value := range map[string]string{"bad token %s": "open-sesame", "bad token %q": "9f3a7c21"} {
+		stored := metrics.Signature(message.Normalize(fmt.Sprintf(format, value)))
+		found := metrics.Signature(message.Normalize(fmt.Sprintf(format, secret.Marker)))
+		if !stored.Matches(found) {
+			t.Errorf("%q does not match %q", stored, found)
 		}
 	}
 }

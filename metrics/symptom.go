@@ -17,15 +17,10 @@ type Signature string
 const framePrefix = " (in "
 
 // Matches reports whether two signatures belong to one failure. They must be equal, except that one may lack the function of a
-// crash, as in records of earlier releases. A redacted credential equals the wildcard that stands for one that was not detected.
+// crash, as in records of earlier releases. A redacted credential equals any word, because they did not detect it.
 func (s Signature) Matches(other Signature) bool {
-	s = s.withoutMarkers()
-	other = other.withoutMarkers()
-	return s == other || s.withoutFrame() == other || s == other.withoutFrame()
-}
-
-func (s Signature) withoutMarkers() Signature {
-	return Signature(message.AsWildcard(string(s), secret.Marker))
+	equal := func(a, b Signature) bool { return message.EqualIfRedacted(string(a), string(b), secret.Marker) }
+	return equal(s, other) || equal(s.withoutFrame(), other) || equal(s, other.withoutFrame())
 }
 
 func (s Signature) withoutFrame() Signature {

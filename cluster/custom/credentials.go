@@ -13,7 +13,11 @@ func learnCredentials(redactor *secret.Redactor, r *request.Request, got request
 	for name, value := range got.Saved {
 		redactor.LearnSaved(name, r.Spec().Save[name], jq.Text(value))
 	}
-	if r.Place() != request.Login && r.Place() != request.Setup {
+	savesToken := false // as an operation does that logs in by itself
+	for name, source := range r.Spec().Save {
+		savesToken = savesToken || redactor.IsSavedCredential(name, source)
+	}
+	if r.Place() != request.Login && r.Place() != request.Setup && !savesToken {
 		return
 	}
 	var header strings.Builder

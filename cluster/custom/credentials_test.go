@@ -41,3 +41,20 @@ operations:
 		t.Errorf("the history has %s", got)
 	}
 }
+
+func TestTokensOfALoginWithinAnOperationAreLearned(t *testing.T) {
+	t.Parallel()
+	for _, source := range []string{".access", ".typo"} {
+		app := openApp(t, `
+operations:
+  o: [{request: POST /enter, save: {token: `+source+`}}, "PUT /{{.Values.token}}"]`, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprint(w, `{"access": "9f3a7c21e5b84d06", "refreshToken": "77c1d2e3a4b5c6d7"}`)
+		})
+		redactor := secret.NewRedactor().Learning()
+		redactor.LearnFrom(app.system)
+		app.perform(0, "o", "a")
+		if got := redactor.Text("9f3a7c21e5b84d06 77c1d2e3a4b5c6d7"); got != secret.Marker+" "+secret.Marker {
+			t.Errorf("with %s, a log would keep %s", source, got)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package message
 
 import (
 	"path"
+	"regexp"
 	"strings"
 	"unicode"
 )
@@ -50,12 +51,20 @@ func Normalize(text string) string {
 	return Shorten(strings.TrimRight(text, " .:"))
 }
 
-// AsWildcard returns a normalized message as if Normalize had also taken a placeholder for an id.
-func AsWildcard(normalized, placeholder string) string {
-	if !strings.Contains(normalized, placeholder) {
-		return normalized
+// EqualIfRedacted reports whether two normalized messages may differ only because one has a placeholder for a word.
+func EqualIfRedacted(a, b, placeholder string) bool {
+	// Normalize takes a quoted placeholder for data, and so drops its quotes.
+	asWildcards := strings.NewReplacer(placeholder, wildcard, `"*"`, wildcard, `'*'`, wildcard)
+	simplify := func(text string) string { return repeated().ReplaceAllString(asWildcards.Replace(text), wildcard) }
+	covers := func(redacted, other string) bool {
+		if !strings.Contains(redacted, placeholder) {
+			return false
+		}
+		anyWord := strings.ReplaceAll(regexp.QuoteMeta(redacted), regexp.QuoteMeta(placeholder), `\S+`)
+		matches, _ := regexp.MatchString("^"+anyWord+"$", other) // invalid UTF-8 matches nothing
+		return matches
 	}
-	return repeated().ReplaceAllString(strings.ReplaceAll(normalized, placeholder, wildcard), wildcard)
+	return a == b || simplify(a) == simplify(b) || covers(a, b) || covers(b, a)
 }
 
 // withoutData replaces a quotation of stored bytes, such as a torn record, and keeps one of a name.

@@ -21,9 +21,25 @@ func (r *Redactor) LearnSaved(name, source, value string) {
 	}
 }
 
+// IsSavedCredential reports whether the name, the source or the use of a saved value show that it is a credential.
+func (r *Redactor) IsSavedCredential(name, source string) bool {
+	r.learned.mu.RLock()
+	defer r.learned.mu.RUnlock()
+	return r.learned.savedUse[name] == inCredential || isCredentialName(name) || isCredentialName(source)
+}
+
+// container matches an object, a list or an XML element with the name of a credential, and its content.
+var container = regexp.MustCompile(`(?i)([\w.-]*` + credentialWord + `)s?(?:"\s*:\s*([{\[][^}\]]*)|>([^<]+))`)
+
 // LearnNamed learns what a response calls credentials, such as a refresh token that nothing saves.
 func (r *Redactor) LearnNamed(response string) {
-	for _, value := range namedCredentials(response[:min(len(response), maxScanned)]) {
+	response = response[:min(len(response), maxScanned)]
+	for _, m := range container.FindAllStringSubmatch(response, -1) {
+		if isCredentialName(m[1]) {
+			r.LearnUnnamed(m[2] + m[3])
+		}
+	}
+	for _, value := range namedCredentials(response) {
 		if isDistinctive(value) && (hasMixedCharacters(value) || looksRandom(value)) {
 			r.Learn(value)
 		}

@@ -1,6 +1,7 @@
 package secret_test
 
 import (
+	"fmt"
 	"testing"
 
 	"chaosctl/internal/input/secret"
@@ -67,6 +68,20 @@ func TestSavedIDsStayVisible(t *testing.T) {
 		r.LearnSaved("v", test.source, token)
 		if got := r.Text(token); (got != token) != test.isRedacted {
 			t.Errorf("%+v: got %s", test, got)
+		}
+	}
+}
+
+func TestTokensInContainersAreLearned(t *testing.T) {
+	const value = "9f3a7c21e5b84d06"
+	for format, want := range map[string]bool{
+		`{"token": {"value": "%s"}}`: true, `{"tokens": ["%s"]}`: true, `<r><token>%s</token></r>`: true,
+		`{"token": {"user_id": "%s"}}`: false, `{"orders": ["%s"]}`: false,
+	} {
+		r, _ := learning("", nil)
+		r.LearnNamed(fmt.Sprintf(format, value))
+		if got := r.Text(value); (got != value) != want {
+			t.Errorf("%s: got %s", format, got)
 		}
 	}
 }
