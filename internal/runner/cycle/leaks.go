@@ -64,5 +64,5 @@ func (l *leakChecker) run(ctx context.Context) error {
 		}
 		l.usage.sampleRepetition(ctx)
 	}
-	return nil
+	return context.Cause(ctx)
 }
