@@ -313,20 +313,28 @@ test-liveness: deps ## compare the verdicts on 150 real services, drawn from see
 # Fuzz longer with: make fuzz FUZZTIME=10m. Minimizing is limited, because it can take a minute per input.
 # Go's fuzzer sometimes reports the end of its time as a failure (context deadline exceeded), so that case is retried.
 FUZZTIME := 2s
-FUZZ := go test $(NO_VET) $(BUILD_FLAGS) -run '^$$' -parallel 1 -fuzztime $(FUZZTIME) -fuzzminimizetime 10x
+
+# The packages whose coverage guides a fuzzer, such as FUZZCOVER=chaosctl/... for long runs. By default that is only its own, because
+# go test -fuzz would compile all dependencies again, which takes far longer than the short runs.
+FUZZCOVER :=
+FUZZERS   := $(abspath bin/fuzzers)
+FUZZ      = cd $(PACKAGE) && "$(FUZZERS)/$(PACKAGE).test" -test.run '^$$' -test.parallel 1 -test.fuzztime $(FUZZTIME) -test.fuzzminimizetime 10x \
+	-test.fuzzcachedir "$$(go env GOCACHE)/fuzz/chaosctl/$(PACKAGE)"
 
 .PHONY: build-fuzzers
-build-fuzzers: # fills Go's cache with the instrumented packages
-	@for package in $$(git grep -lE '^func Fuzz[A-Za-z]+' | xargs dirname | sort -u); do go test $(NO_VET) $(BUILD_FLAGS) -c -fuzz Fuzz -o /dev/null "./$$package" || exit; done
+build-fuzzers:
+	@for package in $$(git grep -lE '^func Fuzz[A-Za-z]+' | xargs dirname | sort -u); do \
+		CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) -gcflags '$(FUZZCOVER:%=%=)-d=libfuzzer' -ldflags=-w -c -o "$(FUZZERS)/$$package.test" "./$$package"; \
+	done
 
 .PHONY: fuzz
-fuzz: ## run each fuzz test for FUZZTIME (2s), one per processor
+fuzz: build-fuzzers ## run each fuzz test for FUZZTIME (2s), one per processor
 	@git grep -oE '^func Fuzz[A-Za-z]+' | sed -E 's|^(.*)/.*:func (.*)|PACKAGE=\1 TARGET=\2|' | xargs -L 1 -P "$$(nproc)" $(MAKE) --no-print-directory fuzz-one
 
 .PHONY: fuzz-one
 fuzz-one:
 	@tries=0; \
-	until output="$$($(FUZZ) -fuzz '^$(TARGET)$$' ./$(PACKAGE) 2>&1)"; do \
+	until output="$$($(FUZZ) -test.fuzz '^$(TARGET)$$' 2>&1)"; do \
 		tries=$$((tries + 1)); \
 		if [[ $$tries = 3 || $$output = *'Failing input'* || $$output != *'context deadline exceeded'* ]]; then echo "$$output"; exit 1; fi; \
 	done; \
@@ -335,6 +343,7 @@ fuzz-one:
 # With the flags of the programs, the linters need not compile all dependencies again.
 .PHONY: lint
 lint: export CGO_ENABLED := 0
+lint: export GOGC := 300
 lint: export GOFLAGS := -trimpath -tags=urfave_cli_no_docs
 lint: lint-scripts $(GOLANGCI_LINT) ## check formatting and run the linters, which include go vet
 	@unformatted="$$(git ls-files --cached --others --exclude-standard '*.go' | xargs gofmt -l)"; \
@@ -435,7 +444,7 @@ clean: ## remove bin/, but keep the campaigns in runs/
 	@rm -rf bin
 
 # With the flags of the programs, the tools share the compiled standard library with them.
-install_tool = GOBIN="$(abspath $(@D))" CGO_ENABLED=0 go install -trimpath -ldflags='-s -w' $(1)
+install_tool = GOBIN="$(abspath $(@D))" CGO_ENABLED=0 GOGC=300 go install -trimpath -ldflags='-s -w' $(1)
 
 $(GOLANGCI_LINT):
 	@$(call install_tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_LINT_VERSION))

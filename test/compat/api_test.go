@@ -16,8 +16,8 @@ import (
 )
 
 // TestGoAPI checks the exported names, and the JSON names of exported fields, of packages that other modules can import.
+// It ends before TestReleases begins, because both would otherwise compile each release at the same time.
 func TestGoAPI(t *testing.T) {
-	t.Parallel()
 	for _, r := range releases() {
 		if r.early {
 			continue
