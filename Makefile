@@ -199,14 +199,13 @@ test-e2e: deps build $(GOTESTSUM) ## run each real part once
 	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel $$(($(CORES) + 1)) -skip $(LONG)'|'$(SMOKE_PATTERN) \
 		$(addprefix ./,$(END_TO_END) $(filter $(INTEGRATION) $(addsuffix /%,$(INTEGRATION)),$(SEQUENTIAL)))
 
-# The sweeps wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would starve on a
-# busy machine.
+# Tests on real processes wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would
+# starve on a busy machine.
 .PHONY: test-long
 test-long: deps $(GOTESTSUM) ## run what test leaves out: linters, real servers, a browser, sweeps, releases, the race detector, fuzzers
 	@status=0; \
-	$(MAKE) $(STAGES) lint test-e2e test-examples test-sdk test-site || status=$$?; \
-	nice -n 5 $(MAKE) $(STAGES) vuln simulate build-fuzzers >bin/test-background.txt 2>&1 & background=$$!; \
-	$(MAKE) $(STAGES) test-sweeps || status=$$?; \
+	nice -n 12 $(MAKE) $(STAGES) lint vuln simulate build-fuzzers build-race >bin/test-background.txt 2>&1 & background=$$!; \
+	$(MAKE) $(STAGES) test-e2e test-examples test-sdk test-site test-sweeps || status=$$?; \
 	wait $$background || status=$$?; \
 	cat bin/test-background.txt; \
 	$(MAKE) $(STAGES) test-race fuzz || status=$$?; \
@@ -215,6 +214,10 @@ test-long: deps $(GOTESTSUM) ## run what test leaves out: linters, real servers,
 .PHONY: test-sweeps
 test-sweeps: deps build $(GOTESTSUM) $(NFPM)
 	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel 4 -run $(LONG) $(addprefix ./,$(END_TO_END) $(SEQUENTIAL))
+
+.PHONY: build-race
+build-race: # fills Go's cache for test-race
+	@if type -P gcc >/dev/null; then GOGC=300 go list -export $(BUILD_FLAGS) $(RACE) $$($(call packages_except,$(END_TO_END) $(SEQUENTIAL))) >/dev/null; fi
 
 # test-race has all packages that test-sweeps lacks, and includes their long tests.
 .PHONY: test-race
