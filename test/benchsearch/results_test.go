@@ -35,7 +35,7 @@ func TestKeptResultSparesOnlyTheSameSearch(t *testing.T) {
 	}
 }
 
-func TestFailureThatTheTwinSharesIsAMiss(t *testing.T) {
+func TestBugCountsOnlyIfTheCorrectTwinPasses(t *testing.T) {
 	var got score
 	for seconds, twin := range map[float64]metrics.Repetition{
 		50:  {Outcome: metrics.Unproven, Passed: 3},

@@ -51,16 +51,16 @@ func Normalize(text string) string {
 	return Shorten(strings.TrimRight(text, " .:"))
 }
 
-// EqualIfRedacted reports whether two normalized messages may differ only because one has a placeholder for a word.
-func EqualIfRedacted(a, b, placeholder string) bool {
-	// Normalize takes a quoted placeholder for data, and so drops its quotes.
-	asWildcards := strings.NewReplacer(placeholder, wildcard, `"*"`, wildcard, `'*'`, wildcard)
+// EqualIfRedacted reports whether two normalized messages may differ only because one has the marker of a redacted word.
+func EqualIfRedacted(a, b, marker string) bool {
+	// Normalize takes a quoted marker for data, and so drops its quotes.
+	asWildcards := strings.NewReplacer(marker, wildcard, `"*"`, wildcard, `'*'`, wildcard)
 	simplify := func(text string) string { return repeated().ReplaceAllString(asWildcards.Replace(text), wildcard) }
 	covers := func(redacted, other string) bool {
-		if !strings.Contains(redacted, placeholder) {
+		if !strings.Contains(redacted, marker) {
 			return false
 		}
-		anyWord := strings.ReplaceAll(regexp.QuoteMeta(redacted), regexp.QuoteMeta(placeholder), `\S+`)
+		anyWord := strings.ReplaceAll(regexp.QuoteMeta(redacted), regexp.QuoteMeta(marker), `\S+`)
 		matches, _ := regexp.MatchString("^"+anyWord+"$", other) // invalid UTF-8 matches nothing
 		return matches
 	}

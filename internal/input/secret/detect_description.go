@@ -112,7 +112,8 @@ func (w descriptionWalker) walk(node ast.Node, parent, key string) {
 func (d *detector) addText(text string) {
 	for _, m := range urlUser.FindAllStringSubmatch(text, -1) {
 		user, password, hasPassword := strings.Cut(m[1], ":")
-		if d.addTemplate(user, inHeader); !hasPassword && !slices.Contains([]string{"postgres", "default", "root"}, user) {
+		d.addTemplate(user, inHeader)
+		if !hasPassword && !slices.Contains([]string{"postgres", "default", "root"}, user) {
 			password = user // a token
 		}
 		d.addTemplate(password, inCredential)

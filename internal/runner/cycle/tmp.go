@@ -13,7 +13,7 @@ const (
 	tmpHint   = "if the service renames or links files between /tmp and its folder, add \"tmp: host\" to its description"
 	tmpShared = "a cycle met a cross-device link, and ran again with the host's /tmp: " +
 		"add \"tmp: host\" to the description to save that time, or \"tmp: private\" to prevent it"
-	tmpOtherDisk = "a node reported a cross-device link: disk faults put its folder on a disk of its own, so let it create files in $TMPDIR"
+	tmpOtherDisk = "a node reported a cross-device link: its folder is on another mount, as with disk faults, so let it create files in $TMPDIR"
 )
 
 // tmpOwner is a lab that gives each cluster its own /tmp.
@@ -33,7 +33,7 @@ func blockingTmp(p *plan, nodes *nodeSet) *privatetmp.Dir {
 	return nil
 }
 
-// saysCrossDevice reports whether a text has the message or the name of EXDEV.
+// saysCrossDevice reports whether a text has the message or the name of EXDEV. The case of the first letter varies.
 func saysCrossDevice(text string) bool {
 	return strings.Contains(text, "ross-device link") || strings.Contains(text, "EXDEV")
 }
