@@ -142,7 +142,7 @@ END_TO_END := test/e2e test/deploy test/compat test/drawnservice
 # The tests of these packages, and of those below them, need servers of others, a C compiler or optional parts of the kernel, or they
 # run whole campaigns. test leaves them to test-long.
 INTEGRATION := chaostest cluster/etcd cluster/nats cluster/postgres cluster/redis cluster/sandbox \
-	internal/cluster/agent internal/cluster/hostprobe internal/cluster/ssh internal/sys/daemon internal/sys/tracer internal/sys/vdso \
+	internal/cluster/agent internal/cluster/hostprobe internal/cluster/ssh internal/sys/callhook internal/sys/daemon internal/sys/tracer internal/sys/vdso \
 	internal/tools/conformance runner/doctor runner/phases runner/selftest \
 	server/mutant server/internal/migrate server/internal/replication/simulation server/internal/store/postgres \
 	test/benchpeers test/contract test/postgres test/sshhosts

@@ -3,12 +3,13 @@ package fault
 import (
 	"context"
 	"io"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/filecall"
 )
 
 // DiskOperation is a group of system calls on the files of a node.
@@ -16,18 +17,21 @@ type DiskOperation string
 
 // The operations on a disk.
 const (
-	Fsync DiskOperation = diskcalls.Fsync
-	Write DiskOperation = diskcalls.Write
-	Read  DiskOperation = diskcalls.Read
+	Fsync DiskOperation = "fsync"
+	Write DiskOperation = filecall.Write
+	Read  DiskOperation = filecall.Read
 )
+
+func (o DiskOperation) call() string {
+	if o == Fsync {
+		return filecall.Sync
+	}
+	return string(o)
+}
 
 // DiskFilter makes operations on the disk of one node fail or wait. It sees system calls. If the node has a Disk with a simulated
 // drive, it also reaches mmap, O_DSYNC, AIO and io_uring, and a failed sync loses its data.
-type DiskFilter struct {
-	disk         func() *Disk // returns nil if the node has none
-	calls        *diskcalls.Filter
-	failingRules atomic.Int64
-}
+type DiskFilter struct{ hook *callhook.Node }
 
 // DiskRule says which operations a DiskFilter affects, and how.
 type DiskRule struct {
@@ -47,13 +51,19 @@ func (s Setup) DiskFilter(node int, operation DiskOperation) *DiskFilter {
 	}
 	f := s.Shared.filters[node]
 	if f == nil {
-		f = &DiskFilter{calls: diskcalls.New(s.Nodes[node].Dir), disk: func() *Disk { return s.Shared.disks[node] }}
+		hooks, _ := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
+		f = &DiskFilter{hook: hooks.Node(node, s.Nodes[node].Dir, s.Nodes[node].WrapCommand)}
 		s.Shared.filters[node] = f
-		s.Nodes[node].WrapCommand(f.calls.Wrap)
-		s.Cleanup(func(context.Context) error { f.calls.Close(); return nil })
 	}
-	f.calls.Include(string(operation))
+	f.hook.Require(func() diskcalls.Drive { return s.Shared.simulatedDrive(node) }, operation.call())
 	return f
+}
+
+func (s *Shared) simulatedDrive(node int) diskcalls.Drive {
+	if d := s.disks[node]; d != nil && d.disk.IsSimulated() {
+		return d.disk
+	}
+	return nil
 }
 
 // DiskHits counts the operations of a DiskRule.
@@ -65,18 +75,11 @@ type DiskHits struct {
 
 // Apply replaces the rule of the filter. The function remove ends it. Its error says that the simulated drive has not worked.
 func (f *DiskFilter) Apply(r DiskRule) (remove func() (DiskHits, error)) {
-	if r.Errno != 0 {
-		f.failingRules.Add(1)
-	}
-	var under diskcalls.Drive
-	if d := f.disk(); d != nil && d.disk.IsSimulated() && !r.CallsOnly {
-		if under = d.disk; r.Operation == Read {
-			d.disk.DropCaches()
-		}
-	}
-	end := f.calls.Apply(diskcalls.Rule{Operation: string(r.Operation), First: r.First, Count: r.Count, Errno: r.Errno, Delay: r.Delay}, under)
+	active := f.hook.Apply(diskcalls.Rule{
+		Calls: []string{r.Operation.call()}, First: r.First, Count: r.Count, Errno: r.Errno, Delay: r.Delay, CallsOnly: r.CallsOnly,
+	})
 	return func() (DiskHits, error) {
-		h := end()
+		h := active.Remove()
 		return DiskHits{Seen: h.Seen, Affected: h.Affected, OnData: h.OnData, OnDrive: h.OnDrive}, h.Err
 	}
 }

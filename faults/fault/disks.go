@@ -86,7 +86,7 @@ func (s *Shared) PowerCuts(node int) int {
 // FailingRules returns how many rules with an error the DiskFilter of a node has been given.
 func (s *Shared) FailingRules(node int) int {
 	if f := s.filters[node]; f != nil {
-		return int(f.failingRules.Load())
+		return f.hook.FailingRules()
 	}
 	return 0
 }

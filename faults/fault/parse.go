@@ -54,6 +54,9 @@ func (k Kind) build(c call) (Fault, error) {
 	if outlaster, ok := f.Injector.(Outlaster); ok {
 		f.UntilSettled = outlaster.LastsUntilSettled()
 	}
+	if refiner, ok := f.Injector.(interface{ RefineSpec(*Spec) }); ok { // a built-in fault that restarts nodes only with some parameters
+		refiner.RefineSpec(&f.Spec)
+	}
 	f.Spec.Needs.Lab = append(slices.Clip(f.Spec.Needs.Lab), p.needs...)
 	f.Spec.Coverage = cmp.Or(f.Spec.Coverage, Coverage{Overlap: true})
 	f.Spec.ConflictKey = cmp.Or(f.Spec.ConflictKey, f.Spec.Name)

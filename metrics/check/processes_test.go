@@ -48,6 +48,16 @@ func TestDiskErrorsAllowAnExitUntilTheRestart(t *testing.T) {
 		"damage": {change: func(h *history.History) {
 			diskFailed(h, history.Exit{Node: 1, At: 20}, "database disk image is malformed")
 		}, want: fails()},
+		"damage while reads fail": {change: func(h *history.History) {
+			diskFailed(h, history.Exit{Node: 1, At: 20}, "database disk image is malformed")
+			h.FaultWindows[0].Facts = map[string]int64{history.ReadsFail: 1}
+		}, want: notGating(passes())},
+		"damage after the restart": {change: func(h *history.History) {
+			diskFailed(h, history.Exit{Node: 1, At: 20}, "database disk image is malformed")
+			h.FaultWindows[0].Facts = map[string]int64{history.ReadsFail: 1}
+			h.CrashLines[0].From = 35
+			h.CrashLines[0].Until = 40
+		}, want: fails()},
 		"marked as damage": {change: func(h *history.History) {
 			diskFailed(h, history.Exit{Node: 1, At: 20}, "invalid page in block 7")
 			h.Checkers, h.CrashLines[0].Damage = []string{"crash_log"}, true

@@ -32,7 +32,7 @@ type FaultWindow struct {
 	Reason        string           `json:"reason,omitempty"`        // why the fault was not effective or not healed
 	Limit         string           `json:"limit,omitempty"`         // how the fault differs from the real event; the same text in every cycle
 
-	Held  bool              `json:"held,omitempty"`  // a tracer held a thread of those nodes, which may have paused the others
+	Held  bool              `json:"held,omitempty"`  // a thread of those nodes was held, which may have paused the others
 	Point string            `json:"point,omitempty"` // where in its program the fault hit the node, such as "function main.commit"
 	Drawn map[string]string `json:"drawn,omitempty"` // parameters that repeat a choice of the fault that the seed does not determine
 
@@ -52,6 +52,12 @@ const DisksCut = "disks_cut"
 
 // BytesFilled is the fact that counts the free space which a fault has taken. A node can see that without a failed write.
 const BytesFilled = "bytes_filled"
+
+// OperationsAffected is the fact that counts the calls and requests to a disk that a fault has made fail or wait.
+const OperationsAffected = "operations_affected"
+
+// ReadsFail is a fact of 1 if a fault makes reads from a disk fail.
+const ReadsFail = "reads_fail"
 
 // Weakened is a fact of 1 if the host lacks something for the full effect of a fault. The Limit of the window says what.
 const Weakened = "weakened"

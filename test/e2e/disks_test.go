@@ -57,7 +57,7 @@ func TestServerSurvivesFailedSyncs(t *testing.T) {
 		"--schedule", "disk_error(node=0,for=200ms) and stop(node=0) then power_cut(node=all)").wantStatus(t, 0)
 }
 
-// TestServerSurvivesFailedReads fails if the server takes them for a damaged database. It also starts on the failing disk.
+// TestServerSurvivesFailedReads also starts the server on the failing disk.
 func TestServerSurvivesFailedReads(t *testing.T) {
 	t.Parallel()
 	needRoot(t)

@@ -13,7 +13,10 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/place"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/feature"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/tracer"
 )
@@ -23,13 +26,8 @@ const (
 	endKill     = "kill"
 	endPowerCut = "power_cut"
 	endResume   = "resume"
-	anyCall     = "any"
+	anyCall     = place.AnyCall
 	autoWait    = "auto"
-	anyFile     = "*"
-
-	duringLoad    = "load"
-	duringStart   = "start"
-	duringCatchUp = "catch-up"
 )
 
 // Limits of parameters. A hold during a start counts towards the time in which the node must be ready.
@@ -38,10 +36,9 @@ const (
 	maxHold      = time.Minute
 	maxStartHold = time.Second
 	maxName      = 1000
-	maxAway      = 10 * time.Minute
 )
 
-// Default waits. A start makes thousands of system calls, and each stops for the tracer.
+// Default waits.
 const (
 	loadWait  = 2 * time.Second
 	startWait = 6 * time.Second
@@ -52,37 +49,16 @@ func Kind() fault.Kind {
 	state := &shared{checkHost: sync.OnceValue(tracer.CheckHost)}
 	return fault.Kind{
 		Spec: fault.Spec{
-			Name:    "crash_at",
-			Summary: "hold a thread at a function or a file call while the others run, then kill the node",
-			Params: []fault.Param{
-				fault.NodeParam("node", "any", "the node to crash"),
-				{Name: "function", Range: "a name or its end, up to 1000 bytes", Help: "the function; without it and a call, one that runs is drawn"},
-				{
-					Name: "call", Range: "open, write, sync, rename, unlink, truncate, several such as sync+rename, any or send",
-					Help: "the call on a file in the node's directory; send is a message while the file is not synced",
-				},
-				{Name: "when", Default: "before", Range: "before or after", Help: "whether the thread is held before or after the call"},
-				{Name: "file", Default: anyFile, Range: "a pattern such as *.wal or snap/*", Help: "the files on which the call counts"},
-				{Name: "wildcard", Default: "any", Range: "any or id", Help: "id: file is a pattern of the profile, whose * stands only for a number or an id"},
-				{Name: "n", Default: "1", Range: "a number from 1 to 1000000", Help: "which entry of the function or which call is held"},
-				{Name: "hold", Default: "300ms", Range: "a duration from 0s to 1m", Help: "how long the other threads run on"},
-				{Name: "end", Default: endKill, Range: "kill, power_cut or resume", Help: "how the hold ends"},
-				{Name: "torn", Default: "false", Range: "true, false or appends", Help: "as for power_cut, with end=power_cut"},
-				{
-					Name: "during", Default: duringLoad, Range: "load, start or catch-up",
-					Help: "start restarts the node, and catches it before it is ready or sends a message; catch-up catches it after that message",
-				},
-				{Name: "away", Default: "0s", Range: "a duration from 0s to 10m", Help: "how long the node is down before that restart"},
-				{Name: "wait", Default: autoWait, Range: "auto, or a duration from 1ms to 10m", Help: "how long to wait for it; auto is 2s, or 6s for a start"},
-				fault.DownParam(),
-			},
+			Name:         "crash_at",
+			Summary:      "hold a thread at a function or a file call while the others run, then kill the node",
+			Params:       params(),
 			Requirements: []string{"ptrace"},
 			ConflictKey:  "process",
 			Coverage:     fault.Coverage{Overlap: true},
 			Needs:        fault.Needs{Lab: []lab.Capability{lab.Signals, lab.LocalProcesses}},
 			Steps:        true,
 		},
-		Programs: append(tracer.Programs(), fault.DiskProgram()),
+		Programs: append(tracer.Programs(), fault.FilterProgram(), fault.DiskProgram()),
 		Variants: slices.Concat(slices.Repeat([]string{"", "", "hold=150ms", "hold=200ms"}, 3), []string{
 			"hold=0s", "hold=20ms", "hold=600ms", "hold=1.2s", "hold=1s,end=resume", "end=power_cut",
 			"call=sync,n=2,hold=20ms", "call=rename,hold=20ms,wait=1s", "call=unlink,hold=20ms,wait=1s", "during=start,hold=0s",
@@ -93,26 +69,46 @@ func Kind() fault.Kind {
 	}
 }
 
+func params() []fault.Param {
+	return slices.Concat([]fault.Param{
+		fault.NodeParam("node", "any", "the node to crash"),
+		{Name: "function", Range: "a name or its end, up to 1000 bytes", Help: "the function; without it and a call, one that runs is drawn"},
+		{
+			Name: "call", Range: "open, write, sync, rename, unlink, truncate, several such as sync+rename, any or send",
+			Help: "the call on a file in the node's directory; send is a message while the file is not synced",
+		},
+		{Name: "when", Default: "before", Range: "before or after", Help: "whether the thread is held before or after the call"},
+	}, place.FileParams(), []fault.Param{
+		{Name: "n", Default: "1", Range: "a number from 1 to 1000000", Help: "which entry of the function or which call is held"},
+		{Name: "hold", Default: "300ms", Range: "a duration from 0s to 1m", Help: "how long the other threads run on"},
+		{Name: "end", Default: endKill, Range: "kill, power_cut or resume", Help: "how the hold ends"},
+		{Name: "torn", Default: "false", Range: "true, false or appends", Help: "as for power_cut, with end=power_cut"},
+	}, place.PhaseParams(), []fault.Param{
+		{Name: "wait", Default: autoWait, Range: "auto, or a duration from 1ms to 10m", Help: "how long to wait for it; auto is 2s, or 6s for a start"},
+		fault.DownParam(),
+	})
+}
+
 // tactics prefer the crashes that leave new contents in the files. For a kill, every step but a sync does that. For a power cut, a sync
 // does, and a rename reveals a missing sync. A hold lets other threads acknowledge data that the held one has not stored yet.
 func tactics() []fault.Tactic {
 	return []fault.Tactic{
 		{
 			Target: fault.OnStep, Params: "call=any,when=after", Variants: []string{"hold=0s", "hold=150ms"},
-			BestAt: []string{tracer.Open, tracer.Write, tracer.Rename, tracer.Unlink, tracer.Truncate},
+			BestAt: []string{filecall.Open, filecall.Write, filecall.Rename, filecall.Unlink, filecall.Truncate},
 		},
 		{
 			Target: fault.OnStep, Params: "call=any,end=power_cut", Variants: []string{"hold=150ms,torn=appends", "hold=150ms", "hold=0s,torn=true"},
-			BestAt: []string{tracer.Sync},
+			BestAt: []string{filecall.Sync},
 		},
 		{
 			Target: fault.OnStep, Params: "call=any,when=after,end=power_cut", Variants: []string{"hold=50ms", "hold=0s,torn=appends", "hold=0s"},
-			BestAt: []string{tracer.Sync, tracer.Rename},
+			BestAt: []string{filecall.Sync, filecall.Rename},
 		},
 		{Target: fault.OnStep, Params: "call=any", Variants: []string{"hold=300ms", "hold=0s"}},
 		{
 			Target: fault.OnUnsyncedSend, Params: "call=send,when=after,end=power_cut", Variants: []string{"hold=0s", "hold=0s", "hold=50ms"},
-			BestAt: []string{tracer.Send},
+			BestAt: []string{filecall.Send},
 		},
 	}
 }
@@ -124,56 +120,49 @@ type shared struct {
 }
 
 type crashAt struct {
-	node                 fault.NodeChoice
-	function, call, file string
-	n                    int
-	hold, wait           time.Duration
-	end                  string
-	torn                 string
-	isExactFile          bool
-	isAfter              bool
-	during               string
-	away                 time.Duration
-	shared               *shared
+	place.Place
+	node           fault.NodeChoice
+	function, call string
+	n              int
+	hold, wait     time.Duration
+	end            string
+	torn           string
+	isAfter        bool
+	shared         *shared
 
 	// By node, once prepared:
 	disks []*fault.Disk
-	gates []gateSlot
+	hooks []*callhook.Node
 }
 
 func parse(p *fault.Params, state *shared) crashAt {
 	c := crashAt{
-		node: p.Node("node"), function: p.Text("function"), call: readCall(p),
-		file: p.Text("file"), isExactFile: p.Choice("wildcard", "any", "id") == "id", isAfter: p.Choice("when", "before", "after") == "after",
+		node: p.Node("node"), function: p.Text("function"), call: readCall(p), isAfter: p.Choice("when", "before", "after") == "after",
 		n: p.Number("n", 1, maxHits), hold: p.DurationWithin("hold", 0, maxHold), wait: loadWait,
 		end: p.Choice("end", endKill, endPowerCut, endResume), torn: p.Choice("torn", "true", "false", "appends"),
-		during: p.Choice("during", duringLoad, duringStart, duringCatchUp), away: p.DurationWithin("away", 0, maxAway), shared: state,
+		Place: place.Read(p), shared: state,
 	}
 	if p.Text("wait") != autoWait {
 		c.wait = p.Duration("wait")
-	} else if c.restartsNode() {
+	} else if c.RestartsNode() {
 		c.wait = startWait
 	}
-	for _, name := range []string{"function", "call", "when", "file", "wildcard", "n", "torn", "during", "away", "wait"} {
+	for _, name := range []string{"function", "call", "when", "n", "torn", "wait"} {
 		p.OmitDefault(name)
 	}
-	_, badPattern := path.Match(c.file, "")
 	for _, rule := range []struct {
 		isBroken           bool
 		parameter, problem string
 	}{
 		{len(c.function) > maxName, "function", "is too long"},
 		{c.function != "" && c.call != "", "function", "cannot be combined with call"},
-		{badPattern != nil || c.file == "", "file", "is not a pattern"},
-		{path.IsAbs(c.file), "file", "is not relative to the node's directory"},
-		{c.file != anyFile && c.call == "", "file", "needs the parameter call"},
+		{c.Files.Pattern != filecall.AnyFile && c.call == "", "file", "needs the parameter call"},
 		{c.n > 1 && c.isBlind(), "n", "needs the parameter function or call"},
-		{c.restartsNode() && c.end == endResume, "end", "cannot be combined with during=" + c.during},
+		{c.RestartsNode() && c.end == endResume, "end", "cannot be combined with during=" + c.During},
 		{c.isAfter && c.call == "", "when", "needs the parameter call"},
-		{c.during == duringCatchUp && c.function != "", "function", "cannot be combined with during=catch-up"},
-		{c.away > 0 && !c.restartsNode(), "away", "needs during=start or during=catch-up"},
-		{c.isTorn() && (c.end != endPowerCut || c.restartsNode()), "torn", "needs end=power_cut and during=load"},
-		{c.restartsNode() && c.hold > maxStartHold, "hold", fmt.Sprintf("is longer than the %v that during=%s allows", maxStartHold, c.during)},
+		{c.During == place.CatchUp && c.function != "", "function", "cannot be combined with during=catch-up"},
+		{c.isTorn() && (c.end != endPowerCut || c.RestartsNode()), "torn", "needs end=power_cut and during=load"},
+		{c.RestartsNode() && c.hold > maxStartHold, "hold", fmt.Sprintf("is longer than the %v that during=%s allows", maxStartHold, c.During)},
 	} {
 		if rule.isBroken {
 			p.Reject(rule.parameter, rule.problem)
@@ -183,8 +172,6 @@ func parse(p *fault.Params, state *shared) crashAt {
 }
 
 func (c crashAt) isBlind() bool { return c.function == "" && c.call == "" }
-
-func (c crashAt) restartsNode() bool { return c.during == duringStart || c.during == duringCatchUp }
 
 func (c crashAt) isTorn() bool { return c.torn == "true" || c.torn == "appends" }
 
@@ -200,20 +187,17 @@ func (c crashAt) Soften() (param, value string, milder fault.Injector) {
 	return "torn", c.torn, c
 }
 
-func callsOf(name string) []string {
-	if name == anyCall {
-		return []string{tracer.Open, tracer.Write, tracer.Sync, tracer.Rename, tracer.Unlink, tracer.Truncate}
-	}
-	return strings.Split(name, "+")
+func callsOf(value string) []string {
+	calls, _ := place.Calls(value, filecall.Changes()) // send is not among them
+	return calls
 }
 
 func readCall(p *fault.Params) string {
 	text := p.Text("call")
-	isUnknown := func(call string) bool { return !slices.Contains(callsOf(anyCall), call) }
-	if !slices.ContainsFunc(callsOf(text), isUnknown) {
+	if _, ok := place.Calls(text, filecall.Changes()); ok {
 		return text
 	}
-	return p.Choice("call", append(callsOf(anyCall), anyCall, tracer.Send, "")...)
+	return p.Choice("call", append(filecall.Changes(), anyCall, filecall.Send, "")...)
 }
 
 // maxOccurrences is how many calls of one kind OtherSteps expects in one update of a file, such as two renames around a backup.
@@ -228,14 +212,14 @@ func (c crashAt) OtherSteps() [][]map[string]string {
 	if c.call == "" {
 		return nil
 	}
-	dir, name := path.Split(c.file)
+	dir, name := path.Split(c.Files.Pattern)
 	stem, _, _ := strings.Cut(strings.TrimLeft(name, ".*"), ".")
 	files := dir + strings.ReplaceAll("*"+stem+"*", "**", "*")
 	var steps [][]map[string]string
 	for _, call := range callsOf(anyCall) {
 		var occurrences []map[string]string
 		for n := 1; n <= maxOccurrences; n++ {
-			if call != c.call || files != c.file || n != c.n {
+			if call != c.call || files != c.Files.Pattern || n != c.n {
 				occurrences = append(occurrences, map[string]string{"call": call, "file": files, "wildcard": "any", "n": strconv.Itoa(n)})
 			}
 		}
@@ -279,10 +263,13 @@ func (c crashAt) Preflight(ctx context.Context, host lab.Host) error {
 
 // Prepare implements fault.Preparer.
 func (c crashAt) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	if c.restartsNode() {
-		c.gates, err = gatesOf(s)
+	c.hooks = place.Hooks(s, c.node.CanBe)
+	for _, hook := range c.hooks {
+		if hook != nil && c.function == "" {
+			hook.Expect(ctx, callhook.Needs(c.task()))
+		}
 	}
-	if err == nil && c.end == endPowerCut {
+	if c.end == endPowerCut {
 		c.disks, err = s.Disks(ctx, c.node.CanBe)
 	}
 	return c, err

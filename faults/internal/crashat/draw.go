@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/internal/sys/tracer"
 )
@@ -87,7 +88,7 @@ func newDraw(p *profile, r *rand.Rand, wait time.Duration) (*draw, tracer.Points
 	switch {
 	case r.IntN(2) == 0:
 	case len(p.functions) == 0:
-		d.watchTime, points.Calls = wait/2, []string{tracer.Rename, tracer.Unlink, tracer.Truncate}
+		d.watchTime, points.Calls = wait/2, []string{filecall.Rename, filecall.Unlink, filecall.Truncate}
 	case p.watches > 0:
 		d.watchTime, points.Hold = wait/2, p.sampleRareLocked(r)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/oldformat"
-	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -28,14 +28,15 @@ type attempt struct {
 	crashAt
 	target fault.Target
 	victim fault.Node
+	hook   *callhook.Node // nil if the fault was not prepared
 	plan   plan
 	window history.FaultWindow
-	sent   chan struct{} // closed at tracer.Event.Sent
+	sent   chan struct{} // closed at the first message of a start
 }
 
 // Inject returns once the hold has ended, or the wait.
 func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
-	if c.restartsNode() && c.gates == nil || c.end == endPowerCut && c.disks == nil {
+	if c.RestartsNode() && c.hooks == nil || c.end == endPowerCut && c.disks == nil {
 		return nil, errors.New("it was not prepared before the nodes started")
 	}
 	n, err := c.node.Select(t)
@@ -43,12 +44,15 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 		return nil, err
 	}
 	a := &attempt{crashAt: c, target: t, victim: n, sent: make(chan struct{})}
+	if c.hooks != nil {
+		a.hook = c.hooks[n.Number]
+	}
 	a.window = history.FaultWindow{Nodes: []int{n.Number}, Facts: map[string]int64{"pid": int64(n.Process.PID())}}
 	run := a.catchRunning
-	if c.restartsNode() {
+	if c.RestartsNode() {
 		run = a.catchStarting
 	}
-	if a.plan, err = c.newPlan(t, n); err == nil {
+	if a.plan, err = c.newPlan(t, n, a.hook); err == nil {
 		err = run(ctx)
 	}
 	if errors.Is(err, fault.ErrNodeExited) {
@@ -67,7 +71,7 @@ func (c crashAt) Inject(ctx context.Context, t fault.Target) (fault.Injection, e
 }
 
 func (a *attempt) catchRunning(ctx context.Context) (err error) {
-	session, err := tracer.Start(ctx, a.plan.task)
+	session, err := a.hook.Watch(ctx, a.plan.task)
 	if err != nil {
 		return err
 	}
@@ -103,7 +107,7 @@ func (a *attempt) catchRunning(ctx context.Context) (err error) {
 	return err
 }
 
-// A load of a fixed size could be over before the tracer is ready. So the wait and the hold each get a share of it.
+// A load of a fixed size could be over before the hook is ready. So the wait and the hold each get a share of it.
 const (
 	waitShare    = 0.8
 	holdShare    = 0.1
@@ -111,13 +115,13 @@ const (
 	paceInterval = 20 * time.Millisecond
 )
 
-// awaitHit follows the plan until a thread is held. It calls a function once the tracer is ready.
-func (a *attempt) awaitHit(ctx context.Context, session *tracer.Session, onArmed func()) error {
+// awaitHit follows the plan until a thread is held. It calls a function once the hook is ready.
+func (a *attempt) awaitHit(ctx context.Context, session callhook.Watch, onArmed func()) error {
 	const armTimeout = 5 * time.Second
 	var next, pace <-chan time.Time
 	limit, miss := time.After(armTimeout), missError("could not be traced in time")
 	began, released := a.target.Elapsed(), 0
-	if len(a.plan.task.Calls) > 0 {
+	if session.IsTraced && len(a.plan.task.Calls) > 0 {
 		defer func() { a.window.Facts[history.TracedMS] = (a.target.Elapsed() - began).Milliseconds() }()
 	}
 	for {

@@ -10,8 +10,11 @@ import (
 	"strconv"
 
 	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/place"
 	"chaosctl/internal/input/oldformat"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/internal/sys/tracer"
 )
@@ -28,7 +31,7 @@ type plan struct {
 // maxStartCalls bounds the drawn call of a start. Most programs make only a few.
 const maxStartCalls = 8
 
-func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
+func (c crashAt) newPlan(t fault.Target, n fault.Node, hook *callhook.Node) (plan, error) {
 	pids, err := n.Process.PIDs()
 	if errors.Is(err, os.ErrProcessDone) {
 		err = fault.ErrNodeExited
@@ -36,10 +39,7 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 	if err != nil {
 		return plan{}, err
 	}
-	if tracer.TraceEachOther(pids) { // tracing its start would make that fail
-		return plan{}, missError("cannot be traced: it has another tracer")
-	}
-	p := plan{task: tracer.Task{Dir: n.Dir, Processes: tracer.Identify(pids)}}
+	var p plan
 	if c.isBlind() {
 		c, p.drawn = c.withEarlyChoice(t)
 	}
@@ -47,21 +47,27 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 		c.call = oldformat.AnyCall
 		p.drawn = map[string]string{"call": c.call, "n": strconv.Itoa(c.n)}
 	}
-	p.task.File, p.task.Skip = c.file, c.n-1
-	p.task.IsExact = c.isExactFile
-	p.task.ReportsSend = c.during == duringStart && c.call != ""
-	p.task.HoldsAfter = c.isAfter
-	p.task.AwaitsSend = c.during == duringCatchUp
-	p.task.StopsOthers = c.call != "" && c.hold == 0 && c.end != endResume
+	p.task = c.task()
+	p.task.Dir = n.Dir
+	p.task.Processes = tracer.Identify(pids)
+	needsTracer := c.function != "" || !hook.CanListen(p.task)
+	if needsTracer && tracer.TraceEachOther(pids) { // tracing its start would make that fail
+		return plan{}, missError("cannot be traced: " + tracer.OtherTracer)
+	}
 	switch {
 	case c.call != "":
-		p.goal, p.task.Calls = fmt.Sprintf("call %s on %s", c.call, c.file), callsOf(c.call)
+		p.goal = fmt.Sprintf("call %s on %s", c.call, c.Files.Pattern)
 	case c.function != "":
 		err = p.findFunction(c, pids)
 	default:
 		program := c.shared.programs.main(pids)
 		p.goal, p.functions, p.task.Executable = "one of its functions or a call on a file", program.own, program.executable
-		p.draw, p.task.Points = newDraw(program.profile, t.Rand, c.wait)
+		var points tracer.Points
+		p.draw, points = newDraw(program.profile, t.Rand, c.wait)
+		p.task.Hold = points.Hold
+		p.task.Watch = points.Watch
+		p.task.Calls = points.Calls
+		p.task.StopsOthers = false // the tracer would need stops at all calls for that
 	}
 	if c.n > 1 {
 		p.goal += fmt.Sprintf(" %d times", c.n)
@@ -69,18 +75,33 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node) (plan, error) {
 	return p, err
 }
 
+// task returns the part of a task that follows from the parameters.
+func (c crashAt) task() tracer.Task {
+	task := tracer.Task{Skip: c.n - 1, HoldsAfter: c.isAfter}
+	task.Files = c.Files
+	task.AwaitsSend = c.During == place.CatchUp
+	if c.function == "" {
+		task.ReportsSend = c.During == place.Start
+		task.StopsOthers = c.hold == 0 && c.end != endResume
+	}
+	if c.call != "" {
+		task.Calls = callsOf(c.call)
+	}
+	return task
+}
+
 // withEarlyChoice sets the place of a blind fault if that needs no profile: during a start, and in a replay.
 func (c crashAt) withEarlyChoice(t fault.Target) (_ crashAt, drawn map[string]string) {
 	switch {
-	case c.restartsNode():
+	case c.RestartsNode():
 		c.call, c.n = anyCall, 1+t.Rand.IntN(1+t.Rand.IntN(maxStartCalls))
 		return c, map[string]string{"call": c.call, "n": strconv.Itoa(c.n)}
 	case t.Drawn("function") != "":
 		c.function = t.Drawn("function")
 		return c, map[string]string{"function": c.function}
 	case t.Drawn("call") != "":
-		c.call, c.file = t.Drawn("call"), t.Drawn("file")
-		return c, map[string]string{"call": c.call, "file": c.file}
+		c.call, c.Files.Pattern = t.Drawn("call"), t.Drawn("file")
+		return c, map[string]string{"call": c.call, "file": c.Files.Pattern}
 	}
 	return c, nil
 }
@@ -116,13 +137,13 @@ var importDirs = regexp.MustCompile(`^([\w.~-]+/)+?([\w.~-]+/v\d+\.|[\w%~-]+\.[^
 // record describes a hit, and returns the parameters that repeat it.
 func (p *plan) record(hit tracer.Hit) (point string, drawn map[string]string) {
 	point = hit.Call + " of " + hit.File
-	if hit.Call == tracer.Send {
+	if hit.Call == filecall.Send {
 		point = "send with unsynced " + hit.File
 	}
 	if p.task.HoldsAfter {
 		point = "end of " + point
 	}
-	drawn = map[string]string{"call": hit.Call, "file": tracer.Pattern(hit.File)}
+	drawn = map[string]string{"call": hit.Call, "file": filecall.Pattern(hit.File)}
 	if i := slices.IndexFunc(p.functions, func(f symbols.Function) bool { return f.Address == hit.Function }); i >= 0 {
 		point, drawn = "function "+importDirs.ReplaceAllString(p.functions[i].Name, "$2"), map[string]string{"function": p.functions[i].Name}
 	}

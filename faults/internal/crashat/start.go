@@ -4,52 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"sync"
-	"sync/atomic"
 	"syscall"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/tracer"
+	"chaosctl/faults/internal/place"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
-// gateSlot holds the gate for the next start of a node. Other starts stay as they are.
-type gateSlot struct{ atomic.Pointer[tracer.Gate] }
-
-// gatesOf wraps the commands of a cluster the first time.
-func gatesOf(s fault.Setup) ([]gateSlot, error) {
-	type key struct{}
-	return fault.Once(s, key{}, func() ([]gateSlot, error) {
-		slots := make([]gateSlot, len(s.Nodes))
-		for i, node := range s.Nodes {
-			node.WrapCommand(func(cmd *exec.Cmd) error {
-				if gate := slots[i].Swap(nil); gate != nil {
-					gate.Wrap(cmd)
-				}
-				return nil
-			})
-		}
-		return slots, nil
-	})
-}
-
-// catchStarting kills the node, and traces its next start from the first instruction.
+// catchStarting kills the node, and watches its next start from the first instruction.
 func (a *attempt) catchStarting(ctx context.Context) error {
-	gate, err := tracer.NewGate()
-	if err != nil {
-		return err
-	}
-	defer gate.Close()
 	if _, err := a.victim.Shutdown(ctx, syscall.SIGKILL, 0); err != nil {
 		return err
 	}
 	a.window.Restarted = true
-	wait.Sleep(ctx, a.away)
-	a.gates[a.victim.Number].Store(gate)
-	defer a.gates[a.victim.Number].Store(nil)
-	switch err := a.traceStart(ctx, gate); {
+	wait.Sleep(ctx, a.Away)
+	switch err := a.watchStart(ctx); {
 	case ctx.Err() != nil: // the node is down, which only a window can report
 		return missError(fmt.Sprintf("was starting when the fault was interrupted: %v", context.Cause(ctx)))
 	case err != nil || a.end != endPowerCut:
@@ -59,8 +30,10 @@ func (a *attempt) catchStarting(ctx context.Context) error {
 	return a.disks[a.victim.Number].Remount(ctx, a.victim)
 }
 
-// traceStart starts the node. If it returns nil, it has killed the node after a hold.
-func (a *attempt) traceStart(ctx context.Context, gate *tracer.Gate) (err error) {
+// watchStart starts the node. If it returns nil, it has killed the node after a hold.
+func (a *attempt) watchStart(ctx context.Context) (err error) {
+	gate := a.hook.NewGate()
+	defer gate.Open()
 	starting, endStart := context.WithCancelCause(ctx)
 	var start sync.WaitGroup
 	start.Go(func() {
@@ -70,7 +43,7 @@ func (a *attempt) traceStart(ctx context.Context, gate *tracer.Gate) (err error)
 		if a.plan.task.ReportsSend { // a node may open its port before it reads its data
 			wait.For(starting, a.sent)
 		}
-		if a.during == duringStart {
+		if a.During == place.Start {
 			endStart(missError("was ready before it reached " + a.plan.goal))
 		}
 	})
@@ -79,12 +52,11 @@ func (a *attempt) traceStart(ctx context.Context, gate *tracer.Gate) (err error)
 		start.Wait()
 	}
 	defer killUnlessReady()
-	pid, ok := gate.Await(starting)
-	if !ok {
+	run := gate.Await(starting)
+	if run == nil {
 		return context.Cause(starting)
 	}
-	a.plan.task.Processes = tracer.Identify([]int{pid})
-	session, err := tracer.Start(ctx, a.plan.task)
+	session, err := a.hook.WatchStart(ctx, run, a.plan.task)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodepath"
 )
 
@@ -26,7 +26,7 @@ const blockSize = 4096
 
 // dataFiles returns the paths in a directory of the regular files that match a pattern and have a byte that is not zero, sorted.
 func dataFiles(dir, pattern string) ([]string, error) {
-	var logs diskcalls.TextLogs
+	var logs filecall.TextLogs
 	var paths, textLogs []string
 	changed := map[string]int64{}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {

@@ -3,11 +3,13 @@ package disk
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/metrics/history"
 )
 
@@ -30,11 +32,32 @@ func TestUnpreparedFaultsFail(t *testing.T) {
 	}
 }
 
+func TestPlacesAndOutcomesMustSuit(t *testing.T) {
+	for text, want := range map[string]string{
+		"disk_error(call=open+rename,file=*.tmp,during=start,away=1s)": "",
+		"disk_error(operation=write,short=true)":                       "",
+		"slow_disk(call=any,during=catch-up)":                          "",
+		"disk_full(call=unlink)":                                       "is not accepted",
+		"disk_full(call=read)":                                         "is not accepted",
+		"disk_error(call=send)":                                        "is not accepted",
+		"disk_error(call=read,operation=write)":                        "cannot be combined",
+		"disk_error(call=sync,short=true)":                             "needs call=write",
+		"disk_error(file=/data/wal)":                                   "is not relative",
+		"disk_error(away=1s)":                                          "needs during=start",
+		"slow_disk(short=true)":                                        "does not exist",
+	} {
+		_, err := fault.Parse([]fault.Kind{Error(), Full(), Slow()}, text)
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
 func TestHitsInTextLogsAreNoEffect(t *testing.T) {
 	for onData, want := range []bool{false, true} {
 		w := history.FaultWindow{Facts: map[string]int64{}}
-		countHits(&w, []func() (fault.DiskHits, error){
-			func() (fault.DiskHits, error) { return fault.DiskHits{Seen: 5, Affected: 5, OnData: onData}, nil },
+		countHits(&w, []*diskcalls.ActiveRule{
+			{Remove: func() diskcalls.Hits { return diskcalls.Hits{Seen: 5, Affected: 5, OnData: onData} }},
 		})
 		if w.Effective != want || w.Facts["operations_affected"] != 5 || w.Facts["data_operations_affected"] != int64(onData) {
 			t.Errorf("%d hits on data: got %+v", onData, w)

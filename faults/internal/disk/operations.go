@@ -1,7 +1,6 @@
 package disk
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,22 +9,24 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/place"
+	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/feature"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics/history"
 )
 
 // Error makes operations on the disk of a node fail.
 func Error() fault.Kind {
-	k := filtering("disk_error", "make operations on the disk of one node fail with an I/O error (EIO)",
-		func(p *fault.Params) fault.DiskRule {
-			return fault.DiskRule{Operation: readOperation(p), Errno: syscall.EIO}
-		},
-		operationParam())
+	k := filtering("disk_error", "make operations on the disk of one node fail with an I/O error (EIO)", outcome{errno: syscall.EIO})
 	k.Variants = []string{
 		"", "count=1", "nth=3,count=1", "operation=write", "operation=write,count=1", "operation=read", "node=all",
 		"node=all,count=1", "node=all,operation=write",
@@ -39,10 +40,7 @@ func Error() fault.Kind {
 
 // Full makes the disk of a node refuse writes.
 func Full() fault.Kind {
-	k := filtering("disk_full", "make writes to the disk of one node fail because no space is left (ENOSPC)",
-		func(*fault.Params) fault.DiskRule {
-			return fault.DiskRule{Operation: fault.Write, Errno: syscall.ENOSPC}
-		})
+	k := filtering("disk_full", "make writes to the disk of one node fail because no space is left (ENOSPC)", outcome{errno: syscall.ENOSPC})
 	k.Variants = []string{"", "", "nth=2,count=1"}
 	k.Tactics = []fault.Tactic{{Target: fault.OnDisk, Variants: []string{"", "nth=2,count=1"}}}
 	return k
@@ -50,50 +48,26 @@ func Full() fault.Kind {
 
 // Slow makes operations on the disk of a node wait.
 func Slow() fault.Kind {
-	k := filtering("slow_disk", "delay operations on the disk of one node",
-		func(p *fault.Params) fault.DiskRule {
-			return fault.DiskRule{Operation: readOperation(p), Delay: p.Duration("delay")}
-		},
-		operationParam(), fault.DurationParam("delay", "50ms", "how long each operation waits"))
+	k := filtering("slow_disk", "delay operations on the disk of one node", outcome{})
 	k.Variants = []string{"", "delay=100ms", "delay=500ms", "delay=2s", "operation=write,delay=100ms"}
 	k.Tactics = []fault.Tactic{{Target: fault.OnStall, Params: "delay=5s"}}
 	return k
 }
 
-func operationParam() fault.Param {
-	return fault.Param{Name: "operation", Default: string(fault.Fsync), Range: "fsync, write or read", Help: "the operation that is affected"}
-}
-
-func readOperation(p *fault.Params) fault.DiskOperation {
-	return fault.DiskOperation(p.Choice("operation", string(fault.Fsync), string(fault.Write), string(fault.Read)))
-}
-
-// maxOperations bounds the number of operations in parameters.
-const maxOperations = 100_000
-
-// filtering returns a fault that applies a rule to the disk of one node. The function reads the rule from the parameters.
-func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, params ...fault.Param) fault.Kind {
-	numbers := fmt.Sprint("a number from 1 to ", maxOperations)
+// filtering returns a fault that gives calls on the disk of one node an outcome.
+func filtering(name, summary string, o outcome) fault.Kind {
 	proof := &kernelProof{try: simdisk.KeepsSyncsAfterErrors}
 	return fault.Kind{
 		Spec: fault.Spec{
-			Name: name, Summary: summary,
-			Params: slices.Concat([]fault.Param{targetNodesParam("any", "the node whose disk is affected")}, params, []fault.Param{
-				{Name: "nth", Default: "1", Range: numbers, Help: "the first operation that is affected, counted from the start of the fault"},
-				{Name: "count", Default: "all", Range: "all, or " + numbers, Help: "how many operations are affected"},
-				fault.DurationParam("for", "500ms", "how long the fault lasts"),
-			}),
+			Name: name, Summary: summary, Params: o.params(),
 			ConflictKey: "disk",
 			Coverage:    fault.Coverage{Overlap: true},
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.LocalProcesses}, Kernel: "5.5"}, // SECCOMP_USER_NOTIF_FLAG_CONTINUE
 		},
 		Programs: []cluster.Program{fault.FilterProgram(), fault.DiskProgram()},
 		New: func(p *fault.Params) fault.Injector {
-			f := filtered{targetNodes: readTargetNodes(p), rule: read(p), proof: proof}
-			f.rule.First = p.Number("nth", 1, maxOperations)
-			if p.Text("count") != "all" {
-				f.rule.Count = p.Number("count", 1, maxOperations)
-			}
+			f := filtered{targetNodes: readTargetNodes(p), place: place.Read(p), duration: p.Duration("for"), proof: proof}
+			f.rule = o.readRule(p, f.place)
 			return f
 		},
 	}
@@ -101,22 +75,29 @@ func filtering(name, summary string, read func(*fault.Params) fault.DiskRule, pa
 
 type filtered struct {
 	targetNodes
-	rule  fault.DiskRule
-	proof *kernelProof
+	place    place.Place
+	rule     diskcalls.Rule
+	duration time.Duration
+	proof    *kernelProof
 
 	// Once prepared:
-	filters []*fault.DiskFilter // by node
-	disks   []*fault.Disk       // by node; nil if there is only the filter
+	hooks []*callhook.Node // by node
+	disks []*fault.Disk    // by node; nil if there is only the filter
 }
 
 // filterLimit says what the filter cannot do without a simulated drive.
 const filterLimit = "without root and FUSE, disk faults only filter system calls: they miss mmap, O_DSYNC, AIO and io_uring, " +
 	"a failed sync loses no data, and a full disk reports free space"
 
+// usesDrive reports whether a simulated drive adds to the fault. One that aims at calls needs it only to lose the data of a failed sync.
+func (f filtered) usesDrive() bool {
+	return !f.rule.IsAimed() || f.rule.Errno != 0 && slices.Contains(f.rule.Calls, filecall.Sync)
+}
+
 // limit says why the prepared fault is weaker than it can be, or is empty.
 func (f filtered) limit() string {
 	switch {
-	case f.disks == nil:
+	case f.disks == nil && f.usesDrive():
 		return filterLimit
 	case f.rule.CallsOnly:
 		return kernelLimit
@@ -125,9 +106,9 @@ func (f filtered) limit() string {
 }
 
 // Preflight implements fault.Preflighter.
-func (filtered) Preflight(ctx context.Context, host lab.Host) error {
+func (f filtered) Preflight(ctx context.Context, host lab.Host) error {
 	needs := []feature.Feature{feature.FilterCalls}
-	if simdisk.CheckAccess() == nil && host.OpenDevice(simdisk.ControlDevice) == nil { // Prepare then adds disks
+	if f.usesDrive() && simdisk.CheckAccess() == nil && host.OpenDevice(simdisk.ControlDevice) == nil { // Prepare then adds disks
 		needs = append(needs, feature.MountDisks)
 	}
 	return feature.Require(ctx, host, needs...)
@@ -135,22 +116,28 @@ func (filtered) Preflight(ctx context.Context, host lab.Host) error {
 
 // Prepare makes the disk operations of each node that may be affected wait for a decision.
 func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	if fault.CheckSimulatedDisks(ctx) == nil {
+	if f.usesDrive() && fault.CheckSimulatedDisks(ctx) == nil {
 		if f.disks, err = s.Disks(ctx, f.canBe); err != nil {
 			return nil, err
 		}
 	}
-	if failsWrites := f.rule.Errno != 0 && f.rule.Operation != fault.Read; failsWrites && f.disks != nil {
+	isFullForAll := f.rule.Errno == syscall.ENOSPC && !f.rule.IsAimed() && f.rule.First == 1 && f.rule.Count == 0
+	f.rule.SparesSpace = isFullForAll && f.disks != nil
+	failsWrites := f.rule.Errno != 0 && !f.rule.SparesSpace && !slices.Equal(f.rule.Calls, []string{filecall.Read})
+	if failsWrites && f.disks != nil {
 		isSound, err := f.proof.holds(ctx, filepath.Dir(s.Nodes[0].Dir))
 		if err != nil {
 			return nil, err
 		}
 		f.rule.CallsOnly = !isSound
 	}
-	f.filters = make([]*fault.DiskFilter, len(s.Nodes))
-	for node := range s.Nodes {
-		if f.canBe(node) {
-			f.filters[node] = s.DiskFilter(node, f.rule.Operation)
+	f.hooks = place.Hooks(s, f.canBe)
+	for node, hook := range f.hooks {
+		if hook == nil {
+			continue
+		}
+		for _, call := range f.rule.Needs() {
+			s.DiskFilter(node, fault.DiskOperation(call))
 		}
 	}
 	return f, nil
@@ -159,7 +146,7 @@ func (f filtered) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector,
 // Inject starts the fault, which also holds for later runs of a node that is down or ends.
 // Whether it had an effect is known after Heal, which counts the affected operations.
 func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
-	if f.filters == nil {
+	if f.hooks == nil {
 		return nil, errNotPrepared
 	}
 	nodes, err := f.choose(t)
@@ -174,26 +161,29 @@ func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 	if w.Limit != "" {
 		w.Facts[history.Weakened] = 1
 	}
+	if w.DiskFailed && slices.Contains(f.rule.Calls, filecall.Read) {
+		w.Facts[history.ReadsFail] = 1
+	}
+	if f.place.RestartsNode() {
+		return f.injectIntoStarts(ctx, t, w)
+	}
 	fillers, err := f.fill(nodes, w.Facts)
 	if err != nil {
 		return nil, t.Abort(ctx, nodes, err, func(context.Context) error { return closeAll(fillers) })
 	}
-	var removals []func() (fault.DiskHits, error)
-	for _, node := range nodes {
-		removals = append(removals, f.filters[node].Apply(f.rule))
-	}
+	rules := each.Map(nodes, func(node int) *diskcalls.ActiveRule { return f.hooks[node].Apply(f.rule) })
 	free := sync.OnceValue(func() error { return closeAll(fillers) })
 	return t.Active(w, func(ctx context.Context, w *history.FaultWindow) error {
 		_ = free() // on a file system that has stopped, the space returns with the next mount
-		countHits(w, removals)
+		countHits(w, rules)
 		return f.remountAborted(ctx, t, w)
 	}), nil
 }
 
 // fill takes the free space of the disks, unless the fault affects only some writes.
 func (f filtered) fill(nodes []int, facts map[string]int64) (fillers []io.Closer, err error) {
-	if f.disks == nil || f.rule.Errno != syscall.ENOSPC || f.rule.First > 1 || f.rule.Count > 0 {
-		return nil, nil //nolint:nilerr // Errno is the error to inject
+	if !f.rule.SparesSpace {
+		return nil, nil
 	}
 	for _, node := range nodes {
 		filler, bytes, err := f.disks[node].Fill()
@@ -213,20 +203,25 @@ func closeAll(files []io.Closer) (err error) {
 	return err
 }
 
-// countHits ends the rules. A fault that has hit only a text log has not tested the service.
-func countHits(w *history.FaultWindow, removals []func() (fault.DiskHits, error)) {
-	var all fault.DiskHits
-	var failed error
-	for _, remove := range removals {
-		h, err := remove()
-		all = fault.DiskHits{Seen: all.Seen + h.Seen, Affected: all.Affected + h.Affected, OnData: all.OnData + h.OnData, OnDrive: all.OnDrive + h.OnDrive}
-		failed = cmp.Or(failed, err)
+// countHits ends the rules. A fault that has hit only a text log has not tested the service. A full disk has, if the node wrote
+// to it and needed no space.
+func countHits(w *history.FaultWindow, rules []*diskcalls.ActiveRule) {
+	var all diskcalls.Hits
+	for _, rule := range rules {
+		all.Add(rule.Remove())
 	}
-	w.Facts["operations"], w.Facts["operations_affected"] = int64(all.Seen), int64(all.Affected)
-	w.Facts["data_operations_affected"], w.Facts["drive_requests_affected"] = int64(all.OnData), int64(all.OnDrive)
-	switch w.Effective = all.OnData > 0 && failed == nil; {
-	case failed != nil:
-		w.Reason = failed.Error()
+	w.Facts["operations"] = int64(all.Seen)
+	w.Facts[history.OperationsAffected] = int64(all.Affected)
+	w.Facts["data_operations_affected"] = int64(all.OnData)
+	w.Facts["drive_requests_affected"] = int64(all.OnDrive)
+	if all.Spared > 0 {
+		w.Facts["operations_spared"] = int64(all.Spared)
+	}
+	w.Point = all.Point
+	w.Effective = all.OnData+all.Spared > 0 && all.Err == nil
+	switch {
+	case all.Err != nil:
+		w.Reason = all.Err.Error()
 	case all.Affected > 0:
 		w.Reason = fmt.Sprintf("the %d affected operations concerned only a text log of the node, and none its data", all.Affected)
 	default:

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/internal/sys/cgroup"
 	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/vdso"
 )
@@ -45,7 +46,8 @@ func traceCalls(ctx context.Context, dir string) error {
 	}
 	defer s.kill()
 	session, err := tracer.Start(ctx, tracer.Task{
-		Processes: tracer.Identify([]int{s.pid()}), Dir: dir, File: "*", Points: tracer.Points{Calls: []string{tracer.Sync}},
+		Processes: tracer.Identify([]int{s.pid()}),
+		Query:     filecall.Query{Dir: dir, Files: filecall.Files{Pattern: filecall.AnyFile}, Calls: []string{filecall.Sync}},
 	})
 	if err != nil {
 		return err
@@ -69,16 +71,16 @@ func traceCalls(ctx context.Context, dir string) error {
 }
 
 func filterCalls(_ context.Context, dir string) error {
-	filter := diskcalls.New(dir)
+	filter := diskcalls.New(dir, diskcalls.Normal)
 	defer filter.Close()
-	filter.Include(diskcalls.Fsync)
+	filter.Require(func() diskcalls.Drive { return nil }, filecall.Sync)
 	s, err := startSubject(dir, filter.Wrap)
 	if err != nil {
 		return err
 	}
 	defer s.kill()
-	remove := filter.Apply(diskcalls.Rule{Operation: diskcalls.Fsync, First: 1, Errno: syscall.EIO}, nil)
-	defer remove()
+	rule := filter.Apply(diskcalls.Rule{Calls: []string{filecall.Sync}, First: 1, Errno: syscall.EIO})
+	defer rule.Remove()
 	r, err := s.ask()
 	if err == nil && !r.SyncFailed {
 		return errors.New("an fsync has passed the filter")

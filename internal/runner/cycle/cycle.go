@@ -179,7 +179,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return err
 	}
 	if c.nodes.exists() {
-		c.profile.watchLinks()
+		c.profile.watchLinks(ctx)
 		c.resumeNodes(ctx)
 		return nil
 	}
@@ -191,7 +191,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return err
 	}
 	if c.attached == nil {
-		c.profile.watchLinks()
+		c.profile.watchLinks(ctx)
 		return c.launchNodes(ctx)
 	}
 	if err := c.attached.attach(ctx); err != nil {

@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/child"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
@@ -32,6 +33,7 @@ type plan struct {
 	isGenerated     bool
 	isHurried       bool // a fault that must wait for its moment is left out
 	isProfiled      bool
+	control         callhook.Control
 	workload        load.Kind
 	checkers        []check.Checker
 

@@ -25,7 +25,7 @@ type profileRecorder struct {
 	nodes *nodeSet
 
 	*profiledState
-	tracedUntil time.Duration // 0 while that is open
+	observedUntil time.Duration // 0 while that is open
 }
 
 func (p *profileRecorder) isActive() bool {
@@ -33,18 +33,18 @@ func (p *profileRecorder) isActive() bool {
 }
 
 // watchLinks precedes the start of the nodes, which then open their connections.
-func (p *profileRecorder) watchLinks() {
+func (p *profileRecorder) watchLinks(ctx context.Context) {
 	if !p.isActive() {
 		return
 	}
 	if p.profiler == nil {
-		p.profiler = profiler.New(p.nodes.all())
+		p.profiler = profiler.New(ctx, p.nodes.all(), p.nodes.harness.Hooks)
 	}
 	p.profiler.WatchLinks()
 }
 
-// watchSteps follows the warm-up, because no fault can reach the steps that only a new node takes. Short cycles trace the leader. Those
-// with a long load trace a follower, which slows the clients down less.
+// watchSteps follows the warm-up, because no fault can reach the steps that only a new node takes. Short cycles observe the leader. Those
+// with a long load observe a follower, which slows the clients down less.
 func (p *profileRecorder) watchSteps(ctx context.Context) {
 	if !p.isActive() {
 		return
@@ -56,17 +56,17 @@ func (p *profileRecorder) watchSteps(ctx context.Context) {
 	p.profiler.WatchSteps(ctx, node)
 }
 
-// limitCatchUp ends the tracing soon after a restart, unless stop is called first. The checks that follow would take many times as long.
+// limitCatchUp ends the profile soon after a restart, unless stop is called first. Later steps belong to the load again.
 func (p *profileRecorder) limitCatchUp() (stop func() bool) {
 	const catchUpTime = 1500 * time.Millisecond
 	if !p.isActive() {
 		return func() bool { return false }
 	}
-	p.tracedUntil = cmp.Or(p.tracedUntil, p.rec.elapsed()+catchUpTime)
+	p.observedUntil = cmp.Or(p.observedUntil, p.rec.elapsed()+catchUpTime)
 	return time.AfterFunc(catchUpTime, p.profiler.Detach).Stop
 }
 
-// finish runs on every way out, and before all nodes must agree, which tracing would slow down.
+// finish runs on every way out, and before all nodes must agree, which the profile may slow down.
 func (p *profileRecorder) finish() {
 	if !p.plan.isProfiled || p.rec.profile != nil {
 		return
@@ -111,10 +111,10 @@ func throughput(h *history.History) int {
 	return int(float64(len(h.Acked())) / load.Seconds())
 }
 
-// mayHaveCaused reports whether tracing may explain the failure of a cycle. It slows down each system call, so a missed limit of time
-// counts only if the service has had all of that time untraced.
+// mayHaveCaused reports whether the profile may explain the failure of a cycle. It slows down calls, so a missed limit of time counts
+// only if the service has had all of that time unobserved.
 func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
-	if p.tracedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.tracedUntil, p.plan.settings.recoveryLimit()) {
+	if p.observedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.observedUntil, p.plan.settings.recoveryLimit()) {
 		return false
 	}
 	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return strings.Contains(r.Error, "not ready within") })
@@ -126,10 +126,10 @@ func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
 	return p.isActive() && r.Verdict == metrics.Fail && !slices.ContainsFunc(r.Failures(), isOther)
 }
 
-// withoutRestarts returns the profile without the steps that only a traced start can reach.
+// withoutRestarts returns the profile without the steps that only an observed start can reach.
 func (p *profileRecorder) withoutRestarts() *profile.Profile {
 	seen := *p.rec.profile
 	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return s.Phase == profile.Start || s.Phase == profile.CatchUp })
-	seen.Gaps = append(seen.Gaps, "no complete profile: a traced cycle missed a time limit, so it ran again without tracing")
+	seen.Gaps = append(seen.Gaps, "no complete profile: an observed cycle failed, so it ran again unobserved")
 	return &seen
 }

@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
@@ -70,6 +71,8 @@ type Runner struct {
 
 	kept *deployment // that a cycle has left to the next one
 	past pastCycles
+
+	control callhook.Control // of the attempt that runs
 }
 
 // Result is the outcome of a cycle.
@@ -94,7 +97,7 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 		result, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
 		seen = cmp.Or(seen, result.Record.Profile)
 		result.Record.Profile = seen
-		r.Profiled = false // a starved cycle has a better chance without tracing
+		r.Profiled = false // a starved cycle has a better chance without the profile
 		isStarved := !result.Record.Interrupted && result.StopReason == nil && metrics.IsOnlyStarved(result.Record.Findings)
 		switch {
 		case repeat:
@@ -127,6 +130,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	stages, release := c.rec.interruptible(ctx)
 	defer release()
 	c.run(ctx, stages)
+	suspicion := suspectHooks(c)
 	if c.isReusable() {
 		result = c.rec.result()
 		repeat = isRepeated(result.Record)
@@ -154,11 +158,9 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 		}
 		result.Record.Notes = tmpNotes(tmp, c.logs.saysCrossDevice)
 	}
-	if stop == nil && c.profile.mayHaveCaused(result.Record) {
-		r.Profiled = false
-		result, repeat = r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
-		result.Record.Profile = c.profile.withoutRestarts()
-		return result, repeat
+	again := func() (Result, bool) { return r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat) }
+	if control, note, ok := r.chooseControl(ctx, c, result.Record, suspicion); ok {
+		return r.repeatWithControl(c, control, note, again)
 	}
 	return result, isRepeated(result.Record)
 }
@@ -183,6 +185,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		isGenerated: r.Generated,
 		isHurried:   r.Generated && !r.Patient,
 		isProfiled:  r.Profiled,
+		control:     r.control,
 		workload:    r.Workload,
 		checkers:    r.Checkers,
 

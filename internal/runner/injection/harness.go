@@ -16,6 +16,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
@@ -23,6 +24,8 @@ import (
 // Harness injects the faults of one cycle. Inject and Caused are safe for concurrent use.
 type Harness struct {
 	Program, NextProgram string // as in fault.Setup; set them before Prepare
+
+	Hooks *callhook.Cluster // on the calls of the nodes, which faults share with the profile
 
 	lab     lab.Lab
 	cluster lab.Cluster
@@ -55,6 +58,7 @@ type Moment struct {
 func New(l lab.Lab, c lab.Cluster, server cluster.Server, cleanup func(step func(context.Context) error)) *Harness {
 	h := &Harness{lab: l, cluster: c, server: server, cleanup: cleanup, closed: make(chan struct{}), kills: map[int][]cluster.Exit{}}
 	h.close = sync.OnceFunc(func() { close(h.closed) })
+	h.Hooks, _ = fault.Once(fault.Setup{Shared: &h.shared}, callhook.Key{}, callhook.Builder(cleanup)) // it cannot fail
 	cleanup(h.undo)
 	return h
 }

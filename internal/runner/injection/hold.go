@@ -13,7 +13,7 @@ const stateTraced = 't' // of a stopped thread that has a tracer, in proc(5)
 // ThreadStates implements lab.Process. A hold is over when Inject returns, so a fault proves it by calling this meanwhile.
 func (n *node) ThreadStates() ([]byte, error) {
 	states, err := n.Process.ThreadStates()
-	if slices.Contains(states, stateTraced) {
+	if slices.Contains(states, stateTraced) || n.witness.harness.Hooks.IsHolding(n.member.Config().Index) {
 		n.witness.mu.Lock()
 		defer n.witness.mu.Unlock()
 		n.wasHeld = true

@@ -1,40 +1,51 @@
-// Package profiler observes the nodes of a sandbox from outside: their steps on files through ptrace, and their links through a packet
-// socket.
+// Package profiler observes the nodes of a sandbox from outside: their steps on files through the hook on their calls, and their links
+// through a packet socket.
 package profiler
 
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"slices"
 	"sync/atomic"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/tracer"
-	"chaosctl/internal/sys/wait"
 )
 
 // Profiler observes one cluster, for one or more periods.
 type Profiler struct {
-	nodes   []lab.Node
+	nodes   []hookedNode
 	active  atomic.Pointer[stepWatch]
 	sniffer *sniffer
 	gaps    []string
 }
 
-// New returns a profiler for nodes that are local processes.
-func New(nodes []lab.Node) *Profiler {
-	p := &Profiler{nodes: nodes}
-	for _, n := range nodes {
-		n.WrapCommand(func(cmd *exec.Cmd) error {
-			if w := p.active.Load(); w != nil && !wait.IsClosed(w.ended) {
-				return w.traceStart(n, cmd)
-			}
-			return nil
-		})
+// hookedNode has no hook if it stands for a third party, which is never observed.
+type hookedNode struct {
+	lab.Node
+	hook *callhook.Node
+}
+
+// New returns a profiler for nodes that are local processes. Observing is cheap from the next start of a node on.
+func New(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluster) *Profiler {
+	p := &Profiler{}
+	for i, n := range nodes {
+		node := hookedNode{Node: n}
+		if config := n.Config(); !config.Roles.Of(i).External && tracer.IsAvailable(ctx) {
+			node.hook = hooks.Node(i, config.Dir, n.WrapCommand)
+			node.hook.Expect(ctx, callhook.Needs(node.task()))
+		}
+		p.nodes = append(p.nodes, node)
 	}
 	return p
+}
+
+func (n hookedNode) task() tracer.Task {
+	return tracer.Task{Query: filecall.Query{Dir: n.Config().Dir, ReportsSteps: true}}
 }
 
 // WatchLinks begins to record the traffic between the nodes.
@@ -43,14 +54,14 @@ func (p *Profiler) WatchLinks() {
 		return
 	}
 	var err error
-	p.sniffer, err = startSniffer(p.nodes)
+	p.sniffer, err = startSniffer(each.Map(p.nodes, func(n hookedNode) lab.Node { return n.Node }))
 	if err != nil {
 		p.gaps = append(p.gaps, fmt.Sprintf("no profile of links: %v", err))
 	}
 }
 
-// WatchSteps traces one running node of each role, and the next start of each role. More would only slow the service down. It takes the
-// nodes in their order, from a given one, and returns once the tracers are in place.
+// WatchSteps observes one running node of each role, and the next start of each role. More would only slow the service down. It takes the
+// nodes in their order, from a given one, and returns once it sees their calls.
 func (p *Profiler) WatchSteps(ctx context.Context, first int) {
 	if !tracer.IsAvailable(ctx) {
 		p.gaps = append(p.gaps, "no profile of files: this program lacks the built-in faults, and so the tracer")
@@ -59,7 +70,7 @@ func (p *Profiler) WatchSteps(ctx context.Context, first int) {
 	p.active.Store(startStepWatch(ctx, slices.Concat(p.nodes[first:], p.nodes[:first])))
 }
 
-// Detach lets the nodes go on untraced until Stop. No node may be starting meanwhile.
+// Detach lets the nodes go on unobserved until Stop.
 func (p *Profiler) Detach() {
 	if w := p.active.Load(); w != nil {
 		w.cancel()

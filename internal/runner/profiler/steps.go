@@ -3,7 +3,6 @@ package profiler
 import (
 	"cmp"
 	"context"
-	"os/exec"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +10,9 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
@@ -19,11 +21,9 @@ import (
 // armTimeout bounds the wait for a tracer. A node goes on without it afterwards.
 const armTimeout = 5 * time.Second
 
-// stepWatch has the tracers of one period.
+// stepWatch has the watches of one period.
 type stepWatch struct {
 	cancel func()
-	ended  <-chan struct{} // closed by cancel
-	spawn  func(task func(context.Context))
 	runs   sync.WaitGroup
 
 	hasLostNode atomic.Bool
@@ -31,82 +31,87 @@ type stepWatch struct {
 	mu                 sync.Mutex // guards the fields below
 	steps              map[profile.Place]profile.Step
 	gaps               []string
-	running, restarted history.Roles // those with a traced node
+	running, restarted history.Roles // those with an observed node
 }
 
-func startStepWatch(ctx context.Context, nodes []lab.Node) *stepWatch {
+func startStepWatch(ctx context.Context, nodes []hookedNode) *stepWatch {
 	ctx, cancel := context.WithCancel(ctx)
-	w := &stepWatch{cancel: cancel, ended: ctx.Done(), steps: map[profile.Place]profile.Step{}}
-	w.spawn = func(task func(context.Context)) { w.runs.Go(func() { task(ctx) }) }
+	w := &stepWatch{cancel: cancel, steps: map[profile.Place]profile.Step{}}
 	var armed sync.WaitGroup
 	for _, n := range nodes {
 		wait.AfterFunc(ctx, n.Process().Exited(), func() { w.hasLostNode.Store(true) })
-		if !n.Running() || !w.claim(&w.running, n) {
+		if n.hook == nil {
 			continue
 		}
-		pids, _ := n.Process().PIDs() // it has none if it has just ended
-		armed.Add(1)
-		w.spawn(func(ctx context.Context) { w.trace(ctx, n, pids, sync.OnceFunc(armed.Done), w.phaseOfSurvivor) })
+		gate := n.hook.NewGate()
+		w.runs.Go(func() { w.watchStart(ctx, n, gate) })
+		if n.Running() && w.claim(&w.running, n) {
+			armed.Add(1)
+			w.runs.Go(func() { w.watchRunning(ctx, n, sync.OnceFunc(armed.Done)) })
+		}
 	}
 	armed.Wait()
 	return w
 }
 
-// claim reports whether a node is the first of its kind in a list of roles, and adds its role. Third parties are never traced.
-func (w *stepWatch) claim(traced *history.Roles, n lab.Node) bool {
+// claim reports whether a node is the first of its kind in a list of roles, and adds its role.
+func (w *stepWatch) claim(observed *history.Roles, n lab.Node) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	role := n.Config().Roles.Of(n.Config().Index)
-	if role.External || slices.ContainsFunc(*traced, role.CanReplace) {
+	if slices.ContainsFunc(*observed, role.CanReplace) {
 		return false
 	}
-	*traced = append(*traced, role)
+	*observed = append(*observed, role)
 	return true
 }
 
-// traceStart delays a command until its tracer is ready.
-func (w *stepWatch) traceStart(n lab.Node, cmd *exec.Cmd) error {
-	if !w.claim(&w.restarted, n) {
-		return nil
-	}
-	gate, err := tracer.NewGate()
+func (w *stepWatch) watchRunning(ctx context.Context, n hookedNode, armed func()) {
+	defer armed()
+	pids, _ := n.Process().PIDs() // it has none if it has just ended
+	task := n.task()
+	task.Processes = tracer.Identify(pids)
+	watch, err := n.hook.Watch(ctx, task)
 	if err != nil {
-		return err
+		w.addGap(err.Error())
+		return
 	}
-	gate.Wrap(cmd)
-	w.spawn(func(ctx context.Context) {
-		defer gate.Close()
-		if pid, ok := gate.Await(ctx); ok {
-			w.trace(ctx, n, []int{pid}, gate.Open, phaseAfterRestart)
-		}
-	})
-	return nil
+	w.follow(ctx, n, watch, armed, w.phaseOfSurvivor)
 }
 
-func (w *stepWatch) phaseOfSurvivor(tracer.Step) profile.Phase {
+// watchStart observes the next start of a node from its first instruction, unless its role has had one.
+func (w *stepWatch) watchStart(ctx context.Context, n hookedNode, gate *diskcalls.Gate) {
+	defer gate.Open()
+	run := gate.Await(ctx)
+	if run == nil || !w.claim(&w.restarted, n) {
+		return
+	}
+	watch, err := n.hook.WatchStart(ctx, run, n.task())
+	if err != nil {
+		w.addGap(err.Error())
+		return
+	}
+	w.follow(ctx, n, watch, gate.Open, phaseAfterRestart)
+}
+
+func (w *stepWatch) phaseOfSurvivor(filecall.Step) profile.Phase {
 	if w.hasLostNode.Load() {
 		return profile.Failover
 	}
 	return profile.Load
 }
 
-func phaseAfterRestart(s tracer.Step) profile.Phase {
+func phaseAfterRestart(s filecall.Step) profile.Phase {
 	if s.HasSent {
 		return profile.CatchUp
 	}
 	return profile.Start
 }
 
-// trace follows one run of a node until it ends, or ctx does. It calls proceed at least once.
-func (w *stepWatch) trace(ctx context.Context, n lab.Node, pids []int, proceed func(), phaseOf func(tracer.Step) profile.Phase) {
-	defer proceed()
+// follow records one run of a node until it ends, or ctx does. It calls proceed once it sees the calls.
+func (w *stepWatch) follow(ctx context.Context, n lab.Node, session callhook.Watch, proceed func(), phaseOf func(filecall.Step) profile.Phase) {
 	defer time.AfterFunc(armTimeout, proceed).Stop()
 	config := n.Config()
-	session, err := tracer.Start(ctx, tracer.Task{Processes: tracer.Identify(pids), Dir: config.Dir, ReportsSteps: true})
-	if err != nil {
-		w.addGap(err.Error())
-		return
-	}
 	run := runSteps{role: config.Roles.Of(config.Index).Name, phaseOf: phaseOf, began: time.Now(), seen: map[profile.Place]sightings{}}
 	for e := range session.Until(ctx) {
 		if e.Refusal != "" {
@@ -125,14 +130,14 @@ func (w *stepWatch) trace(ctx context.Context, n lab.Node, pids []int, proceed f
 // runSteps are the steps of one run of a node.
 type runSteps struct {
 	role    string
-	phaseOf func(tracer.Step) profile.Phase
+	phaseOf func(filecall.Step) profile.Phase
 	began   time.Time
 	seen    map[profile.Place]sightings
 }
 
 type sightings struct{ calls, reports int }
 
-func (r runSteps) add(report []tracer.StepCount) {
+func (r runSteps) add(report []filecall.StepCount) {
 	for _, s := range report {
 		place := profile.Place{Role: r.role, Phase: r.phaseOf(s.Step), Call: s.Call, File: s.File}
 		if before, isKnown := r.seen[place]; isKnown || len(r.seen) < profile.MaxSteps {
@@ -165,7 +170,7 @@ func (w *stepWatch) addGap(reason string) {
 	}
 }
 
-// stop detaches the tracers. Of the steps during a failover, it keeps those that the load alone did not cause.
+// stop ends the watches. Of the steps during a failover, it keeps those that the load alone did not cause.
 func (w *stepWatch) stop() (steps []profile.Step, gaps []string) {
 	w.cancel()
 	w.runs.Wait()

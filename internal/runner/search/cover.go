@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/filecall"
 )
 
 const (
@@ -106,9 +106,9 @@ func (c *coverage) penalty(t *target) (tries float64) {
 	inFailover := step.Place
 	inFailover.Phase = profile.Failover
 	needsElection := step.Phase == profile.CatchUp && c.targets.steps[inFailover] != nil
-	isSyncedLater := step.Call == tracer.Send && underLoad(tracer.Sync) != nil && !isFrequentStep(step)
+	isSyncedLater := step.Call == filecall.Send && underLoad(filecall.Sync) != nil && !isFrequentStep(step)
 	switch {
-	case isRepeated && step.Phase == profile.CatchUp && c.isReplicated(step.Role) && step.Call != tracer.Write && step.Call != tracer.Send:
+	case isRepeated && step.Phase == profile.CatchUp && c.isReplicated(step.Role) && step.Call != filecall.Write && step.Call != filecall.Send:
 		tries += sameFiles // a snapshot from a peer takes the same steps as the node's own, in other code
 	case isRepeated, isSyncedLater, needsElection:
 		tries += sameCode

@@ -12,7 +12,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
-	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/filecall"
 )
 
 const (
@@ -193,7 +193,7 @@ func (c *coverCycle) atStep(t *target, f fault.Fault) fault.Fault {
 		wait += away // the peers may back off for that long
 	}
 	n := 1
-	recursSoon := wait <= 2*time.Second || step.Call == tracer.Write || step.Call == tracer.Send // these come in bursts
+	recursSoon := wait <= 2*time.Second || step.Call == filecall.Write || step.Call == filecall.Send // these come in bursts
 	if step.Count > 1 && t.place.tries > 1 && recursSoon {
 		n += c.IntN(min(step.Count, maxOccurrence))
 	}

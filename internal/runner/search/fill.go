@@ -8,7 +8,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/filecall"
 )
 
 const (
@@ -96,7 +96,7 @@ func (c *coverage) catchUpFromDisks(restart *kind, members []int, away time.Dura
 
 func (c *coverage) hasSeenRareWork() bool {
 	return slices.ContainsFunc(c.targets.all, func(t *target) bool {
-		return t.place.step.Phase == profile.Load && t.place.step.Call != tracer.Send && !isFrequentStep(t.place.step)
+		return t.place.step.Phase == profile.Load && t.place.step.Call != filecall.Send && !isFrequentStep(t.place.step)
 	})
 }
 

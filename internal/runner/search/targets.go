@@ -9,7 +9,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/filecall"
 )
 
 // targetGroup is a set of targets that share clusters.
@@ -193,14 +193,14 @@ func (c *coverage) addStep(step profile.Step, fill time.Duration) {
 	}
 	p := &place{group: usualSteps, role: step.Role, step: step, fill: fill, rank: stepRank(step)}
 	written := underLoad
-	written.Call = tracer.Write
+	written.Call = filecall.Write
 	usual := c.targets.steps[written]
-	isCoincidence := step.Call == tracer.Send && usual != nil && usual.group == usualSteps // more load only makes it likelier
+	isCoincidence := step.Call == filecall.Send && usual != nil && usual.group == usualSteps // more load only makes it likelier
 	if fill > 0 && !isCoincidence {
 		p.group = rareSteps
 	}
 	c.targets.steps[step.Place] = p
-	if step.Call == tracer.Send {
+	if step.Call == filecall.Send {
 		c.addPlace(fmt.Sprintf("%s, %s, send with unsynced %s", label(step.Role), step.Phase, step.File), p, fault.OnUnsyncedSend)
 		return
 	}
@@ -210,7 +210,7 @@ func (c *coverage) addStep(step profile.Step, fill time.Duration) {
 // stepRank orders steps by their phase. Within one, appends follow the other changes, because programs are built to survive a crash in
 // them. Sends come last, because their rounds are long.
 func stepRank(step profile.Step) int {
-	later := []string{tracer.Write, tracer.Sync, tracer.Send}
+	later := []string{filecall.Write, filecall.Sync, filecall.Send}
 	return (len(later)+1)*phaseRank(step.Phase) + 1 + slices.Index(later, step.Call)
 }
 

@@ -1,174 +1,152 @@
-// Package diskcalls makes the system calls fail or wait by which a node uses its disk.
+// Package diskcalls sees the system calls by which a node uses its disk, and makes them fail or wait.
 package diskcalls
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"chaosctl/cluster"
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/nodepath"
-	"chaosctl/internal/sys/programs"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/seccomp"
 )
 
-// Operations on a disk.
+// Mode turns a part of a Filter off, to find out whether a failure needs it.
+type Mode int
+
+// The modes.
 const (
-	Fsync = "fsync"
-	Write = "write"
-	Read  = "read"
+	Normal        Mode = iota
+	WithoutRules       // calls wait for the filter, but no rule affects them
+	WithoutFilter      // nodes start without it, so rules act only on the drive
 )
 
-// systemCalls returns the system calls of an operation. Access through mmap, AIO and io_uring needs none of them.
-func systemCalls(operation string) []int {
-	switch operation {
-	case Fsync:
-		return []int{unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNC_FILE_RANGE}
-	case Read:
-		return []int{unix.SYS_READ, unix.SYS_PREAD64, unix.SYS_READV, unix.SYS_PREADV, unix.SYS_PREADV2}
-	}
-	return []int{unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2, unix.SYS_FALLOCATE}
-}
-
-// Filter decides about the system calls by which a node writes to its disk. Faults share it, because the kernel allows
-// one listener per process. The processes of a node fail if this process ends.
+// Filter decides about the system calls of a node. Faults and the profile share it, because the kernel allows one listener per process.
+// The calls of the node fail if this process ends.
 type Filter struct {
 	dir     string
+	mode    Mode
+	closing context.Context //nolint:containedctx // it stands for the life of the filter
+	close   func()
 	serving sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	logs    TextLogs
-	files   nodepath.Finder      // of the newest start
-	lastUse map[string]time.Time // by operation: when a call on the node's data last ran
-	numbers []int                // of the filtered system calls
-	rule    *activeRule          // of the active fault; nil if there is none
-	open    []io.Closer
-	socket  *os.File // that the newest start inherits
+	mu       sync.Mutex // guards the fields below, and those of the runs
+	observed []string   // the calls that observers need
+	required []string   // the calls that rules need
+	gates    []*Gate    // for the next start
+	newest   *Run
+	drive    func() Drive
+	logs     *filecall.TextLogs
+	lastUse  map[string]time.Time // by call: when one on the node's data last ran
+	rule     *ActiveRule          // nil if there is none
+	failing  int                  // how many rules had an error
+	use      Use
 }
 
-// New returns a filter for the files in a directory.
-func New(dir string) *Filter {
-	return &Filter{dir: dir, files: nodepath.Finder{Dir: dir}, lastUse: map[string]time.Time{}}
+// New returns a filter for the files in a directory. It must be closed.
+func New(dir string, mode Mode) *Filter {
+	d := &Filter{dir: dir, mode: mode, logs: &filecall.TextLogs{}, lastUse: map[string]time.Time{}, drive: func() Drive { return nil }}
+	d.closing, d.close = context.WithCancel(context.Background())
+	return d
 }
 
-// Include makes the filter see an operation from the next start of the node on.
-func (d *Filter) Include(operation string) {
+// Include shows calls to observers from the next start of the node on, if it can have a filter without losing a right.
+func (d *Filter) Include(calls ...string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, number := range slices.Concat(systemCalls(operation), systemCalls(Fsync)) { // syncs tell data from text logs
-		if !slices.Contains(d.numbers, number) {
-			d.numbers = append(d.numbers, number)
-		}
-	}
+	d.observed = union(d.observed, calls)
 }
 
-// Command is the hidden command of chaosctl that calls Exec.
-const Command = "filter-system-calls"
-
-// Self returns the command of another program of a fault. An executable that dispatches its child processes by hand may know only
-// Command, and faults.ExecFiltered then passes the others on.
-func Self(ctx context.Context, name string, args ...string) *exec.Cmd {
-	if !programs.Has(ctx, name) && programs.Has(ctx, Command) {
-		return cluster.Self(Command, append([]string{name}, args...)...)
-	}
-	return cluster.Self(name, args...)
+// Require shows calls to rules from the next start of the node on. The function returns the node's simulated drive, or nil.
+func (d *Filter) Require(drive func() Drive, calls ...string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.drive = drive
+	d.required = union(d.required, calls, []string{filecall.Sync}) // syncs tell data from text logs
 }
 
-// Wrap makes this program start the node, so that it can filter its system calls.
+func union(lists ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}
+
+// Wrap makes this program start the node, so that it can filter its system calls. It must see every start.
 func (d *Filter) Wrap(cmd *exec.Cmd) error {
-	if cmd.Err != nil {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	run := &Run{filter: d, ended: make(chan struct{})}
+	options := seccomp.Options{IsOptional: len(d.required) == 0}
+	if d.mode != WithoutFilter {
+		run.calls = union(d.observed, d.required)
+		options.Matches = matches(d.observed, d.required)
+	}
+	gates := d.gates
+	d.gates = nil
+	d.newest = run
+	if len(run.calls) == 0 && len(gates) == 0 || cmd.Err != nil {
 		return cmd.Err
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if resolved, err := filepath.EvalSymlinks(d.dir); err == nil { // as the kernel shows it
-		d.dir = resolved
-	}
-	d.files = nodepath.Finder{Dir: d.dir}
-	sockets, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	ours, theirs, err := seccomp.Sockets()
 	if err != nil {
 		return fmt.Errorf("create a socket for the node's system calls: %w", err)
 	}
-	ours, theirs := os.NewFile(uintptr(sockets[0]), "socket"), os.NewFile(uintptr(sockets[1]), "socket")
-	_ = d.socket.Close() // of the start before, if there was one
-	d.socket = theirs
-	cmd.ExtraFiles = append(cmd.ExtraFiles, theirs)
-	numbers := each.Map(d.numbers, strconv.Itoa)
-	const firstExtraFile = 3
-	socket := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles) - 1)
-	cmd.Args = append([]string{"chaosctl", Command, "--", socket, strings.Join(numbers, ","), cmd.Path}, cmd.Args...)
-	cmd.Path = "/proc/self/exe"
-	d.serving.Go(func() { d.serve(ours) })
+	options.DropsAdmin = len(run.calls) > 0 && seccomp.LendAdmin(cmd.SysProcAttr)
+	wrap(cmd, theirs, options)
+	d.serving.Go(func() {
+		listener := d.accept(run, ours)
+		_ = theirs.Close()
+		d.serving.Go(func() { awaitGates(d.closing, run, gates, ours) })
+		if listener != nil {
+			defer context.AfterFunc(d.closing, listener.Stop)()
+			_ = listener.Serve(run.decide) // the node fails if this does
+			close(run.ended)
+		}
+	})
 	return nil
 }
 
-// Exec replaces this process by the node that the arguments describe. It returns only if it fails.
-func Exec(args []string) error {
-	if len(args) < 4 {
-		return errors.New("a socket, system calls and a command are needed")
-	}
-	socket, err := strconv.Atoi(args[0])
-	if err != nil {
-		return fmt.Errorf("socket: %w", err)
-	}
-	var calls []uint32
-	for text := range strings.SplitSeq(args[1], ",") {
-		number, err := strconv.ParseUint(text, 10, 32)
-		if err != nil {
-			return fmt.Errorf("system call: %w", err)
-		}
-		calls = append(calls, uint32(number))
-	}
-	return seccomp.Exec(socket, calls, args[2], args[3:], os.Environ())
-}
-
-// serve answers the system calls of one start of the node.
-func (d *Filter) serve(socket *os.File) {
-	conn, err := net.FileConn(socket)
-	_ = socket.Close()
-	if err != nil {
-		return // the node waits for ever, which its start reports
-	}
-	defer conn.Close()
-	listener, err := seccomp.Receive(conn.(*net.UnixConn))
-	if err != nil {
-		return // the node did not start
-	}
-	d.mu.Lock()
-	d.open = append(d.open, listener)
-	d.mu.Unlock()
-	_ = seccomp.Serve(listener, d.decide) // the node fails if this does
-	d.release(listener)
-}
-
-// release closes a file of a run that has ended, because a node may start hundreds of times.
-func (d *Filter) release(file io.Closer) {
-	_ = file.Close()
+// accept returns the listener of a run, or nil if it has no filter or does not start.
+func (d *Filter) accept(run *Run, conn *net.UnixConn) *seccomp.Listener {
+	defer context.AfterFunc(d.closing, func() { _ = conn.Close() })()
+	pid, listener, _ := seccomp.Accept(conn) // the start of the node reports why it has failed
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.open = slices.DeleteFunc(d.open, func(other io.Closer) bool { return other == file })
+	run.PID = pid
+	if listener != nil {
+		run.canHold = listener.CanHold
+		run.decoder = filecall.NewDecoder(d.dir)
+		run.decoder.Logs = d.logs
+		d.use.IsFiltered = true
+	}
+	return listener
+}
+
+// NewGate returns a gate for the next start.
+func (d *Filter) NewGate() *Gate {
+	g := &Gate{arrived: make(chan *Run, 1), opened: make(chan struct{})}
+	g.Open = sync.OnceFunc(func() {
+		close(g.opened)
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.gates = slices.DeleteFunc(d.gates, func(other *Gate) bool { return other == g })
+	})
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.gates = append(d.gates, g)
+	return g
+}
+
+// Newest returns the last start of the node, or nil.
+func (d *Filter) Newest() *Run {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.newest
 }
 
 // Close ends the service. The node must have ended.
 func (d *Filter) Close() {
-	d.mu.Lock()
-	_ = d.socket.Close()
-	for _, file := range d.open {
-		_ = file.Close()
-	}
-	d.mu.Unlock()
+	d.close()
 	d.serving.Wait()
 }

@@ -5,28 +5,26 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/simdisk/drive"
 )
 
 // failWriteBack writes the unsynced data of a file while the drive fails. The kernel then treats it as written, as after a real
 // error. That happens through the node's own open file, so that the node gets the error only once.
-func (r *activeRule) failWriteBack(call seccomp.Call, path string) (err error) {
+func (r *ActiveRule) failWriteBack(call filecall.Call) error {
 	fd, err := borrowFile(call)
-	if errors.Is(err, unix.ESRCH) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.EBADF) {
-		return nil // the node has ended, or has closed the file
+	if isGone(err) {
+		return nil
 	} else if err != nil {
 		return fmt.Errorf("get the file that the node syncs: %w", err)
 	}
 	defer unix.Close(fd) //nolint:errcheck // the node has it open
 	if !r.isTotal() {
-		remove, err := r.drive.Apply(drive.Rule{Operation: drive.Write, Errno: r.Errno})
+		remove, err := r.drive.Apply(drive.Rule{Operation: drive.Write, Errno: r.rule.Errno})
 		if err != nil {
 			return err
 		}
@@ -36,7 +34,7 @@ func (r *activeRule) failWriteBack(call seccomp.Call, path string) (err error) {
 	var system unix.Statfs_t
 	if unix.Fstatfs(fd, &system) != nil || system.Type != unix.OVERLAYFS_SUPER_MAGIC {
 		_ = unix.SyncFileRange(fd, 0, 0, writeAndWait) // it is meant to fail
-	} else if below, err := os.Open(path); err == nil { // overlayfs does not pass that call on
+	} else if below, err := os.Open(call.Paths[0]); err == nil { // overlayfs does not pass that call on
 		defer below.Close()
 		if unix.SyncFileRange(int(below.Fd()), 0, 0, writeAndWait) != nil {
 			_ = unix.Fdatasync(fd) // it only takes the error
@@ -45,9 +43,60 @@ func (r *activeRule) failWriteBack(call seccomp.Call, path string) (err error) {
 	return nil
 }
 
+// Limits of a short write.
+const (
+	maxShortLength  = 16 << 20
+	directAlignment = 4096 // suits every drive
+)
+
+// shortLength returns how many bytes a short write stores, or 0 if the call cannot be short.
+func shortLength(call filecall.Call) int64 {
+	span, ok := call.Span()
+	if !ok {
+		return 0
+	}
+	length := min(span.Length/2, maxShortLength)
+	if span.IsDirect {
+		length -= length % directAlignment
+	}
+	return length
+}
+
+// writeShort does the first part of a write, because a listener cannot change the arguments of a call. It returns 0 if the disk has
+// refused even that.
+func writeShort(call filecall.Call) (written int64, err error) {
+	fd, err := borrowFile(call)
+	if isGone(err) {
+		return 0, nil
+	} else if err != nil {
+		return 0, fmt.Errorf("get the file that the node writes, which needs Linux 5.6: %w", err)
+	}
+	defer unix.Close(fd) //nolint:errcheck // the node has it open
+	// O_DIRECT needs memory that is aligned, as a mapping is.
+	part, err := unix.Mmap(-1, 0, int(max(1, shortLength(call))), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
+	if err != nil {
+		return 0, os.NewSyscallError("mmap", err)
+	}
+	defer unix.Munmap(part) //nolint:errcheck // it was mapped
+	span, _ := call.Span()
+	if !span.Bytes(call.Thread, part) {
+		return 0, nil // the node has ended
+	}
+	if !span.HasOffset {
+		span.Offset = -1 // that of the open file, which then moves
+	}
+	n, _ := unix.Pwritev2(fd, [][]byte{part}, span.Offset, span.Flags)
+	return int64(max(n, 0)), nil
+}
+
+// isGone reports whether an error of borrowFile says that the node has ended, or has closed the file.
+func isGone(err error) bool {
+	return errors.Is(err, unix.ESRCH) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.EBADF)
+}
+
 // borrowFile returns a descriptor for the open file of a call.
-func borrowFile(call seccomp.Call) (int, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", call.PID))
+func borrowFile(call filecall.Call) (int, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", call.Thread))
 	if err != nil {
 		return 0, err
 	}
@@ -61,55 +110,5 @@ func borrowFile(call seccomp.Call) (int, error) {
 		return 0, err
 	}
 	defer unix.Close(process) //nolint:errcheck // nothing was written
-	return unix.PidfdGetfd(process, int(int32(call.Args[0])), 0)
-}
-
-// countInTextLogs returns how many of the blocks of the drive belong to text logs.
-func (d *Filter) countInTextLogs(blocks []int64) (count int) {
-	if len(blocks) == 0 {
-		return 0
-	}
-	inLogs := map[int64]bool{}
-	_ = filepath.WalkDir(d.dir, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() && d.logs.Contains(d.dir, path) {
-			addBlocks(inLogs, path)
-		}
-		return nil
-	})
-	for _, block := range blocks {
-		if inLogs[block] {
-			count++
-		}
-	}
-	return count
-}
-
-// FS_IOC_FIEMAP and its argument, from linux/fiemap.h. Unlike FIBMAP, it writes nothing back.
-const fiemapRequest = 0xc020660b
-
-type fiemap struct {
-	start, length           uint64
-	flags, mapped, count, _ uint32
-	extents                 [256]struct {
-		logical, physical, length uint64
-		_                         [4]uint64
-	}
-}
-
-func addBlocks(blocks map[int64]bool, path string) {
-	file, err := os.Open(path)
-	if err != nil {
-		return // the node has removed it
-	}
-	defer file.Close()
-	m := fiemap{length: 1 << 62}
-	m.count = uint32(len(m.extents))
-	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, file.Fd(), fiemapRequest, uintptr(unsafe.Pointer(&m))); errno != 0 {
-		return
-	}
-	for _, e := range m.extents[:m.mapped] {
-		for at := e.physical; e.physical != 0 && at < e.physical+e.length; at += drive.BlockSize {
-			blocks[int64(at/drive.BlockSize)] = true
-		}
-	}
+	return unix.PidfdGetfd(process, call.Descriptor(), 0)
 }

@@ -7,16 +7,37 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/seccomp"
-	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/internal/sys/wait"
 )
 
-// Rule says which operations a fault affects, and how.
+// Rule is a fault at a call: a place, and an outcome.
 type Rule struct {
-	Operation    string
-	First, Count int // a count of 0 has no limit
-	Errno        syscall.Errno
-	Delay        time.Duration
+	Calls []string
+	// Files aims the rule at system calls on some files. Without them, it has one call, and the drive also applies it.
+	Files        filecall.Files
+	AwaitsSend   bool // calls count only once the node has sent something over the network
+	ReportsSend  bool // see ActiveRule.Sent
+	First, Count int  // a count of 0 has no limit
+
+	Errno   syscall.Errno // see filecall.Call.Errno
+	Delay   time.Duration
+	IsShort bool // the first affected write stores half of its bytes, instead of failing
+	// SparesSpace lets writes pass for which their file has the space. The drive only counts them.
+	SparesSpace bool
+	CallsOnly   bool // the simulated drive is not affected
+}
+
+// IsAimed reports whether the rule selects files, and so affects only system calls.
+func (r Rule) IsAimed() bool { return r.Files.Pattern != "" }
+
+// Needs returns the calls that the filter must see.
+func (r Rule) Needs() []string {
+	if r.AwaitsSend || r.ReportsSend {
+		return append(slices.Clone(r.Calls), filecall.Send)
+	}
+	return r.Calls
 }
 
 // Hits counts the operations of a rule.
@@ -24,148 +45,172 @@ type Hits struct {
 	Seen, Affected int
 	OnData         int // of the affected ones, those that did not concern a text log
 	OnDrive        int // requests that the drive has affected
-	Err            error
+	// With SparesSpace, operations on data that needed no space.
+	Spared int
+	Point  string // the first call that an aimed rule has affected, such as "rename of state.tmp"
+	Err    error
 }
 
-// Drive is the simulated drive under the files of a node.
-type Drive interface {
-	Apply(drive.Rule) (remove func() (drive.Hits, error), err error)
+// Add adds the hits of another rule.
+func (h *Hits) Add(other Hits) {
+	h.Seen += other.Seen
+	h.Affected += other.Affected
+	h.OnData += other.OnData
+	h.OnDrive += other.OnDrive
+	h.Spared += other.Spared
+	h.Point = cmp.Or(h.Point, other.Point)
+	h.Err = cmp.Or(h.Err, other.Err)
 }
 
-// quietTime is how long a node must make no filtered call until the drive counts its operations instead. So a node that uses
-// mmap, O_DSYNC or io_uring is reached, and no operation is counted twice.
-const quietTime = 100 * time.Millisecond
+// ActiveRule is a rule that a filter applies. Filter.mu guards its fields.
+type ActiveRule struct {
+	Hit  chan struct{} // closed at the first affected system call on data
+	Sent chan struct{} // closed at the node's first message, with AwaitsSend or ReportsSend
+	// Remove ends the rule. It can be called again.
+	Remove func() Hits
 
-// activeRule is guarded by Filter.mu.
-type activeRule struct {
-	Rule
-	drive    Drive         // nil if there is none
-	released chan struct{} // closed when the fault ends
+	rule     Rule
+	released chan struct{} // closed by Remove
 	hits     Hits
-	blocks   []int64                    // one per request that the drive has affected
-	quiet    *time.Timer                // hands the rule to the drive
-	recall   func() (drive.Hits, error) // takes it back; nil unless the drive has it
+	handover
 }
 
-// isTotal reports whether every operation fails. The drive and the filter then apply the rule at the same time, because no count matters.
-func (r Rule) isTotal() bool { return r.Errno == syscall.EIO && r.First <= 1 && r.Count == 0 }
-
-// Apply replaces the rule. The drive may be nil. The function remove ends the rule.
-func (d *Filter) Apply(rule Rule, under Drive) (remove func() Hits) {
-	r := &activeRule{Rule: rule, drive: under, released: make(chan struct{})}
+// Apply replaces the rule.
+func (d *Filter) Apply(rule Rule) *ActiveRule {
+	r := &ActiveRule{rule: rule, Hit: make(chan struct{}), Sent: make(chan struct{}), released: make(chan struct{})}
+	r.Remove = sync.OnceValue(func() Hits { return d.remove(r) })
+	drive := d.driveFor(rule)
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.use.HadRule = true
+	if rule.Errno != 0 {
+		d.failing++
+	}
+	if d.mode == WithoutRules {
+		return r
+	}
 	d.rule = r
-	if under != nil {
-		r.quiet = time.AfterFunc(time.Hour, func() { // handOver sets the time
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			d.handOver(r)
-		})
-		d.handOver(r)
-	}
-	return sync.OnceValue(func() Hits {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if d.rule == r {
-			d.rule = nil
-		}
-		if r.quiet != nil {
-			r.quiet.Stop()
-		}
-		r.takeBack()
-		close(r.released)
-		r.hits.OnData -= d.countInTextLogs(r.blocks)
-		return r.hits
-	})
+	r.drive = drive
+	d.startHandover(r)
+	return r
 }
 
-// handOver gives the rest of a rule to the drive, now or once the node is quiet.
-func (d *Filter) handOver(r *activeRule) {
-	if d.rule != r || r.recall != nil || r.Count > 0 && r.hits.Affected >= r.Count {
-		return
-	}
-	if wait := quietTime - time.Since(d.lastUse[r.Operation]); wait > 0 && !r.isTotal() {
-		r.quiet.Reset(wait)
-		return
-	}
-	rest := drive.Rule{Operation: drive.Write, First: max(r.First-r.hits.Seen, 1), Errno: r.Errno, Delay: r.Delay}
-	if r.Count > 0 {
-		rest.Count = r.Count - r.hits.Affected
-	}
-	switch {
-	case r.Operation == Read:
-		rest.Operation = drive.Read
-	case r.Operation == Fsync && r.Errno == 0: // a sync fails through its data, because ext4 stops after a failed flush
-		rest.Operation = drive.Sync
-	}
-	recall, err := r.drive.Apply(rest)
-	if r.hits.Err = cmp.Or(r.hits.Err, err); err == nil {
-		r.recall = recall
-	}
-}
-
-func (r *activeRule) takeBack() {
-	if r.recall == nil {
-		return
-	}
-	hits, err := r.recall()
-	h := &r.hits
-	h.OnDrive, h.Err, r.recall = h.OnDrive+hits.Affected, cmp.Or(h.Err, err), nil
-	if r.isTotal() && h.OnData > 0 {
-		return // the filter has counted the operations that led to these requests
-	}
-	h.Seen, h.Affected, h.OnData = h.Seen+hits.Seen, h.Affected+hits.Affected, h.OnData+hits.Affected
-	r.blocks = append(r.blocks, hits.Blocks...)
-}
-
-func (d *Filter) decide(call seccomp.Call) (decision seccomp.Decision) {
+// FailingRules returns how many rules with an error the filter has been given.
+func (d *Filter) FailingRules() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	path, ok := d.files.Descriptor(call.PID, int(int32(call.Args[0])))
-	if !ok { // a connection, or the node's output
+	return d.failing
+}
+
+func (d *Filter) remove(r *ActiveRule) Hits {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.rule == r {
+		d.rule = nil
+	}
+	d.endHandover(r)
+	close(r.released)
+	return r.hits
+}
+
+// decide applies the rule to a system call. Even without one, it notes how the node uses its disk.
+func (d *Filter) decide(decoder *filecall.Decoder, raw seccomp.Call) (decision seccomp.Decision) {
+	r := d.rule
+	name := decoder.Name(raw.Number)
+	watchesSend := r != nil && (r.rule.AwaitsSend || r.rule.ReportsSend) && !wait.IsClosed(r.Sent)
+	if !watchesSend && (name == filecall.Send || !slices.Contains(d.required, name)) {
 		return decision
 	}
-	operation := operationOf(call.Number)
-	if operation == Fsync {
-		d.logs.Synced(d.dir, path)
+	call := decoder.Decode(raw.PID, raw.Number, raw.Args)
+	if watchesSend && call.Sends() {
+		close(r.Sent)
 	}
-	isData := !d.logs.Contains(d.dir, path)
-	r := d.rule
-	applies := r != nil && r.Operation == operation
+	if len(call.Paths) == 0 { // a connection, or the node's output
+		return decision
+	}
+	if name == filecall.Sync {
+		d.logs.Synced(decoder.Dir(), call.Paths[0])
+	}
+	isData := !d.logs.Contains(decoder.Dir(), call.Paths[0])
+	applies := r != nil && r.selects(decoder, call)
 	if applies {
-		decision = r.decide(call, path, isData)
+		isNamed := r.rule.IsAimed() && r.rule.Files.Pattern != filecall.AnyFile
+		decision = r.decide(call, isData || isNamed)
+		if r.rule.IsAimed() && r.hits.Point == "" && r.hits.OnData > 0 {
+			file, _ := decoder.Find(r.rule.Files, call)
+			r.hits.Point = call.Name + " of " + file
+		}
 	}
 	if isData {
-		d.lastUse[operation] = time.Now().Add(decision.Delay)
+		d.lastUse[name] = time.Now().Add(decision.Delay)
 	}
-	if applies && r.drive != nil {
+	if applies {
 		d.handOver(r)
 	}
 	return decision
 }
 
-func operationOf(number int) string {
-	for _, operation := range []string{Fsync, Read} {
-		if slices.Contains(systemCalls(operation), number) {
-			return operation
-		}
+// selects reports whether a call is at the place of the rule, and can have its outcome.
+func (r *ActiveRule) selects(decoder *filecall.Decoder, call filecall.Call) bool {
+	switch rule := r.rule; {
+	case !slices.Contains(rule.Calls, call.Name), call.IsFutile:
+		return false
+	case rule.AwaitsSend && !wait.IsClosed(r.Sent):
+		return false
+	case rule.Errno != 0 && call.Errno(rule.Errno) == 0:
+		return false
+	case r.isNextShort() && shortLength(call) == 0:
+		return false
+	case rule.IsAimed():
+		_, isSelected := decoder.Find(rule.Files, call)
+		return isSelected
 	}
-	return Write
+	return true
 }
 
-func (r *activeRule) decide(call seccomp.Call, path string, isData bool) seccomp.Decision {
-	if !r.isTotal() && (isData || r.First > 1 || r.Count > 0) { // the two must not count at the same time
+func (r *ActiveRule) isNextShort() bool { return r.rule.IsShort && r.hits.Affected == 0 }
+
+func (r *ActiveRule) decide(call filecall.Call, isData bool) seccomp.Decision {
+	rule := r.rule
+	if !r.isTotal() && (isData || rule.First > 1 || rule.Count > 0) { // the filter and the drive must not count at the same time
 		r.takeBack()
 	}
-	if r.hits.Seen++; r.hits.Seen < r.First || r.Count > 0 && r.hits.Seen >= r.First+r.Count {
+	r.hits.Seen++
+	if r.hits.Seen < rule.First || rule.Count > 0 && r.hits.Seen >= rule.First+rule.Count {
 		return seccomp.Decision{}
 	}
-	if r.hits.Affected++; isData {
+	if rule.SparesSpace && !needsSpace(call) {
+		if isData {
+			r.hits.Spared++
+		}
+		return seccomp.Decision{}
+	}
+	decision := r.outcome(call)
+	r.hits.Affected++
+	if isData {
 		r.hits.OnData++
 	}
-	if r.Operation == Fsync && r.Errno != 0 && r.drive != nil {
-		r.hits.Err = cmp.Or(r.hits.Err, r.failWriteBack(call, path))
+	if isData && !wait.IsClosed(r.Hit) {
+		close(r.Hit)
 	}
-	return seccomp.Decision{Errno: r.Errno, Delay: r.Delay, Release: r.released}
+	return decision
+}
+
+func (r *ActiveRule) outcome(call filecall.Call) seccomp.Decision {
+	decision := seccomp.Decision{Delay: r.rule.Delay, Release: r.released}
+	if r.rule.Errno == 0 {
+		return decision
+	}
+	var err error
+	switch {
+	case r.isNextShort():
+		decision.Result, err = writeShort(call)
+	case call.Name == filecall.Sync && r.drive != nil:
+		err = r.failWriteBack(call)
+	}
+	r.hits.Err = cmp.Or(r.hits.Err, err)
+	if decision.Result == 0 {
+		decision.Errno = call.Errno(r.rule.Errno)
+	}
+	return decision
 }

@@ -1,10 +1,11 @@
 package seccomp
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"net"
 	"os"
+	"sync"
 	"syscall"
 	"time"
 	"unsafe"
@@ -17,13 +18,18 @@ type Call struct {
 	Number int // of the system call
 	PID    int // of the calling thread
 	Args   [6]uint64
+	// FollowsLost is set if a signal has ended the wait of an earlier call before it was received. The kernel then repeats that call,
+	// unless the signal has a handler without SA_RESTART: then it fails with EINTR.
+	FollowsLost bool
 }
 
 // Decision is the result of a call. The zero value lets it run.
 type Decision struct {
 	Errno   syscall.Errno // the call fails with this error and has no effect
+	Result  int64         // if positive, the call returns it and does not run
 	Delay   time.Duration // the call waits this long, or until Release is closed
 	Release <-chan struct{}
+	Hold    <-chan struct{} // if set, the call first waits until it is closed
 }
 
 // Types of linux/seccomp.h.
@@ -47,95 +53,116 @@ type (
 	}
 )
 
-// Receive receives the listener that Exec sends.
-func Receive(conn *net.UnixConn) (*os.File, error) {
-	rights := make([]byte, unix.CmsgSpace(4))
-	_, n, _, _, err := conn.ReadMsgUnix(make([]byte, 1), rights)
-	if err != nil {
-		return nil, err
-	}
-	messages, err := unix.ParseSocketControlMessage(rights[:n])
-	if err != nil {
-		return nil, err
-	}
-	if len(messages) != 1 {
-		return nil, errors.New("the process ended before it sent its listener")
-	}
-	fds, err := unix.ParseUnixRights(&messages[0])
-	if err != nil {
-		return nil, err
-	}
-	unix.CloseOnExec(fds[0])
-	if err := unix.SetNonblock(fds[0], true); err != nil { // so that Serve waits without a thread
-		return nil, err
-	}
-	return os.NewFile(uintptr(fds[0]), "seccomp listener"), nil
+// Listener receives the calls of the processes with one filter.
+type Listener struct {
+	// CanHold reports whether only a kill ends the wait of a call that was received.
+	CanHold bool
+
+	nextID uint64 // the kernel numbers the calls consecutively; only Serve uses it
+
+	mu      sync.RWMutex // guards the descriptors against their close
+	calls   int
+	stop    int // an eventfd
+	isEnded bool
 }
 
-// Serve asks decide about each call until no process uses the filter any more. Calls fail with ENOSYS once the listener is closed.
-func Serve(listener *os.File, decide func(Call) Decision) error {
-	raw, err := listener.SyscallConn()
+func newListener(fd int, canHold bool) (*Listener, error) {
+	stop, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
 	if err != nil {
-		return err
+		return nil, errors.Join(os.NewSyscallError("eventfd", err), unix.Close(fd))
 	}
-	var failed error
-	err = raw.Read(func(fd uintptr) (done bool) {
-		for {
-			ready := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
-			_, err := unix.Poll(ready, 0)
-			switch {
-			case errors.Is(err, unix.EINTR):
-			case err != nil:
-				failed = fmt.Errorf("poll system calls: %w", err)
-				return true
-			case ready[0].Revents&unix.POLLIN != 0:
-				if failed = serveOne(raw, fd, decide); failed != nil {
-					return true
-				}
-			default:
-				return ready[0].Revents&unix.POLLHUP != 0
+	// From Linux 6.6, the caller and the listener can take turns on one CPU, which saves waking another one twice per call.
+	const setFlags = 0x40082104 // SECCOMP_IOCTL_NOTIF_SET_FLAGS
+	_ = unix.IoctlSetInt(fd, setFlags, unix.SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP)
+	return &Listener{CanHold: canHold, calls: fd, stop: stop}, nil
+}
+
+// Serve asks decide about each call until no process uses the filter any more, or until Stop. Later calls fail with ENOSYS.
+func (l *Listener) Serve(decide func(Call) Decision) error {
+	defer l.close()
+	for {
+		ready := [...]unix.PollFd{{Fd: int32(l.calls), Events: unix.POLLIN}, {Fd: int32(l.stop), Events: unix.POLLIN}}
+		_, err := unix.Poll(ready[:], -1)
+		switch {
+		case errors.Is(err, unix.EINTR):
+		case err != nil:
+			return fmt.Errorf("poll system calls: %w", err)
+		case ready[1].Revents != 0, ready[0].Revents&unix.POLLHUP != 0:
+			return nil
+		case ready[0].Revents&unix.POLLIN != 0:
+			if err := l.serveOne(decide); err != nil {
+				return err
 			}
 		}
-	})
-	return errors.Join(err, failed)
+	}
 }
 
-func serveOne(raw syscall.RawConn, fd uintptr, decide func(Call) Decision) error {
+// Stop ends Serve.
+func (l *Listener) Stop() {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	if !l.isEnded {
+		_, _ = unix.Write(l.stop, binary.NativeEndian.AppendUint64(nil, 1)) // it fails only if the counter is full
+	}
+}
+
+func (l *Listener) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.isEnded = true
+	_ = unix.Close(l.calls)
+	_ = unix.Close(l.stop)
+}
+
+func (l *Listener) serveOne(decide func(Call) Decision) error {
 	var n notification
-	switch err := control(fd, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&n)); {
-	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.EINTR): // the caller was killed
+	switch err := control(l.calls, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&n)); {
+	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.EINTR): // a signal was faster
 		return nil
 	case err != nil:
 		return fmt.Errorf("receive a system call: %w", err)
 	}
-	d := decide(Call{Number: int(n.data.number), PID: int(n.pid), Args: n.data.args})
-	answer := response{id: n.id, errno: -int32(d.Errno)}
-	if d.Errno == 0 {
+	followsLost := l.nextID != 0 && n.id != l.nextID
+	l.nextID = n.id + 1
+	d := decide(Call{Number: int(n.data.number), PID: int(n.pid), Args: n.data.args, FollowsLost: followsLost})
+	answer := response{id: n.id, value: d.Result, errno: -int32(d.Errno)}
+	if d.Errno == 0 && d.Result == 0 {
 		answer.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 	}
-	if d.Delay == 0 {
-		return respond(fd, answer)
+	if d.Delay == 0 && d.Hold == nil {
+		return l.respond(answer)
 	}
-	go func() { // ends with the delay
+	go func() { // ends with the hold and the delay
+		if d.Hold != nil {
+			<-d.Hold
+		}
 		select {
 		case <-d.Release:
 		case <-time.After(d.Delay):
 		}
-		_ = raw.Control(func(fd uintptr) { _ = respond(fd, answer) }) // if it fails, the listener is closed
+		_ = l.respond(answer) // Serve fails too if the listener does not work
 	}()
 	return nil
 }
 
-func respond(fd uintptr, r response) error {
-	err := control(fd, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&r))
+func (l *Listener) respond(r response) error {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	if l.isEnded {
+		return nil
+	}
+	var err error = unix.EINTR
+	for errors.Is(err, unix.EINTR) {
+		err = control(l.calls, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&r))
+	}
 	if err != nil && !errors.Is(err, unix.ENOENT) { // the caller was killed
 		return fmt.Errorf("answer a system call: %w", err)
 	}
 	return nil
 }
 
-func control(fd uintptr, request uint, argument unsafe.Pointer) error {
-	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, fd, uintptr(request), uintptr(argument)); errno != 0 {
+func control(fd int, request uint, argument unsafe.Pointer) error {
+	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), uintptr(request), uintptr(argument)); errno != 0 {
 		return errno
 	}
 	return nil

@@ -2,7 +2,6 @@ package seccomp_test
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
@@ -25,7 +24,7 @@ func TestMain(m *testing.M) {
 	switch os.Getenv(roleEnv) {
 	case "exec":
 		os.Setenv(roleEnv, "sync")
-		fmt.Println(seccomp.Exec(3, []uint32{unix.SYS_FSYNC}, "/proc/self/exe", os.Args, os.Environ()))
+		fmt.Println(seccomp.Exec(3, seccomp.Options{Matches: []seccomp.Match{{Number: unix.SYS_FSYNC}}}, "/proc/self/exe", os.Args, os.Environ()))
 		os.Exit(1)
 	case "sync":
 		file, err := os.CreateTemp("", "")
@@ -49,18 +48,11 @@ const delay = time.Second
 // runFiltered returns the results of the syncs.
 func runFiltered(t *testing.T, decide func(call int) seccomp.Decision) string {
 	t.Helper()
-	sockets, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	conn, theirs, err := seccomp.Sockets()
 	if err != nil {
 		t.Fatal(err)
 	}
-	ours, theirs := os.NewFile(uintptr(sockets[0]), "ours"), os.NewFile(uintptr(sockets[1]), "theirs")
 	defer theirs.Close()
-	conn, err := net.FileConn(ours)
-	ours.Close()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
 	var output strings.Builder
 	cmd := exec.Command("/proc/self/exe")
 	cmd.Env = append(os.Environ(), roleEnv+"=exec")
@@ -69,13 +61,13 @@ func runFiltered(t *testing.T, decide func(call int) seccomp.Decision) string {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	listener, err := seccomp.Receive(conn.(*net.UnixConn))
-	if err != nil {
-		t.Fatal(err)
+	pid, listener, err := seccomp.Accept(conn)
+	conn.Close()
+	if err != nil || pid != cmd.Process.Pid {
+		t.Fatalf("got the process %d, %v", pid, err)
 	}
-	defer listener.Close()
 	calls := 0
-	if err := seccomp.Serve(listener, func(c seccomp.Call) seccomp.Decision {
+	if err := listener.Serve(func(c seccomp.Call) seccomp.Decision {
 		if c.Number != unix.SYS_FSYNC {
 			t.Errorf("system call %d was not selected", c.Number)
 		}

@@ -1,5 +1,6 @@
-// Package tracer holds a thread of a running program at the entry of a function, or at a system call on a file. It can also
-// list those calls. It uses ptrace(2) from a process of its own, because the parent of a node would mistake the stops of a tracee for its end.
+// Package tracer holds a thread of a running program at the entry of a function, or at the end of a call that waits for a filter. For a
+// program without a filter, it also stops at every system call to find those on files. It uses ptrace(2) from a process of its own,
+// because the parent of a node would mistake the stops of a tracee for its end.
 package tracer
 
 import (
@@ -11,6 +12,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -18,15 +20,16 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/programs"
 )
 
 const tracerProgram = "trace-node"
 
-// Programs returns the programs that Start and Gate run.
+// Programs returns the programs that Start and StartHolder run.
 func Programs() []cluster.Program {
-	return []cluster.Program{{Name: tracerProgram, Main: serve}, {Name: gateProgram, Main: awaitTracer}}
+	return []cluster.Program{{Name: tracerProgram, Main: serve}, {Name: holderProgram, Main: holdThreads}}
 }
 
 // IsAvailable reports whether this executable has the Programs.
@@ -55,33 +58,17 @@ func procPath(pid int, name string) string { return fmt.Sprintf("/proc/%d/%s", p
 type Task struct {
 	Processes  []procs.ID
 	Executable Executable // to which addresses refer
-	Dir        string     // calls count only on files in it
-	File       string     // a pattern of path.Match for their name, or their path in Dir
-	Skip       int        // how many hits pass before a thread is held
-	Points
+	filecall.Query
+	Hold  []uint64 // functions whose entry is a hit, by their addresses as linked
+	Watch []uint64 // functions whose first entry is reported
+	Skip  int      // how many hits pass before a thread is held
 
-	IsExact      bool // File must be the Pattern of the name
-	ReportsSend  bool // see Event.Sent
-	HoldsAfter   bool // a call is a hit once it has succeeded, and not before it begins
-	AwaitsSend   bool // calls count only once the processes have sent something over the network
-	StopsOthers  bool // after a hit, the other threads stop at their next system call
-	ReportsSteps bool // the caller must then read all events
+	HoldsAfter  bool // a call is a hit once it has succeeded, and not before it begins
+	StopsOthers bool // after a hit, the other threads neither change a file nor send a message
 }
 
-// reportInterval is the time that one event with steps covers.
-const reportInterval = 100 * time.Millisecond
-
-// Step is a call on files with similar names.
-type Step struct {
-	Call, File string
-	HasSent    bool // the processes had sent something over the network by then
-}
-
-// StepCount says how often a step has happened.
-type StepCount struct {
-	Step
-	Count int
-}
+// ReportInterval is the time that one event with steps covers. With Query.ReportsSteps, the caller must read all events.
+const ReportInterval = 100 * time.Millisecond
 
 // Identify returns those of some processes that still run.
 func Identify(pids []int) (ids []procs.ID) {
@@ -93,7 +80,7 @@ func Identify(pids []int) (ids []procs.ID) {
 	return ids
 }
 
-// MaxCounted is the number of debug registers, and so the limit of Points.Hold in a task that skips hits.
+// MaxCounted is the number of debug registers, and so the limit of Task.Hold in a task that skips hits.
 const MaxCounted = 4
 
 // Points are places in a program. Functions are given by their addresses as linked.
@@ -105,12 +92,12 @@ type Points struct {
 
 // Event is a report of the tracer. It has one field.
 type Event struct {
-	Armed   bool        `json:",omitempty"` // the points of the task are in place
-	Sent    bool        `json:",omitempty"` // the processes have sent something over the network, for the first time
-	Ran     uint64      `json:",omitempty"` // a watched function
-	Hit     *Hit        `json:",omitempty"` // a thread is held until Close
-	Refusal string      `json:",omitempty"` // why the processes cannot be traced
-	Steps   []StepCount `json:",omitempty"`
+	Armed   bool                 `json:",omitempty"` // the points of the task are in place
+	Sent    bool                 `json:",omitempty"` // the processes have sent something over the network, for the first time
+	Ran     uint64               `json:",omitempty"` // a watched function
+	Hit     *Hit                 `json:",omitempty"` // a thread is held until Close
+	Refusal string               `json:",omitempty"` // why the processes cannot be traced
+	Steps   []filecall.StepCount `json:",omitempty"`
 }
 
 // Hit is the place at which a thread is held.
@@ -126,8 +113,10 @@ type Session struct {
 	Events <-chan Event
 	// Close lets the processes go on untraced. It can be called again. After an error, they may crash at a breakpoint.
 	Close func() error
+	// Add adds functions and calls that are a hit. A task that skips hits cannot get more functions.
+	Add func(functions []uint64, calls []string)
 
-	requests *json.Encoder
+	hasHit atomic.Bool
 }
 
 // detachTimeout bounds the wait for the tracer. A thread that waits for a slow disk cannot be detached, so it may finish later.
@@ -151,13 +140,21 @@ func Start(ctx context.Context, task Task) (*Session, error) {
 	}
 	const otherEvents = 4
 	events, ended := make(chan Event, len(task.Watch)+otherEvents), make(chan error, 1) // room for all, so that the tracer never waits
+	s := &Session{Events: events}
 	go func() {
-		decodeAll(json.NewDecoder(stdout), events)
+		decodeAll(json.NewDecoder(stdout), func(e Event) {
+			s.hasHit.CompareAndSwap(false, e.Hit != nil)
+			events <- e
+		})
+		close(events)
 		ended <- cmd.Wait()
 	}()
-	s := &Session{Events: events, requests: json.NewEncoder(stdin)}
+	requests := json.NewEncoder(stdin)
+	s.Add = func(functions []uint64, calls []string) {
+		_ = requests.Encode(Points{Hold: functions, Calls: calls}) // the tracer may have ended
+	}
 	s.Close = sync.OnceValue(func() error { return finish(stdin, ended, stderr) })
-	_ = s.requests.Encode(task) // Close reports a tracer that has failed
+	_ = requests.Encode(task) // Close reports a tracer that has failed
 	return s, nil
 }
 
@@ -196,18 +193,15 @@ func (s *Session) Until(ctx context.Context) iter.Seq[Event] {
 	}
 }
 
-// Add adds functions and calls that are a hit. A task that skips hits cannot get more functions.
-func (s *Session) Add(functions []uint64, calls []string) {
-	_ = s.requests.Encode(Points{Hold: functions, Calls: calls}) // the tracer may have ended
-}
+// HasHit reports whether the tracer has held a thread.
+func (s *Session) HasHit() bool { return s.hasHit.Load() }
 
-func decodeAll[T any](from *json.Decoder, to chan<- T) {
-	defer close(to)
+func decodeAll[T any](from *json.Decoder, handle func(T)) {
 	for {
 		var value T
 		if from.Decode(&value) != nil {
 			return
 		}
-		to <- value
+		handle(value)
 	}
 }

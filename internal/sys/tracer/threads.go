@@ -10,14 +10,16 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/filecall"
 )
 
 // thread is a tracee.
 type thread struct {
 	id         int
-	process    *process // nil until its first stop
-	isCounting bool     // its debug registers are set
-	call       fileCall // that it has entered
+	process    *process      // nil until its first stop
+	isCounting bool          // its debug registers are set
+	call       filecall.Call // that it has entered
 }
 
 const options = unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK | unix.PTRACE_O_TRACEVFORK | unix.PTRACE_O_TRACEEXEC | unix.PTRACE_O_TRACESYSGOOD
@@ -70,11 +72,20 @@ func (t *tracer) seize(id int) {
 	case !s.isAlive:
 	case s.tracer == unix.Gettid():
 		t.adopt(id)
-	case s.tracer != 0:
-		t.refuse("it has another tracer")
 	default:
-		t.refuse("ptrace: %v", err)
+		t.refuse("%s", refusal(s, err))
 	}
+}
+
+// OtherTracer is the refusal of a process that is traced already.
+const OtherTracer = "it has another tracer"
+
+// refusal says why a thread could not be seized.
+func refusal(s status, err error) string {
+	if s.tracer != 0 {
+		return OtherTracer
+	}
+	return "ptrace: " + err.Error()
 }
 
 // adopt adds a thread that the kernel has attached. Its own reports may have come first, so it may be detached already.

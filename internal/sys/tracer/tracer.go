@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -33,7 +34,7 @@ type tracer struct {
 	processes map[int]*process
 	waiter    *waiter
 	code      breakpoints
-	steps     *stepFinder
+	steps     *filecall.Steps
 	hits      int
 	held      *thread
 	parked    []stop // that came after the hit, with Task.StopsOthers
@@ -63,11 +64,14 @@ func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
 		return fmt.Errorf("read the task: %w", err)
 	}
 	requests := make(chan Points)
-	go decodeAll(input, requests)
+	go func() {
+		defer close(requests)
+		decodeAll(input, func(points Points) { requests <- points })
+	}()
 	go t.submitJobs(requests)
-	t.steps = newStepFinder(&t.task)
+	t.steps = filecall.NewSteps(t.task.Query)
 	defer t.reportSteps()
-	t.add(t.task.Points)
+	t.add(Points{Hold: t.task.Hold, Watch: t.task.Watch})
 	for t.attach(); len(t.threads) > 0; t.attach() {
 		w.dispatch(t.handle)
 	}
@@ -76,7 +80,7 @@ func serve(_ context.Context, _ []string, in io.Reader, out io.Writer) error {
 
 // submitJobs passes requests and periodic work to the tracing thread, until the process ends.
 func (t *tracer) submitJobs(requests <-chan Points) {
-	reports := time.Tick(reportInterval)
+	reports := time.Tick(ReportInterval)
 	prune := time.Tick(pruneInterval)
 	for {
 		select {
@@ -107,7 +111,7 @@ func (t *tracer) release() {
 }
 
 func (t *tracer) reportSteps() {
-	if steps := t.steps.report(); len(steps) > 0 {
+	if steps := t.steps.Report(); len(steps) > 0 {
 		t.emit(Event{Steps: steps})
 	}
 }
@@ -130,10 +134,10 @@ func (t *tracer) refuse(format string, args ...any) {
 }
 
 func (t *tracer) add(points Points) {
-	if !t.steps.isActive() && len(points.Calls) > 0 {
+	if !t.stopsAtCalls() && len(points.Calls) > 0 {
 		t.interruptAll() // to resume them with stops at system calls
 	}
-	t.steps.calls = append(t.steps.calls, points.Calls...)
+	t.steps.Calls = append(t.steps.Calls, points.Calls...)
 	if t.task.Skip > 0 {
 		points.Hold = nil // debug registers count them
 	}
@@ -218,20 +222,11 @@ func (t *tracer) handle(s stop) {
 	t.resume(th, deliver)
 }
 
-func (t *tracer) systemCall(th *thread) *Hit {
-	hadSent := t.steps.hasSent
-	hit := t.steps.handle(th)
-	if t.task.ReportsSend && t.steps.hasSent && !hadSent {
-		t.emit(Event{Sent: true})
-	}
-	return hit
-}
-
 func (t *tracer) resume(th *thread, sig unix.Signal) {
 	switch {
 	case t.phase == detaching && !readStatus(th.id).hasPendingTrap: // else it has just hit a breakpoint, and stops again at once
 		t.detach(th, sig)
-	case t.steps.isActive():
+	case t.stopsAtCalls():
 		t.check(unix.PtraceSyscall(th.id, int(sig)))
 	default:
 		t.check(unix.PtraceCont(th.id, int(sig)))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/internal/sys/tracer"
@@ -128,7 +128,7 @@ func (p tracee) wantNormalEnd() {
 
 func TestHoldsOneThreadAtTheCountedEntry(t *testing.T) {
 	p := start(t)
-	s := p.trace(tracer.Task{Skip: 124, Points: tracer.Points{Hold: p.addresses("step")}})
+	s := p.trace(tracer.Task{Skip: 124, Hold: p.addresses("step")})
 	p.do("t") // 100 entries
 	p.do("b") // 25 more
 	hit := p.hit(s)
@@ -146,9 +146,9 @@ func TestProgramSurvivesWhileItCreatesThreadsAndChildren(t *testing.T) {
 	p.do("c")
 	all := p.addresses("step", "steps", "threads", "in_child")
 	for i := range 36 {
-		task := tracer.Task{Skip: i % 3, Points: tracer.Points{Watch: all, Hold: all[i%4:][:1]}}
+		task := tracer.Task{Skip: i % 3, Watch: all, Hold: all[i%4:][:1]}
 		if i%5 == 0 {
-			task.Calls = []string{tracer.Sync}
+			task.Calls = []string{filecall.Sync}
 		}
 		s := p.trace(task)
 		if i%7 != 0 && p.hit(s).Function != task.Hold[0] {
@@ -162,34 +162,9 @@ func TestProgramSurvivesWhileItCreatesThreadsAndChildren(t *testing.T) {
 	p.wantNormalEnd()
 }
 
-func TestKillAtACallPreventsIt(t *testing.T) {
-	for _, test := range []struct {
-		call, pattern string
-		skip          int
-		file, left    string
-	}{
-		{tracer.Truncate, "*", 0, "a.tmp", "a.tmp"},
-		{tracer.Sync, "*", 1, "b.db", "b.db"},
-		{tracer.Sync, "*.db", 0, "b.db", "b.db"},
-		{tracer.Rename, "*.db", 0, "b.db", "a.tmp"},
-		{tracer.Unlink, "*", 0, "b.db", "b.db"},
-	} {
-		p := start(t)
-		s := p.trace(tracer.Task{File: test.pattern, Skip: test.skip, Points: tracer.Points{Calls: []string{test.call}}})
-		fmt.Fprint(p.in, "f")
-		hit := p.hit(s)
-		p.cmd.Process.Kill()
-		p.cmd.Wait()
-		if _, err := os.Stat(filepath.Join(p.cmd.Dir, test.left)); err != nil || hit.Call != test.call || hit.File != test.file {
-			t.Errorf("%+v: got %+v, %v", test, hit, err)
-		}
-		must(t, s.Close())
-	}
-}
-
 func TestPauseAndExitStatusPassThrough(t *testing.T) {
 	p := start(t)
-	task := tracer.Task{Points: tracer.Points{Hold: p.addresses("never")}}
+	task := tracer.Task{Hold: p.addresses("never")}
 	s := p.trace(task)
 	if e := <-p.attach(task).Events; e.Refusal == "" {
 		t.Errorf("a second tracer reports %+v", e)
@@ -206,70 +181,4 @@ func TestPauseAndExitStatusPassThrough(t *testing.T) {
 		t.Errorf("got %+v, want the end of the tracer", e)
 	}
 	must(t, s.Close())
-}
-
-func TestKillInARewriteLeavesItsSteps(t *testing.T) {
-	for _, test := range []struct {
-		call    string
-		isAfter bool
-		left    string
-	}{
-		{tracer.Open, false, "old"},
-		{tracer.Open, true, ""},
-		{tracer.Write, false, ""},
-		{tracer.Write, true, "a"},
-		{tracer.Send, true, "ab"}, // the first message follows a sync
-	} {
-		p := start(t)
-		path := filepath.Join(p.cmd.Dir, "state7")
-		must(t, os.WriteFile(path, []byte("old"), 0o600))
-		s := p.trace(tracer.Task{File: "*", HoldsAfter: test.isAfter, StopsOthers: true, Points: tracer.Points{Calls: []string{test.call}}})
-		fmt.Fprint(p.in, "r")
-		p.hit(s)
-		p.cmd.Process.Kill()
-		p.cmd.Wait()
-		if left, _ := os.ReadFile(path); string(left) != test.left {
-			t.Errorf("%+v: the file has %q", test, left)
-		}
-		must(t, s.Close())
-	}
-}
-
-func TestStoppedThreadsGoOnAfterClose(t *testing.T) {
-	p := start(t)
-	p.do("c")
-	s := p.trace(tracer.Task{File: "*", StopsOthers: true, Points: tracer.Points{Calls: []string{tracer.Write}}})
-	fmt.Fprint(p.in, "r")
-	p.hit(s)
-	must(t, s.Close())
-	p.wantNormalEnd()
-}
-
-func TestStepsAreReported(t *testing.T) {
-	p := start(t)
-	s := p.trace(tracer.Task{ReportsSteps: true})
-	p.do("r")
-	p.wantNormalEnd()
-	got := map[string]int{}
-	for e := range s.Until(t.Context()) {
-		for _, step := range e.Steps {
-			got[fmt.Sprint(step.Call, " ", step.File, " ", step.HasSent)] += step.Count
-		}
-	}
-	want := map[string]int{"open state* false": 1, "write state* false": 1, "sync state* false": 1, "write state* true": 2, "send state* true": 1}
-	if !maps.Equal(got, want) {
-		t.Errorf("got %v", got)
-	}
-}
-
-func TestExactPatternSkipsOtherNames(t *testing.T) {
-	for pattern, wantsHit := range map[string]bool{"state*": true, "*": false} {
-		p := start(t)
-		s := p.trace(tracer.Task{File: pattern, IsExact: true, ReportsSend: true, Points: tracer.Points{Calls: []string{tracer.Open}}})
-		fmt.Fprint(p.in, "r")
-		if e := <-s.Events; (e.Hit != nil) != wantsHit || e.Sent == wantsHit {
-			t.Errorf("%s: got %+v", pattern, e)
-		}
-		must(t, s.Close())
-	}
 }

@@ -14,8 +14,8 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/profiler"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
-	"chaosctl/internal/sys/tracer"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/runner/load/application"
 )
@@ -30,7 +30,7 @@ func (c profileCheck) run(ctx context.Context) (string, error) {
 	if c.untraceable != "" {
 		return c.untraceable, nil
 	}
-	p := profiler.New(c.nodes.Nodes())
+	p := profiler.New(ctx, c.nodes.Nodes(), c.harness.Hooks)
 	p.WatchLinks()
 	p.WatchSteps(ctx, 0)
 	c.work(ctx)
@@ -65,7 +65,7 @@ func (c profileCheck) work(ctx context.Context) {
 func describeRole(role string, n lab.Node, seen profile.Profile) string {
 	calls := map[string][]string{}
 	for _, s := range seen.Steps {
-		if s.Role == role && s.Call != tracer.Send {
+		if s.Role == role && s.Call != filecall.Send {
 			calls[s.File] = append(calls[s.File], s.Call)
 		}
 	}

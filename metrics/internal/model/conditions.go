@@ -65,7 +65,7 @@ func (m *Model) addWindow(w *history.FaultWindow) {
 		c.proven = Interval{w.ActiveFrom, w.HealStarted}
 	}
 	switch {
-	case w.Restarted: // between its steps, nothing is wrong
+	case w.Restarted && w.Facts[history.OperationsAffected] == 0: // between its steps, nothing is wrong
 	case len(w.Nodes) == 0:
 		m.add(c, impaired, anyNode)
 	default:

@@ -41,16 +41,18 @@ func ExternalExit(h *history.History) *history.Exit {
 	return nil
 }
 
-// AllowsCrashLine reports whether a node may have written a line while it was allowed to exit. Damaged data has no such excuse.
+// AllowsCrashLine reports whether a node may have written a line while it was allowed to exit. Damaged data has that excuse only
+// if its reads have failed: SQLite takes EIO for damage.
 func (m *Model) AllowsCrashLine(l history.CrashLine) bool {
 	return m.Roles.Of(l.Node).External || m.crashLineExcuse(l) != nil
 }
 
 func (m *Model) crashLineExcuse(l history.CrashLine) *condition {
-	if l.Damage || len(m.Checkers) == 0 && oldformat.ReportsDamage(l.Line) {
-		return nil
-	}
+	reportsDamage := l.Damage || len(m.Checkers) == 0 && oldformat.ReportsDamage(l.Line)
 	return m.find(failing, func(c *condition) bool {
+		if reportsDamage && c.fault.Facts[history.ReadsFail] == 0 {
+			return false
+		}
 		return c.node == l.Node && (l.Until == 0 || c.possible.meets(l.From, l.Until))
 	})
 }

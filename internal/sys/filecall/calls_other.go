@@ -1,10 +1,10 @@
 //go:build !amd64
 
-package tracer
+package filecall
 
 // These system calls do not exist, so they get numbers that none has.
 const (
-	sysRename = 1<<32 + iota
+	sysRename = -1 - iota
 	sysUnlink
 	sysRmdir
 	sysOpen

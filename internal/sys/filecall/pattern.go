@@ -1,4 +1,4 @@
-package tracer
+package filecall
 
 import (
 	"path/filepath"

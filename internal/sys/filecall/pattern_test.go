@@ -1,10 +1,10 @@
-package tracer_test
+package filecall_test
 
 import (
 	"path/filepath"
 	"testing"
 
-	"chaosctl/internal/sys/tracer"
+	"chaosctl/internal/sys/filecall"
 )
 
 func TestPatternFitsTheFilesOfOtherRuns(t *testing.T) {
@@ -20,7 +20,7 @@ func TestPatternFitsTheFilesOfOtherRuns(t *testing.T) {
 		".":                 {"."},
 	} {
 		for _, file := range files {
-			got := tracer.Pattern(file)
+			got := filecall.Pattern(file)
 			if fits, _ := filepath.Match(got, file); got != want || !fits {
 				t.Errorf("%q: got %q, want %q", file, got, want)
 			}

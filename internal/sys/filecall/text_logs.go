@@ -1,4 +1,4 @@
-package diskcalls
+package filecall
 
 import (
 	"bytes"

@@ -1,0 +1,90 @@
+package cycle
+
+import (
+	"context"
+	"os"
+	"slices"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// The notes about a failure that needs a hook of chaosctl, and so is not that of the service.
+const (
+	needsFilter = "a cycle failed with chaosctl's seccomp filter, and ran again without it, where it did not: " +
+		"the filter lets signals interrupt calls on files (EINTR), and allows no second seccomp listener"
+	needsTracer = "a node ended under chaosctl's tracer, so its cycle ran again without it, and did not fail: " +
+		"ptrace breaks sanitizers, and interrupts calls such as epoll_wait (EINTR)"
+)
+
+// suspectHooks says which hooks may have harmed the nodes of an attempt.
+func suspectHooks(c *cycle) callhook.Suspicion {
+	if !c.nodes.exists() {
+		return callhook.Suspicion{}
+	}
+	var crashed []int
+	isCrash := func(e cluster.Exit) bool { return !e.Killed && e.At.After(c.rec.started) }
+	for i, n := range c.nodes.all() {
+		isFailedStart := func(r history.Restart) bool { return r.Node == i && r.Ready == history.Never }
+		if slices.ContainsFunc(n.Exits(), isCrash) || slices.ContainsFunc(c.rec.history.Restarts, isFailedStart) {
+			crashed = append(crashed, i)
+		}
+	}
+	hasLoaded := slices.ContainsFunc(c.rec.history.Stages, func(s history.StageInterval) bool { return s.Name == history.LoadStage })
+	return c.nodes.harness.Hooks.Suspect(crashed, hasLoaded || len(c.plan.precededBy) > 0)
+}
+
+// chooseControl returns the control with which an attempt must run again, because its failure may need the profile or a hook.
+func (r *Runner) chooseControl(ctx context.Context, c *cycle, record metrics.Record, s callhook.Suspicion) (_ callhook.Control, note string, ok bool) {
+	control := r.control
+	switch {
+	case !hasFailed(record) || control.Filter == diskcalls.WithoutRules:
+		return control, "", false
+	case s.Tracer:
+		control.AvoidsTracer = true
+		return control, needsTracer, true
+	case s.Filter && (!s.HadRule || r.failsWithoutRules(ctx, c.plan)):
+		control.Filter = diskcalls.WithoutFilter
+		return control, needsFilter, true
+	}
+	return control, "", c.rec.stopReason == nil && c.profile.mayHaveCaused(record)
+}
+
+// hasFailed includes a cluster that did not start.
+func hasFailed(r metrics.Record) bool {
+	return !r.Interrupted && (r.Verdict == metrics.Fail || r.HarnessError != nil)
+}
+
+// failsWithoutRules reports whether the filter alone makes an attempt fail. A disk fault is weaker without the filter, so a pass without
+// it would not show that the filter was to blame.
+func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
+	logDir := r.LogDir(p.number) + ".control"
+	defer os.RemoveAll(logDir)
+	trial := *r
+	trial.LogDir = func(int) string { return logDir }
+	trial.Reuse = 0
+	trial.Replayed = nil
+	trial.Profiled = false
+	trial.control.Filter = diskcalls.WithoutRules
+	result, _ := trial.attempt(ctx, p.number, p.attempt, 0, false)
+	return hasFailed(result.Record)
+}
+
+// repeatWithControl runs an attempt again, without a profile. Its result replaces that of the first run.
+func (r *Runner) repeatWithControl(first *cycle, control callhook.Control, note string, again func() (Result, bool)) (result Result, repeat bool) {
+	before := r.control
+	r.control = control
+	r.Profiled = false
+	result, repeat = again()
+	r.control = before
+	if first.rec.profile != nil {
+		result.Record.Profile = first.profile.withoutRestarts()
+	}
+	if note != "" && !hasFailed(result.Record) && !result.Record.Interrupted {
+		result.Record.Notes = append(result.Record.Notes, note)
+	}
+	return result, repeat
+}

@@ -1,0 +1,71 @@
+package diskcalls
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/programs"
+	"chaosctl/internal/sys/seccomp"
+)
+
+// Command is the hidden command of chaosctl that calls Exec.
+const Command = "filter-system-calls"
+
+// Self returns the command of another program of a fault. An executable that dispatches its child processes by hand may know only
+// Command, and faults.ExecFiltered then passes the others on.
+func Self(ctx context.Context, name string, args ...string) *exec.Cmd {
+	if !programs.Has(ctx, name) && programs.Has(ctx, Command) {
+		return cluster.Self(Command, append([]string{name}, args...)...)
+	}
+	return cluster.Self(name, args...)
+}
+
+// matches returns the system calls behind some calls. Observers need only those opens that may change a file.
+func matches(observed, required []string) (all []seccomp.Match) {
+	for _, c := range filecall.SystemCalls(union(observed, required)...) {
+		m := seccomp.Match{Number: uint32(c.Number)}
+		if c.Flags > 0 && !slices.Contains(required, filecall.Open) {
+			m.Argument = uint32(c.Flags)
+			m.AnyBit = filecall.ChangingFlags
+		}
+		all = append(all, m)
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return append(all, handlerMatches()...)
+}
+
+// wrap makes a command run through Exec.
+func wrap(cmd *exec.Cmd, socket *os.File, options seccomp.Options) {
+	const firstExtraFile = 3
+	descriptor := strconv.Itoa(firstExtraFile + len(cmd.ExtraFiles))
+	encoded, _ := json.Marshal(options) //nolint:errchkjson // it has only numbers and booleans
+	cmd.ExtraFiles = append(cmd.ExtraFiles, socket)
+	cmd.Args = append([]string{"chaosctl", Command, "--", descriptor, string(encoded), cmd.Path}, cmd.Args...)
+	cmd.Path = "/proc/self/exe"
+}
+
+// Exec replaces this process by the node that the arguments describe. It returns only if it fails.
+func Exec(args []string) error {
+	if len(args) < 4 {
+		return errors.New("a socket, system calls and a command are needed")
+	}
+	socket, err := strconv.Atoi(args[0])
+	if err != nil {
+		return fmt.Errorf("socket: %w", err)
+	}
+	var options seccomp.Options
+	if err := json.Unmarshal([]byte(args[1]), &options); err != nil {
+		return fmt.Errorf("system calls: %w", err)
+	}
+	return seccomp.Exec(socket, options, args[2], args[3:], os.Environ())
+}
