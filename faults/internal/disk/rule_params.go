@@ -81,6 +81,9 @@ func (o outcome) readCalls(p *fault.Params, isShort bool) []string {
 	if o.hasOperation() {
 		operation = p.Choice("operation", string(fault.Fsync), string(fault.Write), string(fault.Read))
 	}
+	if p.Text("call") != "" || isShort {
+		p.OmitDefault("operation") // it would name another call
+	}
 	isDefault := operation == string(fault.Fsync)
 	calls := []string{operation}
 	switch named := p.Text("call"); {
