@@ -41,6 +41,10 @@ type Options struct {
 	Load     time.Duration // how long the clients run at least in each round
 	// CrashPoints is the time in which the cycle records one node, and repeats its power cut at the flushes of that recording.
 	CrashPoints time.Duration
+	// Record is how long a recording for crash_points=all waits for rare file operations.
+	Record time.Duration
+	// IncludeStart adds the crash points of the node's first start.
+	IncludeStart bool
 }
 
 // String returns the options in the syntax of a schedule, or "" if there are none.

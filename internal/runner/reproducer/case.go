@@ -23,6 +23,8 @@ type Case struct {
 	Workload        string
 	Watch, Load     time.Duration
 	CrashPoints     time.Duration
+	Record          time.Duration
+	IncludeStart    bool
 	Rounds          []schedule.Round // none is empty, and each has a start for every fault
 
 	// Before are the cycles that the cluster needs first. Their own Nodes, Quorum and Before are ignored.
@@ -35,7 +37,8 @@ func NewCase(s schedule.Schedule, campaign cycle.Settings) Case {
 	return Case{
 		Nodes: own.Nodes, Quorum: own.Quorum,
 		Writes: own.Writes, Clients: min(own.Concurrency, own.Writes), Workload: own.Workload,
-		Watch: s.Watch, Load: s.Load, CrashPoints: s.CrashPoints, Rounds: s.Rounds,
+		Watch: s.Watch, Load: s.Load, Rounds: s.Rounds,
+		CrashPoints: s.CrashPoints, Record: s.Record, IncludeStart: s.IncludeStart,
 	}.Clone()
 }
 
@@ -78,7 +81,9 @@ func (c Case) Replacing(replace func(position int, f fault.Fault) fault.Fault) C
 
 // Schedule returns the schedule without the settings that flags can express.
 func (c Case) Schedule() schedule.Schedule {
-	s := schedule.Schedule{Rounds: c.Rounds, Options: schedule.Options{Watch: c.Watch, Load: c.Load, CrashPoints: c.CrashPoints}}
+	s := schedule.Schedule{Rounds: c.Rounds, Options: schedule.Options{
+		Watch: c.Watch, Load: c.Load, CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart,
+	}}
 	if len(s.Rounds) == 0 {
 		s.Rounds = []schedule.Round{{}}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"strings"
 	"time"
@@ -22,7 +23,17 @@ type Options struct {
 	Load     time.Duration // how long the clients run at least in each round
 	// CrashPoints is the time in which the cycle records one node, and repeats its power cut at the flushes of that recording.
 	CrashPoints time.Duration
+	// Record is how long a recording for AllCrashPoints waits for rare file operations. With 0, it has the planned writes.
+	Record time.Duration
+	// IncludeStart adds the crash points of the node's first start.
+	IncludeStart bool
 }
+
+// AllCrashPoints is the value of Options.CrashPoints that checks every point of the recording, however long that takes.
+const AllCrashPoints time.Duration = math.MaxInt64
+
+// MaxRecord is the limit of Options.Record.
+const MaxRecord = time.Hour
 
 // MaxWrites is the limit of operations per cycle.
 const MaxWrites = 100_000
@@ -40,7 +51,9 @@ func OptionsSpec() fault.Spec {
 		{Name: "workload", Range: "the name of a workload", Help: "what the clients do, in place of --workload"},
 		{Name: "watch", Range: "a duration up to 10m", Help: "how long the nodes are watched after they agree"},
 		{Name: "load", Range: "a duration up to 10m", Help: "how long the clients run at least in each round"},
-		{Name: "crash_points", Range: "a duration up to 10m", Help: "record one node, and repeat its power_cut at the flushes for this long"},
+		{Name: "crash_points", Range: "a duration up to 10m, or all", Help: "record one node, and repeat its power_cut at the flushes for this long"},
+		{Name: "record", Range: "a duration from 1s to 1h", Help: "with crash_points=all: how long the recording waits for rare file operations"},
+		{Name: "include_start", Range: "true or false", Help: "with crash_points: also cut the power during the first start"},
 	}}
 }
 
@@ -75,8 +88,24 @@ func readOptions(p *fault.Params) Options {
 	if p.Text("load") != "" {
 		o.Load = p.Duration("load")
 	}
-	if p.Text("crash_points") != "" {
+	switch p.Text("crash_points") {
+	case "":
+	case "all":
+		o.CrashPoints = AllCrashPoints
+	default:
 		o.CrashPoints = p.Duration("crash_points")
+	}
+	if p.Text("record") != "" {
+		o.Record = p.DurationWithin("record", time.Second, MaxRecord)
+		if o.CrashPoints != AllCrashPoints {
+			p.Reject("record", "needs crash_points=all")
+		}
+	}
+	if p.Text("include_start") != "" {
+		o.IncludeStart = p.Bool("include_start")
+		if o.CrashPoints == 0 {
+			p.Reject("include_start", "needs crash_points")
+		}
 	}
 	return o
 }
@@ -103,7 +132,10 @@ func (o Options) String() string {
 	add("workload", o.Workload, o.Workload != "")
 	add("watch", o.Watch, o.Watch > 0)
 	add("load", o.Load, o.Load > 0)
-	add("crash_points", o.CrashPoints, o.CrashPoints > 0)
+	add("crash_points", o.CrashPoints, o.CrashPoints > 0 && o.CrashPoints != AllCrashPoints)
+	add("crash_points", "all", o.CrashPoints == AllCrashPoints)
+	add("record", o.Record, o.Record > 0)
+	add("include_start", o.IncludeStart, o.IncludeStart)
 	if len(set) == 0 {
 		return ""
 	}
