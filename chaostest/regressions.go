@@ -59,7 +59,7 @@ func replay(t *testing.T, registry runner.Registry, path string, q campaign.Requ
 	}
 }
 
-// reportRegressions gives each reproducer that a search has run a subtest. A known failure fails none.
+// reportRegressions gives each reproducer that a campaign has run a subtest. A known failure fails none.
 func reportRegressions(tb testing.TB, s metrics.Summary) {
 	tb.Helper()
 	t, hasSubtests := tb.(*testing.T)

@@ -21,7 +21,7 @@ import (
 // Run runs a campaign, and ends the test unless it passes. The message has the decisive event, and the command that repeats the test.
 //
 // The campaign gets a new folder in Campaign.Out, or in the temporary directory. The folder is removed after the test, unless
-// the test has failed. Each regression test of a search becomes a subtest.
+// the test has failed. Each regression test becomes a subtest.
 func Run(tb testing.TB, c chaos.Campaign) chaos.Result {
 	tb.Helper()
 	result := run(tb, c)

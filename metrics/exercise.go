@@ -61,7 +61,7 @@ func (c *guaranteeCounter) add(r Record) {
 		}
 		g.Exercised += countIf(result == Exercised && !r.isIdle())
 		g.Missed += countIf(result == Missed)
-		g.isRequired = g.isRequired || result == Missed && r.Probes != nil
+		g.isRequired = g.isRequired || result == Missed && r.Probes != nil && r.Purpose != ForRegression
 	}
 }
 

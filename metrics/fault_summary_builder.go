@@ -12,6 +12,7 @@ import (
 // faultBuilder summarizes the records of one fault.
 type faultBuilder struct {
 	summary      FaultSummary
+	isGenerated  bool
 	legacyRows   int // sum of the lesser of count_node1 and count_node2
 	times        timeSamples
 	losses       lossCounter

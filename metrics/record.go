@@ -100,8 +100,9 @@ type Record struct {
 
 	Operations map[string]OperationCount `json:"operations,omitempty"` // of an application, by name
 
-	Generated bool     `json:"generated,omitempty"` // the search wrote FaultSpec; Fault is the kind of its first fault
-	Reached   []string `json:"reached,omitempty"`   // as in history.CycleInfo
+	Generated bool     `json:"generated,omitempty"` // the search or a reproducer gave FaultSpec; Fault is the kind of its first fault
+	Purpose   Purpose  `json:"purpose,omitempty"`
+	Reached   []string `json:"reached,omitempty"` // as in history.CycleInfo
 
 	Profile *profile.Profile `json:"profile,omitempty"` // if the search has observed the service in this cycle
 	Targets profile.Targets  `json:"targets,omitzero"`

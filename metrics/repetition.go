@@ -1,5 +1,17 @@
 package metrics
 
+import "fmt"
+
+// Purpose says why a cycle repeats a failure. It is empty for the cycles of a search and of named faults.
+type Purpose string
+
+// The values of Purpose.
+const (
+	ForReplay     Purpose = "replay"
+	ForRegression Purpose = "regression"
+	ForTrial      Purpose = "trial" // of minimize
+)
+
 // Recurrence says whether a failure happened again.
 type Recurrence string
 
@@ -23,6 +35,25 @@ type Repetition struct {
 	Passed     int        `json:"passed"`  // cycles in which every fault had an effect
 	Ignored    int        `json:"ignored"` // cycles that prove nothing
 	Needed     int        `json:"needed"`  // passes that make luck unlikely
+
+	// Inconclusive means that a regression test should have run and proves nothing, so that its campaign cannot pass.
+	Inconclusive bool `json:"inconclusive,omitempty"`
+}
+
+// requireRegressions makes a campaign inconclusive if one of its regression tests is. A failure or an early end says more.
+func requireRegressions(s *Summary) {
+	var missing []Repetition
+	for _, r := range s.Regressions {
+		if r.Inconclusive {
+			missing = append(missing, r)
+		}
+	}
+	if len(missing) == 0 || s.Verdict == Fail || s.Stopped != "" {
+		return
+	}
+	s.Verdict = Merge(s.Verdict, Inconclusive)
+	s.Reasons = append(s.Reasons, fmt.Sprintf("%d of %d regression tests did not run or proved nothing, such as %s: %s",
+		len(missing), len(s.Regressions), missing[0].Reproducer, missing[0].Reason))
 }
 
 // addRepetitions completes a summary. A replay only asks whether one failure is fixed, so the answer is its verdict.
@@ -30,6 +61,7 @@ func addRepetitions(s *Summary, facts CampaignInfo) {
 	s.Replay = facts.Replay
 	s.Regressions = facts.Regressions
 	s.Program = facts.Program
+	requireRegressions(s)
 	for i, f := range s.Failures {
 		for _, stored := range facts.Reproduced {
 			if stored.Signature == f.Signature && stored.Known == f.Known {

@@ -60,12 +60,13 @@ const maxBehaviours = 20_000
 
 // searchCounter summarizes generated cycles, in any order.
 type searchCounter struct {
-	starts   []time.Time
-	clusters int
-	tested   int // cycles that are not idle
-	targets  targetCounter
-	kinds    map[string]KindCount
-	first    map[string]time.Time // by behaviour: the start of its first cycle
+	hasSearched bool // a cycle repeats no failure
+	starts      []time.Time
+	clusters    int
+	tested      int // cycles that are not idle
+	targets     targetCounter
+	kinds       map[string]KindCount
+	first       map[string]time.Time // by behaviour: the start of its first cycle
 }
 
 func kindOf(fault string) string {
@@ -80,6 +81,7 @@ func (c *searchCounter) add(r Record) {
 	if c.kinds == nil {
 		c.kinds, c.first = map[string]KindCount{}, map[string]time.Time{}
 	}
+	c.hasSearched = c.hasSearched || r.Purpose == ""
 	c.starts = append(c.starts, r.StartedAt)
 	c.clusters += countIf(len(r.PrecededBy) == 0)
 	c.tested += countIf(!r.isIdle() && !r.Control)
@@ -108,8 +110,13 @@ func (c *searchCounter) addWindow(w history.FaultWindow) {
 	c.kinds[kindOf(w.Fault)] = k
 }
 
+// isSearch is also true for a search whose regression tests have used all of its cycles.
+func (c *searchCounter) isSearch(facts CampaignInfo) bool {
+	return c.hasSearched || len(facts.Offered) > 0
+}
+
 func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
-	if len(c.starts) == 0 {
+	if len(c.starts) == 0 || !c.isSearch(facts) {
 		return
 	}
 	s.Search = &SearchSummary{Clusters: c.clusters, Behaviours: len(c.first), Kinds: []KindCount{}, Files: []string{}, Without: facts.Without}

@@ -94,6 +94,9 @@ type TestResult struct {
 func (s SequentialTest) Evaluate(records []Record) TestResult {
 	var losses lossCounter
 	for _, r := range records {
+		if r.Purpose == ForRegression {
+			continue
+		}
 		if isDuplicate := losses.add(r); !isDuplicate {
 			losses.results[r.Cycle] = independentResult(r)
 		}
@@ -123,7 +126,9 @@ type SequentialTestRun struct {
 
 // Add adds the record of a cycle and returns the result so far.
 func (r *SequentialTestRun) Add(record Record) TestResult {
-	r.add(record.Cycle, independentResult(record))
+	if record.Purpose != ForRegression { // the test is about another fault
+		r.add(record.Cycle, independentResult(record))
+	}
 	return r.Result()
 }
 

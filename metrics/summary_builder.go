@@ -69,10 +69,13 @@ type SummaryBuilder struct {
 
 // Add adds the record of a cycle.
 func (b *SummaryBuilder) Add(r Record) {
-	i := slices.IndexFunc(b.faults, func(f *faultBuilder) bool { return f.summary.Fault == r.Fault && f.summary.FaultSpec == r.Group() })
+	i := slices.IndexFunc(b.faults, func(f *faultBuilder) bool {
+		return f.summary.Fault == r.Fault && f.summary.FaultSpec == r.Group() && f.isGenerated == r.Generated
+	})
 	if i < 0 {
 		i = len(b.faults)
 		b.faults = append(b.faults, newFaultBuilder(r.Fault, r.Group()))
+		b.faults[i].isGenerated = r.Generated
 	}
 	b.faults[i].add(r)
 	b.guarantees.add(r)
@@ -130,8 +133,12 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		s.Reasons = append(s.Reasons, reasons...)
 		verdicts = append(verdicts, summary.Verdict)
 	}
+	gated := b.faults
+	if !b.search.isSearch(facts) { // the limits are meant for the named faults, and not for those of regression tests
+		gated = slices.DeleteFunc(slices.Clone(gated), func(f *faultBuilder) bool { return f.isGenerated })
+	}
 	for _, gate := range facts.Gates {
-		result := gate.evaluate(b.faults)
+		result := gate.evaluate(gated)
 		verdicts = append(verdicts, result.Verdict)
 		s.Gates = append(s.Gates, result)
 		if result.Verdict != Pass {
@@ -174,8 +181,16 @@ func (b *SummaryBuilder) hasFewUncovered() bool {
 
 // inOrder returns the faults in the order given by the user, including those without a record.
 func (b *SummaryBuilder) inOrder(facts CampaignInfo) []*faultBuilder {
-	found := slices.Clone(b.faults)
-	var ordered []*faultBuilder
+	var found, generated, ordered []*faultBuilder
+	planned := facts.Planned
+	for _, f := range b.faults {
+		if f.isGenerated && len(facts.Faults) > 0 { // regression tests, which come on top of the cycles of the named faults
+			generated = append(generated, f)
+			planned -= f.summary.TotalCycles
+		} else {
+			found = append(found, f)
+		}
+	}
 	for i, spec := range facts.Faults {
 		name, _, _ := strings.Cut(spec, "(")
 		if i < len(facts.FaultSpecs) {
@@ -190,8 +205,8 @@ func (b *SummaryBuilder) inOrder(facts CampaignInfo) []*faultBuilder {
 			f = found[i]
 			found = slices.Delete(found, i, i+1)
 		}
-		f.summary.Planned = facts.Planned / len(facts.Faults)
+		f.summary.Planned = planned / len(facts.Faults)
 		ordered = append(ordered, f)
 	}
-	return append(ordered, found...)
+	return slices.Concat(ordered, found, generated)
 }

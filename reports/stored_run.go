@@ -35,6 +35,7 @@ func (r StoredRun) CheckOrigin(record metrics.Record) error {
 	case record.Schema == "": // by an earlier harness
 	case r.recordedID != "" && record.Campaign != r.recordedID:
 		return fmt.Errorf("the cycle belongs to campaign %q, not %q", record.Campaign, r.recordedID)
+	case record.Purpose == metrics.ForRegression: // it may come on top of the planned ones
 	case r.lastCycle > 0 && (record.Cycle < r.firstCycle || record.Cycle > r.lastCycle):
 		return fmt.Errorf("only cycles %d to %d were planned", r.firstCycle, r.lastCycle)
 	}
@@ -156,6 +157,11 @@ func (r *StoredRun) readFacts() error {
 		r.Facts.SeededLoss = &metrics.SeededLoss{Reason: "the run has no result for it"}
 	}
 	r.Facts.Faults, r.Facts.Planned = config.Faults, config.Cycles*len(config.Faults)
+	for _, record := range r.Records {
+		if record.Purpose == metrics.ForRegression {
+			r.Facts.Planned++
+		}
+	}
 	isSchedule := func(fault string) bool { return strings.Contains(fault, " ") }
 	if config.For > 0 || slices.ContainsFunc(config.Faults, isSchedule) { // the records have their names
 		r.Facts.Faults = nil

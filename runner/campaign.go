@@ -102,9 +102,11 @@ func textOf(s faults.Schedule) string {
 
 func (c Campaign) settings() runner.Campaign {
 	converted := runner.Campaign{
-		ID: c.ID, First: c.First, Cycles: c.Cycles, For: c.For, Parallel: c.Parallel, Selection: runner.Selection(c.Selection),
-		Binary: c.Binary, Settings: enginecycle.Settings(c.Settings), FailFast: c.FailFast, StopWhen: c.StopWhen, Gates: c.Gates,
-		SeedLoss: c.SeedLoss, Attempt: c.Attempt, Dir: c.Dir,
+		ID: c.ID, Selection: runner.Selection(c.Selection), Binary: c.Binary, Settings: enginecycle.Settings(c.Settings), Dir: c.Dir,
+		Course: runner.Course{
+			First: c.First, Cycles: c.Cycles, For: c.For, Parallel: c.Parallel, Attempt: c.Attempt,
+			FailFast: c.FailFast, StopWhen: c.StopWhen, Gates: c.Gates, SeedLoss: c.SeedLoss,
+		},
 	}
 	for _, s := range c.Faults {
 		converted.Faults = append(converted.Faults, textOf(s))

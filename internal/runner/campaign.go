@@ -18,15 +18,15 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Campaign holds all settings of a run. It is stored, sent to the shards, and can be run again.
-type Campaign struct {
-	ID       string        `json:"id"`
+// Course holds the settings that decide which cycles a campaign runs, and when it ends. All others describe the system and its cycles.
+type Course struct {
 	Faults   []string      `json:"faults"`        // schedules, as the user wrote them
 	First    int           `json:"first"`         // number of the first cycle
 	Cycles   int           `json:"cycles"`        // per fault, or of all faults with a time limit
 	For      time.Duration `json:"for,omitempty"` // time limit, within which cycles with new outcomes are preferred; 0 for none
 	Parallel int           `json:"parallel"`
-	Reuse    int           `json:"reuse,omitempty"` // highest number of cycles on one cluster; 0 is 1
+	Reuse    int           `json:"reuse,omitempty"`   // highest number of cycles on one cluster; 0 is 1
+	Attempt  int           `json:"attempt,omitempty"` // first attempt of each cycle, for a replay; 0 is 1
 	// Replayed are the attempts that ran on one cluster, up to the cycle that a replay is about.
 	Replayed []history.Attempt `json:"replayed,omitempty"`
 	// Drawn holds, by the id of their window, the parameters that faults drew in the cycles that run again.
@@ -35,8 +35,28 @@ type Campaign struct {
 	Search *search.Settings `json:"search,omitempty"`
 	// Repeat is set if the campaign only looks for one failure again. It then decides which cycles run.
 	Repeat *repeat.Task `json:"repeat,omitempty"`
-	// Regressions are the failures that a search looks for first.
+	// Regressions are the failures that the campaign looks for first.
 	Regressions []repeat.Task `json:"regressions,omitempty"`
+	// Sweep is set by the command crash-points.
+	Sweep *Sweep `json:"sweep,omitempty"`
+
+	FailFast bool     `json:"fail_fast"`
+	StopWhen string   `json:"stop_when,omitempty"` // see metrics.ParseSequentialTest; empty runs every cycle
+	Gates    []string `json:"gates,omitempty"`     // see metrics.ParseGate
+	SeedLoss bool     `json:"seed_loss"`           // first check that the checkers find a loss
+}
+
+// Sweep makes a cycle with crash points report each point as a step, and go on after a failed one.
+type Sweep struct {
+	Folder   string `json:"folder"`              // has the recording, and the log of each point that did not pass
+	IsRepeat bool   `json:"is_repeat,omitempty"` // the folder has the recording already
+	Point    int    `json:"point,omitempty"`     // the only one to check; 0 for all
+}
+
+// Campaign holds all settings of a run. It is stored, sent to the shards, and can be run again.
+type Campaign struct {
+	ID string `json:"id"`
+	Course
 	Selection
 	Binary     string            `json:"binary"`                // the program of the system, an absolute path
 	NextBinary string            `json:"binary_next,omitempty"` // the program to upgrade to, an absolute path
@@ -46,13 +66,8 @@ type Campaign struct {
 	Images     []image.Pin       `json:"images,omitempty"`
 	Upgrade    ImageUpgrade      `json:"image_upgrade,omitzero"` // replaces NextBinary
 	cycle.Settings
-	FailFast bool          `json:"fail_fast"`
-	StopWhen string        `json:"stop_when,omitempty"` // see metrics.ParseSequentialTest; empty runs every cycle
-	Gates    []string      `json:"gates,omitempty"`     // see metrics.ParseGate
-	SeedLoss bool          `json:"seed_loss"`           // first check that the checkers find a loss
-	Attempt  int           `json:"attempt,omitempty"`   // first attempt of each cycle, for a replay; 0 is 1
-	Lab      string        `json:"lab,omitempty"`       // empty for the first one of the registry
-	Checkers []string      `json:"checkers,omitempty"`  // by name; empty for the built-in ones
+	Lab      string        `json:"lab,omitempty"`      // empty for the first one of the registry
+	Checkers []string      `json:"checkers,omitempty"` // by name; empty for the built-in ones
 	Plugins  []Plugin      `json:"plugins,omitempty"`
 	Hosts    []string      `json:"hosts,omitempty"` // of the nodes; none for a lab of the registry
 	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts

@@ -2,18 +2,30 @@ package runner
 
 import (
 	"context"
-	"runtime"
+	"errors"
+	"fmt"
 	"time"
 
-	"github.com/shirou/gopsutil/v3/cpu"
-	"github.com/shirou/gopsutil/v3/mem"
-
-	"chaosctl/internal/runner/search"
+	"chaosctl/internal/sys/buildinfo"
+	"chaosctl/metrics"
+	"chaosctl/runner/event"
 )
 
-// dispatch launches shards as the capacity of the pool or of this host allows. It takes each from the source only when it can begin.
-func (r *run) dispatch(ctx context.Context) {
-	defer close(r.events)
+// delivery is an event of a try on its way to the run, or the end of that try.
+type delivery struct {
+	event.Event
+	from *try
+	err  error // of the harness, in place of the event
+
+	hasEnded bool
+	next     int // the first cycle that the ended try has not run
+}
+
+// execute launches tries as the capacity of the pool or of this host allows, and handles their events until no source has another.
+// It takes each try from its source only when it can begin.
+func (r *run) execute(ctx context.Context) error {
+	ctx, kill := context.WithCancelCause(ctx)
+	defer kill(nil)
 	var changed <-chan struct{}
 	var ticks <-chan time.Time
 	var room headroom
@@ -23,87 +35,131 @@ func (r *run) dispatch(ctx context.Context) {
 		ticks = time.Tick(idleInterval)
 		room.admits(0)
 	}
-	ended := make(chan struct{})
-	for running, admitted := 0, 0; ; {
-		limit := max(r.capacity(), admitted)
-		if s, isSearch := r.source.(measuringSource); isSearch && r.pool == nil && r.plan.Search.Elastic && s.isMeasuring() {
-			limit = min(limit, search.OpeningClusters)
+	check := func(err error) {
+		if err != nil {
+			r.end(&event.StopReason{Code: event.HarnessFailed, Message: err.Error()})
+			kill(err)
 		}
-		for ; running < limit && !r.stopping() && ctx.Err() == nil; running++ {
-			s, ok := r.source.next()
-			if !ok {
-				break
-			}
-			go func() {
-				r.runShard(ctx, s)
-				r.events <- delivery{isBarrier: true} // the next shard may depend on the records of this one
-				ended <- struct{}{}
-			}()
-		}
-		if admitted = 0; running == 0 {
-			return
-		}
+	}
+	check(r.fill(ctx))
+	for interrupt := r.options.Stop; r.running > 0; {
 		select {
+		case <-interrupt:
+			interrupt = nil
+			r.end(&event.StopReason{Code: event.Interrupted, Message: "the campaign was interrupted"})
 		case <-changed:
+			check(r.fill(ctx))
 		case <-ticks:
-			if room.admits(running) {
-				admitted = running + 1
+			if room.admits(r.running) {
+				r.launchNext(ctx, r.queue())
 			}
-		case <-ended:
-			running--
+			check(r.fill(ctx))
+		case d := <-r.events:
+			check(r.receive(ctx, d))
 		}
 	}
+	r.cancel()
+	r.jobs.next()                                                  // no trial has a try now, so each job runs to its end
+	return errors.Join(context.Cause(ctx), RemoveWork(r.plan.Dir)) // not before, because each shard creates its own part
 }
 
-// capacity returns how many shards run in any case. It first passes on the late results of a pool.
-func (r *run) capacity() int {
-	if r.pool == nil {
-		return r.plan.Parallel
+func (r *run) queue() source { return order{&r.jobs, &r.unfinished, r.campaign} }
+
+// fill launches as many tries as run in any case. It first passes on the late results of a pool.
+func (r *run) fill(ctx context.Context) error {
+	capacity := r.plan.Parallel
+	if r.pool != nil {
+		if err := r.handleLate(); err != nil {
+			return err
+		}
+		slots, backlog := r.pool.Capacity()
+		if r.plan.For > 0 { // a shard that waits would begin after the time limit
+			backlog = slots
+		}
+		capacity = max(backlog, 1)
 	}
+	for hasMore := true; hasMore && r.running < capacity; {
+		hasMore = r.launchNext(ctx, r.queue())
+	}
+	return nil
+}
+
+func (r *run) handleLate() error {
 	for _, e := range r.pool.Late() {
-		if r.plan.accepts(&e) {
-			r.events <- delivery{Event: e}
+		if !r.plan.accepts(&e) {
+			continue
+		}
+		stamp(e.Record, r.plan)
+		if err := r.handle(e); err != nil {
+			return err
 		}
 	}
-	slots, backlog := r.pool.Capacity()
-	if r.plan.For > 0 { // a shard that waits would begin after the time limit
-		backlog = slots
-	}
-	return max(backlog, 1)
+	return nil
 }
 
-const (
-	idleInterval       = 2 * time.Second // long enough for a new cluster to show its load
-	maxClustersPerCore = 3
-	// Loads come in bursts, and a starved cycle proves nothing. So a good part of the processors stays free.
-	maxBusyShare   = 0.6
-	maxMemoryShare = 0.6
-)
-
-// headroom decides whether the host has room for another cluster.
-type headroom struct {
-	at   time.Time
-	busy float64 // seconds of all processors until then
-	load float64 // busy processors, as a moving average
+// stamp adds the facts to a record that only the parent of its shard knows.
+func stamp(r *metrics.Record, p *Plan) {
+	r.WrittenBy = buildinfo.Writer()
+	r.Known = metrics.MatchKnown(p.Known, *r)
 }
 
-// admits must be called once per idleInterval. A host that cannot be measured has no room.
-func (h *headroom) admits(running int) bool {
-	times, err := cpu.Times(false)
-	memory, memoryErr := mem.VirtualMemory()
-	if err != nil || len(times) == 0 || memoryErr != nil {
+// launchNext reports whether a source had a try.
+func (r *run) launchNext(ctx context.Context, s source) bool {
+	if r.isStopping() || ctx.Err() != nil {
 		return false
 	}
-	t, processors := times[0], runtime.GOMAXPROCS(0) // it knows the limit of a container
-	return h.update(time.Now(), t.User+t.Nice+t.System+t.Irq+t.Softirq+t.Steal, running, processors) && memory.UsedPercent < 100*maxMemoryShare
-}
-
-func (h *headroom) update(now time.Time, busy float64, running, processors int) bool {
-	before := *h
-	if h.at, h.busy = now, busy; before.at.IsZero() {
+	if r.limit.isOver() {
+		r.unfinished = fifo{}
+	}
+	t := s.next()
+	if t == nil {
 		return false
 	}
-	current := (busy - before.busy) / now.Sub(before.at).Seconds()
-	h.load = max(current, (3*h.load+current)/4)
-	return running < maxClustersPerCore*processors && h.load < maxBusyShare*float64(processors)
+	t.Index = r.launched
+	t.Dir = r.plan.Dir
+	r.launched++
+	r.running++
+	l := launch{try: t, batch: r.batch, stop: r.stop, events: r.events}
+	if t.trial != nil {
+		t.Label = fmt.Sprintf("%s-%d", t.Label, t.Index) // each trial numbers its own cycles
+		l.batch = t.trial.batch
+	}
+	if r.pool == nil { // a pool can only stop all of its shards
+		t.EndsAtFailure = t.trial != nil || r.options.Reduce != nil
+		l.stop = l.batch.stop
+	}
+	go l.run(ctx, r.options.Launcher)
+	return true
+}
+
+func (r *run) receive(ctx context.Context, d delivery) error {
+	if d.Record != nil {
+		stamp(d.Record, d.from.plan)
+	}
+	switch {
+	case d.err != nil:
+		return d.err
+	case d.hasEnded:
+		return r.replace(ctx, d.from, d.next)
+	case d.from.trial == nil:
+		return r.handle(d.Event)
+	case d.Type == event.ShardStopped && d.StopReason.Code == event.HealUnproven:
+		r.end(d.StopReason)
+	}
+	d.from.trial.handle(d.Event)
+	return nil
+}
+
+// replace launches the tries after one that has ended. Work that has begun keeps its place, even beyond the capacity.
+func (r *run) replace(ctx context.Context, ended *try, next int) error {
+	r.running--
+	switch {
+	case ended.trial != nil:
+		ended.trial.running--
+	case ended.continues(next - 1): // after a death, a failure, or a cluster that did not start
+		ended.First = next
+		r.unfinished.submit(ended.Shard)
+	}
+	r.launchNext(ctx, order{&r.jobs, &r.unfinished})
+	return r.fill(ctx)
 }

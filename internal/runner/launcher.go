@@ -75,7 +75,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		if s.plan, err = newPlan(s.Campaign); err != nil {
 			return err
 		}
-		r := s.plan.runner(s.scheduleOf(s.First))
+		r := s.runnerOf(s.First)
 		longest := r.Schedule
 		for _, text := range s.Generated {
 			if other, err := schedule.Parse(s.plan.Registry.Faults, text); err != nil {
@@ -167,6 +167,7 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPoi
 		} else {
 			result = r.Run(ctx, number, s.Campaign.firstAttempt())
 		}
+		result.Record.Purpose = s.Purpose
 		r.Emit(event.Event{Type: event.CycleFinished, Fault: r.Schedule.Name, Cycle: number, Record: &result.Record, History: result.History})
 		if result.StopReason != nil {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: result.StopReason})
@@ -184,10 +185,10 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPoi
 // advance gives a runner the generated schedule of a cycle. It needs the later ones even if it has a cluster, because a cycle that the
 // host has starved runs again on a new one.
 func (s Shard) advance(r *cycle.Runner, number int) {
-	next := s.plan.runner(s.scheduleOf(number))
+	next := s.runnerOf(number)
 	r.Schedule, r.Settings, r.Workload, r.Later = next.Schedule, next.Settings, next.Workload, nil
 	r.Profiled = slices.Contains(s.Profiled, number)
-	r.Patient = s.IsTry && number == s.Last
+	r.Patient = s.Purpose != "" && number == s.Last
 	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {
 		r.Later = append(r.Later, s.scheduleOf(later))
 	}

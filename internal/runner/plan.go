@@ -88,6 +88,11 @@ func (p *Plan) NameCheckers() {
 	if p.Search != nil {
 		workloads = append(workloads, p.Search.OtherWorkloads...)
 	}
+	for _, task := range p.Regressions {
+		if s, err := schedule.Parse(p.Registry.Faults, task.Schedule); err == nil { // a skipped one has none
+			workloads = append(workloads, p.With(s.Options).Workload)
+		}
+	}
 	for _, used := range workloads {
 		workload, _ := p.Registry.workload(used) // the planning has found it
 		for _, name := range check.Names(p.Registry.Checkers, workload.Family) {
@@ -105,7 +110,7 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
 		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn, NextProgram: p.NextBinary,
 		Traits: p.Service.Traits(), Unstated: p.Service.Unstated, OtherWorkloads: p.Service.OtherWorkloads,
-		Generated: p.Search != nil, Place: p.Place,
+		Place: p.Place,
 	}
 	r.Settings.Isolation = cmp.Or(r.Settings.Isolation, p.Service.Isolation)
 	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program

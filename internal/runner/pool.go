@@ -1,9 +1,7 @@
 package runner
 
 import (
-	"fmt"
 	"slices"
-	"sync"
 
 	"chaosctl/metrics"
 	"chaosctl/runner/event"
@@ -22,79 +20,32 @@ type Pool interface {
 
 // accepts reports whether a late result belongs to a cycle of the plan, and gives it the label of its fault.
 func (p *Plan) accepts(e *event.Event) bool {
-	i := slices.Index(p.faultSpecs(), e.Record.FaultSpec)
-	if i < 0 && !e.Record.Generated || e.Record.Campaign != p.ID || e.Record.Cycle < p.First || e.Record.Cycle >= p.First+p.Cycles {
+	r := e.Record
+	i := slices.Index(p.faultSpecs(), r.FaultSpec)
+	isPlanned := (i >= 0 || r.Generated) && r.Cycle >= p.First && r.Cycle < p.First+p.Cycles
+	if r.Campaign != p.ID || r.Purpose == metrics.ForTrial || !isPlanned && r.Purpose != metrics.ForRegression {
 		return false
 	}
-	if e.Label, e.Cycle = searchLabel, e.Record.Cycle; !e.Record.Generated {
+	e.Cycle = r.Cycle
+	e.Label = generatedLabel(r.Purpose)
+	if !r.Generated {
 		e.Label = p.label(i)
 	}
-	return !e.Record.Interrupted || e.Record.Verdict == metrics.Fail
-}
-
-func (r *run) hasRecord(record metrics.Record) bool {
-	_, found := r.hasFailed[idOf(record)]
-	return found
-}
-
-// revise handles the second result of a cycle. A failure replaces any other record, because it is evidence that a pass cannot undo.
-func (r *run) revise(e event.Event) error {
-	if e.Record.Verdict != metrics.Fail || r.hasFailed[idOf(*e.Record)] {
-		return nil
-	}
-	e.Type = event.CycleRevised
-	if err := r.options.Handle(e); err != nil {
-		return err
-	}
-	r.records, r.test = metrics.SummaryBuilder{}, r.plan.sequentialTest()
-	for record, err := range r.options.Stored {
-		if err != nil {
-			return fmt.Errorf("read the finished cycles: %w", err)
-		}
-		r.summarize(record)
-	}
-	r.failFast(*e.Record)
-	return nil
+	return !r.Interrupted || r.Verdict == metrics.Fail
 }
 
 // maxPoolCycles bounds the cycles of a shard in a pool, so that a worker that comes late still gets its share.
 const maxPoolCycles = 10
 
-// poolSource cuts shards when they are needed. They get shorter towards the end, so that all workers finish at about the same time
+// newPoolSource returns a source whose shards get shorter towards the end, so that all workers finish at about the same time
 // (guided self-scheduling).
-type poolSource struct {
-	plan *Plan
-	pool Pool
-
-	mu       sync.Mutex // guards the fields below
-	finished map[cycleID]bool
-	position int // of the next cycle, among those of all schedules
-	shards   int
-}
-
-func newPoolSource(p *Plan, pool Pool, finished map[cycleID]bool) *poolSource {
-	return &poolSource{plan: p, pool: pool, finished: finished}
-}
-
-func (s *poolSource) next() (Shard, bool) {
-	slots, _ := s.pool.Capacity()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	p, specs := s.plan, s.plan.faultSpecs()
-	isFinished := func() bool { return s.finished[cycleID{specs[s.position/p.Cycles], p.First + s.position%p.Cycles}] }
-	for s.position < p.planned() && isFinished() {
-		s.position++
+func newPoolSource(p *Plan, pool Pool) *fixedSource {
+	s := newFixedSource(p)
+	s.size = func(remaining int) int {
+		slots, _ := pool.Capacity()
+		return poolShardSize(remaining, slots, max(p.Reuse, 1))
 	}
-	if s.position == p.planned() {
-		return Shard{}, false
-	}
-	size := poolShardSize(p.planned()-s.position, slots, max(p.Reuse, 1))
-	shard := p.shard(s.shards, s.position/p.Cycles, p.First+s.position%p.Cycles)
-	s.shards++
-	for s.position++; shard.Last-shard.First+1 < size && s.position%p.Cycles != 0 && !isFinished(); s.position++ {
-		shard.Last++
-	}
-	return shard, true
+	return s
 }
 
 // poolShardSize returns the number of cycles for the next shard. A cluster ends with its shard.
@@ -105,11 +56,3 @@ func poolShardSize(remaining, slots, reuse int) int {
 	clusters := min(remaining/(3*slots), maxPoolCycles) / reuse
 	return min(max(clusters, 1)*reuse, (remaining+slots-1)/slots)
 }
-
-func (s *poolSource) add(r metrics.Record) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.finished[idOf(r)] = true
-}
-
-func (*poolSource) incompleteness() string { return "" }

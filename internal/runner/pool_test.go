@@ -18,7 +18,7 @@ import (
 
 func poolPlan(t *testing.T, cycles int) *Plan {
 	t.Helper()
-	p := &Plan{Campaign: Campaign{ID: "test", Faults: []string{"pause", "kill"}, First: 1, Cycles: cycles, Parallel: 1, Dir: t.TempDir()}}
+	p := &Plan{Campaign: Campaign{ID: "test", Course: Course{Faults: []string{"pause", "kill"}, First: 1, Cycles: cycles, Parallel: 1}, Dir: t.TempDir()}}
 	for _, name := range p.Faults {
 		p.Schedules = append(p.Schedules, schedule.Schedule{Name: name, Rounds: []schedule.Round{{Faults: []fault.Fault{{Text: name}}}}})
 	}
@@ -132,9 +132,10 @@ func TestPoolShardsCoverEachCycleOnce(t *testing.T) {
 		p := poolPlan(t, 100)
 		p.Reuse = test.reuse
 		seen := map[cycleID]bool{{"pause", 50}: true, {"kill", 1}: true}
-		source := newPoolSource(p, &fakePool{slots: test.slots}, maps.Clone(seen))
+		source := newPoolSource(p, &fakePool{slots: test.slots})
+		source.finished = maps.Clone(seen)
 		var sizes []int
-		for s, ok := source.next(); ok; s, ok = source.next() {
+		for s := source.next(); s != nil; s = source.next() {
 			sizes = append(sizes, s.Last-s.First+1)
 			for number := s.First; number <= s.Last; number++ {
 				if seen[cycleID{s.Fault, number}] || number > 100 {

@@ -1,92 +1,166 @@
 package runner
 
 import (
-	"sync"
+	"math"
 	"time"
 
 	"chaosctl/internal/runner/repeat"
-	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 )
 
-// tryShard returns a shard that runs some schedules on one new cluster. They count as generated, so that a fault without effect is
-// recorded, and neither repeats its cycle nor ends the campaign.
-func tryShard(p *Plan, index, first int, texts []string, deadline time.Time) Shard {
-	s := p.shard(index, 0, first).withGenerated(texts)
-	s.Until = deadline
-	s.IsTry = true
-	s.Campaign.Search = &search.Settings{}
-	s.Campaign.Reuse = len(texts)
-	s.Campaign.Attempt = 0
-	return s
+// taskSource has the tries that look for one failure. Those that have begun run to their end even if the answer is known, because a
+// part of a history can give a failure another signature.
+type taskSource struct {
+	plan    *Plan
+	purpose metrics.Purpose
+	tally   *repeat.Tally
+	numbers *numbering
+	limit   *timeLimit
 }
 
-// repeatSource runs the tries of Campaign.Repeat. Those that have begun run to their end even if the answer is known, because a part
-// of a history can give a failure another signature.
-type repeatSource struct {
-	plan     *Plan
-	deadline time.Time
-
-	mu         sync.Mutex // guards the fields below
-	tally      *repeat.Tally
-	number     int  // of the next cycle
-	isOpening  bool // the opening has not ended
-	openingEnd int  // its last cycle
-}
-
-func newRepeatSource(p *Plan) *repeatSource {
-	return &repeatSource{
-		plan: p, tally: repeat.NewTally(*p.Repeat), number: p.First,
-		isOpening: p.Repeat.Opening > 0, openingEnd: p.First + p.Repeat.Opening - 1,
-	}
-}
-
-// next lets the opening run alone, as a replay of a cycle that passed does.
-func (s *repeatSource) next() (Shard, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.number <= s.openingEnd {
-		return s.opening(), true
-	}
-	if s.isOpening || !time.Now().Before(s.deadline) {
-		return Shard{}, false
+// next returns a try on a new cluster.
+func (s *taskSource) next() *try {
+	if s.limit.isOver() || !s.numbers.hasRoom(s.tally.CyclesPerTry()) {
+		return nil
 	}
 	texts := s.tally.Next()
 	if texts == nil {
-		return Shard{}, false
+		return nil
 	}
-	shard := tryShard(s.plan, s.number, s.number, texts, s.deadline)
-	s.number = shard.Last + 1
-	return shard, true
+	shard := s.plan.shard(0, s.numbers.take(len(texts))).withGenerated(s.purpose, texts)
+	shard.Until = s.limit.deadline
+	shard.Campaign.Reuse = len(texts)
+	shard.Campaign.Attempt = 0
+	return &try{Shard: shard}
 }
 
-func (s *repeatSource) opening() Shard {
-	shard := s.plan.shard(0, 0, s.number)
+// replaySource runs Campaign.Repeat: first its opening alone, as a replay of a cycle that passed does, and then its tries.
+type replaySource struct {
+	taskSource
+	openingEnd int  // the last cycle of the opening
+	isOpening  bool // that cycle has no record yet
+}
+
+func newReplaySource(p *Plan, limit *timeLimit) *replaySource {
+	return &replaySource{
+		taskSource: taskSource{
+			plan: p, purpose: metrics.ForReplay, tally: repeat.NewTally(*p.Repeat), numbers: newNumbering(p.First, math.MaxInt), limit: limit,
+		},
+		openingEnd: p.First + p.Repeat.Opening - 1,
+		isOpening:  p.Repeat.Opening > 0,
+	}
+}
+
+func (s *replaySource) next() *try {
+	switch {
+	case s.numbers.next <= s.openingEnd:
+		return &try{Shard: s.opening()}
+	case s.isOpening:
+		return nil
+	}
+	return s.taskSource.next()
+}
+
+func (s *replaySource) opening() Shard {
+	shard := s.plan.shard(0, s.numbers.next)
 	if s.plan.Search != nil {
-		shard = shard.withGenerated(s.plan.Search.Replayed[s.number-s.plan.First:])
+		shard = shard.withGenerated("", s.plan.Search.Replayed[shard.First-s.plan.First:])
 	}
 	shard.Last = s.openingEnd
-	shard.Until = s.deadline
-	s.number = s.openingEnd + 1
+	shard.Until = s.limit.deadline
+	s.numbers.skip(s.openingEnd)
 	return shard
 }
 
-func (s *repeatSource) add(r metrics.Record) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.number = max(s.number, r.Cycle+1) // of a resumed campaign
+func (s *replaySource) add(r *metrics.Record) {
+	s.numbers.skip(r.Cycle)
 	if r.Cycle > s.openingEnd {
-		s.tally.Add(r)
+		s.tally.Add(*r)
 		return
 	}
 	s.isOpening = r.Cycle < s.openingEnd
-	s.tally.AddOpening(r, !s.isOpening)
+	s.tally.AddOpening(*r, !s.isOpening)
 }
 
-func (s *repeatSource) describe(facts *metrics.CampaignInfo) {
+func (s *replaySource) report(facts *metrics.CampaignInfo) {
 	if !s.plan.Repeat.IsMeasurement {
 		facts.Replay = new(s.tally.Result(facts.Stopped != ""))
 	}
 }
 
-func (*repeatSource) incompleteness() string { return "" }
+// regressionShare divides the time and the cycles of a campaign. Beyond that part, a regression test gets only its first try.
+const regressionShare = 3
+
+// regressionTest is the source of one element of Campaign.Regressions.
+type regressionTest struct {
+	taskSource
+	task repeat.Task
+}
+
+func (s *regressionTest) next() *try {
+	if s.tally.Tries() > 0 && !s.isWithinShare() {
+		return nil
+	}
+	return s.taskSource.next()
+}
+
+func (s *regressionTest) isWithinShare() bool {
+	p := s.plan
+	cycles := s.numbers.next - s.numbers.first
+	if p.For == 0 {
+		return cycles < p.planned()/regressionShare
+	}
+	spent := p.For - time.Until(s.limit.deadline)
+	return spent < p.For/regressionShare && cycles < p.Cycles/regressionShare
+}
+
+func (s *regressionTest) add(r *metrics.Record) {
+	if s.has(r) {
+		s.tally.Add(*r)
+	}
+}
+
+// has goes by the schedule, because a cycle is evidence for all tests that share it, and records of earlier releases have no purpose.
+func (s *regressionTest) has(r *metrics.Record) bool { return r.Generated && s.tally.Has(*r) }
+
+func (s *regressionTest) report(facts *metrics.CampaignInfo) {
+	result := s.tally.Result(facts.Stopped != "")
+	result.Inconclusive = result.Outcome == metrics.NotRun || result.Outcome == metrics.Unproven && result.Passed == 0
+	if s.task.Skipped != nil { // the user may have asked for that
+		result.Inconclusive = s.task.Skipped.Inconclusive
+	}
+	facts.Regressions = append(facts.Regressions, result)
+}
+
+// regressionSource runs the tries of Campaign.Regressions in turn.
+type regressionSource struct {
+	alternate
+	tests   []*regressionTest
+	numbers *numbering
+}
+
+func newRegressionSource(p *Plan, numbers *numbering, limit *timeLimit) *regressionSource {
+	s := &regressionSource{numbers: numbers}
+	for _, task := range p.Regressions {
+		tries := taskSource{plan: p, purpose: metrics.ForRegression, tally: repeat.NewTally(task), numbers: numbers, limit: limit}
+		test := &regressionTest{taskSource: tries, task: task}
+		s.tests = append(s.tests, test)
+		s.order = append(s.order, test)
+	}
+	return s
+}
+
+// add also restores the numbering of a resumed campaign.
+func (s *regressionSource) add(r *metrics.Record) {
+	s.alternate.add(r)
+	if r.Cycle >= s.numbers.end {
+		return
+	}
+	for _, test := range s.tests {
+		if test.has(r) {
+			s.numbers.skip(r.Cycle)
+			return
+		}
+	}
+	s.numbers.endBefore(r.Cycle)
+}

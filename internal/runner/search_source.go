@@ -1,7 +1,7 @@
 package runner
 
 import (
-	"sync"
+	"slices"
 	"time"
 
 	"chaosctl/internal/metrics/profile"
@@ -10,26 +10,26 @@ import (
 	"chaosctl/metrics"
 )
 
-// searchLabel names all generated cycles in file names. Their numbers are unique within the campaign.
-const searchLabel = "search"
-
 // searchSource gives each shard the generated schedules of one cluster, until the deadline or the planned number of cycles.
 type searchSource struct {
-	plan     *Plan
-	deadline time.Time
+	plan      *Plan
+	numbers   *numbering
+	limit     *timeLimit
+	isElastic bool
 
-	mu        sync.Mutex // guards the fields below
 	generator *search.Generator
 	resumed   map[int]metrics.Record // by cycle, until the generator has reached that number again
 	open      map[int]search.Cycle   // that have no record yet
-	queue     []Shard
-	shards    int // so far
-	first     int // the number of the first cycle
-	number    int // of the next generated one
+	queue     fifo
+	opening   []Shard // the first ones, up to one more than search.OpeningClusters
+	number    int     // of the next generated cycle; 0 before the first
 }
 
-func newSearchSource(p *Plan) *searchSource {
-	s := &searchSource{plan: p, first: p.First, number: p.First, resumed: map[int]metrics.Record{}, open: map[int]search.Cycle{}}
+func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool) *searchSource {
+	s := &searchSource{
+		plan: p, numbers: numbers, limit: limit, isElastic: isLocal && p.Search.Elastic,
+		resumed: map[int]metrics.Record{}, open: map[int]search.Cycle{},
+	}
 	s.generator = search.New(search.Config{
 		Settings: *p.Search, Seed: uint64(p.Seed), For: p.For,
 		Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
@@ -39,34 +39,21 @@ func newSearchSource(p *Plan) *searchSource {
 	return s
 }
 
-// beginAt sets the number of the first cycle, because regression tests have used the lower ones. It has no effect once the search has begun.
-func (s *searchSource) beginAt(number int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.hasBegun() {
-		s.first = number
-		s.number = number
+func (s *searchSource) next() *try {
+	if s.limit.isOver() || s.isElastic && s.isMeasuring() {
+		return nil
 	}
-}
-
-func (s *searchSource) hasBegun() bool { return s.number > s.first }
-
-func (s *searchSource) next() (Shard, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !time.Now().Before(s.deadline) {
-		return Shard{}, false
-	}
-	for len(s.queue) == 0 {
+	s.number = max(s.number, s.numbers.takeRest())
+	for {
+		if t := s.queue.next(); t != nil {
+			return t
+		}
 		cycles := s.nextCluster()
 		if len(cycles) == 0 {
-			return Shard{}, false
+			return nil
 		}
 		s.enqueue(cycles)
 	}
-	shard := s.queue[0]
-	s.queue = s.queue[1:]
-	return shard, true
 }
 
 func (s *searchSource) nextCluster() []search.Cycle {
@@ -76,7 +63,7 @@ func (s *searchSource) nextCluster() []search.Cycle {
 	}
 	cycles := each.Map(s.plan.Search.Replayed, func(text string) search.Cycle { return search.Cycle{Schedule: text} })
 	if len(cycles) == 0 {
-		cycles = s.generator.Next(time.Until(s.deadline))
+		cycles = s.generator.Next(time.Until(s.limit.deadline))
 	}
 	return cycles[:min(len(cycles), left)]
 }
@@ -105,30 +92,38 @@ func (s *searchSource) addShard(cycles []search.Cycle) {
 		return
 	}
 	texts := each.Map(cycles, func(c search.Cycle) string { return c.Schedule })
-	shard := s.plan.shard(s.shards, 0, s.number-len(cycles)).withGenerated(texts)
-	shard.Until = s.deadline
+	shard := s.plan.shard(0, s.number-len(cycles)).withGenerated("", texts)
+	shard.Until = s.limit.deadline
 	for i, c := range cycles {
 		s.open[shard.First+i] = c
 		if c.IsProfiled {
 			shard.Profiled = append(shard.Profiled, shard.First+i)
 		}
 	}
-	s.shards++
-	s.queue = append(s.queue, shard)
+	if len(s.opening) <= search.OpeningClusters {
+		s.opening = append(s.opening, shard)
+	}
+	s.queue.submit(shard)
 }
 
-// isMeasuring reports whether the first cycle has yet to end. Later clusters need its profile and its failover time.
+// isMeasuring reports whether the opening clusters all run, and the first cycle has yet to end. Later clusters need its profile and
+// its failover time.
 func (s *searchSource) isMeasuring() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	_, isOpen := s.open[s.first]
-	return (isOpen || !s.hasBegun()) && s.shards <= search.OpeningClusters
+	hasEnded := func(shard Shard) bool { return !s.isOpen(shard.Last) }
+	return len(s.opening) == search.OpeningClusters && s.isOpen(s.numbers.takeRest()) && !slices.ContainsFunc(s.opening, hasEnded)
 }
 
-// learn implements learningSource.
-func (s *searchSource) learn(r *metrics.Record) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (s *searchSource) isOpen(cycle int) bool {
+	_, isOpen := s.open[cycle]
+	return isOpen
+}
+
+// add gives a new record its targets. It keeps the records of an earlier run: those of a resumed campaign, and the late results of
+// its workers.
+func (s *searchSource) add(r *metrics.Record) {
+	if r.Cycle >= s.number {
+		s.resumed[r.Cycle] = search.Essentials(*r)
+	}
 	c, isOpen := s.open[r.Cycle]
 	if !isOpen {
 		return
@@ -140,13 +135,10 @@ func (s *searchSource) learn(r *metrics.Record) {
 	}
 }
 
-// add keeps the records of an earlier run: those of a resumed campaign, and the late results of its workers.
-func (s *searchSource) add(r metrics.Record) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if r.Cycle >= s.number {
-		s.resumed[r.Cycle] = search.Essentials(r)
+func (s *searchSource) report(facts *metrics.CampaignInfo) {
+	if s.plan.Search.Replayed == nil {
+		facts.Offered = s.plan.Faults
+		facts.Without = s.plan.Search.Without
+		facts.Waived = s.plan.Search.Waived
 	}
 }
-
-func (*searchSource) incompleteness() string { return "" }

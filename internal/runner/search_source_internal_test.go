@@ -15,7 +15,7 @@ import (
 func TestResumedSearchRunsExactlyTheMissingCycles(t *testing.T) {
 	const cycles = 30
 	p := &Plan{Registry: Registry{Faults: faults.Builtin()}}
-	p.Campaign = Campaign{Search: &search.Settings{TestsPromises: true}, Faults: []string{"kill", "pause"}, First: 1, Cycles: cycles, For: time.Hour}
+	p.Course = Course{Search: &search.Settings{TestsPromises: true}, Faults: []string{"kill", "pause"}, First: 1, Cycles: cycles, For: time.Hour}
 	p.Nodes = 3
 	p.Quorum = 2
 	for _, text := range p.Faults {
@@ -26,13 +26,12 @@ func TestResumedSearchRunsExactlyTheMissingCycles(t *testing.T) {
 		p.Schedules = append(p.Schedules, offer)
 	}
 	generate := func(finished ...int) map[int]string {
-		s := newSearchSource(p)
-		s.deadline = time.Now().Add(p.For)
+		s := newSource(p, nil, &timeLimit{time.Now().Add(p.For)})
 		for _, number := range finished {
-			s.add(metrics.Record{Cycle: number, Verdict: metrics.Pass})
+			s.add(&metrics.Record{Cycle: number, Verdict: metrics.Pass})
 		}
 		all := map[int]string{}
-		for shard, ok := s.next(); ok; shard, ok = s.next() {
+		for shard := s.next(); shard != nil; shard = s.next() {
 			maps.Copy(all, shard.Generated)
 		}
 		return all

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,11 +31,11 @@ type Shard struct {
 	// Paths replaces the paths of the campaign by those of a worker's copies.
 	Paths    map[string]string `json:"paths,omitempty"`
 	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
-	// Generated replaces Fault in a search. It has the schedule of each cycle, and all need the same number of nodes.
+	// Generated replaces Fault. It has the schedule of each cycle, and all need the same number of nodes.
 	Generated map[int]string `json:"generated,omitempty"`
 	Profiled  []int          `json:"profiled,omitempty"` // the generated cycles that record a profile
-	// IsTry means that the last cycle repeats a failure, so that its faults wait for their events and nodes as named ones do.
-	IsTry bool `json:"try,omitempty"`
+	// Purpose is set if the last cycle repeats a failure. Its faults then wait for their events and nodes as named ones do.
+	Purpose metrics.Purpose `json:"purpose,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.
 	EndsAtFailure bool `json:"ends_at_failure,omitempty"`
 	// OffersIDs tells PreflightProgram that the worker can give sandboxes subordinate ids.
@@ -43,22 +44,24 @@ type Shard struct {
 	plan *Plan
 }
 
-// shard returns a shard with one cycle of a schedule.
-func (p *Plan) shard(index, scheduleIndex, number int) Shard {
+// shard returns a shard with one cycle of a schedule. It gets its index when it is launched.
+func (p *Plan) shard(scheduleIndex, number int) Shard {
 	campaign := p.Campaign
 	campaign.Repeat, campaign.Regressions = nil, nil // they may be large, and only the parent needs them
 	if campaign.Isolation != "" && p.runner(p.Schedules[scheduleIndex]).Workload.Family != history.Transactions {
 		campaign.Isolation = "" // it is meant for another schedule
 	}
 	return Shard{
-		Campaign: campaign, Dir: p.Dir, Index: index, Fault: p.Faults[scheduleIndex], Label: p.label(scheduleIndex),
+		Campaign: campaign, Dir: p.Dir, Fault: p.Faults[scheduleIndex], Label: p.label(scheduleIndex),
 		First: number, Last: number, Janitors: p.Schedules[scheduleIndex].Janitors(), plan: p,
 	}
 }
 
-// withGenerated returns the shard with one cycle for each schedule, from its first one.
-func (s Shard) withGenerated(texts []string) Shard {
-	s.Label = searchLabel
+// withGenerated returns the shard with one cycle for each schedule, from its first one. A generated fault without effect is
+// recorded, and neither repeats its cycle nor ends the campaign.
+func (s Shard) withGenerated(purpose metrics.Purpose, texts []string) Shard {
+	s.Purpose = purpose
+	s.Label = generatedLabel(purpose)
 	s.Last = s.First + len(texts) - 1
 	s.Generated = map[int]string{}
 	for i, text := range texts {
@@ -68,6 +71,16 @@ func (s Shard) withGenerated(texts []string) Shard {
 	slices.Sort(s.Janitors)
 	s.Janitors = slices.Compact(s.Janitors)
 	return s
+}
+
+// generatedLabel names generated cycles in file names. Their numbers are unique within the campaign.
+func generatedLabel(purpose metrics.Purpose) string { return cmp.Or(string(purpose), "search") }
+
+// runnerOf returns the runner of a cycle, without its lab, server and files.
+func (s Shard) runnerOf(number int) *cycle.Runner {
+	r := s.plan.runner(s.scheduleOf(number))
+	r.Generated = s.Generated != nil
+	return r
 }
 
 // continues reports whether another cycle follows the given one.
@@ -86,41 +99,15 @@ func (s Shard) scheduleOf(number int) schedule.Schedule {
 	return parsed
 }
 
-// maxShardCycles bounds the cycles per sandbox. Rules of healed partitions stay in a sandbox until
-// it ends, and each slows down the next a little.
-const maxShardCycles = 50
-
-// shards splits the unfinished cycles into shards, so that Parallel of them can run at a time.
-func (p *Plan) shards(finished map[cycleID]bool) []Shard {
-	reuse := max(p.Reuse, 1) // a cluster ends with its shard
-	size := min((p.Cycles+p.Parallel-1)/p.Parallel, max(maxShardCycles/reuse, 1)*reuse)
-	var shards []Shard
-	for i, fault := range p.Schedules {
-		last := -1 // index of the shard that the next cycle can extend
-		for number := p.First; number < p.First+p.Cycles; number++ {
-			switch {
-			case finished[cycleID{fault.String(), number}]:
-				last = -1
-			case last >= 0 && number-shards[last].First < size:
-				shards[last].Last = number
-			default:
-				last = len(shards)
-				shards = append(shards, p.shard(last, i, number))
-			}
-		}
-	}
-	return shards
-}
-
 // cycleID identifies a cycle within its campaign.
 type cycleID struct {
-	fault string // with all parameters
+	fault string // with all parameters; empty for a generated schedule
 	cycle int
 }
 
 func idOf(r metrics.Record) cycleID {
 	if r.Generated {
-		return cycleID{searchLabel, r.Cycle}
+		return cycleID{cycle: r.Cycle}
 	}
 	return cycleID{r.FaultSpec, r.Cycle}
 }
@@ -146,10 +133,12 @@ func (s Shard) removeWork() error {
 
 // crashRecord returns the record of a cycle whose shard died.
 func (s Shard) crashRecord(number int, started time.Time, interrupted bool, reason string) metrics.Record {
-	r := s.plan.runner(s.scheduleOf(number))
+	r := s.runnerOf(number)
 	info := cycle.NewInfo(r.Settings, r.Campaign, r.Schedule, number, s.Campaign.firstAttempt(), started)
 	info.Duration = time.Since(started)
-	return r.CrashRecord(info, interrupted, reason)
+	record := r.CrashRecord(info, interrupted, reason)
+	record.Purpose = s.Purpose
+	return record
 }
 
 // keepLogs keeps the node logs of a cycle whose shard died.

@@ -11,7 +11,6 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults"
 	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/runner/search"
 	"chaosctl/internal/sys/each"
 	"chaosctl/runner/event"
 	"chaosctl/runner/workload"
@@ -27,7 +26,7 @@ func TestEachCycleKnowsTheLaterSchedules(t *testing.T) {
 			Workloads: each.Map(workload.All(), workload.Workload.Kind),
 		},
 		Campaign{
-			ID: "x", Dir: t.TempDir(), Faults: []string{"kill"}, First: 1, Cycles: 3, For: time.Hour, Parallel: 1, Reuse: 3, Search: &search.Settings{},
+			ID: "x", Dir: t.TempDir(), Course: Course{Faults: []string{"kill"}, First: 1, Cycles: 3, For: time.Hour, Parallel: 1, Reuse: 3},
 			Settings: cycle.Settings{
 				Nodes: 3, Quorum: 2, Writes: 10, Concurrency: 1, Workload: "inserts", Threshold: 1, QuorumTimeout: time.Second, SettleTimeout: time.Minute,
 			},
@@ -35,8 +34,9 @@ func TestEachCycleKnowsTheLaterSchedules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := p.shard(0, 0, 1).withGenerated([]string{"none", "none", "none"})
-	r := p.FirstRunner()
+	s := p.shard(0, 1).withGenerated("", []string{"none", "none", "none"})
+	r := s.runnerOf(1)
+	r.Server = p.open(r.Schedule)
 	if r.Lab, err = p.Place.Open(t.Context(), p.Nodes); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestShardStopsWhileItsLabOpens(t *testing.T) {
 	}
 	newPlan := func(c Campaign) (*Plan, error) { return NewPlan(registry, c) }
 	p, err := newPlan(Campaign{
-		ID: "x", Dir: t.TempDir(), Faults: []string{"kill"}, First: 1, Cycles: 1, Parallel: 1,
+		ID: "x", Dir: t.TempDir(), Course: Course{Faults: []string{"kill"}, First: 1, Cycles: 1, Parallel: 1},
 		Settings: cycle.Settings{
 			Nodes: 3, Quorum: 2, Writes: 10, Concurrency: 1, Workload: "inserts", Threshold: 1, QuorumTimeout: time.Second, SettleTimeout: time.Minute,
 		},
@@ -77,7 +77,7 @@ func TestShardStopsWhileItsLabOpens(t *testing.T) {
 		t.Fatal(err)
 	}
 	var in, out bytes.Buffer
-	if err := json.NewEncoder(&in).Encode(p.shard(0, 0, 1)); err != nil {
+	if err := json.NewEncoder(&in).Encode(p.shard(0, 1)); err != nil {
 		t.Fatal(err)
 	}
 	if err := ServeShards(newPlan, nil).Main(t.Context(), nil, &in, &out); err != nil { // the end of its input stops it

@@ -9,47 +9,103 @@ import (
 	"chaosctl/runner/event"
 )
 
-func (r *run) summary() metrics.Summary {
-	facts := metrics.CampaignInfo{
-		ID:         r.plan.ID,
-		Service:    metrics.Service{Name: r.plan.Service.Name, Version: r.plan.Version},
-		StartedAt:  r.started,
-		EndedAt:    time.Now(),
-		Planned:    r.plan.planned(),
-		Faults:     r.plan.faultNames(),
-		FaultSpecs: r.plan.faultSpecs(),
-		Config:     r.plan.Campaign,
-		Weakness:   r.plan.Service.Weakness,
-		SeededLoss: r.seededLoss,
-		Known:      r.plan.Known,
+// results are the cycles of a campaign that have a record.
+type results struct {
+	plan       *Plan
+	started    time.Time
+	seededLoss *metrics.SeededLoss
+
+	hasFailed        map[cycleID]bool // for each cycle: whether it has a failure that is not known
+	regressionCycles int
+	records          metrics.SummaryBuilder
+	test             *metrics.SequentialTestRun // nil without --stop-when
+}
+
+// reset forgets all records.
+func (r *results) reset() {
+	r.hasFailed = map[cycleID]bool{}
+	r.regressionCycles = 0
+	r.records = metrics.SummaryBuilder{}
+	r.test = r.plan.sequentialTest()
+}
+
+// add returns a reason if the campaign has enough evidence.
+func (r *results) add(record metrics.Record) *event.StopReason {
+	r.hasFailed[idOf(record)] = isNewFailure(record)
+	r.records.Add(record)
+	if record.Purpose == metrics.ForRegression {
+		r.regressionCycles++
 	}
-	facts.Gates, _ = r.plan.gates() // NewPlan accepted them
-	switch {
-	case r.endedBy(event.EnoughEvidence):
-		facts.Planned = r.finished
-	case r.stopReason != nil:
-		facts.Stopped = r.stopReason.Message
-	default:
-		facts.Stopped = r.source.incompleteness()
+	if r.test == nil {
+		return nil
+	}
+	if result := r.test.Add(record); result.Decision != metrics.Continue {
+		return &event.StopReason{Code: event.EnoughEvidence, Message: result.Summary}
+	}
+	return nil
+}
+
+func isNewFailure(r metrics.Record) bool {
+	return r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r)
+}
+
+func (r *results) summary(b *batch, s source) metrics.Summary {
+	p := r.plan
+	facts := factsOf(p, r.started)
+	facts.SeededLoss = r.seededLoss
+	facts.Planned += r.regressionCycles
+	if b.stopReason != nil {
+		facts.Stopped = b.stopReason.Message
+	}
+	if b.endedBy(event.EnoughEvidence) {
+		facts.Stopped = ""
+		facts.Planned = len(r.hasFailed)
 	}
 	if r.test != nil {
 		facts.Decision = r.test.Result().Summary
 	}
-	if r.plan.For > 0 { // no number of cycles was planned
-		facts.Planned, facts.Faults, facts.FaultSpecs = r.finished, nil, nil
+	if p.For > 0 { // no number of cycles was planned
+		facts.Planned = len(r.hasFailed)
 	}
-	if r.plan.Search != nil && r.plan.Search.Replayed == nil {
-		facts.Offered = r.plan.Faults
-		facts.Without = r.plan.Search.Without
-		facts.Waived = r.plan.Search.Waived
+	s.report(&facts)
+	return summarize(p, &r.records, facts)
+}
+
+// Summarize returns the summary of cycles that ran outside of a campaign, such as those of a trial.
+func Summarize(p *Plan, started time.Time, records []metrics.Record) metrics.Summary {
+	var builder metrics.SummaryBuilder
+	for _, r := range records {
+		builder.Add(r)
 	}
-	if s, repeats := r.source.(repeatingSource); repeats {
-		s.describe(&facts)
+	facts := factsOf(p, started)
+	facts.Planned = len(records)
+	return summarize(p, &builder, facts)
+}
+
+func factsOf(p *Plan, started time.Time) metrics.CampaignInfo {
+	facts := metrics.CampaignInfo{
+		ID:        p.ID,
+		Service:   metrics.Service{Name: p.Service.Name, Version: p.Version},
+		StartedAt: started,
+		EndedAt:   time.Now(),
+		Planned:   p.planned(),
+		Config:    p.Campaign,
+		Weakness:  p.Service.Weakness,
+		Known:     p.Known,
 	}
-	summary := r.records.Summary(facts)
+	facts.Gates, _ = p.gates() // NewPlan accepted them
+	if p.For == 0 {
+		facts.Faults = p.faultNames()
+		facts.FaultSpecs = p.faultSpecs()
+	}
+	return facts
+}
+
+func summarize(p *Plan, records *metrics.SummaryBuilder, facts metrics.CampaignInfo) metrics.Summary {
+	summary := records.Summary(facts)
 	summary.WrittenBy = buildinfo.Writer()
-	summary.Lab = r.plan.Place.Name
-	summary.Notes = append(summary.Notes, untestedIn(r.plan)...)
+	summary.Lab = p.Place.Name
+	summary.Notes = append(summary.Notes, untestedIn(p)...)
 	return summary
 }
 

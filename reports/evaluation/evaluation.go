@@ -150,6 +150,7 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 	h.hasRecord = true
 	if h.isEvaluated {
 		r := e.judge.Restore(h.record, stored.Findings)
+		r.Purpose = stored.Purpose // a cycle does not know it
 		if keepsExercises(stored, r) {
 			r.Guarantees = stored.Guarantees
 		}

@@ -23,7 +23,7 @@ func (e *evaluator) add(recorded metrics.Verdict, r metrics.Record) {
 	} else if e.stored.Test != nil {
 		e.losses = append(e.losses, metrics.Record{
 			Fault: r.Fault, FaultSpec: r.FaultSpec, Cycle: r.Cycle, Verdict: r.Verdict, Acked: r.Acked, LostAcked: r.LostAcked, Findings: r.Findings,
-			PrecededBy: r.PrecededBy,
+			PrecededBy: r.PrecededBy, Purpose: r.Purpose,
 		})
 	}
 	if e.options.Handle != nil {

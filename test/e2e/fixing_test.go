@@ -133,12 +133,23 @@ func TestSearchRunsRegressionsFirst(t *testing.T) {
 	}
 	p.setBug("none")
 	for _, args := range [][]string{append(search, "--id", "fixed"), {"run", "--resume", "runs/fixed"}} {
-		s = p.ask(0, args...)
-		if r := s.Regressions; s.Planned != 3 || r[0].Passed != 1 || r[1].Outcome != metrics.Stale || r[2].Outcome != metrics.Stale {
+		s = p.ask(3, args...)
+		if r := s.Regressions; s.Planned != 3 || r[0].Passed != 1 || r[1].Outcome != metrics.Stale || r[2].Outcome != metrics.NotRun {
 			t.Errorf("%v: %d cycles with %+v", args, s.Planned, r)
 		}
+		if len(s.Reasons) != 1 || !strings.Contains(s.Reasons[0], "c.yaml") {
+			t.Errorf("%v: the reasons are %q, want only the test that cannot run", args, s.Reasons)
+		}
 	}
-	p.run(t, currentUser(), "verify", "runs/fixed").wantStatus(t, 0)
+	p.run(t, currentUser(), "verify", "runs/fixed").wantStatus(t, 3)
+
+	p.saveReproducer("kept/c.yaml", "stop")
+	p.save("store.yaml", strings.Replace(snapshotsDescription, "defaults: {", "defaults: {faults: [kill], ", 1)+"regressions: kept\n")
+	s = p.ask(0, "run", "--system", "store.yaml", "--cycles", "1", "--without", "stop", "--id", "named")
+	if r := s.Regressions; s.Planned != 3 || s.Search != nil || r[0].Passed != 1 || r[1].Outcome != metrics.Stale || r[2].Outcome != metrics.NotRun {
+		t.Errorf("with default faults: %d cycles with %+v", s.Planned, r)
+	}
+	p.run(t, currentUser(), "verify", "runs/named").wantStatus(t, 0)
 }
 
 func TestSearchReducesItsFailure(t *testing.T) {

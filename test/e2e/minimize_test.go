@@ -32,8 +32,8 @@ func TestMinimize(t *testing.T) {
 			r := w.run(t, u, "minimize", "runs/bug", "--cycles", "2", "--output", "json")
 			r.wantStatus(t, 0)
 			var got struct {
-				Command  string
-				Smallest struct {
+				Command, Folder string
+				Smallest        struct {
 					Schedule               string
 					Faults, Writes, Failed int
 				}
@@ -45,6 +45,8 @@ func TestMinimize(t *testing.T) {
 			if s := got.Smallest; s.Faults != 1 || !strings.HasPrefix(s.Schedule, test.fault) || s.Writes >= 90 || s.Failed == 0 {
 				t.Fatalf("got %s\n%s", r.stdout, r.stderr)
 			}
+			w.run(t, u, "show", got.Folder).wantStatus(t, 0)
+			w.run(t, u, "verify", got.Folder).wantStatus(t, 1)
 			words, err := shellwords.Parse(got.Command)
 			if err != nil || words[1] != "run" {
 				t.Fatalf("the command is %s: %v", got.Command, err)

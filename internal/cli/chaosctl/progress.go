@@ -126,8 +126,7 @@ func (p *progress) handle(e event.Event) {
 			p.printLocked(formatStage(e))
 		}
 	case event.CycleFinished:
-		p.cycles++
-		p.acked += e.Record.Acked
+		p.addLocked(*e.Record)
 		delete(p.running, e.Shard)
 		if p.bar == nil || e.Record.Verdict != metrics.Pass {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
@@ -154,7 +153,13 @@ func (p *progress) handle(e event.Event) {
 func (p *progress) countResumed(r metrics.Record) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cycles++
+	p.addLocked(r)
+}
+
+func (p *progress) addLocked(r metrics.Record) {
+	if r.Purpose != metrics.ForRegression || p.campaign.For > 0 { // else it comes on top of the planned cycles
+		p.cycles++
+	}
 	p.acked += r.Acked
 }
 
@@ -194,6 +199,9 @@ func formatStage(e event.Event) string {
 // formatCycle describes a finished cycle in logfmt. Scripts read it: a key keeps its meaning, and new keys go to the end.
 func formatCycle(r metrics.Record, last string) string {
 	counts := []string{formatCount(r.CountNode0), formatCount(r.CountNode1), formatCount(r.CountNode2)}
+	if r.Purpose == metrics.ForRegression { // it is no cycle of a named fault
+		last = ""
+	}
 	converged := unknown
 	if ms, ok := r.ConvergenceTime(); ok {
 		converged = strconv.FormatFloat(ms, 'f', 0, 64)
@@ -218,6 +226,9 @@ func formatCycle(r metrics.Record, last string) string {
 	}
 	if metrics.HasOnlyKnownFailures(r) {
 		line += " known=true"
+	}
+	if r.Purpose == metrics.ForRegression {
+		line += " regression=true"
 	}
 	return line
 }

@@ -21,7 +21,7 @@ func testEnv(stderr *strings.Builder) Env {
 }
 
 func campaignWith(cycles int) runner.Campaign {
-	return runner.Campaign{ID: "c", Settings: cycle.Settings{Seed: 0x5f}, Faults: make([]string, 1), First: 1, Cycles: cycles}
+	return runner.Campaign{ID: "c", Settings: cycle.Settings{Seed: 0x5f}, Course: runner.Course{Faults: make([]string, 1), First: 1, Cycles: cycles}}
 }
 
 func TestProgressWithoutTerminal(t *testing.T) {

@@ -34,7 +34,7 @@ func OpenReproducer(ctx context.Context, base runner.Registry, path string, user
 	}
 	planWith := func(before []string) (*Plan, error) {
 		q.Faults = distinct(append([]string{file.Schedule}, before...))
-		return New(ctx, base, q)
+		return newPlan(ctx, base, q, catalog.Discover)
 	}
 	p, err := planWith(file.Before)
 	if err != nil {

@@ -3,6 +3,7 @@ package campaign
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 	"chaosctl/runner/event"
 )
 
-// minimizedFolder holds one campaign of each smallest case, within the folder of the campaign.
+// minimizedFolder holds the cycles that have measured each smallest case, within the folder of the campaign.
 const minimizedFolder = "minimized"
 
 // Defaults of minimize.
@@ -54,33 +55,62 @@ type Minimized struct {
 
 // Minimize looks for a small case that fails reliably, and writes it into the reproducer.
 func (f *Failure) Minimize(ctx context.Context, o MinimizeOptions) (m Minimized, err error) {
-	r := newTrialRunner(f, o, filepath.Join(f.Plan.Dir, minimizedFolder, time.Now().UTC().Format(folderTime)))
-	defer func() { err = errors.Join(err, r.removeExcept(m.Folder)) }()
-	starts := []minimize.Trial{f.Best}
-	if f.injected.Cycles > 0 && f.injected.Key() != f.Best.Key() {
-		starts = append(starts, f.injected)
+	r := newTrialRunner(f, o)
+	if err := r.preflight(ctx, f.starts()); err != nil {
+		return m, err
 	}
-	result, err := minimize.Run(starts, minimize.Options{Kinds: f.Plan.Registry.Faults, Cycles: o.Cycles, Try: r.tryWithin(ctx)})
+	launcher, err := newLauncher(f.Plan.Plan, nil)
+	if err != nil {
+		return m, err
+	}
+	// The trials run beside the campaign's own files, because that may be running.
+	host := &runner.Plan{Campaign: runner.Campaign{Course: runner.Course{Parallel: o.Parallel}, Dir: r.system.Dir + "-work"}}
+	if err := os.MkdirAll(host.Dir, 0o755); err != nil {
+		return m, notWritable(filepath.Dir(host.Dir), err)
+	}
+	runErr := runner.RunJob(ctx, host, launcher, o.Stop, func(run func(*runner.Trial), stop <-chan struct{}) {
+		m, err = r.minimize(run, stop)
+	})
+	return m, errors.Join(runErr, err, os.RemoveAll(host.Dir))
+}
+
+// starts returns the cases from which minimize begins.
+func (f *Failure) starts() []minimize.Trial {
+	if f.injected.Cycles > 0 && f.injected.Key() != f.Best.Key() {
+		return []minimize.Trial{f.Best, f.injected}
+	}
+	return []minimize.Trial{f.Best}
+}
+
+// minimize is the work of a runner.Job.
+func (r *trialRunner) minimize(run func(*runner.Trial), stop <-chan struct{}) (m Minimized, err error) {
+	f := r.failure
+	r.submit = run
+	r.Stop = stop
+	result, err := minimize.Run(f.starts(), minimize.Options{Kinds: f.Plan.Registry.Faults, Cycles: r.Cycles, Try: r.try})
 	m = Minimized{
 		Check: f.Check(), Title: f.File.Title, Signature: string(f.File.Signature),
 		Original:  f.Original.Plus(r.totals[f.Original.Key()]),
 		unchanged: f.Best.Plus(r.totals[f.Best.Key()]),
 		Smallest:  result.Smallest, Complete: result.Complete, Trials: r.trials, StopReason: r.stopReason,
 	}
+	if r.stopReason != nil {
+		err = errors.Join(err, r.aborted.store(r.system.Dir+"-aborted", f.Plan.systemFile))
+	}
 	if err != nil || m.Smallest == nil {
 		return m, err
 	}
 	e := r.failed[m.Smallest.Key()]
-	m.Folder = e.campaign.Dir
-	m.Cycle = e.cycle
-	m.Repeat = asNamedCampaign(e.campaign, *m.Smallest)
+	m.Folder = r.system.Dir
+	m.Cycle = e.First.Cycle
+	m.Repeat = asNamedCampaign(e.plan.Campaign, *m.Smallest)
 	m.Reproducer = f.File.Path
 	f.setBest(*m.Smallest)
-	f.File.Checker = e.checker
-	f.File.Weakened = e.isWeakened
-	f.File.System = describeSystem(f.Plan, e.campaign.Version, f.File) // the rate belongs to the system that ran
-	f.File.Settings.Parallel = unless(o.Parallel, 1)
-	return m, f.File.Write()
+	f.File.Checker = e.First.Checker
+	f.File.Weakened = e.IsWeakened
+	f.File.System = describeSystem(f.Plan, r.system.Version, f.File) // the rate belongs to the system that ran
+	f.File.Settings.Parallel = unless(r.Parallel, 1)
+	return m, errors.Join(e.store(m.Folder, f.Plan.systemFile), f.File.Write())
 }
 
 // Check names the checker whose failure Minimize keeps.

@@ -1,10 +1,8 @@
 package campaign
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"chaosctl/internal/runner"
@@ -18,50 +16,42 @@ import (
 // reducerShare divides the time of a search.
 const reducerShare = 3
 
-// reducer minimizes each new failure of a running search, in the place of the cluster that has failed.
+// reducer minimizes each new failure of a running search. Its jobs are coroutines, so they need no lock.
 type reducer struct {
 	plan   *Plan
 	handle func(event.Event) error
-
-	mu     sync.Mutex // guards the fields below
 	budget time.Duration
 	seen   []metrics.Signature
 }
 
-// newReducer returns runner.Options.Reduce, or nil if a plan spends no time on its failures. Trials run on this host, which a campaign
-// with only remote workers may not be able to use.
-func newReducer(p *Plan, handle func(event.Event) error) runner.Reducer {
+// newReducer returns runner.Options.Reduce, or nil if a plan spends no time on its failures.
+func newReducer(p *Plan, handle func(event.Event) error) func(metrics.Record, time.Time) runner.Job {
 	isSearch := p.Search != nil && p.Search.Replayed == nil
-	isRemote := p.HasWorkers() && p.workers.Local == 0
-	if !isSearch || p.For == runner.MaxFor || p.FailFast || p.Place.Attached > 0 || isRemote {
+	if !isSearch || p.For == runner.MaxFor || p.FailFast || p.Place.Attached > 0 {
 		return nil
 	}
-	return (&reducer{plan: p, handle: handle, budget: p.For / reducerShare}).reduce
+	return (&reducer{plan: p, handle: handle, budget: p.For / reducerShare}).job
 }
 
-func (r *reducer) reduce(ctx context.Context, record metrics.Record, deadline time.Time, stop <-chan struct{}) *event.StopReason {
-	for _, symptom := range record.Failures() {
-		limit := r.reserve(record, symptom, time.Until(deadline))
-		if limit == 0 {
-			continue
-		}
-		began := time.Now()
-		reason, err := r.minimize(ctx, record, symptom, MinimizeOptions{Limit: limit, Stop: stop})
-		r.refund(limit - time.Since(began))
-		if err != nil { // the failure still gets a reproducer at the end
-			r.notify(record, fmt.Sprintf("error=%q", err))
-		}
-		if reason != nil && reason.Code == event.HealUnproven {
-			return reason
+func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
+	return func(run func(*runner.Trial), stop <-chan struct{}) {
+		for _, symptom := range record.Failures() {
+			limit := r.reserve(record, symptom, time.Until(deadline))
+			if limit == 0 {
+				continue
+			}
+			began := time.Now()
+			err := r.minimize(record, symptom, limit, run, stop)
+			r.budget += limit - time.Since(began)
+			if err != nil { // the failure still gets a reproducer at the end
+				r.notify(record, fmt.Sprintf("error=%q", err))
+			}
 		}
 	}
-	return nil
 }
 
 // reserve returns the time for a failure, or 0 if it needs none or too little is left. A part of the budget stays for later failures.
 func (r *reducer) reserve(record metrics.Record, s metrics.Symptom, timeLeft time.Duration) time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	if isKnown(record, s) || slices.ContainsFunc(r.seen, s.Signature.Matches) {
 		return 0
 	}
@@ -78,27 +68,22 @@ func (r *reducer) reserve(record metrics.Record, s metrics.Symptom, timeLeft tim
 	return limit
 }
 
-func (r *reducer) refund(unused time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.budget += unused
-}
-
-func (r *reducer) minimize(ctx context.Context, record metrics.Record, s metrics.Symptom, o MinimizeOptions) (*event.StopReason, error) {
+func (r *reducer) minimize(record metrics.Record, s metrics.Symptom, limit time.Duration, run func(*runner.Trial), stop <-chan struct{}) error {
 	f, err := newFailure(r.plan, record, s)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	o.Cycles = DefaultMinimizeCycles
-	o.Parallel = 1
-	o.Handle = func(event.Event) {}
-	o.Tried = func(t minimize.Trial) { r.notify(record, t.String()) }
-	m, err := f.Minimize(ctx, o)
-	if err == nil && m.Smallest == nil { // the program is the same, so the passes show that the failure is rare
-		f.setBest(m.unchanged)
-		err = f.File.Write()
+	trials := newTrialRunner(f, MinimizeOptions{
+		Limit: limit, Cycles: DefaultMinimizeCycles, Parallel: 1,
+		Handle: func(event.Event) {},
+		Tried:  func(t minimize.Trial) { r.notify(record, t.String()) },
+	})
+	m, err := trials.minimize(run, stop)
+	if err != nil || m.Smallest != nil {
+		return err
 	}
-	return m.StopReason, err
+	f.setBest(m.unchanged) // the program is the same, so the passes show that the failure is rare
+	return f.File.Write()
 }
 
 func (r *reducer) notify(record metrics.Record, message string) {

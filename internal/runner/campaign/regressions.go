@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/repeat"
@@ -20,14 +19,23 @@ import (
 // maxRegressions bounds the files of one folder, all of which are stored with each campaign.
 const maxRegressions = 1000
 
-// addRegressions gives a search the reproducers of its system. They bring their schedules and sizes. The search keeps its own program,
-// settings and promises, because its verdict is about those.
-func addRegressions(ctx context.Context, p *Plan) error {
+// addRegressions gives a campaign the reproducers of its system. They bring their schedules and sizes. The campaign keeps its own
+// program, settings and promises, because its verdict is about those.
+func addRegressions(ctx context.Context, p *Plan, namesFaults bool) error {
 	folder := p.Service.Regressions
-	if folder == "" || p.Search == nil || p.Place.Attached > 0 {
+	if folder == "" {
 		return nil
 	}
 	paths, err := reproducer.List(folder)
+	if namesFaults { // the user wants only those faults, so no problem with the folder may stop them
+		for _, path := range paths[:min(len(paths), maxRegressions)] {
+			file, _ := reproducer.Read(path)
+			task := leftOut(file, "the faults are named with --fault")
+			task.Name, _ = filepath.Rel(folder, path) // it is below
+			p.Regressions = append(p.Regressions, task)
+		}
+		return nil
+	}
 	if err != nil {
 		return inputError("regressions: %w", err)
 	}
@@ -39,7 +47,7 @@ func addRegressions(ctx context.Context, p *Plan) error {
 		if err != nil {
 			return &InputError{err}
 		}
-		task, err := regressionTask(ctx, file, p.Plan)
+		task, err := regressionTask(ctx, file, p)
 		if err != nil {
 			return err
 		}
@@ -51,40 +59,52 @@ func addRegressions(ctx context.Context, p *Plan) error {
 			}
 		}
 	}
+	p.NameCheckers() // a reproducer may have another workload
 	return nil
 }
 
-// regressionTask returns an error for a damaged file. One that no longer suits the system or this host gets a task that is skipped.
-func regressionTask(ctx context.Context, file reproducer.File, p *runner.Plan) (repeat.Task, error) {
-	skipped := func(outcome metrics.Recurrence, reason string) (repeat.Task, error) {
-		return repeat.Task{Signature: file.Signature, Rate: file.Rate(), Skipped: &metrics.Repetition{Outcome: outcome, Reason: reason}}, nil
-	}
-	c, err := caseOf(file, p)
+// regressionTask returns an error for a damaged file. One that does not suit the system, the lab or this host gets a task that is skipped.
+func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.Task, error) {
+	c, err := caseOf(file, p.Plan)
 	if is[*fault.SyntaxError](err) || is[*fault.ScheduleError](err) {
 		return repeat.Task{}, err
 	}
-	if err != nil { // such as an action or a role that the description no longer has
-		return skipped(metrics.Stale, "stale: "+errors.Unwrap(err).Error())
+	if err != nil { // such as a fault of a missing plug-in, or a role that the description no longer has
+		return cannotRun(file, errors.Unwrap(err)), nil
+	}
+	cluster := append(slices.Clone(c.Before), c)
+	if slices.ContainsFunc(cluster, func(one reproducer.Case) bool { return hasAny(one.Schedule(), p.without) }) {
+		return leftOut(file, "it needs a fault that --without leaves out"), nil
+	}
+	if p.Place.Attached > 0 {
+		return cannotRun(file, errors.New("an existing service gets no regression tests: use chaosctl replay, and remove the key regressions")), nil
 	}
 	if c.Nodes == p.Nodes && file.Settings.Quorum == 0 {
 		c.Quorum = p.Quorum
 	}
-	task, err := taskOf(file, c, p)
-	if is[*fault.UnsupportedError](err) || is[*lab.UnavailableError](err) {
-		return skipped(metrics.NotRun, "not run: "+err.Error())
+	task, err := taskOf(file, c, p.Plan)
+	for _, one := range cluster {
+		if err == nil {
+			err = one.Schedule().Preflight(ctx, p.Place.Host)
+		}
 	}
 	if err != nil {
-		return skipped(metrics.Stale, "stale: "+err.Error())
-	}
-	for _, one := range append(slices.Clone(c.Before), c) {
-		if err := one.Schedule().Preflight(ctx, p.Place.Host); err != nil {
-			return skipped(metrics.NotRun, "not run: "+err.Error())
-		}
-		if slices.ContainsFunc(one.Faults(), func(f fault.Fault) bool { return needsAny(f.Brief(), p.Search.Without) }) {
-			return skipped(metrics.NotRun, "not run: it needs a fault that --without leaves out")
-		}
+		return cannotRun(file, err), nil
 	}
 	return task, nil
+}
+
+// leftOut returns the task of a regression test that the user does not want.
+func leftOut(file reproducer.File, reason string) repeat.Task {
+	result := &metrics.Repetition{Outcome: metrics.NotRun, Reason: "not run: " + reason}
+	return repeat.Task{Signature: file.Signature, Rate: file.Rate(), Skipped: result}
+}
+
+// cannotRun returns the task of a regression test whose absence makes the campaign inconclusive.
+func cannotRun(file reproducer.File, cause error) repeat.Task {
+	task := leftOut(file, cause.Error())
+	task.Skipped.Inconclusive = true
+	return task
 }
 
 // taskOf returns the task that looks for the failure of a file with a case, or why that does not suit a plan.
@@ -100,6 +120,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	named := p.Campaign
 	named.Faults = distinct(append([]string{task.Schedule}, task.Before...))
 	named.StopWhen = ""
+	named.SeedLoss = false // it belongs to the campaign's own workload
 	_, err = runner.NewPlan(p.Registry, named)
 	return task, cmp.Or(err, checkObservable(p, file.Checker, c.Nodes))
 }

@@ -73,7 +73,7 @@ func failureToReplay(stored *Plan, s Selection) (*Failure, Selection, error) {
 	exact := s
 	switch {
 	case s.Cycle == 0:
-	case stored.Search != nil || stored.Repeat != nil: // the number is unique
+	case stored.Search != nil || stored.Repeat != nil || isGenerated(stored.Dir, s.Cycle): // the number is unique
 		exact.Fault = ""
 	default:
 		i, err := stored.findSchedule(s.Fault)

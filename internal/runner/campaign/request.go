@@ -109,9 +109,17 @@ func asInputErrors(err error) error {
 
 // New applies the defaults to a request and checks it. The error joins all mistakes.
 func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
-	return newPlan(ctx, base, q, catalog.Discover)
+	p, err := newPlan(ctx, base, q, catalog.Discover)
+	if err == nil {
+		err = addRegressions(ctx, p, len(q.Faults) > 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
 }
 
+// newPlan is New without the regression tests.
 func newPlan(ctx context.Context, base runner.Registry, q Request, discover discoverer) (*Plan, error) {
 	c, r, err := q.resolve(base, discover)
 	if err != nil {
@@ -132,10 +140,14 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	if q.Workers == 0 && q.Engine == "" { // workers have only sandboxes
 		p.Warnings = append(p.Warnings, catalog.ChooseLab(ctx, r, &c)...)
 	}
-	if q.Without, err = kindsWithout(r.FaultsFor(service), q.Without, q.isSearch(r)); err != nil {
+	if q.Without, err = kindsWithout(r.FaultsFor(service), q.Without); err != nil {
 		return nil, err
 	}
+	p.without = q.Without
 	c.Faults, p.LeftOut = q.schedules(ctx, r, &c)
+	if err := checkWithout(c, r.FaultsFor(service), q.Without, len(given.Faults) == 0 && service.Regressions != ""); err != nil {
+		return nil, err
+	}
 	if c.Search != nil && len(q.Without) > 0 && !hasFault(r.FaultsFor(service), c.Faults) {
 		return nil, errNothingToSearch()
 	}
@@ -152,9 +164,6 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	p.NameCheckers()
 	if c.Definition != "" {
 		p.systemFile = filepath.Base(q.System)
-	}
-	if err := addRegressions(ctx, p); err != nil {
-		return nil, err
 	}
 	if err := p.UseWorkers(given); err != nil {
 		return nil, err
@@ -199,7 +208,8 @@ func (q Request) describe(base runner.Registry, discover discoverer) (c runner.C
 	if err := base.Validate(); err != nil {
 		return c, r, asInputErrors(err)
 	}
-	c = runner.Campaign{First: 1, Set: q.Set, Lab: q.Lab, FailFast: q.FailFast, StopWhen: q.StopWhen, Gates: q.Gates, SeedLoss: q.SeedLoss}
+	c = runner.Campaign{Set: q.Set, Lab: q.Lab}
+	c.Course = runner.Course{First: 1, FailFast: q.FailFast, StopWhen: q.StopWhen, Gates: q.Gates, SeedLoss: q.SeedLoss}
 	if c.Selection, err = catalog.SelectWith(cmp.Or(q.System, base.Systems[0].Name), q.Set); err != nil {
 		return c, r, asInputErrors(err)
 	}

@@ -33,6 +33,7 @@ type Plan struct {
 
 	systemFile string // the name of the description within Folder; empty if it is unknown
 	replayed   replayed
+	without    []string // the kinds that the user has left out
 
 	workers  workers
 	endpoint *fleet.Endpoint // of workers.Engine, with its secrets
@@ -87,6 +88,9 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 	if p.isStored && p.Phases > 0 {
 		return result, inputError("--resume: %s is a release test, which cannot be continued: start chaosctl release-test again", p.Dir)
 	}
+	if p.isStored && p.Sweep != nil {
+		return result, inputError("--resume: %s is a run of crash-points, which cannot be continued: check it again with chaosctl crash-points %[1]s", p.Dir)
+	}
 	if err := p.Preflight(ctx); err != nil {
 		return result, err
 	}
@@ -96,6 +100,11 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 		return result, err
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
+	if p.Sweep != nil { // runs of crash-points may share an output folder
+		if err := lock.Release(); err != nil {
+			return result, err
+		}
+	}
 	if o.Begin != nil {
 		o.Begin()
 	}
@@ -104,9 +113,7 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 	}
 	result.Summary.Program = p.replayed.program
 	result.Summary.Notes = append(result.Summary.Notes, p.ImageNotes()...)
-	if isTrial := p.Repeat != nil && p.Repeat.IsMeasurement; !isTrial {
-		addReproducers(p, &result.Summary)
-	}
+	addReproducers(p, &result.Summary)
 	if err := reports.WriteSummary(p.Dir, result.Summary); err != nil {
 		return result, &StoreError{err}
 	}
@@ -150,9 +157,9 @@ func (p *Plan) RunCycles(ctx context.Context, o Options) (runner.Result, error) 
 }
 
 func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runner.Result, err error) {
-	executable, err := os.Executable()
+	launcher, err := newLauncher(p.Plan, o.Heal)
 	if err != nil {
-		return runner.Result{}, fmt.Errorf("find this program: %w", err)
+		return runner.Result{}, err
 	}
 	records, err := reports.OpenRecordFile(filepath.Join(p.Dir, reports.RecordsFile))
 	if err != nil {
@@ -169,10 +176,7 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 		}
 		return err
 	}
-	options := runner.Options{
-		Launcher: runner.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, SharesHost: p.Place.SharesHost, Heal: o.Heal},
-		Stop:     o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir),
-	}
+	options := runner.Options{Launcher: launcher, Stop: o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir)}
 	if !o.SkipsTrials {
 		options.Reduce = newReducer(p, handle)
 	}
@@ -183,6 +187,14 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 		return p.runOnWorkers(ctx, o, options)
 	}
 	return runner.Run(ctx, p.Plan, options)
+}
+
+func newLauncher(p *runner.Plan, heal *child.HealSignal) (runner.Launcher, error) {
+	executable, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find this program: %w", err)
+	}
+	return runner.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, SharesHost: p.Place.SharesHost, Heal: heal}, nil
 }
 
 func (p *Plan) finished(handle func(metrics.Record)) iter.Seq2[metrics.Record, error] {

@@ -106,7 +106,7 @@ const folderTime = "20060102T150405.000Z"
 // Replay returns a plan that repeats one cycle of a stored campaign after those before it on its cluster, in a folder within its
 // own. The fault may be empty if the campaign has only one, or is a search.
 func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
-	if last := p.First + p.Cycles - 1; cycle < p.First || cycle > last {
+	if last := p.First + p.Cycles - 1; (cycle < p.First || cycle > last) && !isGenerated(p.Dir, cycle) {
 		return nil, inputError("--cycle: %d must be from %d to %d", cycle, p.First, last)
 	}
 	c, err := p.replaySettings(fault, cycle)
@@ -114,7 +114,7 @@ func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 		return nil, err
 	}
 	c.SeedLoss, c.StopWhen, c.Gates = false, "", nil
-	c.Repeat, c.Regressions = nil, nil
+	c.Repeat, c.Regressions, c.Sweep = nil, nil, nil
 	c.ID = fmt.Sprintf("%s-replay-c%d-%s", p.ID, cycle, time.Now().UTC().Format(folderTime))
 	c.Dir = filepath.Join(p.Dir, replaysFolder, c.ID)
 	plan, err := runner.NewPlan(p.Registry, c)
@@ -125,7 +125,7 @@ func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 }
 
 func (p *Plan) replaySettings(fault string, cycle int) (runner.Campaign, error) {
-	if isTry := p.Repeat != nil && cycle >= p.First+p.Repeat.Opening; isTry || p.Search != nil {
+	if p.Search != nil || isGenerated(p.Dir, cycle) {
 		return p.replaySearch(cycle)
 	}
 	i, err := p.findSchedule(fault)
@@ -182,6 +182,16 @@ func (p *Plan) findSchedule(text string) (int, error) {
 		return i, nil
 	}
 	return 0, cmp.Or(err, inputError("--fault: the campaign has no fault %v; it has %v", wanted, p.Schedules))
+}
+
+// isGenerated reports whether a cycle belongs to a search or repeats a failure. Its number is then unique.
+func isGenerated(dir string, cycle int) bool {
+	for r, err := range reports.Records(dir) {
+		if err == nil && r.Cycle == cycle {
+			return r.Generated
+		}
+	}
+	return false
 }
 
 // recordOf returns the record of a cycle, or an empty one.

@@ -3,8 +3,7 @@ package campaign
 import (
 	"testing"
 
-	"chaosctl/internal/runner/reproducer"
-	"chaosctl/internal/tools/minimize"
+	"chaosctl/internal/runner/repeat"
 	"chaosctl/metrics"
 )
 
@@ -36,12 +35,11 @@ func TestTrialCountsOnlyTheWantedFailure(t *testing.T) {
 		"checker of another failure": {symptoms: []metrics.Symptom{crash, loss}, check: "exits"},
 		"known":                      {symptoms: []metrics.Symptom{loss}, known: []metrics.KnownFailure{{Signature: loss.Signature}}},
 	} {
-		r := trialRunner{failure: &Failure{File: reproducer.File{Signature: loss.Signature}, check: test.check}}
-		var trial minimize.Trial
-		var e evidence
-		r.count(&trial, &e, failedRecord(test.symptoms, test.known))
-		if trial.Cycles != 1 || trial.Failed != test.want || e.cycle != test.want {
-			t.Errorf("%s: %d of %d cycles count, with evidence in cycle %d; want %d of 1", name, trial.Failed, trial.Cycles, e.cycle, test.want)
+		f := &Failure{check: test.check}
+		tally := repeat.NewTallyOf(repeat.Task{Signature: loss.Signature, IsMeasurement: true}, f.isWanted)
+		tally.Add(failedRecord(test.symptoms, test.known))
+		if m := tally.Measurement(); m.Cycles != 1 || m.Failed != test.want || m.First.Cycle != test.want {
+			t.Errorf("%s: %d of %d cycles count, with evidence in cycle %d; want %d of 1", name, m.Failed, m.Cycles, m.First.Cycle, test.want)
 		}
 	}
 }

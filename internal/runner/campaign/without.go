@@ -5,16 +5,13 @@ import (
 	"strings"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 )
 
 // kindsWithout returns the sorted kinds that the names of --without stand for.
-func kindsWithout(kinds []fault.Kind, names []string, isSearch bool) ([]string, error) {
-	if len(names) > 0 && !isSearch {
-		return nil, inputError("--without applies only to the search, but --fault, --schedule, defaults.faults or the program names the faults: " +
-			"remove the fault there")
-	}
+func kindsWithout(kinds []fault.Kind, names []string) ([]string, error) {
 	var without []string
 	for _, name := range names {
 		if name == AllFaults {
@@ -33,6 +30,19 @@ func kindsWithout(kinds []fault.Kind, names []string, isSearch bool) ([]string, 
 	return slices.Compact(without), nil
 }
 
+// checkWithout refuses --without unless it has a search or regression tests to apply to. It never removes a named fault.
+func checkWithout(c runner.Campaign, kinds []fault.Kind, without []string, runsRegressions bool) error {
+	isNamed := slices.ContainsFunc(c.Faults, func(text string) bool {
+		s, _ := schedule.Parse(kinds, text) // the plan reports a mistake
+		return hasAny(s, without)
+	})
+	if len(without) == 0 || c.Search != nil || runsRegressions && !isNamed {
+		return nil
+	}
+	return inputError("--without applies only to the search and to regression tests, " +
+		"but --fault, --schedule, defaults.faults or the program names the faults: remove the fault there")
+}
+
 func errNothingToSearch() error {
 	return inputError("--without leaves no fault for the search: keep one, or run the control with --fault none")
 }
@@ -40,6 +50,11 @@ func errNothingToSearch() error {
 // needsAny reports whether a variant is of one of some kinds, or is written to end in one.
 func needsAny(variant string, kinds []string) bool {
 	return slices.ContainsFunc(metrics.KindsIn(variant), func(kind string) bool { return slices.Contains(kinds, kind) })
+}
+
+// hasAny reports whether a fault of a schedule needs one of some kinds.
+func hasAny(s schedule.Schedule, kinds []string) bool {
+	return slices.ContainsFunc(s.Faults(), func(f fault.Fault) bool { return needsAny(f.Brief(), kinds) })
 }
 
 // hasFault reports whether some offers are more than actions.

@@ -43,6 +43,12 @@ func MissingEffect(r metrics.Record) string {
 	return ""
 }
 
+// hasMissed reports whether a cycle would prove nothing without its failure.
+func (t Task) hasMissed(r metrics.Record) bool {
+	lacksCoverage := t.NeedsContained && r.FaultCoverage != nil && r.FaultCoverage.Contained == 0
+	return lacksCoverage || r.Checked() == 0 || MissingEffect(r) != ""
+}
+
 // Weakening says how the host has weakened a fault of a cycle, or returns "".
 func Weakening(r metrics.Record) string {
 	for _, w := range r.FaultWindows {

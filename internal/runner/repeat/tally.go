@@ -31,21 +31,47 @@ func (v *variant) isGivenUp() bool { return v.passed == 0 && v.ignored >= v.pati
 // Tally counts the cycles of a task. It is not safe for concurrent use.
 type Tally struct {
 	task     Task
+	find     func(metrics.Record) (metrics.Symptom, bool)
 	variants []*variant // the schedule comes first
 
-	same, others  int    // failures
+	same, others  int // failures
+	missed        int // counted cycles that would prove nothing without their failure
+	first         Failure
 	otherTitle    string // of the last other failure
 	missingEffect string // in the last cycle of the schedule that lacked one
 	objection     string // against the last cycle that proved nothing for another reason
 	weakening     string // of any fault so far, also in a cycle that only prepares its cluster
 }
 
+// Failure is a cycle with the failure of a task.
+type Failure struct {
+	Cycle   int
+	Checker string
+}
+
+// Measurement holds the counts from which a rate follows.
+type Measurement struct {
+	Rate
+	Missed     int     // cycles in which the faults had no effect, or affected too few requests
+	First      Failure // zero if no cycle has failed
+	IsWeakened bool    // the host has weakened a fault
+}
+
 // NewTally returns a tally without cycles.
 func NewTally(task Task) *Tally {
+	return NewTallyOf(task, func(metrics.Record, metrics.Symptom) bool { return true })
+}
+
+// NewTallyOf returns a tally for which a failure is the same only if a function accepts it, too.
+func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *Tally {
 	// A rare failure may be rare because its fault seldom has an effect.
 	cyclesPerFailure := max(1, task.Rate.Cycles/max(1, task.Rate.Failed))
 	own := &variant{schedules: []string{task.Schedule}, patience: minPatience * cyclesPerFailure, needed: task.Needed()}
 	t := &Tally{task: task, variants: []*variant{own}}
+	t.find = func(r metrics.Record) (metrics.Symptom, bool) {
+		s, isFound := Find(r, task.Signature)
+		return s, isFound && accepts(r, s)
+	}
 	for _, group := range task.Substitutes {
 		t.variants = append(t.variants, &variant{
 			schedules: group, patience: substitutePatience, needed: max(own.needed, minSubstitutePasses*len(group)),
@@ -80,6 +106,9 @@ func (t *Tally) live() []*variant {
 func (t *Tally) open() []*variant {
 	return slices.DeleteFunc(slices.Clone(t.live()), func(v *variant) bool { return v.passed >= v.needed })
 }
+
+// CyclesPerTry returns the number of schedules that Next returns.
+func (t *Tally) CyclesPerTry() int { return len(t.task.Before) + 1 }
 
 // Next begins a try, and returns the schedules of its cluster. It returns none if no further try is needed or allowed.
 func (t *Tally) Next() []string {
@@ -129,18 +158,20 @@ func (t *Tally) AddOpening(r metrics.Record, isLast bool) {
 
 // add takes no variant for a cycle that only prepares its cluster.
 func (t *Tally) add(v *variant, r metrics.Record) {
-	_, isSame := Find(r, t.task.Signature)
+	symptom, isSame := t.find(r)
 	missingEffect := MissingEffect(r)
 	t.weakening = cmp.Or(t.weakening, Weakening(r))
 	switch {
 	case isSame:
 		t.same++
+		t.first = cmp.Or(t.first, Failure{r.Cycle, symptom.Checker})
 	case r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r):
 		t.others++
 		for _, s := range slices.Backward(r.Failures()) {
 			t.otherTitle = s.Title
 		}
 	case v == nil, r.Interrupted:
+		return
 	case missingEffect != "":
 		v.ignored++
 		if v == t.variants[0] {
@@ -155,6 +186,23 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 	default:
 		v.passed++
 	}
+	if !r.Interrupted && t.task.hasMissed(r) {
+		t.missed++
+	}
+}
+
+// cycles returns the number of cycles that have ended a try.
+func (t *Tally) cycles() int {
+	cycles := t.same + t.others
+	for _, v := range t.variants {
+		cycles += v.passed + v.ignored
+	}
+	return cycles
+}
+
+// Measurement returns the counts so far.
+func (t *Tally) Measurement() Measurement {
+	return Measurement{Rate: Rate{Failed: t.same, Cycles: t.cycles()}, Missed: t.missed, First: t.first, IsWeakened: t.weakening != ""}
 }
 
 // Result says what the cycles so far prove. After an early end they prove no fix, because a cycle that was cut short may have been
@@ -173,7 +221,7 @@ func (t *Tally) Result(hasEndedEarly bool) metrics.Repetition {
 }
 
 func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurrence, string) {
-	cycles := r.Passed + r.Ignored + t.same + t.others
+	cycles := t.cycles()
 	earlier := fmt.Sprintf("it had failed in %d of %d", t.task.Rate.Failed, t.task.Rate.Cycles)
 	switch {
 	case t.task.Skipped != nil:
@@ -183,7 +231,7 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 	case t.others > 0:
 		return metrics.OtherFailure, "a different failure happened: " + t.otherTitle
 	case cycles == 0:
-		return metrics.NotRun, "not run: no cycle of its schedule ended within the limits"
+		return metrics.NotRun, "not run: no cycle of its schedule ended within the limits; allow more time or cycles"
 	case r.Passed == 0 && t.objection == "":
 		return metrics.Stale, "stale: " + t.missingEffect
 	case r.Passed == 0:

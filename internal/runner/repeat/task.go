@@ -32,6 +32,8 @@ type Task struct {
 	IsUnchanged bool `json:"unchanged,omitempty"`
 	// IsMeasurement means that no result ends the task before MaxTries.
 	IsMeasurement bool `json:"measurement,omitempty"`
+	// NeedsContained means that a cycle has missed unless a request began and ended during its faults. Only a measurement counts that.
+	NeedsContained bool `json:"-"`
 	// Skipped is the result of a task that cannot run.
 	Skipped *metrics.Repetition `json:"skipped,omitempty"`
 }

@@ -8,7 +8,7 @@ import (
 	"chaosctl/metrics"
 )
 
-// Describe returns sentences about a replay, or about the regression tests of a search.
+// Describe returns sentences about a replay, or about the regression tests of a campaign.
 func Describe(s metrics.Summary) []string {
 	var lines []string
 	if s.Replay != nil && !slices.Contains(s.Reasons, s.Replay.Reason) {
@@ -20,16 +20,31 @@ func Describe(s metrics.Summary) []string {
 	return append(lines, describeRegressions(s)...)
 }
 
-// describeRegressions counts those that passed, and names each other one.
+// describeRegressions counts those that passed, and names each other one. Tests that did not run for the same reason share a line.
 func describeRegressions(s metrics.Summary) []string {
-	var lines []string
+	passed := 0
+	var groups [][]metrics.Repetition
 	for _, r := range s.Regressions {
-		if r.Outcome != metrics.Fixed && (r.Outcome != metrics.Unproven || r.Passed == 0) {
-			lines = append(lines, "regression "+r.Reproducer+": "+r.Reason)
+		same := slices.IndexFunc(groups, func(g []metrics.Repetition) bool { return r.Outcome == metrics.NotRun && g[0].Reason == r.Reason })
+		switch {
+		case r.Outcome == metrics.Fixed, r.Outcome == metrics.Unproven && r.Passed > 0:
+			passed++
+		case same >= 0:
+			groups[same] = append(groups[same], r)
+		default:
+			groups = append(groups, []metrics.Repetition{r})
 		}
 	}
-	if passed := len(s.Regressions) - len(lines); passed > 0 {
-		lines = slices.Insert(lines, 0, fmt.Sprintf("%d of %d regression tests passed", passed, len(s.Regressions)))
+	var lines []string
+	if passed > 0 {
+		lines = append(lines, fmt.Sprintf("%d of %d regression tests passed", passed, len(s.Regressions)))
+	}
+	for _, g := range groups {
+		names := g[0].Reproducer
+		if len(g) > 1 {
+			names += fmt.Sprintf(" and %d more", len(g)-1)
+		}
+		lines = append(lines, "regression "+names+": "+g[0].Reason)
 	}
 	return lines
 }
