@@ -118,6 +118,12 @@ func TestCrashPointsNameTheFirstLoss(t *testing.T) {
 	r.wantStatus(t, 1)
 	r.wantOutput(t, fmt.Sprintf("1 of %d crash points, 1 lost a write", report.Total), fmt.Sprint("first at point ", report.FirstLostWrite))
 	w.run(t, 0, "crash-points", report.Dir, "--point", "1000").wantOneError(t, "--point", fmt.Sprint(report.Total))
+
+	shown := w.run(t, 0, "show", report.Dir)
+	shown.wantStatus(t, 0)
+	shown.wantOutput(t, fmt.Sprint("crash point ", report.FirstFailure))
+	w.run(t, 0, "replay", report.Dir, "--parallel", "1").wantStatus(t, 1)
+	w.run(t, 0, "replay", report.Reproducer, "--bin", program("ai-memory"), "--cycles", "1").wantOutput(t, "1 cycles passed")
 }
 
 // TestCrashPointsTearWrites finds a store that takes a torn last write for damage.

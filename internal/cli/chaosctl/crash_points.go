@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -31,11 +31,8 @@ const (
 	crashPointsName  = "crash-points"
 )
 
-// How long a recording waits for rare file operations.
-const (
-	defaultRecordFor = 15 * time.Second
-	maxRecordFor     = time.Hour
-)
+// defaultRecordFor is how long a recording waits for rare file operations.
+const defaultRecordFor = 15 * time.Second
 
 func crashPointsCommand(env Env) *cli.Command {
 	return &cli.Command{
@@ -78,7 +75,7 @@ EXIT STATUS
 }
 
 // crashPointsTask returns the task of the flags, or that of a stored run.
-func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *runner.Plan, err error) {
+func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, _ *campaign.Plan, err error) {
 	if c.Args().Present() {
 		for _, name := range c.LocalFlagNames() {
 			if !slices.Contains([]string{flagPoint, flagFailFast, flagOutput, flagQuiet, "q"}, name) {
@@ -89,13 +86,13 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *runner
 			return t, nil, &failure{ExitUsage, codeNoRun, err}
 		}
 		t.Campaign.FailFast = c.Bool(flagFailFast)
-		plan, err = catalog.Plan(env.Registry, t.Campaign)
-		return t, plan, err
+		plan, err := catalog.Plan(env.Registry, t.Campaign)
+		return t, &campaign.Plan{Plan: plan}, err
 	}
 	switch limit := c.Duration(flagFor); {
 	case c.IsSet(flagWrites) && c.IsSet(flagFor):
 		return t, nil, usageError("--%s cannot be used with --%s: each sets the length of the recording", flagFor, flagWrites)
-	case limit < time.Second || limit > maxRecordFor:
+	case limit < time.Second || limit > schedule.MaxRecord:
 		return t, nil, usageError("--%s: %v must be from 1s to 1h", flagFor, limit)
 	case !c.IsSet(flagWrites):
 		t.For = limit
@@ -112,7 +109,8 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, plan *runner
 		return t, nil, err
 	}
 	t.Campaign, t.Dir, t.IncludeStart, t.TearsAppends = p.Campaign, p.Dir, c.Bool(flagIncludeStart), !c.Bool(flagWholeAppends)
-	return t, p.Plan, nil
+	t.Campaign.Regressions = nil
+	return t, p, nil
 }
 
 func (env Env) crashPoints(c *cli.Context) error {
@@ -127,32 +125,16 @@ func (env Env) crashPoints(c *cli.Context) error {
 		return err
 	}
 	task.Campaign.Images = plan.Images
-	if err := checkCrashPoints(c.Context, plan); err != nil {
+	if err := checkCrashPoints(c.Context, plan.Plan); err != nil {
 		return err
 	}
-	if !task.IsRepeat {
-		lock, err := campaign.CreateFolder(task.Dir)
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(task.Store(), lock.Release()); err != nil {
-			return outputError(err)
-		}
-	}
-	var report crashpoints.Report
-	signal, err := env.withSignals(c.Context, func(ctx context.Context) error {
-		executable, err := os.Executable()
-		if err == nil {
-			report, err = crashpoints.Run(context.WithoutCancel(ctx), executable, task, ctx.Done(), env.crashPointsProgress(task, c.Bool(flagQuiet)))
-		}
+	if plan, err = campaign.NewSweep(plan, task); err != nil {
 		return err
-	})
-	if reason, ok := errors.AsType[*event.StopReason](err); ok {
-		err = stopFailure(reason, signal)
-	} else if signal != nil {
-		err = interrupted(signal)
 	}
-	report.System = plan.Service.Name
+	if err := plan.Preflight(c.Context); err != nil {
+		return err
+	}
+	report, err := runCrashPoints(c, env, plan, task)
 	switch {
 	case report.Total == 0:
 		return err
@@ -165,6 +147,45 @@ func (env Env) crashPoints(c *cli.Context) error {
 		return errors.Join(err, outputError(printJSON(env.Stdout, report)), verdictFailure(report.Verdict))
 	}
 	return errors.Join(err, outputError(env.printCrashPoints(report, task)), verdictFailure(report.Verdict))
+}
+
+// runCrashPoints runs the campaign of a task, and derives the report from its events.
+func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoints.Task) (crashpoints.Report, error) {
+	report := crashpoints.NewReport(task, plan.Service.Name)
+	var progress func(crashpoints.Point, int)
+	var storeErr error
+	options := campaign.Options{
+		Begin: func() {
+			progress = env.crashPointsProgress(task, c.Bool(flagQuiet))
+			if !task.IsRepeat {
+				storeErr = outputError(task.Store())
+			}
+		},
+		Handle: func(e event.Event) error {
+			if e.Type == event.ShardDied {
+				return errors.New(e.Error)
+			}
+			point, err := report.Add(e)
+			if point != nil {
+				progress(*point, report.Total)
+			}
+			return cmp.Or(storeErr, err)
+		},
+	}
+	var result runner.Result
+	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
+		options.Stop = ctx.Done()
+		result, err = plan.Run(context.WithoutCancel(ctx), options)
+		return err
+	})
+	report.Conclude(task)
+	if failures := result.Summary.Failures; len(failures) > 0 {
+		report.Reproducer = failures[0].Reproducer
+	}
+	if signal != nil {
+		return report, interrupted(signal)
+	}
+	return report, cmp.Or(err, stopFailure(result.StopReason, nil))
 }
 
 // checkCrashPoints returns why the plan or the host does not suit.
@@ -182,7 +203,7 @@ func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
 	if err == nil {
 		err = cut.Preflight(ctx, plan.Place.Host)
 	}
-	return cmp.Or(err, plan.Preflight(ctx))
+	return err
 }
 
 // crashPointsProgress prints each failed point, and a line per second otherwise.
@@ -238,6 +259,10 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 		for _, f := range p.Findings {
 			fmt.Fprintf(&text, "    %s: %s\n", oneLine(f.Checker), oneLine(f.Reason))
 		}
+	}
+	if r.Reproducer != "" {
+		next += fmt.Sprintf("Explain    %s\n", env.showRunCommand(filepath.Dir(filepath.Dir(r.Reproducer))))
+		next += fmt.Sprintf("Test a fix %s\n", replayCommandLine(env, r.Reproducer))
 	}
 	_, err := fmt.Fprintf(env.Stdout, "%s\n%s", text.String(), next)
 	return err

@@ -68,7 +68,7 @@ func Programs(r runner.Registry) []cluster.Program {
 	programs := slices.Concat([]cluster.Program{shards, runner.ServeVersion(), plugin.Supervisor(), checksystem.Serve(extend), inject.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	programs = append(programs, agent.Programs()...)
 	programs = append(programs, hostprobe.Programs()...)
-	programs = append(programs, crashpoints.Serve(plan), container.Program())
+	programs = append(programs, container.Program())
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

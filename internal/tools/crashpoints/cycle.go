@@ -2,78 +2,178 @@ package crashpoints
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"chaosctl/cluster/system"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 )
 
-// recordingShare divides the time of a cycle. The checks get the rest.
-const recordingShare = 3
+// crashCycle is a cycle whose schedule has crash points.
+type crashCycle struct {
+	task    Task
+	options schedule.Options
+	isTorn  bool // the schedule has the torn points, too
+	actions []system.Action
+	sweep   *sweep // nil unless the campaign has runner.Sweep
 
-// Faults returns the faults for the schedules of a search that have crash points.
-func Faults() []string {
-	return []string{schedule.CrashPointFault + "(torn=appends)", schedule.CrashPointFault + "(torn=true)"}
+	decisive      cycle.Crash
+	decisivePoint int
+	checked       int
+	hasStarted    bool
 }
 
-// RunCycle runs a cycle whose schedule has crash points. Its result is that of the first point that does not pass, or else of the point
-// with the most acknowledged writes.
+// RunCycle runs a cycle whose schedule has crash points. Its result is that of the first point that fails, or else of the first that
+// does not pass, or else of the latest one.
 func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number int) cycle.Result {
 	began := time.Now()
-	t := Task{Campaign: plan.Campaign, For: r.Schedule.CrashPoints / recordingShare}
-	t.Campaign.Settings = r.Settings
-	t.Campaign.Seed += cycle.Seed(number) << 32
-	t.TearsAppends = strings.Contains(r.Schedule.String(), "torn=appends")
+	c := &crashCycle{
+		task: taskOf(plan.Campaign, r, number), options: r.Schedule.Options, actions: plan.Service.Actions,
+		isTorn: strings.Contains(r.Schedule.String(), "torn="),
+	}
 	own := *r
-	own.Settings.Writes = t.plannedWrites(plan.Service)
-	var crash cycle.Crash
-	hasStarted := false
-	err := withCrashTest(ctx, &own, number, false, func(test *cycle.CrashTest, disk *simdisk.Disk, dir string) error {
-		hasStarted = true
-		recorded, err := (&recorder{task: t, test: test, disk: disk, actions: plan.Service.Actions}).record(ctx, dir)
-		if err != nil {
-			return err
-		}
-		points := t.drawPoints(recorded, strings.Contains(r.Schedule.String(), "torn="))
-		crash, err = t.checkUntil(ctx, test, points, time.Now().Add(r.Schedule.CrashPoints-t.For))
+	own.Settings.Writes = c.task.plannedWrites(plan.Service)
+	node := own
+	if c.checksAll() { // the workload follows the schedule's text, and must be the same for each use of a stored recording
+		node.Schedule, _ = schedule.Parse(nil, "none")
+	}
+	if plan.Sweep != nil {
+		c.sweep = &sweep{task: c.task, runner: r}
+		node.WorkDir = sweepDir
+	}
+	err := c.run(ctx, &node, number)
+	c.decisive.Checked = c.checked
+	c.decisive.HasStarted = c.hasStarted
+	result := own.CrashResult(ctx, number, began, c.decisive, err)
+	if c.sweep != nil {
+		c.sweep.finish(ctx, &result, c.decisive, err)
+	}
+	return result
+}
+
+func (c *crashCycle) checksAll() bool { return c.options.CrashPoints == schedule.AllCrashPoints }
+
+// run starts the node on a simulated disk, and removes both after the last point.
+func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err error) {
+	dir := filepath.Join(cycle.WorkDir(r.WorkDir, number, r.Reuse), history.NodeName(0))
+	if err := errors.Join(simdisk.CheckSimulation(ctx), os.MkdirAll(dir, 0o755)); err != nil {
 		return err
-	})
-	crash.HasStarted = hasStarted
-	return own.CrashResult(ctx, number, began, crash, err)
+	}
+	pool, err := simdisk.NewPool(ctx)
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+	disk, err := pool.Create(ctx, dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, disk.Close()) }()
+	test, err := r.StartCrashTest(ctx, number, disk, c.task.IncludeStart)
+	defer func() { err = errors.Join(err, test.Close(ctx)) }()
+	if err != nil {
+		return err
+	}
+	c.hasStarted = true
+	var recorded recording
+	if c.task.IsRepeat {
+		recorded, err = c.task.restore(ctx, test)
+	} else {
+		recorded, err = (&recorder{task: c.task, test: test, disk: disk, actions: c.actions}).record(ctx, dir)
+	}
+	if err == nil && c.sweep != nil {
+		err = c.sweep.begin(recorded)
+	}
+	if err != nil {
+		return err
+	}
+	return c.checkPoints(ctx, test, c.choosePoints(recorded))
+}
+
+func (c *crashCycle) choosePoints(recorded recording) []Point {
+	isSampled := c.task.For > 0
+	points := slices.DeleteFunc(recorded.list(isSampled), func(p Point) bool { return p.IsTorn && !c.isTorn })
+	switch {
+	case c.task.Point > 0:
+		return slices.DeleteFunc(points, func(p Point) bool { return p.Number != c.task.Point })
+	case !c.checksAll():
+		return drawPoints(points, uint64(c.task.Campaign.Seed))
+	case isSampled:
+		return rareFirst(points)
+	}
+	return points
 }
 
 // drawPoints begins with the end of the recording. The others follow in a random order, because the time rarely suffices for all.
-func (t Task) drawPoints(recorded recording, withTorn bool) []Point {
-	points := slices.DeleteFunc(recorded.list(true), func(p Point) bool { return p.IsTorn && !withTorn })
+func drawPoints(points []Point, seed uint64) []Point {
 	last := len(points) - 1
 	if last < 0 {
 		return nil
 	}
-	rand.New(rand.NewPCG(uint64(t.Campaign.Seed), 0)).Shuffle(last, func(i, j int) { points[i], points[j] = points[j], points[i] })
+	rand.New(rand.NewPCG(seed, 0)).Shuffle(last, func(i, j int) { points[i], points[j] = points[j], points[i] })
 	return append([]Point{points[last]}, rareFirst(points[:last])...)
 }
 
-func (t Task) checkUntil(ctx context.Context, test *cycle.CrashTest, points []Point, deadline time.Time) (decisive cycle.Crash, _ error) {
-	for i, p := range points {
-		crash, err := t.check(ctx, test, p)
+func (c *crashCycle) checkPoints(ctx context.Context, test *cycle.CrashTest, points []Point) error {
+	if len(points) == 0 {
+		return errors.New("the recording has no such crash point")
+	}
+	began := time.Now()
+	for _, p := range points {
+		pointBegan := time.Now()
+		crash, err := c.task.check(ctx, test, p)
 		if err != nil {
-			return decisive, fmt.Errorf("crash point %d: %w", p.Number, err)
+			return fmt.Errorf("crash point %d: %w", p.Number, err)
 		}
-		if i == 0 || crash.Verdict != metrics.Pass {
-			decisive = crash
-			decisive.Point = "crash " + p.String()
+		c.add(p, crash)
+		if c.sweep != nil {
+			err = c.sweep.report(p, crash, time.Since(pointBegan))
 		}
-		decisive.Checked = i + 1
-		if crash.Verdict != metrics.Pass || time.Now().After(deadline) {
-			break
+		if err != nil || c.endsAt(crash.Verdict) || time.Since(began) > c.options.CrashPoints-c.task.For {
+			return err
 		}
 	}
-	return decisive, nil
+	return nil
+}
+
+// endsAt reports whether a point with some verdict is the last one to check.
+func (c *crashCycle) endsAt(v metrics.Verdict) bool {
+	if !c.checksAll() {
+		return v != metrics.Pass
+	}
+	return v == metrics.Fail && (c.sweep == nil || c.task.Campaign.FailFast)
+}
+
+// add keeps a point if it decides the cycle so far. Of the points that pass, the latest one has the most acknowledged writes.
+func (c *crashCycle) add(p Point, crash cycle.Crash) {
+	c.checked++
+	isWorse := metrics.Merge(c.decisive.Verdict, crash.Verdict) != c.decisive.Verdict
+	isLaterPass := c.decisive.Verdict == metrics.Pass && p.Number > c.decisivePoint
+	if c.checked == 1 || isWorse || isLaterPass {
+		c.decisive = crash
+		c.decisive.Point = "crash " + p.String()
+		c.decisivePoint = p.Number
+	}
+}
+
+// check tears appends at a journal commit, in whose single block nothing else can be torn.
+func (t Task) check(ctx context.Context, test *cycle.CrashTest, p Point) (cycle.Crash, error) {
+	flush := p.Flush - 1
+	seed := uint64(t.Campaign.Seed) + uint64(p.Number)
+	if t.TearsAppends && p.IsTorn && test.Disk.IsCommit(flush) {
+		return test.CheckTornAppends(ctx, flush, seed)
+	}
+	return test.Check(ctx, flush, drive.Tear{IsTorn: p.IsTorn, Seed: seed})
 }

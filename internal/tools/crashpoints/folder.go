@@ -3,6 +3,7 @@ package crashpoints
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/gob"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
 )
@@ -84,6 +86,18 @@ func writeRecording(dir string, r recording) error {
 	}
 	packed, _ := gzip.NewWriterLevel(file, gzip.BestSpeed) // the level is valid
 	return errors.Join(gob.NewEncoder(packed).Encode(storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations}), packed.Close(), file.Close())
+}
+
+// restore gives a test the stored recording. The workload runs again, so that the adapter learns the keys.
+func (t Task) restore(ctx context.Context, test *cycle.CrashTest) (recording, error) {
+	recorded, err := readRecording(t.Dir)
+	if err != nil {
+		return recorded, err
+	}
+	err = test.Run(ctx, t.Campaign.Writes, func(done int) bool { return done < len(recorded.History.Operations) })
+	err = errors.Join(err, test.EndRecording(ctx))
+	test.Recording = recorded.Recording
+	return recorded, err
 }
 
 func readRecording(dir string) (r recording, err error) {

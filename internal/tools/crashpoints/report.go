@@ -2,11 +2,13 @@ package crashpoints
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/runner/event"
 )
 
 // Point is one power cut, and its result.
@@ -86,6 +88,8 @@ type Report struct {
 	System  string          `json:"system"`
 	Seed    string          `json:"seed"`
 	Dir     string          `json:"folder"`
+	// Reproducer is the path of the file for the first failure that was found.
+	Reproducer string `json:"reproducer,omitempty"`
 	Coverage
 	Checked         int     `json:"checked"`
 	Failed          int     `json:"failed"`
@@ -96,7 +100,30 @@ type Report struct {
 	Points          []Point `json:"points"`
 }
 
-func (r *Report) conclude(t Task) {
+// NewReport returns the report of a task without points.
+func NewReport(t Task, system string) Report {
+	return Report{System: system, Seed: t.Campaign.Seed.String(), Dir: t.Dir, Points: []Point{}}
+}
+
+// Add takes an event of the task's campaign. It returns the point that the event has, or nil.
+func (r *Report) Add(e event.Event) (*Point, error) {
+	if e.Type == event.StepStarted {
+		return nil, json.Unmarshal(e.Step, &r.Coverage)
+	}
+	var p *Point
+	var err error
+	if e.Type == event.StepFinished {
+		err = json.Unmarshal(e.Step, &p)
+	}
+	if p != nil {
+		r.Points = append(r.Points, *p)
+	}
+	return p, err
+}
+
+// Conclude derives the verdict and the counts from the points.
+func (r *Report) Conclude(t Task) {
+	slices.SortFunc(r.Points, func(a, b Point) int { return a.Number - b.Number })
 	lost, unread, errs, acknowledged, took := 0, 0, 0, 0, 0.0
 	for _, p := range slices.Backward(r.Points) {
 		acknowledged, took = max(acknowledged, p.Acknowledged), took+p.DurationMS
