@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"chaosctl/metrics"
@@ -109,7 +110,14 @@ func (r *run) resume() error {
 	return nil
 }
 
-func (r *run) submit(job Job) { r.jobs.order = append(r.jobs.order, newJobSource(job, r.stop)) }
+// submit adds a job, and forgets those that have returned.
+func (r *run) submit(job Job) {
+	r.jobs.order = slices.DeleteFunc(r.jobs.order, func(s source) bool {
+		j, isJob := s.(*jobSource)
+		return isJob && j.resume == nil
+	})
+	r.jobs.order = append(r.jobs.order, newJobSource(job, r.stop))
+}
 
 // seededLossShard is the index of the shard that checks a seeded loss.
 const seededLossShard = -1

@@ -59,10 +59,10 @@ func (t *Trial) next() *try {
 }
 
 func (t *Trial) handle(e event.Event) {
-	switch {
-	case e.Type == event.ShardStopped:
+	switch e.Type {
+	case event.ShardStopped:
 		t.batch.end(e.StopReason)
-	case e.Type == event.CycleFinished:
+	case event.CycleFinished:
 		t.Tally.Add(*e.Record)
 	}
 	if t.IsDecided() {
@@ -75,8 +75,8 @@ func (t *Trial) handle(e event.Event) {
 type jobSource struct {
 	noFeedback
 	stop   <-chan struct{}
-	resume func() (*Trial, bool)
-	trial  *Trial // nil before the first one, and after the last one
+	resume func() (*Trial, bool) // nil once the job has returned
+	trial  *Trial                // nil before the first one, and after the last one
 }
 
 func newJobSource(job Job, stop <-chan struct{}) *jobSource {
@@ -104,11 +104,15 @@ func (s *jobSource) next() *try {
 
 // beginTrial resumes the job, and reports whether that has another trial.
 func (s *jobSource) beginTrial() bool {
-	s.trial, _ = s.resume()
-	if s.trial != nil {
-		s.trial.begin(s.stop)
+	if s.resume != nil {
+		s.trial, _ = s.resume()
 	}
-	return s.trial != nil
+	if s.trial == nil {
+		s.resume = nil
+		return false
+	}
+	s.trial.begin(s.stop)
+	return true
 }
 
 // RunJob runs a job without a campaign. The plan gives it a folder and the number of clusters.
