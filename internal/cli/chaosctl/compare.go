@@ -90,7 +90,7 @@ func readComparableRun(path string) (reports.StoredRun, error) {
 // unimportantSettings do not affect the results of a cycle.
 var unimportantSettings = []string{
 	"id", "seed", "cycles", "first", "parallel", "binary", "faults", "fail_fast", "attempt", "stop_when", "seed_loss", "started_at",
-	"checkers", "system_version",
+	"checkers", "system_version", "regressions",
 }
 
 func differentSettings(a, b any) []string {

@@ -119,8 +119,10 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	task.AcceptsWeakened = file.Weakened
 	named := p.Campaign
 	named.Faults = distinct(append([]string{task.Schedule}, task.Before...))
+	// These belong to the campaign's own faults and workload.
 	named.StopWhen = ""
-	named.SeedLoss = false // it belongs to the campaign's own workload
+	named.SeedLoss = false
+	named.Isolation = ""
 	_, err = runner.NewPlan(p.Registry, named)
 	return task, cmp.Or(err, checkObservable(p, file.Checker, c.Nodes))
 }
