@@ -76,7 +76,7 @@ type Kind struct {
 	// Preflight returns an error if the nodes cannot run on a host. A campaign calls it before its first cycle. It may be nil.
 	Preflight func(ctx context.Context, host lab.Host) error
 
-	// Regressions is the absolute path of a folder with reproducers, which a search runs first. It may be empty.
+	// Regressions is the absolute path of a folder with reproducers, which a campaign without named faults runs first. It may be empty.
 	Regressions string
 	// Known lists the failures that neither fail nor stop a campaign.
 	Known []KnownFailure

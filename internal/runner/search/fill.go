@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -12,11 +11,10 @@ import (
 )
 
 const (
-	maxWrites      = 20_000 // per cycle
-	fillPerSecond  = 1000
-	usualThreshold = 1000 // writes between two snapshots of a service
-	firstFill      = 4 * time.Second
-	longestFill    = time.Minute
+	maxWrites     = 20_000 // per cycle
+	fillPerSecond = 1000
+	firstFill     = 4 * time.Second
+	longestFill   = time.Minute
 	// No fill and no cycle with crash points takes more than this part of the search.
 	fillTimeShare = 5
 )
@@ -43,10 +41,6 @@ func (c *coverage) fill(turn int) ([]Cycle, time.Duration) {
 	}
 	length := c.growing(firstFill, turn)
 	var cycles []Cycle
-	if turn > 0 && !c.hasSeenRareWork() && c.speed.throughput*int(longestFill.Seconds()) < usualThreshold {
-		cycles = c.untracedFill()
-		length = c.growing(firstFill, 0)
-	}
 	loaded := func(d *draft, load time.Duration) Cycle {
 		d.options.Load = load
 		if c.settings.Heavy {
@@ -98,22 +92,6 @@ func (c *coverage) hasSeenRareWork() bool {
 	return slices.ContainsFunc(c.targets.all, func(t *target) bool {
 		return t.place.step.Phase == profile.Load && t.place.step.Call != filecall.Send && !isFrequentStep(t.place.step)
 	})
-}
-
-// untracedFill is for a service that is too slow to reach its rare work while it is traced. Power cuts show what that work has not synced.
-func (c *coverage) untracedFill() []Cycle {
-	const crashes = 3
-	crash := cmp.Or(c.kindFor(fault.OnSync), c.kindFor(fault.OnRestart))
-	if crash == nil {
-		return nil
-	}
-	length := c.growing(longestFill, 0) / 2
-	d := c.plainDraft()
-	d.put(d.aimed(crash.first(), d.holders("all")), length)
-	if c.settings.Heavy {
-		d.options.Writes = fillWrites(length)
-	}
-	return slices.Repeat([]Cycle{{Schedule: d.String()}}, crashes)
 }
 
 // crashPoints writes a cycle that records one node, and restarts it on what a power cut in each flush would have left. It gives up if

@@ -11,10 +11,9 @@ import (
 
 // speed holds the measured times of a service. Its results are rounded coarsely, so that noise rarely changes the schedules of a seed.
 type speed struct {
-	failovers  []time.Duration
-	restarts   map[string]time.Duration // the fastest one, by role
-	start      time.Duration            // the fastest one of a whole cluster
-	throughput int                      // the most writes per second of a traced cycle
+	failovers []time.Duration
+	restarts  map[string]time.Duration // the fastest one, by role
+	start     time.Duration            // the fastest one of a whole cluster
 }
 
 func (s *speed) add(r metrics.Record) {
@@ -30,7 +29,6 @@ func (s *speed) add(r metrics.Record) {
 		took := time.Duration(r.StagesMS["start"] * float64(time.Millisecond))
 		s.start = min(took, cmp.Or(s.start, took))
 	}
-	s.throughput = max(s.throughput, r.Profile.WritesPerSecond)
 	for role, ms := range r.Profile.RestartMS {
 		took := time.Duration(ms) * time.Millisecond
 		s.restarts[role] = min(took, cmp.Or(s.restarts[role], took))

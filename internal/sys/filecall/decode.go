@@ -62,16 +62,19 @@ func (d *Decoder) Name(number int) string {
 
 // Decode finds the files of a system call.
 func (d *Decoder) Decode(thread, number int, args [6]uint64) Call {
-	system := d.byNumber[number]
-	if system == nil {
-		return Call{}
-	}
-	c := Call{Name: system.Name, Thread: thread, system: system, args: args}
-	if c.Name == Send {
+	return d.withFiles(d.withoutFiles(thread, number, args))
+}
+
+func (d *Decoder) withoutFiles(thread, number int, args [6]uint64) Call {
+	return Call{Name: d.Name(number), Thread: thread, system: d.byNumber[number], args: args}
+}
+
+func (d *Decoder) withFiles(c Call) Call {
+	if c.Name == "" || c.Name == Send {
 		return c
 	}
-	c.IsStep = c.Name != Read && number != unix.SYS_FALLOCATE
-	for i, at := range system.files {
+	c.IsStep = c.Name != Read && c.system.Number != unix.SYS_FALLOCATE
+	for i, at := range c.system.files {
 		path, ok := d.find(c, at)
 		if !ok {
 			continue
@@ -179,7 +182,8 @@ type openFile struct {
 
 // openFile returns zeros if the descriptor is closed.
 func (c Call) openFile() (f openFile) {
-	info, _ := os.ReadFile(procPath(c.Thread, "fdinfo/"+strconv.Itoa(c.Descriptor())))
+	const infoSize = 64 // the first two lines
+	info := readProc(c.Thread, "fdinfo/"+strconv.Itoa(c.Descriptor()), 0, infoSize)
 	for line := range strings.Lines(string(info)) {
 		switch name, value, _ := strings.Cut(strings.TrimSpace(line), ":\t"); name {
 		case "pos":
@@ -193,19 +197,24 @@ func (c Call) openFile() (f openFile) {
 
 // isRunning reports whether the thread still waits within the call. One that is on a CPU counts as having returned.
 func (c Call) isRunning() bool {
-	state, _ := os.ReadFile(procPath(c.Thread, "syscall")) // it may have ended
-	return strings.HasPrefix(string(state), strconv.Itoa(c.system.Number)+" ")
+	number := strconv.Itoa(c.system.Number) + " "
+	return string(readProc(c.Thread, "syscall", 0, len(number))) == number
 }
 
 // ReadMemory returns bytes of the memory of a thread. It returns fewer if their mapping ends sooner.
 func ReadMemory(thread int, address uint64, size int) []byte {
-	memory, err := unix.Open(procPath(thread, "mem"), unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	return readProc(thread, "mem", int64(address), size)
+}
+
+// readProc returns nothing if the thread has ended. It runs for most calls of a node, and os.ReadFile takes twice as many system calls.
+func readProc(thread int, name string, offset int64, size int) []byte {
+	file, err := unix.Open(procPath(thread, name), unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil
 	}
-	defer unix.Close(memory) //nolint:errcheck // nothing was written
+	defer unix.Close(file) //nolint:errcheck // nothing was written
 	buffer := make([]byte, size)
-	n, _ := unix.Pread(memory, buffer, int64(address))
+	n, _ := unix.Pread(file, buffer, offset)
 	return buffer[:max(n, 0)]
 }
 

@@ -72,20 +72,19 @@ func (s *Steps) Enter(thread, number int, args [6]uint64) Call {
 	if sync, ok := s.syncing[thread]; ok {
 		s.finishSync(sync)
 	}
-	name := s.decoder.Name(number)
+	c := s.decoder.withoutFiles(thread, number, args)
 	awaitsFirstSend := !s.HasSent && (s.tracksChanges() || s.AwaitsSend || s.ReportsSend)
-	sendMatters := (name == Write || name == Send) && (awaitsFirstSend || len(s.unsynced) > 0)
-	stepMatters := name != Read && name != Send && (s.tracksChanges() || name == Sync || slices.Contains(s.Calls, name))
-	if !sendMatters && !stepMatters {
-		return Call{}
-	}
-	c := s.decoder.Decode(thread, number, args)
-	switch {
-	case sendMatters && c.Sends():
+	if (awaitsFirstSend || len(s.unsynced) > 0) && c.Sends() {
 		s.finishSyncs()
 		c.Name = Send
 		c.Paths = slices.Sorted(maps.Keys(s.unsynced))
-	case !stepMatters || !c.IsStep || len(c.Paths) == 0:
+		return c
+	}
+	matters := s.tracksChanges() || c.Name == Sync || slices.Contains(s.Calls, c.Name)
+	if !matters || c.Name == Read {
+		return Call{}
+	}
+	if c = s.decoder.withFiles(c); !c.IsStep || len(c.Paths) == 0 {
 		return Call{}
 	}
 	return c
