@@ -15,6 +15,9 @@ import (
 // maxOperations bounds the number of operations in parameters.
 const maxOperations = 100_000
 
+// autoCall selects the calls by the operation.
+const autoCall = "auto"
+
 // outcome is what a fault does to a call.
 type outcome struct {
 	errno syscall.Errno // 0 for a delay
@@ -38,8 +41,8 @@ func (o outcome) params() []fault.Param {
 		params = append(params, fault.DurationParam("delay", "50ms", "how long each operation waits"))
 	}
 	params = append(params, fault.Param{
-		Name: "call", Range: strings.Join(o.calls(), ", ") + ", several such as write+sync, or any",
-		Help: "affect only these system calls, and not the drive",
+		Name: "call", Default: autoCall, Range: "auto, " + strings.Join(o.calls(), ", ") + ", several such as write+sync, or any",
+		Help: "affect only these system calls; auto takes those of the operation, and the drive",
 	})
 	params = slices.Concat(params, place.FileParams(), place.PhaseParams())
 	if o.errno != 0 {
@@ -67,7 +70,7 @@ func (o outcome) readRule(p *fault.Params, at place.Place) diskcalls.Rule {
 	}
 	rule.Calls = o.readCalls(p, rule.IsShort)
 	namesFiles := at.Files != filecall.Files{Pattern: filecall.AnyFile}
-	if p.Text("call") != "" || namesFiles || at.RestartsNode() || rule.IsShort {
+	if p.Text("call") != autoCall || namesFiles || at.RestartsNode() || rule.IsShort {
 		rule.Files = at.Files
 	}
 	rule.ReportsSend = at.RestartsNode()
@@ -81,13 +84,13 @@ func (o outcome) readCalls(p *fault.Params, isShort bool) []string {
 	if o.hasOperation() {
 		operation = p.Choice("operation", string(fault.Fsync), string(fault.Write), string(fault.Read))
 	}
-	if p.Text("call") != "" || isShort {
+	if p.Text("call") != autoCall || isShort {
 		p.OmitDefault("operation") // it would name another call
 	}
 	isDefault := operation == string(fault.Fsync)
 	calls := []string{operation}
 	switch named := p.Text("call"); {
-	case named != "":
+	case named != autoCall:
 		var ok bool
 		if calls, ok = place.Calls(named, o.calls()); !ok {
 			p.Reject("call", "is not accepted")
