@@ -105,7 +105,8 @@ func isDueToInterruption(r Record, f Finding) bool {
 
 func pointsOfFailure(r Record) (points []string) {
 	for _, w := range r.FaultWindows {
-		if r.Verdict == Fail && w.Point != "" && len(points) < MaxKeys {
+		isHold := w.Point != "" && w.Facts[history.OperationsAffected] == 0 // a disk fault holds no thread at its point
+		if r.Verdict == Fail && isHold && len(points) < MaxKeys {
 			points = append(points, w.Point)
 		}
 	}

@@ -26,7 +26,7 @@ func Needs(task tracer.Task) []string {
 	if len(task.Calls) == 0 {
 		task.Calls = filecall.Changes()
 	}
-	return task.Query.Needs()
+	return task.Needs()
 }
 
 // CanListen reports whether the filter of the newest run can serve a task. A nil Node has none.

@@ -1,7 +1,6 @@
 package diskcalls
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -23,7 +22,7 @@ func needsSpace(call filecall.Call) bool {
 	if !ok || span.Length == 0 {
 		return false
 	}
-	file, err := os.Open(fmt.Sprintf("/proc/%d/fd/%d", call.Thread, call.Descriptor()))
+	file, err := os.Open(descriptorPath(call))
 	if err != nil {
 		return false
 	}

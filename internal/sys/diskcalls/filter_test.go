@@ -48,6 +48,46 @@ func TestRuleAffectsTheChosenOperations(t *testing.T) {
 	}
 }
 
+func TestOnlyAnAppendIsCutWithinASector(t *testing.T) {
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.Create(filepath.Join(dir, "data"))
+	if err != nil || file.Truncate(4096) != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	for _, test := range []struct{ offset, length, want uint64 }{{4096, 100, 50}, {0, 100, 0}, {500, 100, 12}, {400, 200, 112}, {0, 4096, 2048}} {
+		args := [6]uint64{uint64(file.Fd()), 0, test.length, test.offset}
+		if got := shortLength(filecall.NewDecoder(dir).Decode(os.Getpid(), syscall.SYS_PWRITE64, args)); got != int64(test.want) {
+			t.Errorf("%+v: got %d", test, got)
+		}
+	}
+}
+
+func TestOnlyNewBlocksNeedSpace(t *testing.T) {
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.Create(filepath.Join(dir, "data"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	const block = 4096
+	file.Write(make([]byte, block))
+	file.WriteAt([]byte("after a hole"), 64*block)
+	_, hasExtents := readExtents(file, 0, block) // tmpfs has none, and then the disk decides
+	for offset, want := range map[uint64]bool{0: false, block - 1: true, 32 * block: true, 64 * block: false, 64*block + 12: true} {
+		args := [6]uint64{uint64(file.Fd()), 0, 2, offset}
+		if got := needsSpace(filecall.NewDecoder(dir).Decode(os.Getpid(), syscall.SYS_PWRITE64, args)); got != (want && hasExtents) {
+			t.Errorf("a write at %d needs space: %v", offset, got)
+		}
+	}
+}
+
 func TestHitsInTextLogsAreNoHitsOnData(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {

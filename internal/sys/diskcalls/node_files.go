@@ -46,20 +46,38 @@ func (r *ActiveRule) failWriteBack(call filecall.Call) error {
 // Limits of a short write.
 const (
 	maxShortLength  = 16 << 20
+	sectorSize      = 512
 	directAlignment = 4096 // suits every drive
 )
 
-// shortLength returns how many bytes a short write stores, or 0 if the call cannot be short.
+// shortLength returns how many bytes a short write stores, or 0 if the call cannot be short. Programs such as etcd rightly expect that
+// a sector which a file has is written whole or not at all, so only an append may end within one.
 func shortLength(call filecall.Call) int64 {
 	span, ok := call.Span()
 	if !ok {
 		return 0
 	}
-	length := min(span.Length/2, maxShortLength)
+	half := min(span.Length/2, maxShortLength)
 	if span.IsDirect {
-		length -= length % directAlignment
+		return half - half%directAlignment
 	}
-	return length
+	info, err := os.Stat(descriptorPath(call))
+	if err != nil {
+		return 0
+	}
+	end := span.Offset + half
+	if span.IsAppend || end >= info.Size() {
+		return half
+	}
+	length := (end+sectorSize-1)/sectorSize*sectorSize - span.Offset
+	if length >= span.Length {
+		length -= sectorSize
+	}
+	return max(length, 0)
+}
+
+func descriptorPath(call filecall.Call) string {
+	return fmt.Sprintf("/proc/%d/fd/%d", call.Thread, call.Descriptor())
 }
 
 // writeShort does the first part of a write, because a listener cannot change the arguments of a call. It returns 0 if the disk has
