@@ -45,6 +45,8 @@ type Options struct {
 	Record time.Duration
 	// IncludeStart adds the crash points of the node's first start.
 	IncludeStart bool
+	// Allowance is added to the limits for recovering and settling.
+	Allowance time.Duration
 }
 
 // String returns the options in the syntax of a schedule, or "" if there are none.

@@ -46,6 +46,10 @@ func (s Settings) With(o schedule.Options) Settings {
 	}
 	s.Quorum, s.Writes = cmp.Or(o.Quorum, s.Quorum), cmp.Or(o.Writes, s.Writes)
 	s.Concurrency, s.Workload = cmp.Or(o.Clients, s.Concurrency), cmp.Or(o.Workload, s.Workload)
+	s.SettleTimeout += o.Allowance
+	if s.MaxRecovery > 0 { // no limit stays no limit
+		s.MaxRecovery += o.Allowance
+	}
 	return s
 }
 

@@ -27,6 +27,8 @@ type Options struct {
 	Record time.Duration
 	// IncludeStart adds the crash points of the node's first start.
 	IncludeStart bool
+	// Allowance is added to the limits for recovering and settling.
+	Allowance time.Duration
 }
 
 // AllCrashPoints is the value of Options.CrashPoints that checks every point of the recording, however long that takes.
@@ -54,6 +56,7 @@ func OptionsSpec() fault.Spec {
 		{Name: "crash_points", Range: "a duration up to 10m, or all", Help: "record one node, and repeat its power_cut at the flushes for this long"},
 		{Name: "record", Range: "a duration from 1s to 1h", Help: "with crash_points=all: how long the recording waits for rare file operations"},
 		{Name: "include_start", Range: "true or false", Help: "with crash_points: also cut the power during the first start"},
+		{Name: "allowance", Range: "a duration up to 10m", Help: "more time to recover, in addition to --max-recovery and --settle-timeout"},
 	}}
 }
 
@@ -107,6 +110,9 @@ func readOptions(p *fault.Params) Options {
 			p.Reject("include_start", "needs crash_points")
 		}
 	}
+	if p.Text("allowance") != "" {
+		o.Allowance = p.Duration("allowance")
+	}
 	return o
 }
 
@@ -136,6 +142,7 @@ func (o Options) String() string {
 	add("crash_points", "all", o.CrashPoints == AllCrashPoints)
 	add("record", o.Record, o.Record > 0)
 	add("include_start", o.IncludeStart, o.IncludeStart)
+	add("allowance", o.Allowance, o.Allowance > 0)
 	if len(set) == 0 {
 		return ""
 	}
