@@ -25,6 +25,7 @@ type Case struct {
 	CrashPoints     time.Duration
 	Record          time.Duration
 	IncludeStart    bool
+	Allowance       time.Duration
 	Rounds          []schedule.Round // none is empty, and each has a start for every fault
 
 	// Before are the cycles that the cluster needs first. Their own Nodes, Quorum and Before are ignored.
@@ -37,7 +38,7 @@ func NewCase(s schedule.Schedule, campaign cycle.Settings) Case {
 	return Case{
 		Nodes: own.Nodes, Quorum: own.Quorum,
 		Writes: own.Writes, Clients: min(own.Concurrency, own.Writes), Workload: own.Workload,
-		Watch: s.Watch, Load: s.Load, Rounds: s.Rounds,
+		Watch: s.Watch, Load: s.Load, Allowance: s.Allowance, Rounds: s.Rounds,
 		CrashPoints: s.CrashPoints, Record: s.Record, IncludeStart: s.IncludeStart,
 	}.Clone()
 }
@@ -82,7 +83,7 @@ func (c Case) Replacing(replace func(position int, f fault.Fault) fault.Fault) C
 // Schedule returns the schedule without the settings that flags can express.
 func (c Case) Schedule() schedule.Schedule {
 	s := schedule.Schedule{Rounds: c.Rounds, Options: schedule.Options{
-		Watch: c.Watch, Load: c.Load, CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart,
+		Watch: c.Watch, Load: c.Load, Allowance: c.Allowance, CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart,
 	}}
 	if len(s.Rounds) == 0 {
 		s.Rounds = []schedule.Round{{}}
