@@ -9,6 +9,10 @@ const (
 	Names     Capability = "make the names of nodes fail"      // NameServer
 )
 
+// Silence is the capability to end connections between nodes without a FIN or a reset. Only the sandbox has it. The search gives a
+// service more time to recover from a fault that needs it.
+const Silence Capability = "drop connections silently"
+
 // PortRange is the TCP and UDP ports from First to Last.
 type PortRange struct{ First, Last int }
 

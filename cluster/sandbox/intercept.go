@@ -112,8 +112,22 @@ func (i *interception) accept() {
 			_ = conn.Close()
 			continue
 		}
-		go i.handle(conn, int(to.Addr().As4()[3])-1, func(ctx context.Context) (*net.TCPConn, error) { return i.dial(ctx, to) })
+		go i.serve(conn, to)
 	}
+}
+
+// serve lists a connection while it is handled, so that a silencer can end it.
+func (i *interception) serve(conn *net.TCPConn, to netip.AddrPort) {
+	n := i.network
+	peer := int(to.Addr().As4()[3]) - 1
+	n.mu.Lock()
+	intercepted := n.nodes[i.node].intercepted
+	intercepted[conn] = peer
+	n.mu.Unlock()
+	i.handle(conn, peer, func(ctx context.Context) (*net.TCPConn, error) { return i.dial(ctx, to) })
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(intercepted, conn)
 }
 
 // dial connects from the namespace of the node. It tries until it gets an answer or ctx ends.

@@ -58,9 +58,11 @@ type node struct {
 	link    int // index of its interface
 
 	// Guarded by Network.mu:
-	interceptions   int // active ones
+	interceptions   int                  // active ones
+	intercepted     map[*net.TCPConn]int // the connections that they handle, with the nodes to which those lead
 	isolated        bool
 	countsDatagrams bool
+	silence         silenceState
 }
 
 // Build creates the network of a sandbox, with 1 to 253 nodes. Call Enter first. It returns an
@@ -157,7 +159,7 @@ func newBridge() *netlink.Bridge {
 // addNode creates the namespace of node i and connects it to the bridge. It returns the index of the
 // bridge's port.
 func (n *Network) addNode(i, nodes, bridge int) (port int, err error) {
-	created := &node{address: address(i + 1), ns: noNamespaces()}
+	created := &node{address: address(i + 1), ns: noNamespaces(), intercepted: map[*net.TCPConn]int{}}
 	n.nodes = append(n.nodes, created)
 	if err := n.spawner.run(context.Background(), noNamespaces(), func() error { return created.create(hostName(i)) }); err != nil {
 		return 0, err
@@ -266,12 +268,16 @@ func awaitUp(handle *netlink.Handle, index int) error {
 }
 
 func addNeighbor(handle *netlink.Handle, link, host int) error {
+	return setNeighbor(handle, link, host, hardwareAddress(host))
+}
+
+func setNeighbor(handle *netlink.Handle, link, host int, hardware net.HardwareAddr) error {
 	err := handle.NeighSet(&netlink.Neigh{
 		LinkIndex: link, Family: unix.AF_INET, State: netlink.NUD_PERMANENT,
-		IP: address(host), HardwareAddr: hardwareAddress(host),
+		IP: address(host), HardwareAddr: hardware,
 	})
 	if err != nil {
-		return fmt.Errorf("add the neighbor %v: %w", address(host), err)
+		return fmt.Errorf("set the neighbor %v: %w", address(host), err)
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,15 @@ func (t Traffic) matches() []string {
 		return []string{""}
 	}
 	return []string{"-p tcp -m multiport --ports " + t.ports, "-p udp -m multiport --ports " + t.ports}
+}
+
+// hasPort reports whether a port belongs to this traffic.
+func (t Traffic) hasPort(port int) bool {
+	return t.ports == "" || slices.ContainsFunc(strings.Split(t.ports, ","), func(text string) bool {
+		var r PortRange
+		_, _ = fmt.Sscanf(text, "%d:%d", &r.First, &r.Last) // a single port has no second number
+		return r.First <= port && port <= max(r.First, r.Last)
+	})
 }
 
 // Cut is Network.Cut for these packets.

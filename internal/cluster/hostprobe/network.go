@@ -12,7 +12,7 @@ import (
 	"chaosctl/internal/sys/wait"
 )
 
-// The network of a probe has two nodes. Nothing listens on the port.
+// The network of a probe has two nodes. Nothing listens on the port, unless the probe does.
 const (
 	sender   = 0
 	receiver = 1
@@ -93,6 +93,38 @@ func redirect(ctx context.Context, n *sandbox.Network) error {
 	}
 	wait.For(ctx, destinations)
 	return context.Cause(ctx)
+}
+
+// silence drops a connection, and then discards the socket that its close leaves behind.
+func silence(ctx context.Context, n *sandbox.Network) error {
+	address := net.JoinHostPort(n.Address(receiver), strconv.Itoa(port))
+	var listener net.Listener
+	err := n.Do(ctx, receiver, func() (err error) {
+		listener, err = new(net.ListenConfig).Listen(ctx, "tcp4", address)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	defer listener.Close() //nolint:errcheck // the sandbox ends anyway
+	var conn net.Conn
+	err = n.Do(ctx, sender, func() (err error) {
+		conn, err = new(net.Dialer).DialContext(ctx, "tcp4", address)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	silencer := n.Traffic().Silencer()
+	_, err = silencer.Drop(ctx, sender, receiver)
+	if err := errors.Join(err, conn.Close()); err != nil {
+		return err
+	}
+	orphans, err := silencer.Discard(ctx, sender)
+	if err == nil && orphans == 0 {
+		return errors.New("the rule has no effect: a dropped connection has closed")
+	}
+	return err
 }
 
 func send(ctx context.Context, n *sandbox.Network, protocol string) error {

@@ -32,6 +32,7 @@ func probes() map[feature.Feature]probe {
 		feature.Throttle:     networkProbe(throttle, "xt_NFQUEUE nfnetlink_queue"),
 		feature.MatchPorts:   networkProbe(matchPorts, "xt_multiport"),
 		feature.Redirect:     networkProbe(redirect, "nft_chain_nat xt_REDIRECT xt_mark"),
+		feature.Silence:      networkProbe(silence, "xt_tcpudp tcp_diag; the kernel also needs CONFIG_INET_DIAG_DESTROY"),
 
 		feature.ChangeClock: {use: changeClock, remedy: otherKernel + "has a vDSO with free space, and allows writes to /proc/PID/mem"},
 		feature.TraceCalls:  {use: traceCalls, remedy: otherKernel + "allows ptrace (kernel.yama.ptrace_scope) and reports system calls to it"},

@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/privatetmp"
+	"chaosctl/internal/sys/silence"
 )
 
 // Name is the name of the lab.
@@ -24,11 +25,14 @@ const Name = "sandbox"
 // Kind returns the lab for a registry.
 func Kind() lab.Kind {
 	return lab.Kind{
-		Name:         Name,
-		Capabilities: []lab.Capability{lab.Signals, lab.Programs, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses, lab.Ports, lab.Bandwidth, lab.Names},
-		Host:         hostprobe.InSandbox(Host{}),
-		Sandboxed:    true,
-		Check:        checkUntilAvailable(),
+		Name: Name,
+		Capabilities: []lab.Capability{
+			lab.Signals, lab.Programs, lab.Links, lab.Connections, lab.Commands, lab.LocalFiles, lab.LocalProcesses, lab.Ports, lab.Bandwidth, lab.Names,
+			lab.Silence,
+		},
+		Host:      hostprobe.InSandbox(Host{}),
+		Sandboxed: true,
+		Check:     checkUntilAvailable(),
 		Open: func(_ context.Context, nodes int) (lab.Lab, error) {
 			if err := sandbox.Enter(); err != nil {
 				return nil, err
@@ -101,11 +105,12 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 		return nil, err
 	}
 	runtime := NewRuntime(l.network, max(len(configs), len(aliases)))
+	runtime.silencer = l.network.Traffic().Silencer()
 	nodes, err := cluster.NewFor(server, runtime, configs, cluster.Options{LogDir: logDir})
 	if err != nil {
 		return nil, err
 	}
-	c := localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), tmp: l.tmp, stopNames: func() error { return nil }}
+	c := localCluster{Cluster: nodes, nodes: runtime.Nodes(nodes), tmp: l.tmp, silencer: runtime.silencer, stopNames: func() error { return nil }}
 	if aliases != nil {
 		if c.stopNames, err = l.network.ServeAliases(aliases); err != nil {
 			return nil, errors.Join(err, nodes.Close(context.Background()))
@@ -121,11 +126,12 @@ type localCluster struct {
 	*cluster.Cluster
 	nodes     []lab.Node
 	tmp       *privatetmp.Dir
+	silencer  silence.Silencer
 	stopNames func() error
 }
 
 func (c localCluster) Close(ctx context.Context) error {
-	return errors.Join(c.Cluster.Close(ctx), c.stopNames(), c.tmp.Reset())
+	return errors.Join(c.Cluster.Close(ctx), c.silencer.Reset(ctx), c.stopNames(), c.tmp.Reset())
 }
 
 func (c localCluster) Nodes() []lab.Node { return c.nodes }
@@ -141,6 +147,7 @@ type Machine interface {
 type Runtime struct {
 	Machine
 	controls map[int]lifecycle.Controls
+	silencer silence.Silencer // nil outside of a sandbox
 
 	mu      sync.Mutex                // a supervisor may start a node at any time
 	changes [][]func(*exec.Cmd) error // by node
@@ -166,8 +173,19 @@ func (r *Runtime) WrapCommand(node int, change func(*exec.Cmd) error) {
 	r.changes[node] = append(r.changes[node], change)
 }
 
+// powerOn ends the silence of a node that has lost power.
+func (r *Runtime) powerOn(ctx context.Context, node int) error {
+	if r.silencer == nil {
+		return nil
+	}
+	return r.silencer.Unmute(ctx, node)
+}
+
 // Start implements cluster.Runtime.
 func (r *Runtime) Start(ctx context.Context, node int, cmd *exec.Cmd) error {
+	if err := r.powerOn(ctx, node); err != nil { // a supervisor does not call the Start of a lab.Node
+		return err
+	}
 	r.mu.Lock()
 	changes := r.changes[node]
 	r.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/sandbox"
+	"chaosctl/internal/sys/silence"
 )
 
 // OnPorts implements lab.PortFilter.
@@ -16,6 +17,9 @@ func (n network) OnPorts(ports []lab.PortRange) (lab.Network, error) {
 	n.traffic = n.Traffic(ranges...).Stacking()
 	return n, nil
 }
+
+// Silencer implements silence.Provider.
+func (n network) Silencer() silence.Silencer { return n.traffic.Silencer() }
 
 // Throttle implements lab.Throttler.
 func (n network) Throttle(ctx context.Context, links []lab.Link, bitsPerSecond int64) (lab.Impairment, error) {

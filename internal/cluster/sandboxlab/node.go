@@ -28,6 +28,14 @@ func (n node) WrapCommand(change func(*exec.Cmd) error) {
 func (n node) Process() lab.Process        { return Process{n.Node.Process()} }
 func (n node) Log() (io.ReadCloser, error) { return os.Open(n.LogFile()) }
 
+// Start connects the node first, because the steps before its command may need its peers.
+func (n node) Start(ctx context.Context) error {
+	if err := n.runtime.powerOn(ctx, n.Config().Index); err != nil {
+		return err
+	}
+	return n.Node.Start(ctx)
+}
+
 // Controls serves lifecycle.ControlsOf.
 func (n node) Controls() lifecycle.Controls { return n.runtime.controls[n.Config().Index] }
 

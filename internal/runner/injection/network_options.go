@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/silence"
 )
 
 func lacks(c lab.Capability) error {
@@ -32,6 +33,14 @@ func (n network) Throttle(ctx context.Context, links []lab.Link, bitsPerSecond i
 		return nil, lacks(lab.Bandwidth)
 	}
 	return n.impair(links, false, func(links []lab.Link) (lab.Impairment, error) { return throttler.Throttle(ctx, links, bitsPerSecond) })
+}
+
+// Silencer implements silence.Provider. The lab undoes its changes when a node starts, and with the cluster.
+func (n network) Silencer() silence.Silencer {
+	if n.witness.act() != nil {
+		return nil
+	}
+	return silence.Of(n.Network)
 }
 
 // ServeNames implements lab.NameServer.

@@ -20,6 +20,7 @@ const (
 	Throttle     Feature = "limit bandwidth"
 	MatchPorts   Feature = "select packets by port"
 	Redirect     Feature = "redirect connections"
+	Silence      Feature = "drop connections silently"
 	ChangeClock  Feature = "change the clock of a process"
 	TraceCalls   Feature = "trace system calls"
 	FilterCalls  Feature = "filter system calls"
@@ -33,7 +34,9 @@ const (
 
 // Behind returns the features on which some capabilities of a lab depend.
 func Behind(capabilities []lab.Capability) (features []Feature) {
-	byCapability := map[lab.Capability]Feature{lab.Links: DropPackets, lab.Connections: Redirect, lab.Bandwidth: Throttle, lab.Ports: MatchPorts}
+	byCapability := map[lab.Capability]Feature{
+		lab.Links: DropPackets, lab.Connections: Redirect, lab.Bandwidth: Throttle, lab.Ports: MatchPorts, lab.Silence: Silence,
+	}
 	for _, c := range capabilities {
 		if f, ok := byCapability[c]; ok {
 			features = append(features, f)
