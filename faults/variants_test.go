@@ -22,6 +22,18 @@ func TestVariantsSuitThreeNodes(t *testing.T) {
 	}
 }
 
+func TestSilenceIsTheHarsherForm(t *testing.T) {
+	for silent, want := range map[string]string{
+		"power_cut(torn=true,silent=true)":      "power_cut(torn=true)",
+		"reset_connections(node=1,silent=true)": "reset_connections(node=1)",
+	} {
+		f, err := fault.Parse(faults.Builtin(), silent)
+		if milder, ok := f.Milder(); !ok || milder.Brief() != want {
+			t.Errorf("%s becomes %s, %v, want %s", silent, milder.Brief(), err, want)
+		}
+	}
+}
+
 func TestMilderPowerCuts(t *testing.T) {
 	f, err := fault.Parse(faults.Builtin(), "power_cut(torn=appends)")
 	var got []string

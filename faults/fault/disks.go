@@ -16,8 +16,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/silence"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
@@ -184,6 +186,16 @@ func (t Target) CutPowerInAppends(ctx context.Context, disks []*Disk, nodes ...i
 	return t.cutPower(ctx, disks, nodes, true, new(t.Rand.Uint64()))
 }
 
+// Silently returns a target whose power cuts send neither a FIN nor a reset. Other nodes get no response from a node until it starts
+// again. It needs lab.Silence.
+func (t Target) Silently() (Target, error) {
+	t.silencer = silence.Of(t.Network)
+	if t.silencer == nil {
+		return t, &UnsupportedError{Reason: "the lab cannot " + string(lab.Silence), Remedy: "leave silent out, or use the sandbox"}
+	}
+	return t, nil
+}
+
 // cutPower tears appends if it gets a seed for that.
 func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn bool, appendSeed *uint64) (history.FaultWindow, error) {
 	var undo []func()
@@ -210,7 +222,7 @@ func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn b
 		thaw()
 		return history.FaultWindow{}, err
 	}
-	w, err := t.kill(ctx, nodes, func(killed []int) {
+	w, err := killMachines(ctx, t, nodes, func(killed []int) {
 		for _, node := range killed { // before the thaw, which would confirm their writes
 			awaitEnds, release := lifecycle.ControlsOf(t.Nodes[node]).Vacate()
 			defer awaitEnds() //nolint:gocritic // they can end only after the thaw

@@ -201,6 +201,9 @@ func (p *Params) Choice(name string, accepted ...string) string {
 // neither the names in stored campaigns nor their random choices.
 func (p *Params) OmitDefault(name string) { p.optional = append(p.optional, name) }
 
+// Need adds a capability that the lab must have because of the value of a parameter.
+func (p *Params) Need(c lab.Capability) { p.needs = append(p.needs, c) }
+
 // format returns the fault with its parameters, in the order of its spec, and their values.
 func (p *Params) format() (text string, values map[string]string) {
 	if len(p.spec.Params) == 0 {

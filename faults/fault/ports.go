@@ -57,7 +57,8 @@ func (p *Params) PortSet(name string) PortSet {
 	if len(set.ranges) > maxPortRanges {
 		p.reject(name, "has too many ports", portSets)
 	}
-	p.canonical[name], p.needs = set.String(), append(p.needs, lab.Ports)
+	p.canonical[name] = set.String()
+	p.Need(lab.Ports)
 	return set
 }
 

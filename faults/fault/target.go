@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/silence"
 )
 
 // Target gives a fault access to the cluster. A fault may touch nothing else.
@@ -39,9 +40,10 @@ type Target struct {
 	Replace func(ctx context.Context, node int) error
 	Pacer   Pacer // only for a fault with Spec.Steps
 
-	fault   Fault         // that is being injected
-	started time.Duration // when that began
-	ports   PortSet       // that Network affects
+	fault    Fault            // that is being injected
+	started  time.Duration    // when that began
+	ports    PortSet          // that Network affects
+	silencer silence.Silencer // nil unless power cuts are silent
 }
 
 // Requests shows a fault which client requests are in flight.

@@ -27,7 +27,10 @@ func PowerCut() fault.Kind {
 			Params: []fault.Param{node, {
 				Name: "torn", Default: "false", Range: "true, false or appends",
 				Help: "cut the power during a flush, and keep a random part of the sectors that were not flushed; appends: also at the ends of files",
-			}, fault.DownParam()},
+			}, fault.DownParam(), {
+				Name: "silent", Default: "false", Range: "true or false",
+				Help: "close no connection: other nodes get no response until the nodes are back, and then a reset when they send",
+			}},
 			Requirements: []string{"root", "loop devices", "the program " + simdisk.MkfsProgram},
 			ConflictKey:  "process",
 			Coverage:     fault.Coverage{Overlap: true},
@@ -39,11 +42,20 @@ func PowerCut() fault.Kind {
 		Programs: []cluster.Program{fault.DiskProgram()},
 		Variants: []string{"", "", "torn=true", "torn=appends"},
 		Weight:   fault.Common,
-		Tactics:  []fault.Tactic{{Target: fault.OnSync}, {Target: fault.OnRole, Variants: []string{"node=all,torn=appends", "node=all"}}},
+		Tactics: []fault.Tactic{
+			{Target: fault.OnSync},
+			{Target: fault.OnRole, Variants: []string{"node=all,torn=appends", "node=all"}},
+			{Target: fault.OnRole, Params: "silent=true"},
+		},
 		New: func(p *fault.Params) fault.Injector {
 			p.OmitDefault("torn")
 			tearsAppends := p.Text("torn") == "appends"
-			return powerCut{targetNodes: readTargetNodes(p), torn: tearsAppends || p.Bool("torn"), tearsAppends: tearsAppends}
+			p.OmitDefault("silent")
+			isSilent := p.Bool("silent")
+			if isSilent {
+				p.Need(lab.Silence)
+			}
+			return powerCut{targetNodes: readTargetNodes(p), torn: tearsAppends || p.Bool("torn"), tearsAppends: tearsAppends, isSilent: isSilent}
 		},
 	}
 }
@@ -51,6 +63,7 @@ func PowerCut() fault.Kind {
 type powerCut struct {
 	targetNodes
 	torn, tearsAppends bool
+	isSilent           bool
 	disks              []*fault.Disk // by node, once prepared
 }
 
@@ -60,8 +73,15 @@ func (p powerCut) Coverage() fault.Coverage {
 	return fault.Coverage{MidWrite: hitsPrimary, Overlap: !hitsPrimary}
 }
 
-// Soften implements fault.Softener.
+// NeedsData tells the search that a silent power cut also tests the peers of a node without data.
+func (p powerCut) NeedsData() bool { return !p.isSilent }
+
+// Soften implements fault.Softener. Silence goes first, because a failure with it may have to wait for timeouts.
 func (p powerCut) Soften() (param, value string, milder fault.Injector) {
+	if p.isSilent {
+		p.isSilent = false
+		return "silent", "false", p
+	}
 	if !p.torn {
 		return "", "", nil
 	}
@@ -97,6 +117,9 @@ func (p powerCut) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 		return nil, errNotPrepared
 	}
 	nodes, err := p.choose(t)
+	if err == nil && p.isSilent {
+		t, err = t.Silently()
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -42,9 +42,10 @@ func DelayRequests() fault.Kind {
 func ResetConnections() fault.Kind {
 	k := proxied("reset_connections", "reset the TCP connections between a node and the others, again and again", proxy.ResetConnections)
 	k.Variants = []string{"", "interval=30ms", "interval=500ms"}
-	k.Tactics = []fault.Tactic{{Target: fault.OnLink, Variants: []string{"interval=30ms", ""}}}
-	return withParams(inBothDirections(k), func(p *fault.Params, s *proxy.Settings) { s.Interval = p.Duration("interval") },
+	k.Tactics = []fault.Tactic{{Target: fault.OnLink, Variants: []string{"interval=30ms", ""}}, {Target: fault.OnLink, Params: "silent=true"}}
+	k = withParams(inBothDirections(k), func(p *fault.Params, s *proxy.Settings) { s.Interval = p.Duration("interval") },
 		fault.DurationParam("interval", "100ms", "the time between two resets of the connections between two nodes"))
+	return withSilent(k)
 }
 
 // DuplicateRequests repeats requests.
