@@ -60,6 +60,9 @@ func (c *coverage) leastTried(random *rand.Rand, targets []*target) []*target {
 	spent := map[*target]time.Duration{}
 	for _, t := range targets {
 		spent[t] = time.Duration((float64(t.tries) + c.penalty(t)) * float64(c.costOfTry(t)))
+		if t.tactic.isSilent() {
+			spent[t] += time.Duration(t.tries) * silenceCost
+		}
 		if t.endsInKnown {
 			spent[t] = time.Duration(float64(spent[t]) / leastShare)
 		}

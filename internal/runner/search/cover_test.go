@@ -169,6 +169,36 @@ func TestOnlyUsedLinksAreHit(t *testing.T) {
 	}
 }
 
+func TestSilentCyclesGetAMinuteAndEndTheirCluster(t *testing.T) {
+	roles := history.Roles{{Name: "web", Count: 1, Serves: true}, {Name: "db", Count: 1, HoldsData: true}}
+	config := thorough(t, 1, 2, roles)
+	c := &campaign{usual: profile.Profile{Links: []profile.Link{{From: "web", To: "db", Protocol: profile.TCP}}}}
+	g := search.New(config)
+	silent := 0
+	for range 40 {
+		mayHaveDeadConnections := false
+		for _, next := range g.Next(config.For) {
+			s, err := schedule.Parse(config.Kinds, next.Schedule)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if strings.Contains(next.Schedule, "silent=true") {
+				mayHaveDeadConnections = true
+				silent++
+			}
+			if (s.Allowance == time.Minute) != mayHaveDeadConnections {
+				t.Errorf("%s has the wrong allowance", next.Schedule)
+			}
+			c.schedules = append(c.schedules, s)
+			g.Learn(next, c.record(s, next.IsProfiled))
+		}
+	}
+	c.want(t, `power_cut\(node=0,\S*silent=true`, `power_cut\(node=1,\S*silent=true`, `reset_connections\(node=db,\S*peers=web,silent=true`)
+	if silent > len(c.schedules)/20 {
+		t.Errorf("%d of %d cycles are silent", silent, len(c.schedules))
+	}
+}
+
 // The search knows no fault by its name.
 func TestRenamedFaultsGetTheSameSchedules(t *testing.T) {
 	renamed := thorough(t, 1, 3, nil)

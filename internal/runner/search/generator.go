@@ -79,7 +79,7 @@ func (g *Generator) Next(remaining time.Duration) []Cycle {
 		}
 		s.turn++
 		s.due += cost.Seconds() / s.share
-		return cycles
+		return allowForTimeouts(g.all, cycles)
 	}
 	return nil
 }

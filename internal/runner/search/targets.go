@@ -156,7 +156,7 @@ func (c *coverage) roleTarget(role string, t *tactic) (name string, rank int) {
 		return "leases of " + label(role), possible
 	case t.target == fault.OnDisk && holdsData:
 		return "disk of " + label(role), likely
-	case t.target != fault.OnRole, needsData(f) && !holdsData:
+	case t.target != fault.OnRole, needsData(f) && !holdsData, isSilent(f) && c.nodes == 1:
 		return "", 0
 	case f.DisksLost(c.quorum) > 0:
 		return label(role), likely
