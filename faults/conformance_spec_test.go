@@ -69,8 +69,8 @@ func (s suite) checkString(t *testing.T) {
 	for _, p := range s.fault.Spec().Params {
 		// Stored campaigns and their seeds have the text without these.
 		hasLatePeers := s.fault.Spec().Name == "partition" || s.fault.Spec().ConflictKey == "messages"
-		aimsAtCall := slices.Contains([]string{"call", "file", "wildcard", "during", "away", "short"}, p.Name)
-		if aimsAtCall || hasLatePeers && p.Name == "peers" || p.Name == "port" || p.Name == "until" || p.Name == "torn" || p.Name == "down" {
+		late := []string{"port", "until", "torn", "down", "silent", "call", "file", "wildcard", "during", "away", "short"}
+		if hasLatePeers && p.Name == "peers" || slices.Contains(late, p.Name) {
 			if strings.Contains(text, p.Name+"="+p.Default) {
 				t.Errorf("%q has the default of %s", text, p.Name)
 			}

@@ -54,6 +54,7 @@ func composeCases() map[string]composeCase {
 		"a power cut reaches a shared volume": {script: noSync, others: backup, schedule: cut, status: 1, says: lost},
 		"a power cut reaches a nested mount":  {script: noSync, keys: nested, others: outer, schedule: cut, status: 1, says: lost},
 		"guests return with the disk":         {keys: nested, others: outer, schedule: "power_cut(node=store,down=100ms) then " + cut},
+		"a silent cut reaches guests":         {keys: nested, others: outer, schedule: "power_cut(node=store,silent=true)"},
 		"a spared write is no pass": {
 			others:   `second: {<<: *all, command: [exec sleep 600], volumes: ["data:/data"]}`,
 			roles:    "second: {holds_data: true}",
