@@ -8,6 +8,7 @@ import time
 
 role, feed, mode = sys.argv[1:]
 last_tick = 0
+subscribed = threading.Event()
 
 
 def send_ticks(connection):
@@ -28,6 +29,7 @@ def subscribe():
                 connection.settimeout(None if mode == "no-timeout" else 0.5)
                 while connection.recv(100):
                     last_tick = time.monotonic()
+                    subscribed.set()
         except OSError:
             time.sleep(0.1)
 
@@ -49,5 +51,6 @@ if role == "feed":
     while True:
         threading.Thread(target=send_ticks, args=(listener.accept()[0],), daemon=True).start()
 threading.Thread(target=subscribe, daemon=True).start()
+subscribed.wait()  # so that the fault finds a connection
 http.server.ThreadingHTTPServer.request_queue_size = 128
 http.server.ThreadingHTTPServer(("", 8080), Handler).serve_forever()
