@@ -29,6 +29,20 @@ func TestInvariantsAreJudgedAfterAPermittedLoss(t *testing.T) {
 	}
 }
 
+func TestPowerCutOfARoleWithoutDataPermitsNoLoss(t *testing.T) {
+	h := killed()
+	h.Expectations.Guarantees.Unsynced = true
+	all := len(h.MustSurvive())
+	h.FaultWindows[0].Facts = map[string]int64{history.DisksCut: 1}
+	if got := len(h.MustSurvive()); got == all {
+		t.Fatalf("a power cut of a node with data leaves all %d writes", all)
+	}
+	h.Roles = history.Roles{{Name: "web", Count: h.Expectations.Nodes, Serves: true}}
+	if got := len(h.MustSurvive()); got != all {
+		t.Errorf("%d of %d writes must survive", got, all)
+	}
+}
+
 func TestNodeMustReturnWhateverIsPromised(t *testing.T) {
 	for _, promised := range []history.Guarantees{{}, {Durable: true}} {
 		h := killed()

@@ -1,6 +1,9 @@
 package history
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // KeyValue is a value under a key.
 type KeyValue struct{ Key, Hash string }
@@ -9,7 +12,7 @@ type KeyValue struct{ Key, Hash string }
 // write unless the delete failed, or was answered before the write began. A delete that found no row may have
 // removed it: a system may run a request again after a conflict, and answers for the last time.
 //
-// Without syncs, it leaves out all writes before a power cut of any node. metrics.MustSurvive counts the copies instead.
+// Without syncs, it leaves out all writes before a power cut of any node with data. metrics.MustSurvive counts the copies instead.
 func (h *History) MustSurvive() []*Operation {
 	deletedUntil := map[string]time.Duration{} // latest time at which a delete of the key may have taken effect
 	for i := range h.Operations {
@@ -31,11 +34,12 @@ func (h *History) MustSurvive() []*Operation {
 	return surviving
 }
 
-// lastPowerCut returns when a node last lost what it had not synced, or Never.
+// lastPowerCut returns when a node with data last lost what it had not synced, or Never.
 func (h *History) lastPowerCut() time.Duration {
 	last := Never
+	holdsData := func(node int) bool { return h.Roles.Of(node).HoldsData }
 	for _, w := range h.FaultWindows {
-		if w.Facts[DisksCut] > 0 {
+		if w.Facts[DisksCut] > 0 && slices.ContainsFunc(w.Nodes, holdsData) {
 			if last = max(last, w.ActiveFrom); !w.Killed { // its heal has remounted the disk
 				last = max(last, w.Healed)
 			}

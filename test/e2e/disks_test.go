@@ -30,7 +30,8 @@ func TestDiskFaults(t *testing.T) {
 		{"direct", "power_cut", 1, "acked_lost"},
 		{"careless", "disk_error(nth=2,count=1,for=200ms) then power_cut", 1, "1 of"},
 		{"mapped-careless", "disk_error(for=300ms) then power_cut", 1, "acked_lost"},
-		{"careless", "disk_full(for=200ms) then kill", 1, "acked_lost"},
+		{"careless", "disk_full(call=write,for=200ms) then kill", 1, "acked_lost"},
+		{"careless", "disk_full(for=200ms) then kill", 0, "PASS"}, // it only overwrites
 		{"trusting", "corrupt_file(count=20)", 1, "corruption_served"},
 		{"careful", "disk_error(for=200ms) then disk_full(for=200ms) then power_cut(torn=true)", 0, "PASS"},
 		{"mapped", "slow_disk(for=300ms) then disk_error(for=300ms) then power_cut", 0, "PASS"},

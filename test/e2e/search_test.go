@@ -63,7 +63,7 @@ func TestPassedCrashPointsCanBeVerified(t *testing.T) {
 }
 
 // The wrapper traces its command, as strace does.
-func TestSearchDoesWithoutTheProfileOfATracedNode(t *testing.T) {
+func TestSearchHasTheProfileOfATracedNode(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, "none")
 	p.save("trace.py", `import ctypes, os, sys
@@ -78,7 +78,7 @@ while os.WIFSTOPPED(os.waitpid(child, 0)[1]):
 `)
 	p.save("store.yaml", strings.Replace(snapshotsDescription, "store.py", "trace.py store.py", 1))
 	s := p.ask(0, "run", "--system", "store.yaml", "--cycles", "1")
-	if gaps := s.Search.Targets.Gaps; len(gaps) != 1 || !strings.Contains(gaps[0], "another tracer") {
-		t.Errorf("got the gaps %q", gaps)
+	if targets := s.Search.Targets; len(targets.Gaps) > 0 || len(p.records(t)[0].Profile.Steps) == 0 {
+		t.Errorf("got no steps, or gaps: %+v", targets)
 	}
 }

@@ -95,7 +95,8 @@ func (m *Model) addAftermath(w *history.FaultWindow, node int, isLost bool) {
 	if !w.Killed { // the heal remounts a disk that has failed
 		c.at = max(c.at, w.Healed)
 	}
-	if w.Disk != history.DiskIntact || m.promised.Unsynced && w.Facts[history.DisksCut] > 0 {
+	losesUnsynced := m.promised.Unsynced && w.Facts[history.DisksCut] > 0 && m.Roles.Of(node).HoldsData
+	if w.Disk != history.DiskIntact || losesUnsynced {
 		m.add(c, lossy, node)
 	}
 	if isLost {
