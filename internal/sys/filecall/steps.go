@@ -58,6 +58,9 @@ type Steps struct {
 	unsynced map[string]string // by path: the call that has changed the file
 	syncing  map[int]Call      // by thread: a sync whose end Assume has not seen
 	counts   map[Step]int      // since the last report
+
+	lastWritten openedAs
+	lastSyncs   bool
 }
 
 // NewSteps returns the state of a run of which nothing is known.
@@ -131,7 +134,7 @@ func (s *Steps) trackChange(c Call) {
 	path := c.Paths[0]
 	switch c.Name {
 	case Write:
-		if s.unsynced[path] != "" || c.openFile().flags&unix.O_DSYNC == 0 {
+		if s.unsynced[path] != "" || !s.syncsWrites(c) {
 			s.markUnsynced(path, Write)
 		}
 	case Unlink:
@@ -146,6 +149,20 @@ func (s *Steps) trackChange(c Call) {
 	case Sync:
 		s.syncing[c.Thread] = c
 	}
+}
+
+// syncsWrites reports whether the file of a write was opened with O_SYNC or O_DSYNC. Most writes go to the same file as the one before.
+func (s *Steps) syncsWrites(c Call) bool {
+	if file := (openedAs{c.Paths[0], c.Descriptor()}); file != s.lastWritten {
+		s.lastWritten = file
+		s.lastSyncs = c.openFile().flags&unix.O_DSYNC != 0
+	}
+	return s.lastSyncs
+}
+
+type openedAs struct {
+	path       string
+	descriptor int
 }
 
 func (s *Steps) finishSyncs() {
