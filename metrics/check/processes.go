@@ -43,7 +43,7 @@ const maxCrashLines = 3
 func crashLogChecker() Checker {
 	return Checker{
 		Name:       "crash_log",
-		Definition: "No node logs a damaged database, or a panic or fatal error when it may not exit.",
+		Definition: "No node logs a damaged database unless its reads fail, or a panic or fatal error when it may not exit.",
 		Check:      modeled(crashLog),
 		Decisive:   Decisive{Rank: 60, Evidence: Logs},
 	}
