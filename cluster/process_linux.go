@@ -262,7 +262,7 @@ func (p localRun) MarkReady(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ready = true
-	if first, err := procs.ReadStat(p.PID()); err == nil && first.HasEnded() {
+	if first, err := procs.ReadStat(p.PID()); err == nil && !first.Lives() {
 		p.firstEnded = true // the watcher may not have noticed yet
 	}
 	members, _ := p.membersLocked() // the watcher reports errors

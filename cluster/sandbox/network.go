@@ -307,8 +307,7 @@ func (n *Network) Do(ctx context.Context, node int, do func() error) error {
 // that this process runs there, such as iptables, do not belong to the node: they are in the process
 // group of this process.
 func (n *Network) Owns(node, pid int) bool {
-	var stat unix.Stat_t
-	if err := unix.Stat(fmt.Sprintf("/proc/%d/ns/net", pid), &stat); err != nil || stat.Ino != n.nodes[node].inode {
+	if procs.NetworkOf(pid) != n.nodes[node].inode {
 		return false
 	}
 	group, err := unix.Getpgid(pid)

@@ -91,3 +91,15 @@ func TestInvariantWithTheNameOfANewerChecker(t *testing.T) {
 		t.Errorf("got the failures %+v", s.Failures)
 	}
 }
+
+func TestNodeWhoseFirstThreadHasEnded(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "none")
+	p.save("first.py", `import ctypes, runpy, sys, threading
+sys.argv.pop(0)
+threading.Thread(target=runpy.run_path, args=[sys.argv[0]], kwargs={"run_name": "__main__"}).start()
+ctypes.CDLL(None).pthread_exit(None)
+`)
+	p.save("store.yaml", strings.Replace(snapshotsDescription, "store.py", "first.py store.py", 1))
+	p.ask(0, "run", "--system", "store.yaml", "--schedule", "pause(for=50ms) then kill", "--cycles", "1")
+}

@@ -27,6 +27,22 @@ func Namespace(pid int, kind string) string {
 	return name
 }
 
+// NetworkOf returns the inode of the network namespace of a process, or 0. Its first thread has none after pthread_exit.
+func NetworkOf(pid int) uint64 {
+	var stat syscall.Stat_t
+	err := syscall.Stat(dirOf(pid)+"/ns/net", &stat)
+	if !errors.Is(err, syscall.ENOENT) {
+		return stat.Ino
+	}
+	threads, _ := os.ReadDir(dirOf(pid) + "/task") // it may have ended
+	for _, thread := range threads {
+		if syscall.Stat(dirOf(pid)+"/task/"+thread.Name()+"/ns/net", &stat) == nil {
+			return stat.Ino
+		}
+	}
+	return 0
+}
+
 // CanUnshare reports whether a child can have namespaces, and change its mounts there. It runs no program: only a child that has
 // done both finds that its program is missing.
 func CanUnshare() bool {
