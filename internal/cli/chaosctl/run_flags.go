@@ -66,7 +66,7 @@ func (env Env) runFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
 		&cli.StringSliceFlag{Name: flagFault, Usage: "inject `FAULT`, such as 'partition(for=2s)'; repeat the flag for more faults; all means every fault, none is the control; without a fault, those of the system run, else the search writes schedules"},
 		&cli.StringSliceFlag{Name: flagSchedule, Usage: "inject several faults per cycle, such as 'partition(for=2s) then kill'; see docs/faults.md for `SCHEDULE`"},
-		&cli.StringSliceFlag{Name: flagWithout, Usage: "leave the kind `FAULT` out of the search and the regression tests; repeat the flag for more kinds"},
+		&cli.StringSliceFlag{Name: flagWithout, Usage: "leave the kind `FAULT` out of the search, the default faults and the regression tests; repeat the flag for more kinds"},
 		&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 		faultFileFlag(), setFlag(),
 		&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade replace the server by `PROGRAM`, node by node"},

@@ -53,5 +53,5 @@ func TestWhichRegressionsRun(t *testing.T) {
 		}
 	}
 	_, err := campaign.New(t.Context(), withRegression(t, "kill", "kill"), request{Without: kill()})
-	wantError(t, err, "remove the fault there")
+	wantError(t, err, "leaves none of defaults.faults")
 }

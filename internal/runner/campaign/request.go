@@ -145,7 +145,8 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	}
 	p.without = q.Without
 	c.Faults, p.LeftOut = q.schedules(ctx, r, &c)
-	if err := checkWithout(c, r.FaultsFor(service), q.Without, len(given.Faults) == 0 && service.Regressions != ""); err != nil {
+	takesWithout := len(given.Faults) == 0 && (len(q.Faults) > 0 || service.Regressions != "")
+	if c.Faults, err = applyWithout(c, r.FaultsFor(service), q.Without, takesWithout); err != nil {
 		return nil, err
 	}
 	if c.Search != nil && len(q.Without) > 0 && !hasFault(r.FaultsFor(service), c.Faults) {

@@ -30,17 +30,23 @@ func kindsWithout(kinds []fault.Kind, names []string) ([]string, error) {
 	return slices.Compact(without), nil
 }
 
-// checkWithout refuses --without unless it has a search or regression tests to apply to. It never removes a named fault.
-func checkWithout(c runner.Campaign, kinds []fault.Kind, without []string, runsRegressions bool) error {
-	isNamed := slices.ContainsFunc(c.Faults, func(text string) bool {
+// applyWithout removes the default faults that need some kinds. A search has done that already. It never removes a fault that a flag names.
+func applyWithout(c runner.Campaign, kinds []fault.Kind, without []string, hasDefaults bool) ([]string, error) {
+	if len(without) == 0 || c.Search != nil {
+		return c.Faults, nil
+	}
+	if !hasDefaults {
+		return nil, inputError("--without applies only to the search, to defaults.faults and to regression tests, " +
+			"but --fault, --schedule or the program names the faults: remove the fault there")
+	}
+	kept := slices.DeleteFunc(slices.Clone(c.Faults), func(text string) bool {
 		s, _ := schedule.Parse(kinds, text) // the plan reports a mistake
 		return hasAny(s, without)
 	})
-	if len(without) == 0 || c.Search != nil || runsRegressions && !isNamed {
-		return nil
+	if len(kept) == 0 {
+		return nil, inputError("--without leaves none of defaults.faults: keep one, or name others with --fault")
 	}
-	return inputError("--without applies only to the search and to regression tests, " +
-		"but --fault, --schedule, defaults.faults or the program names the faults: remove the fault there")
+	return kept, nil
 }
 
 func errNothingToSearch() error {

@@ -31,6 +31,17 @@ func TestWithout(t *testing.T) {
 	}
 }
 
+func TestWithoutRemovesDefaultFaults(t *testing.T) {
+	t.Parallel()
+	r := registry()
+	r.Systems[0].Campaign.Faults = []string{"pause", "pause then kill"}
+	if p := plan(t, r, request{Without: kill()}); !slices.Equal(p.Faults, []string{"pause"}) {
+		t.Errorf("got the faults %q", p.Faults)
+	}
+	_, err := campaign.New(t.Context(), r, request{Without: []string{"pause"}})
+	wantError(t, err, "leaves none of defaults.faults")
+}
+
 func TestKnownFailuresNameKinds(t *testing.T) {
 	t.Parallel()
 	r := registry()
