@@ -31,7 +31,7 @@ func (p printer) checks(s metrics.Summary) {
 		}
 		p.remark("    "+p.sign(metrics.Inconclusive)+" ", causes.DescribeUndecided())
 		for _, point := range f.Points {
-			p.line("      cycle %d held a thread at %s", f.WorstCycle, printable(point))
+			p.line("      cycle %d %s%s", f.WorstCycle, pointPrefix(f.FaultSpec), printable(point))
 		}
 		p.coverage(f)
 		p.writesByNode(f)

@@ -114,7 +114,7 @@ func (r result) failures() (all []screen.Paragraph) {
 			all = append(all, r.signed(f.Verdict, f.Title), evidence)
 		}
 		all = append(all,
-			paragraph("  Schedule   ", schedule, listOf("held a thread at ", f.Points)), screen.Command("  Explain    ", explain...),
+			paragraph("  Schedule   ", schedule, listOf(pointPrefix(schedule), f.Points)), screen.Command("  Explain    ", explain...),
 			screen.Command("  Reproduce  ", replayCommand(f, r.style.Style)...))
 	}
 	var others []string
@@ -172,4 +172,12 @@ func listOf(title string, names []string) string {
 		return ""
 	}
 	return title + strings.Join(names, ", ")
+}
+
+// pointPrefix says what the faults of a schedule did at their points.
+func pointPrefix(schedule string) string {
+	if strings.Contains(schedule, "crash_points=") {
+		return "cut the power at "
+	}
+	return "held a thread at "
 }
