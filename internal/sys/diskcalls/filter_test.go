@@ -1,13 +1,17 @@
 package diskcalls
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"syscall"
 	"testing"
+	"unsafe"
 
 	"go.uber.org/goleak"
+	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/seccomp"
@@ -85,6 +89,26 @@ func TestOnlyNewBlocksNeedSpace(t *testing.T) {
 		if got := needsSpace(filecall.NewDecoder(dir).Decode(os.Getpid(), syscall.SYS_PWRITE64, args)); got != (want && hasExtents) {
 			t.Errorf("a write at %d needs space: %v", offset, got)
 		}
+	}
+}
+
+func TestUnusualOpensLackSpace(t *testing.T) {
+	dir, err := os.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	decide, remove := apply(dir.Name(), Rule{Calls: []string{filecall.Open}, First: 1, Errno: syscall.ENOSPC})
+	defer remove()
+	for path, flags := range map[string]uint64{fmt.Sprintf("/proc/self/fd/%d/new", dir.Fd()): unix.O_CREAT, dir.Name(): unix.O_TMPFILE} {
+		name, _ := unix.BytePtrFromString(path)
+		var pinner runtime.Pinner
+		pinner.Pin(name)
+		call := seccomp.Call{PID: os.Getpid(), Number: unix.SYS_OPENAT, Args: [6]uint64{0, uint64(uintptr(unsafe.Pointer(name))), flags | unix.O_WRONLY}}
+		if got := decide(call).Errno; got != syscall.ENOSPC {
+			t.Errorf("%s: got %v", path, got)
+		}
+		pinner.Unpin()
 	}
 }
 

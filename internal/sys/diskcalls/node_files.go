@@ -17,7 +17,7 @@ import (
 // error. That happens through the node's own open file, so that the node gets the error only once.
 func (r *ActiveRule) failWriteBack(call filecall.Call) error {
 	fd, err := borrowFile(call)
-	if isGone(err) {
+	if err != nil && isGone(call) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("get the file that the node syncs: %w", err)
@@ -84,7 +84,7 @@ func descriptorPath(call filecall.Call) string {
 // refused even that.
 func writeShort(call filecall.Call) (written int64, err error) {
 	fd, err := borrowFile(call)
-	if isGone(err) {
+	if err != nil && isGone(call) {
 		return 0, nil
 	} else if err != nil {
 		return 0, fmt.Errorf("get the file that the node writes, which needs Linux 5.6: %w", err)
@@ -107,14 +107,28 @@ func writeShort(call filecall.Call) (written int64, err error) {
 	return int64(max(n, 0)), nil
 }
 
-// isGone reports whether an error of borrowFile says that the node has ended, or has closed the file.
-func isGone(err error) bool {
-	return errors.Is(err, unix.ESRCH) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.EBADF)
+// isGone reports whether the thread of a call has ended, or its file was closed.
+func isGone(call filecall.Call) bool {
+	_, err := os.Readlink(descriptorPath(call))
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH)
 }
 
 // borrowFile returns a descriptor for the open file of a call.
 func borrowFile(call filecall.Call) (int, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", call.Thread))
+	const ofThread = unix.O_EXCL // PIDFD_THREAD, from Linux 6.9
+	owner, err := unix.PidfdOpen(call.Thread, ofThread)
+	if errors.Is(err, unix.EINVAL) {
+		owner, err = openProcessOf(call.Thread) // it has no files once its first thread has ended
+	}
+	if err != nil {
+		return 0, err
+	}
+	defer unix.Close(owner) //nolint:errcheck // nothing was written
+	return unix.PidfdGetfd(owner, call.Descriptor(), 0)
+}
+
+func openProcessOf(thread int) (pidfd int, err error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", thread))
 	if err != nil {
 		return 0, err
 	}
@@ -123,10 +137,5 @@ func borrowFile(call filecall.Call) (int, error) {
 	if _, err := fmt.Sscan(after, &pid); err != nil {
 		return 0, err
 	}
-	process, err := unix.PidfdOpen(pid, 0)
-	if err != nil {
-		return 0, err
-	}
-	defer unix.Close(process) //nolint:errcheck // nothing was written
-	return unix.PidfdGetfd(process, call.Descriptor(), 0)
+	return unix.PidfdOpen(pid, 0)
 }

@@ -98,6 +98,7 @@ func (c *Call) predict(path string) {
 	mayCreate := flags&unix.O_CREAT != 0
 	c.creates = mayCreate && !exists
 	c.IsStep = c.creates || flags&unix.O_TRUNC != 0
+	c.creates = c.creates || flags&unix.O_TMPFILE == unix.O_TMPFILE // a file without a name is no step
 	if exists {
 		c.IsFutile = mayCreate && flags&unix.O_EXCL != 0
 	} else {
@@ -146,10 +147,16 @@ func (c Call) descriptorAt(at position) int {
 // resolve returns the absolute path, or "" if the argument is invalid.
 func (c Call) resolve(at position) string {
 	path := unix.ByteSliceToString(ReadMemory(c.Thread, c.args[at.path], unix.PathMax))
+	link := c.link(c.descriptorAt(at))
+	if rest, isOwn := strings.CutPrefix(path, "/proc/self/fd/"); isOwn { // an old way to name a file in an open folder
+		descriptor, name, _ := strings.Cut(rest, "/")
+		link = procPath(c.Thread, "fd/"+descriptor)
+		path = cmp.Or(name, ".")
+	}
 	if path == "" || filepath.IsAbs(path) {
 		return path
 	}
-	base, err := os.Readlink(c.link(c.descriptorAt(at)))
+	base, err := os.Readlink(link)
 	if err != nil || !filepath.IsAbs(base) {
 		return ""
 	}
