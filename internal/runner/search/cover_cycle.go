@@ -197,7 +197,7 @@ func (c *coverCycle) atStep(t *target, f fault.Fault) fault.Fault {
 	if step.Count > 1 && t.place.tries > 1 && recursSoon {
 		n += c.IntN(min(step.Count, maxOccurrence))
 	}
-	if strings.Contains(step.File, "*") {
+	if strings.Contains(step.File, "*") || step.Call == filecall.Rename {
 		f = d.with(f, params{"wildcard": "id"})
 	}
 	return d.with(f, params{"call": step.Call, "file": step.File, "n": n, "wait": wait})

@@ -117,7 +117,7 @@ func TestEveryTargetGetsATry(t *testing.T) {
 		if nodes == 1 { // it cannot fall behind
 			catchUp = strings.Replace(catchUp, "3s", "100ms", 1)
 		}
-		for _, place := range []string{`open,%sfile=index%s`, `rename,%sfile=snap%s`, `truncate,%sfile=wal%s,during=start`, catchUp} {
+		for _, place := range []string{`open,%sfile=index%s`, `rename,%sfile=snap,wildcard=id%s`, `truncate,%sfile=wal%s,during=start`, catchUp} {
 			for _, when := range []string{"", "when=after,"} {
 				c.want(t, fmt.Sprintf(place, when, `(,n=\d)?(,hold=\w+)?`)+",wait", fmt.Sprintf(place, when, `[^)]*end=power_cut`))
 			}

@@ -251,6 +251,19 @@ func TestExactPatternSkipsOtherNames(t *testing.T) {
 	})
 }
 
+func TestExactPatternTakesTheOldNameOfARename(t *testing.T) {
+	withBothMeans(t, func(t *testing.T, watch watcher) {
+		task := at(filecall.Rename, "b.db")
+		task.Calls = append(task.Calls, filecall.Unlink)
+		task.Files.IsExact = true
+		n, w := watch(t, task)
+		fmt.Fprint(n.in, "f") // it renames a.tmp to b.db, and removes that
+		if hit := awaitHit(t, w); hit.Call != filecall.Unlink {
+			t.Errorf("got %+v", hit)
+		}
+	})
+}
+
 // The calls are: an open for reading, one that creates, the removal of a missing file, a read, a sync, a truncation, two writes, a
 // rename, and the removal of a folder. ENOENT is 2, EIO 5, ENFILE 23, ENOSPC 28 and EROFS 30.
 func TestRulesKeepToTheManualPages(t *testing.T) {

@@ -14,7 +14,11 @@ type Files struct {
 // Find returns the first file of a call that is selected, relative to the node's directory or to the mount of its container. Lines
 // of a text log count only if the pattern names it.
 func (d *Decoder) Find(wanted Files, c Call) (file string, ok bool) {
-	for _, path := range c.Paths {
+	paths := c.Paths
+	if wanted.IsExact && c.Name == Rename { // a profile has its old name, and another rename may give a file that name
+		paths = paths[:min(1, len(paths))]
+	}
+	for _, path := range paths {
 		name, _ := nodepath.Below(d.Dir(), path)
 		isLogLine := wanted.Pattern == AnyFile && (c.Name == Write || c.Name == Send) && d.Logs.Contains(d.Dir(), path)
 		if !matches(wanted.Pattern, name) || isLogLine {
