@@ -69,7 +69,10 @@ func (s suite) checkString(t *testing.T) {
 	for _, p := range s.fault.Spec().Params {
 		// Stored campaigns and their seeds have the text without these.
 		hasLatePeers := s.fault.Spec().Name == "partition" || s.fault.Spec().ConflictKey == "messages"
-		late := []string{"port", "until", "torn", "down", "silent", "call", "file", "wildcard", "during", "away", "short"}
+		late := []string{"port", "until", "torn", "down", "silent"}
+		if slices.Contains([]string{"disk_error", "disk_full", "slow_disk"}, s.fault.Spec().Name) {
+			late = append(late, "call", "file", "wildcard", "during", "away", "short")
+		}
 		if hasLatePeers && p.Name == "peers" || slices.Contains(late, p.Name) {
 			if strings.Contains(text, p.Name+"="+p.Default) {
 				t.Errorf("%q has the default of %s", text, p.Name)

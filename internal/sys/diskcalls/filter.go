@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"slices"
 	"sync"
@@ -38,6 +39,7 @@ type Filter struct {
 	required []string   // the calls that rules need
 	gates    []*Gate    // for the next start
 	newest   *Run
+	socket   *os.File // that the newest start inherits
 	drive    func() Drive
 	logs     *filecall.TextLogs
 	lastUse  map[string]time.Time // by call: when one on the node's data last ran
@@ -92,11 +94,12 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	if err != nil {
 		return fmt.Errorf("create a socket for the node's system calls: %w", err)
 	}
+	_ = d.socket.Close() // of the start before, if there was one
+	d.socket = theirs
 	options.DropsAdmin = len(run.calls) > 0 && seccomp.LendAdmin(cmd.SysProcAttr)
 	wrap(cmd, theirs, options)
 	d.serving.Go(func() {
 		listener := d.accept(run, ours)
-		_ = theirs.Close()
 		d.serving.Go(func() { awaitGates(d.closing, run, gates, ours) })
 		if listener != nil {
 			defer context.AfterFunc(d.closing, listener.Stop)()
@@ -148,5 +151,8 @@ func (d *Filter) Newest() *Run {
 // Close ends the service. The node must have ended.
 func (d *Filter) Close() {
 	d.close()
+	d.mu.Lock()
+	_ = d.socket.Close()
+	d.mu.Unlock()
 	d.serving.Wait()
 }
