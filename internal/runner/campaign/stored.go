@@ -114,7 +114,9 @@ func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 		return nil, err
 	}
 	c.SeedLoss, c.StopWhen, c.Gates = false, "", nil
-	c.Repeat, c.Regressions, c.Sweep = nil, nil, nil
+	c.Repeat = nil
+	c.Regressions = nil
+	c.Sweep = nil
 	c.ID = fmt.Sprintf("%s-replay-c%d-%s", p.ID, cycle, time.Now().UTC().Format(folderTime))
 	c.Dir = filepath.Join(p.Dir, replaysFolder, c.ID)
 	plan, err := runner.NewPlan(p.Registry, c)

@@ -36,16 +36,9 @@ type holderReport struct {
 // StartHolder starts the process of a holder. It also ends with this process.
 func StartHolder(ctx context.Context) (*Holder, error) {
 	cmd := diskcalls.Self(ctx, holderProgram)
-	stdin, err := cmd.StdinPipe()
+	stdin, stdout, err := startWithPipes(cmd)
 	if err != nil {
 		return nil, err
-	}
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start the tracer: %w", err)
 	}
 	return &Holder{Close: sync.OnceFunc(func() { kill(cmd) }), threads: json.NewEncoder(stdin), reports: json.NewDecoder(stdout)}, nil
 }
@@ -57,7 +50,7 @@ func kill(cmd *exec.Cmd) {
 }
 
 // Hold traces a thread that waits for its filter, and then calls proceed, which must let the call run. It reports whether the call has
-// succeeded. If so, the thread stays stopped until Close. Otherwise it does until Dismiss, after which the holder can take another.
+// succeeded. If so, the thread stays stopped until Close. Otherwise call Dismiss before the next Hold.
 func (h *Holder) Hold(thread int, proceed func()) (isHeld bool, err error) {
 	var seized, ended holderReport
 	_ = h.threads.Encode(thread) // if it fails, so does the read
@@ -75,7 +68,7 @@ func (h *Holder) Hold(thread int, proceed func()) (isHeld bool, err error) {
 	return ended.IsHeld, nil
 }
 
-// Dismiss lets a thread go on untraced whose call has failed.
+// Dismiss detaches from a thread whose call has failed.
 func (h *Holder) Dismiss() { _ = h.threads.Encode(0) } // the next Hold reports a holder that has ended
 
 // holdThreads serves a Holder until its input ends.

@@ -10,6 +10,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"os/exec"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -127,16 +128,9 @@ func Start(ctx context.Context, task Task) (*Session, error) {
 	const stderrLines = 10
 	cmd, stderr := diskcalls.Self(ctx, tracerProgram), cluster.NewTail(stderrLines)
 	cmd.Stderr = stderr
-	stdin, err := cmd.StdinPipe()
+	stdin, stdout, err := startWithPipes(cmd)
 	if err != nil {
 		return nil, err
-	}
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start the tracer: %w", err)
 	}
 	const otherEvents = 4
 	events, ended := make(chan Event, len(task.Watch)+otherEvents), make(chan error, 1) // room for all, so that the tracer never waits
@@ -156,6 +150,19 @@ func Start(ctx context.Context, task Task) (*Session, error) {
 	s.Close = sync.OnceValue(func() error { return finish(stdin, ended, stderr) })
 	_ = requests.Encode(task) // Close reports a tracer that has failed
 	return s, nil
+}
+
+func startWithPipes(cmd *exec.Cmd) (stdin io.WriteCloser, stdout io.Reader, err error) {
+	if stdin, err = cmd.StdinPipe(); err != nil {
+		return nil, nil, err
+	}
+	if stdout, err = cmd.StdoutPipe(); err != nil {
+		return nil, nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, nil, fmt.Errorf("start the tracer: %w", err)
+	}
+	return stdin, stdout, nil
 }
 
 func finish(stdin io.Closer, ended <-chan error, stderr *cluster.Tail) error {
