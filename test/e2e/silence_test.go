@@ -8,7 +8,7 @@ import (
 )
 
 // A subscriber that reads without a timeout recovers from a FIN or a reset, but waits for ever after silence.
-func TestSilenceExposesAMissingTimeout(t *testing.T) {
+func TestSilentFaultsFailAServiceWithoutTimeouts(t *testing.T) {
 	t.Parallel()
 	for name, faults := range map[string]string{
 		"power_cut":         "after 300ms power_cut(node=feed,down=500ms,silent=true)",

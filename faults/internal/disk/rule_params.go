@@ -18,7 +18,7 @@ const maxOperations = 100_000
 // autoCall selects the calls by the operation.
 const autoCall = "auto"
 
-// outcome is what a fault does to a call.
+// outcome is the error or the delay that a fault gives a call.
 type outcome struct {
 	errno syscall.Errno // 0 for a delay
 }

@@ -50,7 +50,7 @@ func (f filtered) injectIntoStarts(ctx context.Context, t fault.Target, w histor
 	return finished{t.Active(w, func(ctx context.Context, w *history.FaultWindow) error { return f.remountAborted(ctx, t, w) })}, nil
 }
 
-// runPhase starts a node, and ends the rule with its phase. Nobody knows how long a start takes, so the duration of the fault counts
+// runPhase starts a node, and ends the rule with its phase. The length of a start varies, so the duration of the fault counts
 // from the first hit, or from when the node is ready.
 func (f filtered) runPhase(ctx context.Context, n fault.Node, rule *diskcalls.ActiveRule, onReady func()) {
 	phase, end := context.WithCancel(ctx)
