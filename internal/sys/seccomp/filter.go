@@ -30,7 +30,8 @@ const (
 	ret          = unix.BPF_RET | unix.BPF_K
 )
 
-// handoverMark is an unused fourth argument of the sendmsg that hands the listener over. The filter must allow that call, because no process listens yet.
+// handoverMark is an unused fourth argument of the sendmsg that hands the listener over. The filter must allow that call, because no
+// process listens yet.
 const handoverMark = 0x5ecc0de1
 
 // compile returns a program that reports the matching system calls and allows all others.
