@@ -47,6 +47,8 @@ type Options struct {
 	IncludeStart bool
 	// Allowance is added to the limits for recovering and settling.
 	Allowance time.Duration
+	// Burst is the number of changes with which each round begins.
+	Burst int
 }
 
 // String returns the options in the syntax of a schedule, or "" if there are none.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"chaosctl/internal/metrics/excerpt"
 )
 
 // Failure is one reason for which cycles did not pass, over all faults of a campaign.
@@ -25,6 +27,7 @@ type Failure struct {
 	Fault     string   `json:"fault"` // the FaultSpec of its FaultSummary
 	Cycle     int      `json:"cycle"`
 	Schedule  string   `json:"schedule"`
+	Excerpt   string   `json:"excerpt,omitempty"` // of a long chain: its last rounds before the symptom
 	Reason    string   `json:"reason"`
 	Keys      []string `json:"keys,omitempty"`      // as in Finding
 	Key       string   `json:"key,omitempty"`       // that shows it, if the cycle has a clearer failure
@@ -90,6 +93,7 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 			Title: s.Title, Signature: s.Signature,
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
+			Excerpt: excerpt.Of(r.FaultSpec, r.FaultWindows, s.SeenMS),
 		},
 		finding: f, complexity: []int{len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
 	}

@@ -57,7 +57,7 @@ type failureField struct{ label, text string }
 func failureFields(f metrics.Failure, style Style) []failureField {
 	all := []failureField{
 		{"Signature", string(f.Signature)},
-		{"Schedule", f.Schedule},
+		{"Schedule", cmp.Or(f.Excerpt, f.Schedule)},
 		{"Held at", strings.Join(f.Points, ", ")},
 		{"Keys", strings.Join(f.Keys, " ")},
 		{"Reproduce", strings.Join(replayCommand(f, style), " ")},

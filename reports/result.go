@@ -96,6 +96,11 @@ const firstEvidenceLines = 5
 func (r result) failures() (all []screen.Paragraph) {
 	for i, f := range r.Failures[:r.detailed] {
 		schedule, explain := r.style.Brief(f.Schedule), r.style.Command("show", f.Fault, f.Cycle)
+		points := f.Points
+		if rounds, part, isLong := strings.Cut(f.Excerpt, ": "); isLong {
+			schedule = rounds + ": " + r.style.Brief(part)
+			points = nil // most belong to other rounds
+		}
 		if len(explain) > 0 && f.Key != "" && f.Key == printable(f.Key) && len(f.Key) < screen.Width/2 {
 			explain = append(explain, "--key "+ShellQuote(f.Key))
 		}
@@ -114,7 +119,7 @@ func (r result) failures() (all []screen.Paragraph) {
 			all = append(all, r.signed(f.Verdict, f.Title), evidence)
 		}
 		all = append(all,
-			paragraph("  Schedule   ", schedule, listOf(pointPrefix(schedule), f.Points)), screen.Command("  Explain    ", explain...),
+			paragraph("  Schedule   ", schedule, listOf(pointPrefix(schedule), points)), screen.Command("  Explain    ", explain...),
 			screen.Command("  Reproduce  ", replayCommand(f, r.style.Style)...))
 	}
 	var others []string

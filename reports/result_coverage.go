@@ -148,6 +148,9 @@ func (r result) searched() (tested, missed []string) {
 		late = fmt.Sprintf("new behaviour was still appearing: %d of %d came in the last quarter", r.Search.Late, r.Search.Behaviours)
 	}
 	if targets := r.Search.Targets; targets != nil {
+		if untried := targets.Seen - targets.Tried; untried > 0 {
+			missed = append([]string{fmt.Sprintf("%d of %d targets are still untried: --verbose lists them", untried, targets.Seen)}, missed...)
+		}
 		missed = slices.Concat(targets.Gaps, missed)
 		if len(targets.Untried) > 0 && r.Search.Late == 0 {
 			late = "some targets, which --verbose lists"

@@ -34,7 +34,7 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 	if t.Service.Name != "" {
 		service = " against " + printable(t.Service.String())
 	}
-	p.line("      %s%s%s", printable(t.Schedule), controlRemark(t.Control), service)
+	p.line("      %s%s%s", printable(cmp.Or(t.Excerpt, t.Schedule)), controlRemark(t.Control), service)
 	for _, f := range t.Failures {
 		p.remark("  "+p.sign(metrics.Fail)+" ", f.Title)
 		p.remark("      ", f.Checker+": "+f.Reason)

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// Weight says how often the random schedules of the search use a kind.
+// Weight says how often the search uses a kind beyond its tactics.
 type Weight int
 
 // The weights.
 const (
-	Occasional Weight = iota // the clusters get such kinds in turn
-	Common                   // most clusters get it, because it is behind many known bugs
-	Intensive                // it also gets every third cycle there, because it draws from hundreds of places
+	Occasional Weight = iota // such kinds take turns in random overlaps
+	Common                   // it also joins the other kinds there, because it is behind many known bugs
+	Intensive                // it is also repeated on its own, because it draws from hundreds of places
 )
 
 // Tactic is a way in which the search uses a kind on each target of one type.
@@ -33,8 +33,9 @@ type TargetType string
 
 // The targets that come from the profile of a service.
 const (
-	OnStep         TargetType = "step"          // a step on a file: call, file, n, during, away, wait, down
+	OnStep         TargetType = "step"          // a step on a file: call, file, n, during, away, wait, down, for
 	OnUnsyncedSend TargetType = "unsynced-send" // a message while a file is not synced: the same parameters
+	OnFunction     TargetType = "function"      // a function that only one kind of work reaches: function, n, wait, down
 	OnLink         TargetType = "link"          // the TCP connections from one role to another: peers, direction, for
 	OnHTTPLink     TargetType = "http-link"     // a link with HTTP/1 requests: the same parameters
 	OnTimeout      TargetType = "timeout"       // a link, for longer than its caller waits: the same parameters
@@ -57,7 +58,10 @@ const (
 )
 
 func targetTypes() []TargetType {
-	return []TargetType{OnStep, OnUnsyncedSend, OnLink, OnHTTPLink, OnTimeout, OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin, OnStall}
+	return []TargetType{
+		OnStep, OnUnsyncedSend, OnFunction, OnLink, OnHTTPLink, OnTimeout,
+		OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin, OnStall,
+	}
 }
 
 func (k Kind) checkTactics() error {

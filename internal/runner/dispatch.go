@@ -28,7 +28,7 @@ func (r *run) execute(ctx context.Context) error {
 	defer kill(nil)
 	var changed <-chan struct{}
 	var ticks <-chan time.Time
-	var room headroom
+	room := headroom{starts: map[*try]int{}}
 	if r.pool != nil {
 		changed = r.pool.Changed()
 	} else if r.plan.Search != nil && r.plan.Search.Elastic {
@@ -55,6 +55,7 @@ func (r *run) execute(ctx context.Context) error {
 			}
 			check(r.fill(ctx))
 		case d := <-r.events:
+			room.observe(d, r.running)
 			check(r.receive(ctx, d))
 		}
 	}

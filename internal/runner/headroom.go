@@ -1,18 +1,23 @@
 package runner
 
 import (
+	"cmp"
+	"maps"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/shirou/gopsutil/v3/cpu"
 	"github.com/shirou/gopsutil/v3/mem"
+
+	"chaosctl/runner/event"
 )
 
 const (
-	idleInterval       = 2 * time.Second // long enough for a new cluster to show its load
-	maxClustersPerCore = 3
-	// Loads come in bursts, and a starved cycle proves nothing. So a good part of the processors stays free.
-	maxBusyShare   = 0.6
+	idleInterval       = 500 * time.Millisecond // long enough for a new cluster to show its load
+	maxClustersPerCore = 8
+	// Loads come in bursts, and a starved cycle proves nothing. So a part of the processors stays free.
+	maxBusyShare   = 0.85
 	maxMemoryShare = 0.6
 )
 
@@ -21,6 +26,25 @@ type headroom struct {
 	at   time.Time
 	busy float64 // seconds of all processors until then
 	load float64 // busy processors, as a moving average
+
+	starts  map[*try]int // how often each try has begun its current cycle
+	ceiling int          // of the clusters, while a cycle runs again; else 0
+}
+
+// observe halves the number of clusters while a cycle runs again, because the others may have made it miss a time limit.
+func (h *headroom) observe(d delivery, running int) {
+	switch {
+	case d.hasEnded, d.Type == event.CycleFinished:
+		delete(h.starts, d.from)
+		if !slices.ContainsFunc(slices.Collect(maps.Values(h.starts)), func(starts int) bool { return starts > 1 }) {
+			h.ceiling = 0
+		}
+	case d.Type == event.StageStarted && d.Stage == "start":
+		h.starts[d.from]++
+		if h.starts[d.from] > 1 {
+			h.ceiling = max(1, running/2)
+		}
+	}
 }
 
 // admits must be called once per idleInterval. A host that cannot be measured has no room.
@@ -40,6 +64,6 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 		return false
 	}
 	current := (busy - before.busy) / now.Sub(before.at).Seconds()
-	h.load = max(current, (3*h.load+current)/4)
-	return running < maxClustersPerCore*processors && h.load < maxBusyShare*float64(processors)
+	h.load = max(current, (h.load+current)/2)
+	return running < cmp.Or(h.ceiling, maxClustersPerCore*processors) && h.load < maxBusyShare*float64(processors)
 }

@@ -3,6 +3,8 @@ package runner
 import (
 	"testing"
 	"time"
+
+	"chaosctl/runner/event"
 )
 
 func TestHeadroom(t *testing.T) {
@@ -12,10 +14,25 @@ func TestHeadroom(t *testing.T) {
 		load    float64 // of two processors
 		running int
 		want    bool
-	}{{0, 2, false}, {0.5, 2, true}, {0.5, 2 * maxClustersPerCore, false}, {2, 3, false}, {0, 3, false}, {0, 3, true}} {
+	}{{0, 2, false}, {0.5, 2, true}, {0.5, 2 * maxClustersPerCore, false}, {2, 3, false}, {1.5, 3, false}, {1.5, 3, true}} {
 		now, busy = now.Add(time.Second), busy+step.load
 		if got := h.update(now, busy, step.running, 2); got != step.want {
 			t.Errorf("step %d: %+v admits a cluster: %v", i, step, got)
+		}
+	}
+}
+
+func TestRepeatedCycleRunsBesideFewerClusters(t *testing.T) {
+	h := headroom{starts: map[*try]int{}, at: time.Now()}
+	start := delivery{from: &try{}, Event: event.Event{Type: event.StageStarted, Stage: "start"}}
+	finish := delivery{from: start.from, Event: event.Event{Type: event.CycleFinished}}
+	for i, step := range []struct {
+		delivery
+		want bool
+	}{{start, true}, {finish, true}, {start, true}, {start, false}, {finish, true}} {
+		h.observe(step.delivery, 8)
+		if got := h.update(h.at.Add(time.Second), 0, 4, 2); got != step.want {
+			t.Errorf("step %d: a fifth cluster is admitted: %v", i, got)
 		}
 	}
 }

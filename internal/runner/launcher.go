@@ -11,6 +11,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
@@ -187,7 +188,17 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPoi
 func (s Shard) advance(r *cycle.Runner, number int) {
 	next := s.runnerOf(number)
 	r.Schedule, r.Settings, r.Workload, r.Later = next.Schedule, next.Settings, next.Workload, nil
-	r.Profiled = slices.Contains(s.Profiled, number)
+	switch {
+	case slices.Contains(s.Profiled, number):
+		r.Observes = profile.StepsAndLinks
+	case slices.Contains(s.Covered, number):
+		r.Observes = profile.Functions
+	default:
+		r.Observes = profile.Nothing
+	}
+	if search := s.Campaign.Search; search != nil && search.Replayed == nil && s.Purpose == "" {
+		r.Deadline = s.Until
+	}
 	r.Patient = s.Purpose != "" && number == s.Last
 	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {
 		r.Later = append(r.Later, s.scheduleOf(later))

@@ -1,13 +1,13 @@
 package runner
 
 import (
-	"slices"
 	"time"
 
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/search"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 )
 
 // searchSource gives each shard the generated schedules of one cluster, until the deadline or the planned number of cycles.
@@ -18,118 +18,102 @@ type searchSource struct {
 	isElastic bool
 
 	generator *search.Generator
-	resumed   map[int]metrics.Record // by cycle, until the generator has reached that number again
-	open      map[int]search.Cycle   // that have no record yet
-	queue     fifo
-	opening   []Shard // the first ones, up to one more than search.OpeningClusters
-	number    int     // of the next generated cycle; 0 before the first
+	isStored  map[int]bool // the later cycles that an earlier run of the campaign has finished
+	open      map[int]openCycle
+	hasRecord bool
+	number    int // of the next generated cycle; 0 before the first
+}
+
+// openCycle has no record yet.
+type openCycle struct {
+	search.Cycle
+	spec string // as in its record
 }
 
 func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool) *searchSource {
-	s := &searchSource{
-		plan: p, numbers: numbers, limit: limit, isElastic: isLocal && p.Search.Elastic,
-		resumed: map[int]metrics.Record{}, open: map[int]search.Cycle{},
+	settings := *p.Search
+	settings.Elastic = settings.Elastic && isLocal
+	workload, _ := p.Registry.workload(p.Workload) // the planning has found it
+	return &searchSource{
+		plan: p, numbers: numbers, limit: limit, isElastic: settings.Elastic, isStored: map[int]bool{}, open: map[int]openCycle{},
+		generator: search.New(search.Config{
+			Settings: settings, Seed: uint64(p.Seed), For: p.For,
+			Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
+			Writes: p.Writes, IsApplication: workload.Family == history.Applications,
+			Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
+			Kinds: p.Registry.Faults, Offers: p.Schedules,
+		}),
 	}
-	s.generator = search.New(search.Config{
-		Settings: *p.Search, Seed: uint64(p.Seed), For: p.For,
-		Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
-		Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
-		Kinds: p.Registry.Faults, Offers: p.Schedules,
-	})
-	return s
 }
 
 func (s *searchSource) next() *try {
-	if s.limit.isOver() || s.isElastic && s.isMeasuring() {
+	// The first cycles time the service, which a full host would distort.
+	isMeasuring := s.isElastic && len(s.open) > 0 && !s.hasRecord && !s.generator.HasPromises()
+	if s.limit.isOver() || isMeasuring {
 		return nil
 	}
-	s.number = max(s.number, s.numbers.takeRest())
-	for {
-		if t := s.queue.next(); t != nil {
-			return t
-		}
-		cycles := s.nextCluster()
-		if len(cycles) == 0 {
-			return nil
-		}
-		s.enqueue(cycles)
-	}
-}
-
-func (s *searchSource) nextCluster() []search.Cycle {
-	left := s.plan.First + s.plan.Cycles - s.number
-	if left <= 0 {
+	free := s.findFreeNumbers()
+	if free == 0 {
 		return nil
 	}
-	cycles := each.Map(s.plan.Search.Replayed, func(text string) search.Cycle { return search.Cycle{Schedule: text} })
+	if replayed := s.plan.Search.Replayed; len(replayed) > 0 {
+		return &try{Shard: s.shardOf(replayed[s.number-s.plan.First:][:free])}
+	}
+	cycles := s.generator.Next(time.Until(s.limit.deadline), free)
 	if len(cycles) == 0 {
-		cycles = s.generator.Next(time.Until(s.limit.deadline))
+		return nil
 	}
-	return cycles[:min(len(cycles), left)]
+	shard := s.shardOf(each.Map(cycles, func(c search.Cycle) string { return c.Schedule }))
+	for i, c := range cycles {
+		number := shard.First + i
+		s.open[number] = openCycle{c, shard.scheduleOf(number).String()}
+		switch c.Observes {
+		case profile.StepsAndLinks:
+			shard.Profiled = append(shard.Profiled, number)
+		case profile.Functions:
+			shard.Covered = append(shard.Covered, number)
+		}
+	}
+	return &try{Shard: shard}
 }
 
-// enqueue numbers the cycles of a cluster. A resumed campaign generates its clusters again, and runs only the numbers without a record.
-// The generator gets the other records at their turn, so that it goes on as if there had been no interruption.
-func (s *searchSource) enqueue(cycles []search.Cycle) {
-	var unfinished []search.Cycle
-	for _, c := range cycles {
-		if record, isFinished := s.resumed[s.number]; isFinished {
-			s.addShard(unfinished)
-			unfinished = nil
-			s.generator.Learn(c, record)
-			delete(s.resumed, s.number)
-		} else {
-			unfinished = append(unfinished, c)
-		}
+// findFreeNumbers moves on to the next cycle without a record, and returns how many of them a cluster can get from there.
+func (s *searchSource) findFreeNumbers() (count int) {
+	s.number = max(s.number, s.numbers.takeRest())
+	for s.isStored[s.number] {
 		s.number++
 	}
-	s.addShard(unfinished)
+	most := min(s.plan.First+s.plan.Cycles-s.number, max(search.MaxCycles, len(s.plan.Search.Replayed)))
+	for count < most && !s.isStored[s.number+count] {
+		count++
+	}
+	return count
 }
 
-// addShard queues the cycles just before the current number.
-func (s *searchSource) addShard(cycles []search.Cycle) {
-	if len(cycles) == 0 {
-		return
-	}
-	texts := each.Map(cycles, func(c search.Cycle) string { return c.Schedule })
-	shard := s.plan.shard(0, s.number-len(cycles)).withGenerated("", texts)
+func (s *searchSource) shardOf(schedules []string) Shard {
+	shard := s.plan.shard(0, s.number).withGenerated("", schedules)
 	shard.Until = s.limit.deadline
-	for i, c := range cycles {
-		s.open[shard.First+i] = c
-		if c.IsProfiled {
-			shard.Profiled = append(shard.Profiled, shard.First+i)
-		}
-	}
-	if len(s.opening) <= search.OpeningClusters {
-		s.opening = append(s.opening, shard)
-	}
-	s.queue.submit(shard)
+	s.number += len(schedules)
+	return shard
 }
 
-// isMeasuring reports whether the opening clusters all run, and the first cycle has yet to end. Later clusters need its profile and
-// its failover time.
-func (s *searchSource) isMeasuring() bool {
-	hasEnded := func(shard Shard) bool { return !s.isOpen(shard.Last) }
-	return len(s.opening) == search.OpeningClusters && s.isOpen(s.numbers.takeRest()) && !slices.ContainsFunc(s.opening, hasEnded)
-}
-
-func (s *searchSource) isOpen(cycle int) bool {
-	_, isOpen := s.open[cycle]
-	return isOpen
-}
-
-// add gives a new record its targets. It keeps the records of an earlier run: those of a resumed campaign, and the late results of
+// add gives a new record its targets. It also gets the records of an earlier run: those of a resumed campaign, and the late results of
 // its workers.
 func (s *searchSource) add(r *metrics.Record) {
 	if r.Cycle >= s.number {
-		s.resumed[r.Cycle] = search.Essentials(*r)
+		s.isStored[r.Cycle] = true
 	}
 	c, isOpen := s.open[r.Cycle]
-	if !isOpen {
+	delete(s.open, r.Cycle)
+	s.hasRecord = s.hasRecord || isOpen
+	if !isOpen || c.spec != r.FaultSpec {
+		s.generator.Recall(*r)
+		if isOpen {
+			c.Cancel()
+		}
 		return
 	}
-	delete(s.open, r.Cycle)
-	r.Targets = profile.Targets{Tried: s.generator.Learn(c, *r)}
+	r.Targets = profile.Targets{Tried: s.generator.Learn(c.Cycle, *r)}
 	if !r.Interrupted { // --resume drops such a record
 		r.Targets.Seen = s.generator.TakeNewTargets()
 	}

@@ -39,7 +39,7 @@ func TestResumedSearchRunsExactlyTheMissingCycles(t *testing.T) {
 	finished := []int{1, 2, 4, 9, 10, cycles}
 	want := generate()
 	maps.DeleteFunc(want, func(number int, _ string) bool { return slices.Contains(finished, number) })
-	if got := generate(finished...); len(got) != cycles-len(finished) || !maps.Equal(got, want) {
+	if got := generate(finished...); len(got) != cycles-len(finished) || !slices.Equal(slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(want))) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

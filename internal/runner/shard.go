@@ -33,7 +33,8 @@ type Shard struct {
 	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
 	// Generated replaces Fault. It has the schedule of each cycle, and all need the same number of nodes.
 	Generated map[int]string `json:"generated,omitempty"`
-	Profiled  []int          `json:"profiled,omitempty"` // the generated cycles that record a profile
+	Profiled  []int          `json:"profiled,omitempty"` // the generated cycles that record a profile of steps and links
+	Covered   []int          `json:"covered,omitempty"`  // those that record one of functions
 	// Purpose is set if the last cycle repeats a failure. Its faults then wait for their events and nodes as named ones do.
 	Purpose metrics.Purpose `json:"purpose,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.

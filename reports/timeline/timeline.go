@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"chaosctl/internal/metrics/excerpt"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -29,6 +30,7 @@ type Timeline struct {
 	Roles   history.Roles    `json:"roles,omitempty"`
 
 	Failures []metrics.Symptom `json:"failures,omitempty"` // each with its Reason
+	Excerpt  string            `json:"excerpt,omitempty"`  // as in metrics.Failure
 }
 
 // OtherCauses groups the findings that belong to none of the Failures.
@@ -83,6 +85,11 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{}, Excuses: metrics.Excuses(h),
 		Failures: failuresOf(h, verdict, findings),
 	}
+	var seenMS float64
+	if len(t.Failures) > 0 {
+		seenMS = t.Failures[0].SeenMS
+	}
+	t.Excerpt = excerpt.Of(t.Schedule, h.FaultWindows, seenMS)
 	f := all.clearest(t.Findings)
 	if f != nil && t.Key == "" && len(f.Keys) > 0 && len(f.Operations) == 0 {
 		t.Key = f.Keys[0]

@@ -15,6 +15,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
 	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/simdisk"
@@ -46,7 +47,7 @@ const (
 
 // Kind holds a thread at a function or a call on a file, lets the others run, and then ends the node.
 func Kind() fault.Kind {
-	state := &shared{checkHost: sync.OnceValue(tracer.CheckHost)}
+	state := &shared{checkHost: sync.OnceValue(tracer.CheckHost), profiles: map[tracer.Executable]*profile{}}
 	return fault.Kind{
 		Spec: fault.Spec{
 			Name:         "crash_at",
@@ -110,13 +111,27 @@ func tactics() []fault.Tactic {
 			Target: fault.OnUnsyncedSend, Params: "call=send,when=after,end=power_cut", Variants: []string{"hold=0s", "hold=0s", "hold=50ms"},
 			BestAt: []string{filecall.Send},
 		},
+		{Target: fault.OnFunction, Variants: []string{"hold=200ms", "hold=20ms", "hold=1s,end=resume"}},
 	}
 }
 
 // shared is the state that the injections of one process have in common.
 type shared struct {
 	checkHost func() error
-	programs  programCache
+	programs  executable.Cache
+
+	mu       sync.Mutex // guards profiles
+	profiles map[tracer.Executable]*profile
+}
+
+// profileOf lets later injections and clusters build on the earlier ones.
+func (s *shared) profileOf(p *executable.Program) *profile {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.profiles[p.ID] == nil {
+		s.profiles[p.ID] = newProfile(p.Own)
+	}
+	return s.profiles[p.ID]
 }
 
 type crashAt struct {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/internal/sys/tracer"
@@ -52,7 +53,7 @@ type profile struct {
 }
 
 func newProfile(own symbols.Table) *profile {
-	p := &profile{functions: addresses(own), weights: map[uint64]int{}, runs: map[uint64]int{}, tries: map[uint64]int{}}
+	p := &profile{functions: executable.Addresses(own), weights: map[uint64]int{}, runs: map[uint64]int{}, tries: map[uint64]int{}}
 	for _, f := range own {
 		p.weights[f.Address] = 1
 		if hasStorageWord(f.Name) {

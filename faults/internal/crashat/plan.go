@@ -13,7 +13,7 @@ import (
 	"chaosctl/faults/internal/place"
 	"chaosctl/internal/input/oldformat"
 	"chaosctl/internal/sys/callhook"
-	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
 	"chaosctl/internal/sys/tracer"
@@ -60,10 +60,10 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node, hook *callhook.Node) (pla
 	case c.function != "":
 		err = p.findFunction(c, pids)
 	default:
-		program := c.shared.programs.main(pids)
-		p.goal, p.functions, p.task.Executable = "one of its functions or a call on a file", program.own, program.executable
+		program := c.shared.programs.Main(pids)
+		p.goal, p.functions, p.task.Executable = "one of its functions or a call on a file", program.Own, program.ID
 		var points tracer.Points
-		p.draw, points = newDraw(program.profile, t.Rand, c.wait)
+		p.draw, points = newDraw(c.shared.profileOf(program), t.Rand, c.wait)
 		p.task.Hold = points.Hold
 		p.task.Watch = points.Watch
 		p.task.Calls = points.Calls
@@ -108,19 +108,19 @@ func (c crashAt) withEarlyChoice(t fault.Target) (_ crashAt, drawn map[string]st
 
 // findFunction takes the first program of the node that has the function.
 func (p *plan) findFunction(c crashAt, pids []int) error {
-	servers, others := splitServers(pids)
+	servers, others := executable.SplitServers(pids)
 	var problem error
-	for program := range c.shared.programs.of(slices.Concat(servers, others)) {
-		found, err := program.all.Find(c.function)
-		if err == nil && c.n > 1 && len(addresses(found)) > tracer.MaxCounted {
+	for program := range c.shared.programs.Of(slices.Concat(servers, others)) {
+		found, err := program.All.Find(c.function)
+		if err == nil && c.n > 1 && len(executable.Addresses(found)) > tracer.MaxCounted {
 			err = fmt.Errorf("has %d instances, but n can count the entries of only %d", len(found), tracer.MaxCounted)
 		}
 		if err == nil {
 			p.goal, p.functions = "function "+found[0].Name, found
-			p.task.Executable, p.task.Hold = program.executable, addresses(found)
+			p.task.Executable, p.task.Hold = program.ID, executable.Addresses(found)
 			return nil
 		}
-		problem = cmp.Or(problem, program.err, err)
+		problem = cmp.Or(problem, program.Err, err)
 	}
 	switch {
 	case problem == nil:
@@ -156,8 +156,4 @@ func (p *plan) record(hit tracer.Hit) (point string, drawn map[string]string) {
 	}
 	p.draw.profile.addTry(hit.Function)
 	return point, drawn
-}
-
-func addresses(functions symbols.Table) []uint64 {
-	return slices.Compact(each.Map(functions, func(f symbols.Function) uint64 { return f.Address }))
 }

@@ -19,7 +19,7 @@ func (a *attempt) catchStarting(ctx context.Context) error {
 		return err
 	}
 	a.window.Restarted = true
-	wait.Sleep(ctx, a.Away)
+	a.StayAway(ctx, a.target)
 	switch err := a.watchStart(ctx); {
 	case ctx.Err() != nil: // the node is down, which only a window can report
 		return missError(fmt.Sprintf("was starting when the fault was interrupted: %v", context.Cause(ctx)))

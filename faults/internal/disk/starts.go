@@ -38,7 +38,7 @@ func (f filtered) injectIntoStarts(ctx context.Context, t fault.Target, w histor
 	w.Nodes = killed.Nodes
 	w.Restarted = true
 	t.Pacer.Release(awayShare)
-	wait.Sleep(ctx, f.place.Away)
+	f.place.StayAway(ctx, t)
 	rules := each.Map(w.Nodes, func(node int) *diskcalls.ActiveRule { return f.hooks[node].Apply(f.rule) })
 	release := sync.OnceFunc(func() { t.Pacer.Release(phaseShare) })
 	var starts sync.WaitGroup

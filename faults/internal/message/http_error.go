@@ -17,7 +17,7 @@ func HTTPError() fault.Kind {
 	k.Variants = []string{"", "delivered=true", "percent=100", "status=504,delivered=true"}
 	k.Tactics = []fault.Tactic{
 		{Target: fault.OnHTTPLink, Params: "delivered=true", Variants: []string{"status=504", "status=500,percent=100", "status=502,percent=20"}},
-		{Target: fault.OnHTTPLink, Variants: []string{"", "status=500,percent=100"}},
+		{Target: fault.OnHTTPLink, Variants: []string{"status=429", "status=500,percent=100", ""}},
 	}
 	return withParams(inBothDirections(k), readFailure,
 		fault.Param{Name: "status", Default: "503", Range: "a number from 400 to 599", Help: "the status code of the error"},

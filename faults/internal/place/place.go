@@ -2,6 +2,7 @@
 package place
 
 import (
+	"context"
 	"path"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/wait"
 )
 
 // The phases of a node.
@@ -74,6 +76,20 @@ func Read(p *fault.Params) Place {
 
 // RestartsNode reports whether the fault must restart the node to reach its phase.
 func (at Place) RestartsNode() bool { return at.During == Start || at.During == CatchUp }
+
+// burstPacer is the fault.Pacer of a cycle, whose clients may send bursts.
+type burstPacer interface {
+	AwaitBurst(ctx context.Context, since time.Duration)
+}
+
+// StayAway returns when a node that has just ended may restart. As with a downtime, it misses the rest of a burst.
+func (at Place) StayAway(ctx context.Context, t fault.Target) {
+	since := t.Elapsed()
+	wait.Sleep(ctx, at.Away)
+	if pacer, ok := t.Pacer.(burstPacer); ok {
+		pacer.AwaitBurst(ctx, since)
+	}
+}
 
 // Calls returns the calls in a value such as sync+rename, or false if one is not accepted. AnyCall selects all that are.
 func Calls(value string, accepted []string) (calls []string, ok bool) {

@@ -3,14 +3,26 @@ package profile
 
 // Limits of the profile of a cycle, and of that of a search.
 const (
-	MaxSteps = 500
-	MaxLinks = 200
+	MaxSteps     = 500
+	MaxLinks     = 200
+	MaxFunctions = 3000
+)
+
+// Subject is the part of a profile that a cycle records.
+type Subject int
+
+// The subjects.
+const (
+	Nothing Subject = iota
+	StepsAndLinks
+	Functions
 )
 
 // Profile is the observed behaviour of a service. Roles are empty strings in a system without them.
 type Profile struct {
 	Steps           []Step           `json:"steps,omitempty"`
 	Links           []Link           `json:"links,omitempty"`
+	Functions       []Function       `json:"functions,omitempty"`
 	RestartMS       map[string]int64 `json:"restart_ms,omitempty"` // the fastest restart, by role
 	WritesPerSecond int              `json:"writes_per_second,omitempty"`
 	// Gaps say what could not be observed, and why.
@@ -41,6 +53,14 @@ type Step struct {
 	Place
 	Count      int   `json:"count"`
 	IntervalMS int64 `json:"interval_ms"` // the mean time between its bursts, on the node with the most
+}
+
+// Function is a function of a role's program that does not run while the service is idle or only read.
+type Function struct {
+	Role        string `json:"role,omitempty"`
+	Work        string `json:"work"` // that first reached it: Load, Failover, or the name of an action
+	Name        string `json:"name"`
+	NeedsLeader bool   `json:"needs_leader,omitempty"`
 }
 
 // Link is the traffic that one role begins with another, or with itself.

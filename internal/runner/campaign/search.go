@@ -27,10 +27,12 @@ func (q Request) isSearch(r runner.Registry) bool {
 func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service system.Kind, place lab.Kind) {
 	isOwn := place.Attached == 0
 	isLocal := isOwn && place.Machines == 0 && len(c.Hosts) == 0
+	workload := slices.Index(r.WorkloadNames(), c.Workload)
+	readsRowsSingly := service.ReadsSingleKeys && workload >= 0 && r.Workloads[workload].Family == history.Rows // in each poll
 	c.Search = &search.Settings{
 		Gentle:  !isOwn,
 		Elastic: isLocal && (place.Sandboxed || place.SharesHost) && q.Parallel == 0,
-		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !service.ReadsSingleKeys,
+		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !readsRowsSingly,
 		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
 
 		TestsPromises: true,

@@ -176,13 +176,13 @@ type request struct {
 }
 
 // perform runs one operation once. An operation with an unknown outcome is never repeated.
-func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct{}) {
+func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct{}) history.Operation {
 	l.gate.await(ctx)
 	l.mu.Lock()
 	r := l.begin(call, l.config.Workload.Begin(call))
 	l.mu.Unlock()
 	r.giveUp = giveUp
-	l.send(load.WithClient(ctx, call.Client), r)
+	return l.send(load.WithClient(ctx, call.Client), r)
 }
 
 func (l *Load) send(ctx context.Context, r request) history.Operation {

@@ -41,7 +41,7 @@ func (p *Part) RunUntil(ctx context.Context, stop <-chan struct{}, length time.D
 	defer cancel()
 	wait.AfterFunc(dealing, stop, cancel)
 	for _, node := range p.serving() {
-		clients.Go(func() { p.readNewest(ctx, dealing.Done(), node, &clients) })
+		clients.Go(func() { p.readNewest(ctx, dealing.Done(), node, &clients, false) })
 	}
 	p.deal(dealing, next, active, length)
 }
@@ -77,7 +77,7 @@ func (p *Part) deal(ctx context.Context, next chan<- int, active chan<- struct{}
 	}
 }
 
-// Burst lets the clients of RunUntil work without a pause for a moment. It waits briefly until they have sent some changes.
+// Burst lets the clients of RunUntil or StartBursts work without a pause for a moment. It waits briefly until they have sent some changes.
 func (p *Part) Burst(ctx context.Context, changes int) {
 	sent := p.Sent()
 	select {
@@ -97,7 +97,9 @@ const (
 
 // readNewest keeps asking a node for the key that was written last. Other clients leave a node that does not take their writes, and
 // so never see the stale reads of a former leader. Further reads join one that hangs, for the moment at which a paused node continues.
-func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, reads *sync.WaitGroup) {
+// With readsOnce, it asks only after a new write.
+func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, reads *sync.WaitGroup, readsOnce bool) {
+	var lastRead time.Duration // when that write was acknowledged
 	open := make(chan struct{}, maxOpenReads)
 	for pause := readerInterval; p.config.Workload.Recheck != nil; {
 		select {
@@ -108,8 +110,13 @@ func (p *Part) readNewest(ctx context.Context, stop <-chan struct{}, node int, r
 		pause = readerInterval * time.Duration(1+2*len(open))
 		p.mu.Lock()
 		r, ok := p.config.Workload.Recheck(history.Operation{Kind: history.Read, Namespace: p.newest.Namespace, Key: p.newest.Key})
+		written := p.newest.Returned
 		p.mu.Unlock()
+		if readsOnce && written == lastRead {
+			continue
+		}
 		if r.Route = load.To(node); ok && len(open) < maxOpenReads && !p.gate.isClosed() {
+			lastRead = written
 			open <- struct{}{}
 			reads.Go(func() { p.Do(ctx, r); <-open })
 		}

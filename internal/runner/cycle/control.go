@@ -4,8 +4,10 @@ import (
 	"context"
 	"os"
 	"slices"
+	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/metrics"
@@ -67,7 +69,8 @@ func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	trial.LogDir = func(int) string { return logDir }
 	trial.Reuse = 0
 	trial.Replayed = nil
-	trial.Profiled = false
+	trial.Observes = profile.Nothing
+	trial.Deadline = time.Time{}
 	trial.control.Filter = diskcalls.WithoutRules
 	result, _ := trial.attempt(ctx, p.number, p.attempt, 0, false)
 	return hasFailed(result.Record)
@@ -77,7 +80,8 @@ func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 func (r *Runner) repeatWithControl(first *cycle, control callhook.Control, note string, again func() (Result, bool)) (result Result, repeat bool) {
 	before := r.control
 	r.control = control
-	r.Profiled = false
+	r.Observes = profile.Nothing
+	r.Deadline = time.Time{} // it must reach the same round
 	result, repeat = again()
 	r.control = before
 	if first.rec.profile != nil {

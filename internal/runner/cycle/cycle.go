@@ -17,6 +17,7 @@ type cycle struct {
 	plan       *plan
 	deployment *deployment
 	cleanup    *cleanupStack // of this attempt alone
+	progress   progress
 
 	rec       *recorder
 	nodes     *nodeSet
@@ -30,6 +31,7 @@ type cycle struct {
 	warmer    *warmer
 	liveness  *livenessChecker
 	faults    *faultRunner
+	chain     *chain
 	restarter *restarter
 	settler   *settler
 	leaks     *leakChecker
@@ -48,9 +50,10 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.logs = &logScanner{plan: p, rec: rec, nodes: nodes, isAttached: isAttached, logState: &d.logs}
 	c.usage = &usageSampler{rec: rec, nodes: nodes}
 	c.inspector = &inspector{plan: p, rec: rec, nodes: nodes, logs: c.logs, isAttached: isAttached, inspectedState: &d.inspected}
-	c.profile = &profileRecorder{plan: p, rec: rec, nodes: nodes, profiledState: &d.profiled}
 	c.load = newLoadDriver(p, rec, nodes, past)
 	c.observer = &observer{plan: p, rec: rec, nodes: nodes, load: c.load}
+	functions := &functionRecorder{rec: rec, nodes: nodes, observer: c.observer}
+	c.profile = &profileRecorder{plan: p, rec: rec, nodes: nodes, functions: functions, profiledState: &d.profiled}
 	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
 	duty := &dutyTracker{rec: rec, nodes: nodes, touched: map[string][]int{}}
 	c.liveness = &livenessChecker{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
@@ -58,6 +61,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
 		prepared: d.faults,
 	}
+	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults}
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
@@ -91,29 +95,37 @@ type stage struct {
 	isNeeded    func() bool // nil if it always runs
 }
 
-// stages lists the stages of the schedule.
-func (c *cycle) stages() []stage {
+// stages yields the stages of the schedule. Those after a load depend on how far it has got.
+func (c *cycle) stages(yield func([]stage) bool) {
 	var (
+		load    = stage{name: history.LoadStage, run: c.runLoad}
 		settleA = stage{name: "settle_a", run: c.settleSurvivors}
 		restart = stage{name: "restart", run: c.restartKilled}
 		probe   = stage{name: history.RecoverStage, run: c.checkRestarted}
 		settleB = stage{name: "settle_b", run: c.settleAll, beforeRetry: []stage{restart, probe}}
 		leaks   = stage{name: history.RecoverStage, run: c.leaks.run, isNeeded: c.leaks.isNeeded}
 	)
-	stages := []stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}
-	for i := range c.plan.schedule.Rounds {
-		stages = append(stages, stage{name: history.LoadStage, run: func(ctx context.Context) error { return c.runLoad(ctx, i) }})
-		if c.plan.isRushed(i) {
-			stages = append(stages, restart)
-			continue
-		}
-		stages = append(stages, settleA, restart, probe, settleB, leaks)
+	if !yield([]stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}) {
+		return
 	}
+	for c.progress.next < len(c.plan.schedule.Rounds) && !c.skipsLaterRounds() {
+		if !yield([]stage{load}) {
+			return
+		}
+		recovery := []stage{settleA, restart, probe, settleB, leaks}
+		if c.progress.isRushed {
+			recovery = []stage{restart}
+		}
+		if !yield(recovery) {
+			return
+		}
+	}
+	var last []stage
 	if slices.ContainsFunc(c.plan.schedule.Faults(), func(f fault.Fault) bool { return f.UntilSettled }) {
-		stages = append(stages, stage{name: history.RecoverStage, run: c.checkLiveness}) // settle_b has only just healed it
+		last = append(last, stage{name: history.RecoverStage, run: c.checkLiveness}) // settle_b has only just healed it
 	}
 	settleB.beforeRetry = []stage{restart} // a final read must show every write, so no probe may follow one
-	return append(stages, stage{name: "final_read", run: c.finalRead, beforeRetry: []stage{restart, settleB}})
+	yield(append(last, stage{name: "final_read", run: c.finalRead, beforeRetry: []stage{restart, settleB}}))
 }
 
 // run runs the stages and undoes the faults. The nodes keep running. The context of the stages comes from recorder.interruptible.
@@ -135,10 +147,16 @@ func (c *cycle) runStages(ctx context.Context) {
 	defer func() { c.load.stopBackground() }()
 	stopWatching := c.rec.watchStalls()
 	defer stopWatching()
-	for pending := c.stages(); len(pending) > 0 && ctx.Err() == nil; {
-		if pending[0].name == history.LoadStage && c.skipsLaterRounds() {
-			pending = pending[len(pending)-1:]
+	for stages := range c.stages {
+		if !c.runEach(ctx, stages) {
+			return
 		}
+	}
+}
+
+// runEach reports whether the cycle can go on after some stages.
+func (c *cycle) runEach(ctx context.Context, pending []stage) bool {
+	for len(pending) > 0 && ctx.Err() == nil {
 		s := pending[0]
 		if s.isNeeded != nil && !s.isNeeded() {
 			pending = pending[1:]
@@ -153,20 +171,22 @@ func (c *cycle) runStages(ctx context.Context) {
 			pending = slices.Concat(s.beforeRetry, pending)
 		case err != nil:
 			c.rec.stageFailed(ctx, s.name, err)
-			return
+			return false
 		default:
 			pending = pending[1:]
 		}
 	}
+	return ctx.Err() == nil
 }
 
-// skipsLaterRounds reports whether a round of the search has left the service broken. Further rounds would only wait for their limits.
+// skipsLaterRounds reports whether the search is over, or has left the service broken. Further rounds would only wait for their limits.
 func (c *cycle) skipsLaterRounds() bool {
-	if !c.plan.isHurried || len(c.rec.history.FaultWindows) == 0 {
+	if !c.plan.isHurried || c.progress.isRushed || len(c.rec.history.FaultWindows) == 0 {
 		return false
 	}
 	isUnsettled := c.load.workload.Read != nil && !c.settler.hasAgreed
-	return isUnsettled || len(c.nodes.down()) > 0 || hasTimedOut(c.rec.history.Liveness, 0, c.plan.settings.recoveryLimit())
+	isBroken := isUnsettled || len(c.nodes.down()) > 0 || hasTimedOut(c.rec.history.Liveness, 0, c.plan.settings.recoveryLimit())
+	return isBroken || c.plan.isOverdue()
 }
 
 // startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.
@@ -233,7 +253,7 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 	c.load.startBackground(ctx)
 	c.liveness.start(ctx, c.warmUpNamespace())
 	c.drivers.begin(ctx)
-	c.profile.watchSteps(ctx)
+	c.profile.watchNodes(ctx)
 	return nil
 }
 
@@ -249,8 +269,9 @@ func (c *cycle) warmUp(ctx context.Context) error {
 	return c.warmer.run(ctx, c.warmUpNamespace())
 }
 
-// runLoad runs a part of the workload, and injects the faults of a round while requests are in flight.
-func (c *cycle) runLoad(ctx context.Context, index int) error {
+// runLoad runs a part of the workload, and injects the faults of a round or a chain while requests are in flight.
+func (c *cycle) runLoad(ctx context.Context) error {
+	index := c.progress.next
 	if err := c.attached.beforeRound(ctx); err != nil {
 		return err
 	}
@@ -263,8 +284,9 @@ func (c *cycle) runLoad(ctx context.Context, index int) error {
 	stopReporting := c.load.reportProgress(ctx)
 	defer stopReporting()
 	stopChecks := c.liveness.watch(ctx)
-	err := c.faults.runRound(ctx, index, part, probes)
-	if err == nil && !c.plan.isRushed(index) {
+	var err error
+	c.progress, err = c.chain.run(ctx, c.progress, part, probes)
+	if err == nil && !c.progress.isRushed {
 		c.drivers.keepLoading(ctx)
 		c.liveness.await(ctx)
 	}

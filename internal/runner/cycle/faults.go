@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/schedule"
 )
 
@@ -68,20 +67,20 @@ func (r *faultRunner) needsPrimary(round int) bool {
 }
 
 // runRound runs the faults of a round beside a part of the load.
-func (r *faultRunner) runRound(ctx context.Context, index int, part *clients.Part, probes *clients.Probes) error {
+func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) error {
 	faults := slices.Clone(r.faultsOf(index))
 	isTimed := r.plan.schedule.IsTimed() || !r.plan.hasOperations()
 	closed := make(chan struct{})
 	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes}
 	current := &round{
-		plan: r.plan, rec: r.rec, nodes: r.nodes, windows: windows, part: part, probes: probes,
+		plan: r.plan, rec: r.rec, nodes: r.nodes, windows: windows, roundLoad: load,
 		injector: &injector{
 			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, attached: r.attached, leases: &r.leases,
-			part: part, liveness: r.liveness, faults: faults, isTimed: isTimed, closed: closed,
+			roundLoad: load, liveness: r.liveness, faults: faults, isTimed: isTimed, closed: closed,
 		},
 		healer: &healer{
 			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, windows: windows, cleanup: r.cleanup, leases: &r.leases,
-			lasting: &r.lasting, duty: r.duty, part: part, probes: probes, expired: make(chan struct{}),
+			lasting: &r.lasting, duty: r.duty, roundLoad: load, expired: make(chan struct{}),
 		},
 		faults:     faults,
 		isTimed:    isTimed,

@@ -11,7 +11,6 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
-	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
@@ -36,8 +35,7 @@ type healer struct {
 	leases  *leases
 	lasting *lastingFaults
 	duty    *dutyTracker
-	part    *clients.Part
-	probes  *clients.Probes
+	roundLoad
 
 	expired  chan struct{}  // closed when restarted nodes must be ready
 	starting sync.WaitGroup // those nodes
@@ -102,6 +100,7 @@ func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.
 	if !wait.Sleep(ctx, faultDuration(f.Down, 0, h.plan.attempt)) {
 		return
 	}
+	h.awaitIdle(ctx, w.ActiveFrom) // so that the nodes miss the same work on any host
 	owners := h.launch(ctx, f, w, w.Nodes)
 	for _, guest := range w.Guests {
 		h.waitingGuests.Add(1)

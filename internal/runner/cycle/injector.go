@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/injection"
 )
 
@@ -20,7 +19,7 @@ type injector struct {
 	logs     *logScanner
 	attached *attachment
 	leases   *leases
-	part     *clients.Part
+	roundLoad
 	liveness *livenessChecker
 
 	faults  []scheduledFault // of the round
@@ -43,7 +42,7 @@ const stepsTimeout = 2 * time.Hour
 func (in *injector) injectSteps(ctx context.Context, f *scheduledFault, begun func()) (fault.Injection, error) {
 	limited, cancel := context.WithTimeoutCause(ctx, stepsTimeout, fmt.Errorf("its steps took more than %v", stepsTimeout))
 	defer cancel()
-	p := pacer{plan: in.plan, part: in.part, liveness: in.liveness}
+	p := &pacer{plan: in.plan, roundLoad: in.roundLoad, liveness: in.liveness}
 	if !in.isTimed {
 		p.held = in.part.Pace()
 	}
@@ -141,6 +140,8 @@ func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m inj
 	case !in.isTimed:
 	case len(f.preferred) > 0: // a fault that follows an event starts without delay
 		in.part.Burst(ctx, 0)
+	case in.bursts != nil: // such a burst has a change for half of the clients
+		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN((in.plan.settings.clients()+1)/2))
 	default:
 		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.settings.clients()))
 	}

@@ -72,7 +72,7 @@ func (a *audit) begin(ctx context.Context) {
 	a.cancel = cancel
 	a.watchers = a.startEach(watching, holdsAlways, func(evaluate evaluateFunc) {
 		var e history.Evaluation // a violation does not end the watch, because a permitted loss may explain it
-		for wait.Sleep(watching, pauseAfter(e)) {
+		for wait.Sleep(watching, min(pauseAfter(e)*time.Duration(a.plan.slowdown()), maxAuditPause)) {
 			e = evaluate()
 		}
 	})

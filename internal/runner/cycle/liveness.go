@@ -54,6 +54,7 @@ func (l *livenessChecker) start(ctx context.Context, namespace string) {
 		IsJudged:    s.MaxRecovery > 0,
 		Interval:    time.Duration(float64(time.Second) / s.ProbeRate),
 		IsBrief:     l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
+		IsSparse:    l.plan.hasBursts(),
 		IsPaced:     s.Rate > 0,
 		Elapsed:     l.rec.elapsed,
 		Owing:       l.duty.owing,

@@ -118,7 +118,7 @@ func (d *loadDriver) createClients(ctx context.Context) {
 		ManualFailover: p.settings.Guarantees.ManualFailover,
 		Serving:        d.rec.history.Serving(),
 		Writers:        d.rec.history.Writers,
-		ProbeRate:      p.settings.ProbeRate,
+		ProbeRate:      p.settings.ProbeRate / float64(p.slowdown()),
 		Routing:        &d.routing,
 	}
 	if !p.hasOperations() {
@@ -150,7 +150,11 @@ func (d *loadDriver) startBackground(ctx context.Context) {
 
 // nextPart returns the operations of the next round. With needsPrimary, all clients begin at the primary.
 func (d *loadDriver) nextPart(needsPrimary bool) *clients.Part {
-	part := d.clients.Next(len(d.plan.schedule.Rounds))
+	parts := len(d.plan.schedule.Rounds)
+	if d.plan.hasBursts() { // it returns what it does not use
+		parts = 1
+	}
+	part := d.clients.Next(parts)
 	if len(d.rec.history.Writers) > 0 {
 		d.clients.Reset(d.nodes.firstWriter(), needsPrimary || d.plan.settings.ProbeRate == 0) // campaigns of releases replay as they ran
 	}

@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/callhook"
@@ -32,7 +33,8 @@ type plan struct {
 	schedule        schedule.Schedule
 	isGenerated     bool
 	isHurried       bool // a fault that must wait for its moment is left out
-	isProfiled      bool
+	observes        profile.Subject
+	deadline        time.Time
 	control         callhook.Control
 	workload        load.Kind
 	checkers        []check.Checker
@@ -118,12 +120,38 @@ const (
 // hasOperations is false if drivers send all requests.
 func (p *plan) hasOperations() bool { return p.workload.Family != history.Drivers }
 
+// hasBursts reports whether the cycle is a chain. Neither drivers nor clients with a fixed rate can send bursts.
+func (p *plan) hasBursts() bool {
+	return p.schedule.Burst > 0 && p.settings.Rate == 0 && p.hasOperations()
+}
+
+// chainSlowdown divides the rates of probes and invariants in a chain, whose waits must cost little.
+const chainSlowdown = 10
+
+// slowdown returns the factor for the pauses between requests that only observe.
+func (p *plan) slowdown() int {
+	if p.hasBursts() {
+		return chainSlowdown
+	}
+	return 1
+}
+
+// isOverdue reports whether the time of the search is over.
+func (p *plan) isOverdue() bool { return !p.deadline.IsZero() && time.Now().After(p.deadline) }
+
 // operations returns the number of planned operations. In a timed schedule, that is a limit.
 func (p *plan) operations() int {
 	if !p.hasOperations() {
 		return 0
 	}
 	s := p.schedule
+	if p.hasBursts() {
+		total := 0
+		for i := range s.Rounds {
+			total += clients.BurstOperations(s.Burst, p.settings.clients(), s.Length(i))
+		}
+		return min(total, maxPlanned)
+	}
 	if !s.IsTimed() || s.Writes > 0 && p.settings.Rate == 0 {
 		return p.settings.Writes
 	}
@@ -161,7 +189,8 @@ func (p *plan) settlingsBefore(f *scheduledFault) (settlings int) {
 // isRushed reports whether the next round follows a round at once, without a wait for recovery.
 func (p *plan) isRushed(round int) bool {
 	rounds := p.schedule.Rounds
-	return round+1 < len(rounds) && rounds[round+1].AtOnce
+	lacksBursts := p.schedule.Burst > 0 && !p.hasBursts() // only the liveness check can show that the service is back
+	return round+1 < len(rounds) && rounds[round+1].AtOnce && !lacksBursts
 }
 
 // isRetryOnCluster reports whether an earlier attempt of this cycle ran on the same cluster.

@@ -20,16 +20,19 @@ type profiledState struct {
 
 // profileRecorder records the profile of the service, in the cycles for which the search asks.
 type profileRecorder struct {
-	plan  *plan
-	rec   *recorder
-	nodes *nodeSet
+	plan      *plan
+	rec       *recorder
+	nodes     *nodeSet
+	functions *functionRecorder
 
 	*profiledState
 	observedUntil time.Duration // 0 while that is open
 }
 
-func (p *profileRecorder) isActive() bool {
-	return p.plan.isProfiled && p.nodes.exists() && profiler.Obstacle(p.plan.place) == ""
+func (p *profileRecorder) isActive() bool { return p.observes(profile.StepsAndLinks) }
+
+func (p *profileRecorder) observes(subject profile.Subject) bool {
+	return p.plan.observes == subject && p.nodes.exists() && profiler.Obstacle(p.plan.place) == ""
 }
 
 // watchLinks precedes the start of the nodes, which then open their connections.
@@ -43,9 +46,12 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 	p.profiler.WatchLinks()
 }
 
-// watchSteps follows the warm-up, because no fault can reach the steps that only a new node takes. Short cycles observe the leader. Those
+// watchNodes follows the warm-up, because no fault can reach the steps that only a new node takes. Short cycles observe the leader. Those
 // with a long load observe a follower, which slows the clients down less.
-func (p *profileRecorder) watchSteps(ctx context.Context) {
+func (p *profileRecorder) watchNodes(ctx context.Context) {
+	if p.observes(profile.Functions) {
+		p.functions.begin(ctx)
+	}
 	if !p.isActive() {
 		return
 	}
@@ -68,13 +74,14 @@ func (p *profileRecorder) limitCatchUp() (stop func() bool) {
 
 // finish runs on every way out, and before all nodes must agree, which the profile may slow down.
 func (p *profileRecorder) finish() {
-	if !p.plan.isProfiled || p.rec.profile != nil {
+	if p.plan.observes == profile.Nothing || p.rec.profile != nil {
 		return
 	}
 	var seen profile.Profile
 	if p.profiler != nil {
 		seen = p.profiler.Stop()
 	}
+	seen.Functions = p.functions.finish()
 	if obstacle := profiler.Obstacle(p.plan.place); obstacle != "" {
 		seen.Gaps = []string{obstacle}
 	}

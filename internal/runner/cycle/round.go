@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -21,6 +22,27 @@ const (
 
 var errOverdue = errors.New("it was not injected long after the load had ended")
 
+// roundLoad has the clients that run beside a round.
+type roundLoad struct {
+	part   *clients.Part
+	probes *clients.Probes
+	bursts *clients.Bursts // nil outside of a chain
+}
+
+// wake makes the clients of a chain send a small burst. Other clients never rest.
+func (l roundLoad) wake(ctx context.Context) {
+	if l.bursts != nil {
+		l.part.Burst(ctx, 0)
+	}
+}
+
+// awaitIdle is clients.Bursts.AwaitIdle in a chain.
+func (l roundLoad) awaitIdle(ctx context.Context, since time.Duration) {
+	if l.bursts != nil {
+		l.bursts.AwaitIdle(ctx, since)
+	}
+}
+
 // round decides when each of its faults begins, beside a part of the load. Each fault has its own goroutine.
 type round struct {
 	plan     *plan
@@ -29,8 +51,7 @@ type round struct {
 	windows  *windowRecorder
 	injector *injector
 	healer   *healer
-	part     *clients.Part
-	probes   *clients.Probes
+	roundLoad
 
 	faults     []scheduledFault
 	isTimed    bool
@@ -41,8 +62,11 @@ type round struct {
 	overdue chan struct{} // closed when injections must end
 }
 
-// run returns once the faults are healed and the clients have stopped.
+// run returns once the faults are healed and the clients have stopped. Those of a chain run on.
 func (r *round) run(ctx context.Context) error {
+	if r.bursts != nil {
+		return r.runFaults(ctx)
+	}
 	ended := make(chan struct{})
 	var err error
 	go func() {
@@ -67,14 +91,8 @@ func (r *round) run(ctx context.Context) error {
 func (r *round) runFaults(ctx context.Context) error {
 	if r.isTimed {
 		r.awaitFirstAcks(ctx)
-		patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.settings.recoveryLimit()
-		limit := injectTimeout
-		if r.plan.isHurried { // the next cycle makes better use of the time
-			patience = r.length
-			limit = r.plan.settings.recoveryLimit()
-		}
-		defer closeAfter(r.closed, patience).Stop()
-		defer closeAfter(r.overdue, patience+limit).Stop()
+		stop := r.limitWaits(ctx)
+		defer stop()
 	}
 	loadEnds := time.After(r.plan.schedule.Load)
 	errs := make([]error, len(r.faults))
@@ -102,13 +120,41 @@ func (r *round) runFaults(ctx context.Context) error {
 	}
 	active.Wait()
 	r.healer.awaitRestarts()
+	if len(r.faults) == 0 {
+		r.awaitIdle(ctx, 0)
+	}
 	wait.For(ctx, loadEnds)
 	return errors.Join(errs...)
 }
 
+// limitWaits ends the waits of a timed round's faults, unless stop is called first. The time of a burst does not count.
+func (r *round) limitWaits(ctx context.Context) (stop func()) {
+	patience := r.length*time.Duration(r.plan.attempt) + 2*r.plan.settings.recoveryLimit()
+	limit := injectTimeout
+	if r.plan.isHurried { // the next round makes better use of the time
+		patience = r.length + timedMargin
+		limit = r.plan.settings.recoveryLimit()
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var timer sync.WaitGroup
+	timer.Go(func() {
+		r.awaitIdle(ctx, 0)
+		if wait.Sleep(ctx, patience) {
+			close(r.closed)
+		}
+		if wait.Sleep(ctx, limit) {
+			close(r.overdue)
+		}
+	})
+	return func() {
+		cancel()
+		timer.Wait()
+	}
+}
+
 // awaitFirstAcks lets each round have writes before its faults.
 func (r *round) awaitFirstAcks(ctx context.Context) {
-	if len(r.faults) > 0 && !r.faults[0].atOnce {
+	if len(r.faults) > 0 && !r.faults[0].atOnce && r.bursts == nil {
 		limited, cancel := context.WithTimeout(ctx, leadIn)
 		defer cancel()
 		r.part.Burst(limited, 0)
@@ -124,6 +170,11 @@ func (r *round) awaitStart(ctx context.Context, f *scheduledFault, armed func())
 		if w.Event == "" {
 			armed()
 			wait.Sleep(ctx, w.Delay)
+			continue
+		}
+		if w.Event == schedule.OnIdle {
+			armed()
+			r.awaitIdle(ctx, 0)
 			continue
 		}
 		d := newDetector(waiting, r.nodes, w, r.isAttached)
@@ -172,10 +223,14 @@ func (r *round) runFault(ctx context.Context, f *scheduledFault, missed error, i
 		return r.windows.addMissed(ctx, f, err)
 	}
 	if f.Duration > 0 {
+		r.wake(ctx)
 		r.probes.Wake()
 	}
 	err = r.healer.keepActive(ctx, active, f)
 	r.probes.Wake()
+	if !f.Spec.Action {
+		r.wake(ctx)
+	}
 	if r.isTimed && !active.Window().Killed {
 		r.part.Rebalance()
 	}

@@ -66,8 +66,10 @@ type Runner struct {
 	Later     []schedule.Schedule
 	// Patient makes generated faults wait for their moment as long as named ones.
 	Patient bool
-	// Profiled makes the next cycle record a profile of the service.
-	Profiled bool
+	// Observes says which profile of the service the next cycle records.
+	Observes profile.Subject
+	// Deadline is the time after which a search begins no further round; zero for none.
+	Deadline time.Time
 
 	kept *deployment // that a cycle has left to the next one
 	past pastCycles
@@ -97,7 +99,8 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 		result, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
 		seen = cmp.Or(seen, result.Record.Profile)
 		result.Record.Profile = seen
-		r.Profiled = false // a starved cycle has a better chance without the profile
+		r.Deadline = time.Time{}     // a repeat must reach the same round
+		r.Observes = profile.Nothing // a starved cycle has a better chance without the profile
 		isStarved := !result.Record.Interrupted && result.StopReason == nil && metrics.IsOnlyStarved(result.Record.Findings)
 		switch {
 		case repeat:
@@ -162,6 +165,10 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	if control, note, ok := r.chooseControl(ctx, c, result.Record, suspicion); ok {
 		return r.repeatWithControl(c, control, note, again)
 	}
+	if starvedRepeats == 0 && needsConfirmation(c, result.Record) {
+		starvedRepeats++
+		return r.repeatWithControl(c, r.control, notConfirmed, again)
+	}
 	return result, isRepeated(result.Record)
 }
 
@@ -184,7 +191,8 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		schedule:    r.Schedule,
 		isGenerated: r.Generated,
 		isHurried:   r.Generated && !r.Patient,
-		isProfiled:  r.Profiled,
+		observes:    r.Observes,
+		deadline:    r.Deadline,
 		control:     r.control,
 		workload:    r.Workload,
 		checkers:    r.Checkers,

@@ -21,7 +21,7 @@ import (
 	"chaosctl/test/fakelab"
 )
 
-var clusters = flag.Int("clusters", 2, "number of clusters in TestGeneratedSchedulesPass")
+var clusters = flag.Int("clusters", 8, "number of clusters in TestGeneratedSchedulesPass")
 
 func parseAll(t *testing.T, texts ...string) (schedules []schedule.Schedule) {
 	for _, text := range texts {
@@ -38,12 +38,13 @@ func TestGeneratedSchedulesPass(t *testing.T) {
 	offers := parseAll(t, "kill", "kill_primary_mid_write", "stop", "pause", "partition", "flapping", "latency", "lose_disk", "lose_nodes", "rolling_restart", "crash_loop")
 	generator := search.New(search.Config{Settings: search.Settings{}, Seed: 1, Nodes: 3, Quorum: 2, Kinds: faults.Builtin(), Offers: offers})
 	for number := range *clusters {
-		schedules := parseAll(t, each.Map(generator.Next(time.Hour), func(c search.Cycle) string { return c.Schedule })...)
+		schedules := parseAll(t, each.Map(generator.Next(time.Hour, search.MaxCycles), func(c search.Cycle) string { return c.Schedule })...)
 		t.Run(fmt.Sprint(number), func(t *testing.T) {
 			simulate(t, "none with(workload=mixed)", func(t *testing.T, f *fixture) {
 				if f.store.HasLeader = number%2 == 1; f.store.HasLeader {
 					f.needPeer()
 				}
+				f.on(event.StageStarted, func(event.Event) { time.Sleep(time.Microsecond) }) // a real restart never has the time of its kill
 				f.Generated, f.Reuse, f.Continues = true, len(schedules), func(cycle int) bool { return cycle < len(schedules) }
 				for i, s := range schedules {
 					f.Schedule, f.Later = s, schedules[i+1:]

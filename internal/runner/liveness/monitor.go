@@ -33,6 +33,7 @@ type Config struct {
 	IsJudged bool          // otherwise the checks only wait for writes, so that the cycle can go on
 	Interval time.Duration // between two attempts at one node
 	IsBrief  bool          // as in load.Check
+	IsSparse bool          // periods are many and short, so the first check of each begins later
 	IsPaced  bool          // the interval also follows a success
 
 	Elapsed func() time.Duration
@@ -48,7 +49,12 @@ type Config struct {
 const stateInterval = 10 * time.Millisecond
 
 // firstDelay spares short periods a check, which they could not fail. The limit still counts from their start.
-func (c *Config) firstDelay() time.Duration { return c.Limit / 20 }
+func (c *Config) firstDelay() time.Duration {
+	if c.IsSparse {
+		return c.Limit / 5
+	}
+	return c.Limit / 20
+}
 
 // repeatDelay is the time between two checks of a long period.
 func (c *Config) repeatDelay() time.Duration { return c.Limit / 4 }

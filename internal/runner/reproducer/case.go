@@ -20,6 +20,7 @@ import (
 type Case struct {
 	Nodes, Quorum   int
 	Writes, Clients int
+	Burst           int
 	Workload        string
 	Watch, Load     time.Duration
 	CrashPoints     time.Duration
@@ -38,7 +39,7 @@ func NewCase(s schedule.Schedule, campaign cycle.Settings) Case {
 	return Case{
 		Nodes: own.Nodes, Quorum: own.Quorum,
 		Writes: own.Writes, Clients: min(own.Concurrency, own.Writes), Workload: own.Workload,
-		Watch: s.Watch, Load: s.Load, Allowance: s.Allowance, Rounds: s.Rounds,
+		Watch: s.Watch, Load: s.Load, Allowance: s.Allowance, Burst: s.Burst, Rounds: s.Rounds,
 		CrashPoints: s.CrashPoints, Record: s.Record, IncludeStart: s.IncludeStart,
 	}.Clone()
 }
@@ -83,7 +84,8 @@ func (c Case) Replacing(replace func(position int, f fault.Fault) fault.Fault) C
 // Schedule returns the schedule without the settings that flags can express.
 func (c Case) Schedule() schedule.Schedule {
 	s := schedule.Schedule{Rounds: c.Rounds, Options: schedule.Options{
-		Watch: c.Watch, Load: c.Load, Allowance: c.Allowance, CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart,
+		Watch: c.Watch, Load: c.Load, Allowance: c.Allowance, Burst: c.Burst,
+		CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart,
 	}}
 	if len(s.Rounds) == 0 {
 		s.Rounds = []schedule.Round{{}}

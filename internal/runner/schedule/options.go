@@ -29,6 +29,8 @@ type Options struct {
 	IncludeStart bool
 	// Allowance is added to the limits for recovering and settling.
 	Allowance time.Duration
+	// Burst is the number of changes with which each round begins. The clients send few requests between bursts.
+	Burst int
 }
 
 // AllCrashPoints is the value of Options.CrashPoints that checks every point of the recording, however long that takes.
@@ -39,6 +41,9 @@ const MaxRecord = time.Hour
 
 // MaxWrites is the limit of operations per cycle.
 const MaxWrites = 100_000
+
+// MaxBurst is the limit of Options.Burst.
+const MaxBurst = 20_000
 
 // optionsName starts the settings in the text of a schedule.
 const optionsName = "with"
@@ -53,6 +58,7 @@ func OptionsSpec() fault.Spec {
 		{Name: "workload", Range: "the name of a workload", Help: "what the clients do, in place of --workload"},
 		{Name: "watch", Range: "a duration up to 10m", Help: "how long the nodes are watched after they agree"},
 		{Name: "load", Range: "a duration up to 10m", Help: "how long the clients run at least in each round"},
+		{Name: "burst", Range: "a number from 1 to 20000", Help: "changes with which each round begins; few requests follow, except around faults"},
 		{Name: "crash_points", Range: "a duration up to 10m, or all", Help: "record one node, and repeat its power_cut at the flushes for this long"},
 		{Name: "record", Range: "a duration from 1s to 1h", Help: "with crash_points=all: how long the recording waits for rare file operations"},
 		{Name: "include_start", Range: "true or false", Help: "with crash_points: also cut the power during the first start"},
@@ -80,7 +86,7 @@ func readOptions(p *fault.Params) Options {
 	}
 	o := Options{
 		Nodes: number("nodes", 32), Quorum: number("quorum", 32), Writes: number("writes", MaxWrites), Clients: number("clients", 1000),
-		Workload: p.Text("workload"),
+		Workload: p.Text("workload"), Burst: number("burst", MaxBurst),
 	}
 	if !workloadName.MatchString(o.Workload) {
 		p.Reject("workload", "is not a name")
@@ -138,6 +144,7 @@ func (o Options) String() string {
 	add("workload", o.Workload, o.Workload != "")
 	add("watch", o.Watch, o.Watch > 0)
 	add("load", o.Load, o.Load > 0)
+	add("burst", o.Burst, o.Burst > 0)
 	add("crash_points", o.CrashPoints, o.CrashPoints > 0 && o.CrashPoints != AllCrashPoints)
 	add("crash_points", "all", o.CrashPoints == AllCrashPoints)
 	add("record", o.Record, o.Record > 0)

@@ -101,7 +101,7 @@ func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 			break
 		}
 	}
-	if err := errors.Join(append(errs, s.checkConflicts(anySize))...); err != nil {
+	if err := errors.Join(append(errs, s.checkConflicts(anySize), s.checkIdle())...); err != nil {
 		return Schedule{}, err
 	}
 	names := each.Map(s.Faults(), func(f fault.Fault) string { return f.Name })

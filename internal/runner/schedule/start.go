@@ -28,6 +28,7 @@ type Event string
 const (
 	OnLeader  Event = "leader"  // it becomes the leader
 	OnRestart Event = "restart" // its process starts again
+	OnIdle    Event = "idle"    // it has got the burst of the round; see Options.Burst
 	OnLog     Event = "log"     // it writes a line that matches
 )
 
@@ -64,10 +65,10 @@ func parseWait(word, value, pattern string) (Wait, error) {
 			return Wait{}, fmt.Errorf("after %q: give a duration from 0s to 10m, as in after 500ms kill", value)
 		}
 		return Wait{Delay: delay}, nil
-	case (event == OnLeader || event == OnRestart) && pattern == "":
+	case (event == OnLeader || event == OnRestart || event == OnIdle) && pattern == "":
 		return Wait{Event: event}, nil
 	case event != OnLog || pattern == "":
-		return Wait{}, fmt.Errorf(`on %q: the events are leader, restart and log "PATTERN"`, value)
+		return Wait{}, fmt.Errorf(`on %q: the events are leader, restart, idle and log "PATTERN"`, value)
 	case len(pattern) > maxPattern:
 		return Wait{}, fmt.Errorf("on log: the pattern has more than %d bytes", maxPattern)
 	}
@@ -115,9 +116,18 @@ func (s Schedule) HasStarts() bool {
 	})
 }
 
+func (s Schedule) checkIdle() error {
+	for _, r := range s.Rounds {
+		if s.Burst == 0 && slices.Contains(slices.Concat(r.Starts...), Wait{Event: OnIdle}) {
+			return s.problem("on idle waits for the end of a burst: add one, as in with(burst=500)")
+		}
+	}
+	return nil
+}
+
 // IsTimed reports whether the clients run until the end of each round, and not for a number of operations.
 func (s Schedule) IsTimed() bool {
-	return s.Load > 0 || s.HasStarts() || slices.ContainsFunc(s.Faults(), func(f fault.Fault) bool { return f.Down > 0 })
+	return s.Load > 0 || s.Burst > 0 || s.HasStarts() || slices.ContainsFunc(s.Faults(), func(f fault.Fault) bool { return f.Down > 0 })
 }
 
 // Length returns how long a round takes if no fault has to wait for an event or a node.

@@ -4,58 +4,184 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 )
 
 const (
-	// knownCost is the number of cycles that a known failure wastes: it waits for time limits, and the next cycle needs a new cluster.
-	knownCost = 3
-	// leastShare of the clusters keep a kind that always triggers a known failure, because another bug may need it too.
-	leastShare = 0.15
+	// changeTime is the first estimate for one change of a burst.
+	changeTime = 4 * time.Millisecond
+	// waitDiscount is the part of a wait that costs nothing, if other clusters can use the processors meanwhile.
+	waitDiscount = 0.6
+	// wasteFactor multiplies the cost of a move that had no effect, or has led to a failure that the campaign has already.
+	wasteFactor = 3
+	// maxAvoidance leaves some cycles to a kind that always leads to the same failure, because another bug may need it too.
+	maxAvoidance = 0.9
 )
 
-// triggerCount says how often a kind has led to a known failure.
-type triggerCount struct {
-	cycles   int  // in which it had an effect
-	triggers int  // of those, the ones in which it may have caused a known failure
-	isDealt  bool // a cluster has got it, so that a known failure has its chance to appear
+// booking is the time that a move is expected to take. Its target pays that at once, so that other clusters get other targets.
+type booking struct {
+	target   *target
+	position int // of its first fault in the schedule
+	estimate time.Duration
+	cost     time.Duration
 }
 
-// addTriggers counts the kinds that had an effect in a cycle. The value is true for one that may have caused a known failure.
-func (s *state) addTriggers(triggers map[string]bool) {
-	for _, k := range slices.Concat(s.common, s.deck) {
-		isTrigger, hadEffect := triggers[k.Spec.Name]
-		if hadEffect {
-			k.cycles++
+func book(m *move, position int) booking {
+	t := m.target
+	work := m.speed.recovery()/2 + time.Duration(m.options.Burst)*changeTime + m.options.CrashPoints
+	b := booking{target: t, position: position, estimate: work + m.length()}
+	b.cost = b.estimate
+	if m.Elastic {
+		b.cost -= scale(m.length(), waitDiscount)
+	}
+	t.tries++
+	t.pending++
+	b.cost = scale(b.cost, math.Sqrt(float64(t.tries))) // each try makes another one less promising
+	t.charge(b.cost)
+	return b
+}
+
+// Cancel gives the targets of a cycle their tries and their time back.
+func (c Cycle) Cancel() {
+	for _, b := range c.moves {
+		b.target.tries--
+		b.target.pending--
+		b.target.charge(-b.cost)
+	}
+}
+
+func scale(d time.Duration, factor float64) time.Duration { return time.Duration(factor * float64(d)) }
+
+// Learn replaces the estimates of a cycle with its measured time, and returns the names of the targets that it has tried.
+func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
+	g.speed.add(r)
+	g.places.add(r.Profile, c.burst)
+	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
+		addSweeps(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
+	}
+	isRepeat := g.repeats.add(c.moves[0].target.workload, r)
+	reached := Cycle{moves: slices.DeleteFunc(slices.Clone(c.moves), func(b booking) bool { return !b.wasReached(r) })}
+	slowdown := r.DurationMS / metrics.Milliseconds(reached.estimate())
+	c.Cancel()
+	for _, b := range reached.moves {
+		t := b.target
+		t.tries++
+		window := windowAt(r, b.position)
+		hasHit := r.Control || window != nil && window.Effective
+		cost := scale(b.cost, slowdown)
+		if isRepeat || !hasHit {
+			cost *= wasteFactor
 		}
-		if isTrigger {
-			k.triggers++
-			k.isDealt = true
+		t.charge(cost)
+		if hasHit {
+			t.hits++
+		}
+		if hasHit && t.name != "" && !slices.Contains(tried, t.name) {
+			tried = append(tried, t.name)
+		}
+	}
+	return tried
+}
+
+// wasReached is false if the chain has ended before the move. The first one pays for a cluster that did not start.
+func (b booking) wasReached(r metrics.Record) bool {
+	return b.position == 0 || windowAt(r, b.position) != nil
+}
+
+// Recall takes the record of an earlier run of the campaign into account.
+func (g *Generator) Recall(r metrics.Record) {
+	g.speed.add(r)
+	g.places.add(r.Profile, g.heavyBurstOf(r))
+	g.repeats.add("", r)
+	for _, name := range r.Targets.Tried {
+		if t := g.table.byName[name]; t != nil {
+			t.tries++
+			t.hits++
+			t.charge(g.speed.recovery())
 		}
 	}
 }
 
-// share returns the fraction of its clusters that keep a kind.
-func (e triggerCount) share() float64 {
-	if !e.isDealt {
-		return 1
+// heavyBurstOf returns about the burst of a stored cycle, or 0 if its load was light.
+func (g *Generator) heavyBurstOf(r metrics.Record) int {
+	if r.OK < heavyBurst/2 {
+		return 0
 	}
-	return max(leastShare, 1-knownCost*float64(e.triggers)/float64(e.cycles+1))
+	return g.limitBurst(max(r.OK, heavyBurst))
 }
 
-// avoiding returns the state and the kinds of a cluster, mostly without those that trigger known failures.
-func (s *state) avoiding(number int, kinds []*kind) (*state, []*kind) {
-	random := rand.New(rand.NewPCG(s.seed, uint64(number+1)<<16+math.MaxUint16-1))
-	avoided := map[*kind]bool{}
-	for _, k := range slices.Concat(s.common, s.deck) {
-		avoided[k] = random.Float64() >= k.share()
-		k.isDealt = k.isDealt || slices.Contains(kinds, k)
+// windowAt returns the window of a fault of the schedule, or nil if the cycle has not reached it.
+func windowAt(r metrics.Record, position int) *history.FaultWindow {
+	id := cycle.WindowID(r.Cycle, position)
+	for i := range r.FaultWindows {
+		if r.FaultWindows[i].ID == id {
+			return &r.FaultWindows[i]
+		}
 	}
-	isAvoided := func(k *kind) bool { return avoided[k] }
-	kept := slices.DeleteFunc(slices.Clone(kinds), isAvoided)
-	if !slices.ContainsFunc(kept, func(k *kind) bool { return !k.Spec.Action }) {
-		return s, kinds
+	return nil
+}
+
+// suspect is a kind of fault under a workload, as in setup.
+type suspect struct{ workload, kind string }
+
+// repeatCounts says how often each kind was in a cycle that only repeated a failure.
+type repeatCounts struct {
+	signatures      []metrics.Signature
+	suspects        []suspect
+	cycles, repeats map[suspect]int
+}
+
+func newRepeatCounts() repeatCounts {
+	return repeatCounts{cycles: map[suspect]int{}, repeats: map[suspect]int{}}
+}
+
+// add reports whether a cycle has failed, and has shown nothing new.
+func (c *repeatCounts) add(workload string, r metrics.Record) (isRepeat bool) {
+	isRepeat = r.Verdict == metrics.Fail
+	for _, s := range r.Failures() {
+		if !slices.ContainsFunc(c.signatures, s.Signature.Matches) && !metrics.HasOnlyKnownFailures(r) {
+			c.signatures = append(c.signatures, s.Signature)
+			isRepeat = false
+		}
 	}
-	narrowed := *s
-	narrowed.common = slices.DeleteFunc(slices.Clone(s.common), isAvoided)
-	return &narrowed, kept
+	var kinds []string
+	for _, w := range r.FaultWindows {
+		if w.Effective {
+			kinds = append(kinds, metrics.KindsIn(w.Fault)...)
+		}
+	}
+	slices.Sort(kinds)
+	for _, kind := range slices.Compact(kinds) {
+		s := suspect{workload, kind}
+		if c.cycles[s] == 0 {
+			c.suspects = append(c.suspects, s)
+		}
+		c.cycles[s]++
+		if isRepeat {
+			c.repeats[s]++
+		}
+	}
+	return isRepeat
+}
+
+// avoidance holds the kinds that one cycle does without.
+type avoidance map[suspect]bool
+
+// drawAvoided avoids each kind about as often as its cycles have repeated a failure. An innocent one soon has cycles that pass.
+func (c *repeatCounts) drawAvoided(random *rand.Rand) avoidance {
+	avoided := avoidance{}
+	for _, s := range c.suspects {
+		avoided[s] = random.Float64() < min(maxAvoidance, float64(c.repeats[s])/float64(c.cycles[s]))
+	}
+	return avoided
+}
+
+func (a avoidance) has(workload string, kinds []string) bool {
+	return slices.ContainsFunc(kinds, func(kind string) bool { return a[suspect{workload, kind}] })
 }

@@ -3,46 +3,43 @@ package search_test
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 )
 
-func TestTriggersOfKnownFailuresGetFewerCycles(t *testing.T) {
+func TestRepeatedFailuresAndSlowTargetsGetFewerTries(t *testing.T) {
 	t.Parallel()
-	const trigger = "partition"
-	for name, test := range map[string]struct {
-		isNamed, isTrigger bool
-		cycles             int
-		low, high          int // percent of the usual number
+	usual := store().run(t, thorough(t, 7, 3, nil), 80)
+	failing := store()
+	failing.failsAt = "power_cut"
+	slow := store()
+	slow.slowAt = "function="
+	for text, c := range map[string]*campaign{failing.failsAt: failing, slow.slowAt: slow} {
+		if got := c.run(t, thorough(t, 7, 3, nil), 80).share(text); got == 0 || got > 0.4*usual.share(text) {
+			t.Errorf("%s is in %.3f of the faults, and usually in %.3f", text, got, usual.share(text))
+		}
+	}
+}
+
+func TestFaultWithAnExcuseIsInNoChain(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		kind   string
+		change func(*search.Config)
 	}{
-		"observed": {false, true, 2, 1, 40},
-		"named":    {true, false, 0, 1, 40},
-		"innocent": {false, false, 2, 100, 100},
-		"fixed":    {true, false, 100, 80, 100},
+		{"power_cut", func(c *search.Config) { c.Guarantees.Unsynced = true }},
+		{"power_cut", func(c *search.Config) { c.Known = []metrics.KnownFailure{{Faults: []string{"power_cut"}}} }},
+		{"lose_disk", func(*search.Config) {}},
 	} {
-		c := config(t, search.Settings{}, 7, 3, nil)
-		plain := search.New(c)
-		if test.isNamed {
-			c.Known = []metrics.KnownFailure{{Faults: []string{trigger}}}
-		}
-		told := search.New(c)
-		for range test.cycles {
-			told.AddTriggers(map[string]bool{trigger: test.isTrigger, "pause": false})
-		}
-		var usual, got int
-		for number := range 40 {
-			before := plain.Swarm(number, time.Second)
-			after := told.Swarm(number, time.Second)
-			if len(before) != len(after) {
-				t.Fatalf("%s: cluster %d has %d cycles, but a resumed campaign expects %d", name, number, len(after), len(before))
+		config := thorough(t, 1, 3, nil)
+		test.change(&config)
+		c := store().run(t, config, 40)
+		c.want(t, test.kind, `then at once kill`)
+		for _, s := range c.schedules {
+			if strings.Contains(s.Text, test.kind) && len(s.Rounds) > 1 {
+				t.Errorf("%s may hide the loss of another round: %s", test.kind, s.Text)
 			}
-			usual += strings.Count(strings.Join(before, " "), " "+trigger+"(")
-			got += strings.Count(strings.Join(after, " "), " "+trigger+"(")
-		}
-		if percent := 100 * got / usual; percent < test.low || percent > test.high {
-			t.Errorf("%s: %d faults in place of %d", name, got, usual)
 		}
 	}
 }

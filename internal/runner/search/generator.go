@@ -1,172 +1,113 @@
 package search
 
 import (
-	"cmp"
-	"maps"
-	"math/rand/v2"
+	"math/bits"
 	"slices"
 	"time"
 
-	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/sys/each"
-	"chaosctl/metrics"
-	"chaosctl/metrics/history"
+	"chaosctl/internal/metrics/profile"
 )
 
-// Cycle is a generated cycle.
-type Cycle struct {
-	Schedule   string
-	IsProfiled bool // its record is to have a profile
-
-	targets map[int]*target // by the position of their fault
-	fill    time.Duration   // how long it runs under full load, if it is there to find rare work
+// Generator writes the cycles of a search, and learns from their records.
+type Generator struct {
+	*service
+	places   places
+	repeats  repeatCounts
+	clusters int
 }
 
-// strategy is one way to write the cycles of a cluster.
-type strategy struct {
-	share float64 // of the time, relative to the others
-	// write returns no cycles if it has nothing to do. The turn counts its earlier clusters.
-	write func(turn int) (cycles []Cycle, cost time.Duration)
-	turn  int
-	due   float64 // its costs so far, divided by its share (stride scheduling)
+// New returns a generator with the targets that need no profile.
+func New(c Config) *Generator {
+	s := newService(c)
+	g := &Generator{service: s, places: newPlaces(s), repeats: newRepeatCounts()}
+	addPromises(s)
+	if c.Gentle {
+		addSingleFaults(s)
+		return g
+	}
+	addRoles(s)
+	addHeldFaults(s)
+	addHeavyLoad(s)
+	addOverlaps(s)
+	addOtherWorkloads(s)
+	addCrashPoints(s)
+	addCoverage(s)
+	return g
 }
 
-// newStrategies lists the strategies in the order of their first turns.
-func (g *Generator) newStrategies() []*strategy {
-	random := &strategy{share: 50, write: g.randomCluster}
-	others := each.Map(g.settings.OtherWorkloads, func(name string) *strategy {
-		return &strategy{share: 25, write: func(turn int) ([]Cycle, time.Duration) { return g.promises.with(name).workloadCluster(turn) }}
-	})
-	if !g.isThorough() {
-		return append([]*strategy{random}, others...)
+// Next returns the cycles of another cluster, at most some number.
+func (g *Generator) Next(remaining time.Duration, most int) []Cycle {
+	g.clusters++
+	usualLife := g.speed.clusterTime()
+	life := min(usualLife*time.Duration(luby(g.clusters)), remaining)
+	var cycles []Cycle
+	var planned time.Duration
+	for len(cycles) == 0 || planned < life && len(cycles) < min(most, MaxCycles) {
+		c, ok := g.nextCycle(cycles, remaining-planned, planned > usualLife)
+		if !ok {
+			break
+		}
+		cycles = append(cycles, c)
+		planned += c.estimate()
 	}
-	covering := func(group targetGroup) func(int) ([]Cycle, time.Duration) {
-		return func(turn int) ([]Cycle, time.Duration) { return g.coverage.cover(group, turn) }
-	}
-	usual := []*strategy{
-		{share: 35, write: covering(usualSteps)},
-		{share: 10, write: covering(linkTargets)},
-		{share: 5, write: g.coverage.fill},
-		{share: 15, write: covering(roleTargets)},
-		{share: 1, write: g.promises.largeMinority},
-		{share: 20, write: covering(rareSteps)},
-		{share: 20, write: g.sweepCluster},
-		random,
-		{share: 5, write: g.coverage.crashPoints},
-		{share: 7, write: g.promises.heldCluster},
-	}
-	return slices.Insert(usual, 1, others...) // early, because no other strategy tests their promises
+	return cycles
 }
 
-// Next returns the cycles of another cluster. After the opening, it takes the strategy that is furthest behind its share. It counts
-// planned times, because measured ones would make the schedules depend on the host.
-func (g *Generator) Next(remaining time.Duration) []Cycle {
-	g.remaining = remaining
-	for g.opened < OpeningClusters {
-		g.opened++
-		if cycles := g.promises.opening(g.opened - 1); len(cycles) > 0 {
-			return cycles
+// luby returns an element of 1, 1, 2, 1, 1, 2, 4, 1, and so on. Clusters of each length then get about the same time, which suits a bug
+// that needs an unknown age (Luby et al., 1993).
+func luby(n int) int {
+	half := 1 << (bits.Len(uint(n)) - 1)
+	if n == 2*half-1 {
+		return half
+	}
+	return luby(n - half + 1)
+}
+
+// nextCycle writes the cycle that follows others on their cluster. A late one must not hold back a target with a priority.
+func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, isLate bool) (Cycle, bool) {
+	avoided := g.repeats.drawAvoided(g.random)
+	fits := func(t *target) bool { return t.needs <= max(remaining, 0) }
+	first := g.table.next(func(t *target) bool { return fits(t) && (t.urgency() > inDepth || !avoided.has(t.workload, t.kinds)) })
+	if first == nil {
+		first = g.table.next(fits)
+	}
+	if first == nil || isLate && first.urgency() > inDepth {
+		return Cycle{}, false
+	}
+	if len(earlier) > 0 && !canFollow(earlier, first) {
+		if first.urgency() > inDepth || earlier[0].moves[0].target.isOnce {
+			return Cycle{}, false
+		}
+		first = g.table.next(func(t *target) bool { return fits(t) && !avoided.has(t.workload, t.kinds) && canFollow(earlier, t) })
+		if first == nil {
+			return Cycle{}, false
 		}
 	}
-	waiting := slices.SortedStableFunc(slices.Values(g.strategies), func(a, b *strategy) int { return cmp.Compare(a.due, b.due) })
-	for i, s := range waiting {
-		cycles, cost := s.write(s.turn)
-		if len(cycles) == 0 {
-			continue
-		}
-		for _, idle := range waiting[:i] { // they save up no time
-			idle.due = s.due
-		}
-		s.turn++
-		s.due += cost.Seconds() / s.share
-		return allowForTimeouts(g.all, cycles)
-	}
-	return nil
+	return writeChain(g.service, first, avoided, remaining), true
 }
 
-func (g *Generator) randomCluster(turn int) ([]Cycle, time.Duration) {
-	cycles := each.Map(g.swarm(turn), func(text string) Cycle { return Cycle{Schedule: text} })
-	return cycles, g.costOf(cycles)
+// canFollow reports whether a target can use the cluster of some cycles.
+func canFollow(earlier []Cycle, t *target) bool {
+	last := earlier[len(earlier)-1].moves[0].target
+	switch {
+	case last.isSilent: // a cycle with the usual limits could be the first to use a dead connection
+		return false
+	case t.activity().name == crashPoints, last.activity().name == crashPoints:
+		return false
+	case t.observes == profile.StepsAndLinks && earlier[0].Observes != profile.StepsAndLinks: // the hook is cheap only from a start on
+		return false
+	}
+	return t.nodes == last.nodes && (t.priority == promised) == (last.priority == promised)
 }
 
-// sweepCluster repeats a kind that draws its own places in the program, such as the functions between two steps on files. After the
-// first turn, it goes on only if such a place was a function.
-func (g *Generator) sweepCluster(turn int) ([]Cycle, time.Duration) {
-	const maxSweeps = 4
-	intensive := slices.DeleteFunc(slices.Clone(g.common), func(k *kind) bool { return !isIntensive(k) })
-	if len(intensive) == 0 || turn > 0 && !g.hasFunctions {
-		return nil, 0
-	}
-	random := rand.New(rand.NewPCG(g.seed, 1<<62+uint64(turn)))
-	cycles := make([]Cycle, min(1+turn, maxSweeps))
-	for i := range cycles {
-		d := g.plainDraft()
-		d.Rand = random
-		d.kinds = g.common
-		d.unit = unitOf(g.speed.failover())
-		d.scale = 1
-		d.sweep(intensive[turn%len(intensive)])
-		cycles[i].Schedule = d.String()
-	}
-	return cycles, g.costOf(cycles)
-}
-
-// Learn takes the record of a cycle into account, and returns the names of the targets that it has tried.
-func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
-	g.addTriggers(metrics.KnownTriggers(r))
-	g.speed.add(r)
-	g.hasFunctions = g.hasFunctions || slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool { return w.Drawn["function"] != "" })
-	if r.Profile != nil && g.isThorough() {
-		g.coverage.addProfile(*r.Profile, c.fill)
-	}
-	for _, position := range slices.Sorted(maps.Keys(c.targets)) {
-		t := c.targets[position]
-		window := windowAt(r, position)
-		switch {
-		case window == nil && position > 0 && r.Verdict == metrics.Fail: // an earlier round has ended the cycle
-			t.tries--
-		case window != nil && window.Effective:
-			tried = append(tried, t.name)
-			t.hasHit = true
-			t.endsInKnown = len(r.Known) > 0 && isLastTarget(c, r, position)
-			t.place.misses = 0
-		case window != nil:
-			t.place.misses++
-		}
-	}
-	return tried
-}
-
-// isLastTarget reports whether a cycle has reached no target after that at a position.
-func isLastTarget(c Cycle, r metrics.Record, position int) bool {
-	for later := range c.targets {
-		if later > position && windowAt(r, later) != nil {
-			return false
-		}
-	}
-	return true
-}
-
-// windowAt returns the window of a fault of the schedule, or nil if the cycle has not reached it.
-func windowAt(r metrics.Record, position int) *history.FaultWindow {
-	for i, w := range r.FaultWindows {
-		if w.ID == cycle.WindowID(r.Cycle, position) {
-			return &r.FaultWindows[i]
-		}
-	}
-	return nil
-}
-
-// Essentials returns the fields of a record that Learn needs, so that many can wait in memory.
-func Essentials(r metrics.Record) metrics.Record {
-	if r.Verdict == metrics.Fail || r.Profile != nil {
-		return r
-	}
-	return metrics.Record{
-		Cycle: r.Cycle, Verdict: r.Verdict, FaultWindows: r.FaultWindows, Guarantees: r.Guarantees,
-		Findings: slices.DeleteFunc(slices.Clone(r.Findings), func(f metrics.Finding) bool { return f.Checker != metrics.RecoveryTimeCheck }),
-	}
+// HasPromises reports whether the next cluster tests a promise, and so needs no result of another one.
+func (g *Generator) HasPromises() bool {
+	return slices.ContainsFunc(g.table.promises, func(t *target) bool { return t.urgency() == promised })
 }
 
 // TakeNewTargets returns the names of the targets that have appeared since its last call.
-func (g *Generator) TakeNewTargets() []string { return g.targets.takeNew() }
+func (g *Generator) TakeNewTargets() []string {
+	names := g.table.unreported
+	g.table.unreported = nil
+	return names
+}

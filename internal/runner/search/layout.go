@@ -59,3 +59,9 @@ func (l layout) selector(role string) string {
 		return nodeSet(members)
 	}
 }
+
+func (l layout) isReplicated(role string) bool { return l.holdsData(role) && len(l.members(role)) > 1 }
+
+func (l layout) hasDifferentRoles() bool {
+	return slices.ContainsFunc(l.roles, func(r history.Role) bool { return !r.CanReplace(l.roles[0]) || r.HoldsData != l.roles[0].HoldsData })
+}

@@ -15,7 +15,7 @@ import (
 type params map[string]any
 
 // set returns a fault with another value of a parameter. It returns the fault itself and false if that does not suit the cluster.
-func (d *draft) set(f fault.Fault, name string, value any) (fault.Fault, bool) {
+func (m *move) set(f fault.Fault, name string, value any) (fault.Fault, bool) {
 	if !slices.ContainsFunc(f.Spec.Params, func(p fault.Param) bool { return p.Name == name }) {
 		return f, false
 	}
@@ -23,36 +23,36 @@ func (d *draft) set(f fault.Fault, name string, value any) (fault.Fault, bool) {
 	if duration, ok := value.(time.Duration); ok && name == "for" {
 		changed.Duration = duration
 	}
-	parsed, err := fault.Parse(d.all, changed.Brief())
-	if err != nil || parsed.CheckNodes(d.size) != nil || parsed.DisksLost(d.quorum) > f.DisksLost(d.quorum) {
+	parsed, err := fault.Parse(m.Kinds, changed.Brief())
+	if err != nil || parsed.CheckNodes(m.size) != nil || parsed.DisksLost(m.Quorum) > f.DisksLost(m.Quorum) {
 		return f, false
 	}
 	return parsed, true
 }
 
 // with returns a fault with those of some values that it accepts.
-func (d *draft) with(f fault.Fault, values params) fault.Fault {
+func (m *move) with(f fault.Fault, values params) fault.Fault {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		f, _ = d.set(f, name, values[name])
+		f, _ = m.set(f, name, values[name])
 	}
 	return f
 }
 
 // aimed returns a fault that hits some nodes, or any node if it does not accept them.
-func (d *draft) aimed(f fault.Fault, target string) fault.Fault {
-	param := f.Aim(d.size, 0).Param
-	if changed, isAccepted := d.set(f, param, target); isAccepted {
+func (m *move) aimed(f fault.Fault, target string) fault.Fault {
+	param := f.Aim(m.size, 0).Param
+	if changed, isAccepted := m.set(f, param, target); isAccepted {
 		return changed
 	}
-	return d.with(f, params{param: "any"})
+	return m.with(f, params{param: "any"})
 }
 
 // lasting returns a fault with a duration, which is its downtime if its kind ends nodes.
-func (d *draft) lasting(f fault.Fault, k *kind, duration time.Duration) fault.Fault {
-	if restarts(k) {
-		return d.with(f, params{"down": duration})
+func (m *move) lasting(f fault.Fault, duration time.Duration) fault.Fault {
+	if restarts(f.Spec) {
+		return m.with(f, params{"down": duration})
 	}
-	return d.with(f, params{"for": duration})
+	return m.with(f, params{"for": duration})
 }
 
 // withVariants returns the text of a fault with each of some further parameters, or alone if there are none.

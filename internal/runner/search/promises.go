@@ -1,37 +1,113 @@
 package search
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"time"
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
 )
 
 const (
+	// leadTime lets the service acknowledge writes before the only fault of a cycle.
+	leadTime = 500 * time.Millisecond
+	// New requests must follow those that hang in a short election. Otherwise their timeout would count as the failover time.
+	measuringLoad = 1200 * time.Millisecond
 	// The remaining time of the search must be so many times as long as a held fault.
-	firstHoldFactor, laterHoldFactor = 3, 6
+	holdFactor = 3
 )
 
-// promises writes the cycles that test a promise on purpose. Short random faults would rarely do that.
-type promises struct {
-	*state
-	first, later []Cycle       // of the two clusters of the opening
-	hold         time.Duration // of a fault during which the liveness check can fail
-	spared       []string      // the targets without which service is owed
+// addPromises adds a short cycle for each promise. The first ones also time the failover, and record a profile under a steady load.
+func addPromises(s *service) {
+	restart := s.kindFor(fault.OnRestart)
+	observed := setup{observes: profile.StepsAndLinks}
+	if restart != nil || !s.Gentle {
+		addPromise(s, "", observed, func(m *move) {
+			m.options.Load = leadTime + measuringLoad
+			if restart != nil {
+				m.put(m.aimed(restart.first(), primary), leadTime)
+			}
+		})
+	}
+	if s.Gentle || !s.TestsPromises {
+		return
+	}
+	onData := func(promise string, with setup, k *kind, nodes string) {
+		if k != nil {
+			addPromise(s, promise, with, func(m *move) { m.put(m.aimed(k.first(), m.holders(nodes)), leadTime) })
+		}
+	}
+	if s.Guarantees.Durable && !s.Guarantees.Unsynced {
+		onData("synced", observed, s.kindFor(fault.OnSync), "all")
+	}
+	if restart != nil && s.Nodes > 1 { // it also shows how each role starts
+		promise := ""
+		if s.Guarantees.Durable {
+			promise = "durable"
+		}
+		addPromise(s, promise, observed, func(m *move) { m.put(m.aimed(restart.first(), "all"), leadTime+measuringLoad) })
+	}
+	for _, workload := range s.OtherWorkloads {
+		if restart != nil {
+			addPromise(s, workload, setup{workload: workload}, func(m *move) { m.put(m.aimed(restart.first(), primary), leadTime) })
+		}
+	}
+	if s.Guarantees.RejoinsAfterDataLoss {
+		onData("rejoins-after-data-loss", setup{}, s.kindFor(fault.OnRejoin), "any")
+	}
+	for _, k := range s.kinds {
+		if promise := k.Spec.Needs.Promise; promise != "" { // it is offered only to a system that gives the promise
+			onData(promise, setup{}, k, "any")
+		}
+	}
 }
 
-func (p *promises) plan(guarantees history.Guarantees) {
-	p.planOpening(guarantees)
-	if p.maxRecovery > 0 {
-		p.hold = p.maxRecovery*3/2 + time.Second
-		p.spared = sparedTargets(&history.History{
-			Expectations: history.Expectations{Nodes: p.nodes, Quorum: p.quorum, Guarantees: guarantees},
-			Roles:        p.cluster.roles,
-		})
+// addPromise takes the word of a guarantee, or "".
+func addPromise(s *service, promise string, with setup, write func(*move)) {
+	t := target{setup: with, priority: promised, isOnce: true}
+	t.isAlone = true
+	if promise != "" {
+		t.name = profile.PromisePrefix + promise
+	}
+	t.write = func(m *move) {
+		m.options.Burst = 0
+		if with.workload == "" {
+			m.options.Workload = s.generalWorkload()
+		}
+		write(m)
+	}
+	s.table.add(t, observing)
+}
+
+// addHeldFaults keeps one node away for longer than the recovery limit, if the service must do without it.
+func addHeldFaults(s *service) {
+	if s.MaxRecovery == 0 || !s.TestsPromises {
+		return
+	}
+	hold := s.MaxRecovery*3/2 + time.Second
+	first := everyday
+	cluster := &history.History{Expectations: history.Expectations{Nodes: s.Nodes, Quorum: s.Quorum, Guarantees: s.Guarantees}, Roles: s.Roles}
+	for _, victim := range sparedTargets(cluster) {
+		node, err := strconv.Atoi(victim)
+		isExternal := err == nil && s.Roles.Of(node).External
+		for _, k := range s.suiting(fault.OnAbsence) {
+			if isExternal && !k.Spec.ActsOnLinks() {
+				continue
+			}
+			t := target{
+				name: "service without node " + victim + ": " + k.Spec.Name, kinds: k.names(), setup: setup{isAlone: true}, needs: holdFactor * hold,
+				isWeak: restarts(k.Spec), // an ended node refuses requests at once, and so is the easiest to notice
+				write:  func(m *move) { m.put(m.lasting(m.aimed(k.first(), victim), hold), 0) },
+			}
+			if s.Elastic && !t.isWeak { // with few clusters, the wait would delay all other faults
+				t.priority = first
+				first = inDepth
+			}
+			s.table.add(t, waiting, "held", victim)
+		}
 	}
 }
 
@@ -39,7 +115,7 @@ func (p *promises) plan(guarantees history.Guarantees) {
 func Waived(kinds []fault.Kind, without []string) (names []string) {
 	isLeftOut := func(target fault.TargetType) bool {
 		return len(without) > 0 && !slices.ContainsFunc(kinds, func(k fault.Kind) bool {
-			return (&kind{Kind: k}).suits(target) && !slices.Contains(without, k.Spec.Name)
+			return suits(k, target) && !slices.Contains(without, k.Spec.Name)
 		})
 	}
 	if isLeftOut(fault.OnAbsence) {
@@ -69,66 +145,7 @@ func sparedTargets(cluster *history.History) []string {
 		}
 	}
 	if sparesAny {
-		return append(optional, "peer", "primary")
+		return append(optional, peer, primary)
 	}
 	return append(optional, replaceable...)
-}
-
-// largeMinority cuts off several nodes that must not form a quorum. The default cluster is too small for that.
-func (p *promises) largeMinority(turn int) ([]Cycle, time.Duration) {
-	cut := p.separator()
-	if turn > 0 || cut == nil || !p.settings.Resizes || p.nodes >= LargeCluster {
-		return nil, 0
-	}
-	d := p.plainDraft()
-	d.size = LargeCluster
-	d.options.Nodes = LargeCluster
-	length := 4 * max(time.Second, unitOf(p.speed.failover()))
-	d.put(d.lasting(d.aimed(cut.first(), "minority"), cut, length), leadTime)
-	return []Cycle{{Schedule: d.String()}}, length
-}
-
-// heldCluster writes the held faults after that of the opening.
-func (p *promises) heldCluster(turn int) ([]Cycle, time.Duration) {
-	if p.hold > p.remaining/laterHoldFactor {
-		return nil, 0
-	}
-	return p.held(1+turn, p.hold), p.hold
-}
-
-// held returns a cycle that keeps one node away for longer than the recovery limit, or none if no service is owed then. If that exceeds
-// the budget, the fault is short. The turns go through all targets with one kind, and then with the next.
-func (p *promises) held(turn int, budget time.Duration) []Cycle {
-	kinds := p.suiting(fault.OnAbsence)
-	if len(kinds) == 0 || len(p.spared) == 0 {
-		return nil
-	}
-	slices.SortStableFunc(kinds, func(a, b *kind) int { return cmp.Compare(absenceRank(a), absenceRank(b)) })
-	duration := p.hold
-	if duration > budget {
-		duration = leadTime
-	}
-	k := kinds[turn/len(p.spared)%len(kinds)]
-	victim := p.spared[turn%len(p.spared)]
-	if node, err := strconv.Atoi(victim); err == nil && p.cluster.roles.Of(node).External {
-		k = p.separator()
-	}
-	if k == nil {
-		return nil
-	}
-	d := p.plainDraft()
-	d.options.Clients = 0
-	d.put(d.lasting(d.aimed(k.first(), victim), k, duration), leadTime)
-	return []Cycle{{Schedule: d.String()}}
-}
-
-// absenceRank puts first the kinds that are hardest to notice: a paused node accepts requests, and an ended one refuses them at once.
-func absenceRank(k *kind) int {
-	switch {
-	case restarts(k):
-		return 2
-	case k.Spec.ActsOnLinks():
-		return 1
-	}
-	return 0
 }

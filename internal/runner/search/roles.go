@@ -1,61 +1,83 @@
 package search
 
 import (
-	"slices"
-	"strconv"
-	"strings"
+	"cmp"
+	"time"
 
-	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/metrics/history"
 )
 
-// needsData reports whether a fault tests nothing on a node without data.
-func needsData(f fault.Fault) bool {
-	if stated, ok := f.Injector.(interface{ NeedsData() bool }); ok {
-		return stated.NeedsData()
-	}
-	_, losesDisks := f.Injector.(fault.DiskLoser)
-	needs := f.Spec.Needs.Lab
-	changesOnlyFiles := slices.Contains(needs, lab.LocalFiles) && !slices.Contains(needs, lab.Commands)
-	return losesDisks || changesOnlyFiles || f.Spec.ConflictKey == "disk"
-}
-
-// holders returns the nodes with data that come closest to a target.
-func (d *draft) holders(target string) string {
-	holding := d.roles.Holding(d.size)
-	if len(holding) == d.size || target == "primary" && !slices.ContainsFunc(d.roles, history.Role.IsFrontEnd) {
-		return target
-	}
-	shuffle(d.Rand, holding)
-	named := slices.DeleteFunc(slices.Clone(holding), func(node int) bool {
-		return target != "all" && !slices.Contains(strings.Split(target, "+"), strconv.Itoa(node))
-	})
-	switch {
-	case len(named) > 0:
-		return nodeSet(named)
-	case target == "majority":
-		return nodeSet(holding[:len(holding)/2+1])
-	}
-	return nodeSet(holding[:1])
-}
-
-// withPartner limits a fault on the links of a role to one that the profile shows. Without one, it hits all links of its nodes.
-func (d *draft) withPartner(f fault.Fault, target string) fault.Fault {
-	role := d.cluster.canonical(target)
-	var partners []string
-	for _, link := range d.targets.links {
-		switch {
-		case link.From == link.To:
-		case link.From == role:
-			partners = append(partners, link.To)
-		case link.To == role:
-			partners = append(partners, link.From)
+// addRoles adds the faults that hit a node of each role, or all of them.
+func addRoles(s *service) {
+	for _, role := range s.cluster.ownRoles() {
+		hasEveryday := map[string]bool{}
+		for _, t := range s.tacticsFor(fault.OnRole, fault.OnDisk) {
+			if (t.target == fault.OnDisk || needsData(t.variants[0])) && !s.cluster.holdsData(role) {
+				continue
+			}
+			one := t.at(label(role), func(m *move, f fault.Fault) { hitRole(m, role, f) })
+			if t.target == fault.OnDisk {
+				one = t.at("disk of "+label(role), func(m *move, f fault.Fault) { hitDisk(m, role, f) })
+			}
+			if !hasEveryday[t.kind] {
+				one.priority = everyday
+			}
+			hasEveryday[t.kind] = true
+			switch {
+			case !one.isSilent:
+				s.table.add(one, onRoles, role, t.kind)
+			case s.Nodes > 1:
+				s.table.add(one, waiting, "silence", role)
+			}
+		}
+		if s.Nodes > 1 {
+			addLeases(s, role)
 		}
 	}
-	partner := "all"
-	if len(partners) > 0 && d.IntN(3) > 0 {
-		partner = d.cluster.selector(pick(d.Rand, partners...))
+}
+
+func addLeases(s *service, role string) {
+	for _, t := range s.tacticsFor(fault.OnLease) {
+		s.table.add(t.at("leases of "+label(role), func(m *move, f fault.Fault) {
+			m.put(m.lasting(m.aimed(f, m.oneOf(role)), s.outlasting(s.recoveryLimit())), 0)
+		}), waiting, "leases", role)
 	}
-	return d.with(f, params{"peers": partner, "to": partner})
+}
+
+func label(role string) string { return cmp.Or(role, "node") }
+
+// hitRole hits all replicas in a third of the tries, and whenever the tactic asks for that.
+func hitRole(m *move, role string, f fault.Fault) {
+	duration := m.duration()
+	if duration < m.unit && restarts(f.Spec) {
+		f = m.maybeRestarted(f)
+	} else {
+		f = m.lasting(f, duration)
+	}
+	_, losesDisks := f.Injector.(fault.DiskLoser)
+	isWholeCluster := len(m.cluster.members(role)) == m.size
+	canHitAll := !losesDisks && (!isWholeCluster || !f.Spec.ActsOnLinks())
+	hitsAll := f.Aim(m.size, 0).Count > 1 || canHitAll && m.random.IntN(3) == 0
+	if hitsAll {
+		m.putOnEach(f, m.cluster.members(role))
+	} else {
+		m.put(m.aimed(f, m.oneOf(role)), 0)
+	}
+}
+
+func hitDisk(m *move, role string, f fault.Fault) {
+	nodes := m.victimOf(role)
+	if f.Aim(m.size, 0).Count > 1 {
+		nodes = nodeSet(m.cluster.members(role))
+	}
+	failed := m.put(m.lasting(m.aimed(f, nodes), m.short()), 0)
+	crashAfterError(m, nodes, failed.end())
+}
+
+// crashAfterError lets the service run on, and then shows what an error has left on its disks. Every third try has no crash, which
+// could hide a service that does not recover by itself.
+func crashAfterError(m *move, nodes string, healed time.Duration) {
+	if crash, ok := m.crash(); ok && m.target.tries%3 != 1 {
+		m.put(m.maybeRestarted(m.aimed(crash, nodes)), healed+armTime+m.between(0.02, 0.2))
+	}
 }

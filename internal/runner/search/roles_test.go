@@ -1,50 +1,72 @@
 package search_test
 
 import (
-	"errors"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"chaosctl/faults"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/metrics/profile"
-	"chaosctl/internal/runner/schedule"
-	"chaosctl/internal/runner/search"
-	"chaosctl/metrics"
-	"chaosctl/metrics/history"
 )
 
-func TestSearchAimsAtRoles(t *testing.T) {
-	onDisk := regexp.MustCompile(`disk|power_cut|corrupt_file`)
-	for _, databases := range []int{1, 3} {
-		roles := history.Roles{{Name: "web", Count: 2, Serves: true}, {Name: "worker", Count: 1}, {Name: "db", Count: databases, HoldsData: true}}
-		kinds, size := fault.WithRoles(faults.Builtin(), roles), roles.Size()
-		g := search.New(config(t, search.Settings{TestsPromises: true}, 1, size, roles))
-		g.Learn(search.Cycle{}, metrics.Record{Profile: &profile.Profile{Links: []profile.Link{{From: "web", To: "db"}, {From: "worker", To: "db"}}}})
-		var all strings.Builder
-		for number := range 18 {
-			for _, text := range g.Swarm(number, time.Second) {
-				s, err := schedule.Parse(kinds, text)
-				if err = errors.Join(err, s.CheckNodes(size)); err != nil {
-					t.Fatalf("%s: %v", text, err)
-				}
-				for _, f := range s.Faults() {
-					if all.WriteString(f.String() + "\n"); onDisk.MatchString(f.Brief()) && slices.Min(f.Aim(size, 0).Among) < 3 {
-						t.Errorf("%v may hit a node without data", f)
-					}
+func TestFirstHundredFaultsHitEachRoleAndLink(t *testing.T) {
+	roles := applicationRoles()
+	for seed := range uint64(5) {
+		c := application().run(t, thorough(t, seed, roles.Size(), roles), 25)
+		first := c.faults()[:100]
+		want := func(role, text string, kinds ...string) {
+			for _, kind := range kinds {
+				isHit := slices.ContainsFunc(first, func(f fault.Fault) bool {
+					isOther := func(node int) bool { return roles.Of(node).Name != role }
+					return f.Name == kind && strings.Contains(f.String(), text) && !slices.ContainsFunc(f.Aim(roles.Size(), 0).Among, isOther)
+				})
+				if !isHit {
+					t.Errorf("seed %d: no %s of %s %s", seed, kind, role, text)
 				}
 			}
 		}
-		for _, want := range []string{
-			`kill\(.*=web`, `kill\(.*=worker`, `kill\(.*=db`, `pause\(.*=web`, `pause\(.*=worker`, `pause\(.*=db`, `power_cut\(`,
-			`partition\(.*peers=(db|web|worker)`, `latency\(.*peers=(db|web|worker)`, `reset_connections\(.*=worker`, `reset_connections\(.*=web`,
-		} {
-			if count := len(regexp.MustCompile(want).FindAllString(all.String(), -1)); count < 3 {
-				t.Errorf("with %d databases, only %d faults match %s", databases, count, want)
+		for _, role := range []string{"web", "db", "worker"} {
+			want(role, "", "kill", "stop", "pause", "partition", "power_cut")
+		}
+		for _, link := range c.usual.Links {
+			want(link.To, "peers="+link.From, "latency", "delay_requests", "reset_connections", "drop_acks")
+		}
+		want("db", "", "disk_error")
+		want("mail", "peers=worker", "http_error")
+	}
+}
+
+func TestOnlyUsedLinksAndDisksAreHit(t *testing.T) {
+	roles := applicationRoles()
+	c := application().run(t, thorough(t, 1, roles.Size(), roles), 80)
+	c.want(t, `drop_acks\(node=2,\S*peers=web\)`, `drop_acks\(node=[01],direction=out\S*peers=db\)`, `http_error\(node=4,\S*peers=worker\S*delivered=true`,
+		`delay_requests\(node=4,for=6s,peers=worker,until=timeout`, `pause\(node=3,for=6s\)`, `kill\(node=0\+1`, `kill\(node=[01][,)]`)
+	unused := regexp.MustCompile(`\(\w+=((web|0|1),\S*(peers|to)=(worker|mail)|(db|2),\S*(peers|to)=mail)`)
+	if found := unused.FindString(c.text()); found != "" {
+		t.Errorf("a fault hits an unused link: %s", found)
+	}
+	onDisk := regexp.MustCompile(`disk|power_cut|corrupt_file`)
+	for _, f := range c.faults() {
+		if onDisk.MatchString(f.Brief()) && !strings.Contains(f.Brief(), "silent") && !slices.Equal(f.Aim(roles.Size(), 0).Among, []int{2}) {
+			t.Errorf("%v may hit a node without data", f)
+		}
+	}
+	if share := c.share("file=table"); share > 0.5 { // they are nine tenths of the targets
+		t.Errorf("%.2f of the faults hit the files of the database", share)
+	}
+}
+
+func TestSilentCyclesGetAMinuteAndEndTheirCluster(t *testing.T) {
+	roles := applicationRoles()
+	c := application().run(t, thorough(t, 1, roles.Size(), roles), 60)
+	for _, cluster := range c.clusters {
+		for i, s := range cluster {
+			isSilent := strings.Contains(s.Text, "silent=true")
+			if (s.Allowance == time.Minute) != isSilent || isSilent && i < len(cluster)-1 {
+				t.Errorf("cycle %d of %d is %s", i+1, len(cluster), s.Text)
 			}
 		}
 	}
+	c.want(t, `power_cut\(node=3,\S*silent=true`, `power_cut\(node=2,\S*silent=true`, `reset_connections\(node=2,\S*peers=web,silent=true`)
 }

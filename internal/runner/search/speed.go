@@ -5,11 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 )
 
-// speed holds the measured times of a service. Its results are rounded coarsely, so that noise rarely changes the schedules of a seed.
+// speed holds the measured times of a service.
 type speed struct {
 	failovers []time.Duration
 	restarts  map[string]time.Duration // the fastest one, by role
@@ -44,21 +43,18 @@ func (s *speed) failover() time.Duration {
 	return s.failovers[(len(s.failovers)-1)/2]
 }
 
-// restart returns the time that the slowest role needs to start, or 0 if that is less than a second.
+// restart returns the time that the slowest role needs to start.
 func (s *speed) restart() time.Duration {
 	var slowest time.Duration
 	for _, took := range s.restarts {
 		slowest = max(slowest, took)
 	}
 	slowest = min(slowest, s.start) // tracing has slowed down the restarts, but not the first start
-	if slowest < time.Second {
-		return 0
-	}
-	return roundUp(slowest)
+	return slowest.Round(time.Second)
 }
 
 // recovery estimates the time from a crash to the next fault.
-func (s *speed) recovery() time.Duration { return unitOf(s.failover()) + s.restart() }
+func (s *speed) recovery() time.Duration { return s.unit() + s.restart() }
 
 // roundUp returns one of 2s, 4s, 8s and so on, up to 64s.
 func roundUp(d time.Duration) time.Duration {
@@ -69,25 +65,14 @@ func roundUp(d time.Duration) time.Duration {
 	return rounded
 }
 
-// unitOf returns about one failover. The longest random faults, of four units, outlast a failover of up to a minute.
-func unitOf(failover time.Duration) time.Duration {
-	switch {
-	case failover > 0 && failover < 400*time.Millisecond:
-		return 500 * time.Millisecond
-	case failover < 2500*time.Millisecond:
-		return time.Second
-	case failover < 10*time.Second:
-		return 4 * time.Second
-	}
-	return 16 * time.Second
+// unit returns about one failover. Durations of faults are multiples of it.
+func (s *speed) unit() time.Duration {
+	const shortest, longest = 700 * time.Millisecond, 20 * time.Second
+	return min(max(shortest, s.failover()), longest).Round(100 * time.Millisecond)
 }
 
-// costOf estimates how long some cycles of one round take.
-func (s *state) costOf(cycles []Cycle) (cost time.Duration) {
-	for _, c := range cycles {
-		if parsed, err := schedule.Parse(s.all, c.Schedule); err == nil { // else its shard reports the error
-			cost += parsed.Length(0) + s.speed.recovery() + checkTime
-		}
-	}
-	return cost
-}
+// clusterTime is the shortest planned life of a cluster, which must be worth its start.
+func (s *speed) clusterTime() time.Duration { return 3*time.Second + 3*s.recovery() }
+
+// chainTime bounds the planned time of a chain. Most damage shows only at its end.
+func (s *speed) chainTime() time.Duration { return 6*time.Second + 4*s.recovery() }

@@ -14,7 +14,7 @@ type dimension func(reproducer.Case) []reproducer.Case
 
 // dimensions returns those that save the most time first.
 func dimensions(c reproducer.Case) []dimension {
-	all := []dimension{fewerWrites, earlier}
+	all := []dimension{fewerWrites, smallerBurst, earlier}
 	for i, r := range c.Rounds {
 		for j := range r.Faults {
 			all = append(all, milderFault(i, j), shorterFault(i, j))
@@ -45,6 +45,14 @@ func fewerWrites(c reproducer.Case) (cases []reproducer.Case) {
 		fewer.Writes = writes
 		fewer.Clients = min(c.Clients, writes)
 		cases = append(cases, fewer)
+	}
+	return cases
+}
+
+func smallerBurst(c reproducer.Case) (cases []reproducer.Case) {
+	for _, burst := range steps(minWrites, c.Burst) {
+		c.Burst = burst
+		cases = append(cases, c)
 	}
 	return cases
 }

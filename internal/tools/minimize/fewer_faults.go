@@ -6,6 +6,7 @@ import (
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/runner/schedule"
 )
 
 const (
@@ -21,7 +22,7 @@ func fewerFaults(c reproducer.Case) []reproducer.Case {
 		return fewerCyclesBefore(c)
 	}
 	faults := c.Faults()
-	cases := append(fewerCyclesBefore(c), inPieces(c)...)
+	cases := slices.Concat(fewerCyclesBefore(c), partsOfChain(c), inPieces(c))
 	add := func(fewer reproducer.Case) {
 		if n := len(fewer.Faults()); n > 0 && n < len(faults) {
 			cases = append(cases, fewer)
@@ -43,6 +44,20 @@ func fewerFaults(c reproducer.Case) []reproducer.Case {
 	}
 	for i := range faults { // these keep their times, in case that the failure needs the writes before them
 		cases = append(cases, c.Keeping(func(position int) bool { return position != i }))
+	}
+	return cases
+}
+
+// partsOfChain returns the last round of a chain, and then its halves. A chain ends with the round after which its symptom was seen.
+func partsOfChain(c reproducer.Case) (cases []reproducer.Case) {
+	n := len(c.Rounds)
+	if c.Burst == 0 || n < 2 {
+		return nil
+	}
+	for _, rounds := range [][]schedule.Round{c.Rounds[n-1:], c.Rounds[n/2:], c.Rounds[:n/2]} {
+		part := c
+		part.Rounds = rounds
+		cases = append(cases, part.Clone())
 	}
 	return cases
 }

@@ -115,6 +115,9 @@ func (s *search) reproduce(starts []Trial) error {
 	for _, c := range inPieces(cases[0].Case) {
 		cases = slices.Insert(cases, 1, Trial{Case: c})
 	}
+	if parts := partsOfChain(cases[0].Case); len(parts) > 0 { // the last round is quick, and often enough
+		cases = slices.Insert(cases, 0, Trial{Case: parts[0]})
+	}
 	spent := 0
 	for effort := 2 * briefTries; spent < min(max(limit, 2*minTries), maxTries); effort *= 2 {
 		spent += effort

@@ -130,6 +130,10 @@ func (s *search) heldLonger(c reproducer.Case) reproducer.Case {
 
 func underMoreLoad(c reproducer.Case) reproducer.Case {
 	const busyRate, busyClients = 600, 16 // operations per second, and clients that reach them
+	if c.Burst > 0 {
+		c.Burst = min(growth*max(c.Burst, busyClients), schedule.MaxBurst)
+		return c
+	}
 	c.Writes *= growth
 	if s := c.Schedule(); s.IsTimed() {
 		c.Writes = max(c.Writes, busyRate*len(s.Rounds)*(1+int(s.Length(0).Seconds())))

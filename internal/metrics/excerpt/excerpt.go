@@ -1,0 +1,72 @@
+// Package excerpt shortens the text of a long chain of faults to the rounds that matter.
+package excerpt
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"chaosctl/metrics/history"
+)
+
+// shownRounds is the length of an excerpt.
+const shownRounds = 3
+
+// connectors also matches quoted strings, so that the words in them do not count.
+var connectors = regexp.MustCompile(`"(?:[^"\\]|\\.)*"| then at once | then | and | with\(`)
+
+// round is the place of a round in the text and among the faults.
+type round struct{ begin, end, endFault int }
+
+// Of returns the last rounds of a chain that began by a time of the cycle, or at all if that is 0. It returns "" for any other
+// schedule, and for a short chain.
+func Of(schedule string, windows []history.FaultWindow, seenMS float64) string {
+	rounds := split(schedule)
+	settings := schedule[rounds[len(rounds)-1].end:]
+	if len(rounds) <= shownRounds || !strings.Contains(settings, "burst=") {
+		return ""
+	}
+	seen := time.Duration(seenMS * float64(time.Millisecond))
+	lastFault := 0
+	for _, w := range windows {
+		if w.InjectStarted != history.Never && (seen == 0 || w.InjectStarted <= seen) {
+			lastFault = max(lastFault, positionOf(w))
+		}
+	}
+	last := 0
+	for last < len(rounds)-1 && rounds[last].endFault <= lastFault {
+		last++
+	}
+	first := max(0, last+1-shownRounds)
+	text := schedule[rounds[first].begin:rounds[last].end] + settings
+	if first == last {
+		return fmt.Sprintf("round %d of %d: %s", last+1, len(rounds), text)
+	}
+	return fmt.Sprintf("rounds %d to %d of %d: %s", first+1, last+1, len(rounds), text)
+}
+
+func split(schedule string) []round {
+	rounds := []round{{end: len(schedule), endFault: 1}}
+	for _, at := range connectors.FindAllStringIndex(schedule, -1) {
+		current := &rounds[len(rounds)-1]
+		switch word := schedule[at[0]:at[1]]; {
+		case word == " and ":
+			current.endFault++
+		case word == " with(":
+			current.end = at[0]
+			return rounds
+		case strings.HasPrefix(word, " then"):
+			current.end = at[0]
+			rounds = append(rounds, round{begin: at[1], end: len(schedule), endFault: current.endFault + 1})
+		}
+	}
+	return rounds
+}
+
+// positionOf reads the position of a fault from an id such as f-0007-3. That of the first fault has no such part.
+func positionOf(w history.FaultWindow) int {
+	var cycle, number int
+	_, _ = fmt.Sscanf(w.ID, "f-%d-%d", &cycle, &number)
+	return max(0, number-1)
+}

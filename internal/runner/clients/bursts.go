@@ -1,0 +1,219 @@
+package clients
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+const (
+	// Between two bursts, the pause before a request is a part of the time since the last burst.
+	backoffDivisor = 4
+	minBackoff     = 25 * time.Millisecond
+	maxBackoff     = time.Second
+	// stallLimit is the time without a response after which nobody waits for the end of a burst.
+	stallLimit = time.Second
+	// maxBurstWait bounds that wait for a slow service.
+	maxBurstWait = 30 * time.Second
+)
+
+// Bursts runs a part by work instead of by time. The clients send a number of changes without a pause, and then ever fewer requests.
+type Bursts struct {
+	*Part
+	size int // the changes with which a round begins
+
+	state      sync.Mutex    // guards the fields below
+	progressed chan struct{} // closed and replaced when they change
+	pending    int           // changes that the burst has yet to send
+	quota      int           // operations that the round may still send without a pause
+	inFlight   int
+	failures   int  // since the last response
+	hasSlot    bool // a response has freed a client, which continues even if many others hang
+
+	// On the clock of the history:
+	burstAt    time.Duration
+	servedAt   time.Duration // of the last response
+	ackedBegan time.Duration // the start of the newest acknowledged change
+}
+
+// BurstOperations returns the most operations that a round of some length needs.
+func BurstOperations(size, clients int, length time.Duration) int {
+	const duringBackoff = 100
+	return burstQuota(size, clients) + duringBackoff + int(length/maxBackoff)
+}
+
+// burstQuota leaves room for reads, for failed requests, and for the small bursts around each fault.
+func burstQuota(size, clients int) int {
+	const smallBursts = 10
+	return 2*size + smallBursts*clients
+}
+
+// StartBursts runs the clients of a part until stop is called, which waits for their requests. The next part gets the unused operations.
+func StartBursts(ctx context.Context, p *Part, size int) (b *Bursts, stop func()) {
+	b = &Bursts{Part: p, size: size, progressed: make(chan struct{})}
+	dealing, cancel := context.WithCancel(ctx)
+	next := make(chan int)
+	var clients sync.WaitGroup
+	for client := range p.config.Clients {
+		clients.Go(func() {
+			for i := range next {
+				b.addResult(p.perform(ctx, load.Call{Index: i, Client: client}, dealing.Done()))
+			}
+		})
+	}
+	for _, node := range p.serving() {
+		clients.Go(func() { p.readNewest(ctx, dealing.Done(), node, &clients, true) })
+	}
+	clients.Go(func() {
+		defer close(next)
+		unused := b.deal(dealing, next)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.begun = unused
+	})
+	return b, func() {
+		cancel()
+		clients.Wait()
+		close(p.finished)
+	}
+}
+
+// BeginRound starts a burst, and reports whether a new change was acknowledged before ctx ended.
+func (b *Bursts) BeginRound(ctx context.Context) bool {
+	began := b.config.Elapsed()
+	b.update(func() {
+		b.quota = burstQuota(b.size, b.config.Clients)
+		b.restart(b.size)
+	})
+	return b.await(ctx, func() bool { return b.ackedBegan >= began })
+}
+
+// AwaitIdle waits until the burst is sent. It gives up if the service stalls, or has acknowledged no change that began after some time.
+func (b *Bursts) AwaitIdle(ctx context.Context, since time.Duration) {
+	limited, cancel := context.WithTimeout(ctx, maxBurstWait)
+	defer cancel()
+	b.await(limited, func() bool {
+		hasStalled := b.ackedBegan < since || b.config.Elapsed()-b.servedAt > stallLimit
+		return b.pending == 0 || b.quota == 0 || hasStalled
+	})
+}
+
+// await evaluates a condition under the lock until it holds.
+func (b *Bursts) await(ctx context.Context, holds func() bool) bool {
+	for {
+		b.state.Lock()
+		isMet := holds()
+		progressed := b.progressed
+		b.state.Unlock()
+		if isMet {
+			return true
+		}
+		select {
+		case <-progressed:
+		case <-time.After(stallLimit):
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+func (b *Bursts) update(change func()) {
+	b.state.Lock()
+	defer b.state.Unlock()
+	change()
+	close(b.progressed)
+	b.progressed = make(chan struct{})
+}
+
+// restart begins a burst. The caller holds the lock.
+func (b *Bursts) restart(changes int) {
+	b.pending = changes
+	b.failures = 0
+	b.burstAt = b.config.Elapsed()
+}
+
+// deal returns the index of the first operation that it has not handed out.
+func (b *Bursts) deal(ctx context.Context, next chan<- int) int {
+	for i := b.from; i < b.to; i++ {
+		if !b.awaitTurn(ctx) {
+			return i
+		}
+		isRead := b.config.Workload.IsRead != nil && b.config.Workload.IsRead(i)
+		b.update(func() {
+			b.inFlight++
+			b.hasSlot = false
+			b.quota = max(0, b.quota-1)
+			if !isRead {
+				b.pending = max(0, b.pending-1)
+			}
+		})
+		select {
+		case next <- i:
+		case <-ctx.Done():
+			return i
+		}
+	}
+	return b.to
+}
+
+// awaitTurn waits until the next operation may begin.
+func (b *Bursts) awaitTurn(ctx context.Context) bool {
+	last := b.config.Elapsed()
+	for ctx.Err() == nil {
+		pause, progressed := b.pauseAfter(last)
+		if pause <= 0 {
+			return true
+		}
+		select {
+		case <-time.After(pause):
+		case <-progressed:
+		case <-b.burst:
+			b.update(func() { b.restart(max(b.pending, b.activeClients())) })
+		case <-ctx.Done():
+		}
+	}
+	return false
+}
+
+// activeClients leaves half of the clients as a reserve, which joins one by one while the others hang.
+func (b *Bursts) activeClients() int { return (b.config.Clients + 1) / 2 }
+
+// pauseAfter returns the time that is left until the next operation, given the start of the last one.
+func (b *Bursts) pauseAfter(last time.Duration) (time.Duration, <-chan struct{}) {
+	b.state.Lock()
+	defer b.state.Unlock()
+	hasClient := b.inFlight < b.activeClients() || b.hasSlot
+	isBursting := b.pending > 0 && b.quota > 0 && b.failures < b.config.Clients
+	if isBursting && hasClient {
+		return 0, nil
+	}
+	pause := min(max(minBackoff, (last-b.burstAt)/backoffDivisor), maxBackoff)
+	if !hasClient {
+		pause = max(pause, reserveInterval)
+	}
+	return last + pause - b.config.Elapsed(), b.progressed
+}
+
+// addResult adds another change to a running burst for each one that has failed, because that has done no work.
+func (b *Bursts) addResult(op history.Operation) {
+	isUnreachable := op.Outcome == history.Refused && op.Code == 0 && !op.NotFound && !op.Mismatch
+	b.update(func() {
+		b.inFlight--
+		if op.IsServerError() || isUnreachable {
+			b.failures++
+			if op.Kind != history.Read && b.pending > 0 {
+				b.pending++
+			}
+			return
+		}
+		b.failures = 0
+		b.hasSlot = true
+		b.servedAt = op.Returned
+		if op.Outcome == history.OK && op.Kind != history.Read {
+			b.ackedBegan = max(b.ackedBegan, op.Invoked)
+		}
+	})
+}

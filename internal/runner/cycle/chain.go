@@ -1,0 +1,70 @@
+package cycle
+
+import (
+	"context"
+	"slices"
+
+	"chaosctl/internal/runner/clients"
+	"chaosctl/metrics/history"
+)
+
+// progress says how a cycle goes on after a stage of load.
+type progress struct {
+	next     int  // the first round that has not run
+	isRushed bool // that round follows without a wait for recovery
+}
+
+// chain runs the rounds of a schedule with bursts. Those that follow each other at once share their clients, so that a fault waits only
+// for a new acknowledgement, and not for the requests that the last one has left hanging.
+type chain struct {
+	plan   *plan
+	rec    *recorder
+	nodes  *nodeSet
+	faults *faultRunner
+}
+
+// run runs rounds until a node needs a restart, or the nodes must settle. Without bursts, it runs one.
+func (c *chain) run(ctx context.Context, from progress, part *clients.Part, probes *clients.Probes) (progress, error) {
+	if !c.plan.hasBursts() {
+		err := c.faults.runRound(ctx, from.next, roundLoad{part: part, probes: probes})
+		return progress{next: from.next + 1, isRushed: c.plan.isRushed(from.next)}, err
+	}
+	bursts, stop := clients.StartBursts(ctx, part, c.plan.schedule.Burst)
+	defer stop()
+	var earlierWindows int
+	c.rec.withHistory(func(h *history.History) { earlierWindows = len(h.FaultWindows) })
+	if from.isRushed && c.hasNodeDown() { // its restart has failed
+		return progress{next: from.next}, nil
+	}
+	for at := from; ; {
+		limited, cancel := context.WithTimeout(ctx, c.plan.settings.recoveryLimit())
+		isServing := bursts.BeginRound(limited)
+		cancel()
+		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
+			return progress{next: at.next}, nil
+		}
+		err := c.faults.runRound(ctx, at.next, roundLoad{part, probes, bursts})
+		at = progress{next: at.next + 1, isRushed: c.plan.isRushed(at.next) && !c.mustSettle(earlierWindows)}
+		if err != nil || !at.isRushed || c.hasNodeDown() {
+			return at, err
+		}
+	}
+}
+
+func (c *chain) hasNodeDown() (has bool) {
+	c.rec.withHistory(func(*history.History) { has = len(c.nodes.down()) > 0 })
+	return has
+}
+
+// mustSettle reports whether the next fault could hide a failure, or profit from an excuse. It looks at the windows from a position on.
+func (c *chain) mustSettle(firstWindow int) (must bool) {
+	c.rec.withHistory(func(h *history.History) {
+		recent := history.History{Expectations: h.Expectations, Roles: h.Roles, Restarts: h.Restarts, FaultWindows: h.FaultWindows[firstWindow:]}
+		for node, n := range c.nodes.all() {
+			must = must || n.Running() && recent.MayExit(node, c.rec.elapsed())
+		}
+		hasFailedStart := slices.ContainsFunc(h.Restarts, func(r history.Restart) bool { return r.Error != "" && !c.nodes.isRunning(r.Node) })
+		must = must || hasFailedStart || c.nodes.hasUnexplainedExit() || hasTimedOut(h.Liveness, 0, c.plan.settings.recoveryLimit())
+	})
+	return must || c.plan.isOverdue()
+}

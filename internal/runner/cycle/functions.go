@@ -1,0 +1,85 @@
+package cycle
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/profiler"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// idleTime lets frequent timers fire, such as heartbeats.
+const idleTime = 600 * time.Millisecond
+
+// functionRecorder finds the functions that only one kind of work reaches. It subtracts those of a service that is idle or only read.
+type functionRecorder struct {
+	rec      *recorder
+	nodes    *nodeSet
+	observer *observer
+
+	coverage *profiler.Coverage // nil unless it records
+	leader   int
+	idleEnd  time.Duration
+}
+
+// begin returns after the idle time.
+func (f *functionRecorder) begin(ctx context.Context) {
+	wait.Sleep(ctx, idleTime) // a node may still be storing the writes of the warm-up
+	f.coverage = profiler.StartCoverage(ctx, f.nodes.all(), f.nodes.harness.Hooks)
+	if f.coverage == nil {
+		return
+	}
+	f.leader = f.nodes.askLeader(ctx)
+	f.observer.read(ctx, history.DuringPoll, f.nodes.readable())
+	wait.Sleep(ctx, idleTime)
+	f.idleEnd = f.rec.elapsed()
+}
+
+// finish gives each function to the work during which it first ran on a node of its role.
+func (f *functionRecorder) finish() (functions []profile.Function) {
+	if f.coverage == nil {
+		return nil
+	}
+	entries := f.coverage.Stop()
+	type key struct{ role, name string }
+	isSeen := map[key]bool{}
+	ranOnFollower := map[key]bool{}
+	keyOf := func(e profiler.Entry) key { return key{f.rec.history.Roles.Of(e.Node).Name, e.Function} }
+	for _, e := range entries {
+		if e.Node != f.leader && f.workAt(e.At) == string(profile.Load) {
+			ranOnFollower[keyOf(e)] = true
+		}
+	}
+	for _, e := range entries {
+		k := keyOf(e)
+		work := f.workAt(e.At)
+		if !isSeen[k] && work != "" && len(functions) < profile.MaxFunctions {
+			needsLeader := work == string(profile.Load) && !ranOnFollower[k]
+			functions = append(functions, profile.Function{Role: k.role, Work: work, Name: k.name, NeedsLeader: needsLeader})
+		}
+		isSeen[k] = true
+	}
+	return functions
+}
+
+// workAt returns a value of profile.Function.Work, or "" for the idle time.
+func (f *functionRecorder) workAt(moment time.Time) string {
+	at := moment.Sub(f.rec.started)
+	for _, w := range slices.Backward(f.rec.history.FaultWindows) {
+		switch {
+		case w.InjectStarted == history.Never || w.InjectStarted > at:
+		case w.Action:
+			return metrics.KindsIn(w.Fault)[0]
+		default:
+			return string(profile.Failover)
+		}
+	}
+	if at < f.idleEnd {
+		return ""
+	}
+	return string(profile.Load)
+}

@@ -1,0 +1,152 @@
+package search
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
+)
+
+// The sizes of the load.
+const (
+	lightBurst   = 4
+	mediumBurst  = 40
+	usualClients = 16
+	busyClients  = 32
+)
+
+// breadthLength is the least length of a chain of everyday faults.
+const breadthLength = 8
+
+// silenceAllowance is the longest ordinary timeout. Only a timeout can tell a service that a connection has ended silently.
+const silenceAllowance = time.Minute
+
+// Cycle is a generated cycle.
+type Cycle struct {
+	Schedule string
+	Observes profile.Subject
+
+	burst int
+	moves []booking
+}
+
+func (c Cycle) estimate() (sum time.Duration) {
+	for _, b := range c.moves {
+		sum += b.estimate
+	}
+	return sum
+}
+
+// chain is a cycle while it is being written. Its moves share their activity and their setup.
+type chain struct {
+	*service
+	options schedule.Options
+	avoided avoidance
+	victim  int // among the members of a role; damage from one move stays there for the next
+
+	cycle  Cycle
+	rounds []string
+	faults int
+}
+
+// writeChain returns a cycle that begins with a target. Its length varies, because a later restart can hide damage or an outage.
+func writeChain(s *service, first *target, avoided avoidance, remaining time.Duration) Cycle {
+	c := &chain{service: s, options: optionsFor(s, first), avoided: avoided, victim: s.random.IntN(1 << 16)}
+	isUrgent := first.urgency() > inDepth
+	opening := c.draft(first)
+	c.add(opening)
+	length := pick(s.random, 2, 6, 12, 24, 36)
+	if isUrgent { // a short chain would delay the first tries
+		length = max(length, breadthLength)
+	}
+	if first.isAlone || opening.excuse() == ownExcuse {
+		length = 1
+	}
+	isInSwarm := c.drawSwarm(first)
+	isRejected := map[*target]bool{}
+	accepts := func(t *target) bool {
+		suits := t.setup == first.setup && !isRejected[t] && t.needs <= remaining-c.cycle.estimate()
+		if isUrgent {
+			return suits && t.urgency() > inDepth
+		}
+		return suits && isInSwarm(t)
+	}
+	for len(c.cycle.moves) < length && c.cycle.estimate() < s.speed.chainTime() {
+		t := first.activity().choose(accepts)
+		if t == nil {
+			break
+		}
+		if m := c.draft(t); m.excuse() == opening.excuse() {
+			c.add(m)
+		} else {
+			isRejected[t] = true
+		}
+	}
+	return c.finish(first)
+}
+
+func optionsFor(s *service, t *target) schedule.Options {
+	o := schedule.Options{Nodes: t.nodes, Workload: t.workload, Burst: cmp.Or(t.burst, lightBurst)}
+	if o.Workload == "" && len(s.Workloads) > 0 {
+		workloads := s.Workloads
+		if t.burst > 0 { // the general workload costs the most per change, so it is not preferred here
+			workloads = slices.Compact(slices.Clone(workloads))
+		}
+		o.Workload = pick(s.random, workloads...)
+	}
+	if t.isSilent {
+		o.Allowance = silenceAllowance
+	}
+	if s.Heavy && t.burst == 0 {
+		o.Burst = pick(s.random, lightBurst, lightBurst, lightBurst, lightBurst, mediumBurst)
+	}
+	return o
+}
+
+// drawSwarm keeps each kind out of half of the chains (swarm testing: Groce et al., 2012). A bug often needs one fault many times, and is
+// hidden by another.
+func (c *chain) drawSwarm(first *target) (includes func(*target) bool) {
+	var excluded []string
+	for _, k := range c.Kinds {
+		if !slices.Contains(first.kinds, k.Spec.Name) && c.random.IntN(2) == 0 {
+			excluded = append(excluded, k.Spec.Name)
+		}
+	}
+	return func(t *target) bool {
+		isExcluded := slices.ContainsFunc(t.kinds, func(kind string) bool { return slices.Contains(excluded, kind) })
+		return !isExcluded && !c.avoided.has(t.workload, t.kinds)
+	}
+}
+
+func (c *chain) draft(t *target) *move {
+	m := &move{chain: c, target: t, size: cmp.Or(t.nodes, c.Nodes), unit: c.speed.unit()}
+	t.write(m)
+	return m
+}
+
+func (c *chain) add(m *move) {
+	c.cycle.moves = append(c.cycle.moves, book(m, c.faults))
+	c.rounds = append(c.rounds, m.String())
+	c.faults += len(m.entries)
+}
+
+func (c *chain) finish(first *target) Cycle {
+	switch {
+	case c.options.CrashPoints > 0:
+	case c.Heavy && c.options.Burst > lightBurst:
+		c.options.Clients = busyClients
+	case c.Heavy:
+		c.options.Clients = usualClients
+	case c.options.Burst > 0: // the user has chosen the operations of a cycle
+		c.options.Burst = min(max(c.options.Burst, c.Writes/len(c.rounds)), schedule.MaxBurst)
+	}
+	c.cycle.Schedule = strings.TrimSpace(strings.Join(c.rounds, " then at once ") + " " + c.options.String())
+	c.cycle.Observes = first.observes
+	if first.burst > 0 {
+		c.cycle.burst = c.options.Burst
+	}
+	return c.cycle
+}

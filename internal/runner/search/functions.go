@@ -1,0 +1,75 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+)
+
+// workTime is how long each kind of work gets to reach its functions.
+const workTime = 500 * time.Millisecond
+
+// addCoverage adds the cycle that finds functions. It does one kind of work after the other: changes, each action, and a failover.
+func addCoverage(s *service) {
+	addSweeps(s, func(k *kind) bool { return !suits(k.Kind, fault.OnFunction) })
+	if len(s.tacticsFor(fault.OnFunction)) == 0 {
+		return
+	}
+	t := target{setup: setup{observes: profile.Functions, isAlone: true}, priority: everyday, isOnce: true}
+	t.write = func(m *move) {
+		m.options.Workload = s.generalWorkload()
+		m.options.Burst = s.limitBurst(mediumBurst)
+		at := 2 * workTime
+		for _, k := range s.actions() {
+			m.put(k.first(), at)
+			at += workTime
+		}
+		if restart := s.kindFor(fault.OnRestart); restart != nil {
+			m.put(m.lasting(m.aimed(restart.first(), primary), briefDown), at)
+		}
+	}
+	s.table.add(t, observing)
+}
+
+// addFunction adds the crashes at a function.
+func addFunction(s *service, function profile.Function) {
+	name := fmt.Sprintf("%s, %s, function %s", label(function.Role), function.Work, function.Name)
+	branches := []string{atFunctions, function.Role, function.Work}
+	action := slices.IndexFunc(s.kinds, func(k *kind) bool { return k.Spec.Action && k.Spec.Name == function.Work })
+	isFailover := action < 0 && function.Work == string(profile.Failover)
+	switch {
+	case isFailover && !s.cluster.hasPrimary(function.Role):
+		return
+	case isFailover, action >= 0:
+		branches[0] = atRareFunctions
+	}
+	for _, t := range s.tacticsFor(fault.OnFunction) {
+		s.table.add(t.at(name, func(m *move, f fault.Fault) {
+			f = m.maybeRestarted(m.with(f, params{"function": function.Name, "wait": workTime}))
+			switch {
+			case action >= 0:
+				node := m.victimOf(function.Role)
+				m.put(m.aimed(f, node), 0)
+				m.put(m.lasting(m.aimed(s.kinds[action].first(), node), workTime), armTime/2)
+			case isFailover:
+				hitFailover(m, function.Role, m.with(f, params{"wait": 2 * m.unit}))
+			case function.NeedsLeader && m.cluster.hasPrimary(function.Role):
+				m.put(m.aimed(f, primary), 0)
+			default: // at a later entry, the changes before it are not stored yet
+				m.put(m.with(m.aimed(f, m.followerOf(function.Role)), params{"n": 2}), 0)
+			}
+		}), branches...)
+	}
+}
+
+// addSweeps repeats some of the kinds that draw their own places, and so need no profile.
+func addSweeps(s *service, selects func(*kind) bool) {
+	for _, k := range s.kinds {
+		if k.Weight == fault.Intensive && selects(k) {
+			s.table.add(target{kinds: k.names(), write: func(m *move) { addDrawn(m, k) }}, atFunctions, k.Spec.Name)
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package search
+
+import (
+	"slices"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
+)
+
+const (
+	// heavyBurst is the first guess at the changes after which a service rotates logs, compacts or takes snapshots.
+	heavyBurst = 500
+	// growth multiplies the burst of a fill with each try.
+	growth = 4
+)
+
+// addHeavyLoad adds the fills, which find the rare steps, and the absences after which a replica must catch up from far behind.
+func addHeavyLoad(s *service) {
+	restart := s.kindFor(fault.OnRestart)
+	addFill(s, profile.StepsAndLinks, func(m *move) {
+		if restart != nil {
+			m.putOn(schedule.OnIdle, m.aimed(restart.first(), "all"), 0)
+			addActions(m, "any")
+		}
+	})
+	for _, role := range s.cluster.ownRoles() {
+		if !s.cluster.isReplicated(role) {
+			continue
+		}
+		for _, k := range s.suiting(fault.OnAbsence) {
+			s.table.add(target{
+				name: "long absence of " + label(role) + ": " + k.Spec.Name, kinds: k.names(), setup: setup{burst: s.limitBurst(heavyBurst)},
+				write: func(m *move) { m.put(m.lasting(m.aimed(k.first(), m.oneOf(role)), m.between(3, 6)), 0) },
+			}, underHeavyLoad, "absences", role)
+		}
+		if restart == nil {
+			continue
+		}
+		addFill(s, profile.StepsAndLinks, func(m *move) {
+			m.put(m.lasting(m.aimed(restart.first(), m.followerOf(role)), m.unit), 0)
+			m.putOn(schedule.OnRestart, m.aimed(restart.first(), "any"), 2*m.speed.recovery())
+		})
+		addFill(s, profile.Nothing, func(m *move) { catchUpFromDisks(m, role, restart) })
+	}
+}
+
+func addFill(s *service, observes profile.Subject, write func(*move)) {
+	t := target{setup: setup{burst: s.limitBurst(heavyBurst), observes: observes, isAlone: true}}
+	if observes != profile.Nothing {
+		t.priority = everyday
+	}
+	t.write = func(m *move) {
+		for range m.target.tries {
+			m.options.Burst = s.limitBurst(growth * m.options.Burst)
+		}
+		write(m)
+	}
+	s.table.add(t, underHeavyLoad, "fills")
+}
+
+// catchUpFromDisks restarts the peers of an absent replica before it returns, so that they must send what it has missed from their disks.
+func catchUpFromDisks(m *move, role string, restart *kind) {
+	const newRows = "inserts"
+	if slices.Contains(m.Workloads, newRows) {
+		m.options.Workload = newRows
+	}
+	m.options.Burst = m.limitBurst(growth * m.options.Burst)
+	members := m.cluster.members(role)
+	last := len(members) - 1
+	m.put(m.aimed(restart.first(), nodeSet(members[last:])), 0)
+	m.putOn(schedule.OnIdle, m.lasting(m.aimed(restart.first(), nodeSet(members[:last])), briefDown), 0)
+}
+
+// addHinderedCatchUp adds a fault on the links of a replica that returns from far behind.
+func addHinderedCatchUp(s *service, role string, t *tactic) {
+	restart := s.kindFor(fault.OnRestart)
+	if restart == nil || !s.cluster.isReplicated(role) {
+		return
+	}
+	one := t.at("catch-up of "+label(role), func(m *move, f fault.Fault) {
+		node := m.victimOf(role)
+		f = m.with(m.aimed(f, node), params{"direction": "both"})
+		m.putOn(schedule.OnRestart, m.lasting(f, m.speed.restart()+m.long()), 0)
+		m.put(m.lasting(m.aimed(restart.first(), node), m.long()), 0)
+	})
+	one.burst = s.limitBurst(heavyBurst)
+	one.isAlone = true // the next restart would begin the transfer anew
+	s.table.add(one, underHeavyLoad, "transfers", role)
+}

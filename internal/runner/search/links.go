@@ -1,0 +1,77 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+)
+
+// addLink adds the faults on the connections from one role to another.
+func addLink(s *service, seen profile.Link) {
+	link := profile.Link{From: s.cluster.canonical(seen.From), To: s.cluster.canonical(seen.To), Protocol: seen.Protocol}
+	if slices.Contains(s.links, link) || len(s.links) == profile.MaxLinks {
+		return
+	}
+	s.links = append(s.links, link)
+	name := fmt.Sprintf("link from %s to %s", label(link.From), label(link.To))
+	hasEveryday := map[string]bool{}
+	for _, t := range s.tacticsFor(linkTypes(link.Protocol)...) {
+		one := t.at(name, func(m *move, f fault.Fault) { hitLink(m, link, m.lasting(f, m.duration())) })
+		if s.table.byName[one.name] != nil { // another port of the link has it
+			continue
+		}
+		if one.isSilent {
+			s.table.add(one, waiting, "silence", name)
+			continue
+		}
+		if t.target == fault.OnTimeout {
+			s.table.add(t.at(name, func(m *move, f fault.Fault) { outlastTimeout(m, link, f) }), waiting, "timeouts", name)
+			one.name += ", briefly"
+		} else if link.From == link.To {
+			addHinderedCatchUp(s, link.To, t)
+		}
+		if !hasEveryday[t.kind] {
+			one.priority = everyday
+		}
+		hasEveryday[t.kind] = true
+		s.table.add(one, onLinks, name, t.kind)
+	}
+}
+
+func linkTypes(protocol profile.Protocol) []fault.TargetType {
+	switch protocol {
+	case profile.HTTP:
+		return []fault.TargetType{fault.OnHTTPLink, fault.OnLink, fault.OnTimeout}
+	case profile.UDP:
+		return nil
+	}
+	return []fault.TargetType{fault.OnLink, fault.OnTimeout}
+}
+
+// hitLink hits the connections of all callers, and in every other try those of one.
+func hitLink(m *move, link profile.Link, f fault.Fault) {
+	callers := m.cluster.selector(link.From)
+	servers := m.cluster.selector(link.To)
+	hitsAll := m.target.tries%2 == 0
+	switch {
+	case link.From == link.To && hitsAll && m.target.tries > 0:
+		m.putOnEach(m.with(f, params{"direction": "in", "peers": servers}), m.cluster.members(link.To))
+	case link.From == link.To:
+		m.put(m.with(m.aimed(f, m.oneOf(link.To)), params{"direction": "both", "peers": servers}), 0)
+	case hitsAll:
+		m.putOnEach(m.with(f, params{"direction": "in", "peers": callers}), m.cluster.members(link.To))
+	default:
+		m.put(m.with(m.aimed(f, m.victimOf(link.From)), params{"direction": "out", "peers": servers}), 0)
+	}
+}
+
+// outlastTimeout first assumes that callers wait no longer than the recovery limit.
+func outlastTimeout(m *move, link profile.Link, f fault.Fault) {
+	timeout := m.recoveryLimit()
+	if m.target.tries > 0 {
+		timeout = longestTimeout
+	}
+	hitLink(m, link, m.lasting(f, m.outlasting(timeout)))
+}

@@ -1,0 +1,127 @@
+package search
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+)
+
+const (
+	briefDown = 20 * time.Millisecond
+	// armTime lets a fault that waits for a step get ready before another one causes that step.
+	armTime  = 150 * time.Millisecond
+	maxDelay = 10 * time.Minute
+)
+
+// move is one try of a target, while it is being written. Its faults form a round, and the first one is that of the target.
+type move struct {
+	*chain
+	target  *target
+	size    int           // of the cluster
+	unit    time.Duration // about one failover
+	entries []entry
+}
+
+// entry is a fault with its start.
+type entry struct {
+	fault.Fault
+	event schedule.Event // that it waits for first; may be empty
+	at    time.Duration
+}
+
+func (e entry) end() time.Duration { return e.at + e.Duration + e.Down }
+
+func (m *move) put(f fault.Fault, at time.Duration) entry { return m.putOn("", f, at) }
+
+func (m *move) putOn(event schedule.Event, f fault.Fault, at time.Duration) entry {
+	e := entry{Fault: f, event: event, at: min(at.Round(time.Millisecond), maxDelay)}
+	m.entries = append(m.entries, e)
+	return e
+}
+
+// variantOf gives successive tries the variants of a tactic in turn.
+func (m *move) variantOf(t *tactic) fault.Fault { return t.variants[m.target.tries%len(t.variants)] }
+
+// between draws a multiple of the unit. Each order of magnitude is equally likely.
+func (m *move) between(low, high float64) time.Duration {
+	factor := low * math.Pow(high/low, m.random.Float64())
+	return max(time.Millisecond, time.Duration(factor*float64(m.unit)).Round(time.Millisecond))
+}
+
+// short draws a duration that ends before a failover.
+func (m *move) short() time.Duration { return m.between(0.1, 0.5) }
+
+// long draws a duration in which another node takes over, and callers use up their retries.
+func (m *move) long() time.Duration { return m.between(1.5, 3) }
+
+// duration is long in one of three tries. Which one differs between targets.
+func (m *move) duration() time.Duration {
+	const tries = 3
+	leaf := m.target.path[len(m.target.path)-1]
+	if (m.target.tries+int(tries*leaf.lot))%tries == 0 {
+		return m.long()
+	}
+	return m.short()
+}
+
+// maybeRestarted restarts most crashed nodes at once. The others return after the round, and are read before their peers repair them.
+func (m *move) maybeRestarted(f fault.Fault) fault.Fault {
+	if m.random.IntN(3) == 0 {
+		return f
+	}
+	return m.with(f, params{"down": briefDown})
+}
+
+// crash returns a fault that ends a node: a power cut, unless that permits a loss or keeps causing the same failure.
+func (m *move) crash() (f fault.Fault, ok bool) {
+	for _, k := range slices.Concat(m.suiting(fault.OnSync), m.suiting(fault.OnRestart)) {
+		if m.canAdd(k.first()) {
+			return k.first(), true
+		}
+	}
+	return fault.Fault{}, false
+}
+
+// canAdd reports whether a fault may join that of the target.
+func (m *move) canAdd(f fault.Fault) bool {
+	return excuseOf(m.service, f) != ownExcuse && !m.avoided.has(m.target.workload, metrics.KindsIn(f.String()))
+}
+
+func (m *move) length() (length time.Duration) {
+	for _, e := range m.entries {
+		length = max(length, e.end())
+	}
+	return length
+}
+
+// excuse returns the widest one of the faults.
+func (m *move) excuse() (widest excuse) {
+	for _, e := range m.entries {
+		widest = max(widest, excuseOf(m.service, e.Fault))
+	}
+	return widest
+}
+
+func (m *move) String() string {
+	if len(m.entries) == 0 {
+		return schedule.Schedule{Rounds: []schedule.Round{{}}}.String()
+	}
+	var parts []string
+	for i, e := range m.entries {
+		text := e.Brief()
+		if e.at > 0 || i > 0 && e.event == "" { // with a start, a fault waits for nodes that another one holds
+			text = fmt.Sprintf("after %v %s", e.at, text)
+		}
+		if e.event != "" {
+			text = fmt.Sprintf("on %s %s", e.event, text)
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, " and ")
+}

@@ -1,0 +1,85 @@
+package search
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/filecall"
+)
+
+// places turns profiles into targets. Each step belongs to the simplest work that reaches it.
+type places struct {
+	service   *service
+	usual     map[profile.Place]profile.Step // that a light load reaches
+	rare      map[profile.Place]bool
+	functions map[profile.Function]bool
+}
+
+func newPlaces(s *service) places {
+	return places{service: s, usual: map[profile.Place]profile.Step{}, rare: map[profile.Place]bool{}, functions: map[profile.Function]bool{}}
+}
+
+// add takes a profile, which may be nil, and the burst of its cycle if that was heavy.
+func (p places) add(seen *profile.Profile, burst int) {
+	s := p.service
+	if seen == nil || s.Gentle {
+		return
+	}
+	phases := []profile.Phase{profile.Load, profile.Start, profile.Failover, profile.CatchUp}
+	byPhase := func(a, b profile.Step) int { return slices.Index(phases, a.Phase) - slices.Index(phases, b.Phase) }
+	for _, step := range slices.SortedStableFunc(slices.Values(seen.Steps), byPhase) {
+		step.Role = s.cluster.canonical(step.Role)
+		if len(p.usual)+len(p.rare) < profile.MaxSteps && slices.Contains(s.cluster.ownRoles(), step.Role) {
+			p.addStep(step, burst)
+		}
+	}
+	for _, link := range seen.Links {
+		addLink(s, link)
+	}
+	for _, f := range seen.Functions {
+		f.Role = s.cluster.canonical(f.Role)
+		key := profile.Function{Role: f.Role, Name: f.Name}
+		if !p.functions[key] && len(p.functions) < profile.MaxFunctions {
+			p.functions[key] = true
+			addFunction(s, f)
+		}
+	}
+}
+
+func (p places) addStep(step profile.Step, burst int) {
+	s := p.service
+	underLoad := step.Place
+	underLoad.Phase = profile.Load
+	_, isUsualWork := p.usual[underLoad]
+	isDueToLoad := isUsualWork || p.rare[underLoad] || burst > 0 || len(s.cluster.members(step.Role)) < 2
+	if step.Phase == profile.Failover && isDueToLoad {
+		step.Phase = profile.Load
+	}
+	_, isKnown := p.usual[step.Place]
+	isRare := burst > 0 && !isKnown
+	switch step.Phase {
+	case profile.Load:
+		isRare = !isKnown && !isFrequent(step)
+	case profile.CatchUp: // a light load may have reached the step of a snapshot by chance
+		isRare = burst > 0 && !isUsualWork && (!isKnown || p.rare[underLoad])
+	}
+	// Under a heavy load, some message always leaves while a file is being written.
+	isCoincidence := isRare && step.Call == filecall.Send && burst > 0
+	switch {
+	case isCoincidence:
+	case isRare && !p.rare[step.Place]:
+		p.rare[step.Place] = true
+		addStep(s, step, cmp.Or(burst, s.limitBurst(heavyBurst)))
+	case !isRare && !isKnown:
+		p.usual[step.Place] = step
+		addStep(s, step, 0)
+	}
+}
+
+// isFrequent reports whether a fault can expect a step at once.
+func isFrequent(step profile.Step) bool {
+	const leastCount, longestInterval = 10, 400 * time.Millisecond
+	return step.Count >= leastCount && step.IntervalMS < longestInterval.Milliseconds()
+}

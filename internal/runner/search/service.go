@@ -1,0 +1,94 @@
+package search
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
+)
+
+// service is what the search knows: the campaign, its faults, and the facts that cycles have shown.
+type service struct {
+	Config
+	random  *rand.Rand
+	cluster layout
+	kinds   []*kind // that suit it, the common ones first
+	tactics []*tactic
+
+	speed speed
+	links []profile.Link // without ports
+	table table
+}
+
+func newService(c Config) *service {
+	random := rand.New(rand.NewPCG(c.Seed, 0))
+	s := &service{
+		Config: c, random: random, cluster: layout{c.Roles, c.Nodes}, tactics: supportedTactics(c.Kinds, c.Tactics),
+		speed: speed{restarts: map[string]time.Duration{}},
+		table: table{random: random, byName: map[string]*target{}},
+	}
+	for _, declared := range c.Kinds {
+		if k := newKind(declared, c); len(k.offers) > 0 {
+			s.kinds = append(s.kinds, k)
+		}
+	}
+	slices.SortStableFunc(s.kinds, func(a, b *kind) int { return cmp.Compare(min(b.Weight, fault.Common), min(a.Weight, fault.Common)) })
+	return s
+}
+
+// suiting returns the kinds for a type of target.
+func (s *service) suiting(target fault.TargetType) []*kind {
+	return slices.DeleteFunc(slices.Clone(s.kinds), func(k *kind) bool { return !suits(k.Kind, target) })
+}
+
+// kindFor returns the first kind for a type of target, or nil.
+func (s *service) kindFor(target fault.TargetType) *kind { return cmp.Or(s.suiting(target)...) }
+
+// separator returns a kind that cuts nodes off from the others and lets them run, or nil.
+func (s *service) separator() *kind {
+	return cmp.Or(slices.DeleteFunc(s.suiting(fault.OnAbsence), func(k *kind) bool { return !k.Spec.ActsOnLinks() })...)
+}
+
+func (s *service) actions() []*kind {
+	return slices.DeleteFunc(slices.Clone(s.kinds), func(k *kind) bool { return !k.Spec.Action })
+}
+
+func (s *service) tacticsFor(types ...fault.TargetType) []*tactic {
+	return slices.DeleteFunc(slices.Clone(s.tactics), func(t *tactic) bool { return !slices.Contains(types, t.target) })
+}
+
+// generalWorkload returns "" for that of the campaign.
+func (s *service) generalWorkload() string { return cmp.Or(s.Workloads...) }
+
+// limitBurst returns the largest burst up to some size that the service may get.
+func (s *service) limitBurst(size int) int {
+	switch {
+	case !s.Heavy:
+		return min(size, max(s.Writes, heavyBurst/2), schedule.MaxBurst)
+	case s.IsApplication:
+		return min(size, growth*heavyBurst)
+	}
+	return min(size, schedule.MaxBurst)
+}
+
+// longestTimeout is a little more than the minute that many clients wait.
+const longestTimeout = 64 * time.Second
+
+// recoveryLimit is also the longest lease that a correct service can have.
+func (s *service) recoveryLimit() time.Duration { return cmp.Or(s.MaxRecovery, 10*time.Second) }
+
+// outlasting returns the duration of a fault that is to outlast a lease or a timeout, as far as the search has the time.
+func (s *service) outlasting(timeout time.Duration) time.Duration {
+	const shortest, timeShare = 2 * time.Second, 6
+	return max(shortest, min(min(timeout, longestTimeout)+time.Second, (s.For/timeShare).Round(time.Second)))
+}
+
+func shuffle[T any](r *rand.Rand, list []T) {
+	r.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
+}
+
+func pick[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }

@@ -1,0 +1,145 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/filecall"
+)
+
+// maxOccurrence is how many calls of one kind an update of a file usually has.
+const maxOccurrence = 4
+
+// addStep adds the crashes and errors at a call on a file. A rare step has the burst that reaches it.
+func addStep(s *service, step profile.Step, burst int) {
+	name := fmt.Sprintf("%s, %s, %s of %s", label(step.Role), step.Phase, step.Call, step.File)
+	targetType := fault.OnStep
+	if step.Call == filecall.Send {
+		name = fmt.Sprintf("%s, %s, send with unsynced %s", label(step.Role), step.Phase, step.File)
+		targetType = fault.OnUnsyncedSend
+	}
+	activity := atSteps
+	if burst > 0 {
+		activity = atRareSteps
+	}
+	for _, t := range s.tacticsFor(targetType) {
+		if _, err := fault.Parse(s.Kinds, t.variants[0].WithDrawn(map[string]string{"call": step.Call}).Brief()); err != nil {
+			continue
+		}
+		one := t.at(name, func(m *move, f fault.Fault) { hitStep(m, step, atStep(m, step, t, f)) })
+		one.name = name + ": " + withoutCall(t.name)
+		one.burst = burst
+		one.isWeak = !slices.Contains(t.bestAt, step.Call)
+		s.table.add(one, activity, step.Role, string(step.Phase), name)
+	}
+}
+
+// atStep aims a fault at a step. If a variant does not suit the phase, the plain tactic takes its place.
+func atStep(m *move, step profile.Step, t *tactic, f fault.Fault) fault.Fault {
+	isRare := m.target.burst > 0
+	wait := time.Second
+	switch step.Phase {
+	case profile.Load:
+		if isRare {
+			wait = roundUp(2 * time.Duration(step.IntervalMS) * time.Millisecond)
+		}
+	case profile.Failover:
+		wait = 3 * m.unit
+	case profile.Start, profile.CatchUp:
+		if _, isAccepted := m.set(f, "during", step.Phase); !isAccepted {
+			f, _ = fault.Parse(m.Kinds, t.name) // its kind was validated
+		}
+		f = m.with(f, params{"during": step.Phase})
+		wait = 2*m.speed.recovery() + time.Second
+	}
+	if step.Phase == profile.CatchUp && m.cluster.isReplicated(step.Role) {
+		f = m.with(f, params{"away": m.unit / 2})
+	}
+	n := 1
+	if recursSoon := !isRare || step.Call == filecall.Write; recursSoon && m.target.tries > 0 {
+		n += m.random.IntN(min(max(step.Count, 1), maxOccurrence))
+	}
+	if strings.Contains(step.File, "*") || step.Call == filecall.Rename {
+		f = m.with(f, params{"wildcard": "id"})
+	}
+	duration := wait / 2 // of an error, which does not end with its first hit
+	if !isRare && step.Phase != profile.Failover {
+		duration = m.short()
+	}
+	return m.with(f, params{"call": step.Call, "file": step.File, "n": n, "nth": n, "wait": wait, "for": duration})
+}
+
+// hitStep adds a fault at a step, and whatever leads to that step.
+func hitStep(m *move, step profile.Step, f fault.Fault) {
+	isRare := m.target.burst > 0
+	isError := !restarts(f.Spec)
+	isReplica := m.cluster.isReplicated(step.Role)
+	node := m.victimOf(step.Role)
+	switch {
+	case step.Phase == profile.CatchUp && isRare && isReplica:
+		node = m.followerOf(step.Role)
+	case step.Phase == profile.Load && !isError && !isRare:
+		node = m.oneOf(step.Role)
+	}
+	if !isRare { // a downtime would last for the rest of the burst
+		f = m.maybeRestarted(f)
+	}
+	switch {
+	case step.Phase == profile.Failover:
+		hitFailover(m, step.Role, f)
+	case step.Call == filecall.Send && step.Phase == profile.Load && canShiftQuorum(m.service, step.Role) && m.target.tries%2 == 0:
+		shiftQuorum(m, step.Role, f)
+	case isRare && (step.Phase == profile.Start || step.Phase == profile.CatchUp && !isReplica):
+		m.putOn(schedule.OnIdle, m.aimed(f, node), 0)
+	default:
+		hit := m.put(m.aimed(f, node), 0)
+		if isError {
+			crashAfterError(m, node, hit.end())
+		}
+		if isRare && step.Phase == profile.Load {
+			addActions(m, node)
+		}
+	}
+}
+
+// hitFailover lets a fault wait on one node while another one ends.
+func hitFailover(m *move, role string, f fault.Fault) {
+	m.put(m.aimed(f, m.followerOf(role)), 0)
+	members := m.cluster.members(role)
+	other := nodeSet([]int{members[(m.victim+1)%len(members)]})
+	if m.cluster.hasPrimary(role) {
+		other = primary
+	}
+	if restart := m.kindFor(fault.OnRestart); restart != nil && m.canAdd(restart.first()) {
+		m.put(m.lasting(m.aimed(restart.first(), other), m.unit), armTime)
+	}
+}
+
+// addActions runs each action of the system on a node.
+func addActions(m *move, node string) {
+	for _, k := range m.actions() {
+		m.put(m.aimed(k.first(), node), armTime)
+	}
+}
+
+// addCrashPoints adds cycles that record one node, and restart it on what a power cut in each flush would have left.
+func addCrashPoints(s *service) {
+	if len(s.CrashPoints) == 0 {
+		return
+	}
+	t := target{name: "crash points of one node", setup: setup{isAlone: true}, needs: s.speed.chainTime()}
+	t.write = func(m *move) {
+		f, _ := fault.Parse(s.Kinds, s.CrashPoints[m.target.tries%len(s.CrashPoints)]) // the campaign supports it
+		m.put(f, 0)
+		m.options = schedule.Options{Workload: s.generalWorkload(), CrashPoints: min(s.speed.clusterTime()*time.Duration(1+m.target.tries), time.Minute)}
+		if s.Nodes > 1 {
+			m.options.Nodes = 1
+		}
+	}
+	s.table.add(t, crashPoints)
+}

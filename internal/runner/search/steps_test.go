@@ -1,0 +1,68 @@
+package search_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"chaosctl/internal/metrics/profile"
+)
+
+func TestEveryTargetGetsATry(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{1, 2, 3, 5} {
+		c := store()
+		c.failsAt = "file=index" // a bug must not hide the targets that follow it in a cycle
+		if nodes == 1 {
+			c.usual.Links = nil
+		}
+		c.run(t, thorough(t, uint64(nodes), nodes, nil), 300)
+		for _, name := range c.seen {
+			if !slices.Contains(c.tried, name) {
+				t.Errorf("%d nodes: %q was not tried", nodes, name)
+			}
+		}
+		for _, place := range []string{
+			`open,%sfile=index%s`, `rename,%sfile=snap,wildcard=id%s`, `truncate,%sfile=wal%s,during=start`, `unlink,%sfile=wal%s,during=catch-up(,away=\w+)?`,
+		} {
+			c.want(t, `disk_error\(\S*`+fmt.Sprintf(place, "", ""))
+			for _, when := range []string{"", "when=after,"} {
+				c.want(t, fmt.Sprintf(place, when, `(,n=\d)?(,hold=\w+)?`)+",wait", fmt.Sprintf(place, when, `[^)]*end=power_cut`))
+			}
+		}
+		c.want(t, `function=main.apply`, `file=snap.*burst=500`, `disk_full\(\S*file=wal,short=true`)
+	}
+}
+
+func TestEachFrequentStepIsTriedBeforeAnyIsRepeated(t *testing.T) {
+	var places []string
+	for _, name := range store().run(t, thorough(t, 1, 3, nil), 30).tried {
+		if place, _, _ := strings.Cut(name, ":"); regexp.MustCompile(`, load, .* of (wal|index)`).MatchString(place) {
+			places = append(places, place)
+		}
+	}
+	if len(places) < 3 || len(slices.Compact(slices.Sorted(slices.Values(places[:3])))) != 3 {
+		t.Errorf("the search tries %q", places)
+	}
+}
+
+func TestServiceDependsOnTheNodeThatLostPower(t *testing.T) {
+	text := store().run(t, thorough(t, 1, 3, nil), 40).text()
+	m := regexp.MustCompile(`crash_at\(node=(\d),call=send\S+ and after 0s partition\(nodes=(\d),\S+ and after \S+ partition\(nodes=(\d),`).FindStringSubmatch(text)
+	if len(m) < 4 || m[1] == m[2] || m[2] == m[3] || m[1] == m[3] {
+		t.Errorf("got %q in\n%s", m, text)
+	}
+}
+
+func TestProfileOfASearchIsLimited(t *testing.T) {
+	c := &campaign{}
+	for i := range 2 * profile.MaxSteps {
+		c.usual.Steps = append(c.usual.Steps, step(profile.Load, "send", fmt.Sprint("file", i), 1))
+	}
+	c.run(t, thorough(t, 1, 3, nil), 3)
+	if steps := strings.Count(strings.Join(c.seen, "\n"), "unsynced file"); steps != profile.MaxSteps {
+		t.Errorf("got %d steps", steps)
+	}
+}

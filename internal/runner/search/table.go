@@ -1,0 +1,138 @@
+package search
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+)
+
+// priority orders the first tries. A target has it until a fault has had an effect there.
+type priority int
+
+const (
+	inDepth priority = iota
+	everyday
+	promised
+)
+
+// maxMisses is the number of tries without an effect after which a target loses its priority.
+const maxMisses = 2
+
+// setup is what the moves of one cycle have in common.
+type setup struct {
+	workload string // empty for a drawn one
+	nodes    int    // 0 for the size of the campaign
+	burst    int    // 0 for a drawn one
+	isSilent bool   // only a timeout ends its faults
+
+	observes profile.Subject
+	isAlone  bool // the cycle has one move
+}
+
+// target is what the service is doing, a place, and a fault.
+type target struct {
+	name  string   // empty if results do not list it
+	kinds []string // of its fault, as in metrics.KindsIn
+	setup
+	write    func(*move)
+	priority priority
+	isOnce   bool          // it is not tried in depth
+	isWeak   bool          // its neighbours probably leave the same state, and come first
+	needs    time.Duration // of the remaining time
+
+	path    []*branch // from its activity to its own leaf
+	tries   int       // including the pending ones
+	pending int
+	hits    int
+}
+
+func (t *target) activity() *branch { return t.path[0] }
+
+func (t *target) urgency() priority {
+	if t.hits > 0 || t.pending > 0 || t.tries >= maxMisses {
+		return inDepth
+	}
+	return t.priority
+}
+
+// charge adds time to the target and to all branches above it.
+func (t *target) charge(cost time.Duration) {
+	for _, b := range t.path {
+		b.spent += cost
+	}
+}
+
+// branch is a group of targets. Its children get equal shares of its time, however many targets each has.
+type branch struct {
+	name     string
+	children []*branch
+	target   *target // of a leaf
+	spent    time.Duration
+	lot      float64 // orders children with equal times
+}
+
+// choose returns the accepted target that is furthest behind, or nil.
+func (b *branch) choose(accepts func(*target) bool) *target {
+	if b.target != nil && accepts(b.target) {
+		return b.target
+	}
+	slices.SortFunc(b.children, func(x, y *branch) int { return cmp.Or(cmp.Compare(x.spent, y.spent), cmp.Compare(x.lot, y.lot)) })
+	for _, child := range b.children {
+		if t := child.choose(accepts); t != nil {
+			return t
+		}
+	}
+	return nil
+}
+
+// table holds all targets of a campaign, as a tree.
+type table struct {
+	random     *rand.Rand
+	root       branch
+	promises   []*target // in the order in which they are tried
+	byName     map[string]*target
+	unreported []string
+}
+
+// add puts a target below some branches, of which the first is its activity.
+func (tb *table) add(t target, branches ...string) {
+	parent := &tb.root
+	for _, name := range branches {
+		i := slices.IndexFunc(parent.children, func(b *branch) bool { return b.name == name && b.target == nil })
+		if i < 0 {
+			i = len(parent.children)
+			parent.children = append(parent.children, &branch{name: name, lot: tb.random.Float64()})
+		}
+		parent = parent.children[i]
+		t.path = append(t.path, parent)
+	}
+	leaf := &branch{target: &t, lot: tb.random.Float64()}
+	if t.isWeak {
+		leaf.lot++
+	}
+	parent.children = append(parent.children, leaf)
+	t.path = append(t.path, leaf)
+	if t.priority == promised {
+		tb.promises = append(tb.promises, &t)
+	}
+	if t.name != "" && tb.byName[t.name] == nil {
+		tb.byName[t.name] = &t
+		tb.unreported = append(tb.unreported, t.name)
+	}
+}
+
+// next returns the accepted target with the highest priority, or nil.
+func (tb *table) next(accepts func(*target) bool) *target {
+	for _, t := range tb.promises {
+		if t.urgency() == promised && accepts(t) {
+			return t
+		}
+	}
+	if t := tb.root.choose(func(t *target) bool { return t.urgency() == everyday && accepts(t) }); t != nil {
+		return t
+	}
+	return tb.root.choose(func(t *target) bool { return !t.isOnce && accepts(t) })
+}

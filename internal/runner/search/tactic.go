@@ -1,0 +1,53 @@
+package search
+
+import (
+	"slices"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/metrics"
+)
+
+// tactic is a fault.Tactic with those of its variants that the campaign supports.
+type tactic struct {
+	name     string
+	kind     string
+	target   fault.TargetType
+	variants []fault.Fault
+	bestAt   []string
+}
+
+// TacticOffers returns each variant of a tactic as a schedule.
+func TacticOffers(k fault.Kind, t fault.Tactic) []string {
+	return withVariants(withParams(k.Spec.Name, t.Params), t.Variants)
+}
+
+func supportedTactics(kinds []fault.Kind, supported []string) (all []*tactic) {
+	for _, k := range kinds {
+		for _, declared := range k.Tactics {
+			t := &tactic{name: withParams(k.Spec.Name, declared.Params), kind: k.Spec.Name, target: declared.Target, bestAt: declared.BestAt}
+			for _, text := range TacticOffers(k, declared) {
+				if f, err := fault.Parse(kinds, text); err == nil && slices.Contains(supported, text) {
+					t.variants = append(t.variants, f)
+				}
+			}
+			if len(t.variants) > 0 {
+				all = append(all, t)
+			}
+		}
+	}
+	return all
+}
+
+// at returns the target of a tactic at a place. The function gets the variant of each try.
+func (t *tactic) at(place string, write func(*move, fault.Fault)) target {
+	first := t.variants[0]
+	return target{
+		name:  place + ": " + t.name,
+		kinds: metrics.KindsIn(first.Brief()),
+		setup: setup{isSilent: slices.ContainsFunc(t.variants, isSilent)},
+		write: func(m *move) { write(m, m.variantOf(t)) },
+	}
+}
+
+func isSilent(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.Lab, lab.Silence) }
