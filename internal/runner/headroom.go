@@ -17,7 +17,7 @@ const (
 	idleInterval       = 500 * time.Millisecond // long enough for a new cluster to show its load
 	maxClustersPerCore = 8
 	// Loads come in bursts, and a starved cycle proves nothing. So a part of the processors stays free.
-	maxBusyShare   = 0.85
+	maxBusyShare   = 0.9
 	maxMemoryShare = 0.6
 )
 

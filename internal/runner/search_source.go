@@ -47,8 +47,8 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 }
 
 func (s *searchSource) next() *try {
-	// The first cycles time the service, which a full host would distort.
-	isMeasuring := s.isElastic && len(s.open) > 0 && !s.hasRecord && !s.generator.HasPromises()
+	// Other clusters would fill the host before the first profile has added its targets.
+	isMeasuring := s.isElastic && len(s.open) > 0 && !s.hasRecord && !s.generator.HasUrgent()
 	if s.limit.isOver() || isMeasuring {
 		return nil
 	}

@@ -47,7 +47,11 @@ func Skew() fault.Kind {
 		Programs:    []cluster.Program{{Name: clockProgram, Main: serveTask}},
 		Variants:    []string{"", "offset=1h", "offset=-10s", "offset=-1m,drift=100ms"},
 		AliasParams: map[string]map[string]string{"clock_skew_peer": {"node": "peer"}},
-		Tactics:     []fault.Tactic{{Target: fault.OnRole, Params: "node=any,offset=-10s"}, {Target: fault.OnRole, Params: "node=any,offset=1h"}},
+		Tactics: []fault.Tactic{
+			{Target: fault.OnRole, Params: "node=any,offset=-1s"}, // as at a leap second, the node sees times again that it has used
+			{Target: fault.OnRole, Params: "node=any,offset=-10s"},
+			{Target: fault.OnRole, Params: "node=any,offset=1h"},
+		},
 		New: func(p *fault.Params) fault.Injector {
 			s := skew{p.Node("node"), p.DurationWithin("offset", -maxOffset, maxOffset), p.DurationWithin("drift", -maxDrift, maxDrift)}
 			if s.offset == 0 && s.drift == 0 {

@@ -31,11 +31,13 @@ type Bursts struct {
 	quota      int           // operations that the round may still send without a pause
 	inFlight   int
 	failures   int  // since the last response
+	unacked    int  // changes that have begun since the last acknowledgement
 	hasSlot    bool // a response has freed a client, which continues even if many others hang
 
 	// On the clock of the history:
 	burstAt    time.Duration
 	servedAt   time.Duration // of the last response
+	ackedAt    time.Duration // of the last acknowledgement
 	ackedBegan time.Duration // the start of the newest acknowledged change
 }
 
@@ -147,6 +149,7 @@ func (b *Bursts) deal(ctx context.Context, next chan<- int) int {
 			b.hasSlot = false
 			b.quota = max(0, b.quota-1)
 			if !isRead {
+				b.unacked++
 				b.pending = max(0, b.pending-1)
 			}
 		})
@@ -213,7 +216,18 @@ func (b *Bursts) addResult(op history.Operation) {
 		b.hasSlot = true
 		b.servedAt = op.Returned
 		if op.Outcome == history.OK && op.Kind != history.Read {
-			b.ackedBegan = max(b.ackedBegan, op.Invoked)
+			b.addAck(op)
 		}
 	})
+}
+
+// addAck begins a small burst at the end of an outage, because a new leader runs its rarest code then. The caller holds the lock.
+func (b *Bursts) addAck(op history.Operation) {
+	const leastAttempts = 3
+	if b.unacked >= leastAttempts && op.Returned-b.ackedAt > 2*reserveInterval && b.quota > 0 {
+		b.restart(max(b.pending, b.activeClients()))
+	}
+	b.unacked = 0
+	b.ackedAt = op.Returned
+	b.ackedBegan = max(b.ackedBegan, op.Invoked)
 }

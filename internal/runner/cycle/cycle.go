@@ -366,7 +366,7 @@ func (c *cycle) finalRead(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := c.audit.finish(ctx); err != nil {
+	if err := c.audit.finish(ctx, c.liveness.endsInOutage()); err != nil {
 		return err
 	}
 	if err := c.rereader.run(ctx, c.settler.hasAgreed); err != nil {

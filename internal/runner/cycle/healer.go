@@ -20,6 +20,8 @@ import (
 const (
 	// maxBoot is the time after which a node that is not ready surely runs its own program.
 	maxBoot = 2 * time.Second
+	// quickRestart is the downtime that the burst of an injection still covers.
+	quickRestart = 100 * time.Millisecond
 	// readyWithoutQuorum bounds the wait for a restarted node while too few others run.
 	readyWithoutQuorum = time.Second
 )
@@ -97,6 +99,9 @@ func (h *healer) healWithoutStarts(ctx context.Context, active fault.Injection, 
 // restartAfter starts the nodes that a fault has killed, and returns once their processes run. They become ready in the background.
 func (h *healer) restartAfter(ctx context.Context, f *scheduledFault, w history.FaultWindow) {
 	h.probes.Wake()
+	if f.Down > quickRestart {
+		h.wake(ctx)
+	}
 	if !wait.Sleep(ctx, faultDuration(f.Down, 0, h.plan.attempt)) {
 		return
 	}

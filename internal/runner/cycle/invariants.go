@@ -93,8 +93,9 @@ func pauseAfter(e history.Evaluation) time.Duration {
 	return min(max(auditInterval, auditPauseFactor*(e.Ended-e.Began)), maxAuditPause)
 }
 
-// finish waits for the invariants that hold eventually. Then it evaluates the others on the final state.
-func (a *audit) finish(ctx context.Context) error {
+// finish waits for the invariants that hold eventually. Then it evaluates the others on the final state. In an outage, it repeats
+// no request that has failed.
+func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	if len(a.rec.history.Invariants) == 0 {
 		return nil
 	}
@@ -107,9 +108,9 @@ func (a *audit) finish(ctx context.Context) error {
 	})
 	a.rec.updateExcused()
 	a.isFinal.Store(true)
-	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool { return e.Holds })
+	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool { return e.Holds || isInOutage && e.Error != "" })
 	a.stop()
-	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" })
+	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
 	return a.nodes.checkExits()
 }
 

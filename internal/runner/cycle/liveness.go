@@ -162,8 +162,17 @@ func hasTimedOut(checks []history.LivenessCheck, since, limit time.Duration) boo
 	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
 }
 
+// endsInOutage reports whether the last check of a chain has waited in vain. Further requests need not sit out their limits then.
+func (l *livenessChecker) endsInOutage() (ends bool) {
+	l.rec.withHistory(func(h *history.History) {
+		last := h.Liveness[max(0, len(h.Liveness)-1):]
+		ends = l.plan.hasBursts() && l.plan.settings.MaxRecovery > 0 && hasTimedOut(last, 0, l.plan.settings.MaxRecovery)
+	})
+	return ends
+}
+
 func (l *livenessChecker) finish(ctx context.Context) {
-	if l.monitor != nil {
+	if l.monitor != nil && !l.endsInOutage() {
 		l.retried = l.monitor.Finish(ctx)
 	}
 	l.past.wasShort = l.rec.elapsed() <= shortCycle

@@ -2,8 +2,7 @@ package cycle
 
 import (
 	"context"
-	"math"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"chaosctl/internal/runner/clients"
@@ -16,7 +15,8 @@ type pacer struct {
 	liveness *livenessChecker
 	held     *clients.Pacer // nil in a timed round, whose clients never wait
 
-	credit atomic.Int64 // in a chain: the percent of the load that its last burst still covers
+	mu                  sync.Mutex // guards the shares below
+	released, nextBurst float64
 }
 
 // Release implements fault.Pacer.
@@ -24,11 +24,23 @@ func (p *pacer) Release(share float64) {
 	if p.held != nil {
 		p.held.Release(share)
 	}
-	const percentPerBurst = 10
-	if p.credit.Add(-int64(math.Ceil(100*share))) <= 0 {
-		p.credit.Store(percentPerBurst)
+	if p.isBurstDue(share) {
 		p.wake(context.Background())
 	}
+}
+
+// isBurstDue gives the first share a burst, and then each that completes a tenth, two tenths, four tenths and so on. So a long wait
+// for a step costs few requests. A share of a tenth always gets one.
+func (p *pacer) isBurstDue(share float64) bool {
+	const tenth = 0.1
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.released += share
+	if p.released < p.nextBurst && share < tenth {
+		return false
+	}
+	p.nextBurst = max(tenth, 2*p.released)
+	return share < 1 // the fault has ended
 }
 
 // AwaitBurst lets a fault keep a node away for the rest of a burst, given the time of its end.

@@ -228,7 +228,7 @@ func (r *round) runFault(ctx context.Context, f *scheduledFault, missed error, i
 	}
 	err = r.healer.keepActive(ctx, active, f)
 	r.probes.Wake()
-	if !f.Spec.Action {
+	if len(r.faults) > 1 && !f.Spec.Action { // else the next round has a burst
 		r.wake(ctx)
 	}
 	if r.isTimed && !active.Window().Killed {

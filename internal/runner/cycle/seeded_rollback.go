@@ -65,7 +65,7 @@ func loseOperations(ctx context.Context, c *cycle) (key string, _ error) {
 	if len(acked) == 0 {
 		return "", errors.New("no operation was acknowledged")
 	}
-	if err := c.audit.finish(ctx); err != nil {
+	if err := c.audit.finish(ctx, false); err != nil {
 		return "", err
 	}
 	if broken := brokenInvariants(&c.rec.history); len(broken) > 0 {
@@ -74,7 +74,7 @@ func loseOperations(ctx context.Context, c *cycle) (key string, _ error) {
 	if err := whileStopped(ctx, c, restoreFiles); err != nil {
 		return "", err
 	}
-	return acked[0].Key, c.audit.finish(ctx)
+	return acked[0].Key, c.audit.finish(ctx, false)
 }
 
 // whileStopped changes the files of all nodes of the service, and restarts them. That also empties their caches.

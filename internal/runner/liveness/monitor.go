@@ -75,6 +75,7 @@ type period struct {
 	owing     []int
 	began     time.Duration
 	checkedAt time.Duration // the end of its last check, or Never
+	hasFailed bool          // that check has waited in vain
 }
 
 // Start learns which node serves which operation. Call it before the first fault.
@@ -125,6 +126,9 @@ func (m *Monitor) Await(ctx context.Context) {
 			m.run(ctx, c, m.config.Survivors, c.awaitWrites)
 			return
 		}
+		if m.config.IsSparse && m.period.hasFailed { // another check would only wait for the same limit
+			return
+		}
 		if m.checkPeriod(ctx, m.newCheck(ctx, load.AfterLoad, m.period)) {
 			return
 		}
@@ -165,6 +169,7 @@ func (m *Monitor) isDue() bool {
 func (m *Monitor) checkPeriod(ctx context.Context, c *check) bool {
 	isComplete := m.run(ctx, c, m.config.Owing, c.tryAll)
 	m.period.checkedAt = m.config.Elapsed()
+	m.period.hasFailed = isComplete && c.evidence.hasOpenWait()
 	return isComplete
 }
 

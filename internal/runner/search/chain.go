@@ -29,13 +29,14 @@ type Cycle struct {
 	Schedule string
 	Observes profile.Subject
 
-	burst int
-	moves []booking
+	burst    int
+	moves    []booking
+	isQueued bool // behind another cycle of its cluster
 }
 
 func (c Cycle) estimate() (sum time.Duration) {
 	for _, b := range c.moves {
-		sum += b.estimate
+		sum += b.planned
 	}
 	return sum
 }
@@ -58,7 +59,7 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	isUrgent := first.urgency() > inDepth
 	opening := c.draft(first)
 	c.add(opening)
-	length := pick(s.random, 2, 6, 12, 24, 36)
+	length := pick(s.random, 3, 8, 16, 24, 36)
 	if isUrgent { // a short chain would delay the first tries
 		length = max(length, breadthLength)
 	}

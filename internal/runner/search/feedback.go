@@ -1,7 +1,6 @@
 package search
 
 import (
-	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -16,6 +15,8 @@ import (
 const (
 	// changeTime is the first estimate for one change of a burst.
 	changeTime = 4 * time.Millisecond
+	// timeoutsPerAllowance gives the first estimate for the timeout after a silent fault.
+	timeoutsPerAllowance = 15
 	// waitDiscount is the part of a wait that costs nothing, if other clusters can use the processors meanwhile.
 	waitDiscount = 0.6
 	// wasteFactor multiplies the cost of a move that had no effect, or has led to a failure that the campaign has already.
@@ -29,22 +30,36 @@ type booking struct {
 	target   *target
 	position int // of its first fault in the schedule
 	estimate time.Duration
+	planned  time.Duration // the estimate, shortened by experience
 	cost     time.Duration
 }
 
 func book(m *move, position int) booking {
 	t := m.target
 	work := m.speed.recovery()/2 + time.Duration(m.options.Burst)*changeTime + m.options.CrashPoints
-	b := booking{target: t, position: position, estimate: work + m.length()}
+	wait := max(m.length(), m.options.Load) + m.options.Allowance/timeoutsPerAllowance
+	b := booking{target: t, position: position, estimate: work + wait}
 	b.cost = b.estimate
 	if m.Elastic {
-		b.cost -= scale(m.length(), waitDiscount)
+		b.cost -= scale(wait, waitDiscount)
 	}
+	needed := 1 - t.path[1].saving
+	b.planned = scale(b.estimate, needed)
 	t.tries++
 	t.pending++
-	b.cost = scale(b.cost, math.Sqrt(float64(t.tries))) // each try makes another one less promising
+	if !t.isDrawn {
+		b.cost *= time.Duration(t.tries) // each try makes another one less promising
+	}
 	t.charge(b.cost)
 	return b
+}
+
+// markQueued lets the activity of a cycle pay only at its end. Otherwise it would get no other cluster while the cycle waits.
+func (c *Cycle) markQueued() {
+	c.isQueued = true
+	for _, b := range c.moves {
+		b.target.activity().spent -= b.cost
+	}
 }
 
 // Cancel gives the targets of a cycle their tries and their time back.
@@ -53,6 +68,9 @@ func (c Cycle) Cancel() {
 		b.target.tries--
 		b.target.pending--
 		b.target.charge(-b.cost)
+		if c.isQueued {
+			b.target.activity().spent += b.cost
+		}
 	}
 }
 
@@ -66,10 +84,14 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		addSweeps(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
 	}
 	isRepeat := g.repeats.add(c.moves[0].target.workload, r)
-	reached := Cycle{moves: slices.DeleteFunc(slices.Clone(c.moves), func(b booking) bool { return !b.wasReached(r) })}
-	slowdown := r.DurationMS / metrics.Milliseconds(reached.estimate())
+	reached := slices.DeleteFunc(slices.Clone(c.moves), func(b booking) bool { return !b.wasReached(r) })
+	var estimate time.Duration
+	for _, b := range reached {
+		estimate += b.estimate
+	}
+	slowdown := r.DurationMS / metrics.Milliseconds(estimate)
 	c.Cancel()
-	for _, b := range reached.moves {
+	for _, b := range reached {
 		t := b.target
 		t.tries++
 		window := windowAt(r, b.position)
@@ -79,6 +101,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 			cost *= wasteFactor
 		}
 		t.charge(cost)
+		t.path[1].saving = max(0, 1-slowdown)
 		if hasHit {
 			t.hits++
 		}

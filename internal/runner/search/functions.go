@@ -31,7 +31,7 @@ func addCoverage(s *service) {
 			m.put(m.lasting(m.aimed(restart.first(), primary), briefDown), at)
 		}
 	}
-	s.table.add(t, observing)
+	s.table.add(t, "coverage")
 }
 
 // addFunction adds the crashes at a function.
@@ -69,7 +69,7 @@ func addFunction(s *service, function profile.Function) {
 func addSweeps(s *service, selects func(*kind) bool) {
 	for _, k := range s.kinds {
 		if k.Weight == fault.Intensive && selects(k) {
-			s.table.add(target{kinds: k.names(), write: func(m *move) { addDrawn(m, k) }}, atFunctions, k.Spec.Name)
+			s.table.add(target{kinds: k.names(), isDrawn: true, write: func(m *move) { addDrawn(m, k) }}, atFunctions, k.Spec.Name)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package search
 
 import (
 	"math/bits"
-	"slices"
 	"time"
 
 	"chaosctl/internal/metrics/profile"
@@ -50,6 +49,9 @@ func (g *Generator) Next(remaining time.Duration, most int) []Cycle {
 		cycles = append(cycles, c)
 		planned += c.estimate()
 	}
+	for i := 1; i < len(cycles); i++ {
+		cycles[i].markQueued()
+	}
 	return cycles
 }
 
@@ -92,7 +94,7 @@ func canFollow(earlier []Cycle, t *target) bool {
 	switch {
 	case last.isSilent: // a cycle with the usual limits could be the first to use a dead connection
 		return false
-	case t.activity().name == crashPoints, last.activity().name == crashPoints:
+	case t.ownsCluster, last.ownsCluster:
 		return false
 	case t.observes == profile.StepsAndLinks && earlier[0].Observes != profile.StepsAndLinks: // the hook is cheap only from a start on
 		return false
@@ -100,9 +102,9 @@ func canFollow(earlier []Cycle, t *target) bool {
 	return t.nodes == last.nodes && (t.priority == promised) == (last.priority == promised)
 }
 
-// HasPromises reports whether the next cluster tests a promise, and so needs no result of another one.
-func (g *Generator) HasPromises() bool {
-	return slices.ContainsFunc(g.table.promises, func(t *target) bool { return t.urgency() == promised })
+// HasUrgent reports whether a promise or an everyday fault awaits its first try.
+func (g *Generator) HasUrgent() bool {
+	return g.table.root.choose(func(t *target) bool { return t.urgency() > inDepth && t.needs == 0 }) != nil
 }
 
 // TakeNewTargets returns the names of the targets that have appeared since its last call.

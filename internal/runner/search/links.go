@@ -32,7 +32,7 @@ func addLink(s *service, seen profile.Link) {
 		} else if link.From == link.To {
 			addHinderedCatchUp(s, link.To, t)
 		}
-		if !hasEveryday[t.kind] {
+		if !hasEveryday[t.kind] || t.target == fault.OnHTTPLink {
 			one.priority = everyday
 		}
 		hasEveryday[t.kind] = true

@@ -9,9 +9,19 @@ import (
 // leaseTime lets the leases of clients expire after a failover.
 const leaseTime = 4 * time.Second
 
+// An action is cheap, and its effect depends on the last change before it. The pauses let clients resume from the state that it leaves.
+const (
+	actionRuns  = 8
+	actionPause = 400 * time.Millisecond
+)
+
 // addOtherWorkloads makes each further workload an activity. Its clients have sessions, which must outlive maintenance, a stalled
 // leader and common faults.
 func addOtherWorkloads(s *service) {
+	first := inDepth
+	if s.Elastic { // with few clusters, their waits would delay all other faults
+		first = everyday
+	}
 	for _, workload := range s.OtherWorkloads {
 		activity := "workload " + workload
 		for _, t := range s.tacticsFor(fault.OnStall) {
@@ -19,13 +29,19 @@ func addOtherWorkloads(s *service) {
 				m.put(m.lasting(m.aimed(f, primary), 2*m.unit+leaseTime), m.between(0.5, 1.5))
 			})
 			one.setup = setup{workload: workload, isAlone: true}
+			one.priority = first
 			s.table.add(one, activity, "stalls")
 		}
 		for _, k := range s.kinds {
 			one := target{name: activity + ": " + k.Spec.Name, kinds: k.names(), setup: setup{workload: workload}}
 			switch {
 			case k.Spec.Action:
-				one.write = func(m *move) { m.put(k.first(), m.short()) }
+				one.write = func(m *move) {
+					for i := range time.Duration(actionRuns) {
+						m.put(k.first(), (i+1)*actionPause)
+					}
+				}
+				one.priority = first
 				s.table.add(one, activity, "actions")
 			case isCommon(k):
 				one.write = func(m *move) { overlap(m, k) }

@@ -16,6 +16,7 @@ func addOverlaps(s *service) {
 	for _, k := range s.kinds {
 		offer := k.offers[0]
 		t := target{kinds: k.names(), setup: setup{nodes: offer.Nodes}, write: func(m *move) { overlap(m, k) }}
+		t.isDrawn = true
 		t.isAlone = slices.Contains(k.Spec.Needs.System, system.NextProgram) // a cluster is upgraded once
 		if k.Weight == fault.Common {
 			t.priority = first

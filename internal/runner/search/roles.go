@@ -33,6 +33,19 @@ func addRoles(s *service) {
 		if s.Nodes > 1 {
 			addLeases(s, role)
 		}
+		if s.cluster.hasPrimary(role) {
+			addStalledLeader(s)
+		}
+	}
+}
+
+// addStalledLeader keeps the leader from its work until another node has replaced it. It then continues with its old beliefs.
+func addStalledLeader(s *service) {
+	for _, t := range s.tacticsFor(fault.OnStall) {
+		one := t.at("stalled leader", func(m *move, f fault.Fault) { m.put(m.lasting(m.aimed(f, primary), m.unit+m.long()), 0) })
+		one.workload = s.generalWorkload()
+		one.priority = everyday
+		s.table.add(one, onRoles, "stalled leader")
 	}
 }
 

@@ -70,5 +70,4 @@ const (
 	underHeavyLoad  = "heavy load"
 	overlapping     = "overlaps"
 	waiting         = "long faults"
-	crashPoints     = "crash points"
 )

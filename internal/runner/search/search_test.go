@@ -32,7 +32,7 @@ func TestChainsAndClustersVaryInLength(t *testing.T) {
 	c := store().run(t, thorough(t, 1, 3, nil), 70)
 	rounds := each.Map(c.schedules, func(s schedule.Schedule) int { return len(s.Rounds) })
 	cycles := each.Map(c.clusters, func(cluster []schedule.Schedule) int { return len(cluster) })
-	if !slices.Contains(rounds, 2) || slices.Max(rounds) < 16 || slices.Min(cycles) > 1 || slices.Max(cycles) < 8 {
+	if !slices.Contains(rounds, 3) || slices.Max(rounds) < 16 || slices.Min(cycles) > 1 || slices.Max(cycles) < 8 {
 		t.Errorf("the chains have %v rounds, and the clusters %v cycles", rounds, cycles)
 	}
 }

@@ -132,7 +132,7 @@ func addCrashPoints(s *service) {
 	if len(s.CrashPoints) == 0 {
 		return
 	}
-	t := target{name: "crash points of one node", setup: setup{isAlone: true}, needs: s.speed.chainTime()}
+	t := target{name: "crash points of one node", setup: setup{isAlone: true, ownsCluster: true}, needs: s.speed.chainTime()}
 	t.write = func(m *move) {
 		f, _ := fault.Parse(s.Kinds, s.CrashPoints[m.target.tries%len(s.CrashPoints)]) // the campaign supports it
 		m.put(f, 0)
@@ -141,5 +141,5 @@ func addCrashPoints(s *service) {
 			m.options.Nodes = 1
 		}
 	}
-	s.table.add(t, crashPoints)
+	s.table.add(t, atSteps, s.cluster.ownRoles()[0])
 }

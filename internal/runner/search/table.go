@@ -28,8 +28,9 @@ type setup struct {
 	burst    int    // 0 for a drawn one
 	isSilent bool   // only a timeout ends its faults
 
-	observes profile.Subject
-	isAlone  bool // the cycle has one move
+	observes    profile.Subject
+	isAlone     bool // the cycle has one move
+	ownsCluster bool // the cluster has one cycle
 }
 
 // target is what the service is doing, a place, and a fault.
@@ -40,6 +41,7 @@ type target struct {
 	write    func(*move)
 	priority priority
 	isOnce   bool          // it is not tried in depth
+	isDrawn  bool          // its tries differ too much to repeat each other
 	isWeak   bool          // its neighbours probably leave the same state, and come first
 	needs    time.Duration // of the remaining time
 
@@ -71,6 +73,7 @@ type branch struct {
 	children []*branch
 	target   *target // of a leaf
 	spent    time.Duration
+	saving   float64 // the part of its estimate that the last cycle did not need, as when callers give up early
 	lot      float64 // orders children with equal times
 }
 
