@@ -4,7 +4,8 @@ vars:
     default: none
     help: the planted bug
     values: [none, enqueue_after_commit, new_key_per_attempt, pool_leak, receipts_follow_clock,
-      rejection_counts_as_paid, replay_twice, running_jobs_orphaned, sync_error_ignored]
+      rejection_counts_as_paid, replay_twice, running_jobs_orphaned, sync_error_ignored,
+      finish_counted_twice, partial_write_kept, read_error_ends_replay, seen_before_stored]
 roles:
   web:
     count: 2

@@ -4,7 +4,8 @@ vars:
     default: none
     help: the planted bug
     values: [none, commit_behind_snapshot, overwritten_entries_return, read_without_quorum, reply_before_sync,
-      restore_merges, snapshot_failure_unreported, snapshot_not_synced, torn_tail_fatal]
+      restore_merges, snapshot_failure_unreported, snapshot_not_synced, torn_tail_fatal,
+      accept_error_fatal, heartbeat_commits_unmatched, send_without_timeout, temporary_snapshot_loaded]
 node:
   command: raftstore -id {{add .Node 1}} -members {{.Nodes}} -dir {{.Dir}} -bug {{.Vars.bug}}
   needs_peers: true

@@ -2,9 +2,12 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"log"
 	"os"
 	"path/filepath"
+	"syscall"
+	"time"
 
 	"planted/internal/bug"
 	"planted/internal/disk"
@@ -52,7 +55,7 @@ func (j *journal[Event]) open(dir string, state machine[Event]) error {
 
 func (j *journal[Event]) replay() error {
 	data, err := disk.Read(j.logPath)
-	if err != nil {
+	if err != nil && !bug.Is("read_error_ends_replay") {
 		return err
 	}
 	records, _ := disk.Records(data) // A torn tail was never acknowledged.
@@ -101,7 +104,13 @@ func (j *journal[Event]) append(event Event) error {
 	if err != nil {
 		return err
 	}
-	if _, err := j.file.Write(disk.Frame(record)); err != nil {
+	frame := disk.Frame(record)
+	_, err = j.file.Write(frame)
+	for errors.Is(err, syscall.ENOSPC) && bug.Is("partial_write_kept") {
+		time.Sleep(100 * time.Millisecond)
+		_, err = j.file.Write(frame)
+	}
+	if err != nil {
 		return err
 	}
 	err = j.file.Sync()

@@ -117,6 +117,9 @@ func (s *store) claim(nothing) []order {
 }
 
 func (s *store) finish(jobs []order) nothing {
+	if bug.Is("finish_counted_twice") {
+		s.move(jobs, paid, paid)
+	}
 	s.move(jobs, running, paid)
 	return nothing{}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http"
+	"sync"
 
 	"planted/internal/bug"
 )
@@ -16,9 +17,24 @@ type report struct {
 }
 
 func startWeb(b backends) {
-	handle("POST /orders", b.placeOrder)
+	place := b.placeOrder
+	if bug.Is("seen_before_stored") {
+		place = skipRepeats(place)
+	}
+	handle("POST /orders", place)
 	handle("GET /orders", b.listOrders)
 	handle("GET /audit", b.audit)
+}
+
+// skipRepeats passes on only the first request for each order, even if that one fails.
+func skipRepeats(place func(order) (nothing, error)) func(order) (nothing, error) {
+	var seen sync.Map
+	return func(o order) (nothing, error) {
+		if _, repeated := seen.LoadOrStore(o.ID, nothing{}); repeated {
+			return nothing{}, nil
+		}
+		return place(o)
+	}
 }
 
 func (b backends) placeOrder(o order) (nothing, error) {

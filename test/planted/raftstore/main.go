@@ -7,9 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"log"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -42,7 +44,30 @@ func main() {
 	http.HandleFunc("PUT /keys/{key}", n.serveCommand)
 	http.HandleFunc("DELETE /keys/{key}", n.serveCommand)
 	go func() { log.Fatal(n.run()) }()
-	log.Fatal(http.ListenAndServe(addresses[*id-1], nil))
+	log.Fatal(serve(addresses[*id-1]))
+}
+
+func serve(address string) error {
+	var config net.ListenConfig
+	listener, err := config.Listen(context.Background(), "tcp", address)
+	if err != nil {
+		return err
+	}
+	if bug.Is("accept_error_fatal") {
+		listener = wrappingListener{listener}
+	}
+	return http.Serve(listener, nil)
+}
+
+// wrappingListener wraps its errors, so the HTTP server does not see that one is temporary.
+type wrappingListener struct{ net.Listener }
+
+func (l wrappingListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, fmt.Errorf("listener: %w", err)
+	}
+	return conn, nil
 }
 
 func respond(w http.ResponseWriter, value any) {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -66,7 +67,8 @@ func (s *storage) loadSnapshot() error {
 	}
 	newest := ""
 	for _, file := range files {
-		if filepath.Ext(file.Name()) == ".snap" {
+		temporary := strings.HasSuffix(file.Name(), ".snap.tmp")
+		if filepath.Ext(file.Name()) == ".snap" || temporary && bug.Is("temporary_snapshot_loaded") {
 			newest = file.Name()
 		}
 	}

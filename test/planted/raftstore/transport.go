@@ -34,6 +34,9 @@ func (n *node) send(messages []pb.Message) {
 			go n.sendSnapshot(message)
 			continue
 		}
+		if message.Type == pb.MsgHeartbeat && bug.Is("heartbeat_commits_unmatched") {
+			message.Commit = n.storage.hard.Commit
+		}
 		select {
 		case n.outboxes[message.To] <- message:
 		default: // Raft repeats what is lost.
@@ -82,6 +85,9 @@ func (n *node) post(peer uint64, path string, messages []pb.Message) error {
 		body = append(body, disk.Frame(data)...)
 	}
 	timeout := min(time.Second+time.Duration(len(body))*timePerByte, 7*time.Second)
+	if bug.Is("send_without_timeout") {
+		timeout = 0
+	}
 	client := http.Client{Transport: transport, Timeout: timeout}
 	response, err := request(&client, http.MethodPost, "http://"+n.addresses[peer-1]+path, body)
 	if err != nil {
@@ -108,11 +114,26 @@ func (n *node) receive(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		n.tasks <- func() {
-			if err := n.raft.Step(message); err != nil {
+			if err := n.step(message); err != nil {
 				log.Printf("drop message: %v", err)
 			}
 		}
 	}
+}
+
+func (n *node) step(message pb.Message) error {
+	if message.Type == pb.MsgHeartbeat && bug.Is("heartbeat_commits_unmatched") {
+		// Store pending entries first, so that the storage knows the end of the log.
+		if err := n.advance(); err != nil {
+			log.Fatal(err)
+		}
+		last, err := n.storage.LastIndex()
+		if err != nil {
+			return err
+		}
+		message.Commit = min(message.Commit, last)
+	}
+	return n.raft.Step(message)
 }
 
 // request needs no context, because the client has a timeout.
