@@ -23,7 +23,7 @@ type Tactic struct {
 	Params string `json:"params,omitempty"`
 	// Variants are further parameters. Successive tries on one target take them in turn.
 	Variants []string `json:"variants,omitempty"`
-	// BestAt names the calls at whose steps the tactic comes before others, such as "rename".
+	// BestAt names the calls at whose steps the tactic comes before others, such as "rename". The most suitable call is first.
 	BestAt []string `json:"best_at,omitempty"`
 }
 

@@ -1,20 +1,30 @@
 package e2e_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"chaosctl/faults"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/metrics/history"
 )
 
-// The bug needs a crash between two calls on files.
+// The bug needs a crash between two calls on files. Other faults, which come first, could hit that moment by chance.
 func TestSearchCrashesAtTheStepsThatItHasSeen(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, "backs_up")
-	s := p.ask(1, "run", "--system", "store.yaml", "--cycles", "4", "--parallel", "1", "--seed", "1", "--fail-fast")
+	args := []string{"run", "--system", "store.yaml", "--cycles", "40", "--parallel", "1", "--seed", "1", "--fail-fast"}
+	for _, k := range faults.Builtin() {
+		if k.Spec.Name != "crash_at" {
+			args = append(args, "--without", k.Spec.Name)
+		}
+	}
+	s := p.ask(1, args...)
 	records := p.records(t)
 	failed := records[len(records)-1]
-	if !strings.Contains(failed.FaultSpec, "call=rename") && failed.Cycle > 1 || s.Search.Targets.Seen < 16 || s.Failures[0].Reproducer == "" {
+	hitsRename := slices.ContainsFunc(failed.FaultWindows, func(w history.FaultWindow) bool { return strings.Contains(w.Point, "rename of") })
+	if !hitsRename || s.Search.Targets.Seen < 8 || s.Failures[0].Reproducer == "" { // a kill before and after each of four steps
 		t.Errorf("%s failed, with %+v", failed.FaultSpec, s.Search.Targets)
 	}
 }

@@ -96,7 +96,7 @@ func tactics() []fault.Tactic {
 	return []fault.Tactic{
 		{
 			Target: fault.OnStep, Params: "call=any,when=after", Variants: []string{"hold=0s", "hold=150ms"},
-			BestAt: []string{filecall.Open, filecall.Write, filecall.Rename, filecall.Unlink, filecall.Truncate},
+			BestAt: []string{filecall.Rename, filecall.Open, filecall.Unlink, filecall.Truncate, filecall.Write},
 		},
 		{
 			Target: fault.OnStep, Params: "call=any,end=power_cut", Variants: []string{"hold=150ms,torn=appends", "hold=150ms", "hold=0s,torn=true"},

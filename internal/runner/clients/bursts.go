@@ -84,11 +84,21 @@ func StartBursts(ctx context.Context, p *Part, size int) (b *Bursts, stop func()
 }
 
 // BeginRound starts a burst, and reports whether a new change was acknowledged before ctx ended.
-func (b *Bursts) BeginRound(ctx context.Context) bool {
+func (b *Bursts) BeginRound(ctx context.Context) bool { return b.beginBurst(ctx, b.size) }
+
+// Prime sends a smaller burst, so that the first fault meets data that later changes can overwrite and delete.
+func (b *Bursts) Prime(ctx context.Context) {
+	const share = 4
+	if b.beginBurst(ctx, max(b.config.Clients, b.size/share)) {
+		b.AwaitIdle(ctx, 0)
+	}
+}
+
+func (b *Bursts) beginBurst(ctx context.Context, changes int) bool {
 	began := b.config.Elapsed()
 	b.update(func() {
 		b.quota = burstQuota(b.size, b.config.Clients)
-		b.restart(b.size)
+		b.restart(changes)
 	})
 	return b.await(ctx, func() bool { return b.ackedBegan >= began })
 }

@@ -36,6 +36,11 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	if from.isRushed && c.hasNodeDown() { // its restart has failed
 		return progress{next: from.next}, nil
 	}
+	if from.next == 0 {
+		limited, cancel := context.WithTimeout(ctx, leadIn)
+		bursts.Prime(limited)
+		cancel()
+	}
 	for at := from; ; {
 		limited, cancel := context.WithTimeout(ctx, c.plan.settings.recoveryLimit())
 		isServing := bursts.BeginRound(limited)

@@ -146,7 +146,7 @@ func (p *plan) operations() int {
 	}
 	s := p.schedule
 	if p.hasBursts() {
-		total := 0
+		total := s.Burst + p.settings.clients() // for clients.Bursts.Prime
 		for i := range s.Rounds {
 			total += clients.BurstOperations(s.Burst, p.settings.clients(), s.Length(i))
 		}

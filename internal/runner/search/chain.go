@@ -108,7 +108,7 @@ func optionsFor(s *service, t *target) schedule.Options {
 }
 
 // drawSwarm keeps each kind out of half of the chains (swarm testing: Groce et al., 2012). A bug often needs one fault many times, and is
-// hidden by another.
+// hidden by another. First tries keep their order.
 func (c *chain) drawSwarm(first *target) (includes func(*target) bool) {
 	var excluded []string
 	for _, k := range c.Kinds {
@@ -118,7 +118,8 @@ func (c *chain) drawSwarm(first *target) (includes func(*target) bool) {
 	}
 	return func(t *target) bool {
 		isExcluded := slices.ContainsFunc(t.kinds, func(kind string) bool { return slices.Contains(excluded, kind) })
-		return !isExcluded && !c.avoided.has(t.workload, t.kinds)
+		isNew := t.tries == 0 && !t.isDrawn
+		return (isNew || !isExcluded) && !c.avoided.has(t.workload, t.kinds)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 const (
 	// changeTime is the first estimate for one change of a burst.
-	changeTime = 4 * time.Millisecond
+	changeTime = 2 * time.Millisecond
 	// timeoutsPerAllowance gives the first estimate for the timeout after a silent fault.
 	timeoutsPerAllowance = 15
 	// waitDiscount is the part of a wait that costs nothing, if other clusters can use the processors meanwhile.

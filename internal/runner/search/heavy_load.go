@@ -41,7 +41,19 @@ func addHeavyLoad(s *service) {
 			m.put(m.lasting(m.aimed(restart.first(), m.followerOf(role)), m.unit), 0)
 			m.putOn(schedule.OnRestart, m.aimed(restart.first(), "any"), 2*m.speed.recovery())
 		})
-		addFill(s, profile.Nothing, func(m *move) { catchUpFromDisks(m, role, restart) })
+		addFill(s, profile.Nothing, func(m *move) {
+			const newRows = "inserts"
+			if slices.Contains(s.Workloads, newRows) {
+				m.options.Workload = newRows
+			}
+			m.options.Burst = s.limitBurst(growth * m.options.Burst)
+			catchUpFromDisks(m, role, restart)
+		})
+		s.table.add(target{
+			name: "catch-up of " + label(role) + " from restarted peers", kinds: restart.names(), priority: everyday,
+			setup: setup{workload: s.generalWorkload(), burst: s.limitBurst(heavyBurst / growth), isAlone: true},
+			write: func(m *move) { catchUpFromDisks(m, role, restart) },
+		}, onRoles, role)
 	}
 }
 
@@ -61,11 +73,6 @@ func addFill(s *service, observes profile.Subject, write func(*move)) {
 
 // catchUpFromDisks restarts the peers of an absent replica before it returns, so that they must send what it has missed from their disks.
 func catchUpFromDisks(m *move, role string, restart *kind) {
-	const newRows = "inserts"
-	if slices.Contains(m.Workloads, newRows) {
-		m.options.Workload = newRows
-	}
-	m.options.Burst = m.limitBurst(growth * m.options.Burst)
 	members := m.cluster.members(role)
 	last := len(members) - 1
 	m.put(m.aimed(restart.first(), nodeSet(members[last:])), 0)

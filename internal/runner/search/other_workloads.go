@@ -18,10 +18,6 @@ const (
 // addOtherWorkloads makes each further workload an activity. Its clients have sessions, which must outlive maintenance, a stalled
 // leader and common faults.
 func addOtherWorkloads(s *service) {
-	first := inDepth
-	if s.Elastic { // with few clusters, their waits would delay all other faults
-		first = everyday
-	}
 	for _, workload := range s.OtherWorkloads {
 		activity := "workload " + workload
 		for _, t := range s.tacticsFor(fault.OnStall) {
@@ -29,7 +25,7 @@ func addOtherWorkloads(s *service) {
 				m.put(m.lasting(m.aimed(f, primary), 2*m.unit+leaseTime), m.between(0.5, 1.5))
 			})
 			one.setup = setup{workload: workload, isAlone: true}
-			one.priority = first
+			one.priority = s.priorityOfWaits()
 			s.table.add(one, activity, "stalls")
 		}
 		for _, k := range s.kinds {
@@ -41,7 +37,7 @@ func addOtherWorkloads(s *service) {
 						m.put(k.first(), (i+1)*actionPause)
 					}
 				}
-				one.priority = first
+				one.priority = s.priorityOfWaits()
 				s.table.add(one, activity, "actions")
 			case isCommon(k):
 				one.write = func(m *move) { overlap(m, k) }

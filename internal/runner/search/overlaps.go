@@ -36,7 +36,7 @@ func addOverlaps(s *service) {
 		}
 	}
 	if cut := s.separator(); cut != nil && s.Resizes && s.Nodes < LargeCluster {
-		s.table.add(target{kinds: cut.names(), setup: setup{nodes: LargeCluster}, write: func(m *move) {
+		s.table.add(target{kinds: cut.names(), setup: setup{nodes: LargeCluster}, priority: s.priorityOfWaits(), write: func(m *move) {
 			m.put(m.lasting(m.aimed(cut.first(), "minority"), m.long()), 0) // several nodes, which must not form a quorum
 			joinOthers(m, m.target.tries%3)
 		}}, overlapping, "large")

@@ -68,7 +68,7 @@ func (p places) addStep(step profile.Step, burst int) {
 	// Under a heavy load, some message always leaves while a file is being written.
 	isCoincidence := isRare && step.Call == filecall.Send && burst > 0
 	switch {
-	case isCoincidence:
+	case isCoincidence, step.Phase == profile.CatchUp && isUsualWork && !s.cluster.isReplicated(step.Role): // it has nothing to catch up on
 	case isRare && !p.rare[step.Place]:
 		p.rare[step.Place] = true
 		addStep(s, step, cmp.Or(burst, s.limitBurst(heavyBurst)))

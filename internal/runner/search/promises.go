@@ -88,7 +88,7 @@ func addHeldFaults(s *service) {
 		return
 	}
 	hold := s.MaxRecovery*3/2 + time.Second
-	first := everyday
+	first := s.priorityOfWaits()
 	cluster := &history.History{Expectations: history.Expectations{Nodes: s.Nodes, Quorum: s.Quorum, Guarantees: s.Guarantees}, Roles: s.Roles}
 	for _, victim := range sparedTargets(cluster) {
 		node, err := strconv.Atoi(victim)
@@ -99,10 +99,11 @@ func addHeldFaults(s *service) {
 			}
 			t := target{
 				name: "service without node " + victim + ": " + k.Spec.Name, kinds: k.names(), setup: setup{isAlone: true}, needs: holdFactor * hold,
-				isWeak: restarts(k.Spec), // an ended node refuses requests at once, and so is the easiest to notice
-				write:  func(m *move) { m.put(m.lasting(m.aimed(k.first(), victim), hold), 0) },
+				write: func(m *move) { m.put(m.lasting(m.aimed(k.first(), victim), hold), 0) },
 			}
-			if s.Elastic && !t.isWeak { // with few clusters, the wait would delay all other faults
+			if restarts(k.Spec) { // an ended node refuses requests at once, and so is the easiest to notice
+				t.rank = 1
+			} else {
 				t.priority = first
 				first = inDepth
 			}

@@ -61,6 +61,14 @@ func (s *service) tacticsFor(types ...fault.TargetType) []*tactic {
 	return slices.DeleteFunc(slices.Clone(s.tactics), func(t *tactic) bool { return !slices.Contains(types, t.target) })
 }
 
+// priorityOfWaits is that of targets that mostly wait. With a fixed number of clusters, they would delay all other faults.
+func (s *service) priorityOfWaits() priority {
+	if s.Elastic {
+		return everyday
+	}
+	return inDepth
+}
+
 // generalWorkload returns "" for that of the campaign.
 func (s *service) generalWorkload() string { return cmp.Or(s.Workloads...) }
 

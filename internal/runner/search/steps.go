@@ -34,7 +34,10 @@ func addStep(s *service, step profile.Step, burst int) {
 		one := t.at(name, func(m *move, f fault.Fault) { hitStep(m, step, atStep(m, step, t, f)) })
 		one.name = name + ": " + withoutCall(t.name)
 		one.burst = burst
-		one.isWeak = !slices.Contains(t.bestAt, step.Call)
+		one.rank = slices.Index(t.bestAt, step.Call)
+		if one.rank < 0 { // another tactic probably leaves the same state
+			one.rank = len(filecall.Changes())
+		}
 		s.table.add(one, activity, step.Role, string(step.Phase), name)
 	}
 }

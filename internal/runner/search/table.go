@@ -42,7 +42,7 @@ type target struct {
 	priority priority
 	isOnce   bool          // it is not tried in depth
 	isDrawn  bool          // its tries differ too much to repeat each other
-	isWeak   bool          // its neighbours probably leave the same state, and come first
+	rank     int           // among its neighbours; the lowest comes first
 	needs    time.Duration // of the remaining time
 
 	path    []*branch // from its activity to its own leaf
@@ -112,10 +112,7 @@ func (tb *table) add(t target, branches ...string) {
 		parent = parent.children[i]
 		t.path = append(t.path, parent)
 	}
-	leaf := &branch{target: &t, lot: tb.random.Float64()}
-	if t.isWeak {
-		leaf.lot++
-	}
+	leaf := &branch{target: &t, lot: float64(t.rank) + tb.random.Float64()}
 	parent.children = append(parent.children, leaf)
 	t.path = append(t.path, leaf)
 	if t.priority == promised {
