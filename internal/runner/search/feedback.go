@@ -200,7 +200,7 @@ type avoidance map[suspect]bool
 func (c *repeatCounts) drawAvoided(random *rand.Rand) avoidance {
 	avoided := avoidance{}
 	for _, s := range c.suspects {
-		avoided[s] = random.Float64() < min(maxAvoidance, float64(c.repeats[s])/float64(c.cycles[s]))
+		avoided[s] = c.repeats[s] > 0 && random.Float64() < min(maxAvoidance, float64(c.repeats[s])/float64(c.cycles[s]))
 	}
 	return avoided
 }

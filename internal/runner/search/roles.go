@@ -59,7 +59,7 @@ func addLeases(s *service, role string) {
 
 func label(role string) string { return cmp.Or(role, "node") }
 
-// hitRole hits all replicas in a third of the tries, and whenever the tactic asks for that.
+// hitRole hits all replicas in a third of the later tries, and whenever the tactic asks for that.
 func hitRole(m *move, role string, f fault.Fault) {
 	duration := m.duration()
 	if duration < m.unit && restarts(f.Spec) {
@@ -70,7 +70,7 @@ func hitRole(m *move, role string, f fault.Fault) {
 	_, losesDisks := f.Injector.(fault.DiskLoser)
 	isWholeCluster := len(m.cluster.members(role)) == m.size
 	canHitAll := !losesDisks && (!isWholeCluster || !f.Spec.ActsOnLinks())
-	hitsAll := f.Aim(m.size, 0).Count > 1 || canHitAll && m.random.IntN(3) == 0
+	hitsAll := f.Aim(m.size, 0).Count > 1 || canHitAll && m.target.tries > 0 && m.random.IntN(3) == 0
 	if hitsAll {
 		m.putOnEach(f, m.cluster.members(role))
 	} else {
