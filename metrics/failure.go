@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"chaosctl/internal/metrics/excerpt"
+	"chaosctl/metrics/history"
 )
 
 // Failure is one reason for which cycles did not pass, over all faults of a campaign.
@@ -33,6 +34,11 @@ type Failure struct {
 	Key       string   `json:"key,omitempty"`       // that shows it, if the cycle has a clearer failure
 	Following []string `json:"following,omitempty"` // the checkers of its consequences
 	Points    []string `json:"points,omitempty"`    // as in FaultSummary
+}
+
+// Excerpt returns the last rounds of a long chain before a Symptom.SeenMS, or "" for any other schedule.
+func Excerpt(schedule string, windows []history.FaultWindow, seenMS float64) string {
+	return excerpt.Of(schedule, windows, seenMS)
 }
 
 type failureKey struct {
@@ -93,7 +99,7 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 			Title: s.Title, Signature: s.Signature,
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
-			Excerpt: excerpt.Of(r.FaultSpec, r.FaultWindows, s.SeenMS),
+			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS),
 		},
 		finding: f, complexity: []int{len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
 	}

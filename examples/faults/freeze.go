@@ -25,7 +25,7 @@ func Freeze() fault.Kind {
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.Signals}},
 		},
 		Weight:  fault.Common,
-		Tactics: []fault.Tactic{{Target: fault.OnAbsence}, {Target: fault.OnLease}, {Target: fault.OnStall}},
+		Tactics: []fault.Tactic{{Target: fault.OnAbsence}, {Target: fault.OnRole}, {Target: fault.OnLease}, {Target: fault.OnStall}},
 		New:     func(p *fault.Params) fault.Injector { return freeze{p.Node("node")} },
 	}
 }

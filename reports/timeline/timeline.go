@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"slices"
 
-	"chaosctl/internal/metrics/excerpt"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -89,7 +88,7 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 	if len(t.Failures) > 0 {
 		seenMS = t.Failures[0].SeenMS
 	}
-	t.Excerpt = excerpt.Of(t.Schedule, h.FaultWindows, seenMS)
+	t.Excerpt = metrics.Excerpt(t.Schedule, h.FaultWindows, seenMS)
 	f := all.clearest(t.Findings)
 	if f != nil && t.Key == "" && len(f.Keys) > 0 && len(f.Operations) == 0 {
 		t.Key = f.Keys[0]

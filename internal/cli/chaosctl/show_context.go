@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"chaosctl/internal/metrics/excerpt"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )
@@ -47,7 +47,7 @@ func earlierCycleLines(run string, info history.CycleInfo, h *history.History) [
 		}
 		hasSameNumbering := r.Generated == h.Expectations.Generated && (r.Generated || r.FaultSpec == info.FaultSpec)
 		if hasSameNumbering && slices.Contains(cycles, r.Cycle) {
-			schedules[r.Cycle] = ": " + cmp.Or(excerpt.Of(r.FaultSpec, r.FaultWindows, 0), r.FaultSpec)
+			schedules[r.Cycle] = ": " + cmp.Or(metrics.Excerpt(r.FaultSpec, r.FaultWindows, 0), r.FaultSpec)
 		}
 	}
 	lines := []string{fmt.Sprintf("Earlier     the cluster has run since cycle %d, so an earlier fault may be the cause", cycles[0])}

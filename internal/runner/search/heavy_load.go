@@ -19,7 +19,7 @@ const (
 func addHeavyLoad(s *service) {
 	restart := s.kindFor(fault.OnRestart)
 	addFill(s, profile.StepsAndLinks, func(m *move) {
-		if restart != nil {
+		if restart != nil && m.target.tries%2 == 0 { // a leak shows only without a restart
 			m.putOn(schedule.OnIdle, m.aimed(restart.first(), "all"), 0)
 			addActions(m, "any")
 		}
@@ -32,7 +32,7 @@ func addHeavyLoad(s *service) {
 			s.table.add(target{
 				name: "long absence of " + label(role) + ": " + k.Spec.Name, kinds: k.names(), setup: setup{burst: s.limitBurst(heavyBurst)},
 				write: func(m *move) { m.put(m.lasting(m.aimed(k.first(), m.oneOf(role)), m.between(3, 6)), 0) },
-			}, underHeavyLoad, "absences", role)
+			}, catchingUp, "absences", role)
 		}
 		if restart == nil {
 			continue
@@ -68,7 +68,7 @@ func addFill(s *service, observes profile.Subject, write func(*move)) {
 		}
 		write(m)
 	}
-	s.table.add(t, underHeavyLoad, "fills")
+	s.table.add(t, filling)
 }
 
 // catchUpFromDisks restarts the peers of an absent replica before it returns, so that they must send what it has missed from their disks.
@@ -93,5 +93,5 @@ func addHinderedCatchUp(s *service, role string, t *tactic) {
 	})
 	one.burst = s.limitBurst(heavyBurst)
 	one.isAlone = true // the next restart would begin the transfer anew
-	s.table.add(one, underHeavyLoad, "transfers", role)
+	s.table.add(one, catchingUp, "transfers", role)
 }

@@ -67,7 +67,8 @@ const (
 	atRareSteps     = "rare steps"
 	atFunctions     = "functions"
 	atRareFunctions = "rare functions"
-	underHeavyLoad  = "heavy load"
+	filling         = "fills"
+	catchingUp      = "catch-up"
 	overlapping     = "overlaps"
 	waiting         = "long faults"
 )
