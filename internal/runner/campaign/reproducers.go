@@ -35,6 +35,7 @@ func addReproducers(p *Plan, s *metrics.Summary) {
 			continue
 		}
 		s.Failures[i].Reproducer = path
+		s.Failures[i].Entries = narrowed(failure.Entries, neededKinds(p, path))
 	}
 	if !hasFailed {
 		return
