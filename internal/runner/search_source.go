@@ -57,7 +57,8 @@ func (s *searchSource) next() *try {
 		return nil
 	}
 	if replayed := s.plan.Search.Replayed; len(replayed) > 0 {
-		return &try{Shard: s.shardOf(replayed[s.number-s.plan.First:][:free])}
+		rest := replayed[(s.number-s.plan.First)%len(replayed):]
+		return &try{Shard: s.shardOf(rest[:min(free, len(rest))])}
 	}
 	cycles := s.generator.Next(time.Until(s.limit.deadline), free)
 	if len(cycles) == 0 {

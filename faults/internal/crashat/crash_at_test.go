@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/symbols"
 )
 
@@ -71,7 +72,7 @@ func TestDrawReachesRareCodeAndRepeatsNothing(t *testing.T) {
 	for f := range uint64(5000) {
 		own = append(own, symbols.Function{Address: f + 1, Name: []string{"db.flush", "db.parse"}[min(f%10, 1)]})
 	}
-	all, p, r := addresses(own), newProfile(own), rand.New(rand.NewPCG(1, 1))
+	all, p, r := executable.Addresses(own), newProfile(own), rand.New(rand.NewPCG(1, 1))
 	frequent, burst, inBurst := all[:300], all[300:360], 0
 	for i := range 100 {
 		var once []uint64

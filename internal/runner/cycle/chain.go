@@ -46,7 +46,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		isServing := bursts.BeginRound(limited)
 		cancel()
 		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
-			return progress{next: at.next}, nil
+			return c.afterOutage(at), nil
 		}
 		err := c.faults.runRound(ctx, at.next, roundLoad{part, probes, bursts})
 		at = progress{next: at.next + 1, isRushed: c.plan.isRushed(at.next) && !c.mustSettle(earlierWindows)}
@@ -54,6 +54,14 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			return at, err
 		}
 	}
+}
+
+// afterOutage ends a chain of the search even if the service is in the right, as a shop that has sold out is. Each round would wait again.
+func (c *chain) afterOutage(at progress) progress {
+	if c.plan.isHurried {
+		return progress{next: len(c.plan.schedule.Rounds)}
+	}
+	return progress{next: at.next}
 }
 
 func (c *chain) hasNodeDown() (has bool) {
