@@ -153,7 +153,7 @@ func (r result) searched() (tested, missed []string) {
 		}
 		missed = slices.Concat(targets.Gaps, missed)
 		if len(targets.Untried) > 0 && r.Search.Late == 0 {
-			late = "some targets, which --verbose lists"
+			late = "" // more time would reach them
 		}
 	}
 	return []string{listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had), r.Search.Targets.String()}, append(missed, late)

@@ -36,7 +36,6 @@ const (
 	maxHits      = 1_000_000
 	maxHold      = time.Minute
 	maxStartHold = time.Second
-	maxName      = 1000
 )
 
 // Default waits.
@@ -169,7 +168,7 @@ func parse(p *fault.Params, state *shared) crashAt {
 		isBroken           bool
 		parameter, problem string
 	}{
-		{len(c.function) > maxName, "function", "is too long"},
+		{len(c.function) > executable.MaxName, "function", "is too long"},
 		{c.function != "" && c.call != "", "function", "cannot be combined with call"},
 		{c.Files.Pattern != filecall.AnyFile && c.call == "", "file", "needs the parameter call"},
 		{c.n > 1 && c.isBlind(), "n", "needs the parameter function or call"},

@@ -61,7 +61,9 @@ func (c crashAt) newPlan(t fault.Target, n fault.Node, hook *callhook.Node) (pla
 		err = p.findFunction(c, pids)
 	default:
 		program := c.shared.programs.Main(pids)
-		p.goal, p.functions, p.task.Executable = "one of its functions or a call on a file", program.Own, program.ID
+		p.goal = "one of its functions or a call on a file"
+		p.functions = program.Own
+		p.task.Executable = program.ID
 		var points tracer.Points
 		p.draw, points = newDraw(c.shared.profileOf(program), t.Rand, c.wait)
 		p.task.Hold = points.Hold
@@ -117,7 +119,8 @@ func (p *plan) findFunction(c crashAt, pids []int) error {
 		}
 		if err == nil {
 			p.goal, p.functions = "function "+found[0].Name, found
-			p.task.Executable, p.task.Hold = program.ID, executable.Addresses(found)
+			p.task.Executable = program.ID
+			p.task.Hold = executable.Addresses(found)
 			return nil
 		}
 		problem = cmp.Or(problem, program.Err, err)

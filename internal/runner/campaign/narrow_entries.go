@@ -22,7 +22,7 @@ func neededKinds(p *Plan, path string) (kinds []string) {
 	return slices.Compact(kinds)
 }
 
-// narrowed removes the innocent kinds from the entries that have all needed ones. An entry with each kind of a chain would never match again.
+// narrowed removes the unneeded kinds from the entries that have all needed ones. An entry with each kind of a chain would never match again.
 func narrowed(entries []metrics.KnownFailure, needed []string) (result []metrics.KnownFailure) {
 	for _, e := range entries {
 		lacksOne := slices.ContainsFunc(needed, func(kind string) bool { return !slices.Contains(e.Faults, kind) })

@@ -27,8 +27,7 @@ func (q Request) isSearch(r runner.Registry) bool {
 func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service system.Kind, place lab.Kind) {
 	isOwn := place.Attached == 0
 	isLocal := isOwn && place.Machines == 0 && len(c.Hosts) == 0
-	workload := slices.Index(r.WorkloadNames(), c.Workload)
-	readsRowsSingly := service.ReadsSingleKeys && workload >= 0 && r.Workloads[workload].Family == history.Rows // in each poll
+	readsRowsSingly := service.ReadsSingleKeys && hasRows(r, c.Workload) // in each poll
 	c.Search = &search.Settings{
 		Gentle:  !isOwn,
 		Elastic: isLocal && (place.Sandboxed || place.SharesHost) && q.Parallel == 0,
@@ -78,12 +77,15 @@ func (q Request) planTargets(ctx context.Context, r runner.Registry, c runner.Ca
 	service.Unconfirmed = slices.DeleteFunc(slices.Clone(service.Unconfirmed), func(c system.Capability) bool { return c == system.HTTPBetweenNodes })
 	c.Search.Tactics, _ = r.Supported(ctx, slices.Compact(slices.Sorted(slices.Values(tactics))), c.Settings, service, place) // offers reports the reasons
 
-	workload := slices.Index(r.WorkloadNames(), c.Workload)
-	hasRows := workload >= 0 && r.Workloads[workload].Family == history.Rows
 	mayHaveOneNode := c.Nodes == 1 || len(service.Roles) == 0 && !service.Sharded && !slices.Contains(q.Explicit, "nodes")
-	if hasRows && mayHaveOneNode {
+	if hasRows(r, c.Workload) && mayHaveOneNode {
 		c.Search.CrashPoints, _ = r.Supported(ctx, slices.DeleteFunc(crashpoints.Faults(), isLeftOut), c.Settings, service, place)
 	}
+}
+
+func hasRows(r runner.Registry, workload string) bool {
+	i := slices.Index(r.WorkloadNames(), workload)
+	return i >= 0 && r.Workloads[i].Family == history.Rows
 }
 
 // offers returns the variants of all faults and actions that suit a campaign, and why whole kinds are left out.

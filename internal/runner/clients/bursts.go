@@ -14,7 +14,7 @@ const (
 	backoffDivisor = 4
 	minBackoff     = 25 * time.Millisecond
 	maxBackoff     = time.Second
-	// stallLimit is the time without a response after which nobody waits for the end of a burst.
+	// stallLimit ends the wait for a burst if the service has not responded for this long.
 	stallLimit = time.Second
 	// maxBurstWait bounds that wait for a slow service.
 	maxBurstWait = 30 * time.Second
@@ -25,7 +25,7 @@ type Bursts struct {
 	*Part
 	size int // the changes with which a round begins
 
-	state      sync.Mutex    // guards the fields below
+	stateMu    sync.Mutex    // guards the fields below
 	progressed chan struct{} // closed and replaced when they change
 	pending    int           // changes that the burst has yet to send
 	quota      int           // operations that the round may still send without a pause
@@ -116,10 +116,10 @@ func (b *Bursts) AwaitIdle(ctx context.Context, since time.Duration) {
 // await evaluates a condition under the lock until it holds.
 func (b *Bursts) await(ctx context.Context, holds func() bool) bool {
 	for {
-		b.state.Lock()
+		b.stateMu.Lock()
 		isMet := holds()
 		progressed := b.progressed
-		b.state.Unlock()
+		b.stateMu.Unlock()
 		if isMet {
 			return true
 		}
@@ -133,8 +133,8 @@ func (b *Bursts) await(ctx context.Context, holds func() bool) bool {
 }
 
 func (b *Bursts) update(change func()) {
-	b.state.Lock()
-	defer b.state.Unlock()
+	b.stateMu.Lock()
+	defer b.stateMu.Unlock()
 	change()
 	close(b.progressed)
 	b.progressed = make(chan struct{})
@@ -196,8 +196,8 @@ func (b *Bursts) activeClients() int { return (b.config.Clients + 1) / 2 }
 
 // pauseAfter returns the time that is left until the next operation, given the start of the last one.
 func (b *Bursts) pauseAfter(last time.Duration) (time.Duration, <-chan struct{}) {
-	b.state.Lock()
-	defer b.state.Unlock()
+	b.stateMu.Lock()
+	defer b.stateMu.Unlock()
 	hasClient := b.inFlight < b.activeClients() || b.hasSlot
 	isBursting := b.pending > 0 && b.quota > 0 && b.failures < b.config.Clients
 	if isBursting && hasClient {

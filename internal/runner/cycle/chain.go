@@ -56,7 +56,7 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	}
 }
 
-// afterOutage ends a chain of the search even if the service is in the right, as a shop that has sold out is. Each round would wait again.
+// afterOutage ends a chain of the search even if the refusals are correct, such as "sold out". Each later round would wait again.
 func (c *chain) afterOutage(at progress) progress {
 	if c.plan.isHurried {
 		return progress{next: len(c.plan.schedule.Rounds)}

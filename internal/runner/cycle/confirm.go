@@ -7,10 +7,10 @@ import (
 	"chaosctl/metrics/history"
 )
 
-const notConfirmed = "a cycle recovered too late while the host was busy, so it ran again beside fewer clusters, and did not fail"
+const notConfirmed = "a cycle recovered too late while the host was busy, so it ran again and did not fail"
 
 // needsConfirmation reports whether a cycle of the search has only recovered too late, while other work delayed it. The search fills the
-// host, and the measured delay misses processes that wait for each other. A service that never recovered has had twice its limit.
+// host, and the measured delay misses processes that wait for each other. Lasting damage counts at once.
 func needsConfirmation(c *cycle, r metrics.Record) bool {
 	h := &c.rec.history
 	if !c.plan.isHurried || r.Verdict != metrics.Fail || r.Interrupted || c.rec.stopReason != nil || len(h.Stalls) == 0 {
@@ -20,6 +20,6 @@ func needsConfirmation(c *cycle, r metrics.Record) bool {
 	hasOtherFailure := slices.ContainsFunc(r.Findings, func(f metrics.Finding) bool {
 		return f.Gating && f.Verdict == metrics.Fail && !slices.Contains(aboutTime, f.Checker)
 	})
-	hasRecovered := !hasTimedOut(h.Liveness, 0, c.plan.settings.recoveryLimit()) && !anyUnreadable(h.LastObservationsAt(history.AtFinal))
+	hasRecovered := !c.isBroken() && !anyUnreadable(h.LastObservationsAt(history.AtFinal))
 	return hasRecovered && !hasOtherFailure
 }

@@ -95,7 +95,7 @@ type stage struct {
 	isNeeded    func() bool // nil if it always runs
 }
 
-// stages yields the stages of the schedule. Those after a load depend on how far it has got.
+// stages yields the stages of the schedule. Those after a load depend on the number of rounds that it ran.
 func (c *cycle) stages(yield func([]stage) bool) {
 	var (
 		load    = stage{name: history.LoadStage, run: c.runLoad}
@@ -184,9 +184,13 @@ func (c *cycle) skipsLaterRounds() bool {
 	if !c.plan.isHurried || c.progress.isRushed || len(c.rec.history.FaultWindows) == 0 {
 		return false
 	}
+	return c.isBroken() || len(c.nodes.down()) > 0 || c.plan.isOverdue()
+}
+
+// isBroken reports whether the nodes have stayed different, or a liveness check has waited in vain.
+func (c *cycle) isBroken() bool {
 	isUnsettled := c.load.workload.Read != nil && !c.settler.hasAgreed
-	isBroken := isUnsettled || len(c.nodes.down()) > 0 || hasTimedOut(c.rec.history.Liveness, 0, c.plan.settings.recoveryLimit())
-	return isBroken || c.plan.isOverdue()
+	return isUnsettled || hasTimedOut(c.rec.history.Liveness, 0, c.plan.settings.recoveryLimit())
 }
 
 // startNodes plans the workload, and waits until all nodes are ready. It starts them on empty data, unless they run already.

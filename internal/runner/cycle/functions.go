@@ -30,7 +30,7 @@ type functionRecorder struct {
 func (f *functionRecorder) begin(ctx context.Context) {
 	wait.Sleep(ctx, idleTime) // a node may still be storing the writes of the warm-up
 	f.coverage = profiler.StartCoverage(ctx, f.nodes.all(), f.nodes.harness.Hooks)
-	if f.coverage == nil {
+	if !f.coverage.IsWatching {
 		return
 	}
 	f.leader = f.nodes.askLeader(ctx)
@@ -40,11 +40,11 @@ func (f *functionRecorder) begin(ctx context.Context) {
 }
 
 // finish gives each function to the work during which it first ran on a node of its role.
-func (f *functionRecorder) finish() (functions []profile.Function) {
+func (f *functionRecorder) finish() (functions []profile.Function, gaps []string) {
 	if f.coverage == nil {
-		return nil
+		return nil, nil
 	}
-	entries := f.coverage.Stop()
+	entries, gaps := f.coverage.Stop()
 	type key struct{ role, name string }
 	isSeen := map[key]bool{}
 	ranOnFollower := map[key]bool{}
@@ -63,7 +63,7 @@ func (f *functionRecorder) finish() (functions []profile.Function) {
 		}
 		isSeen[k] = true
 	}
-	return functions
+	return functions, gaps
 }
 
 // workAt returns a value of profile.Function.Work, or "" for the idle time.

@@ -140,7 +140,7 @@ func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m inj
 	case !in.isTimed:
 	case len(f.preferred) > 0: // a fault that follows an event starts without delay
 		in.part.Burst(ctx, 0)
-	case in.bursts != nil: // such a burst has a change for half of the clients
+	case in.bursts != nil: // the burst around a fault has one change for every two clients
 		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN((in.plan.settings.clients()+1)/2))
 	default:
 		in.part.Burst(ctx, 1+in.plan.stream(f.purpose(forMoment)).IntN(in.plan.settings.clients()))

@@ -151,7 +151,7 @@ func (d *loadDriver) startBackground(ctx context.Context) {
 // nextPart returns the operations of the next round. With needsPrimary, all clients begin at the primary.
 func (d *loadDriver) nextPart(needsPrimary bool) *clients.Part {
 	parts := len(d.plan.schedule.Rounds)
-	if d.plan.hasBursts() { // it returns what it does not use
+	if d.plan.hasBursts() { // unused operations go back to the clients
 		parts = 1
 	}
 	part := d.clients.Next(parts)

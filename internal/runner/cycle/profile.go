@@ -81,7 +81,9 @@ func (p *profileRecorder) finish() {
 	if p.profiler != nil {
 		seen = p.profiler.Stop()
 	}
-	seen.Functions = p.functions.finish()
+	functions, gaps := p.functions.finish()
+	seen.Functions = functions
+	seen.Gaps = append(seen.Gaps, gaps...)
 	if obstacle := profiler.Obstacle(p.plan.place); obstacle != "" {
 		seen.Gaps = []string{obstacle}
 	}

@@ -33,7 +33,7 @@ type Config struct {
 	IsJudged bool          // otherwise the checks only wait for writes, so that the cycle can go on
 	Interval time.Duration // between two attempts at one node
 	IsBrief  bool          // as in load.Check
-	IsSparse bool          // periods are many and short, so the first check of each begins later
+	IsSparse bool          // periods are many and short: the first check begins later, and a failed one is not repeated
 	IsPaced  bool          // the interval also follows a success
 
 	Elapsed func() time.Duration

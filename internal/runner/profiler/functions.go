@@ -23,20 +23,22 @@ type Entry struct {
 
 // Coverage records when each of a program's own functions first runs. A breakpoint fires only once, so the nodes keep their speed.
 type Coverage struct {
+	IsWatching bool // at least one node
+
 	cancel func()
 	runs   sync.WaitGroup
 
-	mu      sync.Mutex // guards entries
+	mu      sync.Mutex // guards the fields below
 	entries []Entry
+	gaps    []string
 }
 
-// StartCoverage returns once the breakpoints are set, or nil if no node has functions that can be traced.
+// StartCoverage returns once the breakpoints are set. It skips nodes without functions that can be traced.
 func StartCoverage(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluster) *Coverage {
 	ctx, cancel := context.WithCancel(ctx)
 	c := &Coverage{cancel: cancel}
 	var programs executable.Cache
 	var armed sync.WaitGroup
-	isWatching := false
 	for i, n := range nodes {
 		pids, _ := n.Process().PIDs() // it has none if it has just ended
 		program := programs.Main(pids)
@@ -45,18 +47,15 @@ func StartCoverage(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluste
 		}
 		task := tracer.Task{Processes: tracer.Identify(pids), Executable: program.ID, Watch: executable.Addresses(program.Own)}
 		watch, err := hooks.Node(i, n.Config().Dir, n.WrapCommand).Watch(ctx, task)
-		if err != nil { // the profile of files names the obstacle
+		if err != nil {
+			c.addGap(err.Error())
 			continue
 		}
-		isWatching = true
+		c.IsWatching = true
 		armed.Add(1)
 		c.runs.Go(func() { c.follow(ctx, i, watch, program.Own, sync.OnceFunc(armed.Done)) })
 	}
 	armed.Wait()
-	if !isWatching {
-		cancel()
-		return nil
-	}
 	return c
 }
 
@@ -65,6 +64,9 @@ func (c *Coverage) follow(ctx context.Context, node int, watch callhook.Watch, f
 	defer time.AfterFunc(armTimeout, armed).Stop()
 	for e := range watch.Until(ctx) {
 		armed()
+		if e.Refusal != "" {
+			c.addGap("a node cannot be traced: " + e.Refusal)
+		}
 		i, isFound := slices.BinarySearchFunc(functions, e.Ran, func(f symbols.Function, address uint64) int { return cmp.Compare(f.Address, address) })
 		if isFound {
 			c.mu.Lock()
@@ -72,12 +74,22 @@ func (c *Coverage) follow(ctx context.Context, node int, watch callhook.Watch, f
 			c.mu.Unlock()
 		}
 	}
-	_ = watch.Close() // if a node suffers from that, its cycle runs again untraced
+	if err := watch.Close(); err != nil {
+		c.addGap(err.Error())
+	}
 }
 
-// Stop removes the breakpoints, and returns the entries in the order of time.
-func (c *Coverage) Stop() []Entry {
+func (c *Coverage) addGap(reason string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if gap := "no profile of functions: " + reason; !slices.Contains(c.gaps, gap) {
+		c.gaps = append(c.gaps, gap)
+	}
+}
+
+// Stop removes the breakpoints. It returns the entries in the order of time, and the reasons why some may be missing.
+func (c *Coverage) Stop() (entries []Entry, gaps []string) {
 	c.cancel()
 	c.runs.Wait()
-	return c.entries
+	return c.entries, c.gaps
 }

@@ -28,7 +28,7 @@ type Event string
 const (
 	OnLeader  Event = "leader"  // it becomes the leader
 	OnRestart Event = "restart" // its process starts again
-	OnIdle    Event = "idle"    // it has got the burst of the round; see Options.Burst
+	OnIdle    Event = "idle"    // the burst of the round has been sent; see Options.Burst
 	OnLog     Event = "log"     // it writes a line that matches
 )
 

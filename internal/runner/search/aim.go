@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics/history"
 )
@@ -71,7 +72,7 @@ func needsData(f fault.Fault) bool {
 	_, losesDisks := f.Injector.(fault.DiskLoser)
 	needs := f.Spec.Needs.Lab
 	changesOnlyFiles := slices.Contains(needs, lab.LocalFiles) && !slices.Contains(needs, lab.Commands)
-	return losesDisks || changesOnlyFiles || f.Spec.ConflictKey == diskKey
+	return losesDisks || changesOnlyFiles || f.Spec.ConflictKey == injection.DiskKey
 }
 
 // holders returns the nodes with data that come closest to a target.

@@ -34,7 +34,7 @@ type Cycle struct {
 	isQueued bool // behind another cycle of its cluster
 }
 
-func (c Cycle) estimate() (sum time.Duration) {
+func (c Cycle) plannedTime() (sum time.Duration) {
 	for _, b := range c.moves {
 		sum += b.planned
 	}
@@ -69,13 +69,13 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	isInSwarm := c.drawSwarm(first)
 	isRejected := map[*target]bool{}
 	accepts := func(t *target) bool {
-		suits := t.setup == first.setup && !isRejected[t] && t.needs <= remaining-c.cycle.estimate()
+		suits := t.setup == first.setup && !isRejected[t] && t.needs <= remaining-c.cycle.plannedTime()
 		if isUrgent {
 			return suits && t.urgency() > inDepth
 		}
 		return suits && isInSwarm(t)
 	}
-	for len(c.cycle.moves) < length && c.cycle.estimate() < s.speed.chainTime() {
+	for len(c.cycle.moves) < length && c.cycle.plannedTime() < s.speed.chainTime() {
 		t := first.activity().choose(accepts)
 		if t == nil {
 			break
@@ -112,12 +112,12 @@ func optionsFor(s *service, t *target) schedule.Options {
 func (c *chain) drawSwarm(first *target) (includes func(*target) bool) {
 	var excluded []string
 	for _, k := range c.Kinds {
-		if !slices.Contains(first.kinds, k.Spec.Name) && c.random.IntN(2) == 0 {
+		if k.Spec.Name != first.ownKind() && c.random.IntN(2) == 0 {
 			excluded = append(excluded, k.Spec.Name)
 		}
 	}
 	return func(t *target) bool {
-		isExcluded := slices.ContainsFunc(t.kinds, func(kind string) bool { return slices.Contains(excluded, kind) })
+		isExcluded := slices.Contains(excluded, t.ownKind())
 		isNew := t.tries == 0 && !t.isDrawn
 		return (isNew || !isExcluded) && !c.avoided.has(t.workload, t.kinds)
 	}

@@ -4,10 +4,11 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics"
 )
 
-// excuse says what a fault permits. The moves of a chain have the same one, so that none hides the damage of another.
+// excuse is the loss that a fault permits. The moves of a chain have the same one, so that none hides the damage of another.
 type excuse int
 
 const (
@@ -16,17 +17,15 @@ const (
 	ownExcuse          // the move needs a cycle of its own, which lies between two full reads
 )
 
-const (
-	diskKey    = "disk"
-	processKey = "process"
-)
+// processKey is the ConflictKey of the faults that end or freeze a node.
+const processKey = "process"
 
 func excuseOf(s *service, f fault.Fault) excuse {
 	kinds := metrics.KindsIn(f.String())
 	isAmongKinds := func(name string) bool { return slices.Contains(kinds, name) }
 	isKnown := slices.ContainsFunc(s.Known, func(k metrics.KnownFailure) bool { return slices.ContainsFunc(k.Faults, isAmongKinds) })
 	cutsPower := slices.ContainsFunc(s.Kinds, func(k fault.Kind) bool { return isAmongKinds(k.Spec.Name) && suits(k, fault.OnSync) })
-	mayRemount := f.Spec.ConflictKey == diskKey // after an error that makes the file system give up
+	mayRemount := f.Spec.ConflictKey == injection.DiskKey // after an error that makes the file system give up
 	_, losesDisks := f.Injector.(fault.DiskLoser)
 	switch {
 	case isKnown, losesDisks, s.Guarantees.Unsynced && (cutsPower || mayRemount):

@@ -14,7 +14,6 @@ const workTime = 500 * time.Millisecond
 
 // addCoverage adds the cycle that finds functions. It does one kind of work after the other: changes, each action, and a failover.
 func addCoverage(s *service) {
-	addSweeps(s, func(k *kind) bool { return !suits(k.Kind, fault.OnFunction) })
 	if len(s.tacticsFor(fault.OnFunction)) == 0 {
 		return
 	}
@@ -31,7 +30,7 @@ func addCoverage(s *service) {
 			m.put(m.lasting(m.aimed(restart.first(), primary), briefDown), at)
 		}
 	}
-	s.table.add(t, "coverage")
+	s.table.add(t, findingFunctions)
 }
 
 // addFunction adds the crashes at a function.

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
 )
 
@@ -30,6 +31,7 @@ func New(c Config) *Generator {
 	addOverlaps(s)
 	addOtherWorkloads(s)
 	addCrashPoints(s)
+	addSweeps(s, func(k *kind) bool { return !suits(k.Kind, fault.OnFunction) })
 	addCoverage(s)
 	return g
 }
@@ -47,7 +49,7 @@ func (g *Generator) Next(remaining time.Duration, most int) []Cycle {
 			break
 		}
 		cycles = append(cycles, c)
-		planned += c.estimate()
+		planned += c.plannedTime()
 	}
 	for i := 1; i < len(cycles); i++ {
 		cycles[i].markQueued()

@@ -60,11 +60,12 @@ func (m *move) short() time.Duration { return m.between(0.1, 0.5) }
 // long draws a duration in which another node takes over, and callers use up their retries.
 func (m *move) long() time.Duration { return m.between(1.5, 3) }
 
-// duration is long in one of three tries. Which one differs between targets.
+// duration is long in one of three tries. Which one differs between targets, and shifts so that each variant gets it.
 func (m *move) duration() time.Duration {
 	const tries = 3
 	leaf := m.target.path[len(m.target.path)-1]
-	if (m.target.tries+int(tries*leaf.lot))%tries == 0 {
+	shift := int(tries*leaf.lot) + m.target.tries/tries
+	if (m.target.tries+shift)%tries == 0 {
 		return m.long()
 	}
 	return m.short()

@@ -12,13 +12,13 @@ import (
 // places turns profiles into targets. Each step belongs to the simplest work that reaches it.
 type places struct {
 	service   *service
-	usual     map[profile.Place]profile.Step // that a light load reaches
+	usual     map[profile.Place]bool // that a light load reaches
 	rare      map[profile.Place]bool
 	functions map[profile.Function]bool
 }
 
 func newPlaces(s *service) places {
-	return places{service: s, usual: map[profile.Place]profile.Step{}, rare: map[profile.Place]bool{}, functions: map[profile.Function]bool{}}
+	return places{service: s, usual: map[profile.Place]bool{}, rare: map[profile.Place]bool{}, functions: map[profile.Function]bool{}}
 }
 
 // add takes a profile, which may be nil, and the burst of its cycle if that was heavy.
@@ -52,12 +52,12 @@ func (p places) addStep(step profile.Step, burst int) {
 	s := p.service
 	underLoad := step.Place
 	underLoad.Phase = profile.Load
-	_, isUsualWork := p.usual[underLoad]
+	isUsualWork := p.usual[underLoad]
 	isDueToLoad := isUsualWork || p.rare[underLoad] || burst > 0 || len(s.cluster.members(step.Role)) < 2
 	if step.Phase == profile.Failover && isDueToLoad {
 		step.Phase = profile.Load
 	}
-	_, isKnown := p.usual[step.Place]
+	isKnown := p.usual[step.Place]
 	isRare := burst > 0 && !isKnown
 	switch step.Phase {
 	case profile.Load:
@@ -73,7 +73,7 @@ func (p places) addStep(step profile.Step, burst int) {
 		p.rare[step.Place] = true
 		addStep(s, step, cmp.Or(burst, s.limitBurst(heavyBurst)))
 	case !isRare && !isKnown:
-		p.usual[step.Place] = step
+		p.usual[step.Place] = true
 		addStep(s, step, 0)
 	}
 }

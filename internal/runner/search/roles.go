@@ -39,7 +39,7 @@ func addRoles(s *service) {
 	}
 }
 
-// addStalledLeader keeps the leader from its work until another node has replaced it. It then continues with its old beliefs.
+// addStalledLeader keeps the leader from its work until another node has replaced it. It then continues as if it were still the leader.
 func addStalledLeader(s *service) {
 	for _, t := range s.tacticsFor(fault.OnStall) {
 		one := t.at("stalled leader", func(m *move, f fault.Fault) { m.put(m.lasting(m.aimed(f, primary), m.unit+m.long()), 0) })

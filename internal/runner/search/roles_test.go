@@ -52,7 +52,7 @@ func TestOnlyUsedLinksAndDisksAreHit(t *testing.T) {
 			t.Errorf("%v may hit a node without data", f)
 		}
 	}
-	if share := c.share("file=table"); share > 0.5 { // they are nine tenths of the targets
+	if share := c.share("file=table"); share > 0.35 { // they are nine tenths of the targets
 		t.Errorf("%.2f of the faults hit the files of the database", share)
 	}
 }
@@ -60,13 +60,35 @@ func TestOnlyUsedLinksAndDisksAreHit(t *testing.T) {
 func TestSilentCyclesGetAMinuteAndEndTheirCluster(t *testing.T) {
 	roles := applicationRoles()
 	c := application().run(t, thorough(t, 1, roles.Size(), roles), 60)
+	silent := 0
 	for _, cluster := range c.clusters {
 		for i, s := range cluster {
 			isSilent := strings.Contains(s.Text, "silent=true")
+			if isSilent {
+				silent++
+			}
 			if (s.Allowance == time.Minute) != isSilent || isSilent && i < len(cluster)-1 {
 				t.Errorf("cycle %d of %d is %s", i+1, len(cluster), s.Text)
 			}
 		}
 	}
 	c.want(t, `power_cut\(node=3,\S*silent=true`, `power_cut\(node=2,\S*silent=true`, `reset_connections\(node=2,\S*peers=web,silent=true`)
+	if silent > len(c.schedules)/20 {
+		t.Errorf("%d of %d cycles are silent", silent, len(c.schedules))
+	}
+}
+
+func TestLeaderIsHitAsOftenAsFollowers(t *testing.T) {
+	var hits, total float64
+	for _, f := range store().run(t, thorough(t, 1, 3, nil), 80).faults() {
+		if aim := f.Aim(3, 0); aim.Count == 1 {
+			total++
+			if slices.Contains(aim.Among, 0) {
+				hits += 1 / float64(len(aim.Among))
+			}
+		}
+	}
+	if share := hits / total; share < 0.4 || share > 0.6 {
+		t.Errorf("%.2f of %v faults hit the leader", share, total)
+	}
 }

@@ -60,15 +60,16 @@ type Config struct {
 
 // The activities are the first level of the table. Each further workload is one too.
 const (
-	observing       = "promises and profiles"
-	onRoles         = "roles"
-	onLinks         = "links"
-	atSteps         = "steps"
-	atRareSteps     = "rare steps"
-	atFunctions     = "functions"
-	atRareFunctions = "rare functions"
-	filling         = "fills"
-	catchingUp      = "catch-up"
-	overlapping     = "overlaps"
-	waiting         = "long faults"
+	observing        = "promises and profiles"
+	findingFunctions = "coverage"
+	onRoles          = "roles"
+	onLinks          = "links"
+	atSteps          = "steps"
+	atRareSteps      = "rare steps"
+	atFunctions      = "functions"
+	atRareFunctions  = "rare functions"
+	filling          = "fills"
+	catchingUp       = "catch-up"
+	overlapping      = "overlaps"
+	waiting          = "long faults"
 )

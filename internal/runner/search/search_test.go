@@ -92,9 +92,7 @@ func TestEqualSeedsAndProfilesGiveEqualSchedules(t *testing.T) {
 func TestRenamedFaultsGetTheSameSchedules(t *testing.T) {
 	renamed := thorough(t, 1, 3, nil)
 	for i := range renamed.Kinds {
-		if name := renamed.Kinds[i].Spec.Name; name != "power_cut" { // crash_at(end=power_cut) refers to it
-			renamed.Kinds[i].Spec.Name = "my_" + name
-		}
+		renamed.Kinds[i].Spec.Name = "my_" + renamed.Kinds[i].Spec.Name
 	}
 	renamed = withOffers(t, renamed)
 	if got := strings.ReplaceAll(store().run(t, renamed, 15).text(), "my_", ""); got != store().run(t, thorough(t, 1, 3, nil), 15).text() {

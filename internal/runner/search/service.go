@@ -11,7 +11,7 @@ import (
 	"chaosctl/internal/runner/schedule"
 )
 
-// service is what the search knows: the campaign, its faults, and the facts that cycles have shown.
+// service holds the campaign, its faults, and the facts that cycles have shown.
 type service struct {
 	Config
 	random  *rand.Rand

@@ -77,14 +77,14 @@ func atStep(m *move, step profile.Step, t *tactic, f fault.Fault) fault.Fault {
 	return m.with(f, params{"call": step.Call, "file": step.File, "n": n, "nth": n, "wait": wait, "for": duration})
 }
 
-// hitStep adds a fault at a step, and whatever leads to that step.
+// hitStep adds a fault at a step, and the faults or actions that cause that step.
 func hitStep(m *move, step profile.Step, f fault.Fault) {
 	isRare := m.target.burst > 0
 	isError := !restarts(f.Spec)
 	isReplica := m.cluster.isReplicated(step.Role)
 	node := m.victimOf(step.Role)
 	switch {
-	case step.Phase == profile.CatchUp && isRare && isReplica:
+	case step.Phase == profile.CatchUp && isRare && isReplica && !isError: // the crash after an error needs a fixed node
 		node = m.followerOf(step.Role)
 	case step.Phase == profile.Load && !isError && !isRare:
 		node = m.oneOf(step.Role)

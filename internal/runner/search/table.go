@@ -21,7 +21,7 @@ const (
 // maxMisses is the number of tries without an effect after which a target loses its priority.
 const maxMisses = 2
 
-// setup is what the moves of one cycle have in common.
+// setup holds the settings that all moves of a cycle share.
 type setup struct {
 	workload string // empty for a drawn one
 	nodes    int    // 0 for the size of the campaign
@@ -33,7 +33,7 @@ type setup struct {
 	ownsCluster bool // the cluster has one cycle
 }
 
-// target is what the service is doing, a place, and a fault.
+// target is a fault at one place during one kind of work, such as a kill at a rename during catch-up.
 type target struct {
 	name  string   // empty if results do not list it
 	kinds []string // of its fault, as in metrics.KindsIn
@@ -52,6 +52,14 @@ type target struct {
 }
 
 func (t *target) activity() *branch { return t.path[0] }
+
+// ownKind ignores the kind in which the fault ends. It is empty if the target has no fixed fault.
+func (t *target) ownKind() string {
+	if len(t.kinds) == 0 {
+		return ""
+	}
+	return t.kinds[0]
+}
 
 func (t *target) urgency() priority {
 	if t.hits > 0 || t.pending > 0 || t.tries >= maxMisses {

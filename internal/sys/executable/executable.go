@@ -17,8 +17,8 @@ import (
 	"chaosctl/internal/sys/tracer"
 )
 
-// maxName is the length of the longest name that a schedule accepts.
-const maxName = 1000
+// MaxName is the length of the longest name that a schedule accepts.
+const MaxName = 1000
 
 // Program is an executable of a node.
 type Program struct {
@@ -75,7 +75,7 @@ func (c *Cache) load(pid int) *Program {
 		p.Err = fmt.Errorf("cannot be looked up (%w)", err)
 	}
 	if path, _ := os.Readlink(link); !symbols.IsInterpreter(path) && runtime.GOARCH == "amd64" {
-		p.Own = p.All.Filter(func(f symbols.Function) bool { return f.IsOwn && len(f.Name) <= maxName })
+		p.Own = p.All.Filter(func(f symbols.Function) bool { return f.IsOwn && len(f.Name) <= MaxName })
 	}
 	if after, _ := tracer.ExecutableOf(pid); after != executable {
 		return nil
