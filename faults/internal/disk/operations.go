@@ -45,7 +45,7 @@ func Full() fault.Kind {
 	k := filtering("disk_full", "make writes to the disk of one node fail because no space is left (ENOSPC)", outcome{errno: syscall.ENOSPC})
 	k.Variants = []string{"", "", "nth=2,count=1"}
 	k.Tactics = []fault.Tactic{
-		{Target: fault.OnDisk, Variants: []string{"", "nth=2,count=1"}},
+		{Target: fault.OnDisk, Variants: []string{"call=write,short=true", "", "nth=2,count=1"}},
 		{Target: fault.OnStep, Params: "call=write,short=true", Variants: []string{"count=2", ""}},
 	}
 	return k

@@ -131,8 +131,10 @@ func (c *chain) draft(t *target) *move {
 
 func (c *chain) add(m *move) {
 	c.cycle.moves = append(c.cycle.moves, book(m, c.faults))
-	c.rounds = append(c.rounds, m.String())
-	c.faults += len(m.entries)
+	for _, round := range m.allRounds() {
+		c.rounds = append(c.rounds, formatRound(round))
+		c.faults += len(round)
+	}
 }
 
 func (c *chain) finish(first *target) Cycle {

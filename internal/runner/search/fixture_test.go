@@ -57,6 +57,7 @@ func withOffers(t *testing.T, c search.Config) search.Config {
 type campaign struct {
 	usual, filled profile.Profile
 	functions     []profile.Function
+	functionGaps  []string
 	failsAt       string // the cycle ends at a fault with this text
 	slowAt        string // a round with this text takes a minute
 
@@ -102,7 +103,7 @@ func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics
 	}
 	switch {
 	case observes == profile.Functions:
-		r.Profile = &profile.Profile{Functions: c.functions}
+		r.Profile = &profile.Profile{Functions: c.functions, Gaps: c.functionGaps}
 	case observes == profile.StepsAndLinks && s.Burst > 0:
 		r.Profile = &c.filled
 	case observes == profile.StepsAndLinks:

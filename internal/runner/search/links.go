@@ -3,6 +3,7 @@ package search
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
@@ -18,7 +19,7 @@ func addLink(s *service, seen profile.Link) {
 	name := fmt.Sprintf("link from %s to %s", label(link.From), label(link.To))
 	hasEveryday := map[string]bool{}
 	for _, t := range s.tacticsFor(linkTypes(link.Protocol)...) {
-		one := t.at(name, func(m *move, f fault.Fault) { hitLink(m, link, m.lasting(f, m.duration())) })
+		one := t.at(name, func(m *move, f fault.Fault) { hitLink(m, link, m.lasting(f, linkDuration(m, t))) })
 		if s.table.byName[one.name] != nil { // another port of the link has it
 			continue
 		}
@@ -38,6 +39,14 @@ func addLink(s *service, seen profile.Link) {
 		hasEveryday[t.kind] = true
 		s.table.add(one, onLinks, name, t.kind)
 	}
+}
+
+// linkDuration is long for the first errors of HTTP. They let some requests pass, and so can reach the later steps of an exchange.
+func linkDuration(m *move, t *tactic) time.Duration {
+	if t.target == fault.OnHTTPLink && m.target.tries == 0 {
+		return m.long()
+	}
+	return m.duration()
 }
 
 func linkTypes(protocol profile.Protocol) []fault.TargetType {

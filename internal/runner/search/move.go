@@ -19,13 +19,14 @@ const (
 	maxDelay = 10 * time.Minute
 )
 
-// move is one try of a target, while it is being written. Its faults form a round, and the first one is that of the target.
+// move is one try of a target, while it is being written. Its first fault is that of the target.
 type move struct {
 	*chain
 	target  *target
 	size    int           // of the cluster
 	unit    time.Duration // about one failover
-	entries []entry
+	earlier [][]entry     // the complete rounds
+	entries []entry       // of the current round
 }
 
 // entry is a fault with its start.
@@ -44,6 +45,14 @@ func (m *move) putOn(event schedule.Event, f fault.Fault, at time.Duration) entr
 	m.entries = append(m.entries, e)
 	return e
 }
+
+// awaitRecovery makes the later faults wait until the earlier ones have ended, and the service has acknowledged a new change.
+func (m *move) awaitRecovery() {
+	m.earlier = append(m.earlier, m.entries)
+	m.entries = nil
+}
+
+func (m *move) allRounds() [][]entry { return append(slices.Clone(m.earlier), m.entries) }
 
 // variantOf gives successive tries the variants of a tactic in turn.
 func (m *move) variantOf(t *tactic) fault.Fault { return t.variants[m.target.tries%len(t.variants)] }
@@ -73,7 +82,8 @@ func (m *move) duration() time.Duration {
 
 // maybeRestarted restarts most crashed nodes at once. The others return after the round, and are read before their peers repair them.
 func (m *move) maybeRestarted(f fault.Fault) fault.Fault {
-	if m.random.IntN(3) == 0 {
+	isHeavy := m.target.burst > 0 // a downtime would last for the rest of the burst
+	if isHeavy || m.random.IntN(3) == 0 {
 		return f
 	}
 	return m.with(f, params{"down": briefDown})
@@ -95,26 +105,29 @@ func (m *move) canAdd(f fault.Fault) bool {
 }
 
 func (m *move) length() (length time.Duration) {
-	for _, e := range m.entries {
-		length = max(length, e.end())
+	for _, round := range m.allRounds() {
+		began := length
+		for _, e := range round {
+			length = max(length, began+e.end())
+		}
 	}
 	return length
 }
 
 // excuse returns the widest one of the faults.
 func (m *move) excuse() (widest excuse) {
-	for _, e := range m.entries {
+	for _, e := range slices.Concat(m.allRounds()...) {
 		widest = max(widest, excuseOf(m.service, e.Fault))
 	}
 	return widest
 }
 
-func (m *move) String() string {
-	if len(m.entries) == 0 {
+func formatRound(entries []entry) string {
+	if len(entries) == 0 {
 		return schedule.Schedule{Rounds: []schedule.Round{{}}}.String()
 	}
 	var parts []string
-	for i, e := range m.entries {
+	for i, e := range entries {
 		text := e.Brief()
 		if e.at > 0 || i > 0 && e.event == "" { // with a start, a fault waits for nodes that another one holds
 			text = fmt.Sprintf("after %v %s", e.at, text)

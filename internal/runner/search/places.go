@@ -75,7 +75,15 @@ func (p places) addStep(step profile.Step, burst int) {
 	case !isRare && !isKnown:
 		p.usual[step.Place] = true
 		addStep(s, step, 0)
+		if step.Phase == profile.Load && step.Call == filecall.Write {
+			addStep(s, recoveryRead(step), 0)
+		}
 	}
+}
+
+// recoveryRead returns the step at which a restarted node reads the file of a write. Profiles have no reads.
+func recoveryRead(write profile.Step) profile.Step {
+	return profile.Step{Place: profile.Place{Role: write.Role, Phase: profile.Start, Call: filecall.Read, File: write.File}, Count: 1}
 }
 
 // isFrequent reports whether a fault can expect a step at once.

@@ -2,7 +2,6 @@ package search
 
 import (
 	"cmp"
-	"time"
 
 	"chaosctl/faults/fault"
 )
@@ -83,14 +82,14 @@ func hitDisk(m *move, role string, f fault.Fault) {
 	if f.Aim(m.size, 0).Count > 1 {
 		nodes = nodeSet(m.cluster.members(role))
 	}
-	failed := m.put(m.lasting(m.aimed(f, nodes), m.short()), 0)
-	crashAfterError(m, nodes, failed.end())
+	m.put(m.lasting(m.aimed(f, nodes), m.short()), 0)
+	crashAfterError(m, nodes)
 }
 
-// crashAfterError lets the service run on, and then shows what an error has left on its disks. Every third try has no crash, which
-// could hide a service that does not recover by itself.
-func crashAfterError(m *move, nodes string, healed time.Duration) {
-	if crash, ok := m.crash(); ok && m.target.tries%3 != 1 {
-		m.put(m.maybeRestarted(m.aimed(crash, nodes)), healed+armTime+m.between(0.02, 0.2))
+// crashAfterError shows what an error has left on the disks. Many such bugs lose only the changes that follow the error.
+func crashAfterError(m *move, nodes string) {
+	if crash, ok := m.crash(); ok {
+		m.awaitRecovery()
+		m.put(m.maybeRestarted(m.aimed(crash, nodes)), m.between(0.05, 0.2))
 	}
 }

@@ -34,6 +34,10 @@ func TestFirstHundredFaultsHitEachRoleAndLink(t *testing.T) {
 		}
 		want("db", "", "disk_error")
 		want("mail", "peers=worker", "http_error")
+		i := slices.IndexFunc(first, func(f fault.Fault) bool { return strings.Contains(f.String(), "peers=worker,status=504") })
+		if i < 0 || first[i].Duration < time.Second {
+			t.Errorf("seed %d: the first HTTP error is too short for the later steps of an exchange", seed)
+		}
 	}
 }
 

@@ -89,9 +89,7 @@ func hitStep(m *move, step profile.Step, f fault.Fault) {
 	case step.Phase == profile.Load && !isError && !isRare:
 		node = m.oneOf(step.Role)
 	}
-	if !isRare { // a downtime would last for the rest of the burst
-		f = m.maybeRestarted(f)
-	}
+	f = m.maybeRestarted(f)
 	switch {
 	case step.Phase == profile.Failover:
 		hitFailover(m, step.Role, f)
@@ -100,12 +98,12 @@ func hitStep(m *move, step profile.Step, f fault.Fault) {
 	case isRare && (step.Phase == profile.Start || step.Phase == profile.CatchUp && !isReplica):
 		m.putOn(schedule.OnIdle, m.aimed(f, node), 0)
 	default:
-		hit := m.put(m.aimed(f, node), 0)
-		if isError {
-			crashAfterError(m, node, hit.end())
-		}
+		m.put(m.aimed(f, node), 0)
 		if isRare && step.Phase == profile.Load {
 			addActions(m, node)
+		}
+		if isError {
+			crashAfterError(m, node)
 		}
 	}
 }

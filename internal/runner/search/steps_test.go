@@ -66,3 +66,25 @@ func TestProfileOfASearchIsLimited(t *testing.T) {
 		t.Errorf("got %d steps", steps)
 	}
 }
+
+func TestCrashAfterAnErrorAwaitsNewChangesOnTheSameNode(t *testing.T) {
+	text := store().run(t, thorough(t, 1, 3, nil), 60).text()
+	for _, failed := range []string{`disk_error\(node=(\d),call=sync,file=wal`, `disk_full\(node=(\d),call=write,short=true`} {
+		m := regexp.MustCompile(failed + `\S+ then at once after \S+ power_cut\(node=(\d)`).FindStringSubmatch(text)
+		if m == nil || m[1] != m[2] {
+			t.Errorf("%s: got %q", failed, m)
+		}
+	}
+}
+
+func TestRecoveryMeetsAReadErrorInTheLog(t *testing.T) {
+	store().run(t, thorough(t, 1, 3, nil), 20).want(t, `disk_error\(\S*call=read,file=wal,during=start`)
+}
+
+func TestFunctionsAreDrawnIfTheyCannotBeTraced(t *testing.T) {
+	untraced := &campaign{functionGaps: []string{"no profile of functions"}}
+	got := untraced.run(t, thorough(t, 1, 3, nil), 40).share("crash_at")
+	if usual := new(campaign).run(t, thorough(t, 1, 3, nil), 40).share("crash_at"); got < 2*usual {
+		t.Errorf("crash_at is %.2f of the faults, and otherwise %.2f", got, usual)
+	}
+}
