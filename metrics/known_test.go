@@ -119,3 +119,15 @@ func TestWaivedPromiseIsOnlyNoted(t *testing.T) {
 	diff(t, []string{"no cycle exercised the guarantee failover: --without leaves out the faults that test it"}, s.Notes)
 	diff(t, []string{"kill"}, s.Search.Without)
 }
+
+func TestFaultDuringAStartIsAlsoAKill(t *testing.T) {
+	for fault, want := range map[string]string{
+		"disk_error(call=read,during=start)":   "disk_error kill",
+		"disk_error(call=read)":                "disk_error",
+		"crash_at(end=power_cut,during=start)": "crash_at power_cut",
+	} {
+		if got := strings.Join(metrics.KindsIn(fault), " "); got != want {
+			t.Errorf("%s is %s, want %s", fault, got, want)
+		}
+	}
+}

@@ -7,25 +7,55 @@ import (
 
 	"chaosctl/faults"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
+
+// searchWithOnly returns the arguments of a search that ends at its first new failure, or after some cycles.
+func searchWithOnly(cycles string, kinds ...string) []string {
+	args := []string{"run", "--system", "store.yaml", "--cycles", cycles, "--parallel", "1", "--seed", "1", "--fail-fast"}
+	for _, k := range faults.Builtin() {
+		if !slices.Contains(kinds, k.Spec.Name) {
+			args = append(args, "--without", k.Spec.Name)
+		}
+	}
+	return args
+}
 
 // The bug needs a crash between two calls on files. Other faults, which come first, could hit that moment by chance.
 func TestSearchCrashesAtTheStepsThatItHasSeen(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, "backs_up")
-	args := []string{"run", "--system", "store.yaml", "--cycles", "40", "--parallel", "1", "--seed", "1", "--fail-fast"}
-	for _, k := range faults.Builtin() {
-		if k.Spec.Name != "crash_at" {
-			args = append(args, "--without", k.Spec.Name)
-		}
-	}
-	s := p.ask(1, args...)
+	s := p.ask(1, searchWithOnly("40", "crash_at")...)
 	records := p.records(t)
 	failed := records[len(records)-1]
 	hitsRename := slices.ContainsFunc(failed.FaultWindows, func(w history.FaultWindow) bool { return strings.Contains(w.Point, "rename of") })
 	if !hitsRename || s.Search.Targets.Seen < 8 || s.Failures[0].Reproducer == "" { // a kill before and after each of four steps
 		t.Errorf("%s failed, with %+v", failed.FaultSpec, s.Search.Targets)
+	}
+}
+
+// The store loses its newest writes in a power cut, and all of them from its third start on.
+func TestLossAtAPowerCutHidesNoLossAtAKill(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	for name, description := range map[string]string{
+		"permitted": snapshotsDescription,
+		"known": strings.Replace(snapshotsDescription, "synced: false", "synced: true", 1) +
+			"known: [{signature: data loss, faults: [power_cut]}]\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, "wears_out")
+			p.save("store.yaml", description)
+			found := p.ask(1, searchWithOnly("100", "kill", "power_cut")...).Failures[0]
+			if found.Known || found.Signature != "data loss" || strings.Contains(found.Schedule, "power_cut") {
+				t.Errorf("got %+v", found)
+			}
+			if !slices.ContainsFunc(p.records(t), func(r metrics.Record) bool { return strings.Contains(r.FaultSpec, "power_cut") }) {
+				t.Error("no cycle had a power cut")
+			}
+		})
 	}
 }
 

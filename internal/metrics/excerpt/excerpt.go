@@ -4,6 +4,7 @@ package excerpt
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +44,23 @@ func Of(schedule string, windows []history.FaultWindow, seenMS float64) string {
 	if first == last {
 		return fmt.Sprintf("round %d of %d: %s", last+1, len(rounds), text)
 	}
-	return fmt.Sprintf("rounds %d to %d of %d: %s", first+1, last+1, len(rounds), text)
+	return fmt.Sprintf("rounds %d to %d of %d%s: %s", first+1, last+1, len(rounds), describeEarlier(rounds[:first], windows), text)
+}
+
+// describeEarlier names the kinds that had an effect in the omitted rounds, because their damage may show much later.
+func describeEarlier(omitted []round, windows []history.FaultWindow) string {
+	var kinds []string
+	for _, w := range windows {
+		kind, _, _ := strings.Cut(w.Fault, "(")
+		isOmitted := len(omitted) > 0 && positionOf(w) < omitted[len(omitted)-1].endFault
+		if isOmitted && w.Effective && !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	if len(kinds) == 0 {
+		return ""
+	}
+	return ", after " + strings.Join(kinds, ", ")
 }
 
 func split(schedule string) []round {

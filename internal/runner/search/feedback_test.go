@@ -43,3 +43,11 @@ func TestFaultWithAnExcuseIsInNoChain(t *testing.T) {
 		}
 	}
 }
+
+func TestKnownFailuresLeaveARestartAfterADiskError(t *testing.T) {
+	for restart, known := range map[string][]string{"stop": {"power_cut", "kill"}, "kill": {"power_cut", "kill", "stop"}} {
+		config := thorough(t, 1, 1, nil)
+		config.Known = []metrics.KnownFailure{{Faults: known}}
+		new(campaign).run(t, config, 15).want(t, `disk_full\S+ then at once after \S+ `+restart)
+	}
+}

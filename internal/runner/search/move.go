@@ -89,12 +89,16 @@ func (m *move) maybeRestarted(f fault.Fault) fault.Fault {
 	return m.with(f, params{"down": briefDown})
 }
 
-// crash returns a fault that ends a node: a power cut, unless that permits a loss or keeps causing the same failure.
+// crash returns the harshest fault that ends a node, permits no loss, and does not keep causing the same failure. If there is none,
+// it returns a plain restart, because only a restart shows the contents of a disk.
 func (m *move) crash() (f fault.Fault, ok bool) {
-	for _, k := range slices.Concat(m.suiting(fault.OnSync), m.suiting(fault.OnRestart)) {
-		if m.canAdd(k.first()) {
+	for _, k := range slices.Concat(m.suiting(fault.OnSync), m.suiting(fault.OnRestart), m.suiting(fault.OnRole)) {
+		if restarts(k.Spec) && m.canAdd(k.first()) {
 			return k.first(), true
 		}
+	}
+	if restart := m.kindFor(fault.OnRestart); restart != nil {
+		return restart.first(), true
 	}
 	return fault.Fault{}, false
 }

@@ -1,6 +1,7 @@
 package known
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,7 +21,16 @@ func Entries(failures []metrics.Failure) []string {
 	if len(lines) == 0 {
 		return nil
 	}
-	return append([]string{"# To accept a failure for now, paste its entry into the description, or into a file for --known.", "known:"}, lines...)
+	advice := []string{"# To accept a failure for now, paste its entry into the description, or into a file for --known."}
+	if slices.ContainsFunc(failures, mayNameUnneededFaults) {
+		advice = append(advice, "# It matches only after all its faults. Keep those that chaosctl minimize keeps.")
+	}
+	return slices.Concat(advice, []string{"known:"}, lines)
+}
+
+// mayNameUnneededFaults reports whether an entry has several kinds of a long chain.
+func mayNameUnneededFaults(f metrics.Failure) bool {
+	return f.Excerpt != "" && slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return len(k.Faults) > 1 })
 }
 
 // entry relies on YAML having all escapes of Go.

@@ -34,3 +34,13 @@ func TestPrintedEntriesAreReadBack(t *testing.T) {
 		}
 	}
 }
+
+func TestEntryOfAChainAdvisesToMinimize(t *testing.T) {
+	for kinds, want := range map[string]bool{"stop": false, "kill stop": true} {
+		entry := metrics.KnownFailure{Signature: "data loss", Faults: strings.Fields(kinds)}
+		lines := known.Entries([]metrics.Failure{{Excerpt: "rounds 1 to 2 of 9", Entries: []metrics.KnownFailure{entry}}})
+		if strings.Contains(strings.Join(lines, "\n"), "minimize") != want {
+			t.Errorf("got %q", lines)
+		}
+	}
+}

@@ -13,6 +13,11 @@ if os.path.exists(path) and BUG != "forgets":
     if BUG == "refuses":
         sys.exit("fatal: the state is locked")
     rows = json.load(open(path))
+if BUG == "wears_out":
+    with open(path + ".starts", "ab", 0) as starts:
+        starts.write(b".")
+        if starts.tell() >= 3:
+            rows = {}
 
 
 def save():
@@ -21,7 +26,7 @@ def save():
     with open(path + ".tmp", "w") as file:
         json.dump(rows, file)
         file.flush()
-        if BUG == "unlinks":
+        if BUG in ("unlinks", "wears_out"):
             os.fsync(file.fileno())
     if BUG == "backs_up" and os.path.exists(path):
         os.rename(path, path + ".old")
