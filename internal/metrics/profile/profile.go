@@ -58,7 +58,7 @@ type Step struct {
 // Function is a function of a role's program that does not run while the service is idle or only read.
 type Function struct {
 	Role        string `json:"role,omitempty"`
-	Work        string `json:"work"` // that first reached it: Load, Failover, or the name of an action
+	Work        string `json:"work"` // that first reached it: Load, or the name of an action
 	Name        string `json:"name"`
 	NeedsLeader bool   `json:"needs_leader,omitempty"`
 }

@@ -290,6 +290,7 @@ func (c *cycle) runLoad(ctx context.Context) error {
 	stopChecks := c.liveness.watch(ctx)
 	var err error
 	c.progress, err = c.chain.run(ctx, c.progress, part, probes)
+	c.profile.functions.endWork()
 	if err == nil && !c.progress.isRushed {
 		c.drivers.keepLoading(ctx)
 		c.liveness.await(ctx)

@@ -24,6 +24,7 @@ type functionRecorder struct {
 	coverage *profiler.Coverage // nil unless it records
 	leader   int
 	idleEnd  time.Duration
+	workEnd  time.Duration
 }
 
 // begin returns after the idle time.
@@ -38,6 +39,9 @@ func (f *functionRecorder) begin(ctx context.Context) {
 	wait.Sleep(ctx, idleTime)
 	f.idleEnd = f.rec.elapsed()
 }
+
+// endWork keeps the functions of the liveness check from counting for the last action.
+func (f *functionRecorder) endWork() { f.workEnd = f.rec.elapsed() }
 
 // finish gives each function to the work during which it first ran on a node of its role.
 func (f *functionRecorder) finish() (functions []profile.Function, gaps []string) {
@@ -66,20 +70,16 @@ func (f *functionRecorder) finish() (functions []profile.Function, gaps []string
 	return functions, gaps
 }
 
-// workAt returns a value of profile.Function.Work, or "" for the idle time.
+// workAt returns a value of profile.Function.Work, or "" before and after the work.
 func (f *functionRecorder) workAt(moment time.Time) string {
 	at := moment.Sub(f.rec.started)
-	for _, w := range slices.Backward(f.rec.history.FaultWindows) {
-		switch {
-		case w.InjectStarted == history.Never || w.InjectStarted > at:
-		case w.Action:
-			return metrics.KindsIn(w.Fault)[0]
-		default:
-			return string(profile.Failover)
-		}
-	}
-	if at < f.idleEnd {
+	if at < f.idleEnd || at > f.workEnd {
 		return ""
+	}
+	for _, w := range slices.Backward(f.rec.history.FaultWindows) {
+		if w.InjectStarted != history.Never && w.InjectStarted <= at {
+			return metrics.KindsIn(w.Fault)[0]
+		}
 	}
 	return string(profile.Load)
 }

@@ -66,14 +66,13 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	if first.isAlone || opening.excuse() == ownExcuse {
 		length = 1
 	}
-	isInSwarm := c.drawSwarm(first)
 	isRejected := map[*target]bool{}
 	accepts := func(t *target) bool {
 		suits := t.setup == first.setup && !isRejected[t] && t.needs <= remaining-c.cycle.plannedTime()
 		if isUrgent {
 			return suits && t.urgency() > inDepth
 		}
-		return suits && isInSwarm(t)
+		return suits && !avoided.has(t.workload, t.kinds)
 	}
 	for len(c.cycle.moves) < length && c.cycle.plannedTime() < s.speed.chainTime() {
 		t := first.activity().choose(accepts)
@@ -92,11 +91,7 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 func optionsFor(s *service, t *target) schedule.Options {
 	o := schedule.Options{Nodes: t.nodes, Workload: t.workload, Burst: cmp.Or(t.burst, lightBurst)}
 	if o.Workload == "" && len(s.Workloads) > 0 {
-		workloads := s.Workloads
-		if t.burst > 0 { // the general workload costs the most per change, so it is not preferred here
-			workloads = slices.Compact(slices.Clone(workloads))
-		}
-		o.Workload = pick(s.random, workloads...)
+		o.Workload = drawWorkload(s, t)
 	}
 	if t.isSilent {
 		o.Allowance = silenceAllowance
@@ -107,20 +102,15 @@ func optionsFor(s *service, t *target) schedule.Options {
 	return o
 }
 
-// drawSwarm keeps each kind out of half of the chains (swarm testing: Groce et al., 2012). A bug often needs one fault many times, and is
-// hidden by another. First tries keep their order.
-func (c *chain) drawSwarm(first *target) (includes func(*target) bool) {
-	var excluded []string
-	for _, k := range c.Kinds {
-		if k.Spec.Name != first.ownKind() && c.random.IntN(2) == 0 {
-			excluded = append(excluded, k.Spec.Name)
-		}
+// drawWorkload prefers the general workload, which shows the most bugs. A heavy load does not, because it costs the most per change.
+func drawWorkload(s *service, t *target) string {
+	switch {
+	case t.burst > 0:
+		return pick(s.random, slices.Compact(slices.Clone(s.Workloads))...)
+	case t.urgency() > inDepth:
+		return s.generalWorkload()
 	}
-	return func(t *target) bool {
-		isExcluded := slices.Contains(excluded, t.ownKind())
-		isNew := t.tries == 0 && !t.isDrawn
-		return (isNew || !isExcluded) && !c.avoided.has(t.workload, t.kinds)
-	}
+	return pick(s.random, s.Workloads...)
 }
 
 func (c *chain) draft(t *target) *move {

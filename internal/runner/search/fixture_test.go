@@ -147,7 +147,7 @@ func store() *campaign {
 			},
 			Links: []profile.Link{{Port: 7000, Protocol: profile.TCP}},
 		},
-		functions: []profile.Function{{Work: "load", Name: "main.apply"}, {Work: "failover", Name: "main.vote"}},
+		functions: []profile.Function{{Work: "load", Name: "main.apply"}, {Work: "load", Name: "main.propose", NeedsLeader: true}},
 		filled:    profile.Profile{Steps: []profile.Step{step(profile.Load, "rename", "snap", 1), step(profile.CatchUp, "unlink", "wal", 1)}},
 	}
 }

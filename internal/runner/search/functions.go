@@ -12,7 +12,7 @@ import (
 // workTime is how long each kind of work gets to reach its functions.
 const workTime = 500 * time.Millisecond
 
-// addCoverage adds the cycle that finds functions. It does one kind of work after the other: changes, each action, and a failover.
+// addCoverage adds the cycle that finds functions. It does one kind of work after the other: changes, and then each action.
 func addCoverage(s *service) {
 	if len(s.tacticsFor(fault.OnFunction)) == 0 {
 		return
@@ -26,9 +26,7 @@ func addCoverage(s *service) {
 			m.put(k.first(), at)
 			at += workTime
 		}
-		if restart := s.kindFor(fault.OnRestart); restart != nil {
-			m.put(m.lasting(m.aimed(restart.first(), primary), briefDown), at)
-		}
+		m.options.Load = at
 	}
 	s.table.add(t, findingFunctions)
 }
@@ -38,12 +36,8 @@ func addFunction(s *service, function profile.Function) {
 	name := fmt.Sprintf("%s, %s, function %s", label(function.Role), function.Work, function.Name)
 	branches := []string{atFunctions, function.Role, function.Work}
 	action := slices.IndexFunc(s.kinds, func(k *kind) bool { return k.Spec.Action && k.Spec.Name == function.Work })
-	isFailover := action < 0 && function.Work == string(profile.Failover)
-	switch {
-	case isFailover && !s.cluster.hasPrimary(function.Role):
-		return
-	case isFailover, action >= 0:
-		branches[0] = atRareFunctions
+	if action >= 0 {
+		branches[0] = atActions
 	}
 	for _, t := range s.tacticsFor(fault.OnFunction) {
 		s.table.add(t.at(name, func(m *move, f fault.Fault) {
@@ -53,8 +47,6 @@ func addFunction(s *service, function profile.Function) {
 				node := m.victimOf(function.Role)
 				m.put(m.aimed(f, node), 0)
 				m.put(m.lasting(m.aimed(s.kinds[action].first(), node), workTime), armTime/2)
-			case isFailover:
-				hitFailover(m, function.Role, m.with(f, params{"wait": 2 * m.unit}))
 			case function.NeedsLeader && m.cluster.hasPrimary(function.Role):
 				m.put(m.aimed(f, primary), 0)
 			default: // at a later entry, the changes before it are not stored yet

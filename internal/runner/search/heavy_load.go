@@ -18,8 +18,11 @@ const (
 // addHeavyLoad adds the fills, which find the rare steps, and the absences after which a replica must catch up from far behind.
 func addHeavyLoad(s *service) {
 	restart := s.kindFor(fault.OnRestart)
-	addFill(s, profile.StepsAndLinks, func(m *move) {
-		if restart != nil && m.target.tries%2 == 0 { // a leak shows only without a restart
+	first := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}, priority: everyday}
+	// A leak shows only without a restart.
+	addFill(s, target{setup: setup{burst: growth * heavyBurst}}, func(*move) {})
+	addFill(s, first, func(m *move) {
+		if restart != nil {
 			m.putOn(schedule.OnIdle, m.aimed(restart.first(), "all"), 0)
 			addActions(m, "any")
 		}
@@ -37,31 +40,29 @@ func addHeavyLoad(s *service) {
 		if restart == nil {
 			continue
 		}
-		addFill(s, profile.StepsAndLinks, func(m *move) {
+		addFill(s, first, func(m *move) {
 			m.put(m.lasting(m.aimed(restart.first(), m.followerOf(role)), m.unit), 0)
 			m.putOn(schedule.OnRestart, m.aimed(restart.first(), "any"), 2*m.speed.recovery())
 		})
-		addFill(s, profile.Nothing, func(m *move) {
+		addFill(s, target{setup: setup{burst: growth * heavyBurst}, rank: 1}, func(m *move) {
 			const newRows = "inserts"
 			if slices.Contains(s.Workloads, newRows) {
 				m.options.Workload = newRows
 			}
-			m.options.Burst = s.limitBurst(growth * m.options.Burst)
 			catchUpFromDisks(m, role, restart)
 		})
 		s.table.add(target{
 			name: "catch-up of " + label(role) + " from restarted peers", kinds: restart.names(), priority: everyday,
 			setup: setup{workload: s.generalWorkload(), burst: s.limitBurst(heavyBurst / growth), isAlone: true},
 			write: func(m *move) { catchUpFromDisks(m, role, restart) },
-		}, onRoles, role)
+		}, catchingUp, "absences", role)
 	}
 }
 
-func addFill(s *service, observes profile.Subject, write func(*move)) {
-	t := target{setup: setup{burst: s.limitBurst(heavyBurst), observes: observes, isAlone: true}}
-	if observes != profile.Nothing {
-		t.priority = everyday
-	}
+// addFill adds a target whose burst grows with each try.
+func addFill(s *service, t target, write func(*move)) {
+	t.burst = s.limitBurst(t.burst)
+	t.isAlone = true
 	t.write = func(m *move) {
 		for range m.target.tries {
 			m.options.Burst = s.limitBurst(growth * m.options.Burst)

@@ -28,13 +28,6 @@ func addOverlaps(s *service) {
 		}
 		s.table.add(t, overlapping, group)
 	}
-	for _, role := range s.cluster.ownRoles() {
-		for _, k := range slices.Concat(s.suiting(fault.OnRestart), s.suiting(fault.OnSync)) {
-			if canShiftQuorum(s, role) {
-				s.table.add(target{kinds: k.names(), write: func(m *move) { shiftQuorum(m, role, k.first()) }}, overlapping, "common")
-			}
-		}
-	}
 	if cut := s.separator(); cut != nil && s.Resizes && s.Nodes < LargeCluster {
 		s.table.add(target{kinds: cut.names(), setup: setup{nodes: LargeCluster}, priority: s.priorityOfWaits(), write: func(m *move) {
 			m.put(m.lasting(m.aimed(cut.first(), "minority"), m.long()), 0) // several nodes, which must not form a quorum
@@ -113,21 +106,4 @@ func drawVariant(m *move, k *kind, nodes string, duration time.Duration) fault.F
 		f = m.lasting(f, duration)
 	}
 	return f
-}
-
-func canShiftQuorum(s *service, role string) bool {
-	return s.separator() != nil && s.cluster.holdsData(role) && len(s.cluster.members(role)) > 2
-}
-
-// shiftQuorum makes the service depend on a node that has crashed, because its peers could hide the damage. One minority falls behind
-// until the crash. Then the other peers are cut off, so that only the victim has the newest writes.
-func shiftQuorum(m *move, role string, crash fault.Fault) {
-	members := m.cluster.members(role)
-	shuffle(m.random, members)
-	peers := members[1:]
-	minority := len(peers) / 2
-	cut := m.separator().first()
-	shift := m.put(m.lasting(m.aimed(crash, nodeSet(members[:1])), m.unit/2), m.long()).end()
-	m.put(m.lasting(m.aimed(cut, nodeSet(peers[:minority])), shift), 0)
-	m.put(m.lasting(m.aimed(cut, nodeSet(peers[minority:])), m.long()+m.speed.restart()), shift-armTime)
 }

@@ -44,7 +44,7 @@ func addStalledLeader(s *service) {
 		one := t.at("stalled leader", func(m *move, f fault.Fault) { m.put(m.lasting(m.aimed(f, primary), m.unit+m.long()), 0) })
 		one.workload = s.generalWorkload()
 		one.priority = everyday
-		s.table.add(one, onRoles, "stalled leader")
+		s.table.add(one, waiting, "stalled leader")
 	}
 }
 

@@ -67,7 +67,7 @@ const (
 	atSteps          = "steps"
 	atRareSteps      = "rare steps"
 	atFunctions      = "functions"
-	atRareFunctions  = "rare functions"
+	atActions        = "functions of actions"
 	filling          = "fills"
 	catchingUp       = "catch-up"
 	overlapping      = "overlaps"

@@ -99,3 +99,14 @@ func TestRenamedFaultsGetTheSameSchedules(t *testing.T) {
 		t.Errorf("got other schedules:\n%s", got)
 	}
 }
+
+// A leak shows only in such a fill.
+func TestFirstLargeFillHasNoFault(t *testing.T) {
+	for seed := range uint64(3) {
+		all := store().run(t, thorough(t, seed, 3, nil), 30).schedules
+		i := slices.IndexFunc(all, func(s schedule.Schedule) bool { return s.Burst >= 2000 })
+		if i < 0 || len(all[i].Faults()) > 0 {
+			t.Errorf("seed %d: the first large fill is cycle %d of %v", seed, i, all[:i+1])
+		}
+	}
+}

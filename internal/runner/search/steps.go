@@ -108,6 +108,23 @@ func hitStep(m *move, step profile.Step, f fault.Fault) {
 	}
 }
 
+func canShiftQuorum(s *service, role string) bool {
+	return s.separator() != nil && s.cluster.holdsData(role) && len(s.cluster.members(role)) > 2
+}
+
+// shiftQuorum makes the service depend on a node that has crashed, because its peers could hide the damage. One minority falls behind
+// until the crash. Then the other peers are cut off, so that only the victim has the newest writes.
+func shiftQuorum(m *move, role string, crash fault.Fault) {
+	members := m.cluster.members(role)
+	shuffle(m.random, members)
+	peers := members[1:]
+	minority := len(peers) / 2
+	cut := m.separator().first()
+	shift := m.put(m.lasting(m.aimed(crash, nodeSet(members[:1])), m.unit/2), m.long()).end()
+	m.put(m.lasting(m.aimed(cut, nodeSet(peers[:minority])), shift), 0)
+	m.put(m.lasting(m.aimed(cut, nodeSet(peers[minority:])), m.long()+m.speed.restart()), shift-armTime)
+}
+
 // hitFailover lets a fault wait on one node while another one ends.
 func hitFailover(m *move, role string, f fault.Fault) {
 	m.put(m.aimed(f, m.followerOf(role)), 0)

@@ -53,14 +53,6 @@ type target struct {
 
 func (t *target) activity() *branch { return t.path[0] }
 
-// ownKind ignores the kind in which the fault ends. It is empty if the target has no fixed fault.
-func (t *target) ownKind() string {
-	if len(t.kinds) == 0 {
-		return ""
-	}
-	return t.kinds[0]
-}
-
 func (t *target) urgency() priority {
 	if t.hits > 0 || t.pending > 0 || t.tries >= maxMisses {
 		return inDepth
