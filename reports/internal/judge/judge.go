@@ -18,6 +18,7 @@ type Judge struct {
 	checkers []check.Checker // of this program
 	names    []string        // of the campaign's checkers
 	missing  []string        // those that this program lacks
+	families []string        // of the checker with each name; empty if it judges all workloads, or is missing
 }
 
 // New returns the judge of a run. It is usable even after an error.
@@ -48,10 +49,35 @@ func (j *Judge) Require(names []string) {
 			continue
 		}
 		j.names = append(j.names, name)
-		if _, found := check.Find(j.checkers, name); !found {
+		checker, found := check.Find(j.checkers, name)
+		j.families = append(j.families, checker.Family)
+		if !found {
 			j.missing = append(j.missing, name)
 		}
 	}
+}
+
+// namesFor returns the checkers for a cycle of one family of workloads. A search mixes several, such as rows and locks.
+func (j Judge) namesFor(family string) (names []string) {
+	if family == "" || !slices.Contains(j.families, family) {
+		return j.names
+	}
+	for i, name := range j.names {
+		if j.families[i] == "" || j.families[i] == family {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// familyOf returns the family whose checkers have judged a record, or "".
+func (j Judge) familyOf(r metrics.Record) string {
+	for i, name := range j.names {
+		if j.families[i] != "" && position(r.Findings, name) >= 0 {
+			return j.families[i]
+		}
+	}
+	return ""
 }
 
 // Missing returns the names of the campaign's checkers that this program lacks.
@@ -64,13 +90,14 @@ func (j Judge) Checkers() *[]check.Checker { return &j.checkers }
 func (j Judge) History(h *history.History, stored []metrics.Finding) (metrics.Verdict, []metrics.Finding) {
 	named := *h
 	named.Checkers = slices.Clone(h.Checkers)
-	for _, name := range j.names {
+	for _, name := range j.namesFor(h.Expectations.WorkloadFamily()) {
 		if !slices.Contains(named.Checkers, name) {
 			named.Checkers = append(named.Checkers, name)
 		}
 	}
 	_, findings := check.EvaluateWith(j.checkers, &named)
 	j.names, j.missing = slices.Clip(j.names), slices.Clip(j.missing) // other goroutines use the same arrays
+	j.families = slices.Clip(j.families)
 	j.Require(h.Checkers)
 	findings = j.withMissing(findings, stored)
 	if len(h.Liveness) == 0 {
@@ -95,7 +122,7 @@ func (j Judge) Restore(evaluated metrics.Record, stored []metrics.Finding) metri
 // Record judges a record whose history is not evaluated. A pass needs a finding of each checker of the campaign.
 func (j Judge) Record(r metrics.Record) metrics.Record {
 	r = j.Restore(r, r.Findings)
-	for _, name := range j.names {
+	for _, name := range j.namesFor(j.familyOf(r)) {
 		if r.Verdict == metrics.Pass && position(r.Findings, name) < 0 {
 			f := check.Inconclusive("the record has no finding of the checker %q", name)
 			f.Checker = metrics.StoredRecordCheck
