@@ -21,6 +21,7 @@ type chain struct {
 	rec    *recorder
 	nodes  *nodeSet
 	faults *faultRunner
+	audit  *audit
 }
 
 // run runs rounds until a node needs a restart, or the nodes must settle. Without bursts, it runs one.
@@ -79,5 +80,5 @@ func (c *chain) mustSettle(firstWindow int) (must bool) {
 		hasFailedStart := slices.ContainsFunc(h.Restarts, func(r history.Restart) bool { return r.Error != "" && !c.nodes.isRunning(r.Node) })
 		must = must || hasFailedStart || c.nodes.hasUnexplainedExit() || hasTimedOut(h.Liveness, 0, c.plan.settings.recoveryLimit())
 	})
-	return must || c.plan.isOverdue()
+	return must || c.audit.hasViolation() || c.plan.isOverdue()
 }

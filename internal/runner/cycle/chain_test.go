@@ -110,3 +110,17 @@ func TestLateRecoveryOnABusyHostIsConfirmed(t *testing.T) {
 		})
 	}
 }
+
+func TestChainEndsAtABrokenInvariant(t *testing.T) {
+	simulate(t, chainOf(20, "pause(node=1,for=3s)"), func(t *testing.T, f *fixture) {
+		f.Generated = true
+		s := &forgetfulStore{Store: f.store}
+		f.Server = s
+		f.on(event.FaultInjected, func(event.Event) { s.lostUntil.Store(time.Now().UnixNano()) })
+		o := f.run()
+		o.want(metrics.Fail, "kept")
+		if len(o.h.FaultWindows) != 1 {
+			t.Errorf("%d faults began", len(o.h.FaultWindows))
+		}
+	})
+}

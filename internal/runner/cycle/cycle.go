@@ -61,7 +61,8 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
 		prepared: d.faults,
 	}
-	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults}
+	c.audit = newAudit(p, rec, nodes)
+	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit}
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
@@ -69,7 +70,6 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	}
 	c.leaks = &leakChecker{rec: rec, nodes: nodes, load: c.load, usage: c.usage, settler: c.settler}
 	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}
-	c.audit = newAudit(p, rec, nodes)
 	c.drivers = newDriverSet(p, rec, nodes, duty, past)
 	rec.history.Namespace = c.ownName(rec.history.Namespace)
 	rec.history.EarlierPeaks = d.peaks
@@ -184,7 +184,7 @@ func (c *cycle) skipsLaterRounds() bool {
 	if !c.plan.isHurried || c.progress.isRushed || len(c.rec.history.FaultWindows) == 0 {
 		return false
 	}
-	return c.isBroken() || len(c.nodes.down()) > 0 || c.plan.isOverdue()
+	return c.isBroken() || c.audit.hasViolation() || len(c.nodes.down()) > 0 || c.plan.isOverdue()
 }
 
 // isBroken reports whether the nodes have stayed different, or a liveness check has waited in vain.

@@ -188,6 +188,16 @@ func dropResponse(all []history.Evaluation) {
 	}
 }
 
+// hasViolation reports whether an invariant that must always hold has been broken. A permitted loss may still excuse that.
+func (a *audit) hasViolation() (has bool) {
+	a.rec.withHistory(func(h *history.History) {
+		has = slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool {
+			return holdsAlways(v) && slices.ContainsFunc(v.Evaluations, history.Evaluation.IsBroken)
+		})
+	})
+	return has
+}
+
 // allowsReuse reports whether the next cycle can be judged on this cluster. An excused violation would count against it.
 func (a *audit) allowsReuse() bool {
 	if a.auditor == nil {

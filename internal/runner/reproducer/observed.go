@@ -80,6 +80,7 @@ func (y Cycle) Observed(kinds []fault.Kind, planned Case) Case {
 		return true
 	})
 	keepLoad(&c, planned)
+	c = c.Replacing(func(position int, f fault.Fault) fault.Fault { return y.asPerformed(kinds, f, windows[position]) })
 	aimed := c.Replacing(func(position int, f fault.Fault) fault.Fault {
 		target := y.target(f, c.Nodes, windows[position], windows)
 		if target == "" {
@@ -113,6 +114,24 @@ func (y Cycle) isPossibleCause(w history.FaultWindow) bool {
 	return w.InjectStarted != history.Never && hasActed && !isTooLate
 }
 
+// asPerformed replaces a fault that has only restarted its nodes, after which the chain went on. It would miss its step in a replay,
+// too, so no pass would count.
+func (y Cycle) asPerformed(kinds []fault.Kind, f fault.Fault, w history.FaultWindow) fault.Fault {
+	hasGoneOn := slices.ContainsFunc(y.Record.FaultWindows, func(later history.FaultWindow) bool {
+		return later.Effective && w.IsHealed() && later.InjectStarted > w.Healed
+	})
+	if !w.Restarted || !hasGoneOn || repeat.HadEffect(y.Record, w) {
+		return f
+	}
+	restart, err := fault.Parse(kinds, "kill(down=20ms,node="+nodeSet(w.Nodes)+")")
+	if err != nil { // the registry has no such kind
+		return f
+	}
+	return restart
+}
+
+func nodeSet(nodes []int) string { return strings.Join(each.Map(nodes, strconv.Itoa), "+") }
+
 // keepLoad keeps the clients of a timed schedule running if no fault is left to do that. The load alone has then caused the failure.
 func keepLoad(c *Case, planned Case) {
 	if s := planned.Schedule(); len(c.Rounds) == 0 && s.IsTimed() {
@@ -130,7 +149,7 @@ func (y Cycle) target(f fault.Fault, size int, w history.FaultWindow, all []hist
 	if aim.Param == "" || aim.Count != len(w.Nodes) || aim.Count == size || isUsersChoice {
 		return ""
 	}
-	numbers := strings.Join(each.Map(w.Nodes, strconv.Itoa), "+")
+	numbers := nodeSet(w.Nodes)
 	if leader < 0 && !isOpen {
 		return ""
 	}

@@ -28,6 +28,7 @@ func TestObserved(t *testing.T) {
 	drawn.Drawn = map[string]string{"call": "rename", "file": "state"}
 	heldAction := history.FaultWindow{Action: true, Nodes: []int{1}, InjectStarted: time.Second, Healed: 3 * time.Second}
 	filled := history.FaultWindow{Nodes: []int{0}, InjectStarted: time.Second, Facts: map[string]int64{history.BytesFilled: 1}}
+	restarted := history.FaultWindow{Restarted: true, Nodes: []int{1}, InjectStarted: time.Second, Healed: 2 * time.Second}
 	for _, test := range []struct {
 		planned string
 		windows []history.FaultWindow
@@ -35,6 +36,8 @@ func TestObserved(t *testing.T) {
 	}{
 		{"latency then kill(node=2) then pause", []history.FaultWindow{{}, hit(2, 2), hit(0, 11)}, "kill(node=primary)"},
 		{"disk_full(node=0) then kill(node=0)", []history.FaultWindow{filled, hit(0, 2)}, "disk_full(node=0) then kill(node=0)"},
+		{"disk_error(during=start) then pause", []history.FaultWindow{restarted, hit(1, 3)}, "kill(node=1,down=20ms) then pause(node=1)"},
+		{"disk_error(during=start)", []history.FaultWindow{restarted}, "disk_error(node=peer,during=start)"},
 		{"kill", []history.FaultWindow{hit(1, 1)}, "kill(node=peer)"},
 		{"pause then kill", []history.FaultWindow{hit(1, 1), hit(1, 2)}, "pause(node=1) then kill(node=1)"},
 		{"latency and kill", []history.FaultWindow{heldAction, hit(1, 2)}, "latency(nodes=1) and kill(node=1)"},
