@@ -33,8 +33,7 @@ type booking struct {
 
 func book(m *move, position int) booking {
 	t := m.target
-	rounds := time.Duration(len(m.allRounds()))
-	work := rounds*m.speed.recovery()/2 + time.Duration(m.options.Burst)*changeTime + m.options.CrashPoints
+	work := m.speed.recovery()/2 + time.Duration(m.options.Burst)*changeTime + m.options.CrashPoints
 	wait := max(m.length(), m.options.Load) + m.options.Allowance/timeoutsPerAllowance
 	b := booking{target: t, position: position, estimate: work + wait}
 	b.cost = b.estimate

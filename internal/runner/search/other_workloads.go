@@ -9,10 +9,11 @@ import (
 // leaseTime lets the leases of clients expire after a failover.
 const leaseTime = 4 * time.Second
 
-// An action is cheap, and its effect depends on the last change before it. The pauses let clients resume from the state that it leaves.
+// An action is cheap, and its effect depends on the last change before it, so each run gets a new burst.
+// The pauses let clients resume from the state that it leaves.
 const (
-	actionRuns  = 8
-	actionPause = 400 * time.Millisecond
+	actionRuns  = 12
+	actionPause = 150 * time.Millisecond
 )
 
 // addOtherWorkloads makes each further workload an activity. Its clients have sessions, which must outlive maintenance, a stalled
@@ -33,8 +34,10 @@ func addOtherWorkloads(s *service) {
 			switch {
 			case k.Spec.Action:
 				one.write = func(m *move) {
-					for i := range time.Duration(actionRuns) {
-						m.put(k.first(), (i+1)*actionPause)
+					m.put(k.first(), actionPause)
+					for range actionRuns - 1 {
+						m.awaitRecovery()
+						m.put(k.first(), actionPause)
 					}
 				}
 				one.priority = s.priorityOfWaits()

@@ -2,6 +2,7 @@ package lock
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -57,8 +58,8 @@ func (all *workers) run(ctx context.Context, do func(load.Request) history.Opera
 	defer cancel()
 	wait.AfterFunc(ctx, all.stopping, cancel)
 	var running sync.WaitGroup
-	for i, c := range contests() {
-		for rival := range max(minRivals, len(all.Serving)) {
+	for rival := range max(minRivals, len(all.Serving)) {
+		for i, c := range all.contestsOf(rival) {
 			w := &worker{requests: all.requests, do: do, client: rival, random: rand.New(rand.NewPCG(all.seed, uint64((1+i)<<16+rival)))}
 			running.Go(func() { w.compete(ctx, c) })
 		}
@@ -66,6 +67,14 @@ func (all *workers) run(ctx context.Context, do func(load.Request) history.Opera
 	wait.Sleep(ctx, all.TTL*7/4)
 	close(all.hasRunEnough)
 	running.Wait()
+}
+
+// contestsOf adds a lock that only this rival holds. A fault on one node then leaves some lease that is still being renewed.
+func (all *workers) contestsOf(rival int) []contest {
+	if !all.CanRenew {
+		return contests()
+	}
+	return append(contests(), contest{fmt.Sprint("member", rival), (*worker).lead})
 }
 
 // finish stops the workers, and waits until each lock that may have been abandoned is free.
