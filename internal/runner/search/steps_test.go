@@ -71,7 +71,7 @@ func TestCrashAfterAnErrorAwaitsNewChangesOnTheSameNode(t *testing.T) {
 	text := store().run(t, thorough(t, 1, 3, nil), 60).text()
 	for _, failed := range []string{`disk_error\(node=(\d),call=sync,file=wal`, `disk_full\(node=(\d),call=write,short=true`} {
 		m := regexp.MustCompile(failed + `\S+ then at once after \S+ power_cut\(node=(\d)`).FindStringSubmatch(text)
-		if m == nil || m[1] != m[2] {
+		if len(m) < 3 || m[1] != m[2] {
 			t.Errorf("%s: got %q", failed, m)
 		}
 	}
