@@ -18,10 +18,10 @@ const (
 // addHeavyLoad adds the fills, which find the rare steps, and the absences after which a replica must catch up from far behind.
 func addHeavyLoad(s *service) {
 	restart := s.kindFor(fault.OnRestart)
-	first := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}, priority: everyday}
+	observed := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}, priority: everyday}
 	// A leak shows only without a restart.
 	addFill(s, target{setup: setup{burst: growth * heavyBurst}}, func(*move) {})
-	addFill(s, first, func(m *move) {
+	addFill(s, observed, func(m *move) {
 		if restart != nil {
 			m.putOn(schedule.OnIdle, m.aimed(restart.first(), "all"), 0)
 			addActions(m, "any")
@@ -40,7 +40,7 @@ func addHeavyLoad(s *service) {
 		if restart == nil {
 			continue
 		}
-		addFill(s, first, func(m *move) {
+		addFill(s, observed, func(m *move) {
 			m.put(m.lasting(m.aimed(restart.first(), m.followerOf(role)), m.unit), 0)
 			m.putOn(schedule.OnRestart, m.aimed(restart.first(), "any"), 2*m.speed.recovery())
 		})

@@ -3,6 +3,7 @@
 package judge
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -59,7 +60,7 @@ func (j *Judge) Require(names []string) {
 
 // namesFor returns the checkers for a cycle of one family of workloads. A search mixes several, such as rows and locks.
 func (j Judge) namesFor(family string) (names []string) {
-	if family == "" || !slices.Contains(j.families, family) {
+	if !slices.Contains(j.families, family) {
 		return j.names
 	}
 	for i, name := range j.names {
@@ -68,16 +69,6 @@ func (j Judge) namesFor(family string) (names []string) {
 		}
 	}
 	return names
-}
-
-// familyOf returns the family whose checkers have judged a record, or "".
-func (j Judge) familyOf(r metrics.Record) string {
-	for i, name := range j.names {
-		if j.families[i] != "" && position(r.Findings, name) >= 0 {
-			return j.families[i]
-		}
-	}
-	return ""
 }
 
 // Missing returns the names of the campaign's checkers that this program lacks.
@@ -122,7 +113,7 @@ func (j Judge) Restore(evaluated metrics.Record, stored []metrics.Finding) metri
 // Record judges a record whose history is not evaluated. A pass needs a finding of each checker of the campaign.
 func (j Judge) Record(r metrics.Record) metrics.Record {
 	r = j.Restore(r, r.Findings)
-	for _, name := range j.namesFor(j.familyOf(r)) {
+	for _, name := range j.namesFor(cmp.Or(r.Family, history.Rows)) {
 		if r.Verdict == metrics.Pass && position(r.Findings, name) < 0 {
 			f := check.Inconclusive("the record has no finding of the checker %q", name)
 			f.Checker = metrics.StoredRecordCheck
