@@ -64,7 +64,16 @@ func (r *run) execute(ctx context.Context) error {
 	return errors.Join(context.Cause(ctx), RemoveWork(r.plan.Dir)) // not before, because each shard creates its own part
 }
 
-func (r *run) queue() source { return order{&r.jobs, &r.unfinished, r.campaign} }
+// queue ends with the jobs too, for a campaign that runs out of cycles within its head start.
+func (r *run) queue() source { return order{r.begunWork(), r.campaign, &r.jobs} }
+
+// begunWork has the tries that come before new ones of the campaign.
+func (r *run) begunWork() source {
+	if time.Now().Before(r.jobsFrom) {
+		return &r.unfinished
+	}
+	return order{&r.jobs, &r.unfinished}
+}
 
 // fill launches as many tries as run in any case. It first passes on the late results of a pool.
 func (r *run) fill(ctx context.Context) error {
@@ -161,6 +170,6 @@ func (r *run) replace(ctx context.Context, ended *try, next int) error {
 		ended.First = next
 		r.unfinished.submit(ended.Shard)
 	}
-	r.launchNext(ctx, order{&r.jobs, &r.unfinished})
+	r.launchNext(ctx, r.begunWork())
 	return r.fill(ctx)
 }

@@ -226,6 +226,27 @@ func TestTrialsTakeThePlaceOfTheFailedCluster(t *testing.T) {
 	}
 }
 
+func TestTrialsWaitForTheHeadStartOfTheCampaign(t *testing.T) {
+	t.Parallel()
+	for headStart, want := range map[time.Duration]string{
+		1500 * time.Millisecond: "kill 1, kill 2, trial 1, trial 2, trial 1, trial 2, kill 3",
+		time.Minute:             "kill 1, kill 2, kill 3, trial 1, trial 2, trial 1, trial 2",
+	} {
+		p, task := planOf(t, Course{Cycles: 3, Reuse: 1, For: time.Hour})
+		launcher := &scriptedLauncher{change: func(r *metrics.Record) {
+			if r.Cycle == 1 {
+				loseData(r)
+			}
+		}}
+		runScripted(t, p, Options{Launcher: launcher, HeadStart: headStart, Reduce: func(_ metrics.Record, deadline time.Time) Job {
+			return twoTrials(p, task, deadline, new([]int))
+		}})
+		if got := strings.Join(launcher.cycles, ", "); got != want {
+			t.Errorf("with a head start of %v, the cycles are %s, want %s", headStart, got, want)
+		}
+	}
+}
+
 // A job keeps its best case only if it gets to its end.
 func TestInterruptedJobRunsToItsEnd(t *testing.T) {
 	t.Parallel()

@@ -29,6 +29,8 @@ type Options struct {
 	// Reduce returns the job that works on a failed cycle, whose record is stored. The job must end by the deadline. Reduce may be nil,
 	// and needs a time limit.
 	Reduce func(failed metrics.Record, deadline time.Time) Job
+	// HeadStart is the time during which the cycles of the campaign come before those jobs.
+	HeadStart time.Duration
 }
 
 // Result is the outcome of a campaign.
@@ -68,6 +70,7 @@ type run struct {
 	jobs       alternate
 	unfinished fifo // the cycles that a shard has left to another sandbox
 	campaign   source
+	jobsFrom   time.Time // the end of Options.HeadStart
 
 	events   chan delivery
 	launched int // tries
@@ -105,7 +108,9 @@ func (r *run) resume() error {
 		}
 	}
 	if r.plan.For > 0 {
-		r.limit.deadline = time.Now().Add(r.plan.For - spent.total(r.plan.Parallel))
+		began := time.Now().Add(-spent.total(r.plan.Parallel))
+		r.limit.deadline = began.Add(r.plan.For)
+		r.jobsFrom = began.Add(r.options.HeadStart)
 	}
 	return nil
 }

@@ -33,6 +33,10 @@ func newReducer(p *Plan, handle func(event.Event) error) func(metrics.Record, ti
 	return (&reducer{plan: p, handle: handle, budget: p.For / reducerShare}).job
 }
 
+// headStart returns the time in which a search only looks for failures. Its first tries find the most, and the trials of a shallow
+// failure would delay them.
+func headStart(p *Plan) time.Duration { return min(p.For/reducerShare, DefaultMinimizeFor) }
+
 func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
 	return func(run func(*runner.Trial), stop <-chan struct{}) {
 		for _, symptom := range record.Failures() {

@@ -179,6 +179,7 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 	options := runner.Options{Launcher: launcher, Stop: o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir)}
 	if !o.SkipsTrials {
 		options.Reduce = newReducer(p, handle)
+		options.HeadStart = headStart(p)
 	}
 	if isResumed {
 		options.Finished = p.finished(o.Resumed)
