@@ -18,7 +18,7 @@ const (
 	busyClients  = 32
 )
 
-// breadthLength is the least length of a chain of everyday faults.
+// breadthLength is the least length of a chain of first tries.
 const breadthLength = 8
 
 // silenceAllowance is the longest ordinary timeout. Only a timeout can tell a service that a connection has ended silently.
@@ -67,15 +67,11 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 		length = 1
 	}
 	isRejected := map[*target]bool{}
-	accepts := func(t *target) bool {
-		suits := t.setup == first.setup && !isRejected[t] && t.needs <= remaining-c.cycle.plannedTime()
-		if isUrgent {
-			return suits && t.urgency() > inDepth
-		}
-		return suits && !avoided.has(t.workload, t.kinds)
+	suits := func(t *target) bool {
+		return t.setup == first.setup && !isRejected[t] && t.needs <= remaining-c.cycle.plannedTime()
 	}
 	for len(c.cycle.moves) < length && c.cycle.plannedTime() < s.speed.chainTime() {
-		t := first.activity().choose(accepts)
+		t := c.nextTarget(first.activity(), isUrgent, suits)
 		if t == nil {
 			break
 		}
@@ -86,6 +82,18 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 		}
 	}
 	return c.finish(first)
+}
+
+// nextTarget returns the target of another move, or nil. Once each role and link has had its first tries, an urgent chain is filled
+// up with further ones, which cost much less than a cycle of their own.
+func (c *chain) nextTarget(activity *branch, isUrgent bool, suits func(*target) bool) *target {
+	if isUrgent {
+		t := activity.choose(func(t *target) bool { return suits(t) && t.urgency() > inDepth })
+		if t != nil || len(c.cycle.moves) >= breadthLength || c.table.awaits(everyday) {
+			return t
+		}
+	}
+	return activity.choose(func(t *target) bool { return suits(t) && !c.avoided.has(t.workload, t.kinds) })
 }
 
 func optionsFor(s *service, t *target) schedule.Options {

@@ -2,6 +2,7 @@ package search
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ func addCoverage(s *service) {
 	if len(s.tacticsFor(fault.OnFunction)) == 0 {
 		return
 	}
-	t := target{setup: setup{observes: profile.Functions, isAlone: true}, priority: everyday, isOnce: true}
+	t := target{setup: setup{observes: profile.Functions, isAlone: true}, priority: profiling, isOnce: true}
 	t.write = func(m *move) {
 		m.options.Workload = s.generalWorkload()
 		m.options.Burst = s.limitBurst(mediumBurst)
@@ -31,8 +32,12 @@ func addCoverage(s *service) {
 	s.table.add(t, findingFunctions)
 }
 
+// spreadRank orders the positions 0 to 7 as 0, 4, 2, 6, 1, 5, 3, 7, and more of them likewise (van der Corput, 1935). Functions that
+// run one after the other leave about the same state in a crash. So each try goes into the widest gap between the earlier ones.
+func spreadRank(position int) int { return int(bits.Reverse16(uint16(position))) }
+
 // addFunction adds the crashes at a function.
-func addFunction(s *service, function profile.Function) {
+func addFunction(s *service, function profile.Function, rank int) {
 	name := fmt.Sprintf("%s, %s, function %s", label(function.Role), function.Work, function.Name)
 	branches := []string{atFunctions, function.Role, function.Work}
 	action := slices.IndexFunc(s.kinds, func(k *kind) bool { return k.Spec.Action && k.Spec.Name == function.Work })
@@ -40,7 +45,7 @@ func addFunction(s *service, function profile.Function) {
 		branches[0] = atActions
 	}
 	for _, t := range s.tacticsFor(fault.OnFunction) {
-		s.table.add(t.at(name, func(m *move, f fault.Fault) {
+		one := t.at(name, func(m *move, f fault.Fault) {
 			f = m.maybeRestarted(m.with(f, params{"function": function.Name, "wait": workTime}))
 			switch {
 			case action >= 0:
@@ -52,7 +57,10 @@ func addFunction(s *service, function profile.Function) {
 			default: // at a later entry, the changes before it are not stored yet
 				m.put(m.with(m.aimed(f, m.followerOf(function.Role)), params{"n": 2}), 0)
 			}
-		}), branches...)
+		})
+		one.workload = s.generalWorkload() // another one may not reach the function
+		one.rank = rank
+		s.table.add(one, branches...)
 	}
 }
 

@@ -104,10 +104,8 @@ func canFollow(earlier []Cycle, t *target) bool {
 	return t.nodes == last.nodes && (t.priority == promised) == (last.priority == promised)
 }
 
-// HasUrgent reports whether a promise or an everyday fault awaits its first try.
-func (g *Generator) HasUrgent() bool {
-	return g.table.root.choose(func(t *target) bool { return t.urgency() > inDepth && t.needs == 0 }) != nil
-}
+// HasUrgent reports whether a target with a priority awaits its first try.
+func (g *Generator) HasUrgent() bool { return g.table.awaits(early) }
 
 // TakeNewTargets returns the names of the targets that have appeared since its last call.
 func (g *Generator) TakeNewTargets() []string {

@@ -13,14 +13,16 @@ const (
 	heavyBurst = 500
 	// growth multiplies the burst of a fill with each try.
 	growth = 4
+	// leakBurst lets a leak of 100 KiB per change exceed the allowance of a node that gets a third of the changes.
+	leakBurst = 8 * heavyBurst
 )
 
 // addHeavyLoad adds the fills, which find the rare steps, and the absences after which a replica must catch up from far behind.
 func addHeavyLoad(s *service) {
 	restart := s.kindFor(fault.OnRestart)
-	observed := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}, priority: everyday}
+	observed := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}, priority: early}
 	// A leak shows only without a restart.
-	addFill(s, target{setup: setup{burst: growth * heavyBurst}}, func(*move) {})
+	addFill(s, target{setup: setup{burst: leakBurst}}, func(*move) {})
 	addFill(s, observed, func(m *move) {
 		if restart != nil {
 			m.putOn(schedule.OnIdle, m.aimed(restart.first(), "all"), 0)
@@ -52,7 +54,7 @@ func addHeavyLoad(s *service) {
 			catchUpFromDisks(m, role, restart)
 		})
 		s.table.add(target{
-			name: "catch-up of " + label(role) + " from restarted peers", kinds: restart.names(), priority: everyday,
+			name: "catch-up of " + label(role) + " from restarted peers", kinds: restart.names(), priority: early,
 			setup: setup{workload: s.generalWorkload(), burst: s.limitBurst(heavyBurst / growth), isAlone: true},
 			write: func(m *move) { catchUpFromDisks(m, role, restart) },
 		}, catchingUp, "absences", role)

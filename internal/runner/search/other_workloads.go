@@ -29,23 +29,29 @@ func addOtherWorkloads(s *service) {
 			one.priority = s.priorityOfWaits()
 			s.table.add(one, activity, "stalls")
 		}
+		if len(s.actions()) > 0 {
+			t := target{name: activity + ": actions", priority: s.priorityOfWaits(), write: repeatActions}
+			t.setup = setup{workload: workload, isAlone: true}
+			s.table.add(t, activity, "actions")
+		}
 		for _, k := range s.kinds {
-			one := target{name: activity + ": " + k.Spec.Name, kinds: k.names(), setup: setup{workload: workload}}
-			switch {
-			case k.Spec.Action:
-				one.write = func(m *move) {
-					m.put(k.first(), actionPause)
-					for range actionRuns - 1 {
-						m.awaitRecovery()
-						m.put(k.first(), actionPause)
-					}
-				}
-				one.priority = s.priorityOfWaits()
-				s.table.add(one, activity, "actions")
-			case isCommon(k):
-				one.write = func(m *move) { overlap(m, k) }
-				s.table.add(one, activity, "faults")
+			if isCommon(k) && !k.Spec.Action {
+				t := target{name: activity + ": " + k.Spec.Name, kinds: k.names(), setup: setup{workload: workload}}
+				t.write = func(m *move) { overlap(m, k) }
+				s.table.add(t, activity, "faults")
 			}
+		}
+	}
+}
+
+// repeatActions runs all actions after each of some bursts.
+func repeatActions(m *move) {
+	for run := range actionRuns {
+		if run > 0 {
+			m.awaitRecovery()
+		}
+		for _, k := range m.actions() {
+			m.put(k.first(), actionPause)
 		}
 	}
 }

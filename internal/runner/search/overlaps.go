@@ -12,7 +12,7 @@ import (
 
 // addOverlaps gives each kind moves with drawn nodes and parameters, in which common faults join it.
 func addOverlaps(s *service) {
-	first := everyday
+	first := early
 	for _, k := range s.kinds {
 		offer := k.offers[0]
 		t := target{kinds: k.names(), setup: setup{nodes: offer.Nodes}, write: func(m *move) { overlap(m, k) }}

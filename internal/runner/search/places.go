@@ -38,12 +38,13 @@ func (p places) add(seen *profile.Profile, burst int) {
 	for _, link := range seen.Links {
 		addLink(s, link)
 	}
-	for _, f := range seen.Functions {
+	shift := s.random.IntN(profile.MaxFunctions) // another seed begins with other functions
+	for position, f := range seen.Functions {
 		f.Role = s.cluster.canonical(f.Role)
 		key := profile.Function{Role: f.Role, Name: f.Name}
 		if !p.functions[key] && len(p.functions) < profile.MaxFunctions {
 			p.functions[key] = true
-			addFunction(s, f)
+			addFunction(s, f, spreadRank(shift+position))
 		}
 	}
 }

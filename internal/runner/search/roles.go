@@ -18,6 +18,9 @@ func addRoles(s *service) {
 			if t.target == fault.OnDisk {
 				one = t.at("disk of "+label(role), func(m *move, f fault.Fault) { hitDisk(m, role, f) })
 			}
+			if t.target == fault.OnRole && !one.isSilent {
+				addUnderHeavyLoad(s, one, role)
+			}
 			if !hasEveryday[t.kind] {
 				one.priority = everyday
 			}
@@ -38,12 +41,20 @@ func addRoles(s *service) {
 	}
 }
 
+// addUnderHeavyLoad repeats the target of a role within a large burst. A light one seldom changes a key twice while the fault is active.
+func addUnderHeavyLoad(s *service, t target, role string) {
+	t.name += ", under heavy load"
+	t.workload = s.generalWorkload()
+	t.burst = s.limitBurst(heavyBurst)
+	s.table.add(t, onRoles, role, "heavy load")
+}
+
 // addStalledLeader keeps the leader from its work until another node has replaced it. It then continues as if it were still the leader.
 func addStalledLeader(s *service) {
 	for _, t := range s.tacticsFor(fault.OnStall) {
 		one := t.at("stalled leader", func(m *move, f fault.Fault) { m.put(m.lasting(m.aimed(f, primary), m.unit+m.long()), 0) })
 		one.workload = s.generalWorkload()
-		one.priority = everyday
+		one.priority = early
 		s.table.add(one, waiting, "stalled leader")
 	}
 }
@@ -58,7 +69,7 @@ func addLeases(s *service, role string) {
 
 func label(role string) string { return cmp.Or(role, "node") }
 
-// hitRole hits all replicas in a third of the later tries, and whenever the tactic asks for that.
+// hitRole hits all replicas in the second try, in a third of the later ones, and whenever the tactic asks for that.
 func hitRole(m *move, role string, f fault.Fault) {
 	duration := m.duration()
 	if duration < m.unit && restarts(f.Spec) {
@@ -69,7 +80,8 @@ func hitRole(m *move, role string, f fault.Fault) {
 	_, losesDisks := f.Injector.(fault.DiskLoser)
 	isWholeCluster := len(m.cluster.members(role)) == m.size
 	canHitAll := !losesDisks && (!isWholeCluster || !f.Spec.ActsOnLinks())
-	hitsAll := f.Aim(m.size, 0).Count > 1 || canHitAll && m.target.tries > 0 && m.random.IntN(3) == 0
+	isTurnOfAll := m.target.tries == 1 || m.target.tries > 1 && m.random.IntN(3) == 0
+	hitsAll := f.Aim(m.size, 0).Count > 1 || canHitAll && isTurnOfAll
 	if hitsAll {
 		m.putOnEach(f, m.cluster.members(role))
 	} else {

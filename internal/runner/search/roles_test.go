@@ -96,3 +96,7 @@ func TestLeaderIsHitAsOftenAsFollowers(t *testing.T) {
 		t.Errorf("%.2f of %v faults hit the leader", share, total)
 	}
 }
+
+func TestFaultsOfRolesAlsoMeetAHeavyLoad(t *testing.T) {
+	store().run(t, thorough(t, 1, 3, nil), 60).want(t, `clock_skew\S+offset=-.*burst=500`, `stop\(.*burst=500`)
+}

@@ -64,7 +64,7 @@ func (s *service) tacticsFor(types ...fault.TargetType) []*tactic {
 // priorityOfWaits is that of targets that mostly wait. With a fixed number of clusters, they would delay all other faults.
 func (s *service) priorityOfWaits() priority {
 	if s.Elastic {
-		return everyday
+		return early
 	}
 	return inDepth
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -86,5 +87,30 @@ func TestFunctionsAreDrawnIfTheyCannotBeTraced(t *testing.T) {
 	got := untraced.run(t, thorough(t, 1, 3, nil), 40).share("crash_at")
 	if usual := new(campaign).run(t, thorough(t, 1, 3, nil), 40).share("crash_at"); got < 2*usual {
 		t.Errorf("crash_at is %.2f of the faults, and otherwise %.2f", got, usual)
+	}
+}
+
+func TestFirstCrashesAtFunctionsLeaveNoWideGap(t *testing.T) {
+	const functions, tries = 256, 16
+	for seed := range uint64(3) {
+		c := new(campaign)
+		for position := range functions {
+			c.functions = append(c.functions, profile.Function{Work: "load", Name: fmt.Sprint("main.f", position)})
+		}
+		c.run(t, thorough(t, seed, 3, nil), 25)
+		var positions []int
+		for _, match := range regexp.MustCompile(`function=main\.f(\d+)`).FindAllStringSubmatch(c.text(), tries) {
+			position, _ := strconv.Atoi(match[1])
+			positions = append(positions, position)
+		}
+		slices.Sort(positions)
+		if len(positions) < tries {
+			t.Fatalf("seed %d: only the functions %v were tried", seed, positions)
+		}
+		for i := 1; i < tries; i++ {
+			if positions[i]-positions[i-1] > functions/tries {
+				t.Errorf("seed %d: the first tries hit the functions %v", seed, positions)
+			}
+		}
 	}
 }

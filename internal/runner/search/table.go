@@ -14,7 +14,9 @@ type priority int
 
 const (
 	inDepth priority = iota
-	everyday
+	early
+	everyday  // on a role or a link
+	profiling // it finds further targets
 	promised
 )
 
@@ -124,6 +126,11 @@ func (tb *table) add(t target, branches ...string) {
 	}
 }
 
+// awaits reports whether a target of at least some priority awaits its first try, and needs no long remaining time.
+func (tb *table) awaits(least priority) bool {
+	return tb.root.choose(func(t *target) bool { return t.urgency() >= least && t.needs == 0 }) != nil
+}
+
 // next returns the accepted target with the highest priority, or nil.
 func (tb *table) next(accepts func(*target) bool) *target {
 	for _, t := range tb.promises {
@@ -131,8 +138,10 @@ func (tb *table) next(accepts func(*target) bool) *target {
 			return t
 		}
 	}
-	if t := tb.root.choose(func(t *target) bool { return t.urgency() == everyday && accepts(t) }); t != nil {
-		return t
+	for _, level := range []priority{profiling, everyday, early} {
+		if t := tb.root.choose(func(t *target) bool { return t.urgency() == level && accepts(t) }); t != nil {
+			return t
+		}
 	}
 	return tb.root.choose(func(t *target) bool { return !t.isOnce && accepts(t) })
 }
