@@ -53,13 +53,14 @@ func withOffers(t *testing.T, c search.Config) search.Config {
 	return c
 }
 
-// campaign runs a generator against a service that shows fixed profiles, and on which every fault has an effect.
+// campaign runs a generator against a service that shows fixed profiles, and on which faults usually have an effect.
 type campaign struct {
 	usual, filled profile.Profile
 	functions     []profile.Function
 	functionGaps  []string
 	failsAt       string // the cycle ends at a fault with this text
 	slowAt        string // a round with this text takes a minute
+	hasQuietLinks bool   // a fault on links has no effect within less than a second
 
 	clusters    [][]schedule.Schedule
 	schedules   []schedule.Schedule
@@ -91,7 +92,8 @@ func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics
 		r.DurationMS += metrics.Milliseconds(s.Length(i)) + 500 + float64(2*s.Burst)
 	}
 	for i, f := range s.Faults() {
-		r.FaultWindows = append(r.FaultWindows, history.FaultWindow{ID: cycle.WindowID(r.Cycle, i), Fault: f.String(), Effective: true})
+		misses := c.hasQuietLinks && f.Spec.ActsOnLinks() && f.Duration < time.Second
+		r.FaultWindows = append(r.FaultWindows, history.FaultWindow{ID: cycle.WindowID(r.Cycle, i), Fault: f.String(), Effective: !misses})
 		if c.slowAt != "" && strings.Contains(f.String(), c.slowAt) {
 			r.DurationMS += metrics.Milliseconds(time.Minute)
 		}

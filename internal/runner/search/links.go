@@ -42,8 +42,9 @@ func addLink(s *service, seen profile.Link) {
 }
 
 // linkDuration is long for the first errors of HTTP. They let some requests pass, and so can reach the later steps of an exchange.
+// It is also long after a miss, because the link may be quiet.
 func linkDuration(m *move, t *tactic) time.Duration {
-	if t.target == fault.OnHTTPLink && m.target.tries == 0 {
+	if t.target == fault.OnHTTPLink && m.target.tries == 0 || m.target.hasOnlyMissed() {
 		return m.long()
 	}
 	return m.duration()
@@ -59,11 +60,11 @@ func linkTypes(protocol profile.Protocol) []fault.TargetType {
 	return []fault.TargetType{fault.OnLink, fault.OnTimeout}
 }
 
-// hitLink hits the connections of all callers, and in every other try those of one.
+// hitLink hits the connections of all callers, and in every other try those of one, unless that is likely to miss.
 func hitLink(m *move, link profile.Link, f fault.Fault) {
 	callers := m.cluster.selector(link.From)
 	servers := m.cluster.selector(link.To)
-	hitsAll := m.target.tries%2 == 0
+	hitsAll := m.target.tries%2 == 0 || m.target.hasOnlyMissed()
 	switch {
 	case link.From == link.To && hitsAll && m.target.tries > 0:
 		m.putOnEach(m.with(f, params{"direction": "in", "peers": servers}), m.cluster.members(link.To))

@@ -100,3 +100,20 @@ func TestLeaderIsHitAsOftenAsFollowers(t *testing.T) {
 func TestFaultsOfRolesAlsoMeetAHeavyLoad(t *testing.T) {
 	store().run(t, thorough(t, 1, 3, nil), 60).want(t, `clock_skew\S+offset=-.*burst=500`, `stop\(.*burst=500`)
 }
+
+func TestQuietLinksAreHitAtTheSecondTry(t *testing.T) {
+	roles := applicationRoles()
+	for seed := range uint64(3) {
+		c := application()
+		c.hasQuietLinks = true
+		c.run(t, thorough(t, seed, roles.Size(), roles), 20)
+		for _, link := range c.usual.Links {
+			for _, kind := range []string{"latency", "reset_connections", "drop_acks"} {
+				name := "link from " + link.From + " to " + link.To + ": " + kind
+				if !slices.ContainsFunc(c.tried, func(tried string) bool { return strings.HasPrefix(tried, name) }) {
+					t.Errorf("seed %d: no effect on the %s", seed, name)
+				}
+			}
+		}
+	}
+}

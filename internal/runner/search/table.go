@@ -62,6 +62,9 @@ func (t *target) urgency() priority {
 	return t.priority
 }
 
+// hasOnlyMissed reports whether tries have ended, and none had an effect.
+func (t *target) hasOnlyMissed() bool { return t.hits == 0 && t.tries > t.pending }
+
 // charge adds time to the target and to all branches above it.
 func (t *target) charge(cost time.Duration) {
 	for _, b := range t.path {
