@@ -13,7 +13,7 @@ const (
 	heavyBurst = 500
 	// growth multiplies the burst of a fill with each try.
 	growth = 4
-	// leakBurst lets a leak of 100 KiB per change exceed the allowance of a node that gets a third of the changes.
+	// leakBurst lets a large leak exceed the fixed allowance of a node, even if that gets only a third of the changes.
 	leakBurst = 8 * heavyBurst
 )
 

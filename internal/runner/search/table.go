@@ -13,10 +13,10 @@ import (
 type priority int
 
 const (
-	inDepth priority = iota
-	early
-	everyday  // on a role or a link
-	profiling // it finds further targets
+	inDepth   priority = iota
+	early              // one of the first tries of another activity
+	everyday           // on a role or a link
+	profiling          // it finds further targets
 	promised
 )
 
