@@ -128,6 +128,9 @@ func (d decoder) decodeScalar(key string, node ast.Node, into reflect.Value) err
 	case *float64:
 		want = "a number"
 		*target, err = strconv.ParseFloat(text, 64)
+	case *bool:
+		want = "true or false"
+		*target, err = strconv.ParseBool(text)
 	case *time.Duration:
 		want = "a duration such as 5s"
 		*target, err = time.ParseDuration(text)
