@@ -47,6 +47,7 @@ type Campaign struct {
 	StopWhen string   // a sequential test, such as "loss<0.005@0.95"
 	Gates    []string // limits for times, such as "failover_p95<2s"
 	SeedLoss bool     // first check that the checkers find a lost write
+	KeepData bool     // keep the data of a failure even if the service has secrets
 
 	Known   []string // paths of files with known failures, besides those of the description
 	Without []string // kinds of faults that the search leaves out

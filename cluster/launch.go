@@ -43,6 +43,7 @@ func (n *Node) startCommand(ctx context.Context, config NodeConfig, output io.Wr
 	}
 	cmd := n.system.Command(config)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = config.Dir, output, output
+	n.log.MarkStart()
 	r, err := startRun(ctx, n.runtime, config.Index, cmd)
 	if err != nil {
 		return err

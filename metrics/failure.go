@@ -6,14 +6,17 @@ import (
 	"slices"
 
 	"chaosctl/internal/metrics/excerpt"
+	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics/history"
 )
 
 // Failure is one reason for which cycles did not pass, over all faults of a campaign.
 type Failure struct {
-	Title      string    `json:"title,omitempty"`
-	Signature  Signature `json:"signature,omitempty"`
-	Reproducer string    `json:"reproducer,omitempty"` // the path of its file
+	Title     string    `json:"title,omitempty"`
+	Signature Signature `json:"signature,omitempty"`
+	Scope
+	Reproducer string   `json:"reproducer,omitempty"` // the path of its file
+	Needs      []string `json:"needs,omitempty"`      // what minimize has found, such as "with 8 clients, not with 1"
 
 	Known   bool           `json:"known,omitempty"`
 	Note    string         `json:"note,omitempty"`          // of a known failure
@@ -24,7 +27,7 @@ type Failure struct {
 	Guarantee string  `json:"guarantee,omitempty"`
 	Cycles    int     `json:"cycles"`
 
-	// Of the cycle with the simplest schedule:
+	// Of its example, the cycle with the mildest and most exact faults:
 	Fault     string   `json:"fault"` // the FaultSpec of its FaultSummary
 	Cycle     int      `json:"cycle"`
 	Schedule  string   `json:"schedule"`
@@ -34,6 +37,9 @@ type Failure struct {
 	Key       string   `json:"key,omitempty"`       // that shows it, if the cycle has a clearer failure
 	Following []string `json:"following,omitempty"` // the checkers of its consequences
 	Points    []string `json:"points,omitempty"`    // as in FaultSummary
+
+	Loss     *Loss     `json:"loss,omitempty"`
+	PowerCut *PowerCut `json:"power_cut,omitempty"`
 }
 
 // Excerpt returns the last rounds of a long chain before a Symptom.SeenMS, or "" for any other schedule.
@@ -43,7 +49,8 @@ func Excerpt(schedule string, windows []history.FaultWindow, seenMS float64) str
 
 type failureKey struct {
 	signature          Signature // of a failure
-	checker, guarantee string    // of a milder verdict
+	scope              Scope
+	checker, guarantee string // of a milder verdict
 	verdict            Verdict
 	isKnown            bool
 }
@@ -52,6 +59,7 @@ type failureKey struct {
 type failureExample struct {
 	Failure
 	finding    Finding
+	harshness  harshness.Level
 	complexity []int
 }
 
@@ -71,7 +79,7 @@ func (c *failureCounter) add(r Record) {
 	deciding := decidingFindings(r)
 	for i, s := range r.Failures() {
 		entry, isKnown := knownAs(r, s)
-		key := failureKey{signature: s.Signature, verdict: Fail, isKnown: isKnown}
+		key := failureKey{signature: s.Signature, scope: s.Scope, verdict: Fail, isKnown: isKnown}
 		example := newFailureExample(r, findingOf(deciding, s.Checker), s, i)
 		example.Known = isKnown
 		example.Note = entry.Note
@@ -94,14 +102,21 @@ func (c *failureCounter) add(r Record) {
 
 // newFailureExample takes the position of a cause among those of its cycle. Only a failure has a symptom.
 func newFailureExample(r Record, f Finding, s Symptom, position int) failureExample {
+	faults := effectsBefore(r, s)
+	level := harshness.Of(faults...)
+	isExact := len(faults) > 0 && faults[len(faults)-1].Point != "" && (len(faults) == 1 || s.SeenMS > 0)
 	e := failureExample{
 		Failure: Failure{
-			Title: s.Title, Signature: s.Signature,
+			Title: s.Title, Signature: s.Signature, Scope: s.Scope, PowerCut: s.PowerCut,
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
 			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS),
 		},
-		finding: f, complexity: []int{len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
+		finding: f, harshness: level,
+		complexity: []int{int(level), countIf(!isExact), len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
+	}
+	if s.Loss != nil {
+		e.Loss = &Loss{Shape: s.Loss.Shape, AtMS: s.Loss.AtMS}
 	}
 	if position > 0 && len(f.Keys) > 0 {
 		e.Key = f.Keys[0]
@@ -118,16 +133,47 @@ func (c *failureCounter) keepSimplest(key failureKey, e failureExample) {
 
 // sorted returns the worst and clearest failure first, and the known ones last.
 func (c *failureCounter) sorted() (all []Failure) {
+	c = c.joined()
 	for _, key := range slices.SortedFunc(maps.Keys(c.simplest), func(a, b failureKey) int {
 		return cmp.Or(countIf(a.isKnown)-countIf(b.isKnown),
-			compareCauses(c.simplest[a].finding, c.simplest[b].finding), cmp.Compare(a.checker, b.checker),
-			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.signature, b.signature))
+			compareCauses(c.clearest(a), c.clearest(b)), cmp.Compare(a.checker, b.checker),
+			cmp.Compare(a.guarantee, b.guarantee), cmp.Compare(a.signature, b.signature),
+			cmp.Compare(c.simplest[a].harshness, c.simplest[b].harshness), cmp.Compare(a.scope.Disk, b.scope.Disk),
+			cmp.Compare(a.scope.Writes, b.scope.Writes), cmp.Compare(a.scope.Operation, b.scope.Operation))
 	}) {
 		f := c.simplest[key].Failure
 		f.Cycles = c.counts[key]
 		all = append(all, f)
 	}
 	return all
+}
+
+// joined counts a loss whose writes are neither clearly old nor the newest with a like one whose writes are.
+func (c *failureCounter) joined() *failureCounter {
+	joined := &failureCounter{counts: maps.Clone(c.counts), simplest: maps.Clone(c.simplest)}
+	for key := range c.simplest {
+		for _, writes := range []string{NewestWrites, OldWrites} {
+			clearer := key
+			clearer.scope.Writes = writes
+			if key.scope.Writes == "" && c.counts[clearer] > 0 {
+				joined.counts[clearer] += c.counts[key]
+				delete(joined.simplest, key)
+				break
+			}
+		}
+	}
+	return joined
+}
+
+// clearest returns the clearest finding of all failures with the signature of one, so that the mildest of them comes first.
+func (c *failureCounter) clearest(of failureKey) Finding {
+	best := c.simplest[of].finding
+	for key, e := range c.simplest {
+		if of.signature != "" && key.signature == of.signature && key.isKnown == of.isKnown && compareCauses(e.finding, best) < 0 {
+			best = e.finding
+		}
+	}
+	return best
 }
 
 // decidingFindings returns the gating findings that have the verdict of their cycle.

@@ -18,6 +18,7 @@ type faultBuilder struct {
 	losses       lossCounter
 	problems     problems // of all cycles
 	severe       problems // without those that only lack coverage
+	broken       []string // guarantees
 	worstVerdict Verdict
 	worstLost    int // lost writes of the worst cycle
 }
@@ -76,6 +77,7 @@ func (b *faultBuilder) judge(r Record) {
 	s := &b.summary
 	lost := r.Lost()
 	b.times.add(r)
+	b.broken = withNew(b.broken, r.BrokenGuarantees()...)
 	for _, f := range r.Findings {
 		if !isDueToInterruption(r, f) {
 			s.addFinding(r.Cycle, f)
@@ -154,7 +156,7 @@ func (s *FaultSummary) addFinding(cycle int, f Finding) {
 }
 
 // build returns the summary and the reasons why it is not a pass.
-func (b *faultBuilder) build(decision string, toleratesUncovered bool) (FaultSummary, []string) {
+func (b *faultBuilder) build(decision string, toleratesUncovered bool) (FaultSummary, []Reason) {
 	s := b.summary
 	cycles := b.summary.Deciding()
 	problems := b.problems
@@ -171,19 +173,19 @@ func (b *faultBuilder) build(decision string, toleratesUncovered bool) (FaultSum
 	s.DurationS = math.Round(1000*s.DurationS) / 1000
 	reasons := problems.describe(s.TotalCycles)
 	if s.TotalCycles < s.Planned {
-		reasons = append(reasons, missingRecords(s.TotalCycles, s.Planned))
+		reasons = append(reasons, Reason{Text: missingRecords(s.TotalCycles, s.Planned)})
 	}
 	if len(s.DuplicateCycles) > 0 {
-		reasons = append(reasons, "several records for "+listCycles(s.DuplicateCycles, len(s.DuplicateCycles)))
+		reasons = append(reasons, Reason{Text: "several records for " + listCycles(s.DuplicateCycles, len(s.DuplicateCycles))})
 	}
 	if s.Acked+s.Probes.OK == 0 && s.TotalCycles > s.KnownCycles && s.Family != history.Drivers {
-		reasons = append(reasons, "no write was acknowledged")
+		reasons = append(reasons, Reason{Text: "no write was acknowledged"})
 	}
 	if len(reasons) > 0 {
 		s.Verdict = Merge(s.Verdict, Inconclusive)
 	}
 	for i := range reasons {
-		reasons[i] = s.Fault + ": " + reasons[i]
+		reasons[i].Fault = s.Fault
 	}
 	s.Times = b.times.summarize()
 	s.LossClaim = b.losses.claim(decision)

@@ -20,6 +20,10 @@ type Finding struct {
 	Operations []int  `json:"operations,omitempty"` // indexes of the first MaxKeys operations that decide it
 	Hint       string `json:"hint,omitempty"`       // a statement that the description lacks, and that would explain the finding
 
+	// Of a finding that fails its cycle, as its checker declares them. A Symptom may have more exact ones.
+	Title     string    `json:"title,omitempty"`
+	Signature Signature `json:"signature,omitempty"`
+
 	SeenMS float64 `json:"seen_ms,omitempty"` // as in Symptom, if the checker knows it
 
 	Witnesses []Witness `json:"witnesses,omitempty"` // one per kind of anomaly, the gravest first
@@ -44,6 +48,8 @@ const (
 	RecoveryTimeCheck  = "recovery_time"
 	StoredRecordCheck  = "stored_record" // of EvaluateStoredRecord
 )
+
+const lostUpdateCheck = "lost_update"
 
 // Numbers of RecoveryTimeCheck.
 const (
@@ -116,16 +122,17 @@ func (r Record) IsLossKnown() bool {
 	})
 }
 
-// lostWrites returns the keys of acknowledged writes that were proven lost, and their full number.
+// lostWrites returns the first keys of acknowledged writes that were proven lost, and their full number. No two checkers count the same one.
 func lostWrites(findings []Finding) (keys []string, n int) {
 	if HasHostError(findings) {
 		return nil, 0
 	}
 	for _, f := range findings {
-		if slices.Contains([]string{AckedLostCheck, LostAppendsCheck, LostMessagesCheck}, f.Checker) && f.Verdict == Fail ||
-			f.Checker == EarlierKeysCheck && f.Numbers[LostNumber] > 0 {
-			return f.Keys, max(len(f.Keys), int(f.Numbers["keys"]), int(f.Numbers[LostNumber]))
+		isProven := f.Verdict == Fail && f.Checker != EarlierKeysCheck || f.Checker == EarlierKeysCheck && f.Numbers[LostNumber] > 0
+		if provesLoss(f.Checker) && isProven {
+			keys = append(keys, f.Keys...)
+			n += max(len(f.Keys), int(f.Numbers["keys"]), int(f.Numbers[LostNumber]))
 		}
 	}
-	return nil, 0
+	return keys[:min(len(keys), MaxKeys)], n
 }

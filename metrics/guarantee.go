@@ -1,11 +1,15 @@
 package metrics
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
 
-const durable = "durable"
+const (
+	durable = "durable"
+	synced  = "synced"
+)
 
 // releasedGuarantee returns the guarantee of a finding in a record from before Finding.Guarantee. New checkers do not belong here.
 func releasedGuarantee(checker string) string {
@@ -27,17 +31,29 @@ func releasedGuarantee(checker string) string {
 	return ""
 }
 
-// brokenGuarantees returns the guarantees that failed checks prove to be broken, in the order of the checks.
-func brokenGuarantees(faults []FaultSummary) []string {
-	var broken []string
-	for _, f := range faults {
-		for _, c := range f.Checks {
-			if g := c.Guarantee; g != "" && c.Gating > 0 && c.Cycles.Fail > 0 && !slices.Contains(broken, g) {
-				broken = append(broken, g)
-			}
-		}
+// BrokenGuarantees returns the guarantees that a cycle has broken, in the order of its findings.
+func (r Record) BrokenGuarantees() (broken []string) {
+	if r.Verdict != Fail {
+		return nil
+	}
+	for _, f := range decidingFindings(r) {
+		broken = withNew(broken, cmp.Or(f.Guarantee, releasedGuarantee(f.Checker)))
+	}
+	isLossAtPowerCut := slices.ContainsFunc(r.Symptoms, func(s Symptom) bool { return s.Disk == PowerCutDisk })
+	if _, isPromised := r.Guarantees[synced]; isPromised && isLossAtPowerCut {
+		broken = withNew(broken, synced)
 	}
 	return broken
+}
+
+// withNew appends the names that are not empty, and not in a list yet.
+func withNew(list []string, names ...string) []string {
+	for _, name := range names {
+		if name != "" && !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	return list
 }
 
 // DescribeBroken says which guarantees were broken, and what the system is known not to guarantee. It returns "" if none was.

@@ -10,7 +10,8 @@ import (
 // KnownFailure is a failure that neither fails nor stops a campaign.
 type KnownFailure struct {
 	Signature Signature `json:"signature"`
-	Note      string    `json:"note,omitempty"`
+	Scope
+	Note string `json:"note,omitempty"`
 	// Faults are the kinds that must all have had an effect before the symptom. A signature without a message of the service needs
 	// them, because all losses look alike. The kind "none" stands for a symptom before any fault.
 	Faults []string `json:"faults,omitempty"`
@@ -20,7 +21,13 @@ const noFault = "none"
 
 func (k KnownFailure) matches(r Record, s Symptom) bool {
 	isSpecific := s.Message != "" || len(k.Faults) > 0
-	return isSpecific && k.Signature.Matches(s.Signature) && includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
+	return isSpecific && k.Names(s) && includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
+}
+
+// Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.
+func (k KnownFailure) Names(s Symptom) bool {
+	hasFormer := s.Former != "" && k.Operation == "" && k.Signature.Matches(s.Former)
+	return (k.Signature.Matches(s.Signature) || hasFormer) && k.Overlaps(s.Scope)
 }
 
 // namesLastRound reports whether the entry has a fault of the round in which a symptom appeared. Earlier rounds have settled without
@@ -37,7 +44,7 @@ func (k KnownFailure) namesLastRound(r Record, s Symptom) bool {
 }
 
 func (k KnownFailure) equals(other KnownFailure) bool {
-	return k.Signature == other.Signature && slices.Equal(k.Faults, other.Faults)
+	return k.Signature == other.Signature && k.Scope == other.Scope && slices.Equal(k.Faults, other.Faults)
 }
 
 // MatchKnown returns the entries that match a failure of a cycle, for Record.Known.

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,14 @@ type KnownSummary struct {
 	Cycles int `json:"cycles"`
 	// Mismatch says why the entry did not match a new failure that has its signature.
 	Mismatch string `json:"mismatch,omitempty"`
+	// Narrower has an entry for each failure that this one has accepted, if those are several.
+	Narrower []KnownFailure `json:"narrower,omitempty"`
+}
+
+// failureName identifies a failure.
+type failureName struct {
+	signature Signature
+	scope     Scope
 }
 
 // knownCounter counts known failures, and collects the entries that would accept the new ones. The order of records does not matter.
@@ -21,7 +30,7 @@ type knownCounter struct {
 	excused int // cycles with only known failures
 	passed  int // cycles that tested something
 	// causes has the smallest sets of kinds that preceded each new failure. One with a message of the service has only the empty set.
-	causes map[Signature][][]string
+	causes map[failureName][][]string
 }
 
 func (c *knownCounter) add(r Record) {
@@ -31,18 +40,40 @@ func (c *knownCounter) add(r Record) {
 		c.countOf(k).Cycles++
 	}
 	if c.causes == nil {
-		c.causes = map[Signature][][]string{}
+		c.causes = map[failureName][][]string{}
 	}
 	for _, s := range r.Failures() {
-		if _, isKnown := knownAs(r, s); isKnown {
+		if k, isKnown := knownAs(r, s); isKnown {
+			c.countOf(k).addNarrower(s)
 			continue
 		}
 		var kinds []string
 		if s.Message == "" {
 			kinds = kindsBefore(r, s)
 		}
-		c.causes[s.Signature] = withSmallest(c.causes[s.Signature], kinds)
+		name := failureName{s.Signature, s.Scope}
+		c.causes[name] = withSmallest(c.causes[name], kinds)
 	}
+}
+
+// withoutUnclear is failureCounter.joined for entries.
+func withoutUnclear(entries []KnownFailure) []KnownFailure {
+	return slices.DeleteFunc(slices.Clone(entries), func(k KnownFailure) bool {
+		return k.Writes == "" && slices.ContainsFunc(entries, func(other KnownFailure) bool { return other.Writes != "" && other.Overlaps(k.Scope) })
+	})
+}
+
+func (k *KnownSummary) addNarrower(s Symptom) {
+	narrower := k.KnownFailure
+	narrower.Scope = s.Scope
+	if !k.Signature.Matches(s.Signature) {
+		narrower.Signature = s.Signature
+	}
+	if s.Scope == (Scope{}) || slices.ContainsFunc(k.Narrower, narrower.equals) {
+		return
+	}
+	k.Narrower = append(slices.Clone(k.Narrower), narrower)
+	slices.SortFunc(k.Narrower, func(a, b KnownFailure) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 }
 
 func (c *knownCounter) countOf(k KnownFailure) *KnownSummary {
@@ -70,9 +101,9 @@ const minAgreeing = 3
 // entriesFor returns entries that match all cycles of a new failure. One suffices if those cycles have kinds of fault in common.
 func (c *knownCounter) entriesFor(f Failure) (entries []KnownFailure) {
 	var sets [][]string
-	for _, signature := range slices.Sorted(maps.Keys(c.causes)) {
-		for _, set := range c.causes[signature] {
-			if f.Signature.Matches(signature) {
+	for name, causes := range c.causes {
+		for _, set := range causes {
+			if f.Signature.Matches(name.signature) && f.Overlaps(name.scope) {
 				sets = withSmallest(sets, set)
 			}
 		}
@@ -89,16 +120,19 @@ func (c *knownCounter) entriesFor(f Failure) (entries []KnownFailure) {
 	}
 	slices.SortFunc(sets, slices.Compare)
 	for _, set := range sets[:min(len(sets), MaxKeys)] {
-		entries = append(entries, KnownFailure{Signature: f.Signature, Note: f.Title, Faults: set})
+		entries = append(entries, KnownFailure{Signature: f.Signature, Scope: f.Scope, Note: f.Title, Faults: set})
 	}
 	return entries
 }
 
 // mismatch returns KnownSummary.Mismatch.
 func (c *knownCounter) mismatch(k KnownFailure) string {
+	others := slices.DeleteFunc(slices.Collect(maps.Keys(c.causes)), func(name failureName) bool { return !k.Signature.Matches(name.signature) })
 	switch {
-	case !slices.ContainsFunc(slices.Collect(maps.Keys(c.causes)), k.Signature.Matches):
+	case len(others) == 0:
 		return ""
+	case !slices.ContainsFunc(others, func(name failureName) bool { return k.Overlaps(name.scope) }):
+		return "its signature also came with another disk, other writes or another operation, which counts as new"
 	case len(k.Faults) == 0:
 		return "its signature has no message of the service, so the entry must name its faults"
 	}
@@ -112,7 +146,12 @@ func (c *knownCounter) summarize(s *Summary, entries []KnownFailure) {
 		}
 	}
 	for _, k := range entries {
-		s.Known = append(s.Known, KnownSummary{KnownFailure: k, Cycles: c.countOf(k).Cycles, Mismatch: c.mismatch(k)})
+		seen := c.countOf(k)
+		summary := KnownSummary{KnownFailure: k, Cycles: seen.Cycles, Mismatch: c.mismatch(k)}
+		if distinct := withoutUnclear(seen.Narrower); len(distinct) > 1 {
+			summary.Narrower = distinct
+		}
+		s.Known = append(s.Known, summary)
 	}
 	if c.excused == 0 {
 		return

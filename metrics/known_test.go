@@ -101,7 +101,10 @@ func TestOfferedEntriesAcceptTheirCampaign(t *testing.T) {
 	for _, f := range summarizeKnown(facts, records).Failures {
 		facts.Known = append(facts.Known, f.Entries...)
 	}
-	diff(t, "[{crash  []} {loss  [kill]} {stale  [none]} {stale  [pause]}]", fmt.Sprint(facts.Known))
+	diff(t, []metrics.KnownFailure{
+		{Signature: "crash"}, {Signature: "loss", Faults: []string{"kill"}},
+		{Signature: "stale", Faults: []string{"none"}}, {Signature: "stale", Faults: []string{"pause"}},
+	}, facts.Known)
 	if s := summarizeKnown(facts, records); s.Verdict != metrics.Pass || len(s.BrokenGuarantees) > 0 || s.Known[1].Cycles != 3 {
 		t.Errorf("%v: %q, broken %v, known %v", s.Verdict, s.Reasons, s.BrokenGuarantees, s.Known)
 	}
@@ -128,6 +131,53 @@ func TestFaultDuringAStartIsAlsoAKill(t *testing.T) {
 	} {
 		if got := strings.Join(metrics.KindsIn(fault), " "); got != want {
 			t.Errorf("%s is %s, want %s", fault, got, want)
+		}
+	}
+}
+
+func TestScopesNarrowKnownFailures(t *testing.T) {
+	t.Parallel()
+	loss := func(writes string) metrics.Record {
+		r := cycleWith("power_cut", "loss")
+		r.Symptoms[0].Scope = metrics.Scope{Disk: metrics.PowerCutDisk, Writes: writes}
+		return r
+	}
+	records := func() []metrics.Record {
+		return []metrics.Record{loss(metrics.NewestWrites), loss(metrics.OldWrites), cycleWith("kill")}
+	}
+	released := metrics.KnownFailure{Signature: "loss", Faults: []string{"power_cut"}}
+	s := summarizeKnown(metrics.CampaignInfo{Known: []metrics.KnownFailure{released}}, records())
+	if s.Verdict != metrics.Pass || len(s.Known[0].Narrower) != 2 {
+		t.Fatalf("a released entry gives %v with the narrower entries %v", s.Verdict, s.Known[0].Narrower)
+	}
+	s = summarizeKnown(metrics.CampaignInfo{Known: s.Known[0].Narrower[:1]}, records())
+	if s.Verdict != metrics.Fail || s.Failures[0].Writes != metrics.OldWrites || !s.Failures[1].Known || s.Known[0].Narrower != nil {
+		t.Errorf("the entry of the newest writes gives %v with %+v", s.Verdict, s.Failures)
+	}
+}
+
+func TestEntryWithAFormerSignatureStillMatches(t *testing.T) {
+	t.Parallel()
+	r := cycleWith("kill", "crash")
+	r.Symptoms[0].Former = "crash in laptop"
+	if got := metrics.MatchKnown([]metrics.KnownFailure{{Signature: "crash in laptop"}, {Signature: "other"}}, r); len(got) != 1 {
+		t.Errorf("got %v, want the first entry", got)
+	}
+}
+
+func TestExampleIsTheMildestAndMostExactCycle(t *testing.T) {
+	t.Parallel()
+	crash := func(schedule, point string, facts map[string]int64) metrics.Record {
+		r := cycleWith(schedule, "crash")
+		r.FaultWindows[0].Killed = true
+		r.FaultWindows[0].Point = point
+		r.FaultWindows[0].Facts = facts
+		return r
+	}
+	records := []metrics.Record{crash("cut", "", map[string]int64{history.DisksCut: 1}), crash("a_kill", "", nil), crash("an_exact_kill", "open of VERSION", nil)}
+	for n, want := range map[int]string{1: "cut", 2: "a_kill", 3: "an_exact_kill"} {
+		if got := summarizeKnown(metrics.CampaignInfo{}, records[:n]).Failures[0].Schedule; got != want {
+			t.Errorf("of %d cycles, got %s, want %s", n, got, want)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func promises(g history.Guarantees) []promise {
 	)
 	return []promise{
 		{durable, g.Durable, evidence.readAfterCrash, moreWrites},
-		{"synced", model.PromisesSync(g), evidence.readAfterPowerCut, ""},
+		{synced, model.PromisesSync(g), evidence.readAfterPowerCut, ""},
 		{converges, g.Convergent, evidence.comparedCopies, moreWrites},
 		{catchesUp, g.CatchesUp, evidence.returnedBehind, longerFault},
 		{failover, !g.ManualFailover, evidence.replacedNode, moreTime},

@@ -11,6 +11,69 @@ import (
 // maxListedCycles is the number of cycles that a sentence lists.
 const maxListedCycles = 5
 
+// Reason is a reason of a summary in parts.
+type Reason struct {
+	Fault  string `json:"fault,omitempty"`
+	Gate   string `json:"gate,omitempty"`
+	Cycles string `json:"cycles,omitempty"` // the verdict of the cycles that it counts, if Failures explains those
+	Text   string `json:"text"`
+}
+
+// String returns the reason as Summary.Reasons has it.
+func (r Reason) String() string {
+	switch {
+	case r.Gate != "":
+		return "gate " + r.Gate + ": " + r.Text
+	case r.Fault != "":
+		return r.Fault + ": " + r.Text
+	}
+	return r.Text
+}
+
+func (s *Summary) addReasons(reasons ...Reason) {
+	for _, r := range reasons {
+		s.Reasons = append(s.Reasons, r.String())
+		s.Subjects = append(s.Subjects, r)
+	}
+}
+
+// ReasonsInParts returns one element for each of Reasons.
+func (s Summary) ReasonsInParts() []Reason {
+	all := make([]Reason, len(s.Reasons))
+	for i, text := range s.Reasons {
+		all[i] = Reason{Text: text}
+		if j := slices.IndexFunc(s.Subjects, func(r Reason) bool { return r.String() == text }); j >= 0 {
+			all[i] = s.Subjects[j]
+		} else if len(s.Subjects) == 0 {
+			all[i] = releasedReason(s, text)
+		}
+	}
+	return all
+}
+
+var releasedCount = regexp.MustCompile(`^\d+ of \d+ cycles (failed|ended in an error|were inconclusive) \(cycles? [^)]+\): `)
+
+// releasedReason reads a reason of a summary from before Subjects.
+func releasedReason(s Summary, text string) Reason {
+	for _, g := range s.Gates {
+		if rest, isOfGate := strings.CutPrefix(text, "gate "+g.Gate+": "); isOfGate {
+			return Reason{Gate: g.Gate, Text: rest}
+		}
+	}
+	for _, f := range s.Faults {
+		rest, isOfFault := strings.CutPrefix(text, f.Fault+": ")
+		if !isOfFault {
+			continue
+		}
+		r := Reason{Fault: f.Fault, Text: rest}
+		if m := releasedCount.FindStringSubmatch(rest); m != nil {
+			r.Cycles = map[string]Verdict{"failed": Fail, "ended in an error": Error, "were inconclusive": Inconclusive}[m[1]].String()
+		}
+		return r
+	}
+	return Reason{Text: text}
+}
+
 // problems collects the cycles that did not pass, by verdict.
 type problems map[Verdict]*problem
 
@@ -62,8 +125,8 @@ func (p *problem) addOthers(checkers []string) {
 }
 
 // describe returns a sentence for each verdict, worst first.
-func (p problems) describe(total int) []string {
-	var sentences []string
+func (p problems) describe(total int) []Reason {
+	var sentences []Reason
 	for _, v := range []struct {
 		verdict Verdict
 		text    string
@@ -77,8 +140,10 @@ func (p problems) describe(total int) []string {
 			causes[i] = fmt.Sprintf("%s in %d: %s", c.checker, c.count, c.reason)
 		}
 		text := fmt.Sprintf("%d of %d cycles %s (%s)", entry.count, total, v.text, listCycles(entry.cycles, entry.count))
+		explained := ""
 		if len(causes) > 0 {
 			text += ": " + strings.Join(causes, "; ")
+			explained = v.verdict.String()
 		}
 		others := slices.DeleteFunc(slices.Clone(entry.others), func(name string) bool {
 			return slices.ContainsFunc(entry.causes, func(c cause) bool { return c.checker == name })
@@ -86,17 +151,20 @@ func (p problems) describe(total int) []string {
 		if len(others) > 0 {
 			text += " (also " + strings.Join(others, ", ") + ")"
 		}
-		sentences = append(sentences, text)
+		sentences = append(sentences, Reason{Cycles: explained, Text: text})
 	}
 	return sentences
 }
 
 // OtherReasons returns the Reasons that neither Failures nor Gates explain, such as missing records.
 func (s Summary) OtherReasons() []string {
-	ofCycles := regexp.MustCompile(`^[^:]*: \d+ of \d+ cycles [a-z ]+ \(cycles? [^)]+\): `) // from problems.describe
-	return slices.DeleteFunc(slices.Clone(s.Reasons), func(reason string) bool {
-		return len(s.Failures) > 0 && ofCycles.MatchString(reason) || len(s.Gates) > 0 && strings.HasPrefix(reason, "gate ")
-	})
+	others := []string{}
+	for _, r := range s.ReasonsInParts() {
+		if r.Gate == "" && (r.Cycles == "" || len(s.Failures) == 0) {
+			others = append(others, r.String())
+		}
+	}
+	return others
 }
 
 // listCycles lists the first cycles of a total.

@@ -216,6 +216,10 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r.Flags, r.Guarantees, r.Excuses = flags(x, &r), exercises(x, findings), excuses(x)
 	if verdict == Fail {
 		r.Symptoms = symptomsOf(model.New(h.WithoutDamage()), decidingFindings(r))
+		return r
+	}
+	for i := range r.FaultWindows {
+		r.FaultWindows[i].Unsynced = nil // a search has thousands of harmless ones
 	}
 	return r
 }

@@ -64,8 +64,9 @@ func addRepetitions(s *Summary, facts CampaignInfo) {
 	requireRegressions(s)
 	for i, f := range s.Failures {
 		for _, stored := range facts.Reproduced {
-			if stored.Signature == f.Signature && stored.Known == f.Known {
+			if stored.Signature == f.Signature && stored.Known == f.Known && stored.Overlaps(f.Scope) {
 				s.Failures[i].Reproducer = stored.Reproducer
+				s.Failures[i].Needs = stored.Needs
 			}
 		}
 	}

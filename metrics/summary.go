@@ -32,6 +32,9 @@ type Summary struct {
 	Decision   string         `json:"decision,omitempty"` // of the sequential test
 	Gates      []GateResult   `json:"gates"`
 
+	// Subjects has the parts of those Reasons that are about a fault or a gate.
+	Subjects []Reason `json:"reason_subjects,omitempty"`
+
 	Guarantees []GuaranteeSummary `json:"guarantees,omitempty"` // the promised ones, by name
 	Notes      []string           `json:"notes,omitempty"`      // what the campaign did not test, and statements that would explain a failure
 	Excused    map[string]int     `json:"excused,omitempty"`    // by Excuse.What

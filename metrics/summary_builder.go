@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -130,7 +129,8 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		losses.merge(&f.losses)
 		times.merge(&f.times)
 		s.Faults = append(s.Faults, summary)
-		s.Reasons = append(s.Reasons, reasons...)
+		s.addReasons(reasons...)
+		s.BrokenGuarantees = withNew(s.BrokenGuarantees, f.broken...)
 		verdicts = append(verdicts, summary.Verdict)
 	}
 	gated := b.faults
@@ -142,13 +142,12 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		verdicts = append(verdicts, result.Verdict)
 		s.Gates = append(s.Gates, result)
 		if result.Verdict != Pass {
-			s.Reasons = append(s.Reasons, fmt.Sprintf("gate %s: %s", result.Gate, result.Reason))
+			s.addReasons(Reason{Gate: result.Gate, Text: result.Reason})
 		}
 	}
 	if records < facts.Planned {
 		verdicts = append(verdicts, Inconclusive)
 	}
-	s.BrokenGuarantees = brokenGuarantees(s.Faults)
 	s.Times, s.LongestOutage, s.Failures = times.summarize(), times.longestOutage, b.failures.sorted()
 	s.Assertions = b.assertions.sorted()
 	s.LossClaim = losses.claim(facts.Decision)

@@ -34,24 +34,41 @@ func (s Signature) withoutFrame() Signature {
 // Symptom is the earliest sign of one failure in a cycle.
 type Symptom struct {
 	Signature Signature `json:"signature"`
-	Title     string    `json:"title"`
-	Message   string    `json:"message,omitempty"`   // of the service, if the signature has one
-	Checker   string    `json:"checker"`             // that saw it
-	Reason    string    `json:"reason,omitempty"`    // replaces that of the checker, which may speak of several failures
-	Following []string  `json:"following,omitempty"` // the checkers of its consequences
+	Scope
+	Title     string   `json:"title"`
+	Message   string   `json:"message,omitempty"`   // of the service, if the signature has one
+	Checker   string   `json:"checker"`             // that saw it
+	Reason    string   `json:"reason,omitempty"`    // replaces that of the checker, which may speak of several failures
+	Following []string `json:"following,omitempty"` // the checkers of its consequences
 
 	// SeenMS is the time in the cycle by which the failure had certainly happened, so that no later fault caused it. 0 is unknown.
 	SeenMS float64 `json:"seen_ms,omitempty"`
+
+	Loss *Loss `json:"loss,omitempty"` // nil unless the history shows which writes are lost
+
+	PowerCut *PowerCut `json:"power_cut,omitempty"`
+
+	// Former is the signature that releases gave it, if that differs: it had the name of a checkout, or the message of another operation.
+	// Known entries and reproducers with it still match.
+	Former Signature `json:"former_signature,omitempty"`
+	// Absorbed has the signatures that releases gave to its consequences. Their reproducers still recognize it.
+	Absorbed []Signature `json:"absorbed_signatures,omitempty"`
 }
 
 // symptomsOf derives the failures of a cycle from its history, and the findings that failed it.
 func symptomsOf(m *model.Model, deciding []Finding) []Symptom {
 	var all symptoms
-	all.addCrashes(m, deciding)
+	crashes := crashesOf(m, deciding)
+	all.addCrashes(m, deciding, crashes)
 	if hasFailed(deciding, RecoveryTimeCheck) {
-		all.addOutages(m)
+		all.addOutages(m, crashes)
 	}
 	all.addFindings(deciding, m.FaultWindows)
+	for i := range all {
+		narrowLoss(m, &all[i], deciding)
+		all[i].PowerCut = powerCutBefore(m, all[i])
+	}
+	all = withoutConsequences(m, all, deciding)
 	return all.sorted(deciding)
 }
 
@@ -72,6 +89,14 @@ func (s *Symptom) extend(detail string) {
 	s.Title += detail
 }
 
+// formerly returns the symptom with the signature that releases gave it.
+func (s Symptom) formerly(released Signature) Symptom {
+	if released != s.Signature {
+		s.Former = released
+	}
+	return s
+}
+
 func (s Symptom) covers(checker string) bool {
 	return s.Checker == checker || slices.Contains(s.Following, checker)
 }
@@ -90,11 +115,11 @@ func (s *Symptom) absorb(other Symptom) {
 	s.addFollowing(other.Following...)
 }
 
-// symptoms has each signature once.
+// symptoms has each signature once for each scope.
 type symptoms []Symptom
 
 func (all *symptoms) add(s Symptom) {
-	same := all.find(func(other Symptom) bool { return other.Signature == s.Signature })
+	same := all.find(func(other Symptom) bool { return other.Signature == s.Signature && other.Scope == s.Scope })
 	if same == nil {
 		*all = append(*all, s)
 		return
@@ -105,13 +130,14 @@ func (all *symptoms) add(s Symptom) {
 	}
 }
 
-// addUnder lists a symptom under the first one that explains it, or else adds it.
-func (all *symptoms) addUnder(s Symptom, explains func(Symptom) bool) {
+// addUnder lists a symptom under the first one that explains it, or else adds it. It returns the signature under which it is listed.
+func (all *symptoms) addUnder(s Symptom, explains func(Symptom) bool) Signature {
 	if cause := all.find(explains); cause != nil && cause.Signature != s.Signature {
 		cause.absorb(s)
-		return
+		return cause.Signature
 	}
 	all.add(s)
+	return s.Signature
 }
 
 func (all *symptoms) find(matches func(Symptom) bool) *Symptom {

@@ -30,6 +30,8 @@ type crash struct {
 	at        time.Duration // it had happened by then; 0 is unknown
 	status    string        // of a process that ended by itself
 
+	listedAs Signature // of the symptom that has it
+
 	isDamage   bool
 	isAtStart  bool // it never became ready
 	needsPeers bool // in that start
@@ -71,6 +73,15 @@ func (c *crash) symptom() Symptom {
 		s.extend(", role " + message.OneLine(c.role))
 	}
 	return s
+}
+
+// keepsDown reports whether the node was down after the crash, during a part of an interval.
+func (c *crash) keepsDown(m *model.Model, i model.Interval) bool {
+	hasEnded := slices.Contains(c.checkers, unexpectedExitCheck) || slices.Contains(c.checkers, crashRecoveryCheck)
+	if !hasEnded || c.at > i.Until {
+		return false
+	}
+	return c.isAtStart || model.WasDown(m, c.node, model.Interval{From: max(i.From, c.at), Until: i.Until})
 }
 
 // crashes has at most one entry for each run of a node.
@@ -172,14 +183,16 @@ func crashesOf(m *model.Model, deciding []Finding) crashes {
 const giveUpMS = 1000
 
 // addCrashes adds the broken assertions, the crashes and the failed starts.
-func (all *symptoms) addCrashes(m *model.Model, deciding []Finding) {
+func (all *symptoms) addCrashes(m *model.Model, deciding []Finding, crashes crashes) {
 	var asserted map[int][]Signature
 	if hasFailed(deciding, assertionsCheck) {
 		asserted = all.addAssertions(m)
 	}
-	for _, c := range crashesOf(m, deciding) {
-		s := c.symptom()
-		all.addUnder(s, func(cause Symptom) bool {
+	for _, c := range crashes {
+		released := c.symptom().Signature
+		c.Message = message.WithoutCheckout(c.Message, m.Checkout)
+		s := c.symptom().formerly(released)
+		c.listedAs = all.addUnder(s, func(cause Symptom) bool {
 			if slices.Contains(asserted[c.node], cause.Signature) && (s.Message == "" || strings.Contains(s.Message, cause.Message)) {
 				return true
 			}

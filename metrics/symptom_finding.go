@@ -2,9 +2,7 @@ package metrics
 
 import (
 	"slices"
-	"strings"
 
-	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 )
 
@@ -15,83 +13,14 @@ const (
 	divergence    = "divergence"
 	resurrection  = "deleted data returns"
 	slowAgreement = "slow agreement"
-	brokenLease   = "broken lease"
 )
 
 // symptomKindOf names the failure of a checker that has no message of the service.
 func symptomKindOf(f Finding) symptomKind {
-	checker := f.Checker
-	name := message.OneLine(checker)
-	if _, isInvariant := f.Numbers["evaluations"]; isInvariant && f.Guarantee == checker { // it may have the name of a newer checker
-		return symptomKind{"invariant: " + name, "The invariant " + name + " is broken"}
+	if f.Signature == "" {
+		return releasedKindOf(f)
 	}
-	hasOtherRows := checker == EarlierKeysCheck && f.Guarantee != durable && f.Guarantee != ""
-	hasOtherIDs := checker == "duplicate" && !strings.Contains(f.Reason, "on one node") // stored findings differ only in their reason
-	if hasOtherRows || hasOtherIDs {
-		checker = ConvergenceCheck
-	}
-	switch checker {
-	case AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, "lost_update":
-		return symptomKind{dataLoss, "Acknowledged writes are lost"}
-	case LostMessagesCheck:
-		return symptomKind{dataLoss, "Acknowledged messages are lost"}
-	case "crash_durability", "monotonic_reads":
-		return symptomKind{dataLoss, "A node loses acknowledged writes"}
-	case "under_replicated", "false_ack", "false_ack_degraded":
-		return symptomKind{dataLoss, "Acknowledged writes have too few copies"}
-	case "stale_read", "read_your_writes", "version_regression":
-		return symptomKind{staleRead, "Reads miss acknowledged writes"}
-	case "linearizable":
-		return symptomKind{staleRead, "Operations are not linearizable"}
-	case ConvergenceCheck, CatchesUpCheck, "divergence", "late_replication", "version_divergence", "equal_lists":
-		return symptomKind{divergence, "The nodes do not converge"}
-	case "resurrected":
-		return symptomKind{resurrection, "Deleted keys return"}
-	case "corrupted":
-		return symptomKind{"corrupted data", "A node has corrupted data"}
-	case "corruption_served":
-		return symptomKind{"corruption served", "A node serves data from damaged files"}
-	case "phantom", "unexpected_messages":
-		return symptomKind{"phantom data", "Data appears that was refused or never written"}
-	case "duplicate":
-		return symptomKind{"duplicate keys", "A key exists twice"}
-	case "namespace_leak":
-		return symptomKind{"namespace leak", "Rows appear in another namespace"}
-	case "isolation":
-		return symptomKind{"isolation anomaly", "Transactions break their isolation level"}
-	case "repeated_messages":
-		return symptomKind{"repeated messages", "Consumed messages are delivered again"}
-	case "reordered_messages":
-		return symptomKind{"reordered messages", "Messages are delivered out of order"}
-	case "offset_conflicts":
-		return symptomKind{"offset conflict", "Records do not stay at their offsets"}
-	case "watch_phantoms":
-		return symptomKind{"phantom event", "A watch delivers a change that was refused or never sent"}
-	case "watch_repeats":
-		return symptomKind{"repeated event", "A watch repeats events"}
-	case "watch_agreement":
-		return symptomKind{"conflicting events", "Watchers disagree about the positions of changes"}
-	case "watch_order":
-		return symptomKind{"reordered events", "A watch delivers events out of order"}
-	case "watch_progress":
-		return symptomKind{"early progress mark", "A progress mark overtakes events"}
-	case "watch_gaps":
-		return symptomKind{"missed event", "A watch skips events"}
-	case "lock_exclusion":
-		return symptomKind{brokenLease, "A lock has two holders"}
-	case "lock_renewal": // chance decides whether the owner or its successor notices first
-		return symptomKind{brokenLease, "A lease is revoked although it was renewed in time"}
-	case "lock_tokens":
-		return symptomKind{"stale fencing token", "Fencing tokens do not grow"}
-	case "lock_expiry":
-		return symptomKind{"stuck lock", "An abandoned lock does not become free"}
-	case "growth":
-		return symptomKind{"resource leak", "A node's resource usage grows faster than its data"}
-	}
-	if f.isOfDriver() {
-		return symptomKind{"driver: " + name, "The driver " + name + " fails"}
-	}
-	return symptomKind{"check: " + name, "The check " + name + " fails"}
+	return symptomKind{string(f.Signature), f.Title}
 }
 
 func (f Finding) isOfDriver() bool {
@@ -140,7 +69,7 @@ func followsRestart(f Finding, faults []history.FaultWindow) bool {
 
 // provesLoss reports whether a checker fails only for data that no node has.
 func provesLoss(checker string) bool {
-	return slices.Contains([]string{AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, LostMessagesCheck, "lost_update"}, checker)
+	return slices.Contains([]string{AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, LostMessagesCheck, lostUpdateCheck}, checker)
 }
 
 // mayFollowLoss reports whether lost writes and deletes are enough to cause a symptom.

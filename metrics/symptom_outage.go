@@ -3,6 +3,7 @@ package metrics
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -11,14 +12,13 @@ import (
 )
 
 // addOutages adds the slow restarts and the outages that no crash explains. It leaves a slow agreement to addFindings.
-func (all *symptoms) addOutages(m *model.Model) {
+func (all *symptoms) addOutages(m *model.Model, crashes crashes) {
 	limit := m.Expectations.MaxRecovery
 	var requests, readings []model.Wait
 	for _, w := range model.Overdue(m) {
-		cause := all.find(func(s Symptom) bool { return isCrash(s) && s.SeenMS <= Milliseconds(w.Until) })
-		if cause == nil { // a crash line is dated only by the next look at its log
-			cause = all.find(func(s Symptom) bool { return isCrash(s) && !isNodeDown(s) })
-		}
+		cause := all.find(func(s Symptom) bool {
+			return slices.ContainsFunc(crashes, func(c *crash) bool { return c.listedAs == s.Signature && c.keepsDown(m, w.Interval) })
+		})
 		switch {
 		case m.IsDueToHost(w, limit):
 		case cause != nil:
@@ -37,9 +37,40 @@ func (all *symptoms) addOutages(m *model.Model) {
 	if len(requests) == 0 {
 		requests = readings
 	}
-	if len(requests) > 0 {
-		all.add(outageOf(requests))
+	for _, s := range outagesOf(requests, m.Checkout) {
+		all.add(s)
 	}
+}
+
+// outagesOf returns one outage for each operation, unless a node served none at all.
+func outagesOf(waits []model.Wait, checkout string) (outages []Symptom) {
+	if len(waits) == 0 {
+		return nil
+	}
+	released := outageOf(waits).Signature
+	for i, w := range waits {
+		waits[i].Error = message.WithoutCheckout(w.Error, checkout)
+		waits[i].Commonest = message.WithoutCheckout(w.Commonest, checkout)
+	}
+	if slices.ContainsFunc(waits, func(w model.Wait) bool { return w.IsTotal }) {
+		whole := outageOf(waits).formerly(released)
+		whole.Operation = AllOperations
+		return []Symptom{whole}
+	}
+	byOperation := map[string][]model.Wait{}
+	for _, w := range waits {
+		byOperation[w.Operation] = append(byOperation[w.Operation], w)
+	}
+	for _, operation := range slices.Sorted(maps.Keys(byOperation)) {
+		own := byOperation[operation]
+		s := outageOf(own).formerly(released)
+		s.Operation = message.OneLine(operation)
+		if operation != waits[0].Operation { // the reason of the checker is about that one
+			s.Reason = fmt.Sprintf("%s for %v: %s", own[0].What, own[0].Length().Round(time.Millisecond), message.OneLine(own[0].Error))
+		}
+		outages = append(outages, s)
+	}
+	return outages
 }
 
 // outageOf names an outage by the commonest error of its gravest waits.

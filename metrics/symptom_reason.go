@@ -62,3 +62,56 @@ func firstQuotation(reason string) string {
 	text, _ := strconv.Unquote(quoted)
 	return text
 }
+
+// releasedKindOf names a failure in a record from before Finding.Signature and Record.Symptoms. New checkers do not belong here.
+func releasedKindOf(f Finding) symptomKind {
+	checker := f.Checker
+	name := message.OneLine(checker)
+	if _, isInvariant := f.Numbers["evaluations"]; isInvariant && f.Guarantee == checker { // it may have the name of a newer checker
+		return symptomKind{"invariant: " + name, "The invariant " + name + " is broken"}
+	}
+	hasOtherRows := checker == EarlierKeysCheck && f.Guarantee != durable && f.Guarantee != ""
+	hasOtherIDs := checker == "duplicate" && !strings.Contains(f.Reason, "on one node") // stored findings differ only in their reason
+	if hasOtherRows || hasOtherIDs {
+		checker = ConvergenceCheck
+	}
+	switch checker {
+	case AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, "lost_update":
+		return symptomKind{dataLoss, "Acknowledged writes are lost"}
+	case LostMessagesCheck:
+		return symptomKind{dataLoss, "Acknowledged messages are lost"}
+	case "crash_durability", "monotonic_reads":
+		return symptomKind{dataLoss, "A node loses acknowledged writes"}
+	case "under_replicated", "false_ack", "false_ack_degraded":
+		return symptomKind{dataLoss, "Acknowledged writes have too few copies"}
+	case "stale_read", "read_your_writes", "version_regression":
+		return symptomKind{staleRead, "Reads miss acknowledged writes"}
+	case "linearizable":
+		return symptomKind{staleRead, "Operations are not linearizable"}
+	case ConvergenceCheck, CatchesUpCheck, "divergence", "late_replication", "version_divergence", "equal_lists":
+		return symptomKind{divergence, "The nodes do not converge"}
+	case "resurrected":
+		return symptomKind{resurrection, "Deleted keys return"}
+	case "corrupted":
+		return symptomKind{"corrupted data", "A node has corrupted data"}
+	case "corruption_served":
+		return symptomKind{"corruption served", "A node serves data from damaged files"}
+	case "phantom", "unexpected_messages":
+		return symptomKind{"phantom data", "Data appears that was refused or never written"}
+	case "duplicate":
+		return symptomKind{"duplicate keys", "A key exists twice"}
+	case "namespace_leak":
+		return symptomKind{"namespace leak", "Rows appear in another namespace"}
+	case "isolation":
+		return symptomKind{"isolation anomaly", "Transactions break their isolation level"}
+	case "repeated_messages":
+		return symptomKind{"repeated messages", "Consumed messages are delivered again"}
+	case "reordered_messages":
+		return symptomKind{"reordered messages", "Messages are delivered out of order"}
+	case "offset_conflicts":
+		return symptomKind{"offset conflict", "Records do not stay at their offsets"}
+	case "growth":
+		return symptomKind{"resource leak", "A node's resource usage grows faster than its data"}
+	}
+	return symptomKind{"check: " + name, "The check " + name + " fails"}
+}

@@ -15,17 +15,13 @@ func titledFailures(s metrics.Summary) []metrics.Failure {
 }
 
 // reasonsBesideFailures leaves out the reasons that repeat the failures under the names of faults.
-func reasonsBesideFailures(s metrics.Summary) []string {
-	if len(titledFailures(s)) == 0 {
-		return s.Reasons
+func reasonsBesideFailures(s metrics.Summary) (reasons []string) {
+	for _, r := range s.ReasonsInParts() {
+		if r.Cycles != metrics.Fail.String() || len(titledFailures(s)) == 0 {
+			reasons = append(reasons, r.String())
+		}
 	}
-	return slices.DeleteFunc(slices.Clone(s.Reasons), func(reason string) bool {
-		return slices.ContainsFunc(s.Faults, func(f metrics.FaultSummary) bool {
-			rest, isOfFault := strings.CutPrefix(reason, f.Fault+": ")
-			count, _, _ := strings.Cut(rest, " (")
-			return isOfFault && strings.HasSuffix(count, " cycles failed")
-		})
-	})
+	return reasons
 }
 
 // describeCount says how often a failure happened, and names its example.
@@ -36,6 +32,36 @@ func describeCount(s metrics.Summary, f metrics.Failure) string {
 }
 
 func describeConsequences(checkers []string) string { return listOf("consequences: ", checkers) }
+
+// describeNeeds returns "" before minimize has compared the failure with milder cases.
+func describeNeeds(needs []string) string {
+	if len(needs) == 0 {
+		return ""
+	}
+	return "it fails " + strings.Join(needs, "; ")
+}
+
+// Evidence returns the sentences that all reports have about the example of a failure, besides its reason.
+func Evidence(f metrics.Failure) []string {
+	const shownFiles = 3
+	var sentences []string
+	if f.Loss != nil {
+		sentences = append(sentences, "lost: "+f.Loss.Shape)
+	}
+	if f.PowerCut != nil {
+		var names []string
+		for _, file := range f.PowerCut.Unsynced {
+			if !slices.Contains(names, file.File) && len(names) < shownFiles {
+				names = append(names, file.File)
+				sentences = append(sentences, file.String())
+			}
+		}
+	}
+	if len(f.Needs) > 0 {
+		sentences = append(sentences, describeNeeds(f.Needs))
+	}
+	return sentences
+}
 
 // replayCommand returns the quoted words that replay the reproducer of a failure, or none.
 func replayCommand(f metrics.Failure, style Style) []string {
@@ -67,6 +93,9 @@ func failureFields(f metrics.Failure, style Style) []failureField {
 
 func failureSentences(s metrics.Summary, f metrics.Failure) []string {
 	sentences := []string{describeCount(s, f) + ": " + printable(f.Reason)}
+	for _, sentence := range Evidence(f) {
+		sentences = append(sentences, printable(sentence))
+	}
 	if len(f.Following) > 0 {
 		sentences = append(sentences, describeConsequences(f.Following))
 	}
@@ -87,7 +116,7 @@ func printFailures(p printer, s metrics.Summary) {
 		if i == 0 {
 			p.line("\nFAILURES")
 		}
-		p.remark("  "+p.sign(f.Verdict)+" ", f.Title)
+		p.remark("  "+p.sign(f.Verdict)+" ", f.Heading(f.Title))
 		for _, line := range failureLines(s, f, p.style) {
 			p.remark("    ", line)
 		}
@@ -96,7 +125,7 @@ func printFailures(p printer, s metrics.Summary) {
 
 func markdownFailure(s metrics.Summary, f metrics.Failure, style Style) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "- **%s**\n", markdownText(f.Title))
+	fmt.Fprintf(&text, "- **%s**\n", markdownText(f.Heading(f.Title)))
 	for _, sentence := range failureSentences(s, f) {
 		fmt.Fprintf(&text, "  - %s\n", markdownText(sentence))
 	}

@@ -85,7 +85,7 @@ func campaignSuite(s metrics.Summary) junitSuite {
 	suite.class = "chaosctl.campaign" // the same in each run, so that CI systems can show the history of a test
 	for _, f := range titledFailures(s) {
 		if s.Search != nil {
-			suite.addFailure(printable(f.Title), s, f)
+			suite.addFailure(printable(f.Heading(f.Title)), s, f)
 		}
 	}
 	explained := metrics.Pass
@@ -111,11 +111,13 @@ func campaignSuite(s metrics.Summary) junitSuite {
 }
 
 // otherReasons returns the reasons that concern neither a fault nor a gate, such as a failed phase.
-func otherReasons(s metrics.Summary) []string {
-	return slices.DeleteFunc(slices.Clone(s.Reasons), func(reason string) bool {
-		return strings.HasPrefix(reason, "gate ") ||
-			slices.ContainsFunc(s.Faults, func(f metrics.FaultSummary) bool { return strings.HasPrefix(reason, f.Fault+": ") })
-	})
+func otherReasons(s metrics.Summary) (others []string) {
+	for _, r := range s.ReasonsInParts() {
+		if r.Fault == "" && r.Gate == "" {
+			others = append(others, r.Text)
+		}
+	}
+	return others
 }
 
 func faultSuite(s metrics.Summary, f metrics.FaultSummary) junitSuite {
@@ -142,9 +144,9 @@ func faultSuite(s metrics.Summary, f metrics.FaultSummary) junitSuite {
 		suite.add(c.Checker, verdict, cyclesByVerdict(c, f.TotalCycles)+": "+c.Reason, strings.Join(c.ExampleKeys, " "))
 	}
 	var reasons []string
-	for _, reason := range s.Reasons {
-		if own, found := strings.CutPrefix(reason, f.Fault+": "); found {
-			reasons = append(reasons, own)
+	for _, r := range s.ReasonsInParts() {
+		if r.Fault == f.Fault {
+			reasons = append(reasons, r.Text)
 		}
 	}
 	suite.addCompleteness(f.Verdict, explained, reasons)
@@ -180,7 +182,7 @@ func (suite *junitSuite) add(name string, verdict metrics.Verdict, message, text
 }
 
 func (suite *junitSuite) addFailure(name string, s metrics.Summary, f metrics.Failure) {
-	suite.add(name, metrics.Fail, printable(f.Title), strings.Join(failureLines(s, f, Style{}), "\n"))
+	suite.add(name, metrics.Fail, printable(f.Heading(f.Title)), strings.Join(failureLines(s, f, Style{}), "\n"))
 }
 
 // addFailuresOf adds the failures whose example has a named fault, and returns the checkers that they cover. A case has the name
@@ -192,7 +194,7 @@ func (suite *junitSuite) addFailuresOf(s metrics.Summary, fault metrics.FaultSum
 		}
 		name := f.Checker
 		if slices.Contains(covered, name) {
-			name += ": " + printable(string(f.Signature))
+			name += ": " + printable(f.Heading(string(f.Signature)))
 		}
 		suite.addFailure(name, s, f)
 		covered = slices.Concat(covered, []string{f.Checker}, f.Following)

@@ -20,7 +20,7 @@ type knownResult struct {
 }
 
 func newKnownResult(s metrics.Summary) knownResult {
-	entries := known.Entries(s.Failures)
+	entries := append(known.Entries(s.Failures), known.Narrower(s.Known)...)
 	return knownResult{sentences: known.Describe(s), entries: entries, isShort: len(entries) > maxEntryLines}
 }
 
@@ -92,7 +92,7 @@ func addKnownCases(suite *junitSuite, s metrics.Summary) {
 	sentences := known.Describe(s)
 	_, failures := known.Split(s.Failures)
 	for i, f := range failures {
-		suite.addSkipped("known: "+string(f.Signature), sentences[i])
+		suite.addSkipped("known: "+f.Heading(string(f.Signature)), sentences[i])
 	}
 	for _, sentence := range known.Unmatched(s) {
 		suite.Out += "a known failure " + printable(sentence) + "\n"

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
 	"chaosctl/reports/internal/screen"
@@ -91,7 +92,7 @@ func (r result) header() []screen.Paragraph {
 	}
 }
 
-const firstEvidenceLines = 5
+const firstEvidenceLines = 6
 
 func (r result) failures() (all []screen.Paragraph) {
 	for i, f := range r.Failures[:r.detailed] {
@@ -105,7 +106,10 @@ func (r result) failures() (all []screen.Paragraph) {
 			explain = append(explain, "--key "+ShellQuote(f.Key))
 		}
 		count := describeCount(r.Summary, f) + listOf(", first key ", f.Keys[:min(1, len(f.Keys))])
-		details := []string{f.Reason, describeConsequences(f.Following)}
+		if f.PowerCut != nil { // a long response must not push the files out
+			f.Reason = message.Shorten(f.Reason)
+		}
+		details := slices.Concat([]string{f.Reason}, Evidence(f), []string{describeConsequences(f.Following)})
 		if i >= r.withReason {
 			details = nil
 		}
@@ -116,7 +120,7 @@ func (r result) failures() (all []screen.Paragraph) {
 			if i == 0 && !r.known.isShort { // notes and the lines to paste give way first
 				evidence = evidence.Keep(firstEvidenceLines)
 			}
-			all = append(all, r.signed(f.Verdict, f.Title), evidence)
+			all = append(all, r.signed(f.Verdict, f.Heading(f.Title)), evidence)
 		}
 		all = append(all,
 			paragraph("  Schedule   ", schedule, listOf(pointPrefix(schedule), points)), screen.Command("  Explain    ", explain...),
@@ -124,7 +128,7 @@ func (r result) failures() (all []screen.Paragraph) {
 	}
 	var others []string
 	for _, f := range r.Failures[r.detailed:] {
-		others = append(others, strings.TrimPrefix(f.Title+": "+describeCount(r.Summary, f), ": "))
+		others = append(others, strings.TrimPrefix(f.Heading(f.Title)+": "+describeCount(r.Summary, f), ": "))
 	}
 	if len(others) > 0 {
 		all = append(all, r.signed(r.Failures[r.detailed].Verdict, strings.Join(others, "; ")).Keep(4))

@@ -3,7 +3,9 @@ package reports
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -23,8 +25,28 @@ func (s CycleSelector) matches(cycle int, fault, schedule string) bool {
 		(len(s.Faults) == 0 || slices.Contains(s.Faults, fault) || slices.Contains(s.Faults, schedule))
 }
 
-// ReadCycle reads the history of a selected cycle: the first one that failed according to its record, else the first one that did not
-// pass, else the first one.
+// The folders of a campaign that have one folder for each of some cycles.
+const (
+	LogsFolder     = "logs"
+	NodeDataFolder = "node-data" // it is never published
+)
+
+// CycleFolder returns the name of a cycle within LogsFolder and NodeDataFolder, or "" if it has no history.
+func CycleFolder(run, schedule string, cycle int) string {
+	files, _ := HistoryFiles(run) // then there is no history
+	for _, file := range files {
+		if _, number := splitHistoryName(file); number != cycle {
+			continue
+		}
+		if info, err := ReadHistoryInfo(file); err == nil && info.FaultSpec == schedule {
+			return strings.TrimSuffix(filepath.Base(file), historySuffix)
+		}
+	}
+	return ""
+}
+
+// ReadCycle reads the history of a selected cycle: the example of the first failure according to the records, else the first one that
+// did not pass, else the first one.
 func ReadCycle(run string, s CycleSelector) (history.CycleInfo, history.History, error) {
 	stored, err := ReadRun(run)
 	if err != nil {
@@ -40,7 +62,8 @@ func ReadCycle(run string, s CycleSelector) (history.CycleInfo, history.History,
 			candidates = append(candidates, r)
 		}
 	}
-	slices.SortStableFunc(candidates, func(a, b metrics.Record) int { return urgency(b) - urgency(a) })
+	example := firstExample(candidates)
+	slices.SortStableFunc(candidates, func(a, b metrics.Record) int { return urgency(b, example) - urgency(a, example) })
 	for _, r := range candidates {
 		exact := CycleSelector{r.Cycle, []string{r.FaultSpec}}
 		if info, h, err := findHistory(files, exact); !errors.Is(err, ErrNoCycle) {
@@ -54,16 +77,31 @@ func ReadCycle(run string, s CycleSelector) (history.CycleInfo, history.History,
 	return info, h, err
 }
 
-func urgency(r metrics.Record) int {
+// firstExample returns the first failure of some cycles, or the zero value.
+func firstExample(records []metrics.Record) metrics.Failure {
+	var failed metrics.SummaryBuilder
+	for _, r := range records {
+		if r.Verdict == metrics.Fail {
+			failed.Add(r)
+		}
+	}
+	return append(failed.Summary(metrics.CampaignInfo{}).Failures, metrics.Failure{})[0]
+}
+
+func urgency(r metrics.Record, example metrics.Failure) int {
+	bonus := 0
+	if r.Cycle == example.Cycle && r.FaultSpec == example.Schedule {
+		bonus = 1
+	}
 	switch {
 	case r.Verdict == metrics.Pass:
 		return 0
 	case metrics.HasOnlyKnownFailures(r):
-		return 1
+		return 1 + bonus
 	case r.Verdict == metrics.Fail:
-		return 3
+		return 4 + bonus
 	}
-	return 2
+	return 3
 }
 
 // findHistory reads only the files whose name has the cycle.

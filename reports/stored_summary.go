@@ -6,6 +6,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/goccy/go-yaml"
+
+	"chaosctl/internal/input/textfile"
+	"chaosctl/internal/input/yamlfile"
 	"chaosctl/metrics"
 )
 
@@ -42,12 +46,28 @@ func (s storedSummary) reproduced(run string) (found []metrics.Failure) {
 		for _, path := range []string{inRun, f.Reproducer} {
 			if info, err := os.Stat(path); err == nil && !info.IsDir() {
 				f.Reproducer = path
+				f.Needs = readNeeds(path)
 				found = append(found, f)
 				break
 			}
 		}
 	}
 	return found
+}
+
+// readNeeds reads a reproducer again, because minimize may have changed it since the summary was written.
+func readNeeds(path string) []string {
+	var file struct {
+		Needs []string `yaml:"needs"`
+	}
+	text, err := textfile.ReadLenient(path, yamlfile.MaxSize)
+	if err != nil {
+		return nil
+	}
+	if root, err := yamlfile.Parse(text, "failure"); err != nil || root == nil || yaml.NodeToValue(root, &file) != nil {
+		return nil // replay names the mistake
+	}
+	return file.Needs
 }
 
 // storedText is a string or a number. Other values are unknown.

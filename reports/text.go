@@ -68,7 +68,7 @@ func PrintFailure(w io.Writer, s metrics.Summary, style Style) error {
 // printable replaces control characters, because a text may come from the system under test.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
+		if unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
 			return ' '
 		}
 		return r

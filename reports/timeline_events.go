@@ -46,6 +46,10 @@ func (p printer) describe(e timeline.Event) string {
 			return fmt.Sprintf("%s never became ready: %s", nodes, e.Detail)
 		}
 		return fmt.Sprintf("%s was ready after %s", nodes, duration(e))
+	case timeline.Fault, timeline.Kill:
+		if e.Words != "" {
+			return fmt.Sprintf("%s: %s, by %s", nodes, e.Words, e.Fault)
+		}
 	case timeline.Rejoin:
 		return nodes + " can reach the other nodes again"
 	case timeline.Stage:

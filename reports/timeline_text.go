@@ -36,10 +36,11 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 	}
 	p.line("      %s%s%s", printable(cmp.Or(t.Excerpt, t.Schedule)), controlRemark(t.Control), service)
 	for _, f := range t.Failures {
-		p.remark("  "+p.sign(metrics.Fail)+" ", f.Title)
+		p.remark("  "+p.sign(metrics.Fail)+" ", f.Heading(f.Title))
 		p.remark("      ", f.Checker+": "+f.Reason)
 		p.remark("      ", describeConsequences(f.Following))
 	}
+	p.remark("    ", describeNeeds(t.Needs))
 	causes := t.OtherCauses()
 	for _, cause := range causes.Causes {
 		if f := cause.Check; f.Gating {
@@ -61,22 +62,14 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 	p.excuses(t.Excuses, t.Roles)
 	p.line("\n%s", timelineTitle(t))
 	more := moreKeys(t)
-	shown := allEvents(t.Events)
+	events := t.Story()
+	shown := allEvents(events)
 	if style.Lines > 0 {
 		const reserved = 2 // lines about what was left out
-		shown = selectEvents(t.Events, max(style.Lines-bytes.Count(out.Bytes(), []byte("\n"))-reserved, minEventLines))
+		shown = p.fitEvents(events, max(style.Lines-bytes.Count(out.Bytes(), []byte("\n"))-reserved, minEventLines))
 	}
-	next := 0
-	for _, i := range append(shown, len(t.Events)) {
-		if i > next {
-			p.line("%10s  %d more", p.ascii("⋮", ":"), i-next)
-		}
-		if i < len(t.Events) {
-			p.event(t.Events[i])
-		}
-		next = i + 1
-	}
-	if len(shown) < len(t.Events) {
+	p.events(events, shown)
+	if len(shown) < len(events) && style.Command != "" {
 		option := "--output json"
 		if t.Key != "" {
 			option = "--key " + t.Key
@@ -88,6 +81,32 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 	}
 	_, err := w.Write(out.Bytes())
 	return err
+}
+
+// events prints some events, and counts the others.
+func (p printer) events(events []timeline.Event, shown []int) {
+	next := 0
+	for _, i := range append(slices.Clip(shown), len(events)) {
+		if i > next && !hasStory(events) {
+			p.line("%10s  %d more", p.ascii("⋮", ":"), i-next)
+		}
+		if i < len(events) {
+			p.event(events[i])
+		}
+		next = i + 1
+	}
+}
+
+// fitEvents is selectEvents for events that may take several lines each.
+func (p printer) fitEvents(events []timeline.Event, lines int) []int {
+	for room := lines; ; room-- {
+		var out bytes.Buffer
+		shown := selectEvents(events, room)
+		printer{&out, p.style}.events(events, shown)
+		if !hasStory(events) || room <= minStoryEvents || bytes.Count(out.Bytes(), []byte("\n")) <= lines {
+			return shown
+		}
+	}
 }
 
 func timelineTitle(t timeline.Timeline) string {
@@ -116,77 +135,6 @@ func moreKeys(t timeline.Timeline) string {
 	return fmt.Sprintf("%d more keys, such as --key %s", total, printable(strings.Join(t.OtherKeys[:min(examples, len(t.OtherKeys))], ", --key ")))
 }
 
-func allEvents(events []timeline.Event) []int {
-	all := make([]int, len(events))
-	for i := range events {
-		all[i] = i
-	}
-	return all
-}
-
-// selectEvents returns the indexes of the events that explain most, in order. Together with a line for each gap they fit into a
-// number of lines.
-func selectEvents(events []timeline.Event, lines int) []int {
-	if len(events) <= lines {
-		return allEvents(events)
-	}
-	decisive := max(0, slices.IndexFunc(events, func(e timeline.Event) bool { return e.Decisive }))
-	byImportance := allEvents(events)
-	slices.SortStableFunc(byImportance, func(a, b int) int {
-		return importance(events, a, decisive) - importance(events, b, decisive)
-	})
-	for n := lines; ; n-- {
-		selected := slices.Sorted(slices.Values(byImportance[:n]))
-		gaps, next := 0, 0
-		for _, i := range append(slices.Clone(selected), len(events)) {
-			if i > next {
-				gaps++
-			}
-			next = i + 1
-		}
-		if n+gaps <= lines || n == 1 {
-			return fillGaps(selected, len(events))
-		}
-	}
-}
-
-// fillGaps adds single events that are left out, because a line about them is as long.
-func fillGaps(selected []int, n int) []int {
-	var filled []int
-	next := 0
-	for _, i := range append(selected, n) {
-		if i == next+1 {
-			filled = append(filled, next)
-		}
-		if i < n {
-			filled = append(filled, i)
-		}
-		next = i + 1
-	}
-	return filled
-}
-
-// importance is smaller for events that explain more: the decisive one, those with a note, the write of its value, faults, and then
-// those near the decisive one.
-func importance(events []timeline.Event, i, decisive int) int {
-	distance := max(i-decisive, decisive-i)
-	switch e := events[i]; {
-	case i == decisive, e.Decisive:
-		return 0
-	case e.Note != "", e.Kind == timeline.Write && shows(events[decisive], e.Value):
-		return 1
-	case e.Kind == timeline.Fault, e.Kind == timeline.Kill, e.Kind == timeline.Exit, i == len(events)-1:
-		return 2
-	case e.Kind == timeline.Write, e.Kind == timeline.Delete:
-		distance /= 2
-	}
-	return 2 + distance
-}
-
-func shows(e timeline.Event, value string) bool {
-	return slices.ContainsFunc(e.Shown, func(s timeline.Shown) bool { return slices.Contains(s.Values, value) })
-}
-
 func (p printer) ascii(text, plain string) string {
 	if p.style.ASCII {
 		return plain
@@ -197,9 +145,12 @@ func (p printer) ascii(text, plain string) string {
 func (p printer) event(e timeline.Event) {
 	const columns, prefix = 120, 20
 	parts := []string{printable(p.describe(e))}
-	if len(e.Labels)+len(e.Contents) == 0 || len(e.Detail) > columns {
+	switch {
+	case e.Kind == timeline.Output, e.Kind == timeline.Disk, e.Kind == timeline.Loss: // their ends matter, too
+		parts = splitAtSpaces(p.shorten(parts[0], 2*(columns-prefix)-prefix), columns-prefix)
+	case len(e.Labels)+len(e.Contents) == 0, len(e.Detail) > columns, e.Words != "":
 		parts[0] = p.shorten(parts[0], columns-prefix)
-	} else { // labels and values must not push the outcome or a node out of the line
+	default: // labels and values must not push the outcome or a node out of the line
 		parts = splitAtSpaces(parts[0], columns-prefix)
 	}
 	text := fmt.Sprintf("%9.3f  %-8s %s", seconds(e.At), e.Kind, strings.Join(parts, "\n"+strings.Repeat(" ", prefix)))

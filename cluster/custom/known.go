@@ -10,7 +10,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"chaosctl/cluster/system"
-
 	"chaosctl/internal/input/yamlfile"
 )
 
@@ -25,6 +24,10 @@ type knownFailure struct {
 	Signature string   `yaml:"signature"`
 	Note      string   `yaml:"note"`
 	Faults    []string `yaml:"faults"`
+
+	Disk      string `yaml:"disk"`
+	Writes    string `yaml:"writes"`
+	Operation string `yaml:"operation"`
 }
 
 type knownList []system.KnownFailure
@@ -81,10 +84,16 @@ func (k knownFailure) check(m *mistakes, path string) {
 	if k.Signature == "" {
 		m.add(path+".signature", "it is missing: copy it from the result of a campaign")
 	}
-	for key, text := range map[string]string{"signature": k.Signature, "note": k.Note} {
+	for key, text := range map[string]string{"signature": k.Signature, "note": k.Note, "operation": k.Operation} {
 		if len(text) > maxKnownText {
 			m.add(path+"."+key, "it has more than the limit of %d bytes", maxKnownText)
 		}
+	}
+	if !slices.Contains([]string{"", "intact", "power_cut", "faulty"}, k.Disk) {
+		m.add(path+".disk", "%q must be intact, power_cut or faulty", k.Disk)
+	}
+	if !slices.Contains([]string{"", "newest", "old"}, k.Writes) {
+		m.add(path+".writes", "%q must be newest or old", k.Writes)
 	}
 	for _, name := range k.Faults {
 		if !kindName.MatchString(name) || name == "all" {

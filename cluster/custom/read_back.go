@@ -20,7 +20,7 @@ import (
 const concurrentReadBacks = 4
 
 // maxMissingKeys is the number of operations that an evaluation names.
-const maxMissingKeys = 20
+const maxMissingKeys = 1000
 
 // readBack evaluates an invariant with each. It sends one request for each acknowledged operation that no other one has undone.
 func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest) history.Evaluation {
@@ -55,6 +55,7 @@ func sumUp(entries []ledgerEntry, results []*history.Evaluation, mayLack int) hi
 	sum := history.Evaluation{Checked: len(entries)}
 	var undecided *history.Evaluation
 	var keys []string
+	unanswered := 0
 	for index, e := range results {
 		switch {
 		case e == nil || e.Holds:
@@ -65,11 +66,14 @@ func sumUp(entries []ledgerEntry, results []*history.Evaluation, mayLack int) hi
 				sum.Detail = e.Detail
 			}
 			keys = append(keys, entries[index].progress.seen.Key)
+			if e.Missing != nil {
+				unanswered += e.Missing.Unanswered
+			}
 		}
 	}
 	switch {
 	case len(keys) > mayLack:
-		sum.Missing = &history.Missing{Count: len(keys), Keys: keys[:min(len(keys), maxMissingKeys)]}
+		sum.Missing = &history.Missing{Count: len(keys), Keys: keys[:min(len(keys), maxMissingKeys)], Unanswered: unanswered}
 		return sum
 	case undecided != nil:
 		return *undecided
@@ -105,6 +109,9 @@ func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invari
 	e := a.evaluationOf(ctx, got, isAboutData)
 	if e.IsBroken() && got.Rejection == nil {
 		e.Detail = strings.TrimSuffix(fmt.Sprintf("status %d: %s", got.Code, e.Detail), ": ")
+	}
+	if e.IsBroken() && got.Code >= http.StatusInternalServerError {
+		e.Missing = &history.Missing{Count: 1, Unanswered: 1}
 	}
 	return e
 }

@@ -96,6 +96,8 @@ type KnownFailure struct {
 	Signature string
 	Note      string
 	Faults    []string
+
+	Disk, Writes, Operation string
 }
 
 // Traits returns the fields of the same names as one value.

@@ -101,6 +101,8 @@ type Disk struct {
 
 	mu     sync.Mutex // held during a power cut, in which the directory has no working file system
 	filler io.Closer  // of the last Fill
+
+	unsynced []history.UnsyncedFile // by the last Remount
 }
 
 // DiskProgram returns the program that simulates the drives of Disks.
@@ -235,15 +237,22 @@ func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn b
 	}
 	var group errgroup.Group
 	lost, tornFiles := make([]bool, len(w.Nodes)), make([][]string, len(w.Nodes))
+	unsynced := make([][]history.UnsyncedFile, len(w.Nodes))
 	for i, node := range w.Nodes {
 		group.Go(func() (err error) {
 			var tails simdisk.Tails
 			if appendSeed != nil {
 				tails = disks[node].disk.Tails()
 			}
-			if lost[i], err = disks[node].restore(); err == nil && appendSeed != nil {
+			before := disks[node].disk.Inventory()
+			if lost[i], err = disks[node].restore(); err != nil {
+				return err
+			}
+			unsynced[i] = before.Undone(disks[node].disk.Inventory(), node)
+			if appendSeed != nil {
 				tornFiles[i], err = disks[node].disk.AppendTorn(tails, *appendSeed+uint64(node))
 			}
+			unsynced[i] = simdisk.WithTorn(unsynced[i], tornFiles[i], node)
 			return err
 		})
 	}
@@ -254,6 +263,7 @@ func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn b
 		w.Effective, w.Reason = false, "a file that was never synced survived the power cut"
 	}
 	w.Facts[history.DisksCut] = int64(len(w.Nodes))
+	w.Unsynced = slices.Concat(unsynced...)
 	if appendSeed != nil {
 		if w.Facts["appends_torn"] = int64(len(slices.Concat(tornFiles...))); w.Facts["appends_torn"] > 0 {
 			w.Limit = "a power cut tore an append, as ext4 can with data=writeback; chaosctl minimize shows whether a failure needs that"
@@ -306,11 +316,21 @@ func (d *Disk) Remount(ctx context.Context, n Node) error {
 	if _, err := d.disk.Freeze(0, drive.Tear{}); err != nil {
 		return err
 	}
-	if err := errors.Join(d.disk.Thaw(), d.disk.Restore()); err != nil {
+	thawErr := d.disk.Thaw()
+	before := d.disk.Inventory()
+	if err := errors.Join(thawErr, d.disk.Restore()); err != nil {
 		return err
 	}
+	d.unsynced = before.Undone(d.disk.Inventory(), n.Number)
 	d.cuts.Add(1)
 	return nil
+}
+
+// Unsynced returns what the last Remount has taken from the disk.
+func (d *Disk) Unsynced() []history.UnsyncedFile {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.unsynced
 }
 
 // restore mounts the disk of a node that has ended as the power cut has left it. It reports whether a file that was not synced is lost.

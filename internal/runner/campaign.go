@@ -25,6 +25,7 @@ type Course struct {
 	Cycles   int           `json:"cycles"`        // per fault, or of all faults with a time limit
 	For      time.Duration `json:"for,omitempty"` // time limit, within which cycles with new outcomes are preferred; 0 for none
 	Parallel int           `json:"parallel"`
+	Elastic  bool          `json:"elastic,omitempty"` // a failure is repeated on more clusters while processors are idle
 	Reuse    int           `json:"reuse,omitempty"`   // highest number of cycles on one cluster; 0 is 1
 	Attempt  int           `json:"attempt,omitempty"` // first attempt of each cycle, for a replay; 0 is 1
 	// Replayed are the attempts that ran on one cluster, up to the cycle that a replay is about.
@@ -72,6 +73,9 @@ type Campaign struct {
 	Hosts    []string      `json:"hosts,omitempty"` // of the nodes; none for a lab of the registry
 	Agents   agent.Options `json:"agents,omitzero"` // how to reach other hosts
 	Dir      string        `json:"-"`               // the campaign's own folder, an absolute path
+
+	// KeepData keeps the data of a failure even if the campaign has secrets.
+	KeepData bool `json:"keep_data,omitempty"`
 
 	// Known are the failures that neither fail nor stop the campaign, from its description and its request.
 	Known []metrics.KnownFailure `json:"known,omitempty"`
@@ -127,6 +131,9 @@ const (
 	DefaultProbeRate     = 20
 	DefaultThreshold     = 0.995
 )
+
+// MaxParallel is the highest number of clusters at a time.
+const MaxParallel = 256
 
 // planned is the number of cycles of all faults.
 func (c Campaign) planned() int { return c.Cycles * len(c.Faults) }

@@ -29,9 +29,12 @@ func (r *run) execute(ctx context.Context) error {
 	var changed <-chan struct{}
 	var ticks <-chan time.Time
 	room := headroom{starts: map[*try]int{}}
+	if r.plan.Elastic {
+		room.perCore = maxRepeatsPerCore
+	}
 	if r.pool != nil {
 		changed = r.pool.Changed()
-	} else if r.plan.Search != nil && r.plan.Search.Elastic {
+	} else if r.plan.Elastic || r.plan.Repeat == nil && r.plan.Search != nil && r.plan.Search.Elastic {
 		ticks = time.Tick(idleInterval)
 		room.admits(0)
 	}

@@ -16,6 +16,7 @@ import (
 const (
 	idleInterval       = 500 * time.Millisecond // long enough for a new cluster to show its load
 	maxClustersPerCore = 8
+	maxRepeatsPerCore  = 4 // the clusters of one case have their bursts at the same times
 	// Loads come in bursts, and a starved cycle proves nothing. So a part of the processors stays free.
 	maxBusyShare   = 0.9
 	maxMemoryShare = 0.6
@@ -28,6 +29,7 @@ type headroom struct {
 	load float64 // busy processors, as a moving average
 
 	starts  map[*try]int // how often each try has begun its current cycle
+	perCore int          // the most clusters; 0 for maxClustersPerCore
 	ceiling int          // of the clusters, while a cycle runs again; else 0
 }
 
@@ -65,5 +67,5 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 	}
 	current := (busy - before.busy) / now.Sub(before.at).Seconds()
 	h.load = max(current, (h.load+current)/2)
-	return running < cmp.Or(h.ceiling, maxClustersPerCore*processors) && h.load < maxBusyShare*float64(processors)
+	return running < cmp.Or(h.ceiling, cmp.Or(h.perCore, maxClustersPerCore)*processors) && h.load < maxBusyShare*float64(processors)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -37,12 +38,16 @@ type ChildLauncher struct {
 	Sandboxed  bool              // as in lab.Kind
 	SharesHost bool              // as in lab.Kind
 	Heal       *child.HealSignal // heals the active faults of all shards; may be nil
+	DataFolder string            // as in Shard
 }
 
 // Launch implements Launcher.
 func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}) (<-chan event.Event, error) {
 	o := child.Options{Executable: l.Executable, Program: ShardProgram, Sandboxed: l.Sandboxed, Stop: stop, Heal: l.Heal, Janitors: s.Janitors}
 	o.Secrets, o.Unredacted = s.Campaign.Secrets, []string{s.workDir()}
+	if s.Purpose != metrics.ForTrial {
+		s.DataFolder = l.DataFolder
+	}
 	o.Marked = l.SharesHost
 	o.Images = image.Dirs(s.Campaign.Images)
 	o.DataDir = s.workDir()
@@ -90,6 +95,10 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 			return s.reportOpenError(ctx, parent, err)
 		}
 		r.Server, r.WorkDir, r.LogDir, r.Heal = s.plan.open(longest), s.workDir(), s.logDir, &parent.Heal
+		if s.DataFolder != "" {
+			r.DataDir = func(cycle int) string { return filepath.Join(s.DataFolder, CycleFolder(s.Label, cycle)) }
+			r.KeepsSecretData = s.Campaign.KeepData
+		}
 		r.Redactor = parent.Redactor
 		r.Redactor.LearnFrom(r.Server)
 		r.Emit = func(e event.Event) {

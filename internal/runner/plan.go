@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"chaosctl/cluster"
@@ -109,7 +110,8 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
 		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
 		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn, NextProgram: p.NextBinary,
-		Traits: p.Service.Traits(), Unstated: p.Service.Unstated, OtherWorkloads: p.Service.OtherWorkloads,
+		Traits: p.Service.Traits(), Unstated: p.Service.Unstated,
+		Checkout: p.checkout(), OtherWorkloads: p.Service.OtherWorkloads,
 		Place: p.Place,
 	}
 	r.Settings.Isolation = cmp.Or(r.Settings.Isolation, p.Service.Isolation)
@@ -174,4 +176,12 @@ func (p *Plan) label(index int) string {
 		return name
 	}
 	return fmt.Sprintf("%s-%d", name, variant)
+}
+
+// checkout returns the name of the folder with the description, or "" without one.
+func (p *Plan) checkout() string {
+	if p.Folder == "" {
+		return ""
+	}
+	return filepath.Base(p.Folder)
 }

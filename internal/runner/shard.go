@@ -39,6 +39,8 @@ type Shard struct {
 	Purpose metrics.Purpose `json:"purpose,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.
 	EndsAtFailure bool `json:"ends_at_failure,omitempty"`
+	// DataFolder keeps the nodes' data of failed cycles. It is empty on workers, and for trials.
+	DataFolder string `json:"data_folder,omitempty"`
 	// OffersIDs tells PreflightProgram that the worker can give sandboxes subordinate ids.
 	OffersIDs bool `json:"offers_ids,omitempty"`
 
@@ -121,8 +123,11 @@ func (s Shard) workDir() string {
 func (s Shard) logDir(cycle int) string { return logDir(s.Dir, s.Label, cycle) }
 
 func logDir(campaignDir, label string, cycle int) string {
-	return filepath.Join(campaignDir, "logs", fmt.Sprintf("%s-c%d", label, cycle))
+	return filepath.Join(campaignDir, "logs", CycleFolder(label, cycle))
 }
+
+// CycleFolder is the name of the folders with the logs and the data of a cycle.
+func CycleFolder(label string, cycle int) string { return fmt.Sprintf("%s-c%d", label, cycle) }
 
 // removeWork removes the files of an ended shard.
 func (s Shard) removeWork() error {

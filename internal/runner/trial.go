@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"math"
@@ -20,7 +21,8 @@ type Job func(run func(*Trial), stop <-chan struct{})
 type Trial struct {
 	Plan      *Plan // has the settings of the case. Its Parallel limits the tries.
 	Tally     *repeat.Tally
-	Deadline  time.Time
+	Deadline  time.Time         // interrupts its cycles
+	LastStart time.Time         // of a try, which may then end; zero for the Deadline
 	IsDecided func() bool       // reports whether the tally needs no further cycle
 	Handle    func(event.Event) // gets every event, with the nodes' logs of a cycle that did not pass
 
@@ -42,7 +44,8 @@ func (t *Trial) begin(campaignStop <-chan struct{}) {
 	wait.AfterFunc(stopping, campaignStop, cancel)
 	t.batch = newBatch(stopping, cancel)
 	t.tries = taskSource{
-		plan: t.Plan, purpose: metrics.ForTrial, tally: t.Tally, numbers: newNumbering(t.Plan.First, math.MaxInt), limit: &timeLimit{t.Deadline},
+		plan: t.Plan, purpose: metrics.ForTrial, tally: t.Tally, numbers: newNumbering(t.Plan.First, math.MaxInt),
+		limit: &timeLimit{cmp.Or(t.LastStart, t.Deadline)},
 	}
 }
 
@@ -53,6 +56,7 @@ func (t *Trial) next() *try {
 	next := t.tries.next()
 	if next != nil {
 		next.trial = t
+		next.Until = t.Deadline
 		t.running++
 	}
 	return next

@@ -30,7 +30,6 @@ const (
 	MaxReuse       = 1_000
 	maxWrites      = schedule.MaxWrites
 	MaxConcurrency = 1_000
-	maxParallel    = 256
 	maxProbeRate   = 1_000
 	maxRate        = 100_000
 )
@@ -52,7 +51,7 @@ func (v *validation) settings(p *Plan) {
 	v.check(c.Repeat == nil || c.For > 0, "for", "a replay needs a time limit")
 	v.inRange("writes", c.Writes, maxWrites)
 	v.inRange("concurrency", c.Concurrency, MaxConcurrency)
-	v.inRange("parallel", c.Parallel, maxParallel)
+	v.inRange("parallel", c.Parallel, MaxParallel)
 	v.check(c.Parallel <= 1 || len(c.Hosts) == 0, "parallel", "hosts run one cluster at a time, because its nodes use their ports")
 	v.inRange("reuse", cmp.Or(c.Reuse, 1), MaxReuse)
 	v.inRange("nodes", c.Nodes, MaxNodes)

@@ -23,6 +23,8 @@ func falseAckChecker() Checker {
 	return Checker{
 		Name:       "false_ack",
 		Definition: "A node that is cut off from all others acknowledges nothing.",
+		Title:      "Acknowledged writes have too few copies",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Check:      modeled(falseAck),
 		Decisive:   Decisive{Rank: 130, Event: AtFirstFailure, Note: "acknowledged while its node was cut off from all others"},
@@ -71,6 +73,8 @@ func falseAckDegradedChecker() Checker {
 	return Checker{
 		Name:       "false_ack_degraded",
 		Definition: "A node acknowledges nothing while too few of its peers can store the write.",
+		Title:      "Acknowledged writes have too few copies",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Check:      modeled(falseAckDegraded),
 		Decisive:   Decisive{Rank: 140, Event: AtFirstFailure, Note: "acknowledged while too few peers could store it"},

@@ -12,6 +12,10 @@ import (
 type Checker struct {
 	Name       string // lower case, such as acked_lost
 	Definition string // one sentence that says when the property holds
+	// Title names a failure for people, as in "Acknowledged writes are lost". Signature identifies it in every later release, and
+	// checkers that see one defect may share it. By default, both come from Name.
+	Title     string
+	Signature metrics.Signature
 	// Guarantee names the guarantee that a failure breaks: a word of --guarantees, such as durable, or one of the author's own. If
 	// it is a word of --guarantees that the system does not promise, findings are only reported.
 	Guarantee  string
@@ -27,7 +31,16 @@ type Checker struct {
 // Limits of the texts of a checker, in bytes.
 const (
 	maxName       = 64
+	maxTitle      = 200
 	maxDefinition = 500
+)
+
+// The names of failures that several checkers share.
+const (
+	dataLoss      = "data loss"
+	staleData     = "stale read"
+	diverged      = "divergence"
+	divergedTitle = "The nodes do not converge"
 )
 
 // Validate returns an error if the checker is incomplete, or if records and pages cannot hold its texts.
@@ -44,6 +57,8 @@ func (c Checker) Validate() error {
 		problem = "it needs a definition: one sentence that says when its property holds"
 	case clean(c.Definition, maxDefinition) != c.Definition, clean(c.Decisive.Note, maxDefinition) != c.Decisive.Note:
 		problem = fmt.Sprintf("its definition and its note must each be one line of at most %d bytes", maxDefinition)
+	case clean(c.Title, maxTitle) != c.Title, clean(string(c.Signature), maxTitle) != string(c.Signature):
+		problem = fmt.Sprintf("its title and its signature must each be one line of at most %d bytes", maxTitle)
 	case c.Guarantee != "" && !word.MatchString(c.Guarantee):
 		problem = "its guarantee " + rule
 	case c.Family != "" && !word.MatchString(c.Family):

@@ -16,6 +16,8 @@ func corruptionServedChecker() Checker {
 	return Checker{
 		Name:       corruptionServedCheck,
 		Definition: "A node whose files were damaged shows only keys and values that clients wrote.",
+		Title:      "A node serves data from damaged files",
+		Signature:  "corruption served",
 		Guarantee:  "detects-corruption",
 		Family:     history.Rows,
 		Check:      corruptionServed,

@@ -23,6 +23,7 @@ func judgeDriver(m *model.Model, d history.Driver) metrics.Finding {
 	f := driverFinding(m, d)
 	f.Checker = clean(d.Name, maxName)
 	f.Guarantee = f.Checker
+	f = named(f, "The driver "+f.Checker+" fails", metrics.Signature("driver: "+f.Checker))
 	if f.Verdict == metrics.Fail || f.Verdict == metrics.Inconclusive && f.Gating {
 		f.Rank = driverRank
 	}

@@ -14,6 +14,8 @@ func ackedLostChecker() Checker {
 	return Checker{
 		Name:       metrics.AckedLostCheck,
 		Definition: "Every acknowledged write is on at least one node at the end.",
+		Title:      "Acknowledged writes are lost",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(perNamespace(afterEachRound(ackedLost))),
@@ -48,11 +50,12 @@ func ackedLost(n *model.Rows, end clusterRead) metrics.Finding {
 			absent = append(absent, op.Key)
 		}
 	}
+	absent = unique(absent) // a later write of a key has replaced the earlier ones
 	switch {
 	case len(absent) > 0 && end.Stage != history.AtFinal:
-		return end.lost(n.Model, unique(absent), counted(n.History, "%d", "acknowledged writes were on no node"), len(absent))
+		return end.lost(n.Model, absent, counted(n.History, "%d", "acknowledged writes were on no node"), len(absent))
 	case len(absent) > 0:
-		return end.lost(n.Model, unique(absent), counted(n.History, "%d of %d", "acknowledged writes are on no node"), len(absent), len(required))
+		return end.lost(n.Model, absent, counted(n.History, "%d of %d", "acknowledged writes are on no node"), len(absent), len(required))
 	case n.HasLostAllCopies() && len(n.RolledBack()) > 0:
 		return lostAllCopies(n.History)
 	}
@@ -75,6 +78,8 @@ func underReplicatedChecker() Checker {
 	return Checker{
 		Name:       "under_replicated",
 		Definition: "Every acknowledged change has as many copies as the quorum requires, after crashes and at the end.",
+		Title:      "Acknowledged writes have too few copies",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(rowsThenFields(underReplicated)),
@@ -170,6 +175,8 @@ func crashDurabilityChecker() Checker {
 	return Checker{
 		Name:       "crash_durability",
 		Definition: "A killed node still has every change that it acknowledged itself, after its restart and before it can reach other nodes.",
+		Title:      "A node loses acknowledged writes",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(perField(crashDurability)),

@@ -10,6 +10,8 @@ func earlierKeysChecker() Checker {
 	return Checker{
 		Name:       metrics.EarlierKeysCheck,
 		Definition: "The rows of earlier cycles on the same cluster stay as the nodes had agreed on them.",
+		Title:      "Acknowledged writes are lost",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(earlierKeys),
@@ -42,8 +44,10 @@ func earlierKeys(m *model.Model) metrics.Finding {
 		case m.LacksCopies(r):
 		case m.MustCatchUp(end):
 			f.Guarantee = "catches-up"
+			f = asDivergence(f)
 		default:
 			f.Guarantee, f.Gating = "converges", m.MustAgree(end)
+			f = asDivergence(f)
 		}
 		return f
 	}

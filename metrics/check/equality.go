@@ -13,6 +13,8 @@ func convergenceChecker() Checker {
 	return Checker{
 		Name:       metrics.ConvergenceCheck,
 		Definition: "After the first settling, every live node holds at least the threshold fraction of the acknowledged writes.",
+		Title:      divergedTitle,
+		Signature:  diverged,
 		Guarantee:  "converges",
 		Family:     history.Rows,
 		Check:      modeled(convergence),
@@ -60,6 +62,8 @@ func catchesUpChecker() Checker {
 	return Checker{
 		Name:       metrics.CatchesUpCheck,
 		Definition: "After a node was away or killed, all nodes become equal within the settle limit.",
+		Title:      divergedTitle,
+		Signature:  diverged,
 		Guarantee:  "catches-up",
 		Family:     history.Rows,
 		Check:      modeled(perField(catchesUp)),
@@ -102,6 +106,8 @@ func divergenceChecker() Checker {
 	return Checker{
 		Name:       "divergence",
 		Definition: "All nodes hold the same contents at the end.",
+		Title:      divergedTitle,
+		Signature:  diverged,
 		Guarantee:  "converges",
 		Family:     history.Rows,
 		Check:      modeled(perField(afterEachRound(divergence))),

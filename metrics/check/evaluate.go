@@ -46,6 +46,7 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	for _, d := range h.Drivers {
 		findings = append(findings, e.finish(judgeDriver(Shared(e.cycle, model.New), d)))
 	}
+	blameSingleNode(h, findings)
 	addHints(h, findings)
 	addAdvice(h, findings)
 	return metrics.MergeFindings(findings), findings
@@ -122,6 +123,7 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 		f = runForeign(c, e.cycle.History, e.foreignMemo)
 	}
 	f.Checker, f.Guarantee = clean(c.Name, maxName), clean(cmp.Or(f.Guarantee, c.Guarantee), maxName)
+	f = named(f, cmp.Or(c.Title, "The check "+f.Checker+" fails"), cmp.Or(c.Signature, metrics.Signature("check: "+f.Checker)))
 	if f.Rank = 0; f.Verdict != metrics.Pass && (f.Gating || f.Verdict == metrics.Fail) {
 		f.Rank = c.Decisive.Rank
 	}

@@ -54,6 +54,18 @@ func fail(gating bool, keys []string, format string, args ...any) metrics.Findin
 	return withKeys(f, keys)
 }
 
+// named gives a failure the names that its checker declares, unless it has its own.
+func named(f metrics.Finding, title string, signature metrics.Signature) metrics.Finding {
+	if isViolation(f) && f.Signature == "" {
+		f.Title = title
+		f.Signature = signature
+	}
+	return f
+}
+
+// asDivergence names a failure of nodes that only differ, although its checker looks for more.
+func asDivergence(f metrics.Finding) metrics.Finding { return named(f, divergedTitle, diverged) }
+
 // withKeys adds the number of affected keys and the first metrics.MaxKeys of them.
 func withKeys(f metrics.Finding, keys []string) metrics.Finding {
 	f.Keys = append([]string(nil), keys[:min(len(keys), metrics.MaxKeys)]...)

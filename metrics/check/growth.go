@@ -12,6 +12,8 @@ func growthChecker() Checker {
 	return Checker{
 		Name:       "growth",
 		Definition: "The memory, the files and the open files of a node do not grow much faster than its data.",
+		Title:      "A node's resource usage grows faster than its data",
+		Signature:  "resource leak",
 		Guarantee:  "bounded",
 		Check:      modeled(boundedGrowth),
 		Decisive:   Decisive{Rank: 280, Event: AtFirstFailure, Evidence: Usage},

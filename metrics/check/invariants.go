@@ -20,6 +20,7 @@ const invariantRank = 100
 func invariantChecker(v history.Invariant) Checker {
 	return Checker{
 		Name: v.Name, Definition: "The invariant of the description holds.", Guarantee: v.Name, Decisive: Decisive{Rank: invariantRank},
+		Title: "The invariant " + v.Name + " is broken", Signature: metrics.Signature("invariant: " + v.Name),
 		Check: modeled(func(m *model.Model) metrics.Finding {
 			return withListSize(withNumber(invariant(m, v), "evaluations", len(v.Evaluations)), v)
 		}),
@@ -116,8 +117,12 @@ func missingOperations(m *model.Model, v history.Invariant, broken *history.Eval
 	if more := broken.Missing.Count - most; more > 0 {
 		named += fmt.Sprintf(" and %d more", more)
 	}
-	f := Fail(keys, "%d of %d acknowledged operations %s are missing or wrong on %s %s: %s; faults: %s; the first response was %s",
-		broken.Missing.Count, broken.Checked, v.Each, m.Roles.Label(broken.Node), when, named,
+	problem := "are missing or wrong"
+	if broken.Missing.Unanswered == broken.Missing.Count {
+		problem = "could not be read back"
+	}
+	f := Fail(keys, "%d of %d acknowledged operations %s %s on %s %s: %s; faults: %s; the first response was %s",
+		broken.Missing.Count, broken.Checked, v.Each, problem, m.Roles.Label(broken.Node), when, named,
 		nameFaults(m, m.FaultsIn(model.Interval{Until: broken.Ended})), clean(broken.Detail, maxError))
 	return withNumber(f, "keys", broken.Missing.Count)
 }

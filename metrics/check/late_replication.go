@@ -12,6 +12,8 @@ func lateReplicationChecker() Checker {
 	return Checker{
 		Name:       "late_replication",
 		Definition: "No node receives an acknowledged write later than the settle limit.",
+		Title:      divergedTitle,
+		Signature:  diverged,
 		Guarantee:  "converges",
 		Family:     history.Rows,
 		Check:      modeled(perNamespace(lateReplication)),

@@ -20,6 +20,8 @@ func linearizableChecker() Checker {
 	return Checker{
 		Name:       "linearizable",
 		Definition: "The operations on each key have an order that agrees with real time and explains every read.",
+		Title:      "Operations are not linearizable",
+		Signature:  staleData,
 		Guarantee:  "linearizable",
 		Family:     history.Rows,
 		Check:      modeled(linearizable),

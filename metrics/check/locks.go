@@ -15,20 +15,26 @@ import (
 )
 
 func lockCheckers() []Checker {
-	checker := func(rule lease.Rule, name, definition, untested string) Checker {
+	checker := func(rule lease.Rule, name string, signature metrics.Signature, title, definition, untested string) Checker {
 		return Checker{
 			Name: name, Definition: definition, Guarantee: "lock", Family: history.Locks,
+			Title: title, Signature: signature,
 			Check:    func(c *Cycle) metrics.Finding { return Shared(c, analyzeLocks).finding(rule, untested) },
 			Decisive: Decisive{Rank: 241 + int(rule)},
 		}
 	}
+	const brokenLease = "broken lease" // chance decides whether the owner or its successor notices first
 	return []Checker{
-		checker(lease.Exclusion, "lock_exclusion", "No two owners certainly hold a lock at the same time.",
+		checker(lease.Exclusion, "lock_exclusion", brokenLease, "A lock has two holders",
+			"No two owners certainly hold a lock at the same time.",
 			"no acquisition was denied while another owner certainly held the lock"),
-		checker(lease.Renewal, "lock_renewal", "A lease that is renewed in time is not revoked.", "no lease was renewed in time"),
-		checker(lease.Tokens, "lock_tokens", "Each owner of a lock gets a higher fencing token than the one before.",
+		checker(lease.Renewal, "lock_renewal", brokenLease, "A lease is revoked although it was renewed in time",
+			"A lease that is renewed in time is not revoked.", "no lease was renewed in time"),
+		checker(lease.Tokens, "lock_tokens", "stale fencing token", "Fencing tokens do not grow",
+			"Each owner of a lock gets a higher fencing token than the one before.",
 			"no lock had two owners with fencing tokens"),
-		checker(lease.Expiry, "lock_expiry", "An abandoned lock is free after its TTL and the recovery limit.", "no abandoned lock was acquired again"),
+		checker(lease.Expiry, "lock_expiry", "stuck lock", "An abandoned lock does not become free",
+			"An abandoned lock is free after its TTL and the recovery limit.", "no abandoned lock was acquired again"),
 	}
 }
 

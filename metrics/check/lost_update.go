@@ -10,6 +10,8 @@ func lostUpdateChecker() Checker {
 	return Checker{
 		Name:       "lost_update",
 		Definition: "No node holds, instead of the last acknowledged value of a key, only an older one.",
+		Title:      "Acknowledged writes are lost",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(perField(afterEachRound(lostUpdate))),

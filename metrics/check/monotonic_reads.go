@@ -10,6 +10,8 @@ func monotonicReadsChecker() Checker {
 	return Checker{
 		Name:       "monotonic_reads",
 		Definition: "A node that has shown an acknowledged write does not show an older value, or none, later.",
+		Title:      "A node loses acknowledged writes",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(perField(monotonicReads)),

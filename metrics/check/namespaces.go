@@ -48,6 +48,7 @@ func forAll(
 		}
 		top := slices.MaxFunc(findings, func(a, b metrics.Finding) int { return importance(a) - importance(b) })
 		merged := metrics.Finding{Verdict: top.Verdict, Gating: top.Gating, Guarantee: top.Guarantee, SeenMS: top.SeenMS}
+		merged = named(merged, top.Title, top.Signature)
 		var reasons []string
 		for i, f := range findings {
 			if importance(f) != importance(merged) {
@@ -90,6 +91,8 @@ func namespaceLeakChecker() Checker {
 	return Checker{
 		Name:       "namespace_leak",
 		Definition: "No row appears in a namespace that it was not written to.",
+		Title:      "Rows appear in another namespace",
+		Signature:  "namespace leak",
 		Family:     history.Rows,
 		Check:      modeled(namespaceLeak),
 		Decisive:   Decisive{Rank: 100, Event: AtReadingOfNode, AcrossNamespaces: true, Note: "written to another namespace only"},

@@ -15,6 +15,8 @@ func offsetConflictsChecker() Checker {
 	return Checker{
 		Name:       "offset_conflicts",
 		Definition: "An offset of a partition never shows two different records, and a record stays at its acknowledged offset.",
+		Title:      "Records do not stay at their offsets",
+		Signature:  "offset conflict",
 		Family:     history.Queues,
 		Check:      withMessages(offsetConflicts),
 		Decisive:   Decisive{Rank: 230},

@@ -14,6 +14,8 @@ func reorderedMessagesChecker() Checker {
 	return Checker{
 		Name:       "reordered_messages",
 		Definition: "The messages of each producer are first delivered in the order in which they were acknowledged. A log orders each partition.",
+		Title:      "Messages are delivered out of order",
+		Signature:  "reordered messages",
 		Guarantee:  "ordered",
 		Family:     history.Queues,
 		Check:      withMessages(reorderedMessages),

@@ -13,6 +13,8 @@ func lostMessagesChecker() Checker {
 	return Checker{
 		Name:       metrics.LostMessagesCheck,
 		Definition: "Every acknowledged message is delivered until a consumer acknowledges it.",
+		Title:      "Acknowledged messages are lost",
+		Signature:  dataLoss,
 		Guarantee:  "at-least-once",
 		Family:     history.Queues,
 		Check:      withMessages(lostMessages),
@@ -24,6 +26,8 @@ func unexpectedMessagesChecker() Checker {
 	return Checker{
 		Name:       "unexpected_messages",
 		Definition: "Every delivered message was enqueued, and not refused.",
+		Title:      "Data appears that was refused or never written",
+		Signature:  "phantom data",
 		Family:     history.Queues,
 		Check:      withMessages(unexpectedMessages),
 		Decisive:   Decisive{Rank: 231},
@@ -34,6 +38,8 @@ func repeatedMessagesChecker() Checker {
 	return Checker{
 		Name:       "repeated_messages",
 		Definition: "No message is delivered after the system confirmed its acknowledgement, or confirmed to two consumers.",
+		Title:      "Consumed messages are delivered again",
+		Signature:  "repeated messages",
 		Guarantee:  "exactly-once",
 		Family:     history.Queues,
 		Check:      withMessages(repeatedMessages),

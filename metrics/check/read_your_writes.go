@@ -10,6 +10,8 @@ func readYourWritesChecker() Checker {
 	return Checker{
 		Name:       "read_your_writes",
 		Definition: "A client that reads a key sees its own last write to it, or a later one, on every node.",
+		Title:      "Reads miss acknowledged writes",
+		Signature:  staleData,
 		Guarantee:  "read-your-writes",
 		Family:     history.Rows,
 		Check:      modeled(readYourWrites),

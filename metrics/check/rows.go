@@ -38,6 +38,8 @@ func phantomChecker() Checker {
 	return Checker{
 		Name:       "phantom",
 		Definition: "No node shows a key that was never written, or a value whose write was refused.",
+		Title:      "Data appears that was refused or never written",
+		Signature:  "phantom data",
 		Family:     history.Rows,
 		Check:      modeled(perField(phantom)),
 		Decisive:   Decisive{Rank: 120, Event: AtReadingOfNode, Note: "never written, or its write was refused"},
@@ -65,6 +67,8 @@ func corruptedChecker() Checker {
 	return Checker{
 		Name:       "corrupted",
 		Definition: "No node shows a value that was never written, and every checked database file is intact.",
+		Title:      "A node has corrupted data",
+		Signature:  "corrupted data",
 		Family:     history.Rows,
 		Check:      modeled(corrupted),
 		Decisive:   Decisive{Rank: 90, Event: AtReadingOfNode, Evidence: Files, Note: "this value was never written"},
@@ -127,6 +131,8 @@ func duplicateChecker() Checker {
 	return Checker{
 		Name:       "duplicate",
 		Definition: "A node has each key once, and all nodes agree on its id.",
+		Title:      "A key exists twice",
+		Signature:  "duplicate keys",
 		Family:     history.Rows,
 		Check:      modeled(perNamespace(duplicate)),
 		Decisive:   Decisive{Rank: 110, Event: AtFirstReading, Note: "the key is there twice, or with different ids"},
@@ -148,7 +154,7 @@ func duplicate(n *model.Rows) metrics.Finding {
 	case len(keys) == 0:
 		return end.requireAll(pass(true))
 	case isWrittenOnce, isSettleLimitOver(n, end):
-		return fail(gating, keys, "%d keys have different ids on different nodes", len(keys))
+		return asDivergence(fail(gating, keys, "%d keys have different ids on different nodes", len(keys)))
 	}
 	return withKeys(inconclusive(gating, "%d keys that were written more than once had different ids on different nodes before the settle limit of %v",
 		len(keys), n.Expectations.SettleLimit), keys)
@@ -215,6 +221,8 @@ func resurrectedChecker() Checker {
 	return Checker{
 		Name:       "resurrected",
 		Definition: "A deleted key that was not written again is on no node at the end.",
+		Title:      "Deleted keys return",
+		Signature:  "deleted data returns",
 		Guarantee:  "converges",
 		Family:     history.Rows,
 		Check:      modeled(perField(afterEachRound(resurrected))),

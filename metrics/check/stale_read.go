@@ -10,6 +10,8 @@ func staleReadChecker() Checker {
 	return Checker{
 		Name:       "stale_read",
 		Definition: "A read of one key shows no older value than its node has acknowledged or shown before.",
+		Title:      "Reads miss acknowledged writes",
+		Signature:  staleData,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      modeled(perField(staleRead)),

@@ -20,6 +20,8 @@ func isolationChecker() Checker {
 	return Checker{
 		Name:       "isolation",
 		Definition: "The transactions show no anomaly that the promised isolation level forbids.",
+		Title:      "Transactions break their isolation level",
+		Signature:  "isolation anomaly",
 		Guarantee:  "isolation",
 		Family:     history.Transactions,
 		Check:      analyzed(forbiddenAnomalies),
@@ -31,6 +33,8 @@ func lostAppendsChecker() Checker {
 	return Checker{
 		Name:       metrics.LostAppendsCheck,
 		Definition: "The final read shows every append of a committed transaction.",
+		Title:      "Acknowledged writes are lost",
+		Signature:  dataLoss,
 		Guarantee:  "durable",
 		Family:     history.Transactions,
 		Check:      analyzed(lostAppends),
@@ -42,6 +46,8 @@ func equalListsChecker() Checker {
 	return Checker{
 		Name:       "equal_lists",
 		Definition: "In the end all nodes show the same lists.",
+		Title:      divergedTitle,
+		Signature:  diverged,
 		Guarantee:  "converges",
 		Family:     history.Transactions,
 		Check:      modeled(equalLists),

@@ -12,6 +12,8 @@ func versionDivergenceChecker() Checker {
 	return Checker{
 		Name:       "version_divergence",
 		Definition: "Nodes that have settled give the same row the same version.",
+		Title:      divergedTitle,
+		Signature:  diverged,
 		Guarantee:  "converges",
 		Family:     history.Rows,
 		Check:      withVersions(afterEachRound(versionDivergence)),
@@ -23,6 +25,8 @@ func versionRegressionChecker() Checker {
 	return Checker{
 		Name:       "version_regression",
 		Definition: "The version of a row decreases only after a delete, or where an older value is allowed.",
+		Title:      "Reads miss acknowledged writes",
+		Signature:  staleData,
 		Guarantee:  "durable",
 		Family:     history.Rows,
 		Check:      withVersions(versionRegression),

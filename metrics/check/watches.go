@@ -13,20 +13,27 @@ import (
 )
 
 func watchCheckers() []Checker {
-	checker := func(rule feed.Rule, name, definition string) Checker {
+	checker := func(rule feed.Rule, name string, signature metrics.Signature, title, definition string) Checker {
 		return Checker{
 			Name: name, Definition: definition, Guarantee: "watch", Family: history.Watches,
+			Title: title, Signature: signature,
 			Check:    func(c *Cycle) metrics.Finding { return Shared(c, analyzeWatches).finding(rule) },
 			Decisive: Decisive{Rank: 241 + int(rule)},
 		}
 	}
 	return []Checker{
-		checker(feed.NoPhantoms, "watch_phantoms", "Each event is a change that a client has sent, and that was not refused."),
-		checker(feed.NoRepeats, "watch_repeats", "A watcher gets no change twice, and none from before its start."),
-		checker(feed.Agreement, "watch_agreement", "All watchers and acknowledgements have the same change at the same position."),
-		checker(feed.Order, "watch_order", "Events arrive in the order of their positions, which follow the order of the changes."),
-		checker(feed.Progress, "watch_progress", "A progress mark overtakes no event."),
-		checker(feed.NoGaps, "watch_gaps", "A watcher misses no change, unless it is told that its position is too old."),
+		checker(feed.NoPhantoms, "watch_phantoms", "phantom event", "A watch delivers a change that was refused or never sent",
+			"Each event is a change that a client has sent, and that was not refused."),
+		checker(feed.NoRepeats, "watch_repeats", "repeated event", "A watch repeats events",
+			"A watcher gets no change twice, and none from before its start."),
+		checker(feed.Agreement, "watch_agreement", "conflicting events", "Watchers disagree about the positions of changes",
+			"All watchers and acknowledgements have the same change at the same position."),
+		checker(feed.Order, "watch_order", "reordered events", "A watch delivers events out of order",
+			"Events arrive in the order of their positions, which follow the order of the changes."),
+		checker(feed.Progress, "watch_progress", "early progress mark", "A progress mark overtakes events",
+			"A progress mark overtakes no event."),
+		checker(feed.NoGaps, "watch_gaps", "missed event", "A watch skips events",
+			"A watcher misses no change, unless it is told that its position is too old."),
 	}
 }
 

@@ -24,6 +24,8 @@ type Invariant struct {
 type Missing struct {
 	Count int      `json:"count"`
 	Keys  []string `json:"keys"` // of the first ones
+	// Unanswered counts those for which the service only reported an error of its own, with a status of 500 or more.
+	Unanswered int `json:"unanswered,omitempty"`
 }
 
 // Evaluation is one check of an Invariant at one node.

@@ -36,6 +36,9 @@ type FaultWindow struct {
 	Point string            `json:"point,omitempty"` // where in its program the fault hit the node, such as "function main.commit"
 	Drawn map[string]string `json:"drawn,omitempty"` // parameters that repeat a choice of the fault that the seed does not determine
 
+	// Unsynced lists what a power cut has taken from the disks, the newest change first.
+	Unsynced []UnsyncedFile `json:"unsynced,omitempty"`
+
 	// Settlings counts how often the cycle had waited for the nodes to agree before the round of the fault. The harness sets it.
 	Settlings int `json:"settlings,omitempty"`
 

@@ -198,6 +198,10 @@ type History struct {
 	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes, and from earlier releases
 	// RepeatsLoad is set if the cycle repeats its load after a rise of resource usage. Otherwise each rise counts as a leak.
 	RepeatsLoad bool `json:"repeats_load,omitempty"`
+	// Checkout is the name of the folder with the description. Messages may have it, and signatures must not.
+	Checkout string `json:"checkout,omitempty"`
+	// Output holds the unusual lines of the logs of a failed cycle, in the order of time. It decides no verdict.
+	Output []OutputLine `json:"output,omitempty"`
 	// EarlierPeaks holds, by resource, the samples at which rises ended in earlier cycles on the same cluster.
 	EarlierPeaks map[string][]ResourceUsage `json:"earlier_peaks,omitempty"`
 }

@@ -34,5 +34,8 @@ type LivenessWait struct {
 	Error  string `json:"error,omitempty"` // of the last attempt that failed
 	Slow   bool   `json:"slow,omitempty"`  // that attempt was a sample or a long read, and may have met timeouts
 
+	// Total is set if the node served no other operation of the check either.
+	Total bool `json:"total,omitempty"`
+
 	Problem string `json:"problem,omitempty"` // the commonest error with a message of the service
 }

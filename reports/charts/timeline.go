@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/stats"
 )
@@ -25,7 +26,16 @@ const maxMarks = 4000
 
 // Timeline draws what happened in a cycle: when the service acknowledged writes, the states of its nodes, and each write.
 // Each fault has a row above them.
-func Timeline(h *history.History) Chart {
+func Timeline(h *history.History) Chart { return TimelineOfFailures(h, nil) }
+
+// TimelineOfFailures is Timeline with a mark for each write that some failures of the cycle have taken.
+func TimelineOfFailures(h *history.History, failures []metrics.Symptom) Chart {
+	isLost := map[int]bool{}
+	for _, s := range failures {
+		for _, index := range cmp.Or(s.Loss, &metrics.Loss{}).Operations {
+			isLost[index] = true
+		}
+	}
 	c := Chart{Title: "Timeline", Finding: "The cycle has no operations.", Legend: []Key{
 		barKey("fault", "fault"), barKey(classUp, "up"), barKey("bad", "service away"),
 		barKey(classAffected, "affected"), barKey(classImpaired, "stopped or cut off"), barKey(classDown, "down"),
@@ -73,7 +83,10 @@ func Timeline(h *history.History) Chart {
 		}
 	}
 	writes := returnedWrites(h)
-	if drawn := drawWrites(d, scale, writes, y+laneHeight+scatterMargin); drawn < len(writes) {
+	if len(isLost) > 0 {
+		c.Legend = append(c.Legend, dotKey("bad dot large", "lost write"))
+	}
+	if drawn := drawWrites(d, scale, writes, isLost, y+laneHeight+scatterMargin); drawn < len(writes) {
 		c.Finding += fmt.Sprintf(" Only %d of %d writes are drawn.", drawn, len(writes))
 	}
 	d.height = bottom + axisHeight
@@ -147,7 +160,7 @@ func drawNode(d *drawing, scale timeScale, name string, states []nodeState, y fl
 }
 
 // drawWrites draws each write at the time of its response, by latency. It returns the number of writes that it drew.
-func drawWrites(d *drawing, scale timeScale, writes []*history.Operation, top float64) int {
+func drawWrites(d *drawing, scale timeScale, writes []*history.Operation, isLost map[int]bool, top float64) int {
 	if len(writes) == 0 {
 		return 0
 	}
@@ -155,20 +168,28 @@ func drawWrites(d *drawing, scale timeScale, writes []*history.Operation, top fl
 	log := newLogScale(slices.MinFunc(writes, byLatency).Latency(), slices.MaxFunc(writes, byLatency).Latency(), top, scatterHeight)
 	d.text("muted halo", alignEnd, 1, 0, top-10, "latency of each write")
 	log.drawLines(d)
-	var acked, failed strings.Builder
+	var acked, failed, lost strings.Builder
 	step, drawn := len(writes)/maxMarks+1, 0
-	for i := 0; i < len(writes); i += step {
-		op := writes[i]
+	for i, op := range writes {
+		if isRare := isLost[op.Index] && len(isLost) <= maxMarks; i%step != 0 && !isRare {
+			continue
+		}
 		drawn++
 		x, y := scale.at(op.Returned), log.y(op.Latency())
-		if op.Outcome == history.OK {
+		switch {
+		case isLost[op.Index]:
+			lost.WriteString("M" + pathPoint(x, y) + "h.01")
+		case op.Outcome == history.OK:
 			acked.WriteString("M" + pathPoint(x, y) + "h.01")
-		} else {
+		default:
 			failed.WriteString("M" + pathPoint(x, y-5) + "v10")
 		}
 	}
 	d.path("ok dot", top, scatterHeight, acked.String())
 	d.path("bad tick", top, scatterHeight, failed.String()) // on top, so that rare failures stay visible
+	if lost.Len() > 0 {
+		d.path("bad dot large", top, scatterHeight, lost.String())
+	}
 	log.drawLabels(d)
 	return drawn
 }

@@ -20,16 +20,22 @@ func Explain(path string, info history.CycleInfo, h *history.History, o timeline
 	j, _ := judge.New(run, checkers)
 	j.Require(h.Checkers)
 	var stored []metrics.Finding
-	if len(j.Missing()) > 0 || len(h.Liveness) == 0 {
+	needsRecord := len(j.Missing()) > 0 || len(h.Liveness) == 0
+	o.Passed = &timeline.PassedKinds{}
+	if needsRecord || len(h.Output) > 0 {
 		for r, err := range reports.Records(path) {
-			if err == nil && idOf(r) == (cycleID{info.Fault, info.FaultSpec, info.Cycle}) {
+			if err != nil {
+				continue
+			}
+			o.Passed.Add(r)
+			if needsRecord && stored == nil && idOf(r) == (cycleID{info.Fault, info.FaultSpec, info.Cycle}) {
 				stored = r.Findings
-				break
 			}
 		}
 	}
 	_, findings := j.History(h, stored)
 	t := timeline.FromFindings(info, h, findings, o)
 	t.Service = run.Facts.Service
+	t.AddNeeds(run.Facts.Reproduced)
 	return t
 }

@@ -61,7 +61,8 @@ func TestOldCampaignsOpenWhole(t *testing.T) {
 			t.Errorf("%s (-history +record):\n%s", name, diff)
 		}
 		for i, r := range run.Records {
-			if diff := cmp.Diff(evaluated[i].Failures(), r.Failures()); diff != "" {
+			newFields := cmpopts.IgnoreFields(metrics.Symptom{}, "Scope", "Loss") // the release had no such fields
+			if diff := cmp.Diff(evaluated[i].Failures(), r.Failures(), newFields); diff != "" {
 				t.Errorf("failures of %s (-history +record):\n%s", name, diff)
 			}
 			wantSameFindings(t, r, evaluated[i])

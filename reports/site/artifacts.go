@@ -45,7 +45,7 @@ func (w *writer) copyArtifacts(c *campaign, wanted map[string]bool) (copied []ar
 		}
 		file := filepath.Join(c.Dir, filepath.FromSlash(name))
 		isHidden := strings.HasPrefix(entry.Name(), ".") && name != "."
-		if entry.IsDir() && (isHidden || isSite(file)) {
+		if entry.IsDir() && (isHidden || isSite(file) || entry.Name() == reports.NodeDataFolder) {
 			return fs.SkipDir
 		}
 		if isHidden || !entry.Type().IsRegular() {

@@ -13,6 +13,7 @@ import (
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
 	"chaosctl/reports/internal/judge"
+	"chaosctl/reports/timeline"
 )
 
 // campaign holds everything that the pages show about a campaign.
@@ -31,6 +32,7 @@ type campaign struct {
 	Skipped    int // histories that were not evaluated
 	cycles     []cycle
 	guarantees guaranteeCounter
+	passed     timeline.PassedKinds
 	histories  histories
 	judge      judge.Judge
 	redaction  redaction
@@ -95,6 +97,7 @@ func readCampaign(dir string, checkers []check.Checker) (*campaign, error) {
 func (c *campaign) add(recorded metrics.Verdict, r metrics.Record) {
 	c.cycles = append(c.cycles, newCycle(recorded, r))
 	c.guarantees.add(r)
+	c.passed.Add(r)
 }
 
 // Cycles returns the number of cycles.

@@ -58,9 +58,11 @@ func newCyclePage(c *campaign, one *cycle, info history.CycleInfo, h *history.Hi
 	p := &cyclePage{
 		cycle: one, Campaign: c.ID, Dir: c.Dir, Name: c.histories.page(one), file: c.histories.path(one.Fault, one.Spec, one.Number),
 		Verdict: verdict, Record: record, Findings: findings,
-		Timeline: charts.Timeline(h), Explained: timeline.FromFindings(info, h, findings, timeline.Options{Checkers: c.judge.Checkers()}),
+		Explained: timeline.FromFindings(info, h, findings, timeline.Options{Checkers: c.judge.Checkers(), Passed: &c.passed}),
 	}
-	p.Events = reports.EventLines(p.Explained.Events, maxEvents)
+	p.Explained.AddNeeds(c.Summary.Failures)
+	p.Timeline = charts.TimelineOfFailures(h, p.Explained.Failures)
+	p.Events = reports.EventLines(p.Explained.Story(), maxEvents)
 	slices.SortStableFunc(p.Findings, func(a, b metrics.Finding) int { return cmp.Compare(importance(b), importance(a)) })
 	for _, f := range p.Findings {
 		for _, w := range f.Witnesses {

@@ -90,15 +90,13 @@ func brokenIn(r metrics.Record) map[string]bool {
 		return nil
 	}
 	broken := map[string]bool{}
+	for _, name := range r.BrokenGuarantees() {
+		broken[name] = true
+	}
 	for _, f := range r.Findings {
-		if !f.Gating || f.Verdict != metrics.Fail {
-			continue
+		if checker, _ := check.Find(nil, f.Checker); f.Gating && f.Verdict == metrics.Fail && cmp.Or(f.Guarantee, checker.Guarantee) == "" {
+			broken[otherChecks] = true
 		}
-		if f.Guarantee == "" { // as in all records of early releases
-			checker, _ := check.Find(nil, f.Checker)
-			f.Guarantee = cmp.Or(checker.Guarantee, otherChecks)
-		}
-		broken[f.Guarantee] = true
 	}
 	return broken
 }

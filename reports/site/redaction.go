@@ -73,21 +73,11 @@ func newRedaction(s storedSettings) redaction {
 	}
 	r.redactor = secret.NewPageRedactor(r.values...)
 	for _, text := range texts {
-		if published := withoutWords(r.redactor.Text(text), words); published != text && r.descriptions[text] == "" {
+		if published := secret.WithoutWords(r.redactor.Text(text), words); published != text && r.descriptions[text] == "" {
 			r.descriptions[text] = published
 		}
 	}
 	return r
-}
-
-// withoutWords replaces words, but no parts of longer ones.
-func withoutWords(text string, words []string) string {
-	for _, word := range slices.Sorted(slices.Values(words)) {
-		if pattern, err := regexp.Compile(`(^|[^\w.])` + regexp.QuoteMeta(word) + `($|[^\w.])`); err == nil && word != "" {
-			text = pattern.ReplaceAllString(text, "${1}"+secret.Marker+"${2}")
-		}
-	}
-	return text
 }
 
 func (r redaction) isEmpty() bool { return len(r.values)+len(r.descriptions)+len(r.vars) == 0 }

@@ -17,6 +17,7 @@ type result struct {
 	Known       []failure
 	Unmatched   []string // sentences about entries of known failures
 	Entries     []string // lines that make the failures known
+	Narrower    []string // lines that replace entries which accept several failures
 	Guarantees  guaranteeTable
 	Unexercised []string      // guarantees
 	Behaviour   *charts.Chart // nil unless the campaign is a search
@@ -28,6 +29,9 @@ type failure struct {
 	metrics.Failure
 	Page *cyclePage // nil if its cycle has no history
 }
+
+// Evidence returns the sentences about its example.
+func (f failure) Evidence() []string { return reports.Evidence(f.Failure) }
 
 // Command returns the command that explains a failure with a page.
 func (f failure) Command() string {
@@ -50,6 +54,7 @@ func newResult(c *campaign, pages []*cyclePage) result {
 	}
 	s := &c.Summary
 	r := result{Guarantees: c.guarantees.table(s.Search), Unmatched: known.Unmatched(*s), Entries: known.Entries(s.Failures)}
+	r.Narrower = known.Narrower(s.Known)
 	for _, f := range s.Failures {
 		f.Reason = c.withoutFolder(f.Reason)
 		if inside, err := filepath.Rel(c.Dir, f.Reproducer); err == nil && f.Reproducer != "" && filepath.IsLocal(inside) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -31,6 +32,8 @@ func faults(h *history.History) []Event {
 		}
 		injected := moment(Fault, w.InjectStarted, w.Nodes...)
 		injected.Until, injected.Detail = Offset(w.ActiveFrom), w.Label()
+		injected.Fault = w.Fault
+		injected.Words = metrics.DescribeEffect(w, h.Roles)
 		if !w.Effective {
 			injected.Note = "no observed effect"
 		}
@@ -64,7 +67,7 @@ func processes(h *history.History) []Event {
 			restart.Detail = BySupervisor
 		}
 		events = append(events, restart)
-		if r.Rejoined == history.Never {
+		if r.Rejoined == history.Never || h.Expectations.Nodes == 1 {
 			continue
 		}
 		if last := &events[len(events)-1]; last.Kind == Rejoin && last.At == Offset(r.Rejoined) {

@@ -28,6 +28,9 @@ const (
 	Outage  Kind = "outage"  // the liveness check had to repeat an operation
 	Usage   Kind = "usage"   // the resource usage of a node was measured
 	Log     Kind = "log"     // a node's log has a line about a crash
+	Output  Kind = "output"  // a node's log has an unusual line
+	Disk    Kind = "disk"    // a power cut has undone a change of a file
+	Loss    Kind = "loss"    // the shape of the lost writes
 	File    Kind = "file"    // a node's database file is damaged
 	Problem Kind = "problem" // the harness or the host had a problem, or a checker found one that has no time
 )
@@ -59,7 +62,14 @@ type Event struct {
 	Labels   map[string]string `json:"labels,omitempty"`   // of the Nodes that have a role, such as db/node3
 	Contents map[string]string `json:"contents,omitempty"` // the values behind the hashes in Value and Shown, if the history has them
 
+	// Words says what a fault did to its nodes, such as "lost power".
+	Words string `json:"words,omitempty"`
+	Fault string `json:"fault,omitempty"` // with its parameters
+	// Priority is the position of an event among those that tell the story of a failure, from 1. Other events have 0.
+	Priority int `json:"-"`
+
 	index *int                    // of an operation
+	file  string                  // of Disk
 	ends  map[time.Duration]place // when a reading of each place ended
 }
 

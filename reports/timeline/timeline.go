@@ -30,6 +30,16 @@ type Timeline struct {
 
 	Failures []metrics.Symptom `json:"failures,omitempty"` // each with its Reason
 	Excerpt  string            `json:"excerpt,omitempty"`  // as in metrics.Failure
+	Needs    []string          `json:"needs,omitempty"`    // of the first failure; only known from a campaign
+}
+
+// AddNeeds takes the failures of the cycle's campaign.
+func (t *Timeline) AddNeeds(failures []metrics.Failure) {
+	for _, f := range failures {
+		if len(t.Failures) > 0 && t.Needs == nil && f.Signature == t.Failures[0].Signature && f.Overlaps(t.Failures[0].Scope) {
+			t.Needs = f.Needs
+		}
+	}
 }
 
 // OtherCauses groups the findings that belong to none of the Failures.
@@ -61,6 +71,7 @@ type Options struct {
 	Key      string
 	Node     string           // such as node0; only events at this node
 	Checkers *[]check.Checker // nil means check.All(); a pointer keeps Options comparable
+	Passed   *PassedKinds     // of the campaign; may be nil
 }
 
 // New evaluates a cycle and explains the finding that points at the bug most directly.
@@ -99,6 +110,9 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 	if o.Key == "" && len(t.Events) == 0 { // a checker may name keys that no operation has
 		t.Key = ""
 		t.explainCycle(h, all, f)
+	}
+	if len(t.Events) > 0 {
+		t.addStory(h, o.Passed)
 	}
 	t.keepNode(o.Node)
 	t.resolve(h)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"chaosctl/metrics"
@@ -66,7 +67,7 @@ func (r Report) otherReasons() []string {
 	for _, reason := range r.Reasons {
 		isCheck := false
 		for _, p := range r.Parts {
-			isCheck = isCheck || strings.HasPrefix(reason, p.Name+": ")
+			isCheck = isCheck || slices.Contains(p.Reasons(), reason)
 		}
 		if !isCheck {
 			others = append(others, reason)

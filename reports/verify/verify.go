@@ -136,12 +136,18 @@ func (r *Report) conclude() {
 		return
 	}
 	for _, p := range r.Parts {
-		for _, c := range p.Checks {
-			if c.Verdict != metrics.Pass {
-				r.Reasons = append(r.Reasons, p.Name+": "+c.reason())
-			}
+		r.Reasons = append(r.Reasons, p.Reasons()...)
+	}
+}
+
+// Reasons returns those of a report that come from the checks of the part.
+func (p Part) Reasons() (reasons []string) {
+	for _, c := range p.Checks {
+		if c.Verdict != metrics.Pass {
+			reasons = append(reasons, p.Name+": "+c.reason())
 		}
 	}
+	return reasons
 }
 
 // compare compares the verdict with the recorded one. A recorded failure prevents a pass unless it is overturned: something that the

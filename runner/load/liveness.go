@@ -56,6 +56,9 @@ type Step struct {
 	IsShared   bool // one node is enough
 	IsSetup    bool // later checks need its effect, so it runs before the load even if earlier cycles have shown who serves it
 
+	// IsIndependent says that it needs no other step, so it is tried even after one that was never served.
+	IsIndependent bool
+
 	// IsOwedByWriters says that each node which accepts changes owes it, unless that node responds with NotLeader. So a node that fails
 	// it from the start is not taken for a replica.
 	IsOwedByWriters bool

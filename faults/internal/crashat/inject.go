@@ -102,6 +102,7 @@ func (a *attempt) catchRunning(ctx context.Context) (err error) {
 	}
 	if err == nil {
 		a.window.Killed, a.window.Reason, a.window.Limit = true, end.Reason, end.Limit
+		a.window.Unsynced = end.Unsynced
 		maps.Copy(a.window.Facts, end.Facts)
 	}
 	return err

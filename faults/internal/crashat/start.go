@@ -27,7 +27,10 @@ func (a *attempt) catchStarting(ctx context.Context) error {
 		return err
 	}
 	a.window.Facts[history.DisksCut] = 1
-	return a.disks[a.victim.Number].Remount(ctx, a.victim)
+	disk := a.disks[a.victim.Number]
+	err := disk.Remount(ctx, a.victim)
+	a.window.Unsynced = disk.Unsynced()
+	return err
 }
 
 // watchStart starts the node. If it returns nil, it has killed the node after a hold.

@@ -243,6 +243,7 @@ func (f filtered) remountAborted(ctx context.Context, t fault.Target, w *history
 		if err := f.disks[node].Remount(ctx, t.Node(node)); err != nil {
 			return fmt.Errorf("remount the disk of node %d: %w", node, err)
 		}
+		w.Unsynced = append(w.Unsynced, f.disks[node].Unsynced()...)
 		w.Facts[history.DisksCut]++
 		w.Facts["disks_remounted"]++
 		w.Limit = "ext4 aborted after an injected error, so healing meant a restart of the node on the remounted disk"

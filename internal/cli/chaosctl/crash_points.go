@@ -225,6 +225,9 @@ func (env Env) crashPointsProgress(task crashpoints.Task, isQuiet bool) func(cra
 	}
 }
 
+// shownFiles is the number of unsynced files that the result names for a point.
+const shownFiles = 4
+
 func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) error {
 	var text strings.Builder
 	style := env.terminalStyle()
@@ -255,6 +258,11 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 		fmt.Fprintf(&text, "\n%s first at %s\n", style.Sign(p.Verdict), oneLine(p.String()))
 		if p.NeedsTornAppend {
 			fmt.Fprintf(&text, "    it needs a torn append to %s: the same point passes without the tear\n", oneLine(strings.Join(p.TornAppends, ", ")))
+		}
+		for _, file := range p.Unsynced[:min(len(p.Unsynced), shownFiles)] {
+			if !p.NeedsTornAppend {
+				fmt.Fprintf(&text, "    %s\n", oneLine(file.String()))
+			}
 		}
 		for _, f := range p.Findings {
 			fmt.Fprintf(&text, "    %s: %s\n", oneLine(f.Checker), oneLine(f.Reason))

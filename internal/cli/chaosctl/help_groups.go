@@ -36,7 +36,7 @@ func flagGroups() []group {
 		{"Faults and plug-ins", "schedule without include-start whole-appends fault-file plugins"},
 		{"Workload", "workload writes concurrency clients rate probe-rate"},
 		{"Verdict", "guarantees isolation known gate max-recovery settle-timeout threshold fail-fast fail-on-worse stop-when seed-loss"},
-		{"Output", "verbose quiet output out id keep logs campaign metrics-textfile help"},
+		{"Output", "verbose quiet output out id keep keep-data with-data logs campaign metrics-textfile help"},
 		{"Existing services", "dry-run yes"},
 		{"Hosts over SSH", "hosts ssh-config ssh-key known-hosts lease host-dir"},
 		{"Workers", "workers name dir engine engine-ca engine-cert engine-key engine-creds worker-timeout"},

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"chaosctl/internal/cli/appdoc"
 	"chaosctl/internal/cli/argorder"
@@ -117,5 +118,14 @@ func (env Env) wantsJSON() bool {
 }
 
 func oneLine(text string) string {
-	return termtext.Escape(strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' }), " | "))
+	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	return termtext.Escape(strings.Map(withoutDirection, strings.Join(lines, " | ")))
+}
+
+// withoutDirection drops a character that reverses the rest of a line.
+func withoutDirection(r rune) rune {
+	if unicode.Is(unicode.Bidi_Control, r) {
+		return -1
+	}
+	return r
 }

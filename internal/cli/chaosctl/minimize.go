@@ -7,6 +7,7 @@ import (
 	"io"
 	"runtime"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -43,12 +44,12 @@ func minimizeCommand(env Env) *cli.Command {
 		ArgsUsage:   "RUN",
 		Description: minimizeHelp,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: flagFault, DefaultText: "the first that failed", Usage: "shrink a cycle of `FAULT`"},
-			&cli.IntFlag{Name: flagCycle, DefaultText: "the first that failed", Usage: "shrink cycle `N`"},
+			&cli.StringFlag{Name: flagFault, DefaultText: "that of the first failure", Usage: "shrink a cycle of `FAULT`"},
+			&cli.IntFlag{Name: flagCycle, DefaultText: "the example of the first failure", Usage: "shrink cycle `N`"},
 			&cli.StringFlag{Name: flagFailedCheck, DefaultText: "the one that says most about the cause", Usage: "keep the failure of `CHECKER`"},
 			&cli.DurationFlag{Name: flagFor, Value: campaign.DefaultMinimizeFor, Usage: "end after `DURATION` with the smallest command so far"},
 			&cli.IntFlag{Name: flagCycles, Value: campaign.DefaultMinimizeCycles, Usage: "measure how often the result fails in `N` cycles, or more if it rarely does"},
-			&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: "one per processor; 1 on other hosts, or for a described service in the plain lab", Usage: "run `N` cycles at a time, each on its own cluster"},
+			&cli.IntFlag{Name: flagParallel, Value: runtime.NumCPU(), DefaultText: "one per processor, and more while some are idle; 1 on other hosts, or for a described service in the plain lab", Usage: "run `N` cycles at a time, each on its own cluster"},
 			outputFlag(formatText, formatJSON),
 			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
 			&cli.BoolFlag{Name: flagVerbose, DisableDefaultText: true, Usage: "print every stage of every cycle"},
@@ -78,7 +79,8 @@ func (env Env) minimize(c *cli.Context) error {
 	p.println(fmt.Sprintf("minimize=%s check=%s limit=%v", limits.ID, f.Check(), limits.For))
 	p.wait.Go(p.printHeartbeats)
 	result, err := f.Minimize(ctx, campaign.MinimizeOptions{
-		Limit: limits.For, Cycles: limits.Cycles, Parallel: limits.Parallel, Stop: interruption.stop, Handle: p.count,
+		Limit: limits.For, Cycles: limits.Cycles, Parallel: limits.Parallel, IsElastic: limits.Parallel > 1 && !c.IsSet(flagParallel),
+		Stop: interruption.stop, Handle: p.count,
 		Tried: func(t minimize.Trial) { p.println(t.String()) },
 	})
 	signal := interruption.close()
@@ -195,9 +197,13 @@ func (env Env) describeMinimized(m minimized) string {
 	if !m.Complete {
 		line("%-10s the search ended early: a smaller case may fail, too", "")
 	}
+	if len(m.Needs) > 0 {
+		line("It fails   %s", strings.Join(m.Needs, "; "))
+	}
 	line("")
 	line("Reproduce  %s", m.Command)
 	line("Explain    %s --cycle %d", env.showRunCommand(m.Folder), m.Cycle)
 	line("Test a fix %s", replayCommandLine(env, m.Reproducer))
+	line("%-10s a fix needs %d passes, which take about %v", "", m.Passes, time.Duration(m.ReplayS)*time.Second)
 	return text.String()
 }

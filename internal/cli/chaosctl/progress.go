@@ -28,14 +28,15 @@ type progress struct {
 	done     chan struct{}
 	wait     sync.WaitGroup
 
-	mu        sync.Mutex // guards the fields below
-	out       io.Writer
-	bar       *bar        // nil without a terminal
-	cycles    int         // finished
-	acked     int         // in finished cycles
-	running   map[int]int // acknowledged writes of the running cycles, by shard
-	lastPrint time.Time
-	stage     *event.Event // the last stage that started
+	mu          sync.Mutex // guards the fields below
+	out         io.Writer
+	bar         *bar        // nil without a terminal
+	cycles      int         // finished
+	acked       int         // in finished cycles
+	running     map[int]int // acknowledged writes of the running cycles, by shard
+	lastPrint   time.Time
+	hasEstimate bool
+	stage       *event.Event // the last stage that started
 }
 
 func (env Env) newProgress(c runner.Campaign, quiet, verbose bool) *progress {
@@ -131,6 +132,7 @@ func (p *progress) handle(e event.Event) {
 		if p.bar == nil || e.Record.Verdict != metrics.Pass {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
 		}
+		p.estimateReplayLocked(*e.Record)
 	case event.CycleRevised:
 		p.printLocked(formatCycle(*e.Record, p.lastCycle()) + " revised=true")
 	case event.WorkersChanged:
@@ -147,6 +149,20 @@ func (p *progress) handle(e event.Event) {
 		}
 		p.bar.show(p.cycles, acked, p.stage)
 	}
+}
+
+// estimateReplayLocked says after the first pass of a replay how long the others will take.
+func (p *progress) estimateReplayLocked(r metrics.Record) {
+	task := p.campaign.Repeat
+	if task == nil || task.Rate.Failed == 0 || p.hasEstimate || r.Verdict != metrics.Pass || r.FaultSpec != task.Schedule {
+		return
+	}
+	p.hasEstimate = true
+	needed := task.Needed()
+	clusters := max(p.campaign.Parallel, len(p.running)+1)
+	perTry := time.Duration(r.DurationMS*float64(time.Millisecond)) * time.Duration(1+len(task.Before))
+	estimate := perTry * time.Duration((needed-1+clusters-1)/clusters)
+	p.printLocked(fmt.Sprintf("passes_needed=%d time_left=%v", needed, (estimate + time.Second - 1).Truncate(time.Second)))
 }
 
 // countResumed adds a finished cycle of a resumed campaign to the progress.

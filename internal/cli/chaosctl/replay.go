@@ -39,11 +39,11 @@ func replayCommand(env Env) *cli.Command {
 		ArgsUsage:   "RUN",
 		Description: replayHelp,
 		Flags: slices.Concat([]cli.Flag{
-			&cli.IntFlag{Name: flagCycle, DefaultText: "the first that failed", Usage: "run cycle `N` of the campaign"},
+			&cli.IntFlag{Name: flagCycle, DefaultText: "the example of the first failure", Usage: "run cycle `N` of the campaign"},
 			&cli.StringFlag{Name: flagFault, Usage: "run the cycle of `FAULT`; needed if the campaign has several faults"},
 			&cli.IntFlag{Name: flagCycles, DefaultText: "as often as needed", Usage: "repeat the cycle at most `N` times"},
 			&cli.DurationFlag{Name: flagFor, DefaultText: "10m without a number of cycles", Usage: "start no cycle after `DURATION`"},
-			&cli.IntFlag{Name: flagParallel, DefaultText: "as when it failed; 1 for a described service in the plain lab", Usage: "run `N` cycles at a time, each on its own cluster"},
+			&cli.IntFlag{Name: flagParallel, DefaultText: "as when it failed, and above 1 more while processors are idle; 1 for a described service in the plain lab", Usage: "run `N` cycles at a time, each on its own cluster"},
 		}, replacementFlags(env), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
 		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: func(c *cli.Context) error {

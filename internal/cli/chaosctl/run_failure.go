@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"chaosctl/metrics"
 	"chaosctl/reports"
@@ -79,7 +78,7 @@ func (f *runFailure) removeCycles(summary metrics.Summary) {
 	all := f.Parts
 	f.Parts = []verify.Part{}
 	for _, p := range all {
-		f.Reasons = slices.DeleteFunc(f.Reasons, func(reason string) bool { return strings.HasPrefix(reason, p.Name+": ") })
+		f.Reasons = slices.DeleteFunc(f.Reasons, func(reason string) bool { return slices.Contains(p.Reasons(), reason) })
 		switch {
 		case p.File == reports.RecordsFile:
 			f.Reasons = append(f.Reasons, summary.Reasons...)

@@ -31,9 +31,9 @@ const showLines = 30
 const showHelp = `Usage: chaosctl show [FLAGS] RUN
 
 A RUN is a campaign's folder. The command prints the phases that failed and the gates that were missed, if any.
-Then it prints the verdict of one cycle and what happened to the first key that a failed checker names: who
-wrote it, what the clients were told, the faults, and what each node showed. The decisive event is marked. Times
-are seconds from the start of the cycle.
+Then it tells the story of one cycle: the faults, what a power cut took from the disks, the unusual lines of the
+logs, which writes were lost, and what happened to the first key that a failed checker names. The decisive
+event is marked. Times are seconds from the start of the cycle.
 
 EXAMPLES
    chaosctl show runs/20261125T031500Z-5f3a
@@ -50,7 +50,7 @@ func showCommand(env Env) *cli.Command {
 		ArgsUsage:   "RUN",
 		Description: showHelp,
 		Flags: []cli.Flag{
-			&cli.IntFlag{Name: flagCycle, DefaultText: "the first that failed, else the slowest after a missed gate", Usage: "show cycle `N`"},
+			&cli.IntFlag{Name: flagCycle, DefaultText: "the example of the first failure, else the slowest after a missed gate", Usage: "show cycle `N`"},
 			&cli.StringFlag{Name: flagFault, DefaultText: "the first with such a cycle", Usage: "show a cycle of `FAULT`, which may be a schedule"},
 			&cli.StringFlag{Name: flagKey, DefaultText: "the first that a failed checker names", Usage: "show every event of `KEY`"},
 			&cli.StringFlag{Name: flagNode, DefaultText: "all", Usage: "show only events at `NODE`, such as 3, db/node3 or db"},

@@ -16,11 +16,14 @@ import (
 // maxEarlierCycles leaves room for the events.
 const maxEarlierCycles = 3
 
-// contextLines name the evidence that the history of a cycle lacks: the earlier faults on its cluster, and the logs of its nodes.
+// contextLines name the evidence that the history of a cycle lacks: the earlier faults on its cluster, and the logs and data of its nodes.
 func contextLines(run string, info history.CycleInfo, h *history.History) []string {
 	lines := earlierCycleLines(run, info, h)
-	if logs := cycleLogs(run, info.Cycle); logs != "" {
+	if logs := cycleLogs(run, info); logs != "" {
 		lines = append(lines, "Logs        "+logs)
+	}
+	if data := cycleFolder(run, reports.NodeDataFolder, info); data != "" {
+		lines = append(lines, "Data        "+data)
 	}
 	for i, line := range lines {
 		lines[i] = oneLine(line)
@@ -57,11 +60,23 @@ func earlierCycleLines(run string, info history.CycleInfo, h *history.History) [
 	return lines
 }
 
-// cycleLogs returns the folder with the logs of a cycle, or "" if none were kept. If several faults have a cycle with that number, it
-// returns the folder above theirs.
-func cycleLogs(run string, cycle int) string {
-	dir := filepath.Join(absolute(run), "logs")
-	found, _ := fs.Glob(os.DirFS(dir), fmt.Sprintf("*-c%d", cycle)) // the pattern is valid
+// cycleFolder returns the part of a campaign's folder that belongs to a cycle, or "".
+func cycleFolder(run, folder string, info history.CycleInfo) string {
+	name := reports.CycleFolder(run, info.FaultSpec, info.Cycle)
+	if path := filepath.Join(absolute(run), folder, name); name != "" && exists(path) {
+		return path
+	}
+	return ""
+}
+
+// cycleLogs returns the folder with the logs of a cycle, or "" if none were kept. An earlier release may have named it unlike the
+// history. If several faults then have a cycle with that number, it returns the folder above theirs.
+func cycleLogs(run string, info history.CycleInfo) string {
+	if own := cycleFolder(run, reports.LogsFolder, info); own != "" {
+		return own
+	}
+	dir := filepath.Join(absolute(run), reports.LogsFolder)
+	found, _ := fs.Glob(os.DirFS(dir), fmt.Sprintf("*-c%d", info.Cycle)) // the pattern is valid
 	switch len(found) {
 	case 0:
 		return ""

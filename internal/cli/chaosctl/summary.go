@@ -62,11 +62,15 @@ func (env Env) style(s metrics.Summary, dir string) reports.Style {
 	if worst == nil {
 		return style
 	}
+	fault, cycle := worst.FaultSpec, worst.WorstCycle
+	if len(s.Failures) > 0 && s.Failures[0].Verdict == metrics.Fail && !s.Failures[0].Known {
+		fault, cycle = s.Failures[0].Fault, s.Failures[0].Cycle
+	}
 	if exists(filepath.Join(dir, reports.CampaignFile)) {
-		style.Reproduce = fmt.Sprintf("%s replay %s --fault %s --cycle %d", env.program(), reports.ShellQuote(dir), reports.ShellQuote(worst.FaultSpec), worst.WorstCycle)
+		style.Reproduce = fmt.Sprintf("%s replay %s --fault %s --cycle %d", env.program(), reports.ShellQuote(dir), reports.ShellQuote(fault), cycle)
 	}
 	if files, err := reports.HistoryFiles(dir); style.Explain == "" && err == nil && len(files) > 0 {
-		style.Explain = env.showCommandLine(dir, worst.FaultSpec, worst.WorstCycle)
+		style.Explain = env.showCommandLine(dir, fault, cycle)
 	}
 	return style
 }

@@ -66,7 +66,7 @@ func EscapeCI(text string) string {
 	return out.String()
 }
 
-// Unguarded returns the stream behind a CIWriter, for a user's own command, which may need the terminal.
+// Unguarded returns the stream behind a CIWriter: for a compressed file, or for a user's own command, which may need the terminal.
 func Unguarded(w io.Writer) io.Writer {
 	if guarded, ok := w.(*CIWriter); ok {
 		return guarded.To

@@ -75,6 +75,19 @@ func withoutData(quotation string) string {
 	return quotation
 }
 
+// WithoutCheckout replaces the paths that end in a folder of some name. Normalize would keep that name like that of a file.
+func WithoutCheckout(text, name string) string {
+	if name == "" {
+		return text
+	}
+	return filePath().ReplaceAllStringFunc(text, func(file string) string {
+		if rest, isFolder := strings.CutSuffix(strings.TrimRight(file, "/."), "/"+name); isFolder && strings.HasPrefix(rest+"/", "/") {
+			return wildcard
+		}
+		return file
+	})
+}
+
 // withoutFolder keeps the name of a file, which may be all that tells two bugs apart.
 func withoutFolder(file string) string {
 	if isEndTag := file[0] == '<' && strings.Count(file, "/") == 1; isEndTag {

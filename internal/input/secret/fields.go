@@ -26,7 +26,7 @@ type walker struct {
 // replacerOf returns nil for a field that stays as it is.
 func (w walker) replacerOf(field string) func(string) string {
 	switch field {
-	case "Error", "Errors", "HostErrors", "HarnessError", "Reason", "Problem", "Message", "Detail", "Details", "Line":
+	case "Error", "Errors", "HostErrors", "HarnessError", "Reason", "Problem", "Message", "Detail", "Details", "Line", "File":
 		return w.Text
 	case "Key", "Keys", "Differ", "ID", "Hash", "Expected", "Data": // checkers compare them
 		return w.data.replace

@@ -26,6 +26,9 @@ type Redactor struct {
 
 func (r *Redactor) isEmpty() bool { return r == nil || len(r.text.parts) == 0 && r.learned.isEmpty() }
 
+// HasSecrets reports whether the redactor knows any secret or credential.
+func (r *Redactor) HasSecrets() bool { return !r.isEmpty() }
+
 // NewRedactor returns nil if there are no values.
 func NewRedactor(values ...string) *Redactor { return newRedactor(values, shortPart) }
 

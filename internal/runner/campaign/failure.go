@@ -30,9 +30,14 @@ type Failure struct {
 	record   metrics.Record // empty if the failure comes from a file
 	isNew    bool           // no known failure of its campaign covers it
 	check    string         // a checker that must fail in each trial, too
+	// otherDisks has Scope.Disk of the campaign's other failures with its signature.
+	otherDisks []string
 }
 
-// Selection chooses a failure of a campaign. Its zero value chooses the clearest one of the first cycle that failed anew.
+// Example returns the record of the failed cycle. It is empty if the failure comes from a file.
+func (f *Failure) Example() metrics.Record { return f.record }
+
+// Selection chooses a failure of a campaign. Its zero value chooses the example of the first failure of the result.
 type Selection struct {
 	Fault string // a name or a schedule
 	Cycle int
@@ -64,34 +69,39 @@ func FindFailure(p *Plan, s Selection) (*Failure, error) {
 	return f, err
 }
 
-func selectSymptom(p *Plan, s Selection) (found metrics.Record, symptom metrics.Symptom, err error) {
+func selectSymptom(p *Plan, s Selection) (metrics.Record, metrics.Symptom, error) {
 	spec := s.Fault
 	if parsed, err := schedule.Parse(p.Registry.Faults, s.Fault); err == nil && p.Search == nil {
 		spec = parsed.String()
 	}
 	isPlanned := slices.ContainsFunc(p.Schedules, func(planned schedule.Schedule) bool { return planned.String() == spec })
+	var selected metrics.SummaryBuilder
 	for r, err := range reports.Records(p.Dir) {
 		if err != nil {
 			break // after SIGKILL, the last line may be incomplete
 		}
 		hasFault := s.Fault == "" || r.FaultSpec == spec || r.Fault == s.Fault && (!isPlanned || r.Generated)
-		if !hasFault || cmp.Or(s.Cycle, r.Cycle) != r.Cycle {
-			continue
-		}
-		for _, candidate := range r.Failures() {
-			switch {
-			case !hasCheck(candidate, s.Check):
-			case !isKnown(r, candidate):
-				return r, candidate, nil
-			case found.Cycle == 0:
-				found, symptom = r, candidate
-			}
+		isChecked := slices.ContainsFunc(r.Failures(), func(one metrics.Symptom) bool { return hasCheck(one, s.Check) })
+		if hasFault && cmp.Or(s.Cycle, r.Cycle) == r.Cycle && isChecked {
+			selected.Add(r)
 		}
 	}
-	if found.Cycle == 0 {
-		err = ErrNoFailure
+	for _, f := range selected.Summary(metrics.CampaignInfo{}).Failures {
+		if r, symptom, isFound := exampleOf(p, f); isFound && hasCheck(symptom, s.Check) {
+			return r, symptom, nil
+		}
 	}
-	return found, symptom, err
+	return metrics.Record{}, metrics.Symptom{}, ErrNoFailure
+}
+
+func exampleOf(p *Plan, f metrics.Failure) (_ metrics.Record, _ metrics.Symptom, isFound bool) {
+	r := recordOf(p.Dir, f.Schedule, f.Cycle)
+	for _, s := range r.Failures() {
+		if s.Signature == f.Signature && s.Scope == f.Scope {
+			return r, s, true
+		}
+	}
+	return r, metrics.Symptom{}, false
 }
 
 // hasCheck reports whether a checker, if one is named, saw a failure or one of its consequences.
@@ -100,7 +110,7 @@ func hasCheck(s metrics.Symptom, checker string) bool {
 }
 
 func isKnown(r metrics.Record, s metrics.Symptom) bool {
-	return slices.ContainsFunc(r.Known, func(k metrics.KnownFailure) bool { return k.Signature.Matches(s.Signature) })
+	return slices.ContainsFunc(r.Known, func(k metrics.KnownFailure) bool { return k.Names(s) })
 }
 
 // newFailure derives a case from the stored evidence, without any trial.
@@ -116,7 +126,12 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 		}
 		reproducer.CountFileHits(failed.FileHits, other)
 		if other.FaultSpec == r.FaultSpec {
-			f.Original = f.Original.Plus(countStored(other, s.Signature))
+			f.Original = f.Original.Plus(countStored(other, s))
+		}
+		for _, one := range other.Failures() {
+			if one.Signature.Matches(s.Signature) && one.Disk != s.Disk && !slices.Contains(f.otherDisks, one.Disk) {
+				f.otherDisks = append(f.otherDisks, one.Disk)
+			}
 		}
 		if !precedes(other, r) {
 			continue
@@ -140,7 +155,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 	f.File = reproducer.File{
 		Path:  reproducerPath(p.Dir, r, s),
 		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r), Weakened: isWeakened,
-	}
+	}.WithScope(s.Scope)
 	f.File.System = describeSystem(p, p.Version, f.File)
 	observed := f.Original
 	observed.Case = failed.Observed(kinds, f.Original.Case)
@@ -148,8 +163,8 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 	return f, nil
 }
 
-func countStored(r metrics.Record, signature metrics.Signature) minimize.Trial {
-	if _, isSame := repeat.Find(r, signature); isSame {
+func countStored(r metrics.Record, s metrics.Symptom) minimize.Trial {
+	if _, isSame := repeat.Find(r, s.Signature, s.Scope); isSame {
 		return minimize.Trial{Failed: 1, Cycles: 1}
 	}
 	if r.Interrupted {

@@ -128,6 +128,9 @@ func changesSince(stored, replay *Plan) (changes []string) {
 	return append(changes, changedInputs(stored, replay)...)
 }
 
+// ChangedInputs names the programs and scripts of a stored campaign that have changed since its failure.
+func ChangedInputs(p *Plan) []string { return changedInputs(p, p) }
+
 func valueOf(p *Plan, name, byDefault string) string {
 	if value, isSet := p.SetWithSecrets()[name]; isSet {
 		return value

@@ -20,6 +20,7 @@ func knownFailures(r runner.Registry, service system.Kind, files []string) (all 
 	}
 	for _, entry := range slices.Concat(service.Known, given) {
 		k := metrics.KnownFailure{Signature: metrics.Signature(entry.Signature), Note: entry.Note}
+		k.Scope = metrics.Scope{Disk: entry.Disk, Writes: entry.Writes, Operation: entry.Operation}
 		for _, name := range entry.Faults {
 			f, err := fault.Parse(r.FaultsFor(service), name)
 			if err == nil {
@@ -31,7 +32,7 @@ func knownFailures(r runner.Registry, service system.Kind, files []string) (all 
 		}
 		k.Faults = slices.Compact(slices.Sorted(slices.Values(k.Faults)))
 		isSame := func(other metrics.KnownFailure) bool {
-			return other.Signature == k.Signature && slices.Equal(other.Faults, k.Faults)
+			return other.Signature == k.Signature && other.Scope == k.Scope && slices.Equal(other.Faults, k.Faults)
 		}
 		if !slices.ContainsFunc(all, isSame) {
 			all = append(all, k)

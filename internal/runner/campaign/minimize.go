@@ -3,11 +3,14 @@ package campaign
 import (
 	"context"
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
 
 	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/repeat"
+	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/tools/minimize"
 	"chaosctl/runner/event"
 )
@@ -23,12 +26,13 @@ const (
 
 // MinimizeOptions connect Minimize to its caller.
 type MinimizeOptions struct {
-	Limit    time.Duration
-	Cycles   int // with which the result is measured
-	Parallel int
-	Handle   func(event.Event) // gets the events of all trials
-	Tried    func(minimize.Trial)
-	Stop     <-chan struct{} // closed to end in good order
+	Limit     time.Duration
+	Cycles    int // with which the result is measured
+	Parallel  int
+	IsElastic bool              // more clusters run while processors are idle
+	Handle    func(event.Event) // gets the events of all trials
+	Tried     func(minimize.Trial)
+	Stop      <-chan struct{} // closed to end in good order
 }
 
 // Minimized is the result of Minimize.
@@ -44,6 +48,10 @@ type Minimized struct {
 	Title      string `json:"title"`
 	Signature  string `json:"signature"`
 	Reproducer string `json:"reproducer,omitempty"` // the path of the file that has the smallest case
+
+	Needs   []string `json:"needs,omitempty"`
+	Passes  int      `json:"passes_needed,omitempty"` // that show a fix
+	ReplayS float64  `json:"replay_s,omitempty"`      // about how long those take
 
 	// Repeat holds the settings of a campaign that very likely fails in the same way, unless the case needs other cycles first.
 	Repeat runner.Campaign `json:"-"`
@@ -64,7 +72,7 @@ func (f *Failure) Minimize(ctx context.Context, o MinimizeOptions) (m Minimized,
 		return m, err
 	}
 	// The trials run beside the campaign's own files, because that may be running.
-	host := &runner.Plan{Campaign: runner.Campaign{Course: runner.Course{Parallel: o.Parallel}, Dir: r.system.Dir + "-work"}}
+	host := &runner.Plan{Campaign: runner.Campaign{Course: runner.Course{Parallel: o.Parallel, Elastic: o.IsElastic}, Dir: r.system.Dir + "-work"}}
 	if err := os.MkdirAll(host.Dir, 0o755); err != nil {
 		return m, notWritable(filepath.Dir(host.Dir), err)
 	}
@@ -89,13 +97,13 @@ func (r *trialRunner) minimize(run func(*runner.Trial), stop <-chan struct{}) (m
 	r.Stop = stop
 	result, err := minimize.Run(f.starts(), minimize.Options{Kinds: f.Plan.Registry.Faults, Cycles: r.Cycles, Try: r.try})
 	m = Minimized{
-		Check: f.Check(), Title: f.File.Title, Signature: string(f.File.Signature),
+		Check: f.Check(), Title: f.File.Scope().Heading(f.File.Title), Signature: string(f.File.Signature),
 		Original:  f.Original.Plus(r.totals[f.Original.Key()]),
 		unchanged: f.Best.Plus(r.totals[f.Best.Key()]),
 		Smallest:  result.Smallest, Complete: result.Complete, Trials: r.trials, StopReason: r.stopReason,
 	}
 	if r.stopReason != nil {
-		err = errors.Join(err, r.aborted.store(r.system.Dir+"-aborted", f.Plan.systemFile))
+		err = errors.Join(err, r.aborted.store(r.system.Dir+"-aborted", f.Plan.systemFile, reproducer.File{}))
 	}
 	if err != nil || m.Smallest == nil {
 		return m, err
@@ -104,13 +112,19 @@ func (r *trialRunner) minimize(run func(*runner.Trial), stop <-chan struct{}) (m
 	m.Folder = r.system.Dir
 	m.Cycle = e.First.Cycle
 	m.Repeat = asNamedCampaign(e.plan.Campaign, *m.Smallest)
+	m.Repeat.Parallel = r.Parallel
 	m.Reproducer = f.File.Path
 	f.setBest(*m.Smallest)
 	f.File.Checker = e.First.Checker
 	f.File.Weakened = e.IsWeakened
 	f.File.System = describeSystem(f.Plan, r.system.Version, f.File) // the rate belongs to the system that ran
-	f.File.Settings.Parallel = unless(r.Parallel, 1)
-	return m, errors.Join(e.store(m.Folder, f.Plan.systemFile), f.File.Write())
+	f.File.Settings.Parallel = unless(r.replayParallel, 1)
+	f.File.Disk = e.First.Scope.Disk
+	f.File.Needs = result.Needs
+	m.Needs = result.Needs
+	m.Passes = repeat.Task{Rate: f.File.Rate(), MinPasses: repeat.MinReplayPasses}.Needed()
+	m.ReplayS = math.Ceil(float64(m.Passes) * e.perTry().Seconds() / float64(max(r.replayParallel, 1)))
+	return m, errors.Join(e.store(m.Folder, f.Plan.systemFile, f.File), f.File.Write())
 }
 
 // Check names the checker whose failure Minimize keeps.

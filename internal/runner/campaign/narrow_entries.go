@@ -9,9 +9,8 @@ import (
 )
 
 // neededKinds returns the sorted kinds of faults with which the reproducer of a search has failed again, or none.
-func neededKinds(p *Plan, path string) (kinds []string) {
-	file, err := reproducer.Read(path)
-	if err != nil || p.Search == nil || file.Failed < 2 || len(file.Before) > 0 {
+func neededKinds(p *Plan, file reproducer.File) (kinds []string) {
+	if p.Search == nil || file.Failed < 2 || len(file.Before) > 0 {
 		return nil
 	}
 	s, _ := schedule.Parse(p.Registry.Faults, file.Schedule) // without faults, no entry changes

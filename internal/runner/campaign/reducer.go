@@ -21,7 +21,7 @@ type reducer struct {
 	plan   *Plan
 	handle func(event.Event) error
 	budget time.Duration
-	seen   []metrics.Signature
+	seen   []metrics.Symptom
 }
 
 // newReducer returns runner.Options.Reduce, or nil if a plan spends no time on its failures.
@@ -56,10 +56,13 @@ func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
 
 // reserve returns the time for a failure, or 0 if it needs none or too little is left. A part of the budget stays for later failures.
 func (r *reducer) reserve(record metrics.Record, s metrics.Symptom, timeLeft time.Duration) time.Duration {
-	if isKnown(record, s) || slices.ContainsFunc(r.seen, s.Signature.Matches) {
+	isSame := func(other metrics.Symptom) bool {
+		return other.Signature.Matches(s.Signature) && other.Overlaps(s.Scope)
+	}
+	if isKnown(record, s) || slices.ContainsFunc(r.seen, isSame) {
 		return 0
 	}
-	r.seen = append(r.seen, s.Signature)
+	r.seen = append(r.seen, s)
 	stored, _ := reproducer.Read(reproducerPath(r.plan.Dir, record, s)) // only a resumed campaign has one
 	isRegression := slices.ContainsFunc(r.plan.Regressions, func(t repeat.Task) bool {
 		return t.Schedule == record.FaultSpec && t.Signature.Matches(s.Signature)
@@ -82,6 +85,7 @@ func (r *reducer) minimize(record metrics.Record, s metrics.Symptom, limit time.
 		Handle: func(event.Event) {},
 		Tried:  func(t minimize.Trial) { r.notify(record, t.String()) },
 	})
+	trials.replayParallel = r.plan.Parallel
 	m, err := trials.minimize(run, stop)
 	if err != nil || m.Smallest != nil {
 		return err

@@ -114,6 +114,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 		return task, err
 	}
 	task.Signature = file.Signature
+	task.Scope = file.Scope()
 	task.Checker = file.Checker
 	task.Rate = file.Rate()
 	task.AcceptsWeakened = file.Weakened

@@ -132,6 +132,7 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	}
 	p.Parallel = f.Plan.Parallel
 	avoidCollisions(p.Plan)
+	p.Elastic = p.Parallel > 1 && user.Parallel == 0 && p.Place.Attached == 0 && len(p.Hosts) == 0
 	p.Parallel = or(user, "parallel", user.Parallel, p.Parallel)
 	p.Cycles = or(user, "cycles", user.Cycles, 1)
 	p.Repeat = &task

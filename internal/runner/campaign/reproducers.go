@@ -3,10 +3,12 @@ package campaign
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
-	"chaosctl/internal/runner/repeat"
+	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )
 
@@ -14,7 +16,7 @@ import (
 const knownPrefix = "known-"
 
 func reproducerPath(dir string, r metrics.Record, s metrics.Symptom) string {
-	name := reproducer.Name(s.Signature)
+	name := reproducer.Name(metrics.Signature(s.Heading(string(s.Signature))))
 	if isKnown(r, s) {
 		name = knownPrefix + name
 	}
@@ -35,7 +37,9 @@ func addReproducers(p *Plan, s *metrics.Summary) {
 			continue
 		}
 		s.Failures[i].Reproducer = path
-		s.Failures[i].Entries = narrowed(failure.Entries, neededKinds(p, path))
+		file, _ := reproducer.Read(path) // replay names a mistake
+		s.Failures[i].Needs = file.Needs
+		s.Failures[i].Entries = narrowed(failure.Entries, neededKinds(p, file))
 	}
 	if !hasFailed {
 		return
@@ -47,16 +51,19 @@ func addReproducers(p *Plan, s *metrics.Summary) {
 
 // reproducerFor returns the file that has brought a failure back, or that the search has reduced. Otherwise it writes one.
 func reproducerFor(p *Plan, s *metrics.Summary, failure metrics.Failure) (path string, err error) {
-	if p.replayed.file != "" && p.Repeat.Signature.Matches(failure.Signature) {
+	if p.replayed.file != "" && p.Repeat.Signature.Matches(failure.Signature) && p.Repeat.Scope.Overlaps(failure.Scope) {
 		return p.replayed.file, nil
 	}
 	for _, r := range s.Regressions {
 		if r.Outcome == metrics.SameFailure && r.Signature.Matches(failure.Signature) {
-			return filepath.Join(p.Service.Regressions, r.Reproducer), nil
+			path := filepath.Join(p.Service.Regressions, r.Reproducer)
+			test, _ := reproducer.Read(path) // it has just run
+			if test.Scope().Overlaps(failure.Scope) {
+				return path, nil
+			}
 		}
 	}
-	record := recordOf(p.Dir, failure.Schedule, failure.Cycle)
-	symptom, isFound := repeat.Find(record, failure.Signature)
+	record, symptom, isFound := exampleOf(p, failure)
 	if !isFound {
 		return "", ErrNoFailure
 	}
@@ -65,8 +72,24 @@ func reproducerFor(p *Plan, s *metrics.Summary, failure metrics.Failure) (path s
 		return "", err
 	}
 	stored, err := reproducer.Read(f.File.Path)
-	if hasRecurred := stored.Failed > 1; err == nil && (hasRecurred || stored.FoundIn == f.File.FoundIn) {
+	hasRecurred := stored.Failed > 1
+	if err == nil && (stored.FoundIn == f.File.FoundIn || hasRecurred && !isHarsher(p, stored, record)) {
 		return stored.Path, nil
 	}
 	return f.File.Path, f.File.Write()
+}
+
+// isHarsher reports whether a reproducer still has a kind of fault that makes its cycle harsher than the example of its failure.
+func isHarsher(p *Plan, stored reproducer.File, example metrics.Record) bool {
+	kinds := neededKinds(p, stored)
+	for r, err := range reports.Records(p.Dir) {
+		if err != nil || origin(p, r) != stored.FoundIn {
+			continue
+		}
+		return slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool {
+			isNeeded := kinds == nil || slices.Contains(kinds, metrics.KindsIn(w.Fault)[0])
+			return isNeeded && harshness.Of(w) > harshness.Of(example.FaultWindows...)
+		})
+	}
+	return false
 }

@@ -61,6 +61,7 @@ type Request struct {
 	StopWhen string
 	Gates    []string
 	SeedLoss bool
+	KeepData bool
 
 	Known   []string
 	Without []string
@@ -211,6 +212,7 @@ func (q Request) describe(base runner.Registry, discover discoverer) (c runner.C
 	}
 	c = runner.Campaign{Set: q.Set, Lab: q.Lab}
 	c.Course = runner.Course{First: 1, FailFast: q.FailFast, StopWhen: q.StopWhen, Gates: q.Gates, SeedLoss: q.SeedLoss}
+	c.KeepData = q.KeepData
 	if c.Selection, err = catalog.SelectWith(cmp.Or(q.System, base.Systems[0].Name), q.Set); err != nil {
 		return c, r, asInputErrors(err)
 	}

@@ -166,11 +166,15 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 		return runner.Result{}, &FolderError{Err: err}
 	}
 	defer func() { err = errors.Join(err, records.Close()) }()
+	data := newDataKeeper(p.Dir)
 	var handling sync.Mutex // notices about workers come from another goroutine
 	handle := func(e event.Event) error {
 		handling.Lock()
 		defer handling.Unlock()
 		err := storeCycle(p.Dir, records, e)
+		if e.Type == event.CycleFinished {
+			err = errors.Join(err, data.add(*e.Record, runner.CycleFolder(e.Label, e.Cycle)))
+		}
 		if o.Handle != nil {
 			err = errors.Join(err, o.Handle(e))
 		}
@@ -195,7 +199,10 @@ func newLauncher(p *runner.Plan, heal *child.HealSignal) (runner.Launcher, error
 	if err != nil {
 		return nil, fmt.Errorf("find this program: %w", err)
 	}
-	return runner.ChildLauncher{Executable: executable, Sandboxed: p.Place.Sandboxed, SharesHost: p.Place.SharesHost, Heal: heal}, nil
+	return runner.ChildLauncher{
+		Executable: executable, Sandboxed: p.Place.Sandboxed, SharesHost: p.Place.SharesHost, Heal: heal,
+		DataFolder: filepath.Join(p.Dir, reports.NodeDataFolder),
+	}, nil
 }
 
 func (p *Plan) finished(handle func(metrics.Record)) iter.Seq2[metrics.Record, error] {

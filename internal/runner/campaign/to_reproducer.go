@@ -39,6 +39,14 @@ func describeSystem(p *Plan, version string, file reproducer.File) reproducer.Sy
 	return s
 }
 
+// DescriptionPath returns the file that describes the system, or "" for a built-in one.
+func DescriptionPath(p *Plan) string {
+	if p.Definition == "" {
+		return ""
+	}
+	return descriptionPath(p)
+}
+
 // descriptionPath guesses for a campaign of an earlier release, which did not store the name of the file.
 func descriptionPath(p *Plan) string {
 	if p.systemFile != "" {

@@ -1,10 +1,12 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,7 +27,12 @@ type trialRunner struct {
 	failure *Failure
 	system  runner.Campaign // the settings that all trials share; its Dir gets the evidence of the result
 	began   time.Time
-	submit  func(*runner.Trial)
+	// reproduced is when the failure first happened again. The stages share the time after it.
+	reproduced time.Time
+	// replayParallel goes into the reproducer. Above 1, its replays use idle processors.
+	replayParallel int
+
+	submit func(*runner.Trial)
 
 	trials     int
 	totals     map[string]minimize.Trial // by case
@@ -44,11 +51,11 @@ type evidence struct {
 
 func newTrialRunner(f *Failure, o MinimizeOptions) *trialRunner {
 	r := &trialRunner{
-		MinimizeOptions: o, failure: f, system: f.Plan.Campaign, began: time.Now(),
+		MinimizeOptions: o, failure: f, system: f.Plan.Campaign, began: time.Now(), replayParallel: o.Parallel,
 		totals: map[string]minimize.Trial{}, failed: map[string]evidence{},
 	}
 	// A search may begin to minimize two failures at the same time.
-	hash := strings.TrimSuffix(reproducer.Name(f.File.Signature), reproducer.Extension)
+	hash := strings.TrimSuffix(reproducer.Name(metrics.Signature(f.File.Scope().Heading(string(f.File.Signature)))), reproducer.Extension)
 	r.system.ID = r.began.UTC().Format(folderTime) + "-" + hash[strings.LastIndex(hash, "-")+1:]
 	r.system.Dir = filepath.Join(f.Plan.Dir, minimizedFolder, r.system.ID)
 	if !f.isNew {
@@ -75,7 +82,8 @@ func (r *trialRunner) preflight(ctx context.Context, starts []minimize.Trial) er
 
 // try is minimize.Options.Try.
 func (r *trialRunner) try(c reproducer.Case, l minimize.Limits) (minimize.Trial, error) {
-	deadline := r.began.Add(time.Duration(l.Until * float64(r.Limit)))
+	from := cmp.Or(r.reproduced, r.began)
+	deadline := from.Add(time.Duration(l.Until * float64(r.began.Add(r.Limit).Sub(from))))
 	if r.hasEnded(deadline) {
 		return minimize.Trial{Case: c}, minimize.ErrEnded
 	}
@@ -87,6 +95,9 @@ func (r *trialRunner) try(c reproducer.Case, l minimize.Limits) (minimize.Trial,
 	t := r.run(plan, c, l, deadline)
 	r.totals[c.Key()] = t.Plus(r.totals[c.Key()])
 	r.Tried(t)
+	if t.Failed > 0 && r.reproduced.IsZero() {
+		r.reproduced = time.Now()
+	}
 	if r.hasEnded(deadline) {
 		return t, minimize.ErrEnded
 	}
@@ -104,13 +115,16 @@ func (r *trialRunner) plan(c reproducer.Case, tries int) (_ *runner.Plan, isVali
 	settings.Course = runner.Course{
 		Faults: []string{c.Schedule().Brief()}, First: 1, Cycles: runner.MaxCycles, For: runner.MaxFor, Parallel: r.Parallel, Reuse: 1,
 	}
+	if r.IsElastic { // the host decides
+		settings.Parallel = max(settings.Parallel, min(tries, runner.MaxParallel))
+	}
 	settings.Settings = c.Settings(settings.Settings)
 	settings.Seed += cycle.Seed(r.trials + 1)
 	plan, err := runner.NewPlan(r.failure.Plan.Registry, settings)
 	if err != nil {
 		return nil, false
 	}
-	task, err := taskOf(reproducer.File{Signature: r.failure.File.Signature}, c, plan)
+	task, err := taskOf(reproducer.File{Signature: r.failure.File.Signature}.WithScope(r.failure.File.Scope()), c, plan)
 	task.IsMeasurement = true
 	task.NeedsContained = c.Schedule().Coverage().Contained
 	task.MaxTries = tries
@@ -121,13 +135,16 @@ func (r *trialRunner) plan(c reproducer.Case, tries int) (_ *runner.Plan, isVali
 // run runs a trial until its result is decided.
 func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limits, deadline time.Time) minimize.Trial {
 	tally := repeat.NewTallyOf(*plan.Repeat, r.failure.isWanted)
+	if l.IsComparison {
+		tally = repeat.NewTally(*plan.Repeat)
+	}
 	counts := func() minimize.Trial {
 		m := tally.Measurement()
 		return minimize.Trial{Case: c, Failed: m.Failed, Cycles: m.Cycles, Missed: m.Missed}
 	}
 	e := evidence{plan: plan, began: time.Now()}
 	trial := &runner.Trial{
-		Plan: plan, Tally: tally, Deadline: deadline,
+		Plan: plan, Tally: tally, LastStart: deadline, Deadline: r.began.Add(r.Limit),
 		IsDecided: func() bool { return l.IsDecided(counts()) },
 		Handle: func(ev event.Event) {
 			if ev.Type == event.CycleFinished {
@@ -151,17 +168,31 @@ func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limit
 	return counts()
 }
 
-// isWanted reports whether a failure with the same signature counts. A new loss must not shrink into a known one.
+// isWanted reports whether a failure with the same signature counts. A loss may turn out to need less harm to the disk, but it must not
+// shrink into a known failure, or into another one of its campaign.
 func (f *Failure) isWanted(r metrics.Record, s metrics.Symptom) bool {
-	return !isKnown(r, s) && hasCheck(s, f.check)
+	isMilder := s.Disk == metrics.IntactDisk || f.File.Disk == metrics.FaultyDisk
+	keepsDisk := f.File.Disk == "" || s.Disk == "" || s.Disk == f.File.Disk || isMilder && !slices.Contains(f.otherDisks, s.Disk)
+	return keepsDisk && !isKnown(r, s) && hasCheck(s, f.check)
+}
+
+// perTry returns how long a try of the trial took on average.
+func (e evidence) perTry() time.Duration {
+	var sum float64
+	for _, finished := range e.cycles {
+		if !finished.Record.Interrupted {
+			sum += finished.Record.DurationMS
+		}
+	}
+	return time.Duration(sum / float64(max(e.Cycles, 1)) * float64(time.Millisecond))
 }
 
 // store writes the cycles of a trial like those of a campaign, so that show, verify and replay take them.
-func (e evidence) store(dir, systemFile string) error {
+func (e evidence) store(dir, systemFile string, file reproducer.File) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	file, err := reports.OpenRecordFile(filepath.Join(dir, reports.RecordsFile))
+	recordFile, err := reports.OpenRecordFile(filepath.Join(dir, reports.RecordsFile))
 	if err != nil {
 		return err
 	}
@@ -169,8 +200,15 @@ func (e evidence) store(dir, systemFile string) error {
 	var records []metrics.Record
 	for _, finished := range e.cycles {
 		finished.Label = string(metrics.ForTrial)
-		errs = append(errs, storeCycle(dir, file, finished))
+		errs = append(errs, storeCycle(dir, recordFile, finished))
 		records = append(records, *finished.Record)
 	}
-	return errors.Join(errors.Join(errs...), file.Close(), reports.WriteSummary(dir, runner.Summarize(e.plan, e.began, records)))
+	summary := runner.Summarize(e.plan, e.began, records)
+	for i, f := range summary.Failures {
+		if f.Signature.Matches(file.Signature) && f.Overlaps(file.Scope()) {
+			summary.Failures[i].Reproducer = file.Path
+			summary.Failures[i].Needs = file.Needs
+		}
+	}
+	return errors.Join(errors.Join(errs...), recordFile.Close(), reports.WriteSummary(dir, summary))
 }

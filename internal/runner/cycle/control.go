@@ -67,6 +67,7 @@ func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	defer os.RemoveAll(logDir)
 	trial := *r
 	trial.LogDir = func(int) string { return logDir }
+	trial.DataDir = nil
 	trial.Reuse = 0
 	trial.Replayed = nil
 	trial.Observes = profile.Nothing

@@ -31,12 +31,14 @@ type CrashTest struct {
 	Recording
 	cycle *cycle
 	disk  *simdisk.Disk
+	files fileSampler
 
-	end       func() (drive.Recording, error) // of the recording
-	origin    time.Duration                   // of the history, on the clock of the drive
-	lengths   simdisk.Lengths                 // of the files before the flush lengthsAt; nil if none are known
-	lengthsAt int
-	reading   history.LivenessWait // of the last restarted node
+	end        func() (drive.Recording, error) // of the recording
+	origin     time.Duration                   // of the history, on the clock of the drive
+	lengths    simdisk.Lengths                 // of the files before the flush lengthsAt; nil if none are known
+	lengthsAt  int
+	healthyLog int64                // the size of the log before the first crash point
+	reading    history.LivenessWait // of the last restarted node
 }
 
 // flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
@@ -104,6 +106,8 @@ func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int)
 	if err != nil {
 		return err
 	}
+	t.files = fileSampler{disk: t.disk, elapsed: t.Elapsed}
+	defer t.files.start(ctx)()
 	c.load.createClients(ctx)
 	total := c.plan.settings.Writes
 	done := 0
@@ -162,15 +166,17 @@ type Crash struct {
 	Loss         drive.Loss
 	Log          []byte // of the restart, unless it has passed
 
-	TornAppends     []string // the files
-	NeedsTornAppend bool     // the point fails, and passes with whole appends
+	Unsynced        []history.UnsyncedFile // of a point that fails
+	TornAppends     []string               // the files
+	NeedsTornAppend bool                   // the point fails, and passes with whole appends
 
 	// The caller of Runner.CrashResult sets these.
 	HasStarted bool // the node has served on its own
 	Point      string
 	Checked    int // points, with this one
 
-	history history.History
+	history  history.History
+	firstLog string // the beginning of the log before any crash
 }
 
 // Check cuts the power just before a flush ends, restarts the node, and judges what it has.
@@ -179,7 +185,13 @@ func (t *CrashTest) Check(ctx context.Context, flush int, tear drive.Tear) (Cras
 	if err != nil {
 		return Crash{}, err
 	}
-	return t.restart(ctx, flush, loss)
+	crash, err := t.restart(ctx, flush, loss)
+	if err != nil || crash.Verdict != metrics.Fail {
+		return crash, err
+	}
+	_, err = t.load(flush, tear) // the restart may have repaired the files
+	crash.Unsynced = t.files.undone(t.Disk.Flushes[flush].At)
+	return crash, err
 }
 
 // CheckTornAppends is Check for a flush that commits the journal. The new lengths of files survive, but only a part of the appended
@@ -200,6 +212,9 @@ func (t *CrashTest) CheckTornAppends(ctx context.Context, flush int, seed uint64
 	}
 	torn, err := t.restart(ctx, flush, drive.Loss{})
 	torn.TornAppends = files
+	if torn.Verdict == metrics.Fail {
+		torn.Unsynced = simdisk.WithTorn(nil, files, 0)
+	}
 	if err != nil || torn.Verdict != metrics.Fail || len(files) == 0 {
 		return torn, err
 	}
@@ -230,6 +245,9 @@ func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Cr
 	defer release()
 	c.rec.rewind(t.until(at), at+time.Millisecond) // the history goes on after the cut
 	logStart := c.logs.scanned[0]
+	if len(c.nodes.node(0).Exits()) <= 1 {
+		t.healthyLog = logStart
+	}
 	if err := c.restarter.restartTogether(ctx, []int{0}); err != nil {
 		return Crash{}, err
 	}
@@ -256,7 +274,9 @@ func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Cr
 		return crash, err
 	}
 	defer log.Close()
-	_, _ = io.CopyN(io.Discard, log, logStart) // a long log loses its middle
+	first, _ := io.ReadAll(io.LimitReader(log, min(logStart, t.healthyLog, maxExcerpt))) // the next read meets an error, too
+	crash.firstLog = string(first)
+	_, _ = io.CopyN(io.Discard, log, logStart-int64(len(first))) // a long log loses its middle
 	crash.Log, err = io.ReadAll(log)
 	return crash, err
 }

@@ -49,6 +49,8 @@ func (c *Crash) result(p *plan, info history.CycleInfo) (Result, error) {
 	window.ID = WindowID(p.number, 0)
 	window.Fault = p.schedule.Faults()[0].String()
 	window.Point = c.Point
+	window.Unsynced = c.Unsynced
+	c.history.Output = outputOfRestart(p.redactor.Text(string(c.Log)), c.firstLog, window.InjectStarted)
 	window.Facts["crash_points_checked"] = int64(c.Checked)
 	if c.NeedsTornAppend {
 		window.Limit = "the failure needs a torn append, as ext4 can leave with data=writeback"

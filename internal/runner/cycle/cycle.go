@@ -136,6 +136,7 @@ func (c *cycle) run(ctx, stages context.Context) {
 	_ = c.faults.lasting.heal(ctx) // for their evidence, if a stage has failed; undoFaults tries again
 	c.rec.recordInterruption(ctx, stages)
 	c.undoFaults(ctx)
+	c.logs.noteFaults()
 	c.inspector.collectAssertions(ctx)
 	checkLab(c.plan.lab, c.rec)
 }

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -184,7 +185,11 @@ func dropResponse(all []history.Evaluation) {
 		}
 	}
 	if len(series) == 2 {
-		all[series[0]].Detail = ""
+		middle := &all[series[0]]
+		middle.Detail = ""
+		if middle.Missing != nil {
+			middle.Missing.Keys = slices.Clone(middle.Missing.Keys[:min(len(middle.Missing.Keys), metrics.MaxKeys)])
+		}
 	}
 }
 

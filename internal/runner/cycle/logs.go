@@ -28,7 +28,8 @@ type logState struct {
 	scanned map[int]int64 // bytes, by node
 	marks   nodelog.Marks
 
-	saysCrossDevice bool // a line has reported a rename between mounts
+	disturbed       time.Time // of the first fault on the cluster; zero before it
+	saysCrossDevice bool      // a line has reported a rename between mounts
 }
 
 // logScanner finds crashes, damage and full disks in the logs of the nodes, and bounds the time of each such line.
@@ -55,6 +56,16 @@ func (s *logScanner) mark() {
 	if s.nodes.wasReady && !s.isAttached {
 		for i, n := range s.nodes.all() {
 			s.marks.Add(i, n)
+		}
+	}
+}
+
+// noteFaults ends the time in which the output of the cluster counts as healthy.
+func (s *logScanner) noteFaults() {
+	for _, w := range s.rec.history.FaultWindows {
+		at := s.rec.started.Add(w.InjectStarted)
+		if w.InjectStarted != history.Never && (s.disturbed.IsZero() || at.Before(s.disturbed)) {
+			s.disturbed = at
 		}
 	}
 }

@@ -47,16 +47,18 @@ type plan struct {
 	traits                      history.Traits
 	otherWorkloads              []string
 	unstated                    []string
+	checkout                    string
 	requestTimeout, readTimeout time.Duration
 
 	// The shard.
-	place       lab.Kind
-	lab         lab.Lab
-	workDir     string
-	redactor    *secret.Redactor
-	healSignal  *child.HealSignal
-	emit        func(event.Event)
-	watchStalls func(elapsed func() time.Duration) (stop func() []history.Stall)
+	place           lab.Kind
+	lab             lab.Lab
+	workDir         string
+	redactor        *secret.Redactor
+	keepsSecretData bool
+	healSignal      *child.HealSignal
+	emit            func(event.Event)
+	watchStalls     func(elapsed func() time.Duration) (stop func() []history.Stall)
 
 	// Other cycles and runs.
 	reuse      int
@@ -88,6 +90,7 @@ func (p *plan) newHistory() history.History {
 	h.Expectations.Control = p.schedule.IsControl()
 	h.Expectations.Generated = p.isGenerated
 	h.RepeatsLoad = h.Expectations.HasProbes() && p.settings.Guarantees.Bounded
+	h.Checkout = p.checkout
 	h.Unstated = slices.DeleteFunc(slices.Clone(p.unstated), func(key string) bool { // a flag may state it
 		return key == "stale_reads" && p.settings.Guarantees.StaleReads || key == "needs_peers" && p.settings.NeedsPeers
 	})

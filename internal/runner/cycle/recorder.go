@@ -251,20 +251,37 @@ func (r *recorder) hasProblem() bool {
 	return r.stopReason != nil || h.Interrupted || len(h.Errors) > 0 || len(h.HostErrors) > 0
 }
 
-// result evaluates the cycle.
-func (r *recorder) result() Result {
-	info := r.info()
+// judgement is the verdict on the history so far.
+type judgement struct {
+	verdict  metrics.Verdict
+	findings []metrics.Finding
+	problems int // as countProblems returned
+}
+
+// countProblems grows with each problem of the harness or the host. After the nodes have stopped, only those change a verdict.
+func (r *recorder) countProblems() int { return len(r.history.Errors) + len(r.history.HostErrors) }
+
+// judge runs the checkers on the redacted history, so that they judge and quote what is stored.
+func (r *recorder) judge() judgement {
 	if r.stopReason == nil { // otherwise its message has the advice
 		r.history.Advice = AdviceOf(r.plan.server)
 	}
 	r.history.Values = r.values.All(&r.history, r.plan.redactor)
-	h := secret.Fields(r.plan.redactor, &r.history) // before the checkers, so that they judge and quote the stored history
-	verdict, findings := check.EvaluateWith(r.plan.checkers, h)
+	verdict, findings := check.EvaluateWith(r.plan.checkers, secret.Fields(r.plan.redactor, &r.history))
 	r.harnessFailed(brokenChecker(findings))
+	return judgement{verdict, findings, r.countProblems()}
+}
+
+// result evaluates the cycle.
+func (r *recorder) result() Result { return r.resultOf(r.judge()) }
+
+func (r *recorder) resultOf(j judgement) Result {
+	info := r.info()
+	h := secret.Fields(r.plan.redactor, &r.history)
 	var encoded bytes.Buffer
 	written := make(chan error)
 	go func() { written <- history.Encode(&encoded, info, h) }()
-	result := Result{Record: metrics.NewRecord(info, h, verdict, findings)}
+	result := Result{Record: metrics.NewRecord(info, h, j.verdict, j.findings)}
 	if err := <-written; err != nil {
 		r.harnessFailed(fmt.Errorf("write the history: %w", err))
 	}

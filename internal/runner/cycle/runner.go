@@ -37,6 +37,7 @@ type Runner struct {
 	Traits               history.Traits
 	OtherWorkloads       []string // as in system.Kind
 	Unstated             []string // as in system.Kind
+	Checkout             string   // as in history.History
 	Workload             load.Kind
 	Checkers             []check.Checker
 	Place                lab.Kind
@@ -44,8 +45,12 @@ type Runner struct {
 	WorkDir              string // holds the nodes' data during a cycle
 	// LogDir returns the folder that keeps the nodes' logs of a cycle that did not pass.
 	LogDir func(cycle int) string
-	Emit   func(event.Event)
-	Heal   *child.HealSignal // ends active faults before their time; may be nil
+	// DataDir returns the folder that keeps the nodes' data of a failed cycle. It may be nil.
+	DataDir         func(cycle int) string
+	KeepsSecretData bool // also if the redactor has secrets
+
+	Emit func(event.Event)
+	Heal *child.HealSignal // ends active faults before their time; may be nil
 	// Redactor removes secrets from histories and kept logs. It may be nil.
 	Redactor *secret.Redactor
 	// RequestTimeout is how long clients wait for an answer; 0 for longer than any fault.
@@ -127,6 +132,11 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	runtime.GC() // now, so that the cycle reuses memory and no collection delays its clients
 	c := r.begin(number, attempt)
 	c.rec.starvedRepeats = starvedRepeats
+	dataDir := ""
+	if r.DataDir != nil {
+		dataDir = r.DataDir(number)
+		c.rec.harnessFailed(os.RemoveAll(dataDir)) // of an earlier attempt
+	}
 	isRepeated := func(record metrics.Record) bool {
 		return mayRepeat && !record.Interrupted && c.rec.stopReason == nil && needsAttempt(c.plan, record)
 	}
@@ -144,9 +154,10 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 		}
 	}
 	tmp := blockingTmp(c.plan, c.nodes) // while the nodes have their disks
-	c.stopCluster(ctx)
-	checkLab(r.Lab, c.rec)
-	result = c.rec.result()
+	result = c.stopAndJudge(ctx, dataDir)
+	if result.Record.Verdict != metrics.Pass {
+		_ = keepMergedLog(c.plan, c.rec, r.LogDir(number)) // removeFiles meets the same error
+	}
 	c.rec.harnessFailed(r.removeFiles(c.plan, result.Record.Verdict))
 	stop := c.rec.stopReason
 	result.StopReason = stop
@@ -159,7 +170,7 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 			result.Record.Notes = append(result.Record.Notes, tmpShared)
 			return result, repeat
 		}
-		result.Record.Notes = tmpNotes(tmp, c.logs.saysCrossDevice)
+		result.Record.Notes = append(result.Record.Notes, tmpNotes(tmp, c.logs.saysCrossDevice)...)
 	}
 	again := func() (Result, bool) { return r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat) }
 	if control, note, ok := r.chooseControl(ctx, c, result.Record, suspicion); ok {
@@ -205,16 +216,18 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		traits:         r.Traits,
 		otherWorkloads: r.OtherWorkloads,
 		unstated:       r.Unstated,
+		checkout:       r.Checkout,
 		requestTimeout: r.RequestTimeout,
 		readTimeout:    r.ReadTimeout,
 
-		place:       r.Place,
-		lab:         r.Lab,
-		workDir:     r.WorkDir,
-		redactor:    r.Redactor,
-		healSignal:  r.Heal,
-		emit:        r.Emit,
-		watchStalls: r.WatchStalls,
+		place:           r.Place,
+		lab:             r.Lab,
+		workDir:         r.WorkDir,
+		redactor:        r.Redactor,
+		keepsSecretData: r.KeepsSecretData,
+		healSignal:      r.Heal,
+		emit:            r.Emit,
+		watchStalls:     r.WatchStalls,
 
 		reuse:      r.Reuse,
 		continues:  r.Continues,

@@ -2,9 +2,14 @@ package cycle
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/growth"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/keepdata"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -18,10 +23,54 @@ func (c *cycle) undoFaults(ctx context.Context) {
 
 // stopCluster follows undoFaults. It stops the nodes and collects the evidence that they leave.
 func (c *cycle) stopCluster(ctx context.Context) {
-	if c.nodes.exists() {
-		c.deployment.cleanup.push(c.inspector.stopNodes) // before their disks go
-	}
+	c.stopNodes(ctx)
 	c.tearDown(ctx, &c.deployment.cleanup)
+}
+
+// stopNodes is the part of stopCluster before the disks go.
+func (c *cycle) stopNodes(ctx context.Context) {
+	var steps cleanupStack
+	if c.nodes.exists() {
+		steps.push(c.inspector.stopNodes)
+	}
+	c.tearDown(ctx, &steps)
+}
+
+// stopAndJudge is stopCluster for a cycle that gets a result. If that is a failure, it keeps the evidence that only a failure needs.
+// The folder for the data may be empty.
+func (c *cycle) stopAndJudge(ctx context.Context, dataDir string) Result {
+	c.stopNodes(ctx)
+	checkLab(c.plan.lab, c.rec)
+	judged := c.rec.judge()
+	var dataErr error
+	if judged.verdict == metrics.Fail {
+		c.rec.history.Output = unusualOutput(c.plan, c.rec, c.logs.logState)
+		dataErr = c.keepData(dataDir)
+	}
+	c.rec.extendTeardown(c.deployment.cleanup.run(ctx))
+	checkLab(c.plan.lab, c.rec)
+	if judged.problems != c.rec.countProblems() {
+		judged = c.rec.judge()
+	}
+	result := c.rec.resultOf(judged)
+	if dataErr != nil {
+		result.Record.Notes = append(result.Record.Notes, fmt.Sprintf("the data of a failed cycle was not kept: %v", dataErr))
+	}
+	return result
+}
+
+// keepData keeps nothing of nodes on other hosts. Files cannot be redacted, so with secrets the user must ask for it.
+func (c *cycle) keepData(to string) error {
+	isLocal := c.attached == nil && c.nodes.exists() && !slices.ContainsFunc(c.nodes.all(), isMirror)
+	if to == "" || !isLocal || c.plan.redactor.HasSecrets() && !c.plan.keepsSecretData {
+		return nil
+	}
+	return keepdata.Copy(each.Map(c.nodes.configs(), func(n cluster.NodeConfig) string { return n.Dir }), to)
+}
+
+func isMirror(n lab.Node) bool {
+	_, is := n.(lab.Mirror)
+	return is
 }
 
 // tearDown runs cleanup steps as a part of the last stage.

@@ -19,6 +19,7 @@ type evidence struct {
 	problems    map[string]string // of required operations
 	waits       []history.LivenessWait
 	servedAt    []time.Duration
+	servers     []int // of each success
 	hasRelapsed bool
 }
 
@@ -34,6 +35,7 @@ func (e *evidence) addResult(step load.Step, r result) {
 	case r.outcome == served:
 		e.isServed[step.Operation] = true
 		e.servedAt = append(e.servedAt, r.ended)
+		e.servers = append(e.servers, r.node)
 	case r.outcome == skipped || !step.IsRequired:
 	case r.outcome != redirected || e.problems[step.Operation] == "":
 		e.problems[step.Operation] = r.problem
@@ -63,6 +65,12 @@ func (e *evidence) successes() []time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.servedAt)
+}
+
+func (e *evidence) hasServedAt(nodes []int) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return len(intersect(e.servers, nodes)) > 0
 }
 
 func (e *evidence) hasOpenWait() bool {

@@ -3,6 +3,7 @@ package liveness
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"chaosctl/cluster"
@@ -24,10 +25,10 @@ func newLane(c *check, node int) *lane {
 	return &lane{check: c, node: node, from: c.from, lastServer: cluster.AnyNode}
 }
 
-// run stops at the first step that is not served.
+// run stops at the first step that is not served, and then finds out how far the outage goes.
 func (l *lane) run(ctx context.Context, steps []load.Step) {
 	config := l.check.config
-	for _, step := range steps {
+	for i, step := range steps {
 		if ctx.Err() != nil {
 			return
 		}
@@ -38,8 +39,10 @@ func (l *lane) run(ctx context.Context, steps []load.Step) {
 			l.check.evidence.addRelapse()
 		}
 		if !isServed {
+			l.survey(ctx, t, steps, i)
 			return
 		}
+		t.record(last)
 		if last.outcome != skipped {
 			l.lastServer = last.node
 		}
@@ -53,6 +56,38 @@ func (l *lane) run(ctx context.Context, steps []load.Step) {
 		spent := min(t.wait.Until, last.began) - t.wait.From - t.wait.Allowance
 		l.from = config.Elapsed() - max(0, spent)
 	}
+}
+
+// survey records the trial of a step that was given up. If the node serves another independent step, the outage is not total, and
+// each later one that fails gets a trial of its own. Otherwise a known outage of one operation would hide that of the next.
+func (l *lane) survey(ctx context.Context, givenUp *trial, steps []load.Step, failed int) {
+	config := l.check.config
+	outcomes := make([]outcome, len(steps))
+	if steps[failed].IsIndependent && ctx.Err() == nil {
+		brief, cancel := context.WithTimeout(ctx, config.Limit/5)
+		var attempts sync.WaitGroup
+		for i, step := range steps {
+			if step.IsIndependent && step.Operation != steps[failed].Operation {
+				attempts.Go(func() { outcomes[i] = attempt(brief, config, step, l.candidates(step)[0]).outcome })
+			}
+		}
+		attempts.Wait()
+		cancel()
+		givenUp.wait.Total = !slices.Contains(outcomes, served)
+	}
+	givenUp.record(result{})
+	var trials sync.WaitGroup
+	for i, step := range steps {
+		if i > failed && step.IsIndependent && slices.Contains(outcomes, served) && !(result{outcome: outcomes[i]}).isFinal() {
+			trials.Go(func() {
+				t := newTrial(l.check, task{step, l.node}, config.Elapsed(), l.candidates(step))
+				last, _ := t.run(ctx)
+				t.wait.Total = false
+				t.record(last)
+			})
+		}
+	}
+	trials.Wait()
 }
 
 // candidates returns the nodes to try in turn, the most promising one first.

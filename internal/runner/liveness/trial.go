@@ -34,7 +34,7 @@ type trial struct {
 func newTrial(c *check, t task, from time.Duration, nodes []int) *trial {
 	return &trial{check: c, step: t.Step, nodes: nodes, wait: history.LivenessWait{
 		Operation: t.Operation, Key: t.Key, Node: t.node, From: from, Until: from,
-		Allowance: t.Allowance + c.baseline.latency(t.Step), Error: "no response",
+		Allowance: t.Allowance + c.baseline.latency(t.Step), Error: "no response", Total: !c.evidence.hasServedAt(nodes),
 	}}
 }
 
@@ -47,13 +47,17 @@ func (t *trial) run(ctx context.Context) (last result, isServed bool) {
 	if !t.step.IsPatient {
 		t.wait.Until = t.check.config.Elapsed()
 	}
+	return last, t.wait.Served
+}
+
+// record adds the result of run to the evidence.
+func (t *trial) record(last result) {
 	if t.wait.Served {
 		t.check.evidence.addResult(t.step, last)
 	}
 	if len(t.wait.Attempts) >= owed.MinAttempts && last.outcome != skipped {
 		t.check.evidence.addWait(t.wait)
 	}
-	return last, t.wait.Served
 }
 
 func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {

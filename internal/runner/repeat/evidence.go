@@ -9,14 +9,28 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Find returns the failure of a cycle that has a signature.
-func Find(r metrics.Record, signature metrics.Signature) (metrics.Symptom, bool) {
+// Find returns the failure of a cycle that repeats one with a signature and a scope.
+func Find(r metrics.Record, signature metrics.Signature, scope metrics.Scope) (metrics.Symptom, bool) {
 	for _, s := range r.Failures() {
-		if s.Signature.Matches(signature) {
+		hasSignature := slices.ContainsFunc(append([]metrics.Signature{s.Signature, s.Former}, s.Absorbed...), signature.Matches)
+		if hasSignature && includes(s.Scope, scope) {
 			return s, true
 		}
 	}
 	return metrics.Symptom{}, false
+}
+
+// includes reports whether a failure goes at least as far as another one. The schedule decides what happens to the disks, and a repeated
+// fault may take old writes along with the newest.
+func includes(seen, wanted metrics.Scope) bool {
+	seen.Disk = ""
+	if seen.Writes == metrics.OldWrites {
+		seen.Writes = ""
+	}
+	if seen.Operation == metrics.AllOperations {
+		seen.Operation = ""
+	}
+	return seen.Overlaps(wanted)
 }
 
 // HadEffect also accepts an action that began, and could not finish because a fault hit its node meanwhile. That may be the very bug.

@@ -47,6 +47,7 @@ type Tally struct {
 type Failure struct {
 	Cycle   int
 	Checker string
+	Scope   metrics.Scope
 }
 
 // Measurement holds the counts from which a rate follows.
@@ -69,7 +70,7 @@ func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *
 	own := &variant{schedules: []string{task.Schedule}, patience: minPatience * cyclesPerFailure, needed: task.Needed()}
 	t := &Tally{task: task, variants: []*variant{own}}
 	t.find = func(r metrics.Record) (metrics.Symptom, bool) {
-		s, isFound := Find(r, task.Signature)
+		s, isFound := Find(r, task.Signature, task.Scope)
 		return s, isFound && accepts(r, s)
 	}
 	for _, group := range task.Substitutes {
@@ -164,11 +165,11 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 	switch {
 	case isSame:
 		t.same++
-		t.first = cmp.Or(t.first, Failure{r.Cycle, symptom.Checker})
+		t.first = cmp.Or(t.first, Failure{r.Cycle, symptom.Checker, symptom.Scope})
 	case r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r):
 		t.others++
 		for _, s := range slices.Backward(r.Failures()) {
-			t.otherTitle = s.Title
+			t.otherTitle = s.Heading(s.Title)
 		}
 	case v == nil, r.Interrupted:
 		return

@@ -13,6 +13,7 @@ import (
 type Task struct {
 	Name      string            `json:"name,omitempty"` // of the reproducer
 	Signature metrics.Signature `json:"signature"`
+	Scope     metrics.Scope     `json:"scope,omitzero"`
 	Checker   string            `json:"checker,omitempty"` // a cycle that it did not judge proves nothing
 
 	Before   []string `json:"before,omitempty"` // the cycles that bring a cluster into the needed state

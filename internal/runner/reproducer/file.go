@@ -19,8 +19,12 @@ type File struct {
 	Version   int               `yaml:"reproducer"`
 	Title     string            `yaml:"title,omitempty"`
 	Signature metrics.Signature `yaml:"signature"`
+	Disk      string            `yaml:"disk,omitempty"`
+	Writes    string            `yaml:"writes,omitempty"`
+	Operation string            `yaml:"operation,omitempty"`
 	Checker   string            `yaml:"checker,omitempty"`
 	FoundIn   string            `yaml:"found_in,omitempty"`
+	Needs     []string          `yaml:"needs,omitempty"`
 
 	System   System   `yaml:"system"`
 	Settings Settings `yaml:"settings,omitempty"`
@@ -69,6 +73,19 @@ type Settings struct {
 	Isolation     string         `yaml:"isolation,omitempty"`
 	Lab           string         `yaml:"lab,omitempty"`
 	Parallel      int            `yaml:"parallel,omitempty"`
+}
+
+// Scope narrows the signature. Files of earlier releases have none.
+func (f File) Scope() metrics.Scope {
+	return metrics.Scope{Disk: f.Disk, Writes: f.Writes, Operation: f.Operation}
+}
+
+// WithScope returns the file with another scope.
+func (f File) WithScope(s metrics.Scope) File {
+	f.Disk = s.Disk
+	f.Writes = s.Writes
+	f.Operation = s.Operation
+	return f
 }
 
 // Rate returns how often the schedule has failed.

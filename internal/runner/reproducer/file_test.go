@@ -45,6 +45,7 @@ func TestAnyTextSurvives(t *testing.T) {
 	for _, text := range []string{"plain", "null", "true", "1.10", "a: b # c", "\x1b[31m\a\x00\n\t\"'\\ *x &y", "größe \u2028 \U0001F4A5", " - "} {
 		want := reproducer.File{
 			Version: 1, Title: text, Signature: metrics.Signature(text), Before: []string{text}, Schedule: text, Cycles: 2, Failed: 1,
+			Weakened: true, Operation: text, Needs: []string{text},
 			System:   reproducer.System{Name: "kv", Set: map[string]string{"mode": text, "empty": ""}},
 			Settings: reproducer.Settings{MaxRecovery: new(time.Duration(0)), Rate: new(0.0), SettleTimeout: time.Minute, Threshold: 0.5},
 			Path:     filepath.Join(t.TempDir(), reproducer.Name(metrics.Signature(text))),

@@ -18,16 +18,22 @@ const header = "# To see whether this failure is fixed, run: chaosctl replay FIL
 
 // Write replaces the file at Path atomically.
 func (f File) Write() error {
-	f.Version = version
-	text, err := yaml.MarshalWithOptions(f, yaml.IndentSequence(true),
-		yaml.CustomMarshaler(quote[string]), yaml.CustomMarshaler(quote[metrics.Signature]))
+	text, err := f.Text()
 	if err == nil {
-		err = replace(f.Path, header+string(text))
+		err = replace(f.Path, text)
 	}
 	if err != nil {
 		return fmt.Errorf("write the reproducer %s: %w", f.Path, err)
 	}
 	return nil
+}
+
+// Text returns the content of the file.
+func (f File) Text() (string, error) {
+	f.Version = version
+	text, err := yaml.MarshalWithOptions(f, yaml.IndentSequence(true),
+		yaml.CustomMarshaler(quote[string]), yaml.CustomMarshaler(quote[metrics.Signature]))
+	return header + string(text), err
 }
 
 var plainWord = regexp.MustCompile(`^[A-Za-z][\w./-]*$`)

@@ -46,7 +46,7 @@ func TestRuleAffectsTheChosenOperations(t *testing.T) {
 	}
 	for range 2 {
 		decide(call)
-		if hits := remove(); hits != (Hits{Seen: 4, Affected: 1, OnData: 1}) {
+		if hits := remove(); hits != (Hits{Seen: 4, Affected: 1, OnData: 1, Point: "sync of data"}) {
 			t.Errorf("got %+v, want 4 operations, of which 1 was affected", hits)
 		}
 	}
@@ -126,7 +126,7 @@ func TestHitsInTextLogsAreNoHitsOnData(t *testing.T) {
 		decide(seccomp.Call{PID: os.Getpid(), Number: syscall.SYS_WRITE, Args: [6]uint64{uint64(file.Fd())}})
 		file.Close()
 	}
-	if hits := remove(); hits != (Hits{Seen: 3, Affected: 3, OnData: 1}) {
+	if hits := remove(); hits != (Hits{Seen: 3, Affected: 3, OnData: 1, Point: "write of rows"}) {
 		t.Errorf("got %+v, want three hits, one of them on data", hits)
 	}
 }

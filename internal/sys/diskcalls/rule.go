@@ -47,7 +47,7 @@ type Hits struct {
 	OnDrive        int // requests that the drive has affected
 	// With SparesSpace, operations on data that needed no space.
 	Spared int
-	Point  string // the first call that an aimed rule has affected, such as "rename of state.tmp"
+	Point  string // the first call on data that the rule has affected, such as "rename of state.tmp"
 	Err    error
 }
 
@@ -136,8 +136,10 @@ func (d *Filter) decide(decoder *filecall.Decoder, raw seccomp.Call) (decision s
 	if applies {
 		isNamed := r.rule.IsAimed() && r.rule.Files.Pattern != filecall.AnyFile
 		decision = r.decide(call, isData || isNamed)
-		if r.rule.IsAimed() && r.hits.Point == "" && r.hits.OnData > 0 {
-			file, _ := decoder.Find(r.rule.Files, call)
+		if r.hits.Point == "" && r.hits.OnData > 0 {
+			files := r.rule.Files
+			files.Pattern = cmp.Or(files.Pattern, filecall.AnyFile)
+			file, _ := decoder.Find(files, call)
 			r.hits.Point = call.Name + " of " + file
 		}
 	}

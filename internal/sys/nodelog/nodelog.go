@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"time"
 )
 
 // maxLogSize limits the file with the output of a node. Of more, only the first half of it and the last lines are kept.
@@ -15,10 +16,11 @@ const maxLogSize = 32 << 20
 type Log struct {
 	path string // "" if there is no file
 
-	mu   sync.Mutex // guards the fields below
-	file *os.File   // nil if there is none or it is closed
-	size int        // of the file
-	err  error      // the first failure to write
+	mu     sync.Mutex // guards the fields below
+	file   *os.File   // nil if there is none or it is closed
+	size   int        // of the file
+	err    error      // the first failure to write
+	stamps stamps
 }
 
 // Open creates the file. With an empty path, the log keeps nothing.
@@ -45,22 +47,31 @@ func (l *Log) Write(p []byte) (int, error) {
 	}
 	if l.size+len(p) > maxLogSize {
 		l.err = l.file.Truncate(maxLogSize / 2)
+		l.stamps.cut(maxLogSize / 2)
 		l.size = maxLogSize/2 + len(omission)
 		if _, err := l.file.WriteString(omission); l.err == nil {
 			l.err = err
 		}
 	}
 	if l.err == nil {
+		l.stamps.add(Stamp{Offset: int64(l.size), UnixNano: time.Now().UnixNano()})
 		_, l.err = l.file.Write(p)
 		l.size += len(p)
 	}
 	return len(p), nil
 }
 
+// MarkStart notes that a run of the node begins.
+func (l *Log) MarkStart() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.stamps.add(Stamp{Offset: int64(l.size), UnixNano: time.Now().UnixNano(), IsStart: true})
+}
+
 // omission replaces the lines that a log has lost.
 const omission = "\n[lines omitted: the log became too long]\n"
 
-// Close closes the file and returns the first failure to write it.
+// Close closes the file, writes its stamps beside it, and returns the first failure to write it.
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,6 +79,9 @@ func (l *Log) Close() error {
 		return nil
 	}
 	err := errors.Join(l.err, l.file.Close())
+	if l.size > 0 {
+		_ = l.stamps.write(l.path) // the log counts without its times
+	}
 	l.file = nil
 	if err != nil {
 		return fmt.Errorf("write the log: %w", err)

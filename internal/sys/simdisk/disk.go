@@ -37,9 +37,10 @@ type Disk struct {
 	calling sync.Mutex // guards drive
 	drive   uint64     // of a simulated disk; each mount has a new one
 
-	mu       sync.Mutex // held while the mount changes
-	mounted  bool
-	overlays string // the folder with those of containers on this mount
+	mu        sync.Mutex // held while the mount changes
+	mounted   bool
+	mountedAt time.Time
+	overlays  string // the folder with those of containers on this mount
 
 	hasFailedWrites atomic.Bool // since it was mounted
 }
@@ -72,6 +73,7 @@ func (d *Disk) mount(file int) error {
 		return fmt.Errorf("mount %s: %w", device.Name(), err)
 	}
 	d.mounted = true
+	d.mountedAt = time.Now()
 	d.hasFailedWrites.Store(false)
 	d.overlays, err = nodepath.OverlaysOf(d.dir)
 	return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
 
@@ -27,6 +28,8 @@ type Point struct {
 	DurationMS   float64           `json:"duration_ms"`
 	Findings     []metrics.Finding `json:"findings,omitempty"`
 	Log          string            `json:"log,omitempty"`
+
+	Unsynced []history.UnsyncedFile `json:"unsynced,omitempty"` // of a point that fails
 
 	TornAppends     []string `json:"torn_appends,omitempty"`      // the files
 	NeedsTornAppend bool     `json:"needs_torn_append,omitempty"` // the point fails, and passes with whole appends

@@ -43,6 +43,7 @@ func (s *sweep) report(p Point, crash cycle.Crash, took time.Duration) error {
 	p.Verdict = crash.Verdict
 	p.Findings = crash.Findings
 	p.Acknowledged = crash.Acknowledged
+	p.Unsynced = crash.Unsynced
 	p.TornAppends = crash.TornAppends
 	p.NeedsTornAppend = crash.NeedsTornAppend
 	p.SectorsKept = crash.Loss.Kept

@@ -21,11 +21,13 @@ const (
 	maxTries   = 200
 )
 
-// Each stage ends at a share of the whole time, so that the later ones get their turn.
+// Each stage begins no cycle after a share of the time that is left once the failure has happened again. So there is always time to make
+// the case reliable and to measure it, without which a fix needs many passes.
 const (
-	removalEnd   = 0.8 // of the first, brief pass
-	shrinkingEnd = 0.65
-	tuningEnd    = 0.75
+	removalEnd   = 0.55 // of the first, brief pass
+	shrinkingEnd = 0.45
+	tuningEnd    = 0.55
+	measuringEnd = 0.85
 	end          = 1.0
 )
 
@@ -34,7 +36,9 @@ type Limits struct {
 	Cycles   int
 	Failures int     // the trial ends once so many cycles have failed, or cannot any more; 0 runs all cycles
 	Passes   int     // the trial ends once so many cycles have not failed; 0 for no limit
-	Until    float64 // the share of the whole time at which it returns ErrEnded
+	Until    float64 // the share of the time after which it begins no cycle, and returns ErrEnded
+
+	IsComparison bool // the case is milder on purpose, and will not become the result
 }
 
 // IsDecided reports whether a trial needs no further cycle.
@@ -56,8 +60,9 @@ type Options struct {
 
 // Result is the outcome of a search.
 type Result struct {
-	Smallest *Trial // nil if the failure did not happen again
-	Complete bool   // no stage ran out of time
+	Smallest *Trial   // nil if the failure did not happen again
+	Complete bool     // no stage ran out of time
+	Needs    []string // how milder cases compare, such as "with 8 clients, not with 1"
 }
 
 // search improves a case step by step. Every step has shown the failure.
@@ -82,7 +87,11 @@ func Run(starts []Trial, o Options) (Result, error) {
 	}
 	best, err := s.strengthen()
 	err = s.stage(err)
-	return Result{Smallest: &best, Complete: !s.isCut}, err
+	result := Result{Smallest: &best, Complete: !s.isCut}
+	if err == nil {
+		result.Needs, err = s.needs(best)
+	}
+	return result, err
 }
 
 // stage takes the error of a stage. The end of its time is none.

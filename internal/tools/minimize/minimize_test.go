@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/faults"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/runner/schedule"
 )
@@ -147,7 +148,7 @@ func TestSearchKeepsItsResultWhenTheTimeIsOver(t *testing.T) {
 
 func TestRareFailureBecomesLikely(t *testing.T) {
 	for name, probability := range map[string]func(Case) float64{
-		"by repetition": func(c Case) float64 { return 1 - math.Pow(0.75, float64(len(c.Faults()))) },
+		"by repetition": func(c Case) float64 { return 1 - math.Pow(0.85, float64(len(c.Faults()))) },
 		"by holding": func(c Case) float64 {
 			return min(1, 0.2*math.Pow(c.Schedule().LongestFault().Seconds(), 2))
 		},
@@ -165,6 +166,26 @@ func TestRareFailureBecomesLikely(t *testing.T) {
 		if likely < 17 {
 			t.Errorf("%s: only %d of 20 results fail often", name, likely)
 		}
+	}
+}
+
+func TestThreeRepetitionsSufficeIfTheyVerifyAFixQuickly(t *testing.T) {
+	perFault := func(c Case) float64 { return 1 - math.Pow(0.7, float64(len(c.Faults()))) }
+	short := 0
+	for seed := range uint64(20) {
+		got, err := Run([]Trial{{Case: parse(t, "kill"), Failed: 1, Cycles: 1}}, simulate(t, seed, 1000, perFault))
+		if err != nil || got.Smallest == nil {
+			t.Fatalf("seed %d: got %+v, %v", seed, got, err)
+		}
+		if passes := (repeat.Task{Rate: repeat.Rate{Failed: got.Smallest.Failed, Cycles: got.Smallest.Cycles}}).Needed(); passes > 20 {
+			t.Errorf("seed %d: a fix of %v needs %d passes", seed, got.Smallest, passes)
+		}
+		if len(got.Smallest.Faults()) <= fewFaults {
+			short++
+		}
+	}
+	if short < 15 {
+		t.Errorf("only %d of 20 results have few faults", short)
 	}
 }
 
@@ -238,6 +259,24 @@ func TestCrashPointsKeepTheirOnePowerCut(t *testing.T) {
 		}
 		if got, err := s.strengthen(); err != nil || got.Failed == 0 {
 			t.Errorf("at a rate of %v: got %v, %v", rate, got, err)
+		}
+	}
+}
+
+func TestNeedsSayWhatMilderCasesShow(t *testing.T) {
+	needsCutAndClients := func(c Case) float64 {
+		if c.Clients > 1 && strings.Contains(c.Key(), "power_cut") {
+			return 1
+		}
+		return 0
+	}
+	for want, probability := range map[string]func(Case) float64{
+		"with a power cut, not with a kill (0 of 3 cycles); with 2 clients, not with 1 (0 of 3 cycles)": needsCutAndClients,
+		"with a single client; with a power cut, and also with a kill":                                  func(c Case) float64 { return float64(len(c.Faults())) },
+	} {
+		got, err := Run([]Trial{{Case: parse(t, "power_cut(node=all,torn=true)")}}, simulate(t, 1, 1000, probability))
+		if err != nil || strings.Join(got.Needs, "; ") != want || got.Smallest.Faults()[0].Spec.Name != "power_cut" {
+			t.Errorf("got %q for %v, %v, want %q", got.Needs, got.Smallest, err, want)
 		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 const (
 	// reliableRate is the rate from which a case needs no strengthening.
 	reliableRate = 0.8
+	// quickRate is the rate from which some twenty passes show a fix. A reader gains more from a short schedule than from a higher one.
+	quickRate = 0.5
 	// tuningTries is the length of a trial that compares a stronger case with the best one.
 	tuningTries = 6
 	// growth multiplies the durations and the load of a stronger case.
@@ -22,6 +24,7 @@ const (
 	// maxRepeated bounds the faults of a schedule that repeats itself, so that it stays readable.
 	maxRepeated = 12
 	maxRepeats  = 6
+	fewFaults   = 3
 )
 
 // strengthen returns a measured case that fails as reliably as the time allows.
@@ -32,21 +35,50 @@ func (s *search) strengthen() (Trial, error) {
 	if err := s.stage(s.tune()); err != nil {
 		return s.best(), err
 	}
-	best := s.best()
-	times := min(int(confirmations/best.leastRate()), maxRepeats, maxRepeated/max(1, len(best.Faults())))
-	canRepeat := times > 1 && best.CrashPoints == 0 // crash points need exactly one power cut
-	if best.rate() < reliableRate && canRepeat {
-		t, err := s.Try(repeated(best.Case, times), Limits{Cycles: s.Cycles, Until: end})
-		// The rate of the best case may be flattered by its choice, whereas a repetition hardly ever fails less often.
-		if t.leastRate() > best.leastRate() || t.Failed > 1 && t.rate() > best.leastRate() {
-			return t, err
-		}
-		if err != nil {
-			return best, err
-		}
+	s.reliableSteps = 0                                                     // those steps are behind it
+	if isReliable, err := s.measureIfReliable(); err != nil || isReliable { // a change may have been lucky
+		return s.best(), err
+	}
+	if t, isBetter, err := s.repeat(); isBetter || err != nil {
+		return t, err
 	}
 	err := s.measureRare()
 	return s.best(), err
+}
+
+// repeat returns a measured case that repeats the faults of the best one, or else that one.
+func (s *search) repeat() (_ Trial, isBetter bool, _ error) {
+	single := s.best()
+	best := single
+	if single.rate() >= reliableRate || single.CrashPoints > 0 { // crash points need exactly one power cut
+		return best, false, nil
+	}
+	for _, times := range repetitions(single) {
+		t, err := s.Try(repeated(single.Case, times), Limits{Cycles: s.Cycles, Until: measuringEnd})
+		// The rate of the best case may be flattered by its choice, whereas a repetition hardly ever fails less often.
+		if t.leastRate() > best.leastRate() || t.Failed > 1 && t.rate() > best.leastRate() {
+			best = t
+			isBetter = true
+		}
+		if err != nil || t.rate() >= quickRate {
+			return best, isBetter, err
+		}
+	}
+	return best, isBetter, nil
+}
+
+// repetitions returns how often a case should repeat its faults. A number that keeps to fewFaults comes first, if it may suffice.
+func repetitions(t Trial) (all []int) {
+	faults := max(1, len(t.Faults()))
+	many := min(int(confirmations/t.leastRate()), maxRepeats, maxRepeated/faults)
+	few := fewFaults / faults
+	if few > 1 && few < many && 1-math.Pow(1-t.probability(), float64(few)) >= quickRate {
+		all = append(all, few)
+	}
+	if many > 1 {
+		all = append(all, many)
+	}
+	return all
 }
 
 // measureIfReliable measures a case that seems reliable, but only until it turns out not to be. If smaller numbers have made it
@@ -55,7 +87,7 @@ func (s *search) measureIfReliable() (bool, error) {
 	for {
 		if s.best().rate() >= reliableRate {
 			tolerated := s.Cycles - int(math.Ceil(reliableRate*float64(s.Cycles)))
-			isMeasured, err := s.measure(Limits{Cycles: s.Cycles, Passes: tolerated + 1, Until: end})
+			isMeasured, err := s.measure(Limits{Cycles: s.Cycles, Passes: tolerated + 1, Until: measuringEnd})
 			if err != nil || isMeasured {
 				return isMeasured, err
 			}
@@ -70,7 +102,7 @@ func (s *search) measureIfReliable() (bool, error) {
 // measureRare measures the best case. If it no longer fails or is too small, the step before takes its place.
 func (s *search) measureRare() error {
 	for {
-		isMeasured, err := s.measure(Limits{Cycles: max(s.Cycles, min(s.best().CyclesToFail(1), maxTries)), Until: end})
+		isMeasured, err := s.measure(Limits{Cycles: max(s.Cycles, min(s.best().CyclesToFail(1), maxTries)), Until: measuringEnd})
 		if err != nil || isMeasured || len(s.steps) == 1 {
 			return err
 		}

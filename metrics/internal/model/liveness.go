@@ -114,6 +114,8 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		Allowance:   w.Allowance + m.Expectations.MaxRecovery/responseShare,
 		IsOver:      w.Served && part.Until == w.Until,
 		IsOperation: true,
+		Operation:   w.Operation,
+		IsTotal:     w.Total,
 		hasTimeouts: w.Slow,
 	}
 	if w.Key != "" {

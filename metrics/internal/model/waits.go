@@ -15,6 +15,8 @@ type Wait struct {
 	Allowance   time.Duration // beyond the limit
 	Error       string        // the last one of an operation, or that of a reading; What is the reading's node then
 	Commonest   string        // of the errors of an operation; may be empty
+	Operation   string        // that was not served
+	IsTotal     bool          // its node served no other one either
 	IsRestart   bool
 	IsOver      bool // the awaited event has happened
 	IsOperation bool // of the liveness check; What says who did not serve it

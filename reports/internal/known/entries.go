@@ -35,31 +35,63 @@ func mayNameUnneededFaults(f metrics.Failure) bool {
 
 // entry relies on YAML having all escapes of Go.
 func entry(k metrics.KnownFailure) []string {
-	fields := "signature: " + strconv.Quote(string(k.Signature))
-	if len(k.Faults) > 0 {
-		fields += ", faults: " + list(k.Faults)
-	}
+	fields := strings.Join(append([]string{"signature: " + strconv.Quote(string(k.Signature))}, conditions(k)...), ", ")
 	for _, note := range []string{", note: " + strconv.Quote(k.Note), ""} {
 		if line := "  - {" + fields + note + "}"; len(line) <= screen.Width {
 			return []string{line}
 		}
 	}
 	lines := folded("  - signature: ", string(k.Signature))
-	if len(k.Faults) > 0 {
-		lines = append(lines, "    faults: "+list(k.Faults))
+	for _, condition := range conditions(k) {
+		lines = append(lines, "    "+condition)
 	}
 	return lines
+}
+
+// conditions returns the keys that narrow an entry, with their values.
+func conditions(k metrics.KnownFailure) (all []string) {
+	if len(k.Faults) > 0 {
+		all = append(all, "faults: "+list(k.Faults))
+	}
+	if k.Disk != "" {
+		all = append(all, "disk: "+word(k.Disk))
+	}
+	if k.Writes != "" {
+		all = append(all, "writes: "+word(k.Writes))
+	}
+	if k.Operation != "" {
+		all = append(all, "operation: "+strconv.Quote(k.Operation))
+	}
+	return all
 }
 
 func list(kinds []string) string {
 	words := make([]string, len(kinds))
 	for i, kind := range kinds {
-		words[i] = kind
-		if kind == "" || strings.Trim(kind, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" { // of a damaged record
-			words[i] = strconv.Quote(kind)
-		}
+		words[i] = word(kind)
 	}
 	return "[" + strings.Join(words, ", ") + "]"
+}
+
+// word quotes a name that only a damaged record can have.
+func word(name string) string {
+	if name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" {
+		return strconv.Quote(name)
+	}
+	return name
+}
+
+// Narrower returns the lines of YAML that replace the entries which have accepted several failures, or none.
+func Narrower(entries []metrics.KnownSummary) (lines []string) {
+	for _, k := range entries {
+		for _, narrower := range k.Narrower {
+			lines = append(lines, entry(narrower)...)
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return append([]string{"# One known entry accepts several failures. Replace it by those of these entries that you mean."}, lines...)
 }
 
 // folded quotes a string after a key. A backslash at the end of a line continues it, preferably between words.
@@ -72,9 +104,9 @@ func folded(key, text string) (lines []string) {
 			line = indent
 		}
 	}
-	for word := range strings.SplitAfterSeq(text, " ") {
-		makeRoom(min(len(word), screen.Width/2))
-		for _, r := range word {
+	for part := range strings.SplitAfterSeq(text, " ") {
+		makeRoom(min(len(part), screen.Width/2))
+		for _, r := range part {
 			quoted := strconv.Quote(string(r))
 			escaped := quoted[1 : len(quoted)-1]
 			makeRoom(len(escaped))

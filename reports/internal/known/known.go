@@ -35,19 +35,23 @@ func Describe(s metrics.Summary) (sentences []string) {
 	}
 	_, known := Split(s.Failures)
 	for _, f := range known {
-		sentences = append(sentences, withNote(fmt.Sprintf("%s, in %d of %d cycles (cycle %d)", f.Title, f.Cycles, total, f.Cycle), f.Note, f.Title))
+		sentences = append(sentences, withNote(fmt.Sprintf("%s, in %d of %d cycles (cycle %d)", f.Heading(f.Title), f.Cycles, total, f.Cycle), f.Note, f.Title))
 	}
 	return append(sentences, Unmatched(s)...)
 }
 
-// Unmatched returns a sentence for each entry that did not appear, or whose signature belongs to a new failure.
+// Unmatched returns a sentence for each entry that did not appear, that covers several failures, or whose signature belongs to a new failure.
 func Unmatched(s metrics.Summary) (sentences []string) {
 	for _, k := range s.Known {
 		switch {
+		case k.Mismatch != "" && k.Cycles > 0:
+			sentences = append(sentences, fmt.Sprintf("did not match every time: %s: %s", k.Signature, k.Mismatch))
 		case k.Mismatch != "":
 			sentences = append(sentences, fmt.Sprintf("did not match: %s: %s", k.Signature, k.Mismatch))
+		case len(k.Narrower) > 0:
+			sentences = append(sentences, fmt.Sprintf("covers %d different failures: %s", len(k.Narrower), k.Signature))
 		case k.Cycles == 0:
-			text := "did not appear: " + string(k.Signature)
+			text := "did not appear: " + k.Heading(string(k.Signature))
 			if len(k.Faults) > 0 {
 				text += " " + list(k.Faults)
 			}

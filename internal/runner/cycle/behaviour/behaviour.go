@@ -48,9 +48,12 @@ func (c *Collector) add(behaviour string) {
 	}
 }
 
-// AddLine records the template of a log line: its first words, without those that look like numbers or ids. Only a hash is stored,
+// AddLine records the kind of a log line.
+func (c *Collector) AddLine(line string) { c.add(KindOf(line)) }
+
+// KindOf names the template of a log line: its first words, without those that look like numbers or ids. The name has only a hash,
 // because a line may hold anything.
-func (c *Collector) AddLine(line string) {
+func KindOf(line string) string {
 	hash := fnv.New32a()
 	words := 0
 	for word := range strings.FieldsFuncSeq(line, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
@@ -63,7 +66,7 @@ func (c *Collector) AddLine(line string) {
 		}
 		words++
 	}
-	c.add(fmt.Sprintf("%s%08x", metrics.LogBehaviour, hash.Sum32()))
+	return fmt.Sprintf("%s%08x", metrics.LogBehaviour, hash.Sum32())
 }
 
 func looksLikeID(word string) bool {

@@ -30,7 +30,7 @@ func newChecklist(w *workload, check load.Check) load.Checklist {
 	c := &checker{workload: w, check: check}
 	var changes, reads []load.Step
 	for _, o := range w.all {
-		step := load.Step{Operation: o.Name, IsRead: o.IsRead, IsRequired: true, IsSampled: true}
+		step := load.Step{Operation: o.Name, IsRead: o.IsRead, IsRequired: true, IsSampled: true, IsIndependent: true}
 		step.Try = func(ctx context.Context, node int) load.Attempt { return c.try(ctx, o, node) }
 		switch {
 		case o.Weight == 0:

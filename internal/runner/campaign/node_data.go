@@ -1,0 +1,56 @@
+package campaign
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"chaosctl/metrics"
+	"chaosctl/reports"
+)
+
+// dataKeeper removes the data of the failed cycles that are not the example of a failure. Only it sees the records of all shards.
+type dataKeeper struct {
+	dir      string // of the campaign
+	failed   metrics.SummaryBuilder
+	examples map[example]string // the folders of their data
+}
+
+// example identifies a cycle.
+type example struct {
+	schedule string
+	cycle    int
+}
+
+// newDataKeeper continues with the failures that a resumed campaign has stored.
+func newDataKeeper(dir string) *dataKeeper {
+	k := &dataKeeper{dir: dir, examples: map[example]string{}}
+	if _, err := os.Stat(filepath.Join(dir, reports.NodeDataFolder)); err != nil {
+		return k
+	}
+	for r, err := range reports.Records(dir) {
+		if err == nil && r.Verdict == metrics.Fail {
+			_ = k.add(r, reports.CycleFolder(dir, r.FaultSpec, r.Cycle)) // the next failure meets the error, too
+		}
+	}
+	return k
+}
+
+// add takes a record, and the name of the folders of its cycle.
+func (k *dataKeeper) add(r metrics.Record, name string) error {
+	if r.Verdict != metrics.Fail || name == "" {
+		return nil
+	}
+	k.failed.Add(r)
+	k.examples[example{r.FaultSpec, r.Cycle}] = filepath.Join(k.dir, reports.NodeDataFolder, name)
+	failures := k.failed.Summary(metrics.CampaignInfo{}).Failures
+	var errs []error
+	for e, folder := range k.examples {
+		if !slices.ContainsFunc(failures, func(f metrics.Failure) bool { return e == example{f.Schedule, f.Cycle} }) {
+			errs = append(errs, os.RemoveAll(folder))
+			delete(k.examples, e)
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,126 @@
+package output
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/input/message"
+	"chaosctl/internal/runner/cycle/behaviour"
+	"chaosctl/internal/sys/each"
+	"chaosctl/metrics/history"
+)
+
+// Limits, for services that log random words.
+const (
+	maxKinds    = 20_000 // of healthy lines
+	maxParsed   = 500    // unusual kinds, and as many again that may name a problem
+	maxSelected = 60
+	maxText     = 400 // bytes
+)
+
+// Selection collects the lines of a kind that a role has not logged while it was healthy.
+type Selection struct {
+	Start  time.Time                // of the cycle
+	Redact func(text string) string // removes secrets
+
+	healthy map[roleKind]bool
+	lines   map[roleKind]*numberedLine
+	parsed  int
+}
+
+type roleKind struct{ role, kind string }
+
+// numberedLine keeps the order of lines that have arrived together.
+type numberedLine struct {
+	history.OutputLine
+	number int
+}
+
+// AddLogs takes the time of the first fault on the cluster. Lines without a time count only if they name a problem.
+func (s *Selection) AddLogs(logs []Log, disturbed time.Time) {
+	for _, log := range logs {
+		for l := range log.lines(math.MaxInt64) {
+			if l.at.IsZero() || !l.at.Before(disturbed) {
+				break
+			}
+			s.AddHealthy(log.Role, l.text)
+		}
+	}
+	for _, log := range logs {
+		for l := range log.lines(math.MaxInt64) {
+			switch {
+			case l.isStart:
+			case l.at.IsZero():
+				s.Add(log, l.text, history.Never)
+			case !l.at.Before(disturbed) && !l.at.Before(s.Start):
+				s.Add(log, l.text, l.at.Sub(s.Start))
+			}
+		}
+	}
+}
+
+// AddHealthy must precede Add.
+func (s *Selection) AddHealthy(role, text string) {
+	if s.healthy == nil {
+		s.healthy = map[roleKind]bool{}
+	}
+	if len(s.healthy) < maxKinds {
+		s.healthy[roleKind{role, behaviour.KindOf(text)}] = true
+	}
+}
+
+// Add takes a line of a log, and its time in the cycle.
+func (s *Selection) Add(log Log, text string, at time.Duration) {
+	key := roleKind{log.Role, behaviour.KindOf(text)}
+	if s.healthy[key] || strings.TrimSpace(text) == "" {
+		return
+	}
+	if first := s.lines[key]; first != nil {
+		first.Repeats++
+		if at != history.Never && at < first.At { // on another node of the role
+			first.OutputLine = s.describe(log, text, at, first.OutputLine)
+		}
+		return
+	}
+	if s.lines == nil {
+		s.lines = map[roleKind]*numberedLine{}
+	}
+	if s.parsed >= 2*maxParsed || s.parsed >= maxParsed && !message.MayNameProblem(text) {
+		return
+	}
+	s.parsed++
+	s.lines[key] = &numberedLine{s.describe(log, text, at, history.OutputLine{Kind: key.kind}), s.parsed}
+}
+
+func (s *Selection) describe(log Log, text string, at time.Duration, l history.OutputLine) history.OutputLine {
+	parsed := message.OfLine(s.Redact(text))
+	l.Node = log.Node
+	l.At = at
+	l.Line = strings.ToValidUTF8(parsed.Text[:min(len(parsed.Text), maxText)], "")
+	if log.Node < 0 {
+		l.Source = log.Label
+	}
+	switch {
+	case parsed.IsError:
+		l.Level = history.LevelError
+	case parsed.IsWarning:
+		l.Level = history.LevelWarning
+	}
+	return l
+}
+
+// Lines returns the gravest lines, and of those the rarest, in the order of time.
+func (s *Selection) Lines() []history.OutputLine {
+	all := slices.DeleteFunc(slices.Collect(maps.Values(s.lines)), func(l *numberedLine) bool { return l.At == history.Never && l.Level == "" })
+	byTime := func(a, b *numberedLine) int { return cmp.Or(cmp.Compare(a.At, b.At), a.number-b.number) }
+	slices.SortFunc(all, func(a, b *numberedLine) int {
+		return cmp.Or(b.Level.Rank()-a.Level.Rank(), a.Repeats-b.Repeats, byTime(b, a))
+	})
+	all = all[:min(len(all), maxSelected)]
+	slices.SortFunc(all, byTime)
+	return each.Map(all, func(l *numberedLine) history.OutputLine { return l.OutputLine })
+}

@@ -1,0 +1,74 @@
+package metrics
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/history"
+)
+
+// DescribeEffect says what a fault did to its nodes, from its evidence. It returns "" if only its name says that.
+func DescribeEffect(w history.FaultWindow, roles history.Roles) string {
+	if !w.Effective && !harshness.EndsNodes(w) {
+		return ""
+	}
+	if w.Facts[history.OperationsAffected] > 0 && w.Point != "" {
+		return hinderedCalls(w)
+	}
+	words := effectOf(w, roles)
+	switch {
+	case w.Point == "":
+		return words
+	case words == "":
+		return "held at " + w.Point
+	}
+	return words + " at " + w.Point
+}
+
+func hinderedCalls(w history.FaultWindow) string {
+	words := w.Point + " was delayed"
+	if w.DiskFailed {
+		words = w.Point + " failed"
+	}
+	if others := w.Facts[history.OperationsAffected] - 1; others > 0 {
+		words += fmt.Sprintf(", and %d more calls", others)
+	}
+	return words
+}
+
+func effectOf(w history.FaultWindow, roles history.Roles) string {
+	switch level := harshness.Of(w); {
+	case w.Disk != history.DiskIntact:
+		return map[history.DiskState]string{
+			history.DiskEmpty: "lost its disk", history.DiskReverted: "got an older copy of its disk",
+			history.DiskCorrupt: "had its files damaged", history.DiskGone: "was removed for good",
+		}[w.Disk]
+	case w.Facts[history.BytesFilled] > 0:
+		return "ran out of disk space"
+	case w.DiskFailed:
+		return "got errors from its disk"
+	case level == harshness.TornPowerCut:
+		return "lost power in the middle of a write"
+	case level == harshness.PowerCut:
+		return "lost power"
+	case level == harshness.Kill:
+		return "killed"
+	case level == harshness.Stop:
+		return "stopped cleanly"
+	case len(w.Stopped) > 0:
+		return "paused"
+	case len(w.Isolated) > 0 && slices.Equal(w.Isolated, w.Nodes):
+		return "cut off from the others"
+	case len(w.Isolated) > 0:
+		return roles.Labels(w.Isolated) + " cut off from the others"
+	case len(w.Groups) > 1:
+		groups := make([]string, len(w.Groups))
+		for i, group := range w.Groups {
+			groups[i] = roles.Labels(group)
+		}
+		return "split into " + strings.Join(groups, " | ")
+	}
+	return ""
+}

@@ -1,0 +1,47 @@
+package metrics
+
+import "strings"
+
+// Scope tells apart the failures that share a Signature. An empty field is unknown, or stands for any value.
+type Scope struct {
+	Disk      string `json:"disk,omitempty"`      // of a loss: intact, power_cut or faulty
+	Writes    string `json:"writes,omitempty"`    // of a loss: newest or old
+	Operation string `json:"operation,omitempty"` // of an outage: a name, or all
+}
+
+// The values of a Scope.
+const (
+	IntactDisk    = "intact"
+	PowerCutDisk  = "power_cut"
+	FaultyDisk    = "faulty"
+	NewestWrites  = "newest"
+	OldWrites     = "old"
+	AllOperations = "all"
+)
+
+// Overlaps reports whether two scopes may belong to one failure.
+func (s Scope) Overlaps(other Scope) bool {
+	agree := func(a, b string) bool { return a == "" || b == "" || a == b }
+	return agree(s.Disk, other.Disk) && agree(s.Writes, other.Writes) && agree(s.Operation, other.Operation)
+}
+
+// Heading returns the title of a failure with the words that set its scope apart from the usual one.
+func (s Scope) Heading(title string) string {
+	var words []string
+	if s.Writes == OldWrites {
+		words = append(words, "old writes")
+	}
+	switch s.Disk {
+	case PowerCutDisk:
+		words = append(words, "at a power cut")
+	case FaultyDisk:
+		words = append(words, "after a disk fault")
+	}
+	if s.Operation != "" && s.Operation != AllOperations {
+		words = append(words, "operation: "+s.Operation)
+	}
+	if len(words) == 0 || title == "" {
+		return title
+	}
+	return title + " (" + strings.Join(words, ", ") + ")"
+}

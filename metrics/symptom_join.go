@@ -1,0 +1,56 @@
+package metrics
+
+import (
+	"slices"
+
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// withoutConsequences lists a symptom under another one if only the history shows that it follows from that.
+func withoutConsequences(m *model.Model, all symptoms, deciding []Finding) symptoms {
+	for i := len(all) - 1; i >= 0; i-- {
+		s := all[i]
+		cause := all.find(func(other Symptom) bool { return other.Signature != s.Signature && leadsTo(m, deciding, other, s) })
+		if cause == nil {
+			continue
+		}
+		cause.absorb(s)
+		cause.Absorbed = slices.Concat(cause.Absorbed, []Signature{s.Signature}, s.Absorbed)
+		all = slices.Delete(all, i, i+1)
+	}
+	return all
+}
+
+func leadsTo(m *model.Model, deciding []Finding, cause, s Symptom) bool {
+	if s.Operation != "" { // a watcher that waits beyond the end of a feed which has forgotten its events gets none
+		return findingOf(deciding, cause.Checker).Guarantee == s.Operation && s.Operation == "watch"
+	}
+	missing := missingOf(m, s)
+	if missing == nil {
+		return false
+	}
+	if missing.Unanswered == missing.Count {
+		return cause.Checker == RecoveryTimeCheck && cause.Operation != ""
+	}
+	other := missingOf(m, cause)
+	return other != nil && other.Unanswered < other.Count && other.Count == missing.Count && includes(other.Keys, missing.Keys)
+}
+
+// missingOf returns nil unless a symptom is that of an invariant which reads operations back one by one.
+func missingOf(m *model.Model, s Symptom) *history.Missing {
+	v, _ := invariantOf(m, s)
+	if broken, _ := v.Violation(); broken != nil {
+		return broken.Missing
+	}
+	return nil
+}
+
+func invariantOf(m *model.Model, s Symptom) (history.Invariant, bool) {
+	for _, v := range m.Invariants {
+		if v.Name == s.Checker {
+			return v, true
+		}
+	}
+	return history.Invariant{}, false
+}

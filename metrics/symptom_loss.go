@@ -1,0 +1,219 @@
+package metrics
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// Loss says which writes a failure has taken.
+type Loss struct {
+	Shape string  `json:"shape"` // such as "all 12 writes of the last 0.4 s before the kill"
+	AtMS  float64 `json:"at_ms"` // the fault that the shape names, or else when the loss was noticed
+
+	Operations []int `json:"-"` // the indexes of the writes; a stored record has none
+}
+
+// keptRun is the number of kept writes in a row that ends a loss. A few may lie among the lost ones, because clients write at the same
+// time, and to several nodes.
+const keptRun = 10
+
+// narrowLoss gives a loss its scope, its shape, and one count. It leaves other symptoms as they are.
+func narrowLoss(m *model.Model, s *Symptom, deciding []Finding) {
+	switch v, isInvariant := invariantOf(m, *s); {
+	case isInvariant && model.ReadsBack(v):
+		describeBrokenReadBack(m, s, v)
+	case s.Signature == dataLoss:
+		describeDataLoss(m, s, deciding)
+	}
+}
+
+func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
+	if loss := model.LossOfOperations(m, v); len(loss.Lost) > 0 {
+		describeLoss(m, s, loss)
+		return
+	}
+	if broken, held := v.Violation(); broken != nil {
+		s.Disk = diskAfter(faultsSince(m, cmp.Or(held, &history.Evaluation{}).Began, broken.Ended))
+	}
+}
+
+func describeDataLoss(m *model.Model, s *Symptom, deciding []Finding) {
+	lead := findingOf(deciding, s.Checker)
+	_, ofLead := lostWrites([]Finding{lead})
+	if _, total := lostWrites(deciding); total > ofLead && provesLoss(s.Checker) {
+		s.Reason = fmt.Sprintf("%d acknowledged writes are on no node", total)
+	}
+	var loss model.Loss
+	if m.HasRows() {
+		loss = model.LossOfRows(m)
+	}
+	if len(loss.Lost) > 0 {
+		describeLoss(m, s, loss)
+		if _, earlier := lostWrites([]Finding{findingOf(deciding, EarlierKeysCheck)}); earlier > 0 {
+			s.Loss.Shape += fmt.Sprintf("; %d more are from earlier cycles", earlier)
+		}
+		return
+	}
+	var from time.Duration
+	if i := slices.IndexFunc(m.Operations, func(op history.Operation) bool { return slices.Contains(lead.Operations, op.Index) }); i >= 0 {
+		from = m.Operations[i].Invoked
+	}
+	s.Disk = diskAfter(faultsSince(m, from, cmp.Or(time.Duration(s.SeenMS*float64(time.Millisecond)), history.Unbounded)))
+	if s.Checker == EarlierKeysCheck {
+		s.Writes = OldWrites
+	}
+}
+
+// describeLoss goes by the last lost write, because a power cut also takes what was written before an earlier kill.
+func describeLoss(m *model.Model, s *Symptom, loss model.Loss) {
+	last := loss.Lost[len(loss.Lost)-1]
+	keptLater := slices.DeleteFunc(slices.Clone(loss.Kept), func(op *history.Operation) bool { return op.Invoked < last.Returned })
+	ended := loss.Seen
+	if len(keptLater) >= keptRun {
+		ended = keptLater[keptRun-1].Returned
+	}
+	near := faultsDuring(m, last.Invoked, ended)
+	suspects := near
+	if len(near) == 0 {
+		suspects = faultsSince(m, last.Invoked, loss.Seen)
+	}
+	s.Disk = diskAfter(slices.Concat(suspects, diskFaultsAt(m, loss.Lost)))
+	isHole := len(near) == 0 && len(keptLater) >= keptRun
+	switch {
+	case loss.Survived > 0, isHole:
+		s.Writes = OldWrites
+	case len(keptLater) == 0, len(near) > 0 && keptLater[0].Returned > near[0].InjectStarted:
+		s.Writes = NewestWrites
+	default: // with a few kept writes before the fault, chance would decide the name
+	}
+	s.Loss = &Loss{Shape: describeSpan(loss.Lost, loss.Kept), AtMS: Milliseconds(loss.Seen)}
+	for _, op := range loss.Lost {
+		s.Loss.Operations = append(s.Loss.Operations, op.Index)
+	}
+	ending := slices.IndexFunc(near, harshness.EndsNodes)
+	switch {
+	case loss.Survived > 0:
+		s.Loss.Shape += fmt.Sprintf("; some had survived the restart at %.3f", loss.Survived.Seconds())
+	case isHole:
+		s.Loss.Shape += fmt.Sprintf("; all %d later ones were kept", len(keptLater))
+	case ending >= 0 && last.Invoked < near[ending].ActiveFrom:
+		s.Loss.Shape = describeTail(m, loss, near[ending])
+		s.Loss.AtMS = Milliseconds(near[ending].InjectStarted)
+	case len(near) > 0:
+		s.Loss.Shape += ", around the " + kindOf(near[0].Fault)
+		s.Loss.AtMS = Milliseconds(near[0].InjectStarted)
+	}
+}
+
+// describeTail describes the lost writes between a fault that has ended nodes, and the one before it.
+func describeTail(m *model.Model, loss model.Loss, fault history.FaultWindow) string {
+	var previous time.Duration
+	for _, w := range faultsDuring(m, 0, fault.InjectStarted) {
+		if harshness.EndsNodes(w) && w.ActiveFrom < loss.Lost[len(loss.Lost)-1].Invoked {
+			previous = max(previous, w.ActiveFrom)
+		}
+	}
+	tail := slices.DeleteFunc(slices.Clone(loss.Lost), func(op *history.Operation) bool { return op.Invoked < previous })
+	end := max(fault.InjectStarted, tail[len(tail)-1].Returned)
+	text := fmt.Sprintf("%s of the last %s before the %s", share(len(tail), countBetween(loss.Kept, tail[0].Returned, end)),
+		formatSpan(end-tail[0].Returned), nameEnding(fault))
+	before := countBetween(loss.Kept, 0, previous)
+	switch kept := countBetween(loss.Kept, previous, tail[0].Returned); {
+	case len(tail) < len(loss.Lost):
+		text += fmt.Sprintf(", and %d from before earlier restarts", len(loss.Lost)-len(tail))
+	case kept > 0:
+		text += fmt.Sprintf("; the %d before them were kept", kept)
+	case before > 0:
+		text += fmt.Sprintf("; the %d from before earlier restarts were kept", before)
+	case len(loss.Kept) > 0:
+		text += "; no earlier one was kept"
+	}
+	return text
+}
+
+func nameEnding(fault history.FaultWindow) string {
+	switch harshness.Of(fault) {
+	case harshness.Stop:
+		return "stop"
+	case harshness.Kill:
+		return "kill"
+	case harshness.PowerCut, harshness.TornPowerCut:
+		return "power cut"
+	default:
+		return kindOf(fault.Fault)
+	}
+}
+
+func describeSpan(lost, kept []*history.Operation) string {
+	from, until := lost[0].Returned, lost[len(lost)-1].Returned
+	if len(lost) == 1 {
+		return fmt.Sprintf("the one write that was acknowledged at %.3f", from.Seconds())
+	}
+	return fmt.Sprintf("%s from %.3f to %.3f", share(len(lost), countBetween(kept, from, until)), from.Seconds(), until.Seconds())
+}
+
+func share(lost, kept int) string {
+	switch {
+	case kept > 0:
+		return fmt.Sprintf("%d of the %d writes", lost, lost+kept)
+	case lost == 1:
+		return "the one write"
+	}
+	return fmt.Sprintf("all %d writes", lost)
+}
+
+func countBetween(writes []*history.Operation, from, until time.Duration) (n int) {
+	for _, op := range writes {
+		n += countIf(from <= op.Returned && op.Returned <= until)
+	}
+	return n
+}
+
+func formatSpan(d time.Duration) string {
+	if d < 100*time.Millisecond {
+		return fmt.Sprintf("%d ms", (d + time.Millisecond - 1).Milliseconds())
+	}
+	return fmt.Sprintf("%.1f s", d.Seconds())
+}
+
+// faultsDuring returns the faults that acted at some time of an interval. One that ends nodes counts even without the effect it aimed at.
+func faultsDuring(m *model.Model, from, until time.Duration) []history.FaultWindow {
+	faults := slices.DeleteFunc(slices.Clone(m.FaultWindows), func(w history.FaultWindow) bool {
+		isOver := w.IsHealed() && max(w.Healed, w.ActiveFrom) < from
+		return w.InjectStarted == history.Never || w.InjectStarted > until || isOver || !w.Effective && !harshness.EndsNodes(w)
+	})
+	slices.SortStableFunc(faults, func(a, b history.FaultWindow) int { return cmp.Compare(a.InjectStarted, b.InjectStarted) })
+	return faults
+}
+
+// faultsSince is faultsDuring, but returns all earlier faults if there is none, because their damage may show late.
+func faultsSince(m *model.Model, from, until time.Duration) []history.FaultWindow {
+	if faults := faultsDuring(m, from, until); len(faults) > 0 {
+		return faults
+	}
+	return faultsDuring(m, 0, until)
+}
+
+// diskFaultsAt returns the errors of disks that one of some writes has met.
+func diskFaultsAt(m *model.Model, writes []*history.Operation) []history.FaultWindow {
+	return slices.DeleteFunc(faultsDuring(m, 0, history.Unbounded), func(w history.FaultWindow) bool {
+		return !w.DiskFailed || !slices.ContainsFunc(writes, func(op *history.Operation) bool { return op.Overlaps(w.InjectStarted, w.Healed) })
+	})
+}
+
+func diskAfter(faults []history.FaultWindow) string {
+	switch harshness.Of(faults...) {
+	case harshness.DiskFault:
+		return FaultyDisk
+	case harshness.PowerCut, harshness.TornPowerCut:
+		return PowerCutDisk
+	default:
+		return IntactDisk
+	}
+}
