@@ -21,7 +21,7 @@ const (
 )
 
 func exportFormats() []string {
-	return []string{formatJUnit, formatMarkdown, formatPrometheus, formatCSV, formatJepsen}
+	return []string{formatJUnit, formatMarkdown, formatPrometheus, formatCSV, formatJepsen, formatArchive}
 }
 
 const exportHelp = `Usage: chaosctl export --format FORMAT RUN
@@ -33,11 +33,13 @@ The stored run is evaluated again, as by chaosctl verify.
    prometheus   metrics for node-exporter
    csv          a row per cycle, for spreadsheets
    jepsen       the stored histories as one history in EDN, for Elle or Knossos
+   archive      one failure as a tar.gz to send: a report, the reproducer, the scripts and the logs
 
 EXAMPLES
    chaosctl export --format junit runs/nightly >junit.xml
    chaosctl export --format csv runs/nightly >cycles.csv
    chaosctl export --format jepsen --cycle 7 runs/nightly >history.edn
+   chaosctl export --format archive runs/nightly >bug.tar.gz
 
 EXIT STATUS
    0 written, whatever the verdict   2 usage error or no such run   3 unreadable
@@ -46,14 +48,15 @@ EXIT STATUS
 func exportCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:        "export",
-		Usage:       "print a campaign as JUnit, Markdown, Prometheus metrics, CSV or a Jepsen history",
+		Usage:       "print a campaign as JUnit, Markdown, metrics, CSV or EDN, or pack a failure to send",
 		ArgsUsage:   "RUN",
 		Description: exportHelp,
 		Before:      argumentCount(1, 1, "one run"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: flagFormat, DefaultText: "required", Usage: "print `FORMAT`: " + strings.Join(exportFormats(), ", ")},
-			&cli.IntFlag{Name: flagCycle, DefaultText: "all", Usage: "with jepsen, print only cycle `N`"},
-			&cli.StringFlag{Name: flagFault, DefaultText: "all", Usage: "with jepsen, print only the cycles of `FAULT`"},
+			&cli.IntFlag{Name: flagCycle, DefaultText: "all, or the first failure", Usage: "with jepsen or archive, take only cycle `N`"},
+			&cli.StringFlag{Name: flagFault, DefaultText: "all", Usage: "with jepsen or archive, take only the cycles of `FAULT`"},
+			&cli.BoolFlag{Name: flagWithData, DisableDefaultText: true, Usage: "add the nodes' data to an archive; it is not redacted"},
 		},
 		Action: env.readOnly(env.export),
 	}
@@ -65,11 +68,17 @@ func (env Env) export(c *cli.Context) error {
 		return usageError("--%s: %q must be one of %s", flagFormat, format, strings.Join(exportFormats(), ", "))
 	}
 	limitCheckMemory(env)
+	if format == formatArchive {
+		return exportArchive(env, c)
+	}
+	if c.IsSet(flagWithData) {
+		return usageError("--%s needs --%s %s", flagWithData, flagFormat, formatArchive)
+	}
 	if format == formatJepsen {
 		return env.exportJepsen(c)
 	}
 	if c.IsSet(flagCycle) || c.IsSet(flagFault) {
-		return usageError("--%s and --%s need --%s %s", flagCycle, flagFault, flagFormat, formatJepsen)
+		return usageError("--%s and --%s need --%s %s or %s", flagCycle, flagFault, flagFormat, formatJepsen, formatArchive)
 	}
 	run, err := env.evaluateRun(c.Args().First())
 	if err != nil {
