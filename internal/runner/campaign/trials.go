@@ -165,7 +165,9 @@ func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limit
 			r.aborted = e
 		}
 	}
-	return counts()
+	t := counts()
+	t.PerCycle = e.perTry()
+	return t
 }
 
 // isWanted reports whether a failure with the same signature counts. A loss may turn out to need less harm to the disk, but it must not

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/reproducer"
@@ -16,14 +17,16 @@ var ErrEnded = errors.New("the trial has ended early")
 
 // Limits of the cycles with which one case is tried.
 const (
-	briefTries = 2
-	minTries   = 5
-	maxTries   = 200
+	briefTries   = 2
+	minTries     = 5
+	hurriedTries = 16
+	maxTries     = 200
 )
 
 // Each stage begins no cycle after a share of the time that is left once the failure has happened again. So there is always time to make
 // the case reliable and to measure it, without which a fix needs many passes.
 const (
+	hurriedEnd   = 0.2  // of the whole time
 	removalEnd   = 0.55 // of the first, brief pass
 	shrinkingEnd = 0.45
 	tuningEnd    = 0.55
@@ -38,7 +41,8 @@ type Limits struct {
 	Passes   int     // the trial ends once so many cycles have not failed; 0 for no limit
 	Until    float64 // the share of the time after which it begins no cycle, and returns ErrEnded
 
-	IsComparison bool // the case is milder on purpose, and will not become the result
+	Slowest      time.Duration // a case with longer cycles is no gain; 0 for no limit
+	IsComparison bool          // the case is milder on purpose, and will not become the result
 }
 
 // IsDecided reports whether a trial needs no further cycle.
@@ -127,6 +131,9 @@ func (s *search) reproduce(starts []Trial) error {
 	if parts := partsOfChain(cases[0].Case); len(parts) > 0 { // the last round is quick, and often enough
 		cases = slices.Insert(cases, 0, Trial{Case: parts[0]})
 	}
+	if err := s.tryHurried(cases[0].Case); err != nil || len(s.steps) > 0 {
+		return err
+	}
 	spent := 0
 	for effort := 2 * briefTries; spent < min(max(limit, 2*minTries), maxTries); effort *= 2 {
 		spent += effort
@@ -144,6 +151,25 @@ func (s *search) reproduce(starts []Trial) error {
 	return nil
 }
 
+// tryHurried begins with long faults cut short. Most failures show in their first seconds, and all later trials gain from that.
+func (s *search) tryHurried(c reproducer.Case) error {
+	const short, long = 2 * time.Second, 5 * time.Second
+	hurried := c.Replacing(func(_ int, f fault.Fault) fault.Fault {
+		if f.Duration > long {
+			f.Duration = short
+		}
+		return f
+	})
+	if hurried.Key() == c.Key() {
+		return nil
+	}
+	_, err := s.accept(hurried, Limits{Cycles: hurriedTries, Failures: 1, Until: hurriedEnd})
+	if errors.Is(err, ErrEnded) { // the time of the other cases has not
+		return nil
+	}
+	return err
+}
+
 // accept makes a case the next step if it fails often enough.
 func (s *search) accept(c reproducer.Case, l Limits) (bool, error) {
 	if s.rejected[c.Key()] >= l.Cycles {
@@ -151,7 +177,7 @@ func (s *search) accept(c reproducer.Case, l Limits) (bool, error) {
 	}
 	t, err := s.Try(c, l)
 	t.mustHit = s.mustHit
-	if t.Failed < l.Failures || t.isTooSmall() {
+	if t.Failed < l.Failures || t.isTooSmall() || l.Slowest > 0 && t.PerCycle > l.Slowest {
 		s.rejected[c.Key()] = l.Cycles
 		return false, err
 	}

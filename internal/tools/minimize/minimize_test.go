@@ -280,3 +280,29 @@ func TestNeedsSayWhatMilderCasesShow(t *testing.T) {
 		}
 	}
 }
+
+func TestASmallerCaseMustNotBeMuchSlower(t *testing.T) {
+	o := simulate(t, 1, 100, func(Case) float64 { return 1 })
+	try := o.Try
+	o.Try = func(c Case, l Limits) (Trial, error) {
+		trial, err := try(c, l)
+		trial.PerCycle = time.Second
+		if c.Nodes < 3 {
+			trial.PerCycle = 20 * time.Second
+		}
+		return trial, err
+	}
+	got, err := Run([]Trial{{Case: parse(t, "kill with(nodes=5)")}}, o)
+	if err != nil || got.Smallest.Nodes != 3 {
+		t.Errorf("got %v, %v", got.Smallest, err)
+	}
+}
+
+func TestALongFaultIsFirstTriedShort(t *testing.T) {
+	for needed, want := range map[time.Duration]string{time.Second: "for=2s", 20 * time.Second: "for=30s"} {
+		s := search{Options: simulate(t, 1, 100, certainIf(func(c Case) bool { return hasPartition(c, needed) })), rejected: map[string]int{}}
+		if err := s.reproduce([]Trial{{Case: parse(t, "partition(for=30s)")}}); err != nil || !strings.Contains(s.best().Case.String(), want) {
+			t.Errorf("a failure after %v: got %v, %v", needed, s.steps, err)
+		}
+	}
+}

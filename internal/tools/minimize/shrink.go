@@ -7,6 +7,8 @@ const (
 	confirmations = 3
 	// minRateToShrink keeps the numbers of a rare failure. Its trials are long, and smaller numbers would make it rarer.
 	minRateToShrink = 1.0 / 3
+	// maxSlowdown keeps a replay quick. For example, a cluster with fewer nodes may lose its quorum, and wait out every limit.
+	maxSlowdown = 3
 )
 
 // shrink returns nil when no smaller case fails.
@@ -68,6 +70,7 @@ func (s *search) shrinkNumbers() error {
 	// A smaller case that fails as often must get through, so one that fails less often may. The limit stays, so that such losses do
 	// not add up.
 	l := Limits{Cycles: min(maxTries, s.best().CyclesToFail(confirmations)), Failures: confirmations, Until: shrinkingEnd}
+	l.Slowest = maxSlowdown * s.best().PerCycle
 	for before := 0; before < len(s.steps); {
 		before = len(s.steps)
 		for _, smaller := range dimensions(s.best().Case) {

@@ -126,7 +126,7 @@ func (s *search) measure(l Limits) (bool, error) {
 
 // tune keeps each change after which the case fails clearly more often.
 func (s *search) tune() error {
-	changes := []func(reproducer.Case) reproducer.Case{s.heldLonger, underMoreLoad, s.aimedAt("primary")}
+	changes := []func(reproducer.Case) reproducer.Case{underMoreLoad, s.heldLonger, s.aimedAt("primary")}
 	for node := range s.best().Nodes {
 		changes = append(changes, s.aimedAt(strconv.Itoa(node)))
 	}

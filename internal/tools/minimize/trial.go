@@ -1,8 +1,10 @@
 package minimize
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics/stats"
@@ -14,6 +16,8 @@ type Trial struct {
 	Failed int
 	Cycles int // that ran to their end
 	Missed int // cycles in which the faults had no effect, or affected too few requests
+
+	PerCycle time.Duration // 0 if it is unknown
 
 	mustHit bool // the case is too small if its faults miss
 }
@@ -45,6 +49,7 @@ func (t Trial) Plus(other Trial) Trial {
 	t.Failed += other.Failed
 	t.Cycles += other.Cycles
 	t.Missed += other.Missed
+	t.PerCycle = cmp.Or(other.PerCycle, t.PerCycle)
 	return t
 }
 
