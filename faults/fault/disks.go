@@ -102,7 +102,7 @@ type Disk struct {
 	mu     sync.Mutex // held during a power cut, in which the directory has no working file system
 	filler io.Closer  // of the last Fill
 
-	unsynced []history.UnsyncedFile // by the last Remount
+	unsynced atomic.Pointer[[]history.UnsyncedFile] // by the last Remount; a slice would make Disk incomparable
 }
 
 // DiskProgram returns the program that simulates the drives of Disks.
@@ -321,16 +321,17 @@ func (d *Disk) Remount(ctx context.Context, n Node) error {
 	if err := errors.Join(thawErr, d.disk.Restore()); err != nil {
 		return err
 	}
-	d.unsynced = before.Undone(d.disk.Inventory(), n.Number)
+	d.unsynced.Store(new(before.Undone(d.disk.Inventory(), n.Number)))
 	d.cuts.Add(1)
 	return nil
 }
 
 // Unsynced returns what the last Remount has taken from the disk.
 func (d *Disk) Unsynced() []history.UnsyncedFile {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.unsynced
+	if files := d.unsynced.Load(); files != nil {
+		return *files
+	}
+	return nil
 }
 
 // restore mounts the disk of a node that has ended as the power cut has left it. It reports whether a file that was not synced is lost.
