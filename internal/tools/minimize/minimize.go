@@ -164,7 +164,7 @@ func (s *search) tryHurried(c reproducer.Case) error {
 		return nil
 	}
 	_, err := s.accept(hurried, Limits{Cycles: hurriedTries, Failures: 1, Until: hurriedEnd})
-	if errors.Is(err, ErrEnded) { // the time of the other cases has not
+	if errors.Is(err, ErrEnded) { // only its own share of the time is over
 		return nil
 	}
 	return err

@@ -148,7 +148,7 @@ func TestSearchKeepsItsResultWhenTheTimeIsOver(t *testing.T) {
 
 func TestRareFailureBecomesLikely(t *testing.T) {
 	for name, probability := range map[string]func(Case) float64{
-		"by repetition": func(c Case) float64 { return 1 - math.Pow(0.85, float64(len(c.Faults()))) },
+		"by repetition": func(c Case) float64 { return 1 - math.Pow(0.75, float64(len(c.Faults()))) },
 		"by holding": func(c Case) float64 {
 			return min(1, 0.2*math.Pow(c.Schedule().LongestFault().Seconds(), 2))
 		},
@@ -169,8 +169,8 @@ func TestRareFailureBecomesLikely(t *testing.T) {
 	}
 }
 
-func TestThreeRepetitionsSufficeIfTheyVerifyAFixQuickly(t *testing.T) {
-	perFault := func(c Case) float64 { return 1 - math.Pow(0.7, float64(len(c.Faults()))) }
+func TestThreeRepetitionsSufficeIfTheyAreReliable(t *testing.T) {
+	perFault := func(c Case) float64 { return 1 - math.Pow(0.5, float64(len(c.Faults()))) }
 	short := 0
 	for seed := range uint64(20) {
 		got, err := Run([]Trial{{Case: parse(t, "kill"), Failed: 1, Cycles: 1}}, simulate(t, seed, 1000, perFault))

@@ -27,10 +27,10 @@ func (s *search) needs(best Trial) (found []string, _ error) {
 	if best.Clients == 1 {
 		found = append(found, "with a single client")
 	}
+	if cycles > maxCompared {
+		return found, nil
+	}
 	for _, c := range s.comparisons(best.Case) {
-		if cycles > maxCompared {
-			break
-		}
 		t, err := s.Try(c.Case, Limits{Cycles: cycles, Failures: 1, Until: end, IsComparison: true})
 		switch {
 		case t.Failed > 0:

@@ -15,8 +15,8 @@ import (
 const (
 	// reliableRate is the rate from which a case needs no strengthening.
 	reliableRate = 0.8
-	// quickRate is the rate from which some twenty passes show a fix. A reader gains more from a short schedule than from a higher one.
-	quickRate = 0.5
+	// promisingRate is the estimated rate from which a short repetition gets a trial before a long one.
+	promisingRate = 0.5
 	// tuningTries is the length of a trial that compares a stronger case with the best one.
 	tuningTries = 6
 	// growth multiplies the durations and the load of a stronger case.
@@ -35,7 +35,8 @@ func (s *search) strengthen() (Trial, error) {
 	if err := s.stage(s.tune()); err != nil {
 		return s.best(), err
 	}
-	s.reliableSteps = 0                                                     // those steps are behind it
+	// Tuning has added steps, which measureIfReliable must not take back.
+	s.reliableSteps = 0
 	if isReliable, err := s.measureIfReliable(); err != nil || isReliable { // a change may have been lucky
 		return s.best(), err
 	}
@@ -60,7 +61,7 @@ func (s *search) repeat() (_ Trial, isBetter bool, _ error) {
 			best = t
 			isBetter = true
 		}
-		if err != nil || t.rate() >= quickRate {
+		if err != nil || t.rate() >= reliableRate {
 			return best, isBetter, err
 		}
 	}
@@ -72,7 +73,7 @@ func repetitions(t Trial) (all []int) {
 	faults := max(1, len(t.Faults()))
 	many := min(int(confirmations/t.leastRate()), maxRepeats, maxRepeated/faults)
 	few := fewFaults / faults
-	if few > 1 && few < many && 1-math.Pow(1-t.probability(), float64(few)) >= quickRate {
+	if few > 1 && few < many && 1-math.Pow(1-t.probability(), float64(few)) >= promisingRate {
 		all = append(all, few)
 	}
 	if many > 1 {
