@@ -85,12 +85,11 @@ func describeLoss(m *model.Model, s *Symptom, loss model.Loss) {
 	}
 	s.Disk = diskAfter(slices.Concat(suspects, diskFaultsAt(m, loss.Lost)))
 	isHole := len(near) == 0 && len(keptLater) >= keptRun
-	switch {
+	switch { // with only a few kept writes before the fault, chance would decide, so Writes stays empty
 	case loss.Survived > 0, isHole:
 		s.Writes = OldWrites
 	case len(keptLater) == 0, len(near) > 0 && keptLater[0].Returned > near[0].InjectStarted:
 		s.Writes = NewestWrites
-	default: // with a few kept writes before the fault, chance would decide the name
 	}
 	s.Loss = &Loss{Shape: describeSpan(loss.Lost, loss.Kept), AtMS: Milliseconds(loss.Seen)}
 	for _, op := range loss.Lost {

@@ -76,7 +76,7 @@ func releasedKindOf(f Finding) symptomKind {
 		checker = ConvergenceCheck
 	}
 	switch checker {
-	case AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, "lost_update":
+	case AckedLostCheck, EarlierKeysCheck, LostAppendsCheck, lostUpdateCheck:
 		return symptomKind{dataLoss, "Acknowledged writes are lost"}
 	case LostMessagesCheck:
 		return symptomKind{dataLoss, "Acknowledged messages are lost"}

@@ -259,8 +259,8 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 		if p.NeedsTornAppend {
 			fmt.Fprintf(&text, "    it needs a torn append to %s: the same point passes without the tear\n", oneLine(strings.Join(p.TornAppends, ", ")))
 		}
-		for _, file := range p.Unsynced[:min(len(p.Unsynced), shownFiles)] {
-			if !p.NeedsTornAppend {
+		if !p.NeedsTornAppend { // otherwise the line above has named the files
+			for _, file := range p.Unsynced[:min(len(p.Unsynced), shownFiles)] {
 				fmt.Fprintf(&text, "    %s\n", oneLine(file.String()))
 			}
 		}

@@ -128,7 +128,7 @@ func replayAdvice(f *campaign.Failure, a *archive.Archive) (commands, notes []st
 	}
 	notes = []string{"The replay ends with status 1 if the failure happens again, and with 0 once it is fixed. Disk faults need root."}
 	if len(system.Withheld)+len(secrets) > 0 {
-		notes = append(notes, "The archive has no secrets. Replace each VALUE by one that suits your service.")
+		notes = append(notes, "The commands lack the secrets. Replace each VALUE by one that suits your service.")
 	}
 	return []string{"chaosctl replay " + arguments, "chaosctl minimize " + arguments}, notes
 }

@@ -131,10 +131,13 @@ func (a *Archive) updateHashes() {
 }
 
 func (a *Archive) addLogs(run, cycle string) error {
+	if cycle == "" {
+		return nil
+	}
 	dir := path.Join(reports.LogsFolder, cycle)
 	entries, _ := os.ReadDir(filepath.Join(run, dir)) // not every cycle has logs
 	for _, entry := range entries {
-		if cycle == "" || !entry.Type().IsRegular() {
+		if !entry.Type().IsRegular() {
 			continue
 		}
 		text, err := readInRoot(run, path.Join(dir, entry.Name()))

@@ -14,9 +14,9 @@ import (
 	"chaosctl/reports"
 )
 
-// placeholder replaces a secret in the files of a service. Unlike secret.Marker, it is a plain word in YAML and in a shell, so a service
+// plainMarker replaces a secret in the files of a service. Unlike secret.Marker, it is a plain word in YAML and in a shell, so a service
 // and its client still agree on their password.
-const placeholder = "REDACTED"
+const plainMarker = "REDACTED"
 
 // privateKey matches a block of PEM, also in a string of JSON or of a script.
 var privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----(?:.*?-----END [A-Z ]*-----|[\w\s+/=\\]{32,})`)
@@ -61,7 +61,7 @@ func (r *redaction) text(text string) string {
 func (r *redaction) reproducer(f reproducer.File) reproducer.File {
 	set := map[string]string{}
 	for name, value := range f.System.Set {
-		set[name] = strings.ReplaceAll(r.text(value), secret.Marker, placeholder)
+		set[name] = strings.ReplaceAll(r.text(value), secret.Marker, plainMarker)
 	}
 	f.System.Set = set
 	f.Title = r.text(f.Title)
@@ -83,7 +83,7 @@ func (a *Archive) redactEntries() {
 			text := a.redaction.text(string(e.content))
 			e.IsRedacted = text != string(e.content)
 			if e.IsRedacted && !isLog(e) {
-				text = strings.ReplaceAll(text, secret.Marker, placeholder)
+				text = strings.ReplaceAll(text, secret.Marker, plainMarker)
 			}
 			e.content = []byte(text)
 		case slices.ContainsFunc(a.redaction.values, holds):
