@@ -51,6 +51,8 @@ func replay(t *testing.T, registry runner.Registry, path string, q campaign.Requ
 	must(t, err)
 	switch r := result.Summary.Replay; r.Outcome {
 	case metrics.Fixed:
+	case metrics.Unchanged:
+		t.Log(r.Reason)
 	case metrics.Stale:
 		t.Skip(r.Reason)
 	default:

@@ -79,6 +79,7 @@ func (n *Node) controls() lifecycle.Controls {
 		n.deployment.Store(newDeployment(n.cluster, change, isLast))
 	}
 	controls.Guests = slices.DeleteFunc(slices.Clone(n.unit.Guests), func(unit int) bool { return n.cluster.units[unit].job != nil })
+	controls.Writers = n.unit.Writers
 	controls.Jobs = each.Map(n.cluster.units[len(n.cluster.nodes):], func(other *Node) *lifecycle.Job { return other.unit.Job })
 	if n.unit.Policy.Lasts() {
 		controls.Supervisor = n.supervisor

@@ -34,6 +34,8 @@ type GuaranteeSummary struct {
 	Guarantee string `json:"guarantee"`
 	Exercised int    `json:"exercised"` // cycles
 	Missed    int    `json:"missed"`    // cycles that could have exercised it
+	// Unverified counts the cycles that would have exercised it, had a control shown that a loss is noticed.
+	Unverified int `json:"unverified,omitempty"`
 }
 
 type guaranteeCount struct {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
 )
 
 // Liveness sums up the liveness checks of a cycle.
@@ -16,6 +17,8 @@ type Liveness struct {
 	// Unserved lists the required operations that never were, and Declined those that were, but not after the last fault.
 	Unserved []history.Unserved `json:"unserved,omitempty"`
 	Declined []history.Unserved `json:"declined,omitempty"`
+	// Refusals says for some of them whether the faults were the cause.
+	Refusals []history.Refusal `json:"refusals,omitempty"`
 }
 
 func livenessOf(h *history.History) *Liveness {
@@ -39,6 +42,7 @@ func livenessOf(h *history.History) *Liveness {
 		}
 	}
 	l := &Liveness{Checks: len(h.Liveness), Served: append([]string{}, slices.Sorted(maps.Keys(servedAt))...)}
+	l.Refusals = h.Refusals
 	recovered := h.UndisturbedFrom(history.Unbounded)
 	isListed := map[string]bool{}
 	for _, check := range slices.Backward(h.Liveness) {
@@ -55,6 +59,28 @@ func livenessOf(h *history.History) *Liveness {
 		}
 	}
 	return l
+}
+
+// LastingRefusals returns the operations that an application has declined for longer than the recovery limit. The judge needs the
+// causes that they lack, in History.Refusals.
+func LastingRefusals(h *history.History) []history.Refusal {
+	if h.Expectations.Family != history.Applications {
+		return nil
+	}
+	return model.LastingRefusals(model.New(h))
+}
+
+// limitsOf returns notes about the things that a cycle could not tell apart.
+func limitsOf(m *model.Model) (notes []string) {
+	for _, r := range m.Refusals {
+		if r.Cause == history.RefusedUnknown {
+			notes = append(notes, fmt.Sprintf("the operation %q was only refused after the faults, and no control shows why: %s", r.Operation, r.Evidence))
+		}
+	}
+	if model.HidesCopies(m) && m.Expectations.Quorum > 1 {
+		notes = append(notes, "the copies of shards are not verified, because any node may pass a read on: describe read_all")
+	}
+	return notes
 }
 
 // operationCoverage finds the operations that a campaign has not tested.

@@ -123,7 +123,7 @@ func (e evidence) judged(name string) Exercise {
 // readBack says whether a checker looked for the acknowledged changes at the end.
 func (e evidence) readBack() Exercise {
 	hasInvariant := slices.ContainsFunc(e.model.Invariants, func(v history.Invariant) bool {
-		return model.ReadsBack(v) && e.judged(v.Name) == Exercised
+		return e.judged(v.Name) == Exercised && model.WouldShowLoss(e.model.Model, v)
 	})
 	if hasInvariant || e.judged(atLeastOnce) == Exercised {
 		return Exercised
@@ -150,13 +150,16 @@ func (e evidence) readAfterPowerCut(string) Exercise {
 }
 
 func (e evidence) comparedCopies(name string) Exercise {
-	if !e.model.ShowsTwoCopies() {
+	if !e.model.ShowsTwoCopies() || model.HidesCopies(e.model.Model) {
 		return Untested
 	}
 	return e.judged(name)
 }
 
 func (e evidence) returnedBehind(name string) Exercise {
+	if model.HidesCopies(e.model.Model) {
+		return Untested
+	}
 	if e.judged(name) != Exercised {
 		hasChecker := e.has(func(f Finding) bool { return f.Guarantee == name })
 		return exercise(false, hasChecker && e.searchCanRemoveLeader())

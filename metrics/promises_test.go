@@ -80,7 +80,7 @@ func TestDurableApplicationNeedsAnInvariantAboutItsOperations(t *testing.T) {
 	for condition, want := range map[string]metrics.Exercise{".healthy": metrics.Untested, "length >= ($acked | length)": metrics.Exercised} {
 		h := afterKill(200 * time.Millisecond)
 		h.Expectations.Family = history.Applications
-		h.Invariants = []history.Invariant{{Name: "kept", Condition: condition}}
+		h.Invariants = []history.Invariant{{Name: "kept", Condition: condition, Evaluations: []history.Evaluation{{Holds: true, Final: true, Ended: time.Minute}}}}
 		findings := []metrics.Finding{upheld("kept"), {Checker: "false_ack", Guarantee: "durable", Verdict: metrics.Inconclusive}}
 		if got := metrics.NewRecord(cycleInfo(), h, metrics.Pass, findings).Guarantees["durable"]; got != want {
 			t.Errorf("%s: durable is %q, want %q", condition, got, want)

@@ -197,6 +197,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	}
 	r.countWrites(h)
 	r.Liveness = livenessOf(h)
+	r.Notes = limitsOf(x)
 	if h.HasRows() {
 		r.measureRows(x)
 	} else {

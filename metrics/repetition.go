@@ -19,9 +19,10 @@ type Recurrence string
 const (
 	SameFailure  Recurrence = "same_failure"
 	OtherFailure Recurrence = "other_failure"
-	Fixed        Recurrence = "fixed"    // so many cycles passed that luck is unlikely
-	Unproven     Recurrence = "unproven" // no cycle failed, which may be luck
-	Stale        Recurrence = "stale"    // the faults have no effect any more
+	Fixed        Recurrence = "fixed"     // so many cycles passed that luck is unlikely
+	Unchanged    Recurrence = "unchanged" // as many passed, but the service seems to be the one that has failed
+	Unproven     Recurrence = "unproven"  // no cycle failed, which may be luck
+	Stale        Recurrence = "stale"     // the faults have no effect any more
 	NotRun       Recurrence = "not_run"
 )
 
@@ -78,7 +79,7 @@ func addRepetitions(s *Summary, facts CampaignInfo) {
 		return
 	}
 	s.Notes = nil // they are about promises that a whole campaign should test
-	if s.Replay.Outcome == Fixed {
+	if s.Replay.Outcome == Fixed || s.Replay.Outcome == Unchanged {
 		s.Verdict = Pass
 		s.Reasons = []string{}
 		return

@@ -28,9 +28,11 @@ type Summary struct {
 	Planned    int            `json:"planned"` // cycles
 	Faults     []FaultSummary `json:"faults"`  // in the order given by the user
 	SeededLoss *SeededLoss    `json:"seeded_loss,omitempty"`
-	Config     any            `json:"config"`
-	Decision   string         `json:"decision,omitempty"` // of the sequential test
-	Gates      []GateResult   `json:"gates"`
+	// LossControl is the result of the same control if the campaign has run it of its own accord.
+	LossControl *SeededLoss  `json:"loss_control,omitempty"`
+	Config      any          `json:"config"`
+	Decision    string       `json:"decision,omitempty"` // of the sequential test
+	Gates       []GateResult `json:"gates"`
 
 	// Subjects has the parts of those Reasons that are about a fault or a gate.
 	Subjects []Reason `json:"reason_subjects,omitempty"`
@@ -74,14 +76,6 @@ func (s Service) String() string {
 		return s.Version
 	}
 	return s.Name + " (" + s.Version + ")"
-}
-
-// SeededLoss is the result of a cycle that deliberately loses a write, to prove that the checkers notice it.
-type SeededLoss struct {
-	Key      string   `json:"key"`              // the acknowledged write that was removed
-	Reported bool     `json:"reported"`         // a checker failed and named the key
-	Checkers []string `json:"checkers"`         // those checkers
-	Reason   string   `json:"reason,omitempty"` // why it was not reported
 }
 
 // FaultSummary summarizes the cycles of one fault.

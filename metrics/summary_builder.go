@@ -8,25 +8,26 @@ import (
 
 // CampaignInfo describes a campaign besides its records.
 type CampaignInfo struct {
-	ID         string
-	Service    Service
-	Ref        string        // version of the system under test, if known
-	StartedAt  time.Time     // of the first part, if the campaign was resumed
-	EndedAt    time.Time     //
-	Duration   time.Duration // running time of all parts; 0 means from StartedAt to EndedAt
-	Planned    int           // cycles
-	Faults     []string      // names, as given by the user
-	FaultSpecs []string      // the same with all parameters; empty if unknown
-	Stopped    string        // why the campaign ended early; empty if it did not
-	Config     any
-	Decision   string      // of the sequential test; empty without one
-	SeededLoss *SeededLoss // nil if no loss was seeded
-	Gates      []Gate
-	Weakness   string   // a guarantee that the system does not claim; empty if there is none
-	Offered    []string // the faults that a search draws from
-	Without    []string // the kinds that the user has left out of it
-	Waived     []string // the promises that it need not test without them
-	Known      []KnownFailure
+	ID          string
+	Service     Service
+	Ref         string        // version of the system under test, if known
+	StartedAt   time.Time     // of the first part, if the campaign was resumed
+	EndedAt     time.Time     //
+	Duration    time.Duration // running time of all parts; 0 means from StartedAt to EndedAt
+	Planned     int           // cycles
+	Faults      []string      // names, as given by the user
+	FaultSpecs  []string      // the same with all parameters; empty if unknown
+	Stopped     string        // why the campaign ended early; empty if it did not
+	Config      any
+	Decision    string      // of the sequential test; empty without one
+	SeededLoss  *SeededLoss // nil if no loss was seeded
+	LossControl *SeededLoss // nil if the campaign needed none
+	Gates       []Gate
+	Weakness    string   // a guarantee that the system does not claim; empty if there is none
+	Offered     []string // the faults that a search draws from
+	Without     []string // the kinds that the user has left out of it
+	Waived      []string // the promises that it need not test without them
+	Known       []KnownFailure
 
 	// As in Summary:
 	Program     string
@@ -105,6 +106,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		Reasons:        []string{},
 		Faults:         []FaultSummary{},
 		SeededLoss:     facts.SeededLoss,
+		LossControl:    facts.LossControl,
 		Config:         facts.Config,
 		Decision:       facts.Decision,
 		Gates:          []GateResult{},
@@ -156,6 +158,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.search.summarize(&s, facts)
 	b.served.summarize(&s)
 	b.guarantees.summarize(&s, facts.Waived)
+	applyLossControl(&s)
 	b.excuses.summarize(&s)
 	b.repeats.summarize(&s)
 	addRepetitions(&s, facts)

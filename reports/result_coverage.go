@@ -20,11 +20,14 @@ const maxReplayedLines = 8
 // coverage says what the campaign has tested and what it has not, and how long clients waited.
 func (r result) coverage() []screen.Paragraph {
 	const indent = "           "
-	var exercised, unexercised []string
+	var exercised, unexercised, unverified []string
 	for _, g := range r.Guarantees {
-		if g.Exercised > 0 {
+		switch {
+		case g.Exercised > 0:
 			exercised = append(exercised, fmt.Sprintf("%s %d", g.Guarantee, g.Exercised))
-		} else {
+		case g.Unverified > 0:
+			unverified = append(unverified, g.Guarantee)
+		default:
 			unexercised = append(unexercised, g.Guarantee)
 		}
 	}
@@ -38,7 +41,8 @@ func (r result) coverage() []screen.Paragraph {
 	if r.Search != nil {
 		without = r.Search.Without
 	}
-	untested := slices.Concat([]string{listOf("left out with --without: ", without), listOf("guarantees: ", unexercised)}, missed, assertions[1:], r.limits())
+	promises := []string{listOf("left out with --without: ", without), listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}
+	untested := slices.Concat(promises, missed, assertions[1:], r.limits())
 	var notes []string
 	for _, note := range r.unlessReason(r.Notes) {
 		if rest, isOfLab := strings.CutPrefix(note, untestedInLab); isOfLab {

@@ -99,17 +99,18 @@ const unnamedSystem = "ai-memory"
 
 // storedConfig are the settings of a campaign that its summary depends on.
 type storedConfig struct {
-	ID       string   `json:"id"`
-	System   string   `json:"system"`
-	Version  string   `json:"system_version"`
-	Faults   []string `json:"faults"`
-	First    int      `json:"first"`
-	Cycles   int      `json:"cycles"`
-	For      int64    `json:"for"`
-	StopWhen string   `json:"stop_when"`
-	SeedLoss bool     `json:"seed_loss"`
-	Gates    []string `json:"gates"`
-	Search   *struct {
+	ID           string   `json:"id"`
+	System       string   `json:"system"`
+	Version      string   `json:"system_version"`
+	Faults       []string `json:"faults"`
+	First        int      `json:"first"`
+	Cycles       int      `json:"cycles"`
+	For          int64    `json:"for"`
+	StopWhen     string   `json:"stop_when"`
+	SeedLoss     bool     `json:"seed_loss"`
+	ControlsLoss bool     `json:"controls_loss"`
+	Gates        []string `json:"gates"`
+	Search       *struct {
 		Replayed []string `json:"replayed"`
 		Without  []string `json:"without"`
 		Waived   []string `json:"waived"`
@@ -155,6 +156,10 @@ func (r *StoredRun) readFacts() error {
 	r.Facts.Reproduced = s.reproduced(r.Path)
 	if config.SeedLoss && s.SeededLoss == nil {
 		r.Facts.SeededLoss = &metrics.SeededLoss{Reason: "the run has no result for it"}
+	}
+	r.Facts.LossControl = s.LossControl
+	if config.ControlsLoss && s.Schema == "" && slices.ContainsFunc(r.Records, metrics.NeedsLossControl) {
+		r.Facts.LossControl = &metrics.SeededLoss{Reason: "the campaign has ended without the result of its control: continue it with --resume"}
 	}
 	r.Facts.Faults, r.Facts.Planned = config.Faults, config.Cycles*len(config.Faults)
 	for _, record := range r.Records {

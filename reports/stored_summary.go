@@ -20,13 +20,14 @@ type storedSummary struct {
 	Ref         storedText `json:"ai_memory_git_ref"`
 	CompletedAt storedTime `json:"completed_at"`
 
-	StartedAt  storedTime          `json:"started_at"`
-	DurationS  float64             `json:"duration_s"`
-	Schema     storedText          `json:"schema"`
-	Planned    int                 `json:"planned"`
-	SeededLoss *metrics.SeededLoss `json:"seeded_loss"`
-	Stopped    string              `json:"stopped"`
-	Config     json.RawMessage     `json:"config"`
+	StartedAt   storedTime          `json:"started_at"`
+	DurationS   float64             `json:"duration_s"`
+	Schema      storedText          `json:"schema"`
+	Planned     int                 `json:"planned"`
+	SeededLoss  *metrics.SeededLoss `json:"seeded_loss"`
+	LossControl *metrics.SeededLoss `json:"loss_control"`
+	Stopped     string              `json:"stopped"`
+	Config      json.RawMessage     `json:"config"`
 
 	Program     storedText           `json:"program"`
 	Replay      *metrics.Repetition  `json:"replay"`

@@ -102,7 +102,8 @@ func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c
 		p.seen.Attempts = append(slices.Clip(p.seen.Attempts), p.seen.Steps[p.step])
 		a.ledger.suspend(c, p, isUnknown && !o.isRecognizable(p.step))
 	}
-	return load.Result{WriteResult: result, Data: data}
+	result.Data = data
+	return result
 }
 
 // isRecognizable reports whether a service can tell the repetition of a step from a new operation, or need not.
@@ -129,7 +130,7 @@ func (a applicationAdapter) beginOperation(n cluster.NodeConfig, c application.C
 }
 
 // performSteps sends the remaining steps until one fails.
-func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConfig, c application.Call, p *progress, sent func()) (result cluster.WriteResult) {
+func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConfig, c application.Call, p *progress, sent func()) (result load.Result) {
 	o := a.requests.operations[c.Name]
 	var entry *ledgerEntry
 	var reached []int
@@ -153,9 +154,9 @@ func (a applicationAdapter) performSteps(ctx context.Context, n cluster.NodeConf
 		}
 		p.save(got.Saved)
 		p.seen.addResponse(got)
-		result = got.Result
+		result = load.Result{WriteResult: got.Result, IsListed: got.IsListed()}
 		if result.Outcome == cluster.Refused && p.hasChanged {
-			result = partlyDone(result, p.step+1)
+			result.WriteResult = partlyDone(got.Result, p.step+1)
 		}
 		if !got.IsOK() {
 			break

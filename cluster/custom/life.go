@@ -127,6 +127,7 @@ func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 // Ready implements cluster.System.
 func (s starter) Ready(ctx context.Context, n cluster.NodeConfig) error {
 	s.CloseIdle() // connections to an earlier process of the node
+	defer s.ExpireLogins()
 	node, path := s.topology.node(n.Index)
 	if node.FormCluster != nil && s.topology.isFirst(n.Index) && !n.HasRun {
 		if err := s.formCluster(ctx, n); err != nil {

@@ -78,7 +78,7 @@ func sumUp(entries []ledgerEntry, results []*history.Evaluation, mayLack int) hi
 	case undecided != nil:
 		return *undecided
 	}
-	return history.Evaluation{Holds: true, Checked: len(entries)}
+	return history.Evaluation{Holds: true, Checked: len(entries), Tolerated: len(keys)}
 }
 
 // readBackOne asks as the client that has sent the operation, because others may not see its data.
@@ -105,7 +105,8 @@ func (a auditor) readBackOne(ctx context.Context, n cluster.NodeConfig, i invari
 	if ctx.Err() != nil {
 		return history.Evaluation{Error: context.Cause(ctx).Error()}
 	}
-	isAboutData := got.Code != http.StatusUnauthorized && got.Code != http.StatusTooManyRequests
+	leadsElsewhere := got.IsRedirect() && !got.IsListed()
+	isAboutData := got.WasSent() && !leadsElsewhere && got.Code != http.StatusUnauthorized && got.Code != http.StatusTooManyRequests
 	e := a.evaluationOf(ctx, got, isAboutData)
 	if e.IsBroken() && got.Rejection == nil {
 		e.Detail = strings.TrimSuffix(fmt.Sprintf("status %d: %s", got.Code, e.Detail), ": ")
@@ -124,7 +125,7 @@ func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack in
 		undoing := a.requests.operations[name]
 		names := sharedNames(a.requests.operations[i.each], undoing)
 		undoneAt := map[string]int{}
-		unmatched := map[string]int{} // undoing attempts, by target
+		unmatched := map[string][]int{} // by target: when each undoing attempt began
 		isChosenByService := !slices.ContainsFunc(names, func(name string) bool {
 			_, isDrawn := a.requests.operations[i.each].values[name]
 			return isDrawn
@@ -134,7 +135,7 @@ func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack in
 				continue
 			}
 			target, isKnown := identify(e.progress.addTo(expand.Variables{}).Values, names)
-			unmatched[target] += 1 + len(e.progress.seen.Attempts)
+			unmatched[target] = append(unmatched[target], slices.Repeat([]int{e.beganAt}, 1+len(e.progress.seen.Attempts))...)
 			switch {
 			case !isKnown:
 				mayLack++
@@ -144,6 +145,7 @@ func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack in
 				undoneAt[target] = max(undoneAt[target], e.endedAt)
 			}
 		}
+		undone := map[string][]int{} // by target: when each operation was acknowledged
 		entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool {
 			values := e.progress.addTo(expand.Variables{}).Values
 			if _, hasOwn := values[keyValue]; !hasOwn {
@@ -153,15 +155,31 @@ func (a auditor) expected(i invariantRequest) (entries []ledgerEntry, mayLack in
 			if undoneAt[target] <= e.beganAt {   // a later operation may get the id of an undone one
 				return false
 			}
-			unmatched[target]--
-			if unmatched[target]+mayLack < 0 && isChosenByService {
+			undone[target] = append(undone[target], e.ackedAt)
+			return true
+		})
+		for target, acked := range undone {
+			if isChosenByService && lacksUndoing(acked, unmatched[target], mayLack) {
 				doubt = fmt.Sprintf("more operations %s have the same %s than %s has undone, so one may be lost: let %[3]s save key, or a unique id",
 					i.each, strings.Join(names, " and "), name)
 			}
-			return true
-		})
+		}
 	}
 	return entries, mayLack, doubt
+}
+
+// lacksUndoing takes the times of the operations that got one id, and of the attempts to undo that. A service may give an id again only
+// after it has undone the last holder. Each spare attempt has an unknown target.
+func lacksUndoing(acked, undoing []int, spare int) bool {
+	slices.Sort(acked)
+	slices.Sort(undoing)
+	for earlier, at := range acked {
+		freed, _ := slices.BinarySearch(undoing, at)
+		if freed+spare < earlier {
+			return true
+		}
+	}
+	return len(undoing)+spare < len(acked)
 }
 
 // mayHaveChanged reports whether an operation has got as far as a step that is no read.

@@ -51,13 +51,40 @@ func (s sender) doLoggedIn(ctx context.Context, r *request.Request, c request.Ca
 			credentials = s.client.At(home.Node)
 		}
 		got := s.sendWithFallback(ctx, r, c, credentials)
-		// Some services refuse an expired session with 403, which an invariant must not take for missing data.
-		mayHaveExpired := r.Place() == request.Invariant && got.Code == http.StatusForbidden
-		mustRenew = isAtService && (mayHaveExpired || demandsLogin(got, steps))
-		if !mustRenew || isNew || renewals == maxRenewals {
+		if !isAtService || isNew || renewals == maxRenewals {
 			return got
 		}
+		// A session may also expire without a fault. Some services then respond with 403, which an invariant must not take for missing data.
+		mustRenew = demandsLogin(got, steps) || r.Place() == request.Invariant && got.Code == http.StatusForbidden
+		if !mustRenew {
+			return s.confirmRefusal(ctx, r, c, credentials, got)
+		}
 	}
+}
+
+// confirmRefusal logs in again after a refusal or a redirect, unless the login is newer than the last fault. No status tells an ended
+// session from a decision of the service.
+func (s sender) confirmRefusal(ctx context.Context, r *request.Request, c request.Call, used *login.Credentials, got request.Response) request.Response {
+	isRefusal := got.Result.Outcome == cluster.Refused && got.Code != 0 && got.Code != http.StatusTooManyRequests && !got.Result.NotLeader
+	isRedirect := got.IsRedirect() && !got.IsOK()
+	epoch := s.session.state.pool().Epoch.Load()
+	if !used.IsLoggedIn || used.Epoch.Load() == epoch || !isRefusal && !isRedirect {
+		return got
+	}
+	home := s.session.topology.servingNode(c.Variables)
+	_, err := s.client.Renew(ctx, home.Node, used, func(fresh *login.Credentials) error { return s.logIn(ctx, home, fresh) })
+	mayHaveHadEffect := !isRefusal && !r.IsRead() && r.Place() != request.Invariant
+	code := refusalCode(err)
+	switch {
+	case mayHaveHadEffect:
+		return got
+	case err == nil:
+		return s.doLoggedIn(ctx, r, c)
+	case code == 0 || code == http.StatusTooManyRequests:
+		return r.Unsent(code, err.Error())
+	}
+	used.Epoch.Store(epoch) // a login that also creates its account works only once
+	return got
 }
 
 func usesValues(r *request.Request, names []string) bool { return r.Uses("Values") && r.Uses(names...) }
@@ -120,6 +147,7 @@ func (s sender) reportSecrets(credentials *login.Credentials) {
 
 // logIn runs the steps of login, and fills in the credentials.
 func (s sender) logIn(ctx context.Context, v expand.Variables, fresh *login.Credentials) error {
+	fresh.Epoch.Store(s.session.state.pool().Epoch.Load())
 	v.Values = nil // those of the operation that needs the login
 	v.Saved = nil
 	v.Next = ""
@@ -168,7 +196,7 @@ func refusalCode(err error) int {
 
 // demandsLogin reports whether a response is a refusal with status 401, or a redirect to a page of the login.
 func demandsLogin(got request.Response, steps []*request.Request) bool {
-	if got.Code != http.StatusFound && got.Code != http.StatusSeeOther {
+	if !got.IsRedirect() {
 		return got.Code == http.StatusUnauthorized && got.Result.Outcome == cluster.Refused
 	}
 	target, err := url.Parse(got.Resolve(got.Header.Get("Location")))

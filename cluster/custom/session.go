@@ -58,6 +58,9 @@ func (s *session) Advice() string {
 	return "if your clients return no cookies, add cookies: false to the description; otherwise, cookies: true ends this note"
 }
 
+// ExpireLogins makes each client log in again at its next refusal or redirect, because a fault may have ended its session.
+func (s *session) ExpireLogins() { s.state.pool().Epoch.Add(1) }
+
 // CloseIdle closes the connections that are not in use.
 func (s *session) CloseIdle() { s.transport.HTTP.CloseIdle() }
 

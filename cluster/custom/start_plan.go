@@ -58,6 +58,7 @@ func (s starter) planProject(dir string) (plan lifecycle.Plan, err error) {
 			Prefers:      graph.prefers(service),
 			Policy:       graph.policy(service),
 			Guests:       c.storage.Guests(i),
+			Writers:      c.storage.Writers(i),
 			Watch:        state.health.Watch,
 			AwaitHealthy: func(ctx context.Context) error { return state.health.AwaitPass(ctx, instance.IsJob) }, // Ready hurries for a node
 			DiskIdle:     func() { container.RenewShared(disk) },

@@ -102,7 +102,7 @@ type KnownFailure struct {
 
 // Traits returns the fields of the same names as one value.
 func (k Kind) Traits() history.Traits {
-	return history.Traits{Routed: k.Routed, Sharded: k.Sharded}
+	return history.Traits{Routed: k.Routed, Sharded: k.Sharded, ReadsSingleKeys: k.ReadsSingleKeys}
 }
 
 // Options are the settings of an adapter.

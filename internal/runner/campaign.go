@@ -45,6 +45,8 @@ type Course struct {
 	StopWhen string   `json:"stop_when,omitempty"` // see metrics.ParseSequentialTest; empty runs every cycle
 	Gates    []string `json:"gates,omitempty"`     // see metrics.ParseGate
 	SeedLoss bool     `json:"seed_loss"`           // first check that the checkers find a loss
+	// ControlsLoss makes that check follow the first cycle that claims durability. Campaigns of earlier releases lack it.
+	ControlsLoss bool `json:"controls_loss,omitempty"`
 }
 
 // Sweep makes a cycle with crash points report each point as a step, and go on after a failed one.

@@ -137,6 +137,9 @@ func (r *run) launchNext(ctx context.Context, s source) bool {
 		t.Label = fmt.Sprintf("%s-%d", t.Label, t.Index) // each trial numbers its own cycles
 		l.batch = t.trial.batch
 	}
+	if t.SeedLoss {
+		l.batch = r.loss.batch
+	}
 	if r.pool == nil { // a pool can only stop all of its shards
 		t.EndsAtFailure = t.trial != nil || r.options.Reduce != nil
 		l.stop = l.batch.stop
@@ -154,6 +157,11 @@ func (r *run) receive(ctx context.Context, d delivery) error {
 		return d.err
 	case d.hasEnded:
 		return r.replace(ctx, d.from, d.next)
+	case d.from.SeedLoss:
+		if e, isPassedOn := r.loss.handle(d.Event); isPassedOn {
+			return r.options.Handle(e)
+		}
+		return nil
 	case d.from.trial == nil:
 		return r.handle(d.Event)
 	case d.Type == event.ShardStopped && d.StopReason.Code == event.HealUnproven:
@@ -169,7 +177,7 @@ func (r *run) replace(ctx context.Context, ended *try, next int) error {
 	switch {
 	case ended.trial != nil:
 		ended.trial.running--
-	case ended.continues(next - 1): // after a death, a failure, or a cluster that did not start
+	case !ended.SeedLoss && ended.continues(next-1): // after a death, a failure, or a cluster that did not start
 		ended.First = next
 		r.unfinished.submit(ended.Shard)
 	}

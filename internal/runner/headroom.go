@@ -41,7 +41,7 @@ func (h *headroom) observe(d delivery, running int) {
 		if !slices.ContainsFunc(slices.Collect(maps.Values(h.starts)), func(starts int) bool { return starts > 1 }) {
 			h.ceiling = 0
 		}
-	case d.Type == event.StageStarted && d.Stage == "start":
+	case d.Type == event.StageStarted && d.Stage == "start" && !d.from.SeedLoss: // that control may need several clusters
 		h.starts[d.from]++
 		if h.starts[d.from] > 1 {
 			h.ceiling = max(1, running/2)

@@ -52,7 +52,7 @@ func (l launch) relay(ctx context.Context, launcher Launcher) (next int, err err
 		}
 		l.send(e, nil)
 	}
-	if next <= l.Last && (death.Error != "" || !wait.IsClosed(l.stop) && next == l.First) {
+	if !l.SeedLoss && next <= l.Last && (death.Error != "" || !wait.IsClosed(l.stop) && next == l.First) {
 		l.reportCrashedCycle(ctx, next, started, death)
 		next++
 	}

@@ -139,6 +139,9 @@ func (p *Plan) open(s schedule.Schedule) cluster.Server {
 	return p.Service.Open(system.Options{Program: p.Binary, Timeout: timeout, Settings: p.systemSettings})
 }
 
+// ExperimentRunner returns a runner without a schedule, an adapter, a lab and files.
+func (p *Plan) ExperimentRunner() *cycle.Runner { return p.runner(schedule.Schedule{}) }
+
 // FirstRunner returns the runner of the first schedule with an adapter, but without a lab and files.
 func (p *Plan) FirstRunner() *cycle.Runner {
 	r := p.runner(p.Schedules[0])

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -44,14 +43,14 @@ type Result struct {
 func Run(ctx context.Context, p *Plan, o Options) (Result, error) {
 	r := newRun(p, o)
 	defer r.cancel()
-	r.campaign = newSource(p, r.pool, &r.limit)
+	r.loss = newLossSource(p, o.Stop)
+	defer r.loss.batch.cancel()
+	r.campaign = order{newSource(p, r.pool, &r.limit), r.loss}
+	if r.loss.comesFirst() {
+		r.campaign = order{r.loss, newSource(p, r.pool, &r.limit)}
+	}
 	if err := r.resume(); err != nil {
 		return Result{}, fmt.Errorf("read the finished cycles: %w", err)
-	}
-	if p.SeedLoss {
-		if err := r.checkSeededLoss(ctx); err != nil {
-			return Result{}, errors.Join(err, RemoveWork(p.Dir))
-		}
 	}
 	err := r.execute(ctx)
 	return Result{Summary: r.results.summary(r.batch, r.campaign), StopReason: r.stopReason}, err
@@ -70,7 +69,8 @@ type run struct {
 	jobs       alternate
 	unfinished fifo // the cycles that a shard has left to another sandbox
 	campaign   source
-	jobsFrom   time.Time // the end of Options.HeadStart
+	loss       *lossSource // a part of campaign; nil without one
+	jobsFrom   time.Time   // the end of Options.HeadStart
 
 	events   chan delivery
 	launched int // tries
@@ -122,35 +122,6 @@ func (r *run) submit(job Job) {
 		return isJob && j.resume == nil
 	})
 	r.jobs.order = append(r.jobs.order, newJobSource(job, r.stop))
-}
-
-// seededLossShard is the index of the shard that checks a seeded loss.
-const seededLossShard = -1
-
-func (r *run) checkSeededLoss(ctx context.Context) error {
-	s := r.plan.shard(0, 0)
-	s.Index = seededLossShard
-	s.SeedLoss = true
-	events, err := r.options.Launcher.Launch(ctx, s, r.options.Stop)
-	if err != nil {
-		return err
-	}
-	r.results.seededLoss = &metrics.SeededLoss{Reason: "its shard ended without a result"}
-	var handleErr error
-	for e := range events {
-		switch e.Type {
-		case event.SeededLossChecked:
-			r.results.seededLoss = e.SeededLoss
-		case event.ShardDied:
-			r.results.seededLoss.Reason = e.Error
-		case event.ShardStopped:
-			r.results.seededLoss.Reason = e.StopReason.Message
-		}
-		if handleErr == nil {
-			handleErr = r.options.Handle(e)
-		}
-	}
-	return handleErr
 }
 
 // handle takes an event of the campaign's own tries.

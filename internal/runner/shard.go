@@ -26,6 +26,8 @@ type Shard struct {
 	First    int      `json:"first"` // cycle numbers, from 1
 	Last     int      `json:"last"`
 	SeedLoss bool     `json:"seed_loss,omitempty"` // run no cycle; only check that a seeded loss is found
+	// LossWorkload replaces the workload of the schedule in that check.
+	LossWorkload string `json:"loss_workload,omitempty"`
 	// Until is the time after which no cycle but the first begins; zero for no limit.
 	Until time.Time `json:"until,omitzero"`
 	// Paths replaces the paths of the campaign by those of a worker's copies.
@@ -81,7 +83,9 @@ func generatedLabel(purpose metrics.Purpose) string { return cmp.Or(string(purpo
 
 // runnerOf returns the runner of a cycle, without its lab, server and files.
 func (s Shard) runnerOf(number int) *cycle.Runner {
-	r := s.plan.runner(s.scheduleOf(number))
+	planned := s.scheduleOf(number)
+	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
+	r := s.plan.runner(planned)
 	r.Generated = s.Generated != nil
 	return r
 }

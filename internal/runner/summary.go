@@ -11,9 +11,8 @@ import (
 
 // results are the cycles of a campaign that have a record.
 type results struct {
-	plan       *Plan
-	started    time.Time
-	seededLoss *metrics.SeededLoss
+	plan    *Plan
+	started time.Time
 
 	hasFailed        map[cycleID]bool // for each cycle: whether it has a failure that is not known
 	regressionCycles int
@@ -52,7 +51,6 @@ func isNewFailure(r metrics.Record) bool {
 func (r *results) summary(b *batch, s source) metrics.Summary {
 	p := r.plan
 	facts := factsOf(p, r.started)
-	facts.SeededLoss = r.seededLoss
 	facts.Planned += r.regressionCycles
 	if b.stopReason != nil {
 		facts.Stopped = b.stopReason.Message

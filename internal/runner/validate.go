@@ -156,8 +156,8 @@ func (v *validation) workloads(p *Plan) {
 			checked[name] = true
 			isRows := p.runner(s).Workload.Family == history.Rows
 			v.check(isRows || p.StopWhen == "", "stop-when", "it counts lost rows, which the workload %s does not have", name)
-			hasOperations := p.runner(s).Workload.Family == history.Applications
-			v.check(isRows || hasOperations || !p.SeedLoss, "seed-loss", "it removes a row, which the workload %s does not have", name)
+			storesData := slices.Contains([]string{history.Rows, history.Applications, history.Queues, history.Transactions}, p.runner(s).Workload.Family)
+			v.check(storesData || !p.SeedLoss, "seed-loss", "it removes data, which the workload %s does not read back", name)
 		}
 	}
 	hasTransactions := slices.ContainsFunc(p.Schedules, func(s schedule.Schedule) bool { return p.runner(s).Workload.Family == history.Transactions })

@@ -79,6 +79,15 @@ func assumptions(x *Cycle) metrics.Finding {
 	if both := concurrentOperations(x.Operations); both != nil {
 		return withOperations(inconclusive(true, "client %d had two operations at the same time", both[0].Process), x.History, both)
 	}
+	if op := model.AckOfDeadNode(Shared(x, model.New)); op != nil {
+		f := inconclusive(true, "a write to %s was acknowledged while that was dead, so it went elsewhere: use {{.Address}} or {{.Host}} "+
+			"in the description, name another role with at, or say routing: driver", x.Roles.Label(op.Node))
+		return withOperations(f, x.History, []*history.Operation{op})
+	}
+	if len(x.Unlisted) > 0 {
+		return inconclusive(true, "read_all lacks acknowledged keys that read finds, such as %q: describe the pages of the list; "+
+			"if it has none, the service's list is incomplete, or read comes from a cache", clean(x.Unlisted[0], maxKey))
+	}
 	if !x.HasRows() {
 		return pass(true)
 	}

@@ -113,6 +113,8 @@ func (e *evaluator) run(c Checker) metrics.Finding {
 	switch family := e.cycle.Expectations.WorkloadFamily(); {
 	case !c.judges(family):
 		f = Inconclusive("the checker judges workloads of the family %q, not %q", c.Family, family)
+	case builtin >= 0 && c.Family == history.Rows && len(e.cycle.Unlisted) > 0:
+		f = NotTested("the lists of the nodes are incomplete")
 	case c.Name == corruptionServedCheck:
 		f = c.Check(e.whole)
 	case builtin >= 0:

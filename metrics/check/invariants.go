@@ -196,25 +196,5 @@ func operationsAccepted(m *model.Model) metrics.Finding {
 			return withOperations(f, m.History, []*history.Operation{op})
 		}
 	}
-	return refusedSinceFault(m)
-}
-
-// refusedSinceFault only reports, because the application may have its reasons: a shop may have sold out.
-func refusedSinceFault(m *model.Model) metrics.Finding {
-	wasAccepted, refusals := map[string]bool{}, map[string][]*history.Operation{}
-	for i := range m.Operations {
-		switch op := &m.Operations[i]; {
-		case op.Outcome == history.OK:
-			wasAccepted[op.ID], refusals[op.ID] = true, nil
-		case op.Code != 0 && !op.IsServerError() && wasAccepted[op.ID] && m.IsDisturbed(op):
-			refusals[op.ID] = append(refusals[op.ID], op)
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(refusals)) {
-		if ops := refusals[name]; len(ops) >= 3*minAttempts {
-			f := fail(false, nil, "after a fault, the last %d operations %s were refused: status %d", len(ops), clean(name, maxName), ops[0].Code)
-			return withOperations(f, m.History, ops[:1])
-		}
-	}
 	return Pass()
 }

@@ -53,6 +53,9 @@ func judgeWaits(m *model.Model, f metrics.Finding) metrics.Finding {
 	limit := m.Expectations.MaxRecovery
 	for _, w := range model.Overdue(m) {
 		f = fail(f.Gating, nil, "%s", describeWait(w, limit))
+		if w.Control != "" {
+			f.Reason += "; " + w.Control
+		}
 		switch {
 		case m.Interrupted:
 			return inconclusive(f.Gating, "the cycle was interrupted")

@@ -45,6 +45,8 @@ type Evaluation struct {
 	// Of an invariant with Each, whose Detail is the response for the first missing operation:
 	Checked int      `json:"checked,omitempty"`
 	Missing *Missing `json:"missing,omitempty"`
+	// Tolerated counts the operations that it did not find, and that an undoing operation may or may not have removed.
+	Tolerated int `json:"tolerated,omitempty"`
 
 	// Of an invariant that joins the items of pages:
 	Pages int `json:"pages,omitempty"`

@@ -48,6 +48,8 @@ type FaultWindow struct {
 	// Guests lists the other nodes that mount a part of the disks that the fault has hit. They get their errors, and end when they lose
 	// power or data. The harness sets it.
 	Guests []int `json:"guests,omitempty"`
+	// ReadOnlyGuests lists those of them that cannot write there. The harness sets it.
+	ReadOnlyGuests []int `json:"read_only_guests,omitempty"`
 }
 
 // DisksCut is the fact of a FaultWindow that counts the nodes that lost everything they had not synced.

@@ -51,24 +51,25 @@ func (g Guarantees) Has(word string) (isPromised, isKnown bool) {
 
 // Expectations holds the settings that a verdict depends on.
 type Expectations struct {
-	Nodes           int           `json:"nodes"`                // size of the cluster
-	Quorum          int           `json:"quorum"`               // copies of an acknowledged write, including the coordinator's
-	Writes          int           `json:"writes"`               // planned operations
-	Workload        string        `json:"workload"`             // its name; empty means unique inserts
-	Threshold       float64       `json:"threshold"`            // least convergence bound that passes, 0 to 1
-	SettleLimit     time.Duration `json:"settle_limit"`         // how long nodes may take to become equal
-	MaxRecovery     time.Duration `json:"max_recovery"`         // how long the recovery from a fault may take; 0 for no limit
-	Guarantees      Guarantees    `json:"guarantees"`           //
-	RequireMidWrite bool          `json:"require_mid_write"`    // a write must be in flight when the fault is injected, and get no answer
-	MinContained    int           `json:"min_contained"`        // operations that must begin and end during the fault
-	MinOverlapping  int           `json:"min_overlapping"`      // operations that must overlap the fault
-	Family          string        `json:"family,omitempty"`     // of the workload; empty means Rows
-	ProbeRate       float64       `json:"probe_rate,omitempty"` // probes per second and node; 0 if clients stopped after the planned operations
-	Control         bool          `json:"control,omitempty"`    // the cycle has no fault on purpose
-	Isolation       Isolation     `json:"isolation,omitempty"`  // that the family Transactions is checked for
-	Routed          bool          `json:"routed,omitempty"`     // drivers choose the nodes, so no single node owes an answer
-	Generated       bool          `json:"generated,omitempty"`  // the search wrote the schedule, so a fault may find no target
-	Sharded         bool          `json:"sharded,omitempty"`    // a node holds and lists only a part of the keys
+	Nodes           int           `json:"nodes"`                       // size of the cluster
+	Quorum          int           `json:"quorum"`                      // copies of an acknowledged write, including the coordinator's
+	Writes          int           `json:"writes"`                      // planned operations
+	Workload        string        `json:"workload"`                    // its name; empty means unique inserts
+	Threshold       float64       `json:"threshold"`                   // least convergence bound that passes, 0 to 1
+	SettleLimit     time.Duration `json:"settle_limit"`                // how long nodes may take to become equal
+	MaxRecovery     time.Duration `json:"max_recovery"`                // how long the recovery from a fault may take; 0 for no limit
+	Guarantees      Guarantees    `json:"guarantees"`                  //
+	RequireMidWrite bool          `json:"require_mid_write"`           // a write must be in flight when the fault is injected, and get no answer
+	MinContained    int           `json:"min_contained"`               // operations that must begin and end during the fault
+	MinOverlapping  int           `json:"min_overlapping"`             // operations that must overlap the fault
+	Family          string        `json:"family,omitempty"`            // of the workload; empty means Rows
+	ProbeRate       float64       `json:"probe_rate,omitempty"`        // probes per second and node; 0 if clients stopped after the planned operations
+	Control         bool          `json:"control,omitempty"`           // the cycle has no fault on purpose
+	Isolation       Isolation     `json:"isolation,omitempty"`         // that the family Transactions is checked for
+	Routed          bool          `json:"routed,omitempty"`            // drivers choose the nodes, so no single node owes an answer
+	Generated       bool          `json:"generated,omitempty"`         // the search wrote the schedule, so a fault may find no target
+	Sharded         bool          `json:"sharded,omitempty"`           // a node holds and lists only a part of the keys
+	ReadsSingleKeys bool          `json:"reads_single_keys,omitempty"` // a reading of a node asks it for each written key
 }
 
 // Traits say how a system is built, where that changes how it is tested or judged. They travel as one value from system.Kind to the
@@ -76,12 +77,15 @@ type Expectations struct {
 type Traits struct {
 	Routed  bool // a driver chooses the node of a request
 	Sharded bool // a node holds and lists only its own keys
+	// ReadsSingleKeys means that the service has no list, so that a reading of a node asks it for each written key.
+	ReadsSingleKeys bool
 }
 
 // SetTraits stores each trait in the field of its name.
 func (e *Expectations) SetTraits(t Traits) {
 	e.Routed = t.Routed
 	e.Sharded = t.Sharded
+	e.ReadsSingleKeys = t.ReadsSingleKeys
 }
 
 // Rows is the family of workloads that write rows under keys, and compare the rows of all nodes.
@@ -196,6 +200,12 @@ type History struct {
 	OtherWorkloads  []string         `json:"other_workloads,omitempty"` // as in system.Kind
 	Rereads         []Reread         `json:"rereads,omitempty"`
 	Liveness        []LivenessCheck  `json:"liveness,omitempty"` // in the order of time; empty without probes, and from earlier releases
+	// ChecksDeadNodes is set if an acknowledgement of a dead node refutes the description. Earlier releases keep their verdicts.
+	ChecksDeadNodes bool `json:"checks_dead_nodes,omitempty"`
+	// Refusals has the results of the control for operations that the service has kept refusing after a fault.
+	Refusals []Refusal `json:"refusals,omitempty"`
+	// Unlisted has a sample of the acknowledged keys that no final list shows, if single reads have found all of that sample.
+	Unlisted []string `json:"unlisted,omitempty"`
 	// RepeatsLoad is set if the cycle repeats its load after a rise of resource usage. Otherwise each rise counts as a leak.
 	RepeatsLoad bool `json:"repeats_load,omitempty"`
 	// Checkout is the name of the folder with the description. Messages may have it, and signatures must not.

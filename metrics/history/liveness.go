@@ -16,6 +16,8 @@ type LivenessCheck struct {
 type Unserved struct {
 	Operation string `json:"operation"`
 	Error     string `json:"error"` // the last one
+	// Listed is set if the description lists that response as a refusal.
+	Listed bool `json:"listed,omitempty"`
 }
 
 // LivenessWait is an operation that a LivenessCheck had to repeat.
@@ -34,8 +36,29 @@ type LivenessWait struct {
 	Error  string `json:"error,omitempty"` // of the last attempt that failed
 	Slow   bool   `json:"slow,omitempty"`  // that attempt was a sample or a long read, and may have met timeouts
 
+	// Declined is set if an application refused it, which may be correct. The wait counts only if a Refusal blames the faults.
+	Declined bool `json:"declined,omitempty"`
 	// Total is set if the node served no other operation of the check either.
 	Total bool `json:"total,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // the commonest error with a message of the service
 }
+
+// Refusal is an operation that succeeded at first, and that the service declined for longer than the recovery limit after a fault.
+type Refusal struct {
+	Operation string        `json:"operation"`
+	From      time.Duration `json:"from"`     // of the wait
+	Attempts  int           `json:"attempts"` // during the wait
+	Cause     RefusalCause  `json:"cause"`
+	Evidence  string        `json:"evidence"` // what a cluster without faults did with the same attempts, or why there was none
+}
+
+// RefusalCause is the result of the control for a Refusal.
+type RefusalCause string
+
+// The causes of a refusal.
+const (
+	RefusedByLoad  RefusalCause = "load" // a cluster without faults refuses it too, like a shop that has sold out
+	RefusedByFault RefusalCause = "fault"
+	RefusedUnknown RefusalCause = "unknown"
+)

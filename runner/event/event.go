@@ -21,6 +21,7 @@ const (
 	FaultHealed       Type = "fault_healed"
 	CycleFinished     Type = "cycle_finished"
 	SeededLossChecked Type = "seeded_loss_checked" // see --seed-loss
+	ControlStarted    Type = "control_started"     // a cycle without a record has begun; Message says what it is for
 	FaultProbed       Type = "fault_probed"        // see chaosctl doctor
 	PhaseFinished     Type = "phase_finished"      // see chaosctl campaign
 	StepStarted       Type = "step_started"        // what chaosctl check-system or bench waits for

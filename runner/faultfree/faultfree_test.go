@@ -81,7 +81,7 @@ func TestCheck(t *testing.T) {
 		}, "read_all", "100 of 150 keys on node0: is it paginated?"},
 		"no keys": {func(d string) string { return replaceReadAll(d, "read_all: {request: GET /keys, ok: [key]}\n") }, "read_all", "without any keys"},
 		"no keys, described": {func(d string) string {
-			return replaceReadAll(d, "read_all: {request: GET /keys, ok: [key], not_found: ['{}']}\n")
+			return replaceReadAll(d, "read_all: {request: GET /keys, ok: [':'], not_found: ['{}']}\n")
 		}, "", ""},
 		"refused keys": {func(d string) string {
 			return regexp.MustCompile(`write:\n(  .*\n)+`).ReplaceAllLiteralString(d, `write:

@@ -44,6 +44,8 @@ type Step struct {
 	Key       string // for messages; may be empty
 	// Try makes one attempt. Attempts may overlap.
 	Try func(ctx context.Context, node int) Attempt
+	// Prepare sends other work that a declined step may need, such as an order for a shipment. It may be nil.
+	Prepare func(ctx context.Context, node int)
 	// Allowance extends the recovery limit.
 	Allowance time.Duration
 
@@ -69,4 +71,5 @@ type Attempt struct {
 	cluster.WriteResult
 	IsSkipped  bool // there was nothing to try
 	IsDeclined bool // an application has refused it for a reason of its own, such as an empty stock
+	IsListed   bool // as in Result
 }

@@ -148,6 +148,7 @@ type Request struct {
 type Result struct {
 	cluster.WriteResult
 	Hash, Data string // replace those of the request, unless they are empty
+	IsListed   bool   // the description lists this very response as a refusal
 }
 
 // Route selects the node of a request.

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -36,7 +38,7 @@ const (
 func checkSystemCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:      "check-system",
-		Usage:     "start a cluster once without faults, and say what works and what does not",
+		Usage:     "try a system with single requests and short cycles, and say what works",
 		ArgsUsage: "SYSTEM",
 		Description: `SYSTEM is a name from chaosctl systems, or a file that describes your own service.
 
@@ -178,6 +180,7 @@ func (env Env) checkSystem(c *cli.Context) error {
 				verdict = metrics.Fail
 			}
 			fmt.Fprintf(env.Stdout, "%s %-10s %s\n", style.Sign(verdict), s.Name, oneLine(s.Details))
+			printEvidence(env.Stdout, s)
 		}
 	})
 	if err != nil {
@@ -193,6 +196,19 @@ func (env Env) checkSystem(c *cli.Context) error {
 	}
 	fmt.Fprintf(env.Stderr, "All steps passed. Next: %s run --system %s\n", env.program(), oneLine(reports.ShellPath(c.Args().First())))
 	return nil
+}
+
+// printEvidence adds the request, the response and the logs of a failed step.
+func printEvidence(w io.Writer, s checksystem.Step) {
+	lines := [][2]string{{"request", s.Request}, {"response", s.Response}}
+	for line := range strings.Lines(s.Logs) {
+		lines = append(lines, [2]string{"log", strings.TrimSuffix(line, "\n")})
+	}
+	for _, line := range lines {
+		if label, text := line[0], line[1]; text != "" {
+			fmt.Fprintf(w, "    %-8s %s\n", label, oneLine(text))
+		}
+	}
 }
 
 // logFolder creates a folder in which this user can write, and returns its absolute path.

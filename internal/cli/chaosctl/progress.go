@@ -139,6 +139,8 @@ func (p *progress) handle(e event.Event) {
 		p.printLocked("workers=" + strconv.Quote(e.Message))
 	case event.TrialFinished:
 		p.printLocked(fmt.Sprintf("minimizing=%d %s", e.Cycle, e.Message))
+	case event.ControlStarted:
+		p.printLocked("control=" + strconv.Quote(e.Message))
 	case event.ShardDied:
 		p.printLocked("shard_died=" + strconv.Quote(e.Error))
 	}

@@ -97,7 +97,7 @@ func (env Env) runFlags() []cli.Flag {
 		&cli.StringFlag{Name: flagStopWhen, Usage: "stop the campaign when a sequential `TEST` such as 'loss<0.005@0.95' has decided"},
 		&cli.StringSliceFlag{Name: flagGate, Usage: "fail unless a time meets `GATE`, such as 'outage_max<5s' or 'write_p99<500ms'; outage_p50 to outage_max limit how long clients got no acknowledgement; repeat the flag for more gates; see docs/automation.md"},
 		&cli.BoolFlag{Name: flagKeepData, DisableDefaultText: true, Usage: "keep the nodes' data of each failure although the service has secrets"},
-		&cli.BoolFlag{Name: flagSeedLoss, DisableDefaultText: true, Usage: "remove an acknowledged write first; the campaign is inconclusive unless this loss is reported"},
+		&cli.BoolFlag{Name: flagSeedLoss, DisableDefaultText: true, Usage: "remove acknowledged writes first; the campaign is inconclusive unless this loss is reported"},
 		uiFlag(),
 		&cli.StringFlag{Name: flagResume, Usage: "continue the campaign in `FOLDER` with its own settings"},
 	}, attachFlags(), workerFlags(), formerRunFlags(), hostFlags(hostsOfNodes), campaignFlags(runner.DefaultSettleTimeout, texts), automationFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit))

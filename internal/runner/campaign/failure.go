@@ -155,6 +155,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 	f.File = reproducer.File{
 		Path:  reproducerPath(p.Dir, r, s),
 		Title: s.Title, Signature: s.Signature, Checker: s.Checker, FoundIn: origin(p, r), Weakened: isWeakened,
+		Promised: repeat.ClaimOf(r, s, planned.Quorum, p.MaxRecovery),
 	}.WithScope(s.Scope)
 	f.File.System = describeSystem(p, p.Version, f.File)
 	observed := f.Original
@@ -216,4 +217,10 @@ func (f *Failure) adopt(file reproducer.File) error {
 	f.File = file
 	f.Best = minimize.Trial{Case: c, Failed: file.Failed, Cycles: file.Cycles}
 	return err
+}
+
+// write stores the reproducer, whose rate belongs to the service of a plan.
+func (f *Failure) write(measured *Plan) error {
+	identify(&f.File.System, measured)
+	return f.File.Write()
 }

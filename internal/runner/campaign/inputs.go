@@ -82,6 +82,18 @@ func codeIn(folder string) (paths []string) {
 	return paths
 }
 
+// existingInputs returns those of inputsOf that may be hashed.
+func existingInputs(p *Plan) map[string]fs.FileInfo {
+	existing := map[string]fs.FileInfo{}
+	for _, path := range inputsOf(p) {
+		info, err := os.Stat(path)
+		if err == nil && info.Mode().IsRegular() && info.Size() <= maxInputBytes && !isSecretFile(p, path) {
+			existing[path] = info
+		}
+	}
+	return existing
+}
+
 // storeInputs leaves out data that changed during the campaign, because the service has probably written it.
 func storeInputs(p *Plan) error {
 	file := filepath.Join(p.Dir, inputsFile)
@@ -89,11 +101,7 @@ func storeInputs(p *Plan) error {
 		return err
 	}
 	hashes := map[string]string{}
-	for _, path := range inputsOf(p) {
-		info, err := os.Stat(path)
-		if err != nil || !info.Mode().IsRegular() || hashes[path] != "" || info.Size() > maxInputBytes || isSecretFile(p, path) {
-			continue
-		}
+	for path, info := range existingInputs(p) {
 		if isCode(info) || info.ModTime().Before(p.startedAt) {
 			hashes[path] = reproducer.Hash(path)
 		}

@@ -124,7 +124,9 @@ func (r *trialRunner) minimize(run func(*runner.Trial), stop <-chan struct{}) (m
 	m.Needs = result.Needs
 	m.Passes = repeat.Task{Rate: f.File.Rate(), MinPasses: repeat.MinReplayPasses}.Needed()
 	m.ReplayS = math.Ceil(float64(m.Passes) * e.perTry().Seconds() / float64(max(r.replayParallel, 1)))
-	return m, errors.Join(e.store(m.Folder, f.Plan.systemFile, f.File), f.File.Write())
+	f.File.Promised.Copies = min(f.File.Promised.Copies, m.Smallest.Quorum)
+	measured := &Plan{Plan: e.plan, systemFile: f.Plan.systemFile, startedAt: r.began}
+	return m, errors.Join(e.store(m.Folder, f.Plan.systemFile, f.File), f.write(measured))
 }
 
 // Check names the checker whose failure Minimize keeps.

@@ -91,7 +91,7 @@ func (r *reducer) minimize(record metrics.Record, s metrics.Symptom, limit time.
 		return err
 	}
 	f.setBest(m.unchanged) // the program is the same, so the passes show that the failure is rare
-	return f.File.Write()
+	return f.write(r.plan)
 }
 
 func (r *reducer) notify(record metrics.Record, message string) {

@@ -116,6 +116,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	task.Signature = file.Signature
 	task.Scope = file.Scope()
 	task.Checker = file.Checker
+	task.Claim.Guarantees = file.Promised.Guarantees
 	task.Rate = file.Rate()
 	task.AcceptsWeakened = file.Weakened
 	named := p.Campaign

@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/repeat"
+	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
 )
 
@@ -23,8 +24,9 @@ const replaysFolder = "replays"
 
 // replayed says what a replay runs.
 type replayed struct {
-	program string // for people
-	file    string // the path of its reproducer, if it has one
+	program string            // for people
+	file    string            // the path of its reproducer, if it has one
+	failed  reproducer.System // only of the replay of a reproducer
 }
 
 // ReplayCampaign returns a plan that runs a cycle of a stored campaign again. If that has failed, the plan goes on until it knows whether
@@ -109,6 +111,7 @@ func (f *Failure) Replay(user Request) (*Plan, error) {
 	p.ID = "replay-" + time.Now().UTC().Format(folderTime)
 	p.Dir = filepath.Join(f.Plan.Dir, replaysFolder, p.ID)
 	p.replayed.program = describeProgram(&p)
+	p.replayed.failed = f.File.System
 	return &p, f.repeatIn(&p, user)
 }
 
@@ -118,6 +121,9 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	if err != nil {
 		return err
 	}
+	// A regression test lacks these, because a project may later drop an operation or allow more time.
+	task.Claim = f.File.Promised
+	task.Weakening = task.Claim.Weakening(f.Best.Quorum, p.MaxRecovery)
 	task.MinPasses = repeat.MinReplayPasses
 	task.MaxTries = user.Cycles
 	if p.Place.Attached > 0 {
@@ -141,6 +147,7 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	}
 	p.Cycles = runner.MaxCycles // the task counts them
 	p.FailFast = false
+	p.ControlsLoss = false
 	p.Known = f.otherKnown(p.Known)
 	return nil
 }

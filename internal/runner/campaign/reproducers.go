@@ -76,7 +76,7 @@ func reproducerFor(p *Plan, s *metrics.Summary, failure metrics.Failure) (path s
 	if err == nil && (stored.FoundIn == f.File.FoundIn || hasRecurred && !isHarsher(p, stored, record)) {
 		return stored.Path, nil
 	}
-	return f.File.Path, f.File.Write()
+	return f.File.Path, f.write(p)
 }
 
 // isHarsher reports whether a reproducer still has a kind of fault that makes its cycle harsher than the example of its failure.

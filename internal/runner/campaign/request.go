@@ -219,6 +219,7 @@ func (q Request) describe(base runner.Registry, discover discoverer) (c runner.C
 	if c.Selection == (runner.Selection{System: catalog.DefaultSystem}) && base.Systems[0].Name == c.System {
 		c.System = "" // as in earlier releases, so that campaigns can be compared
 	}
+	c.ControlsLoss = c.Definition != ""
 	if c.FaultFiles, err = catalog.ReadFaultFiles(q.FaultFiles); err != nil {
 		return c, r, err
 	}

@@ -67,9 +67,6 @@ func (p *Plan) Preflight(ctx context.Context) error {
 		return nil
 	}
 	err := p.checkHosts(ctx)
-	if err == nil && p.SeedLoss {
-		err = RequireSandbox(ctx, p.Plan, "--seed-loss")
-	}
 	if err == nil {
 		err = p.inspect(ctx)
 	}
@@ -95,6 +92,9 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 		return result, err
 	}
 	isResumed := p.isStored
+	if p.Repeat != nil && !isResumed {
+		p.Repeat.SeemsUnchanged = seemsUnchanged(p.replayed.failed, p)
+	}
 	lock, err := p.Begin()
 	if err != nil {
 		return result, err

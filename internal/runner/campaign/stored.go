@@ -114,6 +114,7 @@ func (p *Plan) Replay(fault string, cycle int) (*Plan, error) {
 		return nil, err
 	}
 	c.SeedLoss, c.StopWhen, c.Gates = false, "", nil
+	c.ControlsLoss = false
 	c.Repeat = nil
 	c.Regressions = nil
 	c.Sweep = nil

@@ -39,7 +39,7 @@ func (d Direct) Do(ctx context.Context, node int, next func(load.Call) (load.Req
 		}
 	})
 	l.recordResult(r, result)
-	return load.Attempt{WriteResult: result.WriteResult}
+	return load.Attempt{WriteResult: result.WriteResult, IsListed: result.IsListed}
 }
 
 // Locked runs a function while no call of the workload's Begin or Done runs.

@@ -43,7 +43,7 @@ func suspectHooks(c *cycle) callhook.Suspicion {
 func (r *Runner) chooseControl(ctx context.Context, c *cycle, record metrics.Record, s callhook.Suspicion) (_ callhook.Control, note string, ok bool) {
 	control := r.control
 	switch {
-	case !hasFailed(record) || control.Filter == diskcalls.WithoutRules:
+	case !hasFailed(record) || c.plan.losesData() || control.Filter == diskcalls.WithoutRules:
 		return control, "", false
 	case s.Tracer:
 		control.AvoidsTracer = true

@@ -3,11 +3,8 @@ package cycle
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 
-	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
@@ -38,6 +35,8 @@ type cycle struct {
 	rereader  *rereader
 	audit     *audit
 	drivers   *driverSet
+	finalList *finalList
+	killer    *killer
 }
 
 // newCycle connects the parts. Each one uses only those before it.
@@ -63,7 +62,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	}
 	c.audit = newAudit(p, rec, nodes)
 	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit}
-	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup}
+	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
 		lastPoll: map[pollKey]history.Observation{},
@@ -71,6 +70,8 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.leaks = &leakChecker{rec: rec, nodes: nodes, load: c.load, usage: c.usage, settler: c.settler}
 	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}
 	c.drivers = newDriverSet(p, rec, nodes, duty, past)
+	c.finalList = &finalList{plan: p, rec: rec, nodes: nodes, observer: c.observer}
+	c.killer = &killer{plan: p, rec: rec, nodes: nodes, load: c.load, attached: c.attached, cleanup: c.cleanup}
 	rec.history.Namespace = c.ownName(rec.history.Namespace)
 	rec.history.EarlierPeaks = d.peaks
 	return c
@@ -85,99 +86,6 @@ func (c *cycle) ownName(name string) string {
 		return fmt.Sprintf("%s-a%d", name, c.plan.attempt)
 	}
 	return name
-}
-
-// stage is a step of the cycle.
-type stage struct {
-	name        string
-	run         func(context.Context) error
-	beforeRetry []stage     // after errLateExit
-	isNeeded    func() bool // nil if it always runs
-}
-
-// stages yields the stages of the schedule. Those after a load depend on the number of rounds that it ran.
-func (c *cycle) stages(yield func([]stage) bool) {
-	var (
-		load    = stage{name: history.LoadStage, run: c.runLoad}
-		settleA = stage{name: "settle_a", run: c.settleSurvivors}
-		restart = stage{name: "restart", run: c.restartKilled}
-		probe   = stage{name: history.RecoverStage, run: c.checkRestarted}
-		settleB = stage{name: "settle_b", run: c.settleAll, beforeRetry: []stage{restart, probe}}
-		leaks   = stage{name: history.RecoverStage, run: c.leaks.run, isNeeded: c.leaks.isNeeded}
-	)
-	if !yield([]stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}) {
-		return
-	}
-	for c.progress.next < len(c.plan.schedule.Rounds) && !c.skipsLaterRounds() {
-		if !yield([]stage{load}) {
-			return
-		}
-		recovery := []stage{settleA, restart, probe, settleB, leaks}
-		if c.progress.isRushed {
-			recovery = []stage{restart}
-		}
-		if !yield(recovery) {
-			return
-		}
-	}
-	var last []stage
-	if slices.ContainsFunc(c.plan.schedule.Faults(), func(f fault.Fault) bool { return f.UntilSettled }) {
-		last = append(last, stage{name: history.RecoverStage, run: c.checkLiveness}) // settle_b has only just healed it
-	}
-	settleB.beforeRetry = []stage{restart} // a final read must show every write, so no probe may follow one
-	yield(append(last, stage{name: "final_read", run: c.finalRead, beforeRetry: []stage{restart, settleB}}))
-}
-
-// run runs the stages and undoes the faults. The nodes keep running. The context of the stages comes from recorder.interruptible.
-func (c *cycle) run(ctx, stages context.Context) {
-	watchLab(stages, c.plan.lab, c.rec)
-	c.runStages(stages)
-	c.profile.finish()
-	_ = c.faults.lasting.heal(ctx) // for their evidence, if a stage has failed; undoFaults tries again
-	c.rec.recordInterruption(ctx, stages)
-	c.undoFaults(ctx)
-	c.logs.noteFaults()
-	c.inspector.collectAssertions(ctx)
-	checkLab(c.plan.lab, c.rec)
-}
-
-// runStages runs the stages in order and stops at the first that fails.
-func (c *cycle) runStages(ctx context.Context) {
-	defer c.audit.stop()
-	defer c.drivers.stop()
-	defer func() { c.load.stopBackground() }()
-	stopWatching := c.rec.watchStalls()
-	defer stopWatching()
-	for stages := range c.stages {
-		if !c.runEach(ctx, stages) {
-			return
-		}
-	}
-}
-
-// runEach reports whether the cycle can go on after some stages.
-func (c *cycle) runEach(ctx context.Context, pending []stage) bool {
-	for len(pending) > 0 && ctx.Err() == nil {
-		s := pending[0]
-		if s.isNeeded != nil && !s.isNeeded() {
-			pending = pending[1:]
-			continue
-		}
-		err := c.rec.measure(s.name, func() error { return s.run(ctx) })
-		err = cmp.Or(c.load.recordRouting(), err)
-		checkDisk(c.plan.workDir, c.rec)
-		c.logs.mark()
-		switch {
-		case errors.Is(err, errLateExit):
-			pending = slices.Concat(s.beforeRetry, pending)
-		case err != nil:
-			c.rec.stageFailed(ctx, s.name, err)
-			return false
-		default:
-			pending = pending[1:]
-		}
-	}
-	return ctx.Err() == nil
 }
 
 // skipsLaterRounds reports whether the search is over, or has left the service broken. Further rounds would only wait for their limits.
@@ -212,6 +120,7 @@ func (c *cycle) startNodes(ctx context.Context) error {
 		return err
 	}
 	c.inspector.watchAssertions()
+	c.killer.prepare(ctx)
 	if err := c.faults.prepare(ctx); err != nil {
 		return err
 	}
@@ -378,6 +287,7 @@ func (c *cycle) finalRead(ctx context.Context) error {
 	if err := c.rereader.run(ctx, c.settler.hasAgreed); err != nil {
 		return err
 	}
-	c.liveness.finish(ctx)
+	c.finalList.findUnlisted(ctx)
+	c.liveness.finish(ctx, c.finalList.steps())
 	return nil
 }

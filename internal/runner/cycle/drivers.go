@@ -44,6 +44,9 @@ type driverSet struct {
 
 func newDriverSet(p *plan, rec *recorder, nodes *nodeSet, duty *dutyTracker, past *pastCycles) *driverSet {
 	runner, _ := p.server.(DriverRunner)
+	if p.experiment != nil && p.experiment.SkipsDrivers {
+		runner = nil
+	}
 	return &driverSet{plan: p, rec: rec, nodes: nodes, duty: duty, past: past, runner: runner, stopRepeating: func() {}}
 }
 

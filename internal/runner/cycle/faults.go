@@ -57,6 +57,9 @@ func (r *faultRunner) prepare(ctx context.Context) error {
 }
 
 func (r *faultRunner) faultsOf(round int) []scheduledFault {
+	if r.plan.experiment != nil { // it may run on a cluster that was prepared for another one
+		return nil
+	}
 	return r.prepared[r.plan.schedule.String()][round]
 }
 

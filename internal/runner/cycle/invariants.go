@@ -109,6 +109,7 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	})
 	a.rec.updateExcused()
 	a.isFinal.Store(true)
+	a.plan.expireLogins()
 	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool { return e.Holds || isInOutage && e.Error != "" })
 	a.stop()
 	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })

@@ -37,32 +37,11 @@ type livenessChecker struct {
 
 // start follows the warm-up, whose namespace it uses.
 func (l *livenessChecker) start(ctx context.Context, namespace string) {
-	s := l.plan.settings
-	if s.ProbeRate == 0 {
+	if l.plan.settings.ProbeRate == 0 {
 		return
 	}
-	config := liveness.Config{
-		Clients:     clients.Direct{Load: l.load.clients},
-		Workload:    l.load.workload,
-		Namespace:   namespace,
-		Nodes:       l.nodes.configs(),
-		Serving:     l.rec.history.Serving(),
-		Writers:     l.rec.history.Writers,
-		Traits:      l.plan.traits,
-		Invariants:  l.invariants(),
-		Limit:       s.recoveryLimit(),
-		IsJudged:    s.MaxRecovery > 0,
-		Interval:    time.Duration(float64(time.Second) / s.ProbeRate),
-		IsBrief:     l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
-		IsSparse:    l.plan.hasBursts(),
-		IsPaced:     s.Rate > 0,
-		Elapsed:     l.rec.elapsed,
-		Owing:       l.duty.owing,
-		Survivors:   l.duty.survivors,
-		TakesSample: func() bool { return !l.past.hasFinished || l.rec.elapsed() > shortCycle },
-		Record:      l.record,
-		Known:       l.known(),
-	}
+	config := l.config(namespace)
+	config.Known = l.known()
 	if !l.isAttached { // its monitor asks for its health all the time
 		config.Ready = l.ready
 	}
@@ -72,6 +51,57 @@ func (l *livenessChecker) start(ctx context.Context, namespace string) {
 		}
 	}
 	l.monitor = liveness.Start(ctx, config)
+}
+
+// findCauses is liveness.FindCauses on the cluster of this cycle.
+func (l *livenessChecker) findCauses(ctx context.Context, life liveness.Life, refusals []history.Refusal) {
+	if len(l.rec.history.Writers) == 0 { // another node may lead here
+		leader := l.nodes.writer(ctx)
+		for i := range life.Requests {
+			life.Requests[i].Node = leader
+		}
+	}
+	liveness.FindCauses(ctx, l.config(l.rec.history.Namespace), life, refusals)
+}
+
+func (l *livenessChecker) config(namespace string) liveness.Config {
+	s := l.plan.settings
+	return liveness.Config{
+		Clients:      clients.Direct{Load: l.load.clients},
+		Workload:     l.load.workload,
+		Namespace:    namespace,
+		Nodes:        l.nodes.configs(),
+		Serving:      l.rec.history.Serving(),
+		Writers:      l.rec.history.Writers,
+		Traits:       l.plan.traits,
+		Invariants:   l.invariants(),
+		Limit:        s.recoveryLimit(),
+		IsJudged:     s.MaxRecovery > 0,
+		Interval:     time.Duration(float64(time.Second) / s.ProbeRate),
+		IsBrief:      l.past.hasFinished && l.past.wasShort && !l.plan.isGenerated,
+		IsSparse:     l.plan.hasBursts(),
+		IsPaced:      s.Rate > 0,
+		Elapsed:      l.rec.elapsed,
+		Owing:        l.duty.owing,
+		Survivors:    l.duty.survivors,
+		TakesSample:  l.takesSample,
+		Record:       l.record,
+		Recovered:    l.recovered,
+		ExpireLogins: l.plan.expireLogins,
+	}
+}
+
+func (l *livenessChecker) takesSample() bool {
+	return !l.plan.losesData() && (!l.past.hasFinished || l.rec.elapsed() > shortCycle)
+}
+
+// recovered denies the fault of a control for losses, whose refusals need no explanation.
+func (l *livenessChecker) recovered() (at time.Duration, hasHadFault bool) {
+	l.rec.withHistory(func(h *history.History) {
+		at = h.UndisturbedFrom(l.rec.elapsed())
+		hasHadFault = len(h.FaultWindows)+len(h.PrecededBy) > 0
+	})
+	return at, hasHadFault && !l.plan.losesData()
 }
 
 // known returns what earlier cycles of the same shape have learned. Only a new cluster adds to that.
@@ -171,9 +201,9 @@ func (l *livenessChecker) endsInOutage() (ends bool) {
 	return ends
 }
 
-func (l *livenessChecker) finish(ctx context.Context) {
+func (l *livenessChecker) finish(ctx context.Context, last []load.Step) {
 	if l.monitor != nil && !l.endsInOutage() {
-		l.retried = l.monitor.Finish(ctx)
+		l.retried = l.monitor.Finish(ctx, last)
 	}
 	l.past.wasShort = l.rec.elapsed() <= shortCycle
 }

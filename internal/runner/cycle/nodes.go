@@ -171,6 +171,14 @@ func (s *nodeSet) firstWriter() int {
 	return s.rec.history.Writers[max(0, slices.IndexFunc(s.rec.history.Writers, s.isRunning))]
 }
 
+// writer returns a node that accepts changes.
+func (s *nodeSet) writer(ctx context.Context) int {
+	if len(s.rec.history.Writers) > 0 {
+		return s.firstWriter()
+	}
+	return s.leader(ctx, s.readable()[0])
+}
+
 // leader returns the fallback if every node accepts writes, or no leader is known that serves clients.
 func (s *nodeSet) leader(ctx context.Context, fallback int) int {
 	leader := s.askLeader(ctx)

@@ -31,6 +31,7 @@ type plan struct {
 	number, attempt int
 	settings        Settings
 	schedule        schedule.Schedule
+	experiment      *Experiment // nil for a cycle of a campaign
 	isGenerated     bool
 	isHurried       bool // a fault that must wait for its moment is left out
 	observes        profile.Subject
@@ -87,7 +88,8 @@ func (p *plan) newHistory() history.History {
 		h.Expectations.Writes = 0
 	}
 	h.Expectations.SetTraits(p.traits)
-	h.Expectations.Control = p.schedule.IsControl()
+	h.Expectations.Control = p.schedule.IsControl() || p.experiment != nil
+	h.ChecksDeadNodes = true
 	h.Expectations.Generated = p.isGenerated
 	h.RepeatsLoad = h.Expectations.HasProbes() && p.settings.Guarantees.Bounded
 	h.Checkout = p.checkout
@@ -229,6 +231,16 @@ func (p *plan) isSound(record metrics.Record) bool {
 func (p *plan) mayContinueAfter(record metrics.Record) bool {
 	isExhausted := record.Liveness != nil && len(record.Liveness.Declined) > 0 // such as a shop that has sold out
 	return !isExhausted && p.isSound(record) && p.hasSuccessor()
+}
+
+// losesData reports whether the cycle is meant to fail.
+func (p *plan) losesData() bool { return p.experiment != nil && p.experiment.losesData }
+
+// expireLogins tells the clients of a description that their sessions may have ended.
+func (p *plan) expireLogins() {
+	if sessions, hasLogins := p.server.(interface{ ExpireLogins() }); hasLogins {
+		sessions.ExpireLogins()
+	}
 }
 
 // hasUserCheckers reports whether a checker that is not built in judges the cycle.

@@ -33,8 +33,9 @@ type recorder struct {
 	reached *behaviour.Collector
 	profile *profile.Profile // nil unless the cycle has recorded one
 
-	starvedRepeats int          // of the cycle, before this run
-	excusedUntil   atomic.Int64 // a time.Duration: see updateExcused
+	controlTime    time.Duration // that a control for its refusals has taken
+	starvedRepeats int           // of the cycle, before this run
+	excusedUntil   atomic.Int64  // a time.Duration: see updateExcused
 
 	stopReason *event.StopReason       // only the goroutine of the stages sets it; others call interrupt
 	interrupt  context.CancelCauseFunc // ends the stages
@@ -87,6 +88,7 @@ func (r *recorder) sortRestarts() {
 
 func (r *recorder) addWindow(w history.FaultWindow) {
 	r.withHistory(func(h *history.History) { h.FaultWindows = append(h.FaultWindows, w) })
+	r.plan.expireLogins()
 	r.updateExcused()
 }
 
@@ -306,7 +308,7 @@ func brokenChecker(findings []metrics.Finding) error {
 // info returns the part of the record that the history does not contain.
 func (r *recorder) info() history.CycleInfo {
 	info := NewInfo(r.plan.settings, r.plan.campaign, r.plan.schedule, r.plan.number, r.plan.attempt, r.started)
-	info.Duration = r.elapsed()
+	info.Duration = r.elapsed() - r.controlTime
 	info.StarvedRepeats = r.starvedRepeats
 	info.Decisions = r.decisions
 	info.Reached = r.reached.All()

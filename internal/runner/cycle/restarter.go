@@ -20,6 +20,7 @@ type restarter struct {
 	nodes    *nodeSet
 	observer *observer
 	cleanup  *cleanupStack
+	past     *pastCycles
 
 	hasRestarted bool // killed nodes were restarted in this round
 }
@@ -89,12 +90,28 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 		return context.Cause(ctx)
 	}
 	restart.Ready = r.rec.elapsed()
-	r.observer.observe(ctx, history.AtFirst, []int{node})
+	r.readFirst(ctx, node)
 	if err := r.plan.lab.Rejoin(node); err != nil {
 		return fmt.Errorf("reconnect %s: %w", r.nodes.label(node), err)
 	}
 	restart.Rejoined = r.rec.elapsed()
 	return nil
+}
+
+// readFirst reads a node that is cut off. One that still loads its data gets the recovery limit, unless that has been in vain before.
+func (r *restarter) readFirst(ctx context.Context, node int) {
+	deadline := r.rec.elapsed() + r.plan.settings.recoveryLimit()
+	isDamaged := slices.Contains(r.rec.history.CorruptedNodes(), node)
+	var readings []history.Observation
+	poll(ctx, func(int) bool {
+		readings = r.observer.read(ctx, history.AtFirst, []int{node})
+		if !anyUnreadable(readings) || isDamaged || !r.nodes.isRunning(node) {
+			return true
+		}
+		r.past.needsPeersToRead = r.past.needsPeersToRead || r.rec.elapsed() > deadline
+		return r.past.needsPeersToRead
+	})
+	r.rec.addObservations(readings...)
 }
 
 // restartTogether restarts nodes that need each other to become ready. Those that depend on others among them follow.

@@ -23,8 +23,9 @@ type deployment struct {
 
 	peaks map[string][]history.ResourceUsage // as History.EarlierPeaks
 
-	attempts []history.Attempt // that have ended on the cluster, in order
-	cleanup  cleanupStack      // runs once all nodes have ended
+	life     []liveness.Request // of the attempts below, for the control of refusals
+	attempts []history.Attempt  // that have ended on the cluster, in order
+	cleanup  cleanupStack       // runs once all nodes have ended
 }
 
 func newDeployment() *deployment {
@@ -41,6 +42,7 @@ type pastCycles struct {
 	writers           []int // of the last warm-up
 	hasWarmedUp       bool  // a cycle has reached its load
 	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
+	needsPeersToRead  bool  // a restarted node could not be read while it was cut off
 	hasFinished       bool  // a cycle has its result
 	wasShort          bool  // the last attempt took at most shortCycle
 	behaviours        behaviour.Known

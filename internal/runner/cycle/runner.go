@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster"
@@ -79,7 +80,9 @@ type Runner struct {
 	kept *deployment // that a cycle has left to the next one
 	past pastCycles
 
-	control callhook.Control // of the attempt that runs
+	control    callhook.Control // of the attempt that runs
+	experiment *Experiment      // that runs; nil for a schedule
+	reach      reach            // of the last experiment
 }
 
 // Result is the outcome of a cycle.
@@ -87,6 +90,22 @@ type Result struct {
 	Record     metrics.Record
 	History    []byte            // as written by history.Encode
 	StopReason *event.StopReason // why no further cycle may follow; nil if one may
+}
+
+// Problem says why the cycle did not pass, or returns "".
+func (r Result) Problem() string {
+	if r.StopReason != nil {
+		return r.StopReason.Message
+	}
+	if r.Record.Verdict == metrics.Pass {
+		return ""
+	}
+	for _, f := range r.Record.Findings {
+		if f.Gating && f.Verdict == r.Record.Verdict && f.Reason != "" {
+			return strings.TrimSuffix(f.Checker+": "+f.Reason+"; "+f.Hint, "; ")
+		}
+	}
+	return "the verdict was " + string(r.Record.Verdict)
 }
 
 // Run runs a cycle, starting with the given attempt. It repeats the cycle if its only problem is
@@ -100,7 +119,7 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	starvedRepeats := 0
 	var seen *profile.Profile
 	for {
-		mayRepeat := !r.Generated && attempt-firstAttempt < maxAttempts-1
+		mayRepeat := !r.Generated && r.experiment == nil && attempt-firstAttempt < maxAttempts-1
 		result, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
 		seen = cmp.Or(seen, result.Record.Profile)
 		result.Record.Profile = seen
@@ -154,7 +173,8 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 		}
 	}
 	tmp := blockingTmp(c.plan, c.nodes) // while the nodes have their disks
-	result = c.stopAndJudge(ctx, dataDir)
+	result = c.stopAndJudge(ctx, dataDir, r.explainRefusals)
+	r.reach = c.killer.reach
 	if result.Record.Verdict != metrics.Pass {
 		_ = keepMergedLog(c.plan, c.rec, r.LogDir(number)) // removeFiles meets the same error
 	}
@@ -200,6 +220,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		attempt:     attempt,
 		settings:    r.Settings,
 		schedule:    r.Schedule,
+		experiment:  r.experiment,
 		isGenerated: r.Generated,
 		isHurried:   r.Generated && !r.Patient,
 		observes:    r.Observes,
@@ -264,13 +285,6 @@ func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason st
 	h.Checkers = nil // others may be the reason for the death, and there is nothing to judge
 	verdict, findings := check.Evaluate(&h)
 	return metrics.NewRecord(info, &h, verdict, findings)
-}
-
-// CheckSeededLoss removes an acknowledged row from the files of a stopped node and reports whether
-// the checkers find the loss. The node that acknowledged the row is cut off, so that no peer can
-// restore it.
-func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
-	return checkSeededLoss(ctx, r.begin(seededLossCycle, 1))
 }
 
 // StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node

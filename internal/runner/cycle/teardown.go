@@ -3,6 +3,7 @@ package cycle
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 
 	"chaosctl/cluster"
@@ -37,20 +38,29 @@ func (c *cycle) stopNodes(ctx context.Context) {
 }
 
 // stopAndJudge is stopCluster for a cycle that gets a result. If that is a failure, it keeps the evidence that only a failure needs.
-// The folder for the data may be empty.
-func (c *cycle) stopAndJudge(ctx context.Context, dataDir string) Result {
+// The folder for the data may be empty. The function explainRefusals runs once the lab is free.
+func (c *cycle) stopAndJudge(ctx context.Context, dataDir string, explainRefusals func(context.Context, *cycle)) Result {
 	c.stopNodes(ctx)
 	checkLab(c.plan.lab, c.rec)
+	h := &c.rec.history
+	h.Refusals = metrics.LastingRefusals(h)
 	judged := c.rec.judge()
 	var dataErr error
-	if judged.verdict == metrics.Fail {
-		c.rec.history.Output = unusualOutput(c.plan, c.rec, c.logs.logState)
+	if judged.verdict == metrics.Fail || len(h.Refusals) > 0 {
+		h.Output = unusualOutput(c.plan, c.rec, c.logs.logState)
 		dataErr = c.keepData(dataDir)
 	}
 	c.rec.extendTeardown(c.deployment.cleanup.run(ctx))
 	checkLab(c.plan.lab, c.rec)
-	if judged.problems != c.rec.countProblems() {
+	ended := c.rec.elapsed()
+	explainRefusals(ctx, c)
+	c.rec.controlTime = c.rec.elapsed() - ended
+	if judged.problems != c.rec.countProblems() || len(h.Refusals) > 0 {
 		judged = c.rec.judge()
+	}
+	if judged.verdict != metrics.Fail && len(h.Refusals) > 0 {
+		h.Output = nil
+		dataErr = os.RemoveAll(dataDir) // does nothing without a name
 	}
 	result := c.rec.resultOf(judged)
 	if dataErr != nil {
@@ -85,7 +95,7 @@ func (c *cycle) tearDown(ctx context.Context, steps *cleanupStack) {
 // isReusable reports whether the cycle has left its cluster as the next one needs it: complete, in agreement, and without a node
 // that may still exit because of an error of its disk.
 func (c *cycle) isReusable() bool {
-	if c.plan.reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() {
+	if c.plan.reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() || len(metrics.LastingRefusals(&c.rec.history)) > 0 {
 		return false
 	}
 	if slices.ContainsFunc(c.plan.schedule.Faults(), isUpgrade) { // the next cycle needs the first program again
@@ -107,6 +117,7 @@ func (c *cycle) isReusable() bool {
 // handOver returns the cluster for the next attempt or cycle.
 func (c *cycle) handOver(record metrics.Record) *deployment {
 	c.deployment.attempts = append(c.deployment.attempts, history.Attempt{Cycle: c.plan.number, Attempt: c.plan.attempt})
+	c.deployment.life = lifeOf(c)
 	c.deployment.peaks = growth.Peaks(&c.rec.history)
 	c.rereader.keepRows(record, c.load.workload.Read, c.liveness.retried)
 	return c.deployment

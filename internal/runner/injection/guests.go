@@ -51,3 +51,14 @@ func guestsOf(w *witness, window history.FaultWindow) (guests []int) {
 	}
 	return guests
 }
+
+// readOnlyGuests returns FaultWindow.ReadOnlyGuests.
+func readOnlyGuests(w *witness, window history.FaultWindow) (guests []int) {
+	for _, guest := range window.Guests {
+		mayWrite := slices.ContainsFunc(window.Nodes, func(node int) bool { return slices.Contains(w.nodes[node].Controls().Writers, guest) })
+		if !mayWrite {
+			guests = append(guests, guest)
+		}
+	}
+	return guests
+}

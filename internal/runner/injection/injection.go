@@ -80,6 +80,7 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	links := slices.Clone(i.witness.links)
 	i.witness.mu.Unlock()
 	w.Guests = guestsOf(i.witness, w)
+	w.ReadOnlyGuests = readOnlyGuests(i.witness, w)
 	w.Touched = touched(w, links, i.witness.nodes[0].member.Config().Roles)
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -32,6 +32,7 @@ type result struct {
 	began, ended time.Duration
 	retryAfter   time.Duration
 	problem      string
+	isListed     bool // as in load.Attempt
 }
 
 // isFinal reports whether the step needs no further attempt.
@@ -45,6 +46,7 @@ func attempt(ctx context.Context, c *Config, step load.Step, node int) result {
 	a := step.Try(ctx, node)
 	r.ended = c.Elapsed()
 	r.problem = describe(a.WriteResult)
+	r.isListed = a.IsListed
 	retryAfter, isThrottled := throttling()
 	switch {
 	case a.IsSkipped:

@@ -24,10 +24,12 @@ type baseline struct {
 	config    *Config
 	servers   map[string][]int
 	latencies map[string]time.Duration
+	// acknowledgers are those of the servers that did not just decline the operation.
+	acknowledgers map[string][]int
 }
 
 func newBaseline(config *Config) *baseline {
-	return &baseline{config: config, servers: map[string][]int{}, latencies: map[string]time.Duration{}}
+	return &baseline{config: config, servers: map[string][]int{}, latencies: map[string]time.Duration{}, acknowledgers: map[string][]int{}}
 }
 
 func (b *baseline) learn(ctx context.Context, c *check) {
@@ -41,6 +43,7 @@ func (b *baseline) learn(ctx context.Context, c *check) {
 		switch {
 		case isKnown && !step.IsSetup:
 			b.servers[name] = b.allNodes(step)
+			b.acknowledgers[name] = b.allNodes(step)
 			b.latencies[name] = latency
 		case step.IsRead:
 			b.addWriters(step, writers, b.learnStep(ctx, c, step, b.allNodes(step)))
@@ -75,6 +78,7 @@ func (b *baseline) learnStep(ctx context.Context, c *check, step load.Step, node
 		c.evidence.addResult(step, r)
 		if r.outcome == served {
 			acknowledged++
+			b.acknowledgers[name] = append(b.acknowledgers[name], r.node)
 		}
 		if (r.outcome == served || r.outcome == declined) && !b.hasServed(step, r.node) {
 			b.servers[name] = append(b.servers[name], r.node)

@@ -17,6 +17,7 @@ type check struct {
 	config   *Config
 	baseline *baseline
 	requests *sync.WaitGroup
+	refused  map[string]bool // as in Monitor
 	period   period
 	view     load.Check
 	evidence *evidence
@@ -46,6 +47,9 @@ func (c *check) tryAll(ctx context.Context) {
 		return
 	}
 	c.retry(ctx, list, unresolved(c.sinceRecovery()))
+	if c.view.Occasion == load.AfterLoad {
+		c.insist(ctx, list.Steps)
+	}
 }
 
 // awaitWrites only waits until the nodes accept writes.

@@ -16,30 +16,47 @@ type evidence struct {
 
 	mu          sync.Mutex // guards the fields below
 	isServed    map[string]bool
-	problems    map[string]string // of required operations
+	problems    map[string]history.Unserved // of required operations
+	declined    map[operationAt]bool        // true if the node has only declined it, and the description does not expect that
 	waits       []history.LivenessWait
 	servedAt    []time.Duration
 	servers     []int // of each success
 	hasRelapsed bool
 }
 
+type operationAt struct {
+	operation string
+	node      int
+}
+
 func newEvidence(began time.Duration) *evidence {
-	return &evidence{began: began, isServed: map[string]bool{}, problems: map[string]string{}}
+	return &evidence{began: began, isServed: map[string]bool{}, problems: map[string]history.Unserved{}, declined: map[operationAt]bool{}}
 }
 
 // addResult takes the last attempt of a step.
 func (e *evidence) addResult(step load.Step, r result) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	at := operationAt{step.Operation, r.node}
+	if r.outcome == served || r.outcome == declined {
+		e.declined[at] = r.outcome == declined && !r.isListed
+	}
 	switch {
 	case r.outcome == served:
 		e.isServed[step.Operation] = true
 		e.servedAt = append(e.servedAt, r.ended)
 		e.servers = append(e.servers, r.node)
 	case r.outcome == skipped || !step.IsRequired:
-	case r.outcome != redirected || e.problems[step.Operation] == "":
-		e.problems[step.Operation] = r.problem
+	case r.outcome != redirected || e.problems[step.Operation].Error == "":
+		e.problems[step.Operation] = history.Unserved{Operation: step.Operation, Error: r.problem, Listed: r.isListed}
 	}
+}
+
+// hasDeclined reports whether the last result of an operation at a node was a refusal that the description does not expect.
+func (e *evidence) hasDeclined(operation string, node int) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.declined[operationAt{operation, node}]
 }
 
 func (e *evidence) addWait(w history.LivenessWait) {
@@ -85,7 +102,7 @@ func (e *evidence) finish(now time.Duration) history.LivenessCheck {
 	check := history.LivenessCheck{Began: e.began, Ended: now, Served: slices.Sorted(maps.Keys(e.isServed)), Waits: e.waits}
 	for _, operation := range slices.Sorted(maps.Keys(e.problems)) {
 		if !e.isServed[operation] {
-			check.Unserved = append(check.Unserved, history.Unserved{Operation: operation, Error: e.problems[operation]})
+			check.Unserved = append(check.Unserved, e.problems[operation])
 		}
 	}
 	return check

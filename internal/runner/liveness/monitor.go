@@ -43,6 +43,10 @@ type Config struct {
 	TakesSample func() bool
 	Record      func(history.LivenessCheck)
 	Known       Known
+	// Recovered returns when the last fault or restart of the cycle ended, and whether the cluster has had a fault at all.
+	Recovered func() (at time.Duration, hasHadFault bool)
+	// ExpireLogins makes each client log in again at its next refusal.
+	ExpireLogins func()
 }
 
 // stateInterval is how soon a monitor notices that other nodes owe service.
@@ -59,6 +63,9 @@ func (c *Config) firstDelay() time.Duration {
 // repeatDelay is the time between two checks of a long period.
 func (c *Config) repeatDelay() time.Duration { return c.Limit / 4 }
 
+// shortPatience is just enough to prove that a limit was missed.
+func (c *Config) shortPatience() time.Duration { return c.Limit + c.Limit/5 }
+
 // Monitor decides when the checks of a cycle run. They never overlap.
 type Monitor struct {
 	config   Config
@@ -68,6 +75,7 @@ type Monitor struct {
 	turn       chan struct{} // has an element while a check runs; guards the fields below
 	period     period
 	hasGivenUp bool
+	refused    map[string]bool // the operations that have been declined for a whole limit
 }
 
 // period is a time in which the same nodes owe service.
@@ -80,7 +88,7 @@ type period struct {
 
 // Start learns which node serves which operation. Call it before the first fault.
 func Start(ctx context.Context, config Config) *Monitor {
-	m := &Monitor{config: config, turn: make(chan struct{}, 1)}
+	m := &Monitor{config: config, turn: make(chan struct{}, 1), refused: map[string]bool{}}
 	m.baseline = newBaseline(&m.config)
 	c := m.newCheck(ctx, load.BeforeLoad, period{})
 	if config.IsJudged {
@@ -135,14 +143,18 @@ func (m *Monitor) Await(ctx context.Context) {
 	}
 }
 
-// Finish tries the keys of failed operations again, and returns those operations. Call it after the final read.
-func (m *Monitor) Finish(ctx context.Context) []history.Operation {
+// Finish awaits some last steps and tries the keys of failed operations again. It returns those operations. Call it after the final read.
+func (m *Monitor) Finish(ctx context.Context, last []load.Step) []history.Operation {
 	failed := unresolved(m.config.Clients.Ended(0))
-	if !m.config.IsJudged || len(failed) == 0 {
+	if !m.config.IsJudged || len(failed)+len(last) == 0 {
 		return nil
 	}
 	c := m.newCheck(ctx, load.AfterRead, m.newPeriod(m.config.Owing()))
-	m.run(ctx, c, m.config.Owing, func(ctx context.Context) { c.retry(ctx, c.checklist(), failed) })
+	m.run(ctx, c, m.config.Owing, func(ctx context.Context) {
+		if c.await(ctx, c.deal(last)) && len(failed) > 0 {
+			c.retry(ctx, c.checklist(), failed)
+		}
+	})
 	m.requests.Wait()
 	return failed
 }
@@ -202,7 +214,7 @@ func (m *Monitor) run(ctx context.Context, c *check, nodes func() []int, do func
 func (m *Monitor) newCheck(ctx context.Context, occasion load.Occasion, p period) *check {
 	now := m.config.Elapsed()
 	c := &check{
-		config: &m.config, baseline: m.baseline, requests: &m.requests, period: p,
+		config: &m.config, baseline: m.baseline, requests: &m.requests, refused: m.refused, period: p,
 		view: newView(ctx, &m.config, occasion), evidence: newEvidence(now), from: now,
 	}
 	if p.checkedAt == history.Never {
@@ -211,7 +223,7 @@ func (m *Monitor) newCheck(ctx context.Context, occasion load.Occasion, p period
 	// Twice the limit tells a late recovery from none, and leaves a starved service its time. Once per cycle is enough for that.
 	c.patience = 2 * m.config.Limit
 	if m.hasGivenUp || !m.config.IsJudged {
-		c.patience = m.config.Limit + m.config.Limit/5
+		c.patience = m.config.shortPatience()
 	}
 	return c
 }

@@ -82,7 +82,7 @@ func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
 			if t.hasLostToOthers(r) {
 				r.outcome = skipped
 			}
-			if r.isFinal() {
+			if t.isEndedBy(r) {
 				return r, true
 			}
 			t.addFailure(r)
@@ -91,6 +91,11 @@ func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
 			}
 		}
 	}
+}
+
+func (t *trial) isEndedBy(r result) bool {
+	isInsisting := t.wait.Declined && r.outcome == declined && !r.isListed
+	return r.isFinal() && !isInsisting
 }
 
 // launch starts an attempt, and returns a channel that fires when the next one must start although this one hangs.
@@ -128,6 +133,8 @@ func (t *trial) pauseAfter(r result) time.Duration {
 		return max(r.retryAfter, min(config.Limit/5, time.Duration(t.refusals)*config.Interval))
 	case len(t.wait.Attempts)%len(t.nodes) != 0: // another node is next
 		return 0
+	case t.wait.Declined:
+		return max(config.Interval, config.Limit/declinedPerLimit)
 	case t.step.IsPatient:
 		return min(config.Limit/10, time.Duration(len(t.wait.Attempts))*config.Interval)
 	}
@@ -139,9 +146,15 @@ func (t *trial) hasHadItsTime() bool {
 	if t.step.IsPatient {
 		until = t.wait.Until
 	}
+	needed := owed.MinAttempts
+	patience := t.check.patience
+	if t.wait.Declined {
+		needed = minDeclined
+		patience = t.check.config.shortPatience()
+	}
 	first, _ := slices.BinarySearch(t.wait.Attempts, t.wait.From)
-	hasTriedEnough := len(t.wait.Attempts[first:]) >= max(owed.MinAttempts, len(t.nodes))
-	return hasTriedEnough && until-t.wait.From-t.wait.Allowance >= t.check.patience
+	hasTriedEnough := len(t.wait.Attempts[first:]) >= max(needed, len(t.nodes))
+	return hasTriedEnough && until-t.wait.From-t.wait.Allowance >= patience
 }
 
 // hasLostToOthers reports whether a node refuses the check while it serves the workload, as a rate limit does. The check after the

@@ -83,8 +83,8 @@ func (t Task) objection(r metrics.Record) string {
 		}
 		return "the verdict was " + string(r.Verdict)
 	}
-	if t.Checker == "" {
-		return ""
+	if t.Weakening != "" || t.Checker == "" {
+		return t.Weakening
 	}
 	i := slices.IndexFunc(r.Findings, func(f metrics.Finding) bool { return f.Checker == t.Checker })
 	if i < 0 {
@@ -95,5 +95,5 @@ func (t Task) objection(r metrics.Record) string {
 	if !f.Gating && (f.Verdict == metrics.Fail || isUnpromised) {
 		return fmt.Sprintf("the checker %s, which saw the failure, no longer decides the verdict: the system promises less", t.Checker)
 	}
-	return ""
+	return cmp.Or(t.unmetPromise(r, f), t.unserved(r))
 }

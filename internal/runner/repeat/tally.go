@@ -241,6 +241,8 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 		return metrics.Unproven, fmt.Sprintf("the failure did not recur in %d cycles, but nothing has changed that could have fixed it", cycles)
 	case len(t.open()) > 0 || hasEndedEarly:
 		return metrics.Unproven, fmt.Sprintf("%d cycles passed, which may be luck: %s, so a fix needs %d", r.Passed, earlier, r.Needed)
+	case t.task.SeemsUnchanged:
+		return metrics.Unchanged, fmt.Sprintf("%d cycles passed, but nothing that chaosctl can see has changed since the failure; %s", r.Passed, earlier)
 	case t.variants[0].isGivenUp():
 		return metrics.Fixed, fmt.Sprintf("fixed: the step that was hit is gone, and %d cycles passed at the other steps that replace it; %s", r.Passed, earlier)
 	}

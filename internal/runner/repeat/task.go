@@ -15,6 +15,9 @@ type Task struct {
 	Signature metrics.Signature `json:"signature"`
 	Scope     metrics.Scope     `json:"scope,omitzero"`
 	Checker   string            `json:"checker,omitempty"` // a cycle that it did not judge proves nothing
+	Claim     Claim             `json:"claim,omitzero"`
+	// Weakening is the result of Claim.Weakening. If it is set, no cycle proves anything.
+	Weakening string `json:"weakening,omitempty"`
 
 	Before   []string `json:"before,omitempty"` // the cycles that bring a cluster into the needed state
 	Schedule string   `json:"schedule"`
@@ -31,6 +34,8 @@ type Task struct {
 	Opening int `json:"opening,omitempty"`
 	// IsUnchanged means that the system is the one that has failed, so that no number of passes shows a fix.
 	IsUnchanged bool `json:"unchanged,omitempty"`
+	// SeemsUnchanged is IsUnchanged for a reproducer, which is also the way to test a change that chaosctl cannot see.
+	SeemsUnchanged bool `json:"seems_unchanged,omitempty"`
 	// IsMeasurement means that no result ends the task before MaxTries.
 	IsMeasurement bool `json:"measurement,omitempty"`
 	// NeedsContained means that a cycle has missed unless a request began and ended during its faults. Only a measurement counts that.

@@ -25,6 +25,7 @@ type File struct {
 	Checker   string            `yaml:"checker,omitempty"`
 	FoundIn   string            `yaml:"found_in,omitempty"`
 	Needs     []string          `yaml:"needs,omitempty"`
+	Promised  repeat.Claim      `yaml:"promised,omitempty"`
 
 	System   System   `yaml:"system"`
 	Settings Settings `yaml:"settings,omitempty"`
@@ -54,6 +55,11 @@ type System struct {
 	Set      map[string]string `yaml:"set,omitempty"`
 	SetPaths map[string]string `yaml:"set_paths,omitempty"` // relative to the description
 	Withheld []string          `yaml:"withheld,omitempty"`  // settings whose values do not belong into the file
+
+	// Fingerprint is a hash of the description, the settings, the images and the code, wherever they lie.
+	Fingerprint string `yaml:"fingerprint,omitempty"`
+	// Inputs are the other files beside the description that it names, without those that the service has written.
+	Inputs []Reference `yaml:"inputs,omitempty"`
 }
 
 // Settings are those of the flags with these names. Missing ones have the defaults of the system.

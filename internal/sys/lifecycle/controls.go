@@ -9,6 +9,7 @@ import (
 type Controls struct {
 	Supervisor Supervisor // nil without a restart policy
 	Guests     []int      // the other nodes that mount a part of its disk
+	Writers    []int      // the units that may write to its disk
 	Jobs       []*Job     // of the whole cluster
 
 	// Vacate kills every container that mounts its disk, before a fault replaces that. None starts until release is called.

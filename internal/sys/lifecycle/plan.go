@@ -26,8 +26,9 @@ type Unit struct {
 	// Prefers only get a head start, because they may wait for this unit. If it fails before them, it starts once more after them.
 	Prefers []Edge
 
-	Policy RestartPolicy
-	Guests []int // the other units that mount a part of its disk
+	Policy  RestartPolicy
+	Guests  []int // the other units that mount a part of its disk
+	Writers []int // those of them that may write there
 
 	AwaitHealthy func(context.Context) error
 	Watch        func(context.Context) // accompanies each run

@@ -64,6 +64,8 @@ func (r *redaction) reproducer(f reproducer.File) reproducer.File {
 		set[name] = strings.ReplaceAll(r.text(value), secret.Marker, plainMarker)
 	}
 	f.System.Set = set
+	f.System.Inputs = nil // the hash of a small file may give away a secret that the archive lacks
+	f.System.Fingerprint = ""
 	f.Title = r.text(f.Title)
 	f.Signature = metrics.Signature(r.redactor.Text(string(f.Signature)))
 	return f

@@ -6,22 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
-	"chaosctl/internal/runner/cycle"
 )
-
-// Step is the result of one step of a check.
-type Step struct {
-	Name    string `json:"name"`
-	OK      bool   `json:"ok"`
-	Details string `json:"details"`
-}
 
 const (
 	checkedRows  = 3
@@ -33,111 +23,65 @@ const (
 // hardToEncode is a part of the first values.
 const hardToEncode = `"quoted" \ <b>&amp;</b> 100 % äöü 漢字`
 
-// step is a part of a check. It returns what it has seen. Without that, only its failure is reported.
-type step struct {
-	name string
-	run  func(context.Context) (string, error)
-}
-
-// runReadable fails a step after a response that would end a campaign, even if the step tolerates failed requests.
-func (s step) runReadable(ctx context.Context) (string, error) {
-	var first atomic.Pointer[error]
-	details, err := s.run(unreadable.WithHandler(ctx, func(err error) { first.CompareAndSwap(nil, &err) }))
-	if reported := first.Load(); reported != nil && !unreadable.Is(err) {
-		return "", *reported
-	}
-	return details, err
-}
-
-// check starts the cluster once and tries everything that a campaign needs. After an error, it skips the steps that would fail for the
-// same reason.
-func (c *testCluster) check(ctx context.Context, emit func(any) error) error {
+// diagnoses returns the steps that send single requests, and compare each response with the expected one. A cycle would blame the
+// service for these mistakes of a description.
+func (c *testCluster) diagnoses() []step {
 	values := valuesOf("value " + hardToEncode) // that the nodes must show
 	var id string                               // of the first key
 	var emptyErr error                          // from reading nodes without keys
-	steps := []step{
-		{"start", func(ctx context.Context) (string, error) {
-			began := time.Now()
-			err := c.start(ctx)
-			return fmt.Sprintf("%d nodes were ready after %v", c.Nodes, time.Since(began).Round(time.Millisecond)), err
-		}},
-		{"leader", c.checkLeader},
-		{"write", func(ctx context.Context) (details string, err error) {
+	steps := []step{{name: "start", isBasic: true, run: func(ctx context.Context) (string, error) {
+		began := time.Now()
+		err := c.start(ctx)
+		return fmt.Sprintf("%d nodes were ready after %v", c.Nodes, time.Since(began).Round(time.Millisecond)), err
+	}}}
+	if c.attached != nil {
+		steps = c.attachSteps()
+	}
+	steps = append(steps, step{name: "leader", isBasic: true, run: c.checkLeader})
+	_, hasQueues := c.system.(cluster.Queue)
+	return append(steps,
+		step{name: "write", isBasic: true, applies: c.hasRows, run: func(ctx context.Context) (details string, err error) {
 			emptyErr = c.checkEmpty(ctx)
 			id, err = c.write(ctx, values)
 			return fmt.Sprintf("%d writes were acknowledged", checkedRows), err
 		}},
-		{"read", func(ctx context.Context) (string, error) { return c.checkRead(ctx, id, values[checkedKey(0)]) }},
-		{"read_all", func(ctx context.Context) (string, error) {
+		step{name: "read", applies: c.hasRows, run: func(ctx context.Context) (string, error) { return c.checkRead(ctx, id, values[checkedKey(0)]) }},
+		step{name: "read_all", isBasic: true, applies: c.hasRows, run: func(ctx context.Context) (string, error) {
 			if unreadable.Is(emptyErr) {
 				return "", emptyErr
 			}
 			details, err := c.checkList(ctx, values)
 			return details, cmp.Or(err, emptyErr)
 		}},
-		{"overwrite", func(ctx context.Context) (string, error) {
-			maps.Copy(values, valuesOf("another value"))
-			if _, err := c.write(ctx, values); err != nil {
-				return "", err
-			}
-			hasSwap, err := c.checkSwap(ctx, id, values)
-			if err != nil {
-				return "", err
-			}
-			details, err := c.awaitRows(ctx, values)
-			if hasSwap {
-				details += "; swap changed only the expected value"
-			}
-			return details, err
-		}},
-		{"queue", c.checkQueue},
-		{"watch", coordinationCheck{c}.checkWatch},
-		{"lock", coordinationCheck{c}.checkLock},
-		{"operations", c.checkOperations},
-		{"drivers", func(ctx context.Context) (string, error) { return checkDrivers(ctx, c) }},
-		{"invariants", c.checkInvariants},
-		{"restart", c.disturbing(func(ctx context.Context) (string, error) { return c.checkRestart(ctx, values) })},
-		{"delete", func(ctx context.Context) (string, error) { return c.checkDelete(ctx, id, values) }},
-		{"log", func(context.Context) (string, error) { return "", c.checkLogs() }},
+		step{name: "overwrite", applies: c.hasRows, run: func(ctx context.Context) (string, error) { return c.checkOverwrite(ctx, id, values) }},
+		step{name: "queue", isBasic: true, applies: func() bool { return hasQueues || c.partitionedLog() != nil }, run: c.checkQueue},
+		step{name: "watch", run: coordinationCheck{c}.checkWatch},
+		step{name: "lock", run: coordinationCheck{c}.checkLock},
+		step{name: "delete", applies: c.hasRows, run: func(ctx context.Context) (string, error) { return c.checkDelete(ctx, id, values) }},
+		step{name: "log", run: func(context.Context) (string, error) { return "", c.checkLogs() }},
+	)
+}
+
+// hasRows reports whether the started system has keys to check.
+func (c *testCluster) hasRows() bool {
+	s, isDescribed := c.system.(interface{ LacksKeys() bool })
+	return c.system != nil && !c.hasOnlyQueues() && !(isDescribed && s.LacksKeys())
+}
+
+func (c *testCluster) checkOverwrite(ctx context.Context, id string, values map[string]string) (string, error) {
+	maps.Copy(values, valuesOf("another value"))
+	if _, err := c.write(ctx, values); err != nil {
+		return "", err
 	}
-	if c.attached != nil {
-		steps = append(c.attachSteps(), steps[1:]...)
+	hasSwap, err := c.checkSwap(ctx, id, values)
+	if err != nil {
+		return "", err
 	}
-	// These come last: the others need a working client, and may rely on the first node to lead.
-	takeover := takeoverCheck{c, values}
-	last := []step{{"client", takeover.checkClientRestart}, {"failover", takeover.checkFailover}, {"profile", profileCheck{c}.run}}
-	hasFailed := false
-	for _, s := range slices.Concat(steps, c.faultSteps(values), last) {
-		if slices.Contains([]string{"write", "read", "read_all", "overwrite", "delete"}, s.name) && (c.system == nil || c.hasOnlyQueues() || c.lacksKeys()) {
-			continue
-		}
-		if _, hasQueues := c.system.(cluster.Queue); s.name == "queue" && !hasQueues && c.partitionedLog() == nil {
-			continue
-		}
-		if hasFailed && slices.Contains([]string{"client", "failover", "profile"}, s.name) { // they would blame the wrong cause
-			continue
-		}
-		c.Progress("checking " + s.name)
-		details, err := s.runReadable(ctx)
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if err == nil && details == "" {
-			continue
-		}
-		result := Step{s.name, err == nil, details}
-		if err != nil {
-			result.Details = cycle.WithAdvice(err.Error(), c.server)
-			hasFailed = true
-		}
-		if err := emit(result); err != nil {
-			return err
-		}
-		if err != nil && slices.Contains([]string{"start", "attach", "health", "leader", "write", "read_all", "queue", "invariants"}, s.name) {
-			return nil // the others need them
-		}
+	details, err := c.awaitRows(ctx, values)
+	if hasSwap {
+		details += "; swap changed only the expected value"
 	}
-	return nil
+	return details, err
 }
 
 func checkedKey(i int) string { return fmt.Sprintf("key-%d", i) }
@@ -153,6 +97,7 @@ func valuesOf(text string) map[string]string {
 
 func (c *testCluster) checkLeader(ctx context.Context) (string, error) {
 	leader, err := c.awaitLeader(ctx)
+	c.leader = leader
 	if err == nil && len(c.roles) > 0 && (leader == cluster.AnyNode || !c.roles.Of(leader).Serves) {
 		return "every node that serves accepts writes", nil
 	}
@@ -242,7 +187,7 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 		}
 		return nil
 	}
-	if c.traits.Sharded {
+	if c.service.Sharded {
 		err := await(func() error { return c.compareShards(ctx, values) })
 		return fmt.Sprintf("all keys had their copies after %v", time.Since(began).Round(time.Millisecond)), err
 	}
@@ -259,7 +204,7 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 }
 
 func (c *testCluster) listRows(ctx context.Context, n cluster.NodeConfig) ([]cluster.Row, error) {
-	limit := cmp.Or(c.listTimeout, readTimeout)
+	limit := cmp.Or(c.service.ReadTimeout, readTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not list its keys within %v", c.roles.Label(n.Index), limit))
 	defer cancel()
 	contents, err := c.system.ReadAll(ctx, n, c.space)

@@ -4,6 +4,7 @@ package checksystem
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,7 +20,6 @@ import (
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/claim"
@@ -129,11 +129,23 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 		if conflict, ok := errors.AsType[*portguard.ConflictError](err); ok {
 			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.PortConflict, Message: conflict.Error()}})
 		}
+		if stop := fatal(err); stop != nil {
+			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: stop})
+		}
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok && t.Attached {
 			return parent.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
 		}
 		return err
 	})
+}
+
+// fatal returns the reason of a cycle that ends the whole check, or nil.
+func fatal(err error) *event.StopReason {
+	stop, isStop := errors.AsType[*event.StopReason](err)
+	if !isStop {
+		return nil
+	}
+	return stop
 }
 
 func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) (err error) {
@@ -155,11 +167,8 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 	if !ok && !t.Attached {
 		return fmt.Errorf("%s stores no rows: test it with chaosctl run --fault none", service.Name)
 	}
-	c := &testCluster{Task: t, server: server, system: rows, readsSingleKeys: service.ReadsSingleKeys, faults: r.FaultsFor(service), host: place.Host, log: service.Log}
-	c.listTimeout = service.ReadTimeout
-	c.untraceable = profiler.Obstacle(place)
-	c.traits = service.Traits()
-	c.roles, c.space = service.Roles, checkedSpace
+	c := &testCluster{Task: t, server: server, system: rows, service: service, roles: service.Roles, space: checkedSpace}
+	c.attached = attach.For(place, server)
 	if !t.isSandboxed() { // no sandbox provides workDir
 		if c.DataDir, err = os.MkdirTemp("", "chaosctl-check"); err != nil {
 			return err
@@ -167,55 +176,78 @@ func (t Task) run(ctx context.Context, r runner.Registry, emit func(any) error) 
 		defer func() { err = errors.Join(err, os.RemoveAll(c.DataDir)) }()
 	}
 	if c.lab, err = place.Open(ctx, t.Nodes); err != nil && t.Attached {
-		return emit(Step{"attach", false, err.Error()})
+		return emit(Step{Name: "attach", Details: err.Error()})
 	} else if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.lab.Close()) }()
 	ctx = portguard.With(ctx, c.lab)
 	defer func() { err = cmp.Or(portguard.Check(ctx), err) }()
-	release, err := attach.Hold(ctx, c.lab, place.Attached, claim.Holder())
-	if err != nil {
-		return emit(Step{"attach", false, err.Error()})
-	}
-	defer release()
 	c.LogDir = privatetmp.OnHost(t.LogDir)
-	if c.nodes, err = c.lab.NewCluster(server, cycle.NodeConfigs(c.lab, t.Settings, cmp.Or(c.DataDir, workDir), c.roles...), c.LogDir); err != nil {
+	if len(t.Clients) > 0 {
+		return c.withNodes(ctx, func() error { return c.measure(ctx, emit) })
+	}
+	return c.check(ctx, &runner.Plan{Registry: r, Service: service, Place: place}, emit)
+}
+
+// check runs the diagnoses on a cluster of its own. If they pass, cycles try the rest as a campaign would.
+func (c *testCluster) check(ctx context.Context, p *runner.Plan, emit func(any) error) (err error) {
+	release, err := attach.Hold(ctx, c.lab, p.Place.Attached, claim.Holder())
+	if err != nil {
+		return emit(Step{Name: "attach", Details: err.Error()})
+	}
+	prefix := ""
+	if c.attached != nil {
+		prefix = c.attached.Attached().Prefix(rand.Text(), "")
+		c.space = prefix + "check"
+	}
+	var cleanup Step
+	var hasPassed bool
+	var functions []string
+	err = c.withNodes(ctx, func() (err error) {
+		hasPassed, err = c.runSteps(ctx, c.diagnoses(), emit)
+		if hasPassed && profiler.Obstacle(p.Place) == "" {
+			functions = describeFunctions(c.nodes.Nodes(), c.roles)
+		}
+		if c.isHealthy && c.system != nil {
+			cleanup = c.removeKeys(context.WithoutCancel(ctx), prefix)
+		}
+		return err
+	})
+	release() // each cycle holds the service itself
+	if hasPassed && err == nil {
+		err = newCycleCheck(c, p, functions).run(ctx, emit)
+	}
+	if cleanup.Name != "" {
+		err = errors.Join(err, emit(cleanup))
+	}
+	return err
+}
+
+// withNodes creates a cluster for a function, which starts it.
+func (c *testCluster) withNodes(ctx context.Context, use func() error) (err error) {
+	configs := cycle.NodeConfigs(c.lab, c.Settings, cmp.Or(c.DataDir, workDir), c.roles...)
+	if c.nodes, err = c.lab.NewCluster(c.server, configs, c.LogDir); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, c.nodes.Close(context.WithoutCancel(ctx))) }()
-	defer func() { err = errors.Join(err, c.closeClients()) }()
-	c.harness = injection.New(c.lab, c.nodes, server, func(func(context.Context) error) {}) // the end of the lab undoes everything
-	if len(t.Clients) > 0 {
-		return c.measure(ctx, emit)
-	}
-	if attached := attach.For(place, server); attached != nil {
-		return c.checkAttached(ctx, attached, emit)
-	}
-	return c.check(ctx, emit)
+	defer func() { err = errors.Join(err, c.closeClients(), c.nodes.Close(context.WithoutCancel(ctx))) }()
+	return use()
 }
 
 // testCluster is a cluster without faults.
 type testCluster struct {
 	Task
-	system      cluster.System // nil for a service that runs already and takes no workload
-	server      cluster.Server
-	nodes       lab.Cluster
-	lab         lab.Lab
-	host        lab.Host
-	harness     *injection.Harness
-	faults      []fault.Kind
-	log         system.LogPatterns
-	roles       history.Roles
-	space       string        // the namespace of a check
-	attached    attach.Server // nil unless the service runs already
-	isHealthy   bool          // such a service was so at first
-	untraceable string        // why the nodes have no profile, or ""
-	// readsSingleKeys is as in system.Kind.
-	readsSingleKeys bool
-	traits          history.Traits
-	listTimeout     time.Duration // system.Kind.ReadTimeout
-	disconnect      func() error  // of a cluster.Connector
+	system     cluster.System // nil for a service that runs already and takes no workload
+	server     cluster.Server
+	nodes      lab.Cluster
+	lab        lab.Lab
+	service    system.Kind
+	roles      history.Roles
+	space      string        // the namespace of a check
+	attached   attach.Server // nil unless the service runs already
+	leader     int           // of the cluster of the diagnoses
+	isHealthy  bool          // such a service was so at first
+	disconnect func() error  // of a cluster.Connector
 }
 
 func (c *testCluster) start(ctx context.Context) error {

@@ -42,7 +42,7 @@ func (c *testCluster) checkEmpty(ctx context.Context) error {
 // checkList expects the values on all nodes. Then it adds many keys, because a list may return only its first page.
 func (c *testCluster) checkList(ctx context.Context, values map[string]string) (string, error) {
 	details, err := c.awaitRows(ctx, values)
-	if err != nil || c.readsSingleKeys {
+	if err != nil || c.service.ReadsSingleKeys {
 		return details, err
 	}
 	refusals, err := c.writeMany(ctx, values)

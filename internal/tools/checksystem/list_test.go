@@ -8,9 +8,6 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/lab"
-	"chaosctl/cluster/system"
-	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/test/fakelab"
 )
@@ -23,7 +20,7 @@ func TestPaginationIsFoundAtAnySpeed(t *testing.T) {
 				store.OnList = func(_ context.Context, _ *fakelab.Node, rows []cluster.Row) ([]cluster.Row, error) {
 					return rows[:min(pageSize, len(rows))], nil
 				}
-				r := runner.Registry{Systems: []system.Kind{store.Kind()}, Labs: []lab.Kind{store.Lab.Kind()}}
+				r := registryOf(store.Kind(), store.Lab)
 				task := Task{Settings: cycle.Settings{Nodes: 3, Quorum: 2, SettleTimeout: 10 * time.Second}, DataDir: t.TempDir(), Progress: func(string) {}}
 				failures := ""
 				err := task.run(t.Context(), r, func(result any) error {

@@ -5,9 +5,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 
+	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/privatetmp"
 	"chaosctl/metrics/history"
@@ -63,9 +68,64 @@ func (c *testCluster) checkLog(n lab.Node) error {
 	lines := bufio.NewScanner(log)
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
-		if l := c.log.Classify(lines.Text()); l.IsCrash || l.IsDamage || l.IsDiskFull {
+		if l := c.service.Log.Classify(lines.Text()); l.IsCrash || l.IsDamage || l.IsDiskFull {
 			return fmt.Errorf("campaigns take this line of %s for a crash, damaged data or a full disk: %.200q", c.roles.Label(n.Config().Index), lines.Text())
 		}
 	}
 	return nil
+}
+
+// Bounds of the logs of a failed step.
+const (
+	shownLines  = 5 // of each node
+	shownLength = 300
+)
+
+// lastLines returns the end of the logs of the cluster of the diagnoses. An existing service has its own.
+func (c *testCluster) lastLines() string {
+	if c.attached != nil {
+		return ""
+	}
+	return c.endsOfLogs(func(node int) (io.ReadCloser, error) { return c.nodes.Nodes()[node].Log() })
+}
+
+func (c *testCluster) endsOfLogs(open func(node int) (io.ReadCloser, error)) string {
+	var lines []string
+	for node := range c.Nodes {
+		log, err := open(node)
+		if err != nil { // it has not started
+			continue
+		}
+		tail := cluster.NewTail(shownLines)
+		_, _ = io.Copy(tail, log) // a part is better than none
+		_ = log.Close()
+		for _, line := range tail.Lines() {
+			lines = append(lines, fmt.Sprintf("%s: %.*s", c.roles.Label(node), shownLength, c.redactor.Text(line)))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// takeLogs returns the end of the logs that a failed cycle has left in a folder. It adds them to the kept ones.
+func (c *testCluster) takeLogs(dir string) string {
+	for _, kept := range c.logFiles() {
+		_ = appendFile(kept, filepath.Join(dir, filepath.Base(kept))) // the step still shows their end
+	}
+	return c.endsOfLogs(func(node int) (io.ReadCloser, error) {
+		return os.Open(filepath.Join(dir, history.NodeName(node)+".log"))
+	})
+}
+
+func appendFile(to, from string) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	target, err := os.OpenFile(to, os.O_WRONLY|os.O_APPEND|os.O_CREATE|syscall.O_NOFOLLOW, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(target, source)
+	return errors.Join(err, target.Close())
 }

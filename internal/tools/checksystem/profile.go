@@ -9,60 +9,34 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/symbols"
-	"chaosctl/internal/sys/wait"
-	"chaosctl/runner/load/application"
+	"chaosctl/metrics/history"
 )
 
 // maxListed is the number of files and of links in the step of a role.
 const maxListed = 6
 
-// profileCheck shows what the search can observe of each role. It never fails, because the search can do without a profile.
-type profileCheck struct{ *testCluster }
-
-func (c profileCheck) run(ctx context.Context) (string, error) {
-	if c.untraceable != "" {
-		return c.untraceable, nil
+// describeProfile shows what the search can observe of each role. It never fails, because the search can do without a profile.
+func (c *cycleCheck) describeProfile(context.Context) (string, error) {
+	if obstacle := profiler.Obstacle(c.runner.Place); obstacle != "" {
+		return obstacle, nil
 	}
-	p := profiler.New(ctx, c.nodes.Nodes(), c.harness.Hooks)
-	p.WatchLinks()
-	p.WatchSteps(ctx, 0)
-	c.work(ctx)
-	seen := p.Stop()
+	seen := cmp.Or(c.quiet.Record.Profile, &profile.Profile{})
 	parts := seen.Gaps
-	for i, n := range c.nodes.Nodes() {
-		if role := c.roles.Of(i); !role.External && (i == 0 || !role.CanReplace(c.roles.Of(i-1))) {
-			parts = append(parts, describeRole(role.Name, n, seen))
+	for node, functions := range c.functions {
+		if functions != "" {
+			parts = append(parts, describeRole(c.roles.Of(node).Name, functions, *seen))
 		}
 	}
 	return strings.Join(parts, ". "), nil
 }
 
-// work repeats some requests. Earlier steps have reported their errors.
-func (c profileCheck) work(ctx context.Context) {
-	const backgroundWork = 200 * time.Millisecond // of workers and replicas, whose end no request shows
-	if c.system != nil && !c.hasOnlyQueues() && !c.lacksKeys() {
-		_, _ = c.write(ctx, valuesOf("a profiled value"))
-	}
-	if app, ok := c.server.(application.Server); ok {
-		node, err := c.primary(ctx)
-		if err != nil {
-			return
-		}
-		for i, o := range app.Operations() {
-			app.Perform(ctx, node, application.Call{Name: o.Name, Key: fmt.Sprintf("%s-profile.%d", c.space, i), Seed: 1}, func() {})
-		}
-	}
-	wait.Sleep(ctx, backgroundWork)
-}
-
-func describeRole(role string, n lab.Node, seen profile.Profile) string {
+func describeRole(role, functions string, seen profile.Profile) string {
 	calls := map[string][]string{}
 	for _, s := range seen.Steps {
 		if s.Role == role && s.Call != filecall.Send {
@@ -79,7 +53,7 @@ func describeRole(role string, n lab.Node, seen profile.Profile) string {
 			links = append(links, fmt.Sprintf("%s (%s)", address, l.Protocol))
 		}
 	}
-	return fmt.Sprintf("%s: %s; files: %s; links: %s", cmp.Or(role, "each node"), describeFunctions(n), listOrNone(files), listOrNone(links))
+	return fmt.Sprintf("%s: %s; files: %s; links: %s", cmp.Or(role, "each node"), functions, listOrNone(files), listOrNone(links))
 }
 
 func listOrNone(names []string) string {
@@ -89,8 +63,19 @@ func listOrNone(names []string) string {
 	return cmp.Or(strings.Join(names, ", "), "none seen")
 }
 
-// describeFunctions says at how many functions a fault can hold the largest program of a node.
-func describeFunctions(n lab.Node) string {
+// describeFunctions returns a text for each running node that is the first of its kind.
+func describeFunctions(nodes []lab.Node, roles history.Roles) []string {
+	texts := make([]string, len(nodes))
+	for i, n := range nodes {
+		if role := roles.Of(i); !role.External && (i == 0 || !role.CanReplace(roles.Of(i-1))) {
+			texts[i] = functionsOf(n)
+		}
+	}
+	return texts
+}
+
+// functionsOf says at how many functions a fault can hold the largest program of a node.
+func functionsOf(n lab.Node) string {
 	pids, _ := n.Process().PIDs() // a node that has ended has none
 	description := "no functions, as in an interpreter or a program without symbols"
 	most := 0

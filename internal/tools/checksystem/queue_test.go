@@ -9,9 +9,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/test/fakelab"
 )
@@ -63,7 +61,7 @@ func TestDequeueMayTimeOutButNotLoseItsMessage(t *testing.T) {
 			b.Store = &fakelab.Store{Lab: fakelab.New()}
 			kind := b.Kind()
 			kind.Open = func(system.Options) cluster.Server { return b }
-			r := runner.Registry{Systems: []system.Kind{kind}, Labs: []lab.Kind{b.Lab.Kind()}}
+			r := registryOf(kind, b.Lab)
 			task := Task{Settings: cycle.Settings{Nodes: 1, Quorum: 1, SettleTimeout: time.Second}, DataDir: t.TempDir(), Progress: func(string) {}}
 			var got Step
 			err := task.run(t.Context(), r, func(result any) error {

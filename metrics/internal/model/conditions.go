@@ -29,7 +29,8 @@ func (m *Model) findConditions() {
 			m.addAftermath(w, node, slices.Contains(lost, node) && (w.Disk == history.DiskGone || w.Disk == history.DiskCorrupt))
 		}
 		for _, node := range w.Guests {
-			if w.DiskFailed {
+			getsErrors := w.Facts[history.ReadsFail] > 0 || !slices.Contains(w.ReadOnlyGuests, node)
+			if w.DiskFailed && getsErrors {
 				m.add(condition{fault: w, possible: Interval{w.InjectStarted, m.recoveredAfter(node, orUnbounded(w.Healed))}}, failing, node)
 			}
 		}

@@ -18,16 +18,17 @@ type Excuse struct {
 
 // The kinds of excused events.
 const (
-	failedRequests = "failed requests"
-	lostWrites     = "lost writes"
-	changesAtRisk  = "changes at risk"
-	exits          = "exits"
-	cleanExits     = "clean exits under a restart policy"
-	crashLines     = "crash lines"
-	hinderedStarts = "hindered starts"
-	disagreements  = "disagreements"
-	violations     = "violations of invariants"
-	rises          = "rises of resource usage"
+	failedRequests    = "failed requests"
+	lostWrites        = "lost writes"
+	missingOperations = "missing operations"
+	changesAtRisk     = "changes at risk"
+	exits             = "exits"
+	cleanExits        = "clean exits under a restart policy"
+	crashLines        = "crash lines"
+	hinderedStarts    = "hindered starts"
+	disagreements     = "disagreements"
+	violations        = "violations of invariants"
+	rises             = "rises of resource usage"
 	// ReadOnlyNodes is the kind of the nodes that clients did not write to.
 	ReadOnlyNodes = "read-only nodes"
 )
@@ -89,7 +90,7 @@ func (m *Model) Excuses() []Excuse {
 				m.find(impaired|down, func(c *condition) bool { return c.possible.From <= k.At })))
 		}
 	}
-	all = slices.Concat(all, coordinationExcuses(m), growthExcuses(m))
+	all = slices.Concat(all, coordinationExcuses(m), growthExcuses(m), toleratedOperations(m))
 	all = slices.DeleteFunc(append(append(all, m.excusedLosses()...), m.readOnlyNodes()), func(e Excuse) bool { return e.Count == 0 })
 	slices.SortStableFunc(all, func(a, b Excuse) int { return cmp.Compare(a.From, b.From) })
 	return all

@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -84,12 +83,15 @@ func Outages(m *Model) []Wait {
 	if len(m.Liveness) == 0 {
 		return uncheckedOutages(m)
 	}
-	var waits []Wait
+	return owedWaits(m, func(w history.LivenessWait) bool { return !w.Declined || isRefusedByFault(m, w.Operation) })
+}
+
+func owedWaits(m *Model, counts func(history.LivenessWait) bool) (waits []Wait) {
 	duties := findDuties(m)
 	for _, check := range m.Liveness {
 		for _, w := range check.Waits {
 			for _, d := range duties {
-				if wait, isOwed := owedPart(m, w, d); isOwed {
+				if wait, isOwed := owedPart(m, w, d); isOwed && counts(w) {
 					waits = append(waits, wait)
 				}
 			}
@@ -117,6 +119,10 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		Operation:   w.Operation,
 		IsTotal:     w.Total,
 		hasTimeouts: w.Slow,
+		attempts:    len(attempts),
+	}
+	if w.Declined {
+		wait.Control = refusalOf(m, w.Operation).Evidence
 	}
 	if w.Key != "" {
 		wait.What += " of " + w.Key
@@ -129,30 +135,4 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		wait.What = fmt.Sprintf("without the optional %s, %s", m.Roles.Labels(touched), wait.What)
 	}
 	return wait, true
-}
-
-// OnlyDeclined returns one of the operations of an application that has declined all changes since its last fault, or nil. A
-// shop that has sold out still serves if it serves reads. One that no longer knows the client or the path does not.
-func OnlyDeclined(m *Model) *history.Unserved {
-	since := m.UndisturbedFrom(history.Unbounded)
-	var hasChanged, hasRead, isLockedOut bool
-	for i := range m.Operations {
-		switch op := &m.Operations[i]; {
-		case op.Returned < since:
-		case op.Outcome == history.OK:
-			hasChanged = hasChanged || op.Kind != history.Read
-			hasRead = hasRead || op.Kind == history.Read
-		case op.Kind != history.Read:
-			isLockedOut = isLockedOut || op.Code == http.StatusUnauthorized || op.Code == http.StatusNotFound
-		}
-	}
-	if hasChanged || hasRead && !isLockedOut {
-		return nil
-	}
-	for _, check := range m.Liveness {
-		if check.Began >= since && len(check.Unserved) > 0 {
-			return &check.Unserved[0]
-		}
-	}
-	return nil
 }

@@ -16,6 +16,7 @@ type Wait struct {
 	Error       string        // the last one of an operation, or that of a reading; What is the reading's node then
 	Commonest   string        // of the errors of an operation; may be empty
 	Operation   string        // that was not served
+	Control     string        // of a declined operation: what a cluster without faults did with it
 	IsTotal     bool          // its node served no other one either
 	IsRestart   bool
 	IsOver      bool // the awaited event has happened
@@ -24,7 +25,10 @@ type Wait struct {
 	IsFailover  bool // the others had to take over from a node that was down
 
 	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
+	attempts    int  // of an operation
 }
+
+func (w Wait) exceeds(limit time.Duration) bool { return w.Length()-w.Allowance > limit }
 
 // RestartWaits returns how long each restart took that succeeded.
 func RestartWaits(m *Model) (waits []Wait) {
@@ -40,7 +44,7 @@ func RestartWaits(m *Model) (waits []Wait) {
 func Overdue(m *Model) []Wait {
 	agreements, _ := m.Agreements()
 	waits := slices.Concat(RestartWaits(m), agreements, Outages(m))
-	waits = slices.DeleteFunc(waits, func(w Wait) bool { return w.Length()-w.Allowance <= m.Expectations.MaxRecovery })
+	waits = slices.DeleteFunc(waits, func(w Wait) bool { return !w.exceeds(m.Expectations.MaxRecovery) })
 	slices.SortStableFunc(waits, func(a, b Wait) int { return cmp.Or(precedence(a)-precedence(b), cmp.Compare(a.From, b.From)) })
 	return append(waits, m.Unreadable()...)
 }
@@ -71,6 +75,9 @@ func (m *Model) IsDueToHost(w Wait, limit time.Duration) bool {
 // Agreements returns how long the nodes took to agree whenever they had to. The reading that shows it does not count, because it
 // may be slow. It also returns the nodes that could not be read then: they may have agreed long before.
 func (m *Model) Agreements() (waits []Wait, unread []int) {
+	if len(m.Unlisted) > 0 { // the harness has waited for rows that the list leaves out
+		return nil, nil
+	}
 	for _, c := range m.Checkpoints {
 		if c.since == 0 || !m.MustAgree(c) && !m.MustCatchUp(c) {
 			continue

@@ -185,8 +185,15 @@ func (s *Storage) Mounts(service string) (mounts []container.Mount) {
 }
 
 // Guests returns the other instances that mount a part of the disk of one.
-func (s *Storage) Guests(instance int) (guests []int) {
-	for _, u := range s.uses {
+func (s *Storage) Guests(instance int) []int { return s.guests(instance, s.uses) }
+
+// Writers returns the Guests that may write there.
+func (s *Storage) Writers(instance int) []int {
+	return s.guests(instance, s.find(func(u use) bool { return !u.ReadOnly }))
+}
+
+func (s *Storage) guests(instance int, uses []use) (guests []int) {
+	for _, u := range uses {
 		if u.Home == s.instances[instance].Disk && u.instance != instance && !slices.Contains(guests, u.instance) {
 			guests = append(guests, u.instance)
 		}

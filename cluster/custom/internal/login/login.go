@@ -14,6 +14,8 @@ type Credentials struct {
 	Cookies    *request.Jar
 	Values     map[string]any
 	IsLoggedIn bool
+	// Epoch is that of the pool at the login, or at the last attempt to replace it.
+	Epoch atomic.Int64
 }
 
 // Client is one user of the service. It shows the same credentials to all nodes, until one of them refuses these. So it works with
@@ -44,9 +46,10 @@ func (c *Client) At(node int) *Credentials {
 
 // Fork returns a client that continues the session at a node, whatever this one does next.
 func (c *Client) Fork(node int) *Client {
-	copied := *c.At(node)
-	copied.Cookies = copied.Cookies.Clone()
-	return newClient(c.Number, &copied)
+	own := c.At(node)
+	copied := &Credentials{Cookies: own.Cookies.Clone(), Values: own.Values, IsLoggedIn: own.IsLoggedIn}
+	copied.Epoch.Store(own.Epoch.Load())
+	return newClient(c.Number, copied)
 }
 
 // Renew replaces credentials that a node has refused. It prefers those of a later login, because a service may allow each user only
@@ -99,6 +102,9 @@ const maxOwn = 64
 type Pool struct {
 	Reader   *Client // of invariants, full reads and drivers
 	Operator *Client // of setup, ready, faults and the like
+
+	// Epoch counts the events that may have ended sessions, such as faults and restarts.
+	Epoch atomic.Int64
 
 	numbered atomic.Int64
 	mu       sync.Mutex // guards the fields below

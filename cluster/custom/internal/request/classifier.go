@@ -1,6 +1,7 @@
 package request
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,7 @@ type patternList struct {
 	key      string
 	meaning  meaning
 	patterns []string
+	isOwn    bool // the description has it
 }
 
 // classifier finds the meaning of responses.
@@ -42,19 +44,21 @@ func newClassifier(s Spec, mismatches []string) classifier {
 	}
 	// Failures come before success, because a service may say 200 and then name an error.
 	own := []patternList{
-		{"unknown", unknown, s.Unknown}, {"not_leader", notLeader, s.NotLeader}, {"mismatch", mismatch, s.Mismatch}, {"too_old", mismatch, s.TooOld},
-		{"not_found", notFound, s.NotFound}, {"refused", refused, s.Refused}, {"ok", done, s.OK},
+		{"unknown", unknown, s.Unknown, true}, {"not_leader", notLeader, s.NotLeader, true}, {"mismatch", mismatch, s.Mismatch, true},
+		{"too_old", mismatch, s.TooOld, true}, {"not_found", notFound, s.NotFound, true}, {"refused", refused, s.Refused, true},
+		{"ok", done, s.OK, true},
 	}
 	for _, list := range own {
 		list.patterns = slices.Clone(list.patterns)
 		c.lists = append(c.lists, list)
 	}
 	if s.form() == httpForm && s.Mismatch == nil && s.TooOld == nil {
-		c.lists = append(c.lists, patternList{"mismatch", mismatch, mismatches})
+		c.lists = append(c.lists, patternList{"mismatch", mismatch, mismatches, false})
 	}
 	for _, list := range own {
 		if pattern, hasDefault := defaults[list.meaning]; hasDefault && list.patterns == nil {
 			list.patterns = []string{pattern}
+			list.isOwn = false
 			c.lists = append(c.lists, list)
 		}
 	}
@@ -77,6 +81,13 @@ func (c classifier) meaning(a Response) meaning {
 	return unknown
 }
 
+// isListed reports whether the description names a response by its status or its text. A class such as 4xx names none.
+func (c classifier) isListed(a Response) bool {
+	return slices.ContainsFunc(c.lists, func(list patternList) bool {
+		return list.isOwn && slices.ContainsFunc(list.patterns, func(pattern string) bool { return kindOf(pattern) != codeClass && matches(a, pattern) })
+	})
+}
+
 // hasWords reports whether the meaning of a response may depend on its text.
 func (c classifier) hasWords() bool {
 	isWord := func(pattern string) bool { return kindOf(pattern) == inText }
@@ -97,6 +108,10 @@ func (c classifier) outcome(got Response, err error) cluster.WriteResult {
 	result := cluster.WriteResult{
 		Outcome: cluster.Refused, Code: got.Code, Body: got.head(), Err: err,
 		NotLeader: m == notLeader, Mismatch: m == mismatch, NotFound: m == notFound,
+	}
+	if got.IsRedirect() {
+		location, _, _ := strings.Cut(got.Header.Get("Location"), "?") // a query may have a token
+		result.Body = strings.TrimSuffix(fmt.Sprintf("redirect to %.200s: %s", location, result.Body), ": ")
 	}
 	if m == unknown {
 		result.Outcome = cluster.Unknown

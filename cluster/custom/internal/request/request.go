@@ -19,6 +19,7 @@ import (
 	"chaosctl/cluster/httpclient"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/exchange"
 )
 
 //go:generate go run ./mkreference ../../../../docs/reference/requests.md
@@ -183,8 +184,9 @@ type Call struct {
 }
 
 // Do expands the request and sends it once. It classifies the response, checks the conditions, and captures the values.
-func (r *Request) Do(ctx context.Context, t Transport, c Call) Response {
-	got := r.send(ctx, t, c)
+func (r *Request) Do(ctx context.Context, t Transport, c Call) (got Response) {
+	defer func() { exchange.Observe(ctx, func() exchange.Exchange { return exchangeOf(r, c, got) }) }()
+	got = r.send(ctx, t, c)
 	got.request = r
 	r.reportUnreadable(ctx, got.Result.Err)
 	if !got.IsOK() || r.JoinsItems() {
@@ -228,15 +230,10 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 	limit := cmp.Or(r.rules.maxResponse, bounded.MaxAnswer)
 	var got Response
 	var err error
-	switch {
-	case r.spec.form() == httpForm:
+	if r.spec.form() == httpForm {
 		got, err = sendHTTP(ctx, r, t, c, limit)
-	case r.rules.OnNode:
-		got, err = capture(ctx, t.NodeCommand(r.spec.Command, c.Variables), limit, c.Run)
-	case r.rules.keepsEnd:
-		got, err = captureEnd(ctx, t.ClientCommand(r.spec.Command, c.Variables))
-	default:
-		got, err = capture(ctx, t.ClientCommand(r.spec.Command, c.Variables), limit, runAsClient(c.Sent))
+	} else {
+		got, err = r.runCommand(ctx, t, c, limit)
 	}
 	if err == nil {
 		got, err = r.decode(got, limit)
@@ -246,6 +243,25 @@ func (r *Request) send(ctx context.Context, t Transport, c Call) Response {
 		got.Result = cluster.WriteResult{Outcome: cluster.Acknowledged, Code: got.Code}
 	}
 	return got
+}
+
+func (r *Request) runCommand(ctx context.Context, t Transport, c Call, limit int) (got Response, err error) {
+	build := t.ClientCommand
+	if r.rules.OnNode {
+		build = t.NodeCommand
+	}
+	cmd := build(r.spec.Command, c.Variables)
+	words := slices.Clone(cmd.Args) // a lab may wrap the command
+	switch {
+	case r.rules.OnNode:
+		got, err = capture(ctx, cmd, limit, c.Run)
+	case r.rules.keepsEnd:
+		got, err = captureEnd(ctx, cmd)
+	default:
+		got, err = capture(ctx, cmd, limit, runAsClient(c.Sent))
+	}
+	got.command = words
+	return got, err
 }
 
 func (r *Request) callMethod(ctx context.Context, t Transport, c Call) Response {

@@ -33,9 +33,10 @@ type Response struct {
 	Rejection error
 
 	request     *Request
-	url         string // of an HTTP request
-	hasMessages bool   // Call.Each has got the body
-	isUnseen    bool   // the service has not seen the request
+	url         string   // of an HTTP request
+	command     []string // that has run
+	hasMessages bool     // Call.Each has got the body
+	isUnseen    bool     // the service has not seen the request
 }
 
 // Failure is the error of a complete response that is not ok, or of which a condition is false.
@@ -51,6 +52,16 @@ func IsFailure(err error) bool {
 
 // IsOK reports whether the request has succeeded.
 func (r Response) IsOK() bool { return r.Result.Outcome == cluster.Acknowledged }
+
+// IsRedirect reports whether the response sends the client to another address.
+func (r Response) IsRedirect() bool {
+	return r.Code >= http.StatusMultipleChoices && r.Code < http.StatusBadRequest && r.Header.Get("Location") != ""
+}
+
+// IsListed reports whether the description of the request expects this very response.
+func (r Response) IsListed() bool {
+	return r.WasSent() && r.Result.Err == nil && r.request.classifier.isListed(r)
+}
 
 // Err returns why the request has not succeeded, or nil.
 func (r Response) Err() error {

@@ -32,6 +32,7 @@ func newChecklist(w *workload, check load.Check) load.Checklist {
 	for _, o := range w.all {
 		step := load.Step{Operation: o.Name, IsRead: o.IsRead, IsRequired: true, IsSampled: true, IsIndependent: true}
 		step.Try = func(ctx context.Context, node int) load.Attempt { return c.try(ctx, o, node) }
+		step.Prepare = func(ctx context.Context, node int) { c.send(ctx, w.changes, node) }
 		switch {
 		case o.Weight == 0:
 		case o.IsRead:
@@ -45,7 +46,7 @@ func newChecklist(w *workload, check load.Check) load.Checklist {
 
 func (c *checker) try(ctx context.Context, o application.Operation, node int) load.Attempt {
 	for {
-		a := c.send(ctx, o, node)
+		a := c.send(ctx, []application.Operation{o}, node)
 		if a.Outcome == cluster.Acknowledged {
 			c.hasAcknowledged.Store(true)
 		}
@@ -56,15 +57,16 @@ func (c *checker) try(ctx context.Context, o application.Operation, node int) lo
 	}
 }
 
-func (c *checker) send(ctx context.Context, o application.Operation, node int) load.Attempt {
+// send sends one of some operations.
+func (c *checker) send(ctx context.Context, from []application.Operation, node int) load.Attempt {
 	w := c.workload
-	only := []application.Operation{o}
 	if c.check.Occasion == load.BeforeLoad {
-		call := w.draw(only, c.check.Namespace, firstTrial+int(c.trials.Add(1))).Call
-		return load.Attempt{WriteResult: w.Perform(ctx, w.nodes[node], call, func() {}).WriteResult}
+		call := w.draw(from, c.check.Namespace, firstTrial+int(c.trials.Add(1))).Call
+		result := w.Perform(ctx, w.nodes[node], call, func() {})
+		return load.Attempt{WriteResult: result.WriteResult, IsListed: result.IsListed}
 	}
 	return c.check.Do(ctx, node, func(call load.Call) (load.Request, bool) {
-		return w.request(w.draw(only, w.namespace, call.Index)), true
+		return w.request(w.draw(from, w.namespace, call.Index)), true
 	})
 }
 

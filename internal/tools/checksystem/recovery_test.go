@@ -8,9 +8,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/test/fakelab"
 )
@@ -40,10 +38,10 @@ func TestFailoverAndClientRestartAreTried(t *testing.T) {
 		isManual bool
 		last     Step
 	}{
-		"correct":        {connectedStore{}, false, Step{"failover", true, "after the kill of node0"}},
-		"a fixed leader": {connectedStore{hasFixedLeader: true}, false, Step{"failover", false, "response 403"}},
-		"no promise":     {connectedStore{hasFixedLeader: true}, true, Step{"client", true, "restart"}},
-		"a lost token":   {connectedStore{losesToken: true}, false, Step{"client", false, "response 403"}},
+		"correct":        {connectedStore{}, false, Step{Name: "failover", OK: true, Details: "after the kill of node0"}},
+		"a fixed leader": {connectedStore{hasFixedLeader: true}, false, Step{Name: "failover", OK: false, Details: "response 403"}},
+		"no promise":     {connectedStore{hasFixedLeader: true}, true, Step{Name: "client", OK: true, Details: "restart"}},
+		"a lost token":   {connectedStore{losesToken: true}, false, Step{Name: "client", OK: false, Details: "response 403"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &test.store
@@ -53,7 +51,7 @@ func TestFailoverAndClientRestartAreTried(t *testing.T) {
 			task := Task{Settings: cycle.Settings{Nodes: 3, Quorum: 2, SettleTimeout: time.Second}, DataDir: t.TempDir(), Progress: func(string) {}}
 			task.Guarantees.ManualFailover = test.isManual
 			var got Step
-			err := task.run(t.Context(), runner.Registry{Systems: []system.Kind{kind}, Labs: []lab.Kind{s.Lab.Kind()}}, func(result any) error {
+			err := task.run(t.Context(), registryOf(kind, s.Lab), func(result any) error {
 				if step := result.(Step); step.Name != "profile" {
 					got = step
 				}

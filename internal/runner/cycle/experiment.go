@@ -1,0 +1,105 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// Experiment is a short cycle that tests the description of a service, and not the service. Its nodes end while no request is in flight.
+type Experiment struct {
+	Kills [][]int // groups of nodes; each returns before the next one ends
+	// NeedsFailover lets clients work while a group is down.
+	NeedsFailover bool
+	// Fault is healed right after its injection. It may be nil.
+	Fault        *fault.Fault
+	SkipsDrivers bool
+	Operations   int // of each round; 0 for a few
+
+	losesData    bool // the killed nodes return without the changes of the cycle
+	watchesFiles bool // outside the folders of the nodes
+}
+
+// Leader stands in Experiment.Kills for the node that leads at that time.
+const Leader = -1
+
+// operationsPerLoad is the length of each round of an experiment.
+const operationsPerLoad = 16
+
+// loads returns the number of rounds. More operations follow a loss than precede it, so that they get any ids that it has freed.
+func (e *Experiment) loads() int {
+	switch {
+	case e.losesData:
+		return 3
+	case e.NeedsFailover:
+		return 1 + len(e.Kills)
+	}
+	return 1
+}
+
+// RunExperiment runs an experiment in place of the schedule. Like any cycle, it may leave its cluster to the next one.
+func (r *Runner) RunExperiment(ctx context.Context, number int, e Experiment) Result {
+	planned, settings := r.Schedule, r.Settings
+	defer func() {
+		r.Schedule = planned
+		r.Settings = settings
+		r.experiment = nil
+	}()
+	r.experiment = &e
+	r.Schedule = schedule.Schedule{Name: "control", Rounds: make([]schedule.Round, e.loads())}
+	r.Settings.Writes = cmp.Or(e.Operations, operationsPerLoad) * e.loads()
+	r.Settings.Guarantees.Bounded = false // so few operations show no leak
+	return r.Run(ctx, number, 1)
+}
+
+// CheckSeededLoss takes acknowledged changes from all nodes that hold data, and reports whether the checkers notice. The runner must have
+// no cluster.
+func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
+	result := lossControl{r}.run(ctx)
+	if !result.Reported && ctx.Err() != nil {
+		return metrics.SeededLoss{Checkers: []string{}, Reason: "the control for losses was interrupted"}
+	}
+	return result
+}
+
+// StopCluster ends the cluster that a cycle has left, if no other cycle follows after all.
+func (r *Runner) StopCluster(ctx context.Context, number int) error {
+	if !r.HasCluster() {
+		return nil
+	}
+	return discard(ctx, r.begin(number, 1))
+}
+
+// experimentStages returns the stages of an experiment between its warm-up and its final read.
+func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage {
+	e := c.plan.experiment
+	var all []stage
+	if e.losesData {
+		all = append(all, stage{name: "warmup", run: c.killer.rememberData})
+	}
+	all = append(all, load)
+	if e.losesData {
+		all = append(all, stage{name: history.LoadStage, run: c.killer.addBacklog})
+	}
+	all = append(all, settleA)
+	if e.Fault != nil {
+		all = append(all, stage{name: "fault", run: func(ctx context.Context) error { return c.killer.tryFault(ctx, *e.Fault) }})
+		all = slices.Concat(all, recovery, []stage{{name: history.RecoverStage, run: c.checkLiveness}, settleA})
+	}
+	for _, group := range e.Kills {
+		all = append(all, stage{name: "kill", run: func(ctx context.Context) error { return c.killer.kill(ctx, group) }})
+		if e.NeedsFailover {
+			all = append(all, load, settleA)
+		}
+		all = append(all, recovery...)
+	}
+	if e.losesData {
+		all = slices.Concat(all, []stage{load, load, settleA})
+	}
+	return all
+}

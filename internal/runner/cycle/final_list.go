@@ -1,0 +1,148 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/runner/liveness"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// confirmedRows bounds the single reads that confirm the final lists, in each direction.
+const confirmedRows = 32
+
+// finalList compares the last lists of a described service with single reads, as a client would send them.
+type finalList struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	observer *observer
+}
+
+// reader returns nil unless the description has both a list and a single read.
+func (l *finalList) reader() cluster.RowReader {
+	described, isDescribed := l.plan.server.(interface{ Offers(operation string) bool })
+	if !isDescribed || !described.Offers("read") || l.plan.traits.ReadsSingleKeys || !l.rec.history.HasRows() {
+		return nil
+	}
+	reader, _ := l.plan.server.(cluster.RowReader)
+	return reader
+}
+
+// findUnlisted records a sample of the keys that no node lists, if single reads find all of it. Otherwise some are really lost.
+func (l *finalList) findUnlisted(ctx context.Context) {
+	h := &l.rec.history
+	h.Unlisted = nil // the stage runs again after a late exit
+	reader := l.reader()
+	if reader == nil {
+		return
+	}
+	main := h.ByNamespace()[0]
+	final := main.LastObservationsAt(history.AtFinal)
+	if len(final) == 0 || anyUnreadable(final) {
+		return
+	}
+	isListed := map[string]bool{}
+	for _, o := range final {
+		for _, row := range o.Rows {
+			isListed[row.Key] = true
+		}
+	}
+	unlisted := slices.DeleteFunc(metrics.MustSurvive(h), func(op *history.Operation) bool { return isListed[op.Key] })
+	var keys []string
+	for _, op := range spread(unlisted, confirmedRows) {
+		if !slices.ContainsFunc(final, func(o history.Observation) bool { return l.finds(ctx, reader, o.Node, op) }) {
+			return
+		}
+		keys = append(keys, op.Key)
+	}
+	h.Unlisted = keys
+}
+
+// finds also compares the value, because a service may respond to any path with a page.
+func (l *finalList) finds(ctx context.Context, reader cluster.RowReader, node int, write *history.Operation) bool {
+	row, isFound, err := reader.Read(ctx, l.nodes.node(node).Config(), write.ID)
+	if err != nil || !isFound {
+		return false
+	}
+	return slices.ContainsFunc(l.rec.history.Operations, func(op history.Operation) bool {
+		return op.Kind == history.Write && op.Key == write.Key && op.Hash == history.ContentHash(row.Value)
+	})
+}
+
+// listedRow is a row in the final list of a node.
+type listedRow struct {
+	history.Row
+	node int
+}
+
+// steps returns the step of the liveness check that reads a sample of the listed rows, each at a node that lists it.
+func (l *finalList) steps() []load.Step {
+	reader := l.reader()
+	if reader == nil {
+		return nil
+	}
+	open := spread(l.listedInOrder(), confirmedRows)
+	try := func(ctx context.Context, _ int) load.Attempt {
+		for ; len(open) > 0; open = open[1:] {
+			if err := l.confirm(ctx, reader, open[0]); err != nil {
+				return liveness.FromError(err)
+			}
+		}
+		return liveness.FromError(nil)
+	}
+	return []load.Step{{Operation: "read", Try: try, IsRead: true, IsShared: true, IsPatient: true}}
+}
+
+// listedInOrder returns the listed rows in the order of their writes, so that a sample has old and new ones. The nodes take turns.
+func (l *finalList) listedInOrder() (rows []listedRow) {
+	main := l.rec.history.ByNamespace()[0]
+	listings := map[string][]listedRow{}
+	for _, o := range main.LastObservationsAt(history.AtFinal) {
+		for _, row := range o.Rows {
+			listings[row.Key] = append(listings[row.Key], listedRow{row, o.Node})
+		}
+	}
+	acked := main.Acked()
+	slices.SortStableFunc(acked, func(a, b history.Operation) int { return cmp.Compare(a.Returned, b.Returned) })
+	for _, op := range acked {
+		if copies := listings[op.Key]; len(copies) > 0 {
+			rows = append(rows, copies[len(rows)%len(copies)])
+			delete(listings, op.Key)
+		}
+	}
+	return rows
+}
+
+// confirm lists the node again if it lacks a row, which may have expired or been deleted late.
+func (l *finalList) confirm(ctx context.Context, reader cluster.RowReader, row listedRow) error {
+	_, isFound, err := reader.Read(ctx, l.nodes.node(row.node).Config(), row.ID)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", row.ID, err)
+	case isFound:
+		return nil
+	}
+	again := l.observer.readNode(ctx, history.DuringLoad, row.node, l.rec.history.Namespace)
+	if again.Readable() && !slices.ContainsFunc(again.Rows, func(other history.Row) bool { return other.Key == row.Key }) {
+		return nil
+	}
+	return fmt.Errorf("%s: not found, although the node lists it", row.ID)
+}
+
+// spread returns at most n elements at even distances, with the last one.
+func spread[T any](all []T, n int) []T {
+	if len(all) <= n {
+		return all
+	}
+	sample := make([]T, n)
+	for i := range sample {
+		sample[i] = all[(i+1)*len(all)/n-1]
+	}
+	return sample
+}

@@ -1,0 +1,233 @@
+package cycle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/profiler"
+	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// killer ends the nodes of an Experiment, and takes their data. Its windows claim an intact disk, so that the model excuses no loss.
+type killer struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	load     *loadDriver
+	attached *attachment
+	cleanup  *cleanupStack
+
+	outside *profiler.OutsideWatch // nil unless the experiment watches files
+	reach
+}
+
+// reach says where a loss has not taken effect.
+type reach struct {
+	changedOutside []string // a warning for each role
+	sparedData     string   // as in FaultWindow.Limit
+}
+
+// prepare precedes the first start of the nodes.
+func (k *killer) prepare(ctx context.Context) {
+	e := k.plan.experiment
+	if e != nil && e.watchesFiles && profiler.Obstacle(k.plan.place) == "" {
+		k.outside = profiler.NewOutsideWatch(ctx, k.nodes.all(), k.nodes.harness.Hooks)
+	}
+}
+
+// canRevert reports whether the folders of the nodes belong to chaosctl, and are on this host.
+func canRevert(place lab.Kind) bool { return slices.Contains(place.Capabilities, lab.LocalFiles) }
+
+func (k *killer) copyOf(node int) string {
+	return filepath.Join(k.plan.dir(), "copy-of-"+history.NodeName(node))
+}
+
+// rememberData copies the folders of the nodes that will lose data. They are all stopped meanwhile, so that the copies fit each other.
+func (k *killer) rememberData(ctx context.Context) error {
+	if !canRevert(k.plan.place) {
+		return nil
+	}
+	nodes := slices.Concat(k.plan.experiment.Kills...)
+	for _, node := range nodes {
+		isExternal := func(guest int) bool { return k.plan.roles.Of(guest).External }
+		if slices.ContainsFunc(lifecycle.ControlsOf(k.nodes.node(node)).Guests, isExternal) {
+			return fmt.Errorf("an external role mounts a volume of %s", k.nodes.label(node))
+		}
+	}
+	copyData := plainInjector(func(ctx context.Context, t fault.Target) (history.FaultWindow, error) {
+		return history.FaultWindow{}, whileStopped(ctx, t, nodes, func() (err error) {
+			for _, node := range nodes {
+				err = errors.Join(err, filetree.Copy(ctx, t.Node(node).Dir, k.copyOf(node)))
+			}
+			return err
+		})
+	})
+	_, err := k.inject(ctx, ownFault("copy_data", copyData), 0)
+	if k.outside != nil {
+		stop := k.outside.Start(k.plan.dir())
+		k.cleanup.push(func(context.Context) error {
+			k.changedOutside = stop()
+			return nil
+		})
+	}
+	return err
+}
+
+func whileStopped(ctx context.Context, t fault.Target, nodes []int, do func() error) error {
+	if len(nodes) == 0 {
+		return do()
+	}
+	return t.Node(nodes[0]).WhileStopped(ctx, func() error { return whileStopped(ctx, t, nodes[1:], do) })
+}
+
+// backlog is the number of changes that directly precede a loss.
+const backlog = 8
+
+// addBacklog leaves something to lose, because the consumers of a queue may have taken all messages.
+func (k *killer) addBacklog(ctx context.Context) error {
+	probe := k.load.workload.Probe
+	if probe == nil {
+		return nil
+	}
+	node := k.nodes.writer(ctx)
+	for range backlog {
+		clients.Direct{Load: k.load.clients}.Do(ctx, node, func(call load.Call) (load.Request, bool) { return probe(call), true })
+	}
+	k.load.recordOperations()
+	return nil
+}
+
+func (k *killer) kill(ctx context.Context, nodes []int) error {
+	if slices.Equal(nodes, []int{Leader}) {
+		nodes = []int{max(0, k.nodes.askLeader(ctx))}
+	}
+	end := plainInjector(func(ctx context.Context, t fault.Target) (history.FaultWindow, error) { return t.Kill(ctx, nodes...) })
+	name := "kill"
+	var injector fault.Injector = end
+	if k.plan.experiment.losesData {
+		name = "seeded_loss"
+		injector = losingInjector{func(ctx context.Context, t fault.Target) (history.FaultWindow, error) {
+			w, err := end(ctx, t)
+			if err != nil {
+				return w, err
+			}
+			return w, k.takeData(ctx, nodes)
+		}}
+	}
+	if err := k.record(k.inject(ctx, ownFault(name, injector), 0)); err != nil {
+		return err
+	}
+	k.noteSparedData(nodes)
+	return nil
+}
+
+func (k *killer) tryFault(ctx context.Context, f fault.Fault) error {
+	return k.record(k.inject(ctx, f, k.nodes.leader(ctx, k.nodes.readable()[0])))
+}
+
+func (k *killer) record(w history.FaultWindow, err error) error {
+	if err == nil {
+		w.ID = WindowID(k.plan.number, len(k.rec.history.FaultWindows))
+		k.rec.addWindow(w)
+	}
+	return err
+}
+
+func (k *killer) takeData(ctx context.Context, nodes []int) (err error) {
+	if !canRevert(k.plan.place) {
+		return k.removeRow(ctx, nodes)
+	}
+	for _, node := range nodes {
+		err = errors.Join(err, restoreFiles(ctx, k.nodes.node(node).Config().Dir, k.copyOf(node)))
+	}
+	return err
+}
+
+// restoreFiles keeps the folder itself, which may be a mount point. It follows no link in it.
+func restoreFiles(ctx context.Context, dir, copied string) error {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))
+	}
+	if err != nil {
+		return err
+	}
+	return filetree.Copy(ctx, copied, dir)
+}
+
+// removeRow serves nodes on other hosts, if their adapter knows the format of their files.
+func (k *killer) removeRow(ctx context.Context, nodes []int) error {
+	store, isKnown := k.plan.server.(cluster.Inspector)
+	acked := slices.DeleteFunc(k.rec.history.Acked(), func(op history.Operation) bool { return op.Namespace != "" })
+	if !isKnown || len(acked) == 0 {
+		return errors.New("the files of the nodes are out of reach")
+	}
+	for _, node := range nodes {
+		n := k.nodes.node(node)
+		if err := fetchFiles(ctx, n); err != nil {
+			return err
+		}
+		if err := store.Remove(ctx, n.Config(), k.rec.history.Namespace, acked[len(acked)-1].Key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noteSparedData notes the volumes that a loss has spared, because no node has them on its own disk.
+func (k *killer) noteSparedData(nodes []int) {
+	s, hasVolumes := k.plan.server.(volumeSharer)
+	if !hasVolumes || !k.plan.experiment.losesData {
+		return
+	}
+	for _, node := range nodes {
+		if limit, hasChanged := s.SparedData(k.nodes.node(node).Config(), nodes, k.nodes.upSince); hasChanged {
+			k.sparedData = limit
+		}
+	}
+}
+
+func ownFault(name string, injector fault.Injector) fault.Fault {
+	spec := fault.Spec{Name: name, Needs: fault.Needs{Lab: []lab.Capability{lab.Signals}}}
+	return fault.Fault{Name: name, Text: name, Spec: spec, Injector: injector}
+}
+
+// inject passes through the harness like any fault, which checks the claims and takes care of containers that share a disk.
+func (k *killer) inject(ctx context.Context, f fault.Fault, primary int) (history.FaultWindow, error) {
+	active, err := k.attached.inject(ctx, f, func() (fault.Injection, error) {
+		return k.nodes.harness.Inject(ctx, f, injection.Moment{Primary: primary, Rand: k.plan.stream(forFault), Elapsed: k.rec.elapsed})
+	})
+	if err != nil {
+		return history.FaultWindow{}, err
+	}
+	err = active.Heal(ctx)
+	return active.Window(), err
+}
+
+// plainInjector is a fault that needs no heal.
+type plainInjector func(context.Context, fault.Target) (history.FaultWindow, error)
+
+func (inject plainInjector) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
+	w, err := inject(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	return t.Active(w, nil), nil
+}
+
+// losingInjector is a fault.DiskLoser, for which the harness vacates the disks.
+type losingInjector struct{ plainInjector }
+
+func (losingInjector) DisksLost(int) int { return 0 }

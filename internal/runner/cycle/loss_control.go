@@ -1,0 +1,162 @@
+package cycle
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// lossControlCycle is the number of a cycle with a seeded loss. Cycles of a campaign start at 1.
+const lossControlCycle = 0
+
+const (
+	blindAdvice = "check for data outside {{.Dir}}, a cache, or an invariant that selects nothing or only asks for an id that is given out again"
+	cacheAdvice = "a role without data, such as a cache or a front end, responds in their place: read the data past it"
+)
+
+// lossControl runs the experiments of Runner.CheckSeededLoss, each on a new cluster.
+type lossControl struct{ *Runner }
+
+func (r lossControl) run(ctx context.Context) metrics.SeededLoss {
+	if obstacle := r.lossObstacle(); obstacle != "" {
+		return metrics.SeededLoss{Checkers: []string{}, Impossible: true, Reason: obstacle}
+	}
+	var holders, others []int
+	for node := range r.Settings.Nodes {
+		switch role := r.Roles.Of(node); {
+		case role.External:
+		case role.HoldsData:
+			holders = append(holders, node)
+		default:
+			others = append(others, node)
+		}
+	}
+	first := r.seedLoss(ctx, Experiment{Kills: [][]int{holders}, watchesFiles: true})
+	if first.Impossible && ctx.Err() == nil { // the watch or a busy host may be to blame
+		first = r.seedLoss(ctx, Experiment{Kills: [][]int{holders}})
+	}
+	if first.Reported || first.Impossible {
+		return first.SeededLoss
+	}
+	result := r.explainSurvival(ctx, first, holders, others)
+	result.Warnings = first.Warnings
+	return result
+}
+
+func (r lossControl) lossObstacle() string {
+	_, knowsFiles := r.Server.(cluster.Inspector)
+	switch {
+	case r.Place.Attached > 0:
+		return "the files of an existing service belong to its owner"
+	case !canRevert(r.Place) && !knowsFiles:
+		return "the files of the nodes are not on this host"
+	}
+	return ""
+}
+
+// explainSurvival follows a loss that no checker has noticed. The service may have rebuilt its data from another role, which is right.
+// That role is then the only source: the data is gone if it is reset together with the holders, but not if it is reset after them.
+func (r lossControl) explainSurvival(ctx context.Context, first lossTrial, holders, others []int) metrics.SeededLoss {
+	if len(others) > 0 {
+		together := r.seedLoss(ctx, Experiment{Kills: [][]int{slices.Concat(holders, others)}})
+		if together.Impossible {
+			return unnoticed(first, blindAdvice)
+		}
+		if together.Reported {
+			inTurn := r.seedLoss(ctx, Experiment{Kills: [][]int{holders, others}})
+			if inTurn.Reported || inTurn.Impossible {
+				return unnoticed(first, cacheAdvice)
+			}
+			return together.SeededLoss
+		}
+	}
+	hasExternal := slices.ContainsFunc(r.Roles, func(role history.Role) bool { return role.External })
+	switch {
+	case first.sparedData != "":
+		return impossible(first, first.sparedData)
+	case hasExternal && len(first.Warnings) == 0 && !first.asksOnlyExternal:
+		return impossible(first, "the nodes lost their files and still had the data, perhaps from an external role, which keeps its own")
+	}
+	return unnoticed(first, blindAdvice)
+}
+
+func unnoticed(t lossTrial, advice string) metrics.SeededLoss {
+	t.Reason = fmt.Sprintf("a loss would not be noticed: a control took %d acknowledged changes from all nodes with data, and passed: %s", t.taken, advice)
+	return t.SeededLoss
+}
+
+func impossible(t lossTrial, reason string) metrics.SeededLoss {
+	t.Impossible = true
+	t.Reason = reason
+	return t.SeededLoss
+}
+
+// lossTrial is the result of one experiment with a loss.
+type lossTrial struct {
+	metrics.SeededLoss
+	sparedData       string
+	taken            int
+	asksOnlyExternal bool // each invariant does
+}
+
+func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
+	e.losesData = true
+	e.SkipsDrivers = r.Workload.Family != history.Drivers
+	control := *r.Runner
+	control.Reuse = 0
+	control.Generated = false
+	control.Replayed = nil
+	control.DataDir = nil
+	control.LogDir = func(int) string { return WorkDir(r.WorkDir, lossControlCycle, 0) + "-logs" }
+	defer os.RemoveAll(control.LogDir(lossControlCycle))
+	result := control.RunExperiment(ctx, lossControlCycle, e)
+
+	t := lossTrial{sparedData: control.reach.sparedData}
+	t.Checkers = []string{}
+	t.Warnings = control.reach.changedOutside
+	_, h, err := history.Decode(bytes.NewReader(result.History))
+	if err != nil {
+		t.SeededLoss = impossible(t, err.Error())
+		return t
+	}
+	t.describeTaken(&h)
+	losses := metrics.ReportedLosses(&h, result.Record.Findings)
+	switch {
+	case t.taken > 0 && len(losses) > 0:
+		t.Reported = true
+		t.Checkers = each.Map(losses, func(f metrics.Finding) string { return f.Checker })
+		t.Key = cmp.Or(firstKey(losses), t.Key)
+	case result.Record.Verdict != metrics.Pass || t.taken == 0:
+		t.SeededLoss = impossible(t, "its cycle did not get that far: "+cmp.Or(result.Problem(), "no change was acknowledged"))
+	}
+	return t
+}
+
+func (t *lossTrial) describeTaken(h *history.History) {
+	for _, op := range h.Acked() {
+		if len(h.FaultWindows) > 0 && op.Returned <= h.FaultWindows[0].InjectStarted {
+			t.taken++
+			t.Key = op.Key
+		}
+	}
+	t.asksOnlyExternal = len(h.Invariants) > 0 && !slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool {
+		return v.At == "" || !h.Roles.Of(h.Roles.Members(v.At)[0]).External
+	})
+}
+
+func firstKey(findings []metrics.Finding) string {
+	for _, f := range findings {
+		if len(f.Keys) > 0 {
+			return f.Keys[0]
+		}
+	}
+	return ""
+}

@@ -1,0 +1,132 @@
+package liveness
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/stats"
+	"chaosctl/runner/load"
+)
+
+const (
+	// A run of refusals is due to chance or to the load, unless it would be less likely than this without a fault.
+	refusalOdds = 1e-4
+	// rateConfidence belongs to the lower bound of the share of attempts that a cluster without faults acknowledges.
+	rateConfidence = 0.95
+)
+
+// Request is an attempt of an operation at a node.
+type Request struct {
+	Operation string
+	Node      int
+}
+
+// Life is what a cluster has got since its start.
+type Life struct {
+	Requests []Request // in their order
+	Clients  int
+	Began    time.Duration // of the cycle with the refusals, since the start of the cluster
+}
+
+// control sends the life of a cluster to one without faults.
+type control struct {
+	config   *Config
+	life     Life
+	steps    map[string]load.Step
+	outcomes []outcome // of the last pass, by request
+}
+
+// FindCauses gives refusals their causes. The nodes of the config belong to a new cluster without faults, which gets all requests of a
+// life twice. It leaves a refusal without a cause if ctx ends first.
+func FindCauses(ctx context.Context, config Config, life Life, refusals []history.Refusal) {
+	c := &control{config: &config, life: life, steps: map[string]load.Step{}}
+	for _, step := range config.Workload.Liveness(newView(ctx, &config, load.BeforeLoad)).Steps {
+		c.steps[step.Operation] = step
+	}
+	hasSucceeded := map[string]bool{}
+	for _, isLast := range []bool{false, true} {
+		if !slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.Cause == "" }) {
+			return
+		}
+		if isLast { // the application may refuse by the clock, like an auction that has closed
+			wait.Sleep(ctx, life.Began+refusals[0].From-config.Elapsed())
+		}
+		c.sendAll(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		for i, r := range life.Requests {
+			hasSucceeded[r.Operation] = hasSucceeded[r.Operation] || c.outcomes[i] == served
+		}
+		for i := range refusals {
+			if r := &refusals[i]; r.Cause == "" {
+				c.judge(r, hasSucceeded[r.Operation], isLast)
+			}
+		}
+	}
+}
+
+func (c *control) sendAll(ctx context.Context) {
+	c.outcomes = make([]outcome, len(c.life.Requests))
+	var clients errgroup.Group
+	clients.SetLimit(c.life.Clients)
+	for i, r := range c.life.Requests {
+		if step, exists := c.steps[r.Operation]; exists && ctx.Err() == nil {
+			clients.Go(func() error {
+				c.outcomes[i] = c.send(ctx, step, r.Node)
+				return nil
+			})
+		}
+	}
+	_ = clients.Wait() // the outcomes have the errors
+}
+
+// send waits for a rate limit, and looks for the leader, because only a decision of the application uses up its stock.
+func (c *control) send(ctx context.Context, step load.Step, node int) outcome {
+	serving := c.config.Serving
+	for others := 0; ; {
+		r := attempt(ctx, c.config, step, node)
+		switch {
+		case r.outcome == throttled && wait.Sleep(ctx, max(r.retryAfter, c.config.Interval)):
+		case !r.isFinal() && others < len(serving) && ctx.Err() == nil:
+			others++
+			node = serving[(slices.Index(serving, node)+1)%len(serving)]
+		default:
+			return r.outcome
+		}
+	}
+}
+
+// judge compares a refusal with as many attempts at the end of a pass.
+func (c *control) judge(r *history.Refusal, hasSucceeded, isLast bool) {
+	var acknowledged, decided int
+	for i, request := range slices.Backward(c.life.Requests) {
+		isDecision := c.outcomes[i] == served || c.outcomes[i] == declined
+		if request.Operation != r.Operation || !isDecision || decided == r.Attempts {
+			continue
+		}
+		decided++
+		if c.outcomes[i] == served {
+			acknowledged++
+		}
+	}
+	isExplained := acknowledged == 0 || math.Pow(1-stats.LowerBound(acknowledged, decided, rateConfidence), float64(r.Attempts)) > refusalOdds
+	r.Evidence = fmt.Sprintf("a cluster without faults acknowledged %d of its last %d attempts", acknowledged, decided)
+	switch {
+	case hasSucceeded && isExplained:
+		r.Cause = history.RefusedByLoad
+	case !isLast:
+	case hasSucceeded:
+		r.Cause = history.RefusedByFault
+	default:
+		r.Cause = history.RefusedUnknown
+		r.Evidence = "a cluster without faults never acknowledged it"
+	}
+}

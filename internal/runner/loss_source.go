@@ -1,0 +1,91 @@
+package runner
+
+import (
+	"context"
+
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics"
+	"chaosctl/runner/event"
+)
+
+// lossSource has one try, the control that shows whether the checkers would notice a loss.
+type lossSource struct {
+	plan  *Plan
+	batch *batch // ends at an interrupt, or when a failure makes the control needless
+
+	isNeeded   bool
+	hasFailure bool
+	workload   string              // of the cycle that needs it
+	result     *metrics.SeededLoss // nil until the try has begun
+}
+
+// newLossSource lets the control of a sequential test begin at once, because that test may decide after any cycle.
+func newLossSource(p *Plan, interrupt <-chan struct{}) *lossSource {
+	stopping, cancel := context.WithCancel(context.Background())
+	wait.AfterFunc(stopping, interrupt, cancel)
+	return &lossSource{plan: p, batch: newBatch(stopping, cancel), isNeeded: p.SeedLoss || p.ControlsLoss && p.StopWhen != "" && p.Guarantees.Durable}
+}
+
+// comesFirst reports whether the control takes the next free cluster. Otherwise it follows the cycles, whose failure would spare it.
+// A search on several clusters would only end later by that.
+func (s *lossSource) comesFirst() bool {
+	p := s.plan
+	return p.SeedLoss || p.StopWhen != "" || p.Search != nil && (p.Search.Elastic || p.Parallel > 1)
+}
+
+func (s *lossSource) next() *try {
+	if !s.isNeeded || s.hasFailure || s.result != nil {
+		return nil
+	}
+	s.result = &metrics.SeededLoss{Reason: "the shard of the control for losses ended without a result"}
+	shard := s.plan.shard(0, 0)
+	shard.SeedLoss = true
+	shard.Label = "control"
+	shard.LossWorkload = s.workload
+	return &try{Shard: shard}
+}
+
+func (s *lossSource) add(r *metrics.Record) {
+	if !s.plan.ControlsLoss || s.plan.SeedLoss {
+		return
+	}
+	if isNewFailure(*r) {
+		s.hasFailure = true
+		s.batch.cancel()
+	}
+	if !s.isNeeded && metrics.NeedsLossControl(*r) {
+		s.isNeeded = true
+		parsed, _ := schedule.Parse(s.plan.Registry.Faults, r.FaultSpec) // the cycle has run
+		s.workload = s.plan.With(parsed.Options).Workload
+	}
+}
+
+// handle takes an event of the try, and returns the one for the campaign, if any. Those of its cycle would count as progress.
+func (s *lossSource) handle(e event.Event) (_ event.Event, isPassedOn bool) {
+	switch e.Type {
+	case event.SeededLossChecked:
+		s.result = e.SeededLoss
+	case event.ShardDied:
+		s.result.Reason = "the control for losses has no result: " + e.Error
+	case event.ShardStopped:
+		s.result.Reason = "the control for losses has no result: " + e.StopReason.Message
+	}
+	if s.plan.SeedLoss {
+		return e, true
+	}
+	begins := e.Type == event.StageStarted && e.Stage == "start"
+	return event.Event{Type: event.ControlStarted, Time: e.Time, Shard: e.Shard, Message: "would a loss be noticed?"}, begins
+}
+
+func (s *lossSource) report(facts *metrics.CampaignInfo) {
+	switch {
+	case s.plan.SeedLoss:
+		facts.SeededLoss = s.result
+	case s.hasFailure || !s.isNeeded:
+	case s.result == nil:
+		facts.LossControl = &metrics.SeededLoss{Reason: "the campaign has ended before its control for losses"}
+	default:
+		facts.LossControl = s.result
+	}
+}

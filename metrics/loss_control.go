@@ -1,0 +1,78 @@
+package metrics
+
+import (
+	"slices"
+
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// SeededLoss is the result of a cycle that deliberately loses writes, to prove that the checkers notice it.
+type SeededLoss struct {
+	Key      string   `json:"key"`              // an acknowledged write that was removed
+	Reported bool     `json:"reported"`         // a checker failed because of the loss
+	Checkers []string `json:"checkers"`         // those checkers
+	Reason   string   `json:"reason,omitempty"` // why it was not reported
+	// Impossible means that the control could not run to its end, so that it says nothing about the checkers.
+	Impossible bool     `json:"impossible,omitempty"`
+	Warnings   []string `json:"warnings,omitempty"` // about files that nodes have changed outside their folders
+}
+
+// NeedsLossControl reports whether a cycle claims to have tested that acknowledged changes survive.
+func NeedsLossControl(r Record) bool {
+	return r.Verdict != Fail && !r.isIdle() && (r.Guarantees[durable] == Exercised || r.Guarantees[synced] == Exercised)
+}
+
+// ReportedLosses returns the failed findings that say that acknowledged changes are gone. An outage or a failed start is no such finding.
+func ReportedLosses(h *history.History, findings []Finding) []Finding {
+	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool {
+		if f.Verdict != Fail || HasHostError(findings) {
+			return true
+		}
+		i := slices.IndexFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == f.Checker })
+		if i >= 0 {
+			return !hasMissedData(h.Invariants[i])
+		}
+		isAboutData := f.Guarantee == durable || f.Guarantee == atLeastOnce
+		return !isAboutData || f.Checker == "crash_recovery"
+	})
+}
+
+func hasMissedData(v history.Invariant) bool {
+	broken, _ := v.Violation()
+	if broken == nil || !model.ReadsBack(v) {
+		return false
+	}
+	return broken.Missing == nil || broken.Missing.Unanswered < broken.Missing.Count
+}
+
+// applyLossControl withdraws the claims of durability from a summary whose control has not reported its loss.
+func applyLossControl(s *Summary) {
+	control := s.LossControl
+	if s.SeededLoss != nil {
+		control = s.SeededLoss
+	}
+	if control == nil {
+		return
+	}
+	s.Notes = append(s.Notes, control.Warnings...)
+	if control.Reported {
+		return
+	}
+	hadClaim := false
+	for i, g := range s.Guarantees {
+		if (g.Guarantee == durable || g.Guarantee == synced) && !slices.Contains(s.BrokenGuarantees, g.Guarantee) {
+			s.Guarantees[i].Unverified = g.Exercised
+			s.Guarantees[i].Exercised = 0
+			hadClaim = hadClaim || g.Exercised > 0
+		}
+	}
+	switch {
+	case !hadClaim || s.SeededLoss != nil: // that has its own reason
+	case control.Impossible:
+		s.Notes = append(s.Notes, "durability is not verified, because no control shows that a loss would be noticed: "+control.Reason)
+	case s.Verdict == Pass:
+		s.Verdict = Inconclusive
+		s.Reasons = append(s.Reasons, control.Reason)
+	}
+}
