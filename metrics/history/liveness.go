@@ -38,6 +38,7 @@ type LivenessWait struct {
 
 	// Declined is set if an application refused it, which may be correct. The wait counts only if a Refusal blames the faults.
 	Declined bool `json:"declined,omitempty"`
+	Status   int  `json:"status,omitempty"` // of the last refusal of such a wait
 	// Total is set if the node served no other operation of the check either.
 	Total bool `json:"total,omitempty"`
 
@@ -49,6 +50,7 @@ type Refusal struct {
 	Operation string        `json:"operation"`
 	From      time.Duration `json:"from"`     // of the wait
 	Attempts  int           `json:"attempts"` // during the wait
+	Status    int           `json:"status"`
 	Cause     RefusalCause  `json:"cause"`
 	Evidence  string        `json:"evidence"` // what a cluster without faults did with the same attempts, or why there was none
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -27,7 +28,7 @@ var (
 )
 
 const (
-	fullRun             = 150 // seeds, among which every defect, habit and claim must occur
+	fullRun             = 150 // seeds, among which every defect, habit, mistake and claim must occur
 	inconclusivePercent = 2
 	campaignTimeout     = 3 * time.Minute
 )
@@ -127,8 +128,30 @@ func (c *campaign) run(ctx context.Context, p programs, dir string) error {
 	if len(cycles) != 1 {
 		return fmt.Errorf("the campaign has %d readable cycles, want 1:\n%s", len(cycles), output)
 	}
-	c.truth, err = readTruth(c.shape, dir)
+	if c.result.claims, err = readClaims(filepath.Join(dir, "runs", "drawn", "campaign-summary.json")); err != nil {
+		return err
+	}
+	c.truth, err = readTruth(c.shape, dir, c.result.StartedAt.Add(time.Duration(c.result.DurationMS*float64(time.Millisecond))))
 	return err
+}
+
+func readClaims(path string) (claims []string, _ error) {
+	var summary struct {
+		Guarantees []struct {
+			Guarantee string
+			Exercised int
+		}
+	}
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(text, &summary)
+	}
+	for _, g := range summary.Guarantees {
+		if g.Exercised > 0 {
+			claims = append(claims, g.Guarantee)
+		}
+	}
+	return claims, err
 }
 
 func (c *campaign) String() string {
@@ -148,7 +171,7 @@ func checkUndecided(t *testing.T, campaigns []*campaign) {
 	for _, c := range campaigns {
 		statuses[c.result.status]++
 		isClear := c.truth.mustFail() || c.truth.mustPass()
-		if c.result.status == inconclusive || !isClear {
+		if c.result.status == inconclusive && !c.truth.isBlind || !isClear {
 			undecided++
 			t.Logf("undecided\n%s", c)
 		}
@@ -172,8 +195,13 @@ func checkCoverage(t *testing.T, campaigns []*campaign) {
 			t.Errorf("no correct service recorded the habit %s", h)
 		}
 	}
+	for _, m := range mistakes() {
+		if !slices.ContainsFunc(campaigns, func(c *campaign) bool { return c.shape.mistake == m }) {
+			t.Errorf("no description had the mistake %s", m)
+		}
+	}
 	for _, promise := range promises() {
-		if !slices.ContainsFunc(campaigns, func(c *campaign) bool { return c.result.Guarantees[promise] == "exercised" }) {
+		if !slices.ContainsFunc(campaigns, func(c *campaign) bool { return slices.Contains(c.result.claims, promise) }) {
 			t.Errorf("no campaign exercised %s", promise)
 		}
 	}

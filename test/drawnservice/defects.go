@@ -42,6 +42,9 @@ const (
 	emptyResponse
 	closedPort
 	noElection
+	rejection // this and the following ones look like decisions of the service
+	conflict
+	notFound
 )
 
 func defects() []defect {
@@ -76,6 +79,10 @@ func defects() []defect {
 		{name: "waits-for-absent-peer", trigger: whilePeerIsAway, operations: changes(), symptom: noResponse},
 		{name: "no-election", trigger: whileLeaderIsAway, operations: changes(), symptom: noElection},
 		{name: "needs-optional-cache", trigger: whileCacheIsAway, operations: only(opRead, opProduce, opBrowse)},
+		{name: "rejects-changes", trigger: afterDatabaseLoss, operations: changes(), symptom: rejection},
+		{name: "rejects-orders", trigger: afterDatabaseLoss, operations: only(opOrder), symptom: rejection},
+		{name: "stale-lock", trigger: afterRestart, operations: only(opReview), symptom: conflict},
+		{name: "lost-page", trigger: afterDatabaseLoss, operations: only(opBrowse), symptom: notFound},
 		{name: "stops-without-fault", trigger: afterSomeTime, operations: changes()},
 	}
 }
@@ -86,7 +93,8 @@ func (d defect) fits(s shape) bool {
 	hasRole := d.role == "" || slices.Contains(s.roles, d.role)
 	knowsKeys := d.scope != oldKeys || s.topology != tiered
 	hasServedBefore := !slices.ContainsFunc(changes(), d.affects) || s.acceptsChanges(d.trigger.affectedNode(s.fault))
-	return isOffered && hasRole && knowsKeys && hasServedBefore && d.trigger.fits(s)
+	refusesAnyway := d.symptom == rejection && s.has(soldOut)
+	return isOffered && hasRole && knowsKeys && hasServedBefore && !refusesAnyway && d.trigger.fits(s)
 }
 
 // acceptsChanges reports whether a serving node accepts changes in a healthy cluster.
@@ -131,6 +139,12 @@ func (s symptom) respond(ctx context.Context) response {
 		return response{http.StatusTooManyRequests, "too many requests"}
 	case emptyResponse:
 		return success("[]")
+	case rejection:
+		return badRequest("connection already closed")
+	case conflict:
+		return response{http.StatusConflict, "locked"}
+	case notFound:
+		return response{http.StatusNotFound, "no such page"}
 	}
 	return response{http.StatusInternalServerError, "internal error"}
 }

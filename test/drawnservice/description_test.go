@@ -32,7 +32,7 @@ const auditInvariant = `  audit: {request: GET /audit, result: .rows >= 0, when:
 
 const ordersInvariant = `  orders_are_kept:
     request: GET /list
-    result: . as $rows | all($acked[] | select(.name == "order"); $rows[.key] != null)`
+    result: . as $rows | all($acked[] | select(.name == %q); $rows[.key] != null)`
 
 // description returns the file that describes a shape to chaosctl. It does not depend on the defect or the habits.
 func (s shape) description(program string) string {
@@ -48,7 +48,8 @@ func (s shape) description(program string) string {
 		lines = append(lines, applicationOperations)
 	}
 	if s.hasInvariants {
-		lines = append(lines, "invariants:", auditInvariant, ordersInvariant)
+		selected := map[bool]string{false: "order", true: "purchase"}[s.mistake == blindInvariant]
+		lines = append(lines, "invariants:", auditInvariant, fmt.Sprintf(ordersInvariant, selected))
 	}
 	if s.hasLeader {
 		lines = append(lines, "leader: {request: GET /leader, timeout: 300ms}")

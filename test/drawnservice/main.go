@@ -1,5 +1,6 @@
 // Command drawnservice is a small service whose shape is drawn from a seed: a store, a queue or a tiered application, with at most one
-// defect of availability and any number of harmless habits. It keeps its promises about data.
+// defect of availability and any number of harmless habits. It keeps its promises about data, but its
+// description may be unable to show that.
 //
 // Each node records what it would have refused, and when. The tests run chaosctl on the service, and compare the result with these
 // records. The service imports nothing of chaosctl, so that the two share no mistake.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -27,6 +28,7 @@ type node struct {
 	limiter    tokenBucket
 	requests   counter
 	failedKeys counter
+	listed     listCache
 }
 
 func openNode(s settings) (*node, error) {
@@ -40,8 +42,17 @@ func openNode(s settings) (*node, error) {
 	}
 	n.role = roles[s.number]
 	n.members = newMembers(s, roles)
-	_, err := os.Stat(filepath.Join(s.data, "journal"))
+	marker := filepath.Join(s.data, "started")
+	_, err := os.Stat(marker)
 	n.isRestart = err == nil
+	if err := errors.Join(os.WriteFile(marker, nil, 0o644), syncFolder(s.data)); err != nil {
+		return nil, err
+	}
+	if n.shape.mistake == dataOutside {
+		if s.data, err = folderOutside(s, n.isRestart); err != nil {
+			return nil, err
+		}
+	}
 	n.table, err = openTable(s.data, n.shape.isSynced)
 	if err != nil {
 		return nil, err
@@ -106,6 +117,9 @@ func (n *node) handle(ctx context.Context, r request) response {
 		return n.shape.defect.symptom.respond(ctx)
 	case r.operation == opPing, r.operation == opReady:
 		return success("")
+	case r.operation == opRemember:
+		n.listed.add(r.key, r.body)
+		return success("")
 	case r.operation == opLeader:
 		return success(encode(n.isLeader()))
 	case r.operation == opPull, r.operation == opPush, !n.role.serves():
@@ -133,5 +147,22 @@ func (n *node) serveClient(ctx context.Context, r request) response {
 	if r.operation == opWrite && !result.isSuccess() {
 		n.failedKeys.add(r.key)
 	}
+	if n.shape.mistake == cachedList && result.isSuccess() {
+		result.body = n.remember(ctx, r, result.body)
+	}
 	return result
+}
+
+// remember passes a row on to the other front ends, so that each can list all of them without the database.
+func (n *node) remember(ctx context.Context, r request, body string) string {
+	switch {
+	case r.operation.isChange():
+		n.listed.add(r.key, r.body)
+		for _, peer := range n.members.of(frontEnd) {
+			peer.call(ctx, request{operation: opRemember, key: r.key, body: r.body})
+		}
+	case r.operation == opList:
+		return n.listed.complete(body)
+	}
+	return body
 }

@@ -28,9 +28,10 @@ const (
 	opLeader  operation = "leader"
 
 	// Only nodes send these.
-	opPing operation = "ping"
-	opPull operation = "pull"
-	opPush operation = "push"
+	opPing     operation = "ping"
+	opPull     operation = "pull"
+	opPush     operation = "push"
+	opRemember operation = "remember"
 )
 
 func changes() []operation { return []operation{opWrite, opDelete, opProduce, opOrder, opReview} }

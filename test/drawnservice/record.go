@@ -12,6 +12,7 @@ import (
 // event is a line in a node's record.
 type event struct {
 	Time      time.Time
+	IsNew     bool          `json:",omitzero"` // the node belongs to a new cluster
 	Restarted bool          `json:",omitzero"`
 	LostPower bool          `json:",omitzero"` // unsynced data was gone at a restart
 	ReadBack  bool          `json:",omitzero"` // stored data was read after a restart
@@ -38,14 +39,13 @@ type recorder struct {
 	hasGap   bool
 }
 
-// openRecorder empties the record at a node's first start, because the verdict describes the last attempt of a repeated cycle.
 func openRecorder(s settings, isRestart bool) (*recorder, error) {
 	flags := os.O_CREATE | os.O_RDWR
 	if !isRestart {
 		flags |= os.O_TRUNC
 	}
 	path := recordPath(s.records, s.number)
-	file, err := os.OpenFile(path, flags|os.O_APPEND, 0o644)
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func openRecorder(s settings, isRestart bool) (*recorder, error) {
 		r.canaries = append(r.canaries, canary)
 		ticks = append(ticks, string(text))
 	}
-	r.add(event{Restarted: isRestart, LostPower: ticks[0] < ticks[1]})
+	r.add(event{IsNew: !isRestart, Restarted: isRestart, LostPower: ticks[0] < ticks[1]})
 	return r, nil
 }
 

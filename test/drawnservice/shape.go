@@ -65,16 +65,24 @@ type shape struct {
 	fault           fault
 	defect          *defect // nil in a correct service
 	habits          []habit
+	mistake         mistake // of the description; empty for none
 }
 
-// draw returns the shape of a seed. Defects take turns, as do the habits of correct services, so that a range of seeds has them all.
+// draw returns the shape of a seed. Defects take turns, as do the habits of correct services and the mistakes of their descriptions,
+// so that a range of seeds has them all.
 func draw(seed int) shape {
 	const group, correct = 5, 2 // two seeds in five have no defect
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	place := seed % group
 	if place < correct {
-		wanted := inTurn(habits(), seed/group*correct+place)
-		return drawUntil(seed, random, func(s shape) bool { return s.has(wanted) })
+		turn := (seed/group*correct + place) % (len(habits()) + len(mistakes()))
+		if turn < len(habits()) {
+			return drawUntil(seed, random, func(s shape) bool { return s.has(habits()[turn]) })
+		}
+		wanted := mistakes()[turn-len(habits())]
+		s := drawUntil(seed, random, wanted.fits)
+		s.mistake = wanted
+		return s
 	}
 	wanted := inTurn(defects(), seed/group*(group-correct)+place-correct)
 	s := drawUntil(seed, random, wanted.fits)
@@ -138,6 +146,6 @@ func (s shape) String() string {
 	if s.defect != nil {
 		name = s.defect.name
 	}
-	return fmt.Sprintf("%s %v, leader %t, failover %t, optional cache %t, defect %s, habits %v, workload %s, fault %s",
-		s.kind, s.roles, s.hasLeader, s.hasFailover, s.isCacheOptional, name, s.habits, s.workload, s.fault)
+	return fmt.Sprintf("%s %v, leader %t, failover %t, optional cache %t, defect %s, habits %v, mistake %q, workload %s, fault %s",
+		s.kind, s.roles, s.hasLeader, s.hasFailover, s.isCacheOptional, name, s.habits, s.mistake, s.workload, s.fault)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,14 +20,18 @@ const (
 
 // truth sums up the records of all nodes.
 type truth struct {
-	outage time.Duration // the longest one that the defect caused
-	habits map[habit]bool
-	tested map[string]bool // for each promise, whether an event occurred that could have broken it
+	outage  time.Duration // the longest one that the defect caused
+	habits  map[habit]bool
+	tested  map[string]bool // for each promise, whether an event occurred that could have broken it
+	isBlind bool            // no loss could show
 }
 
 // result is the exit status of a campaign, and the record of its cycle.
 type result struct {
 	status     int
+	claims     []string  // the guarantees that the summary calls tested
+	StartedAt  time.Time `json:"started_at"`
+	DurationMS float64   `json:"duration_ms"`
 	Guarantees map[string]string
 	Findings   []finding
 }
@@ -54,14 +59,29 @@ func readLines[T any](path string) ([]T, error) {
 	return values, nil
 }
 
-func readTruth(s shape, dir string) (truth, error) {
-	t := truth{habits: map[habit]bool{}, tested: map[string]bool{}}
+// lastCluster returns the events of the last cluster that began before a time. Earlier ones belong to other attempts, and later ones
+// to controls.
+func lastCluster(events []event, before time.Time) (own []event) {
+	for _, e := range events {
+		if e.IsNew && e.Time.After(before) {
+			break
+		}
+		if e.IsNew {
+			own = nil
+		}
+		own = append(own, e)
+	}
+	return own
+}
+
+func readTruth(s shape, dir string, ended time.Time) (truth, error) {
+	t := truth{habits: map[habit]bool{}, tested: map[string]bool{}, isBlind: s.mistake != ""}
 	for node := range s.roles {
 		events, err := readLines[event](recordPath(dir, node))
 		if err != nil {
 			return t, err
 		}
-		for _, e := range events {
+		for _, e := range lastCluster(events, ended) {
 			t.add(s, node, e)
 		}
 	}
@@ -102,6 +122,8 @@ func (t truth) contradictions(r result) []string {
 		found = append(found, fmt.Sprintf("false pass: the service recorded an outage of %s", t.outage))
 	case r.status == failed && t.mustPass():
 		found = append(found, "false failure: the service recorded no outage")
+	case r.status == passed && t.isBlind:
+		found = append(found, "false pass: no loss could show")
 	case r.status != passed && r.status != failed && r.status != inconclusive:
 		found = append(found, fmt.Sprintf("exit status %d is no verdict", r.status))
 	}
@@ -111,8 +133,16 @@ func (t truth) contradictions(r result) []string {
 		}
 	}
 	for _, promise := range promises() {
-		if r.Guarantees[promise] == "exercised" && !t.tested[promise] {
+		isAboutLoss := promise == "durable" || promise == "synced"
+		switch {
+		case t.isBlind && isAboutLoss: // the record of a cycle precedes the control
+			if slices.Contains(r.claims, promise) {
+				found = append(found, "false claim: no loss could show, which would test "+promise)
+			}
+		case r.Guarantees[promise] == "exercised" && !t.tested[promise]:
 			found = append(found, fmt.Sprintf("false claim: the service recorded no event that tests %s", promise))
+		case r.Guarantees[promise] == "exercised" && r.status == passed && !slices.Contains(r.claims, promise):
+			found = append(found, "lost claim: the summary does not count "+promise)
 		}
 	}
 	return found
@@ -144,11 +174,13 @@ func TestRecordsRefuteWrongResults(t *testing.T) {
 	broken := truth{outage: clearOutage}
 	lostWrite := finding{Checker: "acked_lost", Verdict: "fail", Gating: true}
 	for want, found := range map[string][]string{
-		"false pass":    broken.contradictions(result{status: passed}),
-		"false failure": truth{}.contradictions(result{status: failed}),
-		"exit status 2": truth{}.contradictions(result{status: 2}),
-		"false finding": broken.contradictions(result{status: failed, Findings: []finding{lostWrite}}),
-		"false claim":   truth{}.contradictions(result{Guarantees: map[string]string{"synced": "exercised"}}),
+		"false pass":      broken.contradictions(result{status: passed}),
+		"false pass: no":  truth{isBlind: true}.contradictions(result{status: passed}),
+		"false claim: no": truth{isBlind: true}.contradictions(result{status: inconclusive, claims: []string{"durable"}}),
+		"false failure":   truth{}.contradictions(result{status: failed}),
+		"exit status 2":   truth{}.contradictions(result{status: 2}),
+		"false finding":   broken.contradictions(result{status: failed, Findings: []finding{lostWrite}}),
+		"false claim":     truth{}.contradictions(result{Guarantees: map[string]string{"synced": "exercised"}}),
 	} {
 		if len(found) != 1 || !strings.HasPrefix(found[0], want) {
 			t.Errorf("contradictions %q, want only %q", found, want)

@@ -32,6 +32,7 @@ type result struct {
 	began, ended time.Duration
 	retryAfter   time.Duration
 	problem      string
+	code         int
 	isListed     bool // as in load.Attempt
 }
 
@@ -46,6 +47,7 @@ func attempt(ctx context.Context, c *Config, step load.Step, node int) result {
 	a := step.Try(ctx, node)
 	r.ended = c.Elapsed()
 	r.problem = describe(a.WriteResult)
+	r.code = a.Code
 	r.isListed = a.IsListed
 	retryAfter, isThrottled := throttling()
 	switch {

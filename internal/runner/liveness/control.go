@@ -37,20 +37,26 @@ type Life struct {
 
 // control sends the life of a cluster to one without faults.
 type control struct {
-	config   *Config
-	life     Life
-	steps    map[string]load.Step
-	outcomes []outcome // of the last pass, by request
+	config  *Config
+	life    Life
+	steps   map[string]load.Step
+	results []result          // of the last pass, by request
+	seen    map[response]bool // in any pass
+}
+
+// response is the status of a refusal of an operation, or 0 for its success.
+type response struct {
+	operation string
+	status    int
 }
 
 // FindCauses gives refusals their causes. The nodes of the config belong to a new cluster without faults, which gets all requests of a
 // life twice. It leaves a refusal without a cause if ctx ends first.
 func FindCauses(ctx context.Context, config Config, life Life, refusals []history.Refusal) {
-	c := &control{config: &config, life: life, steps: map[string]load.Step{}}
+	c := &control{config: &config, life: life, steps: map[string]load.Step{}, seen: map[response]bool{}}
 	for _, step := range config.Workload.Liveness(newView(ctx, &config, load.BeforeLoad)).Steps {
 		c.steps[step.Operation] = step
 	}
-	hasSucceeded := map[string]bool{}
 	for _, isLast := range []bool{false, true} {
 		if !slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.Cause == "" }) {
 			return
@@ -63,33 +69,39 @@ func FindCauses(ctx context.Context, config Config, life Life, refusals []histor
 			return
 		}
 		for i, r := range life.Requests {
-			hasSucceeded[r.Operation] = hasSucceeded[r.Operation] || c.outcomes[i] == served
+			switch got := c.results[i]; got.outcome {
+			case served:
+				c.seen[response{r.Operation, 0}] = true
+			case declined:
+				c.seen[response{r.Operation, got.code}] = true
+			default:
+			}
 		}
 		for i := range refusals {
 			if r := &refusals[i]; r.Cause == "" {
-				c.judge(r, hasSucceeded[r.Operation], isLast)
+				c.judge(r, isLast)
 			}
 		}
 	}
 }
 
 func (c *control) sendAll(ctx context.Context) {
-	c.outcomes = make([]outcome, len(c.life.Requests))
+	c.results = make([]result, len(c.life.Requests))
 	var clients errgroup.Group
 	clients.SetLimit(c.life.Clients)
 	for i, r := range c.life.Requests {
 		if step, exists := c.steps[r.Operation]; exists && ctx.Err() == nil {
 			clients.Go(func() error {
-				c.outcomes[i] = c.send(ctx, step, r.Node)
+				c.results[i] = c.send(ctx, step, r.Node)
 				return nil
 			})
 		}
 	}
-	_ = clients.Wait() // the outcomes have the errors
+	_ = clients.Wait() // the results have the errors
 }
 
 // send waits for a rate limit, and looks for the leader, because only a decision of the application uses up its stock.
-func (c *control) send(ctx context.Context, step load.Step, node int) outcome {
+func (c *control) send(ctx context.Context, step load.Step, node int) result {
 	serving := c.config.Serving
 	for others := 0; ; {
 		r := attempt(ctx, c.config, step, node)
@@ -99,27 +111,31 @@ func (c *control) send(ctx context.Context, step load.Step, node int) outcome {
 			others++
 			node = serving[(slices.Index(serving, node)+1)%len(serving)]
 		default:
-			return r.outcome
+			return r
 		}
 	}
 }
 
 // judge compares a refusal with as many attempts at the end of a pass.
-func (c *control) judge(r *history.Refusal, hasSucceeded, isLast bool) {
+func (c *control) judge(r *history.Refusal, isLast bool) {
 	var acknowledged, decided int
 	for i, request := range slices.Backward(c.life.Requests) {
-		isDecision := c.outcomes[i] == served || c.outcomes[i] == declined
+		isDecision := c.results[i].outcome == served || c.results[i].outcome == declined
 		if request.Operation != r.Operation || !isDecision || decided == r.Attempts {
 			continue
 		}
 		decided++
-		if c.outcomes[i] == served {
+		if c.results[i].outcome == served {
 			acknowledged++
 		}
 	}
 	isExplained := acknowledged == 0 || math.Pow(1-stats.LowerBound(acknowledged, decided, rateConfidence), float64(r.Attempts)) > refusalOdds
 	r.Evidence = fmt.Sprintf("a cluster without faults acknowledged %d of its last %d attempts", acknowledged, decided)
-	switch {
+	if isExplained && !c.seen[response{r.Operation, r.Status}] { // a shop that sells out does not explain a closed connection
+		isExplained = false
+		r.Evidence = fmt.Sprintf("a cluster without faults never refused it with status %d", r.Status)
+	}
+	switch hasSucceeded := c.seen[response{r.Operation, 0}]; {
 	case hasSucceeded && isExplained:
 		r.Cause = history.RefusedByLoad
 	case !isLast:

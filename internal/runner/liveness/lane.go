@@ -73,7 +73,8 @@ func (l *lane) survey(ctx context.Context, givenUp *trial, steps []load.Step, fa
 		}
 		attempts.Wait()
 		cancel()
-		givenUp.wait.Total = !slices.Contains(outcomes, served)
+		servesInOtherLanes := l.node == cluster.AnyNode && l.check.evidence.hasServedAt(l.check.servers())
+		givenUp.wait.Total = !slices.Contains(outcomes, served) && !servesInOtherLanes
 	}
 	givenUp.record(result{})
 	var trials sync.WaitGroup

@@ -189,6 +189,9 @@ func (t *trial) addFailure(r result) {
 			t.wait.Error = t.check.config.Nodes[r.node].Roles.Label(r.node) + ": " + r.problem
 		}
 	}
+	if r.outcome == declined {
+		t.wait.Status = r.code
+	}
 	t.hasProblem = t.hasProblem || !isByDesign
 	t.hasFailed = t.hasFailed || !isByDesign && r.outcome == failed
 	t.wait.Until = max(t.wait.Until, r.began)

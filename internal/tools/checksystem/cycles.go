@@ -77,13 +77,15 @@ func completed(s cycle.Settings) cycle.Settings {
 
 func (c *cycleCheck) run(ctx context.Context, emit func(any) error) (err error) {
 	defer func() { err = errors.Join(err, c.runner.StopCluster(context.WithoutCancel(ctx), c.cycles+1)) }()
-	steps := slices.Concat(c.loadSteps(), []step{{name: "restart", run: c.disturbing(c.checkRestart)}}, c.faultSteps())
+	steps := slices.Concat(c.loadSteps(), []step{
+		{name: "client", isBasic: true, run: c.checkClientRestart}, // all later cycles restart it too
+		{name: "restart", run: c.disturbing(c.checkRestart)},
+	}, c.faultSteps())
 	hasPassed, err := c.runSteps(ctx, steps, emit)
 	if err != nil || !hasPassed { // the others would blame the wrong cause
 		return err
 	}
 	_, err = c.runSteps(ctx, []step{
-		{name: "client", isBasic: true, run: c.checkClientRestart},
 		{name: "failover", isBasic: true, run: c.checkFailover},
 		{name: "loss", run: c.checkLoss},
 		{name: "profile", run: c.describeProfile},

@@ -1,6 +1,7 @@
 package checksystem
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,7 +96,8 @@ func (c *cycleCheck) checkFailover(ctx context.Context) (string, error) {
 func (o outcome) failoverErr() error {
 	for _, s := range o.Record.Failures() {
 		if s.Checker == metrics.RecoveryTimeCheck && s.Operation != "" {
-			return o.failure(s.Reason+"; if no node takes over, say failover: false", "operations."+s.Operation, s.Operation, "operations", "write")
+			reason := cmp.Or(s.Reason, o.reasonOf(s.Checker))
+			return o.failure(reason+"; if no node takes over, say failover: false", "operations."+s.Operation, s.Operation, "operations", "write")
 		}
 	}
 	for _, r := range o.history.Restarts {
@@ -107,6 +109,11 @@ func (o outcome) failoverErr() error {
 		return o.err("")
 	}
 	return nil
+}
+
+func (o outcome) reasonOf(checker string) string {
+	i := slices.IndexFunc(o.Record.Findings, func(f metrics.Finding) bool { return f.Checker == checker })
+	return o.Record.Findings[i].Reason
 }
 
 // replaceable returns the leader, and the first node of each other group that clients depend on, if the service can spare them.

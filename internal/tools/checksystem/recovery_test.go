@@ -17,10 +17,15 @@ import (
 type connectedStore struct {
 	*fakelab.Store
 	hasFixedLeader, losesToken bool
-	starts                     int // of the client
+	starts                     int    // of the client, on the current cluster
+	dir                        string // of its first node
 }
 
-func (s *connectedStore) Connect(context.Context, []cluster.NodeConfig, string) (func() error, error) {
+func (s *connectedStore) Connect(_ context.Context, nodes []cluster.NodeConfig, _ string) (func() error, error) {
+	if nodes[0].Dir != s.dir {
+		s.dir = nodes[0].Dir
+		s.starts = 0
+	}
 	s.starts++
 	return func() error { return nil }, nil
 }
@@ -39,9 +44,9 @@ func TestFailoverAndClientRestartAreTried(t *testing.T) {
 		last     Step
 	}{
 		"correct":        {connectedStore{}, false, Step{Name: "failover", OK: true, Details: "after the kill of node0"}},
-		"a fixed leader": {connectedStore{hasFixedLeader: true}, false, Step{Name: "failover", OK: false, Details: "response 403"}},
-		"no promise":     {connectedStore{hasFixedLeader: true}, true, Step{Name: "client", OK: true, Details: "restart"}},
-		"a lost token":   {connectedStore{losesToken: true}, false, Step{Name: "client", OK: false, Details: "response 403"}},
+		"a fixed leader": {connectedStore{hasFixedLeader: true}, false, Step{Name: "failover", OK: false, Details: "status 403"}},
+		"no promise":     {connectedStore{hasFixedLeader: true}, true, Step{Name: "restart", OK: true, Details: "after its restart"}},
+		"a lost token":   {connectedStore{losesToken: true}, false, Step{Name: "client", OK: false, Details: "status 403"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &test.store

@@ -120,6 +120,7 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		IsTotal:     w.Total,
 		hasTimeouts: w.Slow,
 		attempts:    len(attempts),
+		status:      w.Status,
 	}
 	if w.Declined {
 		wait.Control = refusalOf(m, w.Operation).Evidence

@@ -26,6 +26,7 @@ type Wait struct {
 
 	hasTimeouts bool // its requests failed slowly, so a short delay of each may explain it
 	attempts    int  // of an operation
+	status      int  // with which that was declined
 }
 
 func (w Wait) exceeds(limit time.Duration) bool { return w.Length()-w.Allowance > limit }

@@ -1,0 +1,64 @@
+package liveness
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"chaosctl/metrics/history"
+)
+
+func TestCausesOfRefusals(t *testing.T) {
+	const attempts = 100 // in the life of the cluster
+	refusing := func(status int, selects func(call) bool) func(call) int {
+		return func(c call) int {
+			if selects(c) {
+				return status
+			}
+			return 200
+		}
+	}
+	for name, test := range map[string]struct {
+		respond func(call) int
+		want    history.RefusalCause
+	}{
+		"it accepts all":              {refusing(409, func(call) bool { return false }), history.RefusedByFault},
+		"it sells out":                {refusing(409, func(c call) bool { return c.number > 30 }), history.RefusedByLoad},
+		"it sells out a bit later":    {refusing(409, func(c call) bool { return c.number > 150 }), history.RefusedByLoad},
+		"it has enough for both":      {refusing(409, func(c call) bool { return c.number > 2*attempts }), history.RefusedByFault},
+		"it sells out in other words": {refusing(410, func(c call) bool { return c.number > 30 }), history.RefusedByFault},
+		"it accepts few":              {refusing(409, func(c call) bool { return c.number%10 != 0 }), history.RefusedByLoad},
+		"it refuses few":              {refusing(409, func(c call) bool { return c.number%10 == 0 }), history.RefusedByFault},
+		"it accepts none":             {refusing(409, func(call) bool { return true }), history.RefusedUnknown},
+		"it fails all":                {refusing(500, func(call) bool { return true }), history.RefusedUnknown},
+		"it throttles":                {refusing(429, func(c call) bool { return c.number%2 == 0 }), history.RefusedByFault},
+		"another node leads":          {refusing(421, func(c call) bool { return c.node == 0 }), history.RefusedByFault},
+		"it closes by the clock":      {refusing(409, func(c call) bool { return c.since > 9*time.Second }), history.RefusedByLoad},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newService(test.respond)
+			s.faultAt = 0
+			life := Life{Requests: slices.Repeat([]Request{{Operation: "order"}}, attempts), Clients: 1}
+			refusals := []history.Refusal{{Operation: "order", From: 10 * time.Second, Attempts: 40, Status: 409}}
+			FindCauses(t.Context(), s.config(), life, refusals)
+			if got := refusals[0]; got.Cause != test.want || got.Evidence == "" {
+				t.Errorf("%s: got %+v, want the cause %s", name, got, test.want)
+			}
+		})
+	}
+}
+
+func TestUnfinishedControlFindsNoCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		refusals := []history.Refusal{{Operation: "order", Attempts: 20}}
+		life := Life{Requests: slices.Repeat([]Request{{Operation: "order"}}, 100), Clients: 1}
+		FindCauses(ctx, newService(func(call) int { return hangs }).config(), life, refusals)
+		if refusals[0].Cause != "" {
+			t.Errorf("got %+v", refusals[0])
+		}
+	})
+}
