@@ -88,7 +88,6 @@ func TestPlainRefusals(t *testing.T) {
 		"run --fault power_cut":              "power_cut",
 		"run --fault kill --lab sandbox":     "E_NO_SANDBOX",
 		"run --fault kill --workers 1":       "E_NO_SANDBOX",
-		"run --fault kill --seed-loss":       "--seed-loss needs a sandbox",
 		"run --fault kill --system postgres": "without a password",
 		"bench ai-memory --lab sandbox":      "E_NO_SANDBOX",
 		"crash-points":                       "needs a sandbox",

@@ -24,7 +24,7 @@ func TestDescribedQueue(t *testing.T) {
 	const description = `vars: {defect: none}
 node: {command: "python3 -m http.server {{.Port}}", ready_timeout: 1m}
 client: {command: "python3 client.py {{.Vars.defect}}", timeout: 20s}
-guarantees: {delivery: exactly-once, ordered: true, redelivery: 500ms}
+guarantees: {durable: false, delivery: exactly-once, ordered: true, redelivery: 500ms}
 defaults: {nodes: 1, cycles: 1, faults: [none]}
 `
 	client, err := os.ReadFile(filepath.Join("testdata", "queue_client.py"))

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -87,9 +88,8 @@ func TestSeededLoss(t *testing.T) {
 	if loss := r.summary(t).SeededLoss; loss == nil || !loss.Reported || !slices.Contains(loss.Checkers, "crash_durability") {
 		t.Errorf("seeded loss: %+v", loss)
 	}
-	r = chaosctl(t, currentUser(), "run", "--fault", "pause(for=50ms)", "--cycles", "1", "--seed-loss", "--bin", program("tinyserver"))
-	r.wantStatus(t, 3)
-	if loss := r.summary(t).SeededLoss; loss == nil || loss.Reported {
+	blind := newOrders(t, strings.Replace(ordersAsStore, "{{.Dir}}", "{{.Folder}}", 1))
+	if loss := blind.ask(3, "run", "--system", "orders.yaml", "--fault", "none", "--cycles", "1", "--seed-loss").SeededLoss; loss == nil || loss.Reported {
 		t.Errorf("seeded loss: %+v", loss)
 	}
 }

@@ -139,6 +139,7 @@ func sameCycles(a, b runner.Campaign) bool {
 		c.ID, c.Version, c.Parallel, c.Checkers, c.Reuse = "", "", 0, nil, max(c.Reuse, 1)
 		c.Images = nil
 		c.Known = nil
+		c.ControlsLoss = false
 		c.Plugins, c.FaultFiles = nil, slices.Clone(c.FaultFiles) // New has found the plug-ins that it needs
 		for i := range c.FaultFiles {
 			c.FaultFiles[i].Name = ""

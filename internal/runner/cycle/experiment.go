@@ -91,15 +91,15 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 		all = append(all, stage{name: "fault", run: func(ctx context.Context) error { return c.killer.tryFault(ctx, *e.Fault) }})
 		all = slices.Concat(all, recovery, []stage{{name: history.RecoverStage, run: c.checkLiveness}, settleA})
 	}
-	for _, group := range e.Kills {
+	for i, group := range e.Kills {
 		all = append(all, stage{name: "kill", run: func(ctx context.Context) error { return c.killer.kill(ctx, group) }})
 		if e.NeedsFailover {
 			all = append(all, load, settleA)
 		}
 		all = append(all, recovery...)
-	}
-	if e.losesData {
-		all = slices.Concat(all, []stage{load, load, settleA})
+		if e.losesData && i == len(e.Kills)-1 { // the nodes settle only once, because each wait for lost data takes its whole time
+			all = slices.Concat(all[:len(all)-1], []stage{load, load}, recovery[len(recovery)-1:])
+		}
 	}
 	return all
 }

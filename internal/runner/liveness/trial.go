@@ -32,9 +32,10 @@ type trial struct {
 }
 
 func newTrial(c *check, t task, from time.Duration, nodes []int) *trial {
+	hasServed := c.evidence.hasServedAt(nodes) || c.view.Occasion == load.AfterRead
 	return &trial{check: c, step: t.Step, nodes: nodes, wait: history.LivenessWait{
 		Operation: t.Operation, Key: t.Key, Node: t.node, From: from, Until: from,
-		Allowance: t.Allowance + c.baseline.latency(t.Step), Error: "no response", Total: !c.evidence.hasServedAt(nodes),
+		Allowance: t.Allowance + c.baseline.latency(t.Step), Error: "no response", Total: !hasServed,
 	}}
 }
 

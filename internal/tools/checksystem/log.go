@@ -3,6 +3,7 @@ package checksystem
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -81,10 +82,14 @@ const (
 	shownLength = 300
 )
 
-// lastLines returns the end of the logs of the cluster of the diagnoses. An existing service has its own.
-func (c *testCluster) lastLines() string {
+// lastLines returns the end of the logs of the cluster of the diagnoses. An existing service has its own. If no step follows, it
+// ends the nodes, so that their last output has arrived.
+func (c *testCluster) lastLines(ctx context.Context, isLast bool) string {
 	if c.attached != nil {
 		return ""
+	}
+	if isLast {
+		_ = c.nodes.Close(ctx) // withNodes gets that error again
 	}
 	return c.endsOfLogs(func(node int) (io.ReadCloser, error) { return c.nodes.Nodes()[node].Log() })
 }

@@ -87,7 +87,7 @@ func (c *testCluster) runSteps(ctx context.Context, steps []step, emit func(any)
 		if err != nil {
 			f, hasEvidence := errors.AsType[*failure](err)
 			if !hasEvidence {
-				f = &failure{err, exchanges.Find(requestsOf(s.name)...), c.lastLines()}
+				f = &failure{err, exchanges.Find(requestsOf(s.name)...), c.lastLines(ctx, s.isBasic)}
 			}
 			result = c.describeFailure(s.name, f)
 			hasPassed = false

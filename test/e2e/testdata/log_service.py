@@ -36,10 +36,15 @@ def commit(group, partition, offset):
     committed[group, partition] = max(offset, committed[group, partition])
 
 
+CALLS = {"/produce": produce, "/poll": poll, "/commit": commit}
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         args = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        result = {"/produce": produce, "/poll": poll, "/commit": commit}[self.path](*args)
+        if self.path != "/poll":
+            print(json.dumps([self.path, args]), file=journal, flush=True)
+        result = CALLS[self.path](*args)
         self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps({"result": result}).encode())
@@ -69,6 +74,10 @@ class Client:
 
 
 if len(sys.argv) > 1:
+    journal = open("journal", "a+")
+    journal.seek(0)
+    for path, stored in map(json.loads, journal):
+        CALLS[path](*stored)
     Server(("", int(sys.argv[1])), Handler).serve_forever()
 else:
     import chaos_client
