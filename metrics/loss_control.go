@@ -33,7 +33,7 @@ func ReportedLosses(h *history.History, findings []Finding) []Finding {
 		if i >= 0 {
 			return !hasMissedData(h.Invariants[i])
 		}
-		isAboutData := f.Guarantee == durable || f.Guarantee == atLeastOnce
+		isAboutData := f.Guarantee == durable || f.Guarantee == atLeastOnce || f.Checker == "offset_conflicts"
 		return !isAboutData || f.Checker == "crash_recovery"
 	})
 }

@@ -128,9 +128,9 @@ func (e evidence) readBack() Exercise {
 	if hasInvariant || e.judged(atLeastOnce) == Exercised {
 		return Exercised
 	}
-	// The checkers of false acknowledgements judge all families, and read nothing.
+	// The checkers of false acknowledgements read nothing, and those of single reads may have none after the crash.
 	e.findings = slices.DeleteFunc(slices.Clone(e.findings), func(f Finding) bool {
-		return f.Checker == "false_ack" || f.Checker == "false_ack_degraded"
+		return slices.Contains([]string{"false_ack", "false_ack_degraded", "stale_read", "monotonic_reads"}, f.Checker)
 	})
 	result := e.judged(durable)
 	hasLossChecker := e.model.HasRows() || e.model.Expectations.Family == history.Transactions

@@ -13,6 +13,9 @@ func (n *node) execute(ctx context.Context, r request) response {
 	if n.isRestart && readsData {
 		n.recorder.once(event{ReadBack: true})
 	}
+	if r.operation.isChange() || r.operation == opPush { // a power cut may precede the next tick
+		n.recorder.touchCanaries()
+	}
 	switch r.operation {
 	case opProduce, opPoll, opCommit:
 		return n.executeOnLog(ctx, r)

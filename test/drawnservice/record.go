@@ -31,7 +31,7 @@ type recorder struct {
 	file *os.File
 	seen counter
 
-	// Each tick overwrites these files without a sync. The first is in the data folder, so a power cut leaves it older than the second.
+	// Each tick and each change overwrites these files without a sync. The first is in the data folder, so a power cut leaves it older than the second.
 	canaries []*os.File
 
 	mu       sync.Mutex
@@ -79,6 +79,8 @@ func (r *recorder) once(e event) {
 }
 
 func (r *recorder) touchCanaries() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	now := fmt.Appendf(nil, "%020d", time.Now().UnixNano())
 	for _, canary := range r.canaries {
 		_, err := canary.WriteAt(now, 0)

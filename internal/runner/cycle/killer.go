@@ -102,9 +102,14 @@ func (k *killer) addBacklog(ctx context.Context) error {
 		return nil
 	}
 	node := k.nodes.writer(ctx)
-	for range backlog {
-		clients.Direct{Load: k.load.clients}.Do(ctx, node, func(call load.Call) (load.Request, bool) { return probe(call), true })
-	}
+	deadline := k.rec.elapsed() + k.plan.settings.recoveryLimit()
+	poll(ctx, func(int) (hasBacklog bool) { // a rate limit may refuse all of them
+		for range backlog {
+			a := clients.Direct{Load: k.load.clients}.Do(ctx, node, func(call load.Call) (load.Request, bool) { return probe(call), true })
+			hasBacklog = hasBacklog || a.Outcome == cluster.Acknowledged
+		}
+		return hasBacklog || k.plan.workload.Family != history.Queues || k.rec.elapsed() > deadline
+	})
 	k.load.recordOperations()
 	return nil
 }

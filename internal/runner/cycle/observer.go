@@ -24,11 +24,6 @@ type observer struct {
 	load  *loadDriver
 }
 
-// observe reads nodes in full and adds the readings to the history.
-func (ob *observer) observe(ctx context.Context, stage history.Stage, nodes []int) {
-	ob.rec.addObservations(ob.read(ctx, stage, nodes)...)
-}
-
 // startInterval is the time between two attempts to read new nodes.
 const startInterval = 20 * time.Millisecond
 

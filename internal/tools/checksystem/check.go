@@ -65,7 +65,8 @@ func (c *testCluster) diagnoses() []step {
 // hasRows reports whether the started system has keys to check.
 func (c *testCluster) hasRows() bool {
 	s, isDescribed := c.system.(interface{ LacksKeys() bool })
-	return c.system != nil && !c.hasOnlyQueues() && !(isDescribed && s.LacksKeys())
+	lacksKeys := isDescribed && s.LacksKeys()
+	return c.system != nil && !c.hasOnlyQueues() && !lacksKeys
 }
 
 func (c *testCluster) checkOverwrite(ctx context.Context, id string, values map[string]string) (string, error) {
