@@ -15,7 +15,7 @@ type SeededLoss struct {
 	Reason   string   `json:"reason,omitempty"` // why it was not reported
 	// Impossible means that the control could not run to its end, so that it says nothing about the checkers.
 	Impossible bool     `json:"impossible,omitempty"`
-	Warnings   []string `json:"warnings,omitempty"` // about files that nodes have changed outside their folders
+	Warnings   []string `json:"warnings,omitempty"` // about files outside the folders of the nodes, and invariants that missed the loss
 }
 
 // NeedsLossControl reports whether a cycle claims to have tested that acknowledged changes survive.

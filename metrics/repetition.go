@@ -78,6 +78,11 @@ func addRepetitions(s *Summary, facts CampaignInfo) {
 	if s.Verdict == Fail {
 		return
 	}
+	if control := s.LossControl; control != nil && !control.Reported && !control.Impossible && s.Replay.Outcome == Fixed {
+		s.Replay = new(*s.Replay)
+		s.Replay.Outcome = Unproven
+		s.Replay.Reason = "the description has changed, and " + control.Reason
+	}
 	s.Notes = nil // they are about promises that a whole campaign should test
 	if s.Replay.Outcome == Fixed || s.Replay.Outcome == Unchanged {
 		s.Verdict = Pass

@@ -39,6 +39,8 @@ type LivenessWait struct {
 	// Declined is set if an application refused it, which may be correct. The wait counts only if a Refusal blames the faults.
 	Declined bool `json:"declined,omitempty"`
 	Status   int  `json:"status,omitempty"` // of the last refusal of such a wait
+	// Words has the text of those refusals without numbers and ids, if they all had the same one.
+	Words string `json:"words,omitempty"`
 	// Total is set if the node served no other operation of the check either.
 	Total bool `json:"total,omitempty"`
 
@@ -51,6 +53,7 @@ type Refusal struct {
 	From      time.Duration `json:"from"`     // of the wait
 	Attempts  int           `json:"attempts"` // during the wait
 	Status    int           `json:"status"`
+	Words     string        `json:"words,omitempty"` // as in LivenessWait
 	Cause     RefusalCause  `json:"cause"`
 	Evidence  string        `json:"evidence"` // what a cluster without faults did with the same attempts, or why there was none
 }

@@ -99,7 +99,7 @@ func TestSingleReadsConfirmTheFinalList(t *testing.T) {
 	for variant, want := range map[string]struct {
 		status  int
 		checker string
-	}{"has-pages": {3, "assumptions"}, "lost-index": {1, "recovery_time"}} {
+	}{"has-pages": {3, "assumptions"}, "lost-index": {1, "recovery_time"}, "wrong-index": {1, "recovery_time"}} {
 		t.Run(variant, func(t *testing.T) {
 			t.Parallel()
 			p := newOrders(t, ordersAsStore)
@@ -126,8 +126,24 @@ func TestReplayWithoutAChangeClaimsNoFix(t *testing.T) {
 	if s := p.wantReplay(0, metrics.Unchanged, file); strings.Contains(s.Replay.Reason, "fixed") {
 		t.Errorf("got %q", s.Replay.Reason)
 	}
+	p.wantReplay(0, metrics.Fixed, file, "--set", "notes=changed")
 	p.save("store.yaml", strings.Replace(snapshotsDescription, "copies: 1", "durable: false", 1))
 	if s := p.wantReplay(3, metrics.Unproven, file); !strings.Contains(s.Replay.Reason, "promises less") {
+		t.Errorf("got %q", s.Replay.Reason)
+	}
+}
+
+func TestBlindDescriptionIsNoFix(t *testing.T) {
+	t.Parallel()
+	p := newOrders(t, ordersAsApplication)
+	found := p.killOrders(1, "--set", "variant=forgets")
+	unmeasured, _, _ := strings.Cut(string(fileContent(t, found.Failures[0].Reproducer)), "\ncycles:")
+	p.save("loss.yaml", unmeasured+"\ncycles: 10\nfailed: 10\n")
+	if s := p.wantReplay(0, metrics.Fixed, "loss.yaml", "--set", "variant=correct"); s.LossControl != nil {
+		t.Errorf("the same description got the control %+v", s.LossControl)
+	}
+	p.save("orders.yaml", strings.Replace(ordersAsApplication, "!= null", "!= 0", 1))
+	if s := p.wantReplay(3, metrics.Unproven, "loss.yaml"); !strings.Contains(s.Replay.Reason, "a loss would not be noticed") {
 		t.Errorf("got %q", s.Replay.Reason)
 	}
 }

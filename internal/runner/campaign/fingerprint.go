@@ -17,8 +17,8 @@ func fingerprint(p *Plan) string {
 	parts := []string{p.Service.Name, p.Version, p.Definition, p.Compose, p.Upgrade.To}
 	credentials := p.Credentials()
 	for _, s := range p.Service.Settings {
-		value, isSet := p.Set[s.Name]
-		if isSet && value != s.Default && !credentials.InVar(s.Name, value) { // a password could be guessed from the hash
+		value := valueOf(p, s.Name, s.Default)
+		if _, isSecret := p.Secrets[s.Name]; !isSecret && !credentials.InVar(s.Name, value) { // a password could be guessed from the hash
 			parts = append(parts, s.Name+"="+value)
 		}
 	}

@@ -147,7 +147,8 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	}
 	p.Cycles = runner.MaxCycles // the task counts them
 	p.FailFast = false
-	p.ControlsLoss = false
+	// A loss may be out of sight of another description.
+	p.ControlsLoss = f.File.Disk != "" && p.Definition != "" && reproducer.Hash(descriptionPath(p)) != f.File.System.Description.SHA256
 	p.Known = f.otherKnown(p.Known)
 	return nil
 }

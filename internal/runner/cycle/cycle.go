@@ -70,7 +70,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.leaks = &leakChecker{rec: rec, nodes: nodes, load: c.load, usage: c.usage, settler: c.settler}
 	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}
 	c.drivers = newDriverSet(p, rec, nodes, duty, past)
-	c.finalList = &finalList{plan: p, rec: rec, nodes: nodes, observer: c.observer}
+	c.finalList = &finalList{plan: p, rec: rec, nodes: nodes, observer: c.observer, past: past}
 	c.killer = &killer{plan: p, rec: rec, nodes: nodes, load: c.load, attached: c.attached, cleanup: c.cleanup}
 	rec.history.Namespace = c.ownName(rec.history.Namespace)
 	rec.history.EarlierPeaks = d.peaks
@@ -166,6 +166,7 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 	c.load.createClients(ctx)
 	c.load.startBackground(ctx)
 	c.liveness.start(ctx, c.warmUpNamespace())
+	c.finalList.calibrate(ctx, c.warmUpNamespace())
 	c.drivers.begin(ctx)
 	c.profile.watchNodes(ctx)
 	return nil

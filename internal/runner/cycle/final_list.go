@@ -22,6 +22,7 @@ type finalList struct {
 	rec      *recorder
 	nodes    *nodeSet
 	observer *observer
+	past     *pastCycles
 }
 
 // reader returns nil unless the description has both a list and a single read.
@@ -32,6 +33,19 @@ func (l *finalList) reader() cluster.RowReader {
 	}
 	reader, _ := l.plan.server.(cluster.RowReader)
 	return reader
+}
+
+// calibrate finds out whether values can be compared. A description that only needs to find rows may return them in an envelope.
+func (l *finalList) calibrate(ctx context.Context, namespace string) {
+	reader := l.reader()
+	if reader == nil || l.past.hasFinished || l.past.readShowsValues {
+		return
+	}
+	node := l.nodes.writer(ctx)
+	if rows := l.observer.readNode(ctx, history.DuringLoad, node, namespace).Rows; len(rows) > 0 {
+		row, isFound, _ := reader.Read(ctx, l.nodes.node(node).Config(), rows[0].ID) // the liveness check reports an error
+		l.past.readShowsValues = isFound && history.ContentHash(row.Value) == rows[0].Hash
+	}
 }
 
 // findUnlisted records a sample of the keys that no node lists, if single reads find all of it. Otherwise some are really lost.
@@ -119,20 +133,29 @@ func (l *finalList) listedInOrder() (rows []listedRow) {
 	return rows
 }
 
-// confirm lists the node again if it lacks a row, which may have expired or been deleted late.
+// confirm lists the node again if the read disagrees, because the row may have expired or changed late.
 func (l *finalList) confirm(ctx context.Context, reader cluster.RowReader, row listedRow) error {
-	_, isFound, err := reader.Read(ctx, l.nodes.node(row.node).Config(), row.ID)
-	switch {
-	case err != nil:
+	got, isFound, err := reader.Read(ctx, l.nodes.node(row.node).Config(), row.ID)
+	if err != nil {
 		return fmt.Errorf("%s: %w", row.ID, err)
-	case isFound:
+	}
+	hash := history.ContentHash(got.Value)
+	hasValue := func(o history.Observation) bool {
+		return slices.ContainsFunc(o.Rows, func(other history.Row) bool { return other.Key == row.Key && other.Hash == hash })
+	}
+	final := l.rec.history.ByNamespace()[0].LastObservationsAt(history.AtFinal)
+	if isFound && (!l.past.readShowsValues || slices.ContainsFunc(final, hasValue)) { // the node may pass the read on
 		return nil
 	}
 	again := l.observer.readNode(ctx, history.DuringLoad, row.node, l.rec.history.Namespace)
-	if again.Readable() && !slices.ContainsFunc(again.Rows, func(other history.Row) bool { return other.Key == row.Key }) {
-		return nil
+	isListed := slices.ContainsFunc(again.Rows, func(other history.Row) bool { return other.Key == row.Key })
+	switch {
+	case isFound && !hasValue(again):
+		return fmt.Errorf("%s: another value than the node lists", row.ID)
+	case !isFound && (isListed || !again.Readable()):
+		return fmt.Errorf("%s: not found, although the node lists it", row.ID)
 	}
-	return fmt.Errorf("%s: not found, although the node lists it", row.ID)
+	return nil
 }
 
 // spread returns at most n elements at even distances, with the last one.

@@ -134,6 +134,7 @@ func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
 		t.Reported = true
 		t.Checkers = each.Map(losses, func(f metrics.Finding) string { return f.Checker })
 		t.Key = cmp.Or(firstKey(losses), t.Key)
+		t.Warnings = append(t.Warnings, blindInvariants(&h)...)
 	case result.Record.Verdict != metrics.Pass || t.taken == 0:
 		t.SeededLoss = impossible(t, "its cycle did not get that far: "+cmp.Or(result.Problem(), "no change was acknowledged"))
 	}
@@ -141,14 +142,29 @@ func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
 }
 
 func (t *lossTrial) describeTaken(h *history.History) {
-	for _, op := range h.Acked() {
-		if len(h.FaultWindows) > 0 && op.Returned <= h.FaultWindows[0].InjectStarted {
-			t.taken++
-			t.Key = op.Key
-		}
+	for _, op := range takenOperations(h) {
+		t.taken++
+		t.Key = op.Key
 	}
 	t.asksOnlyExternal = len(h.Invariants) > 0 && !slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool {
 		return v.At == "" || !h.Roles.Of(h.Roles.Members(v.At)[0]).External
+	})
+}
+
+// blindInvariants returns a warning for each invariant that has found all operations of its kind, although some were taken.
+func blindInvariants(h *history.History) (warnings []string) {
+	for _, v := range h.Invariants {
+		wasTaken := slices.ContainsFunc(takenOperations(h), func(op history.Operation) bool { return op.ID == v.Each })
+		if broken, _ := v.Violation(); v.Each != "" && wasTaken && broken == nil {
+			warnings = append(warnings, fmt.Sprintf("the invariant %s did not notice the loss of a control, so it may not test %s", v.Name, v.Each))
+		}
+	}
+	return warnings
+}
+
+func takenOperations(h *history.History) []history.Operation {
+	return slices.DeleteFunc(h.Acked(), func(op history.Operation) bool {
+		return len(h.FaultWindows) == 0 || op.Returned > h.FaultWindows[0].InjectStarted
 	})
 }
 

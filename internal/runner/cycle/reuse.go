@@ -43,6 +43,7 @@ type pastCycles struct {
 	hasWarmedUp       bool  // a cycle has reached its load
 	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
 	needsPeersToRead  bool  // a restarted node could not be read while it was cut off
+	readShowsValues   bool  // before any fault, a single read has returned the value that a list had
 	hasFinished       bool  // a cycle has its result
 	wasShort          bool  // the last attempt took at most shortCycle
 	behaviours        behaviour.Known

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/stats"
@@ -44,10 +45,11 @@ type control struct {
 	seen    map[response]bool // in any pass
 }
 
-// response is the status of a refusal of an operation, or 0 for its success.
+// response is a refusal of an operation, or with the status 0 its success. Without words, it stands for any.
 type response struct {
 	operation string
 	status    int
+	words     string
 }
 
 // FindCauses gives refusals their causes. The nodes of the config belong to a new cluster without faults, which gets all requests of a
@@ -71,9 +73,10 @@ func FindCauses(ctx context.Context, config Config, life Life, refusals []histor
 		for i, r := range life.Requests {
 			switch got := c.results[i]; got.outcome {
 			case served:
-				c.seen[response{r.Operation, 0}] = true
+				c.seen[response{operation: r.Operation}] = true
 			case declined:
-				c.seen[response{r.Operation, got.code}] = true
+				c.seen[response{r.Operation, got.code, ""}] = true
+				c.seen[response{r.Operation, got.code, message.Normalize(got.problem)}] = true
 			default:
 			}
 		}
@@ -131,11 +134,11 @@ func (c *control) judge(r *history.Refusal, isLast bool) {
 	}
 	isExplained := acknowledged == 0 || math.Pow(1-stats.LowerBound(acknowledged, decided, rateConfidence), float64(r.Attempts)) > refusalOdds
 	r.Evidence = fmt.Sprintf("a cluster without faults acknowledged %d of its last %d attempts", acknowledged, decided)
-	if isExplained && !c.seen[response{r.Operation, r.Status}] { // a shop that sells out does not explain a closed connection
+	if isExplained && !c.seen[response{r.Operation, r.Status, r.Words}] { // a shop that sells out does not explain a closed connection
 		isExplained = false
-		r.Evidence = fmt.Sprintf("a cluster without faults never refused it with status %d", r.Status)
+		r.Evidence = "a cluster without faults never refused it in that way"
 	}
-	switch hasSucceeded := c.seen[response{r.Operation, 0}]; {
+	switch hasSucceeded := c.seen[response{operation: r.Operation}]; {
 	case hasSucceeded && isExplained:
 		r.Cause = history.RefusedByLoad
 	case !isLast:

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 )
 
@@ -45,6 +46,19 @@ func TestCausesOfRefusals(t *testing.T) {
 			FindCauses(t.Context(), s.config(), life, refusals)
 			if got := refusals[0]; got.Cause != test.want || got.Evidence == "" {
 				t.Errorf("%s: got %+v, want the cause %s", name, got, test.want)
+			}
+		})
+	}
+}
+
+func TestRefusalMustHaveTheWordsOfTheControl(t *testing.T) {
+	for words, want := range map[string]history.RefusalCause{message.Normalize("status 409"): history.RefusedByLoad, "db gone": history.RefusedByFault} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newService(func(c call) int { return map[bool]int{true: 409, false: 200}[c.number > 30] })
+			refusals := []history.Refusal{{Operation: "order", Attempts: 40, Status: 409, Words: words}}
+			FindCauses(t.Context(), s.config(), Life{Requests: slices.Repeat([]Request{{Operation: "order"}}, 100), Clients: 1}, refusals)
+			if refusals[0].Cause != want {
+				t.Errorf("got %+v, want the cause %s", refusals[0], want)
 			}
 		})
 	}

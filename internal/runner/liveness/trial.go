@@ -191,7 +191,7 @@ func (t *trial) addFailure(r result) {
 		}
 	}
 	if r.outcome == declined {
-		t.wait.Status = r.code
+		t.addRefusal(r)
 	}
 	t.hasProblem = t.hasProblem || !isByDesign
 	t.hasFailed = t.hasFailed || !isByDesign && r.outcome == failed
@@ -203,6 +203,16 @@ func (t *trial) addFailure(r result) {
 		t.nodes = t.check.servers()
 	case r.outcome == throttled, r.outcome == refused && !isByDesign:
 		t.yieldToLimiter(r)
+	}
+}
+
+func (t *trial) addRefusal(r result) {
+	isFirst := t.wait.Status == 0
+	t.wait.Status = r.code
+	if words := message.Normalize(r.problem); isFirst {
+		t.wait.Words = words
+	} else if words != t.wait.Words {
+		t.wait.Words = ""
 	}
 }
 

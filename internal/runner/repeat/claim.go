@@ -106,8 +106,8 @@ func (t Task) unserved(r metrics.Record) string {
 		isSoldOut := slices.ContainsFunc(l.Refusals, func(other history.Refusal) bool {
 			return other.Operation == u.Operation && other.Cause == history.RefusedByLoad
 		})
-		mayHaveFailed := u.Operation == t.Scope.Operation || len(l.Declined) == len(l.Served) || t.Scope.Operation == "" && !u.Listed
-		if mayHaveFailed && !isSoldOut {
+		mayHaveFailed := len(l.Declined) == len(l.Served) || t.Scope.Operation == "" && !u.Listed
+		if u.Operation == t.Scope.Operation || mayHaveFailed && !isSoldOut {
 			return fmt.Sprintf("it only refused the operation %q after the faults: %s", u.Operation, u.Error)
 		}
 	}

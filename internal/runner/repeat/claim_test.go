@@ -76,7 +76,8 @@ func TestPassMustTestTheClaim(t *testing.T) {
 		"another operation is gone": {outage("order"), false, dropsExport, ""},
 		"it has another status":     {outage("export"), false, refuses("export", true, ""), `only refused the operation "export"`},
 		"another one is refused":    {outage("export"), false, refuses("order", true, ""), ""},
-		"it has sold out":           {outage("order"), false, refuses("order", false, history.RefusedByLoad), ""},
+		"it has sold out":           {outage("order"), false, refuses("order", false, history.RefusedByLoad), "only refused"},
+		"another one has sold out":  {outage(""), true, refuses("order", false, history.RefusedByLoad), ""},
 		"an old file of an outage":  {outage(""), true, refuses("export", false, history.RefusedUnknown), "only refused"},
 	} {
 		task := Task{Checker: test.symptom.Checker, Scope: test.symptom.Scope}

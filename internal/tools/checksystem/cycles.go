@@ -142,7 +142,7 @@ func (o outcome) err(advice string) error {
 		paths = append(paths, "invariants."+s.Checker, "drivers."+s.Checker, "operations."+s.Operation, s.Operation)
 	}
 	if len(o.Record.Failures()) == 0 || o.Record.Failures()[0].Checker == metrics.RecoveryTimeCheck {
-		paths = append(paths, "operations", "write", "queue", "node", "roles")
+		paths = append(paths, "operations", "write", "queue", "login", "node", "roles")
 	}
 	return o.failure(problem+advice, append(paths, "read_all", "read")...)
 }

@@ -59,7 +59,7 @@ func requestsOf(step string) []string {
 	case "overwrite":
 		return []string{"swap", "write"}
 	case "start":
-		return []string{"node", "roles"}
+		return []string{"node", "roles", "login"}
 	}
 	return []string{step, "login"}
 }

@@ -121,6 +121,7 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		hasTimeouts: w.Slow,
 		attempts:    len(attempts),
 		status:      w.Status,
+		words:       w.Words,
 	}
 	if w.Declined {
 		wait.Control = refusalOf(m, w.Operation).Evidence

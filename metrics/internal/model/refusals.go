@@ -15,7 +15,7 @@ func LastingRefusals(m *Model) (refusals []history.Refusal) {
 		if isKnown || !w.exceeds(m.Expectations.MaxRecovery) {
 			continue
 		}
-		r := history.Refusal{Operation: w.Operation, From: w.From, Attempts: w.attempts, Status: w.status}
+		r := history.Refusal{Operation: w.Operation, From: w.From, Attempts: w.attempts, Status: w.status, Words: w.words}
 		if m.ExcusedUntil() > 0 {
 			r.Cause = history.RefusedUnknown
 			r.Evidence = "the faults permitted a loss of data, which the operation may need"

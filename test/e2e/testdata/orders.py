@@ -12,7 +12,7 @@ path = os.path.join(folder, "orders")
 is_restart = os.path.exists(path)
 journal = open(path, "a+")
 journal.seek(0)
-orders = dict(json.loads(line) for line in journal)
+orders = {} if variant == "forgets" else dict(json.loads(line) for line in journal)
 lock = threading.Lock()
 
 
@@ -44,6 +44,8 @@ class Handler(BaseHTTPRequestHandler):
         key = self.path.removeprefix("/orders/")
         if self.path == "/orders":
             self.respond(200, json.dumps(dict(list(known.items())[:PAGE]) if variant == "has-pages" else known))
+        elif key in known and variant == "wrong-index" and is_restart:
+            self.respond(200, min(known.values()))
         elif key in known and not (variant == "lost-index" and is_restart and "warmup" not in key):
             self.respond(200, known[key])
         else:
