@@ -17,6 +17,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/lifecycle"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/silence"
@@ -252,7 +253,7 @@ func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn b
 			if appendSeed != nil {
 				tornFiles[i], err = disks[node].disk.AppendTorn(tails, *appendSeed+uint64(node))
 			}
-			unsynced[i] = simdisk.WithTorn(unsynced[i], tornFiles[i], node)
+			unsynced[i] = durable.WithTorn(unsynced[i], tornFiles[i], node)
 			return err
 		})
 	}

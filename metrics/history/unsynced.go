@@ -23,7 +23,8 @@ const (
 	FileRenamed     FileChange = "renamed"
 	FileRemoved     FileChange = "removed"
 	FileTruncated   FileChange = "truncated"
-	FileTorn        FileChange = "torn" // only a part of an append has survived
+	FileTorn        FileChange = "torn"        // only a part of an append has survived
+	FileSyncFailed  FileChange = "sync_failed" // its Bytes count whole sectors
 )
 
 // String returns a text such as "journal: 48 KiB written, never synced".
@@ -41,6 +42,8 @@ func (u UnsyncedFile) String() string {
 		return fmt.Sprintf("%s: created with %s and gone, the new name was never synced", name, formatBytes(u.Bytes))
 	case FileReplaced:
 		return name + ": replaced, but the old file is back, the rename was never synced"
+	case FileSyncFailed:
+		return fmt.Sprintf("%s: up to %s lost in a sync that failed, and never written again", name, formatBytes(u.Bytes))
 	case FileTorn:
 		return name + ": the power cut tore an append that was not yet synced"
 	}

@@ -12,6 +12,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
@@ -213,7 +214,7 @@ func (t *CrashTest) CheckTornAppends(ctx context.Context, flush int, seed uint64
 	torn, err := t.restart(ctx, flush, drive.Loss{})
 	torn.TornAppends = files
 	if torn.Verdict == metrics.Fail {
-		torn.Unsynced = simdisk.WithTorn(nil, files, 0)
+		torn.Unsynced = durable.WithTorn(nil, files, 0)
 	}
 	if err != nil || torn.Verdict != metrics.Fail || len(files) == 0 {
 		return torn, err

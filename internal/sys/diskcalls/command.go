@@ -10,7 +10,10 @@ import (
 	"slices"
 	"strconv"
 
+	"golang.org/x/sys/unix"
+
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/seccomp"
@@ -42,6 +45,17 @@ func matches(observed, required []string) (all []seccomp.Match) {
 		return nil
 	}
 	return append(all, handlerMatches()...)
+}
+
+// effectMatches returns the system calls that a Follower needs besides filecall.Changes.
+func effectMatches() []seccomp.Match {
+	const flagsOfMmap = 3
+	return each.Map(filecall.OtherEffects(), func(number int) seccomp.Match {
+		if number == unix.SYS_MMAP {
+			return seccomp.Match{Number: unix.SYS_MMAP, Argument: flagsOfMmap, AnyBit: unix.MAP_SHARED}
+		}
+		return seccomp.Match{Number: uint32(number)}
+	})
 }
 
 // wrap makes a command run through Exec.

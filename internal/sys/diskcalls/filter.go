@@ -37,6 +37,7 @@ type Filter struct {
 	mu       sync.Mutex // guards the fields below, and those of the runs
 	observed []string   // the calls that observers need
 	required []string   // the calls that rules need
+	follower Follower   // nil if there is none
 	gates    []*Gate    // for the next start
 	newest   *Run
 	socket   *os.File // that the newest start inherits
@@ -79,10 +80,13 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	run := &Run{filter: d, ended: make(chan struct{})}
-	options := seccomp.Options{IsOptional: len(d.required) == 0}
+	options := seccomp.Options{IsOptional: len(d.required) == 0 && d.follower == nil}
 	if d.mode != WithoutFilter {
 		run.calls = union(d.observed, d.required)
 		options.Matches = matches(d.observed, d.required)
+	}
+	if d.mode != WithoutFilter && d.follower != nil {
+		options.Matches = append(options.Matches, effectMatches()...)
 	}
 	gates := d.gates
 	d.gates = nil

@@ -61,5 +61,6 @@ func (r *Run) decide(call seccomp.Call) seccomp.Decision {
 			decision.Hold = hold
 		}
 	}
+	decision.Admit = r.admission(call, decision)
 	return decision
 }

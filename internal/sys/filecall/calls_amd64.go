@@ -9,4 +9,8 @@ const (
 	sysRename = unix.SYS_RENAME
 	sysUnlink = unix.SYS_UNLINK
 	sysRmdir  = unix.SYS_RMDIR
+
+	sysMkdir   = unix.SYS_MKDIR
+	sysLink    = unix.SYS_LINK
+	sysSymlink = unix.SYS_SYMLINK
 )

@@ -9,4 +9,7 @@ const (
 	sysRmdir
 	sysOpen
 	sysCreate
+	sysMkdir
+	sysLink
+	sysSymlink
 )

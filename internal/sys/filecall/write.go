@@ -14,7 +14,8 @@ type Span struct {
 	IsDirect       bool // the file was opened with O_DIRECT
 	Flags          int  // of pwritev2
 
-	buffers []buffer
+	buffers   []buffer
+	openFlags uint64
 }
 
 type buffer struct{ address, length uint64 }
@@ -34,6 +35,7 @@ func (c Call) Span() (s Span, ok bool) {
 	}
 	file := c.openFile()
 	s.Offset = file.offset
+	s.openFlags = file.flags
 	takesOffset := c.system.Number != unix.SYS_WRITE && c.system.Number != unix.SYS_WRITEV
 	if offset := int64(c.args[3]); takesOffset && offset >= 0 {
 		s.Offset = offset

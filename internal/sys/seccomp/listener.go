@@ -30,6 +30,9 @@ type Decision struct {
 	Delay   time.Duration // the call waits this long, or until Release is closed
 	Release <-chan struct{}
 	Hold    <-chan struct{} // if set, the call first waits until it is closed
+	// Admit, if set, runs after the hold and the delay, just before the answer. If it returns a channel, the call waits until that is
+	// closed, and Admit runs again.
+	Admit func() (wait <-chan struct{})
 }
 
 // Types of linux/seccomp.h.
@@ -129,6 +132,12 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 	if d.Errno == 0 && d.Result == 0 {
 		answer.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 	}
+	if d.Admit == nil {
+		d.Admit = func() <-chan struct{} { return nil }
+	}
+	if d.Delay == 0 && d.Hold == nil {
+		d.Hold = d.Admit()
+	}
 	if d.Delay == 0 && d.Hold == nil {
 		return l.respond(answer)
 	}
@@ -139,6 +148,9 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 		select {
 		case <-d.Release:
 		case <-time.After(d.Delay):
+		}
+		for wait := d.Admit(); wait != nil; wait = d.Admit() {
+			<-wait
 		}
 		_ = l.respond(answer) // Serve fails too if the listener does not work
 	}()

@@ -4,20 +4,19 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/durable"
 )
 
 // On some file systems, such as ext4 with data=writeback, the length of a file can reach the drive before its data. A disk
 // simulates that on the files after a power cut. The mount option would affect every power cut, would need a journal commit
 // between each write and its fsync, and would expose the blocks of deleted files, against which no checksum helps.
-
-const sectorSize = 512
 
 // Limits of Tails. Appended bytes before a tail count as lost sectors.
 const (
@@ -96,9 +95,9 @@ func (d *Disk) Tails() Tails {
 // AppendTorn gives the files that a power cut has shortened a torn part of their tails back. It returns their relative paths.
 func (d *Disk) AppendTorn(tails Tails, seed uint64) ([]string, error) {
 	files, err := d.listFiles()
-	durable := Lengths{}
+	synced := Lengths{}
 	for _, f := range files {
-		durable[f.id] = f.size
+		synced[f.id] = f.size
 		t := tails[f.id]
 		if skip := max(0, f.size-t.offset); err == nil && skip < int64(len(t.data)) {
 			err = withFile(f.path, os.O_WRONLY, func(file *os.File) error { _, err := file.WriteAt(t.data[skip:], t.offset+skip); return err })
@@ -107,20 +106,22 @@ func (d *Disk) AppendTorn(tails Tails, seed uint64) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.TearAppends(durable, seed)
+	return d.TearAppends(synced, seed)
 }
 
 // TearAppends damages the bytes of each file beyond its durable length, and returns the relative paths of those files.
-func (d *Disk) TearAppends(durable Lengths, seed uint64) (torn []string, err error) {
+func (d *Disk) TearAppends(synced Lengths, seed uint64) (torn []string, err error) {
 	files, err := d.listFiles()
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range files {
-		if f.size <= durable[f.id] {
+		if f.size <= synced[f.id] {
 			continue
 		}
-		err := withFile(f.path, os.O_WRONLY, func(file *os.File) error { return tear(file, durable[f.id], f.size, seed+uint64(len(torn))) })
+		err := withFile(f.path, os.O_WRONLY, func(file *os.File) error {
+			return durable.TearAppend(file, synced[f.id], f.size, seed+uint64(len(torn)))
+		})
 		if err != nil {
 			return nil, fmt.Errorf("tear an append: %w", err)
 		}
@@ -128,45 +129,6 @@ func (d *Disk) TearAppends(durable Lengths, seed uint64) (torn []string, err err
 		torn = append(torn, relative)
 	}
 	return torn, d.Sync()
-}
-
-// The shapes of a torn append. The seed selects them in turn, so that a few crash points have all.
-const (
-	zeroedEnd = iota
-	zeroedSectors
-	shortened
-	shapes
-)
-
-// maxScattered bounds the sectors that survive or not one by one. All later ones are lost.
-const maxScattered = 256
-
-// tear loses at least one sector of the bytes in a range at the end of a file. Lost bytes are missing or read as zeros.
-func tear(file *os.File, from, to int64, seed uint64) error {
-	random := rand.New(rand.NewPCG(seed, 1))
-	first, last := from/sectorSize, (to-1)/sectorSize
-	end := from
-	switch {
-	case first == last:
-	case seed%shapes == zeroedSectors:
-		last = min(last, first+maxScattered)
-		end = min(to, (last+1)*sectorSize)
-		certain := first + random.Int64N(last-first)
-		for sector := first; sector <= last; sector++ {
-			if sector != certain && random.IntN(2) == 0 {
-				continue
-			}
-			at := max(from, sector*sectorSize)
-			if _, err := file.WriteAt(make([]byte, min(to, (sector+1)*sectorSize)-at), at); err != nil {
-				return err
-			}
-		}
-	default:
-		if end = (last - random.Int64N(last-first)) * sectorSize; seed%shapes == shortened {
-			to = end
-		}
-	}
-	return errors.Join(file.Truncate(end), file.Truncate(to))
 }
 
 func withFile(path string, flags int, do func(*os.File) error) error {

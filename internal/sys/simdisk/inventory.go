@@ -1,21 +1,15 @@
 package simdisk
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/metrics/history"
 )
-
-// maxUnsynced is the number of changes that Undone returns.
-const maxUnsynced = 16
 
 // Inventory lists the files of a disk at one time. It reads none of them, so that it costs a power cut little.
 type Inventory struct {
@@ -72,7 +66,7 @@ func Undone(earlier, later, after Inventory, node int) []history.UnsyncedFile {
 	if earlier.files == nil || later.files == nil || after.files == nil {
 		return nil
 	}
-	var changes []change
+	var changes []durable.Change
 	returned := map[string]bool{}
 	for id, f := range after.files {
 		_, wasThere := earlier.files[id]
@@ -85,22 +79,20 @@ func Undone(earlier, later, after Inventory, node int) []history.UnsyncedFile {
 			continue
 		}
 		if kind, bytes := compare(f, next, after.files[id], returned[f.name]); kind != "" {
-			changes = append(changes, change{f, kind, bytes})
+			changes = append(changes, f.change(kind, bytes))
 		}
 		delete(returned, f.name)
 	}
 	for _, f := range after.files {
 		if returned[f.name] {
-			changes = append(changes, change{f, history.FileRemoved, 0})
+			changes = append(changes, f.change(history.FileRemoved, 0))
 		}
 	}
-	return group(changes, node)
+	return durable.Group(changes, node)
 }
 
-type change struct {
-	inventoryFile
-	kind  history.FileChange
-	bytes int64
+func (f inventoryFile) change(kind history.FileChange, bytes int64) durable.Change {
+	return durable.Change{File: f.name, Kind: kind, Bytes: bytes, Modified: f.modified}
 }
 
 // compare returns "" if a file has survived. That after the power cut has no name if it is gone.
@@ -121,32 +113,4 @@ func compare(earlier, later, after inventoryFile, hasOldFile bool) (history.File
 		return history.FileOverwritten, min(earlier.dirty, later.dirty)
 	}
 	return "", 0
-}
-
-// group joins the changes of files that play the same part.
-func group(changes []change, node int) (groups []history.UnsyncedFile) {
-	slices.SortFunc(changes, func(a, b change) int { return cmp.Or(b.modified.Compare(a.modified), cmp.Compare(a.name, b.name)) })
-	positions := map[string]int{}
-	for _, c := range changes {
-		name := nodepath.InMount(c.name)
-		key := string(c.kind) + " " + filecall.Pattern(name)
-		if i, isKnown := positions[key]; isKnown {
-			groups[i].Others++
-			groups[i].Bytes += c.bytes
-		} else if len(groups) < maxUnsynced {
-			positions[key] = len(groups)
-			groups = append(groups, history.UnsyncedFile{Node: node, File: name, Change: c.kind, Bytes: c.bytes})
-		}
-	}
-	return groups
-}
-
-// WithTorn puts the files whose appends a power cut has torn first.
-func WithTorn(unsynced []history.UnsyncedFile, torn []string, node int) []history.UnsyncedFile {
-	for _, file := range torn[:min(len(torn), maxUnsynced)] {
-		name := nodepath.InMount(file)
-		unsynced = slices.DeleteFunc(unsynced, func(u history.UnsyncedFile) bool { return u.File == name && u.Others == 0 })
-		unsynced = slices.Insert(unsynced, 0, history.UnsyncedFile{Node: node, File: name, Change: history.FileTorn})
-	}
-	return unsynced[:min(len(unsynced), maxUnsynced)]
 }

@@ -1,0 +1,244 @@
+// Package durable is a model of what a node has made durable in an ordinary directory. It needs no privilege.
+//
+// The hook on calls shows the model each call before it runs. The model saves what the call is about to replace: pages of a file, or
+// the entry of a directory. A sync drops what was saved, and a power cut puts it back. So a change that no call explains is kept, and
+// the model's memory grows only with the changes that are not synced.
+//
+// The rules, and the file systems that behave so, are in docs/disks.md.
+package durable
+
+import (
+	"sync"
+	"time"
+
+	"chaosctl/internal/sys/filecall"
+)
+
+// Limits of a model. Beyond them it counts all changes as written back, as a kernel does when its cache is full.
+const (
+	MaxSavedBytes = 256 << 20
+	MaxOpenFiles  = 2048
+)
+
+// Model follows the calls of one node. It is safe for concurrent use.
+type Model struct {
+	mu      sync.Mutex // guards all fields
+	inodes  *inodeTable
+	files   *fileLog
+	names   *nameLog
+	flights map[int]flight // by thread
+	gate    gate
+	tape    *recorder // nil unless it records
+
+	blindness string // why the model has missed calls since the last cut
+	isClosed  bool
+	observer  func(operation, file string)
+}
+
+// flight is a call that may still run. The hook does not show the end of a call, only the next call of the same thread.
+type flight struct {
+	file   *inode // nil unless it changes data
+	extent filecall.Extent
+	names  []nameChange
+}
+
+// maxFlights is the number of threads beyond which the model looks for those that have ended.
+const maxFlights = 256
+
+// New returns a model in which all files of a directory are durable. It must be closed.
+func New(dir string) *Model {
+	inodes := newInodeTable(dir)
+	files := newFileLog(inodes)
+	return &Model{inodes: inodes, files: files, names: newNameLog(inodes, files.dropIfDeleted), flights: map[int]flight{}}
+}
+
+// Observe calls a function for each "create", "rename", "unlink" and "truncate", with a path in the directory. It must not use the model.
+func (m *Model) Observe(observer func(operation, file string)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.observer = observer
+}
+
+// Follow is a diskcalls.Follower.
+func (m *Model) Follow(e filecall.Effect, hasWaited bool) (wait <-chan struct{}) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.isClosed {
+		return nil
+	}
+	if m.gate.frozen != nil {
+		return m.gate.frozen
+	}
+	m.land(e.Thread)
+	c := call{Effect: e, model: m}
+	c.resolve()
+	defer m.inodes.release(c.file)
+	if c.isSync() && !e.Fails {
+		if wait := m.gate.atSync(hasWaited); wait != nil {
+			return wait
+		}
+	}
+	c.apply()
+	m.enforceLimits()
+	return nil
+}
+
+// land notes that the last call of a thread has ended.
+func (m *Model) land(thread int) {
+	f, ok := m.flights[thread]
+	if !ok {
+		return
+	}
+	delete(m.flights, thread)
+	for _, change := range f.names {
+		m.names.refresh(change.dir, change.name)
+		m.tape.touchName(change.dir, change.name)
+		m.inodes.release(change.dir)
+		m.inodes.release(change.former)
+		m.files.dropIfDeleted(change.former)
+	}
+	if f.file == nil {
+		return
+	}
+	m.files.endWrite(f.file, f.extent.IsSync)
+	m.tape.touchData(f.file, f.extent)
+	if f.extent.IsSync {
+		m.syncData(f.file)
+	}
+	m.inodes.release(f.file)
+}
+
+func (m *Model) landAll() {
+	for thread := range m.flights {
+		m.land(thread)
+	}
+}
+
+func (m *Model) enforceLimits() {
+	if len(m.flights) > maxFlights {
+		for thread := range m.flights {
+			if hasEnded(thread) {
+				m.land(thread)
+			}
+		}
+	}
+	if m.files.savedBytes > MaxSavedBytes || len(m.inodes.open) > MaxOpenFiles {
+		m.tape.capture(m.flights)
+		m.syncAll()
+	}
+	if m.files.savedBytes > MaxSavedBytes || len(m.inodes.open) > MaxOpenFiles { // a sync frees no mapping
+		m.goBlind(exceedsMemory)
+	}
+}
+
+const exceedsMemory = "the node's writable mappings exceed the memory of the model"
+
+func (m *Model) syncData(file *inode) {
+	m.tape.syncFile(file)
+	m.files.sync(file)
+}
+
+// syncNames makes the names of a file or directory durable, and the entries of a directory.
+func (m *Model) syncNames(id identity, path string) {
+	for _, f := range m.flights {
+		for _, change := range f.names {
+			m.names.refresh(change.dir, change.name)
+		}
+	}
+	m.names.sync(id, path, m.tape.syncDirectory)
+}
+
+func (m *Model) syncAll() {
+	for file := range m.files.pending {
+		m.syncData(file)
+	}
+	m.names.syncAll(m.tape.syncDirectory)
+}
+
+// Sync makes everything durable that was written.
+func (m *Model) Sync() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.tape.capture(m.flights)
+	for file := range m.files.pending {
+		file.failed = nil
+	}
+	m.syncAll()
+}
+
+// Blind makes the next cut keep everything, and name a reason.
+func (m *Model) Blind(reason string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.goBlind(reason)
+}
+
+func (m *Model) goBlind(reason string) {
+	if m.blindness == "" {
+		m.blindness = reason
+	}
+	m.forget()
+}
+
+// Blindness says why the model has missed calls since the last cut, or is empty.
+func (m *Model) Blindness() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.blindness
+}
+
+// forget drops all that was saved.
+func (m *Model) forget() {
+	m.landAll()
+	for file := range m.files.pending {
+		m.files.drop(file)
+	}
+	m.names.syncAll(func(*inode) {})
+}
+
+// Arm makes the next sync freeze the model, before it takes effect.
+func (m *Model) Arm() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.gate.armed = make(chan struct{})
+}
+
+// Freeze is the moment of a power cut: calls wait until Thaw. After Arm, it first waits some time for a sync.
+func (m *Model) Freeze(patience time.Duration) {
+	m.mu.Lock()
+	armed := m.gate.armed
+	m.mu.Unlock()
+	if armed != nil {
+		select {
+		case <-armed:
+		case <-time.After(patience):
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.gate.freeze()
+}
+
+// Thaw lets the calls go on. A killed node ends without it.
+func (m *Model) Thaw() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.gate.thaw()
+}
+
+// DelaySyncs makes each later sync wait before it takes effect.
+func (m *Model) DelaySyncs(delay time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.gate.delay = delay
+}
+
+// Close releases the files, and lets all later calls pass.
+func (m *Model) Close() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.isClosed = true
+	m.gate.thaw()
+	m.stopRecording()
+	m.forget()
+}

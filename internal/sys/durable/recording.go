@@ -1,0 +1,322 @@
+package durable
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Recording has all that happened to a directory from some moment on. It can be stored with encoding/gob.
+type Recording struct {
+	Inodes  []Attributes // by number; the first one is the directory itself
+	Events  []Event
+	Flushes []Flush // the last one stands for the end of the recording, and was not requested
+	// Gap says why the recording lacks changes, or is empty. Its states must then not be used.
+	Gap string
+}
+
+// Flush is the moment before a sync takes effect.
+type Flush struct {
+	At     time.Duration
+	Events int     // that came before it
+	States []State // that differ from each other; the first one is OnlySynced
+}
+
+// Event is one change of an inode.
+type Event struct {
+	Kind  EventKind
+	Inode int
+	Value int64  // a size, the number of a page, or the inode behind a name
+	Name  string // in a directory
+	Page  []byte
+}
+
+// EventKind says which fields of an Event count.
+type EventKind uint8
+
+// The kinds of events.
+const (
+	resized   EventKind = iota // to Value
+	written                    // Page, at the number Value
+	named                      // Name leads to the inode Value, or to noInode
+	namedSafe                  // the same, and no cut undoes it
+	madeDurable
+)
+
+const noInode = -1
+
+// image is an inode in memory.
+type image struct {
+	size     int64
+	pages    map[int64][]byte
+	unsynced *unsyncedData
+
+	children       map[string]int
+	syncedChildren map[string]int // of the names that have changed since the last sync
+}
+
+// tree is the state of a directory after some events.
+type tree struct {
+	images  map[int]*image
+	changed map[int]bool // the images that have changed since their last sync
+	events  int
+}
+
+func newTree() *tree { return &tree{images: map[int]*image{}, changed: map[int]bool{}} }
+
+func (t *tree) image(number int) *image {
+	if t.images[number] == nil {
+		t.images[number] = &image{pages: map[int64][]byte{}, children: map[string]int{}, syncedChildren: map[string]int{}}
+	}
+	return t.images[number]
+}
+
+func (i *image) child(name string) int {
+	if number, ok := i.children[name]; ok {
+		return number
+	}
+	return noInode
+}
+
+func (t *tree) apply(e Event) {
+	t.events++
+	i := t.image(e.Inode)
+	if e.Kind == resized || e.Kind == written {
+		if i.unsynced == nil {
+			i.unsynced = newUnsyncedData(i.size)
+		}
+		i.unsynced.order = t.events
+		t.changed[e.Inode] = true
+	}
+	switch e.Kind {
+	case resized:
+		i.resize(e.Value)
+	case written:
+		i.setPage(e.Value, e.Page)
+	case named:
+		if _, isSaved := i.syncedChildren[e.Name]; !isSaved {
+			i.syncedChildren[e.Name] = i.child(e.Name)
+		}
+		t.changed[e.Inode] = true
+		i.setChild(e.Name, int(e.Value))
+	case namedSafe:
+		delete(i.syncedChildren, e.Name)
+		i.setChild(e.Name, int(e.Value))
+	case madeDurable:
+		i.unsynced = nil
+		clear(i.syncedChildren)
+		delete(t.changed, e.Inode)
+	}
+}
+
+func (i *image) setChild(name string, number int) {
+	if number == noInode {
+		delete(i.children, name)
+	} else {
+		i.children[name] = number
+	}
+}
+
+func (i *image) setPage(number int64, page []byte) {
+	if _, isSaved := i.unsynced.pages[number]; !isSaved && number < pagesIn(i.unsynced.size) {
+		i.unsynced.pages[number] = i.pages[number]
+	}
+	if len(page) == 0 {
+		delete(i.pages, number)
+	} else {
+		i.pages[number] = page
+	}
+}
+
+func (i *image) resize(size int64) {
+	if size < i.size {
+		for number, page := range i.pages {
+			if length := max(0, size-number*pageSize); length < int64(len(page)) {
+				i.setPage(number, compact(page[:length]))
+			}
+		}
+	}
+	i.size = size
+	i.unsynced.floor = min(i.unsynced.floor, size)
+}
+
+// states returns those that are worth a restart before the sync of an inode. The next flush shows what that sync writes.
+func (t *tree) states(syncing int) []State {
+	hasMetadata := false
+	files, last, lastOrder := 0, noInode, 0
+	for number := range t.changed {
+		i := t.images[number]
+		hasMetadata = hasMetadata || len(i.syncedChildren) > 0 || i.unsynced != nil && i.unsynced.floor < i.unsynced.size
+		if i.unsynced == nil {
+			continue
+		}
+		files++
+		if i.unsynced.order > lastOrder {
+			last = number
+			lastOrder = i.unsynced.order
+		}
+	}
+	states := []State{OnlySynced}
+	if hasMetadata {
+		states = append(states, WithMetadata)
+	}
+	if files > 1 && last != syncing {
+		states = append(states, WithLastWrite)
+	}
+	if files > 0 {
+		states = append(states, Torn)
+	}
+	return states
+}
+
+var errDamaged = errors.New("the recording is damaged")
+
+// Load replaces the contents of a directory by what a power cut just before a flush, from 0, leaves.
+func (r Recording) Load(dir string, flush int, cut Cut) (Loss, error) {
+	t, err := r.replay(flush)
+	if err != nil {
+		return Loss{}, err
+	}
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		err = errors.Join(err, removeTree(filepath.Join(dir, entry.Name())))
+	}
+	if err != nil {
+		return Loss{}, fmt.Errorf("empty the node's directory: %w", err)
+	}
+	m := New(dir)
+	defer m.Close()
+	l := loader{attributes: r.Inodes, tree: t, model: m, paths: map[int]string{}}
+	if err := l.load(); err != nil {
+		return Loss{}, fmt.Errorf("write the recorded files: %w", err)
+	}
+	return m.undo(cut)
+}
+
+// replay checks the events, because a recording may come from someone else.
+func (r Recording) replay(flush int) (*tree, error) {
+	count := r.Flushes[flush].Events
+	if count < 0 || count > len(r.Events) || len(r.Inodes) == 0 || r.Inodes[0].kind() != unix.S_IFDIR {
+		return nil, errDamaged
+	}
+	t := newTree()
+	for _, e := range r.Events[:count] {
+		if !r.isValid(e) {
+			return nil, errDamaged
+		}
+		t.apply(e)
+	}
+	return t, nil
+}
+
+func (r Recording) isValid(e Event) bool {
+	if e.Inode < 0 || e.Inode >= len(r.Inodes) {
+		return false
+	}
+	kind := r.Inodes[e.Inode].kind()
+	switch e.Kind {
+	case named, namedSafe:
+		isName := filepath.IsLocal(e.Name) && e.Name != "." && !strings.Contains(e.Name, "/")
+		return kind == unix.S_IFDIR && isName && e.Value >= noInode && e.Value != 0 && e.Value < int64(len(r.Inodes))
+	case resized, written:
+		return kind == unix.S_IFREG && e.Value >= 0 && len(e.Page) <= pageSize
+	default:
+		return true
+	}
+}
+
+// loader writes a tree into an empty directory, and gives a model what undoes its unsynced changes.
+type loader struct {
+	attributes []Attributes
+	tree       *tree
+	model      *Model
+	paths      map[int]string // of the inodes that exist
+}
+
+func (l *loader) load() (err error) {
+	root := l.model.inodes.root()
+	l.paths[0] = root
+	if err := l.createChildren(0); err != nil {
+		return err
+	}
+	deleted, err := os.MkdirTemp(root, ".deleted-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, removeTree(deleted)) }()
+	for numbers := slices.Collect(maps.Keys(l.paths)); len(numbers) > 0; numbers = numbers[1:] {
+		for _, child := range l.tree.image(numbers[0]).syncedChildren {
+			if child == noInode || l.paths[child] != "" {
+				continue
+			}
+			if err := l.create(child, filepath.Join(deleted, fmt.Sprint(child))); err != nil {
+				return err
+			}
+			numbers = append(numbers, child)
+		}
+	}
+	for number := range l.tree.changed {
+		l.markUnsynced(number)
+	}
+	return nil
+}
+
+func (l *loader) create(number int, path string) error {
+	if first := l.paths[number]; first != "" {
+		if l.attributes[number].kind() == unix.S_IFDIR { // a rename was under way
+			return nil
+		}
+		return os.Link(first, path)
+	}
+	i := l.tree.image(number)
+	a := l.attributes[number]
+	if a.kind() == unix.S_IFDIR {
+		a.Mode |= unix.S_IRWXU
+	}
+	a.Mode &^= unix.S_ISUID // a recording may come from someone else
+	if a.kind() != unix.S_IFDIR {
+		a.Mode &^= unix.S_ISGID
+	}
+	fd, err := createInode(path, a, i.size, maps.All(i.pages))
+	if err != nil {
+		return err
+	}
+	l.paths[number] = path
+	return errors.Join(unix.Close(fd), l.createChildren(number))
+}
+
+func (l *loader) createChildren(number int) error {
+	for name, child := range l.tree.image(number).children {
+		if err := l.create(child, filepath.Join(l.paths[number], name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *loader) markUnsynced(number int) {
+	m := l.model
+	n := m.inodes.acquire(unix.AT_FDCWD, l.paths[number])
+	if n == nil {
+		return
+	}
+	defer m.inodes.release(n)
+	i := l.tree.images[number]
+	if i.unsynced != nil {
+		n.unsynced = i.unsynced
+		m.files.add(n)
+	}
+	for name, child := range i.syncedChildren {
+		synced := m.inodes.acquire(unix.AT_FDCWD, l.paths[child])
+		m.names.add(n, name, synced)
+		m.names.refresh(n, name)
+		m.inodes.release(synced)
+	}
+}
