@@ -29,8 +29,8 @@ func (o DiskOperation) call() string {
 	return string(o)
 }
 
-// DiskFilter makes operations on the disk of one node fail or wait. It sees system calls. If the node has a Disk with a simulated
-// drive, it also reaches mmap, O_DSYNC, AIO and io_uring, and a failed sync loses its data.
+// DiskFilter makes operations on the disk of one node fail or wait. It sees system calls. If the node has a Disk, a failed sync
+// loses its data. With a simulated drive, it also reaches mmap, O_DSYNC, AIO and io_uring.
 type DiskFilter struct{ hook *callhook.Node }
 
 // DiskRule says which operations a DiskFilter affects, and how.
@@ -60,8 +60,8 @@ func (s Setup) DiskFilter(node int, operation DiskOperation) *DiskFilter {
 }
 
 func (s *Shared) simulatedDrive(node int) diskcalls.Drive {
-	if d := s.disks[node]; d != nil && d.disk.IsSimulated() {
-		return d.disk
+	if d := s.disks[node]; d != nil {
+		return d.disk.Drive()
 	}
 	return nil
 }

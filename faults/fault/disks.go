@@ -5,25 +5,19 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"chaosctl/cluster"
-	"chaosctl/cluster/lab"
-	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/internal/sys/procs"
-	"chaosctl/internal/sys/silence"
+	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
-	"chaosctl/internal/sys/simdisk/drive"
-	"chaosctl/metrics/history"
 )
 
 // Shared holds the disks and filters that the faults of one cluster use, and knows what was done with them. The zero value is
@@ -94,16 +88,16 @@ func (s *Shared) FailingRules(node int) int {
 	return 0
 }
 
-// Disk is a file system on the directory of a node, whose power can be cut.
+// Disk holds the directory of a node, and its power can be cut. It is a file system on a simulated drive, or else a model of what
+// the node has synced.
 type Disk struct {
-	disk *simdisk.Disk
-	dir  string
+	disk nodedisk.Disk
 	cuts atomic.Int64
 
 	mu     sync.Mutex // held during a power cut, in which the directory has no working file system
 	filler io.Closer  // of the last Fill
 
-	unsynced atomic.Pointer[[]history.UnsyncedFile] // by the last Remount; a slice would make Disk incomparable
+	remounted atomic.Pointer[nodedisk.Outcome] // of the last Remount; its slices would make Disk incomparable
 }
 
 // DiskProgram returns the program that simulates the drives of Disks.
@@ -122,9 +116,49 @@ func checkMountsArePrivate() error {
 	return nil
 }
 
-// Disks gives each wanted node a disk of its own, and returns the disks by node. That needs root, loop devices, mkfs.ext4,
-// lab.LocalFiles, and DiskProgram among the Programs of the Kind. Without simulated drives, the disks have no write cache.
+// Disks gives each wanted node a disk of its own, and returns the disks by node. That needs lab.LocalFiles, and DiskProgram and
+// FilterProgram among the Programs of the Kind. Unless CheckSimulatedDisks passes, the disks are models, which cannot be filled.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
+	create, err := s.diskMaker(ctx)
+	if err != nil {
+		return nil, err
+	}
+	created := make([]nodedisk.Disk, len(s.Nodes))
+	group, limited := errgroup.WithContext(ctx)
+	for i, node := range s.Nodes {
+		if s.Shared.disks[i] == nil && wanted(i) {
+			group.Go(func() (err error) {
+				if err = os.MkdirAll(node.Dir, 0o755); err == nil {
+					created[i], err = create(limited, i)
+				}
+				return err
+			})
+		}
+	}
+	err = group.Wait()
+	if s.Shared.disks == nil {
+		s.Shared.disks = map[int]*Disk{}
+	}
+	disks := make([]*Disk, len(s.Nodes))
+	for i, disk := range created {
+		if disk != nil {
+			s.Shared.disks[i] = &Disk{disk: disk}
+			s.Cleanup(func(context.Context) error { return disk.Close() })
+		}
+		disks[i] = s.Shared.disks[i]
+	}
+	return disks, err
+}
+
+// diskMaker prefers the drive, which also sees io_uring and AIO. An executable that cannot filter calls gets a mount in any case.
+func (s Setup) diskMaker(ctx context.Context) (func(ctx context.Context, node int) (nodedisk.Disk, error), error) {
+	if CheckSimulatedDisks(ctx) != nil && programs.Has(ctx, diskcalls.Command) {
+		hooks, _ := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
+		return func(_ context.Context, node int) (nodedisk.Disk, error) {
+			n := s.Nodes[node]
+			return nodedisk.OnModel(hooks.Node(node, n.Dir, n.WrapCommand).Filter, n.Dir), nil
+		}, nil
+	}
 	if s.Shared.pool == nil {
 		if err := checkMountsArePrivate(); err != nil {
 			return nil, err
@@ -133,31 +167,16 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 		if err != nil {
 			return nil, err
 		}
-		s.Shared.pool, s.Shared.disks = pool, map[int]*Disk{}
+		s.Shared.pool = pool
 		s.Cleanup(func(context.Context) error { pool.Close(); return nil })
 	}
-	created := make([]*simdisk.Disk, len(s.Nodes))
-	group, limited := errgroup.WithContext(ctx)
-	for i, node := range s.Nodes {
-		if s.Shared.disks[i] == nil && wanted(i) {
-			group.Go(func() (err error) {
-				if err = os.MkdirAll(node.Dir, 0o755); err == nil {
-					created[i], err = s.Shared.pool.Create(limited, node.Dir)
-				}
-				return err
-			})
+	return func(ctx context.Context, node int) (nodedisk.Disk, error) {
+		disk, err := s.Shared.pool.Create(ctx, s.Nodes[node].Dir)
+		if err != nil {
+			return nil, err
 		}
-	}
-	err := group.Wait()
-	disks := make([]*Disk, len(s.Nodes))
-	for i, disk := range created {
-		if disk != nil {
-			s.Shared.disks[i] = &Disk{disk: disk, dir: s.Nodes[i].Dir}
-			s.Cleanup(func(context.Context) error { return disk.Close() })
-		}
-		disks[i] = s.Shared.disks[i]
-	}
-	return disks, err
+		return nodedisk.OnDrive(disk, s.Nodes[node].Dir), nil
+	}, nil
 }
 
 // Fill takes all free space of the disk, until the filler is closed. It returns how much that is.
@@ -173,180 +192,4 @@ func (d *Disk) HasAborted() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.disk.HasAborted()
-}
-
-// flushWait is how long a torn power cut waits for a flush. Between flushes, the cache of a drive is usually empty.
-const flushWait = 50 * time.Millisecond
-
-// CutPower cuts the power of nodes at the same time, and returns the evidence once their disks, which are given by node, are back.
-// They have lost everything that was not flushed. If they are torn, a random part of those sectors survives.
-func (t Target) CutPower(ctx context.Context, disks []*Disk, torn bool, nodes ...int) (history.FaultWindow, error) {
-	return t.cutPower(ctx, disks, nodes, torn, nil)
-}
-
-// CutPowerInAppends is a torn CutPower after which files may also end in a part of their unsynced appends, or in zeros.
-func (t Target) CutPowerInAppends(ctx context.Context, disks []*Disk, nodes ...int) (history.FaultWindow, error) {
-	return t.cutPower(ctx, disks, nodes, true, new(t.Rand.Uint64()))
-}
-
-// Silently returns a target whose power cuts send neither a FIN nor a reset. Other nodes get no response from a node until it starts
-// again. It needs lab.Silence.
-func (t Target) Silently() (Target, error) {
-	t.silencer = silence.Of(t.Network)
-	if t.silencer == nil {
-		return t, &UnsupportedError{Reason: "the lab cannot " + string(lab.Silence), Remedy: "leave silent out, or use the sandbox"}
-	}
-	return t, nil
-}
-
-// cutPower tears appends if it gets a seed for that.
-func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, torn bool, appendSeed *uint64) (history.FaultWindow, error) {
-	var undo []func()
-	defer func() {
-		for _, step := range slices.Backward(undo) {
-			step()
-		}
-	}()
-	for node, d := range disks { // in one order for all power cuts
-		if slices.Contains(nodes, node) {
-			d.mu.Lock()
-			undo = append(undo, d.mu.Unlock)
-		}
-	}
-	var loss drive.Loss
-	thaw := func() {
-		for _, node := range nodes {
-			undo = append(undo, disks[node].disk.Suspend())
-			_ = disks[node].disk.Thaw() // if the server of the drives has ended, no request waits
-		}
-	}
-	err := t.freeze(disks, torn, nodes, &loss)
-	if err != nil {
-		thaw()
-		return history.FaultWindow{}, err
-	}
-	w, err := killMachines(ctx, t, nodes, func(killed []int) {
-		for _, node := range killed { // before the thaw, which would confirm their writes
-			awaitEnds, release := lifecycle.ControlsOf(t.Nodes[node]).Vacate()
-			defer awaitEnds() //nolint:gocritic // they can end only after the thaw
-			undo = append(undo, release)
-		}
-		thaw()
-	})
-	if err != nil {
-		return w, err
-	}
-	var group errgroup.Group
-	lost, tornFiles := make([]bool, len(w.Nodes)), make([][]string, len(w.Nodes))
-	unsynced := make([][]history.UnsyncedFile, len(w.Nodes))
-	for i, node := range w.Nodes {
-		group.Go(func() (err error) {
-			var tails simdisk.Tails
-			if appendSeed != nil {
-				tails = disks[node].disk.Tails()
-			}
-			before := disks[node].disk.Inventory()
-			if lost[i], err = disks[node].restore(); err != nil {
-				return err
-			}
-			unsynced[i] = before.Undone(disks[node].disk.Inventory(), node)
-			if appendSeed != nil {
-				tornFiles[i], err = disks[node].disk.AppendTorn(tails, *appendSeed+uint64(node))
-			}
-			unsynced[i] = durable.WithTorn(unsynced[i], tornFiles[i], node)
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return w, &UnhealedError{Nodes: w.Nodes, Err: err}
-	}
-	if slices.Contains(lost, false) {
-		w.Effective, w.Reason = false, "a file that was never synced survived the power cut"
-	}
-	w.Facts[history.DisksCut] = int64(len(w.Nodes))
-	w.Unsynced = slices.Concat(unsynced...)
-	if appendSeed != nil {
-		if w.Facts["appends_torn"] = int64(len(slices.Concat(tornFiles...))); w.Facts["appends_torn"] > 0 {
-			w.Limit = "a power cut tore an append, as ext4 can with data=writeback; chaosctl minimize shows whether a failure needs that"
-		}
-	}
-	if disks[nodes[0]].disk.IsSimulated() {
-		w.Facts["cached_sectors_lost"], w.Facts["cached_sectors_kept"] = int64(loss.Lost), int64(loss.Kept)
-	} else {
-		w.Limit = "the disks had no write cache, which needs " + simdisk.FUSEDevice + ": writes with O_DIRECT survive without a flush"
-		w.Facts[history.Weakened] = 1
-	}
-	return w, nil
-}
-
-func (t Target) freeze(disks []*Disk, torn bool, nodes []int, total *drive.Loss) error {
-	for _, node := range nodes {
-		if torn {
-			disks[node].disk.StartWriteBack()
-			if err := disks[node].disk.Arm(); err != nil {
-				return err
-			}
-		}
-	}
-	deadline := time.Now().Add(flushWait)
-	for _, node := range nodes {
-		tear := drive.Tear{IsTorn: torn}
-		if torn {
-			tear.Seed = t.Rand.Uint64()
-		}
-		loss, err := disks[node].disk.Freeze(time.Until(deadline), tear)
-		if err != nil {
-			return err
-		}
-		total.Kept, total.Lost = total.Kept+loss.Kept, total.Lost+loss.Lost
-	}
-	return nil
-}
-
-// Remount brings back a disk that has aborted. It kills the node, unless that has ended, and loses what was not flushed.
-func (d *Disk) Remount(ctx context.Context, n Node) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	defer d.disk.Suspend()()
-	if _, err := n.Kill(ctx); err != nil && !errors.Is(err, ErrNodeExited) {
-		return err
-	}
-	awaitEnds, release := lifecycle.ControlsOf(n.Process).Vacate()
-	defer release()
-	awaitEnds()
-	if _, err := d.disk.Freeze(0, drive.Tear{}); err != nil {
-		return err
-	}
-	thawErr := d.disk.Thaw()
-	before := d.disk.Inventory()
-	if err := errors.Join(thawErr, d.disk.Restore()); err != nil {
-		return err
-	}
-	d.unsynced.Store(new(before.Undone(d.disk.Inventory(), n.Number)))
-	d.cuts.Add(1)
-	return nil
-}
-
-// Unsynced returns what the last Remount has taken from the disk.
-func (d *Disk) Unsynced() []history.UnsyncedFile {
-	if files := d.unsynced.Load(); files != nil {
-		return *files
-	}
-	return nil
-}
-
-// restore mounts the disk of a node that has ended as the power cut has left it. It reports whether a file that was not synced is lost.
-func (d *Disk) restore() (lost bool, err error) {
-	unsynced := filepath.Join(d.dir, ".unsynced")
-	if err := os.WriteFile(unsynced, nil, 0o600); err != nil && !d.disk.IsSimulated() { // another fault may have broken the disk
-		return false, err
-	}
-	if err := d.disk.Restore(); err != nil {
-		return false, err
-	}
-	if _, err := os.Stat(unsynced); !errors.Is(err, fs.ErrNotExist) {
-		return false, os.Remove(unsynced)
-	}
-	d.cuts.Add(1)
-	return true, nil
 }

@@ -2,6 +2,18 @@ package history
 
 import "fmt"
 
+// The facts of a power cut without a simulated drive.
+const (
+	DisksModelled = "disks_modelled" // counts the nodes whose calls a model has followed instead
+	DisksUnseen   = "disks_unseen"   // counts those of them that hid calls from it, and so have lost nothing
+)
+
+// The disks on which a node can lose power.
+const (
+	DriveDisk = "drive"
+	ModelDisk = "model"
+)
+
 // UnsyncedFile is a change of a file that a power cut has undone. Files whose names differ only in numbers and ids share one.
 type UnsyncedFile struct {
 	Node   int        `json:"node"`

@@ -18,7 +18,7 @@ import (
 	"chaosctl/internal/sys/executable"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/internal/sys/tracer"
 )
 
@@ -259,20 +259,7 @@ func (c crashAt) Preflight(ctx context.Context, host lab.Host) error {
 	if c.end != endPowerCut {
 		return nil
 	}
-	_, err := host.Program(simdisk.MkfsProgram)
-	if err == nil {
-		err = host.OpenDevice(simdisk.ControlDevice)
-	}
-	if err == nil && c.isTorn() {
-		err = host.OpenDevice(simdisk.FUSEDevice)
-	}
-	if err != nil {
-		return &fault.UnsupportedError{
-			Reason: fmt.Sprintf("end=power_cut needs root, loop devices and %s: %v", simdisk.MkfsProgram, err),
-			Remedy: "run as root, without --lab plain; start a container with --privileged",
-		}
-	}
-	return feature.Require(ctx, host, feature.MountDisks)
+	return nodedisk.Require(ctx, host)
 }
 
 // Prepare implements fault.Preparer.

@@ -10,7 +10,6 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
 	"chaosctl/internal/sys/wait"
-	"chaosctl/metrics/history"
 )
 
 // catchStarting kills the node, and watches its next start from the first instruction.
@@ -26,10 +25,9 @@ func (a *attempt) catchStarting(ctx context.Context) error {
 	case err != nil || a.end != endPowerCut:
 		return err
 	}
-	a.window.Facts[history.DisksCut] = 1
 	disk := a.disks[a.victim.Number]
 	err := disk.Remount(ctx, a.victim)
-	a.window.Unsynced = disk.Unsynced()
+	disk.AddEvidence(&a.window)
 	return err
 }
 

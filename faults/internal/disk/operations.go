@@ -20,6 +20,7 @@ import (
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/feature"
 	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics/history"
 )
@@ -92,7 +93,7 @@ type filtered struct {
 
 // filterLimit says what the filter cannot do without a simulated drive.
 const filterLimit = "without root and FUSE, disk faults only filter system calls: they miss mmap, O_DSYNC, AIO and io_uring, " +
-	"a failed sync loses no data, and a full disk reports free space"
+	"and a full disk reports free space"
 
 // usesDrive reports whether a simulated drive adds to the fault. One that aims at calls needs it only to lose the data of a failed sync.
 func (f filtered) usesDrive() bool {
@@ -113,7 +114,7 @@ func (f filtered) limit() string {
 // Preflight implements fault.Preflighter.
 func (f filtered) Preflight(ctx context.Context, host lab.Host) error {
 	needs := []feature.Feature{feature.FilterCalls}
-	if f.usesDrive() && simdisk.CheckAccess() == nil && host.OpenDevice(simdisk.ControlDevice) == nil { // Prepare then adds disks
+	if f.usesDrive() && nodedisk.HasDrives(host) { // Prepare then adds disks
 		needs = append(needs, feature.MountDisks)
 	}
 	return feature.Require(ctx, host, needs...)
@@ -243,8 +244,7 @@ func (f filtered) remountAborted(ctx context.Context, t fault.Target, w *history
 		if err := f.disks[node].Remount(ctx, t.Node(node)); err != nil {
 			return fmt.Errorf("remount the disk of node %d: %w", node, err)
 		}
-		w.Unsynced = append(w.Unsynced, f.disks[node].Unsynced()...)
-		w.Facts[history.DisksCut]++
+		f.disks[node].AddEvidence(w)
 		w.Facts["disks_remounted"]++
 		w.Limit = "ext4 aborted after an injected error, so healing meant a restart of the node on the remounted disk"
 	}

@@ -3,14 +3,12 @@ package disk
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/feature"
-	"chaosctl/internal/sys/simdisk"
+	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/metrics/history"
 )
 
@@ -31,15 +29,15 @@ func PowerCut() fault.Kind {
 				Name: "silent", Default: "false", Range: "true or false",
 				Help: "close no connection: other nodes get no response until the nodes are back, and then a reset when they send",
 			}},
-			Requirements: []string{"root", "loop devices", "the program " + simdisk.MkfsProgram},
+			Requirements: []string{"seccomp, or root and loop devices"},
 			ConflictKey:  "process",
 			Coverage:     fault.Coverage{Overlap: true},
 			Needs: fault.Needs{
-				Lab: []lab.Capability{lab.Signals, lab.LocalFiles}, Programs: []string{simdisk.MkfsProgram},
-				Kernel: "5.8", // LOOP_CONFIGURE
+				Lab:    []lab.Capability{lab.Signals, lab.LocalFiles},
+				Kernel: "5.8", // LOOP_CONFIGURE, and the end of a seccomp listener
 			},
 		},
-		Programs: []cluster.Program{fault.DiskProgram()},
+		Programs: []cluster.Program{fault.DiskProgram(), fault.FilterProgram()},
 		Variants: []string{"", "", "torn=true", "torn=appends"},
 		Weight:   fault.Common,
 		Tactics: []fault.Tactic{
@@ -91,17 +89,7 @@ func (p powerCut) Soften() (param, value string, milder fault.Injector) {
 
 // Preflight implements fault.Preflighter.
 func (p powerCut) Preflight(ctx context.Context, host lab.Host) error {
-	needs, err := "root and loop devices", host.OpenDevice(simdisk.ControlDevice)
-	if err == nil && p.torn {
-		needs, err = "FUSE for torn writes", host.OpenDevice(simdisk.FUSEDevice)
-	}
-	if err != nil {
-		return &fault.UnsupportedError{
-			Reason: fmt.Sprintf("it needs %s: %v", needs, err),
-			Remedy: "run as root, without --lab plain; start a container with --privileged",
-		}
-	}
-	return feature.Require(ctx, host, feature.MountDisks)
+	return nodedisk.Require(ctx, host)
 }
 
 // Prepare gives each node that may lose power a disk of its own.

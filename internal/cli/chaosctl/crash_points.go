@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
@@ -40,7 +41,7 @@ func crashPointsCommand(env Env) *cli.Command {
 		Usage:     "cut the power of one node at every flush of a workload, and check what it had acknowledged",
 		ArgsUsage: "[FOLDER]",
 		Description: `The command records a workload on one node, until it has seen rare file operations such as a log rotation. For the flushes
-around those, and for the first ones, it restarts the node on what a power cut would have left, whole and torn. It needs root.
+around those, and for the first ones, it restarts the node on what a power cut would have left, whole and torn.
 With the FOLDER of an earlier run, it uses that recording again.
 
 EXAMPLES
@@ -190,10 +191,7 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 
 // checkCrashPoints returns why the plan or the host does not suit.
 func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
-	if err := campaign.RequireSandbox(ctx, plan, crashPointsName); err != nil {
-		return err
-	}
-	if !plan.Place.Sandboxed {
+	if !slices.Contains(plan.Place.Capabilities, lab.LocalProcesses) {
 		return usageError("%s needs a node of its own on this host, and %s runs elsewhere", crashPointsName, plan.Service.Name)
 	}
 	if family := plan.FirstRunner().Workload.Family; family != history.Rows {

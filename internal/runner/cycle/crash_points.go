@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
+	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
@@ -20,24 +23,15 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Recording is a workload on one node, with all that its disk has stored meanwhile.
-type Recording struct {
-	Disk    drive.Recording // with times on the clock of the history
-	History history.History
-	Ready   time.Duration // when the node had acknowledged its first write
-}
-
 // CrashTest restarts the node of a recording on what power cuts would have left.
 type CrashTest struct {
 	Recording
 	cycle *cycle
-	disk  *simdisk.Disk
-	files fileSampler
+	disk  *simdisk.Disk // nil unless the drive records
 
-	end        func() (drive.Recording, error) // of the recording
-	origin     time.Duration                   // of the history, on the clock of the drive
-	lengths    simdisk.Lengths                 // of the files before the flush lengthsAt; nil if none are known
-	lengthsAt  int
+	recorder   diskRecorder
+	model      *durable.Model       // follows the calls of the node, also on a drive
+	origin     time.Duration        // of the history, on the clock of the drive
 	healthyLog int64                // the size of the log before the first crash point
 	reading    history.LivenessWait // of the last restarted node
 }
@@ -50,17 +44,19 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 	c.inspector.ignoresAssertions = true
 	ctx, release := c.rec.interruptible(ctx)
 	defer release()
-	record := func() (err error) {
-		t.end, err = t.disk.Record()
-		return err
+	isRecording := false
+	record := func() error {
+		isRecording = true
+		return t.recorder.record()
 	}
-	if fromStart {
-		c.nodes.beforeStart = func(*exec.Cmd) error {
-			if t.end != nil {
-				return nil
+	follow := t.chooseRecorder(ctx)
+	c.nodes.beforeStart = func(cmd *exec.Cmd) error {
+		if fromStart && !isRecording {
+			if err := errors.Join(t.recorder.sync(), record()); err != nil { // files that were installed before are no work of the program
+				return err
 			}
-			return errors.Join(t.disk.Sync(), record()) // files that were installed before are no work of the program
 		}
+		return follow(cmd)
 	}
 	if err := c.startNodes(ctx); err != nil {
 		return err
@@ -69,7 +65,7 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows", c.plan.workload.Name)
 	}
 	if !fromStart {
-		if err := t.disk.Sync(); err != nil {
+		if err := t.recorder.sync(); err != nil {
 			return err
 		}
 	}
@@ -77,13 +73,41 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 		return err
 	}
 	t.Ready = c.rec.elapsed()
-	if t.end == nil {
+	if !isRecording {
 		if err := record(); err != nil {
 			return err
 		}
 	}
 	return context.Cause(ctx)
 }
+
+// chooseRecorder returns a function that shows the calls of a start to the model.
+func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) error) {
+	nodes := t.cycle.nodes
+	dir := filepath.Join(t.cycle.plan.dir(), history.NodeName(0))
+	t.model = durable.New(dir)
+	t.recorder = &modelRecorder{model: t.model, dir: dir, elapsed: t.Elapsed}
+	wrap := func(*exec.Cmd) error { return nil }
+	if t.disk != nil {
+		t.model.Blind("the drive records") // it only names the operations
+		t.recorder = &driveRecorder{disk: t.disk, origin: t.origin, files: fileSampler{disk: t.disk, elapsed: t.Elapsed}}
+	}
+	if !programs.Has(ctx, diskcalls.Command) {
+		t.model.Blind("this executable cannot filter system calls")
+		return wrap
+	}
+	return func(cmd *exec.Cmd) error {
+		hook := nodes.harness.Hooks.Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })
+		hook.Follow(t.model.Follow)
+		return wrap(cmd)
+	}
+}
+
+// Observe calls a function for the operations on files, as durable.Model.Observe does.
+func (t *CrashTest) Observe(observer func(operation, file string)) { t.model.Observe(observer) }
+
+// HasRoom reports whether the recording is complete so far, and smaller than a limit.
+func (t *CrashTest) HasRoom(maxBytes int64) bool { return t.recorder.hasRoom(maxBytes) }
 
 // Elapsed returns the time on the clock of the recording.
 func (t *CrashTest) Elapsed() time.Duration { return drive.Now() - t.origin }
@@ -103,12 +127,11 @@ func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int)
 	c := t.cycle
 	ctx, release := c.rec.interruptible(ctx)
 	defer release()
-	speedUp, err := t.disk.Apply(drive.Rule{Operation: drive.Sync, Delay: flushDelay})
+	speedUp, err := t.recorder.delayFlushes()
 	if err != nil {
 		return err
 	}
-	t.files = fileSampler{disk: t.disk, elapsed: t.Elapsed}
-	defer t.files.start(ctx)()
+	defer t.recorder.watch(ctx)()
 	c.load.createClients(ctx)
 	total := c.plan.settings.Writes
 	done := 0
@@ -118,7 +141,7 @@ func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int)
 		done += (total + parts - 1) / parts
 	}
 	runAtLeast(first)
-	_, err = speedUp()
+	err = speedUp()
 	for done < total && ctx.Err() == nil && c.nodes.isRunning(0) && wantsMore(done) {
 		runAtLeast(batchPerClient * c.plan.settings.clients())
 	}
@@ -128,15 +151,13 @@ func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int)
 
 // EndRecording completes the Recording, and kills the node.
 func (t *CrashTest) EndRecording(ctx context.Context) (err error) {
-	t.Disk, err = t.end()
-	for i := range t.Disk.Flushes {
-		t.Disk.Flushes[i].At -= t.origin
-	}
 	if !t.cycle.nodes.isRunning(0) {
-		err = errors.Join(err, errors.New("the node ended during the workload, without a fault"))
+		err = errors.New("the node ended during the workload, without a fault")
 	}
 	t.History = t.cycle.rec.history
-	return errors.Join(err, t.stop(ctx))
+	err = errors.Join(err, t.recorder.end(&t.Recording, func() error { return t.stop(ctx) }))
+	t.model.Close()
+	return err
 }
 
 // stop kills the node, and moves its exits and the new lines of its log into the history.
@@ -153,6 +174,7 @@ func (t *CrashTest) stop(ctx context.Context) error {
 // Close removes the node.
 func (t *CrashTest) Close(ctx context.Context) error {
 	c := t.cycle
+	t.model.Close()
 	if c.nodes.exists() {
 		c.deployment.cleanup.push(c.nodes.cluster.Close)
 	}
@@ -180,68 +202,33 @@ type Crash struct {
 	firstLog string // the beginning of the log before any crash
 }
 
-// Check cuts the power just before a flush ends, restarts the node, and judges what it has.
-func (t *CrashTest) Check(ctx context.Context, flush int, tear drive.Tear) (Crash, error) {
-	loss, err := t.load(flush, tear)
+// Check cuts the power just before a flush ends, restarts the node, and judges what it has. After a failure with a torn append, it checks
+// the same point without that.
+func (t *CrashTest) Check(ctx context.Context, flush int, cut durable.Cut) (Crash, error) {
+	state, err := t.recorder.load(&t.Recording, flush, cut)
 	if err != nil {
 		return Crash{}, err
 	}
-	crash, err := t.restart(ctx, flush, loss)
+	crash, err := t.restart(ctx, flush, state.loss)
+	crash.TornAppends = state.tornAppends
 	if err != nil || crash.Verdict != metrics.Fail {
 		return crash, err
 	}
-	_, err = t.load(flush, tear) // the restart may have repaired the files
-	crash.Unsynced = t.files.undone(t.Disk.Flushes[flush].At)
-	return crash, err
-}
-
-// CheckTornAppends is Check for a flush that commits the journal. The new lengths of files survive, but only a part of the appended
-// data does. After a failure, it checks the same point with all of that data.
-func (t *CrashTest) CheckTornAppends(ctx context.Context, flush int, seed uint64) (Crash, error) {
-	if t.lengths == nil || t.lengthsAt != flush {
-		if _, err := t.load(flush, drive.Tear{}); err != nil {
-			return Crash{}, err
-		}
+	if crash.Unsynced, err = state.unsynced(); err != nil || len(state.tornAppends) == 0 {
+		return crash, err
 	}
-	committed, _ := t.Disk.Cut(flush+1, drive.Tear{})
-	if err := t.disk.Load(committed); err != nil {
-		return Crash{}, err
-	}
-	files, err := t.disk.TearAppends(t.lengths, seed)
-	if err != nil {
-		return Crash{}, err
-	}
-	torn, err := t.restart(ctx, flush, drive.Loss{})
-	torn.TornAppends = files
-	if torn.Verdict == metrics.Fail {
-		torn.Unsynced = durable.WithTorn(nil, files, 0)
-	}
-	if err != nil || torn.Verdict != metrics.Fail || len(files) == 0 {
-		return torn, err
-	}
-	if err := t.disk.Load(committed); err != nil {
-		return torn, err
+	if err := state.loadWholeAppends(); err != nil {
+		return crash, err
 	}
 	whole, err := t.restart(ctx, flush, drive.Loss{})
-	torn.NeedsTornAppend = whole.Verdict == metrics.Pass
-	return torn, err
-}
-
-// load mounts the disk as a power cut in a flush leaves it.
-func (t *CrashTest) load(flush int, tear drive.Tear) (drive.Loss, error) {
-	image, loss := t.Disk.Cut(flush, tear)
-	err := t.disk.Load(image)
-	if err == nil && !tear.IsTorn && t.Disk.IsCommit(flush) { // this saves CheckTornAppends a mount
-		t.lengthsAt = flush
-		t.lengths, err = t.disk.Lengths()
-	}
-	return loss, err
+	crash.NeedsTornAppend = whole.Verdict == metrics.Pass
+	return crash, err
 }
 
 // restart starts the node on the mounted disk, and judges it by the history up to a flush.
 func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Crash, error) {
 	c := t.cycle
-	at := t.Disk.Flushes[flush].At
+	at := t.FlushTime(flush)
 	ctx, release := c.rec.interruptible(ctx)
 	defer release()
 	c.rec.rewind(t.until(at), at+time.Millisecond) // the history goes on after the cut
@@ -292,6 +279,9 @@ func (t *CrashTest) until(at time.Duration) history.History {
 			ID: "f-0001", Fault: "power_cut", Nodes: []int{0}, Killed: true, Effective: true, Facts: map[string]int64{history.DisksCut: 1},
 			InjectStarted: at, ActiveFrom: at, HealStarted: at, Healed: at,
 		}},
+	}
+	if t.IsModelled() {
+		h.FaultWindows[0].Facts[history.DisksModelled] = 1
 	}
 	h.Expectations.Control = false
 	h.Expectations.ProbeRate = 0

@@ -12,22 +12,24 @@ import (
 	"time"
 
 	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
-	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
 // crashCycle is a cycle whose schedule has crash points.
 type crashCycle struct {
-	task    Task
-	options schedule.Options
-	isTorn  bool // the schedule has the torn points, too
-	actions []system.Action
-	sweep   *sweep // nil unless the campaign has runner.Sweep
+	task      Task
+	options   schedule.Options
+	isTorn    bool // the schedule has the torn points, too
+	actions   []system.Action
+	hasImages bool
+	sweep     *sweep // nil unless the campaign has runner.Sweep
 
 	decisive      cycle.Crash
 	decisivePoint int
@@ -41,7 +43,7 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	began := time.Now()
 	c := &crashCycle{
 		task: taskOf(plan.Campaign, r, number), options: r.Schedule.Options, actions: plan.Service.Actions,
-		isTorn: strings.Contains(r.Schedule.String(), "torn="),
+		isTorn: strings.Contains(r.Schedule.String(), "torn="), hasImages: len(plan.Service.Images) > 0,
 	}
 	own := *r
 	own.Settings.Writes = c.task.plannedWrites(plan.Service)
@@ -51,7 +53,7 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	}
 	if plan.Sweep != nil {
 		c.sweep = &sweep{task: c.task, runner: r}
-		node.WorkDir = sweepDir
+		node.WorkDir = c.sweep.workDir(plan.Place)
 	}
 	err := c.run(ctx, &node, number)
 	c.decisive.Checked = c.checked
@@ -65,10 +67,36 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 
 func (c *crashCycle) checksAll() bool { return c.options.CrashPoints == schedule.AllCrashPoints }
 
-// run starts the node on a simulated disk, and removes both after the last point.
+// run prefers the model, which has the states of more file systems. It cannot rebuild the overlay of an image.
 func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err error) {
-	dir := filepath.Join(cycle.WorkDir(r.WorkDir, number, r.Reuse), history.NodeName(0))
-	if err := errors.Join(simdisk.CheckSimulation(ctx), os.MkdirAll(dir, 0o755)); err != nil {
+	var stored *recording
+	if c.task.IsRepeat {
+		if stored, err = readRecording(c.task.Dir); err != nil {
+			return err
+		}
+	}
+	switch {
+	case stored != nil && !stored.IsModelled():
+		err = &cycle.GapError{Reason: "the recording is one of a drive"}
+	case c.hasImages:
+		err = &cycle.GapError{Reason: "the node runs an image"}
+	default:
+		err = c.runOn(ctx, r, number, nil, stored)
+	}
+	_, hasGap := errors.AsType[*cycle.GapError](err)
+	if !hasGap || stored != nil && stored.IsModelled() || fault.CheckSimulatedDisks(ctx) != nil {
+		return err
+	}
+	return c.runOnDrive(ctx, r, number, stored)
+}
+
+func nodeDir(r *cycle.Runner, number int) string {
+	return filepath.Join(cycle.WorkDir(r.WorkDir, number, r.Reuse), history.NodeName(0))
+}
+
+func (c *crashCycle) runOnDrive(ctx context.Context, r *cycle.Runner, number int, stored *recording) (err error) {
+	dir := nodeDir(r, number)
+	if err := errors.Join(os.RemoveAll(filepath.Dir(dir)), os.MkdirAll(dir, 0o755)); err != nil {
 		return err
 	}
 	pool, err := simdisk.NewPool(ctx)
@@ -80,7 +108,14 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, disk.Close()) }()
+	return errors.Join(c.runOn(ctx, r, number, disk, stored), disk.Close())
+}
+
+// runOn starts the node, and removes it after the last point. Without a disk, the model records.
+func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, disk *simdisk.Disk, stored *recording) (err error) {
+	if err := os.MkdirAll(nodeDir(r, number), 0o755); err != nil {
+		return err
+	}
 	test, err := r.StartCrashTest(ctx, number, disk, c.task.IncludeStart)
 	defer func() { err = errors.Join(err, test.Close(ctx)) }()
 	if err != nil {
@@ -88,10 +123,11 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 	}
 	c.hasStarted = true
 	var recorded recording
-	if c.task.IsRepeat {
-		recorded, err = c.task.restore(ctx, test)
+	if stored != nil {
+		recorded = *stored
+		err = c.task.restore(ctx, test, recorded)
 	} else {
-		recorded, err = (&recorder{task: c.task, test: test, disk: disk, actions: c.actions}).record(ctx, dir)
+		recorded, err = (&recorder{task: c.task, test: test, actions: c.actions}).record(ctx)
 	}
 	if err == nil && c.sweep != nil {
 		err = c.sweep.begin(recorded)
@@ -168,12 +204,6 @@ func (c *crashCycle) add(p Point, crash cycle.Crash) {
 	}
 }
 
-// check tears appends at a journal commit, in whose single block nothing else can be torn.
 func (t Task) check(ctx context.Context, test *cycle.CrashTest, p Point) (cycle.Crash, error) {
-	flush := p.Flush - 1
-	seed := uint64(t.Campaign.Seed) + uint64(p.Number)
-	if t.TearsAppends && p.IsTorn && test.Disk.IsCommit(flush) {
-		return test.CheckTornAppends(ctx, flush, seed)
-	}
-	return test.Check(ctx, flush, drive.Tear{IsTorn: p.IsTorn, Seed: seed})
+	return test.Check(ctx, p.Flush-1, durable.Cut{State: p.state, TearsAppends: t.TearsAppends, Seed: uint64(t.Campaign.Seed) + uint64(p.Number)})
 }

@@ -15,6 +15,7 @@ import (
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
 )
@@ -36,6 +37,7 @@ type storedRecording struct {
 	History    []byte // as written by history.Encode
 	Ready      time.Duration
 	Operations []timedOperation
+	Model      durable.Recording
 }
 
 // KeepsRecording reports whether the run can be repeated. A disk image cannot be redacted, so a run with secrets stores none.
@@ -85,22 +87,20 @@ func writeRecording(dir string, r recording) error {
 		return err
 	}
 	packed, _ := gzip.NewWriterLevel(file, gzip.BestSpeed) // the level is valid
-	return errors.Join(gob.NewEncoder(packed).Encode(storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations}), packed.Close(), file.Close())
+	stored := storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations, r.Model}
+	return errors.Join(gob.NewEncoder(packed).Encode(stored), packed.Close(), file.Close())
 }
 
 // restore gives a test the stored recording. The workload runs again, so that the adapter learns the keys.
-func (t Task) restore(ctx context.Context, test *cycle.CrashTest) (recording, error) {
-	recorded, err := readRecording(t.Dir)
-	if err != nil {
-		return recorded, err
-	}
-	err = test.Run(ctx, t.Campaign.Writes, func(done int) bool { return done < len(recorded.History.Operations) })
+func (t Task) restore(ctx context.Context, test *cycle.CrashTest, recorded recording) error {
+	err := test.Run(ctx, t.Campaign.Writes, func(done int) bool { return done < len(recorded.History.Operations) })
 	err = errors.Join(err, test.EndRecording(ctx))
 	test.Recording = recorded.Recording
-	return recorded, err
+	return err
 }
 
-func readRecording(dir string) (r recording, err error) {
+func readRecording(dir string) (*recording, error) {
+	r := &recording{}
 	file, err := os.Open(filepath.Join(dir, recordingFile))
 	if err != nil {
 		return r, err
@@ -117,6 +117,9 @@ func readRecording(dir string) (r recording, err error) {
 	if err != nil {
 		return r, fmt.Errorf("%s is damaged: %w", file.Name(), err)
 	}
-	r.Disk, r.Ready, r.Operations = stored.Disk, stored.Ready, stored.Operations
+	r.Disk = stored.Disk
+	r.Model = stored.Model
+	r.Ready = stored.Ready
+	r.Operations = stored.Operations
 	return r, nil
 }

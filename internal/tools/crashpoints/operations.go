@@ -9,7 +9,7 @@ import (
 
 // Operation is an operation on files with similar names, or an action of the system.
 type Operation struct {
-	Kind   string `json:"operation"` // create, rename, unlink, truncate, close or action
+	Kind   string `json:"operation"` // create, rename, unlink, truncate or action
 	Name   string `json:"name"`      // of the action, or of the files with * for numbers
 	Count  int    `json:"count"`
 	IsRare bool   `json:"rare"`

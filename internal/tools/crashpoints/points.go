@@ -3,9 +3,8 @@ package crashpoints
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
-
-	"chaosctl/internal/sys/simdisk/drive"
 )
 
 // Numbers of the flushes that are checked in a long recording, besides those of the start.
@@ -20,19 +19,19 @@ const (
 	flushesDuring = 16
 )
 
-// list returns two points for each selected flush, and for the end of the recording. Without sectors in the cache, nothing can be torn.
+// list returns a point for each state of each selected flush, and of the end of the recording.
 func (r recording) list(isSampled bool) []Point {
 	near := r.nearRare()
 	sample := r.sample(near)
 	var points []Point
-	for i, flush := range r.Disk.Flushes {
-		p := Point{Number: len(points) + 1, Flush: i + 1, IsEnd: i+1 == len(r.Disk.Flushes), IsStart: flush.At < r.Ready, Near: near[i]}
+	for i := range r.FlushCount() {
+		p := Point{Flush: i + 1, IsEnd: i+1 == r.FlushCount(), IsStart: r.FlushTime(i) < r.Ready, Near: near[i]}
 		if isSampled && !sample[i] && !p.IsStart {
 			continue
 		}
-		if points = append(points, p); len(flush.Cached) > 0 {
-			p.Number, p.IsTorn = p.Number+1, true
-			points = append(points, p)
+		for _, state := range r.States(i) {
+			p.Number = len(points) + 1
+			points = append(points, p.withState(state))
 		}
 	}
 	return points
@@ -53,7 +52,7 @@ func rareFirst(points []Point) []Point {
 
 // sample selects the flushes near rare operations, a few up to the end, and then the first ones.
 func (r recording) sample(near map[int]string) map[int]bool {
-	selected, last := map[int]bool{}, len(r.Disk.Flushes)-1
+	selected, last := map[int]bool{}, r.FlushCount()-1
 	for i := range near {
 		selected[i] = true
 	}
@@ -76,7 +75,7 @@ func (r recording) nearRare() map[int]string {
 				continue
 			}
 			from, to := r.flushAt(o.Times[turn].From), r.flushAt(o.Times[turn].To)
-			for i := max(0, from-flushesBefore); i < min(to+flushesAfter, len(r.Disk.Flushes)) && len(near) < maxNearRare; i++ {
+			for i := max(0, from-flushesBefore); i < min(to+flushesAfter, r.FlushCount()) && len(near) < maxNearRare; i++ {
 				if i < from+flushesDuring/2 || i >= to-flushesDuring/2 {
 					near[i] = cmp.Or(near[i], o.Kind+" "+o.Name)
 				}
@@ -88,6 +87,5 @@ func (r recording) nearRare() map[int]string {
 
 // flushAt returns the first flush that is not before a time.
 func (r recording) flushAt(at time.Duration) int {
-	i, _ := slices.BinarySearchFunc(r.Disk.Flushes, at, func(f drive.Flush, at time.Duration) int { return cmp.Compare(f.At, at) })
-	return i
+	return sort.Search(r.FlushCount(), func(i int) bool { return r.FlushTime(i) >= at })
 }

@@ -1,9 +1,7 @@
 package crashpoints
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -48,27 +46,5 @@ func TestRecordingWaitsForRareOperations(t *testing.T) {
 		if writes != want {
 			t.Errorf("with a rename in %d writes, it ends after %d, want %d", period, writes, want)
 		}
-	}
-}
-
-func TestWatcherSeesOperationsInNewDirectories(t *testing.T) {
-	t.Chdir(t.TempDir())
-	w, err := newWatcher(".", drive.Now)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer w.close()
-	var got []string
-	step := func(failed error) {
-		err = errors.Join(err, failed)
-		w.poll(func(operation, file string, _ interval) { got = append(got, operation+" "+file) })
-	}
-	step(os.Mkdir("d", 0o700))
-	step(os.WriteFile("d/a", []byte("data"), 0o600))
-	step(os.Rename("d/a", "d/b"))
-	step(os.Truncate("d/b", 1))
-	step(os.Remove("d/b"))
-	if want := []string{"create d", "create d/a", "close d/a", "rename d/b", "truncate d/b", "unlink d/b"}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }

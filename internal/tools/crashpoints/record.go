@@ -9,7 +9,6 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/wait"
 )
 
@@ -53,26 +52,19 @@ func (t Task) plannedWrites(service system.Kind) int {
 type recorder struct {
 	task    Task
 	test    *cycle.CrashTest
-	disk    *simdisk.Disk
 	actions []system.Action
 
 	log             operationLog
 	known, newestAt int // the number of operations, and the writes after which it last grew
 }
 
-func (r *recorder) record(ctx context.Context, dir string) (recording, error) {
-	files, err := newWatcher(dir, r.test.Elapsed)
-	if err != nil {
-		return recording{}, err
-	}
-	defer files.close()
+func (r *recorder) record(ctx context.Context) (recording, error) {
+	r.test.Observe(func(operation, file string) {
+		now := r.test.Elapsed()
+		r.log.note(operation, file, interval{now, now})
+	})
 	beside, stop := context.WithCancel(ctx)
 	var tasks sync.WaitGroup
-	tasks.Go(func() {
-		for wait.Sleep(beside, watchInterval) {
-			files.poll(r.log.note)
-		}
-	})
 	actionsEnded := make(chan struct{})
 	tasks.Go(func() {
 		defer close(actionsEnded)
@@ -80,15 +72,15 @@ func (r *recorder) record(ctx context.Context, dir string) (recording, error) {
 			r.runActions(beside)
 		}
 	})
-	err = r.test.Run(ctx, r.task.Campaign.Writes, func(done int) bool {
-		size, err := r.disk.RecordedBytes() // the end of the recording reports an error
-		return err == nil && size < maxRecordedBytes && r.test.Elapsed()-r.test.Ready < r.task.For &&
+	err := r.test.Run(ctx, r.task.Campaign.Writes, func(done int) bool {
+		return r.test.HasRoom(maxRecordedBytes) && r.test.Elapsed()-r.test.Ready < r.task.For &&
 			(!r.hasSeenEnough(done) || !wait.IsClosed(actionsEnded))
 	})
 	stop()
 	tasks.Wait()
-	files.poll(r.log.note)
-	err = errors.Join(err, r.test.EndRecording(ctx))
+	if _, hasGap := errors.AsType[*cycle.GapError](err); !hasGap { // the end would report it again
+		err = errors.Join(err, r.test.EndRecording(ctx))
+	}
 	return recording{r.test.Recording, r.log.after(len(r.test.History.Operations))}, err
 }
 

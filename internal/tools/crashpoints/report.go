@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/sys/durable"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -14,9 +15,11 @@ import (
 
 // Point is one power cut, and its result.
 type Point struct {
-	Number  int    `json:"point"` // from 1, in the order of time
-	Flush   int    `json:"flush"` // that the power cut interrupts, from 1
-	IsTorn  bool   `json:"torn"`
+	Number int  `json:"point"` // from 1, in the order of time
+	Flush  int  `json:"flush"` // that the power cut interrupts, from 1
+	IsTorn bool `json:"torn"`
+	// Keeps says what survives without a sync at a point that is not torn: "metadata", or "last write", which includes that.
+	Keeps   string `json:"keeps,omitempty"`
 	IsStart bool   `json:"during_start,omitempty"`
 	IsEnd   bool   `json:"at_end,omitempty"` // it comes after the last write, and interrupts no flush
 	Near    string `json:"near,omitempty"`   // a rare operation
@@ -33,6 +36,15 @@ type Point struct {
 
 	TornAppends     []string `json:"torn_appends,omitempty"`      // the files
 	NeedsTornAppend bool     `json:"needs_torn_append,omitempty"` // the point fails, and passes with whole appends
+
+	state durable.State
+}
+
+func (p Point) withState(state durable.State) Point {
+	p.state = state
+	p.IsTorn = state == durable.Torn
+	p.Keeps = map[durable.State]string{durable.WithMetadata: "metadata", durable.WithLastWrite: "last write"}[state]
+	return p
 }
 
 // String says when the power is cut.
@@ -48,6 +60,8 @@ func (p Point) String() string {
 	}
 	if p.IsTorn {
 		how = "torn"
+	} else if p.Keeps != "" {
+		how = "keeps " + p.Keeps
 	}
 	return fmt.Sprintf("point %d (%s, %s)", p.Number, moment, how)
 }
@@ -63,10 +77,11 @@ func (p Point) fails(checkers ...string) bool {
 
 // Coverage is the size of a recording.
 type Coverage struct {
-	Total   int `json:"crash_points"`
-	Flushes int `json:"flushes"`
-	Writes  int `json:"acknowledged_writes"`
-	Skipped int `json:"skipped_points,omitempty"` // of a long recording; they are no part of Total
+	Disk    string `json:"disk,omitempty"` // that has recorded: "model" or "drive"
+	Total   int    `json:"crash_points"`
+	Flushes int    `json:"flushes"`
+	Writes  int    `json:"acknowledged_writes"`
+	Skipped int    `json:"skipped_points,omitempty"` // of a long recording; they are no part of Total
 
 	Operations []Operation `json:"file_operations,omitempty"`
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/metrics"
@@ -16,13 +17,21 @@ import (
 	"chaosctl/runner/event"
 )
 
-// sweepDir is in the sandbox. It is the same for each use of a recording, because services store their own paths.
-const sweepDir = "/run/chaosctl-crash-points"
-
 // sweep stores the recording of a cycle, and sends the steps from which Report.Add derives the result of the command crash-points.
 type sweep struct {
 	task   Task
 	runner *cycle.Runner
+	ownDir string // to remove at the end; empty in a sandbox, which takes its files along
+}
+
+// workDir is the same for each use of a recording, because services store their own paths.
+func (s *sweep) workDir(place lab.Kind) string {
+	if place.Sandboxed {
+		return "/run/chaosctl-crash-points"
+	}
+	s.ownDir = filepath.Join(s.task.Dir, ".work", "crash-points")
+	_ = os.RemoveAll(s.ownDir) // that of a killed run; the start of the node reports what remains
+	return s.ownDir
 }
 
 func (s *sweep) begin(recorded recording) error {
@@ -31,7 +40,11 @@ func (s *sweep) begin(recorded recording) error {
 			return err
 		}
 	}
-	coverage := Coverage{Total: len(recorded.list(s.task.For > 0)), Flushes: len(recorded.Disk.Flushes) - 1, Writes: len(recorded.History.Acked())}
+	coverage := Coverage{Total: len(recorded.list(s.task.For > 0)), Flushes: recorded.FlushCount() - 1, Writes: len(recorded.History.Acked())}
+	coverage.Disk = history.DriveDisk
+	if recorded.IsModelled() {
+		coverage.Disk = history.ModelDisk
+	}
 	coverage.Skipped = len(recorded.list(false)) - coverage.Total
 	for _, o := range recorded.Operations {
 		coverage.Operations = append(coverage.Operations, o.Operation)
@@ -61,6 +74,9 @@ func (s *sweep) report(p Point, crash cycle.Crash, took time.Duration) error {
 func (s *sweep) finish(ctx context.Context, result *cycle.Result, decisive cycle.Crash, err error) {
 	if ctx.Err() != nil { // the shard reports the interruption
 		err = nil
+	}
+	if s.ownDir != "" {
+		err = errors.Join(err, os.RemoveAll(s.ownDir))
 	}
 	if len(decisive.Log) > 0 {
 		dir := s.runner.LogDir(result.Record.Cycle)

@@ -139,7 +139,9 @@ func (m Events) PowerCut() (isVisible, hasHappened bool) {
 	return isVisible, hasHappened
 }
 
-func (c *condition) isPowerCut() bool { return c.isEffective() && c.fault.Facts[history.DisksCut] > 0 }
+func (c *condition) isPowerCut() bool {
+	return c.isEffective() && c.fault.Facts[history.DisksCut] > 0 && c.fault.Facts[history.DisksUnseen] == 0
+}
 
 func (m Events) cutsAllCopies(c *condition) bool {
 	cut := m.nodes(down, func(other *condition) bool { return other.isPowerCut() && other.possible.has(c.at) })

@@ -1,0 +1,125 @@
+package cycle
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/simdisk/drive"
+	"chaosctl/metrics/history"
+)
+
+// Recording is a workload on one node, with all that its disk has stored meanwhile. The times are on the clock of the history.
+type Recording struct {
+	Disk    drive.Recording   // empty if the model has recorded
+	Model   durable.Recording // empty if the drive has
+	History history.History
+	Ready   time.Duration // when the node had acknowledged its first write
+}
+
+// IsModelled reports whether the model has recorded.
+func (r *Recording) IsModelled() bool { return len(r.Model.Flushes) > 0 }
+
+// FlushCount includes the end of the recording.
+func (r *Recording) FlushCount() int { return max(len(r.Disk.Flushes), len(r.Model.Flushes)) }
+
+// FlushTime returns the time of a flush, from 0.
+func (r *Recording) FlushTime(flush int) time.Duration {
+	if r.IsModelled() {
+		return r.Model.Flushes[flush].At
+	}
+	return r.Disk.Flushes[flush].At
+}
+
+// States returns the different states that a power cut in a flush can leave. Without sectors in its cache, a drive can tear nothing.
+func (r *Recording) States(flush int) []durable.State {
+	switch {
+	case r.IsModelled():
+		return r.Model.Flushes[flush].States
+	case len(r.Disk.Flushes[flush].Cached) > 0:
+		return []durable.State{durable.OnlySynced, durable.Torn}
+	}
+	return []durable.State{durable.OnlySynced}
+}
+
+// GapError reports that the model has not seen all changes of a node.
+type GapError struct{ Reason string }
+
+func (e *GapError) Error() string {
+	return e.Reason + ", so crash points need the simulated drive, and that needs root and a sandbox"
+}
+
+// diskRecorder records the disk of a node, and puts states of a recording on it.
+type diskRecorder interface {
+	sync() error
+	record() error
+	delayFlushes() (speedUp func() error, err error)
+	// watch runs beside the workload.
+	watch(ctx context.Context) (stop func())
+	hasRoom(maxBytes int64) bool
+	// end completes a recording, and calls kill.
+	end(r *Recording, kill func() error) error
+	load(r *Recording, flush int, cut durable.Cut) (crashState, error)
+}
+
+// crashState is what a power cut has left on the disk. Its functions may load the disk again.
+type crashState struct {
+	loss             drive.Loss
+	tornAppends      []string
+	unsynced         func() ([]history.UnsyncedFile, error)
+	loadWholeAppends func() error // only with torn appends
+}
+
+type modelRecorder struct {
+	model   *durable.Model
+	dir     string
+	elapsed func() time.Duration
+}
+
+func (m *modelRecorder) sync() error {
+	m.model.Sync()
+	return nil
+}
+
+func (m *modelRecorder) record() error { return m.model.Record(m.elapsed) }
+
+func (m *modelRecorder) delayFlushes() (speedUp func() error, err error) {
+	if reason := m.model.Blindness(); reason != "" {
+		return nil, &GapError{reason}
+	}
+	m.model.DelaySyncs(flushDelay)
+	return func() error {
+		m.model.DelaySyncs(0)
+		return nil
+	}, nil
+}
+
+func (m *modelRecorder) watch(context.Context) (stop func()) { return func() {} }
+
+func (m *modelRecorder) hasRoom(maxBytes int64) bool {
+	return m.model.RecordedBytes() < maxBytes && m.model.Blindness() == ""
+}
+
+func (m *modelRecorder) end(r *Recording, kill func() error) error {
+	err := kill()
+	r.Model = m.model.EndRecording()
+	if r.Model.Gap != "" {
+		err = errors.Join(err, &GapError{r.Model.Gap})
+	}
+	return err
+}
+
+func (m *modelRecorder) load(r *Recording, flush int, cut durable.Cut) (crashState, error) {
+	loss, err := r.Model.Load(m.dir, flush, cut)
+	return crashState{
+		loss:        drive.Loss{Kept: loss.SectorsKept, Lost: loss.SectorsLost},
+		tornAppends: loss.TornAppends,
+		unsynced:    func() ([]history.UnsyncedFile, error) { return loss.Unsynced(0), nil },
+		loadWholeAppends: func() error {
+			cut.TearsAppends = false
+			_, err := r.Model.Load(m.dir, flush, cut)
+			return err
+		},
+	}, err
+}

@@ -1,0 +1,79 @@
+package nodedisk
+
+import (
+	"io"
+	"time"
+
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/simdisk"
+	"chaosctl/metrics/history"
+)
+
+// modelled is an ordinary directory, whose node a model follows.
+type modelled struct {
+	model    *durable.Model
+	filter   *diskcalls.Filter
+	isHooked bool        // false in a control without the hook
+	cut      durable.Cut // of the last Freeze
+}
+
+// OnModel returns a disk for the directory of a node that has not started.
+func OnModel(filter *diskcalls.Filter, dir string) Disk {
+	model := durable.New(dir)
+	return &modelled{model: model, filter: filter, isHooked: filter.Follow(model.Follow)}
+}
+
+func (d *modelled) Sync() error {
+	d.model.Sync()
+	return nil
+}
+
+func (d *modelled) Arm() error {
+	d.model.Arm()
+	return nil
+}
+
+func (d *modelled) Freeze(patience time.Duration, cut durable.Cut) (release func(), err error) {
+	d.cut = cut
+	d.model.Freeze(patience)
+	return d.model.Thaw, nil
+}
+
+// Thaw leaves the calls waiting, because a kill ends their wait. A sync that went on now would count although it never runs.
+func (d *modelled) Thaw() error { return nil }
+
+func (d *modelled) Restore(node int) (Outcome, error) {
+	if !d.isHooked {
+		d.model.Blind("the node ran without the hook on its calls")
+	}
+	d.filter.NoteLoss()
+	loss, err := d.model.Cut(d.cut)
+	o := Outcome{Facts: map[string]int64{history.DisksModelled: 1}}
+	if loss.Blindness != "" {
+		o.Facts[history.DisksUnseen] = 1
+		o.Limit = blindLimit(loss.Blindness)
+		return o, err
+	}
+	o.IsCut = true
+	o.Unsynced = loss.Unsynced(node)
+	o.Facts[sectorsLost] = int64(loss.SectorsLost)
+	o.Facts[sectorsKept] = int64(loss.SectorsKept)
+	if d.cut.TearsAppends {
+		o.Facts[appendsTorn] = int64(len(loss.TornAppends))
+	}
+	return o, err
+}
+
+func (d *modelled) Suspend() (resume func()) { return func() {} }
+
+func (d *modelled) Fill() (filler io.Closer, bytes int64, err error) { return nil, 0, simdisk.ErrPlain }
+
+func (d *modelled) HasAborted() bool { return false }
+
+func (d *modelled) Drive() diskcalls.Drive { return nil }
+
+func (d *modelled) Close() error {
+	d.model.Close()
+	return nil
+}
