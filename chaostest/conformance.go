@@ -67,7 +67,7 @@ func CheckLab(tb testing.TB, c chaos.Campaign) {
 	tb.Helper()
 	settings, r, err := campaign.Request(c).Resolve(runner.Registry(mustHaveMain(tb).registry))
 	must(tb, err)
-	if place := chooseLab(tb, r, &settings); place.Attached > 0 && !c.Confirmed {
+	if place := chooseLab(tb, r, &settings); !place.IsDisposable() && !c.Confirmed {
 		tb.Fatal("chaostest: CheckLab kills a node of an existing service: set Campaign.Confirmed")
 	}
 	executable, err := os.Executable()

@@ -12,7 +12,7 @@ import (
 
 // Attached returns a new adapter of the service if that runs already, or else nil.
 func (p *Plan) Attached() attach.Server {
-	if p.Place.Attached == 0 {
+	if p.Place.IsDisposable() {
 		return nil
 	}
 	return attach.For(p.Place, p.open(p.Schedules[0]))
@@ -37,7 +37,7 @@ func (v *validation) attached(p *Plan) {
 
 // checkAttached returns an error if a schedule would take data or nodes from a service that runs already.
 func checkAttached(s schedule.Schedule, service string, place lab.Kind) error {
-	if place.Attached == 0 {
+	if place.IsDisposable() {
 		return nil
 	}
 	for _, f := range s.Faults() {

@@ -26,7 +26,7 @@ func CheckSuitable(s schedule.Schedule, service system.Kind, place lab.Kind) err
 		}
 		for _, need := range f.Spec.Needs.Lab {
 			switch {
-			case slices.Contains(place.Capabilities, need):
+			case place.Can(need):
 			case place.SharesHost: // the host is the obstacle, and no mistake of the user
 				return &fault.UnsupportedError{
 					Fault: f.Spec.Name, Reason: fmt.Sprintf("the %s lab cannot %s", place.Name, need), Remedy: "it needs a sandbox: see chaosctl doctor",

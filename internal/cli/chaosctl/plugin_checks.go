@@ -65,7 +65,7 @@ func (t *pluginTest) planCycle(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if t.plan.Place.Attached > 0 {
+	if !t.plan.Place.IsDisposable() {
 		return usageError("--%s: %s is an existing service, but each check needs a new cluster", flagSystem, c.String(flagSystem))
 	}
 	return t.env.fetchImages(c, &t.plan.Campaign, t.plan.Service)

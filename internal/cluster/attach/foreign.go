@@ -26,7 +26,7 @@ const removalTimeout = time.Minute
 
 // For returns the guards of a system in a lab, or nil if the lab starts the nodes itself. Only the lab decides that.
 func For(place lab.Kind, server cluster.Server) Server {
-	if place.Attached == 0 {
+	if place.IsDisposable() {
 		return nil
 	}
 	if described := Of(server); described != nil {

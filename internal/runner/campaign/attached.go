@@ -28,7 +28,7 @@ func (p *Plan) inspect(ctx context.Context) (err error) {
 // checkConfirmed returns an error if the campaign would be the first one on a service that runs already, and the user has not allowed it.
 func (p *Plan) checkConfirmed() error {
 	switch {
-	case p.Place.Attached == 0:
+	case p.Place.IsDisposable():
 	case p.Confirmed:
 		p.Survey.Confirm()
 	case !p.Survey.IsConfirmed():

@@ -14,7 +14,7 @@ func WithHosts(r runner.Registry, c runner.Campaign) (runner.Registry, error) {
 	if len(c.Hosts) == 0 {
 		return r, nil
 	}
-	if place, err := r.Lab(c.Lab); err == nil && place.Attached > 0 {
+	if place, err := r.Lab(c.Lab); err == nil && !place.IsDisposable() {
 		return r, inField("hosts", fmt.Errorf("%s is an existing service, and its description names its hosts", c.System))
 	}
 	service, _ := r.System(c.System) // the plan reports an unknown one

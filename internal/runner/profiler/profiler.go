@@ -99,7 +99,7 @@ func (p *Profiler) Stop() profile.Profile {
 // Obstacle returns why the nodes of a lab cannot be observed, or "".
 func Obstacle(place lab.Kind) string {
 	switch {
-	case place.Attached > 0:
+	case !place.IsDisposable():
 		return "no profile: an existing service is not traced"
 	case !place.Sandboxed || !slices.Contains(place.Capabilities, lab.LocalProcesses):
 		return "no profile: the nodes do not run in a sandbox of this host, so they cannot be traced"

@@ -127,7 +127,7 @@ func checkFault(ctx context.Context, r runner.Registry, t task, emit func(string
 	if err != nil {
 		return err
 	}
-	if b.place.Attached > 0 {
+	if !b.place.IsDisposable() {
 		return errors.New("an existing service belongs to its owner: use chaosctl check-system")
 	}
 	alone, err := schedule.Parse(r.Faults, t.Fault)

@@ -103,7 +103,7 @@ func (t *trial) push(step func(context.Context) error) { t.cleanup = append(t.cl
 
 func (b *bench) tempDir() (string, error) {
 	parent := ""
-	if b.place.Sandboxed {
+	if b.place.HasPrivateMounts() {
 		parent = "/run" // it ends with the sandbox
 	}
 	dir, err := os.MkdirTemp(parent, "chaosctl-conformance")

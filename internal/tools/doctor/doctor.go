@@ -202,7 +202,7 @@ func Probe(ctx context.Context, r runner.Registry, t Task, parent *child.Parent)
 		return err
 	}
 	size, dir := max(probeNodes, place.Machines), probeDir
-	if !place.Sandboxed {
+	if !place.HasPrivateMounts() {
 		if dir, err = os.MkdirTemp("", "chaosctl-probe"); err != nil {
 			return err
 		}

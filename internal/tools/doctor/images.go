@@ -11,7 +11,7 @@ import (
 
 // Images starts a container as a campaign does before its first cycle, and says whether a lab of this host can run images.
 func Images(ctx context.Context, place lab.Kind) string {
-	if !place.Sandboxed || place.Check != nil && place.Check(ctx) != nil {
+	if !place.HasPrivateMounts() || place.Check != nil && place.Check(ctx) != nil {
 		return "Images and Compose: no (they need a sandbox)."
 	}
 	if err := feature.Require(ctx, place.Host, feature.Containers); err != nil {

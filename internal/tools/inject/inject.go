@@ -40,7 +40,7 @@ func New(r runner.Registry, c runner.Campaign) (p *Plan, err error) {
 	if p.place, err = r.Lab(c.Lab); err != nil {
 		return nil, err
 	}
-	if p.place.Attached == 0 {
+	if p.place.IsDisposable() {
 		return nil, &runner.FieldError{Field: "system", Problem: p.service.Name + " is not an existing service: give a description with attach, or use chaosctl run"}
 	}
 	if p.schedule, err = schedule.Parse(r.FaultsFor(p.service), c.Faults[0]); err != nil {
