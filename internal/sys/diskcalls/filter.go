@@ -71,6 +71,22 @@ func (d *Filter) Require(drive func() Drive, calls ...string) {
 	d.required = union(d.required, calls, []string{filecall.Sync}) // syncs tell data from text logs
 }
 
+// Follow sets the follower, from the next start of the node on. It reports whether the mode lets a follower see calls.
+func (d *Filter) Follow(f Follower) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.follower = f
+	d.observed = union(d.observed, filecall.Changes())
+	return d.mode == Normal
+}
+
+// NoteLoss records that the follower has taken data from the node. Like a rule, that needs the filter.
+func (d *Filter) NoteLoss() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.use.HadRule = true
+}
+
 func union(lists ...[]string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }

@@ -9,22 +9,6 @@ import (
 // call waits until that is closed, and is shown again.
 type Follower func(effect filecall.Effect, hasWaited bool) (wait <-chan struct{})
 
-// Follow sets the follower, from the next start of the node on. It reports whether the mode lets a follower see calls.
-func (d *Filter) Follow(f Follower) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.follower = f
-	d.observed = union(d.observed, filecall.Changes())
-	return d.mode == Normal
-}
-
-// NoteLoss records that the follower has taken data from the node. Like a rule, that needs the filter.
-func (d *Filter) NoteLoss() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.use.HadRule = true
-}
-
 // admission returns nil if no follower needs a call. A follower must not see a held call sooner, because the node may end before it runs.
 func (r *Run) admission(call seccomp.Call, decision seccomp.Decision) func() <-chan struct{} {
 	follow := r.filter.follower

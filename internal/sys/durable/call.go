@@ -193,7 +193,7 @@ func (c *call) beginWrite(extent filecall.Extent) {
 
 func (c *call) beginTruncation() {
 	size := c.file.stat().Size
-	if c.Length < 0 || c.Length == size {
+	if c.Length < 0 || c.Length == size && c.file.unsynced == nil { // otherwise it explains a new time
 		return
 	}
 	span := filecall.Span{Offset: min(size, c.Length), Length: max(size, c.Length) - min(size, c.Length), HasOffset: true}

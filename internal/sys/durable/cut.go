@@ -53,12 +53,15 @@ func (m *Model) Cut(cut Cut) (Loss, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	defer m.forget()
+	m.landAll()
+	m.keepUnexplained()
+	if m.files.hasOverflowed {
+		m.goBlind(exceedsMemory)
+	}
 	if blindness := m.blindness; blindness != "" {
 		m.blindness = ""
 		return Loss{Blindness: blindness}, nil
 	}
-	m.landAll()
-	m.keepUnexplained()
 	return m.undo(cut)
 }
 

@@ -46,6 +46,8 @@ type fileLog struct {
 	pending    map[*inode]bool // with unsynced data or failed pages; it holds them
 	savedBytes int64
 	changes    int
+	// hasOverflowed is set if a page could not be saved. Nothing may then be undone.
+	hasOverflowed bool
 }
 
 func newFileLog(inodes *inodeTable) *fileLog {
@@ -73,6 +75,10 @@ func (l *fileLog) begin(file *inode) *unsyncedData {
 }
 
 func (l *fileLog) save(u *unsyncedData, number int64, page []byte) {
+	if l.savedBytes > 2*MaxSavedBytes { // the model checks its limit only between calls
+		l.hasOverflowed = true
+		return
+	}
 	grown := int64(len(page) - len(u.pages[number]))
 	if _, isSaved := u.pages[number]; !isSaved {
 		grown += pageOverhead
@@ -168,7 +174,7 @@ func (l *fileLog) beginMapping(file *inode) {
 		if _, isSaved := u.pages[number]; !isSaved && number < pagesIn(u.size) {
 			l.save(u, number, bytes.Clone(page))
 		}
-		if l.savedBytes > 2*MaxSavedBytes { // the model gives up anyway
+		if l.hasOverflowed {
 			return
 		}
 	}

@@ -122,13 +122,17 @@ func (m *Model) enforceLimits() {
 			}
 		}
 	}
-	if m.files.savedBytes > MaxSavedBytes || len(m.inodes.open) > MaxOpenFiles {
+	if m.isOverLimit() && !m.files.hasOverflowed {
 		m.tape.capture(m.flights)
 		m.syncAll()
 	}
-	if m.files.savedBytes > MaxSavedBytes || len(m.inodes.open) > MaxOpenFiles { // a sync frees no mapping
+	if m.isOverLimit() { // a sync frees no mapping
 		m.goBlind(exceedsMemory)
 	}
+}
+
+func (m *Model) isOverLimit() bool {
+	return m.files.hasOverflowed || m.files.savedBytes > MaxSavedBytes || len(m.inodes.open) > MaxOpenFiles
 }
 
 const exceedsMemory = "the node's writable mappings exceed the memory of the model"
@@ -193,6 +197,7 @@ func (m *Model) forget() {
 	for file := range m.files.pending {
 		m.files.drop(file)
 	}
+	m.files.hasOverflowed = false
 	m.names.syncAll(func(*inode) {})
 }
 

@@ -31,6 +31,7 @@ func rules() []rule {
 		{"copy", "append a 123; append b xy", "copy a 0 b 1; sync a; copy a 2 b 2", "a=x23 b=xy", ""},
 		{"truncate and rewrite", "append a old", "rewrite a newer", "a=old", "a="},
 		{"truncate", "append a 123", "truncate a 1", "a=123", "a=1"},
+		{"truncation to the same size", "append a 1", "append a 2; truncate a 2", "a=1", ""},
 		{"new file", "", "append a 1", "", "a="},
 		{"read-only file", "append a 1", "append a 2; protect a", "a=1", ""},
 		{"a sync saves new names", "", "mkdir d; mkdir d/e; append d/e/a 1; sync d/e/a", "d/ d/e/ d/e/a=1", ""},
@@ -246,6 +247,19 @@ func TestTooManyFilesAreWrittenBack(t *testing.T) {
 	left := strings.Fields(describe(t, n.dir))
 	if len(left) == len(steps) || !slices.Contains(left, "0=x") {
 		t.Errorf("%d of %d files are left", len(left), len(steps))
+	}
+}
+
+func TestHugeChangesStayWithinTheLimit(t *testing.T) {
+	n := newNode(t)
+	must(t, os.WriteFile(filepath.Join(n.dir, "a"), bytes.Repeat([]byte("o"), durable.MaxSavedBytes+1<<20), 0o600))
+	n.run("store a 0 x")
+	if loss := n.cut(durable.Cut{}); !strings.Contains(loss.Blindness, "exceed the memory") {
+		t.Errorf("a mapping: got %+v", loss)
+	}
+	n.run("truncate a 2")
+	if loss := n.cut(durable.Cut{}); loss.Blindness != "" || describe(t, n.dir) != "a=xo" {
+		t.Errorf("a truncation is not kept: %+v", loss)
 	}
 }
 
