@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"chaosctl/internal/runner"
@@ -114,6 +115,10 @@ func (r *trialRunner) minimize(run func(*runner.Trial), stop <-chan struct{}) (m
 	m.Repeat = asNamedCampaign(e.plan.Campaign, *m.Smallest)
 	m.Repeat.Parallel = r.Parallel
 	m.Reproducer = f.File.Path
+	if m.Smallest.Key() != f.Best.Key() { // another case has not failed on the earlier disk
+		f.File.CutOn = nil
+	}
+	f.File.CutOn = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.File.CutOn, e.CutOn))))
 	f.setBest(*m.Smallest)
 	f.File.Checker = e.First.Checker
 	f.File.Weakened = e.IsWeakened

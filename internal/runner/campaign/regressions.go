@@ -14,6 +14,7 @@ import (
 	"chaosctl/internal/runner/repeat"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 )
 
 // maxRegressions bounds the files of one folder, all of which are stored with each campaign.
@@ -119,6 +120,10 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	task.Claim.Guarantees = file.Promised.Guarantees
 	task.Rate = file.Rate()
 	task.AcceptsWeakened = file.Weakened
+	task.CutOn = file.CutOn
+	if len(file.CutOn) == 0 && c.CrashPoints == 0 { // its release had only the drive, which crash points no longer prefer
+		task.CutOn = []string{history.DriveDisk}
+	}
 	named := p.Campaign
 	named.Faults = distinct(append([]string{task.Schedule}, task.Before...))
 	// These belong to the campaign's own faults and workload.

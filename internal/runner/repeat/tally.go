@@ -41,6 +41,7 @@ type Tally struct {
 	missingEffect string // in the last cycle of the schedule that lacked one
 	objection     string // against the last cycle that proved nothing for another reason
 	weakening     string // of any fault so far, also in a cycle that only prepares its cluster
+	cutOn         []string
 }
 
 // Failure is a cycle with the failure of a task.
@@ -53,9 +54,10 @@ type Failure struct {
 // Measurement holds the counts from which a rate follows.
 type Measurement struct {
 	Rate
-	Missed     int     // cycles in which the faults had no effect, or affected too few requests
-	First      Failure // zero if no cycle has failed
-	IsWeakened bool    // the host has weakened a fault
+	Missed     int      // cycles in which the faults had no effect, or affected too few requests
+	First      Failure  // zero if no cycle has failed
+	IsWeakened bool     // the host has weakened a fault
+	CutOn      []string // the disks of the cycles that have failed
 }
 
 // NewTally returns a tally without cycles.
@@ -165,6 +167,7 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 	switch {
 	case isSame:
 		t.same++
+		t.cutOn = CutOn(r, t.cutOn...)
 		t.first = cmp.Or(t.first, Failure{r.Cycle, symptom.Checker, symptom.Scope})
 	case r.Verdict == metrics.Fail && !metrics.HasOnlyKnownFailures(r):
 		t.others++
@@ -184,6 +187,9 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 	case t.weakening != "" && !t.task.AcceptsWeakened:
 		v.ignored++
 		t.objection = "its faults are weaker here than where it failed: " + t.weakening
+	case t.task.otherDisk(r) != "":
+		v.ignored++
+		t.objection = t.task.otherDisk(r)
 	default:
 		v.passed++
 	}
@@ -203,7 +209,9 @@ func (t *Tally) cycles() int {
 
 // Measurement returns the counts so far.
 func (t *Tally) Measurement() Measurement {
-	return Measurement{Rate: Rate{Failed: t.same, Cycles: t.cycles()}, Missed: t.missed, First: t.first, IsWeakened: t.weakening != ""}
+	return Measurement{
+		Rate: Rate{Failed: t.same, Cycles: t.cycles()}, Missed: t.missed, First: t.first, IsWeakened: t.weakening != "", CutOn: t.cutOn,
+	}
 }
 
 // Result says what the cycles so far prove. After an early end they prove no fix, because a cycle that was cut short may have been

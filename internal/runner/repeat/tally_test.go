@@ -128,6 +128,21 @@ func TestWeakerFaultsProveNoFix(t *testing.T) {
 	}
 }
 
+func TestOtherDiskProvesNoFix(t *testing.T) {
+	onModel := func(r *metrics.Record) {
+		r.FaultWindows[0].Facts = map[string]int64{history.DisksCut: 1, history.DisksModelled: 1}
+	}
+	failure := task(10, 10)
+	failure.CutOn = []string{history.DriveDisk}
+	if got := replay(failure, onModel).Result(false); got.Outcome != metrics.Unproven || !strings.Contains(got.Reason, "failed only on the drive") {
+		t.Errorf("it had failed on the drive: %+v", got)
+	}
+	failure.CutOn = []string{history.DriveDisk, history.ModelDisk}
+	if got := replay(failure, onModel).Result(false); got.Outcome != metrics.Fixed {
+		t.Errorf("it had failed on both disks: %+v", got)
+	}
+}
+
 func TestWeakerFaultOfAnEarlierCycleProvesNoFix(t *testing.T) {
 	failure := task(10, 10)
 	failure.Before = []string{"disk_full"}

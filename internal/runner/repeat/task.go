@@ -30,6 +30,8 @@ type Task struct {
 
 	// AcceptsWeakened means that the failure needs no more than the faults of a host without privileges.
 	AcceptsWeakened bool `json:"accepts_weakened,omitempty"`
+	// CutOn lists the disks on which the failure has happened. If it is not empty, a power cut on another one proves nothing.
+	CutOn []string `json:"cut_on,omitempty"`
 	// Opening is the number of stored cycles that a replay runs as its first try, with their own schedules and random choices.
 	Opening int `json:"opening,omitempty"`
 	// IsUnchanged means that the system is the one that has failed, so that no number of passes shows a fix.

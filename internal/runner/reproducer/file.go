@@ -33,6 +33,8 @@ type File struct {
 	Schedule string   `yaml:"schedule"`
 	// Weakened says that it has also failed on a host that weakens its faults, so passes on such a host count.
 	Weakened bool `yaml:"weakened,omitempty"`
+	// CutOn lists the disks on which it has failed after a power cut: "drive", "model" or both.
+	CutOn []string `yaml:"cut_on,omitempty"`
 
 	// They come last, so that a file that was cut off is invalid.
 	Cycles int `yaml:"cycles"`
