@@ -115,7 +115,7 @@ func untestedIn(p *Plan) []string {
 	if !p.Place.SharesHost {
 		return nil
 	}
-	note := fmt.Sprintf("not tested in the %s lab: faults of the network, power cuts", p.Place.Name)
+	note := fmt.Sprintf("not tested in the %s lab: faults of the network", p.Place.Name)
 	if p.Nodes > 1 {
 		note += ", and " + IsolatedChecker + ", which reads a restarted node in isolation"
 	}

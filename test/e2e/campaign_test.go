@@ -23,7 +23,7 @@ func faultNames(t *testing.T, u user) []string {
 		if fault.Name == "dns_error" || fault.Name == "replace_member" || fault.Name == "upgrade" { // the memory server has fixed addresses and members, and there is one program
 			continue
 		}
-		if u == 0 || !slices.Contains([]string{"power_cut", "cpu_pressure", "memory_limit"}, fault.Name) { // they need loop devices or cgroups
+		if u == 0 || !slices.Contains([]string{"cpu_pressure", "memory_limit"}, fault.Name) { // they need cgroups
 			names = append(names, fault.Name)
 		}
 	}

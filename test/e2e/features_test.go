@@ -116,7 +116,7 @@ func TestDoctorWithoutNamespaces(t *testing.T) {
 	r := w.runCommand(t, w.confined(t, "doctor"))
 	r.wantStatus(t, 3)
 	text := strings.Join(strings.Fields(r.stdout), " ")
-	for _, want := range []string{"kill yes", "pause yes", "partition no", "power_cut no", "using the plain lab", "it needs a sandbox: ", "Compose: no"} {
+	for _, want := range []string{"kill yes", "pause yes", "partition no", "power_cut yes", "using the plain lab", "it needs a sandbox: ", "Compose: no"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("doctor does not say %q:\n%s", want, r.stdout)
 		}

@@ -85,12 +85,11 @@ func TestPlainRefusals(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
 		"run --fault partition":              "needs a sandbox",
-		"run --fault power_cut":              "power_cut",
+		"run --fault power_cut(silent=true)": "power_cut",
 		"run --fault kill --lab sandbox":     "E_NO_SANDBOX",
 		"run --fault kill --workers 1":       "E_NO_SANDBOX",
 		"run --fault kill --system postgres": "without a password",
 		"bench ai-memory --lab sandbox":      "E_NO_SANDBOX",
-		"crash-points":                       "needs a sandbox",
 	} {
 		w := newWorkspaceOnAnyHost(t, currentUser())
 		r := w.runCommand(t, w.confined(t, strings.Fields(args)...))

@@ -102,7 +102,7 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, _ *campaign.
 	q.For, q.Explicit = 0, slices.DeleteFunc(q.Explicit, func(name string) bool { return name == flagFor })
 	q.Faults, q.Nodes, q.Quorum, q.Reuse, q.Concurrency = []string{"none"}, 1, 1, 1, c.Int(flagConcurrency)
 	q.Out = filepath.Join(q.Out, crashPointsName)
-	if _, r, err := q.Resolve(env.Registry); err == nil && r.Labs[0].Attached > 0 {
+	if _, r, err := q.Resolve(env.Registry); err == nil && !r.Labs[0].IsDisposable() {
 		return t, nil, usageError("--%s: %s is an existing service, and its disks belong to its owner", flagSystem, q.System)
 	}
 	p, err := env.newPlan(c, q)
@@ -191,7 +191,7 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 
 // checkCrashPoints returns why the plan or the host does not suit.
 func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
-	if !slices.Contains(plan.Place.Capabilities, lab.LocalProcesses) {
+	if !plan.Place.Can(lab.LocalProcesses) {
 		return usageError("%s needs a node of its own on this host, and %s runs elsewhere", crashPointsName, plan.Service.Name)
 	}
 	if family := plan.FirstRunner().Workload.Family; family != history.Rows {
@@ -201,7 +201,7 @@ func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
 	if err == nil {
 		err = cut.Preflight(ctx, plan.Place.Host)
 	}
-	return err
+	return cmp.Or(err, crashpoints.CheckDisk(plan.Service, plan.Place.Host))
 }
 
 // crashPointsProgress prints each failed point, and a line per second otherwise.

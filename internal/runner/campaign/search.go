@@ -25,12 +25,12 @@ func (q Request) isSearch(r runner.Registry) bool {
 
 // planSearch lets the search vary the settings that the user and the system have left open.
 func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service system.Kind, place lab.Kind) {
-	isOwn := place.Attached == 0
+	isOwn := place.IsDisposable()
 	isLocal := isOwn && place.Machines == 0 && len(c.Hosts) == 0
 	readsRowsSingly := service.ReadsSingleKeys && hasRows(r, c.Workload) // in each poll
 	c.Search = &search.Settings{
 		Gentle:  !isOwn,
-		Elastic: isLocal && (place.Sandboxed || place.SharesHost) && q.Parallel == 0,
+		Elastic: isLocal && place.ScalesLocally() && q.Parallel == 0,
 		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !readsRowsSingly,
 		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
 
@@ -78,7 +78,7 @@ func (q Request) planTargets(ctx context.Context, r runner.Registry, c runner.Ca
 	c.Search.Tactics, _ = r.Supported(ctx, slices.Compact(slices.Sorted(slices.Values(tactics))), c.Settings, service, place) // offers reports the reasons
 
 	mayHaveOneNode := c.Nodes == 1 || len(service.Roles) == 0 && !service.Sharded && !slices.Contains(q.Explicit, "nodes")
-	if hasRows(r, c.Workload) && mayHaveOneNode {
+	if hasRows(r, c.Workload) && mayHaveOneNode && crashpoints.CheckDisk(service, place.Host) == nil {
 		c.Search.CrashPoints, _ = r.Supported(ctx, slices.DeleteFunc(crashpoints.Faults(), isLeftOut), c.Settings, service, place)
 	}
 }

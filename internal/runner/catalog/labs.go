@@ -37,7 +37,7 @@ func ChooseLab(ctx context.Context, r runner.Registry, c *runner.Campaign) (warn
 			c.Lab = plainlab.Name
 			warnings = append(warnings,
 				fmt.Errorf("using the plain lab, because no sandbox can be made: %s; --lab sandbox refuses to run instead", missing.Reason),
-				fmt.Errorf("faults of the network, power cuts and images need a sandbox: %s", missing.Remedy))
+				fmt.Errorf("faults of the network and images need a sandbox: %s", missing.Remedy))
 		}
 	}
 	if c.Lab == plainlab.Name && c.Definition != "" {

@@ -26,11 +26,11 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 	switch {
 	case crash.Checked > 0 && (err == nil || crash.Verdict == metrics.Fail):
 		result, err = crash.result(p, info)
-	case ctx.Err() == nil && p.isGenerated && !crash.HasStarted: // for example, the service needs several nodes
-		result.Record = idleRecord(p, info, fmt.Sprintf("no crash points, because one node alone did not serve: %.200v", err))
-		err = nil
 	case ctx.Err() == nil && p.isGenerated && hasGap:
 		result.Record = idleRecord(p, info, "no crash points: "+gap.Error())
+		err = nil
+	case ctx.Err() == nil && p.isGenerated && !crash.HasStarted: // for example, the service needs several nodes
+		result.Record = idleRecord(p, info, fmt.Sprintf("no crash points, because one node alone did not serve: %.200v", err))
 		err = nil
 	default:
 		result.Record = r.CrashRecord(info, ctx.Err() != nil, p.redactor.Text(fmt.Sprint(err)))

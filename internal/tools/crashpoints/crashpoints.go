@@ -5,9 +5,13 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/system"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/nodedisk"
 )
 
 // The faults of schedules with crash points.
@@ -18,6 +22,14 @@ const (
 
 // Faults returns the faults for the schedules of a search that have crash points.
 func Faults() []string { return []string{tearsAppends, tearsSectors} }
+
+// CheckDisk returns an error if no disk of a host can record a service. The model cannot rebuild the overlay of an image.
+func CheckDisk(service system.Kind, host lab.Host) error {
+	if len(service.Images) == 0 || nodedisk.HasDrives(host) {
+		return nil
+	}
+	return &fault.UnsupportedError{Reason: "crash points of an image need the simulated drive", Remedy: "run as root, with loop devices and FUSE"}
+}
 
 // Task says what to record and which points to check. The command crash-points stores it beside the recording.
 type Task struct {

@@ -26,7 +26,7 @@ type sweep struct {
 
 // workDir is the same for each use of a recording, because services store their own paths.
 func (s *sweep) workDir(place lab.Kind) string {
-	if place.Sandboxed {
+	if place.HasPrivateMounts() {
 		return "/run/chaosctl-crash-points"
 	}
 	s.ownDir = filepath.Join(s.task.Dir, ".work", "crash-points")

@@ -1,0 +1,120 @@
+"""A store with one classic mistake: habits.py PORT HABIT careless|careful. The careful twin needs only what POSIX promises."""
+
+import ctypes
+import glob
+import json
+import os
+import sys
+import zlib
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+habit, is_careful = sys.argv[2], sys.argv[3] == "careful"
+
+
+def sync(path: str) -> None:
+    descriptor = os.open(path, os.O_RDONLY)
+    os.fsync(descriptor)
+    os.close(descriptor)
+
+
+def write(path: str, data: bytes, mode: str = "wb", is_synced: bool = True) -> None:
+    with open(path, mode, 0) as file:
+        file.write(data)
+        if is_synced:
+            os.fsync(file.fileno())
+
+
+def read(path: str) -> bytes:
+    with open(path, "rb") as file:
+        return file.read()
+
+
+def encode(rows: dict[str, str]) -> bytes:
+    text = json.dumps(rows).encode()
+    return b"\n%08x%s\n" % (zlib.crc32(text), text)
+
+
+def load() -> dict[str, str]:
+    if int(read("length")) > os.path.getsize("wal/log"):
+        sys.exit("the log is shorter than its recorded length")
+    loaded = {}
+    for path in ["snap/state", "wal/log", *glob.glob("table*")]:
+        for line in read(path).split(b"\n") if os.path.exists(path) else []:
+            if line[8:] and line[:8] == b"%08x" % zlib.crc32(line[8:]):
+                loaded.update(json.loads(line[8:]))
+    return loaded
+
+
+def replace_state(directory: str) -> None:
+    write("snap/state.tmp", encode(rows))
+    os.rename("snap/state.tmp", "snap/state")
+    sync(directory)
+
+
+def save(record: bytes) -> None:
+    match habit:
+        case "rewrite" if not is_careful:
+            write("snap/state", encode(rows))
+        case "rewrite" | "wrong-directory":
+            replace_state("snap" if is_careful else ".")
+        case "rename-first":
+            write("snap/state.tmp", encode(rows), is_synced=is_careful)
+            os.rename("snap/state.tmp", "snap/state")
+            sync("snap/state")
+            sync("snap")
+        case "unlink-first":
+            old = glob.glob("table*")
+            write(f"table{len(rows)}", encode(rows), is_synced=is_careful)
+            sync(".")
+            for path in set(old) - {f"table{len(rows)}"}:
+                os.unlink(path)
+            sync(f"table{len(rows)}")
+        case "early-pointer":
+            write("wal/log", record, "ab", is_synced=is_careful)
+            write("length", b"%12d" % os.path.getsize("wal/log"), "r+b", is_synced=False)
+            sync("wal/log")
+            sync("length")
+        case "early-truncate":
+            write("wal/log", record, "ab")
+            replace_state("snap" if is_careful else "wal")
+            write("wal/log", b"")
+        case _:
+            write("wal/log", record, "ab", is_synced=is_careful)
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_PUT(self) -> None:
+        key = self.path[1:]
+        rows[key] = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        save(encode({key: rows[key]}))
+        self.respond("stored")
+
+    def do_GET(self) -> None:
+        self.respond(rows)
+
+    def respond(self, content: object) -> None:
+        body = json.dumps(content).encode()
+        self.send_response_only(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+if habit == "aio":
+    IO_SETUP = {"x86_64": 206, "aarch64": 0}[os.uname().machine]
+    ctypes.CDLL(None).syscall(IO_SETUP, 1, ctypes.byref(ctypes.c_ulong()))
+if habit == "undumpable":  # only a helper, because the plain lab refuses such a server
+    if os.fork() == 0:
+        PR_SET_DUMPABLE = 4
+        ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0)
+        sync(".")
+        os._exit(0)
+    os.wait()
+if not os.path.exists("length"):
+    for name in ["snap/state", "wal/log"]:
+        os.makedirs(os.path.dirname(name), exist_ok=True)
+        write(name, b"")
+    write("length", b"%12d" % 0)
+rows = load()
+HTTPServer.request_queue_size = 256
+HTTPServer((os.environ["HOST"], int(sys.argv[1])), Handler).serve_forever()
