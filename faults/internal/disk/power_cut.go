@@ -29,9 +29,8 @@ func PowerCut() fault.Kind {
 				Name: "silent", Default: "false", Range: "true or false",
 				Help: "close no connection: other nodes get no response until the nodes are back, and then a reset when they send",
 			}},
-			Requirements: []string{"seccomp, or root and loop devices"},
-			ConflictKey:  "process",
-			Coverage:     fault.Coverage{Overlap: true},
+			ConflictKey: "process",
+			Coverage:    fault.Coverage{Overlap: true},
 			Needs: fault.Needs{
 				Lab:    []lab.Capability{lab.Signals, lab.LocalFiles},
 				Kernel: "5.8", // LOOP_CONFIGURE, and the end of a seccomp listener

@@ -7,14 +7,21 @@ import (
 	"strings"
 	"testing"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 )
+
+// oldKernel is a host that cannot cut the power of nodes.
+type oldKernel struct{ lab.Host }
+
+func (oldKernel) KernelRelease() string { return "5.4.0" }
 
 // withRegression returns a registry whose system has default faults and one regression test.
 func withRegression(t *testing.T, schedule string, defaults ...string) runner.Registry {
 	t.Helper()
 	r := registry()
+	r.Labs[0].Host = oldKernel{r.Labs[0].Host}
 	service := &r.Systems[0]
 	service.Regressions = t.TempDir()
 	service.Campaign.Faults = defaults
@@ -39,7 +46,7 @@ func TestWhichRegressionsRun(t *testing.T) {
 		"with default faults":        {schedule: "kill", defaults: []string{"pause"}},
 		"with named faults":          {schedule: "kill", request: request{Faults: kill()}, reason: "--fault"},
 		"damaged, with named faults": {schedule: "kill(", request: request{Faults: kill()}, reason: "--fault"},
-		"the host lacks a feature":   {schedule: "power_cut", reason: "loop devices", isInconclusive: true},
+		"the host lacks a feature":   {schedule: "power_cut", reason: "5.8", isInconclusive: true},
 		"the plug-in is missing":     {schedule: "my_fault", defaults: kill(), reason: "my_fault", isInconclusive: true},
 		"the workload is unknown":    {schedule: "kill with(workload=gone)", reason: "gone", isInconclusive: true},
 		"left out of a search":       {schedule: "power_cut", request: withoutCuts, reason: "--without"},
