@@ -152,14 +152,17 @@ func (c *crashCycle) choosePoints(recorded recording) []Point {
 	return points
 }
 
-// drawPoints begins with the end of the recording. The others follow in a random order, because the time rarely suffices for all.
+// drawPoints begins with a plain power cut at the end of the recording. The others follow in a random order, because the time rarely
+// suffices for all.
 func drawPoints(points []Point, seed uint64) []Point {
-	last := len(points) - 1
-	if last < 0 {
+	end := slices.IndexFunc(points, func(p Point) bool { return p.IsEnd })
+	if end < 0 {
 		return nil
 	}
-	rand.New(rand.NewPCG(seed, 0)).Shuffle(last, func(i, j int) { points[i], points[j] = points[j], points[i] })
-	return append([]Point{points[last]}, rareFirst(points[:last])...)
+	first := points[end]
+	others := slices.Delete(points, end, end+1)
+	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	return append([]Point{first}, rareFirst(others)...)
 }
 
 func (c *crashCycle) checkPoints(ctx context.Context, test *cycle.CrashTest, points []Point) error {
