@@ -101,6 +101,24 @@ func TestImageAsRoot(t *testing.T) {
 	}
 }
 
+func TestImageLosesPowerWithoutRoot(t *testing.T) {
+	t.Parallel()
+	u := ordinaryUser()
+	w := imageWorkspace(t, u)
+	run := func(status int, args string) result {
+		t.Helper()
+		os.RemoveAll(filepath.Join(w.dir, "runs"))
+		r := w.run(t, u, strings.Fields(args+" --system user.yaml")...)
+		r.wantStatus(t, status)
+		return r
+	}
+	for _, data := range []string{"/data", "/srv"} { // a volume, and the writable layer
+		run(0, "run --fault power_cut --set data="+data)
+		run(1, "run --fault power_cut --settle-timeout 1s --set sync=false --set data="+data).wantOutput(t, "never synced")
+	}
+	run(4, "crash-points --writes 2").wantOneError(t, "need the simulated drive")
+}
+
 func TestImageWithoutRoot(t *testing.T) {
 	t.Parallel()
 	u := users()[len(users())-1]
