@@ -27,7 +27,7 @@ import (
 type CrashTest struct {
 	Recording
 	cycle *cycle
-	disk  *simdisk.Disk // nil unless the drive records
+	disk  *simdisk.Disk // nil if the model records, in an ordinary directory
 
 	recorder   diskRecorder
 	model      *durable.Model       // follows the calls of the node, also on a drive

@@ -287,7 +287,7 @@ func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason st
 	return metrics.NewRecord(info, &h, verdict, findings)
 }
 
-// StartCrashTest starts one node, whose directory is on the disk unless that is nil. The recording begins when the node
+// StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node
 // accepts writes, or with its process. The caller must call Close, also after an error.
 func (r *Runner) StartCrashTest(ctx context.Context, number int, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
 	c := r.begin(number, 1)
