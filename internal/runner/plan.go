@@ -121,7 +121,7 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 	if p.Upgrade.To != "" {
 		r.Program, r.NextProgram = p.ImageFolders()[p.Upgrade.From], p.ImageFolders()[p.Upgrade.To]
 	}
-	if l := p.Place; l.Sandboxed || l.Machines+l.Attached > 0 || slices.Contains(l.Capabilities, lab.LocalProcesses) {
+	if l := p.Place; l.Sandboxed || l.Machines+l.Attached > 0 || l.Can(lab.LocalProcesses) {
 		r.WatchStalls = usage.WatchStalls
 	}
 	r.Workload, _ = p.Registry.workload(r.Settings.Workload)

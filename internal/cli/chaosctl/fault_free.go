@@ -133,7 +133,7 @@ func (env Env) faultFreeTask(c *cli.Context) (checksystem.Task, error) {
 	task := checksystem.Task{
 		Selection: settings.Selection, Settings: settings.Settings, Binary: settings.Binary, Set: settings.Set, FaultFiles: settings.FaultFiles,
 		Lab: settings.Lab, SharesHost: place.SharesHost,
-		Attached: place.Attached > 0, MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
+		Attached: !place.IsDisposable(), MayDisturb: c.Bool(flagYes), Agents: settings.Agents, Hosts: settings.Hosts,
 		SecretSources: settings.SecretSources, Secrets: settings.Secrets, Images: settings.Images, Discovery: settings.Discovery,
 	}
 	if len(task.Hosts) > 0 {

@@ -27,7 +27,7 @@ type reducer struct {
 // newReducer returns runner.Options.Reduce, or nil if a plan spends no time on its failures.
 func newReducer(p *Plan, handle func(event.Event) error) func(metrics.Record, time.Time) runner.Job {
 	isSearch := p.Search != nil && p.Search.Replayed == nil
-	if !isSearch || p.For == runner.MaxFor || p.FailFast || p.Place.Attached > 0 {
+	if !isSearch || p.For == runner.MaxFor || p.FailFast || !p.Place.IsDisposable() {
 		return nil
 	}
 	return (&reducer{plan: p, handle: handle, budget: p.For / reducerShare}).job

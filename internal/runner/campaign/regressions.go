@@ -77,7 +77,7 @@ func regressionTask(ctx context.Context, file reproducer.File, p *Plan) (repeat.
 	if slices.ContainsFunc(cluster, func(one reproducer.Case) bool { return hasAny(one.Schedule(), p.without) }) {
 		return leftOut(file, "it needs a fault that --without leaves out"), nil
 	}
-	if p.Place.Attached > 0 {
+	if !p.Place.IsDisposable() {
 		return cannotRun(file, errors.New("an existing service gets no regression tests: use chaosctl replay, and remove the key regressions")), nil
 	}
 	if c.Nodes == p.Nodes && file.Settings.Quorum == 0 {

@@ -64,7 +64,7 @@ func ReplayCampaign(base runner.Registry, stored *Plan, s Selection, user Reques
 	if err := f.repeatIn(p, user); err != nil {
 		return nil, err
 	}
-	isOutOfSight := p.Place.Attached > 0 || len(p.Hosts) > 0 && !filepath.IsAbs(p.Binary) || user.System != "" && len(p.Service.Images) > 0
+	isOutOfSight := !p.Place.IsDisposable() || len(p.Hosts) > 0 && !filepath.IsAbs(p.Binary) || user.System != "" && len(p.Service.Images) > 0
 	p.Repeat.Opening = opening
 	p.Repeat.IsUnchanged = len(changes) == 0 && !isOutOfSight
 	return p, nil
@@ -126,7 +126,7 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	task.Weakening = task.Claim.Weakening(f.Best.Quorum, p.MaxRecovery)
 	task.MinPasses = repeat.MinReplayPasses
 	task.MaxTries = user.Cycles
-	if p.Place.Attached > 0 {
+	if !p.Place.IsDisposable() {
 		task.MaxTries = max(user.Cycles, 1)
 	}
 	if _, err := os.Stat(f.File.Path); err == nil {
@@ -138,7 +138,7 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	}
 	p.Parallel = f.Plan.Parallel
 	avoidCollisions(p.Plan)
-	p.Elastic = p.Parallel > 1 && user.Parallel == 0 && p.Place.Attached == 0 && len(p.Hosts) == 0
+	p.Elastic = p.Parallel > 1 && user.Parallel == 0 && p.Place.IsDisposable() && len(p.Hosts) == 0
 	p.Parallel = or(user, "parallel", user.Parallel, p.Parallel)
 	p.Cycles = or(user, "cycles", user.Cycles, 1)
 	p.Repeat = &task

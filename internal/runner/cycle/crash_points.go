@@ -29,11 +29,12 @@ type CrashTest struct {
 	cycle *cycle
 	disk  *simdisk.Disk // nil if the model records, in an ordinary directory
 
-	recorder   diskRecorder
-	model      *durable.Model       // follows the calls of the node, also on a drive
-	origin     time.Duration        // of the history, on the clock of the drive
-	healthyLog int64                // the size of the log before the first crash point
-	reading    history.LivenessWait // of the last restarted node
+	recorder    diskRecorder
+	model       *durable.Model // follows the calls of the node, also on a drive
+	origin      time.Duration  // of the history, on the clock of the drive
+	hasRecorded bool
+	healthyLog  int64                // the size of the log before the first crash point
+	reading     history.LivenessWait // of the last restarted node
 }
 
 // flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
@@ -51,6 +52,9 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 	}
 	follow := t.chooseRecorder(ctx)
 	c.nodes.beforeStart = func(cmd *exec.Cmd) error {
+		if t.hasRecorded { // the hook could disturb a recovery, and nothing follows those starts
+			return nil
+		}
 		if fromStart && !isRecording {
 			if err := errors.Join(t.recorder.sync(), record()); err != nil { // files that were installed before are no work of the program
 				return err
@@ -157,6 +161,7 @@ func (t *CrashTest) EndRecording(ctx context.Context) (err error) {
 	t.History = t.cycle.rec.history
 	err = errors.Join(err, t.recorder.end(&t.Recording, func() error { return t.stop(ctx) }))
 	t.model.Close()
+	t.hasRecorded = true
 	return err
 }
 

@@ -47,16 +47,13 @@ func (k *killer) prepare(ctx context.Context) {
 	}
 }
 
-// canRevert reports whether the folders of the nodes belong to chaosctl, and are on this host.
-func canRevert(place lab.Kind) bool { return slices.Contains(place.Capabilities, lab.LocalFiles) }
-
 func (k *killer) copyOf(node int) string {
 	return filepath.Join(k.plan.dir(), "copy-of-"+history.NodeName(node))
 }
 
 // rememberData copies the folders of the nodes that will lose data. They are all stopped meanwhile, so that the copies fit each other.
 func (k *killer) rememberData(ctx context.Context) error {
-	if !canRevert(k.plan.place) {
+	if !k.plan.place.Can(lab.LocalFiles) {
 		return nil
 	}
 	nodes := slices.Concat(k.plan.experiment.Kills...)
@@ -151,7 +148,7 @@ func (k *killer) record(w history.FaultWindow, err error) error {
 }
 
 func (k *killer) takeData(ctx context.Context, nodes []int) (err error) {
-	if !canRevert(k.plan.place) {
+	if !k.plan.place.Can(lab.LocalFiles) {
 		return k.removeRow(ctx, nodes)
 	}
 	for _, node := range nodes {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -54,9 +55,9 @@ func (r lossControl) run(ctx context.Context) metrics.SeededLoss {
 func (r lossControl) lossObstacle() string {
 	_, knowsFiles := r.Server.(cluster.Inspector)
 	switch {
-	case r.Place.Attached > 0:
+	case !r.Place.IsDisposable():
 		return "the files of an existing service belong to its owner"
-	case !canRevert(r.Place) && !knowsFiles:
+	case !r.Place.Can(lab.LocalFiles) && !knowsFiles:
 		return "the files of the nodes are not on this host"
 	}
 	return ""

@@ -101,7 +101,7 @@ func Obstacle(place lab.Kind) string {
 	switch {
 	case !place.IsDisposable():
 		return "no profile: an existing service is not traced"
-	case !place.Sandboxed || !slices.Contains(place.Capabilities, lab.LocalProcesses):
+	case !place.Sandboxed || !place.Can(lab.LocalProcesses):
 		return "no profile: the nodes do not run in a sandbox of this host, so they cannot be traced"
 	}
 	return ""

@@ -101,7 +101,7 @@ func checkKind(k lab.Kind) error {
 	switch {
 	case k.Name == "" || k.Host == nil || k.Open == nil:
 		return errors.New("a lab needs Name, Host and Open")
-	case k.Attached > 0 && (k.Sandboxed || slices.Contains(k.Capabilities, lab.LocalFiles) || slices.Contains(k.Capabilities, lab.LocalProcesses)):
+	case k.Attached > 0 && (k.Sandboxed || k.Can(lab.LocalFiles) || k.Can(lab.LocalProcesses)):
 		return errors.New("the nodes of an attached lab belong to their owner: remove Sandboxed, LocalFiles and LocalProcesses")
 	}
 	return nil
@@ -218,7 +218,7 @@ func (t *labTrial) checkCut(ctx context.Context) error {
 
 // checkClose leaves a killed node to an attached cluster.
 func (t *labTrial) checkClose(ctx context.Context) error {
-	isAttached := t.place.Attached > 0
+	isAttached := !t.place.IsDisposable()
 	if isAttached && t.has(lab.Signals) {
 		if err := t.checkKill(ctx); err != nil {
 			return err

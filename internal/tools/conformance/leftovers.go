@@ -51,7 +51,7 @@ func (t *trial) checkHealthy(ctx context.Context) error {
 
 // checkLinks also finds changes that a fault has made with commands.
 func (b *bench) checkLinks(ctx context.Context) error {
-	if !slices.Contains(b.place.Capabilities, lab.Links) {
+	if !b.place.Can(lab.Links) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leftoverTimeout)
