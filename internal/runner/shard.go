@@ -3,7 +3,6 @@ package runner
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -135,7 +135,7 @@ func CycleFolder(label string, cycle int) string { return fmt.Sprintf("%s-c%d", 
 
 // removeWork removes the files of an ended shard.
 func (s Shard) removeWork() error {
-	if err := os.RemoveAll(s.workDir()); err != nil {
+	if err := filetree.Remove(s.workDir()); err != nil {
 		return fmt.Errorf("remove the nodes' data: %w", err)
 	}
 	return nil

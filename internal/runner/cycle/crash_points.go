@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/cluster"
@@ -154,14 +155,17 @@ func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int)
 }
 
 // EndRecording completes the Recording, and kills the node.
-func (t *CrashTest) EndRecording(ctx context.Context) (err error) {
-	if !t.cycle.nodes.isRunning(0) {
-		err = errors.New("the node ended during the workload, without a fault")
-	}
-	t.History = t.cycle.rec.history
-	err = errors.Join(err, t.recorder.end(&t.Recording, func() error { return t.stop(ctx) }))
+func (t *CrashTest) EndRecording(ctx context.Context) error {
+	h := &t.cycle.rec.history
+	t.History = *h
+	err := t.recorder.end(&t.Recording, func() error { return t.stop(ctx) })
 	t.model.Close()
 	t.hasRecorded = true
+	for _, e := range h.Exits[max(0, len(h.Exits)-1):] { // the kill may have met a process that was just ending
+		if !e.Expected || strings.HasPrefix(e.Status, "exit status") && e.Status != "exit status 137" {
+			return fmt.Errorf("the node ended during the workload, without a fault: %s", strings.TrimSpace(e.Status+" "+e.Message))
+		}
+	}
 	return err
 }
 

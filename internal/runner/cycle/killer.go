@@ -161,7 +161,7 @@ func (k *killer) takeData(ctx context.Context, nodes []int) (err error) {
 func restoreFiles(ctx context.Context, dir, copied string) error {
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))
+		err = errors.Join(err, filetree.Remove(filepath.Join(dir, entry.Name())))
 	}
 	if err != nil {
 		return err

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/liveness"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/subid"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -94,5 +94,5 @@ func discard(ctx context.Context, c *cycle) error {
 	if c.rec.stopReason != nil {
 		return c.rec.stopReason
 	}
-	return os.RemoveAll(c.plan.dir())
+	return filetree.Remove(c.plan.dir())
 }

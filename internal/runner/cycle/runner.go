@@ -17,6 +17,7 @@ import (
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
@@ -267,7 +268,7 @@ func (r *Runner) removeFiles(p *plan, verdict metrics.Verdict) error {
 	} else {
 		logErr = KeepLogs(p.dir(), r.LogDir(p.number), r.Redactor)
 	}
-	dataErr := os.RemoveAll(p.dir())
+	dataErr := filetree.Remove(p.dir())
 	return cmp.Or(logErr, dataErr)
 }
 

@@ -45,6 +45,9 @@ func (c *call) resolve() {
 		}
 		c.id = identityOf(&stat)
 		c.file = inodes.acquire(unix.AT_FDCWD, path)
+		if c.file == nil && stat.Nlink > 0 && strings.HasSuffix(path, " (deleted)") { // it has another name
+			c.file = inodes.acquireDescriptor(c.File)
+		}
 	}
 	if c.file != nil {
 		c.id = c.file.id // that below an overlay
@@ -65,11 +68,22 @@ func (c *call) isSync() bool {
 	switch c.Kind {
 	case filecall.Syncs:
 		return c.id != identity{}
-	case filecall.SyncsMapping, filecall.SyncsAll:
+	case filecall.SyncsMapping:
 		return true
+	case filecall.SyncsAll:
+		return c.File == "" || c.id != identity{} || mayShareFileSystem(c.File, c.model.inodes.root())
 	default:
 		return c.extent.IsSync
 	}
+}
+
+// mayShareFileSystem goes by the type, because the subvolumes of btrfs have devices of their own. An overlay syncs its upper layer.
+func mayShareFileSystem(path, dir string) bool {
+	var theirs, ours unix.Statfs_t
+	if unix.Statfs(path, &theirs) != nil || unix.Statfs(dir, &ours) != nil {
+		return true
+	}
+	return theirs.Type == ours.Type || theirs.Type == unix.OVERLAYFS_SUPER_MAGIC
 }
 
 func (c *call) apply() {
@@ -87,6 +101,10 @@ func (c *call) apply() {
 		c.sync()
 	case c.Kind == filecall.Opens && !c.exists && c.MayCreate, c.Kind == filecall.Creates, c.Kind == filecall.Removes, c.Kind == filecall.Renames:
 		c.changeNames()
+	case c.Kind == filecall.MapsForReads:
+		m.mayUnprotect = m.mayUnprotect || c.file != nil
+	case c.Kind == filecall.Unprotects:
+		c.unprotect()
 	case c.file != nil && c.file.kind == unix.S_IFREG:
 		c.changeData()
 	}
@@ -111,7 +129,7 @@ func (c *call) sync() {
 	case c.Kind == filecall.SyncsAll:
 		m.syncAll()
 	case c.Kind == filecall.SyncsMapping:
-		c.syncMappings()
+		c.forMappedFiles(m.syncInode)
 	case c.file == nil:
 		path, _ := m.inodes.locate(c.Thread, c.File)
 		m.syncNames(c.id, path)
@@ -133,8 +151,21 @@ func (m *Model) syncInode(n *inode) {
 	}
 }
 
-// syncMappings goes by the number of an inode and by its path, because neither is reliable on every file system.
-func (c *call) syncMappings() {
+// unprotect follows the files of mappings that become writable. Runtimes do that all the time for other memory.
+func (c *call) unprotect() {
+	m := c.model
+	if !m.mayUnprotect {
+		return
+	}
+	c.forMappedFiles(func(file *inode) {
+		m.checkExplained(file)
+		m.tape.touchData(file, filecall.Extent{})
+		m.files.beginMapping(file)
+	})
+}
+
+// forMappedFiles goes by the number of an inode and by its path, because neither is reliable on every file system.
+func (c *call) forMappedFiles(do func(*inode)) {
 	m := c.model
 	mapped, err := c.MappedFiles()
 	if err != nil {
@@ -146,11 +177,11 @@ func (c *call) syncMappings() {
 			named = m.inodes.acquire(unix.AT_FDCWD, path)
 		}
 		if named != nil {
-			m.syncInode(named)
+			do(named)
 		}
 		for file := range m.files.pending {
 			if file != named && file.id.number == f.Inode {
-				m.syncInode(file)
+				do(file)
 			}
 		}
 		m.inodes.release(named)

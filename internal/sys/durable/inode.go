@@ -166,6 +166,23 @@ func (t *inodeTable) acquire(dirFD int, path string) *inode {
 	return t.hold(n)
 }
 
+// acquireDescriptor is acquire for a regular file behind a link in /proc.
+func (t *inodeTable) acquireDescriptor(link string) *inode {
+	fd, err := unix.Open(link, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil
+	}
+	n := &inode{kind: unix.S_IFREG, fd: fd}
+	stat := n.stat()
+	n.id = identityOf(&stat)
+	if known := t.open[n.id]; known != nil || kindOf(&stat) != unix.S_IFREG {
+		_ = unix.Close(fd)
+		return t.hold(known)
+	}
+	t.open[n.id] = n
+	return t.hold(n)
+}
+
 func (t *inodeTable) hold(n *inode) *inode {
 	if n != nil {
 		n.references++

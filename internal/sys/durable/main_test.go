@@ -116,6 +116,16 @@ func runStep(words []string) error {
 		return writeAt(unix.O_DSYNC)
 	case "store", "msync":
 		return withFile(path, unix.O_RDWR, func(fd int) error { return store(fd, numberOf(words[2]), dataOf(words[3]), verb == "msync") })
+	case "unprotect": // OFFSET DATA
+		return withFile(path, unix.O_RDWR, func(fd int) error { return storeAfterUnprotect(fd, numberOf(words[2]), dataOf(words[3])) })
+	case "orphan": // DATA: it writes through a descriptor whose name is gone
+		return withFile(path, unix.O_WRONLY|unix.O_APPEND, func(fd int) error {
+			err := errors.Join(unix.Unlink(path), runStep([]string{"sync", "."}))
+			_, writeErr := unix.Write(fd, dataOf(words[2]))
+			return errors.Join(err, writeErr)
+		})
+	case "pretend":
+		return pretendSync(path)
 	case "copy": // TO OFFSET FROM LENGTH
 		return withFile(path, unix.O_WRONLY, func(to int) error {
 			return withFile(words[3], unix.O_RDONLY, func(from int) error {
@@ -170,6 +180,27 @@ func store(fd int, offset int64, data []byte, syncs bool) error {
 		err = unix.Msync(memory, unix.MS_SYNC)
 	}
 	return errors.Join(err, unix.Munmap(memory))
+}
+
+func storeAfterUnprotect(fd int, offset int64, data []byte) error {
+	memory, err := unix.Mmap(fd, 0, int(offset)+len(data), unix.PROT_READ, unix.MAP_SHARED)
+	if err == nil {
+		err = unix.Mprotect(memory, unix.PROT_READ|unix.PROT_WRITE)
+	}
+	if err == nil {
+		copy(memory[offset:], data)
+	}
+	return err
+}
+
+// pretendSync makes the calls that only look like a sync of a file.
+func pretendSync(path string) error {
+	_ = withFile(path, unix.O_PATH, unix.Fsync) // EBADF
+	return errors.Join(withFile("/proc", unix.O_RDONLY, unix.Syncfs), withFile(path, unix.O_RDWR|unix.O_DSYNC, func(fd int) error {
+		memory, err := unix.Mmap(fd, 0, 1, unix.PROT_READ, unix.MAP_PRIVATE)
+		_, writeErr := unix.Write(fd, nil)
+		return errors.Join(err, writeErr, unix.Msync(memory, unix.MS_SYNC))
+	}))
 }
 
 // node is a directory whose scripts a model follows.

@@ -30,9 +30,10 @@ type Model struct {
 	gate    gate
 	tape    *recorder // nil unless it records
 
-	blindness string // why the model has missed calls since the last cut
-	isClosed  bool
-	observer  func(operation, file string)
+	blindness    string // why the model has missed calls since the last cut
+	isClosed     bool
+	mayUnprotect bool // a file of the node has had a shared mapping that was not writable
+	observer     func(operation, file string)
 }
 
 // flight is a call that may still run. The hook does not show the end of a call, only the next call of the same thread.

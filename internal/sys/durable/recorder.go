@@ -329,7 +329,7 @@ func (r *recorder) compare(dirFD int, name string, number int) (gap string) {
 	if n == nil && number == noInode {
 		return ""
 	}
-	unseen := "something other than the node's calls has changed " + filepath.Base(name)
+	unseen := "something that the model does not see has changed " + filepath.Base(name)
 	if n == nil {
 		return unseen
 	}

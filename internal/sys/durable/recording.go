@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/filetree"
 )
 
 // Recording has all that happened to a directory from some moment on. It can be stored with encoding/gob.
@@ -186,7 +188,7 @@ func (r Recording) Load(dir string, flush int, cut Cut) (Loss, error) {
 	}
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
-		err = errors.Join(err, removeTree(filepath.Join(dir, entry.Name())))
+		err = errors.Join(err, filetree.Remove(filepath.Join(dir, entry.Name())))
 	}
 	if err != nil {
 		return Loss{}, fmt.Errorf("empty the node's directory: %w", err)
@@ -250,7 +252,7 @@ func (l *loader) load() (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, removeTree(deleted)) }()
+	defer func() { err = errors.Join(err, filetree.Remove(deleted)) }()
 	for numbers := slices.Collect(maps.Keys(l.paths)); len(numbers) > 0; numbers = numbers[1:] {
 		for _, child := range l.tree.image(numbers[0]).syncedChildren {
 			if child == noInode || l.paths[child] != "" {

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/metrics/history"
 )
 
@@ -210,19 +211,5 @@ func (r *nameRestorer) close() error {
 	if r.staging == "" {
 		return nil
 	}
-	return removeTree(r.staging)
-}
-
-// removeTree also removes directories without the right to write.
-func removeTree(root string) error {
-	if os.RemoveAll(root) == nil {
-		return nil
-	}
-	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, _ error) error {
-		if entry != nil && entry.IsDir() {
-			_ = os.Chmod(path, 0o700) //nolint:gosec // a directory needs these; the removal reports a failure
-		}
-		return nil
-	})
-	return os.RemoveAll(root)
+	return filetree.Remove(r.staging)
 }

@@ -23,6 +23,8 @@ const (
 	Truncates               // File, to Length
 	Shifts                  // the contents of File to other offsets
 	Maps                    // File, so that stores to memory change it
+	MapsForReads            // File, which a later call may make writable
+	Unprotects              // see Effect.MappedFiles
 	Opens                   // Names[0], which it may create or empty
 	Creates                 // Names[0], as a directory or a link
 	Removes                 // Names[0]
@@ -60,7 +62,7 @@ const (
 func OtherEffects() []int {
 	all := []int{
 		unix.SYS_OPENAT2, unix.SYS_MKDIRAT, unix.SYS_LINKAT, unix.SYS_SYMLINKAT, sysMkdir, sysLink, sysSymlink,
-		unix.SYS_MMAP, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_IO_URING_SETUP, unix.SYS_IO_SETUP,
+		unix.SYS_MMAP, unix.SYS_MPROTECT, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_IO_URING_SETUP, unix.SYS_IO_SETUP,
 	}
 	return slices.DeleteFunc(all, func(number int) bool { return number < 0 })
 }
@@ -72,7 +74,9 @@ func (d *Decoder) Effect(thread, number int, args [6]uint64) Effect {
 	case Write:
 		e.onDescriptor(writeKind(number, args), e.call.Descriptor())
 	case Sync:
-		e.onDescriptor(syncKind(number), e.call.Descriptor())
+		if e.call.openFile().flags&unix.O_PATH == 0 { // otherwise the call fails
+			e.onDescriptor(syncKind(number), e.call.Descriptor())
+		}
 	case Truncate:
 		e.Length = int64(args[1])
 		e.onFile(Truncates, e.call.system.files[0])
@@ -120,9 +124,15 @@ func (e *Effect) decodeOther(number int, args [6]uint64) {
 	case sysLink, sysSymlink:
 		e.onNames(Creates, position{none, 1})
 	case unix.SYS_MMAP:
-		if args[2]&unix.PROT_WRITE != 0 && args[3]&unix.MAP_ANONYMOUS == 0 {
+		switch {
+		case args[3]&unix.MAP_ANONYMOUS != 0:
+		case args[2]&unix.PROT_WRITE != 0:
 			e.onDescriptor(Maps, int(int32(args[4])))
+		default:
+			e.onDescriptor(MapsForReads, int(int32(args[4])))
 		}
+	case unix.SYS_MPROTECT:
+		e.Kind = Unprotects
 	case unix.SYS_MSYNC:
 		if args[2]&unix.MS_SYNC != 0 {
 			e.Kind = SyncsMapping
@@ -228,7 +238,8 @@ func (e Effect) Extent() Extent {
 		span = c.copySpan()
 	}
 	span.Length = min(span.Length, maxTransfer)
-	return Extent{Span: span, IsSync: span.openFlags&unix.O_DSYNC != 0 || span.Flags&(unix.RWF_SYNC|unix.RWF_DSYNC) != 0}
+	isSync := span.openFlags&unix.O_DSYNC != 0 || span.Flags&(unix.RWF_SYNC|unix.RWF_DSYNC) != 0
+	return Extent{Span: span, IsSync: isSync && span.Length > 0}
 }
 
 // copySpan describes sendfile, splice and copy_file_range.
@@ -250,16 +261,16 @@ type MappedFile struct {
 	Path  string // as the thread sees it
 }
 
-// MappedFiles returns the files of a call of the kind SyncsMapping.
+// MappedFiles returns the files behind the shared mappings of a call of the kind SyncsMapping or Unprotects.
 func (e Effect) MappedFiles() (files []MappedFile, err error) {
 	table, err := os.ReadFile(procPath(e.Thread, "maps"))
 	start := e.call.args[0]
 	end := start + e.call.args[1]
 	for line := range strings.Lines(string(table)) {
 		var from, to, inode uint64
-		var skipped string
-		_, _ = fmt.Sscanf(line, "%x-%x %s %s %s %d", &from, &to, &skipped, &skipped, &skipped, &inode) // the kernel wrote it
-		if _, path, hasPath := strings.Cut(line, " /"); hasPath && from < end && start < to {
+		var rights, skipped string
+		_, _ = fmt.Sscanf(line, "%x-%x %s %s %s %d", &from, &to, &rights, &skipped, &skipped, &inode) // the kernel wrote it
+		if _, path, hasPath := strings.Cut(line, " /"); hasPath && strings.HasSuffix(rights, "s") && from < end && start < to {
 			files = append(files, MappedFile{inode, "/" + strings.TrimSuffix(path, "\n")})
 		}
 	}

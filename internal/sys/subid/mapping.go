@@ -16,6 +16,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/filetree"
 )
 
 // Variable turns subordinate ids off if it is "none". In a sandbox, it has the Mapping.
@@ -135,7 +137,7 @@ func (m Mapping) run(args ...string) error {
 
 // RemoveAll is os.RemoveAll for a folder whose Loan may not have ended, as after a crash of the host.
 func RemoveAll(dir string) error {
-	err := os.RemoveAll(dir)
+	err := filetree.Remove(dir)
 	if !errors.Is(err, os.ErrPermission) {
 		return err
 	}

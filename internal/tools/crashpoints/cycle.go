@@ -84,7 +84,9 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 		err = c.runOn(ctx, r, number, nil, stored)
 	}
 	_, hasGap := errors.AsType[*cycle.GapError](err)
-	if !hasGap || stored != nil && stored.IsModelled() || fault.CheckSimulatedDisks(ctx) != nil {
+	// The hook or the file system of the folder may be why a recording has failed. A search goes on without it.
+	mayWorkOnDrive := hasGap || err != nil && c.checked == 0 && !r.Generated && ctx.Err() == nil
+	if !mayWorkOnDrive || stored != nil && stored.IsModelled() || fault.CheckSimulatedDisks(ctx) != nil {
 		return err
 	}
 	return c.runOnDrive(ctx, r, number, stored)
