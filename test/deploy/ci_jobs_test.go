@@ -72,7 +72,7 @@ func newScriptRunner(t *testing.T) *ciRunner {
 func TestCIScript(t *testing.T) {
 	t.Parallel()
 	const addUnproven = `sed 's/"kill"/"pause(node=0)"/' regressions/loss.yaml >regressions/pause.yml; CHAOS_FLAGS='--cycles 1' `
-	const addRefused = `sed 's/"kill"/"power_cut"/' regressions/loss.yaml >regressions/cut.yaml; CHAOS_FLAGS='--lab plain' `
+	const addRefused = `sed 's/"kill"/"power_cut(silent=true)"/' regressions/loss.yaml >regressions/cut.yaml; CHAOS_FLAGS='--lab plain' `
 	for name, test := range map[string]struct {
 		script string
 		status int

@@ -206,6 +206,8 @@ func TestAttachedEtcd(t *testing.T) {
 	if o.wantUntouched(); o.pids() == pids {
 		t.Error("no member was restarted")
 	}
+	o.begin("check-system", "etcd.yaml", "--yes").end(0, "✓ restart", "were removed")
+	o.wantUntouched()
 
 	for signal, status := range map[string]int{"INT": 130, "KILL": -1} { // the consent still holds
 		aborted := o.begin("run", "--system", "etcd.yaml", "--workload", "inserts",

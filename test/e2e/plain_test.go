@@ -113,6 +113,8 @@ func TestPlainDescribedService(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newPlainStore(t, port, c.arguments)
+			// Its rows are outside the folders of the nodes, where no control can take them.
+			w.writeText(t, "store.yaml", string(fileContent(t, filepath.Join(w.dir, "store.yaml")))+"guarantees: {durable: false}\n")
 			r := w.runCommand(t, w.confined(t, "check-system", "store.yaml"))
 			r.wantStatus(t, c.status)
 			if !strings.Contains(r.stderr, c.want) {

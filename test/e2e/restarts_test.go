@@ -19,8 +19,10 @@ func TestLateExitAfterDiskError(t *testing.T) {
 	} {
 		t.Run(test.stage, func(t *testing.T) {
 			t.Parallel()
-			r := runWithLateExit(t, test.schedule, "--set", "lists="+test.lists)
+			// No control can take rows from the shared folder, so the campaign cannot earn a pass for durable.
+			r := runWithLateExit(t, test.schedule, "--set", "lists="+test.lists, "--guarantees", "durable=false")
 			r.wantStatus(t, 0)
+			r.wantOutput(t, "1 of 1 cycles passed, 0 of ")
 			h := histories(t, r.workspace)[0]
 			stages := ""
 			for _, s := range h.Stages {

@@ -31,12 +31,13 @@ func (c *cycleCheck) loadSteps() []step {
 			return details, err
 		}
 	}
+	mayHaveFindings := func() bool { return !hasFailed && c.cycles > 0 } // an existing service may be spared the cycle
 	return []step{
 		{name: "load", isBasic: true, run: c.runQuiet},
 		{name: "operations", isBasic: true, run: c.checkOperations},
 		{name: "drivers", run: noted(drivers)},
 		{name: "invariants", isBasic: true, run: c.checkInvariants},
-		{name: "load", isBasic: true, applies: func() bool { return !hasFailed }, run: func(context.Context) (string, error) { return "", c.quiet.err("") }},
+		{name: "load", isBasic: true, applies: mayHaveFindings, run: func(context.Context) (string, error) { return "", c.quiet.err("") }},
 	}
 }
 
