@@ -125,7 +125,9 @@ func (o *owner) wantUntouched() {
 		sshhosts.Await(o.t, time.Minute, func() error {
 			keys, err := o.list(member)
 			if err == nil && keys != o.keys {
-				err = fmt.Errorf("member %d has %d keys, which are not those of the owner", member, strings.Count(keys, `"key"`))
+				added := slices.DeleteFunc(strings.Split(keys, "{"), func(row string) bool { return strings.Contains(o.keys, row) })
+				err = fmt.Errorf("member %d has %d keys, which are not those of the owner: %.500s",
+					member, strings.Count(keys, `"key"`), strings.Join(added, "{"))
 			}
 			return err
 		})
