@@ -245,6 +245,21 @@ func TestAttachedEtcd(t *testing.T) {
 	o.wantUntouched()
 }
 
+func TestCheckSystemNamesAllKeysThatItLeaves(t *testing.T) {
+	o := newOwner(t)
+	o.from = sshhosts.New(t, 1).Hosts[0]
+	o.hosts = []*sshhosts.Host{o.from, o.from, o.from}
+	o.members = []string{"127.0.0.1:23790", "127.0.0.1:23791", "127.0.0.1:23792"}
+	o.start()
+	o.from.Run("cd " + o.dir + " && sed -i '/^  cleanup:/,+2d; /^delete:/,/refused/d' etcd.yaml")
+
+	check := o.begin("check-system", "etcd.yaml", "--yes")
+	check.end(0)
+	if output := check.stdout.String(); strings.Count(output, "may be left") != 2 {
+		t.Errorf("want the prefix of the single requests, and that of the cycles:\n%s", output)
+	}
+}
+
 // TestAttachedOverSSH has one member on each host, which a command finds and a command stops.
 func TestAttachedOverSSH(t *testing.T) {
 	replacements := []string{

@@ -141,10 +141,7 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 
 // fatal returns the reason of a cycle that ends the whole check, or nil.
 func fatal(err error) *event.StopReason {
-	stop, isStop := errors.AsType[*event.StopReason](err)
-	if !isStop {
-		return nil
-	}
+	stop, _ := errors.AsType[*event.StopReason](err)
 	return stop
 }
 
@@ -218,6 +215,9 @@ func (c *testCluster) check(ctx context.Context, p *runner.Plan, emit func(any) 
 	if hasPassed && err == nil {
 		err = newCycleCheck(c, p, functions).run(ctx, emit)
 	}
+	if c.keysLeft != "" { // the cycles have a prefix of their own
+		cleanup.Details += "; " + c.keysLeft
+	}
 	if cleanup.Name != "" {
 		err = errors.Join(err, emit(cleanup))
 	}
@@ -247,6 +247,7 @@ type testCluster struct {
 	attached   attach.Server // nil unless the service runs already
 	leader     int           // of the cluster of the diagnoses
 	isHealthy  bool          // such a service was so at first
+	keysLeft   string        // the warning of a cycle that could not remove its keys from it
 	disconnect func() error  // of a cluster.Connector
 }
 

@@ -51,7 +51,11 @@ func newCycleCheck(c *testCluster, p *runner.Plan, functions []string) *cycleChe
 	r.Redactor = c.redactor
 	r.WorkDir = filepath.Join(cmp.Or(c.DataDir, workDir), "cycles")
 	r.LogDir = func(number int) string { return filepath.Join(r.WorkDir, "logs-"+strconv.Itoa(number)) }
-	r.Emit = func(event.Event) {}
+	r.Emit = func(e event.Event) {
+		if e.Type == event.KeysRemoved && e.Error != "" {
+			c.keysLeft = e.Error
+		}
+	}
 	r.Continues = func(int) bool { return true }
 	if c.attached == nil {
 		r.Reuse = runner.MaxReuse
