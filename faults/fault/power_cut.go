@@ -99,12 +99,11 @@ func (t Target) cutPower(ctx context.Context, disks []*Disk, nodes []int, cut du
 // freeze draws a seed for each node of a torn cut.
 func (t Target) freeze(disks []*Disk, nodes []int, cut durable.Cut) (releases []func(), err error) {
 	isTorn := cut.State == durable.Torn
-	for _, node := range nodes {
-		if !isTorn {
-			break
-		}
-		if err := disks[node].disk.Arm(); err != nil {
-			return nil, err
+	if isTorn {
+		for _, node := range nodes {
+			if err := disks[node].disk.Arm(); err != nil {
+				return nil, err
+			}
 		}
 	}
 	deadline := time.Now().Add(flushWait)

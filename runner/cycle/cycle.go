@@ -82,7 +82,7 @@ func (r *Runner) Run(ctx context.Context, number, firstAttempt int) Result {
 	return Result(r.engine().Run(ctx, number, firstAttempt))
 }
 
-// CheckSeededLoss removes an acknowledged row from the files of the stopped nodes and reports whether the checkers find the loss.
+// CheckSeededLoss takes acknowledged changes from all nodes that hold data, and reports whether the checkers find the loss.
 func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
 	return r.engine().CheckSeededLoss(ctx)
 }

@@ -63,7 +63,7 @@ type diskRecorder interface {
 	load(r *Recording, flush int, cut durable.Cut) (crashState, error)
 }
 
-// crashState is what a power cut has left on the disk. Its functions may load the disk again.
+// crashState describes the disk after a power cut. Calling its functions may reload the disk.
 type crashState struct {
 	loss             drive.Loss
 	tornAppends      []string

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -157,13 +156,9 @@ func (k *killer) takeData(ctx context.Context, nodes []int) (err error) {
 	return err
 }
 
-// restoreFiles keeps the folder itself, which may be a mount point. It follows no link in it.
+// restoreFiles replaces the contents of a folder by those of its copy. It follows no link.
 func restoreFiles(ctx context.Context, dir, copied string) error {
-	entries, err := os.ReadDir(dir)
-	for _, entry := range entries {
-		err = errors.Join(err, filetree.Remove(filepath.Join(dir, entry.Name())))
-	}
-	if err != nil {
+	if err := filetree.Empty(dir); err != nil {
 		return err
 	}
 	return filetree.Copy(ctx, copied, dir)

@@ -29,7 +29,7 @@ type Request struct {
 	Node      int
 }
 
-// Life is what a cluster has got since its start.
+// Life lists the requests that a cluster has received since its start.
 type Life struct {
 	Requests []Request // in their order
 	Clients  int

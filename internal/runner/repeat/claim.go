@@ -9,7 +9,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Claim is what a service promised and offered when it failed. A service that claims less has not fixed that failure.
+// Claim records the guarantees, operations and limits of a service at a failure. A fix must keep them all.
 type Claim struct {
 	// Guarantees has the broken one, and those without which the faults would excuse the failure.
 	Guarantees  []string      `json:"guarantees,omitempty"   yaml:"guarantees,omitempty"`

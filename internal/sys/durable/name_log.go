@@ -75,7 +75,7 @@ func (l *nameLog) add(dir *inode, name string, synced *inode) {
 	dir.entries[name] = e
 }
 
-// refresh looks what a call has done to an entry.
+// refresh reads an entry again after a call.
 func (l *nameLog) refresh(dir *inode, name string) {
 	e := dir.entries[name]
 	if e == nil {

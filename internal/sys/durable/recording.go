@@ -152,7 +152,9 @@ func (i *image) resize(size int64) {
 // states returns those that are worth a restart before the sync of an inode. The next flush shows what that sync writes.
 func (t *tree) states(syncing int) []State {
 	hasMetadata := false
-	files, last, lastOrder := 0, noInode, 0
+	files := 0
+	last := noInode
+	lastOrder := 0
 	for number := range t.changed {
 		i := t.images[number]
 		hasMetadata = hasMetadata || len(i.syncedChildren) > 0 || i.unsynced != nil && i.unsynced.floor < i.unsynced.size
@@ -186,11 +188,7 @@ func (r Recording) Load(dir string, flush int, cut Cut) (Loss, error) {
 	if err != nil {
 		return Loss{}, err
 	}
-	entries, err := os.ReadDir(dir)
-	for _, entry := range entries {
-		err = errors.Join(err, filetree.Remove(filepath.Join(dir, entry.Name())))
-	}
-	if err != nil {
+	if err := filetree.Empty(dir); err != nil {
 		return Loss{}, fmt.Errorf("empty the node's directory: %w", err)
 	}
 	m := New(dir)

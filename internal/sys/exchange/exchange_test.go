@@ -3,7 +3,7 @@ package exchange
 import "testing"
 
 func TestFindPrefersTheLastFailure(t *testing.T) {
-	Observe(t.Context(), func() Exchange { panic("nobody watches") })
+	Observe(t.Context(), func() Exchange { panic("describe was called without a log") })
 	ctx, log := Watch(t.Context())
 	for _, e := range []Exchange{
 		{Path: "operations.order.1", Response: "first failure"},

@@ -20,3 +20,12 @@ func Remove(root string) error {
 	})
 	return os.RemoveAll(root)
 }
+
+// Empty removes the contents of a directory. It keeps the directory itself, which may be a mount point.
+func Empty(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		err = errors.Join(err, Remove(filepath.Join(dir, entry.Name())))
+	}
+	return err
+}

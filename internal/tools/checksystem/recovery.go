@@ -84,7 +84,7 @@ func (c *cycleCheck) checkFailover(ctx context.Context) (string, error) {
 		acked := slices.DeleteFunc(o.history.Acked(), func(op history.Operation) bool { return op.Invoked < w.ActiveFrom })
 		took := ""
 		if len(acked) > 0 { // drivers send their own requests
-			first := slices.MinFunc(acked, func(a, b history.Operation) int { return int(a.Returned - b.Returned) })
+			first := slices.MinFunc(acked, func(a, b history.Operation) int { return cmp.Compare(a.Returned, b.Returned) })
 			took = fmt.Sprint((first.Returned - w.ActiveFrom).Round(time.Millisecond), " ")
 		}
 		all = append(all, fmt.Sprintf("a change was acknowledged %safter the kill of %s", took, c.roles.Label(w.Nodes[0])))
