@@ -16,6 +16,20 @@ type SeededLoss struct {
 	// Impossible means that the control could not run to its end, so that it says nothing about the checkers.
 	Impossible bool     `json:"impossible,omitempty"`
 	Warnings   []string `json:"warnings,omitempty"` // about files outside the folders of the nodes, and invariants that missed the loss
+	// DataOutside means that the description reads real data back, which the nodes keep outside their folders. A kill still tests it.
+	DataOutside bool `json:"data_outside,omitempty"`
+}
+
+// isBlind reports whether the control shows that a campaign would have passed in spite of a loss.
+func (l *SeededLoss) isBlind(hasDiskFaults bool) bool {
+	return !l.Reported && !l.Impossible && (hasDiskFaults || !l.DataOutside)
+}
+
+// hasDiskFault reports whether a cycle relies on a fault that reaches only the folders of the nodes.
+func hasDiskFault(r Record) bool {
+	return r.Guarantees[synced] == Exercised || slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool {
+		return w.DiskFailed || w.Disk != history.DiskIntact || w.Facts[history.DisksCut] > 0
+	})
 }
 
 // NeedsLossControl reports whether a cycle claims to have tested that acknowledged changes survive.
@@ -47,7 +61,7 @@ func hasMissedData(v history.Invariant) bool {
 }
 
 // applyLossControl withdraws the claims of durability from a summary whose control has not reported its loss.
-func applyLossControl(s *Summary) {
+func applyLossControl(s *Summary, hasDiskFaults bool) {
 	control := s.LossControl
 	if s.SeededLoss != nil {
 		control = s.SeededLoss
@@ -71,6 +85,8 @@ func applyLossControl(s *Summary) {
 	case !hadClaim || s.SeededLoss != nil: // that has its own reason
 	case control.Impossible:
 		s.Notes = append(s.Notes, "durability is not verified, because no control shows that a loss would be noticed: "+control.Reason)
+	case !control.isBlind(hasDiskFaults):
+		s.Notes = append(s.Notes, "durability is not verified, because no control can take data outside {{.Dir}}: pass that folder to the service")
 	case s.Verdict == Pass:
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, control.Reason)

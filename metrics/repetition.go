@@ -58,7 +58,7 @@ func requireRegressions(s *Summary) {
 }
 
 // addRepetitions completes a summary. A replay only asks whether one failure is fixed, so the answer is its verdict.
-func addRepetitions(s *Summary, facts CampaignInfo) {
+func addRepetitions(s *Summary, facts CampaignInfo, hasDiskFaults bool) {
 	s.Replay = facts.Replay
 	s.Regressions = facts.Regressions
 	s.Program = facts.Program
@@ -78,7 +78,7 @@ func addRepetitions(s *Summary, facts CampaignInfo) {
 	if s.Verdict == Fail {
 		return
 	}
-	if control := s.LossControl; control != nil && !control.Reported && !control.Impossible && s.Replay.Outcome == Fixed {
+	if control := s.LossControl; control != nil && control.isBlind(hasDiskFaults) && s.Replay.Outcome == Fixed {
 		s.Replay = new(*s.Replay)
 		s.Replay.Outcome = Unproven
 		s.Replay.Reason = "the description has changed, and " + control.Reason

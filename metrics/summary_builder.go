@@ -65,6 +65,8 @@ type SummaryBuilder struct {
 	failures   failureCounter
 	repeats    repeatCounter
 	known      knownCounter
+
+	hasDiskFaults bool
 }
 
 // Add adds the record of a cycle.
@@ -87,6 +89,7 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.failures.add(r)
 	b.repeats.add(r)
 	b.known.add(r)
+	b.hasDiskFaults = b.hasDiskFaults || hasDiskFault(r)
 	b.assertions.add(r.Assertions)
 }
 
@@ -158,10 +161,10 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.search.summarize(&s, facts)
 	b.served.summarize(&s)
 	b.guarantees.summarize(&s, facts.Waived)
-	applyLossControl(&s)
+	applyLossControl(&s, b.hasDiskFaults)
 	b.excuses.summarize(&s)
 	b.repeats.summarize(&s)
-	addRepetitions(&s, facts)
+	addRepetitions(&s, facts, b.hasDiskFaults)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {
 		s.Reasons = append(s.Reasons, missingRecords(records, facts.Planned))

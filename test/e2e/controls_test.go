@@ -56,11 +56,44 @@ func TestDurabilityCountsAfterItsControl(t *testing.T) {
 	}
 }
 
+func withDataOutside(description string) string {
+	return strings.Replace(description, "{{.Dir}}", "{{.Folder}}", 1)
+}
+
+func TestKillsTestDataOutside(t *testing.T) {
+	t.Parallel()
+	const each = ordersNode + `operations: {order: {request: "PUT /orders/{{.Key}}", body: "{}"}}
+invariants: {kept: {each: order, request: "GET /orders/{{.Key}}"}}
+`
+	for name, test := range map[string]struct {
+		description, flags string
+		status             int
+	}{
+		"list":      {ordersAsApplication, "", 0},
+		"each":      {each, "", 0},
+		"store":     {ordersAsStore, "", 0},
+		"plain lab": {ordersAsStore, "--lab plain", 0},
+		"loss":      {ordersAsApplication, "--set variant=forgets", 1},
+		"power cut": {ordersAsApplication, "--fault power_cut --guarantees synced=true --parallel 1", 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newOrders(t, withDataOutside(test.description))
+			s := p.killOrders(test.status, strings.Fields(test.flags+" --id outside")...)
+			if test.status == 0 {
+				wantPhrases(t, "the notes", strings.Join(s.Notes, "\n"), `/orders"]`, "durability is not verified")
+			}
+			p.run(t, currentUser(), "check", "runs/outside").wantStatus(t, test.status)
+		})
+	}
+}
+
 func TestBlindDescriptionIsInconclusive(t *testing.T) {
 	t.Parallel()
+	blind := strings.Replace(ordersAsApplication, "$acked[]", `$acked[] | select(.name == \"sale\")`, 1)
 	for name, test := range map[string]struct{ description, note string }{
-		"data outside":        {strings.Replace(ordersAsApplication, "{{.Dir}}", "{{.Folder}}", 1), `/orders"]`},
-		"nothing is selected": {strings.Replace(ordersAsApplication, "$acked[]", `$acked[] | select(.name == \"sale\")`, 1), ""},
+		"nothing is selected":         {blind, ""},
+		"nothing outside is selected": {withDataOutside(blind), `/orders"]`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -23,6 +23,8 @@ type Experiment struct {
 
 	losesData    bool // the killed nodes return without the changes of the cycle
 	watchesFiles bool // outside the folders of the nodes
+	// readsRealData gets the result of a readControl. It is nil in other experiments.
+	readsRealData *bool
 }
 
 // Leader stands in Experiment.Kills for the node that leads at that time.
@@ -34,7 +36,7 @@ const operationsPerLoad = 16
 // loads returns the number of rounds. More operations follow a loss than precede it, so that they get any ids that it has freed.
 func (e *Experiment) loads() int {
 	switch {
-	case e.losesData:
+	case e.losesData && e.readsRealData == nil:
 		return 3
 	case e.NeedsFailover:
 		return 1 + len(e.Kills)
@@ -95,6 +97,11 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 		all = append(all, stage{name: "kill", run: func(ctx context.Context) error { return c.killer.kill(ctx, group) }})
 		if e.NeedsFailover {
 			all = append(all, load, settleA)
+		}
+		if e.readsRealData != nil {
+			reads := &readControl{plan: c.plan, rec: c.rec, nodes: c.nodes, load: c.load, observer: c.observer, isReal: e.readsRealData}
+			all = append(all, stage{name: "kill", run: reads.readWhileDead})
+			return slices.Concat(all, recovery, []stage{{name: history.RecoverStage, run: reads.readAfterReturn}})
 		}
 		all = append(all, recovery...)
 		if e.losesData && i == len(e.Kills)-1 { // the nodes settle only once, because each wait for lost data takes its whole time

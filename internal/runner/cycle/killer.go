@@ -41,7 +41,7 @@ type reach struct {
 // prepare precedes the first start of the nodes.
 func (k *killer) prepare(ctx context.Context) {
 	e := k.plan.experiment
-	if e != nil && e.watchesFiles && profiler.Obstacle(k.plan.place) == "" {
+	if e != nil && e.watchesFiles && k.plan.place.Can(lab.LocalProcesses) {
 		k.outside = profiler.NewOutsideWatch(ctx, k.nodes.all(), k.nodes.harness.Hooks)
 	}
 }

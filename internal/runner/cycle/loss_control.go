@@ -19,8 +19,9 @@ import (
 const lossControlCycle = 0
 
 const (
-	blindAdvice = "check for data outside {{.Dir}}, a cache, or an invariant that selects nothing or only asks for an id that is given out again"
-	cacheAdvice = "a role without data, such as a cache or a front end, responds in their place: read the data past it"
+	blindAdvice   = "check for data outside {{.Dir}}, a cache, or an invariant that selects nothing or only asks for an id that is given out again"
+	outsideAdvice = "the data is outside {{.Dir}}, where no fault of a disk reaches it: pass that folder to the service"
+	cacheAdvice   = "a role without data, such as a cache or a front end, responds in their place: read the data past it"
 )
 
 // lossControl runs the experiments of Runner.CheckSeededLoss, each on a new cluster.
@@ -69,7 +70,7 @@ func (r lossControl) explainSurvival(ctx context.Context, first lossTrial, holde
 	if len(others) > 0 {
 		together := r.seedLoss(ctx, Experiment{Kills: [][]int{slices.Concat(holders, others)}})
 		if together.Impossible {
-			return unnoticed(first, blindAdvice)
+			return r.explainOutside(ctx, first, holders)
 		}
 		if together.Reported {
 			inTurn := r.seedLoss(ctx, Experiment{Kills: [][]int{holders, others}})
@@ -85,6 +86,17 @@ func (r lossControl) explainSurvival(ctx context.Context, first lossTrial, holde
 		return impossible(first, first.sparedData)
 	case hasExternal && len(first.Warnings) == 0 && !first.asksOnlyExternal:
 		return impossible(first, "the nodes lost their files and still had the data, perhaps from an external role, which keeps its own")
+	}
+	return r.explainOutside(ctx, first, holders)
+}
+
+// explainOutside follows a loss that no other role explains. The nodes may keep their data where the control does not reach.
+func (r lossControl) explainOutside(ctx context.Context, first lossTrial, holders []int) metrics.SeededLoss {
+	if len(first.Warnings) > 0 {
+		r.seedLoss(ctx, Experiment{Kills: [][]int{holders}, readsRealData: &first.DataOutside})
+	}
+	if first.DataOutside {
+		return unnoticed(first, outsideAdvice)
 	}
 	return unnoticed(first, blindAdvice)
 }

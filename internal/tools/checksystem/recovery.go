@@ -155,6 +155,8 @@ func (c *cycleCheck) checkLoss(ctx context.Context) (string, error) {
 	switch {
 	case loss.Reported:
 		return withWarnings("a loss of acknowledged changes was noticed by " + strings.Join(loss.Checkers, ", ")), nil
+	case loss.DataOutside && c.Guarantees.Unsynced:
+		return withWarnings("not verified: the data is outside {{.Dir}}, so only kills can test it"), nil
 	case loss.Impossible:
 		return withWarnings("not verified: " + loss.Reason), nil
 	}
