@@ -34,10 +34,8 @@ func PrepareResume(dir string) error {
 	if err := removeUnfinished(dir); err != nil {
 		return err
 	}
-	if settings, _ := ReadText(dir, CampaignFile); oldformat.IsOld(settings) {
-		if err := setAsideUnfinishedHistories(dir); err != nil {
-			return err
-		}
+	if err := setAsideUnfinishedHistories(dir); err != nil {
+		return err
 	}
 	if oldformat.IsOld(summary) {
 		return os.Rename(filepath.Join(dir, SummaryFile), filepath.Join(dir, formerSummaryFile))
@@ -48,8 +46,8 @@ func PrepareResume(dir string) error {
 	return nil
 }
 
-// setAsideUnfinishedHistories renames the histories of cycles that will run again. An earlier release named files differently, so
-// that the new history would not replace them, and the cycle would have two.
+// setAsideUnfinishedHistories renames the histories of cycles that will run again. The new history need not replace the old one: a
+// search gives the cycle another schedule, and an earlier release may have named the file differently.
 func setAsideUnfinishedHistories(dir string) error {
 	type cycleID struct {
 		spec  string

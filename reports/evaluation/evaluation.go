@@ -99,6 +99,7 @@ func Evaluate(path string, o Options) (Result, error) {
 		e.addDifference(metrics.CheckerMissing, metrics.Record{}, "%s", check.Missing(name).Reason)
 	}
 	e.readRecords(path)
+	e.skipInterrupted(path)
 	e.addCyclesWithoutRecord()
 	e.summarize()
 	return e.Result, nil
@@ -134,6 +135,18 @@ func (e *evaluator) readRecords(path string) {
 			return
 		}
 		e.add(r.Verdict, e.evaluate(r))
+	}
+}
+
+// skipInterrupted accounts for the histories of interrupted cycles that have run again. Release 0.6.0 left them beside the new ones.
+func (e *evaluator) skipInterrupted(path string) {
+	for r, err := range reports.Records(filepath.Join(path, reports.InterruptedFile)) {
+		if err != nil { // most campaigns have no such file
+			return
+		}
+		if h := e.byCycle[idOf(r)]; h != nil && r.Generated && (h.record.Interrupted || !h.isEvaluated) {
+			h.hasRecord = true
+		}
 	}
 }
 
