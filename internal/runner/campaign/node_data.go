@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"chaosctl/internal/sys/keepdata"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -52,5 +53,11 @@ func (k *dataKeeper) add(r metrics.Record, name string) error {
 			delete(k.examples, e)
 		}
 	}
+	k.giveToCaller()
 	return errors.Join(errs...)
+}
+
+// giveToCaller lets the caller of sudo pack the campaign, as a CI job does. That follows each failure, because a job may kill chaosctl.
+func (k *dataKeeper) giveToCaller() {
+	keepdata.GiveToCaller(filepath.Join(k.dir, reports.NodeDataFolder))
 }

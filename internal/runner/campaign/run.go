@@ -167,7 +167,8 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 	}
 	defer func() { err = errors.Join(err, records.Close()) }()
 	data := newDataKeeper(p.Dir)
-	var handling sync.Mutex // notices about workers come from another goroutine
+	defer data.giveToCaller() // a cycle that passes after all leaves an empty folder
+	var handling sync.Mutex   // notices about workers come from another goroutine
 	handle := func(e event.Event) error {
 		handling.Lock()
 		defer handling.Unlock()
