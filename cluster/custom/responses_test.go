@@ -30,17 +30,24 @@ func TestResponsesAreDecodedOrUnreadable(t *testing.T) {
 		encoding, body     string
 		isOK, isUnreadable bool
 	}{
-		"gzip":          {encoding: "GZIP", body: zipped, isOK: true},
-		"two encodings": {encoding: "gzip, deflate", body: compress(zlib.NewWriter, zipped), isOK: true},
-		"raw deflate":   {encoding: "deflate", body: compress(zlib.NewWriter, "[1]")[2:], isOK: true},
-		"charset":       {encoding: "UTF-8", body: "[1]", isOK: true},
-		"mark":          {body: "\ufeff[1]", isOK: true},
-		"UTF-16":        {body: "\xff\xfe[\x001\x00]\x00", isOK: true},
-		"brotli":        {encoding: "br", body: "???", isUnreadable: true},
-		"too large":     {encoding: "gzip", body: compress(gzip.NewWriter, strings.Repeat(" ", bounded.MaxAnswer+1)), isUnreadable: true},
-		"too deep":      {body: strings.Repeat("[", 10_001) + strings.Repeat("]", 10_001), isUnreadable: true},
-		"cut":           {encoding: "gzip", body: zipped[:len(zipped)-4]},
-		"garbage":       {encoding: "gzip", body: strings.Repeat("x[", 10_001)},
+		"gzip":           {encoding: "GZIP", body: zipped, isOK: true},
+		"two encodings":  {encoding: "gzip, deflate", body: compress(zlib.NewWriter, zipped), isOK: true},
+		"raw deflate":    {encoding: "deflate", body: compress(zlib.NewWriter, "[1]")[2:], isOK: true},
+		"charset":        {encoding: "UTF-8", body: "[1]", isOK: true},
+		"mark":           {body: "\ufeff[1]", isOK: true},
+		"UTF-16":         {body: "\xff\xfe[\x001\x00]\x00", isOK: true},
+		"brotli":         {encoding: "br", body: "\x0b\x01\x80[1]\x03", isUnreadable: true},
+		"stray name":     {encoding: "aws-chunked", body: "[1]", isOK: true},
+		"untrue brotli":  {encoding: "br", body: "[1]", isOK: true},
+		"untrue deflate": {encoding: "deflate", body: "[1]", isOK: true},
+		"untrue gzip":    {encoding: "gzip, gzip, gzip, gzip, gzip", body: "[1]", isOK: true},
+		"stray layer":    {encoding: "gzip, aws-chunked", body: zipped, isOK: true},
+		"line end":       {encoding: "gzip", body: zipped + "\n", isOK: true},
+		"two members":    {encoding: "gzip", body: compress(gzip.NewWriter, "[1") + compress(gzip.NewWriter, "]"), isOK: true},
+		"too large":      {encoding: "gzip", body: compress(gzip.NewWriter, strings.Repeat(" ", bounded.MaxAnswer+1)), isUnreadable: true},
+		"too deep":       {body: strings.Repeat("[", 10_001) + strings.Repeat("]", 10_001), isUnreadable: true},
+		"cut":            {encoding: "gzip", body: zipped[:len(zipped)-4]},
+		"garbage":        {encoding: "gzip", body: strings.Repeat("x[", 10_001)},
 	} {
 		app := openApp(t, `
 operations: {o: {request: PUT /, expect: length == 1}, blind: {request: PUT /, save: {status: $status}}}

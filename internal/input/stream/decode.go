@@ -9,8 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -19,27 +21,51 @@ import (
 	"chaosctl/internal/input/unreadable"
 )
 
-// ErrEncoding marks a body whose Content-Encoding is unknown or untrue. Only an unknown one also wraps unreadable.Err.
+// ErrEncoding marks a body that is no text, and whose Content-Encoding is unknown. Such an error also wraps unreadable.Err.
 var ErrEncoding = errors.New("the Content-Encoding must be gzip, deflate or none")
 
 // maxEncodings bounds the decompressors of one body, each of which has its own buffers.
 const maxEncodings = 4
 
 // Decode returns the text of a body with a Content-Encoding. It removes a byte-order mark, and converts UTF-16 that has one.
-// It waits for the first bytes of the body.
+// It waits for the first bytes of the body. If these are text, the header is untrue, and is ignored.
 func Decode(body io.Reader, encoding string) (io.Reader, error) {
-	names := strings.Split(strings.ToLower(encoding), ",")
-	if len(names) > maxEncodings {
-		return nil, &bounded.LimitError{What: "the response", Limit: maxEncodings, Unit: "encodings"}
-	}
-	for _, name := range slices.Backward(names) {
+	for i, name := range layersOf(encoding) {
+		layer := bufio.NewReader(body)
+		body = layer
+		if _, err := layer.Peek(1); err != nil && !errors.Is(err, io.EOF) {
+			return nil, err
+		}
+		start, _ := layer.Peek(layer.Buffered()) // it reads nothing more
+		if isText(start) {
+			break
+		}
+		if i == maxEncodings {
+			return nil, &bounded.LimitError{What: "the response", Limit: maxEncodings, Unit: "encodings"}
+		}
 		var err error
-		body, err = decompress(bufio.NewReader(body), strings.TrimSpace(name))
+		body, err = decompress(layer, name)
 		if err != nil {
 			return nil, err
 		}
 	}
 	return transform.NewReader(body, unicode.BOMOverride(transform.Nop)), nil
+}
+
+// layersOf returns the names in a Content-Encoding, the outermost first.
+func layersOf(encoding string) (names []string) {
+	for _, name := range slices.Backward(strings.Split(strings.ToLower(encoding), ",")) {
+		names = append(names, strings.TrimSpace(name))
+	}
+	return names
+}
+
+// isText reports whether the start of a body is text in UTF-8 or in a code page. Compressed data has a control character in one of nine
+// bytes, so only a short start must also be valid UTF-8 to tell them apart.
+func isText(start []byte) bool {
+	const surelyLongEnough = 128
+	isControl := func(b byte) bool { return b < ' ' && b != '\t' && b != '\n' && b != '\r' }
+	return !slices.ContainsFunc(start, isControl) && (len(start) >= surelyLongEnough || utf8.Valid(start))
 }
 
 // IsPlain reports whether Decode is sure to leave a body as it is. That saves most responses a copy.
@@ -49,30 +75,60 @@ func IsPlain(body, encoding string) bool {
 }
 
 func decompress(body *bufio.Reader, encoding string) (io.Reader, error) {
-	switch _, err := body.Peek(1); {
-	case errors.Is(err, io.EOF): // an empty body has no encoding
-		return body, nil
-	case err != nil:
-		return nil, err
-	}
 	switch encoding {
-	case "", "identity":
-		return body, nil
-	case "none", "binary", "utf-8", "utf8", "us-ascii", "iso-8859-1": // common mistakes, which browsers ignore
-		return body, nil
 	case "gzip", "x-gzip":
-		content, err := gzip.NewReader(body)
-		if errors.Is(err, gzip.ErrHeader) {
-			return nil, fmt.Errorf("%w: %w", ErrEncoding, err)
+		if !hasGzipHeader(body) {
+			return body, nil
 		}
-		return content, err
+		member, err := gzip.NewReader(body)
+		return &gzipMembers{body, member}, err
 	case "deflate":
 		if hasZlibHeader(body) {
 			return zlib.NewReader(body)
 		}
 		return flate.NewReader(body), nil // some servers leave it out
 	}
+	if noCompression.MatchString(encoding) {
+		return body, nil
+	}
 	return nil, fmt.Errorf("%w: %w, not %.40q: send Accept-Encoding: gzip", unreadable.Err, ErrEncoding, encoding)
+}
+
+// noCompression matches common mistakes, which browsers ignore: the names of transfer codings, character sets and media types.
+var noCompression = regexp.MustCompile(`^(|identity|none|binary|[78]bit|(aws-)?chunked|(utf|iso|windows|cp|latin)[-\d].*|(us-)?ascii|.+/.+)$`)
+
+func hasGzipHeader(body *bufio.Reader) bool {
+	const magic = "\x1f\x8b"
+	header, _ := body.Peek(len(magic)) // a header that is cut off counts as one
+	return len(header) > 0 && strings.HasPrefix(magic, string(header))
+}
+
+// gzipMembers reads all members of a body. Like curl, it ignores other bytes after them, such as a line end.
+type gzipMembers struct {
+	body   *bufio.Reader
+	member *gzip.Reader
+}
+
+func (g *gzipMembers) Read(p []byte) (int, error) {
+	for {
+		g.member.Multistream(false)
+		n, err := g.member.Read(p)
+		if !errors.Is(err, io.EOF) {
+			return n, err
+		}
+		if n > 0 { // the next member of a stream may come much later
+			return n, nil
+		}
+		if _, err := g.body.Peek(1); err != nil {
+			return 0, err
+		}
+		if !hasGzipHeader(g.body) {
+			return 0, io.EOF
+		}
+		if err := g.member.Reset(g.body); err != nil {
+			return 0, err
+		}
+	}
 }
 
 // hasZlibHeader checks the method and the checksum of RFC 1950, section 2.2.

@@ -79,8 +79,8 @@ func TestDecodePassesOnEachFlush(t *testing.T) {
 
 func TestDecodeNamesAWrongEncoding(t *testing.T) {
 	t.Parallel()
-	for _, encoding := range []string{"br", "gzip"} {
-		if _, err := Decode(strings.NewReader(`{"not": "compressed"}`), encoding); !errors.Is(err, ErrEncoding) {
+	for _, encoding := range []string{"br", "made-up"} {
+		if _, err := Decode(strings.NewReader("\x0b\x01\x80[1]\x03"), encoding); !errors.Is(err, ErrEncoding) {
 			t.Errorf("%s: %v", encoding, err)
 		}
 	}

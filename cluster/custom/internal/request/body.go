@@ -2,7 +2,6 @@ package request
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -36,9 +35,6 @@ func decodeText(body, encoding string, limit int) (string, error) {
 		return body, nil
 	}
 	content, err := stream.Decode(strings.NewReader(body), encoding)
-	if errors.Is(err, stream.ErrEncoding) && !unreadable.Is(err) { // the header is untrue, so the body is judged as it is
-		return body, nil
-	}
 	if err != nil {
 		return "", err
 	}
