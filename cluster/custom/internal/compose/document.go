@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,6 +20,8 @@ const (
 	maxKeys     = 500_000 // with aliases expanded
 )
 
+const notCompose = "it is no Compose file: it needs the key services"
+
 // document is one YAML document of a Compose file.
 type document struct {
 	file     string // for messages
@@ -31,7 +34,6 @@ type document struct {
 
 // parseDocuments returns the documents of a file that are not empty. There is at least one.
 func parseDocuments(file, text string) ([]*document, error) {
-	const notCompose = "it is no Compose file: it needs the key services"
 	var all []*document
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	for {
@@ -55,6 +57,32 @@ func parseDocuments(file, text string) ([]*document, error) {
 		}
 		all = append(all, d)
 	}
+}
+
+// checkKind refuses the files of another tool as a whole, because each of their keys would be a mistake in a Compose file.
+func checkKind(documents []*document) error {
+	hasServices := func(d *document) bool { return d.has("services") || d.has("include") }
+	if len(documents) == 0 || slices.ContainsFunc(documents, hasServices) {
+		return nil
+	}
+	first := documents[0]
+	hint := ""
+	for _, key := range slices.Sorted(maps.Keys(first.model)) {
+		switch {
+		case key == "openapi" || key == "swagger":
+			return fmt.Errorf("%s: it is no Compose file, but an OpenAPI document: start with chaosctl init --from http", first.file)
+		case key == "apiVersion":
+			return fmt.Errorf("%s: it is no Compose file, but a manifest of Kubernetes", first.file)
+		case key != "servers" && suggestion(key, []string{"services"}) != "":
+			hint = fmt.Sprintf(", and has %.40q", key)
+		}
+	}
+	return fmt.Errorf("%s: %s%s", first.file, notCompose, hint)
+}
+
+func (d *document) has(key string) bool {
+	_, exists := d.model[key]
+	return exists
 }
 
 func newDocument(file string, root *yaml.Node) (*document, error) {

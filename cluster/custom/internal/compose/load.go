@@ -79,6 +79,9 @@ func (l *loader) readModel() (model mapping, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkKind(documents); err != nil {
+		return nil, err
+	}
 	s := scope{dir: l.dir, lookup: l.lookup, notef: l.notef}
 	for _, d := range documents {
 		name, _ := d.model["name"].(string)
