@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/shirou/gopsutil/v3/host"
@@ -17,6 +18,7 @@ import (
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/tools/archive"
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
 	"chaosctl/reports/timeline"
@@ -61,7 +63,7 @@ func exportArchive(env Env, c *cli.Context) error {
 	if changed := campaign.ChangedInputs(stored); len(changed) > 0 {
 		env.warn([]error{fmt.Errorf("changed since the failure, so the archive may not replay it: %s", strings.Join(changed, ", "))})
 	}
-	for _, line := range listArchive(a) {
+	for _, line := range slices.Concat(listArchive(a), listSuspects(a)) {
 		fmt.Fprintln(env.Stderr, oneLine(line))
 	}
 	return outputError(a.Write(termtext.Unguarded(env.Stdout), env.Now()))
@@ -83,6 +85,24 @@ func listArchive(a *archive.Archive) (lines []string) {
 	return lines
 }
 
+// suspectsInFull is the number of suspect lines of one file that are listed with their reasons.
+const suspectsInFull = 20
+
+// listSuspects is for the sender alone. In the report, it would lead a stranger to the credentials.
+func listSuspects(a *archive.Archive) (lines []string) {
+	for _, e := range a.Entries {
+		inFull := min(len(e.Suspects), suspectsInFull)
+		for _, s := range e.Suspects[:inFull] {
+			lines = append(lines, fmt.Sprintf("review    %s:%d: %s", e.Name, s.Line, s.Reason))
+		}
+		if others := e.Suspects[inFull:]; len(others) > 0 {
+			numbers := each.Map(others, func(s archive.Suspect) string { return strconv.Itoa(s.Line) })
+			lines = append(lines, fmt.Sprintf("review    %s: also the lines %s", e.Name, strings.Join(numbers, ", ")))
+		}
+	}
+	return lines
+}
+
 func bugReport(f *campaign.Failure, a *archive.Archive) (reports.BugReport, error) {
 	example, file := f.Example(), a.Reproducer
 	info, h, err := reports.ReadCycle(f.Plan.Dir, reports.CycleSelector{Cycle: example.Cycle, Faults: []string{example.FaultSpec}})
@@ -92,7 +112,7 @@ func bugReport(f *campaign.Failure, a *archive.Archive) (reports.BugReport, erro
 	var story strings.Builder
 	t := evaluation.Explain(f.Plan.Dir, info, &h, timeline.Options{Checkers: &f.Plan.Registry.Checkers})
 	t.OtherKeys = nil // the archive has no history in which to look them up
-	if err := reports.PrintTimeline(&story, t, reports.TimelineStyle{Lines: reportLines}); err != nil {
+	if err := reports.PrintTimeline(&story, a.RedactTimeline(t), reports.TimelineStyle{Lines: reportLines}); err != nil {
 		return reports.BugReport{}, err
 	}
 	kernel, _ := host.KernelVersion() // the report then lacks it
@@ -106,10 +126,12 @@ func bugReport(f *campaign.Failure, a *archive.Archive) (reports.BugReport, erro
 			{"Schedule", file.Schedule},
 			{"Rate", fmt.Sprintf("it failed in %d of %d cycles", file.Failed, file.Cycles)},
 		},
-		Story: story.String(), Files: listArchive(a),
+		Story: story.String(),
 	}
+	r = r.Map(func(text string) string { return strings.ReplaceAll(a.Redact(text), f.Plan.Dir+"/", "") })
+	r.Files = listArchive(a) // these parts quote no service, but "token=VALUE" looks like a credential
 	r.Commands, r.Notes = replayAdvice(f, a)
-	return r.Map(func(text string) string { return strings.ReplaceAll(a.Redact(text), f.Plan.Dir+"/", "") }), nil
+	return r, nil
 }
 
 // replayAdvice names what a maintainer must add to a replay.
@@ -126,7 +148,10 @@ func replayAdvice(f *campaign.Failure, a *archive.Archive) (commands, notes []st
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(system.Withheld, secrets)))) {
 		arguments += " --set " + reports.ShellQuote(name+"=VALUE")
 	}
-	notes = []string{"The replay ends with status 1 if the failure happens again, and with 0 once it is fixed. Disk faults need root."}
+	notes = []string{"The replay ends with status 1 if the failure happens again, and with 0 once it is fixed."}
+	if slices.Equal(a.Reproducer.CutOn, []string{history.DriveDisk}) {
+		notes = append(notes, "It was found on the simulated drive, which needs root.")
+	}
 	if len(system.Withheld)+len(secrets) > 0 {
 		notes = append(notes, "The commands lack the secrets. Replace each VALUE by one that suits your service.")
 	}

@@ -11,12 +11,15 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/reports"
+	"chaosctl/reports/timeline"
 )
 
 // The files of an archive, within its one folder.
@@ -34,7 +37,8 @@ type Archive struct {
 	Reproducer reproducer.File // with the paths of the archive
 
 	redaction *redaction
-	size      int64 // of the files of the service
+	private   []string // the credentials of the files that are left out
+	size      int64    // of the files of the service
 }
 
 // Entry is a file, a folder or a link.
@@ -42,12 +46,14 @@ type Entry struct {
 	Name       string
 	Size       int64
 	IsRedacted bool
+	Suspects   []Suspect
 
 	mode    fs.FileMode
 	content []byte // of a file that can be redacted
 	link    string
-	root    string // the folder of a file that is copied as it is
-	source  string // within root
+	root    string   // the folder of a file that is copied as it is
+	source  string   // within root
+	extents []extent // nil unless the file is sparse
 }
 
 // IsFile reports whether the entry is no folder.
@@ -67,14 +73,18 @@ func New(f *campaign.Failure, withData bool) (*Archive, error) {
 	if err := a.addLogs(p.Dir, cycle); err != nil {
 		return nil, err
 	}
-	a.redaction = newRedaction(p, a.Entries)
+	a.redaction = newRedaction(p, a.Entries, a.private)
 	a.redactEntries()
 	a.updateHashes()
-	text, err := a.redaction.reproducer(a.Reproducer).Text()
+	redacted := a.redaction.reproducer(a.Reproducer)
+	if redacted.Title != f.File.Title || redacted.Signature != f.File.Signature { // the name has their words
+		a.Name = "failure"
+	}
+	text, err := redacted.Text()
 	if err != nil {
 		return nil, err
 	}
-	a.Entries = slices.Insert(a.Entries, 0, Entry{Name: ReproducerFile, Size: int64(len(text)), mode: 0o644, content: []byte(text)})
+	a.addOwnFile(ReproducerFile, text)
 	if withData {
 		err = a.addData(p.Dir, cycle)
 	}
@@ -82,12 +92,24 @@ func New(f *campaign.Failure, withData bool) (*Archive, error) {
 }
 
 // AddReport adds the report, which lists the other entries.
-func (a *Archive) AddReport(markdown string) {
-	a.Entries = slices.Insert(a.Entries, 0, Entry{Name: ReportFile, Size: int64(len(markdown)), mode: 0o644, content: []byte(markdown)})
+func (a *Archive) AddReport(markdown string) { a.addOwnFile(ReportFile, markdown) }
+
+// ownWords matches the names of credentials that the report and the reproducer use in another sense.
+var ownWords = regexp.MustCompile(`(?m)^[|*\- ]*[Ss]ignature\b|\bpass\b|^ *(packed|left out)  .*|The commands lack the secrets`)
+
+func (a *Archive) addOwnFile(name, text string) {
+	e := Entry{Name: name, Size: int64(len(text)), mode: 0o644, content: []byte(text)}
+	e.Suspects = a.redaction.suspects(ownWords.ReplaceAllLiteralString(text, ""), secret.Prose)
+	a.Entries = slices.Insert(a.Entries, 0, e)
 }
 
-// Redact returns a text without the secrets of the campaign.
-func (a *Archive) Redact(text string) string { return a.redaction.text(text) }
+// Redact returns a text of the report without credentials.
+func (a *Archive) Redact(text string) string { return a.redaction.text(text, secret.Prose) }
+
+// RedactTimeline must precede its printing, which cuts long lines. The rest of a credential that is cut could not be recognized.
+func (a *Archive) RedactTimeline(t timeline.Timeline) timeline.Timeline {
+	return secret.AllFields(a.redaction.inProse, t)
+}
 
 // addService also gives the reproducer the paths of the archive. A program from --bin stays out, so only its name remains.
 func (a *Archive) addService(p *campaign.Plan) (err error) {
@@ -174,6 +196,7 @@ func (a *Archive) addData(run, cycle string) error {
 			e.Size = info.Size()
 			e.root = run
 			e.source = name
+			e.extents = extentsOf(root, name, e.Size)
 		case info.Mode()&fs.ModeSymlink != 0:
 			if e.link, err = root.Readlink(name); err != nil || !filepath.IsLocal(e.link) {
 				a.LeftOut = append(a.LeftOut, LeftOut{e.Name, "a link that may lead out of its folder"})

@@ -47,6 +47,8 @@ type scripts struct {
 	home   string // the folder of the description, within root
 	seen   map[string]bool
 	hidden []string // they stay out unless a script names them
+
+	commands map[string]bool // the words of descriptions and shell scripts, without their folders
 }
 
 // add takes the text that a description had in the campaign, and further words that may name files. It returns its name in the archive.
@@ -57,6 +59,7 @@ func (s *scripts) add(description, text string, words []string) (string, error) 
 	s.home, _ = filepath.Rel(top, folder) // it is below
 	name := path.Join(s.home, filepath.Base(description))
 	s.seen = map[string]bool{name: true}
+	s.commands = map[string]bool{}
 	s.archive.Entries = append(s.archive.Entries, Entry{Name: path.Join(s.prefix, name), mode: 0o644, content: []byte(text)})
 	var err error
 	if s.root, err = os.OpenRoot(top); err != nil {
@@ -68,7 +71,10 @@ func (s *scripts) add(description, text string, words []string) (string, error) 
 			s.addFolder(inside)
 		}
 	}
+	s.noteCommands(words)
 	s.follow(s.home, words, true)
+	s.addManifests()
+	s.learnUnnamed()
 	for _, hidden := range s.hidden {
 		s.leaveOut(hidden, "it is hidden, and no script names it")
 	}
@@ -97,6 +103,9 @@ func (s *scripts) follow(from string, words []string, isDescription bool) {
 	for _, word := range words {
 		if strings.Trim(word, "./") == "" {
 			continue
+		}
+		if path.IsAbs(word) && isKeyName(word) {
+			s.learn(word)
 		}
 		for _, dir := range slices.Compact([]string{from, s.home}) {
 			isPath := strings.Contains(strings.Trim(word, "/"), "/") || strings.HasPrefix(word, "./")
@@ -189,15 +198,23 @@ func (s *scripts) addFile(name string, info fs.FileInfo) {
 	}
 	s.seen[name] = true
 	a.size += info.Size()
-	a.Entries = append(a.Entries, Entry{Name: path.Join(s.prefix, name), mode: 0o644 | info.Mode()&0o111, content: content})
-	if len(content) > maxScanned || isBinary(content) {
+	entry := Entry{Name: path.Join(s.prefix, name), mode: 0o644 | info.Mode()&0o111, content: content}
+	if isBinary(content) {
+		entry.extents = extentsOf(s.root, name, int64(len(content)))
+	}
+	a.Entries = append(a.Entries, entry)
+	if len(content) > maxScanned || isBinary(content) || isLockFile(path.Base(name)) { // that names each installed package
 		return
 	}
 	isCompose := strings.Contains(path.Base(name), "compose") && scriptExt.MatchString(name)
 	if isCompose && wholeFolder.Match(content) {
 		s.addFolder(path.Dir(name))
 	}
-	s.follow(path.Dir(name), pathWord.FindAllString(string(content), -1), isCompose)
+	words := pathWord.FindAllString(string(content), -1)
+	if syntaxOf(entry) == secret.Config {
+		s.noteCommands(words)
+	}
+	s.follow(path.Dir(name), words, isCompose)
 }
 
 func isKeyName(name string) bool {
@@ -214,6 +231,7 @@ func isExecutable(content []byte) bool { return bytes.HasPrefix(content, []byte(
 func (s *scripts) leaveOut(name, reason string) {
 	if !s.seen[name] {
 		s.seen[name] = true
+		s.learn(filepath.Join(s.root.Name(), name))
 		s.archive.LeftOut = append(s.archive.LeftOut, LeftOut{path.Join(s.prefix, name), reason})
 	}
 }

@@ -14,8 +14,7 @@ import (
 
 const declared = "s3cr3t-of-the-test"
 
-// pack returns the contents of the files that a description brings along, and the names of those that are left out.
-func pack(t *testing.T, description string, files map[string]string) (packed map[string]string, leftOut []string) {
+func newArchive(t *testing.T, description string, files map[string]string) *Archive {
 	t.Helper()
 	dir := t.TempDir()
 	for name, content := range files {
@@ -33,8 +32,15 @@ func pack(t *testing.T, description string, files map[string]string) (packed map
 	}
 	plan := &campaign.Plan{Plan: &runner.Plan{}}
 	plan.Secrets = map[string]string{"token": declared}
-	a.redaction = newRedaction(plan, a.Entries)
+	a.redaction = newRedaction(plan, a.Entries, a.private)
 	a.redactEntries()
+	return a
+}
+
+// pack returns the contents of the files that a description brings along, and the names of those that are left out.
+func pack(t *testing.T, description string, files map[string]string) (packed map[string]string, leftOut []string) {
+	t.Helper()
+	a := newArchive(t, description, files)
 	packed = map[string]string{}
 	for _, e := range a.Entries {
 		if e.IsFile() {
@@ -68,5 +74,15 @@ func TestNoFormOfASecretIsPacked(t *testing.T) {
 	want := []string{"conf/[redacted]", "conf/account.json", "conf/server.key.bak", "conf/wide.txt"}
 	if !slices.Equal(leftOut, want) || packed["conf/tls.py"] != `pem = "REDACTED"` || packed["conf/db.xml"] != "<db><password>REDACTED</password></db>" {
 		t.Errorf("packed %q, and left out %q", packed, leftOut)
+	}
+}
+
+func TestToolsBringTheirManifests(t *testing.T) {
+	packed, _ := pack(t, "command: npm start", map[string]string{
+		"package.json": `{"scripts": {"start": "node src/server.js"}}`, "package-lock.json": `{"node_modules/pg": {}}`,
+		"src/server.js": "", "node_modules/pg/index.js": "", "Cargo.toml": "",
+	})
+	if got := slices.Sorted(maps.Keys(packed)); !slices.Equal(got, []string{"it.yaml", "package-lock.json", "package.json", "src/server.js"}) {
+		t.Errorf("packed %q", got)
 	}
 }

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"archive/tar"
+	"bytes"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -24,27 +25,33 @@ func (a *Archive) Write(w io.Writer, now time.Time) error {
 			header.Typeflag = tar.TypeSymlink
 			header.Linkname = e.link
 		}
-		err := out.WriteHeader(header)
-		if err == nil {
-			err = e.writeContent(out)
-		}
-		if err != nil {
+		if err := e.write(out, compressed, header); err != nil {
 			return fmt.Errorf("pack %s: %w", e.Name, err)
 		}
 	}
 	return errors.Join(out.Close(), compressed.Close())
 }
 
-func (e Entry) writeContent(out io.Writer) error {
-	if e.source == "" {
-		_, err := out.Write(e.content)
+// write takes the writer of the archive, and the stream below it.
+func (e Entry) write(out *tar.Writer, stream io.Writer, header *tar.Header) error {
+	var content io.ReaderAt = bytes.NewReader(e.content)
+	if e.source != "" {
+		file, err := os.OpenInRoot(e.root, e.source)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		content = file
+	}
+	if e.extents != nil {
+		if err := out.Flush(); err != nil { // it pads the previous file
+			return err
+		}
+		return writeSparse(stream, *header, e.extents, content)
+	}
+	if err := out.WriteHeader(header); err != nil {
 		return err
 	}
-	file, err := os.OpenInRoot(e.root, e.source)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	_, err = io.CopyN(out, file, e.Size)
+	_, err := io.CopyN(out, io.NewSectionReader(content, 0, e.Size), e.Size)
 	return err
 }

@@ -1,0 +1,171 @@
+package secret
+
+import (
+	"cmp"
+	"iter"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Syntax says how a text spells out its values. After "password =", the word hunter is a password in a configuration, but a variable
+// in code.
+type Syntax int
+
+// The kinds of texts.
+const (
+	Code      Syntax = iota // a value is a string, or a part of one
+	Config                  // also shell scripts; a value needs no quotes
+	Prose                   // logs and reports
+	Generated               // lock files, whose names are those of packages
+)
+
+// Literal is a credential at its place in a text.
+type Literal struct {
+	Value string
+	start int
+}
+
+// IsDistinctive reports whether a value is worth searching for, because it is unlikely to occur by chance.
+func IsDistinctive(value string) bool { return isDistinctive(value) }
+
+// shaped matches the credentials that their shape gives away. One group of each match has the value.
+var shaped = regexp.MustCompile(strings.Join([]string{
+	`:\\?/\\?/[^\s/:"']*:([^\s/"]+)@`,
+	`://[\w.-]*:([^\s\d"@][^\s"@]*)@\w`, // a password with a slash
+	`://([\w-]{16,})@`,
+	`\w:([^\s:"']+)@(?:tcp|unix)\(`,
+	`\bcurl .*?(?:-u ?|--user[ =])["']?[^\s:]*:([^\s"']+)`,
+	`\b(?:redis|valkey)-cli(?: .*?)? -a ["']?([^\s"']+)`,
+	`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)`,
+	`^user \S+ .*?>(\S+)`, // an ACL of Redis
+	`(?i:identified (?:with \w+ )?by) \\?["']([^"'\\]+)`,
+	`\b(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*)`,
+	`\b((?:[sr]k_(?:live|test)_|whsec_|gh[opsur]_|github_pat_|glpat-|xox[abprs]-|sk-(?:proj|ant)-)[\w-]{8,}|A[KS]IA[A-Z\d]{16}|AIza[\w-]{30,})`,
+	`hooks\.slack\.com/services/([\w/]+)`,
+}, "|"))
+
+// Scan returns the credentials that a text spells out, in order. It finds them by their shapes, and by the names before them.
+func Scan(text string, syntax Syntax) (found []Literal) {
+	offset := 0
+	for line := range strings.Lines(text) {
+		for _, l := range scanLine(strings.TrimRight(line, "\r\n"), syntax) {
+			if !strings.Contains(l.Value, Marker) {
+				found = append(found, Literal{l.Value, offset + l.start})
+			}
+		}
+		offset += len(line)
+	}
+	slices.SortFunc(found, func(a, b Literal) int { return cmp.Compare(a.start, b.start) })
+	return found
+}
+
+func scanLine(line string, syntax Syntax) (found []Literal) {
+	for _, match := range shaped.FindAllStringSubmatchIndex(line, -1) {
+		if l := firstGroup(line, match); syntax == Prose || !reference.MatchString(l.Value) {
+			found = append(found, l)
+		}
+	}
+	if syntax == Generated {
+		return found
+	}
+	for m := range mentions(line, syntax) {
+		if l, isCredential := m.literal(); isCredential {
+			found = append(found, l)
+		}
+	}
+	return found
+}
+
+func firstGroup(text string, match []int) Literal {
+	for group := range slices.Chunk(match[2:], 2) {
+		if group[0] >= 0 {
+			return Literal{text[group[0]:group[1]], group[0]}
+		}
+	}
+	return Literal{}
+}
+
+// WithoutLiterals replaces the results of Scan by Marker. So the password of postgres://postgres:postgres@db goes, and the rest stays.
+func WithoutLiterals(text string, syntax Syntax) string {
+	var out strings.Builder
+	done := 0
+	for _, l := range Scan(text, syntax) {
+		if l.start >= done {
+			out.WriteString(text[done:l.start] + Marker)
+		}
+		done = max(done, l.start+len(l.Value))
+	}
+	return out.String() + text[done:]
+}
+
+var (
+	pgpassLine = regexp.MustCompile(`^[^:\s]+:[\d*]+:[^:]+:[^:]+:(.+)$`)
+	netrcLogin = regexp.MustCompile(`(?:^|\s)password\s+([^\s=:]\S*)`)
+	anySetting = regexp.MustCompile(`^(?:(?:export )?["']?([\w.-]+)["']?\s*[:=]\s*)?["']?([^\s"'=][^\s"']*)["']?,?(?:\s+#.*)?$`)
+	publicName = regexp.MustCompile(`(?i)(host|name|user|region|bucket|version|image|dir|path|file)$`)
+)
+
+// InPrivateFile returns the credentials in a file such as .env. There, a value that looks generated is one under any name, but a setting
+// such as PORT=8080 is none.
+func InPrivateFile(text string) (values []string) {
+	for _, l := range slices.Concat(Scan(text, Config), Scan(text, Prose)) { // most readers of such files expand no $NAME
+		if !strings.HasPrefix(l.Value, "${") {
+			values = append(values, l.Value)
+		}
+	}
+	if words := strings.Fields(text); len(words) == 1 && !strings.ContainsAny(words[0], ":=") && len(words[0]) >= MinSearched {
+		values = append(values, words[0])
+	}
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		for _, m := range [][]string{pgpassLine.FindStringSubmatch(line), netrcLogin.FindStringSubmatch(line)} {
+			if m != nil {
+				values = append(values, m[1])
+			}
+		}
+		if m := anySetting.FindStringSubmatch(line); m != nil && !publicName.MatchString(m[1]) && looksGenerated(m[2]) {
+			values = append(values, m[2])
+		}
+	}
+	return values
+}
+
+// longToken matches what could be a key under any name.
+var longToken = regexp.MustCompile(`[A-Za-z\d+]{20,}`)
+
+// Suspects yields the numbers of the lines of a redacted text that may still hold a credential, each with a reason that quotes no value.
+func Suspects(text string, syntax Syntax) iter.Seq2[int, string] {
+	return func(yield func(int, string) bool) {
+		pending := "" // the reason for a value that the previous line has announced
+		for i, line := range strings.Split(text, "\n") {
+			reason, next := suspicion(strings.TrimRight(line, "\r"), syntax)
+			if reason == "" && strings.TrimSpace(line) != "" && !strings.Contains(line, Marker) {
+				reason = pending
+			}
+			pending = next
+			if reason != "" && !yield(i+1, reason) {
+				return
+			}
+		}
+	}
+}
+
+func suspicion(line string, syntax Syntax) (reason, ofNextLine string) {
+	if syntax == Generated {
+		return "", ""
+	}
+	for m := range mentions(line, syntax) {
+		if m.mayHideValue() {
+			reason = "it names a credential"
+		}
+		if m.announcesValue() {
+			ofNextLine = "the line before it names a credential"
+		}
+	}
+	isKey := func(word string) bool { return generated.MatchString(word) && strings.ContainsAny(word, "0123456789") }
+	if reason == "" && slices.ContainsFunc(longToken.FindAllString(line, -1), isKey) && !strings.Contains(line, "sha256") {
+		reason = "it has a word that looks like a key"
+	}
+	return reason, ofNextLine
+}

@@ -1,0 +1,41 @@
+package archive
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"chaosctl/internal/input/secret"
+	"chaosctl/internal/input/textfile"
+)
+
+// learnUnnamed reads the files of the environment that no script names, because libraries load them of their own accord.
+func (s *scripts) learnUnnamed() {
+	for _, name := range s.neighbours() {
+		if isKeyName(name) && !s.seen[name] {
+			s.learn(filepath.Join(s.root.Name(), name))
+		}
+	}
+}
+
+// learn notes the credentials of a file that stays out, because the service may have logged them. It packs nothing, so it follows links.
+func (s *scripts) learn(file string) {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		return
+	}
+	text, err := textfile.ReadLenient(file, maxScanned)
+	if err != nil || isBinary([]byte(text)) {
+		return
+	}
+	a := s.archive
+	if isKeyName(file) {
+		a.private = append(a.private, secret.InPrivateFile(pemBlock.ReplaceAllLiteralString(text, ""))...)
+		return
+	}
+	for _, l := range secret.Scan(text, syntaxOf(Entry{Name: file, content: []byte(text)})) {
+		a.private = append(a.private, l.Value)
+	}
+}
+
+// pemBlock matches keys and certificates. Their lines are not learned: a public key shares some with its private one.
+var pemBlock = regexp.MustCompile(`(?s)-----BEGIN .*?-----END [A-Z ]*-----`)
