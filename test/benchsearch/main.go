@@ -16,7 +16,7 @@ import (
 )
 
 // newestRelease is the default peer.
-const newestRelease = "36205301"
+const newestRelease = "a8a2e4dd"
 
 type options struct {
 	builds, services     string

@@ -149,6 +149,7 @@ func checkResume(t *testing.T, current programs, dir string, cycles int, statuse
 		t.Errorf("run --resume left %d records, want %d that begin with the %d of the release", count, cycles, strings.Count(before, "\n"))
 	}
 	checkGuarantees(t, "run --resume", decode(t, r.stdout))
+	current.output(t, dir, r.status, "chaosctl", "verify", folder)
 }
 
 // checkGuarantees requires the guarantees that all releases check by default. Without them, any server would pass.

@@ -10,6 +10,7 @@ func releases() []release {
 		{commit: "fcdceb1c"},
 		{commit: "353e685b", hasImages: true},
 		{commit: "36205301", hasImages: true, hasReproducers: true},
+		{commit: "a8a2e4dd", hasImages: true, hasReproducers: true, hasChains: true},
 	}
 }
 
@@ -20,6 +21,8 @@ type release struct {
 	hasImages bool // and all else that came with them: the search, applications, Compose files and attached containers
 	// hasReproducers also stands for known failures, profiles, logins, drivers, watches, locks and the plain lab.
 	hasReproducers bool
+	// hasChains also stands for controls, narrowed known failures, the disk model and archives.
+	hasChains bool
 }
 
 // TestReleases lets the programs of each release write and print, and gives the results to the programs of this tree.
@@ -83,6 +86,14 @@ func TestReleases(t *testing.T) {
 			run("watches", r.hasReproducers, checkCoordinator("watch"))
 			run("locks", r.hasReproducers, checkCoordinator("lock"))
 			run("plain_lab", r.hasReproducers, checkPlainLab)
+
+			run("chains", r.hasChains, checkChain)
+			run("controls", r.hasChains, checkControls)
+			run("narrowed_entry", r.hasChains, checkNarrowedEntry)
+			run("drive", r.hasChains, checkPowerCut("drive", "sandbox"))
+			run("disk_model", r.hasChains, checkPowerCut("model", "plain"))
+			run("recording", r.hasChains, checkRecording)
+			run("archive", r.hasChains, checkArchive)
 		})
 	}
 }

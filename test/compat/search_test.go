@@ -60,3 +60,20 @@ func checkProfile(t *testing.T, old, current programs) {
 		t.Errorf("the resumed search has %v targets", seen)
 	}
 }
+
+// checkChain opens and replays a cycle whose rounds follow each other without settling.
+func checkChain(t *testing.T, old, current programs) {
+	const chain = "kill(down=20ms) then at once pause(for=300ms) then at once kill(down=20ms) with(burst=4)"
+	dir := describeLedger(t)
+	old.record(t, dir, passed, "run", "--system", "ledger.yaml", "--set", "habit=careful", "--settle-timeout", "3s", "--schedule", chain)
+	checkFolder(t, old, current, dir, passed)
+	stored := pick(t, decode(t, readFile(t, filepath.Join(dir, folder, recordsFile))), "fault_spec", "verdict")
+	line, _, _ := strings.Cut(current.output(t, dir, passed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "jsonl"), "\n")
+	replayed := decode(t, line)
+	for _, lost := range lostValues("replay", stored, replayed) {
+		t.Error(lost)
+	}
+	if windows, _ := at(replayed, "fault_windows").([]any); len(windows) != 3 {
+		t.Errorf("the replay has the faults %v, want three", windows)
+	}
+}
