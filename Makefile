@@ -148,12 +148,16 @@ SEQUENTIAL := cmd/chaosctl runner/natsengine metrics metrics/check metrics/histo
 END_TO_END := test/e2e test/deploy test/compat test/drawnservice
 
 # The tests of these packages, and of those below them, need servers of others, a C compiler or optional parts of the kernel, or they
-# run whole campaigns. test leaves them to test-long.
+# run whole campaigns. test leaves them to test-integration.
 INTEGRATION := chaostest cluster/etcd cluster/nats cluster/postgres cluster/redis cluster/sandbox \
 	internal/cluster/agent internal/cluster/hostprobe internal/cluster/ssh internal/sys/callhook internal/sys/daemon internal/sys/tracer internal/sys/vdso \
 	internal/tools/conformance runner/doctor runner/phases runner/selftest \
 	server/mutant server/internal/migrate server/internal/replication/simulation server/internal/store/postgres \
 	test/benchpeers test/contract test/postgres test/sshhosts
+
+# In these packages, a race would corrupt a history or a fault. test-race-core has them, and test-race all others too.
+CONCURRENT := cluster cluster/httpclient faults/internal/proxy internal/runner internal/runner/clients internal/runner/cycle \
+	internal/runner/injection internal/runner/liveness internal/sys/diskcalls
 
 # The tests of test/e2e that test runs.
 SMOKE := TestFailureExplainsItself TestReproducerOutlivesItsCampaign TestCrashPointsNameTheFirstLoss TestPlainDescribedService TestInterrupt
@@ -165,21 +169,23 @@ NO_VET := -vet=off
 # The limit only ends a package that hangs. A busy machine needs several times as long as an idle one.
 TIMEOUT := -timeout 90m
 
-# LONG is test/long-tests.txt as one pattern. The targets that skip it leave those tests to test-sweeps and test-race.
+# LONG is test/long-tests.txt as one pattern. The targets that skip it leave those tests to test-long.
 LONG = "$$(sed -nE '/^Test/ s,[^/]+,^(&)$$,gp' test/long-tests.txt | paste -sd '|')"
 
 CORES = $(shell nproc)
 
 packages_except = go list ./... | grep -vxF $(addprefix -e chaosctl/,$(1))
 
-# go_test takes the format of the output. It writes the log bin/TARGET.jsonl, which .ci/run reads.
+# go_test takes the format of the output. It writes the log bin/TARGET.jsonl, which .ci/stages reads.
 go_test = $(GOTESTSUM) --format $(1) --hide-summary skipped --jsonfile bin/$@.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT)
 
 # Stages run one after the other, also after a failure.
 STAGES := --no-print-directory --keep-going --jobs 1
 
 test test-unit test-smoke: NEEDS += ip pgrep python3 curl mke2fs
-test-long test-e2e test-race test-sweeps: NEEDS += nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 strace mke2fs \
+test-race-core: NEEDS += ip pgrep python3 curl mke2fs gcc
+test-e2e test-integration test-release test-releases test-race test-sweeps: NEEDS += \
+	nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 strace mke2fs \
 	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium newuidmap \
 	$(call missing_packages,grpc)
 
@@ -202,33 +208,43 @@ test-unit: deps build $(GOTESTSUM) ## run only the unit tests
 test-smoke: deps build $(GOTESTSUM)
 	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 1)) -run $(SMOKE_PATTERN) ./test/e2e
 
-# test-race has the other packages of INTEGRATION.
-.PHONY: test-e2e
-test-e2e: deps build $(GOTESTSUM) ## run each real part once
-	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel $$(($(CORES) + 1)) -skip $(LONG)'|'$(SMOKE_PATTERN) \
-		$(addprefix ./,$(END_TO_END) $(filter $(INTEGRATION) $(addsuffix /%,$(INTEGRATION)),$(SEQUENTIAL)))
+.PHONY: test-structure
+test-structure: deps $(GOTESTSUM) ## check the layers, the links of the manual, and the Go API of the newest release
+	@CGO_ENABLED=0 $(call go_test,pkgname) -skip $(LONG)'|^TestReleases$$' ./test/arch ./test/compat
 
-# Tests on real processes wait a lot, so work that depends on no clock runs beside them at a lower priority. At the lowest, it would
-# starve on a busy machine.
+.PHONY: test-race-core
+test-race-core: deps build $(GOTESTSUM)
+	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) -p $$(($(CORES) + 1)) -parallel 2 -skip $(LONG) $(addprefix ./,$(CONCURRENT))
+
+.PHONY: test-e2e
+test-e2e: deps build $(GOTESTSUM) $(NFPM) ## run the programs with each real part once
+	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel $$(($(CORES) + 2)) -skip $(LONG)'|'$(SMOKE_PATTERN) \
+		$(addprefix ./,$(filter-out test/compat,$(END_TO_END)))
+
+.PHONY: test-integration
+test-integration: deps build $(GOTESTSUM) ## test the packages that need servers of others, or optional parts of the kernel
+	@CGO_ENABLED=0 $(call go_test,pkgname) -p $$(($(CORES) + 1)) -parallel 2 -skip $(LONG) $(INTEGRATION:%=./%/...)
+
+.PHONY: test-release
+test-release: deps $(GOTESTSUM)
+	@CGO_ENABLED=0 $(call go_test,testname) -parallel $$(($(CORES) + 2)) -run '^TestReleases$$' -skip $(LONG) ./test/compat
+
+# The targets that test-long runs. .github/workflows/ci.yml gives each a job.
+LONG_PARTS := test-sweeps test-releases test-race test-examples test-sdk simulate fuzz
+
 .PHONY: test-long
-test-long: deps $(GOTESTSUM) ## run what test leaves out: linters, real servers, a browser, sweeps, releases, the race detector, fuzzers
-	@status=0; \
-	nice -n 12 $(MAKE) $(STAGES) lint vuln simulate build-fuzzers build-race >bin/test-background.txt 2>&1 & background=$$!; \
-	$(MAKE) $(STAGES) test-e2e test-examples test-sdk test-site test-sweeps || status=$$?; \
-	wait $$background || status=$$?; \
-	cat bin/test-background.txt; \
-	$(MAKE) $(STAGES) test-race fuzz || status=$$?; \
-	exit $$status
+test-long: ## run what .ci/run leaves out: sweeps, older releases, the race detector, fuzzers; LONG_PARTS selects some
+	@.ci/stages $(LONG_PARTS)
 
 .PHONY: test-sweeps
 test-sweeps: deps build $(GOTESTSUM) $(NFPM)
-	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel 4 -run $(LONG) $(addprefix ./,$(END_TO_END) $(SEQUENTIAL))
+	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel 4 -run $(LONG) $(addprefix ./,$(filter-out test/compat,$(END_TO_END)) $(SEQUENTIAL))
 
-.PHONY: build-race
-build-race: # fills Go's cache for test-race
-	@if type -P gcc >/dev/null; then GOGC=300 go list -export $(BUILD_FLAGS) $(RACE) $$($(call packages_except,$(END_TO_END) $(SEQUENTIAL))) >/dev/null; fi
+.PHONY: test-releases
+test-releases: deps $(GOTESTSUM)
+	@CGO_ENABLED=0 $(call go_test,testname) -parallel 4 -run $(LONG) ./test/compat
 
-# test-race has all packages that test-sweeps lacks, and includes their long tests.
+# test-race has all packages that the two targets above lack, and includes their long tests.
 .PHONY: test-race
 test-race: deps build $(GOTESTSUM) ## run the tests of concurrent code with the race detector
 	@race='$(RACE)'; type -P gcc >/dev/null || { race=; echo "test-race: gcc is missing: testing without the race detector"; }; \
@@ -290,7 +306,8 @@ test-examples: deps $(GOTESTSUM) ## test the module in examples/
 	@cd examples && CGO_ENABLED=0 ../$(GOTESTSUM) --format pkgname --jsonfile ../bin/test-examples.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT) ./...
 
 .PHONY: test-sdk
-test-sdk: build ## build the TypeScript SDK and test it against a real server
+test-sdk: NEEDS := nodejs npm
+test-sdk: deps build ## build the TypeScript SDK and test it against a real server
 	@cd sdk/typescript && npm ci --no-audit --no-fund --silent && AI_MEMORY_BIN="$(abspath bin/ai-memory)" npm --silent test
 
 .PHONY: test-site
@@ -315,7 +332,7 @@ JUDGE := -seeds 200000
 test-judge: ## compare the verdicts of 200,000 simulated services with the truth
 	@GOGC=800 CGO_ENABLED=0 go test $(NO_VET) $(BUILD_FLAGS) ./test/simservice -count 1 -v -timeout 24h $(JUDGE)
 
-# make test-long runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
+# make test-e2e runs the first few of these campaigns. For a busy host: make test-liveness LIVENESS='-seeds 20 -busy 8'.
 LIVENESS := -seeds 150
 
 .PHONY: test-liveness
@@ -371,15 +388,10 @@ lint-scripts: deps $(PYTHON_TOOLS)/mypy $(ACTIONLINT) ## check Python, shell and
 	@PATH="$(abspath $(PYTHON_TOOLS)):$$PATH" .ci/lint-scripts
 	@PATH="$(abspath $(PYTHON_TOOLS)):$(abspath $(dir $(ACTIONLINT))):$$PATH" test/deploy/lint-jobs
 
-# govulncheck exits with 3 if it finds a vulnerability, and with other codes if it cannot read its database.
+# It also fails if govulncheck cannot read its database. That needs the internet, so neither .ci/run nor test-long runs it.
 .PHONY: vuln
-vuln: $(GOVULNCHECK) ## look for known vulnerabilities in the code that is called
-	@status=0; $(GOVULNCHECK) ./... >bin/vuln.txt 2>&1 || status=$$?; \
-	case $$status in \
-		0) ;; \
-		3) cat bin/vuln.txt; exit 1;; \
-		*) echo "vuln: the check failed: $$(tail -n 1 bin/vuln.txt)";; \
-	esac
+vuln: $(GOVULNCHECK) ## look for known vulnerabilities in the code that is called; needs the internet
+	@$(GOVULNCHECK) ./...
 
 .PHONY: bench
 bench: ## run the benchmarks of all packages

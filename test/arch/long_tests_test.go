@@ -31,3 +31,11 @@ func TestLongTestsAreUnambiguous(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkflowRunsEachLongPart(t *testing.T) {
+	t.Parallel()
+	parts := regexp.MustCompile(`(?m)^LONG_PARTS := (.+)`).FindStringSubmatch(readFile(t, "../../Makefile"))[1]
+	if want := "part: [" + strings.ReplaceAll(parts, " ", ", ") + "]"; !strings.Contains(readFile(t, "../../.github/workflows/ci.yml"), want) {
+		t.Errorf("the workflow lacks %q", want)
+	}
+}
