@@ -12,10 +12,11 @@ import (
 // SendSignal signals a process through its pidfd.
 //
 // SIGSTOP stops only one thread of a traced process, until the tracer passes it on. A tracer such as strace is stopped with its
-// node and cannot do that, so each thread then gets its own signal. SIGCONT discards them all.
+// node and cannot do that, so each thread then gets its own signal. The same goes for a process with a thread in vfork, which the
+// kernel may have chosen to stop the others. SIGCONT discards all these signals.
 func SendSignal(pid, pidfd int, sig syscall.Signal) error {
 	err := unix.PidfdSendSignal(pidfd, sig, nil, 0)
-	if err != nil || sig != syscall.SIGSTOP || !hasStoppedTracer(pid) {
+	if err != nil || sig != syscall.SIGSTOP || !hasStoppedTracer(pid) && !hasThreadInVfork(pid) {
 		return err
 	}
 	threads, _ := os.ReadDir(dirOf(pid) + "/task") // the process may have ended
@@ -28,13 +29,18 @@ func SendSignal(pid, pidfd int, sig syscall.Signal) error {
 }
 
 func hasStoppedTracer(pid int) bool {
-	status, _ := ReadFile(dirOf(pid) + "/status") // a process that has ended has no tracer
-	_, rest, _ := strings.Cut(status, "\nTracerPid:\t")
-	number, _, _ := strings.Cut(rest, "\n")
-	tracer, err := strconv.Atoi(number)
+	tracer, err := strconv.Atoi(statusField(dirOf(pid), "TracerPid"))
 	if err != nil || tracer == 0 {
 		return false
 	}
 	s, err := ReadStat(tracer)
 	return err == nil && (s.state == 'T' || s.state == 't')
+}
+
+// statusField returns a field of the status file in a folder of /proc, or "" if the process has ended.
+func statusField(dir, name string) string {
+	status, _ := ReadFile(dir + "/status")
+	_, rest, _ := strings.Cut(status, "\n"+name+":\t")
+	value, _, _ := strings.Cut(rest, "\n")
+	return value
 }

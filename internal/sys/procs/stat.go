@@ -62,7 +62,8 @@ func living(pid int) (Stat, bool) {
 	return s, err == nil && (!s.HasEnded() || s.threads > 1)
 }
 
-// ThreadStates returns the state letter (proc(5)) of each living thread of a process, which may have ended.
+// ThreadStates returns the state letter (proc(5)) of each living thread of a process, which may have ended. A thread that
+// SendSignal has stopped while it waits in vfork has the state T.
 func ThreadStates(pid int) ([]byte, error) {
 	tasks := dirOf(pid) + "/task/"
 	threads, err := os.ReadDir(tasks)
@@ -71,9 +72,13 @@ func ThreadStates(pid int) ([]byte, error) {
 	}
 	var states []byte
 	for _, thread := range threads {
-		stat, err := readStat(tasks + thread.Name())
+		dir := tasks + thread.Name()
+		stat, err := readStat(dir)
 		if err != nil && !hasVanished(err) {
 			return nil, err
+		}
+		if stat.state == 'D' && waitsInVfork(dir) && hasPendingStop(dir) {
+			stat.state = 'T'
 		}
 		if err == nil && !stat.HasEnded() {
 			states = append(states, stat.state)

@@ -58,36 +58,44 @@ func Apply(pids []int, s Skew) error {
 	if err != nil {
 		return err
 	}
+	// All checks precede the first change, because a child of vfork shares the memory of its parent.
+	images := make([]image, len(pids))
 	for i, pid := range pids {
-		if err := apply(pid, original, entries, writes); err != nil {
-			return errors.Join(fmt.Errorf("change the clock of process %d: %w", pid, err), Remove(pids[:i]))
+		images[i], err = readUnchanged(pid, original, entries)
+		if err != nil {
+			return fmt.Errorf("change the clock of process %d: %w", pid, err)
+		}
+	}
+	for i, pid := range pids {
+		if err := apply(pid, images[i], original, writes); err != nil {
+			return errors.Join(fmt.Errorf("change the clock of process %d: %w", pid, err), Remove(pids[:i+1]))
 		}
 	}
 	return nil
 }
 
-func apply(pid int, original image, entries []int, writes []write) error {
+// readUnchanged returns the vDSO of a process, if it can be changed now.
+func readUnchanged(pid int, original image, entries []int) (image, error) {
 	own, err := read(pid)
 	if err != nil {
-		return err
+		return own, err
 	}
 	if !slices.Equal(own.content[:original.size()], original.content[:original.size()]) {
-		return fmt.Errorf("%w: it differs from that of this program", ErrUnsupported)
+		return own, fmt.Errorf("%w: it differs from that of this program", ErrUnsupported)
 	}
-	if err := own.checkIdle(pid, entries); err != nil {
-		return err
-	}
-	if err = own.write(pid, writes); err == nil {
+	return own, own.checkIdle(pid, entries)
+}
+
+func apply(pid int, own, original image, writes []write) error {
+	err := own.write(pid, writes)
+	if err == nil {
 		err = clearReferences(pid)
 	}
 	// The first change copies the pages, which removes them from the TLB.
 	if changedBefore := own.size() > original.size(); err == nil && changedBefore {
 		err = flushTLB(pid)
 	}
-	if err != nil {
-		return errors.Join(err, Remove([]int{pid}))
-	}
-	return nil
+	return err
 }
 
 // Remove gives stopped processes the clock of the host. It does nothing if they have it already, and skips those that have ended.
