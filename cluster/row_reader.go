@@ -1,6 +1,12 @@
 package cluster
 
-import "context"
+import (
+	"context"
+	"errors"
+)
+
+// ErrNotLeader matches the error of a Read or ReadAll that only the leader would serve. Clients then ask another node.
+var ErrNotLeader = errors.New("the node is not the leader")
 
 // RowReader is a System from which clients can read one row.
 type RowReader interface {

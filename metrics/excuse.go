@@ -55,6 +55,9 @@ func AwaitsCopies(h *history.History, readings []history.Observation) bool {
 	return model.AwaitsCopies(h, readings)
 }
 
+// NeedsSecondSettling reports whether the checkers expect the nodes to settle again, because one was down when they first did.
+func NeedsSecondSettling(h *history.History) bool { return model.NeedsSecondSettling(model.New(h)) }
+
 // MayLoseEarlierKeys reports whether a cycle may remove rows of those before it on its cluster.
 func MayLoseEarlierKeys(h *history.History) bool { return model.New(h).MayLoseEarlierKeys() }
 

@@ -77,7 +77,12 @@ func limitsOf(m *model.Model) (notes []string) {
 			notes = append(notes, fmt.Sprintf("the operation %q was only refused after the faults, and no control shows why: %s", r.Operation, r.Evidence))
 		}
 	}
-	if model.HidesCopies(m) && m.Expectations.Quorum > 1 {
+	if m.UnrecognizedMiss != nil {
+		notes = append(notes, model.MissAdvice)
+	}
+	if m.ListsAtLeader {
+		notes = append(notes, "the copies of followers are not verified, because only the leader can be read: describe a read_all that each node serves")
+	} else if model.HidesCopies(m) && m.Expectations.Quorum > 1 {
 		notes = append(notes, "the copies of shards are not verified, because any node may pass a read on: describe read_all")
 	}
 	return notes

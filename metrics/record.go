@@ -92,6 +92,9 @@ type Record struct {
 	Excuses      []Excuse              `json:"excuses,omitzero"`
 	Outage       *Outage               `json:"outage"` // the longest one; null if no write met or followed a fault
 
+	// UnexpectedResponses has the requests with successful responses that broke their expect.
+	UnexpectedResponses []history.ResponseCheck `json:"unexpected_responses,omitempty"`
+
 	// Counts has the rows of every node after the first settling, with those of probes. It is nil if count_node0 to 2 say the same.
 	Counts []*int `json:"settled_counts,omitempty"`
 
@@ -198,6 +201,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	r.countWrites(h)
 	r.Liveness = livenessOf(h)
 	r.Notes = limitsOf(x)
+	r.UnexpectedResponses = unexpectedResponses(h)
 	if h.HasRows() {
 		r.measureRows(x)
 	} else {

@@ -60,6 +60,7 @@ type SummaryBuilder struct {
 	guarantees guaranteeCounter
 	served     operationCoverage
 	excuses    excuseCounter
+	responses  responseCounter
 	search     searchCounter
 	assertions assertionSet
 	failures   failureCounter
@@ -85,6 +86,7 @@ func (b *SummaryBuilder) Add(r Record) {
 		b.served.add(r)
 	}
 	b.excuses.add(r)
+	b.responses.add(r)
 	b.search.add(r)
 	b.failures.add(r)
 	b.repeats.add(r)
@@ -165,6 +167,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.excuses.summarize(&s)
 	b.repeats.summarize(&s)
 	addRepetitions(&s, facts, b.hasDiskFaults)
+	b.responses.summarize(&s)
 	s.OverallPass = s.Verdict == Pass
 	if len(s.Reasons) == 0 && !s.OverallPass {
 		s.Reasons = append(s.Reasons, missingRecords(records, facts.Planned))

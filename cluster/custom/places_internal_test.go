@@ -58,6 +58,7 @@ func samples() map[string]sample {
 		"timeout":    {"1ns", true},
 		"ok":         {"[201]", true},
 		"expect":     {`"false"`, true},
+		"always":     {`"1 == 2"`, true},
 		"result":     {`"null"`, true},
 		"next":       {`'"/the-same-rows"'`, true},
 		"refused":    inEveryResponse,

@@ -306,7 +306,8 @@ func (t *topology) servingNode(v expand.Variables) expand.Variables {
 	return t.aimAt(v, t.roles.Serving(t.roles.Size())[0])
 }
 
-// reach calls send for the node of a call. If at names another role, it tries the nodes of that role until one gets the request.
+// reach calls send for the node of a call. If at names another role, it tries the nodes of that role until one gets the request. An
+// invariant also goes on from a node that is not the leader.
 func (t *topology) reach(r *request.Request, c request.Call, send func(request.Call) request.Response) (got request.Response) {
 	own := c.Variables
 	nodes := []int{own.Node}
@@ -321,6 +322,20 @@ func (t *topology) reach(r *request.Request, c request.Call, send func(request.C
 		got = send(c)
 		if got.WasSent() {
 			break
+		}
+	}
+	if !got.Result.NotLeader || r.Place() != request.Invariant {
+		return got
+	}
+	if r.Spec().At == "" {
+		nodes = t.roles.Serving(len(own.Nodes))
+	} else {
+		nodes = t.roles.Members(r.Spec().At)
+	}
+	for _, node := range nodes {
+		c.Variables = t.aimAt(own, node)
+		if other := send(c); other.WasSent() && !other.Result.NotLeader {
+			return other
 		}
 	}
 	return got

@@ -46,6 +46,7 @@ func builtins() []Checker {
 		unexpectedExitChecker(),
 		crashLogChecker(),
 		assertionsChecker(),
+		wrongResponsesChecker(),
 		recoveryTimeChecker(),
 		growthChecker(),
 		readYourWritesChecker(),

@@ -33,12 +33,14 @@ func convergence(m *model.Model) metrics.Finding {
 func convergenceAt(m *model.Model, c model.Checkpoint) metrics.Finding {
 	gating, measured := m.MustAgree(c), m.Convergence(c, false)
 	bound, owed := measured.UpperBound(), measured
-	if !m.MustShow(c) {
+	if !model.MustKeep(m, c) {
 		owed = m.Convergence(c, true)
 	}
 	switch {
 	case measured.Acked == 0 && len(m.Rollbacks) > 0:
 		return NotTested("the faults may have removed every write")
+	case measured.Acked == 0 && model.MayEvict(m) && countAcked(m.Operations) > 0:
+		return NotTested("the service may have evicted every write")
 	case measured.Acked == 0:
 		return inconclusive(gating, noRequiredWrites)
 	case bound == nil && len(m.Answering(m.Down(c))) == 0:

@@ -22,6 +22,9 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	if len(h.Assertions) > 0 {
 		names = append(names, e.builtins[position(All(), assertionsCheck)].Name)
 	}
+	if slices.ContainsFunc(h.ResponseChecks, func(c history.ResponseCheck) bool { return c.Always }) {
+		names = append(names, e.builtins[position(All(), wrongResponsesCheck)].Name)
+	}
 	for _, name := range h.Checkers {
 		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == name })
 		hasGivenWay := isInvariant && slices.Contains(names, builtinPrefix+name)
@@ -46,6 +49,7 @@ func EvaluateWith(checkers []Checker, h *history.History) (metrics.Verdict, []me
 	for _, d := range h.Drivers {
 		findings = append(findings, e.finish(judgeDriver(Shared(e.cycle, model.New), d)))
 	}
+	blameUnrecognizedMisses(h, findings)
 	blameSingleNode(h, findings)
 	addHints(h, findings)
 	addAdvice(h, findings)

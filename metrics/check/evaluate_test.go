@@ -48,7 +48,7 @@ func TestEvaluateVerdict(t *testing.T) {
 func TestEvaluateRunsEveryChecker(t *testing.T) {
 	var want, got []string
 	for _, c := range check.All() {
-		if (c.Family == "" || c.Family == history.Rows) && c.Name != "service_assertions" { // the history has none
+		if (c.Family == "" || c.Family == history.Rows) && c.Name != "service_assertions" && c.Name != "wrong_responses" { // the history has none
 			want = append(want, c.Name)
 		}
 	}

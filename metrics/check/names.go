@@ -13,11 +13,12 @@ import (
 const builtinPrefix = "builtin_"
 
 // Names returns the names of the checkers that judge a family of workloads, in their order. An empty family means history.Rows.
-// It leaves out service_assertions, which judges only the histories that have assertions.
+// It leaves out service_assertions and wrong_responses, which judge only the histories that have their evidence.
 func Names(checkers []Checker, family string) []string {
 	var names []string
 	for _, c := range givingWay(checkers, nil) {
-		if c.judges(cmp.Or(family, history.Rows)) && c.builtin != assertionsCheck && !slices.Contains(names, c.Name) {
+		isOptional := c.builtin == assertionsCheck || c.builtin == wrongResponsesCheck
+		if c.judges(cmp.Or(family, history.Rows)) && !isOptional && !slices.Contains(names, c.Name) {
 			names = append(names, c.Name)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // blameSingleNode keeps a service with one copy from breaking a promise of replication. The checkers of those promises also miss the
-// writes that it has lost. If no other checker does, their failure stays as one of durability.
+// writes that it has lost. If no other checker does, their failure stays as one of durability, if that is promised.
 func blameSingleNode(h *history.History, findings []metrics.Finding) {
 	if len(h.Holding()) > 1 || len(h.Serving()) > 1 {
 		return
@@ -22,7 +22,7 @@ func blameSingleNode(h *history.History, findings []metrics.Finding) {
 			findings[i].Checker = f.Checker
 			findings[i].Guarantee = f.Guarantee
 			findings[i].Numbers = f.Numbers
-		default:
+		case h.Expectations.Guarantees.Durable:
 			findings[i].Guarantee = "durable"
 		}
 	}

@@ -206,6 +206,14 @@ type History struct {
 	Refusals []Refusal `json:"refusals,omitempty"`
 	// Unlisted has a sample of the acknowledged keys that no final list shows, if single reads have found all of that sample.
 	Unlisted []string `json:"unlisted,omitempty"`
+	// ShowedWarmUp is set if a node has listed the write of the warm-up.
+	ShowedWarmUp bool `json:"showed_warm_up,omitempty"`
+	// ListsAtLeader is set if followers refused to be read in full before any fault, so that the leader was read in their place.
+	ListsAtLeader bool `json:"lists_at_leader,omitempty"`
+	// UnrecognizedMiss is set if the description's read did not recognize a missing key before any fault.
+	UnrecognizedMiss *UnrecognizedMiss `json:"unrecognized_miss,omitempty"`
+	// ResponseChecks has the results of the conditions expect and always of the clients' requests.
+	ResponseChecks []ResponseCheck `json:"response_checks,omitempty"`
 	// RepeatsLoad is set if the cycle repeats its load after a rise of resource usage. Otherwise each rise counts as a leak.
 	RepeatsLoad bool `json:"repeats_load,omitempty"`
 	// Checkout is the name of the folder with the description. Messages may have it, and signatures must not.

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"slices"
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
@@ -25,7 +26,20 @@ func audits(h *history.History, f metrics.Finding) (events []Event) {
 		}
 		events = append(events, event(broken, " is broken", cmp.Or(v.Condition, "success")+" is required"))
 	}
-	return append(events, failedRuns(h, f)...)
+	return slices.Concat(events, failedRuns(h, f), wrongResponse(h, f))
+}
+
+// wrongResponse returns the response that has broken the condition always, if a finding is about that.
+func wrongResponse(h *history.History, f metrics.Finding) []Event {
+	for _, c := range h.ResponseChecks {
+		if c.Always && c.Wrong > 0 && f.SeenMS == metrics.Milliseconds(c.At) {
+			return []Event{{
+				At: Offset(c.At), Until: Offset(c.At), Kind: Audit, Nodes: names([]int{c.Node}),
+				Detail: c.Request + " gets a wrong response", Decisive: true, Note: c.Error,
+			}}
+		}
+	}
+	return nil
 }
 
 // failedRuns returns the run of a driver that a finding is about, with the end of its output.

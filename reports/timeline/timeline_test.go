@@ -127,6 +127,9 @@ func cases() map[string]struct {
 		"an_invariant": {func(h *history.History) {
 			h.Invariants = []history.Invariant{{Name: "an_invariant", Evaluations: []history.Evaluation{{Holds: true}, {Began: 220 * ms, Ended: 221 * ms}}}}
 		}, want{timeline.Audit, 220 * ms}},
+		"wrong_responses": {func(h *history.History) {
+			h.ResponseChecks = []history.ResponseCheck{{Request: "read", Always: true, Responses: 9, Wrong: 1, At: 220 * ms, Error: ".ok is not true"}}
+		}, want{timeline.Audit, 220 * ms}},
 		"service_assertions": {func(h *history.History) {
 			h.Assertions = []history.NodeAssertions{{Node: 1, Reported: []history.Assertion{{Kind: history.AssertAlways, Broken: true}}}}
 		}, want{timeline.Log, 250 * ms}},

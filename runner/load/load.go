@@ -108,6 +108,10 @@ type Workload struct {
 
 	// Digest identifies the planned operations, to compare two runs of one seed.
 	Digest string
+
+	// BeginChange is for a workload that mostly reads, and needs IsRead. While a fault waits for changes, it replaces Begin for every
+	// second read, and returns a change.
+	BeginChange func(Call) Request
 }
 
 // Call identifies an operation.

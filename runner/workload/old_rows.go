@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -85,7 +86,7 @@ func readOne(ctx context.Context, r *rows, node int, id string) (isFound bool, e
 
 func resultOf(err error) cluster.WriteResult {
 	if err != nil {
-		return cluster.WriteResult{Err: err}
+		return cluster.WriteResult{Err: err, NotLeader: errors.Is(err, cluster.ErrNotLeader)}
 	}
 	return cluster.WriteResult{Outcome: cluster.Acknowledged}
 }

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 
@@ -93,7 +94,7 @@ func (r *rows) readRow(request load.Request, s step) load.Request {
 		row, exists, err := r.system.(cluster.RowReader).Read(ctx, n, request.ID)
 		switch {
 		case err != nil:
-			return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Refused, Err: err}}
+			return load.Result{WriteResult: cluster.WriteResult{Outcome: cluster.Refused, Err: err, NotLeader: errors.Is(err, cluster.ErrNotLeader)}}
 		case !exists:
 			return readResult(history.Row{})
 		}

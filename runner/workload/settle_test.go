@@ -18,6 +18,7 @@ func reading(node int, keys ...string) history.Observation {
 func TestSettlingFindsLostWrites(t *testing.T) {
 	t.Parallel()
 	h := &history.History{Operations: []history.Operation{{Key: "a", Hash: "h", Outcome: history.OK}, {Key: "b", Hash: "h", Outcome: history.OK}}}
+	h.Expectations.Guarantees.Durable = true
 	unreadable := history.Observation{Node: 2, Error: "connection refused"}
 	for name, test := range map[string]struct {
 		readings []history.Observation

@@ -95,6 +95,7 @@ func (b *Bursts) Prime(ctx context.Context) {
 }
 
 func (b *Bursts) beginBurst(ctx context.Context, changes int) bool {
+	defer b.demand.raise()()
 	began := b.config.Elapsed()
 	b.update(func() {
 		b.quota = burstQuota(b.size, b.config.Clients)
@@ -154,12 +155,15 @@ func (b *Bursts) deal(ctx context.Context, next chan<- int) int {
 			return i
 		}
 		isRead := b.config.Workload.IsRead != nil && b.config.Workload.IsRead(i)
+		isWork := !isRead || mostlyReads(&b.config.Workload) && i%2 == 0 // or reads would use up the quota before the fault
 		b.update(func() {
 			b.inFlight++
 			b.hasSlot = false
 			b.quota = max(0, b.quota-1)
 			if !isRead {
 				b.unacked++
+			}
+			if isWork {
 				b.pending = max(0, b.pending-1)
 			}
 		})

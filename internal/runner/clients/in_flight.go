@@ -14,6 +14,7 @@ var ErrFinished = errors.New("the load ended before the fault could be injected"
 
 // AwaitSent waits until n writes and deletes of the part are sent completely, or could not be sent.
 func (p *Part) AwaitSent(ctx context.Context, n int) error {
+	defer p.demand.raise()()
 	for {
 		sent, changed := p.progress()
 		if sent >= n {
@@ -52,6 +53,35 @@ func (p *Part) Changes() int {
 	return n
 }
 
+// Moments returns the number of points in the part at which a fault can begin: one for each change. If those are rare, each operation
+// has one, because the first change may come at the very end.
+func (p *Part) Moments() int {
+	if mostlyReads(&p.config.Workload) {
+		return p.to - p.from
+	}
+	return p.Changes()
+}
+
+// AwaitMoment waits for one of Moments, counted from 1. A change has just been sent then.
+func (p *Part) AwaitMoment(ctx context.Context, n int) error {
+	if !mostlyReads(&p.config.Workload) {
+		return p.AwaitSent(ctx, n)
+	}
+	// As many changes as clients precede the fault, so that it has data to lose.
+	changes := min(p.config.Clients+1, (n+1)/2)
+	p.awaitBegun(ctx, n-2*changes)
+	return p.AwaitSent(ctx, p.Sent()+changes)
+}
+
+// awaitBegun waits until n operations of the part have begun.
+func (p *Part) awaitBegun(ctx context.Context, n int) {
+	select {
+	case <-p.performed.reaches(p.performedBefore + n):
+	case <-p.finished:
+	case <-ctx.Done():
+	}
+}
+
 // Primary returns the node that clients write to. If they use all nodes of a system with a leader, it returns the one with the most unanswered requests.
 func (l *Load) Primary() int {
 	l.mu.Lock()
@@ -75,6 +105,7 @@ const (
 
 // AwaitRecentRequest implements fault.Requests.
 func (p *Part) AwaitRecentRequest(ctx context.Context) error {
+	defer p.demand.raise()()
 	timeout, maxAge := time.After(maxRequestWait), time.Duration(maxProgress*float64(p.usualLatency()))
 	for {
 		p.mu.Lock()
@@ -151,6 +182,7 @@ func (l *Load) Drain(ctx context.Context) (int, error) {
 
 // AwaitAcked implements fault.Requests.
 func (p *Part) AwaitAcked(ctx context.Context, n int) (node int, err error) {
+	defer p.demand.raise()()
 	for first := -1; ; {
 		p.mu.Lock()
 		acked, changed := p.acked, p.changed

@@ -47,6 +47,8 @@ type Load struct {
 	searching atomic.Int64 // clients in awaitRetry
 	gate      gate         // of all clients
 	probeGate gate
+	demand    changeDemand
+	performed counter // of the planned operations that have begun
 
 	mu           sync.Mutex // guards the fields below
 	primary      int        // the node that clients write to
@@ -76,6 +78,9 @@ type Part struct {
 	held       heldOperations // guarded by mu
 	paced      heldOperations // the same for a Pacer
 	burst      chan struct{}  // see Burst
+
+	performedBefore int          // in earlier parts
+	clockStart      atomic.Int64 // a time.Duration: the end of LeadIn
 }
 
 // New prepares a load.
@@ -109,6 +114,7 @@ func (l *Load) Next(parts int) *Part {
 	total := l.config.Operations
 	part := &Part{Load: l, from: l.begun, to: min(total, l.begun+(total+parts-1)/parts), sentBefore: l.sent, finished: make(chan struct{})}
 	l.begun, part.burst = part.to, make(chan struct{}, 1)
+	part.performedBefore = l.performed.value()
 	return part
 }
 
@@ -179,7 +185,8 @@ type request struct {
 func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct{}) history.Operation {
 	l.gate.await(ctx)
 	l.mu.Lock()
-	r := l.begin(call, l.config.Workload.Begin(call))
+	r := l.begin(call, l.demand.begin(&l.config.Workload, call))
+	l.performed.add()
 	l.mu.Unlock()
 	r.giveUp = giveUp
 	return l.send(load.WithClient(ctx, call.Client), r)
@@ -187,7 +194,7 @@ func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct
 
 func (l *Load) send(ctx context.Context, r request) history.Operation {
 	if r = l.tracked(r); r.Kind == history.Read {
-		return l.recordResult(r, r.Send(ctx, l.config.Nodes[r.node], func() {}))
+		return l.recordResult(r, read(ctx, l, r))
 	}
 	return l.recordResult(r, l.change(ctx, r))
 }
@@ -222,7 +229,10 @@ func (l *Load) recordResult(r request, result load.Result) history.Operation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	op, isRead := &l.operations[r.index], r.Kind == history.Read
-	op.Returned, l.ended = l.config.Elapsed(), append(l.ended, r.index)
+	op.Returned = l.config.Elapsed()
+	if !isRead || !result.NotLeader { // the liveness check would take it for a stuck key
+		l.ended = append(l.ended, r.index)
+	}
 	op.Code, op.QuorumNotMet, op.NotFound, op.Mismatch = result.Code, result.QuorumNotMet, result.NotFound, result.Mismatch
 	op.ID, op.Acks, op.Version = cmp.Or(result.ID, op.ID), result.Acks, result.Version
 	op.Hash, op.Data = cmp.Or(result.Hash, op.Hash), cmp.Or(result.Data, op.Data)

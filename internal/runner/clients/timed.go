@@ -49,9 +49,11 @@ func (p *Part) RunUntil(ctx context.Context, stop <-chan struct{}, length time.D
 // deal hands out operations in small batches, so that they also overlap at a low rate. Half of the clients are a reserve that
 // joins one by one while the others hang. Otherwise, all would wait for their timeouts long after the service has recovered.
 func (p *Part) deal(ctx context.Context, next chan<- int, active chan<- struct{}, length time.Duration) {
-	began, batch := time.Now(), (p.config.Clients+3)/4
+	began := p.config.Elapsed()
+	batch := (p.config.Clients + 3) / 4
 	for i, size := p.from, p.config.Clients; i < p.to; {
-		left := max(length-time.Since(began), time.Since(began)/2)
+		spent := p.config.Elapsed() - max(began, time.Duration(p.clockStart.Load()))
+		left := max(length-spent, spent/2)
 		pause := time.After(left * time.Duration(batch) / time.Duration(p.to-i))
 		for end := min(i+size, p.to); i < end; i++ {
 			select {
@@ -75,6 +77,23 @@ func (p *Part) deal(ctx context.Context, next chan<- int, active chan<- struct{}
 			return
 		}
 	}
+}
+
+// LeadIn lets a timed round have acknowledged changes before its faults. It takes no more than a third of the operations, also if the
+// service declines them. RunUntil then spreads the others over the whole length of the round.
+func (p *Part) LeadIn(ctx context.Context) {
+	const share = 3
+	ctx, cancel := context.WithCancel(ctx)
+	var limit sync.WaitGroup
+	limit.Go(func() {
+		p.awaitBegun(ctx, max((p.to-p.from)/share, p.config.Clients+1)) // a client has had a response by then
+		cancel()
+	})
+	p.Burst(ctx, 0)
+	_, _ = p.AwaitAcked(ctx, p.config.Clients+1) // the checkers notice if there are none
+	cancel()
+	limit.Wait()
+	p.clockStart.Store(int64(p.config.Elapsed()))
 }
 
 // Burst lets the clients of RunUntil or StartBursts work without a pause for a moment. It waits briefly until they have sent some changes.

@@ -163,10 +163,11 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 	if err := c.warmUp(ctx); err != nil {
 		return err
 	}
+	c.observer.learnFollowers(ctx, c.warmUpNamespace())
+	c.finalList.calibrate(ctx, c.warmUpNamespace(), c.warmer.firstID)
 	c.load.createClients(ctx)
 	c.load.startBackground(ctx)
 	c.liveness.start(ctx, c.warmUpNamespace())
-	c.finalList.calibrate(ctx, c.warmUpNamespace())
 	c.drivers.begin(ctx)
 	c.profile.watchNodes(ctx)
 	return nil
@@ -289,6 +290,6 @@ func (c *cycle) finalRead(ctx context.Context) error {
 		return err
 	}
 	c.finalList.findUnlisted(ctx)
-	c.liveness.finish(ctx, c.finalList.steps())
+	c.liveness.finish(ctx, c.finalList.steps(c.liveness.monitor))
 	return nil
 }

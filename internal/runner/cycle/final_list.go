@@ -3,6 +3,7 @@ package cycle
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -27,25 +28,27 @@ type finalList struct {
 
 // reader returns nil unless the description has both a list and a single read.
 func (l *finalList) reader() cluster.RowReader {
-	described, isDescribed := l.plan.server.(interface{ Offers(operation string) bool })
-	if !isDescribed || !described.Offers("read") || l.plan.traits.ReadsSingleKeys || !l.rec.history.HasRows() {
+	if l.plan.traits.ReadsSingleKeys {
 		return nil
 	}
-	reader, _ := l.plan.server.(cluster.RowReader)
-	return reader
+	return describedReader(l.plan)
 }
 
-// calibrate finds out whether values can be compared. A description that only needs to find rows may return them in an envelope.
-func (l *finalList) calibrate(ctx context.Context, namespace string) {
-	reader := l.reader()
-	if reader == nil || l.past.hasFinished || l.past.readShowsValues {
+// calibrate tries the single read once on a cluster that has had no fault, with a row of the warm-up.
+func (l *finalList) calibrate(ctx context.Context, namespace, writtenID string) {
+	reader := describedReader(l.plan)
+	if reader == nil {
 		return
 	}
-	node := l.nodes.writer(ctx)
-	if rows := l.observer.readNode(ctx, history.DuringLoad, node, namespace).Rows; len(rows) > 0 {
-		row, isFound, _ := reader.Read(ctx, l.nodes.node(node).Config(), rows[0].ID) // the liveness check reports an error
-		l.past.readShowsValues = isFound && history.ContentHash(row.Value) == rows[0].Hash
+	if !l.past.read.isKnown && len(l.plan.precededBy) == 0 {
+		n := l.nodes.node(l.nodes.writer(ctx)).Config()
+		if l.plan.traits.ReadsSingleKeys { // a full read would meet the keys of refused writes
+			l.past.read = calibrateRead(ctx, reader, n, history.Row{ID: writtenID})
+		} else if rows := l.observer.readNode(ctx, history.DuringLoad, n.Index, namespace).Rows; len(rows) > 0 {
+			l.past.read = calibrateRead(ctx, reader, n, rows[0])
+		}
 	}
+	l.rec.withHistory(func(h *history.History) { h.UnrecognizedMiss = l.past.read.unrecognizedMiss })
 }
 
 // findUnlisted records a sample of the keys that no node lists, if single reads find all of it. Otherwise some are really lost.
@@ -95,16 +98,25 @@ type listedRow struct {
 	node int
 }
 
-// steps returns the step of the liveness check that reads a sample of the listed rows, each at a node that lists it.
-func (l *finalList) steps() []load.Step {
+// steps returns the step of the liveness check that reads a sample of the listed rows, each at a node that lists it. If that
+// node leaves reads to others, as a standby does, the node of the attempt reads the row.
+func (l *finalList) steps(monitor *liveness.Monitor) []load.Step {
 	reader := l.reader()
 	if reader == nil {
 		return nil
 	}
 	open := spread(l.listedInOrder(), confirmedRows)
-	try := func(ctx context.Context, _ int) load.Attempt {
+	try := func(ctx context.Context, node int) load.Attempt {
 		for ; len(open) > 0; open = open[1:] {
-			if err := l.confirm(ctx, reader, open[0]); err != nil {
+			row := open[0]
+			if monitor.MayRefuse("read", row.node) {
+				row.node = node
+			}
+			err := l.confirm(ctx, reader, row)
+			if errors.Is(err, cluster.ErrNotLeader) && row.node != node {
+				err = l.confirm(ctx, reader, listedRow{row.Row, node})
+			}
+			if err != nil {
 				return liveness.FromError(err)
 			}
 		}
@@ -144,7 +156,7 @@ func (l *finalList) confirm(ctx context.Context, reader cluster.RowReader, row l
 		return slices.ContainsFunc(o.Rows, func(other history.Row) bool { return other.Key == row.Key && other.Hash == hash })
 	}
 	final := l.rec.history.ByNamespace()[0].LastObservationsAt(history.AtFinal)
-	if isFound && (!l.past.readShowsValues || slices.ContainsFunc(final, hasValue)) { // the node may pass the read on
+	if isFound && (!l.past.read.showsValues || slices.ContainsFunc(final, hasValue)) { // the node may pass the read on
 		return nil
 	}
 	again := l.observer.readNode(ctx, history.DuringLoad, row.node, l.rec.history.Namespace)

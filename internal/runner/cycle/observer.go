@@ -3,8 +3,10 @@ package cycle
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"chaosctl/cluster"
@@ -22,6 +24,10 @@ type observer struct {
 	rec   *recorder
 	nodes *nodeSet
 	load  *loadDriver
+
+	// followsLeader lets another node stand in for one that leaves its list to the leader.
+	followsLeader atomic.Bool
+	hasFollowed   atomic.Bool
 }
 
 // startInterval is the time between two attempts to read new nodes.
@@ -30,6 +36,7 @@ const startInterval = 20 * time.Millisecond
 // observeStart reads all nodes before the first write. Some systems answer health checks before they can be read, so it
 // tries again until ready ends.
 func (ob *observer) observeStart(ctx, ready context.Context) {
+	ob.followsLeader.Store(true)
 	ticker := time.NewTicker(startInterval)
 	defer ticker.Stop()
 	for {
@@ -44,6 +51,20 @@ func (ob *observer) observeStart(ctx, ready context.Context) {
 		case <-ticker.C:
 		}
 	}
+}
+
+// learnFollowers decides after the warm-up whether followers refuse lists by design. A node that does so only during an election must
+// show its own copy later, or the leader's would hide a difference.
+func (ob *observer) learnFollowers(ctx context.Context, warmUpSpace string) {
+	mayRefuse := ob.hasFollowed.Swap(false) || ob.plan.traits.ReadsSingleKeys // then the start had no key to ask for
+	if nodes := ob.nodes.readable(); mayRefuse && len(nodes) > 1 && ob.load.workload.Read != nil {
+		for _, node := range nodes {
+			ob.readNode(ctx, history.DuringLoad, node, warmUpSpace)
+		}
+	}
+	isByDesign := ob.hasFollowed.Load()
+	ob.followsLeader.Store(isByDesign)
+	ob.rec.withHistory(func(h *history.History) { h.ListsAtLeader = isByDesign })
 }
 
 // read reads nodes in parallel, and the namespaces of each node one after the other.
@@ -87,6 +108,10 @@ func (ob *observer) readNodeWith(ctx context.Context, read readFunc, stage histo
 	mayReadOthers := ob.plan.traits.Routed && !ob.plan.traits.Sharded // a shard lists only its own keys
 	isOwnResponse := slices.Equal(responders, []int{node})
 	o.Routed = (mayReadOthers || len(responders) > 0) && !isOwnResponse
+	if errors.Is(err, cluster.ErrNotLeader) && ob.followsLeader.Load() {
+		o.Routed = true
+		reading, err = ob.readLeader(ctx, read, space, err)
+	}
 	o.Ended = ob.rec.elapsed()
 	o.Pages = reading.Pages
 	o.PageSize = reading.PageSize
@@ -97,6 +122,25 @@ func (ob *observer) readNodeWith(ctx context.Context, read readFunc, stage histo
 		o.Rows = reading.Rows
 	}
 	return o
+}
+
+// readLeader reads the leader for a follower. Without a leader, it returns the refusal of the follower.
+func (ob *observer) readLeader(ctx context.Context, read readFunc, space string, refusal error) (load.Reading, error) {
+	ob.hasFollowed.Store(true)
+	candidates := ob.plan.roles.Serving(ob.plan.settings.Nodes)
+	if leader := ob.nodes.leader(ctx, cluster.AnyNode); leader != cluster.AnyNode {
+		candidates = []int{leader}
+	}
+	for _, node := range candidates {
+		if !ob.nodes.isRunning(node) {
+			continue
+		}
+		reading, err := ob.readWithinLimits(ctx, read, ob.nodes.node(node).Config(), space)
+		if !errors.Is(err, cluster.ErrNotLeader) {
+			return reading, err
+		}
+	}
+	return load.Reading{}, refusal
 }
 
 // readWithinLimits reads a node. An answer beyond a limit ends the campaign: the limit is that of the harness, and no verdict can rest on it.

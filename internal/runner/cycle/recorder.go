@@ -19,6 +19,7 @@ import (
 	"chaosctl/internal/runner/cycle/behaviour"
 	"chaosctl/internal/runner/cycle/values"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/exchange"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 	"chaosctl/metrics/history"
@@ -119,6 +120,27 @@ func (r *recorder) addLeader(node int) {
 	})
 }
 
+func (r *recorder) addResponseCheck(c exchange.Check) {
+	r.withHistory(func(h *history.History) {
+		i := slices.IndexFunc(h.ResponseChecks, func(sum history.ResponseCheck) bool { return sum.Request == c.Path && sum.Always == c.IsAlways })
+		if i < 0 {
+			i = len(h.ResponseChecks)
+			h.ResponseChecks = append(h.ResponseChecks, history.ResponseCheck{Request: c.Path, Always: c.IsAlways})
+		}
+		sum := &h.ResponseChecks[i]
+		sum.Responses++
+		if c.Err == nil {
+			return
+		}
+		sum.Wrong++
+		if sum.Wrong == 1 {
+			sum.Node = c.Node
+			sum.At = r.elapsed()
+			sum.Error = c.Err.Error()
+		}
+	})
+}
+
 // decide records a random choice.
 func (r *recorder) decide(name, format string, args ...any) {
 	r.mu.Lock()
@@ -185,10 +207,11 @@ func (r *recorder) extendTeardown(err error) {
 	}
 }
 
-// interruptible returns a context that interrupt ends, and so does an unreadable response.
+// interruptible returns a context that interrupt ends, and so does an unreadable response. Its checks of responses enter the history.
 func (r *recorder) interruptible(ctx context.Context) (_ context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	r.interrupt = cancel
+	ctx = exchange.WithChecks(ctx, r.addResponseCheck)
 	return unreadable.WithHandler(ctx, r.stopAtUnreadable), func() { cancel(nil) }
 }
 

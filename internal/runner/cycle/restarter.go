@@ -10,6 +10,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -22,14 +23,14 @@ type restarter struct {
 	cleanup  *cleanupStack
 	past     *pastCycles
 
-	hasRestarted bool // killed nodes were restarted in this round
+	hasRestarted bool // killed nodes were restarted in this round, also by another program
 }
 
 // restartKilled restarts the killed nodes on their own data, cut off from the others, reads the
 // contents of their disks, and reconnects them. Nodes that cannot be read on their own stay connected.
 func (r *restarter) restartKilled(ctx context.Context) error {
 	killed := r.nodes.killed()
-	r.hasRestarted = len(killed) > 0
+	r.rec.withHistory(func(h *history.History) { r.hasRestarted = len(killed) > 0 || metrics.NeedsSecondSettling(h) })
 	for _, node := range killed {
 		if err := attach.AwaitLaunch(ctx, r.nodes.node(node)); err != nil {
 			return err
@@ -102,10 +103,11 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 func (r *restarter) readFirst(ctx context.Context, node int) {
 	deadline := r.rec.elapsed() + r.plan.settings.recoveryLimit()
 	isDamaged := slices.Contains(r.rec.history.CorruptedNodes(), node)
+	isFollower := func(readings []history.Observation) bool { return r.rec.history.ListsAtLeader && readings[0].Routed }
 	var readings []history.Observation
 	poll(ctx, func(int) bool {
 		readings = r.observer.read(ctx, history.AtFirst, []int{node})
-		if !anyUnreadable(readings) || isDamaged || !r.nodes.isRunning(node) {
+		if !anyUnreadable(readings) || isDamaged || isFollower(readings) || !r.nodes.isRunning(node) {
 			return true
 		}
 		r.past.needsPeersToRead = r.past.needsPeersToRead || r.rec.elapsed() > deadline

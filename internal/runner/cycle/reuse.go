@@ -3,6 +3,7 @@ package cycle
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"chaosctl/internal/runner/cycle/behaviour"
@@ -43,9 +44,9 @@ type pastCycles struct {
 	hasWarmedUp       bool  // a cycle has reached its load
 	hasSettleTimedOut bool  // the nodes of a cycle did not agree in time
 	needsPeersToRead  bool  // a restarted node could not be read while it was cut off
-	readShowsValues   bool  // before any fault, a single read has returned the value that a list had
 	hasFinished       bool  // a cycle has its result
 	wasShort          bool  // the last attempt took at most shortCycle
+	read              readCalibration
 	behaviours        behaviour.Known
 	served            map[string]liveness.Known // by workload and number of nodes
 
@@ -59,4 +60,17 @@ func (p *pastCycles) clusterFailed(err error) error {
 		return err
 	}
 	return &event.StopReason{Code: event.NotReady, Message: err.Error()}
+}
+
+// wasUsedUp reports whether an application on a reused cluster has declined the warm-up, or every change after it. Earlier cycles may
+// have bought the whole stock of a shop, so only a new cluster can show whether the service works.
+func wasUsedUp(c *cycle) bool {
+	if c.plan.workload.Family != history.Applications || len(c.plan.precededBy) == 0 {
+		return false
+	}
+	if stop := c.rec.stopReason; stop != nil {
+		return stop.Code == event.WriteRefused
+	}
+	isDeclined := func(op history.Operation) bool { return op.Kind != history.Read && op.Code != 0 && !op.IsServerError() }
+	return len(c.rec.history.Acked()) == 0 && slices.ContainsFunc(c.rec.history.Operations, isDeclined)
 }

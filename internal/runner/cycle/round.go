@@ -157,8 +157,7 @@ func (r *round) awaitFirstAcks(ctx context.Context) {
 	if len(r.faults) > 0 && !r.faults[0].atOnce && r.bursts == nil {
 		limited, cancel := context.WithTimeout(ctx, leadIn)
 		defer cancel()
-		r.part.Burst(limited, 0)
-		_, _ = r.part.AwaitAcked(limited, r.plan.settings.clients()+1) // the checkers notice if there are none
+		r.part.LeadIn(limited)
 	}
 }
 
@@ -193,9 +192,9 @@ func (r *round) awaitTrigger(ctx context.Context, f *scheduledFault, at *trigger
 	if r.isTimed {
 		return nil
 	}
-	*at = drawTrigger(r.plan, f, r.part.Changes(), *at)
+	*at = drawTrigger(r.plan, f, r.part.Moments(), *at)
 	r.rec.decide(string(f.purpose("trigger")), "write %d sent + %v", at.sent, at.delay)
-	err := r.part.AwaitSent(ctx, at.sent)
+	err := r.part.AwaitMoment(ctx, at.sent)
 	if err == nil && !f.Spec.Steps {
 		wait.Sleep(ctx, at.delay)
 	}

@@ -164,7 +164,8 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 	defer release()
 	c.run(ctx, stages)
 	suspicion := suspectHooks(c)
-	if c.isReusable() {
+	isUsedUp := wasUsedUp(c)
+	if c.isReusable() && !isUsedUp {
 		result = c.rec.result()
 		repeat = isRepeated(result.Record)
 		if c.rec.stopReason == nil && (repeat || c.plan.mayContinueAfter(result.Record)) {
@@ -186,6 +187,9 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 		result.Record.HarnessError = &stop.Message
 	}
 	if result.Record.Verdict != metrics.Pass && !result.Record.Interrupted {
+		if isUsedUp && result.Record.Verdict != metrics.Fail && (stop == nil || stop.Code == event.WriteRefused) {
+			return r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat) // on a new cluster
+		}
 		if tmp != nil && needsHostTmp(result.Record, c.logs.saysCrossDevice) && tmp.Share() == nil {
 			result, repeat = r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
 			result.Record.Notes = append(result.Record.Notes, tmpShared)

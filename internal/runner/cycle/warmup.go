@@ -2,6 +2,7 @@ package cycle
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -9,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
+	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
 
@@ -33,6 +35,8 @@ type warmer struct {
 	observer *observer
 	usage    *usageSampler
 	past     *pastCycles
+
+	firstID string // of the first write that was acknowledged
 }
 
 // limits returns the time for one write, which may have to connect first, and for all attempts on a node.
@@ -62,12 +66,13 @@ func (w *warmer) run(ctx context.Context, space string) error {
 		return context.Cause(ctx)
 	case isRefusal(last):
 		return &event.StopReason{Code: event.WriteRefused, Message: fmt.Sprintf(
-			"the system refused the warm-up write (status %d): %s", last.Code, last.Body)}
+			"the system refused the warm-up write (status %d): %s", last.Code, reasonOf(last))}
 	case last.Outcome != cluster.Acknowledged && time.Since(began) < timeout:
 		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged before its node exited: %s", describe(last)))
 	case last.Outcome != cluster.Acknowledged:
 		return w.past.clusterFailed(fmt.Errorf("no warm-up write was acknowledged within %v: %s", timeout, describe(last)))
 	}
+	w.firstID = last.ID
 	w.usage.sample(ctx)
 	var visible sync.WaitGroup
 	visible.Go(func() { w.awaitVisible(ctx, space) })
@@ -153,8 +158,10 @@ func (w *warmer) acceptsWrites(ctx context.Context, n cluster.NodeConfig, space 
 	return accepts
 }
 
-// isRefusal reports whether a node was reached and refused a write.
-func isRefusal(r cluster.WriteResult) bool { return r.Outcome == cluster.Refused && r.Code != 0 }
+// isRefusal reports whether a node was reached and refused a write, or a later step of an operation.
+func isRefusal(r cluster.WriteResult) bool {
+	return (r.Outcome == cluster.Refused || r.Mismatch) && r.Code != 0
+}
 
 // awaitVisible waits until every node shows the warm-up write. A node that never does is
 // no error yet: the checkers judge it after the workload.
@@ -170,7 +177,11 @@ func (w *warmer) awaitVisible(ctx context.Context, space string) {
 		nodes.Go(func() {
 			poll(limited, func(int) bool {
 				contents, err := w.observer.readWithinLimits(limited, w.load.workload.Read, n.Config(), space)
-				return err == nil && len(contents.Rows) > 0
+				isVisible := err == nil && len(contents.Rows) > 0
+				if isVisible {
+					w.rec.withHistory(func(h *history.History) { h.ShowedWarmUp = true })
+				}
+				return isVisible || errors.Is(err, cluster.ErrNotLeader)
 			})
 			if w.plan.traits.Sharded { // most nodes never get the key
 				cancel()
@@ -178,6 +189,13 @@ func (w *warmer) awaitVisible(ctx context.Context, space string) {
 		})
 	}
 	nodes.Wait()
+}
+
+func reasonOf(refusal cluster.WriteResult) string {
+	if refusal.Body == "" && refusal.Err != nil {
+		return refusal.Err.Error()
+	}
+	return refusal.Body
 }
 
 func describe(r cluster.WriteResult) string {

@@ -3,6 +3,7 @@ package liveness
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -91,7 +92,7 @@ func describe(r cluster.WriteResult) string {
 // FromError returns the result of a request that has only an error to show.
 func FromError(err error) load.Attempt {
 	if err != nil {
-		return load.Attempt{WriteResult: cluster.WriteResult{Err: err}}
+		return load.Attempt{WriteResult: cluster.WriteResult{Err: err, NotLeader: errors.Is(err, cluster.ErrNotLeader)}}
 	}
 	return load.Attempt{WriteResult: cluster.WriteResult{Outcome: cluster.Acknowledged}}
 }

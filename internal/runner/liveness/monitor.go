@@ -159,6 +159,12 @@ func (m *Monitor) Finish(ctx context.Context, last []load.Step) []history.Operat
 	return failed
 }
 
+// MayRefuse reports whether a node may leave an operation to others: it did so before the faults, or it was the only one that did not.
+func (m *Monitor) MayRefuse(operation string, node int) bool {
+	servers := m.baseline.servers[operation]
+	return len(servers) == 1 || !slices.Contains(servers, node)
+}
+
 func (m *Monitor) newPeriod(owing []int) period {
 	return period{owing: owing, began: m.config.Elapsed(), checkedAt: history.Never}
 }

@@ -29,6 +29,7 @@ func (c *testCluster) diagnoses() []step {
 	values := valuesOf("value " + hardToEncode) // that the nodes must show
 	var id string                               // of the first key
 	var emptyErr error                          // from reading nodes without keys
+	c.ids = map[string]string{}
 	steps := []step{{name: "start", isBasic: true, run: func(ctx context.Context) (string, error) {
 		began := time.Now()
 		err := c.start(ctx)
@@ -120,11 +121,9 @@ func (c *testCluster) write(ctx context.Context, values map[string]string) (id s
 		if err := explain(r); err != nil {
 			return "", err
 		}
-		if i == 0 {
-			id = r.ID
-		}
+		c.ids[key] = r.ID
 	}
-	return id, nil
+	return c.ids[checkedKey(0)], nil
 }
 
 // explain returns an error unless a change was acknowledged.
@@ -168,7 +167,7 @@ func (c *testCluster) checkRead(ctx context.Context, id, value string) (string, 
 	const works = "a read returned what was written"
 	if strings.HasSuffix(id, checkedKey(0)) { // else the service chooses the ids, and may refuse another form
 		if _, found, err := reader.Read(ctx, node, id+"-missing"); found || err != nil {
-			problem := fmt.Errorf("a missing key is not recognized, so campaigns may blame the service; describe its response under read.not_found, "+
+			problem := fmt.Errorf("a missing key is not recognized, so campaigns may be inconclusive; describe its response under read.not_found, "+
 				"with a code or words that only this response has: %w", cmp.Or(err, errors.New("it counts as a value")))
 			if c.service.ReadsSingleKeys { // one missing key then makes the whole node unreadable
 				return "", problem
@@ -197,8 +196,12 @@ func (c *testCluster) awaitRows(ctx context.Context, values map[string]string) (
 	}
 	for _, i := range c.roles.Serving(c.Nodes) {
 		err := await(func() error {
-			rows, err := c.listRows(ctx, c.configs()[i])
-			return cmp.Or(err, compareRows(c.roles.Label(i), rows, values))
+			n := c.configs()[i]
+			rows, err := c.listRows(ctx, n)
+			if err != nil {
+				return err
+			}
+			return compareRows(c.roles.Label(i), rows, withoutEvicted(ctx, c, n, rows, values))
 		})
 		if err != nil {
 			return "", err
@@ -212,6 +215,11 @@ func (c *testCluster) listRows(ctx context.Context, n cluster.NodeConfig) ([]clu
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not list its keys within %v", c.roles.Label(n.Index), limit))
 	defer cancel()
 	contents, err := c.system.ReadAll(ctx, n, c.space)
+	if errors.Is(err, cluster.ErrNotLeader) {
+		if leader, leaderErr := c.primary(ctx); leaderErr == nil {
+			contents, err = c.system.ReadAll(ctx, leader, c.space)
+		}
+	}
 	return contents.Rows, err
 }
 

@@ -246,12 +246,14 @@ type testCluster struct {
 	lab        lab.Lab
 	service    system.Kind
 	roles      history.Roles
-	space      string        // the namespace of a check
-	attached   attach.Server // nil unless the service runs already
-	leader     int           // of the cluster of the diagnoses
-	isHealthy  bool          // such a service was so at first
-	keysLeft   string        // the warning of a cycle that could not remove its keys from it
-	disconnect func() error  // of a cluster.Connector
+	space      string            // the namespace of a check
+	attached   attach.Server     // nil unless the service runs already
+	leader     int               // of the cluster of the diagnoses
+	isHealthy  bool              // such a service was so at first
+	ids        map[string]string // of the keys that the diagnoses have written
+	mayEvict   bool              // it is not durable, and has shown that it stores keys
+	keysLeft   string            // the warning of a cycle that could not remove its keys from it
+	disconnect func() error      // of a cluster.Connector
 }
 
 func (c *testCluster) start(ctx context.Context) error {

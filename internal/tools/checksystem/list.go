@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -42,6 +44,7 @@ func (c *testCluster) checkEmpty(ctx context.Context) error {
 // checkList expects the values on all nodes. Then it adds many keys, because a list may return only its first page.
 func (c *testCluster) checkList(ctx context.Context, values map[string]string) (string, error) {
 	details, err := c.awaitRows(ctx, values)
+	c.mayEvict = !c.Guarantees.Durable
 	if err != nil || c.service.ReadsSingleKeys {
 		return details, err
 	}
@@ -55,6 +58,24 @@ func (c *testCluster) checkList(ctx context.Context, values map[string]string) (
 			missing.shown, missing.want, missing.node)
 	}
 	return strings.Join(append([]string{details}, refusals...), "; "), err
+}
+
+// withoutEvicted returns the values that a node must list. A cache need not list a key, unless a single read still finds it.
+func withoutEvicted(ctx context.Context, c *testCluster, n cluster.NodeConfig, rows []cluster.Row, values map[string]string) map[string]string {
+	if !c.mayEvict {
+		return values
+	}
+	reader, canRead := c.system.(cluster.RowReader)
+	kept := maps.Clone(values)
+	maps.DeleteFunc(kept, func(key, value string) bool {
+		isListed := slices.ContainsFunc(rows, func(row cluster.Row) bool { return row.Key == key })
+		if isListed || !canRead {
+			return !isListed
+		}
+		row, isFound, _ := reader.Read(ctx, n, c.ids[key]) // the step read reports an error
+		return !isFound || row.Value != value
+	})
+	return kept
 }
 
 // writeMany writes more keys and adds the acknowledged ones to the values. A slow service gets as many, or they would fit into one
@@ -78,6 +99,7 @@ func (c *testCluster) writeMany(ctx context.Context, values map[string]string) (
 			switch r.Outcome {
 			case cluster.Acknowledged:
 				values[key] = value
+				c.ids[key] = r.ID
 			case cluster.Refused:
 				refused, reason = refused+1, answerOf(r)
 			default:

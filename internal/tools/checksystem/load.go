@@ -37,8 +37,16 @@ func (c *cycleCheck) loadSteps() []step {
 		{name: "operations", isBasic: true, run: c.checkOperations},
 		{name: "drivers", run: noted(drivers)},
 		{name: "invariants", isBasic: true, run: c.checkInvariants},
-		{name: "load", isBasic: true, applies: mayHaveFindings, run: func(context.Context) (string, error) { return "", c.quiet.err("") }},
+		{name: "load", isBasic: true, applies: mayHaveFindings, run: c.checkFindings},
 	}
+}
+
+func (c *cycleCheck) checkFindings(context.Context) (string, error) {
+	var warnings []string
+	for _, u := range c.quiet.Record.UnexpectedResponses {
+		warnings = append(warnings, fmt.Sprintf("Warning: %d of %d successful responses to %s broke its expect: %s", u.Wrong, u.Responses, u.Request, u.Error))
+	}
+	return strings.Join(warnings, ". "), c.quiet.err("")
 }
 
 // runQuiet runs a cycle without a fault. An existing service is spared one that has nothing to show.

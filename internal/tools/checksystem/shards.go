@@ -32,11 +32,11 @@ func (c *testCluster) compareShards(ctx context.Context, values map[string]strin
 			return err
 		}
 	}
-	if len(copies) < len(values) {
+	if len(copies) < len(values) && !c.mayEvict {
 		return &missingRows{"the cluster", len(copies), len(values)}
 	}
 	for _, key := range slices.Sorted(maps.Keys(copies)) {
-		if copies[key] < needed {
+		if copies[key] < needed && !c.mayEvict {
 			return fmt.Errorf("%s has %d of %d copies: a node must also list the keys of which it is a replica", key, copies[key], c.Quorum)
 		}
 	}

@@ -64,13 +64,20 @@ func (m *Model) Last(stage history.Stage) Checkpoint {
 	return last
 }
 
-// LastSettling returns the second settling of the last round if that had to restart a node, and else the first one.
+// NeedsSecondSettling reports whether a node that must return was still down when the first settling of the last round began. That
+// includes a pod that Kubernetes has brought back during that settling.
+func NeedsSecondSettling(m *Model) bool {
+	began := m.Last(history.AtSettleA).since
+	wasDown := func(c *condition) bool { return c.fault != nil && c.possible.Until > began }
+	return len(without(m.nodes(down, wasDown), m.GoneNodes())) > 0
+}
+
+// LastSettling returns the second settling of the last round if that needed one, and else the first one.
 func (m *Model) LastSettling() Checkpoint {
-	first := m.Last(history.AtSettleA)
-	if len(without(m.nodes(down, func(c *condition) bool { return c.fault != nil && c.possible.Until > first.since }), m.GoneNodes())) > 0 {
+	if NeedsSecondSettling(m) {
 		return m.Last(history.AtSettleB)
 	}
-	return first
+	return m.Last(history.AtSettleA)
 }
 
 // Earlier returns the checkpoints after which another fault began. That fault does not excuse their violations.

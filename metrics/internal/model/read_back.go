@@ -64,5 +64,8 @@ func toleratedOperations(m *Model) (all []Excuse) {
 	return all
 }
 
-// HidesCopies reports whether readings cannot show which nodes have a key, because a shard passes each read on.
-func HidesCopies(m *Model) bool { return m.Expectations.Sharded && m.Expectations.ReadsSingleKeys }
+// HidesCopies reports whether readings cannot show which nodes have a key, because a shard passes each read on, or only the
+// leader can be read.
+func HidesCopies(m *Model) bool {
+	return m.Expectations.Sharded && m.Expectations.ReadsSingleKeys || m.ListsAtLeader
+}

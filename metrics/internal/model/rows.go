@@ -109,7 +109,7 @@ func (r *Rows) writesAfter(after time.Duration, o history.Observation) []*histor
 // counts only if a reading has it.
 func (r *Rows) Expected(c Checkpoint, readings []history.Observation) []*history.Operation {
 	m, required := r.Model, r.RequiredAt(history.Observation{Began: c.At, Ended: c.At})
-	if !m.MustShow(c) {
+	if !MustKeep(m, c) {
 		held := r.HeldByAny(readings)
 		return slices.DeleteFunc(required, func(op *history.Operation) bool { return !held.Has(r.KeyNumber(op.Key)) })
 	}
@@ -137,7 +137,7 @@ func LacksChange(h *history.History, readings []history.Observation) bool {
 		floors, _ := r.Floors(now.At, func(*history.Operation) bool { return true })
 		return slices.Contains(r.Best(current(r), floors), Older)
 	}
-	return m.MustShow(now) &&
+	return MustKeep(m, now) &&
 		(slices.ContainsFunc(m.Namespaces(), lacksKey) || m.promised.Durable && m.promised.StaleReads && slices.ContainsFunc(m.Fields(), lags))
 }
 

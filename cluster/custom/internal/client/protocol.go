@@ -133,5 +133,15 @@ func failure(r cluster.WriteResult) error {
 	if r.Outcome == cluster.Acknowledged || r.Err != nil {
 		return r.Err
 	}
+	if r.NotLeader {
+		return notLeaderError(r.Body)
+	}
 	return errors.New(r.Body)
 }
+
+// notLeaderError is cluster.ErrNotLeader in the words of the service.
+type notLeaderError string
+
+func (e notLeaderError) Error() string { return string(e) }
+
+func (notLeaderError) Unwrap() error { return cluster.ErrNotLeader }

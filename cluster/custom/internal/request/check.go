@@ -129,6 +129,9 @@ func (c *checker) checkValues() {
 	if c.isWritten(c.path+".expect") && c.spec.Expect == "" {
 		c.refuse("expect", "it is empty: give a jq program that must be true, such as .ok")
 	}
+	if c.isWritten(c.path+".always") && slices.Contains([]string{"", "true", "false"}, c.spec.Always) {
+		c.refuse("always", "give a jq program that must be true, such as .owner == $request.values.user")
+	}
 	for name := range c.spec.Headers {
 		if slices.Contains([]string{"Content-Length", "Transfer-Encoding", "Trailer"}, http.CanonicalHeaderKey(name)) {
 			c.warn("headers."+name, "it is ignored, because the body is always sent whole, with its length: remove this header")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster/custom/internal/jq"
 )
@@ -42,6 +43,9 @@ func (c condition) check(ctx context.Context, got Response, call Call) (err erro
 			return err
 		}
 	}
+	if got.request.isOfWorkload && strings.Contains(c.program.String(), requestVariable) {
+		lists = map[string]string{requestVariable: describeRequest(call.Variables)}
+	}
 	outputs, err := got.run(ctx, c.program, got.asJSON(), lists)
 	if err == nil && c.isStrict {
 		err = checkBooleans(outputs)
@@ -53,7 +57,7 @@ func (c condition) check(ctx context.Context, got Response, call Call) (err erro
 		outputs = outputs[:1]
 	}
 	if len(outputs) == 0 || slices.ContainsFunc(outputs, jq.IsFalse) {
-		return &Failure{fmt.Sprintf("%s is not true of the response: %s", c.program, got.tail())}
+		return &Failure{text: fmt.Sprintf("%s is not true of the response: %s", c.program, got.tail())}
 	}
 	return nil
 }

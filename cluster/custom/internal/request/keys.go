@@ -38,6 +38,8 @@ type Spec struct {
 	Items string `yaml:"items"` // of an invariant: a jq program that finds the elements of a page
 
 	TooOld []string `yaml:"too_old"` // of watch.events: the responses for a position whose events are discarded
+
+	Always string `yaml:"always"` // like Expect, but a response of which it is false fails the cycle
 }
 
 // The forms of a request, by the keys that select them.
@@ -146,7 +148,7 @@ func Keys() []Key {
 		{Name: "ok", Help: "codes such as `200` or `2xx`, or words, that mean success", Schema: patternsSchema, Forms: withStatus},
 		{Name: "refused", Help: "codes or words of a request that had no effect", Schema: patternsSchema, Forms: withStatus},
 		{Name: "not_found", Help: "codes or words for a missing key", Schema: patternsSchema, Forms: withStatus},
-		{Name: "not_leader", Help: "codes or words of a node that accepts no changes", Schema: patternsSchema, Forms: withStatus},
+		{Name: "not_leader", Help: "codes or words of a node that leaves the request to the leader", Schema: patternsSchema, Forms: withStatus},
 		{
 			Name: "mismatch", Help: "codes or words for a key with another value, or a lock with another owner", Schema: patternsSchema, Forms: withStatus,
 			Only:      []Place{Swap, Acquire, Renew, Release, Operation, Invariant, Init, Setup, Inject, Evidence, Heal, Action, Leave, Join},
@@ -158,6 +160,10 @@ func Keys() []Key {
 		},
 		{Name: "unknown", Help: "codes or words of a request that may have taken effect", Schema: patternsSchema, Forms: withStatus},
 		{Name: "expect", Help: "jq program that must be true of an `ok` response", Schema: filledSchema},
+		{
+			Name: "always", Help: "like `expect`, but a response that breaks it fails the cycle, also during a fault", Schema: filledSchema,
+			Only: workloadPlaces(), elsewhere: "only operations and the requests for keys and queues have always: write expect",
+		},
 		{
 			Name: "save", Help: "jq programs that find `{{.Values.NAME}}` for later steps",
 			Schema:    `{"type": "object", "additionalProperties": ` + textSchema + `}`,

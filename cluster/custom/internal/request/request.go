@@ -31,6 +31,8 @@ type Request struct {
 	rules Rules
 	spec  Spec
 
+	isOfWorkload bool // see workloadPlaces
+
 	http      httpTemplate
 	args      []expand.Template
 	variables map[string][]string // that the templates use, by their keys
@@ -69,7 +71,11 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 	if r.rules.category == invariant {
 		ofCondition = slices.Concat(ofResponse, Lists(), []string{OperationVariable})
 	}
-	for key, text := range map[string]string{"expect": spec.Expect, "result": spec.Result} {
+	if slices.Contains(workloadPlaces(), place) {
+		r.isOfWorkload = true
+		ofCondition = slices.Concat(ofResponse, []string{requestVariable})
+	}
+	for key, text := range map[string]string{"always": spec.Always, "expect": spec.Expect, "result": spec.Result} {
 		if text != "" {
 			r.programs[key] = jq.Compile(text, ofCondition...)
 		}
@@ -293,10 +299,11 @@ func (r *Request) expandArgs(v expand.Variables) (args []string, _ error) {
 
 // inspect checks the conditions on an ok response, and returns the values to save.
 func (r *Request) inspect(ctx context.Context, got Response, c Call) (map[string]any, error) {
-	for _, condition := range r.conditions {
-		if err := condition.check(ctx, got, c); err != nil {
-			return nil, err
-		}
+	if err := checkAlways(ctx, got, c); err != nil {
+		return nil, err
+	}
+	if err := checkExpected(ctx, got, c); err != nil {
+		return nil, err
 	}
 	saved := map[string]any{}
 	for name, program := range r.save {

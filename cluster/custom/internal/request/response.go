@@ -40,9 +40,15 @@ type Response struct {
 }
 
 // Failure is the error of a complete response that is not ok, or of which a condition is false.
-type Failure struct{ text string }
+type Failure struct {
+	text        string
+	isNotLeader bool
+}
 
 func (f *Failure) Error() string { return f.text }
+
+// Is matches cluster.ErrNotLeader for a response under not_leader.
+func (f *Failure) Is(target error) bool { return f.isNotLeader && target == cluster.ErrNotLeader }
 
 // IsFailure reports whether an error is a *Failure. After other errors, the state of the service is not known.
 func IsFailure(err error) bool {
@@ -76,11 +82,11 @@ func (r Response) Err() error {
 	case err != nil:
 		return err
 	case !isStep:
-		return &Failure{fmt.Sprintf("response %d: %s", r.Result.Code, cmp.Or(r.Result.Body, "no text"))}
+		return &Failure{text: fmt.Sprintf("response %d: %s", r.Result.Code, cmp.Or(r.Result.Body, "no text")), isNotLeader: r.Result.NotLeader}
 	case r.request.spec.form() == commandForm:
-		return &Failure{fmt.Sprintf("exit status %d: %s", r.Code, cmp.Or(r.tail(), "no output"))}
+		return &Failure{text: fmt.Sprintf("exit status %d: %s", r.Code, cmp.Or(r.tail(), "no output"))}
 	}
-	return &Failure{fmt.Sprintf("status %d: %s", r.Code, cmp.Or(r.tail(), "no output"))}
+	return &Failure{text: fmt.Sprintf("status %d: %s", r.Code, cmp.Or(r.tail(), "no output"))}
 }
 
 // Value returns the first output of result, or else the whole response.

@@ -54,6 +54,7 @@ func checkerConditions() map[string]string {
 		"stale_read":          "`durable`, unless `stale-reads`",
 		"resurrected":         "`converges` or `durable`",
 		"duplicate":           "always; for ids, `converges`",
+		"wrong_responses":     "always, if a request has [`always`](descriptions.md#check-a-response-and-save-its-values)",
 		"service_assertions":  "always, if the service has [assertions](assertions.md)",
 		"recovery_time":       "always, unless `--max-recovery` is 0",
 		"unexpected_messages": "any guarantee of a queue",

@@ -54,12 +54,23 @@ func start(env load.Env) (load.Workload, error) {
 		}
 		w.changes = w.all
 	}
-	return load.Workload{
+	all := load.Workload{
 		Begin: w.begin, WarmUp: w.warmUp, Recheck: w.reread, Finish: w.finish, Digest: fmt.Sprintf("%016x", w.seed),
 		Liveness: func(check load.Check) load.Checklist { return newChecklist(w, check) },
 		Probe:    func(c load.Call) load.Request { return w.request(w.draw(w.changes, w.namespace, c.Index)) },
 		IsRead:   func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
-	}, nil
+	}
+	if mostlyReads := 2*totalWeight(w.changes) < totalWeight(w.all); mostlyReads {
+		all.BeginChange = all.Probe
+	}
+	return all, nil
+}
+
+func totalWeight(operations []application.Operation) (total int) {
+	for _, o := range operations {
+		total += o.Weight
+	}
+	return total
 }
 
 // draw depends only on its arguments and the seed, whichever client comes first.

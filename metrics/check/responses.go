@@ -1,0 +1,44 @@
+package check
+
+import (
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// wrongResponsesCheck judges only the cycles in which a request with the condition always has got a successful response.
+const wrongResponsesCheck = "wrong_responses"
+
+func wrongResponsesChecker() Checker {
+	return Checker{
+		Name:       wrongResponsesCheck,
+		Definition: "Every successful response meets the condition `always` of its request, also during a fault.",
+		Title:      "A request gets a wrong response",
+		Signature:  "wrong response",
+		Check:      wrongResponses,
+		Decisive:   Decisive{Rank: 57},
+	}
+}
+
+func wrongResponses(x *Cycle) metrics.Finding {
+	var first *history.ResponseCheck
+	responses := 0
+	for i, c := range x.ResponseChecks {
+		if !c.Always {
+			continue
+		}
+		responses += c.Responses
+		if c.Wrong > 0 && (first == nil || c.At < first.At) {
+			first = &x.ResponseChecks[i]
+		}
+	}
+	if first == nil {
+		return withNumber(pass(responses > 0), "responses", responses)
+	}
+	request := clean(first.Request, maxKey)
+	f := fail(true, nil, "%d of %d successful responses to %s broke its always, the first from %s at %s: %s",
+		first.Wrong, first.Responses, request, x.Roles.Label(first.Node), clock(first.At), clean(first.Error, maxError))
+	f.Title = "The request " + request + " gets a wrong response"
+	f.Signature = metrics.Signature("wrong response: " + request)
+	f.SeenMS = metrics.Milliseconds(first.At)
+	return f
+}
