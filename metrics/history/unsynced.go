@@ -4,8 +4,9 @@ import "fmt"
 
 // The facts of a power cut without a simulated drive.
 const (
-	DisksModelled = "disks_modelled" // counts the nodes whose calls a model has followed instead
-	DisksUnseen   = "disks_unseen"   // counts those of them that hid calls from it, and so have lost nothing
+	DisksModelled    = "disks_modelled"    // counts the nodes whose calls a model has followed instead
+	DisksUnseen      = "disks_unseen"      // counts those of them that hid calls from it, and so have lost nothing
+	DisksUnexplained = "disks_unexplained" // counts those of them that have kept a change which it cannot explain
 )
 
 // The disks on which a node can lose power.
@@ -37,6 +38,8 @@ const (
 	FileTruncated   FileChange = "truncated"
 	FileTorn        FileChange = "torn"        // only a part of an append has survived
 	FileSyncFailed  FileChange = "sync_failed" // its Bytes count whole sectors
+
+	FileAttributesSet FileChange = "attributes_set" // its mode, owner or extended attributes
 )
 
 // String returns a text such as "journal: 48 KiB written, never synced".
@@ -56,6 +59,8 @@ func (u UnsyncedFile) String() string {
 		return name + ": replaced, but the old file is back, the rename was never synced"
 	case FileSyncFailed:
 		return fmt.Sprintf("%s: up to %s lost in a sync that failed, and never written again", name, formatBytes(u.Bytes))
+	case FileAttributesSet:
+		return name + ": mode, owner or extended attributes set, never synced"
 	case FileTorn:
 		return name + ": the power cut tore an append that was not yet synced"
 	}

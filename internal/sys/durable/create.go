@@ -7,24 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Attributes describe an inode.
-type Attributes struct {
-	Mode, User, Group uint32
-	Target            string // of a symbolic link
-}
-
-func (a Attributes) kind() uint32 { return a.Mode & unix.S_IFMT }
-
-func attributesOf(n *inode) Attributes {
-	stat := n.stat()
-	a := Attributes{Mode: stat.Mode, User: stat.Uid, Group: stat.Gid}
-	if n.kind == unix.S_IFLNK {
-		a.Target = n.target()
-	}
-	return a
-}
-
-// createInode makes a file, an empty directory or a link at a free path, and opens it. Only a file uses the size and the pages.
+// createInode makes a file, an empty directory, a pipe or a link at a free path, and opens it. Only a file uses the size and the pages.
 func createInode(path string, a Attributes, size int64, pages iter.Seq2[int64, []byte]) (fd int, err error) {
 	flags := unix.O_RDONLY
 	switch a.kind() {
@@ -33,6 +16,9 @@ func createInode(path string, a Attributes, size int64, pages iter.Seq2[int64, [
 	case unix.S_IFLNK:
 		flags = unix.O_PATH
 		err = unix.Symlink(a.Target, path)
+	case unix.S_IFIFO:
+		flags = unix.O_PATH
+		err = unix.Mkfifo(path, unix.S_IRUSR|unix.S_IWUSR)
 	default:
 		err = createFile(path, size, pages)
 	}
@@ -42,10 +28,7 @@ func createInode(path string, a Attributes, size int64, pages iter.Seq2[int64, [
 	if err != nil {
 		return 0, err
 	}
-	_ = unix.Lchown(path, int(a.User), int(a.Group)) // without the privilege, the node has the same user
-	if a.kind() != unix.S_IFLNK {
-		_ = unix.Fchmod(fd, a.Mode&^unix.S_IFMT) // its creator may
-	}
+	setAttributes(&inode{kind: a.kind(), fd: fd}, a)
 	return fd, nil
 }
 

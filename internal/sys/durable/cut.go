@@ -39,6 +39,8 @@ type Loss struct {
 	Changes                  []Change
 	TornAppends              []string // the files
 	SectorsKept, SectorsLost int
+	// Kept lists the files with changes that have survived without a sync, because the model cannot explain or undo them.
+	Kept []string
 	// Blindness says why the model has missed calls. The cut has then taken nothing.
 	Blindness string
 }
@@ -52,6 +54,7 @@ func (l Loss) Unsynced(node int) []history.UnsyncedFile {
 func (m *Model) Cut(cut Cut) (Loss, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	defer m.ledger.acceptAll()
 	defer m.forget()
 	m.landAll()
 	m.keepUnexplained()
@@ -62,47 +65,11 @@ func (m *Model) Cut(cut Cut) (Loss, error) {
 		m.blindness = ""
 		return Loss{Blindness: blindness}, nil
 	}
-	return m.undo(cut)
-}
-
-// keepUnexplained counts files and directories as synced that something has changed without the hook.
-func (m *Model) keepUnexplained() {
-	for file := range m.files.pending {
-		m.checkExplained(file)
-	}
-	hadName := map[identity]bool{}
-	for dir := range m.names.pending {
-		for _, e := range dir.entries {
-			if e.synced != nil {
-				hadName[e.synced.id] = true
-			}
-		}
-	}
-	for dir := range m.names.pending {
-		for _, e := range dir.entries {
-			isNew := e.hasChanged() && !hadName[e.current]
-			if dir.child(e.name) != e.current || isNew && m.hasUnseenContents(e) {
-				m.syncInode(dir)
-				break
-			}
-		}
-	}
-}
-
-// hasUnseenContents reports whether a new file or directory holds something that no call has put there.
-func (m *Model) hasUnseenContents(e *entry) bool {
-	n := m.inodes.acquire(e.dir.fd, e.name)
-	if n == nil {
-		return e.current != identity{}
-	}
-	defer m.inodes.release(n)
-	if stat := n.stat(); !n.isDirectory() {
-		return n.kind == unix.S_IFREG && stat.Size > 0 && stat.Nlink == 1 && !m.files.pending[n]
-	}
-	return slices.ContainsFunc(n.childNames(), func(name string) bool {
-		child := n.entries[name]
-		return n.child(name) != identity{} && (child == nil || child.synced != nil)
-	})
+	paths := listPaths(m.inodes)
+	kept := m.ledger.keptFiles(m.files, paths)
+	loss, err := m.undo(cut, paths)
+	loss.Kept = append(loss.Kept, kept...)
+	return loss, err
 }
 
 // cutter carries out one cut.
@@ -112,34 +79,64 @@ type cutter struct {
 	random        *rand.Rand
 	keepsMetadata bool
 	paths         map[identity][]string // of all that is in the node's directory, relative to it
+	owned         map[*inode]bool       // those that it may change
 	loss          Loss
 }
 
-func (m *Model) undo(cut Cut) (_ Loss, err error) {
-	if len(m.files.pending) == 0 && len(m.names.pending) == 0 {
-		return Loss{}, nil
-	}
-	c := &cutter{Cut: cut, inodes: m.inodes, random: rand.New(rand.NewPCG(cut.Seed, 0)), paths: listPaths(m.inodes)}
+func (m *Model) undo(cut Cut, paths map[identity][]string) (Loss, error) {
+	c := &cutter{Cut: cut, inodes: m.inodes, random: rand.New(rand.NewPCG(cut.Seed, 0)), paths: paths}
 	c.keepsMetadata = cut.State != OnlySynced && (cut.State != Torn || c.random.IntN(2) == 0)
+	attributes := map[*inode]Attributes{} // restoring the contents sets the times
+	for _, n := range m.inodes.open {
+		attributes[n] = attributesOf(n)
+	}
+	if !c.keepsMetadata {
+		maps.Copy(attributes, m.attributes.synced)
+	}
+	if err := c.restoreContents(m.files, m.names); err != nil {
+		return c.loss, err
+	}
+	for n, a := range attributes {
+		c.restoreAttributes(n, a)
+	}
+	return c.loss, nil
+}
+
+func (c *cutter) restoreContents(data *fileLog, entries *nameLog) (err error) {
 	names := &nameRestorer{cutter: c}
 	defer func() { err = errors.Join(err, names.close()) }()
 	if !c.keepsMetadata {
-		if err := names.prepare(m.names); err != nil {
-			return c.loss, fmt.Errorf("bring deleted files back: %w", err)
+		if err := names.prepare(entries); err != nil {
+			return fmt.Errorf("bring deleted files back: %w", err)
 		}
 	}
-	files := slices.DeleteFunc(slices.Collect(maps.Keys(m.files.pending)), func(n *inode) bool { return !c.ownsData(n) })
+	c.owned = map[*inode]bool{}
+	for _, n := range c.inodes.open {
+		c.owned[n] = hasAllNames(n, c.paths[n.id])
+	}
+	files := slices.DeleteFunc(slices.Collect(maps.Keys(data.pending)), func(n *inode) bool { return !c.owned[n] })
 	slices.SortFunc(files, func(a, b *inode) int { return cmp.Compare(orderOf(b), orderOf(a)) })
 	for i, file := range files {
-		isWrittenBack := i == 0 && cut.State == WithLastWrite
+		isWrittenBack := i == 0 && c.State == WithLastWrite
 		if err := c.restoreData(file, isWrittenBack); err != nil {
-			return c.loss, fmt.Errorf("restore %s: %w", c.pathOf(file.id), err)
+			return fmt.Errorf("restore %s: %w", c.pathOf(file.id), err)
 		}
 	}
 	if err := names.restore(); err != nil {
-		return c.loss, fmt.Errorf("restore the names of files: %w", err)
+		return fmt.Errorf("restore the names of files: %w", err)
 	}
-	return c.loss, nil
+	return nil
+}
+
+func (c *cutter) restoreAttributes(n *inode, a Attributes) {
+	stat := n.stat()
+	if !c.owned[n] || stat.Nlink == 0 {
+		return
+	}
+	if !a.equalsButForTime(attributesOf(n)) {
+		c.report(c.pathOf(n.id), history.FileAttributesSet, 0, stat.Ctim)
+	}
+	setAttributes(n, a)
 }
 
 func orderOf(file *inode) int {
@@ -149,10 +146,9 @@ func orderOf(file *inode) int {
 	return file.unsynced.order
 }
 
-// ownsData reports whether all names of a file are in the node's directory. Otherwise a change would reach beyond it.
-func (c *cutter) ownsData(file *inode) bool {
-	names := len(c.paths[file.id])
-	return names > 0 && uint64(names) >= uint64(file.stat().Nlink) //nolint:unconvert // it has 32 bits on arm64
+// hasAllNames reports whether an inode has only some names, which are in the node's directory. Otherwise a change would reach beyond it.
+func hasAllNames(n *inode, names []string) bool {
+	return len(names) > 0 && (n.isDirectory() || uint64(len(names)) >= uint64(n.stat().Nlink)) //nolint:unconvert // it has 32 bits on arm64
 }
 
 func (c *cutter) pathOf(id identity) string {

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"golang.org/x/sys/unix"
-
 	"chaosctl/internal/sys/filecall"
 )
 
@@ -16,29 +14,12 @@ type fileState struct {
 	// failed has what the disk holds in place of pages whose sync has failed. The kernel takes them for written until they change again.
 	failed map[int64][]byte
 
-	writers, syncWriters int           // calls in flight
-	sharedLength         int64         // of those that use the offset of their descriptor
-	modified             unix.Timespec // when the last of them had ended
-}
-
-// unsyncedData undoes the changes of a file since its last sync. Pages lack their trailing zeros.
-type unsyncedData struct {
-	size     int64            // at the sync
-	floor    int64            // the least size since then
-	pages    map[int64][]byte // as synced, of those that may have changed
-	isMapped bool             // any page may have changed, and one that is missing had only zeros
-	order    int              // higher for a later change
+	writers        int   // calls in flight
+	unsavedWriters int   // those of them that cannot be undone, so that the file counts as synced
+	sharedLength   int64 // of those that use the offset of their descriptor
 
 	leastExplained, mostExplained int64 // the sizes that the calls can have caused
-	savedBytes                    int64
 }
-
-func newUnsyncedData(size int64) *unsyncedData {
-	return &unsyncedData{size: size, floor: size, pages: map[int64][]byte{}, leastExplained: size, mostExplained: size}
-}
-
-// pageOverhead is about the memory of an entry in a map of pages.
-const pageOverhead = 64
 
 // fileLog saves the contents of files before they change.
 type fileLog struct {
@@ -64,9 +45,7 @@ func (l *fileLog) add(file *inode) {
 // begin returns the record of a file that is about to change.
 func (l *fileLog) begin(file *inode) *unsyncedData {
 	if file.unsynced == nil {
-		stat := file.stat()
-		file.unsynced = newUnsyncedData(stat.Size)
-		file.modified = stat.Mtim
+		file.unsynced = newUnsyncedData(file.stat().Size)
 		l.add(file)
 	}
 	l.changes++
@@ -79,13 +58,9 @@ func (l *fileLog) save(u *unsyncedData, number int64, page []byte) {
 		l.hasOverflowed = true
 		return
 	}
-	grown := int64(len(page) - len(u.pages[number]))
-	if _, isSaved := u.pages[number]; !isSaved {
-		grown += pageOverhead
-	}
-	u.pages[number] = page
-	u.savedBytes += grown
-	l.savedBytes += grown
+	l.savedBytes -= u.savedBytes
+	u.save(number, page)
+	l.savedBytes += u.savedBytes
 }
 
 // canSave reports whether the old contents of an extent fit into the memory of the model.
@@ -93,18 +68,17 @@ func (l *fileLog) canSave(file *inode, e filecall.Extent) bool {
 	return e.KeepsData || e.Length <= MaxSavedBytes || file.stat().Size-e.Offset <= MaxSavedBytes
 }
 
-func (l *fileLog) beginWrite(file *inode, e filecall.Extent) {
-	if e.IsSync {
-		file.syncWriters++
+func (l *fileLog) beginWrite(file *inode, e filecall.Extent, isUnsaved bool) {
+	if isUnsaved {
+		file.unsavedWriters++
 		l.sync(file)
 	}
-	if file.syncWriters == 0 { // otherwise the old size may lack a write that is durable a moment later
+	if file.unsavedWriters == 0 { // otherwise the old size may lack a write that is durable a moment later
 		l.saveExtent(file, e)
 	}
 	if !e.KeepsData {
 		l.reviveFailed(file, e)
 	}
-	file.writers++
 	if !e.HasOffset {
 		file.sharedLength = e.Length
 	}
@@ -113,7 +87,9 @@ func (l *fileLog) beginWrite(file *inode, e filecall.Extent) {
 func (l *fileLog) saveExtent(file *inode, e filecall.Extent) {
 	u := l.begin(file)
 	end := e.Offset + e.Length
-	u.mostExplained = max(u.mostExplained, end)
+	if e.SetsSize && end > file.stat().Size {
+		u.setSize = end
+	}
 	if e.KeepsData || u.isMapped || e.Offset >= u.size {
 		return
 	}
@@ -137,31 +113,18 @@ func (l *fileLog) reviveFailed(file *inode, e filecall.Extent) {
 	}
 }
 
-func (l *fileLog) endWrite(file *inode, isSync bool) {
+// endWrite gets the size of the file.
+func (l *fileLog) endWrite(file *inode, size int64, isUnsaved bool) {
 	file.writers--
-	if isSync {
-		file.syncWriters--
+	if isUnsaved {
+		file.unsavedWriters--
 	}
 	if file.writers == 0 {
 		file.sharedLength = 0
 	}
-	stat := file.stat()
-	file.modified = stat.Mtim
 	if file.unsynced != nil {
-		file.unsynced.floor = min(file.unsynced.floor, stat.Size)
+		file.unsynced.floor = min(file.unsynced.floor, size)
 	}
-}
-
-// isExplained reports whether the calls account for the size of a file, and for the time of its last change.
-func (l *fileLog) isExplained(file *inode) bool {
-	u := file.unsynced
-	if u == nil {
-		return len(file.failed) == 0 || file.writers > 0 || file.stat().Mtim == file.modified
-	}
-	stat := file.stat()
-	u.floor = min(u.floor, stat.Size)
-	mayHaveChanged := file.writers > 0 || u.isMapped
-	return stat.Size >= u.leastExplained && stat.Size <= u.mostExplained && (mayHaveChanged || stat.Mtim == file.modified)
 }
 
 func (l *fileLog) beginMapping(file *inode) {
@@ -170,7 +133,7 @@ func (l *fileLog) beginMapping(file *inode) {
 		return
 	}
 	u.isMapped = true
-	for number, page := range file.dataPages() {
+	for number, page := range file.dataPages(allPages()) {
 		if _, isSaved := u.pages[number]; !isSaved && number < pagesIn(u.size) {
 			l.save(u, number, bytes.Clone(page))
 		}
@@ -181,19 +144,19 @@ func (l *fileLog) beginMapping(file *inode) {
 }
 
 // changedPages returns the pages that differ from those of the last sync, in order. Of a file that is not mapped, it omits appended ones.
-func changedPages(file *inode) []int64 {
+func changedPages(file *inode, r pageRange) []int64 {
 	u := file.unsynced
 	var changed []int64
 	withData := map[int64]bool{}
 	if u.isMapped {
-		for number, page := range file.dataPages() {
+		for number, page := range file.dataPages(r) {
 			withData[number] = true
 			if !bytes.Equal(page, u.pages[number]) {
 				changed = append(changed, number)
 			}
 		}
 	}
-	for number, saved := range u.pages {
+	for number, saved := range r.within(u.pages) {
 		if !withData[number] && !bytes.Equal(saved, file.readPage(number)) {
 			changed = append(changed, number)
 		}
@@ -217,21 +180,58 @@ func (l *fileLog) sync(file *inode) {
 		l.savedBytes -= u.savedBytes
 		file.unsynced = nil
 	}
-	file.modified = file.stat().Mtim
 }
 
 func (l *fileLog) syncMapped(file *inode) {
 	u := file.unsynced
-	for _, number := range changedPages(file) {
+	for _, number := range changedPages(file, allPages()) {
 		l.save(u, number, file.readPage(number))
 		delete(file.failed, number)
 	}
 	u.size = file.stat().Size
 	u.floor = u.size
-	u.leastExplained = u.size
-	if file.writers == 0 {
-		u.mostExplained = u.size
+}
+
+// syncRange is sync for some pages.
+func (l *fileLog) syncRange(file *inode, r pageRange) {
+	u := file.unsynced
+	if u == nil {
+		return
 	}
+	if u.isMapped && len(file.failed) > 0 {
+		for _, number := range changedPages(file, r) {
+			delete(file.failed, number)
+		}
+	}
+	size := file.stat().Size
+	l.savedBytes -= u.savedBytes
+	u.syncRange(r, size, file.dataPages)
+	l.savedBytes += u.savedBytes
+	if file.writers == 0 && u.isEmpty(size) {
+		l.sync(file)
+	}
+}
+
+// needsMetadata reports whether some pages cannot be read back without new metadata: the file is new, has another size, or gets blocks.
+// A page of zeros counts as a hole.
+func needsMetadata(file *inode, r pageRange, size int64) bool {
+	u := file.unsynced
+	switch {
+	case size == 0:
+		return true
+	case u == nil:
+		return false
+	case u.floor < u.size || u.sizeAfter(r, size) != u.size:
+		return true
+	case u.isMapped:
+		return slices.ContainsFunc(changedPages(file, r), func(number int64) bool { return len(u.pages[number]) == 0 })
+	}
+	for _, page := range r.within(u.pages) {
+		if len(page) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // failSync loses the changed pages of a file for good, unless they change again.
@@ -241,7 +241,7 @@ func (l *fileLog) failSync(file *inode) {
 		return
 	}
 	lost := map[int64][]byte{}
-	for _, number := range changedPages(file) {
+	for _, number := range changedPages(file, allPages()) {
 		lost[number] = u.pages[number]
 	}
 	for number := u.floor / pageSize; number < pagesIn(file.stat().Size) && !u.isMapped; number++ {
@@ -251,7 +251,7 @@ func (l *fileLog) failSync(file *inode) {
 		}
 	}
 	for number, page := range lost {
-		lost[number] = bytes.Clone(page[:min(int64(len(page)), max(0, u.floor-number*pageSize))])
+		lost[number] = pageBelow(u.floor, number, page)
 		if u.isMapped { // so that the next sync sees whether it has changed again
 			l.save(u, number, file.readPage(number))
 		}
@@ -269,12 +269,5 @@ func (l *fileLog) drop(file *inode) {
 	if l.pending[file] {
 		delete(l.pending, file)
 		l.inodes.release(file)
-	}
-}
-
-// dropIfDeleted releases a file that no power cut can bring back.
-func (l *fileLog) dropIfDeleted(file *inode) {
-	if l.pending[file] && file.references == 1 && file.stat().Nlink == 0 {
-		l.drop(file)
 	}
 }

@@ -86,7 +86,7 @@ func (g *thread) step() {
 	switch choice := g.random.IntN(10); {
 	case len(g.files) == 0 || choice == 0:
 		name, data := g.newName(), g.newData(maxLength)
-		g.add("append %s %s", name, data)
+		g.add([]string{"append %s %s", "tmpfile %s %s"}[g.random.IntN(2)], name, data)
 		g.files[name] = &file{data: dataOf(data), names: []string{name}}
 	case choice <= 4:
 		g.changeData(g.anyName())
@@ -114,8 +114,9 @@ func (g *thread) changeData(name string) {
 		}
 	case verb == "append" || offset == len(f.data) && verb != "dsync":
 		data := g.newData(maxLength)
-		g.add("append %s %s", name, data)
-		f.write(len(f.data), dataOf(data), false)
+		verb = []string{"append", "dappend"}[g.random.IntN(2)]
+		g.add("%s %s %s", verb, name, data)
+		f.write(len(f.data), dataOf(data), verb == "dappend")
 	default:
 		data := g.newData(maxLength)
 		if verb == "store" || verb == "msync" {
@@ -179,9 +180,10 @@ func (g *thread) dropName(name string) {
 func (g *thread) sync(name string) {
 	if g.random.IntN(3) > 0 {
 		f := g.files[name]
-		g.add("sync %s", name)
+		verb := []string{"sync", "datasync"}[g.random.IntN(2)]
+		g.add("%s %s", verb, name)
 		f.promised = bytes.Clone(f.data)
-		if f.maybe == nil && len(f.names) == 1 {
+		if verb == "sync" && f.maybe == nil && len(f.names) == 1 {
 			f.maybe = []string{name}
 		}
 		return
@@ -281,7 +283,10 @@ func TestSyncedDataSurvivesInTheModel(t *testing.T) {
 			if recording.Gap != "" {
 				t.Fatal(recording.Gap)
 			}
-			n.cut(durable.Cut{State: states[seed%len(states)], TearsAppends: true, Seed: uint64(seed)})
+			loss := n.cut(durable.Cut{State: states[seed%len(states)], TearsAppends: true, Seed: uint64(seed)})
+			if len(loss.Kept) > 0 {
+				t.Errorf("%q are unexplained", loss.Kept)
+			}
 			if p.check(t, "the model", n.dir) {
 				losses++
 			}

@@ -24,13 +24,13 @@ func identityOf(stat *unix.Stat_t) identity { return identity{stat.Dev, stat.Ino
 
 func kindOf(stat *unix.Stat_t) uint32 { return stat.Mode & unix.S_IFMT }
 
-// isModelled is false for sockets, pipes and devices, which a cut leaves alone.
+// isModelled is false for sockets and devices, which a cut leaves alone.
 func isModelled(stat *unix.Stat_t) bool {
 	kind := kindOf(stat)
-	return kind == unix.S_IFREG || kind == unix.S_IFDIR || kind == unix.S_IFLNK
+	return kind == unix.S_IFREG || kind == unix.S_IFDIR || kind == unix.S_IFLNK || kind == unix.S_IFIFO
 }
 
-// inode is an open file, directory or symbolic link. Its descriptor keeps the contents of a deleted file, and its number from being reused.
+// inode is an open file, directory, pipe or symbolic link. Its descriptor keeps the contents of a deleted file, and its number from being reused.
 type inode struct {
 	id         identity
 	kind       uint32
@@ -94,20 +94,20 @@ func compact(page []byte) []byte {
 	return append([]byte(nil), bytes.TrimRight(page, "\x00")...)
 }
 
-// dataPages yields the pages that are not all zeros, without trailing zeros. Each is valid until the next one.
-func (n *inode) dataPages() iter.Seq2[int64, []byte] {
+// dataPages yields the pages of a range that are not all zeros, without trailing zeros. Each is valid until the next one.
+func (n *inode) dataPages(r pageRange) iter.Seq2[int64, []byte] {
 	const chunkSize = 16 * pageSize
 	return func(yield func(int64, []byte) bool) {
 		chunk := make([]byte, chunkSize)
 		var zeros [pageSize]byte
-		for at := int64(0); ; at += chunkSize {
+		for at := r.first * pageSize; at < r.end*pageSize; at += chunkSize {
 			next, err := unix.Seek(n.fd, at, unix.SEEK_DATA)
 			if err != nil {
 				return
 			}
 			at = next - next%pageSize
 			length, _ := unix.Pread(n.fd, chunk, at)
-			for from := 0; from < length; from += pageSize {
+			for from := 0; from < length && at+int64(from) < r.end*pageSize; from += pageSize {
 				page := chunk[from:min(length, from+pageSize)]
 				isZero := bytes.Equal(page, zeros[:len(page)])
 				if !isZero && !yield((at+int64(from))/pageSize, bytes.TrimRight(page, "\x00")) {
@@ -149,8 +149,8 @@ func (t *inodeTable) acquire(dirFD int, path string) *inode {
 	if known := t.open[identityOf(&stat)]; known != nil {
 		return t.hold(known)
 	}
-	flags := unix.O_RDONLY | unix.O_NONBLOCK // a lease of the node must not block the hook
-	if kindOf(&stat) == unix.S_IFLNK {
+	flags := unix.O_RDONLY | unix.O_NONBLOCK                            // a lease of the node must not block the hook
+	if kindOf(&stat) == unix.S_IFLNK || kindOf(&stat) == unix.S_IFIFO { // a reader would wake the writers of a pipe
 		flags = unix.O_PATH
 	}
 	fd, err := unix.Openat(dirFD, path, flags|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
@@ -139,6 +140,16 @@ func runStep(words []string) error {
 		})
 	case "sync":
 		return withFile(path, unix.O_RDONLY, unix.Fsync)
+	case "datasync":
+		return withFile(path, unix.O_RDONLY, unix.Fdatasync)
+	case "osync":
+		return writeAt(unix.O_SYNC)
+	case "dappend":
+		return write(unix.O_APPEND | unix.O_DSYNC)
+	case "reserve": // SIZE
+		return withFile(path, unix.O_WRONLY, func(fd int) error { return unix.Fallocate(fd, 0, 0, numberOf(words[2])) })
+	case "tmpfile": // DATA [synced]
+		return linkTemporary(path, dataOf(words[2]), words[3] != "")
 	case "writeback":
 		return withFile(path, unix.O_RDONLY, func(fd int) error { return unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE) })
 	case "truncate":
@@ -163,11 +174,36 @@ func runOtherStep(verb, path, other string) error {
 		return os.Remove(path)
 	case "protect":
 		return unix.Chmod(path, 0o444)
+	case "chmod":
+		return unix.Chmod(path, 0o600|uint32(numberOf(other)))
+	case "utime":
+		return unix.UtimesNano(path, []unix.Timespec{{}, {Sec: numberOf(other)}})
+	case "xattr":
+		return unix.Setxattr(path, "user.value", []byte(other), 0)
+	case "pipe":
+		return unix.Mkfifo(path, 0o644)
+	case "move": // as mv does
+		err := unix.Rename(path, other)
+		if errors.Is(err, unix.EXDEV) {
+			data, readErr := os.ReadFile(path)
+			return errors.Join(readErr, os.WriteFile(other, data, 0o644), os.Remove(path))
+		}
+		return err
 	case "ring":
 		_, _, _ = unix.Syscall(unix.SYS_IO_URING_SETUP, 0, 0, 0) // it fails, but the model cannot know
 		return nil
 	}
 	return errors.New("no such step")
+}
+
+func linkTemporary(path string, data []byte, syncs bool) error {
+	return withFile(filepath.Dir(path), unix.O_TMPFILE|unix.O_WRONLY, func(fd int) error {
+		_, err := unix.Write(fd, data)
+		if syncs {
+			err = errors.Join(err, unix.Fsync(fd))
+		}
+		return errors.Join(err, unix.Linkat(unix.AT_FDCWD, fmt.Sprint("/proc/self/fd/", fd), unix.AT_FDCWD, path, unix.AT_SYMLINK_FOLLOW))
+	})
 }
 
 func store(fd int, offset int64, data []byte, syncs bool) error {
@@ -177,7 +213,7 @@ func store(fd int, offset int64, data []byte, syncs bool) error {
 	}
 	copy(memory[offset:], data)
 	if syncs {
-		err = unix.Msync(memory, unix.MS_SYNC)
+		err = unix.Msync(memory[offset-offset%int64(os.Getpagesize()):], unix.MS_SYNC)
 	}
 	return errors.Join(err, unix.Munmap(memory))
 }
@@ -196,6 +232,15 @@ func storeAfterUnprotect(fd int, offset int64, data []byte) error {
 // pretendSync makes the calls that only look like a sync of a file.
 func pretendSync(path string) error {
 	_ = withFile(path, unix.O_PATH, unix.Fsync) // EBADF
+	_ = withFile(path, unix.O_RDONLY|unix.O_DSYNC, func(fd int) error {
+		_, err := unix.Write(fd, []byte("EBADF"))
+		return err
+	})
+	_ = withFile(path, unix.O_RDWR, func(fd int) error { // EINVAL
+		memory, err := unix.Mmap(fd, 0, 2, unix.PROT_READ, unix.MAP_SHARED)
+		return errors.Join(err, unix.Msync(memory[1:], unix.MS_SYNC), unix.Msync(memory, unix.MS_SYNC|unix.MS_ASYNC))
+	})
+	_ = unix.Rename("/proc/version", path) // EXDEV
 	return errors.Join(withFile("/proc", unix.O_RDONLY, unix.Syncfs), withFile(path, unix.O_RDWR|unix.O_DSYNC, func(fd int) error {
 		memory, err := unix.Mmap(fd, 0, 1, unix.PROT_READ, unix.MAP_PRIVATE)
 		_, writeErr := unix.Write(fd, nil)
@@ -274,6 +319,8 @@ func describe(t *testing.T, dir string) string {
 		case err != nil || name == ".":
 		case entry.IsDir():
 			parts = append(parts, name+"/")
+		case entry.Type() == fs.ModeNamedPipe:
+			parts = append(parts, name+"|")
 		case entry.Type() == fs.ModeSymlink:
 			target, _ := os.Readlink(path)
 			parts = append(parts, name+"->"+target)
@@ -285,4 +332,12 @@ func describe(t *testing.T, dir string) string {
 		return err
 	}))
 	return strings.Join(parts, " ")
+}
+
+// awaitTick returns once files get later times than the present one.
+func awaitTick() {
+	var coarse unix.Timespec
+	for now := time.Now().UnixNano(); coarse.Nano() <= now; runtime.Gosched() {
+		_ = unix.ClockGettime(unix.CLOCK_REALTIME_COARSE, &coarse)
+	}
 }

@@ -1,8 +1,8 @@
 // Package durable is a model of what a node has made durable in an ordinary directory. It needs no privilege.
 //
-// The hook on calls shows the model each call before it runs. The model saves what the call is about to replace: pages of a file, or
-// the entry of a directory. A sync drops what was saved, and a power cut puts it back. So a change that no call explains is kept, and
-// the model's memory grows only with the changes that are not synced.
+// The hook on calls shows the model each call before it runs. The model saves what the call is about to replace: pages of a file, its
+// attributes, or the entry of a directory. A sync drops what was saved, and a power cut puts it back. So a change that no call explains
+// is kept, and the cut names its file.
 //
 // The rules, and the file systems that behave so, are in docs/internals/disks.md.
 package durable
@@ -22,13 +22,16 @@ const (
 
 // Model follows the calls of one node. It is safe for concurrent use.
 type Model struct {
-	mu      sync.Mutex // guards all fields
-	inodes  *inodeTable
-	files   *fileLog
-	names   *nameLog
-	flights map[int]flight // by thread
-	gate    gate
-	tape    *recorder // nil unless it records
+	mu         sync.Mutex // guards all fields
+	inodes     *inodeTable
+	files      *fileLog
+	names      *nameLog
+	attributes *attributeLog
+	outside    *outsideLog
+	ledger     *ledger
+	flights    map[int]flight // by thread
+	gate       gate
+	tape       *recorder // nil unless it records
 
 	blindness    string // why the model has missed calls since the last cut
 	isClosed     bool
@@ -38,10 +41,15 @@ type Model struct {
 
 // flight is a call that may still run. The hook does not show the end of a call, only the next call of the same thread.
 type flight struct {
-	file   *inode // nil unless it changes data
-	extent filecall.Extent
-	names  []nameChange
+	file        *inode // nil unless it changes data or attributes
+	extent      filecall.Extent
+	synced      pageRange   // the pages that are durable when it returns
+	isUnsaved   bool        // it cannot be undone
+	hasReturned func() bool // with a file
+	names       []nameChange
 }
+
+func (f flight) isSync() bool { return f.synced != pageRange{} }
 
 // maxFlights is the number of threads beyond which the model looks for those that have ended.
 const maxFlights = 256
@@ -49,8 +57,12 @@ const maxFlights = 256
 // New returns a model in which all files of a directory are durable. It must be closed.
 func New(dir string) *Model {
 	inodes := newInodeTable(dir)
-	files := newFileLog(inodes)
-	return &Model{inodes: inodes, files: files, names: newNameLog(inodes, files.dropIfDeleted), flights: map[int]flight{}}
+	m := &Model{
+		inodes: inodes, files: newFileLog(inodes), attributes: &attributeLog{inodes: inodes, synced: map[*inode]Attributes{}},
+		outside: newOutsideLog(), ledger: newLedger(inodes), flights: map[int]flight{},
+	}
+	m.names = newNameLog(inodes, m.dropIfDeleted)
+	return m
 }
 
 // Observe calls a function for each "create", "rename", "unlink" and "truncate", with a path in the directory. It must not use the model.
@@ -65,6 +77,10 @@ func (m *Model) Follow(e filecall.Effect, hasWaited bool) (wait <-chan struct{})
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.isClosed {
+		return nil
+	}
+	if e.Kind == filecall.Starts { // chaosctl may have written files for this run
+		m.ledger.since = time.Now()
 		return nil
 	}
 	if m.gate.frozen != nil {
@@ -96,17 +112,37 @@ func (m *Model) land(thread int) {
 		m.tape.touchName(change.dir, change.name)
 		m.inodes.release(change.dir)
 		m.inodes.release(change.former)
-		m.files.dropIfDeleted(change.former)
+		m.dropIfDeleted(change.former)
 	}
 	if f.file == nil {
 		return
 	}
-	m.files.endWrite(f.file, f.extent.IsSync)
+	stat := f.file.stat()
+	m.files.endWrite(f.file, stat.Size, f.isUnsaved)
+	if !f.file.isDirectory() {
+		m.ledger.explain(stat)
+	}
 	m.tape.touchData(f.file, f.extent)
-	if f.extent.IsSync {
-		m.syncData(f.file)
+	if f.isSync() {
+		m.files.reviveFailed(f.file, f.extent) // the sync of another thread may have failed meanwhile
+		m.syncData(f.file, f.synced)
 	}
 	m.inodes.release(f.file)
+}
+
+// dropIfDeleted releases a file that no power cut can bring back.
+func (m *Model) dropIfDeleted(file *inode) {
+	logs := 0
+	if m.files.pending[file] {
+		logs++
+	}
+	if m.attributes.has(file) {
+		logs++
+	}
+	if logs > 0 && file.references == logs && file.stat().Nlink == 0 {
+		m.files.drop(file)
+		m.attributes.drop(file)
+	}
 }
 
 func (m *Model) landAll() {
@@ -138,25 +174,36 @@ func (m *Model) isOverLimit() bool {
 
 const exceedsMemory = "the node's writable mappings exceed the memory of the model"
 
-func (m *Model) syncData(file *inode) {
-	m.tape.syncFile(file)
-	m.files.sync(file)
+func (m *Model) syncData(file *inode, r pageRange) {
+	m.tape.syncFile(file, r)
+	if r == allPages() {
+		m.files.sync(file)
+	} else {
+		m.files.syncRange(file, r)
+	}
 }
 
-// syncNames makes the names of a file or directory durable, and the entries of a directory.
-func (m *Model) syncNames(id identity, path string) {
+// syncMetadata makes the names of a file or directory durable, the entries of a directory, and all attributes.
+func (m *Model) syncMetadata(id identity, path string) {
+	m.attributes.syncAll(m.tape)
+	m.refreshNames()
+	m.names.sync(id, path, m.tape.syncDirectory)
+}
+
+// refreshNames reads the entries again that calls in flight may have changed.
+func (m *Model) refreshNames() {
 	for _, f := range m.flights {
 		for _, change := range f.names {
 			m.names.refresh(change.dir, change.name)
 		}
 	}
-	m.names.sync(id, path, m.tape.syncDirectory)
 }
 
 func (m *Model) syncAll() {
 	for file := range m.files.pending {
-		m.syncData(file)
+		m.syncData(file, allPages())
 	}
+	m.attributes.syncAll(m.tape)
 	m.names.syncAll(m.tape.syncDirectory)
 }
 
@@ -166,9 +213,11 @@ func (m *Model) Sync() {
 	defer m.mu.Unlock()
 	m.tape.capture(m.flights)
 	for file := range m.files.pending {
+		m.checkExplained(file)
 		file.failed = nil
 	}
 	m.syncAll()
+	m.ledger.acceptAll()
 }
 
 // Blind makes the next cut keep everything, and name a reason.
@@ -199,6 +248,7 @@ func (m *Model) forget() {
 		m.files.drop(file)
 	}
 	m.files.hasOverflowed = false
+	m.attributes.syncAll(nil)
 	m.names.syncAll(func(*inode) {})
 }
 

@@ -52,6 +52,15 @@ func rules() []rule {
 		{"hard link", "append a 1", "link a b; append b 2", "a=1", "a=1 b=1"},
 		{"link, then unlink", "mkdir d; append a 1", "link a d/b; remove a; sync .", "d/ d/b=1", ""},
 		{"write through a symbolic link", "append a 1; symlink a l", "append l 2", "a=1 l->a", ""},
+		{"O_TMPFILE", "", "tmpfile a 1; tmpfile b 2 synced; sync .", "a= b=2", ""},
+		{"O_TMPFILE without a synced name", "", "tmpfile a 1 synced", "", "a=1"},
+		{"rename from outside", "", "append ../a 1; sync ../a; append ../a 2; rename ../a a; sync .", "a=1", ""},
+		{"rename from outside without a synced name", "append a old", "append ../a new; sync ../a; rename ../a a", "a=old", "a=new"},
+		{"directory from outside", "", "mkdir ../d; append ../d/a 1; rename ../d d", "", "d/ d/a="},
+		{"a new time is no sync", "", "append a 1; utime a 5", "", "a="},
+		{"pipes", "pipe p", "pipe q; sync .; remove p; pipe r", "p| q|", "q| r|"},
+		{"fdatasync of an overwrite saves no rename", "append a 1", "rename a b; write b 0 2; datasync b", "a=2", "b=2"},
+		{"fdatasync of an append does", "append a 1", "rename a b; append b 2; datasync b", "b=12", ""},
 		{"calls that fail", "append a 1", "remove b?; mkdir a?; rename b a?", "a=1", ""},
 	}
 }
@@ -66,7 +75,9 @@ func TestCutsFollowTheRules(t *testing.T) {
 				must(t, n.Record(func() time.Duration { return 0 }))
 				n.run(r.script)
 				recording := n.EndRecording()
-				n.cut(durable.Cut{State: state})
+				if kept := n.cut(durable.Cut{State: state}).Kept; len(kept) > 0 {
+					t.Errorf("state %d: %q are unexplained", state, kept)
+				}
 				if got := describe(t, n.dir); got != want {
 					t.Errorf("state %d: got %q, want %q", state, got, want)
 				}
@@ -79,7 +90,7 @@ func TestCutsFollowTheRules(t *testing.T) {
 	}
 }
 
-func TestUnexplainedChangesAreKept(t *testing.T) {
+func TestUnexplainedChangesAreKeptAndNamed(t *testing.T) {
 	for _, test := range []struct{ installed, seen, unseen, want string }{
 		{"", "sync .", "append a 1", "a=1"},
 		{"append a 1", "append a 2", "append a 3", "a=123"},
@@ -87,15 +98,19 @@ func TestUnexplainedChangesAreKept(t *testing.T) {
 		{"", "mkdir d", "append d/a 1", "d/ d/a=1"},
 		{"", "append a", "append a 1", "a=1"},
 		{"append a 1", "remove a; remove b?", "append a 2", "a=2"},
+		{"append ../a 1", "rename ../a a", "", "a=1"},
+		{"", "append ../a 1; sync ../a; sync ..; rename ../a a", "", "a=1"},
+		{"append ../a 1; link ../a a", "append a 2", "", "a=12"},
 	} {
 		n := newNode(t)
 		n.runUnseen(test.installed)
 		must(t, n.Record(func() time.Duration { return 0 }))
 		n.run(test.seen)
+		awaitTick()
 		n.runUnseen(test.unseen)
-		n.cut(durable.Cut{})
-		if got := describe(t, n.dir); got != test.want {
-			t.Errorf("%+v: got %q", test, got)
+		loss := n.cut(durable.Cut{})
+		if got := describe(t, n.dir); got != test.want || len(loss.Kept) == 0 {
+			t.Errorf("%+v: got %q, of which it names %q", test, got, loss.Kept)
 		}
 	}
 }

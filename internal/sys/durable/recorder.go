@@ -3,13 +3,11 @@ package durable
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,70 +18,13 @@ import (
 // MaxRecordedBytes limits a recording, with the files that exist at its start.
 const MaxRecordedBytes = 1 << 30
 
-// Record begins a recording in which all files are durable. The function gives the times of its flushes.
-func (m *Model) Record(clock func() time.Duration) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.syncAll()
-	root := m.inodes.acquire(unix.AT_FDCWD, m.inodes.root())
-	if root == nil {
-		return errors.New("cannot open " + m.inodes.root())
-	}
-	defer m.inodes.release(root)
-	m.tape = &recorder{
-		clock: clock, inodes: m.inodes, files: m.files, tree: newTree(), numbers: map[identity]int{}, touched: map[*inode]*touch{},
-	}
-	m.inodes.onDeleted = func(id identity) { delete(m.tape.numbers, id) }
-	m.tape.numberOf(root)
-	m.tape.startBytes = m.tape.bytes
-	return nil
-}
-
-// RecordedBytes returns by how much the recording has grown.
-func (m *Model) RecordedBytes() int64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.tape == nil {
-		return 0
-	}
-	return m.tape.bytes - m.tape.startBytes
-}
-
-// EndRecording returns the recording. The node must have ended, so that the files can be compared with it.
-func (m *Model) EndRecording() Recording {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	r := m.tape
-	if r == nil {
-		return Recording{Gap: "nothing was recorded"}
-	}
-	m.landAll()
-	r.capture(nil)
-	r.addFlush(nil, nil)
-	r.Gap = cmp.Or(m.blindness, r.Gap)
-	if r.Gap == "" {
-		r.Gap = r.compare(unix.AT_FDCWD, m.inodes.root(), 0)
-	}
-	m.stopRecording()
-	return r.Recording
-}
-
-func (m *Model) stopRecording() {
-	if m.tape != nil {
-		m.inodes.onDeleted = nil
-		for n := range m.tape.touched {
-			m.inodes.release(n)
-		}
-		m.tape = nil
-	}
-}
-
 // recorder reads what the calls have changed before each sync. Its methods do nothing for a nil recorder.
 type recorder struct {
 	Recording
-	clock  func() time.Duration
-	inodes *inodeTable
-	files  *fileLog
+	clock      func() time.Duration
+	inodes     *inodeTable
+	files      *fileLog
+	attributes *attributeLog
 
 	tree              *tree // after all events
 	numbers           map[identity]int
@@ -101,6 +42,11 @@ type touch struct {
 
 func (r *recorder) emit(e Event) {
 	r.bytes += int64(len(e.Page)) + pageOverhead
+	if e.Attributes != nil {
+		for name, value := range e.Attributes.Extended {
+			r.bytes += int64(len(name) + len(value))
+		}
+	}
 	if r.bytes > MaxRecordedBytes {
 		r.Gap = fmt.Sprintf("the node's files and their changes exceed %d MiB", MaxRecordedBytes>>20)
 		return
@@ -117,6 +63,7 @@ func (r *recorder) numberOf(n *inode) int {
 	number := len(r.Inodes)
 	r.numbers[n.id] = number
 	r.Inodes = append(r.Inodes, attributesOf(n))
+	r.captureAttributes(n, attributedSafe)
 	switch n.kind {
 	case unix.S_IFDIR:
 		for _, name := range n.childNames() {
@@ -148,7 +95,7 @@ func (r *recorder) touchData(file *inode, e filecall.Extent) {
 		t.extents = append(t.extents, e)
 	}
 	number := r.numbers[file.id]
-	if size := file.stat().Size; size < r.tree.image(number).size && file.syncWriters == 0 {
+	if size := file.stat().Size; size < r.tree.image(number).size && file.unsavedWriters == 0 {
 		r.emit(Event{Kind: resized, Inode: number, Value: size})
 	}
 }
@@ -189,6 +136,11 @@ func (r *recorder) capture(flights map[int]flight) {
 	for _, n := range inOrder {
 		r.captureTouched(n)
 	}
+	for _, f := range flights {
+		if f.isSync() { // it may have returned
+			r.syncFile(f.file, f.synced)
+		}
+	}
 }
 
 func (r *recorder) captureTouched(n *inode) {
@@ -201,13 +153,15 @@ func (r *recorder) captureTouched(n *inode) {
 	for name := range t.names {
 		r.captureName(n, name)
 	}
+	if r.attributes.has(n) {
+		r.captureAttributes(n, attributed)
+	} else {
+		r.captureAttributes(n, attributedSafe)
+	}
 	if n.kind != unix.S_IFREG {
 		return
 	}
 	r.captureFile(n, n.unsynced != nil && n.unsynced.isMapped, t.extents)
-	if n.syncWriters > 0 {
-		r.emit(Event{Kind: madeDurable, Inode: r.numbers[n.id]})
-	}
 }
 
 func (r *recorder) captureName(dir *inode, name string) {
@@ -245,7 +199,7 @@ func (r *recorder) captureFile(file *inode, isWhole bool, extents []filecall.Ext
 		for page := range image.pages {
 			pages[page] = true
 		}
-		for page, data := range file.dataPages() {
+		for page, data := range file.dataPages(allPages()) {
 			delete(pages, page)
 			r.capturePage(number, page, data)
 		}
@@ -303,17 +257,44 @@ func (r *recorder) addFlush(syncing *inode, flights map[int]flight) {
 	}
 	at := r.clock()
 	for _, f := range flights {
-		if f.extent.IsSync {
+		if f.isSync() {
 			at = r.captureBegan
 		}
 	}
 	r.Flushes = append(r.Flushes, Flush{At: at, Events: len(r.Events), States: r.tree.states(number)})
 }
 
-func (r *recorder) syncFile(file *inode) {
-	if r != nil {
-		r.captureTouched(file)
+func (r *recorder) syncFile(file *inode, pages pageRange) {
+	if r == nil {
+		return
+	}
+	r.captureTouched(file)
+	if pages == allPages() || file.unsynced == nil { // then a sync of another thread has included the pages
 		r.emit(Event{Kind: madeDurable, Inode: r.numberOf(file)})
+	} else {
+		r.emit(Event{Kind: madePartlyDurable, Inode: r.numberOf(file), Value: pages.first, End: pages.end, SetSize: file.unsynced.setSize})
+	}
+}
+
+// adopt records a file of which only a first part is durable.
+func (r *recorder) adopt(file *inode, syncedSize int64) {
+	if r != nil {
+		r.emit(Event{Kind: resized, Inode: r.numberOf(file), Value: syncedSize})
+		r.emit(Event{Kind: madeDurable, Inode: r.numberOf(file)})
+		r.touchData(file, wholeFile())
+	}
+}
+
+func (r *recorder) captureAttributes(n *inode, kind EventKind) {
+	if r == nil {
+		return
+	}
+	number := r.numberOf(n)
+	current := attributesOf(n)
+	known := r.tree.image(number).attributes
+	_, isUnsynced := r.tree.syncedAttributes[number]
+	if known == nil || !known.equalsButForTime(current) || *known.Modified != *current.Modified || isUnsynced && kind == attributedSafe {
+		r.emit(Event{Kind: kind, Inode: number, Attributes: &current})
 	}
 }
 
@@ -323,7 +304,7 @@ func (r *recorder) syncDirectory(dir *inode) {
 	}
 }
 
-// compare says how a file differs from its image, or returns "". It takes the attributes along, whose changes the hook does not show.
+// compare says how a file differs from its image, or returns "".
 func (r *recorder) compare(dirFD int, name string, number int) (gap string) {
 	n := r.inodes.acquire(dirFD, name)
 	if n == nil && number == noInode {
@@ -337,11 +318,8 @@ func (r *recorder) compare(dirFD int, name string, number int) (gap string) {
 	if known, isKnown := r.numbers[n.id]; !isKnown || known != number {
 		return unseen
 	}
-	r.Inodes[number] = attributesOf(n)
-	for attribute := range extendedAttributes(n) {
-		if strings.HasPrefix(attribute, "user.") {
-			return filepath.Base(name) + " has extended attributes"
-		}
+	if number != 0 && n.kind != unix.S_IFLNK && !r.tree.image(number).attributes.equalsButForTime(attributesOf(n)) {
+		return unseen
 	}
 	events := len(r.Events)
 	if n.kind == unix.S_IFREG {

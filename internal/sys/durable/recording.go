@@ -3,10 +3,8 @@ package durable
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"os"
+	"iter"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +15,7 @@ import (
 
 // Recording has all that happened to a directory from some moment on. It can be stored with encoding/gob.
 type Recording struct {
-	Inodes  []Attributes // by number; the first one is the directory itself
+	Inodes  []Attributes // by number, at first sight; the first one is the directory itself
 	Events  []Event
 	Flushes []Flush // the last one stands for the end of the recording, and was not requested
 	// Gap says why the recording lacks changes, or is empty. Its states must then not be used.
@@ -38,6 +36,9 @@ type Event struct {
 	Value int64  // a size, the number of a page, or the inode behind a name
 	Name  string // in a directory
 	Page  []byte
+
+	End, SetSize int64
+	Attributes   *Attributes
 }
 
 // EventKind says which fields of an Event count.
@@ -50,12 +51,17 @@ const (
 	named                      // Name leads to the inode Value, or to noInode
 	namedSafe                  // the same, and no cut undoes it
 	madeDurable
+	madePartlyDurable // the pages from Value up to End, and the size SetSize of a truncation
+	attributed        // the inode has Attributes
+	attributedSafe    // the same, and no cut undoes it
 )
 
 const noInode = -1
 
 // image is an inode in memory.
 type image struct {
+	attributes *Attributes // nil in recordings of earlier releases
+
 	size     int64
 	pages    map[int64][]byte
 	unsynced *unsyncedData
@@ -69,9 +75,13 @@ type tree struct {
 	images  map[int]*image
 	changed map[int]bool // the images that have changed since their last sync
 	events  int
+
+	syncedAttributes map[int]Attributes // of the images in which they have changed
 }
 
-func newTree() *tree { return &tree{images: map[int]*image{}, changed: map[int]bool{}} }
+func newTree() *tree {
+	return &tree{images: map[int]*image{}, changed: map[int]bool{}, syncedAttributes: map[int]Attributes{}}
+}
 
 func (t *tree) image(number int) *image {
 	if t.images[number] == nil {
@@ -114,6 +124,28 @@ func (t *tree) apply(e Event) {
 	case madeDurable:
 		i.unsynced = nil
 		clear(i.syncedChildren)
+		delete(t.changed, e.Inode)
+	case madePartlyDurable:
+		t.syncRange(i, e)
+	case attributed:
+		if _, isSaved := t.syncedAttributes[e.Inode]; !isSaved && i.attributes != nil {
+			t.syncedAttributes[e.Inode] = *i.attributes
+		}
+		i.attributes = e.Attributes
+	case attributedSafe:
+		delete(t.syncedAttributes, e.Inode)
+		i.attributes = e.Attributes
+	}
+}
+
+func (t *tree) syncRange(i *image, e Event) {
+	if i.unsynced == nil {
+		return
+	}
+	i.unsynced.setSize = e.SetSize
+	i.unsynced.syncRange(pageRange{e.Value, e.End}, i.size, func(r pageRange) iter.Seq2[int64, []byte] { return r.within(i.pages) })
+	if i.unsynced.isEmpty(i.size) {
+		i.unsynced = nil
 		delete(t.changed, e.Inode)
 	}
 }
@@ -167,6 +199,9 @@ func (t *tree) states(syncing int) []State {
 			lastOrder = i.unsynced.order
 		}
 	}
+	for number, synced := range t.syncedAttributes {
+		hasMetadata = hasMetadata || !synced.equalsButForTime(*t.images[number].attributes)
+	}
 	states := []State{OnlySynced}
 	if hasMetadata {
 		states = append(states, WithMetadata)
@@ -197,7 +232,7 @@ func (r Recording) Load(dir string, flush int, cut Cut) (Loss, error) {
 	if err := l.load(); err != nil {
 		return Loss{}, fmt.Errorf("write the recorded files: %w", err)
 	}
-	return m.undo(cut)
+	return m.undo(cut, listPaths(m.inodes))
 }
 
 // replay checks the events, because a recording may come from someone else.
@@ -227,96 +262,11 @@ func (r Recording) isValid(e Event) bool {
 		return kind == unix.S_IFDIR && isName && e.Value >= noInode && e.Value != 0 && e.Value < int64(len(r.Inodes))
 	case resized, written:
 		return kind == unix.S_IFREG && e.Value >= 0 && len(e.Page) <= pageSize
+	case madePartlyDurable:
+		return kind == unix.S_IFREG && 0 <= e.Value && e.Value <= e.End && e.End <= maxPages
+	case attributed, attributedSafe:
+		return e.Attributes != nil && e.Attributes.kind() == kind
 	default:
 		return true
-	}
-}
-
-// loader writes a tree into an empty directory, and gives a model what undoes its unsynced changes.
-type loader struct {
-	attributes []Attributes
-	tree       *tree
-	model      *Model
-	paths      map[int]string // of the inodes that exist
-}
-
-func (l *loader) load() (err error) {
-	root := l.model.inodes.root()
-	l.paths[0] = root
-	if err := l.createChildren(0); err != nil {
-		return err
-	}
-	deleted, err := os.MkdirTemp(root, ".deleted-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, filetree.Remove(deleted)) }()
-	for numbers := slices.Collect(maps.Keys(l.paths)); len(numbers) > 0; numbers = numbers[1:] {
-		for _, child := range l.tree.image(numbers[0]).syncedChildren {
-			if child == noInode || l.paths[child] != "" {
-				continue
-			}
-			if err := l.create(child, filepath.Join(deleted, fmt.Sprint(child))); err != nil {
-				return err
-			}
-			numbers = append(numbers, child)
-		}
-	}
-	for number := range l.tree.changed {
-		l.markUnsynced(number)
-	}
-	return nil
-}
-
-func (l *loader) create(number int, path string) error {
-	if first := l.paths[number]; first != "" {
-		if l.attributes[number].kind() == unix.S_IFDIR { // a rename was under way
-			return nil
-		}
-		return os.Link(first, path)
-	}
-	i := l.tree.image(number)
-	a := l.attributes[number]
-	if a.kind() == unix.S_IFDIR {
-		a.Mode |= unix.S_IRWXU
-	}
-	a.Mode &^= unix.S_ISUID // a recording may come from someone else
-	if a.kind() != unix.S_IFDIR {
-		a.Mode &^= unix.S_ISGID
-	}
-	fd, err := createInode(path, a, i.size, maps.All(i.pages))
-	if err != nil {
-		return err
-	}
-	l.paths[number] = path
-	return errors.Join(unix.Close(fd), l.createChildren(number))
-}
-
-func (l *loader) createChildren(number int) error {
-	for name, child := range l.tree.image(number).children {
-		if err := l.create(child, filepath.Join(l.paths[number], name)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (l *loader) markUnsynced(number int) {
-	m := l.model
-	n := m.inodes.acquire(unix.AT_FDCWD, l.paths[number])
-	if n == nil {
-		return
-	}
-	defer m.inodes.release(n)
-	i := l.tree.images[number]
-	if i.unsynced != nil {
-		n.unsynced = i.unsynced
-		m.files.add(n)
-	}
-	for name, child := range i.syncedChildren {
-		synced := m.inodes.acquire(unix.AT_FDCWD, l.paths[child])
-		m.names.add(n, name, synced)
-		m.names.refresh(n, name)
-		m.inodes.release(synced)
 	}
 }

@@ -26,6 +26,7 @@ func (c *cutter) restoreData(n *inode, isWrittenBack bool) (err error) {
 		return err
 	}, n)
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, unix.ETXTBSY) { // another user's file, or a program that runs elsewhere
+		c.loss.Kept = append(c.loss.Kept, c.pathOf(n.id))
 		return nil
 	} else if err != nil {
 		return err
@@ -57,7 +58,7 @@ func (c *cutter) undoWrites(n *inode, file *os.File, before unix.Stat_t) error {
 		size = floor
 	}
 	var lost []sector
-	for _, number := range changedPages(n) {
+	for _, number := range changedPages(n, allPages()) {
 		lost = append(lost, changedSectors(n, number, u.pages[number], size)...)
 	}
 	isTorn := c.State == Torn && size == floor // a truncation that is lost takes the later writes with it

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -87,7 +86,7 @@ func (r *nameRestorer) revive(e *entry) error {
 
 func copyInode(n *inode, path string) (fd int, err error) {
 	stat := n.stat()
-	pages := n.dataPages()
+	pages := n.dataPages(allPages())
 	fd, err = createInode(path, attributesOf(n), stat.Size, pages)
 	if err != nil || n.kind == unix.S_IFLNK {
 		return fd, err
@@ -95,24 +94,7 @@ func copyInode(n *inode, path string) (fd int, err error) {
 	for name, value := range extendedAttributes(n) {
 		_ = unix.Fsetxattr(fd, name, value, 0) // some need a privilege
 	}
-	_ = unix.UtimesNano(path, []unix.Timespec{stat.Atim, stat.Mtim}) // only the owner may
 	return fd, nil
-}
-
-func extendedAttributes(n *inode) map[string][]byte {
-	const maxSize = 64 << 10 // XATTR_SIZE_MAX
-	if size, _ := unix.Flistxattr(n.fd, nil); size <= 0 {
-		return nil
-	}
-	buffer := make([]byte, maxSize)
-	length, _ := unix.Flistxattr(n.fd, buffer)
-	all := map[string][]byte{}
-	for name := range strings.SplitSeq(string(buffer[:max(length, 0)]), "\x00") {
-		if size, err := unix.Fgetxattr(n.fd, name, buffer); err == nil {
-			all[name] = slices.Clone(buffer[:size])
-		}
-	}
-	return all
 }
 
 // restore first frees all names, because files may have exchanged them.
@@ -157,7 +139,7 @@ func (r *nameRestorer) refill(e *entry) error {
 		switch {
 		case n.kind == unix.S_IFLNK:
 			return unix.Symlinkat(n.target(), e.dir.fd, e.name)
-		case n.kind == unix.S_IFREG:
+		case !n.isDirectory():
 			return unix.Linkat(unix.AT_FDCWD, n.link(), e.dir.fd, e.name, unix.AT_SYMLINK_FOLLOW)
 		case isStaged:
 			return unix.Renameat(unix.AT_FDCWD, place, e.dir.fd, e.name)

@@ -13,4 +13,12 @@ const (
 	sysMkdir   = unix.SYS_MKDIR
 	sysLink    = unix.SYS_LINK
 	sysSymlink = unix.SYS_SYMLINK
+	sysMknod   = unix.SYS_MKNOD
+
+	sysChmod     = unix.SYS_CHMOD
+	sysChown     = unix.SYS_CHOWN
+	sysLchown    = unix.SYS_LCHOWN
+	sysUtime     = unix.SYS_UTIME
+	sysUtimes    = unix.SYS_UTIMES
+	sysFutimesat = unix.SYS_FUTIMESAT
 )

@@ -12,4 +12,11 @@ const (
 	sysMkdir
 	sysLink
 	sysSymlink
+	sysMknod
+	sysChmod
+	sysChown
+	sysLchown
+	sysUtime
+	sysUtimes
+	sysFutimesat
 )

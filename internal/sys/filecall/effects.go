@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -18,22 +19,24 @@ type EffectKind int
 
 // The kinds of effects.
 const (
-	NoEffect     EffectKind = iota
-	Writes                  // to File; see Effect.Extent
-	Truncates               // File, to Length
-	Shifts                  // the contents of File to other offsets
-	Maps                    // File, so that stores to memory change it
-	MapsForReads            // File, which a later call may make writable
-	Unprotects              // see Effect.MappedFiles
-	Opens                   // Names[0], which it may create or empty
-	Creates                 // Names[0], as a directory or a link
-	Removes                 // Names[0]
-	Renames                 // Names[0] to Names[1]
-	Syncs                   // File
-	WritesBack              // File, which makes nothing durable
-	SyncsMapping            // see Effect.MappedFiles
-	SyncsAll                // files
-	Hides                   // later changes and syncs from the hook, for Reason
+	NoEffect       EffectKind = iota
+	Writes                    // to File; see Effect.Extent
+	Truncates                 // File, to Length
+	Shifts                    // the contents of File to other offsets
+	Maps                      // File, so that stores to memory change it
+	MapsForReads              // File, which a later call may make writable
+	Unprotects                // see Effect.MappedFiles
+	Opens                     // Names[0], which it may create or empty
+	Creates                   // Names[0], as a directory, a pipe or a link
+	Removes                   // Names[0]
+	Renames                   // Names[0] to Names[1]
+	SetsAttributes            // of File: its mode, owner, times or extended attributes
+	Syncs                     // File
+	WritesBack                // File, which makes nothing durable
+	SyncsMapping              // see Effect.MappedFiles
+	SyncsAll                  // files
+	Hides                     // later changes and syncs from the hook, for Reason
+	Starts                    // a run of the node; this is no call
 )
 
 // Effect describes a system call that has not run yet. Its paths lead through /proc, so the kernel resolves them as for the node.
@@ -42,13 +45,16 @@ type Effect struct {
 	Thread int
 	File   string
 	Names  []string
+	Source string // the file that a hard link or a rename gives a name, unless that is a symbolic link
 	Length int64
 	Reason string
 
 	MayCreate, Empties bool // of Opens
+	IsDataOnly         bool // of Syncs: it is fdatasync
 	Fails              bool // a fault answers the call, so it does not run
 
-	call Call
+	number int // of the system call
+	call   Call
 }
 
 // The reasons why calls are hidden.
@@ -61,19 +67,23 @@ const (
 // OtherEffects returns the system calls that have an effect, besides those behind Changes.
 func OtherEffects() []int {
 	all := []int{
-		unix.SYS_OPENAT2, unix.SYS_MKDIRAT, unix.SYS_LINKAT, unix.SYS_SYMLINKAT, sysMkdir, sysLink, sysSymlink,
+		unix.SYS_OPENAT2, unix.SYS_MKDIRAT, unix.SYS_LINKAT, unix.SYS_SYMLINKAT, sysMkdir, sysLink, sysSymlink, unix.SYS_MKNODAT, sysMknod,
 		unix.SYS_MMAP, unix.SYS_MPROTECT, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_IO_URING_SETUP, unix.SYS_IO_SETUP,
+	}
+	for _, c := range attributeCalls() {
+		all = append(all, c.number)
 	}
 	return slices.DeleteFunc(all, func(number int) bool { return number < 0 })
 }
 
 // Effect decodes a system call. Unlike Decode, it is safe for concurrent use, and leaves it to the caller to find out whose files those are.
 func (d *Decoder) Effect(thread, number int, args [6]uint64) Effect {
-	e := Effect{Thread: thread, call: d.withoutFiles(thread, number, args)}
+	e := Effect{Thread: thread, number: number, call: d.withoutFiles(thread, number, args)}
 	switch e.call.Name {
 	case Write:
 		e.onDescriptor(writeKind(number, args), e.call.Descriptor())
 	case Sync:
+		e.IsDataOnly = number == unix.SYS_FDATASYNC
 		if e.call.openFile().flags&unix.O_PATH == 0 { // otherwise the call fails
 			e.onDescriptor(syncKind(number), e.call.Descriptor())
 		}
@@ -84,6 +94,9 @@ func (d *Decoder) Effect(thread, number int, args [6]uint64) Effect {
 		e.onOpen(e.call.system.files[0], e.call.openFlags())
 	case Rename:
 		e.onNames(Renames, e.call.system.files...)
+		if e.Kind == Renames && !isLink(e.Names[0]) {
+			e.Source = e.Names[0]
+		}
 	case Unlink:
 		e.onNames(Removes, e.call.system.files...)
 	case "":
@@ -113,15 +126,17 @@ func (e *Effect) decodeOther(number int, args [6]uint64) {
 	switch number {
 	case unix.SYS_OPENAT2:
 		e.onOpen(position{0, 1}, readWord(e.Thread, args[2])) // the first field of struct open_how
-	case unix.SYS_MKDIRAT:
+	case unix.SYS_MKDIRAT, unix.SYS_MKNODAT:
 		e.onNames(Creates, position{0, 1})
 	case unix.SYS_LINKAT:
-		e.onNames(Creates, position{2, 3})
+		e.onLink(position{0, 1}, position{2, 3}, args[4]&unix.AT_SYMLINK_FOLLOW != 0)
 	case unix.SYS_SYMLINKAT:
 		e.onNames(Creates, position{1, 2})
-	case sysMkdir:
+	case sysMkdir, sysMknod:
 		e.onNames(Creates, position{none, 0})
-	case sysLink, sysSymlink:
+	case sysLink:
+		e.onLink(position{none, 0}, position{none, 1}, false)
+	case sysSymlink:
 		e.onNames(Creates, position{none, 1})
 	case unix.SYS_MMAP:
 		switch {
@@ -134,7 +149,8 @@ func (e *Effect) decodeOther(number int, args [6]uint64) {
 	case unix.SYS_MPROTECT:
 		e.Kind = Unprotects
 	case unix.SYS_MSYNC:
-		if args[2]&unix.MS_SYNC != 0 {
+		isAligned := args[0]%uint64(os.Getpagesize()) == 0
+		if isAligned && args[1] > 0 && uint32(args[2])&^unix.MS_INVALIDATE == unix.MS_SYNC { // otherwise it fails or syncs nothing
 			e.Kind = SyncsMapping
 		}
 	case unix.SYS_SYNC:
@@ -143,6 +159,8 @@ func (e *Effect) decodeOther(number int, args [6]uint64) {
 		e.hide(UsesRing)
 	case unix.SYS_IO_SETUP:
 		e.hide(UsesAIO)
+	default:
+		e.decodeAttributes(number)
 	}
 }
 
@@ -176,23 +194,55 @@ func (e *Effect) onOpen(at position, flags uint64) {
 	e.onFile(Opens, at)
 }
 
+func (e *Effect) onLink(from, to position, followsLink bool) {
+	e.onNames(Creates, to)
+	if path, isNamed := e.pathOrDescriptor(from); !isNamed || followsLink || !isLink(path) {
+		e.Source = path
+	}
+}
+
 func (e *Effect) onNames(kind EffectKind, positions ...position) {
 	for _, at := range positions {
-		path := unix.ByteSliceToString(ReadMemory(e.Thread, e.call.args[at.path], unix.PathMax))
-		if path == "" {
+		path, isNamed := e.pathOrDescriptor(at)
+		if !isNamed {
 			e.hideIfForbidden()
 			return
-		}
-		if rest, isOwn := strings.CutPrefix(path, "/proc/self/"); isOwn {
-			path = procPath(e.Thread, rest)
-		} else if filepath.IsAbs(path) {
-			path = procPath(e.Thread, "root") + path
-		} else {
-			path = e.call.link(e.call.descriptorAt(at)) + "/" + path // cleaning would misread ".." after a link
 		}
 		e.Names = append(e.Names, path)
 	}
 	e.Kind = kind
+}
+
+// pathOrDescriptor returns the descriptor's link if the path is missing or empty, as with AT_EMPTY_PATH.
+func (e *Effect) pathOrDescriptor(at position) (path string, isNamed bool) {
+	if at.path != none {
+		path = unix.ByteSliceToString(ReadMemory(e.Thread, e.call.args[at.path], unix.PathMax))
+	}
+	for _, own := range []string{"/proc/self/", "/proc/thread-self/"} {
+		if rest, isOwn := strings.CutPrefix(path, own); isOwn {
+			return procPath(e.Thread, rest), true
+		}
+	}
+	link := e.call.link(e.call.descriptorAt(at))
+	switch {
+	case path == "":
+		return link, false
+	case strings.HasPrefix(path, "/dev/fd/"):
+		return procPath(e.Thread, strings.TrimPrefix(path, "/dev/")), true
+	case filepath.IsAbs(path):
+		return procPath(e.Thread, "root") + path, true
+	}
+	return link + "/" + path, true // cleaning would misread ".." after a link
+}
+
+// HasReturned reports whether the call is certainly over: its thread has ended, or waits in another system call.
+func (e Effect) HasReturned() bool {
+	const numberSize = 8
+	first, _, _ := strings.Cut(string(readProc(e.Thread, "syscall", 0, numberSize)), " ")
+	if number, err := strconv.Atoi(first); err == nil {
+		return number != e.number
+	}
+	return !doesExist(procPath(e.Thread, ""))
 }
 
 func (e *Effect) hideIfForbidden() {
@@ -219,8 +269,10 @@ func readWord(thread int, address uint64) uint64 {
 // Extent is the part of a file that a write may change.
 type Extent struct {
 	Span
-	IsSync    bool // the call returns only once its data is durable
-	KeepsData bool // it only reserves space
+	IsSync     bool // the call returns only once its data is durable
+	IsDataOnly bool // with IsSync: like fdatasync, and not like fsync
+	KeepsData  bool // it only reserves space
+	SetsSize   bool // the file grows to its end without a write-back
 }
 
 // maxTransfer is the most that one call of Linux writes.
@@ -231,7 +283,8 @@ func (e Effect) Extent() Extent {
 	c := e.call
 	if c.system.Number == unix.SYS_FALLOCATE {
 		const erasing = unix.FALLOC_FL_PUNCH_HOLE | unix.FALLOC_FL_ZERO_RANGE
-		return Extent{Span: Span{Offset: int64(c.args[2]), Length: int64(c.args[3]), HasOffset: true}, KeepsData: c.args[1]&erasing == 0}
+		span := Span{Offset: int64(c.args[2]), Length: int64(c.args[3]), HasOffset: true}
+		return Extent{Span: span, KeepsData: c.args[1]&erasing == 0, SetsSize: c.args[1]&unix.FALLOC_FL_KEEP_SIZE == 0}
 	}
 	span, ok := c.Span()
 	if !ok {
@@ -239,7 +292,9 @@ func (e Effect) Extent() Extent {
 	}
 	span.Length = min(span.Length, maxTransfer)
 	isSync := span.openFlags&unix.O_DSYNC != 0 || span.Flags&(unix.RWF_SYNC|unix.RWF_DSYNC) != 0
-	return Extent{Span: span, IsSync: isSync && span.Length > 0}
+	isFullSync := span.openFlags&unix.O_SYNC == unix.O_SYNC || span.Flags&unix.RWF_SYNC != 0
+	writes := span.Length > 0 && span.openFlags&unix.O_ACCMODE != unix.O_RDONLY
+	return Extent{Span: span, IsSync: isSync && writes, IsDataOnly: !isFullSync}
 }
 
 // copySpan describes sendfile, splice and copy_file_range.
@@ -259,19 +314,23 @@ func (c Call) copySpan() Span {
 type MappedFile struct {
 	Inode uint64
 	Path  string // as the thread sees it
+	Span  Span   // the part of the file that the call covers
 }
 
 // MappedFiles returns the files behind the shared mappings of a call of the kind SyncsMapping or Unprotects.
 func (e Effect) MappedFiles() (files []MappedFile, err error) {
 	table, err := os.ReadFile(procPath(e.Thread, "maps"))
 	start := e.call.args[0]
-	end := start + e.call.args[1]
+	page := uint64(os.Getpagesize())
+	end := start + (e.call.args[1]+page-1)/page*page
 	for line := range strings.Lines(string(table)) {
-		var from, to, inode uint64
+		var from, to, offset, inode uint64
 		var rights, skipped string
-		_, _ = fmt.Sscanf(line, "%x-%x %s %s %s %d", &from, &to, &rights, &skipped, &skipped, &inode) // the kernel wrote it
+		_, _ = fmt.Sscanf(line, "%x-%x %s %x %s %d", &from, &to, &rights, &offset, &skipped, &inode) // the kernel wrote it
 		if _, path, hasPath := strings.Cut(line, " /"); hasPath && strings.HasSuffix(rights, "s") && from < end && start < to {
-			files = append(files, MappedFile{inode, "/" + strings.TrimSuffix(path, "\n")})
+			first := max(from, start)
+			span := Span{Offset: int64(offset + first - from), Length: int64(min(to, end) - first)}
+			files = append(files, MappedFile{inode, "/" + strings.TrimSuffix(path, "\n"), span})
 		}
 	}
 	return files, err
