@@ -118,6 +118,7 @@ func checkMountsArePrivate() error {
 
 // Disks gives each wanted node a disk of its own, and returns the disks by node. That needs lab.LocalFiles, and DiskProgram and
 // FilterProgram among the Programs of the Kind. Unless CheckSimulatedDisks passes, the disks are models, which cannot be filled.
+// They are models, too, for a reproducer that has failed only on those.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
 	create, err := s.diskMaker(ctx)
 	if err != nil {
@@ -152,11 +153,11 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 
 // diskMaker prefers the drive, which also sees io_uring and AIO. An executable that cannot filter calls gets a mount in any case.
 func (s Setup) diskMaker(ctx context.Context) (func(ctx context.Context, node int) (nodedisk.Disk, error), error) {
-	if CheckSimulatedDisks(ctx) != nil && programs.Has(ctx, diskcalls.Command) {
-		hooks, _ := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
+	hooks, _ := Once(s, callhook.Key{}, callhook.Builder(s.Cleanup)) // it cannot fail
+	if (hooks.PrefersModel || CheckSimulatedDisks(ctx) != nil) && programs.Has(ctx, diskcalls.Command) {
 		return func(_ context.Context, node int) (nodedisk.Disk, error) {
 			n := s.Nodes[node]
-			return nodedisk.OnModel(hooks.Node(node, n.Dir, n.WrapCommand).Filter, n.Dir), nil
+			return nodedisk.OnModel(hooks.Node(node, n.Dir, n.WrapCommand), n.Dir), nil
 		}, nil
 	}
 	if s.Shared.pool == nil {

@@ -29,6 +29,7 @@ func (s *taskSource) next() *try {
 	}
 	shard := s.plan.shard(0, s.numbers.take(len(texts))).withGenerated(s.purpose, texts)
 	shard.Until = s.limit.deadline
+	shard.Disk = s.tally.Disk()
 	shard.Campaign.Reuse = len(texts)
 	shard.Campaign.Attempt = 0
 	return &try{Shard: shard}
@@ -66,6 +67,7 @@ func (s *replaySource) opening() Shard {
 	if s.plan.Search != nil {
 		shard = shard.withGenerated("", s.plan.Search.Replayed[shard.First-s.plan.First:])
 	}
+	shard.Disk = s.tally.Disk()
 	shard.Last = s.openingEnd
 	shard.Until = s.limit.deadline
 	s.numbers.skip(s.openingEnd)

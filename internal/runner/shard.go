@@ -39,6 +39,8 @@ type Shard struct {
 	Covered   []int          `json:"covered,omitempty"`  // those that record one of functions
 	// Purpose is set if the last cycle repeats a failure. Its faults then wait for their events and nodes as named ones do.
 	Purpose metrics.Purpose `json:"purpose,omitempty"`
+	// Disk is the one on which that failure has happened, as in cycle.Runner.
+	Disk string `json:"disk,omitempty"`
 	// EndsAtFailure makes the shard leave the cycles after a failed one to another sandbox.
 	EndsAtFailure bool `json:"ends_at_failure,omitempty"`
 	// DataFolder keeps the nodes' data of failed cycles. It is empty on workers, and for trials.
@@ -87,6 +89,7 @@ func (s Shard) runnerOf(number int) *cycle.Runner {
 	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
 	r := s.plan.runner(planned)
 	r.Generated = s.Generated != nil
+	r.Disk = s.Disk
 	return r
 }
 

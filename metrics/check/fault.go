@@ -48,6 +48,8 @@ func windowEffect(x *model.Model, w history.FaultWindow) metrics.Finding {
 		return inconclusive(true, "there is no evidence for the effect of %s", w.Fault)
 	case !w.IsHealed():
 		return inconclusive(true, "%s was not healed%s", w.Fault, detail(w))
+	case w.Facts[history.DisksUnseen] > 0 && !x.Expectations.Generated: // a search gains from the kill
+		return inconclusive(true, "%s could only kill: %s", w.Fault, w.Limit)
 	}
 	if op := x.AckWhileStopped(w); op != nil {
 		return withOperations(inconclusive(true, "%s had no effect: %s acknowledged %v %s while it was supposed to be stopped",

@@ -235,6 +235,9 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 	if r.Skipped > 0 {
 		fmt.Fprintf(&text, "  %d further points were skipped; --%s checks every flush\n", r.Skipped, flagWrites)
 	}
+	if r.Limit != "" {
+		fmt.Fprintf(&text, "  %s\n", oneLine(r.Limit))
+	}
 	if r.Note != "" {
 		fmt.Fprintf(&text, "  %s\n", oneLine(r.Note))
 	}

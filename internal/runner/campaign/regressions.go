@@ -121,7 +121,7 @@ func taskOf(file reproducer.File, c reproducer.Case, p *runner.Plan) (repeat.Tas
 	task.Rate = file.Rate()
 	task.AcceptsWeakened = file.Weakened
 	task.CutOn = file.CutOn
-	if len(file.CutOn) == 0 && c.CrashPoints == 0 { // its release had only the drive, which crash points no longer prefer
+	if len(file.CutOn) == 0 { // its release had only the drive
 		task.CutOn = []string{history.DriveDisk}
 	}
 	named := p.Campaign

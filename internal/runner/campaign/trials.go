@@ -124,7 +124,7 @@ func (r *trialRunner) plan(c reproducer.Case, tries int) (_ *runner.Plan, isVali
 	if err != nil {
 		return nil, false
 	}
-	task, err := taskOf(reproducer.File{Signature: r.failure.File.Signature}.WithScope(r.failure.File.Scope()), c, plan)
+	task, err := taskOf(reproducer.File{Signature: r.failure.File.Signature, CutOn: r.failure.File.CutOn}.WithScope(r.failure.File.Scope()), c, plan)
 	task.IsMeasurement = true
 	task.NeedsContained = c.Schedule().Coverage().Contained
 	task.MaxTries = tries

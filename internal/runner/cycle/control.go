@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/diskcalls"
@@ -18,6 +19,7 @@ import (
 const (
 	needsFilter = "a cycle failed with chaosctl's seccomp filter, and ran again without it, where it did not: " +
 		"the filter lets signals interrupt calls on files (EINTR), and allows no second seccomp listener"
+	needsRing   = "a cycle failed while the disk model refused io_uring, and ran again with it, where it did not"
 	needsTracer = "a node ended under chaosctl's tracer, so its cycle ran again without it, and did not fail: " +
 		"ptrace breaks sanitizers, and interrupts calls such as epoll_wait (EINTR)"
 )
@@ -35,8 +37,30 @@ func suspectHooks(c *cycle) callhook.Suspicion {
 			crashed = append(crashed, i)
 		}
 	}
-	hasLoaded := slices.ContainsFunc(c.rec.history.Stages, func(s history.StageInterval) bool { return s.Name == history.LoadStage })
-	return c.nodes.harness.Hooks.Suspect(crashed, hasLoaded || len(c.plan.precededBy) > 0)
+	return c.nodes.harness.Hooks.Suspect(crashed, workedAt(c))
+}
+
+// workedAt returns when the cluster of an attempt was ready for its load, or the zero time.
+func workedAt(c *cycle) time.Time {
+	if len(c.plan.precededBy) > 0 {
+		return c.rec.started
+	}
+	for _, s := range c.rec.history.Stages {
+		if s.Name == history.LoadStage {
+			return c.rec.started.Add(s.Began)
+		}
+	}
+	return time.Time{}
+}
+
+// fallBackToDrive gives up the disk model of a reproducer if no cluster starts on it, as below another seccomp listener. It reports
+// whether it has.
+func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.Record) bool {
+	if r.Disk != history.ModelDisk || !hasFailed(record) || !workedAt(c).IsZero() || fault.CheckSimulatedDisks(ctx) != nil {
+		return false
+	}
+	r.Disk = history.DriveDisk
+	return true
 }
 
 // chooseControl returns the control with which an attempt must run again, because its failure may need the profile or a hook.
@@ -48,6 +72,9 @@ func (r *Runner) chooseControl(ctx context.Context, c *cycle, record metrics.Rec
 	case s.Tracer:
 		control.AvoidsTracer = true
 		return control, needsTracer, true
+	case s.Ring && (!s.HadRule || r.failsWithoutRules(ctx, c.plan)):
+		control.AllowsRing = true
+		return control, needsRing, true
 	case s.Filter && (!s.HadRule || r.failsWithoutRules(ctx, c.plan)):
 		control.Filter = diskcalls.WithoutFilter
 		return control, needsFilter, true
@@ -90,6 +117,16 @@ func (r *Runner) repeatWithControl(first *cycle, control callhook.Control, note 
 	}
 	if note != "" && !hasFailed(result.Record) && !result.Record.Interrupted {
 		result.Record.Notes = append(result.Record.Notes, note)
+		if workedAt(first).IsZero() { // each later cluster would fail to start, too
+			r.control.AllowsRing = control.AllowsRing
+		}
 	}
 	return result, repeat
+}
+
+// WithoutFilter returns a runner whose nodes start without the seccomp filter.
+func (r *Runner) WithoutFilter() *Runner {
+	unfiltered := *r
+	unfiltered.control.Filter = diskcalls.WithoutFilter
+	return &unfiltered
 }

@@ -7,16 +7,14 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/durable"
-	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics"
@@ -32,6 +30,7 @@ type CrashTest struct {
 
 	recorder    diskRecorder
 	model       *durable.Model // follows the calls of the node, also on a drive
+	hook        *callhook.Node // nil until the node starts
 	origin      time.Duration  // of the history, on the clock of the drive
 	hasRecorded bool
 	healthyLog  int64                // the size of the log before the first crash point
@@ -84,28 +83,6 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 		}
 	}
 	return context.Cause(ctx)
-}
-
-// chooseRecorder returns a function that shows the calls of a start to the model.
-func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) error) {
-	nodes := t.cycle.nodes
-	dir := filepath.Join(t.cycle.plan.dir(), history.NodeName(0))
-	t.model = durable.New(dir)
-	t.recorder = &modelRecorder{model: t.model, dir: dir, elapsed: t.Elapsed}
-	wrap := func(*exec.Cmd) error { return nil }
-	if t.disk != nil {
-		t.model.Blind("the drive records") // it only names the operations
-		t.recorder = &driveRecorder{disk: t.disk, origin: t.origin, files: fileSampler{disk: t.disk, elapsed: t.Elapsed}}
-	}
-	if !programs.Has(ctx, diskcalls.Command) {
-		t.model.Blind("this executable cannot filter system calls")
-		return wrap
-	}
-	return func(cmd *exec.Cmd) error {
-		hook := nodes.harness.Hooks.Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })
-		hook.Follow(t.model.Follow)
-		return wrap(cmd)
-	}
 }
 
 // Observe calls a function for the operations on files, as durable.Model.Observe does.
@@ -291,6 +268,7 @@ func (t *CrashTest) until(at time.Duration) history.History {
 	}
 	if t.IsModelled() {
 		h.FaultWindows[0].Facts[history.DisksModelled] = 1
+		h.FaultWindows[0].Limit = t.Limit()
 	}
 	h.Expectations.Control = false
 	h.Expectations.ProbeRate = 0

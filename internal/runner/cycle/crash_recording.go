@@ -3,9 +3,16 @@ package cycle
 import (
 	"context"
 	"errors"
+	"os/exec"
+	"path/filepath"
+	"slices"
 	"time"
 
+	"chaosctl/cluster"
+	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/nodedisk"
+	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk/drive"
 	"chaosctl/metrics/history"
 )
@@ -122,4 +129,44 @@ func (m *modelRecorder) load(r *Recording, flush int, cut durable.Cut) (crashSta
 			return err
 		},
 	}, err
+}
+
+// chooseRecorder returns a function that shows the calls of a start to the model.
+func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) error) {
+	nodes := t.cycle.nodes
+	dir := filepath.Join(t.cycle.plan.dir(), history.NodeName(0))
+	t.model = durable.New(dir)
+	t.recorder = &modelRecorder{model: t.model, dir: dir, elapsed: t.Elapsed}
+	wrap := func(*exec.Cmd) error { return nil }
+	if t.disk != nil {
+		t.model.Blind("the drive records") // it only names the operations
+		t.recorder = &driveRecorder{disk: t.disk, origin: t.origin, files: fileSampler{disk: t.disk, elapsed: t.Elapsed}}
+	}
+	if !programs.Has(ctx, diskcalls.Command) {
+		t.model.Blind("this executable cannot filter system calls")
+		return wrap
+	}
+	return func(cmd *exec.Cmd) error {
+		t.hook = nodes.harness.Hooks.Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })
+		if t.disk == nil {
+			t.hook.FollowAll(t.model.Follow)
+		} else {
+			t.hook.FollowIfPossible(t.model.Follow)
+		}
+		return wrap(cmd)
+	}
+}
+
+// Limit says what the hook has changed for the recorded node, or returns "".
+func (t *CrashTest) Limit() string {
+	if t.hook == nil || t.hook.RingRefusedAt().IsZero() {
+		return ""
+	}
+	return nodedisk.RingRefused
+}
+
+// HasExited reports whether the node has ended by itself.
+func (t *CrashTest) HasExited() bool {
+	nodes := t.cycle.nodes
+	return nodes.exists() && slices.ContainsFunc(nodes.node(0).Exits(), func(e cluster.Exit) bool { return !e.Killed })
 }

@@ -72,6 +72,7 @@ func (s *nodeSet) create(configs []cluster.NodeConfig, cleanup *cleanupStack) er
 	}
 	s.harness = injection.New(s.plan.lab, created, s.plan.server, cleanup.push)
 	s.harness.Hooks.Control = s.plan.control
+	s.harness.Hooks.PrefersModel = s.plan.disk == history.ModelDisk
 	s.harness.Program = s.plan.program
 	s.harness.NextProgram = s.plan.nextProgram
 	return nil

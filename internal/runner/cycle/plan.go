@@ -37,6 +37,7 @@ type plan struct {
 	observes        profile.Subject
 	deadline        time.Time
 	control         callhook.Control
+	disk            string
 	workload        load.Kind
 	checkers        []check.Checker
 

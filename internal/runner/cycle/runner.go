@@ -73,6 +73,8 @@ type Runner struct {
 	Later     []schedule.Schedule
 	// Patient makes generated faults wait for their moment as long as named ones.
 	Patient bool
+	// Disk is history.ModelDisk or history.DriveDisk if power cuts must use that one, wherever the host has it.
+	Disk string
 	// Observes says which profile of the service the next cycle records.
 	Observes profile.Subject
 	// Deadline is the time after which a search begins no further round; zero for none.
@@ -198,6 +200,9 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 		result.Record.Notes = append(result.Record.Notes, tmpNotes(tmp, c.logs.saysCrossDevice)...)
 	}
 	again := func() (Result, bool) { return r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat) }
+	if r.fallBackToDrive(ctx, c, result.Record) {
+		return again()
+	}
 	if control, note, ok := r.chooseControl(ctx, c, result.Record, suspicion); ok {
 		return r.repeatWithControl(c, control, note, again)
 	}
@@ -231,6 +236,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		observes:    r.Observes,
 		deadline:    r.Deadline,
 		control:     r.control,
+		disk:        r.Disk,
 		workload:    r.Workload,
 		checkers:    r.Checkers,
 

@@ -22,6 +22,14 @@ func CutOn(r metrics.Record, others ...string) []string {
 	return slices.Compact(disks)
 }
 
+// Disk returns the disk on which the tries must run, or "" if either will do.
+func (t *Tally) Disk() string {
+	if len(t.task.CutOn) != 1 {
+		return ""
+	}
+	return t.task.CutOn[0]
+}
+
 // otherDisk says why the disk of a cycle proves no fix, or returns "". Each disk has states that the other one lacks.
 func (t Task) otherDisk(r metrics.Record) string {
 	for _, disk := range CutOn(r) {
@@ -36,5 +44,5 @@ func remedyOn(disk string) string {
 	if disk == history.ModelDisk {
 		return "replay it as root in a sandbox"
 	}
-	return "replay it without root"
+	return "replay it on a host where the node runs on the disk model"
 }

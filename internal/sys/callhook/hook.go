@@ -19,6 +19,8 @@ type Key struct{}
 // Cluster holds the hooks of the nodes of one cluster. It is safe for concurrent use.
 type Cluster struct {
 	Control Control // set it before the first call of Node
+	// PrefersModel gives the nodes the disk model, also on a host with simulated drives.
+	PrefersModel bool
 
 	mu    sync.Mutex // guards nodes
 	nodes map[int]*Node
@@ -47,6 +49,7 @@ type Node struct {
 	*diskcalls.Filter
 
 	avoidsTracer bool
+	allowsRing   bool
 	holds        atomic.Int32 // of threads in the filter
 	endedTraced  atomic.Bool  // a traced run has ended, or has not started, without a hit
 }
@@ -57,7 +60,7 @@ func (c *Cluster) Node(number int, dir string, wrapCommand func(change func(*exe
 	defer c.mu.Unlock()
 	n := c.nodes[number]
 	if n == nil {
-		n = &Node{Filter: diskcalls.New(dir, c.Control.Filter), avoidsTracer: c.Control.AvoidsTracer}
+		n = &Node{Filter: diskcalls.New(dir, c.Control.Filter), avoidsTracer: c.Control.AvoidsTracer, allowsRing: c.Control.AllowsRing}
 		c.nodes[number] = n
 		wrapCommand(n.Wrap)
 	}
@@ -76,4 +79,12 @@ func (n *Node) Expect(ctx context.Context, calls []string) {
 	if programs.Has(ctx, diskcalls.Command) {
 		n.Include(calls...)
 	}
+}
+
+// FollowAll is Follow for a follower that must see every change of a file. It refuses io_uring, unless the control allows that.
+func (n *Node) FollowAll(f diskcalls.Follower) bool {
+	if !n.allowsRing {
+		n.RefuseRing()
+	}
+	return n.Follow(f)
 }

@@ -34,19 +34,22 @@ type Filter struct {
 	close   func()
 	serving sync.WaitGroup
 
-	mu       sync.Mutex // guards the fields below, and those of the runs
-	observed []string   // the calls that observers need
-	required []string   // the calls that rules need
-	follower Follower   // nil if there is none
-	gates    []*Gate    // for the next start
-	newest   *Run
-	socket   *os.File // that the newest start inherits
-	drive    func() Drive
-	logs     *filecall.TextLogs
-	lastUse  map[string]time.Time // by call: when one on the node's data last ran
-	rule     *ActiveRule          // nil if there is none
-	failing  int                  // how many rules had an error
-	use      Use
+	mu                 sync.Mutex // guards the fields below, and those of the runs
+	observed           []string   // the calls that observers need
+	required           []string   // the calls that rules need
+	follower           Follower   // nil if there is none
+	isFollowerOptional bool
+	refusesRing        bool
+	ringRefusedAt      time.Time
+	gates              []*Gate // for the next start
+	newest             *Run
+	socket             *os.File // that the newest start inherits
+	drive              func() Drive
+	logs               *filecall.TextLogs
+	lastUse            map[string]time.Time // by call: when one on the node's data last ran
+	rule               *ActiveRule          // nil if there is none
+	failing            int                  // how many rules had an error
+	use                Use
 }
 
 // New returns a filter for the files in a directory. It must be closed.
@@ -76,8 +79,17 @@ func (d *Filter) Follow(f Follower) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.follower = f
+	d.isFollowerOptional = false
 	d.observed = union(d.observed, filecall.Changes())
 	return d.mode == Normal
+}
+
+// FollowIfPossible is Follow, but a node starts without a filter if it cannot have one without losing a right.
+func (d *Filter) FollowIfPossible(f Follower) {
+	d.Follow(f)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.isFollowerOptional = true
 }
 
 // NoteLoss records that the follower has taken data from the node. Like a rule, that needs the filter.
@@ -96,7 +108,7 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	run := &Run{filter: d, ended: make(chan struct{})}
-	options := seccomp.Options{IsOptional: len(d.required) == 0 && d.follower == nil}
+	options := seccomp.Options{IsOptional: len(d.required) == 0 && (d.follower == nil || d.isFollowerOptional)}
 	if d.mode != WithoutFilter {
 		run.calls = union(d.observed, d.required)
 		options.Matches = matches(d.observed, d.required)
@@ -104,6 +116,7 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	if d.mode != WithoutFilter && d.follower != nil {
 		options.Matches = append(options.Matches, effectMatches()...)
 	}
+	follow := d.follower
 	gates := d.gates
 	d.gates = nil
 	d.newest = run
@@ -120,6 +133,9 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 	wrap(cmd, theirs, options)
 	d.serving.Go(func() {
 		listener := d.accept(run, ours)
+		if follow != nil {
+			follow(filecall.Effect{Kind: filecall.Starts}, false)
+		}
 		d.serving.Go(func() { awaitGates(d.closing, run, gates, ours) })
 		if listener != nil {
 			defer context.AfterFunc(d.closing, listener.Stop)()

@@ -2,6 +2,7 @@ package diskcalls
 
 import (
 	"slices"
+	"syscall"
 
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/seccomp"
@@ -55,6 +56,9 @@ func (r *Run) decide(call seccomp.Call) seccomp.Decision {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	r.watchSignals(call)
+	if d.decideRing(call) {
+		return seccomp.Decision{Errno: syscall.ENOSYS}
+	}
 	decision := d.decide(r.decoder, call)
 	for _, observe := range r.observers {
 		if hold := (*observe)(call, decision.Errno != 0); hold != nil {

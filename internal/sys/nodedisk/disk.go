@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -46,6 +47,7 @@ type Outcome struct {
 	Unsynced []history.UnsyncedFile
 	Facts    map[string]int64
 	Limit    string // of the disk
+	Note     string // a limit that does not weaken the cut
 	Problem  string // why the cut has not worked
 }
 
@@ -71,6 +73,9 @@ func (o Outcome) AddTo(w *history.FaultWindow) {
 	} else if o.Facts[appendsTorn] > 0 && w.Limit == "" {
 		w.Limit = "a power cut tore an append, as ext4 can with data=writeback; chaosctl minimize shows whether a failure needs that"
 	}
+	if o.Note != "" && w.Facts[history.Weakened] == 0 && !strings.Contains(w.Limit, o.Note) {
+		w.Limit = strings.TrimPrefix(w.Limit+"; "+o.Note, "; ")
+	}
 	if o.Problem != "" {
 		w.Effective = false
 		w.Reason = o.Problem
@@ -93,4 +98,12 @@ func Require(ctx context.Context, host lab.Host) error {
 // blindLimit explains a power cut that the model could not carry out.
 func blindLimit(reason string) string {
 	return fmt.Sprintf("%s, so a power cut without the simulated drive only kills it, and tests no sync; the drive needs root and a sandbox", reason)
+}
+
+// RingRefused is the limit of a result for which a node has run without the io_uring that it asked for.
+const RingRefused = "the disk model refused io_uring, so the node ran without it; the simulated drive allows it"
+
+// keptLimit names a file that a power cut has left alone.
+func keptLimit(file string) string {
+	return fmt.Sprintf("the disk model kept a change of %q that it cannot explain or undo, so the power cut tests no sync", file)
 }

@@ -4,6 +4,7 @@ import (
 	"io"
 	"time"
 
+	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
@@ -13,15 +14,15 @@ import (
 // modelled is an ordinary directory, whose node a model follows.
 type modelled struct {
 	model    *durable.Model
-	filter   *diskcalls.Filter
+	hook     *callhook.Node
 	isHooked bool        // false in a control without the hook
 	cut      durable.Cut // of the last Freeze
 }
 
 // OnModel returns a disk for the directory of a node that has not started.
-func OnModel(filter *diskcalls.Filter, dir string) Disk {
+func OnModel(hook *callhook.Node, dir string) Disk {
 	model := durable.New(dir)
-	return &modelled{model: model, filter: filter, isHooked: filter.Follow(model.Follow)}
+	return &modelled{model: model, hook: hook, isHooked: hook.FollowAll(model.Follow)}
 }
 
 func (d *modelled) Sync() error {
@@ -47,13 +48,20 @@ func (d *modelled) Restore(node int) (Outcome, error) {
 	if !d.isHooked {
 		d.model.Blind("the node ran without the hook on its calls")
 	}
-	d.filter.NoteLoss()
+	d.hook.NoteLoss()
 	loss, err := d.model.Cut(d.cut)
 	o := Outcome{Facts: map[string]int64{history.DisksModelled: 1}}
 	if loss.Blindness != "" {
 		o.Facts[history.DisksUnseen] = 1
 		o.Limit = blindLimit(loss.Blindness)
 		return o, err
+	}
+	if len(loss.Kept) > 0 {
+		o.Facts[history.DisksUnexplained] = 1
+		o.Limit = keptLimit(loss.Kept[0])
+	}
+	if !d.hook.RingRefusedAt().IsZero() {
+		o.Note = RingRefused
 	}
 	o.IsCut = true
 	o.Unsynced = loss.Unsynced(node)

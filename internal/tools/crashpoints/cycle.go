@@ -29,12 +29,14 @@ type crashCycle struct {
 	isTorn    bool // the schedule has the torn points, too
 	actions   []system.Action
 	hasImages bool
+	hasPeers  bool   // in the other cycles of the campaign
 	sweep     *sweep // nil unless the campaign has runner.Sweep
 
 	decisive      cycle.Crash
 	decisivePoint int
 	checked       int
 	hasStarted    bool
+	hasExited     bool // by itself
 }
 
 // RunCycle runs a cycle whose schedule has crash points. Its result is that of the first point that fails, or else of the first that
@@ -43,7 +45,7 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	began := time.Now()
 	c := &crashCycle{
 		task: taskOf(plan.Campaign, r, number), options: r.Schedule.Options, actions: plan.Service.Actions,
-		isTorn: strings.Contains(r.Schedule.String(), "torn="), hasImages: len(plan.Service.Images) > 0,
+		isTorn: strings.Contains(r.Schedule.String(), "torn="), hasImages: len(plan.Service.Images) > 0, hasPeers: plan.Nodes > 1,
 	}
 	own := *r
 	own.Settings.Writes = c.task.plannedWrites(plan.Service)
@@ -75,21 +77,34 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 			return err
 		}
 	}
+	mayUseDrive := (stored == nil || !stored.IsModelled()) && fault.CheckSimulatedDisks(ctx) == nil
 	switch {
 	case stored != nil && !stored.IsModelled():
 		err = &cycle.GapError{Reason: "the recording is one of a drive"}
 	case c.hasImages:
 		err = &cycle.GapError{Reason: "the node runs an image"}
+	case r.Disk == history.DriveDisk && mayUseDrive:
+		err = &cycle.GapError{Reason: "the failure is one of a drive"}
 	default:
 		err = c.runOn(ctx, r, number, nil, stored)
 	}
-	_, hasGap := errors.AsType[*cycle.GapError](err)
-	// The hook or the file system of the folder may be why a recording has failed. A search goes on without it.
-	mayWorkOnDrive := hasGap || err != nil && c.checked == 0 && !r.Generated && ctx.Err() == nil
-	if !mayWorkOnDrive || stored != nil && stored.IsModelled() || fault.CheckSimulatedDisks(ctx) != nil {
+	if !mayUseDrive || !c.mayRecordOtherwise(ctx, r, err) {
 		return err
 	}
-	return c.runOnDrive(ctx, r, number, stored)
+	err = c.runOnDrive(ctx, r, number, stored)
+	if c.mayRecordOtherwise(ctx, r, err) { // on the drive, the filter only names the rare operations
+		return c.runOnDrive(ctx, r.WithoutFilter(), number, stored)
+	}
+	return err
+}
+
+// mayRecordOtherwise reports whether the hook, or the file system of the folder, may be why a recording has failed. A search spends no
+// more time on a node that only seems to wait for its peers.
+func (c *crashCycle) mayRecordOtherwise(ctx context.Context, r *cycle.Runner, err error) bool {
+	_, hasGap := errors.AsType[*cycle.GapError](err)
+	isSearch := r.Generated && !r.Patient
+	mayAwaitPeers := isSearch && c.hasPeers && !c.hasStarted && !c.hasExited
+	return hasGap || err != nil && c.checked == 0 && ctx.Err() == nil && !mayAwaitPeers
 }
 
 func nodeDir(r *cycle.Runner, number int) string {
@@ -119,7 +134,13 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 		return err
 	}
 	test, err := r.StartCrashTest(ctx, number, disk, c.task.IncludeStart)
-	defer func() { err = errors.Join(err, test.Close(ctx)) }()
+	defer func() {
+		c.hasExited = test.HasExited()
+		if err != nil && c.checked == 0 && test.Limit() != "" {
+			err = fmt.Errorf("%s: %w", test.Limit(), err)
+		}
+		err = errors.Join(err, test.Close(ctx))
+	}()
 	if err != nil {
 		return err
 	}
@@ -132,7 +153,7 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 		recorded, err = (&recorder{task: c.task, test: test, actions: c.actions}).record(ctx)
 	}
 	if err == nil && c.sweep != nil {
-		err = c.sweep.begin(recorded)
+		err = c.sweep.begin(recorded, test.Limit())
 	}
 	if err != nil {
 		return err

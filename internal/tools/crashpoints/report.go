@@ -82,6 +82,7 @@ type Coverage struct {
 	Flushes int    `json:"flushes"`
 	Writes  int    `json:"acknowledged_writes"`
 	Skipped int    `json:"skipped_points,omitempty"` // of a long recording; they are no part of Total
+	Limit   string `json:"limit,omitempty"`          // of the disk
 
 	Operations []Operation `json:"file_operations,omitempty"`
 }

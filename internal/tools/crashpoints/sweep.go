@@ -34,7 +34,7 @@ func (s *sweep) workDir(place lab.Kind) string {
 	return s.ownDir
 }
 
-func (s *sweep) begin(recorded recording) error {
+func (s *sweep) begin(recorded recording, limit string) error {
 	if !s.task.IsRepeat && s.task.KeepsRecording() {
 		if err := writeRecording(s.task.Dir, recorded); err != nil {
 			return err
@@ -45,6 +45,7 @@ func (s *sweep) begin(recorded recording) error {
 	if recorded.IsModelled() {
 		coverage.Disk = history.ModelDisk
 	}
+	coverage.Limit = limit
 	coverage.Skipped = len(recorded.list(false)) - coverage.Total
 	for _, o := range recorded.Operations {
 		coverage.Operations = append(coverage.Operations, o.Operation)

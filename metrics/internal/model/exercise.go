@@ -133,7 +133,7 @@ func (m Events) PowerCut() (isVisible, hasHappened bool) {
 	for i := range m.conditions {
 		if c := &m.conditions[i]; c.state == down && c.isPowerCut() && m.endangersData(c) {
 			hasHappened = true
-			isVisible = isVisible || m.cutsAllCopies(c) || m.showsOwnChanges(c)
+			isVisible = isVisible || c.tookAllUnsynced() && (m.cutsAllCopies(c) || m.showsOwnChanges(c))
 		}
 	}
 	return isVisible, hasHappened
@@ -143,8 +143,12 @@ func (c *condition) isPowerCut() bool {
 	return c.isEffective() && c.fault.Facts[history.DisksCut] > 0 && c.fault.Facts[history.DisksUnseen] == 0
 }
 
+func (c *condition) tookAllUnsynced() bool {
+	return c.isPowerCut() && c.fault.Facts[history.DisksUnexplained] == 0
+}
+
 func (m Events) cutsAllCopies(c *condition) bool {
-	cut := m.nodes(down, func(other *condition) bool { return other.isPowerCut() && other.possible.has(c.at) })
+	cut := m.nodes(down, func(other *condition) bool { return other.tookAllUnsynced() && other.possible.has(c.at) })
 	spared := m.Holding(cut...)
 	switch {
 	case !m.HasFullCopies() && m.copies() == 1:
