@@ -295,6 +295,13 @@ test-accidents: NEEDS += nft sshd ip pgrep curl systemd-analyze
 test-accidents: deps $(GOTESTSUM) ## check in TRIALS (200) random accidents that an existing service and its hosts end as they began
 	@CHAOSCTL_E2E_ACCIDENTS=$(TRIALS) CGO_ENABLED=0 $(GOTESTSUM) --format testname -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 4 $(TIMEOUT) ./test/e2e -run TestAccidents
 
+RUNTIMES := go java tokio uvloop node
+
+.PHONY: test-runtimes
+test-runtimes: NEEDS += python3 python3-venv
+test-runtimes: deps build ## check without root that power cuts find a missing sync in five runtimes; needs a JDK, cargo and micromamba
+	@test/runtimes/run bin/chaosctl $(RUNTIMES)
+
 .PHONY: test-assertions
 test-assertions: NEEDS += python3 python3-venv
 test-assertions: deps ## install the Antithesis SDKs for Go and Python, and check that campaigns read their assertions
