@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"fmt"
 	"slices"
 
 	"chaosctl/metrics/history"
@@ -18,6 +19,8 @@ type SeededLoss struct {
 	Warnings   []string `json:"warnings,omitempty"` // about files outside the folders of the nodes, and invariants that missed the loss
 	// DataOutside means that the description reads real data back, which the nodes keep outside their folders. A kill still tests it.
 	DataOutside bool `json:"data_outside,omitempty"`
+	// UnsyncedOutside is a file outside its folder that a node has written without a sync, and has read after its restart.
+	UnsyncedOutside string `json:"unsynced_outside,omitempty"`
 }
 
 // isBlind reports whether the control shows that a campaign would have passed in spite of a loss.
@@ -71,6 +74,7 @@ func applyLossControl(s *Summary, hasDiskFaults bool) {
 	}
 	s.Notes = append(s.Notes, control.Warnings...)
 	if control.Reported {
+		withdrawSynced(s, control.UnsyncedOutside)
 		return
 	}
 	hadClaim := false
@@ -90,5 +94,19 @@ func applyLossControl(s *Summary, hasDiskFaults bool) {
 	case s.Verdict == Pass:
 		s.Verdict = Inconclusive
 		s.Reasons = append(s.Reasons, control.Reason)
+	}
+}
+
+// withdrawSynced counts synced as not tested if the nodes rely on a file that no power cut reaches.
+func withdrawSynced(s *Summary, file string) {
+	if file == "" || slices.Contains(s.BrokenGuarantees, synced) {
+		return
+	}
+	for i, g := range s.Guarantees {
+		if g.Guarantee == synced && g.Exercised > 0 {
+			s.Guarantees[i].Unverified = g.Exercised
+			s.Guarantees[i].Exercised = 0
+			s.Notes = append(s.Notes, fmt.Sprintf("synced is not tested: a restarted node read %q, which it wrote outside {{.Dir}} and never synced", file))
+		}
 	}
 }

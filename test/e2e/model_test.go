@@ -11,6 +11,7 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/test/freeport"
+	"chaosctl/test/needs"
 )
 
 // newHabitStore returns a workspace in which store.yaml describes testdata/habits.py.
@@ -86,13 +87,17 @@ func TestFailedSyncLosesDataWithoutRoot(t *testing.T) {
 
 func TestHiddenCallsLeaveSyncedUntested(t *testing.T) {
 	t.Parallel()
-	for habit, reason := range map[string]string{"aio": "the node uses AIO", "undumpable": "cannot be inspected"} {
+	for habit, reason := range map[string]string{"aio": "the node uses AIO", "undumpable": "cannot be inspected", "needed-ring": "io_uring"} {
 		t.Run(habit, func(t *testing.T) {
 			t.Parallel()
+			if habit == "needed-ring" {
+				needs.Ring(t)
+			}
 			w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), habit)
 			r := w.runConfined(t, "run --fault power_cut")
-			wantPhrases(t, "the result", r.stdout, reason)
-			if record := r.records(t)[0]; record.Verdict != metrics.Pass || record.Guarantees["synced"] != metrics.Untested {
+			wantPhrases(t, "the result", r.stdout, "could only kill", reason)
+			r.wantStatus(t, 3)
+			if record := r.records(t)[0]; record.Verdict != metrics.Inconclusive || record.Guarantees["synced"] != metrics.Untested {
 				t.Errorf("got %v with the guarantees %v", record.Verdict, record.Guarantees)
 			}
 			points := w.runConfined(t, "crash-points --writes 2")
@@ -105,12 +110,14 @@ func TestHiddenCallsLeaveSyncedUntested(t *testing.T) {
 func TestCrashPointsFallBackToTheDrive(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	w := newHabitStore(t, newWorkspace(t, 0), "aio")
-	report := crashReport(t, w.run(t, 0, "crash-points", "--system", "store.yaml", "--writes", "2", "--output", "json"), 1)
-	if report.Disk != history.DriveDisk {
-		t.Errorf("got %+v", report)
+	for _, habit := range []string{"aio", "own-listener"} {
+		w := newHabitStore(t, newWorkspace(t, 0), habit)
+		report := crashReport(t, w.run(t, 0, "crash-points", "--system", "store.yaml", "--writes", "2", "--output", "json"), 1)
+		if report.Disk != history.DriveDisk {
+			t.Errorf("got %+v", report)
+		}
+		w.run(t, 0, "crash-points", report.Dir, "--point", fmt.Sprint(report.FirstFailure)).wantStatus(t, 1)
 	}
-	w.run(t, 0, "crash-points", report.Dir, "--point", fmt.Sprint(report.FirstFailure)).wantStatus(t, 1)
 }
 
 func TestFixCountsOnlyOnADiskThatHasFailed(t *testing.T) {
@@ -133,4 +140,44 @@ func TestFixCountsOnlyOnADiskThatHasFailed(t *testing.T) {
 	onModel.wantStatus(t, 3)
 	wantPhrases(t, "the result", onModel.stdout, "failed only on the drive")
 	w.run(t, 0, "replay", paths[0]).wantStatus(t, 0)
+}
+
+func TestIdleRingHidesNoMissingSync(t *testing.T) {
+	t.Parallel()
+	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "idle-ring")
+	const command = "run --settle-timeout 1s --fault power_cut"
+	w.runConfined(t, command+" --set twin=careful --id careful").wantOutput(t, "PASS", "synced 1", "refused io_uring")
+	w.runConfined(t, command).wantOutput(t, "FAIL", "written, never synced")
+}
+
+func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
+	t.Parallel()
+	for habit, reason := range map[string]string{"outside": "a restarted node read", "linked-outside": `kept a change of "wal/log"`} {
+		t.Run(habit, func(t *testing.T) {
+			t.Parallel()
+			w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), habit)
+			r := w.runConfined(t, "run --fault power_cut")
+			wantPhrases(t, "the result", r.stdout, reason)
+			if says(r.stdout, "synced 1") {
+				t.Errorf("synced counts as tested:\n%s", r.stdout)
+			}
+			if habit == "outside" {
+				w.runConfined(t, "run --fault power_cut --set twin=careful --id careful").wantOutput(t, "PASS", "synced 1")
+			}
+		})
+	}
+}
+
+// The drive cannot show this bug, because each sync of ext4 commits all directories.
+func TestReproducerOfTheModelRunsOnItAsRoot(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	w := newHabitStore(t, newWorkspace(t, 0), "wrong-directory")
+	w.runConfined(t, "run --fault power_cut --settle-timeout 1s --cycles 3 --id bug").wantStatus(t, 1)
+	paths, _ := filepath.Glob(w.dir + "/runs/bug/*/*.yaml")
+	if len(paths) == 0 {
+		t.Fatal("there is no reproducer")
+	}
+	w.run(t, 0, "replay", paths[0], "--lab", "sandbox").wantStatus(t, 1)
+	w.run(t, 0, "replay", paths[0], "--lab", "sandbox", "--set", "twin=careful").wantStatus(t, 0)
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 func canUnshare(flags ...string) bool {
@@ -46,5 +48,13 @@ func Disks(tb testing.TB) {
 			tb.Skip("needs " + path)
 		}
 		device.Close()
+	}
+}
+
+// Ring skips a test if the kernel lacks io_uring.
+func Ring(tb testing.TB) {
+	tb.Helper()
+	if _, _, errno := unix.Syscall(unix.SYS_IO_URING_SETUP, 0, 0, 0); errno == unix.ENOSYS {
+		tb.Skip("needs io_uring")
 	}
 }

@@ -29,15 +29,23 @@ func suspectHooks(c *cycle) callhook.Suspicion {
 	if !c.nodes.exists() {
 		return callhook.Suspicion{}
 	}
-	var crashed []int
+	var crashed, crashedUnharmed []int
 	isCrash := func(e cluster.Exit) bool { return !e.Killed && e.At.After(c.rec.started) }
+	precedesFaults := func(e cluster.Exit) bool {
+		return isCrash(e) && !slices.ContainsFunc(c.rec.history.FaultWindows, func(w history.FaultWindow) bool {
+			return w.InjectStarted != history.Never && w.InjectStarted < e.At.Sub(c.rec.started)
+		})
+	}
 	for i, n := range c.nodes.all() {
+		if slices.ContainsFunc(n.Exits(), precedesFaults) {
+			crashedUnharmed = append(crashedUnharmed, i)
+		}
 		isFailedStart := func(r history.Restart) bool { return r.Node == i && r.Ready == history.Never }
 		if slices.ContainsFunc(n.Exits(), isCrash) || slices.ContainsFunc(c.rec.history.Restarts, isFailedStart) {
 			crashed = append(crashed, i)
 		}
 	}
-	return c.nodes.harness.Hooks.Suspect(crashed, workedAt(c))
+	return c.nodes.harness.Hooks.Suspect(crashed, crashedUnharmed, workedAt(c))
 }
 
 // workedAt returns when the cluster of an attempt was ready for its load, or the zero time.
@@ -67,7 +75,7 @@ func (r *Runner) fallBackToDrive(ctx context.Context, c *cycle, record metrics.R
 func (r *Runner) chooseControl(ctx context.Context, c *cycle, record metrics.Record, s callhook.Suspicion) (_ callhook.Control, note string, ok bool) {
 	control := r.control
 	switch {
-	case !hasFailed(record) || c.plan.losesData() || control.Filter == diskcalls.WithoutRules:
+	case !hasFailed(record) || c.plan.losesData() || c.killer.outside != nil || control.Filter == diskcalls.WithoutRules:
 		return control, "", false
 	case s.Tracer:
 		control.AvoidsTracer = true

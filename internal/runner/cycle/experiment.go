@@ -22,7 +22,7 @@ type Experiment struct {
 	Operations   int // of each round; 0 for a few
 
 	losesData    bool // the killed nodes return without the changes of the cycle
-	watchesFiles bool // outside the folders of the nodes
+	watchesFiles bool // outside the folders of the nodes; without a loss, also what the nodes read there
 	// readsRealData gets the result of a readControl. It is nil in other experiments.
 	readsRealData *bool
 }
@@ -83,6 +83,9 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 	var all []stage
 	if e.losesData {
 		all = append(all, stage{name: "warmup", run: c.killer.rememberData})
+	}
+	if e.watchesFiles {
+		all = append(all, stage{name: "warmup", run: c.killer.watchFiles})
 	}
 	all = append(all, load)
 	if e.losesData {

@@ -34,15 +34,17 @@ type killer struct {
 
 // reach says where a loss has not taken effect.
 type reach struct {
-	changedOutside []string // a warning for each role
-	sparedData     string   // as in FaultWindow.Limit
+	changedOutside   []string // a warning for each role
+	sparedData       string   // as in FaultWindow.Limit
+	mayHaveLeftovers bool     // unsynced data outside the folders of the nodes
+	readLeftover     string   // such a file that a node has read after its restart
 }
 
 // prepare precedes the first start of the nodes.
 func (k *killer) prepare(ctx context.Context) {
 	e := k.plan.experiment
 	if e != nil && e.watchesFiles && k.plan.place.Can(lab.LocalProcesses) {
-		k.outside = profiler.NewOutsideWatch(ctx, k.nodes.all(), k.nodes.harness.Hooks)
+		k.outside = profiler.NewOutsideWatch(ctx, k.nodes.all(), k.nodes.harness.Hooks, !e.losesData)
 	}
 }
 
@@ -71,14 +73,20 @@ func (k *killer) rememberData(ctx context.Context) error {
 		})
 	})
 	_, err := k.inject(ctx, ownFault("copy_data", copyData), 0)
+	return err
+}
+
+// watchFiles follows the warm-up, and lasts until the nodes have ended.
+func (k *killer) watchFiles(context.Context) error {
 	if k.outside != nil {
 		stop := k.outside.Start(k.plan.dir())
 		k.cleanup.push(func(context.Context) error {
 			k.changedOutside = stop()
+			k.mayHaveLeftovers, k.readLeftover = k.outside.Leftovers()
 			return nil
 		})
 	}
-	return err
+	return nil
 }
 
 func whileStopped(ctx context.Context, t fault.Target, nodes []int, do func() error) error {

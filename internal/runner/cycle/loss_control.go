@@ -42,14 +42,20 @@ func (r lossControl) run(ctx context.Context) metrics.SeededLoss {
 		}
 	}
 	first := r.seedLoss(ctx, Experiment{Kills: [][]int{holders}, watchesFiles: true})
+	mayHaveLeftovers := first.mayHaveLeftovers
 	if first.Impossible && ctx.Err() == nil { // the watch or a busy host may be to blame
 		first = r.seedLoss(ctx, Experiment{Kills: [][]int{holders}})
 	}
-	if first.Reported || first.Impossible {
-		return first.SeededLoss
+	result := first.SeededLoss
+	if !first.Reported && !first.Impossible {
+		result = r.explainSurvival(ctx, first, holders, others)
+		result.Warnings = first.Warnings
 	}
-	result := r.explainSurvival(ctx, first, holders, others)
-	result.Warnings = first.Warnings
+	if result.Reported && mayHaveLeftovers && !r.Settings.Guarantees.Unsynced {
+		// After a loss, the nodes no longer know of the files that they wrote. So this takes a plain kill.
+		_, reached := r.runAlone(ctx, Experiment{Kills: [][]int{holders}, watchesFiles: true})
+		result.UnsyncedOutside = r.Redactor.Text(reached.readLeftover)
+	}
 	return result
 }
 
@@ -115,13 +121,13 @@ func impossible(t lossTrial, reason string) metrics.SeededLoss {
 // lossTrial is the result of one experiment with a loss.
 type lossTrial struct {
 	metrics.SeededLoss
-	sparedData       string
+	reach
 	taken            int
 	asksOnlyExternal bool // each invariant does
 }
 
-func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
-	e.losesData = true
+// runAlone runs an experiment on a new cluster, and keeps none of its files.
+func (r lossControl) runAlone(ctx context.Context, e Experiment) (Result, reach) {
 	e.SkipsDrivers = r.Workload.Family != history.Drivers
 	control := *r.Runner
 	control.Reuse = 0
@@ -131,10 +137,15 @@ func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
 	control.LogDir = func(int) string { return WorkDir(r.WorkDir, lossControlCycle, 0) + "-logs" }
 	defer os.RemoveAll(control.LogDir(lossControlCycle))
 	result := control.RunExperiment(ctx, lossControlCycle, e)
+	return result, control.reach
+}
 
-	t := lossTrial{sparedData: control.reach.sparedData}
+func (r lossControl) seedLoss(ctx context.Context, e Experiment) lossTrial {
+	e.losesData = true
+	result, reached := r.runAlone(ctx, e)
+	t := lossTrial{reach: reached}
 	t.Checkers = []string{}
-	t.Warnings = control.reach.changedOutside
+	t.Warnings = reached.changedOutside
 	_, h, err := history.Decode(bytes.NewReader(result.History))
 	if err != nil {
 		t.SeededLoss = impossible(t, err.Error())

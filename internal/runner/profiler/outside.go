@@ -11,8 +11,11 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/sys/callhook"
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodepath"
+	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/seccomp"
 )
 
@@ -21,7 +24,8 @@ const maxOutside = 3
 
 // OutsideWatch finds the files that nodes change outside their folders, where no power cut reaches.
 type OutsideWatch struct {
-	nodes []hookedNode // that hold data
+	nodes     []hookedNode         // that hold data
+	leftovers []*durable.Leftovers // of each
 
 	mu      sync.Mutex                 // guards changed
 	changed map[string]map[string]bool // by role
@@ -30,12 +34,15 @@ type OutsideWatch struct {
 func changingCalls() []string { return []string{filecall.Write, filecall.Sync, filecall.Rename} }
 
 // NewOutsideWatch must precede the start of the nodes.
-func NewOutsideWatch(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluster) *OutsideWatch {
+func NewOutsideWatch(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluster, watchesReads bool) *OutsideWatch {
 	w := &OutsideWatch{changed: map[string]map[string]bool{}}
+	if !programs.Has(ctx, diskcalls.Command) {
+		return w
+	}
 	for i, n := range nodes {
 		if role := n.Config().Roles.Of(i); role.HoldsData && !role.External {
 			hook := hooks.Node(i, n.Config().Dir, n.WrapCommand)
-			hook.Expect(ctx, changingCalls())
+			w.leftovers = append(w.leftovers, followLeftovers(hookedNode{n, hook}, watchesReads))
 			w.nodes = append(w.nodes, hookedNode{n, hook})
 		}
 	}
@@ -46,7 +53,8 @@ func NewOutsideWatch(ctx context.Context, nodes []lab.Node, hooks *callhook.Clus
 // each role.
 func (w *OutsideWatch) Start(clusterDir string) (stop func() []string) {
 	var stops []func()
-	for _, n := range w.nodes {
+	for i, n := range w.nodes {
+		w.leftovers[i].BeginWork()
 		if run := n.hook.Newest(); run.CanObserve(changingCalls()) {
 			stops = append(stops, run.Observe(w.observer(n, clusterDir)))
 		}
@@ -75,13 +83,19 @@ func (w *OutsideWatch) observer(n lab.Node, clusterDir string) func(seccomp.Call
 	}
 }
 
-func (w *OutsideWatch) add(role, path string) {
+// isOfRuntime reports whether a file belongs to the kernel, or is one that Python or Java keeps for itself.
+func isOfRuntime(path string) bool {
 	isBelow := func(dir string) bool {
 		_, is := nodepath.Below(dir, path)
 		return is
 	}
 	isVolatile := slices.ContainsFunc([]string{"/dev", "/proc", "/sys"}, isBelow) || strings.HasPrefix(path, "/memfd:")
-	if isVolatile || filepath.Base(filepath.Dir(path)) == "__pycache__" {
+	folder := filepath.Base(filepath.Dir(path))
+	return isVolatile || folder == "__pycache__" || strings.HasPrefix(folder, "hsperfdata_")
+}
+
+func (w *OutsideWatch) add(role, path string) {
+	if isOfRuntime(path) {
 		return
 	}
 	w.mu.Lock()

@@ -23,8 +23,8 @@ type Suspicion struct {
 
 // Suspect returns the suspicion since its last call. The nodes that have crashed are those that have ended by themselves, or did not start.
 // The time is zero for a cluster that never worked. That may need a right that the filter takes, such as a seccomp listener of its own.
-// A node that has worked after the refusal of a ring can do without one.
-func (c *Cluster) Suspect(crashed []int, workedAt time.Time) (s Suspicion) {
+// A node that has worked after the refusal of a ring can do without one, unless it has crashed before any fault.
+func (c *Cluster) Suspect(crashed, crashedUnharmed []int, workedAt time.Time) (s Suspicion) {
 	hasWorked := !workedAt.IsZero()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -36,7 +36,7 @@ func (c *Cluster) Suspect(crashed []int, workedAt time.Time) (s Suspicion) {
 		s.Tracer = s.Tracer || endedTraced && hasCrashed
 		s.HadRule = s.HadRule || use.HadRule
 		if refusedAt := n.RingRefusedAt(); !refusedAt.IsZero() {
-			s.Ring = s.Ring || hasCrashed || refusedAt.After(workedAt)
+			s.Ring = s.Ring || refusedAt.After(workedAt) || slices.Contains(crashedUnharmed, number)
 		}
 	}
 	return s

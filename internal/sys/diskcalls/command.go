@@ -48,13 +48,13 @@ func matches(observed, required []string) (all []seccomp.Match) {
 }
 
 // effectMatches returns the system calls that a Follower needs besides filecall.Changes.
-func effectMatches() []seccomp.Match {
+func effectMatches(seesReads bool) []seccomp.Match {
 	const protection, flagsOfMmap = 2, 3
 	return each.Map(filecall.OtherEffects(), func(number int) seccomp.Match {
-		switch number {
-		case unix.SYS_MMAP:
+		switch {
+		case number == unix.SYS_MMAP && !seesReads:
 			return seccomp.Match{Number: unix.SYS_MMAP, Argument: flagsOfMmap, AnyBit: unix.MAP_SHARED}
-		case unix.SYS_MPROTECT:
+		case number == unix.SYS_MPROTECT:
 			return seccomp.Match{Number: unix.SYS_MPROTECT, Argument: protection, AnyBit: unix.PROT_WRITE}
 		}
 		return seccomp.Match{Number: uint32(number)}

@@ -114,7 +114,7 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 		options.Matches = matches(d.observed, d.required)
 	}
 	if d.mode != WithoutFilter && d.follower != nil {
-		options.Matches = append(options.Matches, effectMatches()...)
+		options.Matches = append(options.Matches, effectMatches(slices.Contains(d.observed, filecall.Read))...)
 	}
 	follow := d.follower
 	gates := d.gates

@@ -140,7 +140,7 @@ func (e *Effect) decodeOther(number int, args [6]uint64) {
 		e.onNames(Creates, position{none, 1})
 	case unix.SYS_MMAP:
 		switch {
-		case args[3]&unix.MAP_ANONYMOUS != 0:
+		case args[3]&unix.MAP_ANONYMOUS != 0, args[3]&unix.MAP_SHARED == 0:
 		case args[2]&unix.PROT_WRITE != 0:
 			e.onDescriptor(Maps, int(int32(args[4])))
 		default:
@@ -233,6 +233,20 @@ func (e *Effect) pathOrDescriptor(at position) (path string, isNamed bool) {
 		return procPath(e.Thread, "root") + path, true
 	}
 	return link + "/" + path, true // cleaning would misread ".." after a link
+}
+
+// Input returns the file that the call reads, copies or maps, or "".
+func (e Effect) Input() string {
+	args := e.call.args
+	switch {
+	case e.call.Name == Read, e.number == unix.SYS_COPY_FILE_RANGE, e.number == unix.SYS_SPLICE:
+		return e.call.link(int(int32(args[0])))
+	case e.number == unix.SYS_SENDFILE:
+		return e.call.link(int(int32(args[1])))
+	case e.number == unix.SYS_MMAP && args[3]&unix.MAP_ANONYMOUS == 0:
+		return e.call.link(int(int32(args[4])))
+	}
+	return ""
 }
 
 // HasReturned reports whether the call is certainly over: its thread has ended, or waits in another system call.

@@ -1,14 +1,17 @@
 """A store with one classic mistake: habits.py PORT HABIT careless|careful. The careful twin needs only what POSIX promises."""
 
 import ctypes
+import errno
 import glob
 import json
 import os
+import struct
 import sys
 import zlib
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 habit, is_careful = sys.argv[2], sys.argv[3] == "careful"
+OUTSIDE = os.getcwd() + "-values"
 
 
 def sync(path: str) -> None:
@@ -78,6 +81,10 @@ def save(record: bytes) -> None:
             write("wal/log", record, "ab")
             replace_state("snap" if is_careful else "wal")
             write("wal/log", b"")
+        case "outside":
+            write(OUTSIDE, record, "ab", is_synced=is_careful)
+            write("wal/log", record, "ab")
+            write(OUTSIDE + ".txt", b"a message that nothing reads", "ab", is_synced=False)
         case _:
             write("wal/log", record, "ab", is_synced=is_careful)
 
@@ -103,6 +110,16 @@ class Handler(BaseHTTPRequestHandler):
 if habit == "aio":
     IO_SETUP = {"x86_64": 206, "aarch64": 0}[os.uname().machine]
     ctypes.CDLL(None).syscall(IO_SETUP, 1, ctypes.byref(ctypes.c_ulong()))
+if habit in ("idle-ring", "needed-ring"):
+    IO_URING_SETUP = 425
+    ctypes.CDLL(None, use_errno=True).syscall(IO_URING_SETUP, 1, ctypes.create_string_buffer(120))
+    if habit == "needed-ring" and ctypes.get_errno() == errno.ENOSYS:
+        sys.exit("no io_uring")
+if habit == "own-listener":
+    SECCOMP = {"x86_64": 317, "aarch64": 277}[os.uname().machine]
+    allow_all = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0x7FFF0000))
+    if ctypes.CDLL(None).syscall(SECCOMP, 1, 8, struct.pack("HP", 1, ctypes.addressof(allow_all))) < 0:
+        sys.exit("no seccomp listener")
 if habit == "undumpable":  # only a helper, because the plain lab refuses such a server
     if os.fork() == 0:
         PR_SET_DUMPABLE = 4
@@ -115,6 +132,10 @@ if not os.path.exists("length"):
         os.makedirs(os.path.dirname(name), exist_ok=True)
         write(name, b"")
     write("length", b"%12d" % 0)
+if habit == "outside" and os.path.exists(OUTSIDE):
+    read(OUTSIDE)
+if habit == "linked-outside" and not os.path.exists(OUTSIDE):
+    os.link("wal/log", OUTSIDE)
 rows = load()
 HTTPServer.request_queue_size = 256
 HTTPServer((os.environ["HOST"], int(sys.argv[1])), Handler).serve_forever()

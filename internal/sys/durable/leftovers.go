@@ -1,0 +1,82 @@
+package durable
+
+import (
+	"os"
+	"sync"
+
+	"golang.org/x/sys/unix"
+
+	"chaosctl/internal/sys/filecall"
+)
+
+// Leftovers finds unsynced data that one run of a node leaves outside its directory, and that a later run reads. No power cut of
+// chaosctl takes such data, although a real one would. It is safe for concurrent use.
+type Leftovers struct {
+	isOutside func(e filecall.Effect, path string) bool
+
+	mu        sync.Mutex // guards the fields below
+	log       *outsideLog
+	isWorking bool
+	left      map[*outsideFile]bool
+	read      string
+}
+
+// NewLeftovers takes a function that selects the files. It gets their paths as the node sees them.
+func NewLeftovers(isOutside func(e filecall.Effect, path string) bool) *Leftovers {
+	return &Leftovers{isOutside: isOutside, log: newOutsideLog(), left: map[*outsideFile]bool{}}
+}
+
+// BeginWork makes writes count. Earlier ones, such as to a pid file, hold no data of clients. An earlier mapping may.
+func (l *Leftovers) BeginWork() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.isWorking = true
+}
+
+// Result reports whether a run has left unsynced data. It returns the first such file that a later run has read, or "".
+func (l *Leftovers) Result() (exist bool, read string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.left) > 0, l.read
+}
+
+// Follow is a diskcalls.Follower.
+func (l *Leftovers) Follow(e filecall.Effect, _ bool) (wait <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.checkInput(e.Input())
+	var stat unix.Stat_t
+	switch e.Kind {
+	case filecall.Starts:
+		for _, f := range l.log.files {
+			if f.isUnsynced && l.isWorking {
+				l.left[f] = true
+			}
+		}
+	case filecall.Opens, filecall.Truncates:
+		isEmptied := e.Empties || e.Kind == filecall.Truncates && e.Length == 0
+		if isEmptied {
+			delete(l.left, l.log.take(e.File))
+		}
+	case filecall.SyncsAll, filecall.SyncsMapping:
+		l.log.follow(e, &stat)
+	case filecall.Writes, filecall.Maps, filecall.Syncs:
+		if e.Kind == filecall.Writes && !l.isWorking || unix.Stat(e.File, &stat) != nil || kindOf(&stat) != unix.S_IFREG {
+			break
+		}
+		if path, err := os.Readlink(e.File); err == nil && l.isOutside(e, path) {
+			l.log.follow(e, &stat)
+		}
+	default:
+	}
+	return nil
+}
+
+func (l *Leftovers) checkInput(link string) {
+	if link == "" || len(l.left) == 0 || l.read != "" {
+		return
+	}
+	if f, _, _ := l.log.find(link); l.left[f] {
+		l.read, _ = os.Readlink(link) // it is open
+	}
+}
