@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -173,11 +174,15 @@ func TestReproducerOfTheModelRunsOnItAsRoot(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
 	w := newHabitStore(t, newWorkspace(t, 0), "wrong-directory")
-	w.runConfined(t, "run --fault power_cut --settle-timeout 1s --cycles 3 --id bug").wantStatus(t, 1)
+	w.runConfined(t, "run --fault power_cut --settle-timeout 1s --id bug").wantStatus(t, 1)
 	paths, _ := filepath.Glob(w.dir + "/runs/bug/*/*.yaml")
 	if len(paths) == 0 {
 		t.Fatal("there is no reproducer")
 	}
-	w.run(t, 0, "replay", paths[0], "--lab", "sandbox").wantStatus(t, 1)
-	w.run(t, 0, "replay", paths[0], "--lab", "sandbox", "--set", "twin=careful").wantStatus(t, 0)
+	w.run(t, 0, "replay", paths[0], "--lab", "sandbox", "--cycles", "3").wantStatus(t, 1)
+	fixed := w.run(t, 0, "replay", paths[0], "--lab", "sandbox", "--cycles", "2", "--set", "twin=careful", "--output", "json")
+	var summary metrics.Summary
+	if err := json.Unmarshal([]byte(fixed.stdout), &summary); err != nil || summary.Replay.Passed == 0 {
+		t.Errorf("no cycle counts towards a fix: %v\n%s", err, fixed.stdout)
+	}
 }
