@@ -169,11 +169,10 @@ func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
 	}
 }
 
-// The drive cannot show this bug, because each sync of ext4 commits all directories.
 func TestReproducerOfTheModelRunsOnItAsRoot(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	w := newHabitStore(t, newWorkspace(t, 0), "wrong-directory")
+	w := newHabitStore(t, newWorkspace(t, 0), "no-sync")
 	w.runConfined(t, "run --fault power_cut --settle-timeout 1s --id bug").wantStatus(t, 1)
 	paths, _ := filepath.Glob(w.dir + "/runs/bug/*/*.yaml")
 	if len(paths) == 0 {

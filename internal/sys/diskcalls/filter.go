@@ -92,6 +92,21 @@ func (d *Filter) FollowIfPossible(f Follower) {
 	d.isFollowerOptional = true
 }
 
+// RefuseRing makes io_uring_setup fail for a node with a follower, as on a kernel without io_uring. A ring would hide writes and syncs.
+// Most programs then use ordinary calls, and libuv asks for a ring at each start although it keeps files out of it.
+func (d *Filter) RefuseRing() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.refusesRing = true
+}
+
+// RingRefusedAt returns when the node first asked for a ring in vain, or the zero time.
+func (d *Filter) RingRefusedAt() time.Time {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.ringRefusedAt
+}
+
 // NoteLoss records that the follower has taken data from the node. Like a rule, that needs the filter.
 func (d *Filter) NoteLoss() {
 	d.mu.Lock()

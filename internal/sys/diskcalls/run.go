@@ -1,8 +1,11 @@
 package diskcalls
 
 import (
+	"cmp"
 	"slices"
-	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/seccomp"
@@ -56,8 +59,9 @@ func (r *Run) decide(call seccomp.Call) seccomp.Decision {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	r.watchSignals(call)
-	if d.decideRing(call) {
-		return seccomp.Decision{Errno: syscall.ENOSYS}
+	if call.Number == unix.SYS_IO_URING_SETUP && d.refusesRing {
+		d.ringRefusedAt = cmp.Or(d.ringRefusedAt, time.Now())
+		return seccomp.Decision{Errno: unix.ENOSYS}
 	}
 	decision := d.decide(r.decoder, call)
 	for _, observe := range r.observers {
