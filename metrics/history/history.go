@@ -123,6 +123,8 @@ type Restart struct {
 	Error    string        `json:"error,omitempty"`  // why it did not become ready
 	// BySupervisor is set if another program started the node. Ready is then Never if chaosctl stopped it again, or did not wait for it.
 	BySupervisor bool `json:"by_supervisor,omitempty"`
+	// Patient is set if chaosctl repeats the restart after each exit until the recovery limit is over.
+	Patient bool `json:"patient,omitempty"`
 }
 
 // IntegrityCheck is the result of checking the database file of a stopped node.

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -128,11 +129,12 @@ func (h *History) Source(node int) (source int, isKnown bool) {
 	return 0, false
 }
 
-// maxRestarts is the number of restarts after a fault with which a node is in a crash loop.
-const maxRestarts = 3
+// minRestarts is the number of restarts that a node gets after a fault, however late it exits.
+const minRestarts = 3
 
 // ReliesOnRestartUntil returns until when a node may exit because a fault has disturbed its use of other roles, or Never. It may
-// notice a broken connection much later, so only a crash loop ends this.
+// notice a broken connection much later, so only a crash loop ends this: the node must survive a start after the time in which the other
+// roles had to recover.
 func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 	role := h.Roles.Of(node)
 	isOfOtherGroup := func(other int) bool { return !role.CanReplace(h.Roles.Of(other)) }
@@ -142,12 +144,25 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 	restarts := 0
 	for _, r := range h.Restarts {
 		if r.Node == node && r.Signaled == 0 && !r.followsPolicy(h.Exits) && r.Started > max(w.InjectStarted, w.Healed) {
-			if restarts++; restarts == maxRestarts {
+			restarts++
+			if restarts >= minRestarts && (!r.Patient || r.Started > h.recoveryDeadline(w, node)) {
 				return r.Started
 			}
 		}
 	}
 	return Unbounded
+}
+
+// recoveryDeadline returns when the nodes of a fault had to serve one that uses them.
+func (h *History) recoveryDeadline(w FaultWindow, user int) time.Duration {
+	returned := max(w.InjectStarted, w.Healed)
+	for _, node := range without(slices.Concat(w.Nodes, w.Guests), []int{user}) {
+		i := slices.IndexFunc(h.Restarts, func(r Restart) bool { return r.Node == node && r.Started > w.InjectStarted && r.Rejoined != Never })
+		if i >= 0 && w.MayLeaveDown() {
+			returned = max(returned, h.Restarts[i].Rejoined)
+		}
+	}
+	return returned + cmp.Or(h.Expectations.MaxRecovery, h.Expectations.SettleLimit)
 }
 
 // followsPolicy reports whether a restart policy has made a restart. It does that at once, while the other roles may still be away.

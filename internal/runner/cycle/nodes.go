@@ -17,7 +17,7 @@ import (
 )
 
 // errLateExit ends a stage that compares nodes, because one of them has exited as a fault allows. A database may notice an error of
-// its disk seconds after the fault. The stage then runs again, a few times at most, because restarts end the permission.
+// its disk seconds after the fault. The stage then runs again, but not for ever, because restarts end the permission.
 var errLateExit = errors.New("a node has exited")
 
 // clusterState is the part of a nodeSet that outlives a cycle.

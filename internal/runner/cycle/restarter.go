@@ -10,6 +10,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/cluster/attach"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -36,6 +37,7 @@ func (r *restarter) restartKilled(ctx context.Context) error {
 			return err
 		}
 	}
+	wait.Sleep(ctx, r.backoff(killed))
 	var connected, frontEnds []int
 	for _, node := range killed {
 		switch {
@@ -141,7 +143,10 @@ func (r *restarter) restartTogether(ctx context.Context, nodes []int) error {
 	restarts := make([]history.Restart, len(nodes))
 	var group sync.WaitGroup
 	for i, node := range nodes {
-		group.Go(func() { restarts[i] = r.nodes.startJoined(ready, node) })
+		group.Go(func() {
+			restarts[i] = r.nodes.startJoined(ready, node)
+			restarts[i].Patient = r.plan.roles.Of(node).Restarts
+		})
 	}
 	group.Wait()
 	r.rec.addRestarts(restarts...)

@@ -54,6 +54,48 @@ func (r *restarter) awaitStable(ctx context.Context) {
 	}
 }
 
+// backoff returns the pause before the restart of nodes that keep exiting, as a worker does while its database recovers.
+func (r *restarter) backoff(nodes []int) time.Duration {
+	const step, leastTries = 100 * time.Millisecond, 10 // within the recovery limit
+	var pause time.Duration
+	for _, node := range nodes {
+		if r.nodes.awaitsRestart(node) {
+			pause = max(pause, step*time.Duration(r.crashes(node)-1))
+		}
+	}
+	return min(pause, r.plan.settings.recoveryLimit()/leastTries)
+}
+
+// crashes counts how often a node has ended by itself since the last fault began.
+func (r *restarter) crashes(node int) (count int) {
+	var since time.Duration
+	for _, w := range r.rec.history.FaultWindows {
+		since = max(since, w.InjectStarted)
+	}
+	for _, e := range r.nodes.node(node).Exits() {
+		if !e.Killed && !r.nodes.harness.Caused(node, e) && e.At.Sub(r.rec.started) >= since {
+			count++
+		}
+	}
+	return count
+}
+
+// awaitLastStarts is awaitStable for the nodes that the cycle restarts itself. A worker without a port is ready at once, so the cycle
+// could end between two of its exits. It returns errLateExit after another one.
+func (r *restarter) awaitLastStarts(ctx context.Context) error {
+	for _, restart := range r.rec.history.Restarts {
+		if restart.Patient && r.crashes(restart.Node) > 0 {
+			poll(ctx, func(int) bool {
+				return r.rec.elapsed()-restart.Started > stableAfter || !r.nodes.isRunning(restart.Node)
+			})
+		}
+	}
+	if r.nodes.anyAwaitsRestart() {
+		return errLateExit
+	}
+	return nil
+}
+
 // awaitTarget delays a fault while its only possible nodes are between two runs.
 func (in *injector) awaitTarget(ctx context.Context, f *scheduledFault, aim fault.Aim) {
 	if aim.Count < len(aim.Among) || !slices.Contains(f.Spec.Needs.Lab, lab.Signals) && !changesProcess(f) {
