@@ -32,9 +32,14 @@ func (a auditor) Invariants() (all []history.Invariant) {
 
 // Evaluate implements cycle.Auditor.
 func (a auditor) Evaluate(ctx context.Context, n cluster.NodeConfig, name string) history.Evaluation {
+	return a.EvaluateSince(ctx, n, name, time.Time{})
+}
+
+// EvaluateSince is Evaluate, but an invariant with each reads back only the operations that began since a time.
+func (a auditor) EvaluateSince(ctx context.Context, n cluster.NodeConfig, name string, since time.Time) history.Evaluation {
 	i := a.requests.invariants[name]
 	if i.each != "" {
-		return a.readBack(ctx, n, i)
+		return a.readBack(ctx, n, i, since)
 	}
 	asked := a.ledger.now()
 	got, size := a.fetch(ctx, sender{session: a.session, client: a.state.pool().Reader}, i.Request, request.Call{

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -23,8 +24,9 @@ const concurrentReadBacks = 4
 const maxMissingKeys = 1000
 
 // readBack evaluates an invariant with each. It sends one request for each acknowledged operation that no other one has undone.
-func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest) history.Evaluation {
+func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since time.Time) history.Evaluation {
 	entries, mayLack, doubt := a.expected(i)
+	entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool { return e.began.Before(since) })
 	results := make([]*history.Evaluation, len(entries))
 	var isUndecided atomic.Bool // a node that does not respond would cost a timeout for every operation
 	var group errgroup.Group

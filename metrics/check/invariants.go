@@ -40,7 +40,14 @@ func withListSize(f metrics.Finding, v history.Invariant) metrics.Finding {
 func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	binding := v
 	binding.Evaluations = slices.DeleteFunc(slices.Clone(v.Evaluations), func(e history.Evaluation) bool { return e.IsBroken() && m.Waives(v, e) })
-	if broken, held := binding.Violation(); broken != nil {
+	broken, held := binding.Violation()
+	if broken != nil && v.Eventually && !m.OwesWork(broken.Ended) { // a later fault does not excuse an earlier wait
+		binding.Evaluations = slices.DeleteFunc(binding.Evaluations, func(e history.Evaluation) bool { return !m.OwesWork(e.Ended) || e.Final })
+		if broken, held = binding.Violation(); broken == nil {
+			return NotTested(beyondPromise)
+		}
+	}
+	if broken != nil {
 		return violation(m, v, broken, held)
 	}
 	if waived, _ := v.Violation(); waived != nil && (waived.Final || m.Waives(v, v.Evaluations[len(v.Evaluations)-1])) {
@@ -48,9 +55,13 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	}
 	final := map[int]history.Evaluation{} // the last one of each node
 	end := history.Never
+	var unanswered *history.Evaluation // at the end of a wait before a fault
 	for _, e := range v.Evaluations {
 		if e.Problem != "" {
 			return Inconclusive("it could not be evaluated at %s: %s", m.Roles.Label(e.Node), e.Problem)
+		}
+		if e.Waited > 0 && e.Error != "" && !m.Waives(v, e) {
+			unanswered = &e
 		}
 		if e.Final {
 			final[e.Node] = e
@@ -71,15 +82,15 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 			return Inconclusive("it was never evaluated at %s after the load: %s", m.Roles.Label(node), final[node].Error)
 		}
 	}
+	if unanswered != nil {
+		return Inconclusive("it was not evaluated at %s before the next fault: %s", m.Roles.Label(unanswered.Node), unanswered.Error)
+	}
 	return Pass()
 }
 
 const beyondPromise = "the faults went beyond what the service promises to survive"
 
 func violation(m *model.Model, v history.Invariant, broken, held *history.Evaluation) metrics.Finding {
-	if v.Eventually && !m.OwesWork(broken.Ended) {
-		return NotTested(beyondPromise)
-	}
 	what := fmt.Sprintf("%.200s is false", v.Condition)
 	if v.Condition == "" {
 		what = "its request fails"
@@ -87,9 +98,11 @@ func violation(m *model.Model, v history.Invariant, broken, held *history.Evalua
 	when := "at " + clock(broken.Ended)
 	var waited model.Interval
 	if v.Eventually {
-		first := v.Evaluations[slices.IndexFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Final && e.Node == broken.Node })]
-		waited = model.Interval{From: first.Began, Until: broken.Began}
+		waited = model.WaitFor(m, v, *broken)
 		when = fmt.Sprintf("%s after the load (--max-recovery)", clock(waited.Length()))
+	}
+	if broken.Waited > 0 {
+		when = fmt.Sprintf("at %s, after %s without load or faults (--max-recovery)", clock(broken.Ended), clock(waited.Length()))
 	}
 	f := Fail(nil, "%s on %s %s; %s; the response was %s", what, m.Roles.Label(broken.Node), when, course(m, v, broken, held), clean(broken.Detail, 300))
 	if broken.Pages > 0 {

@@ -39,6 +39,9 @@ type Evaluation struct {
 	Error   string        `json:"error,omitempty"`    // why there was no successful response
 	Problem string        `json:"problem,omitempty"`  // why the condition could not be applied to one
 
+	// Waited is set if an invariant that holds eventually has not held in time before a fault. The clients had paused for so long.
+	Waited time.Duration `json:"waited,omitempty"`
+
 	// Excused is the time of the last permitted loss, or 0. The operations that had begun by then were in $unknown instead of $acked.
 	Excused time.Duration `json:"excused,omitempty"`
 
@@ -57,13 +60,16 @@ type Evaluation struct {
 func (e Evaluation) IsBroken() bool { return !e.Holds && e.Error == "" && e.Problem == "" }
 
 // Violation returns the evaluation that contradicts the invariant, and the last one before it that held. Either may be nil. For one that
-// holds eventually, only the last response of each node counts.
+// holds eventually, only the last response of each node counts, or else the end of an earlier wait.
 func (v Invariant) Violation() (broken, held *Evaluation) {
 	for i, e := range v.Evaluations {
 		isLater := func(other Evaluation) bool { return other.Node == e.Node && (other.Holds || other.IsBroken()) }
 		if e.IsBroken() && (!v.Eventually || e.Final && !slices.ContainsFunc(v.Evaluations[i+1:], isLater)) {
 			broken = &v.Evaluations[i]
 			break
+		}
+		if e.IsBroken() && e.Waited > 0 && broken == nil {
+			broken = &v.Evaluations[i]
 		}
 	}
 	for i, e := range v.Evaluations {

@@ -86,6 +86,9 @@ func StartBursts(ctx context.Context, p *Part, size int) (b *Bursts, stop func()
 // BeginRound starts a burst, and reports whether a new change was acknowledged before ctx ended.
 func (b *Bursts) BeginRound(ctx context.Context) bool { return b.beginBurst(ctx, b.size) }
 
+// AwaitAck is BeginRound with a single change.
+func (b *Bursts) AwaitAck(ctx context.Context) bool { return b.beginBurst(ctx, 1) }
+
 // Prime sends a smaller burst, so that the first fault meets data that later changes can overwrite and delete.
 func (b *Bursts) Prime(ctx context.Context) {
 	const share = 4

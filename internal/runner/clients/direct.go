@@ -74,6 +74,31 @@ func (d Direct) HoldProbes() (release func()) { return d.Load.probeGate.close() 
 // HoldAll also keeps the planned operations waiting.
 func (d Direct) HoldAll() (release func()) { return d.Load.gate.close() }
 
+// IsIdle reports whether no change is in flight.
+func (d Direct) IsIdle() (isIdle bool) {
+	d.Locked(func() {
+		isIdle = !slices.ContainsFunc(d.Load.operations, func(op history.Operation) bool {
+			return op.Kind != history.Read && op.Invoked != history.Never && op.Returned == history.Never
+		})
+	})
+	return isIdle
+}
+
+// SendRetries calls Workload.Finish before the end of the load. It is only for applications, whose last operations are their retries.
+func (d Direct) SendRetries(ctx context.Context) {
+	l := d.Load
+	if l.config.Workload.Finish == nil {
+		return
+	}
+	d.Locked(func() { // the clients may resume at any time
+		_ = l.config.Workload.Finish(ctx, func(r load.Request) history.Operation { // the end of the cycle calls it again
+			l.mu.Unlock()
+			defer l.mu.Lock()
+			return l.Do(ctx, r)
+		})
+	})
+}
+
 // gate is closed while anybody holds it. Its zero value is open.
 type gate struct {
 	mu      sync.Mutex

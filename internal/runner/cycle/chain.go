@@ -22,6 +22,7 @@ type chain struct {
 	nodes  *nodeSet
 	faults *faultRunner
 	audit  *audit
+	guard  *restartGuard
 }
 
 // run runs rounds until a node needs a restart, or the nodes must settle. Without bursts, it runs one.
@@ -43,9 +44,15 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 		cancel()
 	}
 	for at := from; ; {
-		limited, cancel := context.WithTimeout(ctx, c.plan.settings.recoveryLimit())
-		isServing := bursts.BeginRound(limited)
-		cancel()
+		if suspects := c.suspects(at); len(suspects) > 0 {
+			if !c.withinLimit(ctx, bursts.AwaitAck) { // the clients notice a recovery sooner than the liveness check
+				return c.afterOutage(at), nil
+			}
+			if !c.guard.check(ctx, suspects) {
+				return progress{next: at.next}, nil
+			}
+		}
+		isServing := c.withinLimit(ctx, bursts.BeginRound)
 		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}
@@ -55,6 +62,20 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 			return at, err
 		}
 	}
+}
+
+// suspects returns the nodes that must show that they work before the search goes on.
+func (c *chain) suspects(at progress) []int {
+	if !at.isRushed || !c.plan.isHurried {
+		return nil
+	}
+	return c.guard.suspects(at.next)
+}
+
+func (c *chain) withinLimit(ctx context.Context, await func(context.Context) bool) bool {
+	limited, cancel := context.WithTimeout(ctx, c.plan.settings.recoveryLimit())
+	defer cancel()
+	return await(limited)
 }
 
 // afterOutage ends a chain of the search even if the refusals are correct, such as "sold out". Each later round would wait again.

@@ -34,6 +34,8 @@ type cycle struct {
 	leaks     *leakChecker
 	rereader  *rereader
 	audit     *audit
+	work      *workChecker
+	guard     *restartGuard
 	drivers   *driverSet
 	finalList *finalList
 	killer    *killer
@@ -56,12 +58,14 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.warmer = &warmer{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, usage: c.usage, past: past}
 	duty := &dutyTracker{rec: rec, nodes: nodes, touched: map[string][]int{}}
 	c.liveness = &livenessChecker{plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, duty: duty, past: past, isAttached: isAttached}
+	c.audit = newAudit(p, rec, nodes)
+	c.work = &workChecker{plan: p, rec: rec, nodes: nodes, load: c.load, duty: duty, liveness: c.liveness, audit: c.audit}
+	c.guard = &restartGuard{plan: p, rec: rec, duty: duty, liveness: c.liveness, work: c.work}
 	c.faults = &faultRunner{
 		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
-		prepared: d.faults,
+		guard: c.guard, prepared: d.faults,
 	}
-	c.audit = newAudit(p, rec, nodes)
-	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit}
+	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit, guard: c.guard}
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
@@ -169,6 +173,7 @@ func (c *cycle) prepareLoad(ctx context.Context) error {
 	c.load.startBackground(ctx)
 	c.liveness.start(ctx, c.warmUpNamespace())
 	c.drivers.begin(ctx)
+	c.work.awaitWarmUp(ctx)
 	c.profile.watchNodes(ctx)
 	return nil
 }
@@ -265,9 +270,29 @@ func (c *cycle) settleAll(ctx context.Context) error {
 	return c.faults.lasting.heal(ctx)
 }
 
+// awaitWork lets the workers finish the jobs of a round that has settled. If they do not, the search restarts no further node.
+func (c *cycle) awaitWork(ctx context.Context) error {
+	isDone := c.work.await(ctx)
+	c.load.recordOperations()
+	if err := c.nodes.checkExits(); err != nil {
+		return err
+	}
+	if !isDone {
+		c.progress = c.chain.afterOutage(c.progress)
+	}
+	return nil
+}
+
+func (c *cycle) needsWork() bool {
+	return !c.skipsLaterRounds() && c.guard.isNeededAfterSettling(c.progress.next)
+}
+
 // finalRead finishes the workload and reads all nodes once more, for the verdict. If the schedule asks for it, it reads them again
 // later, to find damage that late retries do.
 func (c *cycle) finalRead(ctx context.Context) error {
+	if err := c.restarter.awaitLastStarts(ctx); err != nil {
+		return err
+	}
 	if err := c.load.finish(ctx); err != nil {
 		return cmp.Or(c.nodes.checkExits(), err)
 	}

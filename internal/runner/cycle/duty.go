@@ -38,6 +38,18 @@ func (d *dutyTracker) hasActiveFault() bool {
 	return len(d.touched) > 0
 }
 
+// isUndisturbed reports whether no fault is active, and all nodes are back that will return.
+func (d *dutyTracker) isUndisturbed() (is bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.rec.withHistory(func(h *history.History) {
+		down := d.nodes.down()
+		lost := slices.Concat(h.GoneNodes(), h.CorruptedNodes())
+		is = h.MustServe(down) && !slices.ContainsFunc(down, func(node int) bool { return !slices.Contains(lost, node) })
+	})
+	return is && len(d.touched)+len(d.starting) == 0
+}
+
 // startBegan keeps a node absent until ended is called, although its process runs.
 func (d *dutyTracker) startBegan(node int) (ended func()) {
 	d.mu.Lock()

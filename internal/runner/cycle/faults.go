@@ -19,6 +19,7 @@ type faultRunner struct {
 	attached *attachment
 	duty     *dutyTracker
 	liveness *livenessChecker
+	guard    *restartGuard
 	cleanup  *cleanupStack
 
 	prepared preparedFaults
@@ -85,6 +86,8 @@ func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) e
 			plan: r.plan, rec: r.rec, nodes: r.nodes, logs: r.logs, windows: windows, cleanup: r.cleanup, leases: &r.leases,
 			lasting: &r.lasting, duty: r.duty, roundLoad: load, expired: make(chan struct{}),
 		},
+		guard:      r.guard,
+		index:      index,
 		faults:     faults,
 		isTimed:    isTimed,
 		isAttached: r.attached != nil,

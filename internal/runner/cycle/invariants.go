@@ -27,6 +27,11 @@ type Auditor interface {
 	Forget()
 }
 
+// partialAuditor is an Auditor that can read back only the operations that began since a time.
+type partialAuditor interface {
+	EvaluateSince(ctx context.Context, n cluster.NodeConfig, invariant string, since time.Time) history.Evaluation
+}
+
 const (
 	auditInterval    = 100 * time.Millisecond
 	maxAuditPause    = 2 * time.Second
@@ -132,12 +137,8 @@ func (a *audit) evaluateUntil(ctx context.Context, selects func(history.Invarian
 func (a *audit) startEach(ctx context.Context, selects func(history.Invariant) bool, do func(evaluateFunc)) *sync.WaitGroup {
 	var running sync.WaitGroup
 	for i, v := range a.auditor.Invariants() {
-		nodes := a.nodes.readable()
-		if v.At != "" {
-			nodes = a.plan.roles.Members(v.At)
-		}
-		for _, node := range nodes {
-			if selects(v) && a.nodes.isRunning(node) {
+		for _, node := range a.nodesOf(v) {
+			if selects(v) {
 				running.Go(func() { do(func() history.Evaluation { return a.evaluate(ctx, i, v.Name, node) }) })
 			}
 		}
@@ -145,31 +146,57 @@ func (a *audit) startEach(ctx context.Context, selects func(history.Invariant) b
 	return &running
 }
 
+// nodesOf returns the running nodes that an invariant asks.
+func (a *audit) nodesOf(v history.Invariant) []int {
+	nodes := a.nodes.readable()
+	if v.At != "" {
+		nodes = a.plan.roles.Members(v.At)
+	}
+	return slices.DeleteFunc(nodes, func(node int) bool { return !a.nodes.isRunning(node) })
+}
+
 func (a *audit) evaluate(ctx context.Context, index int, name string, node int) history.Evaluation {
+	e := a.ask(ctx, name, node, time.Time{})
+	isEvidence := e.Error == "" || e.Final && ctx.Err() == nil
+	if isEvidence {
+		a.record(index, e)
+	}
+	return e
+}
+
+// ask evaluates an invariant without recording that. It may leave out the operations that began before a time.
+func (a *audit) ask(ctx context.Context, name string, node int, since time.Time) history.Evaluation {
 	began := a.rec.elapsed()
 	isFinal := a.isFinal.Load()
 	excused := min(time.Duration(a.rec.excusedUntil.Load()), began)
 	if excused > 0 {
 		a.auditor.Excuse(a.rec.started.Add(excused))
 	}
-	e := history.Evaluation{Error: "the node does not run"}
-	if n := a.nodes.node(node); n.Running() {
+	var e history.Evaluation
+	partial, isPartial := a.auditor.(partialAuditor)
+	switch n := a.nodes.node(node); {
+	case !n.Running():
+		e.Error = "the node does not run"
+	case isPartial:
+		e = partial.EvaluateSince(ctx, n.Config(), name, since)
+	default:
 		e = a.auditor.Evaluate(ctx, n.Config(), name)
 	}
 	e.Node = node
 	e.Began = began
+	e.Ended = a.rec.elapsed()
 	e.Final = isFinal
 	e.Excused = excused
+	return e
+}
+
+func (a *audit) record(index int, e history.Evaluation) {
 	a.rec.withHistory(func(h *history.History) {
 		e.Ended = a.rec.elapsed() // under the lock, so that the evaluations are in order
-		isEvidence := e.Error == "" || isFinal && ctx.Err() == nil
-		if isEvidence {
-			v := &h.Invariants[index]
-			v.Evaluations = append(v.Evaluations, e)
-			dropResponse(v.Evaluations)
-		}
+		v := &h.Invariants[index]
+		v.Evaluations = append(v.Evaluations, e)
+		dropResponse(v.Evaluations)
 	})
-	return e
 }
 
 // dropResponse keeps only the first and the last response of a node's series of equal results.
@@ -179,7 +206,7 @@ func dropResponse(all []history.Evaluation) {
 	for i := len(all) - 2; i >= 0 && len(series) < 2; i-- {
 		if e := all[i]; e.Node == last.Node {
 			isNewViolation := e.IsBroken() && e.Excused != last.Excused
-			if e.Holds != last.Holds || e.IsBroken() != last.IsBroken() || isNewViolation {
+			if e.Holds != last.Holds || e.IsBroken() != last.IsBroken() || isNewViolation || e.Waited > 0 {
 				return
 			}
 			series = append(series, i)
@@ -194,11 +221,11 @@ func dropResponse(all []history.Evaluation) {
 	}
 }
 
-// hasViolation reports whether an invariant that must always hold has been broken. A permitted loss may still excuse that.
+// hasViolation reports whether an invariant has been broken before the end of the load. A permitted loss may still excuse that.
 func (a *audit) hasViolation() (has bool) {
 	a.rec.withHistory(func(h *history.History) {
 		has = slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool {
-			return holdsAlways(v) && slices.ContainsFunc(v.Evaluations, history.Evaluation.IsBroken)
+			return isOverdue(v) || holdsAlways(v) && slices.ContainsFunc(v.Evaluations, history.Evaluation.IsBroken)
 		})
 	})
 	return has

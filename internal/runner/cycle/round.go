@@ -51,9 +51,12 @@ type round struct {
 	windows  *windowRecorder
 	injector *injector
 	healer   *healer
+	guard    *restartGuard
 	roundLoad
 
+	index      int // in the schedule
 	faults     []scheduledFault
+	progress   faultProgress
 	isTimed    bool
 	isAttached bool
 	length     time.Duration // as planned
@@ -76,6 +79,8 @@ func (r *round) run(ctx context.Context) error {
 	if r.isTimed {
 		r.part.RunUntil(ctx, ended, r.length+timedMargin)
 	} else {
+		stopChecks := r.guard.watch(ctx, r.index, &r.progress) // this load outlasts its faults
+		defer stopChecks()
 		longest := time.Duration(0)
 		for i := range r.faults {
 			longest = max(longest, r.plan.duration(&r.faults[i]))
@@ -93,6 +98,8 @@ func (r *round) runFaults(ctx context.Context) error {
 		r.awaitFirstAcks(ctx)
 		stop := r.limitWaits(ctx)
 		defer stop()
+		stopChecks := r.guard.watch(ctx, r.index, &r.progress)
+		defer stopChecks()
 	}
 	loadEnds := time.After(r.plan.schedule.Load)
 	errs := make([]error, len(r.faults))
@@ -207,6 +214,8 @@ func (r *round) runFault(ctx context.Context, f *scheduledFault, missed error, i
 	if missed != nil {
 		return r.windows.addMissed(ctx, f, missed)
 	}
+	end := r.progress.begin()
+	defer end()
 	injecting, cancel := until(ctx, r.overdue, errOverdue)
 	defer cancel()
 	var active fault.Injection

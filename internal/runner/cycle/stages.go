@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
 )
 
@@ -27,6 +26,8 @@ func (c *cycle) stages(yield func([]stage) bool) {
 		probe   = stage{name: history.RecoverStage, run: c.checkRestarted}
 		settleB = stage{name: "settle_b", run: c.settleAll, beforeRetry: []stage{restart, probe}}
 		leaks   = stage{name: history.RecoverStage, run: c.leaks.run, isNeeded: c.leaks.isNeeded}
+		healed  = stage{name: history.RecoverStage, run: c.checkLiveness, isNeeded: c.hasJustHealed}
+		work    = stage{name: history.RecoverStage, run: c.awaitWork, isNeeded: c.needsWork, beforeRetry: []stage{restart, probe, settleB}}
 	)
 	if !yield([]stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}) {
 		return
@@ -38,7 +39,7 @@ func (c *cycle) stages(yield func([]stage) bool) {
 		if !yield([]stage{load}) {
 			return
 		}
-		recovery := []stage{settleA, restart, probe, settleB, leaks}
+		recovery := []stage{settleA, restart, probe, settleB, leaks, healed, work}
 		if c.progress.isRushed {
 			recovery = []stage{restart}
 		}
@@ -46,12 +47,14 @@ func (c *cycle) stages(yield func([]stage) bool) {
 			return
 		}
 	}
-	var last []stage
-	if slices.ContainsFunc(c.plan.schedule.Faults(), func(f fault.Fault) bool { return f.UntilSettled }) {
-		last = append(last, stage{name: history.RecoverStage, run: c.checkLiveness}) // settle_b has only just healed it
-	}
 	settleB.beforeRetry = []stage{restart} // a final read must show every write, so no probe may follow one
-	yield(append(last, stage{name: "final_read", run: c.finalRead, beforeRetry: []stage{restart, settleB}}))
+	yield([]stage{{name: "final_read", run: c.finalRead, beforeRetry: []stage{restart, settleB}}})
+}
+
+// hasJustHealed reports whether settle_b has healed a fault, after the liveness check of its round.
+func (c *cycle) hasJustHealed() bool {
+	windows := c.rec.history.FaultWindows
+	return len(windows) > 0 && windows[len(windows)-1].UntilSettled
 }
 
 // run runs the stages and undoes the faults. The nodes keep running. The context of the stages comes from recorder.interruptible.

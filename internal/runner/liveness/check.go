@@ -21,6 +21,7 @@ type check struct {
 	period   period
 	view     load.Check
 	evidence *evidence
+	only     []int // the nodes of a check on demand; nil for all
 
 	from     time.Duration // the limit counts from here
 	patience time.Duration // after which a step is given up
@@ -90,7 +91,9 @@ func (c *check) deal(steps []load.Step) []task {
 	var tasks []task
 	for _, step := range steps {
 		for _, node := range c.baseline.debtors(step, c.period.owing) {
-			tasks = append(tasks, task{step, node})
+			if c.only == nil || node == cluster.AnyNode || slices.Contains(c.only, node) {
+				tasks = append(tasks, task{step, node})
+			}
 		}
 	}
 	return tasks
@@ -135,7 +138,7 @@ func (c *check) wantsSample() bool {
 	if c.config.Traits.Sharded && (isAwaited || c.period.checkedAt == history.Never) {
 		return true
 	}
-	return isAwaited && c.config.TakesSample()
+	return isAwaited && c.only == nil && c.config.TakesSample()
 }
 
 // hasRelapse reports whether a node has failed a request after it had served one in this period.

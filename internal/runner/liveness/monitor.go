@@ -71,6 +71,7 @@ type Monitor struct {
 	config   Config
 	baseline *baseline
 	requests sync.WaitGroup // attempts may outlast their check
+	demands  chan demand
 
 	turn       chan struct{} // has an element while a check runs; guards the fields below
 	period     period
@@ -88,7 +89,7 @@ type period struct {
 
 // Start learns which node serves which operation. Call it before the first fault.
 func Start(ctx context.Context, config Config) *Monitor {
-	m := &Monitor{config: config, turn: make(chan struct{}, 1), refused: map[string]bool{}}
+	m := &Monitor{config: config, demands: make(chan demand), turn: make(chan struct{}, 1), refused: map[string]bool{}}
 	m.baseline = newBaseline(&m.config)
 	c := m.newCheck(ctx, load.BeforeLoad, period{})
 	if config.IsJudged {
@@ -109,8 +110,13 @@ func (m *Monitor) Watch(ctx context.Context) (stop func()) {
 		for m.config.IsJudged && wait.Sleep(watching, stateInterval) {
 			m.turn <- struct{}{}
 			m.updatePeriod()
-			if m.isDue() {
-				m.checkPeriod(watching, m.newCheck(ctx, load.DuringLoad, m.period))
+			select {
+			case d := <-m.demands:
+				d.isServed <- m.checkOnDemand(watching, ctx, d.nodes)
+			default:
+				if m.isDue() {
+					m.checkPeriod(watching, m.newCheck(ctx, load.DuringLoad, m.period))
+				}
 			}
 			<-m.turn
 		}

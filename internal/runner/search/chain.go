@@ -48,12 +48,11 @@ type chain struct {
 	avoided avoidance
 	victim  int // among the members of a role; damage from one move stays there for the next
 
-	cycle  Cycle
-	rounds []string
-	faults int
+	cycle Cycle
+	moves []*move // in the order of their bookings in the cycle
 }
 
-// writeChain returns a cycle that begins with a target. Its length varies, because a later restart can hide damage or an outage.
+// writeChain returns a cycle that begins with a target. Its length varies, because a later restart can hide damage to data.
 func writeChain(s *service, first *target, avoided avoidance, remaining time.Duration) Cycle {
 	c := &chain{service: s, options: optionsFor(s, first), avoided: avoided, victim: s.random.IntN(1 << 16)}
 	isUrgent := first.urgency() > inDepth
@@ -128,14 +127,21 @@ func (c *chain) draft(t *target) *move {
 }
 
 func (c *chain) add(m *move) {
-	c.cycle.moves = append(c.cycle.moves, book(m, c.faults))
-	for _, round := range m.allRounds() {
-		c.rounds = append(c.rounds, formatRound(round))
-		c.faults += len(round)
-	}
+	place := placeOf(m, c.moves)
+	c.moves = slices.Insert(c.moves, place, m)
+	c.cycle.moves = slices.Insert(c.cycle.moves, place, book(m))
 }
 
 func (c *chain) finish(first *target) Cycle {
+	var rounds []string
+	faults := 0
+	for i, m := range c.moves {
+		c.cycle.moves[i].position = faults
+		for _, round := range m.allRounds() {
+			rounds = append(rounds, formatRound(round))
+			faults += len(round)
+		}
+	}
 	switch {
 	case c.options.CrashPoints > 0:
 	case c.Heavy && c.options.Burst > lightBurst:
@@ -143,9 +149,9 @@ func (c *chain) finish(first *target) Cycle {
 	case c.Heavy:
 		c.options.Clients = usualClients
 	case c.options.Burst > 0: // the user has chosen the operations of a cycle
-		c.options.Burst = min(max(c.options.Burst, c.Writes/len(c.rounds)), schedule.MaxBurst)
+		c.options.Burst = min(max(c.options.Burst, c.Writes/len(rounds)), schedule.MaxBurst)
 	}
-	c.cycle.Schedule = strings.TrimSpace(strings.Join(c.rounds, " then at once ") + " " + c.options.String())
+	c.cycle.Schedule = strings.TrimSpace(strings.Join(rounds, " then at once ") + " " + c.options.String())
 	c.cycle.Observes = first.observes
 	if first.burst > 0 {
 		c.cycle.burst = c.options.Burst

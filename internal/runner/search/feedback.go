@@ -31,11 +31,11 @@ type booking struct {
 	cost     time.Duration
 }
 
-func book(m *move, position int) booking {
+func book(m *move) booking {
 	t := m.target
 	work := m.speed.recovery()/2 + time.Duration(m.options.Burst)*changeTime + m.options.CrashPoints
 	wait := max(m.length(), m.options.Load) + m.options.Allowance/timeoutsPerAllowance
-	b := booking{target: t, position: position, estimate: work + wait}
+	b := booking{target: t, estimate: work + wait}
 	b.cost = b.estimate
 	if m.Elastic {
 		b.cost -= scale(wait, waitDiscount)

@@ -84,3 +84,12 @@ func (m *Model) FaultsIn(i Interval) (faults []*history.FaultWindow) {
 
 // OwesWork reports whether enough nodes were left at a time for the service to finish its work.
 func (m *Model) OwesWork(at time.Duration) bool { return m.MustServe(m.possibly(down, at)) }
+
+// WaitFor returns the time that an invariant had to hold eventually, up to an evaluation that is final or has ended an earlier wait.
+func WaitFor(m *Model, v history.Invariant, last history.Evaluation) Interval {
+	if last.Waited > 0 {
+		return m.owed(Interval{last.Began - last.Waited, last.Began})
+	}
+	first := slices.IndexFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Final && e.Node == last.Node })
+	return Interval{v.Evaluations[first].Began, last.Began}
+}

@@ -1,0 +1,161 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+)
+
+// minWorkPause is the first pause between two evaluations. Later ones grow with the wait.
+const minWorkPause = 20 * time.Millisecond
+
+// workChecker waits between faults for the invariants that hold eventually. Only they show that a worker works: its queue acknowledges
+// jobs without it.
+//
+// Such an invariant is promised only after the load. "No job waits" may never hold while jobs arrive, and "no order is half done" needs
+// the retries of the clients. So the clients pause, and the limit counts from their last response.
+type workChecker struct {
+	plan     *plan
+	rec      *recorder
+	nodes    *nodeSet
+	load     *loadDriver
+	duty     *dutyTracker
+	liveness *livenessChecker
+	audit    *audit
+
+	freshFrom time.Duration // earlier operations have been read back
+}
+
+// pendingInvariant is an invariant that has yet to hold at one node.
+type pendingInvariant struct {
+	history.Invariant
+	index, node int
+	isJudged    bool // it is overdue if it does not hold in time
+	last        history.Evaluation
+}
+
+// applies is false for a workload whose last requests must wait for the end of the cycle, such as those that drain a queue.
+func (w *workChecker) applies() bool {
+	workload := w.load.workload
+	canPause := workload.Background == nil && (workload.Finish == nil || w.plan.workload.Family == history.Applications)
+	hasFaults := len(w.plan.schedule.Faults()) > 0 && w.plan.schedule.CrashPoints == 0
+	hasInvariants := w.audit.auditor != nil && slices.ContainsFunc(w.audit.auditor.Invariants(), holdsEventually)
+	return canPause && hasFaults && hasInvariants && w.liveness.monitor != nil
+}
+
+// awaitWarmUp keeps the first fault from meeting a worker that is still starting. One without a port counts as ready at once, so it
+// gets its time for that here.
+func (w *workChecker) awaitWarmUp(ctx context.Context) {
+	if !w.applies() {
+		return
+	}
+	s := w.plan.settings
+	untilReady := cmp.Or(s.ReadyTimeout, defaultReadyTimeout) - time.Since(w.nodes.upSince)
+	w.awaitAll(ctx, w.pending(false), max(s.recoveryLimit(), untilReady))
+}
+
+// await reports whether the invariants have held for the operations since its last success.
+func (w *workChecker) await(ctx context.Context) bool {
+	if !w.applies() {
+		return true
+	}
+	pending := w.pending(true)
+	if !w.plan.isHurried { // the search ends its chain instead, and leaves the verdict to the final evaluation
+		pending = slices.DeleteFunc(pending, func(p *pendingInvariant) bool { return !p.isJudged })
+	}
+	return w.awaitAll(ctx, pending, w.plan.settings.recoveryLimit())
+}
+
+// pending leaves out the invariants that are overdue already. One that has never held may need more load, as "over 50 orders are paid"
+// does. Drivers cannot pause, but their requests are not read back either.
+func (w *workChecker) pending(hasLoadBegun bool) (all []*pendingInvariant) {
+	w.rec.withHistory(func(h *history.History) {
+		hasDrivers := hasLoadBegun && slices.ContainsFunc(h.Drivers, runsDuringLoad)
+		for i, v := range h.Invariants {
+			if !v.Eventually || isOverdue(v) {
+				continue
+			}
+			hasHeld := slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Holds })
+			for _, node := range w.audit.nodesOf(v) {
+				all = append(all, &pendingInvariant{Invariant: v, index: i, node: node, isJudged: v.Each != "" || hasHeld && !hasDrivers})
+			}
+		}
+	})
+	return all
+}
+
+func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant, patience time.Duration) bool {
+	ctx, resume := context.WithCancel(ctx)
+	defer resume()
+	w.liveness.monitor.Suspend(ctx)
+	direct := clients.Direct{Load: w.load.clients}
+	began := w.rec.elapsed()
+	idleFrom := history.Unbounded
+	for {
+		passBegan := w.rec.elapsed()
+		isLast := passBegan-idleFrom >= patience
+		w.evaluate(ctx, pending, isLast)
+		if ctx.Err() != nil || !w.duty.isUndisturbed() {
+			return false
+		}
+		pending = w.dropDecided(pending)
+		switch {
+		case len(pending) == 0:
+			w.freshFrom = began
+			return true
+		case isLast:
+			w.recordOverdue(pending, idleFrom)
+			return false
+		case idleFrom == history.Unbounded && direct.IsIdle():
+			direct.SendRetries(ctx)
+			idleFrom = w.rec.elapsed()
+		}
+		wait.Sleep(ctx, min(max(minWorkPause, (passBegan-began)/2), pauseAfter(pending[0].last)))
+	}
+}
+
+// evaluate reads back only the fresh operations. The last evaluation takes all, because the shape of a loss needs the kept ones too.
+func (w *workChecker) evaluate(ctx context.Context, pending []*pendingInvariant, isLast bool) {
+	var since time.Time
+	if !isLast {
+		since = w.rec.started.Add(w.freshFrom)
+	}
+	var running sync.WaitGroup
+	for _, p := range pending {
+		running.Go(func() { p.last = w.audit.ask(ctx, p.Name, p.node, since) })
+	}
+	running.Wait()
+}
+
+// dropDecided records no success of an invariant with each, which says nothing about the earlier operations. The final evaluation
+// reports a condition that cannot be applied.
+func (w *workChecker) dropDecided(pending []*pendingInvariant) (open []*pendingInvariant) {
+	for _, p := range pending {
+		if p.last.Holds && p.Each == "" {
+			w.audit.record(p.index, p.last)
+		}
+		if !p.last.Holds && p.last.Problem == "" {
+			open = append(open, p)
+		}
+	}
+	return open
+}
+
+func (w *workChecker) recordOverdue(pending []*pendingInvariant, idleFrom time.Duration) {
+	for _, p := range pending {
+		if p.isJudged {
+			p.last.Waited = p.last.Began - idleFrom
+			w.audit.record(p.index, p.last)
+		}
+	}
+}
+
+func isOverdue(v history.Invariant) bool {
+	return slices.ContainsFunc(v.Evaluations, func(e history.Evaluation) bool { return e.Waited > 0 })
+}

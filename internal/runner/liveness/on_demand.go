@@ -1,0 +1,57 @@
+package liveness
+
+import (
+	"context"
+
+	"chaosctl/runner/load"
+)
+
+// demand asks Watch for a check that is not due.
+type demand struct {
+	nodes    []int
+	isServed chan bool // has room for the result
+}
+
+// Check reports whether some nodes serve each operation. It is as thorough as Await, but takes a sample only after a failure. Call it
+// during Watch. The check goes on if ctx ends, because two halves of a wait would prove no outage.
+func (m *Monitor) Check(ctx context.Context, nodes []int) bool {
+	if !m.config.IsJudged {
+		return true
+	}
+	d := demand{nodes, make(chan bool, 1)}
+	select {
+	case m.demands <- d:
+	case <-ctx.Done():
+		return false
+	}
+	select {
+	case isServed := <-d.isServed:
+		return isServed
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// checkOnDemand needs the turn. The context of the cycle is for the requests that enter the history.
+func (m *Monitor) checkOnDemand(ctx, cycle context.Context, nodes []int) bool {
+	if m.config.IsSparse && m.period.hasFailed {
+		return false
+	}
+	c := m.newCheck(cycle, load.AfterLoad, m.period)
+	c.only = nodes
+	return m.checkPeriod(ctx, c) && !m.period.hasFailed
+}
+
+// Suspend waits for the running check. It then keeps the clients and further checks from sending requests, until ctx ends.
+func (m *Monitor) Suspend(ctx context.Context) {
+	select {
+	case m.turn <- struct{}{}:
+	case <-ctx.Done():
+		return
+	}
+	release := m.config.Clients.HoldAll()
+	context.AfterFunc(ctx, func() {
+		release()
+		<-m.turn
+	})
+}
