@@ -35,7 +35,7 @@ func (a auditor) Evaluate(ctx context.Context, n cluster.NodeConfig, name string
 	return a.EvaluateSince(ctx, n, name, time.Time{})
 }
 
-// EvaluateSince is Evaluate, but an invariant with each reads back only the operations that began since a time.
+// EvaluateSince is Evaluate, but an invariant with each reads back only the operations that began since a time, until one fails.
 func (a auditor) EvaluateSince(ctx context.Context, n cluster.NodeConfig, name string, since time.Time) history.Evaluation {
 	i := a.requests.invariants[name]
 	if i.each != "" {

@@ -24,21 +24,29 @@ const concurrentReadBacks = 4
 const maxMissingKeys = 1000
 
 // readBack evaluates an invariant with each. It sends one request for each acknowledged operation that no other one has undone.
+// With a time, it only looks for a later operation that fails. It begins with the newest, which a worker does last.
 func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since time.Time) history.Evaluation {
 	entries, mayLack, doubt := a.expected(i)
-	entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool { return e.began.Before(since) })
+	isPartial := !since.IsZero()
+	if isPartial {
+		entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool { return e.began.Before(since) })
+		slices.Reverse(entries)
+	}
+	var broken atomic.Int64
 	results := make([]*history.Evaluation, len(entries))
 	var isUndecided atomic.Bool // a node that does not respond would cost a timeout for every operation
 	var group errgroup.Group
 	group.SetLimit(concurrentReadBacks)
 	for index := range entries {
 		group.Go(func() error {
-			if isUndecided.Load() {
+			if isUndecided.Load() || isPartial && broken.Load() > int64(mayLack) {
 				return nil
 			}
 			e := a.readBackOne(ctx, n, i, &entries[index])
 			results[index] = &e
-			if !e.Holds && !e.IsBroken() {
+			if e.IsBroken() {
+				broken.Add(1)
+			} else if !e.Holds {
 				isUndecided.Store(true)
 			}
 			return nil

@@ -190,12 +190,16 @@ func (a *audit) ask(ctx context.Context, name string, node int, since time.Time)
 	return e
 }
 
+// record keeps the evaluations in the order of their ends.
 func (a *audit) record(index int, e history.Evaluation) {
 	a.rec.withHistory(func(h *history.History) {
-		e.Ended = a.rec.elapsed() // under the lock, so that the evaluations are in order
 		v := &h.Invariants[index]
-		v.Evaluations = append(v.Evaluations, e)
-		dropResponse(v.Evaluations)
+		place := len(v.Evaluations)
+		for place > 0 && v.Evaluations[place-1].Ended > e.Ended {
+			place--
+		}
+		v.Evaluations = slices.Insert(v.Evaluations, place, e)
+		dropResponse(v.Evaluations[:place+1])
 	})
 }
 

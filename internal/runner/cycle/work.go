@@ -98,10 +98,8 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 	began := w.rec.elapsed()
 	idleFrom := history.Unbounded
 	for {
-		passBegan := w.rec.elapsed()
-		isLast := passBegan-idleFrom >= patience
-		w.evaluate(ctx, pending, isLast)
-		if ctx.Err() != nil || !w.duty.isUndisturbed() {
+		now := w.rec.elapsed()
+		if !w.evaluate(ctx, pending, w.rec.started.Add(w.freshFrom)) {
 			return false
 		}
 		pending = w.dropDecided(pending)
@@ -109,28 +107,32 @@ func (w *workChecker) awaitAll(ctx context.Context, pending []*pendingInvariant,
 		case len(pending) == 0:
 			w.freshFrom = began
 			return true
-		case isLast:
-			w.recordOverdue(pending, idleFrom)
-			return false
+		case now-idleFrom >= patience:
+			return w.giveUp(ctx, pending, idleFrom)
 		case idleFrom == history.Unbounded && direct.IsIdle():
 			direct.SendRetries(ctx)
 			idleFrom = w.rec.elapsed()
 		}
-		wait.Sleep(ctx, min(max(minWorkPause, (passBegan-began)/2), pauseAfter(pending[0].last)))
+		left := patience - max(0, w.rec.elapsed()-idleFrom)
+		wait.Sleep(ctx, min(max(minWorkPause, (now-began)/2), pauseAfter(pending[0].last), left))
 	}
 }
 
-// evaluate reads back only the fresh operations. The last evaluation takes all, because the shape of a loss needs the kept ones too.
-func (w *workChecker) evaluate(ctx context.Context, pending []*pendingInvariant, isLast bool) {
-	var since time.Time
-	if !isLast {
-		since = w.rec.started.Add(w.freshFrom)
-	}
+// evaluate replaces the last evaluations. It returns false instead if a fault or an exit has come in between.
+func (w *workChecker) evaluate(ctx context.Context, pending []*pendingInvariant, since time.Time) bool {
+	results := make([]history.Evaluation, len(pending))
 	var running sync.WaitGroup
-	for _, p := range pending {
-		running.Go(func() { p.last = w.audit.ask(ctx, p.Name, p.node, since) })
+	for i, p := range pending {
+		running.Go(func() { results[i] = w.audit.ask(ctx, p.Name, p.node, since) })
 	}
 	running.Wait()
+	if ctx.Err() != nil || !w.duty.isUndisturbed() {
+		return false
+	}
+	for i, p := range pending {
+		p.last = results[i]
+	}
+	return true
 }
 
 // dropDecided records no success of an invariant with each, which says nothing about the earlier operations. The final evaluation
@@ -147,13 +149,18 @@ func (w *workChecker) dropDecided(pending []*pendingInvariant) (open []*pendingI
 	return open
 }
 
-func (w *workChecker) recordOverdue(pending []*pendingInvariant, idleFrom time.Duration) {
+// giveUp records the overdue invariants. If the next fault leaves the time, it first reads back all operations, so that the failure names
+// each missing one. It reports whether that has found none after all.
+func (w *workChecker) giveUp(ctx context.Context, pending []*pendingInvariant, idleFrom time.Duration) bool {
+	w.evaluate(ctx, pending, time.Time{})
+	pending = w.dropDecided(pending)
 	for _, p := range pending {
 		if p.isJudged {
 			p.last.Waited = p.last.Began - idleFrom
 			w.audit.record(p.index, p.last)
 		}
 	}
+	return len(pending) == 0
 }
 
 func isOverdue(v history.Invariant) bool {
