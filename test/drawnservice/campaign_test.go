@@ -195,6 +195,11 @@ func checkCoverage(t *testing.T, campaigns []*campaign) {
 			t.Errorf("no correct service recorded the habit %s", h)
 		}
 	}
+	for _, l := range links() {
+		if !slices.ContainsFunc(campaigns, func(c *campaign) bool { return c.truth.mustFail() && c.shape.link == l }) {
+			t.Errorf("no defect preceded a round with the link %s", l)
+		}
+	}
 	for _, m := range mistakes() {
 		if !slices.ContainsFunc(campaigns, func(c *campaign) bool { return c.shape.mistake == m }) {
 			t.Errorf("no description had the mistake %s", m)

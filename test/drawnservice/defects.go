@@ -70,6 +70,8 @@ func defects() []defect {
 		{name: "page-hangs", trigger: afterDatabaseLoss, operations: only(opBrowse), symptom: noResponse},
 		{name: "audit-stays-broken", trigger: afterDatabaseLoss, operations: only(opAudit)},
 		{name: "worker-never-ready", trigger: afterDatabaseLoss, operations: only(opReady), role: worker},
+		{name: "worker-never-reconnects", trigger: afterDatabaseLoss, operations: only(opWork), role: worker},
+		{name: "worker-hangs-after-pause", trigger: afterWorkerPause, operations: only(opWork), role: worker},
 		{name: "delivers-nothing", trigger: afterDatabaseLoss, operations: only(opPoll), symptom: emptyResponse},
 		{name: "commits-fail", trigger: afterDatabaseLoss, operations: only(opCommit)},
 		{name: "one-group-stuck", trigger: afterDatabaseLoss, operations: only(opPoll), scope: oneGroup},
@@ -89,11 +91,16 @@ func defects() []defect {
 
 // fits reports whether the fault of a shape triggers the defect, at a node that would otherwise serve the affected requests.
 func (d defect) fits(s shape) bool {
-	isOffered := slices.ContainsFunc(s.operations(), d.affects)
+	isOffered := slices.ContainsFunc(s.operations(), d.affects) || d.affects(opWork) && s.jobs != ""
 	hasRole := d.role == "" || slices.Contains(s.roles, d.role)
 	knowsKeys := d.scope != oldKeys || s.topology != tiered
 	hasServedBefore := !slices.ContainsFunc(changes(), d.affects) || s.acceptsChanges(d.trigger.affectedNode(s.fault))
 	refusesAnyway := d.symptom == rejection && s.has(soldOut)
+	isRepaired := d.role == worker && s.has(exitsWithoutDatabase)
+	mayLackJobs := d.affects(opWork) && s.has(soldOut)
+	if isRepaired || mayLackJobs {
+		return false
+	}
 	return isOffered && hasRole && knowsKeys && hasServedBefore && !refusesAnyway && d.trigger.fits(s)
 }
 

@@ -34,7 +34,16 @@ const ordersInvariant = `  orders_are_kept:
     request: GET /list
     result: . as $rows | all($acked[] | select(.name == %q); $rows[.key] != null)`
 
-// description returns the file that describes a shape to chaosctl. It does not depend on the defect or the habits.
+const jobsInvariant = "jobs_are_done"
+
+func (c jobCheck) invariant() string {
+	if c == eachJob {
+		return `{each: order, request: "GET /job/{{.Key}}", result: .done}`
+	}
+	return `{request: GET /backlog, result: .waiting == 0, when: eventually}`
+}
+
+// description returns the file that describes a shape to chaosctl. It does not depend on the defect.
 func (s shape) description(program string) string {
 	lines := append([]string{"name: drawn"}, s.describeNodes(program)...)
 	guarantees := fmt.Sprintf("synced: %t, failover: %t, catches_up: %[2]t", s.isSynced, s.hasFailover)
@@ -47,9 +56,15 @@ func (s shape) description(program string) string {
 	case application:
 		lines = append(lines, applicationOperations)
 	}
+	if s.hasInvariants || s.jobs != "" {
+		lines = append(lines, "invariants:")
+	}
+	if s.jobs != "" {
+		lines = append(lines, fmt.Sprintf("  %s: %s", jobsInvariant, s.jobs.invariant()))
+	}
 	if s.hasInvariants {
 		selected := map[bool]string{false: "order", true: "purchase"}[s.mistake == blindInvariant]
-		lines = append(lines, "invariants:", auditInvariant, fmt.Sprintf(ordersInvariant, selected))
+		lines = append(lines, auditInvariant, fmt.Sprintf(ordersInvariant, selected))
 	}
 	if s.hasLeader {
 		lines = append(lines, "leader: {request: GET /leader, timeout: 300ms}")
@@ -74,6 +89,9 @@ func (s shape) describeNodes(program string) []string {
 	if s.isCacheOptional {
 		traits[cache] += ", optional: true"
 	}
+	if s.has(exitsWithoutDatabase) {
+		traits[worker] += ", restarts: true"
+	}
 	roles := slices.Compact(slices.Clone(s.roles))
 	var hosts []string
 	for _, r := range roles {
@@ -97,7 +115,11 @@ func (s shape) flags() []string {
 	case s.fault.action == control:
 		return append(flags, "--fault", "none", "--writes", "100", "--rate", "20")
 	case hasRandomErrors: // only lasting traffic shows a share
-		return append(flags, "--schedule", fmt.Sprintf("%s with(load=%s)", s.fault, s.fault.length+longFault+time.Second))
+		return append(flags, "--schedule", fmt.Sprintf("%s with(load=%s)", s.rounds(), s.fault.length+longFault+time.Second))
+	case s.link == inBursts:
+		return append(flags, "--schedule", s.rounds()+" with(burst=20)")
+	case s.link != "":
+		return append(flags, "--schedule", s.rounds()+" with(writes=120)")
 	default:
 		return append(flags, "--schedule", fmt.Sprintf("%s with(writes=60)", s.fault))
 	}

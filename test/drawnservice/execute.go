@@ -9,7 +9,7 @@ import (
 
 // execute runs a request on the node's own data.
 func (n *node) execute(ctx context.Context, r request) response {
-	readsData := r.operation == opRead || r.operation == opList || r.operation == opPoll
+	readsData := r.operation == opRead || r.operation == opList || r.operation == opPoll || r.operation == opJob
 	if n.isRestart && readsData {
 		n.recorder.once(event{ReadBack: true})
 	}
@@ -19,6 +19,8 @@ func (n *node) execute(ctx context.Context, r request) response {
 	switch r.operation {
 	case opProduce, opPoll, opCommit:
 		return n.executeOnLog(ctx, r)
+	case opJob, opBacklog, opWork:
+		return n.executeOnJobs(r)
 	case opPull, opPush:
 		return n.executeForPeer(r)
 	case opWrite, opDelete, opOrder, opReview:

@@ -18,7 +18,7 @@ const (
 	slowLeader   action = "slow_leader"
 )
 
-// fault is the one fault of a campaign.
+// fault is the first fault of a campaign.
 type fault struct {
 	action action
 	node   int

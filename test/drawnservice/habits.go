@@ -24,6 +24,9 @@ const (
 	rareErrors        habit = "rare-errors"
 	shortStalls       habit = "short-stalls"
 	noKeepAlive       habit = "no-keep-alive"
+
+	slowJobs             habit = "slow-jobs"              // so the backlog is never empty under load
+	exitsWithoutDatabase habit = "exits-without-database" // a worker, whose description says so
 )
 
 const (
@@ -37,7 +40,7 @@ const (
 func habits() []habit {
 	return []habit{
 		slowFirstRequests, rateLimit, readOnlyReplica, soldOut, boundedQueue, emptyPolls,
-		slowStart, warmUp, oneStuckRequest, rareErrors, shortStalls, noKeepAlive,
+		slowStart, warmUp, oneStuckRequest, rareErrors, shortStalls, noKeepAlive, slowJobs, exitsWithoutDatabase,
 	}
 }
 
@@ -45,6 +48,10 @@ func (h habit) fits(s shape) bool {
 	switch h {
 	case readOnlyReplica:
 		return s.topology == replicated && !s.hasLeader
+	case slowJobs:
+		return s.jobs != ""
+	case exitsWithoutDatabase:
+		return s.jobs != "" && afterDatabaseLoss.fits(s)
 	case soldOut:
 		return s.kind == application
 	case boundedQueue, emptyPolls:

@@ -49,6 +49,9 @@ func run(ctx context.Context, s settings) error {
 	for _, other := range n.members.others {
 		go repeat(ctx, func() { other.heartbeat(ctx, n.table) })
 	}
+	if n.role == worker {
+		go repeat(ctx, func() { n.work(ctx) })
+	}
 	wait(ctx, n.startDelay())
 	return http.ListenAndServe(s.hosts[s.number]+port, n)
 }

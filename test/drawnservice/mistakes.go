@@ -23,6 +23,9 @@ func mistakes() []mistake { return []mistake{dataOutside, blindInvariant, cached
 // fits reports whether a campaign would claim durability without the mistake.
 func (m mistake) fits(s shape) bool {
 	crashesData := s.fault.role.holdsData() && (s.fault.action == kill || s.fault.action == powerCut)
+	if s.jobs == eachJob { // that invariant would show a loss
+		return false
+	}
 	switch m {
 	case dataOutside:
 		return crashesData && (s.kind == store || s.hasInvariants)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -29,6 +30,7 @@ type node struct {
 	requests   counter
 	failedKeys counter
 	listed     listCache
+	doneUntil  atomic.Int64 // of a database: the Time of the rows up to which jobs are done
 }
 
 func openNode(s settings) (*node, error) {

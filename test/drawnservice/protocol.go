@@ -24,10 +24,13 @@ const (
 	opReview  operation = "review"
 	opBrowse  operation = "browse"
 	opAudit   operation = "audit"
+	opJob     operation = "job"
+	opBacklog operation = "backlog"
 	opReady   operation = "ready"
 	opLeader  operation = "leader"
 
 	// Only nodes send these.
+	opWork     operation = "work"
 	opPing     operation = "ping"
 	opPull     operation = "pull"
 	opPush     operation = "push"

@@ -59,10 +59,13 @@ type shape struct {
 	hasLeader       bool   // only the leader accepts changes; it is node 0 whenever that is connected
 	hasFailover     bool   // otherwise no change is accepted while a peer is away
 	isSynced        bool
-	isCacheOptional bool // otherwise nothing is served while the cache is away
-	hasInvariants   bool // one of them reads the orders back
+	isCacheOptional bool     // otherwise nothing is served while the cache is away
+	hasInvariants   bool     // one of them reads the orders back
+	jobs            jobCheck // empty unless an application has a worker
 	workload        string
 	fault           fault
+	link            link    // empty without a second round
+	restarted       role    // in that round
 	defect          *defect // nil in a correct service
 	habits          []habit
 	mistake         mistake // of the description; empty for none
@@ -77,7 +80,7 @@ func draw(seed int) shape {
 	if place < correct {
 		turn := (seed/group*correct + place) % (len(habits()) + len(mistakes()))
 		if turn < len(habits()) {
-			return drawUntil(seed, random, func(s shape) bool { return s.has(habits()[turn]) })
+			return withChain(random, drawUntil(seed, random, func(s shape) bool { return s.has(habits()[turn]) }))
 		}
 		wanted := mistakes()[turn-len(habits())]
 		s := drawUntil(seed, random, wanted.fits)
@@ -87,7 +90,7 @@ func draw(seed int) shape {
 	wanted := inTurn(defects(), seed/group*(group-correct)+place-correct)
 	s := drawUntil(seed, random, wanted.fits)
 	s.defect = &wanted
-	return s
+	return withChain(random, s)
 }
 
 func drawUntil(seed int, random *rand.Rand, fits func(shape) bool) shape {
@@ -130,6 +133,9 @@ func drawService(random *rand.Rand) shape {
 		s.roles = append([]role{frontEnd, frontEnd, database}, pick(random, nil, []role{cache}, []role{worker})...)
 		s.isCacheOptional = slices.Contains(s.roles, cache) && pick(random, true, true, false)
 	}
+	if s.kind == application && slices.Contains(s.roles, worker) {
+		s.jobs = pick(random, eachJob, emptyBacklog)
+	}
 	s.hasLeader = s.kind != application && pick(random, true, false)
 	s.hasFailover = pick(random, true, true, false)
 	return s
@@ -146,6 +152,6 @@ func (s shape) String() string {
 	if s.defect != nil {
 		name = s.defect.name
 	}
-	return fmt.Sprintf("%s %v, leader %t, failover %t, optional cache %t, defect %s, habits %v, mistake %q, workload %s, fault %s",
-		s.kind, s.roles, s.hasLeader, s.hasFailover, s.isCacheOptional, name, s.habits, s.mistake, s.workload, s.fault)
+	return fmt.Sprintf("%s %v, leader %t, failover %t, optional cache %t, defect %s, habits %v, mistake %q, workload %s, jobs %q, link %q: %s",
+		s.kind, s.roles, s.hasLeader, s.hasFailover, s.isCacheOptional, name, s.habits, s.mistake, s.workload, s.jobs, s.link, s.rounds())
 }

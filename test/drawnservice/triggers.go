@@ -2,12 +2,13 @@ package main
 
 import "time"
 
-// trigger says when a defect is active. One whose name begins with "after" never ends.
+// trigger says when a defect is active. One whose name begins with "after" lasts as long as the process.
 type trigger int
 
 const (
 	afterRestart trigger = iota
 	afterPause
+	afterWorkerPause
 	afterPeerLoss
 	afterDatabaseLoss
 	afterSomeTime
@@ -31,6 +32,8 @@ func (t trigger) fits(s shape) bool {
 		return f.restartsServer()
 	case afterPause:
 		return f.role.serves() && f.action == pause
+	case afterWorkerPause:
+		return f.role == worker && f.action == pause
 	case afterPeerLoss:
 		return f.role.serves() && f.node != 0 && f.length == shortFault
 	case afterDatabaseLoss:
@@ -63,7 +66,7 @@ func (n *node) outage() time.Duration {
 	switch d.trigger {
 	case afterRestart:
 		return lengthIf(n.isRestart, forever)
-	case afterPause:
+	case afterPause, afterWorkerPause:
 		return lengthIf(n.recorder.wasPaused(), forever)
 	case afterPeerLoss:
 		return lengthIf(n.members.hasLost(n.role), forever)

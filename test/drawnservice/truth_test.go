@@ -24,6 +24,8 @@ type truth struct {
 	habits  map[habit]bool
 	tested  map[string]bool // for each promise, whether an event occurred that could have broken it
 	isBlind bool            // no loss could show
+
+	hasStuckWorker bool
 }
 
 // result is the exit status of a campaign, and the record of its cycle.
@@ -90,6 +92,9 @@ func readTruth(s shape, dir string, ended time.Time) (truth, error) {
 
 func (t *truth) add(s shape, node int, e event) {
 	t.outage = max(t.outage, e.Outage)
+	if e.Outage > 0 && s.defect.affects(opWork) {
+		t.hasStuckWorker = true
+	}
 	if e.Habit != "" {
 		t.habits[e.Habit] = true
 	}
@@ -128,7 +133,8 @@ func (t truth) contradictions(r result) []string {
 		found = append(found, fmt.Sprintf("exit status %d is no verdict", r.status))
 	}
 	for _, f := range r.Findings {
-		if f.Gating && f.Verdict == "fail" && f.Checker != "recovery_time" {
+		isAboutOutage := f.Checker == "recovery_time" || f.Checker == jobsInvariant && t.hasStuckWorker
+		if f.Gating && f.Verdict == "fail" && !isAboutOutage {
 			found = append(found, fmt.Sprintf("false finding: %s failed, but only availability can be broken", f.Checker))
 		}
 	}
