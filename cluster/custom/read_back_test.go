@@ -1,12 +1,17 @@
 package custom_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics/history"
 )
 
 func TestEachNamesTheMissingOperations(t *testing.T) {
@@ -50,6 +55,30 @@ invariants:
 		if e := app.evaluate("kept"); e.Holds != (step.missing == nil) || !e.Holds && (e.Missing == nil || !slices.Equal(e.Missing.Keys, step.missing)) {
 			t.Errorf("after %s: %+v with %+v", step.operations, e, e.Missing)
 		}
+	}
+}
+
+func TestFreshOperationsAreReadBackUntilOneFails(t *testing.T) {
+	t.Parallel()
+	app := openApp(t, `
+operations: {submit: "PUT /?{{.Key}}"}
+invariants: {done: {each: submit, request: "GET /?{{.Key}}", result: .}}`, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, r.URL.RawQuery == "done")
+	})
+	auditor := app.system.(interface {
+		EvaluateSince(context.Context, cluster.NodeConfig, string, time.Time) history.Evaluation
+	})
+	app.perform(0, "submit", "old")
+	since := time.Now()
+	app.perform(0, "submit", "done")
+	if e := auditor.EvaluateSince(t.Context(), app.node, "done", since); !e.Holds || e.Checked != 1 {
+		t.Errorf("with one fresh job: %+v", e)
+	}
+	for i := range 40 {
+		app.perform(0, "submit", strconv.Itoa(i))
+	}
+	if e := auditor.EvaluateSince(t.Context(), app.node, "done", since); e.Missing == nil || e.Missing.Count > 10 {
+		t.Errorf("with 40 waiting jobs: %+v with %+v", e, e.Missing)
 	}
 }
 

@@ -27,8 +27,8 @@ func (m mistake) fits(s shape) bool {
 		return false
 	}
 	switch m {
-	case dataOutside:
-		return crashesData && (s.kind == store || s.hasInvariants)
+	case dataOutside: // a kill tests the data wherever it is
+		return s.fault.action == powerCut && (s.kind == store || s.hasInvariants)
 	default:
 		return crashesData && s.hasInvariants
 	}
