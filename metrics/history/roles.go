@@ -145,7 +145,7 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 	for _, r := range h.Restarts {
 		if r.Node == node && r.Signaled == 0 && !r.followsPolicy(h.Exits) && r.Started > max(w.InjectStarted, w.Healed) {
 			restarts++
-			if restarts >= minRestarts && (!r.Patient || r.Started > h.recoveryDeadline(w, node)) {
+			if restarts >= minRestarts && (!r.Patient || r.Started > recoveryDeadline(h, w, node)) {
 				return r.Started
 			}
 		}
@@ -154,7 +154,7 @@ func (h *History) ReliesOnRestartUntil(w FaultWindow, node int) time.Duration {
 }
 
 // recoveryDeadline returns when the nodes of a fault had to serve one that uses them.
-func (h *History) recoveryDeadline(w FaultWindow, user int) time.Duration {
+func recoveryDeadline(h *History, w FaultWindow, user int) time.Duration {
 	returned := max(w.InjectStarted, w.Healed)
 	for _, node := range without(slices.Concat(w.Nodes, w.Guests), []int{user}) {
 		i := slices.IndexFunc(h.Restarts, func(r Restart) bool { return r.Node == node && r.Started > w.InjectStarted && r.Rejoined != Never })

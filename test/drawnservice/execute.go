@@ -20,7 +20,7 @@ func (n *node) execute(ctx context.Context, r request) response {
 	case opProduce, opPoll, opCommit:
 		return n.executeOnLog(ctx, r)
 	case opJob, opBacklog, opWork:
-		return n.executeOnJobs(r)
+		return n.jobs.execute(r, n.table)
 	case opPull, opPush:
 		return n.executeForPeer(r)
 	case opWrite, opDelete, opOrder, opReview:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,7 +18,7 @@ const (
 )
 
 // work tells the database up to which time the jobs are done.
-func (n *node) work(ctx context.Context) {
+func work(ctx context.Context, n *node) {
 	if n.shows(exitsWithoutDatabase, n.members.hasLost(database)) {
 		check(errors.New("the database is away"))
 	}
@@ -28,10 +29,15 @@ func (n *node) work(ctx context.Context) {
 	}
 }
 
-func (n *node) executeOnJobs(r request) response {
+// jobBoard is a database's view of the jobs. After a restart, all wait again.
+type jobBoard struct {
+	doneUntil atomic.Int64 // the Time of a row
+}
+
+func (b *jobBoard) execute(r request, rows *table) response {
 	waiting := map[string]bool{}
-	for _, job := range n.table.since(0) {
-		if job.Time > n.doneUntil.Load() {
+	for _, job := range rows.since(0) {
+		if job.Time > b.doneUntil.Load() {
 			waiting[job.Key] = true
 		}
 	}
@@ -39,7 +45,7 @@ func (n *node) executeOnJobs(r request) response {
 	case opBacklog:
 		return success(encode(map[string]int{"waiting": len(waiting)}))
 	case opJob:
-		if _, exists := n.table.get(r.key); !exists {
+		if _, exists := rows.get(r.key); !exists {
 			return response{http.StatusNotFound, "no such job"}
 		}
 		return success(encode(map[string]bool{"done": !waiting[r.key]}))
@@ -48,7 +54,7 @@ func (n *node) executeOnJobs(r request) response {
 		if err != nil {
 			return badRequest(err.Error())
 		}
-		n.doneUntil.Store(until)
+		b.doneUntil.Store(until)
 		return success("")
 	}
 }

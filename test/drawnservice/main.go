@@ -50,7 +50,7 @@ func run(ctx context.Context, s settings) error {
 		go repeat(ctx, func() { other.heartbeat(ctx, n.table) })
 	}
 	if n.role == worker {
-		go repeat(ctx, func() { n.work(ctx) })
+		go repeat(ctx, func() { work(ctx, n) })
 	}
 	wait(ctx, n.startDelay())
 	return http.ListenAndServe(s.hosts[s.number]+port, n)

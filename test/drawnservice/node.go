@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -23,6 +22,7 @@ type node struct {
 
 	table    *table
 	broker   broker
+	jobs     jobBoard
 	members  members
 	recorder *recorder
 
@@ -30,7 +30,6 @@ type node struct {
 	requests   counter
 	failedKeys counter
 	listed     listCache
-	doneUntil  atomic.Int64 // of a database: the Time of the rows up to which jobs are done
 }
 
 func openNode(s settings) (*node, error) {
