@@ -35,6 +35,9 @@ var shaped = regexp.MustCompile(strings.Join([]string{
 	`://[\w.-]*:([^\s\d"@][^\s"@]*)@\w`, // a password with a slash
 	`://([\w-]{16,})@`,
 	`\w:([^\s:"']+)@(?:tcp|unix)\(`,
+	`(?i:%3A%2F%2F[\w.-]*%3A([^\s&"']+?)%40)`, // a URL within a URL
+	`jdbc:oracle:\w+:\w+/([^\s"']+)@`,
+	`(?i:login|auth\w*|credentials?) ?=? ?\([^(),]+, *["']([^"']+)["']\)`,
 	`\bcurl .*?(?:-u ?|--user[ =])["']?[^\s:]*:([^\s"']+)`,
 	`\b(?:redis|valkey)-cli(?: .*?)? -a ["']?([^\s"']+)`,
 	`\b(?:mysql|mariadb)\w*(?: .*?)? -p["']?([^\s"']+)`,
@@ -137,13 +140,17 @@ var longToken = regexp.MustCompile(`[A-Za-z\d+]{20,}`)
 // Suspects yields the numbers of the lines of a redacted text that may still hold a credential, each with a reason that quotes no value.
 func Suspects(text string, syntax Syntax) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
-		pending := "" // the reason for a value that the previous line has announced
+		var announced block
 		for i, line := range strings.Split(text, "\n") {
-			reason, next := suspicion(strings.TrimRight(line, "\r"), syntax)
-			if reason == "" && strings.TrimSpace(line) != "" && !strings.Contains(line, Marker) {
-				reason = pending
+			reason, announcesValue := suspicion(strings.TrimRight(line, "\r"), syntax)
+			mayHaveValue := !strings.Contains(line, Marker) && (syntax != Code || strings.ContainsAny(line, `"'`))
+			isAnnounced := announced.next(line)
+			if reason == "" && isAnnounced && mayHaveValue {
+				reason = "a line above it names a credential"
 			}
-			pending = next
+			if announcesValue && (!isAnnounced || indentOf(line) <= announced.indent) {
+				announced = block{isOpen: true, isEmpty: true, indent: indentOf(line)}
+			}
 			if reason != "" && !yield(i+1, reason) {
 				return
 			}
@@ -151,21 +158,38 @@ func Suspects(text string, syntax Syntax) iter.Seq2[int, string] {
 	}
 }
 
-func suspicion(line string, syntax Syntax) (reason, ofNextLine string) {
+// block is the lines that may hold the value of a name at the end of a line: the next one, and all that are nested below the name.
+type block struct {
+	isOpen, isEmpty bool
+	indent          int // of the name
+}
+
+// next takes the following line, and reports whether it belongs to the block.
+func (b *block) next(line string) bool {
+	if strings.TrimSpace(line) == "" {
+		return false
+	}
+	b.isOpen = b.isOpen && (b.isEmpty || indentOf(line) > b.indent)
+	b.isEmpty = false
+	return b.isOpen
+}
+
+// indentOf includes the dash of a list in YAML.
+func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " \t-")) }
+
+func suspicion(line string, syntax Syntax) (reason string, announcesValue bool) {
 	if syntax == Generated {
-		return "", ""
+		return "", false
 	}
 	for m := range mentions(line, syntax) {
 		if m.mayHideValue() {
 			reason = "it names a credential"
 		}
-		if m.announcesValue() {
-			ofNextLine = "the line before it names a credential"
-		}
+		announcesValue = announcesValue || m.announcesValue()
 	}
 	isKey := func(word string) bool { return generated.MatchString(word) && strings.ContainsAny(word, "0123456789") }
 	if reason == "" && slices.ContainsFunc(longToken.FindAllString(line, -1), isKey) && !strings.Contains(line, "sha256") {
 		reason = "it has a word that looks like a key"
 	}
-	return reason, ofNextLine
+	return reason, announcesValue
 }

@@ -22,7 +22,8 @@ var (
 	nameHint     = regexp.MustCompile(`pass|pw|secret|token|key|auth|cred|cookie|session|sig|jwt|bearer|salt|pepper`)
 	passwordName = regexp.MustCompile(`(?i)(pass(w(or)?d|phrase|code)?|pwd?|secret|masterauth|(api|secret)[-_]?key)[-_]?\d?$`)
 	tokenName    = regexp.MustCompile(`(?i)(token|jwt|bearer|credentials?|authorization|key_base|(access|auth|private|admin|master|signing|encryption)[-_]?key)$`)
-	otherKeyName = regexp.MustCompile(`(?i:\w[-_]key|salt|pepper)$|[a-z]Key$`)
+	otherKeyName = regexp.MustCompile(`(?i:\w[-_]keys?|salt|pepper)$|[a-z]Key$`)
+	actionName   = regexp.MustCompile(`(?i)^(reset|forgot|change|generate|rotate|check|hash|validate|invalid|wrong|enter|show)[-_]?(pass|secret|token)`)
 	noSecretName = regexp.MustCompile(`^(OLD)?PWD$|(?i:(proxy|cgi|uwsgi|grpc|memcached|overall)_pass|` +
 		`(idempotency|primary|foreign|partition|routing|sort|cache|row|public)[-_]?key|[-_](file|path|dir|header|env|encryption|method|plugin))$`)
 )
@@ -31,6 +32,8 @@ func strengthOf(name string) strength {
 	switch {
 	case !nameHint.MatchString(strings.ToLower(name)), harmlessName.MatchString(name), noSecretName.MatchString(name):
 		return noCredential
+	case actionName.MatchString(name):
+		return mayBeSecret
 	case strings.EqualFold(name, "pass"), tokenName.MatchString(name): // pass is also a verdict
 		return usuallySecret
 	case passwordName.MatchString(name):
@@ -114,9 +117,17 @@ var (
 	reference = regexp.MustCompile(`\$[{(]|\{\{|#\{|<%|\{[\w.]*\}|^(\$\w+|%[sqvdr]|%\(\w+\)s|[:@]\w+|<.*>|\{.*)$`)
 	// structure matches the other things that YAML can have after a key, and a program of jq.
 	structure = regexp.MustCompile(`^([\[.#]|[|>][-+]?$|[&*][a-z_-]+( |$)|!\w+ |\$headers)`)
-	// noValue matches switches, masks, versions, paths, URLs and the names of environment variables.
-	noValue = regexp.MustCompile(`^((?i:true|false|on|off|yes|no|none|null|nil|undefined|required|redacted)|[01]|[^\pL\d]*|` +
-		`[\^~>=v]*\d+\.\d+\.[\w.+-]+|[.~]*/[a-z\d._/-]*|\w+://.*|[A-Z]+(_[A-Z]+)+)$`)
+	// noValue matches what follows the name of a credential without being one.
+	noValue = regexp.MustCompile(`^(` + strings.Join([]string{
+		`(?i:true|false|on|off|yes|no|none|null|nil|undefined|required|redacted)|[01]`,
+		`[^\pL\d]*`, // a mask
+		`v?\d+\.\d+\.[\w.+-]+|[\^~>=]+ ?\d+(\..*)?|(workspace|file|link|npm|github):.*`, // the version of a dependency
+		`[.~]*/[a-z\d._/-]*|[\w./-]+\.(json|ya?ml|toml|txt|pem|key|html|js|py|sh)|\w+://.*`,
+		`[A-Z]+(_[A-Z]+)+`, // an environment variable
+		`(?i:(str|string|text|(var)?char\(\d+\))( not null)?|(excluded|new|old)\.[a-z_]+)`, // a type or a column
+		`.*(\[[a-zA-Z0]-[a-zA-Z9]|\\[dwsS][*+{]).*`,                                        // a regular expression
+		`same-origin|(access|refresh|id|csrf|auth)_token|(?i:x(-[a-z]+)+)`,                 // a word of HTTP
+	}, "|") + `)$`)
 	// wordsAndNumbers matches scram-sha-256 and 2027-01-02T03:04:05Z.
 	wordsAndNumbers = regexp.MustCompile(`^(?:(?:[A-Z]?[a-z]{1,15}\d{0,3}|[A-Z]{1,15}\d{0,3}|\d+[a-zA-Z]{0,3}|\d+T\d+)(?:[-_.:/, ]|$))+$`)
 )
@@ -135,8 +146,9 @@ func (m mention) literal() (Literal, bool) {
 	gap, isAssignment := m.gap()
 	rest := m.after[len(gap):]
 	quote := openQuote(m.quote, gap)
-	endsString := m.syntax != Prose && rest != "" && rest[0] == quote // as in "password=" + password
-	if gap == "" || endsString {
+	endsString := m.syntax != Prose && rest != "" && rest[0] == quote            // as in "password=" + password
+	isAlternative := strings.HasSuffix(strings.TrimRight(m.before, `"'`), " ? ") // as in hidden ? "password" : "text"
+	if gap == "" || endsString || isAlternative {
 		return Literal{}, false
 	}
 	needed := m.strength
@@ -209,7 +221,7 @@ func (m mention) unquoted(gap string, quote byte) *regexp.Regexp {
 var (
 	harmlessRest = regexp.MustCompile(`^["']?((?i:true|false|on|off|yes|no|none|null)|\$\{\w+\}|\$[A-Z_]+|\{\{[^}]*\}\}|[\^~]?\d+\.\d+\.\d+)["']?[\s,;})]*$`)
 	redactedRest = regexp.MustCompile(`^(?i:[brE]?[\\"'` + "`" + `]*(?:bearer |basic |token )?)` + regexp.QuoteMeta(Marker) + `(?:$|[\s"'\\<})]|[,;&](?:$|\s|\w+=))`)
-	openRest     = regexp.MustCompile(`^["']?\s*([:=,]\s*([|>][-+]?|[(\[\\]|""")?|>)?\s*$`)
+	openRest     = regexp.MustCompile(`^["']?\s*([:=,]\s*([|>][-+]?|[(\[\\]|""")?|>|\\)?\s*$`)
 )
 
 // mayHideValue reports whether a name in a redacted line may still have its value near it.
@@ -225,6 +237,6 @@ func (m mention) mayHideValue() bool {
 
 // announcesValue reports whether the value may be in the next line, as after "password: |" or "name: DB_PASSWORD".
 func (m mention) announcesValue() bool {
-	isAtEnd := m.after == "" && (m.syntax == Code || strings.HasSuffix(m.before, "$"))
-	return m.syntax != Prose && !isAtEnd && openRest.MatchString(m.after)
+	isAtEnd := m.after == "" && (m.syntax != Config || strings.HasSuffix(m.before, "$"))
+	return !isAtEnd && openRest.MatchString(m.after)
 }

@@ -1,17 +1,30 @@
 package archive
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/input/textfile"
 )
 
 // learnUnnamed reads the files of the environment that no script names, because libraries load them of their own accord.
+// It looks beside the packed files, and one folder deeper.
 func (s *scripts) learnUnnamed() {
-	for _, name := range s.neighbours() {
+	names := s.neighbours()
+	for _, name := range slices.Clone(names) {
+		if info, err := s.root.Lstat(name); err != nil || !info.IsDir() {
+			continue
+		}
+		entries, _ := fs.ReadDir(s.root.FS(), name) // what can be read is enough
+		for _, entry := range entries {
+			names = append(names, filepath.Join(name, entry.Name()))
+		}
+	}
+	for _, name := range names {
 		if isKeyName(name) && !s.seen[name] {
 			s.learn(filepath.Join(s.root.Name(), name))
 		}

@@ -173,7 +173,7 @@ func (a *Archive) redactEntries() {
 			e.Suspects = a.redaction.suspects(text, syntaxOf(e))
 			e.IsRedacted = text != string(e.content)
 			if e.IsRedacted && !isLog(e) {
-				text = strings.ReplaceAll(text, secret.Marker, plainMarker)
+				text = withPlainMarkers(e.Name, text)
 			}
 			e.content = []byte(text)
 		case slices.ContainsFunc(a.redaction.values, holds):
@@ -187,6 +187,17 @@ func (a *Archive) redactEntries() {
 		kept = append(kept, e)
 	}
 	a.Entries = kept
+}
+
+// redactedNumber matches the place of a number in JSON.
+var redactedNumber = regexp.MustCompile(`([^\\]"\s*:\s*)` + plainMarker)
+
+func withPlainMarkers(name, text string) string {
+	text = strings.ReplaceAll(text, secret.Marker, plainMarker)
+	if path.Ext(name) == ".json" {
+		return redactedNumber.ReplaceAllString(text, `$1"`+plainMarker+`"`)
+	}
+	return text
 }
 
 // Suspect is a packed line that may still hold a credential.

@@ -28,7 +28,13 @@ func TestOnlyCredentialsAreRedacted(t *testing.T) {
 			`p = input("Password: ") + "x"`, `q = "WHERE password=%s"`, `u = f"redis://:{password}@db"`, "connect(password=password)",
 		},
 		"conf/a.js": {`const p = process.env.DB_PASSWORD || "«orders»"`, "const u = `redis://:${p}@db`"},
+		"conf/b.js": {
+			`smtp.login("ann", "«orders»")`, `{credentials: "same-origin"}`, `hidden ? "password" : "text-field"`, `{password: "VARCHAR(255)"}`,
+			`q = "SET password=excluded.password"`, `TOKEN = "[a-z]+"`, `CREDENTIALS = "creds.json"`,
+		},
+		"conf/package.json": {`"auth-token": "^4.0.0 || ^5.0.0"`, `"@a/secret": "workspace:*"`, `"reset-password": "node reset.js"`},
 		"logs/a.log": {
+			"jdbc:oracle:thin:app/«orders»@db", "GET /?dsn=postgres%3A%2F%2Fapp%3A«orders»%40db",
 			"to postgres://app:«p@ss7word»@db/app", "sent Bearer «abc123def456»\nagain «abc123def456»", "login password=«orders» user=ann",
 			`can't log in: {\"password\":\"«orders»\"}`, "Authorization: Basic «YW5uOm9yZGVycw==»", "with password «x7Kq92ab» failed",
 			"password authentication failed", "token: expired", "put key=chaos-c1-w17",
@@ -50,10 +56,11 @@ func TestOnlyCredentialsAreRedacted(t *testing.T) {
 func TestCredentialsOfFilesThatStayOutAreRedacted(t *testing.T) {
 	packed, _ := pack(t, "command: serve ./logs", map[string]string{
 		".env":       "export DB_PASSWORD=swordfish\r\nPAYMENTS='zq81Lmv0PqA7' # live\nURL=amqp://a:p%40ss7word@mq\nMODE=production\nDB_HOST=db1a.internal\n",
+		"secrets/db": "in-a-folder\n",
 		".pgpass":    "db:5432:*:ann:Tr0ub4dor",
-		"logs/a.log": "swordfish zq81Lmv0PqA7 p@ss7word Tr0ub4dor production db1a.internal",
+		"logs/a.log": "swordfish zq81Lmv0PqA7 p@ss7word Tr0ub4dor in-a-folder production db1a.internal",
 	})
-	if got := packed["logs/a.log"]; got != strings.Repeat("[redacted] ", 4)+"production db1a.internal" {
+	if got := packed["logs/a.log"]; got != strings.Repeat("[redacted] ", 5)+"production db1a.internal" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -67,12 +74,16 @@ secret: |
 token: ${TOKEN}
 payments: zq81Lmv0PqA7zq81Lmv0PqA7
 # ann's password was hunter
+api_keys:
+- first
+- second
+port: 1
 `})
 	var lines []int
 	for _, s := range a.Entries[1].Suspects {
 		lines = append(lines, s.Line)
 	}
-	if !slices.Equal(lines, []int{3, 4, 5, 7, 8}) {
+	if !slices.Equal(lines, []int{3, 4, 5, 7, 8, 9, 10, 11}) {
 		t.Errorf("got %+v", a.Entries[1].Suspects)
 	}
 }

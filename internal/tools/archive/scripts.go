@@ -28,10 +28,11 @@ const (
 
 var (
 	pathWord  = regexp.MustCompile(`[\pL\d_./+-]+`)
-	scriptExt = regexp.MustCompile(`\.(py|[cm]?js|ts|rb|php|pl|lua|exs?|(ba)?sh|sql|jq|ya?ml|toml|conf|cfg|ini|json)$`)
+	scriptExt = regexp.MustCompile(`\.(py|[cm]?js|ts|rb|php|pl|lua|exs?|(ba)?sh|sql|jq|ya?ml|toml|conf|cfg|cnf|ini|json|xml|properties)$`)
 	// keyName matches the files of keys and of the environment.
 	keyName = regexp.MustCompile(`(?i)(^|\.)env(rc)?($|\.)|\.(pem|key|p12|pfx|jks|keystore|kdbx|gpg)($|[.~_-])|^id_(rsa|dsa|ecdsa|ed25519)|` +
-		`^\.(netrc|pgpass|npmrc|pypirc|htpasswd)$|^(credentials|secrets?)(\.(json|ya?ml|toml|txt|ini))?$|^kubeconfig`)
+		`^\.(netrc|pgpass|npmrc|pypirc|htpasswd)$|^(credentials|secrets?)(\.(json|ya?ml|toml|txt|ini))?$|^kubeconfig|` +
+		`(^|[._-])(password|token|secret|api_?key)(\.txt)?$`)
 	// wholeFolder matches a Compose file that builds from its own folder, or mounts it.
 	wholeFolder = regexp.MustCompile(`(?m)(?:build|context|source): *["']?\./?["']?[ ,}]*$|[-\[] *["']?\./?:/`)
 )
@@ -218,7 +219,8 @@ func (s *scripts) addFile(name string, info fs.FileInfo) {
 }
 
 func isKeyName(name string) bool {
-	return !isProgram(name, nil) && keyName.MatchString(path.Base(name))
+	isAmongSecrets := strings.TrimPrefix(path.Base(path.Dir(name)), ".") == "secrets"
+	return !isProgram(name, nil) && (isAmongSecrets || keyName.MatchString(path.Base(name)))
 }
 
 func isProgram(name string, content []byte) bool {
