@@ -69,7 +69,8 @@ func (env Env) initDefinition(c *cli.Context) error {
 		return env.initFromCompose(c, e)
 	}
 	if e.Protocol != custom.HTTP && e.Protocol != custom.Commands && e.Protocol != custom.Client {
-		return usageError("--%s: %q must be %s, %s or %s", flagFrom, e.Protocol, custom.HTTP, custom.Commands, custom.Client)
+		return usageError("--%s: %q must be %s, %s or %s, or the path of a Compose file",
+			flagFrom, e.Protocol, custom.HTTP, custom.Commands, custom.Client)
 	}
 	e.Name = strings.TrimSuffix(filepath.Base(e.File), filepath.Ext(e.File))
 	if e.Command == "" {

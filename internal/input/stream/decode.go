@@ -64,9 +64,10 @@ func layersOf(encoding string) (names []string) {
 // bytes, so only a short start must also be valid UTF-8 to tell them apart.
 func isText(start []byte) bool {
 	const surelyLongEnough = 128
-	isControl := func(b byte) bool { return b < ' ' && b != '\t' && b != '\n' && b != '\r' }
 	return !slices.ContainsFunc(start, isControl) && (len(start) >= surelyLongEnough || utf8.Valid(start))
 }
+
+func isControl(b byte) bool { return b < ' ' && b != '\t' && b != '\n' && b != '\r' }
 
 // IsPlain reports whether Decode is sure to leave a body as it is. That saves most responses a copy.
 func IsPlain(body, encoding string) bool {
@@ -86,7 +87,10 @@ func decompress(body *bufio.Reader, encoding string) (io.Reader, error) {
 		if hasZlibHeader(body) {
 			return zlib.NewReader(body)
 		}
-		return flate.NewReader(body), nil // some servers leave it out
+		if start, _ := body.Peek(body.Buffered()); !slices.ContainsFunc(start, isControl) { // a short block ends with zeros
+			return body, nil
+		}
+		return flate.NewReader(body), nil // some servers leave out the header
 	}
 	if noCompression.MatchString(encoding) {
 		return body, nil

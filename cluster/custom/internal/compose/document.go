@@ -61,8 +61,7 @@ func parseDocuments(file, text string) ([]*document, error) {
 
 // checkKind refuses the files of another tool as a whole, because each of their keys would be a mistake in a Compose file.
 func checkKind(documents []*document) error {
-	hasServices := func(d *document) bool { return d.has("services") || d.has("include") }
-	if len(documents) == 0 || slices.ContainsFunc(documents, hasServices) {
+	if len(documents) == 0 || slices.ContainsFunc(documents, (*document).mayBeCompose) {
 		return nil
 	}
 	first := documents[0]
@@ -73,11 +72,30 @@ func checkKind(documents []*document) error {
 			return fmt.Errorf("%s: it is no Compose file, but an OpenAPI document: start with chaosctl init --from http", first.file)
 		case key == "apiVersion":
 			return fmt.Errorf("%s: it is no Compose file, but a manifest of Kubernetes", first.file)
+		case key == "services":
+			hint = ", with an image or a build for each"
 		case key != "servers" && suggestion(key, []string{"services"}) != "":
 			hint = fmt.Sprintf(", and has %.40q", key)
 		}
 	}
 	return fmt.Errorf("%s: %s%s", first.file, notCompose, hint)
+}
+
+// mayBeCompose also rejects the files of CI services and frameworks, which have services or include among keys of their own.
+func (d *document) mayBeCompose() bool {
+	for name := range section(d.model, "services") {
+		if service := section(d.model, "services", name); service["image"] != nil || service["build"] != nil || service["extends"] != nil {
+			return true
+		}
+	}
+	included, _ := d.model["include"].([]any)
+	for _, entry := range included {
+		if keys, isLongForm := entry.(mapping); !isLongForm || keys["path"] != nil {
+			return true
+		}
+	}
+	isForeign := func(key string) bool { return !isAmong(key, topLevelKeys) && !isExtension(key) }
+	return (d.has("services") || d.has("include")) && !slices.ContainsFunc(slices.Collect(maps.Keys(d.model)), isForeign)
 }
 
 func (d *document) has(key string) bool {

@@ -96,6 +96,8 @@ func TestMistakesInFiles(t *testing.T) {
 		{`{"openapi": "3.0.0", "info": {}, "paths": {}}`, "it is no Compose file, but an OpenAPI document"},
 		{"apiVersion: v1\nkind: Pod\n---\napiVersion: v1\nkind: Service", "it is no Compose file, but a manifest"},
 		{`{"name": "shop", "version": "1.0.0", "scripts": {}}`, "it is no Compose file"},
+		{"language: go\nservices: [docker]", "it is no Compose file"},
+		{"stages: [a]\ninclude: [{template: x.yml}]", "it is no Compose file"},
 		{"service: {a: {image: x}}", `it needs the key services, and has "service"`},
 		{"services: {a: {image: x}}\n---\n[1]", "compose.yaml: line 3: it is no Compose file"},
 		{"services: {a: {image: x}}\n---\nservices: {a: {privileged: true}}", "compose.yaml:3:16: services.a.privileged"},

@@ -27,11 +27,12 @@ const (
 
 func isAmong(key, list string) bool { return slices.Contains(strings.Fields(list), key) }
 
+const topLevelKeys = "configs include name networks secrets services version volumes"
+
 func (l *loader) checkTopLevel(model mapping) {
-	const known = "configs include name networks secrets services version volumes"
 	for _, key := range slices.Sorted(maps.Keys(model)) {
-		if !isAmong(key, known) && !isExtension(key) && !slices.Contains(l.Ignore, key) {
-			l.refusef(key, "this key is not supported%s", suggestion(key, strings.Fields(known)))
+		if !isAmong(key, topLevelKeys) && !isExtension(key) && !slices.Contains(l.Ignore, key) {
+			l.refusef(key, "this key is not supported%s", suggestion(key, strings.Fields(topLevelKeys)))
 		}
 	}
 }
