@@ -96,4 +96,9 @@ func TestOrdinaryReadLacksNotFound(t *testing.T) {
 	t.Parallel()
 	o := newOrdinary(t, "misses-as-null", ordinaryChanges)
 	o.wantNote(o.campaign(3, "--fault", "none", "--workload", "mixed", "--writes", "300"), "read.not_found")
+	r := o.run(t, currentUser(), "crash-points", "--system", "service.yaml")
+	r.wantStatus(t, 3)
+	if !strings.Contains(r.stdout+r.stderr, "read.not_found") {
+		t.Errorf("crash-points does not name the key: %s%s", r.stdout, r.stderr)
+	}
 }

@@ -76,6 +76,9 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 	if err := c.warmUp(ctx); err != nil {
 		return err
 	}
+	if err := calibrateForCrashes(ctx, c); err != nil {
+		return err
+	}
 	t.Ready = c.rec.elapsed()
 	if !isRecording {
 		if err := record(); err != nil {
@@ -270,6 +273,7 @@ func (t *CrashTest) until(at time.Duration) history.History {
 		h.FaultWindows[0].Facts[history.DisksModelled] = 1
 		h.FaultWindows[0].Limit = t.Limit()
 	}
+	h.UnrecognizedMiss = recorded.UnrecognizedMiss
 	h.Expectations.Control = false
 	h.Expectations.ProbeRate = 0
 	h.Expectations.MaxRecovery = 0
