@@ -29,7 +29,10 @@ func (c *call) changeNames() {
 		}
 		isInside[i] = true
 		change := nameChange{dir, name, m.inodes.acquire(dir.fd, name)}
-		canUndo = canUndo && (change.former != nil || dir.child(name) == identity{})
+		if change.former == nil && dir.child(name) != (identity{}) { // another thread has just taken the name, or the file is unreadable
+			change.former = m.inodes.acquire(dir.fd, name)
+			canUndo = canUndo && (change.former != nil || dir.entries[name] != nil)
+		}
 		m.tape.prepareName(dir, name)
 		m.attributes.save(dir, m.tape)
 		changes = append(changes, change)

@@ -309,3 +309,20 @@ func TestObserverSeesOperationsInNewDirectories(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// A thread does not know where its append goes while others append, too.
+func TestConcurrentSyncedAppendsSurvive(t *testing.T) {
+	n := newNode(t)
+	must(t, n.Record(func() time.Duration { return 0 }))
+	withFlag := slices.Repeat([]string{"dappend log 3000*x"}, 100)
+	withCall := slices.Repeat([]string{"append log 3000*y", "datasync log"}, 20)
+	n.runThreads(withFlag, withFlag, withFlag, withCall)
+	want := describe(t, n.dir)
+	recording := n.EndRecording()
+	if loss := n.cut(durable.Cut{}); describe(t, n.dir) != want || len(loss.Kept) > 0 {
+		t.Errorf("got %+v", loss)
+	}
+	if loss, err := recording.Load(n.dir, len(recording.Flushes)-1, durable.Cut{}); describe(t, n.dir) != want || recording.Gap != "" {
+		t.Errorf("recorded: got %+v, %v, %q", loss, err, recording.Gap)
+	}
+}
