@@ -113,7 +113,9 @@ func TestImageLosesPowerWithoutRoot(t *testing.T) {
 		return r
 	}
 	for _, data := range []string{"/data", "/srv"} { // a volume, and the writable layer
-		run(0, "run --fault power_cut --set data="+data)
+		if passed := run(0, "run --fault power_cut --set data="+data); says(passed.stdout, "cannot explain") {
+			t.Errorf("%s:\n%s", data, passed.stdout)
+		}
 		run(1, "run --fault power_cut --settle-timeout 1s --set sync=false --set data="+data).wantOutput(t, "never synced")
 	}
 	run(4, "crash-points --writes 2").wantOneError(t, "need the simulated drive")

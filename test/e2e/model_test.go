@@ -163,6 +163,7 @@ func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
 				t.Errorf("synced counts as tested:\n%s", r.stdout)
 			}
 			if habit == "outside" {
+				w.runConfined(t, "crash-points --writes 2").wantOutput(t, "synced is not tested", reason)
 				w.runConfined(t, "run --fault power_cut --set twin=careful --id careful").wantOutput(t, "PASS", "synced 1")
 			}
 		})

@@ -30,6 +30,7 @@ type CrashTest struct {
 
 	recorder    diskRecorder
 	model       *durable.Model // follows the calls of the node, also on a drive
+	leftovers   *durable.Leftovers
 	hook        *callhook.Node // nil until the node starts
 	origin      time.Duration  // of the history, on the clock of the drive
 	hasRecorded bool
@@ -76,6 +77,7 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 	if err := c.warmUp(ctx); err != nil {
 		return err
 	}
+	t.leftovers.BeginWork()
 	if err := calibrateForCrashes(ctx, c); err != nil {
 		return err
 	}

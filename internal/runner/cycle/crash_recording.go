@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodedisk"
 	"chaosctl/internal/sys/programs"
 	"chaosctl/internal/sys/simdisk/drive"
@@ -136,6 +138,7 @@ func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) 
 	nodes := t.cycle.nodes
 	dir := filepath.Join(t.cycle.plan.dir(), history.NodeName(0))
 	t.model = durable.New(dir)
+	t.leftovers = profiler.NewLeftovers(dir)
 	t.recorder = &modelRecorder{model: t.model, dir: dir, elapsed: t.Elapsed}
 	wrap := func(*exec.Cmd) error { return nil }
 	if t.disk != nil {
@@ -149,12 +152,23 @@ func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) 
 	return func(cmd *exec.Cmd) error {
 		t.hook = nodes.harness.Hooks.Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })
 		if t.disk == nil {
-			t.hook.FollowAll(t.model.Follow)
+			t.hook.FollowAll(t.follow)
 		} else {
-			t.hook.FollowIfPossible(t.model.Follow)
+			t.hook.FollowIfPossible(t.follow)
 		}
 		return wrap(cmd)
 	}
+}
+
+func (t *CrashTest) follow(e filecall.Effect, hasWaited bool) (wait <-chan struct{}) {
+	t.leftovers.Follow(e, hasWaited)
+	return t.model.Follow(e, hasWaited)
+}
+
+// HasLeftovers reports whether the recorded node has left unsynced data outside its folder.
+func (t *CrashTest) HasLeftovers() bool {
+	exist, _ := t.leftovers.Result()
+	return exist
 }
 
 // Limit says what the hook has changed for the recorded node, or returns "".

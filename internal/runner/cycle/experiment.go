@@ -69,6 +69,16 @@ func (r *Runner) CheckSeededLoss(ctx context.Context) metrics.SeededLoss {
 	return result
 }
 
+// FindUnsyncedOutside returns a file outside their folders that some nodes write without a sync and read after a restart, or "". It takes
+// a plain kill, because after a loss the nodes no longer know of such files. The runner must have no cluster.
+func (r *Runner) FindUnsyncedOutside(ctx context.Context, nodes []int) string {
+	if r.Settings.Guarantees.Unsynced {
+		return ""
+	}
+	_, reached := lossControl{r}.runAlone(ctx, Experiment{Kills: [][]int{nodes}, watchesFiles: true})
+	return r.Redactor.Text(reached.readLeftover)
+}
+
 // StopCluster ends the cluster that a cycle has left, if no other cycle follows after all.
 func (r *Runner) StopCluster(ctx context.Context, number int) error {
 	if !r.HasCluster() {

@@ -51,10 +51,8 @@ func (r lossControl) run(ctx context.Context) metrics.SeededLoss {
 		result = r.explainSurvival(ctx, first, holders, others)
 		result.Warnings = first.Warnings
 	}
-	if result.Reported && mayHaveLeftovers && !r.Settings.Guarantees.Unsynced {
-		// After a loss, the nodes no longer know of the files that they wrote. So this takes a plain kill.
-		_, reached := r.runAlone(ctx, Experiment{Kills: [][]int{holders}, watchesFiles: true})
-		result.UnsyncedOutside = r.Redactor.Text(reached.readLeftover)
+	if result.Reported && mayHaveLeftovers {
+		result.UnsyncedOutside = r.FindUnsyncedOutside(ctx, holders)
 	}
 	return result
 }

@@ -12,9 +12,14 @@ import (
 	"chaosctl/internal/sys/nodepath"
 )
 
+// NewLeftovers returns a follower for the unsynced data that a node leaves outside its folder.
+func NewLeftovers(nodeDir string) *durable.Leftovers {
+	return durable.NewLeftovers(outsideOf(filepath.Dir(nodeDir)))
+}
+
 // followLeftovers needs a filter only if it watches reads.
 func followLeftovers(n hookedNode, watchesReads bool) *durable.Leftovers {
-	leftovers := durable.NewLeftovers(outsideOf(filepath.Dir(n.Config().Dir)))
+	leftovers := NewLeftovers(n.Config().Dir)
 	if watchesReads {
 		n.hook.Include(filecall.Read)
 		n.hook.Follow(leftovers.Follow)

@@ -33,11 +33,14 @@ func (l *Leftovers) BeginWork() {
 	l.isWorking = true
 }
 
-// Result reports whether a run has left unsynced data. It returns the first such file that a later run has read, or "".
+// Result reports whether a run has unsynced data. It returns the first such file that a later run has read, or "".
 func (l *Leftovers) Result() (exist bool, read string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.left) > 0, l.read
+	for _, f := range l.log.files {
+		exist = exist || f.isUnsynced
+	}
+	return exist || len(l.left) > 0, l.read
 }
 
 // Follow is a diskcalls.Follower.

@@ -20,6 +20,7 @@ import (
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/runner/event"
 )
 
 // crashCycle is a cycle whose schedule has crash points.
@@ -37,6 +38,7 @@ type crashCycle struct {
 	checked       int
 	hasStarted    bool
 	hasExited     bool // by itself
+	hasLeftovers  bool // unsynced data outside its folder
 }
 
 // RunCycle runs a cycle whose schedule has crash points. Its result is that of the first point that fails, or else of the first that
@@ -62,9 +64,24 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	c.decisive.HasStarted = c.hasStarted
 	result := own.CrashResult(ctx, number, began, c.decisive, err)
 	if c.sweep != nil {
+		if c.hasLeftovers && result.Record.Verdict == metrics.Pass { // other campaigns have the control for losses
+			result.Record.Notes = append(result.Record.Notes, outsideNotes(ctx, node)...)
+		}
 		c.sweep.finish(ctx, &result, c.decisive, err)
 	}
 	return result
+}
+
+// untestedSync begins the note about data that no crash point takes.
+const untestedSync = "synced is not tested: "
+
+func outsideNotes(ctx context.Context, control cycle.Runner) []string {
+	control.Emit = func(event.Event) {}
+	file := control.FindUnsyncedOutside(ctx, []int{0})
+	if file == "" {
+		return nil
+	}
+	return []string{untestedSync + fmt.Sprintf("a restarted node read %q, which it wrote outside {{.Dir}} and never synced", file)}
 }
 
 func (c *crashCycle) checksAll() bool { return c.options.CrashPoints == schedule.AllCrashPoints }
@@ -136,6 +153,7 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 	test, err := r.StartCrashTest(ctx, number, disk, c.task.IncludeStart)
 	defer func() {
 		c.hasExited = test.HasExited()
+		c.hasLeftovers = test.HasLeftovers()
 		if err != nil && c.checked == 0 && test.Limit() != "" {
 			err = fmt.Errorf("%s: %w", test.Limit(), err)
 		}
