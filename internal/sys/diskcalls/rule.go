@@ -135,6 +135,9 @@ func (d *Filter) decide(decoder *filecall.Decoder, raw seccomp.Call) (decision s
 	applies := r != nil && r.selects(decoder, call)
 	if applies {
 		isNamed := r.rule.IsAimed() && r.rule.Files.Pattern != filecall.AnyFile
+		if r.isNextShort() && d.follower != nil { // this process may do a part of the write, before the call is admitted
+			d.follower(decoder.Effect(raw.PID, raw.Number, raw.Args), true)
+		}
 		decision = r.decide(call, isData || isNamed)
 		if r.hits.Point == "" && r.hits.OnData > 0 {
 			files := r.rule.Files

@@ -326,3 +326,16 @@ func TestConcurrentSyncedAppendsSurvive(t *testing.T) {
 		t.Errorf("recorded: got %+v, %v, %q", loss, err, recording.Gap)
 	}
 }
+
+func TestShortWriteIsNoSync(t *testing.T) {
+	n := newNode(t)
+	n.runUnseen("append a 1")
+	n.filter.Require(func() diskcalls.Drive { return nil }, filecall.Write)
+	rule := n.filter.Apply(diskcalls.Rule{Calls: []string{filecall.Write}, First: 2, Errno: syscall.ENOSPC, IsShort: true})
+	n.run("append a 23; append a 4567")
+	rule.Remove()
+	before := describe(t, n.dir)
+	if loss := n.cut(durable.Cut{}); before != "a=12345" || describe(t, n.dir) != "a=1" || len(loss.Kept) > 0 {
+		t.Errorf("%q becomes %q: %+v", before, describe(t, n.dir), loss)
+	}
+}
