@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -31,8 +32,10 @@ type recorder struct {
 	file *os.File
 	seen counter
 
-	// Each tick and each change overwrites these files without a sync. The first is in the data folder, so a power cut leaves it older than the second.
-	canaries []*os.File
+	// Each tick and each change writes the time to the canary without a sync. It is in the data folder, so a power cut leaves it older
+	// than the stamp. That file has only its modification time, because chaosctl would take contents for data outside the folder.
+	canary *os.File
+	stamp  string
 
 	mu       sync.Mutex
 	lastTick time.Time
@@ -49,23 +52,27 @@ func openRecorder(s settings, isRestart bool) (*recorder, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &recorder{file: file, lastTick: time.Now()}
-	var ticks []string
-	for _, name := range []string{filepath.Join(s.data, "canary"), path + ".canary"} {
-		canary, err := os.OpenFile(name, flags, 0o644)
-		if err != nil {
-			return nil, err
-		}
-		text, err := os.ReadFile(name)
-		if err != nil {
-			return nil, err
-		}
-		r.canaries = append(r.canaries, canary)
-		ticks = append(ticks, string(text))
+	r := &recorder{file: file, stamp: path + ".stamp", lastTick: time.Now()}
+	if r.canary, err = os.OpenFile(filepath.Join(s.data, "canary"), flags, 0o644); err != nil {
+		return nil, err
 	}
-	r.add(event{IsNew: !isRestart, Restarted: isRestart, LostPower: ticks[0] < ticks[1]})
+	if !isRestart {
+		r.add(event{IsNew: true})
+		return r, os.WriteFile(r.stamp, nil, 0o644)
+	}
+	kept, err := io.ReadAll(r.canary)
+	if err != nil {
+		return nil, err
+	}
+	stamp, err := os.Stat(r.stamp)
+	if err != nil {
+		return nil, err
+	}
+	r.add(event{Restarted: true, LostPower: string(kept) < formatTick(stamp.ModTime())})
 	return r, nil
 }
+
+func formatTick(t time.Time) string { return fmt.Sprintf("%020d", t.UnixNano()) }
 
 func (r *recorder) add(e event) {
 	e.Time = time.Now()
@@ -81,11 +88,10 @@ func (r *recorder) once(e event) {
 func (r *recorder) touchCanaries() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now := fmt.Appendf(nil, "%020d", time.Now().UnixNano())
-	for _, canary := range r.canaries {
-		_, err := canary.WriteAt(now, 0)
-		check(err)
-	}
+	now := time.Now()
+	_, err := r.canary.WriteAt([]byte(formatTick(now)), 0)
+	check(err)
+	check(os.Chtimes(r.stamp, now, now))
 }
 
 // wasPaused reports whether two of its calls were ever a session timeout apart. Its user must call it at each tick.
