@@ -328,7 +328,7 @@ func (q Request) setIdentity(c *runner.Campaign) (err error) {
 	if c.Seed, err = q.seed(); err != nil {
 		return err
 	}
-	c.ID = or(q, "id", q.ID, NewID(c.Seed))
+	c.ID = or(q, "id", q.ID, freeID(q.Out, "", c.Seed))
 	out, err := filepath.Abs(cmp.Or(q.Out, DefaultOut))
 	if err != nil {
 		return notWritable(q.Out, err)
@@ -350,15 +350,10 @@ func (q Request) seed() (cycle.Seed, error) {
 	return seed, nil
 }
 
-// NewID returns the default name of a campaign that starts now.
-func NewID(seed cycle.Seed) string {
-	return fmt.Sprintf("%s-%v", time.Now().UTC().Format("20060102T150405Z"), seed)
-}
-
 // WithPrefix returns the request with a default name that starts with a prefix.
 func (q Request) WithPrefix(prefix string) (Request, error) {
 	seed, err := q.seed()
-	q.Seed, q.ID = seed.String(), or(q, "id", q.ID, prefix+NewID(seed))
+	q.Seed, q.ID = seed.String(), or(q, "id", q.ID, freeID(q.Out, prefix, seed))
 	return q, err
 }
 
