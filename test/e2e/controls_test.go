@@ -72,6 +72,7 @@ invariants: {kept: {each: order, request: "GET /orders/{{.Key}}"}}
 		"list":      {ordersAsApplication, "", 0},
 		"each":      {each, "", 0},
 		"store":     {ordersAsStore, "", 0},
+		"beside":    {strings.Replace(ordersAsStore, "{{.Dir}}", "{{printf `%s/..` .Dir}}", 1), "", 0},
 		"plain lab": {ordersAsStore, "--lab plain", 0},
 		"loss":      {ordersAsApplication, "--set variant=forgets", 1},
 		"power cut": {ordersAsApplication, "--fault power_cut --guarantees synced=true --parallel 1", 3},

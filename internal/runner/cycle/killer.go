@@ -79,9 +79,9 @@ func (k *killer) rememberData(ctx context.Context) error {
 // watchFiles follows the warm-up, and lasts until the nodes have ended.
 func (k *killer) watchFiles(context.Context) error {
 	if k.outside != nil {
-		stop := k.outside.Start(k.plan.dir())
+		k.outside.Start()
 		k.cleanup.push(func(context.Context) error {
-			k.changedOutside = stop()
+			k.changedOutside = k.outside.Warnings()
 			k.mayHaveLeftovers, k.readLeftover = k.outside.Leftovers()
 			return nil
 		})

@@ -18,8 +18,8 @@ func NewLeftovers(nodeDir string) *durable.Leftovers {
 }
 
 // followLeftovers needs a filter only if it watches reads.
-func followLeftovers(n hookedNode, watchesReads bool) *durable.Leftovers {
-	leftovers := NewLeftovers(n.Config().Dir)
+func followLeftovers(n hookedNode, isOutside func(filecall.Effect, string) bool, watchesReads bool) *durable.Leftovers {
+	leftovers := durable.NewLeftovers(isOutside)
 	if watchesReads {
 		n.hook.Include(filecall.Read)
 		n.hook.Follow(leftovers.Follow)
@@ -33,7 +33,7 @@ func followLeftovers(n hookedNode, watchesReads bool) *durable.Leftovers {
 func outsideOf(clusterDir string) func(filecall.Effect, string) bool {
 	resolved, _ := filepath.EvalSymlinks(clusterDir) // as the kernel shows it
 	finder := nodepath.Finder{Dir: cmp.Or(resolved, clusterDir)}
-	folderOrLog := regexp.MustCompile(`^node\d+(/|\.log)`)
+	folderOrLog := regexp.MustCompile(`^(node\d+(/|\.log)|assertions-\d)`)
 	return func(e filecall.Effect, path string) bool {
 		isWrittenToMemory := e.Kind == filecall.Writes && strings.HasPrefix(path, "/dev/shm/") // a mapping there only connects processes
 		if isOfRuntime(path) && !isWrittenToMemory {

@@ -16,7 +16,6 @@ import (
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/nodepath"
 	"chaosctl/internal/sys/programs"
-	"chaosctl/internal/sys/seccomp"
 )
 
 // maxOutside is the number of files that a warning names.
@@ -42,44 +41,31 @@ func NewOutsideWatch(ctx context.Context, nodes []lab.Node, hooks *callhook.Clus
 	for i, n := range nodes {
 		if role := n.Config().Roles.Of(i); role.HoldsData && !role.External {
 			hook := hooks.Node(i, n.Config().Dir, n.WrapCommand)
-			w.leftovers = append(w.leftovers, followLeftovers(hookedNode{n, hook}, watchesReads))
+			w.leftovers = append(w.leftovers, followLeftovers(hookedNode{n, hook}, w.selector(n, role.Name), watchesReads))
 			w.nodes = append(w.nodes, hookedNode{n, hook})
 		}
 	}
 	return w
 }
 
-// Start watches the current runs of the nodes. The folder of their cluster has their logs too. The function stop returns a warning for
-// each role.
-func (w *OutsideWatch) Start(clusterDir string) (stop func() []string) {
-	var stops []func()
-	for i, n := range w.nodes {
-		w.leftovers[i].BeginWork()
-		if run := n.hook.Newest(); run.CanObserve(changingCalls()) {
-			stops = append(stops, run.Observe(w.observer(n, clusterDir)))
-		}
-	}
-	return func() []string {
-		for _, stopOne := range stops {
-			stopOne()
-		}
-		return w.warnings()
+// Start makes the writes of the nodes count.
+func (w *OutsideWatch) Start() {
+	for _, leftovers := range w.leftovers {
+		leftovers.BeginWork()
 	}
 }
 
-func (w *OutsideWatch) observer(n lab.Node, clusterDir string) func(seccomp.Call, bool) <-chan struct{} {
-	role := n.Config().Roles.Of(n.Config().Index).Name
-	inside := filecall.NewDecoder(clusterDir) // it knows the mounts of containers
-	anywhere := filecall.NewDecoder("/")
-	return func(call seccomp.Call, _ bool) <-chan struct{} {
-		name := anywhere.Name(call.Number)
-		if !slices.Contains(changingCalls(), name) || len(inside.Decode(call.PID, call.Number, call.Args).Paths) > 0 {
-			return nil
+// selector is outsideOf, and notes the files that a node changes.
+func (w *OutsideWatch) selector(n lab.Node, role string) func(filecall.Effect, string) bool {
+	isOutside := outsideOf(filepath.Dir(n.Config().Dir))
+	return func(e filecall.Effect, path string) bool {
+		if !isOutside(e, path) {
+			return false
 		}
-		if paths := anywhere.Decode(call.PID, call.Number, call.Args).Paths; len(paths) > 0 {
-			w.add(role, paths[len(paths)-1])
+		if e.Kind != filecall.Syncs && !strings.HasSuffix(path, " (deleted)") { // no later run finds a deleted file
+			w.add(role, path)
 		}
-		return nil
+		return true
 	}
 }
 
@@ -95,9 +81,6 @@ func isOfRuntime(path string) bool {
 }
 
 func (w *OutsideWatch) add(role, path string) {
-	if isOfRuntime(path) {
-		return
-	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.changed[role] == nil {
@@ -108,7 +91,8 @@ func (w *OutsideWatch) add(role, path string) {
 	}
 }
 
-func (w *OutsideWatch) warnings() (all []string) {
+// Warnings returns one for each role that has changed files outside.
+func (w *OutsideWatch) Warnings() (all []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, role := range slices.Sorted(maps.Keys(w.changed)) {
