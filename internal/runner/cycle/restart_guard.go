@@ -24,14 +24,30 @@ type restartGuard struct {
 	work     *workChecker
 }
 
-// suspects returns the nodes that a round after the first may restart, unless it only hits the node that the last round has restarted.
-func (g *restartGuard) suspects(round int) []int {
+// suspects returns the nodes that may be restarted in a round after the first.
+func (g *restartGuard) suspects(round int) []int { return append(g.targets(round), g.mayExit()...) }
+
+// mayExit returns the nodes that rely on restarts. Any fault may end them, also long after they have stopped working.
+func (g *restartGuard) mayExit() (nodes []int) {
+	for node := range g.plan.settings.Nodes {
+		if g.plan.roles.Of(node).Restarts {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// targets returns the nodes that the faults of a round may restart, unless they only hit the node that the last round has restarted.
+func (g *restartGuard) targets(round int) []int {
 	rounds := g.plan.schedule.Rounds
 	nodes := schedule.RestartTargets(g.plan.settings.Nodes, rounds[round].Faults...)
 	if len(nodes) != 1 || len(rounds[round-1].Faults) != 1 {
 		return nodes
 	}
 	g.rec.withHistory(func(h *history.History) {
+		if len(h.FaultWindows) == 0 {
+			return
+		}
 		last := h.FaultWindows[len(h.FaultWindows)-1]
 		if (last.Killed || last.Restarted) && slices.Equal(last.Nodes, nodes) && len(last.Guests) == 0 {
 			nodes = nil
@@ -40,14 +56,12 @@ func (g *restartGuard) suspects(round int) []int {
 	return nodes
 }
 
-// isNeededAfterSettling reports whether the work of the service must be done before a round. Any fault may end a node that relies on
-// restarts.
+// isNeededAfterSettling reports whether the work of the service must be done before a round.
 func (g *restartGuard) isNeededAfterSettling(round int) bool {
 	if round == len(g.plan.schedule.Rounds) || !g.work.applies() {
 		return false
 	}
-	reliesOnRestarts := slices.ContainsFunc(g.plan.roles, func(r history.Role) bool { return r.Restarts })
-	return !g.plan.isHurried || reliesOnRestarts || len(g.suspects(round)) > 0
+	return !g.plan.isHurried || len(g.suspects(round)) > 0
 }
 
 // check reports whether some nodes work. The requests of the liveness check are also the fresh operations for the invariants.
@@ -110,7 +124,7 @@ func (g *restartGuard) plannedEnd(round int) time.Duration {
 	return g.rec.elapsed() + s.Length(round)
 }
 
-// restartedLater returns the nodes that the remaining faults may restart before the nodes settle. It returns none before the first fault.
+// restartedLater returns the nodes that may be restarted before the nodes settle. It returns none before the first fault.
 func (g *restartGuard) restartedLater(round int) (nodes []int) {
 	hasRun := map[string]bool{}
 	g.rec.withHistory(func(h *history.History) {
@@ -121,6 +135,7 @@ func (g *restartGuard) restartedLater(round int) (nodes []int) {
 	if len(hasRun) == 0 {
 		return nil
 	}
+	nodes = g.mayExit()
 	last := round
 	for g.plan.isRushed(last) {
 		last++

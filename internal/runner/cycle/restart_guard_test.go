@@ -175,3 +175,22 @@ func TestWorkerMayExitUntilItsDatabaseIsBack(t *testing.T) {
 		})
 	}
 }
+
+func TestLateExitHidesNoStuckWorker(t *testing.T) {
+	for stall, want := range map[time.Duration]metrics.Verdict{time.Second: metrics.Pass, time.Hour: metrics.Fail} {
+		simulate(t, "pause(node=1,for=200ms) with(load=12s)", func(_ *testing.T, f *fixture) {
+			f.Roles = history.Roles{{Name: "db", Count: 2, Serves: true, HoldsData: true}, {Name: "worker", Count: 1, Restarts: true}}
+			f.Settings.Quorum = 1 // the fake store would count the worker as a copy
+			q := newJobQueue(f, stall)
+			var firstStart sync.Once
+			f.lab.OnStart = func(_ context.Context, n *fakelab.Node) error {
+				if n.Config().Index == workerNode {
+					q.stall(0)
+					firstStart.Do(func() { time.AfterFunc(11*time.Second, func() { n.Exit(cluster.Exit{Status: "exit status 1"}) }) })
+				}
+				return nil
+			}
+			f.run().want(want, "drains")
+		})
+	}
+}
