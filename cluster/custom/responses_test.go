@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/internal/input/bounded"
 	"chaosctl/internal/input/unreadable"
+	"chaosctl/internal/sys/exchange"
 	"chaosctl/runner/load/application"
 )
 
@@ -124,4 +125,15 @@ func TestCookiesReturnAsInABrowser(t *testing.T) {
 	})
 	app.perform(0, "o", "k")
 	app.wantRequests("/", `/ a:b[0]="x\054y"; j={"k": "ä"}; nameless; kept=1`)
+}
+
+func TestEmptyResponseBreaksAlways(t *testing.T) {
+	t.Parallel()
+	app := openApp(t, "operations: {o: {request: PUT /, always: .ok}}", func(http.ResponseWriter, *http.Request) {})
+	var got exchange.Check
+	ctx := exchange.WithChecks(t.Context(), func(c exchange.Check) { got = c })
+	app.system.(application.Server).Perform(ctx, app.node, application.Call{Name: "o", Seed: 1}, nil)
+	if !got.IsAlways || got.Err == nil {
+		t.Errorf("got %+v", got)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"net/http"
 
 	"chaosctl/cluster/custom/internal/expand"
 	"chaosctl/cluster/custom/internal/jq"
@@ -31,15 +32,16 @@ func describeRequest(v expand.Variables) string {
 	return jq.Text(map[string]any{"key": v.Key, "value": v.Value, "client": jq.AsJSON(client), "values": values})
 }
 
-// checkAlways checks and reports the condition always. A program that does not fit a JSON response is broken too. Any other body may
-// have been cut off by a fault, so that only a false result counts.
+// checkAlways checks and reports the condition always. A program that does not fit a complete response is broken too. If neither its
+// length nor its syntax shows that a body is complete, a fault may have cut it off, so that only a false result counts.
 func checkAlways(ctx context.Context, got Response, c Call) error {
 	program := got.request.programs["always"]
 	if program == nil {
 		return nil
 	}
 	err := condition{program: program}.check(ctx, got, c)
-	isDecided := err == nil || IsFailure(err) || json.Valid([]byte(got.Text))
+	isComplete := got.Header.Get("Content-Length") != "" || got.Code == http.StatusNoContent || json.Valid([]byte(got.Text))
+	isDecided := err == nil || IsFailure(err) || isComplete
 	report(ctx, exchange.Check{Path: got.request.path, Node: c.Variables.Node, IsAlways: isDecided, Err: err})
 	return err
 }
