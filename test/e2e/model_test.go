@@ -143,6 +143,14 @@ func TestFixCountsOnlyOnADiskThatHasFailed(t *testing.T) {
 	w.run(t, 0, "replay", paths[0]).wantStatus(t, 0)
 }
 
+func TestMappingOfAReadOnlyDescriptorSyncsNothing(t *testing.T) {
+	t.Parallel()
+	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "read-only-map")
+	const command = "run --settle-timeout 1s --fault power_cut"
+	w.runConfined(t, command+" --set twin=careful").wantOutput(t, "PASS", "synced 1")
+	w.runConfined(t, command).wantOutput(t, "FAIL", "written, never synced")
+}
+
 func TestIdleRingHidesNoMissingSync(t *testing.T) {
 	t.Parallel()
 	w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), "idle-ring")
@@ -153,7 +161,13 @@ func TestIdleRingHidesNoMissingSync(t *testing.T) {
 
 func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
 	t.Parallel()
-	for habit, reason := range map[string]string{"outside": "a restarted node read", "linked-outside": `kept a change of "wal/log"`} {
+	const (
+		read = "a restarted node read"
+		kept = `kept a change of "wal/log"`
+	)
+	for habit, reason := range map[string]string{
+		"outside": read, "outside-late": read, "outside-renamed": read, "linked-outside": kept, "short-copy": kept,
+	} {
 		t.Run(habit, func(t *testing.T) {
 			t.Parallel()
 			w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), habit)

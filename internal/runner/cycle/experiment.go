@@ -98,7 +98,7 @@ func (c *cycle) experimentStages(load, settleA stage, recovery []stage) []stage 
 		all = append(all, stage{name: "warmup", run: c.killer.watchFiles})
 	}
 	all = append(all, load)
-	if e.losesData {
+	if e.losesData || e.watchesFiles {
 		all = append(all, stage{name: history.LoadStage, run: c.killer.addBacklog})
 	}
 	all = append(all, settleA)

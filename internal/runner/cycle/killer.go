@@ -111,6 +111,9 @@ func (k *killer) addBacklog(ctx context.Context) error {
 		for range backlog {
 			a := clients.Direct{Load: k.load.clients}.Do(ctx, node, func(call load.Call) (load.Request, bool) { return probe(call), true })
 			hasBacklog = hasBacklog || a.Outcome == cluster.Acknowledged
+			if k.outside != nil {
+				k.outside.NoteAcknowledged()
+			}
 		}
 		return hasBacklog || k.plan.workload.Family != history.Queues || k.rec.elapsed() > deadline
 	})

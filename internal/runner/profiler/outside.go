@@ -55,6 +55,13 @@ func (w *OutsideWatch) Start() {
 	}
 }
 
+// NoteAcknowledged is that of durable.Leftovers, for each node.
+func (w *OutsideWatch) NoteAcknowledged() {
+	for _, leftovers := range w.leftovers {
+		leftovers.NoteAcknowledged()
+	}
+}
+
 // selector is outsideOf, and notes the files that a node changes.
 func (w *OutsideWatch) selector(n lab.Node, role string) func(filecall.Effect, string) bool {
 	isOutside := outsideOf(filepath.Dir(n.Config().Dir))

@@ -90,6 +90,9 @@ func (c *call) syncFile(file *inode, r pageRange, isDataOnly bool) {
 // beginSyncWrite syncs the metadata at once. The pages follow when the call lands.
 func (c *call) beginSyncWrite() {
 	m := c.model
+	if c.mayStopBeforeUnsynced() {
+		m.ledger.keep(c.id)
+	}
 	c.beginWrite(c.extent)
 	f, isValid := m.flights[c.Thread]
 	if !isValid {
@@ -99,6 +102,20 @@ func (c *call) beginSyncWrite() {
 	if c.commits(c.file, f.synced, size, c.extent.IsDataOnly) {
 		m.syncMetadata(c.id, c.file.path())
 	}
+}
+
+// mayStopBeforeUnsynced reports whether the range of a copy, such as sendfile, has unsynced data beyond its first page. The copy ends
+// early with its source, so the model cannot know whether it syncs that data.
+func (c *call) mayStopBeforeUnsynced() bool {
+	u := c.file.unsynced
+	if u == nil || c.Input() == "" {
+		return false
+	}
+	rest := pagesOf(c.extent.Span)
+	rest.first++
+	size := c.file.stat().Size
+	hasAppended := size > u.size && max(rest.first, u.size/pageSize) < min(rest.end, pagesIn(size))
+	return hasAppended || len(changedPages(c.file, rest)) > 0
 }
 
 // commits reports whether the sync of some pages saves metadata, too. ext4 commits its journal only if the file needs that. So fsync

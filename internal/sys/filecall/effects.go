@@ -342,10 +342,22 @@ func (e Effect) MappedFiles() (files []MappedFile, err error) {
 		var rights, skipped string
 		_, _ = fmt.Sscanf(line, "%x-%x %s %x %s %d", &from, &to, &rights, &offset, &skipped, &inode) // the kernel wrote it
 		if _, path, hasPath := strings.Cut(line, " /"); hasPath && strings.HasSuffix(rights, "s") && from < end && start < to {
+			if !strings.Contains(rights, "w") && !mayWrite(e.Thread, from) {
+				continue
+			}
 			first := max(from, start)
 			span := Span{Offset: int64(offset + first - from), Length: int64(min(to, end) - first)}
 			files = append(files, MappedFile{inode, "/" + strings.TrimSuffix(path, "\n"), span})
 		}
 	}
 	return files, err
+}
+
+// mayWrite is false for the shared mapping of a read-only descriptor, which msync skips without an error. Only smaps shows that.
+func mayWrite(thread int, address uint64) bool {
+	table, _ := os.ReadFile(procPath(thread, "smaps")) // some kernels lack it
+	_, entry, _ := strings.Cut("\n"+string(table), fmt.Sprintf("\n%08x-", address))
+	_, rest, hasFlags := strings.Cut(entry, "\nVmFlags:")
+	flags, _, _ := strings.Cut(rest, "\n")
+	return !hasFlags || slices.Contains(strings.Fields(flags), "mw")
 }

@@ -4,6 +4,7 @@ import ctypes
 import errno
 import glob
 import json
+import mmap
 import os
 import struct
 import sys
@@ -54,6 +55,14 @@ def replace_state(directory: str) -> None:
     sync(directory)
 
 
+def sync_mapping(descriptor: int) -> None:
+    MS_SYNC = 4
+    libc = ctypes.CDLL(None)
+    libc.mmap.restype = ctypes.c_void_p
+    size = os.fstat(descriptor).st_size
+    libc.msync(ctypes.c_void_p(libc.mmap(None, size, mmap.PROT_READ, mmap.MAP_SHARED, descriptor, 0)), size, MS_SYNC)
+
+
 def save(record: bytes) -> None:
     match habit:
         case "rewrite" if not is_careful:
@@ -81,7 +90,19 @@ def save(record: bytes) -> None:
             write("wal/log", record, "ab")
             replace_state("snap" if is_careful else "wal")
             write("wal/log", b"")
-        case "outside":
+        case "read-only-map":
+            write("wal/log", record, "ab", is_synced=False)
+            with open("wal/log", "r+b" if is_careful else "rb") as file:
+                sync_mapping(file.fileno())
+        case "short-copy":
+            write("wal/log", b"\n" * mmap.PAGESIZE + record, "ab", is_synced=False)
+            write("newline", b"\n")
+            os.sendfile(os.open("wal/log", os.O_WRONLY | os.O_DSYNC), os.open("newline", os.O_RDONLY), 0, 1 << 20)
+        case "outside-renamed":
+            write(OUTSIDE + ".tmp", record)
+            os.rename(OUTSIDE + ".tmp", OUTSIDE)
+            write("wal/log", record, "ab")
+        case "outside" | "outside-late":
             write(OUTSIDE, record, "ab", is_synced=is_careful)
             write("wal/log", record, "ab")
             write(OUTSIDE + ".txt", b"a message that nothing reads", "ab", is_synced=False)
@@ -97,6 +118,8 @@ class Handler(BaseHTTPRequestHandler):
         self.respond("stored")
 
     def do_GET(self) -> None:
+        if habit == "outside-late" and os.path.exists(OUTSIDE):
+            sync(OUTSIDE)
         self.respond(rows)
 
     def respond(self, content: object) -> None:
@@ -132,7 +155,7 @@ if not os.path.exists("length"):
         os.makedirs(os.path.dirname(name), exist_ok=True)
         write(name, b"")
     write("length", b"%12d" % 0)
-if habit == "outside" and os.path.exists(OUTSIDE):
+if habit.startswith("outside") and os.path.exists(OUTSIDE):
     read(OUTSIDE)
 if habit == "linked-outside" and not os.path.exists(OUTSIDE):
     os.link("wal/log", OUTSIDE)
