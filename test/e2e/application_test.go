@@ -29,7 +29,7 @@ func TestShopKeepsItsInvariantsButNotAGate(t *testing.T) {
 
 func TestApplicationBehindALogin(t *testing.T) {
 	t.Parallel()
-	args := []string{"run", "--system", absolute(t, "testdata/notes.yaml"), "--fault", "kill", "--cycles", "1"}
+	args := []string{"run", "--system", absolute(t, "testdata/notes.yaml"), "--fault", "kill", "--cycles", "1", "--max-recovery", "10s"}
 	chaosctl(t, currentUser(), append(args, "--seed-loss")...).wantStatus(t, 0)
 	r := chaosctl(t, currentUser(), append(args, "--set", "bug=forgets")...)
 	r.wantStatus(t, 1)
@@ -40,7 +40,7 @@ func TestApplicationBehindALogin(t *testing.T) {
 
 func TestDriversReplaceOperations(t *testing.T) {
 	t.Parallel()
-	args := []string{"run", "--system", absolute(t, "testdata/notes_driven.yaml"), "--fault", "kill", "--cycles", "1"}
+	args := []string{"run", "--system", absolute(t, "testdata/notes_driven.yaml"), "--fault", "kill", "--cycles", "1", "--max-recovery", "10s"}
 	r := chaosctl(t, currentUser(), args...)
 	r.wantStatus(t, 0)
 	if tested := r.records(t)[0].Guarantees; tested["reader"] != metrics.Exercised || tested["durable"] != metrics.Untested {
