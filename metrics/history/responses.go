@@ -16,7 +16,7 @@ type ResponseCheck struct {
 	Error string        `json:"error,omitempty"` // it quotes the condition and the response
 }
 
-// UnrecognizedMiss is the result of a read of a key that nobody has written, which the description did not take for "not found".
+// UnrecognizedMiss is the result of a read of an unwritten key, which the description did not take for "not found".
 type UnrecognizedMiss struct {
 	IsValue bool   `json:"is_value,omitempty"` // it counts as a value; otherwise, as a failed request
 	Detail  string `json:"detail"`

@@ -66,7 +66,7 @@ func TestOrdinaryCachePassesItsCheck(t *testing.T) {
 	o.run(t, currentUser(), "check-system", "service.yaml").wantStatus(t, 0)
 }
 
-func TestOrdinaryProgramIsStoppedInVfork(t *testing.T) {
+func TestFaultsStopAProgramInVfork(t *testing.T) {
 	t.Parallel()
 	o := newOrdinary(t, "spawns", ordinaryStore)
 	o.campaign(0, "--fault", "pause(node=0)")

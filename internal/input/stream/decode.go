@@ -107,7 +107,7 @@ func hasGzipHeader(body *bufio.Reader) bool {
 	return len(header) > 0 && strings.HasPrefix(magic, string(header))
 }
 
-// gzipMembers reads all members of a body. Like curl, it ignores other bytes after them, such as a line end.
+// gzipMembers reads all members of a body. It ignores other bytes after them, such as a line end.
 type gzipMembers struct {
 	body   *bufio.Reader
 	member *gzip.Reader

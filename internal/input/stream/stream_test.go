@@ -88,3 +88,15 @@ func TestDecodeNamesAWrongEncoding(t *testing.T) {
 		t.Errorf("an empty body: %v", err)
 	}
 }
+
+func TestDecodeIgnoresDeflateOnLatin1(t *testing.T) {
+	t.Parallel()
+	const body = "{\"n\": \"caf\xe9\"}"
+	content, err := Decode(strings.NewReader(body), "deflate")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := io.ReadAll(content); err != nil || string(got) != body {
+		t.Errorf("got %q: %v", got, err)
+	}
+}

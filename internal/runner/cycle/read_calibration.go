@@ -32,7 +32,7 @@ func describedReader(p *plan) cluster.RowReader {
 // has one more of the former, so that a service that fails every second or third request does not fit.
 const missRounds = 3
 
-// calibrateRead reads a row that a node has, and a key that nobody has written.
+// calibrateRead reads a row that a node has, and an unwritten key.
 func calibrateRead(ctx context.Context, reader cluster.RowReader, n cluster.NodeConfig, stored history.Row) readCalibration {
 	row, isFound, err := reader.Read(ctx, n, stored.ID)
 	if err != nil || !isFound { // the liveness check reports that

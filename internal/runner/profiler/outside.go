@@ -55,7 +55,7 @@ func (w *OutsideWatch) Start() {
 	}
 }
 
-// NoteAcknowledged is that of durable.Leftovers, for each node.
+// NoteAcknowledged marks the files that are still unsynced after an acknowledgement.
 func (w *OutsideWatch) NoteAcknowledged() {
 	for _, leftovers := range w.leftovers {
 		leftovers.NoteAcknowledged()

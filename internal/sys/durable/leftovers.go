@@ -51,7 +51,7 @@ func (l *Leftovers) NoteAcknowledged() {
 	}
 }
 
-// leave follows the end of a run.
+// leave marks the files that the previous run did not sync in time.
 func (l *Leftovers) leave() {
 	for _, f := range l.log.files {
 		if _, isRenamed := l.renamed[f]; l.isWorking && (f.isUnsynced || isRenamed || l.late[f]) {

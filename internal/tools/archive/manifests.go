@@ -72,7 +72,7 @@ func (s *scripts) neighbours() (names []string) {
 		}
 	}
 	for _, dir := range slices.Sorted(maps.Keys(folders)) {
-		entries, _ := fs.ReadDir(s.root.FS(), dir) // what can be read is enough
+		entries, _ := fs.ReadDir(s.root.FS(), dir) // an unreadable folder is skipped
 		for _, entry := range entries {
 			names = append(names, path.Join(dir, entry.Name()))
 		}

@@ -19,7 +19,7 @@ func (s *scripts) learnUnnamed() {
 		if info, err := s.root.Lstat(name); err != nil || !info.IsDir() {
 			continue
 		}
-		entries, _ := fs.ReadDir(s.root.FS(), name) // what can be read is enough
+		entries, _ := fs.ReadDir(s.root.FS(), name) // an unreadable folder is skipped
 		for _, entry := range entries {
 			names = append(names, filepath.Join(name, entry.Name()))
 		}

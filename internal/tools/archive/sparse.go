@@ -21,7 +21,7 @@ type extent struct{ offset, length int64 }
 func extentsOf(root *os.Root, name string, size int64) (all []extent) {
 	file, err := root.Open(name)
 	if err != nil {
-		return nil // whoever reads it reports that
+		return nil // Archive.Write reports the error
 	}
 	defer file.Close()
 	var stored int64

@@ -12,7 +12,7 @@ const MissAdvice = "read does not recognize a missing key: describe that respons
 // WithoutUnrecognizedMisses returns a history without the evidence that may only be the response for a missing key.
 //
 // For example, a store responds with 200 and "null" for a deleted key. A description without not_found takes that for a value that
-// nobody wrote. If the store responds with 500 instead, the key seems to be unreadable for ever.
+// no client wrote. If the store responds with 500 instead, the key seems to be unreadable for ever.
 func WithoutUnrecognizedMisses(h *history.History) *history.History {
 	rest := *h
 	rest.ResponseChecks = slices.DeleteFunc(slices.Clone(h.ResponseChecks), func(c history.ResponseCheck) bool { return c.Request == "read" })
