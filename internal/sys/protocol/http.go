@@ -1,0 +1,195 @@
+package protocol
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+)
+
+// httpDecoder follows HTTP/1.0 and 1.1.
+type httpDecoder struct {
+	request  httpMessage
+	response httpMessage
+	pending  []httpCall
+	answered httpCall // of the current response; zero for an interim one, or one without a request
+	isTunnel bool     // another protocol follows the current response
+}
+
+type httpCall struct {
+	id        int
+	isHead    bool
+	isConnect bool
+}
+
+func (d *httpDecoder) readClient(c *cursor) bool {
+	m := &d.request
+	if m.part != httpStartLine {
+		isValid := m.readRest(c)
+		if isValid {
+			c.skip()
+		}
+		return isValid
+	}
+	if !m.line.read(c) {
+		return c.lastID > 0 || mayBeginRequest(m.line.text)
+	}
+	if len(m.line.text) == 0 {
+		c.skip()
+		return true
+	}
+	method, rest, _ := strings.Cut(string(m.line.text), " ")
+	target, version, _ := strings.Cut(rest, " ")
+	hasVersion := version == "HTTP/1.1" || version == "HTTP/1.0" || len(m.line.text) == maxLine
+	if !hasVersion || !mayBeginRequest(m.line.text) || len(d.pending) >= maxPending {
+		return false
+	}
+	id := c.request(HTTP, httpRequest(method, target))
+	d.pending = append(d.pending, httpCall{id: id, isHead: method == "HEAD", isConnect: method == "CONNECT"})
+	*m = httpMessage{line: m.line, part: httpHeaders}
+	return true
+}
+
+// mayBeginRequest rejects other protocols early, since their messages may have no end of line.
+func mayBeginRequest(line []byte) bool {
+	method, _, _ := bytes.Cut(line, []byte(" "))
+	hasControl := bytes.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\r' })
+	return isMethod(string(method)) && !hasControl
+}
+
+func isMethod(text string) bool {
+	return text != "" && len(text) <= maxWord && consistsOf(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ-")
+}
+
+func httpRequest(method, target string) Request {
+	if method == "CONNECT" {
+		return Request{Name: method, IsHandshake: true}
+	}
+	path, _, _ := cutAny(target, "?#;")
+	if !strings.HasPrefix(path, "/") { // a request to a proxy has the whole URL
+		_, path, _ = strings.Cut(path, "://")
+		_, path, _ = strings.Cut(path, "/")
+		path = "/" + path
+	}
+	return Request{Name: method + " " + maskPath(path), IsRead: method == "GET" || method == "HEAD" || method == "OPTIONS"}
+}
+
+func (d *httpDecoder) readServer(c *cursor) bool {
+	m := &d.response
+	if c.lastID == 0 {
+		return false
+	}
+	if m.part == httpStartLine {
+		return !m.line.read(c) || d.beginResponse(c)
+	}
+	if !m.readRest(c) {
+		return false
+	}
+	isComplete := m.part == httpStartLine
+	c.respond(d.answered.id, isComplete)
+	if isComplete && d.isTunnel {
+		c.decoder = &exchangeDecoder{}
+	}
+	return true
+}
+
+func (d *httpDecoder) beginResponse(c *cursor) bool {
+	m := &d.response
+	version, rest, _ := strings.Cut(string(m.line.text), " ")
+	status, _, _ := strings.Cut(rest, " ")
+	if !strings.HasPrefix(version, "HTTP/1.") || len(status) != 3 {
+		return false
+	}
+	isInterim := status[0] == '1' && status != "101"
+	d.answered = httpCall{}
+	if !isInterim && len(d.pending) > 0 {
+		d.answered = d.pending[0]
+		d.pending = d.pending[1:]
+	}
+	d.isTunnel = status == "101" || d.answered.isConnect && status[0] == '2'
+	lacksBody := isInterim || d.isTunnel || d.answered.isHead || status == "204" || status == "304"
+	*m = httpMessage{line: m.line, part: httpHeaders, remaining: untilClose, lacksBody: lacksBody}
+	c.respond(d.answered.id, false)
+	return true
+}
+
+type httpPart int
+
+const (
+	httpStartLine httpPart = iota
+	httpHeaders
+	httpBody
+	httpChunkSize
+	httpTrailers
+)
+
+// untilClose is the length of a body that ends with its connection.
+const untilClose = 1 << 62
+
+// httpMessage finds the end of a request or a response.
+type httpMessage struct {
+	line      lineReader
+	part      httpPart
+	remaining int // bytes of the body or the chunk
+	isChunked bool
+	lacksBody bool // whatever the headers say
+}
+
+// readRest takes a piece of the message after its start line, and reports whether it is valid.
+func (m *httpMessage) readRest(c *cursor) bool {
+	if m.part == httpBody {
+		m.remaining -= len(c.take(m.remaining))
+		m.part = m.nextBodyPart()
+		return true
+	}
+	if !m.line.read(c) {
+		return true
+	}
+	switch line := m.line.text; {
+	case m.part == httpChunkSize:
+		return m.beginChunk(line)
+	case len(line) > 0:
+		return m.part == httpTrailers || m.noteHeader(line)
+	case m.part == httpTrailers, m.lacksBody:
+		m.part = httpStartLine
+	case m.isChunked:
+		m.part = httpChunkSize
+	default:
+		m.part = m.nextBodyPart()
+	}
+	return true
+}
+
+func (m *httpMessage) nextBodyPart() httpPart {
+	switch {
+	case m.remaining > 0:
+		return httpBody
+	case m.isChunked:
+		return httpChunkSize
+	}
+	return httpStartLine
+}
+
+func (m *httpMessage) beginChunk(line []byte) bool {
+	digits, _, _ := bytes.Cut(line, []byte(";"))
+	size, err := strconv.ParseUint(string(bytes.TrimSpace(digits)), 16, 62)
+	m.remaining = int(size) + len("\r\n")
+	m.part = httpBody
+	if size == 0 {
+		m.part = httpTrailers
+	}
+	return err == nil
+}
+
+func (m *httpMessage) noteHeader(line []byte) bool {
+	name, value, _ := bytes.Cut(line, []byte(":"))
+	value = bytes.TrimSpace(value)
+	switch {
+	case bytes.EqualFold(name, []byte("Content-Length")):
+		length, err := strconv.ParseUint(string(value), 10, 62)
+		m.remaining = int(length)
+		return err == nil
+	case bytes.EqualFold(name, []byte("Transfer-Encoding")):
+		m.isChunked = bytes.HasSuffix(bytes.ToLower(value), []byte("chunked"))
+	}
+	return true
+}
