@@ -40,6 +40,9 @@ type Failure struct {
 
 	Loss     *Loss     `json:"loss,omitempty"`
 	PowerCut *PowerCut `json:"power_cut,omitempty"`
+
+	Cause     Attribution `json:"cause,omitzero"`
+	Alongside []Signature `json:"alongside,omitempty"` // the other failures of its example
 }
 
 // Excerpt returns the last rounds of a long chain before a Symptom.SeenMS, or "" for any other schedule.

@@ -1,0 +1,127 @@
+// Package problem groups the failures of a campaign for display. One bug often has several failures: it shows at a kill and at a power
+// cut, and breaks several invariants.
+package problem
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics"
+)
+
+// Problem is a group of failures that one fix is likely to end.
+type Problem struct {
+	Title    string                 // may have control characters
+	Faults   []string               // as in metrics.Attribution
+	IsShown  bool                   // as in metrics.Attribution
+	Failures []metrics.Failure      // the first is the example
+	Entries  []metrics.KnownFailure // that accept it
+}
+
+// List returns the problems that fail a campaign, with the mildest fault first.
+//
+// It first folds each failure under the same one at a milder fault. Then it joins what the same faults have broken in one cycle. If a kill
+// loses notes, and a power cut loses notes, orders and users, that gives two problems: the notes, and the orders with the users.
+func List(s metrics.Summary) []Problem {
+	var groups [][]metrics.Failure
+	for _, f := range s.Failures {
+		if f.Verdict == metrics.Fail && !f.Known {
+			groups = append(groups, []metrics.Failure{f})
+		}
+	}
+	slices.SortStableFunc(groups, func(a, b []metrics.Failure) int { return cmp.Compare(a[0].Cause.Harshness, b[0].Cause.Harshness) })
+	var problems []Problem
+	for _, group := range merge(merge(groups, isRepeatedBy), areBrokenTogether) {
+		cause := group[0].Cause
+		problems = append(problems, Problem{
+			Title: titleOf(group), Faults: cause.Faults, IsShown: cause.Shown, Failures: group, Entries: entriesOf(group),
+		})
+	}
+	return problems
+}
+
+// DescribeFaults returns a text such as "after kill". It names no cause that has not been shown.
+func (p Problem) DescribeFaults() string {
+	const most = 3
+	switch {
+	case len(p.Faults) == 0 && p.IsShown:
+		return "without any fault"
+	case len(p.Faults) == 0:
+		return ""
+	case p.IsShown, len(p.Faults) == 1:
+		return "after " + strings.Join(p.Faults, " + ")
+	case len(p.Faults) > most:
+		return "in a chain of faults, cause unknown"
+	}
+	return "in a chain of " + strings.Join(p.Faults, ", ")
+}
+
+// merge appends each group to the first earlier one to whose example its own belongs.
+func merge(groups [][]metrics.Failure, belong func(earlier, later metrics.Failure) bool) (merged [][]metrics.Failure) {
+	for _, group := range groups {
+		if i := slices.IndexFunc(merged, func(earlier []metrics.Failure) bool { return belong(earlier[0], group[0]) }); i >= 0 {
+			merged[i] = append(merged[i], group...)
+		} else {
+			merged = append(merged, group)
+		}
+	}
+	return merged
+}
+
+// isRepeatedBy reports whether a failure would also appear at the faults of a harsher one.
+func isRepeatedBy(mild, harsh metrics.Failure) bool {
+	if mild.Signature == "" || !mild.Signature.Matches(harsh.Signature) {
+		return false
+	}
+	isTried := harsh.Cause.Schedule != ""
+	switch {
+	case mild.Operation != harsh.Operation:
+		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown || !mild.Cause.Shown
+	case mild.Writes != "" && harsh.Writes != "" && mild.Writes != harsh.Writes:
+		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown
+	case isTried: // its milder cases have passed
+		return harsh.Cause.Disk == cmp.Or(mild.Cause.Disk, mild.Disk)
+	}
+	return !harsh.Cause.Shown || mild.Cause.Harshness > int(harshness.Running)
+}
+
+func areBrokenTogether(a, b metrics.Failure) bool {
+	isOfOneKind := isInvariant(a) && isInvariant(b) || a.Operation != "" && b.Operation != ""
+	shareCycle := slices.Contains(a.Alongside, b.Signature) || slices.Contains(b.Alongside, a.Signature)
+	return isOfOneKind && shareCycle && slices.Equal(a.Cause.Faults, b.Cause.Faults)
+}
+
+func isInvariant(f metrics.Failure) bool {
+	return f.Signature == metrics.Signature("invariant: "+f.Checker)
+}
+
+// titleOf leaves the disk to DescribeFaults.
+func titleOf(group []metrics.Failure) string {
+	first := group[0]
+	var invariants, operations []string
+	for _, f := range group {
+		if isInvariant(f) && !slices.Contains(invariants, f.Checker) {
+			invariants = append(invariants, f.Checker)
+		}
+		if f.Operation != "" && !slices.Contains(operations, f.Operation) {
+			operations = append(operations, f.Operation)
+		}
+	}
+	if slices.Contains(operations, metrics.AllOperations) {
+		operations = nil
+	}
+	title := cmp.Or(first.Title, first.Checker+" failed")
+	if len(invariants) > 1 {
+		title = "The invariants " + strings.Join(invariants, ", ") + " are broken"
+	}
+	return metrics.Scope{Writes: first.Writes, Operation: strings.Join(operations, ", ")}.Heading(title)
+}
+
+func entriesOf(group []metrics.Failure) (entries []metrics.KnownFailure) {
+	for _, f := range group {
+		entries = append(entries, f.Entries...)
+	}
+	return entries
+}
