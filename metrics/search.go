@@ -35,6 +35,7 @@ type SearchSummary struct {
 	Clusters int         `json:"clusters"`
 	Kinds    []KindCount `json:"kinds"`             // all that suit the system, by name
 	Without  []string    `json:"without,omitempty"` // the kinds that the user has left out
+	Trusted  []string    `json:"trusted,omitempty"` // the roles whose files and functions were no targets
 	// Behaviours counts distinct log templates, file operations and outcomes.
 	Behaviours int      `json:"behaviours"`
 	Late       int      `json:"late_behaviours"` // of those, the ones that first appeared in the last quarter of the cycles
@@ -121,6 +122,10 @@ func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 	}
 	s.Search = &SearchSummary{Clusters: c.clusters, Behaviours: len(c.first), Kinds: []KindCount{}, Files: []string{}, Without: facts.Without}
 	s.Search.Targets = c.targets.summary()
+	s.Search.Trusted = facts.Trusted
+	if len(facts.Trusted) > 0 {
+		s.Notes = append(s.Notes, fmt.Sprintf("trusted: %s; to aim at its files and functions too, give a role trusted: false", strings.Join(facts.Trusted, ", ")))
+	}
 	names := slices.Collect(maps.Keys(c.kinds))
 	for _, text := range facts.Offered {
 		names = append(names, kindOf(text))

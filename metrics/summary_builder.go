@@ -27,6 +27,7 @@ type CampaignInfo struct {
 	Offered     []string // the faults that a search draws from
 	Without     []string // the kinds that the user has left out of it
 	Waived      []string // the promises that it need not test without them
+	Trusted     []string // the roles whose files and functions it leaves alone
 	Known       []KnownFailure
 
 	// As in Summary:

@@ -113,6 +113,7 @@ type storedConfig struct {
 	Search       *struct {
 		Replayed []string `json:"replayed"`
 		Without  []string `json:"without"`
+		Trusted  []string `json:"trusted"`
 		Waived   []string `json:"waived"`
 	} `json:"search"`
 	Known []metrics.KnownFailure `json:"known"`
@@ -174,6 +175,7 @@ func (r *StoredRun) readFacts() error {
 	if config.Search != nil && config.Search.Replayed == nil {
 		r.Facts.Offered = config.Faults
 		r.Facts.Without = config.Search.Without
+		r.Facts.Trusted = config.Search.Trusted
 		r.Facts.Waived = config.Search.Waived
 	}
 	r.Facts.Known = config.Known

@@ -22,6 +22,7 @@ func complete(d *Definition, m *mistakes) {
 		completeNode(d, m, path, n)
 	}
 	completeAttach(d, m)
+	completeTrust(d)
 	hasKeys := cmp.Or(d.Write, d.Read, d.ReadAll, d.Delete) != nil
 	hasOtherLoad := d.isApplication() || d.Queue != nil || d.Lock != nil
 	needsNoKeys := d.hasOnlyNodes() || hasOtherLoad && !hasKeys
@@ -73,7 +74,7 @@ func completeNode(d *Definition, m *mistakes, path string, n *Node) {
 		}
 	}
 	check(n.Command != "" || n.Image != "" || d.Attach != nil, "command", "it is missing: it is the command that starts a node")
-	if _, isGiven := m.positions[path+".port"]; !isGiven && d.Compose == nil {
+	if _, isGiven := m.positions[path+".port"]; !isGiven && d.Compose == nil && n.system == "" {
 		n.Port = defaultPort
 	}
 	check(isPort(n.Port) || n.hasNoPort, "port", "%d must be from 1 to 65535", n.Port)

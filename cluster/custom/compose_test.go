@@ -86,7 +86,7 @@ func TestComposeExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := history.Roles{{Name: "web", Count: 2, Serves: true, Restarts: true}, {Name: "my_db", Count: 1, HoldsData: true}, {Name: "cache", Count: 1}}
+	want := history.Roles{{Name: "web", Count: 2, Serves: true, Restarts: true}, {Name: "my_db", Count: 1, HoldsData: true, Trusted: true}, {Name: "cache", Count: 1, Trusted: true}}
 	if !slices.Equal(d.Kind().Roles, want) {
 		t.Errorf("roles %+v from:\n%s", d.Kind().Roles, text)
 	}
@@ -120,12 +120,12 @@ func TestOptionalRole(t *testing.T) {
 	dir := composeFolder(t, "services: {web: {image: app, expose: [80]}, cache: {image: redis, expose: [6379]}}")
 	for _, text := range []string{
 		composedKeys + "roles: {web: {serves: true, holds_data: true}, cache: {optional: true}}",
-		"operations: {order: PUT /}\nroles: {web: {serves: true, command: sleep 1}, cache: {command: sleep 1, serves: false, optional: true}}",
+		"operations: {order: PUT /}\nroles: {web: {serves: true, command: sleep 1}, cache: {command: redis-server, serves: false, optional: true}}",
 	} {
 		if err := validate(text); err != nil {
 			t.Error(err)
 		}
-		if got := describedKind(t, text, dir).Roles.Of(1); got != (history.Role{Name: "cache", Count: 1, Optional: true}) {
+		if got := describedKind(t, text, dir).Roles.Of(1); got != (history.Role{Name: "cache", Count: 1, Optional: true, Trusted: true}) {
 			t.Errorf("%s: the cache is %+v", text, got)
 		}
 		_, err := custom.Parse(strings.Replace(text, "serves: true", "serves: true, optional: true", 1), dir)

@@ -97,6 +97,7 @@ type Node struct {
 
 	AfterStart []Operation `yaml:"after_start"` // steps after each start of each node, before ready
 
+	system             string         // the installed server that has filled in the keys
 	hasNoPort          bool           // port: none
 	container          container.Spec // further settings of the image
 	statesDependencies bool           // depends_on of the description replaces that of the Compose file

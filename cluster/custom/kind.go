@@ -71,6 +71,7 @@ func kindOf(d *Definition) system.Kind {
 	}
 	describeTraffic(d, s.topology, &k)
 	describeCompose(d, s.topology, &k)
+	requireServers(d, &k)
 	if d.Attach != nil {
 		k.Campaign.Nodes = len(d.Attach.Nodes)
 		k.Campaign.Parallel = 1

@@ -24,8 +24,13 @@ type role struct {
 	Restarts  *bool    `yaml:"restarts"`   // its nodes may exit when they lose another role
 	Optional  bool     `yaml:"optional"`   // the other roles promise to serve without it
 	External  bool     `yaml:"external"`   // it stands for a third party
+	Trusted   *bool    `yaml:"trusted"`    // the search tests its callers; by default true for a database behind an application
 
-	order int // in the Compose file
+	System   string            `yaml:"system"`   // an installed server, in place of a command
+	Settings map[string]string `yaml:"settings"` // of that server
+
+	order   int   // in the Compose file
+	missing error // why this host cannot run the system
 }
 
 // completeExternal sets the keys that external implies.
@@ -33,7 +38,7 @@ func (r *role) completeExternal(m *mistakes, name string) {
 	if !r.External {
 		return
 	}
-	for key, setting := range map[string]**bool{"serves": &r.Serves, "holds_data": &r.HoldsData, "restarts": &r.Restarts} {
+	for key, setting := range map[string]**bool{"serves": &r.Serves, "holds_data": &r.HoldsData, "restarts": &r.Restarts, "trusted": &r.Trusted} {
 		if *setting != nil && **setting {
 			m.add("roles."+name+"."+key, "an external role is no part of the service: remove %s or external", key)
 		}
@@ -76,6 +81,7 @@ func completeRoles(d *Definition, m *mistakes) {
 			continue
 		}
 		r.completeExternal(m, name)
+		r.completeSystem(d, m, "roles."+name)
 		if r.HoldsData == nil && (r.hasNoPort || r.Optional) { // no other node could rely on its data
 			r.HoldsData = new(false)
 		}

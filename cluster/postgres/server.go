@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/cluster/database"
 	"chaosctl/internal/sys/procs"
 )
 
@@ -38,8 +39,7 @@ type Server struct {
 
 // Create creates a cluster with the empty database postgres. The folder must exist, with a path of at most 80 bytes.
 func Create(ctx context.Context, dir string) error {
-	return Run(ctx, dir, "initdb", "--pgdata", dataDir(dir), "--username", "postgres", "--auth", "trust", "--encoding", "UTF8",
-		"--no-locale", "--no-sync")
+	return Run(ctx, dir, "initdb", database.InitdbArgs(dataDir(dir))...)
 }
 
 // Start starts the server of a cluster and returns when it accepts connections. Settings such as "port=5432" replace the
@@ -54,10 +54,8 @@ func StartWithLog(ctx context.Context, dir string, log io.Writer, settings ...st
 		return nil, err
 	}
 	args := []string{"-D", dataDir(dir)}
-	for _, setting := range append([]string{
-		"port=" + socketPort, "listen_addresses=", "unix_socket_directories=" + dir, "fsync=off",
-		"dynamic_shared_memory_type=mmap", "shared_memory_type=mmap",
-	}, settings...) {
+	defaults := append(database.PostgresMemory(), "port="+socketPort, "listen_addresses=", "unix_socket_directories="+dir, "fsync=off")
+	for _, setting := range append(defaults, settings...) {
 		args = append(args, "-c", setting)
 	}
 	cmd, err := Command(ctx, dir, "postgres", args...)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/cluster/database"
 )
 
 const (
@@ -55,12 +56,12 @@ func (a *Adapter) Command(n cluster.NodeConfig) *exec.Cmd {
 	if a.options.Synchronous {
 		fsync = "always"
 	}
-	args := []string{
-		"-c", runServer, a.options.Program, config,
-		"--port", serverPort, "--bind", n.Address(), "--protected-mode", "no", "--dir", n.Dir, "--replica-announce-ip", n.Address(),
-		"--appendonly", "yes", "--appendfsync", fsync, "--save", "", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
-	}
-	args = append(args, strings.Fields(a.thresholds)...)
+	args := slices.Concat(
+		[]string{"-c", runServer, a.options.Program, config},
+		database.RedisArgs(n.Address(), serverPort, n.Dir, fsync),
+		[]string{"--replica-announce-ip", n.Address(), "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1"},
+		strings.Fields(a.thresholds),
+	)
 	if primary != n.Index {
 		args = append(args, "--replicaof", n.Addresses[primary], serverPort)
 	}

@@ -124,6 +124,7 @@ func (s *searchSource) report(facts *metrics.CampaignInfo) {
 	if s.plan.Search.Replayed == nil {
 		facts.Offered = s.plan.Faults
 		facts.Without = s.plan.Search.Without
+		facts.Trusted = s.plan.Search.Trusted
 		facts.Waived = s.plan.Search.Waived
 	}
 }

@@ -17,7 +17,11 @@ type Role struct {
 	Restarts bool   `json:"restarts,omitempty"` // its nodes may exit when they lose another role, and rely on a restart
 	Optional bool   `json:"optional,omitempty"` // the other roles promise to serve without it
 	External bool   `json:"external,omitempty"` // it stands for a third party: only its links get faults, and it is not judged
+	Trusted  bool   `json:"trusted,omitempty"`  // the search tests its callers; it is judged like any other role
 }
+
+// IsTested reports whether the search aims at the files and functions of the role.
+func (r Role) IsTested() bool { return !r.External && !r.Trusted }
 
 // CanReplace reports whether two roles are the same, or of one group.
 func (r Role) CanReplace(other Role) bool {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"chaosctl/cluster/postgres"
+	"chaosctl/internal/cluster/database"
 )
 
 // setup creates the tables and removes databases that no node needs, so that less has to be copied.
@@ -24,8 +25,7 @@ func createTemplate(dir, programs string) error {
 		return err
 	}
 	ctx, data := context.Background(), filepath.Join(dir, "data")
-	err := postgres.Run(ctx, dir, filepath.Join(programs, "initdb"), "--pgdata", data, "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--no-locale",
-		"--no-sync", "--wal-segsize", "1")
+	err := postgres.Run(ctx, dir, filepath.Join(programs, "initdb"), append(database.InitdbArgs(data), database.SmallSegments)...)
 	if err != nil {
 		return err
 	}

@@ -16,10 +16,7 @@ roles:
     env: {REDIS: "{{.Roles.redis.Address}}", ACKS: "{{.Vars.acks}}", PYTHONPATH: "{{.Folder}}", PYTHONDONTWRITEBYTECODE: 1}
     command: /usr/bin/python3 -m celery --app tasks worker --concurrency 4
     ready: {command: "/usr/bin/python3 -m celery --broker redis://{{.Roles.redis.Address}} inspect ping", timeout: 20s}
-  redis:
-    serves: false
-    port: 6379
-    command: redis-server --protected-mode no --appendonly yes --appendfsync always
+  redis: {system: redis}
 
 operations:
   submit: PUT /tasks/{{.Key}}

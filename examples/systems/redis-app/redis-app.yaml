@@ -15,11 +15,8 @@ roles:
     ready: {request: GET /keys/}
     ready_timeout: 60s
   db:
-    serves: false
-    command: >-
-      redis-server --port {{.Port}} --dir {{.Dir}} --protected-mode no
-      --save "" --appendonly yes --appendfsync {{.Vars.appendfsync}}
-    port: 6379
+    system: redis
+    settings: {appendfsync: "{{.Vars.appendfsync}}"}
 
 write:
   request: PUT /keys/{{.Key}}

@@ -16,14 +16,9 @@ roles:
     depends_on: [db]
     command: /usr/bin/python3 shop.py worker {{.Roles.db.Host}} {{.Vars.bug}}
   db:
-    serves: false
-    user: postgres
-    port: 5432
-    files: {hba.conf: host all all all trust}
-    init: sh -c '$(pg_config --bindir)/initdb --no-sync --wal-segsize 1 --username shop data'
-    command: sh -c 'rm -f data/postmaster.pid; exec $(pg_config --bindir)/postgres -D data -h "*" -k "" -c hba_file=$PWD/hba.conf'
+    system: postgres
     setup: >-
-      psql --host {{.Host}} postgres shop --command "
+      psql --command "CREATE USER shop SUPERUSER;
       CREATE TABLE accounts (name text PRIMARY KEY, balance int); INSERT INTO accounts VALUES ('customer', 1000000), ('shop', 0);
       CREATE TABLE orders (key text PRIMARY KEY, amount int, charges int DEFAULT 0); CREATE TABLE jobs (id serial PRIMARY KEY, key text)"
 

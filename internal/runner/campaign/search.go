@@ -38,6 +38,11 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		Without:       q.Without,
 		Waived:        search.Waived(r.FaultsFor(service), q.Without),
 	}
+	for _, role := range service.Roles {
+		if role.Trusted {
+			c.Search.Trusted = append(c.Search.Trusted, role.Name)
+		}
+	}
 	if isOwn && c.Reuse == 0 {
 		c.Reuse = search.MaxCycles
 	}

@@ -40,9 +40,12 @@ func StartCoverage(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluste
 	var programs executable.Cache
 	var armed sync.WaitGroup
 	for i, n := range nodes {
+		if !n.Config().Roles.Of(i).IsTested() {
+			continue
+		}
 		pids, _ := n.Process().PIDs() // it has none if it has just ended
 		program := programs.Main(pids)
-		if len(program.Own) == 0 || n.Config().Roles.Of(i).External || !tracer.IsAvailable(ctx) || tracer.TraceEachOther(pids) {
+		if len(program.Own) == 0 || !tracer.IsAvailable(ctx) || tracer.TraceEachOther(pids) {
 			continue
 		}
 		task := tracer.Task{Processes: tracer.Identify(pids), Executable: program.ID, Watch: executable.Addresses(program.Own)}

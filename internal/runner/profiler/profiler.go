@@ -24,7 +24,7 @@ type Profiler struct {
 	gaps    []string
 }
 
-// hookedNode has no hook if it stands for a third party, which is never observed.
+// hookedNode has no hook if it is trusted or stands for a third party. Only its links are observed.
 type hookedNode struct {
 	lab.Node
 	hook *callhook.Node
@@ -35,7 +35,7 @@ func New(ctx context.Context, nodes []lab.Node, hooks *callhook.Cluster) *Profil
 	p := &Profiler{}
 	for i, n := range nodes {
 		node := hookedNode{Node: n}
-		if config := n.Config(); !config.Roles.Of(i).External && tracer.IsAvailable(ctx) {
+		if config := n.Config(); config.Roles.Of(i).IsTested() && tracer.IsAvailable(ctx) {
 			node.hook = hooks.Node(i, config.Dir, n.WrapCommand)
 			node.hook.Expect(ctx, callhook.Needs(node.task()))
 		}

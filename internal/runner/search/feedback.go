@@ -77,6 +77,7 @@ func scale(d time.Duration, factor float64) time.Duration { return time.Duration
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.speed.add(r)
 	g.places.add(r.Profile, c.burst)
+	g.outages.add(r)
 	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
 		addSweeps(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
 	}
@@ -118,6 +119,7 @@ func (b booking) wasReached(r metrics.Record) bool {
 func (g *Generator) Recall(r metrics.Record) {
 	g.speed.add(r)
 	g.places.add(r.Profile, g.heavyBurstOf(r))
+	g.outages.add(r)
 	g.repeats.add("", r)
 	for _, name := range r.Targets.Tried {
 		if t := g.table.byName[name]; t != nil {

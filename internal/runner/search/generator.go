@@ -12,6 +12,7 @@ import (
 type Generator struct {
 	*service
 	places   places
+	outages  outages
 	repeats  repeatCounts
 	clusters int
 }
@@ -19,7 +20,7 @@ type Generator struct {
 // New returns a generator with the targets that need no profile.
 func New(c Config) *Generator {
 	s := newService(c)
-	g := &Generator{service: s, places: newPlaces(s), repeats: newRepeatCounts()}
+	g := &Generator{service: s, places: newPlaces(s), outages: outages{service: s}, repeats: newRepeatCounts()}
 	addPromises(s)
 	if c.Gentle {
 		addSingleFaults(s)

@@ -20,7 +20,10 @@ const (
 // addHeavyLoad adds the fills, which find the rare steps, and the absences after which a replica must catch up from far behind.
 func addHeavyLoad(s *service) {
 	restart := s.kindFor(fault.OnRestart)
-	observed := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}, priority: early}
+	observed := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}}
+	if slices.ContainsFunc(s.cluster.testedRoles(), s.cluster.holdsData) {
+		observed.priority = early
+	}
 	// A leak shows only without a restart.
 	addFill(s, target{setup: setup{burst: leakBurst}}, func(*move) {})
 	addFill(s, observed, func(m *move) {
@@ -29,7 +32,7 @@ func addHeavyLoad(s *service) {
 			addActions(m, "any")
 		}
 	})
-	for _, role := range s.cluster.ownRoles() {
+	for _, role := range s.cluster.testedRoles() {
 		if !s.cluster.isReplicated(role) {
 			continue
 		}
@@ -85,7 +88,7 @@ func catchUpFromDisks(m *move, role string, restart *kind) {
 // addHinderedCatchUp adds a fault on the links of a replica that returns from far behind.
 func addHinderedCatchUp(s *service, role string, t *tactic) {
 	restart := s.kindFor(fault.OnRestart)
-	if restart == nil || !s.cluster.isReplicated(role) {
+	if restart == nil || !s.cluster.isReplicated(role) || s.cluster.isTrusted(role) {
 		return
 	}
 	one := t.at("catch-up of "+label(role), func(m *move, f fault.Fault) {

@@ -17,6 +17,9 @@ func newKind(declared fault.Kind, c Config) *kind {
 	k := &kind{Kind: declared}
 	for _, offer := range c.Offers {
 		if faults := offer.Faults(); len(faults) > 0 && faults[0].Spec.Name == k.Spec.Name {
+			if looksInside(faults[0]) && len(layout{c.Roles, c.Nodes}.testedNodes(faults[0])) == 0 {
+				continue
+			}
 			weight := len(slices.DeleteFunc(Offers(declared), func(text string) bool { return text != offer.Text }))
 			k.offers = append(k.offers, slices.Repeat([]schedule.Schedule{offer}, max(weight, 1))...)
 		}

@@ -41,7 +41,7 @@ func (e entry) end() time.Duration { return e.at + e.Duration + e.Down }
 func (m *move) put(f fault.Fault, at time.Duration) entry { return m.putOn("", f, at) }
 
 func (m *move) putOn(event schedule.Event, f fault.Fault, at time.Duration) entry {
-	e := entry{Fault: f, event: event, at: min(at.Round(time.Millisecond), maxDelay)}
+	e := entry{Fault: m.sparingTrusted(f), event: event, at: min(at.Round(time.Millisecond), maxDelay)}
 	m.entries = append(m.entries, e)
 	return e
 }

@@ -31,7 +31,7 @@ func (p places) add(seen *profile.Profile, burst int) {
 	byPhase := func(a, b profile.Step) int { return slices.Index(phases, a.Phase) - slices.Index(phases, b.Phase) }
 	for _, step := range slices.SortedStableFunc(slices.Values(seen.Steps), byPhase) {
 		step.Role = s.cluster.canonical(step.Role)
-		if len(p.usual)+len(p.rare) < profile.MaxSteps && slices.Contains(s.cluster.ownRoles(), step.Role) {
+		if len(p.usual)+len(p.rare) < profile.MaxSteps && slices.Contains(s.cluster.testedRoles(), step.Role) {
 			p.addStep(step, burst)
 		}
 	}
@@ -42,7 +42,7 @@ func (p places) add(seen *profile.Profile, burst int) {
 	for position, f := range seen.Functions {
 		f.Role = s.cluster.canonical(f.Role)
 		key := profile.Function{Role: f.Role, Name: f.Name}
-		if !p.functions[key] && len(p.functions) < profile.MaxFunctions {
+		if !p.functions[key] && slices.Contains(s.cluster.testedRoles(), f.Role) && len(p.functions) < profile.MaxFunctions {
 			p.functions[key] = true
 			addFunction(s, f, spreadRank(shift+position))
 		}

@@ -87,10 +87,9 @@ func addHeldFaults(s *service) {
 	if s.MaxRecovery == 0 || !s.TestsPromises {
 		return
 	}
-	hold := s.MaxRecovery*3/2 + time.Second
+	hold := s.holdTime()
 	first := s.priorityOfWaits()
-	cluster := &history.History{Expectations: history.Expectations{Nodes: s.Nodes, Quorum: s.Quorum, Guarantees: s.Guarantees}, Roles: s.Roles}
-	for _, victim := range sparedTargets(cluster) {
+	for _, victim := range sparedTargets(s.promisedCluster()) {
 		node, err := strconv.Atoi(victim)
 		isExternal := err == nil && s.Roles.Of(node).External
 		for _, k := range s.suiting(fault.OnAbsence) {

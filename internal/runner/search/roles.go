@@ -9,9 +9,13 @@ import (
 // addRoles adds the faults that hit a node of each role, or all of them.
 func addRoles(s *service) {
 	for _, role := range s.cluster.ownRoles() {
+		isTrusted := s.cluster.isTrusted(role)
 		hasEveryday := map[string]bool{}
 		for _, t := range s.tacticsFor(fault.OnRole, fault.OnDisk) {
 			if (t.target == fault.OnDisk || needsData(t.variants[0])) && !s.cluster.holdsData(role) {
+				continue
+			}
+			if isTrusted && t.target == fault.OnDisk && hasEveryday[t.kind] { // to its callers, all errors of a kind look alike
 				continue
 			}
 			one := t.at(label(role), func(m *move, f fault.Fault) { hitRole(m, role, f) })
@@ -28,6 +32,9 @@ func addRoles(s *service) {
 			switch {
 			case !one.isSilent:
 				s.table.add(one, onRoles, role, t.kind)
+				if isTrusted {
+					s.table.byName[one.name].path[1].costFactor = trustedCost
+				}
 			case s.Nodes > 1:
 				s.table.add(one, waiting, "silence", role)
 			}
@@ -95,7 +102,9 @@ func hitDisk(m *move, role string, f fault.Fault) {
 		nodes = nodeSet(m.cluster.members(role))
 	}
 	m.put(m.lasting(m.aimed(f, nodes), m.short()), 0)
-	crashAfterError(m, nodes)
+	if !m.cluster.isTrusted(role) {
+		crashAfterError(m, nodes)
+	}
 }
 
 // crashAfterError shows what an error has left on the disks. Many such bugs lose only the changes that follow the error.

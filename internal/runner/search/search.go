@@ -31,6 +31,7 @@ type Settings struct {
 
 	Without []string `json:"without,omitempty"` // the kinds that the user has left out
 	Waived  []string `json:"waived,omitempty"`  // the promises that the search need not test without them
+	Trusted []string `json:"trusted,omitempty"` // the names of the trusted roles, for the result
 }
 
 const (

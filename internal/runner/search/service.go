@@ -9,6 +9,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics/history"
 )
 
 // service holds the campaign, its faults, and the facts that cycles have shown.
@@ -88,6 +89,14 @@ const longestTimeout = 64 * time.Second
 
 // recoveryLimit is also the longest lease that a correct service can have.
 func (s *service) recoveryLimit() time.Duration { return cmp.Or(s.MaxRecovery, 10*time.Second) }
+
+// holdTime is the duration of a fault that shows whether the service recovers without its node.
+func (s *service) holdTime() time.Duration { return s.MaxRecovery*3/2 + time.Second }
+
+// promisedCluster returns the facts that decide which nodes the service can spare.
+func (s *service) promisedCluster() *history.History {
+	return &history.History{Expectations: history.Expectations{Nodes: s.Nodes, Quorum: s.Quorum, Guarantees: s.Guarantees}, Roles: s.Roles}
+}
 
 // outlasting returns the duration of a fault that is to outlast a lease or a timeout, as far as the search has the time.
 func (s *service) outlasting(timeout time.Duration) time.Duration {

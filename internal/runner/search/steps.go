@@ -147,7 +147,7 @@ func addActions(m *move, node string) {
 
 // addCrashPoints adds cycles that record one node, and restart it on what a power cut in each flush would have left.
 func addCrashPoints(s *service) {
-	if len(s.CrashPoints) == 0 {
+	if len(s.CrashPoints) == 0 || len(s.cluster.testedRoles()) == 0 {
 		return
 	}
 	t := target{name: "crash points of one node", setup: setup{isAlone: true, ownsCluster: true}, needs: s.speed.chainTime()}

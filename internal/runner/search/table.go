@@ -16,7 +16,7 @@ const (
 	inDepth   priority = iota
 	early              // one of the first tries of another activity
 	everyday           // on a role or a link
-	profiling          // it finds further targets
+	profiling          // it finds further targets, or is a long wait that must end early
 	promised
 )
 
@@ -68,7 +68,7 @@ func (t *target) hasOnlyMissed() bool { return t.hits == 0 && t.tries > t.pendin
 // charge adds time to the target and to all branches above it.
 func (t *target) charge(cost time.Duration) {
 	for _, b := range t.path {
-		b.spent += cost
+		b.spent += cost * time.Duration(max(1, b.costFactor))
 	}
 }
 
@@ -80,6 +80,8 @@ type branch struct {
 	spent    time.Duration
 	saving   float64 // the part of its estimate that the last cycle did not need, as when callers give up early
 	lot      float64 // orders children with equal times
+
+	costFactor int // above 1, it gets less time than its neighbours
 }
 
 // choose returns the accepted target that is furthest behind, or nil.

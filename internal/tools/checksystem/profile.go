@@ -33,6 +33,11 @@ func (c *cycleCheck) describeProfile(context.Context) (string, error) {
 			parts = append(parts, describeRole(c.roles.Of(node).Name, functions, *seen))
 		}
 	}
+	for _, role := range c.roles {
+		if role.Trusted {
+			parts = append(parts, role.Name+": trusted, so its files and functions are no targets")
+		}
+	}
 	return strings.Join(parts, ". "), nil
 }
 
@@ -67,7 +72,7 @@ func listOrNone(names []string) string {
 func describeFunctions(nodes []lab.Node, roles history.Roles) []string {
 	texts := make([]string, len(nodes))
 	for i, n := range nodes {
-		if role := roles.Of(i); !role.External && (i == 0 || !role.CanReplace(roles.Of(i-1))) {
+		if role := roles.Of(i); role.IsTested() && (i == 0 || !role.CanReplace(roles.Of(i-1))) {
 			texts[i] = functionsOf(n)
 		}
 	}

@@ -79,12 +79,15 @@
     `needs_peers`, `serves`, `holds_data`, `group` and `restarts` have [other defaults](compose.md).
   keys:
     - [count, "`1`", "number of nodes; the counts replace `--nodes`"]
-    - [serves, "`true`, unless `external`", "clients send their requests to these nodes"]
+    - [serves, "`true`, unless `external` or `system`", "clients send their requests to these nodes"]
     - [holds_data, "`true`, unless `optional`, `external` or `port: none`", "each of these nodes stores one of the `copies`"]
     - [depends_on, "", "roles that must be ready and set up before these nodes start"]
     - [group, "", "name shared by roles that replace each other in a failover"]
     - [restarts, "`false`", "these nodes may exit after a fault, and are then started again"]
     - [optional, "`false`", "the other roles must serve while this one is dead, slow or cut off, as with a cache"]
+    - [trusted, "`true` for a database behind an application", "the search tests its callers, and not its files and functions"]
+    - [system, "", "`postgres` or `redis`: a new instance of the installed server, in place of `command`"]
+    - [settings, "", "settings of that server, by their names"]
     - [external, "`false`", "a mock of a third party, which gets only faults on its links"]
 
 - title: compose

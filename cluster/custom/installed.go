@@ -1,0 +1,178 @@
+package custom
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/cluster/postgres"
+	"chaosctl/cluster/system"
+	"chaosctl/internal/cluster/database"
+	"chaosctl/internal/sys/each"
+)
+
+// The values of the key system.
+const (
+	postgresSystem = "postgres"
+	redisSystem    = "redis"
+)
+
+// completeSystem fills in the keys of a role that runs an installed server. From then on, it is a role like any other.
+func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
+	if r.System == "" {
+		m.forbid(path+".settings", "they are for the server that system starts: add system, or pass them in command")
+		return
+	}
+	r.checkSystem(d, m, path)
+	var preset Node
+	switch r.System {
+	case postgresSystem:
+		preset, r.missing = postgresNode(r.Settings)
+	case redisSystem:
+		preset, r.missing = redisNode(r.Settings)
+	default:
+		m.add(path+".system", "%q must be postgres or redis: start any other server with command or image", r.System)
+		preset = Node{Command: "false", Port: defaultPort} // without further mistakes
+	}
+	if !m.has(path + ".port") {
+		r.Port = preset.Port
+	}
+	r.system = r.System
+	r.Serves = cmp.Or(r.Serves, new(false))
+	r.Command = preset.Command
+	r.Init = preset.Init
+	r.User = cmp.Or(r.User, preset.User)
+	r.Ready = cmp.Or(r.Ready, preset.Ready)
+	r.Env = overlay(preset.Env, r.Env)
+	r.Files = overlay(preset.Files, r.Files)
+}
+
+func (r *role) checkSystem(d *Definition, m *mistakes, path string) {
+	for _, key := range []string{"command", "image", "init"} {
+		m.forbid(path+"."+key, "system creates and starts the server: remove one of the two keys; settings and setup adjust the server")
+	}
+	switch {
+	case d.Attach != nil || d.Compose != nil:
+		m.add(path+".system", "it starts a new server, but the nodes come from attach or compose: write trusted: true instead")
+	case r.Count != nil && *r.Count > 1:
+		m.add(path+".count", "system starts one server, without replication: remove count, or start the replicas with command")
+	case r.hasNoPort:
+		m.add(path+".port", "the server needs a port: give a number, or remove the key")
+	}
+	for name := range r.Settings {
+		if !regexp.MustCompile(`^\w[\w.-]*$`).MatchString(name) {
+			m.add(path+".settings."+name, "it must be the name of a setting, such as max_connections or maxmemory")
+		}
+		if slices.Contains([]string{"port", "bind", "listen_addresses", "dir", "data_directory", "daemonize"}, name) {
+			m.add(path+".settings."+name, "chaosctl decides where the server runs: remove it; the key port of the role changes the port")
+		}
+	}
+}
+
+func overlay(defaults, given map[string]string) map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, defaults)
+	maps.Copy(all, given)
+	return all
+}
+
+// postgresNode also returns a section if the server is missing, because a stored description must open on any host.
+func postgresNode(settings map[string]string) (n Node, missing error) {
+	const port, unprivilegedID = 5432, "65534"
+	server, err := postgres.Find("postgres")
+	if err == nil {
+		server, err = filepath.EvalSymlinks(server)
+	}
+	if err != nil {
+		missing = errors.New("PostgreSQL is not installed: install the package postgresql, or add the folder of the program postgres to PATH")
+	}
+	program := func(name string) string { return literal(filepath.Join(filepath.Dir(server), name)) }
+	all := append(database.PostgresMemory(),
+		"port={{.Port}}", "listen_addresses=*", "unix_socket_directories=", "hba_file={{.Dir}}/hba.conf",
+		"max_connections=300", "shared_buffers=16MB", "jit=off",
+	)
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		all = append(all, name+"="+settings[name])
+	}
+	flags := each.Map(all, func(setting string) string { return "--" + setting })
+	n = Node{
+		Port: port, User: unprivilegedID, // the server refuses to run as root
+		Files: map[string]string{"hba.conf": "host all all all trust\nhost replication all all trust\n"},
+		Env:   map[string]string{"PGHOST": "{{.Host}}", "PGPORT": "{{.Port}}", "PGUSER": database.Superuser, "PGCLIENTENCODING": "UTF8"},
+		Init:  []Operation{{Command: program("initdb") + " " + quoted(append(database.InitdbArgs("data"), database.SmallSegments))}},
+		// The lock file of a killed server may name a process that exists again.
+		Command: `sh -c 'rm -f data/postmaster.pid; exec "$0" "$@"' ` + program("postgres") + " -Ddata " + quoted(flags),
+		// The port opens before the recovery has ended.
+		Ready: &Operation{Command: program("pg_isready") + " --dbname=postgres://postgres@{{.Address}}/postgres?sslmode=disable"},
+	}
+	if _, _, err := findUser(database.Superuser); err == nil {
+		n.User = database.Superuser
+	}
+	return n, missing
+}
+
+// redisNode is postgresNode for Redis. Some distributions have only its fork Valkey.
+func redisNode(settings map[string]string) (n Node, missing error) {
+	const port = 6379
+	isInstalled := func(name string) bool {
+		_, noServer := exec.LookPath(name + "-server")
+		_, noClient := exec.LookPath(name + "-cli")
+		return noServer == nil && noClient == nil
+	}
+	name := redisSystem
+	switch {
+	case isInstalled(name):
+	case isInstalled("valkey"):
+		name = "valkey"
+	default:
+		missing = errors.New("redis-server or redis-cli is not installed: install the package redis-server, or add their folder to PATH")
+	}
+	args := database.RedisArgs("{{.Host}}", "{{.Port}}", "{{.Dir}}", "always")
+	for _, setting := range slices.Sorted(maps.Keys(settings)) {
+		args = append(args, "--"+setting, settings[setting])
+	}
+	ping := []string{"-e", "-h", "{{.Host}}", "-p", "{{.Port}}"}
+	if password := settings["requirepass"]; password != "" {
+		ping = append(ping, "-a", password)
+	}
+	// The port opens before the data is loaded. Until then, PING gets an error.
+	return Node{Port: port, Command: name + "-server " + quoted(args), Ready: &Operation{Command: name + "-cli " + quoted(ping) + " PING"}}, missing
+}
+
+// literal returns a template that prints a text as one word.
+func literal(text string) string { return "{{" + strconv.Quote(text) + "}}" }
+
+// quoted joins templates to a command in which each is one word.
+func quoted(words []string) string {
+	return strings.Join(each.Map(words, func(word string) string { return "'" + strings.ReplaceAll(word, "'", `'"'"'`) + "'" }), " ")
+}
+
+// requireServers makes a campaign end before its first cycle if a server is not installed.
+func requireServers(d *Definition, k *system.Kind) {
+	var missing error
+	for _, r := range d.roles {
+		if err := d.Roles[r.Name].missing; err != nil {
+			missing = errors.Join(missing, fmt.Errorf("roles.%s.system: %w", r.Name, err))
+		}
+	}
+	if missing != nil {
+		k.Preflight = func(context.Context, lab.Host) error { return missing }
+	}
+}
+
+// isolateSharedMemory makes the System V segment of a killed PostgreSQL end with it.
+func isolateSharedMemory(cmd *exec.Cmd) {
+	if cmd.SysProcAttr != nil {
+		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWIPC
+	}
+}

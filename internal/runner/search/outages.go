@@ -1,0 +1,164 @@
+package search
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/metrics"
+)
+
+const (
+	// outageTime outlasts the retry budgets and watchdogs of most clients, which end within ten seconds.
+	outageTime = 12 * time.Second
+	// shortestOutage is the least that is worth the time of a short search.
+	shortestOutage = 7 * time.Second
+	// An outage takes at most one in so many parts of a search.
+	outageShare = 4
+	// firstOutages is an activity without tries in depth, so that other long faults do not pay for it.
+	firstOutages = "outages"
+)
+
+// outages adds the long faults of dependencies: the trusted roles, and those that another role calls.
+//
+// A pool that gives up after six seconds of refused connections survives every short fault. So each dependency is down once and hangs
+// once for many seconds, before the everyday faults. Each outage is a cycle of its own, whose final checks meet the same processes of
+// the callers. With a fixed number of clusters, these waits would add up. Then a database and a broker share their first outages.
+type outages struct {
+	*service
+	known   []string // the dependencies
+	leading string   // the role that the word primary has selected
+}
+
+// add follows places.add, which collects the links.
+func (o *outages) add(r metrics.Record) {
+	if r.Profile == nil || o.Gentle || !o.TestsPromises {
+		return
+	}
+	for _, w := range r.FaultWindows {
+		if valueOf(w.Fault, "node") == primary && len(w.Nodes) == 1 {
+			o.leading = o.cluster.canonical(o.Roles.Of(w.Nodes[0]).Name)
+		}
+	}
+	var shared []string
+	for _, declared := range o.Roles {
+		role := o.cluster.canonical(declared.Name)
+		isTrusted := o.cluster.isTrusted(role)
+		isStore := declared.HoldsData && !declared.Serves // it has callers, even if the lab shows no links
+		if slices.Contains(o.known, role) || !isTrusted && !isStore && len(o.callers(role)) == 0 {
+			continue
+		}
+		o.known = append(o.known, role)
+		o.addFailover(role)
+		switch {
+		case !isTrusted && o.canSpareOneOf(role):
+		case declared.External:
+			o.addFirst("hang of "+role, o.separator(), o.cluster.members(role), early)
+		case !o.Elastic && (isTrusted || !o.callsOthers(role)):
+			shared = append(shared, role)
+		default:
+			o.addOutages(role)
+		}
+	}
+	if len(shared) > 0 {
+		o.addOutages(shared...)
+	}
+}
+
+func (o *outages) callers(role string) (roles []string) {
+	for _, link := range o.links {
+		if link.To == role && link.From != role {
+			roles = append(roles, link.From)
+		}
+	}
+	return roles
+}
+
+func (o *outages) callsOthers(role string) bool {
+	return slices.ContainsFunc(o.links, func(link profile.Link) bool { return link.From == role && link.To != role })
+}
+
+func (o *outages) canSpareOneOf(role string) bool {
+	return owed.Survives(o.promisedCluster(), o.cluster.members(role)[:1])
+}
+
+func (o *outages) duration() time.Duration {
+	return min(outageTime, max(shortestOutage, (o.For/outageShare).Round(time.Second)))
+}
+
+// staller returns the kind with which a node stops responding, or nil.
+func (o *outages) staller() *kind { return cmp.Or(o.kindFor(fault.OnLease), o.separator()) }
+
+// addOutages also adds a longer downtime of each role for later. The targets of addLeases are the longer hangs.
+func (o *outages) addOutages(roles ...string) {
+	restart := o.kindFor(fault.OnRestart)
+	longer := max(o.duration(), o.outlasting(longestTimeout))
+	var nodes []int
+	for _, role := range roles {
+		members := o.cluster.members(role)
+		nodes = append(nodes, members...)
+		if restart != nil {
+			o.table.add(outageOf("longer outage of "+role, restart, members, longer), waiting, "leases", role)
+		}
+	}
+	names := strings.Join(roles, " and ")
+	o.addFirst("outage of "+names, restart, nodes, profiling)
+	o.addFirst("hang of "+names, o.staller(), nodes, profiling)
+}
+
+func (o *outages) addFirst(name string, k *kind, nodes []int, p priority) {
+	if k != nil {
+		o.addOnce(outageOf(name, k, nodes, o.duration()), p)
+	}
+}
+
+// addOnce keeps the order in which targets are added. A very short search needs its time for the everyday faults.
+func (o *outages) addOnce(t target, p priority) {
+	if o.For < outageShare*shortestOutage {
+		p = early
+	}
+	t.priority = p
+	t.isOnce = true
+	t.rank = len(o.table.byName)
+	o.table.add(t, firstOutages)
+}
+
+// addFailover lets the primary of a dependency hang, beyond the recovery limit if the service promises to do without it. Then the
+// primary returns as if nothing had happened. Unless the system names its leader, that is the first node of a new cluster.
+func (o *outages) addFailover(role string) {
+	isStandby := func(caller string) bool { return o.cluster.isTrusted(caller) && o.cluster.holdsData(caller) }
+	if !o.cluster.isReplicated(role) && !slices.ContainsFunc(o.callers(role), isStandby) {
+		return
+	}
+	first := o.cluster.members(role)[:1]
+	victim := nodeSet(first)
+	if o.leading == role {
+		victim = primary
+	}
+	add := func(k *kind, duration time.Duration, p priority) {
+		if k == nil {
+			return
+		}
+		t := outageOf("failover of "+role, k, first, duration)
+		t.ownsCluster = true
+		t.write = func(m *move) { m.put(m.lasting(m.aimed(k.first(), victim), duration), leadTime) }
+		o.addOnce(t, p)
+	}
+	hang := o.duration()
+	if o.canSpareOneOf(role) && 2*o.holdTime() <= o.For {
+		hang = max(hang, o.holdTime())
+	}
+	add(o.staller(), hang, profiling)
+	add(o.kindFor(fault.OnRestart), o.duration(), early)
+}
+
+func outageOf(name string, k *kind, nodes []int, duration time.Duration) target {
+	return target{
+		name: name + ": " + k.Spec.Name, kinds: k.names(), setup: setup{isAlone: true}, needs: duration,
+		write: func(m *move) { m.putOnEach(m.lasting(k.first(), duration), nodes) },
+	}
+}

@@ -1,0 +1,50 @@
+package search
+
+import (
+	"slices"
+	"strconv"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/runner/schedule"
+)
+
+// trustedCost multiplies the time that the faults of a trusted role count for, among those of all roles.
+const trustedCost = 3
+
+func (l layout) isTrusted(role string) bool {
+	return !slices.ContainsFunc(l.members(role), func(node int) bool { return !l.roles.Of(node).Trusted })
+}
+
+// testedRoles returns the roles whose own code is under test.
+func (l layout) testedRoles() []string { return slices.DeleteFunc(l.ownRoles(), l.isTrusted) }
+
+// testedNodes returns the nodes of those roles on which a fault tests something.
+func (l layout) testedNodes(f fault.Fault) (nodes []int) {
+	for node := range l.size {
+		if role := l.roles.Of(node); role.IsTested() && (role.HoldsData || !needsData(f)) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// looksInside reports whether a fault always chooses a function of its node, or a call on a file.
+func looksInside(f fault.Fault) bool {
+	return slices.ContainsFunc(f.Spec.Params, func(p fault.Param) bool { return p.Name == "function" })
+}
+
+// sparingTrusted returns a fault that tests the callers of a trusted node, and not its storage engine. A sync that fails leaves a hole
+// in a log, just like a torn append, so the write fails instead.
+func (m *move) sparingTrusted(f fault.Fault) fault.Fault {
+	if !slices.ContainsFunc(schedule.RestartTargets(m.size, f), func(node int) bool { return m.Roles.Of(node).Trusted }) {
+		return f
+	}
+	if others := m.cluster.testedNodes(f); looksInside(f) && len(others) > 0 {
+		return m.aimed(f, strconv.Itoa(pick(m.random, others...)))
+	}
+	isDiskError := slices.ContainsFunc(m.suiting(fault.OnDisk), func(k *kind) bool { return k.Spec.Name == f.Spec.Name })
+	if isDiskError {
+		return m.with(f, params{"short": false, "operation": "write"})
+	}
+	return m.with(f, params{"torn": false})
+}

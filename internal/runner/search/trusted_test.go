@@ -1,0 +1,57 @@
+package search_test
+
+import (
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics/history"
+)
+
+func TestTrustedRoleKeepsItsFilesAndFunctions(t *testing.T) {
+	const db = 2
+	roles := applicationRoles()
+	roles[1].Trusted = true
+	c := application()
+	c.functions = []profile.Function{{Role: "db", Work: "load", Name: "int2eq"}, {Role: "web", Work: "load", Name: "main.pay"}}
+	c.functionGaps = []string{"a node cannot be traced"}
+	c.run(t, thorough(t, 1, roles.Size(), roles), 70)
+	c.want(t, `kill\(node=2`, `power_cut\(node=2`, `disk_error\(node=2`, `function=main.pay`)
+	inside := regexp.MustCompile(`^crash_at|file=table|torn=(true|appends)|short=true|^disk_error.*operation=(sync|read)`)
+	for _, f := range c.faults() {
+		if inside.MatchString(f.String()) && slices.Contains(f.Aim(roles.Size(), db).Among, db) {
+			t.Errorf("%v tests the database itself", f)
+		}
+	}
+}
+
+// firstMinute returns the cycles that one cluster after the other finishes within a minute.
+func firstMinute(t *testing.T, c *campaign, roles history.Roles) *campaign {
+	t.Helper()
+	const overhead = 3 * time.Second
+	config := thorough(t, 1, roles.Size(), roles)
+	config.For = 3 * time.Minute
+	c.run(t, config, 15)
+	var elapsed time.Duration
+	c.schedules = slices.DeleteFunc(c.schedules, func(s schedule.Schedule) bool {
+		elapsed += s.Length(0) + overhead
+		return elapsed > time.Minute
+	})
+	return c
+}
+
+func TestDependenciesAreDownAndHangEarly(t *testing.T) {
+	roles := append(applicationRoles(), history.Role{Name: "broker", Count: 1, Trusted: true})
+	firstMinute(t, application(), roles).want(t,
+		`(?m)^kill\(node=2\+5,down=12s\) with`, `(?m)^pause\(node=2,for=12s\) and after 0s pause\(node=5,for=12s\) with|^pause\(node=2\+5,for=12s\) with`)
+}
+
+func TestDependencyWithAStandbyFailsOverEarly(t *testing.T) {
+	roles := applicationRoles()
+	roles[1].Count = 2
+	roles[1].Trusted = true
+	firstMinute(t, application(), roles).want(t, `(?m)^after 500ms pause\(node=2,for=12s\) with`, `kill\(node=2\+3,down=12s\)`)
+}
