@@ -72,12 +72,19 @@ func (detector) readClient(c *cursor) bool {
 		c.decoder = &redisDecoder{command: redisValue{isCommand: true}}
 	case isUpper(first):
 		c.decoder = &httpDecoder{}
+	case first == tlsHandshake:
+		c.decoder = &tlsDecoder{}
 	default:
 		return false
 	}
 	return true
 }
 
-func (detector) readServer(*cursor) bool {
-	return false
+func (detector) readServer(c *cursor) bool {
+	if c.peek() == 0 {
+		c.decoder = newHTTP2Decoder(0)
+	} else {
+		c.decoder = &mysqlDecoder{}
+	}
+	return true
 }

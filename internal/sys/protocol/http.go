@@ -31,7 +31,11 @@ func (d *httpDecoder) readClient(c *cursor) bool {
 		return isValid
 	}
 	if !m.line.read(c) {
-		return c.lastID > 0 || mayBeginRequest(m.line.text)
+		return string(m.line.text) == "\r" || mayBeginRequest(m.line.text)
+	}
+	if c.lastID == 0 && string(m.line.text) == http2StartLine {
+		c.decoder = newHTTP2Decoder(len(http2StartLine + "\r\n"))
+		return true
 	}
 	if len(m.line.text) == 0 {
 		c.skip()
@@ -75,8 +79,12 @@ func httpRequest(method, target string) Request {
 
 func (d *httpDecoder) readServer(c *cursor) bool {
 	m := &d.response
-	if c.lastID == 0 {
-		return false
+	if c.lastID == 0 { // only a server of HTTP/2 sends before the first line is complete
+		if !strings.HasPrefix(http2Preface, string(d.request.line.text)) {
+			return false
+		}
+		c.decoder = newHTTP2Decoder(len(d.request.line.text))
+		return true
 	}
 	if m.part == httpStartLine {
 		return !m.line.read(c) || d.beginResponse(c)
@@ -87,7 +95,7 @@ func (d *httpDecoder) readServer(c *cursor) bool {
 	isComplete := m.part == httpStartLine
 	c.respond(d.answered.id, isComplete)
 	if isComplete && d.isTunnel {
-		c.decoder = &exchangeDecoder{}
+		c.decoder = &tlsDecoder{} // it passes on what is not TLS
 	}
 	return true
 }

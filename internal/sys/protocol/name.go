@@ -70,6 +70,7 @@ func isWord(text string) bool {
 	if consistsOf(text, "abcdefABCDEF") { // a hexadecimal number can lack digits
 		return false
 	}
+	text = strings.TrimSuffix(text, "ID")
 	length, consonants := 0, 0
 	for i, b := range []byte(text) {
 		if isUpper(b) && i+1 < len(text) && isLower(text[i+1]) {
@@ -121,6 +122,10 @@ func maskPath(path string) string {
 
 // maskKey masks a key or a channel. Unlike in a path, words before a number stay, since they often are all that tells keys apart.
 func maskKey(key string) string {
+	first, separator, value := cutAny(key, wordSeparators)
+	if announcesValue(first) && isWord(first) && value != "" && !strings.Contains(value, ":") {
+		return first + separator + "*"
+	}
 	masked := maskSegments(key, func(words, rest string) string {
 		if consistsOf(rest, "0123456789abcdef"+wordSeparators) {
 			return words + "*"

@@ -214,7 +214,7 @@ func (d *postgresDecoder) readNegotiation(c *cursor) bool {
 	switch c.take(1)[0] {
 	case 'N':
 	case 'S', 'G':
-		c.decoder = &exchangeDecoder{}
+		c.decoder = &tlsDecoder{}
 	default:
 		return false
 	}

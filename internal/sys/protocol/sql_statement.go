@@ -171,7 +171,8 @@ func parseSelect(l *sqlLexer) statement {
 			parts.write = parseWrite(token, l)
 		case depth == 0 && !isInList && (previous.is("WITH", "RECURSIVE") || previous.kind == ',') && len(parts.ctes) < maxCTEs:
 			parts.ctes = append(parts.ctes, l.nameOf(token))
-		case isInList && l.token.kind == '(' && previous.kind != ':' && parts.function == "" && !isPure(token.text):
+		case previous.kind == ':', previous.is("AS"): // a type, such as numeric(5)
+		case isInList && l.token.kind == '(' && parts.function == "" && !isPure(token.text):
 			parts.function = " " + l.nameOf(token)
 		}
 		previous = token

@@ -1,0 +1,194 @@
+package protocol
+
+import (
+	"encoding/binary"
+	"strings"
+
+	"golang.org/x/net/http2/hpack"
+)
+
+const (
+	http2StartLine = "PRI * HTTP/2.0"
+	http2Preface   = http2StartLine + "\r\n\r\nSM\r\n\r\n"
+
+	http2HeaderSize   = 9
+	http2InitialTable = 4096
+	maxHTTP2Headers   = 64 << 10 // bytes of a frame with headers, of one field, and of the table of HPACK
+)
+
+// The types of frames.
+const (
+	http2Data         = 0
+	http2Headers      = 1
+	http2Reset        = 3
+	http2Settings     = 4
+	http2PushPromise  = 5
+	http2Continuation = 9
+)
+
+// The flags of frames.
+const (
+	http2EndStream  = 0x01
+	http2EndHeaders = 0x04
+	http2Padded     = 0x08
+	http2Priority   = 0x20
+)
+
+// http2Decoder follows HTTP/2 without TLS, and so gRPC. Each stream is one request, however many messages it carries.
+type http2Decoder struct {
+	preface    string // the part that the client has yet to send
+	client     http2Side
+	server     http2Side
+	lastStream uint32
+	ids        map[uint32]int // of the requests, by stream
+}
+
+func newHTTP2Decoder(prefaceTaken int) *http2Decoder {
+	return &http2Decoder{preface: http2Preface[prefaceTaken:], ids: map[uint32]int{}}
+}
+
+func (d *http2Decoder) readClient(c *cursor) bool {
+	if d.preface != "" {
+		rest, isValid := strings.CutPrefix(d.preface, string(c.take(len(d.preface))))
+		d.preface = rest
+		if isValid {
+			c.skip()
+		}
+		return isValid
+	}
+	s := &d.client
+	if !s.read(c) || len(d.ids) >= maxPending {
+		return false
+	}
+	if !s.frame.isComplete || s.isInHeaders {
+		return true
+	}
+	switch {
+	case s.kind == http2Reset:
+		delete(d.ids, s.stream)
+	case s.kind == http2Headers && s.stream > d.lastStream:
+		if !isMethod(s.fields.method) {
+			return false
+		}
+		d.lastStream = s.stream
+		d.ids[s.stream] = c.request(s.fields.request())
+	}
+	c.skip()
+	return true
+}
+
+func (d *http2Decoder) readServer(c *cursor) bool {
+	s := &d.server
+	if !s.read(c) {
+		return false
+	}
+	if len(s.frame.header) < http2HeaderSize || s.isInHeaders {
+		return true
+	}
+	isResponse := s.kind == http2Data || s.kind == http2Reset || s.kind == http2Headers && !s.fields.isInterim
+	if !isResponse {
+		c.skip()
+		return true
+	}
+	isComplete := s.frame.isComplete && (s.endsStream || s.kind == http2Reset)
+	c.respond(d.ids[s.stream], isComplete)
+	if isComplete {
+		delete(d.ids, s.stream)
+	}
+	return true
+}
+
+// http2Side reads the frames of one direction. A CONTINUATION counts as a part of the frame before it.
+type http2Side struct {
+	frame frameReader
+	table *hpack.Decoder // nil before the first frame
+
+	kind        byte
+	stream      uint32
+	endsStream  bool
+	isInHeaders bool // fields is not yet complete
+	fields      http2Fields
+}
+
+// read takes a piece of a frame, and reports whether it is valid.
+func (s *http2Side) read(c *cursor) bool {
+	f := &s.frame
+	if !f.readHeader(c, http2HeaderSize) {
+		return true
+	}
+	length := int(binary.BigEndian.Uint32(f.header) >> 8)
+	kind, flags := f.header[3], f.header[4]
+	if s.table == nil {
+		if kind != http2Settings {
+			return false
+		}
+		s.table = hpack.NewDecoder(http2InitialTable, s.fields.note)
+		s.table.SetAllowedMaxDynamicTableSize(maxHTTP2Headers)
+		s.table.SetMaxStringLength(maxHTTP2Headers)
+	}
+	if kind != http2Continuation {
+		s.kind = kind
+		s.stream = binary.BigEndian.Uint32(f.header[5:]) &^ (1 << 31)
+		s.endsStream = flags&http2EndStream != 0
+		s.isInHeaders = kind == http2Headers || kind == http2PushPromise
+		s.fields = http2Fields{}
+	}
+	if !s.isInHeaders {
+		f.readBody(c, length, 0)
+		return true
+	}
+	if length > maxHTTP2Headers {
+		return false
+	}
+	return !f.readBody(c, length, length) || s.decodeFields(kind, flags, f.body)
+}
+
+func (s *http2Side) decodeFields(kind, flags byte, body []byte) bool {
+	start, end := 0, len(body)
+	if kind != http2Continuation && flags&http2Padded != 0 && len(body) > 0 {
+		start++
+		end -= int(body[0])
+	}
+	if kind == http2Headers && flags&http2Priority != 0 {
+		start += 5
+	}
+	if kind == http2PushPromise {
+		start += 4
+	}
+	if start > end {
+		return false
+	}
+	_, err := s.table.Write(body[start:end])
+	s.isInHeaders = flags&http2EndHeaders == 0
+	return err == nil && (s.isInHeaders || s.table.Close() == nil)
+}
+
+type http2Fields struct {
+	method    string
+	path      string
+	isGRPC    bool
+	isInterim bool
+}
+
+func (h *http2Fields) note(field hpack.HeaderField) {
+	switch field.Name {
+	case ":method":
+		h.method = field.Value
+	case ":path":
+		h.path = field.Value
+	case ":status":
+		h.isInterim = strings.HasPrefix(field.Value, "1")
+	case "content-type":
+		h.isGRPC = strings.HasPrefix(field.Value, "application/grpc")
+	}
+}
+
+func (h *http2Fields) request() (protocol string, r Request) {
+	isMethodPath := strings.HasPrefix(h.path, "/") && strings.Count(h.path, "/") == 2 && isAlphanumeric(h.path, "/._")
+	if !h.isGRPC || !isMethodPath {
+		return HTTP, httpRequest(h.method, h.path)
+	}
+	_, method, _ := strings.Cut(h.path[1:], "/")
+	isRead := strings.HasPrefix(method, "Get") || strings.HasPrefix(method, "List") || strings.HasPrefix(h.path, "/grpc.health.")
+	return GRPC, Request{Name: h.path, IsRead: isRead}
+}
