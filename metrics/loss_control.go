@@ -28,6 +28,18 @@ func (l *SeededLoss) isBlind(hasDiskFaults bool) bool {
 	return !l.Reported && !l.Impossible && (hasDiskFaults || !l.DataOutside)
 }
 
+// doubtAboutFix says why a replay could have passed in spite of its loss, or returns "". The control may be nil.
+func (l *SeededLoss) doubtAboutFix(hasDiskFaults bool) string {
+	switch {
+	case l == nil:
+	case l.isBlind(hasDiskFaults):
+		return l.Reason
+	case hasDiskFaults && l.UnsyncedOutside != "":
+		return fmt.Sprintf("a node relies on %q, which it never syncs, and no fault of a disk reaches outside {{.Dir}}", l.UnsyncedOutside)
+	}
+	return ""
+}
+
 // hasDiskFault reports whether a cycle relies on a fault that reaches only the folders of the nodes.
 func hasDiskFault(r Record) bool {
 	return r.Guarantees[synced] == Exercised || slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool {

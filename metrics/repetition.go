@@ -37,6 +37,11 @@ type Repetition struct {
 	Ignored    int        `json:"ignored"` // cycles that prove nothing
 	Needed     int        `json:"needed"`  // passes that make luck unlikely
 
+	// Varied counts the passes with another load or timing. They are not among Passed.
+	Varied int `json:"varied,omitempty"`
+	// ExcludedRate is the lowest fraction of failing cycles that Passed rules out, with a confidence of 95 %.
+	ExcludedRate float64 `json:"excluded_rate,omitempty"`
+
 	// Inconclusive means that a regression test should have run and proves nothing, so that its campaign cannot pass.
 	Inconclusive bool `json:"inconclusive,omitempty"`
 }
@@ -78,10 +83,10 @@ func addRepetitions(s *Summary, facts CampaignInfo, hasDiskFaults bool) {
 	if s.Verdict == Fail {
 		return
 	}
-	if control := s.LossControl; control != nil && control.isBlind(hasDiskFaults) && s.Replay.Outcome == Fixed {
+	if doubt := s.LossControl.doubtAboutFix(hasDiskFaults); doubt != "" && s.Replay.Outcome == Fixed {
 		s.Replay = new(*s.Replay)
 		s.Replay.Outcome = Unproven
-		s.Replay.Reason = "the description has changed, and " + control.Reason
+		s.Replay.Reason = "no cycle failed, but " + doubt
 	}
 	s.Notes = nil // they are about promises that a whole campaign should test
 	if s.Replay.Outcome == Fixed || s.Replay.Outcome == Unchanged {

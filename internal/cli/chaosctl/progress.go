@@ -161,9 +161,13 @@ func (p *progress) estimateReplayLocked(r metrics.Record) {
 	}
 	p.hasEstimate = true
 	needed := task.Needed()
+	tries := needed
+	for _, v := range task.Variations {
+		tries += v.Tries
+	}
 	clusters := max(p.campaign.Parallel, len(p.running)+1)
 	perTry := time.Duration(r.DurationMS*float64(time.Millisecond)) * time.Duration(1+len(task.Before))
-	estimate := perTry * time.Duration((needed-1+clusters-1)/clusters)
+	estimate := perTry * time.Duration((tries-1+clusters-1)/clusters)
 	p.printLocked(fmt.Sprintf("passes_needed=%d time_left=%v", needed, (estimate + time.Second - 1).Truncate(time.Second)))
 }
 

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -15,23 +16,50 @@ import (
 // fingerprint hashes what makes up the service of a plan, apart from its inputs that are no code. It needs the result of Preflight.
 func fingerprint(p *Plan) string {
 	parts := []string{p.Service.Name, p.Version, p.Definition, p.Compose, p.Upgrade.To}
-	credentials := p.Credentials()
+	settings := publicSettings(p)
 	for _, s := range p.Service.Settings {
-		value := valueOf(p, s.Name, s.Default)
-		if _, isSecret := p.Secrets[s.Name]; !isSecret && !credentials.InVar(s.Name, value) { // a password could be guessed from the hash
+		if value, isPublic := settings[s.Name]; isPublic {
 			parts = append(parts, s.Name+"="+value)
 		}
 	}
+	return hashWithCode(p, p.Definition, parts)
+}
+
+// partFingerprints is fingerprint for each of the descriptionParts.
+func partFingerprints(p *Plan) (service, judging string) {
+	parts := splitDescription(p.Definition, publicSettings(p))
+	return hashWithCode(p, parts.service, []string{p.Version, parts.service, p.Compose, p.Upgrade.To}), hashText(p, parts.judging)
+}
+
+// publicSettings leaves out passwords, which could be guessed from a hash.
+func publicSettings(p *Plan) map[string]string {
+	settings := map[string]string{}
+	credentials := p.Credentials()
+	for _, s := range p.Service.Settings {
+		value := valueOf(p, s.Name, s.Default)
+		if _, isSecret := p.Secrets[s.Name]; !isSecret && !credentials.InVar(s.Name, value) {
+			settings[s.Name] = value
+		}
+	}
+	return settings
+}
+
+// hashWithCode hashes some parts together with the images of a plan, and the code that belongs to a text of its description.
+func hashWithCode(p *Plan, description string, parts []string) string {
 	for _, pin := range p.Images {
 		parts = append(parts, pin.ID.String())
 	}
 	code := map[string]bool{}
-	for path, info := range existingInputs(p) {
+	for path, info := range existingInputs(p, description) {
 		if isCode(info) {
 			code[reproducer.Hash(path)] = true
 		}
 	}
-	text := strings.Join(append(parts, slices.Sorted(maps.Keys(code))...), "\x00")
+	return hashText(p, strings.Join(append(parts, slices.Sorted(maps.Keys(code))...), "\x00"))
+}
+
+// hashText gives the same hash wherever the description of a plan lies.
+func hashText(p *Plan, text string) string {
 	if p.Folder != "" {
 		text = strings.ReplaceAll(text, p.Folder, "")
 	}
@@ -44,8 +72,11 @@ const maxNamedInputs = 20
 // identify lets a later replay of a reproducer tell whether the service of a plan has changed.
 func identify(s *reproducer.System, p *Plan) {
 	s.Fingerprint = fingerprint(p)
+	if p.Definition != "" {
+		s.ServiceHash, s.JudgingHash = partFingerprints(p)
+	}
 	s.Inputs = nil
-	inputs := existingInputs(p)
+	inputs := existingInputs(p, p.Definition)
 	for _, path := range slices.Sorted(maps.Keys(inputs)) {
 		relative, isBeside := strings.CutPrefix(path, p.Folder+string(os.PathSeparator))
 		if isBeside && !isCode(inputs[path]) && inputs[path].ModTime().Before(p.startedAt) && len(s.Inputs) < maxNamedInputs {
@@ -54,10 +85,22 @@ func identify(s *reproducer.System, p *Plan) {
 	}
 }
 
-// seemsUnchanged reports whether a plan has the service of a reproducer. Files of earlier releases do not say.
-func seemsUnchanged(s reproducer.System, p *Plan) bool {
+// compareWithFailed tells the task of a replay what has changed since its reproducer was written. Files of earlier releases say less.
+func compareWithFailed(p *Plan) {
+	s := p.replayed.failed
 	hasChanged := func(r reproducer.Reference) bool {
 		return !filepath.IsLocal(r.Path) || reproducer.Hash(filepath.Join(p.Folder, r.Path)) != r.SHA256
 	}
-	return s.Fingerprint != "" && !slices.ContainsFunc(s.Inputs, hasChanged) && s.Fingerprint == fingerprint(p)
+	if s.Fingerprint == "" || slices.ContainsFunc(s.Inputs, hasChanged) {
+		return
+	}
+	p.Repeat.SeemsUnchanged = s.Fingerprint == fingerprint(p)
+	if p.Repeat.SeemsUnchanged || s.ServiceHash == "" || !p.Place.IsDisposable() {
+		return
+	}
+	service, judging := partFingerprints(p)
+	p.Repeat.SeemsUnchanged = service == s.ServiceHash
+	if p.Repeat.SeemsUnchanged && judging != s.JudgingHash {
+		p.Repeat.Weakening = cmp.Or(p.Repeat.Weakening, onlyJudgingChanged)
+	}
 }

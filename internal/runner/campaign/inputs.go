@@ -31,13 +31,13 @@ var (
 	pathWord   = regexp.MustCompile(`[\pL\d_./+-]+`)
 )
 
-// inputsOf returns the programs of a plan, the files that its description and its settings name, and the code in its folder.
-func inputsOf(p *Plan) []string {
+// inputsOf returns the programs of a plan, the files that a text of its description and its settings name, and the code in its folder.
+func inputsOf(p *Plan, definition string) []string {
 	paths := []string{p.Binary, p.NextBinary}
 	if p.Definition == "" {
 		return paths
 	}
-	text := strings.Join(append(slices.Collect(maps.Values(p.Set)), p.Definition, p.Compose), " ")
+	text := strings.Join(append(slices.Collect(maps.Values(p.Set)), definition, p.Compose), " ")
 	words := pathWord.FindAllString(text, -1)
 	slices.Sort(words)
 	for _, word := range slices.Compact(words) {
@@ -83,9 +83,9 @@ func codeIn(folder string) (paths []string) {
 }
 
 // existingInputs returns those of inputsOf that may be hashed.
-func existingInputs(p *Plan) map[string]fs.FileInfo {
+func existingInputs(p *Plan, definition string) map[string]fs.FileInfo {
 	existing := map[string]fs.FileInfo{}
-	for _, path := range inputsOf(p) {
+	for _, path := range inputsOf(p, definition) {
 		info, err := os.Stat(path)
 		if err == nil && info.Mode().IsRegular() && info.Size() <= maxInputBytes && !isSecretFile(p, path) {
 			existing[path] = info
@@ -101,7 +101,7 @@ func storeInputs(p *Plan) error {
 		return err
 	}
 	hashes := map[string]string{}
-	for path, info := range existingInputs(p) {
+	for path, info := range existingInputs(p, p.Definition) {
 		if isCode(info) || info.ModTime().Before(p.startedAt) {
 			hashes[path] = reproducer.Hash(path)
 		}
@@ -173,7 +173,7 @@ func storedInputs(p *Plan) map[string]string {
 		return hashes
 	}
 	hashes[p.Binary] = "" // it may be gone
-	for _, path := range inputsOf(p) {
+	for _, path := range inputsOf(p, p.Definition) {
 		switch info, err := os.Stat(path); {
 		case err != nil, !isCode(info):
 		case info.ModTime().After(p.startedAt):

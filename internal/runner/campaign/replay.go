@@ -67,6 +67,9 @@ func ReplayCampaign(base runner.Registry, stored *Plan, s Selection, user Reques
 	isOutOfSight := !p.Place.IsDisposable() || len(p.Hosts) > 0 && !filepath.IsAbs(p.Binary) || user.System != "" && len(p.Service.Images) > 0
 	p.Repeat.Opening = opening
 	p.Repeat.IsUnchanged = len(changes) == 0 && !isOutOfSight
+	if !isOutOfSight && hasOnlyJudgingChanged(stored, p) {
+		p.Repeat.Weakening = cmp.Or(p.Repeat.Weakening, onlyJudgingChanged)
+	}
 	return p, nil
 }
 
@@ -126,7 +129,9 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	task.Weakening = task.Claim.Weakening(f.Best.Quorum, p.MaxRecovery)
 	task.MinPasses = repeat.MinReplayPasses
 	task.MaxTries = user.Cycles
-	if !p.Place.IsDisposable() {
+	if p.Place.IsDisposable() {
+		task.Variations = variationsOf(f, task, p)
+	} else {
 		task.MaxTries = max(user.Cycles, 1)
 	}
 	if _, err := os.Stat(f.File.Path); err == nil {
@@ -147,10 +152,21 @@ func (f *Failure) repeatIn(p *Plan, user Request) error {
 	}
 	p.Cycles = runner.MaxCycles // the task counts them
 	p.FailFast = false
-	// A loss may be out of sight of another description.
-	p.ControlsLoss = f.File.Disk != "" && p.Definition != "" && reproducer.Hash(descriptionPath(p)) != f.File.System.Description.SHA256
+	// A loss may be out of sight of another description, or the program may have moved its data.
+	p.ControlsLoss = f.File.Disk != "" && p.Definition != ""
 	p.Known = f.otherKnown(p.Known)
 	return nil
+}
+
+// variationsOf returns those variations of a failure that suit a plan, and differ from the cycles of its task.
+func variationsOf(f *Failure, own repeat.Task, p *Plan) (all []repeat.Variation) {
+	for _, v := range f.Best.Variations() {
+		varied, err := taskOf(f.File, v.Case, p.Plan)
+		if err == nil && varied.Schedule != own.Schedule {
+			all = append(all, repeat.Variation{Name: v.Name, Schedule: varied.Schedule, Tries: v.Tries})
+		}
+	}
+	return all
 }
 
 // otherKnown returns the known failures without this one.

@@ -93,7 +93,7 @@ func (p *Plan) Run(ctx context.Context, o Options) (result runner.Result, err er
 	}
 	isResumed := p.isStored
 	if p.Repeat != nil && !isResumed {
-		p.Repeat.SeemsUnchanged = seemsUnchanged(p.replayed.failed, p)
+		compareWithFailed(p)
 	}
 	lock, err := p.Begin()
 	if err != nil {

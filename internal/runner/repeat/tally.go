@@ -3,6 +3,7 @@ package repeat
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"chaosctl/metrics"
@@ -17,26 +18,36 @@ const (
 	minSubstitutePasses = 4
 )
 
-// variant counts the tries of the schedule, or of a group of substitutes.
+// variant counts the tries of the schedule, of a variation, or of a group of substitutes.
 type variant struct {
 	schedules []string // that take turns
 	patience  int
-	needed    int // passes
+	needed    int    // passes, or tries of a variation
+	variation string // its name, if it is one
 
 	started, passed, ignored int
 }
 
 func (v *variant) isGivenUp() bool { return v.passed == 0 && v.ignored >= v.patience }
 
+func (v *variant) isDone() bool {
+	if v.variation != "" { // its faults may seldom have an effect
+		return v.passed+v.ignored >= v.needed || v.isGivenUp()
+	}
+	return v.passed >= v.needed
+}
+
 // Tally counts the cycles of a task. It is not safe for concurrent use.
 type Tally struct {
-	task     Task
-	find     func(metrics.Record) (metrics.Symptom, bool)
-	variants []*variant // the schedule comes first
+	task       Task
+	find       func(metrics.Record) (metrics.Symptom, bool)
+	variants   []*variant // the schedule comes first
+	variations []*variant
 
 	same, others  int // failures
 	missed        int // counted cycles that would prove nothing without their failure
 	first         Failure
+	failedIn      string // the variation that had the first failure, if any
 	otherTitle    string // of the last other failure
 	missingEffect string // in the last cycle of the schedule that lacked one
 	objection     string // against the last cycle that proved nothing for another reason
@@ -80,12 +91,19 @@ func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *
 			schedules: group, patience: substitutePatience, needed: max(own.needed, minSubstitutePasses*len(group)),
 		})
 	}
+	for _, v := range task.Variations {
+		t.variations = append(t.variations, &variant{
+			schedules: []string{v.Schedule}, patience: substitutePatience, needed: v.Tries, variation: v.Name,
+		})
+	}
 	return t
 }
 
+func (t *Tally) all() []*variant { return slices.Concat(t.variants, t.variations) }
+
 // Tries returns the number of tries that have begun.
 func (t *Tally) Tries() (tries int) {
-	for _, v := range t.variants {
+	for _, v := range t.all() {
 		tries += max(v.started, v.passed+v.ignored) // a resumed campaign has not started its records
 	}
 	return max(tries, t.same+t.others)
@@ -107,7 +125,11 @@ func (t *Tally) live() []*variant {
 
 // open returns the variants that need more passes.
 func (t *Tally) open() []*variant {
-	return slices.DeleteFunc(slices.Clone(t.live()), func(v *variant) bool { return v.passed >= v.needed })
+	open := slices.Clone(t.live())
+	if t.variants[0].passed >= t.task.MinPasses {
+		open = append(open, t.variations...)
+	}
+	return slices.DeleteFunc(open, (*variant).isDone)
 }
 
 // CyclesPerTry returns the number of schedules that Next returns.
@@ -132,7 +154,7 @@ func (t *Tally) Has(r metrics.Record) bool {
 }
 
 func (t *Tally) variantOf(r metrics.Record) *variant {
-	for _, v := range t.variants {
+	for _, v := range t.all() {
 		if slices.Contains(v.schedules, r.FaultSpec) {
 			return v
 		}
@@ -163,6 +185,7 @@ func (t *Tally) AddOpening(r metrics.Record, isLast bool) {
 func (t *Tally) add(v *variant, r metrics.Record) {
 	symptom, isSame := t.find(r)
 	missingEffect := MissingEffect(r)
+	hadFailed := t.hasFailed()
 	t.weakening = cmp.Or(t.weakening, Weakening(r))
 	switch {
 	case isSame:
@@ -193,6 +216,9 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 	default:
 		v.passed++
 	}
+	if v != nil && !hadFailed && t.hasFailed() {
+		t.failedIn = v.variation
+	}
 	if !r.Interrupted && t.task.hasMissed(r) {
 		t.missed++
 	}
@@ -201,7 +227,7 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 // cycles returns the number of cycles that have ended a try.
 func (t *Tally) cycles() int {
 	cycles := t.same + t.others
-	for _, v := range t.variants {
+	for _, v := range t.all() {
 		cycles += v.passed + v.ignored
 	}
 	return cycles
@@ -225,6 +251,12 @@ func (t *Tally) Result(hasEndedEarly bool) metrics.Repetition {
 	for _, v := range t.live() {
 		r.Needed += v.needed
 	}
+	for _, v := range t.variations {
+		r.Varied += v.passed
+	}
+	if r.Passed > 0 && t.same+t.others == 0 {
+		r.ExcludedRate = excludedRate(r.Passed)
+	}
 	r.Outcome, r.Reason = t.judge(r, hasEndedEarly)
 	return r
 }
@@ -232,9 +264,14 @@ func (t *Tally) Result(hasEndedEarly bool) metrics.Repetition {
 func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurrence, string) {
 	cycles := t.cycles()
 	earlier := fmt.Sprintf("it had failed in %d of %d", t.task.Rate.Failed, t.task.Rate.Cycles)
+	excluded := fmt.Sprintf("the passes rule out that %.0f %% or more of such cycles still fail", math.Ceil(100*r.ExcludedRate))
 	switch {
 	case t.task.Skipped != nil:
 		return t.task.Skipped.Outcome, t.task.Skipped.Reason
+	case t.same > 0 && t.failedIn != "":
+		return metrics.SameFailure, fmt.Sprintf("the same failure happened again %s, after %d cycles had passed", t.failedIn, r.Passed)
+	case t.failedIn != "":
+		return metrics.OtherFailure, fmt.Sprintf("a different failure happened %s: %s", t.failedIn, t.otherTitle)
 	case t.same > 0:
 		return metrics.SameFailure, fmt.Sprintf("the same failure happened again, in %d of %d cycles", t.same, cycles)
 	case t.others > 0:
@@ -247,12 +284,19 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 		return metrics.Unproven, "no cycle was conclusive: " + t.objection
 	case t.task.IsUnchanged:
 		return metrics.Unproven, fmt.Sprintf("the failure did not recur in %d cycles, but nothing has changed that could have fixed it", cycles)
+	case len(t.open()) > 0 && t.open()[0].variation != "":
+		return metrics.Unproven, fmt.Sprintf("%d cycles passed, but a fix must also pass %s: allow more time or cycles", r.Passed, t.open()[0].variation)
 	case len(t.open()) > 0 || hasEndedEarly:
 		return metrics.Unproven, fmt.Sprintf("%d cycles passed, which may be luck: %s, so a fix needs %d", r.Passed, earlier, r.Needed)
 	case t.task.SeemsUnchanged:
 		return metrics.Unchanged, fmt.Sprintf("%d cycles passed, but nothing that chaosctl can see has changed since the failure; %s", r.Passed, earlier)
 	case t.variants[0].isGivenUp():
-		return metrics.Fixed, fmt.Sprintf("fixed: the step that was hit is gone, and %d cycles passed at the other steps that replace it; %s", r.Passed, earlier)
+		return metrics.Fixed, fmt.Sprintf("fixed: the step that was hit is gone, and %d cycles passed at the other steps that replace it; %s; %s",
+			r.Passed, earlier, excluded)
 	}
-	return metrics.Fixed, fmt.Sprintf("fixed: %d cycles passed; %s, so the chance of luck is below 1 %%", r.Passed, earlier)
+	varied := ""
+	if r.Varied > 0 {
+		varied = fmt.Sprintf(", and %d varied ones", r.Varied)
+	}
+	return metrics.Fixed, fmt.Sprintf("fixed: %d cycles passed%s; %s; %s", r.Passed, varied, earlier, excluded)
 }

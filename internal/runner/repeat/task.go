@@ -23,6 +23,9 @@ type Task struct {
 	Schedule string   `json:"schedule"`
 	// Substitutes aim at other steps of the program. They run if the schedule has no effect. Those of one group take turns.
 	Substitutes [][]string `json:"substitutes,omitempty"`
+	// Variations run once the schedule has MinPasses. None may fail, but the rate of the failure is unknown for them, so their passes
+	// do not count against luck.
+	Variations []Variation `json:"variations,omitempty"`
 
 	Rate      Rate `json:"rate"`
 	MinPasses int  `json:"min_passes,omitempty"` // even if the rate needs fewer
@@ -44,6 +47,13 @@ type Task struct {
 	NeedsContained bool `json:"-"`
 	// Skipped is the result of a task that cannot run.
 	Skipped *metrics.Repetition `json:"skipped,omitempty"`
+}
+
+// Variation is a schedule that may show a failure which half a fix has made rare.
+type Variation struct {
+	Name     string `json:"name"` // such as "under more load"
+	Schedule string `json:"schedule"`
+	Tries    int    `json:"tries"`
 }
 
 // Rate says how often a schedule has failed.
@@ -71,6 +81,9 @@ func (r Rate) passesForFix() int {
 	}
 	return passes
 }
+
+// excludedRate returns the lowest rate of failures that some passes in a row rule out. For 11 passes, that is 24 %.
+func excludedRate(passes int) float64 { return 1 - math.Pow(1-confidence, 1/float64(passes)) }
 
 // Needed returns the number of passes that show a fix.
 func (t Task) Needed() int {

@@ -60,6 +60,9 @@ type System struct {
 
 	// Fingerprint is a hash of the description, the settings, the images and the code, wherever they lie.
 	Fingerprint string `yaml:"fingerprint,omitempty"`
+	// ServiceHash is Fingerprint without the parts of the description that only judge the service. JudgingHash has those parts.
+	ServiceHash string `yaml:"service_hash,omitempty"`
+	JudgingHash string `yaml:"judging_hash,omitempty"`
 	// Inputs are the other files beside the description that it names, without those that the service has written.
 	Inputs []Reference `yaml:"inputs,omitempty"`
 }

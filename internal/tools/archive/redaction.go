@@ -149,6 +149,8 @@ func (r *redaction) reproducer(f reproducer.File) reproducer.File {
 	f.System.Set = set
 	f.System.Inputs = nil // the hash of a small file may give away a secret that the archive lacks
 	f.System.Fingerprint = ""
+	f.System.ServiceHash = ""
+	f.System.JudgingHash = ""
 	f.System.Version = r.text(f.System.Version, secret.Prose)
 	f.Title = r.text(f.Title, secret.Prose)
 	f.Signature = metrics.Signature(r.text(string(f.Signature), secret.Prose))
