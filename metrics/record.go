@@ -114,6 +114,9 @@ type Record struct {
 
 	StarvedRepeats int `json:"starved_repeats,omitempty"` // as in history.CycleInfo
 
+	// UnconfirmedFailure is the title of a failure for which the cycle was running again when it was interrupted.
+	UnconfirmedFailure string `json:"unconfirmed_failure,omitempty"`
+
 	Symptoms []Symptom `json:"failures,omitzero"` // as stored; Failures also serves records without them
 }
 

@@ -44,7 +44,8 @@ type Summary struct {
 
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all cycles
 
-	StarvedRepeats int `json:"starved_repeats,omitempty"` // of all cycles
+	StarvedRepeats int           `json:"starved_repeats,omitempty"` // of all cycles
+	Unconfirmed    []Unconfirmed `json:"unconfirmed,omitempty"`
 
 	Failures      []Failure      `json:"failures,omitempty"` // the worst and clearest first, and known ones last
 	Known         []KnownSummary `json:"known,omitempty"`

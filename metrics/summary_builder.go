@@ -34,6 +34,7 @@ type CampaignInfo struct {
 	Program     string
 	Replay      *Repetition
 	Regressions []Repetition
+	Unconfirmed []Unconfirmed
 	Reproduced  []Failure // of the stored summary, with their reproducers
 }
 
@@ -167,6 +168,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	applyLossControl(&s, b.hasDiskFaults)
 	b.excuses.summarize(&s)
 	b.repeats.summarize(&s)
+	addUnconfirmed(&s, facts.Unconfirmed)
 	addRepetitions(&s, facts, b.hasDiskFaults)
 	b.responses.summarize(&s)
 	s.OverallPass = s.Verdict == Pass

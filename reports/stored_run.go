@@ -154,6 +154,7 @@ func (r *StoredRun) readFacts() error {
 	r.Facts.Program = string(s.Program)
 	r.Facts.Replay = s.Replay
 	r.Facts.Regressions = s.Regressions
+	r.Facts.Unconfirmed = s.Unconfirmed
 	r.Facts.Reproduced = s.reproduced(r.Path)
 	if config.SeedLoss && s.SeededLoss == nil {
 		r.Facts.SeededLoss = &metrics.SeededLoss{Reason: "the run has no result for it"}

@@ -29,10 +29,11 @@ type storedSummary struct {
 	Stopped     string              `json:"stopped"`
 	Config      json.RawMessage     `json:"config"`
 
-	Program     storedText           `json:"program"`
-	Replay      *metrics.Repetition  `json:"replay"`
-	Regressions []metrics.Repetition `json:"regressions"`
-	Failures    json.RawMessage      `json:"failures"`
+	Program     storedText            `json:"program"`
+	Replay      *metrics.Repetition   `json:"replay"`
+	Regressions []metrics.Repetition  `json:"regressions"`
+	Unconfirmed []metrics.Unconfirmed `json:"unconfirmed"`
+	Failures    json.RawMessage       `json:"failures"`
 }
 
 // ReproducersFolder holds the reproducers of a campaign.

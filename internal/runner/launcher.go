@@ -161,8 +161,10 @@ func withoutBlocking(emit func(event.Event)) func(event.Event) {
 }
 
 func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPointRunner) {
+	limited, cancel := s.withCutoff(ctx)
+	defer cancel()
 	if s.SeedLoss {
-		loss := r.CheckSeededLoss(ctx)
+		loss := r.CheckSeededLoss(limited)
 		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
 		return
 	}
@@ -173,9 +175,9 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPoi
 		}
 		var result cycle.Result
 		if r.Schedule.CrashPoints > 0 {
-			result = runCrashPoints(ctx, s.plan, r, number)
+			result = runCrashPoints(limited, s.plan, r, number)
 		} else {
-			result = r.Run(ctx, number, s.Campaign.firstAttempt())
+			result = r.Run(limited, number, s.Campaign.firstAttempt())
 		}
 		result.Record.Purpose = s.Purpose
 		r.Emit(event.Event{Type: event.CycleFinished, Fault: r.Schedule.Name, Cycle: number, Record: &result.Record, History: result.History})
@@ -205,8 +207,8 @@ func (s Shard) advance(r *cycle.Runner, number int) {
 	default:
 		r.Observes = profile.Nothing
 	}
-	if search := s.Campaign.Search; search != nil && search.Replayed == nil && s.Purpose == "" {
-		r.Deadline = s.Until
+	if s.Campaign.isSearch() && s.Purpose == "" {
+		r.Deadline = s.lastStart(number)
 	}
 	r.Patient = s.Purpose != "" && number == s.Last
 	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"time"
 
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/wait"
@@ -12,6 +13,7 @@ import (
 // lossSource has one try, the control that shows whether the checkers would notice a loss.
 type lossSource struct {
 	plan  *Plan
+	limit *timeLimit
 	batch *batch // ends at an interrupt, or when a failure makes the control needless
 
 	isNeeded   bool
@@ -21,17 +23,35 @@ type lossSource struct {
 }
 
 // newLossSource lets the control of a sequential test begin at once, because that test may decide after any cycle.
-func newLossSource(p *Plan, interrupt <-chan struct{}) *lossSource {
+func newLossSource(p *Plan, limit *timeLimit, interrupt <-chan struct{}) *lossSource {
 	stopping, cancel := context.WithCancel(context.Background())
 	wait.AfterFunc(stopping, interrupt, cancel)
-	return &lossSource{plan: p, batch: newBatch(stopping, cancel), isNeeded: p.SeedLoss || p.ControlsLoss && p.StopWhen != "" && p.Guarantees.Durable}
+	return &lossSource{
+		plan: p, limit: limit, batch: newBatch(stopping, cancel),
+		isNeeded: p.SeedLoss || p.ControlsLoss && p.StopWhen != "" && p.Guarantees.Durable,
+	}
 }
 
 // comesFirst reports whether the control takes the next free cluster. Otherwise it follows the cycles, whose failure would spare it.
-// A search on several clusters would only end later by that.
+// A search on several clusters would only end later by that. One on a single cluster waits for a third of its time, in which it
+// finds the most failures.
 func (s *lossSource) comesFirst() bool {
 	p := s.plan
-	return p.SeedLoss || p.StopWhen != "" || p.Search != nil && (p.Search.Elastic || p.Parallel > 1)
+	isLate := time.Until(s.limit.deadline) < p.For-p.For/3
+	return p.SeedLoss || p.StopWhen != "" || p.Search != nil && (p.Search.Elastic || p.Parallel > 1 || isLate)
+}
+
+// earlyLoss has the try of a lossSource while that comes first.
+type earlyLoss struct {
+	noFeedback
+	loss *lossSource
+}
+
+func (e earlyLoss) next() *try {
+	if !e.loss.comesFirst() {
+		return nil
+	}
+	return e.loss.next()
 }
 
 func (s *lossSource) next() *try {
@@ -41,6 +61,9 @@ func (s *lossSource) next() *try {
 	s.result = &metrics.SeededLoss{Reason: "the shard of the control for losses ended without a result"}
 	shard := s.plan.shard(0, 0)
 	shard.SeedLoss = true
+	if s.plan.isSearch() {
+		shard.Until = s.limit.deadline
+	}
 	shard.Label = "control"
 	shard.LossWorkload = s.workload
 	return &try{Shard: shard}

@@ -43,12 +43,9 @@ type Result struct {
 func Run(ctx context.Context, p *Plan, o Options) (Result, error) {
 	r := newRun(p, o)
 	defer r.cancel()
-	r.loss = newLossSource(p, o.Stop)
+	r.loss = newLossSource(p, &r.limit, o.Stop)
 	defer r.loss.batch.cancel()
-	r.campaign = order{newSource(p, r.pool, &r.limit), r.loss}
-	if r.loss.comesFirst() {
-		r.campaign = order{r.loss, newSource(p, r.pool, &r.limit)}
-	}
+	r.campaign = order{earlyLoss{loss: r.loss}, newSource(p, r.pool, &r.limit), r.loss}
 	if err := r.resume(); err != nil {
 		return Result{}, fmt.Errorf("read the finished cycles: %w", err)
 	}
@@ -138,6 +135,10 @@ func (r *run) handle(e event.Event) error {
 	if _, hasRecord := r.results.hasFailed[idOf(*e.Record)]; hasRecord {
 		return r.revise(e)
 	}
+	if r.isCutOff(*e.Record) {
+		r.results.cutoff.interrupted = append(r.results.cutoff.interrupted, *e.Record)
+		return nil
+	}
 	r.campaign.add(e.Record)
 	if err := r.options.Handle(e); err != nil {
 		return err
@@ -186,4 +187,9 @@ func (r *run) handleFailure(record metrics.Record) {
 // already known. Such a cycle has nothing to report.
 func (r *run) isSuperfluous(record metrics.Record) bool {
 	return record.Interrupted && record.Verdict != metrics.Fail && (r.endedBy(event.EnoughEvidence) || r.endedBy(event.FailedFast))
+}
+
+// isCutOff reports whether the end of a search has left a cycle without a verdict. A failure or an error stands.
+func (r *run) isCutOff(record metrics.Record) bool {
+	return record.Interrupted && record.Verdict == metrics.Inconclusive && r.plan.isSearch() && r.limit.isOver() && !r.isStopping()
 }

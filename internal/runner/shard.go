@@ -95,7 +95,7 @@ func (s Shard) runnerOf(number int) *cycle.Runner {
 
 // continues reports whether another cycle follows the given one.
 func (s Shard) continues(number int) bool {
-	return number < s.Last && (s.Until.IsZero() || time.Now().Before(s.Until))
+	return number < s.Last && (s.Until.IsZero() || time.Now().Before(s.lastStart(number+1)))
 }
 
 // scheduleOf returns the schedule of a cycle. A generated one is named after its first fault.

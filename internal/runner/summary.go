@@ -17,6 +17,7 @@ type results struct {
 	hasFailed        map[cycleID]bool // for each cycle: whether it has a failure that is not known
 	regressionCycles int
 	records          metrics.SummaryBuilder
+	cutoff           cutoff
 	test             *metrics.SequentialTestRun // nil without --stop-when
 }
 
@@ -32,6 +33,7 @@ func (r *results) reset() {
 func (r *results) add(record metrics.Record) *event.StopReason {
 	r.hasFailed[idOf(record)] = isNewFailure(record)
 	r.records.Add(record)
+	r.cutoff.addFinished(record)
 	if record.Purpose == metrics.ForRegression {
 		r.regressionCycles++
 	}
@@ -65,6 +67,7 @@ func (r *results) summary(b *batch, s source) metrics.Summary {
 	if p.For > 0 { // no number of cycles was planned
 		facts.Planned = len(r.hasFailed)
 	}
+	facts.Unconfirmed = r.cutoff.unconfirmed()
 	s.report(&facts)
 	return summarize(p, &r.records, facts)
 }

@@ -77,7 +77,7 @@ func (env Env) runFlags() []cli.Flag {
 		nodesFlag(),
 		&cli.IntFlag{Name: flagQuorum, DefaultText: ofSystem("a majority"), Usage: "expect each acknowledged write on `W` nodes; this configures built-in systems, but no described service"},
 		&cli.IntFlag{Name: flagCycles, Value: runner.DefaultCycles, DefaultText: ofSystem(runner.DefaultCycles) + "; no limit with a time limit or the search", Usage: "run `N` cycles per fault, or in all if there is a time limit"},
-		&cli.DurationFlag{Name: flagFor, Aliases: []string{"max-duration"}, DefaultText: "10m for the search without a number of cycles, else no limit", Usage: "run cycles for `DURATION`, and start none after that"},
+		&cli.DurationFlag{Name: flagFor, Aliases: []string{"max-duration"}, DefaultText: "10m for the search without a number of cycles, else no limit", Usage: "run cycles for `DURATION`, and start none after that; a search ends within 30s more"},
 		&cli.IntFlag{Name: flagReuse, Value: 1, DefaultText: ofSystem(1) + fmt.Sprintf("; %d for the search", search.MaxCycles), Usage: "run up to `N` cycles on one cluster, each with keys of its own; a cycle that does not pass ends its cluster"},
 		&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload) + "; the search varies it", Usage: "run `WORKLOAD`: " + strings.Join(env.Registry.WorkloadNames(), ", ")},
 		&cli.Float64Flag{

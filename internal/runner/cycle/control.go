@@ -109,7 +109,7 @@ func (r *Runner) failsWithoutRules(ctx context.Context, p *plan) bool {
 	trial.Deadline = time.Time{}
 	trial.control.Filter = diskcalls.WithoutRules
 	result, _ := trial.attempt(ctx, p.number, p.attempt, 0, false)
-	return hasFailed(result.Record)
+	return hasFailed(result.Record) || result.Record.Interrupted // then the failure is not confirmed either
 }
 
 // repeatWithControl runs an attempt again, without a profile. Its result replaces that of the first run.

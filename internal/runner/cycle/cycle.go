@@ -69,7 +69,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,
-		lastPoll: map[pollKey]history.Observation{},
+		liveness: c.liveness, lastPoll: map[pollKey]history.Observation{},
 	}
 	c.leaks = &leakChecker{rec: rec, nodes: nodes, load: c.load, usage: c.usage, settler: c.settler}
 	c.rereader = &rereader{plan: p, rec: rec, nodes: nodes, observer: c.observer, earlierRows: &d.rows}

@@ -100,7 +100,7 @@ func pauseAfter(e history.Evaluation) time.Duration {
 }
 
 // finish waits for the invariants that hold eventually. Then it evaluates the others on the final state. In an outage, it repeats
-// no request that has failed.
+// no request that has failed, and does not wait beyond the end of a search.
 func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	if len(a.rec.history.Invariants) == 0 {
 		return nil
@@ -115,7 +115,9 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	a.rec.updateExcused()
 	a.isFinal.Store(true)
 	a.plan.expireLogins()
-	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool { return e.Holds || isInOutage && e.Error != "" })
+	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool {
+		return e.Holds || e.Waited > 0 || isInOutage && (e.Error != "" || a.plan.isOverdue())
+	})
 	a.stop()
 	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
 	return a.nodes.checkExits()
@@ -157,11 +159,27 @@ func (a *audit) nodesOf(v history.Invariant) []int {
 
 func (a *audit) evaluate(ctx context.Context, index int, name string, node int) history.Evaluation {
 	e := a.ask(ctx, name, node, time.Time{})
+	if e.Final && !e.Holds && a.plan.isHurried {
+		e.Waited = a.waitedBefore(index, e)
+	}
 	isEvidence := e.Error == "" || e.Final && ctx.Err() == nil
 	if isEvidence {
 		a.record(index, e)
 	}
 	return e
+}
+
+// waitedBefore returns how long an invariant has been awaited at a final evaluation, if it has had its limit already, or else 0.
+// The search injects no fault after an overdue invariant, so both are one wait.
+func (a *audit) waitedBefore(index int, final history.Evaluation) (waited time.Duration) {
+	a.rec.withHistory(func(h *history.History) {
+		for _, e := range h.Invariants[index].Evaluations {
+			if e.Node == final.Node && e.Waited > 0 && e.IsBroken() == final.IsBroken() && h.UndisturbedFrom(final.Began) <= e.Began {
+				waited = e.Waited + final.Began - e.Began
+			}
+		}
+	})
+	return waited
 }
 
 // ask evaluates an invariant without recording that. It may leave out the operations that began before a time.

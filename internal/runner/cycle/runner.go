@@ -199,7 +199,14 @@ func (r *Runner) attempt(ctx context.Context, number, attempt, starvedRepeats in
 		}
 		result.Record.Notes = append(result.Record.Notes, tmpNotes(tmp, c.logs.saysCrossDevice)...)
 	}
-	again := func() (Result, bool) { return r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat) }
+	failures := result.Record.Failures()
+	again := func() (Result, bool) {
+		second, repeat := r.attempt(ctx, number, attempt, starvedRepeats, mayRepeat)
+		if second.Record.Interrupted && len(failures) > 0 {
+			second.Record.UnconfirmedFailure = failures[0].Title
+		}
+		return second, repeat
+	}
 	if r.fallBackToDrive(ctx, c, result.Record) {
 		return again()
 	}

@@ -11,7 +11,7 @@ import (
 
 // stallTimeout ends the wait for agreement if no node has changed for this long and the nodes cannot agree any more. That is so
 //   - if no running node has an acknowledged write, which another node would need,
-//   - if a node did not restart,
+//   - if a node did not restart, or cannot be read after a chain has proven its outage,
 //   - if the primary was killed and the service has no automatic failover, or
 //   - if an earlier cycle has waited for the full limit without success.
 //
@@ -25,6 +25,7 @@ type settler struct {
 	nodes    *nodeSet
 	load     *loadDriver
 	observer *observer
+	liveness *livenessChecker
 	lasting  *lastingFaults
 	past     *pastCycles
 
@@ -138,7 +139,8 @@ func (s *settler) assess(w *settling, began time.Duration) (isOver, isLate bool)
 	if began >= w.deadline && !mayBecomeReadable {
 		return true, true
 	}
-	cannotAgree := state == load.Lost || isDown || s.past.hasSettleTimedOut
+	staysUnreadable := anyUnreadable(w.last) && s.liveness.endsInOutage()
+	cannotAgree := state == load.Lost || isDown || staysUnreadable || s.past.hasSettleTimedOut
 	return cannotAgree && !mayRecover && unchanged >= stallTimeout, false
 }
 

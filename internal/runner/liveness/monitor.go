@@ -66,6 +66,12 @@ func (c *Config) repeatDelay() time.Duration { return c.Limit / 4 }
 // shortPatience is just enough to prove that a limit was missed.
 func (c *Config) shortPatience() time.Duration { return c.Limit + c.Limit/5 }
 
+// longPatience tells a late recovery from none, and leaves a starved service its time. Once per cycle is enough for that.
+func (c *Config) longPatience() time.Duration {
+	const maxOvertime = 10 * time.Second
+	return max(c.shortPatience(), c.Limit+min(c.Limit, maxOvertime))
+}
+
 // Monitor decides when the checks of a cycle run. They never overlap.
 type Monitor struct {
 	config   Config
@@ -232,8 +238,7 @@ func (m *Monitor) newCheck(ctx context.Context, occasion load.Occasion, p period
 	if p.checkedAt == history.Never {
 		c.from = p.began
 	}
-	// Twice the limit tells a late recovery from none, and leaves a starved service its time. Once per cycle is enough for that.
-	c.patience = 2 * m.config.Limit
+	c.patience = m.config.longPatience()
 	if m.hasGivenUp || !m.config.IsJudged {
 		c.patience = m.config.shortPatience()
 	}

@@ -67,7 +67,7 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	}
 	isRejected := map[*target]bool{}
 	suits := func(t *target) bool {
-		return t.setup == first.setup && !isRejected[t] && t.needs <= remaining-c.cycle.plannedTime()
+		return t.setup == first.setup && !isRejected[t] && s.timeFor(t) <= remaining-c.cycle.plannedTime()
 	}
 	for len(c.cycle.moves) < length && c.cycle.plannedTime() < s.speed.chainTime() {
 		t := c.nextTarget(first.activity(), isUrgent, suits)

@@ -71,7 +71,7 @@ func luby(n int) int {
 // nextCycle writes the cycle that follows others on their cluster. A late one must not hold back a target with a priority.
 func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, isLate bool) (Cycle, bool) {
 	avoided := g.repeats.drawAvoided(g.random)
-	fits := func(t *target) bool { return t.needs <= max(remaining, 0) }
+	fits := func(t *target) bool { return g.timeFor(t) <= max(remaining, 0) }
 	first := g.table.next(func(t *target) bool { return fits(t) && (t.urgency() > inDepth || !avoided.has(t.workload, t.kinds)) })
 	if first == nil {
 		first = g.table.next(fits)
