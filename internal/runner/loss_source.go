@@ -33,11 +33,14 @@ func newLossSource(p *Plan, limit *timeLimit, interrupt <-chan struct{}) *lossSo
 }
 
 // comesFirst reports whether the control takes the next free cluster. Otherwise it follows the cycles, whose failure would spare it.
-// A search on several clusters would only end later by that. One on a single cluster waits for a third of its time, in which it
-// finds the most failures.
+// A search or a replay on several clusters would only end later by that. A search on one waits for a third of its time, in which
+// it finds the most failures.
 func (s *lossSource) comesFirst() bool {
 	p := s.plan
 	isLate := time.Until(s.limit.deadline) < p.For-p.For/3
+	if p.Repeat != nil {
+		return p.SeedLoss || p.Parallel > 1
+	}
 	return p.SeedLoss || p.StopWhen != "" || p.Search != nil && (p.Search.Elastic || p.Parallel > 1 || isLate)
 }
 

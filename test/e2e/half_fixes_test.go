@@ -17,7 +17,7 @@ invariants:
   kept: {each: order, request: "GET /{{.Key}}", result: .found}
   charged_once: {request: GET /audit, result: .doubled == 0}
 guarantees: {synced: true}
-defaults: {writes: 30, parallel: 1, max_recovery: 3s}
+defaults: {writes: 30, parallel: 1}
 `
 
 // halfFix runs another version of testdata/half_fixed.py, or replaces a text of its description.
@@ -39,7 +39,7 @@ func TestHalfFixesAreNotCalledFixed(t *testing.T) {
 		}},
 		{"forgets", "kill", []halfFix{{version: "recovers once", status: 1, reason: "with its faults twice"}}},
 		{"charges twice", "kill", []halfFix{{old: "== 0", new: "<= 1", status: 3, reason: "no fix"}}},
-		{"exits", "kill", []halfFix{{old: "restarts: false", new: "restarts: true", status: 3, reason: "no fix"}}},
+		{"exits", "pause", []halfFix{{old: "restarts: false", new: "restarts: true", status: 3, reason: "no fix"}}},
 	} {
 		t.Run(test.bug, func(t *testing.T) {
 			p := project{newWorkspace(t, currentUser()), t}
@@ -51,7 +51,7 @@ func TestHalfFixesAreNotCalledFixed(t *testing.T) {
 				os.Remove(outside)
 			}
 			change(halfFix{})
-			found := p.ask(1, "run", "--system", "shop.yaml", "--fault", test.fault, "--cycles", "1")
+			found := p.ask(1, "run", "--system", "shop.yaml", "--fault", test.fault, "--cycles", "1", "--max-recovery", "3s")
 			counts := regexp.MustCompile(`(?m)^(cycles|failed): 1$`) // each of these bugs fails every cycle
 			p.save("bug.yaml", counts.ReplaceAllString(string(fileContent(t, found.Failures[0].Reproducer)), "$1: 10"))
 			for _, h := range test.halves {

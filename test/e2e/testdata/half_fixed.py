@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import sys
 import threading
 import time
@@ -19,9 +20,8 @@ if VERSION == "forgets":
     orders = []
 elif VERSION == "recovers once":
     os.ftruncate(journal, 0)
-elif VERSION == "exits" and is_restart and not os.path.exists(path + ".exited"):
-    os.mkdir(path + ".exited")
-    sys.exit("fatal: the journal is locked")
+elif VERSION == "exits":
+    signal.signal(signal.SIGCONT, lambda *_: os._exit(1))
 os.write(journal, b"\n")  # ends a torn line
 lock = threading.Lock()
 
