@@ -459,7 +459,17 @@ systems: deps build ## run each built-in system through four faults, and print a
 	@go build -o bin/systemtable ./test/systemtable
 	@exec bin/systemtable $(SYSTEMS)
 
+# What billing and the applications in test/libraries need.
+LIBRARY_NEEDS := initdb redis-server npm python3 python3-venv
+
+.PHONY: test-libraries
+test-libraries: NEEDS += $(LIBRARY_NEEDS)
+test-libraries: deps build ## check that each bug in test/libraries shows with its buggy version alone; BUGS selects some; needs root
+	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
+	@exec bin/benchsearch -out runs/test-libraries -aimed -bugs '$(BUGS)'
+
 .PHONY: bench-search
+bench-search: NEEDS += $(if $(findstring -full,$(BENCH)),$(LIBRARY_NEEDS))
 bench-search: deps build ## compare the search with that of other builds in five minutes; BENCH=-full measures the time to bugs
 	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
 	@exec bin/benchsearch $(BENCH)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,14 +9,6 @@ import (
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
-
-// target is all that chaosctl is told about a bug.
-type target struct {
-	system       string
-	version      string // empty for the program that a description names
-	isSingleNode bool
-	planted      string // the bug of a service in test/planted, or noBug; empty for other systems
-}
 
 // bug is a known bug in a published version, or a planted one.
 type bug struct {
@@ -25,6 +18,29 @@ type bug struct {
 	set   string
 	shows func(cycle) bool
 }
+
+// seedCount returns how many searches a bug gets.
+func (b bug) seedCount(o options) int {
+	if b.set == billing {
+		return cmp.Or(o.seeds, 2)
+	}
+	return cmp.Or(o.seeds, 1)
+}
+
+// twin returns the same service without the bug.
+func (b bug) twin() target {
+	t := b.target
+	t.version = b.fixed
+	if t.planted != "" {
+		t.planted = noBug
+	}
+	return t
+}
+
+func (b bug) isSelected(o options) bool { return o.bugs.MatchString(b.set + "/" + b.name) }
+
+// anyFailure is the symptom of a bug whose twin decides.
+func anyFailure(cycle) bool { return true }
 
 // The sets of published bugs. The search is expected to find those of the first.
 const (

@@ -7,9 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,12 +28,13 @@ const (
 // campaign is one search of one build.
 type campaign struct {
 	target
-	build build
-	seed  int
-	limit time.Duration
+	build     build
+	seed      int
+	limit     time.Duration
+	failsFast bool
 
-	out    string // a new folder, so that no earlier record counts
-	offset int64  // in the report
+	out    string          // a new folder, so that no earlier record counts
+	seen   map[string]bool // the lines of the report; an offset would not do, because --resume removes lines
 	cycles int
 	failed int
 	spent  cost
@@ -43,46 +42,55 @@ type campaign struct {
 
 func (c *campaign) dir() string { return filepath.Join(c.out, campaignID) }
 
+func (c *campaign) timeLeft() time.Duration {
+	return c.limit - time.Duration(c.spent.Seconds*float64(time.Second))
+}
+
 // prepare provides the program and the folder, and returns the arguments of chaosctl.
 func (c *campaign) prepare(o options) (args []string, err error) {
+	if c.out != "" {
+		return []string{"run", "--resume", c.dir()}, nil
+	}
+	c.seen = map[string]bool{}
 	name := fmt.Sprintf("%.8s-%s-%s-seed%d-", c.build.id, filepath.Base(c.system), cmp.Or(c.planted, c.version), c.seed)
 	if c.out, err = os.MkdirTemp(o.out, name); err != nil {
 		return nil, err
 	}
-	args = []string{"run", "--seed", strconv.Itoa(c.seed), "--out", c.out, "--id", campaignID, "--for", c.limit.String()}
+	if err := os.Chmod(c.out, 0o755); err != nil { // PostgreSQL runs as its own user
+		return nil, err
+	}
+	args = []string{"run", "--system", c.description(), "--seed", strconv.Itoa(c.seed), "--out", c.out, "--id", campaignID, "--for", c.limit.String()}
 	if c.isSingleNode {
 		args = append(args, "--nodes", "1")
 	}
 	if o.parallel > 0 {
 		args = append(args, "--parallel", strconv.Itoa(o.parallel))
 	}
-	switch {
-	case c.planted != "":
-		description := filepath.Join(plantedFolder, c.system+".yaml")
-		return append(args, "--system", description, "--bin", filepath.Join(o.programs, c.system), "--set", "bug="+c.planted), nil
-	case c.version == "":
-		return append(args, "--system", c.system), nil
+	if c.failsFast {
+		args = append(args, "--fail-fast")
 	}
-	program, err := buildSystem(o.programs, c.system, c.version)
-	return append(args, "--system", c.system, "--bin", program), err
+	flags, err := c.install(o.programs)
+	return append(args, flags...), err
 }
 
-// run interrupts chaosctl at the limit, or once isEnough accepts a failed cycle.
+// run interrupts chaosctl at the limit, or once isEnough accepts a failed cycle. Another call resumes the campaign.
 func (c *campaign) run(ctx context.Context, o options, isEnough func(metrics.Record) bool) error {
 	args, err := c.prepare(o)
 	if err != nil {
 		return err
 	}
-	if err := awaitIdle(ctx); err != nil {
-		return err
+	if !o.allowsBusy {
+		if err := awaitIdle(ctx); err != nil {
+			return err
+		}
 	}
-	log, err := os.Create(c.out + ".log")
+	log, err := os.OpenFile(c.out+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	fmt.Fprintf(os.Stderr, "searching with %s for up to %v: %s\n", c.build.name, c.limit, c.out)
-	running, stop := context.WithTimeout(ctx, c.limit)
+	fmt.Fprintf(os.Stderr, "searching with %s for up to %v: %s\n", c.build.name, c.timeLeft().Round(time.Second), c.out)
+	running, stop := context.WithTimeout(ctx, c.timeLeft())
 	defer stop()
 	cmd := exec.CommandContext(running, c.build.program, args...)
 	cmd.Stdout = log
@@ -97,6 +105,9 @@ func (c *campaign) run(ctx context.Context, o options, isEnough func(metrics.Rec
 	hasEnough, err := c.watch(running, isEnough)
 	stop()
 	status := <-exit
+	if hasEnough && err == nil { // other clusters may have failed meanwhile
+		_, err = c.offerNew(isEnough)
+	}
 	if hasEndedEarly := !hasEnough && c.spent.Seconds < c.limit.Seconds()/2; c.cycles == 0 || hasEndedEarly { // that would be no fair miss
 		err = errors.Join(fmt.Errorf("chaosctl ended after %d cycles: see %s", c.cycles, log.Name()), status, err)
 	}
@@ -106,42 +117,39 @@ func (c *campaign) run(ctx context.Context, o options, isEnough func(metrics.Rec
 // watch follows the cost and the records.
 func (c *campaign) watch(ctx context.Context, isEnough func(metrics.Record) bool) (hasEnough bool, err error) {
 	began := time.Now()
+	earlier := c.spent
 	busyBefore, err := busySeconds()
 	for isRunning := true; isRunning && err == nil && !hasEnough; {
 		isRunning = wait.Sleep(ctx, pollInterval)
 		busy, cpuErr := busySeconds()
-		c.spent = cost{Seconds: time.Since(began).Seconds(), CPUSeconds: busy - busyBefore}
-		records, readErr := c.readNew()
-		err = errors.Join(cpuErr, readErr)
-		for _, r := range records {
-			c.cycles++
-			if r.Verdict == metrics.Fail {
-				c.failed++
-				hasEnough = hasEnough || isEnough(r)
-			}
-		}
+		c.spent = cost{Seconds: earlier.Seconds + time.Since(began).Seconds(), CPUSeconds: earlier.CPUSeconds + busy - busyBefore}
+		hasEnough, err = c.offerNew(isEnough)
+		err = errors.Join(cpuErr, err)
 	}
 	return hasEnough, err
 }
 
-// readNew returns the complete records that it has not returned yet.
-func (c *campaign) readNew() (records []metrics.Record, err error) {
-	file, err := os.Open(filepath.Join(c.dir(), reports.RecordsFile))
+// offerNew counts the complete records that it has not seen yet, and gives each failed one to isEnough.
+func (c *campaign) offerNew(isEnough func(metrics.Record) bool) (hasEnough bool, err error) {
+	path := filepath.Join(c.dir(), reports.RecordsFile)
+	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return false, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.NewSectionReader(file, c.offset, math.MaxInt32))
 	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
+		if c.seen[string(line)] {
+			continue
+		}
+		c.seen[string(line)] = true
 		var r metrics.Record
 		if err := json.Unmarshal(line, &r); err != nil {
-			return nil, fmt.Errorf("read %s: %w", file.Name(), err)
+			return false, fmt.Errorf("read %s: %w", path, err)
 		}
-		c.offset += int64(len(line))
-		records = append(records, r)
+		c.cycles++
+		if r.Verdict == metrics.Fail {
+			c.failed++
+			hasEnough = isEnough(r) || hasEnough
+		}
 	}
-	return records, err
+	return hasEnough, err
 }

@@ -40,14 +40,15 @@ func planSearches(o options, selected []bug) (all []bugSearch) {
 		}
 		all[i].bugs = append(all[i].bugs, b)
 	}
-	for i := range o.seeds {
-		for _, b := range selected {
+	for _, b := range selected {
+		for i := range b.seedCount(o) {
 			add(b, b.target, o.firstSeed+i)
 		}
 	}
+	slices.SortStableFunc(all, func(a, b bugSearch) int { return cmp.Compare(a.seed, b.seed) })
 	for _, b := range selected {
 		if o.hasControls && b.fixed != "" {
-			add(b, target{system: b.system, version: b.fixed, isSingleNode: b.isSingleNode}, o.firstSeed)
+			add(b, b.twin(), o.firstSeed)
 		}
 	}
 	return all
@@ -59,7 +60,11 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 	if err != nil {
 		return err
 	}
-	selected := slices.DeleteFunc(append(planted, publishedBugs()...), func(b bug) bool { return !o.bugs.MatchString(b.set + "/" + b.name) })
+	libraries, _, err := libraryBugs(librariesFolder)
+	if err != nil {
+		return err
+	}
+	selected := slices.DeleteFunc(slices.Concat(planted, libraries, publishedBugs()), func(b bug) bool { return !b.isSelected(o) })
 	if len(selected) == 0 {
 		return fmt.Errorf("-bugs: %q matches no bug", o.bugs)
 	}
@@ -70,6 +75,7 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 	began := time.Now()
 	results := make([][]result, len(builds))
 	isComplete := true
+	var errs []error
 	fmt.Println(findHeader)
 	for _, s := range planSearches(o, selected) {
 		if o.total > 0 && time.Since(began) > o.total {
@@ -79,8 +85,12 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 		}
 		for i, b := range builds {
 			more, err := s.results(ctx, o, b, kept)
-			if err != nil {
-				return err
+			if ctx.Err() != nil || errors.Is(err, errBusyHost) {
+				return cmp.Or(ctx.Err(), err)
+			}
+			if err != nil { // the other bugs can still be measured
+				fmt.Fprintln(os.Stderr, err)
+				errs = append(errs, fmt.Errorf("%s has no result with seed %d: %w", s.bugs[0].name, s.seed, err))
 			}
 			printFinds(b, more)
 			results[i] = append(results[i], more...)
@@ -89,23 +99,23 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 	printScores(builds, selected, results)
 	ofLastBuild := results[len(builds)-1]
 	if o.hasControls && isComplete {
-		err = checkControls(o, selected, ofLastBuild)
+		errs = append(errs, checkControls(o, selected, ofLastBuild))
 	}
 	if o.hasLoop {
-		err = errors.Join(err, runLoops(o, selected, ofLastBuild))
+		errs = append(errs, runLoops(o, selected, ofLastBuild))
 	}
-	return err
+	return errors.Join(errs...)
 }
 
 // results runs the search, unless all its results are kept.
 func (s bugSearch) results(ctx context.Context, o options, b build, kept *resultFile) ([]result, error) {
 	c := &campaign{target: s.target, build: b, seed: s.seed, limit: cmp.Or(o.limit, publishedLimit)}
-	if s.planted != "" {
+	if s.needsTwin() {
 		c.limit = cmp.Or(o.limit, plantedLimit)
 	}
 	var earlier, results []result
 	for _, wanted := range s.bugs {
-		t := trial{Build: b.id, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel}
+		t := trial{Build: b.id, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel, IsBusy: o.allowsBusy}
 		results = append(results, result{trial: t})
 		if r, isKept := kept.byTrial[t]; isKept && !o.repeats {
 			earlier = append(earlier, r)
@@ -114,28 +124,14 @@ func (s bugSearch) results(ctx context.Context, o options, b build, kept *result
 	if len(earlier) == len(s.bugs) {
 		return earlier, nil
 	}
-	err := c.run(ctx, o, func(failed metrics.Record) bool {
-		for i, wanted := range s.bugs {
-			if results[i].Cycle == 0 && wanted.shows(cycle(failed)) {
-				results[i].Cycle = failed.Cycle
-				results[i].cost = c.spent
-			}
-		}
-		return !slices.ContainsFunc(results, func(r result) bool { return r.Cycle == 0 })
-	})
-	if err != nil {
+	if err := s.find(ctx, o, c, results); err != nil {
 		return nil, err
 	}
 	for i := range results {
 		r := &results[i]
 		r.Evidence = c.out
-		if r.Cycle == 0 {
+		if !r.isFound() {
 			r.cost = c.spent
-		} else if s.planted != "" {
-			r.Objection, err = askTwin(*r)
-		}
-		if err := cmp.Or(ctx.Err(), err); err != nil {
-			return nil, err
 		}
 		if err := kept.add(*r); err != nil {
 			return nil, err
@@ -144,11 +140,31 @@ func (s bugSearch) results(ctx context.Context, o options, b build, kept *result
 	return results, nil
 }
 
+// find runs the campaign until each bug has shown, and notes that in its result.
+func (s bugSearch) find(ctx context.Context, o options, c *campaign, results []result) error {
+	twin := s.bugs[0].twin()
+	if s.needsTwin() && s.target != twin { // a control searches the twin itself
+		return findByTwin(ctx, o, c, twin, &results[0])
+	}
+	return c.run(ctx, o, func(failed metrics.Record) bool {
+		for i, wanted := range s.bugs {
+			if results[i].Cycle == 0 && wanted.shows(cycle(failed)) {
+				results[i].Cycle = failed.Cycle
+				results[i].cost = c.spent
+			}
+		}
+		return !slices.ContainsFunc(results, func(r result) bool { return r.Cycle == 0 })
+	})
+}
+
 func printFinds(b build, results []result) {
 	for _, r := range results {
 		outcome := cmp.Or(r.Objection, "missed")
 		if r.isFound() {
 			outcome = fmt.Sprint("**found** in cycle ", r.Cycle)
+		}
+		if r.Rejected > 0 {
+			outcome += fmt.Sprintf(" (%d rejected)", r.Rejected)
 		}
 		fmt.Printf("| %s | %s | %d | %s | %.0f | %.0f | %s | %s |\n",
 			r.Bug, cmp.Or(r.Version, "-"), r.Seed, b.name, r.Seconds, r.CPUSeconds, outcome, r.Evidence)
@@ -183,8 +199,8 @@ func checkControls(o options, selected []bug, results []result) error {
 				errs = append(errs, fmt.Errorf("%s: the fixed version %s has its symptom", b.name, r.Version))
 			}
 		}
-		if b.set == publicSet && 3*found < 2*o.seeds {
-			errs = append(errs, fmt.Errorf("%s: found with only %d of %d seeds", b.name, found, o.seeds))
+		if b.set == publicSet && 3*found < 2*b.seedCount(o) {
+			errs = append(errs, fmt.Errorf("%s: found with only %d of %d seeds", b.name, found, b.seedCount(o)))
 		}
 	}
 	return errors.Join(errs...)

@@ -12,6 +12,8 @@ import (
 // maxIdlePercent is the share of the processors that others may use on an idle host.
 const maxIdlePercent = 15
 
+var errBusyHost = errors.New("measure on an idle host")
+
 // cost is the time and the CPU time since the start of a search.
 type cost struct {
 	Seconds    float64 `json:"seconds"`
@@ -37,5 +39,5 @@ func awaitIdle(ctx context.Context) error {
 			return err
 		}
 	}
-	return fmt.Errorf("other programs use more than %d %% of the processors: measure on an idle host", maxIdlePercent)
+	return fmt.Errorf("other programs use more than %d %% of the processors: %w", maxIdlePercent, errBusyHost)
 }

@@ -115,11 +115,11 @@ func (l loop) replayBroken(path string) (failed int, slowest time.Duration, err 
 }
 
 func (l loop) replayFixed(path string) (metrics.Repetition, error) {
-	program, err := buildSystem(l.programs, l.system, l.fixed)
+	flags, err := l.twin().install(l.programs)
 	if err != nil {
 		return metrics.Repetition{}, err
 	}
-	return replay(l.found.log(), path, "--bin", program)
+	return replay(l.found.log(), append(flags, path)...)
 }
 
 // faultAtEnd matches a fault with its parameters after its start. The options of a schedule have no name in schedule.Parts.

@@ -24,11 +24,12 @@ type options struct {
 	bugs                 *regexp.Regexp
 	replayed             *regexp.Regexp // nil without -replay
 	seeds, firstSeed     int
-	parallel             int
+	parallel, replays    int
 	limit, total         time.Duration
 	minimizeLimit        time.Duration
 	isFull, repeats      bool
 	hasControls, hasLoop bool
+	isAimed, allowsBusy  bool
 }
 
 func main() {
@@ -37,14 +38,17 @@ func main() {
 	flag.StringVar(&o.services, "services", "raftstore,jobapp", "`LIST` of correct services for the quick form: raftstore, jobapp or etcd")
 	flag.StringVar(&o.out, "out", "runs/bench-search", "`FOLDER` for the evidence and the kept results")
 	flag.StringVar(&o.programs, "programs", "bin/bugs", "`FOLDER` with programs such as etcd-3.5.1; missing ones are built")
-	flag.IntVar(&o.seeds, "seeds", 1, "`NUMBER` of seeds")
+	flag.IntVar(&o.seeds, "seeds", 0, "`NUMBER` of seeds (default 1, and 2 for the set billing)")
 	flag.IntVar(&o.firstSeed, "first", 1, "first `SEED`")
 	flag.IntVar(&o.parallel, "parallel", 0, "`NUMBER` of clusters at once; 0 leaves that to chaosctl")
-	flag.DurationVar(&o.limit, "for", 0, "longest `DURATION` of one search (default 70s; with -full, 3m for a planted bug and else 5m) or replay (5m)")
+	flag.DurationVar(&o.limit, "for", 0, "longest `DURATION` of one search (default 70s; with -full, 3m, or 5m for a bug of a server) or replay (5m)")
 	flag.BoolVar(&o.isFull, "full", false, "measure the time to each bug")
-	flag.TextVar(o.bugs, "bugs", regexp.MustCompile("^(tuning|held-out|public)/"), "look for the bugs whose SET/NAME matches `REGEXP`")
+	flag.TextVar(o.bugs, "bugs", regexp.MustCompile("^(tuning|held-out|billing|libraries|public)/"), "look for the bugs whose SET/NAME matches `REGEXP`")
 	flag.DurationVar(&o.total, "total", 0, "begin no search for bugs after `DURATION`; the next run goes on from there")
 	flag.BoolVar(&o.repeats, "again", false, "measure again instead of using kept results")
+	flag.IntVar(&o.replays, "replays", twinTries, "`NUMBER` of times that the correct twin repeats a failed cycle")
+	flag.BoolVar(&o.allowsBusy, "busy", false, "also run on a busy host, where the times mean little")
+	flag.BoolVar(&o.isAimed, "aimed", false, "run the schedules of "+librariesFolder+" with both versions, in place of a search")
 	flag.BoolVar(&o.hasControls, "controls", false, "fail if a fixed version has a symptom, or a public bug shows with under two of three seeds")
 	flag.BoolVar(&o.hasLoop, "loop", false, "then minimize each bug, and replay its reproducer with the broken and the fixed version")
 	flag.DurationVar(&o.minimizeLimit, "minimize", 5*time.Minute, "longest `DURATION` of minimize for one bug")
@@ -60,13 +64,19 @@ func main() {
 }
 
 func run(o options) error {
-	if o.seeds < 1 || o.limit < 0 || o.parallel < 0 || flag.NArg() > 0 {
-		return errors.New("give only flags; -seeds must be at least 1, and -for and -parallel must not be negative")
+	if o.replays < 1 || o.seeds < 0 || o.limit < 0 || o.parallel < 0 || flag.NArg() > 0 {
+		return errors.New("give only flags; -replays must be at least 1, and -seeds, -for and -parallel must not be negative")
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if o.replayed != nil {
 		return replayBugs(ctx, o)
+	}
+	if err := errors.Join(os.MkdirAll(o.out, 0o755), addToPath(o.programs)); err != nil {
+		return err
+	}
+	if o.isAimed {
+		return checkAimed(ctx, o)
 	}
 	var builds []build
 	for name := range strings.SplitSeq(o.builds, ",") {
@@ -75,9 +85,6 @@ func run(o options) error {
 			return err
 		}
 		builds = append(builds, b)
-	}
-	if err := errors.Join(os.MkdirAll(o.out, 0o755), installPlanted(o.programs)); err != nil {
-		return err
 	}
 	if o.isFull {
 		return compareFinds(ctx, o, builds)

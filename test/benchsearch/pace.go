@@ -46,7 +46,7 @@ func comparePaces(ctx context.Context, o options, builds []build) error {
 	fmt.Println(paceHeader)
 	for _, name := range services {
 		paces := make([]pace, len(builds))
-		for seed := range o.seeds { // the builds take turns, because the speed of a host drifts
+		for seed := range max(o.seeds, 1) { // the builds take turns, because the speed of a host drifts
 			for i, b := range builds {
 				c := &campaign{target: correct[name], build: b, seed: o.firstSeed + seed, limit: cmp.Or(o.limit, quickLimit)}
 				if err := c.run(ctx, o, func(metrics.Record) bool { return false }); err != nil {

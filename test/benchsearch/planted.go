@@ -4,66 +4,53 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
-
-	"chaosctl/metrics"
 )
 
 const (
 	plantedFolder = "test/planted"
 	noBug         = "none"
-	twinTries     = "3"
+	billing       = "billing" // a service with its own module, and the set of its bugs
 )
 
-// installPlanted builds the services, and puts them into the PATH, where their descriptions look for them.
-func installPlanted(folder string) error {
-	folder, err := filepath.Abs(folder)
-	if err != nil {
-		return err
+func buildPlanted(folder, service string) (program string, err error) {
+	source := filepath.Join(plantedFolder, service)
+	if service == billing {
+		source = filepath.Join(plantedFolder, "testdata", service)
 	}
-	if err := runTool("go", "build", "-C", plantedFolder, "-trimpath", "-o", folder+"/", "./raftstore", "./jobapp"); err != nil {
-		return err
-	}
-	return os.Setenv("PATH", folder+":"+os.Getenv("PATH"))
+	program = filepath.Join(folder, service)
+	return program, runTool("go", "build", "-C", source, "-trimpath", "-buildvcs=false", "-o", program)
 }
 
-// plantedBugs reads each table of a folder as a set of bugs. Any failure is their symptom.
+// plantedBugs reads each table of a folder as a set of bugs.
 func plantedBugs(folder string) ([]bug, error) {
 	tables, err := filepath.Glob(filepath.Join(folder, "*.tsv"))
 	var all []bug
 	for _, path := range tables {
-		text, err := os.ReadFile(path)
+		rows, err := readTable(path, 2)
 		if err != nil {
 			return nil, err
 		}
-		for _, row := range strings.Split(strings.TrimSpace(string(text)), "\n")[1:] {
-			cells := strings.Split(row, "\t")
-			if len(cells) < 2 {
-				return nil, fmt.Errorf("%s: the row %q lacks a service or a bug", path, row)
-			}
-			all = append(all, bug{
-				name: cells[1], set: strings.TrimSuffix(filepath.Base(path), ".tsv"), target: target{system: cells[0], planted: cells[1]},
-				shows: func(cycle) bool { return true },
-			})
+		set := strings.TrimSuffix(filepath.Base(path), ".tsv")
+		for _, cells := range rows {
+			all = append(all, bug{name: cells[1], set: set, target: target{system: cells[0], planted: cells[1]}, shows: anyFailure})
 		}
 	}
 	return all, err
 }
 
-// askTwin replays a failure on the service without its bug. It uses the current build, because older ones have no reproducers.
-func askTwin(r result) (objection string, err error) {
-	replayed, err := replay(r.log(), r.campaignDir(), "--cycle", strconv.Itoa(r.Cycle), "--set", "bug="+noBug, "--cycles", twinTries)
-	return objectionOf(replayed), err
-}
-
-// objectionOf returns "" if the correct twin has passed.
-func objectionOf(twin metrics.Repetition) string {
-	switch {
-	case twin.Outcome == metrics.SameFailure || twin.Outcome == metrics.OtherFailure:
-		return "the correct twin fails too"
-	case twin.Passed == 0:
-		return "the correct twin passed no cycle"
+// readTable returns the rows after the header of a file with tabs.
+func readTable(path string, minCells int) (rows [][]string, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
 	}
-	return ""
+	for _, row := range strings.Split(strings.TrimSpace(string(text)), "\n")[1:] {
+		cells := strings.Split(row, "\t")
+		if len(cells) < minCells {
+			return nil, fmt.Errorf("%s: the row %q has fewer than %d cells", path, row, minCells)
+		}
+		rows = append(rows, cells)
+	}
+	return rows, nil
 }

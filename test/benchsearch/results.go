@@ -19,14 +19,16 @@ type trial struct {
 	Seed     int           `json:"seed"`
 	Limit    time.Duration `json:"limit"`
 	Parallel int           `json:"parallel,omitempty"`
+	IsBusy   bool          `json:"busy,omitempty"`
 }
 
 // result has the cost until the symptom, or that of the whole search.
 type result struct {
 	trial
 	cost
-	Cycle     int    `json:"cycle,omitempty"`     // the first one with the symptom
+	Cycle     int    `json:"cycle,omitempty"`     // the first one that counts, or the last rejected one
 	Objection string `json:"objection,omitempty"` // why the symptom does not count
+	Rejected  int    `json:"rejected,omitempty"`  // failed cycles that the correct twin did not pass
 	Evidence  string `json:"evidence"`
 }
 
@@ -74,7 +76,7 @@ type score struct {
 	trials, found, inOneMinute, inThreeMinutes int
 }
 
-// add counts a miss with its whole limit, also if a false alarm has ended it early.
+// add counts a miss with its whole limit.
 func (s *score) add(r result) {
 	s.trials++
 	if !r.isFound() {

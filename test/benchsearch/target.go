@@ -1,0 +1,59 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+)
+
+// target is all that chaosctl is told about a bug.
+type target struct {
+	system       string
+	version      string // empty for the program that a description names
+	isSingleNode bool
+	planted      string // the bug of a service in test/planted, or noBug; empty for other systems
+	packages     string // of an application in test/libraries; empty for other systems
+}
+
+// needsTwin reports whether a failure counts only once the same service without the bug has passed its replay.
+func (t target) needsTwin() bool { return t.planted != "" || t.packages != "" }
+
+// description returns the value of --system.
+func (t target) description() string {
+	switch {
+	case t.planted != "":
+		return filepath.Join(plantedFolder, t.system+".yaml")
+	case t.packages != "":
+		return filepath.Join(librariesFolder, t.system+".yaml")
+	}
+	return t.system
+}
+
+// install provides the program in a folder, and returns the flags that select it.
+func (t target) install(folder string) (flags []string, err error) {
+	if folder, err = filepath.Abs(folder); err != nil {
+		return nil, err
+	}
+	var program string
+	switch {
+	case t.planted != "":
+		flags = []string{"--set", "bug=" + t.planted}
+		program, err = buildPlanted(folder, t.system)
+	case t.packages != "":
+		flags = []string{"--set", "version=" + t.version}
+		program, err = installApplication(folder, t)
+	case t.version != "":
+		program, err = buildSystem(folder, t.system, t.version)
+	default:
+		return nil, nil
+	}
+	return append(flags, "--bin", program), err
+}
+
+// addToPath lets descriptions find the programs in a folder.
+func addToPath(folder string) error {
+	folder, err := filepath.Abs(folder)
+	if err != nil {
+		return err
+	}
+	return os.Setenv("PATH", folder+":"+os.Getenv("PATH"))
+}

@@ -1,0 +1,18 @@
+name: psycopg-pool-growth
+vars:
+  version: {default: 3.1.1, values: [3.1.1, 3.1.2]}
+roles:
+  web:
+    holds_data: false
+    depends_on: [db]
+    command: psycopg-pool-growth-{{.Vars.version}} postgres://postgres@{{.Roles.db.Address}}/postgres?sslmode=disable {{.Address}}
+    setup: {request: PUT /notes/welcome, body: Welcome}
+  db:
+    system: postgres
+    setup: psql --command "CREATE TABLE notes (id text PRIMARY KEY, text text)"
+operations:
+  save: {request: "PUT /notes/{{.Key}}", body: "note {{.Key}}"}
+  view: {request: GET /notes/welcome, always: .text == "Welcome"}
+invariants:
+  notes_are_kept: {each: save, request: "GET /notes/{{.Key}}", result: .text == "note " + $operation.key}
+defaults: {max_recovery: 15s}
