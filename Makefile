@@ -156,7 +156,7 @@ INTEGRATION := chaostest cluster/etcd cluster/nats cluster/postgres cluster/redi
 	test/benchpeers test/contract test/postgres test/sshhosts
 
 # In these packages, a race would corrupt a history or a fault. test-race-core has them, and test-race all others too.
-CONCURRENT := cluster cluster/httpclient faults/internal/proxy internal/runner internal/runner/clients internal/runner/cycle \
+CONCURRENT := cluster cluster/httpclient internal/sys/proxy internal/runner internal/runner/clients internal/runner/cycle \
 	internal/runner/injection internal/runner/liveness internal/sys/diskcalls
 
 # The tests of test/e2e that test runs.

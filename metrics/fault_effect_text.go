@@ -18,6 +18,9 @@ func DescribeEffect(w history.FaultWindow, roles history.Roles) string {
 	if w.Facts[history.OperationsAffected] > 0 && w.Point != "" {
 		return hinderedCalls(w)
 	}
+	if len(w.Requests) > 0 {
+		return describeRequest(w, roles)
+	}
 	words := effectOf(w, roles)
 	switch {
 	case w.Point == "":

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/metrics/profile"
 )
@@ -14,6 +15,12 @@ type TargetSummary struct {
 	Tried   int      `json:"tried"`          // by a fault that had an effect
 	Untried []string `json:"untried"`        // the names of the others, sorted
 	Gaps    []string `json:"gaps,omitempty"` // what the search could not observe, and why
+
+	// Each pair of a request between roles and an outcome is one of the targets.
+	Requests      int `json:"requests,omitempty"`
+	RequestsTried int `json:"requests_tried,omitempty"` // with at least one outcome
+	Outcomes      int `json:"outcomes,omitempty"`
+	OutcomesTried int `json:"outcomes_tried,omitempty"`
 }
 
 // targetCounter summarizes the targets of records, in any order.
@@ -46,7 +53,27 @@ func (c *targetCounter) summary() *TargetSummary {
 		}
 	}
 	s.Tried = s.Seen - len(s.Untried)
+	c.countRequests(s)
 	return s
+}
+
+func (c *targetCounter) countRequests(s *TargetSummary) {
+	seen := map[string]bool{}
+	tried := map[string]bool{}
+	for name, isTried := range c.isTried {
+		end := strings.LastIndex(name, ": ")
+		if end < 0 || !strings.HasPrefix(name, profile.RequestPrefix) {
+			continue
+		}
+		seen[name[:end]] = true
+		s.Outcomes++
+		if isTried {
+			tried[name[:end]] = true
+			s.OutcomesTried++
+		}
+	}
+	s.Requests = len(seen)
+	s.RequestsTried = len(tried)
 }
 
 // hasSkipped reports whether a search had a cycle for a guarantee, and ended without it.
@@ -59,5 +86,9 @@ func (s *TargetSummary) String() string {
 	if s == nil || s.Seen == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d targets seen, %d tried", s.Seen, s.Tried)
+	text := fmt.Sprintf("%d targets seen, %d tried", s.Seen, s.Tried)
+	if s.Requests > 0 {
+		text += fmt.Sprintf("; %d of %d requests, with %d of %d outcomes", s.RequestsTried, s.Requests, s.OutcomesTried, s.Outcomes)
+	}
+	return text
 }

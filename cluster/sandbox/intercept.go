@@ -7,15 +7,18 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
+	"chaosctl/internal/sys/nfqueue"
 	"chaosctl/internal/sys/redirect"
 )
 
@@ -44,7 +47,7 @@ func (t Traffic) Intercept(
 	if err := n.openFirewall(); err != nil {
 		return nil, err
 	}
-	i := &interception{network: n, node: node, layer: n.nodes[node].interceptions, ports: t.ports, handle: handle}
+	i := &interception{network: n, node: node, layer: n.nodes[node].interceptions, ports: t.ports, handle: handle, wantsGate: t.isTransparent}
 	if err := n.spawner.run(ctx, n.nodes[node].ns, i.start); err != nil {
 		return nil, fmt.Errorf("intercept the connections of node %d: %w", node, err)
 	}
@@ -61,6 +64,9 @@ type interception struct {
 	handle    func(*net.TCPConn, int, func(context.Context) (*net.TCPConn, error))
 	listener  *net.TCPListener
 	accepting sync.WaitGroup
+	namespace *os.File // of the node
+	wantsGate bool
+	gate      *synGate // may be nil
 }
 
 // start runs in the namespace of the node.
@@ -70,10 +76,30 @@ func (i *interception) start() error {
 		return err
 	}
 	i.listener = listener
-	if err := i.network.iptables.load(i.rules("-A")); err != nil {
+	i.namespace, err = os.Open("/proc/thread-self/ns/net")
+	if err != nil {
 		return errors.Join(err, listener.Close())
 	}
+	if i.wantsGate && i.startWithGate() == nil { // a kernel without queues does without the gate
+		return nil
+	}
+	if err := i.network.iptables.load(i.rules("-A")); err != nil {
+		return errors.Join(err, listener.Close(), i.namespace.Close())
+	}
 	return nil
+}
+
+func (i *interception) startWithGate() (err error) {
+	i.gate, err = openSynGate(uint16(firstGateQueue+i.layer), i.dialOnce)
+	if err != nil {
+		return err
+	}
+	err = i.network.iptables.load(i.rules("-A"))
+	if err != nil {
+		i.gate.close()
+		i.gate = nil
+	}
+	return err
 }
 
 // rules appends or deletes the rules that redirect connections to other nodes. Those that dial opens have a higher mark. Lower marks
@@ -89,7 +115,18 @@ func (i *interception) rules(command string) *bytes.Buffer {
 	if i.ports != "" {
 		match += " -m multiport --dports " + i.ports
 	}
-	rules := bytes.NewBufferString("*nat\n")
+	rules := &bytes.Buffer{}
+	if i.gate != nil {
+		fmt.Fprintf(rules, "*%s\n", rawTable)
+		for mark := range i.layer + 1 {
+			fmt.Fprintf(rules, "%s OUTPUT %s -m tcp --syn -m mark --mark %d %s --queue-num %d\n", command, match, mark, nfqueue.Target, i.gate.queue.Number)
+		}
+		rules.WriteString("COMMIT\n")
+	}
+	rules.WriteString("*nat\n")
+	if i.gate != nil {
+		fmt.Fprintf(rules, "%s OUTPUT -p tcp -m mark --mark %d -j REDIRECT --to-ports %d\n", command, refusedMark, closedPort)
+	}
 	for mark := range i.layer + 1 {
 		fmt.Fprintf(rules, "%s OUTPUT %s -m mark --mark %d -j REDIRECT --to-ports %d\n", command, match, mark, i.listener.Addr().(*net.TCPAddr).Port)
 	}
@@ -120,23 +157,43 @@ func (i *interception) accept() {
 func (i *interception) serve(conn *net.TCPConn, to netip.AddrPort) {
 	n := i.network
 	peer := int(to.Addr().As4()[3]) - 1
+	var prepared atomic.Pointer[net.TCPConn]
+	prepared.Store(i.gate.claim(flow{conn.RemoteAddr().(*net.TCPAddr).AddrPort().Port(), to}))
 	n.mu.Lock()
 	intercepted := n.nodes[i.node].intercepted
 	intercepted[conn] = peer
 	n.mu.Unlock()
-	i.handle(conn, peer, func(ctx context.Context) (*net.TCPConn, error) { return i.dial(ctx, to) })
+	i.handle(conn, peer, func(ctx context.Context) (*net.TCPConn, error) {
+		if server := prepared.Swap(nil); server != nil {
+			return server, nil
+		}
+		return i.dial(ctx, to)
+	})
+	if unused := prepared.Swap(nil); unused != nil {
+		_ = unused.Close()
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(intercepted, conn)
 }
 
 // dial connects from the namespace of the node. It tries until it gets an answer or ctx ends.
-func (i *interception) dial(ctx context.Context, to netip.AddrPort) (conn *net.TCPConn, err error) {
+func (i *interception) dial(ctx context.Context, to netip.AddrPort) (*net.TCPConn, error) {
+	return i.inNamespace(func() (*net.TCPConn, error) { return redirect.Dial(ctx, net.Dialer{Control: i.mark}, to) })
+}
+
+// dialOnce leaves the repetition of a lost SYN to the kernel, as a node does.
+func (i *interception) dialOnce(ctx context.Context, to netip.AddrPort) (*net.TCPConn, error) {
+	dialer := &net.Dialer{Control: i.mark}
+	return i.inNamespace(func() (*net.TCPConn, error) { return dialer.DialTCP(ctx, "tcp4", netip.AddrPort{}, to) })
+}
+
+func (i *interception) inNamespace(connect func() (*net.TCPConn, error)) (conn *net.TCPConn, err error) {
 	var thread sync.WaitGroup
 	thread.Go(func() {
 		runtime.LockOSThread() // and never unlock it, so that the thread, which stays in the namespace, ends
 		if err = i.enterNamespace(); err == nil {
-			conn, err = redirect.Dial(ctx, net.Dialer{Control: i.mark}, to)
+			conn, err = connect()
 		}
 	})
 	thread.Wait()
@@ -149,20 +206,22 @@ func (i *interception) mark(_, _ string, raw syscall.RawConn) (err error) {
 	return errors.Join(controlErr, err)
 }
 
-// enterNamespace moves the thread of the caller to the namespace of the node, unless the network is closed: a connection may still
-// be opened then.
+// enterNamespace moves the thread of the caller to the namespace of the node, unless the interception has ended: a connection may still
+// be opened then. It needs no lock of the network, which would delay it during each call of iptables.
 func (i *interception) enterNamespace() error {
-	i.network.mu.Lock()
-	defer i.network.mu.Unlock()
-	if i.network.closed {
-		return errClosed
+	raw, err := i.namespace.SyscallConn()
+	if err != nil {
+		return err
 	}
-	return netns.Set(i.network.nodes[i.node].ns.net)
+	controlErr := raw.Control(func(fd uintptr) { err = netns.Set(netns.NsHandle(fd)) })
+	return errors.Join(controlErr, err)
 }
 
 func (i *interception) stop(ctx context.Context) error {
 	_ = i.listener.Close()
 	i.accepting.Wait()
+	i.gate.close()
+	_ = i.namespace.Close()
 	i.network.mu.Lock()
 	defer i.network.mu.Unlock()
 	if i.network.closed {

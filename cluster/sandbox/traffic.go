@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/nfqueue"
 )
 
@@ -18,6 +19,14 @@ type Traffic struct {
 	network *Network
 	ports   string // as iptables reads them; empty for all traffic
 	stacks  bool
+
+	isTransparent bool
+}
+
+// Transparent returns traffic whose interceptions get only the connections that the other node has accepted.
+func (t Traffic) Transparent() Traffic {
+	t.isTransparent = true
+	return t
 }
 
 // Stacking returns traffic whose impairments never fail with ErrAlreadyImpaired. Equal ones then heal independently.
@@ -47,6 +56,11 @@ func (t Traffic) matches() []string {
 	return []string{"-p tcp -m multiport --ports " + t.ports, "-p udp -m multiport --ports " + t.ports}
 }
 
+// matchesOnWire leaves out the packets that an interception sends in the name of another node. They have crossed their link already.
+func (t Traffic) matchesOnWire() []string {
+	return each.Map(t.matches(), func(match string) string { return "! -i lo " + match })
+}
+
 // hasPort reports whether a port belongs to this traffic.
 func (t Traffic) hasPort(port int) bool {
 	return t.ports == "" || slices.ContainsFunc(strings.Split(t.ports, ","), func(text string) bool {
@@ -64,12 +78,12 @@ func (t Traffic) Cut(ctx context.Context, links []Link) (*Impairment, error) {
 // Lose is Network.Lose for these packets.
 func (t Traffic) Lose(ctx context.Context, links []Link, probability float64) (*Impairment, error) {
 	rule := fmt.Sprintf("-m statistic --mode random --probability %.6f -j DROP", probability)
-	return t.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: rule})
+	return t.impair(ctx, links, effect{table: filterTable, matches: t.matchesOnWire(), rule: rule})
 }
 
 // Delay is Network.Delay for these packets.
 func (t Traffic) Delay(ctx context.Context, links []Link, delay, jitter time.Duration) (*Impairment, error) {
-	return t.impair(ctx, links, effect{table: mangleTable, matches: t.matches(), rule: nfqueue.Target, delay: delay, jitter: jitter})
+	return t.impair(ctx, links, effect{table: mangleTable, matches: t.matchesOnWire(), rule: nfqueue.Target, delay: delay, jitter: jitter})
 }
 
 // Throttle lets each link carry at most this many bits of these packets per second, including the headers of IP. Packets wait in a
@@ -78,5 +92,5 @@ func (t Traffic) Throttle(ctx context.Context, links []Link, bitsPerSecond int64
 	if bitsPerSecond <= 0 {
 		return nil, fmt.Errorf("throttle links: the rate %d must be above 0", bitsPerSecond)
 	}
-	return t.impair(ctx, links, effect{table: rawTable, matches: t.matches(), rule: nfqueue.Target, rate: bitsPerSecond})
+	return t.impair(ctx, links, effect{table: rawTable, matches: t.matchesOnWire(), rule: nfqueue.Target, rate: bitsPerSecond})
 }

@@ -84,6 +84,11 @@ func (p *Params) spared() (nodes uint64) {
 	return nodes
 }
 
+// isFarEnd reports whether the next parameter with nodes only names the other end of the connections that a fault watches.
+func (p *Params) isFarEnd() bool {
+	return len(p.nodes) > 0 && slices.Contains(p.needs, lab.Connections)
+}
+
 // rejectSpared refuses a parameter that names a node which the fault must not hit.
 func (p *Params) rejectSpared(name string, named uint64) {
 	if hit := numbers(named & p.spared()); len(hit) > 0 {

@@ -135,7 +135,11 @@ func (p *Params) NodeSet(name string) NodeSet {
 	if problem != "" {
 		p.reject(name, problem, nodeSets)
 	}
-	p.rejectSpared(name, set.nodes)
+	if p.isFarEnd() {
+		set.spared = 0
+	} else {
+		p.rejectSpared(name, set.nodes)
+	}
 	p.canonical[name], p.nodes = set.String(), append(p.nodes, nodeParam{name, nodeSets, set})
 	return set
 }

@@ -41,6 +41,14 @@ const (
 	OnTimeout      TargetType = "timeout"       // a link, for longer than its caller waits: the same parameters
 )
 
+// The targets at each request that one role sends to another.
+const (
+	OnRequest     TargetType = "request"      // the caller learns the outcome at once: request, peers, direction, count, nth, reconnect, wait, for
+	OnHTTPRequest TargetType = "http-request" // such a request of HTTP/1: the same parameters
+	OnSlowRequest TargetType = "slow-request" // the caller must wait: the same parameters
+	OnCaller      TargetType = "caller"       // the node that has sent it: request, peers, nth, wait, for or down
+)
+
 // The targets that come from the description of a service.
 const (
 	OnRole  TargetType = "role"  // a node of each role: for
@@ -60,6 +68,7 @@ const (
 func targetTypes() []TargetType {
 	return []TargetType{
 		OnStep, OnUnsyncedSend, OnFunction, OnLink, OnHTTPLink, OnTimeout,
+		OnRequest, OnHTTPRequest, OnSlowRequest, OnCaller,
 		OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin, OnStall,
 	}
 }

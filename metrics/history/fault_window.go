@@ -39,6 +39,9 @@ type FaultWindow struct {
 	// Unsynced lists what a power cut has taken from the disks, the newest change first.
 	Unsynced []UnsyncedFile `json:"unsynced,omitempty"`
 
+	// Requests lists the first requests between nodes that the fault has hit, if it aims at some. The harness sets it.
+	Requests []RequestHit `json:"requests,omitempty"`
+
 	// Settlings counts how often the cycle had waited for the nodes to agree before the round of the fault. The harness sets it.
 	Settlings int `json:"settlings,omitempty"`
 

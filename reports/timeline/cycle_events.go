@@ -34,6 +34,10 @@ func faults(h *history.History) []Event {
 		injected.Until, injected.Detail = Offset(w.ActiveFrom), w.Label()
 		injected.Fault = w.Fault
 		injected.Words = metrics.DescribeEffect(w, h.Roles)
+		if len(w.Requests) > 0 {
+			injected.At = Offset(time.Duration(w.Requests[0].AtUS) * time.Microsecond)
+			injected.Until = max(injected.Until, injected.At)
+		}
 		if !w.Effective {
 			injected.Note = "no observed effect"
 		}

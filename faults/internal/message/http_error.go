@@ -6,7 +6,7 @@ import (
 
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 )
 
 var methodSyntax = regexp.MustCompile(`^[A-Za-z-]{1,32}$`)
@@ -18,8 +18,10 @@ func HTTPError() fault.Kind {
 	k.Tactics = []fault.Tactic{
 		{Target: fault.OnHTTPLink, Params: "delivered=true", Variants: []string{"status=504", "status=500,percent=100", "status=502,percent=20"}},
 		{Target: fault.OnHTTPLink, Variants: []string{"status=429", "status=500,percent=100", ""}},
+		{Target: fault.OnHTTPRequest, Params: "request=*", Variants: []string{"", "status=429", "status=500"}},
+		{Target: fault.OnHTTPRequest, Params: "request=*,delivered=true", Variants: []string{"status=504", "status=502", "status=500"}},
 	}
-	return withParams(inBothDirections(k), readFailure,
+	k = withParams(inBothDirections(k), readFailure,
 		fault.Param{Name: "status", Default: "503", Range: "a number from 400 to 599", Help: "the status code of the error"},
 		fault.Param{Name: "percent", Default: "50", Range: "a number above 0 and up to 100", Help: "how many of the matching requests fail"},
 		fault.Param{Name: "method", Default: "all", Range: "all, or a method such as POST", Help: "affect only requests with this method"},
@@ -28,6 +30,7 @@ func HTTPError() fault.Kind {
 			Name: "delivered", Default: "false", Range: "true or false",
 			Help: "true: the node gets the request, and the error replaces its response",
 		})
+	return withRequest(k, failRequest)
 }
 
 func readFailure(p *fault.Params, s *proxy.Settings) {

@@ -9,13 +9,12 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"slices"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 
@@ -25,27 +24,42 @@ func DropAcks() fault.Kind {
 	k.Variants = append(k.Variants, "direction=both", "direction=in", "direction=out")
 	k.Spec.Aliases = []string{"drop_random_acks"}
 	k.AliasParams = map[string]map[string]string{"drop_random_acks": {"node": "peer", "direction": "in"}}
-	k.Tactics = []fault.Tactic{{Target: fault.OnLink}, {Target: fault.OnTimeout, Params: "until=timeout"}}
-	return withUntil(k)
+	k.Tactics = []fault.Tactic{
+		{Target: fault.OnLink},
+		{Target: fault.OnTimeout, Params: "until=timeout"},
+		{Target: fault.OnRequest, Params: "request=*", Variants: []string{"end=close", ""}},
+		{Target: fault.OnRequest, Params: "request=*,response=half", Variants: []string{"end=close", ""}},
+		{Target: fault.OnSlowRequest, Params: "request=*,response=late"},
+		{Target: fault.OnSlowRequest, Params: "request=*,response=never"},
+	}
+	return withRequest(withUntil(k), loseResponse, responseParam(), endParam())
 }
 
 // DelayRequests holds requests back.
 func DelayRequests() fault.Kind {
 	k := proxied("delay_requests", "deliver requests between nodes late", proxy.DelayRequests, system.DelayableMessages)
 	k.Variants = append(k.Variants, "direction=both,delay=50ms", "direction=both,delay=1s")
-	k.Tactics = []fault.Tactic{{Target: fault.OnTimeout, Params: "delay=10m,until=timeout"}}
-	return withParams(withUntil(k), func(p *fault.Params, s *proxy.Settings) { s.Delay = p.Duration("delay") },
+	k.Tactics = []fault.Tactic{
+		{Target: fault.OnTimeout, Params: "delay=10m,until=timeout"},
+		{Target: fault.OnSlowRequest, Params: "request=*", Variants: []string{"delay=2s", "delay=10m,until=timeout", "delay=300ms"}},
+	}
+	k = withParams(withUntil(k), func(p *fault.Params, s *proxy.Settings) { s.Delay = p.Duration("delay") },
 		fault.DurationParam("delay", "200ms", "how long each message waits"))
+	return withRequest(k, holdRequest)
 }
 
 // ResetConnections breaks connections again and again.
 func ResetConnections() fault.Kind {
 	k := proxied("reset_connections", "reset the TCP connections between a node and the others, again and again", proxy.ResetConnections)
 	k.Variants = []string{"", "interval=30ms", "interval=500ms"}
-	k.Tactics = []fault.Tactic{{Target: fault.OnLink, Variants: []string{"interval=30ms", ""}}, {Target: fault.OnLink, Params: "silent=true"}}
+	k.Tactics = []fault.Tactic{
+		{Target: fault.OnLink, Variants: []string{"interval=30ms", ""}},
+		{Target: fault.OnLink, Params: "silent=true"},
+		{Target: fault.OnRequest, Params: "request=*", Variants: []string{"", "end=close"}},
+	}
 	k = withParams(inBothDirections(k), func(p *fault.Params, s *proxy.Settings) { s.Interval = p.Duration("interval") },
 		fault.DurationParam("interval", "100ms", "the time between two resets of the connections between two nodes"))
-	return withSilent(k)
+	return withRequest(withSilent(k), loseRequest, endParam())
 }
 
 // DuplicateRequests repeats requests.
@@ -145,21 +159,10 @@ func (d disturbance) Prepare(ctx context.Context, s fault.Setup) (_ fault.Inject
 	return d, err
 }
 
-func intercept(ctx context.Context, s fault.Setup, ports fault.PortSet) (interception, error) {
-	i := interception{proxy: &proxy.Proxy{}}
-	network, err := ports.Filter(s.Network)
+func intercept(ctx context.Context, s fault.Setup, ports fault.PortSet) (i interception, err error) {
+	i.proxy, err = proxy.Of(ctx, s, ports)
 	if err != nil {
 		return i, err
-	}
-	s.Cleanup(func(context.Context) error { i.proxy.Close(); return nil })
-	for node := range s.Nodes {
-		stop, err := network.Intercept(ctx, node, func(conn *net.TCPConn, to int, dial func(context.Context) (*net.TCPConn, error)) {
-			i.proxy.Relay(conn, proxy.Link{From: node, To: to}, dial)
-		})
-		if err != nil {
-			return i, err
-		}
-		s.Cleanup(stop)
 	}
 	if ports.IsAll() {
 		i.network = s.Network

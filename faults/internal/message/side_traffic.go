@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"chaosctl/cluster/lab"
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 

@@ -2,7 +2,7 @@ package message
 
 import (
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 )
 
 // withUntil adds the parameter that ends a fault once a caller has given up.

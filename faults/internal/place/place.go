@@ -1,4 +1,4 @@
-// Package place has the parameters with which crash_at and the disk faults aim at a call: the call, its files, and a phase of the node.
+// Package place has the parameters with which faults aim: at a call on files in a phase of the node, or at a request.
 package place
 
 import (

@@ -37,6 +37,12 @@ func (n network) Intercept(ctx context.Context, node int, handle func(*net.TCPCo
 	return n.traffic.Intercept(ctx, node, handle)
 }
 
+// Transparent returns the network for the proxy of the built-in faults.
+func (n network) Transparent() lab.Network {
+	n.traffic = n.traffic.Transparent()
+	return n
+}
+
 // Datagrams implements lab.DatagramCounter.
 func (n network) Datagrams(ctx context.Context) (map[lab.Link]uint64, error) {
 	counts, err := n.Network.Datagrams(ctx)

@@ -5,6 +5,7 @@ package profile
 const (
 	MaxSteps     = 500
 	MaxLinks     = 200
+	MaxRequests  = 300
 	MaxFunctions = 3000
 )
 
@@ -22,6 +23,7 @@ const (
 type Profile struct {
 	Steps           []Step           `json:"steps,omitempty"`
 	Links           []Link           `json:"links,omitempty"`
+	Requests        []Request        `json:"requests,omitempty"`
 	Functions       []Function       `json:"functions,omitempty"`
 	RestartMS       map[string]int64 `json:"restart_ms,omitempty"` // the fastest restart, by role
 	WritesPerSecond int              `json:"writes_per_second,omitempty"`
@@ -71,6 +73,22 @@ type Link struct {
 	Protocol Protocol `json:"protocol"`
 }
 
+// Request stands for the requests from one role to another that differ only in their values.
+type Request struct {
+	From        string   `json:"from"`
+	To          string   `json:"to"`
+	Name        string   `json:"name"`     // a pattern
+	Protocol    Protocol `json:"protocol"` // also grpc, postgres, mysql or redis
+	Count       int      `json:"count"`
+	IsHandshake bool     `json:"handshake,omitempty"` // only a new connection sends it
+	IsRead      bool     `json:"read,omitempty"`
+}
+
+// Link names the roles, as in "api → db".
+func (r Request) Link() string { return r.From + " → " + r.To }
+
+func (r Request) String() string { return r.Link() + ": " + r.Name }
+
 // Protocol is the protocol of a link.
 type Protocol string
 
@@ -89,6 +107,9 @@ type Targets struct {
 
 // PromisePrefix begins the name of a target that tests a guarantee. The word of the guarantee follows.
 const PromisePrefix = "promise "
+
+// RequestPrefix begins the name of a target at a request. The request follows, and its outcome after the last ": ".
+const RequestPrefix = "request "
 
 // FullGap is the gap of a profile that has reached a limit.
 const FullGap = "no complete profile: it has reached its limit of steps or links"

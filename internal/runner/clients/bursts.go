@@ -12,6 +12,7 @@ import (
 const (
 	// Between two bursts, the pause before a request is a part of the time since the last burst.
 	backoffDivisor = 4
+	steadyDivisor  = 100 // see KeepSteady
 	minBackoff     = 25 * time.Millisecond
 	maxBackoff     = time.Second
 	// stallLimit ends the wait for a burst if the service has not responded for this long.
@@ -36,6 +37,7 @@ type Bursts struct {
 
 	// On the clock of the history:
 	burstAt    time.Duration
+	steadyEnd  time.Duration
 	servedAt   time.Duration // of the last response
 	ackedAt    time.Duration // of the last acknowledgement
 	ackedBegan time.Duration // the start of the newest acknowledged change
@@ -46,6 +48,9 @@ func BurstOperations(size, clients int, length time.Duration) int {
 	const duringBackoff = 100
 	return burstQuota(size, clients) + duringBackoff + int(length/maxBackoff)
 }
+
+// SteadyOperations returns the most operations that KeepSteady adds.
+func SteadyOperations(length time.Duration) int { return int(length / minBackoff) }
 
 // burstQuota leaves room for reads, for failed requests, and for the small bursts around each fault.
 func burstQuota(size, clients int) int {
@@ -85,6 +90,11 @@ func StartBursts(ctx context.Context, p *Part, size int) (b *Bursts, stop func()
 
 // BeginRound starts a burst, and reports whether a new change was acknowledged before ctx ended.
 func (b *Bursts) BeginRound(ctx context.Context) bool { return b.beginBurst(ctx, b.size) }
+
+// KeepSteady lets the rate fall only slowly after a burst, for some time from now.
+func (b *Bursts) KeepSteady(length time.Duration) {
+	b.update(func() { b.steadyEnd = b.config.Elapsed() + length })
+}
 
 // AwaitAck is BeginRound with a single change.
 func (b *Bursts) AwaitAck(ctx context.Context) bool { return b.beginBurst(ctx, 1) }
@@ -210,7 +220,11 @@ func (b *Bursts) pauseAfter(last time.Duration) (time.Duration, <-chan struct{})
 	if isBursting && hasClient {
 		return 0, nil
 	}
-	pause := min(max(minBackoff, (last-b.burstAt)/backoffDivisor), maxBackoff)
+	divisor := time.Duration(backoffDivisor)
+	if last < b.steadyEnd {
+		divisor = steadyDivisor
+	}
+	pause := min(max(minBackoff, (last-b.burstAt)/divisor), maxBackoff)
 	if !hasClient {
 		pause = max(pause, reserveInterval)
 	}

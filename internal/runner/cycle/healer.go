@@ -53,6 +53,10 @@ func (h *healer) keepActive(ctx context.Context, active fault.Injection, f *sche
 	h.rec.decide(string(f.purpose("nodes")), "%v", window.Nodes)
 	healNow := h.plan.healSignal.Next() // before the event, which may cause the signal
 	h.rec.emitFault(event.FaultInjected, window)
+	h.cleanup.push(func(context.Context) error {
+		h.windows.addRequests(window.ID, injection.Requests(active))
+		return nil
+	})
 	h.cleanup.push(active.Heal)
 	h.duty.faultBegan(window)
 	select {

@@ -154,7 +154,7 @@ func (p *plan) operations() int {
 	if p.hasBursts() {
 		total := s.Burst + p.settings.clients() // for clients.Bursts.Prime
 		for i := range s.Rounds {
-			total += clients.BurstOperations(s.Burst, p.settings.clients(), s.Length(i))
+			total += clients.BurstOperations(s.Burst, p.settings.clients(), s.Length(i)) + clients.SteadyOperations(p.steadyTime(i))
 		}
 		return min(total, maxPlanned)
 	}
@@ -171,6 +171,16 @@ func (p *plan) operations() int {
 		}
 	}
 	return min(max(most*len(s.Rounds), p.settings.Writes), maxPlanned)
+}
+
+// steadyTime is how long the clients of a chain must not rest in a round, because its faults wait for requests between nodes.
+func (p *plan) steadyTime(round int) time.Duration {
+	for _, f := range p.schedule.Rounds[round].Faults {
+		if stated, ok := f.Injector.(interface{ NeedsSteadyLoad() bool }); ok && stated.NeedsSteadyLoad() {
+			return p.schedule.Length(round)
+		}
+	}
+	return 0
 }
 
 // duration is how long a fault lasts in this attempt.

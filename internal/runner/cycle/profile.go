@@ -42,6 +42,7 @@ func (p *profileRecorder) watchLinks(ctx context.Context) {
 	}
 	if p.profiler == nil {
 		p.profiler = profiler.New(ctx, p.nodes.all(), p.nodes.harness.Hooks)
+		p.profiler.WatchRequests(ctx, p.nodes.harness.Proxy)
 	}
 	p.profiler.WatchLinks()
 }
@@ -88,6 +89,7 @@ func (p *profileRecorder) finish() {
 		seen.Gaps = []string{obstacle}
 	}
 	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return p.plan.redactor.Text(s.File) != s.File })
+	seen.Requests = slices.DeleteFunc(seen.Requests, func(r profile.Request) bool { return p.plan.redactor.Text(r.Name) != r.Name })
 	p.rec.withHistory(func(h *history.History) {
 		seen.RestartMS = fastestRestarts(h)
 		seen.WritesPerSecond = throughput(h)

@@ -68,6 +68,8 @@ type round struct {
 // run returns once the faults are healed and the clients have stopped. Those of a chain run on.
 func (r *round) run(ctx context.Context) error {
 	if r.bursts != nil {
+		r.bursts.KeepSteady(r.plan.steadyTime(r.index))
+		defer r.bursts.KeepSteady(0)
 		return r.runFaults(ctx)
 	}
 	ended := make(chan struct{})

@@ -10,6 +10,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -47,6 +48,15 @@ func (r *windowRecorder) add(w history.FaultWindow) {
 		}
 	}
 	r.rec.addWindow(w)
+}
+
+// addRequests completes a window at the end of the cycle.
+func (r *windowRecorder) addRequests(id string, hits []history.RequestHit) {
+	r.rec.withHistory(func(h *history.History) {
+		if i := slices.IndexFunc(h.FaultWindows, func(w history.FaultWindow) bool { return w.ID == id }); i >= 0 {
+			h.FaultWindows[i].Requests = secret.AllFields(r.plan.redactor, hits)
+		}
+	})
 }
 
 // addMissed records why the fault could not be injected, for the checkers. An injection that failed

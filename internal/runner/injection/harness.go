@@ -65,15 +65,20 @@ func New(l lab.Lab, c lab.Cluster, server cluster.Server, cleanup func(step func
 
 // Prepare sets up the cluster for a fault before its nodes start, and returns the fault for this cluster.
 func (h *Harness) Prepare(ctx context.Context, f fault.Fault) (fault.Fault, error) {
-	setup := fault.Setup{Network: h.lab.Network(), Cleanup: h.cleanup, Shared: &h.shared, Program: h.Program, NextProgram: h.NextProgram}
-	for _, n := range h.cluster.Nodes() {
-		setup.Nodes = append(setup.Nodes, fault.NodeSetup{Dir: n.Config().Dir, WrapCommand: n.WrapCommand})
-	}
+	setup := h.setup()
 	prepared, err := guard(ctx, "Prepare", func() (fault.Fault, error) { return f.Prepare(ctx, setup) })
 	if err != nil {
 		return fault.Fault{}, fmt.Errorf("prepare %v: %w", f, err)
 	}
 	return prepared, nil
+}
+
+func (h *Harness) setup() fault.Setup {
+	setup := fault.Setup{Network: h.lab.Network(), Cleanup: h.cleanup, Shared: &h.shared, Program: h.Program, NextProgram: h.NextProgram}
+	for _, n := range h.cluster.Nodes() {
+		setup.Nodes = append(setup.Nodes, fault.NodeSetup{Dir: n.Config().Dir, WrapCommand: n.WrapCommand})
+	}
+	return setup
 }
 
 // SyncDisks makes all files of the nodes survive a power cut.

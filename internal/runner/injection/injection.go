@@ -40,7 +40,7 @@ func (i *injection) activate(ctx context.Context) error {
 	activeFrom := w.activeFrom()
 	window := i.evidence.verify(i.claim)
 	i.publish(window, w.includeHold(window, history.FaultWindow{
-		InjectStarted: w.injectStarted(window), ActiveFrom: activeFrom, HealStarted: history.Never, Healed: history.Never,
+		InjectStarted: i.beganAt(window), ActiveFrom: activeFrom, HealStarted: history.Never, Healed: history.Never,
 	}))
 	return err
 }
@@ -81,6 +81,7 @@ func (i *injection) publish(w, times history.FaultWindow) {
 	i.witness.mu.Lock()
 	links := slices.Clone(i.witness.links)
 	i.witness.mu.Unlock()
+	w.Requests = nil // the cycle adds them at its end
 	w.Guests = guestsOf(i.witness, w)
 	w.ReadOnlyGuests = readOnlyGuests(i.witness, w)
 	w.Touched = touched(w, links, i.witness.nodes[0].member.Config().Roles)

@@ -1,5 +1,5 @@
-// Package profiler observes the nodes of a sandbox from outside: their steps on files through the hook on their calls, and their links
-// through a packet socket.
+// Package profiler observes the nodes of a sandbox from outside: their steps on files through the hook on their calls, their links
+// through a packet socket, and their requests through the proxy.
 package profiler
 
 import (
@@ -13,6 +13,7 @@ import (
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/proxy"
 	"chaosctl/internal/sys/tracer"
 )
 
@@ -21,6 +22,7 @@ type Profiler struct {
 	nodes   []hookedNode
 	active  atomic.Pointer[stepWatch]
 	sniffer *sniffer
+	proxy   *proxy.Proxy // nil unless it watches requests
 	gaps    []string
 }
 
@@ -90,6 +92,7 @@ func (p *Profiler) Stop() profile.Profile {
 		result.Links = p.sniffer.stop()
 		p.sniffer = nil
 	}
+	p.addRequests(&result)
 	if len(result.Steps) == profile.MaxSteps || len(result.Links) == profile.MaxLinks {
 		result.Gaps = append(result.Gaps, profile.FullGap)
 	}

@@ -20,6 +20,7 @@ const (
 	packetHeader  = 1  // attribute of queuePacket: the packet's id, its protocol and the hook
 	packetContent = 10 // attribute of queuePacket
 	verdictHeader = 2  // attribute of queueVerdict
+	verdictMark   = 3  // attribute of queueVerdict
 
 	configCommand   = 1 // attributes of queueConfig
 	configCopy      = 2
@@ -134,6 +135,12 @@ func (s Socket) Decide(id uint32, passes bool) error {
 		verdict = verdictPass
 	}
 	return s.send(queueVerdict, 0, nl.NewRtAttr(verdictHeader, append(bigEndian(verdict), bigEndian(id)...)))
+}
+
+// PassMarked lets a packet pass with a mark that later rules can match.
+func (s Socket) PassMarked(id, mark uint32) error {
+	header := nl.NewRtAttr(verdictHeader, append(bigEndian(verdictPass), bigEndian(id)...))
+	return s.send(queueVerdict, 0, header, nl.NewRtAttr(verdictMark, bigEndian(mark)))
 }
 
 // unbind removes the queue from the kernel, whose answer wakes a reader.

@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

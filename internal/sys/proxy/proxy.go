@@ -1,5 +1,5 @@
 // Package proxy relays TCP connections between nodes. A Fault can reset them, or lose, delay, repeat, reorder or fail
-// the messages on them.
+// the messages on them. A Rule does that to the requests with one name.
 package proxy
 
 import (
@@ -7,6 +7,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"chaosctl/internal/sys/protocol"
 )
 
 // Link is one direction between two nodes: the connections that From opens to To.
@@ -23,6 +25,11 @@ type Proxy struct {
 	messages map[Link]int64 // that clients have sent
 	closed   bool
 	tasks    sync.WaitGroup // one for each connection
+
+	catalogs map[Link]*protocol.Catalog
+	rules    []*ActiveRule // oldest first
+	lastHit  time.Time     // the end of the last one
+	followed []*hit        // that wait for the next requests of their callers
 }
 
 // Relay relays a connection to the node that dial connects to. It returns when the connection has ended.
@@ -31,8 +38,9 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	defer cancel()
 	c := &conn{
 		proxy: p, link: link, client: client, dial: dial, ended: ctx.Done(), cancel: cancel, opened: time.Now(),
-		requests: make(chan chunk, maxBuffered),
+		requests: make(chan chunk, maxBuffered), clientClosed: make(chan struct{}),
 	}
+	stopProbes(client)
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
@@ -41,6 +49,10 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	}
 	if p.conns == nil {
 		p.conns, p.messages = map[*conn]struct{}{}, map[Link]int64{}
+		p.catalogs = map[Link]*protocol.Catalog{}
+	}
+	if p.catalogs[link] == nil {
+		p.catalogs[link] = &protocol.Catalog{}
 	}
 	p.conns[c] = struct{}{}
 	p.tasks.Add(1)
@@ -77,4 +89,21 @@ func (p *Proxy) Close() {
 func reset(c *net.TCPConn) {
 	_ = c.SetLinger(0)
 	_ = c.Close()
+}
+
+// stopProbes turns off the keep-alive probes of Go. They would find a dead peer for a node that sends none itself.
+func stopProbes(c *net.TCPConn) { _ = c.SetKeepAlive(false) }
+
+func awaitGroup(ctx context.Context, group *sync.WaitGroup) error {
+	ended := make(chan struct{})
+	go func() {
+		group.Wait()
+		close(ended)
+	}()
+	select {
+	case <-ended:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }

@@ -112,15 +112,8 @@ func (f *Fault) Heal(ctx context.Context) error {
 		close(f.healed)
 	}
 	f.proxy.mu.Unlock()
-	delivered := make(chan struct{})
-	go func() {
-		f.deliveries.Wait()
-		close(delivered)
-	}()
-	select {
-	case <-delivered:
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	if err := awaitGroup(ctx, &f.deliveries); err != nil {
+		return err
 	}
 	f.proxy.mu.Lock()
 	defer f.proxy.mu.Unlock()

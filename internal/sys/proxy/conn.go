@@ -30,6 +30,10 @@ type conn struct {
 	requests chan chunk
 	wasReset bool // by the client; set before requests is closed
 
+	tracker      requestTracker
+	clientClosed chan struct{} // closed when the client sends no more
+	closedAt     time.Time     // set before that
+
 	// Changed by deliverRequests only:
 	inspected bool
 	isStream  bool        // the messages are not HTTP requests; changed with Proxy.mu
@@ -46,12 +50,16 @@ type conn struct {
 	pendingError []byte        // replaces the next answer; nil for none
 	failedBy     *Fault        // of pendingError, which ends with it
 	hasFailed    bool          // the client gets an error instead of anything that the server still sends
+	isDetached   bool          // a rule has ended the server's side
+	openHits     int
+	handshake    []string // the names of its requests
 }
 
 // chunk is data that arrived at once.
 type chunk struct {
-	data    []byte
-	arrived time.Time
+	data     []byte
+	arrived  time.Time
+	requests []request // that it completes or begins
 }
 
 func (c *conn) relay(ctx context.Context) {
@@ -63,6 +71,7 @@ func (c *conn) relay(ctx context.Context) {
 		c.lockedReset()
 		return
 	}
+	stopProbes(server)
 	c.proxy.mu.Lock()
 	c.server = server
 	if c.isReset {
@@ -92,6 +101,16 @@ func (c *conn) lockedReset() {
 	c.reset()
 }
 
+// resetUnlessDetached reports whether it has reset the connection.
+func (c *conn) resetUnlessDetached() bool {
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	if !c.isDetached {
+		c.reset()
+	}
+	return !c.isDetached
+}
+
 func (c *conn) receiveRequests() {
 	defer close(c.requests)
 	var lastRequest time.Time
@@ -101,11 +120,17 @@ func (c *conn) receiveRequests() {
 		n, err := c.client.Read(buffer)
 		if n > 0 {
 			lastRequest = time.Now()
+			next := chunk{bytes.Clone(buffer[:n]), lastRequest, c.tracker.fromClient(buffer[:n], lastRequest)}
+			c.proxy.record(c, next.requests)
 			select {
-			case c.requests <- chunk{bytes.Clone(buffer[:n]), lastRequest}:
+			case c.requests <- next:
 			case <-c.ended:
 				return
 			}
+		}
+		if err != nil && !errors.Is(err, net.ErrClosed) {
+			c.closedAt = time.Now()
+			close(c.clientClosed)
 		}
 		if errors.Is(err, io.EOF) {
 			return
@@ -136,13 +161,16 @@ func (c *conn) requestsEnded(lastRequest time.Time) {
 	}
 }
 
-// clientReset passes on a reset by the client. During a fault, the data that arrived before the reset is delivered first, like
-// packets that are on their way.
+// clientReset passes on a reset by the client. The data that arrived before the reset is delivered first, like packets that are on their
+// way.
 func (c *conn) clientReset() {
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
-	if c.server == nil || len(c.proxy.faultsOn(c.link)) == 0 {
+	switch {
+	case c.server == nil:
 		c.reset()
+	case len(c.proxy.faultsOn(c.link)) == 0 && c.openHits == 0:
+		_ = c.server.SetWriteDeadline(time.Now().Add(answerTimeout)) // the server may read nothing
 	}
 }
 
@@ -151,10 +179,14 @@ func (c *conn) deliverRequests(server *net.TCPConn) {
 		c.proxy.mu.Lock()
 		c.proxy.messages[c.link]++
 		faults := c.proxy.faultsOn(c.link)
+		isDetached := c.isDetached
 		c.proxy.mu.Unlock()
+		if isDetached {
+			continue
+		}
 		c.inspect(next.data)
-		if err := c.deliver(server, next, faults); err != nil {
-			c.lockedReset()
+		err := passRequests(c, next, func(data []byte) error { return c.deliver(server, chunk{data: data, arrived: next.arrived}, faults) })
+		if err != nil && c.resetUnlessDetached() {
 			return
 		}
 	}
@@ -188,9 +220,10 @@ func (c *conn) relayAnswers(server *net.TCPConn) {
 	buffer := make([]byte, bufferSize)
 	for {
 		n, err := server.Read(buffer)
+		responses := c.tracker.fromServer(buffer[:n])
 		if n > 0 && !c.replacesAnswer(buffer[:n]) && !c.dropsAnswer(n) {
-			if _, err := c.client.Write(buffer[:n]); err != nil {
-				c.lockedReset()
+			if err := passResponses(c, buffer[:n], responses); err != nil {
+				c.resetUnlessDetached()
 				return
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 )
 
 // TestReorderAgainstFencing has a server that closes the earlier connection of a client when it gets a new one.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 )
 
 func TestFaultsOnOneLinkHealIndependently(t *testing.T) {

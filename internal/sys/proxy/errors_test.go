@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/faults/internal/proxy"
+	"chaosctl/internal/sys/proxy"
 )
 
 func injectSettings(t *testing.T, p *proxy.Proxy, s proxy.Settings) *proxy.Fault {

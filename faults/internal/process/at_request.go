@@ -1,0 +1,150 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"chaosctl/cluster/lab"
+	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/place"
+	"chaosctl/internal/sys/proxy"
+	"chaosctl/metrics/history"
+)
+
+// nodeFault is a fault whose node can be chosen for it.
+type nodeFault interface {
+	selector() place.NodeSelector
+	hit(ctx context.Context, t fault.Target, node int) (fault.Injection, error)
+}
+
+// withRequest adds the parameters with which a nodeFault hits the caller of a request.
+func withRequest(k fault.Kind) fault.Kind {
+	added := append(place.RequestParams("hit the node that sends this request, after its effect and before the response", 5*time.Second),
+		fault.NodeSetParam("peers", "all", "with request: the nodes that get it"))
+	k.Spec.Params = append(k.Spec.Params, added...)
+	k.Tactics = append(k.Tactics, fault.Tactic{Target: fault.OnCaller, Params: "request=*"})
+	readOthers := k.New
+	k.New = func(p *fault.Params) fault.Injector {
+		unaimed := readOthers(p)
+		rule, isAimed := place.ReadRequest(p, added)
+		if !isAimed {
+			return unaimed
+		}
+		p.Need(lab.Connections)
+		rule.Outcome = proxy.ResponseHeld
+		rule.Count = 1
+		return atRequest{fault: unaimed.(nodeFault), rule: rule, peers: p.NodeSet("peers")}
+	}
+	return k
+}
+
+// atRequest holds the response to a request, and hits its caller meanwhile.
+type atRequest struct {
+	fault nodeFault
+	rule  proxy.Rule // without links
+	peers fault.NodeSet
+	proxy *proxy.Proxy // once prepared
+}
+
+// RefineSpec gets the fault a fault.Pacer, because the load must last until the request has come.
+func (atRequest) RefineSpec(s *fault.Spec) {
+	s.Steps = true
+	s.Needs.Programs = []string{"iptables"}
+}
+
+// CheckNodes implements fault.NodeChecker.
+func (atRequest) CheckNodes(nodes int) error {
+	if nodes == 1 {
+		return &fault.ParameterError{Parameter: "request", Problem: "needs a second node that gets it"}
+	}
+	return nil
+}
+
+// Prepare implements fault.Preparer.
+func (a atRequest) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
+	a.proxy, err = proxy.Of(ctx, s, fault.PortSet{})
+	return a, err
+}
+
+// shutdownHold is how long a caller that shuts down must wait for its response. One that drains its work then ends well within its grace.
+const shutdownHold = 500 * time.Millisecond
+
+// Inject returns once the caller is hit, or the wait is over.
+func (a atRequest) Inject(ctx context.Context, t fault.Target) (fault.Injection, error) {
+	if a.proxy == nil {
+		return nil, errors.New("it was not prepared before the nodes started")
+	}
+	callers := place.Candidates(t, a.fault.selector())
+	links, err := a.linksOf(t, callers)
+	if err != nil {
+		return nil, err
+	}
+	a.rule.Links = links
+	active := a.proxy.Apply(a.rule)
+	release := func() { _ = active.Remove(ctx) } // the response goes on in any case
+	defer release()
+	if !awaitHit(ctx, t, active) {
+		missed := t.Active(history.FaultWindow{Nodes: callers, Reason: place.WhyMissed(a.proxy, a.rule)}, nil)
+		return miss{missed, active}, context.Cause(ctx)
+	}
+	caller := active.Result().Hits[0].From
+	if t.Choose != nil {
+		if _, err := t.Choose([]int{caller}, 1); err != nil {
+			return nil, err
+		}
+	}
+	releaseRequests(ctx, t, paceShare)
+	defer time.AfterFunc(shutdownHold, release).Stop()
+	injected, err := a.fault.hit(ctx, t, caller)
+	if err != nil {
+		return nil, err
+	}
+	return place.AtRequest{Injection: injected, Rule: active}, nil
+}
+
+func (a atRequest) linksOf(t fault.Target, callers []int) (map[proxy.Link]bool, error) {
+	peers, err := a.peers.Select(t)
+	links := map[proxy.Link]bool{}
+	for _, caller := range callers {
+		for _, l := range t.Links([]int{caller}, "out") {
+			links[proxy.Link(l)] = slices.Contains(peers, l.To)
+		}
+	}
+	return links, err
+}
+
+// The load is released in steps, so that some of it remains for the signal and the time after it.
+const (
+	paceShare    = 0.1
+	paceSteps    = 8
+	paceInterval = 100 * time.Millisecond
+)
+
+func awaitHit(ctx context.Context, t fault.Target, rule *proxy.ActiveRule) bool {
+	ticks := time.Tick(paceInterval)
+	for step := 0; ; step++ {
+		if step < paceSteps {
+			t.Pacer.Release(paceShare)
+		}
+		select {
+		case <-ticks:
+		case <-rule.FirstHit():
+			return true
+		case <-rule.Done():
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// miss is the injection of a fault whose request has not come.
+type miss struct {
+	fault.Injection
+	rule *proxy.ActiveRule
+}
+
+// Done spares the cycle the duration of the fault.
+func (m miss) Done() <-chan struct{} { return m.rule.Done() }

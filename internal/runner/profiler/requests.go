@@ -1,0 +1,55 @@
+package profiler
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/proxy"
+	"chaosctl/metrics/history"
+)
+
+// WatchRequests records the requests between different roles, if the nodes have yet to start. A decoder must see a whole connection.
+func (p *Profiler) WatchRequests(ctx context.Context, intercept func(context.Context) (*proxy.Proxy, error)) {
+	roles := p.nodes[0].Config().Roles
+	hasDifferentRoles := slices.ContainsFunc(roles, func(r history.Role) bool { return !r.CanReplace(roles[0]) })
+	if !hasDifferentRoles || p.nodes[0].Running() {
+		return
+	}
+	var err error
+	p.proxy, err = intercept(ctx)
+	if err != nil {
+		p.gaps = append(p.gaps, fmt.Sprintf("no profile of requests: %v", err))
+	}
+}
+
+// addRequests adds those since the start of the cluster, the most frequent one first.
+func (p *Profiler) addRequests(to *profile.Profile) {
+	if p.proxy == nil {
+		return
+	}
+	roles := p.nodes[0].Config().Roles
+	counts := map[profile.Request]int{}
+	for link, entries := range p.proxy.Requests() {
+		for _, e := range entries {
+			r := profile.Request{
+				From: roles.Of(link.From).Name, To: roles.Of(link.To).Name,
+				Name: e.Name, Protocol: profile.Protocol(e.Protocol), IsHandshake: e.IsHandshake, IsRead: e.IsRead,
+			}
+			counts[r] += e.Count
+		}
+	}
+	for r, count := range counts {
+		r.Count = count
+		to.Requests = append(to.Requests, r)
+	}
+	slices.SortFunc(to.Requests, func(a, b profile.Request) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.String(), b.String()))
+	})
+	if len(to.Requests) > profile.MaxRequests {
+		to.Requests = to.Requests[:profile.MaxRequests]
+		to.Gaps = append(to.Gaps, fmt.Sprintf("no complete profile: it has only the %d most frequent requests", profile.MaxRequests))
+	}
+}

@@ -1,0 +1,16 @@
+package history
+
+// RequestsHit is the fact that counts the requests between nodes that a fault has aimed at and hit.
+const RequestsHit = "requests_hit"
+
+// RequestHit is a request between nodes that a fault has hit. Names of requests have no values.
+type RequestHit struct {
+	AtUS    int64    `json:"at_us"` // since the start of the cycle
+	From    int      `json:"from"`
+	To      int      `json:"to"`
+	Name    string   `json:"name"`
+	Outcome string   `json:"outcome"`           // such as "response lost"
+	HeldMS  int64    `json:"held_ms,omitempty"` // how long the fault kept the caller waiting
+	GaveUp  bool     `json:"gave_up,omitempty"` // the caller then closed the connection
+	Next    []string `json:"next,omitempty"`    // the next requests of its node on any connection, apart from handshakes
+}
