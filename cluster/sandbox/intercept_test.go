@@ -2,11 +2,17 @@ package sandbox_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
+	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
+	"time"
+
+	"chaosctl/cluster/sandbox"
 )
 
 // intercepted records the connections of an interception and relays them.
@@ -110,6 +116,34 @@ func TestInterceptUnknownNode(t *testing.T) {
 		n := build(t, 2)
 		if _, err := n.Intercept(t.Context(), 2, nil); err == nil {
 			t.Error("intercepted a node that does not exist")
+		}
+	})
+}
+
+func TestTransparentInterceptionPassesOnARefusal(t *testing.T) {
+	inside(t, func(t *testing.T) {
+		n := build(t, 3)
+		layers := []*intercepted{{}, {}}
+		for _, i := range layers {
+			stop, err := n.Traffic().Transparent().Intercept(t.Context(), 0, i.handle)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { stop(context.WithoutCancel(t.Context())) })
+		}
+		connect := func(address string, timeout time.Duration) error {
+			return n.Do(t.Context(), 0, func() error {
+				_, err := net.DialTimeout("tcp4", address, timeout)
+				return err
+			})
+		}
+		if err := connect(n.Address(2)+":9", time.Minute); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("a closed port gives %v", err)
+		}
+		wantRelayed(t, n, true, layers...)
+		cut(t, n, sandbox.Link{From: 0, To: 2})
+		if err := connect(n.endpoint(2), 200*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("a node that gets no packets gives %v", err)
 		}
 	})
 }

@@ -129,7 +129,8 @@ func (c *chain) draft(t *target) *move {
 func (c *chain) add(m *move) {
 	place := placeOf(m, c.moves)
 	c.moves = slices.Insert(c.moves, place, m)
-	c.cycle.moves = slices.Insert(c.cycle.moves, place, book(m))
+	c.cycle.moves = slices.Insert(c.cycle.moves, place, book(m, 1))
+	c.fillRound(m)
 }
 
 func (c *chain) finish(first *target) Cycle {
@@ -137,6 +138,10 @@ func (c *chain) finish(first *target) Cycle {
 	faults := 0
 	for i, m := range c.moves {
 		c.cycle.moves[i].position = faults
+		for _, guest := range m.guests {
+			guest.position += faults
+			c.cycle.moves = append(c.cycle.moves, guest)
+		}
 		for _, round := range m.allRounds() {
 			rounds = append(rounds, formatRound(round))
 			faults += len(round)

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -31,10 +32,13 @@ type booking struct {
 	cost     time.Duration
 }
 
-func book(m *move) booking {
+// book charges a share of the time of a move: all of it with 1, half of it with 2.
+func book(m *move, share time.Duration) booking {
 	t := m.target
 	work := m.speed.recovery()/2 + time.Duration(m.options.Burst)*changeTime + m.options.CrashPoints
-	wait := max(m.length(), m.options.Load) + m.options.Allowance/timeoutsPerAllowance
+	wait := max(cmp.Or(m.expected, m.length()), m.options.Load) + m.options.Allowance/timeoutsPerAllowance
+	work /= share
+	wait /= share
 	b := booking{target: t, estimate: work + wait}
 	b.cost = b.estimate
 	if m.Elastic {
@@ -93,7 +97,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		t := b.target
 		t.tries++
 		window := windowAt(r, b.position)
-		hasHit := r.Control || window != nil && window.Effective
+		hasHit := r.Control || window != nil && hasHitPlace(*window)
 		cost := scale(b.cost, slowdown)
 		if isRepeat || !hasHit {
 			cost *= wasteFactor
@@ -108,6 +112,12 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		}
 	}
 	return tried
+}
+
+// hasHitPlace is false for a fault that has only made its callers connect again.
+func hasHitPlace(w history.FaultWindow) bool {
+	hits, aimsAtRequest := w.Facts[history.RequestsHit]
+	return w.Effective && (!aimsAtRequest || hits > 0)
 }
 
 // wasReached is false if the chain has ended before the move. The first one pays for a cluster that did not start.

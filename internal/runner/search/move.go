@@ -27,6 +27,9 @@ type move struct {
 	unit    time.Duration // about one failover
 	earlier [][]entry     // the complete rounds
 	entries []entry       // of the current round
+
+	expected time.Duration // if its faults usually end before their time; else 0
+	guests   []booking     // of the targets that share its round, with their positions in it
 }
 
 // entry is a fault with its start.

@@ -15,10 +15,14 @@ type places struct {
 	usual     map[profile.Place]bool // that a light load reaches
 	rare      map[profile.Place]bool
 	functions map[profile.Function]bool
+	requests  *requestSet
 }
 
 func newPlaces(s *service) places {
-	return places{service: s, usual: map[profile.Place]bool{}, rare: map[profile.Place]bool{}, functions: map[profile.Function]bool{}}
+	return places{
+		service: s, usual: map[profile.Place]bool{}, rare: map[profile.Place]bool{}, functions: map[profile.Function]bool{},
+		requests: &requestSet{service: s, isKnown: map[string]bool{}, hasFirst: map[string]bool{}},
+	}
 }
 
 // add takes a profile, which may be nil, and the burst of its cycle if that was heavy.
@@ -38,6 +42,7 @@ func (p places) add(seen *profile.Profile, burst int) {
 	for _, link := range seen.Links {
 		addLink(s, link)
 	}
+	p.requests.add(seen.Requests)
 	shift := s.random.IntN(profile.MaxFunctions) // another seed begins with other functions
 	for position, f := range seen.Functions {
 		f.Role = s.cluster.canonical(f.Role)

@@ -73,4 +73,10 @@ const (
 	catchingUp       = "catch-up"
 	overlapping      = "overlaps"
 	waiting          = "long faults"
+
+	atRequests        = "requests"
+	emptyingPools     = "repeated requests"
+	delayingRequests  = "slow requests"
+	silencingRequests = "silent requests"
+	atCallers         = "callers"
 )

@@ -41,6 +41,7 @@ type target struct {
 	kinds []string // of its fault, as in metrics.KindsIn
 	setup
 	write    func(*move)
+	round    sharedRound
 	priority priority
 	isOnce   bool          // it is not tried in depth
 	isDrawn  bool          // its tries differ too much to repeat each other

@@ -1,0 +1,221 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+)
+
+const (
+	// maxUrgentRequests keeps a large application from delaying all other activities. Its other requests fill up the shared rounds.
+	maxUrgentRequests = 16
+	// poolSize is a little more than the default size of most pools of connections.
+	poolSize = 16
+
+	requestBurst  = 8
+	repeatedBurst = 100
+
+	// requestWait is how long a first try waits for its request. It outlasts the usual pause of a second after an error.
+	requestWait = 1200 * time.Millisecond
+	// quickRound bounds a round whose callers learn their outcomes at once.
+	quickRound = 4 * time.Second
+	// usualTimeout outlasts the timeouts that most applications choose.
+	usualTimeout = 10 * time.Second
+)
+
+// The most requests that share a round.
+const (
+	quickSharers    = 16
+	repeatedSharers = 6 // each needs a request for each slot of a pool
+	slowSharers     = 4 // each takes a slot, and the other requests must go on
+)
+
+// requestSet turns the requests of profiles into targets.
+type requestSet struct {
+	service  *service
+	isKnown  map[string]bool
+	urgent   int
+	hasFirst map[string]bool // see isFirst
+}
+
+// add takes the changes first. It leaves out the requests between replicas, which the faults on their links cover.
+func (set *requestSet) add(seen []profile.Request) {
+	s := set.service
+	byClass := func(a, b profile.Request) int { return classOf(a) - classOf(b) }
+	for _, r := range slices.SortedStableFunc(slices.Values(seen), byClass) {
+		r.From = s.cluster.canonical(r.From)
+		r.To = s.cluster.canonical(r.To)
+		if r.From == r.To || s.cluster.isTrusted(r.From) || set.isKnown[r.String()] || len(set.isKnown) == profile.MaxRequests {
+			continue
+		}
+		set.isKnown[r.String()] = true
+		p := requestPlace{Request: r, rank: classOf(r)}
+		p.isFirst = set.isFirst(r)
+		p.isUrgent = p.isFirst || classOf(r) == changes && set.urgent < maxUrgentRequests
+		if p.isUrgent {
+			set.urgent++
+		}
+		p.addQuick(s)
+		p.addSlow(s)
+		p.addCaller(s)
+	}
+}
+
+// isFirst reports whether a request is the most frequent one of its class on its link.
+func (set *requestSet) isFirst(r profile.Request) bool {
+	key := fmt.Sprint(r.Link(), classOf(r))
+	had := set.hasFirst[key]
+	set.hasFirst[key] = true
+	return !had
+}
+
+// The classes of requests, in the order of their tries.
+const (
+	changes = iota
+	reads
+	handshakes
+)
+
+func classOf(r profile.Request) int {
+	switch {
+	case r.IsHandshake:
+		return handshakes
+	case r.IsRead:
+		return reads
+	}
+	return changes
+}
+
+// requestPlace is a request with its standing among the others.
+type requestPlace struct {
+	profile.Request
+	rank     int
+	isFirst  bool
+	isUrgent bool
+}
+
+// target returns the target of a tactic, without a priority. Handshakes have rounds of their own, because they need new connections.
+func (p requestPlace) target(s *service, t *tactic, suffix string, write func(*move, fault.Fault)) target {
+	one := t.at("", write)
+	outcome := strings.NewReplacer("(request=*)", "", "request=*,", "").Replace(t.name) + suffix
+	one.name = fmt.Sprintf("%s%v: %s", profile.RequestPrefix, p.Request, outcome)
+	one.workload = s.generalWorkload()
+	one.rank = p.rank
+	one.round.name = fmt.Sprint(outcome, p.IsHandshake)
+	return one
+}
+
+// addQuick adds the outcomes that cost one connection each: once, and then often enough to empty a pool.
+func (p requestPlace) addQuick(s *service) {
+	types := []fault.TargetType{fault.OnRequest}
+	if p.Protocol == profile.HTTP {
+		types = append(types, fault.OnHTTPRequest)
+	}
+	for _, t := range s.tacticsFor(types...) {
+		once := p.target(s, t, "", func(m *move, f fault.Fault) {
+			m.expected = requestWait
+			p.hit(m, f, 1+m.target.hits%3, quickRound)
+		})
+		once.burst = requestBurst
+		once.round.capacity = quickSharers
+		often := p.target(s, t, ", repeatedly", func(m *move, _ fault.Fault) {
+			otherVariant := t.variants[(m.target.tries+1)%len(t.variants)]
+			p.hit(m, otherVariant, p.poolSlots(m), quickRound)
+		})
+		often.burst = s.limitBurst(repeatedBurst)
+		often.round.capacity = repeatedSharers
+		if p.isUrgent {
+			once.priority = everyday
+			often.priority = early
+		}
+		s.table.add(once, atRequests, p.Link())
+		s.table.add(often, emptyingPools, p.Link())
+	}
+}
+
+// addSlow adds the outcomes for which a caller must wait. A round stalls only one role, so that the others can act on the delay.
+func (p requestPlace) addSlow(s *service) {
+	limit := func(m *move) time.Duration { return s.outlasting(usualTimeout << min(m.target.hits, 2)) }
+	for _, t := range s.tacticsFor(fault.OnSlowRequest) {
+		once := p.target(s, t, "", func(m *move, f fault.Fault) { p.hit(m, f, 1, limit(m)) })
+		once.round.name += p.From
+		once.round.capacity = slowSharers
+		often := p.target(s, t, ", repeatedly", func(m *move, f fault.Fault) { p.hit(m, f, p.poolSlots(m), limit(m)) })
+		often.rank += handshakes + 1
+		once.burst = requestBurst
+		often.burst = requestBurst
+		activity := delayingRequests
+		first := early
+		if once.isSilent {
+			activity = silencingRequests
+			first = s.priorityOfWaits()
+		}
+		if p.isUrgent {
+			once.priority = first
+		}
+		if p.isFirst && !once.isSilent {
+			often.priority = s.priorityOfWaits()
+		}
+		s.table.add(once, activity, p.Link())
+		s.table.add(often, activity, p.Link())
+	}
+}
+
+// addCaller adds the faults on the node that waits for a response. A paused node may hold locks that all others need, so its pause stays
+// below the recovery limit.
+func (p requestPlace) addCaller(s *service) {
+	if p.IsHandshake || !slices.Contains(s.cluster.ownRoles(), p.From) {
+		return
+	}
+	for _, t := range s.tacticsFor(fault.OnCaller) {
+		endsNode := restarts(t.variants[0].Spec)
+		one := p.target(s, t, "", func(m *move, f fault.Fault) {
+			f = m.with(m.aimed(f, m.cluster.selector(p.From)), p.params(m))
+			if endsNode {
+				m.put(m.lasting(f, briefDown), 0)
+			} else {
+				m.put(m.lasting(f, s.outlasting(s.recoveryLimit()/2)), 0)
+			}
+		})
+		hasRival := len(s.cluster.members(p.From)) > 1
+		switch {
+		case !p.isUrgent || p.IsRead:
+		case endsNode:
+			one.priority = early
+		case hasRival:
+			one.priority = s.priorityOfWaits()
+		}
+		if endsNode {
+			s.table.add(one, atCallers, p.Link())
+		} else {
+			s.table.add(one, waiting, "paused callers", p.Link())
+		}
+	}
+}
+
+// poolSlots doubles with each hit, for larger pools.
+func (p requestPlace) poolSlots(m *move) int {
+	return len(m.cluster.members(p.From)) * poolSize << min(m.target.hits, 3)
+}
+
+// params aim a fault. Later tries skip some requests, since one name may stand for several steps, and a retry may succeed in between.
+func (p requestPlace) params(m *move) params {
+	nth := 1
+	if m.target.hits%2 == 1 && !p.IsHandshake {
+		nth = 2 + m.random.IntN(maxOccurrence)
+	}
+	return params{"request": p.Name, "peers": m.cluster.selector(p.To), "nth": nth, "wait": waitFor(m.target)}
+}
+
+// waitFor doubles with each miss, for the requests of timers.
+func waitFor(t *target) time.Duration { return requestWait << min(t.tries-t.pending-t.hits, 3) }
+
+func (p requestPlace) hit(m *move, f fault.Fault, count int, limit time.Duration) {
+	f = m.with(m.aimed(f, m.cluster.selector(p.From)), p.params(m))
+	f = m.with(f, params{"direction": "out", "count": count, "reconnect": p.IsHandshake})
+	m.put(m.lasting(f, max(limit, waitFor(m.target))), 0)
+}

@@ -1,0 +1,37 @@
+package search
+
+import "slices"
+
+// sharedRound lets the tries of several targets run at the same time. Lost responses to 14 different requests cost 14 connections, and
+// hardly more time than one of them.
+type sharedRound struct {
+	name     string
+	capacity int // in targets; 0 if the target needs a round of its own
+}
+
+// guestShare divides the time of a move that joins the round of another.
+const guestShare = 16
+
+// fillRound adds the tries of other targets to a booked move. It takes none that has had more tries than that of the move.
+func (c *chain) fillRound(m *move) {
+	host := m.target
+	members := []*target{host}
+	suits := func(t *target) bool {
+		return t.round == host.round && t.setup == host.setup && t.tries < host.tries && !slices.Contains(members, t)
+	}
+	for len(members) < host.round.capacity {
+		t := host.activity().choose(func(t *target) bool { return suits(t) && t.urgency() > inDepth })
+		if t == nil {
+			t = host.activity().choose(suits)
+		}
+		if t == nil {
+			return
+		}
+		members = append(members, t)
+		guest := c.draft(t)
+		b := book(guest, guestShare)
+		b.position = len(m.entries)
+		m.guests = append(m.guests, b)
+		m.entries = append(m.entries, guest.entries...)
+	}
+}
