@@ -35,7 +35,7 @@ func Builtin() []Kind {
 		resource.FileLimit(),
 		network.Flapping(),
 		message.HTTPError(),
-		process.Kill(),
+		process.AtRequest(process.Kill()),
 		process.KillPrimary(),
 		network.Latency(),
 		disk.Lose(),
@@ -46,7 +46,7 @@ func Builtin() []Kind {
 		network.Partition(),
 		network.Bridge(),
 		network.Ring(),
-		process.Pause(),
+		process.AtRequest(process.Pause()),
 		disk.PowerCut(),
 		message.Reorder(),
 		disk.ReplaceMember(),
@@ -54,7 +54,7 @@ func Builtin() []Kind {
 		disk.Revert(),
 		process.RollingRestart(),
 		disk.Slow(),
-		process.Stop(),
+		process.AtRequest(process.Stop()),
 		process.Upgrade(),
 	}
 }

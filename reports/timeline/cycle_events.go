@@ -35,6 +35,7 @@ func faults(h *history.History) []Event {
 		injected.Fault = w.Fault
 		injected.Words = metrics.DescribeEffect(w, h.Roles)
 		if len(w.Requests) > 0 {
+			injected.Requests = w.Requests
 			injected.At = Offset(time.Duration(w.Requests[0].AtUS) * time.Microsecond)
 			injected.Until = max(injected.Until, injected.At)
 		}

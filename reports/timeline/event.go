@@ -62,6 +62,8 @@ type Event struct {
 	Labels   map[string]string `json:"labels,omitempty"`   // of the Nodes that have a role, such as db/node3
 	Contents map[string]string `json:"contents,omitempty"` // the values behind the hashes in Value and Shown, if the history has them
 
+	Requests []history.RequestHit `json:"requests,omitempty"` // that a fault has hit
+
 	// Words says what a fault did to its nodes, such as "lost power".
 	Words string `json:"words,omitempty"`
 	Fault string `json:"fault,omitempty"` // with its parameters

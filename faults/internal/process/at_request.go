@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -13,39 +14,42 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// nodeFault is a fault whose node can be chosen for it.
-type nodeFault interface {
-	selector() place.NodeSelector
-	hit(ctx context.Context, t fault.Target, node int) (fault.Injection, error)
-}
-
-// withRequest adds the parameters with which a nodeFault hits the caller of a request.
-func withRequest(k fault.Kind) fault.Kind {
+// AtRequest adds the parameters with which a kind hits the caller of a request. The kind must have the parameter node.
+func AtRequest(plain fault.Kind) fault.Kind {
+	k := plain
 	added := append(place.RequestParams("hit the node that sends this request, after its effect and before the response", 5*time.Second),
 		fault.NodeSetParam("peers", "all", "with request: the nodes that get it"))
 	k.Spec.Params = append(k.Spec.Params, added...)
 	k.Tactics = append(k.Tactics, fault.Tactic{Target: fault.OnCaller, Params: "request=*"})
-	readOthers := k.New
 	k.New = func(p *fault.Params) fault.Injector {
-		unaimed := readOthers(p)
+		unaimed := plain.New(p)
 		rule, isAimed := place.ReadRequest(p, added)
 		if !isAimed {
 			return unaimed
 		}
-		p.Need(lab.Connections)
 		rule.Outcome = proxy.ResponseHeld
 		rule.Count = 1
-		return atRequest{fault: unaimed.(nodeFault), rule: rule, peers: p.NodeSet("peers")}
+		a := atRequest{plain: plain, rule: rule, callers: p.Nodes("node")}
+		p.Need(lab.Connections)
+		a.peers = p.NodeSet("peers")
+		for _, param := range plain.Spec.Params {
+			if param.Name != "node" {
+				a.arguments += fmt.Sprintf(",%s=%q", param.Name, p.Text(param.Name))
+			}
+		}
+		return a
 	}
 	return k
 }
 
 // atRequest holds the response to a request, and hits its caller meanwhile.
 type atRequest struct {
-	fault nodeFault
-	rule  proxy.Rule // without links
-	peers fault.NodeSet
-	proxy *proxy.Proxy // once prepared
+	plain     fault.Kind
+	arguments string // of the plain fault, after its node
+	callers   fault.Nodes
+	rule      proxy.Rule // without links
+	peers     fault.NodeSet
+	proxy     *proxy.Proxy // once prepared
 }
 
 // RefineSpec gets the fault a fault.Pacer, because the load must last until the request has come.
@@ -76,7 +80,7 @@ func (a atRequest) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	if a.proxy == nil {
 		return nil, errors.New("it was not prepared before the nodes started")
 	}
-	callers := place.Candidates(t, a.fault.selector())
+	callers := place.Candidates(t, a.callers)
 	links, err := a.linksOf(t, callers)
 	if err != nil {
 		return nil, err
@@ -97,11 +101,19 @@ func (a atRequest) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	}
 	releaseRequests(ctx, t, paceShare)
 	defer time.AfterFunc(shutdownHold, release).Stop()
-	injected, err := a.fault.hit(ctx, t, caller)
+	injected, err := a.hit(ctx, t, caller)
 	if err != nil {
 		return nil, err
 	}
 	return place.AtRequest{Injection: injected, Rule: active}, nil
+}
+
+func (a atRequest) hit(ctx context.Context, t fault.Target, caller int) (fault.Injection, error) {
+	f, err := fault.Parse([]fault.Kind{a.plain}, fmt.Sprintf("%s(node=%d%s)", a.plain.Spec.Name, caller, a.arguments))
+	if err != nil {
+		return nil, err
+	}
+	return f.Injector.Inject(ctx, t)
 }
 
 func (a atRequest) linksOf(t fault.Target, callers []int) (map[proxy.Link]bool, error) {

@@ -6,12 +6,11 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/place"
 )
 
 // Kill ends nodes with SIGKILL.
 func Kill() fault.Kind {
-	return withRequest(fault.Kind{
+	return fault.Kind{
 		Spec: fault.Spec{
 			Name:        "kill",
 			Summary:     "kill nodes (SIGKILL); they are restarted on their own data",
@@ -23,7 +22,7 @@ func Kill() fault.Kind {
 		Weight:  fault.Common,
 		Tactics: []fault.Tactic{{Target: fault.OnRestart}, {Target: fault.OnAbsence}, {Target: fault.OnRole}},
 		New:     func(p *fault.Params) fault.Injector { return kill{p.Nodes("node")} },
-	})
+	}
 }
 
 type kill struct{ node fault.Nodes }
@@ -34,16 +33,6 @@ func (k kill) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 	if err != nil {
 		return nil, err
 	}
-	return killNodes(ctx, t, nodes...)
-}
-
-func (k kill) selector() place.NodeSelector { return k.node }
-
-func (kill) hit(ctx context.Context, t fault.Target, node int) (fault.Injection, error) {
-	return killNodes(ctx, t, node)
-}
-
-func killNodes(ctx context.Context, t fault.Target, nodes ...int) (fault.Injection, error) {
 	w, err := t.Kill(ctx, nodes...)
 	if err != nil {
 		return nil, err

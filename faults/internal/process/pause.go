@@ -7,13 +7,12 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/place"
 	"chaosctl/metrics/history"
 )
 
 // Pause stops all processes of a node and continues them later. Meanwhile, the node neither answers nor refuses.
 func Pause() fault.Kind {
-	return withRequest(fault.Kind{
+	return fault.Kind{
 		Spec: fault.Spec{
 			Name:    "pause",
 			Summary: "stop one node (SIGSTOP) and continue it later (SIGCONT)",
@@ -28,7 +27,7 @@ func Pause() fault.Kind {
 		Weight:  fault.Common,
 		Tactics: []fault.Tactic{{Target: fault.OnAbsence}, {Target: fault.OnRole}, {Target: fault.OnLease}, {Target: fault.OnStall}},
 		New:     func(p *fault.Params) fault.Injector { return pause{p.Node("node")} },
-	})
+	}
 }
 
 type pause struct{ node fault.NodeChoice }
@@ -39,13 +38,6 @@ func (p pause) Inject(ctx context.Context, t fault.Target) (fault.Injection, err
 	if err != nil {
 		return nil, err
 	}
-	return p.hit(ctx, t, n.Number)
-}
-
-func (p pause) selector() place.NodeSelector { return p.node }
-
-func (pause) hit(ctx context.Context, t fault.Target, node int) (fault.Injection, error) {
-	n := t.Node(node)
 	threads, err := n.Stop(ctx)
 	if err != nil {
 		return nil, err

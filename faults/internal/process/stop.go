@@ -9,13 +9,12 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
-	"chaosctl/faults/internal/place"
 	"chaosctl/metrics/history"
 )
 
 // Stop asks a node to end, as systemd and Kubernetes do.
 func Stop() fault.Kind {
-	return withRequest(fault.Kind{
+	return fault.Kind{
 		Spec: fault.Spec{
 			Name:    "stop",
 			Summary: "shut one node down with a signal, and SIGKILL after a grace period; it is restarted on its own data",
@@ -29,7 +28,7 @@ func Stop() fault.Kind {
 		},
 		Tactics: []fault.Tactic{{Target: fault.OnRole}},
 		New:     func(p *fault.Params) fault.Injector { return stop{p.Node("node"), readShutdown(p)} },
-	})
+	}
 }
 
 type stop struct {
@@ -43,13 +42,6 @@ func (s stop) Inject(ctx context.Context, t fault.Target) (fault.Injection, erro
 	if err != nil {
 		return nil, err
 	}
-	return s.hit(ctx, t, n.Number)
-}
-
-func (s stop) selector() place.NodeSelector { return s.node }
-
-func (s stop) hit(ctx context.Context, t fault.Target, node int) (fault.Injection, error) {
-	n := t.Node(node)
 	w := history.FaultWindow{Killed: true, Facts: map[string]int64{"pid": int64(n.Process.PID())}}
 	if err := s.end(ctx, t, n, &w); err != nil {
 		return nil, err

@@ -18,6 +18,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 
@@ -79,6 +80,11 @@ func (h *Harness) setup() fault.Setup {
 		setup.Nodes = append(setup.Nodes, fault.NodeSetup{Dir: n.Config().Dir, WrapCommand: n.WrapCommand})
 	}
 	return setup
+}
+
+// Proxy returns the proxy between the nodes, which faults share with the profile. The first call must precede their start.
+func (h *Harness) Proxy(ctx context.Context) (*proxy.Proxy, error) {
+	return proxy.Of(ctx, h.setup(), fault.PortSet{})
 }
 
 // SyncDisks makes all files of the nodes survive a power cut.

@@ -1,18 +1,12 @@
 package injection
 
 import (
-	"context"
 	"time"
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
-
-// Proxy returns the proxy between the nodes, which faults share with the profile. The first call must precede their start.
-func (h *Harness) Proxy(ctx context.Context) (*proxy.Proxy, error) {
-	return proxy.Of(ctx, h.setup(), fault.PortSet{})
-}
 
 // Requests returns FaultWindow.Requests of an injection of a harness. Their next requests may come long after the heal.
 func Requests(active fault.Injection) (all []history.RequestHit) {

@@ -12,12 +12,13 @@ type sharedRound struct {
 // guestShare divides the time of a move that joins the round of another.
 const guestShare = 16
 
-// fillRound adds the tries of other targets to a booked move. It takes none that has had more tries than that of the move.
+// fillRound adds the tries of other targets to a booked move. It takes none that has had more tries or hits than that of the move.
 func (c *chain) fillRound(m *move) {
 	host := m.target
 	members := []*target{host}
 	suits := func(t *target) bool {
-		return t.round == host.round && t.setup == host.setup && t.tries < host.tries && !slices.Contains(members, t)
+		isBehind := t.tries < host.tries && t.hits+t.pending < host.hits+host.pending
+		return t.round == host.round && t.setup == host.setup && isBehind && !slices.Contains(members, t)
 	}
 	for len(members) < host.round.capacity {
 		t := host.activity().choose(func(t *target) bool { return suits(t) && t.urgency() > inDepth })

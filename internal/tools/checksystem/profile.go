@@ -58,7 +58,20 @@ func describeRole(role, functions string, seen profile.Profile) string {
 			links = append(links, fmt.Sprintf("%s (%s)", address, l.Protocol))
 		}
 	}
-	return fmt.Sprintf("%s: %s; files: %s; links: %s", cmp.Or(role, "each node"), functions, listOrNone(files), listOrNone(links))
+	text := fmt.Sprintf("%s: %s; files: %s; links: %s", cmp.Or(role, "each node"), functions, listOrNone(files), listOrNone(links))
+	if requests := requestsSentBy(role, seen); len(requests) > 0 {
+		text += "; requests: " + strings.Join(requests, ", ")
+	}
+	return text
+}
+
+func requestsSentBy(role string, seen profile.Profile) (names []string) {
+	for _, r := range seen.Requests {
+		if r.From == role {
+			names = append(names, r.String())
+		}
+	}
+	return names
 }
 
 func listOrNone(names []string) string {

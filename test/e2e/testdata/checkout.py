@@ -1,0 +1,56 @@
+"""checkout.py shop PROVIDER MODE | provider: a shop that repeats a failed charge, with the same key unless MODE is new-key."""
+
+import http.client
+import json
+import sys
+import uuid
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+charges = {}
+
+
+def charge(order):
+    for _ in range(3):
+        key = uuid.uuid4().hex if sys.argv[3] == "new-key" else order
+        provider = http.client.HTTPConnection(sys.argv[2], timeout=0.5)
+        try:
+            provider.request("POST", f"/charges/{order}?token=hunter2", headers={"Key": key})
+            response = provider.getresponse()
+            response.read()
+            if response.status == 200:
+                return 200
+        except (OSError, http.client.HTTPException):
+            pass
+        finally:
+            provider.close()
+    return 503
+
+
+class Handler(BaseHTTPRequestHandler):
+    def respond(self, status, value):
+        body = json.dumps(value).encode()
+        self.send_response_only(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_PUT(self):
+        self.respond(charge(self.path.split("/")[-1]), {})
+
+    def do_POST(self):
+        charges[self.headers["Key"]] = self.path
+        self.respond(200, {"charged": True})
+
+    def do_GET(self):
+        orders = list(charges.values())
+        self.respond(200, {"twice": len(orders) - len(set(orders))})
+
+
+class Server(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def handle_error(self, request, client_address):
+        pass
+
+
+Server(("", 8080), Handler).serve_forever()
