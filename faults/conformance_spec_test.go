@@ -73,6 +73,9 @@ func (s suite) checkString(t *testing.T) {
 		if slices.Contains([]string{"disk_error", "disk_full", "slow_disk"}, s.fault.Spec().Name) {
 			late = append(late, "call", "file", "wildcard", "during", "away", "short")
 		}
+		if slices.Contains([]string{"kill", "stop", "pause"}, s.fault.Spec().Name) || s.fault.Spec().ConflictKey == "messages" {
+			late = append(late, "request", "nth", "wait", "peers", "count", "reconnect", "response", "end")
+		}
 		if hasLatePeers && p.Name == "peers" || slices.Contains(late, p.Name) {
 			if strings.Contains(text, p.Name+"="+p.Default) {
 				t.Errorf("%q has the default of %s", text, p.Name)
