@@ -84,9 +84,9 @@ func TestParseSyntax(t *testing.T) {
 
 func TestParseParameterErrors(t *testing.T) {
 	tests := map[string]string{
-		"pause(foo=1)":                         `fault pause: parameter "foo" does not exist: it takes node, for`,
-		"pause(for=1s,for=1s)":                 `fault pause: parameter "for" is given twice: it takes node, for`,
-		"drop_random_acks(node=primary)":       `fault drop_random_acks: parameter "node" is fixed by the name drop_random_acks: it takes for, port, peers, until`,
+		"pause(foo=1)":                         `fault pause: parameter "foo" does not exist: it takes node, for, request, nth, wait, peers`,
+		"pause(for=1s,for=1s)":                 `fault pause: parameter "for" is given twice: it takes node, for, request, nth, wait, peers`,
+		"drop_random_acks(node=primary)":       `fault drop_random_acks: parameter "node" is fixed by the name drop_random_acks: it takes for, port, peers, until, request, nth, wait, count, reconnect, response, end`,
 		"pause(for=999µs)":                     `fault pause: for=999µs is out of range: give a duration from 1ms to 10m`,
 		"pause(for=10m1ns)":                    `fault pause: for=10m1ns is out of range: give a duration from 1ms to 10m`,
 		"pause(for=-1s)":                       `fault pause: for=-1s is out of range: give a duration from 1ms to 10m`,
@@ -103,7 +103,7 @@ func TestParseParameterErrors(t *testing.T) {
 		"clock_skew(offset=0s)":                `fault clock_skew: offset=0s changes nothing without drift: give a duration from -2400h to 2400h`,
 		"clock_skew(drift=1s)":                 `fault clock_skew: drift=1s is out of range: give a duration from -900ms to 900ms`,
 		"clock_skew_peer(node=1)":              `fault clock_skew_peer: parameter "node" is fixed by the name clock_skew_peer: it takes offset, drift, for`,
-		"pause(for=soon,node=somewhere,why=1)": "fault pause: parameter \"why\" does not exist: it takes node, for\nfault pause: node=somewhere is not a node: give any, peer, primary, or a node number\nfault pause: for=soon is not a duration: give a duration from 1ms to 10m",
+		"pause(for=soon,node=somewhere,why=1)": "fault pause: parameter \"why\" does not exist: it takes node, for, request, nth, wait, peers\nfault pause: node=somewhere is not a node: give any, peer, primary, or a node number\nfault pause: for=soon is not a duration: give a duration from 1ms to 10m",
 	}
 	for text, want := range tests {
 		t.Run(text, func(t *testing.T) {
