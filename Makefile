@@ -56,7 +56,7 @@ deps: ## install missing Debian packages as root, otherwise list them
 		if [ $$program = python3-psycopg2 ]; then /usr/bin/python3 -c 'import psycopg2' 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \
 	done; \
-	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ newuidmap/ uidmap/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ systemd-analyze/ systemd/; s/ linux.uml/ user-mode-linux/; s/ mke2fs/ e2fsprogs/' <<<"$$missing")"; \
+	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ newuidmap/ uidmap/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ mariadbd/ mariadb-server/; s/ systemd-analyze/ systemd/; s/ linux.uml/ user-mode-linux/; s/ mke2fs/ e2fsprogs/' <<<"$$missing")"; \
 	if [ -z "$$missing" ]; then exit 0; fi; \
 	if [ "$$(id -u)" = 0 ] && [ -w /usr/sbin ] && type -P apt-get >/dev/null; then \
 		echo "deps: installing$$packages"; \
@@ -301,6 +301,20 @@ RUNTIMES := go java tokio uvloop node
 test-runtimes: NEEDS += python3 python3-venv
 test-runtimes: deps build ## check without root that power cuts find a missing sync in five runtimes; needs a JDK, cargo and micromamba
 	@test/runtimes/run bin/chaosctl $(RUNTIMES)
+
+CLIENTS := $(abspath $(TOOLS))/clients
+
+$(CLIENTS)/installed: $(addprefix test/realclients/testdata/,requirements.txt package.json) | deps
+	@python3 -m venv --clear $(@D)
+	@cp $^ $(@D)
+	@cd $(@D) && bin/pip install --quiet --disable-pip-version-check -r requirements.txt && npm install --no-audit --no-fund --silent
+	@touch $@
+
+.PHONY: test-protocols
+test-protocols: NEEDS := python3 python3-venv npm openssl nginx initdb mariadbd redis-server
+test-protocols: deps $(CLIENTS)/installed ## run real client libraries through the proxy, and compare its names with the servers' logs; needs Node.js 20
+	@PATH="$(CLIENTS)/bin:$$PATH:/usr/sbin:$$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" NODE_PATH="$(CLIENTS)/node_modules" CGO_ENABLED=0 \
+		go test -count 1 -v $(NO_VET) -trimpath -tags realclients ./test/realclients
 
 .PHONY: test-assertions
 test-assertions: NEEDS += python3 python3-venv
