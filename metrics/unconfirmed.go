@@ -23,6 +23,6 @@ func addUnconfirmed(s *Summary, all []Unconfirmed) {
 			continue
 		}
 		s.Verdict = Merge(s.Verdict, Inconclusive)
-		s.Reasons = append(s.Reasons, fmt.Sprintf("%v; raise --for, or run its schedule, which the summary has under unconfirmed", u))
+		s.Reasons = append(s.Reasons, fmt.Sprintf("%v; raise --for, or run its schedule, which --verbose prints", u))
 	}
 }

@@ -49,6 +49,17 @@ func (p printer) checks(s metrics.Summary) {
 	for _, line := range slices.Concat(s.Search.Describe(), untriedTargets(s.Search), s.DescribeAssertions()) {
 		p.line("  %s", printable(line))
 	}
+	if s.Search != nil { // its faults have no sections of their own
+		r := result{Summary: s}
+		for _, line := range append(r.limits(), r.describeUnpromised(), r.describeOutage()) {
+			p.remark("  ", line)
+		}
+	}
+	for _, u := range s.Unconfirmed {
+		if u.Suspect { // the others are among the notes
+			p.remark("  "+p.sign(metrics.Inconclusive)+" ", u.String()+"; its schedule: "+u.Schedule)
+		}
+	}
 	if exercised := s.DescribeExercised(); exercised != "" {
 		p.line("  %s", printable(exercised))
 	}

@@ -81,9 +81,12 @@ func startsWithReproducer(s metrics.Summary) bool {
 type failureField struct{ label, text string }
 
 func failureFields(f metrics.Failure, style Style) []failureField {
+	if f.Cause.Schedule != "" { // they belong to the whole chain
+		f.Points = nil
+	}
 	all := []failureField{
 		{"Signature", string(f.Signature)},
-		{"Schedule", cmp.Or(f.Excerpt, f.Schedule)},
+		{"Schedule", cmp.Or(f.Cause.Schedule, f.Excerpt, f.Schedule)},
 		{"Held at", strings.Join(f.Points, ", ")},
 		{"Keys", strings.Join(f.Keys, " ")},
 		{"Reproduce", strings.Join(replayCommand(f, style), " ")},
@@ -116,7 +119,7 @@ func printFailures(p printer, s metrics.Summary) {
 		if i == 0 {
 			p.line("\nFAILURES")
 		}
-		p.remark("  "+p.sign(f.Verdict)+" ", f.Heading(f.Title))
+		p.remark("  "+p.sign(f.Verdict)+" ", f.Headline())
 		for _, line := range failureLines(s, f, p.style) {
 			p.remark("    ", line)
 		}
@@ -125,7 +128,7 @@ func printFailures(p printer, s metrics.Summary) {
 
 func markdownFailure(s metrics.Summary, f metrics.Failure, style Style) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "- **%s**\n", markdownText(f.Heading(f.Title)))
+	fmt.Fprintf(&text, "- **%s**\n", markdownText(f.Headline()))
 	for _, sentence := range failureSentences(s, f) {
 		fmt.Fprintf(&text, "  - %s\n", markdownText(sentence))
 	}

@@ -6,38 +6,17 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
-	"chaosctl/reports/internal/screen"
 )
-
-// maxEntryLines is the part of a screen that the lines to paste may take.
-const maxEntryLines = 12
 
 // knownResult is the part of a result about known failures.
 type knownResult struct {
 	sentences []string
 	entries   []string // lines to paste
-	isShort   bool     // the screen has no room for them
 }
 
 func newKnownResult(s metrics.Summary) knownResult {
 	entries := append(known.Entries(s.Failures), known.Narrower(s.Known)...)
-	return knownResult{sentences: known.Describe(s), entries: entries, isShort: len(entries) > maxEntryLines}
-}
-
-func (k knownResult) seen() screen.Paragraph {
-	const keptLines = 5 // unless new failures need them
-	p := paragraph("Known      ", k.sentences...)
-	if k.isShort {
-		return p
-	}
-	return p.Keep(keptLines)
-}
-
-func (k knownResult) toPaste() screen.Paragraph {
-	if k.isShort && len(k.entries) > 0 {
-		return paragraph("Accept     ", "chaosctl check --verbose prints the lines that make these failures known")
-	}
-	return screen.Verbatim(k.entries...)
+	return knownResult{sentences: known.Describe(s), entries: entries}
 }
 
 // knownRemark follows a number of cycles.

@@ -27,6 +27,7 @@ func TestKnownFailureOfASearchFailsNoReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, text := range []string{printResult(t, s, reports.Style{}), verbose.String(), junit.String(), markdown.String()} {
+		text = strings.Join(strings.Fields(text), " ")
 		isShown := strings.Contains(text, "in 1 of 2 cycles (cycle 2); note: issue 7") && strings.Contains(text, "did not appear: crash: fixed")
 		if !isShown || strings.ContainsAny(text, "✗❌\x1b") || strings.Contains(text, "<failure") {
 			t.Errorf("want a pass with both entries:\n%s", text)

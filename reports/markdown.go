@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/repetition"
 )
@@ -22,6 +23,7 @@ const maxMarkdownText = 2000
 func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error {
 	m := markdown{limit: limit}
 	m.add(markdownHeader(s))
+	addProblemsMarkdown(&m, s)
 	for _, f := range titledFailures(s) {
 		m.add(markdownFailure(s, f, style))
 	}
@@ -77,6 +79,16 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 	m.text.WriteString("\n") // separates this summary from the next one in the file
 	_, err := w.Write(m.text.Bytes())
 	return err
+}
+
+func addProblemsMarkdown(m *markdown, s metrics.Summary) {
+	problems := problem.List(s)
+	for i, p := range problems {
+		m.add(fmt.Sprintf("%d. %s\n", i+1, markdownText(p.String())))
+	}
+	if len(problems) > 0 {
+		m.add("\n### Details\n\n")
+	}
 }
 
 const omittedNote = "\nSome details are left out because of their size.\n"

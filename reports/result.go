@@ -1,12 +1,13 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
-	"chaosctl/internal/input/message"
+	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
 	"chaosctl/reports/internal/screen"
@@ -19,10 +20,22 @@ type ResultStyle struct {
 	Command func(verb, faultSpec string, cycle int) []string
 	// Brief shortens a schedule, such as by its defaults.
 	Brief func(schedule string) string
+	// Run is the path of the campaign in the command that prints its details. The default is Dir.
+	Run string
 }
 
-// PrintResult prints a campaign of any length in 30 lines of 100 columns: the verdict, each distinct failure, what was tested and what
-// was not, and the longest outage. Only a path may be wider. PrintSummary has the details. The functions of the style may be nil.
+// The worth of the parts of a result decides which of them give way on a full screen.
+const (
+	worthBackground = 0  // what a failed campaign has tested
+	worthLater      = 5  // the evidence for a problem after the first
+	worthCoverage   = 7  // what any other campaign has tested, and notes
+	worthEvidence   = 10 // for the first problem
+	worthCommand    = 12
+	worthAdvice     = 30 // and the reasons for the verdict
+)
+
+// PrintResult prints a campaign of any length on a screen of 80 by 24: the verdict, the numbered problems with their next commands, and
+// what was tested. Only a line to copy may be wider. PrintSummary has the details. The functions of the style may be nil.
 func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 	if style.Command == nil {
 		style.Command = func(string, string, int) []string { return nil }
@@ -32,28 +45,22 @@ func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 	}
 	aboutKnown := newKnownResult(s)
 	s.Failures, _ = known.Split(s.Failures)
-	r := result{Summary: s, style: style, known: aboutKnown}
-	for r.detailed < min(len(s.Failures), screen.Height) && s.Failures[r.detailed].Verdict == s.Verdict {
-		r.detailed++
-	}
-	for r.withReason = r.detailed; ; {
-		problems := slices.Concat(r.failures(), r.otherProblems())
-		if len(problems) > 0 {
-			problems = append(problems, screen.Blank())
+	r := result{Summary: s, style: style, known: aboutKnown, problems: problem.List(s)}
+	r.listed = min(len(r.problems), screen.Height)
+	for {
+		findings := slices.Concat(r.listProblems(), r.milderFailures(), r.otherProblems())
+		if len(findings) > 0 {
+			findings = append(findings, screen.Blank().Worth(worthEvidence))
 		}
-		text, fits := screen.Fit(slices.Concat(r.header(), problems, r.coverage(), r.footer()))
+		text, fits := screen.Fit(slices.Concat(r.header(), findings, r.coverage(), r.footer()), screen.Height)
 		switch {
-		case fits, r.isTight && r.detailed == 0:
+		case fits, r.omitsEntries && r.listed <= 1:
 			_, err := io.WriteString(w, text)
 			return err
-		case !r.isTight:
-			r.isTight = true
-		case !r.known.isShort:
-			r.known.isShort = true
-		case r.withReason > 2:
-			r.withReason--
+		case !r.omitsEntries:
+			r.omitsEntries = true
 		default:
-			r.detailed--
+			r.listed--
 		}
 	}
 }
@@ -61,11 +68,12 @@ func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 // result has the level of detail that is being tried.
 type result struct {
 	metrics.Summary
-	style      ResultStyle
-	known      knownResult
-	isTight    bool // many failures need the lines of notes and paths
-	detailed   int  // failures with a schedule and a command; the others are only counted, like those with a milder verdict
-	withReason int
+	style    ResultStyle
+	known    knownResult
+	problems []problem.Problem
+
+	listed       int  // problems; the others are only counted
+	omitsEntries bool // the screen has no room for the lines to paste
 }
 
 // paragraph is screen.Text for strings that may come from the service.
@@ -81,59 +89,23 @@ func (r result) painted(v metrics.Verdict, p screen.Paragraph) screen.Paragraph 
 	return p.Paint(func(word string) string { return r.style.Paint(v, word) })
 }
 
+func (r result) sign(v metrics.Verdict) string { return Style{ASCII: r.style.ASCII}.Sign(v) + " " }
+
 func (r result) signed(v metrics.Verdict, sentences ...string) screen.Paragraph {
-	return r.painted(v, paragraph(Style{ASCII: r.style.ASCII}.Sign(v)+" ", sentences...))
+	return r.painted(v, paragraph(r.sign(v), sentences...).Worth(worthAdvice))
 }
 
 func (r result) header() []screen.Paragraph {
+	extent := describeExtent(r.Summary)
+	if len(r.problems) > 1 {
+		extent += fmt.Sprintf("  %d problems", len(r.problems))
+	}
 	return []screen.Paragraph{
-		r.painted(r.Verdict, paragraph(strings.ToUpper(r.Verdict.String())+"  ", describeExtent(r.Summary))),
-		paragraph("  service: ", r.Service.String()).Cut(1), paragraph("  ", r.DescribeBroken()), screen.Blank(),
+		r.painted(r.Verdict, paragraph(strings.ToUpper(r.Verdict.String())+"  ", extent)),
+		paragraph("  service: ", r.Service.String()).Cut(1).Worth(worthEvidence),
+		paragraph("  ", r.DescribeBroken()).Worth(worthEvidence),
+		screen.Blank().Worth(worthEvidence),
 	}
-}
-
-const firstEvidenceLines = 6
-
-func (r result) failures() (all []screen.Paragraph) {
-	for i, f := range r.Failures[:r.detailed] {
-		schedule, explain := r.style.Brief(f.Schedule), r.style.Command("show", f.Fault, f.Cycle)
-		points := f.Points
-		if rounds, part, isLong := strings.Cut(f.Excerpt, ": "); isLong {
-			schedule = rounds + ": " + r.style.Brief(part)
-			points = nil // most belong to other rounds
-		}
-		if len(explain) > 0 && f.Key != "" && f.Key == printable(f.Key) && len(f.Key) < screen.Width/2 {
-			explain = append(explain, "--key "+ShellQuote(f.Key))
-		}
-		count := describeCount(r.Summary, f) + listOf(", first key ", f.Keys[:min(1, len(f.Keys))])
-		if f.PowerCut != nil { // a long response must not push the files out
-			f.Reason = message.Shorten(f.Reason)
-		}
-		details := slices.Concat([]string{f.Reason}, Evidence(f), []string{describeConsequences(f.Following)})
-		if i >= r.withReason {
-			details = nil
-		}
-		if f.Title == "" {
-			all = append(all, r.signed(f.Verdict, append([]string{count}, details...)...))
-		} else {
-			evidence := paragraph("  ", append([]string{count}, details...)...)
-			if i == 0 && !r.known.isShort { // notes and the lines to paste give way first
-				evidence = evidence.Keep(firstEvidenceLines)
-			}
-			all = append(all, r.signed(f.Verdict, f.Heading(f.Title)), evidence)
-		}
-		all = append(all,
-			paragraph("  Schedule   ", schedule, listOf(pointPrefix(schedule), points)), screen.Command("  Explain    ", explain...),
-			screen.Command("  Reproduce  ", replayCommand(f, r.style.Style)...))
-	}
-	var others []string
-	for _, f := range r.Failures[r.detailed:] {
-		others = append(others, strings.TrimPrefix(f.Heading(f.Title)+": "+describeCount(r.Summary, f), ": "))
-	}
-	if len(others) > 0 {
-		all = append(all, r.signed(r.Failures[r.detailed].Verdict, strings.Join(others, "; ")).Keep(4))
-	}
-	return all
 }
 
 // otherProblems returns the missed gates, and the reasons that no cycle has.
@@ -157,17 +129,19 @@ func (r result) gates(v metrics.Verdict) (sentences []string) {
 }
 
 func (r result) footer() []screen.Paragraph {
-	all := []screen.Paragraph{paragraph("Stored run ", r.unlessReason(r.style.StoredRuns)...)}
-	if r.style.Dir != "" && !r.isTight {
-		all = append(all, screen.Command("Files      ", printable(r.style.Dir)))
-	}
-	if len(r.Failures) > 0 && r.Verdict != metrics.Pass && !r.isTight && !startsWithReproducer(r.Summary) {
-		all = append(all, screen.Command("Reproduce  ", r.style.Command("replay", r.Failures[0].Fault, r.Failures[0].Cycle)...))
-	}
+	all := []screen.Paragraph{paragraph("Stored run ", r.unlessReason(r.style.StoredRuns)...).Worth(worthEvidence)}
 	if r.style.Resume != "" {
 		all = append(all, screen.Command("Resume     ", r.style.Resume))
 	}
-	return append(all, r.known.toPaste())
+	var details []string
+	if run := cmp.Or(r.style.Run, r.style.Dir); run != "" {
+		details = []string{cmp.Or(r.style.Program, "chaosctl"), "check --verbose", ShellPath(printable(run))}
+	}
+	all = append(all, screen.Command("Details    ", details...))
+	if r.omitsEntries && len(r.known.entries) > 0 {
+		return append(all, paragraph("Accept     ", "the details have the lines that make these failures known"))
+	}
+	return append(all, screen.Verbatim(r.known.entries...))
 }
 
 // unlessReason leaves out the sentences that otherProblems has.

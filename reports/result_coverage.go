@@ -15,11 +15,14 @@ import (
 // untestedInLab begins the note about the checks that the lab of a campaign does not allow.
 const untestedInLab = "not tested in "
 
-const maxReplayedLines = 8
+// missingStatement begins a note that suggests a key for the description.
+const missingStatement = "a missing statement"
 
-// coverage says what the campaign has tested and what it has not, and how long clients waited.
+// labelWidth is that of "Not tested ".
+const labelWidth = 11
+
+// coverage says what the campaign has tested and what it has not. A search leaves its statistics to PrintSummary.
 func (r result) coverage() []screen.Paragraph {
-	const indent = "           "
 	var exercised, unexercised, unverified []string
 	for _, g := range r.Guarantees {
 		switch {
@@ -31,42 +34,55 @@ func (r result) coverage() []screen.Paragraph {
 			unexercised = append(unexercised, g.Guarantee)
 		}
 	}
-	describe := r.searched
+	var faults, missed []string
+	var outage string
 	if r.Search == nil {
-		describe = r.named
+		faults, missed = r.named()
+		faults = slices.Insert(faults, 0, r.describeClaim())
+		missed = append(missed, r.limits()...)
+		outage = r.describeOutage()
+	} else {
+		faults, missed = r.searched()
 	}
-	faults, missed := describe()
 	assertions := append(r.DescribeAssertions(), "")
-	var without []string
-	if r.Search != nil {
-		without = r.Search.Without
+	advice, ofLab, notes := r.sortNotes()
+	tested := slices.Concat(faults, []string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass))
+	untested := slices.Concat(ofLab, []string{listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}, missed, assertions[1:])
+	worth := worthCoverage
+	if len(r.problems) > 0 {
+		worth = worthBackground
 	}
-	promises := []string{listOf("left out with --without: ", without), listOf("guarantees: ", unexercised), listOf("not verified: ", unverified)}
-	untested := slices.Concat(promises, missed, assertions[1:], r.limits())
-	var notes []string
+	return []screen.Paragraph{
+		paragraph("Advice     ", advice...).Worth(worthAdvice).Keep(2),
+		paragraph("Replayed   ", repetition.Describe(r.Summary)...).Worth(worthAdvice),
+		paragraph("Known      ", r.known.sentences...).Worth(worthCoverage),
+		paragraph("Tested     ", r.describeCycles()).Worth(worthCoverage + 1),
+		paragraph(strings.Repeat(" ", labelWidth), tested...).Worth(worth),
+		paragraph("Not tested ", untested...).Worth(worth),
+		paragraph("Outage     ", outage).Worth(worthBackground),
+		paragraph("Notes      ", notes...).Worth(worthCoverage),
+	}
+}
+
+func (r result) sortNotes() (advice, ofLab, others []string) {
 	for _, note := range r.unlessReason(r.Notes) {
-		if rest, isOfLab := strings.CutPrefix(note, untestedInLab); isOfLab {
-			untested = slices.Insert(untested, 0, "in "+rest)
-		} else {
-			notes = append(notes, note)
+		switch rest, isOfLab := strings.CutPrefix(note, untestedInLab); {
+		case isOfLab:
+			ofLab = append(ofLab, "in "+rest)
+		case strings.HasPrefix(note, missingStatement):
+			advice = append(advice, note)
+		default:
+			others = append(others, note)
 		}
 	}
 	if loss := r.SeededLoss; loss != nil && loss.Reported {
-		notes = append(notes, listOf("the seeded loss was noticed by ", loss.Checkers))
+		others = append(others, listOf("the seeded loss was noticed by ", loss.Checkers))
 	}
-	if !r.isTight {
-		notes = append(notes, r.describeUnpromised(), r.DescribeExcused())
-	}
-	return []screen.Paragraph{
-		paragraph("Replayed   ", repetition.Describe(r.Summary)...).Keep(maxReplayedLines),
-		r.known.seen(),
-		paragraph("Tested     ", r.describeCycles(), r.describeClaim()), paragraph(indent, faults...),
-		paragraph(indent, append([]string{listOf("cycles by guarantee: ", exercised), assertions[0]}, r.gates(metrics.Pass)...)...),
-		paragraph("Not tested ", untested...),
-		paragraph("Outage     ", r.describeOutage()),
-		paragraph("Notes      ", notes...),
-	}
+	return advice, ofLab, others
 }
+
+// inOneLine cuts a list that follows a label.
+func inOneLine(text string) string { return screen.Shorten(text, screen.Width-labelWidth) }
 
 func (r result) describeCycles() string {
 	cycles, passed := countCycles(r.Summary)
@@ -143,24 +159,15 @@ func (r result) searched() (tested, missed []string) {
 			untried = append(untried, k.Kind)
 		}
 	}
-	missed = []string{listOf("for lack of an effect: ", useless), listOf("for lack of time: ", untried)}
-	late := ""
-	if len(untried)+len(useless) == 0 {
-		late = "no new behaviour appeared in the last quarter, so more time may add little"
-	}
-	if r.Search.Late > 0 {
-		late = fmt.Sprintf("new behaviour was still appearing: %d of %d came in the last quarter", r.Search.Late, r.Search.Behaviours)
+	missed = []string{
+		listOf("left out with --without: ", r.Search.Without),
+		inOneLine(listOf("for lack of an effect: ", useless)),
+		inOneLine(listOf("for lack of time: ", untried)),
 	}
 	if targets := r.Search.Targets; targets != nil {
-		if untried := targets.Seen - targets.Tried; untried > 0 {
-			missed = append([]string{fmt.Sprintf("%d of %d targets are still untried: --verbose lists them", untried, targets.Seen)}, missed...)
-		}
 		missed = slices.Concat(targets.Gaps, missed)
-		if len(targets.Untried) > 0 && r.Search.Late == 0 {
-			late = "" // more time would reach them
-		}
 	}
-	return []string{listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had), r.Search.Targets.String()}, append(missed, late)
+	return []string{inOneLine(listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had)), r.Search.Targets.String(), r.Decision}, missed
 }
 
 func (r result) limits() (all []string) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mattn/go-runewidth"
 
+	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
@@ -42,12 +43,13 @@ func TestResultHasEachFailureOnceWithItsSimplestSchedule(t *testing.T) {
 		}
 		records = append(records, r)
 	}
-	const want = `✗ Acknowledged writes are lost
+	const want = `
   acked_lost failed in 3 of 3 cycles (cycle 2)
   gone
   consequences: lost_update
   Schedule   schedule1
   Explain    chaosctl show x --cycle 2
+  Reproduce  chaosctl replay x --cycle 2
 
 `
 	for range 2 {
@@ -74,14 +76,41 @@ func TestAnyResultFitsOneScreen(t *testing.T) {
 		}
 		gate, _ := metrics.ParseGate("outage_max<2s")
 		s := metrics.Summarize(metrics.CampaignInfo{ID: text(), Service: metrics.Service{Name: text()}, Stopped: text(), Gates: []metrics.Gate{gate}}, records)
-		got := printResult(t, s, reports.Style{Dir: strings.Repeat("d", 1+random.IntN(88)), ASCII: seed%3 == 0, Resume: "resume", StoredRuns: []string{text()}})
+		got := printResult(t, s, reports.Style{Dir: strings.Repeat("d", 1+random.IntN(70)), ASCII: seed%3 == 0, Resume: "resume", StoredRuns: []string{text()}})
 		lines := strings.Split(strings.TrimSuffix(got, "\n"), "\n")
-		isWide := func(line string) bool { return new(runewidth.Condition).StringWidth(line) > 100 }
-		if len(lines) > 30 || slices.ContainsFunc(lines, isWide) || strings.Contains(got, "\x1b") {
+		isWide := func(line string) bool { return new(runewidth.Condition).StringWidth(line) > 80 }
+		if len(lines) > 23 || slices.ContainsFunc(lines, isWide) || strings.Contains(got, "\x1b") {
 			t.Fatalf("seed %d: the result does not fit:\n%s", seed, got)
 		}
-		if len(s.Failures) > 0 && (!strings.Contains(got, s.Failures[0].Checker) || !strings.Contains(got, "longest 13.7s")) {
-			t.Fatalf("seed %d: the first failure or the outage is missing:\n%s", seed, got)
+		if len(problem.List(s)) > 0 && (!strings.Contains(got, " 1. ") || !strings.Contains(got, "chaosctl show")) {
+			t.Fatalf("seed %d: the first problem or its command is missing:\n%s", seed, got)
+		}
+	}
+}
+
+func TestReportsOpenWithTheSameProblems(t *testing.T) {
+	s := summary(failing)
+	example := s.Failures[0]
+	s.Failures = nil
+	for i, kind := range []string{"power_cut", "kill", "stop"} {
+		f := example
+		f.Title = fmt.Sprint("Bug ", i)
+		f.Signature = metrics.Signature(f.Title)
+		f.Reason = strings.Repeat("a long response ", 50)
+		f.Cause = metrics.Attribution{Faults: []string{kind}, Shown: true, Harshness: 3 - i}
+		f.Entries = []metrics.KnownFailure{{Signature: f.Signature}}
+		s.Failures = append(s.Failures, f)
+	}
+	s.Notes = []string{strings.Repeat("a long note ", 50), "a missing statement would explain acked_lost: stale_reads"}
+	var markdown strings.Builder
+	if err := reports.WriteMarkdown(&markdown, s, reports.Style{}, reports.MaxMarkdown); err != nil {
+		t.Fatal(err)
+	}
+	for _, got := range []string{printResult(t, s, reports.Style{Dir: "x"}), markdown.String()} {
+		for _, want := range []string{"1. Bug 2, after stop", "2. Bug 1, after kill", "3. Bug 0", `{signature: "Bug 0"`, "would explain"} {
+			if !strings.Contains(got, want) {
+				t.Errorf("want %q in\n%s", want, got)
+			}
 		}
 	}
 }

@@ -108,7 +108,10 @@ func describeLosses(faults ...metrics.FaultSummary) string {
 		lost += f.Lost
 		acked += f.TotalOK
 		checked += f.Checked()
-		isKnown = isKnown && f.IsLossKnown()
+		isKnown = isKnown && (f.IsLossKnown() || f.KnownCycles > 0)
+		if !f.IsLossKnown() && f.KnownCycles > 0 { // a known failure, such as a crash, has kept its writes from being checked
+			checked -= f.Checked()
+		}
 	}
 	if slices.ContainsFunc(faults, func(f metrics.FaultSummary) bool { return !f.CountsLosses() }) {
 		return fmt.Sprintf("%d acknowledged writes", acked)

@@ -28,6 +28,7 @@ type cycle struct {
 	outage      *metrics.Outage
 
 	hasRows, isControl bool
+	isChain            bool              // Fault is only the first of its generated faults
 	failures           []metrics.Finding // they stay if their checker is missing
 }
 
@@ -35,7 +36,7 @@ func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
 	c := cycle{
 		Fault: strings.Clone(r.Fault), Spec: strings.Clone(r.FaultSpec), Number: r.Cycle,
 		Verdict: r.Verdict, Recorded: recorded, outcomes: outcomesOf(r), hasRows: r.Family == "", isControl: r.Control,
-		started: r.StartedAt, duration: fromMS(r.DurationMS), outage: r.Outage,
+		started: r.StartedAt, duration: fromMS(r.DurationMS), outage: r.Outage, isChain: r.Generated && len(r.FaultWindows) > 1,
 	}
 	c.group = faultID{c.Fault, strings.Clone(r.Group())}
 	for _, f := range r.Findings {
@@ -155,4 +156,9 @@ func (h histories) page(c *cycle) string {
 }
 
 // Title names the cycle.
-func (c *cycle) Title() string { return fmt.Sprintf("%s, cycle %d", c.Fault, c.Number) }
+func (c *cycle) Title() string {
+	if c.isChain {
+		return fmt.Sprintf("cycle %d", c.Number)
+	}
+	return fmt.Sprintf("%s, cycle %d", c.Fault, c.Number)
+}

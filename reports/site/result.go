@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/charts"
@@ -13,7 +14,8 @@ import (
 
 // result is the beginning of the page of a campaign. It has the figures of the terminal, in the same order.
 type result struct {
-	Failures    []failure
+	Problems    []shownProblem
+	Failures    []failure // of the cycles with an error or without a verdict
 	Known       []failure
 	Unmatched   []string // sentences about entries of known failures
 	Entries     []string // lines that make the failures known
@@ -25,9 +27,17 @@ type result struct {
 	Outages     int           // cycles whose outage is known; records of earlier releases have none
 }
 
+type shownProblem struct {
+	Number  int
+	Line    string
+	Example failure
+	Others  []failure
+}
+
 type failure struct {
 	metrics.Failure
-	Page *cyclePage // nil if its cycle has no history
+	AllCycles int        // of the campaign
+	Page      *cyclePage // nil if its cycle has no history
 }
 
 // Evidence returns the sentences about its example.
@@ -55,18 +65,27 @@ func newResult(c *campaign, pages []*cyclePage) result {
 	s := &c.Summary
 	r := result{Guarantees: c.guarantees.table(s.Search), Unmatched: known.Unmatched(*s), Entries: known.Entries(s.Failures)}
 	r.Narrower = known.Narrower(s.Known)
-	for _, f := range s.Failures {
+	link := func(f metrics.Failure) failure {
 		f.Reason = c.withoutFolder(f.Reason)
 		if inside, err := filepath.Rel(c.Dir, f.Reproducer); err == nil && f.Reproducer != "" && filepath.IsLocal(inside) {
 			f.Reproducer = filepath.Join(filepath.Base(c.Dir), inside)
 		} else if filepath.IsAbs(f.Reproducer) { // a regression test; pages have no paths of the host
 			f.Reproducer = filepath.Join(filepath.Base(filepath.Dir(f.Reproducer)), filepath.Base(f.Reproducer))
 		}
-		linked := failure{f, pageOf(f.Fault, f.Cycle)}
+		return failure{f, len(c.cycles), pageOf(f.Fault, f.Cycle)}
+	}
+	for i, p := range problem.List(*s) {
+		shown := shownProblem{Number: i + 1, Line: p.String(), Example: link(p.Failures[0])}
+		for _, f := range p.Failures[1:] {
+			shown.Others = append(shown.Others, link(f))
+		}
+		r.Problems = append(r.Problems, shown)
+	}
+	for _, f := range s.Failures {
 		if f.Known {
-			r.Known = append(r.Known, linked)
-		} else {
-			r.Failures = append(r.Failures, linked)
+			r.Known = append(r.Known, link(f))
+		} else if f.Verdict != metrics.Fail {
+			r.Failures = append(r.Failures, link(f))
 		}
 	}
 	for _, g := range s.Guarantees {

@@ -72,8 +72,8 @@ func TestResultOfALongSearch(t *testing.T) {
 		t.Error("the simplest failure has no page")
 	}
 	r := newResult(&c, nil)
-	if len(r.Guarantees.Rows) != 30 || len(r.Failures) != 1 || len(r.Behaviour.SVG()) > 10_000 {
-		t.Errorf("%d rows, %d failures, a chart of %d bytes", len(r.Guarantees.Rows), len(r.Failures), len(r.Behaviour.SVG()))
+	if len(r.Guarantees.Rows) != 30 || len(r.Problems) != 1 || len(r.Behaviour.SVG()) > 10_000 {
+		t.Errorf("%d rows, %d failures, a chart of %d bytes", len(r.Guarantees.Rows), len(r.Problems), len(r.Behaviour.SVG()))
 	}
 	if want := fmt.Sprintf("%d of %d ", c.Summary.Search.Late, c.Summary.Search.Behaviours); !strings.HasPrefix(r.Behaviour.Finding, want) {
 		t.Errorf("finding %q, want %q", r.Behaviour.Finding, want)

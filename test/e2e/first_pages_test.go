@@ -137,7 +137,7 @@ func wantShownLines(t *testing.T, command, shown, out string) {
 	for _, match := range decisive.FindAllStringSubmatch(shown, -1) {
 		// The first key may belong to a planned write or to a probe.
 		line, _, _ := strings.Cut(match[1], " c1-")
-		if !strings.Contains(got, number.ReplaceAllString(strings.TrimSuffix(line, "…"), "N")) {
+		if !says(got, number.ReplaceAllString(strings.TrimSuffix(line, "…"), "N")) {
 			t.Errorf("%s does not print a line like %q:\n%s", command, line, out)
 		}
 	}

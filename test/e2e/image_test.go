@@ -128,7 +128,7 @@ func TestImageWithoutRoot(t *testing.T) {
 	w.run(t, u, "run", "--system", "root.yaml", "--fault", "kill").wantOneError(t, "needs root")
 	passed := w.run(t, u, "run", "--system", "user.yaml", "--fault", "kill", "--fault", "freeze(for=100ms)", "--id", "x")
 	passed.wantStatus(t, 0)
-	if !strings.Contains(passed.stdout, "one user") {
+	if !says(passed.stdout, "one user") {
 		t.Errorf("the result does not name the limit:\n%s", passed.stdout)
 	}
 	os.Remove(filepath.Join(w.dir, "store.tar"))

@@ -43,7 +43,7 @@ func TestSearchPasses(t *testing.T) {
 	const cycles = 16
 	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--seed", "1", "--parallel", "2", "--writes", "100")
 	r.wantStatus(t, 0)
-	if got := len(r.records(t)); got != cycles || !strings.Contains(r.stdout, "clusters lost an acknowledged write") {
+	if got := len(r.records(t)); got != cycles || !says(r.stdout, "clusters lost an acknowledged write") {
 		t.Errorf("%d records, want %d on shared clusters:\n%s", got, cycles, r.stdout)
 	}
 	dir := r.campaign(t)

@@ -12,6 +12,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/sys/each"
 	"chaosctl/metrics"
+	"chaosctl/reports"
 	"chaosctl/runner/event"
 )
 
@@ -30,10 +31,11 @@ type progress struct {
 
 	mu          sync.Mutex // guards the fields below
 	out         io.Writer
-	bar         *bar        // nil without a terminal
-	cycles      int         // finished
-	acked       int         // in finished cycles
-	running     map[int]int // acknowledged writes of the running cycles, by shard
+	bar         *bar              // nil without a terminal
+	problems    *problemAnnouncer // nil for a log, which scripts read
+	cycles      int               // finished
+	acked       int               // in finished cycles
+	running     map[int]int       // acknowledged writes of the running cycles, by shard
 	lastPrint   time.Time
 	hasEstimate bool
 	stage       *event.Event // the last stage that started
@@ -42,6 +44,9 @@ type progress struct {
 func (env Env) newProgress(c runner.Campaign, quiet, verbose bool) *progress {
 	p := &progress{campaign: c, now: env.Now, verbose: verbose, out: env.Stderr, done: make(chan struct{}), lastPrint: env.Now()}
 	p.began, p.running = p.lastPrint, map[int]int{}
+	if env.StderrTTY {
+		p.problems = &problemAnnouncer{style: reports.Style{ASCII: !env.hasUnicode()}}
+	}
 	switch {
 	case quiet:
 		p.out, p.start = io.Discard, func() {}
@@ -129,16 +134,20 @@ func (p *progress) handle(e event.Event) {
 	case event.CycleFinished:
 		p.addLocked(*e.Record)
 		delete(p.running, e.Shard)
-		if p.bar == nil || e.Record.Verdict != metrics.Pass {
+		if p.bar == nil || e.Record.Verdict == metrics.Error || e.Record.Verdict == metrics.Inconclusive {
 			p.printLocked(formatCycle(*e.Record, p.lastCycle()))
 		}
+		p.announceLocked(*e.Record)
 		p.estimateReplayLocked(*e.Record)
 	case event.CycleRevised:
 		p.printLocked(formatCycle(*e.Record, p.lastCycle()) + " revised=true")
+		p.announceLocked(*e.Record)
 	case event.WorkersChanged:
 		p.printLocked("workers=" + strconv.Quote(e.Message))
 	case event.TrialFinished:
-		p.printLocked(fmt.Sprintf("minimizing=%d %s", e.Cycle, e.Message))
+		if p.bar == nil { // they would push the problems off the screen
+			p.printLocked(fmt.Sprintf("minimizing=%d %s", e.Cycle, e.Message))
+		}
 	case event.ControlStarted:
 		p.printLocked("control=" + strconv.Quote(e.Message))
 	case event.ShardDied:
@@ -150,6 +159,15 @@ func (p *progress) handle(e event.Event) {
 			acked += n
 		}
 		p.bar.show(p.cycles, acked, p.stage)
+	}
+}
+
+func (p *progress) announceLocked(r metrics.Record) {
+	if p.problems == nil {
+		return
+	}
+	for _, line := range p.problems.add(r) {
+		p.printLocked(line)
 	}
 }
 

@@ -3,6 +3,7 @@ package chaosctl
 import (
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -12,9 +13,26 @@ import (
 
 // bar shows the progress of a campaign on a terminal. It ignores write errors, so that a campaign
 // survives its terminal.
-type bar struct{ *progressbar.ProgressBar }
+type bar struct {
+	*progressbar.ProgressBar
+	out *barWriter
+}
 
-func newBar(out io.Writer, cycles int, color bool) *bar {
+// barWriter silences the spinner of the library, which outlives its bar and would write into the result.
+type barWriter struct {
+	io.Writer
+	isMuted atomic.Bool
+}
+
+func (w *barWriter) Write(p []byte) (int, error) {
+	if w.isMuted.Load() {
+		return len(p), nil
+	}
+	return w.Writer.Write(p)
+}
+
+func newBar(terminal io.Writer, cycles int, color bool) *bar {
+	out := &barWriter{Writer: terminal}
 	return &bar{progressbar.NewOptions(cycles,
 		progressbar.OptionSetWriter(out),
 		progressbar.OptionEnableColorCodes(color),
@@ -25,7 +43,7 @@ func newBar(out io.Writer, cycles int, color bool) *bar {
 		progressbar.OptionSetElapsedTime(true),
 		progressbar.OptionSetRenderBlankState(true),
 		progressbar.OptionClearOnFinish(),
-	)}
+	), out}
 }
 
 func (b *bar) show(done, acked int, stage *event.Event) {
@@ -39,5 +57,6 @@ func (b *bar) show(done, acked int, stage *event.Event) {
 
 func (b *bar) close() {
 	_ = b.Clear()
+	b.out.isMuted.Store(true)
 	_ = b.Exit()
 }

@@ -72,10 +72,15 @@ func TestProgressOnATerminal(t *testing.T) {
 	p := env.newProgress(campaignWith(2), false, false)
 	p.start()
 	p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{Cycle: 1, Fault: "pause", Verdict: metrics.Pass}})
-	p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{Cycle: 2, Fault: "pause", Verdict: metrics.Fail}})
+	for number := 2; number <= 3; number++ {
+		p.handle(event.Event{Type: event.CycleFinished, Record: &metrics.Record{
+			Cycle: number, Fault: "pause", Verdict: metrics.Fail,
+			Findings: []metrics.Finding{{Checker: metrics.AckedLostCheck, Verdict: metrics.Fail, Gating: true}},
+		}})
+	}
 	p.close()
-	if got := stderr.String(); !strings.Contains(got, "\r") || !strings.Contains(got, "cycle=2/2 fault=pause") {
-		t.Errorf("printed %q, want a redrawn bar and a line for the failed cycle", got)
+	if got := stderr.String(); !strings.Contains(got, "\r") || strings.Count(got, "Acknowledged writes are lost") != 1 {
+		t.Errorf("printed %q, want a redrawn bar and one line for the problem", got)
 	}
 }
 

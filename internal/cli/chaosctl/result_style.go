@@ -21,7 +21,7 @@ func (env Env) resultStyle(s metrics.Summary, run string, style reports.Style) r
 		return text
 	}
 	histories := sync.OnceValues(func() ([]string, error) { return reports.HistoryFiles(run) })
-	return reports.ResultStyle{Style: style, Brief: brief, Command: func(verb, faultSpec string, cycle int) []string {
+	return reports.ResultStyle{Style: style, Run: shortPath(run), Brief: brief, Command: func(verb, faultSpec string, cycle int) []string {
 		words := []string{env.program(), verb, reports.ShellPath(shortPath(run))}
 		switch files, _ := histories(); {
 		case cycle == 0:
@@ -54,7 +54,7 @@ func selectorOf(s metrics.Summary, faultSpec string, brief func(string) string) 
 
 // shortPath prefers the absolute path, which works in any folder, as long as a command with it fits on a line.
 func shortPath(path string) string {
-	const room = 60
+	const room = 42
 	path = absolute(path)
 	if relative, err := filepath.Rel(absolute("."), path); len(path) > room && err == nil && len(relative) < len(path) {
 		return relative

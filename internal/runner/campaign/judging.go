@@ -20,7 +20,7 @@ var (
 	neutralKey = regexp.MustCompile(`^(name|version|known|regressions|traffic|vars)/`)
 	judgingKey = regexp.MustCompile(`^(` + strings.Join([]string{
 		`guarantees|invariants|drivers|log|placement|defaults|faults`,
-		`(node|roles/[^/]+)/(restarts|optional|external|holds_data|serves|group|needs_peers|ready_timeout)`,
+		`(node|roles/[^/]+)/(restarts|trusted|optional|external|holds_data|serves|group|needs_peers|ready_timeout)`,
 		`client/(routing|timeout)|watch/delivery`,
 		`(write|read|read_all|delete|swap|(operations|queue|watch|lock)/[^/]+)(/steps)?(/\d+)?/` +
 			`(ok|refused|not_found|mismatch|too_old|unknown|expect|always|result|timeout|weight|read_only)`,

@@ -9,8 +9,8 @@ import (
 	"chaosctl/reports/internal/screen"
 )
 
-// Entries returns the lines of YAML that make the new failures known, or none. They have no control characters, and fit the width of
-// a screen. An entry gets its title as a note if it still takes one line then.
+// Entries returns the lines of YAML that make the new failures known, or none. They have no control characters.
+// An entry gets its title as a note if it still takes one line then.
 func Entries(failures []metrics.Failure) []string {
 	var lines []string
 	for _, f := range failures {
@@ -21,7 +21,7 @@ func Entries(failures []metrics.Failure) []string {
 	if len(lines) == 0 {
 		return nil
 	}
-	advice := []string{"# To accept a failure for now, paste its entry into the description, or into a file for --known."}
+	advice := []string{"# To accept a failure for now, paste this into the description, or use --known."}
 	if slices.ContainsFunc(failures, mayNameUnneededFaults) {
 		advice = append(advice, "# It matches only after all its faults. Keep those that chaosctl minimize keeps.")
 	}
@@ -33,13 +33,17 @@ func mayNameUnneededFaults(f metrics.Failure) bool {
 	return f.Excerpt != "" && slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return len(k.Faults) > 1 })
 }
 
+// maxEntryWidth exceeds a screen, because scripts pick the entries that take one line.
+const maxEntryWidth = 100
+
 // entry relies on YAML having all escapes of Go.
 func entry(k metrics.KnownFailure) []string {
 	fields := strings.Join(append([]string{"signature: " + strconv.Quote(string(k.Signature))}, conditions(k)...), ", ")
-	for _, note := range []string{", note: " + strconv.Quote(k.Note), ""} {
-		if line := "  - {" + fields + note + "}"; len(line) <= screen.Width {
-			return []string{line}
-		}
+	if line := "  - {" + fields + ", note: " + strconv.Quote(k.Note) + "}"; len(line) <= screen.Width {
+		return []string{line}
+	}
+	if line := "  - {" + fields + "}"; len(line) <= maxEntryWidth {
+		return []string{line}
 	}
 	lines := folded("  - signature: ", string(k.Signature))
 	for _, condition := range conditions(k) {
@@ -91,7 +95,7 @@ func Narrower(entries []metrics.KnownSummary) (lines []string) {
 	if len(lines) == 0 {
 		return nil
 	}
-	return append([]string{"# One known entry accepts several failures. Replace it by those of these entries that you mean."}, lines...)
+	return append([]string{"# One known entry accepts several failures. Replace it by those that you mean."}, lines...)
 }
 
 // folded quotes a string after a key. A backslash at the end of a line continues it, preferably between words.

@@ -8,25 +8,29 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// The size of a screen.
+// The size of a screen. The prompt of the shell takes the last of its 24 rows.
 const (
-	Height = 30
-	Width  = 100
+	Height = 23
+	Width  = 80
 )
 
 const cutMark = " ..."
 
 // Paragraph is a wrapped text with a label. The zero value has no lines.
 type Paragraph struct {
-	lines []string
-	least int // lines that are never cut
+	lines   []string
+	least   int  // lines that are never cut
+	worth   int  // of its first line; each further one is worth one less
+	isWhole bool // it is never cut, only left out
 }
 
 // Blank returns an empty line.
-func Blank() Paragraph { return Paragraph{[]string{""}, 1} }
+func Blank() Paragraph { return Verbatim("") }
 
 // Verbatim returns lines that are neither wrapped nor cut.
-func Verbatim(lines ...string) Paragraph { return Paragraph{lines, len(lines)} }
+func Verbatim(lines ...string) Paragraph {
+	return Paragraph{lines: lines, least: len(lines), isWhole: true}
+}
 
 // Text wraps sentences without control characters, each on a new line, and indents them by the label. It leaves out empty ones.
 func Text(label string, sentences ...string) Paragraph {
@@ -70,14 +74,26 @@ func Command(label string, words ...string) (p Paragraph) {
 			p.lines = append(p.lines, "    "+word)
 		}
 	}
-	return p.Keep(len(p.lines))
+	return Verbatim(p.lines...)
 }
 
 // Keep returns the paragraph with a number of lines that are never cut.
-func (p Paragraph) Keep(lines int) Paragraph { return Paragraph{p.lines, lines} }
+func (p Paragraph) Keep(lines int) Paragraph {
+	p.least = lines
+	return p
+}
+
+// Worth returns a paragraph that gives way to those of a higher worth, down to its last line.
+func (p Paragraph) Worth(worth int) Paragraph {
+	p.worth = worth
+	return p.Keep(0)
+}
 
 // Cut returns the paragraph with at most a number of lines, and marks a cut.
 func (p Paragraph) Cut(lines int) Paragraph {
+	if lines == 0 {
+		return Paragraph{}
+	}
 	if lines < len(p.lines) {
 		p.lines = append(slices.Clip(p.lines[:lines-1]), firstLine(p.lines[lines-1], Width-len(cutMark))+cutMark)
 	}
@@ -91,31 +107,59 @@ func (p Paragraph) Paint(paint func(string) string) Paragraph {
 	return p.Keep(max(p.least, 2)) // the first line can no longer be measured for a cut
 }
 
-// Fit cuts lines from the longest paragraphs until all fit. If that is impossible, it returns the shortest text and false.
-func Fit(all []Paragraph) (text string, fits bool) {
-	heights, total := make([]int, len(all)), 0
-	for i, p := range all {
-		heights[i], total = len(p.lines), total+len(p.lines)
-	}
-	for ; total > Height; total-- {
-		longest := 0
+// Fit cuts the lines of the least worth until all fit into some rows. If that is impossible, it returns the shortest text and false.
+// For example, the fourth line of a paragraph of worth 5 goes before the only line of one of worth 3.
+func Fit(all []Paragraph, rows int) (text string, fits bool) {
+	all = slices.Clone(all)
+	for countRows(all) > rows {
+		cheapest := -1
 		for i, p := range all {
-			if heights[i]-p.least >= heights[longest]-all[longest].least {
-				longest = i
+			if len(p.lines) > p.least && (cheapest < 0 || p.lastWorth() <= all[cheapest].lastWorth()) {
+				cheapest = i
 			}
 		}
-		if heights[longest] <= all[longest].least {
+		if cheapest < 0 {
 			break
 		}
-		heights[longest]--
+		all[cheapest] = all[cheapest].shorter()
 	}
 	var out strings.Builder
-	for i, p := range all {
-		for _, line := range p.Cut(heights[i]).lines {
+	for _, p := range all {
+		for _, line := range p.lines {
 			out.WriteString(line + "\n")
 		}
 	}
-	return out.String(), total <= Height
+	return out.String(), countRows(all) <= rows
+}
+
+func (p Paragraph) lastWorth() int { return p.worth - (len(p.lines) - 1) }
+
+func (p Paragraph) shorter() Paragraph {
+	if p.isWhole {
+		return Paragraph{}
+	}
+	return p.Cut(len(p.lines) - 1)
+}
+
+// countRows includes the rows into which a terminal breaks a long path.
+func countRows(all []Paragraph) (rows int) {
+	for _, p := range all {
+		rows += len(p.lines)
+		for _, line := range p.lines {
+			if p.isWhole {
+				rows += max(0, width(line)-1) / Width
+			}
+		}
+	}
+	return rows
+}
+
+// Shorten cuts a text to some columns, and marks a cut.
+func Shorten(text string, columns int) string {
+	if width(text) <= columns {
+		return text
+	}
+	return firstLine(text, columns-len(cutMark)) + cutMark
 }
 
 // width has a condition of its own, which keeps the locale out of the layout.

@@ -1,0 +1,90 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"chaosctl/metrics"
+	"chaosctl/reports/internal/screen"
+)
+
+// maxTitle leaves room for the faults on the second line of a problem.
+const maxTitle = 100
+
+func (r result) listProblems() (all []screen.Paragraph) {
+	for i, p := range r.problems[:r.listed] {
+		p.Title = screen.Shorten(printable(p.Title), maxTitle)
+		heading := paragraph(fmt.Sprintf("%s%d. ", r.sign(metrics.Fail), i+1), p.String())
+		all = append(all, r.painted(metrics.Fail, heading.Worth(worthAdvice)))
+		all = append(all, r.example(p.Failures[0], i == 0)...)
+	}
+	if more := len(r.problems) - r.listed; more > 0 {
+		all = append(all, paragraph("  ", fmt.Sprintf("and %d more", more)))
+	}
+	return all
+}
+
+// milderFailures counts the cycles with an error or without a verdict. If they decide the campaign, the first gets its evidence.
+func (r result) milderFailures() (all []screen.Paragraph) {
+	milder := slices.DeleteFunc(slices.Clone(r.Failures), func(f metrics.Failure) bool { return f.Verdict == metrics.Fail })
+	for i, f := range milder {
+		count := describeCount(r.Summary, f)
+		switch {
+		case f.Verdict != r.Verdict:
+			all = append(all, paragraph(r.sign(f.Verdict), count).Worth(worthLater))
+		case i == 0:
+			all = append(all, r.signed(f.Verdict, count))
+			all = append(all, r.example(f, true)...)
+		default:
+			all = append(all, paragraph(r.sign(f.Verdict), count, f.Reason).Worth(worthEvidence))
+		}
+	}
+	return all
+}
+
+// example returns the lines below a heading. Each sentence is cut by itself, so that a long response does not push the files out.
+func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph) {
+	worth := worthLater
+	explain := screen.Command("  Explain    ", r.explainCommand(f)...)
+	if isFirst {
+		worth = worthEvidence
+	} else {
+		explain = explain.Worth(worthCommand)
+	}
+	if f.Verdict == metrics.Fail {
+		count := describeCount(r.Summary, f) + listOf(", first key ", f.Keys[:min(1, len(f.Keys))])
+		all = append(all, paragraph("  ", count).Worth(worth))
+	}
+	for _, sentence := range append([]string{f.Reason}, Evidence(f)...) {
+		all = append(all, paragraph("  ", sentence).Worth(worth))
+	}
+	replay := replayCommand(f, r.style.Style)
+	if replay == nil && isFirst {
+		replay = r.style.Command("replay", f.Fault, f.Cycle)
+	}
+	return append(all,
+		paragraph("  ", describeConsequences(f.Following)).Worth(worth-worthLater),
+		paragraph("  Schedule   ", r.describeSchedule(f)...).Worth(worth),
+		explain,
+		screen.Command("  Reproduce  ", replay...).Worth(worth),
+	)
+}
+
+func (r result) describeSchedule(f metrics.Failure) []string {
+	if f.Cause.Schedule != "" {
+		return []string{r.style.Brief(f.Cause.Schedule)}
+	}
+	if rounds, part, isLong := strings.Cut(f.Excerpt, ": "); isLong { // most of its points belong to other rounds
+		return []string{rounds + ": " + r.style.Brief(part)}
+	}
+	return []string{r.style.Brief(f.Schedule), listOf(pointPrefix(f.Schedule), f.Points)}
+}
+
+func (r result) explainCommand(f metrics.Failure) []string {
+	words := r.style.Command("show", f.Fault, f.Cycle)
+	if len(words) > 0 && f.Key != "" && f.Key == printable(f.Key) && len(f.Key) < screen.Width/2 {
+		words = append(words, "--key "+ShellQuote(f.Key))
+	}
+	return words
+}
