@@ -92,6 +92,9 @@ func unstatedKeys(d *Definition, t *topology) (keys []string) {
 	if _, isStated := d.Guarantees.statement().Get("stale-reads"); !isStated {
 		keys = append(keys, "stale_reads")
 	}
+	if _, isStated := d.Guarantees.statement().Get("restart-after-disk-error"); !isStated && d.Attach == nil {
+		keys = append(keys, "restart_after_disk_error")
+	}
 	for path := range sectionsOf(d) {
 		if _, isStated := d.source.positions[path+".needs_peers"]; !isStated && !t.hasDependencies() && d.Compose == nil {
 			keys = append(keys, "needs_peers")

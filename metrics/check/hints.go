@@ -28,6 +28,7 @@ func addHints(h *history.History, findings []metrics.Finding) {
 			return
 		}
 	}
+	addRestartHint(h, findings)
 	for _, statement := range h.Unstated {
 		e := newEvaluator(model.Assuming(h, statement))
 		for i, c := range explained {
@@ -35,6 +36,14 @@ func addHints(h *history.History, findings []metrics.Finding) {
 				findings[i].Hint = strings.TrimPrefix(findings[i].Hint+"; "+model.Advice(statement), "; ")
 			}
 		}
+	}
+}
+
+// addRestartHint cannot judge the cycle again, because its statement would have added a restart.
+func addRestartHint(h *history.History, findings []metrics.Finding) {
+	i := slices.IndexFunc(findings, func(f metrics.Finding) bool { return f.Checker == metrics.RecoveryTimeCheck && isViolation(f) })
+	if i >= 0 && slices.Contains(h.Unstated, model.RestartAfterDiskError) && model.RefusesSinceDiskError(model.New(h)) {
+		findings[i].Hint = model.Advice(model.RestartAfterDiskError)
 	}
 }
 

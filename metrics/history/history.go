@@ -28,6 +28,8 @@ type Guarantees struct {
 	ManualFailover bool `json:"manual_failover,omitempty"`
 	// StaleReads: a node may pass a write on, acknowledge it, and answer a read before its own copy has it.
 	StaleReads bool `json:"stale_reads,omitempty"`
+	// RestartAfterDiskError: after an error of its disk, a node may refuse requests until it is restarted. The harness does that.
+	RestartAfterDiskError bool `json:"restart_after_disk_error,omitempty"`
 	// DetectsCorruption: a node whose files are damaged repairs them or stops serving, and never shows wrong data.
 	DetectsCorruption bool `json:"detects_corruption,omitempty"`
 	// RejoinsAfterDataLoss is set if the user has stated that a node with an empty or older disk returns without an operator.
@@ -197,7 +199,7 @@ type History struct {
 	Checkers        []string         `json:"checkers,omitempty"`        // that judge the cycle; empty means the built-in ones
 	Leaders         []LeaderReport   `json:"leaders,omitempty"`         // in the order of time
 	Stalls          []Stall          `json:"stalls,omitempty"`          // in the order of time
-	Unstated        []string         `json:"unstated,omitempty"`        // those of stale_reads, needs_peers and routing that the description could add
+	Unstated        []string         `json:"unstated,omitempty"`        // the keys, such as stale_reads, that the description could add
 	Advice          string           `json:"advice,omitempty"`          // of the adapter, about another key that may explain a failure
 	OtherWorkloads  []string         `json:"other_workloads,omitempty"` // as in system.Kind
 	Rereads         []Reread         `json:"rereads,omitempty"`

@@ -36,6 +36,7 @@ func words(g *history.Guarantees) []word {
 		{"unsynced", "synced", &g.Unsynced, "a power cut may remove an acknowledged write"},
 		{"manual-failover", "failover", &g.ManualFailover, "no other node takes over from a killed primary"},
 		{"stale-reads", "", &g.StaleReads, "a node may serve a read before it has a write that it acknowledged"},
+		{"restart-after-disk-error", "", &g.RestartAfterDiskError, "after an error of its disk, a node may refuse requests until it is restarted"},
 		{Rejoins, "", &g.RejoinsAfterDataLoss, "a node with an empty or older disk returns without an operator"},
 	}
 }

@@ -63,7 +63,7 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 	c.guard = &restartGuard{plan: p, rec: rec, duty: duty, liveness: c.liveness, work: c.work}
 	c.faults = &faultRunner{
 		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
-		guard: c.guard, prepared: d.faults,
+		guard: c.guard, prepared: d.faults, operator: diskOperator{plan: p, rec: rec, nodes: nodes},
 	}
 	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit, guard: c.guard}
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup, past: past}
@@ -267,7 +267,10 @@ func (c *cycle) settleAll(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.faults.lasting.heal(ctx)
+	if err := c.faults.lasting.heal(ctx); err != nil || len(c.faults.operator.due()) == 0 {
+		return err
+	}
+	return cmp.Or(c.faults.operator.kill(ctx), errLateExit)
 }
 
 // awaitWork lets the workers finish the jobs of a round that has settled. If they do not, the search restarts no further node.

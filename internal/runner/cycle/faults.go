@@ -21,6 +21,7 @@ type faultRunner struct {
 	liveness *livenessChecker
 	guard    *restartGuard
 	cleanup  *cleanupStack
+	operator diskOperator
 
 	prepared preparedFaults
 	leases   leases
@@ -99,5 +100,8 @@ func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) e
 	r.rec.addRestarts(r.nodes.harness.TakeRestarts()...)
 	r.rec.sortRestarts()
 	r.rec.withHistory(windows.nameKills) // the liveness check still reads the windows
-	return err
+	if err != nil {
+		return err
+	}
+	return r.operator.endRound(ctx, load)
 }

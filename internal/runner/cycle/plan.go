@@ -95,7 +95,8 @@ func (p *plan) newHistory() history.History {
 	h.RepeatsLoad = h.Expectations.HasProbes() && p.settings.Guarantees.Bounded
 	h.Checkout = p.checkout
 	h.Unstated = slices.DeleteFunc(slices.Clone(p.unstated), func(key string) bool { // a flag may state it
-		return key == "stale_reads" && p.settings.Guarantees.StaleReads || key == "needs_peers" && p.settings.NeedsPeers
+		g := p.settings.Guarantees
+		return map[string]bool{"stale_reads": g.StaleReads, "restart_after_disk_error": g.RestartAfterDiskError, "needs_peers": p.settings.NeedsPeers}[key]
 	})
 	if p.workload.Family != history.Rows {
 		h.Expectations.Family = p.workload.Family

@@ -19,6 +19,7 @@ func (m *Model) findConditions() {
 			continue
 		}
 		m.addWindow(w)
+		addAwaitedRestarts(m, w)
 		for node := range m.Roles.Size() {
 			if until := m.ReliesOnRestartUntil(*w, node); until != history.Never {
 				until = min(until, m.crashLoopAfter(w, node))

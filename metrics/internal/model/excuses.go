@@ -100,6 +100,9 @@ func (c *condition) describe() string {
 	if c.isSupervised {
 		return "restarted by its policy"
 	}
+	if c.awaitsRestart {
+		return "may refuse requests until its restart after " + c.fault.Fault
+	}
 	if c.fault == nil {
 		return "down after an exit"
 	}

@@ -77,8 +77,9 @@ type condition struct {
 	peers    []int                // of cutOff
 	fault    *history.FaultWindow // the cause; nil if the node ended by itself
 
-	isSupervised bool // of down: a restart policy brings the node back, so it owes service all the time
-	needsRestart bool // of failing: the exit is allowed only because the node returns
+	isSupervised  bool // of down: a restart policy brings the node back, so it owes service all the time
+	needsRestart  bool // of failing: the exit is allowed only because the node returns
+	awaitsRestart bool // of impaired: its disk works again, but the process need not use it
 }
 
 // nodes returns the nodes with a condition that matches, in order.

@@ -19,6 +19,8 @@ func Advice(statement string) string {
 		staleReads: "if a node may store or acknowledge a write before it shows it, say stale_reads: true under guarantees",
 		needsPeers: "if a node needs its peers to start or to show its data, say needs_peers: true under node",
 		routing:    "if the driver chooses the node, say routing: driver under client",
+
+		RestartAfterDiskError: "if a node refuses writes after a disk error by design, say restart_after_disk_error: true under guarantees",
 	}[statement]
 }
 

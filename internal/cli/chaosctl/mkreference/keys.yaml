@@ -115,6 +115,7 @@
     - [failover, "`false`", "writes continue while any one node is dead"]
     - [consistency, "`eventual`", "`linearizable` if each key acts as one register; needs `read`"]
     - [read_your_writes, "`false`", "a client sees its own changes on every node"]
+    - [restart_after_disk_error, "`false`", "weakens the checks: after an error of its disk, a node may refuse requests until it is restarted"]
     - [stale_reads, "`false`", "weakens the checks: a node may show a change late, although it has acknowledged it"]
     - [merges_fields, "`false`", "concurrent updates of different fields of a row both survive; only for systems in Go"]
     - [detects_corruption, "`false`", "a node with damaged files never serves wrong data; adds `corrupt_file` to the search"]

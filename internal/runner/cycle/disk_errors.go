@@ -1,0 +1,53 @@
+package cycle
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+)
+
+// loadAfterDiskError is how long clients go on between a disk error and the restart. A node that ignores the error gets the chance
+// to acknowledge changes behind a damaged record.
+const loadAfterDiskError = 300 * time.Millisecond
+
+// diskOperator ends the processes that may refuse requests after a disk error, as their operator would. They return with the other
+// killed nodes. It does not ask whether they refuse: a background task may report the error much later, in the middle of another fault.
+type diskOperator struct {
+	plan  *plan
+	rec   *recorder
+	nodes *nodeSet
+}
+
+// due returns the running nodes that need a restart.
+func (o diskOperator) due() (nodes []int) {
+	if !o.plan.settings.Guarantees.RestartAfterDiskError || !o.plan.place.IsDisposable() {
+		return nil
+	}
+	o.rec.withHistory(func(h *history.History) {
+		for _, w := range h.FaultWindows {
+			nodes = append(nodes, owed.SurvivorsOfDiskError(h, w, history.Unbounded)...)
+		}
+	})
+	slices.Sort(nodes)
+	return slices.DeleteFunc(slices.Compact(nodes), func(node int) bool { return !o.nodes.isRunning(node) })
+}
+
+// endRound follows the last heal of a round, so that each of its faults finds the nodes as its schedule expects them.
+func (o diskOperator) endRound(ctx context.Context, load roundLoad) error {
+	if len(o.due()) == 0 {
+		return nil
+	}
+	load.probes.Wake()
+	load.wake(ctx)
+	wait.Sleep(ctx, loadAfterDiskError)
+	return o.kill(ctx)
+}
+
+func (o diskOperator) kill(ctx context.Context) error {
+	return joined.First(o.due(), func(_, node int) error { return o.nodes.node(node).Kill(ctx) })
+}
