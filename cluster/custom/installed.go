@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/postgres"
@@ -167,12 +166,5 @@ func requireServers(d *Definition, k *system.Kind) {
 	}
 	if missing != nil {
 		k.Preflight = func(context.Context, lab.Host) error { return missing }
-	}
-}
-
-// isolateSharedMemory makes the System V segment of a killed PostgreSQL end with it.
-func isolateSharedMemory(cmd *exec.Cmd) {
-	if cmd.SysProcAttr != nil {
-		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWIPC
 	}
 }

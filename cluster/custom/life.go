@@ -43,9 +43,6 @@ func (s starter) Command(n cluster.NodeConfig) *exec.Cmd {
 	}
 	cmd.Err = errors.Join(cmd.Err, writeFiles(v.Dir, node.Files, v))
 	cmd.Err = errors.Join(cmd.Err, s.launcher.setUser(cmd, v))
-	if node.system == postgresSystem && !v.IsRemote {
-		isolateSharedMemory(cmd)
-	}
 	return cmd
 }
 

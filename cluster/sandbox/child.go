@@ -59,6 +59,9 @@ func childAttributes(given *syscall.SysProcAttr, privileged bool) *syscall.SysPr
 		Setsid:     true,
 		Pdeathsig:  syscall.SIGKILL,
 	}
+	if _, err := os.Stat("/proc/self/ns/ipc"); err == nil { // or the System V memory of a killed PostgreSQL would stay on the host
+		a.Cloneflags |= unix.CLONE_NEWIPC
+	}
 	if given != nil && given.Cloneflags&unix.CLONE_NEWUSER != 0 && len(given.AmbientCaps) > 0 {
 		a.Cloneflags |= unix.CLONE_NEWUSER
 		a.AmbientCaps = given.AmbientCaps

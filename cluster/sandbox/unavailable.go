@@ -60,8 +60,9 @@ func explainStart(err error, privileged bool, read sysctlReader) error {
 	case limited:
 		return &UnavailableError{
 			Reason: "the host's limit of namespaces is reached",
-			Remedy: "raise user.max_user_namespaces, user.max_pid_namespaces, user.max_mnt_namespaces, user.max_uts_namespaces and user.max_net_namespaces with sysctl",
-			Err:    err,
+			Remedy: "raise user.max_user_namespaces, user.max_pid_namespaces, user.max_mnt_namespaces, " +
+				"user.max_ipc_namespaces, user.max_uts_namespaces and user.max_net_namespaces with sysctl",
+			Err: err,
 		}
 	case denied:
 		return &UnavailableError{

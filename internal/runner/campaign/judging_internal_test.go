@@ -19,6 +19,7 @@ guarantees: {copies: 1}
 	}{
 		{old: "name: shop", new: "regressions: kept # a comment"},
 		{old: "==", new: ">=", isJudging: true},
+		{old: "count: 1", new: "count: 1, trusted: true", isJudging: true},
 		{old: "count: 1", new: "count: 1, restarts: true", isJudging: true},
 		{old: "POST /orders", new: "{request: POST /orders, refused: [500]}", isJudging: true},
 		{setting: "slack", isJudging: true},
