@@ -82,11 +82,11 @@ func TestRoutingAndUnstatedKeys(t *testing.T) {
 	t.Parallel()
 	_, validate := openSchema(t)
 	const (
-		stated   = "node: {command: ./server, needs_peers: false}\nguarantees: {stale-reads: false}\n"
+		stated   = "node: {command: ./server, needs_peers: false}\nguarantees: {stale-reads: false, restart_after_disk_error: false}\n"
 		commands = stated + "write: {command: 'put {{.Key}} {{.Value}}'}\nread: {command: 'get {{.Key}}'}\n"
 	)
 	for text, want := range map[string]string{
-		withClient:                             "false [stale_reads needs_peers routing]",
+		withClient:                             "false [stale_reads restart_after_disk_error needs_peers routing]",
 		commands:                               "false [routing]",
 		commands + "client: {routing: driver}": "true []",
 		stated + "client: {command: ./c, routing: driver}":                       "true []",

@@ -13,10 +13,10 @@ import (
 	"strconv"
 	"strings"
 
+	"chaosctl/cluster/internal/database"
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/postgres"
 	"chaosctl/cluster/system"
-	"chaosctl/internal/cluster/database"
 	"chaosctl/internal/sys/each"
 )
 

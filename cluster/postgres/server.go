@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"chaosctl/cluster"
-	"chaosctl/internal/cluster/database"
+	"chaosctl/cluster/internal/database"
 	"chaosctl/internal/sys/procs"
 )
 
