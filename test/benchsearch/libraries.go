@@ -39,10 +39,10 @@ func libraryBugs(folder string) (all []bug, schedules map[string]string, err err
 	return all, schedules, err
 }
 
-func installApplication(folder string, t target) (program string, err error) {
-	program = filepath.Join(folder, t.system+"-"+t.version)
+func installApplication(folder string, t target) error {
+	program := filepath.Join(folder, t.system+"-"+t.version)
 	packages := strings.Fields(strings.ReplaceAll(t.packages, "VERSION", t.version))
-	return program, runTool(append([]string{filepath.Join(librariesFolder, "install"), t.system, program}, packages...)...)
+	return runTool(append([]string{filepath.Join(librariesFolder, "install"), t.system, program}, packages...)...)
 }
 
 // checkAimed fails unless the schedule of each selected bug fails its buggy version, and passes its fixed one.

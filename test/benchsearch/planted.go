@@ -13,13 +13,13 @@ const (
 	billing       = "billing" // a service with its own module, and the set of its bugs
 )
 
-func buildPlanted(folder, service string) (program string, err error) {
+func buildPlanted(folder, service string) error {
 	source := filepath.Join(plantedFolder, service)
 	if service == billing {
 		source = filepath.Join(plantedFolder, "testdata", service)
 	}
-	program = filepath.Join(folder, service)
-	return program, runTool("go", "build", "-C", source, "-trimpath", "-buildvcs=false", "-o", program)
+	program := filepath.Join(folder, service)
+	return runTool("go", "build", "-C", source, "-trimpath", "-buildvcs=false", "-o", program)
 }
 
 // plantedBugs reads each table of a folder as a set of bugs.

@@ -33,20 +33,16 @@ func (t target) install(folder string) (flags []string, err error) {
 	if folder, err = filepath.Abs(folder); err != nil {
 		return nil, err
 	}
-	var program string
 	switch {
 	case t.planted != "":
-		flags = []string{"--set", "bug=" + t.planted}
-		program, err = buildPlanted(folder, t.system)
+		return []string{"--set", "bug=" + t.planted}, buildPlanted(folder, t.system)
 	case t.packages != "":
-		flags = []string{"--set", "version=" + t.version}
-		program, err = installApplication(folder, t)
+		return []string{"--set", "version=" + t.version}, installApplication(folder, t)
 	case t.version != "":
-		program, err = buildSystem(folder, t.system, t.version)
-	default:
-		return nil, nil
+		program, err := buildSystem(folder, t.system, t.version)
+		return []string{"--bin", program}, err
 	}
-	return append(flags, "--bin", program), err
+	return nil, nil
 }
 
 // addToPath lets descriptions find the programs in a folder.
