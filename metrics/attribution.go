@@ -1,26 +1,138 @@
 package metrics
 
+import (
+	"cmp"
+	"slices"
+
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/metrics/history"
+)
+
 // Attribution says which faults a failure needs, or else which ones came before it.
 type Attribution struct {
-	Faults []string `json:"faults"` // kinds, in the order in which they began
+	Faults []string `json:"faults,omitempty"` // kinds, in the order in which they began
 	// Shown means that the failure has happened with only these faults. Otherwise, any of them may be harmless.
 	Shown bool `json:"shown"`
 	// Harshness grows from 0, for faults that end no process, over a stop, a kill and a power cut, to a fault of the disk.
 	Harshness int `json:"harshness"`
+	// Disk is the Scope.Disk that a loss needs, or "unknown".
+	Disk string `json:"disk,omitempty"`
 
 	// Of the smallest case that has failed, if trials have run:
 	Schedule string `json:"schedule,omitempty"`
-	Disk     string `json:"disk,omitempty"`   // as in Scope
-	Folder   string `json:"folder,omitempty"` // has its cycles, within the folder of the campaign
+	Mildest  bool   `json:"mildest,omitempty"` // its milder forms have run without the failure
+	Folder   string `json:"folder,omitempty"`  // has its cycle, within the folder of the campaign
 }
 
-// heading leaves out a harm to the disk that the failure does not need.
+const unknownDisk = "unknown"
+
+// diskOf returns the harm to the disk that is to blame. Summaries of earlier releases have only a scope.
+func (a Attribution) diskOf(s Scope) string { return cmp.Or(a.Disk, s.Disk) }
+
 func (a Attribution) heading(s Scope, title string) string {
-	if a.Schedule != "" {
-		s.Disk = a.Disk
-	}
+	s.Disk = a.diskOf(s)
 	return s.Heading(title)
 }
 
-// Headline is Heading for the smallest case that fails.
+// Headline is Heading without a harm to the disk that the failure may not need.
 func (f Failure) Headline() string { return f.Cause.heading(f.Scope, f.Title) }
+
+// Headline is Heading without a harm to the disk that the failure may not need.
+func (s Symptom) Headline() string { return s.Cause.heading(s.Scope, s.Title) }
+
+// Diagnosis is the result of the trials for one failure. It holds for all cycles of a campaign that have its schedule.
+//
+// A history cannot tell which fault of "pause then at once power_cut" has lost a write. So a campaign runs each alone. If the power cut
+// fails, that is the first case. If a kill in its place fails too, that is the second one, and no report blames a missing sync.
+type Diagnosis struct {
+	Schedule  string    `json:"schedule"`
+	Signature Signature `json:"signature"`
+	Scope
+
+	// Cases has the failure as its trials have shown it. The first has a part of the schedule's own faults, and the others milder ones.
+	Cases []Symptom `json:"cases,omitempty"`
+	Hint  string    `json:"hint,omitempty"` // as in Finding, of the last case
+	// Known accepts the failure, because the other faults of the schedule do not cause it.
+	Known *KnownFailure `json:"known,omitempty"`
+}
+
+// WithDiagnoses returns the record with those of its campaign's diagnoses that are about it. A later one replaces an earlier one.
+func (r Record) WithDiagnoses(all []Diagnosis) Record {
+	r.Diagnoses = nil
+	for _, d := range slices.Backward(all) {
+		isAbout := func(s Symptom) bool { return s.Signature == d.Signature && s.Overlaps(d.Scope) }
+		if d.Schedule != r.FaultSpec || !slices.ContainsFunc(r.Symptoms, isAbout) {
+			continue
+		}
+		r.Diagnoses = append(r.Diagnoses, d)
+		if d.Known != nil && !slices.ContainsFunc(r.Known, d.Known.equals) {
+			r.Known = append(slices.Clip(r.Known), *d.Known)
+		}
+	}
+	return r
+}
+
+// diagnosisOf returns the zero value if no trial has run.
+func diagnosisOf(r Record, s Symptom) Diagnosis {
+	for _, d := range r.Diagnoses {
+		if d.Signature == s.Signature && d.Operation == s.Operation {
+			return d
+		}
+	}
+	return Diagnosis{}
+}
+
+// attributed gives a symptom its Cause, and removes the blame that neither a trial nor the cycle itself supports.
+func attributed(r Record, s Symptom) Symptom {
+	cases := diagnosisOf(r, s).Cases
+	if len(cases) == 0 {
+		return attributedWithoutTrial(r, s)
+	}
+	smallest := cases[len(cases)-1]
+	s.Disk = cases[0].Disk
+	s.Title = smallest.Title
+	s.Cause = smallest.Cause
+	if smallest.PowerCut == nil {
+		s.PowerCut = nil
+	}
+	return s
+}
+
+func attributedWithoutTrial(r Record, s Symptom) Symptom {
+	faults := faultsBefore(r, s)
+	s.Cause = Attribution{Harshness: int(harshness.Of(faults...)), Disk: s.Disk}
+	for _, w := range faults {
+		s.Cause.Faults = withNew(s.Cause.Faults, KindsIn(w.Fault)...)
+	}
+	mayHaveUnseenEffect := len(faults) == 0 && slices.ContainsFunc(r.FaultWindows, s.follows)
+	s.Cause.Shown = areOfOneKind(faults) && len(r.PrecededBy) == 0 && !mayHaveUnseenEffect
+	if s.Suspects == nil || r.Purpose == ForTrial {
+		return s
+	}
+	disks := disksOf(suspectsOf(r, s))
+	if len(disks) > 1 && s.Disk != "" {
+		s.Cause.Disk = unknownDisk
+	}
+	if !slices.Equal(disks, []string{PowerCutDisk}) {
+		s.PowerCut = nil
+	}
+	return s
+}
+
+// disksOf returns the different values of Scope.Disk that some faults would have alone.
+func disksOf(faults []history.FaultWindow) (disks []string) {
+	for _, w := range faults {
+		disks = withNew(disks, diskAfter(w))
+	}
+	return disks
+}
+
+// hintOf returns the hint of a finding, or that of the smallest case with its failure.
+func hintOf(r Record, f Finding) string {
+	for _, d := range r.Diagnoses {
+		if len(d.Cases) > 0 && d.Cases[0].Checker == f.Checker {
+			return d.Hint
+		}
+	}
+	return f.Hint
+}

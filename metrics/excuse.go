@@ -89,8 +89,8 @@ func (c *excuseCounter) add(r Record) {
 		c.note(text)
 	}
 	for _, f := range r.Findings {
-		if f.Hint != "" {
-			c.note(fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, f.Hint))
+		if hint := hintOf(r, f); hint != "" {
+			c.note(fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, hint))
 		}
 	}
 }

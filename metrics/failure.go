@@ -40,6 +40,7 @@ type Failure struct {
 
 	Loss     *Loss     `json:"loss,omitempty"`
 	PowerCut *PowerCut `json:"power_cut,omitempty"`
+	Stall    *Stall    `json:"stall,omitempty"`
 
 	Cause     Attribution `json:"cause,omitzero"`
 	Alongside []Signature `json:"alongside,omitempty"` // the other failures of its example
@@ -80,12 +81,16 @@ func (c *failureCounter) add(r Record) {
 		c.counts, c.simplest = map[failureKey]int{}, map[failureKey]failureExample{}
 	}
 	deciding := decidingFindings(r)
-	for i, s := range r.Failures() {
+	failures := r.Failures()
+	for i, s := range failures {
 		entry, isKnown := knownAs(r, s)
 		key := failureKey{signature: s.Signature, scope: s.Scope, verdict: Fail, isKnown: isKnown}
 		example := newFailureExample(r, findingOf(deciding, s.Checker), s, i)
 		example.Known = isKnown
 		example.Note = entry.Note
+		for _, other := range slices.Delete(slices.Clone(failures), i, i+1) {
+			example.Alongside = append(example.Alongside, other.Signature)
+		}
 		c.counts[key]++
 		c.keepSimplest(key, example)
 	}
@@ -107,16 +112,27 @@ func (c *failureCounter) add(r Record) {
 func newFailureExample(r Record, f Finding, s Symptom, position int) failureExample {
 	faults := effectsBefore(r, s)
 	level := harshness.Of(faults...)
+	if s.Signature != "" {
+		level = harshness.Level(s.Cause.Harshness)
+	}
+	isTried := s.Cause.Shown && s.Cause.Schedule != ""
+	isAmbiguous := !s.Cause.Shown && !areOfOneKind(faults)
 	isExact := len(faults) > 0 && faults[len(faults)-1].Point != "" && (len(faults) == 1 || s.SeenMS > 0)
 	e := failureExample{
 		Failure: Failure{
-			Title: s.Title, Signature: s.Signature, Scope: s.Scope, PowerCut: s.PowerCut,
+			Title: s.Title, Signature: s.Signature, Scope: s.Scope, PowerCut: s.PowerCut, Stall: s.Stall, Cause: s.Cause,
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
 			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS),
 		},
 		finding: f, harshness: level,
-		complexity: []int{int(level), countIf(!isExact), len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle},
+		complexity: []int{
+			countIf(level >= harshness.PowerCut), countIf(isAmbiguous), int(level), countIf(!isTried), countIf(!isExact),
+			len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle,
+		},
+	}
+	if cases := diagnosisOf(r, s).Cases; len(cases) > 0 && s.PowerCut != nil {
+		e.PowerCut = &PowerCut{AtMS: s.PowerCut.AtMS, Unsynced: cases[len(cases)-1].PowerCut.Unsynced}
 	}
 	if s.Loss != nil {
 		e.Loss = &Loss{Shape: s.Loss.Shape, AtMS: s.Loss.AtMS}

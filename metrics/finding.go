@@ -106,6 +106,9 @@ func (r Record) Failures() []Symptom {
 		}
 	}
 	all.addFindings(deciding, r.FaultWindows)
+	for i, s := range all {
+		all[i] = attributed(r, s)
+	}
 	return all.sorted(deciding)
 }
 

@@ -39,11 +39,23 @@ func (r Record) BrokenGuarantees() (broken []string) {
 	for _, f := range decidingFindings(r) {
 		broken = withNew(broken, cmp.Or(f.Guarantee, releasedGuarantee(f.Checker)))
 	}
-	isLossAtPowerCut := slices.ContainsFunc(r.Symptoms, func(s Symptom) bool { return s.Disk == PowerCutDisk })
+	isLossAtPowerCut := slices.ContainsFunc(r.Failures(), func(s Symptom) bool { return s.Cause.Disk == PowerCutDisk })
 	if _, isPromised := r.Guarantees[synced]; isPromised && isLossAtPowerCut {
 		broken = withNew(broken, synced)
 	}
 	return broken
+}
+
+// withoutUnneededSync takes synced back if trials have shown that no loss needs its power cut. Only some cycles of a failure get trials.
+func withoutUnneededSync(broken []string, failures []Failure) []string {
+	isCleared := false
+	for _, f := range failures {
+		if f.Disk == PowerCutDisk && f.Cause.Disk != IntactDisk {
+			return broken
+		}
+		isCleared = isCleared || f.Disk == PowerCutDisk
+	}
+	return slices.DeleteFunc(broken, func(name string) bool { return isCleared && name == synced })
 }
 
 // withNew appends the names that are not empty, and not in a list yet.

@@ -19,9 +19,51 @@ type KnownFailure struct {
 
 const noFault = "none"
 
-func (k KnownFailure) matches(r Record, s Symptom) bool {
-	isSpecific := s.Message != "" || len(k.Faults) > 0
-	return isSpecific && k.Names(s) && includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
+// matches takes all entries, because each suspect of a chain may have its own. A message of the service tells failures apart without that.
+func (k KnownFailure) matches(r Record, s Symptom, entries []KnownFailure) bool {
+	if cleared := diagnosisOf(r, s).Known; cleared != nil && cleared.equals(k) {
+		return true
+	}
+	if !k.mayMatch(r, s) {
+		return false
+	}
+	if s.Message != "" || slices.Contains(k.Faults, noFault) {
+		return true
+	}
+	named := SuspectedKnown(entries, r, s)
+	return !slices.ContainsFunc(suspectsOf(r, s), func(w history.FaultWindow) bool {
+		return !slices.ContainsFunc(named, func(other KnownFailure) bool { return other.namesFault(w) })
+	})
+}
+
+// SuspectedKnown returns the entries that match a failure of a cycle, or that would if its other faults were harmless.
+func SuspectedKnown(entries []KnownFailure, r Record, s Symptom) []KnownFailure {
+	return slices.DeleteFunc(slices.Clone(entries), func(k KnownFailure) bool { return !k.mayMatch(r, s) })
+}
+
+func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
+	suspects := suspectsOf(r, s)
+	if slices.Contains(disksOf(suspects), k.Disk) {
+		s.Disk = k.Disk
+	}
+	switch {
+	case !k.Names(s):
+		return false
+	case len(k.Faults) == 0:
+		return s.Message != ""
+	case s.Suspects == nil, slices.Contains(k.Faults, noFault):
+		return includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
+	}
+	return includes(kindsOf(faultsBefore(r, s)...), k.Faults) && slices.ContainsFunc(suspects, k.namesFault)
+}
+
+// namesFault reports whether the entry has a kind of a fault, and allows for its harm to the disk.
+func (k KnownFailure) namesFault(w history.FaultWindow) bool {
+	kinds := kindsOf(w)
+	if diskAfter(w) == FaultyDisk && k.Disk != "" && k.Disk != FaultyDisk { // its restart alone does not stand for it
+		kinds = kinds[:1]
+	}
+	return len(intersection(k.Faults, kinds)) > 0
 }
 
 // Names reports whether the entry has the signature and the scope of a symptom, whatever its faults.
@@ -31,7 +73,7 @@ func (k KnownFailure) Names(s Symptom) bool {
 }
 
 // namesLastRound reports whether the entry has a fault of the round in which a symptom appeared. Earlier rounds have settled without
-// it, so their faults alone do not explain it.
+// it, so their faults alone do not explain it. This rule keeps the verdicts of records without suspects.
 func (k KnownFailure) namesLastRound(r Record, s Symptom) bool {
 	last, named := 0, 0
 	for _, w := range effectsBefore(r, s) {
@@ -54,7 +96,7 @@ func MatchKnown(entries []KnownFailure, r Record) (matching []KnownFailure) {
 	}
 	symptoms := r.Failures()
 	for _, k := range entries {
-		if slices.ContainsFunc(symptoms, func(s Symptom) bool { return k.matches(r, s) }) {
+		if slices.ContainsFunc(symptoms, func(s Symptom) bool { return k.matches(r, s, entries) }) {
 			matching = append(matching, k)
 		}
 	}
@@ -64,11 +106,17 @@ func MatchKnown(entries []KnownFailure, r Record) (matching []KnownFailure) {
 // knownAs returns the first entry of Record.Known that matches a failure of the cycle.
 func knownAs(r Record, s Symptom) (KnownFailure, bool) {
 	for _, k := range r.Known {
-		if k.matches(r, s) {
+		if k.matches(r, s, r.Known) {
 			return k, true
 		}
 	}
 	return KnownFailure{}, false
+}
+
+// IsKnown reports whether an entry of Record.Known accepts a failure of the cycle.
+func IsKnown(r Record, s Symptom) bool {
+	_, isKnown := knownAs(r, s)
+	return isKnown
 }
 
 // HasOnlyKnownFailures reports whether a cycle failed, and all its failures are known. It then decides nothing in its campaign.

@@ -3,7 +3,6 @@ package metrics
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -26,11 +25,10 @@ type failureName struct {
 
 // knownCounter counts known failures, and collects the entries that would accept the new ones. The order of records does not matter.
 type knownCounter struct {
-	seen    []KnownSummary
-	excused int // cycles with only known failures
-	passed  int // cycles that tested something
-	// causes has the smallest sets of kinds that preceded each new failure. One with a message of the service has only the empty set.
-	causes map[failureName][][]string
+	seen      []KnownSummary
+	excused   int // cycles with only known failures
+	passed    int // cycles that tested something
+	proposals proposals
 }
 
 func (c *knownCounter) add(r Record) {
@@ -39,20 +37,17 @@ func (c *knownCounter) add(r Record) {
 	for _, k := range r.Known {
 		c.countOf(k).Cycles++
 	}
-	if c.causes == nil {
-		c.causes = map[failureName][][]string{}
+	if c.proposals == nil {
+		c.proposals = proposals{}
 	}
 	for _, s := range r.Failures() {
 		if k, isKnown := knownAs(r, s); isKnown {
 			c.countOf(k).addNarrower(s)
 			continue
 		}
-		var kinds []string
-		if s.Message == "" {
-			kinds = kindsBefore(r, s)
+		for _, p := range proposalsFor(r, s) {
+			c.proposals[fmt.Sprint(p)] = p
 		}
-		name := failureName{s.Signature, s.Scope}
-		c.causes[name] = withSmallest(c.causes[name], kinds)
 	}
 }
 
@@ -85,49 +80,18 @@ func (c *knownCounter) countOf(k KnownFailure) *KnownSummary {
 	return &c.seen[i]
 }
 
-// withSmallest adds a set to a list in which none includes another.
-func withSmallest(sets [][]string, set []string) [][]string {
-	if slices.ContainsFunc(sets, func(other []string) bool { return includes(set, other) }) {
-		return sets
-	}
-	sets = slices.DeleteFunc(sets, func(other []string) bool { return includes(other, set) })
-	return append(sets, set)
-}
-
-// minAgreeing is the number of different sets of kinds whose common part counts as the cause. Two may share an innocent kind by
-// chance, and an entry with only that one would hide new failures.
-const minAgreeing = 3
-
-// entriesFor returns entries that match all cycles of a new failure. One suffices if those cycles have kinds of fault in common.
-func (c *knownCounter) entriesFor(f Failure) (entries []KnownFailure) {
-	var sets [][]string
-	for name, causes := range c.causes {
-		for _, set := range causes {
-			if f.Signature.Matches(name.signature) && f.Overlaps(name.scope) {
-				sets = withSmallest(sets, set)
-			}
-		}
-	}
-	if len(sets) == 0 {
-		return nil
-	}
-	common := sets[0]
-	for _, set := range sets {
-		common = intersection(common, set)
-	}
-	if len(common) > 0 && len(sets) >= minAgreeing {
-		sets = [][]string{common}
-	}
-	slices.SortFunc(sets, slices.Compare)
-	for _, set := range sets[:min(len(sets), MaxKeys)] {
-		entries = append(entries, KnownFailure{Signature: f.Signature, Scope: f.Scope, Note: f.Title, Faults: set})
-	}
-	return entries
-}
-
 // mismatch returns KnownSummary.Mismatch.
 func (c *knownCounter) mismatch(k KnownFailure) string {
-	others := slices.DeleteFunc(slices.Collect(maps.Keys(c.causes)), func(name failureName) bool { return !k.Signature.Matches(name.signature) })
+	var others []failureName
+	for _, p := range c.proposals {
+		if !k.Signature.Matches(p.of.signature) {
+			continue
+		}
+		if p.isGuess && len(k.Faults) > 0 && (proposal{KnownFailure: k}).replaces(p) {
+			return "its signature also came in a chain with other faults, and no trial has shown that those are harmless"
+		}
+		others = append(others, p.of)
+	}
 	switch {
 	case len(others) == 0:
 		return ""
@@ -140,11 +104,7 @@ func (c *knownCounter) mismatch(k KnownFailure) string {
 }
 
 func (c *knownCounter) summarize(s *Summary, entries []KnownFailure) {
-	for i, f := range s.Failures {
-		if f.Verdict == Fail && !f.Known {
-			s.Failures[i].Entries = c.entriesFor(f)
-		}
-	}
+	c.proposals.addTo(s.Failures)
 	for _, k := range entries {
 		seen := c.countOf(k)
 		summary := KnownSummary{KnownFailure: k, Cycles: seen.Cycles, Mismatch: c.mismatch(k)}

@@ -118,6 +118,8 @@ type Record struct {
 	UnconfirmedFailure string `json:"unconfirmed_failure,omitempty"`
 
 	Symptoms []Symptom `json:"failures,omitzero"` // as stored; Failures also serves records without them
+
+	Diagnoses []Diagnosis `json:"-"` // see WithDiagnoses
 }
 
 // WriteCount counts writes and deletes.

@@ -158,6 +158,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 		verdicts = append(verdicts, Inconclusive)
 	}
 	s.Times, s.LongestOutage, s.Failures = times.summarize(), times.longestOutage, b.failures.sorted()
+	s.BrokenGuarantees = withoutUnneededSync(s.BrokenGuarantees, s.Failures)
 	s.Assertions = b.assertions.sorted()
 	s.LossClaim = losses.claim(facts.Decision)
 	s.Verdict = Merge(verdicts...)

@@ -47,6 +47,12 @@ type Symptom struct {
 	Loss *Loss `json:"loss,omitempty"` // nil unless the history shows which writes are lost
 
 	PowerCut *PowerCut `json:"power_cut,omitempty"`
+	Stall    *Stall    `json:"stall,omitempty"`
+
+	// Suspects has the positions in Record.FaultWindows of the faults that may have caused it alone. Records of earlier releases have nil.
+	Suspects []int `json:"suspects,omitzero"`
+	// Cause is set by Record.Failures.
+	Cause Attribution `json:"cause,omitzero"`
 
 	// Former is the signature that releases gave it, if that differs: it had the name of a checkout, or the message of another operation.
 	// Known entries and reproducers with it still match.
@@ -65,6 +71,7 @@ func symptomsOf(m *model.Model, deciding []Finding) []Symptom {
 	}
 	all.addFindings(deciding, m.FaultWindows)
 	for i := range all {
+		all[i].Suspects = findSuspects(m, all[i], nil)
 		narrowLoss(m, &all[i], deciding)
 		all[i].PowerCut = powerCutBefore(m, all[i])
 	}

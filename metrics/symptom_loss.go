@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/internal/metrics/harshness"
@@ -35,11 +36,15 @@ func narrowLoss(m *model.Model, s *Symptom, deciding []Finding) {
 
 func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
 	if loss := model.LossOfOperations(m, v); len(loss.Lost) > 0 {
-		describeLoss(m, s, loss)
+		if stall := stallOf(m, v, loss); stall != nil {
+			describeStall(m, s, v, stall)
+		} else {
+			describeLoss(m, s, loss)
+		}
 		return
 	}
 	if broken, held := v.Violation(); broken != nil {
-		s.Disk = diskAfter(faultsSince(m, cmp.Or(held, &history.Evaluation{}).Began, broken.Ended))
+		suspect(m, s, faultsSince(m, cmp.Or(held, &history.Evaluation{}).Began, broken.Ended))
 	}
 }
 
@@ -64,13 +69,21 @@ func describeDataLoss(m *model.Model, s *Symptom, deciding []Finding) {
 	if i := slices.IndexFunc(m.Operations, func(op history.Operation) bool { return slices.Contains(lead.Operations, op.Index) }); i >= 0 {
 		from = m.Operations[i].Invoked
 	}
-	s.Disk = diskAfter(faultsSince(m, from, cmp.Or(time.Duration(s.SeenMS*float64(time.Millisecond)), history.Unbounded)))
+	suspect(m, s, faultsSince(m, from, cmp.Or(time.Duration(s.SeenMS*float64(time.Millisecond)), history.Unbounded)))
 	if s.Checker == EarlierKeysCheck {
 		s.Writes = OldWrites
 	}
 }
 
-// describeLoss goes by the last lost write, because a power cut also takes what was written before an earlier kill.
+// suspect adds faults to the suspects of a loss, and returns them all. The loss gets the worst that any of them did to a disk.
+func suspect(m *model.Model, s *Symptom, faults []history.FaultWindow) []history.FaultWindow {
+	s.Suspects = findSuspects(m, *s, faults)
+	all := performed(m.FaultWindows, func(i int) bool { return slices.Contains(s.Suspects, i) })
+	s.Disk = diskAfter(all...)
+	return all
+}
+
+// describeLoss names a fault only if no other kind is suspected.
 func describeLoss(m *model.Model, s *Symptom, loss model.Loss) {
 	last := loss.Lost[len(loss.Lost)-1]
 	keptLater := slices.DeleteFunc(slices.Clone(loss.Kept), func(op *history.Operation) bool { return op.Invoked < last.Returned })
@@ -83,7 +96,7 @@ func describeLoss(m *model.Model, s *Symptom, loss model.Loss) {
 	if len(near) == 0 {
 		suspects = faultsSince(m, last.Invoked, loss.Seen)
 	}
-	s.Disk = diskAfter(slices.Concat(suspects, diskFaultsAt(m, loss.Lost)))
+	suspects = suspect(m, s, slices.Concat(suspects, diskFaultsAt(m, loss.Lost)))
 	isHole := len(near) == 0 && len(keptLater) >= keptRun
 	switch { // with only a few kept writes before the fault, chance would decide, so Writes stays empty
 	case loss.Survived > 0, isHole:
@@ -101,6 +114,7 @@ func describeLoss(m *model.Model, s *Symptom, loss model.Loss) {
 		s.Loss.Shape += fmt.Sprintf("; some had survived the restart at %.3f", loss.Survived.Seconds())
 	case isHole:
 		s.Loss.Shape += fmt.Sprintf("; all %d later ones were kept", len(keptLater))
+	case !areOfOneKind(suspects):
 	case ending >= 0 && last.Invoked < near[ending].ActiveFrom:
 		s.Loss.Shape = describeTail(m, loss, near[ending])
 		s.Loss.AtMS = Milliseconds(near[ending].InjectStarted + shutdownTime(near[ending]))
@@ -137,16 +151,7 @@ func describeTail(m *model.Model, loss model.Loss, fault history.FaultWindow) st
 }
 
 func nameEnding(fault history.FaultWindow) string {
-	switch harshness.Of(fault) {
-	case harshness.Stop:
-		return "stop"
-	case harshness.Kill:
-		return "kill"
-	case harshness.PowerCut, harshness.TornPowerCut:
-		return "power cut"
-	default:
-		return kindOf(fault.Fault)
-	}
+	return cmp.Or(strings.ReplaceAll(harshness.Of(fault).Ending(), "_", " "), kindOf(fault.Fault))
 }
 
 func describeSpan(lost, kept []*history.Operation) string {
@@ -185,7 +190,7 @@ func formatSpan(d time.Duration) string {
 func faultsDuring(m *model.Model, from, until time.Duration) []history.FaultWindow {
 	faults := slices.DeleteFunc(slices.Clone(m.FaultWindows), func(w history.FaultWindow) bool {
 		isOver := w.IsHealed() && max(w.Healed, w.ActiveFrom) < from
-		return w.InjectStarted == history.Never || w.InjectStarted > until || isOver || !w.Effective && !harshness.EndsNodes(w)
+		return w.InjectStarted == history.Never || w.InjectStarted > until || isOver || !hasActed(w)
 	})
 	slices.SortStableFunc(faults, func(a, b history.FaultWindow) int { return cmp.Compare(a.InjectStarted, b.InjectStarted) })
 	return faults
@@ -206,7 +211,7 @@ func diskFaultsAt(m *model.Model, writes []*history.Operation) []history.FaultWi
 	})
 }
 
-func diskAfter(faults []history.FaultWindow) string {
+func diskAfter(faults ...history.FaultWindow) string {
 	switch harshness.Of(faults...) {
 	case harshness.DiskFault:
 		return FaultyDisk

@@ -45,6 +45,9 @@ func describeNeeds(needs []string) string {
 func Evidence(f metrics.Failure) []string {
 	const shownFiles = 3
 	var sentences []string
+	if f.Stall != nil {
+		sentences = append(sentences, f.Stall.Text)
+	}
 	if f.Loss != nil {
 		sentences = append(sentences, "lost: "+f.Loss.Shape)
 	}

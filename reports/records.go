@@ -34,11 +34,12 @@ func Records(path string) iter.Seq2[metrics.Record, error] {
 			return
 		}
 		defer file.Close()
+		diagnoses := ReadDiagnoses(path)
 		for reader, first := bufio.NewReader(textfile.NewLenientReader(file)), 1; ; first += recordsPerBatch {
 			lines, readErr := readLines(reader, recordsPerBatch)
 			for i, line := range parseLines(lines) {
 				for _, r := range line.records {
-					if !yield(r, nil) {
+					if !yield(r.WithDiagnoses(diagnoses), nil) {
 						return
 					}
 				}

@@ -88,6 +88,10 @@ func (r *StoredRun) readRecords() error {
 	}
 	defer file.Close()
 	r.Records, err = metrics.ReadRecords(textfile.NewLenientReader(file))
+	diagnoses := ReadDiagnoses(r.Path)
+	for i, record := range r.Records {
+		r.Records[i] = record.WithDiagnoses(diagnoses)
+	}
 	if err != nil {
 		r.ReadError = fmt.Errorf("%s: %w", filepath.Base(RecordsPath(r.Path)), err)
 	}

@@ -36,8 +36,9 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 	}
 	p.line("      %s%s%s", printable(cmp.Or(t.Excerpt, t.Schedule)), controlRemark(t.Control), service)
 	for _, f := range t.Failures {
-		p.remark("  "+p.sign(metrics.Fail)+" ", f.Heading(f.Title))
+		p.remark("  "+p.sign(metrics.Fail)+" ", f.Headline())
 		p.remark("      ", f.Checker+": "+f.Reason)
+		p.remark("      ", describeCause(f.Cause))
 		p.remark("      ", describeConsequences(f.Following))
 	}
 	p.remark("    ", describeNeeds(t.Needs))
@@ -81,6 +82,19 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 	}
 	_, err := w.Write(out.Bytes())
 	return err
+}
+
+// describeCause returns "" if the schedule says it all.
+func describeCause(a metrics.Attribution) string {
+	switch {
+	case a.Folder != "" && a.Shown:
+		return "in a trial, this was enough: " + a.Schedule
+	case a.Folder != "":
+		return "in a trial, it also failed with: " + a.Schedule
+	case !a.Shown && len(a.Faults) > 1:
+		return "no trial has shown which of the faults it needs"
+	}
+	return ""
 }
 
 // events prints some events, and counts the others.
@@ -146,7 +160,7 @@ func (p printer) event(e timeline.Event) {
 	const columns, prefix = 120, 20
 	parts := []string{printable(p.describe(e))}
 	switch {
-	case e.Kind == timeline.Output, e.Kind == timeline.Disk, e.Kind == timeline.Loss: // their ends matter, too
+	case e.Kind == timeline.Output, e.Kind == timeline.Disk, e.Kind == timeline.Loss, e.Kind == timeline.Stall, e.Kind == timeline.Call: // their ends matter, too
 		parts = splitAtSpaces(p.shorten(parts[0], 2*(columns-prefix)-prefix), columns-prefix)
 	case len(e.Requests) > 0: // its words name the nodes
 		parts = splitAtSpaces(printable(strings.ReplaceAll(e.Words, "→", p.ascii("→", "->"))), columns-prefix)

@@ -141,7 +141,7 @@ func (r *run) launchNext(ctx context.Context, s source) bool {
 		l.batch = r.loss.batch
 	}
 	if r.pool == nil { // a pool can only stop all of its shards
-		t.EndsAtFailure = t.trial != nil || r.options.Reduce != nil
+		t.EndsAtFailure = t.trial != nil || r.options.Reduce != nil && (r.plan.For > 0 || r.plan.FailFast)
 		l.stop = l.batch.stop
 	}
 	go l.run(ctx, r.options.Launcher)

@@ -25,9 +25,11 @@ type Options struct {
 	StartedAt time.Time
 	// Stored returns all records that Handle has stored so far. A Pool needs it, because a cycle can get a second result.
 	Stored iter.Seq2[metrics.Record, error]
-	// Reduce returns the job that works on a failed cycle, whose record is stored. The job must end by the deadline. Reduce may be nil,
-	// and needs a time limit.
+	// Reduce returns the job that works on a failed cycle, whose record is stored. The deadline is that of the campaign, or zero.
+	// Reduce may be nil, and may return nil.
 	Reduce func(failed metrics.Record, deadline time.Time) Job
+	// Diagnoses returns the results of those jobs so far. The records of Stored have them too.
+	Diagnoses func() []metrics.Diagnosis
 	// HeadStart is the time during which the cycles of the campaign come before those jobs.
 	HeadStart time.Duration
 }
@@ -50,6 +52,9 @@ func Run(ctx context.Context, p *Plan, o Options) (Result, error) {
 		return Result{}, fmt.Errorf("read the finished cycles: %w", err)
 	}
 	err := r.execute(ctx)
+	if err == nil {
+		err = r.finishJobs(ctx)
+	}
 	return Result{Summary: r.results.summary(r.batch, r.campaign), StopReason: r.stopReason}, err
 }
 
@@ -68,6 +73,7 @@ type run struct {
 	campaign   source
 	loss       *lossSource // a part of campaign; nil without one
 	jobsFrom   time.Time   // the end of Options.HeadStart
+	lastJob    Job         // of the cycle that has ended the campaign
 
 	events   chan delivery
 	launched int // tries
@@ -157,12 +163,8 @@ func (r *run) revise(e event.Event) error {
 	if err := r.options.Handle(e); err != nil {
 		return err
 	}
-	r.results.reset()
-	for record, err := range r.options.Stored {
-		if err != nil {
-			return fmt.Errorf("read the finished cycles: %w", err)
-		}
-		r.summarize(record)
+	if err := r.summarizeStored(); err != nil {
+		return err
 	}
 	r.handleFailure(*e.Record)
 	return nil
@@ -171,15 +173,6 @@ func (r *run) revise(e event.Event) error {
 func (r *run) summarize(record metrics.Record) {
 	if reason := r.results.add(record); reason != nil {
 		r.end(reason)
-	}
-}
-
-func (r *run) handleFailure(record metrics.Record) {
-	if r.plan.FailFast && isNewFailure(record) {
-		r.end(&event.StopReason{Code: event.FailedFast, Message: fmt.Sprintf("cycle %d failed", record.Cycle)})
-	}
-	if record.Verdict == metrics.Fail && r.options.Reduce != nil {
-		r.submit(r.options.Reduce(record, r.limit.deadline))
 	}
 }
 

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 
@@ -50,7 +51,7 @@ func addRestartHint(h *history.History, findings []metrics.Finding) {
 // addAdvice makes the advice of the adapter the hint of one finding that has decided against the cycle.
 func addAdvice(h *history.History, findings []metrics.Finding) {
 	verdict := metrics.MergeFindings(findings)
-	if h.Advice == "" || h.Interrupted || verdict == metrics.Pass {
+	if h.Advice == "" || h.Interrupted || verdict == metrics.Pass || !mayObject(h) {
 		return
 	}
 	unrelated := []string{metrics.HostCheck, metrics.FaultEffectCheck, metrics.FaultCoverageCheck}
@@ -60,4 +61,13 @@ func addAdvice(h *history.History, findings []metrics.Finding) {
 			return
 		}
 	}
+}
+
+// mayObject reports whether the service may have objected to its clients: it refused or redirected one, or it failed without a fault.
+func mayObject(h *history.History) bool {
+	isObjection := func(op history.Operation) bool {
+		return op.Outcome != history.OK && op.Code >= http.StatusMultipleChoices && op.Code < http.StatusInternalServerError
+	}
+	hasFault := slices.ContainsFunc(h.FaultWindows, func(w history.FaultWindow) bool { return w.InjectStarted != history.Never })
+	return !hasFault || slices.ContainsFunc(h.Operations, isObjection)
 }

@@ -164,6 +164,10 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 	if h.isEvaluated {
 		r := e.judge.Restore(h.record, stored.Findings)
 		r.Purpose = stored.Purpose // a cycle does not know it
+		r = r.WithDiagnoses(stored.Diagnoses)
+		if wasKnownWithoutTrials(stored) {
+			r.Symptoms = stored.Symptoms
+		}
 		if keepsExercises(stored, r) {
 			r.Guarantees = stored.Guarantees
 		}
@@ -183,6 +187,11 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 		e.addDifference(metrics.EvidenceDiffers, stored, "the record and the history belong to different campaigns")
 	}
 	return e.judge.Record(JudgeRecord(stored))
+}
+
+// wasKnownWithoutTrials reports whether an entry has accepted a failure in a release that ran no trials to clear the other faults.
+func wasKnownWithoutTrials(stored metrics.Record) bool {
+	return len(stored.Known) > 0 && len(stored.Symptoms) > 0 && stored.Symptoms[0].Suspects == nil
 }
 
 // keepsExercises reports whether a record decides which promises its cycle has tested. Releases without liveness checks had other rules

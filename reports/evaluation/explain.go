@@ -22,16 +22,17 @@ func Explain(path string, info history.CycleInfo, h *history.History, o timeline
 	var stored []metrics.Finding
 	needsRecord := len(j.Missing()) > 0 || len(h.Liveness) == 0
 	o.Passed = &timeline.PassedKinds{}
-	if needsRecord || len(h.Output) > 0 {
-		for r, err := range reports.Records(path) {
-			if err != nil {
-				continue
-			}
-			o.Passed.Add(r)
-			if needsRecord && stored == nil && idOf(r) == (cycleID{info.Fault, info.FaultSpec, info.Cycle}) {
-				stored = r.Findings
-			}
+	for r, err := range reports.Records(path) {
+		if err != nil {
+			continue
 		}
+		o.Passed.Add(r)
+		if o.Stored == nil && idOf(r) == (cycleID{info.Fault, info.FaultSpec, info.Cycle}) {
+			o.Stored = &r
+		}
+	}
+	if needsRecord && o.Stored != nil {
+		stored = o.Stored.Findings
 	}
 	_, findings := j.History(h, stored)
 	t := timeline.FromFindings(info, h, findings, o)

@@ -55,10 +55,11 @@ const (
 func newCyclePage(c *campaign, one *cycle, info history.CycleInfo, h *history.History) *cyclePage {
 	verdict, findings := c.judge.History(h, one.failures)
 	record := metrics.NewRecord(info, h, verdict, findings)
+	record = record.WithDiagnoses(reports.ReadDiagnoses(c.Dir))
 	p := &cyclePage{
 		cycle: one, Campaign: c.ID, Dir: c.Dir, Name: c.histories.page(one), file: c.histories.path(one.Fault, one.Spec, one.Number),
 		Verdict: verdict, Record: record, Findings: findings,
-		Explained: timeline.FromFindings(info, h, findings, timeline.Options{Checkers: c.judge.Checkers(), Passed: &c.passed}),
+		Explained: timeline.FromFindings(info, h, findings, timeline.Options{Checkers: c.judge.Checkers(), Passed: &c.passed, Stored: &record}),
 	}
 	p.Explained.AddNeeds(c.Summary.Failures)
 	p.Timeline = charts.TimelineOfFailures(h, p.Explained.Failures)

@@ -31,6 +31,8 @@ const (
 	Output  Kind = "output"  // a node's log has an unusual line
 	Disk    Kind = "disk"    // a power cut has undone a change of a file
 	Loss    Kind = "loss"    // the shape of the lost writes
+	Stall   Kind = "stall"   // acknowledged work was never done
+	Call    Kind = "call"    // a fault has hindered a call on a file
 	File    Kind = "file"    // a node's database file is damaged
 	Problem Kind = "problem" // the harness or the host had a problem, or a checker found one that has no time
 )

@@ -86,11 +86,17 @@ func prioritize(events []Event, most int) []Event {
 	return events
 }
 
-// prioritizeFaults selects the last faults before a time, and the restart after the last one.
+// prioritizeFaults selects the last faults before a time, and the restart after the last one. It skips the kinds that a trial has
+// shown to be harmless.
 func (t *Timeline) prioritizeFaults(focus time.Duration) {
+	isNeeded := func(e Event) bool { return slices.Contains(t.Failures[0].Cause.Faults, metrics.KindsIn(e.Fault)[0]) }
+	skipsOthers := t.Failures[0].Cause.Shown && slices.ContainsFunc(t.Events, isNeeded)
 	found := 0
 	for i, e := range slices.Backward(t.Events) {
 		if e.Kind != Fault && e.Kind != Kill || time.Duration(e.At) > focus || e.Note != "" && e.Words == "" || found == storyFaults {
+			continue
+		}
+		if skipsOthers && !isNeeded(e) {
 			continue
 		}
 		t.Events[i].Priority = firstPriority + found*laterPriority
@@ -104,6 +110,11 @@ func (t *Timeline) prioritizeFaults(focus time.Duration) {
 
 func lossEvents(failures []metrics.Symptom) (events []Event) {
 	for _, s := range failures {
+		if s.Stall != nil {
+			e := moment(Stall, fromMilliseconds(s.Stall.AtMS))
+			e.Detail = s.Stall.Text
+			events = append(events, e)
+		}
 		if s.Loss != nil {
 			e := moment(Loss, fromMilliseconds(s.Loss.AtMS)+2*time.Microsecond) // after its fault and the files
 			e.Detail = s.Loss.Shape

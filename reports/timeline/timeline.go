@@ -51,11 +51,16 @@ func (t Timeline) OtherCauses() metrics.Causes[metrics.Finding] {
 	return causes
 }
 
-func failuresOf(h *history.History, verdict metrics.Verdict, findings []metrics.Finding) []metrics.Symptom {
+func failuresOf(h *history.History, verdict metrics.Verdict, findings []metrics.Finding, stored *metrics.Record) []metrics.Symptom {
 	if verdict != metrics.Fail {
 		return nil
 	}
-	failures := metrics.NewRecordWithoutHistograms(history.CycleInfo{}, h, verdict, findings).Failures()
+	record := metrics.NewRecordWithoutHistograms(history.CycleInfo{}, h, verdict, findings)
+	if stored != nil {
+		record.Purpose = stored.Purpose
+		record.Diagnoses = stored.Diagnoses
+	}
+	failures := record.Failures()
 	for i, s := range failures {
 		for _, f := range findings {
 			if f.Checker == s.Checker && s.Reason == "" {
@@ -72,6 +77,7 @@ type Options struct {
 	Node     string           // such as node0; only events at this node
 	Checkers *[]check.Checker // nil means check.All(); a pointer keeps Options comparable
 	Passed   *PassedKinds     // of the campaign; may be nil
+	Stored   *metrics.Record  // of the cycle, with the results of its trials; may be nil
 }
 
 // New evaluates a cycle and explains the finding that points at the bug most directly.
@@ -93,7 +99,7 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 	t := Timeline{
 		Campaign: info.Campaign, Cycle: info.Cycle, Schedule: info.FaultSpec, Seed: info.Seed, Verdict: verdict,
 		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{}, Excuses: metrics.Excuses(h),
-		Failures: failuresOf(h, verdict, findings),
+		Failures: failuresOf(h, verdict, findings, o.Stored),
 	}
 	var seenMS float64
 	if len(t.Failures) > 0 {

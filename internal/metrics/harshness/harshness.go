@@ -50,3 +50,17 @@ func ofOne(w history.FaultWindow) Level {
 func EndsNodes(w history.FaultWindow) bool {
 	return w.Killed || w.Restarted || w.Facts[history.OOMKills] > 0
 }
+
+// Ending returns the plain kind of fault that ends nodes with this level, or "" if there is none.
+func (l Level) Ending() string {
+	switch l {
+	case Stop:
+		return "stop"
+	case Kill:
+		return "kill"
+	case PowerCut, TornPowerCut:
+		return "power_cut"
+	default:
+		return ""
+	}
+}

@@ -31,7 +31,7 @@ func List(s metrics.Summary) []Problem {
 			groups = append(groups, []metrics.Failure{f})
 		}
 	}
-	slices.SortStableFunc(groups, func(a, b []metrics.Failure) int { return cmp.Compare(a[0].Cause.Harshness, b[0].Cause.Harshness) })
+	slices.SortStableFunc(groups, func(a, b []metrics.Failure) int { return compareCauses(a[0].Cause, b[0].Cause) })
 	var problems []Problem
 	for _, group := range merge(merge(groups, isRepeatedBy), areBrokenTogether) {
 		cause := group[0].Cause
@@ -58,6 +58,10 @@ func (p Problem) DescribeFaults() string {
 	return "in a chain of " + strings.Join(p.Faults, ", ")
 }
 
+func compareCauses(a, b metrics.Attribution) int {
+	return cmp.Or(cmp.Compare(a.Harshness, b.Harshness), cmp.Compare(len(a.Faults), len(b.Faults)))
+}
+
 // merge appends each group to the first earlier one to whose example its own belongs.
 func merge(groups [][]metrics.Failure, belong func(earlier, later metrics.Failure) bool) (merged [][]metrics.Failure) {
 	for _, group := range groups {
@@ -75,14 +79,13 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 	if mild.Signature == "" || !mild.Signature.Matches(harsh.Signature) {
 		return false
 	}
-	isTried := harsh.Cause.Schedule != ""
 	switch {
 	case mild.Operation != harsh.Operation:
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown || !mild.Cause.Shown
 	case mild.Writes != "" && harsh.Writes != "" && mild.Writes != harsh.Writes:
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown
-	case isTried: // its milder cases have passed
-		return harsh.Cause.Disk == cmp.Or(mild.Cause.Disk, mild.Disk)
+	case harsh.Cause.Mildest:
+		return harsh.Cause.Disk == mild.Cause.Disk
 	}
 	return !harsh.Cause.Shown || mild.Cause.Harshness > int(harshness.Running)
 }
@@ -115,6 +118,9 @@ func titleOf(group []metrics.Failure) string {
 	title := cmp.Or(first.Title, first.Checker+" failed")
 	if len(invariants) > 1 {
 		title = "The invariants " + strings.Join(invariants, ", ") + " are broken"
+	}
+	if i := slices.IndexFunc(group, func(f metrics.Failure) bool { return f.Stall != nil }); i >= 0 {
+		title = group[i].Title
 	}
 	return metrics.Scope{Writes: first.Writes, Operation: strings.Join(operations, ", ")}.Heading(title)
 }

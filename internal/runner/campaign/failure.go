@@ -109,15 +109,11 @@ func hasCheck(s metrics.Symptom, checker string) bool {
 	return checker == "" || s.Checker == checker || slices.Contains(s.Following, checker)
 }
 
-func isKnown(r metrics.Record, s metrics.Symptom) bool {
-	return slices.ContainsFunc(r.Known, func(k metrics.KnownFailure) bool { return k.Names(s) })
-}
-
 // newFailure derives a case from the stored evidence, without any trial.
 func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) {
 	kinds := p.Registry.Faults
 	failed := reproducer.Cycle{Record: r, Leaders: leadersOf(p.Dir, r), SeenMS: s.SeenMS, FileHits: map[string]int{}}
-	f := &Failure{Plan: p, record: r, isNew: !isKnown(r, s)}
+	f := &Failure{Plan: p, record: r, isNew: !metrics.IsKnown(r, s)}
 	var before []reproducer.Case
 	isWeakened := repeat.Weakening(r) != ""
 	for other, err := range reports.Records(p.Dir) {

@@ -16,6 +16,7 @@ type dataKeeper struct {
 	dir      string // of the campaign
 	failed   metrics.SummaryBuilder
 	examples map[example]string // the folders of their data
+	pinned   []example          // trials may make them examples
 }
 
 // example identifies a cycle.
@@ -45,10 +46,29 @@ func (k *dataKeeper) add(r metrics.Record, name string) error {
 	}
 	k.failed.Add(r)
 	k.examples[example{r.FaultSpec, r.Cycle}] = filepath.Join(k.dir, reports.NodeDataFolder, name)
-	failures := k.failed.Summary(metrics.CampaignInfo{}).Failures
+	return k.keepOnly(k.failed.Summary(metrics.CampaignInfo{}).Failures)
+}
+
+// pin keeps the data of a cycle until the campaign ends.
+func (k *dataKeeper) pin(r metrics.Record) {
+	k.pinned = append(k.pinned, example{r.FaultSpec, r.Cycle})
+}
+
+// finish takes the failures of the result.
+func (k *dataKeeper) finish(failures []metrics.Failure) error {
+	if len(k.pinned) == 0 {
+		k.giveToCaller() // a cycle that passes after all leaves an empty folder
+		return nil
+	}
+	k.pinned = nil
+	return k.keepOnly(failures)
+}
+
+func (k *dataKeeper) keepOnly(failures []metrics.Failure) error {
 	var errs []error
 	for e, folder := range k.examples {
-		if !slices.ContainsFunc(failures, func(f metrics.Failure) bool { return e == example{f.Schedule, f.Cycle} }) {
+		isExample := slices.ContainsFunc(failures, func(f metrics.Failure) bool { return e == example{f.Schedule, f.Cycle} })
+		if !isExample && !slices.Contains(k.pinned, e) {
 			errs = append(errs, os.RemoveAll(folder))
 			delete(k.examples, e)
 		}

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,88 +11,227 @@ import (
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/tools/minimize"
 	"chaosctl/metrics"
+	"chaosctl/reports"
 	"chaosctl/runner/event"
 )
 
-// reducerShare divides the time of a search.
-const reducerShare = 3
+const (
+	// reducerShare divides the time of a search.
+	reducerShare = 3
+	// causeLimit bounds the trials for the cause of one failure, and failFastLimit all of them after --fail-fast.
+	causeLimit    = time.Minute
+	failFastLimit = 15 * time.Second
+	// knownGrace lets the trials on which the verdict depends use a part of the margin after --for.
+	knownGrace = 15 * time.Second
+)
 
-// reducer minimizes each new failure of a running search. Its jobs are coroutines, so they need no lock.
+// reducer finds the cause of each new failure of a running campaign. In a search, it then minimizes the failure. Its jobs are
+// coroutines, so they need no lock.
 type reducer struct {
 	plan   *Plan
 	handle func(event.Event) error
-	budget time.Duration
-	seen   []metrics.Symptom
+	data   *dataKeeper
+
+	backlog   backlog
+	diagnoses []metrics.Diagnosis
+	appeared  map[string]bool // the known entries that have accepted a cycle
+
+	causeBudget, budget time.Duration // the latter is for minimizing
 }
 
-// newReducer returns runner.Options.Reduce, or nil if a plan spends no time on its failures.
-func newReducer(p *Plan, handle func(event.Event) error) func(metrics.Record, time.Time) runner.Job {
-	isSearch := p.Search != nil && p.Search.Replayed == nil
-	if !isSearch || p.For == runner.MaxFor || p.FailFast || !p.Place.IsDisposable() {
-		return nil
+// addReducer lets a run spend time on its failures, unless it repeats one.
+func addReducer(o *runner.Options, p *Plan, data *dataKeeper) {
+	isReplay := p.Repeat != nil || p.Search != nil && p.Search.Replayed != nil
+	if isReplay || p.Sweep != nil || !p.Place.IsDisposable() {
+		return
 	}
-	return (&reducer{plan: p, handle: handle, budget: p.For / reducerShare}).job
+	r := &reducer{
+		plan: p, handle: o.Handle, data: data, diagnoses: reports.ReadDiagnoses(p.Dir), appeared: map[string]bool{},
+		causeBudget: max(p.For/reducerShare, causeLimit),
+	}
+	o.Reduce = r.job
+	o.Diagnoses = func() []metrics.Diagnosis { return r.diagnoses }
+	switch {
+	case p.FailFast:
+		r.causeBudget = failFastLimit
+	case p.Search != nil && p.For != runner.MaxFor:
+		r.budget = p.For / reducerShare
+		o.HeadStart = headStart(p)
+	}
 }
 
 // headStart returns the time in which a search only looks for failures. Its first tries find the most, and the trials of a shallow
 // failure would delay them.
 func headStart(p *Plan) time.Duration { return min(p.For/reducerShare, DefaultMinimizeFor) }
 
+// job is runner.Options.Reduce.
 func (r *reducer) job(record metrics.Record, deadline time.Time) runner.Job {
-	return func(run func(*runner.Trial), stop <-chan struct{}) {
-		for _, symptom := range record.Failures() {
-			limit := r.reserve(record, symptom, time.Until(deadline))
-			if limit == 0 {
-				continue
-			}
-			began := time.Now()
-			err := r.minimize(record, symptom, limit, run, stop)
-			r.budget += limit - time.Since(began)
-			if err != nil { // the failure still gets a reproducer at the end
-				r.notify(record, fmt.Sprintf("error=%q", err))
-			}
+	for _, k := range record.Known {
+		r.appeared[fmt.Sprint(k)] = true
+	}
+	var own []*occurrence
+	for _, s := range record.Failures() {
+		o := &occurrence{record: record, symptom: s, entries: metrics.SuspectedKnown(r.plan.Known, record, s)}
+		if r.needsTrials(o) && r.backlog.add(o) {
+			own = append(own, o)
 		}
 	}
+	if len(own) == 0 {
+		return nil
+	}
+	if deadline.IsZero() {
+		deadline = time.Now().Add(runner.MaxFor)
+	}
+	return func(run func(*runner.Trial), stop <-chan struct{}) {
+		j := &reduction{reducer: r, run: run, stop: stop, deadline: deadline, cycles: trialCycles{}}
+		j.reduce(own)
+	}
 }
 
-// reserve returns the time for a failure, or 0 if it needs none or too little is left. A part of the budget stays for later failures.
-func (r *reducer) reserve(record metrics.Record, s metrics.Symptom, timeLeft time.Duration) time.Duration {
-	isSame := func(other metrics.Symptom) bool {
-		return other.Signature.Matches(s.Signature) && other.Overlaps(s.Scope)
-	}
-	if isKnown(record, s) || slices.ContainsFunc(r.seen, isSame) {
-		return 0
-	}
-	r.seen = append(r.seen, s)
-	stored, _ := reproducer.Read(reproducerPath(r.plan.Dir, record, s)) // only a resumed campaign has one
+// needsTrials is false for a single fault that the user has named, unless the result would blame a missing sync for it.
+func (r *reducer) needsTrials(o *occurrence) bool {
+	s := o.symptom
 	isRegression := slices.ContainsFunc(r.plan.Regressions, func(t repeat.Task) bool {
-		return t.Schedule == record.FaultSpec && t.Signature.Matches(s.Signature)
+		return t.Schedule == o.record.FaultSpec && t.Signature.Matches(s.Signature)
 	})
-	limit := min(r.budget*2/3, timeLeft, DefaultMinimizeFor)
-	if stored.Cycles > 1 || isRegression || metrics.Milliseconds(limit) < record.DurationMS {
-		return 0
+	switch {
+	case metrics.IsKnown(o.record, s):
+		return false
+	case len(o.entries) > 0:
+		return true
 	}
-	r.budget -= limit
-	return limit
+	blamesSync := s.PowerCut != nil || s.Disk == metrics.PowerCutDisk
+	return !isRegression && (r.plan.Search != nil || len(o.record.FaultWindows) > 1 || blamesSync)
 }
 
-func (r *reducer) minimize(record metrics.Record, s metrics.Symptom, limit time.Duration, run func(*runner.Trial), stop <-chan struct{}) error {
-	f, err := newFailure(r.plan, record, s)
+// reduction is the job for the failures of one cycle.
+type reduction struct {
+	*reducer
+	run      func(*runner.Trial)
+	stop     <-chan struct{}
+	deadline time.Time
+	cycles   trialCycles
+}
+
+// reduce finds all causes first, because a result needs them more than small numbers. After an error, the failure still gets a
+// reproducer at the end.
+func (j *reduction) reduce(all []*occurrence) {
+	var diagnosed []*diagnoser
+	for _, o := range all {
+		o.hasBegun = true
+		if j.backlog.repeatsMilder(o) {
+			continue
+		}
+		j.data.pin(o.record)
+		d, err := j.diagnose(o)
+		j.notifyOf(o.record, err)
+		if err == nil && d.diagnosis.Known == nil && j.plan.Search != nil {
+			diagnosed = append(diagnosed, d)
+		}
+	}
+	for _, d := range diagnosed {
+		j.notifyOf(d.record, j.minimize(d))
+	}
+}
+
+func (j *reduction) newTrials(f *Failure, limit time.Duration) *trialRunner {
+	trials := newTrialRunner(f, MinimizeOptions{
+		Limit: limit, Cycles: DefaultMinimizeCycles, Parallel: 1, Stop: j.stop,
+		Handle: func(event.Event) {},
+		Tried:  func(t minimize.Trial) { j.notify(f.record, t.String()) },
+	})
+	trials.submit = j.run
+	trials.replayParallel = j.plan.Parallel
+	return trials
+}
+
+func (j *reduction) diagnose(o *occurrence) (*diagnoser, error) {
+	f, err := newFailure(j.plan, o.record, o.symptom)
+	if err != nil {
+		return nil, err
+	}
+	d := newDiagnoser(&comparer{j.newTrials(f, time.Until(j.deadline)+knownGrace), o.symptom, j.cycles}, o.record)
+	d.Parallel = clearingCycles // a trial mostly waits
+	if len(o.entries) > 0 {
+		d.testKnown(o.entries, func(k metrics.KnownFailure) bool { return j.appeared[fmt.Sprint(k)] })
+	}
+	began := time.Now()
+	limit := min(j.causeBudget, causeLimit, time.Until(j.deadline))
+	if limit < timeToFail(o.record) { // the cycles of the other failures may still have the answers
+		limit = 0
+	}
+	d.Limit = began.Sub(d.began) + limit
+	if d.diagnosis.Known == nil && f.Best.CrashPoints == 0 {
+		err = d.findCause(j.plan.Search != nil && !j.plan.FailFast)
+		j.causeBudget -= time.Since(began)
+		o.isOpen = len(d.diagnosis.Cases) == 0 || !d.smallestCause().Shown
+	}
+	return d, errors.Join(err, j.store(d))
+}
+
+// timeToFail returns how long a cycle went on after its last fault. A trial with its failure takes at least half as long, because a chain
+// may have waited twice.
+func timeToFail(r metrics.Record) time.Duration {
+	var last time.Duration
+	for _, w := range r.FaultWindows {
+		last = max(last, w.InjectStarted, w.Healed)
+	}
+	return (time.Duration(r.DurationMS*float64(time.Millisecond)) - last) / 2
+}
+
+func (j *reduction) store(d *diagnoser) error {
+	if len(d.diagnosis.Cases) == 0 && d.diagnosis.Known == nil {
+		return nil
+	}
+	j.diagnoses = append(j.diagnoses, d.diagnosis)
+	return reports.WriteDiagnoses(j.plan.Dir, j.diagnoses)
+}
+
+// minimize goes on from the case of a diagnosis. A part of the budget stays for later failures.
+func (j *reduction) minimize(d *diagnoser) error {
+	record := d.record.WithDiagnoses(j.diagnoses)
+	s, _ := d.find(record)
+	f, err := newFailure(j.plan, record, s)
 	if err != nil {
 		return err
 	}
-	trials := newTrialRunner(f, MinimizeOptions{
-		Limit: limit, Cycles: DefaultMinimizeCycles, Parallel: 1,
-		Handle: func(event.Event) {},
-		Tried:  func(t minimize.Trial) { r.notify(record, t.String()) },
-	})
-	trials.replayParallel = r.plan.Parallel
-	m, err := trials.minimize(run, stop)
-	if err != nil || m.Smallest != nil {
-		return err
+	if stored, _ := reproducer.Read(f.File.Path); stored.Cycles > 1 && !isHarsher(j.plan, stored, record) {
+		return nil
 	}
-	f.setBest(m.unchanged) // the program is the same, so the passes show that the failure is rare
-	return f.write(r.plan)
+	if e, _ := d.firstFailure(d.suspected); e.Record != nil {
+		record = *e.Record
+		f.setBest(d.count(d.suspected))
+		f.File.CutOn = repeat.CutOn(record)
+		f.File.Promised = repeat.ClaimOf(record, s, d.suspected.Quorum, j.plan.MaxRecovery)
+		if err := f.write(j.plan); err != nil {
+			return err
+		}
+	}
+	limit := min(j.budget*2/3, time.Until(j.deadline), DefaultMinimizeFor)
+	if metrics.Milliseconds(limit) < record.DurationMS {
+		return nil
+	}
+	j.budget -= limit
+	trials := j.newTrials(f, limit)
+	m, err := trials.minimize(j.run, j.stop)
+	j.budget += limit - time.Since(trials.began)
+	switch {
+	case err != nil:
+		return err
+	case m.Smallest == nil:
+		f.setBest(m.unchanged) // the program is the same, so the passes show that the failure is rare
+		return f.write(j.plan)
+	case s.Cause.Shown:
+		return nil
+	}
+	d.adopt(m, trials.failed[m.Smallest.Key()])
+	return j.store(d)
+}
+
+func (r *reducer) notifyOf(record metrics.Record, err error) {
+	if err != nil {
+		r.notify(record, fmt.Sprintf("error=%q", err))
+	}
 }
 
 func (r *reducer) notify(record metrics.Record, message string) {

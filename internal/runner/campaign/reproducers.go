@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
@@ -17,7 +18,7 @@ const knownPrefix = "known-"
 
 func reproducerPath(dir string, r metrics.Record, s metrics.Symptom) string {
 	name := reproducer.Name(metrics.Signature(s.Heading(string(s.Signature))))
-	if isKnown(r, s) {
+	if metrics.IsKnown(r, s) {
 		name = knownPrefix + name
 	}
 	return filepath.Join(dir, reports.ReproducersFolder, name)
@@ -39,7 +40,6 @@ func addReproducers(p *Plan, s *metrics.Summary) {
 		s.Failures[i].Reproducer = path
 		file, _ := reproducer.Read(path) // replay names a mistake
 		s.Failures[i].Needs = file.Needs
-		s.Failures[i].Entries = narrowed(failure.Entries, neededKinds(p, file))
 	}
 	if !hasFailed {
 		return
@@ -92,4 +92,16 @@ func isHarsher(p *Plan, stored reproducer.File, example metrics.Record) bool {
 		})
 	}
 	return false
+}
+
+// neededKinds returns the kinds of faults with which the reproducer of a search has failed again, or none.
+func neededKinds(p *Plan, file reproducer.File) (kinds []string) {
+	if p.Search == nil || file.Failed < 2 || len(file.Before) > 0 {
+		return nil
+	}
+	s, _ := schedule.Parse(p.Registry.Faults, file.Schedule) // replay names a mistake
+	for _, f := range s.Faults() {
+		kinds = append(kinds, metrics.KindsIn(f.String())...)
+	}
+	return kinds
 }

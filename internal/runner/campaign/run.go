@@ -57,7 +57,7 @@ type Options struct {
 	Stop <-chan struct{} // closed to end the campaign in good order
 	Heal *child.HealSignal
 
-	// SkipsTrials makes a search spend no time on its reproducers.
+	// SkipsTrials makes a campaign spend no time on the causes and reproducers of its failures.
 	SkipsTrials bool
 }
 
@@ -156,7 +156,7 @@ func (p *Plan) RunCycles(ctx context.Context, o Options) (runner.Result, error) 
 	return p.runCycles(ctx, o, false)
 }
 
-func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runner.Result, err error) {
+func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (result runner.Result, err error) {
 	launcher, err := newLauncher(p.Plan, o.Heal)
 	if err != nil {
 		return runner.Result{}, err
@@ -167,8 +167,8 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 	}
 	defer func() { err = errors.Join(err, records.Close()) }()
 	data := newDataKeeper(p.Dir)
-	defer data.giveToCaller() // a cycle that passes after all leaves an empty folder
-	var handling sync.Mutex   // notices about workers come from another goroutine
+	defer func() { err = errors.Join(err, data.finish(result.Summary.Failures)) }()
+	var handling sync.Mutex // notices about workers come from another goroutine
 	handle := func(e event.Event) error {
 		handling.Lock()
 		defer handling.Unlock()
@@ -183,8 +183,7 @@ func (p *Plan) runCycles(ctx context.Context, o Options, isResumed bool) (_ runn
 	}
 	options := runner.Options{Launcher: launcher, Stop: o.Stop, StartedAt: p.startedAt, Handle: handle, Stored: reports.Records(p.Dir)}
 	if !o.SkipsTrials {
-		options.Reduce = newReducer(p, handle)
-		options.HeadStart = headStart(p)
+		addReducer(&options, p, data)
 	}
 	if isResumed {
 		options.Finished = p.finished(o.Resumed)

@@ -92,7 +92,7 @@ func (r *trialRunner) try(c reproducer.Case, l minimize.Limits) (minimize.Trial,
 		return minimize.Trial{Case: c}, nil
 	}
 	r.trials++
-	t := r.run(plan, c, l, deadline)
+	t, _ := r.run(plan, c, l, deadline)
 	r.totals[c.Key()] = t.Plus(r.totals[c.Key()])
 	r.Tried(t)
 	if t.Failed > 0 && r.reproduced.IsZero() {
@@ -133,7 +133,7 @@ func (r *trialRunner) plan(c reproducer.Case, tries int) (_ *runner.Plan, isVali
 }
 
 // run runs a trial until its result is decided.
-func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limits, deadline time.Time) minimize.Trial {
+func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limits, deadline time.Time) (minimize.Trial, evidence) {
 	tally := repeat.NewTallyOf(*plan.Repeat, r.failure.isWanted)
 	if l.IsComparison {
 		tally = repeat.NewTally(*plan.Repeat)
@@ -167,7 +167,7 @@ func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limit
 	}
 	t := counts()
 	t.PerCycle = e.perTry()
-	return t
+	return t, e
 }
 
 // isWanted reports whether a failure with the same signature counts. A loss may turn out to need less harm to the disk, but it must not
@@ -175,7 +175,7 @@ func (r *trialRunner) run(plan *runner.Plan, c reproducer.Case, l minimize.Limit
 func (f *Failure) isWanted(r metrics.Record, s metrics.Symptom) bool {
 	isMilder := s.Disk == metrics.IntactDisk || f.File.Disk == metrics.FaultyDisk
 	keepsDisk := f.File.Disk == "" || s.Disk == "" || s.Disk == f.File.Disk || isMilder && !slices.Contains(f.otherDisks, s.Disk)
-	return keepsDisk && !isKnown(r, s) && hasCheck(s, f.check)
+	return keepsDisk && !metrics.IsKnown(r, s) && hasCheck(s, f.check)
 }
 
 // perTry returns how long a try of the trial took on average.

@@ -3,9 +3,7 @@ package minimize
 import (
 	"errors"
 	"fmt"
-	"strings"
 
-	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/reproducer"
 )
 
@@ -49,9 +47,9 @@ func (s *search) needs(best Trial) (found []string, _ error) {
 }
 
 func (s *search) comparisons(c reproducer.Case) (all []comparison) {
-	if killed := c.Replacing(s.asKind("power_cut", "kill")); killed.Key() != c.Key() && c.CrashPoints == 0 {
+	if killed := WithoutPowerCuts(c, s.Kinds); killed.Key() != c.Key() && c.CrashPoints == 0 {
 		all = append(all, comparison{killed, "a power cut", "a kill"})
-	} else if stopped := c.Replacing(s.asKind("kill", "stop")); stopped.Key() != c.Key() {
+	} else if stopped := c.Replacing(asKind(s.Kinds, c.Nodes, kill, stop)); stopped.Key() != c.Key() {
 		all = append(all, comparison{stopped, "a kill", "a clean stop"})
 	}
 	if c.Clients > 1 {
@@ -60,25 +58,4 @@ func (s *search) comparisons(c reproducer.Case) (all []comparison) {
 		all = append(all, comparison{alone, fmt.Sprintf("%d clients", c.Clients), "1"})
 	}
 	return all
-}
-
-// asKind returns a change that gives the faults of one kind another one, if that has their parameters.
-func (s *search) asKind(from, to string) func(int, fault.Fault) fault.Fault {
-	return func(_ int, f fault.Fault) fault.Fault {
-		if strings.Contains(f.String(), "end="+from) {
-			return reproducer.WithParams(s.Kinds, f, map[string]string{"end": to})
-		}
-		if f.Spec.Name != from {
-			return f
-		}
-		mildest := f
-		for milder, ok := f.Milder(); ok; milder, ok = milder.Milder() {
-			mildest = milder
-		}
-		changed, err := fault.Parse(s.Kinds, to+strings.TrimPrefix(mildest.Brief(), from))
-		if err != nil {
-			return f
-		}
-		return changed
-	}
 }

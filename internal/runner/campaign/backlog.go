@@ -1,0 +1,68 @@
+package campaign
+
+import (
+	"slices"
+
+	"chaosctl/metrics"
+)
+
+// occurrence is one failure of one cycle.
+type occurrence struct {
+	record  metrics.Record
+	symptom metrics.Symptom
+	// entries may accept it, if its other faults turn out to be harmless.
+	entries []metrics.KnownFailure
+
+	hasBegun bool
+	isOpen   bool // its trials have shown no cause
+}
+
+// maxOpen is the number of cycles of one failure whose trials may be in vain.
+const maxOpen = 3
+
+// backlog chooses the occurrences that get trials. One for each failure is enough, and the simplest needs the fewest.
+type backlog struct{ all []*occurrence }
+
+// add reports whether an occurrence needs a job. It may also take the place of one whose job has yet to begin.
+func (b *backlog) add(o *occurrence) bool {
+	open := 0
+	for _, other := range b.all {
+		switch {
+		case !other.symptom.Signature.Matches(o.symptom.Signature) || !other.symptom.Overlaps(o.symptom.Scope):
+		case other.record.FaultSpec == o.record.FaultSpec:
+			return false
+		case len(o.entries)+len(other.entries) > 0: // the verdict depends on each of these
+		case other.isOpen:
+			open++
+		case !other.hasBegun:
+			if slices.Compare(o.complexity(), other.complexity()) < 0 {
+				*other = *o
+			}
+			return false
+		case other.symptom.Cause.Harshness <= o.symptom.Cause.Harshness:
+			return false
+		}
+	}
+	if open >= maxOpen {
+		return false
+	}
+	b.all = append(b.all, o)
+	return true
+}
+
+func (o *occurrence) complexity() []int {
+	cause := o.symptom.Cause
+	return []int{cause.Harshness, len(cause.Faults), len(o.record.FaultWindows), len(o.record.PrecededBy)}
+}
+
+// repeatsMilder reports whether a chain has the faults with which its failure has happened on a less harmed disk. Its trials would
+// only find those.
+func (b *backlog) repeatsMilder(o *occurrence) bool {
+	s := o.symptom
+	return len(o.entries) == 0 && !s.Cause.Shown && slices.ContainsFunc(b.all, func(other *occurrence) bool {
+		milder := other.symptom
+		isAlike := milder.Signature == s.Signature && milder.Writes == s.Writes && milder.Disk != s.Disk
+		isMissing := func(kind string) bool { return !slices.Contains(s.Cause.Faults, kind) }
+		return isAlike && milder.Cause.Shown && milder.Cause.Harshness < s.Cause.Harshness && !slices.ContainsFunc(milder.Cause.Faults, isMissing)
+	})
+}

@@ -1,0 +1,170 @@
+package campaign
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/harshness"
+	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/tools/minimize"
+	"chaosctl/metrics"
+	"chaosctl/runner/event"
+)
+
+// diagnoser runs the trials that show which faults one failure needs.
+type diagnoser struct {
+	*comparer
+	record    metrics.Record
+	diagnosis metrics.Diagnosis
+	suspected reproducer.Case // the fewest of the cycle's own faults that have failed so far
+}
+
+func newDiagnoser(c *comparer, record metrics.Record) *diagnoser {
+	return &diagnoser{
+		comparer: c, record: record, suspected: c.failure.Best.Case,
+		diagnosis: metrics.Diagnosis{Schedule: record.FaultSpec, Signature: c.symptom.Signature, Scope: c.symptom.Scope},
+	}
+}
+
+func (d *diagnoser) options() minimize.Options {
+	return minimize.Options{Kinds: d.failure.Plan.Registry.Faults, Try: d.compare}
+}
+
+// clearingCycles is how often the other faults of a chain must pass before an entry accepts its failure.
+const clearingCycles = 3
+
+// testKnown lets an entry accept the failure if the other faults of the chain do not cause it, and its own faults do. A cycle of the
+// campaign may have shown the latter already.
+func (d *diagnoser) testKnown(entries []metrics.KnownFailure, hasAppeared func(metrics.KnownFailure) bool) {
+	// Each fault stands at the same position in both cases. A kill remains of a power cut, because the others may need a restart.
+	whole := d.suspected
+	whole.Before = nil
+	restarting := minimize.WithoutPowerCuts(whole, d.options().Kinds)
+	isNamed := func(c reproducer.Case, position int) bool {
+		kinds := d.kindsOf(c.Faults()[position].String())
+		return slices.ContainsFunc(entries, func(k metrics.KnownFailure) bool { return sharesOne(k.Faults, kinds) })
+	}
+	others := restarting.Replacing(func(position int, f fault.Fault) fault.Fault {
+		if isNamed(whole, position) {
+			return f
+		}
+		return whole.Faults()[position]
+	})
+	others = others.Keeping(func(position int) bool { return !isNamed(others, position) })
+	limits := minimize.Limits{Cycles: clearingCycles, Failures: 1}
+	t, _ := d.compare(others, limits) // at the end of the time, it has too few cycles
+	if t.Failed > 0 {
+		d.suspected = others
+	}
+	if t.Failed > 0 || t.Cycles < clearingCycles {
+		return
+	}
+	if i := slices.IndexFunc(entries, hasAppeared); i >= 0 {
+		d.diagnosis.Known = &entries[i]
+		return
+	}
+	named := whole.Keeping(func(position int) bool { return isNamed(whole, position) })
+	if t, _ := d.compare(named, limits); t.Failed > 0 {
+		if e, s := d.firstFailure(named); metrics.IsKnown(*e.Record, s) {
+			d.diagnosis.Known = &entries[0]
+		}
+	}
+}
+
+// kindsOf returns the kinds by which an entry can name a fault. The failed cycle shows how one such as crash_loop ends its nodes.
+func (d *diagnoser) kindsOf(text string) []string {
+	kinds := metrics.KindsIn(text)
+	for _, w := range d.record.FaultWindows {
+		if w.Effective && slices.Equal(metrics.KindsIn(w.Fault), kinds) {
+			return append(kinds, harshness.Of(w).Ending())
+		}
+	}
+	return kinds
+}
+
+func sharesOne(a, b []string) bool {
+	return slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
+}
+
+// findCause runs the faults alone, and then in milder forms.
+func (d *diagnoser) findCause(isThorough bool) error {
+	isShown := true
+	own := d.symptom
+	if len(d.suspected.Faults()) > 1 || !own.Cause.Shown {
+		smaller, needsAll, _ := minimize.Isolate(d.suspected, d.options()) // only the time can end it
+		if smaller == nil {
+			return nil
+		}
+		d.suspected = *smaller
+		isShown = needsAll
+		own = d.caseOf(d.suspected, isShown)
+	}
+	own.Cause.Schedule = d.suspected.Schedule().Brief()
+	d.diagnosis.Cases = []metrics.Symptom{own}
+	d.diagnosis.Hint = hintFor(d.record, own)
+	milder, isMildest, _ := minimize.Soften(d.suspected, isThorough, d.options())
+	smallest := d.suspected
+	for _, smallest = range milder {
+		d.diagnosis.Cases = append(d.diagnosis.Cases, d.caseOf(smallest, isShown))
+	}
+	d.smallestCause().Mildest = isMildest && isShown
+	return d.storeEvidence(smallest)
+}
+
+func (d *diagnoser) smallestCause() *metrics.Attribution {
+	return &d.diagnosis.Cases[len(d.diagnosis.Cases)-1].Cause
+}
+
+// caseOf returns the failure of a case. Unless all its faults are needed, it blames no more than a cycle of the campaign would.
+func (d *diagnoser) caseOf(c reproducer.Case, isShown bool) metrics.Symptom {
+	e, _ := d.firstFailure(c)
+	record := *e.Record
+	if !isShown {
+		record.Purpose = ""
+	}
+	s, _ := d.find(record)
+	s.Cause.Shown = s.Cause.Shown || isShown && len(c.Before) == 0 && len(s.Cause.Faults) > 0
+	s.Cause.Schedule = c.Schedule().Brief()
+	return s
+}
+
+// trialsFolder holds the cycle of each smallest case of a diagnosis, within the folder of the campaign.
+const trialsFolder = "trials"
+
+// storeEvidence stores nothing if the smallest case is the campaign's own cycle.
+func (d *diagnoser) storeEvidence(smallest reproducer.Case) error {
+	e, s := d.firstFailure(smallest)
+	if e.Record == nil {
+		return nil
+	}
+	d.diagnosis.Hint = hintFor(*e.Record, s)
+	p := d.failure.Plan
+	folder := filepath.Join(trialsFolder, fmt.Sprintf("%s-c%d", d.system.ID, d.record.Cycle))
+	d.smallestCause().Folder = folder
+	return evidence{plan: e.plan, began: d.began, cycles: []event.Event{e.Event}}.store(filepath.Join(p.Dir, folder), p.systemFile, reproducer.File{})
+}
+
+// adopt takes the result of minimize, which has had more time for a rare failure.
+func (d *diagnoser) adopt(m Minimized, e evidence) {
+	smallest := m.Smallest.Case
+	d.add(smallest, e)
+	if first, _ := d.firstFailure(smallest); first.Record != nil {
+		d.diagnosis.Cases = []metrics.Symptom{d.caseOf(smallest, m.Complete)}
+		d.diagnosis.Hint = hintFor(*first.Record, d.diagnosis.Cases[0])
+		d.smallestCause().Folder = filepath.Join(minimizedFolder, filepath.Base(m.Folder))
+	}
+}
+
+func hintFor(r metrics.Record, s metrics.Symptom) string { return findingOf(r, s).Hint }
+
+// findingOf returns the finding of the checker that has seen a symptom, or the zero value.
+func findingOf(r metrics.Record, s metrics.Symptom) metrics.Finding {
+	for _, f := range r.Findings {
+		if f.Checker == s.Checker {
+			return f
+		}
+	}
+	return metrics.Finding{}
+}

@@ -1,0 +1,73 @@
+package metrics
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/metrics/history"
+	"chaosctl/metrics/internal/model"
+)
+
+// Stall describes acknowledged work that was never done. Its data may well exist.
+type Stall struct {
+	Roles []string `json:"roles,omitempty"` // that went quiet: those that neither serve nor hold data
+	AtMS  float64  `json:"at_ms"`           // when the first undone operation was acknowledged
+	Text  string   `json:"text"`
+}
+
+// stallOf returns nil unless the operations that an invariant misses are undone work. No crash can have taken an operation that began
+// after the last one. So a service has gone quiet if it misses all of those.
+func stallOf(m *model.Model, v history.Invariant, loss model.Loss) *Stall {
+	var lastCrash, lastFault time.Duration
+	for _, e := range m.Exits {
+		if e.At < loss.Seen && m.Roles.Of(e.Node).HoldsData {
+			lastCrash = max(lastCrash, e.At)
+		}
+	}
+	for _, w := range faultsDuring(m, 0, loss.Seen) {
+		lastFault = max(lastFault, w.InjectStarted, w.ActiveFrom, w.HealStarted)
+	}
+	quietFrom := time.Duration(0)
+	for _, op := range loss.Kept {
+		quietFrom = max(quietFrom, op.Invoked)
+	}
+	undone := slices.DeleteFunc(slices.Clone(loss.Lost), func(op *history.Operation) bool { return op.Invoked < quietFrom })
+	workers := workerRoles(m.Roles)
+	if len(undone) > 0 && undone[len(undone)-1].Invoked > max(lastCrash, lastFault) && quietFrom <= max(lastCrash, lastFault) {
+		return &Stall{Roles: workers, AtMS: Milliseconds(undone[0].Returned), Text: fmt.Sprintf(
+			"%s went quiet at %.3f: none of the %d operations %s since then was done",
+			nameWorkers(workers), undone[0].Returned.Seconds(), len(undone), v.Each)}
+	}
+	if len(workers) == 0 || lastCrash > loss.Lost[0].Invoked || diskAfter(faultsDuring(m, 0, loss.Seen)...) == FaultyDisk {
+		return nil
+	}
+	return &Stall{AtMS: Milliseconds(loss.Lost[0].Returned), Text: fmt.Sprintf(
+		"never done: %s; no node with data has ended since", describeSpan(loss.Lost, loss.Kept))}
+}
+
+func workerRoles(roles history.Roles) (names []string) {
+	for _, role := range roles {
+		if !role.Serves && !role.HoldsData && !role.External {
+			names = append(names, role.Name)
+		}
+	}
+	return names
+}
+
+func nameWorkers(roles []string) string { return cmp.Or(strings.Join(roles, " or "), "the service") }
+
+// describeStall dates a stall by the first wait that it has outlasted. The faults after that did not cause it.
+func describeStall(m *model.Model, s *Symptom, v history.Invariant, stall *Stall) {
+	s.Stall = stall
+	s.Disk = IntactDisk
+	if len(stall.Roles) > 0 {
+		s.Title += ": " + nameWorkers(stall.Roles) + " went quiet"
+	}
+	if i := slices.IndexFunc(v.Evaluations, func(e history.Evaluation) bool { return e.IsBroken() && e.Waited > 0 }); i >= 0 {
+		s.SeenMS = Milliseconds(v.Evaluations[i].Ended)
+		s.Suspects = findSuspects(m, *s, nil)
+	}
+}
