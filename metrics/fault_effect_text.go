@@ -37,8 +37,13 @@ func shutdownTime(w history.FaultWindow) time.Duration {
 }
 
 func hinderedCalls(w history.FaultWindow) string {
+	if len(w.Calls) > 0 { // each has its own time and outcome
+		return fmt.Sprintf("disk fault begins (hindered calls: %d)", w.Facts[history.OperationsAffected])
+	}
 	words := w.Point + " was delayed"
-	if w.DiskFailed {
+	if strings.Contains(w.Fault, "short=true") {
+		words = w.Point + " was cut short"
+	} else if w.DiskFailed {
 		words = w.Point + " failed"
 	}
 	if others := w.Facts[history.OperationsAffected] - 1; others > 0 {

@@ -93,7 +93,7 @@ func TestKnownFailures(t *testing.T) {
 func TestOfferedEntriesAcceptTheirCampaign(t *testing.T) {
 	t.Parallel()
 	records := []metrics.Record{
-		cycleWith("kill pause", "loss"), cycleWith("latency kill", "loss"), cycleWith("kill stop", "loss"), cycleWith("kill", "crash"),
+		cycleWith("kill pause", "loss"), cycleWith("latency kill", "loss"), cycleWith("kill", "loss"), cycleWith("kill", "crash"),
 		cycleWith("pause kill", "stale"), cycleWith("pause", "stale"), cycleWith("", "stale"), cycleWith("kill"),
 	}
 	gate, _ := metrics.ParseGate("outage_max<1s")

@@ -230,6 +230,7 @@ func NewRecordWithoutHistograms(info history.CycleInfo, h *history.History, verd
 	}
 	for i := range r.FaultWindows {
 		r.FaultWindows[i].Unsynced = nil // a search has thousands of harmless ones
+		r.FaultWindows[i].Calls = nil
 	}
 	return r
 }

@@ -75,6 +75,14 @@ func (c *crash) symptom() Symptom {
 	return s
 }
 
+func (c *crash) releasedSignature() Signature {
+	released := *c
+	if c.Former != "" {
+		released.Crash = message.Crash{Message: c.Former}
+	}
+	return released.symptom().Signature
+}
+
 // keepsDown reports whether the node was down after the crash, during a part of an interval.
 func (c *crash) keepsDown(m *model.Model, i model.Interval) bool {
 	hasEnded := slices.Contains(c.checkers, unexpectedExitCheck) || slices.Contains(c.checkers, crashRecoveryCheck)
@@ -150,7 +158,7 @@ func (all *crashes) addExits(m *model.Model) {
 }
 
 func (c *crash) endWith(e history.Exit) {
-	c.Crash = cmp.Or(c.Crash, message.Crash{Message: e.Message, Frame: e.Frame})
+	c.Crash = cmp.Or(c.Crash, message.Crash{Message: e.Message, Frame: e.Frame, Former: e.FormerMessage})
 	c.at = min(e.At, cmp.Or(c.at, e.At))
 	if !e.Expected {
 		c.status = e.Status
@@ -189,7 +197,7 @@ func (all *symptoms) addCrashes(m *model.Model, deciding []Finding, crashes cras
 		asserted = all.addAssertions(m)
 	}
 	for _, c := range crashes {
-		released := c.symptom().Signature
+		released := c.releasedSignature()
 		c.Message = message.WithoutCheckout(c.Message, m.Checkout)
 		s := c.symptom().formerly(released)
 		c.listedAs = all.addUnder(s, func(cause Symptom) bool {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/internal/input/message"
@@ -38,8 +39,22 @@ func (all *symptoms) addOutages(m *model.Model, crashes crashes) {
 		requests = readings
 	}
 	for _, s := range outagesOf(requests, m.Checkout) {
+		if s.Message == "" {
+			s.Title += caughtPanic(m)
+		}
 		all.add(s)
 	}
+}
+
+// caughtPanic quotes a panic after which Go's HTTP server has closed connections, or returns "".
+func caughtPanic(m *model.Model) string {
+	for _, l := range m.Output {
+		if _, rest, isPanic := strings.Cut(l.Line, "panic serving "); isPanic && l.Frame != "" && l.Repeats > 0 {
+			_, text, _ := strings.Cut(rest, ": ")
+			return ", panic: " + message.Normalize(text) + framePrefix + l.Frame + ")"
+		}
+	}
+	return ""
 }
 
 // outagesOf returns one outage for each operation, unless a node served none at all.

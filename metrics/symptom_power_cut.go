@@ -42,7 +42,11 @@ func byRelevance(m *model.Model, files []history.UnsyncedFile, s Symptom) []hist
 			relevance[file.File] = math.MaxInt
 		}
 	}
-	sorted := slices.Clone(files)
+	sorted := slices.DeleteFunc(slices.Clone(files), func(file history.UnsyncedFile) bool { // a node that syncs had that write in flight
+		return file.Change == history.FileWritten && slices.ContainsFunc(files, func(other history.UnsyncedFile) bool {
+			return other.File == file.File && other.Node == file.Node && other.Change == history.FileSyncFailed
+		})
+	})
 	slices.SortStableFunc(sorted, func(a, b history.UnsyncedFile) int {
 		isRemoved := countIf(a.Change == history.FileRemoved) - countIf(b.Change == history.FileRemoved) // that loses no data
 		return cmp.Or(cmp.Compare(relevance[b.File], relevance[a.File]), isRemoved)

@@ -36,7 +36,9 @@ func stallOf(m *model.Model, v history.Invariant, loss model.Loss) *Stall {
 	}
 	undone := slices.DeleteFunc(slices.Clone(loss.Lost), func(op *history.Operation) bool { return op.Invoked < quietFrom })
 	workers := workerRoles(m.Roles)
-	if len(undone) > 0 && undone[len(undone)-1].Invoked > max(lastCrash, lastFault) && quietFrom <= max(lastCrash, lastFault) {
+	calmFrom := max(lastCrash, lastFault)
+	isLasting := quietFrom <= calmFrom || len(undone) >= keptRun
+	if isLasting && len(undone) > 0 && undone[len(undone)-1].Invoked > calmFrom {
 		return &Stall{Roles: workers, AtMS: Milliseconds(undone[0].Returned), Text: fmt.Sprintf(
 			"%s went quiet at %.3f: none of the %d operations %s since then was done",
 			nameWorkers(workers), undone[0].Returned.Seconds(), len(undone), v.Each)}

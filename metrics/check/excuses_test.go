@@ -123,7 +123,11 @@ func TestReadsMustFindWhatTheirNodeHas(t *testing.T) {
 func TestAdviceIsAHintOfFailuresOnly(t *testing.T) {
 	h := healthy()
 	h.Advice = "add cookies: false"
-	for _, want := range []string{"", h.Advice} {
+	h.FaultWindows = append(h.FaultWindows, history.FaultWindow{Fault: "pause", Effective: true})
+	for _, want := range []string{"", "", h.Advice} { // a pass, a loss, and a loss with a refusal
+		if want != "" {
+			h.Operations = append(h.Operations, history.Operation{Index: len(h.Operations), Kind: history.Read, Outcome: history.Refused, Code: 403})
+		}
 		_, findings := check.Evaluate(h)
 		hints := ""
 		for _, f := range findings {

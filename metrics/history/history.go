@@ -111,6 +111,8 @@ type Exit struct {
 	// Of a process that ended by itself or never became ready, if its last output says why:
 	Message string `json:"message,omitempty"`
 	Frame   string `json:"frame,omitempty"` // the innermost function of the program itself
+	// FormerMessage is the line of a stack that releases took for the message. Their signatures have it.
+	FormerMessage string `json:"former_message,omitempty"`
 }
 
 // Restart is the restart of a killed node on its own data. The node stays cut off from the others

@@ -11,6 +11,7 @@ type OutputLine struct {
 	Source  string        `json:"source,omitempty"` // the name of the log, if it belongs to no node
 	At      time.Duration `json:"at"`               // Never if the log has no times
 	Line    string        `json:"line"`             // the message, without its time
+	Frame   string        `json:"frame,omitempty"`  // the first own function of its stack
 	Level   LogLevel      `json:"level,omitempty"`
 	Repeats int           `json:"repeats,omitempty"` // later lines of its kind
 	Kind    string        `json:"kind"`              // as in CycleInfo.Reached

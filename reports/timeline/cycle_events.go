@@ -46,6 +46,7 @@ func faults(h *history.History) []Event {
 			injected.Kind = Kill
 		}
 		events = append(events, injected)
+		events = append(events, calls(h, w)...)
 		if !w.Killed && w.HealStarted != history.Never {
 			healed := moment(Heal, w.HealStarted, w.Nodes...)
 			healed.Until, healed.Detail = Offset(w.Healed), w.Fault

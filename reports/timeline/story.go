@@ -55,6 +55,7 @@ func (t *Timeline) addStory(h *history.History, passed *PassedKinds) {
 	}
 	focus := t.focus()
 	t.prioritizeFaults(focus)
+	t.prioritizeCalls(focus)
 	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures[0]), t.outputEvents(h, passed, focus), t.namedEvents(h))
 	slices.SortStableFunc(t.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 }
@@ -148,7 +149,8 @@ func (t *Timeline) outputEvents(h *history.History, passed *PassedKinds, focus t
 	lines := slices.Clone(h.Output)
 	lastFault := lastFaultBefore(h, focus)
 	weight := func(l history.OutputLine) int {
-		return 3*l.Level.Rank() + 4*countIf(!passed.has(l.Kind)) + 2*countIf(l.At >= lastFault)
+		isException := l.Frame != "" && l.Level == history.LevelError
+		return 3*countIf(isException) + 3*l.Level.Rank() + 4*countIf(!passed.has(l.Kind)) + 2*countIf(l.At >= lastFault)
 	}
 	slices.SortStableFunc(lines, func(a, b history.OutputLine) int { return cmp.Or(weight(b)-weight(a), a.Repeats-b.Repeats) })
 	for _, l := range lines {
@@ -160,6 +162,7 @@ func (t *Timeline) outputEvents(h *history.History, passed *PassedKinds, focus t
 		if i := slices.IndexFunc(t.Events, isSameLine); i >= 0 {
 			t.Events[i].At = Offset(at)
 			t.Events[i].Until = Offset(at)
+			t.Events[i].Detail += inFrame(l)
 			continue
 		}
 		e := moment(Output, at)
@@ -168,12 +171,20 @@ func (t *Timeline) outputEvents(h *history.History, passed *PassedKinds, focus t
 			e = moment(Output, at, l.Node)
 			e.Detail = l.Line
 		}
+		e.Detail += inFrame(l)
 		if l.Repeats > 0 {
 			e.Note = fmt.Sprintf("%d more like it", l.Repeats)
 		}
 		events = append(events, e)
 	}
 	return prioritize(events, storyLines)
+}
+
+func inFrame(l history.OutputLine) string {
+	if l.Frame == "" {
+		return ""
+	}
+	return " (in " + l.Frame + ")"
 }
 
 func lastFaultBefore(h *history.History, focus time.Duration) (last time.Duration) {

@@ -182,6 +182,7 @@ func (f filtered) Inject(ctx context.Context, t fault.Target) (fault.Injection, 
 	return t.Active(w, func(ctx context.Context, w *history.FaultWindow) error {
 		_ = free() // on a file system that has stopped, the space returns with the next mount
 		countHits(w, rules)
+		w.Calls = hinderedCalls(t, nodes, rules)
 		return f.remountAborted(ctx, t, w)
 	}), nil
 }
@@ -233,6 +234,18 @@ func countHits(w *history.FaultWindow, rules []*diskcalls.ActiveRule) {
 	default:
 		w.Reason = fmt.Sprintf("the node did %d such operations on its disk, and none was affected", all.Seen)
 	}
+}
+
+// hinderedCalls takes the rule of each node.
+func hinderedCalls(t fault.Target, nodes []int, rules []*diskcalls.ActiveRule) (calls []history.HinderedCall) {
+	for i, rule := range rules {
+		for _, call := range rule.Remove().Calls {
+			call.Node = nodes[i]
+			call.At = t.Elapsed() - time.Since(call.Time)
+			calls = append(calls, call.HinderedCall)
+		}
+	}
+	return calls
 }
 
 // remountAborted heals the disks on which ext4 has given up. The campaign then restarts their nodes.

@@ -47,6 +47,7 @@ func (f filtered) injectIntoStarts(ctx context.Context, t fault.Target, w histor
 	}
 	starts.Wait()
 	countHits(&w, rules)
+	w.Calls = hinderedCalls(t, w.Nodes, rules)
 	return finished{t.Active(w, func(ctx context.Context, w *history.FaultWindow) error { return f.remountAborted(ctx, t, w) })}, nil
 }
 

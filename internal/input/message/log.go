@@ -10,6 +10,7 @@ import (
 type Crash struct {
 	Message string
 	Frame   string // the innermost function of the program itself; for Rust without a backtrace, its file
+	Former  string // the frame that releases took for the message, if they did
 }
 
 var (
@@ -68,13 +69,22 @@ const (
 
 // Last returns why a process ended or hangs, from the end of its output. It is empty if the output does not say.
 func Last(lines []string) Crash {
+	crash := lastEntry(lines, true)
+	if released := lastEntry(lines, false); released.Message != crash.Message {
+		crash.Former = released.Message
+	}
+	return crash
+}
+
+func lastEntry(lines []string, skipsFrames bool) Crash {
 	if i := slices.IndexFunc(lines, panicLine().MatchString); i >= 0 {
 		return At(lines, i)
 	}
 	var last Crash
 	remaining := lastEntries
 	for i := len(lines) - 1; i >= 0 && remaining > 0; i-- {
-		if isIndented(lines[i]) || !strings.ContainsFunc(lines[i], unicode.IsLetter) {
+		isOfStack := isGoFrame(lines, i) || strings.HasPrefix(lines[i], "goroutine ")
+		if skipsFrames && isOfStack || isIndented(lines[i]) || !strings.ContainsFunc(lines[i], unicode.IsLetter) {
 			continue
 		}
 		remaining--

@@ -45,16 +45,19 @@ const maxStackGap = 8
 // frameAfter returns the first own function of the stack that some lines begin with.
 func frameAfter(lines []string) string {
 	gap := 0
-	for _, line := range lines {
+	for i, line := range lines {
 		gap++
 		if gap > maxStackGap || panicLine().MatchString(line) {
 			break
 		}
 		m := otherFrame().FindStringSubmatch(strings.TrimRight(line, "\r"))
+		if m == nil && isGoFrame(lines, i) && !strings.Contains(line, "/errors.") {
+			m = bareFrame().FindStringSubmatch(line)
+		}
 		if m == nil {
 			continue
 		}
-		if name := m[1] + m[2] + m[3]; !library().MatchString(name) {
+		if name := strings.Join(m[1:], ""); !library().MatchString(name) {
 			return generated().ReplaceAllString(name, "")
 		}
 		gap = 0

@@ -19,7 +19,7 @@ func failedRecord(symptoms []metrics.Symptom, known []metrics.KnownFailure) metr
 
 func TestTrialCountsOnlyTheWantedFailure(t *testing.T) {
 	t.Parallel()
-	loss := metrics.Symptom{Signature: "data loss", Checker: "durability", Following: []string{"convergence"}}
+	loss := metrics.Symptom{Signature: "data loss", Message: "gone", Checker: "durability", Following: []string{"convergence"}}
 	crash := metrics.Symptom{Signature: "crash", Checker: "exits"}
 	for name, test := range map[string]struct {
 		symptoms []metrics.Symptom

@@ -165,6 +165,7 @@ func (s *logScanner) explainExits(node int, n lab.Node, since int64) {
 		output := s.excerpt(n, max(begin, end-maxExcerpt), end)
 		crash := message.Last(output)
 		e.Message, e.Frame = crash.Message, crash.Frame
+		e.FormerMessage = crash.Former
 		if s.plan.place.SharesHost {
 			firstStart := s.excerpt(n, 0, min(begin, maxExcerpt))
 			checkTakenPort(s.nodes.label(node), firstStart, output, s.rec)

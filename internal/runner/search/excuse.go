@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics"
 )
@@ -23,7 +24,10 @@ const processKey = "process"
 func excuseOf(s *service, f fault.Fault) excuse {
 	kinds := metrics.KindsIn(f.String())
 	isAmongKinds := func(name string) bool { return slices.Contains(kinds, name) }
-	isKnown := slices.ContainsFunc(s.Known, func(k metrics.KnownFailure) bool { return slices.ContainsFunc(k.Faults, isAmongKinds) })
+	mayCountAs := func(name string) bool { // an entry for a kill also accepts what crash_loop does
+		return isAmongKinds(name) || f.Spec.ConflictKey == processKey && (name == harshness.Kill.Ending() || name == harshness.Stop.Ending())
+	}
+	isKnown := slices.ContainsFunc(s.Known, func(k metrics.KnownFailure) bool { return slices.ContainsFunc(k.Faults, mayCountAs) })
 	cutsPower := slices.ContainsFunc(s.Kinds, func(k fault.Kind) bool { return isAmongKinds(k.Spec.Name) && suits(k, fault.OnSync) })
 	mayRemount := f.Spec.ConflictKey == injection.DiskKey // after an error that makes the file system give up
 	_, losesDisks := f.Injector.(fault.DiskLoser)

@@ -13,6 +13,7 @@ import (
 type Drive interface {
 	Apply(drive.Rule) (remove func() (drive.Hits, error), err error)
 	DropCaches()
+	NoteFailedSync(path string)
 }
 
 // quietTime is how long a node must make no filtered call until the drive counts its operations instead. So a node that uses

@@ -7,9 +7,12 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"chaosctl/internal/sys/filecall"
 	"chaosctl/internal/sys/seccomp"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
 )
 
 // Rule is a fault at a call: a place, and an outcome.
@@ -49,6 +52,28 @@ type Hits struct {
 	Spared int
 	Point  string // the first call on data that the rule has affected, such as "rename of state.tmp"
 	Err    error
+
+	Calls []Hindered // the first ones on data; Add leaves them out
+}
+
+// Hindered is a system call that a rule has affected. Its node and its time in the cycle are not set.
+type Hindered struct {
+	history.HinderedCall
+	Time time.Time
+}
+
+// maxHindered bounds Hits.Calls.
+const maxHindered = 8
+
+func (h *Hits) note(call filecall.Call, file string, decision seccomp.Decision) {
+	hindered := history.HinderedCall{Call: call.Name, File: file, Errno: unix.ErrnoName(decision.Errno), Delay: decision.Delay}
+	if decision.Result > 0 {
+		span, _ := call.Span() // a short write has one
+		hindered.Stored = decision.Result
+		hindered.Length = span.Length
+	}
+	h.Point = cmp.Or(h.Point, call.Name+" of "+file)
+	h.Calls = append(h.Calls, Hindered{hindered, time.Now()})
 }
 
 // Add adds the hits of another rule.
@@ -139,11 +164,12 @@ func (d *Filter) decide(decoder *filecall.Decoder, raw seccomp.Call) (decision s
 			d.follower(decoder.Effect(raw.PID, raw.Number, raw.Args), true)
 		}
 		decision = r.decide(call, isData || isNamed)
-		if r.hits.Point == "" && r.hits.OnData > 0 {
+		isHindered := decision.Errno != 0 || decision.Result > 0 || decision.Delay > 0
+		if isHindered && (isData || isNamed) && len(r.hits.Calls) < maxHindered {
 			files := r.rule.Files
 			files.Pattern = cmp.Or(files.Pattern, filecall.AnyFile)
 			file, _ := decoder.Find(files, call)
-			r.hits.Point = call.Name + " of " + file
+			r.hits.note(call, file, decision)
 		}
 	}
 	if isData {
@@ -212,6 +238,7 @@ func (r *ActiveRule) outcome(call filecall.Call) seccomp.Decision {
 		decision.Result, err = writeShort(call)
 	case call.Name == filecall.Sync && r.drive != nil:
 		err = r.failWriteBack(call)
+		r.drive.NoteFailedSync(call.Paths[0])
 	}
 	r.hits.Err = cmp.Or(r.hits.Err, err)
 	if decision.Result == 0 {

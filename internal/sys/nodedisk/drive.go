@@ -43,13 +43,14 @@ func (d *mounted) Restore(node int) (o Outcome, err error) {
 		tails = d.Tails()
 	}
 	before := d.Inventory()
+	cached := d.TakeFailedSyncs(before)
 	if o.IsCut, err = d.remount(); err != nil {
 		return o, err
 	}
 	if !o.IsCut {
 		o.Problem = "a file that was never synced survived the power cut"
 	}
-	o.Unsynced = before.Undone(d.Inventory(), node)
+	o.Unsynced = append(cached.Lost(node), before.Undone(d.Inventory(), node)...)
 	o.Facts = map[string]int64{}
 	if d.cut.TearsAppends {
 		var torn []string

@@ -43,6 +43,7 @@ type Disk struct {
 	overlays  string // the folder with those of containers on this mount
 
 	hasFailedWrites atomic.Bool // since it was mounted
+	failedSyncs     failedSyncs
 }
 
 // IsSimulated reports whether the disk has a simulated drive.

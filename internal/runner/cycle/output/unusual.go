@@ -30,6 +30,10 @@ type Selection struct {
 	healthy map[roleKind]bool
 	lines   map[roleKind]*numberedLine
 	parsed  int
+
+	trace      message.Trace // since the last message
+	last       *numberedLine // that message, if it was the first of its kind
+	endsThread bool          // that message was Python's "Exception in thread"
 }
 
 type roleKind struct{ role, kind string }
@@ -60,6 +64,7 @@ func (s *Selection) AddLogs(logs []Log, disturbed time.Time) {
 				s.Add(log, l.text, l.at.Sub(s.Start))
 			}
 		}
+		s.endTrace()
 	}
 }
 
@@ -73,31 +78,61 @@ func (s *Selection) AddHealthy(role, text string) {
 	}
 }
 
-// Add takes a line of a log, and its time in the cycle.
+// Add takes a line of a log, and its time in the cycle. Of a stack, it keeps only the first own function, with the panic or exception.
 func (s *Selection) Add(log Log, text string, at time.Duration) {
-	key := roleKind{log.Role, behaviour.KindOf(text)}
-	if s.healthy[key] || strings.TrimSpace(text) == "" {
+	if strings.TrimSpace(text) == "" || strings.HasPrefix(text, "[signal ") || s.trace.Add(text) {
 		return
+	}
+	frame := s.trace.FrameOfNext()
+	s.endTrace()
+	s.last = s.addMessage(log, text, at)
+	if s.last != nil && frame != "" {
+		s.last.Frame = s.Redact(frame)
+		if s.endsThread { // even a reset connection is no routine then
+			s.last.Level = history.LevelError
+		}
+	}
+	s.endsThread = strings.HasPrefix(text, "Exception in thread")
+}
+
+func (s *Selection) endTrace() {
+	if s.last != nil && s.last.Frame == "" {
+		s.last.Frame = s.Redact(s.trace.FrameOfPrevious())
+	}
+	s.last = nil
+	s.trace = message.Trace{}
+}
+
+// addMessage returns nil unless the line is the first of an unusual kind.
+func (s *Selection) addMessage(log Log, text string, at time.Duration) *numberedLine {
+	key := roleKind{log.Role, behaviour.KindOf(text)}
+	if s.healthy[key] {
+		return nil
 	}
 	if first := s.lines[key]; first != nil {
 		first.Repeats++
 		if at != history.Never && at < first.At { // on another node of the role
 			first.OutputLine = s.describe(log, text, at, first.OutputLine)
 		}
-		return
+		return nil
 	}
 	if s.lines == nil {
 		s.lines = map[roleKind]*numberedLine{}
 	}
 	if s.parsed >= 2*maxParsed || s.parsed >= maxParsed && !message.MayNameProblem(text) {
-		return
+		return nil
 	}
 	s.parsed++
 	s.lines[key] = &numberedLine{s.describe(log, text, at, history.OutputLine{Kind: key.kind}), s.parsed}
+	return s.lines[key]
 }
 
 func (s *Selection) describe(log Log, text string, at time.Duration, l history.OutputLine) history.OutputLine {
-	parsed := message.OfLine(s.Redact(text))
+	text = s.Redact(text)
+	if dir, hasDir := strings.CutSuffix(log.Path, ".log"); hasDir { // the node's folder would push the error out of the line
+		text = strings.ReplaceAll(text, dir+"/", "")
+	}
+	parsed := message.OfLine(text)
 	l.Node = log.Node
 	l.At = at
 	l.Line = strings.ToValidUTF8(parsed.Text[:min(len(parsed.Text), maxText)], "")
@@ -115,6 +150,7 @@ func (s *Selection) describe(log Log, text string, at time.Duration, l history.O
 
 // Lines returns the gravest lines, and of those the rarest, in the order of time.
 func (s *Selection) Lines() []history.OutputLine {
+	s.endTrace()
 	all := slices.DeleteFunc(slices.Collect(maps.Values(s.lines)), func(l *numberedLine) bool { return l.At == history.Never && l.Level == "" })
 	byTime := func(a, b *numberedLine) int { return cmp.Or(cmp.Compare(a.At, b.At), a.number-b.number) }
 	slices.SortFunc(all, func(a, b *numberedLine) int {

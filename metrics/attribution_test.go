@@ -1,0 +1,88 @@
+package metrics_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"chaosctl/internal/metrics/problem"
+	"chaosctl/metrics"
+	"chaosctl/metrics/history"
+)
+
+// chainWith returns a cycle in which any of up to two faults may have broken some invariants.
+func chainWith(faults string, invariants ...string) metrics.Record {
+	r := cycleWith(faults, invariants...)
+	r.Guarantees["synced"] = metrics.Exercised
+	s := metrics.Symptom{Title: "Lost", Scope: metrics.Scope{Disk: metrics.IntactDisk}}
+	for i, w := range r.FaultWindows {
+		s.Suspects = append(s.Suspects, i)
+		r.FaultWindows[i].Killed = w.Fault != "pause"
+		if w.Fault == "power_cut" {
+			r.FaultWindows[i].Facts = map[string]int64{history.DisksCut: 1}
+			s.Disk = metrics.PowerCutDisk
+			s.PowerCut = &metrics.PowerCut{Unsynced: []history.UnsyncedFile{{File: "journal"}}}
+		}
+	}
+	for i, name := range invariants {
+		s.Checker = name
+		s.Signature = metrics.Signature("invariant: " + name)
+		r.Symptoms[i] = s
+	}
+	return r
+}
+
+func TestOnlyTheSmallestCaseIsBlamed(t *testing.T) {
+	t.Parallel()
+	for cases, want := range map[string]struct {
+		entries    string
+		blamesSync bool
+	}{"": {"kill+power_cut", false}, "kill": {"kill", false}, "power_cut": {"power_cut", true}, "power_cut kill": {"power_cut kill", false}} {
+		r := chainWith("kill power_cut", "kept")
+		d := metrics.Diagnosis{Schedule: r.FaultSpec, Signature: r.Symptoms[0].Signature}
+		for fault := range strings.FieldsSeq(cases) {
+			d.Cases = append(d.Cases, chainWith(fault, "kept").Failures()...)
+		}
+		s := metrics.Summarize(metrics.CampaignInfo{}, []metrics.Record{r.WithDiagnoses([]metrics.Diagnosis{d})})
+		f := s.Failures[0]
+		var entries []string
+		for _, k := range f.Entries {
+			entries = append(entries, strings.Join(k.Faults, "+"))
+		}
+		blames := []bool{f.PowerCut != nil, strings.Contains(f.Headline(), "power cut"), slices.Contains(s.BrokenGuarantees, "synced")}
+		if slices.Contains(blames, !want.blamesSync) || strings.Join(entries, " ") != want.entries || f.Cause.Shown != (cases != "") {
+			t.Errorf("cases %q: files, title and guarantee blame the sync: %v; entries %q; %+v", cases, blames, entries, f.Cause)
+		}
+	}
+}
+
+func TestEachSuspectNeedsAnEntry(t *testing.T) {
+	t.Parallel()
+	cut := metrics.KnownFailure{Signature: "invariant: kept", Faults: []string{"power_cut"}, Scope: metrics.Scope{Disk: metrics.PowerCutDisk}}
+	kill := metrics.KnownFailure{Signature: cut.Signature, Faults: []string{"kill"}, Scope: metrics.Scope{Disk: metrics.IntactDisk}}
+	isKnown := func(faults string, entries ...metrics.KnownFailure) bool {
+		r := chainWith(faults, "kept")
+		r.Known = metrics.MatchKnown(entries, r)
+		return metrics.HasOnlyKnownFailures(r)
+	}
+	diff(t, false, isKnown("kill power_cut", cut))
+	diff(t, true, isKnown("kill power_cut", cut, kill))
+	diff(t, true, isKnown("crash_loop", kill))
+	diff(t, false, isKnown("power_cut", kill))
+}
+
+func TestProblemsFoldAndJoinFailures(t *testing.T) {
+	t.Parallel()
+	s := summarizeKnown(metrics.CampaignInfo{}, []metrics.Record{
+		chainWith("power_cut", "notes", "orders", "users"), chainWith("pause power_cut", "notes"), chainWith("kill", "notes"), chainWith("kill", "sums"),
+	})
+	var got []string
+	for _, p := range problem.List(s) {
+		var names []string
+		for _, f := range p.Failures {
+			names = append(names, f.Checker)
+		}
+		got = append(got, strings.Join(names, " ")+" "+p.DescribeFaults())
+	}
+	diff(t, []string{"notes notes after kill", "sums after kill", "orders users after power_cut"}, got)
+}
