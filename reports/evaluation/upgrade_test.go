@@ -61,7 +61,7 @@ func TestOldCampaignsOpenWhole(t *testing.T) {
 			t.Errorf("%s (-history +record):\n%s", name, diff)
 		}
 		for i, r := range run.Records {
-			newFields := cmpopts.IgnoreFields(metrics.Symptom{}, "Scope", "Loss") // the release had no such fields
+			newFields := cmpopts.IgnoreFields(metrics.Symptom{}, "Suspects", "Cause", "Scope", "Loss") // the release had no such fields
 			if diff := cmp.Diff(evaluated[i].Failures(), r.Failures(), newFields); diff != "" {
 				t.Errorf("failures of %s (-history +record):\n%s", name, diff)
 			}

@@ -74,6 +74,8 @@ func (c *guaranteeCounter) effectiveKinds(r metrics.Record) (kinds []string) {
 		}
 	}
 	switch {
+	case len(kinds) > 1 && len(r.Symptoms) > 0:
+		return blamedKinds(r)
 	case len(kinds) > 0:
 	case r.Schema == "" && len(r.FaultWindows) == 0: // the earlier harness recorded no effects
 		return []string{r.Fault}
@@ -83,6 +85,23 @@ func (c *guaranteeCounter) effectiveKinds(r metrics.Record) (kinds []string) {
 		c.kind(r.Fault)
 	}
 	return kinds
+}
+
+// severalFaults is the row for the failed chains whose cause no trial has shown.
+const severalFaults = "several faults"
+
+func blamedKinds(r metrics.Record) (kinds []string) {
+	for _, s := range r.Failures() {
+		switch {
+		case !s.Cause.Shown:
+			return []string{severalFaults}
+		case len(s.Cause.Faults) == 0:
+			kinds = append(kinds, noFault)
+		}
+		kinds = append(kinds, s.Cause.Faults...)
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
 }
 
 func brokenIn(r metrics.Record) map[string]bool {

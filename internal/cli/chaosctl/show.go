@@ -3,7 +3,6 @@ package chaosctl
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -128,10 +127,7 @@ func (env Env) showCycle(c *cli.Context, selector reports.CycleSelector, cause *
 	}
 	var footer []string
 	if t.Verdict != metrics.Pass {
-		footer = contextLines(run, info, &h)
-	}
-	if len(t.Failures) > 0 && t.Failures[0].Cause.Folder != "" {
-		footer = append(footer, oneLine("Trial       "+env.showRunCommand(filepath.Join(absolute(run), t.Failures[0].Cause.Folder))))
+		footer = contextLines(run, info, &h, t.Failures)
 	}
 	style := reports.TimelineStyle{
 		Style: env.terminalStyle(), Lines: showLines - len(footer), Command: env.showCommandLine(absolute(run), info.FaultSpec, info.Cycle),

@@ -17,8 +17,13 @@ import (
 const maxEarlierCycles = 3
 
 // contextLines name the evidence that the history of a cycle lacks: the earlier faults on its cluster, and the logs and data of its nodes.
-func contextLines(run string, info history.CycleInfo, h *history.History) []string {
-	lines := earlierCycleLines(run, info, h)
+func contextLines(run string, info history.CycleInfo, h *history.History, failures []metrics.Symptom) (lines []string) {
+	if len(failures) == 0 || !failures[0].Cause.Shown {
+		lines = earlierCycleLines(run, info, h)
+	}
+	if len(failures) > 0 && failures[0].Cause.Folder != "" {
+		lines = append(lines, "Trial       "+filepath.Join(absolute(run), failures[0].Cause.Folder))
+	}
 	if logs := cycleLogs(run, info); logs != "" {
 		lines = append(lines, "Logs        "+logs)
 	}

@@ -83,7 +83,8 @@ func TestTallyFindsTheCommonestMessage(t *testing.T) {
 }
 
 func TestStackOfAnErrorIsNotItsMessage(t *testing.T) {
-	log := "cannot open: bad checksum\nexample.org/db/wal.(*Log).Open\n\twal/log.go:8\nruntime.goexit\n\truntime/asm_amd64.s:1771"
+	log := "cannot open: bad checksum\nexample.org/db/wal.(*Log).Open\n\twal/log.go:8\n" +
+		"main.main\n\tmain.go:2\nruntime.main\n\truntime/proc.go:258\nruntime.goexit\n\truntime/asm_amd64.s:1771"
 	want := message.Crash{Message: "cannot open: bad checksum", Frame: "wal.Log.Open", Former: "runtime.goexit"}
 	if got := message.Last(strings.Split(log, "\n")); got != want {
 		t.Errorf("got %+v, want %+v", got, want)

@@ -27,6 +27,10 @@ type Trace struct{ lines []string }
 // Add reports whether a line belongs to the stack.
 func (t *Trace) Add(line string) bool {
 	line = strings.TrimRight(line, "\r\n")
+	isSentence := !isIndented(line) && strings.Contains(line, " ") && !strings.HasSuffix(line, ")") && !strings.HasSuffix(line, ":")
+	if isSentence { // most lines are, and need no pattern
+		return len(t.lines) > 0 && strings.HasPrefix(line, "created by ")
+	}
 	isInner := isIndented(line) && (len(t.lines) > 0 || sourceLine().MatchString(line) || pythonFrame().MatchString(line))
 	isBare := (len(t.lines) > 0 || strings.Contains(line, "/") || strings.HasPrefix(line, "main.")) && bareFrame().MatchString(line)
 	if len(t.lines) > 0 && strings.HasPrefix(t.lines[0], "Traceback") { // an exception such as queue.Empty ends it

@@ -30,7 +30,7 @@ func Entries(failures []metrics.Failure) []string {
 
 // mayNameUnneededFaults reports whether an entry has several kinds of a long chain.
 func mayNameUnneededFaults(f metrics.Failure) bool {
-	return f.Excerpt != "" && slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return len(k.Faults) > 1 })
+	return f.Excerpt != "" && !f.Cause.Shown && slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return len(k.Faults) > 1 })
 }
 
 // maxEntryWidth exceeds a screen, because scripts pick the entries that take one line.
