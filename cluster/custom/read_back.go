@@ -23,6 +23,9 @@ const concurrentReadBacks = 4
 // maxMissingKeys is the number of operations that an evaluation names.
 const maxMissingKeys = 1000
 
+// maxErrorTime bounds the sum of the waits for server errors in one evaluation. With an empty pool, each may take seconds.
+const maxErrorTime = 8 * time.Second
+
 // readBack evaluates an invariant with each. It sends one request for each acknowledged operation that no other one has undone.
 // With a time, it only looks for a later operation that fails. It begins with the newest, which a worker does last.
 func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariantRequest, since time.Time) history.Evaluation {
@@ -32,17 +35,22 @@ func (a auditor) readBack(ctx context.Context, n cluster.NodeConfig, i invariant
 		entries = slices.DeleteFunc(entries, func(e ledgerEntry) bool { return e.began.Before(since) })
 		slices.Reverse(entries)
 	}
-	var broken atomic.Int64
+	var broken, errorTime atomic.Int64
 	results := make([]*history.Evaluation, len(entries))
 	var isUndecided atomic.Bool // a node that does not respond would cost a timeout for every operation
 	var group errgroup.Group
 	group.SetLimit(concurrentReadBacks)
 	for index := range entries {
 		group.Go(func() error {
-			if isUndecided.Load() || isPartial && broken.Load() > int64(mayLack) {
+			mayStop := isPartial || time.Duration(errorTime.Load()) > maxErrorTime
+			if isUndecided.Load() || mayStop && broken.Load() > int64(mayLack) {
 				return nil
 			}
+			began := time.Now()
 			e := a.readBackOne(ctx, n, i, &entries[index])
+			if e.Missing != nil && e.Missing.Unanswered > 0 {
+				errorTime.Add(int64(time.Since(began)))
+			}
 			results[index] = &e
 			if e.IsBroken() {
 				broken.Add(1)

@@ -116,7 +116,8 @@ func (a *audit) finish(ctx context.Context, isInOutage bool) error {
 	a.isFinal.Store(true)
 	a.plan.expireLogins()
 	a.evaluateUntil(ctx, holdsEventually, func(e history.Evaluation) bool {
-		return e.Holds || e.Waited > 0 || isInOutage && (e.Error != "" || a.plan.isOverdue())
+		hasFailed := e.Error != "" || e.Missing != nil && e.Missing.Unanswered == e.Missing.Count
+		return e.Holds || e.Waited > 0 || isInOutage && (hasFailed || a.plan.isOverdue())
 	})
 	a.stop()
 	a.evaluateUntil(ctx, holdsAlways, func(e history.Evaluation) bool { return e.Error == "" || isInOutage })
