@@ -11,6 +11,6 @@ type RequestHit struct {
 	Name    string   `json:"name"`
 	Outcome string   `json:"outcome"`           // such as "response lost"
 	HeldMS  int64    `json:"held_ms,omitempty"` // how long the fault kept the caller waiting
-	GaveUp  bool     `json:"gave_up,omitempty"` // the caller then closed the connection
+	GaveUp  bool     `json:"gave_up,omitempty"` // the caller then closed the connection, or used it for another request
 	Next    []string `json:"next,omitempty"`    // the next requests of its node on any connection, apart from handshakes
 }

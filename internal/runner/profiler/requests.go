@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/protocol"
 	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
@@ -25,7 +26,7 @@ func (p *Profiler) WatchRequests(ctx context.Context, intercept func(context.Con
 	}
 }
 
-// addRequests adds those since the start of the cluster, the most frequent one first.
+// addRequests adds the handshakes, and the other requests since WatchSteps. No fault can reach those that only the setup sends.
 func (p *Profiler) addRequests(to *profile.Profile) {
 	if p.proxy == nil {
 		return
@@ -38,7 +39,13 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 				From: roles.Of(link.From).Name, To: roles.Of(link.To).Name,
 				Name: e.Name, Protocol: profile.Protocol(e.Protocol), IsHandshake: e.IsHandshake, IsRead: e.IsRead,
 			}
-			counts[r] += e.Count
+			isSame := func(earlier protocol.Entry) bool { return earlier.Name == e.Name }
+			if i := slices.IndexFunc(p.beforeLoad[link], isSame); i >= 0 && !e.IsHandshake {
+				e.Count -= p.beforeLoad[link][i].Count
+			}
+			if e.Count > 0 {
+				counts[r] += e.Count
+			}
 		}
 	}
 	for r, count := range counts {

@@ -54,7 +54,7 @@ func (set *requestSet) add(seen []profile.Request) {
 		}
 		set.isKnown[r.String()] = true
 		p := requestPlace{Request: r, rank: classOf(r)}
-		p.isFirst = set.isFirst(r)
+		p.isFirst = set.isFirst(r) && classOf(r) != rarities
 		p.isUrgent = p.isFirst || classOf(r) == changes && set.urgent < maxUrgentRequests
 		if p.isUrgent {
 			set.urgent++
@@ -78,12 +78,18 @@ const (
 	changes = iota
 	reads
 	handshakes
+	rarities // of timers, errors and starts, for which a fault may wait in vain
 )
+
+// leastUsualCount is more than the nodes of a role send at their starts.
+const leastUsualCount = 4
 
 func classOf(r profile.Request) int {
 	switch {
 	case r.IsHandshake:
 		return handshakes
+	case r.Count < leastUsualCount:
+		return rarities
 	case r.IsRead:
 		return reads
 	}
@@ -128,6 +134,7 @@ func (p requestPlace) addQuick(s *service) {
 		})
 		often.burst = s.limitBurst(repeatedBurst)
 		often.round.capacity = repeatedSharers
+		once.priority = early
 		if p.isUrgent {
 			once.priority = everyday
 			often.priority = early
@@ -145,7 +152,7 @@ func (p requestPlace) addSlow(s *service) {
 		once.round.name += p.From
 		once.round.capacity = slowSharers
 		often := p.target(s, t, ", repeatedly", func(m *move, f fault.Fault) { p.hit(m, f, p.poolSlots(m), limit(m)) })
-		often.rank += handshakes + 1
+		often.rank += rarities + 1
 		once.burst = requestBurst
 		often.burst = requestBurst
 		activity := delayingRequests

@@ -19,6 +19,9 @@ func applicationWithRequests() *campaign {
 		{From: "worker", To: "mail", Name: "POST /messages/*", Protocol: profile.HTTP},
 		{From: "web", To: "web", Name: "POST /gossip", Protocol: profile.HTTP},
 	}
+	for i := range c.usual.Requests {
+		c.usual.Requests[i].Count = 50
+	}
 	return c
 }
 

@@ -66,6 +66,8 @@ func isWord(text string) bool {
 	switch text {
 	case "", "add", "added", "db", "dead", "feed", "oauth2", "s3", "v1", "v2", "v3", "v4", "v1alpha1", "v1beta1":
 		return true
+	case "chaos": // it begins the keys of the workloads
+		return false
 	}
 	if consistsOf(text, "abcdefABCDEF") { // a hexadecimal number can lack digits
 		return false

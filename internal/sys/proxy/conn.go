@@ -31,6 +31,7 @@ type conn struct {
 	wasReset bool // by the client; set before requests is closed
 
 	tracker      requestTracker
+	openHits     atomic.Int32
 	clientClosed chan struct{} // closed when the client sends no more
 	closedAt     time.Time     // set before that
 
@@ -51,8 +52,7 @@ type conn struct {
 	failedBy     *Fault        // of pendingError, which ends with it
 	hasFailed    bool          // the client gets an error instead of anything that the server still sends
 	isDetached   bool          // a rule has ended the server's side
-	openHits     int
-	handshake    []string // the names of its requests
+	handshake    []string      // the names of its requests
 }
 
 // chunk is data that arrived at once.
@@ -120,7 +120,7 @@ func (c *conn) receiveRequests() {
 		n, err := c.client.Read(buffer)
 		if n > 0 {
 			lastRequest = time.Now()
-			next := chunk{bytes.Clone(buffer[:n]), lastRequest, c.tracker.fromClient(buffer[:n], lastRequest)}
+			next := chunk{bytes.Clone(buffer[:n]), lastRequest, c.tracker.fromClient(buffer[:n], lastRequest, c.openHits.Load() > 0)}
 			c.proxy.record(c, next.requests)
 			select {
 			case c.requests <- next:
@@ -169,7 +169,7 @@ func (c *conn) clientReset() {
 	switch {
 	case c.server == nil:
 		c.reset()
-	case len(c.proxy.faultsOn(c.link)) == 0 && c.openHits == 0:
+	case len(c.proxy.faultsOn(c.link)) == 0 && c.openHits.Load() == 0:
 		_ = c.server.SetWriteDeadline(time.Now().Add(answerTimeout)) // the server may read nothing
 	}
 }

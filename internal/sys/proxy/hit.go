@@ -16,7 +16,7 @@ type Result struct {
 	Count      int    // of hits
 	Hits       []Hit  // the first ones
 	Links      []Link // on which it has changed anything
-	GaveUp     int    // callers that have closed their connection while they waited
+	GaveUp     int    // callers that have stopped waiting
 	Reconnects int    // see Rule.Reconnects
 }
 
@@ -33,7 +33,7 @@ type Hit struct {
 	Outcome Outcome
 	At      time.Time
 	Held    time.Duration // how long the caller was kept waiting
-	GaveUp  bool          // the caller then closed the connection
+	GaveUp  bool          // the caller then closed the connection, or used it for another request
 	Next    []string      // the next requests of the caller's node, apart from handshakes
 }
 
@@ -70,7 +70,7 @@ func (p *Proxy) claim(c *conn, q request, isAtResponse bool) *hit {
 // beginHit needs the lock of the proxy.
 func beginHit(r *ActiveRule, c *conn, q request) *hit {
 	h := &hit{rule: r, conn: c, request: q, evidence: Hit{Link: c.link, Outcome: r.rule.Outcome, At: time.Now()}}
-	c.openHits++
+	c.openHits.Add(1)
 	r.open++
 	r.holds.Add(1)
 	r.result.Count++
@@ -99,7 +99,7 @@ func (h *hit) end() {
 	r.proxy.mu.Lock()
 	defer r.proxy.mu.Unlock()
 	r.proxy.lastHit = time.Now()
-	h.conn.openHits--
+	h.conn.openHits.Add(-1)
 	r.open--
 	r.holds.Done()
 	if r.open == 0 && r.isUsedUp() {
@@ -113,6 +113,8 @@ func (h *hit) hold(limit <-chan time.Time) (hasGivenUp bool) {
 	case <-limit:
 	case <-h.rule.removed:
 	case <-h.conn.ended:
+	case <-h.request.abandoned:
+		hasGivenUp = true
 	case <-h.conn.clientClosed:
 		hasGivenUp = h.conn.closedAt.Sub(h.request.arrived) >= shortestTimeout
 		if !hasGivenUp {

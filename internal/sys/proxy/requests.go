@@ -18,7 +18,8 @@ const (
 type request struct {
 	protocol.Request
 	arrived     time.Time
-	isPipelined bool // an earlier one had no response then
+	isPipelined bool            // an earlier one had no response then
+	abandoned   <-chan struct{} // see requestTracker
 }
 
 // response is the first part of the response to a request.
@@ -27,26 +28,51 @@ type response struct {
 	request request
 }
 
+// shortestPatience is the least time after which a further request means that the caller has given up the last one.
+const shortestPatience = 100 * time.Millisecond
+
 // requestTracker pairs the requests of a connection with their responses. It is safe for concurrent use, and its zero value is ready.
+//
+// It also sees the timeout of a caller that keeps its connection. Suppose that GET a gets no response, and GET b follows after 500 ms.
+// Then the caller has abandoned GET a, and may take its response for that of GET b. If GET b follows after 5 ms instead, several callers
+// share the connection, and its pauses mean nothing.
 type requestTracker struct {
 	mu           sync.Mutex
 	conversation protocol.Conversation
 	unanswered   map[int]request
+	last         request
+	abandoned    chan struct{} // of the requests since the last timeout
+	isShared     bool
 }
 
-func (t *requestTracker) fromClient(data []byte, arrived time.Time) (all []request) {
+// fromClient returns the requests in some data. With isHeld, the client still waits for a response that the server may have sent.
+func (t *requestTracker) fromClient(data []byte, arrived time.Time, isHeld bool) (all []request) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.unanswered == nil {
 		t.unanswered = map[int]request{}
+		t.abandoned = make(chan struct{})
 	}
-	for _, decoded := range t.conversation.FromClient(data) {
-		q := request{Request: decoded, arrived: arrived, isPipelined: len(t.unanswered) > 0}
-		t.unanswered[q.ID] = q
-		delete(t.unanswered, q.ID-maxUnanswered)
-		all = append(all, q)
+	for i, decoded := range t.conversation.FromClient(data) {
+		_, isPipelined := t.unanswered[t.last.ID]
+		if i == 0 && (isPipelined || isHeld) {
+			t.judgePause(arrived.Sub(t.last.arrived))
+		}
+		t.last = request{Request: decoded, arrived: arrived, isPipelined: isPipelined, abandoned: t.abandoned}
+		t.unanswered[decoded.ID] = t.last
+		delete(t.unanswered, decoded.ID-maxUnanswered)
+		all = append(all, t.last)
 	}
 	return all
+}
+
+// judgePause takes the time from a request without a response to the next one; mu is held.
+func (t *requestTracker) judgePause(pause time.Duration) {
+	t.isShared = t.isShared || pause < shortestPatience
+	if !t.isShared {
+		close(t.abandoned)
+		t.abandoned = make(chan struct{})
+	}
 }
 
 // fromServer returns the responses that begin in some data.

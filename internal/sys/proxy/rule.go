@@ -88,7 +88,7 @@ func (p *Proxy) Apply(rule Rule) *ActiveRule {
 func (r *ActiveRule) resetEstablished() {
 	matches := func(name string) bool { return protocol.Matches(r.rule.Request, name) }
 	for c := range r.proxy.conns {
-		isUndisturbed := !c.isReset && !c.isDetached && c.openHits == 0
+		isUndisturbed := !c.isReset && !c.isDetached && c.openHits.Load() == 0
 		if r.rule.Links[c.link] && isUndisturbed && slices.ContainsFunc(c.handshake, matches) {
 			c.reset()
 			r.result.Reconnects++
@@ -118,7 +118,7 @@ func (r *ActiveRule) selects(c *conn, q request, isAtResponse bool) bool {
 	switch {
 	case !rule.Links[c.link], rule.Outcome.isAtResponse() != isAtResponse, r.isUsedUp():
 		return false
-	case rule.Status != 0 && q.Protocol != protocol.HTTP:
+	case rule.Status != 0 && (q.Protocol != protocol.HTTP || c.isStream && c.upgrade.method == ""): // HTTP/2 is a stream
 		return false
 	case rule.Outcome == RequestFailed && q.isPipelined: // the caller would take the error for the response to an earlier request
 		return false

@@ -168,3 +168,18 @@ func TestReconnectBringsAHandshakeBack(t *testing.T) {
 		t.Errorf("%+v", result)
 	}
 }
+
+func TestLateResponseMeetsTheNextRequestOfItsConnection(t *testing.T) {
+	p, dial := relay(t, listen(t, (&streamServer{}).serve))
+	rule := p.Apply(proxy.Rule{Links: map[proxy.Link]bool{link: true}, Request: "*", Outcome: proxy.ResponseHeld, Count: 1})
+	c := connect(t, dial)
+	io.WriteString(c, "first\n")
+	<-rule.FirstHit()
+	c.SetReadDeadline(time.Now().Add(150 * time.Millisecond))
+	if n, _ := c.Read(make([]byte, 1)); n > 0 {
+		t.Fatal("the response came before the timeout")
+	}
+	if answer, err := ask(c, "second"); answer != "ok first" || rule.Result().GaveUp != 1 {
+		t.Errorf("%q, %v, %+v", answer, err, rule.Result())
+	}
+}
