@@ -7,28 +7,38 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"chaosctl/metrics"
+	"chaosctl/metrics/history"
 	"chaosctl/reports"
 )
 
 // quickLimit lets two builds search two services in five minutes.
 const quickLimit = 70 * time.Second
 
-const paceHeader = "| service | build | faults per minute | ratio | CPU-seconds per fault | requests per fault | targets seen | tried | failed cycles |\n" +
-	"|---|---|---|---|---|---|---|---|---|"
+const paceHeader = "| service | build | faults per minute | ratio | without those on requests | ratio | CPU-seconds per fault | requests per fault | targets seen | tried | failed cycles |\n" +
+	"|---|---|---|---|---|---|---|---|---|---|---|"
 
 // pace sums up the searches of one build on one correct service.
 type pace struct {
 	cost
 	searches, faults, requests int
+	costly                     int // the faults that do not only disturb single requests
 	seen, tried                int
 	cycles, failed             int
 }
 
-func (p *pace) perMinute() float64 { return float64(p.faults) / p.Seconds * time.Minute.Seconds() }
+func (p *pace) perMinute(faults int) float64 {
+	return float64(faults) / p.Seconds * time.Minute.Seconds()
+}
+
+func isOnRequests(w history.FaultWindow) bool {
+	_, is := w.Facts[history.RequestsHit]
+	return is
+}
 
 // comparePaces is the quick form.
 func comparePaces(ctx context.Context, o options, builds []build) error {
@@ -71,16 +81,20 @@ func (p *pace) add(c *campaign) error {
 		return err
 	}
 	counts := faultCounts{}
+	costly := faultCounts{}
 	for _, path := range paths {
 		_, h, err := reports.ReadHistory(path)
 		if err != nil {
 			return err
 		}
 		counts.add(&h)
+		h.FaultWindows = slices.DeleteFunc(h.FaultWindows, isOnRequests)
+		costly.add(&h)
 		p.requests += len(h.Operations)
 	}
 	p.searches++
 	p.faults += counts.total()
+	p.costly += costly.total()
 	p.Seconds += c.spent.Seconds
 	p.CPUSeconds += c.spent.CPUSeconds
 	p.cycles += c.cycles
@@ -109,7 +123,10 @@ func (p *pace) cells(peer *pace) string {
 	if p.seen > 0 {
 		targets = fmt.Sprintf("%d | %d", p.seen/p.searches, p.tried/p.searches)
 	}
-	return fmt.Sprintf("%.1f | %s | %s | %s | %s | %d of %d", p.perMinute(), quotient(p.perMinute(), peer.perMinute(), 2),
+	rate := func(own, other int) string {
+		return fmt.Sprintf("%.1f | %s", p.perMinute(own), quotient(p.perMinute(own), peer.perMinute(other), 2))
+	}
+	return fmt.Sprintf("%s | %s | %s | %s | %s | %d of %d", rate(p.faults, peer.faults), rate(p.costly, peer.costly),
 		quotient(p.CPUSeconds, float64(p.faults), 2), quotient(float64(p.requests), float64(p.faults), 0), targets, p.failed, p.cycles)
 }
 
