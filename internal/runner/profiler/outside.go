@@ -69,7 +69,8 @@ func (w *OutsideWatch) selector(n lab.Node, role string) func(filecall.Effect, s
 		if !isOutside(e, path) {
 			return false
 		}
-		if e.Kind != filecall.Syncs && !strings.HasSuffix(path, " (deleted)") { // no later run finds a deleted file
+		isScratch := n.Config().Roles.Of(n.Config().Index).Trusted && strings.HasPrefix(path, "/dev/shm/")
+		if e.Kind != filecall.Syncs && !isScratch && !strings.HasSuffix(path, " (deleted)") { // no later run finds a deleted file
 			w.add(role, path)
 		}
 		return true

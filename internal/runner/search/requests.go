@@ -156,20 +156,28 @@ func (p requestPlace) addSlow(s *service) {
 		once.burst = requestBurst
 		often.burst = requestBurst
 		activity := delayingRequests
-		first := early
 		if once.isSilent {
 			activity = silencingRequests
-			first = s.priorityOfWaits()
-		}
-		if p.isUrgent {
-			once.priority = first
-		}
-		if p.isFirst && !once.isSilent {
+		} else if p.isFirst {
 			often.priority = s.priorityOfWaits()
 		}
+		once.priority = p.priorityOfSlow(s, once.isSilent)
 		s.table.add(once, activity, p.Link())
 		s.table.add(often, activity, p.Link())
 	}
+}
+
+// priorityOfSlow begins the first waits of each link beside the everyday faults. A missing timeout takes over a minute to prove.
+func (p requestPlace) priorityOfSlow(s *service, isSilent bool) priority {
+	switch {
+	case !p.isUrgent:
+		return inDepth
+	case s.Elastic && p.isFirst && p.rank == changes:
+		return everyday
+	case isSilent && !p.isFirst:
+		return s.priorityOfWaits()
+	}
+	return early
 }
 
 // addCaller adds the faults on the node that waits for a response. A paused node may hold locks that all others need, so its pause stays
