@@ -173,10 +173,10 @@ func TestBlindDescriptionIsNoFix(t *testing.T) {
 	found := p.killOrders(1, "--set", "variant=forgets")
 	unmeasured, _, _ := strings.Cut(string(fileContent(t, found.Failures[0].Reproducer)), "\ncycles:")
 	p.save("loss.yaml", unmeasured+"\ncycles: 10\nfailed: 10\n")
-	if s := p.wantReplay(0, metrics.Fixed, "loss.yaml", "--set", "variant=correct"); s.LossControl != nil {
-		t.Errorf("the same description got the control %+v", s.LossControl)
+	if s := p.wantReplay(0, metrics.Fixed, "loss.yaml", "--set", "variant=correct"); s.LossControl == nil || !s.LossControl.Reported {
+		t.Errorf("the fix has the control %+v", s.LossControl)
 	}
-	p.save("orders.yaml", strings.Replace(ordersAsApplication, "!= null", "!= 0", 1))
+	p.save("orders.yaml", strings.NewReplacer("!= null", "!= 0", "python3 -S", "python3 -B -S").Replace(ordersAsApplication))
 	if s := p.wantReplay(3, metrics.Unproven, "loss.yaml"); !strings.Contains(s.Replay.Reason, "a loss would not be noticed") {
 		t.Errorf("got %q", s.Replay.Reason)
 	}
