@@ -47,7 +47,7 @@ func stallOf(m *model.Model, v history.Invariant, loss model.Loss) *Stall {
 		return nil
 	}
 	return &Stall{AtMS: Milliseconds(loss.Lost[0].Returned), Text: fmt.Sprintf(
-		"never done: %s; no node with data has ended since", describeSpan(loss.Lost, loss.Kept))}
+		"never done, or done wrongly: %s; no node with data has ended since", describeSpan(loss.Lost, loss.Kept))}
 }
 
 func workerRoles(roles history.Roles) (names []string) {

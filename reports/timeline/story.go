@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -90,7 +91,7 @@ func prioritize(events []Event, most int) []Event {
 // prioritizeFaults selects the last faults before a time, and the restart after the last one. It skips the kinds that a trial has
 // shown to be harmless.
 func (t *Timeline) prioritizeFaults(focus time.Duration) {
-	isNeeded := func(e Event) bool { return slices.Contains(t.Failures[0].Cause.Faults, metrics.KindsIn(e.Fault)[0]) }
+	isNeeded := func(e Event) bool { return isPartOf(t.Failures[0].Cause, e) }
 	skipsOthers := t.Failures[0].Cause.Shown && slices.ContainsFunc(t.Events, isNeeded)
 	found := 0
 	for i, e := range slices.Backward(t.Events) {
@@ -107,6 +108,17 @@ func (t *Timeline) prioritizeFaults(focus time.Duration) {
 		}
 		found++
 	}
+}
+
+// requestParam matches the request of a fault in its text.
+var requestParam = regexp.MustCompile(`request=("[^"]*"|[^,)]*)`)
+
+// isPartOf reports whether a cause has the kind of a fault, and its request if it names any.
+func isPartOf(cause metrics.Attribution, fault Event) bool {
+	requests := requestParam.FindAllString(cause.Schedule, -1)
+	request := requestParam.FindString(fault.Fault)
+	isAtOtherRequest := len(requests) > 0 && request != "" && !slices.Contains(requests, request)
+	return slices.Contains(cause.Faults, metrics.KindsIn(fault.Fault)[0]) && !isAtOtherRequest
 }
 
 func lossEvents(failures []metrics.Symptom) (events []Event) {

@@ -12,6 +12,9 @@ import (
 
 const twinTries = 3
 
+// patientTries lets a replay get to its substitutes, because a fix may remove the request or the call that was hit.
+const patientTries = 12
+
 // findByTwin searches until a cycle fails that the correct twin passes.
 //
 // The search stops at each failure, so that it spends no time on minimizing and does not compete with the replay. If the twin shares a
@@ -52,8 +55,8 @@ func askTwin(r result, flags []string, tries int) (objection string, err error) 
 	args := []string{r.campaignDir(), "--cycle", strconv.Itoa(r.Cycle), "--cycles", strconv.Itoa(tries)}
 	replayed, err := replayWith(r.log(), append(args, flags...)...)
 	isUndecided := err == nil && replayed.Passed == 0 && !hasFailed(replayed)
-	if isUndecided && tries < twinTries { // a fault may have missed by chance
-		return askTwin(r, flags, twinTries)
+	if isUndecided && tries < patientTries { // a fault may have missed by chance
+		return askTwin(r, flags, patientTries)
 	}
 	return objectionOf(replayed), err
 }

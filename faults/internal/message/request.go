@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -122,6 +123,16 @@ func (f requestFault) Soften() (param, value string, milder fault.Injector) {
 	}
 	f.rule.Count = 1
 	return "count", "1", f
+}
+
+// AnyRequest lets a replay go on if the request is gone. More hits make up for the lost aim.
+func (f requestFault) AnyRequest(nth int) map[string]string {
+	const leastCount = 32
+	params := map[string]string{"request": "*", "nth": strconv.Itoa(nth)}
+	if f.rule.Count > 0 {
+		params["count"] = strconv.Itoa(max(f.rule.Count, leastCount))
+	}
+	return params
 }
 
 // Prepare implements fault.Preparer.

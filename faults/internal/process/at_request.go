@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -64,6 +65,11 @@ func (atRequest) CheckNodes(nodes int) error {
 		return &fault.ParameterError{Parameter: "request", Problem: "needs a second node that gets it"}
 	}
 	return nil
+}
+
+// AnyRequest lets a replay go on if the request is gone.
+func (atRequest) AnyRequest(nth int) map[string]string {
+	return map[string]string{"request": "*", "nth": strconv.Itoa(nth)}
 }
 
 // Prepare implements fault.Preparer.

@@ -192,6 +192,9 @@ func (c Case) substitutes() [][]Case {
 			groups = append(groups, each.Map(steps, aimAt))
 		}
 	}
+	if group := c.atOtherRequests(); group != nil {
+		groups = append(groups, group)
+	}
 	return groups
 }
 

@@ -104,14 +104,17 @@ type requestPlace struct {
 	isUrgent bool
 }
 
-// target returns the target of a tactic, without a priority. Handshakes have rounds of their own, because they need new connections.
+// target returns the target of a tactic, without a priority. Handshakes have chains of their own, because they need new connections.
 func (p requestPlace) target(s *service, t *tactic, suffix string, write func(*move, fault.Fault)) target {
 	one := t.at("", write)
 	outcome := strings.NewReplacer("(request=*)", "", "request=*,", "").Replace(t.name) + suffix
 	one.name = fmt.Sprintf("%s%v: %s", profile.RequestPrefix, p.Request, outcome)
 	one.workload = s.generalWorkload()
 	one.rank = p.rank
-	one.round.name = fmt.Sprint(outcome, p.IsHandshake)
+	one.round.name = outcome
+	if p.rank > reads {
+		one.class = p.rank
+	}
 	return one
 }
 

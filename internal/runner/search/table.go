@@ -29,6 +29,7 @@ type setup struct {
 	nodes    int    // 0 for the size of the campaign
 	burst    int    // 0 for a drawn one
 	isSilent bool   // only a timeout ends its faults
+	class    int    // of its requests; rare ones would slow a chain down, and keep its reproducer from having its full effect
 
 	observes    profile.Subject
 	isAlone     bool // the cycle has one move
