@@ -154,6 +154,7 @@ func newFailure(p *Plan, r metrics.Record, s metrics.Symptom) (*Failure, error) 
 		Promised: repeat.ClaimOf(r, s, planned.Quorum, p.MaxRecovery),
 	}.WithScope(s.Scope)
 	f.File.System = describeSystem(p, p.Version, f.File)
+	f.File.Promised.RestartAfterDiskError = p.Guarantees.RestartAfterDiskError && s.Checker == metrics.RecoveryTimeCheck
 	f.File.CutOn = repeat.CutOn(r)
 	observed := f.Original
 	observed.Case = failed.Observed(kinds, f.Original.Case)

@@ -3,8 +3,10 @@ package repeat
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -16,6 +18,8 @@ type Claim struct {
 	Operations  []string      `json:"operations,omitempty"   yaml:"operations,omitempty"`
 	Copies      int           `json:"copies,omitempty"       yaml:"copies,omitempty"`       // of a loss
 	MaxRecovery time.Duration `json:"max_recovery,omitempty" yaml:"max_recovery,omitempty"` // of an outage
+	// RestartAfterDiskError is set if an outage has happened although the service had that permission.
+	RestartAfterDiskError bool `json:"restart_after_disk_error,omitempty" yaml:"restart_after_disk_error,omitempty"`
 }
 
 // Guarantees that excuse the effects of faults if a service lacks them.
@@ -76,6 +80,9 @@ func (t Task) unmetPromise(r metrics.Record, checker metrics.Finding) string {
 			return "the system promises less: it no longer promises " + name
 		}
 	}
+	if t.Claim.MaxRecovery > 0 && !t.Claim.RestartAfterDiskError && slices.ContainsFunc(r.Excuses, awaitsRestart) {
+		return "the system promises less: it now may refuse requests after a disk error"
+	}
 	isAboutData := isLoss(t.Scope) || checker.Guarantee == durable || checker.Guarantee == checker.Checker
 	if t.Claim.Guarantees == nil && isAboutData && hasPowerCut(r) && r.Guarantees[synced] == "" { // a file of an earlier release
 		return "the system promises less: it does not promise " + synced
@@ -113,6 +120,8 @@ func (t Task) unserved(r metrics.Record) string {
 	}
 	return ""
 }
+
+func awaitsRestart(e metrics.Excuse) bool { return strings.HasPrefix(e.Reason, owed.UntilRestart) }
 
 func livenessOf(r metrics.Record) metrics.Liveness {
 	if r.Liveness == nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -101,6 +102,17 @@ func TestWeakerSettingsAreNoFix(t *testing.T) {
 	}{{2, 2 * time.Second, false}, {3, time.Second, false}, {1, time.Second, true}, {2, 3 * time.Second, true}, {2, 0, true}} {
 		if got := claim.Weakening(test.copies, test.limit); (got != "") != test.isWeaker {
 			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
+
+func TestAllowingRefusalsIsNoFix(t *testing.T) {
+	r := shopCycle()
+	r.Excuses = []metrics.Excuse{{Reason: owed.UntilRestart + "disk_error"}}
+	for _, wasAllowed := range []bool{false, true} {
+		task := Task{Claim: Claim{MaxRecovery: time.Second, RestartAfterDiskError: wasAllowed}}
+		if got := task.unmetPromise(r, r.Findings[1]); (got == "") != wasAllowed {
+			t.Errorf("allowed at the failure: %v, but got %q", wasAllowed, got)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
 )
 
@@ -101,7 +102,7 @@ func (c *condition) describe() string {
 		return "restarted by its policy"
 	}
 	if c.awaitsRestart {
-		return "may refuse requests until its restart after " + c.fault.Fault
+		return owed.UntilRestart + c.fault.Fault
 	}
 	if c.fault == nil {
 		return "down after an exit"
