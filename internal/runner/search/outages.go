@@ -53,7 +53,6 @@ func (o *outages) add(r metrics.Record) {
 			continue
 		}
 		o.known = append(o.known, role)
-		o.addFailover(role)
 		switch {
 		case !isTrusted && o.canSpareOneOf(role):
 		case declared.External:
@@ -63,6 +62,9 @@ func (o *outages) add(r metrics.Record) {
 		default:
 			o.addOutages(role)
 		}
+	}
+	for _, role := range o.known { // the first profile may lack the link of a standby
+		o.addFailover(role)
 	}
 	if len(shared) > 0 {
 		o.addOutages(shared...)
@@ -116,8 +118,11 @@ func (o *outages) addFirst(name string, k *kind, nodes []int, p priority) {
 	}
 }
 
-// addOnce keeps the order in which targets are added. A very short search needs its time for the everyday faults.
+// addOnce skips a known target, and keeps the order of the others. A very short search needs its time for the everyday faults.
 func (o *outages) addOnce(t target, p priority) {
+	if o.table.byName[t.name] != nil {
+		return
+	}
 	if o.For < outageShare*shortestOutage {
 		p = early
 	}

@@ -8,6 +8,8 @@ import (
 
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/runner/search"
+	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -54,4 +56,15 @@ func TestDependencyWithAStandbyFailsOverEarly(t *testing.T) {
 	roles[1].Count = 2
 	roles[1].Trusted = true
 	firstMinute(t, application(), roles).want(t, `(?m)^after 500ms pause\(node=2,for=12s\) with`, `kill\(node=2\+3,down=12s\)`)
+}
+
+func TestStandbyMayConnectLate(t *testing.T) {
+	roles := append(applicationRoles(), history.Role{Name: "standby", Count: 1, HoldsData: true, Trusted: true})
+	g := search.New(thorough(t, 1, roles.Size(), roles))
+	for _, caller := range []string{"web", "standby"} {
+		g.Recall(metrics.Record{Profile: &profile.Profile{Links: []profile.Link{{From: caller, To: "db", Protocol: profile.TCP}}}})
+		if got := slices.Contains(g.TakeNewTargets(), "failover of db: pause"); got != (caller == "standby") {
+			t.Errorf("a failover after the link from %s: %v", caller, got)
+		}
+	}
 }
