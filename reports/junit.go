@@ -182,7 +182,7 @@ func (suite *junitSuite) add(name string, verdict metrics.Verdict, message, text
 }
 
 func (suite *junitSuite) addFailure(name string, s metrics.Summary, f metrics.Failure) {
-	suite.add(name, metrics.Fail, printable(f.Heading(f.Title)), strings.Join(failureLines(s, f, Style{}), "\n"))
+	suite.add(name, metrics.Fail, printable(f.Headline()), strings.Join(failureLines(s, f, Style{}), "\n"))
 }
 
 // addFailuresOf adds the failures whose example has a named fault, and returns the checkers that they cover. A case has the name

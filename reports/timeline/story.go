@@ -57,7 +57,7 @@ func (t *Timeline) addStory(h *history.History, passed *PassedKinds) {
 	focus := t.focus()
 	t.prioritizeFaults(focus)
 	t.prioritizeCalls(focus)
-	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures[0]), t.outputEvents(h, passed, focus), t.namedEvents(h))
+	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures), t.outputEvents(h, passed, focus), t.namedEvents(h))
 	slices.SortStableFunc(t.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 }
 
@@ -137,11 +137,13 @@ func lossEvents(failures []metrics.Symptom) (events []Event) {
 	return prioritize(events, len(events))
 }
 
-// diskEvents returns what a power cut has taken. Nodes that have lost a part of the same file share an event.
-func diskEvents(s metrics.Symptom) (events []Event) {
-	if s.PowerCut == nil {
+// diskEvents returns what a power cut has taken, if a failure needs it. Nodes that have lost a part of the same file share an event.
+func diskEvents(failures []metrics.Symptom) (events []Event) {
+	first := slices.IndexFunc(failures, func(s metrics.Symptom) bool { return s.PowerCut != nil })
+	if first < 0 {
 		return nil
 	}
+	s := failures[first]
 	for _, file := range s.PowerCut.Unsynced {
 		isAlike := func(e Event) bool { return e.file == file.File }
 		if i := slices.IndexFunc(events, isAlike); i >= 0 && !slices.Contains(events[i].Nodes, history.NodeName(file.Node)) {

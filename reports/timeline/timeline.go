@@ -101,6 +101,7 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{}, Excuses: metrics.Excuses(h),
 		Failures: failuresOf(h, verdict, findings, o.Stored),
 	}
+	t.leadWithKey()
 	var seenMS float64
 	if len(t.Failures) > 0 {
 		seenMS = t.Failures[0].SeenMS
@@ -123,6 +124,14 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 	t.keepNode(o.Node)
 	t.resolve(h)
 	return t
+}
+
+// leadWithKey puts the failures that name the selected key first, because the story is about the first one.
+func (t *Timeline) leadWithKey() {
+	namesKey := func(s metrics.Symptom) bool {
+		return slices.ContainsFunc(t.Findings, func(f metrics.Finding) bool { return f.Checker == s.Checker && slices.Contains(f.Keys, t.Key) })
+	}
+	slices.SortStableFunc(t.Failures, func(a, b metrics.Symptom) int { return countIf(namesKey(b)) - countIf(namesKey(a)) })
 }
 
 // explainCycle lists the events of the whole cycle.

@@ -106,8 +106,9 @@ func (d *diagnoser) findCause(isThorough bool) error {
 	d.diagnosis.Hint = hintFor(d.record, own)
 	milder, isMildest, _ := minimize.Soften(d.suspected, isThorough, d.options())
 	smallest := d.suspected
-	for _, smallest = range milder {
-		d.diagnosis.Cases = append(d.diagnosis.Cases, d.caseOf(smallest, isShown))
+	for _, c := range milder {
+		d.diagnosis.Cases = append(d.diagnosis.Cases, d.caseOf(c, isShown))
+		smallest = c
 	}
 	d.smallestCause().Mildest = isMildest && isShown
 	return d.storeEvidence(smallest)

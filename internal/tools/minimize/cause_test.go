@@ -78,3 +78,12 @@ func TestSoftenEndsAtTheMildestFaultThatFails(t *testing.T) {
 		}
 	}
 }
+
+func TestMilderFaultKeepsItsRequest(t *testing.T) {
+	t.Parallel()
+	const aim = `(node=0,request="SET a,node=1",nth=2,peers=1)`
+	failed, _, _ := Soften(parse(t, "kill"+aim), true, simulate(t, 1, 100, certainIf(func(c Case) bool { return len(c.Faults()) > 0 })))
+	if len(failed) != 1 || failed[0].Key() != parse(t, "stop"+aim).Key() {
+		t.Errorf("got %v", failed)
+	}
+}

@@ -94,17 +94,23 @@ func mildest(_ int, f fault.Fault) fault.Fault {
 	return f
 }
 
-// endingParam matches the parameters that all plain endings have.
-var endingParam = regexp.MustCompile(`[(,]((?:node|down|request)=(?:"(?:[^"\\]|\\.)*"|[^,)]+))`)
+// param matches a parameter of a fault, and its name.
+var param = regexp.MustCompile(`[(,]((\w+)=(?:"(?:[^"\\]|\\.)*"|[^,)]+))`)
 
 // plain returns a fault of a kind that hits the same nodes for as long. It returns the fault itself if that kind cannot.
 func plain(kinds []fault.Kind, nodes int, kind string, f fault.Fault) fault.Fault {
-	var params []string
-	for _, match := range endingParam.FindAllStringSubmatch(f.String(), -1) {
-		params = append(params, match[1])
+	kept := []string{"down"}
+	if nodes > 1 { // otherwise it is needless, and not every kind takes "all"
+		kept = append(kept, "node")
 	}
-	if nodes == 1 { // not every kind takes "all"
-		params = slices.DeleteFunc(params, func(param string) bool { return strings.HasPrefix(param, "node=") })
+	if f.Spec.Name == kill {
+		kept = append(kept, "request", "nth", "wait", "peers")
+	}
+	var params []string
+	for _, match := range param.FindAllStringSubmatch(f.String(), -1) {
+		if slices.Contains(kept, match[2]) {
+			params = append(params, match[1])
+		}
 	}
 	changed, err := fault.Parse(kinds, strings.TrimSuffix(kind+"("+strings.Join(params, ",")+")", "()"))
 	if err != nil {
