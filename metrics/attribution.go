@@ -56,22 +56,6 @@ type Diagnosis struct {
 	Known *KnownFailure `json:"known,omitempty"`
 }
 
-// WithDiagnoses returns the record with those of its campaign's diagnoses that are about it. A later one replaces an earlier one.
-func (r Record) WithDiagnoses(all []Diagnosis) Record {
-	r.Diagnoses = nil
-	for _, d := range slices.Backward(all) {
-		isAbout := func(s Symptom) bool { return s.Signature == d.Signature && s.Overlaps(d.Scope) }
-		if d.Schedule != r.FaultSpec || !slices.ContainsFunc(r.Symptoms, isAbout) {
-			continue
-		}
-		r.Diagnoses = append(r.Diagnoses, d)
-		if d.Known != nil && !slices.ContainsFunc(r.Known, d.Known.equals) {
-			r.Known = append(slices.Clip(r.Known), *d.Known)
-		}
-	}
-	return r
-}
-
 // diagnosisOf returns the zero value if no trial has run.
 func diagnosisOf(r Record, s Symptom) Diagnosis {
 	for _, d := range r.Diagnoses {
@@ -104,7 +88,7 @@ func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	for _, w := range faults {
 		s.Cause.Faults = withNew(s.Cause.Faults, KindsIn(w.Fault)...)
 	}
-	mayHaveUnseenEffect := len(faults) == 0 && slices.ContainsFunc(r.FaultWindows, s.follows)
+	mayHaveUnseenEffect := len(faults) == 0 && (s.Suspects == nil || slices.ContainsFunc(r.FaultWindows, s.follows))
 	s.Cause.Shown = areOfOneKind(faults) && len(r.PrecededBy) == 0 && !mayHaveUnseenEffect
 	if s.Suspects == nil || r.Purpose == ForTrial {
 		return s

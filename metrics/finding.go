@@ -112,6 +112,22 @@ func (r Record) Failures() []Symptom {
 	return all.sorted(deciding)
 }
 
+// WithDiagnoses returns the record with those of its campaign's diagnoses that are about it. A later one replaces an earlier one.
+func (r Record) WithDiagnoses(all []Diagnosis) Record {
+	r.Diagnoses = nil
+	for _, d := range slices.Backward(all) {
+		isAbout := func(s Symptom) bool { return s.Signature == d.Signature && s.Overlaps(d.Scope) }
+		if d.Schedule != r.FaultSpec || !slices.ContainsFunc(r.Symptoms, isAbout) {
+			continue
+		}
+		r.Diagnoses = append(r.Diagnoses, d)
+		if d.Known != nil && !slices.ContainsFunc(r.Known, d.Known.equals) {
+			r.Known = append(slices.Clip(r.Known), *d.Known)
+		}
+	}
+	return r
+}
+
 // Lost returns the number of acknowledged writes that were proven lost.
 func (r Record) Lost() int {
 	_, n := lostWrites(r.Findings)

@@ -61,7 +61,7 @@ func TestATitleStaysTextAndHasNoPartOfACredential(t *testing.T) {
 			t.Errorf("%s has the credential or the tag", path)
 		}
 	}
-	if want := "A node crashes: panic: &lt;img&gt; refuses [redacted]</h3>"; !strings.Contains(files[examplePage], want) {
+	if want := "A node crashes: panic: &lt;img&gt; refuses [redacted], "; !strings.Contains(files[examplePage], want) {
 		t.Errorf("the page lacks %q", want)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"slices"
 	"syscall"
@@ -27,6 +28,12 @@ func apply(dir string, rule Rule) (decide func(seccomp.Call) seccomp.Decision, r
 	return func(call seccomp.Call) seccomp.Decision { return f.decide(decoder, call) }, f.Apply(rule).Remove
 }
 
+// hasOneCall reports whether some hits are the wanted ones, and list the failed call at their point.
+func hasOneCall(got, want Hits) bool {
+	want.Calls = got.Calls
+	return reflect.DeepEqual(got, want) && len(got.Calls) == 1 && got.Calls[0].String() == want.Point+" failed with "+got.Calls[0].Errno
+}
+
 func TestRuleAffectsTheChosenOperations(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
@@ -46,7 +53,7 @@ func TestRuleAffectsTheChosenOperations(t *testing.T) {
 	}
 	for range 2 {
 		decide(call)
-		if hits := remove(); hits != (Hits{Seen: 4, Affected: 1, OnData: 1, Point: "sync of data"}) {
+		if hits := remove(); !hasOneCall(hits, Hits{Seen: 4, Affected: 1, OnData: 1, Point: "sync of data"}) {
 			t.Errorf("got %+v, want 4 operations, of which 1 was affected", hits)
 		}
 	}
@@ -126,7 +133,7 @@ func TestHitsInTextLogsAreNoHitsOnData(t *testing.T) {
 		decide(seccomp.Call{PID: os.Getpid(), Number: syscall.SYS_WRITE, Args: [6]uint64{uint64(file.Fd())}})
 		file.Close()
 	}
-	if hits := remove(); hits != (Hits{Seen: 3, Affected: 3, OnData: 1, Point: "write of rows"}) {
+	if hits := remove(); !hasOneCall(hits, Hits{Seen: 3, Affected: 3, OnData: 1, Point: "write of rows"}) {
 		t.Errorf("got %+v, want three hits, one of them on data", hits)
 	}
 }
