@@ -22,6 +22,8 @@ type ResultStyle struct {
 	Brief func(schedule string) string
 	// Run is the path of the campaign in the command that prints its details. The default is Dir.
 	Run string
+	// IsTerminal wraps the entries to paste. In a log, each keeps its line.
+	IsTerminal bool
 }
 
 // The worth of the parts of a result decides which of them give way on a full screen.
@@ -44,6 +46,9 @@ func PrintResult(w io.Writer, s metrics.Summary, style ResultStyle) error {
 		style.Brief = func(schedule string) string { return schedule }
 	}
 	aboutKnown := newKnownResult(s)
+	if style.IsTerminal {
+		aboutKnown.entries = known.Wrap(aboutKnown.entries)
+	}
 	s.Failures, _ = known.Split(s.Failures)
 	r := result{Summary: s, style: style, known: aboutKnown, problems: problem.List(s)}
 	r.listed = min(len(r.problems), screen.Height)

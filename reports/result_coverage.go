@@ -118,6 +118,9 @@ func (r result) describeClaim() string {
 // the first four columns, which are those of PrintFaults.
 func (r result) named() (rows, missed []string) {
 	const maxRows, maxName = 8, 30
+	if len(r.Faults) == 0 { // as in a search whose first cycle was cut off
+		return nil, nil
+	}
 	var passed, names, useless []string
 	width := 0
 	for _, f := range r.Faults {

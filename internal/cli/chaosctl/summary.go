@@ -46,6 +46,7 @@ func (env Env) printText(out io.Writer, s metrics.Summary, run string, style rep
 		return reports.PrintSummary(out, s, style)
 	}
 	screen := env.resultStyle(s, run, style)
+	screen.IsTerminal = env.StdoutTTY
 	if style.Reproduce+style.Explain == "" {
 		screen.Command = nil
 	}

@@ -122,3 +122,18 @@ func folded(key, text string) (lines []string) {
 	}
 	return append(lines, line+`"`)
 }
+
+// Wrap continues each wide entry on a second line, because a terminal would break it within a word.
+func Wrap(lines []string) (wrapped []string) {
+	const opening = "  - {signature: "
+	for _, line := range lines {
+		signature, err := strconv.QuotedPrefix(strings.TrimPrefix(line, opening))
+		rest, hasConditions := strings.CutPrefix(line, opening+signature+", ")
+		if err == nil && hasConditions && len(line) > screen.Width {
+			wrapped = append(wrapped, opening+signature+",", "     "+rest)
+		} else {
+			wrapped = append(wrapped, line)
+		}
+	}
+	return wrapped
+}

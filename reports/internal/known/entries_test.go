@@ -44,3 +44,13 @@ func TestEntryOfAChainAdvisesToMinimize(t *testing.T) {
 		}
 	}
 }
+
+func TestWrappedEntryCanBePasted(t *testing.T) {
+	k := metrics.KnownFailure{Signature: `invariant: "orders", and also the users, are all kept`, Faults: []string{"power_cut"}}
+	lines := known.Wrap(known.Entries([]metrics.Failure{{Entries: []metrics.KnownFailure{k}}}))
+	got, err := custom.ParseKnown(strings.Join(lines, "\n"))
+	isWide := func(line string) bool { return len(line) > 80 }
+	if err != nil || len(got) != 1 || got[0].Signature != string(k.Signature) || !slices.Equal(got[0].Faults, k.Faults) || slices.ContainsFunc(lines, isWide) {
+		t.Errorf("%q reads as %+v: %v", lines, got, err)
+	}
+}
