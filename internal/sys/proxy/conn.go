@@ -78,8 +78,16 @@ func (c *conn) relay(ctx context.Context) {
 		reset(server)
 	}
 	c.proxy.mu.Unlock()
-	directions.Go(func() { c.relayAnswers(server) })
-	c.deliverRequests(server)
+	requestsDone := make(chan struct{})
+	answersDone := make(chan struct{})
+	directions.Go(func() {
+		err := c.relayAnswers(server)
+		close(answersDone)
+		c.resetAfter(err, requestsDone)
+	})
+	err = c.deliverRequests(server)
+	close(requestsDone)
+	c.resetAfter(err, answersDone)
 	directions.Wait()
 	_ = server.Close()
 	_ = c.client.Close()
@@ -101,14 +109,30 @@ func (c *conn) lockedReset() {
 	c.reset()
 }
 
-// resetUnlessDetached reports whether it has reset the connection.
-func (c *conn) resetUnlessDetached() bool {
+// resetAfter passes on a failed write, once the other direction has delivered its data. A server may respond to an upload with
+// status 413, and close without reading the rest. Its client must still get that response.
+func (c *conn) resetAfter(err error, otherDirection <-chan struct{}) {
+	if err == nil {
+		return
+	}
+	if !errors.Is(err, errReset) {
+		select {
+		case <-otherDirection:
+		case <-c.ended:
+		case <-time.After(answerTimeout):
+		}
+	}
+	c.lockedReset()
+}
+
+// unlessDetached returns nil if a rule has ended the server's side, which explains the error.
+func (c *conn) unlessDetached(err error) error {
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
-	if !c.isDetached {
-		c.reset()
+	if c.isDetached {
+		return nil
 	}
-	return !c.isDetached
+	return err
 }
 
 func (c *conn) receiveRequests() {
@@ -174,7 +198,7 @@ func (c *conn) clientReset() {
 	}
 }
 
-func (c *conn) deliverRequests(server *net.TCPConn) {
+func (c *conn) deliverRequests(server *net.TCPConn) error {
 	for next := range c.requests {
 		c.proxy.mu.Lock()
 		c.proxy.messages[c.link]++
@@ -186,15 +210,15 @@ func (c *conn) deliverRequests(server *net.TCPConn) {
 		}
 		c.inspect(next.data)
 		err := passRequests(c, next, func(data []byte) error { return c.deliver(server, chunk{data: data, arrived: next.arrived}, faults) })
-		if err != nil && c.resetUnlessDetached() {
-			return
+		if err != nil && c.unlessDetached(err) != nil {
+			return err
 		}
 	}
 	if c.wasReset {
-		c.lockedReset()
-		return
+		return errReset
 	}
 	_ = server.CloseWrite()
+	return nil
 }
 
 func (c *conn) deliver(server *net.TCPConn, next chunk, faults []*Fault) error {
@@ -216,20 +240,19 @@ func (c *conn) deliver(server *net.TCPConn, next chunk, faults []*Fault) error {
 	return err
 }
 
-func (c *conn) relayAnswers(server *net.TCPConn) {
+func (c *conn) relayAnswers(server *net.TCPConn) error {
 	buffer := make([]byte, bufferSize)
 	for {
 		n, err := server.Read(buffer)
 		responses := c.tracker.fromServer(buffer[:n])
 		if n > 0 && !c.replacesAnswer(buffer[:n]) && !c.dropsAnswer(n) {
 			if err := passResponses(c, buffer[:n], responses); err != nil {
-				c.resetUnlessDetached()
-				return
+				return c.unlessDetached(err)
 			}
 		}
 		if err != nil {
 			c.answersEnded(err)
-			return
+			return nil
 		}
 	}
 }

@@ -15,7 +15,7 @@ const (
 	maxReconnectDelay = 20 * time.Millisecond // between the first answer on the new connection and the late messages
 )
 
-// errReset means that a fault ends a connection.
+// errReset means that a fault or the client ends a connection.
 var errReset = errors.New("reset by a fault")
 
 // spares reports whether a stream is too new for a reset. One that began during the fault gets its first message through, however late.
