@@ -1,6 +1,9 @@
 package protocol
 
-import "strings"
+import (
+	"strings"
+	"unicode"
+)
 
 const (
 	maxName       = 100
@@ -109,9 +112,12 @@ func cutWords(text string, accepts func(string) bool) (words, rest string) {
 // announcesValue reports whether a credential or a person usually follows the segment. Those can look like words.
 func announcesValue(segment string) bool {
 	lastWord := segment[strings.LastIndexAny(segment, wordSeparators)+1:]
+	if last := strings.LastIndexFunc(lastWord, unicode.IsUpper); last > 0 && isLower(lastWord[last-1]) { // as in refreshToken
+		lastWord = lastWord[last:]
+	}
 	switch strings.TrimSuffix(strings.ToLower(lastWord), "s") {
-	case "token", "secret", "password", "key", "apikey", "session", "ses", "credential", "reset", "invite", "bearer",
-		"user", "username", "account", "customer", "tenant":
+	case "token", "secret", "password", "key", "apikey", "session", "ses", "credential", "reset", "invite", "bearer", "otp", "code", "pin",
+		"user", "username", "account", "customer", "tenant", "email", "login", "name", "member", "http":
 		return true
 	}
 	return false

@@ -56,6 +56,8 @@ func TestNamesOfCommands(t *testing.T) {
 		PING secret => PING (read)
 		NEW.COMMAND secret => NEW.COMMAND
 		BRPOPLPUSH queue:17 other 0 => BRPOPLPUSH queue:*
+		GET refreshToken:swordfish => GET refreshToken:* (read)
+		GET note:chaos-warmup-c1.2 => GET note:* (read)
 		GET session:opensesame => GET session:* (read)
 		DEL token-opensesame => DEL token-*
 		DEL user_alice => DEL user_*

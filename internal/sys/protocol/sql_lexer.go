@@ -111,7 +111,10 @@ func (l *sqlLexer) scan() sqlToken {
 		return sqlToken{kind: sqlQuoted, text: l.scanQuoted(false)}
 	case !l.isMySQL && (strings.HasPrefix(l.rest, "E'") || strings.HasPrefix(l.rest, "e'")):
 		l.rest = l.rest[1:]
-		l.scanQuoted(true)
+		for strings.HasPrefix(l.rest, "'") { // a string that continues on the next line keeps its escapes
+			l.scanQuoted(true)
+			l.skipSpace()
+		}
 	case first == '$' && !l.isMySQL:
 		l.skipDollar()
 	case isDigit(first):
