@@ -77,13 +77,16 @@ func (w *OutsideWatch) selector(n lab.Node, role string) func(filecall.Effect, s
 	}
 }
 
+// containerBundle has the files that chaosctl writes when it starts a container, such as its hosts.
+const containerBundle = "/run/containers/bundle"
+
 // isOfRuntime reports whether a file belongs to the kernel, or is one that Python or Java keeps for itself.
 func isOfRuntime(path string) bool {
 	isBelow := func(dir string) bool {
 		_, is := nodepath.Below(dir, path)
 		return is
 	}
-	isVolatile := slices.ContainsFunc([]string{"/dev", "/proc", "/sys"}, isBelow) || strings.HasPrefix(path, "/memfd:")
+	isVolatile := slices.ContainsFunc([]string{"/dev", "/proc", "/sys"}, isBelow) || filepath.Dir(path) == containerBundle || strings.HasPrefix(path, "/memfd:")
 	folder := filepath.Base(filepath.Dir(path))
 	return isVolatile || folder == "__pycache__" || strings.HasPrefix(folder, "hsperfdata_")
 }
