@@ -86,7 +86,7 @@ func TestParseParameterErrors(t *testing.T) {
 	tests := map[string]string{
 		"pause(foo=1)":                         `fault pause: parameter "foo" does not exist: it takes node, for, request, nth, wait, peers`,
 		"pause(for=1s,for=1s)":                 `fault pause: parameter "for" is given twice: it takes node, for, request, nth, wait, peers`,
-		"drop_random_acks(node=primary)":       `fault drop_random_acks: parameter "node" is fixed by the name drop_random_acks: it takes for, port, peers, until, request, nth, wait, count, reconnect, response, end`,
+		"drop_random_acks(node=primary)":       `fault drop_random_acks: parameter "node" is fixed by the name drop_random_acks: it takes for, port, peers, until, request, nth, wait, count, each, reconnect, response, end`,
 		"pause(for=999µs)":                     `fault pause: for=999µs is out of range: give a duration from 1ms to 10m`,
 		"pause(for=10m1ns)":                    `fault pause: for=10m1ns is out of range: give a duration from 1ms to 10m`,
 		"pause(for=-1s)":                       `fault pause: for=-1s is out of range: give a duration from 1ms to 10m`,

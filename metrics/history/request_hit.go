@@ -3,6 +3,9 @@ package history
 // RequestsHit is the fact that counts the requests between nodes that a fault has aimed at and hit.
 const RequestsHit = "requests_hit"
 
+// RequestsLeft is a fact of 1 if a fault was to hit each different request, and has ended while new ones still came.
+const RequestsLeft = "requests_left"
+
 // RequestHit is a request between nodes that a fault has hit. Names of requests have no values.
 type RequestHit struct {
 	AtUS    int64    `json:"at_us"` // since the start of the cycle

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/faults/internal/place"
 	"chaosctl/internal/sys/proxy"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
 )
 
@@ -22,6 +22,7 @@ func withRequest(k fault.Kind, complete func(*fault.Params, disturbance, *proxy.
 	const noLimit = "all"
 	added := slices.Concat(place.RequestParams("affect only this request, at all nodes that node can stand for", 10*time.Minute), []fault.Param{
 		{Name: "count", Default: noLimit, Range: "all, or a number from 1 to 100000", Help: "with request: end the fault after this many"},
+		{Name: "each", Default: "false", Range: "true or false", Help: "with request: count applies to each different request that matches"},
 		{Name: "reconnect", Default: "false", Range: "true or false", Help: "with request: first reset the connections whose handshake had it"},
 	}, further)
 	ofLinks := slices.DeleteFunc(slices.Clone(k.Spec.Params), func(p fault.Param) bool {
@@ -44,6 +45,7 @@ func withRequest(k fault.Kind, complete func(*fault.Params, disturbance, *proxy.
 		if p.Text("count") != noLimit {
 			rule.Count = p.Number("count", 1, place.MaxCount)
 		}
+		rule.IsPerName = p.Bool("each") && rule.Count > 0
 		rule.Reconnects = p.Bool("reconnect")
 		d, _ := unaimed.(disturbance) // anything else is rejected above
 		rule.EndsAtTimeout = d.endsAtTimeout
@@ -125,14 +127,9 @@ func (f requestFault) Soften() (param, value string, milder fault.Injector) {
 	return "count", "1", f
 }
 
-// AnyRequest lets a replay go on if the request is gone. More hits make up for the lost aim.
-func (f requestFault) AnyRequest(nth int) map[string]string {
-	const leastCount = 32
-	params := map[string]string{"request": "*", "nth": strconv.Itoa(nth)}
-	if f.rule.Count > 0 {
-		params["count"] = strconv.Itoa(max(f.rule.Count, leastCount))
-	}
-	return params
+// OtherRequests lets a replay go on if the request is gone.
+func (requestFault) OtherRequests() []map[string]string {
+	return []map[string]string{{"request": "*", "each": "true", "nth": "1", "wait": "2s"}}
 }
 
 // Prepare implements fault.Preparer.
@@ -158,6 +155,9 @@ func (f requestFault) Inject(_ context.Context, t fault.Target) (fault.Injection
 	active := f.proxy.Apply(f.rule)
 	window := history.FaultWindow{Nodes: endsOf(slices.Collect(maps.Keys(f.rule.Links))), Reason: "requests are counted after the heal"}
 	injected := t.Active(window, func(ctx context.Context, w *history.FaultWindow) error {
+		if f.rule.IsPerName && f.rule.Wait < w.Planned && !wait.IsClosed(active.Done()) {
+			w.Facts[history.RequestsLeft] = 1
+		}
 		if err := active.Remove(ctx); err != nil {
 			return fmt.Errorf("deliver the held messages: %w", err)
 		}

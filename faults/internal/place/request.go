@@ -73,9 +73,13 @@ func Candidates(t fault.Target, selector NodeSelector) (nodes []int) {
 func WhyMissed(p *proxy.Proxy, rule proxy.Rule) string {
 	const maxNames = 8
 	var seen []protocol.Entry
+	elsewhere := ""
+	matches := func(e protocol.Entry) bool { return protocol.Matches(rule.Request, e.Name) }
 	for link, entries := range p.Requests() {
 		if rule.Links[link] {
 			seen = append(seen, entries...)
+		} else if slices.ContainsFunc(entries, matches) {
+			elsewhere = max(elsewhere, fmt.Sprintf("node %d sends it to node %d", link.From, link.To))
 		}
 	}
 	slices.SortFunc(seen, func(a, b protocol.Entry) int {
@@ -83,7 +87,7 @@ func WhyMissed(p *proxy.Proxy, rule proxy.Rule) string {
 	})
 	var names []string
 	for _, e := range seen {
-		isMatch := protocol.Matches(rule.Request, e.Name)
+		isMatch := matches(e)
 		switch {
 		case isMatch && rule.Status != 0 && e.Protocol != protocol.HTTP:
 			return fmt.Sprintf("the request %q is not one of HTTP/1", e.Name)
@@ -94,6 +98,9 @@ func WhyMissed(p *proxy.Proxy, rule proxy.Rule) string {
 		case len(names) < maxNames && !slices.Contains(names, e.Name):
 			names = append(names, e.Name)
 		}
+	}
+	if elsewhere != "" {
+		return fmt.Sprintf("the request %q is on another link (%s): check node, direction and peers", rule.Request, elsewhere)
 	}
 	if len(names) == 0 {
 		return "these links have carried no request"

@@ -67,9 +67,13 @@ func (atRequest) CheckNodes(nodes int) error {
 	return nil
 }
 
-// AnyRequest lets a replay go on if the request is gone.
-func (atRequest) AnyRequest(nth int) map[string]string {
-	return map[string]string{"request": "*", "nth": strconv.Itoa(nth)}
+// OtherRequests lets a replay go on if the request is gone. A cycle has only one hit, so it takes many to reach each step of a caller.
+func (atRequest) OtherRequests() (all []map[string]string) {
+	const steps = 16
+	for step := range steps {
+		all = append(all, map[string]string{"request": "*", "nth": strconv.Itoa(step + 1)})
+	}
+	return all
 }
 
 // Prepare implements fault.Preparer.

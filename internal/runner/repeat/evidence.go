@@ -50,6 +50,9 @@ func MissingEffect(r metrics.Record) string {
 		hadEffect := slices.ContainsFunc(r.FaultWindows, func(other history.FaultWindow) bool {
 			return other.Fault == w.Fault && HadEffect(r, other)
 		})
+		if w.Facts[history.RequestsLeft] > 0 {
+			return w.Fault + " has ended before it had hit each request"
+		}
 		if !hadEffect {
 			return fmt.Sprintf("%s had no effect: %s", w.Fault, cmp.Or(w.Reason, "none was observed"))
 		}

@@ -1,38 +1,59 @@
 package reproducer
 
 import (
+	"cmp"
+	"strings"
+	"time"
+
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/schedule"
 )
 
 // requestAimer is an injector that aims at one request between nodes, which a fix may remove or rename.
 type requestAimer interface {
-	// AnyRequest returns the parameters that aim at every nth request of the same links.
-	AnyRequest(nth int) map[string]string
+	// OtherRequests returns the parameters of the cycles that together hit all requests of the same links.
+	OtherRequests() []map[string]string
 }
 
-// atOtherRequests returns the substitutes in which no fault names its request, or none. A loop of requests gets a hit at each of its
-// steps if its length shares no factor with the distance between hits.
+// sweepTime is the least limit for a fault that hits each different request. It ends sooner once no new one comes.
+const sweepTime = 30 * time.Second
+
+// atOtherRequests returns the substitutes in which no fault names its request, or none.
 func (c Case) atOtherRequests() (group []Case) {
-	for _, nth := range []int{2, 3, 5} {
-		isRepeated := map[int]bool{}
-		seen := map[string]bool{}
-		other := c.Replacing(func(position int, f fault.Fault) fault.Fault {
-			if aimer, ok := f.Injector.(requestAimer); ok {
-				f = f.WithDrawn(aimer.AnyRequest(nth))
-				isRepeated[position] = seen[f.Brief()]
-				seen[f.Brief()] = true
-			}
-			return f
-		})
-		if len(seen) == 0 {
-			return nil
+	turns := 0
+	for _, f := range c.Faults() {
+		if aimer, ok := f.Injector.(requestAimer); ok {
+			turns = max(turns, len(aimer.OtherRequests()))
 		}
-		other = other.Keeping(func(position int) bool { return !isRepeated[position] })
-		allowWaits(other)
-		group = append(group, other)
+	}
+	for turn := range turns {
+		group = append(group, withOtherRequests(c, turn))
 	}
 	return group
+}
+
+// withOtherRequests keeps one of the faults that differed only in their requests.
+func withOtherRequests(c Case, turn int) Case {
+	isRepeated := map[int]bool{}
+	seen := map[string]bool{}
+	c = c.Replacing(func(position int, f fault.Fault) fault.Fault {
+		aimer, ok := f.Injector.(requestAimer)
+		if !ok {
+			return f
+		}
+		all := aimer.OtherRequests()
+		f = f.WithDrawn(all[turn%len(all)])
+		if f.Spec.ActsOnLinks() && strings.Contains(f.Brief(), "count=") {
+			f.Duration = max(f.Duration, sweepTime)
+		}
+		isRepeated[position] = seen[f.Brief()]
+		seen[f.Brief()] = true
+		return f
+	})
+	c = c.Keeping(func(position int) bool { return !isRepeated[position] })
+	c.Burst = cmp.Or(c.Burst, quietBurst) // a fixed number of operations would be spread over the whole limit
+	allowWaits(c)
+	return c
 }
 
 // allowWaits gives the later faults of each round a start. Two of them may now aim at the same requests, and must take turns.

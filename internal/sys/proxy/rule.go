@@ -30,11 +30,12 @@ func (o Outcome) isAtResponse() bool {
 
 // Rule gives the requests with one name an outcome. All other requests pass, unless they share a connection with one of those.
 type Rule struct {
-	Links   map[Link]bool
-	Request string // a pattern for protocol.Matches
-	Outcome Outcome
-	Nth     int // it hits every nth matching request; 0 counts as 1
-	Count   int // of hits; 0 for no limit
+	Links     map[Link]bool
+	Request   string // a pattern for protocol.Matches
+	Outcome   Outcome
+	Nth       int  // it hits every nth matching request; 0 counts as 1
+	Count     int  // of hits; 0 for no limit
+	IsPerName bool // Count applies to each different request that matches
 
 	// Wait is the time without a hit after which the rule is done; 0 for no limit. The hits of other rules count too, because they keep
 	// a caller from its later requests.
@@ -61,6 +62,7 @@ type ActiveRule struct {
 	// Guarded by Proxy.mu:
 	idle    *time.Timer // nil without Rule.Wait
 	matches int
+	perName map[string]int // hits, with Rule.IsPerName
 	open    int
 	result  Result // without its hits
 	hits    []*hit // the first ones
@@ -72,6 +74,7 @@ func (p *Proxy) Apply(rule Rule) *ActiveRule {
 	defer p.mu.Unlock()
 	r := &ActiveRule{
 		rule: rule, proxy: p, hasHit: make(chan struct{}), done: make(chan struct{}), removed: make(chan struct{}),
+		perName: map[string]int{},
 	}
 	r.finish = sync.OnceFunc(func() { close(r.done) })
 	p.rules = append(p.rules, r)
@@ -126,10 +129,18 @@ func (r *ActiveRule) selects(c *conn, q request, isAtResponse bool) bool {
 		return false
 	}
 	r.matches++
-	return r.matches%max(1, rule.Nth) == 0
+	isDue := r.matches%max(1, rule.Nth) == 0
+	if !isDue || !rule.IsPerName {
+		return isDue
+	}
+	name := r.proxy.catalogs[c.link].Name(q.Name)
+	r.perName[name]++
+	return r.perName[name] <= rule.Count
 }
 
-func (r *ActiveRule) isUsedUp() bool { return r.rule.Count > 0 && r.result.Count >= r.rule.Count }
+func (r *ActiveRule) isUsedUp() bool {
+	return r.rule.Count > 0 && !r.rule.IsPerName && r.result.Count >= r.rule.Count
+}
 
 // FirstHit is closed at the first hit.
 func (r *ActiveRule) FirstHit() <-chan struct{} { return r.hasHit }

@@ -183,3 +183,29 @@ func TestLateResponseMeetsTheNextRequestOfItsConnection(t *testing.T) {
 		t.Errorf("%q, %v, %+v", answer, err, rule.Result())
 	}
 }
+
+func TestRuleCountsEachNameByItself(t *testing.T) {
+	p := newProvider(t)
+	p.Apply(proxy.Rule{Links: map[proxy.Link]bool{link: true}, Request: "*", Outcome: proxy.ResponseLost, Count: 1, IsPerName: true})
+	for _, request := range []string{status, charge} {
+		if succeeds(p.send(t, request)) || !succeeds(p.send(t, request)) {
+			t.Errorf("%q was not hit exactly once", request)
+		}
+	}
+}
+
+func TestEarlyResponseSurvivesTheRestOfAnUpload(t *testing.T) {
+	_, dial := relay(t, listen(t, func(c *net.TCPConn) {
+		defer c.Close()
+		c.Read(make([]byte, 1))
+		io.WriteString(c, success)
+	}))
+	upload := make([]byte, 3<<20)
+	for i := range 40 {
+		c := connect(t, dial)
+		c.Write(upload)
+		if !succeeds(c) {
+			t.Fatalf("upload %d got no response", i+1)
+		}
+	}
+}
