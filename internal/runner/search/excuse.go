@@ -6,6 +6,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 )
 
@@ -24,8 +25,10 @@ const processKey = "process"
 func excuseOf(s *service, f fault.Fault) excuse {
 	kinds := metrics.KindsIn(f.String())
 	isAmongKinds := func(name string) bool { return slices.Contains(kinds, name) }
+	endings := []string{harshness.Stop.Ending(), harshness.Kill.Ending(), harshness.PowerCut.Ending()}
+	hidesEnding := f.Spec.ConflictKey == processKey && schedule.MayRestart(f) && !slices.ContainsFunc(endings, isAmongKinds)
 	mayCountAs := func(name string) bool { // an entry for a kill also accepts what crash_loop does
-		return isAmongKinds(name) || f.Spec.ConflictKey == processKey && (name == harshness.Kill.Ending() || name == harshness.Stop.Ending())
+		return isAmongKinds(name) || hidesEnding && (name == harshness.Kill.Ending() || name == harshness.Stop.Ending())
 	}
 	isKnown := slices.ContainsFunc(s.Known, func(k metrics.KnownFailure) bool { return slices.ContainsFunc(k.Faults, mayCountAs) })
 	cutsPower := slices.ContainsFunc(s.Kinds, func(k fault.Kind) bool { return isAmongKinds(k.Spec.Name) && suits(k, fault.OnSync) })
