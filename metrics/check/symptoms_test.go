@@ -105,6 +105,7 @@ func TestAPanicExplainsAMemberWithoutQuorum(t *testing.T) {
 	want := []metrics.Symptom{{
 		Signature: "crash: " + detail, Title: "A node cannot restart: " + detail, Message: snapshotPanic, SeenMS: 360,
 		Checker: "crash_log", Reason: `the log of node1 says "` + snapshotPanic + `"`, Following: []string{"crash_recovery", "unexpected_exit"},
+		Suspects: []int{0}, Cause: metrics.Attribution{Faults: []string{"kill_primary_mid_write"}, Shown: true, Harshness: 2},
 	}}
 	if d := cmp.Diff(want, r.Failures()); d != "" {
 		t.Error(d)
