@@ -82,6 +82,25 @@ invariants: {done: {each: submit, request: "GET /?{{.Key}}", result: .}}`, func(
 	}
 }
 
+func TestSlowServerErrorsEndAReadBack(t *testing.T) {
+	t.Parallel()
+	const jobs = 100
+	app := openApp(t, `
+operations: {submit: "PUT /?{{.Key}}"}
+invariants: {done: {each: submit, request: "GET /?{{.Key}}"}}`, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			<-time.After(100 * time.Millisecond) // the wait for an empty pool
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	})
+	for i := range jobs {
+		app.perform(0, "submit", strconv.Itoa(i))
+	}
+	if e := app.evaluate("done"); !e.IsBroken() || e.Missing == nil || e.Missing.Count == jobs || e.Missing.Unanswered != e.Missing.Count {
+		t.Errorf("got %+v with %+v", e, e.Missing)
+	}
+}
+
 func TestOneCancellationExcusesOneSavedID(t *testing.T) {
 	t.Parallel()
 	app := openApp(t, `
