@@ -32,7 +32,7 @@ func (env Env) printResult(c *cli.Context, result runner.Result, dir string) err
 	style := env.style(s, dir)
 	style.Dir = shortPath(dir)
 	if result.StopReason != nil && result.StopReason.Code == event.Interrupted {
-		style.Resume = env.resumeCommand(shortPath(dir))
+		style.Resume = env.resumeCommand(absolute(dir))
 		if s.Verdict != metrics.Fail {
 			style.Reproduce, style.Explain = "", "" // only the interrupted cycles did not pass
 		}
