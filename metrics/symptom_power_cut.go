@@ -43,7 +43,8 @@ func byRelevance(m *model.Model, files []history.UnsyncedFile, s Symptom) []hist
 		}
 	}
 	sorted := slices.DeleteFunc(slices.Clone(files), func(file history.UnsyncedFile) bool { // a node that syncs had that write in flight
-		return file.Change == history.FileWritten && slices.ContainsFunc(files, func(other history.UnsyncedFile) bool {
+		isWrite := file.Change == history.FileWritten || file.Change == history.FileOverwritten
+		return isWrite && slices.ContainsFunc(files, func(other history.UnsyncedFile) bool {
 			return other.File == file.File && other.Node == file.Node && other.Change == history.FileSyncFailed
 		})
 	})
