@@ -11,6 +11,7 @@ import (
 // Attribution says which faults a failure needs, or else which ones came before it.
 type Attribution struct {
 	Faults []string `json:"faults,omitempty"` // kinds, in the order in which they began
+	Points []string `json:"points,omitempty"` // where they have held a thread
 	// Shown means that the failure has happened with only these faults. Otherwise, any of them may be harmless.
 	Shown bool `json:"shown"`
 	// Harshness grows from 0, for faults that end no process, over a stop, a kill and a power cut, to a fault of the disk.
@@ -84,7 +85,7 @@ func attributed(r Record, s Symptom) Symptom {
 
 func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	faults := faultsBefore(r, s)
-	s.Cause = Attribution{Harshness: int(harshness.Of(faults...)), Disk: s.Disk}
+	s.Cause = Attribution{Points: heldPoints(faults), Harshness: int(harshness.Of(faults...)), Disk: s.Disk}
 	for _, w := range faults {
 		s.Cause.Faults = withNew(s.Cause.Faults, KindsIn(w.Fault)...)
 	}

@@ -105,10 +105,17 @@ func isDueToInterruption(r Record, f Finding) bool {
 	return r.Interrupted && f.Verdict == Inconclusive && f.Checker != HarnessCheck
 }
 
-func pointsOfFailure(r Record) (points []string) {
-	for _, w := range r.FaultWindows {
+func pointsOfFailure(r Record) []string {
+	if r.Verdict != Fail {
+		return nil
+	}
+	return heldPoints(r.FaultWindows)
+}
+
+func heldPoints(faults []history.FaultWindow) (points []string) {
+	for _, w := range faults {
 		isHold := w.Point != "" && w.Facts[history.OperationsAffected] == 0 // a disk fault holds no thread at its point
-		if r.Verdict == Fail && isHold && len(points) < MaxKeys {
+		if isHold && len(points) < MaxKeys {
 			points = append(points, w.Point)
 		}
 	}

@@ -84,8 +84,8 @@ func startsWithReproducer(s metrics.Summary) bool {
 type failureField struct{ label, text string }
 
 func failureFields(f metrics.Failure, style Style) []failureField {
-	if f.Cause.Schedule != "" { // they belong to the whole chain
-		f.Points = nil
+	if f.Cause.Schedule != "" { // the other points belong to the whole chain
+		f.Points = f.Cause.Points
 	}
 	all := []failureField{
 		{"Signature", string(f.Signature)},

@@ -73,7 +73,7 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 
 func (r result) describeSchedule(f metrics.Failure) []string {
 	if f.Cause.Schedule != "" {
-		return []string{r.style.Brief(f.Cause.Schedule)}
+		return []string{r.style.Brief(f.Cause.Schedule), listOf(pointPrefix(f.Cause.Schedule), f.Cause.Points)}
 	}
 	if rounds, part, isLong := strings.Cut(f.Excerpt, ": "); isLong { // most of its points belong to other rounds
 		return []string{rounds + ": " + r.style.Brief(part)}
