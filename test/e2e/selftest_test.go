@@ -41,7 +41,7 @@ func selftest(t *testing.T, executable string, args ...string) (result, selftest
 // TestSearchPasses runs the first clusters of a search on the memory server, and the commands that read its result.
 func TestSearchPasses(t *testing.T) {
 	const cycles = 16
-	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--seed", "1", "--parallel", "2", "--writes", "100")
+	r := chaosctl(t, currentUser(), "run", "--cycles", strconv.Itoa(cycles), "--seed", "1", "--parallel", "2", "--writes", "100", "--verbose")
 	r.wantStatus(t, 0)
 	if got := len(r.records(t)); got != cycles || !says(r.stdout, "clusters lost an acknowledged write") {
 		t.Errorf("%d records, want %d on shared clusters:\n%s", got, cycles, r.stdout)
