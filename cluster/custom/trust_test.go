@@ -111,7 +111,7 @@ func TestMistakesAroundSystem(t *testing.T) {
 	}
 }
 
-func TestAMissingServerFailsOnlyThePreflight(t *testing.T) {
+func TestPreflightNamesThePackageToInstall(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	d, err := custom.Parse(twoRoles("command: x", "system: redis"), ".")
 	if err != nil {

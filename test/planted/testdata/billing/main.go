@@ -92,7 +92,9 @@ func transactOnce(ctx context.Context, body func(pgx.Tx) error) (committing bool
 
 func runProvider(stop context.Context) {
 	var mu sync.Mutex
-	keys, charges, twice := map[string]bool{}, map[string]int{}, []string{}
+	keys := map[string]bool{}
+	charges := map[string]int{}
+	twice := []string{}
 	http.HandleFunc("POST /charges", func(w http.ResponseWriter, r *http.Request) {
 		var c charge
 		if err := json.NewDecoder(r.Body).Decode(&c); err != nil {
