@@ -478,7 +478,7 @@ LIBRARY_NEEDS := initdb redis-server npm python3 python3-venv
 
 .PHONY: test-libraries
 test-libraries: NEEDS += $(LIBRARY_NEEDS)
-test-libraries: deps build ## check that each bug in test/libraries shows with its buggy version alone; BUGS selects some; needs root
+test-libraries: deps build ## check that each bug in test/libraries and test/engines shows with its buggy version alone; BUGS selects some; needs root
 	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
 	@exec bin/benchsearch -out runs/test-libraries -aimed -bugs '$(BUGS)'
 

@@ -17,6 +17,7 @@ type build struct {
 	name    string // as the user has written it
 	id      string // its commit, or the hash of its file
 	program string
+	tuning  string // empty for the defaults of its search
 }
 
 // findBuild takes the path of a program, or a commit, which it builds once.

@@ -96,6 +96,7 @@ func (c *campaign) run(ctx context.Context, o options, isEnough func(metrics.Rec
 	running, stop := context.WithTimeout(ctx, c.timeLeft())
 	defer stop()
 	cmd := exec.CommandContext(running, c.build.program, args...)
+	cmd.Env = c.build.environment()
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.WaitDelay = stopTimeout

@@ -60,7 +60,7 @@ func compareFinds(ctx context.Context, o options, builds []build) error {
 	if err != nil {
 		return err
 	}
-	libraries, _, err := libraryBugs(librariesFolder)
+	libraries, _, err := libraryBugs()
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (s bugSearch) results(ctx context.Context, o options, b build, kept *result
 	}
 	var earlier, results []result
 	for _, wanted := range s.bugs {
-		t := trial{Build: b.id, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel, IsBusy: o.allowsBusy}
+		t := trial{Build: b.id, Tuning: b.tuning, Bug: wanted.name, Version: s.version, Seed: s.seed, Limit: c.limit, Parallel: o.parallel, IsBusy: o.allowsBusy}
 		results = append(results, result{trial: t})
 		if r, isKept := kept.byTrial[t]; isKept && !o.repeats {
 			earlier = append(earlier, r)

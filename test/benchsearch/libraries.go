@@ -14,13 +14,14 @@ import (
 
 const (
 	librariesFolder = "test/libraries"
-	librariesSet    = "libraries"
+	enginesFolder   = "test/engines"
 	aimedCycles     = "3"
 	aimedHeader     = "| bug | version | verdict | evidence |\n|---|---|---|---|"
 )
 
 // libraryBugs reads the bugs of published libraries, and by their names the schedules that show them. No search gets those.
-func libraryBugs(folder string) (all []bug, schedules map[string]string, err error) {
+// Each folder is a set.
+func libraryBugs() (all []bug, schedules map[string]string, err error) {
 	const (
 		name = iota
 		buggy
@@ -29,31 +30,36 @@ func libraryBugs(folder string) (all []bug, schedules map[string]string, err err
 		schedule
 		columns
 	)
-	rows, err := readTable(filepath.Join(folder, "bugs.tsv"), columns)
 	schedules = map[string]string{}
-	for _, cells := range rows {
-		t := target{system: cells[name], version: cells[buggy], packages: cells[packages]}
-		all = append(all, bug{name: cells[name], target: t, fixed: cells[fixed], set: librariesSet, shows: anyFailure})
-		schedules[cells[name]] = cells[schedule]
+	for _, folder := range []string{librariesFolder, enginesFolder} {
+		rows, err := readTable(filepath.Join(folder, "bugs.tsv"), columns)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, cells := range rows {
+			t := target{system: cells[name], version: cells[buggy], packages: cells[packages], folder: folder}
+			all = append(all, bug{name: cells[name], target: t, fixed: cells[fixed], set: filepath.Base(folder), shows: anyFailure})
+			schedules[cells[name]] = cells[schedule]
+		}
 	}
-	return all, schedules, err
+	return all, schedules, nil
 }
 
 func installApplication(folder string, t target) error {
 	program := filepath.Join(folder, t.system+"-"+t.version)
 	packages := strings.Fields(strings.ReplaceAll(t.packages, "VERSION", t.version))
-	return runTool(append([]string{filepath.Join(librariesFolder, "install"), t.system, program}, packages...)...)
+	return runTool(append([]string{filepath.Join(librariesFolder, "install"), filepath.Join(t.folder, t.system), program}, packages...)...)
 }
 
 // checkAimed fails unless the schedule of each selected bug fails its buggy version, and passes its fixed one.
 func checkAimed(ctx context.Context, o options) error {
-	all, schedules, err := libraryBugs(librariesFolder)
+	all, schedules, err := libraryBugs()
 	if err != nil {
 		return err
 	}
 	selected := slices.DeleteFunc(all, func(b bug) bool { return !b.isSelected(o) })
 	if len(selected) == 0 {
-		return fmt.Errorf("-bugs: %q matches no bug in %s", o.bugs, librariesFolder)
+		return fmt.Errorf("-bugs: %q matches no bug in %s or %s", o.bugs, librariesFolder, enginesFolder)
 	}
 	var errs []error
 	fmt.Println(aimedHeader)

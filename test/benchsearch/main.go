@@ -21,6 +21,7 @@ const newestRelease = "a8a2e4dd"
 type options struct {
 	builds, services     string
 	out, programs        string
+	tunings              []string
 	bugs                 *regexp.Regexp
 	replayed             *regexp.Regexp // nil without -replay
 	seeds, firstSeed     int
@@ -43,17 +44,22 @@ func main() {
 	flag.IntVar(&o.parallel, "parallel", 0, "`NUMBER` of clusters at once; 0 leaves that to chaosctl")
 	flag.DurationVar(&o.limit, "for", 0, "longest `DURATION` of one search (default 70s; with -full, 3m, or 5m for a bug of a server) or replay (5m)")
 	flag.BoolVar(&o.isFull, "full", false, "measure the time to each bug")
-	flag.TextVar(o.bugs, "bugs", regexp.MustCompile("^(tuning|held-out|billing|libraries|public)/"), "look for the bugs whose SET/NAME matches `REGEXP`")
+	flag.TextVar(o.bugs, "bugs", regexp.MustCompile("^(tuning|held-out|billing|lsm|libraries|engines|public)/"), "look for the bugs whose SET/NAME matches `REGEXP`")
 	flag.DurationVar(&o.total, "total", 0, "begin no search for bugs after `DURATION`; the next run goes on from there")
 	flag.BoolVar(&o.repeats, "again", false, "measure again instead of using kept results")
 	flag.IntVar(&o.replays, "replays", twinTries, "`NUMBER` of times that the correct twin repeats a failed cycle")
 	flag.BoolVar(&o.allowsBusy, "busy", false, "also run on a busy host, where the times mean little")
-	flag.BoolVar(&o.isAimed, "aimed", false, "run the schedules of "+librariesFolder+" with both versions, in place of a search")
+	flag.BoolVar(&o.isAimed, "aimed", false, "run the schedules of libraries and engines with both versions, in place of a search")
 	flag.BoolVar(&o.hasControls, "controls", false, "fail if a fixed version has a symptom, or a public bug shows with under two of three seeds")
 	flag.BoolVar(&o.hasLoop, "loop", false, "then minimize each bug, and replay its reproducer with the broken and the fixed version")
 	flag.DurationVar(&o.minimizeLimit, "minimize", 5*time.Minute, "longest `DURATION` of minimize for one bug")
 	flag.Func("replay", "replay the reproducers in "+bugsFolder+" whose name matches `REGEXP`, in place of a search", func(text string) (err error) {
 		o.replayed, err = regexp.Compile(text)
+		return err
+	})
+	flag.Func("tuning", "override numbers of the last build's search with a `JSON` object; repeat the flag to compare several", func(text string) error {
+		tuning, err := parseTuning(text)
+		o.tunings = append(o.tunings, tuning)
 		return err
 	})
 	flag.Parse()
@@ -86,6 +92,7 @@ func run(o options) error {
 		}
 		builds = append(builds, b)
 	}
+	builds = withTunings(builds, o.tunings)
 	if o.isFull {
 		return compareFinds(ctx, o, builds)
 	}

@@ -14,6 +14,7 @@ import (
 // trial holds all settings on which the time to a bug depends.
 type trial struct {
 	Build    string        `json:"build"`
+	Tuning   string        `json:"tuning,omitempty"`
 	Bug      string        `json:"bug"`
 	Version  string        `json:"version,omitempty"`
 	Seed     int           `json:"seed"`

@@ -33,6 +33,9 @@ func TestKeptResultSparesOnlyTheSameSearch(t *testing.T) {
 	if got, err := s.results(t.Context(), o, build{id: "new"}, open()); err == nil {
 		t.Errorf("another build got %+v", got)
 	}
+	if got, err := s.results(t.Context(), o, build{id: "old", tuning: `{"a":1}`}, open()); err == nil {
+		t.Errorf("another tuning got %+v", got)
+	}
 }
 
 func TestBugCountsOnlyIfTheCorrectTwinPasses(t *testing.T) {

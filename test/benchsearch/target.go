@@ -11,7 +11,8 @@ type target struct {
 	version      string // empty for the program that a description names
 	isSingleNode bool
 	planted      string // the bug of a service in test/planted, or noBug; empty for other systems
-	packages     string // of an application in test/libraries; empty for other systems
+	packages     string // the published libraries that the program is built on; empty for other systems
+	folder       string // with the description and the source of such a program
 }
 
 // needsTwin reports whether a failure counts only once the same service without the bug has passed its replay.
@@ -23,7 +24,7 @@ func (t target) description() string {
 	case t.planted != "":
 		return filepath.Join(plantedFolder, t.system+".yaml")
 	case t.packages != "":
-		return filepath.Join(librariesFolder, t.system+".yaml")
+		return filepath.Join(t.folder, t.system+".yaml")
 	}
 	return t.system
 }

@@ -46,8 +46,8 @@ func TestEachBugHasItsOwnNameAndADescription(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	libraries, _, err := libraryBugs(librariesFolder)
-	if err != nil || len(libraries) < 8 {
+	libraries, _, err := libraryBugs()
+	if err != nil || len(libraries) < 14 {
 		t.Fatalf("got %d bugs of libraries, %v", len(libraries), err)
 	}
 	isTaken := map[string]bool{} // results are kept by name
