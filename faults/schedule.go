@@ -45,6 +45,8 @@ type Options struct {
 	Record time.Duration
 	// IncludeStart adds the crash points of the node's first start.
 	IncludeStart bool
+	// Errors adds a single error at each distinct call to the crash points.
+	Errors bool
 	// Allowance is added to the limits for recovering and settling.
 	Allowance time.Duration
 	// Burst is the number of changes with which each round begins.

@@ -108,6 +108,9 @@ func (a auditor) evaluationOf(ctx context.Context, got request.Response, mustSuc
 // Excuse implements cycle.Auditor.
 func (a auditor) Excuse(until time.Time) { a.ledger.excuse(until) }
 
+// Rewind makes the evaluations see the operations as they were at the time of a crash point.
+func (a auditor) Rewind(to time.Time) { a.ledger.rewind(to) }
+
 // Remembered implements cycle.Auditor.
 func (a auditor) Remembered() int { return a.ledger.size() }
 

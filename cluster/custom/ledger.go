@@ -79,6 +79,7 @@ type ledger struct {
 	mu          sync.Mutex // guards the fields below
 	clock       int        // counts the ends of attempts
 	entries     []*ledgerEntry
+	unrewound   []*ledgerEntry // all entries; nil before the first rewind
 	byID        map[[3]string]*ledgerEntry
 	unfinished  map[application.Call]*progress // operations that a retry may continue
 	responseErr error                          // of the first sighting that has one
@@ -92,6 +93,7 @@ type ledgerEntry struct {
 	ackedAt, endedAt int    // 0 for never
 	beganAt          int
 	began            time.Time // of the first attempt
+	acked, ended     time.Time
 	name             string
 	progress         progress // of an operation of an application, as far as text shows it
 }
@@ -164,6 +166,7 @@ func (l *ledger) end(e *ledgerEntry, s sighting, outcome cluster.Outcome) {
 	defer l.mu.Unlock()
 	l.clock++
 	e.endedAt = l.clock
+	e.ended = time.Now()
 	if outcome == cluster.Refused {
 		e.unrefused--
 	}
@@ -172,6 +175,7 @@ func (l *ledger) end(e *ledgerEntry, s sighting, outcome cluster.Outcome) {
 		l.responseErr = cmp.Or(l.responseErr, s.responseErr)
 		if outcome == cluster.Acknowledged {
 			e.ackedAt = l.clock
+			e.acked = e.ended
 		}
 	}
 }
@@ -248,6 +252,29 @@ func (l *ledger) excuse(until time.Time) {
 	}
 }
 
+// rewind hides the operations that began after a time, and makes those unknown that were in flight. It also ends all excuses.
+func (l *ledger) rewind(to time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.unrewound == nil {
+		l.unrewound = l.entries
+	}
+	l.entries = nil
+	l.excused = time.Time{}
+	for _, e := range l.unrewound {
+		then := *e
+		if e.acked.After(to) {
+			then.ackedAt = 0
+		}
+		if e.ended.After(to) {
+			then.unrefused++
+		}
+		if !e.began.After(to) {
+			l.entries = append(l.entries, &then)
+		}
+	}
+}
+
 func (l *ledger) size() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -258,6 +285,7 @@ func (l *ledger) clear() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = nil
+	l.unrewound = nil
 	l.responseErr = nil
 	clear(l.byID)
 	clear(l.unfinished)

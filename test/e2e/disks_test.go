@@ -95,10 +95,10 @@ func crashReport(t *testing.T, r result, status int) (report crashpoints.Report)
 func TestCrashPointsOfTheServer(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	report := crashReport(t, chaosctl(t, 0, "crash-points", "--writes", "4", "--include-start", "--output", "json"), 0)
+	report := crashReport(t, chaosctl(t, 0, "crash-points", "--writes", "4", "--include-start", "--crashes-only", "--output", "json"), 0)
 	last := report.Points[len(report.Points)-1]
 	if report.Flushes < 4 || report.Summary != fmt.Sprintf("%d of %[1]d crash points, none lost a write", report.Total) ||
-		!report.Points[0].IsStart || last.Acknowledged != 4 {
+		!report.Points[0].IsStart || last.Acknowledged != 4+4 {
 		t.Errorf("got %+v", report)
 	}
 }
@@ -118,7 +118,7 @@ func TestCrashPointsNameTheFirstLoss(t *testing.T) {
 	r := w.run(t, 0, "crash-points", report.Dir, "--point", fmt.Sprint(report.FirstLostWrite))
 	r.wantStatus(t, 1)
 	r.wantOutput(t, fmt.Sprintf("1 of %d crash points, 1 lost a write", report.Total), fmt.Sprint("first at point ", report.FirstLostWrite))
-	w.run(t, 0, "crash-points", report.Dir, "--point", "1000").wantOneError(t, "--point", fmt.Sprint(report.Total))
+	w.run(t, 0, "crash-points", report.Dir, "--point", "1000").wantOneError(t, "--point", fmt.Sprint(report.Total+report.LiveTotal))
 
 	shown := w.run(t, 0, "show", report.Dir)
 	shown.wantStatus(t, 0)
@@ -132,7 +132,8 @@ func TestCrashPointsTearWrites(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
 	for habit, status := range map[string]int{"strict": 1, "careful": 0} {
-		r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit="+habit, "--writes", "2", "--seed", "1", "--output", "json")
+		r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit="+habit, "--writes", "2", "--seed", "1",
+			"--crashes-only", "--output", "json")
 		report := crashReport(t, r, status)
 		if strings.Contains(report.Summary, "none lost") != (status == 0) || strings.Contains(report.Summary, "did not recover") != (status == 1) {
 			t.Errorf("%s: the summary is %q", habit, report.Summary)
@@ -148,7 +149,7 @@ func TestCrashPointsTearWrites(t *testing.T) {
 func TestAppendsTear(t *testing.T) {
 	t.Parallel()
 	needRoot(t)
-	const points, cycles = "crash-points --writes 2", "run --concurrency 2 --max-recovery 0 --fail-fast --schedule power_cut(torn=appends)"
+	const points, cycles = "crash-points --writes 2 --crashes-only", "run --concurrency 2 --max-recovery 0 --fail-fast --schedule power_cut(torn=appends)"
 	for _, test := range []struct {
 		bug, command string
 		status       int

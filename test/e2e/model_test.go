@@ -44,10 +44,10 @@ func TestCrashPointsFindClassicMistakesWithoutPrivileges(t *testing.T) {
 		t.Run(habit, func(t *testing.T) {
 			t.Parallel()
 			w := newHabitStore(t, newWorkspaceOnAnyHost(t, currentUser()), habit)
-			const command = "crash-points --writes 2 --whole-appends --fail-fast --output json"
+			const command = "crash-points --writes 2 --whole-appends --crashes-only --fail-fast --output json"
 			crashReport(t, w.runConfined(t, command+" --set twin=careful --id careful"), 0)
 			report := crashReport(t, w.runConfined(t, command), 1)
-			if failed := report.Points[len(report.Points)-1]; report.Disk != history.ModelDisk || len(failed.Unsynced) == 0 {
+			if failed := report.Points[len(report.Points)-1]; report.Disk != history.ModelDisk || len(failed.Unsynced) == 0 && failed.Fault != "kill" {
 				t.Errorf("got %+v", report)
 			}
 			w.runCommand(t, w.confined(t, "crash-points", report.Dir, "--point", fmt.Sprint(report.FirstFailure))).wantStatus(t, 1)
@@ -177,7 +177,7 @@ func TestDataThatNoCutTakesLeavesSyncedUntested(t *testing.T) {
 				t.Errorf("synced counts as tested:\n%s", r.stdout)
 			}
 			if habit == "outside" {
-				w.runConfined(t, "crash-points --writes 2").wantOutput(t, "synced is not tested", reason)
+				w.runConfined(t, "crash-points --writes 2 --crashes-only").wantOutput(t, "synced is not tested", reason)
 				w.runConfined(t, "run --fault power_cut --set twin=careful --id careful").wantOutput(t, "PASS", "synced 1")
 			}
 		})

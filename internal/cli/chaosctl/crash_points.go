@@ -17,10 +17,10 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
-	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/runner/event"
 )
@@ -29,6 +29,7 @@ const (
 	flagPoint        = "point"
 	flagIncludeStart = "include-start"
 	flagWholeAppends = "whole-appends"
+	flagCrashesOnly  = "crashes-only"
 	crashPointsName  = "crash-points"
 )
 
@@ -55,13 +56,14 @@ EXIT STATUS
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 			binFlag(), setFlag(),
-			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: "until rare file operations", Usage: "record exactly `N` writes, and check every flush"},
+			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: "until rare file operations", Usage: "record `N` writes before the restart, and check every flush"},
 			&cli.DurationFlag{Name: flagFor, Value: defaultRecordFor, Usage: "wait at most `DURATION` for rare file operations"},
 			&cli.IntFlag{Name: flagConcurrency, Value: 1, Usage: "use `N` concurrent clients"},
-			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "record `WORKLOAD`, which must be one on rows"},
+			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "record `WORKLOAD`: one on rows, or the operations of an application"},
 			&cli.StringFlag{Name: flagGuarantees, DefaultText: "those of the system", Usage: "check these `GUARANTEES`"},
 			&cli.BoolFlag{Name: flagIncludeStart, DisableDefaultText: true, Usage: "also cut the power while the program starts on its empty directory"},
 			&cli.BoolFlag{Name: flagWholeAppends, DisableDefaultText: true, Usage: "never tear appended data, like ext4 with its default options"},
+			&cli.BoolFlag{Name: flagCrashesOnly, DisableDefaultText: true, Usage: "make no call of the node fail"},
 			&cli.IntFlag{Name: flagPoint, DefaultText: "all", Usage: "check only the crash point `N`"},
 			&cli.BoolFlag{Name: flagFailFast, DisableDefaultText: true, Usage: "stop at the first failed point"},
 			&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
@@ -110,6 +112,7 @@ func (env Env) crashPointsTask(c *cli.Context) (t crashpoints.Task, _ *campaign.
 		return t, nil, err
 	}
 	t.Campaign, t.Dir, t.IncludeStart, t.TearsAppends = p.Campaign, p.Dir, c.Bool(flagIncludeStart), !c.Bool(flagWholeAppends)
+	t.Errors = !c.Bool(flagCrashesOnly)
 	t.Campaign.Regressions = nil
 	return t, p, nil
 }
@@ -139,8 +142,8 @@ func (env Env) crashPoints(c *cli.Context) error {
 	switch {
 	case report.Total == 0:
 		return err
-	case task.Point > report.Total:
-		return usageError("--%s: %d must be from 1 to %d, the number of crash points", flagPoint, task.Point, report.Total)
+	case task.Point > report.Total+report.LiveTotal:
+		return usageError("--%s: %d must be from 1 to %d, the number of crash points", flagPoint, task.Point, report.Total+report.LiveTotal)
 	case !task.IsRepeat:
 		err = errors.Join(err, outputError(report.Store()))
 	}
@@ -167,8 +170,8 @@ func runCrashPoints(c *cli.Context, env Env, plan *campaign.Plan, task crashpoin
 				return errors.New(e.Error)
 			}
 			point, err := report.Add(e)
-			if point != nil {
-				progress(*point, report.Total)
+			if point != nil && point.Skipped == "" {
+				progress(*point, report.Total+report.LiveTotal)
 			}
 			return cmp.Or(storeErr, err)
 		},
@@ -194,8 +197,9 @@ func checkCrashPoints(ctx context.Context, plan *runner.Plan) error {
 	if !plan.Place.Can(lab.LocalProcesses) {
 		return usageError("%s needs a node of its own on this host, and %s runs elsewhere", crashPointsName, plan.Service.Name)
 	}
-	if family := plan.FirstRunner().Workload.Family; family != history.Rows {
-		return usageError("--%s: %s is a workload on %s; %s needs one on rows", flagWorkload, plan.Workload, family, crashPointsName)
+	if r := plan.FirstRunner(); !cycle.SuitsCrashPoints(r.Server, r.Workload.Family) {
+		return usageError("--%s: %s is a workload on %s; %s needs one on rows, or an application with an invariant that has each",
+			flagWorkload, plan.Workload, r.Workload.Family, crashPointsName)
 	}
 	cut, err := fault.Parse(plan.Registry.Faults, "power_cut(torn=true)")
 	if err == nil {
@@ -214,7 +218,8 @@ func (env Env) crashPointsProgress(task crashpoints.Task, isQuiet bool) func(cra
 	return func(p crashpoints.Point, total int) {
 		if !isQuiet && (p.Verdict != metrics.Pass || time.Since(last) >= time.Second) {
 			last = time.Now()
-			fmt.Fprintf(env.Stderr, "point=%d/%d flush=%d torn=%v acknowledged=%d result=%v\n", p.Number, total, p.Flush, p.IsTorn, p.Acknowledged, p.Verdict)
+			fmt.Fprintf(env.Stderr, "point=%d/%d flush=%d torn=%v acknowledged=%d result=%v fault=%s phase=%q\n",
+				p.Number, total, p.Flush, p.IsTorn, p.Acknowledged, p.Verdict, p.Fault, p.Phase)
 		}
 		if !isQuiet && !hasExplained && len(p.Findings) > 0 && task.Point == 0 { // the run is slow if the node hangs at every point
 			hasExplained = true
@@ -232,6 +237,9 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 	fmt.Fprintf(&text, "%s  %s\n  %s: %d acknowledged writes, %d flushes; %.1f points per second\n",
 		style.Paint(r.Verdict, strings.ToUpper(r.Verdict.String())), oneLine(r.Summary), oneLine(r.System), r.Writes, r.Flushes, r.PointsPerSecond)
 	fmt.Fprintf(&text, "  rare file operations: %s\n", oneLine(r.RareOperations()))
+	if live := r.LiveCoverage(); live != "" && task.Point == 0 {
+		fmt.Fprintf(&text, "  %s\n", oneLine(live))
+	}
 	if r.Skipped > 0 {
 		fmt.Fprintf(&text, "  %d further points were skipped; --%s checks every flush\n", r.Skipped, flagWrites)
 	}
@@ -242,12 +250,12 @@ func (env Env) printCrashPoints(r crashpoints.Report, task crashpoints.Task) err
 		fmt.Fprintf(&text, "  %s\n", oneLine(r.Note))
 	}
 	next := fmt.Sprintf("Result     %s\n", filepath.Join(r.Dir, crashpoints.ReportFile))
-	var shown []string // the first point of each checker, with and without a torn append
-	for _, p := range r.Points {
+	var shown []string // the first point of each checker and fault, with and without a torn append
+	for _, p := range slices.Concat(r.Points, r.LivePoints) {
 		if len(p.Findings) == 0 {
 			continue
 		}
-		kind := fmt.Sprint(p.Findings[0].Checker, p.NeedsTornAppend)
+		kind := fmt.Sprint(p.Findings[0].Checker, p.Fault, p.NeedsTornAppend)
 		if slices.Contains(shown, kind) && p.Number != r.FirstLostWrite {
 			continue
 		}

@@ -11,11 +11,13 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/search"
 	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
+	"chaosctl/runner/load/application"
 )
 
 // isSearch reports whether neither the request nor the program has chosen schedules.
@@ -83,9 +85,19 @@ func (q Request) planTargets(ctx context.Context, r runner.Registry, c runner.Ca
 	c.Search.Tactics, _ = r.Supported(ctx, slices.Compact(slices.Sorted(slices.Values(tactics))), c.Settings, service, place) // offers reports the reasons
 
 	mayHaveOneNode := c.Nodes == 1 || len(service.Roles) == 0 && !service.Sharded && !slices.Contains(q.Explicit, "nodes")
-	if hasRows(r, c.Workload) && mayHaveOneNode && crashpoints.CheckDisk(service, place.Host) == nil {
+	if suitsCrashPoints(r, c, service) && mayHaveOneNode && crashpoints.CheckDisk(service, place.Host) == nil {
 		c.Search.CrashPoints, _ = r.Supported(ctx, slices.DeleteFunc(crashpoints.Faults(), isLeftOut), c.Settings, service, place)
 	}
+}
+
+// suitsCrashPoints leaves out an application of several nodes, whose invariants may need them all.
+func suitsCrashPoints(r runner.Registry, c runner.Campaign, service system.Kind) bool {
+	if c.Workload != application.Workload {
+		return hasRows(r, c.Workload)
+	}
+	settings, _ := runner.SystemSettings(service, c.SetWithSecrets()) // the plan reports mistakes
+	server := service.Open(system.Options{Program: c.Binary, Settings: settings})
+	return c.Nodes == 1 && cycle.SuitsCrashPoints(server, history.Applications)
 }
 
 func hasRows(r runner.Registry, workload string) bool {

@@ -108,11 +108,14 @@ func notBegun(index int) history.Operation {
 }
 
 // Next returns the next part of several equal ones.
-func (l *Load) Next(parts int) *Part {
+func (l *Load) Next(parts int) *Part { return l.Take((l.config.Operations + parts - 1) / parts) }
+
+// Take returns a part with the next operations.
+func (l *Load) Take(operations int) *Part {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	total := l.config.Operations
-	part := &Part{Load: l, from: l.begun, to: min(total, l.begun+(total+parts-1)/parts), sentBefore: l.sent, finished: make(chan struct{})}
+	part := &Part{Load: l, from: l.begun, to: min(total, l.begun+operations), sentBefore: l.sent, finished: make(chan struct{})}
 	l.begun, part.burst = part.to, make(chan struct{}, 1)
 	part.performedBefore = l.performed.value()
 	return part

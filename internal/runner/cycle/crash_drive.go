@@ -2,7 +2,6 @@ package cycle
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"chaosctl/internal/sys/durable"
@@ -44,16 +43,24 @@ func (d *driveRecorder) hasRoom(maxBytes int64) bool {
 	return err == nil && size < maxBytes
 }
 
-func (d *driveRecorder) end(r *Recording, kill func() error) (err error) {
+// mark has no state for a kill, because the drive does not see the page cache. A power cut leaves the same as in the next flush.
+func (d *driveRecorder) mark(int) durable.Flush {
+	return durable.Flush{At: d.files.elapsed(), States: []durable.State{durable.OnlySynced}}
+}
+
+func (d *driveRecorder) save(*Recording) error { return nil }
+
+func (d *driveRecorder) end(r *Recording) (err error) {
 	r.Disk, err = d.finish()
 	for i := range r.Disk.Flushes {
 		r.Disk.Flushes[i].At -= d.origin
 	}
-	return errors.Join(err, kill())
+	return err
 }
 
 // load tears appends at a journal commit, in whose single block nothing else can be torn.
-func (d *driveRecorder) load(r *Recording, flush int, cut durable.Cut) (crashState, error) {
+func (d *driveRecorder) load(r *Recording, at Moment, cut durable.Cut) (crashState, error) {
+	flush := at.Flush
 	tear := drive.Tear{IsTorn: cut.State == durable.Torn, Seed: cut.Seed}
 	if tear.IsTorn && cut.TearsAppends && r.Disk.IsCommit(flush) {
 		return d.loadTornAppends(r.Disk, flush, cut.Seed)
@@ -61,7 +68,7 @@ func (d *driveRecorder) load(r *Recording, flush int, cut durable.Cut) (crashSta
 	loss, err := d.mount(r.Disk, flush, tear)
 	return crashState{loss: loss, unsynced: func() ([]history.UnsyncedFile, error) {
 		_, err := d.mount(r.Disk, flush, tear) // the restart may have repaired the files
-		return d.files.undone(r.FlushTime(flush)), err
+		return d.files.undone(at.At), err
 	}}, err
 }
 

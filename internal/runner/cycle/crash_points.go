@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os/exec"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/cluster"
@@ -22,27 +20,38 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// CrashTest restarts the node of a recording on what power cuts would have left.
+// CrashOptions say what a CrashTest is for.
+type CrashOptions struct {
+	FromStart bool          // the recording begins with the node's process
+	SeesReads bool          // they slow the node down, and only errors need them
+	MaxGrace  time.Duration // of a stop; 0 for no limit
+	Trial     *Trial        // that takes the place of a recording; may be nil
+}
+
+// CrashTest restarts the node of a recording on what crashes would have left, or runs one Trial.
 type CrashTest struct {
 	Recording
 	cycle *cycle
 	disk  *simdisk.Disk // nil if the model records, in an ordinary directory
 
+	options     CrashOptions
+	life        *lifeDriver
+	began       time.Time // of the history, before any crash point has rewound it
 	recorder    diskRecorder
 	model       *durable.Model // follows the calls of the node, also on a drive
 	leftovers   *durable.Leftovers
 	hook        *callhook.Node // nil until the node starts
 	origin      time.Duration  // of the history, on the clock of the drive
 	hasRecorded bool
-	healthyLog  int64                // the size of the log before the first crash point
-	reading     history.LivenessWait // of the last restarted node
+	healthyLog  int64 // the size of the log before the first crash point
 }
 
 // flushDelay makes each recorded flush slow, so that an acknowledgement that does not wait for it arrives before it ends.
 const flushDelay = 2 * time.Millisecond
 
-func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
+func (t *CrashTest) start(ctx context.Context) error {
 	c := t.cycle
+	fromStart := t.options.FromStart
 	c.inspector.ignoresAssertions = true
 	ctx, release := c.rec.interruptible(ctx)
 	defer release()
@@ -66,8 +75,8 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 	if err := c.startNodes(ctx); err != nil {
 		return err
 	}
-	if c.load.workload.Read == nil || c.load.workload.Finish != nil {
-		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows", c.plan.workload.Name)
+	if err := t.life.reader.prepare(ctx); err != nil {
+		return err
 	}
 	if !fromStart {
 		if err := t.recorder.sync(); err != nil {
@@ -82,7 +91,8 @@ func (t *CrashTest) start(ctx context.Context, fromStart bool) error {
 		return err
 	}
 	t.Ready = c.rec.elapsed()
-	if !isRecording {
+	t.life.createClients(ctx)
+	if !isRecording && t.options.Trial == nil {
 		if err := record(); err != nil {
 			return err
 		}
@@ -97,69 +107,12 @@ func (t *CrashTest) Observe(observer func(operation, file string)) { t.model.Obs
 func (t *CrashTest) HasRoom(maxBytes int64) bool { return t.recorder.hasRoom(maxBytes) }
 
 // Elapsed returns the time on the clock of the recording.
-func (t *CrashTest) Elapsed() time.Duration { return drive.Now() - t.origin }
+func (t *CrashTest) Elapsed() time.Duration { return time.Since(t.began) }
 
 // ActionTarget returns the node for the actions of its system.
 func (t *CrashTest) ActionTarget() system.ActionTarget {
 	n := t.cycle.nodes.node(0)
 	return system.ActionTarget{Server: t.cycle.plan.server, Node: n.Config(), Nodes: t.cycle.nodes.configs(), Run: n.Run}
-}
-
-// batchPerClient is the number of operations between two decisions to go on.
-const batchPerClient = 10
-
-// Run runs the workload without a fault. The first operations get slow flushes. Further ones follow at full speed while a function,
-// which gets their number so far, asks for more.
-func (t *CrashTest) Run(ctx context.Context, first int, wantsMore func(done int) bool) error {
-	c := t.cycle
-	ctx, release := c.rec.interruptible(ctx)
-	defer release()
-	speedUp, err := t.recorder.delayFlushes()
-	if err != nil {
-		return err
-	}
-	defer t.recorder.watch(ctx)()
-	c.load.createClients(ctx)
-	total := c.plan.settings.Writes
-	done := 0
-	runAtLeast := func(operations int) {
-		parts := max(1, total/operations)
-		c.load.clients.Next(parts).Run(ctx, 0)
-		done += (total + parts - 1) / parts
-	}
-	runAtLeast(first)
-	err = speedUp()
-	for done < total && ctx.Err() == nil && c.nodes.isRunning(0) && wantsMore(done) {
-		runAtLeast(batchPerClient * c.plan.settings.clients())
-	}
-	c.load.recordOperations()
-	return errors.Join(context.Cause(ctx), err)
-}
-
-// EndRecording completes the Recording, and kills the node.
-func (t *CrashTest) EndRecording(ctx context.Context) error {
-	h := &t.cycle.rec.history
-	t.History = *h
-	err := t.recorder.end(&t.Recording, func() error { return t.stop(ctx) })
-	t.model.Close()
-	t.hasRecorded = true
-	for _, e := range h.Exits[max(0, len(h.Exits)-1):] { // the kill may have met a process that was just ending
-		if !e.Expected || strings.HasPrefix(e.Status, "exit status") && e.Status != "exit status 137" {
-			return fmt.Errorf("the node ended during the workload, without a fault: %s", strings.TrimSpace(e.Status+" "+e.Message))
-		}
-	}
-	return err
-}
-
-// stop kills the node, and moves its exits and the new lines of its log into the history.
-func (t *CrashTest) stop(ctx context.Context) error {
-	c := t.cycle
-	n := c.nodes.node(0)
-	if err := n.Kill(context.WithoutCancel(ctx)); err != nil {
-		return err
-	}
-	c.nodes.recordExits()
-	return c.logs.scan(0, n)
 }
 
 // Close removes the node.
@@ -172,13 +125,16 @@ func (t *CrashTest) Close(ctx context.Context) error {
 	return c.deployment.cleanup.run(ctx)
 }
 
-// Crash is the result of one power cut.
+// Crash is the result of one crash point.
 type Crash struct {
-	Verdict      metrics.Verdict
-	Findings     []metrics.Finding // that decide it, the most important one first
-	Acknowledged int               // writes that had to survive
-	Loss         drive.Loss
-	Log          []byte // of the restart, unless it has passed
+	Verdict         metrics.Verdict
+	Findings        []metrics.Finding // that decide it, the most important one first
+	Acknowledged    int               // writes that had to survive
+	LacksOperations bool              // of an application
+	Ending          string            // the fault that has ended the control of a trial
+	HasExited       bool              // at the error of a trial
+	Loss            drive.Loss
+	Log             []byte // of the restart, unless it has passed
 
 	Unsynced        []history.UnsyncedFile // of a point that fails
 	TornAppends     []string               // the files
@@ -193,14 +149,22 @@ type Crash struct {
 	firstLog string // the beginning of the log before any crash
 }
 
-// Check cuts the power just before a flush ends, restarts the node, and judges what it has. After a failure with a torn append, it checks
+// Check restarts the node on what a crash at a moment leaves, and judges what it has. After a failure with a torn append, it checks
 // the same point without that.
-func (t *CrashTest) Check(ctx context.Context, flush int, cut durable.Cut) (Crash, error) {
-	state, err := t.recorder.load(&t.Recording, flush, cut)
+func (t *CrashTest) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash, error) {
+	state, err := t.recorder.load(&t.Recording, m, cut)
 	if err != nil {
 		return Crash{}, err
 	}
-	crash, err := t.restart(ctx, flush, state.loss)
+	restart := func() (Crash, error) {
+		h := t.until(m.At)
+		if fault := m.Fault(cut.State); fault != stopFault {
+			addCrash(&h, fault, m.At, t.IsModelled(), t.Limit())
+		}
+		return t.restart(ctx, h, m.At, t.cycle.logs.scanned[0])
+	}
+	crash, err := restart()
+	crash.Loss = state.loss
 	crash.TornAppends = state.tornAppends
 	if err != nil || crash.Verdict != metrics.Fail {
 		return crash, err
@@ -211,39 +175,36 @@ func (t *CrashTest) Check(ctx context.Context, flush int, cut durable.Cut) (Cras
 	if err := state.loadWholeAppends(); err != nil {
 		return crash, err
 	}
-	whole, err := t.restart(ctx, flush, drive.Loss{})
+	whole, err := restart()
 	crash.NeedsTornAppend = whole.Verdict == metrics.Pass
 	return crash, err
 }
 
-// restart starts the node on the mounted disk, and judges it by the history up to a flush.
-func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Crash, error) {
+// restart starts the node on the mounted disk, and judges it by the history up to its crash. The result has the log from an offset on.
+func (t *CrashTest) restart(ctx context.Context, h history.History, at time.Duration, logStart int64) (Crash, error) {
 	c := t.cycle
-	at := t.FlushTime(flush)
 	ctx, release := c.rec.interruptible(ctx)
 	defer release()
-	c.rec.rewind(t.until(at), at+time.Millisecond) // the history goes on after the cut
-	logStart := c.logs.scanned[0]
-	if len(c.nodes.node(0).Exits()) <= 1 {
-		t.healthyLog = logStart
+	for i := range h.FaultWindows {
+		h.FaultWindows[i].ID = WindowID(c.plan.number, i)
 	}
+	c.rec.rewind(h, at+time.Millisecond) // the history goes on after the cut
 	if err := c.restarter.restartTogether(ctx, []int{0}); err != nil {
 		return Crash{}, err
 	}
 	unreadable := ""
 	if c.nodes.isRunning(0) && at >= t.Ready { // before, the set-up that reads need may be missing
-		unreadable = t.read(ctx)
+		unreadable = t.life.reader.read(ctx, t.began.Add(at))
 	}
 	if store, ok := c.plan.server.(cluster.Inspector); ok && c.nodes.isRunning(0) {
 		c.inspector.checkIntegrity(ctx, store)
 	}
-	if err := errors.Join(t.stop(ctx), context.Cause(ctx)); err != nil {
+	if err := errors.Join(t.life.kill(ctx), context.Cause(ctx)); err != nil {
 		return Crash{}, err
 	}
 	crash := t.judge(unreadable)
-	crash.Loss = loss
 	if unreadable != "" {
-		crash.addOutage(t.reading, c.plan.settings.recoveryLimit())
+		crash.addOutage(t.life.reader.reading, c.plan.settings.recoveryLimit())
 	}
 	if crash.Verdict == metrics.Pass {
 		return crash, nil
@@ -260,75 +221,16 @@ func (t *CrashTest) restart(ctx context.Context, flush int, loss drive.Loss) (Cr
 	return crash, err
 }
 
-// until returns the history of a cycle whose power is cut at a time.
-func (t *CrashTest) until(at time.Duration) history.History {
-	recorded := &t.History
-	h := history.History{
-		Expectations: recorded.Expectations, Namespace: recorded.Namespace, OtherNamespaces: recorded.OtherNamespaces, Checkers: recorded.Checkers,
-		Exits: []history.Exit{{At: at, Expected: true, Status: "signal: killed"}},
-		FaultWindows: []history.FaultWindow{{
-			ID: "f-0001", Fault: "power_cut", Nodes: []int{0}, Killed: true, Effective: true, Facts: map[string]int64{history.DisksCut: 1},
-			InjectStarted: at, ActiveFrom: at, HealStarted: at, Healed: at,
-		}},
-	}
-	if t.IsModelled() {
-		h.FaultWindows[0].Facts[history.DisksModelled] = 1
-		h.FaultWindows[0].Limit = t.Limit()
-	}
-	h.UnrecognizedMiss = recorded.UnrecognizedMiss
-	h.Expectations.Control = false
-	h.Expectations.ProbeRate = 0
-	h.Expectations.MaxRecovery = 0
-	for _, op := range recorded.Operations {
-		if op.Returned > at {
-			op.Returned = at
-			op.Outcome = history.Unknown
-			op.NotFound = false
-			op.Mismatch = false
-			op.Code = 0
-			op.ID = ""
-			op.Sent = min(op.Sent, at)
-		}
-		if op.Invoked <= at {
-			h.Operations = append(h.Operations, op)
-		}
-	}
-	h.Expectations.Writes = h.Planned()
-	h.Observations = slices.DeleteFunc(slices.Clone(recorded.Observations), func(o history.Observation) bool { return o.Ended > at })
-	return h
-}
-
-// read reads the restarted node as soon as it answers. It returns why it does not, or "".
-func (t *CrashTest) read(ctx context.Context) (problem string) {
-	c := t.cycle
-	limit := c.plan.settings.RestartLimit()
-	limited, cancel := context.WithTimeout(ctx, limit+limit/10) // an outage must outlast the allowance of the checkers
-	defer cancel()
-	var readings []history.Observation
-	t.reading = history.LivenessWait{Operation: "read_all", From: c.rec.elapsed()}
-	poll(limited, func(int) bool {
-		t.reading.Attempts = append(t.reading.Attempts, c.rec.elapsed())
-		readings = c.observer.read(ctx, history.AtFinal, []int{0})
-		problem = ""
-		for _, o := range readings {
-			problem = cmp.Or(problem, o.Error)
-		}
-		return problem == "" || !c.nodes.isRunning(0)
-	})
-	t.reading.Until = c.rec.elapsed()
-	t.reading.Error = problem
-	c.rec.addObservations(readings...)
-	return problem
-}
-
 // judge ignores findings that lack evidence, because early crash points have no acknowledged write yet.
 func (t *CrashTest) judge(unreadable string) Crash {
 	h := &t.cycle.rec.history
 	_, findings := check.EvaluateWith(t.cycle.plan.checkers, h)
 	findings = slices.DeleteFunc(findings, func(f metrics.Finding) bool {
-		return !f.Gating || f.Verdict != metrics.Fail && f.Verdict != metrics.Error
+		isInvariant := slices.ContainsFunc(h.Invariants, func(v history.Invariant) bool { return v.Name == f.Checker })
+		isUndecided := isInvariant && f.Verdict == metrics.Inconclusive && unreadable == ""
+		return !f.Gating || f.Verdict != metrics.Fail && f.Verdict != metrics.Error && !isUndecided
 	})
-	if restart := h.Restarts[0]; restart.Ready == history.Never && len(findings) == 0 {
+	if restart := h.Restarts[len(h.Restarts)-1]; restart.Ready == history.Never && len(findings) == 0 {
 		unreadable = restart.Error
 	}
 	if unreadable != "" && len(findings) == 0 {
@@ -341,8 +243,14 @@ func (t *CrashTest) judge(unreadable string) Crash {
 	if len(findings) == 0 {
 		crash.Verdict = metrics.Pass
 	}
-	if h.Expectations.Guarantees.Durable {
+	if h.Expectations.Guarantees.Durable && h.HasRows() {
 		crash.Acknowledged = len(h.MustSurvive())
+	}
+	for _, v := range h.Invariants {
+		if n := len(v.Evaluations); n > 0 && v.Each != "" {
+			crash.Acknowledged = max(crash.Acknowledged, v.Evaluations[n-1].Checked)
+			crash.LacksOperations = crash.LacksOperations || v.Evaluations[n-1].Missing != nil && crash.Verdict == metrics.Fail
+		}
 	}
 	return crash
 }

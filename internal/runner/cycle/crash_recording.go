@@ -2,13 +2,13 @@ package cycle
 
 import (
 	"context"
-	"errors"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/diskcalls"
 	"chaosctl/internal/sys/durable"
@@ -25,6 +25,7 @@ type Recording struct {
 	Model   durable.Recording // empty if the drive has
 	History history.History
 	Ready   time.Duration // when the node had acknowledged its first write
+	Life
 }
 
 // IsModelled reports whether the model has recorded.
@@ -67,9 +68,12 @@ type diskRecorder interface {
 	// watch runs beside the workload.
 	watch(ctx context.Context) (stop func())
 	hasRoom(maxBytes int64) bool
-	// end completes a recording, and calls kill.
-	end(r *Recording, kill func() error) error
-	load(r *Recording, flush int, cut durable.Cut) (crashState, error)
+	// mark returns the present moment, at which a thread is about to make a call. It has no states if none can be loaded.
+	mark(thread int) durable.Flush
+	// save fills in a recording as far as a later GapError leaves it valid, and end completes it. The node must be down for both.
+	save(r *Recording) error
+	end(r *Recording) error
+	load(r *Recording, at Moment, cut durable.Cut) (crashState, error)
 }
 
 // crashState describes the disk after a power cut. Calling its functions may reload the disk.
@@ -110,24 +114,31 @@ func (m *modelRecorder) hasRoom(maxBytes int64) bool {
 	return m.model.RecordedBytes() < maxBytes && m.model.Blindness() == ""
 }
 
-func (m *modelRecorder) end(r *Recording, kill func() error) error {
-	err := kill()
-	r.Model = m.model.EndRecording()
+func (m *modelRecorder) mark(thread int) durable.Flush { return m.model.Mark(thread) }
+
+func (m *modelRecorder) save(r *Recording) error {
+	r.Model = m.model.Recorded()
 	if r.Model.Gap != "" {
-		err = errors.Join(err, &GapError{r.Model.Gap})
+		return &GapError{r.Model.Gap}
 	}
-	return err
+	return nil
 }
 
-func (m *modelRecorder) load(r *Recording, flush int, cut durable.Cut) (crashState, error) {
-	loss, err := r.Model.Load(m.dir, flush, cut)
+func (m *modelRecorder) end(r *Recording) error { return m.save(r) }
+
+func (m *modelRecorder) load(r *Recording, at Moment, cut durable.Cut) (crashState, error) {
+	flush := r.Model.Flushes[at.Flush]
+	if at.IsMark {
+		flush = durable.Flush{Events: at.Events}
+	}
+	loss, err := r.Model.LoadAt(m.dir, flush, cut)
 	return crashState{
 		loss:        drive.Loss{Kept: loss.SectorsKept, Lost: loss.SectorsLost},
 		tornAppends: loss.TornAppends,
 		unsynced:    func() ([]history.UnsyncedFile, error) { return loss.Unsynced(0), nil },
 		loadWholeAppends: func() error {
 			cut.TearsAppends = false
-			_, err := r.Model.Load(m.dir, flush, cut)
+			_, err := r.Model.LoadAt(m.dir, flush, cut)
 			return err
 		},
 	}, err
@@ -145,18 +156,44 @@ func (t *CrashTest) chooseRecorder(ctx context.Context) (follow func(*exec.Cmd) 
 		t.model.Blind("the drive records") // it only names the operations
 		t.recorder = &driveRecorder{disk: t.disk, origin: t.origin, files: fileSampler{disk: t.disk, elapsed: t.Elapsed}}
 	}
+	t.life = &lifeDriver{
+		cycle: t.cycle, recorder: t.recorder, log: calls.NewLog(dir, t.Elapsed), reader: &crashReader{cycle: t.cycle},
+		elapsed: t.Elapsed, maxGrace: t.options.MaxGrace, began: map[calls.Phase]time.Duration{},
+	}
 	if !programs.Has(ctx, diskcalls.Command) {
 		t.model.Blind("this executable cannot filter system calls")
 		return wrap
 	}
 	return func(cmd *exec.Cmd) error {
 		t.hook = nodes.harness.Hooks.Node(0, dir, func(change func(*exec.Cmd) error) { wrap = change })
-		if t.disk == nil {
-			t.hook.FollowAll(t.follow)
-		} else {
-			t.hook.FollowIfPossible(t.follow)
+		t.chooseCalls()
+		t.life.log.BeginRun()
+		err := wrap(cmd)
+		t.hook.Newest().Observe(t.life.observe)
+		return err
+	}
+}
+
+// chooseCalls sets the calls that the hook sees. On a drive, it must stay optional.
+func (t *CrashTest) chooseCalls() {
+	noDrive := func() diskcalls.Drive { return nil }
+	switch trial := t.options.Trial; {
+	case trial != nil:
+		t.hook.Include(filecall.Changes()...)
+		t.hook.Require(noDrive, filecall.Open, trial.Name)
+		if trial.IsOnModel {
+			t.hook.FollowAll(t.model.Follow)
 		}
-		return wrap(cmd)
+	case t.disk == nil:
+		t.hook.FollowAll(t.follow)
+		if t.options.SeesReads {
+			t.hook.Require(noDrive, filecall.Open, filecall.Read)
+		}
+	default:
+		t.hook.FollowIfPossible(t.follow)
+		if t.options.SeesReads {
+			t.hook.Include(filecall.Read)
+		}
 	}
 }
 

@@ -16,6 +16,9 @@ import (
 	"chaosctl/runner/event"
 )
 
+// ErrNoPoint says that a cycle has found nothing to check.
+var ErrNoPoint = errors.New("the recording has no such crash point")
+
 // CrashResult turns a crash point into the result of a cycle, and removes the cycle's files. The error says why the test ended early.
 func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, crash Crash, err error) Result {
 	p := r.plan(number, 1, nil)
@@ -28,6 +31,9 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 		result, err = crash.result(p, info)
 	case ctx.Err() == nil && p.isGenerated && hasGap:
 		result.Record = idleRecord(p, info, "no crash points: "+gap.Error())
+		err = nil
+	case ctx.Err() == nil && p.isGenerated && errors.Is(err, ErrNoPoint):
+		result.Record = idleRecord(p, info, "no crash points: the node made no such call on its files")
 		err = nil
 	case ctx.Err() == nil && p.isGenerated && !crash.HasStarted: // for example, the service needs several nodes
 		result.Record = idleRecord(p, info, fmt.Sprintf("no crash points, because one node alone did not serve: %.200v", err))
@@ -48,12 +54,27 @@ func (c *Crash) addOutage(w history.LivenessWait, limit time.Duration) {
 	c.history.Expectations.MaxRecovery = limit
 }
 
+// windowOfPoint returns the error, or else the last fault. It gets the id of the schedule's fault.
+func (c *Crash) windowOfPoint(cycle int) *history.FaultWindow {
+	windows := c.history.FaultWindows
+	i := slices.IndexFunc(windows, func(w history.FaultWindow) bool { return w.DiskFailed })
+	if i < 0 {
+		i = len(windows) - 1
+	}
+	windows[0].ID = windows[i].ID
+	windows[i].ID = WindowID(cycle, 0)
+	return &windows[i]
+}
+
 func (c *Crash) result(p *plan, info history.CycleInfo) (Result, error) {
-	window := &c.history.FaultWindows[0]
-	window.ID = WindowID(p.number, 0)
-	window.Fault = p.schedule.Faults()[0].String()
+	window := c.windowOfPoint(p.number)
+	if planned := p.schedule.Faults()[0]; planned.Spec.Name == window.Fault {
+		window.Fault = planned.String()
+	}
 	window.Point = c.Point
-	window.Unsynced = c.Unsynced
+	ending := &c.history.FaultWindows[len(c.history.FaultWindows)-1] // the same, unless it follows an error
+	ending.Point = c.Point
+	ending.Unsynced = c.Unsynced
 	c.history.Output = outputOfRestart(p.redactor.Text(string(c.Log)), c.firstLog, window.InjectStarted)
 	window.Facts["crash_points_checked"] = int64(c.Checked)
 	if c.NeedsTornAppend {

@@ -307,9 +307,9 @@ func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason st
 
 // StartCrashTest starts one node, whose directory is on the disk. The recording begins when the node
 // accepts writes, or with its process. The caller must call Close, also after an error.
-func (r *Runner) StartCrashTest(ctx context.Context, number int, disk *simdisk.Disk, fromStart bool) (*CrashTest, error) {
+func (r *Runner) StartCrashTest(ctx context.Context, number int, disk *simdisk.Disk, o CrashOptions) (*CrashTest, error) {
 	c := r.begin(number, 1)
-	t := &CrashTest{cycle: c, disk: disk, origin: drive.Now() - c.rec.elapsed()}
-	err := t.start(ctx, fromStart)
+	t := &CrashTest{cycle: c, disk: disk, options: o, began: c.rec.started, origin: drive.Now() - c.rec.elapsed()}
+	err := t.start(ctx)
 	return t, err
 }

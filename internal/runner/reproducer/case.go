@@ -26,6 +26,7 @@ type Case struct {
 	CrashPoints     time.Duration
 	Record          time.Duration
 	IncludeStart    bool
+	Errors          bool
 	Allowance       time.Duration
 	Rounds          []schedule.Round // none is empty, and each has a start for every fault
 
@@ -40,7 +41,7 @@ func NewCase(s schedule.Schedule, campaign cycle.Settings) Case {
 		Nodes: own.Nodes, Quorum: own.Quorum,
 		Writes: own.Writes, Clients: min(own.Concurrency, own.Writes), Workload: own.Workload,
 		Watch: s.Watch, Load: s.Load, Allowance: s.Allowance, Burst: s.Burst, Rounds: s.Rounds,
-		CrashPoints: s.CrashPoints, Record: s.Record, IncludeStart: s.IncludeStart,
+		CrashPoints: s.CrashPoints, Record: s.Record, IncludeStart: s.IncludeStart, Errors: s.Errors,
 	}.Clone()
 }
 
@@ -85,7 +86,7 @@ func (c Case) Replacing(replace func(position int, f fault.Fault) fault.Fault) C
 func (c Case) Schedule() schedule.Schedule {
 	s := schedule.Schedule{Rounds: c.Rounds, Options: schedule.Options{
 		Watch: c.Watch, Load: c.Load, Allowance: c.Allowance, Burst: c.Burst,
-		CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart,
+		CrashPoints: c.CrashPoints, Record: c.Record, IncludeStart: c.IncludeStart, Errors: c.Errors,
 	}}
 	if len(s.Rounds) == 0 {
 		s.Rounds = []schedule.Round{{}}

@@ -32,6 +32,9 @@ func (y Cycle) Planned(kinds []fault.Kind, campaign cycle.Settings) (Case, error
 	if err != nil {
 		return Case{}, err
 	}
+	if s.CrashPoints > 0 {
+		return y.atFailedPoint(kinds, NewCase(s, campaign)), nil
+	}
 	return NewCase(s, campaign).Replacing(func(position int, f fault.Fault) fault.Fault {
 		w := y.window(position)
 		f.Duration = max(f.Duration, w.Planned) // a later attempt holds it longer

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,12 +22,14 @@ type Options struct {
 	Workload string
 	Watch    time.Duration // how long the nodes are watched after they agree
 	Load     time.Duration // how long the clients run at least in each round
-	// CrashPoints is the time in which the cycle records one node, and repeats its power cut at the flushes of that recording.
+	// CrashPoints is the time in which the cycle records one node, and repeats its fault at the calls of that recording.
 	CrashPoints time.Duration
-	// Record is how long a recording for AllCrashPoints waits for rare file operations. With 0, it has the planned writes.
+	// Record is how long a recording waits for rare file operations; see RecordingTime.
 	Record time.Duration
 	// IncludeStart adds the crash points of the node's first start.
 	IncludeStart bool
+	// Errors adds the points of ErrorPointFault to those of a crash.
+	Errors bool
 	// Allowance is added to the limits for recovering and settling.
 	Allowance time.Duration
 	// Burst is the number of changes with which each round begins. The clients send few requests between bursts.
@@ -59,9 +62,10 @@ func OptionsSpec() fault.Spec {
 		{Name: "watch", Range: "a duration up to 10m", Help: "how long the nodes are watched after they agree"},
 		{Name: "load", Range: "a duration up to 10m", Help: "how long the clients run at least in each round"},
 		{Name: "burst", Range: "a number from 1 to 20000", Help: "changes with which each round begins; few requests follow, except around faults"},
-		{Name: "crash_points", Range: "a duration up to 10m, or all", Help: "record one node, and repeat its power_cut at the flushes for this long"},
-		{Name: "record", Range: "a duration from 1s to 1h", Help: "with crash_points=all: how long the recording waits for rare file operations"},
+		{Name: "crash_points", Range: "a duration up to 10m, or all", Help: "record one node, and repeat the fault at its calls for this long"},
+		{Name: "record", Range: "a duration from 1s to 1h", Help: "with crash_points: how long the recording waits for rare file operations"},
 		{Name: "include_start", Range: "true or false", Help: "with crash_points: also cut the power during the first start"},
+		{Name: "errors", Range: "true or false", Help: "with crash_points: also make each distinct call fail once"},
 		{Name: "allowance", Range: "a duration up to 10m", Help: "more time to recover, in addition to --max-recovery and --settle-timeout"},
 	}}
 }
@@ -106,14 +110,20 @@ func readOptions(p *fault.Params) Options {
 	}
 	if p.Text("record") != "" {
 		o.Record = p.DurationWithin("record", time.Second, MaxRecord)
-		if o.CrashPoints != AllCrashPoints {
-			p.Reject("record", "needs crash_points=all")
+		if o.CrashPoints <= o.Record {
+			p.Reject("record", "needs crash_points=all, or a longer time there")
 		}
 	}
 	if p.Text("include_start") != "" {
 		o.IncludeStart = p.Bool("include_start")
 		if o.CrashPoints == 0 {
 			p.Reject("include_start", "needs crash_points")
+		}
+	}
+	if p.Text("errors") != "" {
+		o.Errors = p.Bool("errors")
+		if o.CrashPoints == 0 {
+			p.Reject("errors", "needs crash_points")
 		}
 	}
 	if p.Text("allowance") != "" {
@@ -149,6 +159,7 @@ func (o Options) String() string {
 	add("crash_points", "all", o.CrashPoints == AllCrashPoints)
 	add("record", o.Record, o.Record > 0)
 	add("include_start", o.IncludeStart, o.IncludeStart)
+	add("errors", o.Errors, o.Errors)
 	add("allowance", o.Allowance, o.Allowance > 0)
 	if len(set) == 0 {
 		return ""
@@ -156,14 +167,30 @@ func (o Options) String() string {
 	return optionsName + "(" + strings.Join(set, ",") + ")"
 }
 
-// CrashPointFault is the only fault of a schedule with Options.CrashPoints.
-const CrashPointFault = "power_cut"
+// recordingShare divides the time of a cycle with crash points. The checks get the rest.
+const recordingShare = 3
+
+// RecordingTime returns how long a recording waits for rare file operations. With 0, it has the planned writes.
+func (o Options) RecordingTime() time.Duration {
+	if o.Record > 0 || o.CrashPoints == AllCrashPoints {
+		return o.Record
+	}
+	return o.CrashPoints / recordingShare
+}
+
+// A schedule with Options.CrashPoints has one of these faults.
+const (
+	CrashPointFault = "power_cut" // its points include those of KillPointFault
+	KillPointFault  = "kill"
+	ErrorPointFault = "disk_error"
+)
 
 func (s Schedule) checkCrashPoints(nodes int) error {
 	faults := s.Faults()
-	isPlainCut := len(faults) == 1 && faults[0].Spec.Name == CrashPointFault && !s.IsTimed()
-	if s.CrashPoints > 0 && (!isPlainCut || nodes != 1) {
-		return s.problem("crash_points needs one node and one power cut without times, as in power_cut(torn=true) with(nodes=1,crash_points=30s)")
+	hasPoints := len(faults) == 1 && slices.Contains([]string{CrashPointFault, KillPointFault, ErrorPointFault}, faults[0].Spec.Name)
+	if s.CrashPoints > 0 && (!hasPoints || s.IsTimed() || nodes != 1) {
+		return s.problem("crash_points needs one node and one power cut, kill or disk error without times, " +
+			"as in power_cut(torn=true) with(nodes=1,crash_points=30s)")
 	}
 	return nil
 }

@@ -23,6 +23,8 @@ type Rule struct {
 	AwaitsSend   bool // calls count only once the node has sent something over the network
 	ReportsSend  bool // see ActiveRule.Sent
 	First, Count int  // a count of 0 has no limit
+	// When narrows the place further, unless it is nil. It must not use the Filter.
+	When func(seccomp.Call) bool
 
 	Errno   syscall.Errno // see filecall.Call.Errno
 	Delay   time.Duration
@@ -157,7 +159,7 @@ func (d *Filter) decide(decoder *filecall.Decoder, raw seccomp.Call) (decision s
 		d.logs.Synced(decoder.Dir(), call.Paths[0])
 	}
 	isData := !d.logs.Contains(decoder.Dir(), call.Paths[0])
-	applies := r != nil && r.selects(decoder, call)
+	applies := r != nil && r.selects(decoder, call) && (r.rule.When == nil || r.rule.When(raw))
 	if applies {
 		isNamed := r.rule.IsAimed() && r.rule.Files.Pattern != filecall.AnyFile
 		if r.isNextShort() && d.follower != nil { // this process may do a part of the write, before the call is admitted

@@ -46,7 +46,7 @@ func (c *call) sync() {
 	if c.extent.IsSync {
 		m.tape.previewWrite(c.file, c.extent, c.Thread)
 	}
-	m.tape.addFlush(c.file, m.flights)
+	m.tape.addFlush(c.file, c.Kind == filecall.Writes, m.flights)
 	switch {
 	case c.Kind == filecall.SyncsAll:
 		m.syncAll()

@@ -25,6 +25,7 @@ const (
 	WithMetadata               // names and truncations survive, but no unsynced data
 	WithLastWrite              // as WithMetadata, and the file that changed last was written back before the others
 	Torn                       // the seed decides about the metadata, and about each sector and each append
+	Killed                     // all that was written survives, because only the process ends
 )
 
 // Cut selects what survives.
@@ -84,6 +85,9 @@ type cutter struct {
 }
 
 func (m *Model) undo(cut Cut, paths map[identity][]string) (Loss, error) {
+	if cut.State == Killed {
+		return Loss{}, nil
+	}
 	c := &cutter{Cut: cut, inodes: m.inodes, random: rand.New(rand.NewPCG(cut.Seed, 0)), paths: paths}
 	c.keepsMetadata = cut.State != OnlySynced && (cut.State != Torn || c.random.IntN(2) == 0)
 	attributes := map[*inode]Attributes{} // restoring the contents sets the times

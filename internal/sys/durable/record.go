@@ -3,6 +3,7 @@ package durable
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -39,8 +40,44 @@ func (m *Model) RecordedBytes() int64 {
 	return m.tape.bytes - m.tape.startBytes
 }
 
-// EndRecording returns the recording. The node must have ended, so that the files can be compared with it.
+// markTries is how often Mark looks for a moment in which no file changes.
+const markTries = 3
+
+// Mark returns the present moment of the recording, at which a thread is about to make a call. Its first state is Killed.
+//
+// Other threads go on while the model reads the files, and no kill leaves a mix of two moments. So Mark reads them until two readings
+// agree. If none do, the result has no states.
+func (m *Model) Mark(thread int) Flush {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := m.tape
+	if r == nil || m.blindness != "" {
+		return Flush{}
+	}
+	m.land(thread)
+	r.capture(m.flights)
+	isChange := func(e Event) bool { return e.Kind != madeDurable && e.Kind != madePartlyDurable }
+	for range markTries {
+		before := len(r.Events)
+		r.capture(m.flights)
+		if !slices.ContainsFunc(r.Events[before:], isChange) {
+			return Flush{At: r.captureBegan, Events: len(r.Events), States: append([]State{Killed}, r.tree.states(noInode)...)}
+		}
+	}
+	return Flush{}
+}
+
+// EndRecording returns the result of Recorded, and records no more.
 func (m *Model) EndRecording() Recording {
+	recorded := m.Recorded()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.stopRecording()
+	return recorded
+}
+
+// Recorded returns the recording as if it ended now. The node must be down, so that the files can be compared with it.
+func (m *Model) Recorded() Recording {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.tape
@@ -49,7 +86,7 @@ func (m *Model) EndRecording() Recording {
 	}
 	m.landAll()
 	r.capture(nil)
-	r.addFlush(nil, nil)
+	end := Flush{At: r.clock(), Events: len(r.Events), States: r.tree.states(noInode)}
 	r.Gap = cmp.Or(m.blindness, r.Gap)
 	if r.Gap == "" {
 		r.Gap = r.compare(unix.AT_FDCWD, m.inodes.root(), 0)
@@ -57,8 +94,9 @@ func (m *Model) EndRecording() Recording {
 	if kept := m.ledger.keptFiles(m.files, listPaths(m.inodes)); r.Gap == "" && len(kept) > 0 {
 		r.Gap = "the disk model cannot explain or undo a change of " + kept[0]
 	}
-	m.stopRecording()
-	return r.Recording
+	recorded := r.Recording
+	recorded.Flushes = append(slices.Clip(r.Flushes), end)
+	return recorded
 }
 
 func (m *Model) stopRecording() {

@@ -247,21 +247,28 @@ func (r *recorder) previewWrite(file *inode, e filecall.Extent, thread int) {
 
 // addFlush follows a capture. Stores to a mapping go on during that, so its end is the time of the flush. But a write that syncs itself
 // can end and be acknowledged meanwhile.
-func (r *recorder) addFlush(syncing *inode, flights map[int]flight) {
+func (r *recorder) addFlush(syncing *inode, isWrite bool, flights map[int]flight) {
 	if r == nil {
 		return
 	}
+	flush := Flush{Call: filecall.Sync}
+	if isWrite {
+		flush.Call = filecall.Write
+	}
 	number := noInode
 	if syncing != nil {
+		flush.File = filecall.Pattern(r.inodes.relative(syncing.path()))
 		number = r.numberOf(syncing)
 	}
-	at := r.clock()
+	flush.At = r.clock()
 	for _, f := range flights {
 		if f.isSync() {
-			at = r.captureBegan
+			flush.At = r.captureBegan
 		}
 	}
-	r.Flushes = append(r.Flushes, Flush{At: at, Events: len(r.Events), States: r.tree.states(number)})
+	flush.Events = len(r.Events)
+	flush.States = r.tree.states(number)
+	r.Flushes = append(r.Flushes, flush)
 }
 
 func (r *recorder) syncFile(file *inode, pages pageRange) {

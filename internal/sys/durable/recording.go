@@ -22,11 +22,13 @@ type Recording struct {
 	Gap string
 }
 
-// Flush is the moment before a sync takes effect.
+// Flush is the moment before a sync takes effect, or one that Model.Mark returns.
 type Flush struct {
 	At     time.Duration
 	Events int     // that came before it
-	States []State // that differ from each other; the first one is OnlySynced
+	States []State // that differ from each other; at a sync, the first one is OnlySynced
+
+	Call, File string // a call of filecall, and a filecall.Pattern; empty if they are not known
 }
 
 // Event is one change of an inode.
@@ -219,7 +221,12 @@ var errDamaged = errors.New("the recording is damaged")
 
 // Load replaces the contents of a directory by what a power cut just before a flush, from 0, leaves.
 func (r Recording) Load(dir string, flush int, cut Cut) (Loss, error) {
-	t, err := r.replay(flush)
+	return r.LoadAt(dir, r.Flushes[flush], cut)
+}
+
+// LoadAt is Load for any moment of the recording.
+func (r Recording) LoadAt(dir string, at Flush, cut Cut) (Loss, error) {
+	t, err := r.replay(at.Events)
 	if err != nil {
 		return Loss{}, err
 	}
@@ -236,8 +243,7 @@ func (r Recording) Load(dir string, flush int, cut Cut) (Loss, error) {
 }
 
 // replay checks the events, because a recording may come from someone else.
-func (r Recording) replay(flush int) (*tree, error) {
-	count := r.Flushes[flush].Events
+func (r Recording) replay(count int) (*tree, error) {
 	if count < 0 || count > len(r.Events) || len(r.Inodes) == 0 || r.Inodes[0].kind() != unix.S_IFDIR {
 		return nil, errDamaged
 	}

@@ -1,4 +1,4 @@
-// Package crashpoints cuts the power of one node at the flushes of a recorded workload, and checks what it has afterwards.
+// Package crashpoints records the life of one node, gives it a crash or an error at its calls, and checks what it has afterwards.
 package crashpoints
 
 import (
@@ -36,6 +36,7 @@ type Task struct {
 	Campaign     runner.Campaign `json:"campaign"` // with one node and the fault none
 	IncludeStart bool            `json:"include_start,omitempty"`
 	TearsAppends bool            `json:"tears_appends,omitempty"`
+	Errors       bool            `json:"errors,omitempty"` // each distinct call also fails once
 	// For is how long the recording may wait for rare operations. With 0, it has the writes of the campaign, and all flushes are checked.
 	For time.Duration `json:"for_ns,omitempty"`
 
@@ -50,25 +51,21 @@ func (t Task) Course() runner.Course {
 	if t.TearsAppends {
 		cut = tearsAppends
 	}
-	options := schedule.Options{CrashPoints: schedule.AllCrashPoints, Record: t.For, IncludeStart: t.IncludeStart}
+	options := schedule.Options{CrashPoints: schedule.AllCrashPoints, Record: t.For, IncludeStart: t.IncludeStart, Errors: t.Errors}
 	return runner.Course{
 		Faults: []string{cut + " " + options.String()}, First: 1, Cycles: 1, Parallel: 1, FailFast: t.Campaign.FailFast,
 		Sweep: &runner.Sweep{Folder: t.Dir, IsRepeat: t.IsRepeat, Point: t.Point},
 	}
 }
 
-// recordingShare divides the time of a cycle. The checks get the rest.
-const recordingShare = 3
-
 // taskOf returns the task of a cycle. It reverses Task.Course.
 func taskOf(c runner.Campaign, r *cycle.Runner, number int) Task {
 	s := r.Schedule
-	t := Task{Campaign: c, For: s.Record, IncludeStart: s.IncludeStart, TearsAppends: strings.Contains(s.String(), "torn=appends")}
+	t := Task{Campaign: c, For: s.RecordingTime(), IncludeStart: s.IncludeStart, TearsAppends: strings.Contains(s.String(), "torn=appends")}
+	t.Errors = s.Errors || s.Faults()[0].Spec.Name == schedule.ErrorPointFault
 	t.Campaign.Settings = r.Settings
 	if s.CrashPoints == schedule.AllCrashPoints {
 		number-- // the first cycle has the seed of its campaign, with which stored recordings were torn
-	} else {
-		t.For = s.CrashPoints / recordingShare
 	}
 	t.Campaign.Seed += cycle.Seed(number) << 32
 	if c.Sweep != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk"
@@ -25,16 +25,18 @@ import (
 
 // crashCycle is a cycle whose schedule has crash points.
 type crashCycle struct {
-	task      Task
-	options   schedule.Options
-	isTorn    bool // the schedule has the torn points, too
-	actions   []system.Action
-	hasImages bool
-	hasPeers  bool   // in the other cycles of the campaign
-	sweep     *sweep // nil unless the campaign has runner.Sweep
+	task     Task
+	options  schedule.Options
+	fault    fault.Fault // of the schedule
+	service  system.Kind
+	hasPeers bool   // in the other cycles of the campaign
+	sweep    *sweep // nil unless the campaign has runner.Sweep
 
 	decisive      cycle.Crash
-	decisivePoint int
+	decisivePoint Point
+	trials        []Point   // that follow the points of the recording
+	isOver        bool      // a point has ended the cycle
+	deadline      time.Time // of a cycle that does not check all points
 	checked       int
 	hasStarted    bool
 	hasExited     bool // by itself
@@ -42,15 +44,15 @@ type crashCycle struct {
 }
 
 // RunCycle runs a cycle whose schedule has crash points. Its result is that of the first point that fails, or else of the first that
-// does not pass, or else of the latest one.
+// does not pass, or else of the one with the best evidence.
 func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number int) cycle.Result {
 	began := time.Now()
 	c := &crashCycle{
-		task: taskOf(plan.Campaign, r, number), options: r.Schedule.Options, actions: plan.Service.Actions,
-		isTorn: strings.Contains(r.Schedule.String(), "torn="), hasImages: len(plan.Service.Images) > 0, hasPeers: plan.Nodes > 1,
+		task: taskOf(plan.Campaign, r, number), options: r.Schedule.Options, service: plan.Service,
+		fault: r.Schedule.Faults()[0], hasPeers: plan.Nodes > 1,
 	}
 	own := *r
-	own.Settings.Writes = c.task.plannedWrites(plan.Service)
+	own.Settings.Writes = c.task.firstWrites(plan.Service)
 	node := own
 	if c.checksAll() { // the workload follows the schedule's text, and must be the same for each use of a stored recording
 		node.Schedule, _ = schedule.Parse(nil, "none")
@@ -60,6 +62,13 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 		node.WorkDir = c.sweep.workDir(plan.Place)
 	}
 	err := c.run(ctx, &node, number)
+	if err == nil && c.decisive.Verdict != metrics.Fail { // each trial ends with a crash or a stop, and would only show that bug again
+		live := liveChecker{task: c.task, service: c.service, runner: &node, number: number, options: c.testOptions(), skips: map[reaction]error{}}
+		err = c.checkPoints(ctx, c.trials, c.deadline, live.check)
+	}
+	if err == nil && c.checked == 0 {
+		err = cycle.ErrNoPoint
+	}
 	c.decisive.Checked = c.checked
 	c.decisive.HasStarted = c.hasStarted
 	result := own.CrashResult(ctx, number, began, c.decisive, err)
@@ -86,7 +95,16 @@ func outsideNotes(ctx context.Context, control cycle.Runner) []string {
 
 func (c *crashCycle) checksAll() bool { return c.options.CrashPoints == schedule.AllCrashPoints }
 
-// run prefers the model, which has the states of more file systems. It cannot rebuild the overlay of an image.
+func (c *crashCycle) testOptions() cycle.CrashOptions {
+	o := cycle.CrashOptions{FromStart: c.task.IncludeStart, SeesReads: c.task.Errors}
+	if !c.checksAll() {
+		o.MaxGrace = max(c.task.For, time.Second)
+	}
+	return o
+}
+
+// run checks the points of a recording. It prefers the model, which has the states of more file systems.
+// That cannot rebuild the overlay of an image.
 func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err error) {
 	var stored *recording
 	if c.task.IsRepeat {
@@ -94,11 +112,15 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 			return err
 		}
 	}
+	if stored == nil || stored.hasPhases() {
+		r.Settings.Concurrency = min(r.Settings.Concurrency, r.Settings.Writes)
+		r.Settings.Writes += laterWrites(r.Settings.Writes)
+	}
 	mayUseDrive := (stored == nil || !stored.IsModelled()) && fault.CheckSimulatedDisks(ctx) == nil
 	switch {
 	case stored != nil && !stored.IsModelled():
 		err = &cycle.GapError{Reason: "the recording is one of a drive"}
-	case c.hasImages:
+	case len(c.service.Images) > 0:
 		err = &cycle.GapError{Reason: "the node runs an image"}
 	case r.Disk == history.DriveDisk && mayUseDrive:
 		err = &cycle.GapError{Reason: "the failure is one of a drive"}
@@ -150,7 +172,7 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 	if err := os.MkdirAll(nodeDir(r, number), 0o755); err != nil {
 		return err
 	}
-	test, err := r.StartCrashTest(ctx, number, disk, c.task.IncludeStart)
+	test, err := r.StartCrashTest(ctx, number, disk, c.testOptions())
 	defer func() {
 		c.hasExited = test.HasExited()
 		c.hasLeftovers = test.HasLeftovers()
@@ -163,66 +185,104 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 		return err
 	}
 	c.hasStarted = true
-	var recorded recording
-	if stored != nil {
-		recorded = *stored
-		err = c.task.restore(ctx, test, recorded)
-	} else {
-		recorded, err = (&recorder{task: c.task, test: test, actions: c.actions}).record(ctx)
-	}
-	if err == nil && c.sweep != nil {
-		err = c.sweep.begin(recorded, test.Limit())
-	}
+	points, err := c.prepare(ctx, test, stored)
 	if err != nil {
 		return err
 	}
-	return c.checkPoints(ctx, test, c.choosePoints(recorded))
+	var deadline time.Time
+	if !c.checksAll() {
+		left := c.options.CrashPoints - c.task.For
+		c.deadline = time.Now().Add(left)
+		deadline = c.deadline
+		if len(c.trials) > 0 {
+			deadline = deadline.Add(-left / 2)
+		}
+	}
+	return c.checkPoints(ctx, points, deadline, func(ctx context.Context, p Point) (cycle.Crash, error) { return c.task.check(ctx, test, p) })
+}
+
+// prepare gives a test its recording, chooses the trials, and returns the other points. An application is always recorded anew: to read
+// its operations back, the clients need the ids and the sessions that it has given them.
+func (c *crashCycle) prepare(ctx context.Context, test *cycle.CrashTest, stored *recording) (points []Point, err error) {
+	var recorded recording
+	if stored != nil && !c.task.isApplication() {
+		recorded = *stored
+		err = restore(ctx, test, recorded)
+	} else {
+		recorded, err = (&recorder{task: c.task, test: test, service: c.service}).record(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	numbered := recorded
+	if stored != nil && c.task.Point > 0 {
+		numbered = *stored
+	}
+	points = c.choosePoints(numbered)
+	if c.task.isApplication() && c.task.Point > 0 && len(points) > 0 {
+		points = recorded.counterpart(points[0], numbered)
+	}
+	c.trials = c.chooseTrials(numbered)
+	if c.sweep != nil {
+		err = c.sweep.begin(numbered, len(c.trials), test.Limit())
+	}
+	return points, err
+}
+
+// isUnwanted reports whether the schedule or the task leaves a point out.
+func (c *crashCycle) isUnwanted(p Point) bool {
+	switch kind := c.fault.Spec.Name; {
+	case c.task.Point > 0:
+		return p.Number != c.task.Point
+	case p.Fault == schedule.CrashPointFault:
+		return kind != p.Fault || p.IsTorn && !strings.Contains(c.fault.String(), "torn=")
+	default:
+		return kind == schedule.ErrorPointFault && kind != p.Fault
+	}
 }
 
 func (c *crashCycle) choosePoints(recorded recording) []Point {
 	isSampled := c.task.For > 0
-	points := slices.DeleteFunc(recorded.list(isSampled), func(p Point) bool { return p.IsTorn && !c.isTorn })
+	points := slices.DeleteFunc(recorded.list(isSampled), c.isUnwanted)
 	switch {
-	case c.task.Point > 0:
-		return slices.DeleteFunc(points, func(p Point) bool { return p.Number != c.task.Point })
 	case !c.checksAll():
 		return drawPoints(points, uint64(c.task.Campaign.Seed))
 	case isSampled:
-		return rareFirst(points)
+		return byDistinctCall(points)
 	}
 	return points
 }
 
-// drawPoints begins with a plain power cut at the end of the recording. The others follow in a random order, because the time rarely
-// suffices for all.
-func drawPoints(points []Point, seed uint64) []Point {
-	end := slices.IndexFunc(points, func(p Point) bool { return p.IsEnd })
-	if end < 0 {
-		return nil
+func (c *crashCycle) chooseTrials(recorded recording) []Point {
+	points := aimedBy(c.fault.Brief(), slices.DeleteFunc(recorded.trials(c.task), c.isUnwanted))
+	if c.checksAll() {
+		return affordable(orderTrials(points))
 	}
-	first := points[end]
-	others := slices.Delete(points, end, end+1)
-	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-	return append([]Point{first}, rareFirst(others)...)
+	return orderTrials(shuffled(points, uint64(c.task.Campaign.Seed)))
 }
 
-func (c *crashCycle) checkPoints(ctx context.Context, test *cycle.CrashTest, points []Point) error {
-	if len(points) == 0 {
-		return errors.New("the recording has no such crash point")
-	}
-	began := time.Now()
+// checkPoints begins no further point after a deadline, unless that is zero.
+func (c *crashCycle) checkPoints(ctx context.Context, points []Point, deadline time.Time, check func(context.Context, Point) (cycle.Crash, error)) error {
 	for _, p := range points {
-		pointBegan := time.Now()
-		crash, err := c.task.check(ctx, test, p)
-		if err != nil {
+		began := time.Now()
+		if c.isOver || c.checked > 0 && !deadline.IsZero() && began.After(deadline) {
+			break
+		}
+		crash, err := check(ctx, p)
+		switch {
+		case c.task.Point == 0 && (errors.Is(err, cycle.ErrNotReached) || errors.Is(err, errRedundant)):
+			p.Skipped = err.Error()
+		case err != nil:
 			return fmt.Errorf("crash point %d: %w", p.Number, err)
+		default:
+			p = p.withEnding(crash.Ending)
+			c.add(p, crash)
+			c.isOver = c.endsAt(crash.Verdict)
 		}
-		c.add(p, crash)
 		if c.sweep != nil {
-			err = c.sweep.report(p, crash, time.Since(pointBegan))
-		}
-		if err != nil || c.endsAt(crash.Verdict) || time.Since(began) > c.options.CrashPoints-c.task.For {
-			return err
+			if err := c.sweep.report(p, crash, time.Since(began)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -236,18 +296,28 @@ func (c *crashCycle) endsAt(v metrics.Verdict) bool {
 	return v == metrics.Fail && (c.sweep == nil || c.task.Campaign.FailFast)
 }
 
-// add keeps a point if it decides the cycle so far. Of the points that pass, the latest one has the most acknowledged writes.
+// add keeps a point if it decides the cycle so far.
 func (c *crashCycle) add(p Point, crash cycle.Crash) {
 	c.checked++
 	isWorse := metrics.Merge(c.decisive.Verdict, crash.Verdict) != c.decisive.Verdict
-	isLaterPass := c.decisive.Verdict == metrics.Pass && p.Number > c.decisivePoint
-	if c.checked == 1 || isWorse || isLaterPass {
+	p.Acknowledged = crash.Acknowledged
+	isBetterPass := c.decisive.Verdict == metrics.Pass && slices.Compare(c.evidence(p), c.evidence(c.decisivePoint)) > 0
+	if c.checked == 1 || isWorse || isBetterPass {
 		c.decisive = crash
 		c.decisive.Point = "crash " + p.String()
-		c.decisivePoint = p.Number
+		c.decisivePoint = p
+	}
+}
+
+// evidence ranks the points that pass. The best one has the fault of the schedule, a power cut, no earlier fault, and many writes.
+func (c *crashCycle) evidence(p Point) []int {
+	rank := map[bool]int{true: 1}
+	return []int{
+		rank[p.Fault == c.fault.Spec.Name], rank[p.Acknowledged > 0], rank[p.trial != nil && p.trial.CutsPower], rank[p.Phase == calls.Load],
+		p.Acknowledged, p.Number,
 	}
 }
 
 func (t Task) check(ctx context.Context, test *cycle.CrashTest, p Point) (cycle.Crash, error) {
-	return test.Check(ctx, p.Flush-1, durable.Cut{State: p.state, TearsAppends: t.TearsAppends, Seed: uint64(t.Campaign.Seed) + uint64(p.Number)})
+	return test.Check(ctx, p.moment, durable.Cut{State: p.state, TearsAppends: t.TearsAppends, Seed: uint64(t.Campaign.Seed) + uint64(p.Number)})
 }

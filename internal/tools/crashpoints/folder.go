@@ -38,6 +38,7 @@ type storedRecording struct {
 	Ready      time.Duration
 	Operations []timedOperation
 	Model      durable.Recording
+	Life       cycle.Life
 }
 
 // KeepsRecording reports whether the run can be repeated. A disk image cannot be redacted, so a run with secrets stores none.
@@ -87,14 +88,14 @@ func writeRecording(dir string, r recording) error {
 		return err
 	}
 	packed, _ := gzip.NewWriterLevel(file, gzip.BestSpeed) // the level is valid
-	stored := storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations, r.Model}
+	stored := storedRecording{r.Disk, encoded.Bytes(), r.Ready, r.Operations, r.Model, r.Life}
 	return errors.Join(gob.NewEncoder(packed).Encode(stored), packed.Close(), file.Close())
 }
 
 // restore gives a test the stored recording. The workload runs again, so that the adapter learns the keys.
-func (t Task) restore(ctx context.Context, test *cycle.CrashTest, recorded recording) error {
-	err := test.Run(ctx, t.Campaign.Writes, func(done int) bool { return done < len(recorded.History.Operations) })
-	err = errors.Join(err, test.EndRecording(ctx))
+func restore(ctx context.Context, test *cycle.CrashTest, recorded recording) error {
+	load := cycle.Load{Most: len(recorded.History.Operations), WantsMore: func(int) bool { return true }}
+	err := test.Record(ctx, load, func(int) *cycle.Load { return nil })
 	test.Recording = recorded.Recording
 	return err
 }
@@ -119,6 +120,7 @@ func readRecording(dir string) (*recording, error) {
 	}
 	r.Disk = stored.Disk
 	r.Model = stored.Model
+	r.Life = stored.Life
 	r.Ready = stored.Ready
 	r.Operations = stored.Operations
 	return r, nil

@@ -5,13 +5,16 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"chaosctl/internal/runner/cycle/calls"
 )
 
 // Numbers of the flushes that are checked in a long recording, besides those of the start.
 const (
-	maxFlushes    = 200
-	maxNearRare   = 140
-	spreadFlushes = 10
+	maxFlushes     = 200
+	maxNearRare    = 140
+	spreadFlushes  = 10
+	flushesPerCall = 6 // the first ones of each distinct call, in addition to maxFlushes
 
 	// An operation reaches the drive with a later sync, and the write that suffers from it may be the one after that.
 	flushesBefore = 2
@@ -19,35 +22,45 @@ const (
 	flushesDuring = 16
 )
 
-// list returns a point for each state of each selected flush, and of the end of the recording.
+// list returns a point for each state of each mark, of each selected flush, and of the end of the recording.
 func (r recording) list(isSampled bool) []Point {
 	near := r.nearRare()
 	sample := r.sample(near)
+	flushes := map[calls.Call]int{}
 	var points []Point
-	for i := range r.FlushCount() {
-		p := Point{Flush: i + 1, IsEnd: i+1 == r.FlushCount(), IsStart: r.FlushTime(i) < r.Ready, Near: near[i]}
-		if isSampled && !sample[i] && !p.IsStart {
+	for _, m := range r.Moments() {
+		if !m.IsMark {
+			flushes[m.Call]++
+		}
+		isEarly := r.hasPhases() && flushes[m.Call] <= flushesPerCall && len(flushes) <= maxFlushes
+		if isSampled && !sample[m.Flush] && !m.IsMark && m.Phase != calls.Start && !isEarly {
 			continue
 		}
-		for _, state := range r.States(i) {
+		for _, state := range m.States {
+			p := pointAt(m, state)
 			p.Number = len(points) + 1
-			points = append(points, p.withState(state))
+			p.Near = near[m.Flush]
+			points = append(points, p)
 		}
 	}
 	return points
 }
 
-// rareFirst puts the points first that are most likely to fail.
-func rareFirst(points []Point) []Point {
-	var rare, others []Point
-	for _, p := range points {
-		if p.IsStart || p.Near != "" {
-			rare = append(rare, p)
-		} else {
-			others = append(others, p)
-		}
+// hasPhases is false for a recording of a release up to 0.6.0.
+func (r recording) hasPhases() bool { return len(r.Began) > 0 }
+
+// counterpart returns a point of another recording with the moment that plays the same part in this one, or no point.
+func (r recording) counterpart(p Point, of recording) []Point {
+	differs := func(other Point) bool {
+		return other.call() != p.call() || other.state != p.state || other.IsEnd != p.IsEnd
 	}
-	return append(rare, others...)
+	position := slices.IndexFunc(slices.DeleteFunc(of.list(false), differs), func(other Point) bool { return other.moment.At == p.moment.At })
+	similar := slices.DeleteFunc(r.list(false), differs)
+	if len(similar) == 0 {
+		return nil
+	}
+	p.moment = similar[min(position, len(similar)-1)].moment
+	return []Point{p}
 }
 
 // sample selects the flushes near rare operations, a few up to the end, and then the first ones.

@@ -8,6 +8,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/internal/runner/cycle/calls"
+	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk/drive"
 )
 
@@ -45,6 +47,26 @@ func TestRecordingWaitsForRareOperations(t *testing.T) {
 		}
 		if writes != want {
 			t.Errorf("with a rename in %d writes, it ends after %d, want %d", period, writes, want)
+		}
+	}
+}
+
+func TestEachDistinctCallComesFirst(t *testing.T) {
+	var r recording
+	for at := range time.Duration(5000) {
+		states := []durable.State{durable.OnlySynced, durable.Torn}
+		r.Model.Flushes = append(r.Model.Flushes, durable.Flush{At: at, Call: "sync", File: "wal", States: states})
+	}
+	r.Model.Flushes[3333].File = "manifest"
+	r.Began = map[calls.Phase]time.Duration{calls.Recovery: 4100, calls.LaterLoad: 4101, calls.Stop: 4990}
+	const distinct = 5
+	for seed := range uint64(20) {
+		seen := map[calls.Call]bool{}
+		for _, p := range drawPoints(r.list(true), seed)[:1+distinct] {
+			seen[p.call()] = true
+		}
+		if len(seen) != distinct {
+			t.Errorf("with the seed %d, the first points have %v", seed, seen)
 		}
 	}
 }

@@ -2,14 +2,14 @@ package crashpoints
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"chaosctl/cluster/system"
+	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/wait"
+	"chaosctl/runner/load/application"
 )
 
 // Limits of a recording that waits for rare operations.
@@ -37,22 +37,32 @@ type recording struct {
 	Operations []timedOperation
 }
 
-// plannedWrites returns the most operations that a new recording may need.
-func (t Task) plannedWrites(service system.Kind) int {
+// The later load has a share of the operations of the first one, but at least a few.
+const (
+	laterShare     = 4
+	minLaterWrites = 10
+)
+
+func laterWrites(first int) int { return max(first/laterShare, min(first, minLaterWrites)) }
+
+// firstWrites returns the most operations that the first load of a recording may need.
+func (t Task) firstWrites(service system.Kind) int {
 	switch {
 	case t.For == 0:
 		return t.Campaign.Writes
-	case service.ReadsSingleKeys:
+	case service.ReadsSingleKeys, t.isApplication():
 		return max(t.Campaign.Writes, maxSingleKeyWrites)
 	}
 	return max(t.Campaign.Writes, maxWrites)
 }
 
+func (t Task) isApplication() bool { return t.Campaign.Workload == application.Workload }
+
 // recorder makes a new recording.
 type recorder struct {
 	task    Task
 	test    *cycle.CrashTest
-	actions []system.Action
+	service system.Kind
 
 	log             operationLog
 	known, newestAt int // the number of operations, and the writes after which it last grew
@@ -63,25 +73,39 @@ func (r *recorder) record(ctx context.Context) (recording, error) {
 		now := r.test.Elapsed()
 		r.log.note(operation, file, interval{now, now})
 	})
-	beside, stop := context.WithCancel(ctx)
-	var tasks sync.WaitGroup
-	actionsEnded := make(chan struct{})
-	tasks.Go(func() {
-		defer close(actionsEnded)
-		if r.task.For > 0 {
-			r.runActions(beside)
-		}
-	})
-	err := r.test.Run(ctx, r.task.Campaign.Writes, func(done int) bool {
-		return r.test.HasRoom(maxRecordedBytes) && r.test.Elapsed()-r.test.Ready < r.task.For &&
-			(!r.hasSeenEnough(done) || !wait.IsClosed(actionsEnded))
-	})
-	stop()
-	tasks.Wait()
-	if _, hasGap := errors.AsType[*cycle.GapError](err); !hasGap { // the end would report it again
-		err = errors.Join(err, r.test.EndRecording(ctx))
+	actionsEnded, stopActions := r.startActions(ctx)
+	defer stopActions()
+	least := r.task.Campaign.Writes
+	first := cycle.Load{Slow: least, Most: r.task.firstWrites(r.service), WantsMore: func(done int) bool {
+		mayShowMore := r.test.Elapsed()-r.test.Ready < r.task.For && (!r.hasSeenEnough(done) || !wait.IsClosed(actionsEnded))
+		return r.test.HasRoom(maxRecordedBytes) && (done < least || mayShowMore)
+	}}
+	if r.task.For > 0 {
+		first.Slow = min(least, runner.DefaultWrites)
 	}
+	err := r.test.Record(ctx, first, func(done int) *cycle.Load {
+		stopActions()
+		return &cycle.Load{Slow: min(done, minLaterWrites), Most: laterWrites(done), WantsMore: func(int) bool {
+			return r.test.HasRoom(maxRecordedBytes + maxRecordedBytes/laterShare)
+		}}
+	})
 	return recording{r.test.Recording, r.log.after(len(r.test.History.Operations))}, err
+}
+
+// startActions runs the actions of the system beside a load that waits for rare operations. The function stop can be called again.
+func (r *recorder) startActions(ctx context.Context) (_ <-chan struct{}, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if r.task.For > 0 {
+			r.runActions(ctx)
+		}
+	}()
+	return ended, func() {
+		cancel()
+		<-ended
+	}
 }
 
 // hasSeenEnough needs a rare operation that has happened more often than the set-up of a service or the actions explain.
@@ -95,7 +119,7 @@ func (r *recorder) hasSeenEnough(writes int) bool {
 }
 
 func (r *recorder) runActions(ctx context.Context) {
-	for _, a := range slices.Repeat(r.actions, actionRuns) {
+	for _, a := range slices.Repeat(r.service.Actions, actionRuns) {
 		if a.MinNodes > 1 || !wait.Sleep(ctx, max(a.Interval, actionPause)) {
 			continue
 		}

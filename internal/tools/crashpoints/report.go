@@ -7,73 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/internal/sys/durable"
 	"chaosctl/metrics"
-	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
-
-// Point is one power cut, and its result.
-type Point struct {
-	Number int  `json:"point"` // from 1, in the order of time
-	Flush  int  `json:"flush"` // that the power cut interrupts, from 1
-	IsTorn bool `json:"torn"`
-	// Keeps says what survives without a sync at a point that is not torn: "metadata", or "last write", which includes that.
-	Keeps   string `json:"keeps,omitempty"`
-	IsStart bool   `json:"during_start,omitempty"`
-	IsEnd   bool   `json:"at_end,omitempty"` // it comes after the last write, and interrupts no flush
-	Near    string `json:"near,omitempty"`   // a rare operation
-
-	Verdict      metrics.Verdict   `json:"verdict"`
-	Acknowledged int               `json:"acknowledged"` // writes that had to survive
-	SectorsKept  int               `json:"cached_sectors_kept"`
-	SectorsLost  int               `json:"cached_sectors_lost"`
-	DurationMS   float64           `json:"duration_ms"`
-	Findings     []metrics.Finding `json:"findings,omitempty"`
-	Log          string            `json:"log,omitempty"`
-
-	Unsynced []history.UnsyncedFile `json:"unsynced,omitempty"` // of a point that fails
-
-	TornAppends     []string `json:"torn_appends,omitempty"`      // the files
-	NeedsTornAppend bool     `json:"needs_torn_append,omitempty"` // the point fails, and passes with whole appends
-
-	state durable.State
-}
-
-func (p Point) withState(state durable.State) Point {
-	p.state = state
-	p.IsTorn = state == durable.Torn
-	p.Keeps = map[durable.State]string{durable.WithMetadata: "metadata", durable.WithLastWrite: "last write"}[state]
-	return p
-}
-
-// String says when the power is cut.
-func (p Point) String() string {
-	moment, how := fmt.Sprint("in flush ", p.Flush), "whole"
-	switch {
-	case p.IsEnd:
-		moment = "after the last write"
-	case p.IsStart:
-		moment += ", during the start"
-	case p.Near != "":
-		moment += ", near " + p.Near
-	}
-	if p.IsTorn {
-		how = "torn"
-	} else if p.Keeps != "" {
-		how = "keeps " + p.Keeps
-	}
-	return fmt.Sprintf("point %d (%s, %s)", p.Number, moment, how)
-}
-
-// hasLostWrite reports whether the node came back without an acknowledged write.
-func (p Point) hasLostWrite() bool { return p.fails(metrics.AckedLostCheck, "lost_update") }
-
-func (p Point) fails(checkers ...string) bool {
-	return slices.ContainsFunc(p.Findings, func(f metrics.Finding) bool {
-		return f.Verdict == metrics.Fail && slices.Contains(checkers, f.Checker)
-	})
-}
 
 // Coverage is the size of a recording.
 type Coverage struct {
@@ -83,6 +19,9 @@ type Coverage struct {
 	Writes  int    `json:"acknowledged_writes"`
 	Skipped int    `json:"skipped_points,omitempty"` // of a long recording; they are no part of Total
 	Limit   string `json:"limit,omitempty"`          // of the disk
+
+	LiveTotal   int `json:"live_total,omitempty"`   // they are no part of Total
+	LivePlanned int `json:"live_planned,omitempty"` // those that fit into the time
 
 	Operations []Operation `json:"file_operations,omitempty"`
 }
@@ -117,6 +56,8 @@ type Report struct {
 	FirstLostWrite  int     `json:"first_lost_write,omitempty"` // the same
 	PointsPerSecond float64 `json:"points_per_second"`
 	Points          []Point `json:"points"`
+	// LivePoints count for Failed and the first failures, but not for Checked.
+	LivePoints []Point `json:"live_points,omitempty"`
 }
 
 // NewReport returns the report of a task without points.
@@ -141,7 +82,9 @@ func (r *Report) Add(e event.Event) (*Point, error) {
 	if e.Type == event.StepFinished {
 		err = json.Unmarshal(e.Step, &p)
 	}
-	if p != nil {
+	if p != nil && p.IsLive {
+		r.LivePoints = append(r.LivePoints, *p)
+	} else if p != nil {
 		r.Points = append(r.Points, *p)
 	}
 	return p, err
@@ -178,6 +121,7 @@ func (r *Report) Conclude(t Task) {
 	if t.Point == 0 {
 		r.Summary += count(r.Total-r.Checked, "not checked")
 	}
+	errs += r.concludeLive()
 	promised := t.Campaign.Guarantees
 	switch r.Verdict = metrics.Inconclusive; {
 	case r.Failed > 0:
@@ -187,16 +131,70 @@ func (r *Report) Conclude(t Task) {
 		}
 	case errs > 0:
 		r.Note = fmt.Sprintf("%d points could not be judged", errs)
-	case r.Checked == 0 || t.Point == 0 && r.Checked < r.Total:
+	case r.Checked+len(r.LivePoints) == 0 || t.Point == 0 && (r.Checked < r.Total || len(r.LivePoints) < r.LivePlanned):
 		r.Note = "the run ended before its last point"
 	case !promised.Durable || promised.Unsynced:
-		r.Verdict, r.Note = metrics.Pass, "the system does not promise synced writes, so only its restarts and the values that it shows were checked"
+		r.Verdict, r.Note = metrics.Pass, "the system does not promise synced writes, so after a power cut only its restarts and the values that it shows were checked"
 		r.Summary = fmt.Sprintf("%d of %d crash points, each restarted", r.Checked, r.Total)
 	case t.Point == 0 && acknowledged == 0:
 		r.Note = "no write was acknowledged"
 	default:
 		r.Verdict = metrics.Pass
 	}
+}
+
+// concludeLive adds the live points to the counts and the summary. It returns the number of those that could not be judged.
+func (r *Report) concludeLive() (unjudged int) {
+	slices.SortFunc(r.LivePoints, func(a, b Point) int { return a.Number - b.Number })
+	checked := 0
+	failed := 0
+	for _, p := range r.LivePoints {
+		if p.Skipped != "" {
+			continue
+		}
+		checked++
+		if p.hasLostWrite() {
+			r.FirstLostWrite = cmp.Or(r.FirstLostWrite, p.Number)
+		}
+		if p.Verdict == metrics.Fail {
+			failed++
+			r.FirstFailure = cmp.Or(r.FirstFailure, p.Number)
+		} else if p.Verdict != metrics.Pass {
+			unjudged++
+		}
+	}
+	summary := fmt.Sprintf("%d of %d runs with %s failed", failed, checked, r.liveFaults())
+	switch {
+	case checked > 0 && r.Checked == 0:
+		r.Summary = summary
+	case failed > 0:
+		r.Summary = summary + "; " + r.Summary
+	}
+	r.Failed += failed
+	return unjudged
+}
+
+func (r Report) liveFaults() string {
+	var faults []string
+	for _, p := range r.LivePoints {
+		faults = append(faults, "a "+strings.ReplaceAll(p.Fault, "_", " "))
+	}
+	slices.Sort(faults)
+	return strings.Join(slices.Compact(faults), " or ")
+}
+
+// LiveCoverage says how many live points were checked, or returns "" if none was tried.
+func (r Report) LiveCoverage() string {
+	if len(r.LivePoints) == 0 {
+		return ""
+	}
+	skips := map[string]int{}
+	for _, p := range r.LivePoints {
+		skips[p.Skipped]++
+	}
+	redundant := skips[errRedundant.Error()]
+	return fmt.Sprintf("runs with %s at one call: %d checked", r.liveFaults(), skips[""]) + count(redundant, "needless because the node exits") +
+		count(len(r.LivePoints)-skips[""]-redundant, "did not reach their call") + count(r.LiveTotal-len(r.LivePoints), "not run")
 }
 
 // count returns a part of a summary, or nothing for 0.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -34,7 +35,7 @@ func (s *sweep) workDir(place lab.Kind) string {
 	return s.ownDir
 }
 
-func (s *sweep) begin(recorded recording, limit string) error {
+func (s *sweep) begin(recorded recording, trials int, limit string) error {
 	if !s.task.IsRepeat && s.task.KeepsRecording() {
 		if err := writeRecording(s.task.Dir, recorded); err != nil {
 			return err
@@ -45,7 +46,9 @@ func (s *sweep) begin(recorded recording, limit string) error {
 	if recorded.IsModelled() {
 		coverage.Disk = history.ModelDisk
 	}
-	coverage.Limit = limit
+	coverage.Limit = strings.Trim(limit+"; "+recorded.Omission, "; ")
+	coverage.LiveTotal = len(recorded.trials(s.task))
+	coverage.LivePlanned = trials
 	coverage.Skipped = len(recorded.list(false)) - coverage.Total
 	for _, o := range recorded.Operations {
 		coverage.Operations = append(coverage.Operations, o.Operation)
@@ -54,6 +57,11 @@ func (s *sweep) begin(recorded recording, limit string) error {
 }
 
 func (s *sweep) report(p Point, crash cycle.Crash, took time.Duration) error {
+	if p.Skipped != "" {
+		p.Verdict = metrics.Inconclusive
+		return s.emit(event.StepFinished, p)
+	}
+	p.LacksOperations = crash.LacksOperations
 	p.Verdict = crash.Verdict
 	p.Findings = crash.Findings
 	p.Acknowledged = crash.Acknowledged

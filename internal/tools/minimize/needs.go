@@ -49,7 +49,7 @@ func (s *search) needs(best Trial) (found []string, _ error) {
 func (s *search) comparisons(c reproducer.Case) (all []comparison) {
 	if killed := WithoutPowerCuts(c, s.Kinds); killed.Key() != c.Key() && c.CrashPoints == 0 {
 		all = append(all, comparison{killed, "a power cut", "a kill"})
-	} else if stopped := c.Replacing(asKind(s.Kinds, c.Nodes, kill, stop)); stopped.Key() != c.Key() {
+	} else if stopped := c.Replacing(asKind(s.Kinds, c.Nodes, kill, stop)); stopped.Key() != c.Key() && c.CrashPoints == 0 {
 		all = append(all, comparison{stopped, "a kill", "a clean stop"})
 	}
 	if c.Clients > 1 {

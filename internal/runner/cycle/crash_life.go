@@ -1,0 +1,292 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/runner/cycle/calls"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/seccomp"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+const stopFault = "stop"
+
+// defaultStopGrace is that of the fault stop.
+const defaultStopGrace = 10 * time.Second
+
+// lifeDriver leads the node of a crash test through its phases, and notes its calls.
+type lifeDriver struct {
+	cycle    *cycle
+	recorder diskRecorder
+	log      *calls.Log
+	reader   *crashReader
+	elapsed  func() time.Duration
+	maxGrace time.Duration // 0 for no limit
+
+	began map[calls.Phase]time.Duration
+	done  int // operations
+
+	mu           sync.Mutex // guards the fields below
+	marks        []Moment
+	followsFirst bool // the last step had a variant
+}
+
+// observe is a diskcalls.Observer. It marks the moment before each step with a variant, and that before the next step, which has its
+// result. A power cut that keeps nothing needs no mark, because the next flush has the same state and more acknowledgements.
+func (l *lifeDriver) observe(raw seccomp.Call, _ bool) <-chan struct{} {
+	o, isStep := l.log.Add(raw)
+	if !isStep {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	isWanted := o.Variant != "" || l.followsFirst
+	l.followsFirst = o.Variant != ""
+	if isWanted {
+		l.mark(Moment{Call: o.Call}, raw.PID, func(s durable.State) bool {
+			return s == durable.Killed || s != durable.OnlySynced && o.Number == 1 && o.Name != filecall.Sync
+		})
+	}
+	return nil
+}
+
+// mark adds the present moment with some of its states. The caller holds mu.
+func (l *lifeDriver) mark(m Moment, thread int, isWanted func(durable.State) bool) {
+	now := l.recorder.mark(thread)
+	m.At = now.At
+	m.Events = now.Events
+	m.IsMark = true
+	m.States = slices.DeleteFunc(now.States, func(s durable.State) bool { return !isWanted(s) })
+	if len(m.States) > 0 {
+		l.marks = append(l.marks, m)
+	}
+}
+
+// markEnd ends a phase. The last flush of the recording has the power cuts after the stop.
+func (l *lifeDriver) markEnd(phase calls.Phase) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.mark(Moment{Call: calls.Call{Phase: phase}, IsEnd: true}, 0, func(s durable.State) bool { return phase != calls.Stop || s == durable.Killed })
+}
+
+func (l *lifeDriver) enter(phase calls.Phase) {
+	l.began[phase] = l.elapsed()
+	l.log.Enter(phase)
+}
+
+// createClients also tells the log when clients read.
+func (l *lifeDriver) createClients(ctx context.Context) {
+	workload := &l.cycle.load.workload
+	begin := workload.Begin
+	workload.Begin = func(c load.Call) load.Request {
+		r := begin(c)
+		if send := r.Send; r.Kind == history.Read && send != nil {
+			r.Send = func(ctx context.Context, n cluster.NodeConfig, sent func()) load.Result {
+				l.log.ClientReads.Add(1)
+				defer l.log.ClientReads.Add(-1)
+				return send(ctx, n, sent)
+			}
+		}
+		return r
+	}
+	l.cycle.load.createClients(ctx)
+}
+
+// send runs up to some operations in batches, while the node runs and a function asks for more. That gets their number so far.
+func (l *lifeDriver) send(ctx context.Context, most, batch int, wantsMore func(done int) bool) {
+	c := l.cycle
+	end := min(l.done+most, c.plan.settings.Writes)
+	for l.done < end && ctx.Err() == nil && c.nodes.isRunning(0) && wantsMore(l.done) {
+		count := min(batch, end-l.done)
+		c.load.clients.Take(count).Run(ctx, 0)
+		l.done += count
+	}
+	c.load.recordOperations()
+}
+
+// kill ends the node, and moves its exits and the new lines of its log into the history.
+func (l *lifeDriver) kill(ctx context.Context) error {
+	c := l.cycle
+	n := c.nodes.node(0)
+	if err := n.Kill(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
+	c.nodes.recordExits()
+	return c.logs.scan(0, n)
+}
+
+// endLoad kills the node after its first load.
+func (l *lifeDriver) endLoad(ctx context.Context) error {
+	from := l.elapsed()
+	if err := l.kill(ctx); err != nil {
+		return err
+	}
+	exits := l.cycle.rec.history.Exits
+	for _, e := range exits[max(0, len(exits)-1):] { // the kill may have met a process that was just ending
+		if !e.Expected || strings.HasPrefix(e.Status, "exit status") && e.Status != "exit status 137" {
+			return fmt.Errorf("the node ended during the workload, without a fault: %s", strings.TrimSpace(e.Status+" "+e.Message))
+		}
+	}
+	l.markEnd(calls.Load)
+	l.cycle.rec.addWindow(endWindow(schedule.KillPointFault, from, l.elapsed()))
+	return nil
+}
+
+// restart returns why the node does not serve again, or "". It tries to read the node only once after a channel is closed.
+func (l *lifeDriver) restart(ctx context.Context, isHarmed <-chan struct{}) (problem string) {
+	c := l.cycle
+	l.enter(calls.Recovery)
+	ready, cancel := c.plan.settings.RestartContext(ctx)
+	defer cancel()
+	restart := c.nodes.startJoined(ready, 0)
+	c.rec.addRestarts(restart)
+	if restart.Ready == history.Never {
+		return restart.Error
+	}
+	poll(ready, func(int) bool {
+		problem = l.reader.probe(ready)
+		return problem == "" || !c.nodes.isRunning(0) || wait.IsClosed(isHarmed)
+	})
+	return problem
+}
+
+// stop sends SIGTERM, and kills the node after its grace period. It reports whether the node has ended before that.
+func (l *lifeDriver) stop(ctx context.Context) (isClean bool, _ error) {
+	c := l.cycle
+	grace := defaultStopGrace
+	if own, ok := c.plan.server.(interface{ StopGrace(node int) time.Duration }); ok {
+		grace = cmp.Or(own.StopGrace(0), grace)
+	}
+	patient, cancel := context.WithTimeout(ctx, min(grace, cmp.Or(l.maxGrace, grace)))
+	defer cancel()
+	from := l.elapsed()
+	process := c.nodes.node(0).Process()
+	if wait.IsClosed(process.Exited()) {
+		return false, l.kill(ctx)
+	}
+	l.enter(calls.Stop)
+	_ = process.Signal(syscall.SIGTERM) // it fails for a node that has just ended
+	isClean = wait.For(patient, process.Exited())
+	err := l.kill(ctx)
+	for i, e := range c.rec.history.Exits {
+		if e.At >= from {
+			c.rec.history.Exits[i] = history.Exit{At: e.At, Expected: true, Status: e.Status}
+		}
+	}
+	w := endWindow(stopFault, from, l.elapsed())
+	w.Facts["signal"] = int64(syscall.SIGTERM)
+	w.Facts["shutdown_ms"] = (w.Healed - from).Milliseconds()
+	if !isClean {
+		w.Facts["killed_after_grace"] = 1
+	}
+	c.rec.addWindow(w)
+	l.markEnd(calls.Stop)
+	return isClean, err
+}
+
+// Load says how many operations a phase of a recording has.
+type Load struct {
+	Slow      int // the first ones, whose flushes are slow
+	Most      int
+	WantsMore func(done int) bool // after the slow ones; it gets the number of all operations so far
+}
+
+// batchPerClient is the number of operations between two decisions to go on.
+const batchPerClient = 10
+
+func always(int) bool { return true }
+
+func (l *lifeDriver) run(ctx context.Context, phase calls.Phase, load Load) error {
+	speedUp, err := l.recorder.delayFlushes()
+	if err != nil {
+		return err
+	}
+	l.enter(phase)
+	l.send(ctx, load.Slow, load.Slow, always)
+	err = speedUp()
+	l.send(ctx, load.Most-load.Slow, batchPerClient*l.cycle.plan.settings.clients(), load.WantsMore)
+	return errors.Join(context.Cause(ctx), err)
+}
+
+// Record completes the Recording with a load, a kill, the recovery, a later load and a clean stop. The function runs before the kill.
+// It gets the number of operations so far, and returns the later load, or nil to end the recording with the kill.
+func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) *Load) error {
+	ctx, release := t.cycle.rec.interruptible(ctx)
+	defer release()
+	defer t.recorder.watch(ctx)()
+	l := t.life
+	if err := l.run(ctx, calls.Load, first); err != nil {
+		return err
+	}
+	later := next(l.done)
+	if err := l.endLoad(ctx); err != nil {
+		return err
+	}
+	if err := t.recorder.save(&t.Recording); err != nil {
+		return err
+	}
+	t.saveLife()
+	firstLife := t.Recording
+	t.healthyLog = t.cycle.logs.scanned[0]
+	var err error
+	if later != nil {
+		err = t.recordSecondLife(ctx, *later)
+	}
+	err = errors.Join(err, l.kill(ctx), t.recorder.end(&t.Recording))
+	t.saveLife()
+	t.model.Close()
+	t.hasRecorded = true
+	if gap, hasGap := errors.AsType[*GapError](err); hasGap {
+		t.Recording = firstLife
+		t.Omission = "the recovery and the stop are not tested: " + gap.Reason
+		err = nil
+	}
+	return cmp.Or(context.Cause(ctx), err)
+}
+
+func (t *CrashTest) recordSecondLife(ctx context.Context, later Load) (err error) {
+	l := t.life
+	h := &t.cycle.rec.history
+	before := *h
+	if problem := l.restart(ctx, nil); problem != "" { // the hook may be to blame, so the restarts of the points decide
+		t.Omission = fmt.Sprintf("the recording ends with its recovery, which failed: %.200s", t.cycle.plan.redactor.Text(problem))
+		err = l.kill(ctx)
+		*h = before
+		return err
+	}
+	if err := l.run(ctx, calls.LaterLoad, later); err != nil {
+		return err
+	}
+	l.markEnd(calls.LaterLoad)
+	t.HasStopped, err = l.stop(ctx)
+	if !t.HasStopped {
+		t.Omission = "the stop is not tested to its end: SIGTERM did not end the node in time"
+	}
+	return err
+}
+
+func (t *CrashTest) saveLife() {
+	l := t.life
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t.History = t.cycle.rec.history
+	t.Began = l.began
+	t.Marks = slices.Clone(l.marks)
+	t.Calls = l.log.Firsts()
+	if t.disk != nil {
+		t.Syncs = l.log.Syncs()
+	}
+}

@@ -1,0 +1,163 @@
+package cycle
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"chaosctl/internal/runner/cycle/calls"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/filecall"
+	"chaosctl/metrics/history"
+)
+
+// Life has the phases and calls of a recording. It is empty in those of releases up to 0.6.0, which end with the first load.
+type Life struct {
+	Began map[calls.Phase]time.Duration
+	Marks []Moment           // between the flushes, in the order of time
+	Calls []calls.Occurrence // that are worth a fault
+	Syncs []calls.Occurrence // they name the flushes of a drive
+
+	HasStopped bool   // within its grace period
+	Omission   string // why the recording lacks a phase
+}
+
+// Moment is a time of a recording at which the node can crash.
+type Moment struct {
+	calls.Call // that is about to run; it has no name at the end of a phase
+	At         time.Duration
+	Flush      int  // that it interrupts, or else the next one, from 0
+	IsMark     bool // it interrupts no flush
+	Events     int  // of the model before a mark
+	IsEnd      bool // of a load, or of the recording
+	States     []durable.State
+}
+
+// Fault returns the kind of fault that leaves a state.
+func (m Moment) Fault(state durable.State) string {
+	switch {
+	case state != durable.Killed:
+		return schedule.CrashPointFault
+	case m.IsEnd && m.Phase == calls.Stop:
+		return stopFault
+	}
+	return schedule.KillPointFault
+}
+
+// Moments returns the flushes and the marks in the order of time.
+func (r *Recording) Moments() (all []Moment) {
+	marks := r.Marks
+	for i := range r.FlushCount() {
+		flush := Moment{Call: r.callOf(i), At: r.FlushTime(i), Flush: i, IsEnd: i+1 == r.FlushCount(), States: r.States(i)}
+		for ; len(marks) > 0 && marks[0].At <= flush.At; marks = marks[1:] {
+			mark := marks[0]
+			mark.Flush = i
+			all = append(all, mark)
+		}
+		all = append(all, flush)
+	}
+	return all
+}
+
+// maxFlushLag is the time within which a sync explains a flush of the drive. ext4 also flushes by itself.
+const maxFlushLag = 100 * time.Millisecond
+
+func (r *Recording) callOf(flush int) calls.Call {
+	at := r.FlushTime(flush)
+	call := calls.Call{Phase: r.phaseAt(at)}
+	if r.IsModelled() {
+		call.Name = r.Model.Flushes[flush].Call
+		call.File = r.Model.Flushes[flush].File
+		return call
+	}
+	last := sort.Search(len(r.Syncs), func(i int) bool { return r.Syncs[i].At > at }) - 1
+	if last >= 0 && at-r.Syncs[last].At < maxFlushLag && flush+1 < r.FlushCount() {
+		call.Name = filecall.Sync
+		call.File = r.Syncs[last].File
+	}
+	return call
+}
+
+func (r *Recording) phaseAt(at time.Duration) calls.Phase {
+	for _, phase := range []calls.Phase{calls.Stop, calls.LaterLoad, calls.Recovery} {
+		if began, ok := r.Began[phase]; ok && began <= at {
+			return phase
+		}
+	}
+	if at < r.Ready {
+		return calls.Start
+	}
+	return calls.Load
+}
+
+// until returns the history up to a time. It leaves out a kill or a stop that is under way.
+func (r *Recording) until(at time.Duration) history.History {
+	recorded := &r.History
+	h := history.History{
+		Expectations: recorded.Expectations, Namespace: recorded.Namespace, OtherNamespaces: recorded.OtherNamespaces, Checkers: recorded.Checkers,
+		UnrecognizedMiss: recorded.UnrecognizedMiss,
+	}
+	h.Expectations.Control = false
+	h.Expectations.ProbeRate = 0
+	h.Expectations.MaxRecovery = 0
+	lastHeal := history.Never
+	for _, w := range recorded.FaultWindows {
+		if w.Healed < at {
+			h.FaultWindows = append(h.FaultWindows, w)
+			lastHeal = max(lastHeal, w.Healed)
+		}
+	}
+	h.Exits = slices.DeleteFunc(slices.Clone(recorded.Exits), func(e history.Exit) bool { return e.At > at || e.Expected && e.At > lastHeal })
+	for _, restart := range recorded.Restarts {
+		if restart.Ready > at {
+			restart.Ready = history.Never
+			restart.Rejoined = history.Never
+			restart.Error = "the next fault came first"
+		}
+		if restart.Started < at {
+			h.Restarts = append(h.Restarts, restart)
+		}
+	}
+	for _, op := range recorded.Operations {
+		if op.Returned > at {
+			op.Returned = at
+			op.Outcome = history.Unknown
+			op.NotFound = false
+			op.Mismatch = false
+			op.Code = 0
+			op.Sent = min(op.Sent, at)
+			if h.HasRows() { // that of an application is the name of its operation
+				op.ID = ""
+			}
+		}
+		if op.Invoked <= at {
+			h.Operations = append(h.Operations, op)
+		}
+	}
+	h.Expectations.Writes = h.Planned()
+	h.Observations = slices.DeleteFunc(slices.Clone(recorded.Observations), func(o history.Observation) bool { return o.Ended > at })
+	return h
+}
+
+// endWindow returns the evidence of a fault that has ended the node within an interval.
+func endWindow(fault string, from, until time.Duration) history.FaultWindow {
+	return history.FaultWindow{
+		Fault: fault, Nodes: []int{0}, Killed: true, Effective: true, Facts: map[string]int64{},
+		InjectStarted: from, ActiveFrom: until, HealStarted: until, Healed: until,
+	}
+}
+
+// addCrash adds a kill or a power cut that no process has really got.
+func addCrash(h *history.History, fault string, at time.Duration, isModelled bool, limit string) {
+	w := endWindow(fault, at, at)
+	if fault == schedule.CrashPointFault {
+		w.Facts[history.DisksCut] = 1
+		if isModelled {
+			w.Facts[history.DisksModelled] = 1
+			w.Limit = limit
+		}
+	}
+	h.FaultWindows = append(h.FaultWindows, w)
+	h.Exits = append(h.Exits, history.Exit{At: at, Expected: true, Status: "signal: killed"})
+}

@@ -1,0 +1,124 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/metrics/history"
+)
+
+// rewindableAuditor is an Auditor that can forget the operations after a crash point.
+type rewindableAuditor interface {
+	Auditor
+	// Rewind makes the evaluations see the operations as they were at a time. A later call can name a later time.
+	Rewind(to time.Time)
+}
+
+// crashAuditor has only the invariants that must hold at every crash point. One that holds eventually, such as "no order is half done",
+// may need the retries of the clients, or more load.
+type crashAuditor struct{ rewindableAuditor }
+
+func (a crashAuditor) Invariants() []history.Invariant {
+	return slices.DeleteFunc(a.rewindableAuditor.Invariants(), func(v history.Invariant) bool { return v.Eventually && v.Each == "" })
+}
+
+// SuitsCrashPoints reports whether a restarted node can show what it has kept of a family of workloads.
+func SuitsCrashPoints(server cluster.Server, family string) bool {
+	auditor, canRewind := server.(rewindableAuditor)
+	if family != history.Applications || !canRewind {
+		return family == history.Rows
+	}
+	return slices.ContainsFunc(auditor.Invariants(), func(v history.Invariant) bool { return v.Each != "" })
+}
+
+// crashReader reads the node of a crash test: its rows, or the operations of an application.
+type crashReader struct {
+	cycle   *cycle
+	auditor rewindableAuditor    // nil for rows
+	reading history.LivenessWait // of the last restarted node
+}
+
+// prepare precedes the first operation.
+func (r *crashReader) prepare(ctx context.Context) error {
+	c := r.cycle
+	auditor, canRewind := c.plan.server.(rewindableAuditor)
+	if canRewind && c.plan.workload.Family == history.Applications && SuitsCrashPoints(c.plan.server, history.Applications) {
+		r.auditor = crashAuditor{auditor}
+		c.audit.auditor = r.auditor
+		auditor.Forget()
+		r.probe(ctx) // the login of the invariants may create an account, which each point then needs
+		return nil
+	}
+	if c.load.workload.Read == nil || c.load.workload.Finish != nil {
+		return fmt.Errorf("the workload %s cannot be read again after each crash: use one on rows, or an invariant with each", c.plan.workload.Name)
+	}
+	return nil
+}
+
+// probe reads the node once, and records nothing. It returns why the node does not answer, or "".
+func (r *crashReader) probe(ctx context.Context) (problem string) {
+	c := r.cycle
+	if r.auditor == nil {
+		return firstError(c.observer.read(ctx, history.DuringLoad, []int{0}))
+	}
+	for _, v := range r.auditor.Invariants() {
+		problem = cmp.Or(problem, r.auditor.Evaluate(ctx, c.nodes.node(0).Config(), v.Name).Error)
+	}
+	return problem
+}
+
+func firstError(readings []history.Observation) (problem string) {
+	for _, o := range readings {
+		problem = cmp.Or(problem, o.Error)
+	}
+	return problem
+}
+
+// read reads the restarted node as soon as it answers. It returns why it does not, or "".
+func (r *crashReader) read(ctx context.Context, crashedAt time.Time) (problem string) {
+	rec := r.cycle.rec
+	r.reading = history.LivenessWait{Operation: "read_all", From: rec.elapsed()}
+	if r.auditor == nil {
+		problem = r.readRows(ctx)
+	} else {
+		problem = r.readBack(ctx, crashedAt)
+	}
+	r.reading.Until = rec.elapsed()
+	r.reading.Error = problem
+	return problem
+}
+
+func (r *crashReader) readRows(ctx context.Context) (problem string) {
+	c := r.cycle
+	limit := c.plan.settings.RestartLimit()
+	limited, cancel := context.WithTimeout(ctx, limit+limit/10) // an outage must outlast the allowance of the checkers
+	defer cancel()
+	var readings []history.Observation
+	poll(limited, func(int) bool {
+		r.reading.Attempts = append(r.reading.Attempts, c.rec.elapsed())
+		readings = c.observer.read(ctx, history.AtFinal, []int{0})
+		return firstError(readings) == "" || !c.nodes.isRunning(0)
+	})
+	c.rec.addObservations(readings...)
+	return firstError(readings)
+}
+
+func (r *crashReader) readBack(ctx context.Context, crashedAt time.Time) (problem string) {
+	c := r.cycle
+	h := &c.rec.history
+	r.auditor.Rewind(crashedAt)
+	h.Invariants = r.auditor.Invariants()
+	h.Expectations.SettleLimit = c.plan.settings.recoveryLimit() // the time of the invariants, in a history without MaxRecovery
+	_ = c.audit.finish(ctx, false)                               // the checkers judge an exit
+	for _, v := range h.Invariants {
+		if n := len(v.Evaluations); n > 0 && v.Evaluations[n-1].Error != "" {
+			r.reading.Operation = v.Name
+			return v.Evaluations[n-1].Error
+		}
+	}
+	return ""
+}

@@ -1,0 +1,226 @@
+package cycle
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"chaosctl/internal/runner/cycle/calls"
+	"chaosctl/internal/runner/cycle/nodelog"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/diskcalls"
+	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/filecall"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+)
+
+// Ending is what a node does after an error.
+type Ending string
+
+// The endings. Each shows damage that the others can hide.
+const (
+	GoesOn  Ending = "goes on" // so it can acknowledge writes behind a damaged record; then it crashes
+	Stops   Ending = "stops"   // so it can save a spoiled state
+	Crashes Ending = "crashes" // before a later write repairs the damage
+)
+
+// Trial is a fault at a call that needs a node of its own, because no recording says how the node reacts.
+type Trial struct {
+	calls.Occurrence
+	IsKill    bool // in place of an error
+	IsControl bool // the call succeeds, and only the ending follows
+	IsShort   bool // the write stores half of its bytes, and that of the rest fails
+	Ending    Ending
+	IsOnModel bool // the disk model can follow the node
+	CutsPower bool // at the crash of the ending; it needs IsOnModel
+
+	Before   int           // operations of the first load, if the call is in a later phase
+	Within   int           // operations in which the call must come
+	Patience time.Duration // how long the call may take to come, if that is longer
+	After    int           // operations with which the node goes on
+	AfterFor time.Duration // the time for those
+}
+
+// ErrNotReached says that the node of a trial has not made the call.
+var ErrNotReached = errors.New("the node did not make the call again")
+
+// reactionTime is how long a node may hang after an error before it is killed. Only its next start must work.
+const reactionTime = 2 * time.Second
+
+// trialRun is a Trial on the node of a crash test.
+type trialRun struct {
+	Trial
+	test *CrashTest
+	life *lifeDriver
+
+	hit      chan struct{} // closed once the fields below are set
+	hitAt    time.Duration
+	logAtHit int64
+}
+
+// Try leads a new node to the call of a trial and through its ending. Then it calls beforeRestart, restarts the node, and judges it.
+func (t *CrashTest) Try(ctx context.Context, trial Trial, beforeRestart func()) (Crash, error) {
+	if t.hook == nil {
+		return Crash{}, ErrNotReached
+	}
+	r := &trialRun{Trial: trial, test: t, life: t.life, hit: make(chan struct{})}
+	rule := t.hook.Apply(r.rule())
+	hasExited, err := r.run(ctx)
+	beforeRestart()
+	hits := rule.Remove()
+	if err != nil {
+		return Crash{}, err
+	}
+	if !wait.IsClosed(r.hit) || len(hits.Calls) == 0 && !r.IsControl || hits.Err != nil {
+		return Crash{}, ErrNotReached
+	}
+	h, err := r.history(hits)
+	if err != nil {
+		return Crash{}, err
+	}
+	t.model.Close()
+	t.hasRecorded = true
+	t.healthyLog = r.logAtHit
+	crash, err := t.restart(ctx, h, t.Elapsed(), r.logAtHit)
+	crash.HasExited = hasExited
+	if trial.IsControl {
+		crash.Ending = h.FaultWindows[len(h.FaultWindows)-1].Fault
+	}
+	crash.Unsynced = h.FaultWindows[len(h.FaultWindows)-1].Unsynced
+	return crash, err
+}
+
+func (r *trialRun) rule() diskcalls.Rule {
+	rule := diskcalls.Rule{Calls: []string{r.Name}, Files: filecall.Files{Pattern: filecall.AnyFile}, First: 1, IsShort: r.IsShort}
+	rule.When = r.life.log.Aim(r.Occurrence, r.IsShort, func() {
+		r.hitAt = r.life.elapsed()
+		r.logAtHit, _ = nodelog.Size(r.life.cycle.nodes.node(0)) // the kill reports a log that cannot be read
+		close(r.hit)
+	})
+	if r.IsKill {
+		rule.Delay = time.Hour
+	} else if !r.IsControl {
+		rule.Errno = syscall.EIO
+	}
+	return rule
+}
+
+// run leaves the node down. It reports whether the error has made the node exit at once.
+func (r *trialRun) run(ctx context.Context) (hasExited bool, err error) {
+	c := r.life.cycle
+	ctx, release := c.rec.interruptible(ctx)
+	defer release()
+	limited, stop := r.limit(ctx)
+	if r.reach(limited) {
+		hasExited = !c.nodes.isRunning(0)
+		err = r.end(limited)
+	}
+	stop()
+	return hasExited, errors.Join(err, r.life.kill(ctx), context.Cause(ctx))
+}
+
+// limit returns a context that ends soon after the hit.
+func (r *trialRun) limit(ctx context.Context) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer cancel()
+		if wait.For(ctx, r.hit) && !r.IsKill {
+			wait.Sleep(ctx, reactionTime+r.AfterFor)
+		}
+	})
+	return ctx, func() {
+		cancel()
+		watcher.Wait()
+	}
+}
+
+// reach reports whether the node has made the call. A stop needs no kill and no recovery before it.
+func (r *trialRun) reach(ctx context.Context) bool {
+	l := r.life
+	l.enter(calls.Load)
+	l.send(ctx, r.Before, r.Before, always)
+	isServing := true
+	switch r.Phase {
+	case calls.Stop:
+		_, _ = l.stop(ctx) // the kill after it meets the same error
+		isServing = false
+	case calls.Recovery, calls.LaterLoad:
+		isServing = l.endLoad(ctx) == nil && l.restart(ctx, r.hit) == ""
+	default:
+	}
+	if isServing {
+		l.enter(r.Phase)
+		patient, cancel := context.WithTimeout(ctx, r.Patience)
+		defer cancel()
+		l.send(ctx, r.Within, l.cycle.plan.settings.clients(), func(int) bool { return !wait.IsClosed(r.hit) })
+		wait.For(patient, r.hit) // a timer may cause the call
+	}
+	return wait.IsClosed(r.hit)
+}
+
+func (r *trialRun) end(ctx context.Context) (err error) {
+	switch r.Ending {
+	case GoesOn:
+		r.life.send(ctx, r.After, batchPerClient*r.life.cycle.plan.settings.clients(), always)
+	case Stops:
+		_, err = r.life.stop(ctx)
+	default:
+	}
+	return err
+}
+
+// history cuts the power if the trial asks for that, and returns the history with all faults.
+func (r *trialRun) history(hits diskcalls.Hits) (history.History, error) {
+	t := r.test
+	t.History = t.cycle.rec.history
+	if r.IsKill && r.Phase == calls.Stop { // the kill has interrupted the stop
+		t.History.FaultWindows = nil
+	}
+	now := t.Elapsed()
+	h := t.until(now)
+	wasKilled := len(h.Exits) < len(t.History.Exits) // until has left out the exit that no window explains yet
+	if !r.IsKill && !r.IsControl {
+		w := r.errorWindow(hits)
+		h.FaultWindows = append(h.FaultWindows, w)
+		slices.SortStableFunc(h.FaultWindows, func(a, b history.FaultWindow) int { return cmp.Compare(a.InjectStarted, b.InjectStarted) })
+	}
+	if r.CutsPower {
+		loss, err := t.model.Cut(durable.Cut{})
+		if err != nil || loss.Blindness == "" {
+			addCrash(&h, schedule.CrashPointFault, now, true, t.Limit())
+			h.FaultWindows[len(h.FaultWindows)-1].Unsynced = loss.Unsynced(0)
+			return h, err
+		}
+	}
+	if wasKilled || r.IsKill || len(h.FaultWindows) == 0 {
+		addCrash(&h, schedule.KillPointFault, now, false, "")
+	}
+	return h, nil
+}
+
+// errorWindow returns the evidence that the fault disk_error would have.
+func (r *trialRun) errorWindow(hits diskcalls.Hits) history.FaultWindow {
+	w := history.FaultWindow{
+		Fault: fmt.Sprintf("%s(call=%s,file=%s,count=1)", schedule.ErrorPointFault, r.Name, r.File),
+		Nodes: []int{0}, DiskFailed: true, Effective: true, Facts: map[string]int64{history.OperationsAffected: int64(hits.Affected)},
+	}
+	for _, call := range hits.Calls {
+		call.At = call.Time.Sub(r.test.began)
+		w.Calls = append(w.Calls, call.HinderedCall)
+	}
+	w.InjectStarted = min(r.hitAt, w.Calls[0].At)
+	w.ActiveFrom = w.InjectStarted
+	w.HealStarted = w.Calls[len(w.Calls)-1].At
+	w.Healed = w.HealStarted
+	if r.Name == filecall.Read || r.IsLookup {
+		w.Facts[history.ReadsFail] = 1
+	}
+	return w
+}

@@ -1,0 +1,191 @@
+package crashpoints
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/cycle/calls"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/sys/filecall"
+)
+
+// Limits of trials.
+const (
+	// slack multiplies the operations and the time that a call took in the recording, because no two runs are alike.
+	slack       = 2
+	minPatience = 100 * time.Millisecond
+	// minAfter is the number of operations with which a node goes on at least. Many more could rotate a damaged log away.
+	minAfter = 4
+
+	// Each distinct call gets one trial within maxTrialTime, and further ones within spareTrialTime. Both are estimated.
+	maxTrialTime   = 5 * time.Minute
+	spareTrialTime = 30 * time.Second
+)
+
+// trialPlanner derives trials from a recording.
+type trialPlanner struct {
+	recording
+	task    Task
+	invoked []time.Duration // of all operations, sorted
+}
+
+// trials returns the points that need a node of their own: the errors, and the kills that a drive cannot record. Their numbers follow
+// those of the other points. A call that the first load has, too, gets fewer in the later load.
+func (r recording) trials(t Task) (points []Point) {
+	planner := trialPlanner{recording: r, task: t}
+	for _, op := range r.History.Operations {
+		planner.invoked = append(planner.invoked, op.Invoked)
+	}
+	slices.Sort(planner.invoked)
+	before := len(r.list(t.For > 0))
+	isInLoad := map[calls.Call]bool{}
+	for _, o := range r.Calls {
+		inLoad := o.Call
+		inLoad.Phase = calls.Load
+		isInLoad[o.Call] = o.Phase == calls.Load
+		if o.Phase == calls.Start || o.Phase == calls.LaterLoad && o.Number > 1 && isInLoad[inLoad] {
+			continue
+		}
+		for _, trial := range planner.faultsAt(o) {
+			p := pointOf(trial)
+			p.Number = before + len(points) + 1
+			p.cost = planner.cost(trial)
+			points = append(points, p)
+		}
+	}
+	return points
+}
+
+func (p trialPlanner) faultsAt(o calls.Occurrence) (all []cycle.Trial) {
+	base := p.route(o)
+	if !p.IsModelled() && o.Name != filecall.Read && !o.IsLookup {
+		kill := base
+		kill.IsKill = true
+		all = append(all, kill)
+	}
+	for _, ending := range []cycle.Ending{cycle.GoesOn, cycle.Stops, cycle.Crashes} {
+		isPossible := (ending != cycle.GoesOn || o.Phase != calls.Stop) && (ending != cycle.Stops || p.HasStopped)
+		if !isPossible || !p.task.Errors {
+			continue
+		}
+		t := base
+		t.Ending = ending
+		// A kill hides the loss of a failed sync. A power cut hides the removal of a file, and excuses all losses without synced.
+		needsCut := ending == cycle.GoesOn && o.Name == filecall.Sync && !p.task.Campaign.Guarantees.Unsynced
+		t.CutsPower = t.IsOnModel && (ending == cycle.Crashes || needsCut)
+		all = append(all, t)
+		if o.Name == filecall.Write && ending != cycle.Crashes && (ending == cycle.GoesOn || o.Phase == calls.Stop) {
+			t.IsShort = true
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// route returns a trial with the load that leads to a call. After it, the node goes on until that call should have come again: a failed
+// flush of a table often does its damage with the next one.
+func (p trialPlanner) route(o calls.Occurrence) cycle.Trial {
+	t := cycle.Trial{Occurrence: o, IsOnModel: p.IsModelled()}
+	began := p.Began[o.Phase]
+	first := p.operationsBefore(cmp.Or(p.Began[calls.Recovery], p.FlushTime(p.FlushCount()-1)))
+	period := 0
+	if o.Phase != calls.Load {
+		t.Before = min(first, max(p.task.Campaign.Writes, slack*p.operationsBefore(p.lastNewCall(o.File))))
+	}
+	if o.Phase == calls.Load || o.Phase == calls.LaterLoad {
+		inPhase := first
+		if o.Phase == calls.LaterLoad {
+			inPhase = len(p.invoked) - first
+		}
+		period = inPhase / max(1, o.Total)
+		t.Within = slack*(p.operationsBefore(o.At)-p.operationsBefore(began)+period) + t.Before + minAfter
+	}
+	t.Patience = slack*(o.At-began) + minPatience
+	t.After = min(slack*period, first) + minAfter
+	t.AfterFor = slack*p.timeOf(t.After) + p.Ready
+	return t
+}
+
+// lastNewCall returns when the first load had shown each kind of call on some files. A shorter load would leave no such files behind.
+func (p trialPlanner) lastNewCall(file string) (at time.Duration) {
+	for _, o := range p.Calls {
+		if o.Phase == calls.Load && o.File == file && o.Number == 1 {
+			at = o.At
+		}
+	}
+	return at
+}
+
+func (p trialPlanner) operationsBefore(at time.Duration) int {
+	count, _ := slices.BinarySearch(p.invoked, at)
+	return count
+}
+
+// timeOf returns how long some operations took on average.
+func (p trialPlanner) timeOf(operations int) time.Duration {
+	if len(p.invoked) == 0 {
+		return 0
+	}
+	return (p.invoked[len(p.invoked)-1] - p.invoked[0]) / time.Duration(len(p.invoked)) * time.Duration(operations)
+}
+
+// cost estimates the time of a trial, which starts the node at least twice.
+func (p trialPlanner) cost(t cycle.Trial) time.Duration {
+	cost := 2*p.Ready + p.timeOf(t.Before) + t.At - p.Began[t.Phase]
+	if t.Ending == cycle.GoesOn {
+		cost += p.timeOf(t.After)
+	}
+	return cost
+}
+
+// orderTrials gives each distinct call a trial before any gets a second. Within a call, the variants and the endings take turns.
+func orderTrials(points []Point) []Point {
+	type callEnding struct {
+		calls.Call
+		cycle.Ending
+		isShort bool
+	}
+	points = each.RoundRobin(points, func(p Point) callEnding { return callEnding{p.call(), p.trial.Ending, p.IsShort} })
+	return inTurnsOfCalls(points)
+}
+
+// affordable returns those of some ordered trials that fit into the time for a whole sweep.
+func affordable(points []Point) []Point {
+	var spent time.Duration
+	hasTrial := map[calls.Call]bool{}
+	return slices.DeleteFunc(points, func(p Point) bool {
+		if spent > maxTrialTime || spent > spareTrialTime && hasTrial[p.call()] {
+			return true
+		}
+		hasTrial[p.call()] = true
+		spent += p.cost
+		return false
+	})
+}
+
+var aimParam = regexp.MustCompile(`[(,](call|file)="?([^,)"]+)`)
+
+// aimedBy returns the errors at the call and the file that the text of a fault names. If the node no longer makes that call, the errors
+// at all others take its place.
+func aimedBy(fault string, points []Point) []Point {
+	aimed := slices.Clone(points)
+	for _, param := range aimParam.FindAllStringSubmatch(fault, -1) {
+		value := param[2]
+		aimed = slices.DeleteFunc(aimed, func(p Point) bool {
+			if param[1] == "call" {
+				return value != "any" && !slices.Contains(strings.Split(value, "+"), p.Call)
+			}
+			matchesName, _ := path.Match(value, path.Base(p.File)) // the fault has checked the pattern
+			return value != p.File && !matchesName
+		})
+	}
+	if len(aimed) == 0 {
+		return points
+	}
+	return aimed
+}
