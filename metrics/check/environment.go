@@ -108,7 +108,7 @@ func namespaceAssumptions(n *model.Rows) metrics.Finding {
 	}
 	switch n.Expectations.Workload {
 	case "mixed": // repeats the values of some fields
-	case "upserts":
+	case "upserts", "large-values":
 		if keys := repeatedWrites(n, true); len(keys) > 0 {
 			return withKeys(inconclusive(true, "%d keys were given the same value more than once", len(keys)), keys)
 		}

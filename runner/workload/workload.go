@@ -32,6 +32,7 @@ func All() []Workload {
 		{"mixed", "clients create, update, delete and read rows on all nodes", planMixed, true},
 		{"deletes", "every third operation deletes an earlier row", planDeletes, false},
 		{"namespaces", "writes alternate between two namespaces", planNamespaces, false},
+		{"large-values", "clients create, overwrite and delete rows of up to 64 KiB", planLargeValues, false},
 	}
 }
 
