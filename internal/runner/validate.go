@@ -17,6 +17,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/runner/search"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/load"
@@ -48,6 +49,10 @@ func (v *validation) settings(p *Plan) {
 	v.inRange("cycles", c.Cycles, MaxCycles)
 	v.check(c.For == 0 || c.For >= time.Second && c.For <= MaxFor, "for", "%v must be from 1s to %v", c.For, MaxFor)
 	v.check(c.Search == nil || c.For > 0, "for", "a search needs a time limit")
+	if c.Search != nil {
+		_, err := search.ParseTuning(c.Search.Tuning)
+		v.check(err == nil, "search", "%v", err)
+	}
 	v.check(c.Repeat == nil || c.For > 0, "for", "a replay needs a time limit")
 	v.inRange("writes", c.Writes, maxWrites)
 	v.inRange("concurrency", c.Concurrency, MaxConcurrency)

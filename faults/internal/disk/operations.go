@@ -36,7 +36,10 @@ func Error() fault.Kind {
 		{Target: fault.OnDisk, Variants: []string{"node=all", "node=all,count=1", ""}},
 		{Target: fault.OnDisk, Params: "operation=write", Variants: []string{"node=all,count=1", "", "node=all"}},
 		{Target: fault.OnDisk, Params: "call=read,during=start,count=1", Variants: []string{"", "nth=2", "nth=3", "nth=5"}},
-		{Target: fault.OnStep, Params: "call=any", Variants: []string{"count=1", ""}, BestAt: []string{filecall.Write, filecall.Sync, filecall.Rename}},
+		{
+			Target: fault.OnStep, Params: "call=any", Variants: []string{"count=1", ""},
+			BestAt: []string{filecall.Read, filecall.Sync, filecall.Write, filecall.Rename, filecall.Open},
+		},
 	}
 	return k
 }
@@ -46,7 +49,7 @@ func Full() fault.Kind {
 	k := filtering("disk_full", "make writes to the disk of one node fail because no space is left (ENOSPC)", outcome{errno: syscall.ENOSPC})
 	k.Variants = []string{"", "", "nth=2,count=1"}
 	k.Tactics = []fault.Tactic{
-		{Target: fault.OnDisk, Variants: []string{"call=write,short=true", "", "nth=2,count=1"}},
+		{Target: fault.OnDisk, Variants: []string{"call=write,short=true", "node=all,call=write,short=true,count=2", "", "nth=2,count=1"}},
 		{Target: fault.OnStep, Params: "call=write,short=true", Variants: []string{"count=2", ""}},
 	}
 	return k

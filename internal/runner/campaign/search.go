@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"chaosctl/cluster/lab"
@@ -36,6 +37,7 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !readsRowsSingly,
 		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
 
+		Tuning:        os.Getenv(search.TuningVariable),
 		TestsPromises: true,
 		Without:       q.Without,
 		Waived:        search.Waived(r.FaultsFor(service), q.Without),
@@ -65,6 +67,9 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		if suits(name) {
 			c.Search.Workloads = append(c.Search.Workloads, name)
 		}
+	}
+	if large := "large-values"; suits(large) {
+		c.Search.LargeWorkload = large
 	}
 }
 

@@ -23,9 +23,12 @@ func nodeSet(nodes []int) string {
 }
 
 // victimOf returns the same node of a role in all moves of a chain.
-func (m *move) victimOf(role string) string {
+func (m *move) victimOf(role string) string { return nodeSet(m.victims(role)) }
+
+// victims returns that node as a list.
+func (m *move) victims(role string) []int {
 	members := m.cluster.members(role)
-	return strconv.Itoa(members[m.victim%len(members)])
+	return []int{members[m.victim%len(members)]}
 }
 
 // followerOf returns a node whose end needs no election.

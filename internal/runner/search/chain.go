@@ -10,16 +10,8 @@ import (
 	"chaosctl/internal/runner/schedule"
 )
 
-// The sizes of the load.
-const (
-	lightBurst   = 4
-	mediumBurst  = 40
-	usualClients = 16
-	busyClients  = 32
-)
-
-// breadthLength is the least length of a chain of first tries.
-const breadthLength = 8
+// largeChanges is the number of changes after which the workload with large values has only small ones.
+const largeChanges = 1000
 
 // silenceAllowance is the longest ordinary timeout. Only a timeout can tell a service that a connection has ended silently.
 const silenceAllowance = time.Minute
@@ -29,7 +21,7 @@ type Cycle struct {
 	Schedule string
 	Observes profile.Subject
 
-	burst    int
+	load     setup // that reaches its steps again, if it is heavy
 	moves    []booking
 	isQueued bool // behind another cycle of its cluster
 }
@@ -44,9 +36,10 @@ func (c Cycle) plannedTime() (sum time.Duration) {
 // chain is a cycle while it is being written. Its moves share their activity and their setup.
 type chain struct {
 	*service
-	options schedule.Options
-	avoided avoidance
-	victim  int // among the members of a role; damage from one move stays there for the next
+	options   schedule.Options
+	remaining time.Duration // of the search
+	avoided   avoidance
+	victim    int // among the members of a role; damage from one move stays there for the next
 
 	cycle Cycle
 	moves []*move // in the order of their bookings in the cycle
@@ -54,22 +47,27 @@ type chain struct {
 
 // writeChain returns a cycle that begins with a target. Its length varies, because a later restart can hide damage to data.
 func writeChain(s *service, first *target, avoided avoidance, remaining time.Duration) Cycle {
-	c := &chain{service: s, options: optionsFor(s, first), avoided: avoided, victim: s.random.IntN(1 << 16)}
+	c := &chain{service: s, options: optionsFor(s, first), remaining: remaining, avoided: avoided, victim: s.random.IntN(1 << 16)}
 	isUrgent := first.urgency() > inDepth
 	opening := c.draft(first)
 	c.add(opening)
-	length := pick(s.random, 3, 8, 16, 24, 36)
+	length := pick(s.random, s.tuning.ChainLengths...)
 	if isUrgent { // a short chain would delay the first tries
-		length = max(length, breadthLength)
+		length = max(length, s.tuning.BreadthLength)
+	}
+	if first.hasLargeValues {
+		length = min(length, max(1, largeChanges/first.burst))
 	}
 	if first.isAlone || opening.excuse() == ownExcuse {
 		length = 1
 	}
 	isRejected := map[*target]bool{}
 	suits := func(t *target) bool {
-		return t.setup == first.setup && !isRejected[t] && s.timeFor(t) <= remaining-c.cycle.plannedTime()
+		mayMissAgain := t.burst >= s.tuning.HeavyBurst && t.pending > 0 && t.hits == 0 // each miss costs a whole burst
+		return t.setup == first.setup && !mayMissAgain && !isRejected[t] && s.timeFor(t) <= remaining-c.cycle.plannedTime()
 	}
-	for len(c.cycle.moves) < length && c.cycle.plannedTime() < s.speed.chainTime() {
+	limit := scale(s.speed.chainTime(), min(1, cmp.Or(first.activity().share, 1))) // or one chain would exceed its share of a short search
+	for len(c.cycle.moves) < length && c.cycle.plannedTime() < limit {
 		t := c.nextTarget(first.activity(), isUrgent, suits)
 		if t == nil {
 			break
@@ -88,7 +86,7 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 func (c *chain) nextTarget(activity *branch, isUrgent bool, suits func(*target) bool) *target {
 	if isUrgent {
 		t := activity.choose(func(t *target) bool { return suits(t) && t.urgency() > inDepth })
-		if t != nil || len(c.cycle.moves) >= breadthLength || c.table.awaits(everyday) {
+		if t != nil || len(c.cycle.moves) >= c.tuning.BreadthLength || c.table.awaits(everyday) {
 			return t
 		}
 	}
@@ -96,7 +94,7 @@ func (c *chain) nextTarget(activity *branch, isUrgent bool, suits func(*target) 
 }
 
 func optionsFor(s *service, t *target) schedule.Options {
-	o := schedule.Options{Nodes: t.nodes, Workload: t.workload, Burst: cmp.Or(t.burst, lightBurst)}
+	o := schedule.Options{Nodes: t.nodes, Workload: t.workload, Burst: cmp.Or(t.burst, s.tuning.LightBurst)}
 	if o.Workload == "" && len(s.Workloads) > 0 {
 		o.Workload = drawWorkload(s, t)
 	}
@@ -104,7 +102,8 @@ func optionsFor(s *service, t *target) schedule.Options {
 		o.Allowance = silenceAllowance
 	}
 	if s.Heavy && t.burst == 0 {
-		o.Burst = pick(s.random, lightBurst, lightBurst, lightBurst, lightBurst, mediumBurst)
+		light := s.tuning.LightBurst
+		o.Burst = pick(s.random, light, light, light, light, s.tuning.MediumBurst)
 	}
 	return o
 }
@@ -149,17 +148,17 @@ func (c *chain) finish(first *target) Cycle {
 	}
 	switch {
 	case c.options.CrashPoints > 0:
-	case c.Heavy && c.options.Burst > lightBurst:
-		c.options.Clients = busyClients
+	case c.Heavy && c.options.Burst > c.tuning.LightBurst:
+		c.options.Clients = c.tuning.BusyClients
 	case c.Heavy:
-		c.options.Clients = usualClients
+		c.options.Clients = c.tuning.UsualClients
 	case c.options.Burst > 0: // the user has chosen the operations of a cycle
 		c.options.Burst = min(max(c.options.Burst, c.Writes/len(rounds)), schedule.MaxBurst)
 	}
 	c.cycle.Schedule = strings.TrimSpace(strings.Join(rounds, " then at once ") + " " + c.options.String())
 	c.cycle.Observes = first.observes
 	if first.burst > 0 {
-		c.cycle.burst = c.options.Burst
+		c.cycle.load = setup{workload: first.workload, burst: c.options.Burst, hasLargeValues: first.hasLargeValues}
 	}
 	return c.cycle
 }

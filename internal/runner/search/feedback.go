@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
@@ -17,10 +18,6 @@ const (
 	changeTime = 2 * time.Millisecond
 	// timeoutsPerAllowance gives the first estimate for the timeout after a silent fault.
 	timeoutsPerAllowance = 15
-	// waitDiscount is the part of a wait that costs nothing, if other clusters can use the processors meanwhile.
-	waitDiscount = 0.6
-	// wasteFactor multiplies the cost of a move that had no effect, or has led to a failure that the campaign has already.
-	wasteFactor = 3
 )
 
 // booking is the time that a move is expected to take. Its target pays that at once, so that other clusters get other targets.
@@ -42,7 +39,7 @@ func book(m *move, share time.Duration) booking {
 	b := booking{target: t, estimate: work + wait}
 	b.cost = b.estimate
 	if m.Elastic {
-		b.cost -= scale(wait, waitDiscount)
+		b.cost = work + scale(wait, m.tuning.WaitCost)
 	}
 	needed := 1 - t.path[1].saving
 	b.planned = scale(b.estimate, needed)
@@ -80,7 +77,7 @@ func scale(d time.Duration, factor float64) time.Duration { return time.Duration
 // Learn replaces the estimates of a cycle with its measured time, and returns the names of the targets that it has tried.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	g.speed.add(r)
-	g.places.add(r.Profile, c.burst)
+	g.places.add(r.Profile, c.load)
 	g.outages.add(r)
 	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
 		addSweeps(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
@@ -100,7 +97,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		hasHit := r.Control || window != nil && hasHitPlace(*window)
 		cost := scale(b.cost, slowdown)
 		if isRepeat || !hasHit {
-			cost *= wasteFactor
+			cost = scale(cost, g.tuning.WasteFactor)
 		}
 		t.charge(cost)
 		t.path[1].saving = max(0, 1-slowdown)
@@ -128,7 +125,7 @@ func (b booking) wasReached(r metrics.Record) bool {
 // Recall takes the record of an earlier run of the campaign into account.
 func (g *Generator) Recall(r metrics.Record) {
 	g.speed.add(r)
-	g.places.add(r.Profile, g.heavyBurstOf(r))
+	g.places.add(r.Profile, g.heavyLoadOf(r))
 	g.outages.add(r)
 	g.repeats.add("", r)
 	for _, name := range r.Targets.Tried {
@@ -140,12 +137,16 @@ func (g *Generator) Recall(r metrics.Record) {
 	}
 }
 
-// heavyBurstOf returns about the burst of a stored cycle, or 0 if its load was light.
-func (g *Generator) heavyBurstOf(r metrics.Record) int {
-	if r.OK < heavyBurst/2 {
-		return 0
+// heavyLoadOf returns about the load of a stored cycle, unless that was light.
+func (g *Generator) heavyLoadOf(r metrics.Record) setup {
+	if r.OK < g.tuning.HeavyBurst/2 {
+		return setup{}
 	}
-	return g.limitBurst(max(r.OK, heavyBurst))
+	burst := g.limitBurst(max(r.OK, g.tuning.HeavyBurst))
+	if g.LargeWorkload != "" && strings.Contains(r.FaultSpec, "workload="+g.LargeWorkload) {
+		return largeValues(g.service, burst)
+	}
+	return setup{burst: burst}
 }
 
 // windowAt returns the window of a fault of the schedule, or nil if the cycle has not reached it.

@@ -89,7 +89,7 @@ func (c *campaign) run(t *testing.T, config search.Config, clusters int) *campai
 func (c *campaign) record(s schedule.Schedule, observes profile.Subject) metrics.Record {
 	r := metrics.Record{Cycle: len(c.schedules), Verdict: metrics.Pass}
 	for i := range s.Rounds {
-		r.DurationMS += metrics.Milliseconds(s.Length(i)) + 500 + float64(2*s.Burst)
+		r.DurationMS += metrics.Milliseconds(s.Length(i)+s.CrashPoints) + 500 + float64(2*s.Burst)
 	}
 	for i, f := range s.Faults() {
 		misses := c.hasQuietLinks && f.Spec.ActsOnLinks() && f.Duration < time.Second

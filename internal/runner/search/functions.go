@@ -21,7 +21,7 @@ func addCoverage(s *service) {
 	t := target{setup: setup{observes: profile.Functions, isAlone: true}, priority: profiling, isOnce: true}
 	t.write = func(m *move) {
 		m.options.Workload = s.generalWorkload()
-		m.options.Burst = s.limitBurst(mediumBurst)
+		m.options.Burst = s.limitBurst(s.tuning.MediumBurst)
 		at := 2 * workTime
 		for _, k := range s.actions() {
 			m.put(k.first(), at)

@@ -32,6 +32,7 @@ func New(c Config) *Generator {
 	addOverlaps(s)
 	addOtherWorkloads(s)
 	addCrashPoints(s)
+	addUnprofiledErrors(s)
 	addSweeps(s, func(k *kind) bool { return !suits(k.Kind, fault.OnFunction) })
 	addCoverage(s)
 	return g
@@ -98,6 +99,8 @@ func canFollow(earlier []Cycle, t *target) bool {
 	case last.isSilent: // a cycle with the usual limits could be the first to use a dead connection
 		return false
 	case t.ownsCluster, last.ownsCluster:
+		return false
+	case last.hasLargeValues: // each later cycle would read them again
 		return false
 	case t.observes == profile.StepsAndLinks && earlier[0].Observes != profile.StepsAndLinks: // the hook is cheap only from a start on
 		return false

@@ -8,24 +8,16 @@ import (
 	"chaosctl/internal/runner/schedule"
 )
 
-const (
-	// heavyBurst is the first guess at the changes after which a service rotates logs, compacts or takes snapshots.
-	heavyBurst = 500
-	// growth multiplies the burst of a fill with each try.
-	growth = 4
-	// leakBurst lets a large leak exceed the fixed allowance of a node, even if that gets only a third of the changes.
-	leakBurst = 8 * heavyBurst
-)
-
 // addHeavyLoad adds the fills, which find the rare steps, and the absences after which a replica must catch up from far behind.
 func addHeavyLoad(s *service) {
 	restart := s.kindFor(fault.OnRestart)
-	observed := target{setup: setup{burst: heavyBurst, observes: profile.StepsAndLinks}}
+	observed := target{setup: setup{burst: s.tuning.HeavyBurst, observes: profile.StepsAndLinks}}
 	if slices.ContainsFunc(s.cluster.testedRoles(), s.cluster.holdsData) {
 		observed.priority = early
 	}
 	// A leak shows only without a restart.
-	addFill(s, target{setup: setup{burst: leakBurst}}, func(*move) {})
+	addFill(s, target{setup: setup{burst: s.tuning.LeakBurst}}, func(*move) {})
+	addFillWithPowerCut(s)
 	addFill(s, observed, func(m *move) {
 		if restart != nil {
 			m.putOn(schedule.OnIdle, m.aimed(restart.first(), "all"), 0)
@@ -38,7 +30,7 @@ func addHeavyLoad(s *service) {
 		}
 		for _, k := range s.suiting(fault.OnAbsence) {
 			s.table.add(target{
-				name: "long absence of " + label(role) + ": " + k.Spec.Name, kinds: k.names(), setup: setup{burst: s.limitBurst(heavyBurst)},
+				name: "long absence of " + label(role) + ": " + k.Spec.Name, kinds: k.names(), setup: setup{burst: s.limitBurst(s.tuning.HeavyBurst)},
 				write: func(m *move) { m.put(m.lasting(m.aimed(k.first(), m.oneOf(role)), m.between(3, 6)), 0) },
 			}, catchingUp, "absences", role)
 		}
@@ -49,7 +41,7 @@ func addHeavyLoad(s *service) {
 			m.put(m.lasting(m.aimed(restart.first(), m.followerOf(role)), m.unit), 0)
 			m.putOn(schedule.OnRestart, m.aimed(restart.first(), "any"), 2*m.speed.recovery())
 		})
-		addFill(s, target{setup: setup{burst: growth * heavyBurst}, rank: 1}, func(m *move) {
+		addFill(s, target{setup: setup{burst: s.tuning.Growth * s.tuning.HeavyBurst}, rank: 1}, func(m *move) {
 			const newRows = "inserts"
 			if slices.Contains(s.Workloads, newRows) {
 				m.options.Workload = newRows
@@ -58,10 +50,26 @@ func addHeavyLoad(s *service) {
 		})
 		s.table.add(target{
 			name: "catch-up of " + label(role) + " from restarted peers", kinds: restart.names(), priority: early,
-			setup: setup{workload: s.generalWorkload(), burst: s.limitBurst(heavyBurst / growth), isAlone: true},
+			setup: setup{workload: s.generalWorkload(), burst: s.limitBurst(s.tuning.HeavyBurst / s.tuning.Growth), isAlone: true},
 			write: func(m *move) { catchUpFromDisks(m, role, restart) },
 		}, catchingUp, "absences", role)
 	}
+}
+
+// addFillWithPowerCut adds a fill of large values, which reach the steps that depend on the size of the data. Even a service that
+// promises no sync must start again after the power cut.
+func addFillWithPowerCut(s *service) {
+	cuts := slices.DeleteFunc(s.tacticsFor(fault.OnRole), func(t *tactic) bool {
+		cut := s.kindFor(fault.OnSync)
+		return cut == nil || t.kind != cut.Spec.Name || isSilent(t.variants[0])
+	})
+	if len(cuts) == 0 || !slices.ContainsFunc(s.cluster.testedRoles(), s.cluster.holdsData) {
+		return
+	}
+	t := target{name: "much data: " + cuts[0].kind, kinds: []string{cuts[0].kind}, priority: s.priorityOfStorage(), rank: 1}
+	t.setup = largeValues(s, s.tuning.HeavyBurst)
+	t.observes = profile.StepsAndLinks
+	addFill(s, t, func(m *move) { m.putOn(schedule.OnIdle, m.aimed(m.variantOf(cuts[0]), m.holders("all")), 0) })
 }
 
 // addFill adds a target whose burst grows with each try.
@@ -70,7 +78,7 @@ func addFill(s *service, t target, write func(*move)) {
 	t.isAlone = true
 	t.write = func(m *move) {
 		for range m.target.tries {
-			m.options.Burst = s.limitBurst(growth * m.options.Burst)
+			m.options.Burst = s.limitBurst(s.tuning.Growth * m.options.Burst)
 		}
 		write(m)
 	}
@@ -97,7 +105,7 @@ func addHinderedCatchUp(s *service, role string, t *tactic) {
 		m.putOn(schedule.OnRestart, m.lasting(f, m.speed.restart()+m.long()), 0)
 		m.put(m.lasting(m.aimed(restart.first(), node), m.long()), 0)
 	})
-	one.burst = s.limitBurst(heavyBurst)
+	one.burst = s.limitBurst(s.tuning.HeavyBurst)
 	one.isAlone = true // the next restart would begin the transfer anew
 	s.table.add(one, catchingUp, "transfers", role)
 }

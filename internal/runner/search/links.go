@@ -25,6 +25,9 @@ func addLink(s *service, seen profile.Link) {
 		}
 		if one.isSilent {
 			s.table.add(one, waiting, "silence", name)
+			if link.From == link.To {
+				addFailoverAfter(s, one, t, link.To)
+			}
 			continue
 		}
 		if t.target == fault.OnTimeout {

@@ -25,8 +25,8 @@ func newPlaces(s *service) places {
 	}
 }
 
-// add takes a profile, which may be nil, and the burst of its cycle if that was heavy.
-func (p places) add(seen *profile.Profile, burst int) {
+// add takes a profile, which may be nil, and the load of its cycle if that was heavy.
+func (p places) add(seen *profile.Profile, load setup) {
 	s := p.service
 	if seen == nil || s.Gentle {
 		return
@@ -36,7 +36,7 @@ func (p places) add(seen *profile.Profile, burst int) {
 	for _, step := range slices.SortedStableFunc(slices.Values(seen.Steps), byPhase) {
 		step.Role = s.cluster.canonical(step.Role)
 		if len(p.usual)+len(p.rare) < profile.MaxSteps && slices.Contains(s.cluster.testedRoles(), step.Role) {
-			p.addStep(step, burst)
+			p.addStep(step, load)
 		}
 	}
 	for _, link := range seen.Links {
@@ -54,7 +54,8 @@ func (p places) add(seen *profile.Profile, burst int) {
 	}
 }
 
-func (p places) addStep(step profile.Step, burst int) {
+func (p places) addStep(step profile.Step, load setup) {
+	burst := load.burst
 	s := p.service
 	underLoad := step.Place
 	underLoad.Phase = profile.Load
@@ -77,19 +78,21 @@ func (p places) addStep(step profile.Step, burst int) {
 	case isCoincidence, step.Phase == profile.CatchUp && isUsualWork && !s.cluster.isReplicated(step.Role): // it has nothing to catch up on
 	case isRare && !p.rare[step.Place]:
 		p.rare[step.Place] = true
-		addStep(s, step, cmp.Or(burst, s.limitBurst(heavyBurst)))
+		load.burst = cmp.Or(burst, s.limitBurst(s.tuning.HeavyBurst))
+		addStepAndRead(s, step, load)
 	case !isRare && !isKnown:
 		p.usual[step.Place] = true
-		addStep(s, step, 0)
-		if step.Phase == profile.Load && step.Call == filecall.Write {
-			addStep(s, recoveryRead(step), 0)
-		}
+		addStepAndRead(s, step, setup{})
 	}
 }
 
-// recoveryRead returns the step at which a restarted node reads the file of a write. Profiles have no reads.
-func recoveryRead(write profile.Step) profile.Step {
-	return profile.Step{Place: profile.Place{Role: write.Role, Phase: profile.Start, Call: filecall.Read, File: write.File}, Count: 1}
+// addStepAndRead also adds the step at which a restarted node reads the file of a write. Profiles have no reads.
+func addStepAndRead(s *service, step profile.Step, load setup) {
+	addStep(s, step, load)
+	if step.Phase == profile.Load && step.Call == filecall.Write {
+		read := profile.Place{Role: step.Role, Phase: profile.Start, Call: filecall.Read, File: step.File}
+		addStep(s, profile.Step{Place: read, Count: s.tuning.CallsPerUpdate}, load)
+	}
 }
 
 // isFrequent reports whether a fault can expect a step at once.

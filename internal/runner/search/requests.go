@@ -11,14 +11,6 @@ import (
 )
 
 const (
-	// maxUrgentRequests keeps a large application from delaying all other activities. Its other requests fill up the shared rounds.
-	maxUrgentRequests = 16
-	// poolSize is a little more than the default size of most pools of connections.
-	poolSize = 16
-
-	requestBurst  = 8
-	repeatedBurst = 100
-
 	// requestWait is how long a first try waits for its request. It outlasts the usual pause of a second after an error.
 	requestWait = 1200 * time.Millisecond
 	// quickRound bounds a round whose callers learn their outcomes at once.
@@ -55,7 +47,7 @@ func (set *requestSet) add(seen []profile.Request) {
 		set.isKnown[r.String()] = true
 		p := requestPlace{Request: r, rank: classOf(r)}
 		p.isFirst = set.isFirst(r) && classOf(r) != rarities
-		p.isUrgent = p.isFirst || classOf(r) == changes && set.urgent < maxUrgentRequests
+		p.isUrgent = p.isFirst || classOf(r) == changes && set.urgent < s.tuning.UrgentRequests
 		if p.isUrgent {
 			set.urgent++
 		}
@@ -129,13 +121,13 @@ func (p requestPlace) addQuick(s *service) {
 			m.expected = requestWait
 			p.hit(m, f, 1+m.target.hits%3, quickRound)
 		})
-		once.burst = requestBurst
+		once.burst = s.tuning.RequestBurst
 		once.round.capacity = quickSharers
 		often := p.target(s, t, ", repeatedly", func(m *move, _ fault.Fault) {
 			otherVariant := t.variants[(m.target.tries+1)%len(t.variants)]
 			p.hit(m, otherVariant, p.poolSlots(m), quickRound)
 		})
-		often.burst = s.limitBurst(repeatedBurst)
+		often.burst = s.limitBurst(s.tuning.RepeatedBurst)
 		often.round.capacity = repeatedSharers
 		once.priority = early
 		if p.isUrgent {
@@ -156,8 +148,8 @@ func (p requestPlace) addSlow(s *service) {
 		once.round.capacity = slowSharers
 		often := p.target(s, t, ", repeatedly", func(m *move, f fault.Fault) { p.hit(m, f, p.poolSlots(m), limit(m)) })
 		often.rank += rarities + 1
-		once.burst = requestBurst
-		often.burst = requestBurst
+		once.burst = s.tuning.RequestBurst
+		often.burst = s.tuning.RequestBurst
 		activity := delayingRequests
 		if once.isSilent {
 			activity = silencingRequests
@@ -217,14 +209,14 @@ func (p requestPlace) addCaller(s *service) {
 
 // poolSlots doubles with each hit, for larger pools.
 func (p requestPlace) poolSlots(m *move) int {
-	return len(m.cluster.members(p.From)) * poolSize << min(m.target.hits, 3)
+	return len(m.cluster.members(p.From)) * m.tuning.PoolSize << min(m.target.hits, 3)
 }
 
 // params aim a fault. Later tries skip some requests, since one name may stand for several steps, and a retry may succeed in between.
 func (p requestPlace) params(m *move) params {
 	nth := 1
 	if m.target.hits%2 == 1 && !p.IsHandshake {
-		nth = 2 + m.random.IntN(maxOccurrence)
+		nth = 2 + m.random.IntN(m.tuning.CallsPerUpdate)
 	}
 	return params{"request": p.Name, "peers": m.cluster.selector(p.To), "nth": nth, "wait": waitFor(m.target)}
 }

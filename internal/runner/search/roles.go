@@ -31,12 +31,13 @@ func addRoles(s *service) {
 			hasEveryday[t.kind] = true
 			switch {
 			case !one.isSilent:
-				s.table.add(one, onRoles, role, t.kind)
+				added := s.table.add(one, onRoles, role, t.kind)
 				if isTrusted {
-					s.table.byName[one.name].path[1].costFactor = trustedCost
+					added.path[1].share = s.tuning.TrustedShare
 				}
 			case s.Nodes > 1:
 				s.table.add(one, waiting, "silence", role)
+				addFailoverAfter(s, one, t, role)
 			}
 		}
 		if s.Nodes > 1 {
@@ -52,7 +53,7 @@ func addRoles(s *service) {
 func addUnderHeavyLoad(s *service, t target, role string) {
 	t.name += ", under heavy load"
 	t.workload = s.generalWorkload()
-	t.burst = s.limitBurst(heavyBurst)
+	t.burst = s.limitBurst(s.tuning.HeavyBurst)
 	s.table.add(t, onRoles, role, "heavy load")
 }
 
@@ -97,20 +98,12 @@ func hitRole(m *move, role string, f fault.Fault) {
 }
 
 func hitDisk(m *move, role string, f fault.Fault) {
-	nodes := m.victimOf(role)
+	nodes := m.victims(role)
 	if f.Aim(m.size, 0).Count > 1 {
-		nodes = nodeSet(m.cluster.members(role))
+		nodes = m.cluster.members(role)
 	}
-	m.put(m.lasting(m.aimed(f, nodes), m.short()), 0)
+	m.put(m.lasting(m.aimed(f, nodeSet(nodes)), m.short()), 0)
 	if !m.cluster.isTrusted(role) {
-		crashAfterError(m, nodes)
-	}
-}
-
-// crashAfterError shows what an error has left on the disks. Many such bugs lose only the changes that follow the error.
-func crashAfterError(m *move, nodes string) {
-	if crash, ok := m.crash(); ok {
-		m.awaitRecovery()
-		m.put(m.maybeRestarted(m.aimed(crash, nodes)), m.between(0.05, 0.2))
+		followError(m, nodes)
 	}
 }

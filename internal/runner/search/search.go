@@ -1,4 +1,4 @@
-// Package search writes the schedules of a campaign that names no fault. It keeps one table of targets, shares the time evenly among
+// Package search writes the schedules of a campaign that names no fault. It keeps one table of targets, shares the time among
 // its branches, and tries the targets in chains. Profiles of the service add targets, as in ALICE (Pillai et al., 2014) and Filibuster
 // (Meiklejohn et al., 2021).
 package search
@@ -25,6 +25,9 @@ type Settings struct {
 	TestsPromises bool `json:"tests_promises,omitempty"`
 
 	OtherWorkloads []string `json:"other_workloads,omitempty"` // those of the system, which get cycles of their own
+	LargeWorkload  string   `json:"large_workload,omitempty"`  // with large values; empty if the workload is fixed
+
+	Tuning string `json:"tuning,omitempty"` // see ParseTuning
 
 	Tactics     []string `json:"tactics,omitempty"`      // those of TacticOffers that the campaign supports
 	CrashPoints []string `json:"crash_points,omitempty"` // the faults for cycles with crash points; none if they do not suit
@@ -67,6 +70,8 @@ const (
 	onLinks          = "links"
 	atSteps          = "steps"
 	atRareSteps      = "rare steps"
+	failingCalls     = "errors"
+	atCrashPoints    = "crash points"
 	atFunctions      = "functions"
 	atActions        = "functions of actions"
 	filling          = "fills"

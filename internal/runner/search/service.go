@@ -15,6 +15,7 @@ import (
 // service holds the campaign, its faults, and the facts that cycles have shown.
 type service struct {
 	Config
+	tuning  Tuning
 	random  *rand.Rand
 	cluster layout
 	kinds   []*kind // that suit it, the common ones first
@@ -27,10 +28,12 @@ type service struct {
 
 func newService(c Config) *service {
 	random := rand.New(rand.NewPCG(c.Seed, 0))
+	tuning, _ := ParseTuning(c.Tuning) // the plan has checked it
+	cluster := layout{c.Roles, c.Nodes}
 	s := &service{
-		Config: c, random: random, cluster: layout{c.Roles, c.Nodes}, tactics: supportedTactics(c.Kinds, c.Tactics),
+		Config: c, tuning: tuning, random: random, cluster: cluster, tactics: supportedTactics(c.Kinds, c.Tactics),
 		speed: speed{restarts: map[string]time.Duration{}},
-		table: table{random: random, byName: map[string]*target{}},
+		table: table{random: random, shares: tuning.sharesFor(cluster), byName: map[string]*target{}},
 	}
 	for _, declared := range c.Kinds {
 		if k := newKind(declared, c); len(k.offers) > 0 {
@@ -70,6 +73,14 @@ func (s *service) priorityOfWaits() priority {
 	return inDepth
 }
 
+// priorityOfStorage is that of targets that look deep into the files of a node. A cluster first needs the time for its replication.
+func (s *service) priorityOfStorage() priority {
+	if s.Nodes == 1 {
+		return early
+	}
+	return inDepth
+}
+
 // generalWorkload returns "" for that of the campaign.
 func (s *service) generalWorkload() string { return cmp.Or(s.Workloads...) }
 
@@ -77,9 +88,9 @@ func (s *service) generalWorkload() string { return cmp.Or(s.Workloads...) }
 func (s *service) limitBurst(size int) int {
 	switch {
 	case !s.Heavy:
-		return min(size, max(s.Writes, heavyBurst/2), schedule.MaxBurst)
+		return min(size, max(s.Writes, s.tuning.HeavyBurst/2), schedule.MaxBurst)
 	case s.IsApplication:
-		return min(size, growth*heavyBurst)
+		return min(size, s.tuning.Growth*s.tuning.HeavyBurst)
 	}
 	return min(size, schedule.MaxBurst)
 }

@@ -12,11 +12,8 @@ import (
 	"chaosctl/internal/sys/filecall"
 )
 
-// maxOccurrence is how many calls of one kind an update of a file usually has.
-const maxOccurrence = 4
-
-// addStep adds the crashes and errors at a call on a file. A rare step has the burst that reaches it.
-func addStep(s *service, step profile.Step, burst int) {
+// addStep adds the crashes and errors at a call on a file. A rare step has the load that reaches it.
+func addStep(s *service, step profile.Step, load setup) {
 	name := fmt.Sprintf("%s, %s, %s of %s", label(step.Role), step.Phase, step.Call, step.File)
 	targetType := fault.OnStep
 	if step.Call == filecall.Send {
@@ -24,21 +21,25 @@ func addStep(s *service, step profile.Step, burst int) {
 		targetType = fault.OnUnsyncedSend
 	}
 	activity := atSteps
-	if burst > 0 {
+	if load.burst > 0 {
 		activity = atRareSteps
 	}
 	for _, t := range s.tacticsFor(targetType) {
-		if _, err := fault.Parse(s.Kinds, t.variants[0].WithDrawn(map[string]string{"call": step.Call}).Brief()); err != nil {
+		if !t.accepts(s, step.Call) {
 			continue
 		}
 		one := t.at(name, func(m *move, f fault.Fault) { hitStep(m, step, atStep(m, step, t, f)) })
 		one.name = name + ": " + withoutCall(t.name)
-		one.burst = burst
+		one.setup = load
 		one.rank = slices.Index(t.bestAt, step.Call)
 		if one.rank < 0 { // another tactic probably leaves the same state
 			one.rank = len(filecall.Changes())
 		}
-		s.table.add(one, activity, step.Role, string(step.Phase), name)
+		if t.isError() {
+			s.table.add(one, failingCalls, step.Role, errorGroup(step, activity))
+		} else {
+			s.table.add(one, activity, step.Role, string(step.Phase), name)
+		}
 	}
 }
 
@@ -65,7 +66,7 @@ func atStep(m *move, step profile.Step, t *tactic, f fault.Fault) fault.Fault {
 	}
 	n := 1
 	if recursSoon := !isRare || step.Call == filecall.Write; recursSoon && m.target.tries > 0 {
-		n += m.random.IntN(min(max(step.Count, 1), maxOccurrence))
+		n += m.random.IntN(min(max(step.Count, 1), m.tuning.CallsPerUpdate))
 	}
 	if strings.Contains(step.File, "*") || step.Call == filecall.Rename {
 		f = m.with(f, params{"wildcard": "id"})
@@ -83,7 +84,10 @@ func hitStep(m *move, step profile.Step, f fault.Fault) {
 	isError := !restarts(f.Spec)
 	isReplica := m.cluster.isReplicated(step.Role)
 	node := m.victimOf(step.Role)
+	failing := m.victims(step.Role)
 	switch {
+	case step.Phase == profile.Load && isError:
+		failing = failingNodes(m, step.Role)
 	case step.Phase == profile.CatchUp && isRare && isReplica && !isError: // the crash after an error needs a fixed node
 		node = m.followerOf(step.Role)
 	case step.Phase == profile.Load && !isError && !isRare:
@@ -97,14 +101,20 @@ func hitStep(m *move, step profile.Step, f fault.Fault) {
 		shiftQuorum(m, step.Role, f)
 	case isRare && (step.Phase == profile.Start || step.Phase == profile.CatchUp && !isReplica):
 		m.putOn(schedule.OnIdle, m.aimed(f, node), 0)
+	case isError:
+		m.putOnEach(f, failing)
+		causeStep(m, step, node)
+		followError(m, failing)
 	default:
 		m.put(m.aimed(f, node), 0)
-		if isRare && step.Phase == profile.Load {
-			addActions(m, node)
-		}
-		if isError {
-			crashAfterError(m, node)
-		}
+		causeStep(m, step, node)
+	}
+}
+
+// causeStep runs the actions of the system, if the load may not reach a step.
+func causeStep(m *move, step profile.Step, node string) {
+	if m.target.burst > 0 && step.Phase == profile.Load {
+		addActions(m, node)
 	}
 }
 
@@ -143,21 +153,4 @@ func addActions(m *move, node string) {
 	for _, k := range m.actions() {
 		m.put(m.aimed(k.first(), node), armTime)
 	}
-}
-
-// addCrashPoints adds cycles that record one node, and restart it on what a power cut in each flush would have left.
-func addCrashPoints(s *service) {
-	if len(s.CrashPoints) == 0 || len(s.cluster.testedRoles()) == 0 {
-		return
-	}
-	t := target{name: "crash points of one node", setup: setup{isAlone: true, ownsCluster: true}, needs: s.speed.chainTime()}
-	t.write = func(m *move) {
-		f, _ := fault.Parse(s.Kinds, s.CrashPoints[m.target.tries%len(s.CrashPoints)]) // the campaign supports it
-		m.put(f, 0)
-		m.options = schedule.Options{Workload: s.generalWorkload(), CrashPoints: min(s.speed.clusterTime()*time.Duration(1+m.target.tries), time.Minute)}
-		if s.Nodes > 1 {
-			m.options.Nodes = 1
-		}
-	}
-	s.table.add(t, atSteps, s.cluster.ownRoles()[0])
 }

@@ -31,9 +31,10 @@ type setup struct {
 	isSilent bool   // only a timeout ends its faults
 	class    int    // of its requests; rare ones would slow a chain down, and keep its reproducer from having its full effect
 
-	observes    profile.Subject
-	isAlone     bool // the cycle has one move
-	ownsCluster bool // the cluster has one cycle
+	observes       profile.Subject
+	isAlone        bool // the cycle has one move
+	hasLargeValues bool
+	ownsCluster    bool // the cluster has one cycle
 }
 
 // target is a fault at one place during one kind of work, such as a kill at a rename during catch-up.
@@ -70,11 +71,11 @@ func (t *target) hasOnlyMissed() bool { return t.hits == 0 && t.tries > t.pendin
 // charge adds time to the target and to all branches above it.
 func (t *target) charge(cost time.Duration) {
 	for _, b := range t.path {
-		b.spent += cost * time.Duration(max(1, b.costFactor))
+		b.spent += cost
 	}
 }
 
-// branch is a group of targets. Its children get equal shares of its time, however many targets each has.
+// branch is a group of targets. Its children divide its time by their shares, however many targets each has.
 type branch struct {
 	name     string
 	children []*branch
@@ -83,15 +84,20 @@ type branch struct {
 	saving   float64 // the part of its estimate that the last cycle did not need, as when callers give up early
 	lot      float64 // orders children with equal times
 
-	costFactor int // above 1, it gets less time than its neighbours
+	share float64 // 0 stands for 1
 }
+
+// progress is equal among neighbours that have had their shares. It counts a next second, so that a large share also has the first turn.
+func (b *branch) progress() float64 { return float64(b.spent+time.Second) / cmp.Or(b.share, 1) }
 
 // choose returns the accepted target that is furthest behind, or nil.
 func (b *branch) choose(accepts func(*target) bool) *target {
 	if b.target != nil && accepts(b.target) {
 		return b.target
 	}
-	slices.SortFunc(b.children, func(x, y *branch) int { return cmp.Or(cmp.Compare(x.spent, y.spent), cmp.Compare(x.lot, y.lot)) })
+	slices.SortFunc(b.children, func(x, y *branch) int {
+		return cmp.Or(cmp.Compare(x.progress(), y.progress()), cmp.Compare(x.lot, y.lot))
+	})
 	for _, child := range b.children {
 		if t := child.choose(accepts); t != nil {
 			return t
@@ -103,6 +109,7 @@ func (b *branch) choose(accepts func(*target) bool) *target {
 // table holds all targets of a campaign, as a tree.
 type table struct {
 	random     *rand.Rand
+	shares     map[string]float64 // by activity
 	root       branch
 	promises   []*target // in the order in which they are tried
 	byName     map[string]*target
@@ -110,7 +117,7 @@ type table struct {
 }
 
 // add puts a target below some branches, of which the first is its activity.
-func (tb *table) add(t target, branches ...string) {
+func (tb *table) add(t target, branches ...string) *target {
 	parent := &tb.root
 	for _, name := range branches {
 		i := slices.IndexFunc(parent.children, func(b *branch) bool { return b.name == name && b.target == nil })
@@ -121,6 +128,7 @@ func (tb *table) add(t target, branches ...string) {
 		parent = parent.children[i]
 		t.path = append(t.path, parent)
 	}
+	t.activity().share = tb.shares[branches[0]]
 	leaf := &branch{target: &t, lot: float64(t.rank) + tb.random.Float64()}
 	parent.children = append(parent.children, leaf)
 	t.path = append(t.path, leaf)
@@ -131,6 +139,7 @@ func (tb *table) add(t target, branches ...string) {
 		tb.byName[t.name] = &t
 		tb.unreported = append(tb.unreported, t.name)
 	}
+	return &t
 }
 
 // awaits reports whether a target of at least some priority awaits its first try, and needs no long remaining time.

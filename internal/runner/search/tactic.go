@@ -51,3 +51,12 @@ func (t *tactic) at(place string, write func(*move, fault.Fault)) target {
 }
 
 func isSilent(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.Lab, lab.Silence) }
+
+// isError reports whether the node of a tactic at a step keeps running.
+func (t *tactic) isError() bool { return !restarts(t.variants[0].Spec) }
+
+// accepts reports whether a tactic can aim at a call.
+func (t *tactic) accepts(s *service, call string) bool {
+	_, err := fault.Parse(s.Kinds, t.variants[0].WithDrawn(map[string]string{"call": call}).Brief())
+	return err == nil
+}

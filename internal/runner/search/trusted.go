@@ -8,9 +8,6 @@ import (
 	"chaosctl/internal/runner/schedule"
 )
 
-// trustedCost multiplies the time that the faults of a trusted role count for, among those of all roles.
-const trustedCost = 3
-
 func (l layout) isTrusted(role string) bool {
 	return !slices.ContainsFunc(l.members(role), func(node int) bool { return !l.roles.Of(node).Trusted })
 }

@@ -21,7 +21,7 @@ const (
 )
 
 // Faults returns the faults for the schedules of a search that have crash points.
-func Faults() []string { return []string{tearsAppends, tearsSectors} }
+func Faults() []string { return []string{tearsAppends, tearsSectors, schedule.ErrorPointFault} }
 
 // CheckDisk returns an error if no disk of a host can record a service. The model cannot rebuild the overlay of an image.
 func CheckDisk(service system.Kind, host lab.Host) error {

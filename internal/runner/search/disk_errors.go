@@ -1,0 +1,126 @@
+package search
+
+import (
+	"slices"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/sys/filecall"
+)
+
+// sequel is the fate of a node after a disk error.
+type sequel int
+
+const (
+	crashes sequel = iota // it shows what the error has left on the disk
+	stops                 // it may save a state that the error has spoiled in memory
+	goesOn                // later work may build on that state
+)
+
+// failingNodes returns all replicas in the first of three tries, because healthy peers would repair the damage of one.
+func failingNodes(m *move, role string) []int {
+	if m.target.tries%3 == 0 {
+		return m.cluster.members(role)
+	}
+	return m.victims(role)
+}
+
+// followError lets the tries of a target take turns at the sequels. Five turns give each sequel to each of two, three or four variants.
+// The node first acknowledges new changes, because many bugs lose only those.
+func followError(m *move, nodes []int) {
+	turns := []sequel{crashes, stops, crashes, goesOn, stops}
+	turn := turns[m.target.tries%len(turns)]
+	ending, ok := m.crash()
+	if stop := cleanStop(m); turn == stops && stop != nil {
+		ending = stop.first()
+		nodes = nodes[:1]
+	}
+	if ok && turn != goesOn {
+		m.awaitRecovery()
+		m.put(m.maybeRestarted(m.aimed(ending, nodeSet(nodes))), m.between(0.02, 0.2))
+	}
+}
+
+// cleanStop returns the kind that ends a node without a crash, or nil.
+func cleanStop(m *move) *kind {
+	for _, k := range m.suiting(fault.OnRole) {
+		isCrash := suits(k.Kind, fault.OnRestart) || suits(k.Kind, fault.OnSync)
+		if restarts(k.Spec) && !isCrash && m.canAdd(k.first()) {
+			return k
+		}
+	}
+	return nil
+}
+
+// errorGroup returns the branch for the errors at a step. The many steps of a replica that returns mostly repeat those of the load.
+func errorGroup(step profile.Step, activity string) string {
+	switch step.Phase {
+	case profile.Load:
+		return activity
+	case profile.Start:
+		return "recovery"
+	}
+	return "replication"
+}
+
+// errorTactics returns those that can make a call fail.
+func errorTactics(s *service, call string) []*tactic {
+	return slices.DeleteFunc(s.tacticsFor(fault.OnStep), func(t *tactic) bool { return !t.isError() || !t.accepts(s, call) })
+}
+
+// addUnprofiledErrors adds the errors at calls that a profile cannot tell apart, or does not see.
+func addUnprofiledErrors(s *service) {
+	for _, role := range s.cluster.testedRoles() {
+		if s.cluster.holdsData(role) {
+			addLargeCommits(s, role)
+			addBackgroundReads(s, role)
+		}
+	}
+}
+
+// addLargeCommits sweeps one error over the writes of commits. A commit of a B-tree may write its overflow pages, its leaf, its free
+// list and its header, all to one file. Its rollback may be wrong for only one of them.
+func addLargeCommits(s *service, role string) {
+	if s.LargeWorkload == "" {
+		return
+	}
+	for rank, t := range errorTactics(s, filecall.Write) {
+		one := t.at(label(role)+", large commits", func(m *move, _ fault.Fault) {
+			nth := 1 + m.target.tries%s.tuning.CallsPerCommit
+			f := m.with(t.variants[0], params{"call": filecall.Write, "nth": nth, "for": m.unit / 4})
+			nodes := failingNodes(m, role)
+			m.putOnEach(f, nodes)
+			followError(m, nodes)
+		})
+		one.setup = largeValues(s, s.tuning.CallsPerCommit)
+		one.isDrawn = true
+		if rank == 0 {
+			one.priority = s.priorityOfStorage()
+		}
+		s.table.add(one, failingCalls, role, "large commits")
+	}
+}
+
+// addBackgroundReads fails a read during a large burst. If the clients only write, that read belongs to a compaction or a checkpoint.
+func addBackgroundReads(s *service, role string) {
+	for _, t := range errorTactics(s, filecall.Read) {
+		one := t.at(label(role)+", reads under heavy load", func(m *move, f fault.Fault) {
+			nth := 1 + m.target.tries/len(t.variants)%s.tuning.CallsPerCommit
+			nodes := nodeSet(failingNodes(m, role))
+			f = m.with(f, params{"call": filecall.Read, "nth": nth, "for": 2 * time.Second})
+			failed := m.put(m.aimed(f, nodes), 0)
+			if restart := s.kindFor(fault.OnRestart); restart != nil { // a cache could hide the damage
+				m.put(m.aimed(restart.first(), nodes), failed.end()+armTime)
+			}
+		})
+		one.setup = largeValues(s, s.tuning.HeavyBurst)
+		one.isAlone = true
+		s.table.add(one, failingCalls, role, "reads")
+	}
+}
+
+// largeValues returns the setup for a burst of large values, if the service has them.
+func largeValues(s *service, burst int) setup {
+	return setup{workload: s.LargeWorkload, burst: s.limitBurst(burst), hasLargeValues: s.LargeWorkload != ""}
+}
