@@ -39,6 +39,8 @@ type Options struct {
 	// Images are the folders of the images that a sandbox runs, and DataDir has the disks of its nodes: see subid.Loan.
 	Images  []string
 	DataDir string
+	// TempDir holds the TMPDIR of a Marked child. The default is that of this process.
+	TempDir string
 }
 
 // Child is a running task.

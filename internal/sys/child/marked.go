@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/procs"
 	"chaosctl/internal/sys/subid"
 )
@@ -26,7 +28,7 @@ const (
 // process ends. Its janitor then kills all that has inherited the mark. The child starts nothing before it has its task.
 func startMarked(cmd *exec.Cmd, o Options) (process, error) {
 	family := procs.NewFamily()
-	tempDir, err := filepath.Abs(filepath.Join(os.TempDir(), fmt.Sprintf("chaosctl-%x", family)))
+	tempDir, err := filepath.Abs(filepath.Join(cmp.Or(o.TempDir, os.TempDir()), fmt.Sprintf("chaosctl-%x", family)))
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +75,7 @@ func removeMarked(args []string) error {
 			errs = append(errs, err)
 		}
 		if dir, ok := strings.CutPrefix(arg, tempDirFlag); ok {
-			errs = append(errs, os.RemoveAll(dir))
+			errs = append(errs, filetree.Remove(dir))
 		}
 	}
 	return errors.Join(errs...)

@@ -80,9 +80,9 @@ func descriptorPath(call filecall.Call) string {
 	return fmt.Sprintf("/proc/%d/fd/%d", call.Thread, call.Descriptor())
 }
 
-// writeShort does the first part of a write, because a listener cannot change the arguments of a call. It returns 0 if the disk has
+// WritePart does the first part of a write, because a listener cannot change the arguments of a call. It returns 0 if the disk has
 // refused even that.
-func writeShort(call filecall.Call) (written int64, err error) {
+func WritePart(call filecall.Call, length int64) (written int64, err error) {
 	fd, err := borrowFile(call)
 	if err != nil && isGone(call) {
 		return 0, nil
@@ -91,7 +91,7 @@ func writeShort(call filecall.Call) (written int64, err error) {
 	}
 	defer unix.Close(fd) //nolint:errcheck // the node has it open
 	// O_DIRECT needs memory that is aligned, as a mapping is.
-	part, err := unix.Mmap(-1, 0, int(max(1, shortLength(call))), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
+	part, err := unix.Mmap(-1, 0, int(max(1, length)), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	if err != nil {
 		return 0, os.NewSyscallError("mmap", err)
 	}

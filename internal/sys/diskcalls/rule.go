@@ -237,7 +237,7 @@ func (r *ActiveRule) outcome(call filecall.Call) seccomp.Decision {
 	var err error
 	switch {
 	case r.isNextShort():
-		decision.Result, err = writeShort(call)
+		decision.Result, err = WritePart(call, shortLength(call))
 	case call.Name == filecall.Sync && r.drive != nil:
 		err = r.failWriteBack(call)
 		r.drive.NoteFailedSync(call.Paths[0])

@@ -10,6 +10,10 @@ type attributeCall struct {
 	stopsAtLink bool // whatever the flags say
 }
 
+func (c attributeCall) followsLink(args [6]uint64) bool {
+	return !c.stopsAtLink && (c.flags == 0 || args[c.flags]&unix.AT_SYMLINK_NOFOLLOW == 0)
+}
+
 func attributeCalls() []attributeCall {
 	var (
 		descriptor = position{0, none}
@@ -50,8 +54,7 @@ func (e *Effect) decodeAttributes(number int) {
 			continue
 		}
 		path, isNamed := e.pathOrDescriptor(c.file)
-		stopsAtLink := c.stopsAtLink || c.flags > 0 && e.call.args[c.flags]&unix.AT_SYMLINK_NOFOLLOW != 0
-		if isNamed && stopsAtLink && isLink(path) {
+		if isNamed && !c.followsLink(e.call.args) && isLink(path) {
 			return
 		}
 		e.Kind = SetsAttributes

@@ -187,10 +187,12 @@ type openFile struct {
 	flags  uint64
 }
 
-// openFile returns zeros if the descriptor is closed.
-func (c Call) openFile() (f openFile) {
+func (c Call) openFile() openFile { return readOpenFile(c.Thread, c.Descriptor()) }
+
+// readOpenFile returns zeros if the descriptor is closed.
+func readOpenFile(thread, descriptor int) (f openFile) {
 	const infoSize = 64 // the first two lines
-	info := readProc(c.Thread, "fdinfo/"+strconv.Itoa(c.Descriptor()), 0, infoSize)
+	info := readProc(thread, "fdinfo/"+strconv.Itoa(descriptor), 0, infoSize)
 	for line := range strings.Lines(string(info)) {
 		switch name, value, _ := strings.Cut(strings.TrimSpace(line), ":\t"); name {
 		case "pos":

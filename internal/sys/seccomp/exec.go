@@ -23,6 +23,8 @@ type Options struct {
 	IsOptional bool
 	// DropsAdmin undoes LendAdmin.
 	DropsAdmin bool
+	// ReportsForeign reports all calls of programs for another architecture, which otherwise run unseen.
+	ReportsForeign bool `json:",omitempty"`
 }
 
 // The first byte of the message to Accept.
@@ -65,7 +67,7 @@ func installBest(o Options) (kind byte, listener int, err error) {
 	}
 	// Without root, a filter needs no_new_privs, which breaks sudo. With a single user, sudo does not work anyway.
 	mayBreakSudo := !o.IsOptional || procs.HasOneUser()
-	program := compile(o.Matches)
+	program := compile(o)
 	// Without this flag of Linux 5.19, any signal ends the wait of a call.
 	listener, err = install(program, unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, mayBreakSudo)
 	if err == nil {

@@ -35,16 +35,20 @@ const (
 const handoverMark = 0x5ecc0de1
 
 // compile returns a program that reports the matching system calls and allows all others.
-func compile(matches []Match) []unix.SockFilter {
+func compile(o Options) []unix.SockFilter {
+	foreign := uint32(unix.SECCOMP_RET_ALLOW)
+	if o.ReportsForeign {
+		foreign = unix.SECCOMP_RET_USER_NOTIF
+	}
 	program := []unix.SockFilter{
 		{Code: load, K: offsetArch},
 		{Code: jumpIfEqual, K: arch(), Jt: 1},
-		{Code: ret, K: unix.SECCOMP_RET_ALLOW},
+		{Code: ret, K: foreign},
 		{Code: load, K: offsetNumber},
 	}
 	handover := Match{Number: unix.SYS_SENDMSG, Argument: 3, Equals: handoverMark}
 	program = append(program, handover.compile(unix.SECCOMP_RET_ALLOW)...)
-	for _, m := range matches {
+	for _, m := range o.Matches {
 		program = append(program, m.compile(unix.SECCOMP_RET_USER_NOTIF)...)
 	}
 	return append(program, unix.SockFilter{Code: ret, K: unix.SECCOMP_RET_ALLOW})

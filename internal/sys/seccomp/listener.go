@@ -21,12 +21,15 @@ type Call struct {
 	// FollowsLost is set if a signal has ended the wait of an earlier call before it was received. The kernel then repeats that call,
 	// unless the signal has a handler without SA_RESTART: then it fails with EINTR.
 	FollowsLost bool
+	// IsForeign is set for the call of a 32-bit program, whose Number has another meaning.
+	IsForeign bool
 }
 
 // Decision is the result of a call. The zero value lets it run.
 type Decision struct {
 	Errno   syscall.Errno // the call fails with this error and has no effect
 	Result  int64         // if positive, the call returns it and does not run
+	Skips   bool          // the call returns 0 and does not run
 	Delay   time.Duration // the call waits this long, or until Release is closed
 	Release <-chan struct{}
 	Hold    <-chan struct{} // if set, the call first waits until it is closed
@@ -127,9 +130,9 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 	}
 	followsLost := l.nextID != 0 && n.id != l.nextID
 	l.nextID = n.id + 1
-	d := decide(Call{Number: int(n.data.number), PID: int(n.pid), Args: n.data.args, FollowsLost: followsLost})
+	d := decide(Call{Number: int(n.data.number), PID: int(n.pid), Args: n.data.args, FollowsLost: followsLost, IsForeign: n.data.arch != arch()})
 	answer := response{id: n.id, value: d.Result, errno: -int32(d.Errno)}
-	if d.Errno == 0 && d.Result == 0 {
+	if d.Errno == 0 && d.Result == 0 && !d.Skips {
 		answer.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 	}
 	if d.Admit == nil {
