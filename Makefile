@@ -153,7 +153,7 @@ INTEGRATION := chaostest cluster/etcd cluster/nats cluster/postgres cluster/redi
 	internal/cluster/agent internal/cluster/hostprobe internal/cluster/ssh internal/sys/callhook internal/sys/daemon internal/sys/tracer internal/sys/vdso \
 	internal/tools/conformance runner/doctor runner/phases runner/selftest \
 	server/mutant server/internal/migrate server/internal/replication/simulation server/internal/store/postgres \
-	test/benchpeers test/contract test/postgres test/sshhosts
+	test/benchpeers test/commands test/contract test/postgres test/sshhosts
 
 # In these packages, a race would corrupt a history or a fault. test-race-core has them, and test-race all others too.
 CONCURRENT := cluster cluster/httpclient internal/sys/proxy internal/runner internal/runner/clients internal/runner/cycle \
@@ -301,6 +301,17 @@ RUNTIMES := go java tokio uvloop node
 test-runtimes: NEEDS += python3 python3-venv
 test-runtimes: deps build ## check without root that power cuts find a missing sync in five runtimes; needs a JDK, cargo and micromamba
 	@test/runtimes/run bin/chaosctl $(RUNTIMES)
+
+$(TOOLS)/commands/installed: | deps
+	@python3 -m venv --clear $(@D)
+	@$(@D)/bin/pip install --quiet --disable-pip-version-check black==26.12.0 ruff==0.17.8 uv==0.14.0
+	@npm install --prefix $(@D) --no-audit --no-fund --silent prettier@3.10.3
+	@touch $@
+
+.PHONY: test-commands
+test-commands: NEEDS += python3 python3-venv npm perl sqlite3 strace
+test-commands: deps build $(TOOLS)/commands/installed ## sweep the crash points of twelve real tools, and confirm four failures with strace
+	@PATH="$$PATH:$$(go env GOROOT)/bin" test/commands/real-tools bin/chaosctl $(TOOLS)/commands
 
 CLIENTS := $(abspath $(TOOLS))/clients
 

@@ -185,7 +185,8 @@ func (b *faultBuilder) build(decision string, toleratesUncovered bool) (FaultSum
 	if len(s.DuplicateCycles) > 0 {
 		reasons = append(reasons, Reason{Text: "several records for " + listCycles(s.DuplicateCycles, len(s.DuplicateCycles))})
 	}
-	if s.Acked+s.Probes.OK == 0 && s.TotalCycles > s.KnownCycles && s.Family != history.Drivers {
+	hasWrites := s.Family != history.Drivers && s.Family != history.Commands
+	if s.Acked+s.Probes.OK == 0 && s.TotalCycles > s.KnownCycles && hasWrites {
 		reasons = append(reasons, Reason{Text: "no write was acknowledged"})
 	}
 	if len(reasons) > 0 {

@@ -46,6 +46,9 @@ func (l *problemList) addIf(condition bool, format string, args ...any) {
 
 // missingEvidence lists the evidence that a record lacks for a pass.
 func missingEvidence(r Record) []string {
+	if r.Family == history.Commands && !isLegacyRecord(r) { // it has neither nodes nor writes
+		return nil
+	}
 	var problems problemList
 	if isLegacyRecord(r) {
 		problems = append(problems, "the record has row counts but no findings")

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"chaosctl/metrics/history"
 )
 
 // CampaignInfo describes a campaign besides its records.
@@ -92,7 +94,9 @@ func (b *SummaryBuilder) Add(r Record) {
 	b.search.add(r)
 	b.failures.add(r)
 	b.repeats.add(r)
-	b.known.add(r)
+	if r.Family != history.Commands { // no flag accepts a failure of a command
+		b.known.add(r)
+	}
 	b.hasDiskFaults = b.hasDiskFaults || hasDiskFault(r)
 	b.assertions.add(r.Assertions)
 }

@@ -35,7 +35,7 @@ func TestDocsNameExistingTests(t *testing.T) {
 func TestExamplesNameTheirSystem(t *testing.T) {
 	t.Parallel()
 	command := regexp.MustCompile(`(?m)^[ $]*chaosctl (?:run|crash-points|inject) .*`)
-	namesService := regexp.MustCompile(`--system|--resume|runs/|ai-memory|--fault kill_primary_mid_write --cycles 50`)
+	namesService := regexp.MustCompile(`--system|--resume|crash-points.* -- |runs/|ai-memory|--fault kill_primary_mid_write --cycles 50`)
 	for _, page := range docPages(t) {
 		if strings.Contains(page, "/server/") {
 			continue

@@ -39,13 +39,19 @@ const defaultRecordFor = 15 * time.Second
 func crashPointsCommand(env Env) *cli.Command {
 	return &cli.Command{
 		Name:      crashPointsName,
-		Usage:     "cut the power of one node at every flush of a workload, and check what it had acknowledged",
-		ArgsUsage: "[FOLDER]",
+		Usage:     "crash one node or any command at its calls on files, and check what is left",
+		ArgsUsage: "[FOLDER | -- COMMAND...]",
 		Description: `The command records a workload on one node, until it has seen rare file operations such as a log rotation. For the flushes
 around those, and for the first ones, it restarts the node on what a power cut would have left, whole and torn.
 With the FOLDER of an earlier run, it uses that recording again.
 
+With a COMMAND, it runs that many times in a copy of the current folder, which may have 512 MiB and 50,000 files.
+It tries Ctrl-C, a kill, a full disk and a power cut at each call that changes a file, and stops changes outside
+the copy. The result goes to ~/.cache/chaosctl, unless --out is given.
+
 EXAMPLES
+   chaosctl crash-points -- ruff format app.py
+   chaosctl crash-points --check 'git fsck' -- git commit -am x
    chaosctl crash-points --system etcd
    chaosctl crash-points --system my-service.yaml --writes 20 --include-start
    chaosctl crash-points runs/crash-points/ID --point 17
@@ -53,11 +59,11 @@ EXAMPLES
 EXIT STATUS
    0 pass   1 fail   2 usage error   3 inconclusive   4 refused, nothing was started
    130, 143 interrupted`,
-		Flags: []cli.Flag{
+		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: flagSystem, Value: env.Registry.Systems[0].Name, Usage: "test `SYSTEM`: a name from chaosctl systems, or a file that describes your own service"},
 			binFlag(), setFlag(),
 			&cli.IntFlag{Name: flagWrites, Value: runner.DefaultWrites, DefaultText: "until rare file operations", Usage: "record `N` writes before the restart, and check every flush"},
-			&cli.DurationFlag{Name: flagFor, Value: defaultRecordFor, Usage: "wait at most `DURATION` for rare file operations"},
+			&cli.DurationFlag{Name: flagFor, Value: defaultRecordFor, Usage: "wait at most `DURATION` for rare file operations; for a command, check points that long, in place of 20s to 5m"},
 			&cli.IntFlag{Name: flagConcurrency, Value: 1, Usage: "use `N` concurrent clients"},
 			&cli.StringFlag{Name: flagWorkload, Value: catalog.DefaultWorkload, DefaultText: ofSystem(catalog.DefaultWorkload), Usage: "record `WORKLOAD`: one on rows, or the operations of an application"},
 			&cli.StringFlag{Name: flagGuarantees, DefaultText: "those of the system", Usage: "check these `GUARANTEES`"},
@@ -70,10 +76,10 @@ EXIT STATUS
 			&cli.StringFlag{Name: flagOut, Value: campaign.DefaultOut, Usage: "store the run in `FOLDER`/crash-points"},
 			&cli.StringFlag{Name: flagID, DefaultText: "time and seed", Usage: "use `NAME` for the folder of the run"},
 			&cli.BoolFlag{Name: flagQuiet, Aliases: []string{"q"}, DisableDefaultText: true, Usage: "print no progress"},
-			outputFlag(formatText, formatJSON),
-		},
-		Before: argumentCount(0, 1, "at most one folder"),
-		Action: env.crashPoints,
+			outputFlag(formatText, formatJSON, formatJSONL, formatJUnit),
+		}, commandSweepFlags()...),
+		Before: argumentCount(0, 0, "a folder or a command"),
+		Action: commandSweeper{env}.dispatchCrashPoints,
 	}
 }
 

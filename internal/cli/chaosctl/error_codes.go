@@ -63,7 +63,7 @@ func HostErrors() []ErrorHelp {
 		Remedy: "Check that it runs at the URL of `--engine`, and check the password, token or certificates.",
 	}, {
 		Code: codeOutput, Statuses: []int{ExitInconclusive, ExitRefused},
-		Cause:  "Results could not be written (status 3), or their folder or the address of the live page cannot be used (status 4).",
+		Cause:  "Results could not be written (status 3), or their folder or the address of the live page cannot be used, or `crash-points` cannot copy the current folder (status 4).",
 		Remedy: "Free disk space or correct the permissions. Otherwise choose another `--out`, `--id` or address.",
 	}, {
 		Code: codeLocked, Statuses: []int{ExitRefused},

@@ -16,12 +16,14 @@ import (
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/sys/child"
 	"chaosctl/internal/sys/feature"
+	"chaosctl/internal/tools/crashcommand"
 	"chaosctl/internal/tools/releasetest"
 )
 
 // Execute runs this process as the command line of a registry, or as one of its child processes. It returns the exit status.
 func Execute(r runner.Registry) int {
-	if status, isChild := child.Dispatch(append(campaign.Programs(r), releasetest.Program()), os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
+	programs := append(slices.Concat(campaign.Programs(r), crashcommand.Programs()), releasetest.Program())
+	if status, isChild := child.Dispatch(programs, os.Args, os.Stdin, os.Stdout, os.Stderr); isChild {
 		return status
 	}
 	if err := addSystemFolders(); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/reproducer"
+	"chaosctl/internal/tools/crashcommand"
 )
 
 const flagCycle = "cycle"
@@ -47,6 +48,9 @@ func replayCommand(env Env) *cli.Command {
 		}, replacementFlags(env), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
 		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),
 		Action: func(c *cli.Context) error {
+			if stored, isCommand := crashcommand.Open(c.Args().First()); isCommand {
+				return commandSweeper{env}.replayCommandSweep(c, stored)
+			}
 			plan, err := planReplay(env, c)
 			if err != nil {
 				return err

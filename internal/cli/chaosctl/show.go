@@ -13,6 +13,7 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/tools/crashcommand"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
@@ -63,6 +64,9 @@ func showCommand(env Env) *cli.Command {
 
 func (env Env) show(c *cli.Context) error {
 	run := c.Args().First()
+	if stored, isCommand := crashcommand.Open(run); isCommand {
+		return commandSweeper{env}.showCommandSweep(c, stored)
+	}
 	if c.IsSet(flagCycle) && c.Int(flagCycle) < 1 {
 		return usageError("--%s: %d must be at least 1", flagCycle, c.Int(flagCycle))
 	}

@@ -1,0 +1,238 @@
+package chaosctl
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/sys/confine"
+	"chaosctl/internal/tools/crashcommand"
+)
+
+const (
+	flagCheckCommand = "check"
+	flagAllow        = "allow"
+)
+
+// commandSweeper runs, shows and replays the crash points of commands.
+type commandSweeper struct{ Env }
+
+func commandSweepFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: flagCheckCommand, DefaultText: "each existing file is old or new", Usage: "after each fault of a command, the shell `SCRIPT` must pass; $" + crashcommand.SucceededVariable + " is 1 if the command had reported success, else 0"},
+		&cli.StringSliceFlag{Name: flagAllow, Usage: "let a command and its check really change `PATH`, outside the copy"},
+		&cli.StringSliceFlag{Name: flagFault, DefaultText: "all", Usage: "try only `FAULT` on a command: " + strings.Join(crashcommand.Faults(), ", ")},
+		&cli.DurationFlag{Name: flagTimeout, Value: crashcommand.DefaultTimeout, Usage: "give each run of a command or its check `DURATION`"},
+	}
+}
+
+// dispatchCrashPoints sweeps a command or a service. A single folder after -- is a stored run, as it is without.
+func (env commandSweeper) dispatchCrashPoints(c *cli.Context) error {
+	if stored, isStored := crashcommand.Open(c.Args().First()); isStored && c.NArg() == 1 {
+		return env.replayCommandSweep(c, stored)
+	}
+	own := ownArguments(env.Args)
+	isRecording := c.NArg() == 1 && exists(filepath.Join(c.Args().First(), "settings.json"))
+	if len(own) < len(env.Args) && !isRecording {
+		return env.newCommandSweep(c, env.Args[len(own)+1:])
+	}
+	if c.NArg() > 1 {
+		return usageError("%s needs at most one folder but got %d arguments; write -- before a command", crashPointsName, c.NArg())
+	}
+	for _, flag := range commandSweepFlags() {
+		if name := flag.Names()[0]; c.IsSet(name) {
+			return usageError("--%s needs a command after --", name)
+		}
+	}
+	if format := c.String(flagOutput); format != formatText && format != formatJSON {
+		return usageError("--%s: %s needs a command after --; for a service, use chaosctl export", flagOutput, format)
+	}
+	return env.crashPoints(c)
+}
+
+func (env commandSweeper) newCommandSweep(c *cli.Context, command []string) error {
+	if len(command) == 0 || len(command) != c.NArg() {
+		return usageError("%s needs a command after --, and only flags before it", crashPointsName)
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		return fmt.Errorf("find the current folder: %w", err)
+	}
+	task := crashcommand.Task{Settings: crashcommand.Settings{
+		Command: command, Source: crashcommand.Resolve(dir), Alias: dir,
+		Faults: crashcommand.Faults(), TearsAppends: true, Seed: cycle.Seed(rand.Uint64()),
+	}}
+	return env.sweepCommand(c, task, nil)
+}
+
+func (env commandSweeper) replayCommandSweep(c *cli.Context, stored *crashcommand.Report) error {
+	task, err := stored.Repeat()
+	if err != nil {
+		return unreadableRun(stored.Dir, err)
+	}
+	if c.IsSet(flagCycle) { // after a fix, the number belongs to another call
+		p, err := storedPoint(stored, c.Int(flagCycle))
+		if err != nil {
+			return err
+		}
+		task.Faults = []string{p.Fault}
+	}
+	return env.sweepCommand(c, task, stored)
+}
+
+// applySweepFlag changes a task by one flag of crash-points or replay.
+func applySweepFlag(c *cli.Context, name string, t *crashcommand.Task) (err error) {
+	switch name {
+	case flagCheckCommand:
+		if t.Check = c.String(name); strings.TrimSpace(t.Check) == "" {
+			return errors.New("the script is empty")
+		}
+	case flagAllow:
+		for _, path := range c.StringSlice(name) {
+			if path = crashcommand.Resolve(path); confine.Contains(t.Source, path) {
+				return fmt.Errorf("%s is in the folder that chaosctl copies, which never changes", path)
+			}
+			t.Allowed = append(t.Allowed, path)
+		}
+	case flagFault:
+		list := cmp.Or(strings.Join(c.StringSlice(name), ","), c.String(name)) // replay takes one value
+		t.Faults = strings.Split(list, ",")
+		for _, fault := range t.Faults {
+			if !slices.Contains(crashcommand.Faults(), fault) {
+				return fmt.Errorf("%q must be one of %s", fault, strings.Join(crashcommand.Faults(), ", "))
+			}
+		}
+	case flagTimeout:
+		t.Timeout, err = aboveZero(c.Duration(name))
+	case flagFor:
+		t.For, err = aboveZero(c.Duration(name))
+	case flagPoint:
+		t.Point, err = aboveZero(c.Int(name))
+	case flagSeed:
+		t.Seed, err = cycle.ParseSeed(c.String(name))
+	case flagWholeAppends:
+		t.TearsAppends = !c.Bool(name)
+	case flagFailFast:
+		t.FailFast = c.Bool(name)
+	case flagBin:
+		program := c.String(name)
+		if strings.Contains(program, "/") {
+			program = absolute(program)
+		}
+		t.Command = append([]string{program}, t.Command[1:]...)
+	case flagID:
+		if id := c.String(name); !filepath.IsLocal(id) || strings.Contains(id, "/") {
+			return fmt.Errorf("%q must be the name of a folder", id)
+		}
+	case flagOut, flagOutput, flagQuiet, "q", flagVerbose, flagCycle:
+	default:
+		return errors.New("it applies to a service, and not to a command")
+	}
+	return err
+}
+
+func aboveZero[T int | time.Duration](value T) (T, error) {
+	if value <= 0 {
+		return 0, fmt.Errorf("%v must be more than 0", value)
+	}
+	return value, nil
+}
+
+// sweepCommand runs a task with the flags. Earlier is nil unless it is a replay.
+func (env commandSweeper) sweepCommand(c *cli.Context, task crashcommand.Task, earlier *crashcommand.Report) error {
+	for _, name := range c.LocalFlagNames() {
+		if err := applySweepFlag(c, name, &task); err != nil {
+			return usageError("--%s: %v", name, err)
+		}
+	}
+	task.Env = os.Environ()
+	if err := task.Prepare(given(c, flagOut, c.String), c.String(flagID)); err != nil {
+		return &failure{ExitRefused, codeOutput, err}
+	}
+	fmt.Fprintf(env.Stderr, "Testing %s in a copy of %s\nThe command runs many times, with its network requests.\n", oneLine(task.CommandLine()), oneLine(task.Source))
+	if len(task.Allowed) > 0 {
+		fmt.Fprintf(env.Stderr, "Each run may really change %s\n", oneLine(strings.Join(task.Allowed, ", ")))
+	}
+	var report *crashcommand.Report
+	signal, err := env.withSignals(c.Context, func(ctx context.Context) (err error) {
+		if earlier == nil {
+			task.Input, err = env.readCommandInput(ctx, cmp.Or(task.Timeout, crashcommand.DefaultTimeout))
+		}
+		if err == nil {
+			report, err = crashcommand.Run(ctx, env.Executable, task, env.commandSweepProgress(c.Bool(flagQuiet)))
+		}
+		return err
+	})
+	if signal != nil {
+		err = interrupted(signal)
+	}
+	if report == nil {
+		os.Remove(task.Dir)
+		return err
+	}
+	if earlier != nil && task.Point == 0 {
+		report.CompareWith(earlier)
+	}
+	return errors.Join(err, outputError(report.Store(task.Input)), outputError(env.printCommandSweep(c, report)), verdictFailure(report.Verdict))
+}
+
+// inputPatience is how long a pipe may take for its first byte. CI runners and ssh leave one open that never gets any.
+const inputPatience = time.Second
+
+// readCommandInput reads a file or a pipe once, so that each run gets the same bytes.
+func (env commandSweeper) readCommandInput(ctx context.Context, timeout time.Duration) ([]byte, error) {
+	if env.StdinTTY || env.Stdin == nil {
+		return nil, nil
+	}
+	var input []byte
+	begun := make(chan struct{})
+	ended := make(chan error, 1)
+	go func() { // may end with the process
+		reader := bufio.NewReader(io.LimitReader(env.Stdin, crashcommand.MaxInput+1))
+		first, _ := reader.Peek(1) // nohup leaves an input that cannot be read
+		close(begun)
+		var err error
+		if len(first) > 0 {
+			input, err = io.ReadAll(reader)
+		}
+		ended <- err
+	}()
+	select {
+	case <-begun:
+	case <-time.After(inputPatience):
+		fmt.Fprintf(env.Stderr, "The standard input had no data within %v, so the command gets none.\n", inputPatience)
+		return nil, nil
+	}
+	select {
+	case err := <-ended:
+		if len(input) <= crashcommand.MaxInput {
+			return input, err
+		}
+	case <-time.After(timeout):
+	case <-ctx.Done():
+	}
+	return nil, usageError("the standard input must end within %v and %d MiB, because each run gets all of it; use </dev/null for none", timeout, crashcommand.MaxInput>>20)
+}
+
+func (env commandSweeper) commandSweepProgress(isQuiet bool) func(crashcommand.Progress) {
+	const interval = 3 * time.Second
+	last := time.Now()
+	return func(p crashcommand.Progress) {
+		if !isQuiet && time.Since(last) >= interval {
+			last = time.Now()
+			fmt.Fprintf(env.Stderr, "%d of %d crash points\n", p.Checked, p.Total)
+		}
+	}
+}

@@ -1,0 +1,220 @@
+package chaosctl
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/sys/confine"
+	"chaosctl/internal/tools/crashcommand"
+	"chaosctl/metrics"
+	"chaosctl/reports"
+)
+
+// sweepText is the result of a command's sweep for people. Names and output of the command stay text in it.
+type sweepText struct {
+	strings.Builder
+	env    Env
+	report *crashcommand.Report
+}
+
+const (
+	sweepLabelWidth = 13
+	sweepTextWidth  = 80 - sweepLabelWidth
+)
+
+// line prints a text that a user may copy, without a break.
+func (t *sweepText) line(label, text string) {
+	fmt.Fprintf(t, "%-*s%s\n", sweepLabelWidth, label, oneLine(text))
+}
+
+// row prints texts beside one label. In a log, each keeps its line.
+func (t *sweepText) row(label string, texts ...string) {
+	for _, text := range texts {
+		lines := []string{text}
+		if t.env.StdoutTTY {
+			lines = termtext.Wrap(oneLine(text), sweepTextWidth)
+		}
+		for _, line := range lines {
+			t.line(label, line)
+			label = ""
+		}
+	}
+}
+
+func (t *sweepText) heading(v metrics.Verdict, text string) {
+	fmt.Fprintf(t, "%s  %s\n\n", t.env.terminalStyle().Paint(v, strings.ToUpper(v.String())), oneLine(text))
+}
+
+func (t *sweepText) print() error {
+	_, err := fmt.Fprint(t.env.Stdout, t.String())
+	return err
+}
+
+func (env commandSweeper) printCommandSweep(c *cli.Context, r *crashcommand.Report) error {
+	switch c.String(flagOutput) {
+	case formatJSON:
+		return printJSON(env.Stdout, r)
+	case formatJUnit:
+		return reports.WriteJUnit(env.Stdout, r.Summarize())
+	case formatJSONL:
+		for _, record := range r.Records() {
+			if err := newJSONEncoder(env.Stdout).Encode(record); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	t := sweepText{env: env.Env, report: r}
+	t.heading(r.Verdict, r.Summary)
+	if r.Checked > 0 {
+		t.faults()
+		t.rule()
+	}
+	t.row("Output", r.Output...)
+	t.stopped()
+	t.row("Not judged", slices.DeleteFunc(slices.Clone(r.Doubts), func(doubt string) bool { return doubt == r.Summary })...)
+	t.row("Note", r.Notes...)
+	if r.Verdict == metrics.Fail {
+		t.line("Explain", env.showRunCommand(r.Dir))
+		t.line("Test a fix", env.program()+" replay "+reports.ShellQuote(r.Dir))
+	} else {
+		t.line("Result", r.Dir)
+	}
+	return t.print()
+}
+
+func (t *sweepText) faults() {
+	for _, fault := range crashcommand.Faults() {
+		p := t.report.Example(fault)
+		title := crashcommand.FaultTitle(fault)
+		if p == nil {
+			t.row(title, t.report.WhyUntried(fault))
+			continue
+		}
+		alike, all := t.report.Count(fault, p.Verdict)
+		if p.Verdict == metrics.Pass {
+			t.row(title, fmt.Sprintf("%d of %d pass", alike, all))
+			continue
+		}
+		t.row(title, fmt.Sprintf("%d of %d %v, such as point %d, %s:", alike, all, p.Verdict, p.Number, p.Moment()), p.Reason)
+		if t.report.Check != "" && len(p.Damage) > 0 {
+			t.row("", p.Damage[0].String())
+		}
+		t.tornAppends(p)
+	}
+	t.WriteString("\n")
+}
+
+func (t *sweepText) tornAppends(p *crashcommand.Point) {
+	if len(p.TornAppends) > 0 {
+		t.row("", "the cut tore an append to "+p.TornAppends[0]+", which ext4 prevents by default; --"+flagWholeAppends+" leaves that out")
+	}
+}
+
+func (t *sweepText) rule() {
+	t.row("Rule", t.report.Rule)
+	if t.report.Check == "" {
+		t.row("", "if the program recovers from a journal, judge it with --check")
+	}
+}
+
+func (t *sweepText) stopped() {
+	var calls, flags []string
+	isOriginal := false
+	for _, v := range t.report.Stopped {
+		if v.Path == "" {
+			continue
+		}
+		calls = append(calls, v.Call+" of "+v.Path)
+		path := filepath.Dir(v.Path) // the name may be random, or that of a lock
+		if confine.Contains(path, t.report.Source) {
+			path = v.Path
+		}
+		flag := "--" + flagAllow + " " + reports.ShellQuote(path)
+		if confine.Contains(t.report.Source, v.Path) {
+			isOriginal = true
+		} else if !slices.Contains(flags, flag) {
+			flags = append(flags, flag)
+		}
+	}
+	t.row("Stopped", calls...)
+	if isOriginal {
+		t.row("", "your folder never changes: name its files by relative paths, or by $PWD")
+	}
+	if len(flags) > 0 {
+		t.row("", "to let each run really change that, add")
+		t.line("", strings.Join(flags, " "))
+	}
+}
+
+func storedPoint(r *crashcommand.Report, number int) (*crashcommand.Point, error) {
+	i := slices.IndexFunc(r.Points, func(p crashcommand.Point) bool { return p.Number == number })
+	if i < 0 {
+		return nil, usageError("--%s: the run has not checked a crash point %d", flagCycle, number)
+	}
+	return &r.Points[i], nil
+}
+
+// showCommandSweep prints one point: the selected one, or the first that has not passed. Without either, it prints the result.
+func (env commandSweeper) showCommandSweep(c *cli.Context, r *crashcommand.Report) (err error) {
+	p := r.Example(c.String(flagFault))
+	switch {
+	case c.IsSet(flagKey), c.IsSet(flagNode):
+		return usageError("--%s and --%s apply to a service, and not to a command", flagKey, flagNode)
+	case c.IsSet(flagCycle):
+		if p, err = storedPoint(r, c.Int(flagCycle)); err != nil {
+			return err
+		}
+	case c.IsSet(flagFault) && p == nil:
+		return usageError("--%s: the run has no crash point with %q; the faults are %s", flagFault, c.String(flagFault), strings.Join(r.Faults, ", "))
+	case !c.IsSet(flagFault) && (p == nil || p.Verdict == metrics.Pass):
+		return outputError(env.printCommandSweep(c, r))
+	}
+	if c.String(flagOutput) == formatJSON {
+		return outputError(printJSON(env.Stdout, p))
+	}
+	t := sweepText{env: env.Env, report: r}
+	t.point(p)
+	return outputError(t.print())
+}
+
+func (t *sweepText) point(p *crashcommand.Point) {
+	title := crashcommand.FaultTitle(p.Fault)
+	t.heading(p.Verdict, fmt.Sprintf("point %d: %s %s", p.Number, title, p.Moment()))
+	t.line("Command", t.report.CommandLine())
+	t.line("Folder", t.report.Source)
+	if p.Fault == crashcommand.DiskFull {
+		t.row("Disk", fmt.Sprintf("%d bytes were free at the start", p.FreeBytes))
+	}
+	var calls, damage []string
+	for _, c := range p.Calls {
+		text := strings.TrimSuffix(c.String()+": "+c.Error, ": ")
+		if c.IsHit {
+			text += "  <- " + title
+		}
+		calls = append(calls, text)
+	}
+	t.row("Calls", calls...)
+	t.row("Ended with", append([]string{p.Ending}, p.Output...)...)
+	if len(p.Unsynced) > 0 {
+		t.row("Not synced", strings.Join(p.Unsynced, ", "))
+	}
+	for _, d := range p.Damage {
+		damage = append(damage, d.String())
+	}
+	t.row("Left", damage...)
+	t.tornAppends(p)
+	if p.CheckEnding != "" {
+		t.row("Check", append([]string{p.CheckEnding}, p.CheckOutput...)...)
+	}
+	if p.Verdict == metrics.Inconclusive {
+		t.row("Not judged", p.Reason)
+	}
+	t.rule()
+	t.line("Other points", t.env.showRunCommand(t.report.Dir)+" --cycle N")
+}

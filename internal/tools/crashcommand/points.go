@@ -1,0 +1,148 @@
+package crashcommand
+
+import (
+	"cmp"
+	"math/bits"
+	"path/filepath"
+	"slices"
+
+	"chaosctl/internal/sys/durable"
+	"chaosctl/internal/sys/filecall"
+)
+
+const (
+	// minPoints are checked even if they only repeat calls, so that a busy host leaves out nothing of a short command.
+	minPoints = 150
+	// maxPatterns is the number of names that tell calls apart. Further files differ only by their extension.
+	maxPatterns = 32
+)
+
+// candidate is a point that has not run yet.
+type candidate struct {
+	number int
+	call   int // its position; the number of calls for the end
+	fault  string
+	state  durable.State // of a power cut
+	room   int64         // of a full disk, in blocks
+	turn   uint32        // 0 unless it repeats another candidate
+}
+
+// listPoints returns the points of an undisturbed run, in the order of time. A fault comes just before its call.
+func listPoints(calls []Call) (all []candidate) {
+	add := func(c candidate) {
+		c.number = len(all) + 1
+		all = append(all, c)
+	}
+	cache := pageCache{unsynced: map[uint64]bool{}}
+	peak := int64(0)
+	for i, c := range calls {
+		if c.isInCopy {
+			add(candidate{call: i, fault: CtrlC})
+			add(candidate{call: i, fault: Kill})
+			for _, state := range cache.newStates() {
+				add(candidate{call: i, fault: PowerCut, state: state})
+			}
+		}
+		if c.peak > peak {
+			add(candidate{call: i, fault: DiskFull, room: peak})
+		}
+		if c.peak > peak+1 { // a short write, which a careless program takes for a success
+			add(candidate{call: i, fault: DiskFull, room: (peak + c.peak) / 2})
+		}
+		peak = c.peak
+		cache.add(c)
+	}
+	cache.hasSynced = true // each state counts again, now that the command has reported success
+	for _, state := range cache.newStates() {
+		add(candidate{call: len(calls), fault: PowerCut, state: state})
+	}
+	return all
+}
+
+// pageCache finds the states of the disk model that may differ from those at the call before, and from a kill.
+type pageCache struct {
+	unsynced               map[uint64]bool // by inode
+	hasMapping             bool            // stores need no call
+	hasSynced, hasMetadata bool            // since the last states
+}
+
+func (p *pageCache) add(c Call) {
+	p.hasSynced = p.hasSynced || c.syncs
+	switch c.Name {
+	case filecall.Sync:
+		delete(p.unsynced, c.inode)
+	case filecall.Write:
+		p.unsynced[c.inode] = true
+	case filecall.Map:
+		p.hasMapping = true
+	default:
+		p.hasMetadata = true
+	}
+}
+
+func (p *pageCache) newStates() (states []durable.State) {
+	hasData := len(p.unsynced) > 0 || p.hasMapping
+	if p.hasSynced {
+		states = append(states, durable.OnlySynced)
+	}
+	if p.hasSynced || p.hasMetadata {
+		states = append(states, durable.WithMetadata)
+	}
+	if len(p.unsynced) > 1 || p.hasMapping {
+		states = append(states, durable.WithLastWrite)
+	}
+	if hasData {
+		states = append(states, durable.Torn)
+	}
+	p.hasSynced = false
+	p.hasMetadata = false
+	return states
+}
+
+// distinctFirst orders points so that a sweep can end early. Calls are alike if they and the calls before them have the same names and
+// similar files. The first and the last of a kind have turn 0. The others halve the gaps: of nine writes, the 5th, then the 3rd and 7th.
+func distinctFirst(points []candidate, calls []Call, suspects []Address) {
+	type kind struct {
+		call, previous callKind
+		fault          string
+		state          durable.State
+	}
+	kinds := slices.Concat([]callKind{{}}, kindsOf(calls), []callKind{{}})
+	groups := map[kind][]*candidate{}
+	for i, p := range points {
+		k := kind{kinds[p.call+1], kinds[p.call], p.fault, p.state}
+		groups[k] = append(groups[k], &points[i])
+	}
+	for _, group := range groups {
+		width := bits.Len(uint(max(0, len(group)-2)))
+		for i, p := range group[:len(group)-1] {
+			if !slices.Contains(suspects, calls[p.call].address) {
+				p.turn = bits.Reverse32(uint32(i)) >> (32 - width)
+			}
+		}
+	}
+	slices.SortStableFunc(points, func(a, b candidate) int { return cmp.Compare(a.turn, b.turn) })
+}
+
+type callKind struct {
+	name, pattern string
+	hasExisted    bool
+}
+
+func kindsOf(calls []Call) (kinds []callKind) {
+	byFile := map[string]string{}
+	patterns := map[string]bool{}
+	for _, c := range calls {
+		file := cmp.Or(c.To, c.File)
+		if byFile[file] == "" {
+			pattern := filecall.Pattern(file)
+			if !patterns[pattern] && len(patterns) >= maxPatterns {
+				pattern = "*" + filepath.Ext(pattern)
+			}
+			patterns[pattern] = true
+			byFile[file] = pattern
+		}
+		kinds = append(kinds, callKind{c.Name, byFile[file], c.address.File != ""})
+	}
+	return kinds
+}
