@@ -180,9 +180,14 @@ func (t *CrashTest) chooseCalls() {
 	switch trial := t.options.Trial; {
 	case trial != nil:
 		t.hook.Include(filecall.Changes()...)
-		t.hook.Require(noDrive, filecall.Open, trial.Name)
-		if trial.IsOnModel {
+		t.hook.Require(noDrive, trial.Name)
+		if trial.IsOnModel { // each open begins a new row of reads and writes, as in the recording
+			t.hook.Require(noDrive, filecall.Open)
+		}
+		if trial.CutsPower {
 			t.hook.FollowAll(t.model.Follow)
+		} else if trial.IsOnModel { // only a node with a follower is kept from io_uring, as it was in the recording
+			t.hook.FollowAll(func(filecall.Effect, bool) <-chan struct{} { return nil })
 		}
 	case t.disk == nil:
 		t.hook.FollowAll(t.follow)

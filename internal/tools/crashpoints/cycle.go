@@ -258,7 +258,7 @@ func (c *crashCycle) chooseTrials(recorded recording) []Point {
 	if c.checksAll() {
 		return affordable(orderTrials(points))
 	}
-	return orderTrials(shuffled(points, uint64(c.task.Campaign.Seed)))
+	return drawTrials(points, uint64(c.task.Campaign.Seed))
 }
 
 // checkPoints begins no further point after a deadline, unless that is zero.

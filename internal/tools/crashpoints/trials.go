@@ -2,6 +2,7 @@ package crashpoints
 
 import (
 	"cmp"
+	"math/rand/v2"
 	"path"
 	"regexp"
 	"slices"
@@ -152,6 +153,36 @@ func orderTrials(points []Point) []Point {
 	}
 	points = each.RoundRobin(points, func(p Point) callEnding { return callEnding{p.call(), p.trial.Ending, p.IsShort} })
 	return inTurnsOfCalls(points)
+}
+
+// Weights of drawTrials.
+const (
+	goesOnWeight = 4 // only that ending lets damage spread
+	shortWeight  = 3 // the error of a short write is mostly handled like any other, and leaves more behind
+)
+
+// drawTrials orders the trials for a time that suffices for one or two of each call. One comes early with a chance that grows with its
+// weight, and shrinks with its cost. The two loads share their turns.
+func drawTrials(points []Point, seed uint64) []Point {
+	random := rand.New(rand.NewPCG(seed, 0))
+	delays := map[int]float64{}
+	for _, p := range points {
+		delays[p.Number] = random.ExpFloat64() * p.cost.Seconds()
+		if p.Ending == cycle.GoesOn {
+			delays[p.Number] /= goesOnWeight
+		}
+		if p.IsShort {
+			delays[p.Number] /= shortWeight
+		}
+	}
+	slices.SortFunc(points, func(a, b Point) int { return cmp.Compare(delays[a.Number], delays[b.Number]) })
+	return each.RoundRobin(points, func(p Point) calls.Call {
+		call := p.call()
+		if call.Phase == calls.LaterLoad {
+			call.Phase = calls.Load
+		}
+		return call
+	})
 }
 
 // affordable returns those of some ordered trials that fit into the time for a whole sweep.

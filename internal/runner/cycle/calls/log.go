@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -98,7 +99,8 @@ func (l *Log) Add(raw seccomp.Call) (_ Occurrence, isStep bool) {
 	return o, s.system.IsStep
 }
 
-// decode leaves out text logs, and files that the node only reads, such as its program.
+// decode leaves out text logs, and files that the node only reads, such as its program. It also leaves out the open of a directory:
+// that has no error of a disk, and the glob of Go and Python hides any other from its caller.
 func (l *Log) decode(raw seccomp.Call) (s sighting, ok bool) {
 	c := l.decoder.Decode(raw.PID, raw.Number, raw.Args)
 	if len(c.Paths) == 0 || c.IsFutile {
@@ -123,6 +125,9 @@ func (l *Log) decode(raw seccomp.Call) (s sighting, ok bool) {
 	switch c.Name {
 	case filecall.Open:
 		s.IsLookup = !c.IsStep
+		if info, err := os.Stat(c.Paths[0]); err == nil && info.IsDir() {
+			return s, false
+		}
 	case filecall.Read:
 		s.IsLookup = l.ClientReads.Load() > 0
 	case filecall.Write:
