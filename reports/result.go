@@ -165,7 +165,7 @@ func listOf(title string, names []string) string {
 // pointPrefix says what the faults of a schedule did at their points.
 func pointPrefix(schedule string) string {
 	if strings.Contains(schedule, "crash_points=") {
-		return "cut the power at "
+		return "failed at "
 	}
 	return "held a thread at "
 }
