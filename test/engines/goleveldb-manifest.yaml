@@ -7,5 +7,4 @@ write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
 delete: {request: "DELETE /keys/{{.Key}}"}
 read: {request: "GET /keys/{{.Key}}"}
 read_all: {request: GET /keys}
-guarantees: {restart_after_disk_error: true}
 defaults: {nodes: 1, max_recovery: 10s}

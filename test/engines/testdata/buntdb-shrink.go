@@ -1,7 +1,9 @@
 package main
 
 import (
+	"bytes"
 	"errors"
+	"os"
 	"path/filepath"
 
 	"github.com/tidwall/buntdb"
@@ -10,12 +12,28 @@ import (
 type store struct{ *buntdb.DB }
 
 func openEngine(dir string) (engine, error) {
-	db, err := buntdb.Open(filepath.Join(dir, "data.db"))
+	path := filepath.Join(dir, "data.db")
+	if err := dropTornTail(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	db, err := buntdb.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	err = db.SetConfig(buntdb.Config{SyncPolicy: buntdb.Always, AutoShrinkPercentage: 100, AutoShrinkMinSize: 16 << 10})
 	return store{db}, err
+}
+
+// dropTornTail cuts the file at its first zero, which no row of text has. Both versions repair a short record, but not one with a hole.
+func dropTornTail(path string) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if hole := bytes.IndexByte(data, 0); hole >= 0 {
+		return os.Truncate(path, int64(hole))
+	}
+	return nil
 }
 
 func (s store) put(key, value string) error {

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"log"
+	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/tidwall/wal"
@@ -23,7 +26,12 @@ type store struct {
 }
 
 func openEngine(dir string) (engine, error) {
-	entries, err := wal.Open(dir, nil)
+	files, err := os.ReadDir(dir)
+	must(err)
+	for _, file := range files {
+		dropTornTail(filepath.Join(dir, file.Name()))
+	}
+	entries, err := wal.Open(dir, &wal.Options{LogFormat: wal.JSON})
 	if err != nil {
 		return nil, err
 	}
@@ -40,6 +48,20 @@ func openEngine(dir string) (engine, error) {
 		s.apply(entry)
 	}
 	return s, nil
+}
+
+// dropTornTail cuts a segment at its first incomplete line, because both versions refuse to open a log that has one.
+func dropTornTail(path string) {
+	data, err := os.ReadFile(path)
+	must(err)
+	var size int64
+	for line := range bytes.Lines(data) {
+		if !json.Valid(line) || !bytes.HasSuffix(line, []byte("\n")) {
+			must(os.Truncate(path, size))
+			return
+		}
+		size += int64(len(line))
+	}
 }
 
 func must(err error) {
