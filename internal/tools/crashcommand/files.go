@@ -24,9 +24,10 @@ func (d Damage) String() string { return d.File + " " + d.Left }
 
 // versions knows the old and the new content of each file.
 type versions struct {
-	old     *workcopy.Snapshot
-	fresh   changes         // of the first undisturbed run
-	varying map[string]bool // between undisturbed runs
+	old      *workcopy.Snapshot
+	fresh    changes         // of the first undisturbed run
+	varying  map[string]bool // between undisturbed runs
+	sporadic map[string]bool // those of them that only some runs create
 }
 
 func (v *versions) contentIn(c changes, name string) workcopy.Content {
@@ -53,6 +54,9 @@ func (v *versions) addUndisturbed(c changes) {
 	}
 	for _, name := range v.notNew(c) {
 		v.varying[name] = true
+		if !v.old.Has(name) && c[name].Exists != v.fresh[name].Exists {
+			v.sporadic[name] = true
+		}
 	}
 }
 

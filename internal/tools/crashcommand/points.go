@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// minPoints are checked even if they only repeat calls, so that a busy host leaves out nothing of a short command.
-	minPoints = 150
+	// fewPoints are all checked even if they repeat calls, so that a busy host leaves out nothing of a short command.
+	fewPoints = 250
 	// maxPatterns is the number of names that tell calls apart. Further files differ only by their extension.
 	maxPatterns = 32
 )

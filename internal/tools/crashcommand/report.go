@@ -58,11 +58,11 @@ func (r *Report) addStopped(all []confine.Violation) {
 	}
 }
 
-func (r *Report) skip(points int, limit time.Duration, areRepetitions bool) {
+func (r *Report) skip(points int, took time.Duration, areRepetitions bool) {
 	if areRepetitions {
-		r.note("each distinct call was tried; %d points that repeat one were skipped after %v, and --for gives more time", points, limit)
+		r.note("each distinct call was tried; %d points that repeat one were skipped after %v, and --for gives more time", points, took)
 	} else {
-		r.doubt("%d points were not checked within %v; --for gives more time", points, limit)
+		r.doubt("%d points were not checked within %v; --for gives more time", points, took)
 	}
 }
 
@@ -149,7 +149,7 @@ func (r *Report) Count(fault string, v metrics.Verdict) (alike, all int) {
 // WhyUntried explains a fault without a point.
 func (r *Report) WhyUntried(fault string) string {
 	if fault == DiskFull && r.NeededBytes == 0 {
-		return "no call can fail: the command frees each block that it needs"
+		return "harmless: the command needs no more blocks than it frees"
 	}
 	return "not tried"
 }

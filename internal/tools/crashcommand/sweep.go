@@ -46,7 +46,7 @@ type sweep struct {
 
 // run returns why the sweep could not go on.
 func (s *sweep) run(ctx context.Context) error {
-	s.versions = versions{old: s.space.copy.Snapshot, varying: map[string]bool{}}
+	s.versions = versions{old: s.space.copy.Snapshot, varying: map[string]bool{}, sporadic: map[string]bool{}}
 	s.limits = limits{total: cmp.Or(s.task.Timeout, DefaultTimeout), afterExit: cmp.Or(s.task.Timeout, minPatience)}
 	if err := s.prepare(ctx); err != nil {
 		return err
@@ -190,7 +190,7 @@ func (s *sweep) checkPoints(ctx context.Context) error {
 	began := time.Now()
 	verdict := metrics.Pass
 	for i, c := range points {
-		isOptional := verdict != metrics.Pass || c.turn > 0 && i >= minPoints
+		isOptional := verdict != metrics.Pass || c.turn > 0 && r.Total > fewPoints
 		limit := cmp.Or(s.task.For, MaxTime)
 		if isOptional {
 			limit = cmp.Or(s.task.For, SampleTime)
@@ -199,7 +199,7 @@ func (s *sweep) checkPoints(ctx context.Context) error {
 			break
 		}
 		if time.Since(began) > limit {
-			r.skip(len(points)-i, limit, c.turn > 0)
+			r.skip(len(points)-i, time.Since(began).Round(time.Second), c.turn > 0)
 			break
 		}
 		p, isReached, err := s.checkPoint(ctx, newPoint(c, s.baseline.calls))
@@ -287,18 +287,19 @@ func (s *sweep) judgeFiles(isConfirmed bool) {
 	}
 	// New files decide only if the rule has nothing else to judge.
 	aboutNew := r.doubt
-	touchesExisting := slices.ContainsFunc(s.baseline.calls, func(c Call) bool { return c.address.File != "" && c.Name != filecall.Sync })
+	touchesExisting := slices.ContainsFunc(s.baseline.calls, func(c Call) bool {
+		return c.address.File != "" && c.Name != filecall.Sync && c.Name != filecall.Attributes
+	})
 	if touchesExisting || slices.ContainsFunc(slices.Collect(maps.Keys(s.versions.fresh)), s.versions.old.Has) {
 		aboutNew = r.note
 	} else if len(s.versions.fresh) == 0 {
-		r.doubt("the command changes no file for good, so only --check can judge it")
+		r.doubt("the command changes no file's content, so only --check can judge it")
 	}
-	existing := slices.DeleteFunc(slices.Clone(r.Varying), func(name string) bool { return !s.versions.old.Has(name) })
-	if len(existing) > 0 {
-		r.doubt("only --check can judge a file that differs between undisturbed runs: %s", someOf(existing))
+	if differing := slices.DeleteFunc(slices.Clone(r.Varying), func(name string) bool { return s.versions.sporadic[name] }); len(differing) > 0 {
+		r.doubt("only --check can judge a file that differs between undisturbed runs: %s", someOf(differing))
 	}
-	if created := slices.DeleteFunc(slices.Clone(r.Varying), s.versions.old.Has); len(created) > 0 {
-		aboutNew("only --check can judge a new file that differs between undisturbed runs: %s", someOf(created))
+	if len(s.versions.sporadic) > 0 {
+		aboutNew("only --check can judge a new file whose name differs between undisturbed runs: %s", someOf(slices.Sorted(maps.Keys(s.versions.sporadic))))
 	}
 	if len(incomplete) > 0 {
 		aboutNew("only --check can judge a new file that a fault leaves incomplete: %s", someOf(slices.Sorted(maps.Keys(incomplete))))
