@@ -85,6 +85,34 @@ func (v *versions) damage(c changes, mustBeNew bool) (all []Damage) {
 	return all
 }
 
+// gap explains a state that is "old or new" but may have lost data: a file is gone before a new one is complete. Only a check knows
+// whether the new file replaces it, as with gzip. It returns "" for other states.
+func (v *versions) gap(c changes) string {
+	present := map[workcopy.Content]bool{}
+	for _, content := range c {
+		present[content] = true
+	}
+	var removed []string
+	for name, fresh := range v.fresh {
+		if _, hasChanged := c[name]; !fresh.Exists && hasChanged {
+			removed = append(removed, name)
+		} else if !fresh.Exists { // it may be about to get a new name
+			present[v.old.Content(name)] = true
+		}
+	}
+	isLost := func(content workcopy.Content) bool { return content.Size > 0 && !present[content] }
+	removed = slices.DeleteFunc(removed, func(name string) bool { return !isLost(v.old.Content(name)) })
+	if len(removed) == 0 {
+		return ""
+	}
+	for _, name := range v.notNew(c) {
+		if !v.old.Has(name) && isLost(v.fresh[name]) {
+			return fmt.Sprintf("%s is gone before %s is complete; only --check can judge whether that loses data", slices.Min(removed), name)
+		}
+	}
+	return ""
+}
+
 func describe(now, old, fresh workcopy.Content, holders map[workcopy.Content]string) string {
 	text := fmt.Sprintf("has %d bytes that are neither old nor new", now.Size)
 	if !now.Exists {

@@ -44,7 +44,7 @@ type Point struct {
 
 	state          durable.State
 	stopped        []confine.Violation
-	unmodelled     string // why the power cut may have taken too little
+	doubt          string // why it cannot pass
 	wasCutShort    bool   // chaosctl has killed it after a milder fault
 	hasFailedCheck bool
 	hasHungCheck   bool
@@ -109,9 +109,9 @@ func (p *Point) observe(x *execution, loss durable.Loss) {
 	slices.Sort(p.Unsynced)
 	p.Unsynced = slices.Compact(p.Unsynced)
 	p.TornAppends = inCopy(loss.TornAppends...)
-	p.unmodelled = loss.Blindness
+	p.doubt = loss.Blindness
 	if kept := inCopy(loss.Kept...); len(kept) > 0 {
-		p.unmodelled = "the disk model cannot explain or undo a change of " + someOf(kept)
+		p.doubt = "the disk model cannot explain or undo a change of " + someOf(kept)
 	}
 }
 
@@ -137,8 +137,8 @@ func (p *Point) judge(v *versions) {
 	case problem != "":
 		p.Verdict = metrics.Fail
 		p.Reason = problem
-	case p.unmodelled != "":
-		p.Reason = p.unmodelled
+	case p.doubt != "":
+		p.Reason = p.doubt
 	default:
 		p.Verdict = metrics.Pass
 		p.Reason = ""

@@ -249,7 +249,9 @@ func (s *sweep) try(ctx context.Context, p Point, l limits) (_ Point, isReached 
 		return p, false, err
 	}
 	p.Damage = s.versions.damage(changed, p.HasSucceeded && p.Fault == DiskFull)
-	if s.task.Check != "" {
+	if s.task.Check == "" {
+		p.doubt = cmp.Or(p.doubt, s.versions.gap(changed))
+	} else {
 		check, err := s.runCheck(ctx, p.HasSucceeded, nil)
 		if err != nil {
 			return p, false, err
@@ -281,7 +283,11 @@ func (s *sweep) judgeFiles(isConfirmed bool) {
 			if d.IsNew && !s.versions.varying[d.File] {
 				incomplete[d.File] = true
 			}
-			return d.IsNew || s.versions.varying[d.File] || !isConfirmed && d.Bytes > 0
+			mayVary := s.versions.varying[d.File] || !isConfirmed && d.Bytes > 0
+			if mayVary && !d.IsNew {
+				p.doubt = cmp.Or(p.doubt, d.String()+", but its new content may vary")
+			}
+			return d.IsNew || mayVary
 		})
 		p.judge(&s.versions)
 	}
