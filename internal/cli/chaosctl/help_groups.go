@@ -30,10 +30,10 @@ func commandGroups() []group {
 func flagGroups() []group {
 	return []group{
 		{"Common", "system fault for cycles cycle parallel seed ui resume " +
-			"ref postgres point check key node claim confidence lossy cycle-time like seeds healthy-cycles mutant " +
+			"ref postgres point check allow key node claim confidence lossy cycle-time like seeds healthy-cycles mutant " +
 			"from command port plugin format listen schema jepsen model timeout"},
 		{"System under test", "set nodes quorum quorum-timeout bin bin-next mutants reuse lab"},
-		{"Faults and plug-ins", "schedule without include-start whole-appends fault-file plugins"},
+		{"Faults and plug-ins", "schedule without include-start whole-appends crashes-only fault-file plugins"},
 		{"Workload", "workload writes concurrency clients rate probe-rate"},
 		{"Verdict", "guarantees isolation known gate max-recovery settle-timeout threshold fail-fast fail-on-worse stop-when seed-loss"},
 		{"Output", "verbose quiet output out id keep keep-data with-data logs campaign metrics-textfile help"},
