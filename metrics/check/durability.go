@@ -39,7 +39,7 @@ func ackedLost(n *model.Rows, end clusterRead) metrics.Finding {
 	}
 	switch {
 	case len(required) == 0:
-		return inconclusive(gating, noRequiredWrites)
+		return withoutRequiredWrites(n, gating)
 	case len(end.read) == 0:
 		return inconclusive(gating, "no node could be read in full at the end")
 	}
@@ -126,7 +126,7 @@ func underReplicated(n *model.Rows) metrics.Finding {
 	case len(keys) > 0:
 		return fail(gating, keys, "acknowledged changes of %d keys had fewer than %d copies after a crash", len(keys), n.Expectations.Quorum)
 	case len(n.Required) == 0:
-		return inconclusive(gating, noRequiredWrites)
+		return withoutRequiredWrites(n, gating)
 	}
 	return f
 }

@@ -70,6 +70,16 @@ func forAll(
 	}
 }
 
+// withoutRequiredWrites is the finding for a namespace in which no write must still exist. After a permitted loss, the last few writes
+// may all belong to another namespace, which then decides.
+func withoutRequiredWrites(n *model.Rows, gating bool) metrics.Finding {
+	hasRequired := func(other *model.Rows) bool { return other.Namespace != n.Namespace && len(other.Required) > 0 }
+	if len(n.Model.Rollbacks) > 0 && slices.ContainsFunc(n.Model.Namespaces(), hasRequired) {
+		return NotTested(noRequiredWrites)
+	}
+	return inconclusive(gating, noRequiredWrites)
+}
+
 // importance ranks the findings of one checker in different namespaces.
 func importance(f metrics.Finding) int {
 	switch {

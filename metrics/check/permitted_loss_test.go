@@ -54,3 +54,15 @@ func TestNodeMustReturnWhateverIsPromised(t *testing.T) {
 		}
 	}
 }
+
+func TestOneNamespaceDecidesAfterAPermittedLoss(t *testing.T) {
+	h := killed()
+	h.Expectations.Guarantees.Unsynced = true
+	h.Expectations.Quorum = 1
+	h.FaultWindows[0].Facts = map[string]int64{history.DisksCut: 1}
+	h.OtherNamespaces = []string{second}
+	h.Operations[0].Namespace = second // its only write precedes the power cut
+	if f := checker("acked_lost").Evaluate(h); f.Verdict != metrics.Pass || !f.Gating {
+		t.Errorf("got %+v, want a pass", f)
+	}
+}
