@@ -152,12 +152,23 @@ func (l *Listener) serveOne(decide func(Call) Decision) error {
 		case <-d.Release:
 		case <-time.After(d.Delay):
 		}
-		for wait := d.Admit(); wait != nil; wait = d.Admit() {
+		for l.isPending(n.id) {
+			wait := d.Admit()
+			if wait == nil {
+				break
+			}
 			<-wait
 		}
 		_ = l.respond(answer) // Serve fails too if the listener does not work
 	}()
 	return nil
+}
+
+// isPending is false for the call of a killed thread. Its files can still be seen for a moment, but the call will never run.
+func (l *Listener) isPending(id uint64) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return !l.isEnded && !errors.Is(control(l.calls, unix.SECCOMP_IOCTL_NOTIF_ID_VALID, unsafe.Pointer(&id)), unix.ENOENT)
 }
 
 func (l *Listener) respond(r response) error {

@@ -45,19 +45,17 @@ func TestMain(m *testing.M) {
 
 const delay = time.Second
 
-// runFiltered returns the results of the syncs.
-func runFiltered(t *testing.T, decide func(call int) seccomp.Decision) string {
+func startFiltered(t *testing.T, output *strings.Builder) (*exec.Cmd, *seccomp.Listener) {
 	t.Helper()
 	conn, theirs, err := seccomp.Sockets()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer theirs.Close()
-	var output strings.Builder
 	cmd := exec.Command("/proc/self/exe")
 	cmd.Env = append(os.Environ(), roleEnv+"=exec")
 	cmd.ExtraFiles = []*os.File{theirs}
-	cmd.Stdout, cmd.Stderr = &output, os.Stderr
+	cmd.Stdout, cmd.Stderr = output, os.Stderr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -66,6 +64,14 @@ func runFiltered(t *testing.T, decide func(call int) seccomp.Decision) string {
 	if err != nil || pid != cmd.Process.Pid {
 		t.Fatalf("got the process %d, %v", pid, err)
 	}
+	return cmd, listener
+}
+
+// runFiltered returns the results of the syncs.
+func runFiltered(t *testing.T, decide func(call int) seccomp.Decision) string {
+	t.Helper()
+	var output strings.Builder
+	cmd, listener := startFiltered(t, &output)
 	calls := 0
 	if err := listener.Serve(func(c seccomp.Call) seccomp.Decision {
 		if c.Number != unix.SYS_FSYNC {
@@ -105,4 +111,19 @@ func TestHurryEndsTheWait(t *testing.T) {
 	if want := strings.Repeat("<nil> false\n", syncs); got != want {
 		t.Errorf("the process reported\n%swant\n%s", got, want)
 	}
+}
+
+func TestCallOfAKilledThreadIsNotAdmitted(t *testing.T) {
+	defer goleak.VerifyNone(t) // it waits for the end of the hold
+	cmd, listener := startFiltered(t, &strings.Builder{})
+	listener.Serve(func(seccomp.Call) seccomp.Decision {
+		cmd.Process.Kill()
+		cmd.Wait()
+		released := make(chan struct{})
+		close(released)
+		return seccomp.Decision{Hold: released, Admit: func() <-chan struct{} {
+			t.Error("the sync counts, although it never runs")
+			return nil
+		}}
+	})
 }
