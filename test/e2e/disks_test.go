@@ -98,7 +98,7 @@ func TestCrashPointsOfTheServer(t *testing.T) {
 	report := crashReport(t, chaosctl(t, 0, "crash-points", "--writes", "4", "--include-start", "--crashes-only", "--output", "json"), 0)
 	last := report.Points[len(report.Points)-1]
 	if report.Flushes < 4 || report.Summary != fmt.Sprintf("%d of %[1]d crash points, none lost a write", report.Total) ||
-		!report.Points[0].IsStart || last.Acknowledged != 4+4 {
+		!report.Points[0].IsStart || last.Acknowledged != 4+4+1 {
 		t.Errorf("got %+v", report)
 	}
 }

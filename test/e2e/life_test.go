@@ -40,6 +40,7 @@ func TestCrashPointsCoverAWholeLife(t *testing.T) {
 	for name, test := range map[string]struct{ bug, requests, fault, point string }{
 		"recovery":    {"unsynced-recovery", lifeRows, "power_cut", "during the recovery"},
 		"stop":        {"unsynced-stop", lifeRows, "power_cut", "during the stop"},
+		"reopening":   {"unsynced-reopening", lifeRows, "power_cut", "during the reopening"},
 		"kill":        {"removed-load", lifeRows + "guarantees: {synced: false}", "kill", "kill before rename of next, during the load"},
 		"application": {"unsynced-recovery", lifeApplication, "power_cut", "during the recovery"},
 		"error":       {"spoiled-stop", lifeRows, "disk_error", "then the node stops"},
@@ -73,7 +74,7 @@ func TestRefusalsAfterAnErrorPassCrashPoints(t *testing.T) {
 				phases[string(p.Phase)] = true
 			}
 		}
-		if len(phases) != 4 {
+		if len(phases) != 5 {
 			t.Errorf("got errors in the phases %v", phases)
 		}
 	}
@@ -100,4 +101,14 @@ func TestErrorIsNotBlamedForItsEnding(t *testing.T) {
 	r := w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", schedule))
 	r.wantStatus(t, 1)
 	wantPhrases(t, "the result", r.stdout, "disk: power_cut")
+}
+
+func TestKnownFailureHidesNoLaterCrashPoint(t *testing.T) {
+	t.Parallel()
+	const known = `known: [{signature: "data loss", faults: [power_cut], disk: power_cut}]`
+	for bugs, status := range map[string]int{"unsynced-load": 3, "unsynced-load+removed-stop": 1} {
+		w := newLifeStore(t, bugs, lifeRows+known)
+		const schedule = "power_cut with(crash_points=all,writes=2,clients=1)"
+		w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", schedule, "--cycles", "1")).wantStatus(t, status)
+	}
 }

@@ -75,11 +75,11 @@ func (l *lifeDriver) mark(m Moment, thread int, isWanted func(durable.State) boo
 	}
 }
 
-// markEnd ends a phase. The last flush of the recording has the power cuts after the stop.
+// markEnd ends a phase. The last flush of the recording has the power cuts after the reopening.
 func (l *lifeDriver) markEnd(phase calls.Phase) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.mark(Moment{Call: calls.Call{Phase: phase}, IsEnd: true}, 0, func(s durable.State) bool { return phase != calls.Stop || s == durable.Killed })
+	l.mark(Moment{Call: calls.Call{Phase: phase}, IsEnd: true}, 0, func(s durable.State) bool { return phase != calls.Reopening || s == durable.Killed })
 }
 
 func (l *lifeDriver) enter(phase calls.Phase) {
@@ -146,9 +146,9 @@ func (l *lifeDriver) endLoad(ctx context.Context) error {
 }
 
 // restart returns why the node does not serve again, or "". It tries to read the node only once after a channel is closed.
-func (l *lifeDriver) restart(ctx context.Context, isHarmed <-chan struct{}) (problem string) {
+func (l *lifeDriver) restart(ctx context.Context, phase calls.Phase, isHarmed <-chan struct{}) (problem string) {
 	c := l.cycle
-	l.enter(calls.Recovery)
+	l.enter(phase)
 	ready, cancel := c.plan.settings.RestartContext(ctx)
 	defer cancel()
 	restart := c.nodes.startJoined(ready, 0)
@@ -221,8 +221,8 @@ func (l *lifeDriver) run(ctx context.Context, phase calls.Phase, load Load) erro
 	return errors.Join(context.Cause(ctx), err)
 }
 
-// Record completes the Recording with a load, a kill, the recovery, a later load and a clean stop. The function runs before the kill.
-// It gets the number of operations so far, and returns the later load, or nil to end the recording with the kill.
+// Record completes the Recording with a load, a kill, the recovery, a later load, a clean stop and the reopening. The function runs
+// before the kill. It gets the number of operations so far, and returns the later load, or nil to end the recording with the kill.
 func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) *Load) error {
 	ctx, release := t.cycle.rec.interruptible(ctx)
 	defer release()
@@ -243,7 +243,7 @@ func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) 
 	t.healthyLog = t.cycle.logs.scanned[0]
 	var err error
 	if later != nil {
-		err = t.recordSecondLife(ctx, *later)
+		err = t.recordLaterPhases(ctx, *later)
 	}
 	err = errors.Join(err, l.kill(ctx), t.recorder.end(&t.Recording))
 	t.saveLife()
@@ -251,20 +251,18 @@ func (t *CrashTest) Record(ctx context.Context, first Load, next func(done int) 
 	t.hasRecorded = true
 	if gap, hasGap := errors.AsType[*GapError](err); hasGap {
 		t.Recording = firstLife
-		t.Omission = "the recovery and the stop are not tested: " + gap.Reason
+		t.Omission = "the phases after the load are not tested: " + gap.Reason
 		err = nil
 	}
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-func (t *CrashTest) recordSecondLife(ctx context.Context, later Load) (err error) {
+// ReopeningOperations is the number of operations within which a reopened node gets its first write.
+const ReopeningOperations = 10
+
+func (t *CrashTest) recordLaterPhases(ctx context.Context, later Load) (err error) {
 	l := t.life
-	h := &t.cycle.rec.history
-	before := *h
-	if problem := l.restart(ctx, nil); problem != "" { // the hook may be to blame, so the restarts of the points decide
-		t.Omission = fmt.Sprintf("the recording ends with its recovery, which failed: %.200s", t.cycle.plan.redactor.Text(problem))
-		err = l.kill(ctx)
-		*h = before
+	if isServing, err := t.recordRestart(ctx, calls.Recovery); !isServing {
 		return err
 	}
 	if err := l.run(ctx, calls.LaterLoad, later); err != nil {
@@ -272,10 +270,32 @@ func (t *CrashTest) recordSecondLife(ctx context.Context, later Load) (err error
 	}
 	l.markEnd(calls.LaterLoad)
 	t.HasStopped, err = l.stop(ctx)
-	if !t.HasStopped {
+	if !t.HasStopped || err != nil {
 		t.Omission = "the stop is not tested to its end: SIGTERM did not end the node in time"
+		return err
 	}
-	return err
+	if isServing, err := t.recordRestart(ctx, calls.Reopening); !isServing {
+		return err
+	}
+	clients := t.cycle.load.clients
+	acked := clients.Acked()
+	l.send(ctx, ReopeningOperations, 1, func(int) bool { return clients.Acked() == acked })
+	l.markEnd(calls.Reopening)
+	return nil
+}
+
+// recordRestart leaves a start that fails out of the history. The hook may be to blame, so the restarts of the points decide.
+func (t *CrashTest) recordRestart(ctx context.Context, phase calls.Phase) (isServing bool, err error) {
+	h := &t.cycle.rec.history
+	before := *h
+	problem := t.life.restart(ctx, phase, nil)
+	if problem == "" {
+		return true, nil
+	}
+	t.Omission = fmt.Sprintf("the recording ends with its %s, which failed: %.200s", phase, t.cycle.plan.redactor.Text(problem))
+	err = t.life.kill(ctx)
+	*h = before
+	return false, err
 }
 
 func (t *CrashTest) saveLife() {

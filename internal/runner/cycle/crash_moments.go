@@ -30,7 +30,7 @@ type Moment struct {
 	Flush      int  // that it interrupts, or else the next one, from 0
 	IsMark     bool // it interrupts no flush
 	Events     int  // of the model before a mark
-	IsEnd      bool // of a load, or of the recording
+	IsEnd      bool // of a phase
 	States     []durable.State
 }
 
@@ -80,7 +80,7 @@ func (r *Recording) callOf(flush int) calls.Call {
 }
 
 func (r *Recording) phaseAt(at time.Duration) calls.Phase {
-	for _, phase := range []calls.Phase{calls.Stop, calls.LaterLoad, calls.Recovery} {
+	for _, phase := range []calls.Phase{calls.Reopening, calls.Stop, calls.LaterLoad, calls.Recovery} {
 		if began, ok := r.Began[phase]; ok && began <= at {
 			return phase
 		}

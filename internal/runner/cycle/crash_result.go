@@ -48,6 +48,12 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 	return result
 }
 
+// Record returns the record that a cycle would have if this point decided it.
+func (c *Crash) Record(r *Runner, number int) metrics.Record {
+	result, _ := c.result(r.plan(number, 1, nil), NewInfo(r.Settings, r.Campaign, r.Schedule, number, 1, time.Now())) // only the history can fail
+	return result.Record
+}
+
 // addOutage records in the history that the node could not be read, so that the checkers of a cycle find it too.
 func (c *Crash) addOutage(w history.LivenessWait, limit time.Duration) {
 	c.history.Liveness = []history.LivenessCheck{{Began: w.From, Ended: w.Until, Waits: []history.LivenessWait{w}}}
@@ -61,7 +67,7 @@ func (c *Crash) windowOfPoint(cycle int) *history.FaultWindow {
 	if i < 0 {
 		i = len(windows) - 1
 	}
-	windows[0].ID = windows[i].ID
+	windows[0].ID = WindowID(cycle, i)
 	windows[i].ID = WindowID(cycle, 0)
 	return &windows[i]
 }

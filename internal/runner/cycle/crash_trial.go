@@ -148,11 +148,11 @@ func (r *trialRun) reach(ctx context.Context) bool {
 	l.send(ctx, r.Before, r.Before, always)
 	isServing := true
 	switch r.Phase {
-	case calls.Stop:
-		_, _ = l.stop(ctx) // the kill after it meets the same error
-		isServing = false
+	case calls.Stop, calls.Reopening:
+		isClean, _ := l.stop(ctx) // the kill after it meets the same error
+		isServing = isClean && r.Phase == calls.Reopening && l.restart(ctx, r.Phase, r.hit) == ""
 	case calls.Recovery, calls.LaterLoad:
-		isServing = l.endLoad(ctx) == nil && l.restart(ctx, r.hit) == ""
+		isServing = l.endLoad(ctx) == nil && l.restart(ctx, calls.Recovery, r.hit) == ""
 	default:
 	}
 	if isServing {

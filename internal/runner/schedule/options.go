@@ -110,8 +110,8 @@ func readOptions(p *fault.Params) Options {
 	}
 	if p.Text("record") != "" {
 		o.Record = p.DurationWithin("record", time.Second, MaxRecord)
-		if o.CrashPoints <= o.Record {
-			p.Reject("record", "needs crash_points=all, or a longer time there")
+		if o.CrashPoints == 0 {
+			p.Reject("record", "needs crash_points")
 		}
 	}
 	if p.Text("include_start") != "" {

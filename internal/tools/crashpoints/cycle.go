@@ -29,11 +29,14 @@ type crashCycle struct {
 	options  schedule.Options
 	fault    fault.Fault // of the schedule
 	service  system.Kind
+	without  []string // the kinds of faults that a search leaves out
+	known    knownFailures
 	hasPeers bool   // in the other cycles of the campaign
 	sweep    *sweep // nil unless the campaign has runner.Sweep
 
 	decisive      cycle.Crash
 	decisivePoint Point
+	gravity       gravity   // of that point
 	trials        []Point   // that follow the points of the recording
 	isOver        bool      // a point has ended the cycle
 	deadline      time.Time // of a cycle that does not check all points
@@ -54,6 +57,12 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	own := *r
 	own.Settings.Writes = c.task.firstWrites(plan.Service)
 	node := own
+	if plan.Search != nil {
+		c.without = plan.Search.Without
+	}
+	if isReplay := plan.Repeat != nil || r.Patient; plan.Sweep == nil && !isReplay {
+		c.known = knownFailures{entries: plan.Known, runner: &own, cycle: number}
+	}
 	if c.checksAll() { // the workload follows the schedule's text, and must be the same for each use of a stored recording
 		node.Schedule, _ = schedule.Parse(nil, "none")
 	}
@@ -62,7 +71,7 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 		node.WorkDir = c.sweep.workDir(plan.Place)
 	}
 	err := c.run(ctx, &node, number)
-	if err == nil && c.decisive.Verdict != metrics.Fail { // each trial ends with a crash or a stop, and would only show that bug again
+	if err == nil && c.gravity != newFailure { // each trial ends with a crash or a stop, and would only show that bug again
 		live := liveChecker{task: c.task, service: c.service, runner: &node, number: number, options: c.testOptions(), skips: map[reaction]error{}}
 		err = c.checkPoints(ctx, c.trials, c.deadline, live.check)
 	}
@@ -114,7 +123,7 @@ func (c *crashCycle) run(ctx context.Context, r *cycle.Runner, number int) (err 
 	}
 	if stored == nil || stored.hasPhases() {
 		r.Settings.Concurrency = min(r.Settings.Concurrency, r.Settings.Writes)
-		r.Settings.Writes += laterWrites(r.Settings.Writes)
+		r.Settings.Writes += laterWrites(r.Settings.Writes) + cycle.ReopeningOperations
 	}
 	mayUseDrive := (stored == nil || !stored.IsModelled()) && fault.CheckSimulatedDisks(ctx) == nil
 	switch {
@@ -191,7 +200,7 @@ func (c *crashCycle) runOn(ctx context.Context, r *cycle.Runner, number int, dis
 	}
 	var deadline time.Time
 	if !c.checksAll() {
-		left := c.options.CrashPoints - c.task.For
+		left := max(c.options.CrashPoints-c.task.For, c.options.CrashPoints/2)
 		c.deadline = time.Now().Add(left)
 		deadline = c.deadline
 		if len(c.trials) > 0 {
@@ -234,6 +243,8 @@ func (c *crashCycle) isUnwanted(p Point) bool {
 	switch kind := c.fault.Spec.Name; {
 	case c.task.Point > 0:
 		return p.Number != c.task.Point
+	case slices.ContainsFunc(c.without, p.needs):
+		return true
 	case p.Fault == schedule.CrashPointFault:
 		return kind != p.Fault || p.IsTorn && !strings.Contains(c.fault.String(), "torn=")
 	default:
@@ -277,7 +288,7 @@ func (c *crashCycle) checkPoints(ctx context.Context, points []Point, deadline t
 		default:
 			p = p.withEnding(crash.Ending)
 			c.add(p, crash)
-			c.isOver = c.endsAt(crash.Verdict)
+			c.isOver = c.hasResult()
 		}
 		if c.sweep != nil {
 			if err := c.sweep.report(p, crash, time.Since(began)); err != nil {
@@ -288,22 +299,23 @@ func (c *crashCycle) checkPoints(ctx context.Context, points []Point, deadline t
 	return nil
 }
 
-// endsAt reports whether a point with some verdict is the last one to check.
-func (c *crashCycle) endsAt(v metrics.Verdict) bool {
+// hasResult reports whether the points so far end the cycle.
+func (c *crashCycle) hasResult() bool {
 	if !c.checksAll() {
-		return v != metrics.Pass
+		return c.gravity == unjudged || c.gravity == newFailure
 	}
-	return v == metrics.Fail && (c.sweep == nil || c.task.Campaign.FailFast)
+	return c.gravity == newFailure && (c.sweep == nil || c.task.Campaign.FailFast)
 }
 
 // add keeps a point if it decides the cycle so far.
 func (c *crashCycle) add(p Point, crash cycle.Crash) {
 	c.checked++
-	isWorse := metrics.Merge(c.decisive.Verdict, crash.Verdict) != c.decisive.Verdict
+	gravity := c.known.gravityOf(crash)
 	p.Acknowledged = crash.Acknowledged
 	isBetterPass := c.decisive.Verdict == metrics.Pass && slices.Compare(c.evidence(p), c.evidence(c.decisivePoint)) > 0
-	if c.checked == 1 || isWorse || isBetterPass {
+	if c.checked == 1 || gravity > c.gravity || isBetterPass {
 		c.decisive = crash
+		c.gravity = gravity
 		c.decisive.Point = "crash " + p.String()
 		c.decisivePoint = p
 	}

@@ -25,9 +25,9 @@ func byDistinctCall(points []Point) []Point {
 	return inTurnsOfCalls(points)
 }
 
-// inTurnsOfCalls ends each turn with the later load. Most of its bugs also show in the first one, without the kill in their story.
+// inTurnsOfCalls ends each turn with the phases that resemble earlier ones. Most of their bugs also show there, with a shorter story.
 func inTurnsOfCalls(points []Point) []Point {
-	rank := map[calls.Phase]int{calls.LaterLoad: 1}
+	rank := map[calls.Phase]int{calls.Reopening: 1, calls.LaterLoad: 2}
 	slices.SortStableFunc(points, func(a, b Point) int { return rank[a.Phase] - rank[b.Phase] })
 	return each.RoundRobin(points, Point.call)
 }

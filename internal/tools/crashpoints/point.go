@@ -86,6 +86,24 @@ func (p Point) withEnding(fault string) Point {
 	return p
 }
 
+// needs reports whether the history of a point has a kind of fault.
+func (p Point) needs(kind string) bool {
+	isAfterStop := p.Phase == calls.Stop || p.Phase == calls.Reopening
+	cutsPower := p.IsLive && p.trial.CutsPower
+	switch kind {
+	case p.Fault:
+		return true
+	case schedule.CrashPointFault:
+		return cutsPower
+	case schedule.KillPointFault:
+		endsWithKill := p.IsLive && !cutsPower && p.Ending != cycle.Stops
+		return endsWithKill || p.Phase == calls.Recovery || p.Phase == calls.LaterLoad || isAfterStop && !p.IsLive
+	case "stop":
+		return isAfterStop || p.Ending == cycle.Stops
+	}
+	return false
+}
+
 func (p Point) call() calls.Call {
 	if p.trial != nil {
 		return p.trial.Call

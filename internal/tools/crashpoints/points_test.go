@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/sys/durable"
 	"chaosctl/internal/sys/simdisk/drive"
@@ -67,6 +68,19 @@ func TestEachDistinctCallComesFirst(t *testing.T) {
 		}
 		if len(seen) != distinct {
 			t.Errorf("with the seed %d, the first points have %v", seed, seen)
+		}
+	}
+}
+
+func TestEndingsRespectTheFaultsThatAreLeftOut(t *testing.T) {
+	var r recording
+	r.Model.Flushes = []durable.Flush{{}}
+	r.HasStopped = true
+	r.Calls = []calls.Occurrence{{Call: calls.Call{Phase: calls.Load, Name: "rename"}}}
+	for kind, ending := range map[string]cycle.Ending{"kill": cycle.GoesOn, "stop": cycle.Stops, "power_cut": cycle.Crashes} {
+		c := crashCycle{task: Task{Errors: true}, without: []string{kind}}
+		if got := c.chooseTrials(r); len(got) != 2 || got[0].Ending == ending || got[1].Ending == ending {
+			t.Errorf("without %s: got %v", kind, got)
 		}
 	}
 }

@@ -36,7 +36,7 @@ type trialPlanner struct {
 }
 
 // trials returns the points that need a node of their own: the errors, and the kills that a drive cannot record. Their numbers follow
-// those of the other points. A call that the first load has, too, gets fewer in the later load.
+// those of the other points. A call gets fewer if it repeats one of a similar phase.
 func (r recording) trials(t Task) (points []Point) {
 	planner := trialPlanner{recording: r, task: t}
 	for _, op := range r.History.Operations {
@@ -44,12 +44,11 @@ func (r recording) trials(t Task) (points []Point) {
 	}
 	slices.Sort(planner.invoked)
 	before := len(r.list(t.For > 0))
-	isInLoad := map[calls.Call]bool{}
+	isSeen := map[calls.Call]bool{}
 	for _, o := range r.Calls {
-		inLoad := o.Call
-		inLoad.Phase = calls.Load
-		isInLoad[o.Call] = o.Phase == calls.Load
-		if o.Phase == calls.Start || o.Phase == calls.LaterLoad && o.Number > 1 && isInLoad[inLoad] {
+		isSeen[o.Call] = true
+		earlier := inSimilarPhase(o.Call)
+		if o.Phase == calls.Start || o.Number > 1 && earlier != o.Call && isSeen[earlier] {
 			continue
 		}
 		for _, trial := range planner.faultsAt(o) {
@@ -60,6 +59,18 @@ func (r recording) trials(t Task) (points []Point) {
 		}
 	}
 	return points
+}
+
+// inSimilarPhase moves a call to the first phase with the same work.
+func inSimilarPhase(c calls.Call) calls.Call {
+	switch c.Phase {
+	case calls.LaterLoad:
+		c.Phase = calls.Load
+	case calls.Reopening:
+		c.Phase = calls.Recovery
+	default:
+	}
+	return c
 }
 
 func (p trialPlanner) faultsAt(o calls.Occurrence) (all []cycle.Trial) {
@@ -105,6 +116,9 @@ func (p trialPlanner) route(o calls.Occurrence) cycle.Trial {
 		}
 		period = inPhase / max(1, o.Total)
 		t.Within = slack*(p.operationsBefore(o.At)-p.operationsBefore(began)+period) + t.Before + minAfter
+	}
+	if o.Phase == calls.Reopening {
+		t.Within = cycle.ReopeningOperations
 	}
 	t.Patience = slack*(o.At-began) + minPatience
 	t.After = min(slack*period, first) + minAfter
@@ -162,7 +176,7 @@ const (
 )
 
 // drawTrials orders the trials for a time that suffices for one or two of each call. One comes early with a chance that grows with its
-// weight, and shrinks with its cost. The two loads share their turns.
+// weight, and shrinks with its cost. Similar phases share their turns.
 func drawTrials(points []Point, seed uint64) []Point {
 	random := rand.New(rand.NewPCG(seed, 0))
 	delays := map[int]float64{}
@@ -176,13 +190,7 @@ func drawTrials(points []Point, seed uint64) []Point {
 		}
 	}
 	slices.SortFunc(points, func(a, b Point) int { return cmp.Compare(delays[a.Number], delays[b.Number]) })
-	return each.RoundRobin(points, func(p Point) calls.Call {
-		call := p.call()
-		if call.Phase == calls.LaterLoad {
-			call.Phase = calls.Load
-		}
-		return call
-	})
+	return each.RoundRobin(points, func(p Point) calls.Call { return inSimilarPhase(p.call()) })
 }
 
 // affordable returns those of some ordered trials that fit into the time for a whole sweep.

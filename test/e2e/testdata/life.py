@@ -34,9 +34,9 @@ def read_journal() -> dict[str, str]:
 def rewrite(kept: dict[str, str], phase: str) -> int:
     fd = os.open("next", os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
     write_all(fd, b"".join(encode(*row) for row in kept.items()))
-    if bug != "unsynced-" + phase:
+    if "unsynced-" + phase not in bug:
         os.fsync(fd)
-    if bug == "removed-" + phase:
+    if "removed-" + phase in bug:
         os.unlink("journal")
     os.rename("next", "journal")
     os.fsync(directory)
@@ -48,7 +48,8 @@ class Store:
     def __init__(self) -> None:
         is_restart = os.path.exists("journal")
         self.rows = read_journal() if is_restart else {}
-        self.fd = rewrite(self.rows, "recovery" if is_restart else "start")
+        phase = "reopening" if os.path.exists("stopped") else "recovery"
+        self.fd = rewrite(self.rows, phase if is_restart else "start")
         self.has_failed = False
 
     def put(self, key: str, value: str) -> bool:
@@ -78,6 +79,7 @@ class Store:
 
     def stop(self, *_: object) -> None:
         rewrite({} if self.has_failed and bug == "spoiled-stop" else self.rows, "stop")
+        os.makedirs("stopped", exist_ok=True)
         os._exit(0)
 
     def respond(self, method: str, key: str, body: str) -> tuple[int, object]:

@@ -24,6 +24,7 @@ const (
 	Recovery  Phase = "recovery" // after a kill, until the node can be read
 	LaterLoad Phase = "later load"
 	Stop      Phase = "stop"
+	Reopening Phase = "reopening" // the start after that stop, and its first write
 )
 
 // Call is a distinct call.
