@@ -112,3 +112,9 @@ func TestKnownFailureHidesNoLaterCrashPoint(t *testing.T) {
 		w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", schedule, "--cycles", "1")).wantStatus(t, status)
 	}
 }
+
+func TestPassedKillPointsAreConclusive(t *testing.T) {
+	t.Parallel()
+	w := newLifeStore(t, "none", lifeRows)
+	w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", "kill with(crash_points=1s)", "--cycles", "1")).wantStatus(t, 0)
+}

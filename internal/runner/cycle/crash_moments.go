@@ -3,6 +3,7 @@ package cycle
 import (
 	"slices"
 	"sort"
+	"syscall"
 	"time"
 
 	"chaosctl/internal/runner/cycle/calls"
@@ -143,7 +144,7 @@ func (r *Recording) until(at time.Duration) history.History {
 // endWindow returns the evidence of a fault that has ended the node within an interval.
 func endWindow(fault string, from, until time.Duration) history.FaultWindow {
 	return history.FaultWindow{
-		Fault: fault, Nodes: []int{0}, Killed: true, Effective: true, Facts: map[string]int64{},
+		Fault: fault, Nodes: []int{0}, Killed: true, Effective: true, Facts: map[string]int64{"signal": int64(syscall.SIGKILL)},
 		InjectStarted: from, ActiveFrom: until, HealStarted: until, Healed: until,
 	}
 }

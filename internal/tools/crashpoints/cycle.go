@@ -266,10 +266,13 @@ func (c *crashCycle) choosePoints(recorded recording) []Point {
 
 func (c *crashCycle) chooseTrials(recorded recording) []Point {
 	points := aimedBy(c.fault.Brief(), slices.DeleteFunc(recorded.trials(c.task), c.isUnwanted))
-	if c.checksAll() {
-		return affordable(orderTrials(points))
+	switch {
+	case !c.checksAll():
+		return drawTrials(points, uint64(c.task.Campaign.Seed))
+	case c.fault.Spec.Name == schedule.CrashPointFault:
+		return affordable(orderTrials(points), spareTrialTime)
 	}
-	return drawTrials(points, uint64(c.task.Campaign.Seed))
+	return affordable(orderTrials(points), maxTrialTime)
 }
 
 // checkPoints begins no further point after a deadline, unless that is zero.

@@ -23,7 +23,8 @@ const (
 	// minAfter is the number of operations with which a node goes on at least. Many more could rotate a damaged log away.
 	minAfter = 4
 
-	// Each distinct call gets one trial within maxTrialTime, and further ones within spareTrialTime. Both are estimated.
+	// Each distinct call gets one trial within maxTrialTime, and further ones within spareTrialTime. Both are estimated. A schedule
+	// that has only errors, such as a reproducer, spends all of the former.
 	maxTrialTime   = 5 * time.Minute
 	spareTrialTime = 30 * time.Second
 )
@@ -151,7 +152,11 @@ func (p trialPlanner) timeOf(operations int) time.Duration {
 
 // cost estimates the time of a trial, which starts the node at least twice.
 func (p trialPlanner) cost(t cycle.Trial) time.Duration {
-	cost := 2*p.Ready + p.timeOf(t.Before) + t.At - p.Began[t.Phase]
+	start := p.Ready
+	if recovered, ok := p.Began[calls.LaterLoad]; ok { // the first start includes the planning of a long workload
+		start = min(start, recovered-p.Began[calls.Recovery])
+	}
+	cost := 2*start + p.timeOf(t.Before) + t.At - p.Began[t.Phase]
 	if t.Ending == cycle.GoesOn {
 		cost += p.timeOf(t.After)
 	}
@@ -194,11 +199,11 @@ func drawTrials(points []Point, seed uint64) []Point {
 }
 
 // affordable returns those of some ordered trials that fit into the time for a whole sweep.
-func affordable(points []Point) []Point {
+func affordable(points []Point, spare time.Duration) []Point {
 	var spent time.Duration
 	hasTrial := map[calls.Call]bool{}
 	return slices.DeleteFunc(points, func(p Point) bool {
-		if spent > maxTrialTime || spent > spareTrialTime && hasTrial[p.call()] {
+		if spent > maxTrialTime || spent > spare && hasTrial[p.call()] {
 			return true
 		}
 		hasTrial[p.call()] = true
