@@ -26,6 +26,7 @@ type handover struct {
 	quiet  *time.Timer                // hands the rule to the drive; nil if the drive never gets it
 	recall func() (drive.Hits, error) // takes it back; nil unless the drive has it
 	blocks []int64                    // one per request that the drive has affected
+	times  []time.Time                // of those requests
 }
 
 // driveFor returns the drive that a rule may use, or nil.
@@ -66,6 +67,9 @@ func (d *Filter) endHandover(r *ActiveRule) {
 	}
 	r.takeBack()
 	r.hits.OnData -= d.countInTextLogs(r.blocks)
+	if len(r.hits.Calls) == 0 && len(r.blocks) > 0 && r.rule.Errno != 0 {
+		r.hits.Calls = d.failedOnDrive(r)
+	}
 }
 
 // handOver gives the rest of a rule to the drive, now or once the node is quiet.
@@ -119,4 +123,5 @@ func (r *ActiveRule) takeBack() {
 	h.Affected += hits.Affected
 	h.OnData += hits.Affected
 	r.blocks = append(r.blocks, hits.Blocks...)
+	r.times = append(r.times, hits.Times...)
 }

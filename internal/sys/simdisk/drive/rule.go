@@ -34,7 +34,8 @@ const maxHitBlocks = 4096
 // Hits counts the requests of a rule.
 type Hits struct {
 	Seen, Affected int
-	Blocks         []int64 // of each affected request, the first one
+	Blocks         []int64     // of each affected request, the first one
+	Times          []time.Time // of those requests
 }
 
 type activeRule struct {
@@ -69,6 +70,7 @@ func (r *activeRule) affects(op Operation, blocks []int64) bool {
 	}
 	if h.Affected++; len(h.Blocks) < maxHitBlocks {
 		h.Blocks = append(h.Blocks, blocks[0])
+		h.Times = append(h.Times, time.Now())
 	}
 	return true
 }
