@@ -6,6 +6,9 @@ const RequestsHit = "requests_hit"
 // RequestsLeft is a fact of 1 if a fault was to hit each different request, and has ended while new ones still came.
 const RequestsLeft = "requests_left"
 
+// RequestUnseen is a fact of 1 if the links of a fault have carried requests, but never the one at which it aims.
+const RequestUnseen = "request_unseen"
+
 // RequestHit is a request between nodes that a fault has hit. Names of requests have no values.
 type RequestHit struct {
 	AtUS    int64    `json:"at_us"` // since the start of the cycle

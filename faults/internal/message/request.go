@@ -179,7 +179,7 @@ func (f requestFault) addEvidence(w *history.FaultWindow, result proxy.Result) {
 	if w.Effective {
 		w.Nodes = endsOf(result.Links)
 	} else {
-		w.Reason = place.WhyMissed(f.proxy, f.rule)
+		place.NoteMiss(w, f.proxy, f.rule)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/protocol"
 	"chaosctl/internal/sys/proxy"
+	"chaosctl/metrics/history"
 )
 
 // NoRequest is the parameter request of a fault that aims at none.
@@ -69,8 +70,22 @@ func Candidates(t fault.Target, selector NodeSelector) (nodes []int) {
 	return nodes
 }
 
-// WhyMissed says why a rule had no hit. If its request has never come, it names the most frequent others.
-func WhyMissed(p *proxy.Proxy, rule proxy.Rule) string {
+// NoteMiss records why a rule had no hit.
+func NoteMiss(w *history.FaultWindow, p *proxy.Proxy, rule proxy.Rule) {
+	var seen []protocol.Entry
+	for link, entries := range p.Requests() {
+		if rule.Links[link] {
+			seen = append(seen, entries...)
+		}
+	}
+	if len(seen) > 0 && !slices.ContainsFunc(seen, func(e protocol.Entry) bool { return protocol.Matches(rule.Request, e.Name) }) {
+		w.Facts[history.RequestUnseen] = 1
+	}
+	w.Reason = whyMissed(p, rule)
+}
+
+// whyMissed says why a rule had no hit. If its request has never come, it names the most frequent others.
+func whyMissed(p *proxy.Proxy, rule proxy.Rule) string {
 	const maxNames = 8
 	var seen []protocol.Entry
 	elsewhere := ""

@@ -100,7 +100,9 @@ func (a atRequest) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	release := func() { _ = active.Remove(ctx) } // the response goes on in any case
 	defer release()
 	if !awaitHit(ctx, t, active) {
-		missed := t.Active(history.FaultWindow{Nodes: callers, Reason: place.WhyMissed(a.proxy, a.rule)}, nil)
+		window := history.FaultWindow{Nodes: callers, Facts: map[string]int64{}}
+		place.NoteMiss(&window, a.proxy, a.rule)
+		missed := t.Active(window, nil)
 		return miss{missed, active}, context.Cause(ctx)
 	}
 	caller := active.Result().Hits[0].From

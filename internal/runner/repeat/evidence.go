@@ -60,6 +60,11 @@ func MissingEffect(r metrics.Record) string {
 	return ""
 }
 
+// lacksRequest reports whether the service has never sent the request at which a fault aims.
+func lacksRequest(r metrics.Record) bool {
+	return slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool { return w.Facts[history.RequestUnseen] > 0 })
+}
+
 // hasMissed reports whether a cycle would prove nothing without its failure.
 func (t Task) hasMissed(r metrics.Record) bool {
 	lacksCoverage := t.NeedsContained && r.FaultCoverage != nil && r.FaultCoverage.Contained == 0

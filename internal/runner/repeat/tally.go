@@ -12,6 +12,8 @@ import (
 const (
 	// minPatience is the least number of cycles that prove nothing, after which a schedule without any pass is given up.
 	minPatience = 5
+	// unseenWeight counts a cycle several times if its request was never sent. That says more than a fault that has only missed it.
+	unseenWeight = 3
 	// substitutePatience is that number for a substitute. Most programs have only some of the steps.
 	substitutePatience = 2
 	// minSubstitutePasses gives each schedule of a group its chance.
@@ -26,9 +28,12 @@ type variant struct {
 	variation string // its name, if it is one
 
 	started, passed, ignored int
+	unseen                   int // of the ignored ones, those in which its request was never sent
 }
 
-func (v *variant) isGivenUp() bool { return v.passed == 0 && v.ignored >= v.patience }
+func (v *variant) isGivenUp() bool {
+	return v.passed == 0 && v.ignored+(unseenWeight-1)*v.unseen >= v.patience
+}
 
 func (v *variant) isDone() bool {
 	if v.variation != "" { // its faults may seldom have an effect
@@ -203,6 +208,9 @@ func (t *Tally) add(v *variant, r metrics.Record) {
 		v.ignored++
 		if v == t.variants[0] {
 			t.missingEffect = missingEffect
+			if lacksRequest(r) {
+				v.unseen++
+			}
 		}
 	case t.task.objection(r) != "":
 		v.ignored++
@@ -261,6 +269,12 @@ func (t *Tally) Result(hasEndedEarly bool) metrics.Repetition {
 	return r
 }
 
+// awaitsSubstitutes reports whether a replay has ended before it could replace a request that is gone. A regression test has only a
+// few cycles by design, and stays stale.
+func (t *Tally) awaitsSubstitutes() bool {
+	return t.task.MinPasses > 0 && t.variants[0].unseen > 0 && len(t.variants) > 1 && len(t.open()) > 0
+}
+
 func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurrence, string) {
 	cycles := t.cycles()
 	earlier := fmt.Sprintf("it had failed in %d of %d", t.task.Rate.Failed, t.task.Rate.Cycles)
@@ -272,12 +286,16 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 		return metrics.SameFailure, fmt.Sprintf("the same failure happened again %s, after %d cycles had passed", t.failedIn, r.Passed)
 	case t.failedIn != "":
 		return metrics.OtherFailure, fmt.Sprintf("a different failure happened %s: %s", t.failedIn, t.otherTitle)
+	case t.same > 0 && len(t.task.Before) > 0: // the result also counts the cycles that prepare a cluster
+		return metrics.SameFailure, fmt.Sprintf("the same failure happened again, on %d of %d clusters", t.same, cycles)
 	case t.same > 0:
 		return metrics.SameFailure, fmt.Sprintf("the same failure happened again, in %d of %d cycles", t.same, cycles)
 	case t.others > 0:
 		return metrics.OtherFailure, "a different failure happened: " + t.otherTitle
 	case cycles == 0:
 		return metrics.NotRun, "not run: no cycle of its schedule ended within the limits; allow more time or cycles"
+	case r.Passed == 0 && t.objection == "" && t.awaitsSubstitutes():
+		return metrics.Unproven, "the request that was hit is gone, and no cycle has passed at the others yet: allow more time or cycles"
 	case r.Passed == 0 && t.objection == "":
 		return metrics.Stale, "stale: " + t.missingEffect
 	case r.Passed == 0:

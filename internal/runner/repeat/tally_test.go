@@ -155,3 +155,20 @@ func TestWeakerFaultOfAnEarlierCycleProvesNoFix(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestRemovedRequestIsSoonReplaced(t *testing.T) {
+	failure := task(10, 10)
+	failure.Substitutes = [][]string{{"each request"}}
+	fixed := func(r *metrics.Record) {
+		if r.FaultSpec == failure.Schedule {
+			r.FaultWindows[0] = history.FaultWindow{Facts: map[string]int64{history.RequestUnseen: 1}}
+		}
+	}
+	if got := replay(failure, fixed).Result(false); got.Outcome != metrics.Fixed || got.Ignored != 2 {
+		t.Errorf("got %+v", got)
+	}
+	failure.MaxTries = 2
+	if got := replay(failure, fixed).Result(false); got.Outcome != metrics.Unproven {
+		t.Errorf("without a cycle for the other requests: got %+v", got)
+	}
+}
