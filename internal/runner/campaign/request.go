@@ -163,6 +163,9 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 	if q.Parallel == 0 {
 		avoidCollisions(p.Plan)
 	}
+	if err := checkProgramFlag(p.Plan, given); err != nil { // releases have accepted the flag here
+		p.Warnings = append(p.Warnings, fmt.Errorf("ignoring %w", err))
+	}
 	p.NameCheckers()
 	if c.Definition != "" {
 		p.systemFile = filepath.Base(q.System)
