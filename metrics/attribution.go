@@ -3,6 +3,7 @@ package metrics
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics/history"
@@ -11,6 +12,8 @@ import (
 // Attribution says which faults a failure needs, or else which ones came before it.
 type Attribution struct {
 	Faults []string `json:"faults,omitempty"` // kinds, in the order in which they began
+	// Names has one text for each fault. Faults also counts how one ends its node: "crash_at" here is "crash_at" and "kill" there.
+	Names  []string `json:"names,omitempty"`
 	Points []string `json:"points,omitempty"` // where they have held a thread
 	// Shown means that the failure has happened with only these faults. Otherwise, any of them may be harmless.
 	Shown bool `json:"shown"`
@@ -77,10 +80,17 @@ func attributed(r Record, s Symptom) Symptom {
 	s.Disk = cases[0].Disk
 	s.Title = smallest.Title
 	s.Cause = smallest.Cause
-	if smallest.PowerCut == nil {
+	if smallest.PowerCut == nil || s.lacksLinkToDisk() {
 		s.PowerCut = nil
 	}
 	return s
+}
+
+// lacksLinkToDisk reports whether only the order of events links a failure to unsynced files. A double charge after a power cut needs
+// just a lost response, for example.
+func (s Symptom) lacksLinkToDisk() bool {
+	isUnspecific := s.Checker == RecoveryTimeCheck || s.Signature == Signature("invariant: "+s.Checker)
+	return isUnspecific && s.Disk == "" && s.Message == "" && !s.Cause.Mildest
 }
 
 func attributedWithoutTrial(r Record, s Symptom) Symptom {
@@ -88,6 +98,7 @@ func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	s.Cause = Attribution{Points: heldPoints(faults), Harshness: int(harshness.Of(faults...)), Disk: s.Disk}
 	for _, w := range faults {
 		s.Cause.Faults = withNew(s.Cause.Faults, KindsIn(w.Fault)...)
+		s.Cause.Names = withNew(s.Cause.Names, nameOf(w.Fault))
 	}
 	mayHaveUnseenEffect := len(faults) == 0 && (s.Suspects == nil || slices.ContainsFunc(r.FaultWindows, s.follows))
 	s.Cause.Shown = areOfOneKind(faults) && len(r.PrecededBy) == 0 && !mayHaveUnseenEffect
@@ -98,10 +109,39 @@ func attributedWithoutTrial(r Record, s Symptom) Symptom {
 	if len(disks) > 1 && s.Disk != "" {
 		s.Cause.Disk = unknownDisk
 	}
-	if !slices.Equal(disks, []string{PowerCutDisk}) {
+	if !slices.Equal(disks, []string{PowerCutDisk}) || s.lacksLinkToDisk() {
 		s.PowerCut = nil
 	}
 	return s
+}
+
+// nameOf returns the kind of a fault, with a parameter that makes it cut the power or restart its node.
+func nameOf(fault string) string {
+	param := strings.Trim(cmp.Or(endingFault.FindString(fault), restartingFault.FindString(fault)), "(,)")
+	if param == "" || param == "end=kill" {
+		return kindOf(fault)
+	}
+	return kindOf(fault) + "(" + param + ")"
+}
+
+// smallerTrial returns Failure.Trial.
+func smallerTrial(r Record, s Symptom) *Symptom {
+	cases := diagnosisOf(r, s).Cases
+	if len(cases) == 0 || s.Cause.Folder == "" {
+		return nil
+	}
+	hasName := func(w history.FaultWindow, name string) bool { return nameOf(w.Fault) == name }
+	if len(cases) == 1 && slices.EqualFunc(r.FaultWindows, s.Cause.Names, hasName) {
+		return nil
+	}
+	trial := cases[len(cases)-1]
+	if trial.lacksLinkToDisk() {
+		trial.PowerCut = nil
+	}
+	if trial.Loss != nil {
+		trial.Loss = &Loss{Shape: trial.Loss.Shape, AtMS: trial.Loss.AtMS} // as it is stored
+	}
+	return &trial
 }
 
 // disksOf returns the different values of Scope.Disk that some faults would have alone.
@@ -117,6 +157,9 @@ func hintOf(r Record, f Finding) string {
 	for _, d := range r.Diagnoses {
 		if len(d.Cases) > 0 && d.Cases[0].Checker == f.Checker {
 			return d.Hint
+		}
+		if len(d.Cases) > 0 && d.Cases[0].covers(f.Checker) {
+			return ""
 		}
 	}
 	return f.Hint

@@ -86,3 +86,38 @@ func TestProblemsFoldAndJoinFailures(t *testing.T) {
 	}
 	diff(t, []string{"notes notes after kill", "sums after kill", "orders users after power_cut"}, got)
 }
+
+func TestHeadingNamesEachFaultOnce(t *testing.T) {
+	t.Parallel()
+	for fault, want := range map[string]string{
+		"crash_at(call=sync,end=kill)":      "after crash_at",
+		"crash_at(call=sync,end=power_cut)": "after crash_at(end=power_cut)",
+		"disk_error(during=start,count=1)":  "after disk_error(during=start)",
+	} {
+		s := summarizeKnown(metrics.CampaignInfo{}, []metrics.Record{chainWith(fault, "kept")})
+		diff(t, want, problem.List(s)[0].DescribeFaults())
+	}
+}
+
+func TestFilesNeedATrialUnlessDataIsLost(t *testing.T) {
+	t.Parallel()
+	r := chainWith("power_cut", "charged_once")
+	r.Symptoms[0].Disk = ""
+	diff(t, true, r.Failures()[0].PowerCut == nil)
+
+	tried := r.Symptoms[0]
+	tried.Cause.Mildest = true
+	r = r.WithDiagnoses([]metrics.Diagnosis{{Schedule: r.FaultSpec, Signature: tried.Signature, Cases: []metrics.Symptom{tried}}})
+	diff(t, false, r.Failures()[0].PowerCut == nil)
+}
+
+func TestExitAtADiskErrorRepeatsTheProblemOfAKill(t *testing.T) {
+	t.Parallel()
+	for mild, want := range map[string]int{"kill": 1, "stop": 2} {
+		s := summarizeKnown(metrics.CampaignInfo{}, []metrics.Record{chainWith(mild, "kept")})
+		harsh := s.Failures[0]
+		harsh.Cause = metrics.Attribution{Faults: []string{"disk_full"}, Disk: metrics.FaultyDisk, Harshness: 5, Shown: true, Mildest: true}
+		s.Failures = append(s.Failures, harsh)
+		diff(t, want, len(problem.List(s)))
+	}
+}

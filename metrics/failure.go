@@ -44,6 +44,8 @@ type Failure struct {
 
 	Cause     Attribution `json:"cause,omitzero"`
 	Alongside []Signature `json:"alongside,omitempty"` // the other failures of its example
+	// Trial is the failure as it has happened in Cause.Folder, if that cycle has fewer or milder faults than the example.
+	Trial *Symptom `json:"trial,omitempty"`
 }
 
 // Excerpt returns the last rounds of a long chain before a Symptom.SeenMS, or "" for any other schedule.
@@ -123,16 +125,13 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 			Title: s.Title, Signature: s.Signature, Scope: s.Scope, PowerCut: s.PowerCut, Stall: s.Stall, Cause: s.Cause,
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
-			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS),
+			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS), Trial: smallerTrial(r, s),
 		},
 		finding: f, harshness: level,
 		complexity: []int{
 			countIf(level >= harshness.PowerCut), countIf(isAmbiguous), int(level), countIf(!isTried), countIf(!isExact),
 			len(r.FaultWindows), position, len(r.PrecededBy), len(r.FaultSpec), r.Cycle,
 		},
-	}
-	if cases := diagnosisOf(r, s).Cases; len(cases) > 0 && s.PowerCut != nil {
-		e.PowerCut = &PowerCut{AtMS: s.PowerCut.AtMS, Unsynced: cases[len(cases)-1].PowerCut.Unsynced}
 	}
 	if s.Loss != nil {
 		e.Loss = &Loss{Shape: s.Loss.Shape, AtMS: s.Loss.AtMS}

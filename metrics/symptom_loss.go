@@ -24,11 +24,15 @@ type Loss struct {
 // time, and to several nodes.
 const keptRun = 10
 
-// narrowLoss gives a loss its scope, its shape, and one count. It leaves other symptoms as they are.
+// narrowLoss gives a loss its scope, its shape, and one count. It also finds a stall, and leaves other symptoms as they are.
 func narrowLoss(m *model.Model, s *Symptom, deciding []Finding) {
 	switch v, isInvariant := invariantOf(m, *s); {
 	case isInvariant && model.ReadsBack(v):
 		describeBrokenReadBack(m, s, v)
+	case isInvariant && v.Eventually:
+		if stall := stallOfBacklog(m, v); stall != nil {
+			describeStall(m, s, v, stall)
+		}
 	case s.Signature == dataLoss:
 		describeDataLoss(m, s, deciding)
 	}
@@ -37,9 +41,11 @@ func narrowLoss(m *model.Model, s *Symptom, deciding []Finding) {
 func describeBrokenReadBack(m *model.Model, s *Symptom, v history.Invariant) {
 	if loss := model.LossOfOperations(m, v); len(loss.Lost) > 0 {
 		if stall := stallOf(m, v, loss); stall != nil {
+			s.Disk = IntactDisk
 			describeStall(m, s, v, stall)
 		} else {
 			describeLoss(m, s, loss)
+			describePending(s, v, loss)
 		}
 		return
 	}

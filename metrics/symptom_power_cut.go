@@ -2,10 +2,12 @@ package metrics
 
 import (
 	"cmp"
-	"math"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"chaosctl/internal/input/message"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
 )
@@ -13,10 +15,20 @@ import (
 // PowerCut is the last power cut before a symptom, with what it has taken from the disks.
 type PowerCut struct {
 	AtMS     float64                `json:"at_ms"`
-	Unsynced []history.UnsyncedFile `json:"unsynced"` // first those that the failure names, and then the newest
+	Unsynced []history.UnsyncedFile `json:"unsynced"` // first those that fit the failure best, and then the newest
+	// Unrelated is the number of changes at the end of Unsynced that no report blames.
+	Unrelated int `json:"unrelated,omitempty"`
 }
 
-// powerCutBefore returns nil if no power cut has taken anything, or if the symptom is a loss that needed none.
+// Suspects returns the changes that fit the failure best. The receiver may be nil.
+func (p *PowerCut) Suspects() []history.UnsyncedFile {
+	if p == nil {
+		return nil
+	}
+	return p.Unsynced[:max(0, len(p.Unsynced)-max(0, p.Unrelated))]
+}
+
+// powerCutBefore returns nil if no power cut has taken anything, or if the symptom needed none.
 func powerCutBefore(m *model.Model, s Symptom) *PowerCut {
 	untilMS := s.SeenMS
 	if s.Loss != nil {
@@ -24,35 +36,81 @@ func powerCutBefore(m *model.Model, s Symptom) *PowerCut {
 	}
 	for _, w := range slices.Backward(faultsDuring(m, 0, history.Unbounded)) {
 		isEarlier := untilMS == 0 || Milliseconds(w.InjectStarted) <= untilMS
-		if isEarlier && len(w.Unsynced) > 0 && s.Disk != IntactDisk {
-			return &PowerCut{AtMS: Milliseconds(w.InjectStarted), Unsynced: byRelevance(m, w.Unsynced, s)}
+		if isEarlier && len(w.Unsynced) > 0 && s.Disk != IntactDisk && s.Stall == nil {
+			clues := fileClues{isLoss: s.Disk != "", keys: lostKeys(m, s.Loss), errors: errorsOfService(m, w.InjectStarted)}
+			return clues.rank(w)
 		}
 	}
 	return nil
 }
 
-// byRelevance puts the files first that are named after a lost key, and then those that the service names in its errors.
-func byRelevance(m *model.Model, files []history.UnsyncedFile, s Symptom) []history.UnsyncedFile {
-	keys := lostKeys(m, s.Loss)
-	words := errorsOfService(m)
-	relevance := map[string]int{}
-	for _, file := range files {
-		relevance[file.File] = len(namedPart(file.File, words))
-		if slices.ContainsFunc(keys, func(key string) bool { return strings.Contains(file.File, key) }) {
-			relevance[file.File] = math.MaxInt
-		}
+// fit says how well an undone change explains a failure.
+//
+// A correct service loses changes in a power cut too, so only those with the best fit are blamed. Suppose that 50 writes are lost, and
+// the cut has taken 30 KiB of LOG, 4 bytes of counter and 2 KiB of journal. LOG has messages, and counter has no room for 50 keys.
+// That leaves journal. If several files are left, those in which keys were seen go first.
+type fit int
+
+const (
+	fitsNot fit = iota
+	fitsPossibly
+	fitsWell
+	fitsByContent
+	fitsExactly
+)
+
+// fileClues holds the facts of a failure that can point to a file.
+type fileClues struct {
+	isLoss bool
+	keys   []string // that are lost, if they are known
+	errors string
+}
+
+func (c fileClues) rank(cut history.FaultWindow) *PowerCut {
+	fits := map[history.UnsyncedFile]fit{}
+	best := fitsPossibly
+	for _, file := range cut.Unsynced {
+		fits[file] = c.fitOf(file)
+		best = max(best, fits[file])
 	}
-	sorted := slices.DeleteFunc(slices.Clone(files), func(file history.UnsyncedFile) bool { // a node that syncs had that write in flight
-		isWrite := file.Change == history.FileWritten || file.Change == history.FileOverwritten
-		return isWrite && slices.ContainsFunc(files, func(other history.UnsyncedFile) bool {
-			return other.File == file.File && other.Node == file.Node && other.Change == history.FileSyncFailed
-		})
+	p := &PowerCut{AtMS: Milliseconds(cut.InjectStarted), Unsynced: slices.Clone(cut.Unsynced)}
+	slices.SortStableFunc(p.Unsynced, func(a, b history.UnsyncedFile) int {
+		return cmp.Or(cmp.Compare(fits[b], fits[a]), len(namedPart(b.File, c.errors))-len(namedPart(a.File, c.errors)))
 	})
-	slices.SortStableFunc(sorted, func(a, b history.UnsyncedFile) int {
-		isRemoved := countIf(a.Change == history.FileRemoved) - countIf(b.Change == history.FileRemoved) // that loses no data
-		return cmp.Or(cmp.Compare(relevance[b.File], relevance[a.File]), isRemoved)
-	})
-	return sorted
+	for _, file := range p.Unsynced {
+		p.Unrelated += countIf(fits[file] < best)
+	}
+	return p
+}
+
+// scratchName matches the files that a service does not expect to survive.
+var scratchName = regexp.MustCompile(`(?i)(^|[./])(pid|lock|te?mp)$`)
+
+func (c fileClues) fitOf(file history.UnsyncedFile) fit {
+	isNamed := namedPart(file.File, c.errors) != ""
+	isNamedAfterKey := slices.ContainsFunc(c.keys, func(key string) bool { return strings.Contains(file.File, key) })
+	isAuxiliary := message.IsLogName(file.File) || scratchName.MatchString(file.File)
+	switch {
+	case isNamedAfterKey, file.Change == history.FileSyncFailed && !isAuxiliary:
+		return fitsExactly
+	case c.isLoss && file.HasKeys && !isAuxiliary && c.canHoldLoss(file):
+		return fitsByContent
+	case c.isLoss && isAuxiliary && !file.HasKeys: // its name may mislead, so it remains a suspect unless another file fits
+		return fitsPossibly
+	case isNamed, c.isLoss && c.canHoldLoss(file):
+		return fitsWell
+	case isAuxiliary:
+		return fitsNot
+	}
+	return fitsPossibly
+}
+
+// canHoldLoss reports whether a change has room for the lost keys. A rename or a tear can hide any amount of data.
+func (c fileClues) canHoldLoss(file history.UnsyncedFile) bool {
+	if file.Change == history.FileReplaced || file.Change == history.FileRenamed || file.Change == history.FileTorn {
+		return true
+	}
+	return file.Bytes > int64(len(strings.Join(c.keys, "")))
 }
 
 func lostKeys(m *model.Model, loss *Loss) (keys []string) {
@@ -68,13 +126,16 @@ func lostKeys(m *model.Model, loss *Loss) (keys []string) {
 	return keys
 }
 
-// errorsOfService returns the problems in the logs, and the responses that have shown an outage or broken an invariant.
-func errorsOfService(m *model.Model) string {
+// errorsOfService returns the problems in the logs since a time, and the responses that have shown an outage or broken an invariant.
+func errorsOfService(m *model.Model, since time.Duration) string {
 	var texts []string
 	for _, l := range m.Output {
-		if l.Level != "" {
+		if l.Level != "" && (l.At >= since || l.At == history.Never || l.Repeats > 0) {
 			texts = append(texts, l.Line)
 		}
+	}
+	for _, r := range m.Restarts {
+		texts = append(texts, r.Error)
 	}
 	for _, w := range model.Overdue(m) {
 		texts = append(texts, w.Error)

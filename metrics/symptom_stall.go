@@ -3,6 +3,7 @@ package metrics
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,33 +22,43 @@ type Stall struct {
 // stallOf returns nil unless the operations that an invariant misses are undone work. No crash can have taken an operation that began
 // after the last one. So a service has gone quiet if it misses all of those.
 func stallOf(m *model.Model, v history.Invariant, loss model.Loss) *Stall {
-	var lastCrash, lastFault time.Duration
-	for _, e := range m.Exits {
-		if e.At < loss.Seen && m.Roles.Of(e.Node).HoldsData {
-			lastCrash = max(lastCrash, e.At)
-		}
-	}
-	for _, w := range faultsDuring(m, 0, loss.Seen) {
-		lastFault = max(lastFault, w.InjectStarted, w.ActiveFrom, w.HealStarted)
-	}
 	quietFrom := time.Duration(0)
 	for _, op := range loss.Kept {
 		quietFrom = max(quietFrom, op.Invoked)
 	}
 	undone := slices.DeleteFunc(slices.Clone(loss.Lost), func(op *history.Operation) bool { return op.Invoked < quietFrom })
 	workers := workerRoles(m.Roles)
-	calmFrom := max(lastCrash, lastFault)
+	calmFrom := lastCrashOrFault(m, loss.Seen)
 	isLasting := quietFrom <= calmFrom || len(undone) >= keptRun
 	if isLasting && len(undone) > 0 && undone[len(undone)-1].Invoked > calmFrom {
 		return &Stall{Roles: workers, AtMS: Milliseconds(undone[0].Returned), Text: fmt.Sprintf(
 			"%s went quiet at %.3f: none of the %d operations %s since then was done",
 			nameWorkers(workers), undone[0].Returned.Seconds(), len(undone), v.Each)}
 	}
-	if len(workers) == 0 || lastCrash > loss.Lost[0].Invoked || diskAfter(faultsDuring(m, 0, loss.Seen)...) == FaultyDisk {
+	if len(workers) == 0 || lastCrash(m, loss.Seen) > loss.Lost[0].Invoked || diskAfter(faultsDuring(m, 0, loss.Seen)...) == FaultyDisk {
 		return nil
 	}
 	return &Stall{AtMS: Milliseconds(loss.Lost[0].Returned), Text: fmt.Sprintf(
 		"never done, or done wrongly: %s; no node with data has ended since", describeSpan(loss.Lost, loss.Kept))}
+}
+
+// lastCrash returns when a node with data last ended before a time, or 0.
+func lastCrash(m *model.Model, before time.Duration) (last time.Duration) {
+	for _, e := range m.Exits {
+		if e.At < before && m.Roles.Of(e.Node).HoldsData {
+			last = max(last, e.At)
+		}
+	}
+	return last
+}
+
+// lastCrashOrFault is lastCrash, but also counts the faults.
+func lastCrashOrFault(m *model.Model, before time.Duration) time.Duration {
+	last := lastCrash(m, before)
+	for _, w := range faultsDuring(m, 0, before) {
+		last = max(last, w.InjectStarted, w.ActiveFrom, w.HealStarted)
+	}
+	return last
 }
 
 func workerRoles(roles history.Roles) (names []string) {
@@ -64,12 +75,23 @@ func nameWorkers(roles []string) string { return cmp.Or(strings.Join(roles, " or
 // describeStall dates a stall by the first wait that it has outlasted. The faults after that did not cause it.
 func describeStall(m *model.Model, s *Symptom, v history.Invariant, stall *Stall) {
 	s.Stall = stall
-	s.Disk = IntactDisk
 	if len(stall.Roles) > 0 {
 		s.Title += ": " + nameWorkers(stall.Roles) + " went quiet"
 	}
 	if i := slices.IndexFunc(v.Evaluations, func(e history.Evaluation) bool { return e.IsBroken() && e.Waited > 0 }); i >= 0 {
 		s.SeenMS = Milliseconds(v.Evaluations[i].Ended)
 		s.Suspects = findSuspects(m, *s, nil)
+	}
+}
+
+// pendingState matches a value by which a response says that its work is stored, and not yet done.
+var pendingState = regexp.MustCompile(`(?i)(?:^|:\s*")(pending|queued|waiting|scheduled|running|processing|in[ _-]progress)(?:"|$)`)
+
+// describePending turns a loss into undone work if the service still knows the operation. Its scope stays, which known entries name.
+func describePending(s *Symptom, v history.Invariant, loss model.Loss) {
+	broken, _ := v.Violation()
+	if state := pendingState.FindStringSubmatch(broken.Detail); state != nil && s.Disk == IntactDisk {
+		s.Stall = &Stall{AtMS: s.Loss.AtMS, Text: fmt.Sprintf("never done: %s; the first is still %s", describeSpan(loss.Lost, loss.Kept), state[1])}
+		s.Loss = nil
 	}
 }

@@ -18,7 +18,11 @@ func (p printer) checks(s metrics.Summary) {
 		if s.Search != nil && f.Verdict == metrics.Pass || isOnlyFirstFault(s, f) { // the table has it
 			continue
 		}
-		writes := describeLosses(f)
+		failures := s.Failures
+		if f.Verdict != metrics.Fail {
+			failures = nil
+		}
+		writes := describeLosses(failures, f)
 		if f.Family == "" {
 			writes += ", bound " + formatBound(f.ConvergenceBound)
 		}

@@ -6,12 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 )
 
 // titledFailures returns the failures that fail a campaign. Summaries of earlier releases have no titles.
 func titledFailures(s metrics.Summary) []metrics.Failure {
-	return slices.DeleteFunc(slices.Clone(s.Failures), func(f metrics.Failure) bool { return f.Title == "" || f.Known })
+	var titled []metrics.Failure
+	for _, f := range s.Failures {
+		if f.Title != "" && !f.Known {
+			titled = append(titled, problem.Smallest(f))
+		}
+	}
+	return titled
 }
 
 // reasonsBesideFailures leaves out the reasons that repeat the failures under the names of faults.
@@ -28,7 +35,11 @@ func reasonsBesideFailures(s metrics.Summary) (reasons []string) {
 func describeCount(s metrics.Summary, f metrics.Failure) string {
 	cycles, _ := countCycles(s)
 	verb := map[metrics.Verdict]string{metrics.Fail: "failed", metrics.Error: "had an error", metrics.Inconclusive: "was inconclusive"}
-	return fmt.Sprintf("%s %s in %d of %d cycles (cycle %d)", f.Checker, verb[f.Verdict], f.Cycles, cycles, f.Cycle)
+	text := fmt.Sprintf("%s %s in %d of %d cycles (cycle %d)", f.Checker, verb[f.Verdict], f.Cycles, cycles, f.Cycle)
+	if f.Trial != nil {
+		text += ", and in this trial"
+	}
+	return text
 }
 
 func describeConsequences(checkers []string) string { return listOf("consequences: ", checkers) }
@@ -43,7 +54,6 @@ func describeNeeds(needs []string) string {
 
 // Evidence returns the sentences that all reports have about the example of a failure, besides its reason.
 func Evidence(f metrics.Failure) []string {
-	const shownFiles = 3
 	var sentences []string
 	if f.Stall != nil {
 		sentences = append(sentences, f.Stall.Text)
@@ -51,19 +61,28 @@ func Evidence(f metrics.Failure) []string {
 	if f.Loss != nil {
 		sentences = append(sentences, "lost: "+f.Loss.Shape)
 	}
-	if f.PowerCut != nil {
-		var names []string
-		for _, file := range f.PowerCut.Unsynced {
-			if !slices.Contains(names, file.File) && len(names) < shownFiles {
-				names = append(names, file.File)
-				sentences = append(sentences, file.String())
-			}
-		}
-	}
+	sentences = append(sentences, describeUnsynced(f.PowerCut)...)
 	if len(f.Needs) > 0 {
 		sentences = append(sentences, describeNeeds(f.Needs))
 	}
 	return sentences
+}
+
+// describeUnsynced says so if the evidence leaves several files.
+func describeUnsynced(cut *metrics.PowerCut) (sentences []string) {
+	const shownFiles = 3
+	var names []string
+	for _, file := range cut.Suspects() {
+		if !slices.Contains(names, file.File) {
+			names = append(names, file.File)
+			sentences = append(sentences, file.String())
+		}
+	}
+	if len(names) < 2 {
+		return sentences
+	}
+	caveat := fmt.Sprintf("the power cut undid changes of %d files, of which some may be harmless:", len(names))
+	return append([]string{caveat}, sentences[:min(len(sentences), shownFiles)]...)
 }
 
 // replayCommand returns the quoted words that replay the reproducer of a failure, or none.

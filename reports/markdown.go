@@ -129,7 +129,7 @@ func markdownHeader(s metrics.Summary) string {
 	if s.DurationS > 0 {
 		duration = " in " + time.Duration(s.DurationS*float64(time.Second)).Round(time.Second).String()
 	}
-	return title + fmt.Sprintf("%d of %d cycles%s, %s.\n\n", cycles, max(s.Planned, cycles), duration, describeLosses(s.Faults...))
+	return title + fmt.Sprintf("%d of %d cycles%s, %s.\n\n", cycles, max(s.Planned, cycles), duration, describeLosses(s.Failures, s.Faults...))
 }
 
 // markdownChecks returns the checks of a fault that did not pass, folded.

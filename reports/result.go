@@ -22,6 +22,8 @@ type ResultStyle struct {
 	Brief func(schedule string) string
 	// Run is the path of the campaign in the command that prints its details. The default is Dir.
 	Run string
+	// ShortPath shortens the path of a reproducer.
+	ShortPath func(path string) string
 	// IsTerminal wraps the entries to paste. In a log, each keeps its line.
 	IsTerminal bool
 }

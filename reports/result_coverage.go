@@ -86,7 +86,7 @@ func inOneLine(text string) string { return screen.Shorten(text, screen.Width-la
 
 func (r result) describeCycles() string {
 	cycles, passed := countCycles(r.Summary)
-	text := fmt.Sprintf("%d of %d cycles passed%s, %s", passed, cycles, knownRemark(known.Cycles(r.Summary)), describeLosses(r.Faults...))
+	text := fmt.Sprintf("%d of %d cycles passed%s, %s", passed, cycles, knownRemark(known.Cycles(r.Summary)), describeLosses(r.Failures, r.Faults...))
 	var least *float64
 	for _, f := range r.Faults {
 		if f.ConvergenceBound != nil && (least == nil || *f.ConvergenceBound < *least) {

@@ -1,7 +1,9 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -59,6 +61,9 @@ func (r result) example(f metrics.Failure, isFirst bool) (all []screen.Paragraph
 	for _, sentence := range append([]string{f.Reason}, Evidence(f)...) {
 		all = append(all, paragraph("  ", sentence).Worth(worth))
 	}
+	if f.Reproducer != "" && r.style.ShortPath != nil {
+		f.Reproducer = r.style.ShortPath(f.Reproducer)
+	}
 	replay := replayCommand(f, r.style.Style)
 	if replay == nil && isFirst {
 		replay = r.style.Command("replay", f.Fault, f.Cycle)
@@ -82,6 +87,9 @@ func (r result) describeSchedule(f metrics.Failure) []string {
 }
 
 func (r result) explainCommand(f metrics.Failure) []string {
+	if run := cmp.Or(r.style.Run, r.style.Dir); f.Trial != nil && run != "" {
+		return []string{cmp.Or(r.style.Program, "chaosctl"), "show", ShellPath(printable(filepath.Join(run, f.Cause.Folder)))}
+	}
 	words := r.style.Command("show", f.Fault, f.Cycle)
 	if len(words) > 0 && f.Key != "" && f.Key == printable(f.Key) && len(f.Key) < screen.Width/2 {
 		words = append(words, "--key "+ShellQuote(f.Key))

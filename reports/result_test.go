@@ -97,7 +97,7 @@ func TestReportsOpenWithTheSameProblems(t *testing.T) {
 		f.Title = fmt.Sprint("Bug ", i)
 		f.Signature = metrics.Signature(f.Title)
 		f.Reason = strings.Repeat("a long response ", 50)
-		f.Cause = metrics.Attribution{Faults: []string{kind}, Shown: true, Harshness: 3 - i}
+		f.Cause = metrics.Attribution{Faults: []string{kind}, Names: []string{kind}, Shown: true, Harshness: 3 - i}
 		f.Entries = []metrics.KnownFailure{{Signature: f.Signature}}
 		s.Failures = append(s.Failures, f)
 	}
@@ -112,5 +112,15 @@ func TestReportsOpenWithTheSameProblems(t *testing.T) {
 				t.Errorf("want %q in\n%s", want, got)
 			}
 		}
+	}
+}
+
+func TestResultShortensThePathOfAReproducer(t *testing.T) {
+	s := summary(failing)
+	s.Failures[0].Reproducer = "/home/shop/runs/loss.yaml"
+	var out strings.Builder
+	style := reports.ResultStyle{ShortPath: func(path string) string { return strings.TrimPrefix(path, "/home/shop/") }}
+	if err := reports.PrintResult(&out, s, style); err != nil || !strings.Contains(out.String(), "chaosctl replay runs/loss.yaml") {
+		t.Errorf("got %v:\n%s", err, &out)
 	}
 }

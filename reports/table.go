@@ -101,7 +101,7 @@ func formatLost(f metrics.FaultSummary) string {
 }
 
 // describeLosses returns how many of the checked writes some faults lost. If that is unknown, it counts the acknowledged ones.
-func describeLosses(faults ...metrics.FaultSummary) string {
+func describeLosses(failures []metrics.Failure, faults ...metrics.FaultSummary) string {
 	var lost, acked, checked int
 	isKnown := true
 	for _, f := range faults {
@@ -118,6 +118,10 @@ func describeLosses(faults ...metrics.FaultSummary) string {
 	}
 	if !isKnown && lost == 0 {
 		return fmt.Sprintf("%d acknowledged writes, of which an unknown number was lost", acked)
+	}
+	// The count has only writes that no node has in the end. It lacks a lost copy, and a lost write that a later one has replaced.
+	if lost == 0 && slices.ContainsFunc(failures, func(f metrics.Failure) bool { return f.Signature == "data loss" }) {
+		return fmt.Sprintf("%d checked writes", checked)
 	}
 	return fmt.Sprintf("%d of %d checked writes lost", lost, checked)
 }

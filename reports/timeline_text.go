@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"chaosctl/metrics"
-	"chaosctl/metrics/history"
 	"chaosctl/reports/timeline"
 )
 
@@ -60,7 +59,7 @@ func PrintTimeline(w io.Writer, t timeline.Timeline, style TimelineStyle) error 
 			p.line("  note on %s: %s", f.Checker, printable(f.Hint))
 		}
 	}
-	p.excuses(t.Excuses, t.Roles)
+	p.excuses(t)
 	p.line("\n%s", timelineTitle(t))
 	more := moreKeys(t)
 	events := t.Story()
@@ -91,7 +90,7 @@ func describeCause(a metrics.Attribution) string {
 		return "in a trial, this was enough: " + a.Schedule
 	case a.Folder != "":
 		return "in a trial, it also failed with: " + a.Schedule
-	case !a.Shown && len(a.Faults) > 1:
+	case !a.Shown && len(a.Names) > 1:
 		return "no trial has shown which of the faults it needs"
 	}
 	return ""
@@ -201,14 +200,18 @@ func splitAtSpaces(text string, width int) []string {
 	return lines
 }
 
-// maxExcuses leaves room for the events.
-const maxExcuses = 6
-
-func (p printer) excuses(all []metrics.Excuse, roles history.Roles) {
+// excuses leaves room for the events. Those of a long chain would push out the story of its failure.
+func (p printer) excuses(t timeline.Timeline) {
+	const maxExcuses = 6
+	all := t.Excuses
+	if len(t.Failures) > 0 && t.Excerpt != "" && len(all) > 1 {
+		p.line("    %d excuses are in --output json", len(all))
+		return
+	}
 	for _, e := range all[:min(len(all), maxExcuses)] {
 		nodes := make([]string, len(e.Nodes))
 		for i, name := range e.Nodes {
-			nodes[i] = printable(roles.LabelOf(name))
+			nodes[i] = printable(t.Roles.LabelOf(name))
 		}
 		until := "the end"
 		if e.UntilMS != nil {

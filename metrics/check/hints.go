@@ -31,6 +31,9 @@ func addHints(h *history.History, findings []metrics.Finding) {
 	}
 	addRestartHint(h, findings)
 	for _, statement := range h.Unstated {
+		if !model.IsPlausible(h, statement) {
+			continue
+		}
 		e := newEvaluator(model.Assuming(h, statement))
 		for i, c := range explained {
 			if !isProblem(e.run(c)) {

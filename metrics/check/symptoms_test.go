@@ -105,7 +105,8 @@ func TestAPanicExplainsAMemberWithoutQuorum(t *testing.T) {
 	want := []metrics.Symptom{{
 		Signature: "crash: " + detail, Title: "A node cannot restart: " + detail, Message: snapshotPanic, SeenMS: 360,
 		Checker: "crash_log", Reason: `the log of node1 says "` + snapshotPanic + `"`, Following: []string{"crash_recovery", "unexpected_exit"},
-		Suspects: []int{0}, Cause: metrics.Attribution{Faults: []string{"kill_primary_mid_write"}, Shown: true, Harshness: 2},
+		Suspects: []int{0},
+		Cause:    metrics.Attribution{Names: []string{"kill_primary_mid_write"}, Faults: []string{"kill_primary_mid_write"}, Shown: true, Harshness: 2},
 	}}
 	if d := cmp.Diff(want, r.Failures()); d != "" {
 		t.Error(d)
@@ -129,5 +130,22 @@ func TestALossIsSeenBeforeLaterFaults(t *testing.T) {
 	})
 	if got := judged(h).Failures(); len(got) != 1 || got[0].SeenMS < 382 || got[0].SeenMS >= 460 {
 		t.Errorf("got %+v, want one failure between its reading and the next fault", got)
+	}
+}
+
+func TestTitleQuotesAPanicThatTheServerCaught(t *testing.T) {
+	h := killed()
+	h.Expectations.MaxRecovery = time.Second
+	wait := history.LivenessWait{Operation: "write", Node: 2, From: 700 * ms, Until: 3000 * ms, Error: "EOF"}
+	for at := wait.From; at < wait.Until; at += 100 * ms {
+		wait.Attempts = append(wait.Attempts, at)
+	}
+	h.Liveness = []history.LivenessCheck{{Began: wait.From, Ended: wait.Until, Waits: []history.LivenessWait{wait}}}
+	h.Output = []history.OutputLine{{
+		Node: 2, At: wait.From, Line: "http: panic serving 127.0.0.1:4711: assignment to entry in nil map", Frame: "main.put", Repeats: 20,
+	}}
+	const want = "The service does not recover: no response, panic: assignment to entry in nil map (in main.put)"
+	if s := judged(h).Failures()[0]; s.Title != want || s.Signature != "outage: no response" {
+		t.Errorf("got %q with the signature %q", s.Title, s.Signature)
 	}
 }

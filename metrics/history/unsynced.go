@@ -22,6 +22,8 @@ type UnsyncedFile struct {
 	Others int        `json:"others,omitempty"` // the number of further files
 	Change FileChange `json:"change"`
 	Bytes  int64      `json:"bytes,omitempty"` // that all of the files have lost
+	// HasKeys is set if keys of the workload were seen in such a file. They are invisible in compressed data.
+	HasKeys bool `json:"has_keys,omitempty"`
 }
 
 // FileChange says what a node did to a file.

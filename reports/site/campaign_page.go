@@ -93,11 +93,13 @@ func (w *writer) writeCampaign(c *campaign) error {
 		p.Faults = append(p.Faults, section)
 	}
 	c.compareWithHistories(cycles)
-	p.Overview, p.result = all.charts(), newResult(c, cycles)
+	trials := c.trialPages()
+	p.Overview = all.charts()
+	p.result = newResult(c, cycles, trials)
 	if c.Insights == nil {
 		c.Insights = computeInsights(c)
 	}
-	if err := w.writeCycles(c, cycles); err != nil {
+	if err := w.writeCycles(c, slices.Concat(cycles, trials)); err != nil {
 		return err
 	}
 	histories := map[string]bool{}

@@ -55,7 +55,10 @@ const (
 func newCyclePage(c *campaign, one *cycle, info history.CycleInfo, h *history.History) *cyclePage {
 	verdict, findings := c.judge.History(h, one.failures)
 	record := metrics.NewRecord(info, h, verdict, findings)
-	record = record.WithDiagnoses(reports.ReadDiagnoses(c.Dir))
+	record = record.WithDiagnoses(reports.ReadDiagnoses(filepath.Join(c.Dir, one.trial)))
+	if one.trial != "" {
+		record.Purpose = metrics.ForTrial
+	}
 	p := &cyclePage{
 		cycle: one, Campaign: c.ID, Dir: c.Dir, Name: c.histories.page(one), file: c.histories.path(one.Fault, one.Spec, one.Number),
 		Verdict: verdict, Record: record, Findings: findings,
@@ -131,5 +134,8 @@ func (p *cyclePage) Folder() string { return filepath.Base(p.Dir) }
 func (p *cyclePage) Arguments() string { return p.arguments(p.Folder()) }
 
 func (c *cycle) arguments(dir string) string {
+	if c.trial != "" {
+		return reports.ShellPath(filepath.Join(dir, c.trial))
+	}
 	return fmt.Sprintf("%s --fault %s --cycle %d", reports.ShellPath(dir), reports.ShellQuote(cmp.Or(c.group.spec, c.Fault)), c.Number)
 }

@@ -3,6 +3,7 @@ package site
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,8 @@ import (
 
 // cycle is the part of a record that the page of the campaign needs.
 type cycle struct {
+	trial string // its folder within that of the campaign; empty unless it is a trial
+
 	Fault, Spec string
 	group       faultID // as in the summary
 	Number      int
@@ -157,6 +160,9 @@ func (h histories) page(c *cycle) string {
 
 // Title names the cycle.
 func (c *cycle) Title() string {
+	if c.trial != "" {
+		return "trial " + filepath.Base(c.trial)
+	}
 	if c.isChain {
 		return fmt.Sprintf("cycle %d", c.Number)
 	}

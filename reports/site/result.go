@@ -55,7 +55,7 @@ func (f failure) Command() string {
 // ReplayCommand returns the command that replays the reproducer of a failure.
 func (f failure) ReplayCommand() string { return "chaosctl replay " + reports.ShellPath(f.Reproducer) }
 
-func newResult(c *campaign, pages []*cyclePage) result {
+func newResult(c *campaign, pages, trials []*cyclePage) result {
 	pageOf := func(group string, number int) *cyclePage {
 		if i := slices.IndexFunc(pages, func(p *cyclePage) bool { return p.is(group, number) }); i >= 0 {
 			return pages[i]
@@ -66,11 +66,15 @@ func newResult(c *campaign, pages []*cyclePage) result {
 	r := result{Guarantees: c.guarantees.table(s.Search), Unmatched: known.Unmatched(*s), Entries: known.Entries(s.Failures)}
 	r.Narrower = known.Narrower(s.Known)
 	link := func(f metrics.Failure) failure {
+		f = problem.Smallest(f)
 		f.Reason = c.withoutFolder(f.Reason)
 		if inside, err := filepath.Rel(c.Dir, f.Reproducer); err == nil && f.Reproducer != "" && filepath.IsLocal(inside) {
 			f.Reproducer = filepath.Join(filepath.Base(c.Dir), inside)
 		} else if filepath.IsAbs(f.Reproducer) { // a regression test; pages have no paths of the host
 			f.Reproducer = filepath.Join(filepath.Base(filepath.Dir(f.Reproducer)), filepath.Base(f.Reproducer))
+		}
+		if i := slices.IndexFunc(trials, func(p *cyclePage) bool { return p.trial == f.Cause.Folder }); i >= 0 {
+			return failure{f, len(c.cycles), trials[i]}
 		}
 		return failure{f, len(c.cycles), pageOf(f.Fault, f.Cycle)}
 	}

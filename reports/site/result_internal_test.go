@@ -71,7 +71,7 @@ func TestResultOfALongSearch(t *testing.T) {
 	if markNotable(c.byFault(), c.markLinked()); c.cycles[cycles-1].Notable == "" {
 		t.Error("the simplest failure has no page")
 	}
-	r := newResult(&c, nil)
+	r := newResult(&c, nil, nil)
 	if len(r.Guarantees.Rows) != 30 || len(r.Problems) != 1 || len(r.Behaviour.SVG()) > 10_000 {
 		t.Errorf("%d rows, %d failures, a chart of %d bytes", len(r.Guarantees.Rows), len(r.Problems), len(r.Behaviour.SVG()))
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -56,8 +57,10 @@ func (t *Timeline) addStory(h *history.History, passed *PassedKinds) {
 	}
 	focus := t.focus()
 	t.prioritizeFaults(focus)
+	t.prioritizeDiskFaults(h, focus)
 	t.prioritizeCalls(focus)
-	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures), t.outputEvents(h, passed, focus), t.namedEvents(h))
+	t.markNeedless()
+	t.Events = slices.Concat(t.Events, lossEvents(t.Failures), diskEvents(t.Failures[0]), t.outputEvents(h, passed, focus), t.namedEvents(h))
 	slices.SortStableFunc(t.Events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 }
 
@@ -110,6 +113,38 @@ func (t *Timeline) prioritizeFaults(focus time.Duration) {
 	}
 }
 
+// prioritizeDiskFaults keeps the last power cut and the last fault of a disk in a story without a cause. Their harm may show many
+// faults later.
+func (t *Timeline) prioritizeDiskFaults(h *history.History, focus time.Duration) {
+	if t.Failures[0].Cause.Shown {
+		return
+	}
+	last := map[harshness.Level]history.FaultWindow{}
+	for _, w := range h.FaultWindows {
+		if level := harshness.Of(w); level >= harshness.PowerCut && w.Effective && w.InjectStarted <= focus {
+			last[level] = w
+		}
+	}
+	for _, w := range last {
+		if i := slices.IndexFunc(t.Events, func(e Event) bool { return e.Fault == w.Fault && e.At == Offset(w.InjectStarted) }); i >= 0 {
+			t.Events[i].Priority = firstPriority
+		}
+	}
+}
+
+// markNeedless notes the faults without which trials have shown all failures of the cycle.
+func (t *Timeline) markNeedless() {
+	for i, e := range t.Events {
+		mayNeed := func(s metrics.Symptom) bool {
+			mayStandForMilder := e.Kind == Kill && s.Cause.Harshness > int(harshness.Running)
+			return !s.Cause.Shown || s.Cause.Folder == "" || mayStandForMilder || isPartOf(s.Cause, e)
+		}
+		if (e.Kind == Fault || e.Kind == Kill) && e.Note == "" && !slices.ContainsFunc(t.Failures, mayNeed) {
+			t.Events[i].Note = "not needed"
+		}
+	}
+}
+
 // requestParam matches the request of a fault in its text.
 var requestParam = regexp.MustCompile(`request=("[^"]*"|[^,)]*)`)
 
@@ -123,14 +158,18 @@ func isPartOf(cause metrics.Attribution, fault Event) bool {
 
 func lossEvents(failures []metrics.Symptom) (events []Event) {
 	for _, s := range failures {
+		label := ""
+		if len(failures) > 1 {
+			label = s.Checker + ": "
+		}
 		if s.Stall != nil {
 			e := moment(Stall, fromMilliseconds(s.Stall.AtMS))
-			e.Detail = s.Stall.Text
+			e.Detail = label + s.Stall.Text
 			events = append(events, e)
 		}
 		if s.Loss != nil {
 			e := moment(Loss, fromMilliseconds(s.Loss.AtMS)+2*time.Microsecond) // after its fault and the files
-			e.Detail = s.Loss.Shape
+			e.Detail = label + s.Loss.Shape
 			events = append(events, e)
 		}
 	}
@@ -138,13 +177,8 @@ func lossEvents(failures []metrics.Symptom) (events []Event) {
 }
 
 // diskEvents returns what a power cut has taken, if a failure needs it. Nodes that have lost a part of the same file share an event.
-func diskEvents(failures []metrics.Symptom) (events []Event) {
-	first := slices.IndexFunc(failures, func(s metrics.Symptom) bool { return s.PowerCut != nil })
-	if first < 0 {
-		return nil
-	}
-	s := failures[first]
-	for _, file := range s.PowerCut.Unsynced {
+func diskEvents(s metrics.Symptom) (events []Event) {
+	for _, file := range s.PowerCut.Suspects() {
 		isAlike := func(e Event) bool { return e.file == file.File }
 		if i := slices.IndexFunc(events, isAlike); i >= 0 && !slices.Contains(events[i].Nodes, history.NodeName(file.Node)) {
 			events[i].Nodes = append(events[i].Nodes, history.NodeName(file.Node))
@@ -154,6 +188,9 @@ func diskEvents(failures []metrics.Symptom) (events []Event) {
 		e.Detail = file.String()
 		e.file = file.File
 		events = append(events, e)
+	}
+	if slices.ContainsFunc(events, func(e Event) bool { return e.file != events[0].file }) {
+		events[0].Note = "some of these files may be harmless"
 	}
 	return prioritize(events, storyFiles)
 }

@@ -101,6 +101,9 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 		Findings: problems(findings, verdict), Control: h.IsControl(), Key: o.Key, Events: []Event{}, Excuses: metrics.Excuses(h),
 		Failures: failuresOf(h, verdict, findings, o.Stored),
 	}
+	if r := o.Stored; r != nil && r.Purpose == metrics.ForTrial && len(r.Diagnoses) > 0 && o.Key == "" {
+		t.keepFailure(r.Diagnoses[0].Signature)
+	}
 	t.leadWithKey()
 	var seenMS float64
 	if len(t.Failures) > 0 {
@@ -124,6 +127,20 @@ func FromFindings(info history.CycleInfo, h *history.History, findings []metrics
 	t.keepNode(o.Node)
 	t.resolve(h)
 	return t
+}
+
+// keepFailure leaves out the other failures of a trial, which may not need its faults.
+func (t *Timeline) keepFailure(signature metrics.Signature) {
+	isOther := func(s metrics.Symptom) bool { return s.Signature != signature }
+	kept := slices.DeleteFunc(slices.Clone(t.Failures), isOther)
+	if len(kept) == 0 {
+		return
+	}
+	t.Findings = slices.DeleteFunc(t.Findings, func(f metrics.Finding) bool {
+		covers := func(s metrics.Symptom) bool { return s.Checker == f.Checker || slices.Contains(s.Following, f.Checker) }
+		return slices.ContainsFunc(t.Failures, covers) && !slices.ContainsFunc(kept, covers)
+	})
+	t.Failures = kept
 }
 
 // leadWithKey puts the failures that name the selected key first, because the story is about the first one.

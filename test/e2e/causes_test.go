@@ -37,6 +37,9 @@ func TestEntryOfAChainAcceptsOnlyItsCause(t *testing.T) {
 	if !found.Cause.Shown || !slices.Equal(found.Cause.Faults, []string{"power_cut"}) || found.PowerCut == nil {
 		t.Fatalf("the missing sync has the cause %+v", found.Cause)
 	}
+	if files := found.PowerCut.Suspects(); len(files) != 1 || files[0].File != "journal" || !files[0].HasKeys {
+		t.Errorf("it blames %#v", files)
+	}
 	entries, _ := json.Marshal(found.Entries)
 	p.save("known.yaml", string(entries))
 
@@ -57,6 +60,19 @@ func TestLossThatAKillCausesBlamesNoSync(t *testing.T) {
 	}
 }
 
+func TestReportsShowTheSmallestCase(t *testing.T) {
+	t.Parallel()
+	p := newCausesProject(t)
+	r := p.run(t, currentUser(), "run", "--system", "causes.yaml", "--cycles", "1", "--fault", "power_cut", "--set", "bug=forgets",
+		"--id", "it", "--bin", "true")
+	wantPhrases(t, "the warnings", r.stderr, "ignoring --bin")
+	wantPhrases(t, "the result", r.stdout, "after kill", "before the kill", "runs/it/trials/1")
+	wantPhrases(t, "show", p.run(t, currentUser(), "show", "runs/it/trials/1").stdout, "before the kill")
+	p.run(t, currentUser(), "report", "runs")
+	wantPhrases(t, "the page", string(fileContent(t, p.dir+"/site/runs/it/index.html")), "before the kill", "cycles/trial-1.html")
+	wantPhrases(t, "the trial", string(fileContent(t, p.dir+"/site/runs/it/cycles/trial-1.html")), "before the kill", "show it/trials/1")
+}
+
 func TestShowTellsTheOutcomesOfCalls(t *testing.T) {
 	t.Parallel()
 	for fault, phrases := range map[string][]string{
@@ -69,4 +85,12 @@ func TestShowTellsTheOutcomesOfCalls(t *testing.T) {
 			wantPhrases(t, lab, p.run(t, currentUser(), "show", "runs/it").stdout, phrases...)
 		}
 	}
+}
+
+func TestShowNamesAFileThatOnlyTheDriveHasFailed(t *testing.T) {
+	t.Parallel()
+	p := newCausesProject(t)
+	p.run(t, currentUser(), "run", "--system", "causes.yaml", "--cycles", "1", "--fault", "disk_error(operation=fsync,for=300ms)",
+		"--set", "bug=writes-through", "--id", "it")
+	wantPhrases(t, "show", p.run(t, currentUser(), "show", "runs/it", "--output", "json").stdout, "write-back of journal failed with EIO")
 }

@@ -21,7 +21,7 @@ func (env Env) resultStyle(s metrics.Summary, run string, style reports.Style) r
 		return text
 	}
 	histories := sync.OnceValues(func() ([]string, error) { return reports.HistoryFiles(run) })
-	return reports.ResultStyle{Style: style, Run: shortPath(run), Brief: brief, Command: func(verb, faultSpec string, cycle int) []string {
+	command := func(verb, faultSpec string, cycle int) []string {
 		words := []string{env.program(), verb, reports.ShellPath(shortPath(run))}
 		switch files, _ := histories(); {
 		case cycle == 0:
@@ -32,7 +32,8 @@ func (env Env) resultStyle(s metrics.Summary, run string, style reports.Style) r
 			words = append(words, "--fault "+reports.ShellQuote(selectorOf(s, faultSpec, brief)))
 		}
 		return append(words, fmt.Sprint("--cycle ", cycle))
-	}}
+	}
+	return reports.ResultStyle{Style: style, Run: shortPath(run), ShortPath: shortPath, Brief: brief, Command: command}
 }
 
 // selectorOf returns the name of a schedule, unless another one has it too.

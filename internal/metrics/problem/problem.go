@@ -14,7 +14,7 @@ import (
 // Problem is a group of failures that one fix is likely to end.
 type Problem struct {
 	Title    string                 // may have control characters
-	Faults   []string               // as in metrics.Attribution
+	Faults   []string               // as in metrics.Attribution.Names
 	IsShown  bool                   // as in metrics.Attribution
 	Failures []metrics.Failure      // the first is the example
 	Entries  []metrics.KnownFailure // that accept it
@@ -28,7 +28,7 @@ func List(s metrics.Summary) []Problem {
 	var groups [][]metrics.Failure
 	for _, f := range s.Failures {
 		if f.Verdict == metrics.Fail && !f.Known {
-			groups = append(groups, []metrics.Failure{f})
+			groups = append(groups, []metrics.Failure{Smallest(f)})
 		}
 	}
 	slices.SortStableFunc(groups, func(a, b []metrics.Failure) int { return compareCauses(a[0].Cause, b[0].Cause) })
@@ -36,10 +36,25 @@ func List(s metrics.Summary) []Problem {
 	for _, group := range merge(merge(groups, isRepeatedBy), areBrokenTogether) {
 		cause := group[0].Cause
 		problems = append(problems, Problem{
-			Title: titleOf(group), Faults: cause.Faults, IsShown: cause.Shown, Failures: group, Entries: entriesOf(group),
+			Title: titleOf(group), Faults: cause.Names, IsShown: cause.Shown, Failures: group, Entries: entriesOf(group),
 		})
 	}
 	return problems
+}
+
+// Smallest returns a failure with the evidence of its trial, if it has one, so that the evidence has the faults that the heading names.
+func Smallest(f metrics.Failure) metrics.Failure {
+	if f.Trial == nil {
+		return f
+	}
+	f.Reason = f.Trial.Reason
+	f.Following = f.Trial.Following
+	f.Loss = f.Trial.Loss
+	f.Stall = f.Trial.Stall
+	f.PowerCut = f.Trial.PowerCut
+	f.Keys = nil
+	f.Key = ""
+	return f
 }
 
 // DescribeFaults returns a text such as "after kill". It names no cause that has not been shown.
@@ -50,8 +65,10 @@ func (p Problem) DescribeFaults() string {
 		return "without any fault"
 	case len(p.Faults) == 0:
 		return ""
-	case p.IsShown, len(p.Faults) == 1:
+	case p.IsShown:
 		return "after " + strings.Join(p.Faults, " + ")
+	case len(p.Faults) == 1:
+		return "after " + p.Faults[0] + " on a reused cluster"
 	case len(p.Faults) > most:
 		return "in a chain of faults, cause unknown"
 	}
@@ -84,10 +101,17 @@ func isRepeatedBy(mild, harsh metrics.Failure) bool {
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown || !mild.Cause.Shown
 	case mild.Writes != "" && harsh.Writes != "" && mild.Writes != harsh.Writes:
 		return slices.Equal(mild.Cause.Faults, harsh.Cause.Faults) || !harsh.Cause.Shown
+	case harsh.Cause.Disk == metrics.FaultyDisk && len(harsh.Cause.Faults) == 1 && happensAtKill(mild):
+		return true // a node may exit at a disk error, and no trial has compared that with a kill
 	case harsh.Cause.Mildest:
 		return harsh.Cause.Disk == mild.Cause.Disk
 	}
 	return !harsh.Cause.Shown || mild.Cause.Harshness > int(harshness.Running)
+}
+
+func happensAtKill(f metrics.Failure) bool {
+	kill := []string{harshness.Kill.Ending()}
+	return slices.ContainsFunc(f.Entries, func(k metrics.KnownFailure) bool { return slices.Equal(k.Faults, kill) })
 }
 
 func areBrokenTogether(a, b metrics.Failure) bool {
@@ -119,7 +143,7 @@ func titleOf(group []metrics.Failure) string {
 	if len(invariants) > 1 {
 		title = "The invariants " + strings.Join(invariants, ", ") + " are broken"
 	}
-	if i := slices.IndexFunc(group, func(f metrics.Failure) bool { return f.Stall != nil }); i >= 0 {
+	if i := slices.IndexFunc(group, func(f metrics.Failure) bool { return f.Stall != nil && len(f.Stall.Roles) > 0 }); i >= 0 {
 		title = group[i].Title
 	}
 	return metrics.Scope{Writes: first.Writes, Operation: strings.Join(operations, ", ")}.Heading(title)

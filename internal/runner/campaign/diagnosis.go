@@ -1,15 +1,18 @@
 package campaign
 
 import (
-	"fmt"
+	"cmp"
+	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/tools/minimize"
 	"chaosctl/metrics"
+	"chaosctl/reports"
 	"chaosctl/runner/event"
 )
 
@@ -88,11 +91,25 @@ func sharesOne(a, b []string) bool {
 	return slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
 }
 
+// killsForRace is how often a kill must pass before a power cut is blamed for a failure that is no loss and has no message. Such a
+// failure often needs a request in flight, which any one crash may miss.
+const killsForRace = 9
+
 // findCause runs the faults alone, and then in milder forms.
 func (d *diagnoser) findCause(isThorough bool) error {
 	isShown := true
 	own := d.symptom
-	if len(d.suspected.Faults()) > 1 || !own.Cause.Shown {
+	isOwnCycle := len(d.suspected.Faults()) <= 1 && own.Cause.Shown
+	options := d.options()
+	if own.Disk == "" && own.Message == "" {
+		options.Cycles = killsForRace
+		if killed, fails := d.tryKillAlone(); fails {
+			d.diagnosis.Cases = []metrics.Symptom{own, d.caseOf(killed, true)}
+			d.suspected = killed
+			return d.storeEvidence(killed)
+		}
+	}
+	if !isOwnCycle {
 		smaller, needsAll, _ := minimize.Isolate(d.suspected, d.options()) // only the time can end it
 		if smaller == nil {
 			return nil
@@ -101,10 +118,13 @@ func (d *diagnoser) findCause(isThorough bool) error {
 		isShown = needsAll
 		own = d.caseOf(d.suspected, isShown)
 	}
+	if i := slices.IndexFunc(d.record.Symptoms, func(s metrics.Symptom) bool { return s.Signature == own.Signature }); i >= 0 && isOwnCycle {
+		own.PowerCut = d.record.Symptoms[i].PowerCut // the milder cases decide whether its files are blamed
+	}
 	own.Cause.Schedule = d.suspected.Schedule().Brief()
 	d.diagnosis.Cases = []metrics.Symptom{own}
 	d.diagnosis.Hint = hintFor(d.record, own)
-	milder, isMildest, _ := minimize.Soften(d.suspected, isThorough, d.options())
+	milder, isMildest, _ := minimize.Soften(d.suspected, isThorough, options)
 	smallest := d.suspected
 	for _, c := range milder {
 		d.diagnosis.Cases = append(d.diagnosis.Cases, d.caseOf(c, isShown))
@@ -112,6 +132,18 @@ func (d *diagnoser) findCause(isThorough bool) error {
 	}
 	d.smallestCause().Mildest = isMildest && isShown
 	return d.storeEvidence(smallest)
+}
+
+// tryKillAlone replaces a single power cut on a used cluster. To repeat it on a new one first might take all the time.
+func (d *diagnoser) tryKillAlone() (killed reproducer.Case, fails bool) {
+	alone := d.suspected
+	alone.Before = nil
+	killed = minimize.WithoutPowerCuts(alone, d.options().Kinds)
+	if d.symptom.Cause.Shown || len(alone.Faults()) != 1 || killed.Key() == alone.Key() {
+		return killed, false
+	}
+	t, _ := d.compare(killed, minimize.Limits{Cycles: killsForRace, Failures: 1}) // the later trials notice the end of the time
+	return killed, t.Failed > 0
 }
 
 func (d *diagnoser) smallestCause() *metrics.Attribution {
@@ -128,6 +160,7 @@ func (d *diagnoser) caseOf(c reproducer.Case, isShown bool) metrics.Symptom {
 	s, _ := d.find(record)
 	s.Cause.Shown = s.Cause.Shown || isShown && len(c.Before) == 0 && len(s.Cause.Faults) > 0
 	s.Cause.Schedule = c.Schedule().Brief()
+	s.Reason = cmp.Or(s.Reason, findingOf(record, s).Reason)
 	return s
 }
 
@@ -142,20 +175,38 @@ func (d *diagnoser) storeEvidence(smallest reproducer.Case) error {
 	}
 	d.diagnosis.Hint = hintFor(*e.Record, s)
 	p := d.failure.Plan
-	folder := filepath.Join(trialsFolder, fmt.Sprintf("%s-c%d", d.system.ID, d.record.Cycle))
+	folder := nextTrialFolder(p.Dir)
+	dir := filepath.Join(p.Dir, folder)
+	trial := evidence{plan: e.plan, began: d.began, cycles: []event.Event{e.Event}}
+	if err := trial.store(dir, p.systemFile, reproducer.File{}); err != nil {
+		return err
+	}
+	subject := metrics.Diagnosis{ // tells show which failure of the cycle the trial is about
+		Schedule: e.Record.FaultSpec, Signature: s.Signature, Scope: s.Scope, Hint: d.diagnosis.Hint,
+		Cases: []metrics.Symptom{d.diagnosis.Cases[len(d.diagnosis.Cases)-1]},
+	}
 	d.smallestCause().Folder = folder
-	return evidence{plan: e.plan, began: d.began, cycles: []event.Event{e.Event}}.store(filepath.Join(p.Dir, folder), p.systemFile, reproducer.File{})
+	return reports.WriteDiagnoses(dir, []metrics.Diagnosis{subject})
+}
+
+// nextTrialFolder returns a name that is short enough for a command on one line.
+func nextTrialFolder(campaign string) string {
+	for number := 1; ; number++ {
+		folder := filepath.Join(trialsFolder, strconv.Itoa(number))
+		if _, err := os.Lstat(filepath.Join(campaign, folder)); err != nil {
+			return folder
+		}
+	}
 }
 
 // adopt takes the result of minimize, which has had more time for a rare failure.
-func (d *diagnoser) adopt(m Minimized, e evidence) {
+func (d *diagnoser) adopt(m Minimized, e evidence) error {
 	smallest := m.Smallest.Case
 	d.add(smallest, e)
 	if first, _ := d.firstFailure(smallest); first.Record != nil {
 		d.diagnosis.Cases = []metrics.Symptom{d.caseOf(smallest, m.Complete)}
-		d.diagnosis.Hint = hintFor(*first.Record, d.diagnosis.Cases[0])
-		d.smallestCause().Folder = filepath.Join(minimizedFolder, filepath.Base(m.Folder))
 	}
+	return d.storeEvidence(smallest)
 }
 
 func hintFor(r metrics.Record, s metrics.Symptom) string { return findingOf(r, s).Hint }

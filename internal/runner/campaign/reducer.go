@@ -100,7 +100,8 @@ func (r *reducer) needsTrials(o *occurrence) bool {
 	case len(o.entries) > 0:
 		return true
 	}
-	blamesSync := s.PowerCut != nil || s.Disk == metrics.PowerCutDisk
+	hasUnsynced := slices.ContainsFunc(o.record.Symptoms, func(s metrics.Symptom) bool { return s.PowerCut != nil })
+	blamesSync := hasUnsynced || s.Disk == metrics.PowerCutDisk
 	return !isRegression && (r.plan.Search != nil || len(o.record.FaultWindows) > 1 || blamesSync)
 }
 
@@ -224,8 +225,8 @@ func (j *reduction) minimize(d *diagnoser) error {
 	case s.Cause.Shown:
 		return nil
 	}
-	d.adopt(m, trials.failed[m.Smallest.Key()])
-	return j.store(d)
+	err = d.adopt(m, trials.failed[m.Smallest.Key()])
+	return errors.Join(err, j.store(d))
 }
 
 func (r *reducer) notifyOf(record metrics.Record, err error) {

@@ -4,11 +4,10 @@ import (
 	"bytes"
 	"io"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"unicode"
 
+	"chaosctl/internal/input/message"
 	"chaosctl/internal/sys/nodepath"
 )
 
@@ -53,12 +52,5 @@ func (t *TextLogs) remember(path string, isData bool) {
 
 // hasLogName accepts server.log, app.log.1, stderr.txt, LOG and logs/today, but not wal.log, 000003.log or log.
 func hasLogName(dir, path string) bool {
-	name := filepath.Base(path)
-	relative := nodepath.InMount(strings.TrimLeft(strings.TrimPrefix(path, dir), "/"))
-	words := strings.FieldsFunc(strings.ToLower(relative), func(r rune) bool { return !unicode.IsLetter(r) })
-	has := func(wanted ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(wanted, word) })
-	}
-	return name == "LOG" || len(words) > 1 && has("log", "logs", "out", "err", "stdout", "stderr") &&
-		!has("wal", "data", "store", "journal", "commit", "append", "raft", "redo", "db", "kv", "keys", "rows", "writes", "records")
+	return message.IsLogName(nodepath.InMount(strings.TrimLeft(strings.TrimPrefix(path, dir), "/")))
 }

@@ -44,6 +44,7 @@ func (d *mounted) Restore(node int) (o Outcome, err error) {
 	}
 	before := d.Inventory()
 	cached := d.TakeFailedSyncs(before)
+	keyed := findKeys(d.dir)
 	if o.IsCut, err = d.remount(); err != nil {
 		return o, err
 	}
@@ -58,6 +59,7 @@ func (d *mounted) Restore(node int) (o Outcome, err error) {
 		o.Unsynced = durable.WithTorn(o.Unsynced, torn, node)
 		o.Facts[appendsTorn] = int64(len(torn))
 	}
+	keyed.mark(o.Unsynced)
 	if d.IsSimulated() {
 		o.Facts[sectorsLost] = int64(d.loss.Lost)
 		o.Facts[sectorsKept] = int64(d.loss.Kept)

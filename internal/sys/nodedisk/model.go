@@ -14,6 +14,7 @@ import (
 // modelled is an ordinary directory, whose node a model follows.
 type modelled struct {
 	model    *durable.Model
+	dir      string
 	hook     *callhook.Node
 	isHooked bool        // false in a control without the hook
 	cut      durable.Cut // of the last Freeze
@@ -22,7 +23,7 @@ type modelled struct {
 // OnModel returns a disk for the directory of a node that has not started.
 func OnModel(hook *callhook.Node, dir string) Disk {
 	model := durable.New(dir)
-	return &modelled{model: model, hook: hook, isHooked: hook.FollowAll(model.Follow)}
+	return &modelled{model: model, dir: dir, hook: hook, isHooked: hook.FollowAll(model.Follow)}
 }
 
 func (d *modelled) Sync() error {
@@ -49,6 +50,7 @@ func (d *modelled) Restore(node int) (Outcome, error) {
 		d.model.Blind("the node ran without the hook on its calls")
 	}
 	d.hook.NoteLoss()
+	keyed := findKeys(d.dir)
 	loss, err := d.model.Cut(d.cut)
 	o := Outcome{Facts: map[string]int64{history.DisksModelled: 1}}
 	if loss.Blindness != "" {
@@ -65,6 +67,7 @@ func (d *modelled) Restore(node int) (Outcome, error) {
 	}
 	o.IsCut = true
 	o.Unsynced = loss.Unsynced(node)
+	keyed.mark(o.Unsynced)
 	o.Facts[sectorsLost] = int64(loss.SectorsLost)
 	o.Facts[sectorsKept] = int64(loss.SectorsKept)
 	if d.cut.TearsAppends {

@@ -65,7 +65,11 @@ func (s *search) findSingle(c reproducer.Case, l Limits) (bool, error) {
 			return fails, err
 		}
 	}
-	return false, nil
+	if size(c) < 2 || size(c) == size(s.best().Case) {
+		return false, nil
+	}
+	_, err := s.accept(c, once) // neighbours often need each other, as a failed sync and a power cut do
+	return false, err
 }
 
 func part(c reproducer.Case, from, to int) reproducer.Case {

@@ -18,7 +18,7 @@ const (
 )
 
 // Soften returns ever milder forms of a case that have failed too. It reports whether all forms below the last one have passed. Unless
-// it is thorough, it only asks whether the failure needs its power cuts.
+// it is thorough, it only asks whether the failure needs its power cuts. Options.Cycles can give that question more tries.
 func Soften(c reproducer.Case, isThorough bool, o Options) (failed []reproducer.Case, isMildest bool, _ error) {
 	if isThorough && len(c.Faults()) > 0 {
 		unharmed := c.Keeping(func(int) bool { return false })
@@ -32,12 +32,16 @@ func Soften(c reproducer.Case, isThorough bool, o Options) (failed []reproducer.
 		changes = append(changes, unaimed(o.Kinds, c.Nodes), mildest, asKind(o.Kinds, c.Nodes, kill, stop))
 	}
 	isMildest = true
-	for _, change := range changes {
+	for i, change := range changes {
 		milder := c.Replacing(change)
 		if milder.Key() == c.Key() {
 			continue
 		}
-		t, err := o.Try(milder, Limits{Cycles: briefTries, Failures: 1, Until: end, IsComparison: true})
+		tries := briefTries
+		if i == 0 {
+			tries = max(tries, o.Cycles)
+		}
+		t, err := o.Try(milder, Limits{Cycles: tries, Failures: 1, Until: end, IsComparison: true})
 		if t.Failed > 0 {
 			c = milder
 			failed = append(failed, c)
@@ -45,7 +49,7 @@ func Soften(c reproducer.Case, isThorough bool, o Options) (failed []reproducer.
 		if err != nil {
 			return failed, false, err
 		}
-		isMildest = isMildest && t.Cycles > 0
+		isMildest = isMildest && (t.Failed > 0 || t.Cycles >= tries/2)
 	}
 	return failed, isMildest, nil
 }

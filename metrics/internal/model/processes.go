@@ -191,5 +191,5 @@ func DescribeFailedStart(m *Model, r history.Restart) string {
 	if m.IntactSince(r.Node, r.Started) != history.Never {
 		how = "after a loss of data"
 	}
-	return fmt.Sprintf("%s was killed, restarted %s, and did not become ready: %s", m.Roles.Label(r.Node), how, r.Error)
+	return fmt.Sprintf("%s was restarted %s, and did not become ready: %s", m.Roles.Label(r.Node), how, r.Error)
 }

@@ -24,6 +24,13 @@ func Advice(statement string) string {
 	}[statement]
 }
 
+// IsPlausible reports whether a statement is worth suggesting. A single node has no peers. If it lacks a write after harm to its disk,
+// it has probably lost it, because one that only shows writes late also does so in other cycles.
+func IsPlausible(h *history.History, statement string) bool {
+	harmsDisk := func(w history.FaultWindow) bool { return w.DiskFailed || w.Facts[history.DisksCut] > 0 }
+	return h.Expectations.Nodes > 1 || statement == staleReads && !slices.ContainsFunc(h.FaultWindows, harmsDisk)
+}
+
 // Assuming returns the evidence of a history that remains if its description makes some statements.
 func Assuming(h *history.History, statements ...string) *history.History {
 	view := *h

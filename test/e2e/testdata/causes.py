@@ -7,7 +7,8 @@ import signal
 import sys
 
 folder, bug = sys.argv[1:3]
-journal = os.open(folder + "/journal", os.O_RDWR | os.O_CREAT | os.O_APPEND)
+sync_flag = os.O_DSYNC if bug == "writes-through" else 0
+journal = os.open(folder + "/journal", os.O_RDWR | os.O_CREAT | os.O_APPEND | sync_flag)
 counters = os.open(folder + "/counters", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
 os.fsync(os.open(folder, os.O_RDONLY))
 rows: dict[str, str] = {}
@@ -33,7 +34,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         # The padding gives each record pages of its own, which no later sync writes again.
         os.write(journal, b"\n[" + b" " * 9000 + json.dumps([self.path[1:], value]).encode()[1:] + b"\n")
         try:
-            if bug != "never-syncs":
+            if bug not in ("never-syncs", "writes-through"):
                 os.fsync(journal)
         except OSError:
             pass
