@@ -35,6 +35,11 @@ func (v *variant) isGivenUp() bool {
 	return v.passed == 0 && v.ignored+(unseenWeight-1)*v.unseen >= v.patience
 }
 
+// awaitsRunning reports whether the tries that have begun are enough to show that its request is gone.
+func (v *variant) awaitsRunning() bool {
+	return v.passed == 0 && v.unseen > 0 && v.started > v.ignored && unseenWeight*v.started >= v.patience
+}
+
 func (v *variant) isDone() bool {
 	if v.variation != "" { // its faults may seldom have an effect
 		return v.passed+v.ignored >= v.needed || v.isGivenUp()
@@ -142,7 +147,7 @@ func (t *Tally) CyclesPerTry() int { return len(t.task.Before) + 1 }
 
 // Next begins a try, and returns the schedules of its cluster. It returns none if no further try is needed or allowed.
 func (t *Tally) Next() []string {
-	open := t.open()
+	open := slices.DeleteFunc(t.open(), (*variant).awaitsRunning)
 	isAtLimit := t.task.MaxTries > 0 && t.Tries() >= t.task.MaxTries
 	if len(open) == 0 || isAtLimit || t.hasFailed() || t.task.Skipped != nil {
 		return nil

@@ -167,6 +167,14 @@ func TestRemovedRequestIsSoonReplaced(t *testing.T) {
 	if got := replay(failure, fixed).Result(false); got.Outcome != metrics.Fixed || got.Ignored != 2 {
 		t.Errorf("got %+v", got)
 	}
+	parallel := repeat.NewTally(failure)
+	parallel.Next()
+	first := metrics.Record{FaultSpec: parallel.Next()[0], Verdict: metrics.Pass, FaultWindows: make([]history.FaultWindow, 1)}
+	fixed(&first)
+	parallel.Add(first)
+	if third := parallel.Next(); third != nil {
+		t.Errorf("%q begins while the second try may end the schedule", third)
+	}
 	failure.MaxTries = 2
 	if got := replay(failure, fixed).Result(false); got.Outcome != metrics.Unproven {
 		t.Errorf("without a cycle for the other requests: got %+v", got)
