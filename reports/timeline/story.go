@@ -137,7 +137,7 @@ func (t *Timeline) markNeedless() {
 	for i, e := range t.Events {
 		mayNeed := func(s metrics.Symptom) bool {
 			mayStandForMilder := e.Kind == Kill && s.Cause.Harshness > int(harshness.Running)
-			return !s.Cause.Shown || s.Cause.Folder == "" || mayStandForMilder || isPartOf(s.Cause, e)
+			return s.Cause.Folder == "" || mayStandForMilder || isPartOf(s.Cause, e)
 		}
 		if (e.Kind == Fault || e.Kind == Kill) && e.Note == "" && !slices.ContainsFunc(t.Failures, mayNeed) {
 			t.Events[i].Note = "not needed"

@@ -87,3 +87,13 @@ func TestMilderFaultKeepsItsRequest(t *testing.T) {
 		t.Errorf("got %v", failed)
 	}
 }
+
+func TestIsolateSoonTriesTheLastTwoSuspectsTogether(t *testing.T) {
+	t.Parallel()
+	const trials = 5
+	needsBoth := func(c Case) bool { return strings.HasPrefix(kindsOf(c), "disk_error power_cut") }
+	got, _, _ := Isolate(parse(t, "disk_error then power_cut then stop then kill then pause"), simulate(t, 1, trials, certainIf(needsBoth)))
+	if got == nil || kindsOf(*got) != "disk_error power_cut" {
+		t.Errorf("got %v", got)
+	}
+}
