@@ -93,7 +93,7 @@ func (w *writer) writeCampaign(c *campaign) error {
 		p.Faults = append(p.Faults, section)
 	}
 	c.compareWithHistories(cycles)
-	trials := c.trialPages()
+	trials := trialPages(c)
 	p.Overview = all.charts()
 	p.result = newResult(c, cycles, trials)
 	if c.Insights == nil {

@@ -12,10 +12,10 @@ import (
 var trialFolder = regexp.MustCompile(`^trials/(\d+)$`)
 
 // trialPages returns a page for each trial that is the example of a failure.
-func (c *campaign) trialPages() (pages []*cyclePage) {
+func trialPages(c *campaign) (pages []*cyclePage) {
 	for _, f := range c.Summary.Failures {
 		if match := trialFolder.FindStringSubmatch(f.Cause.Folder); f.Trial != nil && match != nil {
-			if page := c.trialPage(match[0], match[1]); page != nil {
+			if page := trialPage(c, match[0], match[1]); page != nil {
 				pages = append(pages, page)
 			}
 		}
@@ -24,7 +24,7 @@ func (c *campaign) trialPages() (pages []*cyclePage) {
 }
 
 // trialPage returns nil if the trial cannot be read. The verdict does not depend on it.
-func (c *campaign) trialPage(folder, number string) *cyclePage {
+func trialPage(c *campaign, folder, number string) *cyclePage {
 	dir := filepath.Join(c.Dir, folder)
 	for r, recordErr := range reports.Records(dir) {
 		info, h, err := reports.ReadCycle(dir, reports.CycleSelector{Cycle: r.Cycle})

@@ -9,7 +9,6 @@ import (
 	"time"
 	"unicode"
 
-	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -119,10 +118,11 @@ func (t *Timeline) prioritizeDiskFaults(h *history.History, focus time.Duration)
 	if t.Failures[0].Cause.Shown {
 		return
 	}
-	last := map[harshness.Level]history.FaultWindow{}
+	last := map[bool]history.FaultWindow{} // by whether it has cut the power
 	for _, w := range h.FaultWindows {
-		if level := harshness.Of(w); level >= harshness.PowerCut && w.Effective && w.InjectStarted <= focus {
-			last[level] = w
+		isCut := w.Facts[history.DisksCut] > 0
+		if (isCut || w.DiskFailed) && w.Effective && w.InjectStarted <= focus {
+			last[isCut] = w
 		}
 	}
 	for _, w := range last {
@@ -136,7 +136,7 @@ func (t *Timeline) prioritizeDiskFaults(h *history.History, focus time.Duration)
 func (t *Timeline) markNeedless() {
 	for i, e := range t.Events {
 		mayNeed := func(s metrics.Symptom) bool {
-			mayStandForMilder := e.Kind == Kill && s.Cause.Harshness > int(harshness.Running)
+			mayStandForMilder := e.Kind == Kill && s.Cause.Harshness > 0
 			return s.Cause.Folder == "" || mayStandForMilder || isPartOf(s.Cause, e)
 		}
 		if (e.Kind == Fault || e.Kind == Kill) && e.Note == "" && !slices.ContainsFunc(t.Failures, mayNeed) {

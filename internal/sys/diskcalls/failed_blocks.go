@@ -17,12 +17,12 @@ const maxMappedFiles = 1000
 
 // failedOnDrive returns the first failed request of each file. The filter sees no call for a mapping, nor for a sync that had begun
 // before the rule.
-func (d *Filter) failedOnDrive(r *ActiveRule) (calls []Hindered) {
+func failedOnDrive(r *ActiveRule, folder string, logs *filecall.TextLogs) (calls []Hindered) {
 	call := history.HinderedCall{Call: "write-back", Errno: unix.ErrnoName(r.rule.Errno)}
 	if r.rule.Calls[0] == filecall.Read {
 		call.Call = filecall.Read
 	}
-	dir, _ := filepath.EvalSymlinks(d.dir) // without it, there are no files
+	dir, _ := filepath.EvalSymlinks(folder) // without it, there are no files
 	visited := 0
 	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		visited++
@@ -30,7 +30,7 @@ func (d *Filter) failedOnDrive(r *ActiveRule) (calls []Hindered) {
 			return fs.SkipAll
 		}
 		own := map[int64]bool{}
-		if err == nil && entry.Type().IsRegular() && !d.logs.Contains(dir, path) {
+		if err == nil && entry.Type().IsRegular() && !logs.Contains(dir, path) {
 			addBlocks(own, path)
 		}
 		if i := slices.IndexFunc(r.blocks, func(block int64) bool { return own[block] }); i >= 0 {

@@ -68,7 +68,7 @@ func (d *Filter) endHandover(r *ActiveRule) {
 	r.takeBack()
 	r.hits.OnData -= d.countInTextLogs(r.blocks)
 	if len(r.hits.Calls) == 0 && len(r.blocks) > 0 && r.rule.Errno != 0 {
-		r.hits.Calls = d.failedOnDrive(r)
+		r.hits.Calls = failedOnDrive(r, d.dir, d.logs)
 	}
 }
 
