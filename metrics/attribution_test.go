@@ -121,3 +121,19 @@ func TestExitAtADiskErrorRepeatsTheProblemOfAKill(t *testing.T) {
 		diff(t, want, len(problem.List(s)))
 	}
 }
+
+func TestFailuresWithOneHintAreOneProblem(t *testing.T) {
+	t.Parallel()
+	for hint, want := range map[string]int{"say restart_after_disk_error": 1, "": 2} {
+		var records []metrics.Record
+		for _, signature := range []metrics.Signature{"outage: append failed", "outage: sync failed"} {
+			r := chainWith("disk_error", metrics.RecoveryTimeCheck)
+			r.Symptoms[0].Signature = signature
+			for i := range r.Findings {
+				r.Findings[i].Hint = hint
+			}
+			records = append(records, r)
+		}
+		diff(t, want, len(problem.List(summarizeKnown(metrics.CampaignInfo{}, records))))
+	}
+}

@@ -44,6 +44,7 @@ type Failure struct {
 
 	Cause     Attribution `json:"cause,omitzero"`
 	Alongside []Signature `json:"alongside,omitempty"` // the other failures of its example
+	Hint      string      `json:"hint,omitempty"`      // as in Finding
 	// Trial is the failure as it has happened in Cause.Folder, if that cycle has fewer or milder faults than the example.
 	Trial *Symptom `json:"trial,omitempty"`
 }
@@ -125,7 +126,7 @@ func newFailureExample(r Record, f Finding, s Symptom, position int) failureExam
 			Title: s.Title, Signature: s.Signature, Scope: s.Scope, PowerCut: s.PowerCut, Stall: s.Stall, Cause: s.Cause,
 			Checker: f.Checker, Verdict: f.Verdict, Guarantee: f.Guarantee, Fault: r.Group(), Cycle: r.Cycle, Schedule: r.FaultSpec,
 			Reason: cmp.Or(s.Reason, f.Reason), Keys: f.Keys, Following: s.Following, Points: pointsOfFailure(r),
-			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS), Trial: smallerTrial(r, s),
+			Excerpt: Excerpt(r.FaultSpec, r.FaultWindows, s.SeenMS), Trial: smallerTrial(r, s), Hint: hintOf(r, f),
 		},
 		finding: f, harshness: level,
 		complexity: []int{

@@ -32,8 +32,11 @@ func List(s metrics.Summary) []Problem {
 		}
 	}
 	slices.SortStableFunc(groups, func(a, b []metrics.Failure) int { return compareCauses(a[0].Cause, b[0].Cause) })
+	groups = merge(groups, isRepeatedBy)
+	groups = merge(groups, areBrokenTogether)
+	groups = merge(groups, shareHint)
 	var problems []Problem
-	for _, group := range merge(merge(groups, isRepeatedBy), areBrokenTogether) {
+	for _, group := range groups {
 		cause := group[0].Cause
 		problems = append(problems, Problem{
 			Title: titleOf(group), Faults: cause.Names, IsShown: cause.Shown, Failures: group, Entries: entriesOf(group),
@@ -118,6 +121,11 @@ func areBrokenTogether(a, b metrics.Failure) bool {
 	isOfOneKind := isInvariant(a) && isInvariant(b) || a.Operation != "" && b.Operation != ""
 	shareCycle := slices.Contains(a.Alongside, b.Signature) || slices.Contains(b.Alongside, a.Signature)
 	return isOfOneKind && shareCycle && slices.Equal(a.Cause.Faults, b.Cause.Faults)
+}
+
+// shareHint reports whether one statement would explain two failures, such as the refusals after a failed write and after a failed sync.
+func shareHint(a, b metrics.Failure) bool {
+	return a.Hint != "" && a.Hint == b.Hint && a.Checker == b.Checker
 }
 
 func isInvariant(f metrics.Failure) bool {
