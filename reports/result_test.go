@@ -97,7 +97,7 @@ func TestReportsOpenWithTheSameProblems(t *testing.T) {
 		f.Title = fmt.Sprint("Bug ", i)
 		f.Signature = metrics.Signature(f.Title)
 		f.Reason = strings.Repeat("a long response ", 50)
-		f.Cause = metrics.Attribution{Faults: []string{kind}, Names: []string{kind}, Shown: true, Harshness: 3 - i}
+		f.Cause = metrics.Attribution{Faults: []string{kind}, Shown: true, Harshness: 3 - i}
 		f.Entries = []metrics.KnownFailure{{Signature: f.Signature}}
 		s.Failures = append(s.Failures, f)
 	}

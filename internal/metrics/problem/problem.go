@@ -38,6 +38,9 @@ func List(s metrics.Summary) []Problem {
 	var problems []Problem
 	for _, group := range groups {
 		cause := group[0].Cause
+		if cause.Names == nil { // a stored diagnosis may lack them
+			cause.Names = cause.Faults
+		}
 		problems = append(problems, Problem{
 			Title: titleOf(group), Faults: cause.Names, IsShown: cause.Shown, Failures: group, Entries: entriesOf(group),
 		})
@@ -50,7 +53,7 @@ func Smallest(f metrics.Failure) metrics.Failure {
 	if f.Trial == nil {
 		return f
 	}
-	f.Reason = f.Trial.Reason
+	f.Reason = cmp.Or(f.Trial.Reason, f.Reason)
 	f.Following = f.Trial.Following
 	f.Loss = f.Trial.Loss
 	f.Stall = f.Trial.Stall
