@@ -111,7 +111,7 @@ func TestCrashPointsNameTheFirstLoss(t *testing.T) {
 	if err := os.Symlink(program("mutant"), mutant); err != nil {
 		t.Fatal(err)
 	}
-	report := crashReport(t, w.run(t, 0, "crash-points", "--bin", mutant, "--writes", "5", "--output", "json"), 1)
+	report := crashReport(t, w.run(t, 0, "crash-points", "--bin", mutant, "--writes", "5", "--fail-fast", "--output", "json"), 1)
 	if report.FirstLostWrite == 0 {
 		t.Fatalf("got %+v", report)
 	}

@@ -93,7 +93,7 @@ func TestImageAsRoot(t *testing.T) {
 		}
 	}
 	run(0, "run --fault memory_limit(limit=1MiB,for=1s) --writes 1000")
-	run(0, "crash-points --writes 2")
+	run(0, "crash-points --writes 2 --crashes-only")
 	run(1, "run --fault upgrade --bin-next broken.tar --settle-timeout 1s --writes 100")
 	run(3, "run --fault none --set first=missing").wantOneError(t, "exit status 127")
 	if text, _ := os.ReadFile(filepath.Join(w.dir, "mine")); string(text) != "mine" {

@@ -84,3 +84,17 @@ func TestEndingsRespectTheFaultsThatAreLeftOut(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowNodeGetsEachEndingOfEachCall(t *testing.T) {
+	var r recording
+	r.Model.Flushes = []durable.Flush{{}}
+	r.HasStopped = true
+	r.Ready = spareTrialTime / 2
+	for _, name := range []string{"write", "write", "write", "sync"} {
+		r.Calls = append(r.Calls, calls.Occurrence{Call: calls.Call{Phase: calls.Load, Name: name}})
+	}
+	const kinds = 3 + 1 + 3 // one is the short write
+	if got := affordable(orderTrials(r.trials(Task{Errors: true})), spareTrialTime); len(got) != kinds+1 {
+		t.Errorf("got %v", got)
+	}
+}

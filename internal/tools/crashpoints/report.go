@@ -140,6 +140,9 @@ func (r *Report) Conclude(t Task) {
 		r.Note = "no write was acknowledged"
 	default:
 		r.Verdict = metrics.Pass
+		if t.Point == 0 && t.Errors && r.LivePlanned < r.LiveTotal {
+			r.Note = "for more errors, use run --fault 'disk_error with(nodes=1,crash_points=10m,record=15s)'"
+		}
 	}
 }
 

@@ -23,8 +23,8 @@ const (
 	// minAfter is the number of operations with which a node goes on at least. Many more could rotate a damaged log away.
 	minAfter = 4
 
-	// Each distinct call gets one trial within maxTrialTime, and further ones within spareTrialTime. Both are estimated. A schedule
-	// that has only errors, such as a reproducer, spends all of the former.
+	// Each distinct call gets each ending within maxTrialTime, and further variants get spareTrialTime of that. Both are estimated.
+	// A schedule that has only errors, such as a reproducer, has no limit but the former.
 	maxTrialTime   = 5 * time.Minute
 	spareTrialTime = 30 * time.Second
 )
@@ -163,14 +163,18 @@ func (p trialPlanner) cost(t cycle.Trial) time.Duration {
 	return cost
 }
 
+// trialKind is shared by the trials that differ only in their variant.
+type trialKind struct {
+	calls.Call
+	cycle.Ending
+	isShort bool
+}
+
+func kindOf(p Point) trialKind { return trialKind{p.call(), p.Ending, p.IsShort} }
+
 // orderTrials gives each distinct call a trial before any gets a second. Within a call, the variants and the endings take turns.
 func orderTrials(points []Point) []Point {
-	type callEnding struct {
-		calls.Call
-		cycle.Ending
-		isShort bool
-	}
-	points = each.RoundRobin(points, func(p Point) callEnding { return callEnding{p.call(), p.trial.Ending, p.IsShort} })
+	points = each.RoundRobin(points, kindOf)
 	return inTurnsOfCalls(points)
 }
 
@@ -201,12 +205,16 @@ func drawTrials(points []Point, seed uint64) []Point {
 // affordable returns those of some ordered trials that fit into the time for a whole sweep.
 func affordable(points []Point, spare time.Duration) []Point {
 	var spent time.Duration
-	hasTrial := map[calls.Call]bool{}
+	hasTrial := map[trialKind]bool{}
 	return slices.DeleteFunc(points, func(p Point) bool {
-		if spent > maxTrialTime || spent > spare && hasTrial[p.call()] {
+		isFurther := hasTrial[kindOf(p)]
+		if spent > maxTrialTime || isFurther && spare <= 0 {
 			return true
 		}
-		hasTrial[p.call()] = true
+		if isFurther {
+			spare -= p.cost
+		}
+		hasTrial[kindOf(p)] = true
 		spent += p.cost
 		return false
 	})

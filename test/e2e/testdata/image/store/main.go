@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"io"
 	"log"
@@ -21,7 +22,9 @@ func check(err error) {
 
 //go:noinline
 func load(file *os.File) map[string]string {
-	rows, decoder := map[string]string{}, json.NewDecoder(file)
+	content, err := io.ReadAll(file)
+	check(err)
+	rows, decoder := map[string]string{}, json.NewDecoder(bytes.NewReader(content))
 	var end int64
 	for decoder.Decode(&rows) == nil {
 		end = decoder.InputOffset()
