@@ -181,9 +181,6 @@ func (t *CrashTest) chooseCalls() {
 	case trial != nil:
 		t.hook.Include(filecall.Changes()...)
 		t.hook.Require(noDrive, trial.Name)
-		if trial.IsOnModel { // each open begins a new row of reads and writes, as in the recording
-			t.hook.Require(noDrive, filecall.Open)
-		}
 		if trial.CutsPower {
 			t.hook.FollowAll(t.model.Follow)
 		} else if trial.IsOnModel { // only a node with a follower is kept from io_uring, as it was in the recording

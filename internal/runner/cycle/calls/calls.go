@@ -54,7 +54,7 @@ const (
 	sizeFactor       = 4
 )
 
-// variants takes the number of a call, its position since the last sync or open of its file, and its bytes.
+// variants takes the number of a call, its position since the last sync or creation of its file, and its bytes.
 func variants(name string, number, position int, size int64) (all []string) {
 	if number <= maxNumber {
 		all = append(all, fmt.Sprint("number ", number))

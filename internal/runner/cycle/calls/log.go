@@ -36,7 +36,7 @@ type Log struct {
 
 type file struct {
 	pattern string
-	inARow  map[string]int // reads and writes since the last other call
+	inARow  map[string]int // reads and writes in this phase, since the last other step
 }
 
 // sighting is a system call that the log has not counted yet.
@@ -66,6 +66,9 @@ func (l *Log) BeginRun() {
 func (l *Log) Enter(p Phase) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if p != l.phase {
+		clear(l.files)
+	}
 	l.phase = p
 }
 
@@ -80,7 +83,7 @@ func (l *Log) Add(raw seccomp.Call) (_ Occurrence, isStep bool) {
 	l.counts[s.Call]++
 	if f := l.fileAt(s.system.Paths[0]); s.Name == filecall.Read || s.Name == filecall.Write {
 		f.inARow[s.Name]++
-	} else {
+	} else if s.system.IsStep { // most trials do not see other opens, because those slow a start down
 		clear(f.inARow)
 	}
 	o := Occurrence{Call: s.Call, Number: l.counts[s.Call], At: l.clock()}
