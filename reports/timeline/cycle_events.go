@@ -56,6 +56,19 @@ func faults(h *history.History) []Event {
 	return events
 }
 
+// isOperatorKill reports whether an expected exit lies between a disk error and a restart, and belongs to no fault.
+func isOperatorKill(h *history.History, e history.Exit) bool {
+	var last history.FaultWindow
+	for _, w := range h.FaultWindows {
+		canEndNode := w.DiskFailed || w.Killed || w.Restarted
+		if canEndNode && slices.Contains(w.Nodes, e.Node) && last.InjectStarted <= w.InjectStarted && w.InjectStarted <= e.At {
+			last = w
+		}
+	}
+	isRestarted := slices.ContainsFunc(h.Restarts, func(r history.Restart) bool { return r.Node == e.Node && r.Started >= e.At })
+	return h.Expectations.Guarantees.RestartAfterDiskError && last.DiskFailed && !last.Killed && last.Healed < e.At && isRestarted
+}
+
 // processes returns the restarts of nodes, and the exits that no fault explains.
 func processes(h *history.History) []Event {
 	var events []Event
@@ -64,6 +77,10 @@ func processes(h *history.History) []Event {
 			exit := moment(Exit, e.At, e.Node)
 			exit.Detail = e.Status
 			events = append(events, exit)
+		} else if isOperatorKill(h, e) {
+			kill := moment(Kill, e.At, e.Node)
+			kill.Detail = "as restart_after_disk_error asks"
+			events = append(events, kill)
 		}
 	}
 	for _, r := range h.Restarts {

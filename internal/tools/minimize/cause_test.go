@@ -97,3 +97,18 @@ func TestIsolateSoonTriesTheLastTwoSuspectsTogether(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestKillGetsMoreTriesIfTheFailureMayBeARace(t *testing.T) {
+	t.Parallel()
+	for cycles, want := range map[int]int{0: 0, 9: 1} {
+		kills := 0
+		o := simulate(t, 1, 100, certainIf(func(Case) bool {
+			kills++
+			return kills == 8
+		}))
+		o.Cycles = cycles
+		if failed, _, _ := Soften(parse(t, "power_cut"), false, o); len(failed) != want {
+			t.Errorf("with %d cycles, got the milder cases %v", cycles, failed)
+		}
+	}
+}
