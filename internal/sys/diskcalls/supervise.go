@@ -29,7 +29,7 @@ func Supervise(cmd *exec.Cmd, decide func(seccomp.Call) seccomp.Decision) (stop 
 	if err != nil {
 		return nil, fmt.Errorf("create a socket for system calls: %w", err)
 	}
-	defer ours.Close() //nolint:errcheck // nothing is written
+	defer func() { _ = ours.Close() }() // nothing is written
 	wrap(cmd, theirs, options)
 	err = cmd.Start()
 	theirs.Close()

@@ -125,11 +125,10 @@ func (a *Access) addDescriptor(name, link string) {
 	}
 }
 
-func (a *Access) addExisting(name, path string, follows bool) Target {
+func (a *Access) addExisting(name, path string, follows bool) {
 	a.Name = name
 	t := a.add(Resolve(a.Thread, path, follows))
 	a.failIf(!t.Exists, unix.ENOENT)
-	return t
 }
 
 func (a *Access) decodeOpen(at position, flags uint64) {
@@ -215,7 +214,8 @@ func (a *Access) decodeMetadata() {
 	switch {
 	case a.number == unix.SYS_IOCTL:
 		a.addDescriptor(Attributes, a.call.link(int(int32(args[0]))))
-		a.failIf(uint32(args[1]) == unix.FICLONE || uint32(args[1]) == unix.FICLONERANGE, unix.EOPNOTSUPP)
+		request := uint32(args[1])
+		a.failIf(request == unix.FICLONE || request == unix.FICLONERANGE, unix.EOPNOTSUPP)
 	case a.number == unix.SYS_BIND:
 		a.decodeBind()
 	case slices.Contains(mountCalls(), a.number):

@@ -71,11 +71,11 @@ func FaultTitle(fault string) string {
 
 // Moment says when the fault came.
 func (p Point) Moment() string {
-	text := "before the " + p.Call.String()
+	text := fmt.Sprint("before the ", p.Call)
 	if p.IsEnd {
 		text = "after the command has ended"
 	} else if p.Fault == CtrlC || p.Fault == DiskFull {
-		text = "at the " + p.Call.String()
+		text = fmt.Sprint("at the ", p.Call)
 	}
 	if p.Keeps != "" {
 		text += ", keeping " + p.Keeps

@@ -159,7 +159,8 @@ func (s *sweep) runCheck(ctx context.Context, hasSucceeded bool, opened map[stri
 	check.Env = append(check.Env, SucceededVariable+value)
 	x := newExecution(s.space, Point{})
 	x.opened = opened
-	return x, x.run(ctx, check, limits{total: s.limits.total})
+	err := x.run(ctx, check, limits{total: s.limits.total})
+	return x, err
 }
 
 // execute leaves the copy as the fault of a point does.
@@ -203,7 +204,7 @@ func (s *sweep) checkPoints(ctx context.Context) error {
 			break
 		}
 		p, isReached, err := s.checkPoint(ctx, newPoint(c, s.baseline.calls))
-		if err = cmp.Or(err, s.progress(Progress{i + 1, r.Total})); err != nil {
+		if err := cmp.Or(err, s.progress(Progress{i + 1, r.Total})); err != nil {
 			return err
 		}
 		if !isReached {
