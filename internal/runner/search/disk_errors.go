@@ -80,9 +80,10 @@ func addUnprofiledErrors(s *service) {
 }
 
 // addLargeCommits sweeps one error over the writes of commits. A commit of a B-tree may write its overflow pages, its leaf, its free
-// list and its header, all to one file. Its rollback may be wrong for only one of them.
+// list and its header, all to one file. Its rollback may be wrong for only one of them. Replicas leave this to the crash points
+// of one node, which cost a fraction.
 func addLargeCommits(s *service, role string) {
-	if s.LargeWorkload == "" {
+	if s.LargeWorkload == "" || s.cluster.isReplicated(role) && len(s.CrashPoints) > 0 {
 		return
 	}
 	for rank, t := range errorTactics(s, filecall.Write) {
