@@ -11,7 +11,7 @@ import (
 	"chaosctl/test/freeport"
 )
 
-// The requests of testdata/life.py.
+// The requests of testdata/phases.py.
 const (
 	lifeRows = `write: {request: "PUT /{{.Key}}", body: "{{.Value}}"}
 read_all: {request: GET /}
@@ -24,10 +24,10 @@ invariants: {orders_are_kept: {each: order, request: "GET /{{.Values.id}}"}}
 func newLifeStore(t *testing.T, bug, requests string) workspace {
 	t.Helper()
 	w := newWorkspaceOnAnyHost(t, currentUser())
-	w.writeText(t, "life.py", string(fileContent(t, "testdata/life.py")))
+	w.writeText(t, "phases.py", string(fileContent(t, "testdata/phases.py")))
 	w.writeText(t, "store.yaml", fmt.Sprintf(`name: store
 vars: {bug: %s}
-node: {port: %d, ready_timeout: 1m, command: "env HOST={{.Host}} python3 -S life.py {{.Port}} {{.Vars.bug}}"}
+node: {port: %d, ready_timeout: 1m, command: "env HOST={{.Host}} python3 -S phases.py {{.Port}} {{.Vars.bug}}"}
 defaults: {nodes: 1, max_recovery: 2s}
 %s`, bug, freeport.New(t), requests))
 	return w
