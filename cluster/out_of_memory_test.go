@@ -50,7 +50,7 @@ func newLimitedGroup(t *testing.T, bytes int64) *cgroup.Owned {
 
 // TestOutOfMemory lets the kernel kill one node at the limit of its cgroup, and then kills a node outside that group.
 func TestOutOfMemory(t *testing.T) {
-	group := newLimitedGroup(t, 64<<20)
+	group := newLimitedGroup(t, 256<<20) // with the race detector, the node itself needs much memory
 	limited := newClusterAt(t, groupRuntime{group: group}, []string{fmt.Sprint("127.0.0.1:", freeport.New(t))}, modeServe)
 	unlimited := newCluster(t, modeServe)
 	must(t, limited.Start)
@@ -61,7 +61,7 @@ func TestOutOfMemory(t *testing.T) {
 	if err := os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", victim.PID()), []byte("1000"), 0); err != nil {
 		t.Fatal(err)
 	}
-	const exceedLimit = `echo 0 >"$0/cgroup.procs" && exec dd if=/dev/zero of=/dev/null bs=128M count=1`
+	const exceedLimit = `echo 0 >"$0/cgroup.procs" && exec dd if=/dev/zero of=/dev/null bs=512M count=1`
 	if err := exec.Command("sh", "-c", exceedLimit, group.Dir).Run(); err == nil {
 		t.Fatal("the limit has no effect")
 	}
