@@ -107,7 +107,7 @@ func TestScopeAndShapeOfALoss(t *testing.T) {
 func TestFilesThatAFailureNamesComeFirst(t *testing.T) {
 	h := singleNode([]string{"power_cut"}, func(_, write int) bool { return write == 39 })
 	ofKey := "rows/" + h.Operations[39].Key
-	h.Output = []history.OutputLine{{Level: history.LevelError, Line: "bad object refs/heads/main"}}
+	h.Output = []history.OutputLine{{At: h.FaultWindows[0].Healed, Level: history.LevelError, Line: "bad object refs/heads/main"}}
 	h.FaultWindows[0].Unsynced = []history.UnsyncedFile{{File: "queue"}, {File: "info/refs"}, {File: "git/refs/heads/main"}, {File: ofKey}}
 	var got []string
 	for _, file := range judged(h).Failures()[0].PowerCut.Unsynced {
