@@ -119,6 +119,7 @@ func (p *primary) change(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	} else if !p.wait(g.seq, p.quorum, time.Second) {
 		http.Error(w, "no follower confirmed", http.StatusServiceUnavailable)
+		return
 	}
 }
 
