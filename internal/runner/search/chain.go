@@ -147,7 +147,7 @@ func (c *chain) finish(first *target) Cycle {
 		}
 	}
 	switch {
-	case c.options.CrashPoints > 0:
+	case c.options.CrashPoints > 0, c.options.Clients > 0:
 	case c.Heavy && c.options.Burst > c.tuning.LightBurst:
 		c.options.Clients = c.tuning.BusyClients
 	case c.Heavy:

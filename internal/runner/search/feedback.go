@@ -95,6 +95,9 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		t.tries++
 		window := windowAt(r, b.position)
 		hasHit := r.Control || window != nil && hasHitPlace(*window)
+		if t.needsPass && r.Verdict != metrics.Pass {
+			hasHit = false
+		}
 		cost := scale(b.cost, slowdown)
 		if isRepeat || !hasHit {
 			cost = scale(cost, g.tuning.WasteFactor)

@@ -26,6 +26,7 @@ func New(c Config) *Generator {
 		addSingleFaults(s)
 		return g
 	}
+	addCalmCrashes(s)
 	addRoles(s)
 	addHeldFaults(s)
 	addHeavyLoad(s)

@@ -7,6 +7,7 @@ import (
 
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/search"
+	"chaosctl/metrics"
 )
 
 func engine(t *testing.T, seed uint64) (*campaign, search.Config) {
@@ -44,6 +45,17 @@ func TestNodeCrashesStopsOrGoesOnAfterAnError(t *testing.T) {
 	service, c := engine(t, 1)
 	const failed = `disk_error\(\S*call=write,file=wal\S+ then at once `
 	service.run(t, c, 100).want(t, failed+`after \S+ power_cut`, failed+`after \S+ stop`, failed+`disk_`)
+}
+
+func TestKnownFailureGetsCalmCrashesUntilTheyPass(t *testing.T) {
+	for failsAt, want := range map[string]int{"": 1, "kill": 5} {
+		service, c := engine(t, 1)
+		service.failsAt = failsAt
+		c.Known = []metrics.KnownFailure{{Signature: "outage: stale lock"}}
+		if got := strings.Count(service.run(t, c, 20).text(), "clients=1,"); got != want {
+			t.Errorf("if %q fails, %d cycles have one client, want %d", failsAt, got, want)
+		}
+	}
 }
 
 func TestFailoverFollowsASilentFault(t *testing.T) {

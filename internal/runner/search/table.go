@@ -42,13 +42,14 @@ type target struct {
 	name  string   // empty if results do not list it
 	kinds []string // of its fault, as in metrics.KindsIn
 	setup
-	write    func(*move)
-	round    sharedRound
-	priority priority
-	isOnce   bool          // it is not tried in depth
-	isDrawn  bool          // its tries differ too much to repeat each other
-	rank     int           // among its neighbours; the lowest comes first
-	needs    time.Duration // of the remaining time
+	write     func(*move)
+	round     sharedRound
+	priority  priority
+	isOnce    bool          // it is not tried in depth
+	needsPass bool          // a cycle that fails counts as a miss
+	isDrawn   bool          // its tries differ too much to repeat each other
+	rank      int           // among its neighbours; the lowest comes first
+	needs     time.Duration // of the remaining time
 
 	path    []*branch // from its activity to its own leaf
 	tries   int       // including the pending ones
@@ -59,7 +60,11 @@ type target struct {
 func (t *target) activity() *branch { return t.path[0] }
 
 func (t *target) urgency() priority {
-	if t.hits > 0 || t.pending > 0 || t.tries >= maxMisses {
+	limit := maxMisses
+	if t.needsPass {
+		limit = maxCalmTries
+	}
+	if t.hits > 0 || t.pending > 0 || t.tries >= limit {
 		return inDepth
 	}
 	return t.priority
