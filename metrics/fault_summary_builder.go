@@ -186,7 +186,7 @@ func (b *faultBuilder) build(decision string, toleratesUncovered bool) (FaultSum
 		reasons = append(reasons, Reason{Text: "several records for " + listCycles(s.DuplicateCycles, len(s.DuplicateCycles))})
 	}
 	hasWrites := s.Family != history.Drivers && s.Family != history.Commands
-	if s.Acked+s.Probes.OK == 0 && s.TotalCycles > s.KnownCycles && hasWrites {
+	if s.Acked+s.Probes.OK == 0 && s.TotalCycles > s.KnownCycles && hasWrites && !b.isGenerated { // a kind of a search may have only idle cycles
 		reasons = append(reasons, Reason{Text: "no write was acknowledged"})
 	}
 	if len(reasons) > 0 {

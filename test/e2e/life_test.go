@@ -118,3 +118,10 @@ func TestPassedKillPointsAreConclusive(t *testing.T) {
 	w := newLifeStore(t, "none", lifeRows)
 	w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", "kill with(crash_points=1s)", "--cycles", "1")).wantStatus(t, 0)
 }
+
+func TestCrashPointsOfAnUnsyncedStoreAreConclusive(t *testing.T) {
+	t.Parallel()
+	w := newLifeStore(t, "none", lifeRows+"guarantees: {synced: false}")
+	const schedule = "power_cut with(crash_points=all,writes=2,clients=1)"
+	w.runCommand(t, w.confined(t, "run", "--system", "store.yaml", "--fault", schedule, "--cycles", "1")).wantStatus(t, 0)
+}

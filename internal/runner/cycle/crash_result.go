@@ -29,6 +29,10 @@ func (r *Runner) CrashResult(ctx context.Context, number int, began time.Time, c
 	switch {
 	case crash.Checked > 0 && (err == nil || crash.Verdict == metrics.Fail):
 		result, err = crash.result(p, info)
+		hasOnlyRestarted := crash.Verdict == metrics.Pass && crash.Acknowledged == 0
+		if p.isGenerated && hasOnlyRestarted && result.Record.Verdict == metrics.Inconclusive {
+			result = Result{Record: idleRecord(p, info, "crash points have tested only restarts: no write had to survive them")}
+		}
 	case ctx.Err() == nil && p.isGenerated && hasGap:
 		result.Record = idleRecord(p, info, "no crash points: "+gap.Error())
 		err = nil

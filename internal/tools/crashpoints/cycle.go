@@ -324,11 +324,12 @@ func (c *crashCycle) add(p Point, crash cycle.Crash) {
 	}
 }
 
-// evidence ranks the points that pass. The best one has the fault of the schedule, a power cut, no earlier fault, and many writes.
+// evidence ranks the points that pass. Without synced, only a kill has writes that must survive, and so can decide a cycle.
+// Apart from that, the best one has the fault of the schedule, a power cut, no earlier fault, and many writes.
 func (c *crashCycle) evidence(p Point) []int {
 	rank := map[bool]int{true: 1}
 	return []int{
-		rank[p.Fault == c.fault.Spec.Name], rank[p.Acknowledged > 0], rank[p.trial != nil && p.trial.CutsPower], rank[p.Phase == calls.Load],
+		rank[p.Acknowledged > 0], rank[p.Fault == c.fault.Spec.Name], rank[p.trial != nil && p.trial.CutsPower], rank[p.Phase == calls.Load],
 		p.Acknowledged, p.Number,
 	}
 }
