@@ -20,7 +20,7 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// Ending is what a node does after an error.
+// Ending says how a node continues after an error.
 type Ending string
 
 // The endings. Each shows damage that the others can hide.

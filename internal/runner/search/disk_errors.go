@@ -9,7 +9,7 @@ import (
 	"chaosctl/internal/sys/filecall"
 )
 
-// sequel is the fate of a node after a disk error.
+// sequel says how a node continues after a disk error.
 type sequel int
 
 const (

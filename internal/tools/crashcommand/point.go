@@ -123,7 +123,7 @@ func (p *Point) observeCheck(x *execution) {
 	p.stopped = append(p.stopped, x.Violations...)
 }
 
-// judge derives the verdict from the observations. What chaosctl has done besides the fault is never blamed on the command.
+// judge derives the verdict from the observations. It never blames the command for a stopped change or a time limit.
 func (p *Point) judge(v *versions) {
 	problem := p.problem(v)
 	p.Verdict = metrics.Inconclusive
