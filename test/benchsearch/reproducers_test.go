@@ -21,12 +21,17 @@ func TestTrackRecordHasOneRowPerReproducer(t *testing.T) {
 		t.Fatal(err)
 	}
 	link := regexp.MustCompile(`\(\.\./\.\./` + bugsFolder + `/([^)]+)\.yaml\) \|$`)
+	howFound := regexp.MustCompile(`\| (yes|after tuning|no|not recorded)\b[^|]*\|[^|]+\|$`)
 	versions := map[string]string{} // by the name of the reproducer
 	var linked, stored []string
-	for _, row := range regexp.MustCompile(`(?m)^\|.*`).FindAllString(string(page), -1)[2:] { // after the header
+	firstTable := regexp.MustCompile(`(?m)(^\|.*\n)+`).FindString(string(page))
+	for _, row := range strings.Split(strings.TrimSpace(firstTable), "\n")[2:] { // after the header
 		match := link.FindStringSubmatch(row)
 		if match == nil {
 			t.Fatalf("this row does not end with a reproducer: %s", row)
+		}
+		if !howFound.MatchString(row) {
+			t.Errorf("this row does not say whether the bug was found unaided: %s", row)
 		}
 		linked = append(linked, match[1])
 		versions[match[1]] = strings.Split(row, "|")[2]
