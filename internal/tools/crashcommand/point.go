@@ -46,6 +46,7 @@ type Point struct {
 	stopped        []confine.Violation
 	doubt          string // why it cannot pass
 	wasCutShort    bool   // chaosctl has killed it after a milder fault
+	hasHung        bool   // its first process was killed at a limit
 	hasFailedCheck bool
 	hasHungCheck   bool
 }
@@ -93,6 +94,7 @@ func (p *Point) observe(x *execution, loss durable.Loss) {
 	p.Calls = slices.Clone(x.calls[max(0, hit-callsBefore):min(len(x.calls), hit+1+callsAfter)])
 	p.Ending = x.ending()
 	p.HasSucceeded = x.hasSucceeded()
+	p.hasHung = x.hasHung
 	p.Output = x.Output
 	p.stopped = x.Violations
 	inCopy := func(files ...string) (names []string) {

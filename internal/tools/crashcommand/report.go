@@ -83,7 +83,7 @@ func (r *Report) conclude() {
 		r.note("%d points were not reached, because the calls of the command vary", r.Unreached)
 	}
 	if i := slices.IndexFunc(r.Points, func(p Point) bool { return p.wasCutShort }); i >= 0 {
-		r.note("the command did not end after the %s of point %d, and was killed", FaultTitle(r.Points[i].Fault), r.Points[i].Number)
+		r.note("the command did not end after the %s of point %d, and was killed; --timeout waits longer", FaultTitle(r.Points[i].Fault), r.Points[i].Number)
 	}
 	counts := map[metrics.Verdict]int{}
 	for i := range r.Points {

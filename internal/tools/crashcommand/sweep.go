@@ -233,9 +233,18 @@ func (s *sweep) checkPoint(ctx context.Context, planned Point) (p Point, isReach
 	return p, isReached, err
 }
 
+// waitsForSpace reports whether the command has outlasted the timeout on a full disk. Waiting that long again would use up the sweep's time.
+func (s *sweep) waitsForSpace() bool {
+	return slices.ContainsFunc(s.report.Points, func(p Point) bool { return p.Fault == DiskFull && p.hasHung })
+}
+
 // try runs a point once, and judges it.
 func (s *sweep) try(ctx context.Context, p Point, l limits) (_ Point, isReached bool, err error) {
 	began := time.Now()
+	if p.Fault == DiskFull && !s.waitsForSpace() {
+		// A full disk does not ask the command to end. It may retry for five seconds, give up, and report success.
+		l.afterFault = max(l.afterFault, l.total)
+	}
 	x, loss, err := s.execute(ctx, p, l)
 	if err == nil && !x.isHit {
 		err = s.requireSuccess(x, "the command sometimes fails without a fault")
