@@ -141,9 +141,10 @@ func (p printer) contents(e timeline.Event) string {
 	return strings.Join(contents, "; ")
 }
 
-// lastPart returns the cause of an error, which its other parts wrap.
+// lastPart returns the cause of an error, which its other parts wrap. A response in JSON is one part, despite its colons.
 func lastPart(text string) string {
-	if i := strings.LastIndex(text, ": "); i >= 0 {
+	beforeJSON, _, _ := strings.Cut(text, "{")
+	if i := strings.LastIndex(beforeJSON, ": "); i >= 0 {
 		return text[i+len(": "):]
 	}
 	return text
