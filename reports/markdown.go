@@ -22,6 +22,10 @@ const maxMarkdownText = 2000
 // WriteMarkdown writes a summary in GitHub's Markdown with at most limit bytes. It leaves out the details that do not fit.
 func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error {
 	m := markdown{limit: limit}
+	if isCommandSweep(s) {
+		addCommandMarkdown(&m, s, style)
+		return m.writeTo(w)
+	}
 	m.add(markdownHeader(s))
 	addProblemsMarkdown(&m, s)
 	for _, f := range titledFailures(s) {
@@ -73,6 +77,10 @@ func WriteMarkdown(w io.Writer, s metrics.Summary, style Style, limit int) error
 			m.add(markdownChecks(f))
 		}
 	}
+	return m.writeTo(w)
+}
+
+func (m *markdown) writeTo(w io.Writer) error {
 	if m.omitted > 0 {
 		m.text.WriteString(omittedNote)
 	}
@@ -114,8 +122,12 @@ func (m *markdown) addRow(cells ...string) {
 	m.add("| " + strings.Join(cells, " | ") + " |\n")
 }
 
+func markdownTitle(s metrics.Summary) string {
+	return fmt.Sprintf("## %s: %s\n\n", markdownVerdict(s.Verdict), markdownCode(s.CampaignID))
+}
+
 func markdownHeader(s metrics.Summary) string {
-	title := fmt.Sprintf("## %s: %s\n\n", markdownVerdict(s.Verdict), markdownCode(s.CampaignID))
+	title := markdownTitle(s)
 	if s.Service.Name != "" {
 		title += "Service: " + markdownText(s.Service.String()) + "\n\n"
 	}

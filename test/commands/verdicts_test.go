@@ -45,6 +45,7 @@ for f in 'abc': threading.Thread(target=save,args=f).start()`), pass, "9 of 9"},
 		{"freed block and a copy", "echo new >source", "-- cp source settings", fail, "than it frees"},
 		{"one block too few", "", "--fault disk_full" + sh("seq 1500 >settings"), fail, "settings has 4096 bytes"},
 		{"success on a full disk", "", sh(careful + "; true"), fail, "still old, although the command reported success"},
+		{"success after slow retries", "", "--fault disk_full" + sh(careful+" || sleep 5"), fail, "still old, although the command reported success"},
 		{"ignored short write", "", "--fault disk_full" + python("import os; os.write(os.open('t',65),b'x'*9000); os.rename('t','settings')"), fail, "4096 bytes"},
 
 		{"slow handler in a child", "", "--fault ctrl_c" + sh(`sh -c 'trap "sleep 0.2; echo old >settings; exit 1" INT; echo new >settings; :'; :`), pass, ""},
@@ -83,7 +84,11 @@ func TestStoredResult(t *testing.T) {
 	for format, part := range map[string]string{"junit": "<failure", "markdown": "settings is empty", "csv": "kill,fail", "prometheus": "ctrl_c"} {
 		h.expect(pass, "chaosctl export --format "+format+stored, part)
 	}
-	if output := h.expect(fail, "chaosctl check"+stored, "Ctrl-C at"); strings.Contains(output, "known:") {
+	summaries := h.expect(fail, "chaosctl check"+stored, "crash points fail") + h.expect(pass, "chaosctl export --format markdown"+stored, "crash points")
+	if strings.Contains(summaries, "cycle") || strings.Contains(summaries, "acknowledged") {
+		t.Errorf("a command has neither cycles nor acknowledged writes:\n%s", summaries)
+	}
+	if output := h.expect(fail, "chaosctl check --verbose"+stored, "Ctrl-C at"); strings.Contains(output, "known:") {
 		t.Errorf("the result proposes an entry that no flag takes:\n%s", output)
 	}
 	h.expect(fail, "chaosctl replay --output junit"+stored, "<failure")

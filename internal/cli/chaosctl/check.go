@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"chaosctl/internal/tools/crashcommand"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 	"chaosctl/reports/evaluation"
@@ -105,6 +106,13 @@ func (env Env) printRuns(runs []evaluatedRun, format string, verbose bool) error
 }
 
 func (env Env) printRun(out io.Writer, run evaluatedRun, verbose bool) error {
+	// The records decide the verdict. If the report of a command disagrees with them, it must not be shown in their place.
+	if stored, isCommand := crashcommand.Open(run.Run); isCommand && !verbose && stored.Verdict == run.Summary.Verdict {
+		text := sweepText{env: env, report: stored}
+		text.result()
+		_, err := io.WriteString(out, text.String())
+		return err
+	}
 	cycles := 0
 	for _, f := range run.Summary.Faults {
 		cycles += f.TotalCycles

@@ -70,6 +70,12 @@ func (env commandSweeper) printCommandSweep(c *cli.Context, r *crashcommand.Repo
 		return nil
 	}
 	t := sweepText{env: env.Env, report: r}
+	t.result()
+	return t.print()
+}
+
+func (t *sweepText) result() {
+	r := t.report
 	t.heading(r.Verdict, r.Summary)
 	if r.Checked > 0 {
 		t.faults()
@@ -80,12 +86,11 @@ func (env commandSweeper) printCommandSweep(c *cli.Context, r *crashcommand.Repo
 	t.row("Not judged", slices.DeleteFunc(slices.Clone(r.Doubts), func(doubt string) bool { return doubt == r.Summary })...)
 	t.row("Note", r.Notes...)
 	if r.Verdict == metrics.Fail {
-		t.line("Explain", env.showRunCommand(r.Dir))
-		t.line("Test a fix", env.program()+" replay "+reports.ShellQuote(r.Dir))
+		t.line("Explain", t.env.showRunCommand(r.Dir))
+		t.line("Test a fix", t.env.program()+" replay "+reports.ShellQuote(r.Dir))
 	} else {
 		t.line("Result", r.Dir)
 	}
-	return t.print()
 }
 
 func (t *sweepText) faults() {
