@@ -56,9 +56,11 @@ func provideSystem(folder string, f reproducer.File) (flags []string, err error)
 		program, err := buildSystem(folder, f.System.Name, version)
 		return []string{"--bin", program}, err
 	}
-	installer := filepath.Join("examples/systems", f.System.Name, "install")
-	if _, err := os.Stat(installer); err == nil {
-		return nil, runTool(installer)
+	for _, recipes := range []string{"examples/systems", "test/applications"} {
+		installer := filepath.Join(recipes, f.System.Name, "install")
+		if _, err := os.Stat(installer); err == nil {
+			return nil, runTool(installer)
+		}
 	}
 	return nil, nil
 }
@@ -70,7 +72,12 @@ func replayBugs(ctx context.Context, o options) error {
 		return err
 	}
 	files = slices.DeleteFunc(files, func(f reproducer.File) bool { return !o.replayed.MatchString(bugName(f)) })
-	if len(files) == 0 {
+	commands, err := readCommandBugs(bugsFolder)
+	if err != nil {
+		return err
+	}
+	commands = slices.DeleteFunc(commands, func(b commandBug) bool { return !o.replayed.MatchString(b.name) })
+	if len(files)+len(commands) == 0 {
 		return fmt.Errorf("-replay: %q matches no file in %s", o.replayed, bugsFolder)
 	}
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
@@ -78,6 +85,14 @@ func replayBugs(ctx context.Context, o options) error {
 	}
 	var errs []error
 	fmt.Println(replayHeader)
+	for _, b := range commands {
+		if err := b.replay(o); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", b.name, err))
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
 	for _, f := range files {
 		if err := replayBug(o, f); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", bugName(f), err))

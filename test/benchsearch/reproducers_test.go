@@ -20,7 +20,7 @@ func TestTrackRecordHasOneRowPerReproducer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	link := regexp.MustCompile(`\(\.\./\.\./` + bugsFolder + `/([^)]+)\.yaml\) \|$`)
+	link := regexp.MustCompile(`\(\.\./\.\./` + bugsFolder + `/([^)]+)\.(?:yaml|json)\) \|$`)
 	howFound := regexp.MustCompile(`\| (yes|after tuning|no|not recorded)\b[^|]*\|[^|]+\|$`)
 	versions := map[string]string{} // by the name of the reproducer
 	var linked, stored []string
@@ -42,6 +42,16 @@ func TestTrackRecordHasOneRowPerReproducer(t *testing.T) {
 		version := versionToBuild(f)
 		if version != "" && !slices.Contains(strings.Fields(versions[name]), version) {
 			t.Errorf("%s runs %s, but its row says %q", name, version, versions[name])
+		}
+	}
+	commands, err := readCommandBugs(filepath.Join(root, bugsFolder))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range commands {
+		stored = append(stored, b.name)
+		if !slices.Contains(strings.Fields(versions[b.name]), b.Version) {
+			t.Errorf("%s runs %s, but its row says %q", b.name, b.Version, versions[b.name])
 		}
 	}
 	if slices.Sort(linked); !slices.Equal(linked, slices.Sorted(slices.Values(stored))) {
