@@ -38,6 +38,10 @@ func Once[K comparable, V any](s Setup, key K, build func() (V, error)) (V, erro
 	if value, ok := s.Shared.values[key].(V); ok {
 		return value, nil
 	}
+	if s.Running {
+		var none V
+		return none, unprepared()
+	}
 	value, err := build()
 	if err != nil {
 		return value, err
@@ -47,6 +51,10 @@ func Once[K comparable, V any](s Setup, key K, build func() (V, error)) (V, erro
 	}
 	s.Shared.values[key] = value
 	return value, nil
+}
+
+func unprepared() error {
+	return &UnsupportedError{Reason: "the nodes have started without a part that it needs", Remedy: "check --without, and chaosctl doctor"}
 }
 
 // WithWorkingDisk runs a function that uses the files of a node. Other faults do not make its Disk
@@ -120,6 +128,9 @@ func checkMountsArePrivate() error {
 // FilterProgram among the Programs of the Kind. Unless CheckSimulatedDisks passes, the disks are models, which cannot be filled.
 // They are models, too, for a reproducer that has failed only on those.
 func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, error) {
+	if s.Running {
+		return s.existingDisks(wanted)
+	}
 	create, err := s.diskMaker(ctx)
 	if err != nil {
 		return nil, err
@@ -149,6 +160,18 @@ func (s Setup) Disks(ctx context.Context, wanted func(node int) bool) ([]*Disk, 
 		disks[i] = s.Shared.disks[i]
 	}
 	return disks, err
+}
+
+// existingDisks creates none, because a new disk would not know what its node has synced.
+func (s Setup) existingDisks(wanted func(node int) bool) ([]*Disk, error) {
+	disks := make([]*Disk, len(s.Nodes))
+	for i := range disks {
+		disks[i] = s.Shared.disks[i]
+		if disks[i] == nil && wanted(i) {
+			return nil, unprepared()
+		}
+	}
+	return disks, nil
 }
 
 // diskMaker prefers the drive, which also sees io_uring and AIO. An executable that cannot filter calls gets a mount in any case.

@@ -34,6 +34,9 @@ type Kind struct {
 	// Weight and Tactics tell the search how often to draw the kind, and which targets it suits.
 	Weight  Weight
 	Tactics []Tactic
+	// Widest are the parameters of a Preparer that set up all that any others need, such as "node=all". Under chaosctl up, a fault is known
+	// only after the start of the nodes. So they are prepared for these parameters, or else for the defaults.
+	Widest []string
 
 	roles history.Roles    // of the system; see WithRoles
 	ports map[string][]int // of the system; see WithPorts

@@ -94,6 +94,11 @@ func mergeRanges(ranges []lab.PortRange) (merged []lab.PortRange) {
 // IsAll reports whether the set stands for all traffic.
 func (s PortSet) IsAll() bool { return len(s.ranges) == 0 }
 
+// Contains reports whether the set has a port.
+func (s PortSet) Contains(port int) bool {
+	return s.IsAll() || slices.ContainsFunc(s.ranges, func(r lab.PortRange) bool { return r.First <= port && port <= r.Last })
+}
+
 // String prints the set in the syntax of parameters.
 func (s PortSet) String() string {
 	var parts []string

@@ -84,6 +84,16 @@ func (p *Params) spared() (nodes uint64) {
 	return nodes
 }
 
+// callers returns the nodes that a fault hits only if it names them or all nodes, one bit each.
+func (p *Params) callers() (nodes uint64) {
+	for _, role := range p.roles {
+		if role.Caller {
+			nodes |= p.members(role.Name)
+		}
+	}
+	return nodes
+}
+
 // isFarEnd reports whether the next parameter with nodes only names the other end of the connections that a fault watches.
 func (p *Params) isFarEnd() bool {
 	return len(p.nodes) > 0 && slices.Contains(p.needs, lab.Connections)

@@ -46,7 +46,7 @@ func NodeParam(name, value, help string) Param {
 func (p *Params) Node(name string) NodeChoice {
 	text, words := p.Text(name), []string{anyNode, anyPeer, primary}
 	param, _ := p.spec.param(name) // Text has reported a missing one
-	choice := NodeChoice{name: text, role: p.members(text), spared: p.spared(), isDefault: text == param.Default}
+	choice := NodeChoice{name: text, role: p.members(text), spared: p.spared() | p.callers(), isDefault: text == param.Default}
 	p.rejectSpared(name, choice.role)
 	if number, ok := parseNode(text); ok {
 		choice = NodeChoice{number: number}
@@ -102,9 +102,9 @@ func (c NodeChoice) Select(t Target) (Node, error) {
 	case c.name == primary:
 		nodes[0] = t.Primary
 	case c.name == anyPeer:
-		nodes, err = t.RandomNodes(1, t.Primary)
+		nodes, err = t.RandomNodes(1, append(numbers(c.spared), t.Primary)...)
 	case c.name == anyNode:
-		nodes, err = t.RandomNodes(1)
+		nodes, err = t.RandomNodes(1, numbers(c.spared)...)
 	}
 	if err != nil {
 		return Node{}, err
@@ -139,6 +139,9 @@ func (p *Params) NodeSet(name string) NodeSet {
 		set.spared = 0
 	} else {
 		p.rejectSpared(name, set.nodes)
+	}
+	if set.nodes == 0 && set.text != all {
+		set.spared |= p.callers()
 	}
 	p.canonical[name], p.nodes = set.String(), append(p.nodes, nodeParam{name, nodeSets, set})
 	return set
@@ -220,7 +223,7 @@ func (s NodeSet) Select(t Target, excluded ...int) ([]int, error) {
 	case s.text == primary && s.nodes == 0:
 		return []int{t.Primary}, nil
 	case s.nodes == 0 && s.text != "":
-		nodes, err := t.RandomNodes(s.Size(len(t.Nodes)), excluded...)
+		nodes, err := t.RandomNodes(s.Size(len(t.Nodes)), slices.Concat(excluded, numbers(s.spared))...)
 		slices.Sort(nodes)
 		return nodes, err
 	}

@@ -81,6 +81,8 @@ type Setup struct {
 	Program, NextProgram string
 	// Cleanup adds a step that runs once all nodes have ended. The last step runs first.
 	Cleanup func(step func(context.Context) error)
+	// Running is set if the nodes run already, as under chaosctl up. Once and Disks then only return what exists: see Kind.Widest.
+	Running bool
 }
 
 // NodeSetup is a node that has not started yet.

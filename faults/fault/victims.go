@@ -23,7 +23,7 @@ func NodesParam(name, value, help string) Param {
 func (p *Params) Nodes(name string) Nodes {
 	switch text := p.Text(name); {
 	case text == majority && p.members(text) == 0:
-		set := NodeSet{text: majority, spared: p.spared()}
+		set := NodeSet{text: majority, spared: p.spared() | p.callers()}
 		p.nodes = append(p.nodes, nodeParam{name, nodeSets, set})
 		return Nodes{set: set}
 	case text == all || text == minority || strings.Contains(text, "+"):

@@ -18,6 +18,9 @@ type Role struct {
 	Optional bool   `json:"optional,omitempty"` // the other roles promise to serve without it
 	External bool   `json:"external,omitempty"` // it stands for a third party: only its links get faults, and it is not judged
 	Trusted  bool   `json:"trusted,omitempty"`  // the search tests its callers; it is judged like any other role
+
+	// Caller marks the external role of a user's own command. No random choice selects it, and no history has it.
+	Caller bool `json:"-"`
 }
 
 // IsTested reports whether the search aims at the files and functions of the role.

@@ -65,6 +65,7 @@ func Kind() fault.Kind {
 		}),
 		Weight:  fault.Intensive,
 		Tactics: tactics(),
+		Widest:  []string{"hold=0s"}, // it sees all changes and messages
 		New:     func(p *fault.Params) fault.Injector { return parse(p, state) },
 	}
 }

@@ -74,6 +74,7 @@ func filtering(name, summary string, o outcome) fault.Kind {
 			Needs:       fault.Needs{Lab: []lab.Capability{lab.LocalProcesses}, Kernel: "5.5"}, // SECCOMP_USER_NOTIF_FLAG_CONTINUE
 		},
 		Programs: []cluster.Program{fault.FilterProgram(), fault.DiskProgram()},
+		Widest:   o.widest(),
 		New: func(p *fault.Params) fault.Injector {
 			f := filtered{targetNodes: readTargetNodes(p), place: place.Read(p), duration: p.Duration("for"), proof: proof}
 			f.rule = o.readRule(p, f.place)

@@ -38,6 +38,7 @@ func PowerCut() fault.Kind {
 		},
 		Programs: []cluster.Program{fault.DiskProgram(), fault.FilterProgram()},
 		Variants: []string{"", "", "torn=true", "torn=appends"},
+		Widest:   []string{"node=all"},
 		Weight:   fault.Common,
 		Tactics: []fault.Tactic{
 			{Target: fault.OnSync},

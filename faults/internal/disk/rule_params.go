@@ -31,6 +31,17 @@ func (o outcome) calls() []string {
 
 func (o outcome) hasOperation() bool { return o.errno != syscall.ENOSPC }
 
+// widest returns Kind.Widest: one fault for the drive, and one for the calls. A filter sees syncs in any case. Neither fails a sync, because
+// that needs the slow proof of the kernel.
+func (o outcome) widest() []string {
+	calls := slices.DeleteFunc(o.calls(), func(call string) bool { return call == filecall.Sync })
+	ofCalls := "during=start,call=" + strings.Join(calls, "+")
+	if o.hasOperation() {
+		return []string{"operation=read", ofCalls}
+	}
+	return []string{"", ofCalls}
+}
+
 func (o outcome) params() []fault.Param {
 	numbers := fmt.Sprint("a number from 1 to ", maxOperations)
 	params := []fault.Param{targetNodesParam("any", "the node whose disk is affected")}

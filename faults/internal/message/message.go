@@ -155,7 +155,12 @@ func (disturbance) CheckNodes(nodes int) error {
 
 // Prepare leads the connections of each node through the proxy.
 func (d disturbance) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	d.interception, err = fault.Once(s, interceptionKey{d.ports.String()}, func() (interception, error) { return intercept(ctx, s, d.ports) })
+	ports, selected := proxy.SplitPorts(s, d.ports)
+	d.settings.Ports = selected
+	d.interception, err = fault.Once(s, interceptionKey{ports.String()}, func() (interception, error) { return intercept(ctx, s, ports) })
+	if !selected.IsAll() {
+		d.network = nil
+	}
 	return d, err
 }
 

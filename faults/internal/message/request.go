@@ -134,7 +134,9 @@ func (requestFault) OtherRequests() []map[string]string {
 
 // Prepare implements fault.Preparer.
 func (f requestFault) Prepare(ctx context.Context, s fault.Setup) (_ fault.Injector, err error) {
-	f.proxy, err = proxy.Of(ctx, s, f.scope.ports)
+	ports, selected := proxy.SplitPorts(s, f.scope.ports)
+	f.rule.Ports = selected
+	f.proxy, err = proxy.Of(ctx, s, ports)
 	return f, err
 }
 

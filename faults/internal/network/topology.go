@@ -77,6 +77,10 @@ func (o topology) shuffled(t fault.Target) ([]int, error) {
 		return nil, errors.New("the target has no source of random choices")
 	}
 	nodes, err := o.members.Select(t)
+	if o.members.String() == "all" { // a caller is no member of a majority
+		nodes = slices.DeleteFunc(nodes, func(node int) bool { return node < len(t.Configs) && t.Configs[node].Roles.Of(node).Caller })
+		err = o.CheckNodes(len(nodes))
+	}
 	t.Rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	return nodes, err
 }

@@ -44,14 +44,25 @@ func (u upgrade) Prepare(_ context.Context, s fault.Setup) (fault.Injector, erro
 	if s.NextProgram == "" {
 		return nil, errors.New(system.NextProgram.Lack())
 	}
+	var err error
+	u.commands, err = fault.Once(s, commandsKey{}, func() (*commands, error) { return watchCommands(s), nil })
+	return u, err
+}
+
+type commandsKey struct{}
+
+func watchCommands(s fault.Setup) *commands {
 	nodes := len(s.Nodes)
-	u.commands = &commands{
+	c := &commands{
 		program: s.Program, next: s.NextProgram, words: make([][]string, nodes), replaced: make([]replacement, nodes), started: make([]bool, nodes),
 	}
 	for i, n := range s.Nodes {
-		n.WrapCommand(func(cmd *exec.Cmd) error { u.commands.change(i, cmd); return nil })
+		n.WrapCommand(func(cmd *exec.Cmd) error {
+			c.change(i, cmd)
+			return nil
+		})
 	}
-	return u, nil
+	return c
 }
 
 func (c *commands) change(node int, cmd *exec.Cmd) {

@@ -43,6 +43,7 @@ type conn struct {
 
 	// Guarded by Proxy.mu:
 	server       *net.TCPConn // nil until it is connected
+	port         int          // of the server; 0 until leadsTo needs it
 	isReset      bool
 	droppedBy    *Fault        // drops all further answers, and resets the connection later; nil for none
 	answered     bool          // the server has sent something
@@ -177,7 +178,7 @@ func (c *conn) requestsEnded(lastRequest time.Time) {
 	if time.Since(lastRequest) < shortestTimeout {
 		return
 	}
-	for _, f := range c.proxy.faultsOn(c.link) {
+	for _, f := range c.proxy.faultsOn(c) {
 		isHeld := f.Kind == DelayRequests && lastRequest.After(f.began) && time.Since(lastRequest) < f.Delay
 		if isHeld || f.Kind == DropAcks && c.droppedBy == f {
 			f.callerGaveUp()
@@ -193,7 +194,7 @@ func (c *conn) clientReset() {
 	switch {
 	case c.server == nil:
 		c.reset()
-	case len(c.proxy.faultsOn(c.link)) == 0 && c.openHits.Load() == 0:
+	case len(c.proxy.faultsOn(c)) == 0 && c.openHits.Load() == 0:
 		_ = c.server.SetWriteDeadline(time.Now().Add(answerTimeout)) // the server may read nothing
 	}
 }
@@ -202,7 +203,7 @@ func (c *conn) deliverRequests(server *net.TCPConn) error {
 	for next := range c.requests {
 		c.proxy.mu.Lock()
 		c.proxy.messages[c.link]++
-		faults := c.proxy.faultsOn(c.link)
+		faults := c.proxy.faultsOn(c)
 		isDetached := c.isDetached
 		c.proxy.mu.Unlock()
 		if isDetached {
@@ -265,7 +266,7 @@ func (c *conn) dropsAnswer(size int) bool {
 		close(c.overtaken)
 		c.overtaken = nil
 	}
-	for _, f := range c.proxy.faultsOn(c.link) {
+	for _, f := range c.proxy.faultsOn(c) {
 		if c.droppedBy == nil && f.Kind == DropAcks {
 			c.droppedBy = f
 		}

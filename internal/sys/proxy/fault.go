@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/metrics/history"
 )
 
@@ -57,6 +58,7 @@ const (
 type Settings struct {
 	Kind     Kind
 	Links    map[Link]bool // the affected ones
+	Ports    fault.PortSet // see SplitPorts
 	Delay    time.Duration // of DelayRequests
 	Interval time.Duration // of ResetConnections
 	Failure  Failure       // of HTTPError
@@ -98,9 +100,9 @@ func (p *Proxy) Inject(s Settings) *Fault {
 	return f
 }
 
-// faultsOn returns the active faults of a link; mu is held.
-func (p *Proxy) faultsOn(l Link) []*Fault {
-	return slices.DeleteFunc(slices.Clone(p.faults), func(f *Fault) bool { return !f.Links[l] })
+// faultsOn returns the active faults of a connection; mu is held.
+func (p *Proxy) faultsOn(c *conn) []*Fault {
+	return slices.DeleteFunc(slices.Clone(p.faults), func(f *Fault) bool { return !f.Links[c.link] || !c.leadsTo(f.Ports) })
 }
 
 // Heal ends the fault. It returns when the fault holds no message any more, and every connection that has lost data is

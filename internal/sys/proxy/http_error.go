@@ -49,7 +49,7 @@ func (f Failure) response(r requestLine) []byte {
 // request during the fault. The lock of the proxy is held.
 func (f *Fault) resetUpgraded() {
 	for c := range f.proxy.conns {
-		if f.Links[c.link] && f.Failure.matches(c.upgrade) && !c.isReset {
+		if f.Links[c.link] && c.leadsTo(f.Ports) && f.Failure.matches(c.upgrade) && !c.isReset {
 			c.reset()
 			f.facts[ConnectionsReset]++
 		}

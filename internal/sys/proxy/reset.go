@@ -39,7 +39,7 @@ func (f *Fault) nextInterval() {
 // resetLink resets the connections of a link, except one, and returns their number; the lock of the proxy is held.
 func (f *Fault) resetLink(l Link, except *conn) (count int) {
 	for c := range f.proxy.conns {
-		if c.link == l && c != except && c.server != nil && !c.isReset && !c.isDetached {
+		if c.link == l && c.leadsTo(f.Ports) && c != except && c.server != nil && !c.isReset && !c.isDetached {
 			c.reset()
 			count++
 		}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/protocol"
 )
 
@@ -31,7 +32,8 @@ func (o Outcome) isAtResponse() bool {
 // Rule gives the requests with one name an outcome. All other requests pass, unless they share a connection with one of those.
 type Rule struct {
 	Links     map[Link]bool
-	Request   string // a pattern for protocol.Matches
+	Ports     fault.PortSet // see SplitPorts
+	Request   string        // a pattern for protocol.Matches
 	Outcome   Outcome
 	Nth       int  // it hits every nth matching request; 0 counts as 1
 	Count     int  // of hits; 0 for no limit
@@ -92,7 +94,7 @@ func (r *ActiveRule) resetEstablished() {
 	matches := func(name string) bool { return protocol.Matches(r.rule.Request, name) }
 	for c := range r.proxy.conns {
 		isUndisturbed := !c.isReset && !c.isDetached && c.openHits.Load() == 0
-		if r.rule.Links[c.link] && isUndisturbed && slices.ContainsFunc(c.handshake, matches) {
+		if r.rule.Links[c.link] && c.leadsTo(r.rule.Ports) && isUndisturbed && slices.ContainsFunc(c.handshake, matches) {
 			c.reset()
 			r.result.Reconnects++
 			r.result.addLink(c.link)
@@ -119,7 +121,7 @@ func (r *ActiveRule) checkIdle() {
 func (r *ActiveRule) selects(c *conn, q request, isAtResponse bool) bool {
 	rule := r.rule
 	switch {
-	case !rule.Links[c.link], rule.Outcome.isAtResponse() != isAtResponse, r.isUsedUp():
+	case !rule.Links[c.link], !c.leadsTo(rule.Ports), rule.Outcome.isAtResponse() != isAtResponse, r.isUsedUp():
 		return false
 	case rule.Status != 0 && (q.Protocol != protocol.HTTP || c.isStream && c.upgrade.method == ""): // HTTP/2 is a stream
 		return false
