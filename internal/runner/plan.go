@@ -109,18 +109,13 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 	r := &cycle.Runner{
 		Settings: p.With(s.Options), Campaign: p.ID, Schedule: s, Log: p.Service.Log, Checkers: check.All(),
 		RequestTimeout: p.Service.Defaults.RequestTimeout, ReadTimeout: p.Service.ReadTimeout,
-		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn, NextProgram: p.NextBinary,
+		Roles: p.Service.Roles, Reuse: p.Reuse, Replayed: p.Replayed, Drawn: p.Drawn,
 		Traits: p.Service.Traits(), Unstated: p.Service.Unstated,
 		Checkout: p.checkout(), OtherWorkloads: p.Service.OtherWorkloads,
 		Place: p.Place,
 	}
 	r.Settings.Isolation = cmp.Or(r.Settings.Isolation, p.Service.Isolation)
-	if info, err := os.Stat(p.Binary); err == nil && !info.IsDir() { // a described service need not name its program
-		r.Program = p.Binary
-	}
-	if p.Upgrade.To != "" {
-		r.Program, r.NextProgram = p.ImageFolders()[p.Upgrade.From], p.ImageFolders()[p.Upgrade.To]
-	}
+	r.Program, r.NextProgram = ProgramsOf(p.Campaign)
 	if l := p.Place; l.Sandboxed || l.Machines+l.Attached > 0 || l.Can(lab.LocalProcesses) {
 		r.WatchStalls = usage.WatchStalls
 	}
@@ -131,6 +126,17 @@ func (p *Plan) runner(s schedule.Schedule) *cycle.Runner {
 		}
 	}
 	return r
+}
+
+// ProgramsOf returns the programs of a campaign for fault.Setup.
+func ProgramsOf(c Campaign) (program, next string) {
+	if c.Upgrade.To != "" {
+		return c.ImageFolders()[c.Upgrade.From], c.ImageFolders()[c.Upgrade.To]
+	}
+	if info, err := os.Stat(c.Binary); err != nil || info.IsDir() { // a described service need not name its program
+		return "", c.NextBinary
+	}
+	return c.Binary, c.NextBinary
 }
 
 // open returns an adapter for the cycles of a schedule.

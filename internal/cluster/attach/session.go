@@ -14,7 +14,7 @@ import (
 // Session is a service with its lab and its clients, outside a campaign.
 type Session struct {
 	Lab     lab.Lab
-	Cluster lab.Cluster // not started
+	Cluster lab.Cluster // nil before Adopt
 	Configs []cluster.NodeConfig
 
 	closers []func(context.Context) error
@@ -22,19 +22,19 @@ type Session struct {
 
 // Open opens the lab of a service and connects its clients. The quorum is that of cluster.NodeConfig.
 func Open(ctx context.Context, place lab.Kind, server Server, quorum int) (*Session, error) {
-	s, err := connect(ctx, place, server, quorum, claim.Holder())
-	if err != nil {
-		return nil, err
-	}
-	if err := s.addCluster(server); err != nil {
-		return nil, errors.Join(err, s.Close(ctx))
-	}
-	return s, nil
+	return connect(ctx, place, server, quorum, claim.Holder())
 }
 
-func (s *Session) addCluster(server Server) (err error) {
-	if s.Cluster, err = s.Lab.NewCluster(Adapter(server), s.Configs, ""); err == nil {
-		s.closers = append(s.closers, s.Cluster.Close)
+// Adopt gives the session its cluster, which it then closes.
+func (s *Session) Adopt(c lab.Cluster) {
+	s.Cluster = c
+	s.closers = append(s.closers, c.Close)
+}
+
+func (s *Session) addCluster(server Server) error {
+	c, err := s.Lab.NewCluster(Adapter(server), s.Configs, "")
+	if err == nil {
+		s.Adopt(c)
 	}
 	return err
 }

@@ -45,7 +45,7 @@ func Kind() lab.Kind {
 			if err != nil {
 				return nil, errors.Join(err, built.Close())
 			}
-			return sandboxLab{built, tmp}, nil
+			return sandboxLab{network: built, tmp: tmp}, nil
 		},
 	}
 }
@@ -80,6 +80,8 @@ func New(built *sandbox.Network) lab.Lab { return sandboxLab{network: built} }
 type sandboxLab struct {
 	network *sandbox.Network
 	tmp     *privatetmp.Dir // nil if the clusters use the /tmp of the host
+
+	hasCaller bool // see CallerHost
 }
 
 func (l sandboxLab) Address(node int) string { return l.network.Address(node) }
@@ -101,10 +103,11 @@ func (l sandboxLab) NewCluster(server cluster.Server, configs []cluster.NodeConf
 	if named, ok := server.(aliased); ok {
 		aliases = named.Aliases()
 	}
+	machine, aliases := l.placeUnits(len(configs), aliases)
 	if err := l.network.Grow(len(aliases)); err != nil {
 		return nil, err
 	}
-	runtime := NewRuntime(l.network, max(len(configs), len(aliases)))
+	runtime := NewRuntime(machine, max(len(configs), len(aliases)))
 	runtime.silencer = l.network.Traffic().Silencer()
 	nodes, err := cluster.NewFor(server, runtime, configs, cluster.Options{LogDir: logDir})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/runner/schedule"
 )
 
@@ -43,17 +44,13 @@ func (r *faultRunner) prepare(ctx context.Context) error {
 		}
 		r.prepared[s.String()] = rounds
 	}
-	for _, isFirst := range []bool{true, false} { // an upgrade must see the command of a node before other faults wrap it
-		for _, f := range all {
-			if isUpgrade(f.Fault) != isFirst {
-				continue
-			}
-			prepared, err := r.nodes.harness.Prepare(ctx, f.Fault)
-			if err != nil {
-				return err
-			}
-			f.Fault = prepared
+	slices.SortStableFunc(all, func(a, b *scheduledFault) int { return injection.PreparationOrder(a.Fault, b.Fault) })
+	for _, f := range all {
+		prepared, err := r.nodes.harness.Prepare(ctx, f.Fault)
+		if err != nil {
+			return err
 		}
+		f.Fault = prepared
 	}
 	return nil
 }

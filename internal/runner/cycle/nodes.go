@@ -60,21 +60,21 @@ func (s *nodeSet) exists() bool { return s.cluster != nil }
 
 // create makes the nodes and their harness, and starts nothing. The cleanup must last as long as the cluster.
 func (s *nodeSet) create(configs []cluster.NodeConfig, cleanup *cleanupStack) error {
-	created, err := s.plan.lab.NewCluster(s.plan.server, configs, s.plan.dir())
+	harness, err := injection.Build(injection.Blueprint{
+		Lab: s.plan.lab, Server: s.plan.server, Configs: configs, LogDir: s.plan.dir(),
+		Program: s.plan.program, NextProgram: s.plan.nextProgram, Control: s.plan.control, PrefersModel: s.plan.disk == history.ModelDisk,
+	})
 	if err != nil {
 		return err
 	}
-	s.cluster = created
+	cleanup.push(harness.Release)
+	s.harness = harness
+	s.cluster = harness.Cluster
 	if s.beforeStart != nil {
 		for _, n := range s.all() {
 			n.WrapCommand(s.beforeStart)
 		}
 	}
-	s.harness = injection.New(s.plan.lab, created, s.plan.server, cleanup.push)
-	s.harness.Hooks.Control = s.plan.control
-	s.harness.Hooks.PrefersModel = s.plan.disk == history.ModelDisk
-	s.harness.Program = s.plan.program
-	s.harness.NextProgram = s.plan.nextProgram
 	return nil
 }
 

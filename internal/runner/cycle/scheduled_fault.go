@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/schedule"
 )
@@ -50,6 +49,3 @@ func scheduleFaults(s schedule.Schedule) [][]scheduledFault {
 	}
 	return rounds
 }
-
-// isUpgrade reports whether a fault replaces the program of nodes.
-func isUpgrade(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.System, system.NextProgram) }

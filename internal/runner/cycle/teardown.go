@@ -9,6 +9,7 @@ import (
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
 	"chaosctl/internal/metrics/growth"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/keepdata"
 	"chaosctl/metrics"
@@ -98,7 +99,7 @@ func (c *cycle) isReusable() bool {
 	if c.plan.reuse < 2 || !c.nodes.wasReady || c.rec.hasProblem() || len(metrics.LastingRefusals(&c.rec.history)) > 0 {
 		return false
 	}
-	if slices.ContainsFunc(c.plan.schedule.Faults(), isUpgrade) { // the next cycle needs the first program again
+	if slices.ContainsFunc(c.plan.schedule.Faults(), injection.IsUpgrade) { // the next cycle needs the first program again
 		return false
 	}
 	for i, n := range c.nodes.all() {

@@ -18,25 +18,21 @@ import (
 	"chaosctl/faults/fault"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
-	"chaosctl/internal/sys/proxy"
 	"chaosctl/metrics/history"
 )
 
-// Harness injects the faults of one cycle. Inject and Caused are safe for concurrent use.
+// Harness injects the faults of one cluster. Inject and Caused are safe for concurrent use.
 type Harness struct {
-	Program, NextProgram string // as in fault.Setup; set them before Prepare
+	Cluster lab.Cluster
+	Hooks   *callhook.Cluster // on the calls of the nodes, which faults share with the profile
 
-	Hooks *callhook.Cluster // on the calls of the nodes, which faults share with the profile
-
-	lab     lab.Lab
-	cluster lab.Cluster
-	server  cluster.Server
-	cleanup func(step func(context.Context) error)
-	shared  fault.Shared
-	closed  chan struct{}
-	close   func()
+	blueprint Blueprint
+	shared    fault.Shared
+	closed    chan struct{}
+	close     func()
 
 	mu       sync.Mutex // guards the fields below
+	cleanups []func(context.Context) error
 	open     []*witness // of the faults that may still have something in place
 	kills    map[int][]cluster.Exit
 	limited  []limitedRun
@@ -55,41 +51,9 @@ type Moment struct {
 	ReadyTimeout time.Duration                                  // for a node that the fault starts; 0 selects the default
 }
 
-// New returns a harness for a cluster. The function cleanup adds a step that runs once all nodes have ended.
-func New(l lab.Lab, c lab.Cluster, server cluster.Server, cleanup func(step func(context.Context) error)) *Harness {
-	h := &Harness{lab: l, cluster: c, server: server, cleanup: cleanup, closed: make(chan struct{}), kills: map[int][]cluster.Exit{}}
-	h.close = sync.OnceFunc(func() { close(h.closed) })
-	h.Hooks, _ = fault.Once(fault.Setup{Shared: &h.shared}, callhook.Key{}, callhook.Builder(cleanup)) // it cannot fail
-	cleanup(h.undo)
-	return h
-}
-
-// Prepare sets up the cluster for a fault before its nodes start, and returns the fault for this cluster.
-func (h *Harness) Prepare(ctx context.Context, f fault.Fault) (fault.Fault, error) {
-	setup := h.setup()
-	prepared, err := guard(ctx, "Prepare", func() (fault.Fault, error) { return f.Prepare(ctx, setup) })
-	if err != nil {
-		return fault.Fault{}, fmt.Errorf("prepare %v: %w", f, err)
-	}
-	return prepared, nil
-}
-
-func (h *Harness) setup() fault.Setup {
-	setup := fault.Setup{Network: h.lab.Network(), Cleanup: h.cleanup, Shared: &h.shared, Program: h.Program, NextProgram: h.NextProgram}
-	for _, n := range h.cluster.Nodes() {
-		setup.Nodes = append(setup.Nodes, fault.NodeSetup{Dir: n.Config().Dir, WrapCommand: n.WrapCommand})
-	}
-	return setup
-}
-
-// Proxy returns the proxy between the nodes, which faults share with the profile. The first call must precede their start.
-func (h *Harness) Proxy(ctx context.Context) (*proxy.Proxy, error) {
-	return proxy.Of(ctx, h.setup(), fault.PortSet{})
-}
-
 // SyncDisks makes all files of the nodes survive a power cut.
 func (h *Harness) SyncDisks() {
-	for node := range h.cluster.Nodes() {
+	for node := range h.Cluster.Nodes() {
 		h.shared.SyncDisk(node)
 	}
 }
@@ -128,6 +92,15 @@ func (h *Harness) witnesses() []*witness {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.open)
+}
+
+// unfinished returns the faults that may have something in place.
+func (h *Harness) unfinished() []*witness {
+	return slices.DeleteFunc(h.witnesses(), func(w *witness) bool {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return w.finished
+	})
 }
 
 // release forgets a fault that has left nothing behind.

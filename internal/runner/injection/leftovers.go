@@ -118,15 +118,6 @@ func (w *witness) awaitNothingLeft(ctx context.Context) *fault.UnhealedError {
 	}
 }
 
-// unfinished returns the faults that may have something in place.
-func (h *Harness) unfinished() []*witness {
-	return slices.DeleteFunc(h.witnesses(), func(w *witness) bool {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		return w.finished
-	})
-}
-
 // leftStopped returns the stopped nodes for which this fault answers. While other faults are active, those are the nodes that
 // only this one has stopped through its target. The last fault that ends answers for all.
 func (w *witness) leftStopped() []int {

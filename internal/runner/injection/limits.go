@@ -135,7 +135,7 @@ func (h *Harness) addLimited(r limitedRun) {
 
 // CausedOutOfMemory reports whether a node ran out of memory at the limit of a fault, and not because the host has none left.
 func (h *Harness) CausedOutOfMemory(node int, e cluster.Exit) bool {
-	exits := h.cluster.Nodes()[node].Exits()
+	exits := h.Cluster.Nodes()[node].Exits()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.ContainsFunc(h.limited, func(r limitedRun) bool {

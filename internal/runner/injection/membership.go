@@ -22,7 +22,7 @@ func MustJoin(n lab.Node) bool {
 
 // replacer returns Target.Replace.
 func (w *witness) replacer() func(context.Context, int) error {
-	m, hasMembers := w.harness.server.(cluster.Membership)
+	m, hasMembers := w.harness.blueprint.Server.(cluster.Membership)
 	if _, ok := w.nodes[0].member.(replaceable); !ok || !hasMembers {
 		return nil
 	}

@@ -57,7 +57,7 @@ func (w *witness) probe(ctx context.Context, links map[lab.Link]bool) map[lab.Li
 	results := map[lab.Link]bool{}
 	for l := range links {
 		probes.Go(func() {
-			reaches, err := w.harness.lab.Reaches(ctx, l)
+			reaches, err := w.harness.blueprint.Lab.Reaches(ctx, l)
 			mu.Lock()
 			defer mu.Unlock()
 			results[l] = reaches || err != nil

@@ -76,7 +76,7 @@ type signals struct {
 // newWitness reads nothing from the nodes, because a fault must hit the moment that was drawn for it.
 func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 	w := &witness{harness: h, fault: f, moment: m, started: m.Elapsed(), startedAt: time.Now(), impairments: map[*impairment]bool{}}
-	for i, member := range h.cluster.Nodes() {
+	for i, member := range h.members(SeesCaller(f)) {
 		process := member.Process()
 		w.nodes = append(w.nodes, &node{
 			member: member, witness: w, dir: member.Config().Dir,
@@ -95,14 +95,14 @@ func (h *Harness) newWitness(f fault.Fault, m Moment) *witness {
 func (w *witness) inject(ctx context.Context) (fault.Injection, error) {
 	defer w.vacancies.end()
 	m := w.moment
-	t := fault.Target{Primary: m.Primary, Requests: m.Requests, Rand: m.Rand, Elapsed: m.Elapsed, Server: w.harness.server, Run: w.run}
+	t := fault.Target{Primary: m.Primary, Requests: m.Requests, Rand: m.Rand, Elapsed: m.Elapsed, Server: w.harness.blueprint.Server, Run: w.run}
 	if _, ok := w.nodes[0].member.(lab.Guarded); ok {
 		t.Guard = w.guard
 	}
 	t.Start, t.Pacer = w.start, m.Pacer
 	t.Replace = w.replacer()
 	t.Choose = m.Choose
-	if inner := w.harness.lab.Network(); inner != nil {
+	if inner := w.harness.blueprint.Lab.Network(); inner != nil {
 		t.Network = network{Network: inner, witness: w}
 	}
 	for _, n := range w.nodes {

@@ -3,7 +3,6 @@ package injection_test
 import (
 	"context"
 	"math/rand/v2"
-	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -26,7 +25,6 @@ type world struct {
 	harness *injection.Harness
 	start   time.Time
 	lab     *fakelab.Lab
-	steps   []func(context.Context) error
 }
 
 func newWorld(t *testing.T) *world {
@@ -36,25 +34,22 @@ func newWorld(t *testing.T) *world {
 	for i := range 3 {
 		configs = append(configs, cluster.NodeConfig{Index: i, Dir: t.TempDir(), Quorum: 2})
 	}
-	members, err := w.lab.NewCluster(nil, configs, "")
+	var err error
+	w.harness, err = injection.Build(injection.Blueprint{Lab: w.lab, Configs: configs})
 	if err == nil {
-		err = members.Start(t.Context())
+		err = w.harness.Cluster.Start(t.Context())
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.harness = injection.New(w.lab, members, nil, func(step func(context.Context) error) { w.steps = append(w.steps, step) })
 	t.Cleanup(w.cleanup)
 	return w
 }
 
 func (w *world) cleanup() {
-	for _, step := range slices.Backward(w.steps) {
-		if err := step(context.Background()); err != nil {
-			w.t.Error(err)
-		}
+	if err := w.harness.Release(context.Background()); err != nil {
+		w.t.Error(err)
 	}
-	w.steps = nil
 }
 
 func (w *world) inject(ctx context.Context, f fault.Fault) (fault.Injection, error) {

@@ -70,6 +70,12 @@ func Parts(text string) []string {
 	return append([]string{part}, Parts(rest)...)
 }
 
+// StatesDuration reports whether a text has the parameter for, and does not leave it to its default.
+func StatesDuration(text string) bool {
+	unquoted := regexp.MustCompile(`"(\\.|[^"\\])*"`).ReplaceAllString(text, "")
+	return regexp.MustCompile(`[(,]\s*for\s*=`).MatchString(unquoted)
+}
+
 // Parse parses a schedule of faults of the kinds. Its errors are those of fault.Parse and *fault.ScheduleError.
 func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 	s := Schedule{Text: text, Rounds: []Round{{}}}

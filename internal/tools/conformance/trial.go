@@ -127,13 +127,16 @@ func (t *trial) start(ctx context.Context) error {
 		}
 		t.push(func(context.Context) error { return disconnect() })
 	}
-	if t.nodes, err = t.lab.NewCluster(t.server, t.configs, dir); err != nil {
+	t.harness, err = injection.Build(injection.Blueprint{
+		Lab: t.lab, Server: t.server, Configs: t.configs, LogDir: dir, Program: t.program, NextProgram: t.next,
+	})
+	if err != nil {
 		return err
 	}
-	t.harness = injection.New(t.lab, t.nodes, t.server, t.push)
-	t.harness.Program, t.harness.NextProgram = t.program, t.next
+	t.push(t.harness.Close)
+	t.nodes = t.harness.Cluster
 	prepared, err := t.harness.Prepare(ctx, t.fault)
-	if t.push(t.nodes.Close); err != nil {
+	if err != nil {
 		return err
 	}
 	t.spy = &spy{fault: prepared}

@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -30,22 +29,17 @@ const probeDir = "/run/chaosctl-probe"
 
 // injectIntoIdle injects a fault into idle processes, heals it and returns the evidence.
 func injectIntoIdle(ctx context.Context, f fault.Fault, l lab.Lab, size int, dir string) (w history.FaultWindow, err error) {
-	var cleanup []func(context.Context) error
-	defer func() {
-		for _, step := range slices.Backward(cleanup) {
-			err = errors.Join(err, step(context.WithoutCancel(ctx)))
-		}
-	}()
-	nodes, err := l.NewCluster(IdleFor(f), cycle.NodeConfigs(l, cycle.Settings{Nodes: size, Quorum: cycle.Majority(size)}, dir), "")
+	configs := cycle.NodeConfigs(l, cycle.Settings{Nodes: size, Quorum: cycle.Majority(size)}, dir)
+	harness, err := injection.Build(injection.Blueprint{Lab: l, Server: IdleFor(f), Configs: configs, NextProgram: NextIdleProgram()})
 	if err != nil {
 		return w, err
 	}
-	harness := injection.New(l, nodes, IdleSystem{}, func(step func(context.Context) error) { cleanup = append(cleanup, step) })
-	harness.NextProgram = NextIdleProgram()
+	defer func() { err = errors.Join(err, harness.Close(context.WithoutCancel(ctx))) }()
 	f, err = harness.Prepare(ctx, f)
-	if cleanup = append(cleanup, nodes.Close); err != nil {
+	if err != nil {
 		return w, err
 	}
+	nodes := harness.Cluster
 	if err := nodes.Start(ctx); err != nil { // Run limits the whole probe
 		return w, err
 	}

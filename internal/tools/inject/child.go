@@ -54,11 +54,16 @@ func Serve(extend func(runner.Campaign) (runner.Registry, error)) cluster.Progra
 		if err != nil {
 			return err
 		}
+		harness, err := injection.Build(injection.Blueprint{Lab: session.Lab, Server: attach.Adapter(p.Server), Configs: session.Configs})
+		if err != nil {
+			return errors.Join(err, session.Close(ctx))
+		}
+		session.Adopt(harness.Cluster)
 		session.Configs = slices.Clone(session.Configs) // its client reads them
 		for i := range session.Configs {
 			session.Configs[i].Roles = p.service.Roles
 		}
-		h := &holder{Plan: p, Session: session, limit: t.Limit, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
+		h := &holder{Plan: p, Session: session, harness: harness, limit: t.Limit, emit: func(e event.Event) { _ = parent.Emit(e) }} // the task returns the error
 		err = errors.Join(h.run(ctx, t.EndsAfterSteps && p.HasSteps()), session.Close(ctx))
 		if err = cmp.Or(h.lost(), err); err != nil { // a lost host explains the rest, and heals itself
 			h.emit(event.Event{Type: event.ShardStopped, StopReason: stopReason(err)})
@@ -81,14 +86,14 @@ func stopReason(err error) *event.StopReason {
 type holder struct {
 	*Plan
 	*attach.Session
-	emit   func(event.Event)
-	limit  time.Duration // 0 for none
-	expire func()        // ends the faults
+	harness *injection.Harness
+	emit    func(event.Event)
+	limit   time.Duration // 0 for none
+	expire  func()        // ends the faults
 
-	began    time.Time // the times of fault windows count from it
-	monitor  *attach.Monitor
-	active   []fault.Injection
-	cleanups []func(context.Context) error
+	began   time.Time // the times of fault windows count from it
+	monitor *attach.Monitor
+	active  []fault.Injection
 }
 
 // run holds the faults until ctx ends, the lease lapses, or the service has been unhealthy for too long.
@@ -159,7 +164,6 @@ func (h *holder) announce(ctx context.Context, w history.FaultWindow, isLast boo
 }
 
 func (h *holder) inject(ctx context.Context) error {
-	harness := injection.New(h.Lab, h.Cluster, attach.Adapter(h.Server), func(step func(context.Context) error) { h.cleanups = append(h.cleanups, step) })
 	h.began = time.Now()
 	moment := injection.Moment{
 		Rand: rand.New(rand.NewPCG(uint64(h.campaign.Seed), 0)), Elapsed: func() time.Duration { return time.Since(h.began) },
@@ -178,7 +182,7 @@ func (h *holder) inject(ctx context.Context) error {
 				moment.Primary = h.service.Roles.Serving(len(h.Configs))[0]
 			}
 		}
-		prepared, err := harness.Prepare(ctx, f)
+		prepared, err := h.harness.Prepare(ctx, f)
 		if err != nil {
 			return err
 		}
@@ -186,7 +190,7 @@ func (h *holder) inject(ctx context.Context) error {
 			if f.Spec.Steps {
 				h.announce(ctx, history.FaultWindow{Fault: f.String()}, true)
 			}
-			return harness.Inject(ctx, prepared, moment)
+			return h.harness.Inject(ctx, prepared, moment)
 		})
 		if err != nil {
 			return err
@@ -205,10 +209,7 @@ func (h *holder) heal(ctx context.Context) (err error) {
 			err = errors.Join(err, active.Heal(ctx))
 		}
 	}
-	for _, step := range slices.Backward(h.cleanups) {
-		err = errors.Join(err, step(ctx))
-	}
-	err = errors.Join(err, h.Cluster.Close(ctx))
+	err = errors.Join(err, h.harness.Release(ctx), h.Cluster.Close(ctx)) // Close starts the nodes of an existing service
 	for _, active := range h.active {
 		window := active.Window()
 		h.noteSupervisors(&window)

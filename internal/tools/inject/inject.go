@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
@@ -41,7 +40,7 @@ func New(r runner.Registry, c runner.Campaign) (p *Plan, err error) {
 		return nil, err
 	}
 	if p.place.IsDisposable() {
-		return nil, &runner.FieldError{Field: "system", Problem: p.service.Name + " is not an existing service: give a description with attach, or use chaosctl run"}
+		return nil, &runner.FieldError{Field: "system", Problem: p.service.Name + " is not an existing service: give a description with attach, or use chaosctl run or chaosctl up"}
 	}
 	if p.schedule, err = schedule.Parse(r.FaultsFor(p.service), c.Faults[0]); err != nil {
 		return nil, err
@@ -83,7 +82,7 @@ func (p *Plan) HasSteps() bool {
 
 // Duration returns the time that the user has given with the parameter for, or 0. Defaults suit cycles, and are too short to watch.
 func (p *Plan) Duration() time.Duration {
-	if regexp.MustCompile(`[(,]\s*for\s*=`).MatchString(p.schedule.Text) {
+	if schedule.StatesDuration(p.schedule.Text) {
 		return p.schedule.LongestFault()
 	}
 	return 0
