@@ -25,7 +25,7 @@ func complete(d *Definition, m *mistakes) {
 	completeTrust(d)
 	hasKeys := cmp.Or(d.Write, d.Read, d.ReadAll, d.Delete) != nil
 	hasOtherLoad := d.isApplication() || d.Queue != nil || d.Lock != nil
-	needsNoKeys := d.hasOnlyNodes() || hasOtherLoad && !hasKeys
+	needsNoKeys := d.needsNoWorkload || d.hasOnlyNodes() || hasOtherLoad && !hasKeys
 	check(d.Write != nil || d.Client != nil || needsNoKeys, "write", "it is missing: it says how a client writes a key")
 	check(d.readsKeys() || d.ReadAll != nil || d.Watch != nil || needsNoKeys, "read", "read and read_all are missing: one of them is needed to find lost writes")
 	check(d.Tmp == "" || d.Tmp == privatetmp.Private || d.Tmp == privatetmp.Host, "tmp", "%q must be private or host", d.Tmp)

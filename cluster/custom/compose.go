@@ -39,6 +39,8 @@ func (c *composeSection) isJob(service string) bool {
 type Inputs struct {
 	Set      map[string]string // values of vars, and of the file's variables
 	Services string            // from Definition.Services; the files are then not read
+
+	NeedsNoWorkload bool // the user brings the tests
 }
 
 // loadCompose turns the services into roles. It reports whether that worked, or was not needed.

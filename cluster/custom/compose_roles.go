@@ -21,6 +21,9 @@ func addServices(d *Definition, m *mistakes) {
 	c := d.Compose
 	d.Name = cmp.Or(d.Name, c.project.Name)
 	checkServiceNames(d, m)
+	if d.needsNoWorkload {
+		guessServices(d, m)
+	}
 	services := slices.DeleteFunc(slices.Clone(c.project.Services), func(s compose.Service) bool { return c.isJob(s.Name) })
 	isOneStore := !slices.ContainsFunc(services, func(s compose.Service) bool { return family(s) != family(services[0]) })
 	stated := slices.Collect(maps.Values(d.Roles))
@@ -33,7 +36,7 @@ func addServices(d *Definition, m *mistakes) {
 		r.Serves = cmp.Or(r.Serves, &allServe)
 		r.HoldsData = cmp.Or(r.HoldsData, new(allHold && !r.Optional))
 		r.order = i
-		c.fill(m, r, s)
+		c.fill(m, r, s, *r.Serves && !d.needsNoWorkload)
 		roles[s.Name], nodes, serves, holds = r, nodes+s.Replicas, serves || *r.Serves, holds || *r.HoldsData
 	}
 	d.Roles = roles
@@ -79,14 +82,14 @@ func family(s compose.Service) string {
 	return s.Image + " " + regexp.MustCompile(`[-_.]?\d+$|(^|[-_.])[a-z]$`).ReplaceAllString(s.Name, "")
 }
 
-func (c *composeSection) fill(m *mistakes, r *role, s compose.Service) {
+func (c *composeSection) fill(m *mistakes, r *role, s compose.Service, needsPort bool) {
 	r.Count = &s.Replicas
 	r.Image = cmp.Or(r.Image, strings.ReplaceAll(s.Image, "{{", `{{"{{"}}`))
 	switch _, isGiven := m.positions["roles."+s.Name+".port"]; {
-	case isGiven:
+	case isGiven, r.Port != 0:
 	case len(s.Ports) > 0:
 		r.Port = s.Ports[0]
-	case *r.Serves:
+	case needsPort:
 		m.add("roles."+s.Name+".port", "it is missing: the service has neither ports nor expose, so give the port that clients connect to")
 	default:
 		r.hasNoPort, r.awaitsExposedPort = true, *r.HoldsData // a worker may share the image of a server

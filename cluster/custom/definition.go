@@ -75,6 +75,8 @@ type Definition struct {
 	imageFolders map[string]string // by the names of the images
 	text         string            // of the file
 	namesFolder  bool              // a template uses .Folder, so containers see it
+
+	needsNoWorkload bool // as in Inputs
 }
 
 // Node says how to start a node.

@@ -36,7 +36,7 @@ func checkWithoutPort(d *Definition, m *mistakes, path string, n *Node) {
 		return
 	case d.Attach != nil:
 		m.add(path+".port", "each node under attach needs a port: give a number")
-	case r == nil || isTrue(r.Serves):
+	case (r == nil || isTrue(r.Serves)) && !d.needsNoWorkload:
 		m.add(path+".port", "none is for a role with serves: false; give the port that clients connect to")
 	}
 	m.forbid(path+".form_cluster", "it waits for the port of the role, which has none: use setup")

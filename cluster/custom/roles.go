@@ -90,6 +90,9 @@ func completeRoles(d *Definition, m *mistakes) {
 			Optional: r.Optional, External: r.External,
 		})
 	}
+	if d.needsNoWorkload {
+		fillDuties(d.roles)
+	}
 	checkDependencies(d, m)
 	if _, isGiven := m.positions["node"]; isGiven {
 		m.add("node", "the roles describe all nodes: move its keys into a role")

@@ -20,7 +20,7 @@ func Kind(synchronous bool) system.Kind {
 	k := system.Kind{
 		Name: "postgres-sync", Summary: "PostgreSQL with synchronous streaming replication", Program: "postgres", Package: "postgresql",
 		Binding: func(int) (system.Binding, error) {
-			return system.Binding{}, errors.New("its nodes let every user of this host in as a superuser, without a password")
+			return system.Binding{Port: 5432}, errors.New("its nodes let every user of this host in as a superuser, without a password")
 		},
 		Defaults: system.Defaults{
 			// Each connection has a process of its own, so more clients need more memory.
