@@ -53,7 +53,7 @@ deps: ## install missing Debian packages as root, otherwise list them
 	@missing=""; \
 	for program in $(NEEDS); do \
 		if [ $$program = python3-venv ]; then python3 -c 'import ensurepip' 2>/dev/null && continue; fi; \
-		if [ $$program = python3-psycopg2 ]; then /usr/bin/python3 -c 'import psycopg2' 2>/dev/null && continue; fi; \
+		if [[ $$program = python3-* && $$program != python3-venv ]]; then /usr/bin/python3 -c "import $${program#python3-}" 2>/dev/null && continue; fi; \
 		PATH="$$PATH:/usr/sbin:/sbin:$(POSTGRES_BIN)" type -P "$$program" >/dev/null || missing="$$missing $$program"; \
 	done; \
 	packages="$$(sed 's/ gcc/ gcc libc6-dev/; s/ etcd/ etcd-server/; s/ sshd/ openssh-server/; s/ ip\b/ iproute2/; s/ pgrep/ procps/; s/ newuidmap/ uidmap/; s/ nft/ nftables/; s/ initdb/ postgresql/; s/ mariadbd/ mariadb-server/; s/ systemd-analyze/ systemd/; s/ linux.uml/ user-mode-linux/; s/ mke2fs/ e2fsprogs/' <<<"$$missing")"; \
@@ -185,7 +185,7 @@ STAGES := --no-print-directory --keep-going --jobs 1
 test test-unit test-smoke: NEEDS += ip pgrep python3 curl mke2fs
 test-race-core: NEEDS += ip pgrep python3 curl mke2fs gcc
 test-e2e test-integration test-release test-releases test-race test-sweeps: NEEDS += \
-	nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 strace mke2fs \
+	nft sshd sudo ip pgrep gcc python3 python3-venv python3-psycopg2 python3-psycopg python3-pytest python3-redis strace mke2fs \
 	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium newuidmap \
 	$(call missing_packages,grpc)
 
@@ -312,6 +312,11 @@ $(TOOLS)/commands/installed: | deps
 test-commands: NEEDS += python3 python3-venv npm perl sqlite3 strace
 test-commands: deps build $(TOOLS)/commands/installed ## sweep the crash points of twelve real tools, and confirm four failures with strace
 	@PATH="$$PATH:$$(go env GOROOT)/bin" test/commands/real-tools bin/chaosctl $(TOOLS)/commands
+
+.PHONY: test-junit
+test-junit: NEEDS += redis-server
+test-junit: deps build ## run the example for JUnit under chaosctl up; needs a JDK and Maven
+	@test/junit/run "$(abspath bin/chaosctl)"
 
 CLIENTS := $(abspath $(TOOLS))/clients
 

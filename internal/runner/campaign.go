@@ -99,6 +99,8 @@ type Selection struct {
 	Definition string `json:"system_definition,omitempty"` // of a service that a file describes
 	Folder     string `json:"system_folder,omitempty"`     // of that file
 	Compose    string `json:"system_compose,omitempty"`    // the services of its Compose file, with variables resolved
+
+	NeedsNoWorkload bool `json:"needs_no_workload,omitempty"` // for chaosctl up; never stored
 }
 
 // Plugin is a program that a campaign uses as a fault or a checker.

@@ -26,7 +26,7 @@ func newApp(env Env) *cli.App {
 			return printHelp(c, c.Args().Get(1))
 		},
 		Commands: []*cli.Command{
-			runCommand(env), campaignCommand(env), crashPointsCommand(env), injectCommand(env),
+			runCommand(env), campaignCommand(env), crashPointsCommand(env), injectCommand(env), upCommand(env),
 			workerCommand(env), statusCommand(env), engineCommand(env),
 			env.withPlugins(usesNamed, showCommand), replayCommand(env), minimizeCommand(env),
 			env.withPlugins(usesNamed, checkCommand),

@@ -20,7 +20,7 @@ func commandGroups() []group {
 	return []group{
 		{"Test a service", "init check-system run show"},
 		{"Study results", "minimize replay report serve compare export check verify"},
-		{"Run other tests", "inject crash-points bench plugin release-test selftest"},
+		{"Run other tests", "up inject crash-points bench plugin release-test selftest"},
 		{"Prepare and clean up", "faults systems doctor plan heal"},
 		{"Use several machines", "worker engine status"},
 		{"About chaosctl", "help version man completions"},

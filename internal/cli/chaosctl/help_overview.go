@@ -12,6 +12,7 @@ COMMANDS
    minimize      shrink a failure to a reliable reproducer
    replay        run a reproducer, and say whether its failure is fixed
    report        draw the results on web pages
+   up            start a cluster for your own tests, which inject the faults
    doctor        list the faults that this host can inject
 
 EXAMPLES

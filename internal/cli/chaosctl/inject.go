@@ -20,6 +20,7 @@ import (
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/inject"
+	"chaosctl/internal/tools/up/api"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
@@ -30,6 +31,7 @@ const injectHelp = `Usage: chaosctl inject --system FILE [FLAGS] FAULT [-- COMMA
 FILE describes an existing service with the key attach. The fault lasts while COMMAND runs. Without a command, it lasts
 as long as --for or its parameter for says, or else until Ctrl-C. Killed nodes stay down, except pods.
 No key is written. If the service stays unhealthy, the fault is healed early and COMMAND gets SIGTERM.
+Within chaosctl up, leave --system out: the fault then hits that cluster.
 
 EXAMPLES
    chaosctl inject --system staging.yaml 'pause(node=primary)' --dry-run
@@ -53,7 +55,7 @@ func injectCommand(env Env) *cli.Command {
 		ArgsUsage:   "FAULT [-- COMMAND...]",
 		Description: injectHelp,
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: flagSystem, DefaultText: "required", Usage: "inject into the service that the file `SYSTEM` describes"},
+			&cli.StringFlag{Name: flagSystem, DefaultText: "the cluster of chaosctl up", Usage: "inject into the service that the file `SYSTEM` describes"},
 			&cli.DurationFlag{Name: flagFor, DefaultText: "no limit", Usage: "heal the fault after `DURATION`, even if the command still runs"},
 			&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
 			faultFileFlag(), setFlag(), outputFlag(formatText, formatJSON),
@@ -70,10 +72,12 @@ func (env Env) inject(c *cli.Context) error {
 		return usageError("give a fault, such as 'pause(node=1)': chaosctl faults lists them")
 	case len(args) > 1 && (args[1] != "--" || len(args) == 2):
 		return usageError("give one fault, and a command only after --, as in: chaosctl inject --system FILE pause -- sleep 10")
-	case !c.IsSet(flagSystem):
+	case !c.IsSet(flagSystem) && env.Getenv(api.URLVariable) == "":
 		return usageError("--%s is missing: it is the file that describes the service", flagSystem)
 	case c.IsSet(flagFor) && c.Duration(flagFor) <= 0:
 		return usageError("--%s: %v must be above 0", flagFor, c.Duration(flagFor))
+	case !c.IsSet(flagSystem):
+		return injectLive(env, c, api.Client(env.Getenv(api.URLVariable)))
 	}
 	settings, r, err := withHosts(c, campaign.Request{
 		System: c.String(flagSystem), Set: systemSettings(c), FaultFiles: c.StringSlice(flagFaultFile), Seed: c.String(flagSeed),
@@ -87,22 +91,28 @@ func (env Env) inject(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	h := &heldFault{env: env, labels: plan.Labels, limit: c.Duration(flagFor), stop: make(chan struct{})}
-	if len(args) > 2 {
-		h.command = exec.Command(args[2], args[3:]...)
-		h.command.Stdin = env.Stdin
-		h.command.Stdout = termtext.Unguarded(env.Stdout)
-		h.command.Stderr = termtext.Unguarded(env.Stderr)
-		if _, err := exec.LookPath(h.command.Path); err != nil {
-			return notStarted(err)
-		}
-	} else if h.limit == 0 {
-		h.limit = plan.Duration()
+	h, err := newHeldFault(env, c)
+	if err != nil {
+		return err
 	}
 	if ok, err := env.admit(c, plan.Survey); !ok {
 		return err
 	}
 	return h.run(c, plan)
+}
+
+func newHeldFault(env Env, c *cli.Context) (*heldFault, error) {
+	h := &heldFault{env: env, limit: c.Duration(flagFor), stop: make(chan struct{})}
+	if args := c.Args().Slice(); len(args) > 2 {
+		h.command = exec.Command(args[2], args[3:]...)
+		h.command.Stdin = env.Stdin
+		h.command.Stdout = termtext.Unguarded(env.Stdout)
+		h.command.Stderr = termtext.Unguarded(env.Stderr)
+		if _, err := exec.LookPath(h.command.Path); err != nil {
+			return nil, notStarted(err)
+		}
+	}
+	return h, nil
 }
 
 func notStarted(err error) error {
@@ -120,6 +130,8 @@ type heldFault struct {
 	command *exec.Cmd     // nil without one
 	limit   time.Duration // 0 for none
 
+	needsEffect bool // also if the command has passed
+
 	stop      chan struct{} // closed to heal the fault
 	stopOnce  sync.Once
 	ended     chan struct{} // closed at the end of the command; nil before its start
@@ -130,7 +142,18 @@ type heldFault struct {
 
 func (h *heldFault) heal() { h.stopOnce.Do(func() { close(h.stop) }) }
 
-func (h *heldFault) run(c *cli.Context, plan *inject.Plan) error {
+// faultHolder holds faults on an existing service, or on the cluster of chaosctl up.
+type faultHolder interface {
+	Labels(nodes []int) string
+	Duration() time.Duration
+	Run(context.Context, inject.Options) (inject.Result, error)
+}
+
+func (h *heldFault) run(c *cli.Context, plan faultHolder) error {
+	h.labels = plan.Labels
+	if h.command == nil && h.limit == 0 {
+		h.limit = plan.Duration()
+	}
 	ctx, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
 	injected, healing, done := make(chan []history.FaultWindow, 1), make(chan struct{}), make(chan struct{})
@@ -285,7 +308,7 @@ func (h *heldFault) report(c *cli.Context, r inject.Result) error {
 		return &failure{status: signalStatus(exit.Sys().(syscall.WaitStatus).Signal())}
 	case hasExited:
 		return &failure{status: exit.ExitCode()}
-	case h.command != nil:
+	case h.err != nil, h.command != nil && !h.needsEffect:
 		return h.err
 	}
 	return noEffect

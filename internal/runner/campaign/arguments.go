@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/internal/cluster/guarantee"
 	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/catalog"
 )
 
 // commandLine is a request, and the arguments of chaosctl run that make it.
@@ -39,13 +40,13 @@ func Arguments(ctx context.Context, base runner.Registry, c runner.Campaign) ([]
 	l := &commandLine{}
 	l.addSources(c)
 	l.addHosts(c)
-	d, _, err := l.resolve(base, discovered(c.Discovery))
+	d, _, err := l.resolve(base, catalog.SelectWith, discovered(c.Discovery))
 	if err == nil {
 		set(l, "nodes", &l.Nodes, c.Nodes, d.Nodes)
 		set(l, "max-recovery", &l.MaxRecovery, c.MaxRecovery, d.MaxRecovery)
-		if d, _, err = l.resolve(base, discovered(c.Discovery)); err != nil { // the default quorum may exceed the nodes
+		if d, _, err = l.resolve(base, catalog.SelectWith, discovered(c.Discovery)); err != nil { // the default quorum may exceed the nodes
 			set(l, "quorum", &l.Quorum, c.Quorum, 0)
-			d, _, err = l.resolve(base, discovered(c.Discovery))
+			d, _, err = l.resolve(base, catalog.SelectWith, discovered(c.Discovery))
 		}
 	}
 	if err != nil {

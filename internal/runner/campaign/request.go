@@ -21,7 +21,6 @@ import (
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
-	"chaosctl/internal/sys/joined"
 	"chaosctl/metrics/history"
 )
 
@@ -95,19 +94,6 @@ const AllFaults = "all"
 // DefaultOut is the output folder of a request that names none.
 const DefaultOut = "runs"
 
-// InputError is a mistake of the user.
-type InputError struct{ Err error }
-
-func (e *InputError) Error() string { return e.Err.Error() }
-func (e *InputError) Unwrap() error { return e.Err }
-
-func inputError(format string, args ...any) error { return &InputError{fmt.Errorf(format, args...)} }
-
-// asInputErrors marks each of several errors as a mistake of the user.
-func asInputErrors(err error) error {
-	return joined.Map(err, func(one error) error { return &InputError{one} })
-}
-
 // New applies the defaults to a request and checks it. The error joins all mistakes.
 func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
 	p, err := newPlan(ctx, base, q, catalog.Discover)
@@ -122,7 +108,7 @@ func New(ctx context.Context, base runner.Registry, q Request) (*Plan, error) {
 
 // newPlan is New without the regression tests.
 func newPlan(ctx context.Context, base runner.Registry, q Request, discover discoverer) (*Plan, error) {
-	c, r, err := q.resolve(base, discover)
+	c, r, err := q.resolve(base, catalog.SelectWith, discover)
 	if err != nil {
 		return nil, err
 	}
@@ -178,8 +164,11 @@ func newPlan(ctx context.Context, base runner.Registry, q Request, discover disc
 
 // Resolve returns the settings of the request without its faults, and the registry with all that the request brings along.
 func (q Request) Resolve(base runner.Registry) (c runner.Campaign, r runner.Registry, err error) {
-	return q.resolve(base, catalog.Discover)
+	return q.resolve(base, catalog.SelectWith, catalog.Discover)
 }
+
+// selector reads the system of a request.
+type selector func(nameOrFile string, set map[string]string) (runner.Selection, error)
 
 // discoverer returns the containers or pods of a campaign.
 type discoverer func(runner.Campaign) (*attach.Discovery, error)
@@ -189,8 +178,8 @@ func discovered(found *attach.Discovery) discoverer {
 	return func(runner.Campaign) (*attach.Discovery, error) { return found, nil }
 }
 
-func (q Request) resolve(base runner.Registry, discover discoverer) (c runner.Campaign, r runner.Registry, err error) {
-	if c, r, err = q.describe(base, discover); err != nil {
+func (q Request) resolve(base runner.Registry, selectSystem selector, discover discoverer) (c runner.Campaign, r runner.Registry, err error) {
+	if c, r, err = q.describe(base, selectSystem, discover); err != nil {
 		return c, r, err
 	}
 	service, _ := r.System(c.System) // Describe has found it
@@ -206,17 +195,17 @@ func (q Request) resolve(base runner.Registry, discover discoverer) (c runner.Ca
 
 // Describe is Resolve for a command that runs no service and stores nothing. It reads no setting from its source.
 func (q Request) Describe(base runner.Registry) (c runner.Campaign, r runner.Registry, err error) {
-	return q.describe(base, discovered(nil))
+	return q.describe(base, catalog.SelectWith, discovered(nil))
 }
 
-func (q Request) describe(base runner.Registry, discover discoverer) (c runner.Campaign, r runner.Registry, err error) {
+func (q Request) describe(base runner.Registry, selectSystem selector, discover discoverer) (c runner.Campaign, r runner.Registry, err error) {
 	if err := base.Validate(); err != nil {
 		return c, r, asInputErrors(err)
 	}
 	c = runner.Campaign{Set: q.Set, Lab: q.Lab}
 	c.Course = runner.Course{First: 1, FailFast: q.FailFast, StopWhen: q.StopWhen, Gates: q.Gates, SeedLoss: q.SeedLoss}
 	c.KeepData = q.KeepData
-	if c.Selection, err = catalog.SelectWith(cmp.Or(q.System, base.Systems[0].Name), q.Set); err != nil {
+	if c.Selection, err = selectSystem(cmp.Or(q.System, base.Systems[0].Name), q.Set); err != nil {
 		return c, r, asInputErrors(err)
 	}
 	if c.Selection == (runner.Selection{System: catalog.DefaultSystem}) && base.Systems[0].Name == c.System {

@@ -31,6 +31,7 @@ import (
 	"chaosctl/internal/tools/crashpoints"
 	"chaosctl/internal/tools/doctor"
 	"chaosctl/internal/tools/inject"
+	"chaosctl/internal/tools/up"
 	"chaosctl/metrics/check"
 	"chaosctl/runner/workload"
 )
@@ -68,7 +69,7 @@ func Programs(r runner.Registry) []cluster.Program {
 	programs := slices.Concat([]cluster.Program{shards, runner.ServeVersion(), plugin.Supervisor(), checksystem.Serve(extend), inject.Serve(extend), conformance.Program(extend)}, doctor.Programs(extend), r.Programs)
 	programs = append(programs, agent.Programs()...)
 	programs = append(programs, hostprobe.Programs()...)
-	programs = append(programs, container.Program())
+	programs = append(programs, container.Program(), up.Serve(extend))
 	for _, k := range r.Faults {
 		programs = append(programs, k.Programs...)
 	}

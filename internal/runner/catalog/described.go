@@ -92,7 +92,7 @@ func withDescribed(r runner.Registry, c runner.Campaign) (runner.Registry, error
 	var d *custom.Definition
 	if c.Definition != "" {
 		var err error
-		if d, err = custom.ParseWith(c.Definition, c.Folder, custom.Inputs{Set: c.Set, Services: c.Compose}); err != nil {
+		if d, err = custom.ParseWith(c.Definition, c.Folder, custom.Inputs{Set: c.Set, Services: c.Compose, NeedsNoWorkload: c.NeedsNoWorkload}); err != nil {
 			return r, inField("system", err)
 		}
 		if d, err = d.WithImages(c.ImageFolders()).With(c.SetWithSecrets()); err != nil {

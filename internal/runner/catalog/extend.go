@@ -44,6 +44,10 @@ func Select(nameOrFile string) (runner.Selection, error) { return SelectWith(nam
 
 // SelectWith is Select with the user's settings, which a Compose file may use.
 func SelectWith(nameOrFile string, set map[string]string) (runner.Selection, error) {
+	return selectSystem(nameOrFile, set, false)
+}
+
+func selectSystem(nameOrFile string, set map[string]string, needsNoWorkload bool) (runner.Selection, error) {
 	if !strings.ContainsAny(nameOrFile, "./") {
 		return runner.Selection{System: nameOrFile}, nil
 	}
@@ -51,11 +55,14 @@ func SelectWith(nameOrFile string, set map[string]string) (runner.Selection, err
 	if err != nil {
 		return runner.Selection{}, fmt.Errorf("read the definition of the system: %w", err)
 	}
-	d, err := custom.ParseWith(text, folder, custom.Inputs{Set: set})
+	if needsNoWorkload {
+		text = asDescription(nameOrFile, text)
+	}
+	d, err := custom.ParseWith(text, folder, custom.Inputs{Set: set, NeedsNoWorkload: needsNoWorkload})
 	if err != nil {
 		return runner.Selection{}, inFile(nameOrFile, err)
 	}
-	return runner.Selection{System: d.Name, Definition: text, Folder: folder, Compose: d.Services()}, nil
+	return runner.Selection{System: d.Name, Definition: text, Folder: folder, Compose: d.Services(), NeedsNoWorkload: needsNoWorkload}, nil
 }
 
 // VarsOf returns the names of the settings in a description. It returns false for a built-in system and for an invalid file.

@@ -41,6 +41,10 @@ type Options struct {
 	DataDir string
 	// TempDir holds the TMPDIR of a Marked child. The default is that of this process.
 	TempDir string
+	// Temporary are absolute paths of a Sandboxed or Marked child. They are removed if this process is killed.
+	Temporary []string
+	// Files are inherited from descriptor 3 on. The child must keep them from its own commands.
+	Files []*os.File
 }
 
 // Child is a running task.
@@ -64,6 +68,7 @@ const stderrLines = 40
 func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	cmd := exec.Command(o.Executable, o.Program)
 	cmd.Env = childEnv()
+	cmd.ExtraFiles = slices.Clone(o.Files)
 	c := &Child{stderr: cluster.NewTail(stderrLines), ended: make(chan struct{}), secrets: &o.Secrets}
 	cmd.Stderr = c.stderr
 	stdin, err := cmd.StdinPipe()
@@ -73,8 +78,8 @@ func Start(ctx context.Context, o Options, task any) (*Child, error) {
 	if c.stdout, err = cmd.StdoutPipe(); err != nil {
 		return nil, err
 	}
-	if len(o.Secrets) == 0 {
-		o.Unredacted = nil
+	if len(o.Secrets) > 0 {
+		o.Temporary = slices.Concat(o.Temporary, o.Unredacted)
 	}
 	switch {
 	case o.Sandboxed:
@@ -103,7 +108,7 @@ func startSandbox(cmd *exec.Cmd, o Options) (process, error) {
 	if len(o.Images) > 0 { // containers may have limits
 		o.Janitors = append(slices.Clip(o.Janitors), cgroup.SweepProgram)
 	}
-	if len(o.Janitors)+len(o.Unredacted) == 0 && ids.IsZero() {
+	if len(o.Janitors)+len(o.Temporary) == 0 && ids.IsZero() {
 		return box, nil
 	}
 	var started process = box

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/sys/filetree"
 	"chaosctl/internal/sys/subid"
 )
 
@@ -21,7 +22,7 @@ const janitorProgram = "await-sandbox"
 
 // startJanitor starts a process that outlives this one and the sandbox, and then runs o.Janitors. Its input is a pidfd of the
 // sandbox's first process, which is the last one to end. The function wait returns after the programs. The janitor removes
-// o.Unredacted if this process ends without calling wait. If wait is not nil, call it also after an error.
+// o.Temporary if this process ends without calling wait. If wait is not nil, call it also after an error.
 func startJanitor(o Options, sandbox int, ids subid.Mapping) (wait func() error, err error) {
 	pidfd, err := unix.PidfdOpen(sandbox, 0)
 	if err != nil {
@@ -38,7 +39,7 @@ func startJanitor(o Options, sandbox int, ids subid.Mapping) (wait func() error,
 	if !ids.IsZero() {
 		args = append(args, loanFlag)
 	}
-	cmd := exec.Command(o.Executable, slices.Concat(args, o.Janitors, o.Unredacted)...)
+	cmd := exec.Command(o.Executable, slices.Concat(args, o.Janitors, o.Temporary)...)
 	cmd.ExtraFiles = []*os.File{lifeline}
 	cmd.Env, cmd.Stdin, cmd.Stderr = childEnv(), watched, stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // signals for the process group must not reach it
@@ -71,7 +72,7 @@ func removeOrphaned(args []string, lifeline io.Reader) (err error) {
 	}
 	if _, end := lifeline.Read(make([]byte, 1)); errors.Is(end, io.EOF) || errors.Is(end, unix.ECONNRESET) {
 		for _, path := range args[first:] {
-			err = errors.Join(err, os.RemoveAll(path))
+			err = errors.Join(err, filetree.Remove(path))
 		}
 	}
 	return err

@@ -1,0 +1,4 @@
+name: bank
+roles:
+  db:
+    system: postgres

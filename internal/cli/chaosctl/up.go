@@ -1,0 +1,177 @@
+package chaosctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"text/tabwriter"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/runner"
+	"chaosctl/internal/runner/campaign"
+	"chaosctl/internal/runner/catalog"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/tools/up"
+	"chaosctl/internal/tools/up/api"
+	"chaosctl/runner/event"
+)
+
+const upHelp = `Usage: chaosctl up [--system SYSTEM] [FLAGS] [-- COMMAND...]
+
+SYSTEM needs no workload. COMMAND, or else a shell, gets the addresses of the nodes in CHAOS_ADDRESS and CHAOS_ROLE_ADDRESS.
+It starts faults with the pytest fixture chaos, with chaosctl inject, or over HTTP at CHAOS_URL. The cluster ends with it.
+See docs/guides/own-tests.md.
+
+EXAMPLES
+   chaosctl up --system app.yaml -- pytest
+   chaosctl up --system compose.yaml -- npm test
+   chaosctl up --system redis
+
+EXIT STATUS
+   that of COMMAND, else 2 usage error   3 the nodes did not start   4 refused, nothing was started`
+
+func upCommand(env Env) *cli.Command {
+	return &cli.Command{
+		Name:        "up",
+		Usage:       "start a cluster for your own tests, which inject faults themselves",
+		ArgsUsage:   "[-- COMMAND...]",
+		Description: upHelp,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: flagSystem, DefaultText: catalog.DefaultSystem, Usage: "start `SYSTEM`: a built-in one, a description or a Compose file"},
+			&cli.IntFlag{Name: flagNodes, DefaultText: ofSystem(runner.DefaultNodes), Usage: "start `N` nodes"},
+			&cli.StringFlag{Name: flagSeed, DefaultText: "random", Usage: "derive every random choice from `HEX`"},
+			&cli.StringFlag{Name: flagBinNext, Usage: "let the fault upgrade change to `PROGRAM`"},
+			&cli.StringSliceFlag{Name: flagWithout, Usage: "do not prepare the nodes for the kind `FAULT`; repeat the flag for more kinds"},
+			&cli.DurationFlag{Name: flagMaxRecovery, DefaultText: ofSystem(runner.DefaultMaxRecovery), Usage: "wait at least `DURATION` for a node after a fault"},
+			&cli.StringFlag{Name: flagLogs, Usage: "keep the logs of the nodes in `FOLDER`"},
+			binFlag(), setFlag(), faultFileFlag(), pluginsFlag(), labFlag(env), outputFlag(formatText, formatJSON),
+		},
+		Before: func(*cli.Context) error { return nil }, // the action checks the arguments
+		Action: func(c *cli.Context) error { return runUp(env, c) },
+	}
+}
+
+func runUp(env Env, c *cli.Context) error {
+	o, err := upOptions(env, c)
+	if err != nil {
+		return err
+	}
+	plan, warnings, err := campaign.PlanUp(c.Context, env.Registry, campaign.Request{
+		System: c.String(flagSystem), Program: c.String(flagBin), NextProgram: c.String(flagBinNext), Set: systemSettings(c),
+		Nodes: c.Int(flagNodes), Lab: c.String(flagLab), Seed: c.String(flagSeed), MaxRecovery: c.Duration(flagMaxRecovery),
+		FaultFiles: c.StringSlice(flagFaultFile), Plugins: pluginDirs(c), Without: c.StringSlice(flagWithout), Explicit: c.LocalFlagNames(),
+	})
+	if err != nil {
+		return err
+	}
+	env.warn(warnings)
+	if err := env.fetchImages(c, &plan.Campaign, plan.Service()); err != nil {
+		return err
+	}
+	if err := env.interruptible(c.Context, plan.Preflight); err != nil {
+		return err
+	}
+	progress := showStartProgress(env)
+	defer progress.stop()
+	o.Progress = progress.set
+	o.Ready = func(nodes api.Cluster) {
+		progress.stop()
+		announceCluster(env, c, plan, nodes, o.IsShell)
+	}
+	status, err := plan.Run(c.Context, o)
+	if reason, ok := errors.AsType[*event.StopReason](err); ok {
+		err = stopFailure(reason, nil)
+	}
+	switch {
+	case status == 0 || err != nil && classify(err).status == ExitRefused:
+		return err
+	case err != nil:
+		return &failure{status, codeHarness, err}
+	}
+	return &failure{status: status}
+}
+
+// upOptions describes the command.
+func upOptions(env Env, c *cli.Context) (o up.Options, err error) {
+	o = up.Options{Executable: env.Executable, Args: c.Args().Slice(), Env: os.Environ(), Signals: env.Signals}
+	afterDashes := max(0, len(env.Args)-len(ownArguments(env.Args))-1)
+	if len(o.Args) != afterDashes {
+		return o, usageError("give the system with --system, and a command only after --, as in: chaosctl up --system app.yaml -- pytest")
+	}
+	if len(o.Args) == 0 {
+		o.IsShell = true
+		o.Args = []string{cmp.Or(env.Getenv("SHELL"), "/bin/sh")}
+	}
+	o.Path, err = exec.LookPath(o.Args[0])
+	if err != nil {
+		return o, notStarted(err)
+	}
+	for i, stream := range []any{env.Stdin, termtext.Unguarded(env.Stdout), termtext.Unguarded(env.Stderr)} {
+		o.Streams[i], _ = stream.(*os.File)
+	}
+	if slices.Contains(o.Streams[:], nil) {
+		return o, errors.New("the command needs files as its streams")
+	}
+	if c.IsSet(flagLogs) {
+		o.Logs, err = filepath.Abs(expandAll([]string{c.String(flagLogs)})[0])
+		if err := cmp.Or(err, os.MkdirAll(o.Logs, 0o755)); err != nil {
+			return o, &failure{ExitRefused, codeOutput, fmt.Errorf("--%s: %w", flagLogs, err)}
+		}
+	}
+	o.Dir, err = os.Getwd()
+	return o, err
+}
+
+// announceCluster writes to stderr, because stdout belongs to the command.
+func announceCluster(env Env, c *cli.Context, plan *up.Plan, nodes api.Cluster, isShell bool) {
+	if c.String(flagOutput) == formatJSON {
+		_ = newJSONEncoder(env.Stderr).Encode(nodes) // the command can still run
+		return
+	}
+	fmt.Fprintf(env.Stderr, "%s is up (seed %v)\n", oneLine(plan.Service().Name), plan.Campaign.Seed)
+	if !isShell {
+		return
+	}
+	table := tabwriter.NewWriter(env.Stderr, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\nNODE\tROLE\tIN THIS SHELL\tON THE HOST")
+	for _, n := range nodes.Nodes {
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", n.Node, n.Role, cmp.Or(n.Address, n.Host), cmp.Or(n.Loopback, "-"))
+	}
+	_ = table.Flush()
+	fmt.Fprint(env.Stderr, "\nTry: chaosctl inject 'pause(node=0)'. Ctrl-C heals the fault, and exit ends the cluster.\n")
+}
+
+// startProgress says now and then what a slow start waits for.
+type startProgress struct {
+	line atomic.Pointer[string]
+	stop func()
+}
+
+func (p *startProgress) set(line string) { p.line.Store(&line) }
+
+func showStartProgress(env Env) *startProgress {
+	const interval = 5 * time.Second
+	ctx, cancel := context.WithCancel(context.Background())
+	var printing sync.WaitGroup
+	p := &startProgress{stop: func() {
+		cancel()
+		printing.Wait()
+	}}
+	p.set("the nodes are not ready yet")
+	printing.Go(func() {
+		for wait.Sleep(ctx, interval) {
+			fmt.Fprintln(env.Stderr, "Starting:", oneLine(*p.line.Load()))
+		}
+	})
+	return p
+}

@@ -1,0 +1,84 @@
+// Package api has the messages of the HTTP API of chaosctl up, and its client.
+package api
+
+import (
+	"chaosctl/metrics/history"
+)
+
+// URLVariable is the environment variable with the address of the API. Its path is the credential.
+const URLVariable = "CHAOS_URL"
+
+// Cluster describes the running nodes.
+type Cluster struct {
+	Nodes   []Node `json:"nodes"`
+	Primary *int   `json:"primary"` // nil while the system names no leader
+}
+
+// Node keeps its addresses through restarts and resets.
+type Node struct {
+	Node     int    `json:"node"`
+	Role     string `json:"role"`
+	Host     string `json:"host"`
+	Port     int    `json:"port"`     // 0 without one
+	Address  string `json:"address"`  // empty without a port
+	Loopback string `json:"loopback"` // for programs of the host; empty without a port
+	Running  bool   `json:"running"`
+	Log      string `json:"log"`
+}
+
+// Started is the response to the start of some faults.
+type Started struct {
+	ID     string   `json:"id"`
+	Faults []Effect `json:"faults"` // so far
+	// DurationMS is the time after which all of them end by themselves, or 0.
+	DurationMS int64 `json:"duration_ms"`
+	// Steps is set if the heal waits for their steps, as for those of a rolling restart.
+	Steps bool `json:"steps"`
+}
+
+// Evidence is the response to a heal.
+type Evidence struct {
+	Effective bool     `json:"effective"` // all faults were
+	Faults    []Effect `json:"faults"`
+	Down      []int    `json:"down"` // the nodes that do not run afterwards
+}
+
+// Effect is the evidence of one fault.
+type Effect struct {
+	Fault      string                 `json:"fault"`
+	Nodes      []int                  `json:"nodes"`
+	Effective  bool                   `json:"effective"`
+	Reason     string                 `json:"reason,omitempty"`
+	Limit      string                 `json:"limit,omitempty"`
+	DurationMS float64                `json:"duration_ms"`
+	Facts      map[string]int64       `json:"facts"`
+	Point      string                 `json:"point,omitempty"`
+	Requests   []history.RequestHit   `json:"requests,omitempty"`
+	Unsynced   []history.UnsyncedFile `json:"unsynced,omitempty"`
+}
+
+// Code names a kind of error.
+type Code string
+
+// The codes of errors.
+const (
+	BadRequest  Code = "bad_request"
+	Forbidden   Code = "forbidden"
+	NotFound    Code = "not_found"
+	Unsupported Code = "unsupported"
+	NoTarget    Code = "no_target"
+	NoEffect    Code = "no_effect"
+	Crashed     Code = "crashed"
+	NotReady    Code = "not_ready"
+	Unhealed    Code = "unhealed"
+	Internal    Code = "internal"
+)
+
+// Error is the body of every response with a status other than 200.
+type Error struct {
+	Code     Code      `json:"code"`
+	Message  string    `json:"error"`
+	Evidence *Evidence `json:"evidence,omitempty"` // of a heal
+}
+
+func (e *Error) Error() string { return e.Message }

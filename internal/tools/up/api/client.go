@@ -1,0 +1,67 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+)
+
+// Client calls the API at a URL. A response with an error becomes an *Error.
+type Client string
+
+// Cluster describes the nodes.
+func (c Client) Cluster(ctx context.Context) (Cluster, error) {
+	return call[Cluster](ctx, c, http.MethodGet, "/cluster", "")
+}
+
+// Ready waits until the nodes accept requests.
+func (c Client) Ready(ctx context.Context) (Cluster, error) {
+	return call[Cluster](ctx, c, http.MethodPost, "/ready", "")
+}
+
+// Reset replaces the cluster with a new one.
+func (c Client) Reset(ctx context.Context) (Cluster, error) {
+	return call[Cluster](ctx, c, http.MethodPost, "/reset", "")
+}
+
+// Start starts faults, which end with this process at the latest.
+func (c Client) Start(ctx context.Context, faults string) (Started, error) {
+	return call[Started](ctx, c, http.MethodPost, fmt.Sprint("/faults?pid=", os.Getpid()), faults)
+}
+
+// Heal ends faults. It also returns the evidence that comes with an error.
+func (c Client) Heal(ctx context.Context, id string, allowsNoEffect bool) (Evidence, error) {
+	evidence, err := call[Evidence](ctx, c, http.MethodDelete, fmt.Sprintf("/faults/%s?allow_no_effect=%t", id, allowsNoEffect), "")
+	if failure, ok := errors.AsType[*Error](err); ok && failure.Evidence != nil {
+		evidence = *failure.Evidence
+	}
+	return evidence, err
+}
+
+func call[Result any](ctx context.Context, c Client, method, path, body string) (result Result, err error) {
+	request, err := http.NewRequestWithContext(ctx, method, string(c)+path, strings.NewReader(body))
+	if err != nil {
+		return result, fmt.Errorf("%s is no URL", URLVariable)
+	}
+	direct := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	response, err := direct.Do(request)
+	if withURL, ok := errors.AsType[*url.Error](err); ok { // the URL has the credential
+		err = withURL.Err
+	}
+	if err != nil {
+		return result, fmt.Errorf("reach the cluster of chaosctl up at %s: %w", URLVariable, err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode == http.StatusOK {
+		err = json.NewDecoder(response.Body).Decode(&result)
+		return result, err
+	}
+	failure := &Error{Code: Internal, Message: "chaosctl up has responded with " + response.Status}
+	_ = json.NewDecoder(response.Body).Decode(failure) // the status remains
+	return result, failure
+}

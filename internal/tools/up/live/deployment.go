@@ -1,0 +1,185 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"time"
+
+	"chaosctl/cluster"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/tools/up/api"
+	"chaosctl/metrics/history"
+)
+
+const (
+	leaderInterval = 20 * time.Millisecond
+	closeTimeout   = 15 * time.Second
+)
+
+// deployment is one cluster of a session, from its first start until a reset.
+type deployment struct {
+	Config
+	dir        string
+	began      time.Time
+	configs    []cluster.NodeConfig
+	harness    *injection.Harness
+	disconnect func() error // of a cluster.Connector
+
+	claims claims
+	keeper *keeper
+
+	closing chan struct{}
+	runs    sync.WaitGroup
+}
+
+// deploy starts a cluster on empty data, and returns once it serves.
+func deploy(ctx context.Context, c Config, dir string) (*deployment, error) {
+	d := &deployment{Config: c, dir: dir, began: time.Now(), closing: make(chan struct{}), disconnect: func() error { return nil }}
+	d.configs = cycle.NodeConfigs(c.Blueprint.Lab, c.Settings, dir, c.Catalog.Service.Roles...)
+	if err := d.build(); err != nil {
+		return nil, err
+	}
+	if err := d.start(ctx); err != nil {
+		return nil, errors.Join(&api.Error{Code: api.NotReady, Message: err.Error()}, d.close(ctx))
+	}
+	return d, nil
+}
+
+func (d *deployment) build() (err error) {
+	b := d.Blueprint
+	b.Configs = d.configs
+	b.LogDir = d.dir
+	if b.Lab.Network() != nil {
+		wider := d.Settings
+		wider.Nodes++
+		b.Caller = &cycle.NodeConfigs(b.Lab, wider, d.dir, d.Catalog.rolesWithCaller()...)[d.Settings.Nodes]
+	}
+	d.harness, err = injection.Build(b)
+	d.keeper = newKeeper(d.harness, b.Server, d.Settings, &d.claims)
+	return err
+}
+
+func (d *deployment) start(ctx context.Context) error {
+	if connector, ok := d.Blueprint.Server.(cluster.Connector); ok {
+		disconnect, err := connector.Connect(ctx, d.configs, d.dir)
+		if err != nil {
+			return err
+		}
+		d.disconnect = disconnect
+	}
+	for _, f := range d.Catalog.standby() {
+		if _, err := d.harness.Prepare(ctx, f); err != nil {
+			d.Catalog.refuse(f, err)
+		}
+	}
+	ready, cancel := d.Settings.ReadyContext(ctx)
+	defer cancel()
+	if err := d.harness.Cluster.Start(ready); err != nil {
+		return err
+	}
+	_, err := d.awaitPrimary(ctx)
+	d.harness.SyncDisks() // the files of the first start and of the setup count as installed
+	return err
+}
+
+// close ends the faults and the nodes, and removes their files.
+func (d *deployment) close(ctx context.Context) error {
+	close(d.closing)
+	d.runs.Wait()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+	defer cancel()
+	return errors.Join(d.disconnect(), d.harness.Close(ctx), d.keepLogs(ctx), filetree.Remove(d.dir))
+}
+
+// keepLogs copies them, because the user's folder may be on another file system.
+func (d *deployment) keepLogs(ctx context.Context) error {
+	if d.Logs == "" {
+		return nil
+	}
+	redacted := filepath.Join(d.dir, "logs")
+	kept := filepath.Join(d.Logs, filepath.Base(d.dir))
+	if err := errors.Join(cycle.KeepLogs(d.dir, redacted, d.Redactor), os.MkdirAll(kept, 0o755)); err != nil {
+		return err
+	}
+	return filetree.Copy(ctx, redacted, kept)
+}
+
+// askPrimary returns the leader if that serves clients, or else the first running node that does.
+func (d *deployment) askPrimary(ctx context.Context) (int, error) {
+	leader, err := d.Blueprint.Server.Leader(ctx, d.configs)
+	if err != nil {
+		return 0, err
+	}
+	nodes := d.harness.Cluster.Nodes()
+	if leader >= 0 && leader < len(nodes) && d.Catalog.roles.Of(leader).Serves {
+		if !nodes[leader].Running() {
+			return 0, fmt.Errorf("the leader, %s, is down", d.configs[leader].Label())
+		}
+		return leader, nil
+	}
+	serving := d.Catalog.roles.Serving(len(nodes))
+	for _, node := range serving {
+		if nodes[node].Running() {
+			return node, nil
+		}
+	}
+	return serving[0], nil
+}
+
+func (d *deployment) awaitPrimary(ctx context.Context) (primary int, err error) {
+	ctx, cancel := d.Settings.RestartContext(ctx)
+	defer cancel()
+	err = cluster.Await(ctx, leaderInterval, func(ctx context.Context) (err error) {
+		primary, err = d.askPrimary(ctx)
+		return err
+	})
+	if err != nil {
+		return 0, &api.Error{Code: api.NotReady, Message: fmt.Sprintf("the cluster had no leader within %v: %v", d.Settings.RestartLimit(), err)}
+	}
+	return primary, nil
+}
+
+func (d *deployment) describe(ctx context.Context) api.Cluster {
+	var c api.Cluster
+	for i, n := range d.harness.Cluster.Nodes() {
+		node := api.Node{Node: i, Role: d.Catalog.roles.Of(i).Name, Running: n.Running(), Log: filepath.Join(d.dir, history.NodeName(i)+".log")}
+		node.Host, node.Port = d.endpoint(i)
+		if node.Port != 0 {
+			node.Address = net.JoinHostPort(node.Host, strconv.Itoa(node.Port))
+			node.Loopback = node.Address
+		}
+		if node.Port != 0 && d.Loopback != nil {
+			node.Loopback = d.Loopback[i]
+		}
+		c.Nodes = append(c.Nodes, node)
+	}
+	if primary, err := d.askPrimary(ctx); err == nil {
+		c.Primary = &primary
+	}
+	return c
+}
+
+// endpoint returns where clients reach a node.
+func (d *deployment) endpoint(node int) (host string, port int) {
+	host = d.configs[node].Address()
+	if chosen, err := netip.ParseAddrPort(host); err == nil { // by the lab
+		return chosen.Addr().String(), int(chosen.Port())
+	}
+	switch service := d.Catalog.Service; {
+	case service.Port != nil:
+		port = service.Port(node)
+	case service.Binding != nil:
+		binding, _ := service.Binding(node) // an error concerns only the plain lab
+		port = binding.Port
+	}
+	return host, port
+}

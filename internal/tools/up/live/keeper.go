@@ -1,0 +1,227 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"chaosctl/cluster"
+	"chaosctl/cluster/lab"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/joined"
+	"chaosctl/internal/sys/lifecycle"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/internal/tools/up/api"
+	"chaosctl/metrics/history"
+)
+
+// keeper brings nodes back. It is safe for concurrent use.
+type keeper struct {
+	harness  *injection.Harness
+	server   cluster.Server
+	settings cycle.Settings
+	claims   *claims
+
+	mu      sync.Mutex   // held while nodes start; guards the fields below
+	excused map[int]bool // the nodes that may be down because of a fault, until their next start
+	gone    []int        // for good
+}
+
+func newKeeper(h *injection.Harness, server cluster.Server, settings cycle.Settings, c *claims) *keeper {
+	return &keeper{harness: h, server: server, settings: settings, claims: c, excused: map[int]bool{}}
+}
+
+func (k *keeper) node(index int) lab.Node { return k.harness.Cluster.Nodes()[index] }
+
+// afterHeal frees the nodes of a fault with a function, and brings them back.
+func (k *keeper) afterHeal(ctx context.Context, w history.FaultWindow, release func()) error {
+	err := k.restartAfter(ctx, w, release)
+	if err == nil && mayExitLater(w) && k.claims.isEmpty() && ctx.Err() == nil {
+		return k.awaitReady(ctx)
+	}
+	return err
+}
+
+// mayExitLater reports whether a node may be about to give up because of a fault.
+func mayExitLater(w history.FaultWindow) bool { return w.Effective && (w.DiskFailed || w.Starved) }
+
+// restartAfter starts the nodes that are down. One that fails while another fault is active may need that one healed, so the next heal
+// tries it again.
+func (k *keeper) restartAfter(ctx context.Context, w history.FaultWindow, release func()) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	release()
+	if w.Disk == history.DiskGone {
+		k.gone = append(k.gone, w.Nodes...)
+	}
+	if w.MayLeaveDown() {
+		for _, node := range slices.Concat(w.Nodes, w.Guests) {
+			k.excused[node] = k.excused[node] || mayExitLater(w) || !k.node(node).Running()
+		}
+	}
+	if w.DiskFailed && w.Effective && k.settings.Guarantees.RestartAfterDiskError {
+		if err := joined.First(w.Nodes, func(_, node int) error { return k.node(node).Kill(ctx) }); err != nil {
+			return err
+		}
+	}
+	err := k.start(ctx, slices.DeleteFunc(k.startable(), k.hasCrashed))
+	if k.claims.isEmpty() {
+		return err
+	}
+	return nil
+}
+
+// down returns the nodes without a process.
+func (k *keeper) down() []int {
+	nodes := []int{}
+	for i, n := range k.harness.Cluster.Nodes() {
+		if !n.Running() {
+			nodes = append(nodes, i)
+		}
+	}
+	return nodes
+}
+
+// startable returns the nodes that are down although no active fault keeps them so; mu is held.
+func (k *keeper) startable() []int {
+	return slices.DeleteFunc(k.down(), func(node int) bool { return k.isKeptDown(node) || slices.Contains(k.gone, node) })
+}
+
+func (k *keeper) isKeptDown(node int) bool {
+	_, is := k.claims.on(node)
+	return is
+}
+
+// hasCrashed reports whether neither a fault nor the description explains that a node is down; mu is held.
+func (k *keeper) hasCrashed(node int) bool {
+	n := k.node(node)
+	supervisor := lifecycle.ControlsOf(n).Supervisor
+	if k.excused[node] || n.Config().Roles.Of(node).Restarts || supervisor != nil && supervisor.IsRestarting() {
+		return false
+	}
+	exits := n.Exits()
+	return len(exits) > 0 && !exits[len(exits)-1].Killed
+}
+
+// start starts nodes together, because they may need each other. Front ends and dependent nodes follow the others; mu is held.
+func (k *keeper) start(ctx context.Context, nodes []int) error {
+	nodes = slices.DeleteFunc(nodes, func(node int) bool { return slices.ContainsFunc(cluster.Dependencies(k.server, node), k.isKeptDown) })
+	for len(nodes) > 0 && ctx.Err() == nil {
+		first := k.firstOf(nodes)
+		ready, cancel := k.settings.RestartContext(ctx)
+		err := joined.Each(first, func(_, node int) error { return k.node(node).Start(ready) })
+		cancel()
+		for _, node := range first {
+			k.excused[node] = !k.node(node).Running()
+		}
+		if err != nil && ctx.Err() == nil {
+			return &api.Error{Code: api.NotReady, Message: "restart after the fault: " + err.Error()}
+		}
+		nodes = slices.DeleteFunc(nodes, func(node int) bool { return slices.Contains(first, node) })
+	}
+	return nil
+}
+
+func (k *keeper) firstOf(nodes []int) []int {
+	isWaiting := func(node int) bool { return slices.Contains(nodes, node) }
+	independent := slices.DeleteFunc(slices.Clone(nodes), func(node int) bool {
+		return slices.ContainsFunc(cluster.Dependencies(k.server, node), isWaiting)
+	})
+	backEnds := slices.DeleteFunc(slices.Clone(independent), func(node int) bool {
+		return k.node(node).Config().Roles.Of(node).IsFrontEnd() || injection.MustJoin(k.node(node))
+	})
+	switch {
+	case len(backEnds) > 0:
+		return backEnds
+	case len(independent) > 0:
+		return independent
+	}
+	return slices.Clone(nodes)
+}
+
+// maxRestarts bounds the starts of a node that keeps exiting, within one wait.
+const maxRestarts = 5
+
+// awaitReady waits for the nodes without an active fault. It restarts one that has crashed, so that only one test fails for that.
+func (k *keeper) awaitReady(ctx context.Context) error {
+	var crashes []string
+	var err error
+	for range maxRestarts {
+		var found []string
+		found, err = k.restartUnclaimed(ctx)
+		crashes = append(crashes, found...)
+		if err == nil {
+			err = k.probe(ctx)
+		}
+		if !errors.Is(err, cluster.ErrNotRunning) {
+			break
+		}
+	}
+	if err != nil {
+		return &api.Error{Code: api.NotReady, Message: strings.Join(append(crashes, err.Error()), "; ")}
+	}
+	if len(crashes) > 0 {
+		return &api.Error{Code: api.Crashed, Message: strings.Join(crashes, "; ")}
+	}
+	return nil
+}
+
+func (k *keeper) isClaimed(node int) bool {
+	is, _ := k.claims.on(node)
+	return is
+}
+
+func (k *keeper) restartUnclaimed(ctx context.Context) (crashes []string, err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	nodes := slices.DeleteFunc(k.startable(), k.isClaimed)
+	for _, node := range nodes {
+		if k.hasCrashed(node) {
+			crashes = append(crashes, describeCrash(k.node(node)))
+			k.excused[node] = true
+		}
+	}
+	return crashes, k.start(ctx, nodes)
+}
+
+// probe returns cluster.ErrNotRunning if a node ends meanwhile.
+func (k *keeper) probe(ctx context.Context) error {
+	k.mu.Lock()
+	gone := slices.Clone(k.gone)
+	k.mu.Unlock()
+	return joined.Each(k.harness.Cluster.Nodes(), func(i int, n lab.Node) error {
+		if k.isClaimed(i) || slices.Contains(gone, i) || slices.ContainsFunc(cluster.Dependencies(k.server, i), k.isKeptDown) {
+			return nil
+		}
+		ready, cancel := k.settings.RestartContext(ctx)
+		defer cancel()
+		exited := n.Process().Exited()
+		wait.AfterFunc(ready, exited, cancel)
+		config := n.Config()
+		config.HasRun = true
+		err := k.server.Ready(ready, config)
+		if wait.IsClosed(exited) {
+			return fmt.Errorf("%s keeps exiting: %w", config.Label(), cluster.ErrNotRunning)
+		}
+		if err != nil {
+			return fmt.Errorf("%s was %w: %w", config.Label(), context.Cause(ready), err)
+		}
+		return nil
+	})
+}
+
+func describeCrash(n lab.Node) string {
+	const quotedLines = 5
+	tail := cluster.NewTail(quotedLines)
+	if log, err := n.Log(); err == nil {
+		_, _ = io.Copy(tail, log) // the exit is reported in any case
+		log.Close()
+	}
+	exits := n.Exits()
+	return fmt.Sprintf("%s has ended by itself (%s), after these lines: %s", n.Config().Label(), exits[len(exits)-1].Status, strings.Join(tail.Lines(), " | "))
+}

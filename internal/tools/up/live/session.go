@@ -1,0 +1,193 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"strconv"
+	"sync"
+
+	"chaosctl/cluster"
+	"chaosctl/faults/fault"
+	"chaosctl/internal/input/secret"
+	"chaosctl/internal/runner/cycle"
+	"chaosctl/internal/runner/injection"
+	"chaosctl/internal/sys/each"
+	"chaosctl/internal/tools/up/api"
+)
+
+// maxGroups bounds the faults that were started and not healed.
+const maxGroups = 10_000
+
+// Config describes the clusters of a session.
+type Config struct {
+	Blueprint injection.Blueprint // without nodes and folders
+	Catalog   *Catalog
+	Settings  cycle.Settings
+	Dir       string   // gets a folder for each cluster
+	Logs      string   // keeps the logs of the nodes; may be empty
+	Loopback  []string // by node; nil if the nodes are on the network of the host
+	Redactor  *secret.Redactor
+}
+
+// Session runs one cluster after the other at the same addresses. It is safe for concurrent use.
+type Session struct {
+	config Config
+
+	mu       sync.Mutex  // held during a reset; guards the fields below, and the refusals of the catalog
+	current  *deployment // nil after a failed start
+	clusters int
+	started  int
+	groups   map[string]*group // by their ids
+}
+
+// NewSession returns a session whose first Reset starts the nodes.
+func NewSession(c Config) *Session { return &Session{config: c, groups: map[string]*group{}} }
+
+// Reset ends the faults and the nodes, and starts a cluster on empty data.
+func (s *Session) Reset(ctx context.Context) (_ api.Cluster, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := errors.Join(s.closeCurrent(ctx), context.Cause(ctx)); err != nil {
+		return api.Cluster{}, err
+	}
+	s.clusters++
+	s.current, err = deploy(ctx, s.config, filepath.Join(s.config.Dir, fmt.Sprint("cluster-", s.clusters)))
+	if err != nil {
+		return api.Cluster{}, err
+	}
+	return s.current.describe(ctx), nil
+}
+
+// Close ends the faults and the nodes.
+func (s *Session) Close(ctx context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.closeCurrent(ctx)
+}
+
+func (s *Session) closeCurrent(ctx context.Context) error {
+	d := s.current
+	if d == nil {
+		return nil
+	}
+	s.current = nil
+	return d.close(ctx)
+}
+
+// Disks returns the folders of the running cluster's nodes.
+func (s *Session) Disks() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return each.Map(s.current.configs, func(n cluster.NodeConfig) string { return n.Dir })
+}
+
+func noCluster() error {
+	return &api.Error{Code: api.NotReady, Message: "no cluster runs, because the last reset has failed: reset it again"}
+}
+
+func (s *Session) deployment() (*deployment, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.current == nil {
+		return nil, noCluster()
+	}
+	return s.current, nil
+}
+
+func (s *Session) describe(ctx context.Context) (api.Cluster, error) {
+	d, err := s.deployment()
+	if err != nil {
+		return api.Cluster{}, err
+	}
+	return d.describe(ctx), nil
+}
+
+func (s *Session) awaitReady(ctx context.Context) (api.Cluster, error) {
+	d, err := s.deployment()
+	if err == nil {
+		err = d.keeper.awaitReady(ctx)
+	}
+	if err == nil {
+		_, err = d.awaitPrimary(ctx)
+	}
+	if err != nil {
+		return api.Cluster{}, err
+	}
+	return d.describe(ctx), nil
+}
+
+// start starts all faults of a text in their order, or none.
+func (s *Session) start(ctx context.Context, text string) (*group, error) {
+	g, faults, err := s.prepare(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range faults {
+		r, err := s.launch(ctx, g, f)
+		if err == nil {
+			<-r.begun
+			_, err = r.result()
+		}
+		if err != nil {
+			g.abort()
+			g.await()
+			return nil, err
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.groups[g.id] = g
+	return g, nil
+}
+
+func (s *Session) prepare(ctx context.Context, text string) (*group, []timedFault, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	faults, err := s.config.Catalog.parse(text)
+	switch {
+	case is[*fault.UnsupportedError](err):
+		return nil, nil, err
+	case err != nil:
+		return nil, nil, badRequest("%v", err)
+	case s.current == nil:
+		return nil, nil, noCluster()
+	case len(s.groups) >= maxGroups:
+		return nil, nil, badRequest("%d faults were started and not healed, which is the limit", maxGroups)
+	}
+	for i, f := range faults {
+		if err := s.config.Catalog.check(ctx, f.Fault); err != nil {
+			return nil, nil, err
+		}
+		faults[i].Fault, err = s.current.harness.PrepareRunning(ctx, f.Fault)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	s.started++
+	random := rand.New(rand.NewPCG(uint64(s.config.Settings.Seed), uint64(s.started)))
+	return &group{id: strconv.Itoa(s.started), deployment: s.current, random: random, healNow: make(chan struct{})}, faults, nil
+}
+
+func (s *Session) launch(ctx context.Context, g *group, f timedFault) (*run, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.current != g.deployment {
+		return nil, &fault.NoTargetError{Fault: f.Spec.Name, Reason: "the cluster was reset meanwhile"}
+	}
+	return g.add(ctx, f), nil
+}
+
+// take returns some started faults, once.
+func (s *Session) take(id string) (*group, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	g := s.groups[id]
+	if g == nil {
+		return nil, &api.Error{Code: api.NotFound, Message: fmt.Sprintf("no fault has the id %q, or it is healed already", id)}
+	}
+	delete(s.groups, id)
+	return g, nil
+}
