@@ -14,10 +14,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 	"testing"
 	"time"
 
-	"chaosctl"
+	chaos "chaosctl"
 	"chaosctl/cluster"
 	"chaosctl/internal/cli/termtext"
 	"chaosctl/internal/runner"
@@ -26,7 +27,8 @@ import (
 // process describes the test binary.
 type process struct {
 	registry chaos.Registry
-	dir      string // of the package, before a test can change it
+	dir      string   // of the package, before a test can change it
+	upTests  sync.Map // the tests that have called Up
 }
 
 // current is set once, before any test runs. It is a variable because package testing passes nothing from TestMain to a test. An
@@ -48,7 +50,7 @@ func Main(m *testing.M, r chaos.Registry) int {
 		fmt.Fprintln(os.Stderr, "chaostest:", err)
 		return 2
 	}
-	current = &process{r, dir}
+	current = &process{registry: r, dir: dir}
 	return m.Run()
 }
 

@@ -2,6 +2,7 @@ package chaostest_test
 
 import (
 	"context"
+	"crypto/rand"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -114,6 +115,15 @@ func TestScenario(t *testing.T) {
 	case "regressions":
 		chaostest.Regressions(t, chaos.Campaign{System: "repaired"})
 		return
+	case "up, assertion":
+		chaostest.Up(t, c, func(t *testing.T, _ *chaostest.Cluster) { t.Error("my own assertion") })
+		return
+	case "up, no effect":
+		chaostest.Up(t, c, func(_ *testing.T, nodes *chaostest.Cluster) { nodes.Fault("nothing") })
+		return
+	case "up, random name":
+		t.Run(rand.Text(), func(t *testing.T) { chaostest.Up(t, c, func(*testing.T, *chaostest.Cluster) {}) })
+		return
 	case "deadline":
 		c.Cycles = 100_000
 	case "unlisted":
@@ -163,6 +173,9 @@ func TestFailuresExplainThemselves(t *testing.T) {
 		{"system", "not today", 0},
 		{"deadline", "raise -timeout", 1},
 		{"unlisted", `the registry has no program "unlisted-node"`, 1},
+		{"up, assertion", "my own assertion", 0},
+		{"up, no effect", "nothing had no effect", 0},
+		{"up, random name", "did not reach Up", 0},
 		{"typo", "did you mean kill", 0},
 		{"no program", "Campaign.Program", 0},
 		{"no main", "this package needs: func TestMain", 0},

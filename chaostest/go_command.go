@@ -44,17 +44,22 @@ func buildFlags() (flags []string) {
 	return flags
 }
 
-// repeatCommand returns a shell command that runs one test with a seed, from any directory.
-func (p *process) repeatCommand(test, seed string) string {
+// testPattern returns the value of -run for one test.
+func testPattern(test string) string {
 	levels := strings.Split(test, "/")
 	for i, name := range levels {
 		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
 	}
+	return strings.Join(levels, "/")
+}
+
+// repeatCommand returns a shell command that runs one test with a seed, from any directory.
+func (p *process) repeatCommand(test, seed string) string {
 	words := append([]string{seedVariable + "=" + seed, "go", "test", "-C", p.dir, "-count=1"}, buildFlags()...)
 	if timeout := flag.Lookup("test.timeout").Value.String(); timeout != "10m0s" { // the default of go test
 		words = append(words, "-timeout="+timeout)
 	}
-	words = append(words, "-run", strings.Join(levels, "/"))
+	words = append(words, "-run", testPattern(test))
 	for i, word := range words {
 		words[i] = reports.ShellQuote(word)
 	}
