@@ -34,7 +34,7 @@ func TestDocsNameExistingTests(t *testing.T) {
 // TestExamplesNameTheirSystem protects a reader who copies a command from testing the memory server by mistake.
 func TestExamplesNameTheirSystem(t *testing.T) {
 	t.Parallel()
-	command := regexp.MustCompile(`(?m)^[ $]*chaosctl (?:run|crash-points|inject) .*`)
+	command := regexp.MustCompile(`(?m)^[ $]*chaosctl (?:run|crash-points) .*`) // inject has no default service
 	namesService := regexp.MustCompile(`--system|--resume|crash-points.* -- |runs/|ai-memory|--fault kill_primary_mid_write --cycles 50`)
 	for _, page := range docPages(t) {
 		if strings.Contains(page, "/server/") {
