@@ -69,7 +69,7 @@ func (p *process) runBesideCluster(t *testing.T, c chaos.Campaign) {
 	status, runErr := plan.Run(ctx, up.Options{
 		Executable: executable, Path: executable, Args: testArguments(executable, t.Name()), Dir: p.dir,
 		Env: append(os.Environ(), testVariable+"="+t.Name()), Streams: [3]*os.File{input, output, output},
-		Progress: func(string) {}, Ready: func(api.Cluster) {},
+		Progress: func(string) {}, Ready: func(api.Cluster) {}, Warn: func(problem string) { t.Error(problem) },
 	})
 	printed, err := os.ReadFile(output.Name())
 	must(t, err)

@@ -68,6 +68,27 @@ func TestUpCutsPower(t *testing.T) {
 	}
 }
 
+func TestUpNoticesDataThatAPowerCutMisses(t *testing.T) {
+	t.Parallel()
+	for _, u := range users() {
+		w := withOwnTests(t, newWorkspace(t, u))
+		for sync, status := range map[string]int{"always": 0, "no": 1} {
+			w.writeText(t, "redis.yaml", fmt.Sprintf(`roles:
+  db:
+    command: redis-server --protected-mode no --appendonly yes --appendfsync %s --appenddirname %[1]s --dir {{.Folder}} --logfile log
+    port: 6379
+    ready: {command: "redis-cli -e -h {{.Host}} PING"}
+    ready_timeout: 2m
+`, sync))
+			r := w.run(t, u, upRedis("--", "pytest", "test_power_cut.py")...)
+			r.wantStatus(t, status)
+			if status != 0 {
+				wantPrinted(t, r, "where no power cut reaches")
+			}
+		}
+	}
+}
+
 func TestUpFaults(t *testing.T) {
 	t.Parallel()
 	for _, u := range users() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/faults/internal/place"
 	"chaosctl/internal/input/oldformat"
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/wait"
@@ -135,7 +136,7 @@ func (a *attempt) awaitHit(ctx context.Context, session callhook.Watch, onArmed 
 				return missError("cannot be traced: " + e.Refusal)
 			case e.Armed:
 				onArmed()
-				limit, miss = time.After(a.wait), missError(fmt.Sprintf("did not reach %s within %v", a.plan.goal, a.wait))
+				limit, miss = a.patience(ctx), missError(fmt.Sprintf("did not reach %s within %v", a.plan.goal, a.wait))
 				if pace = time.Tick(min(paceInterval, a.wait/paceSteps)); a.plan.draw != nil {
 					next = time.After(a.plan.draw.watchTime)
 				}
@@ -161,6 +162,14 @@ func (a *attempt) awaitHit(ctx context.Context, session callhook.Watch, onArmed 
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// patience ends the wait for the place. A start needs no client to get there.
+func (a *attempt) patience(ctx context.Context) <-chan time.Time {
+	if expired := place.AfterClients(ctx, a.target, a.wait); expired != nil && !a.RestartsNode() {
+		return expired
+	}
+	return time.After(a.wait)
 }
 
 // keepHeld lets the other threads run, unless the node ends first.

@@ -96,10 +96,14 @@ func (a atRequest) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 		return nil, err
 	}
 	a.rule.Links = links
+	expired := place.AfterClients(ctx, t, a.rule.Wait)
+	if expired != nil {
+		a.rule.Wait = 0
+	}
 	active := a.proxy.Apply(a.rule)
 	release := func() { _ = active.Remove(ctx) } // the response goes on in any case
 	defer release()
-	if !awaitHit(ctx, t, active) {
+	if !awaitHit(ctx, t, active, expired) {
 		window := history.FaultWindow{Nodes: callers, Facts: map[string]int64{}}
 		place.NoteMiss(&window, a.proxy, a.rule)
 		missed := t.Active(window, nil)
@@ -146,7 +150,7 @@ const (
 	paceInterval = 100 * time.Millisecond
 )
 
-func awaitHit(ctx context.Context, t fault.Target, rule *proxy.ActiveRule) bool {
+func awaitHit(ctx context.Context, t fault.Target, rule *proxy.ActiveRule, expired <-chan time.Time) bool {
 	ticks := time.Tick(paceInterval)
 	for step := 0; ; step++ {
 		if step < paceSteps {
@@ -156,6 +160,8 @@ func awaitHit(ctx context.Context, t fault.Target, rule *proxy.ActiveRule) bool 
 		case <-ticks:
 		case <-rule.FirstHit():
 			return true
+		case <-expired:
+			return false
 		case <-rule.Done():
 			return false
 		case <-ctx.Done():

@@ -130,7 +130,7 @@ type heldFault struct {
 	command *exec.Cmd     // nil without one
 	limit   time.Duration // 0 for none
 
-	needsEffect bool // also if the command has passed
+	isLive bool // within chaosctl up, Ctrl-C is the usual end, and a command does not pass without an effect
 
 	stop      chan struct{} // closed to heal the fault
 	stopOnce  sync.Once
@@ -302,13 +302,15 @@ func (h *heldFault) report(c *cli.Context, r inject.Result) error {
 	switch {
 	case r.StopReason != nil && (len(r.Windows) > 0 || h.signal == nil || r.StopReason.Code == event.HealUnproven):
 		return stopFailure(r.StopReason, h.signal)
+	case h.isLive && h.signal == os.Interrupt && h.command == nil:
+		return noEffect
 	case h.signal != nil:
 		return interrupted(h.signal)
 	case hasExited && exit.ExitCode() < 0:
 		return &failure{status: signalStatus(exit.Sys().(syscall.WaitStatus).Signal())}
 	case hasExited:
 		return &failure{status: exit.ExitCode()}
-	case h.err != nil, h.command != nil && !h.needsEffect:
+	case h.err != nil, h.command != nil && !h.isLive:
 		return h.err
 	}
 	return noEffect

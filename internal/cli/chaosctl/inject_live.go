@@ -20,7 +20,7 @@ func injectLive(env Env, c *cli.Context, client api.Client) error {
 	if err != nil {
 		return err
 	}
-	h.needsEffect = true
+	h.isLive = true
 	started, err := inject.StartLive(c.Context, client, c.Args().First())
 	refusal, isResponse := errors.AsType[*api.Error](err)
 	switch {

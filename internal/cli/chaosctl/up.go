@@ -88,7 +88,10 @@ func runUp(env Env, c *cli.Context) error {
 		progress.stop()
 		announceCluster(env, c, plan, nodes, o.IsShell)
 	}
+	var problems []error // they wait until the terminal is restored
+	o.Warn = func(problem string) { problems = append(problems, errors.New(problem)) }
 	status, err := plan.Run(c.Context, o)
+	env.warn(problems)
 	if reason, ok := errors.AsType[*event.StopReason](err); ok {
 		err = stopFailure(reason, nil)
 	}

@@ -2,8 +2,12 @@ package sandboxlab
 
 import (
 	"context"
+	"net"
 	"os/exec"
 	"slices"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"chaosctl/cluster/lab"
 )
@@ -13,6 +17,8 @@ type CallerHost interface {
 	// WithCaller returns the lab with a further address, which follows those of the nodes. No cluster owns the processes there. The
 	// function enter runs another one in that network and with its host name. Call WithCaller before any other use of the lab.
 	WithCaller(nodes int) (_ lab.Lab, enter func(context.Context, func() error) error, _ error)
+	// HasPacketsInFlight reports whether a connection of the caller waits for an acknowledgement of TCP.
+	HasPacketsInFlight(ctx context.Context, caller int) bool
 }
 
 // WithCaller implements CallerHost.
@@ -48,4 +54,22 @@ func (m besideCaller) Owns(unit, pid int) bool { return m.Machine.Owns(m.place(u
 
 func (m besideCaller) Start(ctx context.Context, unit int, cmd *exec.Cmd) error {
 	return m.Machine.Start(ctx, m.place(unit), cmd)
+}
+
+// HasPacketsInFlight implements CallerHost.
+func (l sandboxLab) HasPacketsInFlight(ctx context.Context, caller int) bool {
+	address := net.ParseIP(l.Address(caller))
+	awaitsAck := func(s *netlink.Socket) bool {
+		return s.State != netlink.TCP_LISTEN && s.WQueue > 0 && (s.ID.Source.Equal(address) || s.ID.Destination.Equal(address))
+	}
+	var sockets []*netlink.Socket
+	for node := range caller + 1 {
+		_ = l.network.Do(ctx, node, func() error { // without the lists, none are known
+			v4, _ := netlink.SocketDiagTCP(unix.AF_INET)
+			v6, _ := netlink.SocketDiagTCP(unix.AF_INET6)
+			sockets = slices.Concat(sockets, v4, v6)
+			return nil
+		})
+	}
+	return slices.ContainsFunc(sockets, awaitsAck)
 }

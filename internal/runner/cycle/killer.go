@@ -196,7 +196,7 @@ func (k *killer) removeRow(ctx context.Context, nodes []int) error {
 
 // noteSparedData notes the volumes that a loss has spared, because no node has them on its own disk.
 func (k *killer) noteSparedData(nodes []int) {
-	s, hasVolumes := k.plan.server.(volumeSharer)
+	s, hasVolumes := k.plan.server.(injection.VolumeSharer)
 	if !hasVolumes || !k.plan.experiment.losesData {
 		return
 	}

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"chaosctl/cluster"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/injection"
 	"chaosctl/metrics/history"
 	"chaosctl/runner/event"
 )
@@ -41,7 +40,7 @@ func (r *windowRecorder) of(active fault.Injection, f *scheduledFault) history.F
 
 // add is safe for faults that are active at the same time.
 func (r *windowRecorder) add(w history.FaultWindow) {
-	r.markSparedData(&w)
+	injection.MarkSparedData(r.nodes.harness, &w, r.nodes.upSince)
 	for _, node := range w.Nodes {
 		if supervisor := r.nodes.supervisor(node); supervisor != nil && w.Disk == history.DiskCorrupt {
 			supervisor.Disable() // a node may refuse damaged files, which no restart changes
@@ -107,31 +106,6 @@ func (r *windowRecorder) nameKills(h *history.History) {
 		}
 		if cause != "" {
 			w.Reason = strings.ReplaceAll(w.Reason, fault.ErrNodeExited.Error(), "the node was down after "+cause)
-		}
-	}
-}
-
-// volumeSharer is a Server whose nodes may keep data in volumes that disk faults spare.
-type volumeSharer interface {
-	SparedData(n cluster.NodeConfig, hit []int, since time.Time) (limit string, hasChanged bool)
-}
-
-// markSparedData names the volumes that the loss of a disk or its power has spared. If any write went there, a power cut proves nothing.
-func (r *windowRecorder) markSparedData(w *history.FaultWindow) {
-	s, ok := r.plan.server.(volumeSharer)
-	isCut := w.Facts[history.DisksCut] > 0
-	if !ok || !isCut && w.Disk == history.DiskIntact {
-		return
-	}
-	for _, node := range w.Nodes {
-		limit, hasChanged := s.SparedData(r.nodes.node(node).Config(), w.Nodes, r.nodes.upSince)
-		if limit == "" {
-			continue
-		}
-		w.Limit = limit
-		if isCut && hasChanged {
-			w.Effective = false
-			w.Reason = limit
 		}
 	}
 }

@@ -39,6 +39,7 @@ type Filter struct {
 	required           []string   // the calls that rules need
 	follower           Follower   // nil if there is none
 	isFollowerOptional bool
+	companion          Follower // nil if there is none
 	refusesRing        bool
 	ringRefusedAt      time.Time
 	gates              []*Gate // for the next start
@@ -92,6 +93,32 @@ func (d *Filter) FollowIfPossible(f Follower) {
 	d.isFollowerOptional = true
 }
 
+// Accompany adds a second follower before the first start. It sees nothing unless others need a filter, and must not make calls wait.
+func (d *Filter) Accompany(f Follower) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.companion = f
+}
+
+// followers returns one follower for both, or nil; mu is held.
+func (d *Filter) followers() Follower {
+	first := d.follower
+	second := d.companion
+	switch {
+	case second == nil:
+		return first
+	case first == nil:
+		return second
+	}
+	return func(effect filecall.Effect, hasWaited bool) <-chan struct{} {
+		wait := first(effect, hasWaited)
+		if wait == nil {
+			second(effect, hasWaited)
+		}
+		return wait
+	}
+}
+
 // RefuseRing makes io_uring_setup fail for a node with a follower, as on a kernel without io_uring. A ring would hide writes and syncs.
 // Most programs then use ordinary calls, and libuv asks for a ring at each start although it keeps files out of it.
 func (d *Filter) RefuseRing() {
@@ -128,10 +155,11 @@ func (d *Filter) Wrap(cmd *exec.Cmd) error {
 		run.calls = union(d.observed, d.required)
 		options.Matches = matches(d.observed, d.required)
 	}
-	if d.mode != WithoutFilter && d.follower != nil {
+	isAccompanied := d.companion != nil && len(run.calls) > 0
+	if d.mode != WithoutFilter && (d.follower != nil || isAccompanied) {
 		options.Matches = append(options.Matches, effectMatches(slices.Contains(d.observed, filecall.Read))...)
 	}
-	follow := d.follower
+	follow := d.followers()
 	gates := d.gates
 	d.gates = nil
 	d.newest = run

@@ -11,7 +11,7 @@ type Follower func(effect filecall.Effect, hasWaited bool) (wait <-chan struct{}
 
 // admission returns nil if no follower needs a call. A follower must not see a held call sooner, because the node may end before it runs.
 func (r *Run) admission(call seccomp.Call, decision seccomp.Decision) func() <-chan struct{} {
-	follow := r.filter.follower
+	follow := r.filter.followers()
 	if follow == nil || r.filter.mode != Normal {
 		return nil
 	}

@@ -45,6 +45,7 @@ type report struct {
 	Line    string       // of progress
 	Cluster *api.Cluster // is ready
 	Status  *int         // of the command
+	Problem string       // that the command has not asked for
 }
 
 // Serve returns the child process of Plan.Run. The function returns the registry of a campaign.
@@ -123,7 +124,11 @@ func (h *host) run(ctx context.Context, catalog *live.Catalog) (err error) {
 	}
 	defer func() {
 		cancel() // it ends a reset that is under way
-		err = errors.Join(err, session.Close(ctx))
+		unreported, closeErr := session.Close(ctx)
+		if unreported != nil {
+			h.report(report{Problem: unreported.Error()})
+		}
+		err = errors.Join(err, closeErr)
 	}()
 	nodes, err := session.Reset(ctx)
 	if err != nil {

@@ -31,9 +31,10 @@ type Options struct {
 	IsShell    bool
 	Logs       string // an existing folder that keeps the logs of the nodes, as an absolute path; may be empty
 
-	Signals  <-chan os.Signal  // for the command; may be nil
-	Progress func(line string) // about what the start of the nodes waits for
-	Ready    func(api.Cluster) // is called before the command starts
+	Signals  <-chan os.Signal     // for the command; may be nil
+	Progress func(line string)    // about what the start of the nodes waits for
+	Ready    func(api.Cluster)    // is called before the command starts
+	Warn     func(problem string) // gets a crash that the command has not seen
 }
 
 // Run starts the cluster and the command, and returns the exit status of that as a shell would. The end of ctx kills all. An
@@ -139,6 +140,8 @@ func (s *supervisor) handle(e event.Event) error {
 		s.console.attach()
 		s.hasCommand = true
 		return s.control.send(startCommand, 0, nil)
+	case r.Problem != "":
+		s.options.Warn(r.Problem)
 	case r.Line != "" && !s.hasCommand:
 		s.options.Progress(r.Line)
 	}

@@ -23,6 +23,9 @@ func (commandLoad) AwaitRecentRequest(context.Context) error { return nil }
 func (l commandLoad) Unanswered() int                        { return l.unanswered }
 func (l commandLoad) Drain(context.Context) (int, error)     { return l.unanswered, nil }
 
+// Finished makes the parameter wait count from the heal.
+func (l commandLoad) Finished() <-chan struct{} { return l.run.healNow }
+
 func (l commandLoad) AwaitService(ctx context.Context) {
 	_, _ = l.run.deployment.awaitPrimary(ctx) // the test notices an outage
 }

@@ -13,16 +13,18 @@ import (
 	"time"
 
 	"chaosctl/cluster"
+	"chaosctl/internal/cluster/sandboxlab"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/metrics/history"
 )
 
 const (
-	leaderInterval = 20 * time.Millisecond
-	closeTimeout   = 15 * time.Second
+	pollInterval = 10 * time.Millisecond
+	closeTimeout = 15 * time.Second
 )
 
 // deployment is one cluster of a session, from its first start until a reset.
@@ -36,6 +38,7 @@ type deployment struct {
 
 	claims claims
 	keeper *keeper
+	spared *sparedData
 
 	closing chan struct{}
 	runs    sync.WaitGroup
@@ -81,6 +84,7 @@ func (d *deployment) start(ctx context.Context) error {
 			d.Catalog.refuse(f, err)
 		}
 	}
+	d.spared = watchSparedData(d.harness)
 	ready, cancel := d.Settings.ReadyContext(ctx)
 	defer cancel()
 	if err := d.harness.Cluster.Start(ready); err != nil {
@@ -88,13 +92,23 @@ func (d *deployment) start(ctx context.Context) error {
 	}
 	_, err := d.awaitPrimary(ctx)
 	d.harness.SyncDisks() // the files of the first start and of the setup count as installed
+	d.spared.begin()
 	return err
 }
 
-// close ends the faults and the nodes, and removes their files.
-func (d *deployment) close(ctx context.Context) error {
+// unreported returns the crashes and the failed power cuts since its last call.
+func (d *deployment) unreported() error {
+	return errors.Join(d.keeper.takeCrashes(), d.spared.recheck())
+}
+
+// endFaults heals all, and restarts no node.
+func (d *deployment) endFaults() {
 	close(d.closing)
 	d.runs.Wait()
+}
+
+// close follows endFaults. It ends the nodes, and removes their files.
+func (d *deployment) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 	return errors.Join(d.disconnect(), d.harness.Close(ctx), d.keepLogs(ctx), filetree.Remove(d.dir))
@@ -138,7 +152,7 @@ func (d *deployment) askPrimary(ctx context.Context) (int, error) {
 func (d *deployment) awaitPrimary(ctx context.Context) (primary int, err error) {
 	ctx, cancel := d.Settings.RestartContext(ctx)
 	defer cancel()
-	err = cluster.Await(ctx, leaderInterval, func(ctx context.Context) (err error) {
+	err = cluster.Await(ctx, pollInterval, func(ctx context.Context) (err error) {
 		primary, err = d.askPrimary(ctx)
 		return err
 	})
@@ -146,6 +160,17 @@ func (d *deployment) awaitPrimary(ctx context.Context) (primary int, err error) 
 		return 0, &api.Error{Code: api.NotReady, Message: fmt.Sprintf("the cluster had no leader within %v: %v", d.Settings.RestartLimit(), err)}
 	}
 	return primary, nil
+}
+
+// awaitQuietLinks lets the last packets of the command's earlier requests arrive. A fault that met only those would count as effective.
+func (d *deployment) awaitQuietLinks(ctx context.Context) {
+	const limit = 500 * time.Millisecond // TCP delays an acknowledgement by 40 ms, and first repeats a lost packet after 200 ms
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	host, ok := d.Blueprint.Lab.(sandboxlab.CallerHost)
+	for ok && host.HasPacketsInFlight(ctx, d.Settings.Nodes) {
+		ok = wait.Sleep(ctx, pollInterval)
+	}
 }
 
 func (d *deployment) describe(ctx context.Context) api.Cluster {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"chaosctl/internal/sys/procs"
+	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up/api"
 )
 
@@ -76,7 +77,7 @@ func (g *group) heal(ctx context.Context, allowsNoEffect bool) (api.Evidence, er
 	close(g.healNow)
 	defer context.AfterFunc(ctx, g.abort)()
 	g.await()
-	evidence := api.Evidence{Effective: true, Faults: []api.Effect{}, Down: g.deployment.keeper.down()}
+	evidence := api.Evidence{Effective: true, Faults: []api.Effect{}, Down: []int{}}
 	var errs []error
 	var reasons []string
 	for _, r := range g.runs {
@@ -87,6 +88,10 @@ func (g *group) heal(ctx context.Context, allowsNoEffect bool) (api.Evidence, er
 			evidence.Effective = false
 			reasons = append(reasons, fmt.Sprintf("%s had no effect: %s", effect.Fault, effect.Reason))
 		}
+	}
+	if d := g.deployment; !wait.IsClosed(d.closing) {
+		evidence.Down = d.keeper.down()
+		errs = append(errs, d.keeper.takeCrashes())
 	}
 	err := errors.Join(errs...)
 	if err == nil && !evidence.Effective && !allowsNoEffect {

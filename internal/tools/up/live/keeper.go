@@ -1,10 +1,12 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -28,7 +30,8 @@ type keeper struct {
 	claims   *claims
 
 	mu      sync.Mutex   // held while nodes start; guards the fields below
-	excused map[int]bool // the nodes that may be down because of a fault, until their next start
+	excused map[int]bool // the nodes that may be down because of a fault
+	crashes []string     // that no response has reported
 	gone    []int        // for good
 }
 
@@ -69,11 +72,44 @@ func (k *keeper) restartAfter(ctx context.Context, w history.FaultWindow, releas
 			return err
 		}
 	}
-	err := k.start(ctx, slices.DeleteFunc(k.startable(), k.hasCrashed))
+	// A node that has exited under another fault waits for the heal of that one, which may allow the exit.
+	nodes := slices.DeleteFunc(k.startable(), func(node int) bool { return k.isClaimed(node) && k.hasCrashed(node) })
+	k.noteCrashes(nodes)
+	err := k.start(ctx, nodes)
 	if k.claims.isEmpty() {
 		return err
 	}
 	return nil
+}
+
+// noteCrashes precedes the start of some nodes; mu is held.
+func (k *keeper) noteCrashes(nodes []int) {
+	for _, node := range nodes {
+		if k.hasCrashed(node) {
+			k.crashes = append(k.crashes, describeCrash(k.node(node)))
+			k.excused[node] = true
+		}
+	}
+}
+
+// takeCrashes returns each crash once, so that only one test fails for it.
+func (k *keeper) takeCrashes() error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.noteCrashes(slices.DeleteFunc(k.startable(), k.isClaimed))
+	if len(k.crashes) == 0 {
+		return nil
+	}
+	err := &api.Error{Code: api.Crashed, Message: strings.Join(k.crashes, "; ")}
+	k.crashes = nil
+	return err
+}
+
+// endExcuses follows a test, so that its faults do not excuse the crashes of a later one.
+func (k *keeper) endExcuses() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	maps.DeleteFunc(k.excused, func(node int, _ bool) bool { return k.node(node).Running() })
 }
 
 // down returns the nodes without a process.
@@ -147,14 +183,10 @@ func (k *keeper) firstOf(nodes []int) []int {
 // maxRestarts bounds the starts of a node that keeps exiting, within one wait.
 const maxRestarts = 5
 
-// awaitReady waits for the nodes without an active fault. It restarts one that has crashed, so that only one test fails for that.
-func (k *keeper) awaitReady(ctx context.Context) error {
-	var crashes []string
-	var err error
+// awaitReady waits for the nodes without an active fault, and restarts those that are down.
+func (k *keeper) awaitReady(ctx context.Context) (err error) {
 	for range maxRestarts {
-		var found []string
-		found, err = k.restartUnclaimed(ctx)
-		crashes = append(crashes, found...)
+		err = k.restartUnclaimed(ctx)
 		if err == nil {
 			err = k.probe(ctx)
 		}
@@ -163,10 +195,7 @@ func (k *keeper) awaitReady(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return &api.Error{Code: api.NotReady, Message: strings.Join(append(crashes, err.Error()), "; ")}
-	}
-	if len(crashes) > 0 {
-		return &api.Error{Code: api.Crashed, Message: strings.Join(crashes, "; ")}
+		return &api.Error{Code: api.NotReady, Message: err.Error()}
 	}
 	return nil
 }
@@ -176,17 +205,12 @@ func (k *keeper) isClaimed(node int) bool {
 	return is
 }
 
-func (k *keeper) restartUnclaimed(ctx context.Context) (crashes []string, err error) {
+func (k *keeper) restartUnclaimed(ctx context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	nodes := slices.DeleteFunc(k.startable(), k.isClaimed)
-	for _, node := range nodes {
-		if k.hasCrashed(node) {
-			crashes = append(crashes, describeCrash(k.node(node)))
-			k.excused[node] = true
-		}
-	}
-	return crashes, k.start(ctx, nodes)
+	k.noteCrashes(nodes)
+	return k.start(ctx, nodes)
 }
 
 // probe returns cluster.ErrNotRunning if a node ends meanwhile.
@@ -223,5 +247,6 @@ func describeCrash(n lab.Node) string {
 		log.Close()
 	}
 	exits := n.Exits()
-	return fmt.Sprintf("%s has ended by itself (%s), after these lines: %s", n.Config().Label(), exits[len(exits)-1].Status, strings.Join(tail.Lines(), " | "))
+	lines := cmp.Or(strings.Join(tail.Lines(), " | "), "it wrote nothing")
+	return fmt.Sprintf("%s has ended by itself (%s): %s", n.Config().Label(), exits[len(exits)-1].Status, lines)
 }

@@ -51,7 +51,8 @@ func inWorld(t *testing.T, test func(w world)) {
 			t.Fatal(err)
 		}
 		defer func() {
-			if err := errors.Join(session.Close(t.Context()), l.Close()); err != nil {
+			unreported, err := session.Close(t.Context())
+			if err := errors.Join(unreported, err, l.Close()); err != nil {
 				t.Error(err)
 			}
 		}()
@@ -195,19 +196,20 @@ func TestStepsRunBesideTheTest(t *testing.T) {
 	})
 }
 
-func TestHealDoesNotHideACrash(t *testing.T) {
-	inWorld(t, func(w world) {
-		started := w.start("kill(node=0)")
-		w.lab.Node(1).Print("panic: no connection")
-		w.lab.Node(1).Exit(cluster.Exit{Status: "exit status 2"})
-		w.heal(started)
-		w.wantServing(0, 2)
-		if r := w.call("POST", "/token/ready", "", api.Crashed); !strings.Contains(r.Message, "panic: no connection") {
-			w.Error(r.Message)
-		}
-		w.call("POST", "/token/ready", "", "")
-		w.wantServing(0, 1, 2)
-	})
+func TestCrashIsReportedOnce(t *testing.T) {
+	for path, method := range map[string]string{"faults/1": "DELETE", "ready": "POST", "reset": "POST"} {
+		inWorld(t, func(w world) {
+			w.start("kill(node=0,down=1s)")
+			w.lab.Node(1).Print("panic: no connection")
+			w.lab.Node(1).Exit(cluster.Exit{Status: "exit status 2"})
+			if r := w.call(method, "/token/"+path, "", api.Crashed); !strings.Contains(r.Message, "panic: no connection") {
+				w.Error(r.Message)
+			}
+			time.Sleep(time.Minute)
+			w.wantServing(0, 1, 2)
+			w.call("POST", "/token/ready", "", "")
+		})
+	}
 }
 
 func TestResetFollowsFailedStarts(t *testing.T) {

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
+	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/wait"
@@ -34,6 +36,7 @@ type run struct {
 
 	mu     sync.Mutex // guards the fields below
 	active fault.Injection
+	window history.FaultWindow
 	missed string // why it was never injected
 	err    error
 }
@@ -56,7 +59,9 @@ func launch(ctx context.Context, d *deployment, f timedFault, random *rand.Rand,
 		defer close(r.ended)
 		defer cancel()
 		window, err := r.hold(steps)
-		r.finish(err, d.keeper.afterHeal(ctx, window, func() { d.claims.release(&r.Fault) }))
+		restartErr := d.keeper.afterHeal(ctx, window, func() { d.claims.release(&r.Fault) })
+		d.spared.judge(&window)
+		r.finish(window, err, restartErr)
 	})
 	return r
 }
@@ -73,6 +78,7 @@ func (r *run) hold(ctx context.Context) (history.FaultWindow, error) {
 	r.deployment.claims.confirm(&r.Fault, active.Window())
 	r.mu.Lock()
 	r.active = active
+	r.window = active.Window()
 	r.mu.Unlock()
 	r.begin()
 	var expired <-chan time.Time
@@ -102,6 +108,9 @@ func (r *run) inject(ctx context.Context) (fault.Injection, error) {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
+	}
+	if r.delay == 0 && slices.Contains(r.Spec.Needs.Lab, lab.Links) && d.claims.isEmpty() {
+		d.awaitQuietLinks(ctx)
 	}
 	primary, err := r.primary(ctx)
 	if err != nil {
@@ -139,9 +148,10 @@ func (r *run) primary(ctx context.Context) (int, error) {
 	return r.deployment.awaitPrimary(ctx)
 }
 
-func (r *run) finish(faultErr, restartErr error) {
+func (r *run) finish(window history.FaultWindow, faultErr, restartErr error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.window = window
 	if r.active == nil && faultErr != nil {
 		r.missed = faultErr.Error()
 	}
@@ -159,18 +169,13 @@ func (r *run) result() (api.Effect, error) {
 	if r.active == nil {
 		return e, r.err
 	}
-	w := r.active.Window()
+	w := r.window
 	e = api.Effect{
 		Fault: e.Fault, Nodes: append(e.Nodes, w.Nodes...), Effective: w.Effective, Reason: w.Reason, Limit: w.Limit, Facts: w.Facts,
 		Point: w.Point, Requests: injection.Requests(r.active), Unsynced: w.Unsynced,
 	}
 	if w.HealStarted != history.Never {
 		e.DurationMS = metrics.Milliseconds(w.HealStarted - w.ActiveFrom)
-	}
-	// A test would take a power cut that has only killed its node for a proof of durability.
-	if w.Killed && w.Facts[history.Weakened] > 0 && w.Facts[history.DisksCut] < int64(len(w.Nodes)) {
-		e.Effective = false
-		e.Reason = w.Limit
 	}
 	return e, r.err
 }

@@ -46,35 +46,38 @@ type Session struct {
 // NewSession returns a session whose first Reset starts the nodes.
 func NewSession(c Config) *Session { return &Session{config: c, groups: map[string]*group{}} }
 
-// Reset ends the faults and the nodes, and starts a cluster on empty data.
-func (s *Session) Reset(ctx context.Context) (_ api.Cluster, err error) {
+// Reset ends the faults and the nodes, and starts a cluster on empty data. It does so also if it returns a crash of the old one.
+func (s *Session) Reset(ctx context.Context) (api.Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := errors.Join(s.closeCurrent(ctx), context.Cause(ctx)); err != nil {
+	unreported, err := s.closeCurrent(ctx)
+	if err := errors.Join(err, context.Cause(ctx)); err != nil {
 		return api.Cluster{}, err
 	}
 	s.clusters++
 	s.current, err = deploy(ctx, s.config, filepath.Join(s.config.Dir, fmt.Sprint("cluster-", s.clusters)))
-	if err != nil {
+	if err := errors.Join(err, unreported); err != nil {
 		return api.Cluster{}, err
 	}
 	return s.current.describe(ctx), nil
 }
 
-// Close ends the faults and the nodes.
-func (s *Session) Close(ctx context.Context) error {
+// Close ends the faults and the nodes. It also returns the problems of the service that no response has reported.
+func (s *Session) Close(ctx context.Context) (unreported, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.closeCurrent(ctx)
 }
 
-func (s *Session) closeCurrent(ctx context.Context) error {
+func (s *Session) closeCurrent(ctx context.Context) (unreported, err error) {
 	d := s.current
 	if d == nil {
-		return nil
+		return nil, nil
 	}
 	s.current = nil
-	return d.close(ctx)
+	d.endFaults()
+	unreported = d.unreported()
+	return unreported, d.close(ctx)
 }
 
 // Disks returns the folders of the running cluster's nodes.
@@ -107,13 +110,15 @@ func (s *Session) describe(ctx context.Context) (api.Cluster, error) {
 
 func (s *Session) awaitReady(ctx context.Context) (api.Cluster, error) {
 	d, err := s.deployment()
-	if err == nil {
-		err = d.keeper.awaitReady(ctx)
+	if err != nil {
+		return api.Cluster{}, err
 	}
+	err = d.keeper.awaitReady(ctx)
 	if err == nil {
+		d.keeper.endExcuses()
 		_, err = d.awaitPrimary(ctx)
 	}
-	if err != nil {
+	if err := errors.Join(err, d.unreported()); err != nil {
 		return api.Cluster{}, err
 	}
 	return d.describe(ctx), nil

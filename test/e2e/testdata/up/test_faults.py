@@ -17,6 +17,15 @@ def db():
     return client
 
 
+def test_earlier_requests_are_no_effect(chaos, db):
+    """It comes first, because the connections that other tests abandon may still send packets."""
+    for _ in range(3):
+        for _ in range(30):
+            db.ping()
+        with pytest.raises(chaos.Error, match="had no effect"), chaos.fault("partition"):
+            time.sleep(0.05)
+
+
 @pytest.mark.parametrize("fault", ["pause", "partition", "partition(nodes=command)", "drop_acks(port=6379)"])
 def test_silence_hits_an_open_connection(chaos, fault):
     with socket.create_connection((chaos.node().host, chaos.node().port)) as connection:
@@ -47,7 +56,7 @@ def test_exception_does_not_hide_a_miss(chaos):
         ('drop_acks(request="SET*")', b"new"),
         ('reset_connections(request="SET*")', b"old"),
         ("kill_primary_mid_write", b"new"),
-        ("crash_at(call=sync,hold=0s,end=power_cut,wait=1m)", b"old"),
+        ("crash_at(call=sync,hold=0s,end=power_cut)", b"old"),
         ("disk_error(call=write)", b"old"),
     ],
 )
@@ -82,7 +91,16 @@ def test_fault_ends_with_its_process(db):
     assert db.ping()
 
 
-def test_crash_is_reported_once(chaos, db):
+def test_wait_counts_from_the_heal(chaos, db):
+    with chaos.fault("crash_at(call=sync,hold=0s,wait=10ms)"), pytest.raises(redis.ConnectionError):
+        time.sleep(0.2)
+        db.set("key", "new")
+
+
+def test_earlier_disk_error_excuses_no_crash(chaos, db):
+    with chaos.fault("disk_error(call=rename)"), pytest.raises(redis.ResponseError):
+        db.save()
+    chaos.ready()
     db.shutdown()
     with pytest.raises(chaos.Error, match="ended by itself"):
         chaos.ready()
