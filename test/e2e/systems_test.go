@@ -79,7 +79,7 @@ func block(t *testing.T, page, heading, language string) string {
 	_, rest, hasBlock := strings.Cut(section, "\n```"+language+"\n")
 	code, _, _ := strings.Cut(rest, "\n```")
 	if !hasHeading || !hasBlock {
-		t.Fatalf("docs/guides/describe.md has no %s after %q", language, heading)
+		t.Fatalf("the guide has no %s after %q", language, heading)
 	}
 	return code + "\n"
 }
