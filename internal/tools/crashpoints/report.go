@@ -116,6 +116,8 @@ func (r *Report) Conclude(t Task) {
 	r.Summary = fmt.Sprintf("%d of %d crash points", r.Checked, r.Total)
 	if r.Failed+errs == 0 { // a node that cannot be read may have lost anything
 		r.Summary += ", none lost a write"
+	} else { // "FAIL 9 of 9 crash points" would read as nine failures
+		r.Summary = "checked " + r.Summary
 	}
 	r.Summary += count(lost, "lost a write") + count(unread, "did not recover") + count(r.Failed-lost-unread, "failed another check")
 	if t.Point == 0 {
@@ -186,8 +188,11 @@ func (r Report) liveFaults() string {
 	return strings.Join(slices.Compact(faults), " or ")
 }
 
-// LiveCoverage says how many live points were checked, or returns "" if none was tried.
+// LiveCoverage says how many live points were checked, or that a failure has kept them from running. Otherwise it returns "".
 func (r Report) LiveCoverage() string {
+	if len(r.LivePoints) == 0 && r.LivePlanned > 0 && r.Failed > 0 {
+		return fmt.Sprintf("not tried until the crash points pass: %d runs with a fault at one call", r.LivePlanned)
+	}
 	if len(r.LivePoints) == 0 {
 		return ""
 	}
