@@ -146,6 +146,19 @@ func TestCrashPointsTearWrites(t *testing.T) {
 	}
 }
 
+func TestNeedlessTornAppendIsNotBlamed(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	r := chaosctl(t, 0, "crash-points", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit=strict-copying", "--writes", "2",
+		"--seed", "1", "--fail-fast", "--output", "json")
+	points := crashReport(t, r, 1).Points
+	failed := points[len(points)-1]
+	files := fmt.Sprint(failed.Unsynced)
+	if len(failed.TornAppends) == 0 || strings.Contains(files, "tore an append") || !strings.Contains(files, "slots") {
+		t.Errorf("got the torn appends %q and the files %s, want the overwrite of slots as the cause", failed.TornAppends, files)
+	}
+}
+
 func TestAppendsTear(t *testing.T) {
 	t.Parallel()
 	needRoot(t)

@@ -87,7 +87,7 @@ func (d *driveRecorder) loadTornAppends(r drive.Recording, flush int, seed uint6
 	return crashState{
 		tornAppends:      files,
 		unsynced:         func() ([]history.UnsyncedFile, error) { return durable.WithTorn(nil, files, 0), nil },
-		loadWholeAppends: func() error { return d.disk.Load(committed) },
+		loadWholeAppends: func() ([]history.UnsyncedFile, error) { return nil, d.disk.Load(committed) },
 	}, err
 }
 

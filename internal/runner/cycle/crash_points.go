@@ -172,11 +172,15 @@ func (t *CrashTest) Check(ctx context.Context, m Moment, cut durable.Cut) (Crash
 	if crash.Unsynced, err = state.unsynced(); err != nil || len(state.tornAppends) == 0 {
 		return crash, err
 	}
-	if err := state.loadWholeAppends(); err != nil {
+	withoutTear, err := state.loadWholeAppends()
+	if err != nil {
 		return crash, err
 	}
 	whole, err := restart()
 	crash.NeedsTornAppend = whole.Verdict == metrics.Pass
+	if whole.Verdict == metrics.Fail && whole.Findings[0].Checker == crash.Findings[0].Checker {
+		crash.Unsynced = withoutTear // a reader would dismiss the failure, because most file systems tear no append
+	}
 	return crash, err
 }
 

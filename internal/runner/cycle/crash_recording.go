@@ -81,7 +81,7 @@ type crashState struct {
 	loss             drive.Loss
 	tornAppends      []string
 	unsynced         func() ([]history.UnsyncedFile, error)
-	loadWholeAppends func() error // only with torn appends
+	loadWholeAppends func() ([]history.UnsyncedFile, error) // only with torn appends
 }
 
 type modelRecorder struct {
@@ -136,10 +136,10 @@ func (m *modelRecorder) load(r *Recording, at Moment, cut durable.Cut) (crashSta
 		loss:        drive.Loss{Kept: loss.SectorsKept, Lost: loss.SectorsLost},
 		tornAppends: loss.TornAppends,
 		unsynced:    func() ([]history.UnsyncedFile, error) { return loss.Unsynced(0), nil },
-		loadWholeAppends: func() error {
+		loadWholeAppends: func() ([]history.UnsyncedFile, error) {
 			cut.TearsAppends = false
-			_, err := r.Model.LoadAt(m.dir, flush, cut)
-			return err
+			whole, err := r.Model.LoadAt(m.dir, flush, cut)
+			return whole.Unsynced(0), err
 		},
 	}, err
 }

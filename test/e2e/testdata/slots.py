@@ -30,7 +30,7 @@ with open("slots", "rb") as stored:
             continue
         end = offset + SLOT
         if HABIT != "trusting" and slot[:8] != b"%08x" % zlib.crc32(slot[8:]):
-            if HABIT == "strict" or stored.read(SLOT).rstrip(b"\0"):
+            if HABIT.startswith("strict") or stored.read(SLOT).rstrip(b"\0"):
                 sys.exit("a slot is damaged")
             end = offset  # the last write was torn
             break
@@ -48,6 +48,9 @@ def store(key, value):
     if HABIT == "trusting":  # without padding, so that each damage changes a row
         aligned[:] = (bytes(8) + body.rstrip()).ljust(SLOT, b"\0")
     at, end = end, end + SLOT
+    if HABIT == "strict-copying":  # an append that no start reads
+        with open("copy", "ab") as copy:
+            copy.write(b"\xff" * SLOT)
     try:
         if HABIT.startswith("mapped"):
             memory[at:end] = aligned
