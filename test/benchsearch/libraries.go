@@ -51,6 +51,28 @@ func installApplication(folder string, t target) error {
 	return runTool(append([]string{filepath.Join(librariesFolder, "install"), filepath.Join(t.folder, t.system), program}, packages...)...)
 }
 
+// installHost installs the program of a description, if the file hosts.tsv beside it has a row for that.
+func installHost(folder, description string) error {
+	const (
+		name = iota
+		version
+		packages
+		columns
+	)
+	home := filepath.Dir(description)
+	rows, err := readTable(filepath.Join(home, "hosts.tsv"), columns)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	for _, cells := range rows {
+		t := target{system: cells[name], version: cells[version], packages: cells[packages], folder: home}
+		if t.description() == description {
+			return installApplication(folder, t)
+		}
+	}
+	return err
+}
+
 // checkAimed fails unless the schedule of each selected bug fails its buggy version, and passes its fixed one.
 func checkAimed(ctx context.Context, o options) error {
 	all, schedules, err := libraryBugs()

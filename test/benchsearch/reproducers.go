@@ -62,7 +62,7 @@ func provideSystem(folder string, f reproducer.File) (flags []string, err error)
 			return nil, runTool(installer)
 		}
 	}
-	return nil, nil
+	return nil, installHost(folder, f.System.Description.Path)
 }
 
 // replayBugs fails unless each selected reproducer shows its failure again.
