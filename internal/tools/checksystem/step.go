@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"chaosctl/cluster"
 	"chaosctl/internal/input/unreadable"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/sys/exchange"
@@ -54,16 +55,30 @@ func (s step) runReadable(ctx context.Context) (string, error) {
 }
 
 // requestsOf returns the keys of a description that a diagnosis uses, the most telling first.
-func requestsOf(step string) []string {
+func requestsOf(step string, err error) []string {
 	switch step {
 	case "overwrite":
 		return []string{"swap", "write"}
 	case "read_all": // without a list, each key is read
 		return []string{"read_all", "read", "login"}
 	case "start":
+		if role := failedRole(err); role != "" { // the probes of the other roles also failed until those were ready
+			return []string{"roles." + role, "login"}
+		}
 		return []string{"node", "roles", "login"}
 	}
 	return []string{step, "login"}
+}
+
+// failedRole returns the role whose node did not start, or "" if the error names none.
+func failedRole(err error) string {
+	if exited, ok := errors.AsType[*cluster.ExitedError](err); ok {
+		return exited.Roles.Of(exited.Node).Name
+	}
+	if late, ok := errors.AsType[*cluster.NotReadyError](err); ok {
+		return late.Roles.Of(late.Node).Name
+	}
+	return ""
 }
 
 // runSteps reports whether all steps have passed. After an error, it skips those that would fail for the same reason.
@@ -89,7 +104,7 @@ func (c *testCluster) runSteps(ctx context.Context, steps []step, emit func(any)
 		if err != nil {
 			f, hasEvidence := errors.AsType[*failure](err)
 			if !hasEvidence {
-				f = &failure{err, exchanges.Find(requestsOf(s.name)...), c.lastLines(ctx, s.isBasic)}
+				f = &failure{err, exchanges.Find(requestsOf(s.name, err)...), c.lastLines(ctx, s.isBasic)}
 			}
 			result = c.describeFailure(s.name, f)
 			hasPassed = false
