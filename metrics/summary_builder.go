@@ -64,6 +64,7 @@ type SummaryBuilder struct {
 	guarantees guaranteeCounter
 	served     operationCoverage
 	excuses    excuseCounter
+	hangs      hangCounter
 	responses  responseCounter
 	search     searchCounter
 	assertions assertionSet
@@ -90,6 +91,7 @@ func (b *SummaryBuilder) Add(r Record) {
 		b.served.add(r)
 	}
 	b.excuses.add(r)
+	b.hangs.add(r)
 	b.responses.add(r)
 	b.search.add(r)
 	b.failures.add(r)
@@ -172,6 +174,7 @@ func (b *SummaryBuilder) Summary(facts CampaignInfo) Summary {
 	b.guarantees.summarize(&s, facts.Waived)
 	applyLossControl(&s, b.hasDiskFaults)
 	b.excuses.summarize(&s)
+	b.hangs.summarize(&s)
 	b.repeats.summarize(&s)
 	addUnconfirmed(&s, facts.Unconfirmed)
 	addRepetitions(&s, facts, b.hasDiskFaults)

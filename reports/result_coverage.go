@@ -18,6 +18,9 @@ const untestedInLab = "not tested in "
 // missingStatement begins a note that suggests a key for the description.
 const missingStatement = "a missing statement"
 
+// hangAdvice begins the notes about hangs after a silent connection.
+const hangAdvice = "a hang followed"
+
 // labelWidth is that of "Not tested ".
 const labelWidth = 11
 
@@ -69,7 +72,7 @@ func (r result) sortNotes() (advice, ofLab, others []string) {
 		switch rest, isOfLab := strings.CutPrefix(note, untestedInLab); {
 		case isOfLab:
 			ofLab = append(ofLab, "in "+rest)
-		case strings.HasPrefix(note, missingStatement):
+		case strings.HasPrefix(note, missingStatement), strings.HasPrefix(note, hangAdvice):
 			advice = append(advice, note)
 		default:
 			others = append(others, note)

@@ -1,0 +1,62 @@
+package metrics
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"chaosctl/metrics/history"
+)
+
+var silentFault = regexp.MustCompile(`[(,](silent=true|response=never)[,)]`)
+
+// hangCounter explains the hangs after a connection has ended silently.
+//
+// Most drivers have no timeout by default, so the first search of an application often finds such a hang. A hang has no message, so
+// a deadlock after a reset gets the same signature, and counts as the same failure. A second note names such a cycle.
+type hangCounter struct {
+	afterSilence map[Signature]bool
+	firstOther   map[Signature]int // the first cycle in which no silent fault came before the hang
+}
+
+func (c *hangCounter) add(r Record) {
+	if r.Verdict != Fail {
+		return
+	}
+	if c.afterSilence == nil {
+		c.afterSilence = map[Signature]bool{}
+		c.firstOther = map[Signature]int{}
+	}
+	for _, s := range r.Failures() {
+		switch {
+		case !s.isHang() || IsKnown(r, s):
+		case slices.ContainsFunc(faultsBefore(r, s), isSilent):
+			c.afterSilence[s.Signature] = true
+		default:
+			c.firstOther[s.Signature] = min(r.Cycle, cmp.Or(c.firstOther[s.Signature], r.Cycle))
+		}
+	}
+}
+
+func (c *hangCounter) summarize(s *Summary) {
+	if len(c.afterSilence) == 0 {
+		return
+	}
+	s.Notes = append(s.Notes, "a hang followed a silent connection: check that each client has a timeout or a short TCP keep-alive")
+	for _, signature := range slices.Sorted(maps.Keys(c.afterSilence)) {
+		if cycle, exists := c.firstOther[signature]; exists {
+			s.Notes = withNew(s.Notes, fmt.Sprintf("a hang followed other faults in cycle %d, and may have another cause", cycle))
+		}
+	}
+}
+
+func isSilent(w history.FaultWindow) bool { return silentFault.MatchString(w.Fault) }
+
+// isHang reports whether a node has stopped responding, or a worker has stopped working.
+func (s Symptom) isHang() bool {
+	isQuiet := s.Stall != nil && len(s.Stall.Roles) > 0
+	return isQuiet || s.Checker == RecoveryTimeCheck && strings.HasSuffix(string(s.Signature), ": no response")
+}
