@@ -92,7 +92,7 @@ func (c guaranteeCounter) summarize(s *Summary, waived []string) {
 		case isWaived:
 			why = "--without leaves out the faults that test it"
 		case g.isBlocked:
-			why = "the cycles that reached it ended in known failures, and such a cycle tests no promise"
+			why = "the cycles that reached it ended in known failures, and such a cycle tests no guarantee"
 		case isSkipped:
 			why = "give the search more time with --for, or more --cycles"
 		case s.Search != nil && (name == catchesUp || name == failover):

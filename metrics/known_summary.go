@@ -122,7 +122,7 @@ func (c *knownCounter) summarize(s *Summary, entries []KnownFailure) {
 	if c.passed > 0 || s.Verdict != Pass {
 		return
 	}
-	const reason = "no promise was tested: every cycle with an effective fault ended in a known failure; run other faults as well"
+	const reason = "no guarantee was tested: every cycle with an effective fault ended in a known failure; run other faults as well"
 	s.Verdict = Inconclusive
 	s.Reasons = append(s.Reasons, reason)
 	s.Notes = append(s.Notes, reason)

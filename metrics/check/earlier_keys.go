@@ -25,7 +25,7 @@ func earlierKeys(m *model.Model) metrics.Finding {
 	case len(m.Rereads) == 0:
 		return pass(false)
 	case m.MayLoseEarlierKeys():
-		return NotTested("the service does not promise to keep its rows under these faults")
+		return NotTested("the service does not guarantee to keep its rows under these faults")
 	}
 	f, rows, end := pass(true), 0, m.Last(history.AtFinal)
 	for _, r := range m.Rereads {

@@ -80,7 +80,7 @@ func assumptions(x *Cycle) metrics.Finding {
 		return withOperations(inconclusive(true, "client %d had two operations at the same time", both[0].Process), x.History, both)
 	}
 	if op := model.AckOfDeadNode(Shared(x, model.New)); op != nil {
-		f := inconclusive(true, "a write to %s was acknowledged while that was dead, so it went elsewhere: use {{.Address}} or {{.Host}} "+
+		f := inconclusive(true, "a write to %s was acknowledged while that node was dead, so it went elsewhere: use {{.Address}} or {{.Host}} "+
 			"in the description, name another role with at, or say routing: driver", x.Roles.Label(op.Node))
 		return withOperations(f, x.History, []*history.Operation{op})
 	}

@@ -75,7 +75,7 @@ func TestExcusesNameNodesAndIntervals(t *testing.T) {
 	if verdict, findings := check.Evaluate(h); verdict != metrics.Pass {
 		t.Errorf("%v: %+v", verdict, findings)
 	}
-	nodes, loss := []string{"node0"}, "may have lost all promised copies in power_cut"
+	nodes, loss := []string{"node0"}, "may have lost all guaranteed copies in power_cut"
 	if diff := cmp.Diff([]metrics.Excuse{
 		{What: "failed requests", Count: 1, Nodes: nodes, FromMS: 100, UntilMS: new(400.0), Reason: "down after power_cut"},
 		{What: "changes at risk", Count: 4, Nodes: nodes, FromMS: 100, UntilMS: new(450.0), Reason: loss},

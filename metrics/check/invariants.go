@@ -88,7 +88,7 @@ func invariant(m *model.Model, v history.Invariant) metrics.Finding {
 	return Pass()
 }
 
-const beyondPromise = "the faults went beyond what the service promises to survive"
+const beyondPromise = "the faults went beyond what the service guarantees to survive"
 
 func violation(m *model.Model, v history.Invariant, broken, held *history.Evaluation) metrics.Finding {
 	what := fmt.Sprintf("%.200s is false", v.Condition)

@@ -19,7 +19,7 @@ const isolationTimeout = time.Minute
 func isolationChecker() Checker {
 	return Checker{
 		Name:       "isolation",
-		Definition: "The transactions show no anomaly that the promised isolation level forbids.",
+		Definition: "The transactions show no anomaly that the guaranteed isolation level forbids.",
 		Title:      "Transactions break their isolation level",
 		Signature:  "isolation anomaly",
 		Guarantee:  "isolation",
@@ -58,7 +58,7 @@ func equalListsChecker() Checker {
 func allowedAnomaliesChecker() Checker {
 	return Checker{
 		Name:       "allowed_anomalies",
-		Definition: "The transactions show no anomaly that the promised isolation level allows.",
+		Definition: "The transactions show no anomaly that the guaranteed isolation level allows.",
 		Family:     history.Transactions,
 		ReportOnly: true,
 		Check:      analyzed(allowedAnomalies),

@@ -131,7 +131,7 @@ func (a *watchAnalysis) finding(rule feed.Rule) metrics.Finding {
 	case rule == feed.NoGaps && a.starved.Length() > 0:
 		return starved(a.model, a.starved, Inconclusive("a watcher did not get the last changes"))
 	case rule == feed.NoRepeats && a.mayRepeat:
-		return NotTested("the feed promises only at-least-once delivery")
+		return NotTested("the feed guarantees only at-least-once delivery")
 	case rule == feed.Progress && a.Marks == 0:
 		return NotTested("no watcher got a progress mark")
 	}

@@ -17,7 +17,7 @@ func computeInsights(c *campaign) *insights {
 	case metrics.Pass:
 		i.ForNonTechnical = "The service kept everything that it had confirmed, although parts of it failed on purpose."
 		if !c.hasRows() {
-			i.ForNonTechnical = "The service kept the promises that were checked, although parts of it failed on purpose."
+			i.ForNonTechnical = "The service kept the guarantees that were checked, although parts of it failed on purpose."
 		}
 		i.ForCLevel = "The campaign found no reason against a release."
 		if len(c.cycles) > 0 {
@@ -27,17 +27,17 @@ func computeInsights(c *campaign) *insights {
 			i.ForNonTechnical = "The service failed only in ways that were known already."
 			i.ForCLevel = "The campaign found no new reason against a release. The known failures on this page remain."
 		} else if c.Summary.IsControl() {
-			i.ForNonTechnical = "The service kept the promises that were checked while nothing failed."
+			i.ForNonTechnical = "The service kept the guarantees that were checked while nothing failed."
 			i.ForCLevel = "The campaign is a control without faults. It does not show how the service copes with them."
 		}
 	case metrics.Fail:
-		i.ForNonTechnical = "The service broke a promise while parts of it failed on purpose."
+		i.ForNonTechnical = "The service broke a guarantee while parts of it failed on purpose."
 		if !c.failedWithFaults() {
-			i.ForNonTechnical = "The service did not work as promised."
+			i.ForNonTechnical = "The service did not work as guaranteed."
 		}
-		i.ForCLevel = "The campaign found a reason against a release. The failed checks on this page say which promise was broken."
+		i.ForCLevel = "The campaign found a reason against a release. The failed checks on this page say which guarantee was broken."
 	default:
-		i.ForNonTechnical = "This test does not show whether the service keeps its promises."
+		i.ForNonTechnical = "This test does not show whether the service keeps its guarantees."
 		i.ForCLevel = "The campaign supports no decision about a release. It must run again."
 	}
 	i.Bugs = c.phaseBugs()

@@ -120,7 +120,7 @@ func TestFailedPhaseIsExplained(t *testing.T) {
 		"phase2.json":                `{"pass":false,"verdict":"fail","total_writes":200,"ok":200,"counts":{"a":200,"b":200,"c":166},"reasons":["node c lacks 34 writes"]}`,
 	}))["runs/gate/index.html"]
 	for _, want := range []string{
-		"Bugs and fixes", "phase 2 (federation) failed", "166 rows after 200 acknowledged writes; node c lacks 34 writes", "The service did not work as promised.",
+		"Bugs and fixes", "phase 2 (federation) failed", "166 rows after 200 acknowledged writes; node c lacks 34 writes", "The service did not work as guaranteed.",
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page does not say %q", want)

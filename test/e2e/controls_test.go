@@ -52,7 +52,7 @@ func TestDurabilityCountsAfterItsControl(t *testing.T) {
 		t.Errorf("got the control %+v and %+v", c, durability(s))
 	}
 	if s := p.killOrders(0, "--guarantees", "durable=false"); s.LossControl != nil {
-		t.Errorf("a service without the promise got the control %+v", s.LossControl)
+		t.Errorf("a service without the guarantee got the control %+v", s.LossControl)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestReplayWithoutAChangeClaimsNoFix(t *testing.T) {
 	}
 	p.wantReplay(0, metrics.Fixed, file, "--set", "notes=changed")
 	p.save("store.yaml", strings.Replace(snapshotsDescription, "copies: 1", "durable: false", 1))
-	if s := p.wantReplay(3, metrics.Unproven, file); !strings.Contains(s.Replay.Reason, "promises less") {
+	if s := p.wantReplay(3, metrics.Unproven, file); !strings.Contains(s.Replay.Reason, "guarantees less") {
 		t.Errorf("got %q", s.Replay.Reason)
 	}
 }

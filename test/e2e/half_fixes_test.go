@@ -35,7 +35,7 @@ func TestHalfFixesAreNotCalledFixed(t *testing.T) {
 		{"never syncs", "power_cut", []halfFix{
 			{version: "syncs too early", status: 1, reason: "failure happened"},
 			{version: "moves its data", status: 3, reason: "outside {{.Dir}}"},
-			{old: "synced: true", new: "synced: false", status: 3, reason: "promises less"},
+			{old: "synced: true", new: "synced: false", status: 3, reason: "guarantees less"},
 		}},
 		{"forgets", "kill", []halfFix{{version: "recovers once", status: 1, reason: "with its faults twice"}}},
 		{"charges twice", "kill", []halfFix{{old: "== 0", new: "<= 1", status: 3, reason: "no fix"}}},

@@ -61,7 +61,7 @@ func (r replaceMember) Inject(ctx context.Context, t fault.Target) (fault.Inject
 	case len(t.Running()) < len(t.Nodes): // the other one may have lost its data, too
 		return t.Active(history.FaultWindow{Reason: "a node was down"}, nil), nil
 	case t.Quorum > (len(t.Nodes)-1)/2+1:
-		return t.Active(history.FaultWindow{Reason: "a majority of the other nodes has fewer copies than promised: use an odd number of nodes"}, nil), nil
+		return t.Active(history.FaultWindow{Reason: "a majority of the other nodes has fewer copies than guaranteed: use an odd number of nodes"}, nil), nil
 	}
 	killed, err := replaceDisk(ctx, t, r.shared, n, history.DiskEmpty, func() error { return nil })
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // onlyJudgingChanged is the repeat.Task.Weakening of a replay whose service is still the one that has failed.
-const onlyJudgingChanged = "the system promises less, or is judged differently: only parts of its description that judge it have changed, which is no fix"
+const onlyJudgingChanged = "the system guarantees less, or is judged differently: only parts of its description that judge it have changed, which is no fix"
 
 // These match the path of a value in a description, such as "roles/worker/restarts/". All other values make up the service. That
 // includes the requests of its clients, because a fix may ask for a quorum read, or add an idempotency key.

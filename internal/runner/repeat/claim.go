@@ -66,9 +66,9 @@ func ClaimOf(r metrics.Record, s metrics.Symptom, copies int, maxRecovery time.D
 func (c Claim) Weakening(copies int, maxRecovery time.Duration) string {
 	switch {
 	case copies < c.Copies:
-		return fmt.Sprintf("the system promises less: it promised %d copies, and now %d", c.Copies, copies)
+		return fmt.Sprintf("the system guarantees less: it guaranteed %d copies, and now %d", c.Copies, copies)
 	case c.MaxRecovery > 0 && (maxRecovery == 0 || maxRecovery > c.MaxRecovery):
-		return fmt.Sprintf("the system promises less: it promised to recover within %v", c.MaxRecovery)
+		return fmt.Sprintf("the system guarantees less: it guaranteed to recover within %v", c.MaxRecovery)
 	}
 	return ""
 }
@@ -77,15 +77,15 @@ func (c Claim) Weakening(copies int, maxRecovery time.Duration) string {
 func (t Task) unmetPromise(r metrics.Record, checker metrics.Finding) string {
 	for _, name := range t.Claim.Guarantees {
 		if r.Guarantees[name] == "" {
-			return "the system promises less: it no longer promises " + name
+			return "the system guarantees less: it no longer guarantees " + name
 		}
 	}
 	if t.Claim.MaxRecovery > 0 && !t.Claim.RestartAfterDiskError && slices.ContainsFunc(r.Excuses, awaitsRestart) {
-		return "the system promises less: it now may refuse requests after a disk error"
+		return "the system guarantees less: it now may refuse requests after a disk error"
 	}
 	isAboutData := isLoss(t.Scope) || checker.Guarantee == durable || checker.Guarantee == checker.Checker
 	if t.Claim.Guarantees == nil && isAboutData && hasPowerCut(r) && r.Guarantees[synced] == "" { // a file of an earlier release
-		return "the system promises less: it does not promise " + synced
+		return "the system guarantees less: it does not guarantee " + synced
 	}
 	// Other guarantees can break in a cycle without their event, such as durable without a crash.
 	needsEvent := checker.Guarantee == checker.Checker

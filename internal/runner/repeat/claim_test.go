@@ -66,10 +66,10 @@ func TestPassMustTestTheClaim(t *testing.T) {
 		want    string
 	}{
 		"a fix":                     {loss(), false, func(*metrics.Record) {}, ""},
-		"another promise is gone":   {loss(), false, without("bounded"), ""},
-		"synced is gone":            {loss(), false, without(synced), "no longer promises synced"},
-		"the same for an old file":  {loss(), true, without(synced), "does not promise synced"},
-		"durable is gone":           {loss(), false, without(durable), "no longer promises durable"},
+		"another guarantee is gone": {loss(), false, without("bounded"), ""},
+		"synced is gone":            {loss(), false, without(synced), "no longer guarantees synced"},
+		"the same for an old file":  {loss(), true, without(synced), "does not guarantee synced"},
+		"durable is gone":           {loss(), false, without(durable), "no longer guarantees durable"},
 		"the invariant saw nothing": {loss(), false, untested("kept"), "did not exercise kept"},
 		"all losses are tolerated":  {loss(), false, untested(durable), "did not exercise durable"},
 		"a possible cause is gone":  {loss(), false, dropsExport, `did not serve the operation "export"`},

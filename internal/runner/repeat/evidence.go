@@ -101,7 +101,7 @@ func (t Task) objection(r metrics.Record) string {
 	f := r.Findings[i]
 	isUnpromised := f.Guarantee != "" && r.Guarantees[f.Guarantee] == ""
 	if !f.Gating && (f.Verdict == metrics.Fail || isUnpromised) {
-		return fmt.Sprintf("the checker %s, which saw the failure, no longer decides the verdict: the system promises less", t.Checker)
+		return fmt.Sprintf("the checker %s, which saw the failure, no longer decides the verdict: the system guarantees less", t.Checker)
 	}
 	return cmp.Or(t.unmetPromise(r, f), t.unserved(r))
 }

@@ -136,7 +136,7 @@ func (r *Report) Conclude(t Task) {
 	case r.Checked+len(r.LivePoints) == 0 || t.Point == 0 && (r.Checked < r.Total || len(r.LivePoints) < r.LivePlanned):
 		r.Note = "the run ended before its last point"
 	case !promised.Durable || promised.Unsynced:
-		r.Verdict, r.Note = metrics.Pass, "the system does not promise synced writes, so after a power cut only its restarts and the values that it shows were checked"
+		r.Verdict, r.Note = metrics.Pass, "the system does not guarantee synced writes, so after a power cut only its restarts and the values that it shows were checked"
 		r.Summary = fmt.Sprintf("%d of %d crash points, each restarted", r.Checked, r.Total)
 	case t.Point == 0 && acknowledged == 0:
 		r.Note = "no write was acknowledged"

@@ -126,7 +126,7 @@ func (m *Model) excusedLosses() []Excuse {
 	var all []Excuse
 	after := history.Never
 	for _, r := range m.Rollbacks {
-		atRisk := Excuse{Interval: r.Interval, What: changesAtRisk, Nodes: r.nodes, Reason: "may have lost all promised copies in " + r.fault.Fault}
+		atRisk := Excuse{Interval: r.Interval, What: changesAtRisk, Nodes: r.nodes, Reason: "may have lost all guaranteed copies in " + r.fault.Fault}
 		lost, concerned := atRisk, Interval{after + 1, r.Before + 1}
 		for i := range m.Operations {
 			if op := &m.Operations[i]; isAck(op) && concerned.has(op.Invoked) {
