@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"chaosctl/metrics"
+	"chaosctl/test/needs"
 	"chaosctl/test/postgres"
 )
 
@@ -135,9 +136,7 @@ func TestCampaignHidesThePassword(t *testing.T) {
 
 // TestCampaignNeedsPostgres hides the programs of PostgreSQL. The other phases must run.
 func TestCampaignNeedsPostgres(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only root can hide installed programs")
-	}
+	needs.Root(t) // to hide installed programs
 	w := newWorkspace(t, currentUser())
 	cmd := w.command(t, currentUser(), "campaign", "--id", "x", "--cycles", "1", "--fault", "pause")
 	unshare, err := exec.LookPath("unshare")

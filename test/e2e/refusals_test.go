@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"chaosctl/test/needs"
 )
 
 // TestRefusals checks that invalid or impossible campaigns are refused with one clear line before anything starts.
@@ -71,9 +73,7 @@ func TestOutputFolderIsLocked(t *testing.T) {
 // TestWithoutIptables hides iptables from chaosctl. Only partition is refused.
 func TestWithoutIptables(t *testing.T) {
 	t.Parallel()
-	if os.Getuid() != 0 {
-		t.Skip("only root can hide a program from others")
-	}
+	needs.Root(t) // to hide a program from others
 	hidden := func(t *testing.T, args ...string) (int, string) {
 		t.Helper()
 		w := newWorkspace(t, 0)
@@ -103,9 +103,7 @@ func TestWithoutIptables(t *testing.T) {
 // TestWithoutNamespaces runs chaosctl as an ordinary user who cannot create namespaces.
 func TestWithoutNamespaces(t *testing.T) {
 	t.Parallel()
-	if os.Getuid() != 0 {
-		t.Skip("only root can limit the namespaces of others")
-	}
+	needs.Root(t) // to limit the namespaces of others
 	w := newWorkspace(t, nobody)
 	cmd := w.command(t, 0, "run", "--lab", "sandbox", "--fault", "pause", "--cycles", "1")
 	script := `echo 0 >/proc/sys/user/max_user_namespaces && exec setpriv --reuid 65534 --regid 65534 --clear-groups "$0" "$@"`

@@ -11,6 +11,7 @@ import (
 
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
+	"chaosctl/test/needs"
 )
 
 // holdForks lets a test write a program. The fork of a parallel test would keep it open for writing, and so from running (ETXTBSY).
@@ -122,9 +123,7 @@ read_all: {command: "echo {}"}
 // A full disk is the host's problem: the run ends in an error that names it, not in a failure of the
 // server.
 func TestFullDiskIsNoFailureOfTheServer(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only root can mount a small file system")
-	}
+	needs.Root(t) // to mount a small file system
 	w := newWorkspace(t, currentUser())
 	out, err := os.MkdirTemp(bin, "small-") // not in the workspace, where mounts count as residue
 	if err != nil {
