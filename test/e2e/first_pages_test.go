@@ -25,8 +25,6 @@ func TestFirstPages(t *testing.T) {
 		t.Parallel()
 		r := newReader(t, ordinaryUser())
 		r.copyExamples(t, ".")
-		// With several clusters, another symptom of the bug may come before the one that the page shows.
-		r.amend = strings.NewReplacer("--fail-fast", "--fail-fast --parallel 1")
 		r.follow(t, "docs/start/your-service.md")
 	})
 	t.Run("compose", func(t *testing.T) {
@@ -44,6 +42,8 @@ func TestFirstPages(t *testing.T) {
 			}
 			r.env = append(r.env, name+"="+strings.TrimSpace(string(value)))
 		}
+		r.enter(t, "examples/systems/shop/images.sh .", "") // tests reach no registry
+		r.env = append(r.env, "PYTHON_IMAGE="+filepath.Join(r.dir, "app.tar"))
 		r.follow(t, "docs/start/compose.md")
 	})
 }
@@ -62,14 +62,13 @@ type reader struct {
 	user    user
 	current string // the folder of the shell
 	env     []string
-	amend   *strings.Replacer // of commands
 }
 
 func newReader(t *testing.T, u user) *reader {
 	t.Helper()
 	w := newWorkspace(t, u)
 	env := []string{"PATH=" + bin + ":/usr/bin:" + os.Getenv("PATH"), "HOME=" + w.dir, "TMPDIR=" + w.tmp, "LANG=C.UTF-8"}
-	return &reader{workspace: w, user: u, current: w.dir, env: env, amend: strings.NewReplacer()}
+	return &reader{workspace: w, user: u, current: w.dir, env: env}
 }
 
 func (r *reader) copyExamples(t *testing.T, folder string) {
@@ -110,7 +109,7 @@ func (r *reader) follow(t *testing.T, page string) {
 // enter runs a command, and returns its output. It must succeed, unless the page shows FAIL.
 func (r *reader) enter(t *testing.T, command, shown string) string {
 	t.Helper()
-	shell := exec.CommandContext(t.Context(), "sh", "-c", `trap 'pwd >"$HOME/pwd"' EXIT; `+r.amend.Replace(command))
+	shell := exec.CommandContext(t.Context(), "sh", "-c", `trap 'pwd >"$HOME/pwd"' EXIT; `+command)
 	shell.Dir = r.current
 	shell.Env = r.env
 	if r.user != currentUser() {
@@ -124,7 +123,12 @@ func (r *reader) enter(t *testing.T, command, shown string) string {
 	if shell.ProcessState.ExitCode() != want {
 		t.Fatalf("%s: %v, want exit status %d:\n%s", command, err, want, out)
 	}
-	r.current = strings.TrimSpace(string(fileContent(t, filepath.Join(r.dir, "pwd"))))
+	t.Logf("$ %s\n%s", command, out) // to update a page from
+	next := strings.TrimSpace(string(fileContent(t, filepath.Join(r.dir, "pwd"))))
+	if next != r.current {
+		r.env = append(r.env, "OLDPWD="+r.current)
+	}
+	r.current = next
 	return string(out)
 }
 
@@ -132,7 +136,7 @@ func (r *reader) enter(t *testing.T, command, shown string) string {
 func wantShownLines(t *testing.T, command, shown, out string) {
 	t.Helper()
 	number := regexp.MustCompile(`\d[\w.µ]*`)
-	decisive := regexp.MustCompile(`(?m)^ *((?:PASS|FAIL|EVENTS|Replayed|Test|Schedule|\d+ of|service:|broken|✓|✗|◀|\{"cycle"|[\d.]+  disk ).*)`)
+	decisive := regexp.MustCompile(`(?m)^ *((?:PASS|FAIL|EVENTS|Replayed|Test|Schedule|Ctrl-C|\d+ of|service:|broken|✓|✗|◀|\{"cycle"|[\d.]+  disk ).*)`)
 	got := number.ReplaceAllString(out, "N")
 	for _, match := range decisive.FindAllStringSubmatch(shown, -1) {
 		// The first key may belong to a planned write or to a probe.

@@ -103,7 +103,7 @@ func TestOwnService(t *testing.T) {
 		t.Errorf("%d commands, want at most 5", n)
 	}
 	w := newWorkspace(t, currentUser())
-	if err := os.WriteFile(filepath.Join(w.dir, "kv.py"), []byte(program), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(w.dir, "store.py"), []byte(program), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	shell := exec.CommandContext(t.Context(), "sh", "-e", "-c", commands)
