@@ -77,7 +77,8 @@ func (w *OutsideWatch) selector(n lab.Node, role string) func(filecall.Effect, s
 	}
 }
 
-// containerBundle has the files that chaosctl writes when it starts a container, such as its hosts.
+// containerBundle has the files that chaosctl writes when it starts a container, such as its hosts and the mount points of its
+// devices. The service has its own root by the time it runs, so none of its files has such a path.
 const containerBundle = "/run/containers/bundle"
 
 // isOfRuntime reports whether a file belongs to the kernel, or is one that Python or Java keeps for itself.
@@ -86,7 +87,7 @@ func isOfRuntime(path string) bool {
 		_, is := nodepath.Below(dir, path)
 		return is
 	}
-	isVolatile := slices.ContainsFunc([]string{"/dev", "/proc", "/sys"}, isBelow) || filepath.Dir(path) == containerBundle || strings.HasPrefix(path, "/memfd:")
+	isVolatile := slices.ContainsFunc([]string{"/dev", "/proc", "/sys", containerBundle}, isBelow) || strings.HasPrefix(path, "/memfd:")
 	folder := filepath.Base(filepath.Dir(path))
 	return isVolatile || folder == "__pycache__" || strings.HasPrefix(folder, "hsperfdata_")
 }
