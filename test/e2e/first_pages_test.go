@@ -136,7 +136,7 @@ func (r *reader) enter(t *testing.T, command, shown string) string {
 func wantShownLines(t *testing.T, command, shown, out string) {
 	t.Helper()
 	number := regexp.MustCompile(`\d[\w.µ]*`)
-	decisive := regexp.MustCompile(`(?m)^ *((?:PASS|FAIL|EVENTS|Replayed|Test|Schedule|Ctrl-C|\d+ of|service:|broken|✓|✗|◀|\{"cycle"|[\d.]+  disk ).*)`)
+	decisive := regexp.MustCompile(`(?m)^ *((?:PASS|FAIL|EVENTS|Replayed|Test|Schedule|kill |\d+ of|service:|broken|✓|✗|◀|\{"cycle"|[\d.]+  disk ).*)`)
 	got := number.ReplaceAllString(out, "N")
 	for _, match := range decisive.FindAllStringSubmatch(shown, -1) {
 		// The first key may belong to a planned write or to a probe.
