@@ -77,9 +77,9 @@ func (w *OutsideWatch) selector(n lab.Node, role string) func(filecall.Effect, s
 	}
 }
 
-// containerBundle has the files that chaosctl writes when it starts a container, such as its hosts and the mount points of its
-// devices. The service has its own root by the time it runs, so none of its files has such a path.
-const containerBundle = "/run/containers/bundle"
+// containerState has the files that chaosctl writes for a container, such as its hosts, its stop signal and the mount points of its
+// devices. The service has its own root by the time it runs, so its files have other paths.
+const containerState = "/run/containers"
 
 // isOfRuntime reports whether a file belongs to the kernel, or is one that Python or Java keeps for itself.
 func isOfRuntime(path string) bool {
@@ -87,7 +87,7 @@ func isOfRuntime(path string) bool {
 		_, is := nodepath.Below(dir, path)
 		return is
 	}
-	isVolatile := slices.ContainsFunc([]string{"/dev", "/proc", "/sys", containerBundle}, isBelow) || strings.HasPrefix(path, "/memfd:")
+	isVolatile := slices.ContainsFunc([]string{"/dev", "/proc", "/sys", containerState}, isBelow) || strings.HasPrefix(path, "/memfd:")
 	folder := filepath.Base(filepath.Dir(path))
 	return isVolatile || folder == "__pycache__" || strings.HasPrefix(folder, "hsperfdata_")
 }

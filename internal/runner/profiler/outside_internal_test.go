@@ -7,7 +7,8 @@ func TestFilesOfAContainersStartAreNoData(t *testing.T) {
 	for path, want := range map[string]bool{
 		"/run/containers/bundle/hosts":           true,
 		"/run/containers/bundle/rootfs/dev/null": true,
-		"/run/containers/bundles.db":             false,
+		"/run/containers/617c658c/started":       true,
+		"/run/containers.db":                     false,
 		"/run/app/rows":                          false,
 	} {
 		if got := isOfRuntime(path); got != want {
