@@ -89,6 +89,11 @@ func checkBlock(block, folder string) error {
 	if err := writeComposeFiles(keys, folder); err != nil {
 		return err
 	}
+	isForUp := len(keys) == 2 && hasAnyKey(keys, "name") && hasAnyKey(keys, "roles")
+	if isForUp {
+		_, err := custom.ParseWith(block, folder, custom.Inputs{NeedsNoWorkload: true})
+		return err
+	}
 	_, err := custom.Parse(block+missingBase(keys), folder)
 	return err
 }
