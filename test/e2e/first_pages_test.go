@@ -17,14 +17,15 @@ func TestFirstPages(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := newReader(t, ordinaryUser())
-			r.copyExamples(t, "examples/start")
+			r.copyExample(t, "start", "examples/start")
+			r.copyExample(t, "own-tests", "examples/own-tests")
 			r.follow(t, page)
 		})
 	}
 	t.Run("your_service", func(t *testing.T) {
 		t.Parallel()
 		r := newReader(t, ordinaryUser())
-		r.copyExamples(t, ".")
+		r.copyExample(t, "start", ".")
 		r.follow(t, "docs/start/your-service.md")
 	})
 	t.Run("compose", func(t *testing.T) {
@@ -71,9 +72,9 @@ func newReader(t *testing.T, u user) *reader {
 	return &reader{workspace: w, user: u, current: w.dir, env: env}
 }
 
-func (r *reader) copyExamples(t *testing.T, folder string) {
+func (r *reader) copyExample(t *testing.T, name, folder string) {
 	t.Helper()
-	if err := os.CopyFS(filepath.Join(r.dir, folder), os.DirFS("../../examples/start")); err != nil {
+	if err := os.CopyFS(filepath.Join(r.dir, folder), os.DirFS("../../examples/"+name)); err != nil {
 		t.Fatal(err)
 	}
 	if out, err := exec.CommandContext(t.Context(), "chown", "-R", "--reference", r.dir, r.dir).CombinedOutput(); err != nil {
