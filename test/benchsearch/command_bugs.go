@@ -20,7 +20,8 @@ const commandBugExtension = ".json"
 
 // commandBug stands in for a reproducer, which the crash points of a command do not have.
 type commandBug struct {
-	Program   string            `json:"program"` // one of sources, or else a package of PyPI
+	Program   string            `json:"program"` // and its package
+	IsConda   bool              `json:"conda"`   // the package is from conda-forge, and not from PyPI
 	Version   string            `json:"version"`
 	Files     map[string]string `json:"files"` // the content of its folder, by name
 	Arguments []string          `json:"arguments"`
@@ -53,9 +54,6 @@ func readCommandBugs(folder string) ([]commandBug, error) {
 
 // install returns the absolute path of the program.
 func (b commandBug) install(folder string) (string, error) {
-	if _, isBuilt := sources()[b.Program]; isBuilt {
-		return buildSystem(folder, b.Program, b.Version)
-	}
 	home, err := filepath.Abs(filepath.Join(folder, b.Program+"-"+b.Version))
 	if err != nil {
 		return "", err
@@ -64,10 +62,14 @@ func (b commandBug) install(folder string) (string, error) {
 	if _, err := os.Stat(program); err == nil {
 		return program, nil
 	}
+	requirement := b.Program + "==" + b.Version
+	if b.IsConda {
+		return program, runTool("micromamba", "create", "--quiet", "--yes", "--prefix", home, "--channel", "conda-forge", requirement)
+	}
 	if err := runTool("python3", "-m", "venv", home); err != nil {
 		return "", err
 	}
-	return program, runTool(filepath.Join(home, "bin", "pip"), "install", "--quiet", "--disable-pip-version-check", b.Program+"=="+b.Version)
+	return program, runTool(filepath.Join(home, "bin", "pip"), "install", "--quiet", "--disable-pip-version-check", requirement)
 }
 
 // sweep keeps the input beside the result, so that chaosctl replay can test a fix.

@@ -24,17 +24,6 @@ import (
 func main() { etcdmain.Main(os.Args) }
 `},
 		"nats": {"github.com/nats-io/nats-server/v2", ""}, // it has a main package itself
-		// All backends and commands would take several minutes to build.
-		"rclone": {"github.com/rclone/rclone", `package main
-
-import (
-	_ "github.com/rclone/rclone/backend/local"
-	"github.com/rclone/rclone/cmd"
-	_ "github.com/rclone/rclone/cmd/config"
-)
-
-func main() { cmd.Main() }
-`},
 	}
 }
 
