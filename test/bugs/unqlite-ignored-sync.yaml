@@ -1,0 +1,30 @@
+# To see whether this failure is fixed, run: chaosctl replay FILE
+reproducer: 1
+title: "Acknowledged writes are lost"
+signature: "data loss"
+disk: faulty
+writes: newest
+checker: acked_lost
+found_in: "campaign u-sync, cycle 1"
+promised:
+  guarantees:
+    - durable
+    - synced
+system:
+  name: unqlite-kv
+  description:
+    path: test/engines/unqlite-kv.yaml
+    sha256: cacdb9e2d19984ed97c1a1b5fe3af9df0cb82ad4784c28b83abf27edd658711e
+  fingerprint: "86e8ada4ca19cf5425e7412a406cb113cc37cc457b82d55bfde11eb7744b8fd2"
+  service_hash: "2397774c5b792061238ab91846575666d0f62132e64a91c1fa7e367a0976e7b3"
+  judging_hash: "86d4bc476f49491eb64fe9b8f88c118e52489bc9914782c666b589d84313e0fc"
+settings:
+  nodes: 1
+  workload: inserts
+  writes: 4
+  concurrency: 1
+schedule: "disk_error(call=sync,file=data.db,count=1) with(crash_points=all)"
+cut_on:
+  - model
+cycles: 1
+failed: 1
