@@ -75,11 +75,11 @@ func run(o options) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if o.replayed != nil {
-		return replayBugs(ctx, o)
-	}
 	if err := errors.Join(os.MkdirAll(o.out, 0o755), addToPath(o.programs)); err != nil {
 		return err
+	}
+	if o.replayed != nil {
+		return replayBugs(ctx, o)
 	}
 	if o.isAimed {
 		return checkAimed(ctx, o)
