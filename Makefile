@@ -475,7 +475,7 @@ bench-migrate: build ## compare ai-memory migrate with pgloader, which it instal
 BUGS := .
 
 .PHONY: replay-bugs
-replay-bugs: NEEDS += ip mke2fs python3 python3-venv $(call missing_packages,$(filter $(RECIPES),$(sort $(shell ls test/bugs | sed 's/.yaml$$//' | grep -E '$(BUGS)' | cut -d- -f1))))
+replay-bugs: NEEDS += ip mke2fs npm redis-server python3 python3-venv $(call missing_packages,$(filter $(RECIPES),$(sort $(shell ls test/bugs | sed 's/.yaml$$//' | grep -E '$(BUGS)' | cut -d- -f1))))
 replay-bugs: deps build ## build or install the versions of the track record, and check that each bug shows again; needs root
 	@CGO_ENABLED=0 go build $(BUILD_FLAGS) -o bin/ ./test/benchsearch
 	@exec bin/benchsearch -out runs/replay-bugs -replay '$(BUGS)'
