@@ -16,7 +16,8 @@ type preparer struct {
 }
 
 func (p preparer) Prepare(ctx context.Context, s fault.Setup) (fault.Injector, error) {
-	return p, p.prepare(ctx, s)
+	err := p.prepare(ctx, s)
+	return p, err
 }
 
 func TestRunningNodesGetNoNewHooks(t *testing.T) {
