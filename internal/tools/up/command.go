@@ -39,8 +39,11 @@ func (c command) build(streams [3]*os.File) *exec.Cmd {
 
 // awaitCommand sends signals to the process group of a command until it ends. The end of ctx kills it.
 func awaitCommand(ctx context.Context, cmd *exec.Cmd, signals <-chan syscall.Signal) (status int, hasEnded bool) {
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = cmd.Wait() // ProcessState has the result
+	}()
 	for {
 		select {
 		case signal := <-signals:
