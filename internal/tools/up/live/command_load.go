@@ -41,15 +41,10 @@ func (l commandLoad) AwaitAcked(ctx context.Context, _ int) (node int, err error
 }
 
 // withholdResponse returns once the primary has responded to the next request of the command, which never gets that response.
-// Without a proxy, it returns at once.
 func (l commandLoad) withholdResponse(ctx context.Context) (release func(), err error) {
 	d := l.run.deployment
-	p := d.harness.RunningProxy(ctx)
-	if p == nil {
-		return func() {}, nil
-	}
 	link := proxy.Link{From: d.Settings.Nodes, To: l.primary}
-	dropping := p.Inject(proxy.Settings{Kind: proxy.DropAcks, Links: map[proxy.Link]bool{link: true}})
+	dropping := d.proxy.Inject(proxy.Settings{Kind: proxy.DropAcks, Links: map[proxy.Link]bool{link: true}})
 	release = func() { _ = dropping.Heal(context.WithoutCancel(ctx)) } // it holds no message
 	l.run.begin()
 	for !dropping.HadEffect() {

@@ -17,6 +17,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/filetree"
+	"chaosctl/internal/sys/proxy"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/internal/tools/up/api"
 	"chaosctl/metrics/history"
@@ -34,6 +35,7 @@ type deployment struct {
 	began      time.Time
 	configs    []cluster.NodeConfig
 	harness    *injection.Harness
+	proxy      *proxy.Proxy // nil if the nodes have none
 	disconnect func() error // of a cluster.Connector
 
 	claims claims
@@ -84,6 +86,7 @@ func (d *deployment) start(ctx context.Context) error {
 			d.Catalog.refuse(f, err)
 		}
 	}
+	d.proxy = d.harness.RunningProxy(ctx)
 	d.spared = watchSparedData(d.harness)
 	ready, cancel := d.Settings.ReadyContext(ctx)
 	defer cancel()

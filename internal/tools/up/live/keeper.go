@@ -72,6 +72,7 @@ func (k *keeper) restartAfter(ctx context.Context, w history.FaultWindow, releas
 			return err
 		}
 	}
+	k.noteFailedStarts(w)
 	// A node that has exited under another fault waits for the heal of that one, which may allow the exit.
 	nodes := slices.DeleteFunc(k.startable(), func(node int) bool { return k.isClaimed(node) && k.hasCrashed(node) })
 	k.noteCrashes(nodes)
@@ -80,6 +81,16 @@ func (k *keeper) restartAfter(ctx context.Context, w history.FaultWindow, releas
 		return err
 	}
 	return nil
+}
+
+// noteFailedStarts keeps a second start from hiding that a node has failed within the steps of a fault; mu is held.
+func (k *keeper) noteFailedStarts(w history.FaultWindow) {
+	mayFail := w.DiskFailed || !k.claims.isEmpty()
+	for _, restart := range k.harness.TakeRestarts() {
+		if restart.Error != "" && !mayFail && !k.node(restart.Node).Config().Roles.Of(restart.Node).Restarts {
+			k.crashes = append(k.crashes, "a restart during the fault has failed: "+restart.Error)
+		}
+	}
 }
 
 // noteCrashes precedes the start of some nodes; mu is held.

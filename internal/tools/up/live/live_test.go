@@ -212,6 +212,21 @@ func TestCrashIsReportedOnce(t *testing.T) {
 	}
 }
 
+func TestSecondStartHidesNoFailedOne(t *testing.T) {
+	inWorld(t, func(w world) {
+		starts := 0
+		w.lab.OnStart = func(context.Context, *fakelab.Node) error {
+			starts++
+			if starts == 1 {
+				return errors.New("stale lock")
+			}
+			return nil
+		}
+		w.call("DELETE", "/token/faults/"+w.start("rolling_restart(nodes=1)").ID, "", api.Crashed)
+		w.wantServing(0, 1, 2)
+	})
+}
+
 func TestResetFollowsFailedStarts(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.lab.OnStart = func(context.Context, *fakelab.Node) error { return errors.New("damaged") }

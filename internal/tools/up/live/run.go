@@ -124,7 +124,7 @@ func (r *run) inject(ctx context.Context) (fault.Injection, error) {
 		return nil, err
 	}
 	load := commandLoad{run: r, primary: primary}
-	if aim.Param == "" && r.Spec.Coverage.MidWrite {
+	if aim.Param == "" && r.Spec.Coverage.MidWrite && d.proxy != nil {
 		release, err := load.withholdResponse(ctx)
 		if err != nil {
 			return nil, err
