@@ -183,8 +183,20 @@ func TestUpShell(t *testing.T) {
 	}
 	ping := []string{"redis-cli", "-u", "redis://" + enter("", `127\.0\.0\.1:\d+\s`), "PING"}
 	responds := func(words ...string) bool {
-		out, _ := exec.Command(words[0], words[1:]...).Output()
+		out, err := exec.Command(words[0], words[1:]...).CombinedOutput()
+		t.Logf("%v: %q, %v", words, out, err)
 		return string(out) == "PONG\n"
+	}
+
+	for range 3 { // the kernel lists such sockets beside that of the client
+		idle, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+		if err == nil {
+			t.Cleanup(func() { syscall.Close(idle) })
+			err = syscall.Bind(idle, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 
 	enter("", `[#$] $`)
@@ -194,7 +206,7 @@ func TestUpShell(t *testing.T) {
 	}
 	enter("\x03", "kill was held")
 	if !responds(ping...) {
-		t.Error("the host does not reach the node after Ctrl-C")
+		t.Errorf("the host does not reach the node after Ctrl-C:\n%s", fileContent(t, screen.Name()))
 	}
 	if len(users()) > 1 && responds(append([]string{"setpriv", fmt.Sprint("--reuid=", nobody)}, ping...)...) {
 		t.Error("another user reaches the node")

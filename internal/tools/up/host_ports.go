@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"chaosctl/internal/sys/each"
 )
@@ -57,11 +58,17 @@ func passOn(listener *net.TCPListener, node int, c control) {
 
 // isOfThisUser keeps other users of the host out. A database under test may let anyone run programs as its owner.
 func isOfThisUser(conn *net.TCPConn) bool {
-	peer, err := netlink.SocketGet(conn.RemoteAddr(), conn.LocalAddr())
-	if err != nil || peer.INode == 0 { // a closed socket has no owner, and shows as root's
-		return false
-	}
-	return slices.Contains([]string{"0", strconv.Itoa(os.Geteuid()), os.Getenv("SUDO_UID")}, strconv.Itoa(int(peer.UID)))
+	// netlink.SocketGet may fail or return another socket, because the kernel adds all bound and unconnected ones to each query.
+	v4, _ := netlink.SocketDiagTCP(unix.AF_INET) // without the lists, no user gets in
+	v6, _ := netlink.SocketDiagTCP(unix.AF_INET6)
+	admitted := []string{"0", strconv.Itoa(os.Geteuid()), os.Getenv("SUDO_UID")}
+	return slices.ContainsFunc(slices.Concat(v4, v6), func(s *netlink.Socket) bool {
+		from := net.TCPAddr{IP: s.ID.Source, Port: int(s.ID.SourcePort)}
+		to := net.TCPAddr{IP: s.ID.Destination, Port: int(s.ID.DestinationPort)}
+		isPeer := from.String() == conn.RemoteAddr().String() && to.String() == conn.LocalAddr().String()
+		isOpen := s.INode != 0 // a closed socket has no owner, and shows as root's
+		return isPeer && isOpen && slices.Contains(admitted, strconv.Itoa(int(s.UID)))
+	})
 }
 
 // relay runs in the child. It connects from the network of the command, so that faults on its links also hit a browser.
