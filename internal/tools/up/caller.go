@@ -54,7 +54,7 @@ func (c *caller) do(job func() error) error {
 	result := make(chan error)
 	go func() {
 		runtime.LockOSThread()
-		if unix.Gettid() == os.Getpid() { // the main thread cannot end, so it only keeps the job off itself
+		if unix.Gettid() == os.Getpid() { // the main thread cannot end, so it stays locked while another thread runs the job
 			defer runtime.UnlockOSThread()
 			result <- c.do(job)
 			return

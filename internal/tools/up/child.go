@@ -45,7 +45,7 @@ type report struct {
 	Line    string       // of progress
 	Cluster *api.Cluster // is ready
 	Status  *int         // of the command
-	Problem string       // that the command has not asked for
+	Problem string       // a crash or a missed power cut that no response has reported
 }
 
 // Serve returns the child process of Plan.Run. The function returns the registry of a campaign.
