@@ -89,7 +89,7 @@ func attributed(r Record, s Symptom) Symptom {
 // lacksLinkToDisk reports whether only the order of events links a failure to unsynced files. A double charge after a power cut needs
 // just a lost response, for example.
 func (s Symptom) lacksLinkToDisk() bool {
-	isUnspecific := s.Checker == RecoveryTimeCheck || s.Signature == Signature("invariant: "+s.Checker)
+	isUnspecific := s.Checker == RecoveryTimeCheck || s.isOfInvariant()
 	return isUnspecific && s.Disk == "" && s.Message == "" && !s.Cause.Mildest
 }
 

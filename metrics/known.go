@@ -54,6 +54,9 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	case s.Suspects == nil, slices.Contains(k.Faults, noFault):
 		return includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
 	}
+	if s.isOfInvariant() { // the entries that releases printed for it also have the later faults of its cycle
+		s.SeenMS = 0
+	}
 	return includes(kindsOf(faultsBefore(r, s)...), k.Faults) && slices.ContainsFunc(suspects, k.namesFault)
 }
 

@@ -112,6 +112,20 @@ func TestOfferedEntriesAcceptTheirCampaign(t *testing.T) {
 	diff(t, metrics.Continue, test.Evaluate(records).Decision)
 }
 
+func TestKnownInvariantMayAlsoNameALaterFault(t *testing.T) {
+	t.Parallel()
+	r := cycleWith("kill pause power_cut", "loss")
+	s := &r.Symptoms[0]
+	s.Signature = metrics.Signature("invariant: " + s.Checker)
+	s.Suspects = []int{0, 1}
+	for faults, want := range map[string]int{"kill pause": 1, "kill pause power_cut": 1, "power_cut": 0} {
+		entry := metrics.KnownFailure{Signature: s.Signature, Faults: strings.Fields(faults)}
+		if got := metrics.MatchKnown([]metrics.KnownFailure{entry}, r); len(got) != want {
+			t.Errorf("%s: %d entries match, want %d", faults, len(got), want)
+		}
+	}
+}
+
 func TestWaivedPromiseIsOnlyNoted(t *testing.T) {
 	t.Parallel()
 	r := cycleWith("pause")

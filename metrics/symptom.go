@@ -104,6 +104,8 @@ func (s Symptom) formerly(released Signature) Symptom {
 	return s
 }
 
+func (s Symptom) isOfInvariant() bool { return s.Signature == Signature("invariant: "+s.Checker) }
+
 func (s Symptom) covers(checker string) bool {
 	return s.Checker == checker || slices.Contains(s.Following, checker)
 }

@@ -42,6 +42,9 @@ func runForeign(c Checker, h *history.History, shared *memo) metrics.Finding {
 		f.Operations = knownOperations(h, found.Operations)
 		f = withCleanKeys(f, found.Keys)
 	}
+	if f.Verdict == metrics.Fail && 0 < found.SeenMS && found.SeenMS < metrics.Milliseconds(history.Unbounded) {
+		f.SeenMS = found.SeenMS
+	}
 	isNotTested := f.Verdict == metrics.Inconclusive && strings.HasPrefix(f.Reason, notTestedPrefix)
 	f.Gating = f.Verdict == metrics.Error || !c.ReportOnly && !isNotTested && isPromised(h.Expectations.Guarantees, c.Guarantee)
 	return f

@@ -42,6 +42,15 @@ func TestInvariants(t *testing.T) {
 	}
 }
 
+func TestBrokenInvariantKeepsItsTime(t *testing.T) {
+	h := killed()
+	h.Invariants = []history.Invariant{{Name: "total", Evaluations: []history.Evaluation{{Ended: time.Millisecond}}}}
+	_, findings := check.Evaluate(h)
+	if f := findings[len(findings)-1]; f.Verdict != metrics.Fail || f.SeenMS != 1 {
+		t.Errorf("got %+v, want a failure at 1 ms, so that the later kill is not blamed", f)
+	}
+}
+
 func TestOperationsAccepted(t *testing.T) {
 	for outcome, want := range map[history.Outcome]metrics.Verdict{history.OK: metrics.Pass, history.Unknown: metrics.Inconclusive} {
 		h := healthy()
