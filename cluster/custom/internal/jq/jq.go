@@ -67,11 +67,17 @@ type Program struct {
 
 // Compile compiles a program that may use some variables, such as $acked. Err and Run return its mistake.
 func Compile(text string, variables ...string) *Program {
+	return compile(text, variables, func(query *gojq.Query) (*gojq.Code, error) {
+		return gojq.Compile(query, gojq.WithVariables(variables))
+	})
+}
+
+func compile(text string, variables []string, translate func(*gojq.Query) (*gojq.Code, error)) *Program {
 	p := &Program{text: text, variables: variables}
 	query, err := gojq.Parse(text)
 	if err == nil {
 		p.isParsed = true
-		p.code, err = gojq.Compile(query, gojq.WithVariables(variables))
+		p.code, err = translate(query)
 	}
 	if err != nil {
 		hint := ""

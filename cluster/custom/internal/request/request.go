@@ -68,7 +68,9 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 	}
 	ofResponse := []string{headersVariable, statusVariable}
 	ofCondition := ofResponse
+	compileCondition := jq.Compile
 	if r.rules.category == invariant {
+		compileCondition = jq.CompileStrict
 		ofCondition = slices.Concat(ofResponse, Lists(), []string{OperationVariable})
 	}
 	if slices.Contains(workloadPlaces(), place) {
@@ -77,7 +79,7 @@ func Compile(place Place, path string, spec Spec, defaults Defaults) *Request {
 	}
 	for key, text := range map[string]string{"always": spec.Always, "expect": spec.Expect, "result": spec.Result} {
 		if text != "" {
-			r.programs[key] = jq.Compile(text, ofCondition...)
+			r.programs[key] = compileCondition(text, ofCondition...)
 		}
 	}
 	for key, text := range map[string]string{"next": spec.Next, "items": spec.Items, "version": spec.Version} {
