@@ -106,9 +106,14 @@ func postgresNode(settings map[string]string) (n Node, missing error) {
 	flags := each.Map(all, func(setting string) string { return "--" + setting })
 	n = Node{
 		Port: port, User: unprivilegedID, // the server refuses to run as root
-		Files: map[string]string{"hba.conf": "host all all all trust\nhost replication all all trust\n"},
-		Env:   map[string]string{"PGHOST": "{{.Host}}", "PGPORT": "{{.Port}}", "PGUSER": database.Superuser, "PGCLIENTENCODING": "UTF8"},
-		Init:  []Operation{{Command: program("initdb") + " " + quoted(append(database.InitdbArgs("data"), database.SmallSegments))}},
+		Files: map[string]string{
+			"hba.conf": "host all all all trust\nhost replication all all trust\n",
+			"psqlrc":   "\\set ON_ERROR_STOP on\n", // otherwise a setup with a broken schema succeeds
+		},
+		Env: map[string]string{
+			"PGHOST": "{{.Host}}", "PGPORT": "{{.Port}}", "PGUSER": database.Superuser, "PGCLIENTENCODING": "UTF8", "PSQLRC": "{{.Dir}}/psqlrc",
+		},
+		Init: []Operation{{Command: program("initdb") + " " + quoted(append(database.InitdbArgs("data"), database.SmallSegments))}},
 		// The lock file of a killed server may name a process that exists again.
 		Command: `sh -c 'rm -f data/postmaster.pid; exec "$0" "$@"' ` + program("postgres") + " -Ddata " + quoted(flags),
 		// The port opens before the recovery has ended.

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,21 +108,32 @@ func (s starter) Setup(ctx context.Context, n cluster.NodeConfig, run cluster.Ru
 	_, path := s.topology.node(n.Index)
 	for _, r := range s.requests.starts[path].setup {
 		s.report(v, r.Path())
-		patient, cancel := context.WithTimeout(ctx, max(setupPatience, r.Timeout()))
-		var last error
-		err := cluster.Await(patient, setupInterval, func(context.Context) error {
-			last = s.provision(ctx, r, &v, run) // an attempt may outlast the patience
-			return last
-		})
-		cancel()
-		if err != nil {
-			return fmt.Errorf("%s: %w", r.Path(), last)
+		attempt := func() error { return s.provision(ctx, r, &v, run) }
+		if err := retrySetup(ctx, max(setupPatience, r.Timeout()), attempt); err != nil {
+			return fmt.Errorf("%s: %w", r.Path(), err)
 		}
 		if err := s.resumeStarts(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// retrySetup lets an attempt outlast the patience. It also reports the first error, because a script that has stopped halfway fails
+// differently the next time, as with "table already exists".
+func retrySetup(ctx context.Context, patience time.Duration, attempt func() error) error {
+	patient, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	var first, last error
+	err := cluster.Await(patient, setupInterval, func(context.Context) error {
+		last = attempt()
+		first = cmp.Or(first, last)
+		return last
+	})
+	if last != nil && first.Error() != last.Error() {
+		return fmt.Errorf("%w; at the first attempt: %s", last, first.Error())
+	}
+	return cmp.Or(last, err)
 }
 
 // Ready implements cluster.System.

@@ -22,6 +22,7 @@ const installedServers = `roles:
     settings: {cluster_name: "it's {{.Role}}"}
     setup:
       - sh -c 'psql -At --command "SHOW ALL" | grep -Ec "^(server_encoding.UTF8|fsync.on|cluster_name.it.s sql)" | grep 3'
+      - sh -c '! echo "SELECT typo; SELECT 1;" | psql'
       - sh -c 'test "$(readlink /proc/self/ns/ipc)" != "HOST_IPC"'
 write: {request: "PUT /keys/{{.Key}}", body: "{{.Value}}"}
 read_all: GET /keys/
