@@ -61,7 +61,7 @@ func checkedCompare(_ any, sides []any) any {
 	return gojq.Compare(sides[0], sides[1])
 }
 
-// isUnlikeNumber accepts null and "", which stand for an absent number, as in select(.discount > 0) or the minimum of an empty table.
+// isUnlikeNumber is false for null and "". They stand for an absent number, such as an optional field or the minimum of an empty table.
 func isUnlikeNumber(value any) bool {
 	switch value.(type) {
 	case string, []any, map[string]any:
