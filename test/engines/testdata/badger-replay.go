@@ -3,34 +3,40 @@ package main
 import (
 	"errors"
 	"log"
+	"sync"
 
 	"github.com/dgraph-io/badger"
 )
 
-type store struct{ *badger.DB }
+type store struct {
+	*badger.DB
+	writing sync.Mutex
+}
 
 func openEngine(dir string) (engine, error) {
 	db, err := badger.Open(badger.DefaultOptions(dir).WithTruncate(true).WithMaxTableSize(1 << 20))
-	return store{db}, err
+	return &store{DB: db}, err
 }
 
-func (s store) put(key, value string) error {
+func (s *store) put(key, value string) error {
 	return s.change(func(tx *badger.Txn) error { return tx.Set([]byte(key), []byte(value)) })
 }
 
-func (s store) remove(key string) error {
+func (s *store) remove(key string) error {
 	return s.change(func(tx *badger.Txn) error { return tx.Delete([]byte(key)) })
 }
 
-// change exits after an error, because Badger would append behind a partial write.
-func (s store) change(apply func(*badger.Txn) error) error {
+// change lets no write follow a failed one, because both versions would append it behind a partial write, and lose it.
+func (s *store) change(apply func(*badger.Txn) error) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
 	if err := s.Update(apply); err != nil {
 		log.Fatalf("cannot write: %v", err)
 	}
 	return nil
 }
 
-func (s store) get(key string) (string, error) {
+func (s *store) get(key string) (string, error) {
 	tx := s.NewTransaction(false)
 	defer tx.Discard()
 	item, err := tx.Get([]byte(key))
@@ -44,7 +50,7 @@ func (s store) get(key string) (string, error) {
 	return string(value), err
 }
 
-func (s store) scan(visit func(key, value string)) error {
+func (s *store) scan(visit func(key, value string)) error {
 	tx := s.NewTransaction(false)
 	defer tx.Discard()
 	rows := tx.NewIterator(badger.IteratorOptions{})
