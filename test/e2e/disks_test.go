@@ -27,12 +27,12 @@ func TestDiskFaults(t *testing.T) {
 		status          int
 		want            string // in the result
 	}{
-		{"direct", "power_cut", 1, "acked_lost"},
+		{"direct", "power_cut", 1, "acked_lost failed in"},
 		{"careless", "disk_error(nth=2,count=1,for=200ms) then power_cut", 1, "1 of"},
-		{"mapped-careless", "disk_error(for=300ms) then power_cut", 1, "acked_lost"},
-		{"careless", "disk_full(call=write,for=200ms) then kill", 1, "acked_lost"},
+		{"mapped-careless", "disk_error(for=300ms) then power_cut", 1, "acked_lost failed in"},
+		{"careless", "disk_full(call=write,for=200ms) then kill", 1, "acked_lost failed in"},
 		{"careless", "disk_full(for=200ms) then kill", 0, "PASS"}, // it only overwrites
-		{"trusting", "corrupt_file(count=20)", 1, "corruption_served"},
+		{"trusting", "corrupt_file(count=20)", 1, "corruption_served failed in"},
 		{"careful", "disk_error(for=200ms) then disk_full(for=200ms) then power_cut(torn=true)", 0, "PASS"},
 		{"mapped", "slow_disk(for=300ms) then disk_error(for=300ms) then power_cut", 0, "PASS"},
 		{"careful", "corrupt_file", 0, "detects-corruption 1"},
@@ -41,9 +41,15 @@ func TestDiskFaults(t *testing.T) {
 	} {
 		t.Run(test.habit+" "+test.schedule, func(t *testing.T) {
 			t.Parallel()
-			r := chaosctl(t, 0, "run", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit="+test.habit, "--schedule", test.schedule,
-				"--max-recovery", "0", "--settle-timeout", "1s", "--seed", "1")
+			w := newWorkspace(t, 0)
+			r := w.run(t, 0, "run", "--system", absolute(t, "testdata/slots.yaml"), "--set", "habit="+test.habit, "--schedule", test.schedule,
+				"--max-recovery", "0", "--settle-timeout", "1s", "--seed", "1", "--id", "disk")
 			r.wantStatus(t, test.status)
+			if test.status == 1 {
+				// Damage can cause so many problems that the short result has no room for the names of their checks.
+				r = w.run(t, 0, "check", "--verbose", "runs/disk")
+				r.wantStatus(t, 1)
+			}
 			r.wantOutput(t, test.want)
 		})
 	}
