@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/each"
 )
@@ -68,11 +69,11 @@ func ParseSchedule(text string) (Schedule, error) {
 		return Schedule{}, &ScheduleError{Schedule: text, Problem: "this type cannot hold delays and events: use chaos.Campaign"}
 	}
 	s := Schedule{Name: parsed.Name, Options: Options(parsed.Options), text: text}
-	parts := schedule.Parts(text)
+	parts := faultexpr.Split(text)
 	for _, r := range parsed.Rounds {
 		round := Round{AtOnce: r.AtOnce}
 		for _, f := range r.Faults {
-			round.Faults, parts = append(round.Faults, wrap(f, parts[0])), parts[1:]
+			round.Faults, parts = append(round.Faults, wrap(f, parts[0].Text)), parts[1:]
 		}
 		s.Rounds = append(s.Rounds, round)
 	}

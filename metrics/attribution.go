@@ -3,7 +3,6 @@ package metrics
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics/history"
@@ -113,15 +112,6 @@ func attributedWithoutTrial(r Record, s Symptom) Symptom {
 		s.PowerCut = nil
 	}
 	return s
-}
-
-// nameOf returns the kind of a fault, with a parameter that makes it cut the power or restart its node.
-func nameOf(fault string) string {
-	param := strings.Trim(cmp.Or(endingFault.FindString(fault), restartingFault.FindString(fault)), "(,)")
-	if param == "" || param == "end=kill" {
-		return kindOf(fault)
-	}
-	return kindOf(fault) + "(" + param + ")"
 }
 
 // smallerTrial returns Failure.Trial.

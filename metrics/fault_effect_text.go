@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/metrics/history"
 )
@@ -41,7 +42,7 @@ func hinderedCalls(w history.FaultWindow) string {
 		return fmt.Sprintf("disk fault begins (hindered calls: %d)", w.Facts[history.OperationsAffected])
 	}
 	words := w.Point + " was delayed"
-	if strings.Contains(w.Fault, "short=true") {
+	if faultexpr.Read(w.Fault).Param("short") == "true" {
 		words = w.Point + " was cut short"
 	} else if w.DiskFailed {
 		words = w.Point + " failed"

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"regexp"
 	"slices"
 
 	"chaosctl/metrics/history"
@@ -152,23 +151,6 @@ func KnownTriggers(r Record) map[string]bool {
 		}
 	}
 	return triggers
-}
-
-var (
-	endingFault     = regexp.MustCompile(`[(,]end=(kill|power_cut)[,)]`)
-	restartingFault = regexp.MustCompile(`[(,]during=(start|catch-up)[,)]`)
-)
-
-// KindsIn returns the kind of a fault with parameters, and the kind in which it ends: crash_at(end=power_cut) is also a power cut.
-// Any other fault that restarts its node to reach a phase is also a kill.
-func KindsIn(fault string) []string {
-	if match := endingFault.FindStringSubmatch(fault); match != nil {
-		return []string{kindOf(fault), match[1]}
-	}
-	if restartingFault.MatchString(fault) {
-		return []string{kindOf(fault), "kill"}
-	}
-	return []string{kindOf(fault)}
 }
 
 // effectsBefore returns the faults that can have caused a symptom.

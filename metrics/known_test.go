@@ -140,6 +140,8 @@ func TestWaivedPromiseIsOnlyNoted(t *testing.T) {
 func TestFaultDuringAStartIsAlsoAKill(t *testing.T) {
 	for fault, want := range map[string]string{
 		"disk_error(call=read,during=start)":   "disk_error kill",
+		`drop_acks(request="f(end=kill)")`:     "drop_acks",
+		`crash_at(end = "power_cut")`:          "crash_at power_cut",
 		"disk_error(call=read)":                "disk_error",
 		"crash_at(end=power_cut,during=start)": "crash_at power_cut",
 	} {

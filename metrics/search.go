@@ -70,11 +70,6 @@ type searchCounter struct {
 	first       map[string]time.Time // by behaviour: the start of its first cycle
 }
 
-func kindOf(fault string) string {
-	name, _, _ := strings.Cut(strings.Replace(fault, " ", "(", 1), "(")
-	return name
-}
-
 func (c *searchCounter) add(r Record) {
 	if !r.Generated {
 		return

@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
 )
-
-var silentFault = regexp.MustCompile(`[(,](silent=true|response=never)[,)]`)
 
 // hangCounter explains the hangs after a connection has ended silently.
 //
@@ -53,7 +51,10 @@ func (c *hangCounter) summarize(s *Summary) {
 	}
 }
 
-func isSilent(w history.FaultWindow) bool { return silentFault.MatchString(w.Fault) }
+func isSilent(w history.FaultWindow) bool {
+	f := faultexpr.Read(w.Fault)
+	return f.Param("silent") == "true" || f.Param("response") == "never"
+}
 
 // isHang reports whether a node has stopped responding, or a worker has stopped working.
 func (s Symptom) isHang() bool {

@@ -2,7 +2,6 @@ package metrics
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/metrics/history"
@@ -211,7 +210,7 @@ func (b *SummaryBuilder) inOrder(facts CampaignInfo) []*faultBuilder {
 		}
 	}
 	for i, spec := range facts.Faults {
-		name, _, _ := strings.Cut(spec, "(")
+		name := kindOf(spec)
 		if i < len(facts.FaultSpecs) {
 			spec = facts.FaultSpecs[i]
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/problem"
 	"chaosctl/metrics"
 	"chaosctl/reports/internal/known"
@@ -166,7 +167,7 @@ func listOf(title string, names []string) string {
 
 // pointPrefix says what the faults of a schedule did at their points.
 func pointPrefix(schedule string) string {
-	if strings.Contains(schedule, "crash_points=") {
+	if faultexpr.Split(schedule).Settings().Has("crash_points") {
 		return "failed at "
 	}
 	return "held a thread at "

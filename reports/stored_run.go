@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/input/textfile"
 	"chaosctl/metrics"
 )
@@ -173,7 +173,10 @@ func (r *StoredRun) readFacts() error {
 			r.Facts.Planned++
 		}
 	}
-	isSchedule := func(fault string) bool { return strings.Contains(fault, " ") }
+	isSchedule := func(text string) bool {
+		parts := faultexpr.Split(text)
+		return len(parts) > 1 || len(parts[0].Waits) > 0
+	}
 	if config.For > 0 || slices.ContainsFunc(config.Faults, isSchedule) { // the records have their names
 		r.Facts.Faults = nil
 	}

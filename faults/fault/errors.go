@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"chaosctl/internal/input/faultexpr"
 )
 
 // ErrNodeExited reports that a node ended before or during a fault, and not because of it.
@@ -115,7 +117,7 @@ func (e *ParameterError) Error() string {
 		subject = "settings of a schedule"
 	}
 	if e.Range != "" {
-		return fmt.Sprintf("%s: %s=%s %s: give %s", subject, e.Parameter, quote(e.Value), e.Problem, e.Range)
+		return fmt.Sprintf("%s: %s=%s %s: give %s", subject, e.Parameter, faultexpr.Quote(e.Value), e.Problem, e.Range)
 	}
 	accepted := "no parameters"
 	if len(e.Accepted) > 0 {

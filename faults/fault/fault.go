@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -25,10 +24,11 @@ type Fault struct {
 	// Down is the time after which a cycle restarts the killed nodes; 0 for after the round. See DownParam.
 	Down time.Duration
 
-	values map[string]string // of the parameters, as in Text
-	drawn  map[string]string // see WithDrawn
-	nodes  []nodeParam
-	spared uint64 // the nodes that it must not hit, one bit each
+	parsedBy *Kind             // nil unless Parse has returned the fault
+	values   map[string]string // of the parameters, as in Text
+	drawn    map[string]string // see WithDrawn
+	nodes    []nodeParam
+	spared   uint64 // the nodes that it must not hit, one bit each
 }
 
 // nodeParam is a parameter that selects nodes.
@@ -45,20 +45,7 @@ func (f Fault) Brief() string {
 	if f.values == nil {
 		return f.String()
 	}
-	var pairs []string
-	for _, p := range f.Spec.Params {
-		value := f.values[p.Name]
-		if p.Name == durationName {
-			value = f.Duration.String()
-		}
-		if value != p.Default {
-			pairs = append(pairs, p.Name+"="+quote(value))
-		}
-	}
-	if pairs == nil {
-		return f.kind()
-	}
-	return f.kind() + "(" + strings.Join(pairs, ",") + ")"
+	return f.brief().String()
 }
 
 func (f Fault) kind() string { return cmp.Or(f.Spec.Name, f.Name) }

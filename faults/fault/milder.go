@@ -2,7 +2,8 @@ package fault
 
 import (
 	"maps"
-	"strings"
+
+	"chaosctl/internal/input/faultexpr"
 )
 
 // Softener is an Injector with a milder form, which chaosctl minimize tries.
@@ -21,7 +22,9 @@ func (f Fault) Milder() (Fault, bool) {
 	if milder == nil {
 		return f, false
 	}
-	f.Text = strings.Replace(f.Text, param+"="+quote(f.values[param]), param+"="+quote(value), 1)
+	if written := faultexpr.Read(f.Text); written.Has(param) {
+		f.Text = written.With(param, value).String()
+	}
 	f.Injector, f.values = milder, maps.Clone(f.values)
 	f.values[param] = value
 	return f, true

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
 )
 
@@ -84,30 +85,30 @@ type Params struct {
 }
 
 // newParams checks the names of the arguments. The alias that the user gave may fix some of them.
-func newParams(c call, spec Spec, fixed map[string]string) *Params {
+func newParams(c faultexpr.Fault, spec Spec, fixed map[string]string) *Params {
 	var accepted []string
 	for _, p := range spec.Params {
 		if _, isFixed := fixed[p.Name]; !isFixed {
 			accepted = append(accepted, p.Name)
 		}
 	}
-	p := &Params{fault: c.name, spec: spec, given: map[string]string{}, canonical: map[string]string{}, durations: map[string]time.Duration{}}
-	for _, a := range c.arguments {
+	p := &Params{fault: c.Kind, spec: spec, given: map[string]string{}, canonical: map[string]string{}, durations: map[string]time.Duration{}}
+	for _, a := range c.Params {
 		problem := ""
-		_, duplicate := p.given[a.key]
-		_, isFixed := fixed[a.key]
+		_, duplicate := p.given[a.Name]
+		_, isFixed := fixed[a.Name]
 		switch {
 		case duplicate:
 			problem = "is given twice"
 		case isFixed:
-			problem = "is fixed by the name " + c.name
-		case !slices.Contains(accepted, a.key):
+			problem = "is fixed by the name " + c.Kind
+		case !slices.Contains(accepted, a.Name):
 			problem = "does not exist"
 		default:
-			p.given[a.key] = a.value
+			p.given[a.Name] = a.Value
 			continue
 		}
-		p.errs = append(p.errs, &ParameterError{Fault: c.name, Parameter: a.key, Value: a.value, Problem: problem, Accepted: accepted})
+		p.errs = append(p.errs, &ParameterError{Fault: c.Kind, Parameter: a.Name, Value: a.Value, Problem: problem, Accepted: accepted})
 	}
 	maps.Copy(p.given, fixed)
 	return p
@@ -210,15 +211,12 @@ func (p *Params) format() (text string, values map[string]string) {
 		return p.spec.Name, nil
 	}
 	values = map[string]string{}
-	var pairs []string
+	written := faultexpr.Fault{Kind: p.spec.Name}
 	for _, param := range p.spec.Params {
 		values[param.Name] = cmp.Or(p.canonical[param.Name], p.Text(param.Name))
 		if !slices.Contains(p.optional, param.Name) || values[param.Name] != param.Default {
-			pairs = append(pairs, param.Name+"="+quote(values[param.Name]))
+			written.Params = append(written.Params, faultexpr.Param{Name: param.Name, Value: values[param.Name]})
 		}
 	}
-	if len(pairs) == 0 {
-		return p.spec.Name, values
-	}
-	return p.spec.Name + "(" + strings.Join(pairs, ",") + ")", values
+	return written.String(), values
 }

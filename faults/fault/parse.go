@@ -8,34 +8,36 @@ import (
 	"strings"
 
 	"github.com/xrash/smetrics"
+
+	"chaosctl/internal/input/faultexpr"
 )
 
 // Parse reads a fault of one of the kinds: a name, or name(key=value,key=value). Durations are written as in Go, node
 // sets as 0 or 0+2, booleans as true or false, and any text in double quotes. It returns a *SyntaxError, an
 // *UnknownFaultError, or one *ParameterError for each mistake, joined.
 func Parse(kinds []Kind, text string) (Fault, error) {
-	c, err := parseCall(text)
-	if err != nil {
-		return Fault{}, err
+	c, err := faultexpr.Parse(text)
+	if malformed, ok := errors.AsType[*faultexpr.SyntaxError](err); ok {
+		return Fault{}, (*SyntaxError)(malformed)
 	}
 	var known []string
 	for _, k := range kinds {
-		if slices.Contains(k.names(), c.name) {
+		if slices.Contains(k.names(), c.Kind) {
 			return k.build(c)
 		}
 		known = append(known, k.names()...)
 	}
 	slices.Sort(known)
-	return Fault{}, &UnknownFaultError{Name: c.name, Nearest: similarNames(c.name, known), Known: known}
+	return Fault{}, &UnknownFaultError{Name: c.Kind, Nearest: similarNames(c.Kind, known), Known: known}
 }
 
-func (k Kind) build(c call) (Fault, error) {
+func (k Kind) build(c faultexpr.Fault) (Fault, error) {
 	if k.New == nil {
-		return Fault{}, fmt.Errorf("fault %s has no function New", c.name)
+		return Fault{}, fmt.Errorf("fault %s has no function New", c.Kind)
 	}
-	p := newParams(c, k.Spec, k.AliasParams[c.name])
+	p := newParams(c, k.Spec, k.AliasParams[c.Kind])
 	p.roles, p.ports = k.roles, k.ports
-	f := Fault{Name: c.name, Spec: k.Spec, Injector: k.New(p), Down: p.down(), spared: p.spared()}
+	f := Fault{Name: c.Kind, Spec: k.Spec, Injector: k.New(p), Down: p.down(), spared: p.spared(), parsedBy: &k}
 	_, lasts := k.Spec.param(durationName)
 	if _, isRead := p.durations[durationName]; lasts && !isRead {
 		p.Duration(durationName)
@@ -44,7 +46,7 @@ func (k Kind) build(c call) (Fault, error) {
 		return Fault{}, err
 	}
 	if f.Injector == nil {
-		return Fault{}, fmt.Errorf("fault %s: New returned no injector", c.name)
+		return Fault{}, fmt.Errorf("fault %s: New returned no injector", c.Kind)
 	}
 	f.Text, f.values = p.format()
 	f.Duration, f.nodes = p.durations[durationName], p.nodes

@@ -51,6 +51,28 @@ func TestValuesSurviveTheCanonicalText(t *testing.T) {
 	}
 }
 
+func TestWithChecksAndReplacesParameters(t *testing.T) {
+	f, err := fault.Parse([]fault.Kind{touchKind()}, `touch(path="a,times=3",node=02)`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed, err := f.With(map[string]string{"path": "b c", "for": "3s"})
+	if err != nil || changed.Text != `touch(node=2,path="b c",times=1,for=3s)` || changed.Injector != (touch{"b c"}) {
+		t.Errorf("got %#v, %v", changed, err)
+	}
+	for name, want := range map[string]string{"path": "a,times=3", "times": "1", "node": "2", "for": "1s", "other": ""} {
+		if got := f.Param(name); got != want {
+			t.Errorf("%s is %q, want %q", name, got, want)
+		}
+	}
+	for name, value := range map[string]string{"times": "6", "other": ""} {
+		_, err := f.With(map[string]string{name: value})
+		if refusal, ok := errors.AsType[*fault.ParameterError](err); !ok || refusal.Parameter != name {
+			t.Errorf("%s=%s: got %v, want an error of that parameter", name, value, err)
+		}
+	}
+}
+
 func TestParseCompletesAFault(t *testing.T) {
 	f, err := fault.Parse([]fault.Kind{touchKind()}, "touch(node=02)")
 	if err != nil {

@@ -3,7 +3,8 @@ package fault
 import (
 	"fmt"
 	"slices"
-	"strings"
+
+	"chaosctl/internal/input/faultexpr"
 )
 
 // Weight says how often the search uses a kind beyond its tactics.
@@ -82,8 +83,7 @@ func (k Kind) checkTactics() error {
 			return fmt.Errorf("the target %q is not one of %v", t.Target, targetTypes())
 		}
 		for _, variant := range append([]string{""}, t.Variants...) {
-			params := strings.Trim(t.Params+","+variant, ",")
-			if _, err := Parse([]Kind{k}, k.Spec.Name+"("+params+")"); err != nil {
+			if _, err := Parse([]Kind{k}, faultexpr.Join(k.Spec.Name, t.Params, variant)); err != nil {
 				return fmt.Errorf("the tactic for the target %s: %w", t.Target, err)
 			}
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/internal/runner/cycle"
@@ -105,7 +104,9 @@ func (s Shard) scheduleOf(number int) schedule.Schedule {
 		return s.plan.Schedules[slices.Index(s.plan.Faults, s.Fault)]
 	}
 	parsed, _ := schedule.Parse(s.plan.Registry.Faults, text) // the generator has checked its parts, and ServeShards checks the whole
-	parsed.Name, _, _ = strings.Cut(parsed.Name, "+")
+	if faults := parsed.Faults(); len(faults) > 0 {
+		parsed.Name = faults[0].Name
+	}
 	return parsed
 }
 

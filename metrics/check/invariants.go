@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/metrics/internal/model"
@@ -187,7 +188,7 @@ func nameFaults(m *model.Model, faults []*history.FaultWindow) string {
 	const most = 6
 	var names []string
 	for _, w := range faults[max(0, len(faults)-most):] {
-		kind, _, _ := strings.Cut(w.Fault, "(")
+		kind := faultexpr.Read(w.Fault).Kind
 		names = append(names, strings.TrimSuffix(kind+" of "+m.Roles.Labels(w.Nodes), " of "))
 	}
 	if len(faults) > most {

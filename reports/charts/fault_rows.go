@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
 )
 
@@ -37,7 +37,7 @@ func injectedFaults(h *history.History) []history.FaultWindow {
 func faultRows(h *history.History, windows []history.FaultWindow) []faultRow {
 	var rows []faultRow
 	for _, w := range windows {
-		kind, _, _ := strings.Cut(w.Fault, "(")
+		kind := faultexpr.Read(w.Fault).Kind
 		if len(windows) <= maxFaultRows {
 			rows = append(rows, faultRow{faultLabel(h, shorten(kind), w), []history.FaultWindow{w}})
 			continue

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
 	"chaosctl/metrics/check"
 )
@@ -68,7 +69,7 @@ func (c *guaranteeCounter) add(r metrics.Record) {
 // effectiveKinds returns the rows for which a cycle counts, and adds those of its other faults.
 func (c *guaranteeCounter) effectiveKinds(r metrics.Record) (kinds []string) {
 	for _, w := range r.FaultWindows {
-		kind, _, _ := strings.Cut(w.Fault, "(")
+		kind := faultexpr.Read(w.Fault).Kind
 		if c.kind(kind).isTried = true; w.Effective && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}

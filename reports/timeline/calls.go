@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"chaosctl/metrics"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
 )
 
@@ -47,7 +47,7 @@ func (t *Timeline) prioritizeCalls(focus time.Duration) {
 		if e.Kind != Call || slices.Contains(outcomes, e.Detail) || len(outcomes) == storyCalls {
 			continue
 		}
-		if !cause.Shown && time.Duration(e.At) <= focus || cause.Shown && slices.Contains(cause.Faults, metrics.KindsIn(e.Fault)[0]) {
+		if !cause.Shown && time.Duration(e.At) <= focus || cause.Shown && slices.Contains(cause.Faults, faultexpr.Read(e.Fault).Kind) {
 			t.Events[i].Priority = firstPriority + len(outcomes)*laterPriority
 			outcomes = append(outcomes, e.Detail)
 		}

@@ -3,12 +3,12 @@ package timeline
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -145,15 +145,18 @@ func (t *Timeline) markNeedless() {
 	}
 }
 
-// requestParam matches the request of a fault in its text.
-var requestParam = regexp.MustCompile(`request=("[^"]*"|[^,)]*)`)
-
 // isPartOf reports whether a cause has the kind of a fault, and its request if it names any.
 func isPartOf(cause metrics.Attribution, fault Event) bool {
-	requests := requestParam.FindAllString(cause.Schedule, -1)
-	request := requestParam.FindString(fault.Fault)
+	var requests []string
+	for _, f := range faultexpr.Split(cause.Schedule).Faults() {
+		if f.Has("request") {
+			requests = append(requests, f.Param("request"))
+		}
+	}
+	hit := faultexpr.Read(fault.Fault)
+	request := hit.Param("request")
 	isAtOtherRequest := len(requests) > 0 && request != "" && !slices.Contains(requests, request)
-	return slices.Contains(cause.Faults, metrics.KindsIn(fault.Fault)[0]) && !isAtOtherRequest
+	return slices.Contains(cause.Faults, hit.Kind) && !isAtOtherRequest
 }
 
 func lossEvents(failures []metrics.Symptom) (events []Event) {

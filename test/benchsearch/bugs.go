@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -126,7 +127,7 @@ func (c cycle) crashedIn(action string) bool {
 }
 
 func named(kind string) func(history.FaultWindow) bool {
-	return func(w history.FaultWindow) bool { return strings.HasPrefix(w.Fault, kind+"(") }
+	return func(w history.FaultWindow) bool { return faultexpr.Read(w.Fault).Kind == kind }
 }
 
 func cutsPower(w history.FaultWindow) bool { return w.Facts[history.DisksCut] > 0 }

@@ -3,8 +3,8 @@ package main
 import (
 	"cmp"
 	"slices"
-	"strings"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
 )
 
@@ -17,7 +17,7 @@ func (c faultCounts) add(h *history.History) {
 	slices.SortStableFunc(windows, func(a, b history.FaultWindow) int { return cmp.Compare(a.InjectStarted, b.InjectStarted) })
 	for i, w := range windows {
 		if i == 0 || hasAckBetween(h, windows[i-1], w) || hitsRecovery(h, w) {
-			kind, _, _ := strings.Cut(w.Fault, "(")
+			kind := faultexpr.Read(w.Fault).Kind
 			c[kind]++
 		}
 	}
@@ -42,7 +42,7 @@ func hasAckBetween(h *history.History, earlier, later history.FaultWindow) bool 
 
 // hitsRecovery reports whether a fault was aimed at a start or a catch-up, or met a node that was starting.
 func hitsRecovery(h *history.History, w history.FaultWindow) bool {
-	if strings.Contains(w.Fault, "during=start") || strings.Contains(w.Fault, "during=catch-up") {
+	if during := faultexpr.Read(w.Fault).Param("during"); during == "start" || during == "catch-up" {
 		return true
 	}
 	return slices.ContainsFunc(h.Restarts, func(r history.Restart) bool {

@@ -3,13 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/reproducer"
-	"chaosctl/internal/runner/schedule"
 	"chaosctl/metrics"
 	"chaosctl/reports"
 )
@@ -122,16 +121,11 @@ func (l loop) replayFixed(path string) (metrics.Repetition, error) {
 	return replay(l.found.log(), append(flags, path)...)
 }
 
-// faultAtEnd matches a fault with its parameters after its start. The options of a schedule have no name in schedule.Parts.
-var faultAtEnd = regexp.MustCompile(`(?:^| )(\w+(?:\(.*\))?)$`)
-
 func countDifferentFaults(schedules []string) int {
-	var faults []string
+	faults := map[string]bool{}
 	for _, text := range schedules {
-		for _, part := range schedule.Parts(text) {
-			if match := faultAtEnd.FindStringSubmatch(part); match != nil && part != "none" && !slices.Contains(faults, match[1]) {
-				faults = append(faults, match[1])
-			}
+		for _, f := range faultexpr.Split(text).Faults() {
+			faults[f.String()] = true
 		}
 	}
 	return len(faults)

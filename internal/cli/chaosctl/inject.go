@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"chaosctl/internal/cli/termtext"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/campaign"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/sys/wait"
@@ -249,8 +249,7 @@ func (h *heldFault) begin(windows []history.FaultWindow) {
 }
 
 func faultName(w history.FaultWindow) string {
-	name, _, _ := strings.Cut(w.Fault, "(") // its parameter for may not apply
-	return name
+	return faultexpr.Read(w.Fault).Kind // its parameter for may not apply
 }
 
 func (h *heldFault) send(signal os.Signal) {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/input/faultexpr"
 )
 
 // Record converts a line of the file of records.
@@ -56,7 +58,7 @@ func convertRecordWindow(o object) {
 	}
 	names{"inject_ms": "active_from_ms", "heal_ms": "healed_ms", "asked_ms": "planned_ms", "why": "reason"}.renameKeys(w)
 	spec, _ := o["fault_spec"].(string)
-	w["fault"], w["killed"] = spec, strings.HasPrefix(spec, "kill_primary_mid_write") && w["effective"] == true
+	w["fault"], w["killed"] = spec, faultexpr.Read(spec).Kind == "kill_primary_mid_write" && w["effective"] == true
 	w["inject_started_ms"], w["heal_started_ms"] = nil, nil
 	nodes := list(w, "nodes")
 	for i, node := range nodes {

@@ -2,9 +2,11 @@ package oldformat
 
 import (
 	"fmt"
-	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+
+	"chaosctl/internal/input/faultexpr"
 )
 
 // Document converts the settings or the summary of a campaign.
@@ -56,20 +58,16 @@ func convertGuarantees(o object) {
 	o["max_recovery"] = 0
 }
 
-var faultCall = regexp.MustCompile(`^(\w+)(?:\((.*)\))?$`)
-
 // Fault returns the text of the fault that a text meant to b1b88a4.
 func Fault(text string) string {
-	call := faultCall.FindStringSubmatch(strings.Join(strings.Fields(text), ""))
-	if call == nil {
+	f, err := faultexpr.Parse(strings.Join(strings.Fields(text), ""))
+	if err != nil {
 		return text
 	}
-	name, arguments := fmt.Sprint(faultNames().present(call[1])), call[2]
-	if (name == "partition" || name == "partition_minority") && !strings.Contains(","+arguments, ",nodes=") {
-		arguments = strings.TrimSuffix("nodes=0,"+arguments, ",") // the default is now the primary
+	f.Kind = fmt.Sprint(faultNames().present(f.Kind))
+	isPartition := f.Kind == "partition" || f.Kind == "partition_minority"
+	if isPartition && !f.Has("nodes") { // the default is now the primary
+		f.Params = slices.Insert(f.Params, 0, faultexpr.Param{Name: "nodes", Value: "0"})
 	}
-	if arguments == "" {
-		return name
-	}
-	return name + "(" + arguments + ")"
+	return f.String()
 }

@@ -3,19 +3,16 @@ package excerpt
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics/history"
 )
 
 // shownRounds is the length of an excerpt.
 const shownRounds = 3
-
-// connectors also matches quoted strings, so that the words in them do not count.
-var connectors = regexp.MustCompile(`"(?:[^"\\]|\\.)*"| then at once | then | and | with\(`)
 
 // round is the place of a round in the text and among the faults.
 type round struct{ begin, end, endFault int }
@@ -23,9 +20,10 @@ type round struct{ begin, end, endFault int }
 // Of returns the last rounds of a chain that began by a time of the cycle, or at all if that is 0. It returns "" for any other
 // schedule, and for a short chain.
 func Of(schedule string, windows []history.FaultWindow, seenMS float64) string {
-	rounds := split(schedule)
+	parts := faultexpr.Split(schedule)
+	rounds := roundsOf(parts)
 	settings := schedule[rounds[len(rounds)-1].end:]
-	if len(rounds) <= shownRounds || !strings.Contains(settings, "burst=") {
+	if len(rounds) <= shownRounds || !parts.Settings().Has("burst") {
 		return ""
 	}
 	seen := time.Duration(seenMS * float64(time.Millisecond))
@@ -51,7 +49,7 @@ func Of(schedule string, windows []history.FaultWindow, seenMS float64) string {
 func describeEarlier(omitted []round, windows []history.FaultWindow) string {
 	var kinds []string
 	for _, w := range windows {
-		kind, _, _ := strings.Cut(w.Fault, "(")
+		kind := faultexpr.Read(w.Fault).Kind
 		isOmitted := len(omitted) > 0 && positionOf(w) < omitted[len(omitted)-1].endFault
 		if isOmitted && w.Effective && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
@@ -63,20 +61,18 @@ func describeEarlier(omitted []round, windows []history.FaultWindow) string {
 	return ", after " + strings.Join(kinds, ", ")
 }
 
-func split(schedule string) []round {
-	rounds := []round{{end: len(schedule), endFault: 1}}
-	for _, at := range connectors.FindAllStringIndex(schedule, -1) {
-		current := &rounds[len(rounds)-1]
-		switch word := schedule[at[0]:at[1]]; {
-		case word == " and ":
-			current.endFault++
-		case word == " with(":
-			current.end = at[0]
-			return rounds
-		case strings.HasPrefix(word, " then"):
-			current.end = at[0]
-			rounds = append(rounds, round{begin: at[1], end: len(schedule), endFault: current.endFault + 1})
+func roundsOf(parts faultexpr.Schedule) []round {
+	var rounds []round
+	for i, part := range parts {
+		if part.Connector == faultexpr.With {
+			break
 		}
+		if part.Connector != faultexpr.And {
+			rounds = append(rounds, round{begin: part.Begin})
+		}
+		current := &rounds[len(rounds)-1]
+		current.end = part.End
+		current.endFault = i + 1
 	}
 	return rounds
 }

@@ -4,9 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
-	"unicode"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/plugin"
@@ -33,21 +32,6 @@ func (q Request) addPlugins(ctx context.Context, r *runner.Registry, c *runner.C
 // NamesFault reports whether schedules name a fault. It needs no registry, because it only reads the words outside parentheses.
 func NamesFault(schedules []string, name string) bool {
 	return slices.Contains(schedules, AllFaults) || slices.ContainsFunc(schedules, func(text string) bool {
-		var inside, quoted, escaped bool
-		return slices.Contains(strings.Fields(strings.Map(func(r rune) rune {
-			switch {
-			case escaped:
-				escaped = false
-			case quoted:
-				quoted, escaped = r != '"', r == '\\'
-			case r == '"':
-				quoted = true
-			case r == '(' || r == ')':
-				inside = r == '('
-			case !inside && !unicode.IsSpace(r):
-				return r
-			}
-			return ' '
-		}, text)), name)
+		return faultexpr.Mentions(text, name)
 	})
 }

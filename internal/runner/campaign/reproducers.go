@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/harshness"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/internal/runner/schedule"
@@ -87,7 +88,7 @@ func isHarsher(p *Plan, stored reproducer.File, example metrics.Record) bool {
 			continue
 		}
 		return slices.ContainsFunc(r.FaultWindows, func(w history.FaultWindow) bool {
-			isNeeded := kinds == nil || slices.Contains(kinds, metrics.KindsIn(w.Fault)[0])
+			isNeeded := kinds == nil || slices.Contains(kinds, faultexpr.Read(w.Fault).Kind)
 			return isNeeded && harshness.Of(w) > harshness.Of(example.FaultWindows...)
 		})
 	}

@@ -10,12 +10,12 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/catalog"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/search"
 	"chaosctl/internal/tools/crashpoints"
-	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 	"chaosctl/reports"
 	"chaosctl/runner/load/application"
@@ -139,7 +139,7 @@ func offers(ctx context.Context, r runner.Registry, c runner.Campaign, service s
 			supported, _ = r.Supported(ctx, []string{fmt.Sprintf("%s with(nodes=%d)", k.Spec.Name, search.LargeCluster)}, c.Settings, service, place)
 		}
 		texts = append(texts, supported...)
-		hasTactic := slices.ContainsFunc(c.Search.Tactics, func(text string) bool { return metrics.KindsIn(text)[0] == k.Spec.Name })
+		hasTactic := slices.ContainsFunc(c.Search.Tactics, func(text string) bool { return faultexpr.Read(text).Kind == k.Spec.Name })
 		if len(supported) == 0 && !hasTactic {
 			leftOut = errors.Join(leftOut, reason)
 		}

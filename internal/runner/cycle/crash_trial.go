@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/runner/cycle/nodelog"
 	"chaosctl/internal/runner/schedule"
@@ -208,7 +209,7 @@ func (r *trialRun) history(hits diskcalls.Hits) (history.History, error) {
 // errorWindow returns the evidence that the fault disk_error would have.
 func (r *trialRun) errorWindow(hits diskcalls.Hits) history.FaultWindow {
 	w := history.FaultWindow{
-		Fault: fmt.Sprintf("%s(call=%s,file=%s,count=1)", schedule.ErrorPointFault, r.Name, r.File),
+		Fault: fmt.Sprintf("%s(call=%s,file=%s,count=1)", schedule.ErrorPointFault, r.Name, faultexpr.Quote(r.File)),
 		Nodes: []int{0}, DiskFailed: true, Effective: true, Facts: map[string]int64{history.OperationsAffected: int64(hits.Affected)},
 	}
 	for _, call := range hits.Calls {

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/profiler"
 	"chaosctl/internal/sys/wait"
-	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
 
@@ -78,7 +78,7 @@ func (f *functionRecorder) workAt(moment time.Time) string {
 	}
 	for _, w := range slices.Backward(f.rec.history.FaultWindows) {
 		if w.InjectStarted != history.Never && w.InjectStarted <= at {
-			return metrics.KindsIn(w.Fault)[0]
+			return faultexpr.Read(w.Fault).Kind
 		}
 	}
 	return string(profile.Load)

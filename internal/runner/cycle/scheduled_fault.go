@@ -3,7 +3,6 @@ package cycle
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"chaosctl/faults/fault"
 	"chaosctl/internal/runner/schedule"
@@ -31,7 +30,8 @@ func (f *scheduledFault) purpose(p purpose) purpose {
 // ignoresPrimary reports whether the fault aims at the same nodes, whichever is the primary.
 func (f *scheduledFault) ignoresPrimary(nodes int) bool {
 	aim := f.Aim(nodes, 0)
-	if aim.Param == "" || strings.Contains(f.String(), "primary") {
+	namesPrimary := func(p fault.Param) bool { return f.Param(p.Name) == "primary" }
+	if aim.Param == "" || slices.ContainsFunc(f.Spec.Params, namesPrimary) {
 		return false
 	}
 	return slices.Equal(aim.Among, f.Aim(nodes, 1).Among)

@@ -199,9 +199,10 @@ func (c Case) substitutes() [][]Case {
 	return groups
 }
 
-// WithParams returns a fault with other values of some parameters. It returns the fault itself if that refuses them.
-func WithParams(kinds []fault.Kind, f fault.Fault, params map[string]string) fault.Fault {
-	changed, err := fault.Parse(kinds, f.WithDrawn(params).Brief())
+// WithParams returns a fault with other values of some parameters. It returns the fault itself if that refuses them. It ignores
+// the names that the kind does not have, because a plug-in may report any choice as drawn.
+func WithParams(f fault.Fault, params map[string]string) fault.Fault {
+	changed, err := f.WithDrawn(params).With(nil)
 	if err != nil {
 		return f
 	}

@@ -38,7 +38,7 @@ func (y Cycle) Planned(kinds []fault.Kind, campaign cycle.Settings) (Case, error
 	return NewCase(s, campaign).Replacing(func(position int, f fault.Fault) fault.Fault {
 		w := y.window(position)
 		f.Duration = max(f.Duration, w.Planned) // a later attempt holds it longer
-		return WithParams(kinds, f, y.repeatable(f, oldformat.Drawn(y.Record.WrittenBy, w.Fault, w.Drawn)))
+		return WithParams(f, y.repeatable(f, oldformat.Drawn(y.Record.WrittenBy, w.Fault, w.Drawn)))
 	}), nil
 }
 
@@ -89,7 +89,7 @@ func (y Cycle) Observed(kinds []fault.Kind, planned Case) Case {
 		if target == "" {
 			return f
 		}
-		return WithParams(kinds, f, map[string]string{f.Aim(c.Nodes, 0).Param: target})
+		return WithParams(f, map[string]string{f.Aim(c.Nodes, 0).Param: target})
 	})
 	if aimed.Schedule().CheckNodes(c.Nodes) == nil { // faults that followed each other by chance may conflict on paper
 		c = aimed

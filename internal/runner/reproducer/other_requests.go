@@ -2,10 +2,10 @@ package reproducer
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/schedule"
 )
 
@@ -43,7 +43,7 @@ func withOtherRequests(c Case, turn int) Case {
 		}
 		all := aimer.OtherRequests()
 		f = f.WithDrawn(all[turn%len(all)])
-		if f.Spec.ActsOnLinks() && strings.Contains(f.Brief(), "count=") {
+		if f.Spec.ActsOnLinks() && faultexpr.Read(f.Brief()).Has("count") {
 			f.Duration = max(f.Duration, sweepTime)
 		}
 		isRepeated[position] = seen[f.Brief()]

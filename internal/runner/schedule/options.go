@@ -7,10 +7,10 @@ import (
 	"math"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 )
 
 // Options are the settings of a campaign that a schedule replaces. Zero values replace nothing.
@@ -48,12 +48,9 @@ const MaxWrites = 100_000
 // MaxBurst is the limit of Options.Burst.
 const MaxBurst = 20_000
 
-// optionsName starts the settings in the text of a schedule.
-const optionsName = "with"
-
 // OptionsSpec describes the options like the parameters of a fault, so that they share syntax and errors.
 func OptionsSpec() fault.Spec {
-	return fault.Spec{Name: optionsName, Params: []fault.Param{
+	return fault.Spec{Name: faultexpr.With, Params: []fault.Param{
 		{Name: "nodes", Range: "a number from 1 to 32", Help: "size of the cluster, in place of --nodes; the quorum becomes a majority"},
 		{Name: "quorum", Range: "a number from 1 to 32", Help: "copies per acknowledged write, in place of --quorum"},
 		{Name: "writes", Range: "a number from 1 to 100000", Help: "operations per cycle, in place of --writes"},
@@ -164,7 +161,7 @@ func (o Options) String() string {
 	if len(set) == 0 {
 		return ""
 	}
-	return optionsName + "(" + strings.Join(set, ",") + ")"
+	return faultexpr.Join(faultexpr.With, set...)
 }
 
 // recordingShare divides the time of a cycle with crash points. The checks get the rest.

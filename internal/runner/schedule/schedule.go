@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/sys/each"
 )
 
@@ -39,72 +39,35 @@ type Round struct {
 	AtOnce bool    // it begins as soon as the faults of the round before are healed, while nodes still catch up
 }
 
-const (
-	sameTime = "and"
-	settled  = "then"
-	atOnce   = "then at once"
-	control  = "none"
-)
-
-var (
-	connectors = regexp.MustCompile(`\s+(then\s+at\s+once|then|and|with)\b\s*`)
-	quoted     = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-)
-
-// cut splits a text at its first connector outside of quotes.
-func cut(text string) (part, connector, rest string) {
-	masked := quoted.ReplaceAllStringFunc(text, func(q string) string { return strings.Repeat(`"`, len(q)) })
-	at := connectors.FindStringSubmatchIndex(masked)
-	if at == nil {
-		return text, "", ""
-	}
-	return text[:at[0]], strings.Join(strings.Fields(text[at[2]:at[3]]), " "), text[at[1]:]
-}
-
-// Parts returns the faults and the settings of a schedule as they are written.
-func Parts(text string) []string {
-	part, connector, rest := cut(text)
-	if connector == "" {
-		return []string{part}
-	}
-	return append([]string{part}, Parts(rest)...)
-}
-
-// StatesDuration reports whether a text has the parameter for, and does not leave it to its default.
-func StatesDuration(text string) bool {
-	unquoted := regexp.MustCompile(`"(\\.|[^"\\])*"`).ReplaceAllString(text, "")
-	return regexp.MustCompile(`[(,]\s*for\s*=`).MatchString(unquoted)
-}
+// Written returns the faults with only those parameters that Text states.
+func (s Schedule) Written() []faultexpr.Fault { return faultexpr.Split(s.Text).Faults() }
 
 // Parse parses a schedule of faults of the kinds. Its errors are those of fault.Parse and *fault.ScheduleError.
 func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 	s := Schedule{Text: text, Rounds: []Round{{}}}
 	var errs []error
-	rest := text
-	for connector := ""; ; {
-		var part, next string
-		part, next, rest = cut(rest)
-		if connector == optionsName {
-			options, err := parseOptions(optionsName + part)
+	parts := faultexpr.Split(text)
+	for i, part := range parts {
+		isLast := i == len(parts)-1
+		if part.Connector == faultexpr.With {
+			options, err := parseOptions(part.Text)
 			if _, isUnknown := errors.AsType[*fault.UnknownFaultError](err); isUnknown {
 				err = s.problem(`"with" takes settings, as in with(writes=200): join faults with "and"`)
 			}
 			s.Options, errs = options, append(errs, err)
-			if next != "" {
+			if !isLast {
 				errs = append(errs, s.problem("settings must come last"))
 			}
 			break
 		}
-		if connector == settled || connector == atOnce {
-			s.Rounds = append(s.Rounds, Round{AtOnce: connector == atOnce})
+		if part.Connector == faultexpr.Then || part.Connector == faultexpr.ThenAtOnce {
+			s.Rounds = append(s.Rounds, Round{AtOnce: part.Connector == faultexpr.ThenAtOnce})
 		}
-		if strings.TrimSpace(part) != control {
+		isLastFault := isLast || parts[i+1].Connector == faultexpr.With
+		if !part.IsControl() {
 			errs = append(errs, s.add(kinds, part))
-		} else if connector != "" || next != "" && next != optionsName {
-			errs = append(errs, s.problem(control+" stands for no fault, and cannot be combined with others"))
-		}
-		if connector = next; connector == "" {
-			break
+		} else if i > 0 || !isLastFault {
+			errs = append(errs, s.problem(faultexpr.Control+" stands for no fault, and cannot be combined with others"))
 		}
 	}
 	if err := errors.Join(append(errs, s.checkConflicts(anySize), s.checkIdle())...); err != nil {
@@ -114,7 +77,7 @@ func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 	if s.IsTimed() { // it may have hundreds of faults, and the name is a part of file names
 		names = firstDistinct(names)
 	}
-	s.Name = cmp.Or(strings.Join(names, "+"), control)
+	s.Name = cmp.Or(strings.Join(names, "+"), faultexpr.Control)
 	return s, nil
 }
 
@@ -131,12 +94,12 @@ func firstDistinct(names []string) (distinct []string) {
 }
 
 // add adds a fault to the last round.
-func (s *Schedule) add(kinds []fault.Kind, text string) error {
-	start, text, err := cutStart(text)
+func (s *Schedule) add(kinds []fault.Kind, part faultexpr.Part) error {
+	start, err := parseStart(part)
 	if err != nil {
 		return s.problem(err.Error())
 	}
-	f, err := fault.Parse(kinds, text)
+	f, err := fault.Parse(kinds, part.Text)
 	if unknown, ok := errors.AsType[*fault.UnknownFaultError](err); ok && unknown.Name == attach.DeletePod {
 		return s.problem(unknown.Name + " needs a description with attach.kubernetes: use kill or stop for other nodes")
 	}
@@ -163,18 +126,18 @@ func (s Schedule) Brief() string { return s.format(fault.Fault.Brief) }
 func (s Schedule) format(text func(fault.Fault) string) string {
 	var b strings.Builder
 	if s.IsControl() {
-		b.WriteString(control)
+		b.WriteString(faultexpr.Control)
 	}
 	for i, r := range s.Rounds {
 		switch {
 		case i > 0 && r.AtOnce:
-			b.WriteString(" " + atOnce + " ")
+			b.WriteString(" " + faultexpr.ThenAtOnce + " ")
 		case i > 0:
-			b.WriteString(" " + settled + " ")
+			b.WriteString(" " + faultexpr.Then + " ")
 		}
 		for j, f := range r.Faults {
 			if j > 0 {
-				b.WriteString(" " + sameTime + " ")
+				b.WriteString(" " + faultexpr.And + " ")
 			}
 			for _, w := range r.Start(j) {
 				b.WriteString(w.String() + " ")

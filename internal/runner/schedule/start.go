@@ -5,10 +5,10 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 )
 
 // Start lists what a fault waits for, one after the other, from the beginning of its round.
@@ -37,29 +37,27 @@ const (
 	maxPattern = 1000 // bytes
 )
 
-var waitSyntax = regexp.MustCompile(`^\s*(after|on)\s+([^\s("]+)\s*("(?:[^"\\]|\\.)*")?`)
-
-// cutStart splits the text of a fault from its start.
-func cutStart(text string) (start Start, rest string, err error) {
-	for {
-		match := waitSyntax.FindStringSubmatch(text)
-		if match == nil {
-			return start, text, nil
-		}
-		w, err := parseWait(match[1], match[2], match[3])
+func parseStart(part faultexpr.Part) (Start, error) {
+	var start Start
+	for _, written := range part.Waits {
+		w, err := parseWait(written)
 		if err != nil {
-			return nil, "", err
+			return nil, err
 		}
-		if start, text = append(start, w), strings.TrimSpace(text[len(match[0]):]); text == "" {
-			return nil, "", fmt.Errorf("a fault must follow %q", w)
-		}
+		start = append(start, w)
 	}
+	if len(start) > 0 && part.Text == "" {
+		return nil, fmt.Errorf("a fault must follow %q", start[len(start)-1])
+	}
+	return start, nil
 }
 
-func parseWait(word, value, pattern string) (Wait, error) {
+func parseWait(written faultexpr.Wait) (Wait, error) {
+	value := written.Value
+	pattern := written.Pattern
 	event := Event(value)
 	switch {
-	case word == "after":
+	case written.IsDelay:
 		delay, err := time.ParseDuration(value)
 		if err != nil || delay < 0 || delay > maxDelay || pattern != "" {
 			return Wait{}, fmt.Errorf("after %q: give a duration from 0s to 10m, as in after 500ms kill", value)

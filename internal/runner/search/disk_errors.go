@@ -66,7 +66,7 @@ func errorGroup(step profile.Step, activity string) string {
 
 // errorTactics returns those that can make a call fail.
 func errorTactics(s *service, call string) []*tactic {
-	return slices.DeleteFunc(s.tacticsFor(fault.OnStep), func(t *tactic) bool { return !t.isError() || !t.accepts(s, call) })
+	return slices.DeleteFunc(s.tacticsFor(fault.OnStep), func(t *tactic) bool { return !t.isError() || !t.accepts(call) })
 }
 
 // addUnprofiledErrors adds the errors at calls that a profile cannot tell apart, or does not see.

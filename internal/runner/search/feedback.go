@@ -3,10 +3,10 @@ package search
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/metrics"
@@ -146,7 +146,7 @@ func (g *Generator) heavyLoadOf(r metrics.Record) setup {
 		return setup{}
 	}
 	burst := g.limitBurst(max(r.OK, g.tuning.HeavyBurst))
-	if g.LargeWorkload != "" && strings.Contains(r.FaultSpec, "workload="+g.LargeWorkload) {
+	if g.LargeWorkload != "" && faultexpr.Split(r.FaultSpec).Settings().Param("workload") == g.LargeWorkload {
 		return largeValues(g.service, burst)
 	}
 	return setup{burst: burst}

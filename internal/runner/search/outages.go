@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
@@ -40,7 +41,7 @@ func (o *outages) add(r metrics.Record) {
 		return
 	}
 	for _, w := range r.FaultWindows {
-		if valueOf(w.Fault, "node") == primary && len(w.Nodes) == 1 {
+		if faultexpr.Read(w.Fault).Param("node") == primary && len(w.Nodes) == 1 {
 			o.leading = o.cluster.canonical(o.Roles.Of(w.Nodes[0]).Name)
 		}
 	}

@@ -89,7 +89,7 @@ func addDrawn(m *move, k *kind) {
 func drawVariant(m *move, k *kind, nodes string, duration time.Duration) fault.Fault {
 	offer := pick(m.random, k.offers...)
 	f := offer.Faults()[0]
-	stated := func(param string) string { return valueOf(schedule.Parts(offer.Text)[0], param) }
+	stated := offer.Written()[0].Param
 	hasRoles := m.cluster.hasDifferentRoles()
 	switch aim := f.Aim(m.size, 0); {
 	case aim.Param == "":

@@ -3,7 +3,6 @@ package search
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
@@ -99,7 +98,7 @@ type requestPlace struct {
 // target returns the target of a tactic, without a priority. Handshakes have chains of their own, because they need new connections.
 func (p requestPlace) target(s *service, t *tactic, suffix string, write func(*move, fault.Fault)) target {
 	one := t.at("", write)
-	outcome := strings.NewReplacer("(request=*)", "", "request=*,", "").Replace(t.name) + suffix
+	outcome := t.nameWithout("request") + suffix
 	one.name = fmt.Sprintf("%s%v: %s", profile.RequestPrefix, p.Request, outcome)
 	one.workload = s.generalWorkload()
 	one.rank = p.rank

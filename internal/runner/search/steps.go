@@ -25,11 +25,11 @@ func addStep(s *service, step profile.Step, load setup) {
 		activity = atRareSteps
 	}
 	for _, t := range s.tacticsFor(targetType) {
-		if !t.accepts(s, step.Call) {
+		if !t.accepts(step.Call) {
 			continue
 		}
 		one := t.at(name, func(m *move, f fault.Fault) { hitStep(m, step, atStep(m, step, t, f)) })
-		one.name = name + ": " + withoutCall(t.name)
+		one.name = name + ": " + t.nameWithout("call")
 		one.setup = load
 		one.rank = slices.Index(t.bestAt, step.Call)
 		if one.rank < 0 { // another tactic probably leaves the same state

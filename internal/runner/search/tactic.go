@@ -5,6 +5,7 @@ import (
 
 	"chaosctl/cluster/lab"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/metrics"
 )
 
@@ -19,13 +20,13 @@ type tactic struct {
 
 // TacticOffers returns each variant of a tactic as a schedule.
 func TacticOffers(k fault.Kind, t fault.Tactic) []string {
-	return withVariants(withParams(k.Spec.Name, t.Params), t.Variants)
+	return withVariants(k.Spec.Name, t.Params, t.Variants)
 }
 
 func supportedTactics(kinds []fault.Kind, supported []string) (all []*tactic) {
 	for _, k := range kinds {
 		for _, declared := range k.Tactics {
-			t := &tactic{name: withParams(k.Spec.Name, declared.Params), kind: k.Spec.Name, target: declared.Target, bestAt: declared.BestAt}
+			t := &tactic{name: faultexpr.Join(k.Spec.Name, declared.Params), kind: k.Spec.Name, target: declared.Target, bestAt: declared.BestAt}
 			for _, text := range TacticOffers(k, declared) {
 				if f, err := fault.Parse(kinds, text); err == nil && slices.Contains(supported, text) {
 					t.variants = append(t.variants, f)
@@ -50,13 +51,18 @@ func (t *tactic) at(place string, write func(*move, fault.Fault)) target {
 	}
 }
 
+// nameWithout leaves out a parameter for which the name of a target has the real value.
+func (t *tactic) nameWithout(param string) string {
+	return faultexpr.Read(t.name).Without(param).String()
+}
+
 func isSilent(f fault.Fault) bool { return slices.Contains(f.Spec.Needs.Lab, lab.Silence) }
 
 // isError reports whether the node of a tactic at a step keeps running.
 func (t *tactic) isError() bool { return !restarts(t.variants[0].Spec) }
 
-// accepts reports whether a tactic can aim at a call.
-func (t *tactic) accepts(s *service, call string) bool {
-	_, err := fault.Parse(s.Kinds, t.variants[0].WithDrawn(map[string]string{"call": call}).Brief())
-	return err == nil
+// accepts reports whether a tactic can aim at a call. A kind without that parameter suits each one.
+func (t *tactic) accepts(call string) bool {
+	_, err := t.variants[0].With(map[string]string{"call": call})
+	return err == nil || t.variants[0].Param("call") == ""
 }

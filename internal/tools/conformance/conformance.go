@@ -9,11 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
@@ -57,7 +57,7 @@ func Fault(ctx context.Context, executable string, base runner.Registry, c runne
 	}
 	o := child.Options{Executable: executable, Program: faultProgram, Sandboxed: place.Sandboxed, Secrets: c.Secrets, Images: image.Dirs(c.Images)}
 	o.Marked = place.SharesHost
-	name, _, _ := strings.Cut(text, "(")                         // only the child knows the roles that parameters may name
+	name := faultexpr.Read(text).Kind                            // only the child knows the roles that parameters may name
 	if s, err := schedule.Parse(base.Faults, name); err == nil { // the child reports a mistake
 		o.Janitors = s.Janitors()
 	}

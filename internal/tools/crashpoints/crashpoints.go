@@ -2,7 +2,6 @@
 package crashpoints
 
 import (
-	"strings"
 	"time"
 
 	"chaosctl/cluster/lab"
@@ -61,7 +60,7 @@ func (t Task) Course() runner.Course {
 // taskOf returns the task of a cycle. It reverses Task.Course.
 func taskOf(c runner.Campaign, r *cycle.Runner, number int) Task {
 	s := r.Schedule
-	t := Task{Campaign: c, For: s.RecordingTime(), IncludeStart: s.IncludeStart, TearsAppends: strings.Contains(s.String(), "torn=appends")}
+	t := Task{Campaign: c, For: s.RecordingTime(), IncludeStart: s.IncludeStart, TearsAppends: s.Faults()[0].Param("torn") == "appends"}
 	t.Errors = s.Errors || s.Faults()[0].Spec.Name == schedule.ErrorPointFault
 	t.Campaign.Settings = r.Settings
 	if s.CrashPoints == schedule.AllCrashPoints {

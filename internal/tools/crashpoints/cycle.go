@@ -7,11 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
@@ -246,7 +246,7 @@ func (c *crashCycle) isUnwanted(p Point) bool {
 	case slices.ContainsFunc(c.without, p.needs):
 		return true
 	case p.Fault == schedule.CrashPointFault:
-		return kind != p.Fault || p.IsTorn && !strings.Contains(c.fault.String(), "torn=")
+		return kind != p.Fault || p.IsTorn && c.fault.Param("torn") == "false"
 	default:
 		return kind == schedule.ErrorPointFault && kind != p.Fault
 	}
@@ -265,7 +265,7 @@ func (c *crashCycle) choosePoints(recorded recording) []Point {
 }
 
 func (c *crashCycle) chooseTrials(recorded recording) []Point {
-	points := aimedBy(c.fault.Brief(), slices.DeleteFunc(recorded.trials(c.task), c.isUnwanted))
+	points := aimedBy(faultexpr.Read(c.fault.Brief()), slices.DeleteFunc(recorded.trials(c.task), c.isUnwanted))
 	switch {
 	case !c.checksAll():
 		return drawTrials(points, uint64(c.task.Campaign.Seed))

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/cycle/calls"
 	"chaosctl/internal/sys/each"
@@ -220,20 +220,17 @@ func affordable(points []Point, spare time.Duration) []Point {
 	})
 }
 
-var aimParam = regexp.MustCompile(`[(,](call|file)="?([^,)"]+)`)
-
-// aimedBy returns the errors at the call and the file that the text of a fault names. If the node no longer makes that call, the errors
+// aimedBy returns the errors at the call and the file that a fault states. If the node no longer makes that call, the errors
 // at all others take its place.
-func aimedBy(fault string, points []Point) []Point {
+func aimedBy(f faultexpr.Fault, points []Point) []Point {
 	aimed := slices.Clone(points)
-	for _, param := range aimParam.FindAllStringSubmatch(fault, -1) {
-		value := param[2]
+	if calls := f.Param("call"); calls != "" && calls != "any" {
+		aimed = slices.DeleteFunc(aimed, func(p Point) bool { return !slices.Contains(strings.Split(calls, "+"), p.Call) })
+	}
+	if file := f.Param("file"); file != "" {
 		aimed = slices.DeleteFunc(aimed, func(p Point) bool {
-			if param[1] == "call" {
-				return value != "any" && !slices.Contains(strings.Split(value, "+"), p.Call)
-			}
-			matchesName, _ := path.Match(value, path.Base(p.File)) // the fault has checked the pattern
-			return value != p.File && !matchesName
+			matchesName, _ := path.Match(file, path.Base(p.File)) // the fault has checked the pattern
+			return file != p.File && !matchesName
 		})
 	}
 	if len(aimed) == 0 {

@@ -12,6 +12,7 @@ import (
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
 	"chaosctl/internal/cluster/attach"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/input/secret"
 	"chaosctl/internal/runner"
 	"chaosctl/internal/runner/schedule"
@@ -82,7 +83,7 @@ func (p *Plan) HasSteps() bool {
 
 // Duration returns the time that the user has given with the parameter for, or 0. Defaults suit cycles, and are too short to watch.
 func (p *Plan) Duration() time.Duration {
-	if schedule.StatesDuration(p.schedule.Text) {
+	if slices.ContainsFunc(p.schedule.Written(), func(f faultexpr.Fault) bool { return f.Has("for") }) {
 		return p.schedule.LongestFault()
 	}
 	return 0

@@ -1,11 +1,8 @@
 package minimize
 
 import (
-	"regexp"
-	"slices"
-	"strings"
-
 	"chaosctl/faults/fault"
+	"chaosctl/internal/input/faultexpr"
 	"chaosctl/internal/runner/reproducer"
 	"chaosctl/metrics"
 )
@@ -74,8 +71,8 @@ func asKind(kinds []fault.Kind, nodes int, from, to string) change {
 		switch {
 		case f.Spec.Name == from:
 			return plain(kinds, nodes, to, f)
-		case strings.Contains(f.String(), "end="+from):
-			return reproducer.WithParams(kinds, f, map[string]string{"end": to})
+		case f.Param("end") == from:
+			return reproducer.WithParams(f, map[string]string{"end": to})
 		}
 		return f
 	}
@@ -98,9 +95,6 @@ func mildest(_ int, f fault.Fault) fault.Fault {
 	return f
 }
 
-// param matches a parameter of a fault, and its name.
-var param = regexp.MustCompile(`[(,]((\w+)=(?:"(?:[^"\\]|\\.)*"|[^,)]+))`)
-
 // plain returns a fault of a kind that hits the same nodes for as long. It returns the fault itself if that kind cannot.
 func plain(kinds []fault.Kind, nodes int, kind string, f fault.Fault) fault.Fault {
 	kept := []string{"down"}
@@ -110,13 +104,9 @@ func plain(kinds []fault.Kind, nodes int, kind string, f fault.Fault) fault.Faul
 	if f.Spec.Name == kill {
 		kept = append(kept, "request", "nth", "wait", "peers")
 	}
-	var params []string
-	for _, match := range param.FindAllStringSubmatch(f.String(), -1) {
-		if slices.Contains(kept, match[2]) {
-			params = append(params, match[1])
-		}
-	}
-	changed, err := fault.Parse(kinds, strings.TrimSuffix(kind+"("+strings.Join(params, ",")+")", "()"))
+	written := faultexpr.Read(f.String()).Only(kept...)
+	written.Kind = kind
+	changed, err := fault.Parse(kinds, written.String())
 	if err != nil {
 		return f
 	}

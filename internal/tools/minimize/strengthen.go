@@ -2,7 +2,6 @@ package minimize
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -127,9 +126,9 @@ func (s *search) measure(l Limits) (bool, error) {
 
 // tune keeps each change after which the case fails clearly more often.
 func (s *search) tune() error {
-	changes := []func(reproducer.Case) reproducer.Case{underMoreLoad, s.heldLonger, s.aimedAt("primary")}
+	changes := []func(reproducer.Case) reproducer.Case{underMoreLoad, heldLonger, aimedAt("primary")}
 	for node := range s.best().Nodes {
-		changes = append(changes, s.aimedAt(strconv.Itoa(node)))
+		changes = append(changes, aimedAt(strconv.Itoa(node)))
 	}
 	for _, change := range changes {
 		best := s.best()
@@ -145,19 +144,16 @@ func (s *search) tune() error {
 	return nil
 }
 
-// holdParam matches the parameters besides "for" that keep a node or a thread away.
-var holdParam = regexp.MustCompile(`[(,](down|hold)=([^,)]+)`)
-
-func (s *search) heldLonger(c reproducer.Case) reproducer.Case {
+func heldLonger(c reproducer.Case) reproducer.Case {
 	return c.Replacing(func(_ int, f fault.Fault) fault.Fault {
 		params := map[string]string{}
-		for _, match := range holdParam.FindAllStringSubmatch(f.String(), -1) {
-			if duration, err := time.ParseDuration(match[2]); err == nil {
-				params[match[1]] = (growth * duration).String()
+		for _, name := range []string{"down", "hold"} { // besides "for", these keep a node or a thread away
+			if duration, err := time.ParseDuration(f.Param(name)); err == nil {
+				params[name] = (growth * duration).String()
 			}
 		}
 		f.Duration *= growth
-		return reproducer.WithParams(s.Kinds, f, params)
+		return reproducer.WithParams(f, params)
 	})
 }
 
@@ -177,11 +173,11 @@ func underMoreLoad(c reproducer.Case) reproducer.Case {
 }
 
 // aimedAt returns a change that lets all faults on single nodes hit the same one.
-func (s *search) aimedAt(target string) func(reproducer.Case) reproducer.Case {
+func aimedAt(target string) func(reproducer.Case) reproducer.Case {
 	return func(c reproducer.Case) reproducer.Case {
 		return c.Replacing(func(_ int, f fault.Fault) fault.Fault {
 			if aim := f.Aim(c.Nodes, 0); aim.Param != "" && aim.Count == 1 && c.Nodes > 1 {
-				return reproducer.WithParams(s.Kinds, f, map[string]string{aim.Param: target})
+				return reproducer.WithParams(f, map[string]string{aim.Param: target})
 			}
 			return f
 		})

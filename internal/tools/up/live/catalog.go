@@ -78,6 +78,7 @@ func (c *Catalog) parse(text string) ([]timedFault, error) {
 		return nil, err
 	}
 	var all []timedFault
+	written := s.Written()
 	for i, f := range s.Faults() {
 		if !injection.SeesCaller(f) {
 			f, err = fault.Parse(fault.WithRoles(c.kinds, c.roles), f.String())
@@ -86,7 +87,7 @@ func (c *Catalog) parse(text string) ([]timedFault, error) {
 			return nil, err
 		}
 		timed := timedFault{Fault: f, delay: s.Rounds[0].Start(i).Delay(), limit: f.Down}
-		if schedule.StatesDuration(schedule.Parts(text)[i]) {
+		if written[i].Has("for") {
 			timed.limit += f.Duration
 		}
 		all = append(all, timed)

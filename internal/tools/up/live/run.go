@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -142,7 +141,8 @@ func (r *run) inject(ctx context.Context) (fault.Injection, error) {
 // primary asks the system only if the fault depends on it. During another fault, the question can take long.
 func (r *run) primary(ctx context.Context) (int, error) {
 	namesNodes := r.Aim(r.deployment.Settings.Nodes, 0).Param != ""
-	if namesNodes && !regexp.MustCompile(`=(primary|peer)\b`).MatchString(r.String()) {
+	needsPrimary := func(p fault.Param) bool { return r.Param(p.Name) == "primary" || r.Param(p.Name) == "peer" }
+	if namesNodes && !slices.ContainsFunc(r.Spec.Params, needsPrimary) {
 		return 0, nil
 	}
 	return r.deployment.awaitPrimary(ctx)

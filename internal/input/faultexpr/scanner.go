@@ -1,4 +1,4 @@
-package fault
+package faultexpr
 
 import (
 	"fmt"
@@ -9,62 +9,87 @@ import (
 // maxValue bounds the length of a parameter's value in bytes. It is that of a path.
 const maxValue = 4096
 
-// call is a fault as written, with unchecked names and values.
-type call struct {
-	name      string
-	arguments []argument
+// SyntaxError reports where the text of a fault is malformed.
+type SyntaxError struct {
+	Text   string
+	Offset int    // in bytes, from 0
+	Want   string // what is expected there
 }
 
-type argument struct{ key, value string }
+func (e *SyntaxError) Error() string {
+	return fmt.Sprintf("fault %q: expected %s at offset %d", e.Text, e.Want, e.Offset)
+}
 
-// parseCall splits the text of a fault:
+// Parse splits the text of a fault:
 //
-//	fault    = word [ "(" [ argument { "," argument } ] ")" ] .
-//	argument = word "=" ( word | quoted ) .
+//	fault = word [ "(" [ param { "," param } ] ")" ] .
+//	param = word "=" ( word | quoted ) .
 //
 // A word consists of letters, digits and "_-+.µ" (the last one for microseconds). Blanks around
 // words are ignored. A value may also contain "/", ":", "%" and "*", or be any text in double quotes, with the escapes of Go.
-func parseCall(text string) (call, error) {
+// Its error is a *SyntaxError.
+func Parse(text string) (Fault, error) {
 	s := scanner{text: text}
-	var c call
-	var err error
-	if c.name, err = s.word("the name of a fault", isWordRune); err != nil {
-		return call{}, err
+	f, err := s.fault()
+	if err != nil {
+		return Fault{}, err
 	}
-	if s.atEnd() {
-		return c, nil
-	}
-	if !s.accept('(') {
-		return call{}, s.expected(`"(" or the end`)
-	}
-	for !s.accept(')') {
-		if len(c.arguments) > 0 && !s.accept(',') {
-			return call{}, s.expected(`"," or ")"`)
-		}
-		a, err := s.argument()
-		if err != nil {
-			return call{}, err
-		}
-		c.arguments = append(c.arguments, a)
-	}
-	if !s.atEnd() {
-		return call{}, s.expected("the end")
-	}
-	return c, nil
+	return f, nil
 }
 
 type scanner struct {
-	text   string
-	offset int
+	text      string
+	offset    int
+	isLenient bool // a kind or an unquoted value may have any characters up to its delimiter
 }
 
-func (s *scanner) argument() (argument, error) {
+// fault also returns the parts before an error.
+func (s *scanner) fault() (Fault, error) {
+	kind, err := s.word("the name of a fault", s.isInKind)
+	f := Fault{Kind: kind}
+	if err != nil || s.atEnd() {
+		return f, err
+	}
+	if !s.accept('(') {
+		return f, s.expected(`"(" or the end`)
+	}
+	for !s.accept(')') {
+		if len(f.Params) > 0 && !s.accept(',') {
+			return f, s.expected(`"," or ")"`)
+		}
+		p, err := s.param()
+		if err != nil {
+			return f, err
+		}
+		f.Params = append(f.Params, p)
+	}
+	if !s.atEnd() {
+		return f, s.expected("the end")
+	}
+	return f, nil
+}
+
+func (s *scanner) isInKind(r rune) bool {
+	if s.isLenient {
+		return !strings.ContainsRune("( \t", r)
+	}
+	return isWordRune(r)
+}
+
+func (s *scanner) isInValue(r rune) bool {
+	if s.isLenient {
+		return !strings.ContainsRune(",)", r)
+	}
+	return isValueRune(r) || r == '*'
+}
+
+func (s *scanner) param() (Param, error) {
 	key, err := s.word("the name of a parameter", isWordRune)
 	if err != nil {
-		return argument{}, err
+		return Param{}, err
 	}
 	if !s.accept('=') {
-		return argument{}, s.expected(`"="`)
+		return Param{}, s.expected(`"="`)
 	}
 	start := s.offset
 	value, err := s.value("a value for " + key)
@@ -72,12 +97,12 @@ func (s *scanner) argument() (argument, error) {
 		s.offset = start
 		err = s.expected(fmt.Sprintf("a value of at most %d bytes", maxValue))
 	}
-	return argument{key, value}, err
+	return Param{Name: key, Value: value, literal: strings.TrimSpace(s.text[start:s.offset])}, err
 }
 
 func (s *scanner) value(want string) (string, error) {
 	if s.atEnd() || s.text[s.offset] != '"' {
-		return s.word(want, func(r rune) bool { return isValueRune(r) || r == '*' })
+		return s.word(want, s.isInValue)
 	}
 	quoted, err := strconv.QuotedPrefix(s.text[s.offset:])
 	if err != nil {
@@ -98,7 +123,7 @@ func (s *scanner) word(want string, accepts func(rune) bool) (string, error) {
 		return "", s.expected(want)
 	}
 	s.offset += end
-	return rest[:end], nil
+	return strings.TrimSpace(rest[:end]), nil
 }
 
 func (s *scanner) accept(b byte) bool {
@@ -132,8 +157,8 @@ func isWordRune(r rune) bool {
 
 func isValueRune(r rune) bool { return isWordRune(r) || strings.ContainsRune("/:%", r) }
 
-// quote writes a value so that the scanner reads it again.
-func quote(value string) string {
+// Quote writes a value so that Parse reads it again.
+func Quote(value string) string {
 	if value != "" && !strings.ContainsFunc(value, func(r rune) bool { return !isValueRune(r) }) {
 		return value
 	}
