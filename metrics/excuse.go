@@ -19,6 +19,8 @@ type Excuse struct {
 	FromMS  float64  `json:"from_ms"`
 	UntilMS *float64 `json:"until_ms"` // null if it lasts to the end of the cycle
 	Reason  string   `json:"reason"`
+	// AwaitsRestart is set if the excuse rests on the statement restart_after_disk_error.
+	AwaitsRestart bool `json:"awaits_restart,omitempty"`
 }
 
 // Excuses returns the excuses of a cycle, in the order of time.
@@ -28,6 +30,7 @@ func excuses(m *model.Model) []Excuse {
 	all := []Excuse{}
 	for _, e := range m.Excuses() {
 		excuse := Excuse{What: e.What, Count: e.Count, Nodes: []string{}, FromMS: Milliseconds(e.From), Reason: e.Reason}
+		excuse.AwaitsRestart = e.AwaitsRestart
 		for _, node := range e.Nodes {
 			excuse.Nodes = append(excuse.Nodes, history.NodeName(node))
 		}
@@ -67,7 +70,7 @@ func ExcusedUntil(h *history.History) time.Duration { return model.New(h).Excuse
 // excuseCounter sums up the excuses and hints of records.
 type excuseCounter struct {
 	counts map[string]int
-	notes  []string
+	notes  map[string]NoteKind
 }
 
 func (c *excuseCounter) add(r Record) {
@@ -77,7 +80,7 @@ func (c *excuseCounter) add(r Record) {
 			for i, name := range e.Nodes {
 				nodes[i] = r.Roles.LabelOf(name)
 			}
-			c.note(fmt.Sprintf("only reads were tested on %s, which %s", strings.Join(nodes, ", "), e.Reason))
+			c.note("", fmt.Sprintf("only reads were tested on %s, which %s", strings.Join(nodes, ", "), e.Reason))
 			continue
 		}
 		if c.counts == nil {
@@ -86,23 +89,29 @@ func (c *excuseCounter) add(r Record) {
 		c.counts[e.What] += e.Count
 	}
 	for _, text := range r.Notes {
-		c.note(text)
+		c.note("", text)
 	}
 	for _, f := range r.Findings {
 		if hint := hintOf(r, f); hint != "" {
-			c.note(fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, hint))
+			c.note(AdviceNote, fmt.Sprintf("a missing statement would explain %s: %s", f.Checker, hint))
 		}
 	}
 }
 
-func (c *excuseCounter) note(text string) {
-	if i, isKnown := slices.BinarySearch(c.notes, text); !isKnown && len(c.notes) < MaxKeys {
-		c.notes = slices.Insert(c.notes, i, text)
+func (c *excuseCounter) note(kind NoteKind, text string) {
+	if c.notes == nil {
+		c.notes = map[string]NoteKind{}
+	}
+	if len(c.notes) < MaxKeys {
+		c.notes[text] = kind
 	}
 }
 
 func (c *excuseCounter) summarize(s *Summary) {
-	s.Excused, s.Notes = maps.Clone(c.counts), append(s.Notes, c.notes...)
+	s.Excused = maps.Clone(c.counts)
+	for _, text := range slices.Sorted(maps.Keys(c.notes)) {
+		s.AddNote(c.notes[text], text)
+	}
 }
 
 // DescribeExcused lists the counts of excused events. It returns "" if there are none.

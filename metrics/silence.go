@@ -43,10 +43,10 @@ func (c *hangCounter) summarize(s *Summary) {
 	if len(c.afterSilence) == 0 {
 		return
 	}
-	s.Notes = append(s.Notes, "a hang followed a silent connection: check that each client has a timeout or a short TCP keep-alive")
+	s.AddNote(AdviceNote, "a hang followed a silent connection: check that each client has a timeout or a short TCP keep-alive")
 	for _, signature := range slices.Sorted(maps.Keys(c.afterSilence)) {
 		if cycle, exists := c.firstOther[signature]; exists {
-			s.Notes = withNew(s.Notes, fmt.Sprintf("a hang followed other faults in cycle %d, and may have another cause", cycle))
+			s.AddNote(AdviceNote, fmt.Sprintf("a hang followed other faults in cycle %d, and may have another cause", cycle))
 		}
 	}
 }

@@ -42,6 +42,9 @@ type Summary struct {
 	Excused    map[string]int     `json:"excused,omitempty"`    // by Excuse.What
 	Search     *SearchSummary     `json:"search,omitempty"`     // nil if the schedules were named
 
+	// NotesByKind repeats those Notes that have a kind.
+	NotesByKind map[NoteKind][]string `json:"notes_by_kind,omitempty"`
+
 	Assertions []history.Assertion `json:"assertions,omitempty"` // inside the service, of all cycles
 
 	StarvedRepeats int           `json:"starved_repeats,omitempty"` // of all cycles

@@ -98,7 +98,7 @@ func campaignSuite(s metrics.Summary) junitSuite {
 	}
 	addKnownCases(&suite, s)
 	for _, note := range s.Notes {
-		if strings.HasPrefix(note, untestedInLab) {
+		if s.KindOfNote(note) == metrics.LabNote {
 			suite.addSkipped("sandbox", note)
 		}
 	}

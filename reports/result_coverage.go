@@ -12,15 +12,6 @@ import (
 	"chaosctl/reports/internal/screen"
 )
 
-// untestedInLab begins the note about the checks that the lab of a campaign does not allow.
-const untestedInLab = "not tested in "
-
-// missingStatement begins a note that suggests a key for the description.
-const missingStatement = "a missing statement"
-
-// hangAdvice begins the notes about hangs after a silent connection.
-const hangAdvice = "a hang followed"
-
 // labelWidth is that of "Not tested ".
 const labelWidth = 11
 
@@ -69,10 +60,10 @@ func (r result) coverage() []screen.Paragraph {
 
 func (r result) sortNotes() (advice, ofLab, others []string) {
 	for _, note := range r.unlessReason(r.Notes) {
-		switch rest, isOfLab := strings.CutPrefix(note, untestedInLab); {
-		case isOfLab:
-			ofLab = append(ofLab, "in "+rest)
-		case strings.HasPrefix(note, missingStatement), strings.HasPrefix(note, hangAdvice):
+		switch r.KindOfNote(note) {
+		case metrics.LabNote:
+			ofLab = append(ofLab, strings.TrimPrefix(note, "not tested ")) // the label says that
+		case metrics.AdviceNote:
 			advice = append(advice, note)
 		default:
 			others = append(others, note)

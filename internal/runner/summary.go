@@ -106,23 +106,22 @@ func summarize(p *Plan, records *metrics.SummaryBuilder, facts metrics.CampaignI
 	summary := records.Summary(facts)
 	summary.WrittenBy = buildinfo.Writer()
 	summary.Lab = p.Place.Name
-	summary.Notes = append(summary.Notes, untestedIn(p)...)
+	if p.Place.SharesHost {
+		summary.AddNote(metrics.LabNote, untestedIn(p))
+	}
 	return summary
 }
 
 // IsolatedChecker names the checker that needs lab.Lab.Isolate.
 const IsolatedChecker = "crash_durability"
 
-// untestedIn returns notes about what only a sandbox can test.
-func untestedIn(p *Plan) []string {
-	if !p.Place.SharesHost {
-		return nil
-	}
+// untestedIn returns a note about what only a sandbox can test.
+func untestedIn(p *Plan) string {
 	note := fmt.Sprintf("not tested in the %s lab: faults of the network", p.Place.Name)
 	if p.Nodes > 1 {
 		note += ", and " + IsolatedChecker + ", which reads a restarted node in isolation"
 	}
-	return []string{note}
+	return note
 }
 
 // sequentialTest returns the test that can end the campaign early, or nil.

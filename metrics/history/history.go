@@ -125,6 +125,8 @@ type Restart struct {
 	Rejoined time.Duration `json:"rejoined"`         // it could reach the other nodes again, or Never
 	Joined   bool          `json:"joined,omitempty"` // it could reach the others from the start
 	Error    string        `json:"error,omitempty"`  // why it did not become ready
+	// TimedOut is set if the wait for the node ended before the start did.
+	TimedOut bool `json:"timed_out,omitempty"`
 	// BySupervisor is set if another program started the node. Ready is then Never if chaosctl stopped it again, or did not wait for it.
 	BySupervisor bool `json:"by_supervisor,omitempty"`
 	// Patient is set if chaosctl repeats the restart after each exit until the recovery limit is over.

@@ -7,9 +7,6 @@ import (
 	"chaosctl/metrics/history"
 )
 
-// UntilRestart begins the reason of the excuse that RestartAfterDiskError gives. The fault follows.
-const UntilRestart = "may refuse requests until its restart after "
-
 // SurvivorsOfDiskError returns the nodes that got errors from their disks in a fault, and have not been started since its heal, up
 // to a time. With the guarantee RestartAfterDiskError, such a process owes no service.
 func SurvivorsOfDiskError(h *history.History, w history.FaultWindow, until time.Duration) []int {

@@ -104,6 +104,7 @@ func (s *nodeSet) startJoined(ready context.Context, node int) history.Restart {
 	r := history.Restart{Node: node, Started: s.rec.elapsed(), Ready: history.Never, Rejoined: history.Never, Joined: true}
 	if err := s.node(node).Start(ready); err != nil {
 		r.Error = err.Error()
+		r.TimedOut = ready.Err() != nil
 		return r
 	}
 	r.Ready = s.rec.elapsed()

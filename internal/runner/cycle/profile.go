@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/internal/metrics/profile"
@@ -128,7 +127,7 @@ func (p *profileRecorder) mayHaveCaused(r metrics.Record) bool {
 	if p.observedUntil > 0 && hasTimedOut(p.rec.history.Liveness, p.observedUntil, p.plan.settings.recoveryLimit()) {
 		return false
 	}
-	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return strings.Contains(r.Error, "not ready within") })
+	startedLate := slices.ContainsFunc(p.rec.history.Restarts, func(r history.Restart) bool { return r.TimedOut })
 	isOther := func(s metrics.Symptom) bool {
 		isLate := s.Checker == metrics.RecoveryTimeCheck || s.Checker == "crash_recovery" && startedLate
 		isDriver := slices.ContainsFunc(p.rec.history.Drivers, func(d history.Driver) bool { return d.Name == s.Checker }) // it has its own limits

@@ -90,6 +90,7 @@ func (r *restarter) restart(ctx context.Context, node int) error {
 	defer cancel()
 	if err := r.nodes.node(node).Start(ready); err != nil {
 		restart.Error = err.Error()
+		restart.TimedOut = ready.Err() != nil
 		return context.Cause(ctx)
 	}
 	restart.Ready = r.rec.elapsed()

@@ -72,6 +72,7 @@ func (w *witness) start(ctx context.Context, number int) error {
 		after, err = before, context.Cause(ctx)
 	default:
 		restart.Error = err.Error()
+		restart.TimedOut = ready.Err() != nil
 		w.harness.addRestart(restart)
 	}
 	w.mu.Lock()

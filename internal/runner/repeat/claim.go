@@ -3,10 +3,9 @@ package repeat
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"chaosctl/internal/metrics/owed"
+	"chaosctl/internal/input/oldformat"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -121,7 +120,9 @@ func (t Task) unserved(r metrics.Record) string {
 	return ""
 }
 
-func awaitsRestart(e metrics.Excuse) bool { return strings.HasPrefix(e.Reason, owed.UntilRestart) }
+func awaitsRestart(e metrics.Excuse) bool {
+	return e.AwaitsRestart || oldformat.AwaitsRestart(e.Reason)
+}
 
 func livenessOf(r metrics.Record) metrics.Liveness {
 	if r.Liveness == nil {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
 )
@@ -107,8 +106,14 @@ func TestWeakerSettingsAreNoFix(t *testing.T) {
 }
 
 func TestAllowingRefusalsIsNoFix(t *testing.T) {
+	wantNoFixWith(t, metrics.Excuse{AwaitsRestart: true})
+	wantNoFixWith(t, metrics.Excuse{Reason: "may refuse requests until its restart after disk_error"}) // as 0.7.0 stored it
+}
+
+func wantNoFixWith(t *testing.T, excuse metrics.Excuse) {
+	t.Helper()
 	r := shopCycle()
-	r.Excuses = []metrics.Excuse{{Reason: owed.UntilRestart + "disk_error"}}
+	r.Excuses = []metrics.Excuse{excuse}
 	for _, wasAllowed := range []bool{false, true} {
 		task := Task{Claim: Claim{MaxRecovery: time.Second, RestartAfterDiskError: wasAllowed}}
 		if got := task.unmetPromise(r, r.Findings[1]); (got == "") != wasAllowed {

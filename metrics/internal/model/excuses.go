@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"chaosctl/internal/metrics/owed"
 	"chaosctl/metrics/history"
 )
 
@@ -15,6 +14,8 @@ type Excuse struct {
 	Count  int
 	Nodes  []int
 	Reason string
+
+	AwaitsRestart bool // after a disk error
 }
 
 // The kinds of excused events.
@@ -56,6 +57,7 @@ func (m *Model) Excuses() []Excuse {
 				alike = []int{c.node}
 			}
 			all = append(all, Excuse{Interval: c.possible, What: what, Nodes: without(alike, []int{anyNode}), Reason: c.describe()})
+			all[i].AwaitsRestart = c.awaitsRestart && !c.isSupervised
 		}
 		all[i].Count++
 	}
@@ -102,7 +104,7 @@ func (c *condition) describe() string {
 		return "restarted by its policy"
 	}
 	if c.awaitsRestart {
-		return owed.UntilRestart + c.fault.Fault
+		return "may refuse requests until its restart after " + c.fault.Fault
 	}
 	if c.fault == nil {
 		return "down after an exit"
