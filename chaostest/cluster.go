@@ -1,129 +1,22 @@
 package chaostest
 
 import (
-	"context"
-	"os"
 	"testing"
 
-	"chaosctl/internal/sys/each"
-	"chaosctl/internal/tools/up/api"
-	"chaosctl/metrics/history"
+	"chaosctl/chaostest/upclient"
 )
 
 // Cluster is a running cluster into which a test injects faults. An error of its methods ends the test.
-type Cluster struct {
-	tb     testing.TB
-	client api.Client
-}
-
-// Connect returns the cluster of "chaosctl up -- go test", or in a subtest that of Up. The end of the test heals its faults, and fails if
-// a node has crashed. Connect needs no TestMain.
-func Connect(tb testing.TB) *Cluster {
-	tb.Helper()
-	c := &Cluster{tb: tb, client: api.Client(os.Getenv(api.URLVariable))}
-	if c.client == "" {
-		tb.Fatal("chaostest: no cluster runs: use chaostest.Up, or: chaosctl up --system FILE -- go test")
-	}
-	tb.Cleanup(c.Ready)
-	return c
-}
-
-// context lasts through the cleanup of the test. The API bounds each wait.
-func (c *Cluster) context() context.Context { return context.WithoutCancel(c.tb.Context()) }
-
-// Primary returns the host and port of the node that accepts writes now.
-func (c *Cluster) Primary() string {
-	c.tb.Helper()
-	nodes, err := c.client.Cluster(c.context())
-	must(c.tb, err)
-	if nodes.Primary == nil {
-		c.tb.Fatal("chaostest: the cluster has no leader now: Ready waits for one")
-	}
-	return nodes.Nodes[*nodes.Primary].Address
-}
-
-// Addresses returns the host and port of each node of a role. The nodes of a system without roles have the role "server".
-func (c *Cluster) Addresses(role string) (addresses []string) {
-	c.tb.Helper()
-	nodes, err := c.client.Cluster(c.context())
-	must(c.tb, err)
-	for _, n := range nodes.Nodes {
-		if n.Role == role && n.Address != "" {
-			addresses = append(addresses, n.Address)
-		}
-	}
-	if addresses == nil {
-		c.tb.Fatalf("chaostest: the system has no role %q with a port", role)
-	}
-	return addresses
-}
-
-// Ready waits until the nodes accept requests. A node that has crashed fails the test.
-func (c *Cluster) Ready() {
-	c.tb.Helper()
-	_, err := c.client.Ready(c.context())
-	must(c.tb, err)
-}
-
-// Reset replaces the cluster with one on empty data, at the same addresses.
-func (c *Cluster) Reset() {
-	c.tb.Helper()
-	_, err := c.client.Reset(c.context())
-	must(c.tb, err)
-}
-
-// Fault starts a fault in the syntax of --fault. It lasts until Heal, or the end of the test.
-func (c *Cluster) Fault(text string) *ActiveFault {
-	c.tb.Helper()
-	started, err := c.client.Start(c.context(), text)
-	must(c.tb, err)
-	f := &ActiveFault{cluster: c, id: started.ID}
-	c.tb.Cleanup(func() {
-		c.tb.Helper()
-		f.Heal()
-	})
-	return f
-}
+type Cluster = upclient.Cluster
 
 // ActiveFault is a fault that a test has started.
-type ActiveFault struct {
-	cluster        *Cluster
-	id             string
-	allowsNoEffect bool
-	isHealed       bool
-	evidence       []Evidence
-}
+type ActiveFault = upclient.ActiveFault
 
 // Evidence shows the effect of one fault.
-type Evidence struct {
-	Fault      string
-	Nodes      []int
-	Effective  bool
-	Reason     string // why it was not effective
-	Limit      string // how it differs from the real event
-	DurationMS float64
-	Facts      map[string]int64
-	Point      string                 // where in its program it hit the node
-	Requests   []history.RequestHit   // the first ones that it has hit
-	Unsynced   []history.UnsyncedFile // the files that a power cut has changed
-}
+type Evidence = upclient.Evidence
 
-// AllowNoEffect lets the test pass although the fault has no effect. It returns its receiver.
-func (f *ActiveFault) AllowNoEffect() *ActiveFault {
-	f.allowsNoEffect = true
-	return f
-}
-
-// Heal ends the fault, and waits for the nodes that it has killed. It returns one Evidence for each fault that "and" has joined.
-// A fault without an effect fails the test.
-func (f *ActiveFault) Heal() []Evidence {
-	c := f.cluster
-	c.tb.Helper()
-	if !f.isHealed {
-		f.isHealed = true
-		evidence, err := c.client.Heal(c.context(), f.id, f.allowsNoEffect)
-		must(c.tb, err)
-		f.evidence = each.Map(evidence.Faults, func(e api.Effect) Evidence { return Evidence(e) })
-	}
-	return f.evidence
+// Connect is [upclient.Connect]. A test that needs nothing else compiles much faster with that package.
+func Connect(tb testing.TB) *Cluster {
+	tb.Helper()
+	return upclient.Connect(tb)
 }

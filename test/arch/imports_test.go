@@ -57,6 +57,20 @@ func TestOnlyTheProgramHasTheNATSServer(t *testing.T) {
 	}
 }
 
+func TestClientOfUpNeedsOnlyTheStandardLibrary(t *testing.T) {
+	t.Parallel()
+	all := listPackages(t)
+	client := all[slices.IndexFunc(all, func(p pkg) bool { return p.path() == "chaostest/upclient" })]
+	for _, path := range client.Deps {
+		own, isOwn := relative(path)
+		host, _, _ := strings.Cut(path, "/")
+		isSmall := packages{"internal/tools/up/api", "metrics/evidence", "internal/cli/termtext"}.has(own)
+		if strings.Contains(host, ".") || isOwn && !isSmall {
+			t.Errorf("chaostest/upclient depends on %s", path)
+		}
+	}
+}
+
 func TestForbiddenImports(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {

@@ -1,9 +1,7 @@
 // Package api has the messages of the HTTP API of chaosctl up, and its client.
 package api
 
-import (
-	"chaosctl/metrics/history"
-)
+import "chaosctl/metrics/evidence"
 
 // URLVariable is the environment variable with the address of the API. Its path is the credential.
 const URLVariable = "CHAOS_URL"
@@ -45,16 +43,16 @@ type Evidence struct {
 
 // Effect is the evidence of one fault.
 type Effect struct {
-	Fault      string                 `json:"fault"`
-	Nodes      []int                  `json:"nodes"`
-	Effective  bool                   `json:"effective"`
-	Reason     string                 `json:"reason,omitempty"`
-	Limit      string                 `json:"limit,omitempty"`
-	DurationMS float64                `json:"duration_ms"`
-	Facts      map[string]int64       `json:"facts"`
-	Point      string                 `json:"point,omitempty"`
-	Requests   []history.RequestHit   `json:"requests,omitempty"`
-	Unsynced   []history.UnsyncedFile `json:"unsynced,omitempty"`
+	Fault      string                  `json:"fault"`
+	Nodes      []int                   `json:"nodes"`
+	Effective  bool                    `json:"effective"`
+	Reason     string                  `json:"reason,omitempty"`
+	Limit      string                  `json:"limit,omitempty"`
+	DurationMS float64                 `json:"duration_ms"`
+	Facts      map[string]int64        `json:"facts"`
+	Point      string                  `json:"point,omitempty"`
+	Requests   []evidence.RequestHit   `json:"requests,omitempty"`
+	Unsynced   []evidence.UnsyncedFile `json:"unsynced,omitempty"`
 }
 
 // Code names a kind of error.
