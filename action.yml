@@ -40,12 +40,38 @@ runs:
         go-version-file: ${{ github.action_path }}/go.mod
         cache: false # its key can only depend on files in the workspace
 
-    - name: Install chaosctl
+    # An action arrives without its git folder, and a ref such as "main" moves. So its files identify the commit.
+    - name: Identify the commit of chaosctl
+      id: source
       shell: bash
       run: |
-        cat "$RUNNER_TEMP/chaosctl-toolchain" >>"$GITHUB_ENV" # for later steps; Go ignores an empty value
-        make -C "$GITHUB_ACTION_PATH" install PREFIX="$RUNNER_TEMP/chaosctl"
         echo "$RUNNER_TEMP/chaosctl/bin" >>"$GITHUB_PATH"
+        cd "$GITHUB_ACTION_PATH"
+        digest=$(find . \( -path ./.git -o -path ./bin -o -path ./runs \) -prune -o -type f -print0 |
+          LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum)
+        echo "key=chaosctl-$(uname -m)-${digest%% *}" >>"$GITHUB_OUTPUT"
+
+    - uses: actions/cache/restore@v5
+      id: cache
+      with:
+        path: ${{ runner.temp }}/chaosctl
+        key: ${{ steps.source.outputs.key }}
+
+    - name: Build chaosctl
+      if: steps.cache.outputs.cache-hit != 'true'
+      shell: bash
+      run: make -C "$GITHUB_ACTION_PATH" install PREFIX="$RUNNER_TEMP/chaosctl"
+
+    # Plain actions/cache would save nothing in a job that finds a bug.
+    - uses: actions/cache/save@v5
+      if: steps.cache.outputs.cache-hit != 'true'
+      with:
+        path: ${{ runner.temp }}/chaosctl
+        key: ${{ steps.source.outputs.key }}
+
+    - name: Restore GOTOOLCHAIN
+      shell: bash
+      run: cat "$RUNNER_TEMP/chaosctl-toolchain" >>"$GITHUB_ENV" # Go ignores an empty value
 
     # Inputs travel in the environment. An expression in the script would let them run as code.
     - name: Test the service

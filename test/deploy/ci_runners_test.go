@@ -16,6 +16,7 @@ import (
 type ciRunner struct {
 	repository, workspace string
 	env                   map[string]string
+	cache                 string // stands for that of GitHub, with a folder for each key
 
 	status    int
 	log       string
@@ -33,7 +34,7 @@ func newRunner(t *testing.T) *ciRunner {
 		t.Fatal(err)
 	}
 	env := map[string]string{"TMPDIR": publicFolder(t), "MAKEFLAGS": "", "GITHUB_STEP_SUMMARY": ""}
-	return &ciRunner{repository: repository, workspace: workspace, env: env}
+	return &ciRunner{repository: repository, workspace: workspace, env: env, cache: t.TempDir()}
 }
 
 func (r *ciRunner) command(t *testing.T, script string) *exec.Cmd {
@@ -73,7 +74,7 @@ type githubStep struct {
 	With, Env     map[string]string
 }
 
-// github runs a job of the workflow with some other inputs. It leaves out the actions of GitHub itself.
+// github runs a job of the workflow with some other inputs. Of GitHub's own actions, it imitates only the cache.
 func (r *ciRunner) github(t *testing.T, job string, inputs map[string]string) {
 	t.Helper()
 	var workflow struct {
@@ -110,7 +111,15 @@ func (r *ciRunner) action(t *testing.T, inputs map[string]string) {
 	r.env["RUNNER_TEMP"] = t.TempDir()
 	r.env["GITHUB_PATH"] = filepath.Join(t.TempDir(), "path")
 	r.env["GITHUB_ENV"] = filepath.Join(r.env["RUNNER_TEMP"], "env")
+	r.env["GITHUB_OUTPUT"] = filepath.Join(r.env["RUNNER_TEMP"], "output")
+	isCached := false
 	for _, step := range action.Runs.Steps {
+		if isCached && step.If == "steps.cache.outputs.cache-hit != 'true'" {
+			continue
+		}
+		if strings.HasPrefix(step.Uses, "actions/cache/") {
+			isCached = r.useCache(t, step)
+		}
 		if strings.Contains(step.Run, "${{") {
 			t.Errorf("the value of an expression would run as code in:\n%s", step.Run)
 		}
@@ -127,6 +136,22 @@ func (r *ciRunner) action(t *testing.T, inputs map[string]string) {
 	if left := readFile(t, r.env["RUNNER_TEMP"], "env"); left != "GOTOOLCHAIN="+os.Getenv("GOTOOLCHAIN")+"\n" {
 		t.Errorf("the action must restore GOTOOLCHAIN after setup-go, but sets %q", left)
 	}
+}
+
+// useCache restores or saves a folder. It reports whether it has restored one.
+func (r *ciRunner) useCache(t *testing.T, step githubStep) bool {
+	t.Helper()
+	key := strings.TrimSpace(strings.TrimPrefix(readFile(t, r.env["RUNNER_TEMP"], "output"), "key="))
+	expand := strings.NewReplacer("${{ runner.temp }}", r.env["RUNNER_TEMP"], "${{ steps.source.outputs.key }}", key).Replace
+	entry := filepath.Join(r.cache, expand(step.With["key"]))
+	folder := expand(step.With["path"])
+	if strings.HasPrefix(step.Uses, "actions/cache/restore@") {
+		return os.CopyFS(folder, os.DirFS(entry)) == nil
+	}
+	if err := os.CopyFS(entry, os.DirFS(folder)); err != nil {
+		t.Fatalf("%v\n%s", err, r.log)
+	}
+	return false
 }
 
 // gitlab runs a job with the variables that match some inputs of the action. The job clones the last commit.
