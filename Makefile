@@ -236,6 +236,14 @@ LONG_PARTS := test-sweeps test-releases test-race test-examples test-sdk simulat
 test-long: ## run what .ci/run leaves out: sweeps, older releases, the race detector, fuzzers; LONG_PARTS selects some
 	@.ci/stages $(LONG_PARTS)
 
+# The targets that test-weekly runs. .github/workflows/weekly.yml gives each a job.
+WEEKLY_PARTS := test-accidents test-assertions test-commands test-containers test-judge test-junit test-kernel test-libraries \
+	test-liveness test-protocols test-runtimes test-systems replay-bugs selftest
+
+.PHONY: test-weekly
+test-weekly: ## run what test-long leaves out too: real services, clients, kernels and bugs; WEEKLY_PARTS selects some
+	@.ci/stages $(WEEKLY_PARTS)
+
 .PHONY: test-sweeps
 test-sweeps: deps build $(GOTESTSUM) $(NFPM)
 	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel 4 -run $(LONG) $(addprefix ./,$(filter-out test/compat,$(END_TO_END)) $(SEQUENTIAL))

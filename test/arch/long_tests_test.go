@@ -39,3 +39,24 @@ func TestWorkflowRunsEachLongPart(t *testing.T) {
 		t.Errorf("the workflow lacks %q", want)
 	}
 }
+
+func TestSomeWorkflowRunsEachTestTarget(t *testing.T) {
+	t.Parallel()
+	makefile := strings.ReplaceAll(readFile(t, "../../Makefile"), "\\\n", " ")
+	listed := func(variable string) []string {
+		return strings.Fields(regexp.MustCompile(`(?m)^` + variable + ` := (.+)`).FindStringSubmatch(makefile)[1])
+	}
+	workflow := readFile(t, "../../.github/workflows/weekly.yml")
+	for _, part := range listed("WEEKLY_PARTS") {
+		if !strings.Contains(workflow, "- "+part+"\n") {
+			t.Errorf("the weekly workflow lacks %s", part)
+		}
+	}
+	withinOthers := []string{"test-unit", "test-quick", "test-smoke", "test-long", "test-weekly"}
+	run := slices.Concat(withinOthers, strings.Fields(readFile(t, "../../.ci/run")), listed("LONG_PARTS"), listed("WEEKLY_PARTS"))
+	for _, rule := range regexp.MustCompile(`(?m)^(test-[\w-]+):`).FindAllStringSubmatch(makefile, -1) {
+		if !slices.Contains(run, rule[1]) {
+			t.Errorf("no workflow runs %s: add it to WEEKLY_PARTS", rule[1])
+		}
+	}
+}
