@@ -176,11 +176,11 @@ CORES = $(shell nproc)
 
 packages_except = go list ./... | grep -vxF $(addprefix -e chaosctl/,$(1))
 
-# go_test takes the format of the output. It writes the log bin/TARGET.jsonl, which .ci/stages reads.
-go_test = $(GOTESTSUM) --format $(1) --hide-summary skipped --jsonfile bin/$@.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT)
+# Tests start Python thousands of times, and the shim of a version manager such as pyenv makes each start ten times as slow.
+WITHOUT_SHIM = PATH="$$(python3 -c 'import sys; print(sys.executable)' 2>/dev/null | grep -vxF "$$(type -P python3)" | sed 's|/[^/]*$$|:|')$$PATH"
 
-# Stages run one after the other, also after a failure.
-STAGES := --no-print-directory --keep-going --jobs 1
+# go_test takes the format of the output. It writes the log bin/TARGET.jsonl, which .ci/stages reads.
+go_test = $(WITHOUT_SHIM) $(GOTESTSUM) --format $(1) --hide-summary skipped --jsonfile bin/$@.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) $(TIMEOUT)
 
 test test-unit test-smoke: NEEDS += ip pgrep python3 curl mke2fs
 test-race-core: NEEDS += ip pgrep python3 curl mke2fs gcc
@@ -189,20 +189,23 @@ test-e2e test-integration test-release test-releases test-race test-sweeps: NEED
 	shellcheck nodejs npm elvish fish zsh initdb etcd redis-server nats-server curl prometheus systemd-analyze chromium newuidmap \
 	$(call missing_packages,grpc)
 
+# The campaigns of test-smoke mostly wait, so they run beside the unit tests.
 .PHONY: test
 test: deps ## run the unit tests, and a short set on real processes
-	@$(MAKE) $(STAGES) test-unit test-smoke count-skips
+	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-unit test-smoke || failed=1; \
+	$(MAKE) --no-print-directory count-skips; \
+	exit $${failed:-0}
 
 .PHONY: count-skips
 count-skips:
 	@.ci/count-skips bin/test-{unit,smoke}.jsonl
 
-# Tests often wait for a server, so one more than there are cores keeps the machine busy.
+# Tests often wait for a server, so two more than there are cores keep the machine busy.
 .PHONY: test-unit test-quick
 test-quick: test-unit
 test-unit: deps build $(GOTESTSUM) ## run only the unit tests
 	@packages="$$(go list ./... | grep -vE $(foreach package,$(END_TO_END) $(INTEGRATION),-e '^chaosctl/$(package)(/|$$)'))"; \
-	CGO_ENABLED=0 $(call go_test,pkgname) -p $$(($(CORES) + 1)) -parallel 2 -skip $(LONG) $$packages
+	CGO_ENABLED=0 $(call go_test,pkgname) -p $$(($(CORES) + 2)) -parallel 2 -skip $(LONG) $$packages
 
 .PHONY: test-smoke
 test-smoke: deps build $(GOTESTSUM)
@@ -210,15 +213,16 @@ test-smoke: deps build $(GOTESTSUM)
 
 .PHONY: test-structure
 test-structure: deps $(GOTESTSUM) ## check the layers, the links of the manual, and the Go API of the newest release
-	@CGO_ENABLED=0 $(call go_test,pkgname) -skip $(LONG)'|^TestReleases$$' ./test/arch ./test/compat
+	@CGO_ENABLED=0 $(call go_test,pkgname) -skip '^TestReleases$$|'$(LONG) ./test/arch ./test/compat
 
 .PHONY: test-race-core
 test-race-core: deps build $(GOTESTSUM)
 	@CGO_ENABLED=1 $(call go_test,pkgname) $(RACE) -p $$(($(CORES) + 1)) -parallel 2 -skip $(LONG) $(addprefix ./,$(CONCURRENT))
 
+# test/e2e begins with tests that run one at a time, which leaves room for a second package.
 .PHONY: test-e2e
 test-e2e: deps build $(GOTESTSUM) $(NFPM) ## run the programs with each real part once
-	@CGO_ENABLED=0 $(call go_test,testname) -p 1 -parallel $$(($(CORES) + 2)) -skip $(LONG)'|'$(SMOKE_PATTERN) \
+	@CGO_ENABLED=0 $(call go_test,testname) -p 2 -parallel $$(($(CORES) + 2)) -skip $(LONG)'|'$(SMOKE_PATTERN) \
 		$(addprefix ./,$(filter-out test/compat,$(END_TO_END)))
 
 .PHONY: test-integration
@@ -530,8 +534,8 @@ charts: ## draw the charts of the documentation from stored cycles
 clean: ## remove bin/, but keep the campaigns in runs/
 	@rm -rf bin
 
-# With the flags of the programs, the tools share the compiled standard library with them.
-install_tool = GOBIN="$(abspath $(@D))" CGO_ENABLED=0 GOGC=300 go install -trimpath -ldflags='-s -w' $(1)
+# With the flags of the programs, the tools share the compiled standard library with them. Nobody debugs them.
+install_tool = GOBIN="$(abspath $(@D))" CGO_ENABLED=0 GOGC=300 go install -trimpath -gcflags='github.com/...=-dwarf=false' -ldflags='-s -w' $(1)
 
 $(GOLANGCI_LINT):
 	@$(call install_tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_LINT_VERSION))

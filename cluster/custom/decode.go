@@ -203,10 +203,12 @@ func (d *decoder) attachedNodes(path string, node ast.Node) []attachedNode {
 
 // section sets the fields of a part of the definition that has keys of its own.
 func (d *decoder) section(path string, node ast.Node, target reflect.Value) {
-	fields, keys := map[string]reflect.Value{}, keysOf(target.Type())
+	fields := map[string]reflect.Value{}
+	var keys []string
 	for _, field := range reflect.VisibleFields(target.Type()) {
 		if key := field.Tag.Get("yaml"); key != "" {
 			fields[key] = target.FieldByIndex(field.Index)
+			keys = append(keys, key)
 		}
 	}
 	d.entries(path, node, "keys such as "+strings.Join(keys[:min(2, len(keys))], " and "), func(path, key string, value ast.Node) {

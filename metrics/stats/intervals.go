@@ -3,7 +3,7 @@ package stats
 import (
 	"math"
 
-	"gonum.org/v1/gonum/stat/distuv"
+	"gonum.org/v1/gonum/mathext"
 )
 
 // Interval is a confidence interval of a probability.
@@ -33,7 +33,7 @@ func UpperBound(k, n int, confidence float64) float64 {
 	case k == 0:
 		return -math.Expm1(math.Log(alpha) / float64(n))
 	}
-	return distuv.Beta{Alpha: float64(k + 1), Beta: float64(n - k)}.Quantile(confidence)
+	return mathext.InvRegIncBeta(float64(k+1), float64(n-k), confidence)
 }
 
 // LowerBound returns the exact one-sided lower bound. Without trials, and for invalid arguments, it is 0.
@@ -45,7 +45,7 @@ func LowerBound(k, n int, confidence float64) float64 {
 	case k == n:
 		return math.Exp(math.Log(alpha) / float64(n))
 	}
-	return distuv.Beta{Alpha: float64(k), Beta: float64(n - k + 1)}.Quantile(alpha)
+	return mathext.InvRegIncBeta(float64(k), float64(n-k+1), alpha)
 }
 
 func isValid(k, n int, confidence float64) bool {

@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -59,16 +61,20 @@ func (p pkg) sourcePaths() []string {
 	return paths
 }
 
+// goList runs once for all tests, because it takes a second.
+var goList = sync.OnceValues(func() ([]byte, error) {
+	list := exec.Command("go", "list", "-e", "-json=ImportPath,Name,Dir,GoFiles,TestGoFiles,XTestGoFiles,Imports,Deps,TestImports,XTestImports", "./...")
+	list.Dir = filepath.Join("..", "..")
+	list.Stderr = os.Stderr
+	return list.Output()
+})
+
 // listPackages returns every package of the module.
 func listPackages(t *testing.T) []pkg {
 	t.Helper()
-	list := exec.CommandContext(t.Context(), "go", "list", "-e", "-json", "./...")
-	list.Dir = filepath.Join("..", "..")
-	var stderr bytes.Buffer
-	list.Stderr = &stderr
-	out, err := list.Output()
+	out, err := goList()
 	if err != nil {
-		t.Fatalf("go list: %v: %s", err, stderr.String())
+		t.Fatalf("go list: %v", err)
 	}
 	var all []pkg
 	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
@@ -81,7 +87,7 @@ func listPackages(t *testing.T) []pkg {
 		all = append(all, p)
 	}
 	if len(all) < 5 {
-		t.Fatalf("go list found only %d packages in %s", len(all), list.Dir)
+		t.Fatalf("go list found only %d packages", len(all))
 	}
 	return all
 }

@@ -129,8 +129,9 @@ func (c *campaign) text() string {
 
 func (c *campaign) want(t *testing.T, patterns ...string) {
 	t.Helper()
+	text := c.text()
 	for _, pattern := range patterns {
-		if !regexp.MustCompile(pattern).MatchString(c.text()) {
+		if !regexp.MustCompile(pattern).MatchString(text) {
 			t.Errorf("no schedule matches %s", pattern)
 		}
 	}

@@ -50,9 +50,11 @@ func conceal(value any) string {
 	return "\x00" + hex.EncodeToString([]byte(fmt.Sprint(value))) + "\x00"
 }
 
+var concealedValue = regexp.MustCompile("\x00[0-9a-f]*\x00")
+
 // reveal decodes the concealed values in a text.
 func reveal(text string) string {
-	return regexp.MustCompile("\x00[0-9a-f]*\x00").ReplaceAllStringFunc(text, func(concealed string) string {
+	return concealedValue.ReplaceAllStringFunc(text, func(concealed string) string {
 		value, _ := hex.DecodeString(concealed[1 : len(concealed)-1]) // conceal has encoded it
 		return string(value)
 	})

@@ -77,9 +77,10 @@ func (c *checker) checkKeys() {
 		c.findings = append(c.findings, Finding{Path: c.path, Err: errors.New(selector.elsewhere)})
 		return
 	}
+	given := c.spec.givenKeys()
 	for _, k := range keys {
 		switch {
-		case !c.spec.has(k.Name):
+		case !slices.Contains(given, k.Name):
 		case !k.IsIn(c.rules.Place):
 			c.refuse(k.Name, "%s", k.elsewhere)
 		case k.Forms == nil || slices.Contains(k.Forms, form):

@@ -59,14 +59,14 @@ func (s Spec) form() string {
 	return httpForm
 }
 
-// has reports whether a key has a value.
-func (s Spec) has(key string) bool {
+// givenKeys returns the keys that have a value.
+func (s Spec) givenKeys() (keys []string) {
 	for field, value := range reflect.ValueOf(s).Fields() {
-		if field.Tag.Get("yaml") == key {
-			return !value.IsZero()
+		if !value.IsZero() {
+			keys = append(keys, field.Tag.Get("yaml"))
 		}
 	}
-	return false
+	return keys
 }
 
 // Key is a row of the table that drives validation, the JSON schema and the reference.
