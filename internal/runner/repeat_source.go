@@ -16,11 +16,21 @@ type taskSource struct {
 	tally   *repeat.Tally
 	numbers *numbering
 	limit   *timeLimit
+	varied  time.Duration // that variations have taken
+}
+
+// ownLimit leaves the whole time to the schedule of the task. Its variations come on top, as they do for the number of tries.
+func (s *taskSource) ownLimit() timeLimit {
+	if s.limit.deadline.IsZero() || s.tally.LacksOnlyVariations() {
+		return timeLimit{}
+	}
+	return timeLimit{s.limit.deadline.Add(s.varied)}
 }
 
 // next returns a try on a new cluster.
 func (s *taskSource) next() *try {
-	if s.limit.isOver() || !s.numbers.hasRoom(s.tally.CyclesPerTry()) {
+	limit := s.ownLimit()
+	if limit.isOver() || !s.numbers.hasRoom(s.tally.CyclesPerTry()) {
 		return nil
 	}
 	texts := s.tally.Next()
@@ -28,7 +38,7 @@ func (s *taskSource) next() *try {
 		return nil
 	}
 	shard := s.plan.shard(0, s.numbers.take(len(texts))).withGenerated(s.purpose, texts)
-	shard.Until = s.limit.deadline
+	shard.Until = limit.deadline
 	shard.Disk = s.tally.Disk()
 	shard.Campaign.Reuse = len(texts)
 	shard.Campaign.Attempt = 0
@@ -76,6 +86,9 @@ func (s *replaySource) opening() Shard {
 
 func (s *replaySource) add(r *metrics.Record) {
 	s.numbers.skip(r.Cycle)
+	if s.tally.IsVariation(*r) {
+		s.varied += lengthOf(*r) * time.Duration(s.tally.CyclesPerTry()) / time.Duration(max(1, s.plan.Parallel))
+	}
 	if r.Cycle > s.openingEnd {
 		s.tally.Add(*r)
 		return

@@ -42,8 +42,8 @@ func replayCommand(env Env) *cli.Command {
 		Flags: slices.Concat([]cli.Flag{
 			&cli.IntFlag{Name: flagCycle, DefaultText: "the example of the first failure", Usage: "run cycle `N` of the campaign"},
 			&cli.StringFlag{Name: flagFault, Usage: "run the cycle of `FAULT`; needed if the campaign has several faults"},
-			&cli.IntFlag{Name: flagCycles, DefaultText: "as often as needed", Usage: "repeat the cycle at most `N` times"},
-			&cli.DurationFlag{Name: flagFor, DefaultText: "10m without a number of cycles", Usage: "start no cycle after `DURATION`"},
+			&cli.IntFlag{Name: flagCycles, DefaultText: "as often as needed", Usage: "repeat the cycle at most `N` times, besides its variations"},
+			&cli.DurationFlag{Name: flagFor, DefaultText: "10m without a number of cycles", Usage: "repeat the cycle for at most `DURATION`, besides its variations"},
 			&cli.IntFlag{Name: flagParallel, DefaultText: "as when it failed, and above 1 more while processors are idle; 1 for a described service in the plain lab", Usage: "run `N` cycles at a time, each on its own cluster"},
 		}, replacementFlags(env), attachFlags(), presentationFlags(printsTables, formatText, formatJSON, formatJSONL, formatJUnit)),
 		Before: argumentCount(1, 1, "one campaign's folder or one reproducer"),

@@ -111,9 +111,9 @@ func NewTallyOf(task Task, accepts func(metrics.Record, metrics.Symptom) bool) *
 
 func (t *Tally) all() []*variant { return slices.Concat(t.variants, t.variations) }
 
-// Tries returns the number of tries that have begun.
+// Tries returns the number of tries that have begun, without those of variations.
 func (t *Tally) Tries() (tries int) {
-	for _, v := range t.all() {
+	for _, v := range t.variants {
 		tries += max(v.started, v.passed+v.ignored) // a resumed campaign has not started its records
 	}
 	return max(tries, t.same+t.others)
@@ -142,14 +142,33 @@ func (t *Tally) open() []*variant {
 	return slices.DeleteFunc(open, (*variant).isDone)
 }
 
+// isAtLimit reports whether a variant may begin no further try. A variation has its own limit, with room for tries that end early.
+func (t *Tally) isAtLimit(v *variant) bool {
+	if v.variation != "" {
+		return v.started >= v.needed+v.patience
+	}
+	return t.task.MaxTries > 0 && t.Tries() >= t.task.MaxTries
+}
+
+// LacksOnlyVariations reports whether the schedule has all its passes, while a variation is still open.
+func (t *Tally) LacksOnlyVariations() bool {
+	open := t.open()
+	return len(open) > 0 && open[0].variation != ""
+}
+
+// IsVariation reports whether a cycle has the schedule of a variation.
+func (t *Tally) IsVariation(r metrics.Record) bool {
+	return slices.Contains(t.variations, t.variantOf(r))
+}
+
 // CyclesPerTry returns the number of schedules that Next returns.
 func (t *Tally) CyclesPerTry() int { return len(t.task.Before) + 1 }
 
 // Next begins a try, and returns the schedules of its cluster. It returns none if no further try is needed or allowed.
 func (t *Tally) Next() []string {
 	open := slices.DeleteFunc(t.open(), (*variant).awaitsRunning)
-	isAtLimit := t.task.MaxTries > 0 && t.Tries() >= t.task.MaxTries
-	if len(open) == 0 || isAtLimit || t.hasFailed() || t.task.Skipped != nil {
+	open = slices.DeleteFunc(open, t.isAtLimit)
+	if len(open) == 0 || t.hasFailed() || t.task.Skipped != nil {
 		return nil
 	}
 	v := slices.MinFunc(open, func(a, b *variant) int { return a.started - b.started })
@@ -307,8 +326,8 @@ func (t *Tally) judge(r metrics.Repetition, hasEndedEarly bool) (metrics.Recurre
 		return metrics.Unproven, "no cycle was conclusive: " + t.objection
 	case t.task.IsUnchanged:
 		return metrics.Unproven, fmt.Sprintf("the failure did not recur in %d cycles, but nothing has changed that could have fixed it", cycles)
-	case len(t.open()) > 0 && t.open()[0].variation != "":
-		return metrics.Unproven, fmt.Sprintf("%d cycles passed, but a fix must also pass %s: allow more time or cycles", r.Passed, t.open()[0].variation)
+	case t.LacksOnlyVariations():
+		return metrics.Unproven, fmt.Sprintf("%d cycles passed, but a fix must also pass %s", r.Passed, t.open()[0].variation)
 	case len(t.open()) > 0 || hasEndedEarly:
 		return metrics.Unproven, fmt.Sprintf("%d cycles passed, which may be luck: %s, so a fix needs %d", r.Passed, earlier, r.Needed)
 	case t.task.SeemsUnchanged:

@@ -29,7 +29,7 @@ type Task struct {
 
 	Rate      Rate `json:"rate"`
 	MinPasses int  `json:"min_passes,omitempty"` // even if the rate needs fewer
-	MaxTries  int  `json:"max_tries,omitempty"`  // 0 for no limit
+	MaxTries  int  `json:"max_tries,omitempty"`  // without those of variations; 0 for no limit
 
 	// AcceptsWeakened means that the failure needs no more than the faults of a host without privileges.
 	AcceptsWeakened bool `json:"accepts_weakened,omitempty"`

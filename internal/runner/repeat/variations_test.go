@@ -17,7 +17,11 @@ func TestAFixMustPassItsVariations(t *testing.T) {
 		reason     string
 	}{
 		{passes, 0, metrics.Fixed, "10 cycles passed, and 3 varied ones; it had failed in 10 of 10; the passes rule out that 26 % or more"},
-		{passes, 12, metrics.Unproven, "cycles passed"},
+		{passes, 9, metrics.Unproven, "9 cycles passed, which may be luck"},
+		{passes, 10, metrics.Fixed, "10 cycles passed, and 3 varied ones"},
+		{passes, 12, metrics.Fixed, "10 cycles passed, and 3 varied ones"},
+		{func(r *metrics.Record) { r.Interrupted = true }, 10, metrics.Unproven, "must also pass with one client"},
+		{func(r *metrics.Record) { fail(r, loss) }, 10, metrics.SameFailure, "again with one client"},
 		{func(r *metrics.Record) { fail(r, loss) }, 0, metrics.SameFailure, "again with one client"},
 		{func(r *metrics.Record) { fail(r, "crash") }, 0, metrics.OtherFailure, "with one client: crash"},
 		{func(r *metrics.Record) { r.FaultWindows[0].Effective = false }, 0, metrics.Fixed, "10 cycles passed; "},
