@@ -107,6 +107,9 @@ func TestCrashPointsOfTheServer(t *testing.T) {
 		!report.Points[0].IsStart || last.Acknowledged != 4+4+1 {
 		t.Errorf("got %+v", report)
 	}
+	if report.Writes != 4 || report.AllWrites != 4+4+1 {
+		t.Errorf("got %d writes in the load, and %d in all", report.Writes, report.AllWrites)
+	}
 }
 
 func TestCrashPointsNameTheFirstLoss(t *testing.T) {

@@ -49,6 +49,17 @@ func (r recording) list(isSampled bool) []Point {
 // hasPhases is false for a recording of a release up to 0.6.0.
 func (r recording) hasPhases() bool { return len(r.Began) > 0 }
 
+// ackedInLoad counts the acknowledged writes of the first load, whose length --writes sets.
+func (r recording) ackedInLoad() (count int) {
+	end, hasRecovery := r.Began[calls.Recovery]
+	for _, op := range r.History.Acked() {
+		if !hasRecovery || op.Invoked < end {
+			count++
+		}
+	}
+	return count
+}
+
 // counterpart returns a point of another recording with the moment that plays the same part in this one, or no point.
 func (r recording) counterpart(p Point, of recording) []Point {
 	differs := func(other Point) bool {

@@ -16,9 +16,11 @@ type Coverage struct {
 	Disk    string `json:"disk,omitempty"` // that has recorded: "model" or "drive"
 	Total   int    `json:"crash_points"`
 	Flushes int    `json:"flushes"`
-	Writes  int    `json:"acknowledged_writes"`
+	Writes  int    `json:"acknowledged_writes"`      // of the first load
 	Skipped int    `json:"skipped_points,omitempty"` // of a long recording; they are no part of Total
 	Limit   string `json:"limit,omitempty"`          // of the disk
+
+	AllWrites int `json:"all_acknowledged_writes"` // also those after the restarts
 
 	LiveTotal   int `json:"live_total,omitempty"`   // they are no part of Total
 	LivePlanned int `json:"live_planned,omitempty"` // those that fit into the time
@@ -56,7 +58,7 @@ type Report struct {
 	FirstLostWrite  int     `json:"first_lost_write,omitempty"` // the same
 	PointsPerSecond float64 `json:"points_per_second"`
 	Points          []Point `json:"points"`
-	// LivePoints count for Failed and the first failures, but not for Checked.
+	// LivePoints count for Failed and the first failures, but not for Checked. See also MarshalJSON.
 	LivePoints []Point `json:"live_points,omitempty"`
 }
 

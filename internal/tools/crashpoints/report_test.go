@@ -1,6 +1,7 @@
 package crashpoints
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -19,5 +20,30 @@ func TestFailedSweepSaysWhatItHasChecked(t *testing.T) {
 	}
 	if got := r.LiveCoverage(); !strings.HasPrefix(got, "not tried") || !strings.Contains(got, "7 runs") {
 		t.Errorf("got %q, want the runs that were left out", got)
+	}
+}
+
+func TestJSONListsEachFailedPoint(t *testing.T) {
+	r := Report{
+		Coverage: Coverage{Total: 1, LiveTotal: 3, LivePlanned: 3},
+		Points:   []Point{{Number: 1, Verdict: metrics.Pass}},
+		LivePoints: []Point{
+			{Number: 2, Verdict: metrics.Pass}, {Number: 3, Verdict: metrics.Inconclusive, Skipped: "not reached"}, {Number: 4, Verdict: metrics.Fail},
+		},
+	}
+	r.Conclude(Task{})
+	text, err := json.Marshal(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got Report
+	if err := json.Unmarshal(text, &got); err != nil {
+		t.Fatal(err)
+	}
+	if got.Failed != 1 || len(got.Points) != 2 || got.Points[1].Number != got.FirstFailure || len(got.LivePoints) != 3 {
+		t.Errorf("want the failed point in both lists: %s", text)
+	}
+	if got.Checked != 2 || got.Total != 2 || !strings.Contains(string(text), `"recorded_points":1`) {
+		t.Errorf("want 2 of 2 points, of which one is recorded: %s", text)
 	}
 }

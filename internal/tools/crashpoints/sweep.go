@@ -41,7 +41,8 @@ func (s *sweep) begin(recorded recording, trials int, limit string) error {
 			return err
 		}
 	}
-	coverage := Coverage{Total: len(recorded.list(s.task.For > 0)), Flushes: recorded.FlushCount() - 1, Writes: len(recorded.History.Acked())}
+	coverage := Coverage{Total: len(recorded.list(s.task.For > 0)), Flushes: recorded.FlushCount() - 1, Writes: recorded.ackedInLoad()}
+	coverage.AllWrites = len(recorded.History.Acked())
 	coverage.Disk = history.DriveDisk
 	if recorded.IsModelled() {
 		coverage.Disk = history.ModelDisk
