@@ -42,7 +42,9 @@ func SuspectedKnown(entries []KnownFailure, r Record, s Symptom) []KnownFailure 
 
 func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 	suspects := suspectsOf(r, s)
-	if slices.Contains(disksOf(suspects), k.Disk) {
+	before := faultsBefore(r, undated(s))
+	wasTakenForLoss := s.Stall != nil && slices.Contains(disksOf(before), k.Disk) // by 0.6.0
+	if slices.Contains(disksOf(suspects), k.Disk) || wasTakenForLoss {
 		s.Disk = k.Disk
 	}
 	switch {
@@ -50,13 +52,26 @@ func (k KnownFailure) mayMatch(r Record, s Symptom) bool {
 		return false
 	case len(k.Faults) == 0:
 		return s.Message != ""
-	case s.Suspects == nil, slices.Contains(k.Faults, noFault):
-		return includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
+	case slices.Contains(k.Faults, noFault):
+		return k.namesEffects(r, s)
+	case len(suspects) == 0:
+		return k.namesEffects(r, undated(s))
 	}
-	if s.isOfInvariant() { // the entries that releases printed for it also have the later faults of its cycle
+	return includes(kindsOf(before...), k.Faults) && slices.ContainsFunc(suspects, k.namesFault)
+}
+
+// undated removes the time from the symptom of a user's check. Releases up to 0.6.0 did not know that time, so their entries name
+// all faults of the cycle, even for an invariant that broke before the first one.
+func undated(s Symptom) Symptom {
+	if s.isOfUserCheck() {
 		s.SeenMS = 0
 	}
-	return includes(kindsOf(faultsBefore(r, s)...), k.Faults) && slices.ContainsFunc(suspects, k.namesFault)
+	return s
+}
+
+// namesEffects is the rule for a symptom without suspects.
+func (k KnownFailure) namesEffects(r Record, s Symptom) bool {
+	return includes(kindsBefore(r, s), k.Faults) && k.namesLastRound(r, s)
 }
 
 // namesFault reports whether the entry has a kind of a fault, and allows for its harm to the disk.

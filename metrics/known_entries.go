@@ -42,7 +42,7 @@ func proposalsFor(r Record, s Symptom) (all []proposal) {
 		return all
 	}
 	if s.Suspects == nil {
-		return []proposal{own.naming(kindsBefore(r, s))}
+		return []proposal{own.naming(kindsBefore(r, undated(s)))}
 	}
 	suspects := suspectsOf(r, s)
 	var kinds []string

@@ -126,6 +126,40 @@ func TestKnownInvariantMayAlsoNameALaterFault(t *testing.T) {
 	}
 }
 
+func TestEntriesForAFailureBeforeAnyFault(t *testing.T) {
+	t.Parallel()
+	for signature, want := range map[metrics.Signature][]string{
+		"invariant: few": {"none", "kill pause"},
+		"check: few":     {"none", "kill pause"},
+		"data loss":      {"none"},
+	} {
+		r := cycleWith("kill pause", "few")
+		r.FaultWindows[1].Settlings = 1
+		r.Symptoms[0] = metrics.Symptom{Signature: signature, Checker: "few", SeenMS: 500, Suspects: []int{}}
+		var matching []string
+		for _, faults := range []string{"none", "kill pause", "kill", "stop", "pause stop"} {
+			entry := metrics.KnownFailure{Signature: signature, Faults: strings.Fields(faults)}
+			if len(metrics.MatchKnown([]metrics.KnownFailure{entry}, r)) > 0 {
+				matching = append(matching, faults)
+			}
+		}
+		diff(t, want, matching)
+	}
+}
+
+func TestEntryThatTookAStallForALossStillMatches(t *testing.T) {
+	t.Parallel()
+	r := chainWith("kill power_cut", "done")
+	s := &r.Symptoms[0]
+	entries := []metrics.KnownFailure{{Signature: s.Signature, Scope: s.Scope, Faults: []string{"kill", "power_cut"}}}
+	s.Disk = metrics.IntactDisk
+	s.SeenMS = 1500
+	s.Suspects = []int{0}
+	diff(t, 0, len(metrics.MatchKnown(entries, r)))
+	s.Stall = &metrics.Stall{}
+	diff(t, entries, metrics.MatchKnown(entries, r))
+}
+
 func TestWaivedPromiseIsOnlyNoted(t *testing.T) {
 	t.Parallel()
 	r := cycleWith("pause")

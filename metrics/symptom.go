@@ -106,6 +106,11 @@ func (s Symptom) formerly(released Signature) Symptom {
 
 func (s Symptom) isOfInvariant() bool { return s.Signature == Signature("invariant: "+s.Checker) }
 
+// isOfUserCheck reports whether an invariant or a checker that is not built in has seen the symptom.
+func (s Symptom) isOfUserCheck() bool {
+	return s.isOfInvariant() || s.Signature == Signature("check: "+s.Checker)
+}
+
 func (s Symptom) covers(checker string) bool {
 	return s.Checker == checker || slices.Contains(s.Following, checker)
 }

@@ -134,8 +134,19 @@ func (e *evaluator) readRecords(path string) {
 			e.addDifference(metrics.RecordsUnreadable, metrics.Record{}, "%s: %v", filepath.Base(reports.RecordsPath(path)), err)
 			return
 		}
-		e.add(r.Verdict, e.evaluate(r))
+		e.add(r.Verdict, e.evaluate(r), e.entriesFor(r))
 	}
+}
+
+// entriesFor returns the known entries that may accept the failures of a stored cycle. If its campaign has rejected an entry, that
+// decision stays, although a later release may match more.
+func (e *evaluator) entriesFor(stored metrics.Record) []metrics.KnownFailure {
+	return slices.DeleteFunc(slices.Clone(e.stored.Facts.Known), func(k metrics.KnownFailure) bool {
+		isSame := func(other metrics.KnownFailure) bool {
+			return k.Signature.Matches(other.Signature) && slices.Equal(k.Faults, other.Faults)
+		}
+		return slices.ContainsFunc(stored.Symptoms, k.Names) && !slices.ContainsFunc(stored.Known, isSame)
+	})
 }
 
 // skipInterrupted accounts for the histories of interrupted cycles that have run again. Release 0.6.0 left them beside the new ones.
@@ -164,10 +175,8 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 	if h.isEvaluated {
 		r := e.judge.Restore(h.record, stored.Findings)
 		r.Purpose = stored.Purpose // a cycle does not know it
+		r.Symptoms = metrics.RestoreSymptoms(r.Symptoms, stored.Symptoms)
 		r = r.WithDiagnoses(stored.Diagnoses)
-		if wasKnownWithoutTrials(stored) {
-			r.Symptoms = stored.Symptoms
-		}
 		if keepsExercises(stored, r) {
 			r.Guarantees = stored.Guarantees
 		}
@@ -187,11 +196,6 @@ func (e *evaluator) evaluate(stored metrics.Record) metrics.Record {
 		e.addDifference(metrics.EvidenceDiffers, stored, "the record and the history belong to different campaigns")
 	}
 	return e.judge.Record(JudgeRecord(stored))
-}
-
-// wasKnownWithoutTrials reports whether an entry has accepted a failure in a release that ran no trials to clear the other faults.
-func wasKnownWithoutTrials(stored metrics.Record) bool {
-	return len(stored.Known) > 0 && len(stored.Symptoms) > 0 && stored.Symptoms[0].Suspects == nil
 }
 
 // keepsExercises reports whether a record decides which promises its cycle has tested. Releases without liveness checks had other rules

@@ -151,6 +151,6 @@ func (e *evaluator) addCyclesWithoutRecord() {
 				Checker: metrics.StoredRecordCheck, Verdict: metrics.Inconclusive, Gating: true, Reason: "the record is missing and the history was not evaluated",
 			}}
 		}
-		e.add(h.record.Verdict, h.record)
+		e.add(h.record.Verdict, h.record, e.stored.Facts.Known)
 	}
 }

@@ -8,14 +8,14 @@ import (
 )
 
 // add counts a cycle.
-func (e *evaluator) add(recorded metrics.Verdict, r metrics.Record) {
+func (e *evaluator) add(recorded metrics.Verdict, r metrics.Record, entries []metrics.KnownFailure) {
 	if !e.needsHistograms() {
 		dropHistograms(r)
 	}
 	if err := e.stored.CheckOrigin(r); err != nil {
 		e.addDifference(metrics.EvidenceDiffers, r, "%v", err)
 	}
-	r.Known = metrics.MatchKnown(e.stored.Facts.Known, r)
+	r.Known = metrics.MatchKnown(entries, r)
 	e.cycles++
 	e.summary.Add(r)
 	if e.stored.Test != nil && len(r.Known) > 0 {

@@ -55,6 +55,7 @@ const (
 func newCyclePage(c *campaign, one *cycle, info history.CycleInfo, h *history.History) *cyclePage {
 	verdict, findings := c.judge.History(h, one.failures)
 	record := metrics.NewRecord(info, h, verdict, findings)
+	record.Symptoms = metrics.RestoreSymptoms(record.Symptoms, one.symptoms)
 	record = record.WithDiagnoses(reports.ReadDiagnoses(filepath.Join(c.Dir, one.trial)))
 	if one.trial != "" {
 		record.Purpose = metrics.ForTrial

@@ -33,6 +33,7 @@ type cycle struct {
 	hasRows, isControl bool
 	isChain            bool              // Fault is only the first of its generated faults
 	failures           []metrics.Finding // they stay if their checker is missing
+	symptoms           []metrics.Symptom
 }
 
 func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
@@ -41,6 +42,7 @@ func newCycle(recorded metrics.Verdict, r metrics.Record) cycle {
 		Verdict: r.Verdict, Recorded: recorded, outcomes: outcomesOf(r), hasRows: r.Family == "", isControl: r.Control,
 		started: r.StartedAt, duration: fromMS(r.DurationMS), outage: r.Outage, isChain: r.Generated && len(r.FaultWindows) > 1,
 	}
+	c.symptoms = r.Symptoms
 	c.group = faultID{c.Fault, strings.Clone(r.Group())}
 	for _, f := range r.Findings {
 		if f.Verdict == metrics.Fail {
