@@ -16,7 +16,7 @@ import (
 )
 
 // newestRelease is the default peer.
-const newestRelease = "a8a2e4dd"
+const newestRelease = "7dbf5638"
 
 type options struct {
 	builds, services     string

@@ -102,9 +102,7 @@ func checkFolder(t *testing.T, old, current programs, dir string, status int) {
 		}
 		return map[string]any{"run": pick(t, checked, "histories", "differences"), "summary": pick(t, at(checked, "summary"), "verdict"), "faults": totals}
 	}
-	for _, lost := range lostValues("check", outcome(old), outcome(current)) {
-		t.Error(lost)
-	}
+	requireValues(t, "check", outcome(old), outcome(current))
 	if verified := decode(t, current.output(t, dir, status, "chaosctl", "verify", "--output", "json", folder)); at(verified, 0, "differs") != false {
 		t.Errorf("verify disagrees with the stored verdict: %v", verified)
 	}

@@ -30,8 +30,6 @@ func checkControls(t *testing.T, old, current programs) {
 			continue
 		}
 		stored := pick(t, storedSummary(t, dir), "loss_control", "guarantees")
-		for _, lost := range lostValues("summary", stored, at(current.ask(t, dir, test.status, "check "+folder), 0, "summary")) {
-			t.Error(lost)
-		}
+		requireValues(t, "summary", stored, at(current.ask(t, dir, test.status, "check "+folder), 0, "summary"))
 	}
 }

@@ -71,9 +71,7 @@ func checkPostgres(t *testing.T, old, current programs) {
 func checkContents(t *testing.T, name string, current programs, database string, stored map[string]any) {
 	t.Helper()
 	s := current.serve(t, database, freeport.New(t))
-	for _, lost := range lostValues(name, stored, s.contents(t), "exported_at", "db_size_bytes") {
-		t.Error(lost)
-	}
+	requireValues(t, name, stored, s.contents(t), "exported_at", "db_size_bytes")
 	if at(s.call(t, "GET", "/search?q=%E7%95%8C", ""), "results", 0, "id") == nil { // 界
 		t.Errorf("%s: search does not find a part of a Chinese word", name)
 	}

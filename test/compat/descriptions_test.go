@@ -55,9 +55,7 @@ func checkStoredCycle(t *testing.T, old, current programs, dir string, flags ...
 	checkFolder(t, old, current, dir, passed)
 	stored := pick(t, decode(t, readFile(t, filepath.Join(dir, folder, "campaign-summary.json"))), "lab")
 	replayed := decode(t, current.output(t, dir, passed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "json"))
-	for _, lost := range lostValues("replay", stored, replayed) {
-		t.Error(lost)
-	}
+	requireValues(t, "replay", stored, replayed)
 }
 
 // checkNotes returns the check of a description from describeNotes. The kill ends all sessions.

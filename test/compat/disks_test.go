@@ -48,11 +48,10 @@ func checkPowerCut(disk, lab string) func(*testing.T, programs, programs) {
 		dir := describeLedger(t)
 		old.record(t, dir, failed, strings.Fields(cutLedger+" --lab "+lab)...)
 		checkFolder(t, old, current, dir, failed)
-		file := readFile(t, glob(t, dir, folder+"/reproducers/*.yaml")[0])
+		file := copyReproducer(t, dir)
 		if _, disks, _ := strings.Cut(file, "cut_on:"); !strings.Contains(disks, disk) {
 			t.Fatalf("the reproducer does not name the %s:\n%s", disk, file)
 		}
-		writeFile(t, filepath.Join(dir, "bug.yaml"), file)
 		replay := "replay bug.yaml --lab " + lab
 		if got := at(current.ask(t, dir, failed, replay), "replay"); at(got, "outcome") != "same_failure" {
 			t.Errorf("with the bug: %v", got)
@@ -82,6 +81,10 @@ func checkNarrowedEntry(t *testing.T, old, current programs) {
 // checkRecording requires the same points with the same verdicts from a stored recording.
 func checkRecording(t *testing.T, old, current programs) {
 	needs.Namespaces(t)
+	sweep := "crash-points --system ledger.yaml --writes 2 --seed 1 --id old"
+	if strings.Contains(old.wholeHelp(t, t.TempDir(), "chaosctl", "crash-points"), "--crashes-only") {
+		sweep += " --crashes-only" // checkWholeLife has the errors
+	}
 	for habit, status := range map[string]int{"careful": passed, "careless": failed} {
 		dir := describeLedger(t)
 		verdicts := func(report any) (all []any) {
@@ -90,8 +93,12 @@ func checkRecording(t *testing.T, old, current programs) {
 			}
 			return all
 		}
-		want := verdicts(old.ask(t, dir, status, "crash-points --system ledger.yaml --writes 2 --seed 1 --id old --set habit="+habit))
-		got := verdicts(current.ask(t, dir, status, "crash-points runs/crash-points/old"))
+		released := old.ask(t, dir, status, sweep+" --set habit="+habit)
+		repeated := current.ask(t, dir, status, "crash-points "+sweepFolder)
+		requireValues(t, habit, pick(t, released, "crash_points", "checked", "failed", "flushes"), repeated)
+		checkCounts(t, repeated, 2)
+		want := verdicts(released)
+		got := verdicts(repeated)
 		if len(want) == 0 || fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("%s: got the verdicts %v, want %v", habit, got, want)
 		}

@@ -29,6 +29,14 @@ func requireAll(t *testing.T, where string, released, current set) {
 	}
 }
 
+// requireValues reports the lostValues.
+func requireValues(t *testing.T, where string, released, current any, ignored ...string) {
+	t.Helper()
+	for _, lost := range lostValues(where, released, current, ignored...) {
+		t.Error(lost)
+	}
+}
+
 func decode(t *testing.T, text string) any {
 	t.Helper()
 	var value any

@@ -11,6 +11,7 @@ func releases() []release {
 		{commit: "353e685b", hasImages: true},
 		{commit: "36205301", hasImages: true, hasReproducers: true},
 		{commit: "a8a2e4dd", hasImages: true, hasReproducers: true, hasChains: true},
+		{commit: "7dbf5638", hasImages: true, hasReproducers: true, hasChains: true, hasRequests: true},
 	}
 }
 
@@ -23,6 +24,8 @@ type release struct {
 	hasReproducers bool
 	// hasChains also stands for controls, narrowed known failures, the disk model and archives.
 	hasChains bool
+	// hasRequests also stands for trials, recordings of a whole life, crash points of commands and "chaosctl up".
+	hasRequests bool
 }
 
 // TestReleases lets the programs of each release write and print, and gives the results to the programs of this tree.
@@ -94,6 +97,19 @@ func TestReleases(t *testing.T) {
 			run("disk_model", r.hasChains, checkPowerCut("model", "plain"))
 			run("recording", r.hasChains, checkRecording)
 			run("archive", r.hasChains, checkArchive)
+			run("loss_in_chain", r.hasChains, checkLossInChain)
+			run("early_invariant", r.hasChains, checkEarlyInvariant)
+			run("proof_of_fix", r.hasChains, checkProofOfFix)
+
+			run("http_request", r.hasRequests, checkRequest("http", "POST /charges/*"))
+			run("redis_request", r.hasRequests, checkRequest("redis", "RPUSH charges"))
+			run("exchange", r.hasRequests, checkRequest("unknown", "exchange 3"))
+			run("whole_life", r.hasRequests, checkWholeLife("unsynced-reopening"))
+			run("single_errors", r.hasRequests, checkWholeLife("spoiled-stop"))
+			run("command_result", r.hasRequests, checkCommandResult)
+			run("up_python", r.hasRequests, checkUpFromPython)
+			run("up_http", r.hasRequests, checkUpFromHTTP)
+			run("up_go", r.hasRequests, checkUpFromGo)
 		})
 	}
 }

@@ -3,6 +3,7 @@ package compat_test
 import (
 	"encoding/json"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -17,6 +18,26 @@ func describeNotes(t *testing.T, old programs) string {
 	return dir
 }
 
+// copyReproducer saves the first reproducer of the stored campaign as bug.yaml, and returns its text.
+func copyReproducer(t *testing.T, dir string) string {
+	t.Helper()
+	file := readFile(t, glob(t, dir, folder+"/reproducers/*.yaml")[0])
+	writeFile(t, filepath.Join(dir, "bug.yaml"), file)
+	return file
+}
+
+// checkProofOfFix requires that ten cycles prove the fix of a bug that fails each time.
+func checkProofOfFix(t *testing.T, old, current programs) {
+	dir := describeLedger(t)
+	old.record(t, dir, failed, "run", "--system", "ledger.yaml", "--settle-timeout", "3s", "--fault", "power_cut(down=20ms)")
+	measured := regexp.MustCompile(`(?m)^(cycles|failed): .*`).ReplaceAllString(copyReproducer(t, dir), "$1: 10")
+	writeFile(t, filepath.Join(dir, "bug.yaml"), measured)
+	got := at(current.ask(t, dir, passed, "replay bug.yaml --set habit=careful --cycles 10"), "replay")
+	if at(got, "outcome") != "fixed" || at(got, "passed") != 10.0 || at(got, "varied") == nil {
+		t.Errorf("want ten passes, and varied ones on top: %v", got)
+	}
+}
+
 // checkReproducers uses a failure of the release as a reproducer, a regression test and a known failure.
 func checkReproducers(t *testing.T, old, current programs) {
 	dir := describeNotes(t, old)
@@ -28,7 +49,7 @@ func checkReproducers(t *testing.T, old, current programs) {
 	}
 	old.record(t, dir, failed, strings.Fields(killed)...)
 	checkFolder(t, old, current, dir, failed)
-	writeFile(t, filepath.Join(dir, "bug.yaml"), readFile(t, glob(t, dir, folder+"/reproducers/*.yaml")[0]))
+	copyReproducer(t, dir)
 
 	t.Run("replay", func(t *testing.T) {
 		if got := at(summaryOf(t, failed, "replay bug.yaml"), "replay"); at(got, "outcome") != "same_failure" {

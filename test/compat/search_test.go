@@ -30,9 +30,7 @@ func checkSearch(t *testing.T, old, current programs) {
 		t.Fatalf("replay: status %d\n%s%s", replay.status, replay.stderr, replay.stdout)
 	}
 	line, _, _ = strings.Cut(replay.stdout, "\n")
-	for _, lost := range lostValues("replay", stored, decode(t, line)) {
-		t.Error(lost)
-	}
+	requireValues(t, "replay", stored, decode(t, line))
 }
 
 // checkProfile interrupts a search once it has stored a profile, from which this tree must then take its targets.
@@ -51,9 +49,7 @@ func checkProfile(t *testing.T, old, current programs) {
 		t.Fatal(err)
 	}
 	read, _ := json.Marshal(record)
-	for _, lost := range lostValues("record", pick(t, decode(t, line), "profile"), decode(t, string(read))) {
-		t.Error(lost)
-	}
+	requireValues(t, "record", pick(t, decode(t, line), "profile"), decode(t, string(read)))
 	checkResume(t, current, dir, 3, passed, inconclusive)
 	summary := decode(t, readFile(t, filepath.Join(dir, folder, "campaign-summary.json")))
 	if seen := at(summary, "search", "targets", "seen"); seen == nil || fmt.Sprint(seen) == "0" {
@@ -70,9 +66,7 @@ func checkChain(t *testing.T, old, current programs) {
 	stored := pick(t, decode(t, readFile(t, filepath.Join(dir, folder, recordsFile))), "fault_spec", "verdict")
 	line, _, _ := strings.Cut(current.output(t, dir, passed, "chaosctl", "replay", folder, "--cycle", "1", "--output", "jsonl"), "\n")
 	replayed := decode(t, line)
-	for _, lost := range lostValues("replay", stored, replayed) {
-		t.Error(lost)
-	}
+	requireValues(t, "replay", stored, replayed)
 	if windows, _ := at(replayed, "fault_windows").([]any); len(windows) != 3 {
 		t.Errorf("the replay has the faults %v, want three", windows)
 	}
