@@ -8,9 +8,6 @@ import (
 	"chaosctl/test/needs"
 )
 
-// debianPython has the modules of Debian's packages, which another one in the PATH may lack.
-const debianPython = "/usr/bin/python3"
-
 // describeOwnTests returns a folder with the release's redis.yaml, and the tests that use it.
 func describeOwnTests(t *testing.T, old programs) string {
 	t.Helper()
@@ -30,7 +27,7 @@ func (p programs) up(t *testing.T, dir string, command ...string) string {
 func checkUpFromPython(t *testing.T, old, current programs) {
 	dir := describeOwnTests(t, old)
 	for _, p := range []programs{old, current} {
-		p.up(t, dir, debianPython, "-m", "pytest", "-q", "test_fixture.py")
+		p.up(t, dir, "python3", "-m", "pytest", "-q", "test_fixture.py")
 	}
 }
 
