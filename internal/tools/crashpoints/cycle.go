@@ -20,7 +20,6 @@ import (
 	"chaosctl/internal/sys/simdisk"
 	"chaosctl/metrics"
 	"chaosctl/metrics/history"
-	"chaosctl/runner/event"
 )
 
 // crashCycle is a cycle whose schedule has crash points.
@@ -83,23 +82,11 @@ func RunCycle(ctx context.Context, plan *runner.Plan, r *cycle.Runner, number in
 	result := own.CrashResult(ctx, number, began, c.decisive, err)
 	if c.sweep != nil {
 		if c.hasLeftovers && result.Record.Verdict == metrics.Pass { // other campaigns have the control for losses
-			result.Record.Notes = append(result.Record.Notes, outsideNotes(ctx, node)...)
+			err = errors.Join(err, c.sweep.checkOutside(ctx, node, &result.Record))
 		}
 		c.sweep.finish(ctx, &result, c.decisive, err)
 	}
 	return result
-}
-
-// untestedSync begins the note about data that no crash point takes.
-const untestedSync = "synced is not tested: "
-
-func outsideNotes(ctx context.Context, control cycle.Runner) []string {
-	control.Emit = func(event.Event) {}
-	file := control.FindUnsyncedOutside(ctx, []int{0})
-	if file == "" {
-		return nil
-	}
-	return []string{untestedSync + fmt.Sprintf("a restarted node read %q, which it wrote outside {{.Dir}} and never synced", file)}
 }
 
 func (c *crashCycle) checksAll() bool { return c.options.CrashPoints == schedule.AllCrashPoints }

@@ -72,13 +72,6 @@ func (r *Report) Add(e event.Event) (*Point, error) {
 	if e.Type == event.StepStarted {
 		return nil, json.Unmarshal(e.Step, &r.Coverage)
 	}
-	if e.Record != nil {
-		for _, note := range e.Record.Notes {
-			if strings.HasPrefix(note, untestedSync) {
-				r.Limit = strings.TrimPrefix(r.Limit+"; "+note, "; ")
-			}
-		}
-	}
 	var p *Point
 	var err error
 	if e.Type == event.StepFinished {

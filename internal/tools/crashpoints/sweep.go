@@ -23,6 +23,8 @@ type sweep struct {
 	task   Task
 	runner *cycle.Runner
 	ownDir string // to remove at the end; empty in a sandbox, which takes its files along
+
+	coverage Coverage // as last sent
 }
 
 // workDir is the same for each use of a recording, because services store their own paths.
@@ -54,7 +56,21 @@ func (s *sweep) begin(recorded recording, trials int, limit string) error {
 	for _, o := range recorded.Operations {
 		coverage.Operations = append(coverage.Operations, o.Operation)
 	}
+	s.coverage = coverage
 	return s.emit(event.StepStarted, coverage)
+}
+
+// checkOutside looks for data that no crash point takes, and notes it in the record and among the limits of the report.
+func (s *sweep) checkOutside(ctx context.Context, control cycle.Runner, record *metrics.Record) error {
+	control.Emit = func(event.Event) {}
+	file := control.FindUnsyncedOutside(ctx, []int{0})
+	if file == "" {
+		return nil
+	}
+	note := fmt.Sprintf("synced is not tested: a restarted node read %q, which it wrote outside {{.Dir}} and never synced", file)
+	record.Notes = append(record.Notes, note)
+	s.coverage.Limit = strings.TrimPrefix(s.coverage.Limit+"; "+note, "; ")
+	return s.emit(event.StepStarted, s.coverage)
 }
 
 func (s *sweep) report(p Point, crash cycle.Crash, took time.Duration) error {
