@@ -83,7 +83,7 @@ func (c *Catalog) count(more Entry) {
 
 func (c *Catalog) maskValues(name string) string {
 	for prefix, segment := range segments(name) {
-		if c.valuePrefixes[prefix] && segment != "*" {
+		if c.valuePrefixes[prefix] && mayBeValue(prefix, segment) {
 			return c.maskValues(prefix + "*" + name[len(prefix)+len(segment):])
 		}
 	}
@@ -116,18 +116,26 @@ func (c *Catalog) countWordsAfter(prefix string) int {
 	for name := range c.entries {
 		rest, hasPrefix := strings.CutPrefix(name, prefix)
 		word, _, _ := cutAny(rest, segmentSeparators)
-		if hasPrefix && word != "" && word != "*" {
+		if hasPrefix && mayBeValue(prefix, word) {
 			words[word] = true
 		}
 	}
 	return len(words)
 }
 
+func mayBeValue(prefix, segment string) bool {
+	if segment == "" || segment == "*" {
+		return false
+	}
+	isInPath := strings.Contains(prefix, " /")
+	return !isInPath || !isRoute(segment)
+}
+
 func maxWordsAfter(prefix string) int {
 	switch {
 	case strings.HasSuffix(prefix, "s/"):
 		return maxWordsAfterPlural
-	case strings.HasSuffix(prefix, " /"), strings.HasSuffix(prefix, "/api/"), strings.HasSuffix(strings.TrimRight(prefix, "1234/"), "/v"):
+	case strings.HasSuffix(prefix, " /"), strings.HasSuffix(prefix, "/api/"), strings.HasSuffix(strings.TrimRight(prefix, "0123456789/"), "/v"):
 		return maxWordsAtRoot
 	}
 	return maxWordsElsewhere

@@ -52,6 +52,20 @@ func TestCatalogMergesNestedValues(t *testing.T) {
 	}
 }
 
+func TestCatalogKeepsRoutesApart(t *testing.T) {
+	var catalog protocol.Catalog
+	for _, word := range strings.Fields("authorize red capture green blue refund") {
+		catalog.Add(protocol.Request{Name: "POST /payments/" + word, Protocol: protocol.HTTP})
+	}
+	var got []string
+	for _, e := range catalog.Entries() {
+		got = append(got, strings.TrimPrefix(e.Name, "POST /payments/"))
+	}
+	if strings.Join(got, " ") != "* authorize capture refund" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestFullCatalogCountsTheRestTogether(t *testing.T) {
 	var catalog protocol.Catalog
 	for i := range 1000 {

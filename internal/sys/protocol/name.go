@@ -155,7 +155,10 @@ func maskSegments(text string, mask func(words, rest string) string) string {
 		if !isAlphanumeric(segment, wordSeparators+"@%+~,") {
 			return name.String() + "*" // in free text, the separators belong to the value
 		}
+		isPath := strings.HasPrefix(name.String(), "/")
 		switch words, rest := cutWords(segment, isWord); {
+		case isPath && isValue && isRoute(segment), isPath && isVersion(name.String(), segment):
+			name.WriteString(segment)
 		case isValue && segment != "":
 			name.WriteString("*")
 		case rest != "":

@@ -40,6 +40,12 @@ func TestNamesOfPaths(t *testing.T) {
 		PUT http://alice:secret@host/mail/alice@example.com/ => PUT /mail/*/
 		PUT /reset-password/opensesame => PUT /reset-password/*
 		PUT /users/alice/plan => PUT /users/*/plan
+		POST /account/withdraw => POST /account/withdraw
+		POST /users/login/alice => POST /users/login/*
+		POST /users/changePassword => POST /users/changePassword
+		POST /tokens/open-sesame => POST /tokens/*
+		POST /password/secret => POST /password/*
+		POST /api/v5/orders/v17 => POST /api/v5/orders/*
 		PUT /blobs/deadbeef/QWxhZGRpbg/caf%C3%A9 => PUT /blobs/*/*/*
 		POST /v1/jobs/17:cancel => POST /v1/jobs/*:cancel
 		POST /twirp/shop.Cart/AddItem => POST /twirp/shop.Cart/AddItem
