@@ -17,6 +17,12 @@ func describeRequest(w history.FaultWindow, roles history.Roles) string {
 	if onCaller := effectOf(w, roles); onCaller != "" {
 		words = onCaller + " before the response to " + request
 	}
+	if hit.Response == history.ResponseError {
+		words += "; the server's response was an error"
+	}
+	if hit.Unfinished != "" {
+		words += "; the request may be unfinished, because " + hit.Unfinished
+	}
 	if len(hit.Next) == 0 {
 		return fmt.Sprintf("%s; %s sent no further request", words, caller)
 	}

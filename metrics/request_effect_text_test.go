@@ -14,6 +14,10 @@ func TestEffectOnARequest(t *testing.T) {
 			Facts:    map[string]int64{history.RequestsHit: 2},
 			Requests: []history.RequestHit{{To: 1, Name: "COMMIT", Outcome: "response lost", Next: []string{"BEGIN", "UPDATE jobs"}}},
 		},
+		"api/node0 → db/node1: CALL pay: response lost; the server's response was an error; " +
+			"the request may be unfinished, because the caller gave up first; api/node0 sent no further request": {
+			Requests: []history.RequestHit{{To: 1, Name: "CALL pay", Outcome: "response lost", Response: "error", Unfinished: "the caller gave up first"}},
+		},
 		"killed before the response to api/node0 → db/node1: COMMIT; api/node0 sent no further request": {
 			Killed:   true,
 			Requests: []history.RequestHit{{To: 1, Name: "COMMIT", Outcome: "response held"}},

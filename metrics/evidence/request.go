@@ -10,6 +10,11 @@ type RequestHit struct {
 	Name    string   `json:"name"`
 	Outcome string   `json:"outcome"`           // such as "response lost"
 	HeldMS  int64    `json:"held_ms,omitempty"` // how long the fault kept the caller waiting
-	GaveUp  bool     `json:"gave_up,omitempty"` // the caller then closed the connection, or used it for another request
+	GaveUp  bool     `json:"gave_up,omitempty"` // the caller then closed the connection, canceled the request, or sent another one
 	Next    []string `json:"next,omitempty"`    // the next requests of its node on any connection, apart from handshakes
+
+	// Response is "ok" or "error", for the server's own response. It is empty if there was none, or if that is unknown.
+	Response string `json:"response,omitempty"`
+	// Unfinished says why the fault came before the server was seen to finish. The request may then have had no effect.
+	Unfinished string `json:"unfinished,omitempty"`
 }

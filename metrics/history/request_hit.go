@@ -11,5 +11,11 @@ const RequestsLeft = "requests_left"
 // RequestUnseen is a fact of 1 if the links of a fault have carried requests, but never the one at which it aims.
 const RequestUnseen = "request_unseen"
 
+// The values of RequestHit.Response.
+const (
+	ResponseOK    = "ok"
+	ResponseError = "error"
+)
+
 // RequestHit is a request between nodes that a fault has hit.
 type RequestHit = evidence.RequestHit

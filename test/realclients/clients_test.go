@@ -30,11 +30,11 @@ func TestRealClients(t *testing.T) {
 		readLog  func(string) []string
 		clients  []string // a script in testdata, and a library
 	}{
-		{protocol.HTTP, namesInAccessLog, []string{"py requests", "js fetch"}},
-		{protocol.GRPC, strings.Fields, []string{"py grpcio", "js grpc"}},
-		{protocol.PostgreSQL, namesInPostgresLog, []string{"py psycopg", "py asyncpg", "js pg"}},
-		{protocol.MySQL, namesInGeneralLog, []string{"py pymysql", "js mysql2", "js mariadb"}},
-		{protocol.Redis, namesInMonitor, []string{"py redis", "js ioredis"}},
+		{protocol.HTTP, namesInAccessLog, []string{"clients.py requests", "clients.js fetch"}},
+		{protocol.GRPC, strings.Fields, []string{"clients.py grpcio", "clients.js grpc"}},
+		{protocol.PostgreSQL, namesInPostgresLog, []string{"clients.py psycopg", "clients.py asyncpg", "clients.js pg"}},
+		{protocol.MySQL, namesInGeneralLog, []string{"clients.py pymysql", "clients.js mysql2", "clients.js mariadb"}},
+		{protocol.Redis, namesInMonitor, []string{"clients.py redis", "clients.js ioredis"}},
 	} {
 		t.Run(service.protocol, func(t *testing.T) {
 			s := startServer(t, service.protocol)
@@ -133,7 +133,7 @@ func (s server) compareResults(t *testing.T, client string) []protocol.Entry {
 	if diff := cmp.Diff(direct, relayed); diff != "" {
 		t.Errorf("the results differ (-direct +proxy):\n%s", diff)
 	}
-	entries := p.Requests()[link]
+	entries := p.Requests()[link].Entries
 	for _, e := range entries {
 		t.Logf("%3d %s", e.Count, e.Name)
 		if strings.Contains(e.Name, "secret") {
@@ -232,9 +232,9 @@ func runClient(t *testing.T, client string, port int) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	language, library, _ := strings.Cut(client, " ")
-	interpreter := map[string]string{"py": "python3", "js": "node"}[language]
-	command := exec.CommandContext(ctx, interpreter, "testdata/clients."+language, library, strconv.Itoa(port))
+	script, library, _ := strings.Cut(client, " ")
+	interpreter := map[string]string{".py": "python3", ".js": "node"}[filepath.Ext(script)]
+	command := exec.CommandContext(ctx, interpreter, "testdata/"+script, library, strconv.Itoa(port))
 	command.Stderr = t.Output()
 	output, err := command.Output()
 	if err != nil || len(output) == 0 {

@@ -163,25 +163,31 @@ func (f requestFault) Inject(_ context.Context, t fault.Target) (fault.Injection
 		if err := active.Remove(ctx); err != nil {
 			return fmt.Errorf("deliver the held messages: %w", err)
 		}
-		f.addEvidence(w, active.Result())
+		f.addEvidence(w, active)
 		return nil
 	})
 	return requestInjection{place.AtRequest{Injection: injected, Rule: active}}, nil
 }
 
-func (f requestFault) addEvidence(w *history.FaultWindow, result proxy.Result) {
+func (f requestFault) addEvidence(w *history.FaultWindow, active *proxy.ActiveRule) {
+	result := active.Result()
 	w.Facts[history.RequestsHit] = int64(result.Count)
-	if result.GaveUp > 0 {
-		w.Facts[proxy.CallersGaveUp] = int64(result.GaveUp)
+	for fact, count := range map[string]int{
+		proxy.CallersGaveUp: result.GaveUp, proxy.ConnectionsReset: result.Reconnects,
+		proxy.RequestsUnfinished: result.Unfinished, proxy.RefusalsPassed: result.Refusals,
+	} {
+		if count > 0 {
+			w.Facts[fact] = int64(count)
+		}
 	}
-	if result.Reconnects > 0 {
-		w.Facts[proxy.ConnectionsReset] = int64(result.Reconnects)
+	if result.Unfinished > 0 {
+		w.Limit = "a fault hit a response before the server was seen to finish, so that request may have had no effect"
 	}
 	w.Effective = len(result.Links) > 0 // a caller may never recover from the reset alone
 	if w.Effective {
 		w.Nodes = endsOf(result.Links)
 	} else {
-		place.NoteMiss(w, f.proxy, f.rule)
+		place.NoteMiss(w, f.proxy, f.rule, active)
 	}
 }
 

@@ -1,16 +1,12 @@
 package place
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
-	"chaosctl/internal/sys/protocol"
 	"chaosctl/internal/sys/proxy"
-	"chaosctl/metrics/history"
 )
 
 // NoRequest is the parameter request of a fault that aims at none.
@@ -68,59 +64,6 @@ func Candidates(t fault.Target, selector NodeSelector) (nodes []int) {
 		return []int{t.Primary}
 	}
 	return nodes
-}
-
-// NoteMiss records why a rule had no hit.
-func NoteMiss(w *history.FaultWindow, p *proxy.Proxy, rule proxy.Rule) {
-	var seen []protocol.Entry
-	for link, entries := range p.Requests() {
-		if rule.Links[link] {
-			seen = append(seen, entries...)
-		}
-	}
-	if len(seen) > 0 && !slices.ContainsFunc(seen, func(e protocol.Entry) bool { return protocol.Matches(rule.Request, e.Name) }) {
-		w.Facts[history.RequestUnseen] = 1
-	}
-	w.Reason = whyMissed(p, rule)
-}
-
-// whyMissed says why a rule had no hit. If its request has never come, it names the most frequent others.
-func whyMissed(p *proxy.Proxy, rule proxy.Rule) string {
-	const maxNames = 8
-	var seen []protocol.Entry
-	elsewhere := ""
-	matches := func(e protocol.Entry) bool { return protocol.Matches(rule.Request, e.Name) }
-	for link, entries := range p.Requests() {
-		if rule.Links[link] {
-			seen = append(seen, entries...)
-		} else if slices.ContainsFunc(entries, matches) {
-			elsewhere = max(elsewhere, fmt.Sprintf("node %d sends it to node %d", link.From, link.To))
-		}
-	}
-	slices.SortFunc(seen, func(a, b protocol.Entry) int {
-		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
-	})
-	var names []string
-	for _, e := range seen {
-		isMatch := matches(e)
-		switch {
-		case isMatch && rule.Status != 0 && e.Protocol != protocol.HTTP:
-			return fmt.Sprintf("the request %q is not one of HTTP/1", e.Name)
-		case isMatch && e.IsHandshake:
-			return fmt.Sprintf("the request %q did not come during the fault: only a new connection sends it", rule.Request)
-		case isMatch:
-			return fmt.Sprintf("the request %q did not come during the fault, or too seldom", rule.Request)
-		case len(names) < maxNames && !slices.Contains(names, e.Name):
-			names = append(names, e.Name)
-		}
-	}
-	if elsewhere != "" {
-		return fmt.Sprintf("the request %q is on another link (%s): check node, direction and peers", rule.Request, elsewhere)
-	}
-	if len(names) == 0 {
-		return "these links have carried no request"
-	}
-	return fmt.Sprintf("no request has matched %q: these links have carried %q", rule.Request, names)
 }
 
 // AtRequest is the injection of a fault that aims at a request.

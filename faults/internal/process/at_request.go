@@ -105,7 +105,7 @@ func (a atRequest) Inject(ctx context.Context, t fault.Target) (fault.Injection,
 	defer release()
 	if !awaitHit(ctx, t, active, expired) {
 		window := history.FaultWindow{Nodes: callers, Facts: map[string]int64{}}
-		place.NoteMiss(&window, a.proxy, a.rule)
+		place.NoteMiss(&window, a.proxy, a.rule, active)
 		missed := t.Active(window, nil)
 		return miss{missed, active}, context.Cause(ctx)
 	}

@@ -22,7 +22,7 @@ func Requests(active fault.Injection) (all []history.RequestHit) {
 		at := i.witness.started + hit.At.Sub(i.witness.startedAt)
 		all = append(all, history.RequestHit{
 			AtUS: at.Microseconds(), From: hit.From, To: hit.To, Name: hit.Request, Outcome: string(hit.Outcome),
-			HeldMS: hit.Held.Milliseconds(), GaveUp: hit.GaveUp, Next: hit.Next,
+			HeldMS: hit.Held.Milliseconds(), GaveUp: hit.GaveUp, Next: hit.Next, Response: hit.Response, Unfinished: hit.Unfinished,
 		})
 	}
 	return all

@@ -26,7 +26,7 @@ type Profiler struct {
 	proxy   *proxy.Proxy // nil unless it watches requests
 	gaps    []string
 
-	beforeLoad map[proxy.Link][]protocol.Entry
+	beforeLoad map[proxy.Link]protocol.Traffic
 }
 
 // hookedNode has no hook if it is trusted or stands for a third party. Only its links are observed.

@@ -33,21 +33,25 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 	}
 	roles := p.nodes[0].Config().Roles
 	counts := map[profile.Request]int{}
-	for link, entries := range p.proxy.Requests() {
-		for _, e := range entries {
+	var gaps []string
+	for link, traffic := range p.proxy.Requests() {
+		gaps = append(gaps, hiddenNames(roles.Of(link.From), roles.Of(link.To), traffic, p.beforeLoad[link])...)
+		for _, e := range traffic.Entries {
 			r := profile.Request{
 				From: roles.Of(link.From).Name, To: roles.Of(link.To).Name,
 				Name: e.Name, Protocol: profile.Protocol(e.Protocol), IsHandshake: e.IsHandshake, IsRead: e.IsRead,
 			}
 			isSame := func(earlier protocol.Entry) bool { return earlier.Name == e.Name }
-			if i := slices.IndexFunc(p.beforeLoad[link], isSame); i >= 0 && !e.IsHandshake {
-				e.Count -= p.beforeLoad[link][i].Count
+			if i := slices.IndexFunc(p.beforeLoad[link].Entries, isSame); i >= 0 && !e.IsHandshake {
+				e.Count -= p.beforeLoad[link].Entries[i].Count
 			}
 			if e.Count > 0 {
 				counts[r] += e.Count
 			}
 		}
 	}
+	slices.Sort(gaps)
+	to.Gaps = append(to.Gaps, slices.Compact(gaps)...)
 	for r, count := range counts {
 		r.Count = count
 		to.Requests = append(to.Requests, r)
@@ -59,4 +63,18 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 		to.Requests = to.Requests[:profile.MaxRequests]
 		to.Gaps = append(to.Gaps, fmt.Sprintf("no complete profile: it has only the %d most frequent requests", profile.MaxRequests))
 	}
+}
+
+// hiddenNames says why requests of the load lack their names, on a link at whose requests the search aims.
+func hiddenNames(from, to history.Role, total, beforeLoad protocol.Traffic) (gaps []string) {
+	if from.Trusted || from.CanReplace(to) {
+		return nil
+	}
+	link := profile.Request{From: from.Name, To: to.Name}.Link()
+	for obstacle, count := range total.Obstacles {
+		if count > beforeLoad.Obstacles[obstacle] {
+			gaps = append(gaps, fmt.Sprintf("on %s, %v", link, obstacle))
+		}
+	}
+	return gaps
 }

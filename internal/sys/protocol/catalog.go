@@ -33,6 +33,7 @@ type Entry struct {
 type Catalog struct {
 	entries       map[string]*Entry
 	valuePrefixes map[string]bool
+	obstacles     map[Obstacle]int
 }
 
 // Add counts a request.
@@ -40,8 +41,15 @@ func (c *Catalog) Add(r Request) {
 	if c.entries == nil {
 		c.entries = map[string]*Entry{}
 		c.valuePrefixes = map[string]bool{}
+		c.obstacles = map[Obstacle]int{}
 	}
 	name := c.Name(r.Name)
+	if r.obstacle != 0 {
+		c.obstacles[r.obstacle]++
+	}
+	if name == otherNames {
+		c.obstacles[tooManyNames]++
+	}
 	isNew := c.entries[name] == nil
 	c.count(Entry{Name: name, Protocol: r.Protocol, Count: 1, IsHandshake: r.IsHandshake, IsRead: r.IsRead})
 	if isNew && mayEndWithValue(r) && len(c.valuePrefixes) < maxEntries {
@@ -56,6 +64,33 @@ func (c *Catalog) Entries() []Entry {
 		entries = append(entries, *c.entries[name])
 	}
 	return entries
+}
+
+// Traffic counts the requests of a link during some time.
+type Traffic struct {
+	Entries   []Entry // sorted by name
+	Obstacles map[Obstacle]int
+}
+
+// Since returns the traffic after an earlier total. With the zero value, it returns the total.
+func (c *Catalog) Since(total Traffic) Traffic {
+	earlier := map[string]int{}
+	for _, e := range total.Entries {
+		earlier[c.Name(e.Name)] += e.Count // names may have merged meanwhile
+	}
+	added := Traffic{Obstacles: map[Obstacle]int{}}
+	for _, e := range c.Entries() {
+		e.Count -= earlier[e.Name]
+		if e.Count > 0 {
+			added.Entries = append(added.Entries, e)
+		}
+	}
+	for obstacle, count := range c.obstacles {
+		if count > total.Obstacles[obstacle] {
+			added.Obstacles[obstacle] = count - total.Obstacles[obstacle]
+		}
+	}
+	return added
 }
 
 // Name returns the form of a name that may be stored. As a pattern, it matches the name.

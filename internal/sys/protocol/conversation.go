@@ -12,33 +12,16 @@ const (
 	Unknown    = "tcp"
 )
 
-// Request is the beginning of a request. It is reported no later than with the byte that lets the server act on it, so withholding
-// data[Offset:] prevents its effect.
-type Request struct {
-	ID          int    // counts from 1 on the connection
-	Name        string // without values
-	Protocol    string
-	Offset      int  // where it begins in the data, or 0 if it began in earlier data
-	IsHandshake bool // it sets the connection up
-	IsRead      bool // it evidently changes nothing; a guess that is only good for priorities
-}
-
-// Response says that data[Start:End] is a part of the response to a request. No part is empty, and none follows a complete one.
-//
-// Interim responses, pushes and notifications are not reported, and neither are the first bytes of a message if the data ends before
-// they show its kind. A response that ends with its connection is never complete. In an unknown protocol, the first data from the
-// server counts as the complete response.
-type Response struct {
-	ID         int
-	Start, End int
-	IsComplete bool
-}
-
 // A decoder follows one protocol. Each call takes at least one byte from the cursor, or hands the connection to another decoder.
 // It returns false if it does not understand the data.
 type decoder interface {
 	readClient(c *cursor) bool
 	readServer(c *cursor) bool
+}
+
+// An interactiveDecoder has responses that the server cannot finish on its own.
+type interactiveDecoder interface {
+	awaitsClient(r Request) bool
 }
 
 // Conversation observes both directions of one TCP connection from its first byte, and detects the protocol from the content.
@@ -50,9 +33,13 @@ type Conversation struct {
 // FromClient returns the requests that the client's next data reveals. Call it before the server gets the data.
 func (c *Conversation) FromClient(data []byte) []Request {
 	c.cursor.requests = nil
+	c.cursor.signals = nil
 	c.cursor.decode(data, decoder.readClient)
 	return c.cursor.requests
 }
+
+// Signals returns the signals in the data of the last call of FromClient.
+func (c *Conversation) Signals() []Signal { return c.cursor.signals }
 
 // FromServer returns the parts of responses in the server's next data. Call it before the client gets the data.
 func (c *Conversation) FromServer(data []byte) []Response {
@@ -60,6 +47,30 @@ func (c *Conversation) FromServer(data []byte) []Response {
 	c.cursor.decode(data, decoder.readServer)
 	return c.cursor.responses
 }
+
+// AwaitsClient reports whether the server may need more from the client to finish a request, such as the rows of a COPY.
+func (c *Conversation) AwaitsClient(r Request) bool {
+	d, ok := c.cursor.decoder.(interactiveDecoder)
+	return ok && d.awaitsClient(r)
+}
+
+// IsOpaque reports whether the connection has only exchanges from now on, which do not show where a response ends.
+func (c *Conversation) IsOpaque() bool {
+	switch c.cursor.decoder.(type) {
+	case *exchangeDecoder, *tlsDecoder:
+		return true
+	}
+	return false
+}
+
+// IsHTTP1 reports whether the connection has carried a request of HTTP/1, and no other protocol since.
+func (c *Conversation) IsHTTP1() bool {
+	_, ok := c.cursor.decoder.(*httpDecoder)
+	return ok && c.cursor.lastID > 0
+}
+
+// Session returns the key by which Request.Cancels refers to this connection, or nothing.
+func (c *Conversation) Session() string { return c.cursor.session }
 
 // detector chooses the only decoder that the first byte allows. That decoder then checks the first message.
 type detector struct{}

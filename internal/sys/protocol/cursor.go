@@ -1,9 +1,12 @@
 package protocol
 
-import "bytes"
+import (
+	"bytes"
+	"cmp"
+)
 
-// maxPending limits the requests that await their responses on one connection.
-const maxPending = 16384
+// MaxPending limits the requests that await their responses on one connection.
+const MaxPending = 16384
 
 // cursor gives a decoder the current data of one direction, and collects its reports.
 //
@@ -19,7 +22,11 @@ type cursor struct {
 	lastID    int
 	awaitedID int // lastID until its response is complete, and then 0
 	requests  []Request
+	signals   []Signal
 	responses []Response
+
+	session  string
+	obstacle Obstacle // of all further requests
 }
 
 func (c *cursor) decode(data []byte, read func(decoder, *cursor) bool) {
@@ -46,6 +53,14 @@ func (c *cursor) fallBack() {
 	}
 }
 
+// hasRoom reports whether a decoder with so many pending requests can go on.
+func (c *cursor) hasRoom(pending int) bool {
+	if pending >= MaxPending {
+		c.obstacle = tooManyPending
+	}
+	return pending < MaxPending
+}
+
 func (c *cursor) rest() []byte { return c.data[c.position:] }
 
 func (c *cursor) peek() byte { return c.data[c.position] }
@@ -68,23 +83,35 @@ func (c *cursor) request(protocol string, r Request) int {
 	r.Name = shorten(r.Name)
 	r.Protocol = protocol
 	r.Offset = c.start
+	r.obstacle = cmp.Or(c.obstacle, r.obstacle)
 	c.requests = append(c.requests, r)
 	c.skip()
 	return r.ID
 }
 
+// signal reports an event that ends with the taken bytes.
+func (c *cursor) signal(s Signal) {
+	s.End = c.position
+	c.signals = append(c.signals, s)
+}
+
+// unreported returns the number of bytes that the next report covers.
+func (c *cursor) unreported() int { return c.position - c.start }
+
 // respond reports the taken bytes as a part of a response. It skips them if the ID is 0.
-func (c *cursor) respond(id int, isComplete bool) {
-	part := Response{ID: id, Start: c.start, End: c.position, IsComplete: isComplete}
+func (c *cursor) respond(part Response) {
+	part.Start, part.End = c.start, c.position
 	c.skip()
-	if id == 0 {
+	if part.ID == 0 {
 		return
 	}
-	if isComplete && id == c.awaitedID {
+	if part.IsComplete && part.ID == c.awaitedID {
 		c.awaitedID = 0
 	}
-	if last := len(c.responses) - 1; last >= 0 && c.responses[last].ID == id && c.responses[last].End == part.Start {
+	if last := len(c.responses) - 1; last >= 0 && c.responses[last].ID == part.ID && c.responses[last].End == part.Start {
 		part.Start = c.responses[last].Start
+		part.Status = max(part.Status, c.responses[last].Status)
+		part.HeaderSize += c.responses[last].HeaderSize
 		c.responses = c.responses[:last]
 	}
 	c.responses = append(c.responses, part)

@@ -36,6 +36,6 @@ func (d *exchangeDecoder) reportSent(c *cursor) {
 func (d *exchangeDecoder) readServer(c *cursor) bool {
 	d.isSending = false
 	c.take(len(c.rest()))
-	c.respond(c.awaitedID, true)
+	c.respond(Response{ID: c.awaitedID, IsComplete: true})
 	return true
 }

@@ -24,11 +24,7 @@ type httpCall struct {
 func (d *httpDecoder) readClient(c *cursor) bool {
 	m := &d.request
 	if m.part != httpStartLine {
-		isValid := m.readRest(c)
-		if isValid {
-			c.skip()
-		}
-		return isValid
+		return d.readRequestRest(c)
 	}
 	if !m.line.read(c) {
 		return string(m.line.text) == "\r" || mayBeginRequest(m.line.text)
@@ -44,13 +40,35 @@ func (d *httpDecoder) readClient(c *cursor) bool {
 	method, rest, _ := strings.Cut(string(m.line.text), " ")
 	target, version, _ := strings.Cut(rest, " ")
 	hasVersion := version == "HTTP/1.1" || version == "HTTP/1.0" || len(m.line.text) == maxLine
-	if !hasVersion || !mayBeginRequest(m.line.text) || len(d.pending) >= maxPending {
+	if !hasVersion || !mayBeginRequest(m.line.text) || !c.hasRoom(len(d.pending)) {
 		return false
 	}
-	id := c.request(HTTP, httpRequest(method, target))
+	r := httpRequest(method, target)
+	r.Line = RequestLine{Method: method, Target: target}
+	id := c.request(HTTP, r)
 	d.pending = append(d.pending, httpCall{id: id, isHead: method == "HEAD", isConnect: method == "CONNECT"})
 	*m = httpMessage{line: m.line, part: httpHeaders}
 	return true
+}
+
+func (d *httpDecoder) readRequestRest(c *cursor) bool {
+	m := &d.request
+	wasInHeaders := m.part == httpHeaders
+	if !m.readRest(c) {
+		return false
+	}
+	c.skip()
+	switch {
+	case m.part == httpStartLine:
+		c.signal(Signal{Kind: Ended})
+	case m.hasExpect && wasInHeaders && m.part != httpHeaders:
+		c.signal(Signal{Kind: ExpectsContinue})
+	}
+	return true
+}
+
+func (d *httpDecoder) awaitsClient(Request) bool {
+	return len(d.pending) == 0 && d.request.part != httpStartLine
 }
 
 // mayBeginRequest rejects other protocols early, since their messages may have no end of line.
@@ -74,7 +92,20 @@ func httpRequest(method, target string) Request {
 		_, path, _ = strings.Cut(path, "/")
 		path = "/" + path
 	}
-	return Request{Name: method + " " + maskPath(path), IsRead: method == "GET" || method == "HEAD" || method == "OPTIONS"}
+	_, query, _ := strings.Cut(target, "?")
+	isRead := method == "GET" || method == "HEAD" || method == "OPTIONS"
+	return Request{Name: method + " " + maskPath(path), IsRead: isRead, sent: method + " " + path, query: query}
+}
+
+func httpStatus(code string) Status {
+	switch code {
+	case "307", "308", "401", "407", "421", "425": // clients repeat the request elsewhere, or with credentials
+		return Refused
+	}
+	if code >= "400" {
+		return Failed
+	}
+	return OK
 }
 
 func (d *httpDecoder) readServer(c *cursor) bool {
@@ -89,12 +120,20 @@ func (d *httpDecoder) readServer(c *cursor) bool {
 	if m.part == httpStartLine {
 		return !m.line.read(c) || d.beginResponse(c)
 	}
+	wasInHeaders := m.part == httpHeaders
 	if !m.readRest(c) {
 		return false
 	}
-	isComplete := m.part == httpStartLine
-	c.respond(d.answered.id, isComplete)
-	if isComplete && d.isTunnel {
+	part := Response{ID: d.answered.id, IsComplete: m.part == httpStartLine}
+	if wasInHeaders {
+		part.HeaderSize = c.unreported()
+	}
+	part.EndsAtClose = m.part == httpBody && !m.hasLength && !m.isChunked
+	if m.part == httpBody && !part.EndsAtClose {
+		part.Remaining = m.remaining
+	}
+	c.respond(part)
+	if part.IsComplete && d.isTunnel {
 		c.decoder = &tlsDecoder{} // it passes on what is not TLS
 	}
 	return true
@@ -116,7 +155,7 @@ func (d *httpDecoder) beginResponse(c *cursor) bool {
 	d.isTunnel = status == "101" || d.answered.isConnect && status[0] == '2'
 	lacksBody := isInterim || d.isTunnel || d.answered.isHead || status == "204" || status == "304"
 	*m = httpMessage{line: m.line, part: httpHeaders, remaining: untilClose, lacksBody: lacksBody}
-	c.respond(d.answered.id, false)
+	c.respond(Response{ID: d.answered.id, Status: httpStatus(status), HeaderSize: c.unreported()})
 	return true
 }
 
@@ -139,6 +178,8 @@ type httpMessage struct {
 	part      httpPart
 	remaining int // bytes of the body or the chunk
 	isChunked bool
+	hasLength bool
+	hasExpect bool
 	lacksBody bool // whatever the headers say
 }
 
@@ -195,7 +236,10 @@ func (m *httpMessage) noteHeader(line []byte) bool {
 	case bytes.EqualFold(name, []byte("Content-Length")):
 		length, err := strconv.ParseUint(string(value), 10, 62)
 		m.remaining = int(length)
+		m.hasLength = true
 		return err == nil
+	case bytes.EqualFold(name, []byte("Expect")):
+		m.hasExpect = true
 	case bytes.EqualFold(name, []byte("Transfer-Encoding")):
 		m.isChunked = bytes.HasSuffix(bytes.ToLower(value), []byte("chunked"))
 	}

@@ -2,6 +2,8 @@ package protocol
 
 import (
 	"encoding/binary"
+	"errors"
+	"strconv"
 	"strings"
 
 	"golang.org/x/net/http2/hpack"
@@ -13,6 +15,7 @@ const (
 
 	http2HeaderSize   = 9
 	http2InitialTable = 4096
+	maxHTTP2Prefix    = 96       // bytes that are read of a frame without headers
 	maxHTTP2Headers   = 64 << 10 // bytes of a frame with headers, of one field, and of the table of HPACK
 )
 
@@ -23,6 +26,7 @@ const (
 	http2Reset        = 3
 	http2Settings     = 4
 	http2PushPromise  = 5
+	http2WindowUpdate = 8
 	http2Continuation = 9
 )
 
@@ -40,11 +44,16 @@ type http2Decoder struct {
 	client     http2Side
 	server     http2Side
 	lastStream uint32
-	ids        map[uint32]int // of the requests, by stream
+	streams    map[uint32]*http2Stream
+
+	window       int // bytes that the server may still send on the connection
+	streamWindow int // those with which a stream begins
 }
 
 func newHTTP2Decoder(prefaceTaken int) *http2Decoder {
-	return &http2Decoder{preface: http2Preface[prefaceTaken:], ids: map[uint32]int{}}
+	return &http2Decoder{
+		preface: http2Preface[prefaceTaken:], streams: map[uint32]*http2Stream{}, window: http2InitialWindow, streamWindow: http2InitialWindow,
+	}
 }
 
 func (d *http2Decoder) readClient(c *cursor) bool {
@@ -57,7 +66,7 @@ func (d *http2Decoder) readClient(c *cursor) bool {
 		return isValid
 	}
 	s := &d.client
-	if !s.read(c) || len(d.ids) >= maxPending {
+	if !s.read(c) || !c.hasRoom(len(d.streams)) {
 		return false
 	}
 	if !s.frame.isComplete || s.isInHeaders {
@@ -65,14 +74,21 @@ func (d *http2Decoder) readClient(c *cursor) bool {
 	}
 	switch {
 	case s.kind == http2Reset:
-		delete(d.ids, s.stream)
+		delete(d.streams, s.stream)
+		c.signal(Signal{Kind: Canceled, Stream: s.stream})
 	case s.kind == http2Headers && s.stream > d.lastStream:
 		if !isMethod(s.fields.method) {
 			return false
 		}
 		d.lastStream = s.stream
-		d.ids[s.stream] = c.request(s.fields.request())
+		protocol, r := s.fields.request()
+		r.Stream = s.stream
+		d.streams[s.stream] = &http2Stream{id: c.request(protocol, r), isGRPC: s.fields.isGRPC}
 	}
+	if stream := d.streams[s.stream]; stream != nil && s.endsStream {
+		stream.isSent = true
+	}
+	d.noteWindows(s)
 	c.skip()
 	return true
 }
@@ -85,16 +101,31 @@ func (d *http2Decoder) readServer(c *cursor) bool {
 	if len(s.frame.header) < http2HeaderSize || s.isInHeaders {
 		return true
 	}
+	if s.kind == http2Data && s.frame.isComplete {
+		d.window -= s.frame.taken
+	}
+	stream := d.streams[s.stream]
 	isResponse := s.kind == http2Data || s.kind == http2Reset || s.kind == http2Headers && !s.fields.isInterim
-	if !isResponse {
+	if !isResponse || stream == nil {
 		c.skip()
 		return true
 	}
-	isComplete := s.frame.isComplete && (s.endsStream || s.kind == http2Reset)
-	c.respond(d.ids[s.stream], isComplete)
-	if isComplete {
-		delete(d.ids, s.stream)
+	part := Response{ID: stream.id, IsComplete: s.frame.isComplete && (s.endsStream || s.kind == http2Reset)}
+	if s.frame.isComplete {
+		part.Status = stream.noteFrame(s)
 	}
+	if s.kind == http2Headers && stream.received == 0 {
+		part.HeaderSize = c.unreported()
+	}
+	switch {
+	case part.IsComplete:
+		delete(d.streams, s.stream)
+	case s.frame.isComplete:
+		part.Remaining = max(0, stream.announced-stream.received)
+	default:
+		part.Remaining = max(0, stream.announced-stream.received-s.frame.taken)
+	}
+	c.respond(part)
 	return true
 }
 
@@ -108,6 +139,8 @@ type http2Side struct {
 	endsStream  bool
 	isInHeaders bool // fields is not yet complete
 	fields      http2Fields
+
+	hasLongField bool
 }
 
 // read takes a piece of a frame, and reports whether it is valid.
@@ -134,13 +167,14 @@ func (s *http2Side) read(c *cursor) bool {
 		s.fields = http2Fields{}
 	}
 	if !s.isInHeaders {
-		f.readBody(c, length, 0)
+		f.readBody(c, length, maxHTTP2Prefix)
 		return true
 	}
-	if length > maxHTTP2Headers {
-		return false
+	isValid := length <= maxHTTP2Headers && (!f.readBody(c, length, length) || s.decodeFields(kind, flags, f.body))
+	if length > maxHTTP2Headers || s.hasLongField {
+		c.obstacle = longHeaders
 	}
-	return !f.readBody(c, length, length) || s.decodeFields(kind, flags, f.body)
+	return isValid
 }
 
 func (s *http2Side) decodeFields(kind, flags byte, body []byte) bool {
@@ -159,15 +193,18 @@ func (s *http2Side) decodeFields(kind, flags byte, body []byte) bool {
 		return false
 	}
 	_, err := s.table.Write(body[start:end])
+	s.hasLongField = errors.Is(err, hpack.ErrStringLength)
 	s.isInHeaders = flags&http2EndHeaders == 0
 	return err == nil && (s.isInHeaders || s.table.Close() == nil)
 }
 
 type http2Fields struct {
-	method    string
-	path      string
-	isGRPC    bool
-	isInterim bool
+	method        string
+	path          string
+	isGRPC        bool
+	isInterim     bool
+	status        Status
+	contentLength int
 }
 
 func (h *http2Fields) note(field hpack.HeaderField) {
@@ -178,6 +215,14 @@ func (h *http2Fields) note(field hpack.HeaderField) {
 		h.path = field.Value
 	case ":status":
 		h.isInterim = strings.HasPrefix(field.Value, "1")
+		h.status = httpStatus(field.Value)
+	case "grpc-status":
+		if field.Value != "0" {
+			h.status = Failed
+		}
+	case "content-length":
+		length, _ := strconv.ParseUint(field.Value, 10, 62) // an invalid one announces nothing
+		h.contentLength = int(length)
 	case "content-type":
 		h.isGRPC = strings.HasPrefix(field.Value, "application/grpc")
 	}

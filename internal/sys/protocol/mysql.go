@@ -1,6 +1,9 @@
 package protocol
 
-import "bytes"
+import (
+	"bytes"
+	"strconv"
+)
 
 // The capabilities that change the framing. The upper half belongs to MariaDB.
 const (
@@ -56,7 +59,7 @@ func (d *mysqlDecoder) has(capability uint64) bool { return d.capabilities&capab
 
 func (d *mysqlDecoder) readClient(c *cursor) bool {
 	p := &d.client
-	if !d.has(mysqlProtocol41) || len(d.pending) >= maxPending {
+	if !d.has(mysqlProtocol41) || !c.hasRoom(len(d.pending)) {
 		return false
 	}
 	if !p.read(c, maxQuery) {
@@ -84,6 +87,7 @@ func (d *mysqlDecoder) handleStartup(c *cursor, fields mysqlFields) bool {
 	case !d.has(mysqlProtocol41):
 		return false
 	case d.has(mysqlSSL): // the ClientHello follows at once, so this begins the first exchange
+		c.obstacle = encrypted
 		next := &tlsDecoder{}
 		next.reportSent(c)
 		c.decoder = next
@@ -99,11 +103,11 @@ func (d *mysqlDecoder) handleCommand(c *cursor, fields mysqlFields) bool {
 	case mysqlQuery:
 		query := statement{name: "query", effect: mayWrite}
 		if !d.has(mysqlQueryAttributes) || fields.skipAttributes() {
-			query = s.runQuery(string(fields))
+			query = s.runQuery(string(fields)).ofLength(d.client.length)
 		}
 		d.send(c, query, mysqlAwaitsResult)
 	case mysqlPrepare:
-		prepared := s.parse(string(fields))
+		prepared := s.parse(string(fields)).ofLength(d.client.length)
 		s.prepared.put(mariaDBLastStatement, prepared)
 		d.send(c, prepared.preparation(), mysqlAwaitsHandle)
 		d.pending[len(d.pending)-1].prepared = s.prepared.get(mariaDBLastStatement)
@@ -148,7 +152,7 @@ func (d *mysqlDecoder) readServer(c *cursor) bool {
 	switch {
 	case !isWhole && len(p.payload) < len(progressReport):
 	case c.lastID == 0:
-		return !isWhole || d.handleGreeting(p.payload)
+		return !isWhole || d.handleGreeting(c, p.payload)
 	case len(d.pending) == 0, bytes.HasPrefix(p.payload, []byte(progressReport)):
 		c.skip()
 	case d.pending[0].state == mysqlAwaitsResult && bytes.HasPrefix(p.payload, []byte{mysqlFileRequest}):
@@ -159,7 +163,7 @@ func (d *mysqlDecoder) readServer(c *cursor) bool {
 		if isWhole {
 			call.state = d.advance(c, call)
 		}
-		c.respond(call.id, call.state == mysqlComplete)
+		c.respond(Response{ID: call.id, IsComplete: call.state == mysqlComplete, Status: mysqlStatus(p.payload)})
 		if call.state == mysqlComplete {
 			d.pending = d.pending[1:]
 		}
@@ -167,14 +171,17 @@ func (d *mysqlDecoder) readServer(c *cursor) bool {
 	return true
 }
 
-func (d *mysqlDecoder) handleGreeting(payload []byte) bool {
+func (d *mysqlDecoder) awaitsClient(Request) bool { return d.isSendingFile }
+
+func (d *mysqlDecoder) handleGreeting(c *cursor, payload []byte) bool {
 	const protocolVersion = 10
 	version, rest, _ := bytes.Cut(payload, []byte{0})
 	if d.server.sequence != 0 || len(version) < 2 || version[0] != protocolVersion || !isDigit(version[1]) {
 		return false
 	}
 	fields := mysqlFields(rest)
-	fields.take(13) // the connection's ID, a part of the challenge, and a filler
+	c.session = strconv.FormatUint(fields.fixed(4), 10)
+	fields.take(9) // a part of the challenge, and a filler
 	d.capabilities = fields.fixed(2)
 	fields.take(3) // the character set and the status
 	d.capabilities |= fields.fixed(2) << 16

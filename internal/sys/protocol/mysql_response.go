@@ -62,6 +62,7 @@ func (d *mysqlDecoder) advance(c *cursor, call *mysqlCall) mysqlState {
 		if first == mysqlOK {
 			d.readStatus()
 			if d.has(mysqlCompress | mysqlZstd) {
+				c.obstacle = compressed
 				c.decoder = &exchangeDecoder{count: handshakeExchanges}
 			}
 		}
@@ -86,6 +87,21 @@ func (d *mysqlDecoder) advance(c *cursor, call *mysqlCall) mysqlState {
 		return mysqlAwaitsRows
 	}
 	return mysqlComplete
+}
+
+func mysqlStatus(packet mysqlFields) Status {
+	const (
+		unknownHandle    = 1243
+		needsPreparation = 1615
+	)
+	if packet.fixed(1) != mysqlError {
+		return OK
+	}
+	code := packet.fixed(2)
+	if code == unknownHandle || code == needsPreparation {
+		return Refused
+	}
+	return Failed
 }
 
 // countDefinitions returns how many packets follow the handle of a prepared statement.

@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"bytes"
 	"encoding/binary"
 	"strings"
 )
@@ -20,7 +19,8 @@ const (
 //
 // In the extended protocol, each Execute makes one request with the messages before it, and with a Sync right after it. So "Parse Bind
 // Execute Bind Execute Sync" has two requests. The server confirms each message, so the first response ends with the third
-// confirmation. The second ends with ReadyForQuery, which follows the implicit commit.
+// confirmation. The second ends with ReadyForQuery, which follows the implicit commit. The first takes effect only then too, so
+// its response refers to a Batch.
 type postgresDecoder struct {
 	client frameReader
 	server frameReader
@@ -28,7 +28,10 @@ type postgresDecoder struct {
 	hasStarted    bool
 	isNegotiating bool // the server owes one byte, which accepts or refuses encryption
 	isDiscarding  bool // after an error, the server ignores all messages up to a Sync
+	isCopying     bool // the server waits for rows
+	isFlushed     bool // the client's last message asks for the responses so far, and lets the batch go on
 
+	batch   *Batch // that the next ReadyForQuery ends; nil until a response needs it
 	session sqlSession
 	portals statementTable
 	pending []*postgresCall
@@ -41,6 +44,8 @@ type postgresCall struct {
 	confirmations int
 	isExtended    bool
 	awaitsReady   bool
+	effect        effect
+	awaitsPrompt  bool // of a COPY; the client needs all messages up to it to send its rows
 }
 
 func (d *postgresDecoder) readClient(c *cursor) bool {
@@ -52,7 +57,7 @@ func (d *postgresDecoder) readClient(c *cursor) bool {
 		return true
 	}
 	kind, length := postgresHeader(f.header)
-	if length < 0 || strings.IndexByte("QPBDECHSFXpdcf", kind) < 0 || len(d.pending) >= maxPending {
+	if length < 0 || strings.IndexByte("QPBDECHSFXpdcf", kind) < 0 || !c.hasRoom(len(d.pending)) {
 		return false
 	}
 	limit := postgresMaxPrefix
@@ -87,7 +92,7 @@ func (d *postgresDecoder) readStartup(c *cursor) bool {
 		d.isNegotiating = true
 		c.request(PostgreSQL, Request{Name: "encryption request", IsHandshake: true})
 	case strings.HasPrefix(body, postgresCancelRequest):
-		c.request(PostgreSQL, Request{Name: "cancel request"})
+		c.request(PostgreSQL, Request{Name: "cancel request", Cancels: body[len(postgresCancelRequest):]})
 	case strings.HasPrefix(body, postgresVersion3) && strings.Contains(body, "user\x00"):
 		d.hasStarted = true
 		d.send(c, statement{name: "startup", effect: setsUp})
@@ -100,16 +105,17 @@ func (d *postgresDecoder) readStartup(c *cursor) bool {
 func (d *postgresDecoder) handleClient(c *cursor, kind byte, body string) {
 	first, rest, _ := strings.Cut(body, "\x00")
 	second, _, _ := strings.Cut(rest, "\x00")
+	d.isFlushed = kind == 'H'
 	switch kind {
 	case 'Q': // Query
-		d.send(c, d.session.runQuery(first))
+		d.send(c, d.session.runQuery(first).ofLength(d.client.taken))
 	case 'p': // a password, or a step of SASL
 		d.send(c, statement{name: "authentication", effect: setsUp})
 	case 'F': // FunctionCall
 		d.send(c, d.session.run(statement{name: "function call", effect: mayWrite}))
 	case 'P': // Parse
 		d.extend()
-		parsed := d.session.parse(second)
+		parsed := d.session.parse(second).ofLength(d.client.taken)
 		d.session.prepared.put(first, parsed)
 		if d.parsed.effect == noStatement {
 			d.parsed = parsed
@@ -126,7 +132,10 @@ func (d *postgresDecoder) handleClient(c *cursor, kind byte, body string) {
 		}
 	case 'E': // Execute
 		d.extend()
-		d.open.id = c.request(PostgreSQL, d.session.run(d.portals.get(first)).request())
+		executed := d.session.run(d.portals.get(first))
+		d.open.id = c.request(PostgreSQL, executed.request())
+		d.open.effect = executed.effect
+		d.open.awaitsPrompt = executed.takesRows
 		d.open = nil
 	case 'H': // Flush
 		d.flush(c)
@@ -137,6 +146,7 @@ func (d *postgresDecoder) handleClient(c *cursor, kind byte, body string) {
 		}
 		d.lastCall().awaitsReady = true
 	case 'c', 'f': // CopyDone, CopyFail: the server has ignored the Sync after the Execute, so another follows
+		d.isCopying = false
 		if last := d.lastCall(); last != nil && last.isExtended {
 			last.awaitsReady = false
 		}
@@ -156,7 +166,7 @@ func (d *postgresDecoder) lastCall() *postgresCall {
 // send reports a request that consists of one message.
 func (d *postgresDecoder) send(c *cursor, s statement) {
 	d.open = nil
-	d.pending = append(d.pending, &postgresCall{id: c.request(PostgreSQL, s.request()), awaitsReady: true})
+	d.pending = append(d.pending, &postgresCall{id: c.request(PostgreSQL, s.request()), awaitsReady: true, effect: s.effect})
 }
 
 // extend adds a message of the extended protocol to the open call.
@@ -175,78 +185,4 @@ func (d *postgresDecoder) flush(c *cursor) {
 		d.open.id = c.request(PostgreSQL, d.parsed.preparation().request())
 	}
 	d.open = nil
-}
-
-func (d *postgresDecoder) readServer(c *cursor) bool {
-	if !d.hasStarted {
-		return d.isNegotiating && d.readNegotiation(c)
-	}
-	f := &d.server
-	if !f.readHeader(c, 5) {
-		return true
-	}
-	kind, length := postgresHeader(f.header)
-	// The list lacks CopyBothResponse, since replication has no requests.
-	if length < 0 || strings.IndexByte("DCZT123ntsIENASKRGHdcVv", kind) < 0 {
-		return false
-	}
-	isWhole := f.readBody(c, length, postgresMaxPrefix)
-	if isWhole && kind == 'S' { // ParameterStatus
-		if value, isFound := bytes.CutPrefix(f.body, []byte("standard_conforming_strings\x00")); isFound {
-			d.session.dialect.hasBackslashEscapes = string(value) == "off\x00"
-		}
-	}
-	call := d.answeredCall()
-	if call == nil || kind == 'A' || kind == 'N' || kind == 'G' { // a notification, a notice, or the prompt for the rows of a COPY
-		c.skip()
-		return true
-	}
-	isComplete := isWhole && d.handleServer(call, kind, f.body) && call != d.open
-	c.respond(call.id, isComplete)
-	if isComplete {
-		d.pending = d.pending[1:]
-	}
-	return true
-}
-
-func (d *postgresDecoder) readNegotiation(c *cursor) bool {
-	d.isNegotiating = false
-	switch c.take(1)[0] {
-	case 'N':
-	case 'S', 'G':
-		c.decoder = &tlsDecoder{}
-	default:
-		return false
-	}
-	c.respond(c.lastID, true)
-	return true
-}
-
-// answeredCall drops the calls that get no more messages, and returns the next one, or nil.
-func (d *postgresDecoder) answeredCall() *postgresCall {
-	for ; len(d.pending) > 0; d.pending = d.pending[1:] {
-		call := d.pending[0]
-		if call.awaitsReady || call == d.open || call.confirmations > 0 && !d.isDiscarding {
-			return call
-		}
-	}
-	return nil
-}
-
-// handleServer reports whether the message ends the response.
-func (d *postgresDecoder) handleServer(call *postgresCall, kind byte, body []byte) bool {
-	switch kind {
-	case 'Z': // ReadyForQuery
-		d.isDiscarding = false
-		return true
-	case 'R': // the client must respond to all but AuthenticationOk and AuthenticationSASLFinal
-		return !bytes.HasPrefix(body, []byte{0, 0, 0, 0}) && !bytes.HasPrefix(body, []byte{0, 0, 0, 12})
-	case 'E': // ErrorResponse
-		d.isDiscarding = true
-		return !call.awaitsReady || bytes.Contains(body, []byte("\x00VFATAL\x00"))
-	case '1', '2', '3', 'T', 'n', 'C', 'I', 's': // the last messages for Parse, Bind, Close, Describe and Execute
-		call.confirmations--
-		return !call.awaitsReady && call.confirmations == 0
-	}
-	return false
 }

@@ -51,7 +51,7 @@ func postgresScripts() scripts {
 		),
 		"copy": afterStartup(
 			request("COPY t FROM", query("copy t from stdin")), pushed(messages("G")), sent(messages("ddc")), reply(2, messages("CZ")),
-			request("COPY t FROM", parse("", "copy t from stdin")+messages("BES")), part(3, messages("12")), pushed(messages("G")),
+			request("COPY t FROM", parse("", "copy t from stdin")+messages("BES")), pushed(messages("12G")),
 			sent(messages("dcS")), reply(3, messages("CZ")),
 			request("COPY t TO", query("copy t to stdout")), reply(4, messages("HddcCZ")),
 		),

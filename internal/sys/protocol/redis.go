@@ -24,7 +24,7 @@ type redisCall struct {
 
 func (d *redisDecoder) readClient(c *cursor) bool {
 	v := &d.command
-	if !v.read(c) || len(d.pending) >= maxPending {
+	if !v.read(c) || !c.hasRoom(len(d.pending)) {
 		return false
 	}
 	if v.missing > 0 {
@@ -82,7 +82,7 @@ func (d *redisDecoder) readServer(c *cursor) bool {
 		call.confirmations--
 	}
 	isComplete := isWhole && (!isPush || call.confirmations <= 0)
-	c.respond(call.id, isComplete)
+	c.respond(Response{ID: call.id, IsComplete: isComplete, Status: redisStatus(call.verb, v)})
 	if isComplete {
 		d.pending = d.pending[1:]
 		if call.verb == "RESET" {
@@ -90,6 +90,23 @@ func (d *redisDecoder) readServer(c *cursor) bool {
 		}
 	}
 	return true
+}
+
+func redisStatus(verb string, reply *redisValue) Status {
+	isNull := reply.kind == '_' || reply.kind == '*' && string(reply.line.text) == "*-1" && !reply.isNested
+	switch {
+	case verb == "EXEC" && isNull: // a watched key has changed
+		return Refused
+	case !reply.hasError:
+		return OK
+	case reply.isNested: // the other commands of the transaction have run
+		return Failed
+	}
+	switch code, _, _ := strings.Cut(string(reply.element(0)), " "); code {
+	case "NOSCRIPT", "MOVED", "ASK", "TRYAGAIN", "LOADING", "BUSY", "CLUSTERDOWN", "MASTERDOWN", "NOAUTH":
+		return Refused
+	}
+	return Failed
 }
 
 func (d *redisDecoder) noteSubscriptions() {

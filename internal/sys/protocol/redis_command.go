@@ -22,7 +22,8 @@ func redisKeyword(element []byte) string {
 // parseCommand names a command. An argument reaches the name only where it is known to be a key, a channel or a part of the program.
 func parseCommand(verb string, v *redisValue) statement {
 	withKey := func(i int, e effect) statement {
-		return statement{name: verb + " " + maskKey(string(v.element(i))), effect: e}
+		key := string(v.element(i))
+		return statement{name: verb + " " + maskKey(key), sent: verb + " " + key, effect: e}
 	}
 	switch verb {
 	case "AUTH", "HELLO", "SELECT", "READONLY", "READWRITE", "COMMAND", "REPLCONF", "SYNC", "PSYNC", "MONITOR":
@@ -39,9 +40,9 @@ func parseCommand(verb string, v *redisValue) statement {
 	case "CLIENT", "CONFIG", "CLUSTER", "SENTINEL", "SCRIPT", "FUNCTION", "ACL", "XGROUP", "XINFO", "OBJECT", "MEMORY", "PUBSUB":
 		return parseSubcommand(verb, v)
 	case "EVAL", "EVALSHA":
-		return statement{name: "EVALSHA " + scriptHash(v), effect: writes}
+		return statement{name: "EVALSHA " + scriptHash(v), sent: sentScript(verb, v), effect: writes}
 	case "EVAL_RO", "EVALSHA_RO":
-		return statement{name: "EVALSHA_RO " + scriptHash(v), effect: reads}
+		return statement{name: "EVALSHA_RO " + scriptHash(v), sent: sentScript(verb, v), effect: reads}
 	case "FCALL":
 		return withKey(1, writes)
 	case "LMPOP", "ZMPOP", "BITOP":
@@ -92,6 +93,14 @@ func streamIndex(v *redisValue, firstOption int) int {
 		i++
 	}
 	return i + 1
+}
+
+// sentScript returns the command with its whole hash, or alone if it contains the script.
+func sentScript(verb string, v *redisValue) string {
+	if v.script != nil {
+		return verb
+	}
+	return verb + " " + string(v.element(1))
 }
 
 // scriptHash abbreviates the SHA-1 by which Redis knows a script.

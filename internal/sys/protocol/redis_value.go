@@ -20,6 +20,9 @@ type redisValue struct {
 	missing int  // values; 0 once the outermost one is complete
 	bulk    int  // bytes that the current string lacks, with its end of line
 
+	isNested bool // it contains other values
+	hasError bool
+
 	count    int // of the complete strings and numbers
 	elements [maxRedisElements][]byte
 
@@ -45,6 +48,8 @@ func (v *redisValue) read(c *cursor) bool {
 		v.kind = c.peek()
 		v.missing = 1
 		v.count = 0
+		v.isNested = false
+		v.hasError = false
 		v.script = nil
 	}
 	if v.bulk > 0 {
@@ -63,6 +68,7 @@ func (v *redisValue) beginElement(kind byte, text []byte) bool {
 	if v.count < maxRedisElements {
 		v.elements[v.count] = v.elements[v.count][:0]
 	}
+	v.hasError = v.hasError || kind == '-' || kind == '!'
 	if bytes.IndexByte([]byte("+-:_,#("), kind) >= 0 || string(text) == "-1" {
 		v.keep(text)
 		v.endElement()
@@ -76,8 +82,10 @@ func (v *redisValue) beginElement(kind byte, text []byte) bool {
 			v.script = sha1.New()
 		}
 	case '*', '~', '>':
+		v.isNested = true
 		v.missing += int(size) - 1
 	case '%':
+		v.isNested = true
 		v.missing += 2*int(size) - 1
 	case '|': // attributes precede their value
 		v.missing += 2 * int(size)

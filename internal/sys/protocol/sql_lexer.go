@@ -40,6 +40,8 @@ type sqlLexer struct {
 	sqlDialect
 	token sqlToken // the one that next returns
 	rest  string
+
+	keepsValues bool // in the names of tables and channels
 }
 
 // nextStatement moves to the first token of the next statement, and reports whether there is one.
@@ -89,7 +91,14 @@ func (l *sqlLexer) objectName() string {
 	return l.nameOf(token)
 }
 
-func (l *sqlLexer) nameOf(token sqlToken) string { return maskIdentifier(l.fold(token)) }
+func (l *sqlLexer) nameOf(token sqlToken) string { return l.masked(token, maskIdentifier) }
+
+func (l *sqlLexer) masked(token sqlToken, mask func(string) string) string {
+	if l.keepsValues {
+		return l.fold(token)
+	}
+	return mask(l.fold(token))
+}
 
 // fold returns an identifier in the case that the server gives it.
 func (l *sqlLexer) fold(token sqlToken) string {

@@ -1,10 +1,14 @@
 package protocol
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 const (
 	maxQuery      = 32 << 10 // bytes that are read of a query
 	maxStatements = 4096     // prepared statements, or portals, of a connection
+	maxSent       = 512      // bytes that are kept of a name before masking
 	maxHandle     = 63       // PostgreSQL also ignores the rest of a statement's name
 )
 
@@ -24,16 +28,33 @@ const (
 // statement is a statement of SQL or a command of Redis.
 type statement struct {
 	name       string
+	sent       string // see Request
+	cancels    string
+	obstacle   Obstacle
 	effect     effect
+	takesRows  bool // from the client, as COPY FROM does
 	isBoundary bool // it begins or aborts a transaction
 }
 
 func (s statement) request() Request {
-	return Request{Name: s.name, IsHandshake: s.effect == setsUp, IsRead: s.effect == controls || s.effect == reads}
+	return Request{
+		Name: s.name, IsHandshake: s.effect == setsUp, IsRead: s.effect == controls || s.effect == reads,
+		Cancels: s.cancels, sent: s.sent, obstacle: s.obstacle,
+	}
+}
+
+func (s statement) unmasked() string { return cmp.Or(s.sent, s.name) }
+
+// ofLength notes whether the message of a statement was too long to be read.
+func (s statement) ofLength(length int) statement {
+	if length > maxQuery {
+		s.obstacle = longQuery
+	}
+	return s
 }
 
 func (s statement) preparation() statement {
-	return statement{name: "PREPARE " + s.name, effect: setsUp}
+	return statement{name: "PREPARE " + s.name, sent: "PREPARE " + s.unmasked(), effect: setsUp}
 }
 
 // transaction names a commit after the last statement that wrote. It ignores responses, so that no name depends on their timing.
@@ -46,6 +67,7 @@ func (t *transaction) run(s statement) statement {
 	case s.effect == commits && t.lastWrite.effect == noStatement:
 		s.effect = controls
 	case s.effect == commits:
+		s.sent = s.name + " after " + t.lastWrite.unmasked()
 		s.name += " after " + t.lastWrite.name
 		t.lastWrite = statement{}
 	case s.isBoundary:
@@ -57,26 +79,33 @@ func (t *transaction) run(s statement) statement {
 }
 
 // statementTable holds statements by the handles that a client uses for them.
-type statementTable map[string]statement
+type statementTable struct {
+	byHandle map[string]statement
+	obstacle Obstacle // of an unknown handle
+}
 
 func handleKey(handle string) string { return handle[:min(len(handle), maxHandle)] }
 
 func (t *statementTable) put(handle string, s statement) {
-	if *t == nil || len(*t) >= maxStatements {
-		*t = statementTable{}
+	if t.byHandle == nil {
+		t.byHandle = map[string]statement{}
+	}
+	if len(t.byHandle) >= maxStatements {
+		clear(t.byHandle)
+		t.obstacle = unknownStatement
 	}
 	s.name = shorten(s.name)
-	(*t)[strings.Clone(handleKey(handle))] = s
+	t.byHandle[strings.Clone(handleKey(handle))] = s
 }
 
 func (t *statementTable) get(handle string) statement {
-	if s, isKnown := (*t)[handleKey(handle)]; isKnown {
+	if s, isKnown := t.byHandle[handleKey(handle)]; isKnown {
 		return s
 	}
-	return statement{name: "EXECUTE", effect: mayWrite}
+	return statement{name: "EXECUTE", effect: mayWrite, obstacle: t.obstacle}
 }
 
-func (t *statementTable) remove(handle string) { delete(*t, handleKey(handle)) }
+func (t *statementTable) remove(handle string) { delete(t.byHandle, handleKey(handle)) }
 
 // sqlSession holds the state of a connection on which the names of its statements depend.
 type sqlSession struct {
@@ -112,7 +141,7 @@ func (s *sqlSession) runQuery(query string) statement {
 
 func (s *sqlSession) parseNext(l *sqlLexer) statement {
 	if !l.token.is("PREPARE", "EXECUTE", "DEALLOCATE") {
-		return parseStatement(l)
+		return parseWithValues(l)
 	}
 	verb := l.next()
 	l.skipAny("PREPARE")
@@ -129,7 +158,19 @@ func (s *sqlSession) parseNext(l *sqlLexer) statement {
 		return statement{name: "PREPARE", effect: setsUp}
 	}
 	l.skipThrough("AS")
-	prepared := parseStatement(l)
+	prepared := parseWithValues(l)
 	s.prepared.put(l.fold(handle), prepared)
 	return prepared.preparation()
+}
+
+// parseWithValues reads a statement again if its name has a mask, to get the name as it was sent.
+func parseWithValues(l *sqlLexer) statement {
+	start := *l
+	s := parseStatement(l)
+	if strings.Contains(s.name, "*") {
+		start.keepsValues = true
+		sent := parseStatement(&start).name
+		s.sent = strings.Clone(sent[:min(len(sent), maxSent)])
+	}
+	return s
 }

@@ -32,9 +32,9 @@ func parseStatement(l *sqlLexer) statement {
 		}
 		return statement{name: verb + keywordSuffix(l.skipThrough("NAMES", "AUTOCOMMIT")), effect: setsUp}
 	case "LISTEN":
-		return statement{name: "LISTEN " + maskKey(l.fold(l.next())), effect: setsUp}
+		return statement{name: "LISTEN " + l.masked(l.next(), maskKey), effect: setsUp}
 	case "NOTIFY":
-		return statement{name: "NOTIFY " + maskKey(l.fold(l.next())), effect: mayWrite}
+		return statement{name: "NOTIFY " + l.masked(l.next(), maskKey), effect: mayWrite}
 	case "DECLARE":
 		l.skipThrough("FOR")
 		query := parseSelect(l)
@@ -52,9 +52,14 @@ func parseStatement(l *sqlLexer) statement {
 		return statement{name: "LOCK " + l.objectName(), effect: mayWrite}
 	case "CREATE", "ALTER", "DROP", "REFRESH":
 		return statement{name: verb + parseDefinition(l), effect: writes}
+	case "KILL":
+		if l.token.is("QUERY") {
+			return statement{name: verb, effect: mayWrite, cancels: strings.Clone(strings.Trim(l.rest, " ;"))}
+		}
+		return statement{name: verb, effect: mayWrite}
 	case "XA":
 		return statement{name: verb + keywordSuffix(l.skipThrough("START", "END", "PREPARE", "COMMIT", "ROLLBACK")), effect: mayWrite}
-	case "DO", "GRANT", "REVOKE", "VACUUM", "ANALYZE", "CHECKPOINT", "REINDEX", "COMMENT", "RENAME", "FLUSH", "KILL", "OPTIMIZE",
+	case "DO", "GRANT", "REVOKE", "VACUUM", "ANALYZE", "CHECKPOINT", "REINDEX", "COMMENT", "RENAME", "FLUSH", "OPTIMIZE",
 		"IDENTIFY_SYSTEM", "START_REPLICATION", "BASE_BACKUP":
 		return statement{name: verb, effect: mayWrite}
 	}
@@ -94,7 +99,7 @@ func parseCopy(l *sqlLexer) statement {
 	if l.skipThrough("FROM", "TO").is("TO") {
 		return statement{name: "COPY " + table + " TO", effect: reads}
 	}
-	return statement{name: "COPY " + table + " FROM", effect: writes}
+	return statement{name: "COPY " + table + " FROM", effect: writes, takesRows: true}
 }
 
 func parseDefinition(l *sqlLexer) string {

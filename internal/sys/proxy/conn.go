@@ -6,14 +6,10 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
-)
-
-const (
-	bufferSize  = 64 << 10
-	maxBuffered = 64 // chunks of a connection that are received and not delivered
 )
 
 // conn is a connection that a node, the client, has opened to another one, the server.
@@ -27,52 +23,38 @@ type conn struct {
 	opened  time.Time
 	hasSent atomic.Bool // see Fault.spares
 
-	requests chan chunk
-	wasReset bool // by the client; set before requests is closed
+	requests  *requestQueue
+	responses *responseReader // nil until the server is connected
+	tracker   *requestTracker
 
-	tracker      requestTracker
 	openHits     atomic.Int32
 	clientClosed chan struct{} // closed when the client sends no more
 	closedAt     time.Time     // set before that
 
-	// Changed by deliverRequests only:
-	inspected bool
-	isStream  bool        // the messages are not HTTP requests; changed with Proxy.mu
-	upgrade   requestLine // of the request that has made it a stream; changed with Proxy.mu
-	discards  bool        // a fault has answered a request, so the server gets nothing more
-
 	// Guarded by Proxy.mu:
-	server       *net.TCPConn // nil until it is connected
-	port         int          // of the server; 0 until leadsTo needs it
-	isReset      bool
-	droppedBy    *Fault        // drops all further answers, and resets the connection later; nil for none
-	answered     bool          // the server has sent something
-	hasEnded     bool          // the server sends nothing more
-	overtaken    chan struct{} // closed with the next answer; nil for none
-	pendingError []byte        // replaces the next answer; nil for none
-	failedBy     *Fault        // of pendingError, which ends with it
-	hasFailed    bool          // the client gets an error instead of anything that the server still sends
-	isDetached   bool          // a rule has ended the server's side
-	handshake    []string      // the names of its requests
-}
-
-// chunk is data that arrived at once.
-type chunk struct {
-	data     []byte
-	arrived  time.Time
-	requests []request // that it completes or begins
+	server     *net.TCPConn // nil until it is connected; effects need no lock for it
+	port       int          // of the server; 0 until leadsTo needs it
+	isReset    bool
+	droppedBy  *Fault        // drops all further answers, and resets the connection later; nil for none
+	hasEnded   bool          // the server sends nothing more
+	overtaken  chan struct{} // closed with the next answer; nil for none
+	isDetached bool          // nothing is relayed any more, and a stage decides what the client learns
+	handshake  []*request
 }
 
 func (c *conn) relay(ctx context.Context) {
 	var directions sync.WaitGroup
 	defer directions.Wait()
 	directions.Go(c.receiveRequests)
+	stop := c.requests.readAhead()
 	server, err := c.dial(ctx)
+	stop()
 	if err != nil {
 		c.lockedReset()
 		return
 	}
-	stopProbes(server)
+	makeTransparent(server)
+	c.responses = &responseReader{server: server, tracker: c.tracker, buffer: make([]byte, bufferSize)}
 	c.proxy.mu.Lock()
 	c.server = server
 	if c.isReset {
@@ -82,11 +64,11 @@ func (c *conn) relay(ctx context.Context) {
 	requestsDone := make(chan struct{})
 	answersDone := make(chan struct{})
 	directions.Go(func() {
-		err := c.relayAnswers(server)
+		err := c.relayAnswers()
 		close(answersDone)
 		c.resetAfter(err, requestsDone)
 	})
-	err = c.deliverRequests(server)
+	err = c.relayRequests()
 	close(requestsDone)
 	c.resetAfter(err, answersDone)
 	directions.Wait()
@@ -126,154 +108,120 @@ func (c *conn) resetAfter(err error, otherDirection <-chan struct{}) {
 	c.lockedReset()
 }
 
-// unlessDetached returns nil if a rule has ended the server's side, which explains the error.
-func (c *conn) unlessDetached(err error) error {
+func (c *conn) detach() {
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
-	if c.isDetached {
-		return nil
-	}
-	return err
+	c.isDetached = true
 }
 
 func (c *conn) receiveRequests() {
-	defer close(c.requests)
-	var lastRequest time.Time
-	defer func() { c.requestsEnded(lastRequest) }()
+	var lastSent time.Time
 	buffer := make([]byte, bufferSize)
 	for {
 		n, err := c.client.Read(buffer)
-		if n > 0 {
-			lastRequest = time.Now()
-			next := chunk{bytes.Clone(buffer[:n]), lastRequest, c.tracker.fromClient(buffer[:n], lastRequest, c.openHits.Load() > 0)}
-			c.proxy.record(c, next.requests)
-			select {
-			case c.requests <- next:
-			case <-c.ended:
-				return
-			}
-		}
-		if err != nil && !errors.Is(err, net.ErrClosed) {
-			c.closedAt = time.Now()
-			close(c.clientClosed)
-		}
-		if errors.Is(err, io.EOF) {
-			return
-		}
 		if err != nil {
-			c.wasReset = true
-			c.clientReset()
+			c.requestsEnded(err, lastSent)
+			c.requests.push(chunk{end: err})
 			return
 		}
+		next := c.tracker.fromClient(bytes.Clone(buffer[:n]), c.openHits.Load() > 0)
+		lastSent = next.arrived
+		c.proxy.record(c, next)
+		c.requests.push(next)
 	}
 }
 
 // shortestTimeout distinguishes a caller that gives up from one that closes its side of the connection right after its request.
 const shortestTimeout = 20 * time.Millisecond
 
-// requestsEnded notifies the faults that have kept the client waiting.
-func (c *conn) requestsEnded(lastRequest time.Time) {
+// hasClosedLate reports whether the client has given up a request; clientClosed is closed.
+func (c *conn) hasClosedLate(q *request) bool { return c.closedAt.Sub(q.arrived) >= shortestTimeout }
+
+// requestsEnded notifies the stages. The data that arrived before a reset is still delivered, like packets that are on their way.
+func (c *conn) requestsEnded(err error, lastSent time.Time) {
+	if !errors.Is(err, net.ErrClosed) {
+		c.closedAt = time.Now()
+		close(c.clientClosed)
+	}
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
-	if time.Since(lastRequest) < shortestTimeout {
-		return
-	}
-	for _, f := range c.proxy.faultsOn(c) {
-		isHeld := f.Kind == DelayRequests && lastRequest.After(f.began) && time.Since(lastRequest) < f.Delay
-		if isHeld || f.Kind == DropAcks && c.droppedBy == f {
-			f.callerGaveUp()
+	chain := c.proxy.chain(c, toServer)
+	if time.Since(lastSent) >= shortestTimeout {
+		for _, s := range chain {
+			s.effect.onClientEnd(c, lastSent)
 		}
 	}
-}
-
-// clientReset passes on a reset by the client. The data that arrived before the reset is delivered first, like packets that are on their
-// way.
-func (c *conn) clientReset() {
-	c.proxy.mu.Lock()
-	defer c.proxy.mu.Unlock()
+	mayBeHeld := c.openHits.Load() > 0 || slices.ContainsFunc(chain, func(s *stage) bool { return !s.isRule })
 	switch {
+	case errors.Is(err, io.EOF):
 	case c.server == nil:
 		c.reset()
-	case len(c.proxy.faultsOn(c)) == 0 && c.openHits.Load() == 0:
+	case !mayBeHeld:
 		_ = c.server.SetWriteDeadline(time.Now().Add(answerTimeout)) // the server may read nothing
 	}
 }
 
-func (c *conn) deliverRequests(server *net.TCPConn) error {
-	for next := range c.requests {
-		c.proxy.mu.Lock()
-		c.proxy.messages[c.link]++
-		faults := c.proxy.faultsOn(c)
-		isDetached := c.isDetached
-		c.proxy.mu.Unlock()
-		if isDetached {
-			continue
-		}
-		c.inspect(next.data)
-		err := passRequests(c, next, func(data []byte) error { return c.deliver(server, chunk{data: data, arrived: next.arrived}, faults) })
-		if err != nil && c.unlessDetached(err) != nil {
-			return err
-		}
+func (c *conn) relayRequests() error {
+	last, err := c.pump(toServer, c.requests, c.server)
+	if err != nil {
+		return err
 	}
-	if c.wasReset {
+	if !errors.Is(last.end, io.EOF) {
 		return errReset
 	}
-	_ = server.CloseWrite()
+	_ = c.server.CloseWrite()
 	return nil
 }
 
-func (c *conn) deliver(server *net.TCPConn, next chunk, faults []*Fault) error {
-	if c.discards {
-		return nil
+func (c *conn) relayAnswers() error {
+	last, err := c.pump(toClient, c.responses, c.client)
+	if err == nil {
+		c.answersEnded(last.end)
 	}
-	for _, f := range faults {
-		if !f.beginDelivery() {
-			continue
-		}
-		var err error
-		next.data, err = f.affect(c, server, next)
-		f.deliveries.Done() // the server may read the data much later, without any fault
-		if err != nil || c.discards {
-			return err
-		}
-	}
-	_, err := server.Write(next.data)
 	return err
 }
 
-func (c *conn) relayAnswers(server *net.TCPConn) error {
-	buffer := make([]byte, bufferSize)
+// pump leads the chunks of one direction through the stages to their receiver, and returns the one that has an end.
+func (c *conn) pump(d direction, from source, to *net.TCPConn) (last chunk, err error) {
 	for {
-		n, err := server.Read(buffer)
-		responses := c.tracker.fromServer(buffer[:n])
-		if n > 0 && !c.replacesAnswer(buffer[:n]) && !c.dropsAnswer(n) {
-			if err := passResponses(c, buffer[:n], responses); err != nil {
-				return c.unlessDetached(err)
+		next, chain := c.take(d, from)
+		if next.end != nil {
+			return next, nil //nolint:nilerr // the end of the sender is no failure of the relay
+		}
+		for _, s := range chain {
+			if err := s.pass(c, next, d); err != nil {
+				return chunk{}, err
 			}
 		}
-		if err != nil {
-			c.answersEnded(err)
-			return nil
+		if c.discards(d) {
+			continue
+		}
+		_, err := to.Write(next.data)
+		if err != nil && !c.discards(d) {
+			return chunk{}, err
 		}
 	}
 }
 
-// dropsAnswer registers an answer and reports whether the client must not get it.
-func (c *conn) dropsAnswer(size int) bool {
+// take returns the next chunk and its stages. They can aim only at its head.
+func (c *conn) take(d direction, from source) (chunk, []*stage) {
+	next := from.next()
 	c.proxy.mu.Lock()
 	defer c.proxy.mu.Unlock()
-	if c.overtaken != nil {
-		close(c.overtaken)
-		c.overtaken = nil
+	chain := c.proxy.chain(c, d)
+	position, ok := firstCut(chain, next, d)
+	if !ok {
+		return next, chain
 	}
-	for _, f := range c.proxy.faultsOn(c) {
-		if c.droppedBy == nil && f.Kind == DropAcks {
-			c.droppedBy = f
-		}
-		f.answered(c, size)
-	}
-	c.answered = true
-	return c.droppedBy != nil
+	first, rest := next.cut(position)
+	from.putBack(rest)
+	return first, chain
+}
+
+func (c *conn) discards(d direction) bool {
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	return c.isDetached || d == toClient && c.droppedBy != nil
 }
 
 func (c *conn) answersEnded(err error) {
@@ -282,7 +230,7 @@ func (c *conn) answersEnded(err error) {
 	c.hasEnded = true
 	switch {
 	case c.droppedBy != nil: // the client learns nothing until the connection is reset
-	case c.hasFailed: // the client closes the connection when it has read the error
+	case c.isDetached:
 	case errors.Is(err, io.EOF):
 		_ = c.client.CloseWrite()
 	default:

@@ -4,5 +4,5 @@ package proxy
 func (f *Fault) IsHolding() bool {
 	f.proxy.mu.Lock()
 	defer f.proxy.mu.Unlock()
-	return len(f.held) > 0
+	return len(f.effect.(reorderer).held) > 0
 }

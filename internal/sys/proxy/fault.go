@@ -4,9 +4,6 @@ import (
 	"context"
 	"maps"
 	"math/rand/v2"
-	"net"
-	"slices"
-	"sync"
 	"time"
 
 	"chaosctl/faults/fault"
@@ -34,11 +31,8 @@ const (
 	HTTPError
 )
 
-const (
-	maxRepeatDelay = 100 * time.Millisecond // between a request and its duplicate
-	maxHold        = 200 * time.Millisecond // of a request, until another one overtakes it
-	answerTimeout  = time.Second            // for a duplicate
-)
+// answerTimeout bounds each wait for a node that may neither read nor answer.
+const answerTimeout = time.Second
 
 // The facts about a fault.
 const (
@@ -51,6 +45,8 @@ const (
 	RequestsHeldInVain  = "requests_not_overtaken"
 	RequestsFailed      = "requests_failed"
 	RequestsSpared      = "requests_spared"
+	RequestsUnfinished  = "requests_unfinished"
+	RefusalsPassed      = "refusals_passed"
 	CallersGaveUp       = "callers_gave_up"
 )
 
@@ -68,53 +64,44 @@ type Settings struct {
 // Fault is an active fault.
 type Fault struct {
 	Settings
-	proxy      *Proxy
-	began      time.Time
-	healed     chan struct{}
-	abandoned  chan struct{}  // see Abandoned
-	deliveries sync.WaitGroup // messages that the fault holds; added with the proxy's lock
-
-	// Guarded by Proxy.mu:
-	facts       map[string]int64
-	held        map[Link]chan struct{} // closed when a later request has overtaken the held one
-	reconnected map[Link]chan struct{} // closed when a new stream works
-	resetDue    map[Link]bool          // the next message resets the connections of the link
-	hasChosen   bool                   // a request was chosen to fail
+	*stage
+	began     time.Time
+	abandoned chan struct{}    // see Abandoned
+	facts     map[string]int64 // guarded by Proxy.mu
 }
 
 // Inject starts a fault. On a link with several faults, a message passes them in the order of their injection.
 func (p *Proxy) Inject(s Settings) *Fault {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	f := &Fault{
-		Settings: s, proxy: p, began: time.Now(), healed: make(chan struct{}), abandoned: make(chan struct{}), facts: map[string]int64{},
-		held: map[Link]chan struct{}{}, reconnected: map[Link]chan struct{}{}, resetDue: map[Link]bool{},
-	}
-	p.faults = append(p.faults, f)
-	switch s.Kind {
-	case ResetConnections:
-		f.startResets()
-	case HTTPError:
-		f.resetUpgraded()
+	f := &Fault{Settings: s, began: time.Now(), abandoned: make(chan struct{}), facts: map[string]int64{}}
+	f.stage = p.addStage(s.Links, s.Ports, newEffect(f))
+	if starter, ok := f.effect.(interface{ start() }); ok {
+		starter.start()
 	}
 	return f
 }
 
-// faultsOn returns the active faults of a connection; mu is held.
-func (p *Proxy) faultsOn(c *conn) []*Fault {
-	return slices.DeleteFunc(slices.Clone(p.faults), func(f *Fault) bool { return !f.Links[c.link] || !c.leadsTo(f.Ports) })
+func newEffect(f *Fault) effect {
+	switch f.Kind {
+	case DropAcks:
+		return ackDropper{Fault: f}
+	case DelayRequests:
+		return delayer{Fault: f}
+	case DuplicateRequests:
+		return duplicator{Fault: f}
+	case Reorder:
+		return reorderer{Fault: f, held: map[Link]chan struct{}{}, reconnected: map[Link]chan struct{}{}}
+	case ResetConnections:
+		return resetter{Fault: f, isDue: map[Link]bool{}}
+	}
+	return &httpFailer{Fault: f}
 }
 
 // Heal ends the fault. It returns when the fault holds no message any more, and every connection that has lost data is
 // reset. It can be called again.
 func (f *Fault) Heal(ctx context.Context) error {
-	f.proxy.mu.Lock()
-	if i := slices.Index(f.proxy.faults, f); i >= 0 {
-		f.proxy.faults = slices.Delete(f.proxy.faults, i, i+1)
-		close(f.healed)
-	}
-	f.proxy.mu.Unlock()
-	if err := awaitGroup(ctx, &f.deliveries); err != nil {
+	if err := f.remove(ctx); err != nil {
 		return err
 	}
 	f.proxy.mu.Lock()
@@ -177,66 +164,4 @@ func (f *Fault) randomDelay(limit time.Duration) time.Duration {
 	f.proxy.mu.Lock()
 	defer f.proxy.mu.Unlock()
 	return time.Duration(f.Rand.Int64N(int64(limit)))
-}
-
-// beginDelivery reports whether the fault is still active. The caller must then call deliveries.Done when the fault no longer
-// holds the message.
-func (f *Fault) beginDelivery() bool {
-	f.proxy.mu.Lock()
-	defer f.proxy.mu.Unlock()
-	isActive := slices.Contains(f.proxy.faults, f)
-	if isActive {
-		f.deliveries.Add(1)
-	}
-	return isActive
-}
-
-// wait returns true if the event happens within a time and before the fault is healed.
-func (f *Fault) wait(limit time.Duration, event <-chan struct{}) bool {
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	select {
-	case <-event:
-		return true
-	case <-timer.C:
-	case <-f.healed:
-	}
-	return false
-}
-
-// affect applies the fault to a message. It returns the data to deliver, or an error to reset the connection.
-func (f *Fault) affect(c *conn, server *net.TCPConn, next chunk) ([]byte, error) {
-	switch f.Kind {
-	case DelayRequests:
-		f.wait(time.Until(next.arrived.Add(f.Delay)), nil)
-		if time.Since(next.arrived) >= time.Millisecond { // otherwise the heal has released it at once
-			f.count(MessagesDelayed)
-		}
-	case DuplicateRequests:
-		if c.isStream {
-			return f.repeatStream(c, server, next.data)
-		}
-		return f.repeatRequest(c, next.data), nil
-	case Reorder:
-		if c.isStream {
-			return f.reorderStream(c, server, next.data)
-		}
-		return f.reorderRequest(c, next.data), nil
-	case ResetConnections:
-		return f.resetIfDue(c, server, next.data)
-	case HTTPError:
-		return f.failRequest(c, server, next.data), nil
-	}
-	return next.data, nil
-}
-
-// answered must be called with the lock of the proxy.
-func (f *Fault) answered(c *conn, size int) {
-	if f.Kind == DropAcks || c.droppedBy == f && f.Kind != ResetConnections {
-		f.facts[AnswersDropped] += int64(size)
-	}
-	if reconnected := f.reconnected[c.link]; reconnected != nil && c.isStream && !c.answered {
-		close(reconnected)
-		delete(f.reconnected, c.link)
-	}
 }

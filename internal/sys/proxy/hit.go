@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -18,6 +19,10 @@ type Result struct {
 	Links      []Link // on which it has changed anything
 	GaveUp     int    // callers that have stopped waiting
 	Reconnects int    // see Rule.Reconnects
+	Unfinished int    // hits with Hit.Unfinished
+	Refusals   int    // that it has let pass
+	Sent       int    // matching requests before the first hit
+	NotHTTP1   int    // those of them that an HTTP error cannot hit
 }
 
 func (r *Result) addLink(l Link) {
@@ -33,15 +38,18 @@ type Hit struct {
 	Outcome Outcome
 	At      time.Time
 	Held    time.Duration // how long the caller was kept waiting
-	GaveUp  bool          // the caller then closed the connection, or used it for another request
+	GaveUp  bool          // the caller then closed the connection, canceled the request, or sent another one
 	Next    []string      // the next requests of the caller's node, apart from handshakes
+
+	// As in history.RequestHit:
+	Response, Unfinished string
 }
 
 // hit is a Hit in progress. Proxy.mu guards its evidence.
 type hit struct {
 	rule    *ActiveRule
 	conn    *conn
-	request request
+	request *request
 
 	evidence Hit // without the names
 	next     []sentRequest
@@ -52,36 +60,34 @@ type sentRequest struct {
 	name string
 }
 
-// claim returns nil unless a rule hits a request. The caller must end the hit.
-func (p *Proxy) claim(c *conn, q request, isAtResponse bool) *hit {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if c.isReset || c.isDetached {
-		return nil
-	}
-	for _, r := range p.rules {
-		if r.selects(c, q, isAtResponse) {
-			return beginHit(r, c, q)
-		}
-	}
-	return nil
-}
-
 // beginHit needs the lock of the proxy.
-func beginHit(r *ActiveRule, c *conn, q request) *hit {
+func beginHit(r *ActiveRule, c *conn, q *request) *hit {
 	h := &hit{rule: r, conn: c, request: q, evidence: Hit{Link: c.link, Outcome: r.rule.Outcome, At: time.Now()}}
 	c.openHits.Add(1)
 	r.open++
-	r.holds.Add(1)
+	r.proxy.openHits++
 	r.result.Count++
 	r.result.addLink(c.link)
 	if len(r.hits) < maxHits {
 		r.hits = append(r.hits, h)
 	}
-	if r.result.Count == 1 {
-		close(r.hasHit)
-	}
 	return h
+}
+
+// complete lets the server finish the request, and reports whether it has. Only then may a fault hit the caller.
+func (h *hit) complete(first chunk, keep func(chunk) bool) (isFinished bool) {
+	r := h.rule
+	limit := min(max(cmp.Or(r.rule.Wait, longestCompletion), shortestCompletion), longestCompletion)
+	response, unfinished := r.complete(h.conn, first, limit, keep)
+	r.proxy.mu.Lock()
+	defer r.proxy.mu.Unlock()
+	h.evidence.Response = response
+	h.evidence.Unfinished = unfinished
+	if unfinished != "" {
+		r.result.Unfinished++
+	}
+	r.announceHit()
+	return unfinished == ""
 }
 
 // follow begins to record the next requests of the caller. It must precede the moment at which the caller learns the outcome.
@@ -101,7 +107,7 @@ func (h *hit) end() {
 	r.proxy.lastHit = time.Now()
 	h.conn.openHits.Add(-1)
 	r.open--
-	r.holds.Done()
+	r.proxy.openHits--
 	if r.open == 0 && r.isUsedUp() {
 		r.finish()
 	}
@@ -113,10 +119,10 @@ func (h *hit) hold(limit <-chan time.Time) (hasGivenUp bool) {
 	case <-limit:
 	case <-h.rule.removed:
 	case <-h.conn.ended:
-	case <-h.request.abandoned:
+	case <-h.conn.tracker.abandonment(h.request):
 		hasGivenUp = true
 	case <-h.conn.clientClosed:
-		hasGivenUp = h.conn.closedAt.Sub(h.request.arrived) >= shortestTimeout
+		hasGivenUp = h.conn.hasClosedLate(h.request)
 		if !hasGivenUp {
 			h.sleep(limit)
 		}

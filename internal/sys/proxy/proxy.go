@@ -1,5 +1,5 @@
 // Package proxy relays TCP connections between nodes. A Fault can reset them, or lose, delay, repeat, reorder or fail
-// the messages on them. A Rule does that to the requests with one name.
+// the messages on them. A Rule does that to the requests with one name. Both are stages of one chain.
 package proxy
 
 import (
@@ -17,19 +17,19 @@ type Link struct{ From, To int }
 // Dial connects to the node at the other end of a link.
 type Dial func(context.Context) (*net.TCPConn, error)
 
-// Proxy relays connections, unchanged unless there is a Fault. Its zero value is ready for use.
+// Proxy relays connections, unchanged unless it has a Fault or a Rule. Its zero value is ready for use.
 type Proxy struct {
 	mu       sync.Mutex // guards the fields below and those of connections and faults that say so
-	faults   []*Fault   // the active ones, oldest first
+	stages   []*stage   // the active ones, oldest first
 	conns    map[*conn]struct{}
 	messages map[Link]int64 // that clients have sent
 	closed   bool
 	tasks    sync.WaitGroup // one for each connection
 
 	catalogs map[Link]*protocol.Catalog
-	rules    []*ActiveRule // oldest first
-	lastHit  time.Time     // the end of the last one
-	followed []*hit        // that wait for the next requests of their callers
+	openHits int
+	lastHit  time.Time // the end of the last one
+	followed []*hit    // that wait for the next requests of their callers
 }
 
 // Relay relays a connection to the node that dial connects to. It returns when the connection has ended.
@@ -38,9 +38,9 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	defer cancel()
 	c := &conn{
 		proxy: p, link: link, client: client, dial: dial, ended: ctx.Done(), cancel: cancel, opened: time.Now(),
-		requests: make(chan chunk, maxBuffered), clientClosed: make(chan struct{}),
+		requests: newRequestQueue(ctx.Done()), tracker: newRequestTracker(), clientClosed: make(chan struct{}),
 	}
-	stopProbes(client)
+	makeTransparent(client)
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
@@ -84,15 +84,6 @@ func (p *Proxy) Close() {
 	p.mu.Unlock()
 	p.tasks.Wait()
 }
-
-// reset closes a connection so that the other side gets an error, and nothing that is not delivered yet.
-func reset(c *net.TCPConn) {
-	_ = c.SetLinger(0)
-	_ = c.Close()
-}
-
-// stopProbes turns off the keep-alive probes of Go. They would find a dead peer for a node that sends none itself.
-func stopProbes(c *net.TCPConn) { _ = c.SetKeepAlive(false) }
 
 func awaitGroup(ctx context.Context, group *sync.WaitGroup) error {
 	ended := make(chan struct{})

@@ -25,22 +25,25 @@ const (
 	ResponseFailed Outcome = "HTTP error after delivery"
 )
 
-func (o Outcome) isAtResponse() bool {
-	return o != RequestLost && o != RequestHeld && o != RequestFailed
+func (o Outcome) direction() direction {
+	if o == RequestLost || o == RequestHeld || o == RequestFailed {
+		return toServer
+	}
+	return toClient
 }
 
 // Rule gives the requests with one name an outcome. All other requests pass, unless they share a connection with one of those.
 type Rule struct {
 	Links     map[Link]bool
 	Ports     fault.PortSet // see SplitPorts
-	Request   string        // a pattern for protocol.Matches
+	Request   string        // a pattern for protocol.Request.Matches
 	Outcome   Outcome
 	Nth       int  // it hits every nth matching request; 0 counts as 1
 	Count     int  // of hits; 0 for no limit
 	IsPerName bool // Count applies to each different request that matches
 
 	// Wait is the time without a hit after which the rule is done; 0 for no limit. The hits of other rules count too, because they keep
-	// a caller from its later requests.
+	// a caller from its later requests. It also bounds the wait for the end of a response.
 	Wait time.Duration
 	// Reconnects resets the connections whose handshake had the request, which would otherwise not come again.
 	Reconnects bool
@@ -53,13 +56,14 @@ type Rule struct {
 
 // ActiveRule is a rule that a proxy applies.
 type ActiveRule struct {
-	rule    Rule
-	proxy   *Proxy
-	hasHit  chan struct{}
-	done    chan struct{}
-	finish  func() // closes done
-	removed chan struct{}
-	holds   sync.WaitGroup // the open hits; added with the proxy's lock
+	passive
+	*stage
+	rule        Rule
+	earlier     map[Link]protocol.Traffic // the totals at its start
+	hasHit      chan struct{}
+	announceHit func() // closes hasHit
+	done        chan struct{}
+	finish      func() // closes done
 
 	// Guarded by Proxy.mu:
 	idle    *time.Timer // nil without Rule.Wait
@@ -75,11 +79,12 @@ func (p *Proxy) Apply(rule Rule) *ActiveRule {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	r := &ActiveRule{
-		rule: rule, proxy: p, hasHit: make(chan struct{}), done: make(chan struct{}), removed: make(chan struct{}),
+		rule: rule, earlier: p.requestsSince(nil, rule.Links), hasHit: make(chan struct{}), done: make(chan struct{}),
 		perName: map[string]int{},
 	}
 	r.finish = sync.OnceFunc(func() { close(r.done) })
-	p.rules = append(p.rules, r)
+	r.announceHit = sync.OnceFunc(func() { close(r.hasHit) })
+	r.stage = p.addStage(rule.Links, rule.Ports, r)
 	if rule.Wait > 0 {
 		r.idle = time.AfterFunc(rule.Wait, r.checkIdle)
 	}
@@ -91,10 +96,10 @@ func (p *Proxy) Apply(rule Rule) *ActiveRule {
 
 // resetEstablished spares the connections that another rule has hit; the lock of the proxy is held.
 func (r *ActiveRule) resetEstablished() {
-	matches := func(name string) bool { return protocol.Matches(r.rule.Request, name) }
+	matches := func(q *request) bool { return q.Matches(r.rule.Request) }
 	for c := range r.proxy.conns {
 		isUndisturbed := !c.isReset && !c.isDetached && c.openHits.Load() == 0
-		if r.rule.Links[c.link] && c.leadsTo(r.rule.Ports) && isUndisturbed && slices.ContainsFunc(c.handshake, matches) {
+		if r.covers(c) && isUndisturbed && slices.ContainsFunc(c.handshake, matches) {
 			c.reset()
 			r.result.Reconnects++
 			r.result.addLink(c.link)
@@ -107,29 +112,88 @@ func (r *ActiveRule) checkIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	left := r.rule.Wait - time.Since(p.lastHit)
-	if slices.ContainsFunc(p.rules, func(other *ActiveRule) bool { return other.open > 0 }) {
+	if p.openHits > 0 {
 		left = r.rule.Wait
 	}
-	if left > 0 && slices.Contains(p.rules, r) {
+	if left > 0 && r.isActive() {
 		r.idle.Reset(left)
 		return
 	}
 	r.finish()
 }
 
-// selects counts a request, and reports whether the rule hits it; the lock of the proxy is held.
-func (r *ActiveRule) selects(c *conn, q request, isAtResponse bool) bool {
-	rule := r.rule
+func (r *ActiveRule) aimsAt(m mark, d direction) bool {
 	switch {
-	case !rule.Links[c.link], !c.leadsTo(rule.Ports), rule.Outcome.isAtResponse() != isAtResponse, r.isUsedUp():
+	case r.rule.Outcome.direction() != d, r.isUsedUp(), m.isHit[d], !r.suitsProtocol(m):
 		return false
-	case rule.Status != 0 && (q.Protocol != protocol.HTTP || c.isStream && c.upgrade.method == ""): // HTTP/2 is a stream
-		return false
-	case rule.Outcome == RequestFailed && q.isPipelined: // the caller would take the error for the response to an earlier request
-		return false
-	case !protocol.Matches(rule.Request, q.Name):
+	case r.rule.Outcome == RequestFailed && m.isPipelined: // the caller would take the error for the response to an earlier request
 		return false
 	}
+	return m.Matches(r.rule.Request)
+}
+
+func (r *ActiveRule) suitsProtocol(m mark) bool { return r.rule.Status == 0 || m.isHTTP1() }
+
+func (r *ActiveRule) onRequest(c *conn, next chunk) error {
+	r.countSent(next)
+	return r.affect(c, next, toServer)
+}
+
+func (r *ActiveRule) onResponse(c *conn, next chunk) error { return r.affect(c, next, toClient) }
+
+// countSent collects the facts that explain a miss.
+func (r *ActiveRule) countSent(next chunk) {
+	r.proxy.mu.Lock()
+	defer r.proxy.mu.Unlock()
+	for _, m := range next.marks {
+		if r.result.Count > 0 || !m.Matches(r.rule.Request) {
+			continue
+		}
+		r.result.Sent++
+		if !r.suitsProtocol(m) {
+			r.result.NotHTTP1++
+		}
+	}
+}
+
+func (r *ActiveRule) affect(c *conn, next chunk, d direction) error {
+	h := r.claim(c, next.head(), d)
+	if h == nil {
+		return nil
+	}
+	defer h.end()
+	if d == toServer {
+		r.announceHit()
+	}
+	return h.apply(next)
+}
+
+// claim returns nil unless the rule hits the head of a chunk.
+func (r *ActiveRule) claim(c *conn, m *mark, d direction) *hit {
+	if m == nil {
+		return nil
+	}
+	r.proxy.mu.Lock()
+	defer r.proxy.mu.Unlock()
+	isLost := c.isReset || c.isDetached || d == toClient && c.droppedBy != nil
+	if isLost || !r.isActive() || !r.aimsAt(*m, d) {
+		return nil
+	}
+	if m.isRefusal {
+		r.result.Refusals++
+		return nil
+	}
+	isDue := r.countMatch(c, m.request)
+	if !isDue {
+		return nil
+	}
+	m.isHit[d] = true
+	return beginHit(r, c, m.request)
+}
+
+// countMatch reports whether it is the turn of a matching request; the lock of the proxy is held.
+func (r *ActiveRule) countMatch(c *conn, q *request) bool {
+	rule := r.rule
 	r.matches++
 	isDue := r.matches%max(1, rule.Nth) == 0
 	if !isDue || !rule.IsPerName {
@@ -144,7 +208,7 @@ func (r *ActiveRule) isUsedUp() bool {
 	return r.rule.Count > 0 && !r.rule.IsPerName && r.result.Count >= r.rule.Count
 }
 
-// FirstHit is closed at the first hit.
+// FirstHit is closed at the first hit. A hit on a response counts once the server has finished.
 func (r *ActiveRule) FirstHit() <-chan struct{} { return r.hasHit }
 
 // Done is closed once all hits of the rule are over, or it has waited in vain.
@@ -152,17 +216,20 @@ func (r *ActiveRule) Done() <-chan struct{} { return r.done }
 
 // Remove ends the rule, and returns once it holds nothing. A silent connection stays so. It can be called again.
 func (r *ActiveRule) Remove(ctx context.Context) error {
-	p := r.proxy
-	p.mu.Lock()
-	if i := slices.Index(p.rules, r); i >= 0 {
-		p.rules = slices.Delete(p.rules, i, i+1)
-		close(r.removed)
-	}
+	err := r.remove(ctx)
+	r.proxy.mu.Lock()
+	defer r.proxy.mu.Unlock()
 	if r.idle != nil {
 		r.idle.Stop()
 	}
-	p.mu.Unlock()
-	return awaitGroup(ctx, &r.holds)
+	return err
+}
+
+// Requests returns the requests on the links of the rule since its start.
+func (r *ActiveRule) Requests() map[Link]protocol.Traffic {
+	r.proxy.mu.Lock()
+	defer r.proxy.mu.Unlock()
+	return r.proxy.requestsSince(r.earlier, r.rule.Links)
 }
 
 // Result returns the effects of the rule so far. Hit.Next may grow after Remove.

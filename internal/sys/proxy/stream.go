@@ -9,11 +9,8 @@ import (
 // A stream works for streamInterval before it is reset, so that the nodes make progress.
 const streamInterval = 100 * time.Millisecond
 
-const (
-	streamAnswerTime  = 20 * time.Millisecond // in which a node answers to a message
-	maxReconnectTime  = time.Second
-	maxReconnectDelay = 20 * time.Millisecond // between the first answer on the new connection and the late messages
-)
+// streamAnswerTime is the time in which a node answers to a message.
+const streamAnswerTime = 20 * time.Millisecond
 
 // errReset means that a fault or the client ends a connection.
 var errReset = errors.New("reset by a fault")
@@ -22,54 +19,6 @@ var errReset = errors.New("reset by a fault")
 func (f *Fault) spares(c *conn) bool {
 	isFirst := c.opened.After(f.began) && !c.hasSent.Swap(true)
 	return isFirst || time.Since(c.opened) < streamInterval
-}
-
-// repeatStream delivers a message and drops the answer. The client must connect again and repeat the message.
-func (f *Fault) repeatStream(c *conn, server *net.TCPConn, data []byte) ([]byte, error) {
-	if f.spares(c) {
-		return data, nil
-	}
-	c.dropAnswers(f)
-	f.count(ConnectionsReset)
-	if err := writeLast(server, data); err != nil {
-		return nil, err
-	}
-	f.wait(streamAnswerTime, nil)
-	return nil, errReset
-}
-
-// reorderStream resets the client's side of a connection. It delivers the data that it has received there after
-// the client has connected again.
-func (f *Fault) reorderStream(c *conn, server *net.TCPConn, data []byte) ([]byte, error) {
-	if f.spares(c) {
-		return data, nil
-	}
-	for len(c.requests) > 0 {
-		next := <-c.requests
-		data = append(data, next.data...)
-	}
-	c.dropAnswers(f)
-	f.proxy.mu.Lock()
-	reconnected := f.reconnected[c.link]
-	if reconnected == nil {
-		reconnected = make(chan struct{})
-		f.reconnected[c.link] = reconnected
-	}
-	f.facts[ConnectionsReset]++
-	f.proxy.mu.Unlock()
-	reset(c.client)
-	isLate := f.wait(maxReconnectTime, reconnected)
-	f.wait(f.randomDelay(maxReconnectDelay), nil)
-	err := writeLast(server, data)
-	<-time.After(streamAnswerTime)
-	switch {
-	case !isLate:
-	case c.answersHaveEnded(): // a server may fence off the earlier connections of a peer, which is the defense under test
-		f.count(LateMessagesRefused)
-	case err == nil:
-		f.count(MessagesReordered)
-	}
-	return nil, errReset
 }
 
 // writeLast writes to a connection that is reset afterwards. It does not wait for a server that reads nothing.
@@ -81,11 +30,26 @@ func writeLast(server *net.TCPConn, data []byte) error {
 	return err
 }
 
-// dropAnswers drops all further answers.
-func (c *conn) dropAnswers(f *Fault) {
-	c.proxy.mu.Lock()
-	defer c.proxy.mu.Unlock()
+// dropAnswers drops all further answers of a connection that the fault is about to reset.
+func (f *Fault) dropAnswers(c *conn) {
+	f.proxy.mu.Lock()
+	defer f.proxy.mu.Unlock()
 	c.droppedBy = f
+	f.facts[ConnectionsReset]++
+}
+
+func (f *Fault) countDropped(c *conn, answer chunk) {
+	f.proxy.mu.Lock()
+	defer f.proxy.mu.Unlock()
+	if c.droppedBy == f {
+		f.facts[AnswersDropped] += int64(len(answer.data))
+	}
+}
+
+// resetNow resets a connection before Heal would count it again.
+func (c *conn) resetNow() error {
+	c.lockedReset()
+	return errReset
 }
 
 func (c *conn) answersHaveEnded() bool {

@@ -1,0 +1,127 @@
+package place
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"chaosctl/internal/sys/protocol"
+	"chaosctl/internal/sys/proxy"
+	"chaosctl/metrics/history"
+)
+
+// maxListed limits the names in the reason for a miss.
+const maxListed = 16
+
+// miss holds the facts about a rule without a hit.
+type miss struct {
+	rule   proxy.Rule
+	result proxy.Result
+	during map[proxy.Link]protocol.Traffic // on the links of the rule
+	total  map[proxy.Link]protocol.Traffic // on all links, since the nodes started
+}
+
+// NoteMiss records why a rule had no hit.
+func NoteMiss(w *history.FaultWindow, p *proxy.Proxy, rule proxy.Rule, active *proxy.ActiveRule) {
+	m := miss{rule: rule, result: active.Result(), during: active.Requests(), total: p.Requests()}
+	seen := m.onLinks(m.total)
+	hasCome := m.result.Sent+m.result.Refusals > 0 || slices.ContainsFunc(seen, m.matches)
+	if len(seen) > 0 && !hasCome {
+		w.Facts[history.RequestUnseen] = 1
+	}
+	w.Reason = m.reason()
+}
+
+func (m miss) reason() string {
+	return strings.Join(slices.Concat([]string{m.cause()}, m.obstacles(), []string{m.listing()}), "; ")
+}
+
+func (m miss) matches(e protocol.Entry) bool { return protocol.Matches(m.rule.Request, e.Name) }
+
+func (m miss) onLinks(all map[proxy.Link]protocol.Traffic) (entries []protocol.Entry) {
+	for link, traffic := range all {
+		if m.rule.Links[link] {
+			entries = append(entries, traffic.Entries...)
+		}
+	}
+	return entries
+}
+
+func (m miss) cause() string {
+	request := fmt.Sprintf("the request %q", m.rule.Request)
+	earlier := slices.DeleteFunc(m.onLinks(m.total), func(e protocol.Entry) bool { return !m.matches(e) })
+	switch result := m.result; {
+	case result.Refusals > 0 && result.Refusals >= result.Sent:
+		return request + " got only refusals, which pass because the server has not run it"
+	case result.Sent > 0 && result.NotHTTP1 == result.Sent:
+		return request + " is not one of HTTP/1"
+	case result.Sent > 0 && result.Sent-result.Refusals < m.rule.Nth:
+		return fmt.Sprintf("%s came too seldom for nth=%d", request, m.rule.Nth)
+	case result.Sent > 0:
+		return request + " came, but no response to it was seen, or another fault took it"
+	case len(m.obstacles()) > 0: // it may have come under another name
+	case slices.ContainsFunc(earlier, func(e protocol.Entry) bool { return !e.IsHandshake }):
+		return request + " did not come during the fault"
+	case len(earlier) > 0:
+		return request + " did not come during the fault: only a new connection sends it"
+	}
+	if link := m.otherLink(); link != "" && len(earlier) == 0 {
+		return fmt.Sprintf("%s is on another link (%s): check node, direction and peers", request, link)
+	}
+	return fmt.Sprintf("no request has matched %q", m.rule.Request)
+}
+
+func (m miss) otherLink() (text string) {
+	for link, traffic := range m.total {
+		if !m.rule.Links[link] && slices.ContainsFunc(traffic.Entries, m.matches) {
+			text = max(text, fmt.Sprintf("node %d sends it to node %d", link.From, link.To))
+		}
+	}
+	return text
+}
+
+func (m miss) obstacles() (all []string) {
+	for _, traffic := range m.during {
+		for obstacle := range traffic.Obstacles {
+			all = append(all, obstacle.String())
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// listing names the requests during the fault. Changes come first, since a test often has one among many reads.
+func (m miss) listing() string {
+	byName := map[string]protocol.Entry{}
+	for _, e := range m.onLinks(m.during) {
+		e.Count += byName[e.Name].Count
+		byName[e.Name] = e
+	}
+	if len(byName) == 0 {
+		return "during the fault, these links have carried no request"
+	}
+	entries := slices.SortedFunc(maps.Values(byName), func(a, b protocol.Entry) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
+	})
+	var names []string
+	for _, e := range entries[:min(len(entries), maxListed)] {
+		names = append(names, e.Name)
+	}
+	text := fmt.Sprintf("during the fault, these links have carried %q", names)
+	if len(entries) > maxListed {
+		text += fmt.Sprintf(" and %d more", len(entries)-maxListed)
+	}
+	return text
+}
+
+func rank(e protocol.Entry) int {
+	switch {
+	case e.IsHandshake:
+		return 2
+	case e.IsRead:
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,40 @@
+package protocol
+
+import "fmt"
+
+// Obstacle is a reason why a request lacks its proper name. The zero value is none.
+type Obstacle int
+
+const (
+	encrypted Obstacle = iota + 1
+	compressed
+	tooManyPending
+	longQuery
+	longHeaders
+	unknownStatement
+	tooManyNames
+)
+
+// String names the obstacle and its remedy.
+func (o Obstacle) String() string {
+	switch o {
+	case encrypted:
+		return `TLS hides the names of requests: turn it off for the test, as with sslmode=disable, or aim at an exchange such as "exchange 3"`
+	case compressed:
+		return "compression hides the names of requests: turn it off in the client of MySQL"
+	case tooManyPending:
+		return fmt.Sprintf("a connection has passed the limit of %d pending requests, which hides its later names: "+
+			"send smaller batches, or use a new connection", MaxPending)
+	case longQuery:
+		return fmt.Sprintf("the limit of %d KiB hides the end of a query: aim at its first statement, or send its statements separately", maxQuery>>10)
+	case longHeaders:
+		return fmt.Sprintf("headers of HTTP/2 have passed the limit of %d KiB, which hides the later names of their connection: "+
+			"send smaller ones", maxHTTP2Headers>>10)
+	case unknownStatement:
+		return fmt.Sprintf(`the limit of %d prepared statements on a connection hides the earlier ones: close unused ones, or aim at "EXECUTE"`,
+			maxStatements)
+	case tooManyNames:
+		return fmt.Sprintf(`beyond the limit of %d names on a link, requests are listed as "*": name such a request in a fault of your own`, maxEntries)
+	}
+	return ""
+}
