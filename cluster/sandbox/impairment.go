@@ -47,8 +47,9 @@ func (n *Network) Delay(ctx context.Context, links []Link, delay, jitter time.Du
 
 // effect is what happens to the packets of a link.
 type effect struct {
-	table, rule string   // of iptables
-	matches     []string // the rule applies to the packets that fulfil one of them
+	table, rule string                // of iptables
+	matches     []string              // the rule applies to the packets that fulfil one of them
+	atSender    func(to int) []string // further matches at a sender that is intercepted; nil for none
 	delay       time.Duration
 	jitter      time.Duration
 	rate        int64 // in bits per second
@@ -77,6 +78,14 @@ func (t Traffic) impair(ctx context.Context, links []Link, e effect) (*Impairmen
 		}
 	}
 	set.active = true
+	set.delays = e.delay > 0
+	if set.delays {
+		for _, l := range links {
+			for conn := range n.nodes[l.From].intercepted {
+				lockReceiveBuffer(conn, false)
+			}
+		}
+	}
 	return &Impairment{network: n, set: set}, nil
 }
 
@@ -122,7 +131,7 @@ func (i *Impairment) Packets(ctx context.Context) (uint64, error) {
 func (n *Network) droppedAt(ctx context.Context, own *linkSet, at *linkSwitch) (sum uint64, err error) {
 	for _, set := range n.iptables.sets {
 		for _, s := range set.switches {
-			if set.rule != own.rule || s.node != at.node || !slices.ContainsFunc(s.in, func(from int) bool { return slices.Contains(at.in, from) }) {
+			if set.rule != own.rule || s.node != at.node || !at.overlaps(s) {
 				continue
 			}
 			if s == at || !s.isCounted {
@@ -131,8 +140,10 @@ func (n *Network) droppedAt(ctx context.Context, own *linkSet, at *linkSwitch) (
 				}
 				s.isCounted = !set.active
 			}
-			for _, from := range at.in {
-				sum += s.dropped[from]
+			for link, packets := range s.dropped {
+				if at.impairs(link) {
+					sum += packets
+				}
 			}
 		}
 	}
@@ -186,21 +197,30 @@ type linkSet struct {
 	switches []*linkSwitch
 	rule     string // with its matches
 	active   bool
+	delays   bool
 }
 
 // linkSwitch impairs some links of a set, in the namespace of one node.
 type linkSwitch struct {
 	node    int
-	number  uint16 // of the set; names the chain and the queue
+	number  uint16 // unique at its node; names the chain and the queue
 	table   string
 	chain   string
 	in      []int          // senders whose packets are impaired
-	matches int            // rules for each sender
+	matches []linkMatch    // one for each rule
 	rules   int            // in the chain
 	queue   *nfqueue.Queue // nil unless it has delayed packets
 
-	dropped   map[int]uint64 // packets by sender, when they were last counted
-	isCounted bool           // it has been off since then
+	dropped   map[Link]uint64 // packets, when they were last counted
+	isCounted bool            // it has been off since then
+}
+
+func (s *linkSwitch) impairs(l Link) bool {
+	return slices.ContainsFunc(s.matches, func(m linkMatch) bool { return m.Link == l })
+}
+
+func (s *linkSwitch) overlaps(other *linkSwitch) bool {
+	return slices.ContainsFunc(other.matches, func(m linkMatch) bool { return s.impairs(m.Link) })
 }
 
 // switchesAtReceivers makes each node impair the packets that it receives. The kernel tells a sender about packets that
@@ -245,8 +265,14 @@ func (i *Impairment) Throughput() (t Throughput) {
 	i.network.mu.Lock()
 	defer i.network.mu.Unlock()
 	for _, s := range i.set.switches {
-		if s.queue != nil {
+		switch {
+		case s.queue == nil:
+		case len(s.in) > 0:
 			s.queue.AddThroughput(&t)
+		default: // the bytes before an interception count again on the wire
+			var atSender Throughput
+			s.queue.AddThroughput(&atSender)
+			t.Overflows += atSender.Overflows
 		}
 	}
 	return t

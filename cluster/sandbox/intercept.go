@@ -71,7 +71,7 @@ type interception struct {
 
 // start runs in the namespace of the node.
 func (i *interception) start() error {
-	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	listener, err := listenLikeNode()
 	if err != nil {
 		return err
 	}
@@ -162,6 +162,7 @@ func (i *interception) serve(conn *net.TCPConn, to netip.AddrPort) {
 	n.mu.Lock()
 	intercepted := n.nodes[i.node].intercepted
 	intercepted[conn] = peer
+	lockReceiveBuffer(conn, !n.iptables.delaysPackets())
 	n.mu.Unlock()
 	i.handle(conn, peer, func(ctx context.Context) (*net.TCPConn, error) {
 		if server := prepared.Swap(nil); server != nil {

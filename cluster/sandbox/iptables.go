@@ -42,8 +42,9 @@ type firewall struct {
 	backend
 	hasRules bool // the backend cannot change any more
 
-	hasBase map[tableOfNode]bool // tables with baseChain
-	sets    map[string]*linkSet  // by links and rule
+	hasBase  map[tableOfNode]bool // tables with baseChain
+	sets     map[string]*linkSet  // by links and rule
+	switches map[int]uint16       // the number at each node
 }
 
 type tableOfNode struct {
@@ -57,9 +58,10 @@ func newFirewall() (*firewall, error) {
 		return nil, err
 	}
 	return &firewall{
-		backend: b,
-		hasBase: make(map[tableOfNode]bool),
-		sets:    make(map[string]*linkSet),
+		backend:  b,
+		hasBase:  make(map[tableOfNode]bool),
+		sets:     make(map[string]*linkSet),
+		switches: make(map[int]uint16),
 	}, nil
 }
 
@@ -84,17 +86,21 @@ func (n *Network) linkSet(ctx context.Context, links []Link, e effect, layer int
 	if err := n.openFirewall(); err != nil {
 		return nil, err
 	}
-	rule, key := e.rule, fmt.Sprint(links, e.matches, e.rule, e.rate, layer)
+	intercepted := slices.DeleteFunc(slices.Clone(links), func(l Link) bool { return e.atSender == nil || n.nodes[l.From].interceptions == 0 })
+	key := fmt.Sprint(links, intercepted, e.matches, e.rule, e.rate, layer)
 	set := n.iptables.sets[key]
 	if set == nil {
-		set = &linkSet{switches: switchesAtReceivers(links, len(n.nodes)), rule: fmt.Sprint(e.matches, e.rule)}
-		number := len(n.iptables.sets)
-		if e.holdsPackets() {
-			rule += fmt.Sprint(" --queue-num ", number)
-		}
+		set = &linkSet{switches: planSwitches(links, intercepted, e, len(n.nodes)), rule: fmt.Sprint(e.matches, e.rule)}
 		for _, s := range set.switches {
-			s.number, s.table, s.chain = uint16(number), e.table, fmt.Sprintf("%s-%d", baseChain, number)
-			if err := n.runAt(ctx, s, func() error { return n.iptables.install(s, e.matches, rule) }); err != nil {
+			s.number = n.iptables.switches[s.node]
+			n.iptables.switches[s.node]++
+			s.table = e.table
+			s.chain = fmt.Sprintf("%s-%d", baseChain, s.number)
+			rule := e.rule
+			if e.holdsPackets() {
+				rule += fmt.Sprint(" --queue-num ", s.number)
+			}
+			if err := n.runAt(ctx, s, func() error { return n.iptables.install(s, rule) }); err != nil {
 				return nil, err
 			}
 		}
@@ -113,7 +119,17 @@ func (n *Network) linkSet(ctx context.Context, links []Link, e effect, layer int
 }
 
 // install creates the chains of a switch, turned off, in the namespace of the calling thread.
-func (f *firewall) install(s *linkSwitch, matches []string, rule string) error {
+func (f *firewall) install(s *linkSwitch, rule string) error {
+	err := f.createChains(s, rule)
+	isAtSender := func(m linkMatch) bool { return m.From == s.node }
+	if err == nil || !slices.ContainsFunc(s.matches, isAtSender) {
+		return err
+	}
+	s.matches = slices.DeleteFunc(s.matches, isAtSender) // a kernel without xt_conntrack or xt_length still impairs the wire
+	return f.createChains(s, rule)
+}
+
+func (f *firewall) createChains(s *linkSwitch, rule string) error {
 	var rules bytes.Buffer
 	line := func(format string, args ...any) { fmt.Fprintf(&rules, format+"\n", args...) }
 	line("*%s", s.table)
@@ -124,17 +140,15 @@ func (f *firewall) install(s *linkSwitch, matches []string, rule string) error {
 	}
 	line(":%s - [0:0]", s.chain)
 	line(":%s - [0:0]", rulesChain(s.chain))
-	for _, from := range s.in {
-		for _, match := range matches {
-			line("-A %s -s %s %s %s", rulesChain(s.chain), address(from+1), match, rule)
-		}
+	for _, m := range s.matches {
+		line("-A %s %s %s", rulesChain(s.chain), m.condition, rule)
 	}
 	line("-A %s -j %s", baseChain, s.chain)
 	line("COMMIT")
 	if err := f.load(&rules); err != nil {
 		return err
 	}
-	f.hasBase[base], s.matches = true, len(matches)
+	f.hasBase[base] = true
 	return nil
 }
 
@@ -181,16 +195,16 @@ func (f *firewall) countDropped(s *linkSwitch) error {
 		return err
 	}
 	rules = slices.DeleteFunc(rules, func(rule string) bool { return !strings.Contains(rule+" ", "-j DROP ") })
-	if want := len(s.in) * s.matches; len(rules) != want {
+	if want := len(s.matches); len(rules) != want {
 		return fmt.Errorf("found %d drop rules instead of %d: %q", len(rules), want, rules)
 	}
-	dropped := map[int]uint64{}
+	dropped := map[Link]uint64{}
 	for i, rule := range rules {
 		packets, err := packetCount(rule)
 		if err != nil {
 			return err
 		}
-		dropped[s.in[i/s.matches]] += packets
+		dropped[s.matches[i].Link] += packets
 	}
 	s.dropped = dropped
 	return nil

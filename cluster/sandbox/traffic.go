@@ -72,18 +72,23 @@ func (t Traffic) hasPort(port int) bool {
 
 // Cut is Network.Cut for these packets.
 func (t Traffic) Cut(ctx context.Context, links []Link) (*Impairment, error) {
-	return t.impair(ctx, links, effect{table: filterTable, matches: t.matches(), rule: "-j DROP"})
+	return t.impair(ctx, links, effect{table: filterTable, matches: t.matches(), atSender: t.interceptedData, rule: "-j DROP"})
 }
 
 // Lose is Network.Lose for these packets.
 func (t Traffic) Lose(ctx context.Context, links []Link, probability float64) (*Impairment, error) {
 	rule := fmt.Sprintf("-m statistic --mode random --probability %.6f -j DROP", probability)
-	return t.impair(ctx, links, effect{table: filterTable, matches: t.matchesOnWire(), rule: rule})
+	if probability >= 1 {
+		return t.impair(ctx, links, effect{table: filterTable, matches: t.matches(), atSender: t.interceptedData, rule: rule})
+	}
+	return t.impair(ctx, links, effect{table: filterTable, matches: t.matchesOnWire(), atSender: t.interceptedAcks, rule: rule})
 }
 
 // Delay is Network.Delay for these packets.
 func (t Traffic) Delay(ctx context.Context, links []Link, delay, jitter time.Duration) (*Impairment, error) {
-	return t.impair(ctx, links, effect{table: mangleTable, matches: t.matchesOnWire(), rule: nfqueue.Target, delay: delay, jitter: jitter})
+	return t.impair(ctx, links, effect{
+		table: mangleTable, matches: t.matchesOnWire(), atSender: t.interceptedAcks, rule: nfqueue.Target, delay: delay, jitter: jitter,
+	})
 }
 
 // Throttle lets each link carry at most this many bits of these packets per second, including the headers of IP. Packets wait in a
@@ -92,5 +97,7 @@ func (t Traffic) Throttle(ctx context.Context, links []Link, bitsPerSecond int64
 	if bitsPerSecond <= 0 {
 		return nil, fmt.Errorf("throttle links: the rate %d must be above 0", bitsPerSecond)
 	}
-	return t.impair(ctx, links, effect{table: rawTable, matches: t.matchesOnWire(), rule: nfqueue.Target, rate: bitsPerSecond})
+	return t.impair(ctx, links, effect{
+		table: rawTable, matches: t.matchesOnWire(), atSender: t.interceptedData, rule: nfqueue.Target, rate: bitsPerSecond,
+	})
 }
