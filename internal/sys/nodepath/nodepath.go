@@ -49,6 +49,7 @@ func Below(dir, path string) (relative string, ok bool) {
 type Finder struct {
 	Dir    string           // without links
 	mounts map[string]mount // by their ids
+	byKey  map[mountKey]mount
 }
 
 // mount says that a node sees the folder source of chaosctl at point.
@@ -76,7 +77,7 @@ func (f *Finder) Descriptor(thread, fd int) (string, bool) {
 
 // Path is Descriptor for an absolute path.
 func (f *Finder) Path(thread int, path string) (string, bool) {
-	return f.find(path, func() mount { return f.mountOf(thread, path) })
+	return f.find(path, func() mount { return f.cachedMountOf(thread, path) })
 }
 
 func (f *Finder) find(path string, mountOf func() mount) (string, bool) {
