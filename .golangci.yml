@@ -22,6 +22,8 @@ linters:
     - unparam
     - usetesting     # use t.Context and t.TempDir
   settings:
+    misspell:
+      ignore-rules: [mosquitto]
     errcheck:
       exclude-functions:
         - fmt.Fprint

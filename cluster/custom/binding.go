@@ -65,8 +65,8 @@ func (b bindings) checkService() error {
 
 func (b bindings) of(node int) (system.Binding, error) {
 	n, path := b.topology.node(node)
-	if n.system == postgresSystem {
-		return system.Binding{}, fmt.Errorf("%s.system: without a sandbox, it would let every user of this host in as a superuser: start PostgreSQL with command", path)
+	if slices.Contains([]string{postgresSystem, mariaDBSystem, mySQLSystem, rabbitMQSystem}, n.system) {
+		return system.Binding{}, fmt.Errorf("%s.system: without a sandbox, it would let every user of this host in as a superuser: start the server with command", path)
 	}
 	if n.User != "" {
 		if _, ids, err := findUser(n.User); err != nil || int(ids.Uid) != os.Geteuid() {

@@ -24,7 +24,14 @@ import (
 const (
 	postgresSystem = "postgres"
 	redisSystem    = "redis"
+	mariaDBSystem  = "mariadb"
+	mySQLSystem    = "mysql"
+	rabbitMQSystem = "rabbitmq"
+	natsSystem     = "nats"
 )
+
+// unprivilegedID runs the servers that refuse to run as root.
+const unprivilegedID = "65534"
 
 // completeSystem fills in the keys of a role that runs an installed server. From then on, it is a role like any other.
 func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
@@ -39,8 +46,16 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 		preset, r.missing = postgresNode(r.Settings)
 	case redisSystem:
 		preset, r.missing = redisNode(r.Settings)
+	case mariaDBSystem:
+		preset, r.missing = mysqlNode(r.Settings, "mariadbd", "mysqld")
+	case mySQLSystem:
+		preset, r.missing = mysqlNode(r.Settings, "mysqld", "mariadbd")
+	case rabbitMQSystem:
+		preset, r.missing = rabbitMQNode(r.Settings)
+	case natsSystem:
+		preset, r.missing = natsNode(r.Settings)
 	default:
-		m.add(path+".system", "%q must be postgres or redis: start any other server with command or image", r.System)
+		m.add(path+".system", "%q must be postgres, mariadb, mysql, redis, rabbitmq or nats: start any other server with command or image", r.System)
 		preset = Node{Command: "false", Port: defaultPort} // without further mistakes
 	}
 	if !m.has(path + ".port") {
@@ -50,6 +65,7 @@ func (r *role) completeSystem(d *Definition, m *mistakes, path string) {
 	r.Serves = cmp.Or(r.Serves, new(false))
 	r.Command = preset.Command
 	r.Init = preset.Init
+	r.Setup = slices.Concat(r.Setup, preset.Setup)
 	r.User = cmp.Or(r.User, preset.User)
 	r.Ready = cmp.Or(r.Ready, preset.Ready)
 	r.Env = overlay(preset.Env, r.Env)
@@ -68,11 +84,15 @@ func (r *role) checkSystem(d *Definition, m *mistakes, path string) {
 	case r.hasNoPort:
 		m.add(path+".port", "the server needs a port: give a number, or remove the key")
 	}
+	reserved := []string{
+		"port", "bind", "listen_addresses", "dir", "data_directory", "daemonize",
+		"datadir", "bind_address", "bind-address", "listeners.tcp.default", "listen", "host", "store_dir",
+	}
 	for name := range r.Settings {
 		if !regexp.MustCompile(`^\w[\w.-]*$`).MatchString(name) {
 			m.add(path+".settings."+name, "it must be the name of a setting, such as max_connections or maxmemory")
 		}
-		if slices.Contains([]string{"port", "bind", "listen_addresses", "dir", "data_directory", "daemonize"}, name) {
+		if slices.Contains(reserved, name) {
 			m.add(path+".settings."+name, "chaosctl decides where the server runs: remove it; the key port of the role changes the port")
 		}
 	}
@@ -87,7 +107,7 @@ func overlay(defaults, given map[string]string) map[string]string {
 
 // postgresNode also returns a section if the server is missing, because a stored description must open on any host.
 func postgresNode(settings map[string]string) (n Node, missing error) {
-	const port, unprivilegedID = 5432, "65534"
+	const port = 5432
 	server, err := postgres.Find("postgres")
 	if err == nil {
 		server, err = filepath.EvalSymlinks(server)
@@ -105,7 +125,7 @@ func postgresNode(settings map[string]string) (n Node, missing error) {
 	}
 	flags := each.Map(all, func(setting string) string { return "--" + setting })
 	n = Node{
-		Port: port, User: unprivilegedID, // the server refuses to run as root
+		Port: port, User: unprivilegedID,
 		Files: map[string]string{
 			"hba.conf": "host all all all trust\nhost replication all all trust\n",
 			"psqlrc":   "\\set ON_ERROR_STOP on\n", // otherwise a setup with a broken schema succeeds
@@ -151,6 +171,20 @@ func redisNode(settings map[string]string) (n Node, missing error) {
 	}
 	// The port opens before the data is loaded. Until then, PING gets an error.
 	return Node{Port: port, Command: name + "-server " + quoted(args), Ready: &Operation{Command: name + "-cli " + quoted(ping) + " PING"}}, missing
+}
+
+// findProgram returns the path, without links, of the first installed program, or else the first name. It also looks where
+// distributions put servers, because the PATH of an ordinary user lacks those folders.
+func findProgram(names ...string) (path string, isInstalled bool) {
+	for _, name := range names {
+		for _, folder := range []string{"", "/usr/local/sbin", "/usr/sbin", "/usr/libexec"} {
+			if found, err := exec.LookPath(filepath.Join(folder, name)); err == nil {
+				resolved, _ := filepath.EvalSymlinks(found) // LookPath has just followed the links
+				return cmp.Or(resolved, found), true
+			}
+		}
+	}
+	return names[0], false
 }
 
 // literal returns a template that prints a text as one word.

@@ -16,9 +16,15 @@ import (
 
 // The names of programs and images.
 const (
-	databaseNames = `postgres(ql)?|postmaster|pg_ctl(cluster)?|postgis|pgvector|timescaledb(-ha)?|` +
-		`(mysql|mariadb)d([-_]safe)?|(mysql|percona)-server|(redis|redis-stack|valkey)-(server|sentinel)`
-	databaseImages = databaseNames + `|mysql|mariadb|percona|redis(-stack)?|valkey`
+	// After a disk error, these servers work again or exit.
+	recoveringNames  = `postgres(ql)?|postmaster|pg_ctl(cluster)?|postgis|pgvector|timescaledb(-ha)?|(redis|redis-stack|valkey)-(server|sentinel)`
+	recoveringImages = recoveringNames + `|redis(-stack)?|valkey`
+	// Brokers count as databases.
+	databaseNames = recoveringNames + `|(mysql|mariadb)d([-_]safe)?|(mysql|percona)-server|mongo[ds]|` +
+		`nats-server|mosquitto|kafka\.Kafka|` + startScripts
+	startScripts   = `rabbitmq-server|kafka-server-start(\.sh)?|redpanda`
+	databaseImages = databaseNames + `|` + recoveringImages + `|mysql|mariadb|percona|` +
+		`mongo(db)?|mongodb-(community|enterprise)-server|percona-server-mongodb|rabbitmq|nats|eclipse-mosquitto|(cp-)?kafka(-native)?`
 	// These programs belong to the deployment of a database, and are no application.
 	companionNames = `haproxy|envoy|pgbouncer|pgpool|pgcat|odyssey|proxysql|mysqlrouter|maxscale|nutcracker|twemproxy|patroni|etcd`
 )
@@ -29,6 +35,7 @@ func completeTrust(d *Definition) {
 	t := newTopology(d)
 	l := newLauncher(d, t)
 	isDatabase := map[string]bool{}
+	recovers := map[string]bool{}
 	hasApplication := false
 	isUnderTest := false
 	for _, role := range d.roles {
@@ -40,6 +47,7 @@ func completeTrust(d *Definition) {
 		}
 		runs := softwareOf(l, r, t.variables(node))
 		isDatabase[role.Name] = r.System != "" || runs.isDatabase()
+		recovers[role.Name] = r.System == postgresSystem || r.System == redisSystem || runs.recoversFromDiskErrors()
 		isUnderTest = isUnderTest || isDatabase[role.Name] && role.Serves
 		hasApplication = hasApplication || !isDatabase[role.Name] && !runs.is(companionNames, companionNames)
 	}
@@ -47,6 +55,8 @@ func completeTrust(d *Definition) {
 		r := d.Roles[role.Name]
 		byDefault := isDatabase[role.Name] && hasApplication && !isUnderTest || r.System != "" && !role.Serves && !role.External
 		d.roles[i].Trusted = *cmp.Or(r.Trusted, &byDefault)
+		// A needless restart would replace the connections of the callers, and so hide one that the error has spoiled.
+		d.roles[i].RestartAfterDiskError = d.roles[i].Trusted && !recovers[role.Name]
 	}
 }
 
@@ -71,6 +81,9 @@ func softwareOf(l *launcher, r *role, v expand.Variables) software {
 			expanded, _ := expand.Text(text, v)
 			return expanded
 		}
+		if program := filepath.Base(name); matchesName(startScripts, program) { // its own text would only lead to a runtime
+			return "exec " + program
+		}
 		return readScript(within(l.folder, name))
 	})
 	return software{programs: programs, image: imageName(compose.Service{Image: image}), container: r.container}
@@ -86,18 +99,28 @@ func readScript(path string) string {
 	return string(text)
 }
 
-// is reports whether all programs match a pattern, or else the image that chooses them.
-func (s software) is(programs, images string) bool {
-	matches := func(pattern, name string) bool { return regexp.MustCompile(`^(` + pattern + `)$`).MatchString(name) }
-	if len(s.programs) == 0 {
-		return matches(images, s.image)
-	}
-	return !slices.ContainsFunc(s.programs, func(name string) bool { return !matches(programs, name) })
+func matchesName(pattern, name string) bool {
+	return regexp.MustCompile(`^(` + pattern + `)$`).MatchString(name)
 }
 
-// isDatabase also recognizes a derived image with another name, by the volume for its data.
+// is reports whether all programs match a pattern, or else the image that chooses them.
+func (s software) is(programs, images string) bool {
+	if len(s.programs) == 0 {
+		return matchesName(images, s.image)
+	}
+	return !slices.ContainsFunc(s.programs, func(name string) bool { return !matchesName(programs, name) })
+}
+
 func (s software) isDatabase() bool {
-	dataFolder := regexp.MustCompile(`^/var/lib/(postgresql|mysql|redis|valkey)(/|$)`)
-	hasVolume := slices.ContainsFunc(s.container.Mounts, func(m container.Mount) bool { return !m.ReadOnly && dataFolder.MatchString(m.Target) })
-	return s.is(databaseNames, databaseImages) || hasVolume && len(s.programs) == 0
+	return s.is(databaseNames, databaseImages) || s.storesIn(`/var/lib/(postgresql|mysql|redis|valkey|mongodb|rabbitmq|kafka)|/mosquitto/data`)
+}
+
+func (s software) recoversFromDiskErrors() bool {
+	return s.is(recoveringNames, recoveringImages) || s.storesIn(`/var/lib/(postgresql|redis|valkey)`)
+}
+
+// storesIn recognizes a derived image with another name, by the volume for its data.
+func (s software) storesIn(folders string) bool {
+	isData := func(m container.Mount) bool { return !m.ReadOnly && matchesName(`(`+folders+`)(/.*)?`, m.Target) }
+	return len(s.programs) == 0 && slices.ContainsFunc(s.container.Mounts, isData)
 }

@@ -42,20 +42,22 @@ func folderWith(t *testing.T, files map[string]string) string {
 func TestOnlyTheProgramOfACommandEarnsTrust(t *testing.T) {
 	t.Parallel()
 	folder := folderWith(t, map[string]string{
-		"db.sh":   "#!/bin/sh\n# it's new\nif [ ! -d data ]; then initdb data; fi\nexec \\\n \"$BIN/postgres\" -D data 2>&1\n",
-		"wrap.sh": "#!/usr/bin/env bash\nexec >log\nexec \"$@\"\n",
-		"loop.sh": "#!/bin/sh\n./loop.sh &\n./loop.sh\n",
-		"app.py":  "#!/usr/bin/python3\npostgres\n",
+		"db.sh":           "#!/bin/sh\n# it's new\nif [ ! -d data ]; then initdb data; fi\nexec \\\n \"$BIN/postgres\" -D data 2>&1\n",
+		"wrap.sh":         "#!/usr/bin/env bash\nexec >log\nexec \"$@\"\n",
+		"loop.sh":         "#!/bin/sh\n./loop.sh &\n./loop.sh\n",
+		"rabbitmq-server": "#!/bin/sh\nexec erl\n",
+		"app.py":          "#!/usr/bin/python3\npostgres\n",
 	})
 	for want, commands := range map[bool][]string{
 		true: {
+			"./rabbitmq-server", "nats-server -js", "mosquitto -c conf", "mongod", "bash bin/kafka-server-start.sh p", "java @options -cp libs kafka.Kafka p",
 			"redis-server --port {{.Port}}", "/usr/sbin/mariadbd", "env A=b nice -n 5 valkey-server", "./db.sh", "bash -e db.sh", "./wrap.sh mysqld",
 			`sh -c 'rm -f pid; exec $(pg_config --bindir)/postgres -h "*"'`, "sh -c 'redis-server & trap x TERM; wait'", "su postgres -c 'postgres -D x'",
 		},
 		false: {
 			"./store --engine postgres", "./store postgres://db/postgres", "gosu postgres ./store", "sudo -u postgres ./store", "./app.py", "./loop.sh",
 			"sh -c 'redis-server & exec ./store'", "sh -c 'redis-server --version && ./store'", `sh -c './store "a; postgres"'`, "./wrap.sh ./store mysqld",
-			"./postgres-exporter", "python3 redis-server",
+			"./postgres-exporter", "python3 redis-server", "java -jar app.jar kafka.Kafka", "java shop.Main kafka.Kafka", "nats sub orders",
 		},
 	} {
 		for _, command := range commands {
@@ -86,6 +88,12 @@ func TestDatabasesOfAComposeFileAreTrusted(t *testing.T) {
 	t.Parallel()
 	for service, want := range map[string]bool{
 		"image: 'redis:7', command: --appendonly yes":             true,
+		"image: 'rabbitmq:4-management'":                          true,
+		"image: apache/kafka":                                     true,
+		"image: mongo":                                            true,
+		"image: eclipse-mosquitto":                                true,
+		"image: nats, command: -js":                               true,
+		"image: mongo-express":                                    false,
 		"image: ours, command: redis-server":                      true,
 		"image: ours, volumes: ['data:/var/lib/postgresql/data']": true,
 		"image: ours, environment: {POSTGRES_USER: postgres}":     false,
@@ -95,10 +103,33 @@ func TestDatabasesOfAComposeFileAreTrusted(t *testing.T) {
 	}
 }
 
+func TestTrustedRolesThatMayStayBrokenGetARestart(t *testing.T) {
+	t.Parallel()
+	for role, want := range map[string]bool{
+		"system: rabbitmq":                true,
+		"system: mariadb":                 true,
+		"system: nats":                    true,
+		"command: ./store, trusted: true": true,
+		"system: mysql, trusted: false":   false,
+		"system: postgres":                false,
+		"command: redis-server":           false,
+	} {
+		d, err := custom.Parse(twoRoles("command: ./app", "serves: false, "+role), ".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range d.Kind().Roles {
+			if r.RestartAfterDiskError != (want && r.Name == "db") {
+				t.Errorf("%s: got %+v", role, r)
+			}
+		}
+	}
+}
+
 func TestMistakesAroundSystem(t *testing.T) {
 	t.Parallel()
 	for role, want := range map[string]string{
-		"system: mysql":                             `roles.db.system: "mysql" must be postgres or redis`,
+		"system: oracle":                            `roles.db.system: "oracle" must be postgres, mariadb, mysql, redis, rabbitmq or nats`,
 		"system: redis, command: x":                 "roles.db.command: system creates and starts the server",
 		"system: redis, count: 2":                   "roles.db.count: system starts one server",
 		"system: redis, settings: {dir: /}":         "roles.db.settings.dir: chaosctl decides",

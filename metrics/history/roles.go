@@ -17,7 +17,10 @@ type Role struct {
 	Restarts bool   `json:"restarts,omitempty"` // its nodes may exit when they lose another role, and rely on a restart
 	Optional bool   `json:"optional,omitempty"` // the other roles promise to serve without it
 	External bool   `json:"external,omitempty"` // it stands for a third party: only its links get faults, and it is not judged
-	Trusted  bool   `json:"trusted,omitempty"`  // the search tests its callers; it is judged like any other role
+	Trusted  bool   `json:"trusted,omitempty"`  // the search tests its callers, and not its files
+
+	// RestartAfterDiskError gives a trusted role the guarantee of that name, whatever the other roles promise.
+	RestartAfterDiskError bool `json:"restart_after_disk_error,omitempty"`
 
 	// Caller marks the external role of a user's own command. No random choice selects it, and no history has it.
 	Caller bool `json:"-"`

@@ -66,7 +66,8 @@ func isOperatorKill(h *history.History, e history.Exit) bool {
 		}
 	}
 	isRestarted := slices.ContainsFunc(h.Restarts, func(r history.Restart) bool { return r.Node == e.Node && r.Started >= e.At })
-	return h.Expectations.Guarantees.RestartAfterDiskError && last.DiskFailed && !last.Killed && last.Healed < e.At && isRestarted
+	needsRestart := h.Expectations.Guarantees.RestartAfterDiskError || h.Roles.Of(e.Node).RestartAfterDiskError
+	return needsRestart && last.DiskFailed && !last.Killed && last.Healed < e.At && isRestarted
 }
 
 // processes returns the restarts of nodes, and the exits that no fault explains.
@@ -80,6 +81,9 @@ func processes(h *history.History) []Event {
 		} else if isOperatorKill(h, e) {
 			kill := moment(Kill, e.At, e.Node)
 			kill.Detail = "as restart_after_disk_error asks"
+			if h.Roles.Of(e.Node).RestartAfterDiskError {
+				kill.Detail = "to restart a trusted role after a disk error"
+			}
 			events = append(events, kill)
 		}
 	}

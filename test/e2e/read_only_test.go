@@ -44,3 +44,21 @@ func TestRestartAfterADiskErrorHidesNoDefect(t *testing.T) {
 		t.Errorf("a deadlock gets the hint %q", hint)
 	}
 }
+
+func TestTrustedRoleIsRestartedAfterADiskError(t *testing.T) {
+	t.Parallel()
+	run := func(habit string, status int) metrics.Record {
+		r := chaosctl(t, currentUser(),
+			"run", "--system", absolute(t, "testdata/trusted_store.yaml"), "--set", "habit="+habit, "--cycles", "1", "--max-recovery", "4s",
+			"--schedule", "after 100ms disk_error(node=db,call=write,file=journal,count=1,for=500ms) with(writes=30)")
+		r.wantStatus(t, status)
+		return r.records(t)[0]
+	}
+	excuses := run("correct", 0).Excuses
+	if !slices.ContainsFunc(excuses, func(e metrics.Excuse) bool { return strings.Contains(e.Reason, "is trusted") && e.UntilMS != nil }) {
+		t.Errorf("the excuses are %+v", excuses)
+	}
+	if f := finding(t, run("stays", 1), "recovery_time"); f.Verdict != metrics.Fail {
+		t.Errorf("an application that stays broken gets %+v", f)
+	}
+}

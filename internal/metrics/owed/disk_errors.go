@@ -7,8 +7,13 @@ import (
 	"chaosctl/metrics/history"
 )
 
+// NeedsRestartAfterDiskError reports whether the nodes of a role may stay broken after a disk error, so that the harness restarts them.
+func NeedsRestartAfterDiskError(g history.Guarantees, role history.Role) bool {
+	return g.RestartAfterDiskError || role.RestartAfterDiskError
+}
+
 // SurvivorsOfDiskError returns the nodes that got errors from their disks in a fault, and have not been started since its heal, up
-// to a time. With the guarantee RestartAfterDiskError, such a process owes no service.
+// to a time. With NeedsRestartAfterDiskError, such a process owes no service.
 func SurvivorsOfDiskError(h *history.History, w history.FaultWindow, until time.Duration) []int {
 	hadErrors := w.DiskFailed && (w.Effective || w.Facts[history.OperationsAffected] > 0)
 	if !hadErrors || !w.IsHealed() {

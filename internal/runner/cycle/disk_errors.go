@@ -25,13 +25,16 @@ type diskOperator struct {
 
 // due returns the running nodes that need a restart.
 func (o diskOperator) due() (nodes []int) {
-	if !o.plan.settings.Guarantees.RestartAfterDiskError || !o.plan.place.IsDisposable() {
+	if !o.plan.place.IsDisposable() {
 		return nil
 	}
 	o.rec.withHistory(func(h *history.History) {
 		for _, w := range h.FaultWindows {
 			nodes = append(nodes, owed.SurvivorsOfDiskError(h, w, history.Unbounded)...)
 		}
+		nodes = slices.DeleteFunc(nodes, func(node int) bool {
+			return !owed.NeedsRestartAfterDiskError(o.plan.settings.Guarantees, h.Roles.Of(node))
+		})
 	})
 	slices.Sort(nodes)
 	return slices.DeleteFunc(slices.Compact(nodes), func(node int) bool { return !o.nodes.isRunning(node) })

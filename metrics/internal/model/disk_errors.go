@@ -13,13 +13,14 @@ const RestartAfterDiskError = "restart_after_disk_error"
 // addAwaitedRestarts prolongs a disk error until the end of each process that got it. Without that end, nothing shows that the node
 // would work again, so it gets no excuse.
 func addAwaitedRestarts(m *Model, w *history.FaultWindow) {
-	if !m.promised.RestartAfterDiskError {
-		return
-	}
 	for _, node := range owed.SurvivorsOfDiskError(m.History, *w, w.Healed) {
+		role := m.Roles.Of(node)
+		if !owed.NeedsRestartAfterDiskError(m.promised, role) {
+			continue
+		}
 		exit := m.nextExit(node, w.Healed)
 		if exit != history.Unbounded && slices.Contains(owed.SurvivorsOfDiskError(m.History, *w, exit), node) {
-			m.add(condition{fault: w, possible: Interval{w.Healed, exit}, awaitsRestart: true}, impaired, node)
+			m.add(condition{fault: w, possible: Interval{w.Healed, exit}, awaitsRestart: true, isTrusted: role.RestartAfterDiskError}, impaired, node)
 		}
 	}
 }

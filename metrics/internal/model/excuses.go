@@ -57,7 +57,7 @@ func (m *Model) Excuses() []Excuse {
 				alike = []int{c.node}
 			}
 			all = append(all, Excuse{Interval: c.possible, What: what, Nodes: without(alike, []int{anyNode}), Reason: c.describe()})
-			all[i].AwaitsRestart = c.awaitsRestart && !c.isSupervised
+			all[i].AwaitsRestart = c.awaitsRestart && !c.isTrusted
 		}
 		all[i].Count++
 	}
@@ -102,6 +102,9 @@ func (m *Model) Excuses() []Excuse {
 func (c *condition) describe() string {
 	if c.isSupervised {
 		return "restarted by its policy"
+	}
+	if c.isTrusted {
+		return "is trusted, and awaits its restart after " + c.fault.Fault
 	}
 	if c.awaitsRestart {
 		return "may refuse requests until its restart after " + c.fault.Fault

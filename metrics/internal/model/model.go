@@ -80,6 +80,7 @@ type condition struct {
 	isSupervised  bool // of down: a restart policy brings the node back, so it owes service all the time
 	needsRestart  bool // of failing: the exit is allowed only because the node returns
 	awaitsRestart bool // of impaired: its disk works again, but the process need not use it
+	isTrusted     bool // of awaitsRestart: its role allows that, so the application guarantees no less
 }
 
 // nodes returns the nodes with a condition that matches, in order.

@@ -34,6 +34,8 @@ func (f *finder) inCommand(words []string) []string {
 	text := f.read(words[0])
 	args := words[1:]
 	switch {
+	case name == "java":
+		return []string{mainClass(args)}
 	case isAmong(name, "sh bash dash ash zsh ksh su runuser"):
 		text, args = f.scriptOf(args)
 	case !regexp.MustCompile(`^#!.*\b(ba|da|a|z|k)?sh\b`).MatchString(text):
@@ -44,6 +46,19 @@ func (f *finder) inCommand(words []string) []string {
 	}
 	f.scripts++
 	return f.inScript(text, args)
+}
+
+// mainClass returns the class among the arguments of java, or "java" if a jar or a module chooses it.
+func mainClass(args []string) string {
+	for i := 0; i < len(args) && !isAmong(args[i], "-jar -m --module"); i++ {
+		switch arg := args[i]; {
+		case isAmong(arg, "-cp -classpath --class-path -p --module-path --add-opens --add-exports --add-modules"):
+			i++
+		case strings.IndexAny(arg, "-@$") != 0:
+			return arg
+		}
+	}
+	return "java"
 }
 
 // scriptOf returns the script among the arguments of a shell, and the arguments of that script.

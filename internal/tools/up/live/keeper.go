@@ -13,6 +13,7 @@ import (
 
 	"chaosctl/cluster"
 	"chaosctl/cluster/lab"
+	"chaosctl/internal/metrics/owed"
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/sys/joined"
@@ -67,8 +68,11 @@ func (k *keeper) restartAfter(ctx context.Context, w history.FaultWindow, releas
 			k.excused[node] = k.excused[node] || mayExitLater(w) || !k.node(node).Running()
 		}
 	}
-	if w.DiskFailed && w.Effective && k.settings.Guarantees.RestartAfterDiskError {
-		if err := joined.First(w.Nodes, func(_, node int) error { return k.node(node).Kill(ctx) }); err != nil {
+	if w.DiskFailed && w.Effective {
+		due := slices.DeleteFunc(slices.Clone(w.Nodes), func(node int) bool {
+			return !owed.NeedsRestartAfterDiskError(k.settings.Guarantees, k.node(node).Config().Roles.Of(node))
+		})
+		if err := joined.First(due, func(_, node int) error { return k.node(node).Kill(ctx) }); err != nil {
 			return err
 		}
 	}
