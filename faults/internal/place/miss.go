@@ -27,7 +27,7 @@ type miss struct {
 func NoteMiss(w *history.FaultWindow, p *proxy.Proxy, rule proxy.Rule, active *proxy.ActiveRule) {
 	m := miss{rule: rule, result: active.Result(), during: active.Requests(), total: p.Requests()}
 	seen := m.onLinks(m.total)
-	hasCome := m.result.Sent+m.result.Refusals > 0 || slices.ContainsFunc(seen, m.matches)
+	hasCome := m.result.Sent+m.result.Refusals > 0 || slices.ContainsFunc(seen, m.matches) || slices.ContainsFunc(seen, m.aimsAtExchangesOf)
 	if len(seen) > 0 && !hasCome {
 		w.Facts[history.RequestUnseen] = 1
 	}
@@ -39,6 +39,11 @@ func (m miss) reason() string {
 }
 
 func (m miss) matches(e protocol.Entry) bool { return protocol.Matches(m.rule.Request, e.Name) }
+
+// aimsAtExchangesOf covers the exchanges of a broker, which no catalog lists.
+func (m miss) aimsAtExchangesOf(e protocol.Entry) bool {
+	return protocol.KeepsExchanges(e.Protocol) && protocol.AimsAtExchanges(m.rule.Request)
+}
 
 func (m miss) onLinks(all map[proxy.Link]protocol.Traffic) (entries []protocol.Entry) {
 	for link, traffic := range all {
@@ -59,6 +64,8 @@ func (m miss) cause() string {
 		return request + " is not one of HTTP/1"
 	case result.Sent > 0 && result.Sent-result.Refusals < m.rule.Nth:
 		return fmt.Sprintf("%s came too seldom for nth=%d", request, m.rule.Nth)
+	case result.Sent > 0 && len(earlier) > 0 && !slices.ContainsFunc(earlier, func(e protocol.Entry) bool { return !e.IsOneWay }):
+		return request + " has no response: lose it with reset_connections, or delay it with delay_requests"
 	case result.Sent > 0:
 		return request + " came, but no response to it was seen, or another fault took it"
 	case len(m.obstacles()) > 0: // it may have come under another name

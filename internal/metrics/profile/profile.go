@@ -78,10 +78,11 @@ type Request struct {
 	From        string   `json:"from"`
 	To          string   `json:"to"`
 	Name        string   `json:"name"`     // a pattern
-	Protocol    Protocol `json:"protocol"` // also grpc, postgres, mysql or redis
+	Protocol    Protocol `json:"protocol"` // also grpc, postgres, mysql, redis, amqp, kafka, nats or mongodb
 	Count       int      `json:"count"`
 	IsHandshake bool     `json:"handshake,omitempty"` // only a new connection sends it
 	IsRead      bool     `json:"read,omitempty"`
+	IsOneWay    bool     `json:"one_way,omitempty"` // it has no response
 }
 
 // Link names the roles, as in "api → db".

@@ -39,11 +39,16 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 		for _, e := range traffic.Entries {
 			r := profile.Request{
 				From: roles.Of(link.From).Name, To: roles.Of(link.To).Name,
-				Name: e.Name, Protocol: profile.Protocol(e.Protocol), IsHandshake: e.IsHandshake, IsRead: e.IsRead,
+				Name: e.Name, Protocol: profile.Protocol(e.Protocol), IsHandshake: e.IsHandshake, IsRead: e.IsRead, IsOneWay: e.IsOneWay,
 			}
+			total := e.Count
 			isSame := func(earlier protocol.Entry) bool { return earlier.Name == e.Name }
 			if i := slices.IndexFunc(p.beforeLoad[link].Entries, isSame); i >= 0 && !e.IsHandshake {
 				e.Count -= p.beforeLoad[link].Entries[i].Count
+			}
+			if e.Count == 0 && protocol.IsNumberedExchange(e.Name) { // a late step of a handshake, such as a subscription
+				r.IsHandshake = true
+				e.Count = total
 			}
 			if e.Count > 0 {
 				counts[r] += e.Count

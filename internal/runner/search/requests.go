@@ -109,13 +109,20 @@ func (p requestPlace) target(s *service, t *tactic, suffix string, write func(*m
 	return one
 }
 
+// tactics leaves out the faults on a response that the request does not have.
+func (p requestPlace) tactics(s *service, types ...fault.TargetType) []*tactic {
+	return slices.DeleteFunc(slices.Clone(s.tacticsFor(types...)), func(t *tactic) bool {
+		return p.IsOneWay && slices.ContainsFunc(t.variants[0].Spec.Params, func(param fault.Param) bool { return param.Name == "response" })
+	})
+}
+
 // addQuick adds the outcomes that cost one connection each: once, and then often enough to empty a pool.
 func (p requestPlace) addQuick(s *service) {
 	types := []fault.TargetType{fault.OnRequest}
 	if p.Protocol == profile.HTTP {
 		types = append(types, fault.OnHTTPRequest)
 	}
-	for _, t := range s.tacticsFor(types...) {
+	for _, t := range p.tactics(s, types...) {
 		once := p.target(s, t, "", func(m *move, f fault.Fault) {
 			m.expected = requestWait
 			p.hit(m, f, 1+m.target.hits%3, quickRound)
@@ -141,7 +148,7 @@ func (p requestPlace) addQuick(s *service) {
 // addSlow adds the outcomes for which a caller must wait. A round stalls only one role, so that the others can act on the delay.
 func (p requestPlace) addSlow(s *service) {
 	limit := func(m *move) time.Duration { return s.outlasting(usualTimeout << min(m.target.hits, 2)) }
-	for _, t := range s.tacticsFor(fault.OnSlowRequest) {
+	for _, t := range p.tactics(s, fault.OnSlowRequest) {
 		once := p.target(s, t, "", func(m *move, f fault.Fault) { p.hit(m, f, 1, limit(m)) })
 		once.round.name += p.From
 		once.round.capacity = slowSharers
@@ -177,7 +184,7 @@ func (p requestPlace) priorityOfSlow(s *service, isSilent bool) priority {
 // addCaller adds the faults on the node that waits for a response. A paused node may hold locks that all others need, so its pause stays
 // below the recovery limit.
 func (p requestPlace) addCaller(s *service) {
-	if p.IsHandshake || !slices.Contains(s.cluster.ownRoles(), p.From) {
+	if p.IsHandshake || p.IsOneWay || !slices.Contains(s.cluster.ownRoles(), p.From) {
 		return
 	}
 	for _, t := range s.tacticsFor(fault.OnCaller) {

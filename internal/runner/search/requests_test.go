@@ -72,3 +72,18 @@ func TestSlowOutcomesStallOneRoleAndSilenceHasItsAllowance(t *testing.T) {
 		t.Error("no response was late")
 	}
 }
+
+func TestOneWayRequestGetsNoFaultAtAResponse(t *testing.T) {
+	c := application()
+	c.usual.Requests = []profile.Request{{From: "worker", To: "db", Name: "basic.ack jobs", IsOneWay: true, Count: 50}}
+	var outcomes []string
+	for _, name := range c.run(t, thorough(t, 1, 5, applicationRoles()), 70).tried {
+		if outcome, ok := strings.CutPrefix(name, "request worker → db: basic.ack jobs: "); ok {
+			outcomes = append(outcomes, strings.TrimSuffix(outcome, ", repeatedly"))
+		}
+	}
+	slices.Sort(outcomes)
+	if got := slices.Compact(outcomes); !slices.Equal(got, []string{"delay_requests", "reset_connections"}) {
+		t.Errorf("the outcomes are %q", got)
+	}
+}

@@ -17,13 +17,14 @@ const (
 	maxWordsElsewhere   = 8
 )
 
-// Entry counts the requests with one name. It is a handshake or a read if all of them were.
+// Entry counts the requests with one name. It is a handshake, a read or one-way if all of them were.
 type Entry struct {
 	Name        string // a pattern for Matches
 	Protocol    string
 	Count       int
 	IsHandshake bool
 	IsRead      bool
+	IsOneWay    bool
 }
 
 // Catalog counts the names of one link, within a limit. The zero value is ready. It is not safe for concurrent use.
@@ -51,7 +52,7 @@ func (c *Catalog) Add(r Request) {
 		c.obstacles[tooManyNames]++
 	}
 	isNew := c.entries[name] == nil
-	c.count(Entry{Name: name, Protocol: r.Protocol, Count: 1, IsHandshake: r.IsHandshake, IsRead: r.IsRead})
+	c.count(Entry{Name: name, Protocol: r.Protocol, Count: 1, IsHandshake: r.IsHandshake, IsRead: r.IsRead, IsOneWay: r.IsOneWay})
 	if isNew && mayEndWithValue(r) && len(c.valuePrefixes) < maxEntries {
 		c.mergeSiblings(name)
 	}
@@ -114,6 +115,7 @@ func (c *Catalog) count(more Entry) {
 	entry.Count += more.Count
 	entry.IsHandshake = entry.IsHandshake && more.IsHandshake
 	entry.IsRead = entry.IsRead && more.IsRead
+	entry.IsOneWay = entry.IsOneWay && more.IsOneWay
 }
 
 func (c *Catalog) maskValues(name string) string {
@@ -150,7 +152,7 @@ func (c *Catalog) countWordsAfter(prefix string) int {
 	words := map[string]bool{}
 	for name := range c.entries {
 		rest, hasPrefix := strings.CutPrefix(name, prefix)
-		word, _, _ := cutAny(rest, segmentSeparators)
+		word, _, _ := cutAny(rest, separatorsIn(name))
 		if hasPrefix && mayBeValue(prefix, word) {
 			words[word] = true
 		}
@@ -168,6 +170,8 @@ func mayBeValue(prefix, segment string) bool {
 
 func maxWordsAfter(prefix string) int {
 	switch {
+	case endsWithSubject(prefix) && strings.HasSuffix(prefix, " "):
+		return maxWordsAtRoot
 	case strings.HasSuffix(prefix, "s/"):
 		return maxWordsAfterPlural
 	case strings.HasSuffix(prefix, " /"), strings.HasSuffix(prefix, "/api/"), strings.HasSuffix(strings.TrimRight(prefix, "0123456789/"), "/v"):
@@ -181,6 +185,8 @@ func mayEndWithValue(r Request) bool {
 	switch r.Protocol {
 	case HTTP:
 		return true
+	case AMQP, NATS:
+		return endsWithSubject(r.Name)
 	case Redis:
 		return !strings.Contains(r.Name, "EVALSHA") && !strings.Contains(r.Name, "SCRIPT ")
 	}
@@ -191,7 +197,7 @@ func mayEndWithValue(r Request) bool {
 func segments(name string) iter.Seq2[string, string] {
 	return func(yield func(prefix, segment string) bool) {
 		for start := strings.LastIndexByte(name, ' ') + 1; 0 < start && start < len(name); {
-			segment, _, _ := cutAny(name[start:], segmentSeparators)
+			segment, _, _ := cutAny(name[start:], separatorsIn(name))
 			if segment != "" && !yield(name[:start], segment) {
 				return
 			}

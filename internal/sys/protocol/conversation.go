@@ -9,6 +9,10 @@ const (
 	PostgreSQL = "postgres"
 	MySQL      = "mysql"
 	Redis      = "redis"
+	AMQP       = "amqp"
+	Kafka      = "kafka"
+	NATS       = "nats"
+	MongoDB    = "mongodb"
 	Unknown    = "tcp"
 )
 
@@ -27,13 +31,15 @@ type interactiveDecoder interface {
 // Conversation observes both directions of one TCP connection from its first byte, and detects the protocol from the content.
 // The zero value is ready. It is not safe for concurrent use.
 type Conversation struct {
-	cursor cursor
+	cursor  cursor
+	opening opening
 }
 
 // FromClient returns the requests that the client's next data reveals. Call it before the server gets the data.
 func (c *Conversation) FromClient(data []byte) []Request {
 	c.cursor.requests = nil
 	c.cursor.signals = nil
+	c.opening.observe(&c.cursor, data, false)
 	c.cursor.decode(data, decoder.readClient)
 	return c.cursor.requests
 }
@@ -44,6 +50,7 @@ func (c *Conversation) Signals() []Signal { return c.cursor.signals }
 // FromServer returns the parts of responses in the server's next data. Call it before the client gets the data.
 func (c *Conversation) FromServer(data []byte) []Response {
 	c.cursor.responses = nil
+	c.opening.observe(&c.cursor, data, true)
 	c.cursor.decode(data, decoder.readServer)
 	return c.cursor.responses
 }

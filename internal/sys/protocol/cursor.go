@@ -25,6 +25,7 @@ type cursor struct {
 	signals   []Signal
 	responses []Response
 
+	topics   *Topics
 	session  string
 	obstacle Obstacle // of all further requests
 }

@@ -1,7 +1,5 @@
 package protocol
 
-import "strconv"
-
 const (
 	handshakeExchanges = 2
 	numberedExchanges  = 6
@@ -26,11 +24,7 @@ func (d *exchangeDecoder) reportSent(c *cursor) {
 	}
 	d.isSending = true
 	d.count++
-	name := "later exchange"
-	if d.count <= numberedExchanges {
-		name = "exchange " + strconv.Itoa(d.count)
-	}
-	c.request(Unknown, Request{Name: name, IsHandshake: d.count <= handshakeExchanges})
+	c.request(Unknown, Request{Name: exchangeName(d.count), IsHandshake: d.count <= handshakeExchanges})
 }
 
 func (d *exchangeDecoder) readServer(c *cursor) bool {

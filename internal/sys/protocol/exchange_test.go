@@ -10,7 +10,7 @@ func exchangeScripts() scripts {
 			request("exchange 5", "a"), reply(5, "b"), request("exchange 6", "a"), reply(6, "b"),
 			request("later exchange", "a"), reply(7, "b"), request("later exchange", "a"),
 		},
-		"server first":        {pushed("INFO {}\r\n"), request("exchange 1", "CONNECT {}\r\n"), reply(1, "+OK\r\n")},
+		"server first":        {pushed("HELLO {}\r\n"), request("exchange 1", "CONNECT {}\r\n"), reply(1, "+OK\r\n")},
 		"binary server first": {pushed("\x00\x01"), request("exchange 1", "x"), reply(1, "y")},
 		"TLS 1.3": {
 			request("exchange 1", record(22)), reply(1, record(22)),
@@ -27,7 +27,7 @@ func exchangeScripts() scripts {
 		"MySQL with TLS": {pushed(greeting()), request("exchange 1", login(1<<11)+record(22)), reply(1, record(22))},
 	}
 	for name, first := range map[string]string{
-		"Kafka": "\x00\x00\x00\x0a\x00\x03\x00\x00\x00\x00\x00\x01\xff\xff", "AMQP": "AMQP\x00\x00\x09\x01",
+		"length and zeros": "\x00\x00\x00\x0a\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00", "AMQP 1.0": "AMQP\x00\x01\x00\x00",
 		"lines": "GET key\n", "inline Redis": "PING\r\n", "star": "*x", "ZooKeeper": "\x00\x00\x00\x2d\x00\x00\x00\x00",
 	} {
 		all[name] = []step{request("exchange 1", first), reply(1, "ok"), request("exchange 2", first)}

@@ -11,6 +11,7 @@ type Request struct {
 	Offset      int    // where it begins in the data, or 0 if it began in earlier data
 	IsHandshake bool   // it sets the connection up
 	IsRead      bool   // it evidently changes nothing; a guess that is only good for priorities and time limits
+	IsOneWay    bool   // the server does not respond to it
 	Stream      uint32 // 0 unless the connection carries independent requests, each of which the client can cancel
 
 	// These may hold values and credentials, so they must not be stored:
@@ -68,6 +69,7 @@ type Response struct {
 	Status      Status // the greatest one of its parts counts for a response
 	HeaderSize  int    // bytes of the part that precede the body in HTTP
 	Remaining   int    // bytes that the server has announced, and not yet sent
+	OtherIDs    []int  // of further requests that the same complete response serves
 	Batch       *Batch // nil unless the effect of the request depends on later ones
 }
 

@@ -21,7 +21,7 @@ func (o Obstacle) String() string {
 	case encrypted:
 		return `TLS hides the names of requests: turn it off for the test, as with sslmode=disable, or aim at an exchange such as "exchange 3"`
 	case compressed:
-		return "compression hides the names of requests: turn it off in the client of MySQL"
+		return "compression hides the names of requests: turn it off in the client of MySQL or MongoDB"
 	case tooManyPending:
 		return fmt.Sprintf("a connection has passed the limit of %d pending requests, which hides its later names: "+
 			"send smaller batches, or use a new connection", MaxPending)

@@ -31,6 +31,7 @@ func allScripts() map[string]scripts {
 	return map[string]scripts{
 		protocol.HTTP: httpScripts(), protocol.GRPC: grpcScripts(), protocol.PostgreSQL: postgresScripts(),
 		protocol.MySQL: mysqlScripts(), protocol.Redis: redisScripts(), protocol.Unknown: exchangeScripts(),
+		protocol.AMQP: amqpScripts(), protocol.Kafka: kafkaScripts(), protocol.NATS: natsScripts(), protocol.MongoDB: mongoScripts(),
 	}
 }
 
@@ -45,7 +46,7 @@ type report struct {
 // play joins the neighbouring steps of a direction, splits them into chunks, and checks the promises that hold for any data.
 func play(t *testing.T, steps []step, chunkSize int) (reports []report, requests []protocol.Request) {
 	t.Helper()
-	var conversation protocol.Conversation
+	conversation := new(protocol.Topics).NewConversation()
 	isOpen := map[int]bool{}
 	position := 0
 	for len(steps) > 0 {
@@ -54,7 +55,7 @@ func play(t *testing.T, steps []step, chunkSize int) (reports []report, requests
 		for ; len(steps) > 0 && steps[0].isServer == isServer; steps = steps[1:] {
 			data = append(data, steps[0].data...)
 		}
-		for chunk := range slices.Chunk(data, chunkSize) {
+		for _, chunk := range split(data, chunkSize, position == 0 && !isServer) {
 			before := string(chunk)
 			least := 0
 			if isServer {

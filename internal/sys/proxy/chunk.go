@@ -18,12 +18,15 @@ type chunk struct {
 	signals  []protocol.Signal   // of the client
 	parts    []protocol.Response // of the server
 
+	exchanges *chunk // see ActiveRule.view; nil for most protocols
+
 	end error // instead of data: why no more follows
 }
 
 // mark is the beginning of a request, or of its response.
 type mark struct {
 	*request
+	others    []*request // that share the response
 	position  int
 	isRefusal bool
 }

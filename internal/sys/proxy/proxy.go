@@ -27,6 +27,7 @@ type Proxy struct {
 	tasks    sync.WaitGroup // one for each connection
 
 	catalogs map[Link]*protocol.Catalog
+	topics   protocol.Topics
 	openHits int
 	lastHit  time.Time // the end of the last one
 	followed []*hit    // that wait for the next requests of their callers
@@ -38,7 +39,7 @@ func (p *Proxy) Relay(client *net.TCPConn, link Link, dial Dial) {
 	defer cancel()
 	c := &conn{
 		proxy: p, link: link, client: client, dial: dial, ended: ctx.Done(), cancel: cancel, opened: time.Now(),
-		requests: newRequestQueue(ctx.Done()), tracker: newRequestTracker(), clientClosed: make(chan struct{}),
+		requests: newRequestQueue(ctx.Done()), tracker: newRequestTracker(p.topics.NewConversation()), clientClosed: make(chan struct{}),
 	}
 	makeTransparent(client)
 	p.mu.Lock()

@@ -14,17 +14,27 @@ func (p *Proxy) record(c *conn, next chunk) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.messages[c.link]++
+	if next.exchanges != nil && next.exchanges.head() != nil {
+		c.noteHandshake(next.exchanges.head().request)
+	}
 	for _, q := range next.marks {
 		p.catalogs[c.link].Add(q.Request)
-		isSame := func(other *request) bool { return q.HasSameName(&other.Request) }
+		c.noteHandshake(q.request)
 		if !q.IsHandshake {
 			p.addToFollowed(sentRequest{c.link, q.Name})
-		} else if len(c.handshake) < maxHandshake && !slices.ContainsFunc(c.handshake, isSame) {
-			c.handshake = append(c.handshake, q.request)
 		}
 		if q.Cancels != "" {
 			p.cancelSession(c.link, q.Cancels)
 		}
+	}
+}
+
+// noteHandshake keeps a request that only a new connection would send again; the lock of the proxy is held.
+func (c *conn) noteHandshake(q *request) {
+	isSame := func(other *request) bool { return q.HasSameName(&other.Request) }
+	comesOnce := q.IsHandshake || protocol.IsNumberedExchange(q.Name)
+	if comesOnce && len(c.handshake) < maxHandshake && !slices.ContainsFunc(c.handshake, isSame) {
+		c.handshake = append(c.handshake, q)
 	}
 }
 

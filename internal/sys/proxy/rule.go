@@ -123,6 +123,7 @@ func (r *ActiveRule) checkIdle() {
 }
 
 func (r *ActiveRule) aimsAt(m mark, d direction) bool {
+	m = m.preferring(r.rule.Request)
 	switch {
 	case r.rule.Outcome.direction() != d, r.isUsedUp(), m.isHit[d], !r.suitsProtocol(m):
 		return false
@@ -135,11 +136,14 @@ func (r *ActiveRule) aimsAt(m mark, d direction) bool {
 func (r *ActiveRule) suitsProtocol(m mark) bool { return r.rule.Status == 0 || m.isHTTP1() }
 
 func (r *ActiveRule) onRequest(c *conn, next chunk) error {
+	next = r.view(next)
 	r.countSent(next)
 	return r.affect(c, next, toServer)
 }
 
-func (r *ActiveRule) onResponse(c *conn, next chunk) error { return r.affect(c, next, toClient) }
+func (r *ActiveRule) onResponse(c *conn, next chunk) error {
+	return r.affect(c, r.view(next), toClient)
+}
 
 // countSent collects the facts that explain a miss.
 func (r *ActiveRule) countSent(next chunk) {

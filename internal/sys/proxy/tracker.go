@@ -34,6 +34,7 @@ const shortestPatience = 100 * time.Millisecond
 type requestTracker struct {
 	mu           sync.Mutex
 	conversation protocol.Conversation
+	exchanges    *requestTracker // nil unless protocol.KeepsExchanges
 	unanswered   map[int]*request
 	last         *request
 	lastLine     protocol.RequestLine
@@ -45,9 +46,10 @@ type requestTracker struct {
 	isShared  bool
 }
 
-func newRequestTracker() *requestTracker {
+func newRequestTracker(conversation protocol.Conversation) *requestTracker {
 	return &requestTracker{
-		unanswered: map[int]*request{}, last: &request{}, abandoned: make(chan struct{}), canceled: map[uint32]chan struct{}{},
+		conversation: conversation,
+		unanswered:   map[int]*request{}, last: &request{}, abandoned: make(chan struct{}), canceled: map[uint32]chan struct{}{},
 	}
 }
 
@@ -59,18 +61,21 @@ func (t *requestTracker) fromClient(data []byte, isHeld bool) chunk {
 	next := chunk{data: data, arrived: t.lastData}
 	for i, decoded := range t.conversation.FromClient(data) {
 		_, isPipelined := t.unanswered[t.last.ID]
-		if i == 0 && (isPipelined || isHeld) {
+		if i == 0 && !decoded.IsOneWay && (isPipelined || isHeld) {
 			t.judgePause(next.arrived.Sub(t.last.arrived))
 		}
 		t.last = &request{Request: decoded, arrived: next.arrived, isPipelined: isPipelined, abandoned: t.abandoned}
 		if t.last.isHTTP1() {
 			t.lastLine = decoded.Line
 		}
-		t.unanswered[decoded.ID] = t.last
+		if !decoded.IsOneWay {
+			t.unanswered[decoded.ID] = t.last
+		}
 		delete(t.unanswered, decoded.ID-protocol.MaxPending)
 		next.marks = append(next.marks, mark{request: t.last, position: decoded.Offset})
 	}
 	next.isStream = !t.conversation.IsHTTP1()
+	next.exchanges = t.exchangesFromClient(next, isHeld)
 	next.signals = t.conversation.Signals()
 	for _, s := range next.signals {
 		if s.Kind == protocol.Canceled && !wait.IsClosed(t.cancellation(s.Stream)) {
@@ -85,12 +90,14 @@ func (t *requestTracker) fromServer(data []byte) chunk {
 	defer t.mu.Unlock()
 	t.lastData = time.Now()
 	next := chunk{data: data, arrived: t.lastData, isFirst: !t.hasAnswered, parts: t.conversation.FromServer(data)}
+	next.exchanges = t.exchangesFromServer(data)
 	t.hasAnswered = true
 	next.isStream = !t.conversation.IsHTTP1()
 	for _, part := range next.parts {
 		if q, isFirst := t.unanswered[part.ID]; isFirst {
 			delete(t.unanswered, part.ID)
-			next.marks = append(next.marks, mark{request: q, position: part.Start, isRefusal: part.Status == protocol.Refused})
+			others := t.takeUnanswered(part.OtherIDs)
+			next.marks = append(next.marks, mark{request: q, others: others, position: part.Start, isRefusal: part.Status == protocol.Refused})
 		}
 	}
 	return next
@@ -156,7 +163,7 @@ func (t *requestTracker) stall(q *request) (reason string, silence time.Duration
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case t.conversation.IsOpaque():
+	case t.conversation.IsOpaque(), q.Protocol == protocol.Unknown:
 		reason = endIsHidden
 	case t.conversation.AwaitsClient(q.Request):
 		reason = serverAwaitsClient
