@@ -339,8 +339,10 @@ $(CLIENTS)/installed: $(addprefix test/realclients/testdata/,requirements.txt pa
 	@touch $@
 
 .PHONY: test-protocols
-test-protocols: NEEDS := python3 python3-venv npm openssl nginx initdb mariadbd redis-server
-test-protocols: deps $(CLIENTS)/installed ## run real client libraries through the proxy, and compare its names with the servers' logs; needs Node.js 20
+test-protocols: NEEDS = python3 python3-venv npm openssl nginx initdb mariadbd redis-server rabbitmq-server nats-server $(call missing_packages,kafka)
+test-protocols: deps build $(CLIENTS)/installed ## run real client libraries through the proxy, and compare its names with the servers' logs; needs Node.js 20 and micromamba
+	@examples/systems/kafka/install
+	@examples/systems/from-conda-forge mongodb 8.3.7
 	@PATH="$(CLIENTS)/bin:$$PATH:/usr/sbin:$$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" NODE_PATH="$(CLIENTS)/node_modules" CGO_ENABLED=0 \
 		go test -count 1 -v $(NO_VET) -trimpath -tags realclients ./test/realclients
 
