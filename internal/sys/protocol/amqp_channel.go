@@ -78,6 +78,7 @@ func (ch *amqpChannel) publish(c *cursor, r Request) {
 	if ch.hasConfirms {
 		ch.published++
 		ch.unconfirmed = append(ch.unconfirmed, amqpCall{id: id, tag: ch.published})
+		ch.offerRefusal(c)
 	}
 }
 
@@ -128,20 +129,26 @@ func (ch *amqpChannel) receiveContent(frame amqpFrame) Response {
 	return part
 }
 
-func (ch *amqpChannel) takeConfirmed(args wireFields) (confirmed []amqpCall) {
+// findConfirmed returns a range of unconfirmed.
+func (ch *amqpChannel) findConfirmed(args wireFields) (start, end int) {
 	tag := args.number(8)
 	isMultiple := args.number(1)&1 != 0
 	if isMultiple && tag == 0 {
 		tag = ch.published
 	}
 	start, isPending := slices.BinarySearchFunc(ch.unconfirmed, tag, func(call amqpCall, tag int) int { return cmp.Compare(call.tag, tag) })
-	end := start
+	end = start
 	if isPending {
 		end++
 	}
 	if isMultiple {
 		start = 0
 	}
+	return start, end
+}
+
+func (ch *amqpChannel) takeConfirmed(args wireFields) (confirmed []amqpCall) {
+	start, end := ch.findConfirmed(args)
 	confirmed = slices.Clone(ch.unconfirmed[start:end])
 	ch.unconfirmed = slices.Delete(ch.unconfirmed, start, end)
 	return confirmed

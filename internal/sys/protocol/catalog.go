@@ -25,6 +25,7 @@ type Entry struct {
 	IsHandshake bool
 	IsRead      bool
 	IsOneWay    bool
+	Errors      ErrorSet // that any of them could get
 }
 
 // Catalog counts the names of one link, within a limit. The zero value is ready. It is not safe for concurrent use.
@@ -52,7 +53,10 @@ func (c *Catalog) Add(r Request) {
 		c.obstacles[tooManyNames]++
 	}
 	isNew := c.entries[name] == nil
-	c.count(Entry{Name: name, Protocol: r.Protocol, Count: 1, IsHandshake: r.IsHandshake, IsRead: r.IsRead, IsOneWay: r.IsOneWay})
+	c.count(Entry{
+		Name: name, Protocol: r.Protocol, Count: 1, IsHandshake: r.IsHandshake, IsRead: r.IsRead, IsOneWay: r.IsOneWay,
+		Errors: r.possibleErrors(),
+	})
 	if isNew && mayEndWithValue(r) && len(c.valuePrefixes) < maxEntries {
 		c.mergeSiblings(name)
 	}
@@ -116,6 +120,7 @@ func (c *Catalog) count(more Entry) {
 	entry.IsHandshake = entry.IsHandshake && more.IsHandshake
 	entry.IsRead = entry.IsRead && more.IsRead
 	entry.IsOneWay = entry.IsOneWay && more.IsOneWay
+	entry.Errors |= more.Errors
 }
 
 func (c *Catalog) maskValues(name string) string {

@@ -33,6 +33,7 @@ type interactiveDecoder interface {
 type Conversation struct {
 	cursor  cursor
 	opening opening
+	editor  responseEditor
 }
 
 // FromClient returns the requests that the client's next data reveals. Call it before the server gets the data.
@@ -41,6 +42,7 @@ func (c *Conversation) FromClient(data []byte) []Request {
 	c.cursor.signals = nil
 	c.opening.observe(&c.cursor, data, false)
 	c.cursor.decode(data, decoder.readClient)
+	c.cursor.isInRequest = c.cursor.unreported() > 0
 	return c.cursor.requests
 }
 

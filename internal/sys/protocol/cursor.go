@@ -28,6 +28,9 @@ type cursor struct {
 	topics   *Topics
 	session  string
 	obstacle Obstacle // of all further requests
+
+	isInRequest bool // the earlier data of the client has ended within a request
+	owedTypes   mysqlOwedTypes
 }
 
 func (c *cursor) decode(data []byte, read func(decoder, *cursor) bool) {

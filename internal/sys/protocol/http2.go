@@ -48,6 +48,10 @@ type http2Decoder struct {
 
 	window       int // bytes that the server may still send on the connection
 	streamWindow int // those with which a stream begins
+
+	settingsSent  int // by the client
+	settingsAcked int
+	refuser       *grpcRefuser // nil until a call gets an error
 }
 
 func newHTTP2Decoder(prefaceTaken int) *http2Decoder {
@@ -84,11 +88,13 @@ func (d *http2Decoder) readClient(c *cursor) bool {
 		protocol, r := s.fields.request()
 		r.Stream = s.stream
 		d.streams[s.stream] = &http2Stream{id: c.request(protocol, r), isGRPC: s.fields.isGRPC}
+		d.offerErrors(c, protocol)
 	}
 	if stream := d.streams[s.stream]; stream != nil && s.endsStream {
 		stream.isSent = true
 	}
 	d.noteWindows(s)
+	d.countSettings(s)
 	c.skip()
 	return true
 }
@@ -101,6 +107,7 @@ func (d *http2Decoder) readServer(c *cursor) bool {
 	if len(s.frame.header) < http2HeaderSize || s.isInHeaders {
 		return true
 	}
+	d.countSettings(s)
 	if s.kind == http2Data && s.frame.isComplete {
 		d.window -= s.frame.taken
 	}

@@ -12,12 +12,13 @@ const (
 
 // http2Stream is a request whose response is not complete.
 type http2Stream struct {
-	id        int
-	isGRPC    bool
-	isSent    bool // the client has ended its side
-	announced int  // bytes of the response's body, or of its first message
-	received  int
-	granted   int // bytes that the client has added to the window
+	id         int
+	isGRPC     bool
+	isSent     bool // the client has ended its side
+	hasHeaders bool // of the response
+	announced  int  // bytes of the response's body, or of its first message
+	received   int
+	granted    int // bytes that the client has added to the window
 }
 
 // noteFrame takes a complete frame of the response.
@@ -29,6 +30,7 @@ func (stream *http2Stream) noteFrame(s *http2Side) Status {
 	case s.kind == http2Reset:
 		return Failed
 	case s.kind == http2Headers:
+		stream.hasHeaders = true
 		stream.announced = s.fields.contentLength
 		return s.fields.status
 	}

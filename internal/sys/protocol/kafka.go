@@ -75,6 +75,9 @@ func (d *kafkaDecoder) send(c *cursor, header wireFields) bool {
 	if !r.IsOneWay {
 		d.pending[correlation] = call
 	}
+	if call.key == kafkaProduce && !r.IsOneWay {
+		c.offerErrors(refused, call.substituteProduce)
+	}
 	if call.key == kafkaSASLHandshake && call.version == 0 { // tokens without a header follow
 		c.fallBack()
 	}

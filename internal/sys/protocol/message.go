@@ -21,6 +21,7 @@ type Request struct {
 	query   string      // of a URL
 
 	obstacle Obstacle
+	offer    *errorOffer // nil if it can get no error
 }
 
 // RequestLine is the start of an HTTP/1 request.

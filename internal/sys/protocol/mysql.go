@@ -53,6 +53,7 @@ type mysqlDecoder struct {
 	isSendingFile bool   // for LOAD DATA LOCAL
 	session       sqlSession
 	pending       []mysqlCall
+	errors        mysqlErrorState
 }
 
 func (d *mysqlDecoder) has(capability uint64) bool { return d.capabilities&capability != 0 }
@@ -106,13 +107,16 @@ func (d *mysqlDecoder) handleCommand(c *cursor, fields mysqlFields) bool {
 			query = s.runQuery(string(fields)).ofLength(d.client.length)
 		}
 		d.send(c, query, mysqlAwaitsResult)
+		d.offerErrors(c, query)
 	case mysqlPrepare:
 		prepared := s.parse(string(fields)).ofLength(d.client.length)
 		s.prepared.put(mariaDBLastStatement, prepared)
 		d.send(c, prepared.preparation(), mysqlAwaitsHandle)
 		d.pending[len(d.pending)-1].prepared = s.prepared.get(mariaDBLastStatement)
 	case mysqlExecute, mariaDBBulkExecute:
-		d.send(c, s.run(s.prepared.get(string(fields.take(4)))), mysqlAwaitsResult)
+		executed := s.run(s.prepared.get(string(fields.take(4))))
+		d.send(c, executed, mysqlAwaitsResult)
+		d.offerErrors(c, executed)
 	case mysqlFetch:
 		d.send(c, statement{name: "FETCH", effect: reads}, mysqlAwaitsRows)
 	case mysqlFieldList:
@@ -133,7 +137,9 @@ func (d *mysqlDecoder) handleCommand(c *cursor, fields mysqlFields) bool {
 		d.send(c, s.run(statement{name: "authentication", effect: setsUp, isBoundary: true}), mysqlAwaitsLogin)
 	case mysqlCloseStatement:
 		s.prepared.remove(string(fields.take(4)))
-	case mysqlSendLongData, mysqlQuit:
+	case mysqlSendLongData:
+		d.errors.hasLongData = true
+	case mysqlQuit:
 	default:
 		return false
 	}
@@ -179,6 +185,7 @@ func (d *mysqlDecoder) handleGreeting(c *cursor, payload []byte) bool {
 	if d.server.sequence != 0 || len(version) < 2 || version[0] != protocolVersion || !isDigit(version[1]) {
 		return false
 	}
+	d.errors.isMariaDB = bytes.Contains(version, []byte("MariaDB"))
 	fields := mysqlFields(rest)
 	c.session = strconv.FormatUint(fields.fixed(4), 10)
 	fields.take(9) // a part of the challenge, and a filler

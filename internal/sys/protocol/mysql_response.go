@@ -67,6 +67,7 @@ func (d *mysqlDecoder) advance(c *cursor, call *mysqlCall) mysqlState {
 			}
 		}
 	case mysqlAwaitsHandle:
+		call.prepared.parameters = countParameters(fields)
 		d.session.prepared.put(string(fields.take(4)), call.prepared)
 		return call.awaitDefinitions(d.countDefinitions(fields), mysqlComplete)
 	case mysqlAwaitsResult:
@@ -141,13 +142,15 @@ func (d *mysqlDecoder) endResult() mysqlState {
 func (d *mysqlDecoder) readStatus() uint64 {
 	fields := mysqlFields(d.server.payload)
 	first := fields.fixed(1)
+	var affectedRows uint64
 	if first == mysqlEOF && !d.has(mysqlDeprecateEOF) {
 		fields.take(2) // the warnings
 	} else {
-		fields.lengthEncoded() // the affected rows
+		affectedRows = fields.lengthEncoded()
 		fields.lengthEncoded() // the last generated ID
 	}
 	status := fields.fixed(2)
+	d.errors.noteStatus(status, affectedRows)
 	d.session.dialect.hasBackslashEscapes = status&mysqlNoBackslashEscapes == 0
 	return status
 }

@@ -25,6 +25,8 @@ type natsDecoder struct {
 	connectID   int // until the first PONG, which confirms the CONNECT of a client that is not verbose
 	unflushed   Request
 
+	wantsNoResponders bool
+
 	// The IDs of the pending requests; 0 if the awaited line is no response:
 	oks     []int
 	pongs   []int
@@ -92,6 +94,7 @@ func (d *natsDecoder) readClient(c *cursor) bool {
 	case "PUB", "HPUB":
 		r, reply := natsPublish(o)
 		d.send(c, r, reply)
+		d.offerRefusal(c, r.Name, reply)
 	case "SUB":
 		r := requestAt("SUB", o.args[0], maskSubject)
 		r.IsHandshake = true
@@ -113,6 +116,7 @@ func (d *natsDecoder) connect(c *cursor) bool {
 		return false
 	}
 	d.isConnected = true
+	d.wantsNoResponders = strings.Contains(strings.Join(d.client.args, ""), `"no_responders":true`)
 	_, value, isStated := strings.Cut(strings.Join(d.client.args, ""), `"verbose":`)
 	isCut := len(d.client.line.text) == maxLine // only libraries send such a line, and they turn the default off
 	d.isVerbose = strings.HasPrefix(value, "true") || !isStated && !isCut

@@ -106,9 +106,12 @@ func (d *postgresDecoder) handleClient(c *cursor, kind byte, body string) {
 	first, rest, _ := strings.Cut(body, "\x00")
 	second, _, _ := strings.Cut(rest, "\x00")
 	d.isFlushed = kind == 'H'
+	before := d.session.state
 	switch kind {
 	case 'Q': // Query
-		d.send(c, d.session.runQuery(first).ofLength(d.client.taken))
+		query := d.session.runQuery(first).ofLength(d.client.taken)
+		d.send(c, query)
+		d.offerErrors(c, query.risk, before)
 	case 'p': // a password, or a step of SASL
 		d.send(c, statement{name: "authentication", effect: setsUp})
 	case 'F': // FunctionCall
@@ -134,6 +137,7 @@ func (d *postgresDecoder) handleClient(c *cursor, kind byte, body string) {
 		d.extend()
 		executed := d.session.run(d.portals.get(first))
 		d.open.id = c.request(PostgreSQL, executed.request())
+		d.offerErrors(c, executed.risk, before)
 		d.open.effect = executed.effect
 		d.open.awaitsPrompt = executed.takesRows
 		d.open = nil

@@ -63,6 +63,7 @@ func (d *postgresDecoder) noteState(c *cursor, kind byte, body []byte) {
 	case 'E', 'Z':
 		d.isCopying = false
 		d.endBatch(kind == 'E')
+		d.noteReady(kind, body)
 	case 'C': // CommandComplete
 		if string(body) == "COMMIT\x00" {
 			d.endBatch(false)

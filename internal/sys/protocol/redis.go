@@ -8,8 +8,9 @@ type redisDecoder struct {
 	reply   redisValue
 	pending []redisCall
 
-	transaction transaction
-	isQueuing   bool
+	transaction  transaction
+	isQueuing    bool
+	queuedErrors ErrorSet
 
 	// While a client of RESP2 has subscriptions, pushes look like arrays. Redis counts those of shards separately.
 	hasChannels      bool
@@ -43,6 +44,7 @@ func (d *redisDecoder) readClient(c *cursor) bool {
 	} else {
 		call.id = c.request(Redis, command.request())
 	}
+	d.offerErrors(c, call.verb, command)
 	if strings.HasSuffix(call.verb, "SUBSCRIBE") {
 		call.confirmations = max(1, v.count-1)
 	}

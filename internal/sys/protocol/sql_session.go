@@ -34,6 +34,10 @@ type statement struct {
 	effect     effect
 	takesRows  bool // from the client, as COPY FROM does
 	isBoundary bool // it begins or aborts a transaction
+
+	risk       sqlRisk
+	hasSeveral bool   // it stands for a query with several statements
+	parameters uint64 // of a prepared statement of MySQL
 }
 
 func (s statement) request() Request {
@@ -112,6 +116,7 @@ type sqlSession struct {
 	transaction
 	dialect  sqlDialect
 	prepared statementTable
+	state    sqlState
 }
 
 func (s *sqlSession) lexer(query string) sqlLexer {
@@ -135,6 +140,10 @@ func (s *sqlSession) runQuery(query string) statement {
 		if next.effect > chosen.effect {
 			chosen = next
 		}
+		chosen.hasSeveral = true
+	}
+	if chosen.hasSeveral {
+		chosen.risk = s.riskOfQuery(query)
 	}
 	return chosen
 }
@@ -167,6 +176,7 @@ func (s *sqlSession) parseNext(l *sqlLexer) statement {
 func parseWithValues(l *sqlLexer) statement {
 	start := *l
 	s := parseStatement(l)
+	s.risk = riskOf(s, start)
 	if strings.Contains(s.name, "*") {
 		start.keepsValues = true
 		sent := parseStatement(&start).name

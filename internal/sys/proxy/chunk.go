@@ -17,6 +17,7 @@ type chunk struct {
 	marks    []mark
 	signals  []protocol.Signal   // of the client
 	parts    []protocol.Response // of the server
+	settled  []protocol.Settlement
 
 	exchanges *chunk // see ActiveRule.view; nil for most protocols
 

@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -26,6 +25,8 @@ type conn struct {
 	requests  *requestQueue
 	responses *responseReader // nil until the server is connected
 	tracker   *requestTracker
+
+	hasStandIns bool // only for the goroutine that relays requests
 
 	openHits     atomic.Int32
 	clientClosed chan struct{} // closed when the client sends no more
@@ -72,6 +73,7 @@ func (c *conn) relay(ctx context.Context) {
 	close(requestsDone)
 	c.resetAfter(err, answersDone)
 	directions.Wait()
+	c.tracker.retractHits()
 	_ = server.Close()
 	_ = c.client.Close()
 }
@@ -116,15 +118,15 @@ func (c *conn) detach() {
 
 func (c *conn) receiveRequests() {
 	var lastSent time.Time
-	buffer := make([]byte, bufferSize)
+	reader := clientReader{conn: c, buffer: make([]byte, bufferSize)}
 	for {
-		n, err := c.client.Read(buffer)
+		data, err := reader.read()
 		if err != nil {
 			c.requestsEnded(err, lastSent)
 			c.requests.push(chunk{end: err})
 			return
 		}
-		next := c.tracker.fromClient(bytes.Clone(buffer[:n]), c.openHits.Load() > 0)
+		next := c.tracker.fromClient(data, c.openHits.Load() > 0)
 		lastSent = next.arrived
 		c.proxy.record(c, next)
 		c.requests.push(next)
@@ -192,11 +194,14 @@ func (c *conn) pump(d direction, from source, to *net.TCPConn) (last chunk, err 
 			if err := s.pass(c, next, d); err != nil {
 				return chunk{}, err
 			}
+			if d == toServer {
+				next = next.withStandIn()
+			}
 		}
 		if c.discards(d) {
 			continue
 		}
-		_, err := to.Write(next.data)
+		_, err := to.Write(c.outgoing(d, next))
 		if err != nil && !c.discards(d) {
 			return chunk{}, err
 		}

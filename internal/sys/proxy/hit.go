@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"chaosctl/internal/sys/protocol"
 )
 
 // Limits of the evidence of a rule.
@@ -23,6 +25,9 @@ type Result struct {
 	Refusals   int    // that it has let pass
 	Sent       int    // matching requests before the first hit
 	NotHTTP1   int    // those of them that an HTTP error cannot hit
+
+	Unsuited    int      // those of them that could not get a ServerError
+	WhyUnsuited []string // the different reasons
 }
 
 func (r *Result) addLink(l Link) {
@@ -50,6 +55,7 @@ type hit struct {
 	rule    *ActiveRule
 	conn    *conn
 	request *request
+	raises  protocol.ServerError
 
 	evidence Hit // without the names
 	next     []sentRequest

@@ -23,10 +23,11 @@ const (
 	ResponseHeld   Outcome = "response held"
 	ResponseSilent Outcome = "response never sent"
 	ResponseFailed Outcome = "HTTP error after delivery"
+	ServerError    Outcome = "server error" // a Hit adds the name of the error
 )
 
 func (o Outcome) direction() direction {
-	if o == RequestLost || o == RequestHeld || o == RequestFailed {
+	if o == RequestLost || o == RequestHeld || o == RequestFailed || o == ServerError {
 		return toServer
 	}
 	return toClient
@@ -52,6 +53,8 @@ type Rule struct {
 	Delay         time.Duration // of RequestHeld
 	EndsAtTimeout bool          // a held request is delivered soon after its caller has given up
 	Status        int           // of an HTTP error
+
+	Error protocol.ServerError // of ServerError
 }
 
 // ActiveRule is a rule that a proxy applies.
@@ -125,7 +128,7 @@ func (r *ActiveRule) checkIdle() {
 func (r *ActiveRule) aimsAt(m mark, d direction) bool {
 	m = m.preferring(r.rule.Request)
 	switch {
-	case r.rule.Outcome.direction() != d, r.isUsedUp(), m.isHit[d], !r.suitsProtocol(m):
+	case r.rule.Outcome.direction() != d, r.isUsedUp(), m.isHit[d], !r.suitsProtocol(m), !r.suitsError(m):
 		return false
 	case r.rule.Outcome == RequestFailed && m.isPipelined: // the caller would take the error for the response to an earlier request
 		return false
@@ -154,6 +157,9 @@ func (r *ActiveRule) countSent(next chunk) {
 			continue
 		}
 		r.result.Sent++
+		if !r.suitsError(m) {
+			r.noteUnsuited(m.WhyNot(r.rule.Error))
+		}
 		if !r.suitsProtocol(m) {
 			r.result.NotHTTP1++
 		}
@@ -163,6 +169,10 @@ func (r *ActiveRule) countSent(next chunk) {
 func (r *ActiveRule) affect(c *conn, next chunk, d direction) error {
 	h := r.claim(c, next.head(), d)
 	if h == nil {
+		return nil
+	}
+	if r.rule.Outcome == ServerError {
+		h.substitute(next)
 		return nil
 	}
 	defer h.end()

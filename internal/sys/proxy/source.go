@@ -149,5 +149,7 @@ func (r *responseReader) decode(raw chunk) chunk {
 	if raw.end != nil {
 		return raw
 	}
-	return r.tracker.fromServer(raw.data)
+	next := r.tracker.fromServer(raw.data)
+	r.tracker.settleHits(next.settled)
+	return next
 }

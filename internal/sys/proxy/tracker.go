@@ -15,6 +15,7 @@ type request struct {
 	arrived     time.Time
 	isPipelined bool            // an earlier one had no response then
 	abandoned   <-chan struct{} // see requestTracker
+	standIn     []byte          // replaces the data of its chunk; only for the goroutine that relays requests
 
 	// Guarded by Proxy.mu:
 	isHit    [2]bool // by a rule, in each direction
@@ -36,6 +37,7 @@ type requestTracker struct {
 	conversation protocol.Conversation
 	exchanges    *requestTracker // nil unless protocol.KeepsExchanges
 	unanswered   map[int]*request
+	substituted  map[int]*hit
 	last         *request
 	lastLine     protocol.RequestLine
 	lastData     time.Time // of either side
@@ -48,8 +50,8 @@ type requestTracker struct {
 
 func newRequestTracker(conversation protocol.Conversation) *requestTracker {
 	return &requestTracker{
-		conversation: conversation,
-		unanswered:   map[int]*request{}, last: &request{}, abandoned: make(chan struct{}), canceled: map[uint32]chan struct{}{},
+		conversation: conversation, substituted: map[int]*hit{},
+		unanswered: map[int]*request{}, last: &request{}, abandoned: make(chan struct{}), canceled: map[uint32]chan struct{}{},
 	}
 }
 
@@ -89,7 +91,8 @@ func (t *requestTracker) fromServer(data []byte) chunk {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.lastData = time.Now()
-	next := chunk{data: data, arrived: t.lastData, isFirst: !t.hasAnswered, parts: t.conversation.FromServer(data)}
+	data, parts, settled := t.conversation.ToClient(data)
+	next := chunk{data: data, arrived: t.lastData, isFirst: !t.hasAnswered, parts: parts, settled: settled}
 	next.exchanges = t.exchangesFromServer(data)
 	t.hasAnswered = true
 	next.isStream = !t.conversation.IsHTTP1()

@@ -1,0 +1,77 @@
+package protocol
+
+import (
+	"bytes"
+	"encoding/binary"
+)
+
+const (
+	amqpFrameHeaderSize = 7
+	amqpFrameEnd        = 0xce
+	amqpConfirmSize     = 13 // the method, the tag and the flags
+)
+
+// offerRefusal follows the report of a publish with a confirm. Its stand-in goes to a queue that does not exist. So the server drops the
+// message, but counts it, and both sides keep the same tags.
+func (ch *amqpChannel) offerRefusal(c *cursor) {
+	tag := ch.published
+	c.offerErrors(refused, func(_ ErrorSet, frame []byte) ([]byte, responseEdit) {
+		args := append([]byte{0, 0, 0, byte(len(standInName))}, standInName...) // a reserved number, and the default exchange
+		args = append(args, 0)                                                  // not mandatory
+		return amqpMethodLike(frame, amqpPublish, args), func(ack []byte) ([]byte, bool) { return ch.refuse(ack, tag), true }
+	})
+}
+
+// refuse takes one tag out of a basic.ack. An ack of "all up to 3" becomes a nack of 3, and an ack of "all up to 2".
+func (ch *amqpChannel) refuse(ack []byte, tag int) []byte {
+	confirm := func(method, tag int, isMultiple byte) []byte {
+		return amqpMethodLike(ack, method, append(binary.BigEndian.AppendUint64(nil, uint64(tag)), isMultiple))
+	}
+	lastOther := 0
+	for _, call := range ch.confirmedBy(ack) {
+		if call.tag != tag {
+			lastOther = call.tag
+		}
+	}
+	frames := confirm(amqpNack, tag, 0)
+	if lastOther > 0 {
+		frames = append(frames, confirm(amqpAck, lastOther, 1)...)
+	}
+	return frames
+}
+
+// confirmedBy returns nothing unless a frame is a basic.ack.
+func (ch *amqpChannel) confirmedBy(frame []byte) []amqpCall {
+	args := wireFields{frame[amqpFrameHeaderSize:]}
+	if args.number(4) != amqpAck {
+		return nil
+	}
+	start, end := ch.findConfirmed(args)
+	return ch.unconfirmed[start:end]
+}
+
+// amqpMethodLike returns a frame on the channel of another one.
+func amqpMethodLike(other []byte, method int, args []byte) []byte {
+	frame := binary.BigEndian.AppendUint32(bytes.Clone(other[:3]), uint32(4+len(args)))
+	frame = binary.BigEndian.AppendUint32(frame, uint32(method))
+	frame = append(frame, args...)
+	return append(frame, amqpFrameEnd)
+}
+
+func (d *amqpDecoder) peekResponse(data []byte) (size int, ids []int) {
+	if !d.server.isBetweenFrames() || data[0] != amqpMethodFrame {
+		return 0, nil
+	}
+	if len(data) < amqpFrameHeaderSize {
+		return amqpFrameHeaderSize, nil
+	}
+	header := wireFields{data[1:]}
+	channel := d.channels[header.number(2)]
+	if channel == nil || header.number(4) != amqpConfirmSize {
+		return 0, nil
+	}
+	for _, call := range channel.confirmedBy(data) {
+		ids = append(ids, call.id)
+	}
+	return amqpFrameHeaderSize + amqpConfirmSize + 1, ids
+}

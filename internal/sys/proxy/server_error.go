@@ -1,0 +1,145 @@
+package proxy
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"slices"
+	"time"
+
+	"chaosctl/internal/sys/protocol"
+)
+
+// A stand-in replaces only a request that the server has not begun to get. So a rule for errors joins the pieces of large requests.
+const (
+	smallestPiece = 1 << 10 // bytes; less than a segment of TCP
+	longestGap    = 5 * time.Millisecond
+)
+
+// clientReader reads the data of a client.
+type clientReader struct {
+	conn   *conn
+	buffer []byte
+	err    error // that has followed the last data
+}
+
+func (r *clientReader) read() ([]byte, error) {
+	if r.err != nil {
+		return nil, r.err
+	}
+	client := r.conn.client
+	n, err := client.Read(r.buffer)
+	data := bytes.Clone(r.buffer[:n])
+	if n < smallestPiece || !r.conn.mayGetError() {
+		return data, err
+	}
+	for err == nil && n >= smallestPiece && len(data) < maxRequestSize {
+		_ = client.SetReadDeadline(time.Now().Add(longestGap)) // a failure shows in Read
+		n, err = client.Read(r.buffer)
+		data = append(data, r.buffer[:n]...)
+	}
+	_ = client.SetReadDeadline(time.Time{})
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		r.err = err
+	}
+	return data, nil
+}
+
+func (c *conn) mayGetError() bool {
+	c.proxy.mu.Lock()
+	defer c.proxy.mu.Unlock()
+	return slices.ContainsFunc(c.proxy.stages, func(s *stage) bool {
+		r, isRule := s.effect.(*ActiveRule)
+		return isRule && r.rule.Outcome == ServerError && !r.isUsedUp() && s.covers(c)
+	})
+}
+
+func (r *ActiveRule) suitsError(m mark) bool {
+	return r.rule.Outcome != ServerError || m.CanGet(r.rule.Error)
+}
+
+// noteUnsuited explains a miss; the lock of the proxy is held.
+func (r *ActiveRule) noteUnsuited(reason string) {
+	r.result.Unsuited++
+	if !slices.Contains(r.result.WhyUnsuited, reason) {
+		r.result.WhyUnsuited = append(r.result.WhyUnsuited, reason)
+	}
+}
+
+// substitute replaces the request at the head of a chunk. The hit stays open until the server responds, also beyond its rule.
+func (h *hit) substitute(next chunk) {
+	t := h.conn.tracker
+	t.mu.Lock()
+	s, ok := t.conversation.Substitute(h.request.Request, h.rule.rule.Error, next.data)
+	if ok {
+		h.conn.hasStandIns = true
+		h.request.standIn = slices.Concat(next.data[:s.Start-next.start], s.StandIn, next.data[s.End-next.start:])
+		h.raises = s.Error
+		t.substituted[h.request.ID] = h
+	}
+	t.mu.Unlock()
+	if !ok {
+		h.settle(false)
+	}
+}
+
+// withStandIn returns a chunk of the client as a rule has changed it.
+func (c chunk) withStandIn() chunk {
+	if head := c.head(); head != nil && head.standIn != nil {
+		c.data = head.standIn
+		head.standIn = nil
+	}
+	return c
+}
+
+// outgoing returns the bytes for the receiver of a chunk.
+func (c *conn) outgoing(d direction, next chunk) []byte {
+	if d == toClient || !c.hasStandIns {
+		return next.data
+	}
+	c.tracker.mu.Lock()
+	defer c.tracker.mu.Unlock()
+	return c.tracker.conversation.ToServer(next.data)
+}
+
+// settleHits must run without mu, which ranks below the lock of the proxy.
+func (t *requestTracker) settleHits(settled []protocol.Settlement) {
+	for _, s := range settled {
+		t.mu.Lock()
+		h := t.substituted[s.ID]
+		delete(t.substituted, s.ID)
+		t.mu.Unlock()
+		h.settle(s.IsRaised)
+	}
+}
+
+// retractHits runs after both directions of the connection have ended.
+func (t *requestTracker) retractHits() {
+	for _, h := range t.substituted {
+		h.settle(false)
+	}
+}
+
+// settle ends a hit. One whose error never came does not use up its rule.
+func (h *hit) settle(isRaised bool) {
+	defer h.end()
+	defer h.follow()
+	r := h.rule
+	r.proxy.mu.Lock()
+	defer r.proxy.mu.Unlock()
+	if isRaised {
+		h.evidence.Outcome = ServerError + Outcome(" "+h.raises)
+		r.announceHit()
+		return
+	}
+	r.noteUnsuited("an earlier error or the end of its connection came first")
+	r.hits = slices.DeleteFunc(r.hits, func(other *hit) bool { return other == h })
+	r.result.Count--
+	if r.result.Count+r.result.Reconnects == 0 {
+		r.result.Links = nil
+	}
+	if r.rule.IsPerName {
+		name := r.proxy.catalogs[h.conn.link].Name(h.request.Name)
+		r.perName[name] = min(r.perName[name], r.rule.Count) - 1
+	}
+}
