@@ -53,6 +53,7 @@ func Builtin() []Kind {
 		message.ResetConnections(),
 		disk.Revert(),
 		process.RollingRestart(),
+		message.ServerError(),
 		disk.Slow(),
 		process.AtRequest(process.Stop()),
 		process.Upgrade(),

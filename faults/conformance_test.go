@@ -53,6 +53,7 @@ func needsProcesses(name string) bool {
 func needsSandbox(name string) bool {
 	return slices.Contains([]string{
 		"bandwidth", "cpu_pressure", "crash_at", "crash_loop", "dns_error", "file_limit", "memory_limit", "rolling_restart", "stop", "upgrade",
+		"server_error",
 	}, name)
 }
 

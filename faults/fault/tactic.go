@@ -50,6 +50,10 @@ const (
 	OnCaller      TargetType = "caller"       // the node that has sent it: request, peers, nth, wait, for or down
 )
 
+// OnFallibleRequest is each error with which a server can respond to a request: error, and the parameters of OnRequest. The search uses a
+// kind with only such tactics nowhere else.
+const OnFallibleRequest TargetType = "fallible-request"
+
 // The targets that come from the description of a service.
 const (
 	OnRole  TargetType = "role"  // a node of each role: for
@@ -69,7 +73,7 @@ const (
 func targetTypes() []TargetType {
 	return []TargetType{
 		OnStep, OnUnsyncedSend, OnFunction, OnLink, OnHTTPLink, OnTimeout,
-		OnRequest, OnHTTPRequest, OnSlowRequest, OnCaller,
+		OnRequest, OnHTTPRequest, OnSlowRequest, OnCaller, OnFallibleRequest,
 		OnRole, OnDisk, OnLease, OnRestart, OnSync, OnAbsence, OnRejoin, OnStall,
 	}
 }

@@ -23,6 +23,9 @@ func faultNames(t *testing.T, u user) []string {
 		if fault.Name == "dns_error" || fault.Name == "replace_member" || fault.Name == "upgrade" { // the memory server has fixed addresses and members, and there is one program
 			continue
 		}
+		if fault.Name == "server_error" { // its nodes use no database
+			continue
+		}
 		if u == 0 || !slices.Contains([]string{"cpu_pressure", "memory_limit"}, fault.Name) { // they need cgroups
 			names = append(names, fault.Name)
 		}

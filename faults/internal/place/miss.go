@@ -62,7 +62,9 @@ func (m miss) cause() string {
 		return request + " got only refusals, which pass because the server has not run it"
 	case result.Sent > 0 && result.NotHTTP1 == result.Sent:
 		return request + " is not one of HTTP/1"
-	case result.Sent > 0 && result.Sent-result.Refusals < m.rule.Nth:
+	case result.Sent > 0 && result.Unsuited >= result.Sent:
+		return fmt.Sprintf("%s could not get error=%s: %s", request, m.rule.Error, strings.Join(result.WhyUnsuited, ", or "))
+	case result.Sent > 0 && result.Sent-result.Refusals-result.Unsuited < m.rule.Nth:
 		return fmt.Sprintf("%s came too seldom for nth=%d", request, m.rule.Nth)
 	case result.Sent > 0 && len(earlier) > 0 && !slices.ContainsFunc(earlier, func(e protocol.Entry) bool { return !e.IsOneWay }):
 		return request + " has no response: lose it with reset_connections, or delay it with delay_requests"

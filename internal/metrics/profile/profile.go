@@ -83,6 +83,7 @@ type Request struct {
 	IsHandshake bool     `json:"handshake,omitempty"` // only a new connection sends it
 	IsRead      bool     `json:"read,omitempty"`
 	IsOneWay    bool     `json:"one_way,omitempty"` // it has no response
+	Errors      string   `json:"errors,omitempty"`  // those of server_error that it can get, with spaces between them
 }
 
 // Link names the roles, as in "api → db".

@@ -115,7 +115,7 @@ func offers(ctx context.Context, r runner.Registry, c runner.Campaign, service s
 	kinds := r.FaultsFor(service)
 	seen := map[string]bool{}
 	for _, k := range kinds {
-		if slices.Contains(c.Search.Without, k.Spec.Name) {
+		if slices.Contains(c.Search.Without, k.Spec.Name) || search.NeedsProfile(k) {
 			continue
 		}
 		variants := slices.DeleteFunc(search.Offers(k), func(text string) bool {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/sys/protocol"
@@ -33,6 +34,7 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 	}
 	roles := p.nodes[0].Config().Roles
 	counts := map[profile.Request]int{}
+	possibleErrors := map[profile.Request]protocol.ErrorSet{}
 	var gaps []string
 	for link, traffic := range p.proxy.Requests() {
 		gaps = append(gaps, hiddenNames(roles.Of(link.From), roles.Of(link.To), traffic, p.beforeLoad[link])...)
@@ -52,12 +54,14 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 			}
 			if e.Count > 0 {
 				counts[r] += e.Count
+				possibleErrors[r] |= e.Errors
 			}
 		}
 	}
 	slices.Sort(gaps)
 	to.Gaps = append(to.Gaps, slices.Compact(gaps)...)
 	for r, count := range counts {
+		r.Errors = strings.Join(possibleErrors[r].Names(), " ")
 		r.Count = count
 		to.Requests = append(to.Requests, r)
 	}

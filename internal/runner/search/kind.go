@@ -28,7 +28,12 @@ func newKind(declared fault.Kind, c Config) *kind {
 }
 
 // Offers returns each variant of a kind as a schedule, as often as it is to be drawn.
-func Offers(k fault.Kind) []string { return withVariants(k.Spec.Name, "", k.Variants) }
+func Offers(k fault.Kind) []string {
+	if NeedsProfile(k) {
+		return nil
+	}
+	return withVariants(k.Spec.Name, "", k.Variants)
+}
 
 // first returns the first variant that the campaign supports. That is usually the one with the default parameters.
 func (k *kind) first() fault.Fault { return k.offers[0].Faults()[0] }

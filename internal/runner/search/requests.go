@@ -51,6 +51,7 @@ func (set *requestSet) add(seen []profile.Request) {
 			set.urgent++
 		}
 		p.addQuick(s)
+		p.addErrors(s)
 		p.addSlow(s)
 		p.addCaller(s)
 	}

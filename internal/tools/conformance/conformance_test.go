@@ -119,7 +119,7 @@ func TestCorrectFaultsPass(t *testing.T) {
 	needs.Namespaces(t)
 	for _, text := range []string{
 		"broken", "pause", "kill", "partition", "lose_disk", "drop_acks", "disk_error", "bandwidth", "dns_error",
-		"crash_at(hold=10ms)",
+		"crash_at(hold=10ms)", "server_error",
 		"stop", "crash_loop(count=3,interval=1ms)", "upgrade(nodes=any,down=1ms,interval=1ms)", "cpu_pressure(for=1ms)", "memory_limit", "file_limit",
 	} {
 		t.Run(text, func(t *testing.T) {

@@ -51,11 +51,15 @@ func measureStep() time.Duration {
 
 // IdleSystem is a cluster.Server whose nodes only send requests to each other.
 type IdleSystem struct {
-	usesNames bool // the nodes resolve each other's host names for every request
+	usesNames  bool // the nodes resolve each other's host names for every request
+	peerPrefix string
 }
 
 // IdleFor returns nodes that give a fault something to affect.
 func IdleFor(f fault.Fault) IdleSystem {
+	if f.Spec.Name == "server_error" {
+		return IdleSystem{peerPrefix: grpcPrefix}
+	}
 	return IdleSystem{usesNames: slices.Contains(f.Spec.Needs.Lab, lab.Names)}
 }
 
@@ -72,7 +76,7 @@ func (s IdleSystem) Command(n cluster.NodeConfig) *exec.Cmd {
 			address = history.NodeName(i)
 		}
 		if i != n.Index {
-			args = append(args, idleAddress(n, i, address))
+			args = append(args, s.peerPrefix+idleAddress(n, i, address))
 		}
 	}
 	return cluster.Self(IdleProgram, args...)
@@ -111,6 +115,7 @@ func ServeIdle(ctx context.Context, listen string, peers []string) error {
 	step := measureStep()
 	go keepWriting(ctx, step) // ends with ctx
 	server := http.Server{ReadHeaderTimeout: time.Minute}
+	acceptGRPC(&server)
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: dialSteps * step}).DialContext}
 	transport.DisableKeepAlives = slices.ContainsFunc(peers, hasHostName)
@@ -119,6 +124,10 @@ func ServeIdle(ctx context.Context, listen string, peers []string) error {
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	for _, peer := range peers {
+		if address, isGRPC := strings.CutPrefix(peer, grpcPrefix); isGRPC {
+			clients.Go(func() { sendCalls(ctx, address, step) })
+			continue
+		}
 		for range 2 { // so that one request can overtake another
 			clients.Go(func() { sendRequests(ctx, client, "http://"+peer, step) })
 		}
