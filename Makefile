@@ -267,7 +267,7 @@ test-race: deps build $(GOTESTSUM) ## run the tests of concurrent code with the 
 COMPAT :=
 
 .PHONY: compat
-compat: NEEDS += initdb curl python3 etcd redis-server sshd sudo ip pgrep
+compat: NEEDS += initdb curl python3 python3-pytest python3-redis etcd redis-server sshd sudo ip pgrep
 compat: deps $(GOTESTSUM) ## check that programs and data of released commits still work
 	@CGO_ENABLED=0 $(GOTESTSUM) --format testname --jsonfile bin/test-compat.jsonl -- -count 1 $(NO_VET) $(BUILD_FLAGS) -parallel 3 $(TIMEOUT) ./test/compat $(COMPAT)
 
@@ -343,6 +343,7 @@ test-protocols: NEEDS = python3 python3-venv npm openssl nginx initdb mariadbd r
 test-protocols: deps build $(CLIENTS)/installed ## run real client libraries through the proxy, and compare its names with the servers' logs; needs Node.js 20 and micromamba
 	@examples/systems/kafka/install
 	@examples/systems/from-conda-forge mongodb 8.3.7
+	@examples/systems/from-conda-forge mysql 8.4.2
 	@PATH="$(CLIENTS)/bin:$$PATH:/usr/sbin:$$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" NODE_PATH="$(CLIENTS)/node_modules" CGO_ENABLED=0 \
 		go test -count 1 -v $(NO_VET) -trimpath -tags realclients ./test/realclients
 
