@@ -19,7 +19,7 @@ func TestServerErrorFailsOnlyAnApplicationThatSwallowsIt(t *testing.T) {
 		t.Errorf("the hits are %+v", hits)
 	}
 
-	r = copyOfRecipe(t, u, "redis-app").run(t, u, append(args, "--set", "on_error=ignore", "--workload", "inserts", "--writes", "50")...)
+	r = copyOfRecipe(t, u, "redis-app").run(t, u, append(args, "--set", "on_error=ignore", "--workload", "inserts", "--writes", "50", "--settle-timeout", "1s")...)
 	r.wantStatus(t, 1)
 	file, err := reproducer.Read(r.summary(t).Failures[0].Reproducer)
 	if err != nil || !strings.Contains(file.Schedule, "error=oom") {

@@ -66,7 +66,7 @@ func (m miss) cause() string {
 		return fmt.Sprintf("%s could not get error=%s: %s", request, m.rule.Error, strings.Join(result.WhyUnsuited, ", or "))
 	case result.Sent > 0 && result.Sent-result.Refusals-result.Unsuited < m.rule.Nth:
 		return fmt.Sprintf("%s came too seldom for nth=%d", request, m.rule.Nth)
-	case result.Sent > 0 && len(earlier) > 0 && !slices.ContainsFunc(earlier, func(e protocol.Entry) bool { return !e.IsOneWay }):
+	case result.Sent > 0 && result.OneWay == result.Sent:
 		return request + " has no response: lose it with reset_connections, or delay it with delay_requests"
 	case result.Sent > 0:
 		return request + " came, but no response to it was seen, or another fault took it"

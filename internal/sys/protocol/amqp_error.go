@@ -11,13 +11,21 @@ const (
 	amqpConfirmSize     = 13 // the method, the tag and the flags
 )
 
-// offerRefusal follows the report of a publish with a confirm. Its stand-in goes to a queue that does not exist. So the server drops the
-// message, but counts it, and both sides keep the same tags.
+// offerRefusal follows the report of a publish with a confirm. Its stand-in goes to an exchange that each broker has and hardly anyone
+// binds. So the server drops the message, but counts it, and both sides keep the same tags. The exchange must ignore routing keys,
+// because RabbitMQ also takes those from the headers CC and BCC.
 func (ch *amqpChannel) offerRefusal(c *cursor) {
 	tag := ch.published
 	c.offerErrors(refused, func(_ ErrorSet, frame []byte) ([]byte, responseEdit) {
-		args := append([]byte{0, 0, 0, byte(len(standInName))}, standInName...) // a reserved number, and the default exchange
-		args = append(args, 0)                                                  // not mandatory
+		exchange := "amq.match"
+		if bytes.Contains(frame, []byte(exchange)) {
+			exchange = "amq.headers"
+		}
+		args := []byte{0, 0} // reserved
+		for _, text := range []string{exchange, standInName} {
+			args = append(append(args, byte(len(text))), text...)
+		}
+		args = append(args, 0) // not mandatory
 		return amqpMethodLike(frame, amqpPublish, args), func(ack []byte) ([]byte, bool) { return ch.refuse(ack, tag), true }
 	})
 }

@@ -76,7 +76,7 @@ func (d *kafkaDecoder) send(c *cursor, header wireFields) bool {
 		d.pending[correlation] = call
 	}
 	if call.key == kafkaProduce && !r.IsOneWay {
-		c.offerErrors(refused, call.substituteProduce)
+		call.offerRefusal(c)
 	}
 	if call.key == kafkaSASLHandshake && call.version == 0 { // tokens without a header follow
 		c.fallBack()

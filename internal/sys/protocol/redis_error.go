@@ -9,14 +9,21 @@ func isRedisScript(verb string) bool { return verb == "EVAL" || verb == "EVALSHA
 
 // redisErrors follows the flags denyoom, write and loading in COMMAND INFO.
 func redisErrors(verb string, command statement) ErrorSet {
+	switch command.name {
+	case "XGROUP CREATE", "XGROUP CREATECONSUMER", "FUNCTION LOAD", "FUNCTION RESTORE":
+		return outOfMemory | readOnly | loading
+	case "XGROUP DESTROY", "XGROUP DELCONSUMER", "XGROUP SETID", "FUNCTION DELETE", "FUNCTION FLUSH":
+		return readOnly | loading
+	}
 	switch verb {
 	case "SET", "SETNX", "SETEX", "PSETEX", "MSET", "MSETNX", "GETSET", "APPEND", "SETRANGE", "SETBIT", "BITFIELD", "BITOP",
 		"INCR", "INCRBY", "INCRBYFLOAT", "DECR", "DECRBY", "COPY", "RESTORE", "SORT", "HSET", "HSETNX", "HMSET", "HINCRBY", "HINCRBYFLOAT",
 		"LPUSH", "RPUSH", "LPUSHX", "RPUSHX", "RPOPLPUSH", "BRPOPLPUSH", "LMOVE", "BLMOVE", "LSET", "LINSERT",
 		"SADD", "SINTERSTORE", "SUNIONSTORE", "SDIFFSTORE", "ZADD", "ZINCRBY", "ZUNIONSTORE", "ZINTERSTORE",
-		"XADD", "PFADD", "GEOADD", "JSON.SET":
+		"ZRANGESTORE", "ZDIFFSTORE", "XADD", "XSETID", "PFADD", "PFMERGE", "GEOADD", "GEORADIUS", "GEORADIUSBYMEMBER", "GEOSEARCHSTORE",
+		"JSON.SET":
 		return outOfMemory | readOnly | loading
-	case "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "PERSIST":
+	case "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "PERSIST", "FLUSHDB", "FLUSHALL", "MOVE", "SWAPDB", "MIGRATE", "ZREMRANGEBYLEX":
 		return readOnly | loading
 	case "SCAN", "KEYS", "DBSIZE":
 		return loading

@@ -36,6 +36,30 @@ func TestRefusedPublishes(t *testing.T) {
 	}
 }
 
+func TestFirstBatchOfAnIdempotentProducerIsNotRefused(t *testing.T) {
+	partition := func(producer, sequence int) string {
+		batch := strings.Repeat("h", 43) + wireNumber(8, producer) + wireNumber(2, 0) + bigEndian(sequence) + strings.Repeat("r", 5000)
+		return bigEndian(0) + bigEndian(len(batch)) + batch
+	}
+	for _, c := range []struct {
+		producer, sequence int
+		want               bool
+	}{{7, 0, false}, {7, 1, true}, {-1, 0, true}} {
+		topics := bigEndian(1) + "\x00\x01t" + bigEndian(2) + partition(c.producer, 5) + partition(c.producer, c.sequence)
+		_, r, _ := follow([]step{sent(kafkaRequest(18, 0, 6, "")), sent(kafkaRequest(0, 7, 7, "\xff\xff\xff\xfftime"+topics))})
+		if got := r.CanGet(protocol.AnyError); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestSubjectHidesAValueWithDots(t *testing.T) {
+	_, r, _ := follow([]step{pushed("INFO {}\r\n"), sent("CONNECT {}\r\n"), sent("PUB user.jane.roe.created 0\r\n\r\n")})
+	if want := "PUB user.*.*.created"; r.Name != want {
+		t.Errorf("got %q, want %q", r.Name, want)
+	}
+}
+
 func TestUnavailableCallDeliversNoMessage(t *testing.T) {
 	settings := frame(4, 0, 0, "")
 	ack := frame(4, 1, 0, "")

@@ -98,6 +98,8 @@ func (r *Request) WhyNot(e ServerError) string {
 		return r.offer.reason
 	case possible != 0:
 		return "it can get only " + strings.Join(possible.Names(), ", ")
+	case r.IsOneWay:
+		return "its client awaits no response, as with a publish without confirms"
 	case r.Protocol == HTTP:
 		return "use http_error for HTTP"
 	}

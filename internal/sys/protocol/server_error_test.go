@@ -50,6 +50,8 @@ func TestRequestsGetOnlyPossibleErrors(t *testing.T) {
 		"SET":             {redisLine("SET a 1"), "oom read-only loading"},
 		"SET in pieces":   {[]step{sent(command("SET a 1")[:9]), sent(command("SET a 1")[9:])}, ""},
 		"EXEC":            {[]step{sent(command("MULTI") + command("DEL a") + command("EXEC"))}, "read-only loading"},
+		"subcommand":      {redisLine("XGROUP CREATE s g 0"), "oom read-only loading"},
+		"ping of MySQL":   {mysqlQuery("SELECT 1 FROM DUAL"), ""},
 		"script":          {redisLine("EVAL x 0"), "loading"},
 		"PUBLISH":         {redisLine("PUBLISH a 1"), ""},
 		"HTTP":            {httpLine("GET /"), ""},

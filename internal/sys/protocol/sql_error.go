@@ -35,6 +35,7 @@ func riskOfSelect(s statement, l sqlLexer) sqlRisk {
 		return riskOfLock(lock, l)
 	case strings.HasPrefix(s.name, "SELECT pg_advisory_lock"), strings.HasPrefix(s.name, "SELECT pg_advisory_xact_lock"):
 		return sqlRisk{errors: deadlock | timeout}
+	case l.isMySQL && strings.HasSuffix(strings.ToLower(s.name), " from dual"): // a ping
 	case strings.Contains(s.name, " FROM "), s.effect == mayWrite && !isSystemFunction:
 		return sqlRisk{errors: timeout}
 	}

@@ -20,9 +20,9 @@ func maskSubject(subject string) string {
 	for part := range strings.SplitSeq(subject, ".") {
 		if isValue && !isEvent(part) {
 			masked = append(masked, "*")
-		} else {
-			masked = append(masked, maskKey(part))
+			continue // the value may go on, as in user.jane.roe
 		}
+		masked = append(masked, maskKey(part))
 		isValue = announcesValue(part[strings.LastIndexAny(part, segmentSeparators)+1:])
 	}
 	return strings.Join(masked, ".")

@@ -157,6 +157,9 @@ func (r *ActiveRule) countSent(next chunk) {
 			continue
 		}
 		r.result.Sent++
+		if m.IsOneWay {
+			r.result.OneWay++
+		}
 		if !r.suitsError(m) {
 			r.noteUnsuited(m.WhyNot(r.rule.Error))
 		}

@@ -26,7 +26,7 @@ async def use_amqp(port: int, queue: str) -> None:
         channel.confirm_delivery()
         for message in MESSAGES:
             try:
-                channel.basic_publish("", queue, message, mandatory=True)
+                channel.basic_publish("", queue, message, pika.BasicProperties(headers={"CC": [queue]}), mandatory=True)
                 print("ok")
             except pika.exceptions.AMQPError as error:
                 print(type(error).__name__)
