@@ -37,11 +37,14 @@ const greetingTimeout = time.Second
 
 // runNode prints its address. It writes a file to its disk and sends the time to every client.
 func runNode() int {
+	locked := make(chan struct{})
 	for range nodeThreads - 1 {
 		go func() {
 			runtime.LockOSThread()
+			locked <- struct{}{}
 			select {}
 		}()
+		<-locked
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
