@@ -48,7 +48,7 @@ func TestInjectedErrorsEqualRealOnes(t *testing.T) {
 	for _, kind := range []string{protocol.PostgreSQL, protocol.MySQL, protocol.Redis, "mysql8"} {
 		t.Run(kind, func(t *testing.T) {
 			if _, err := os.Stat("../../bin/tools/mysql"); kind == "mysql8" && err != nil {
-				t.Skip("MySQL from conda-forge is not in bin/tools/mysql")
+				t.Fatal("bin/tools/mysql is missing: make test-protocols installs it")
 			}
 			s := startServer(t, kind)
 			t.Setenv("PYTHONDONTWRITEBYTECODE", "1")
