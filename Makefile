@@ -176,7 +176,7 @@ CORES = $(shell nproc)
 
 packages_except = go list ./... | grep -vxF $(addprefix -e chaosctl/,$(1))
 
-# Tests start Python thousands of times, and the shim of a version manager such as pyenv makes each start ten times as slow.
+# Tests start Python often, and the shim of a version manager such as pyenv makes each start ten times as slow.
 WITHOUT_SHIM = PATH="$$(python3 -c 'import sys; print(sys.executable)' 2>/dev/null | grep -vxF "$$(type -P python3)" | sed 's|/[^/]*$$|:|')$$PATH"
 
 # go_test takes the format of the output. It writes the log bin/TARGET.jsonl, which .ci/stages reads.
@@ -537,7 +537,7 @@ charts: ## draw the charts of the documentation from stored cycles
 clean: ## remove bin/, but keep the campaigns in runs/
 	@rm -rf bin
 
-# With the flags of the programs, the tools share the compiled standard library with them. Nobody debugs them.
+# With the flags of the programs, the tools share the compiled standard library with them. They need no debug information.
 install_tool = GOBIN="$(abspath $(@D))" CGO_ENABLED=0 GOGC=300 go install -trimpath -gcflags='github.com/...=-dwarf=false' -ldflags='-s -w' $(1)
 
 $(GOLANGCI_LINT):

@@ -16,7 +16,7 @@ func trafficOf(data string) map[proxy.Link]protocol.Traffic {
 	return map[proxy.Link]protocol.Traffic{{To: 1}: catalog.Since(protocol.Traffic{})}
 }
 
-func TestReasonOfAMiss(t *testing.T) {
+func TestMissNamesItsCause(t *testing.T) {
 	const end = " HTTP/1.1\r\n\r\n"
 	for want, m := range map[string]miss{
 		`carried ["PUT /jobs/*" "GET /jobs"]`: {

@@ -18,7 +18,7 @@ func TestReadFindsOnlyRealParameters(t *testing.T) {
 		`f(file="a\",end=kill)",end=x)`:   "x",
 		`f(token=[a secret],end=kill)`:    "kill",
 		`f(end=kill,file="cut off`:        "kill",
-		`f is what a program has printed`: "",
+		`f with free text from a program`: "",
 	} {
 		if f := faultexpr.Read(text); f.Kind != "f" || f.Param("end") != want || f.Has("end") != (want != "") {
 			t.Errorf("%s: got %#v, want the kind f and end=%q", text, f, want)

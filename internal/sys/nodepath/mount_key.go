@@ -33,7 +33,7 @@ func findMountKey(thread int, path string) (mountKey, bool) {
 	if err != nil {
 		return mountKey{}, false
 	}
-	defer unix.Close(file) //nolint:errcheck // likewise
+	defer unix.Close(file) //nolint:errcheck // nothing was written
 	ofRoot, hasRoot := statMount(root)
 	ofFile, hasFile := statMount(file)
 	return mountKey{thread: thread, rootMount: ofRoot.Mnt_id, rootInode: ofRoot.Ino, mount: ofFile.Mnt_id}, hasRoot && hasFile

@@ -133,7 +133,7 @@ func (d *natsDecoder) send(c *cursor, r Request, reply string) {
 	r.IsOneWay = reply == "" && !d.isVerbose
 	id := c.request(NATS, r)
 	if reply != "" {
-		if len(d.replies) >= MaxPending { // nobody has to reply, so these can pile up on a healthy connection
+		if len(d.replies) >= MaxPending { // replies are optional, so requests can pile up on a healthy connection
 			clear(d.replies)
 		}
 		d.replies[reply] = id
