@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics/history"
 )
 
@@ -66,6 +67,7 @@ type searchCounter struct {
 	clusters    int
 	tested      int // cycles that are not idle
 	targets     targetCounter
+	survey      *profile.Survey
 	kinds       map[string]KindCount
 	first       map[string]time.Time // by behaviour: the start of its first cycle
 }
@@ -82,6 +84,9 @@ func (c *searchCounter) add(r Record) {
 	c.clusters += countIf(len(r.PrecededBy) == 0)
 	c.tested += countIf(!r.isIdle() && !r.Control)
 	c.targets.add(r)
+	if r.Profile != nil {
+		c.survey = cmp.Or(c.survey, r.Profile.Survey)
+	}
 	for _, w := range r.FaultWindows {
 		c.addWindow(w)
 	}
@@ -138,6 +143,7 @@ func (c *searchCounter) summarize(s *Summary, facts CampaignInfo) {
 			s.Search.Files = append(s.Search.Files, operation)
 		}
 	}
+	applySurvey(s, c.survey)
 	if c.tested == 0 && s.Verdict == Pass {
 		s.Verdict, s.Reasons = Inconclusive, append(s.Reasons, "no generated fault had an effect")
 	}
@@ -172,6 +178,9 @@ func (s *SearchSummary) Describe() []string {
 			lines = append(lines, s.Targets.String())
 		}
 		lines = append(lines, s.Targets.Gaps...)
+		if untried := s.Targets.DescribeLongFaults(); untried != "" {
+			lines = append(lines, untried)
+		}
 	}
 	list("reached file operations", s.Files)
 	list("not reached, for lack of an effect", useless)

@@ -162,7 +162,7 @@ func (r result) searched() (tested, missed []string) {
 		inOneLine(listOf("for lack of time: ", untried)),
 	}
 	if targets := r.Search.Targets; targets != nil {
-		missed = slices.Concat(targets.Gaps, missed)
+		missed = slices.Concat(targets.Gaps, []string{targets.DescribeLongFaults()}, missed)
 	}
 	return []string{inOneLine(listOf(fmt.Sprintf("%d faults of %d kinds: ", total, len(had)), had)), r.Search.Targets.String(), r.Decision}, missed
 }

@@ -17,6 +17,8 @@ type delivery struct {
 	from *try
 	err  error // of the harness, in place of the event
 
+	sequel chan<- generatedCycles // gets that of the try, in place of the event
+
 	hasEnded bool
 	next     int // the first cycle that the ended try has not run
 }
@@ -28,7 +30,8 @@ func (r *run) execute(ctx context.Context) error {
 	defer kill(nil)
 	var changed <-chan struct{}
 	var ticks <-chan time.Time
-	room := headroom{starts: map[*try]int{}}
+	room := newHeadroom()
+	room.awaitsStarts = r.plan.isSearch() && r.plan.Search.Surveys
 	if r.plan.Elastic {
 		room.perCore = maxRepeatsPerCore
 	}
@@ -155,6 +158,9 @@ func (r *run) receive(ctx context.Context, d delivery) error {
 	switch {
 	case d.err != nil:
 		return d.err
+	case d.sequel != nil:
+		d.sequel <- d.from.sequel.write()
+		return r.fill(ctx) // the other clusters have waited for the same record
 	case d.hasEnded:
 		return r.replace(ctx, d.from, d.next)
 	case d.from.SeedLoss:

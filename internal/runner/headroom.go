@@ -31,10 +31,23 @@ type headroom struct {
 	starts  map[*try]int // how often each try has begun its current cycle
 	perCore int          // the most clusters; 0 for maxClustersPerCore
 	ceiling int          // of the clusters, while a cycle runs again; else 0
+
+	// An application that starts may mostly wait, and does not yet show the load that it will cause. With awaitsStarts, no cluster
+	// is added meanwhile.
+	awaitsStarts bool
+	isStarting   map[*try]bool
 }
+
+func newHeadroom() *headroom { return &headroom{starts: map[*try]int{}, isStarting: map[*try]bool{}} }
 
 // observe halves the number of clusters while a cycle runs again, because the others may have made it miss a time limit.
 func (h *headroom) observe(d delivery, running int) {
+	switch {
+	case d.Type == event.StageStarted && d.Stage == "start":
+		h.isStarting[d.from] = true
+	case d.Type == event.StageStarted, d.hasEnded:
+		delete(h.isStarting, d.from)
+	}
 	switch {
 	case d.hasEnded, d.Type == event.CycleFinished:
 		delete(h.starts, d.from)
@@ -67,5 +80,8 @@ func (h *headroom) update(now time.Time, busy float64, running, processors int) 
 	}
 	current := (busy - before.busy) / now.Sub(before.at).Seconds()
 	h.load = max(current, (h.load+current)/2)
+	if h.awaitsStarts && len(h.isStarting) >= max(1, processors/2) {
+		return false
+	}
 	return running < cmp.Or(h.ceiling, cmp.Or(h.perCore, maxClustersPerCore)*processors) && h.load < maxBusyShare*float64(processors)
 }

@@ -23,7 +23,8 @@ func TestHeadroom(t *testing.T) {
 }
 
 func TestRepeatedCycleRunsBesideFewerClusters(t *testing.T) {
-	h := headroom{starts: map[*try]int{}, at: time.Now()}
+	h := newHeadroom()
+	h.at = time.Now()
 	start := delivery{from: &try{}, Event: event.Event{Type: event.StageStarted, Stage: "start"}}
 	finish := delivery{from: start.from, Event: event.Event{Type: event.CycleFinished}}
 	for i, step := range []struct {

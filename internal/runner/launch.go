@@ -22,6 +22,9 @@ func (l launch) run(ctx context.Context, launcher Launcher) {
 	if err != nil {
 		l.events <- delivery{from: l.try, err: err}
 	}
+	if l.AwaitsSequel { // the shard has died in its first cycle
+		l.passOnSequel()
+	}
 	l.events <- delivery{from: l.try, hasEnded: true, next: next}
 }
 
@@ -51,12 +54,24 @@ func (l launch) relay(ctx context.Context, launcher Launcher) (next int, err err
 			death = e
 		}
 		l.send(e, nil)
+		if e.Type == event.CycleFinished && l.AwaitsSequel {
+			l.passOnSequel()
+		}
 	}
 	if !l.SeedLoss && next <= l.Last && (death.Error != "" || !wait.IsClosed(l.stop) && next == l.First) {
 		l.reportCrashedCycle(ctx, next, started, death)
 		next++
 	}
 	return next, l.removeWork()
+}
+
+// passOnSequel follows the first record of a shard.
+func (l launch) passOnSequel() {
+	written := make(chan generatedCycles, 1)
+	l.events <- delivery{from: l.try, sequel: written}
+	later := <-written
+	l.sequel.messages <- later
+	l.continueWith(later)
 }
 
 // send takes the logs of a trial's cycle out of the campaign's folder.

@@ -16,6 +16,7 @@ import (
 	"chaosctl/internal/runner/cycle"
 	"chaosctl/internal/runner/schedule"
 	"chaosctl/internal/sys/child"
+	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/gcpace"
 	"chaosctl/internal/sys/image"
 	"chaosctl/internal/sys/portguard"
@@ -47,6 +48,9 @@ func (l ChildLauncher) Launch(ctx context.Context, s Shard, stop <-chan struct{}
 	o.Secrets, o.Unredacted = s.Campaign.Secrets, []string{s.workDir()}
 	if s.Purpose != metrics.ForTrial {
 		s.DataFolder = l.DataFolder
+	}
+	if s.sequel != nil {
+		o.Messages = s.sequel.messages
 	}
 	o.Marked = l.SharesHost
 	o.Images = image.Dirs(s.Campaign.Images)
@@ -108,7 +112,7 @@ func ServeShards(newPlan func(Campaign) (*Plan, error), runCrashPoints CrashPoin
 		if !s.plan.Place.Sandboxed {
 			r.Emit = withoutBlocking(r.Emit)
 		}
-		s.run(portguard.With(ctx, r.Lab), r, runCrashPoints)
+		s.run(portguard.With(ctx, r.Lab), parent, r, runCrashPoints)
 		err = r.Lab.Close()
 		if unhealed, ok := errors.AsType[*fault.UnhealedError](err); ok {
 			r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.HealUnproven, Message: unhealed.Error()}})
@@ -160,7 +164,7 @@ func withoutBlocking(emit func(event.Event)) func(event.Event) {
 	}
 }
 
-func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPointRunner) {
+func (s Shard) run(ctx context.Context, parent *child.Parent, r *cycle.Runner, runCrashPoints CrashPointRunner) {
 	limited, cancel := s.withCutoff(ctx)
 	defer cancel()
 	if s.SeedLoss {
@@ -168,7 +172,7 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPoi
 		r.Emit(event.Event{Type: event.SeededLossChecked, SeededLoss: &loss})
 		return
 	}
-	r.Continues = s.continues
+	r.Continues = func(number int) bool { return s.continues(number) } //nolint:gocritic // a method value would not see a sequel
 	for number := s.First; r.HasCluster() || ctx.Err() == nil && (number == s.First || s.continues(number-1)); number++ {
 		if s.Generated != nil {
 			s.advance(r, number)
@@ -188,6 +192,12 @@ func (s Shard) run(ctx context.Context, r *cycle.Runner, runCrashPoints CrashPoi
 		if s.EndsAtFailure && result.Record.Verdict == metrics.Fail {
 			break
 		}
+		if s.AwaitsSequel && number == s.First {
+			if !r.HasCluster() { // the parent gives the sequel a new sandbox
+				break
+			}
+			s.receiveSequel(ctx, parent, r)
+		}
 	}
 	if ctx.Err() != nil {
 		r.Emit(event.Event{Type: event.ShardStopped, StopReason: &event.StopReason{Code: event.Interrupted, Message: context.Cause(ctx).Error()}})
@@ -204,6 +214,9 @@ func (s Shard) advance(r *cycle.Runner, number int) {
 		r.Observes = profile.StepsAndLinks
 	case slices.Contains(s.Covered, number):
 		r.Observes = profile.Functions
+	case slices.Contains(s.Surveyed, number):
+		r.Observes = profile.Operations
+		r.MostClients = s.Campaign.Search.MostClients(s.Campaign.Concurrency)
 	default:
 		r.Observes = profile.Nothing
 	}
@@ -213,5 +226,8 @@ func (s Shard) advance(r *cycle.Runner, number int) {
 	r.Patient = s.Purpose != "" && number == s.Last
 	for later := number + 1; later <= min(s.Last, number+r.Reuse-1); later++ {
 		r.Later = append(r.Later, s.scheduleOf(later))
+	}
+	if number == s.First {
+		r.Later = append(r.Later, each.Map(s.Foreseen, s.plan.parseGenerated)...)
 	}
 }

@@ -18,7 +18,7 @@ type lossSource struct {
 
 	isNeeded   bool
 	hasFailure bool
-	workload   string              // of the cycle that needs it
+	options    schedule.Options    // of the cycle that needs it
 	result     *metrics.SeededLoss // nil until the try has begun
 }
 
@@ -68,7 +68,11 @@ func (s *lossSource) next() *try {
 		shard.Until = s.limit.deadline
 	}
 	shard.Label = "control"
-	shard.LossWorkload = s.workload
+	shard.LossWorkload = s.options.Workload
+	if s.plan.isSearch() && s.plan.Search.Surveys { // it has fitted these to the service
+		shard.LossClients = min(s.options.Clients, s.plan.Concurrency)
+		shard.LossAllowance = s.options.Allowance
+	}
 	return &try{Shard: shard}
 }
 
@@ -83,7 +87,8 @@ func (s *lossSource) add(r *metrics.Record) {
 	if !s.isNeeded && metrics.NeedsLossControl(*r) {
 		s.isNeeded = true
 		parsed, _ := schedule.Parse(s.plan.Registry.Faults, r.FaultSpec) // the cycle has run
-		s.workload = s.plan.With(parsed.Options).Workload
+		s.options = parsed.Options
+		s.options.Workload = s.plan.With(parsed.Options).Workload
 	}
 }
 

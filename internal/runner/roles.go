@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"chaosctl/cluster/system"
 	"chaosctl/faults/fault"
@@ -56,6 +57,13 @@ func checkOptions(s schedule.Schedule, service system.Kind) error {
 		return fmt.Errorf("a schedule with its own number of nodes does not suit %s: its roles have %d", service.Name, size)
 	case size > 0 && s.Quorum > holding:
 		return fmt.Errorf("a schedule with a quorum of %d does not suit %s: %d of its nodes hold data", s.Quorum, service.Name, holding)
+	}
+	for _, round := range s.Rounds {
+		name := round.Operation()
+		if name != "" && name != schedule.AnyOperation && !slices.Contains(service.Operations, name) {
+			known := append(slices.Clone(service.Operations), schedule.AnyOperation)
+			return fmt.Errorf("on operation %q: %s has no such operation; choose one of %s", name, service.Name, strings.Join(known, ", "))
+		}
 	}
 	return nil
 }

@@ -16,12 +16,14 @@ type searchSource struct {
 	numbers   *numbering
 	limit     *timeLimit
 	isElastic bool
+	isLocal   bool // its shards can get a sequel
 
-	generator *search.Generator
-	isStored  map[int]bool // the later cycles that an earlier run of the campaign has finished
-	open      map[int]openCycle
-	hasRecord bool
-	number    int // of the next generated cycle; 0 before the first
+	generator  *search.Generator
+	isStored   map[int]bool // the later cycles that an earlier run of the campaign has finished
+	open       map[int]openCycle
+	hasRecord  bool
+	number     int  // of the next generated cycle; 0 before the first
+	owesSequel bool // so the next numbers are reserved
 }
 
 // openCycle has no record yet.
@@ -35,11 +37,12 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 	settings.Elastic = settings.Elastic && isLocal
 	workload, _ := p.Registry.workload(p.Workload) // the planning has found it
 	return &searchSource{
-		plan: p, numbers: numbers, limit: limit, isElastic: settings.Elastic, isStored: map[int]bool{}, open: map[int]openCycle{},
+		plan: p, numbers: numbers, limit: limit, isElastic: settings.Elastic, isLocal: isLocal,
+		isStored: map[int]bool{}, open: map[int]openCycle{},
 		generator: search.New(search.Config{
-			Settings: settings, Seed: uint64(p.Seed), For: p.For,
+			Settings: settings, Seed: uint64(p.Seed), For: p.For, Cycles: p.Cycles,
 			Nodes: p.Nodes, Quorum: p.Quorum, Roles: p.Service.Roles,
-			Writes: p.Writes, IsApplication: workload.Family == history.Applications,
+			Writes: p.Writes, Concurrency: p.Concurrency, HasRate: p.Rate > 0, IsApplication: workload.Family == history.Applications,
 			Guarantees: p.Guarantees, MaxRecovery: p.MaxRecovery, Known: p.Known,
 			Kinds: p.Registry.Faults, Offers: p.Schedules,
 		}),
@@ -49,7 +52,7 @@ func newSearchSource(p *Plan, numbers *numbering, limit *timeLimit, isLocal bool
 func (s *searchSource) next() *try {
 	// Other clusters would fill the host before the first profile has added its targets.
 	isMeasuring := s.isElastic && len(s.open) > 0 && !s.hasRecord && !s.generator.HasUrgent()
-	if s.limit.isOver() || isMeasuring {
+	if s.limit.isOver() || isMeasuring || s.owesSequel {
 		return nil
 	}
 	free := s.findFreeNumbers()
@@ -65,17 +68,53 @@ func (s *searchSource) next() *try {
 		return nil
 	}
 	shard := s.shardOf(each.Map(cycles, func(c search.Cycle) string { return c.Schedule }))
-	for i, c := range cycles {
-		number := shard.First + i
-		s.open[number] = openCycle{c, shard.scheduleOf(number).String()}
-		switch c.Observes {
-		case profile.StepsAndLinks:
-			shard.Profiled = append(shard.Profiled, number)
-		case profile.Functions:
-			shard.Covered = append(shard.Covered, number)
-		}
+	shard.generatedCycles = s.begin(shard.First, cycles)
+	mayContinue := s.isLocal && free > 1 && s.plan.Reuse > 1
+	if cycles[0].Observes == profile.Operations && mayContinue {
+		s.awaitSequel(&shard, cycles[0])
 	}
 	return &try{Shard: shard}
+}
+
+// begin gives some cycles their numbers, and awaits their records.
+func (s *searchSource) begin(first int, cycles []search.Cycle) generatedCycles {
+	numbered := generatedCycles{Generated: map[int]string{}}
+	for i, c := range cycles {
+		number := first + i
+		numbered.Generated[number] = c.Schedule
+		s.open[number] = openCycle{c, s.plan.parseGenerated(c.Schedule).String()}
+		switch c.Observes {
+		case profile.StepsAndLinks:
+			numbered.Profiled = append(numbered.Profiled, number)
+		case profile.Functions:
+			numbered.Covered = append(numbered.Covered, number)
+		case profile.Operations:
+			numbered.Surveyed = append(numbered.Surveyed, number)
+		}
+	}
+	return numbered
+}
+
+// awaitSequel lets the cluster of a survey go on with the cycles that follow from it.
+func (s *searchSource) awaitSequel(shard *Shard, survey search.Cycle) {
+	shard.Last++
+	shard.Generated[shard.Last] = survey.Schedule
+	s.number++
+	shard.AwaitsSequel = true
+	shard.Foreseen = s.generator.Foresee()
+	for _, text := range shard.Foreseen {
+		shard.Janitors = append(shard.Janitors, s.plan.parseGenerated(text).Janitors()...)
+	}
+	shard.Janitors = shard.neededJanitors(shard.First)
+	second := shard.Last
+	s.owesSequel = true
+	shard.sequel = newSequel(func() generatedCycles {
+		s.owesSequel = false
+		s.number = second
+		cycles := s.generator.Continue(survey, time.Until(s.limit.deadline), min(s.findFreeNumbers(), s.plan.Reuse-1))
+		s.number = second + max(1, len(cycles))
+		return s.begin(second, cycles)
+	})
 }
 
 // findFreeNumbers moves on to the next cycle without a record, and returns how many of them a cluster can get from there.

@@ -25,17 +25,19 @@ type Shard struct {
 	First    int      `json:"first"` // cycle numbers, from 1
 	Last     int      `json:"last"`
 	SeedLoss bool     `json:"seed_loss,omitempty"` // run no cycle; only check that a seeded loss is found
-	// LossWorkload replaces the workload of the schedule in that check.
-	LossWorkload string `json:"loss_workload,omitempty"`
+	// LossWorkload, LossClients and LossAllowance replace the options of the schedule in that check.
+	LossWorkload  string        `json:"loss_workload,omitempty"`
+	LossClients   int           `json:"loss_clients,omitempty"`
+	LossAllowance time.Duration `json:"loss_allowance,omitempty"`
 	// Until is the time after which no cycle but the first begins; zero for no limit.
 	Until time.Time `json:"until,omitzero"`
 	// Paths replaces the paths of the campaign by those of a worker's copies.
 	Paths    map[string]string `json:"paths,omitempty"`
 	Janitors []string          `json:"janitors,omitempty"` // of its faults: see fault.Needs
-	// Generated replaces Fault. It has the schedule of each cycle, and all need the same number of nodes.
-	Generated map[int]string `json:"generated,omitempty"`
-	Profiled  []int          `json:"profiled,omitempty"` // the generated cycles that record a profile of steps and links
-	Covered   []int          `json:"covered,omitempty"`  // those that record one of functions
+	generatedCycles
+	// AwaitsSequel makes the shard wait for a sequel after its first cycle. Its cluster is prepared for the schedules in Foreseen.
+	AwaitsSequel bool     `json:"awaits_sequel,omitempty"`
+	Foreseen     []string `json:"foreseen,omitempty"`
 	// Purpose is set if the last cycle repeats a failure. Its faults then wait for their events and nodes as named ones do.
 	Purpose metrics.Purpose `json:"purpose,omitempty"`
 	// Disk is the one on which that failure has happened, as in cycle.Runner.
@@ -47,7 +49,8 @@ type Shard struct {
 	// OffersIDs tells PreflightProgram that the worker can give sandboxes subordinate ids.
 	OffersIDs bool `json:"offers_ids,omitempty"`
 
-	plan *Plan
+	plan   *Plan
+	sequel *sequel // in the parent of a shard that awaits one
 }
 
 // shard returns a shard with one cycle of a schedule. It gets its index when it is launched.
@@ -72,10 +75,8 @@ func (s Shard) withGenerated(purpose metrics.Purpose, texts []string) Shard {
 	s.Generated = map[int]string{}
 	for i, text := range texts {
 		s.Generated[s.First+i] = text
-		s.Janitors = append(s.Janitors, s.scheduleOf(s.First+i).Janitors()...)
 	}
-	slices.Sort(s.Janitors)
-	s.Janitors = slices.Compact(s.Janitors)
+	s.Janitors = s.neededJanitors(s.First)
 	return s
 }
 
@@ -86,6 +87,8 @@ func generatedLabel(purpose metrics.Purpose) string { return cmp.Or(string(purpo
 func (s Shard) runnerOf(number int) *cycle.Runner {
 	planned := s.scheduleOf(number)
 	planned.Workload = cmp.Or(s.LossWorkload, planned.Workload)
+	planned.Clients = cmp.Or(s.LossClients, planned.Clients)
+	planned.Allowance = cmp.Or(s.LossAllowance, planned.Allowance)
 	r := s.plan.runner(planned)
 	r.Generated = s.Generated != nil
 	r.Disk = s.Disk
@@ -103,7 +106,11 @@ func (s Shard) scheduleOf(number int) schedule.Schedule {
 	if !isGenerated {
 		return s.plan.Schedules[slices.Index(s.plan.Faults, s.Fault)]
 	}
-	parsed, _ := schedule.Parse(s.plan.Registry.Faults, text) // the generator has checked its parts, and ServeShards checks the whole
+	return s.plan.parseGenerated(text)
+}
+
+func (p *Plan) parseGenerated(text string) schedule.Schedule {
+	parsed, _ := schedule.Parse(p.Registry.Faults, text) // the generator has checked its parts, and ServeShards checks the whole
 	if faults := parsed.Faults(); len(faults) > 0 {
 		parsed.Name = faults[0].Name
 	}

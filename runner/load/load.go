@@ -112,6 +112,11 @@ type Workload struct {
 	// BeginChange is for a workload that mostly reads, and needs IsRead. While a fault waits for changes, it replaces Begin for every
 	// second read, and returns a change.
 	BeginChange func(Call) Request
+
+	// Operations names the kinds of operations that a schedule can run alone, and BeginOperation is Begin for one of them. Both may be
+	// empty.
+	Operations     []string
+	BeginOperation func(name string, c Call) Request
 }
 
 // Call identifies an operation.

@@ -17,6 +17,7 @@ const (
 	Nothing Subject = iota
 	StepsAndLinks
 	Functions
+	Operations // links and requests, and a Survey
 )
 
 // Profile is the observed behaviour of a service. Roles are empty strings in a system without them.
@@ -27,6 +28,7 @@ type Profile struct {
 	Functions       []Function       `json:"functions,omitempty"`
 	RestartMS       map[string]int64 `json:"restart_ms,omitempty"` // the fastest restart, by role
 	WritesPerSecond int              `json:"writes_per_second,omitempty"`
+	Survey          *Survey          `json:"survey,omitempty"`
 	// Gaps say what could not be observed, and why.
 	Gaps []string `json:"gaps,omitempty"`
 }
@@ -112,6 +114,12 @@ const PromisePrefix = "promise "
 
 // RequestPrefix begins the name of a target at a request. The request follows, and its outcome after the last ": ".
 const RequestPrefix = "request "
+
+// HangPrefix begins the name of a target at which one dependency hangs. Its role follows, and then ": " and a kind of fault.
+const HangPrefix = "hang of "
+
+// Silence is the target that any fault reaches which ends a connection without telling the caller.
+const Silence = "a silent connection"
 
 // FullGap is the gap of a profile that has reached a limit.
 const FullGap = "no complete profile: it has reached its limit of steps or links"

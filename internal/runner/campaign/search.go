@@ -37,6 +37,12 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 		Heavy:   isOwn && q.Writes == 0 && q.Concurrency == 0 && q.Rate == 0 && !readsRowsSingly,
 		Resizes: isLocal && place.CheckNodes == nil && q.Nodes == 0 && q.Quorum == 0 && service.Defaults.Copies == 0 && len(service.Roles) == 0,
 
+		// A search with a number of cycles needs each one for its faults, unless it must learn the requests between roles.
+		Surveys:     isOwn && (len(service.Roles) > 1 || c.Definition != "" && c.Cycles == runner.MaxCycles),
+		FitsClients: q.Concurrency == 0 && q.Rate == 0,
+		FitsLimits:  !q.statesLimits(service.Defaults),
+		KeepsWrites: q.Writes != 0,
+
 		Tuning:        os.Getenv(search.TuningVariable),
 		TestsPromises: true,
 		Without:       q.Without,
@@ -71,6 +77,12 @@ func (q Request) planSearch(r runner.Registry, c *runner.Campaign, service syste
 	if large := "large-values"; suits(large) {
 		c.Search.LargeWorkload = large
 	}
+}
+
+// statesLimits reports whether the user or the system has said how long a recovery may take.
+func (q Request) statesLimits(d system.Defaults) bool {
+	hasFlag := slices.Contains(q.Explicit, "max-recovery") || slices.Contains(q.Explicit, "settle-timeout")
+	return hasFlag || max(q.MaxRecovery, q.SettleTimeout, d.MaxRecovery, d.SettleLimit) > 0
 }
 
 // planTargets lists the tactics and the crash points that suit a campaign.

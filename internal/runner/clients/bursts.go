@@ -30,6 +30,8 @@ type Bursts struct {
 	progressed chan struct{} // closed and replaced when they change
 	pending    int           // changes that the burst has yet to send
 	quota      int           // operations that the round may still send without a pause
+	next       int           // the index of the first operation that has not been handed out
+	isResting  bool          // see Rest
 	inFlight   int
 	failures   int  // since the last response
 	unacked    int  // changes that have begun since the last acknowledgement
@@ -60,7 +62,7 @@ func burstQuota(size, clients int) int {
 
 // StartBursts runs the clients of a part until stop is called, which waits for their requests. The next part gets the unused operations.
 func StartBursts(ctx context.Context, p *Part, size int) (b *Bursts, stop func()) {
-	b = &Bursts{Part: p, size: size, progressed: make(chan struct{})}
+	b = &Bursts{Part: p, size: size, next: p.from, progressed: make(chan struct{})}
 	dealing, cancel := context.WithCancel(ctx)
 	next := make(chan int)
 	var clients sync.WaitGroup
@@ -76,14 +78,14 @@ func StartBursts(ctx context.Context, p *Part, size int) (b *Bursts, stop func()
 	}
 	clients.Go(func() {
 		defer close(next)
-		unused := b.deal(dealing, next)
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.begun = unused
+		b.deal(dealing, next)
 	})
 	return b, func() {
 		cancel()
 		clients.Wait()
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.begun = b.next
 		close(p.finished)
 	}
 }
@@ -111,6 +113,7 @@ func (b *Bursts) beginBurst(ctx context.Context, changes int) bool {
 	defer b.demand.raise()()
 	began := b.config.Elapsed()
 	b.update(func() {
+		b.isResting = false
 		b.quota = burstQuota(b.size, b.config.Clients)
 		b.restart(changes)
 	})
@@ -161,32 +164,46 @@ func (b *Bursts) restart(changes int) {
 	b.burstAt = b.config.Elapsed()
 }
 
-// deal returns the index of the first operation that it has not handed out.
-func (b *Bursts) deal(ctx context.Context, next chan<- int) int {
-	for i := b.from; i < b.to; i++ {
-		if !b.awaitTurn(ctx) {
-			return i
-		}
-		isRead := b.config.Workload.IsRead != nil && b.config.Workload.IsRead(i)
-		isWork := !isRead || mostlyReads(&b.config.Workload) && i%2 == 0 // or reads would use up the quota before the fault
+// deal hands out the operations of the part, until ctx ends.
+func (b *Bursts) deal(ctx context.Context, next chan<- int) {
+	for b.awaitTurn(ctx) {
+		index, isTaken := 0, false
 		b.update(func() {
-			b.inFlight++
-			b.hasSlot = false
-			b.quota = max(0, b.quota-1)
-			if !isRead {
-				b.unacked++
-			}
-			if isWork {
-				b.pending = max(0, b.pending-1)
+			if !b.isResting {
+				index, isTaken = b.take()
 			}
 		})
+		if !isTaken {
+			continue
+		}
 		select {
-		case next <- i:
+		case next <- index:
 		case <-ctx.Done():
-			return i
+			b.update(func() { b.next = index })
+			return
 		}
 	}
-	return b.to
+}
+
+// take returns the index of an operation that begins, unless all are used up. The caller holds the lock.
+func (b *Bursts) take() (index int, ok bool) {
+	if b.next == b.to {
+		return 0, false
+	}
+	index = b.next
+	isRead := b.config.Workload.IsRead != nil && b.config.Workload.IsRead(index)
+	isWork := !isRead || mostlyReads(&b.config.Workload) && index%2 == 0 // or reads would use up the quota before the fault
+	b.next++
+	b.inFlight++
+	b.hasSlot = false
+	b.quota = max(0, b.quota-1)
+	if !isRead {
+		b.unacked++
+	}
+	if isWork {
+		b.pending = max(0, b.pending-1)
+	}
+	return index, true
 }
 
 // awaitTurn waits until the next operation may begin.
@@ -215,6 +232,9 @@ func (b *Bursts) activeClients() int { return (b.config.Clients + 1) / 2 }
 func (b *Bursts) pauseAfter(last time.Duration) (time.Duration, <-chan struct{}) {
 	b.stateMu.Lock()
 	defer b.stateMu.Unlock()
+	if b.isResting || b.next == b.to {
+		return maxBackoff, b.progressed
+	}
 	hasClient := b.inFlight < b.activeClients() || b.hasSlot
 	isBursting := b.pending > 0 && b.quota > 0 && b.failures < b.config.Clients
 	if isBursting && hasClient {
@@ -233,10 +253,9 @@ func (b *Bursts) pauseAfter(last time.Duration) (time.Duration, <-chan struct{})
 
 // addResult adds another change to a running burst for each one that has failed, because that has done no work.
 func (b *Bursts) addResult(op history.Operation) {
-	isUnreachable := op.Outcome == history.Refused && op.Code == 0 && !op.NotFound && !op.Mismatch
 	b.update(func() {
 		b.inFlight--
-		if op.IsServerError() || isUnreachable {
+		if isUnserved(op) {
 			b.failures++
 			if op.Kind != history.Read && b.pending > 0 {
 				b.pending++

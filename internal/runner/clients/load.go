@@ -186,9 +186,14 @@ type request struct {
 
 // perform runs one operation once. An operation with an unknown outcome is never repeated.
 func (l *Load) perform(ctx context.Context, call load.Call, giveUp <-chan struct{}) history.Operation {
+	return l.performWith(ctx, call, giveUp, func(c load.Call) load.Request { return l.demand.begin(&l.config.Workload, c) })
+}
+
+// performWith is perform with another function in place of Workload.Begin.
+func (l *Load) performWith(ctx context.Context, call load.Call, giveUp <-chan struct{}, next func(load.Call) load.Request) history.Operation {
 	l.gate.await(ctx)
 	l.mu.Lock()
-	r := l.begin(call, l.demand.begin(&l.config.Workload, call))
+	r := l.begin(call, next(call))
 	l.performed.add()
 	l.mu.Unlock()
 	r.giveUp = giveUp

@@ -107,18 +107,22 @@ func (l *Load) probeClient() int {
 }
 
 func (l *Load) probe(ctx context.Context, client, node int, giveUp <-chan struct{}) history.Operation {
-	next := l.config.Workload.Probe
-	if next == nil {
-		next = l.config.Workload.Begin
-	}
 	l.mu.Lock()
 	call := l.addCall(client)
-	begun := next(call)
+	begun := l.probeBeginner()(call)
 	begun.Route = load.To(node)
 	r := l.begin(call, begun)
 	l.mu.Unlock()
 	r.giveUp = giveUp
 	return l.send(load.WithClient(ctx, client), r)
+}
+
+// probeBeginner returns the function that begins a change beyond the planned operations.
+func (l *Load) probeBeginner() func(load.Call) load.Request {
+	if l.config.Workload.Probe == nil {
+		return l.config.Workload.Begin
+	}
+	return l.config.Workload.Probe
 }
 
 // addCall makes room for an operation beyond the planned ones. The caller holds mu.

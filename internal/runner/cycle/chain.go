@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/metrics/history"
 )
@@ -22,7 +23,9 @@ type chain struct {
 	nodes  *nodeSet
 	faults *faultRunner
 	audit  *audit
+	work   *workChecker
 	guard  *restartGuard
+	survey *surveyor
 }
 
 // run runs rounds until a node needs a restart, or the nodes must settle. Without bursts, it runs one.
@@ -38,7 +41,10 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 	if from.isRushed && c.hasNodeDown() { // its restart has failed
 		return progress{next: from.next}, nil
 	}
-	if from.next == 0 {
+	switch {
+	case c.plan.observes == profile.Operations:
+		c.survey.run(ctx, bursts)
+	case from.next == 0 && !c.isSolo(0):
 		limited, cancel := context.WithTimeout(ctx, leadIn)
 		bursts.Prime(limited)
 		cancel()
@@ -52,17 +58,36 @@ func (c *chain) run(ctx context.Context, from progress, part *clients.Part, prob
 				return progress{next: at.next}, nil
 			}
 		}
-		isServing := c.withinLimit(ctx, bursts.BeginRound)
+		isServing := c.beginRound(ctx, bursts, at.next, earlierWindows)
 		if at.isRushed && !isServing { // another restart could end the outage before the liveness check has proven it
 			return c.afterOutage(at), nil
 		}
-		err := c.faults.runRound(ctx, at.next, roundLoad{part, probes, bursts})
+		followsSolo := at.isRushed && c.plan.isHurried && c.isSolo(at.next-1)
+		if followsSolo && (!c.isUndamaged(ctx, bursts) || c.mustSettle(earlierWindows)) {
+			return c.afterOutage(at), nil
+		}
+		err := c.faults.runRound(ctx, at.next, roundLoad{part: part, probes: probes, bursts: bursts})
 		at = progress{next: at.next + 1, isRushed: c.plan.isRushed(at.next) && !c.mustSettle(earlierWindows)}
 		if err != nil || !at.isRushed || c.hasNodeDown() {
 			return at, err
 		}
 	}
 }
+
+// beginRound reports whether the service has acknowledged a new change.
+func (c *chain) beginRound(ctx context.Context, bursts *clients.Bursts, round, firstWindow int) bool {
+	if c.isSolo(round) && c.plan.schedule.Burst == 1 {
+		return c.awaitSoloAck(ctx, bursts, func() bool { return c.mustSettle(firstWindow) })
+	}
+	isServing := c.withinLimit(ctx, bursts.BeginRound)
+	if c.isSolo(round) { // the rest of the burst cannot follow later
+		bursts.AwaitIdle(ctx, 0)
+	}
+	return isServing
+}
+
+// isSolo reports whether one operation runs alone in a round.
+func (c *chain) isSolo(round int) bool { return c.plan.schedule.Rounds[round].Operation() != "" }
 
 // suspects returns the nodes that must show that they work before the search goes on.
 func (c *chain) suspects(at progress) []int {

@@ -65,7 +65,8 @@ func newCycle(p *plan, d *deployment, past *pastCycles) *cycle {
 		plan: p, rec: rec, nodes: nodes, logs: c.logs, attached: c.attached, duty: duty, liveness: c.liveness, cleanup: c.cleanup,
 		guard: c.guard, prepared: d.faults, operator: diskOperator{plan: p, rec: rec, nodes: nodes},
 	}
-	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit, guard: c.guard}
+	survey := &surveyor{plan: p, rec: rec, load: c.load, work: c.work, profile: c.profile}
+	c.chain = &chain{plan: p, rec: rec, nodes: nodes, faults: c.faults, audit: c.audit, work: c.work, guard: c.guard, survey: survey}
 	c.restarter = &restarter{plan: p, rec: rec, nodes: nodes, observer: c.observer, cleanup: c.cleanup, past: past}
 	c.settler = &settler{
 		plan: p, rec: rec, nodes: nodes, load: c.load, observer: c.observer, lasting: &c.faults.lasting, past: past,

@@ -3,6 +3,7 @@ package cycle
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"chaosctl/internal/runner/injection"
 	"chaosctl/internal/runner/schedule"
@@ -55,6 +56,23 @@ func (r *faultRunner) prepare(ctx context.Context) error {
 	return nil
 }
 
+// prepareRunning sets up a cluster that runs already for another schedule. It reports whether that needs nothing that only a start can
+// give the nodes.
+func prepareRunning(ctx context.Context, d *deployment, s schedule.Schedule) bool {
+	rounds := scheduleFaults(s)
+	for _, faults := range rounds {
+		for i := range faults {
+			prepared, err := d.nodes.harness.PrepareRunning(ctx, faults[i].Fault)
+			if err != nil {
+				return false
+			}
+			faults[i].Fault = prepared
+		}
+	}
+	d.faults[s.String()] = rounds
+	return true
+}
+
 func (r *faultRunner) faultsOf(round int) []scheduledFault {
 	if r.plan.experiment != nil { // it may run on a cluster that was prepared for another one
 		return nil
@@ -73,6 +91,10 @@ func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) e
 	faults := slices.Clone(r.faultsOf(index))
 	isTimed := r.plan.schedule.IsTimed() || !r.plan.hasOperations()
 	closed := make(chan struct{})
+	begun := make(chan struct{})
+	if load.bursts != nil {
+		load.solo = r.plan.schedule.Rounds[index].Operation()
+	}
 	windows := &windowRecorder{plan: r.plan, rec: r.rec, nodes: r.nodes}
 	current := &round{
 		plan: r.plan, rec: r.rec, nodes: r.nodes, windows: windows, roundLoad: load,
@@ -90,6 +112,8 @@ func (r *faultRunner) runRound(ctx context.Context, index int, load roundLoad) e
 		isTimed:    isTimed,
 		isAttached: r.attached != nil,
 		length:     r.plan.schedule.Length(index),
+		begun:      begun,
+		begin:      sync.OnceFunc(func() { close(begun) }),
 		closed:     closed,
 		overdue:    make(chan struct{}),
 	}

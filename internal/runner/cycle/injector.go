@@ -137,7 +137,7 @@ func (in *injector) injectIntoLoad(ctx context.Context, f *scheduledFault, m inj
 		in.logs.mark()
 	}
 	switch {
-	case !in.isTimed:
+	case !in.isTimed, in.solo != "":
 	case len(f.preferred) > 0: // a fault that follows an event starts without delay
 		in.part.Burst(ctx, 0)
 	case in.bursts != nil: // the burst around a fault has one change for every two clients

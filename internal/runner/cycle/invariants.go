@@ -84,6 +84,14 @@ func (a *audit) begin(ctx context.Context) {
 	})
 }
 
+// look begins one further evaluation of the invariants that hold always.
+func (a *audit) look(ctx context.Context) *sync.WaitGroup {
+	if a.auditor == nil {
+		return &sync.WaitGroup{}
+	}
+	return a.startEach(ctx, holdsAlways, func(evaluate evaluateFunc) { evaluate() })
+}
+
 func (a *audit) stop() {
 	if a.cancel != nil {
 		a.cancel()

@@ -35,6 +35,7 @@ type plan struct {
 	isGenerated     bool
 	isHurried       bool // a fault that must wait for its moment is left out
 	observes        profile.Subject
+	mostClients     int
 	deadline        time.Time
 	control         callhook.Control
 	disk            string

@@ -26,6 +26,7 @@ type profileRecorder struct {
 
 	*profiledState
 	observedUntil time.Duration // 0 while that is open
+	survey        profile.Survey
 }
 
 func (p *profileRecorder) isActive() bool { return p.observes(profile.StepsAndLinks) }
@@ -36,7 +37,7 @@ func (p *profileRecorder) observes(subject profile.Subject) bool {
 
 // watchLinks precedes the start of the nodes, which then open their connections.
 func (p *profileRecorder) watchLinks(ctx context.Context) {
-	if !p.isActive() {
+	if !p.isActive() && !p.observes(profile.Operations) {
 		return
 	}
 	if p.profiler == nil {
@@ -52,6 +53,9 @@ func (p *profileRecorder) watchNodes(ctx context.Context) {
 	if p.observes(profile.Functions) {
 		p.functions.begin(ctx)
 	}
+	if p.observes(profile.Operations) { // it watches no steps, which would slow the operations down
+		p.profiler.BeginLoad()
+	}
 	if !p.isActive() {
 		return
 	}
@@ -61,6 +65,24 @@ func (p *profileRecorder) watchNodes(ctx context.Context) {
 	}
 	p.profiler.WatchSteps(ctx, node)
 }
+
+// mark returns the requests between the nodes so far.
+func (p *profileRecorder) mark() profiler.Mark {
+	if p.profiler == nil {
+		return nil
+	}
+	return p.profiler.Mark()
+}
+
+// causedIn returns the requests of the operation that ran alone in a period.
+func (p *profileRecorder) causedIn(period profiler.Period) []profile.CausedRequest {
+	if p.profiler == nil {
+		return nil
+	}
+	return slices.DeleteFunc(p.profiler.Caused(period), func(r profile.CausedRequest) bool { return p.isSecret(r.Name) })
+}
+
+func (p *profileRecorder) isSecret(name string) bool { return p.plan.redactor.Text(name) != name }
 
 // limitCatchUp ends the profile soon after a restart, unless stop is called first. Later steps belong to the load again.
 func (p *profileRecorder) limitCatchUp() (stop func() bool) {
@@ -87,12 +109,16 @@ func (p *profileRecorder) finish() {
 	if obstacle := profiler.Obstacle(p.plan.place); obstacle != "" {
 		seen.Gaps = []string{obstacle}
 	}
-	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return p.plan.redactor.Text(s.File) != s.File })
-	seen.Requests = slices.DeleteFunc(seen.Requests, func(r profile.Request) bool { return p.plan.redactor.Text(r.Name) != r.Name })
+	seen.Steps = slices.DeleteFunc(seen.Steps, func(s profile.Step) bool { return p.isSecret(s.File) })
+	seen.Requests = slices.DeleteFunc(seen.Requests, func(r profile.Request) bool { return p.isSecret(r.Name) })
 	p.rec.withHistory(func(h *history.History) {
 		seen.RestartMS = fastestRestarts(h)
 		seen.WritesPerSecond = throughput(h)
+		p.survey.StartMS = timeIn(h, startStage).Milliseconds()
 	})
+	if p.plan.observes == profile.Operations {
+		seen.Survey = &p.survey
+	}
 	p.rec.profile = &seen
 }
 
@@ -108,13 +134,17 @@ func fastestRestarts(h *history.History) map[string]int64 {
 	return fastest
 }
 
-func throughput(h *history.History) int {
-	var load time.Duration
+func timeIn(h *history.History, stage string) (sum time.Duration) {
 	for _, s := range h.Stages {
-		if s.Name == history.LoadStage {
-			load += s.Ended - s.Began
+		if s.Name == stage {
+			sum += s.Ended - s.Began
 		}
 	}
+	return sum
+}
+
+func throughput(h *history.History) int {
+	load := timeIn(h, history.LoadStage)
 	if load == 0 {
 		return 0
 	}

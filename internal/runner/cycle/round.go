@@ -27,11 +27,12 @@ type roundLoad struct {
 	part   *clients.Part
 	probes *clients.Probes
 	bursts *clients.Bursts // nil outside of a chain
+	solo   string          // the operation that runs alone; empty if all clients run
 }
 
 // wake makes the clients of a chain send a small burst. Other clients never rest.
 func (l roundLoad) wake(ctx context.Context) {
-	if l.bursts != nil {
+	if l.bursts != nil && l.solo == "" {
 		l.part.Burst(ctx, 0)
 	}
 }
@@ -61,12 +62,17 @@ type round struct {
 	isAttached bool
 	length     time.Duration // as planned
 
+	begun   chan struct{} // closed when the first fault with a start is active, or waits for its step
+	begin   func()        // closes begun
 	closed  chan struct{} // closed when faults no longer wait for an event or a node
 	overdue chan struct{} // closed when injections must end
 }
 
 // run returns once the faults are healed and the clients have stopped. Those of a chain run on.
 func (r *round) run(ctx context.Context) error {
+	if r.solo != "" {
+		return r.runSolo(ctx, r.solo)
+	}
 	if r.bursts != nil {
 		r.bursts.KeepSteady(r.plan.steadyTime(r.index))
 		defer r.bursts.KeepSteady(0)
@@ -111,7 +117,7 @@ func (r *round) runFaults(ctx context.Context) error {
 			armed.Add(1)
 			active.Go(func() {
 				missed := r.awaitStart(ctx, f, sync.OnceFunc(armed.Done))
-				errs[i] = r.runFault(ctx, f, missed, func() {})
+				errs[i] = r.runFault(ctx, f, missed, r.begin)
 			})
 		}
 	}
@@ -175,7 +181,7 @@ func (r *round) awaitStart(ctx context.Context, f *scheduledFault, armed func())
 	waiting, cancel := until(ctx, r.closed, nil)
 	defer cancel()
 	for _, w := range f.start {
-		if w.Event == "" {
+		if w.Event == "" || w.Event == schedule.OnOperation { // runSolo waits for the fault
 			armed()
 			wait.Sleep(ctx, w.Delay)
 			continue

@@ -77,6 +77,8 @@ type Runner struct {
 	Disk string
 	// Observes says which profile of the service the next cycle records.
 	Observes profile.Subject
+	// MostClients bounds the load with which a survey measures how many clients the service can take; 0 leaves that out.
+	MostClients int
 	// Deadline is the time after which a search begins no further round; zero for none.
 	Deadline time.Time
 
@@ -241,6 +243,7 @@ func (r *Runner) plan(number, attempt int, precededBy []history.Attempt) *plan {
 		isGenerated: r.Generated,
 		isHurried:   r.Generated && !r.Patient,
 		observes:    r.Observes,
+		mostClients: r.MostClients,
 		deadline:    r.Deadline,
 		control:     r.control,
 		disk:        r.Disk,
@@ -292,6 +295,11 @@ func (r *Runner) removeFiles(p *plan, verdict metrics.Verdict) error {
 // HasCluster reports whether a cycle has left its cluster to the next one. That cycle must run, even if its context has ended,
 // because the last cycle of a cluster stops and inspects it.
 func (r *Runner) HasCluster() bool { return r.kept != nil }
+
+// Adopt prepares the cluster that a cycle has left for a schedule that Later did not have. It reports whether the schedule can run there.
+func (r *Runner) Adopt(ctx context.Context, s schedule.Schedule) bool {
+	return s.CrashPoints == 0 && prepareRunning(ctx, r.kept, s)
+}
 
 // CrashRecord returns the record of a cycle whose shard died.
 func (r *Runner) CrashRecord(info history.CycleInfo, interrupted bool, reason string) metrics.Record {

@@ -9,6 +9,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
+const startStage = "start"
+
 // stage is a step of the cycle.
 type stage struct {
 	name        string
@@ -29,7 +31,7 @@ func (c *cycle) stages(yield func([]stage) bool) {
 		healed  = stage{name: history.RecoverStage, run: c.checkLiveness, isNeeded: c.hasJustHealed}
 		work    = stage{name: history.RecoverStage, run: c.awaitWork, isNeeded: c.needsWork, beforeRetry: []stage{restart, probe, settleB}}
 	)
-	if !yield([]stage{{name: "start", run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}) {
+	if !yield([]stage{{name: startStage, run: c.startNodes}, {name: "warmup", run: c.prepareLoad}}) {
 		return
 	}
 	if c.plan.experiment != nil && !yield(c.experimentStages(load, settleA, []stage{restart, probe, settleB})) {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/internal/runner/clients"
 	"chaosctl/internal/sys/wait"
 	"chaosctl/metrics/history"
@@ -46,7 +47,8 @@ func (w *workChecker) applies() bool {
 	canPause := workload.Background == nil && (workload.Finish == nil || w.plan.workload.Family == history.Applications)
 	hasFaults := len(w.plan.schedule.Faults()) > 0 && w.plan.schedule.CrashPoints == 0
 	hasInvariants := w.audit.auditor != nil && slices.ContainsFunc(w.audit.auditor.Invariants(), holdsEventually)
-	return canPause && hasFaults && hasInvariants && w.liveness.monitor != nil
+	isSurvey := w.plan.observes == profile.Operations
+	return canPause && (hasFaults || isSurvey) && hasInvariants && w.liveness.monitor != nil
 }
 
 // awaitWarmUp keeps the first fault from meeting a worker that is still starting. One without a port counts as ready at once, so it
@@ -65,10 +67,19 @@ func (w *workChecker) await(ctx context.Context) bool {
 	if !w.applies() {
 		return true
 	}
-	pending := w.pending(true)
-	if !w.plan.isHurried { // the search ends its chain instead, and leaves the verdict to the final evaluation
-		pending = slices.DeleteFunc(pending, func(p *pendingInvariant) bool { return !p.isJudged })
+	if !w.plan.isHurried {
+		return w.awaitJudged(ctx)
 	}
+	// The search ends its chain for any invariant, and leaves the verdict to the final evaluation.
+	return w.awaitAll(ctx, w.pending(true), w.plan.settings.recoveryLimit())
+}
+
+// awaitJudged is await without the invariants that may only need more load.
+func (w *workChecker) awaitJudged(ctx context.Context) bool {
+	if !w.applies() {
+		return true
+	}
+	pending := slices.DeleteFunc(w.pending(true), func(p *pendingInvariant) bool { return !p.isJudged })
 	return w.awaitAll(ctx, pending, w.plan.settings.recoveryLimit())
 }
 

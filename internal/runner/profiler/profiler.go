@@ -13,7 +13,6 @@ import (
 	"chaosctl/internal/sys/callhook"
 	"chaosctl/internal/sys/each"
 	"chaosctl/internal/sys/filecall"
-	"chaosctl/internal/sys/protocol"
 	"chaosctl/internal/sys/proxy"
 	"chaosctl/internal/sys/tracer"
 )
@@ -26,7 +25,7 @@ type Profiler struct {
 	proxy   *proxy.Proxy // nil unless it watches requests
 	gaps    []string
 
-	beforeLoad map[proxy.Link]protocol.Traffic
+	beforeLoad Mark
 }
 
 // hookedNode has no hook if it is trusted or stands for a third party. Only its links are observed.
@@ -68,9 +67,7 @@ func (p *Profiler) WatchLinks() {
 // WatchSteps observes one running node of each role, and the next start of each role. More would only slow the service down. It takes the
 // nodes in their order, from a given one, and returns once it sees their calls.
 func (p *Profiler) WatchSteps(ctx context.Context, first int) {
-	if p.proxy != nil {
-		p.beforeLoad = p.proxy.Requests()
-	}
+	p.BeginLoad()
 	if !tracer.IsAvailable(ctx) {
 		p.gaps = append(p.gaps, "no profile of files: this program lacks the built-in faults, and so the tracer")
 		return

@@ -27,7 +27,10 @@ func (p *Profiler) WatchRequests(ctx context.Context, intercept func(context.Con
 	}
 }
 
-// addRequests adds the handshakes, and the other requests since WatchSteps. No fault can reach those that only the setup sends.
+// BeginLoad leaves the earlier requests out of the profile, except for handshakes.
+func (p *Profiler) BeginLoad() { p.beforeLoad = p.Mark() }
+
+// addRequests adds the handshakes, and the other requests since BeginLoad. No fault can reach those that only the setup sends.
 func (p *Profiler) addRequests(to *profile.Profile) {
 	if p.proxy == nil {
 		return
@@ -44,9 +47,8 @@ func (p *Profiler) addRequests(to *profile.Profile) {
 				Name: e.Name, Protocol: profile.Protocol(e.Protocol), IsHandshake: e.IsHandshake, IsRead: e.IsRead, IsOneWay: e.IsOneWay,
 			}
 			total := e.Count
-			isSame := func(earlier protocol.Entry) bool { return earlier.Name == e.Name }
-			if i := slices.IndexFunc(p.beforeLoad[link].Entries, isSame); i >= 0 && !e.IsHandshake {
-				e.Count -= p.beforeLoad[link].Entries[i].Count
+			if !e.IsHandshake {
+				e.Count -= countOf(p.beforeLoad[link], e.Name)
 			}
 			if e.Count == 0 && protocol.IsNumberedExchange(e.Name) { // a late step of a handshake, such as a subscription
 				r.IsHandshake = true

@@ -70,7 +70,7 @@ func Parse(kinds []fault.Kind, text string) (Schedule, error) {
 			errs = append(errs, s.problem(faultexpr.Control+" stands for no fault, and cannot be combined with others"))
 		}
 	}
-	if err := errors.Join(append(errs, s.checkConflicts(anySize), s.checkIdle())...); err != nil {
+	if err := errors.Join(append(errs, s.checkConflicts(anySize), s.checkEvents())...); err != nil {
 		return Schedule{}, err
 	}
 	names := each.Map(s.Faults(), func(f fault.Fault) string { return f.Name })

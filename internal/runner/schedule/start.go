@@ -16,12 +16,13 @@ type Start []Wait
 
 // Wait is a delay or an event.
 type Wait struct {
-	Delay   time.Duration
-	Event   Event
-	Pattern *regexp.Regexp // of OnLog
+	Delay     time.Duration
+	Event     Event
+	Pattern   *regexp.Regexp // of OnLog
+	Operation string         // of OnOperation
 }
 
-// Event is something that a node does.
+// Event is something that a node or a client does.
 type Event string
 
 // The events.
@@ -30,7 +31,13 @@ const (
 	OnRestart Event = "restart" // its process starts again
 	OnIdle    Event = "idle"    // the burst of the round has been sent; see Options.Burst
 	OnLog     Event = "log"     // it writes a line that matches
+
+	// OnOperation makes all clients but one rest. That one repeats an operation until the faults of the round have ended.
+	OnOperation Event = "operation"
 )
+
+// AnyOperation stands for a change that the workload draws.
+const AnyOperation = "*"
 
 const (
 	maxDelay   = 10 * time.Minute
@@ -65,8 +72,14 @@ func parseWait(written faultexpr.Wait) (Wait, error) {
 		return Wait{Delay: delay}, nil
 	case (event == OnLeader || event == OnRestart || event == OnIdle) && pattern == "":
 		return Wait{Event: event}, nil
+	case event == OnOperation && len(pattern) > len(`""`):
+		name, err := strconv.Unquote(pattern)
+		if err != nil {
+			return Wait{}, fmt.Errorf("on operation %s: %w", pattern, err)
+		}
+		return Wait{Event: event, Operation: name}, nil
 	case event != OnLog || pattern == "":
-		return Wait{}, fmt.Errorf(`on %q: the events are leader, restart, idle and log "PATTERN"`, value)
+		return Wait{}, fmt.Errorf(`on %q: the events are leader, restart, idle, log "PATTERN" and operation "NAME"`, value)
 	case len(pattern) > maxPattern:
 		return Wait{}, fmt.Errorf("on log: the pattern has more than %d bytes", maxPattern)
 	}
@@ -87,6 +100,8 @@ func (w Wait) String() string {
 		return "after " + w.Delay.String()
 	case OnLog:
 		return "on log " + strconv.Quote(w.Pattern.String())
+	case OnOperation:
+		return "on operation " + strconv.Quote(w.Operation)
 	}
 	return "on " + string(w.Event)
 }
@@ -114,10 +129,27 @@ func (s Schedule) HasStarts() bool {
 	})
 }
 
-func (s Schedule) checkIdle() error {
+// Operation returns the one that runs alone in a round, or "".
+func (r Round) Operation() string {
+	for _, w := range slices.Concat(r.Starts...) {
+		if w.Event == OnOperation {
+			return w.Operation
+		}
+	}
+	return ""
+}
+
+func (s Schedule) checkEvents() error {
 	for _, r := range s.Rounds {
-		if s.Burst == 0 && slices.Contains(slices.Concat(r.Starts...), Wait{Event: OnIdle}) {
+		waits := slices.Concat(r.Starts...)
+		isOtherOperation := func(w Wait) bool { return w.Event == OnOperation && w.Operation != r.Operation() }
+		switch {
+		case s.Burst == 0 && slices.Contains(waits, Wait{Event: OnIdle}):
 			return s.problem("on idle waits for the end of a burst: add one, as in with(burst=500)")
+		case s.Burst == 0 && r.Operation() != "":
+			return s.problem("on operation needs clients that can rest: add with(burst=1)")
+		case slices.ContainsFunc(waits, isOtherOperation):
+			return s.problem(`only one operation runs in a round: join its faults with "then"`)
 		}
 	}
 	return nil

@@ -55,6 +55,9 @@ func writeChain(s *service, first *target, avoided avoidance, remaining time.Dur
 	if isUrgent { // a short chain would delay the first tries
 		length = max(length, s.tuning.BreadthLength)
 	}
+	if first.isSolo { // it checks for damage after each round
+		length = maxSweepRounds
+	}
 	if first.hasLargeValues {
 		length = min(length, max(1, largeChanges/first.burst))
 	}
@@ -90,7 +93,7 @@ func (c *chain) nextTarget(activity *branch, isUrgent bool, suits func(*target) 
 			return t
 		}
 	}
-	return activity.choose(func(t *target) bool { return suits(t) && !c.avoided.has(t.workload, t.kinds) })
+	return activity.choose(func(t *target) bool { return suits(t) && !t.isOnce && !c.avoided.has(t.workload, t.kinds) })
 }
 
 func optionsFor(s *service, t *target) schedule.Options {
@@ -98,12 +101,16 @@ func optionsFor(s *service, t *target) schedule.Options {
 	if o.Workload == "" && len(s.Workloads) > 0 {
 		o.Workload = drawWorkload(s, t)
 	}
+	if t.isSolo {
+		o.Burst = 1
+		return o
+	}
 	if t.isSilent {
 		o.Allowance = silenceAllowance
 	}
 	if s.Heavy && t.burst == 0 {
 		light := s.tuning.LightBurst
-		o.Burst = pick(s.random, light, light, light, light, s.tuning.MediumBurst)
+		o.Burst = pick(s.random, light, light, light, light, s.limitBurst(s.tuning.MediumBurst))
 	}
 	return o
 }
@@ -146,19 +153,34 @@ func (c *chain) finish(first *target) Cycle {
 			faults += len(round)
 		}
 	}
-	switch {
-	case c.options.CrashPoints > 0, c.options.Clients > 0:
-	case c.Heavy && c.options.Burst > c.tuning.LightBurst:
-		c.options.Clients = c.tuning.BusyClients
-	case c.Heavy:
-		c.options.Clients = c.tuning.UsualClients
-	case c.options.Burst > 0: // the user has chosen the operations of a cycle
-		c.options.Burst = min(max(c.options.Burst, c.Writes/len(rounds)), schedule.MaxBurst)
-	}
+	c.setLoad(first, len(rounds))
 	c.cycle.Schedule = strings.TrimSpace(strings.Join(rounds, " then at once ") + " " + c.options.String())
 	c.cycle.Observes = first.observes
 	if first.burst > 0 {
 		c.cycle.load = setup{workload: first.workload, burst: c.options.Burst, hasLargeValues: first.hasLargeValues}
 	}
 	return c.cycle
+}
+
+// setLoad completes the options of a cycle with some rounds.
+func (c *chain) setLoad(first *target, rounds int) {
+	o := &c.options
+	writes := c.Writes
+	if !c.KeepsWrites {
+		writes = c.limitBurst(writes)
+	}
+	switch {
+	case o.CrashPoints > 0, o.Clients > 0:
+	case first.isSolo && !c.KeepsWrites:
+	case c.Heavy && o.Burst > c.tuning.LightBurst:
+		o.Clients = c.tuning.BusyClients
+	case c.Heavy:
+		o.Clients = c.tuning.UsualClients
+	case o.Burst > 0: // the user has chosen the operations of a cycle
+		o.Burst = min(max(o.Burst, writes/rounds), schedule.MaxBurst)
+	}
+	if first.isSolo && c.FitsClients {
+		o.Clients = 1
+	}
+	c.fit.apply(o, c.Concurrency)
 }

@@ -13,12 +13,8 @@ import (
 	"chaosctl/metrics/history"
 )
 
-const (
-	// changeTime is the first estimate for one change of a burst.
-	changeTime = 2 * time.Millisecond
-	// timeoutsPerAllowance gives the first estimate for the timeout after a silent fault.
-	timeoutsPerAllowance = 15
-)
+// timeoutsPerAllowance gives the first estimate for the timeout after a silent fault.
+const timeoutsPerAllowance = 15
 
 // booking is the time that a move is expected to take. Its target pays that at once, so that other clusters get other targets.
 type booking struct {
@@ -32,8 +28,15 @@ type booking struct {
 // book charges a share of the time of a move: all of it with 1, half of it with 2.
 func book(m *move, share time.Duration) booking {
 	t := m.target
-	work := m.speed.recovery()/2 + time.Duration(m.options.Burst)*changeTime + m.options.CrashPoints
+	work := m.speed.unit()/2 + m.speed.burstTime(m.options.Burst) + m.options.CrashPoints
 	wait := max(cmp.Or(m.expected, m.length()), m.options.Load) + m.options.Allowance/timeoutsPerAllowance
+	switch {
+	case t.isSolo:
+		work = m.expected
+		wait = 0
+	case m.restartsNode():
+		work += m.speed.restart()
+	}
 	work /= share
 	wait /= share
 	b := booking{target: t, estimate: work + wait}
@@ -76,9 +79,7 @@ func scale(d time.Duration, factor float64) time.Duration { return time.Duration
 
 // Learn replaces the estimates of a cycle with its measured time, and returns the names of the targets that it has tried.
 func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
-	g.speed.add(r)
-	g.places.add(r.Profile, c.load)
-	g.outages.add(r)
+	g.observe(r, c.load, c.Observes == profile.Operations)
 	if c.Observes == profile.Functions && r.Profile != nil && len(r.Profile.Gaps) > 0 {
 		addSweeps(g.service, func(k *kind) bool { return suits(k.Kind, fault.OnFunction) })
 	}
@@ -88,7 +89,7 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 	for _, b := range reached {
 		estimate += b.estimate
 	}
-	slowdown := r.DurationMS / metrics.Milliseconds(estimate)
+	slowdown := r.DurationMS / metrics.Milliseconds(max(estimate, time.Millisecond))
 	c.Cancel()
 	for _, b := range reached {
 		t := b.target
@@ -107,11 +108,37 @@ func (g *Generator) Learn(c Cycle, r metrics.Record) (tried []string) {
 		if hasHit {
 			t.hits++
 		}
-		if hasHit && t.name != "" && !slices.Contains(tried, t.name) {
-			tried = append(tried, t.name)
+		for _, name := range t.names() {
+			if hasHit && !slices.Contains(tried, name) {
+				tried = append(tried, name)
+			}
 		}
 	}
+	if last := reached[len(reached)-1].target; last.request != "" && r.Verdict == metrics.Fail {
+		g.sweep.postpone(last)
+	}
 	return tried
+}
+
+// observe takes the measurements and the profile of a record, and the load of its cycle if that was heavy.
+func (g *Generator) observe(r metrics.Record, load setup, isSurvey bool) {
+	g.speed.add(r)
+	hasSurvey := r.Profile != nil && r.Profile.Survey != nil
+	opens := !g.hasTargets && (isSurvey || hasSurvey)
+	if opens && hasSurvey {
+		g.applySurvey(r.Profile.Survey)
+	}
+	if opens {
+		g.addTargets()
+	}
+	if !g.hasTargets { // a regression test has ended before the survey
+		return
+	}
+	g.places.add(r.Profile, load)
+	g.outages.add(r)
+	if opens && hasSurvey {
+		g.sweep.add(r)
+	}
 }
 
 // hasHitPlace is false for a fault that has only made its callers connect again.
@@ -127,12 +154,11 @@ func (b booking) wasReached(r metrics.Record) bool {
 
 // Recall takes the record of an earlier run of the campaign into account.
 func (g *Generator) Recall(r metrics.Record) {
-	g.speed.add(r)
-	g.places.add(r.Profile, g.heavyLoadOf(r))
-	g.outages.add(r)
+	g.observe(r, g.heavyLoadOf(r), false)
 	g.repeats.add("", r)
 	for _, name := range r.Targets.Tried {
-		if t := g.table.byName[name]; t != nil {
+		t := cmp.Or(g.sweep.untried(name), g.table.byName[name])
+		if t != nil && t.name == name {
 			t.tries++
 			t.hits++
 			t.charge(g.speed.recovery())

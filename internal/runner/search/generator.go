@@ -13,18 +13,35 @@ type Generator struct {
 	*service
 	places   places
 	outages  outages
+	sweep    sweep
 	repeats  repeatCounts
 	clusters int
+
+	isSurveying bool // the cycle of the survey has been written
+	hasTargets  bool
 }
 
-// New returns a generator with the targets that need no profile.
+// New returns a generator. If it begins with a survey, it gets its targets only with the record of that.
 func New(c Config) *Generator {
 	s := newService(c)
-	g := &Generator{service: s, places: newPlaces(s), outages: outages{service: s}, repeats: newRepeatCounts()}
+	g := &Generator{service: s, places: newPlaces(s), outages: outages{service: s}, sweep: sweep{service: s}, repeats: newRepeatCounts()}
+	if !c.Surveys {
+		g.addTargets()
+	}
+	return g
+}
+
+// addTargets adds those that need no profile.
+func (g *Generator) addTargets() {
+	s := g.service
+	g.hasTargets = true
+	if s.Surveys && s.cluster.hasDifferentRoles() {
+		s.table.price = s.leastTime
+	}
 	addPromises(s)
-	if c.Gentle {
+	if s.Gentle {
 		addSingleFaults(s)
-		return g
+		return
 	}
 	addCalmCrashes(s)
 	addRoles(s)
@@ -36,25 +53,50 @@ func New(c Config) *Generator {
 	addUnprofiledErrors(s)
 	addSweeps(s, func(k *kind) bool { return !suits(k.Kind, fault.OnFunction) })
 	addCoverage(s)
-	return g
 }
 
-// Next returns the cycles of another cluster, at most some number.
+// Next returns the cycles of another cluster, at most some number. It returns none while the survey runs.
 func (g *Generator) Next(remaining time.Duration, most int) []Cycle {
+	switch {
+	case g.hasTargets:
+	case g.isSurveying:
+		return nil
+	default:
+		g.isSurveying = true
+		return []Cycle{surveyCycle(g.service)}
+	}
+	remaining -= g.speed.setUp
+	if remaining <= 0 && !g.table.awaits(promised) { // the time would end before its first fault
+		return nil
+	}
+	return g.fillCluster(nil, remaining, most)
+}
+
+// Continue returns the cycles that follow the survey on its cluster, at most some number. Call it after Learn.
+func (g *Generator) Continue(survey Cycle, remaining time.Duration, most int) []Cycle {
+	if !g.hasTargets || most == 0 {
+		return nil
+	}
+	return g.fillCluster([]Cycle{survey}, remaining, 1+most)[1:]
+}
+
+// fillCluster adds to the cycles of a cluster until they last for its planned life.
+func (g *Generator) fillCluster(cycles []Cycle, remaining time.Duration, most int) []Cycle {
 	g.clusters++
 	usualLife := g.speed.clusterTime()
 	life := min(usualLife*time.Duration(luby(g.clusters)), remaining)
-	var cycles []Cycle
+	first := len(cycles)
 	var planned time.Duration
-	for len(cycles) == 0 || planned < life && len(cycles) < min(most, MaxCycles) {
-		c, ok := g.nextCycle(cycles, remaining-planned, planned > usualLife)
+	for len(cycles) == first || planned < life && len(cycles) < min(most, MaxCycles) {
+		age := clusterAge{isLate: planned > usualLife, owesStart: planned < g.speed.payOffTime()}
+		c, ok := g.nextCycle(cycles, remaining-planned, age)
 		if !ok {
 			break
 		}
 		cycles = append(cycles, c)
 		planned += c.plannedTime()
 	}
-	for i := 1; i < len(cycles); i++ {
+	for i := first + 1; i < len(cycles); i++ {
 		cycles[i].markQueued()
 	}
 	return cycles
@@ -70,32 +112,45 @@ func luby(n int) int {
 	return luby(n - half + 1)
 }
 
-// nextCycle writes the cycle that follows others on their cluster. A late one must not hold back a target with a priority.
-func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, isLate bool) (Cycle, bool) {
+// clusterAge says how much of its planned life a cluster has behind it.
+type clusterAge struct {
+	owesStart bool // it must go on, even with a less urgent target, because another start would cost too much
+	isLate    bool // it must not hold back a target with a priority
+}
+
+// nextCycle writes the cycle that follows others on their cluster.
+func (g *Generator) nextCycle(earlier []Cycle, remaining time.Duration, age clusterAge) (Cycle, bool) {
+	g.sweep.limitHeadStart(remaining)
 	avoided := g.repeats.drawAvoided(g.random)
 	fits := func(t *target) bool { return g.timeFor(t) <= max(remaining, 0) }
-	first := g.table.next(func(t *target) bool { return fits(t) && (t.urgency() > inDepth || !avoided.has(t.workload, t.kinds)) })
+	isWanted := func(t *target) bool { return fits(t) && (t.urgency() > inDepth || !avoided.has(t.workload, t.kinds)) }
+	first := g.table.next(isWanted)
 	if first == nil {
 		first = g.table.next(fits)
 	}
-	if first == nil || isLate && first.urgency() > inDepth {
+	if first == nil || age.isLate && first.urgency() > inDepth {
 		return Cycle{}, false
 	}
-	if len(earlier) > 0 && !canFollow(earlier, first) {
-		if first.urgency() > inDepth || earlier[0].moves[0].target.isOnce {
+	if len(earlier) > 0 && !canFollow(earlier, first, age) {
+		prefersNewCluster := first.urgency() > inDepth || earlier[0].moves[0].target.isOnce
+		if prefersNewCluster && !age.owesStart {
 			return Cycle{}, false
 		}
-		first = g.table.next(func(t *target) bool { return fits(t) && !avoided.has(t.workload, t.kinds) && canFollow(earlier, t) })
+		first = g.table.next(func(t *target) bool { return isWanted(t) && canFollow(earlier, t, age) })
 		if first == nil {
 			return Cycle{}, false
 		}
+	}
+	if first.isSolo {
+		g.sweep.cycles++
 	}
 	return writeChain(g.service, first, avoided, remaining), true
 }
 
 // canFollow reports whether a target can use the cluster of some cycles.
-func canFollow(earlier []Cycle, t *target) bool {
+func canFollow(earlier []Cycle, t *target, age clusterAge) bool {
 	last := earlier[len(earlier)-1].moves[0].target
+	hasCheapHook := earlier[0].Observes == profile.StepsAndLinks || earlier[0].Observes == profile.Operations // it needs a start
 	switch {
 	case last.isSilent: // a cycle with the usual limits could be the first to use a dead connection
 		return false
@@ -103,10 +158,10 @@ func canFollow(earlier []Cycle, t *target) bool {
 		return false
 	case last.hasLargeValues: // each later cycle would read them again
 		return false
-	case t.observes == profile.StepsAndLinks && earlier[0].Observes != profile.StepsAndLinks: // the hook is cheap only from a start on
+	case t.observes == profile.StepsAndLinks && !hasCheapHook:
 		return false
 	}
-	return t.nodes == last.nodes && (t.priority == promised) == (last.priority == promised)
+	return t.nodes == last.nodes && (age.owesStart || (t.priority == promised) == (last.priority == promised))
 }
 
 // HasUrgent reports whether a target with a priority awaits its first try.

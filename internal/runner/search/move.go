@@ -35,7 +35,7 @@ type move struct {
 // entry is a fault with its start.
 type entry struct {
 	fault.Fault
-	event schedule.Event // that it waits for first; may be empty
+	event schedule.Wait // that it waits for first; may be empty
 	at    time.Duration
 }
 
@@ -44,7 +44,7 @@ func (e entry) end() time.Duration { return e.at + e.Duration + e.Down }
 func (m *move) put(f fault.Fault, at time.Duration) entry { return m.putOn("", f, at) }
 
 func (m *move) putOn(event schedule.Event, f fault.Fault, at time.Duration) entry {
-	e := entry{Fault: m.sparingTrusted(f), event: event, at: min(at.Round(time.Millisecond), maxDelay)}
+	e := entry{Fault: m.sparingTrusted(f), event: schedule.Wait{Event: event}, at: min(at.Round(time.Millisecond), maxDelay)}
 	m.entries = append(m.entries, e)
 	return e
 }
@@ -75,8 +75,7 @@ func (m *move) long() time.Duration { return m.between(1.5, 3) }
 // duration is long in one of three tries. Which one differs between targets, and shifts so that each variant gets it.
 func (m *move) duration() time.Duration {
 	const tries = 3
-	leaf := m.target.path[len(m.target.path)-1]
-	shift := int(tries*leaf.lot) + m.target.tries/tries
+	shift := int(tries*m.target.leaf().lot) + m.target.tries/tries
 	if (m.target.tries+shift)%tries == 0 {
 		return m.long()
 	}
@@ -121,6 +120,11 @@ func (m *move) length() (length time.Duration) {
 	return length
 }
 
+// restartsNode reports whether a fault of the move ends a node.
+func (m *move) restartsNode() bool {
+	return slices.ContainsFunc(slices.Concat(m.allRounds()...), func(e entry) bool { return restarts(e.Spec) })
+}
+
 // excuse returns the widest one of the faults.
 func (m *move) excuse() (widest excuse) {
 	for _, e := range slices.Concat(m.allRounds()...) {
@@ -136,11 +140,11 @@ func formatRound(entries []entry) string {
 	var parts []string
 	for i, e := range entries {
 		text := e.Brief()
-		if e.at > 0 || i > 0 && e.event == "" { // with a start, a fault waits for nodes that another one holds
+		if e.at > 0 || i > 0 && e.event.Event == "" { // with a start, a fault waits for nodes that another one holds
 			text = fmt.Sprintf("after %v %s", e.at, text)
 		}
-		if e.event != "" {
-			text = fmt.Sprintf("on %s %s", e.event, text)
+		if e.event.Event != "" {
+			text = fmt.Sprintf("%v %s", e.event, text)
 		}
 		parts = append(parts, text)
 	}

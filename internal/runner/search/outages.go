@@ -3,7 +3,6 @@ package search
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"chaosctl/faults/fault"
@@ -27,8 +26,8 @@ const (
 // outages adds the long faults of dependencies: the trusted roles, and those that another role calls.
 //
 // A pool that gives up after six seconds of refused connections survives every short fault. So each dependency is down once and hangs
-// once for many seconds, before the everyday faults. Each outage is a cycle of its own, whose final checks meet the same processes of
-// the callers. With a fixed number of clusters, these waits would add up. Then a database and a broker share their first outages.
+// once for many seconds, early in the search. Each outage is a cycle of its own, whose final checks meet the same processes of
+// the callers. It has only one dependency: while its database hangs too, a worker has nothing to send to a broker that hangs.
 type outages struct {
 	*service
 	known   []string // the dependencies
@@ -45,7 +44,6 @@ func (o *outages) add(r metrics.Record) {
 			o.leading = o.cluster.canonical(o.Roles.Of(w.Nodes[0]).Name)
 		}
 	}
-	var shared []string
 	for _, declared := range o.Roles {
 		role := o.cluster.canonical(declared.Name)
 		isTrusted := o.cluster.isTrusted(role)
@@ -57,18 +55,13 @@ func (o *outages) add(r metrics.Record) {
 		switch {
 		case !isTrusted && o.canSpareOneOf(role):
 		case declared.External:
-			o.addFirst("hang of "+role, o.separator(), o.cluster.members(role), early)
-		case !o.Elastic && (isTrusted || !o.callsOthers(role)):
-			shared = append(shared, role)
+			o.addHang(role, o.separator())
 		default:
 			o.addOutages(role)
 		}
 	}
 	for _, role := range o.known { // the first profile may lack the link of a standby
 		o.addFailover(role)
-	}
-	if len(shared) > 0 {
-		o.addOutages(shared...)
 	}
 }
 
@@ -79,10 +72,6 @@ func (o *outages) callers(role string) (roles []string) {
 		}
 	}
 	return roles
-}
-
-func (o *outages) callsOthers(role string) bool {
-	return slices.ContainsFunc(o.links, func(link profile.Link) bool { return link.From == role && link.To != role })
 }
 
 func (o *outages) canSpareOneOf(role string) bool {
@@ -96,26 +85,23 @@ func (o *outages) duration() time.Duration {
 // staller returns the kind with which a node stops responding, or nil.
 func (o *outages) staller() *kind { return cmp.Or(o.kindFor(fault.OnLease), o.separator()) }
 
-// addOutages also adds a longer downtime of each role for later. The targets of addLeases are the longer hangs.
-func (o *outages) addOutages(roles ...string) {
+// addOutages also adds a longer downtime for later. The targets of addLeases are the longer hangs.
+func (o *outages) addOutages(role string) {
+	o.addHang(role, o.staller())
 	restart := o.kindFor(fault.OnRestart)
-	longer := max(o.duration(), o.outlasting(longestTimeout))
-	var nodes []int
-	for _, role := range roles {
-		members := o.cluster.members(role)
-		nodes = append(nodes, members...)
-		if restart != nil {
-			o.table.add(outageOf("longer outage of "+role, restart, members, longer), waiting, "leases", role)
-		}
+	if restart == nil {
+		return
 	}
-	names := strings.Join(roles, " and ")
-	o.addFirst("outage of "+names, restart, nodes, profiling)
-	o.addFirst("hang of "+names, o.staller(), nodes, profiling)
+	members := o.cluster.members(role)
+	longer := max(o.duration(), o.outlasting(longestTimeout))
+	o.table.add(outageOf("longer outage of "+role, restart, members, longer), waiting, "leases", role)
+	o.addOnce(outageOf("outage of "+role, restart, members, o.duration()), profiling)
 }
 
-func (o *outages) addFirst(name string, k *kind, nodes []int, p priority) {
+// addHang follows the cycles for the guarantees, because it needs no restart.
+func (o *outages) addHang(role string, k *kind) {
 	if k != nil {
-		o.addOnce(outageOf(name, k, nodes, o.duration()), p)
+		o.addOnce(outageOf(profile.HangPrefix+role, k, o.cluster.members(role), o.duration()), promised)
 	}
 }
 

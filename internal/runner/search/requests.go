@@ -33,14 +33,13 @@ type requestSet struct {
 	hasFirst map[string]bool // see isFirst
 }
 
-// add takes the changes first. It leaves out the requests between replicas, which the faults on their links cover.
+// add takes the changes first.
 func (set *requestSet) add(seen []profile.Request) {
 	s := set.service
 	byClass := func(a, b profile.Request) int { return classOf(a) - classOf(b) }
-	for _, r := range slices.SortedStableFunc(slices.Values(seen), byClass) {
-		r.From = s.cluster.canonical(r.From)
-		r.To = s.cluster.canonical(r.To)
-		if r.From == r.To || s.cluster.isTrusted(r.From) || set.isKnown[r.String()] || len(set.isKnown) == profile.MaxRequests {
+	for _, request := range slices.SortedStableFunc(slices.Values(seen), byClass) {
+		r, isTarget := s.canonicalRequest(request)
+		if !isTarget || set.isKnown[r.String()] || len(set.isKnown) == profile.MaxRequests {
 			continue
 		}
 		set.isKnown[r.String()] = true
@@ -55,6 +54,14 @@ func (set *requestSet) add(seen []profile.Request) {
 		p.addSlow(s)
 		p.addCaller(s)
 	}
+}
+
+// canonicalRequest names the roles of a request as the table does. Those of trusted roles are no targets, and neither are those between
+// replicas, which the faults on their links cover.
+func (s *service) canonicalRequest(r profile.Request) (_ profile.Request, isTarget bool) {
+	r.From = s.cluster.canonical(r.From)
+	r.To = s.cluster.canonical(r.To)
+	return r, r.From != r.To && !s.cluster.isTrusted(r.From)
 }
 
 // isFirst reports whether a request is the most frequent one of its class on its link.
@@ -117,13 +124,17 @@ func (p requestPlace) tactics(s *service, types ...fault.TargetType) []*tactic {
 	})
 }
 
-// addQuick adds the outcomes that cost one connection each: once, and then often enough to empty a pool.
-func (p requestPlace) addQuick(s *service) {
-	types := []fault.TargetType{fault.OnRequest}
+// quickTypes select the outcomes that cost one connection each.
+func (p requestPlace) quickTypes() []fault.TargetType {
 	if p.Protocol == profile.HTTP {
-		types = append(types, fault.OnHTTPRequest)
+		return []fault.TargetType{fault.OnRequest, fault.OnHTTPRequest}
 	}
-	for _, t := range p.tactics(s, types...) {
+	return []fault.TargetType{fault.OnRequest}
+}
+
+// addQuick adds those outcomes under load: once, and then often enough to empty a pool.
+func (p requestPlace) addQuick(s *service) {
+	for _, t := range p.tactics(s, p.quickTypes()...) {
 		once := p.target(s, t, "", func(m *move, f fault.Fault) {
 			m.expected = requestWait
 			p.hit(m, f, 1+m.target.hits%3, quickRound)

@@ -21,6 +21,12 @@ type Settings struct {
 	Gentle    bool     `json:"gentle,omitempty"`    // each cycle has one fault, on one node
 	Replayed  []string `json:"replayed,omitempty"`  // the schedules of one cluster, in place of new ones
 
+	// Surveys makes the search open with a cycle that measures the service. The other three say which settings may follow from that.
+	Surveys     bool `json:"surveys,omitempty"`
+	FitsClients bool `json:"fits_clients,omitempty"`
+	FitsLimits  bool `json:"fits_limits,omitempty"`
+	KeepsWrites bool `json:"keeps_writes,omitempty"` // the user has chosen the operations of a cycle
+
 	// TestsPromises is false for the campaigns of earlier releases, which resume without cycles for their promises.
 	TestsPromises bool `json:"tests_promises,omitempty"`
 
@@ -47,11 +53,14 @@ const (
 // Config is the campaign of a generator.
 type Config struct {
 	Settings
-	Seed uint64
-	For  time.Duration
+	Seed   uint64
+	For    time.Duration
+	Cycles int // the most; 0 for no limit
 
 	Nodes, Quorum int
-	Writes        int  // per cycle, unless Heavy
+	Writes        int // per cycle, unless Heavy
+	Concurrency   int
+	HasRate       bool // such clients cannot rest
 	IsApplication bool // its invariants read every operation again
 	Roles         history.Roles
 	Guarantees    history.Guarantees
@@ -79,6 +88,7 @@ const (
 	overlapping      = "overlaps"
 	waiting          = "long faults"
 
+	sweeping          = "sweep"
 	atRequests        = "requests"
 	emptyingPools     = "repeated requests"
 	delayingRequests  = "slow requests"

@@ -22,6 +22,7 @@ type service struct {
 	tactics []*tactic
 
 	speed speed
+	fit   fit
 	links []profile.Link // without ports
 	table table
 }
@@ -81,11 +82,30 @@ func (s *service) priorityOfStorage() priority {
 	return inDepth
 }
 
+// leastTime is table.price. A wait costs less while other clusters can use the processors.
+func (s *service) leastTime(t *target) time.Duration {
+	least := t.needs
+	if s.Elastic {
+		least = scale(least, s.tuning.WaitCost)
+	}
+	endsNode := slices.ContainsFunc(s.kinds, func(k *kind) bool { return restarts(k.Spec) && slices.Contains(t.kinds, k.Spec.Name) })
+	if endsNode {
+		least += s.speed.restart()
+	}
+	if t.ownsCluster || t.isSilent {
+		least += s.speed.setUp
+	}
+	return least + s.speed.burstTime(t.burst)
+}
+
 // generalWorkload returns "" for that of the campaign.
 func (s *service) generalWorkload() string { return cmp.Or(s.Workloads...) }
 
 // limitBurst returns the largest burst up to some size that the service may get.
 func (s *service) limitBurst(size int) int {
+	if s.speed.change > changeTime {
+		size = min(size, max(s.tuning.LightBurst, int(longestBurst/s.speed.change)))
+	}
 	switch {
 	case !s.Heavy:
 		return min(size, max(s.Writes, s.tuning.HeavyBurst/2), schedule.MaxBurst)

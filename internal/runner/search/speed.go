@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"chaosctl/internal/metrics/profile"
 	"chaosctl/metrics"
 )
 
@@ -13,6 +14,31 @@ type speed struct {
 	failovers []time.Duration
 	restarts  map[string]time.Duration // the fastest one, by role
 	start     time.Duration            // the fastest one of a whole cluster
+
+	// These are 0 without a survey.
+	setUp   time.Duration // of a new cluster
+	latency time.Duration // of the slowest operation
+	change  time.Duration // that each change of a burst adds
+}
+
+// changeTime is the least estimate for one change of a burst.
+const changeTime = 2 * time.Millisecond
+
+func (s *speed) addSurvey(survey profile.Survey) {
+	s.setUp = time.Duration(survey.StartMS) * time.Millisecond
+	var sum time.Duration
+	for _, o := range survey.Operations {
+		latency := time.Duration(o.LatencyMS) * time.Millisecond
+		s.latency = max(s.latency, latency)
+		sum += latency
+	}
+	const overlap = 4 // clients that share a worker overlap less than their number suggests
+	s.change = sum / time.Duration(max(1, len(survey.Operations))*max(1, survey.Clients/overlap))
+}
+
+// burstTime estimates the time of some changes.
+func (s *speed) burstTime(changes int) time.Duration {
+	return time.Duration(changes) * max(changeTime, s.change)
 }
 
 func (s *speed) add(r metrics.Record) {
@@ -49,6 +75,9 @@ func (s *speed) restart() time.Duration {
 	for _, took := range s.restarts {
 		slowest = max(slowest, took)
 	}
+	if len(s.restarts) == 0 {
+		slowest = s.setUp / 2 // the first start also has init and setup
+	}
 	slowest = min(slowest, s.start) // tracing has slowed down the restarts, but not the first start
 	return slowest.Round(time.Second)
 }
@@ -72,7 +101,10 @@ func (s *speed) unit() time.Duration {
 }
 
 // clusterTime is the shortest planned life of a cluster, which must be worth its start.
-func (s *speed) clusterTime() time.Duration { return 3*time.Second + 3*s.recovery() }
+func (s *speed) clusterTime() time.Duration { return max(3*time.Second+3*s.recovery(), s.payOffTime()) }
+
+// payOffTime is the life after which a cluster has spent only a fifth of its time on its start.
+func (s *speed) payOffTime() time.Duration { return 4 * s.setUp }
 
 // chainTime bounds the planned time of a chain. Most damage shows only at its end.
 func (s *speed) chainTime() time.Duration { return 6*time.Second + 4*s.recovery() }

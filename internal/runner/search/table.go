@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -17,7 +18,8 @@ const (
 	early              // one of the first tries of another activity
 	everyday           // on a role or a link
 	profiling          // it finds further targets, or is a long wait that must end early
-	promised
+	promised           // the verdict needs it
+	swept              // see sweep
 )
 
 // maxMisses is the number of tries without an effect after which a target loses its priority.
@@ -33,14 +35,16 @@ type setup struct {
 
 	observes       profile.Subject
 	isAlone        bool // the cycle has one move
+	isSolo         bool // one operation runs at a time
 	hasLargeValues bool
 	ownsCluster    bool // the cluster has one cycle
 }
 
 // target is a fault at one place during one kind of work, such as a kill at a rename during catch-up.
 type target struct {
-	name  string   // empty if results do not list it
-	kinds []string // of its fault, as in metrics.KindsIn
+	name    string   // empty if results do not list it
+	kinds   []string // of its fault, as in metrics.KindsIn
+	request string   // that the sweep hits; else empty
 	setup
 	write     func(*move)
 	round     sharedRound
@@ -58,6 +62,19 @@ type target struct {
 }
 
 func (t *target) activity() *branch { return t.path[0] }
+
+func (t *target) leaf() *branch { return t.path[len(t.path)-1] }
+
+// names returns those under which results count a try.
+func (t *target) names() (all []string) {
+	if t.name != "" {
+		all = append(all, t.name)
+	}
+	if t.isSilent {
+		all = append(all, profile.Silence)
+	}
+	return all
+}
 
 func (t *target) urgency() priority {
 	limit := maxMisses
@@ -93,7 +110,11 @@ type branch struct {
 }
 
 // progress is equal among neighbours that have had their shares. It counts a next second, so that a large share also has the first turn.
-func (b *branch) progress() float64 { return float64(b.spent+time.Second) / cmp.Or(b.share, 1) }
+func (b *branch) progress() float64 { return b.progressAfter(0) }
+
+func (b *branch) progressAfter(cost time.Duration) float64 {
+	return float64(b.spent+cost+time.Second) / cmp.Or(b.share, 1)
+}
 
 // choose returns the accepted target that is furthest behind, or nil.
 func (b *branch) choose(accepts func(*target) bool) *target {
@@ -119,6 +140,9 @@ type table struct {
 	promises   []*target // in the order in which they are tried
 	byName     map[string]*target
 	unreported []string
+
+	// price returns the time that a try costs at least. It is nil unless the service is a measured application.
+	price func(*target) time.Duration
 }
 
 // add puts a target below some branches, of which the first is its activity.
@@ -140,9 +164,11 @@ func (tb *table) add(t target, branches ...string) *target {
 	if t.priority == promised {
 		tb.promises = append(tb.promises, &t)
 	}
-	if t.name != "" && tb.byName[t.name] == nil {
-		tb.byName[t.name] = &t
-		tb.unreported = append(tb.unreported, t.name)
+	for _, name := range t.names() {
+		if tb.byName[name] == nil {
+			tb.byName[name] = &t
+			tb.unreported = append(tb.unreported, name)
+		}
 	}
 	return &t
 }
@@ -154,15 +180,44 @@ func (tb *table) awaits(least priority) bool {
 
 // next returns the accepted target with the highest priority, or nil.
 func (tb *table) next(accepts func(*target) bool) *target {
+	if t := tb.root.choose(func(t *target) bool { return t.urgency() == swept && accepts(t) }); t != nil {
+		return t
+	}
 	for _, t := range tb.promises {
 		if t.urgency() == promised && accepts(t) {
 			return t
 		}
 	}
-	for _, level := range []priority{profiling, everyday, early} {
-		if t := tb.root.choose(func(t *target) bool { return t.urgency() == level && accepts(t) }); t != nil {
+	levels := []priority{profiling, everyday, early}
+	if tb.price != nil { // the cost orders all first tries
+		levels = []priority{early}
+	}
+	for _, least := range levels {
+		if t := tb.choose(func(t *target) bool { return t.urgency() >= least && accepts(t) }); t != nil {
 			return t
 		}
 	}
-	return tb.root.choose(func(t *target) bool { return !t.isOnce && accepts(t) })
+	return tb.choose(func(t *target) bool { return !t.isOnce && accepts(t) })
+}
+
+// choose returns a target of the activity that would be furthest behind even after its try, as in weighted fair queueing.
+//
+// Suppose that a restart takes 8 s, and a reset of connections no time. With equal shares, the faults on links then get 8 s before the
+// first kill. A search that ends early has spent its time on the cheap faults.
+func (tb *table) choose(accepts func(*target) bool) (best *target) {
+	if tb.price == nil {
+		return tb.root.choose(accepts)
+	}
+	least := math.Inf(1)
+	for _, activity := range tb.root.children {
+		t := activity.choose(accepts)
+		if t == nil {
+			continue
+		}
+		if after := activity.progressAfter(tb.price(t)) + activity.lot; after < least {
+			best = t
+			least = after
+		}
+	}
+	return best
 }

@@ -32,6 +32,7 @@ type Options struct {
 	Marked     bool            // without a sandbox, a janitor ends all that it has started, and removes its TMPDIR
 	Stop       <-chan struct{} // closed to end it in good order
 	Heal       *HealSignal     // may be nil
+	Messages   <-chan any      // go to Parent.Receive as JSON; may be nil
 	Janitors   []string        // names of programs that run after the end of the sandbox, even if this process is killed
 	Secrets    secret.Values   // the child gets them beside its task; its events and errors are redacted
 	// Unredacted are absolute paths at which a sandbox may leave Secrets. They are removed if this process is killed.
@@ -152,6 +153,9 @@ func (c *Child) control(ctx context.Context, stdin io.WriteCloser, task any, o O
 		case <-healNow:
 			healNow = o.Heal.Next()
 			err = requests.Encode(healRequest)
+			continue
+		case value := <-o.Messages:
+			err = requests.Encode(message[any]{value})
 			continue
 		case <-o.Stop:
 		case <-c.ended:

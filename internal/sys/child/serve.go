@@ -20,6 +20,11 @@ import (
 // healRequest asks a child to heal its active faults.
 const healRequest = "heal"
 
+// message is the request that carries a value of Options.Messages.
+type message[T any] struct {
+	Value T `json:"message"`
+}
+
 // errStopped is the cause when the context of a task ends.
 var errStopped = errors.New("the shard was asked to stop")
 
@@ -28,6 +33,8 @@ type Parent struct {
 	Heal     HealSignal
 	Secrets  secret.Values
 	Redactor *secret.Redactor // of Secrets and those that it learns, for the files that the task writes
+
+	messages chan json.RawMessage
 
 	mu  sync.Mutex // guards the fields below
 	out *json.Encoder
@@ -45,6 +52,31 @@ func (p *Parent) Emit(e event.Event) error {
 		p.err = p.out.Encode(p.redact(e))
 	}
 	return p.err
+}
+
+// Receive waits for the next value of Options.Messages, and decodes it. The parent must send no other one until then.
+func (p *Parent) Receive(ctx context.Context, value any) error {
+	select {
+	case text := <-p.messages:
+		return json.Unmarshal(text, value)
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// serveRequest handles a request to heal, or a message.
+func (p *Parent) serveRequest(request json.RawMessage) {
+	var word string
+	var m message[json.RawMessage]
+	switch {
+	case json.Unmarshal(request, &word) == nil && word == healRequest:
+		p.Heal.Send()
+	case json.Unmarshal(request, &m) == nil && m.Value != nil:
+		select {
+		case p.messages <- m.Value:
+		default: // the end of the input must still be noticed
+		}
+	}
 }
 
 // EmitStep sends an event whose Step is a value as JSON.
@@ -67,11 +99,10 @@ func Serve[Task any](ctx context.Context, in io.Reader, out io.Writer, run func(
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	parent := &Parent{Secrets: secrets, Redactor: secrets.Redactor().Learning(), out: json.NewEncoder(out)}
+	parent.messages = make(chan json.RawMessage, 1)
 	go func() { // ends with in, at the latest with the process
-		for request := ""; input.Decode(&request) == nil; {
-			if request == healRequest {
-				parent.Heal.Send()
-			}
+		for request := json.RawMessage(nil); input.Decode(&request) == nil; {
+			parent.serveRequest(request)
 		}
 		cancel(errStopped)
 	}()

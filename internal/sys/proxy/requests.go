@@ -58,12 +58,15 @@ func (p *Proxy) addToFollowed(sent sentRequest) {
 }
 
 // Requests returns the different requests that each link has carried.
-func (p *Proxy) Requests() map[Link]protocol.Traffic {
+func (p *Proxy) Requests() map[Link]protocol.Traffic { return p.RequestsSince(nil) }
+
+// RequestsSince returns those after an earlier result of Requests.
+func (p *Proxy) RequestsSince(totals map[Link]protocol.Traffic) map[Link]protocol.Traffic {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := map[Link]protocol.Traffic{}
 	for link, catalog := range p.catalogs {
-		all[link] = catalog.Since(protocol.Traffic{})
+		all[link] = catalog.Since(totals[link])
 	}
 	return all
 }

@@ -60,6 +60,12 @@ func start(env load.Env) (load.Workload, error) {
 		Probe:    func(c load.Call) load.Request { return w.request(w.draw(w.changes, w.namespace, c.Index)) },
 		IsRead:   func(index int) bool { return w.draw(w.all, w.namespace, index).isRead },
 	}
+	all.BeginOperation = w.beginOperation
+	for _, o := range w.all {
+		if o.Weight > 0 {
+			all.Operations = append(all.Operations, o.Name)
+		}
+	}
 	if mostlyReads := 2*totalWeight(w.changes) < totalWeight(w.all); mostlyReads {
 		all.BeginChange = all.Probe
 	}
@@ -93,12 +99,25 @@ func (w *workload) begin(c load.Call) load.Request {
 	return w.request(a)
 }
 
+// beginOperation is Workload.BeginOperation.
+func (w *workload) beginOperation(name string, c load.Call) load.Request {
+	return w.request(w.draw(w.named(name), w.namespace, c.Index))
+}
+
+// named returns the operation with a name, as a list to draw from.
+func (w *workload) named(name string) []application.Operation {
+	return slices.DeleteFunc(slices.Clone(w.all), func(o application.Operation) bool { return o.Name != name })
+}
+
 // reread is Workload.Recheck. Only an operation that reads is safe to send again.
 func (w *workload) reread(like history.Operation) (load.Request, bool) {
 	if like.Kind != history.Read || like.ID == "" {
 		return load.Request{}, false
 	}
 	a := w.draw(w.all, w.namespace, like.Index)
+	if a.Name != like.ID { // it was not drawn
+		a = w.draw(w.named(like.ID), w.namespace, like.Index)
+	}
 	return w.request(a), a.isRead
 }
 

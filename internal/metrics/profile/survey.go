@@ -1,0 +1,35 @@
+package profile
+
+// Survey holds the measurements of a service without faults, with which a search opens.
+type Survey struct {
+	StartMS    int64       `json:"start_ms"`          // of a new cluster, with its init and setup
+	Clients    int         `json:"clients,omitempty"` // that it serves without a long queue; 0 if that was not measured
+	Operations []Operation `json:"operations,omitempty"`
+
+	// The search fills in the settings that it has derived, if they differ from the defaults.
+	FittedClients       int   `json:"fitted_clients,omitempty"`
+	FittedMaxRecoveryMS int64 `json:"fitted_max_recovery_ms,omitempty"`
+	// SweepMS is its estimate of the time until each request that changes something has had a fault. It is 0 if no request can get one.
+	SweepMS int64 `json:"sweep_ms,omitempty"`
+}
+
+// Operation describes the runs of one operation while no other one runs.
+type Operation struct {
+	Name      string          `json:"name"`
+	LatencyMS int64           `json:"latency_ms"`
+	WorkMS    int64           `json:"work_ms,omitempty"` // from its response until the invariants show its work
+	Requests  []CausedRequest `json:"requests,omitempty"`
+}
+
+// CausedRequest names a Request that an operation causes, in any role.
+type CausedRequest struct {
+	From  string `json:"from"`
+	To    string `json:"to"`
+	Name  string `json:"name"`
+	Times int    `json:"times"` // in each run
+}
+
+// Is reports whether it names a request.
+func (c CausedRequest) Is(r Request) bool {
+	return c.From == r.From && c.To == r.To && c.Name == r.Name
+}

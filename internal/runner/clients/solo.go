@@ -1,0 +1,72 @@
+package clients
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"chaosctl/metrics/history"
+	"chaosctl/runner/load"
+)
+
+// Rest lets no further operation begin until the next burst, and reports whether those in flight have ended before ctx.
+func (b *Bursts) Rest(ctx context.Context) bool {
+	b.update(func() {
+		b.isResting = true
+		b.pending = 0
+	})
+	return b.await(ctx, func() bool { return b.inFlight == 0 })
+}
+
+// SendAlone lets the first client run one of Workload.Operations. For any other name, the workload chooses. Call it after Rest.
+// It returns false if the part has no operation left. Closing giveUp ends the search for a leader.
+func (b *Bursts) SendAlone(ctx context.Context, name string, giveUp <-chan struct{}) (op history.Operation, isSent bool) {
+	var index int
+	b.update(func() { index, isSent = b.take() })
+	if !isSent {
+		return op, false
+	}
+	op = b.performWith(ctx, load.Call{Index: index}, giveUp, b.beginner(name))
+	b.addResult(op)
+	return op, true
+}
+
+// beginner returns the function that begins an operation with a name.
+func (l *Load) beginner(name string) func(load.Call) load.Request {
+	w := l.config.Workload
+	switch {
+	case slices.Contains(w.Operations, name):
+		return func(c load.Call) load.Request { return w.BeginOperation(name, c) }
+	case len(w.Operations) > 0: // unlike Begin, it draws only changes
+		return l.probeBeginner()
+	}
+	return w.Begin
+}
+
+// SendTogether lets some further clients send one change each at the same time, beyond the planned operations. It returns the
+// longest latency, and reports whether each one got a response other than an error of the server.
+func (l *Load) SendTogether(ctx context.Context, clients int) (longest time.Duration, isServed bool) {
+	results := make([]history.Operation, clients)
+	var running sync.WaitGroup
+	for i := range results {
+		l.mu.Lock()
+		client := l.takeClient()
+		call := l.addCall(client)
+		r := l.begin(call, l.probeBeginner()(call))
+		l.mu.Unlock()
+		defer l.releaseClient(client)
+		running.Go(func() { results[i] = l.send(load.WithClient(ctx, client), r) })
+	}
+	running.Wait()
+	for _, op := range results {
+		longest = max(longest, op.Returned-op.Invoked)
+	}
+	return longest, !slices.ContainsFunc(results, isUnserved)
+}
+
+// isUnserved reports whether an operation has ended without a decision of the service.
+func isUnserved(op history.Operation) bool {
+	isUnreachable := op.Outcome == history.Refused && op.Code == 0 && !op.NotFound && !op.Mismatch
+	return op.IsServerError() || isUnreachable
+}

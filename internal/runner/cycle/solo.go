@@ -1,0 +1,83 @@
+package cycle
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/wait"
+	"chaosctl/metrics/history"
+)
+
+// The pause between two runs of an operation that runs alone doubles within these limits.
+const (
+	minSoloPause = 25 * time.Millisecond
+	maxSoloPause = 400 * time.Millisecond
+)
+
+// runSolo runs the faults of a round while one client repeats an operation, and all others rest.
+//
+// Take `on operation "order" drop_acks(request="COMMIT*",count=1)`. The round waits for the requests in flight, injects the fault, and
+// sends one order. Its COMMIT is hit, which ends the fault, so no second order follows. Any damage now belongs to this operation, this
+// request and this outcome.
+func (r *round) runSolo(ctx context.Context, operation string) error {
+	defer clients.Direct{Load: r.part.Load}.HoldProbes()()
+	limited, cancel := context.WithTimeout(ctx, r.plan.settings.recoveryLimit())
+	defer cancel()
+	if !r.bursts.Rest(limited) { // the first client may still be busy
+		return r.runFaults(ctx)
+	}
+	active, end := context.WithCancel(ctx)
+	var client sync.WaitGroup
+	client.Go(func() {
+		if wait.For(active, r.begun) {
+			repeatAlone(ctx, active, r.bursts, operation, func(history.Operation) bool { return false })
+		}
+	})
+	defer client.Wait()
+	defer end()
+	return r.runFaults(ctx)
+}
+
+// repeatAlone runs an operation until a result is the wanted one, and reports whether that has happened. No further run begins after
+// the end of goesOn, but the one in flight is completed.
+func repeatAlone(ctx, goesOn context.Context, bursts *clients.Bursts, operation string, isWanted func(history.Operation) bool) bool {
+	for pause := minSoloPause; ; pause = min(2*pause, maxSoloPause) {
+		op, isSent := bursts.SendAlone(ctx, operation, goesOn.Done())
+		if isSent && isWanted(op) {
+			return true
+		}
+		if !isSent || !wait.Sleep(goesOn, pause) {
+			return false
+		}
+	}
+}
+
+// awaitSoloAck takes the place of a burst before a round whose operation runs alone. It reports whether the first client has got a change
+// acknowledged within the recovery limit. It gives up at once if the cycle has failed already.
+func (c *chain) awaitSoloAck(ctx context.Context, bursts *clients.Bursts, hasFailed func() bool) (isAcked bool) {
+	limited, cancel := context.WithTimeout(ctx, c.plan.settings.recoveryLimit())
+	defer cancel()
+	if !bursts.Rest(limited) {
+		return false
+	}
+	repeatAlone(ctx, limited, bursts, schedule.AnyOperation, func(op history.Operation) bool {
+		isAcked = op.Outcome == history.OK && op.Kind != history.Read
+		return isAcked || hasFailed()
+	})
+	return isAcked
+}
+
+// isUndamaged reports whether the invariants hold once the client has sent its retries and the workers are done. The search asks that
+// after each operation that ran alone, so its chain ends with the round that has done the damage.
+func (c *chain) isUndamaged(ctx context.Context, bursts *clients.Bursts) bool {
+	if c.plan.workload.Family == history.Applications {
+		clients.Direct{Load: bursts.Load}.SendRetries(ctx)
+	}
+	looking := c.audit.look(ctx)
+	isDone := c.work.awaitJudged(ctx)
+	looking.Wait()
+	return isDone && !c.audit.hasViolation()
+}

@@ -1,0 +1,94 @@
+package cycle
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/clients"
+	"chaosctl/internal/runner/profiler"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/internal/sys/wait"
+)
+
+const (
+	// namedRuns is how often a survey runs each operation. A workload without names mixes its operations, and gets drawnRuns.
+	namedRuns = 3
+	drawnRuns = 8
+	// lingerTime lets the requests pass that a node sends just after its response.
+	lingerTime = 30 * time.Millisecond
+	// maxQueueing is the delay that the clients may cause each other. It leaves most of the default timeout to faults and other clusters.
+	maxQueueing = 500 * time.Millisecond
+)
+
+// surveyor measures a service without faults, before the load of a cycle.
+type surveyor struct {
+	plan    *plan
+	rec     *recorder
+	load    *loadDriver
+	work    *workChecker
+	profile *profileRecorder
+}
+
+func (s *surveyor) run(ctx context.Context, bursts *clients.Bursts) {
+	defer clients.Direct{Load: s.load.clients}.HoldProbes()()
+	if !bursts.Rest(ctx) {
+		return
+	}
+	names := s.load.workload.Operations
+	runs := namedRuns
+	if len(names) == 0 {
+		names = []string{schedule.AnyOperation}
+		runs = drawnRuns
+	}
+	survey := &s.profile.survey
+	var periods []profiler.Period
+	var slowest time.Duration
+	for _, name := range names {
+		period := profiler.Period{Runs: runs, Began: s.profile.mark()}
+		latency := medianLatency(ctx, bursts, name, runs)
+		wait.Sleep(ctx, lingerTime)
+		period.Responded = s.profile.mark()
+		responded := s.rec.elapsed()
+		s.work.awaitJudged(ctx)
+		period.Ended = s.profile.mark()
+		periods = append(periods, period)
+		survey.Operations = append(survey.Operations, profile.Operation{
+			Name: name, LatencyMS: latency.Milliseconds(), WorkMS: (s.rec.elapsed() - responded).Milliseconds(),
+		})
+		slowest = max(slowest, latency)
+	}
+	survey.Clients = s.capacity(ctx, slowest)
+	for i, period := range periods { // only now, because the names of requests get more general with each one
+		survey.Operations[i].Requests = s.profile.causedIn(period)
+	}
+}
+
+// medianLatency runs an operation several times. The first run may be slow, because its client must log in or a cache is empty.
+func medianLatency(ctx context.Context, bursts *clients.Bursts, name string, runs int) time.Duration {
+	latencies := make([]time.Duration, runs)
+	for i := range latencies {
+		op, _ := bursts.SendAlone(ctx, name, nil)
+		latencies[i] = op.Returned - op.Invoked
+	}
+	slices.Sort(latencies)
+	return latencies[runs/2]
+}
+
+// capacity returns the number of clients that do not delay each other by more than maxQueueing. It doubles them until they do.
+//
+// Suppose that one worker needs 220 ms for an order. Of two orders at once, the second one waits 220 ms. Of four, the last one waits
+// 660 ms, which is too long. So the service gets two clients.
+func (s *surveyor) capacity(ctx context.Context, latency time.Duration) int {
+	served := min(1, s.plan.mostClients)
+	for served < s.plan.mostClients && ctx.Err() == nil {
+		more := min(2*served, s.plan.mostClients)
+		longest, isServed := s.load.clients.SendTogether(ctx, more)
+		if !isServed || longest-latency > maxQueueing {
+			break
+		}
+		served = more
+	}
+	return served
+}

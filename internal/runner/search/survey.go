@@ -1,0 +1,80 @@
+package search
+
+import (
+	"cmp"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
+)
+
+const (
+	// A default recovery limit rises to so many starts of the cluster and runs of its slowest operation, at most to maxFittedLimit.
+	startsPerLimit     = 2
+	operationsPerLimit = 5
+	maxFittedLimit     = time.Minute
+
+	// longestBurst bounds the time of the largest burst.
+	longestBurst = 10 * time.Second
+)
+
+// MostClients returns the most clients that a cycle may get, or 0 if the user has decided that. The argument is the campaign's number.
+func (s Settings) MostClients(concurrency int) int {
+	tuning, _ := ParseTuning(s.Tuning) // the plan has checked it
+	switch {
+	case !s.FitsClients:
+		return 0
+	case s.Heavy:
+		return max(tuning.BusyClients, tuning.UsualClients)
+	}
+	return concurrency
+}
+
+// surveyCycle returns the cycle without faults that opens the search.
+func surveyCycle(s *service) Cycle {
+	t := target{setup: setup{observes: profile.Operations, isAlone: true, isSolo: true}, priority: promised, isOnce: true, write: func(*move) {}}
+	t.workload = s.generalWorkload()
+	return writeChain(s, s.table.add(t, observing), nil, s.For)
+}
+
+// Foresee returns the schedules for which the cluster of the survey must be prepared, so that it can also test the guarantees.
+func (g *Generator) Foresee() (schedules []string) {
+	cut := g.kindFor(fault.OnSync)
+	if cut == nil || !g.Guarantees.Durable || g.Guarantees.Unsynced {
+		return nil
+	}
+	m := &move{chain: &chain{service: g.service}, size: g.Nodes}
+	m.put(m.aimed(cut.first(), m.holders("all")), 0)
+	return []string{formatRound(m.entries)}
+}
+
+// fit is the load and the recovery limit that suit the measured service.
+type fit struct {
+	clients   int           // the most; 0 if that is unknown
+	allowance time.Duration // that each cycle adds to the limits of the campaign
+}
+
+// applySurvey adapts the search to a survey, and writes the changed settings into it.
+func (s *service) applySurvey(survey *profile.Survey) {
+	s.speed.addSurvey(*survey)
+	if s.FitsClients && survey.Clients > 0 && survey.Clients < s.MostClients(s.Concurrency) {
+		s.fit.clients = survey.Clients
+		survey.FittedClients = survey.Clients
+	}
+	needed := startsPerLimit*s.speed.setUp + operationsPerLimit*s.speed.latency
+	limit := min(needed.Round(time.Second), maxFittedLimit)
+	if s.FitsLimits && limit > s.MaxRecovery {
+		s.fit.allowance = limit - s.MaxRecovery
+		s.MaxRecovery = limit
+		survey.FittedMaxRecoveryMS = limit.Milliseconds()
+	}
+}
+
+// apply changes the options of a cycle, given the clients of its campaign.
+func (f fit) apply(o *schedule.Options, concurrency int) {
+	o.Allowance += f.allowance
+	if f.clients > 0 && f.clients < cmp.Or(o.Clients, concurrency) {
+		o.Clients = f.clients
+	}
+}

@@ -1,0 +1,256 @@
+package search
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"chaosctl/faults/fault"
+	"chaosctl/internal/metrics/profile"
+	"chaosctl/internal/runner/schedule"
+	"chaosctl/metrics"
+)
+
+const (
+	// The sweep comes before all else for one in so many parts of a search, at most for maxHeadStart.
+	headStartShare = 2
+	maxHeadStart   = time.Minute
+	// maxSweepRounds bounds a chain of the sweep.
+	maxSweepRounds = 64
+	// maxOccurrences is how many of the equal requests of one operation are hit.
+	maxOccurrences = 3
+	// roundOverhead is the time of a round besides its operations.
+	roundOverhead = 50 * time.Millisecond
+)
+
+// sweep gives each request of each operation each cheap outcome, one at a time.
+//
+// Suppose that the survey has seen "order" cause SELECT, INSERT and COMMIT. The sweep then runs one order and loses the response to its
+// INSERT. It checks the invariants, runs the next order, and loses the response to COMMIT. The other outcomes of these two changes
+// follow, and then those of SELECT. No round needs a restart, and the seed changes nothing of this order. A chain ends at the first
+// damage, so its last round has the guilty operation, request and outcome.
+type sweep struct {
+	*service
+	targets     []*target // in their order
+	mainChanges int       // the number of the first ones that are such tries
+	cycles      int       // that it has begun
+}
+
+// sweepTry is one outcome at one request of one operation.
+type sweepTry struct {
+	operation profile.Operation
+	place     requestPlace
+	nth       int
+	outcome   cheapOutcome
+
+	isRepetition bool // an earlier try has the request in another operation, or at an earlier occurrence
+	position     int  // of the request among those of its link and class
+}
+
+// isMainChange reports whether the try is among the most promising ones.
+func (t sweepTry) isMainChange() bool {
+	return t.place.rank == changes && !t.isRepetition && !t.outcome.isMinor
+}
+
+// untilDone returns the time from the start of the operation until its work is done.
+func (t sweepTry) untilDone() time.Duration {
+	return time.Duration(t.operation.LatencyMS+t.operation.WorkMS) * time.Millisecond
+}
+
+// duration estimates the time of the round. A second operation shows that the service has recovered.
+func (t sweepTry) duration() time.Duration {
+	return time.Duration(t.operation.LatencyMS)*time.Millisecond + t.untilDone() + roundOverhead
+}
+
+// cheapOutcome costs at most a connection, and its caller learns it at once.
+type cheapOutcome struct {
+	tactic  *tactic
+	error   string // of a server; empty for the other outcomes
+	order   int    // among those of its request
+	isMinor bool   // callers mostly treat it like an earlier one
+}
+
+// add takes the record of the survey, and writes into it how long a search needs for the requests.
+func (w *sweep) add(r metrics.Record) {
+	tries := w.list(r.Profile)
+	if len(tries) == 0 {
+		return
+	}
+	needed := time.Duration(r.DurationMS * float64(time.Millisecond))
+	for _, try := range tries {
+		if try.isMainChange() && try.outcome.order == 0 {
+			needed += try.duration()
+		}
+	}
+	r.Profile.Survey.SweepMS = needed.Milliseconds()
+	if w.HasRate {
+		return
+	}
+	slices.SortStableFunc(tries, compareTries)
+	for rank, try := range tries {
+		t := try.target(w.service)
+		t.rank = rank
+		w.targets = append(w.targets, w.table.add(t, sweeping))
+		if try.isMainChange() {
+			w.mainChanges++
+		}
+	}
+}
+
+func (w *sweep) list(seen *profile.Profile) (tries []sweepTry) {
+	type group struct {
+		link  string
+		class int
+	}
+	positions := map[group]int{}
+	for _, request := range seen.Requests {
+		r, isTarget := w.canonicalRequest(request)
+		if !isTarget {
+			continue
+		}
+		r.Count = max(r.Count, leastUsualCount) // it is not rare, since an operation causes it
+		place := requestPlace{Request: r, rank: classOf(r)}
+		g := group{r.Link(), place.rank}
+		places := occurrences(request, seen.Survey.Operations)
+		for i, try := range places {
+			try.place = place
+			try.isRepetition = i > 0
+			try.position = positions[g]
+			for _, outcome := range place.cheapOutcomes(w.service) {
+				try.outcome = outcome
+				tries = append(tries, try)
+			}
+		}
+		positions[g] += min(len(places), 1)
+	}
+	return tries
+}
+
+// occurrences returns the operations that cause a request, once for each time. A pool sends its handshake for any operation, once the
+// fault has reset its connections.
+func occurrences(r profile.Request, operations []profile.Operation) (all []sweepTry) {
+	for _, o := range operations {
+		i := slices.IndexFunc(o.Requests, func(c profile.CausedRequest) bool { return c.Is(r) })
+		for nth := 1; i >= 0 && nth <= min(o.Requests[i].Times, maxOccurrences); nth++ {
+			all = append(all, sweepTry{operation: o, nth: nth})
+		}
+	}
+	switch {
+	case !r.IsHandshake:
+		return all
+	case len(all) > 0:
+		return all[:1]
+	}
+	return []sweepTry{{operation: profile.Operation{Name: schedule.AnyOperation}, nth: 1}}
+}
+
+// cheapOutcomes has the first error of the server early, because it reaches other code than any lost connection.
+func (p requestPlace) cheapOutcomes(s *service) (all []cheapOutcome) {
+	for _, t := range p.tactics(s, p.quickTypes()...) {
+		all = append(all, cheapOutcome{tactic: t})
+	}
+	for _, t := range s.tacticsFor(fault.OnFallibleRequest) {
+		for i, name := range strings.Fields(p.Errors) {
+			place := len(all)
+			if i == 0 {
+				place = min(1, place)
+			}
+			all = slices.Insert(all, place, cheapOutcome{tactic: t, error: name, isMinor: i > 0})
+		}
+	}
+	for i := range all {
+		all[i].order = i
+	}
+	return all
+}
+
+// compareTries puts the changes first, then the reads and the handshakes. Each request of a class gets one outcome before any gets a
+// second, and the links take turns. The tries that resemble earlier ones come last.
+func compareTries(a, b sweepTry) int {
+	similarity := func(t sweepTry) int {
+		switch {
+		case t.isRepetition && t.place.rank != changes:
+			return 2
+		case t.isRepetition, t.outcome.isMinor:
+			return 1
+		}
+		return 0
+	}
+	return cmp.Or(
+		similarity(a)-similarity(b),
+		a.place.rank-b.place.rank,
+		a.outcome.order-b.outcome.order,
+		a.position-b.position,
+	)
+}
+
+func (t sweepTry) target(s *service) target {
+	suffix := ""
+	if t.outcome.error != "" {
+		suffix = ", " + t.outcome.error
+	}
+	one := t.place.target(s, t.outcome.tactic, suffix, t.write)
+	one.setup = setup{workload: one.workload, isSolo: true}
+	one.round = sharedRound{}
+	one.request = t.place.String()
+	one.priority = swept
+	one.isOnce = true // the tries in depth share their rounds, and have a load
+	return one
+}
+
+func (t sweepTry) write(m *move, f fault.Fault) {
+	patience := max(waitFor(m.target), 2*t.untilDone())
+	f = m.with(m.aimed(f, m.cluster.selector(t.place.From)), params{
+		"request": t.place.Name, "peers": m.cluster.selector(t.place.To), "direction": "out",
+		"nth": t.nth, "count": 1, "wait": patience, "reconnect": t.place.IsHandshake,
+	})
+	if t.outcome.error != "" {
+		f = m.with(f, params{"error": t.outcome.error})
+	}
+	m.putAlone(t.operation.Name, m.lasting(f, max(quickRound, patience)))
+	m.expected = t.duration()
+}
+
+// putAlone adds a fault during which only one operation runs.
+func (m *move) putAlone(operation string, f fault.Fault) {
+	m.entries = append(m.entries, entry{Fault: f, event: schedule.Wait{Event: schedule.OnOperation, Operation: operation}})
+}
+
+// limitHeadStart lets the rest of a large sweep share the time with the other activities. It gets the time that remains when the next
+// cycle begins.
+//
+// The head start counts the time of all clusters, so that several of them also get other faults early. The main changes keep their
+// priority until that much time has passed on the clock: a failure may have given them back to the sweep, while other clusters were
+// busy with reads.
+func (w *sweep) limitHeadStart(remaining time.Duration) {
+	headStart := min(w.For/headStartShare, maxHeadStart)
+	hasCycles := w.Cycles == 0 || w.cycles < max(1, w.Cycles/(2*headStartShare))
+	isEarly := w.For-remaining < headStart || w.cycles == 0
+	for i, t := range w.targets {
+		hasTime := isEarly && i < w.mainChanges || t.activity().spent < headStart
+		t.priority = everyday
+		if hasTime && hasCycles {
+			t.priority = swept
+		}
+	}
+}
+
+// untried returns the first target with a name that has had no try, or nil.
+func (w *sweep) untried(name string) *target {
+	i := slices.IndexFunc(w.targets, func(t *target) bool { return t.name == name && t.tries == 0 })
+	if i < 0 {
+		return nil
+	}
+	return w.targets[i]
+}
+
+// postpone moves the other outcomes at the request of a failed try to the end. They would mostly show the same failure, and each would
+// cost a cluster.
+func (w *sweep) postpone(failed *target) {
+	for _, t := range w.targets {
+		if t.request == failed.request {
+			t.leaf().lot += float64(len(w.targets))
+		}
+	}
+}

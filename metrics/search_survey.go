@@ -1,0 +1,59 @@
+package metrics
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"chaosctl/internal/metrics/profile"
+)
+
+// applySurvey adds what follows from the survey with which a search has opened. The searches of earlier releases have none, and so keep
+// their verdicts.
+func applySurvey(s *Summary, survey *profile.Survey) {
+	if survey == nil {
+		return
+	}
+	s.addFitted(*survey)
+	targets := s.Search.Targets
+	if survey.SweepMS == 0 || targets == nil || targets.RequestsTried > 0 || s.Verdict == Fail {
+		return
+	}
+	const margin, step = 2, 5 * time.Second // the next start may be slower
+	needed := (margin*time.Duration(survey.SweepMS)*time.Millisecond + step).Truncate(step)
+	s.Verdict = Merge(s.Verdict, Inconclusive)
+	s.Reasons = append(s.Reasons, fmt.Sprintf("no fault has hit a request between roles: the search needs --for %v or more", needed))
+}
+
+func (s *Summary) addFitted(survey profile.Survey) {
+	var settings []string
+	if survey.FittedClients > 0 {
+		settings = append(settings, fmt.Sprintf("--concurrency %d", survey.FittedClients))
+	}
+	if survey.FittedMaxRecoveryMS > 0 {
+		settings = append(settings, fmt.Sprintf("--max-recovery %v", time.Duration(survey.FittedMaxRecoveryMS)*time.Millisecond))
+	}
+	if len(settings) > 0 {
+		s.AddNote("", "fitted to the measured speed: "+strings.Join(settings, " "))
+	}
+}
+
+// DescribeLongFaults names those hangs of dependencies and silent connections that the search has not tried, or returns "".
+func (s *TargetSummary) DescribeLongFaults() string {
+	if s == nil {
+		return ""
+	}
+	var untried []string
+	for _, name := range s.Untried {
+		switch hang, _, _ := strings.Cut(name, ": "); {
+		case name == profile.Silence:
+			untried = append(untried, name)
+		case strings.HasPrefix(hang, profile.HangPrefix):
+			untried = append(untried, "a "+hang)
+		}
+	}
+	if len(untried) == 0 {
+		return ""
+	}
+	return "a longer search tries " + strings.Join(untried, ", ")
+}
