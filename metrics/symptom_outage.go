@@ -104,12 +104,15 @@ func outageOf(waits []model.Wait) Symptom {
 	return s
 }
 
-// outageSymptom gives a late recovery the signature of none at all, because the length of a cycle decides between them.
+// outageSymptom gives a late recovery the signature of none at all, because the length of a cycle decides between them. Chance decides
+// which users a fault hits, so an outage of some has that signature too.
 func outageSymptom(w model.Wait, problem string) Symptom {
 	k := symptomKind{"outage", "The service does not recover"}
 	switch {
 	case w.IsFailover:
 		k = symptomKind{"no failover", "No node takes over in time"}
+	case w.IsOfUser:
+		k.title = "Some users stay broken"
 	case w.IsOver:
 		k.title = "The service recovers too late"
 	}

@@ -86,6 +86,9 @@ func (a applicationAdapter) Perform(ctx context.Context, n cluster.NodeConfig, c
 	o := a.requests.operations[c.Name]
 	client, release := a.state.pool().Lease(load.ClientOf(ctx))
 	defer release()
+	if c.HasNewSession && len(a.requests.login) > 0 {
+		client = client.LoggedOut()
+	}
 	p := a.ledger.resume(c)
 	if p == nil {
 		var err error

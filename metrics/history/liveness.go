@@ -43,6 +43,8 @@ type LivenessWait struct {
 	Words string `json:"words,omitempty"`
 	// Total is set if the node served no other operation of the check either.
 	Total bool `json:"total,omitempty"`
+	// OfUser is set if one user waited, while the service served others.
+	OfUser bool `json:"of_user,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // the commonest error with a message of the service
 }
@@ -53,7 +55,8 @@ type Refusal struct {
 	From      time.Duration `json:"from"`     // of the wait
 	Attempts  int           `json:"attempts"` // during the wait
 	Status    int           `json:"status"`
-	Words     string        `json:"words,omitempty"` // as in LivenessWait
+	Words     string        `json:"words,omitempty"`   // as in LivenessWait
+	OfUser    bool          `json:"of_user,omitempty"` // the same
 	Cause     RefusalCause  `json:"cause"`
 	Evidence  string        `json:"evidence"` // what a cluster without faults did with the same attempts, or why there was none
 }

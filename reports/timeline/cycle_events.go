@@ -119,6 +119,9 @@ func livenessWaits(h *history.History) []Event {
 			if w.Served {
 				result = "served"
 			}
+			if w.OfUser {
+				result += " to one user"
+			}
 			e.Until = Offset(w.Until)
 			e.Detail = fmt.Sprintf("%s %s after %d attempts: %s", strings.TrimSpace(w.Operation+" "+w.Key), result, len(w.Attempts), w.Error)
 			events = append(events, e)

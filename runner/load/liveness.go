@@ -61,6 +61,10 @@ type Step struct {
 	// IsIndependent says that it needs no other step, so it is tried even after one that was never served.
 	IsIndependent bool
 
+	// HasUsers says that each client is a user of its own. If the context of Try or Prepare has a client, they act as that one. A client
+	// whose last attempt has failed must then succeed again. The operations of the history have Operation as their ID.
+	HasUsers bool
+
 	// IsOwedByWriters says that each node which accepts changes owes it, unless that node responds with NotLeader. So a node that fails
 	// it from the start is not taken for a replica.
 	IsOwedByWriters bool

@@ -192,6 +192,12 @@ func hasTimedOut(checks []history.LivenessCheck, since, limit time.Duration) boo
 	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
 }
 
+// hasBrokenUser reports whether a user has waited in vain. A permitted loss may excuse that, but the next cycle would not know of it.
+func hasBrokenUser(checks []history.LivenessCheck) bool {
+	isInVain := func(w history.LivenessWait) bool { return w.OfUser && !w.Served }
+	return slices.ContainsFunc(checks, func(c history.LivenessCheck) bool { return slices.ContainsFunc(c.Waits, isInVain) })
+}
+
 // endsInOutage reports whether the last check of a chain has waited in vain. Further requests need not sit out their limits then.
 func (l *livenessChecker) endsInOutage() (ends bool) {
 	l.rec.withHistory(func(h *history.History) {

@@ -30,7 +30,7 @@ func lifeOf(c *cycle) []liveness.Request {
 	life := slices.Clone(c.deployment.life)
 	byTime := func(a, b history.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) }
 	for _, op := range slices.SortedStableFunc(slices.Values(c.rec.history.Operations), byTime) {
-		life = append(life, liveness.Request{Operation: op.ID, Node: op.Node})
+		life = append(life, liveness.Request{Operation: op.ID, Node: op.Node, Client: op.Process})
 	}
 	return life
 }

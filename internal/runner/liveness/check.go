@@ -18,6 +18,7 @@ type check struct {
 	baseline *baseline
 	requests *sync.WaitGroup
 	refused  map[string]bool // as in Monitor
+	users    *users
 	period   period
 	view     load.Check
 	evidence *evidence
@@ -33,7 +34,7 @@ type task struct {
 	node int
 }
 
-// tryAll tries each operation, then a sample if some may fail, and then the keys that have failed.
+// tryAll tries each operation, then a sample if some may fail, and then the keys and the users that have failed.
 func (c *check) tryAll(ctx context.Context) {
 	list := c.checklist()
 	tasks := c.deal(slices.Concat(list.Steps, c.harnessSteps()))
@@ -51,6 +52,7 @@ func (c *check) tryAll(ctx context.Context) {
 	if c.view.Occasion == load.AfterLoad {
 		c.insist(ctx, list.Steps)
 	}
+	c.awaitUsers(ctx, list.Steps)
 }
 
 // awaitWrites only waits until the nodes accept writes.
@@ -179,11 +181,8 @@ func (c *check) retry(ctx context.Context, list load.Checklist, failed []history
 		if !isSafe {
 			continue
 		}
-		debtors := c.baseline.debtors(step, c.period.owing)
-		if slices.Contains(debtors, op.Node) {
-			tasks = append(tasks, task{step, op.Node})
-		} else if len(debtors) > 0 {
-			tasks = append(tasks, task{step, cluster.AnyNode})
+		if node, isOwed := c.debtorLike(step, op.Node); isOwed {
+			tasks = append(tasks, task{step, node})
 		}
 	}
 	c.await(ctx, tasks)

@@ -27,6 +27,7 @@ const (
 type Request struct {
 	Operation string
 	Node      int
+	Client    int
 }
 
 // Life lists the requests that a cluster has received since its start.
@@ -43,6 +44,8 @@ type control struct {
 	steps   map[string]load.Step
 	results []result          // of the last pass, by request
 	seen    map[response]bool // in any pass
+
+	hasUsers bool
 }
 
 // response is a refusal of an operation, or with the status 0 its success. Without words, it stands for any.
@@ -56,6 +59,7 @@ type response struct {
 // life twice. It leaves a refusal without a cause if ctx ends first.
 func FindCauses(ctx context.Context, config Config, life Life, refusals []history.Refusal) {
 	c := &control{config: &config, life: life, steps: map[string]load.Step{}, seen: map[response]bool{}}
+	c.hasUsers = slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.OfUser })
 	for _, step := range config.Workload.Liveness(newView(ctx, &config, load.BeforeLoad)).Steps {
 		c.steps[step.Operation] = step
 	}
@@ -95,12 +99,20 @@ func (c *control) sendAll(ctx context.Context) {
 	for i, r := range c.life.Requests {
 		if step, exists := c.steps[r.Operation]; exists && ctx.Err() == nil {
 			clients.Go(func() error {
-				c.results[i] = c.send(ctx, step, r.Node)
+				c.results[i] = c.send(c.contextOf(ctx, r), step, r.Node)
 				return nil
 			})
 		}
 	}
 	_ = clients.Wait() // the results have the errors
+}
+
+// contextOf gives a request its own user if a single one was refused, because that one may have used up a quota.
+func (c *control) contextOf(ctx context.Context, r Request) context.Context {
+	if c.hasUsers {
+		return load.WithClient(ctx, r.Client)
+	}
+	return ctx
 }
 
 // send waits for a rate limit, and looks for the leader, because only a decision of the application uses up its stock.
@@ -134,6 +146,10 @@ func (c *control) judge(r *history.Refusal, isLast bool) {
 	}
 	isExplained := acknowledged == 0 || math.Pow(1-stats.LowerBound(acknowledged, decided, rateConfidence), float64(r.Attempts)) > refusalOdds
 	r.Evidence = fmt.Sprintf("a cluster without faults acknowledged %d of its last %d attempts", acknowledged, decided)
+	if r.OfUser { // the others were served on both clusters
+		isExplained = true
+		r.Evidence = "a cluster without faults refused it in that way too"
+	}
 	if isExplained && !c.seen[response{r.Operation, r.Status, r.Words}] { // a shop that sells out does not explain a closed connection
 		isExplained = false
 		r.Evidence = "a cluster without faults never refused it in that way"

@@ -76,3 +76,22 @@ func TestUnfinishedControlFindsNoCause(t *testing.T) {
 		}
 	})
 }
+
+func TestRefusalOfOneUser(t *testing.T) {
+	for quota, want := range map[int]history.RefusalCause{5: history.RefusedByLoad, 100: history.RefusedByFault} {
+		synctest.Test(t, func(t *testing.T) {
+			used := map[int]int{}
+			s := newService(func(c call) int {
+				used[c.user]++
+				return map[bool]int{true: 409, false: 200}[c.user == 1 && used[1] > quota]
+			})
+			s.hasUsers = true
+			life := Life{Requests: slices.Repeat([]Request{{Operation: "order"}, {Operation: "order", Client: 1}}, 20), Clients: 1}
+			refusals := []history.Refusal{{Operation: "order", Attempts: 40, Status: 409, OfUser: true}}
+			FindCauses(t.Context(), s.config(), life, refusals)
+			if refusals[0].Cause != want {
+				t.Errorf("quota %d: got %+v, want the cause %s", quota, refusals[0], want)
+			}
+		})
+	}
+}

@@ -84,6 +84,12 @@ func (e *evidence) successes() []time.Duration {
 	return slices.Clone(e.servedAt)
 }
 
+func (e *evidence) hasServed(operation string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.isServed[operation]
+}
+
 func (e *evidence) hasServedAt(nodes []int) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -93,6 +93,7 @@ func (c *check) newInsistingTrial(t task) *trial {
 		}
 	}
 	insisting := newTrial(c, t, c.config.Elapsed(), newLane(c, t.node).candidates(step))
+	insisting.insists = true
 	insisting.wait.Declined = true
 	return insisting
 }

@@ -71,10 +71,11 @@ func (l *lane) survey(ctx context.Context, givenUp *trial, steps []load.Step, fa
 				attempts.Go(func() { outcomes[i] = attempt(brief, config, step, l.candidates(step)[0]).outcome })
 			}
 		}
+		givenUp.wait.OfUser = l.check.servesOtherUser(brief, steps[failed], givenUp.nodes[0])
 		attempts.Wait()
 		cancel()
 		servesInOtherLanes := l.node == cluster.AnyNode && l.check.evidence.hasServedAt(l.check.servers())
-		givenUp.wait.Total = !slices.Contains(outcomes, served) && !servesInOtherLanes
+		givenUp.wait.Total = !slices.Contains(outcomes, served) && !servesInOtherLanes && !givenUp.wait.OfUser
 	}
 	givenUp.record(result{})
 	var trials sync.WaitGroup

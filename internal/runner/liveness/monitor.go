@@ -83,6 +83,7 @@ type Monitor struct {
 	period     period
 	hasGivenUp bool
 	refused    map[string]bool // the operations that have been declined for a whole limit
+	users      *users
 }
 
 // period is a time in which the same nodes owe service.
@@ -95,7 +96,7 @@ type period struct {
 
 // Start learns which node serves which operation. Call it before the first fault.
 func Start(ctx context.Context, config Config) *Monitor {
-	m := &Monitor{config: config, demands: make(chan demand), turn: make(chan struct{}, 1), refused: map[string]bool{}}
+	m := &Monitor{config: config, demands: make(chan demand), turn: make(chan struct{}, 1), refused: map[string]bool{}, users: newUsers()}
 	m.baseline = newBaseline(&m.config)
 	c := m.newCheck(ctx, load.BeforeLoad, period{})
 	if config.IsJudged {
@@ -232,7 +233,7 @@ func (m *Monitor) run(ctx context.Context, c *check, nodes func() []int, do func
 func (m *Monitor) newCheck(ctx context.Context, occasion load.Occasion, p period) *check {
 	now := m.config.Elapsed()
 	c := &check{
-		config: &m.config, baseline: m.baseline, requests: &m.requests, refused: m.refused, period: p,
+		config: &m.config, baseline: m.baseline, requests: &m.requests, refused: m.refused, users: m.users, period: p,
 		view: newView(ctx, &m.config, occasion), evidence: newEvidence(now), from: now,
 	}
 	if p.checkedAt == history.Never {

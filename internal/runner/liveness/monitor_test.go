@@ -34,7 +34,8 @@ func describeWaits(check history.LivenessCheck) string {
 		for _, mark := range []struct {
 			isSet bool
 			word  string
-		}{{w.Until-w.From-w.Allowance > testLimit, "overdue"}, {w.Served, "served"}, {w.Declined, fmt.Sprint("declined ", w.Status)}, {w.Total, "total"}} {
+		}{{w.Until-w.From-w.Allowance > testLimit, "overdue"}, {w.Served, "served"}, {w.Declined, fmt.Sprint("declined ", w.Status)}, {w.Total, "total"},
+			{w.OfUser, "user"}} {
 			if mark.isSet {
 				text += " " + mark.word
 			}

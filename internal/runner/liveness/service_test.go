@@ -19,20 +19,24 @@ const (
 	// Statuses of a service that no real one has.
 	hangs  = -1
 	listed = 499 // its description names this refusal
+
+	spareUser = -1
 )
 
 // call is a request as a service sees it.
 type call struct {
 	operation string
 	node      int
+	user      int           // spareUser unless a client is named
 	number    int           // among those of its operation, from 1
 	since     time.Duration // the fault; negative before it
 }
 
 // service is an application with the operations order and browse, on two nodes. A function gives the status of each response.
 type service struct {
-	respond func(call) int
-	began   time.Time
+	respond  func(call) int
+	began    time.Time
+	hasUsers bool
 
 	mu      sync.Mutex
 	counts  map[string]int
@@ -50,7 +54,11 @@ func (s *service) elapsed() time.Duration { return time.Since(s.began) }
 func (s *service) send(ctx context.Context, operation string, node int) load.Result {
 	s.mu.Lock()
 	s.counts[operation]++
-	status := s.respond(call{operation, node, s.counts[operation], s.elapsed() - s.faultAt})
+	user, isNamed := load.ClientOf(ctx)
+	if !isNamed {
+		user = spareUser
+	}
+	status := s.respond(call{operation, node, user, s.counts[operation], s.elapsed() - s.faultAt})
 	s.mu.Unlock()
 	time.Sleep(latency)
 	result := cluster.WriteResult{Outcome: cluster.Refused, Code: status, NotLeader: status == 421}
@@ -76,8 +84,12 @@ func (s *service) step(check load.Check, operation string, kind history.OpKind) 
 			a = load.Attempt{WriteResult: result.WriteResult, IsListed: result.IsListed}
 		} else {
 			a = check.Do(ctx, node, func(c load.Call) (load.Request, bool) {
+				client, isNamed := load.ClientOf(ctx)
+				if !isNamed {
+					client = spareUser
+				}
 				send := func(ctx context.Context, n cluster.NodeConfig, _ func()) load.Result {
-					return s.send(ctx, operation, n.Index)
+					return s.send(load.WithClient(ctx, client), operation, n.Index)
 				}
 				return load.Request{Kind: kind, ID: operation, Key: fmt.Sprint(c.Index), Send: send}, true
 			})
@@ -85,7 +97,9 @@ func (s *service) step(check load.Check, operation string, kind history.OpKind) 
 		a.IsDeclined = a.Outcome == cluster.Refused && !a.NotLeader && a.Code != 429
 		return a
 	}
-	return load.Step{Operation: operation, Try: try, IsRead: kind == history.Read, IsRequired: true, IsSampled: true, IsIndependent: true}
+	return load.Step{
+		Operation: operation, Try: try, IsRead: kind == history.Read, IsRequired: true, IsSampled: true, IsIndependent: true, HasUsers: s.hasUsers,
+	}
 }
 
 func (s *service) config() Config {

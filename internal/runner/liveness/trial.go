@@ -22,6 +22,8 @@ type trial struct {
 	step   load.Step
 	nodes  []int // to try in turn
 	wait   history.LivenessWait
+	// insists is set if only a refusal that the description lists ends the trial.
+	insists bool
 
 	hasProblem  bool // other than that of a node that does not lead
 	hasFailed   bool // other than by a refusal
@@ -80,7 +82,7 @@ func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
 			if ctx.Err() != nil {
 				return result{}, false
 			}
-			if t.hasLostToOthers(r) {
+			if t.isExcused(r) {
 				r.outcome = skipped
 			}
 			if t.isEndedBy(r) {
@@ -95,7 +97,7 @@ func (t *trial) repeat(ctx context.Context) (last result, isServed bool) {
 }
 
 func (t *trial) isEndedBy(r result) bool {
-	isInsisting := t.wait.Declined && r.outcome == declined && !r.isListed
+	isInsisting := t.insists && r.outcome == declined && !r.isListed
 	return r.isFinal() && !isInsisting
 }
 
@@ -158,6 +160,14 @@ func (t *trial) hasHadItsTime() bool {
 	return hasTriedEnough && until-t.wait.From-t.wait.Allowance >= patience
 }
 
+// isExcused reports whether a refusal ends the trial without a result. A single user may have used up a quota of its own.
+func (t *trial) isExcused(r result) bool {
+	if t.wait.OfUser {
+		return r.outcome == throttled || r.outcome == refused && r.isListed
+	}
+	return t.hasLostToOthers(r)
+}
+
 // hasLostToOthers reports whether a node refuses the check while it serves the workload, as a rate limit does. The check after the
 // load has no such competition.
 func (t *trial) hasLostToOthers(r result) bool {
@@ -201,13 +211,14 @@ func (t *trial) addFailure(r result) {
 	case r.outcome == redirected && t.wait.Node != cluster.AnyNode: // clients would look for the leader too
 		t.wait.Node = cluster.AnyNode
 		t.nodes = t.check.servers()
-	case r.outcome == throttled, r.outcome == refused && !isByDesign:
+	case r.outcome == throttled, r.outcome == refused && !isByDesign && !t.wait.OfUser:
 		t.yieldToLimiter(r)
 	}
 }
 
 func (t *trial) addRefusal(r result) {
 	isFirst := t.wait.Status == 0
+	t.wait.Declined = true
 	t.wait.Status = r.code
 	if words := message.Normalize(r.problem); isFirst {
 		t.wait.Words = words

@@ -83,7 +83,17 @@ func Outages(m *Model) []Wait {
 	if len(m.Liveness) == 0 {
 		return uncheckedOutages(m)
 	}
-	return owedWaits(m, func(w history.LivenessWait) bool { return !w.Declined || isRefusedByFault(m, w.Operation) })
+	return owedWaits(m, func(w history.LivenessWait) bool {
+		if w.Declined {
+			return refusalOf(m, w.Operation, w.OfUser).Cause == history.RefusedByFault
+		}
+		return !w.OfUser || !mayLackAccounts(m, w.Until)
+	})
+}
+
+// mayLackAccounts reports whether a permitted loss has begun by some time. It may have taken the account or the cart of any user.
+func mayLackAccounts(m *Model, at time.Duration) bool {
+	return m.find(down|lossy, func(c *condition) bool { return c.possible.From <= at && m.forgetsUntil(c) != history.Never }) != nil
 }
 
 func owedWaits(m *Model, counts func(history.LivenessWait) bool) (waits []Wait) {
@@ -118,16 +128,20 @@ func owedPart(m *Model, w history.LivenessWait, d duty) (Wait, bool) {
 		IsOperation: true,
 		Operation:   w.Operation,
 		IsTotal:     w.Total,
+		IsOfUser:    w.OfUser,
 		hasTimeouts: w.Slow,
 		attempts:    len(attempts),
 		status:      w.Status,
 		words:       w.Words,
 	}
 	if w.Declined {
-		wait.Control = refusalOf(m, w.Operation).Evidence
+		wait.Control = refusalOf(m, w.Operation, w.OfUser).Evidence
 	}
 	if w.Key != "" {
 		wait.What += " of " + w.Key
+	}
+	if w.OfUser {
+		wait.What = "some users stay broken, while others are served: " + wait.What + " to a user"
 	}
 	touched := without(history.Roles(nil).Serving(m.Expectations.Nodes), d.nodes)
 	wait.IsFailover = slices.ContainsFunc(touched, func(node int) bool { return !m.Roles.Of(node).Optional })

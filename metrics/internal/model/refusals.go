@@ -11,11 +11,11 @@ import (
 // control.
 func LastingRefusals(m *Model) (refusals []history.Refusal) {
 	for _, w := range owedWaits(m, func(w history.LivenessWait) bool { return w.Declined }) {
-		isKnown := slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.Operation == w.Operation })
+		isKnown := slices.ContainsFunc(refusals, func(r history.Refusal) bool { return r.Operation == w.Operation && r.OfUser == w.IsOfUser })
 		if isKnown || !w.exceeds(m.Expectations.MaxRecovery) {
 			continue
 		}
-		r := history.Refusal{Operation: w.Operation, From: w.From, Attempts: w.attempts, Status: w.status, Words: w.words}
+		r := history.Refusal{Operation: w.Operation, From: w.From, Attempts: w.attempts, Status: w.status, Words: w.words, OfUser: w.IsOfUser}
 		if m.ExcusedUntil() > 0 {
 			r.Cause = history.RefusedUnknown
 			r.Evidence = "the faults permitted a loss of data, which the operation may need"
@@ -26,17 +26,13 @@ func LastingRefusals(m *Model) (refusals []history.Refusal) {
 }
 
 // refusalOf returns the zero value for an operation without a refusal.
-func refusalOf(m *Model, operation string) history.Refusal {
+func refusalOf(m *Model, operation string, ofUser bool) history.Refusal {
 	for _, r := range m.Refusals {
-		if r.Operation == operation {
+		if r.Operation == operation && r.OfUser == ofUser {
 			return r
 		}
 	}
 	return history.Refusal{}
-}
-
-func isRefusedByFault(m *Model, operation string) bool {
-	return refusalOf(m, operation).Cause == history.RefusedByFault
 }
 
 // OnlyDeclined returns an operation of an application that has declined all changes since its last fault, if neither the description
@@ -60,7 +56,7 @@ func OnlyDeclined(m *Model) *history.Unserved {
 	}
 	for _, check := range m.Liveness {
 		for i, u := range check.Unserved {
-			isExplained := u.Listed || refusalOf(m, u.Operation).Cause == history.RefusedByLoad
+			isExplained := u.Listed || refusalOf(m, u.Operation, false).Cause == history.RefusedByLoad
 			if check.Began >= since && !isExplained {
 				return &check.Unserved[i]
 			}

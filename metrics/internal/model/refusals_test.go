@@ -35,6 +35,35 @@ func TestOverdueWaits(t *testing.T) {
 	}
 }
 
+func TestBrokenUser(t *testing.T) {
+	const broken = "[some users stay broken, while others are served: node0 did not serve order to a user]"
+	crash := killed(10, 12, 0, 1, 2)
+	ofUser := func(h *history.History) {
+		h.Liveness[0].Waits[0].OfUser = true
+		for i := range h.Refusals {
+			h.Refusals[i].OfUser = true
+		}
+	}
+	for name, test := range map[string]struct {
+		changes []part
+		want    string
+	}{
+		"within the limit":         {[]part{crash, waited(0, 13, 16), ofUser}, "[]"},
+		"beyond the limit":         {[]part{crash, waited(0, 13, 20), ofUser}, broken},
+		"after a lost disk":        {[]part{crash, withEmptyDisk, waited(0, 13, 20), ofUser}, "[]"},
+		"declined by its quota":    {[]part{crash, waited(0, 13, 20), declined, causedBy(history.RefusedByLoad), ofUser}, "[]"},
+		"declined after the fault": {[]part{crash, waited(0, 13, 20), declined, causedBy(history.RefusedByFault), ofUser}, broken},
+	} {
+		var got []string
+		for _, w := range Overdue(modelOf(test.changes...)) {
+			got = append(got, w.What)
+		}
+		if fmt.Sprint(got) != test.want {
+			t.Errorf("%s: got %v, want %s", name, got, test.want)
+		}
+	}
+}
+
 func TestLastingRefusals(t *testing.T) {
 	crash := killed(10, 12, 0, 1, 2)
 	for name, test := range map[string]struct {

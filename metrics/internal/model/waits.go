@@ -18,6 +18,7 @@ type Wait struct {
 	Operation   string        // that was not served
 	Control     string        // of a declined operation: what a cluster without faults did with it
 	IsTotal     bool          // its node served no other one either
+	IsOfUser    bool          // its node served other users
 	IsRestart   bool
 	IsOver      bool // the awaited event has happened
 	IsOperation bool // of the liveness check; What says who did not serve it

@@ -23,6 +23,8 @@ type Operation struct {
 type Call struct {
 	Name, Key string
 	Seed      uint64 // of its random values; not 0
+	// HasNewSession makes the user log in again for this operation alone, if the service has logins.
+	HasNewSession bool
 }
 
 // Server is an adapter with operations.

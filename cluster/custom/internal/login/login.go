@@ -52,6 +52,11 @@ func (c *Client) Fork(node int) *Client {
 	return newClient(c.Number, copied)
 }
 
+// LoggedOut returns the same user without a session. This client keeps its own.
+func (c *Client) LoggedOut() *Client {
+	return newClient(c.Number, &Credentials{Cookies: &request.Jar{}})
+}
+
 // Renew replaces credentials that a node has refused. It prefers those of a later login, because a service may allow each user only
 // one session. It reports whether it has called logIn.
 func (c *Client) Renew(ctx context.Context, node int, refused *Credentials, logIn func(*Credentials) error) (isNew bool, _ error) {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"chaosctl/cluster"
@@ -29,6 +30,7 @@ type workload struct {
 	namespace    string
 	seed         uint64
 	all, changes []application.Operation
+	turns        sync.Map // a channel for each client, which has an element during its operation
 
 	// A retry waits until the service has acknowledged a later request. In an outage, all would be used up at once.
 	waiting, due []attempt
@@ -105,7 +107,7 @@ func (w *workload) reread(like history.Operation) (load.Request, bool) {
 func (w *workload) request(a attempt) load.Request {
 	r := load.Request{Key: a.Key, ID: a.Name, Done: func(op history.Operation) { w.done(a, op) }}
 	r.Send = func(ctx context.Context, n cluster.NodeConfig, sent func()) load.Result {
-		result := w.Perform(ctx, n, a.Call, sent)
+		result := w.perform(ctx, n, a.Call, sent)
 		if a.isRead && result.Outcome == cluster.Unknown && result.Code < http.StatusInternalServerError { // the history would take it for a decision
 			result.Code, result.Err = 0, cmp.Or(result.Err, fmt.Errorf("status %d: %s", result.Code, result.Body))
 		}
@@ -115,6 +117,17 @@ func (w *workload) request(a attempt) load.Request {
 		r.Kind, r.Route = history.Read, load.OwnNode
 	}
 	return r
+}
+
+// perform keeps the operations of a user apart, because the liveness check also acts as that user. Two checkouts of one cart may break it.
+func (w *workload) perform(ctx context.Context, n cluster.NodeConfig, c application.Call, sent func()) load.Result {
+	if client, isOfUser := load.ClientOf(ctx); isOfUser {
+		stored, _ := w.turns.LoadOrStore(client, make(chan struct{}, 1))
+		turn := stored.(chan struct{})
+		turn <- struct{}{} // the other operation has a timeout
+		defer func() { <-turn }()
+	}
+	return w.Perform(ctx, n, c, sent)
 }
 
 func (w *workload) done(a attempt, op history.Operation) {
